@@ -13,7 +13,10 @@
 #include "raftd/convert.h"
 #include "raftd/greeting.h"
 #include "raftd/loop_state.h"
+#include "raftd/roles.h"
 #include "raftd/step.h"
+
+#define KIND(name) DISTRIBUTED_FS__MEMBER_CHANGE_KIND__MEMBER_##name
 
 /* A reply points into these; they are valid until the next one. */
 static char reason[HOST_BYTES + 256];
@@ -171,29 +174,60 @@ static enum rfs_err check_clashes(const struct loop *loop,
 	return RFS_ERR_OK;
 }
 
+/* Each kind of change replaces only its own part of a member's description. */
+static enum rfs_err merge_about(const struct loop *loop,
+				const DistributedFs__MemberChange *change,
+				struct config_node *node)
+{
+	const struct raft_member *member =
+		raft_membership_find(raft_membership(loop->raft), node->id);
+	struct config_node before = { .role = ROLE_DATA };
+
+	if (member != NULL && roster_parse(member, &before) != RFS_ERR_OK)
+		return RFS_ERR_INVALID;
+	if (change->kind == KIND(ROLE) || change->kind == KIND(EXCUSE)) {
+		*node = before;
+	} else if (member_parse(change->about, node->id, node) != RFS_ERR_OK) {
+		return RFS_ERR_INVALID;
+	} else {
+		node->role = member != NULL ? before.role : node->role;
+		node->is_excused = before.is_excused;
+	}
+	if (change->kind == KIND(ROLE)) {
+		node->role = (enum role)change->about->role;
+		node->is_excused = false;
+	}
+	if (change->kind == KIND(EXCUSE))
+		node->is_excused = change->about->excused;
+	return RFS_ERR_OK;
+}
+
 /* A description that came from a person. */
 static enum rfs_err take_about(const struct loop *loop,
 			       const DistributedFs__MemberChange *change,
 			       struct raft_configure *configure,
 			       struct raft_member *member)
 {
-	struct config_node node;
+	struct config_node node = { .id = configure->node };
 	const char *fault;
 
 	if (change->about == NULL)
 		return refuse(
 			RFS_ERR_INVALID,
 			"the address, ports and key of the node are missing");
-	if (member_parse(change->about, configure->node, &node) !=
-	    RFS_ERR_OK)
+	if (merge_about(loop, change, &node) != RFS_ERR_OK)
 		return refuse(RFS_ERR_INVALID,
 			      "malformed description of a node");
+	if (node.is_excused && node.role != ROLE_WITNESS)
+		return refuse(RFS_ERR_INVALID, "%s is no witness", node.name);
 	fault = config_node_fault(&node);
 	if (fault != NULL)
 		return refuse(RFS_ERR_INVALID, "%s: %s", node.name, fault);
 	roster_about(&node, member);
 	configure->about = member->about;
 	configure->about_bytes = member->about_bytes;
+	if (change->kind == KIND(ROLE) || change->kind == KIND(EXCUSE))
+		return RFS_ERR_OK;
 	return check_clashes(loop, &node, configure->replaces);
 }
 
@@ -250,7 +284,10 @@ static enum rfs_err prepare(const struct loop *loop,
 			    struct raft_member *member)
 {
 	const struct raft_membership *membership = raft_membership(loop->raft);
-	enum raft_change kind = (enum raft_change)change->kind;
+	enum raft_change kind =
+		change->kind == KIND(ROLE) || change->kind == KIND(EXCUSE) ?
+			RAFT_CHANGE_ABOUT :
+			(enum raft_change)change->kind;
 	bool adds = kind == RAFT_CHANGE_ADD ||
 		    kind == RAFT_CHANGE_ADD_LEARNER ||
 		    kind == RAFT_CHANGE_REPLACE;
@@ -273,6 +310,9 @@ static enum rfs_err prepare(const struct loop *loop,
 	if (err == RFS_ERR_OK && kind == RAFT_CHANGE_REMOVE &&
 	    raft_membership_find(membership, change->node)->voter)
 		err = check_majority(loop, configure);
+	if (err == RFS_ERR_OK && roles_refusal(membership, configure) != NULL)
+		err = refuse(RFS_ERR_INVALID, "%s",
+			     roles_refusal(membership, configure));
 	return err;
 }
 
@@ -345,6 +385,32 @@ enum rfs_err configure_change(struct loop *loop,
 	reply->members->entry = loop->configured.index;
 	reply->members->entry_term = loop->configured.term;
 	return RFS_ERR_OK;
+}
+
+void configure_end_excuse(struct loop *loop)
+{
+	DistributedFs__MemberChange change = DISTRIBUTED_FS__MEMBER_CHANGE__INIT;
+	DistributedFs__ControlReply reply = DISTRIBUTED_FS__CONTROL_REPLY__INIT;
+	DistributedFs__Member about = DISTRIBUTED_FS__MEMBER__INIT;
+	const struct roster *roster = &loop->changes.roster;
+	bool has_excuse = false;
+	struct raft_view view;
+
+	for (uint32_t i = 0; i < roster->count; i++)
+		has_excuse |= roster->nodes[i].is_excused;
+	if (!has_excuse || loop->view.role != RAFT_LEADER)
+		return;
+	raft_view(loop->raft, &view);
+	change.kind = KIND(EXCUSE);
+	change.about = &about;
+	change.node = roles_needless_excuse(raft_membership(loop->raft), &view,
+					    config_self(loop->config)->id,
+					    clock_raw_ns());
+	if (change.node != RAFT_NOBODY &&
+	    configure_change(loop, &change, &reply) == RFS_ERR_OK)
+		log_notice("the data nodes are well again, so %s is no longer "
+			   "excused from copies",
+			   roster_name(roster, change.node));
 }
 
 _Static_assert((int)DISTRIBUTED_FS__MEMBER_CHANGE_KIND__MEMBER_ADD ==

@@ -23,4 +23,7 @@ RFS_MUST_USE enum rfs_err
 configure_change(struct loop *loop, const DistributedFs__MemberChange *change,
 		 DistributedFs__ControlReply *reply);
 
+/* Often: the leader ends the excuse of a witness when that is due (roles.h). */
+void configure_end_excuse(struct loop *loop);
+
 #endif

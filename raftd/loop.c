@@ -14,6 +14,7 @@
 #include "common/os/refusals.h"
 #include "proto/sockets.h"
 #include "raftd/calls.h"
+#include "raftd/configure.h"
 #include "raftd/control.h"
 #include "raftd/events.h"
 #include "raftd/loop_state.h"
@@ -99,6 +100,8 @@ static void on_heartbeat(struct ev_loop *ev, ev_timer *timer, int revents)
 
 /* ---- the condition of this node ---- */
 
+#define NO_FAULTS (RAFT_LINKS_GOOD | RAFT_UNFIT_WITNESS)
+
 static void log_condition(uint32_t was, uint32_t unfit)
 {
 	if (unfit & ~was)
@@ -136,13 +139,15 @@ static void check_condition(struct ev_loop *ev, ev_timer *timer, int revents)
 	event.unfit = condition_note(&loop->condition, &facts, now_ns) |
 		      peers_probe(loop->peers, raft_membership(loop->raft),
 				  loop->view.commit_index);
+	if (roster_is_witness(&loop->changes.roster))
+		event.unfit |= RAFT_UNFIT_WITNESS;
+	configure_end_excuse(loop);
 	if (loop->view.role == RAFT_LEADER ||
 	    ++loop->condition_checks % FOLLOWER_CHECKS == 0)
 		storage_ask(loop->storage, now_ns);
 	if (event.unfit == loop->unfit)
 		return;
-	log_condition(loop->unfit & ~RAFT_LINKS_GOOD,
-		      event.unfit & ~RAFT_LINKS_GOOD);
+	log_condition(loop->unfit & ~NO_FAULTS, event.unfit & ~NO_FAULTS);
 	loop->unfit = event.unfit;
 	step_post(loop, &event);
 }

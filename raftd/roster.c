@@ -158,6 +158,14 @@ const struct config_node *roster_find(const struct roster *roster, uint32_t id)
 	return NULL;
 }
 
+bool roster_is_witness(const struct roster *roster)
+{
+	const struct config_node *self =
+		roster_find(roster, config_self(roster->config)->id);
+
+	return self != NULL && self->role == ROLE_WITNESS;
+}
+
 const char *roster_name(const struct roster *roster, uint32_t id)
 {
 	const struct config_node *node = roster_find(roster, id);

@@ -57,6 +57,9 @@ const struct config_node *roster_find(const struct roster *roster, uint32_t id);
 /* For people; never NULL. */
 const char *roster_name(const struct roster *roster, uint32_t id);
 
+/* Of this node. */
+bool roster_is_witness(const struct roster *roster);
+
 /* In either set, when two rule. */
 bool roster_is_voter(const struct roster *roster, uint32_t id);
 

@@ -797,6 +797,7 @@ static void make_control(struct storaged *s)
 				.missing = s->missing,
 				.disk_usage = s->disk_usage,
 				.tree_usage = s->tree_usage,
+				.space = &s->space,
 				.disk_full = &s->disk_full,
 			},
 		.clients =
@@ -823,7 +824,16 @@ static bool make_peer_server(struct storaged *s)
 		.staging = s->staging,
 		.rt = &s->rt,
 		.store_route = s->objects.route,
-		.evidence = cache_evidence(s->cache),
+		.cache = s->cache,
+		.read_back =
+			{
+				.pool = s->pool,
+				.state = s->state,
+				.packs = s->packs,
+				.chunks = s->chunks,
+				.checkpoint = s->checkpoint,
+				.bad_chunks = &s->bad_chunks,
+			},
 		.members = &s->members,
 		.raftd_link = s->raftd_link,
 		.arrivals = s->arrivals,

@@ -15,6 +15,7 @@
 #include "storaged/bucket/store_route.h"
 #include "storaged/log/raftd_link.h"
 #include "storaged/data/arrivals.h"
+#include "storaged/data/cache.h"
 #include "storaged/peer/members.h"
 #include "storaged/status/control.h"
 #include "storaged/data/readchunk.h"
@@ -203,6 +204,20 @@ static void image_read(void *ctx, enum rfs_err err, const void *image,
 	chunk_read(ctx, err, image, (uint32_t)bytes);
 }
 
+/* A node confirms no copy that it may be about to drop (N3). */
+static void serve_read_back(const struct serve_peers_deps *deps,
+			    ProtobufCBinaryData question,
+			    struct sending *sending)
+{
+	if (members_is_witness(deps->members, runtime_self(deps->rt)) ||
+	    cache_is_evicting(deps->cache))
+		chunk_read(sending, RFS_ERR_BUSY, NULL, 0);
+	else
+		read_back_serve(&deps->read_back,
+				(struct bytes){question.data, question.len},
+				image_read, sending);
+}
+
 static void on_chunk_get(void *ctx, void *message)
 {
 	const struct call *call = ctx;
@@ -218,10 +233,12 @@ static void on_chunk_get(void *ctx, void *message)
 				  asked->object_offset, asked->object_bytes,
 				  image_read, sending);
 	else if (asked->evidence.len > 0)
-		evidence_serve(call->deps->evidence,
+		evidence_serve(cache_evidence(call->deps->cache),
 			       (struct bytes){asked->evidence.data,
 					      asked->evidence.len},
 			       image_read, sending);
+	else if (asked->read_back.len > 0)
+		serve_read_back(call->deps, asked->read_back, sending);
 	else if (asked->image)
 		salvage_read_image(call->deps->salvage, asked->chunk,
 				   image_read, sending);

@@ -6,6 +6,7 @@
 #include <stdbool.h>
 
 #include "proto/links.h"
+#include "storaged/data/read_back.h"
 #include "storaged/runtime.h"
 
 struct serve_peers_deps {
@@ -18,7 +19,8 @@ struct serve_peers_deps {
 	const struct salvage_deps *salvage;
 	struct control_deps *control;
 	struct store_route *store_route;
-	struct evidence *evidence;
+	const struct cache *cache;
+	struct read_back_server read_back;
 };
 
 /* For struct cluster_events: judge the first frame of a connection, and answer

@@ -257,6 +257,7 @@ static void on_members(void *ctx, const struct members *members)
 	cluster_set_members(s->cluster, members);
 	serve_reloaded(s->serve);
 	chunk_ids_outdate(s->chunk_ids);
+	backfill_wake(s->backfill);
 	member_feed_report(&s->member_feed, members);
 	if (member_feed_look(&s->member_feed))
 		tell_members(s);

@@ -335,12 +335,11 @@ static void check_founders(struct config_source *source,
 	}
 	if (!role_set_is_sound(config->node_count - witness_count,
 			       witness_count))
-		config_option_fault(source,
-				    option_find(CONFIG_NODE_SECTION, "role"),
-				    last,
-				    "at most half of the nodes may be "
-				    "witnesses, or a majority could have no "
-				    "data node");
+		config_option_fault(
+			source, option_find(CONFIG_NODE_SECTION, "role"), last,
+			"at most half of the nodes may be "
+			"witnesses, or a majority could have no "
+			"data node");
 }
 
 /* A key or a name stands for one machine. */

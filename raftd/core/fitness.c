@@ -37,7 +37,7 @@ uint32_t fitness_condition(const struct raft *raft)
 {
 	const struct fitness *fitness = &raft->fitness;
 	int64_t now_ns = raft->now.raw_ns;
-	uint32_t condition = fitness->host | fitness->links;
+	uint32_t condition = fitness->host | fitness->role | fitness->links;
 
 	if (fitness->clock_lost_raw_ns != 0 &&
 	    now_ns - fitness->clock_lost_raw_ns >= FITNESS_CLOCK_NS)
@@ -135,6 +135,11 @@ static bool has_clock(const struct raft *raft, uint32_t position)
 	return (raft->peers[position].condition & RAFT_UNFIT_CLOCK) == 0;
 }
 
+static bool is_witness(const struct raft *raft, uint32_t position)
+{
+	return (raft->peers[position].condition & RAFT_UNFIT_WITNESS) != 0;
+}
+
 /* Lower is better. Only a leader with bad links needs proof of good ones. */
 static uint32_t link_class(const struct raft *raft, uint32_t position)
 {
@@ -162,7 +167,7 @@ static uint32_t distance(const struct raft *raft, uint32_t position)
 	return raft->peers[position].id - raft->config.self;
 }
 
-/* Does a go before b? By use, links, clock, disk and log. */
+/* Does a go before b? By use, role, links, clock, disk and log. */
 static bool goes_before(const struct raft *raft, uint32_t a, uint32_t b)
 {
 	uint64_t commit = raft->commit_index;
@@ -174,6 +179,8 @@ static bool goes_before(const struct raft *raft, uint32_t a, uint32_t b)
 
 	if (useful_a != useful_b)
 		return useful_a;
+	if (is_witness(raft, a) != is_witness(raft, b))
+		return is_witness(raft, b);
 	if (link_class(raft, a) != link_class(raft, b))
 		return link_class(raft, a) < link_class(raft, b);
 	if (has_clock(raft, a) != has_clock(raft, b))
@@ -266,16 +273,21 @@ static uint32_t reasons_to_go(const struct raft *raft, uint32_t best)
 		reasons |= RAFT_UNFIT_SLOW_DISK;
 	if (link_class(raft, best) != 0)
 		reasons &= RAFT_UNFIT_HOST;
-	return reasons;
+	if (!is_witness(raft, best))
+		return reasons | raft->fitness.role;
+	return reasons &
+	       (raft->fitness.role ? ~RAFT_UNFIT_WITNESS : RAFT_UNFIT_HOST);
 }
 
-/* All writes wait for a hung storaged or a full log, so the pause does not grow. */
+/* All writes wait for a hung storaged or a full log, and pass the link of a
+ * witness. So the pause does not grow. */
 static bool is_urgent(const struct raft *raft)
 {
 	const struct fitness *fitness = &raft->fitness;
 
 	return raft->transfer_to == RAFT_NOBODY &&
-	       (fitness->reasons & (RAFT_UNFIT_HUNG | RAFT_UNFIT_DISK_FULL)) != 0 &&
+	       (fitness->reasons & (RAFT_UNFIT_HUNG | RAFT_UNFIT_DISK_FULL |
+				    RAFT_UNFIT_WITNESS)) != 0 &&
 	       raft->now.raw_ns - fitness->since_raw_ns >= FITNESS_URGENT_NS &&
 	       raft->now.raw_ns - fitness->last.raw_ns >= FITNESS_AGAIN_NS;
 }
@@ -371,6 +383,8 @@ const char *raft_unfit_text(uint32_t unfit)
 		return "its storaged does not serve";
 	if (unfit & RAFT_UNFIT_HUNG)
 		return "its storaged hangs";
+	if (unfit & RAFT_UNFIT_WITNESS)
+		return "it is a witness";
 	if (unfit & RAFT_UNFIT_LINK)
 		return "its network link is slow or loses packets";
 	if (unfit & RAFT_UNFIT_CONTRADICTED)
@@ -399,7 +413,8 @@ enum raft_transfer raft_transfer_answer(const struct raft *raft, uint32_t peer,
 	    raft->peers[at].progress.lagging.active)
 		return RAFT_TRANSFER_BEHIND;
 	if (!is_eligible(raft, at) ||
-	    (!force && (raft->peers[at].condition & RAFT_UNFIT_LINK)))
+	    (!force && (raft->peers[at].condition &
+			(RAFT_UNFIT_LINK | RAFT_UNFIT_WITNESS))))
 		return RAFT_TRANSFER_UNFIT;
 	return !force && is_much_slower(fitness_peer_disk_ns(raft, at),
 					fitness_disk_ns(raft)) ?

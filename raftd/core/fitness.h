@@ -6,7 +6,8 @@
  * (link_map.h). It then hands over (thesis 3.10), with its lease given up, to
  * the best follower - never to one that is no better, and not again and again:
  * a reason must last, two hand-overs are seconds apart at least, and each makes
- * the next one rarer.
+ * the next one rarer. A witness yields to any data node that is of use, and gets
+ * the lead only from one that is of none (STORAGE.md N7).
  *
  * What is known of followers: their own word in every answer, and how long
  * they take to make entries durable, measured against this node's own disk by
@@ -25,6 +26,7 @@ struct rtt;
 
 struct fitness {
 	uint32_t host;		  /* RAFT_UNFIT_*: the host's word */
+	uint32_t role;		  /* RAFT_UNFIT_WITNESS or 0 */
 	uint32_t links;		  /* RAFT_UNFIT_LINK, RAFT_LINKS_GOOD or 0 */
 	int64_t yield_until_raw_ns; /* 0: a leader was heard since it yielded */
 	int64_t clock_lost_raw_ns; /* when it became unusable; 0: it is not */

@@ -365,6 +365,7 @@ static void raft_dispatch(struct raft *raft, const struct raft_event *event)
 		break;
 	case RAFT_EV_HOST:
 		raft->fitness.host = event->unfit & RAFT_UNFIT_HOST;
+		raft->fitness.role = event->unfit & RAFT_UNFIT_WITNESS;
 		raft->fitness.links =
 			event->unfit & (RAFT_UNFIT_LINK | RAFT_LINKS_GOOD);
 		break;
@@ -670,6 +671,7 @@ void raft_view(const struct raft *raft, struct raft_view *view)
 		.condition = raft->role == RAFT_LEADER ?
 				     raft->fitness.reasons :
 				     fitness_condition(raft),
+		.filling = raft->filling,
 		.rank = raft->fitness.rank,
 		.transfer_to = raft->transfer_to,
 		.handed_over = raft->fitness.last,

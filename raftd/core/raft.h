@@ -270,7 +270,7 @@ struct raft_floor {
 };
 
 /* What keeps a node from being of use as a leader, as bits (fitness.h). The
- * host knows the first three and the last two; the core sees the others. */
+ * host knows the first three and the last three; the core sees the others. */
 #define RAFT_UNFIT_DISK_FULL	1u  /* its log cannot grow */
 #define RAFT_UNFIT_UNSERVED	2u  /* its storaged is gone, or restores */
 #define RAFT_UNFIT_HUNG		4u  /* its storaged does not answer, or apply */
@@ -280,6 +280,7 @@ struct raft_floor {
 #define RAFT_CONTRADICTS	64u /* follower: its clock, the leader's stamps */
 #define RAFT_UNFIT_LINK		128u /* each of its quorums needs a bad link */
 #define RAFT_LINKS_GOOD		256u /* no fault: it has a quorum over good links */
+#define RAFT_UNFIT_WITNESS	512u /* no fault: it leads only if no other can */
 #define RAFT_UNFIT_HOST                                                        \
 	(RAFT_UNFIT_DISK_FULL | RAFT_UNFIT_UNSERVED | RAFT_UNFIT_HUNG)
 
@@ -852,6 +853,7 @@ struct raft_view {
 	bool has_clients; /* the opposite, also where rests are off */
 	int64_t disk_ns;    /* until an entry is durable here; 0: not known */
 	uint32_t condition; /* RAFT_UNFIT_* of this node */
+	bool filling;	    /* see RAFT_EV_FILLING */
 	uint32_t rank;	    /* its place in line, from 1; 0: not told */
 	uint32_t transfer_to; /* whom it is handing leadership to; 0 */
 	struct raft_handed_over handed_over;

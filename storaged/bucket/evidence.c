@@ -221,6 +221,8 @@ static bool ask_peer(struct proof *proof, uint64_t salt)
 		const uint32_t node =
 			members->list[(salt + i) % members->count].node.id;
 
+		if (members_is_witness(members, node))
+			continue;
 		if (node == runtime_self(evidence->deps->rt))
 			break;
 		if (cluster_get_evidence(

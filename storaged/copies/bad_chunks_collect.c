@@ -40,7 +40,7 @@ struct view {
 	DistributedFs__VerifyDepth depth; /* still to be sent */
 	bool awaits_verify;		  /* it has not confirmed that yet */
 	DistributedFs__VerifyDepth unfinished; /* it has not ended this one */
-	bool is_working, is_complete;
+	bool is_working, is_complete, is_witness;
 	uint64_t applied_index;
 	struct id_spans awaited;
 	struct id_list bad, lost;
@@ -132,6 +132,8 @@ static const struct view *own_view(struct bad_chunks_collect *collect)
 	own->is_working = chunk_scrub_is_working(collect->deps.scrub) ||
 			  state_scrub_is_working(collect->deps.state_scrub);
 	own->is_complete = chunk_scrub_is_complete(collect->deps.scrub);
+	own->is_witness = members_is_witness(collect->deps.members,
+					     runtime_self(collect->deps.rt));
 	own->applied_index = state_applied(collect->deps.state);
 	own->awaited.count = 0;
 	backfill_awaited(collect->deps.backfill, &own->awaited);
@@ -205,6 +207,7 @@ static void on_answer(void *ctx, const DistributedFs__StorageStatus *status)
 	} else {
 		view->is_working = copies->working;
 		view->is_complete = copies->complete;
+		view->is_witness = copies->witness;
 		take_awaited(view, copies);
 		set_list(&view->bad, copies->bad_ids, copies->n_bad_ids);
 		set_list(&view->lost, copies->lost_ids, copies->n_lost_ids);
@@ -309,6 +312,12 @@ bool bad_chunks_collect_answers(const struct bad_chunks_collect *collect,
 		 clock_raw_ns() - view->asked_raw_ns < SILENCE_NS));
 }
 
+bool bad_chunks_collect_is_witness(const struct bad_chunks_collect *collect,
+				   uint32_t node)
+{
+	return members_is_witness(collect->deps.members, node);
+}
+
 /* --- results --- */
 
 static bool needs_nodes(void *ctx, uint64_t chunk)
@@ -320,6 +329,7 @@ static bool needs_nodes(void *ctx, uint64_t chunk)
 		!catalog_may_evict(ctx, chunk));
 }
 
+/* A former witness may not know its new role yet. */
 static struct copy_count_node node_of(struct bad_chunks_collect *collect,
 				      const struct member *member)
 {
@@ -330,10 +340,13 @@ static struct copy_count_node node_of(struct bad_chunks_collect *collect,
 	return (struct copy_count_node){
 		.id = id,
 		.is_voter = member->voter,
+		.is_witness = member->node.role == ROLE_WITNESS,
 		.answers = answers,
 		.is_working =
 			answers && (view->is_working || view->awaits_verify),
-		.is_complete = view->is_complete,
+		.is_complete = view->is_complete &&
+			       (!view->is_witness ||
+				member->node.role == ROLE_WITNESS),
 		.is_behind =
 			answers && view->applied_index < collect->goal_index,
 		.awaited = view->awaited,
@@ -368,6 +381,7 @@ bad_chunks_collect_status(struct bad_chunks_collect *collect, struct kv *kv,
 	status->bad = own->bad.count;
 	status->complete = own->is_complete;
 	status->working = own->is_working;
+	status->witness = own->is_witness;
 	status->overflowed = !bad_chunks_is_complete(collect->deps.bad_chunks);
 	if (with_ids) {
 		status->bad_ids = own->bad.ids;
@@ -386,7 +400,7 @@ bad_chunks_collect_status(struct bad_chunks_collect *collect, struct kv *kv,
 	copy_count_sum(bad_chunks_collect_copies(collect, kv),
 		       collect->by_copies);
 	status->by_copies = collect->by_copies;
-	status->n_by_copies = collect->deps.members->count;
+	status->n_by_copies = copy_count_full(&collect->copy_count);
 	status->chunks_lost = collect->by_copies[0];
 	for (size_t i = 1; i < status->n_by_copies; i++)
 		status->chunks_short += collect->by_copies[i];
@@ -414,6 +428,7 @@ void bad_chunks_collect_report(struct bad_chunks_collect *collect,
 		node->working = known.is_working;
 		node->complete = known.is_complete;
 		node->behind = known.is_behind;
+		node->witness = known.is_witness;
 		node->bad = known.bad.count;
 		node->scrub = view->has_scrub ? &view->scrub : NULL;
 		node->store_scrub =

@@ -51,6 +51,9 @@ void bad_chunks_collect_verify(struct bad_chunks_collect *collect,
 bool bad_chunks_collect_answers(const struct bad_chunks_collect *collect,
 				uint32_t node);
 
+bool bad_chunks_collect_is_witness(const struct bad_chunks_collect *collect,
+				   uint32_t node);
+
 /* The bad-chunk lists as they are known now. The result reads kv, and is valid
  * until the loop runs again. */
 const struct copy_count *

@@ -112,35 +112,18 @@ static struct pass_limits limits_of(const struct chunk_scrub *scrub)
 
 /* --- one batch --- */
 
-static enum rfs_err check_copy(struct rawcopy_reader *reader,
-			       const struct item *item)
-{
-	const struct query_chunk *record = &item->record;
-	uint8_t sha256[HASH_BYTES];
-	struct bytes image;
-	enum rfs_err err =
-		rawcopy_read(reader, item->chunk, &item->place, &image);
-
-	if (err != RFS_ERR_OK)
-		return err;
-	if (!rawcopy_is_intact(item->chunk, record->bytes, record->sha256,
-			       image))
-		return RFS_ERR_CORRUPT;
-	hash_bytes(rawcopy_data(item->chunk, image).data, record->bytes,
-		   sha256);
-	return memcmp(sha256, record->sha256, HASH_BYTES) == 0
-		       ? RFS_ERR_OK
-		       : RFS_ERR_CORRUPT;
-}
-
 static void check_batch(struct work *work)
 {
 	struct batch *batch = (struct batch *)work;
 
 	batch->reader.pack = 0;
-	for (uint32_t i = 0; i < batch->count; i++)
-		batch->items[i].err =
-			check_copy(&batch->reader, &batch->items[i]);
+	for (uint32_t i = 0; i < batch->count; i++) {
+		struct item *item = &batch->items[i];
+
+		item->err = rawcopy_verify(&batch->reader, item->chunk,
+					   &item->place, item->record.bytes,
+					   item->record.sha256);
+	}
 }
 
 /* The chunk may have been freed, moved or evicted while the worker ran. True:
@@ -602,15 +585,24 @@ void chunk_scrub_begin_again(struct chunk_scrub *scrub)
 	on_pass_begun(scrub);
 }
 
-void chunk_scrub_named(struct chunk_scrub *scrub, uint64_t chunk)
+/* The data nodes take turns. */
+static bool hashes_again(const struct chunk_scrub *scrub, uint64_t chunk)
 {
 	const struct members *members = scrub->deps.members;
+	uint32_t nodes[CONFIG_NODES_MAX], count = 0;
 
+	for (uint32_t i = 0; i < members->count; i++)
+		if (members->list[i].node.role != ROLE_WITNESS)
+			nodes[count++] = members->list[i].node.id;
+	return count > 0 &&
+	       nodes[chunk % count] == runtime_self(scrub->deps.rt);
+}
+
+void chunk_scrub_named(struct chunk_scrub *scrub, uint64_t chunk)
+{
 	scrub->named_raw_ns = clock_raw_ns();
-	if (scrub->fresh_count == FRESH_MAX || members->count == 0 ||
-	    limits_of(scrub).interval_ns == 0 ||
-	    members->list[chunk % members->count].node.id !=
-		    runtime_self(scrub->deps.rt))
+	if (scrub->fresh_count == FRESH_MAX ||
+	    limits_of(scrub).interval_ns == 0 || !hashes_again(scrub, chunk))
 		return;
 	scrub->fresh[(scrub->fresh_first + scrub->fresh_count++) % FRESH_MAX] =
 		chunk;

@@ -5,12 +5,21 @@
 
 #include "storaged/core/query.h"
 
+/* The successor of a witness may be one too, and then fetches nothing. */
+static bool hands_data_on(const struct bad_chunks_collect *collect,
+			  uint32_t leaving, bool is_replaced)
+{
+	return is_replaced && bad_chunks_collect_answers(collect, leaving) &&
+	       !bad_chunks_collect_is_witness(collect, leaving);
+}
+
 void removal_begin(struct bad_chunks_collect *collect, uint32_t leaving,
 		   bool is_replaced)
 {
 	bad_chunks_collect_verify(
 		collect,
-		bad_chunks_collect_answers(collect, leaving) && !is_replaced
+		bad_chunks_collect_answers(collect, leaving) &&
+				!hands_data_on(collect, leaving, is_replaced)
 			? DISTRIBUTED_FS__VERIFY_DEPTH__VERIFY_RECENT
 			: DISTRIBUTED_FS__VERIFY_DEPTH__VERIFY_LEDGER,
 		leaving);
@@ -25,7 +34,7 @@ struct copy_count_removal removal_judge(struct bad_chunks_collect *collect,
 		bad_chunks_collect_copies(collect, kv), leaving);
 	struct query_state state;
 
-	if ((is_replaced && bad_chunks_collect_answers(collect, leaving)) ||
+	if (hands_data_on(collect, leaving, is_replaced) ||
 	    (removal.verdict == COPY_COUNT_MUST_STAY &&
 	     query_state(kv, &state) == RFS_ERR_OK && state.chunk_count == 0))
 		removal.verdict = COPY_COUNT_MAY_LEAVE;

@@ -42,6 +42,7 @@
 #define AWAY_NS		  (5 * NS_PER_SEC) /* see count_expected() */
 #define NOTE_NS		  (500 * NS_PER_MS)
 #define NOTE_SYNC_NS	  (60 * NS_PER_SEC)
+#define ROLE_SHIFT	  62 /* in packnote.store_mode_index */
 #define SAMPLE_RUNS	  16u
 #define SAMPLE_RUN_CHUNKS 16u
 
@@ -103,6 +104,9 @@ struct backfill {
 	uint64_t syncs_before;
 	bool peer_came; /* since the walk began */
 
+	enum role role;	     /* as in the note */
+	uint64_t role_syncs; /* the note is stored after so many pack syncs */
+
 	struct {
 		enum catalog_mode mode;
 		uint64_t mode_index;
@@ -116,10 +120,27 @@ struct backfill {
 	bool has_found_all; /* and has */
 };
 
-/* The object store does not stand in for it. */
+/* This node must keep the chunk. */
 static bool is_needed(const struct backfill *b, struct kv *kv, uint64_t chunk)
 {
+	if (b->role != ROLE_DATA)
+		return b->role == ROLE_KEEP_ALL;
 	return !(b->store.mode != CATALOG_OFF && catalog_may_evict(kv, chunk));
+}
+
+static bool relies_on_store(const struct backfill *b)
+{
+	return b->role == ROLE_DATA && b->store.mode == CATALOG_ON;
+}
+
+static enum role present_role(const struct backfill *b)
+{
+	return members_role(b->deps.members, runtime_self(b->deps.rt));
+}
+
+static bool is_whole_in_role(const struct backfill *b)
+{
+	return b->whole && b->role == present_role(b);
 }
 
 static bool is_missing(const struct backfill *b, struct kv *kv, uint64_t chunk)
@@ -269,7 +290,8 @@ static void update_note(struct backfill *b)
 	for (size_t i = 0; i < b->count; i++)
 		id_spans_add(ids, named_chunk(b, i), named_chunk(b, i));
 	add_wanted(b, ids);
-	note->store_mode_index = b->store.mode_index;
+	note->store_mode_index = b->store.mode_index | (uint64_t)b->role
+							       << ROLE_SHIFT;
 }
 
 /* Large chunks add little to the log, so checkpoints may be far apart. */
@@ -494,7 +516,8 @@ static void sync_fetched(struct backfill *b)
 static void tell_raftd(struct backfill *b)
 {
 	const struct bad_chunks *bad_chunks = b->deps.bad_chunks;
-	const bool is_filled = b->whole && bad_chunks_is_complete(bad_chunks) &&
+	const bool is_filled = is_whole_in_role(b) &&
+			       bad_chunks_is_complete(bad_chunks) &&
 			       !bad_chunks->has_unsynced && !b->is_syncing &&
 			       bad_chunks_list(bad_chunks, true, NULL) ==
 				       bad_chunks_count(bad_chunks);
@@ -508,13 +531,8 @@ static void tell_raftd(struct backfill *b)
 
 static bool has_source(const struct backfill *b)
 {
-	const struct members *members = b->deps.members;
-
-	for (uint32_t i = 0; i < members->count; i++)
-		if (cluster_is_connected(b->deps.cluster,
-					 members->list[i].node.id))
-			return true;
-	return members->count == 1;
+	return cluster_connected(b->deps.cluster) != 0 ||
+	       b->deps.members->count == 1;
 }
 
 struct next {
@@ -534,7 +552,7 @@ static enum rfs_err find_next(const struct backfill *b, struct kv *kv,
 			      uint64_t from, struct next *next)
 {
 	next->chunk = UINT64_MAX;
-	if (b->store.mode == CATALOG_ON && b->store.has_queued_all &&
+	if (relies_on_store(b) && b->store.has_queued_all &&
 	    b->store.damaged_count == 0) {
 		from -= from > 0;
 		if (!catalog_next_waiting(kv, &from))
@@ -626,19 +644,16 @@ static void set_whole(struct backfill *b, bool whole)
 }
 
 /* A chunk that none of them has will not be found by a later walk either,
- * unless a node returns with it: do not wait for ever. */
+ * unless a node returns with it: do not wait for ever. A witness does not
+ * answer for an absent data node. */
 static bool enough_were_asked(const struct backfill *b)
 {
 	const struct members *members = b->deps.members;
-	uint32_t set = 0;
+	uint32_t set = cluster_connected(b->deps.cluster) |
+		       members_bit(members, runtime_self(b->deps.rt));
 
-	for (uint32_t i = 0; i < members->count; i++) {
-		uint32_t id = members->list[i].node.id;
-
-		if (id == runtime_self(b->deps.rt) ||
-		    cluster_is_connected(b->deps.cluster, id))
-			set |= UINT32_C(1) << i;
-	}
+	if (members_data_voters(members) & ~set)
+		set &= ~members_witnesses(members);
 	return !b->peer_came && members_decide(members, set);
 }
 
@@ -720,6 +735,8 @@ static void begin_walk(struct backfill *b, struct kv *kv)
 	/* Evicted chunks are needed again. */
 	if (b->store.mode == CATALOG_RETURNING || b->store.damaged_count > 0)
 		id_spans_add_all(&b->todo);
+	if (b->role == ROLE_WITNESS)
+		b->todo.count = 0;
 	copy_check_reset(b->walk_check);
 	b->ahead = b->todo;
 	b->todo.count = 0;
@@ -759,6 +776,33 @@ static void follow_store(struct backfill *b, struct kv *kv)
 	b->store.has_queued_all = catalog.scanned_below == UINT64_MAX;
 }
 
+/* The evidence of another role is void, also after a crash (N5). A deletion
+ * that is under way could follow the look at its chunk. */
+static void follow_role(struct backfill *b)
+{
+	const struct checkpoint *checkpoint = b->deps.checkpoint;
+
+	if (b->role != present_role(b) && !cache_is_evicting(b->deps.cache)) {
+		b->role = present_role(b);
+		drop_walk(b);
+		backfill_doubt_all(b);
+		b->walk_not_before_ns = 0;
+		b->failed = 0;
+		update_note(b);
+		b->role_syncs = checkpoint_pack_syncs(checkpoint) + 1 +
+				checkpoint_is_running(checkpoint);
+	}
+	const bool is_stored =
+		checkpoint_pack_syncs(checkpoint) >= b->role_syncs;
+
+	if (!is_stored) {
+		want_note_stored(b);
+		b->sync_raw_ns = MIN(b->sync_raw_ns, clock_raw_ns() + NOTE_NS);
+	}
+	cache_allow_dropping(b->deps.cache,
+			     is_stored && b->role == ROLE_WITNESS);
+}
+
 /* Notices a pause of this process, room on the disk, its loss, and lost
  * records. */
 static void follow_host(struct backfill *b)
@@ -796,6 +840,7 @@ static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
 	(void)loop;
 	(void)events;
 	follow_host(b);
+	follow_role(b);
 	if (state_begin_read(b->deps.state, &kv) != RFS_ERR_OK)
 		return;
 	follow_store(b, &kv);
@@ -851,7 +896,7 @@ bool backfill_lacks_only_lost(const struct backfill *b)
 
 bool backfill_is_whole(const struct backfill *b)
 {
-	return b->whole && !packs_have_doubts(b->deps.packs) &&
+	return is_whole_in_role(b) && !packs_have_doubts(b->deps.packs) &&
 	       !chunks_are_out(b->deps.chunks);
 }
 
@@ -870,7 +915,7 @@ uint64_t backfill_found_all(const struct backfill *b, uint64_t mode_index)
 void backfill_settle(struct backfill *b)
 {
 	b->settling_count = b->count;
-	for (size_t i = 0; i < b->count; i++) {
+	for (size_t i = 0; b->role != ROLE_WITNESS && i < b->count; i++) {
 		const uint64_t chunk = named_chunk(b, i);
 
 		if (!cache_is_here(b->deps.cache, chunk))
@@ -906,8 +951,8 @@ static uint64_t count_expected(const struct backfill *b)
 {
 	uint64_t count = 0;
 
-	if (clock_raw_ns() > b->away_until_raw_ns ||
-	    b->store.mode == CATALOG_ON)
+	if (clock_raw_ns() > b->away_until_raw_ns || relies_on_store(b) ||
+	    b->role == ROLE_WITNESS)
 		return 0;
 	for (size_t i = 0; i < b->count; i += b->count / WANTED_MAX + 1)
 		count += !cache_is_here(b->deps.cache, named_chunk(b, i));
@@ -993,7 +1038,12 @@ struct backfill *backfill_new(const struct backfill_deps *deps)
 	}
 	b->deps = *deps;
 	b->todo = b->stored = packs_note(deps->packs)->unproven;
-	b->store.mode_index = packs_note(deps->packs)->store_mode_index;
+	const uint64_t noted = packs_note(deps->packs)->store_mode_index;
+
+	b->store.mode_index = noted & ((UINT64_C(1) << ROLE_SHIFT) - 1);
+	b->role = (enum role)(noted >> ROLE_SHIFT);
+	/* The note that was read may be only in the page cache. */
+	b->role_syncs = b->role == ROLE_WITNESS;
 	b->turn_raw_ns = clock_raw_ns();
 	deps->bad_chunks->is_behind = true;
 	id_spans_add_all(&b->unnamed);

@@ -2,7 +2,9 @@
  *
  * Three sources: the bad-chunk list, entries just applied (their chunks mostly
  * arrive by themselves, so they are looked at a little later), and a walk over
- * the unproven ids. A chunk that may be evicted (catalog.h) is not missing.
+ * the unproven ids. The node's role says which chunks it needs: a witness
+ * none, a keep-all node all, and others those that may not be evicted
+ * (catalog.h).
  *
  * An id is unproven until its chunk was seen here with the state's hash
  * (copy_check.h), or no entry can name it any more. The note of the packs
@@ -73,7 +75,7 @@ bool backfill_is_whole(const struct backfill *backfill);
 uint64_t backfill_found_all(const struct backfill *backfill,
 			    uint64_t mode_index);
 
-/* The bad-chunk list has new chunks. */
+/* The bad-chunk list has new chunks, or the members have changed. */
 void backfill_wake(struct backfill *backfill);
 
 /* Put the chunks that are still expected into the bad-chunk list, and try all

@@ -4,6 +4,7 @@
 #include "storaged/data/cache.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "common/check.h"
 #include "common/os/clock.h"
@@ -12,6 +13,7 @@
 #include "storaged/bucket/evidence.h"
 #include "storaged/core/record/meta.h"
 #include "storaged/counters.h"
+#include "storaged/data/read_back.h"
 #include "storaged/store/chunks.h"
 #include "storaged/store/disk.h"
 #include "storaged/store/packs.h"
@@ -22,6 +24,8 @@
 #define OPEN_MAX 64u
 /* A replay of the log adds records. */
 #define RELIST_NS (600 * NS_PER_SEC)
+/* A witness pauses as long as its last listing took, and at least so long. */
+#define WITNESS_PAUSE_NS (5 * NS_PER_SEC)
 /* A download is evidence for longer than a read-back: the store had the only
  * copy before, and a long read of cold data must not fetch everything twice. */
 #define DOWNLOADED_NS (900 * NS_PER_SEC)
@@ -43,6 +47,7 @@ struct listing {
 	size_t capacity;
 	uint32_t next_pack;
 	bool has_all_packs;
+	int64_t begun_raw_ns;
 };
 
 struct cache {
@@ -52,7 +57,11 @@ struct cache {
 
 	struct cache_deps deps;
 	struct state *state;
-	enum catalog_mode mode;
+	enum role role;
+	bool has_store;
+	enum catalog_mode mode; /* OFF with other roles than ROLE_DATA */
+	bool may_drop;
+	struct read_back read_back;
 	struct room room;
 	int64_t measured_raw_ns;
 	struct table copies; /* by chunk; the least recently used is first */
@@ -69,6 +78,49 @@ struct cache {
 	uint64_t open[OPEN_MAX]; /* but these were not stored yet */
 	uint32_t open_count;
 };
+
+_Static_assert(READ_BACK_CHUNKS_MAX <= SLICE, "one removal takes them all");
+
+static enum role present_role(const struct cache *cache)
+{
+	const struct objects_deps *objects = cache->deps.objects;
+
+	return members_role(objects->members, runtime_self(objects->rt));
+}
+
+/* --- deleting --- */
+
+static void remove_files(struct work *work)
+{
+	const struct cache *cache = (struct cache *)work;
+
+	for (uint32_t i = 0; i < cache->doomed_count; i++)
+		chunks_delete(cache->deps.chunks, cache->doomed[i]);
+}
+
+static void on_removed(struct work *work)
+{
+	struct cache *cache = (struct cache *)work;
+
+	cache->doomed_count = 0;
+}
+
+/* No removal may run. A file goes with the next start_removal(). */
+static void delete_copy(struct cache *cache, uint64_t chunk)
+{
+	if (chunk & MACHINE_CHUNK_INLINE)
+		packs_delete(cache->deps.packs, chunk);
+	else
+		cache->doomed[cache->doomed_count++] = chunk;
+}
+
+static void start_removal(struct cache *cache)
+{
+	if (cache->doomed_count == 0)
+		return;
+	cache->removal = (struct work){.run = remove_files, .done = on_removed};
+	work_submit(cache->deps.objects->pool, &cache->removal);
+}
 
 /* --- the list of copies --- */
 
@@ -217,6 +269,7 @@ static void begin_listing(struct cache *cache, struct kv *kv)
 		.work = {.run = list_files, .done = on_listed},
 		.chunks = cache->deps.chunks,
 		.step = LISTING_FILES,
+		.begun_raw_ns = clock_raw_ns(),
 	};
 	work_submit(cache->deps.objects->pool, &cache->listing.work);
 }
@@ -226,11 +279,50 @@ static void note_record(void *ctx, uint64_t id)
 	note_file(ctx, id, 0);
 }
 
+/* Drops what the data nodes have confirmed, and asks about the next chunks.
+ * False: an answer is still to come. */
+static bool hand_back(struct cache *cache, struct kv *kv)
+{
+	struct read_back *read_back = &cache->read_back;
+	struct listing *listing = &cache->listing;
+	bool has_room = true;
+
+	if (read_back->is_open || cache->doomed_count > 0)
+		return false;
+	const uint32_t count = read_back_take(read_back);
+
+	for (uint32_t i = 0; i < count; i++) {
+		const uint64_t chunk = read_back->items[i].chunk;
+
+		if (read_back->items[i].is_confirmed) {
+			cache_freed(cache, chunk);
+			delete_copy(cache, chunk);
+		} else {
+			consider(cache, kv, chunk);
+		}
+	}
+	start_removal(cache);
+	for (uint32_t i = 0; i < SLICE && has_room && listing->count > 0; i++) {
+		const uint64_t chunk = listing->files[--listing->count];
+		struct query_chunk known;
+
+		if (query_chunk(kv, chunk, &known) == RFS_ERR_OK &&
+		    known.state == QUERY_CHUNK_USED)
+			has_room = read_back_add(read_back, chunk, &known);
+	}
+	read_back_ask(read_back);
+	return read_back->count == 0;
+}
+
 static void judge_slice(struct cache *cache, struct kv *kv)
 {
 	struct listing *listing = &cache->listing;
+	const bool is_witness = cache->role == ROLE_WITNESS;
 
-	for (uint32_t i = 0; i < SLICE && listing->count > 0; i++)
+	if (is_witness && !hand_back(cache, kv))
+		return;
+	for (uint32_t i = 0; !is_witness && i < SLICE && listing->count > 0;
+	     i++)
 		consider(cache, kv, listing->files[--listing->count]);
 	if (listing->count > 0)
 		return;
@@ -241,6 +333,10 @@ static void judge_slice(struct cache *cache, struct kv *kv)
 		listing->has_all_packs = listing->next_pack == 0;
 		return;
 	}
+	if (is_witness)
+		cache->list_raw_ns = clock_raw_ns() +
+				     MAX(clock_raw_ns() - listing->begun_raw_ns,
+					 WITNESS_PAUSE_NS);
 	free(listing->files);
 	*listing = (struct listing){.step = LISTING_NONE};
 	cache->is_listed = cache->list_raw_ns != 0;
@@ -250,37 +346,20 @@ static void judge_slice(struct cache *cache, struct kv *kv)
 static bool find_copies(struct cache *cache, struct kv *kv)
 {
 	if (cache->listing.step == LISTING_NONE &&
-	    clock_raw_ns() >= cache->list_raw_ns)
+	    clock_raw_ns() >= cache->list_raw_ns &&
+	    (cache->has_store || read_back_is_possible(&cache->read_back)))
 		begin_listing(cache, kv);
 	if (cache->listing.step == LISTING_JUDGED)
 		judge_slice(cache, kv);
-	return follow_objects(cache, kv) || cache->listing.step != LISTING_NONE;
+	return (cache->role == ROLE_DATA && follow_objects(cache, kv)) ||
+	       cache->listing.step != LISTING_NONE;
 }
 
 /* --- eviction --- */
 
-static void remove_files(struct work *work)
-{
-	const struct cache *cache = (struct cache *)work;
-
-	for (uint32_t i = 0; i < cache->doomed_count; i++)
-		chunks_delete(cache->deps.chunks, cache->doomed[i]);
-}
-
-static void on_removed(struct work *work)
-{
-	struct cache *cache = (struct cache *)work;
-
-	cache->doomed_count = 0;
-}
-
 static void evict_copy(struct cache *cache, struct copy *copy)
 {
-	if (copy->chunk & MACHINE_CHUNK_INLINE) {
-		packs_delete(cache->deps.packs, copy->chunk);
-	} else {
-		cache->doomed[cache->doomed_count++] = copy->chunk;
-	}
+	delete_copy(cache, copy->chunk);
 	cache->deps.objects->counters->evicted_bytes += copy->bytes;
 	cache->room.moved_raw_ns = clock_raw_ns();
 	drop_copy(cache, copy);
@@ -333,11 +412,7 @@ static bool evict(struct cache *cache, struct kv *kv)
 			table_move_last(&cache->copies, copy);
 		copy = next;
 	}
-	if (cache->doomed_count > 0) {
-		cache->removal =
-			(struct work){.run = remove_files, .done = on_removed};
-		work_submit(cache->deps.objects->pool, &cache->removal);
-	}
+	start_removal(cache);
 	/* Writers wait for a slow link, instead of getting ENOSPC. */
 	if (store_answers && evidence_is_awaited(cache->evidence))
 		cache->room.moved_raw_ns = clock_raw_ns();
@@ -379,7 +454,8 @@ static void measure(struct cache *cache, uint64_t waiting_bytes)
 	measure_free(cache);
 	room->total_bytes = disk_total_bytes(state_fullest_fd(cache->state));
 	room->leaving_bytes = leaving_packs_bytes(cache);
-	room->cached_max_bytes = config->objects.cache_bytes;
+	room->cached_max_bytes =
+		cache->role == ROLE_WITNESS ? 0 : config->objects.cache_bytes;
 	room->waiting_bytes = waiting_bytes;
 	if (!room_is_crowded(room) || room->moved_raw_ns == 0)
 		room->moved_raw_ns = clock_raw_ns();
@@ -411,8 +487,14 @@ static bool look(struct cache *cache, struct kv *kv)
 
 	if (catalog_load(kv, &catalog) != RFS_ERR_OK)
 		return false;
-	cache->mode = catalog.mode;
-	if (catalog.mode == CATALOG_OFF || meta_load(kv, &meta) != RFS_ERR_OK) {
+	if (cache->role != present_role(cache) ||
+	    cache->has_store != (catalog.mode != CATALOG_OFF))
+		drop_all(cache);
+	cache->role = present_role(cache);
+	cache->has_store = catalog.mode != CATALOG_OFF;
+	cache->mode = cache->role == ROLE_DATA ? catalog.mode : CATALOG_OFF;
+	if ((cache->mode == CATALOG_OFF && cache->role != ROLE_WITNESS) ||
+	    meta_load(kv, &meta) != RFS_ERR_OK) {
 		drop_all(cache);
 		cache->is_listed = true;
 		return false;
@@ -421,7 +503,8 @@ static bool look(struct cache *cache, struct kv *kv)
 	note_uploads(cache, kv);
 	if (state_went_back(cache->state))
 		cache->list_raw_ns = 0;
-	if (!cache->is_caught_up || state_went_back(cache->state))
+	if (!cache->is_caught_up || state_went_back(cache->state) ||
+	    cache->may_drop != (cache->role == ROLE_WITNESS))
 		return false;
 	const bool finds_more = find_copies(cache, kv);
 
@@ -541,6 +624,11 @@ void cache_caught_up(struct cache *cache)
 	cache_tick(cache);
 }
 
+void cache_allow_dropping(struct cache *cache, bool is_allowed)
+{
+	cache->may_drop = is_allowed;
+}
+
 void cache_kept(struct cache *cache, uint64_t chunk)
 {
 	struct kv kv;
@@ -580,7 +668,7 @@ void cache_freed(struct cache *cache, uint64_t chunk)
 
 bool cache_is_in_use(const struct cache *cache)
 {
-	return cache->mode != CATALOG_OFF;
+	return cache->has_store || cache->role == ROLE_WITNESS;
 }
 
 uint64_t cache_bytes(const struct cache *cache)
@@ -594,7 +682,7 @@ bool cache_evictable(const struct cache *cache, struct cache_size *size)
 
 	size->bytes = evicts ? cache->room.cached_bytes : 0;
 	size->files = evicts ? cache->file_count : 0;
-	return cache->is_listed;
+	return cache->is_listed || cache->role == ROLE_WITNESS;
 }
 
 bool cache_is_evicting(const struct cache *cache)
@@ -615,6 +703,9 @@ struct cache *cache_new(const struct cache_deps *deps)
 		return NULL;
 	cache->deps = *deps;
 	cache->state = deps->objects->state;
+	cache->read_back.rt = deps->objects->rt;
+	cache->read_back.members = deps->objects->members;
+	cache->read_back.cluster = deps->cluster;
 	cache->evidence =
 		evidence_new(deps->objects, deps->downloads, deps->cluster);
 	if (cache->evidence == NULL) {

@@ -4,7 +4,10 @@
  * Copies are evicted in the order of their last use, and only if the catalog
  * allows it and some node has just read the chunk back from its object
  * (STORAGE.md E4b). The list of copies is in memory. With the
- * store off, nothing is listed or evicted.
+ * store off, or on a keep-all node, nothing is listed or evicted.
+ *
+ * A witness lists its disk every few seconds, and evicts all that the data
+ * nodes confirm (read_back.h). Only the rest needs the store.
  */
 #ifndef RAFTFS_STORAGED_DATA_CACHE_H
 #define RAFTFS_STORAGED_DATA_CACHE_H
@@ -34,6 +37,8 @@ struct evidence *cache_evidence(const struct cache *cache);
 void cache_tick(struct cache *cache);
 /* The state has caught up: list the copies on this disk again. */
 void cache_caught_up(struct cache *cache);
+/* A witness may evict once a start would know that it has been one (N5). */
+void cache_allow_dropping(struct cache *cache, bool is_allowed);
 /* A chunk was written to this disk. It reads the state. */
 void cache_kept(struct cache *cache, uint64_t chunk);
 
@@ -45,7 +50,8 @@ void cache_downloaded(struct cache *cache, uint64_t chunk, uint64_t object);
 /* As state_events.freed: chunk_gc.h deletes that copy. */
 void cache_freed(struct cache *cache, uint64_t chunk);
 
-/* False: the store is off. It may be a second late. */
+/* False: the store is off, and this node is no witness, so a read rarely needs
+ * another host. It may be a second late. */
 bool cache_is_in_use(const struct cache *cache);
 uint64_t cache_bytes(const struct cache *cache);
 
@@ -70,7 +76,7 @@ bool cache_awaits_upload(const struct cache *cache);
 /* May a writer's data travel in the log? There it cannot wait for room, and
  * takes space twice. */
 bool cache_admits_logged(struct cache *cache);
-/* May a fetched chunk go there? Always true while the store is off. */
+/* May a fetched chunk go there? Always true if none is evicted to a store. */
 bool cache_has_room(struct cache *cache);
 
 #endif

@@ -19,7 +19,7 @@
 static bool majority_says(const struct chunk_poll *poll, size_t at,
 			  bool or_durable)
 {
-	uint32_t set = 0;
+	uint32_t set = or_durable ? members_excused(poll->members) : 0;
 
 	for (uint32_t i = 0; i < poll->members->count; i++) {
 		const struct chunk_poll_facts *facts = &poll->answers[i].facts;

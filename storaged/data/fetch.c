@@ -62,6 +62,8 @@
 #define TEDIOUS_NS (5 * NS_PER_SEC)
 /* A peer that uploads needs its link, so others are preferred by this time. */
 #define PUSHING_NS (300 * NS_PER_MS)
+/* A witness has few chunks and often a thin link. */
+#define WITNESS_NS (2 * NS_PER_SEC)
 /* With a copy in the store, a peer may be silent for so long, */
 #define HASTE_SEC	 0.2
 #define HASTE_WAIT_NS	 (500 * NS_PER_MS) /* or be expected to take so long */
@@ -155,7 +157,7 @@ struct fetch {
 	struct job *waiting;
 	struct job *spare; /* the oldest first */
 	uint32_t active;   /* SEEKING or WRITING */
-	uint32_t cold;	   /* of those: in the store, and need not be kept */
+	uint32_t cold;	   /* of those: this node need not keep them */
 	uint64_t ahead_bytes;
 	uint64_t behind_bytes;
 	uint64_t spare_bytes;
@@ -189,6 +191,12 @@ static void set_turn(struct job *job, double after_sec)
 	ev_timer_stop(loop, &job->turn);
 	ev_timer_set(&job->turn, after_sec, 0.);
 	ev_timer_start(loop, &job->turn);
+}
+
+static bool is_witness(const struct fetch *fetch)
+{
+	return members_is_witness(fetch->deps.members,
+				  runtime_self(fetch->deps.rt));
 }
 
 static void set_cold(struct job *job, bool is_cold)
@@ -363,6 +371,8 @@ static bool is_worth_writing(const struct job *job)
 
 	if (job->must_keep)
 		return true;
+	if (is_witness(fetch))
+		return false;
 	if (job->is_cold && (fetch->behind_bytes >= BEHIND_MAX_BYTES ||
 			     fetch->deps.rt->config->objects.cache_bytes == 0))
 		return false;
@@ -577,7 +587,9 @@ static int64_t peer_wait_ns(const struct job *job, uint32_t node)
 	const struct link *link = links_find(cluster_links(cluster), node);
 
 	return flow_window_wait_ns(window, job->bytes, clock_raw_ns()) +
-	       (link_is_pushing(link) ? PUSHING_NS : 0);
+	       (link_is_pushing(link) ? PUSHING_NS : 0) +
+	       (members_is_witness(job->fetch->deps.members, node) ? WITNESS_NS
+								   : 0);
 }
 
 /* The quickest peer that was not asked in this way, and is expected within
@@ -691,6 +703,8 @@ static bool all_are_bad(const struct job *job)
 static bool locate(struct job *job)
 {
 	job->is_located = true;
+	if (is_witness(job->fetch))
+		set_cold(job, !job->must_keep);
 	if (!download_locate(job->fetch->deps.downloads, &job->download))
 		return false;
 	job->store = STORE_UNASKED;

@@ -2,8 +2,8 @@
  *
  * A copy is judged by the hash in the replicated state, never by the sender's
  * word. Without an object store, a sound one is stored here before it is handed
- * on. With one, only fetch_to_keep() promises that. The bad-chunk list learns
- * each outcome.
+ * on. With one, or on a witness, only fetch_to_keep() promises that. The
+ * bad-chunk list learns each outcome.
  */
 #ifndef RAFTFS_STORAGED_DATA_FETCH_H
 #define RAFTFS_STORAGED_DATA_FETCH_H

@@ -26,19 +26,14 @@ struct group_sync {
 };
 
 /* The members may have changed since the question. */
-static bool is_on_majority(const struct group_sync *sync, uint32_t piece)
+static bool is_on_majority(const struct group_sync *sync, uint32_t piece,
+			   uint32_t holders)
 {
 	const struct members *members = sync->deps->members;
-	uint32_t holders = 0;
 
-	for (uint32_t i = 0; i < CONFIG_NODES_MAX; i++) {
-		const struct answer *answer = &sync->answers[i];
-		const struct member *member =
-			members_find(members, answer->node);
-
-		if (member && answer->durable >> piece & 1)
-			holders |= UINT32_C(1) << (member - members->list);
-	}
+	for (uint32_t i = 0; i < CONFIG_NODES_MAX; i++)
+		if (sync->answers[i].durable >> piece & 1)
+			holders |= members_bit(members, sync->answers[i].node);
 	return members_decide(members, holders);
 }
 
@@ -46,10 +41,12 @@ void group_sync_end(struct group_sync *sync)
 {
 	staging_synced *done = sync->done;
 	void *ctx = sync->ctx;
+	/* They count only now, when no better answer will come (N6). */
+	const uint32_t excused = members_excused(sync->deps->members);
 	uint64_t stored = 0;
 
 	for (uint32_t i = 0; i < sync->piece_count; i++)
-		stored |= (uint64_t)is_on_majority(sync, i) << i;
+		stored |= (uint64_t)is_on_majority(sync, i, excused) << i;
 	ev_timer_stop(sync->deps->rt->loop, &sync->end);
 	sync->done = NULL;
 	if (sync->outstanding == 0)
@@ -74,7 +71,7 @@ static void end_after(struct group_sync *sync, double seconds)
 static bool is_decided(const struct group_sync *sync)
 {
 	for (uint32_t i = 0; i < sync->piece_count; i++)
-		if (sync->awaits_own_disk || !is_on_majority(sync, i))
+		if (sync->awaits_own_disk || !is_on_majority(sync, i, 0))
 			return sync->outstanding == 0;
 	return true;
 }

@@ -16,6 +16,8 @@
 #define TURN_SEC	  0.1
 #define WAITING_MAX_BYTES (96 * MIB) /* for one peer; more than a stream */
 #define PREVIEWS_MAX	  8u
+#define SILENT_NS	  NS_PER_SEC	   /* nothing arrives at a peer, */
+#define UNANSWERED_NS	  (3 * NS_PER_SEC) /* or it stores nothing */
 #define PREVIEW_IDLE_NS	  (2 * NS_PER_SEC)
 
 static const struct flow_window_limits window_limits = {
@@ -37,6 +39,7 @@ struct receiver {
 	uint64_t waiting_bytes; /* in either queue */
 	uint64_t owed_bytes;	/* sent, and not answered */
 	int64_t moved_raw_ns;
+	int64_t awaited_raw_ns; /* since then it owes its next answer */
 };
 
 /* One chunk for the nodes of one route. */
@@ -57,6 +60,7 @@ struct parcel {
 
 struct spread {
 	const struct runtime *rt;
+	const struct members *members;
 	struct cluster *cluster;
 	struct chain chain;
 	struct queue chained;
@@ -123,6 +127,8 @@ static void answer(struct parcel *parcel, uint32_t place, enum rfs_err err,
 	    parcel->route.count > 1)
 		parcel->spread->chained_bytes += parcel->order.chunk.bytes;
 	receiver->owed_bytes -= parcel->order.chunk.bytes;
+	if (err != RFS_ERR_CLOSED)
+		receiver->awaited_raw_ns = clock_raw_ns();
 	parcel->order.answered(parcel->order.ctx, receiver->node, err, sha256);
 }
 
@@ -249,8 +255,13 @@ static void send_rest(struct parcel *parcel)
 	send_slices(parcel, bytes);
 	parcel->under_way = parcel->unanswered =
 		(1u << parcel->route.count) - 1;
-	for (uint32_t i = 0; i < parcel->route.count; i++)
-		receiver_at(parcel, i)->owed_bytes += bytes;
+	for (uint32_t i = 0; i < parcel->route.count; i++) {
+		struct receiver *receiver = receiver_at(parcel, i);
+
+		if (receiver->owed_bytes == 0)
+			receiver->awaited_raw_ns = clock_raw_ns();
+		receiver->owed_bytes += bytes;
+	}
 	flow_window_begin(&parcel->queue->window, bytes, parcel->sent_raw_ns);
 }
 
@@ -320,7 +331,8 @@ static struct chain_route fitting_peers(struct spread *spread)
 
 	for (uint32_t i = 0; i < CHAIN_NODES_MAX && (link = links_at(links, i));
 	     i++)
-		if (fits_chain(spread, link->node.id))
+		if (fits_chain(spread, link->node.id) &&
+		    !members_is_witness(spread->members, link->node.id))
 			route.nodes[route.count++] = link->node.id;
 	return route;
 }
@@ -552,6 +564,19 @@ int64_t spread_moved_ns(struct spread *spread, uint32_t node)
 		   receiver_of(spread, node)->moved_raw_ns);
 }
 
+bool spread_keeps_up(struct spread *spread, uint32_t node)
+{
+	const struct receiver *receiver = receiver_of(spread, node);
+	const int64_t now_ns = clock_raw_ns();
+	const int64_t moved_ns =
+		MAX(spread_moved_ns(spread, node), receiver->awaited_raw_ns);
+
+	return cluster_puts(spread->cluster, node) &&
+	       (receiver->owed_bytes == 0 ||
+		(now_ns - moved_ns < SILENT_NS &&
+		 now_ns - receiver->awaited_raw_ns < UNANSWERED_NS));
+}
+
 void spread_note_rival(struct spread *spread, uint32_t bytes)
 {
 	if (spread->chained.window.flight_bytes > 0)
@@ -575,13 +600,16 @@ uint32_t spread_proven_peer(struct spread *spread)
 	return 0;
 }
 
-struct spread *spread_new(const struct runtime *rt, struct cluster *cluster)
+struct spread *spread_new(const struct runtime *rt,
+			  const struct members *members,
+			  struct cluster *cluster)
 {
 	struct spread *spread = calloc(1, sizeof(*spread));
 
 	if (!spread)
 		return NULL;
 	spread->rt = rt;
+	spread->members = members;
 	spread->cluster = cluster;
 	flow_window_init(&spread->chained.window, &window_limits);
 	ev_init(&spread->turn, on_turn);

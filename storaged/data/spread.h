@@ -9,6 +9,7 @@
 #define RAFTFS_STORAGED_DATA_SPREAD_H
 
 #include "storaged/peer/cluster.h"
+#include "storaged/peer/members.h"
 #include "storaged/peer/put_lane.h"
 
 struct spread;
@@ -29,7 +30,9 @@ struct spread_order {
 };
 
 /* NULL: out of memory. */
-struct spread *spread_new(const struct runtime *rt, struct cluster *cluster);
+struct spread *spread_new(const struct runtime *rt,
+			  const struct members *members,
+			  struct cluster *cluster);
 /* After cluster_stop_asking(). Waiting copies end with CLOSED. */
 void spread_free(struct spread *spread);
 
@@ -49,6 +52,10 @@ void spread_preview(struct spread *spread, const struct loan *data,
 /* When data for that peer has last made progress; 0: never, or it is not
  * connected. */
 int64_t spread_moved_ns(struct spread *spread, uint32_t node);
+
+/* False: that peer is not connected, or has left its chunks unanswered for
+ * seconds. */
+bool spread_keeps_up(struct spread *spread, uint32_t node);
 
 /* A chunk of another uploader arrives at this node. */
 void spread_note_rival(struct spread *spread, uint32_t bytes);

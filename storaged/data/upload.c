@@ -33,12 +33,14 @@
 #define LINGER_NS	 (500 * NS_PER_MS)
 #define MOVING_NS	 (500 * NS_PER_MS) /* since the last progress of a lane */
 #define MOVING_SENDS_MAX 4u /* more repetitions of a copy are no progress */
+#define WELL_SENDS_MAX	 2u /* a node that needs more is not well */
 
 enum copy_state {
 	COPY_NONE = 0, /* to be sent */
 	COPY_SENT,
 	COPY_DURABLE, /* with the hash in `sha256` */
 	COPY_REFUSED, /* for good */
+	COPY_EXCUSED, /* it counts, and does not exist (N6) */
 };
 
 struct copy {
@@ -49,6 +51,7 @@ struct copy {
 	uint32_t busy_count;
 	uint32_t send_count;
 	int64_t not_before_raw_ns;
+	bool is_called; /* a witness is to have this copy */
 };
 
 struct piece {
@@ -149,14 +152,27 @@ static struct copy *copy_of(struct piece *piece, uint32_t node)
  * until then, so writers must not get ahead of that disk. */
 static bool is_durable(const struct piece *piece, const struct copy *copy)
 {
-	return piece->tried_here && copy->state == COPY_DURABLE &&
-	       memcmp(copy->sha256, piece->head.sha256, HASH_BYTES) == 0;
+	return piece->tried_here &&
+	       (copy->state == COPY_EXCUSED ||
+		(copy->state == COPY_DURABLE &&
+		 memcmp(copy->sha256, piece->head.sha256, HASH_BYTES) == 0));
 }
 
-/* Is it durable on enough nodes; may it still become so? *why: if not. */
+static bool has_full_witness(struct piece *piece)
+{
+	for (uint32_t i = 0; i < CONFIG_NODES_MAX; i++)
+		if (piece->copies[i].is_called &&
+		    piece->copies[i].err == RFS_ERR_NOSPC)
+			return true;
+	return false;
+}
+
+/* Is it durable on enough nodes; may it still become so? *why: if not. With a
+ * full witness, writers do not wait for the end of an outage. */
 static bool is_stored(struct piece *piece, bool *hopeful, enum rfs_err *why)
 {
-	const struct members *members = piece->upload->deps->members;
+	const struct upload_deps *deps = piece->upload->deps;
+	const struct members *members = deps->members;
 	uint32_t durable = 0;
 	uint32_t open = 0;
 
@@ -172,6 +188,9 @@ static bool is_stored(struct piece *piece, bool *hopeful, enum rfs_err *why)
 		if (copy && is_durable(piece, copy))
 			durable |= UINT32_C(1) << i;
 	}
+	if (has_full_witness(piece))
+		open &= durable | cluster_connected(deps->cluster) |
+			members_bit(members, runtime_self(deps->rt));
 	*hopeful = members_decide(members, open);
 	return members_decide(members, durable);
 }
@@ -295,6 +314,62 @@ static void store_here(struct piece *piece, struct copy *copy)
 	putqueue_add(upload->deps->putqueue, &piece->put);
 }
 
+/* --- witnesses --- */
+
+/* The node has the piece, or should have it soon. */
+static bool is_well(struct piece *piece, const struct copy *copy)
+{
+	struct upload *upload = piece->upload;
+
+	if (copy->state == COPY_DURABLE)
+		return memcmp(copy->sha256, piece->head.sha256, HASH_BYTES) ==
+		       0;
+	if (copy->state == COPY_EXCUSED || copy->state == COPY_REFUSED)
+		return copy->state == COPY_EXCUSED;
+	return copy->node == runtime_self(upload->deps->rt) ||
+	       (copy->send_count <= WELL_SENDS_MAX &&
+		spread_keeps_up(upload->uploads->spread, copy->node));
+}
+
+static bool is_left_out(const struct piece *piece, const struct copy *copy)
+{
+	return !copy->is_called &&
+	       members_is_witness(piece->upload->deps->members, copy->node);
+}
+
+/* Calls one witness after the other, until a majority is well. */
+static void call_witnesses(struct piece *piece)
+{
+	const struct members *members = piece->upload->deps->members;
+	struct copy *copies[CONFIG_NODES_MAX];
+	uint32_t well = 0;
+
+	for (uint32_t i = 0; i < members->count; i++) {
+		copies[i] = copy_of(piece, members->list[i].node.id);
+		if (copies[i] && !is_left_out(piece, copies[i]) &&
+		    is_well(piece, copies[i]))
+			well |= UINT32_C(1) << i;
+	}
+	for (uint32_t i = 0; i < members->count; i++) {
+		const struct member *member = &members->list[i];
+		struct copy *copy = copies[i];
+
+		if (members_decide(members, well) &&
+		    !piece->upload->mode.is_repeated)
+			return;
+		if (!copy || !is_left_out(piece, copy) ||
+		    !(member->voter || member->voter_before))
+			continue;
+		copy->is_called = true;
+		if (member->node.is_excused && copy->state == COPY_NONE)
+			copy->state = COPY_EXCUSED;
+		if (is_well(piece, copy))
+			well |= UINT32_C(1) << i;
+	}
+}
+
+/* --- sending --- */
+
 static void send_copies(struct piece *piece)
 {
 	const struct upload_deps *deps = piece->upload->deps;
@@ -303,7 +378,12 @@ static void send_copies(struct piece *piece)
 		members_find(deps->members, self) ? copy_of(piece, self) : NULL;
 	struct chain_route peers = {.count = 0};
 
-	if (own && own->state == COPY_NONE)
+	if (members_witnesses(deps->members) != 0)
+		call_witnesses(piece);
+	if (own && own->state != COPY_SENT &&
+	    (own->state == COPY_EXCUSED || is_left_out(piece, own)))
+		piece->tried_here = true;
+	else if (own && own->state == COPY_NONE)
 		store_here(piece, own);
 	if (own && own->state == COPY_NONE && !piece->tried_here)
 		return;
@@ -312,6 +392,7 @@ static void send_copies(struct piece *piece)
 		struct copy *copy = copy_of(piece, node);
 
 		if (!copy || copy->state != COPY_NONE ||
+		    is_left_out(piece, copy) ||
 		    clock_raw_ns() < copy->not_before_raw_ns ||
 		    !spread_accepts(piece->upload->uploads->spread, node))
 			continue;
@@ -382,6 +463,7 @@ static bool is_on_its_way(struct piece *piece, int64_t now_ns)
 		if (copy && is_durable(piece, copy))
 			durable |= UINT32_C(1) << i;
 		else if (copy && moved_ns != 0 && copy->state <= COPY_SENT &&
+			 !is_left_out(piece, copy) &&
 			 copy->send_count <= MOVING_SENDS_MAX &&
 			 now_ns - moved_ns < MOVING_NS)
 			moving |= UINT32_C(1) << i;
@@ -407,6 +489,16 @@ static void follow_progress(struct upload *upload, int64_t now_ns)
 				upload->pieces[i].chunk);
 }
 
+static enum rfs_err why_late(struct upload *upload)
+{
+	if (upload->crowded_raw_ns != 0)
+		return RFS_ERR_BUSY;
+	for (uint32_t i = 0; i < upload->piece_count; i++)
+		if (has_full_witness(&upload->pieces[i]))
+			return RFS_ERR_NOSPC;
+	return RFS_ERR_NO_QUORUM;
+}
+
 static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
 {
 	struct upload *upload = timer->data;
@@ -420,8 +512,7 @@ static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
 			    upload->since_raw_ns + SLOWED_PATIENCE_NS);
 	follow_progress(upload, now_ns);
 	if (now_ns > upload->until_raw_ns) {
-		end_upload(upload, upload->crowded_raw_ns ? RFS_ERR_BUSY
-							  : RFS_ERR_NO_QUORUM);
+		end_upload(upload, why_late(upload));
 		maybe_free(upload);
 		return;
 	}
@@ -553,7 +644,7 @@ struct uploads *uploads_new(const struct upload_deps *deps)
 		return NULL;
 	uploads->deps = *deps;
 	heads_init(&uploads->heads, deps->rt->loop, deps->pool);
-	uploads->spread = spread_new(deps->rt, deps->cluster);
+	uploads->spread = spread_new(deps->rt, deps->members, deps->cluster);
 	if (uploads->spread)
 		return uploads;
 	free(uploads);

@@ -4,7 +4,7 @@
  * makes the head of each piece, with its hash and block sums. This node and
  * every peer (spread.h) then check the data against that head and store it.
  * Done when every piece is durable with that hash on a majority (STORAGE.md
- * F1).
+ * F1). A witness gets a piece only if the data nodes fail to be that (N2).
  */
 #ifndef RAFTFS_STORAGED_DATA_UPLOAD_H
 #define RAFTFS_STORAGED_DATA_UPLOAD_H
@@ -56,6 +56,7 @@ struct upload_mode {
 	bool stages;
 	bool is_followed; /* by another upload, for which that sync waits */
 	bool is_accepted; /* write(2) has returned, so a refusal is a loss */
+	bool is_repeated; /* a sync of this data has failed on some node */
 };
 
 /* offset is where in the file the data goes. bytes from 1 to

@@ -47,7 +47,7 @@ void handover_tick(struct handover *handover, bool leads)
 	for (uint32_t i = 0; i < members->count; i++) {
 		const struct member *member = &members->list[i];
 
-		if (member->voter &&
+		if (member->voter && member->node.role != ROLE_WITNESS &&
 		    cluster_is_connected(handover->cluster, member->node.id))
 			voters[count++] = member->node.id;
 	}

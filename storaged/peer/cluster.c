@@ -375,6 +375,17 @@ static void on_request(struct inbound *in, const struct frame *frame)
 
 /* --- members --- */
 
+uint32_t cluster_connected(const struct cluster *cluster)
+{
+	const struct members *members = cluster->deps.members;
+	uint32_t set = 0;
+
+	for (uint32_t i = 0; i < members->count; i++)
+		if (cluster_is_connected(cluster, members->list[i].node.id))
+			set |= UINT32_C(1) << i;
+	return set;
+}
+
 void cluster_set_members(struct cluster *cluster, const struct members *members)
 {
 	const struct cluster_deps *deps = &cluster->deps;
@@ -577,6 +588,20 @@ enum rfs_err cluster_get_evidence(struct cluster *cluster, uint32_t node,
 
 	get.evidence.data = (uint8_t *)asked.data;
 	get.evidence.len = asked.bytes;
+	return ask(cluster, node, FRAME_STORE_CHUNK_GET, &get.base, &get.id,
+		   &question);
+}
+
+enum rfs_err cluster_get_read_back(struct cluster *cluster, uint32_t node,
+				   struct bytes asked, cluster_get_done *done,
+				   void *ctx)
+{
+	DistributedFs__ChunkGet get = DISTRIBUTED_FS__CHUNK_GET__INIT;
+	const struct question question = {
+		.get_done = done, .ctx = ctx, .is_small = true};
+
+	get.read_back.data = (uint8_t *)asked.data;
+	get.read_back.len = asked.bytes;
 	return ask(cluster, node, FRAME_STORE_CHUNK_GET, &get.base, &get.id,
 		   &question);
 }

@@ -83,6 +83,9 @@ enum rfs_err cluster_ask_status(struct link *link,
 void cluster_tell_silent(const struct cluster *cluster, char *text,
 			 size_t size);
 
+/* The connected peers, as a set of members.h. */
+uint32_t cluster_connected(const struct cluster *cluster);
+
 /* In all of these: OK means the question was sent and the callback will be
  * called, once, from the loop; err CLOSED there: no answer came. CLOSED, FULL:
  * nothing was sent and nothing will be called. */
@@ -123,6 +126,11 @@ RFS_MUST_USE enum rfs_err cluster_get_object(struct cluster *cluster,
 RFS_MUST_USE enum rfs_err
 cluster_get_evidence(struct cluster *cluster, uint32_t node, struct bytes asked,
 		     cluster_get_done *done, void *ctx);
+
+/* The same for a question of data/read_back.h. */
+RFS_MUST_USE enum rfs_err
+cluster_get_read_back(struct cluster *cluster, uint32_t node,
+		      struct bytes asked, cluster_get_done *done, void *ctx);
 
 /* Have it send its status, which is borrowed for the call; NULL: none came. */
 typedef void cluster_report_done(void *ctx,

@@ -50,6 +50,55 @@ const struct member *members_find(const struct members *members, uint32_t id)
 	return NULL;
 }
 
+uint32_t members_bit(const struct members *members, uint32_t id)
+{
+	const struct member *member = members_find(members, id);
+
+	return member ? UINT32_C(1) << (member - members->list) : 0;
+}
+
+enum role members_role(const struct members *members, uint32_t id)
+{
+	const struct member *member = members_find(members, id);
+
+	return member ? member->node.role : ROLE_DATA;
+}
+
+bool members_is_witness(const struct members *members, uint32_t id)
+{
+	return members_role(members, id) == ROLE_WITNESS;
+}
+
+uint32_t members_witnesses(const struct members *members)
+{
+	uint32_t set = 0;
+
+	for (uint32_t i = 0; i < members->count; i++)
+		if (members->list[i].node.role == ROLE_WITNESS)
+			set |= UINT32_C(1) << i;
+	return set;
+}
+
+uint32_t members_excused(const struct members *members)
+{
+	uint32_t set = 0;
+
+	for (uint32_t i = 0; i < members->count; i++)
+		if (members->list[i].node.is_excused)
+			set |= UINT32_C(1) << i;
+	return set;
+}
+
+uint32_t members_data_voters(const struct members *members)
+{
+	uint32_t set = 0;
+
+	for (uint32_t i = 0; i < members->count; i++)
+		if (members->list[i].voter || members->list[i].voter_before)
+			set |= UINT32_C(1) << i;
+	return set & ~members_witnesses(members);
+}
+
 bool members_decide(const struct members *members, uint32_t set)
 {
 	uint32_t voters = 0;

@@ -4,7 +4,7 @@
  * It begins as the configuration's nodes, all of them voters; from the first
  * LocalMembers on it is what raftd says. A chunk counts as stored when a
  * majority of the voters has it, while two sets rule jointly a majority of each
- * (STORAGE.md F1). A learner is sent everything and never counts.
+ * (STORAGE.md F1). A learner never counts.
  */
 #ifndef RAFTFS_STORAGED_PEER_MEMBERS_H
 #define RAFTFS_STORAGED_PEER_MEMBERS_H
@@ -43,5 +43,17 @@ const struct member *members_find(const struct members *members, uint32_t id);
 
 /* Are those in `set` (a bit for each place in the list) enough to decide? */
 bool members_decide(const struct members *members, uint32_t set);
+
+/* The set of one node; empty if it is no member. */
+uint32_t members_bit(const struct members *members, uint32_t id);
+
+/* A node that is no member has ROLE_DATA. */
+enum role members_role(const struct members *members, uint32_t id);
+bool members_is_witness(const struct members *members, uint32_t id);
+
+/* These return sets. The voters are those of both sets. */
+uint32_t members_witnesses(const struct members *members);
+uint32_t members_excused(const struct members *members);
+uint32_t members_data_voters(const struct members *members);
 
 #endif

@@ -81,6 +81,7 @@ struct request {
 	uint64_t held_bytes;	 /* counted in the user's share: admission.h */
 	struct command *command; /* owned; changes only */
 	uint32_t tries;
+	bool sync_failed;	    /* its data was staged before, in vain */
 	struct streamed *streamed;  /* server/write_groups.h; or NULL */
 	int64_t waits_since_raw_ns; /* 0: its command never had to wait */
 	/* For core/copies/log_limit.h; 0: not measured. */

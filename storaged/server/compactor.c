@@ -189,6 +189,8 @@ static enum waste_need least_need(struct compactor *c)
 		if (nodes[i].answers && !nodes[i].disk_full)
 			open |= UINT32_C(1) << i;
 	}
+	/* In an outage, copies would take the room of a witness. */
+	open &= ~members_witnesses(deps->members);
 	return afford_least(nodes, deps->members->count,
 			    members_decide(deps->members, open), reserve_bytes);
 }
@@ -437,6 +439,7 @@ void compactor_tick(struct compactor *c)
 	uint64_t term = 0;
 
 	c->leads = !c->stopped &&
+		   !members_is_witness(deps->members, runtime_self(deps->rt)) &&
 		   runtime_leader(deps->rt, &term) == runtime_self(deps->rt);
 	const bool is_limited = allow(c) >= WASTE_HOLLOW;
 

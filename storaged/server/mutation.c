@@ -432,6 +432,7 @@ static void upload_data(struct request *request, uint64_t offset)
 		.stages = request->streamed != NULL,
 		.is_followed = has_flag(request, STORE) && asked->may_wait,
 		.is_accepted = asked->accepted,
+		.is_repeated = request->sync_failed,
 	};
 	struct upload *upload = upload_start(deps_of(request)->uploads, offset,
 					     asked->data.data, asked->data.len,
@@ -471,6 +472,7 @@ static void on_streamed(struct request *request, enum rfs_err err)
 		return;
 	}
 	waste_pieces(request);
+	request->sync_failed = true;
 	if (err == RFS_ERR_NOT_STORED)
 		place_content(request);
 	else
@@ -573,7 +575,8 @@ static void name_stored(struct request *request)
 }
 
 /* False: the data must be stored as chunks. With inline_max = 0 the
- * administrator keeps file data out of the log. */
+ * administrator keeps file data out of the log. So does a witness, which would
+ * have to receive it. */
 static bool put_into_log(struct request *request)
 {
 	struct mutations *mutations = request->owner;
@@ -585,7 +588,7 @@ static bool put_into_log(struct request *request)
 	if (cluster_version(deps->cluster) < COMMAND_VERSION_SLICES ||
 	    !op_has_version(command->op, COMMAND_VERSION_SLICES) ||
 	    deps->rt->config->storage.inline_max_bytes == 0 ||
-	    lacks_room(deps) ||
+	    members_witnesses(deps->members) != 0 || lacks_room(deps) ||
 	    !log_limit_take(&mutations->log_limit, data->len))
 		return false;
 	request->slice_hashes = calloc(hash_count, HASH_BYTES);

@@ -27,6 +27,8 @@ static void on_report(void *ctx, const DistributedFs__StorageStatus *status)
 				     : 0;
 	report->unused_bytes =
 		status->lacks_inodes ? UINT64_MAX : status->free_bytes;
+	report->capacity_bytes = status->capacity_bytes;
+	report->available_bytes = status->available_bytes;
 	if (status->disk_full)
 		report->lack_bytes = UINT64_MAX;
 }
@@ -52,7 +54,7 @@ void peer_space_ask(struct peer_space *space)
 
 static bool is_enough(const struct peer_space *space, uint64_t lack_bytes)
 {
-	uint32_t set = 0;
+	uint32_t set = members_excused(space->members);
 
 	for (uint32_t i = 0; i < space->members->count; i++) {
 		const uint32_t node = space->members->list[i].node.id;
@@ -83,7 +85,7 @@ static void refresh(struct peer_space *space)
 /* A bit for each place among the members. */
 static uint32_t peers_with_room(const struct peer_space *space, uint64_t bytes)
 {
-	uint32_t set = 0;
+	uint32_t set = members_excused(space->members);
 
 	for (uint32_t i = 0; i < space->members->count; i++)
 		if (cluster_is_connected(space->cluster,
@@ -106,6 +108,7 @@ void peer_space_tick(struct peer_space *space, bool is_full, bool leads)
 		members_decide(space->members, peers_with_room(space, 0));
 
 	if (is_full || has_full_peer(space) ||
+	    members_is_witness(space->members, runtime_self(space->rt)) ||
 	    clock_raw_ns() - space->asked_raw_ns >= ASK_IDLE_NS)
 		peer_space_ask(space);
 	space->is_majority_full = is_full && !have_room;
@@ -140,6 +143,29 @@ bool peer_space_is_short(struct peer_space *space, uint64_t bytes,
 	}
 	return !members_decide(space->members, set) &&
 	       is_enough(space, UINT64_MAX);
+}
+
+bool peer_space_of_data_nodes(const struct peer_space *space,
+			      uint64_t *capacity_bytes,
+			      uint64_t *available_bytes)
+{
+	const uint32_t nodes = members_data_voters(space->members) &
+			       cluster_connected(space->cluster);
+	const struct peer_space_report *least = NULL;
+
+	for (uint32_t i = 0; i < space->members->count; i++) {
+		const struct peer_space_report *report = &space->reports[i];
+
+		if (nodes >> i & 1 && report->capacity_bytes != 0 &&
+		    (!least ||
+		     report->available_bytes < least->available_bytes))
+			least = report;
+	}
+	if (!least)
+		return false;
+	*capacity_bytes = least->capacity_bytes;
+	*available_bytes = least->available_bytes;
+	return true;
 }
 
 /* Without a majority, data waits and is not refused. */

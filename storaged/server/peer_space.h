@@ -1,6 +1,7 @@
 /* How much data a majority of the disks can still take, as far as this node
  * knows. All nodes store the same data. So it is enough to know how much less a
- * peer has free than this node, which changes slowly. */
+ * peer has free than this node, which changes slowly. That also holds for a
+ * witness whenever it is needed. An excused one counts as having room. */
 #ifndef RAFTFS_STORAGED_SERVER_PEER_SPACE_H
 #define RAFTFS_STORAGED_SERVER_PEER_SPACE_H
 
@@ -24,6 +25,7 @@ struct peer_space {
 		bool is_asked;
 		uint64_t lack_bytes; /* UINT64_MAX: its disk is full */
 		uint64_t unused_bytes;
+		uint64_t capacity_bytes, available_bytes; /* 0 without roles */
 	} reports[CONFIG_NODES_MAX]; /* by the place among the members */
 };
 
@@ -41,6 +43,12 @@ bool peer_space_is_short(struct peer_space *space, uint64_t bytes,
 
 /* A connected majority without this node is not full, and has so much free. */
 bool peer_space_others_have_room(struct peer_space *space, uint64_t bytes);
+
+/* For a witness: the space of the connected data node with the least room.
+ * False: none has reported. */
+bool peer_space_of_data_nodes(const struct peer_space *space,
+			      uint64_t *capacity_bytes,
+			      uint64_t *available_bytes);
 
 /* Once a second: the report of a full disk must not outlast it. A full leader
  * hands over if a majority without it has room, before its log stops. */

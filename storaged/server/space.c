@@ -9,6 +9,7 @@
 #include "storaged/core/record/shown.h"
 #include "storaged/data/cache.h"
 #include "storaged/data/upload.h"
+#include "storaged/peer/members.h"
 #include "storaged/store/chunks.h"
 #include "storaged/store/disk.h"
 #include "storaged/store/state.h"
@@ -35,7 +36,12 @@ static uint64_t local_free_bytes(const struct space_deps *deps)
 	return free_bytes_at(deps, state_fullest_fd(deps->state));
 }
 
-struct space space_now(const struct space_deps *deps, struct kv *kv)
+static enum role own_role(const struct space_deps *deps)
+{
+	return members_role(deps->peers->members, runtime_self(deps->rt));
+}
+
+struct space space_of_node(const struct space_deps *deps, struct kv *kv)
 {
 	uint64_t free_bytes =
 		local_free_bytes(deps) > 0
@@ -44,7 +50,8 @@ struct space space_now(const struct space_deps *deps, struct kv *kv)
 	struct catalog catalog;
 	struct meta meta;
 
-	if (catalog_load(kv, &catalog) != RFS_ERR_OK ||
+	if (own_role(deps) != ROLE_DATA ||
+	    catalog_load(kv, &catalog) != RFS_ERR_OK ||
 	    catalog.mode != CATALOG_ON || meta_load(kv, &meta) != RFS_ERR_OK)
 		return (struct space){
 			disk_total_bytes(chunks_dir_fd(deps->chunks)),
@@ -53,6 +60,17 @@ struct space space_now(const struct space_deps *deps, struct kv *kv)
 	    cache_admit(deps->cache, 0) != ROOM_NO)
 		free_bytes = STORE_FREE_BYTES;
 	return (struct space){meta.chunk_bytes + free_bytes, free_bytes};
+}
+
+struct space space_now(const struct space_deps *deps, struct kv *kv)
+{
+	struct space space;
+
+	if (own_role(deps) == ROLE_WITNESS &&
+	    peer_space_of_data_nodes(deps->peers, &space.total_bytes,
+				     &space.free_bytes))
+		return space;
+	return space_of_node(deps, kv);
 }
 
 /* Bytes of the range without data. Less than that, if there are many extents:

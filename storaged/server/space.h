@@ -29,7 +29,10 @@ struct space {
 
 /* Of this node's disk for chunks, until the node counts as full. With the
  * object store on, all file data counts as used, and a PiB as free while the
- * store takes data. */
+ * store takes data; but only in ROLE_DATA. */
+struct space space_of_node(const struct space_deps *deps, struct kv *kv);
+
+/* The same, but a witness shows the space of the data nodes. */
 struct space space_now(const struct space_deps *deps, struct kv *kv);
 
 /* Is there room now for the data that a FALLOCATE is made for? It reserves

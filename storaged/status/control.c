@@ -36,6 +36,7 @@
 #include "storaged/status/schedulestatus.h"
 #include "storaged/data/chunk_gc.h"
 #include "storaged/server/serve.h"
+#include "storaged/server/space.h"
 #include "storaged/auth/user_limits.h"
 #include "storaged/data/chunk_disk.h"
 #include "storaged/store/chunks.h"
@@ -63,6 +64,34 @@ static void fill_peers(const struct control_peers *peers)
 		if (cluster_is_connected(peers->cluster, id))
 			connected[status.n_peers_connected++] = id;
 	}
+}
+
+static void fill_roles(const struct control_deps *deps, struct kv *kv)
+{
+	static DistributedFs__MemberRole roles[CONFIG_NODES_MAX];
+	static DistributedFs__MemberRole *list[CONFIG_NODES_MAX];
+	const struct members *members = deps->peers.members;
+
+	for (uint32_t i = 0; i < members->count; i++) {
+		const struct member *member = &members->list[i];
+
+		distributed_fs__member_role__init(&roles[i]);
+		roles[i].id = member->node.id;
+		roles[i].name = (char *)member->node.name;
+		roles[i].role = member->node.role;
+		roles[i].excused = member->node.is_excused;
+		roles[i].voter = member->voter;
+		list[i] = &roles[i];
+		if (member->node.role != ROLE_DATA)
+			status.n_roles = members->count;
+	}
+	if (status.n_roles == 0)
+		return;
+	const struct space space = space_of_node(deps->data.space, kv);
+
+	status.roles = list;
+	status.capacity_bytes = space.total_bytes;
+	status.available_bytes = space.free_bytes;
 }
 
 static void fill_links(const struct control_peers *peers)
@@ -255,6 +284,7 @@ static enum rfs_err answer(const struct control_deps *deps,
 	if (err == RFS_ERR_OK) {
 		fill(deps, &state);
 		status.files_lacking = missing_files(deps->data.missing, &kv);
+		fill_roles(deps, &kv);
 		mutestatus_fill(&kv, &status);
 		schedulestatus_fill(&kv, &status);
 		reply->storage = &status;

@@ -29,6 +29,7 @@ struct control_data {
 	struct missing *missing;
 	struct disk_usage *disk_usage;
 	struct tree_usage *tree_usage;
+	const struct space_deps *space;
 	const bool *disk_full;
 };
 

@@ -60,7 +60,8 @@ static bool search_counts(void *ctx, struct kv *kv, uint64_t chunk,
 					       chunk);
 	const uint32_t copies = copy_count_of(copy_count, chunk);
 
-	return copies <= search->copies_max && copies < copy_count->count &&
+	return copies <= search->copies_max &&
+	       copies < copy_count_full(copy_count) &&
 	       copy_count->needs_nodes(kv, chunk);
 }
 

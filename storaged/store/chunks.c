@@ -636,6 +636,17 @@ static enum rfs_err sync_dir_of(struct chunks *chunks, uint64_t id)
 	return err;
 }
 
+enum rfs_err chunks_sync_names(struct chunks *chunks, const uint64_t *ids,
+			       size_t count)
+{
+	enum rfs_err err = RFS_ERR_OK;
+
+	for (size_t i = 0; i < count && err == RFS_ERR_OK; i++)
+		if (i == 0 || dir_number(ids[i]) != dir_number(ids[i - 1]))
+			err = sync_dir_of(chunks, ids[i]);
+	return err;
+}
+
 /* Neighbours in a batch mostly share their directory: sync each run once. A
  * new name whose sync failed is taken back: the next sync could succeed
  * without having written it. A replacement stays, because the old file is gone. */

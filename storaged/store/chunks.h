@@ -85,6 +85,11 @@ void chunks_seal(struct chunks *chunks, struct chunk_bundle *bundle);
 void chunks_renew_blanks(struct chunks *chunks);
 bool chunks_lack_blanks(const struct chunks *chunks); /* does not block */
 
+/* Makes the names of these chunks durable. A put that is under way, or was cut
+ * short by a crash, has synced only the data of a name. IO (logged). */
+RFS_MUST_USE enum rfs_err chunks_sync_names(struct chunks *chunks,
+					    const uint64_t *ids, size_t count);
+
 /* bytes from offset (both inside the chunk) into data, verified block by
  * block; sha256, when given, is what the chunk must be. NOENT: not here.
  * CORRUPT: here, but not what it must be (or offset, bytes outside it). IO.

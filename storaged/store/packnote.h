@@ -9,7 +9,8 @@
 /* Without a stored note, all ids are unproven and the rest is zero. */
 struct packnote {
 	/* The node has each chunk with another id that it needs, as long as the
-	 * object store keeps the mode that it got at this index. */
+	 * object store keeps the mode that it got at this index, and the node
+	 * its role. The role is in the upper two bits. */
 	struct id_spans unproven;
 	uint64_t store_mode_index;
 	uint64_t chunk_file_bytes; /* as chunks_bytes() */

@@ -154,3 +154,20 @@ bool rawcopy_is_intact(uint64_t chunk, uint32_t bytes,
 	       memcmp(file.sha256, sha256, HASH_BYTES) == 0 &&
 	       chunkfile_check(&file, 0, data.data, bytes) == RFS_ERR_OK;
 }
+
+enum rfs_err rawcopy_verify(struct rawcopy_reader *reader, uint64_t chunk,
+			    const struct pack_place *place, uint32_t bytes,
+			    const uint8_t sha256[HASH_BYTES])
+{
+	uint8_t found[HASH_BYTES];
+	struct bytes image;
+	enum rfs_err err = rawcopy_read(reader, chunk, place, &image);
+
+	if (err != RFS_ERR_OK)
+		return err;
+	if (!rawcopy_is_intact(chunk, bytes, sha256, image))
+		return RFS_ERR_CORRUPT;
+	hash_bytes(rawcopy_data(chunk, image).data, bytes, found);
+	return memcmp(found, sha256, HASH_BYTES) == 0 ? RFS_ERR_OK
+						      : RFS_ERR_CORRUPT;
+}

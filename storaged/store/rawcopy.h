@@ -44,4 +44,12 @@ struct bytes rawcopy_data(uint64_t chunk, struct bytes image);
 bool rawcopy_is_intact(uint64_t chunk, uint32_t bytes,
 		       const uint8_t sha256[HASH_BYTES], struct bytes image);
 
+/* Reads the copy, and checks its checksums and its hash. Errors as for
+ * rawcopy_read(). */
+RFS_MUST_USE enum rfs_err rawcopy_verify(struct rawcopy_reader *reader,
+					 uint64_t chunk,
+					 const struct pack_place *place,
+					 uint32_t bytes,
+					 const uint8_t sha256[HASH_BYTES]);
+
 #endif

@@ -47,7 +47,17 @@ static void each_listed(const struct copy_count *copy_count,
 
 static bool knows_its_copies(const struct copy_count_node *node)
 {
-	return node->answers && node->is_complete && !node->is_behind;
+	return !node->is_witness && node->answers && node->is_complete &&
+	       !node->is_behind;
+}
+
+uint32_t copy_count_full(const struct copy_count *copy_count)
+{
+	uint32_t copies = 0;
+
+	for (uint32_t i = 0; i < copy_count->count; i++)
+		copies += !copy_count->nodes[i].is_witness;
+	return copies;
 }
 
 bool copy_count_has_doubts(const struct copy_count *copy_count)
@@ -55,6 +65,8 @@ bool copy_count_has_doubts(const struct copy_count *copy_count)
 	for (uint32_t i = 0; i < copy_count->count; i++) {
 		const struct copy_count_node *node = &copy_count->nodes[i];
 
+		if (node->is_witness)
+			continue;
 		if (!knows_its_copies(node) || node->bad.count > 0 ||
 		    node->awaited.count > 0)
 			return true;
@@ -104,7 +116,7 @@ void copy_count_sum(const struct copy_count *copy_count,
 static bool gives_evidence(const struct copy_count_node *node, uint32_t leaving)
 {
 	return node->id != leaving && node->is_voter && node->answers &&
-	       node->is_complete && !node->is_working;
+	       node->is_complete && !node->is_working && !node->is_witness;
 }
 
 static uint32_t copies_elsewhere(const struct copy_count *copy_count,
@@ -164,22 +176,30 @@ struct copy_count_removal
 copy_count_judge_removal(const struct copy_count *copy_count, uint32_t leaving)
 {
 	struct judging j = {.leaving = leaving};
-	bool answers = false, others_work = false;
-	uint32_t voter_count = 0;
+	bool answers = false, others_work = false, is_a_copy = true;
+	uint32_t voter_count = 0, data_count = 0;
 
 	for (uint32_t i = 0; i < copy_count->count; i++) {
 		const struct copy_count_node *node = &copy_count->nodes[i];
 
 		if (node->id == leaving) {
 			answers = node->answers;
+			is_a_copy = node->is_voter && !node->is_witness;
 			continue;
 		}
 		voter_count += node->is_voter;
+		if (node->is_witness)
+			continue;
+		data_count += node->is_voter;
 		j.removal.answer_count += node->is_voter && node->answers;
 		others_work |= node->is_voter && node->is_working;
 		j.removal.complete_count += gives_evidence(node, leaving);
 	}
 	j.removal.needed_copies = answers ? voter_count / 2 + 1 : 1;
+	/* The data nodes may be fewer, and stay as many as they were. */
+	if (!is_a_copy && data_count > 0 &&
+	    data_count < j.removal.needed_copies)
+		j.removal.needed_copies = data_count;
 	each_listed(copy_count, judge_chunk, &j);
 	const bool is_enough =
 		j.removal.complete_count >= j.removal.needed_copies &&

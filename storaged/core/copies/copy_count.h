@@ -25,6 +25,7 @@ struct copy_count_list {
 struct copy_count_node {
 	uint32_t id;
 	bool is_voter;
+	bool is_witness; /* it confirms no copy, whatever it has (N4) */
 	bool answers;
 	bool is_working;  /* it is still reading or repairing */
 	bool is_complete; /* it has a sound copy of each chunk not in `bad` */
@@ -42,7 +43,10 @@ struct copy_count {
 	void *ctx;
 };
 
-/* False: all nodes confirm a copy of each chunk. */
+/* The copies that each chunk should have: one on each data node. */
+uint32_t copy_count_full(const struct copy_count *copy_count);
+
+/* False: all data nodes confirm a copy of each chunk. */
 bool copy_count_has_doubts(const struct copy_count *copy_count);
 
 /* A node that is silent, behind or incomplete confirms no copy. */
@@ -65,9 +69,10 @@ enum copy_count_verdict {
 
 struct copy_count_removal {
 	enum copy_count_verdict verdict;
-	/* On the other voters: a majority, or 1 if the node does not answer. */
+	/* On the other voters: a majority, or 1 if the node does not answer.
+	 * Only the data nodes among them count. */
 	uint32_t needed_copies;
-	uint32_t answer_count;	 /* other voters that answer */
+	uint32_t answer_count;	 /* of those data nodes: they answer */
 	uint32_t complete_count; /* of those: with a complete bad-chunk list */
 	uint64_t short_count;	 /* listed chunks with fewer copies there */
 	uint64_t last_count;	 /* of those: with none */

@@ -1,0 +1,72 @@
+/* The evidence for an eviction on a witness: each voting data node has just
+ * read its synced copy from the disk, with the right hash (STORAGE.md N3).
+ *
+ * The nodes are asked in turn, each about the chunks that the earlier ones
+ * have confirmed. A node that lacks much is asked first the next time, so the
+ * others do not read the same chunks again and again.
+ *
+ *	empty --read_back_add()--> filled --read_back_ask()--> open --> answered
+ *	  ^------------------------read_back_take()-----------------------'
+ *
+ *	question  for each chunk: its id, and the first 8 bytes of its SHA-256
+ *	answer	  for each chunk one byte, 1 or 0
+ */
+#ifndef RAFTFS_STORAGED_DATA_READ_BACK_H
+#define RAFTFS_STORAGED_DATA_READ_BACK_H
+
+#include "storaged/core/query.h"
+#include "storaged/peer/cluster.h"
+#include "storaged/peer/members.h"
+
+#define READ_BACK_CHUNKS_MAX 1024u
+
+/* It must stay until the cluster is stopped. */
+struct read_back {
+	const struct runtime *rt;
+	const struct members *members;
+	struct cluster *cluster;
+
+	/* The rest is zero at first. */
+	bool is_open;
+	uint32_t count;
+	uint64_t bytes;
+	struct read_back_item {
+		uint64_t chunk;
+		uint64_t tag; /* of its hash: ids can recur (E10) */
+		bool is_confirmed;
+	} items[READ_BACK_CHUNKS_MAX];
+	uint64_t members_index;
+	int64_t asked_raw_ns;
+	uint32_t unasked; /* a bit for each place among the members */
+	uint32_t node;	  /* the one that is being asked */
+	uint32_t first_node;
+};
+
+/* There are two or more voting data nodes, and all are connected. */
+bool read_back_is_possible(const struct read_back *read_back);
+
+/* Not while it is open. False: the question is full now. */
+bool read_back_add(struct read_back *read_back, uint64_t chunk,
+		   const struct query_chunk *record);
+void read_back_ask(struct read_back *read_back);
+
+/* Not while it is open. Returns the number of items, which are valid until the
+ * next read_back_add(). Old answers, and those of other members, confirm
+ * nothing. */
+uint32_t read_back_take(struct read_back *read_back);
+
+struct read_back_server {
+	struct work_pool *pool;
+	struct state *state;
+	struct packs *packs;
+	struct chunks *chunks;
+	struct checkpoint *checkpoint;
+	struct bad_chunks *bad_chunks;
+};
+
+/* Answers a peer's cluster_get_read_back(), and syncs the packs if that lets it
+ * confirm more the next time. `done` may be called from inside. */
+void read_back_serve(const struct read_back_server *server,
+		     struct bytes question, cluster_get_done *done, void *ctx);
+
+#endif
