@@ -12,7 +12,7 @@
 #include "common/os/log.h"
 #include "common/units.h"
 #include "proto/object_name.h"
-#include "storaged/bucket/witness.h"
+#include "storaged/bucket/specimen.h"
 #include "storaged/peer/members.h"
 #include "storaged/store/state.h"
 
@@ -31,8 +31,8 @@ struct store_probe {
 	uint64_t connection; /* on which an identity was found last */
 	int64_t next_raw_ns;
 	int64_t answered_raw_ns;
-	struct witness witness;
-	char doubt[320];   /* the fault, if the witness fails too */
+	struct specimen specimen;
+	char doubt[320];   /* the fault, if the specimen fails too */
 	bool is_restoring; /* the identity */
 	char fault[320];
 	char refusal[320];
@@ -94,12 +94,12 @@ static void on_restored(void *ctx, enum rfs_err err)
 }
 
 /* The PUT follows on the same connection, and so with the same settings. */
-static void on_witness(void *ctx, enum rfs_err err, struct loan got)
+static void on_specimen(void *ctx, enum rfs_err err, struct loan got)
 {
 	struct store_probe *store_probe = ctx;
 	const struct bytes none = {0};
 	const bool is_proven =
-		witness_judge(&store_probe->witness, err ? none : got.data);
+		specimen_judge(&store_probe->specimen, err ? none : got.data);
 
 	store_probe->is_probing = false;
 	if (store_probe->asked == 0)
@@ -113,19 +113,19 @@ static void on_witness(void *ctx, enum rfs_err err, struct loan got)
 }
 
 /* False: the generation has no other object. */
-static bool ask_witness(struct store_probe *store_probe)
+static bool ask_specimen(struct store_probe *store_probe)
 {
-	struct witness *witness = &store_probe->witness;
+	struct specimen *specimen = &store_probe->specimen;
 	struct kv kv;
 
 	if (state_begin_read(store_probe->deps.state, &kv) != RFS_ERR_OK)
 		return false;
 	store_probe->is_probing =
-		witness_choose(witness, &kv, store_probe->asked);
+		specimen_choose(specimen, &kv, store_probe->asked);
 	state_end_read(store_probe->deps.state, &kv);
 	if (store_probe->is_probing)
-		bucket_get(store_probe->deps.bucket, witness->name,
-			   witness->offset, witness->bytes, on_witness,
+		bucket_get(store_probe->deps.bucket, specimen->name,
+			   specimen->offset, specimen->bytes, on_specimen,
 			   store_probe);
 	return store_probe->is_probing;
 }
@@ -154,8 +154,8 @@ static void on_identity(void *ctx, enum rfs_err err, struct loan got)
 		doubt = "this cluster's objects cannot be read; check "
 			"objects.encryption_key";
 	snprintf(store_probe->doubt, sizeof(store_probe->doubt), "%s", doubt);
-	/* After another error the store may be away, and the witness late. */
-	if (err == RFS_ERR_CLOSED || !ask_witness(store_probe) ||
+	/* After another error the store may be away, and the specimen late. */
+	if (err == RFS_ERR_CLOSED || !ask_specimen(store_probe) ||
 	    (err != RFS_ERR_NOENT && err != RFS_ERR_CORRUPT))
 		end_probe(store_probe, false);
 }
@@ -352,7 +352,7 @@ static void on_founded(void *ctx, enum rfs_err err, struct loan got)
 	free(founding);
 }
 
-/* A new generation has no witness that could replace a lost identity. */
+/* A new generation has no specimen that could replace a lost identity. */
 static void on_identity_put(void *ctx, enum rfs_err err, struct loan got)
 {
 	struct founding *founding = ctx;

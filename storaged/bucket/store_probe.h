@@ -3,7 +3,7 @@
  * It reads the identity of the present generation every few seconds. So a node
  * whose configuration names another bucket, prefix or key neither uploads,
  * deletes nor evicts. If the identity is lost or damaged, another object is the
- * proof (witness.h), and the node stores the identity again.
+ * proof (specimen.h), and the node stores the identity again.
  */
 #ifndef RAFTFS_STORAGED_BUCKET_STORE_PROBE_H
 #define RAFTFS_STORAGED_BUCKET_STORE_PROBE_H

@@ -1,18 +1,18 @@
-/* A witness: a part of an object whose content this node can verify.
+/* A specimen: a part of an object whose content this node can verify.
  *
  * It is the manifest of a checkpoint, or a chunk with its SHA-256. A node that
  * reads it has the right bucket, prefix and key, as if it had read the identity
  * of that generation.
  */
-#ifndef RAFTFS_STORAGED_BUCKET_WITNESS_H
-#define RAFTFS_STORAGED_BUCKET_WITNESS_H
+#ifndef RAFTFS_STORAGED_BUCKET_SPECIMEN_H
+#define RAFTFS_STORAGED_BUCKET_SPECIMEN_H
 
 #include "proto/object_name.h"
 #include "storaged/core/objects/catalog.h"
 #include "storaged/core/query.h"
 
 /* All zero at first. */
-struct witness {
+struct specimen {
 	/* What to read. */
 	char name[OBJECT_NAME_BYTES];
 	uint32_t offset, bytes;
@@ -25,10 +25,10 @@ struct witness {
 
 /* Chooses the next one: each checkpoint in turn, then one more data object.
  * False: none was found this time. */
-bool witness_choose(struct witness *witness, struct kv *kv,
-		    uint64_t generation);
+bool specimen_choose(struct specimen *specimen, struct kv *kv,
+		     uint64_t generation);
 
 /* True if these are the expected bytes. Pass none if the read has failed. */
-bool witness_judge(struct witness *witness, struct bytes got);
+bool specimen_judge(struct specimen *specimen, struct bytes got);
 
 #endif
