@@ -104,6 +104,36 @@ static void a_silent_node_stays_only_for_a_last_copy(void **state)
 	assert_false(copy_count_is_last_copy(&copy_count, 1, 6));
 }
 
+static void a_witness_is_no_copy(void **state)
+{
+	struct copy_count copy_count = three_sound_nodes();
+
+	(void)state;
+	copy_count.nodes[2].is_witness = true;
+	assert_int_equal(copy_count_full(&copy_count), 2);
+	assert_int_equal(copy_count_of(&copy_count, 5), 2);
+	assert_int_equal(on_first(&copy_count), COPY_COUNT_MUST_STAY);
+	copy_count.nodes[0].answers = false;
+	assert_int_equal(on_first(&copy_count), COPY_COUNT_MAY_LEAVE);
+	copy_count.nodes[1].bad = (struct copy_count_list){five, 1};
+	assert_int_equal(on_first(&copy_count), COPY_COUNT_MUST_STAY);
+	assert_true(copy_count_is_last_copy(&copy_count, 1, 5));
+}
+
+static void a_witness_stays_while_it_may_have_a_last_copy(void **state)
+{
+	struct copy_count copy_count = three_sound_nodes();
+
+	(void)state;
+	copy_count.nodes[0].is_witness = true;
+	copy_count.nodes[0].answers = false;
+	assert_false(copy_count_has_doubts(&copy_count));
+	assert_int_equal(on_first(&copy_count), COPY_COUNT_MAY_LEAVE);
+	copy_count.nodes[1].bad = (struct copy_count_list){five, 1};
+	copy_count.nodes[2].bad = (struct copy_count_list){five, 1};
+	assert_int_equal(on_first(&copy_count), COPY_COUNT_MUST_STAY);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -112,6 +142,8 @@ int main(void)
 			a_node_that_answers_leaves_a_verified_majority),
 		cmocka_unit_test(silence_proves_neither_a_copy_nor_a_loss),
 		cmocka_unit_test(a_silent_node_stays_only_for_a_last_copy),
+		cmocka_unit_test(a_witness_is_no_copy),
+		cmocka_unit_test(a_witness_stays_while_it_may_have_a_last_copy),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
