@@ -12,6 +12,17 @@
 #	sizes_cpu	any	0		the same
 #	sizes_link	100	4		the same, only written, and without peers
 #
+# The next rows run only on request, and have no other systems; lan_roles.py has their works.
+# Host 3 is a witness with 20 ms for a sync, except in chunk_dir.
+#
+#	witness		1000	4		streams, trees and pgbench, with 10 Mbit/s for the witness;
+#						the peer "equal" has three equal nodes
+#	witness_size	any	0		the disk and memory of a witness with 10 Mbit/s
+#	witness_back	any	0		the costs of a data node's return in a large tree,
+#						divided by those in the peer "small"
+#	chunk_dir	200	20, only there	small syncs beside a stream; the peer "one_disk"
+#						has no chunk_dir
+#
 # Names are lan.ROW.PLACE.WORK.SYSTEM; above 1, a ratio means that raftfs is faster. The
 # peer "default" is raftfs without options, in the rows with -o fast.
 #
@@ -21,7 +32,10 @@
 #	SIZES="400 3000"	KiB of the folders' files; each is drawn within 30 %
 #	FROM=DIRECTORY		the programs of another build
 #	AGAINST=DIRECTORY	another build as the only peer, "other"; each turn has a new cluster
-#	TREE=/usr/include/linux	the files of the row fast
+#	TREE=/usr/include/linux	the files of the rows fast and witness
+#	WITNESS_MBIT=0		in place of the 10; 0 is no limit
+#	FILES=1000000 FILE_BYTES=1024 DATA_MB=10000	for witness_size; large files add the rest
+#	TREE_FILES="10000 200000"			for witness_back
 set -eu
 shopt -s inherit_errexit
 cd "$(dirname "$0")/../.."
@@ -32,7 +46,7 @@ ROWS=${ROWS:-wire five fast cpu sizes sizes_cpu sizes_link}
 PEERS=${PEERS-default moosefs cephfs}
 AGAINST=${AGAINST:-}
 [ -z "$AGAINST" ] || PEERS=
-declare -A table=( # nodes, Mbit/s, ms for a sync, mount options
+declare -A table=( # nodes, Mbit/s, ms for a sync, mount options, Mbit/s of a witness
 	[wire]="3 100 0 defaults"
 	[five]="5 100 0 defaults"
 	[fast]="3 1000 4 fast"
@@ -40,7 +54,16 @@ declare -A table=( # nodes, Mbit/s, ms for a sync, mount options
 	[sizes]="3 0 4 fast"
 	[sizes_cpu]="3 0 0 fast"
 	[sizes_link]="3 100 4 fast"
+	[witness]="3 1000 4 fast 10"
+	[witness_size]="3 0 0 defaults 10"
+	[witness_back]="3 0 0 defaults 0"
+	[chunk_dir]="3 200 20 defaults"
 )
+declare -A references=([witness]=equal [chunk_dir]=one_disk)
+ROLE_ROW='witness[a-z_]*|chunk_dir'
+[[ ! $ROWS =~ ^(($ROLE_ROW) *)+$ ]] || PEERS=
+WITNESS=3
+WITNESS_SYNC_MS=20
 # Host 1 leads. The hosts from 6 on are only clients.
 HOSTS=(1 2 3 4 5 6 7 8)
 MOUNTING=(2 3 6 7 8)
@@ -57,13 +80,15 @@ if [ -z "${LAN_ALONE:-}" ]; then
 	[[ $UID = 0 && -c /dev/fuse ]] || refuse "needs root and /dev/fuse"
 	for row in $ROWS; do
 		[ -n "${table[$row]:-}" ] || refuse "there is no row \"$row\"; the rows are: ${!table[*]}"
+		[[ -z $AGAINST || ! $row =~ $ROLE_ROW ]] || refuse "the row $row cannot run with AGAINST"
 	done
 	for peer in $PEERS; do
 		[[ $peer =~ ^(default|moosefs|cephfs)$ ]] || refuse "the peers are default, moosefs and cephfs"
 	done
 	[[ -z $AGAINST || -x $AGAINST/raftfs-mount ]] || refuse "AGAINST=$AGAINST has no built raftfs-mount"
 	# shellcheck disable=SC2046 # a list of names
-	RUNLEVEL=1 sh tests/runner/deps.sh fuse3 git iproute2 python3 rsync $(packages_of "$PEERS")
+	RUNLEVEL=1 sh tests/runner/deps.sh fuse3 git iproute2 python3 rsync $(packages_of "$PEERS") \
+		$([[ " $ROWS " != *" witness "* ]] || echo postgresql)
 	rm -rf "$D"
 	trap 'rm -rf "$D"' EXIT
 	LAN_ALONE=1 B=$B unshare --net --mount --pid --fork --kill-child --mount-proc bash tests/bench/lan.sh
@@ -89,10 +114,10 @@ make_hosts() {
 }
 
 # In both directions, with a queue of 20 ms.
-limit_links() { # Mbit/s, or 0
+limit_links() { # Mbit/s or 0, hosts...
 	local host queue=(tbf rate "$1mbit" burst 128k latency 20ms)
 	[ "$1" != 0 ] || queue=(noqueue)
-	for host in "${HOSTS[@]}"; do
+	for host in "${@:2}"; do
 		tc qdisc replace dev "port$host" root "${queue[@]}"
 		on "$host" tc qdisc replace dev eth0 root "${queue[@]}"
 	done
@@ -101,47 +126,64 @@ limit_links() { # Mbit/s, or 0
 # --- raftfs
 
 new_key() { "$FROM/raftfs" keygen "$D/raftfs/$1.key" | grep 'key *='; }
-rfs() { "$FROM/raftfs" -c "$D/raftfs/1.conf" "$@"; }
+rfs() { "$FROM/raftfs" -c "$D/raftfs/h1/raftfs.conf" "$@"; }
+is_witness() { [[ $layout = witness* && $1 = "$WITNESS" ]]; } # host
 
 describe_cluster() { # nodes
 	local host
 	echo 'cluster { id = bench }'
 	for host in "${HOSTS[@]}"; do
 		if ((host <= $1)); then
-			echo "node h$host { id = $host address = $(address_of "$host") $(new_key "$host") }"
+			echo "node h$host { id = $host address = $(address_of "$host") $(new_key "$host")"
+			! is_witness "$host" || echo 'role = witness'
+			echo '}'
 		else
 			echo "client h$host { allow = rw:/ squash = none $(new_key "$host") }"
 		fi
 	done
 }
 
+# Prints a script, so that a work can start the node again.
+describe_start() { # host, its directory
+	local disk=("SLOWSYNC_FILE=$D/disk/ms")
+	! is_witness "$1" || disk=("SLOWSYNC_FILE=$D/disk/witness_ms")
+	[[ ! $layout =~ chunk_dir|one_disk ]] || disk+=("SLOWSYNC_BELOW=$2/chunks")
+	printf '%q ' nsenter --net="$D/host$1" env "${disk[@]}" "LD_PRELOAD=$B/slowsync.so" \
+		setsid -f "$FROM/raftfs-supervisor" -c "$2/raftfs.conf"
+	printf '</dev/null >>%q 2>&1\n' "$2/log"
+}
+
 start_raftfs() { # nodes
 	local host cluster home
 	mkdir "$D/raftfs"
 	cluster=$(describe_cluster "$1")
-	supervisors=()
 	for host in "${HOSTS[@]}"; do
-		home=$D/raftfs/$host
-		printf '%s\n' "self = h$host" "key_file = \"$home.key\"" "$cluster" >"$home.conf"
+		home=$D/raftfs/h$host
+		mkdir "$home"
+		printf '%s\n' "self = h$host" "key_file = \"$D/raftfs/$host.key\"" "$cluster" >"$home/raftfs.conf"
 		((host <= $1)) || continue
 		mkdir -p "$home"/{data,run}
-		printf '%s\n' "data_dir = \"$home/data\"" "run_dir = \"$home/run\"" >>"$home.conf"
-		# shellcheck disable=SC2016 # for the inner shell
-		supervisors+=("$(as_server "$host" sh -c 'setsid "$0" -c "$1.conf" >"$1.log" 2>&1 & echo $!' \
-			"$FROM/raftfs-supervisor" "$home")")
+		printf '%s\n' "data_dir = \"$home/data\"" "run_dir = \"$home/run\"" >>"$home/raftfs.conf"
+		if [ "$layout" = chunk_dir ]; then
+			mkdir "$home/chunks"
+			echo "chunk_dir = \"$home/chunks\"" >>"$home/raftfs.conf"
+		fi
+		describe_start "$host" "$home" >"$home/start"
+		bash "$home/start"
 	done
 	try_until 60 rfs status
 	try_until 60 rfs leader transfer --force h1
 }
 
-mount_raftfs() { on "$1" "$FROM/raftfs-mount" -o "$options" "$D/raftfs/$1.conf" "$2"; }
+mount_raftfs() { on "$1" "$FROM/raftfs-mount" -o "$options" "$D/raftfs/h$1/raftfs.conf" "$2"; }
 mount_default() { options=defaults mount_raftfs "$@"; }
 
 stop_raftfs() {
-	local place pid
+	local place pid supervisors
 	findmnt -lno TARGET -t fuse.raftfs | while read -r place; do
 		on "${place##*.}" "$FROM/raftfs-mount" -u "$place"
 	done
+	mapfile -t supervisors < <(awk '{ print $1 }' "$D"/raftfs/h*/run/supervisor.pid)
 	kill "${supervisors[@]}"
 	for pid in "${supervisors[@]}"; do try_until 60 test ! -e "/proc/$pid"; done
 	rm -rf "$D/raftfs"
@@ -157,25 +199,27 @@ mount_everywhere() { # system
 	done
 }
 
-# Prints the lines of lan_works.py. It uses the variables of run_row.
+# Prints the lines of the works. It uses the variables of run_row.
 measure() { # rounds, row, options of lan_works.py...
+	limit_links "$mbit" "${HOSTS[@]}"
+	! is_witness "$WITNESS" || limit_links "$witness_mbit" "$WITNESS"
 	start_raftfs "$nodes"
 	mount_everywhere raftfs
-	[[ $peers != *default* ]] || mount_everywhere default
+	[[ $peers != *default* && $2 != witness ]] || mount_everywhere default
 	# shellcheck disable=SC2086 # lists
-	python3 tests/bench/lan_works.py "$2" "$D" "${@:3}" --mbit "$mbit" --rounds "$1" --raftfs "$FROM/raftfs" \
+	python3 -B "tests/bench/$works.py" "$2" "$D" "${@:3}" --mbit "$mbit" --rounds "$1" --raftfs "$FROM/raftfs" \
 		--tree "${TREE:-/usr/include/linux}" --places ${PLACES:-node client} --systems raftfs $peers \
 		--sizes ${SIZES:-16 100 400 3000 20000}
 	stop_raftfs
 }
 
-# The builds also take turns in going first.
+# Each turn has a new cluster, of another build or layout. They also take turns in going first.
 measure_both() { # as measure
-	local round system order=(raftfs other)
-	local -A builds=([raftfs]=$FROM [other]=$AGAINST)
+	local round system order=(raftfs "$reference")
+	local -A builds=([other]=$AGAINST) layouts=([raftfs]=$layout)
 	for ((round = 1; round <= $1; round++)); do
 		for system in "${order[@]}"; do
-			FROM=${builds[$system]} measure 1 "${@:2}" >"$D/turn"
+			FROM=${builds[$system]:-$FROM} layout=${layouts[$system]:-$system} measure 1 "${@:2}" >"$D/turn"
 			sed "s/ 1 raftfs / $round $system /" "$D/turn"
 		done
 		order=("${order[1]}" "${order[0]}")
@@ -183,15 +227,18 @@ measure_both() { # as measure
 }
 
 run_row() { # row, options of lan_works.py...
-	local nodes mbit sync_ms options peers=$PEERS
-	read -r nodes mbit sync_ms options <<<"${table[$1]}"
+	local nodes mbit sync_ms options witness_mbit peers=$PEERS works=lan_works layout=$1
+	local reference=${references[$1]:-${AGAINST:+other}} MOUNTING=("${MOUNTING[@]}")
+	read -r nodes mbit sync_ms options witness_mbit <<<"${table[$1]}"
+	[[ ! $1 =~ $ROLE_ROW ]] || works=lan_roles peers='' MOUNTING=(1 2 6)
+	[ "${witness_mbit:-0}" = 0 ] || witness_mbit=${WITNESS_MBIT:-$witness_mbit}
 	[ "$mbit" = 0 ] || mbit=${MBIT:-$mbit}
 	[ "$options" != defaults ] || peers=${peers/default/}
 	[[ $nodes = 3 && $1 != sizes_link ]] || peers=
-	echo "row $1: $nodes nodes, $mbit Mbit/s, ${SYNC_MS:-$sync_ms} ms more for a sync, -o $options"
+	echo "row $1: $nodes nodes, $mbit Mbit/s, ${SYNC_MS:-$sync_ms} ms more for a sync," \
+		"-o $options${witness_mbit:+; the witness has $witness_mbit Mbit/s and $WITNESS_SYNC_MS ms}"
 	echo "${SYNC_MS:-$sync_ms}" >"$D/disk/ms"
-	limit_links "$mbit"
-	"measure${AGAINST:+_both}" "${ROUNDS:-3}" "$@" >"$D/values"
+	"measure${reference:+_both}" "${ROUNDS:-3}" "$@" >"$D/values"
 	sort -s -k 1,1 "$D/values" | awk -f tests/bench/figures.awk |
 		awk -f tests/bench/targets.awk tests/bench/targets.txt -
 }
@@ -205,6 +252,7 @@ count_flushes() { # place, its host
 # The copies here would keep other mounts from ending.
 umount -acil -t fuse.raftfs
 mkdir -p "$D/disk"
+echo "$WITNESS_SYNC_MS" >"$D/disk/witness_ms"
 trap 'tail -n 5 "$D/setup.log" >&2' ERR
 make_hosts
 if [[ $ROWS = *wire* ]]; then

@@ -12,7 +12,7 @@ import statistics
 import subprocess
 import tempfile
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
@@ -43,10 +43,16 @@ class System:
     def link_bytes(self, seconds: float) -> int:
         return int(self.settings.mbit * 125_000 * seconds)
 
-    def sent_bytes(self, host: int) -> int:
-        """As the switch has received them."""
+    def port_bytes(self, host: int, direction: str) -> int:
+        """The direction is that of the switch."""
         port = json.loads(subprocess.check_output(["ip", "-s", "-j", "link", "show", f"port{host}"]))[0]
-        return int(port["stats64"]["rx"]["bytes"])
+        return int(port["stats64"][direction]["bytes"])
+
+    def sent_bytes(self, host: int) -> int:
+        return self.port_bytes(host, "rx")
+
+    def received_bytes(self, host: int) -> int:
+        return self.port_bytes(host, "tx")
 
     def flushes(self) -> int:
         """Of the one disk that all nodes share."""
@@ -59,7 +65,8 @@ class System:
     def commits(self) -> int:
         if self.name != "raftfs":
             return 0
-        status = subprocess.run([self.settings.raftfs, "-c", self.settings.top / "raftfs/1.conf", "--json", "status"],
+        conf = self.settings.top / "raftfs/h1/raftfs.conf"
+        status = subprocess.run([self.settings.raftfs, "-c", conf, "--json", "status"],
                                 capture_output=True, text=True, check=False).stdout
         return int(re.findall(r'"commit_index": *(\d+)', status)[0])
 
@@ -94,14 +101,14 @@ def read_back(path: Path, data: bytes) -> None:
                 raise RuntimeError(f"{path} differs in the MiB at {at}")
 
 
-def small_sync_s(path: Path, is_over: Callable[[], bool]) -> float:
+def small_syncs_s(path: Path, is_over: Callable[[], bool]) -> list[float]:
     waits_s: list[float] = []
     with path.open("wb", buffering=0) as file:
         while not (waits_s and is_over()):
             time.sleep(0.02)
             waits_s.append(seconds_of(os.pwrite, file.fileno(), os.urandom(PAGE), 0) + seconds_of(os.fsync, file))
     path.unlink()
-    return statistics.median(waits_s)
+    return waits_s
 
 
 def streams(system: System) -> Figures:
@@ -112,7 +119,8 @@ def streams(system: System) -> Figures:
         sent = system.sent_bytes(host)
         with ThreadPoolExecutor() as pool:
             stream = pool.submit(seconds_of, write_stream, path, data)
-            yield f"{place}.small_syncs", 1 / small_sync_s(system.mount(OTHER_NODE) / "small", stream.done)
+            waits_s = small_syncs_s(system.mount(OTHER_NODE) / "small", stream.done)
+        yield f"{place}.small_syncs", 1 / statistics.median(waits_s)
         yield f"{place}.stream", STREAM_S / stream.result()
         time.sleep(1)  # for the last copy
         if system.name == "raftfs":
@@ -226,8 +234,8 @@ MAKE_SOURCE = """
 """
 
 
-def trees(system: System) -> Figures:
-    """Files a second, and commits for a file."""
+def trees(system: System, places: dict[str, tuple[int, int]] | None = None) -> Figures:
+    """Files a second, and commits for a file. With places, only the former."""
     source = system.settings.top / "source"
 
     def shell(script: str, directory: Path) -> None:
@@ -236,17 +244,17 @@ def trees(system: System) -> Figures:
                        stdout=subprocess.DEVNULL, check=True)
 
     def change(name: str, script: str, directory: Path) -> Figures:
-        commits = system.commits()
+        commits = 0 if places else system.commits()
         yield name, count / seconds_of(shell, f"{script}; sync .", directory)
-        if system.name == "raftfs":
+        if system.name == "raftfs" and not places:
             yield f"{name}.commits", (system.commits() - commits) / count
 
     if not source.exists():
         shell(MAKE_SOURCE, source.parent)
     count = sum(1 for _ in source.rglob("*"))
-    for place in system.settings.places:
+    for place, hosts in (places or {place: PLACES[place] for place in system.settings.places}).items():
         name = f"trees-{time.monotonic_ns()}"
-        here, there = (system.mount(host) / name for host in PLACES[place])
+        here, there = (system.mount(host) / name for host in hosts)
         here.mkdir()
         for work, script in NEW_TREES.items():
             yield from change(f"{place}.{work}", script, here)
@@ -260,9 +268,9 @@ ROWS = {"wire": wire, "five": streams, "fast": trees, "cpu": large_file,
         "sizes": folders, "sizes_cpu": folders, "sizes_link": folders}
 
 
-def main() -> None:
+def parse_arguments(rows: Iterable[str]) -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("row", choices=ROWS)
+    parser.add_argument("row", choices=rows)
     parser.add_argument("top", type=Path)
     parser.add_argument("--mbit", type=int, required=True)
     parser.add_argument("--rounds", type=int, required=True)
@@ -272,7 +280,11 @@ def main() -> None:
     parser.add_argument("--systems", nargs="+", required=True)
     parser.add_argument("--sizes", nargs="+", type=int, required=True, help="KiB")
     parser.add_argument("--flushes", choices=PLACES, help="only count the flushes of streams from there")
-    settings = parser.parse_args()
+    return parser.parse_args()
+
+
+def main() -> None:
+    settings = parse_arguments(ROWS)
     works = flushes if settings.flushes else ROWS[settings.row]
     for turn in range(1, settings.rounds + 1):
         for name in settings.systems:

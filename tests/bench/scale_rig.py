@@ -107,11 +107,22 @@ class Node:
     def start(self) -> None:
         """Returns after the node's first answer."""
         self.socket.unlink(missing_ok=True)
+        self.launch()
+        wait_for("the node's socket", self.socket.exists, 0.002)
+        self.raftfs("stat", "/")
+
+    def launch(self) -> None:
         with open(self.dir / "log", "a") as log:
             subprocess.run(["setsid", "-f", self.programs / "raftfs-supervisor", "-c", self.conf],
                            stdin=subprocess.DEVNULL, stdout=log, stderr=log, check=True)
-        wait_for("the node's socket", self.socket.exists, 0.002)
-        self.raftfs("stat", "/")
+
+    def import_files(self, top: Path, count: int, file_bytes: int) -> None:
+        """top is a new directory in a mount."""
+        directories = [top / str(number) for number in range(count // FILES_PER_DIR)]
+        for directory in directories:
+            directory.mkdir(parents=True)
+        execute(self.programs / "tests/bench/treeload", self.socket, FILES_PER_DIR, file_bytes,
+                *(directory.stat().st_ino for directory in directories))
 
 
 class Disk:
@@ -231,11 +242,7 @@ class Rig:
         return max((self.store / "snapshots").glob("*.snap")).stat().st_size
 
     def import_files(self, name: str, count: int, file_bytes: int) -> None:
-        directories = [self.mount / name / str(number) for number in range(count // FILES_PER_DIR)]
-        for directory in directories:
-            directory.mkdir(parents=True)
-        execute(self.programs / "tests/bench/treeload", self.leader.socket, FILES_PER_DIR, file_bytes,
-                *(directory.stat().st_ino for directory in directories))
+        self.leader.import_files(self.mount / name, count, file_bytes)
 
     def write_file(self, name: str, mib: int) -> None:
         execute("dd", "if=/dev/urandom", f"of={self.mount / name}", "bs=1M", f"count={mib}", "conv=fsync")
