@@ -90,7 +90,8 @@ soak:
 	@$(MAKE) --no-print-directory -j2 $B/tests/system/programs/sickdisk
 	@B=$B bash tests/real/soak/run.sh $(if $(FROM),--programs '$(FROM)') \
 		--seeds $(if $(filter file,$(origin SEED)),1,$(SEED)) --minutes $(MINUTES) \
-		--jobs $(or $(AT_ONCE),1) --judges '$(JUDGES)' --kinds '$(KINDS)' --faults '$(FAULTS)'
+		--jobs $(or $(AT_ONCE),1) --judges '$(JUDGES)' --kinds '$(KINDS)' --faults '$(FAULTS)' \
+		$(if $(filter-out 0,$(WITNESS)),--witness) $(if $(filter-out 0,$(CHUNK_DISK)),--chunk-disk)
 
 .PHONY: soak-asan
 soak-asan:

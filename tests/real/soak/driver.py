@@ -13,8 +13,8 @@ from pathlib import Path
 import old_tree
 from backups import Backups
 from judge_main import JUDGES
-from lab import HARD, KINDS, SOFT, Host, Lab
-from processes import text_of
+from lab import HARD, KINDS, SOFT, Host, Lab, Layout
+from processes import Command, text_of
 from soak_faults import FAULTS, Strike
 from timeline import Failure, Hang, Timeline
 from volume import Volume
@@ -31,7 +31,8 @@ class Driver:
         self.settings = settings
         self.seed = seed
         self.timeline = Timeline()
-        self.lab = Lab(settings.programs, settings.sickdisk, directory, self.timeline, seed)
+        self.lab = Lab(settings.programs, settings.sickdisk, directory, self.timeline, seed,
+                       Layout(settings.witness, settings.chunk_disk))
         self.threads: list[threading.Thread] = []
         self.strikes: list[Strike] = []
         self.failures: list[str] = []
@@ -124,9 +125,28 @@ class Driver:
     def verify_copies(self) -> None:
         self.lab.insist("scrub")
 
+    def verify_roles(self) -> None:
+        """The witness must have no file data. Each data node then reads all files while the other one is down."""
+        lab, sums = self.lab, []
+        self.timeline.wait("the witness to drop all file data", lab.nodes[-1].has_no_data)
+        for node, other in itertools.permutations(lab.data_nodes):
+            with other.dead.held():
+                host = Host(lab, f"alone-{node.name}", node, "ro,noatime", None)
+                host.mount()
+                command = Command("env", "-C", host.path, "find", "-type", "f", "-exec", "cksum", "{}", "+")
+                if not self.timeline.finish(command):
+                    raise Failure(f"{node.name} cannot read all files without {other.name}: {command.output()[-500:]}")
+                sums.append(set(command.output().splitlines()))
+                host.unmount()
+            self.timeline.wait(f"{other.name} to serve", other.is_whole_voter)
+        if different := sorted(sums[0] ^ sums[1]):
+            raise Failure(f"the data nodes have different files: {different[:4]}")
+        self.timeline.say(f"the witness has no file data, and each data node has all {len(sums[0])} files")
+
     def restore(self) -> None:
         self.timeline.say("the last backup is restored onto new disks")
-        lab = Lab(self.lab.programs, self.settings.sickdisk, self.lab.dir / "restored", self.timeline, self.seed, 1)
+        lab = Lab(self.lab.programs, self.settings.sickdisk, self.lab.dir / "restored", self.timeline, self.seed,
+                  self.lab.layout, 1)
         self.backups.restore_into(lab)
         self.failures += [crash for node in lab.nodes for crash in node.crashes()]
 
@@ -177,6 +197,9 @@ class Driver:
             thread.join()
         for volume in idle:
             volume.failure = volume.failure or "no commit between the first fault and the last"
+        if self.lab.layout.has_witness:
+            self.spawn(self.verify_roles)
+            self.threads[-1].join()
         self.spawn(self.restore)
         self.threads[-1].join()
         return self.report()

@@ -5,6 +5,7 @@ own. That id finds them after a restart, and selects their packets. Nodes have o
 """
 import contextlib
 import errno
+import functools
 import itertools
 import json
 import math
@@ -17,7 +18,9 @@ import tempfile
 import threading
 import time
 from collections.abc import Callable, Iterator
+from dataclasses import dataclass
 from pathlib import Path
+from typing import Any
 
 from processes import Command, Process, all_processes, descendants, detach, mount_types, send, text_of
 from timeline import Failure, Timeline
@@ -40,7 +43,7 @@ LOSS_LINE = r".*(?:could not be written back|are lost|Lost: the last|this mount 
 BUS_ERROR = f"storaged died: signal {signal.SIGBUS.value} "
 STATUS_S = 10
 MIB = 1 << 20
-DISK_SIZE = "8G"  # sparse
+DISK_SIZE, WITNESS_DISK_SIZE = "8G", "1G"  # sparse
 DISK_OPTIONS = "nobarrier,noinit_itable"
 # No reserve or buffer of a node is larger. The queues between its daemons have this size without an option.
 BUFFER_BYTES_MAX = RESERVE_BYTES = 64 * MIB
@@ -57,6 +60,12 @@ storage {{
     flight_max = {BUFFER_BYTES_MAX}
 }}
 """
+
+
+@dataclass
+class Layout:
+    has_witness: bool  # the last node
+    has_chunk_disks: bool
 
 
 def switch_stopped(processes: Callable[[], list[Process]], on: bool) -> None:
@@ -90,15 +99,16 @@ class Condition:
 class Disk:
     """An ext4 on a loop device. No node loses power, so its syncs need not reach the host's disk."""
 
-    def __init__(self, image: Path, path: Path) -> None:
+    def __init__(self, image: Path, path: Path, size: str = DISK_SIZE) -> None:
         self.image = image
+        self.size = size
         self.path = path
         self.busy = threading.Lock()  # while it is frozen, damaged or replaced
         path.mkdir(parents=True)
         self.insert()
 
     def insert(self) -> None:
-        Command("mkfs.ext4", "-q", "-m0", "-b4096", self.image, DISK_SIZE).must_succeed()
+        Command("mkfs.ext4", "-q", "-m0", "-b4096", self.image, self.size).must_succeed()
         self.mount()
 
     def mount(self) -> None:
@@ -135,9 +145,9 @@ class Disk:
 class SickDisk(Disk):
     """It can freeze and get bad sectors: tests/system/programs/sickdisk.c."""
 
-    def __init__(self, image: Path, path: Path, program: Path) -> None:
+    def __init__(self, image: Path, path: Path, size: str, program: Path) -> None:
         self.program = program
-        super().__init__(image, path)
+        super().__init__(image, path, size)
 
     def order(self, *words: object) -> Command:
         return Command(self.program, self.image, *words)
@@ -147,7 +157,7 @@ class SickDisk(Disk):
 
 
 class Node:
-    def __init__(self, lab: "Lab", number: int, disk: Disk) -> None:
+    def __init__(self, lab: "Lab", number: int, make_disk: Callable[[Path, Path, str], Disk]) -> None:
         self.lab = lab
         self.name = f"n{number}"
         self.dir = lab.dir / "cluster" / self.name
@@ -155,7 +165,14 @@ class Node:
         self.first_port = lab.base_port + NODE_PORTS * (number - 1)
         self.storage_port = self.first_port + 2
         self.gid = next(lab.gids)
-        self.disk = disk
+        self.is_witness = lab.layout.has_witness and number == NODES[-1]
+        size = WITNESS_DISK_SIZE if self.is_witness else DISK_SIZE
+        self.disks = [make_disk(lab.dir / f"{self.name}.ext4", self.dir / "data", size)]
+        self.chunk_dir = self.dir / "data/storaged/chunks"
+        if lab.layout.has_chunk_disks:
+            self.chunk_dir = self.dir / "chunks"
+            self.disks.append(make_disk(lab.dir / f"{self.name}-chunks.ext4", self.chunk_dir, size))
+        self.chunk_disk = self.disks[-1]
         self.excused_aborts: list[str] = []  # names of daemons
         self.bad_bases: list[BadBase] = []
         self.paused = Condition(lambda on: switch_stopped(self.processes, on))
@@ -195,15 +212,20 @@ class Node:
             Command("nft", "delete table ip link").must_succeed()
 
     def chunk_files(self) -> set[Path]:
-        return set(self.disk.path.glob("storaged/chunks/**/*.chunk"))
+        return set(self.chunk_dir.glob("**/*.chunk"))
 
-    def is_whole_voter(self) -> bool:
+    def status_shows(self, condition: Callable[[dict[str, Any]], bool]) -> bool:
         command = self.raftfs("status", "--json")
         self.lab.timeline.finish(command)
         with contextlib.suppress(ValueError, LookupError, TypeError):  # a daemon does not answer
-            own = {node["name"]: node for node in json.loads(command.output())["nodes"]}[self.name]
-            return own["raft"]["standing"] == "voter" and own["storage"]["copies"]["complete"]
+            return condition({node["name"]: node for node in json.loads(command.output())["nodes"]}[self.name])
         return False
+
+    def is_whole_voter(self) -> bool:
+        return self.status_shows(lambda own: own["raft"]["standing"] == "voter" and own["storage"]["copies"]["complete"])
+
+    def has_no_data(self) -> bool:
+        return not self.chunk_files() and self.status_shows(lambda own: own["storage"]["chunk_bytes"] == 0)
 
     @contextlib.contextmanager
     def watchdog_excused(self) -> Iterator[None]:
@@ -275,19 +297,20 @@ class BadBase(threading.Thread):
 
 class Lab:
     def __init__(self, programs: Path, sickdisk: Path, directory: Path, timeline: Timeline, seed: int,
-                 generation: int = 0) -> None:
+                 layout: Layout, generation: int = 0) -> None:
         """Labs of different generations can run side by side."""
         self.base_port = BASE_PORT + 100 * generation
         self.programs = programs
         self.dir = directory
         self.timeline = timeline
         self.gids = itertools.count(50000 + 1000 * generation)
-        # Only one disk loses data, so that each chunk keeps a copy.
-        places = {number: (directory / f"n{number}.ext4", directory / f"cluster/n{number}/data") for number in NODES}
+        self.layout = layout
+        # Only one node loses data, so that each chunk keeps a copy.
         sick = NODES[(seed + 1) % len(NODES)]
-        self.sick_disk = SickDisk(*places[sick], sickdisk)
-        self.nodes = [Node(self, n, self.sick_disk if n == sick else Disk(*places[n])) for n in NODES]
+        self.nodes = [Node(self, n, functools.partial(SickDisk, program=sickdisk) if n == sick else Disk) for n in NODES]
+        self.data_nodes = [node for node in self.nodes if not node.is_witness]
         self.sick_node = self.nodes[NODES.index(sick)]
+        self.sick_disks = [disk for disk in self.sick_node.disks if isinstance(disk, SickDisk)]
         self.newest_node = self.nodes[-1]
         self.disk_work = threading.Lock()  # the operator fills or replaces disks, one job at a time
         self.backup_node: Node | None = None
@@ -297,10 +320,12 @@ class Lab:
         Command("nft", "add table ip soak; add set ip soak cut { type mark; };"
                 "add chain ip soak out { type filter hook output priority 0; };"
                 "add rule ip soak out ct mark @cut drop").must_succeed()
-        self.raftfs("cluster", "up", "--nodes", len(NODES), "--base-port", self.base_port).must_succeed()
+        self.raftfs("cluster", "up", "--nodes", len(NODES), "--base-port", self.base_port,
+                    *(("--witnesses", 1) if layout.has_witness else ())).must_succeed()
         self.raftfs("cluster", "down").must_succeed()
         for node in self.nodes:
-            node.conf.write_text(node.conf.read_text() + OPTIONS)
+            chunk_dir = f'chunk_dir = "{node.chunk_dir}"\n' if layout.has_chunk_disks else ""
+            node.conf.write_text(node.conf.read_text() + chunk_dir + OPTIONS)
             Command("nft", f"insert rule ip soak out ct state new meta skgid {node.gid}",
                     f"ct mark set {node.gid}").must_succeed()
             node.start()

@@ -45,6 +45,8 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--minutes", type=float, default=10)
     for option, known in ("--judges", [*JUDGES]), ("--kinds", [*KINDS]), ("--faults", [*FAULTS, "none"]):
         parser.add_argument(option, type=names_of(known), default="", help=", ".join(known))
+    parser.add_argument("--witness", action="store_true", help="n3 is a witness")
+    parser.add_argument("--chunk-disk", action="store_true", help="each node has a second disk, for chunk_dir")
     parser.add_argument("--inside", type=Path, help=argparse.SUPPRESS)
     settings = parser.parse_args()
     if not (settings.programs / "raftfs-mount").exists():

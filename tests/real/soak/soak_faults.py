@@ -17,13 +17,14 @@ from pathlib import Path
 
 from backups import finish_backup
 from judge_main import JUDGES
-from lab import MIB, RESERVE_BYTES, SESSION_END_S, BadBase, Host, Lab, Node
+from lab import MIB, RESERVE_BYTES, SESSION_END_S, BadBase, Host, Lab, Node, SickDisk
 from old_tree import METADATA_BYTES
 from processes import Command, text_of
 from timeline import Effect, Failure, Hang
 from volume import QUOTA, Run, Volume
 
-SPOILED_FILES = ("snapshots/*.snap", "snapshots/*", "chunks/**/*.chunk", "packs/*.pack", "packs/*.index")
+CHUNK_FILES = "*.chunk"
+SPOILED_FILES = ("snapshots/*.snap", "snapshots/*", CHUNK_FILES, "packs/*.pack", "packs/*.index")
 SECTORS_PER_KIND = 3
 THAW_S = 3  # of the duration of a freeze: the disk works off its queue
 RESTART_S = 15  # after its outage, a node may not take data yet
@@ -231,7 +232,10 @@ def pause_majority(strike: Strike) -> None:
 
 
 def fill_disks(strike: Strike) -> None:
-    """The disks stay small until each node has deleted the removed data, and a write works again."""
+    """The disks stay small until each data node has deleted the removed data, and a write works again.
+
+    Only the disks for chunks shrink, because the filler frees no space on the others.
+    """
     lab, numbers, filler = strike.lab, itertools.count(), strike.lab.dir / "filler"
 
     def is_refused() -> bool:
@@ -242,7 +246,8 @@ def fill_disks(strike: Strike) -> None:
         """A node that is behind does not know yet what it lacks, so its status cannot tell."""
         names = [{path.name for path in node.chunk_files()} for node in lab.nodes]
         acknowledged = {name for name in written if sum(name in own for own in names) > 1}
-        return all(len(acknowledged - own) <= FILLER_CHUNKS - FREED_CHUNKS for own in names)
+        return all(node.is_witness or len(acknowledged - own) <= FILLER_CHUNKS - FREED_CHUNKS
+                   for node, own in zip(lab.nodes, names))
 
     def have_room() -> bool:
         """A snapshot just after the rm still keeps the files, because mounts may have them open."""
@@ -257,27 +262,28 @@ def fill_disks(strike: Strike) -> None:
         for _ in range(FILLER_COUNT):
             lab.insist("put", filler, f"/filler/{next(numbers)}")
         written = {path.name for node in lab.nodes for path in node.chunk_files() - old_chunks}
-        lab.timeline.wait("all nodes to have the filler", all_have_filler)
+        lab.timeline.wait("all data nodes to have the filler", all_have_filler)
         for node in lab.nodes:
             lab.timeline.wait(f"{node.name} to have all data", node.is_whole_voter)
         for node in lab.nodes:
-            small_disks.enter_context(node.disk.shrunk(SMALL_DISK_FREE_BYTES))
+            small_disks.enter_context(node.chunk_disk.shrunk(SMALL_DISK_FREE_BYTES))
         strike.await_cure("the disks to fill", is_refused)
         strike.last("on all nodes")
-        new_chunks = [node.chunk_files() - old_chunks for node in lab.nodes]
+        new_chunks = [node.chunk_files() - old_chunks for node in lab.data_nodes]
         strike.await_cure("rm on full disks", lambda: lab.timeline.finish(lab.raftfs("rm", "-rf", "/filler")))
         strike.await_cure("the space of removed files", have_room)
     lab.timeline.say("  the disks have room again")
 
 
 def fill_disk(strike: Strike, of_leader: bool = False) -> None:
-    """Another program takes all blocks of one node. That explains errors only beside an outage of nodes."""
+    """Another program takes all blocks of one disk. That explains errors only beside an outage of nodes."""
     lab, timeline = strike.lab, strike.lab.timeline
     with lab.disk_work:
         node = (lab.leader() if of_leader else None) or strike.random.choice(lab.nodes)
-        strike.announce(node.name)
+        disk = strike.random.choice(node.disks)
+        strike.announce(f"{node.name}/{disk.path.name}")
         with ThreadPoolExecutor(1) as pool:  # a slow disk must not delay the marks
-            filling = pool.submit(node.disk.keep_full, strike.duration_s)
+            filling = pool.submit(disk.keep_full, strike.duration_s)
             while not filling.done():
                 if any(p.effect & Effect.OUTAGE for p in timeline.periods_since(timeline.now_s() - RESTART_S, None)):
                     strike.mark(None)
@@ -302,7 +308,8 @@ def replace_node(strike: Strike) -> None:
         strike.mark(None)
         with contextlib.ExitStack() as without_init:
             without_init.enter_context(node.dead.held())
-            node.disk.replace()
+            for disk in node.disks:
+                disk.replace()
             join = node.raftfs(*words)
 
             def has_joined() -> bool:
@@ -341,10 +348,10 @@ def begin_full_backup(node: Node) -> Command:
     return command
 
 
-def spoil_sector(lab: Lab, path: Path, offset: int) -> bool:
+def spoil_sector(lab: Lab, disk: SickDisk, path: Path, offset: int) -> bool:
     is_base = path.parent.name == "snapshots" and path.suffix != ".changes"  # also one that is being made
-    base = BadBase(lab.sick_node, lab.sick_disk, path) if is_base else None
-    is_spoiled = lab.sick_disk.order("spoil", path, offset).wait() == 0
+    base = BadBase(lab.sick_node, disk, path) if is_base else None
+    is_spoiled = disk.order("spoil", path, offset).wait() == 0
     if base and is_spoiled:
         lab.sick_node.bad_bases.append(base)
         base.start()
@@ -356,15 +363,15 @@ def spoil_sectors(strike: Strike) -> None:
 
     An increment reads little of its base. So the node that makes the backups gets its bad sectors during a full one.
     """
-    lab, disk, count = strike.lab, strike.lab.sick_disk, 0
+    lab, count = strike.lab, 0
     backup = begin_full_backup(lab.sick_node) if lab.sick_node is lab.backup_node else None
-    with disk.busy:
-        for pattern in SPOILED_FILES * SECTORS_PER_KIND:
-            with contextlib.suppress(FileNotFoundError):
-                if paths := sorted(disk.path.glob(f"storaged/{pattern}")):
-                    path = strike.random.choice(paths)
-                    offset = data_near(path, int(strike.random.random() * path.stat().st_size))
-                    count += spoil_sector(lab, path, offset)
+    for pattern in SPOILED_FILES * SECTORS_PER_KIND:
+        disk = lab.sick_disks[-1 if pattern == CHUNK_FILES else 0]
+        with disk.busy, contextlib.suppress(FileNotFoundError):
+            if paths := sorted(disk.path.glob(f"**/{pattern}")):
+                path = strike.random.choice(paths)
+                offset = data_near(path, int(strike.random.random() * path.stat().st_size))
+                count += spoil_sector(lab, disk, path, offset)
     if count:
         strike.announce(f"{lab.sick_node.name}: {count}")
         lab.timeline.finish(lab.raftfs("scrub", "--no-wait"))
@@ -373,10 +380,10 @@ def spoil_sectors(strike: Strike) -> None:
 
 
 def freeze_disk(strike: Strike) -> None:
-    disk = strike.lab.sick_disk
+    disk = strike.random.choice(strike.lab.sick_disks)
     with disk.busy, strike.lab.sick_node.watchdog_excused():
         disk.order("freeze", round(strike.duration_s) - THAW_S).must_succeed()
-        strike.announce(strike.lab.sick_node.name)
+        strike.announce(f"{strike.lab.sick_node.name}/{disk.path.name}")
         time.sleep(strike.duration_s)
 
 
