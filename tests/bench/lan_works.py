@@ -264,8 +264,9 @@ def trees(system: System, places: dict[str, tuple[int, int]] | None = None) -> F
             yield from change(f"{place}.{work}", script, here)
 
 
-ROWS = {"wire": wire, "five": streams, "fast": trees, "cpu": large_file,
-        "sizes": folders, "sizes_cpu": folders, "sizes_link": folders}
+ROWS: dict[str, Callable[[System], Figures]] = {
+    "wire": wire, "five": streams, "fast": trees, "cpu": large_file,
+    "sizes": folders, "sizes_cpu": folders, "sizes_link": folders}
 
 
 def parse_arguments(rows: Iterable[str]) -> argparse.Namespace:

@@ -37,8 +37,8 @@ done
 for seed in $seeds; do
 	target "soak-$seed" soak SEED="$seed" MINUTES=10
 done
-# Three consecutive seeds give each node the bad disk.
-for seed in $(cut -d ' ' -f 1-3 <<<"$seeds"); do
+# The first three seeds give each node the bad disk.
+for seed in ${seeds% * *}; do
 	target "soak-witness-$seed" soak SEED="$seed" MINUTES=10 WITNESS=1
 done
 target soak-chunk-disk soak SEED="${seeds%% *}" MINUTES=10 CHUNK_DISK=1

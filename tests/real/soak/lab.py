@@ -222,7 +222,8 @@ class Node:
         return False
 
     def is_whole_voter(self) -> bool:
-        return self.status_shows(lambda own: own["raft"]["standing"] == "voter" and own["storage"]["copies"]["complete"])
+        return self.status_shows(lambda own: own["raft"]["standing"] == "voter" and
+                                 own["storage"]["copies"]["complete"])
 
     def has_no_data(self) -> bool:
         return not self.chunk_files() and self.status_shows(lambda own: own["storage"]["chunk_bytes"] == 0)
@@ -307,7 +308,8 @@ class Lab:
         self.layout = layout
         # Only one node loses data, so that each chunk keeps a copy.
         sick = NODES[(seed + 1) % len(NODES)]
-        self.nodes = [Node(self, n, functools.partial(SickDisk, program=sickdisk) if n == sick else Disk) for n in NODES]
+        make_sick = functools.partial(SickDisk, program=sickdisk)
+        self.nodes = [Node(self, n, make_sick) if n == sick else Node(self, n, Disk) for n in NODES]
         self.data_nodes = [node for node in self.nodes if not node.is_witness]
         self.sick_node = self.nodes[NODES.index(sick)]
         self.sick_disks = [disk for disk in self.sick_node.disks if isinstance(disk, SickDisk)]
