@@ -166,6 +166,7 @@ start_raftfs() { # nodes
 		printf '%s\n' "data_dir = \"$home/data\"" "run_dir = \"$home/run\"" >>"$home/raftfs.conf"
 		if [ "$layout" = chunk_dir ]; then
 			mkdir "$home/chunks"
+			touch "$home/chunks/accept-disk"
 			echo "chunk_dir = \"$home/chunks\"" >>"$home/raftfs.conf"
 		fi
 		describe_start "$host" "$home" >"$home/start"

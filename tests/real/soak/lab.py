@@ -168,10 +168,8 @@ class Node:
         self.is_witness = lab.layout.has_witness and number == NODES[-1]
         size = WITNESS_DISK_SIZE if self.is_witness else DISK_SIZE
         self.disks = [make_disk(lab.dir / f"{self.name}.ext4", self.dir / "data", size)]
-        self.chunk_dir = self.dir / "data/storaged/chunks"
         if lab.layout.has_chunk_disks:
-            self.chunk_dir = self.dir / "chunks"
-            self.disks.append(make_disk(lab.dir / f"{self.name}-chunks.ext4", self.chunk_dir, size))
+            self.disks.append(make_disk(lab.dir / f"{self.name}-chunks.ext4", self.dir / "chunk_dir", size))
         self.chunk_disk = self.disks[-1]
         self.excused_aborts: list[str] = []  # names of daemons
         self.bad_bases: list[BadBase] = []
@@ -211,8 +209,17 @@ class Node:
         finally:
             Command("nft", "delete table ip link").must_succeed()
 
+    def accept_chunk_disk(self) -> None:
+        (self.chunk_disk.path / "accept-disk").touch()
+
+    def move_chunks(self) -> None:
+        """Follows "Moving the chunks of a node" in raftfs(7)."""
+        Command("mv", self.dir / "data/storaged/chunks", self.chunk_disk.path).must_succeed()
+        self.accept_chunk_disk()
+        self.conf.write_text(self.conf.read_text() + f'chunk_dir = "{self.chunk_disk.path}"\n')
+
     def chunk_files(self) -> set[Path]:
-        return set(self.chunk_dir.glob("**/*.chunk"))
+        return set(self.chunk_disk.path.glob("**/*.chunk"))
 
     def status_shows(self, condition: Callable[[dict[str, Any]], bool]) -> bool:
         command = self.raftfs("status", "--json")
@@ -326,8 +333,9 @@ class Lab:
                     *(("--witnesses", 1) if layout.has_witness else ())).must_succeed()
         self.raftfs("cluster", "down").must_succeed()
         for node in self.nodes:
-            chunk_dir = f'chunk_dir = "{node.chunk_dir}"\n' if layout.has_chunk_disks else ""
-            node.conf.write_text(node.conf.read_text() + chunk_dir + OPTIONS)
+            node.conf.write_text(node.conf.read_text() + OPTIONS)
+            if layout.has_chunk_disks:
+                node.move_chunks()
             Command("nft", f"insert rule ip soak out ct state new meta skgid {node.gid}",
                     f"ct mark set {node.gid}").must_succeed()
             node.start()

@@ -51,6 +51,8 @@ def parse_arguments() -> argparse.Namespace:
     settings = parser.parse_args()
     if not (settings.programs / "raftfs-mount").exists():
         parser.error(f"{settings.programs} has no raftfs-mount; name a build directory")
+    if not settings.chunk_disk:
+        settings.faults = [name for name in settings.faults if name != "chunk-disk-death"]
     if settings.jobs < 1:
         parser.error("--jobs must be 1 or more")
     if settings.inside and os.getpid() != 1:

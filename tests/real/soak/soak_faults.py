@@ -71,6 +71,13 @@ class Strike:
         self.lab.timeline.wait(what, marked)
 
 
+def mark_beside_outage(strike: Strike) -> None:
+    """While one node takes no data, the outage of another one leaves too few that do."""
+    timeline = strike.lab.timeline
+    if any(p.effect & Effect.OUTAGE for p in timeline.periods_since(timeline.now_s() - RESTART_S, None)):
+        strike.mark(None)
+
+
 def await_lock(strike: Strike) -> None:
     """After an outage, the cluster must know the program's lock. Nobody has asked for it."""
     lab, volume = strike.lab, strike.volume
@@ -285,8 +292,7 @@ def fill_disk(strike: Strike, of_leader: bool = False) -> None:
         with ThreadPoolExecutor(1) as pool:  # a slow disk must not delay the marks
             filling = pool.submit(disk.keep_full, strike.duration_s)
             while not filling.done():
-                if any(p.effect & Effect.OUTAGE for p in timeline.periods_since(timeline.now_s() - RESTART_S, None)):
-                    strike.mark(None)
+                mark_beside_outage(strike)
                 time.sleep(0.1)
             filling.result()
         timeline.wait(f"{node.name} to have all data again", node.is_whole_voter)
@@ -330,6 +336,23 @@ def replace_node(strike: Strike) -> None:
         lab.newest_node = node
         strike.await_cure(f"{node.name} to vote and to have all data", node.is_whole_voter)
     lab.timeline.say(f"  the new {node.name} has all data")
+
+
+def kill_chunk_disk(strike: Strike) -> None:
+    """Follows "A dead disk" in raftfs(7). The node must run on until the operator stops it."""
+    lab, node, disk = strike.lab, strike.lab.sick_node, strike.lab.sick_disks[-1]
+    with lab.disk_work:
+        disk.order("die").must_succeed()
+        strike.announce(node.name)
+        until_s = time.monotonic() + strike.duration_s
+        while time.monotonic() < until_s:
+            mark_beside_outage(strike)
+            time.sleep(0.1)
+        with lab.timeline.during(strike.name, Effect.OUTAGE), node.dead.held():
+            disk.replace()
+            node.accept_chunk_disk()
+        lab.timeline.wait(f"{node.name} to fill its new disk", node.is_whole_voter)
+    lab.timeline.say(f"  the new disk of {node.name} has all data")
 
 
 def data_near(path: Path, offset: int) -> int:
@@ -443,6 +466,7 @@ FAULTS = {
     "disk-freeze": Fault(freeze_disk, (13, 19), is_sickness=True),
     "disk-full": Fault(fill_disk, (10, 20), effect=Effect.FULL_DISKS, is_sickness=True),
     "leader-full": Fault(fill_leader_disk, (10, 20), effect=Effect.FULL_DISKS, is_sickness=True),
+    "chunk-disk-death": Fault(kill_chunk_disk, (10, 20), effect=Effect.FULL_DISKS, is_sickness=True),
     "link-thin": Fault(thin_link, (8, 15), is_sickness=True),
     "link-lossy": Fault(lose_packets, (8, 15), is_sickness=True),
 }
