@@ -169,7 +169,7 @@ class Node:
         size = WITNESS_DISK_SIZE if self.is_witness else DISK_SIZE
         self.disks = [make_disk(lab.dir / f"{self.name}.ext4", self.dir / "data", size)]
         if lab.layout.has_chunk_disks:
-            self.disks.append(make_disk(lab.dir / f"{self.name}-chunks.ext4", self.dir / "chunk_dir", size))
+            self.disks.append(make_disk(lab.dir / f"{self.name}-chunks.ext4", lab.dir / f"{self.name}-chunks", size))
         self.chunk_disk = self.disks[-1]
         self.excused_aborts: list[str] = []  # names of daemons
         self.bad_bases: list[BadBase] = []

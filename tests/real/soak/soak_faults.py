@@ -309,7 +309,8 @@ def replace_node(strike: Strike) -> None:
     helper = strike.random.choice([other for other in lab.nodes if other is not node])
     with lab.disk_work:
         token = lab.insist("invite", "-q").split()[-1]
-        words = ("join", "--replace", f"127.0.0.1:{helper.storage_port}", token)
+        new_disk = ("--chunk-dir", node.chunk_disk.path) if lab.layout.has_chunk_disks else ()
+        words = ("join", "--replace", *new_disk, f"127.0.0.1:{helper.storage_port}", token)
         strike.announce(node.name)
         strike.mark(None)
         with contextlib.ExitStack() as without_init:
