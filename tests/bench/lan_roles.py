@@ -15,7 +15,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from lan_works import STREAM_S, Figures, System, parse_arguments, seconds_of, small_syncs_s, trees, write_stream
-from scale_rig import FILES_PER_DIR, MIB, Node, execute, files_below, space_of, wait_for, words_of
+from scale_rig import FILES_PER_DIR, MIB, Node, execute, files_below, wait_for, words_of
 
 LEADER, FOLLOWER, WITNESS = 1, 2, 3
 WRITERS = {"node": FOLLOWER, "client": 6}
@@ -49,6 +49,10 @@ class Host(Node):
         """With the mapped files, which the kernel can drop."""
         pages = sum(int(word) for pid in self.pids() for word in words_of(f"/proc/{pid}/statm")[1:2])
         return pages * os.sysconf("SC_PAGE_SIZE")
+
+    def disk_bytes(self) -> int:
+        """Chunks share files by hard links."""
+        return sum({status.st_ino: status.st_blocks * 512 for _, status in files_below(self.data)}.values())
 
     def drop_cache(self) -> None:
         """Of a stopped node."""
@@ -129,9 +133,10 @@ def witness_size(cluster: Cluster) -> Figures:
     count, file_bytes = int(os.getenv("FILES", "1000000")), int(os.getenv("FILE_BYTES", "1024"))
     large_bytes = int(os.getenv("DATA_MB", "10000")) * 10**6 - count * file_bytes
     node, mount, over = cluster.witness, cluster.system.mount(LEADER), threading.Event()
+    before = cluster.system.received_bytes(WITNESS)
 
     def sample() -> tuple[float, float, float]:
-        return space_of(node.data) / 1e6, node.anonymous_bytes() / MIB, node.resident_bytes() / MIB
+        return node.disk_bytes() / 1e6, node.anonymous_bytes() / MIB, node.resident_bytes() / MIB
 
     def keep_sampling() -> list[tuple[float, float, float]]:
         samples = [sample()]
@@ -155,15 +160,12 @@ def witness_size(cluster: Cluster) -> Figures:
     for name, last, *earlier in zip(("disk{}_mb", "memory{}_mib", "resident{}_mib"), sample(), *sampler.result()):
         yield name.format(""), last
         yield name.format("_peak"), max(last, *earlier)
-    yield "received_mb", cluster.system.received_bytes(WITNESS) / 1e6
-    yield "data_node_disk_mb", space_of(cluster.follower.data) / 1e6
+    yield "received_mb", (cluster.system.received_bytes(WITNESS) - before) / 1e6
+    yield "data_node_disk_mb", cluster.follower.disk_bytes() / 1e6
 
 
 def come_back(cluster: Cluster) -> Figures:
-    """`node` counts from its start, with a cold cache, until it has all data.
-
-    `all` adds the two other nodes, and lasts until the witness has dropped its copies.
-    """
+    """Costs count from the node's start, with a cold cache, until the witness has dropped its copies."""
     system, node = cluster.system, cluster.follower
     top = system.mount(LEADER) / f"missed-{time.monotonic_ns()}"
 
@@ -179,8 +181,8 @@ def come_back(cluster: Cluster) -> Figures:
     node.drop_cache()
     own, everyone = costs(FOLLOWER), costs(LEADER, FOLLOWER, WITNESS)
     yield "node.seconds", seconds_of(node.start) + seconds_of(cluster.await_whole, node)
-    yield from ((f"node.{name}", value - own[name]) for name, value in costs(FOLLOWER).items())
     cluster.await_empty_witness()
+    yield from ((f"node.{name}", value - own[name]) for name, value in costs(FOLLOWER).items())
     yield from ((f"all.{name}", value - everyone[name]) for name, value in costs(LEADER, FOLLOWER, WITNESS).items())
 
 
