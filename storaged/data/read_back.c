@@ -154,8 +154,20 @@ struct reading {
 		struct query_chunk record;
 		struct pack_place place;
 		enum rfs_err err; /* OK: it is to be read, or was sound */
+		size_t position;  /* in the question */
 	} copies[];
 };
+
+static int by_place(const void *left, const void *right)
+{
+	const struct own_copy *a = left, *b = right;
+
+	if (a->place.pack != b->place.pack)
+		return a->place.pack < b->place.pack ? -1 : 1;
+	if (a->place.offset != b->place.offset)
+		return a->place.offset < b->place.offset ? -1 : 1;
+	return (a->chunk > b->chunk) - (a->chunk < b->chunk);
+}
 
 static void read_copies(struct work *work)
 {
@@ -166,8 +178,12 @@ static void read_copies(struct work *work)
 	uint64_t files[READ_BACK_CHUNKS_MAX];
 	size_t file_count = 0;
 
-	for (size_t i = 0; i < reading->count; i++) {
-		struct own_copy *copy = &reading->copies[i];
+	/* One read of a pack also covers the records that follow. */
+	qsort(reading->copies, reading->count, sizeof(*reading->copies),
+	      by_place);
+	for (size_t n = 0; n < reading->count; n++) {
+		struct own_copy *copy = &reading->copies[n];
+		const size_t i = copy->position;
 
 		if (copy->err == RFS_ERR_OK)
 			copy->err = rawcopy_verify(
@@ -244,6 +260,7 @@ void read_back_serve(const struct read_back_server *server,
 	for (size_t i = 0; i < count; i++) {
 		struct own_copy *copy = &reading->copies[i];
 
+		copy->position = i;
 		copy->chunk = reader_u64le(&r);
 		copy->err = find_copy(server, &kv, reader_u64le(&r), copy);
 		wants_sync |= copy->err == RFS_ERR_BUSY;
