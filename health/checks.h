@@ -34,6 +34,7 @@ checks_of_node checks_agreement;
 /* checks_copies.c: the evidence that file data is sound. */
 checks_of_node checks_scrub;
 void checks_lost_data(struct findings *found);
+void checks_excuses(struct findings *found);
 
 /* checks_objects.c: the object store, from one node and as a whole. */
 checks_of_node checks_store_access;

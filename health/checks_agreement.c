@@ -8,11 +8,14 @@
 /* The answers that decide a difference may come a few seconds later. */
 #define DIFFERING_NS  (5 * NS_PER_SEC)
 #define UNCOMPARED_NS (20 * NS_PER_SEC)
+#define STANDBY_NS    (60 * NS_PER_SEC) /* the same for a lagging witness */
 #define REBUILT_NS    (24 * 3600 * NS_PER_SEC) /* for so long it is shown */
 
 static void check_comparison(struct findings *found, const char *name,
 			     const DistributedFs__StorageStatus *storage)
 {
+	const int64_t limit_ns =
+		findings_is_standby(found, name) ? STANDBY_NS : UNCOMPARED_NS;
 	struct verdict_fault *fault;
 	char span[SHOW_SPAN_BYTES];
 
@@ -26,8 +29,7 @@ static void check_comparison(struct findings *found, const char *name,
 		    "start all voters; if that does not decide, choose the "
 		    "right node, and on the others: touch "
 		    "DATA_DIR/storaged/rebuild, then restart raftfs");
-	} else if (storage->uncompared_ns >= UNCOMPARED_NS &&
-		   !storage->rebuilding) {
+	} else if (storage->uncompared_ns >= limit_ns && !storage->rebuilding) {
 		fault = findings_add(found, FAULT_STATE_UNCOMPARED, name);
 		SAY(fault->fault,
 		    "%s: no majority has confirmed its state for %s", name,

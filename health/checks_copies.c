@@ -1,4 +1,4 @@
-/* Finds data without a sound copy, and scrubs that are overdue. */
+/* Finds data with one sound copy or none, and scrubs that are overdue. */
 #include <inttypes.h>
 
 #include "health/checks.h"
@@ -28,6 +28,23 @@ void checks_scrub(struct findings *found, const struct collect_node *node)
 	SAY(fault->fault, "%s: no scrub has ended for %s", name,
 	    show_span(copies->scrub->age_ns, age));
 	SAY(fault->next, "%s scrub; if it is slow, raise storage.scrub_rate",
+	    found->raftfs);
+}
+
+void checks_excuses(struct findings *found)
+{
+	const char *excused = roles_excused(found->nodes);
+
+	if (excused == NULL)
+		return;
+	struct verdict_fault *fault = findings_add(found, FAULT_ONE_COPY, "");
+
+	SAY(fault->fault,
+	    "one-copy is on: the witness %s takes no second copy of new data",
+	    excused);
+	SAY(fault->next,
+	    "bring all data nodes back, with room; it ends when they have all "
+	    "data, or by: %s members one-copy off",
 	    found->raftfs);
 }
 

@@ -66,6 +66,41 @@ static void check_chunk_disk(struct findings *found, const char *name,
 	SAY(fault->next, "on %s, %s", name, storage->chunk_disk->next);
 }
 
+/* A node that keeps all data has no cache. */
+static bool evicts(const struct findings *found,
+		   const struct collect_node *node)
+{
+	return roles_of(found->nodes, collect_name(node)) == ROLE_DATA;
+}
+
+static void add_full_witness(struct findings *found, const char *name)
+{
+	const struct roles_witnesses *witnesses = &found->verdict->witnesses;
+	struct verdict_fault *fault =
+		findings_add(found, FAULT_DISK_FULL, name);
+
+	if (witnesses->block_writes &&
+	    !roles_member(found->nodes, name)->excused) {
+		SAY(fault->fault, "%s: the witness is full, and %s", name,
+		    witnesses->outage);
+		fault->effect = "writers get ENOSPC, because new data has no "
+				"room for its second copy; reading and "
+				"removing work";
+		SAY(fault->next,
+		    "repair the data node, or free space on %s; to go on with "
+		    "one copy: %s members one-copy on",
+		    name, found->raftfs);
+		return;
+	}
+	SAY(fault->fault, "%s: the witness is full", name);
+	fault->effect = "it cannot take the second copy of new data while a "
+			"data node is away";
+	SAY(fault->next,
+	    "%s drops its data once all data nodes have it; if it stays full, "
+	    "free other space there, or enlarge its disk",
+	    name);
+}
+
 void checks_disk(struct findings *found, const struct collect_node *node)
 {
 	const DistributedFs__RaftStatus *raft = collect_raft(node);
@@ -76,7 +111,10 @@ void checks_disk(struct findings *found, const struct collect_node *node)
 
 	check_chunk_disk(found, name, storage);
 	check_checkpoints(found, name, storage);
-	if (storage != NULL && storage->disk_full && storage->lacks_inodes) {
+	if (collect_disk_is_full(node) && findings_is_witness(found, name)) {
+		add_full_witness(found, name);
+	} else if (storage != NULL && storage->disk_full &&
+		   storage->lacks_inodes) {
 		fault = findings_add(found, FAULT_DISK_FULL, name);
 		SAY(fault->fault, "%s: disk full: too few inodes are free",
 		    name);
@@ -104,7 +142,8 @@ void checks_disk(struct findings *found, const struct collect_node *node)
 			    "cluster does not help, enlarge or replace its "
 			    "disk",
 			    name);
-		else if (store_mode_is(store_of(node), "off"))
+		else if (store_mode_is(store_of(node), "off") ||
+			 !evicts(found, node))
 			SAY(fault->next,
 			    "free space on %s; see there: raftfs df", name);
 		else
@@ -112,7 +151,8 @@ void checks_disk(struct findings *found, const struct collect_node *node)
 			    "%s needs room for the data that is not in the "
 			    "store, or that comes back; see: %s objects",
 			    name, found->raftfs);
-	} else if (raft != NULL && raft->sync_now_ns >= SLOW_NS) {
+	} else if (raft != NULL && raft->sync_now_ns >= SLOW_NS &&
+		   !findings_is_standby(found, name)) {
 		fault = findings_add(found, FAULT_DISK_SLOW, name);
 		SAY(fault->fault,
 		    "%s: slow disk: a sync of the log takes %s or more", name,
@@ -150,7 +190,8 @@ void checks_disk_room(struct findings *found, const struct collect_node *node)
 		return;
 	struct verdict_fault *fault =
 		findings_add(found, FAULT_DISK_FILLING, name);
-	const bool uses_store = store_mode_is(store_of(node), "on");
+	const bool uses_store =
+		store_mode_is(store_of(node), "on") && evicts(found, node);
 
 	SAY(fault->fault, "%s: %d %% of its %s used, room for %s; %s", name,
 	    inodes > space ? inodes : space,
@@ -158,7 +199,14 @@ void checks_disk_room(struct findings *found, const struct collect_node *node)
 	    units_format_size(capacity_available_bytes(storage), size,
 			      sizeof(size)),
 	    capacity_outlook(storage, outlook));
-	if (inodes > space)
+	if (findings_is_witness(found, name)) {
+		fault->effect = "none yet; while a data node is away, writers "
+				"get ENOSPC once the witness is full";
+		SAY(fault->next,
+		    "keep all data nodes running; free other space on %s, or "
+		    "enlarge its disk",
+		    name);
+	} else if (inodes > space)
 		SAY(fault->next,
 		    "remove files, or enlarge the file system of %s; see "
 		    "there: df -i",
@@ -207,7 +255,8 @@ void checks_storage(struct findings *found, const struct collect_node *node)
 				    storage->attached && found->leader != NULL;
 
 	if ((storage->files_lacking > 0 || lacks_chunks || lacks_evidence) &&
-	    findings_is_member(found, name)) {
+	    findings_is_member(found, name) &&
+	    !findings_is_witness(found, name)) {
 		fault = findings_add(found, FAULT_COPIES_MISSING, name);
 		if (storage->files_lacking > 0)
 			SAY(fault->fault,

@@ -333,6 +333,10 @@ void checks_link_flaws(struct findings *found, const struct collect_node *node)
 	for (size_t i = 0; raft != NULL && i < raft->n_peers; i++) {
 		const DistributedFs__RaftPeer *peer = raft->peers[i];
 
+		if (strcmp(peer->link_flaw, "slow") == 0 &&
+		    (findings_is_standby(found, name) ||
+		     findings_is_standby(found, peer->name)))
+			continue;
 		if (peer->link_flaw[0] != '\0' &&
 		    !has_flaw_between(found->verdict, name, peer->name) &&
 		    !has_flaw_between(found->verdict, peer->name, name))

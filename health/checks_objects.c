@@ -12,6 +12,25 @@
 #define LATE_INTERVALS 3
 #define LATE_NS	       (5 * NS_PER_SEC)
 
+static struct verdict_fault *add_unreachable(struct findings *found,
+					     const char *name)
+{
+	struct verdict_fault *fault =
+		findings_add(found, FAULT_STORE_UNREACHABLE, name);
+	const enum role role = roles_of(found->nodes, name);
+
+	if (role == ROLE_KEEP_ALL && roles_has_caught_up(found->nodes, name))
+		fault->effect = "this node has all data, so its reads go on; "
+				"the bucket lags while no node can upload";
+	else if (role == ROLE_KEEP_ALL)
+		fault->effect = "this node gets the data that it lacks only "
+				"through others; nothing is lost";
+	else if (role == ROLE_WITNESS)
+		fault->effect = "this witness reads only through the data "
+				"nodes; nothing is lost";
+	return fault;
+}
+
 void checks_store_access(struct findings *found,
 			 const struct collect_node *node)
 {
@@ -23,7 +42,7 @@ void checks_store_access(struct findings *found,
 	if (store_mode_is(store, "off") || !findings_is_member(found, name))
 		return;
 	if (!store->configured) {
-		fault = findings_add(found, FAULT_STORE_UNREACHABLE, name);
+		fault = add_unreachable(found, name);
 		SAY(fault->fault, "%s: raftfs.conf has no section \"objects\"",
 		    name);
 		SAY(fault->next,
@@ -31,10 +50,14 @@ void checks_store_access(struct findings *found,
 		    "and reload it",
 		    name);
 	} else if (!store->reachable && store->fault[0] != '\0') {
-		fault = findings_add(found, FAULT_STORE_UNREACHABLE, name);
+		fault = add_unreachable(found, name);
 		SAY(fault->fault, "%s: cannot use the object store: %s", name,
 		    store->fault);
-		SAY(fault->next, "on %s: raftfs objects check", name);
+		SAY(fault->next, "on %s: raftfs objects check%s", name,
+		    roles_of(found->nodes, name) == ROLE_KEEP_ALL
+			    ? "; if the bucket is lost, make an empty one, "
+			      "then: raftfs objects on --force"
+			    : "");
 	}
 	if (store->slows_writers && store->waiting_bytes == 0) {
 		fault = findings_add(found, FAULT_UPLOADS_BEHIND, name);
@@ -107,6 +130,13 @@ static void add_damage(struct findings *found,
 	    store->damaged_objects,
 	    store->damaged_objects == 1 ? " is" : "s are",
 	    reason[0] ? ": " : "", reason);
+	if (roles_whole_keeper(found->nodes) != NULL) {
+		fault->effect = "a node has all data, and it is uploaded "
+				"again; until then a recovery would lack it";
+		SAY(fault->next, "follow the uploads: %s objects",
+		    found->raftfs);
+		return;
+	}
 	store = with_most_files(found, store);
 	findings_name_files(fault, store->damaged_paths, store->n_damaged_paths,
 			    store->damaged_files);

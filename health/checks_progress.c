@@ -9,6 +9,7 @@
 
 #define LAG_ENTRIES    1000u
 #define LAG_NS	       (5 * NS_PER_SEC)
+#define STANDBY_LAG_NS (30 * NS_PER_SEC)
 #define WENT_BACK_NS   (3600 * NS_PER_SEC) /* for so long each is shown */
 #define WRITES_LOST_NS (24 * 3600 * NS_PER_SEC)
 
@@ -32,12 +33,17 @@ static void add_behind(struct findings *found, const struct collect_node *node,
 {
 	const char *name = collect_name(node);
 	const int64_t behind_ns = lag_ns(found, node);
+	const bool is_standby = findings_is_standby(found, name);
 	struct verdict_fault *fault;
 	char span[SHOW_SPAN_BYTES];
 
-	if (entry_count <= LAG_ENTRIES && behind_ns < LAG_NS)
+	if (is_standby ? behind_ns < STANDBY_LAG_NS
+		       : entry_count <= LAG_ENTRIES && behind_ns < LAG_NS)
 		return;
 	fault = findings_add(found, FAULT_NODE_BEHIND, name);
+	if (is_standby)
+		fault->effect = "if a data node fails, writes wait until the "
+				"witness has caught up";
 	SAY(fault->fault, "%s: %" PRIu64 " entr%s behind%s%s", name,
 	    entry_count, entry_count == 1 ? "y" : "ies",
 	    behind_ns < LAG_NS ? "" : ", for ",
@@ -60,7 +66,10 @@ void checks_progress(struct findings *found, const struct collect_node *node)
 		add_behind(found, node,
 			   found->leader->commit_index -
 				   storage->applied_index);
-	if (raft == NULL || raft->unread_ns < LAG_NS ||
+	const int64_t limit_ns =
+		findings_is_standby(found, name) ? STANDBY_LAG_NS : LAG_NS;
+
+	if (raft == NULL || raft->unread_ns < limit_ns ||
 	    raft->standing_why[0] != '\0' || !findings_is_member(found, name))
 		return;
 	fault = findings_add(found, FAULT_READS_FAILING, name);

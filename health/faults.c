@@ -84,6 +84,9 @@ static const struct fault_kind kinds[FAULT_CODES] = {
 	KIND(COPIES_MISSING, WARNING,
 	     "these files survive one failure less; this node reads them from "
 	     "the others"),
+	KIND(ONE_COPY, WARNING,
+	     "acknowledged writes may be on only one disk, and are lost with "
+	     "it"),
 	KIND(SCRUB_OVERDUE, WARNING,
 	     "copies on this node may be damaged without anybody knowing"),
 	KIND(STORE_UNREACHABLE, WARNING,

@@ -71,6 +71,17 @@ bool findings_is_member(const struct findings *found, const char *node)
 	return false;
 }
 
+bool findings_is_witness(const struct findings *found, const char *node)
+{
+	return roles_of(found->nodes, node) == ROLE_WITNESS;
+}
+
+bool findings_is_standby(const struct findings *found, const char *node)
+{
+	return findings_is_witness(found, node) &&
+	       !found->verdict->witnesses.are_needed;
+}
+
 bool findings_has_no_log(const DistributedFs__RaftStatus *raft)
 {
 	return strcmp(raft->founding, "waits") == 0 ||

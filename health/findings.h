@@ -31,6 +31,11 @@ void findings_name_files(struct verdict_fault *fault, char *const *paths,
 /* False for a node that was removed or is not added yet. */
 bool findings_is_member(const struct findings *found, const char *node);
 
+bool findings_is_witness(const struct findings *found, const char *node);
+
+/* A witness for which no write waits: it may be slow, and lag behind. */
+bool findings_is_standby(const struct findings *found, const char *node);
+
 /* Its disk has no log: it waits for the other founders, or has lost one. */
 bool findings_has_no_log(const DistributedFs__RaftStatus *raft);
 

@@ -292,7 +292,7 @@ static void summarize_version(const struct findings *found)
 			     ", cluster version %u", newest->cluster_version);
 }
 
-/* Each member keeps all data, so the one with the least room counts. */
+/* Each data node keeps all data, so the one with the least room counts. */
 static void find_least_room(const struct findings *found)
 {
 	struct verdict *verdict = found->verdict;
@@ -303,7 +303,8 @@ static void find_least_room(const struct findings *found)
 			collect_storage(node);
 
 		if (storage == NULL ||
-		    !findings_is_member(found, collect_name(node)))
+		    !findings_is_member(found, collect_name(node)) ||
+		    findings_is_witness(found, collect_name(node)))
 			continue;
 		const DistributedFs__ChunkDiskStatus *chunks =
 			storage->chunk_disk;
@@ -333,6 +334,8 @@ static void summarize_usage(const struct findings *found)
 	char size[24], room[24], age[SHOW_SPAN_BYTES], backup[64] = "no backup";
 
 	verdict->knows_usage = verdict->knows_room = sum.is_known;
+	if (verdict->witnesses.count > 0 && verdict->fullest[0] == '\0')
+		verdict->knows_room = false;
 	verdict->used_bytes = sum.used_bytes;
 	verdict->client_count = sum.client_count;
 	verdict->backup_age_ns = sum.backup_age_ns;
@@ -341,14 +344,17 @@ static void summarize_usage(const struct findings *found)
 	if (sum.backup_age_ns >= 0)
 		SAY(backup, "last backup %s ago",
 		    show_span(sum.backup_age_ns, age));
-	findings_say(
-		verdict->line + used, sizeof(verdict->line) - used,
-		"; %s used, %" PRIu64 " client%s, %s, %s free%s",
-		units_format_size(sum.used_bytes, size, sizeof(size)),
-		sum.client_count, sum.client_count == 1 ? "" : "s", backup,
-		units_format_size(verdict->available_bytes, room, sizeof(room)),
-		store_mode_is(store_newest(found->nodes), "on") ? " on disk"
-								: "");
+	findings_say(verdict->line + used, sizeof(verdict->line) - used,
+		     "; %s used, %" PRIu64 " client%s, %s, %s free%s",
+		     units_format_size(sum.used_bytes, size, sizeof(size)),
+		     sum.client_count, sum.client_count == 1 ? "" : "s", backup,
+		     verdict->knows_room
+			     ? units_format_size(verdict->available_bytes, room,
+						 sizeof(room))
+			     : "?",
+		     store_mode_is(store_newest(found->nodes), "on")
+			     ? " on disk"
+			     : "");
 }
 
 static void summarize_store(const struct findings *found)
@@ -365,6 +371,24 @@ static void summarize_store(const struct findings *found)
 		     store_text(store->stored_bytes,
 				store_cached_bytes(found->nodes),
 				store->waiting_bytes, text));
+	if (!store_mode_is(store, "on") ||
+	    !roles_include(found->nodes, ROLE_KEEP_ALL))
+		return;
+	const size_t end = strlen(verdict->line);
+
+	findings_say(verdict->line + end, sizeof(verdict->line) - end, ", %s",
+		     store_lag_text(store, text));
+}
+
+static void summarize_witnesses(struct verdict *verdict)
+{
+	const size_t used = strlen(verdict->line);
+	char text[ROLES_TEXT_BYTES];
+
+	if (verdict->witnesses.count > 0)
+		findings_say(verdict->line + used, sizeof(verdict->line) - used,
+			     "; %s",
+			     roles_text(&verdict->witnesses, "; ", text));
 }
 
 /* A cluster of one or two voters is healthy, but stops with either of them. */
@@ -538,12 +562,14 @@ void health_check(const struct collect_nodes *nodes, const char *target,
 		return;
 	find_newest(&found);
 	count_alive(&found);
+	roles_find_witnesses(nodes, &verdict->witnesses);
 	/* A minority may not know yet that the leader it names is gone. */
 	if (2 * found.alive <= found.size)
 		found.leader = NULL;
 	look_for_leader(&found);
 	look_for_founders(&found);
 	checks_lost_data(&found);
+	checks_excuses(&found);
 	checks_store(&found);
 	for (size_t c = 0; c < sizeof(checks) / sizeof(checks[0]); c++)
 		for (size_t i = 0; i < nodes->count; i++)
@@ -558,6 +584,7 @@ void health_check(const struct collect_nodes *nodes, const char *target,
 	find_least_room(&found);
 	summarize_usage(&found);
 	summarize_store(&found);
+	summarize_witnesses(verdict);
 	summarize_tolerance(&found);
 	summarize_mutes(verdict);
 }

@@ -8,6 +8,7 @@
 #include "health/capacity.h"
 #include "health/metrics_list.h"
 #include "health/metrics_text.h"
+#include "health/roles.h"
 #include "health/store.h"
 #include "health/usage_summary.h"
 #include "common/os/procinfo.h"
@@ -566,6 +567,37 @@ static void print_time_left(const struct collect_nodes *nodes, size_t asked,
 	}
 }
 
+/* A cluster whose members all have the default role has no such series. */
+static void print_member_roles(const struct collect_nodes *nodes, size_t asked,
+			       FILE *out)
+{
+	struct roles_witnesses witnesses;
+
+	if (!roles_include(nodes, ROLE_WITNESS) &&
+	    !roles_include(nodes, ROLE_KEEP_ALL))
+		return;
+	metrics_text_head(out, "member_role",
+			  "1 for the role that says which data it keeps.");
+	for (size_t i = 0; i < asked; i++) {
+		const char *name = collect_name(&nodes->node[i]);
+
+		for (uint32_t role = 0; role < ROLE_COUNT; role++)
+			print_flag(out, "member_role", name, "role",
+				   role_name(role),
+				   roles_of(nodes, name) == role);
+	}
+	roles_find_witnesses(nodes, &witnesses);
+	if (witnesses.count == 0)
+		return;
+	metrics_text_head(out, "storage_one_copy",
+			  "1: fewer than two data nodes have all old data.");
+	for (size_t i = 0; i < asked; i++) {
+		metrics_text_begin(out, "storage_one_copy",
+				   collect_name(&nodes->node[i]));
+		fprintf(out, "} %d\n", witnesses.one_copy[0] != '\0');
+	}
+}
+
 void metrics_print(const struct collect_nodes *nodes, FILE *out)
 {
 	/* The others have series of their own, where they are asked. */
@@ -575,6 +607,7 @@ void metrics_print(const struct collect_nodes *nodes, FILE *out)
 	print_states_of_all(nodes, asked, out);
 	print_backup_age(nodes, asked, out);
 	print_time_left(nodes, asked, out);
+	print_member_roles(nodes, asked, out);
 	if (asked < nodes->count)
 		print_peers_up(nodes, out);
 	for (size_t r = 0; r < metrics_row_count; r++) {

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/output/show.h"
 #include "common/units.h"
 
 const DistributedFs__ObjectsStatus *store_of(const struct collect_node *node)
@@ -69,5 +70,23 @@ const char *store_text(uint64_t stored_bytes, uint64_t cached_bytes,
 		 units_format_size(stored_bytes, stored, sizeof(stored)),
 		 units_format_size(cached_bytes, cached, sizeof(cached)),
 		 units_format_size(waiting_bytes, waiting, sizeof(waiting)));
+	return text;
+}
+
+const char *store_lag_text(const DistributedFs__ObjectsStatus *store,
+			   char text[STORE_TEXT_MAX])
+{
+	char age[SHOW_SPAN_BYTES];
+
+	if (store->checkpoint_age_ns < 0)
+		snprintf(text, STORE_TEXT_MAX, "no recovery is possible yet");
+	else
+		snprintf(text, STORE_TEXT_MAX,
+			 "a recovery gives %sthe state of %s ago",
+			 store->damaged_objects > 0 ||
+					 store->checkpoint_is_partial
+				 ? "only a part of "
+				 : "",
+			 show_span(store->checkpoint_age_ns, age));
 	return text;
 }

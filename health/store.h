@@ -26,4 +26,9 @@ uint64_t store_cached_bytes(const struct collect_nodes *nodes);
 const char *store_text(uint64_t stored_bytes, uint64_t cached_bytes,
 		       uint64_t waiting_bytes, char text[STORE_TEXT_MAX]);
 
+/* How far the bucket lags as a copy, into text, returned:
+ * "a recovery gives the state of 5 min ago". */
+const char *store_lag_text(const DistributedFs__ObjectsStatus *store,
+			   char text[STORE_TEXT_MAX]);
+
 #endif

@@ -124,6 +124,20 @@ static void fault_json(struct json *json, const struct verdict_fault *fault)
 	json_close(json, '}');
 }
 
+void verdict_json_witnesses(struct json *json,
+			    const struct roles_witnesses *witnesses)
+{
+	if (witnesses->count == 0)
+		return;
+	if (witnesses->knows_room) {
+		json_uint(json, "witness_held_bytes", witnesses->held_bytes);
+		json_uint(json, "witness_available_bytes",
+			  witnesses->available_bytes);
+	}
+	json_text(json, "one_copy",
+		  witnesses->one_copy[0] != '\0' ? witnesses->one_copy : NULL);
+}
+
 void verdict_json_open(struct json *json, const struct verdict *verdict)
 {
 	static const char *const states[] = {
@@ -155,6 +169,7 @@ void verdict_json_open(struct json *json, const struct verdict *verdict)
 		json_text(json, "failures_tolerated", NULL);
 	if (verdict->knows_room)
 		json_uint(json, "available_bytes", verdict->available_bytes);
+	verdict_json_witnesses(json, &verdict->witnesses);
 	if (!verdict->knows_usage)
 		return;
 	json_uint(json, "used_bytes", verdict->used_bytes);

@@ -9,6 +9,7 @@
 #include "common/output/exit_code.h"
 #include "common/output/json.h"
 #include "health/releases.h"
+#include "health/roles.h"
 
 #define VERDICT_FAULTS_MAX 32
 #define VERDICT_TEXT_MAX   384
@@ -32,7 +33,7 @@ struct verdict_fault {
 
 struct verdict {
 	enum cli_exit exit; /* CLI_OK healthy, CLI_FAILED degraded, ... */
-	char line[VERDICT_TEXT_MAX + 128]; /* the one line */
+	char line[2 * VERDICT_TEXT_MAX]; /* the one line */
 	bool knows_tolerance;
 	uint32_t failures_tolerated; /* so many more voters may fail */
 	bool knows_usage; /* the next three: see also usage_summary.h */
@@ -40,8 +41,9 @@ struct verdict {
 	uint64_t client_count;
 	int64_t backup_age_ns;
 	bool knows_room;
-	char fullest[CONFIG_NAME_MAX]; /* the member with the least room */
+	char fullest[CONFIG_NAME_MAX]; /* the data node with the least room */
 	uint64_t available_bytes;      /* there, or for a remote client */
+	struct roles_witnesses witnesses;
 	/* An upgrade is under way: which node runs which version. Else "". */
 	char versions[RELEASES_TEXT_MAX];
 	uint32_t cluster_version;		/* 0: no node tells it */
@@ -69,5 +71,9 @@ void verdict_json(FILE *out, const struct verdict *verdict,
 /* Begin a document with version, state, line and faults. The caller adds its
  * own keys and closes it. */
 void verdict_json_open(struct json *json, const struct verdict *verdict);
+
+/* Add the keys about witnesses and copies, if the cluster has a witness. */
+void verdict_json_witnesses(struct json *json,
+			    const struct roles_witnesses *witnesses);
 
 #endif

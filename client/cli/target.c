@@ -10,6 +10,7 @@
 #include "health/health.h"
 #include "client/lib/endpoints.h"
 #include "common/config/config_solo.h"
+#include "proto/sockets.h"
 
 /* The directory of each socket named. */
 static int from_sockets(const char *list, struct collect_nodes *nodes)
@@ -186,4 +187,22 @@ bool target_try_cluster(const struct cli *cli, struct collect_nodes *nodes)
 		return true;
 	collect_nodes_free(nodes);
 	return false;
+}
+
+bool target_has_role(const struct cli *cli, enum role role)
+{
+	const DistributedFs__ControlRequest request =
+		DISTRIBUTED_FS__CONTROL_REQUEST__INIT;
+	struct collect_nodes nodes;
+
+	if (!may_be_node(where_of(cli)) || target_find(cli, &nodes) != CLI_OK)
+		return false;
+	for (size_t i = 0; i < nodes.count; i++)
+		if (collect_one(nodes.node[i].run_dir, SOCKETS_STORAGED,
+				&request, &nodes.node[i].storage) == RFS_ERR_OK)
+			break;
+	const bool has_role = roles_include(&nodes, role);
+
+	collect_nodes_free(&nodes);
+	return has_role;
 }

@@ -148,6 +148,12 @@ groups:
           summary: "{{ $labels.node }} lacks changes or file data."
           description: *next
 
+      - alert: RaftfsOneCopy
+        expr: job_code_node_severity:raftfs_fault:max{code="ONE_COPY"}
+        annotations:
+          summary: "New data may have only one copy, because one-copy is on."
+          description: *next
+
       - alert: RaftfsStoreUnreachable
         expr: job_code_node_severity:raftfs_fault:max{code="STORE_UNREACHABLE"}
         for: 2m

@@ -169,6 +169,9 @@ static void print_member(struct json *json, const struct survey *survey,
 	json_text(json, "name", member->name);
 	json_text(json, "address", member->address);
 	json_bool(json, "asked", node != NULL);
+	if (roles_of(nodes, member->name) != ROLE_DATA)
+		json_text(json, "member_role",
+			  role_name(roles_of(nodes, member->name)));
 	if (node == NULL)
 		node = &unknown;
 	print_raft(json, collect_raft(node));
@@ -249,6 +252,17 @@ static void print_schedules(struct json *json,
 	json_close(json, '}');
 }
 
+static void print_store_lag(struct json *json,
+			    const struct collect_nodes *nodes)
+{
+	char text[STORE_TEXT_MAX];
+
+	if (store_mode_is(store_newest(nodes), "on") &&
+	    roles_include(nodes, ROLE_KEEP_ALL))
+		json_text(json, "store_lag",
+			  store_lag_text(store_newest(nodes), text));
+}
+
 void overview_print(const struct config *config, const struct survey *survey,
 		    const struct trend *trend,
 		    const struct fault_history *history, FILE *out)
@@ -264,6 +278,7 @@ void overview_print(const struct config *config, const struct survey *survey,
 	json_text(&json, "self", config->self);
 	json_int(&json, "wall_ms", survey->nodes.wall_ns / NS_PER_MS);
 	json_text(&json, "fullest", verdict.fullest);
+	print_store_lag(&json, &survey->nodes);
 	json_int(&json, "notice_percent", FULLNESS_NOTICE_PERCENT);
 	print_tree(&json, collect_storage(&survey->nodes.node[0]), sum.now_ns);
 	print_schedules(&json, sum.schedules);

@@ -72,6 +72,8 @@ static const char *remark_on(const DistributedFs__NodeCopies *node)
 		return "repairing";
 	if (node->behind)
 		return "behind";
+	if (node->witness)
+		return "witness, no copy";
 	return node->complete && node->bad == 0 ? "sound" : "lacks copies";
 }
 
@@ -171,7 +173,12 @@ static void tell_uncounted(const DistributedFs__CopiesReport *report,
 		const DistributedFs__NodeCopies *node = report->nodes[i];
 		const char *reason;
 
-		if (!node->answers)
+		/* Only a silent witness may have data that counts as lost. */
+		if (node->witness && node->answers && copies_max == 0)
+			continue;
+		if (node->witness && node->answers)
+			reason = "is a witness";
+		else if (!node->answers)
 			reason = "does not answer";
 		else if (node->behind)
 			reason = "is behind the log";

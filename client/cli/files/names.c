@@ -11,7 +11,9 @@
 #include "client/cli/cli.h"
 #include "client/cli/files/mode_change.h"
 #include "client/cli/files/host_paths.h"
+#include "client/cli/target.h"
 #include "health/store.h"
+#include "health/verdict.h"
 #include "common/output/json.h"
 #include "client/lib/undo_points.h"
 #include "client/tree/place.h"
@@ -364,7 +366,8 @@ static void print_kept(struct raftfs *fs, const struct raftfs_history *history)
 /* `objects` is NULL without an object store. */
 static void print_df_json(const struct raftfs_space *space,
 			  const struct raftfs_history *history,
-			  const struct raftfs_objects *objects)
+			  const struct raftfs_objects *objects,
+			  const struct roles_witnesses *witnesses)
 {
 	struct json json;
 
@@ -379,7 +382,23 @@ static void print_df_json(const struct raftfs_space *space,
 		json_uint(&json, "cached_bytes", objects->cached_bytes);
 		json_uint(&json, "waiting_bytes", objects->waiting_bytes);
 	}
+	verdict_json_witnesses(&json, witnesses);
 	json_close(&json, '}');
+}
+
+/* Only a user of the control sockets learns of them. The other nodes are asked
+ * only in a cluster with a witness, because a silent one delays the answer. */
+static void find_witnesses(const struct cli *cli,
+			   struct roles_witnesses *witnesses)
+{
+	struct collect_nodes nodes;
+
+	*witnesses = (struct roles_witnesses){.count = 0};
+	if (!target_has_role(cli, ROLE_WITNESS) ||
+	    !target_try_cluster(cli, &nodes))
+		return;
+	roles_find_witnesses(&nodes, witnesses);
+	collect_nodes_free(&nodes);
 }
 
 /* Sizes always have units; -h is accepted because people type it. */
@@ -396,6 +415,8 @@ int command_df(struct cli *cli, int argc, char **argv)
 	uint64_t free_files;
 	struct raftfs_objects objects;
 	char total[24], free_text[24], used[24], places[STORE_TEXT_MAX];
+	struct roles_witnesses witnesses;
+	char text[ROLES_TEXT_BYTES];
 	bool human;
 	int status = cli_long_options(cli, "df", &argc, &argv, "h", longs,
 				      cli_flag, &human);
@@ -426,9 +447,10 @@ int command_df(struct cli *cli, int argc, char **argv)
 	err = raftfs_objects(cli->fs, &objects);
 	if (err != RFS_ERR_OK && err != RFS_ERR_NOTSUP)
 		return cli_fail("df", err);
+	find_witnesses(cli, &witnesses);
 	if (cli->json) {
 		print_df_json(&space, &history,
-			      err == RFS_ERR_OK ? &objects : NULL);
+			      err == RFS_ERR_OK ? &objects : NULL, &witnesses);
 		return CLI_OK;
 	}
 	printf("%s total, %s used, %s free, %" PRIu64 " files\n",
@@ -438,6 +460,8 @@ int command_df(struct cli *cli, int argc, char **argv)
 				 sizeof(free_text)),
 	       space.files);
 	print_kept(cli->fs, &history);
+	if (witnesses.count > 0)
+		puts(roles_text(&witnesses, "\n", text));
 	if (err == RFS_ERR_OK)
 		printf("objects: %s\n",
 		       store_text(objects.stored_bytes, objects.cached_bytes,

@@ -7,6 +7,7 @@
 
 #include "common/output/show.h"
 #include "common/units.h"
+#include "health/roles.h"
 
 #define UNKNOWN	   (-1)
 #define CELL_BYTES SHOW_SPAN_BYTES
@@ -15,6 +16,7 @@
 struct node_row {
 	const char *utc; /* its quality; NULL: there is no reference */
 	const char *name, *role, *release, *clock;
+	const DistributedFs__MemberRole *member; /* NULL: no roles */
 	const char *heartbeat_reason, *heartbeat_why;
 	int64_t bound_ns, free_bytes, sync_ns, files_lacking, scrub_age_ns,
 		uptime_ns, restarts, heartbeat_ns;
@@ -128,8 +130,12 @@ static void collect(const struct collect_nodes *nodes, struct tables *t)
 {
 	t->node_count = nodes->count;
 	t->link_count = 0;
-	for (size_t i = 0; i < nodes->count; i++)
+	for (size_t i = 0; i < nodes->count; i++) {
 		t->nodes[i] = node_row(&nodes->node[i]);
+		t->nodes[i].member = roles_member(nodes, t->nodes[i].name);
+		if (roles_of(nodes, t->nodes[i].name) == ROLE_WITNESS)
+			t->nodes[i].files_lacking = UNKNOWN;
+	}
 	qsort(t->nodes, t->node_count, sizeof(t->nodes[0]), by_name);
 	for (size_t a = 0; a < t->node_count; a++) {
 		for (size_t b = 0; b < t->node_count; b++) {
@@ -192,6 +198,22 @@ static void print_disks(const struct node_row *row)
 		       CELL(SIZE, (int64_t)disk->total_bytes));
 }
 
+static void print_roles(const struct tables *t)
+{
+	const char *before = "\nroles:";
+
+	for (size_t i = 0; i < t->node_count; i++) {
+		const DistributedFs__MemberRole *member = t->nodes[i].member;
+
+		if (member == NULL)
+			continue;
+		printf("%s %s %s%s", before, member->name,
+		       role_name(member->role),
+		       member->excused ? " (excused)" : "");
+		before = ",";
+	}
+}
+
 void status_nodes_print(const struct collect_nodes *nodes)
 {
 	int width = (int)strlen("NODE");
@@ -215,6 +237,7 @@ void status_nodes_print(const struct collect_nodes *nodes)
 		       CELL(COUNT, row->files_lacking),
 		       CELL(SPAN, row->uptime_ns), CELL(COUNT, row->restarts));
 	}
+	print_roles(&t);
 	printf("\ntime since the last scrub:");
 	for (size_t i = 0; i < t.node_count; i++)
 		printf(" %s %s%s", t.nodes[i].name,
@@ -271,6 +294,8 @@ static void node_json(struct json *json, const struct node_row *row)
 	json_open(json, NULL, '{');
 	json_text(json, "name", row->name);
 	json_text(json, "role", row->role);
+	if (row->member != NULL)
+		json_text(json, "member_role", role_name(row->member->role));
 	json_text(json, "release", row->release);
 	json_text(json, "clock", row->clock);
 	json_text(json, "utc", row->utc);

@@ -31,6 +31,8 @@ function describeHealth(data) {
 
 const hasFault = ({ faults }, code, node) =>
   faults.some((fault) => fault.code === code && (!node || fault.node === node.name));
+const isWitness = (node) => node.member_role === "witness";
+const dataNodes = ({ nodes }) => nodes.filter((node) => !isWitness(node));
 const toneOf = (fault) => !fault.muted && ["critical", "warning"].includes(fault.severity) ? fault.severity : "quiet";
 
 // By code and node: whether the visitor has opened or closed that fault.
@@ -77,13 +79,19 @@ function diskBar(disk, tone) {
       html(`span.key.${tone}`, `${name} `, html("strong", bytes(size)))))];
 }
 
-function describeStore(objects) {
-  return note("Object store: ", commas([!objects.reachable && toned("warning", "not reached"),
-    objects.mode !== "on" && objects.mode, `${bytes(objects.stored_bytes)} stored`,
-    `${bytes(objects.waiting_bytes)} waiting`]));
+function describeWitness({ name, storage }) {
+  if (!storage) return note(`The witness ${name} does not answer`);
+  return note(`The witness ${name} `, storage.disk_full ? toned("critical", "is full") :
+    `can take ${bytes(storage.available_bytes)} while a data node is away`);
 }
 
-// Each node keeps all data, so the one with the least room stands for the cluster.
+function describeStore(objects, lag) {
+  return note("Object store: ", commas([!objects.reachable && toned("warning", "not reached"),
+    objects.mode !== "on" && objects.mode, `${bytes(objects.stored_bytes)} stored`,
+    `${bytes(objects.waiting_bytes)} waiting`, lag]));
+}
+
+// Each data node keeps all data, so the one with the least room stands for the cluster.
 function capacityCard(data) {
   const { name, storage, objects } = data.nodes.find((node) => node.name === data.fullest) ?? {};
   if (!storage) return tile("Capacity");
@@ -92,10 +100,10 @@ function capacityCard(data) {
     html("div", html("h3", "Capacity"),
       html("p.value", `${bytes(storage.available_bytes)} free `,
         html("small", disk && `of ${bytes(disk.size_bytes)} `, `on ${name}`,
-          data.nodes.filter((node) => node.storage).length > 1 && ", which has the least room")),
+          dataNodes(data).filter((node) => node.storage).length > 1 && ", which has the least room")),
       disk && [diskBar(disk, toneAt(data, percentOf(storage))), !storage.disk_full && html("p.note.sentence", disk.outlook)],
-      objects && describeStore(objects)),
-    html("div", data.nodes.map((node) => diskGauge(data, node))));
+      objects && describeStore(objects, data.store_lag), data.nodes.filter(isWitness).map(describeWitness)),
+    html("div", dataNodes(data).map((node) => diskGauge(data, node))));
 }
 
 // --- copies, scrub and backup ---
@@ -103,26 +111,29 @@ function capacityCard(data) {
 function copiesTile(data) {
   if (!data.nodes.some((node) => node.storage)) return tile("Copies");
   if (hasFault(data, "DATA_LOST")) return tile("Copies", toned("critical", "data lost"), note("Some data has no copy"));
-  const lacks = data.nodes.map((node) => !node.storage ? `${node.name} does not answer` :
+  const holders = dataNodes(data);
+  const lacks = holders.map((node) => !node.storage ? `${node.name} does not answer` :
     ["COPIES_MISSING", "NODE_BEHIND", "LOG_MISSING", "STATE_REBUILDING"].some((code) => hasFault(data, code, node)) &&
       `${node.name} lacks data`).filter(Boolean);
-  const value = `${data.nodes.length - lacks.length} of ${data.nodes.length}`;
+  const value = `${holders.length - lacks.length} of ${holders.length}`;
+  if (data.one_copy) return tile("Copies", toned("warning", value), note(`Old data has only one copy: ${data.one_copy}`));
   if (lacks.length > 0) return tile("Copies", toned("warning", value), note(commas(lacks)));
   if (hasFault(data, "OBJECTS_DAMAGED")) return tile("Copies", toned("warning", value), note("Objects are damaged"));
+  const keepers = holders.filter((node) => node.member_role === "keep-all").map((node) => node.name);
   return tile("Copies", value, note(data.nodes.some((node) => node.objects) ?
-    "Uploaded data is kept by the object store" :
-    "Every node has every file"));
+    ["Uploaded data is kept by the object store", keepers.length > 0 && `, and by ${keepers.join(", ")}`] :
+    `Every ${holders.length < data.nodes.length ? "data node" : "node"} has every file`));
 }
 
 function scrubTile(data) {
-  const disks = data.nodes.map((node) => node.storage).filter(Boolean);
+  const disks = dataNodes(data).map((node) => node.storage).filter(Boolean);
   if (disks.length === 0) return tile("Last scrub");
   const tone = hasFault(data, "SCRUB_OVERDUE") ? "warning" : "plain";
   const running = disks.some((disk) => disk.scrub_running) && "; a scrub is running";
   const ended = disks.filter((disk) => disk.scrub_age_ns >= 0);
   if (ended.length < disks.length) {
     return tile("Last scrub", toned(tone, "not yet"),
-      note(`Ended on ${ended.length} of ${plural(data.nodes.length, "node")}`, running));
+      note(`Ended on ${ended.length} of ${plural(dataNodes(data).length, "node")}`, running));
   }
   const bad = ended.reduce((sum, disk) => sum + disk.scrub_bad, 0);
   return tile("Last scrub", toned(tone, `${age(Math.max(...ended.map((disk) => disk.scrub_age_ns)))} ago`),
@@ -232,6 +243,7 @@ function nodeCard(node, faults) {
   const worst = faults.find((fault) => fault.node === node.name && toneOf(fault) !== "quiet");
   return html(`article.card.${worst ? toneOf(worst) : "quiet"}`,
     html("div.row", html(`h3.key.${node.series}`, node.name), roleBadge(node),
+      node.member_role && badge("quiet", node.member_role),
       html("small", commas([node.address, raft?.release]))),
     (raft || storage || node.daemons.length > 0) && facts({
       Log: raft && `term ${raft.term}, committed ${raft.commit_index.toLocaleString()}`,

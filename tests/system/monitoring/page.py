@@ -31,6 +31,17 @@ NOTICE_FIRST = """(async () => {
     (await import("./page.js")).show(data);
     return document.querySelector("#nodes .card").classList.contains("warning");
 })()"""
+# Draws it with n3 as a witness, and one copy of old data.
+WITH_WITNESS = """(async () => {
+    const data = await (await fetch("page.json")).json();
+    data.nodes.find((node) => node.name === "n3").member_role = "witness";
+    data.fullest = "n1";
+    data.one_copy = "n2 has not caught up";
+    (await import("./page.js")).show(data);
+    const says = (id, pattern) => pattern.test(document.getElementById(id).textContent);
+    return says("capacity", /The witness n3 can take [0-9]/) && !says("capacity", /n3[0-9]+ %/) &&
+        says("safety", /Copies2 of 2Old data has only one copy: n2/) && says("nodes", /n3[a-z]+witness/);
+})()"""
 
 
 def ok(what, held):
@@ -49,6 +60,7 @@ def check_healthy(tab, write):
     ok("a bar shows the capacity", tab.becomes("document.querySelector('#capacity .bar i').clientWidth > 0"))
     ok("nothing is unknown, all sizes are binary, and no store is mentioned",
        tab.becomes(f"!{count('main dd, .value', 'unknown')} && !{count('main', r'Object|[0-9].[kMGT]B')}"))
+    ok("a witness is neither capacity nor a copy", tab.becomes(WITH_WITNESS))
     ok("each node has one bound", tab.becomes(ONE_BOUND))
     ok("both peers have a round trip", tab.becomes(count("figure", "Round trip.*n2 [0-9].*n3 [0-9]")))
     with subprocess.Popen(["sh", "-c", 'while sleep 0.1; do "$@"; done >&2', "-", *write]) as writer:

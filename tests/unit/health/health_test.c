@@ -1059,6 +1059,173 @@ static void a_filling_disk_is_a_notice_with_an_honest_forecast(void **state)
 	assert_int_equal(verdict.fault_count, 0);
 }
 
+/* --- roles --- */
+
+static DistributedFs__MemberRole member_roles[3];
+
+static void draw_roles(struct scene *s, enum role n1, enum role n2,
+		       enum role n3)
+{
+	static DistributedFs__MemberRole *list[3];
+	const enum role roles[] = {n1, n2, n3};
+
+	for (size_t i = 0; i < 3; i++) {
+		distributed_fs__member_role__init(&member_roles[i]);
+		member_roles[i].name = (char *)names[i];
+		member_roles[i].role = roles[i];
+		member_roles[i].voter = true;
+		list[i] = &member_roles[i];
+		s->stores[i].roles = list;
+		s->stores[i].n_roles = 3;
+		s->stores[i].free_bytes = roles[i] == ROLE_WITNESS ? 900 : GIB;
+	}
+}
+
+static void draw_witness(struct scene *s)
+{
+	draw(s);
+	draw_roles(s, ROLE_DATA, ROLE_DATA, ROLE_WITNESS);
+}
+
+static const struct verdict_fault *fault_with(const struct verdict *verdict,
+					      enum fault_code code)
+{
+	for (size_t i = 0; i < verdict->fault_count; i++)
+		if (verdict->faults[i].code == code)
+			return &verdict->faults[i];
+	return NULL;
+}
+
+static void a_witness_is_not_the_capacity(void **state)
+{
+	struct verdict verdict;
+	struct scene s;
+
+	(void)state;
+	draw_witness(&s);
+	s.stores[2].chunk_bytes = 70;
+	health_check(&s.nodes, "", &verdict);
+	assert_int_equal(verdict.exit, CLI_OK);
+	assert_int_equal(verdict.available_bytes, GIB);
+	assert_string_equal(strchr(verdict.line, ';'),
+			    "; witness n3: 70 B held, room for 900 B");
+	s.nodes.node[0].storage = s.nodes.node[1].storage = NULL;
+	health_check(&s.nodes, "", &verdict);
+	assert_false(verdict.knows_room);
+}
+
+static void old_data_with_one_copy_is_told(void **state)
+{
+	struct verdict verdict;
+	struct scene s;
+
+	(void)state;
+	draw_witness(&s);
+	s.stores[0].files_lacking = 1;
+	health_check(&s.nodes, "", &verdict);
+	assert_non_null(strstr(verdict.line, "; old data has only one copy: n1 "
+					     "has not caught up"));
+	remove_node(&s, 0, RFS_ERR_CLOSED);
+	health_check(&s.nodes, "", &verdict);
+	assert_string_equal(verdict.witnesses.one_copy, "n1 is away");
+
+	draw_witness(&s);
+	remove_node(&s, 2, RFS_ERR_CLOSED);
+	expect_one(&s, FAULT_NODE_DOWN, "n3", &verdict);
+	assert_string_equal(strchr(verdict.line, ';'),
+			    "; witness n3: no answer");
+
+	draw(&s);
+	draw_roles(&s, ROLE_WITNESS, ROLE_DATA, ROLE_DATA);
+	s.stores[0].n_roles = 2;
+	health_check(&s.nodes, "", &verdict);
+	assert_string_equal(verdict.witnesses.one_copy,
+			    "there is only one data node");
+}
+
+static void a_witness_may_be_slow_until_writes_need_it(void **state)
+{
+	static const enum fault_code codes[] = {
+		FAULT_DISK_SLOW, FAULT_NODE_BEHIND, FAULT_READS_FAILING,
+		FAULT_LINK_SLOW, FAULT_STATE_UNCOMPARED};
+	struct verdict verdict;
+	struct scene s;
+
+	(void)state;
+	draw_witness(&s);
+	s.rafts[2].sync_now_ns = 2 * NS_PER_SEC;
+	s.rafts[2].unread_ns = s.peer[1][0].lag_ns = 25 * NS_PER_SEC;
+	s.peer[1][0].link_flaw = (char *)"slow";
+	s.stores[2].applied_index = 1;
+	s.stores[2].uncompared_ns = 25 * NS_PER_SEC;
+	s.stores[2].files_lacking = 5;
+	expect_none(&s);
+	s.peer[1][0].lag_ns = 30 * NS_PER_SEC;
+	expect_one(&s, FAULT_NODE_BEHIND, "n3", &verdict);
+	assert_non_null(strstr(verdict.faults[0].effect, "data node fails"));
+	s.peer[1][0].lag_ns = 0;
+	remove_node(&s, 0, RFS_ERR_CLOSED);
+	health_check(&s.nodes, "", &verdict);
+	for (size_t i = 0; i < sizeof(codes) / sizeof(codes[0]); i++)
+		assert_non_null(fault_with(&verdict, codes[i]));
+}
+
+static void a_full_witness_explains_enospc_in_an_outage(void **state)
+{
+	const struct verdict_fault *full;
+	struct verdict verdict;
+	struct scene s;
+
+	(void)state;
+	draw_witness(&s);
+	s.stores[2].disk_full = true;
+	expect_one(&s, FAULT_DISK_FULL, "n3", &verdict);
+	assert_null(strstr(verdict.faults[0].effect, "ENOSPC"));
+	remove_node(&s, 0, RFS_ERR_CLOSED);
+	health_check(&s.nodes, "", &verdict);
+	full = fault_with(&verdict, FAULT_DISK_FULL);
+	assert_string_equal(full->fault,
+			    "n3: the witness is full, and n1 is away");
+	assert_non_null(strstr(full->effect, "ENOSPC"));
+	assert_non_null(strstr(full->next, "raftfs members one-copy on"));
+	assert_null(fault_with(&verdict, FAULT_ONE_COPY));
+
+	member_roles[2].excused = true;
+	health_check(&s.nodes, "", &verdict);
+	assert_null(strstr(fault_with(&verdict, FAULT_DISK_FULL)->effect,
+			   "ENOSPC"));
+	assert_non_null(fault_with(&verdict, FAULT_ONE_COPY));
+	draw_witness(&s);
+	member_roles[2].excused = true;
+	expect_only(&s, FAULT_ONE_COPY, "", CLI_FAILED);
+}
+
+static void a_node_that_keeps_all_needs_no_store(void **state)
+{
+	DistributedFs__ObjectsStatus store[3];
+	struct verdict verdict;
+	struct scene s;
+
+	(void)state;
+	draw_store(&s, store);
+	store[0].checkpoint_age_ns = 30 * NS_PER_SEC;
+	draw_roles(&s, ROLE_KEEP_ALL, ROLE_DATA, ROLE_DATA);
+	store[0].reachable = false;
+	store[0].fault = (char *)"refused";
+	expect_one(&s, FAULT_STORE_UNREACHABLE, "n1", &verdict);
+	assert_non_null(strstr(verdict.faults[0].effect, "its reads go on"));
+	assert_non_null(strstr(verdict.line, "7 B waiting, a recovery gives "
+					     "the state of 30 s ago"));
+	store[0].reachable = true;
+	store[0].damaged_objects = 1;
+	expect_one(&s, FAULT_OBJECTS_DAMAGED, "", &verdict);
+	assert_null(strstr(verdict.faults[0].effect, "I/O error"));
+	assert_non_null(strstr(verdict.line, "only a part of the state"));
+	s.stores[0].chunks_missing = 1;
+	health_check(&s.nodes, "", &verdict);
+	assert_non_null(strstr(verdict.faults[0].effect, "I/O error"));
+}
+
 static void a_public_verdict_names_no_files(void **state)
 {
 	struct verdict verdict = {
@@ -1123,6 +1290,11 @@ int main(void)
 		cmocka_unit_test(
 			a_filling_disk_is_a_notice_with_an_honest_forecast),
 		cmocka_unit_test(a_public_verdict_names_no_files),
+		cmocka_unit_test(a_witness_is_not_the_capacity),
+		cmocka_unit_test(old_data_with_one_copy_is_told),
+		cmocka_unit_test(a_witness_may_be_slow_until_writes_need_it),
+		cmocka_unit_test(a_full_witness_explains_enospc_in_an_outage),
+		cmocka_unit_test(a_node_that_keeps_all_needs_no_store),
 		cmocka_unit_test(a_refused_call_is_a_notice),
 		cmocka_unit_test(a_mute_covers_its_node_until_it_ends),
 		cmocka_unit_test(the_newest_state_decides_on_mutes),

@@ -1,0 +1,225 @@
+/* Compares the roles in the newest state with the answers of the nodes. */
+#include "health/roles.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "common/units.h"
+#include "health/capacity.h"
+#include "health/store.h"
+
+static const DistributedFs__StorageStatus *
+newest_of(const struct collect_nodes *nodes)
+{
+	static const DistributedFs__StorageStatus none =
+		DISTRIBUTED_FS__STORAGE_STATUS__INIT;
+	const DistributedFs__StorageStatus *best = &none;
+
+	for (size_t i = 0; i < nodes->count; i++) {
+		const DistributedFs__StorageStatus *storage =
+			collect_storage(&nodes->node[i]);
+
+		if (storage != NULL &&
+		    (best == &none ||
+		     storage->applied_index > best->applied_index))
+			best = storage;
+	}
+	return best;
+}
+
+const DistributedFs__MemberRole *roles_member(const struct collect_nodes *nodes,
+					      const char *name)
+{
+	const DistributedFs__StorageStatus *newest = newest_of(nodes);
+
+	for (size_t i = 0; i < newest->n_roles; i++)
+		if (strcmp(newest->roles[i]->name, name) == 0)
+			return newest->roles[i];
+	return NULL;
+}
+
+enum role roles_of(const struct collect_nodes *nodes, const char *name)
+{
+	const DistributedFs__MemberRole *member = roles_member(nodes, name);
+
+	return member == NULL ? ROLE_DATA : (enum role)member->role;
+}
+
+bool roles_include(const struct collect_nodes *nodes, enum role role)
+{
+	const DistributedFs__StorageStatus *newest = newest_of(nodes);
+
+	for (size_t i = 0; i < newest->n_roles; i++)
+		if (newest->roles[i]->role == role)
+			return true;
+	return false;
+}
+
+const char *roles_excused(const struct collect_nodes *nodes)
+{
+	const DistributedFs__StorageStatus *newest = newest_of(nodes);
+
+	for (size_t i = 0; i < newest->n_roles; i++)
+		if (newest->roles[i]->excused)
+			return newest->roles[i]->name;
+	return NULL;
+}
+
+/* NULL: it does not answer. */
+static const struct collect_node *answering(const struct collect_nodes *nodes,
+					    const char *name)
+{
+	const struct collect_node *node = collect_named(nodes, name);
+
+	return node != NULL && collect_storage(node) != NULL ? node : NULL;
+}
+
+bool roles_has_caught_up(const struct collect_nodes *nodes, const char *name)
+{
+	const struct collect_node *node = answering(nodes, name);
+
+	if (node == NULL)
+		return false;
+	const DistributedFs__StorageStatus *storage = collect_storage(node);
+	const DistributedFs__CopiesStatus *copies = storage->copies;
+
+	return storage->attached && !storage->rebuilding &&
+	       storage->files_lacking == 0 && storage->chunks_missing == 0 &&
+	       (copies == NULL || (copies->complete && copies->bad == 0 &&
+				   !copies->overflowed && !copies->witness));
+}
+
+const char *roles_whole_keeper(const struct collect_nodes *nodes)
+{
+	const DistributedFs__StorageStatus *newest = newest_of(nodes);
+
+	for (size_t i = 0; i < newest->n_roles; i++)
+		if (newest->roles[i]->role == ROLE_KEEP_ALL &&
+		    roles_has_caught_up(nodes, newest->roles[i]->name))
+			return newest->roles[i]->name;
+	return NULL;
+}
+
+/* --- witnesses --- */
+
+static void append(char list[ROLES_NAMES_BYTES], const char *name,
+		   const char *words)
+{
+	const size_t used = strlen(list);
+
+	snprintf(list + used, ROLES_NAMES_BYTES - used, "%s%s%s",
+		 used > 0 ? ", " : "", name, words);
+}
+
+struct tally {
+	uint32_t voters;
+	uint32_t data_with_room; /* voters that answer */
+	uint32_t witnesses;	 /* voters that answer */
+	uint32_t witnesses_full; /* of those, not excused */
+	uint32_t data_caught_up;
+};
+
+static void count_witness(const struct collect_nodes *nodes,
+			  const DistributedFs__MemberRole *member,
+			  struct tally *tally, struct roles_witnesses *out)
+{
+	const struct collect_node *node = answering(nodes, member->name);
+
+	out->count++;
+	append(out->names, member->name, "");
+	if (node == NULL)
+		return;
+	const bool is_full = collect_disk_is_full(node);
+	const uint64_t bytes =
+		is_full ? 0 : capacity_available_bytes(collect_storage(node));
+
+	out->available_bytes =
+		out->knows_room ? MIN(out->available_bytes, bytes) : bytes;
+	out->knows_room = true;
+	out->held_bytes =
+		MAX(out->held_bytes, collect_storage(node)->chunk_bytes);
+	tally->witnesses += member->voter;
+	tally->witnesses_full += member->voter && is_full && !member->excused;
+}
+
+static void count_data_node(const struct collect_nodes *nodes,
+			    const DistributedFs__MemberRole *member,
+			    struct tally *tally, struct roles_witnesses *out)
+{
+	const struct collect_node *node = answering(nodes, member->name);
+
+	if (roles_has_caught_up(nodes, member->name))
+		tally->data_caught_up++;
+	else
+		append(out->one_copy, member->name,
+		       node == NULL ? " is away" : " has not caught up");
+	if (!member->voter)
+		return;
+	if (node != NULL && !collect_disk_is_full(node))
+		tally->data_with_room++;
+	else
+		append(out->outage, member->name,
+		       node == NULL ? " is away" : " is full");
+}
+
+/* The store has a copy of all that does not wait for its upload. */
+static bool is_all_uploaded(const struct collect_nodes *nodes)
+{
+	const DistributedFs__ObjectsStatus *store = store_newest(nodes);
+
+	return store_mode_is(store, "on") && store->waiting_bytes == 0 &&
+	       store->damaged_objects == 0;
+}
+
+void roles_find_witnesses(const struct collect_nodes *nodes,
+			  struct roles_witnesses *out)
+{
+	const DistributedFs__StorageStatus *newest = newest_of(nodes);
+	struct tally tally = {0};
+
+	*out = (struct roles_witnesses){.count = 0};
+	if (!roles_include(nodes, ROLE_WITNESS))
+		return;
+	for (size_t i = 0; i < newest->n_roles; i++) {
+		const DistributedFs__MemberRole *member = newest->roles[i];
+
+		tally.voters += member->voter;
+		if (member->role == ROLE_WITNESS)
+			count_witness(nodes, member, &tally, out);
+		else
+			count_data_node(nodes, member, &tally, out);
+	}
+	const uint32_t majority = tally.voters / 2 + 1;
+	const uint32_t present = tally.data_with_room + tally.witnesses;
+
+	out->are_needed = tally.data_with_room < majority;
+	out->block_writes = tally.data_with_room > 0 && present >= majority &&
+			    present - tally.witnesses_full < majority;
+	if (out->are_needed && out->outage[0] == '\0')
+		append(out->outage, "the data nodes", " are no majority");
+	if (tally.data_caught_up >= 2 || is_all_uploaded(nodes))
+		out->one_copy[0] = '\0';
+	else if (out->one_copy[0] == '\0')
+		append(out->one_copy, "there is only one data node", "");
+}
+
+const char *roles_text(const struct roles_witnesses *witnesses,
+		       const char *separator, char text[ROLES_TEXT_BYTES])
+{
+	const bool has_one_copy = witnesses->one_copy[0] != '\0';
+	char room[80] = "no answer", held[24], available[24];
+
+	if (witnesses->knows_room)
+		snprintf(room, sizeof(room), "%s held, room for %s",
+			 units_format_size(witnesses->held_bytes, held,
+					   sizeof(held)),
+			 units_format_size(witnesses->available_bytes,
+					   available, sizeof(available)));
+	snprintf(text, ROLES_TEXT_BYTES, "witness%s %s: %s%s%s%s",
+		 witnesses->count > 1 ? "es" : "", witnesses->names, room,
+		 has_one_copy ? separator : "",
+		 has_one_copy ? "old data has only one copy: " : "",
+		 witnesses->one_copy);
+	return text;
+}
