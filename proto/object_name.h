@@ -28,4 +28,9 @@ void object_name_of(char name[OBJECT_NAME_BYTES], uint64_t generation,
  * neither. */
 bool object_name_parse(const char *name, uint64_t *id, uint64_t *salt);
 
+/* ObjectsStatus.fault of a node whose store answers, but lacks the identity. */
+#define OBJECT_NAME_NO_IDENTITY                                                \
+	"this cluster's objects are not below objects.bucket and "             \
+	"objects.prefix"
+
 #endif

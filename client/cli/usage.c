@@ -415,8 +415,8 @@ static const struct usage_command commands[] = {
 	 "raftfs scrub damaged\n"},
 	{"objects",
 	 "[status] [--json] | check | damaged\n"
-	 "	       on [--wait] | off [--no-wait] | checkpoint [--timeout TIME]\n"
-	 "	       adopt --force\n"
+	 "	       on [--wait] [--force] | off [--no-wait] | adopt --force\n"
+	 "	       checkpoint [--timeout TIME]\n"
 	 "	       recover --endpoint URL --bucket NAME [--list] [OPTION...]",
 	 "keep file data in an S3 object store",
 	 "status\tshow stored, cached and waiting bytes, and each node's access\n"
@@ -430,7 +430,7 @@ static const struct usage_command commands[] = {
 	 "--wait\ton: end when all data is uploaded\n"
 	 "--no-wait\toff: end when the change has begun\n"
 	 "--timeout TIME\twait at most so long; the work continues\n"
-	 "-f, --force\tadopt: confirm that the other cluster is gone for good\n"
+	 "-f, --force\tadopt: the other cluster is gone; on: the bucket is lost\n"
 	 "--endpoint URL, --bucket NAME\trecover: the store, as in raftfs.conf\n"
 	 "--prefix TEXT, --region NAME\trecover: the same\n"
 	 "--ca FILE, --credentials FILE\trecover: the same\n"
@@ -439,6 +439,7 @@ static const struct usage_command commands[] = {
 	 "--generation ID, --checkpoint ID\trecover: choose from that list\n"
 	 "--name NAME, --address HOST\trecover: as for init\n"
 	 "--port PORT, --data-dir DIR\trecover: as for init\n"
+	 "--keep-all\trecover: the node downloads all data, and keeps it\n"
 	 OPTION_JSON,
 	 "raftfs objects check\n"
 	 "raftfs objects on --wait\n"

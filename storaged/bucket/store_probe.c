@@ -148,8 +148,7 @@ static void on_identity(void *ctx, enum rfs_err err, struct loan got)
 		return;
 	}
 	if (err == RFS_ERR_NOENT)
-		doubt = "this cluster's objects are not below objects.bucket "
-			"and objects.prefix";
+		doubt = OBJECT_NAME_NO_IDENTITY;
 	else if (err == RFS_ERR_CORRUPT)
 		doubt = "this cluster's objects cannot be read; check "
 			"objects.encryption_key";

@@ -24,6 +24,7 @@
 #include "storaged/log/submit.h"
 #include "storaged/store/chunkfile.h"
 #include "storaged/store/disk.h"
+#include "storaged/peer/members.h"
 #include "storaged/store/state.h"
 
 /* A chunk that begins in one part may end in the next. */
@@ -65,6 +66,8 @@ struct archiver {
 	/* The stamp of the last entry, and when a tick first saw it. */
 	int64_t seen_ts_ns;
 	int64_t seen_raw_ns;
+	bool saw_damage;
+	uint64_t repaired_index; /* earlier states name objects that are lost */
 	struct upload_stall_refusals refusals; /* of checkpoints */
 	struct upload upload;
 };
@@ -508,6 +511,24 @@ static void note_last_stamp(struct archiver *archiver)
 	state_end_read(state, &kv);
 }
 
+/* Beside a node that keeps all data, the bucket serves as a copy elsewhere. A
+ * repair completes that copy only with the next checkpoint. */
+static void note_repairs(struct archiver *archiver)
+{
+	const struct objects_deps *objects = archiver->deps.objects;
+	struct catalog catalog;
+	bool has_keeper = false;
+
+	for (uint32_t i = 0; i < objects->members->count; i++)
+		has_keeper |=
+			objects->members->list[i].node.role == ROLE_KEEP_ALL;
+	if (!has_keeper || !store_probe_catalog(objects->store_probe, &catalog))
+		return;
+	if (archiver->saw_damage && catalog.damaged_count == 0)
+		archiver->repaired_index = state_applied(objects->state);
+	archiver->saw_damage = catalog.damaged_count > 0;
+}
+
 /* Only the leader knows the log's time between entries. A follower adds the
  * time since it saw the last one, which gives a lower bound. */
 static int64_t log_now_ns(const struct archiver *archiver, int64_t last_ts_ns)
@@ -559,6 +580,7 @@ static bool is_due(struct archiver *archiver, const struct catalog *catalog)
 		return false;
 	return (archiver->is_wanted ||
 		standing.newest_id < catalog->mode_index ||
+		standing.covers < archiver->repaired_index ||
 		standing.age_ns >= config->objects.checkpoint_interval_ns) &&
 	       !backlog_wait_holds(archiver->deps.objects->backlog_wait,
 				   standing.backlog_bytes);
@@ -583,6 +605,7 @@ void archiver_tick(struct archiver *archiver)
 	if (archiver->has_stopped)
 		return;
 	note_last_stamp(archiver);
+	note_repairs(archiver);
 	tend_pause(archiver);
 	if (archiver->phase == UPLOADING)
 		return;

@@ -7,6 +7,8 @@
 
 #include "common/check.h"
 #include "common/os/clock.h"
+#include "common/os/log.h"
+#include "proto/object_name.h"
 #include "storaged/bucket/store_route.h"
 #include "storaged/core/objects/backlog_wait.h"
 #include "storaged/core/objects/commands.h"
@@ -20,12 +22,15 @@
 #include "storaged/store/state.h"
 
 #define ORDER(name) DISTRIBUTED_FS__OBJECTS_ORDER__OBJECTS_##name
+#define INTERRUPTED "not all lost objects are listed yet; run: raftfs scrub"
 
 struct task {
 	struct objects_control *control;
 	struct control_question *question;
 	DistributedFs__ObjectsOrder order;
+	bool is_forced;
 	struct catalog_on on;
+	struct catalog_object lost; /* the last that was reported */
 };
 
 static void finish(struct task *task, enum rfs_err err, const char *reason)
@@ -88,13 +93,103 @@ static void on_tried(void *ctx, enum rfs_err err, struct loan got)
 			  on_founded, task);
 }
 
+/* --- a lost bucket --- */
+
+static void report_next_lost(struct task *task);
+
+static void on_lost_reported(void *ctx, enum rfs_err err,
+			     const struct machine_result *result)
+{
+	struct task *task = ctx;
+
+	(void)result; /* The object may have died meanwhile. */
+	if (err == RFS_ERR_OK && !task->control->has_stopped)
+		report_next_lost(task);
+	else
+		finish(task, RFS_ERR_IO, INTERRUPTED);
+}
+
+/* The leader uploads the chunks of damaged objects again (E4c). Its probes
+ * would find only one each second, and the status would show too few. */
+static void report_next_lost(struct task *task)
+{
+	struct state *state = task->control->deps->state;
+	struct catalog_object *object = &task->lost;
+	struct kv kv;
+
+	if (state_begin_read(state, &kv) != RFS_ERR_OK) {
+		finish(task, RFS_ERR_IO, INTERRUPTED);
+		return;
+	}
+	bool is_found = false;
+
+	while (!is_found && catalog_next_object(&kv, object) &&
+	       object->id <= task->on.off_index)
+		is_found = object->live_bytes > 0 && !object->is_damaged;
+	state_end_read(state, &kv);
+	if (is_found)
+		submit_command(task->control->deps->submit,
+			       &(struct command){.op = COMMAND_OBJECT,
+						 .flags = OBJECT_OP_DAMAGED,
+						 .target = object->id},
+			       on_lost_reported, task);
+	else
+		finish(task, RFS_ERR_OK, "");
+}
+
+static void on_refounded(void *ctx, enum rfs_err err)
+{
+	struct task *task = ctx;
+
+	if (err != RFS_ERR_OK || task->control->has_stopped) {
+		on_founded(task, err);
+		return;
+	}
+	log_warn("object store: its objects are declared lost; all data is "
+		 "uploaded again");
+	report_next_lost(task);
+}
+
+/* Only a missing identity is replaced. One that cannot be read may have another
+ * key, which a new identity would hide. */
+static void on_identity_sought(void *ctx, enum rfs_err err, struct loan got)
+{
+	struct task *task = ctx;
+
+	(void)got;
+	if (task->control->has_stopped)
+		finish(task, RFS_ERR_IO, "");
+	else if (err == RFS_ERR_NOENT)
+		store_probe_found(task->control->deps->store_probe,
+				  task->on.generation, on_refounded, task);
+	else if (err == RFS_ERR_OK || err == RFS_ERR_CORRUPT)
+		finish(task, RFS_ERR_INVALID,
+		       "the bucket still has this cluster's folder; check "
+		       "objects.encryption_key, or use an empty bucket");
+	else
+		on_founded(task, err);
+}
+
+static void refill(struct task *task)
+{
+	char name[OBJECT_NAME_BYTES];
+
+	object_name_in(name, task->on.generation, OBJECT_NAME_IDENTITY);
+	bucket_get(task->control->deps->bucket, name, 0, 1, on_identity_sought,
+		   task);
+}
+
+/* --- the orders --- */
+
 static void turn_on(struct task *task, enum catalog_mode mode)
 {
 	const struct objects_deps *deps = task->control->deps;
 
 	task->on.lineage = deps->members->lineage;
 	task->on.off_index = state_applied(deps->state);
-	if (mode == CATALOG_ON) {
+	if (mode == CATALOG_ON && task->is_forced) {
+		refill(task);
+	} else if (mode == CATALOG_ON) {
 		finish(task, RFS_ERR_OK, "");
 	} else if (mode == CATALOG_EMPTYING) {
 		finish(task, RFS_ERR_BUSY,
@@ -141,13 +236,14 @@ static void on_fresh(void *ctx, enum rfs_err err)
 
 void objects_control_answer(struct objects_control *control,
 			    struct control_server *server,
-			    DistributedFs__ObjectsOrder order)
+			    DistributedFs__ObjectsOrder order, bool is_forced)
 {
 	struct task *task = calloc(1, sizeof(*task));
 
 	CHECK(task != NULL);
 	task->control = control;
 	task->order = order;
+	task->is_forced = is_forced;
 	task->question = control_server_hold(server);
 	CHECK(task->question != NULL);
 	read_barrier_pass(control->read_barrier, NULL, 0, on_fresh, task);

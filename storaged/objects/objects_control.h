@@ -15,10 +15,11 @@ struct objects_control {
 };
 
 /* From within control_answer: holds the question, and answers it once this node
- * has applied the order. BUSY: ask again. */
+ * has applied the order. BUSY: ask again. ON with is_forced begins to fill a
+ * bucket that has lost all objects. */
 void objects_control_answer(struct objects_control *control,
 			    struct control_server *server,
-			    DistributedFs__ObjectsOrder order);
+			    DistributedFs__ObjectsOrder order, bool is_forced);
 
 /* chunk_bytes: of the state. Static memory, until the next call. NULL: there is
  * nothing to say. */

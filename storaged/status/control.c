@@ -264,7 +264,7 @@ static enum rfs_err answer(const struct control_deps *deps,
 				      deps->server, request);
 	if (request->kind == DISTRIBUTED_FS__CONTROL_KIND__CONTROL_OBJECTS) {
 		objects_control_answer(deps->objects_control, deps->server,
-				       request->objects);
+				       request->objects, request->force);
 		return RFS_ERR_OK;
 	}
 	if (request->kind == DISTRIBUTED_FS__CONTROL_KIND__CONTROL_DAMAGED)

@@ -60,7 +60,7 @@ static const struct verb {
 	{"status", objects_status, ""},
 	{"check", check, ""},
 	{"damaged", objects_damaged, ""},
-	{"on", objects_on, "wT"},
+	{"on", objects_on, "wTf"},
 	{"off", objects_off, "nT"},
 	{"checkpoint", objects_checkpoint, "T"},
 	{"adopt", objects_adopt, "f"},

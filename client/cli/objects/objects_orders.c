@@ -1,4 +1,5 @@
 /* objects on, off, adopt and checkpoint: check, give the order, and wait. */
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
@@ -12,6 +13,7 @@
 #include "client/cli/target.h"
 #include "common/os/clock.h"
 #include "common/units.h"
+#include "proto/object_name.h"
 #include "proto/sockets.h"
 
 #define ORDER(name) DISTRIBUTED_FS__OBJECTS_ORDER__OBJECTS_##name
@@ -58,8 +60,10 @@ request_for(DistributedFs__ObjectsOrder order)
 
 static int give_order(struct job *job, DistributedFs__ObjectsOrder order)
 {
-	const DistributedFs__ControlRequest request = request_for(order);
+	DistributedFs__ControlRequest request = request_for(order);
 	DistributedFs__ControlReply *reply;
+
+	request.force = order == ORDER(ON) && job->wish->is_forced;
 	int status = ask_storaged(job->cli, job->wish->what, &request, &reply);
 
 	if (status == CLI_OK)
@@ -215,8 +219,59 @@ static bool is_uploaded(struct job *job)
 	return job->store->waiting_bytes == 0;
 }
 
+static bool is_refilled(struct job *job)
+{
+	if (!is_uploaded(job))
+		return false;
+	SAY(job->progress, "%" PRIu64 " objects remain to be uploaded again",
+	    job->store->damaged_objects);
+	add_obstacle(job);
+	return job->store->damaged_objects == 0;
+}
+
+/* A node that is left with the old bucket would use it if it came back. */
+static bool has_lost_store(struct job *job, const char *name,
+			   const DistributedFs__StorageStatus *storage)
+{
+	if (!is_configured(job, name, storage))
+		return false;
+	const char *fault = storage->objects->fault;
+
+	if (strcmp(fault, OBJECT_NAME_NO_IDENTITY) == 0)
+		return true;
+	COMPLAIN(job,
+		 "%s does not find an empty bucket (%s); if the objects are "
+		 "lost, give all nodes the new bucket, and repeat",
+		 name,
+		 storage->objects->reachable ? "it still reaches the objects"
+		 : fault[0] != '\0'	     ? fault
+					     : "no answer yet");
+	return false;
+}
+
+static bool may_refill(struct job *job)
+{
+	if (!store_mode_is(job->store, "on")) {
+		COMPLAIN(job, "%s",
+			 "--force replaces a lost bucket, but the store is not "
+			 "on; repeat without --force");
+		return false;
+	}
+	if (roles_whole_keeper(&job->nodes) == NULL) {
+		COMPLAIN(job, "%s",
+			 "no node with the role keep-all has all data, so a "
+			 "new bucket cannot be filled; see: raftfs objects");
+		return false;
+	}
+	return all_members_pass(job, has_lost_store);
+}
+
 static int turn_on(struct job *job)
 {
+	const bool refills = job->wish->is_forced;
+
+	if (refills && !may_refill(job))
+		return CLI_FAILED;
 	/* A missing member must not prevent the cancelling of `off`. */
 	if (!store_mode_is(job->store, "returning") &&
 	    !store_mode_is(job->store, "on") &&
@@ -226,7 +281,8 @@ static int turn_on(struct job *job)
 	const int64_t check_ns =
 		job->wish->limit_ns != 0 ? job->wish->limit_ns : CHECK_NS;
 
-	if (store_mode_is(job->store, "off") && timeout_ns < check_ns)
+	if ((refills || store_mode_is(job->store, "off")) &&
+	    timeout_ns < check_ns)
 		job->cli->timeout_ns = check_ns;
 	int status = give_order(job, ORDER(ON));
 
@@ -240,7 +296,8 @@ static int turn_on(struct job *job)
 		name_unreaching(job);
 	if (status != CLI_OK || !job->wish->waits)
 		return status;
-	return finish(job, is_uploaded, "uploaded", "all data is uploaded");
+	return finish(job, refills ? is_refilled : is_uploaded, "uploaded",
+		      "all data is uploaded");
 }
 
 /* --- off --- */
@@ -248,6 +305,8 @@ static int turn_on(struct job *job)
 static uint64_t bytes_to_fetch(const struct job *job,
 			       const DistributedFs__StorageStatus *storage)
 {
+	if (roles_of(&job->nodes, storage->node) == ROLE_WITNESS)
+		return 0;
 	const uint64_t stored = job->store->stored_bytes;
 	const uint64_t cached =
 		storage->objects == NULL ? 0 : storage->objects->cached_bytes;

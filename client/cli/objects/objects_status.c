@@ -2,6 +2,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "health/roles.h"
 #include "health/store.h"
 #include "client/cli/objects/objects.h"
 #include "common/output/json_message.h"
@@ -57,6 +58,26 @@ static void print_store(const DistributedFs__ObjectsStatus *store)
 		print_scrub(store->scrub);
 }
 
+static void print_lag(const DistributedFs__ObjectsStatus *store)
+{
+	char size[24], text[STORE_TEXT_MAX];
+
+	printf("%-12s%s; %s\n", "lag",
+	       units_format_size(store->waiting_bytes, size, sizeof(size)),
+	       store_lag_text(store, text));
+}
+
+static const char *role_remark(const struct collect_nodes *nodes,
+			       const char *name)
+{
+	const enum role role = roles_of(nodes, name);
+
+	if (role != ROLE_KEEP_ALL)
+		return role == ROLE_WITNESS ? " (witness)" : "";
+	return roles_has_caught_up(nodes, name) ? " (keep-all, has all data)"
+						: " (keep-all, lacks data)";
+}
+
 static const char *access_text(const struct collect_node *node)
 {
 	const DistributedFs__ObjectsStatus *store = store_of(node);
@@ -78,6 +99,8 @@ static void print_text(const struct collect_nodes *nodes,
 	printf("%-12s%s\n", "mode", newest == NULL ? "off" : newest->mode);
 	if (newest != NULL && !store_mode_is(newest, "off"))
 		print_store(newest);
+	if (store_mode_is(newest, "on") && roles_include(nodes, ROLE_KEEP_ALL))
+		print_lag(newest);
 	printf("\n%-11s %10s  %s\n", "NODE", "CACHED", "STORE");
 	for (size_t i = 0; i < nodes->count; i++) {
 		const struct collect_node *node = &nodes->node[i];
@@ -86,8 +109,11 @@ static void print_text(const struct collect_nodes *nodes,
 		if (!store_mode_is(store_of(node), "off"))
 			units_format_size(store_of(node)->cached_bytes, size,
 					  sizeof(size));
-		printf("%-11s %10s  %s\n", collect_name(node), size,
-		       access_text(node));
+		printf("%-11s %10s  %s%s\n", collect_name(node), size,
+		       access_text(node),
+		       collect_storage(node) == NULL
+			       ? ""
+			       : role_remark(nodes, collect_name(node)));
 	}
 }
 

@@ -50,7 +50,7 @@ static const struct setting {
 	{"region", 'R', false},
 	{"ca", 'A', true},
 	{"credentials", 'S', true},
-	{"encryption_key", 'K', true},
+	{"encryption_key", 'Y', true},
 };
 #define SETTING_COUNT (sizeof(settings) / sizeof(settings[0]))
 
@@ -514,7 +514,8 @@ int objects_recover(struct cli *cli, int argc, char **argv)
 		{"region", required_argument, NULL, 'R'},
 		{"ca", required_argument, NULL, 'A'},
 		{"credentials", required_argument, NULL, 'S'},
-		{"encryption-key", required_argument, NULL, 'K'},
+		{"encryption-key", required_argument, NULL, 'Y'},
+		{"keep-all", no_argument, NULL, 'K'},
 		{"list", no_argument, NULL, 'L'},
 		{"generation", required_argument, NULL, 'G'},
 		{"checkpoint", required_argument, NULL, 'C'},

@@ -88,7 +88,8 @@ static void give_order(void *ctx)
 
 	objects_control_answer(&s->objects_control, NULL,
 			       on ? DISTRIBUTED_FS__OBJECTS_ORDER__OBJECTS_ON
-				  : DISTRIBUTED_FS__OBJECTS_ORDER__OBJECTS_OFF);
+				  : DISTRIBUTED_FS__OBJECTS_ORDER__OBJECTS_OFF,
+			       false);
 }
 
 static void operate(void *ctx)
