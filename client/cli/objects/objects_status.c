@@ -99,7 +99,8 @@ static void print_text(const struct collect_nodes *nodes,
 	printf("%-12s%s\n", "mode", newest == NULL ? "off" : newest->mode);
 	if (newest != NULL && !store_mode_is(newest, "off"))
 		print_store(newest);
-	if (store_mode_is(newest, "on") && roles_include(nodes, ROLE_KEEP_ALL))
+	if (newest != NULL && store_mode_is(newest, "on") &&
+	    roles_include(nodes, ROLE_KEEP_ALL))
 		print_lag(newest);
 	printf("\n%-11s %10s  %s\n", "NODE", "CACHED", "STORE");
 	for (size_t i = 0; i < nodes->count; i++) {

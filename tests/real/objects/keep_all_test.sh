@@ -63,6 +63,8 @@ ok "writes go on, and status shows how far the bucket lags" $?
 store_back
 wait_until 30 says 1 '^lag +0 B; '
 ok "the bucket catches up" $?
+objects 1 off >/dev/null 2>&1 && [ -z "$(data_objects)" ] && has_no_chunks 3 && turn_on 1 && wait_until 30 has_all 1
+ok "the store goes off and on, and the witness fetches nothing" $?
 
 is_lost_for() { objects_field "$1" fault | grep 'not below'; }
 lose_bucket && wait_until 30 for_each is_lost_for 1 2 3 && for_each holds_all 1 2 3 && add 2 /unsaved 3000000
