@@ -75,11 +75,29 @@ static const struct collect_node *answering(const struct collect_nodes *nodes,
 	return node != NULL && collect_storage(node) != NULL ? node : NULL;
 }
 
+static bool has_lost_chunk_disk(const struct collect_node *node)
+{
+	const DistributedFs__ChunkDiskStatus *disk =
+		collect_storage(node)->chunk_disk;
+
+	return disk != NULL && disk->fault[0] != '\0';
+}
+
+/* Why a data node takes no data; `node` is from answering(). NULL: it does. */
+static const char *obstacle_of(const struct collect_node *node)
+{
+	if (node == NULL)
+		return " is away";
+	if (has_lost_chunk_disk(node))
+		return " lacks its chunk_dir";
+	return collect_disk_is_full(node) ? " is full" : NULL;
+}
+
 bool roles_has_caught_up(const struct collect_nodes *nodes, const char *name)
 {
 	const struct collect_node *node = answering(nodes, name);
 
-	if (node == NULL)
+	if (node == NULL || has_lost_chunk_disk(node))
 		return false;
 	const DistributedFs__StorageStatus *storage = collect_storage(node);
 	const DistributedFs__CopiesStatus *copies = storage->copies;
@@ -156,11 +174,10 @@ static void count_data_node(const struct collect_nodes *nodes,
 		       node == NULL ? " is away" : " has not caught up");
 	if (!member->voter)
 		return;
-	if (node != NULL && !collect_disk_is_full(node))
+	if (obstacle_of(node) == NULL)
 		tally->data_with_room++;
 	else
-		append(out->outage, member->name,
-		       node == NULL ? " is away" : " is full");
+		append(out->outage, member->name, obstacle_of(node));
 }
 
 /* The store has a copy of all that does not wait for its upload. */

@@ -60,6 +60,7 @@ struct cache {
 	enum role role;
 	bool has_store;
 	enum catalog_mode mode; /* OFF with other roles than ROLE_DATA */
+	uint64_t kept_bytes; /* ROLE_KEEP_ALL: see cache_bytes() */
 	bool may_drop;
 	struct read_back read_back;
 	struct room room;
@@ -480,6 +481,25 @@ static void note_uploads(struct cache *cache, struct kv *kv)
 }
 
 /* True: the next look should come soon. */
+/* A node that keeps all has no list of its copies. Its files have headers and
+ * dead data too, so the result is too high while it lacks stored chunks. */
+static uint64_t estimate_kept(const struct cache *cache, struct kv *kv,
+			      const struct catalog *catalog)
+{
+	struct packs_usage packs;
+	struct meta meta;
+
+	if (cache->role != ROLE_KEEP_ALL || !cache->has_store ||
+	    meta_load(kv, &meta) != RFS_ERR_OK)
+		return 0;
+	packs_usage(cache->deps.packs, &packs);
+	const uint64_t here =
+		packs.file_bytes + chunks_bytes(cache->deps.chunks);
+	const uint64_t lacking = meta.chunk_bytes - MIN(meta.chunk_bytes, here);
+
+	return catalog->stored_bytes - MIN(catalog->stored_bytes, lacking);
+}
+
 static bool look(struct cache *cache, struct kv *kv)
 {
 	struct catalog catalog;
@@ -493,6 +513,7 @@ static bool look(struct cache *cache, struct kv *kv)
 	cache->role = present_role(cache);
 	cache->has_store = catalog.mode != CATALOG_OFF;
 	cache->mode = cache->role == ROLE_DATA ? catalog.mode : CATALOG_OFF;
+	cache->kept_bytes = estimate_kept(cache, kv, &catalog);
 	if ((cache->mode == CATALOG_OFF && cache->role != ROLE_WITNESS) ||
 	    meta_load(kv, &meta) != RFS_ERR_OK) {
 		drop_all(cache);
@@ -673,7 +694,7 @@ bool cache_is_in_use(const struct cache *cache)
 
 uint64_t cache_bytes(const struct cache *cache)
 {
-	return cache->room.cached_bytes;
+	return cache->room.cached_bytes + cache->kept_bytes;
 }
 
 bool cache_evictable(const struct cache *cache, struct cache_size *size)

@@ -1129,6 +1129,15 @@ static void old_data_with_one_copy_is_told(void **state)
 	health_check(&s.nodes, "", &verdict);
 	assert_string_equal(verdict.witnesses.one_copy, "n1 is away");
 
+	DistributedFs__ChunkDiskStatus disk = {.fault = (char *)"I/O error",
+					       .next = (char *)""};
+
+	draw_witness(&s);
+	s.stores[0].chunk_disk = &disk;
+	health_check(&s.nodes, "", &verdict);
+	assert_string_equal(verdict.witnesses.outage, "n1 lacks its chunk_dir");
+	assert_string_equal(verdict.witnesses.one_copy, "n1 has not caught up");
+
 	draw_witness(&s);
 	remove_node(&s, 2, RFS_ERR_CLOSED);
 	expect_one(&s, FAULT_NODE_DOWN, "n3", &verdict);
