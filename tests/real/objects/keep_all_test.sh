@@ -19,7 +19,9 @@ has_all() { # N
 		objects_is "$1" cached_bytes "$(objects_field "$1" stored_bytes)"
 }
 has_no_chunks() { [ -z "$(find "$W/n$1/data/storaged" -path '*/chunks/*' -type f -size +500k)" ]; }
-lose_bucket() { s3_list | while read -r name; do s3_delete "$name" || return 1; done; }
+delete_all() { s3_list | while read -r name; do s3_delete "$name" || return 1; done; }
+# The nodes would repair a bucket that loses its objects one by one.
+lose_bucket() { store_away && delete_all && store_back; }
 manifests() { s3_list | grep manifest; }
 # Only a checkpoint that began after the last upload names no lost object.
 has_late_checkpoint() {
