@@ -60,7 +60,7 @@ struct cache {
 	enum role role;
 	bool has_store;
 	enum catalog_mode mode; /* OFF with other roles than ROLE_DATA */
-	uint64_t kept_bytes; /* ROLE_KEEP_ALL: see cache_bytes() */
+	uint64_t kept_bytes;	/* ROLE_KEEP_ALL: see cache_bytes() */
 	bool may_drop;
 	struct read_back read_back;
 	struct room room;
