@@ -409,7 +409,7 @@ static void on_tick(void *ctx, bool leads)
 	uploader_tick(s->uploader);
 	archiver_tick(s->archiver);
 	compactor_tick(s->compactor);
-	chunk_disk_tick(s->chunk_disk, s->state_pool, s->state);
+	chunk_disk_tick(s->chunk_disk, s->pool, s->state_pool, s->state);
 	cache_tick(s->cache);
 	disk_usage_tick(s->disk_usage);
 	tree_usage_tick(s->tree_usage);

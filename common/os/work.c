@@ -20,7 +20,8 @@
 struct work_pool {
 	struct ev_loop *loop;
 	struct ev_async wake;
-	struct pool *threads; /* NULL: they have ended */
+	struct pool *threads;	  /* NULL: they have ended */
+	struct work_pool *detour; /* or NULL */
 	pthread_mutex_t lock;
 	struct work *finished; /* under lock */
 	struct work *due;      /* the loop has taken them from `finished` */
@@ -142,8 +143,15 @@ void work_pool_abandon(struct work_pool *pool)
 	destroy(pool);
 }
 
+void work_pool_divert(struct work_pool *pool, struct work_pool *other)
+{
+	pool->detour = other;
+}
+
 void work_submit(struct work_pool *pool, struct work *work)
 {
+	if (pool->threads && pool->detour)
+		pool = pool->detour;
 	if (pool->threads) {
 		pool_append(pool->threads, &work->task);
 		return;

@@ -35,6 +35,10 @@ void work_pool_free(struct work_pool *pool);
  * is queued is not begun. */
 void work_pool_abandon(struct work_pool *pool);
 
+/* New work goes to `other`, for a pool whose threads hang. NULL ends that.
+ * Drain `other` after this pool. From the loop's thread only. */
+void work_pool_divert(struct work_pool *pool, struct work_pool *other);
+
 /* From the loop's thread only. */
 void work_submit(struct work_pool *pool, struct work *work);
 

@@ -31,8 +31,9 @@ struct chunk_disk {
 	const char *dir;		    /* chunk_dir, or else own_dir */
 	bool is_watched;		    /* chunk_dir is in use, or hung */
 	bool is_probing;
-	uint32_t probe_ticks; /* since the probe began */
-	uint32_t stamp_ticks; /* since the last label */
+	struct work_pool *hung_pool; /* it was diverted */
+	uint32_t probe_ticks;	     /* since the probe began */
+	uint32_t stamp_ticks;	     /* since the last label */
 	uint32_t failure_count;
 	uint64_t stamped_uses; /* chunks_uses() at the last label */
 	/* The probe's, while it is under way. */
@@ -376,6 +377,7 @@ static void on_probed(struct work *work)
 	} else if (disk->failure_count == 0 && disk->fault[0] != '\0') {
 		log_notice("chunk_dir %s answers again", disk->dir);
 		disk->fault[0] = disk->next[0] = '\0';
+		work_pool_divert(disk->hung_pool, NULL);
 		chunks_set_out(disk->chunks, false);
 	}
 }
@@ -398,15 +400,18 @@ static void start_probe(struct chunk_disk *disk, struct work_pool *pool)
 	work_submit(pool, &disk->probe);
 }
 
-void chunk_disk_tick(struct chunk_disk *disk, struct work_pool *pool,
-		     struct state *state)
+void chunk_disk_tick(struct chunk_disk *disk, struct work_pool *chunk_pool,
+		     struct work_pool *state_pool, struct state *state)
 {
-	if (disk->is_watched && !disk->is_probing)
-		start_probe(disk, pool);
-	else if (disk->is_watched && ++disk->probe_ticks == HUNG_TICKS)
+	if (disk->is_watched && !disk->is_probing) {
+		start_probe(disk, state_pool);
+	} else if (disk->is_watched && ++disk->probe_ticks == HUNG_TICKS) {
 		set_fault(disk, CURE_MOUNT,
 			  "the disk of chunk_dir %s has not answered for %u s",
 			  disk->dir, HUNG_TICKS);
+		disk->hung_pool = chunk_pool;
+		work_pool_divert(chunk_pool, state_pool);
+	}
 	if (disk->dir != disk->own_dir)
 		state_set_chunk_dir(state, chunks_dir_fd(disk->chunks));
 }

@@ -29,10 +29,11 @@ RFS_MUST_USE enum rfs_err chunk_disk_open(const struct config *config,
 /* No probe may be under way. NULL is fine. */
 void chunk_disk_close(struct chunk_disk *disk);
 
-/* Once a second. Probes on a worker of `pool`, and keeps the disk among
- * state_disks() while it is in use. */
-void chunk_disk_tick(struct chunk_disk *disk, struct work_pool *pool,
-		     struct state *state);
+/* Once a second. Probes on a worker of state_pool, and keeps the disk among
+ * state_disks() while it is in use. After a hang, state_pool also does the work
+ * of chunk_pool, whose threads may all wait for the disk. */
+void chunk_disk_tick(struct chunk_disk *disk, struct work_pool *chunk_pool,
+		     struct work_pool *state_pool, struct state *state);
 
 /* The status borrows from `disk`. */
 void chunk_disk_report(struct chunk_disk *disk, int data_dir_fd,

@@ -992,6 +992,12 @@ void chunks_seal(struct chunks *chunks, struct chunk_bundle *bundle)
 
 	if (!bundle)
 		return;
+	/* Its name stays until the next start. */
+	if (chunks->is_out) {
+		close(bundle->aside.fd);
+		free(bundle);
+		return;
+	}
 	const off_t bytes = (off_t)bundle_file_bytes(&bundle->plan);
 
 	if (ftruncate(bundle->aside.fd, bytes) == 0) {

@@ -131,9 +131,29 @@ static void slow_endings_let_the_loop_turn_and_keep_their_order(void **state)
 	ev_loop_destroy(loop);
 }
 
+/* Draining the other pool ends all that it was given. */
+static void diverted_work_runs_in_the_other_pool(void **state)
+{
+	struct ev_loop *loop = ev_loop_new(EVFLAG_AUTO);
+	struct work_pool *pool = work_pool_new(loop, 1);
+	struct work_pool *other = work_pool_new(loop, 1);
+	struct item item = make_item(loop);
+
+	(void)state;
+	done_count = 0;
+	work_pool_divert(pool, other);
+	work_submit(pool, &item.work);
+	work_pool_free(pool);
+	assert_int_equal(item.dones, 0);
+	work_pool_free(other);
+	assert_int_equal(item.dones, 1);
+	ev_loop_destroy(loop);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(diverted_work_runs_in_the_other_pool),
 		cmocka_unit_test(each_item_runs_once_on_another_thread),
 		cmocka_unit_test(
 			draining_finishes_what_waits_and_what_follows_from_it),
