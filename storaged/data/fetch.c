@@ -371,7 +371,7 @@ static bool is_worth_writing(const struct job *job)
 
 	if (job->must_keep)
 		return true;
-	if (is_witness(fetch))
+	if (is_witness(fetch) || chunks_are_out(fetch->deps.chunks))
 		return false;
 	if (job->is_cold && (fetch->behind_bytes >= BEHIND_MAX_BYTES ||
 			     fetch->deps.rt->config->objects.cache_bytes == 0))
@@ -778,10 +778,17 @@ static void ask_on(struct job *job)
 		set_turn(job, SILENCE_SEC);
 }
 
+/* A write to a disk that is out may never end. */
+static bool serves_before_write(const struct job *job)
+{
+	return job->is_behind || (job->step == JOB_WRITING &&
+				  chunks_are_out(job->fetch->deps.chunks));
+}
+
 static void serve_from_memory(struct job *job)
 {
 	if (job->step == JOB_WRITING) {
-		if (job->is_behind)
+		if (serves_before_write(job))
 			tell(job, RFS_ERR_OK);
 	} else if (job->must_keep) {
 		leave_step(job);
@@ -860,7 +867,7 @@ static void want(struct fetch *fetch, uint64_t chunk,
 		flow_window_begin(&fetch->keeping, job->bytes,
 				  job->keeping_raw_ns);
 	}
-	if (job->step == JOB_SPARE || job->is_behind)
+	if (job->step == JOB_SPARE || serves_before_write(job))
 		set_turn(job, 0.);
 	if (!done)
 		return;

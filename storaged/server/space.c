@@ -66,7 +66,7 @@ struct space space_now(const struct space_deps *deps, struct kv *kv)
 {
 	struct space space;
 
-	if (own_role(deps) == ROLE_WITNESS &&
+	if ((own_role(deps) == ROLE_WITNESS || chunks_are_out(deps->chunks)) &&
 	    peer_space_of_data_nodes(deps->peers, &space.total_bytes,
 				     &space.free_bytes))
 		return space;

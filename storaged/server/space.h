@@ -32,7 +32,8 @@ struct space {
  * store takes data; but only in ROLE_DATA. */
 struct space space_of_node(const struct space_deps *deps, struct kv *kv);
 
-/* The same, but a witness shows the space of the data nodes. */
+/* The same, but a witness shows the space of the data nodes, and so does a node
+ * whose disk for chunks is out. */
 struct space space_now(const struct space_deps *deps, struct kv *kv);
 
 /* Is there room now for the data that a FALLOCATE is made for? It reserves

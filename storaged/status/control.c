@@ -85,8 +85,6 @@ static void fill_roles(const struct control_deps *deps, struct kv *kv)
 		if (member->node.role != ROLE_DATA)
 			status.n_roles = members->count;
 	}
-	if (status.n_roles == 0)
-		return;
 	const struct space space = space_of_node(deps->data.space, kv);
 
 	status.roles = list;
