@@ -13,6 +13,7 @@
 #include "proto/sockets.h"
 
 #define LIMIT_NS (2 * NS_PER_SEC)
+#define HEARD_NS (3 * NS_PER_SEC)
 #define STATUS	 DISTRIBUTED_FS__CONTROL_KIND__CONTROL_STATUS
 #define CLUSTER	 DISTRIBUTED_FS__CONTROL_KIND__CONTROL_CLUSTER
 
@@ -249,6 +250,35 @@ static void take_reports(struct collect_nodes *nodes,
 	}
 }
 
+static bool is_witness(const DistributedFs__StorageStatus *storage,
+		       const char *name)
+{
+	for (size_t i = 0; i < storage->n_roles; i++)
+		if (strcmp(storage->roles[i]->name, name) == 0)
+			return storage->roles[i]->role == ROLE_WITNESS;
+	return false;
+}
+
+void collect_allow_for_thin_links(struct collect_nodes *nodes)
+{
+	const struct collect_node *asked = &nodes->node[0];
+	const DistributedFs__RaftStatus *raft = collect_raft(asked);
+	const DistributedFs__StorageStatus *storage = collect_storage(asked);
+
+	for (size_t i = 0; raft && storage && i < raft->n_peers; i++) {
+		const DistributedFs__RaftPeer *peer = raft->peers[i];
+
+		if (peer->heard_ns < 0 || peer->heard_ns > HEARD_NS ||
+		    (!is_witness(storage, peer->name) &&
+		     !is_witness(storage, collect_name(asked))))
+			continue;
+		for (size_t n = 1; n < nodes->count; n++)
+			if (strcmp(nodes->node[n].name, peer->name) == 0 &&
+			    nodes->node[n].raft_err == RFS_ERR_TIMEDOUT)
+				nodes->node[n].raft_err = RFS_ERR_OK;
+	}
+}
+
 bool collect_cluster(struct collect_nodes *nodes)
 {
 	struct question raftd, storaged;
@@ -263,6 +293,7 @@ bool collect_cluster(struct collect_nodes *nodes)
 	by_raftd = end_request(&raftd, &any);
 	by_storaged = end_request(&storaged, &any);
 	take_reports(nodes, by_raftd, take_raftd);
+	collect_allow_for_thin_links(nodes);
 	take_reports(nodes, by_storaged, take_storaged);
 	collect_free(by_raftd);
 	collect_free(by_storaged);

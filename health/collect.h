@@ -63,6 +63,9 @@ bool collect_all(struct collect_nodes *nodes);
 /* The same. If there is only one node to ask, what it learns from the others is
  * added as further nodes; those whose version reports nothing are left out. */
 bool collect_cluster(struct collect_nodes *nodes);
+/* A step of that. On the thin link of a witness, a question or its answer waits
+ * behind log entries. A raftd that is still heard there counts as working. */
+void collect_allow_for_thin_links(struct collect_nodes *nodes);
 /* Only the first node was asked itself. */
 bool collect_is_alone(const struct collect_nodes *nodes);
 /* NULL: not among them. */

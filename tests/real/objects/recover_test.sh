@@ -17,6 +17,8 @@ use_store 1 2
 start 1 2
 wait_until 20 serving 1 2 && wait_until 10 objects 1 on
 ok "the old cluster uses the store" $?
+refuses 'no node with the role keep-all' objects 1 on --force
+ok "without a node that keeps all, the bucket cannot be declared lost" $?
 
 store=(--endpoint "$ENDPOINT" --bucket "$BUCKET" --prefix "$PREFIX"
 	--credentials "$W/credentials" --encryption-key "$W/key")

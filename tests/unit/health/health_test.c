@@ -1179,6 +1179,30 @@ static void a_witness_may_be_slow_until_writes_need_it(void **state)
 		assert_non_null(fault_with(&verdict, codes[i]));
 }
 
+static bool is_silent_when_late(size_t late, enum role role, int64_t heard_ns)
+{
+	struct verdict verdict;
+	struct scene s;
+
+	draw_reported(&s);
+	draw_roles(&s, ROLE_DATA, ROLE_DATA, role);
+	s.nodes.node[late].raft_err = RFS_ERR_TIMEDOUT;
+	s.peer[0][late - 1].heard_ns = heard_ns;
+	collect_allow_for_thin_links(&s.nodes);
+	health_check(&s.nodes, "", &verdict);
+	return fault_with(&verdict, FAULT_DAEMON_SILENT) != NULL;
+}
+
+static void a_witness_that_is_heard_may_answer_late(void **state)
+{
+	(void)state;
+	assert_false(is_silent_when_late(2, ROLE_WITNESS, NS_PER_SEC));
+	assert_true(is_silent_when_late(2, ROLE_WITNESS, 4 * NS_PER_SEC));
+	assert_true(is_silent_when_late(2, ROLE_WITNESS, -1));
+	assert_true(is_silent_when_late(2, ROLE_DATA, NS_PER_SEC));
+	assert_true(is_silent_when_late(1, ROLE_WITNESS, NS_PER_SEC));
+}
+
 static void a_full_witness_explains_enospc_in_an_outage(void **state)
 {
 	const struct verdict_fault *full;
@@ -1300,6 +1324,7 @@ int main(void)
 			a_filling_disk_is_a_notice_with_an_honest_forecast),
 		cmocka_unit_test(a_public_verdict_names_no_files),
 		cmocka_unit_test(a_witness_is_not_the_capacity),
+		cmocka_unit_test(a_witness_that_is_heard_may_answer_late),
 		cmocka_unit_test(old_data_with_one_copy_is_told),
 		cmocka_unit_test(a_witness_may_be_slow_until_writes_need_it),
 		cmocka_unit_test(a_full_witness_explains_enospc_in_an_outage),
