@@ -8,6 +8,7 @@
 #include "common/os/clock.h"
 #include "storaged/core/copies/grouping.h"
 #include "storaged/peer/cluster.h"
+#include "storaged/peer/members.h"
 
 #define TURN_SEC      0.05
 #define DEFAULT_WIDTH 40u /* of clients of release 0.13 */
@@ -48,19 +49,35 @@ static struct request *take_out(struct grouped_write **list,
 
 /* --- groups --- */
 
+/* These would wait for the same node, and no witness has them (N2). */
+static void fail_staged(struct write_groups *groups)
+{
+	struct grouped_write *write, *next;
+
+	DL_FOREACH_SAFE (groups->waiting, write, next)
+		if (write->piece_count > 0)
+			groups->done(take_out(&groups->waiting, write),
+				     RFS_ERR_NOT_STORED);
+}
+
 static void on_synced(void *ctx, uint64_t stored)
 {
 	struct write_groups *groups = ctx;
 	const enum rfs_err failure =
 		groups->has_stopped ? RFS_ERR_CLOSED : RFS_ERR_NOT_STORED;
+	bool has_failed = false;
 
 	while (groups->syncing) {
 		const uint64_t lost =
 			((struct streamed *)groups->syncing)->pieces & ~stored;
 
+		has_failed |= lost != 0;
 		groups->done(take_out(&groups->syncing, groups->syncing),
 			     lost ? failure : RFS_ERR_OK);
 	}
+	if (has_failed && !groups->has_stopped &&
+	    members_witnesses(groups->deps.members) != 0)
+		fail_staged(groups);
 	groups->sync = NULL;
 	write_groups_look(groups);
 }

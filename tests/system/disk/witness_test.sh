@@ -71,8 +71,18 @@ ok "so the next outage needs two copies again" $?
 
 rm "$W/n3/data/ballast"
 start 1
-wait_until 60 serving && wait_until 20 has_room 3 && make_leader 1 && pause 2 && put_both 1 paused && holds_some
-ok "the witness also stands in for a node that hangs" $?
+# The writer's first chunks are staged on the node before it hangs.
+used_on() { du -sk "$W/n$1/data/storaged/chunks" | awk '{ print $1 }'; } # N
+uses_over() { [ "$(used_on "$1")" -gt "$2" ]; } # N KiB
+writes_past_pause() {
+	local before
+	before=$(used_on 2)
+	{ cat "$W/large" && wait_until 20 uses_over 2 $((before + 2000)) && pause 2 && cat "$W/large"; } | rfs 1 put - /paused &&
+		rfs 1 cat /paused | cmp - <(cat "$W/large" "$W/large")
+}
+wait_until 60 serving && wait_until 20 has_room 3 && make_leader 1 && writes_past_pause && holds_some
+ok "the witness also stands in for a node that hangs during a stream" $?
 resume 2
-wait_until 30 holds_none
-ok "and is empty again afterwards" $?
+stop 1
+wait_until 60 serving && rfs 2 cat /paused | cmp - <(cat "$W/large" "$W/large")
+ok "and has what that node lacks" $?
