@@ -13,8 +13,10 @@ holds_none() { ! holds_data "$1"; }
 reads() { rfs "$1" cat /file | cmp - "$W/file"; } # N
 
 world 4 3
-echo 'role = witness' >>"$W/n3/key.line"
-for n in 1 2 3 4; do node_conf $n >"$W/n$n/raftfs.conf"; done
+for conf in "$W"/n[1-4]/raftfs.conf; do
+	sed -i '/^node "n3"/,/^}/d' "$conf"
+	echo "node n3 { id = 3 address = 10.77.7.3 role = witness $(<"$W/n3/key.line") }" >>"$conf"
+done
 # The version does not rise before each storaged has told its own.
 mkdir "$W/mute" && cp "$B"/raftfs-{supervisor,raftd,timesyncd,monitor} "$W/mute" &&
 	printf '#!/bin/sh\nexec sleep 600\n' >"$W/mute/raftfs-storaged" && chmod +x "$W/mute/raftfs-storaged"
@@ -40,6 +42,10 @@ ok "a witness cannot replace a data node, not even by force" $?
 change replace n3 n4 --config "$W/n4/raftfs.conf" --no-wait && has n4 '.data_role == "witness"' &&
 	change update n4 --time-port 7200 && has n4 '.data_role == "witness"' && change remove n4
 ok "a replacement inherits the role, and an update keeps it" $?
+key=$(grep -o '"[^"]*"' "$W/n4/key.line" | tr -d '"')
+wait_until 10 on 1 members add x --learner --role keep-all --address 10.77.7.4 --key "$key" &&
+	has x '.data_role == "keep-all"' && change remove x
+ok "add takes a role" $?
 
 mkdir "$W/backups"
 refuses 'use a data node, such as n1' on 3 backup "$W/b.tar" && [ ! -e "$W/b.tar" ] &&
