@@ -989,6 +989,7 @@ static int excuse(const struct change *change,
 		return cli_fail("members", RFS_ERR_NOMEM);
 	*each = *change;
 	each->id = witness->node;
+	each->name = members_name(witness);
 	describe_role(each, witness);
 	int status = request(each);
 
