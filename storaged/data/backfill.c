@@ -161,8 +161,7 @@ static enum finding look_for(const struct backfill *b, struct copy_check *check,
 {
 	if (!is_needed(b, kv, chunk))
 		return FOUND_PROOF;
-	/* A worker looks first, so that the loop does not wait for a hard disk.
-	 */
+	/* A worker looks first: the loop must not wait for a hard disk. */
 	if (b->deps.rt->config->chunk_dir[0] != '\0' &&
 	    !(chunk & MACHINE_CHUNK_INLINE) &&
 	    !chunks_are_out(b->deps.chunks) &&

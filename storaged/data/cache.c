@@ -480,7 +480,6 @@ static void note_uploads(struct cache *cache, struct kv *kv)
 	room_note_uploads(&cache->room, oldest, newest, clock_raw_ns());
 }
 
-/* True: the next look should come soon. */
 /* A node that keeps all has no list of its copies. Its files have headers and
  * dead data too, so the result is too high while it lacks stored chunks. */
 static uint64_t estimate_kept(const struct cache *cache, struct kv *kv,
@@ -500,6 +499,7 @@ static uint64_t estimate_kept(const struct cache *cache, struct kv *kv,
 	return catalog->stored_bytes - MIN(catalog->stored_bytes, lacking);
 }
 
+/* True: the next look should come soon. */
 static bool look(struct cache *cache, struct kv *kv)
 {
 	struct catalog catalog;

@@ -312,7 +312,8 @@ static uint64_t put_tag(uint64_t id, const uint8_t sha256[HASH_BYTES])
 bool chunks_was_put(const struct chunks *chunks, uint64_t id,
 		    const uint8_t sha256[HASH_BYTES])
 {
-	return !chunks->is_out && chunks->recent_puts[id % RECENT_MAX] == put_tag(id, sha256);
+	return !chunks->is_out &&
+	       chunks->recent_puts[id % RECENT_MAX] == put_tag(id, sha256);
 }
 
 bool chunks_has(struct chunks *chunks, uint64_t id)
@@ -346,7 +347,9 @@ uint64_t chunks_file_bytes(struct chunks *chunks, uint64_t id)
 	uint64_t bytes;
 
 	path_file(id, path);
-	return !chunks->is_out && measure(chunks->dir_fd, path, id, &bytes) ? bytes : 0;
+	if (chunks->is_out || !measure(chunks->dir_fd, path, id, &bytes))
+		return 0;
+	return bytes;
 }
 
 /* The number of the directory that holds id. */
@@ -741,8 +744,9 @@ static void release_blanks(struct chunks *chunks)
 
 bool chunks_lack_blanks(const struct chunks *chunks)
 {
-	return !chunks->is_out && __builtin_popcount(blanks_in(&chunks->blanks, BLANK_READY)) <
-	       (int)BLANKS / 2;
+	return !chunks->is_out &&
+	       __builtin_popcount(blanks_in(&chunks->blanks, BLANK_READY)) <
+		       (int)BLANKS / 2;
 }
 
 void chunks_renew_blanks(struct chunks *chunks)
