@@ -126,7 +126,7 @@ void peer_space_tick(struct peer_space *space, bool is_full, bool leads)
 bool peer_space_is_short(struct peer_space *space, uint64_t bytes,
 			 bool own_is_short)
 {
-	uint32_t set = 0;
+	uint32_t set = members_excused(space->members);
 
 	refresh(space);
 	for (uint32_t i = 0; i < space->members->count; i++) {
