@@ -23,7 +23,7 @@ MUTANTS = {
     'copies-removal-unread': ('storaged/copies/removal.c', '? DISTRIBUTED_FS__VERIFY_DEPTH__VERIFY_RECENT',
                               '? DISTRIBUTED_FS__VERIFY_DEPTH__VERIFY_LEDGER'),
     'copies-removal-unjudged': (COPY_COUNT, '&& j.removal.short_count == 0;', ';'),
-    'copies-promoted-empty': (BACKFILL, 'b->whole && bad_chunks_is_complete', 'true || bad_chunks_is_complete'),
+    'copies-promoted-empty': (BACKFILL, 'is_whole_in_role(b) && bad_chunks_is_complete', 'true || bad_chunks_is_complete'),
     # E5: copies that agree correct nothing.
     'copies-no-rehash': (SALVAGE, '}}; if (s->deps->has_stopped)', '}}; if (s->deps)'),
     # E8: the status does not show bad copies.
