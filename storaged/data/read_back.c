@@ -17,6 +17,8 @@
 #define ITEM_BYTES	 16u
 #define READ_MAX_BYTES	 (32 * MIB) /* for one question */
 #define EVIDENCE_LIFE_NS (30 * NS_PER_SEC)
+/* One wrong bit in memory must not turn a refusal, 0, into this answer. */
+#define CONFIRMED 0xa5u
 
 static uint64_t tag_of(const struct query_chunk *record)
 {
@@ -106,7 +108,7 @@ static void on_answer(void *ctx, enum rfs_err err, const void *data,
 		if (!item->is_confirmed)
 			continue;
 		item->is_confirmed = err == RFS_ERR_OK && asked_count < bytes &&
-				     confirms[asked_count] == 1;
+				     confirms[asked_count] == CONFIRMED;
 		asked_count++;
 		refused_count += !item->is_confirmed;
 	}
@@ -189,7 +191,7 @@ static void read_copies(struct work *work)
 			copy->err = rawcopy_verify(
 				&reader, copy->chunk, &copy->place,
 				copy->record.bytes, copy->record.sha256);
-		reading->confirms[i] = copy->err == RFS_ERR_OK;
+		reading->confirms[i] = copy->err == RFS_ERR_OK ? CONFIRMED : 0;
 		if (reading->confirms[i] &&
 		    !(copy->chunk & MACHINE_CHUNK_INLINE))
 			files[file_count++] = copy->chunk;

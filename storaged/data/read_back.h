@@ -9,7 +9,7 @@
  *	  ^------------------------read_back_take()-----------------------'
  *
  *	question  for each chunk: its id, and the first 8 bytes of its SHA-256
- *	answer	  for each chunk one byte, 1 or 0
+ *	answer	  for each chunk one byte: 0xa5 confirms it, and 0 does not
  */
 #ifndef RAFTFS_STORAGED_DATA_READ_BACK_H
 #define RAFTFS_STORAGED_DATA_READ_BACK_H
