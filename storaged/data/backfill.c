@@ -642,26 +642,35 @@ static void set_whole(struct backfill *b, bool whole)
 	tell_raftd(b);
 }
 
+static uint32_t asked_nodes(const struct backfill *b)
+{
+	return cluster_connected(b->deps.cluster) |
+	       members_bit(b->deps.members, runtime_self(b->deps.rt));
+}
+
 /* A chunk that none of them has will not be found by a later walk either,
- * unless a node returns with it: do not wait for ever. A witness does not
- * answer for an absent data node. */
-static bool enough_were_asked(const struct backfill *b)
+ * unless a node returns with it: do not wait for ever. */
+static bool enough_were_asked(const struct backfill *b, uint32_t nodes)
+{
+	return !b->peer_came && members_decide(b->deps.members, nodes);
+}
+
+/* A witness does not answer for an absent data node. */
+static bool are_failed_lost(const struct backfill *b)
 {
 	const struct members *members = b->deps.members;
-	uint32_t set = cluster_connected(b->deps.cluster) |
-		       members_bit(members, runtime_self(b->deps.rt));
+	uint32_t nodes = asked_nodes(b);
 
-	if (members_data_voters(members) & ~set)
-		set &= ~members_witnesses(members);
-	return !b->peer_came && members_decide(members, set);
+	if (members_data_voters(members) & ~nodes)
+		nodes &= ~members_witnesses(members);
+	return !*b->deps.disk_full && enough_were_asked(b, nodes);
 }
 
 static void end_walk(struct backfill *b)
 {
 	b->walking = false;
 	b->incomplete = b->again;
-	b->lost_count =
-		!*b->deps.disk_full && enough_were_asked(b) ? b->failed : 0;
+	b->lost_count = are_failed_lost(b) ? b->failed : 0;
 	if (b->missing > 0)
 		log_notice("backfill: %" PRIu64 " chunks were missing, %" PRIu64
 			   " still are",
@@ -678,7 +687,8 @@ static void end_walk(struct backfill *b)
 	b->has_found_all = b->may_find_all && b->missing == 0;
 	/* A fetched chunk may not have been kept: another walk tells. */
 	b->again |= b->store.mode == CATALOG_RETURNING && !b->has_found_all;
-	if (b->covers_all && (b->failed == 0 || enough_were_asked(b)))
+	if (b->covers_all &&
+	    (b->failed == 0 || enough_were_asked(b, asked_nodes(b))))
 		set_whole(b, true);
 }
 

@@ -278,7 +278,9 @@ int copies_check_removal(struct cli *cli, const struct copies_removal *removal,
 		tell_obstacles(removal, report);
 	if (must_stay && report->last_chunks > 0) {
 		fprintf(stderr, "%s\n",
-			removal->is_forced
+			report->complete_nodes == 0
+				? "No other node is known to have these files:"
+			: removal->is_forced
 				? "These files lose data:"
 				: "No other node has all of these files:");
 		(void)!copies_list_files(cli, removal->what, &request, stderr,

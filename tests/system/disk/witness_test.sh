@@ -61,7 +61,14 @@ ok "reads and removals work" $?
 admin 1 members one-copy on >/dev/null && wait_until 20 put_both 1 single && reads_both 3 single &&
 	put_both 3 single_from_witness
 ok "the administrator lets writers go on with one copy" $?
+stop 1
 start 2
+names_only_single() {
+	! admin 2 members remove n1 2>"$W/said" && grep -qx /single.large "$W/said" && ! grep -q '^/old' "$W/said"
+}
+wait_until 60 serving && wait_until 30 names_only_single
+ok "the node with that copy may not leave, and only those files are named" $?
+start 1
 excuse_ended() { grep -qs 'no longer excused' "$W"/n[12]/log; }
 wait_until 60 excuse_ended && put_both 1 both && stop 1 && wait_until 60 serving &&
 	reads_all 2 single single_from_witness both
