@@ -408,6 +408,7 @@ static bool make_copies(struct storaged *s)
 		.bad_chunks = &s->bad_chunks,
 		.scrub = s->scrub,
 		.state_scrub = s->state_scrub,
+		.store_probe = s->objects.store_probe,
 	});
 	s->copies_control = copies_control_new(&(struct copies_control_deps){
 		.rt = &s->rt,

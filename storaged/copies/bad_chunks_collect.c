@@ -7,6 +7,7 @@
 
 #include "common/check.h"
 #include "common/units.h"
+#include "storaged/bucket/store_probe.h"
 #include "storaged/copies/chunk_scrub.h"
 #include "storaged/core/objects/catalog.h"
 #include "storaged/core/query.h"
@@ -341,6 +342,7 @@ static struct copy_count_node node_of(struct bad_chunks_collect *collect,
 		.id = id,
 		.is_voter = member->voter,
 		.is_witness = member->node.role == ROLE_WITNESS,
+		.keeps_all = member->node.role == ROLE_KEEP_ALL,
 		.answers = answers,
 		.is_working =
 			answers && (view->is_working || view->awaits_verify),
@@ -355,6 +357,16 @@ static struct copy_count_node node_of(struct bad_chunks_collect *collect,
 	};
 }
 
+static bool doubts_store(const struct bad_chunks_collect *collect,
+			 struct kv *kv)
+{
+	struct catalog catalog;
+
+	return catalog_load(kv, &catalog) != RFS_ERR_OK ||
+	       (catalog.mode == CATALOG_ON &&
+		!store_probe_is_trusted(collect->deps.store_probe));
+}
+
 const struct copy_count *
 bad_chunks_collect_copies(struct bad_chunks_collect *collect, struct kv *kv)
 {
@@ -362,6 +374,7 @@ bad_chunks_collect_copies(struct bad_chunks_collect *collect, struct kv *kv)
 	struct copy_count *copy_count = &collect->copy_count;
 
 	copy_count->count = members->count;
+	copy_count->doubts_store = doubts_store(collect, kv);
 	copy_count->needs_nodes = needs_nodes;
 	copy_count->ctx = kv;
 	for (uint32_t i = 0; i < members->count; i++)

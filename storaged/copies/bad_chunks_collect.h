@@ -23,6 +23,7 @@ struct bad_chunks_collect_deps {
 	const struct backfill *backfill;
 	struct chunk_scrub *scrub;
 	const struct state_scrub *state_scrub;
+	const struct store_probe *store_probe;
 };
 
 /* NULL: no memory. Free it after cluster_stop_asking(); it may be NULL. */

@@ -34,7 +34,8 @@ struct copy_count_removal removal_judge(struct bad_chunks_collect *collect,
 		bad_chunks_collect_copies(collect, kv), leaving);
 	struct query_state state;
 
-	if (hands_data_on(collect, leaving, is_replaced) ||
+	if ((hands_data_on(collect, leaving, is_replaced) &&
+	     !removal.needs_store) ||
 	    (removal.verdict == COPY_COUNT_MUST_STAY &&
 	     query_state(kv, &state) == RFS_ERR_OK && state.chunk_count == 0))
 		removal.verdict = COPY_COUNT_MAY_LEAVE;

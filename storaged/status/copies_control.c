@@ -93,7 +93,8 @@ static enum rfs_err list_files(struct search *search,
 }
 
 static enum rfs_err judge_removal(struct copies_control *control,
-				  const DistributedFs__CopiesRequest *request)
+				  const DistributedFs__CopiesRequest *request,
+				  DistributedFs__ControlReply *reply)
 {
 	const struct copies_control_deps *deps = &control->deps;
 	DistributedFs__CopiesReport *report = &control->report;
@@ -119,6 +120,10 @@ static enum rfs_err judge_removal(struct copies_control *control,
 	report->complete_nodes = removal.complete_count;
 	report->short_chunks = removal.short_count;
 	report->last_chunks = removal.last_count;
+	if (removal.needs_store)
+		reply->reason =
+			(char *)"The object store cannot be used, and no other "
+				"node keeps all data; see: raftfs objects";
 	return err;
 }
 
@@ -136,7 +141,7 @@ enum rfs_err copies_control_answer(struct copies_control *control,
 	if (copies->sets_goal)
 		bad_chunks_collect_set_goal(deps->collect);
 	if (copies->leaving != 0)
-		err = judge_removal(control, copies);
+		err = judge_removal(control, copies, reply);
 	else if (copies->verify != DEPTH(NOTHING))
 		bad_chunks_collect_verify(deps->collect, copies->verify, 0);
 	if (copies->leaving == 0 && copies->verify == DEPTH(ALL)) {

@@ -276,6 +276,8 @@ int copies_check_removal(struct cli *cli, const struct copies_removal *removal,
 
 	if (must_stay)
 		tell_obstacles(removal, report);
+	if (must_stay && reply->reason[0] != '\0')
+		fprintf(stderr, "%s\n", reply->reason);
 	if (must_stay && report->last_chunks > 0) {
 		fprintf(stderr, "%s\n",
 			report->complete_nodes == 0

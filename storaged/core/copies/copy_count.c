@@ -154,6 +154,24 @@ bool copy_count_is_last_copy(const struct copy_count *copy_count,
 	       copy_count->needs_nodes(copy_count->ctx, chunk);
 }
 
+/* No other voter is known to have what the store should have (N8). */
+static bool is_last_keeper(const struct copy_count *copy_count,
+			   uint32_t leaving)
+{
+	bool keeps_all = false;
+
+	for (uint32_t i = 0; i < copy_count->count; i++) {
+		const struct copy_count_node *node = &copy_count->nodes[i];
+
+		if (node->id == leaving)
+			keeps_all = node->keeps_all;
+		else if (node->keeps_all && gives_evidence(node, leaving) &&
+			 node->bad.count == 0)
+			return false;
+	}
+	return keeps_all;
+}
+
 struct judging {
 	uint32_t leaving;
 	struct copy_count_removal removal;
@@ -201,7 +219,10 @@ copy_count_judge_removal(const struct copy_count *copy_count, uint32_t leaving)
 	    data_count < j.removal.needed_copies)
 		j.removal.needed_copies = data_count;
 	each_listed(copy_count, judge_chunk, &j);
+	j.removal.needs_store =
+		copy_count->doubts_store && is_last_keeper(copy_count, leaving);
 	const bool is_enough =
+		!j.removal.needs_store &&
 		j.removal.complete_count >= j.removal.needed_copies &&
 		j.removal.short_count == 0;
 

@@ -26,6 +26,7 @@ struct copy_count_node {
 	uint32_t id;
 	bool is_voter;
 	bool is_witness; /* it confirms no copy, whatever it has (N4) */
+	bool keeps_all;	 /* also the chunks that the object store has */
 	bool answers;
 	bool is_working;  /* it is still reading or repairing */
 	bool is_complete; /* it has a sound copy of each chunk not in `bad` */
@@ -38,6 +39,7 @@ struct copy_count_node {
 struct copy_count {
 	struct copy_count_node nodes[COPY_COUNT_NODES_MAX];
 	uint32_t count;
+	bool doubts_store; /* there is one, and it is out of reach or lost */
 	/* False for a chunk that is free, or that the object store has. */
 	bool (*needs_nodes)(void *ctx, uint64_t chunk);
 	void *ctx;
@@ -76,6 +78,7 @@ struct copy_count_removal {
 	uint32_t complete_count; /* of those: with a complete bad-chunk list */
 	uint64_t short_count;	 /* listed chunks with fewer copies there */
 	uint64_t last_count;	 /* of those: with none */
+	bool needs_store; /* the node may have the last copy of stored data */
 };
 
 struct copy_count_removal

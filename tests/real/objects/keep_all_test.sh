@@ -48,7 +48,11 @@ refuses 'still reaches' objects 1 on --force && objects_is 1 damaged_objects 0
 ok "a bucket that is not lost is not filled again" $?
 
 stop 1
-wait_until 60 serving && wait_until 20 rfs 2 members role n2 keep-all && wait_until 30 has_all 2
+wait_until 60 serving && store_away && wait_until 30 status_says 2 'n2.*cannot use the object store' &&
+	refuses 'no other node keeps all' "$B/raftfs" -c "$W/n2/raftfs.conf" --yes members remove n1
+ok "without the store, the only node that keeps all may not leave" $?
+store_back
+wait_until 20 rfs 2 members role n2 keep-all && wait_until 30 has_all 2
 ok "a node that begins to keep all refills itself from the store" $?
 add 2 /outage 5000000 && wait_until 20 all_uploaded 2 && holds_all 3
 ok "the witness stands in for a data node, and reads" $?

@@ -134,6 +134,23 @@ static void a_witness_stays_while_it_may_have_a_last_copy(void **state)
 	assert_int_equal(on_first(&copy_count), COPY_COUNT_MUST_STAY);
 }
 
+static void the_last_keeper_stays_while_the_store_is_in_doubt(void **state)
+{
+	struct copy_count copy_count = three_sound_nodes();
+
+	(void)state;
+	copy_count.nodes[0].keeps_all = true;
+	assert_int_equal(on_first(&copy_count), COPY_COUNT_MAY_LEAVE);
+	copy_count.doubts_store = true;
+	assert_int_equal(on_first(&copy_count), COPY_COUNT_MUST_STAY);
+	copy_count.nodes[0].answers = false;
+	assert_int_equal(on_first(&copy_count), COPY_COUNT_MUST_STAY);
+	copy_count.nodes[1].keeps_all = true;
+	assert_int_equal(on_first(&copy_count), COPY_COUNT_MAY_LEAVE);
+	copy_count.nodes[1].is_complete = false;
+	assert_int_equal(on_first(&copy_count), COPY_COUNT_MUST_STAY);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -144,6 +161,8 @@ int main(void)
 		cmocka_unit_test(a_silent_node_stays_only_for_a_last_copy),
 		cmocka_unit_test(a_witness_is_no_copy),
 		cmocka_unit_test(a_witness_stays_while_it_may_have_a_last_copy),
+		cmocka_unit_test(
+			the_last_keeper_stays_while_the_store_is_in_doubt),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
