@@ -22,6 +22,11 @@ static struct verdict_fault *add_unreachable(struct findings *found,
 	if (role == ROLE_KEEP_ALL && roles_has_caught_up(found->nodes, name))
 		fault->effect = "this node has all data, so its reads go on; "
 				"the bucket lags while no node can upload";
+	else if (store_fails_everywhere(found->nodes) &&
+		 roles_whole_keeper(found->nodes) == NULL)
+		fault->effect = "no node can use the store, which has the only "
+				"copy of evicted data: reads may wait or fail; "
+				"writes end when the disks are full";
 	else if (role == ROLE_KEEP_ALL)
 		fault->effect = "this node gets the data that it lacks only "
 				"through others; nothing is lost";

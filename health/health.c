@@ -377,7 +377,7 @@ static void summarize_store(const struct findings *found)
 	const size_t end = strlen(verdict->line);
 
 	findings_say(verdict->line + end, sizeof(verdict->line) - end, ", %s",
-		     store_lag_text(store, text));
+		     store_lag_text(found->nodes, text));
 }
 
 static void summarize_witnesses(struct verdict *verdict)

@@ -186,7 +186,7 @@ static bool is_all_uploaded(const struct collect_nodes *nodes)
 	const DistributedFs__ObjectsStatus *store = store_newest(nodes);
 
 	return store_mode_is(store, "on") && store->waiting_bytes == 0 &&
-	       store->damaged_objects == 0;
+	       store->damaged_objects == 0 && !store_fails_everywhere(nodes);
 }
 
 void roles_find_witnesses(const struct collect_nodes *nodes,

@@ -47,6 +47,23 @@ bool store_mode_is(const DistributedFs__ObjectsStatus *store, const char *mode)
 	return strcmp(store == NULL ? "off" : store->mode, mode) == 0;
 }
 
+bool store_fails_everywhere(const struct collect_nodes *nodes)
+{
+	bool fails = false;
+
+	for (size_t i = 0; i < nodes->count; i++) {
+		const DistributedFs__ObjectsStatus *store =
+			store_of(&nodes->node[i]);
+
+		if (store == NULL)
+			continue;
+		if (store->reachable)
+			return false;
+		fails = fails || !store->configured || store->fault[0] != '\0';
+	}
+	return fails;
+}
+
 uint64_t store_cached_bytes(const struct collect_nodes *nodes)
 {
 	uint64_t most = 0;
@@ -73,13 +90,19 @@ const char *store_text(uint64_t stored_bytes, uint64_t cached_bytes,
 	return text;
 }
 
-const char *store_lag_text(const DistributedFs__ObjectsStatus *store,
+const char *store_lag_text(const struct collect_nodes *nodes,
 			   char text[STORE_TEXT_MAX])
 {
+	const DistributedFs__ObjectsStatus *store = store_newest(nodes);
 	char age[SHOW_SPAN_BYTES];
 
-	if (store->checkpoint_age_ns < 0)
+	if (store == NULL || store->checkpoint_age_ns < 0)
 		snprintf(text, STORE_TEXT_MAX, "no recovery is possible yet");
+	else if (store_fails_everywhere(nodes))
+		snprintf(text, STORE_TEXT_MAX,
+			 "no node can use the bucket, so a recovery may fail "
+			 "(last checkpoint %s ago)",
+			 show_span(store->checkpoint_age_ns, age));
 	else
 		snprintf(text, STORE_TEXT_MAX,
 			 "a recovery gives %sthe state of %s ago",

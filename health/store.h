@@ -4,7 +4,7 @@
 
 #include "health/collect.h"
 
-#define STORE_TEXT_MAX 96
+#define STORE_TEXT_MAX 128
 
 /* NULL: the node did not answer, or knows nothing of a store. */
 const DistributedFs__ObjectsStatus *store_of(const struct collect_node *node);
@@ -19,6 +19,9 @@ bool store_is_known(const struct collect_nodes *nodes);
 /* `store` may be NULL, which counts as "off". */
 bool store_mode_is(const DistributedFs__ObjectsStatus *store, const char *mode);
 
+/* Some node has failed to use the store, and no node reaches it. */
+bool store_fails_everywhere(const struct collect_nodes *nodes);
+
 /* The most that one node has cached. */
 uint64_t store_cached_bytes(const struct collect_nodes *nodes);
 
@@ -27,8 +30,8 @@ const char *store_text(uint64_t stored_bytes, uint64_t cached_bytes,
 		       uint64_t waiting_bytes, char text[STORE_TEXT_MAX]);
 
 /* How far the bucket lags as a copy, into text, returned:
- * "a recovery gives the state of 5 min ago". */
-const char *store_lag_text(const DistributedFs__ObjectsStatus *store,
+ * "a recovery gives the state of 5 min ago". The store must be on. */
+const char *store_lag_text(const struct collect_nodes *nodes,
 			   char text[STORE_TEXT_MAX]);
 
 #endif

@@ -259,8 +259,7 @@ static void print_store_lag(struct json *json,
 
 	if (store_mode_is(store_newest(nodes), "on") &&
 	    roles_include(nodes, ROLE_KEEP_ALL))
-		json_text(json, "store_lag",
-			  store_lag_text(store_newest(nodes), text));
+		json_text(json, "store_lag", store_lag_text(nodes, text));
 }
 
 void overview_print(const struct config *config, const struct survey *survey,

@@ -58,13 +58,15 @@ static void print_store(const DistributedFs__ObjectsStatus *store)
 		print_scrub(store->scrub);
 }
 
-static void print_lag(const DistributedFs__ObjectsStatus *store)
+static void print_lag(const struct collect_nodes *nodes,
+		      const DistributedFs__ObjectsStatus *store)
 {
 	char size[24], text[STORE_TEXT_MAX];
 
-	printf("%-12s%s; %s\n", "lag",
+	printf("%-12s%s%s; %s\n", "lag",
+	       store_fails_everywhere(nodes) ? "unknown, at least " : "",
 	       units_format_size(store->waiting_bytes, size, sizeof(size)),
-	       store_lag_text(store, text));
+	       store_lag_text(nodes, text));
 }
 
 static const char *role_remark(const struct collect_nodes *nodes,
@@ -101,7 +103,7 @@ static void print_text(const struct collect_nodes *nodes,
 		print_store(newest);
 	if (newest != NULL && store_mode_is(newest, "on") &&
 	    roles_include(nodes, ROLE_KEEP_ALL))
-		print_lag(newest);
+		print_lag(nodes, newest);
 	printf("\n%-11s %10s  %s\n", "NODE", "CACHED", "STORE");
 	for (size_t i = 0; i < nodes->count; i++) {
 		const struct collect_node *node = &nodes->node[i];

@@ -119,6 +119,9 @@ function copiesTile(data) {
   if (data.one_copy) return tile("Copies", toned("warning", value), note(`Old data has only one copy: ${data.one_copy}`));
   if (lacks.length > 0) return tile("Copies", toned("warning", value), note(commas(lacks)));
   if (hasFault(data, "OBJECTS_DAMAGED")) return tile("Copies", toned("warning", value), note("Objects are damaged"));
+  if (hasFault(data, "STORE_UNREACHABLE") && !data.nodes.some((node) => node.objects?.reachable)) {
+    return tile("Copies", toned("warning", value), note("No node can use the object store"));
+  }
   const keepers = holders.filter((node) => node.member_role === "keep-all").map((node) => node.name);
   return tile("Copies", value, note(data.nodes.some((node) => node.objects) ?
     ["Uploaded data is kept by the object store", keepers.length > 0 && `, and by ${keepers.join(", ")}`] :

@@ -58,9 +58,9 @@ ok "a node that returns fetches what was uploaded meanwhile" $?
 
 wait_until 20 manifests && store_away && stop 1 2 && start 1 2 && wait_until 60 serving && for_each holds_all 1 2 3
 ok "without the store, every node reads all data, also after a restart" $?
-add 1 /waiting 2097152 && wait_until 20 says 1 '^lag +2.0 MiB; a recovery gives the state of .* ago$' &&
+add 1 /waiting 2097152 && wait_until 30 says 1 '^lag +unknown, at least 2.0 MiB; no node can use the bucket' &&
 	wait_until 30 status_says 1 'n1: cannot use the object store' && grep -q 'its reads go on' "$W/status.1" &&
-	grep -q '2.0 MiB waiting, a recovery gives the state of' "$W/status.1"
+	grep -q '2.0 MiB waiting, no node can use the bucket' "$W/status.1"
 ok "writes go on, and status shows how far the bucket lags" $?
 store_back
 wait_until 30 says 1 '^lag +0 B; '

@@ -1259,6 +1259,28 @@ static void a_node_that_keeps_all_needs_no_store(void **state)
 	assert_non_null(strstr(verdict.faults[0].effect, "I/O error"));
 }
 
+static void an_unusable_bucket_is_no_copy(void **state)
+{
+	DistributedFs__ObjectsStatus store[3];
+	struct verdict verdict;
+	struct scene s;
+
+	(void)state;
+	draw_store(&s, store);
+	for (size_t i = 0; i < 3; i++) {
+		store[i].reachable = false;
+		store[i].fault = (char *)"NoSuchBucket";
+		store[i].waiting_bytes = 0;
+	}
+	health_check(&s.nodes, "", &verdict);
+	assert_non_null(strstr(verdict.faults[0].effect, "the only copy"));
+	draw_roles(&s, ROLE_KEEP_ALL, ROLE_KEEP_ALL, ROLE_WITNESS);
+	remove_node(&s, 0, RFS_ERR_CLOSED);
+	health_check(&s.nodes, "", &verdict);
+	assert_non_null(strstr(verdict.line, "a recovery may fail"));
+	assert_string_equal(verdict.witnesses.one_copy, "n1 is away");
+}
+
 static void a_public_verdict_names_no_files(void **state)
 {
 	struct verdict verdict = {
@@ -1329,6 +1351,7 @@ int main(void)
 		cmocka_unit_test(a_witness_may_be_slow_until_writes_need_it),
 		cmocka_unit_test(a_full_witness_explains_enospc_in_an_outage),
 		cmocka_unit_test(a_node_that_keeps_all_needs_no_store),
+		cmocka_unit_test(an_unusable_bucket_is_no_copy),
 		cmocka_unit_test(a_refused_call_is_a_notice),
 		cmocka_unit_test(a_mute_covers_its_node_until_it_ends),
 		cmocka_unit_test(the_newest_state_decides_on_mutes),
