@@ -53,17 +53,42 @@ static void check_checkpoints(struct findings *found, const char *name,
 	    name);
 }
 
+/* Equal nodes have all data in any majority. A witness, or a chunk_dir that is
+ * out, ends that guarantee. */
+static void warn_of_failing_reads(const struct findings *found,
+				  struct verdict_fault *fault)
+{
+	bool has_gap = found->verdict->witnesses.count > 0;
+
+	for (size_t i = 0; i < found->nodes->count; i++) {
+		const struct collect_node *node = &found->nodes->node[i];
+		const char *name = collect_name(node);
+
+		if (collect_storage(node) == NULL ||
+		    !findings_is_member(found, name) ||
+		    findings_is_witness(found, name))
+			continue;
+		if (roles_has_caught_up(found->nodes, name))
+			return;
+		if (roles_lacks_chunk_disk(collect_storage(node)))
+			has_gap = true;
+	}
+	if (has_gap)
+		fault->effect = "no running data node has all data; reads of "
+				"data without a reachable copy wait or fail";
+}
+
 static void check_chunk_disk(struct findings *found, const char *name,
 			     const DistributedFs__StorageStatus *storage)
 {
-	if (storage == NULL || storage->chunk_disk == NULL ||
-	    storage->chunk_disk->fault[0] == '\0')
+	if (storage == NULL || !roles_lacks_chunk_disk(storage))
 		return;
 	struct verdict_fault *fault =
 		findings_add(found, FAULT_CHUNK_DISK_OUT, name);
 
 	SAY(fault->fault, "%s: %s", name, storage->chunk_disk->fault);
 	SAY(fault->next, "on %s, %s", name, storage->chunk_disk->next);
+	warn_of_failing_reads(found, fault);
 }
 
 /* A node that keeps all data has no cache. */
@@ -83,8 +108,8 @@ static void add_full_witness(struct findings *found, const char *name)
 	    !roles_member(found->nodes, name)->excused) {
 		SAY(fault->fault, "%s: the witness is full, and %s", name,
 		    witnesses->outage);
-		fault->effect = "writers get ENOSPC, because new data has no "
-				"room for its second copy; reading and "
+		fault->effect = "writers get ENOSPC, because new data needs "
+				"room on a majority of the nodes; reading and "
 				"removing work";
 		SAY(fault->next,
 		    "repair the data node, or free space on %s; to go on with "
@@ -93,8 +118,8 @@ static void add_full_witness(struct findings *found, const char *name)
 		return;
 	}
 	SAY(fault->fault, "%s: the witness is full", name);
-	fault->effect = "it cannot take the second copy of new data while a "
-			"data node is away";
+	fault->effect = "it cannot take a copy of new data while a data node "
+			"is away";
 	SAY(fault->next,
 	    "%s drops its data once all data nodes have it; if it stays full, "
 	    "free other space there, or enlarge its disk",
@@ -125,6 +150,10 @@ void checks_disk(struct findings *found, const struct collect_node *node)
 	} else if (collect_disk_is_full(node)) {
 		fault = findings_add(found, FAULT_DISK_FULL, name);
 		SAY(fault->fault, "%s: disk full", name);
+		if (found->verdict->witnesses.stopped[0] != '\0')
+			fault->effect = "writers get ENOSPC, because too few "
+					"running nodes have room; reads on "
+					"this node may wait; removing works";
 		if (storage != NULL && storage->full_dir[0] != '\0')
 			SAY(fault->next,
 			    "free space on %s, in the file system of "
@@ -258,6 +287,7 @@ void checks_storage(struct findings *found, const struct collect_node *node)
 	    findings_is_member(found, name) &&
 	    !findings_is_witness(found, name)) {
 		fault = findings_add(found, FAULT_COPIES_MISSING, name);
+		warn_of_failing_reads(found, fault);
 		if (storage->files_lacking > 0)
 			SAY(fault->fault,
 			    "%s: lacks its copy of %" PRIu64 " file%s", name,

@@ -355,6 +355,11 @@ static void summarize_usage(const struct findings *found)
 		     store_mode_is(store_newest(found->nodes), "on")
 			     ? " on disk"
 			     : "");
+	const size_t end = strlen(verdict->line);
+
+	if (verdict->witnesses.count > 0 && verdict->knows_room)
+		findings_say(verdict->line + end, sizeof(verdict->line) - end,
+			     " on %s", verdict->fullest);
 }
 
 static void summarize_store(const struct findings *found)

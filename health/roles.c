@@ -75,20 +75,18 @@ static const struct collect_node *answering(const struct collect_nodes *nodes,
 	return node != NULL && collect_storage(node) != NULL ? node : NULL;
 }
 
-static bool has_lost_chunk_disk(const struct collect_node *node)
+bool roles_lacks_chunk_disk(const DistributedFs__StorageStatus *storage)
 {
-	const DistributedFs__ChunkDiskStatus *disk =
-		collect_storage(node)->chunk_disk;
-
-	return disk != NULL && disk->fault[0] != '\0';
+	return storage->chunk_disk != NULL &&
+	       storage->chunk_disk->fault[0] != '\0';
 }
 
-/* Why a data node takes no data; `node` is from answering(). NULL: it does. */
+/* Why a node takes no data; `node` is from answering(). NULL: it does. */
 static const char *obstacle_of(const struct collect_node *node)
 {
 	if (node == NULL)
 		return " is away";
-	if (has_lost_chunk_disk(node))
+	if (roles_lacks_chunk_disk(collect_storage(node)))
 		return " lacks its chunk_dir";
 	return collect_disk_is_full(node) ? " is full" : NULL;
 }
@@ -97,7 +95,7 @@ bool roles_has_caught_up(const struct collect_nodes *nodes, const char *name)
 {
 	const struct collect_node *node = answering(nodes, name);
 
-	if (node == NULL || has_lost_chunk_disk(node))
+	if (node == NULL || roles_lacks_chunk_disk(collect_storage(node)))
 		return false;
 	const DistributedFs__StorageStatus *storage = collect_storage(node);
 	const DistributedFs__CopiesStatus *copies = storage->copies;
@@ -136,6 +134,7 @@ struct tally {
 	uint32_t witnesses;	 /* voters that answer */
 	uint32_t witnesses_full; /* of those, not excused */
 	uint32_t data_caught_up;
+	uint32_t data_behind; /* they may lack only what a witness has */
 };
 
 static void count_witness(const struct collect_nodes *nodes,
@@ -146,11 +145,14 @@ static void count_witness(const struct collect_nodes *nodes,
 
 	out->count++;
 	append(out->names, member->name, "");
+	out->are_excused = out->are_excused || member->excused;
 	if (node == NULL)
 		return;
 	const bool is_full = collect_disk_is_full(node);
 	const uint64_t bytes =
-		is_full ? 0 : capacity_available_bytes(collect_storage(node));
+		obstacle_of(node) != NULL || member->excused
+			? 0
+			: capacity_available_bytes(collect_storage(node));
 
 	out->available_bytes =
 		out->knows_room ? MIN(out->available_bytes, bytes) : bytes;
@@ -166,18 +168,62 @@ static void count_data_node(const struct collect_nodes *nodes,
 			    struct tally *tally, struct roles_witnesses *out)
 {
 	const struct collect_node *node = answering(nodes, member->name);
+	const char *obstacle = obstacle_of(node);
 
-	if (roles_has_caught_up(nodes, member->name))
+	if (roles_has_caught_up(nodes, member->name)) {
 		tally->data_caught_up++;
-	else
+	} else {
 		append(out->one_copy, member->name,
-		       node == NULL ? " is away" : " has not caught up");
+		       obstacle != NULL ? obstacle : " has not caught up");
+		tally->data_behind +=
+			node != NULL &&
+			!roles_lacks_chunk_disk(collect_storage(node));
+	}
 	if (!member->voter)
 		return;
-	if (obstacle_of(node) == NULL)
+	if (obstacle == NULL)
 		tally->data_with_room++;
 	else
-		append(out->outage, member->name, obstacle_of(node));
+		append(out->outage, member->name, obstacle);
+}
+
+/* Without a running majority, writes wait for another reason. */
+static void find_stopped_writes(const struct collect_nodes *nodes,
+				uint32_t majority, struct roles_witnesses *out)
+{
+	const DistributedFs__StorageStatus *newest = newest_of(nodes);
+	uint32_t running = 0, take_small = 0, take_large = 0;
+
+	for (size_t i = 0; i < newest->n_roles; i++) {
+		const DistributedFs__MemberRole *member = newest->roles[i];
+		const struct collect_node *node =
+			answering(nodes, member->name);
+		const char *obstacle = obstacle_of(node);
+
+		if (!member->voter)
+			continue;
+		running += node != NULL;
+		take_small += member->excused ||
+			      (node != NULL && !collect_disk_is_full(node));
+		if (member->excused || obstacle == NULL)
+			take_large++;
+		else
+			append(out->stopped, member->name, obstacle);
+	}
+	out->takes_small_writes = take_small >= majority;
+	if (running < majority || take_large >= majority)
+		out->stopped[0] = '\0';
+}
+
+static const char *one_copy_effect(const struct tally *tally, bool is_excused)
+{
+	if (tally->data_caught_up == 0)
+		return "no running data node has all data, so reads may wait "
+		       "or fail";
+	if (tally->data_behind > 0)
+		return "some data may have only one copy";
+	return is_excused ? "old and new data has only one copy"
+			  : "old data has only one copy";
 }
 
 /* The store has a copy of all that does not wait for its upload. */
@@ -215,28 +261,48 @@ void roles_find_witnesses(const struct collect_nodes *nodes,
 			    present - tally.witnesses_full < majority;
 	if (out->are_needed && out->outage[0] == '\0')
 		append(out->outage, "the data nodes", " are no majority");
-	if (tally.data_caught_up >= 2 || is_all_uploaded(nodes))
+	find_stopped_writes(nodes, majority, out);
+	if (tally.data_caught_up >= 2 || is_all_uploaded(nodes)) {
 		out->one_copy[0] = '\0';
-	else if (out->one_copy[0] == '\0')
+		return;
+	}
+	if (out->one_copy[0] == '\0')
 		append(out->one_copy, "there is only one data node", "");
+	out->one_copy_effect = one_copy_effect(&tally, out->are_excused);
+}
+
+static void add_part(char text[ROLES_TEXT_BYTES], const char *separator,
+		     const char *effect, const char *reason)
+{
+	const size_t used = strlen(text);
+
+	if (reason[0] != '\0')
+		snprintf(text + used, ROLES_TEXT_BYTES - used, "%s%s: %s",
+			 separator, effect, reason);
 }
 
 const char *roles_text(const struct roles_witnesses *witnesses,
 		       const char *separator, char text[ROLES_TEXT_BYTES])
 {
-	const bool has_one_copy = witnesses->one_copy[0] != '\0';
-	char room[80] = "no answer", held[24], available[24];
+	char room[96] = "no answer", held[24], available[24];
 
-	if (witnesses->knows_room)
-		snprintf(room, sizeof(room), "%s held, room for %s",
-			 units_format_size(witnesses->held_bytes, held,
-					   sizeof(held)),
-			 units_format_size(witnesses->available_bytes,
-					   available, sizeof(available)));
-	snprintf(text, ROLES_TEXT_BYTES, "witness%s %s: %s%s%s%s",
-		 witnesses->count > 1 ? "es" : "", witnesses->names, room,
-		 has_one_copy ? separator : "",
-		 has_one_copy ? "old data has only one copy: " : "",
+	units_format_size(witnesses->held_bytes, held, sizeof(held));
+	units_format_size(witnesses->available_bytes, available,
+			  sizeof(available));
+	if (witnesses->knows_room && witnesses->are_excused)
+		snprintf(room, sizeof(room),
+			 "%s held, no new data while one-copy is on", held);
+	else if (witnesses->knows_room)
+		snprintf(room, sizeof(room), "%s held, room for %s%s", held,
+			 available,
+			 witnesses->count > 1 ? " on the fullest" : "");
+	snprintf(text, ROLES_TEXT_BYTES, "witness%s %s: %s",
+		 witnesses->count > 1 ? "es" : "", witnesses->names, room);
+	add_part(text, separator, witnesses->one_copy_effect,
 		 witnesses->one_copy);
+	add_part(text, separator,
+		 witnesses->takes_small_writes ? "large writes are stopped"
+					       : "writes are stopped",
+		 witnesses->stopped);
 	return text;
 }

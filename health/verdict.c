@@ -136,6 +136,9 @@ void verdict_json_witnesses(struct json *json,
 	}
 	json_text(json, "one_copy",
 		  witnesses->one_copy[0] != '\0' ? witnesses->one_copy : NULL);
+	json_text(json, "one_copy_effect", witnesses->one_copy_effect);
+	json_text(json, "writes_stopped",
+		  witnesses->stopped[0] != '\0' ? witnesses->stopped : NULL);
 }
 
 void verdict_json_open(struct json *json, const struct verdict *verdict)

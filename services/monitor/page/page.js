@@ -79,8 +79,9 @@ function diskBar(disk, tone) {
       html(`span.key.${tone}`, `${name} `, html("strong", bytes(size)))))];
 }
 
-function describeWitness({ name, storage }) {
+function describeWitness(data, { name, storage }) {
   if (!storage) return note(`The witness ${name} does not answer`);
+  if (hasFault(data, "ONE_COPY")) return note(`The witness ${name} takes no new data while one-copy is on`);
   return note(`The witness ${name} `, storage.disk_full ? toned("critical", "is full") :
     `can take ${bytes(storage.available_bytes)} while a data node is away`);
 }
@@ -102,7 +103,9 @@ function capacityCard(data) {
         html("small", disk && `of ${bytes(disk.size_bytes)} `, `on ${name}`,
           dataNodes(data).filter((node) => node.storage).length > 1 && ", which has the least room")),
       disk && [diskBar(disk, toneAt(data, percentOf(storage))), !storage.disk_full && html("p.note.sentence", disk.outlook)],
-      objects && describeStore(objects, data.store_lag), data.nodes.filter(isWitness).map(describeWitness)),
+      objects && describeStore(objects, data.store_lag),
+      data.nodes.filter(isWitness).map((node) => describeWitness(data, node)),
+      data.writes_stopped && note(toned("critical", "Writers get ENOSPC"), `: ${data.writes_stopped}`)),
     html("div", dataNodes(data).map((node) => diskGauge(data, node))));
 }
 
@@ -116,7 +119,9 @@ function copiesTile(data) {
     ["COPIES_MISSING", "NODE_BEHIND", "LOG_MISSING", "STATE_REBUILDING"].some((code) => hasFault(data, code, node)) &&
       `${node.name} lacks data`).filter(Boolean);
   const value = `${holders.length - lacks.length} of ${holders.length}`;
-  if (data.one_copy) return tile("Copies", toned("warning", value), note(`Old data has only one copy: ${data.one_copy}`));
+  if (data.one_copy) {
+    return tile("Copies", toned("warning", value), html("p.note.sentence", `${data.one_copy_effect}: ${data.one_copy}`));
+  }
   if (lacks.length > 0) return tile("Copies", toned("warning", value), note(commas(lacks)));
   if (hasFault(data, "OBJECTS_DAMAGED")) return tile("Copies", toned("warning", value), note("Objects are damaged"));
   if (hasFault(data, "STORE_UNREACHABLE") && !data.nodes.some((node) => node.objects?.reachable)) {

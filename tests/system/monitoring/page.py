@@ -37,10 +37,13 @@ WITH_WITNESS = """(async () => {
     data.nodes.find((node) => node.name === "n3").member_role = "witness";
     data.fullest = "n1";
     data.one_copy = "n2 has not caught up";
+    data.one_copy_effect = "some data may have only one copy";
+    data.writes_stopped = "n1 is full";
     (await import("./page.js")).show(data);
     const says = (id, pattern) => pattern.test(document.getElementById(id).textContent);
     return says("capacity", /The witness n3 can take [0-9]/) && !says("capacity", /n3[0-9]+ %/) &&
-        says("safety", /Copies2 of 2Old data has only one copy: n2/) && says("nodes", /n3[a-z]+witness/);
+        says("capacity", /ENOSPC: n1 is full/) &&
+        says("safety", /Copies2 of 2some data may have only one copy: n2/) && says("nodes", /n3[a-z]+witness/);
 })()"""
 
 

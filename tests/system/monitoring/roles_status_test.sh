@@ -9,7 +9,7 @@ get() { in_node "$1" curl -fsS --noproxy '*' -m 60 "http://127.0.0.1:7103/$2"; }
 has_series() { get "$1" metrics | grep -x "raftfs_$2"; }                          # N pattern
 page_has() { get 1 page.json | jq -e "$1"; }
 df_says() { rfs "$1" df | grep "$2"; } # N pattern
-is_whole() { status_says 1 '^healthy.*; witness n3: ' && ! grep 'one copy' "$W/status.1"; }
+is_whole() { status_says 1 '^healthy.* free on n[12]; witness n3: ' && ! grep 'one copy' "$W/status.1"; }
 put() { head -c 8M /dev/urandom | rfs 1 put - "$1" 2>"$W/refused"; }
 fill() {
 	local i

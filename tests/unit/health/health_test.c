@@ -1123,8 +1123,8 @@ static void old_data_with_one_copy_is_told(void **state)
 	draw_witness(&s);
 	s.stores[0].files_lacking = 1;
 	health_check(&s.nodes, "", &verdict);
-	assert_non_null(strstr(verdict.line, "; old data has only one copy: n1 "
-					     "has not caught up"));
+	assert_non_null(strstr(verdict.line, "; some data may have only one "
+					     "copy: n1 has not caught up"));
 	remove_node(&s, 0, RFS_ERR_CLOSED);
 	health_check(&s.nodes, "", &verdict);
 	assert_string_equal(verdict.witnesses.one_copy, "n1 is away");
@@ -1136,7 +1136,8 @@ static void old_data_with_one_copy_is_told(void **state)
 	s.stores[0].chunk_disk = &disk;
 	health_check(&s.nodes, "", &verdict);
 	assert_string_equal(verdict.witnesses.outage, "n1 lacks its chunk_dir");
-	assert_string_equal(verdict.witnesses.one_copy, "n1 has not caught up");
+	assert_string_equal(verdict.witnesses.one_copy,
+			    "n1 lacks its chunk_dir");
 
 	draw_witness(&s);
 	remove_node(&s, 2, RFS_ERR_CLOSED);
@@ -1228,6 +1229,8 @@ static void a_full_witness_explains_enospc_in_an_outage(void **state)
 	assert_null(strstr(fault_with(&verdict, FAULT_DISK_FULL)->effect,
 			   "ENOSPC"));
 	assert_non_null(fault_with(&verdict, FAULT_ONE_COPY));
+	assert_non_null(strstr(verdict.line, "one-copy is on; old and new"));
+	assert_string_equal(verdict.witnesses.stopped, "");
 	draw_witness(&s);
 	member_roles[2].excused = true;
 	expect_only(&s, FAULT_ONE_COPY, "", CLI_FAILED);
@@ -1279,6 +1282,50 @@ static void an_unusable_bucket_is_no_copy(void **state)
 	health_check(&s.nodes, "", &verdict);
 	assert_non_null(strstr(verdict.line, "a recovery may fail"));
 	assert_string_equal(verdict.witnesses.one_copy, "n1 is away");
+}
+
+static void data_without_a_reachable_copy_is_told(void **state)
+{
+	DistributedFs__ChunkDiskStatus disk = {.fault = (char *)"I/O error",
+					       .next = (char *)""};
+	struct verdict verdict;
+	struct scene s;
+
+	(void)state;
+	draw_witness(&s);
+	s.stores[1].files_lacking = 3;
+	expect_one(&s, FAULT_COPIES_MISSING, "n2", &verdict);
+	assert_null(strstr(verdict.faults[0].effect, "wait or fail"));
+	remove_node(&s, 0, RFS_ERR_CLOSED);
+	health_check(&s.nodes, "", &verdict);
+	assert_non_null(strstr(verdict.line, "reads may wait or fail: n1 is"));
+	assert_non_null(
+		strstr(fault_with(&verdict, FAULT_COPIES_MISSING)->effect,
+		       "wait or fail"));
+	draw_witness(&s);
+	s.stores[0].chunk_disk = s.stores[1].chunk_disk = &disk;
+	health_check(&s.nodes, "", &verdict);
+	assert_null(strstr(verdict.line, "one copy"));
+	assert_non_null(strstr(verdict.line, "; large writes are stopped"));
+	assert_non_null(strstr(verdict.faults[0].effect, "wait or fail"));
+}
+
+static void stopped_writes_are_told(void **state)
+{
+	struct verdict verdict;
+	struct scene s;
+
+	(void)state;
+	draw_witness(&s);
+	s.stores[1].disk_full = true;
+	health_check(&s.nodes, "", &verdict);
+	assert_null(strstr(verdict.line, "stopped"));
+	remove_node(&s, 0, RFS_ERR_CLOSED);
+	health_check(&s.nodes, "", &verdict);
+	assert_non_null(strstr(verdict.line,
+			       "; writes are stopped: n1 is away, n2 is full"));
+	assert_non_null(strstr(fault_with(&verdict, FAULT_DISK_FULL)->effect,
+			       "ENOSPC"));
 }
 
 static void a_public_verdict_names_no_files(void **state)
@@ -1352,6 +1399,8 @@ int main(void)
 		cmocka_unit_test(a_full_witness_explains_enospc_in_an_outage),
 		cmocka_unit_test(a_node_that_keeps_all_needs_no_store),
 		cmocka_unit_test(an_unusable_bucket_is_no_copy),
+		cmocka_unit_test(data_without_a_reachable_copy_is_told),
+		cmocka_unit_test(stopped_writes_are_told),
 		cmocka_unit_test(a_refused_call_is_a_notice),
 		cmocka_unit_test(a_mute_covers_its_node_until_it_ends),
 		cmocka_unit_test(the_newest_state_decides_on_mutes),
