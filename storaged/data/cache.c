@@ -492,8 +492,10 @@ static uint64_t estimate_kept(const struct cache *cache, struct kv *kv,
 	    meta_load(kv, &meta) != RFS_ERR_OK)
 		return 0;
 	packs_usage(cache->deps.packs, &packs);
+	const struct chunks *chunks = cache->deps.chunks;
 	const uint64_t here =
-		packs.file_bytes + chunks_bytes(cache->deps.chunks);
+		packs.file_bytes +
+		(chunks_are_out(chunks) ? 0 : chunks_bytes(chunks));
 	const uint64_t lacking = meta.chunk_bytes - MIN(meta.chunk_bytes, here);
 
 	return catalog->stored_bytes - MIN(catalog->stored_bytes, lacking);

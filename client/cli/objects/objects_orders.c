@@ -320,6 +320,14 @@ static bool has_room(struct job *job, const char *name,
 	const uint64_t bytes = bytes_to_fetch(job, storage);
 	char needed[24], room[24];
 
+	if (roles_lacks_chunk_disk(storage) &&
+	    roles_of(&job->nodes, name) != ROLE_WITNESS) {
+		COMPLAIN(job,
+			 "%s cannot take the data back, because its chunk_dir "
+			 "is out; see: raftfs status",
+			 name);
+		return false;
+	}
 	if (bytes <= storage->free_bytes)
 		return true;
 	COMPLAIN(job,

@@ -65,6 +65,8 @@ static struct node_row node_row(const struct collect_node *node)
 		.chunk_disk = storage ? storage->chunk_disk : NULL,
 	};
 
+	if (storage && roles_lacks_chunk_disk(storage))
+		row.free_bytes = UNKNOWN;
 	for (size_t i = 0; supervisor && i < supervisor->n_children; i++)
 		row.restarts += supervisor->children[i]->restarts;
 	if (clock && (strcmp(clock->quality, "SYNCED") == 0 ||
