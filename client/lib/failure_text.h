@@ -19,9 +19,11 @@ static inline const char *failure_text(enum rfs_err err, const char *reason)
 	if (err == RFS_ERR_NOT_OWNER &&
 	    strstr(reason, "an administrator ") == reason)
 		return "this client is fenced";
-	if (err == RFS_ERR_NOSPC &&
-	    strstr(reason, "this node's disk ") == reason)
-		return "no space left";
+	/* One full node is enough while another is away. */
+	if (err == RFS_ERR_NOSPC)
+		return strstr(reason, "this node's disk ") == reason
+			       ? "no space left"
+			       : "no space left: too few nodes have room";
 	return err == RFS_ERR_NO_QUORUM && is_about_data
 		       ? "file data cannot be transferred now"
 		       : rfs_err_text(err);

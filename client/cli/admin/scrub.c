@@ -38,8 +38,8 @@ static bool take_option(void *ctx, int letter, const char *value)
 }
 
 static void print_row(int width, const char *name,
-		      const DistributedFs__ScrubPass *pass, const char *bad,
-		      const char *remark)
+		      const DistributedFs__ScrubPass *pass, bool is_witness,
+		      const char *bad, const char *remark)
 {
 	char age[SHOW_SPAN_BYTES] = "-", took[24] = "-", size[24] = "-";
 	char found[24] = "-", state[48];
@@ -47,7 +47,9 @@ static void print_row(int width, const char *name,
 	if (pass != NULL && pass->has_ended) {
 		show_span(pass->age_ns, age);
 		units_format_duration(pass->took_ns, took, sizeof(took));
-		units_format_size(pass->last_bytes, size, sizeof(size));
+		/* The pass of a witness counts the chunks that it skips. */
+		if (!is_witness)
+			units_format_size(pass->last_bytes, size, sizeof(size));
 		snprintf(found, sizeof(found), "%" PRIu64, pass->last_bad);
 	}
 	if (pass != NULL && pass->running)
@@ -100,7 +102,7 @@ static void print_report(const struct cli *cli,
 		const DistributedFs__ScrubPass *pass = node->store_scrub;
 
 		snprintf(bad, sizeof(bad), "%" PRIu64, node->bad);
-		print_row(width, node->name, node->scrub,
+		print_row(width, node->name, node->scrub, node->witness,
 			  node->answers ? bad : "-", remark_on(node));
 		if (pass != NULL && (store == NULL || pass->running ||
 				     (!store->running && pass->has_ended &&
@@ -108,7 +110,8 @@ static void print_report(const struct cli *cli,
 			store = pass;
 	}
 	if (store != NULL)
-		print_row(width, "(store)", store, "-", "see: raftfs objects");
+		print_row(width, "(store)", store, false, "-",
+			  "see: raftfs objects");
 }
 
 static bool is_at_rest(const DistributedFs__CopiesReport *report)

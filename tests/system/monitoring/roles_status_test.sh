@@ -33,7 +33,7 @@ ok "so does df, on the witness too" $?
 wait_until 30 has_series 3 'member_role{node="n3",role="witness"} 1' &&
 	wait_until 30 page_has '.fullest != "n3" and any(.nodes[]; .member_role == "witness")'
 ok "and the metrics and the page" $?
-rfs 1 scrub >"$W/scrub" 2>&1 && grep -q '^n3 .* witness, no copy$' "$W/scrub" && grep -q '^n2 .* sound$' "$W/scrub"
+rfs 1 scrub >"$W/scrub" 2>&1 && grep -q '^n3 .* - .* witness, no copy$' "$W/scrub" && grep -q '^n2 .* sound$' "$W/scrub"
 ok "the scrub does not call the witness sound" $?
 
 stop 2
@@ -42,7 +42,7 @@ wait_until 30 serving && wait_until 30 df_says 1 '^old data has only one copy: n
 	wait_until 30 has_series 1 'storage_one_copy{node="n1"} 1' && wait_until 30 page_has '.one_copy == "n2 is away"' &&
 	rfs 1 scrub damaged --copies 1 2>"$W/said" | grep -qx /old && grep -q 'n3 is a witness' "$W/said"
 ok "without a data node, all say that old data has one copy" $?
-fill && grep -qi 'no space' "$W/refused" && wait_until 30 status_says 1 'n3: the witness is full, and n2 is away' &&
+fill && grep -q 'too few nodes have room' "$W/refused" && wait_until 30 status_says 1 'n3: the witness is full, and n2 is away' &&
 	grep -q 'writers get ENOSPC' "$W/status.1" && grep -q 'members one-copy on' "$W/status.1"
 ok "status says why writers get ENOSPC, and what helps" $?
 wait_until 30 rfs 1 members one-copy on
