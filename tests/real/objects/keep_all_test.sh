@@ -48,6 +48,13 @@ refuses 'still reaches' objects 1 on --force && objects_is 1 damaged_objects 0
 ok "a bucket that is not lost is not filled again" $?
 
 stop 1
+caches_little() { [ "$(objects_field 1 cached_bytes)" -lt 1000000 ]; }
+mkdir "$W/bare" && echo "chunk_dir = \"$W/bare\"" >>"$W/n1/raftfs.conf" && start 1 && wait_until 60 serving &&
+	wait_until 30 status_says 2 CHUNK_DISK_OUT && refuses 'chunk_dir is out' objects 2 off --no-wait &&
+	sleep 2 && caches_little
+ok "a node without its chunk_dir has no large data cached, and the store stays on" $?
+stop 1
+sed -i '/^chunk_dir/d' "$W/n1/raftfs.conf"
 wait_until 60 serving && wait_until 20 rfs 2 members role n2 keep-all && wait_until 30 has_all 2
 ok "a node that begins to keep all refills itself from the store" $?
 add 2 /outage 5000000 && wait_until 20 all_uploaded 2 && holds_all 3
