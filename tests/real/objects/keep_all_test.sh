@@ -48,6 +48,13 @@ refuses 'still reaches' objects 1 on --force && objects_is 1 damaged_objects 0
 ok "a bucket that is not lost is not filled again" $?
 
 stop 1
+caches_little() { [ "$(objects_field 1 cached_bytes)" -lt 1000000 ]; }
+mkdir "$W/bare" && echo "chunk_dir = \"$W/bare\"" >>"$W/n1/raftfs.conf" && start 1 && wait_until 60 serving &&
+	wait_until 30 status_says 2 CHUNK_DISK_OUT && refuses 'chunk_dir is out' objects 2 off --no-wait &&
+	sleep 2 && caches_little
+ok "a node without its chunk_dir has no large data cached, and the store stays on" $?
+stop 1
+sed -i '/^chunk_dir/d' "$W/n1/raftfs.conf"
 wait_until 60 serving && store_away && wait_until 30 status_says 2 'n2.*cannot use the object store' &&
 	refuses 'no other node keeps all' "$B/raftfs" -c "$W/n2/raftfs.conf" --yes members remove n1
 ok "without the store, the only node that keeps all may not leave" $?
@@ -62,9 +69,9 @@ ok "a node that returns fetches what was uploaded meanwhile" $?
 
 wait_until 20 manifests && store_away && stop 1 2 && start 1 2 && wait_until 60 serving && for_each holds_all 1 2 3
 ok "without the store, every node reads all data, also after a restart" $?
-add 1 /waiting 2097152 && wait_until 20 says 1 '^lag +2.0 MiB; a recovery gives the state of .* ago$' &&
+add 1 /waiting 2097152 && wait_until 30 says 1 '^lag +unknown, at least 2.0 MiB; no node can use the bucket' &&
 	wait_until 30 status_says 1 'n1: cannot use the object store' && grep -q 'its reads go on' "$W/status.1" &&
-	grep -q '2.0 MiB waiting, a recovery gives the state of' "$W/status.1"
+	grep -q '2.0 MiB waiting, no node can use the bucket' "$W/status.1"
 ok "writes go on, and status shows how far the bucket lags" $?
 store_back
 wait_until 30 says 1 '^lag +0 B; '
