@@ -318,6 +318,9 @@ static bool has_room(struct job *job, const char *name,
 		     const DistributedFs__StorageStatus *storage)
 {
 	const uint64_t bytes = bytes_to_fetch(job, storage);
+	const uint64_t free_bytes = storage->chunk_disk != NULL
+					    ? storage->chunk_disk->free_bytes
+					    : storage->free_bytes;
 	char needed[24], room[24];
 
 	if (roles_lacks_chunk_disk(storage) &&
@@ -328,13 +331,13 @@ static bool has_room(struct job *job, const char *name,
 			 name);
 		return false;
 	}
-	if (bytes <= storage->free_bytes)
+	if (bytes <= free_bytes)
 		return true;
 	COMPLAIN(job,
 		 "%s must fetch %s, but its disk has %s free; remove files, "
 		 "snapshots or undo points, or give it a larger disk",
 		 name, units_format_size(bytes, needed, sizeof(needed)),
-		 units_format_size(storage->free_bytes, room, sizeof(room)));
+		 units_format_size(free_bytes, room, sizeof(room)));
 	return false;
 }
 
