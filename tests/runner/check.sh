@@ -106,6 +106,7 @@ long_simulations() {
 	compute tally sim-objects "$B/raftfs-sim" --scenario objects --decay-objects --seeds 12
 	compute tally sim-copies "$B/raftfs-sim" --scenario copies --seeds 8
 	compute tally sim-images "$B/raftfs-sim" --scenario images --seeds 6
+	compute tally sim-roles "$B/raftfs-sim" --roles --seeds 7 --minutes 2
 	compute tally sim-diverge "$B/raftfs-sim" --scenario diverge --seeds 4
 	compute tally sim-sectors "$B/raftfs-sim" --scenario sectors --seeds 4
 	compute tally sim-cache "$B/raftfs-sim" --scenario cache --seeds 6

@@ -51,12 +51,18 @@ static struct sim_options options_of(const struct batch *batch, uint64_t seed)
 	/* Three is what people run; five and seven have quorums that barely
 	 * overlap. */
 	static const uint32_t sizes[8] = {3, 5, 3, 5, 3, 7, 3, 5};
+	static const enum sim_scenario with_roles[] = {
+		SCENARIO_OBJECTS, SCENARIO_COPIES, SCENARIO_OBJECTS,
+		SCENARIO_FILES,	  SCENARIO_IMAGES, SCENARIO_COPIES,
+		SCENARIO_COPIES};
 	struct sim_options options = batch->options;
 
 	options.seed = seed;
 	options.node_count = batch->nodes ? batch->nodes : sizes[seed % 8];
 	if (batch->scenario >= 0)
 		options.scenario = (enum sim_scenario)batch->scenario;
+	else if (options.has_roles)
+		options.scenario = with_roles[seed % 7];
 	else if (seed % 42 == 41)
 		options.scenario = SCENARIO_LINKS;
 	else if (seed % 21 == 5)
@@ -151,11 +157,12 @@ static void report(struct batch *batch, uint64_t number,
 		       (unsigned long long)before->digest,
 		       (unsigned long long)scratch->digest);
 	printf("replay: raftfs-sim --seed %llu --seeds 1 --nodes %u --scenario "
-	       "%s --minutes %g --verbose%s\n",
+	       "%s --minutes %g --verbose%s%s\n",
 	       (unsigned long long)options.seed, options.node_count,
 	       batch_scenario_names[options.scenario],
 	       (double)options.duration_ns / 60e9,
-	       options.decays_objects ? " --decay-objects" : "");
+	       options.decays_objects ? " --decay-objects" : "",
+	       options.has_roles ? " --roles" : "");
 }
 
 static void reap(struct batch *batch, struct sim_result *scratch)
@@ -230,6 +237,13 @@ static bool is_due_of_owners(const struct batch *batch, uint32_t row)
 	       row >= COVER_OWNER_TAKES && row <= COVER_OWNER_RELEASES;
 }
 
+static bool is_due_of_roles(const struct batch *batch, uint32_t row)
+{
+	return batch->options.has_roles && batch->scenario < 0 &&
+	       batch->started >= 7 && row >= COVER_ROLES_CHANGED &&
+	       row <= COVER_CHUNKS_KEPT;
+}
+
 /* Essential rows must have happened at least once in a set of mixed seeds
  * large enough to expect them. */
 static bool sum_up(const struct batch *batch)
@@ -242,7 +256,8 @@ static bool sum_up(const struct batch *batch)
 		SIM_COVERAGE_MAP(X)
 #undef X
 	};
-	bool demanding = batch->scenario < 0 && batch->started >= 50;
+	bool demanding = batch->scenario < 0 && batch->started >= 50 &&
+			 !batch->options.has_roles;
 	bool complete = true;
 
 	for (uint32_t row = 0; row < COVER_COUNT; row++) {
@@ -256,6 +271,7 @@ static bool sum_up(const struct batch *batch)
 				   is_due_of_objects(batch, row) ||
 				   is_due_of_copies(batch, row) ||
 				   is_due_of_cache(batch, row) ||
+				   is_due_of_roles(batch, row) ||
 				   is_due_of_owners(batch, row))) {
 			printf("never exercised: %s\n", rows[row].text);
 			complete = false;

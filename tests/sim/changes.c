@@ -7,6 +7,7 @@
 
 #include "common/check.h"
 #include "tests/sim/clock_host.h"
+#include "tests/sim/daemon/node_roles.h"
 #include "tests/sim/faults.h"
 #include "tests/sim/raft_host.h"
 #include "tests/sim/rot.h"
@@ -223,6 +224,8 @@ void changes_ask(struct world *world, enum raft_change change, uint32_t id,
 void changes_request(struct world *world, struct event *event)
 {
 	struct raft_event configure = {.type = RAFT_EV_CONFIGURE};
+	struct node *node = &world->nodes[event->node];
+	struct raft_member member;
 
 	configure.configure = (struct raft_configure){
 		.id = REQUEST_ID | world->changes->request,
@@ -230,7 +233,11 @@ void changes_request(struct world *world, struct event *event)
 		.node = (uint32_t)event->b,
 		.replaces = (uint32_t)event->c,
 	};
-	raft_host_event(world, &world->nodes[event->node], &configure);
+	if (world->options.has_roles &&
+	    !node_roles_prepare(node, &configure.configure, &member))
+		world->changes->outstanding = false;
+	else
+		raft_host_event(world, node, &configure);
 }
 
 bool changes_answered(struct world *world, struct node *node,

@@ -15,11 +15,12 @@ static const char usage_text[] =
 	"                  [--scenario NAME] [--jobs J] [--verbose] [--tail "
 	"N]\n"
 	"                  [--skip CHECKS] [--trace FILE] [--stop]\n"
-	"                  [--soak MINUTES] [--decay-objects]\n"
+	"                  [--soak MINUTES] [--decay-objects] [--roles]\n"
 	"scenarios: mixed calm idle crashes partitions clocks disks changes "
 	"hostile beyond-rho figure-8 forget founders timeline links rates\n"
 	"with the real storaged: files locks delegations leases objects "
 	"copies cache owners failover thin\n"
+	"with --roles: files objects copies images\n"
 	"A seed fixes everything: same seed and options, same run.\n";
 
 static void parse_scenario(struct batch *batch, const char *name)
@@ -69,6 +70,13 @@ static void soak(struct batch *batch, double minutes)
 	batch->stop = true;
 }
 
+static bool suits_roles(int scenario)
+{
+	return scenario < 0 || scenario == SCENARIO_FILES ||
+	       scenario == SCENARIO_OBJECTS || scenario == SCENARIO_COPIES ||
+	       scenario == SCENARIO_IMAGES;
+}
+
 static void parse(struct batch *batch, int argc, char **argv)
 {
 	static const struct option options[] = {
@@ -85,6 +93,7 @@ static void parse(struct batch *batch, int argc, char **argv)
 		{"tail", required_argument, NULL, 'l'},
 		{"skip", required_argument, NULL, 'x'},
 		{"decay-objects", no_argument, NULL, 'd'},
+		{"roles", no_argument, NULL, 'r'},
 		{"help", no_argument, NULL, 'h'},
 		{0},
 	};
@@ -123,6 +132,9 @@ static void parse(struct batch *batch, int argc, char **argv)
 		case 'd':
 			batch->options.decays_objects = true;
 			break;
+		case 'r':
+			batch->options.has_roles = true;
+			break;
 		case 'o':
 			batch->stop = true;
 			break;
@@ -139,7 +151,8 @@ static void parse(struct batch *batch, int argc, char **argv)
 		}
 	}
 	if (optind != argc || batch->nodes > SIM_NODES_MAX || batch->jobs < 1 ||
-	    batch->jobs > JOBS_MAX || batch->seed_count < 1) {
+	    batch->jobs > JOBS_MAX || batch->seed_count < 1 ||
+	    (batch->options.has_roles && !suits_roles(batch->scenario))) {
 		fputs(usage_text, stderr);
 		exit(2);
 	}

@@ -87,6 +87,7 @@ struct sim_options {
 	const char *skip;    /* names of checks left out, or NULL */
 	const char *record;  /* file for the trace (record.h), or NULL */
 	bool decays_objects; /* see daemon/objectstore.h */
+	bool has_roles;	     /* see daemon/node_roles.h */
 	bool live;	     /* print the story as it happens */
 	bool tracing;	     /* keep the story for the report */
 	uint32_t tail;	     /* story lines a report shows */

@@ -9,6 +9,7 @@
 #include "storaged/handouts.h"
 #include "storaged/loop.h"
 #include "storaged/server/serve.h"
+#include "tests/sim/daemon/node_roles.h"
 #include "tests/sim/daemon/phases.h"
 #include "tests/sim/daemon/port.h"
 #include "tests/sim/daemon/raftd_side.h"
@@ -89,6 +90,8 @@ void daemons_init(struct world *world)
 	 * them. As mappings of their own they need not be cleared. */
 	mallopt(M_MMAP_THRESHOLD, 128 * KIB);
 	draw_config(world, &daemons->config);
+	if (world->options.has_roles)
+		node_roles_draw(world);
 	if (world->options.scenario == SCENARIO_IMAGES ||
 	    world->options.scenario == SCENARIO_SECTORS ||
 	    world->options.scenario == SCENARIO_DIVERGE ||
@@ -167,6 +170,8 @@ static struct storaged *new_storaged(struct node *node, struct task *task)
 	CHECK(s);
 	s->config = node->world->daemons->config;
 	s->config.self_index = node->index;
+	if (node->world->options.has_roles)
+		node_roles_configure(node, &s->config);
 	if (node->index >= s->config.node_count)
 		describe_joiner(node, &s->config);
 	snprintf(s->config.self, sizeof(s->config.self), "n%u", node->id);

@@ -22,6 +22,7 @@ struct mishaps;
 struct phases;
 struct port;
 struct raftd_side;
+struct read_back;
 struct storaged;
 
 struct daemon {
@@ -36,6 +37,7 @@ struct daemon {
 	uint64_t thin_bytes;	    /* bulk data sent to it at that rate */
 	uint64_t put_bytes; /* of chunks that it has sent or passed on */
 	bool garbles_all;   /* of those */
+	uint32_t had_roles; /* a bit for each role that it was ever given */
 };
 
 struct daemons {
@@ -52,6 +54,11 @@ struct daemons {
 	int64_t garbling_until_ns; /* chunks between nodes may be damaged */
 	void (*applied)(void *ctx, const struct machine_entry *entry);
 	void *applied_ctx;
+	/* A witness asks about chunks, or takes the answers. */
+	void (*reads_back)(void *ctx, const struct node *node,
+			   const struct read_back *read_back);
+	void *reads_back_ctx;
+	bool was_removal_refused; /* because of roles */
 	/* For versions.c. */
 	bool has_command; /* a node has applied one */
 	int64_t found_again_ns;

@@ -17,6 +17,7 @@
 #include "storaged/store/hash.h"
 #include "tests/sim/changes.h"
 #include "tests/sim/daemon/daemons.h"
+#include "tests/sim/daemon/node_roles.h"
 #include "tests/sim/daemon/replace.h"
 #include "tests/sim/daemon/wire.h"
 #include "tests/sim/network.h"
@@ -279,26 +280,29 @@ static void on_restore_done(void *ctx, uint64_t index, enum rfs_err err)
 		forget_file(&side->incoming);
 }
 
-/* As changes_tell_storaged() in raftd/changes.c. In other scenarios than
+/* As changes_tell_storaged() in raftd/changes.c. Without roles and outside
  * `copies`, the configuration has the members. */
 static void tell_members(struct raftd_side *side)
 {
 	const struct raft_membership *now =
 		raft_membership(side->node->host.raft);
-	const struct config *config = &side->node->world->daemons->config;
+	const struct world *world = side->node->world;
+	struct config_node nodes[RAFT_NODES_MAX];
 	DistributedFs__LocalMembers message =
 		DISTRIBUTED_FS__LOCAL_MEMBERS__INIT;
 	DistributedFs__LocalMember members[RAFT_NODES_MAX];
 	DistributedFs__LocalMember *list[RAFT_NODES_MAX];
 	DistributedFs__Member abouts[RAFT_NODES_MAX];
 
-	if (now->count == 0 ||
-	    side->node->world->options.scenario != SCENARIO_COPIES)
+	if (now->count == 0 || (world->options.scenario != SCENARIO_COPIES &&
+				!world->options.has_roles))
 		return;
+	node_roles_check(side->node, now);
 	for (uint32_t i = 0; i < now->count; i++) {
 		const struct raft_member *member = &now->members[i];
 
-		member_describe(&config->nodes[member->id - 1], &abouts[i]);
+		nodes[i] = node_roles_describe(world, member);
+		member_describe(&nodes[i], &abouts[i]);
 		distributed_fs__local_member__init(&members[i]);
 		members[i].id = member->id;
 		members[i].voter = member->voter;
@@ -517,7 +521,9 @@ static void check_condition(void *ctx)
 		.applied_index = storage_applied(side->storage),
 		.asked_raw_ns = storage_asked_raw_ns(side->storage),
 	};
-	const uint32_t unfit = condition_note(&side->condition, &facts, now_ns);
+	const uint32_t unfit =
+		condition_note(&side->condition, &facts, now_ns) |
+		node_roles_look(node);
 
 	task_post(side->task, CHECK_EVERY_NS, check_condition, side);
 	if (node->host.view.role == RAFT_LEADER)

@@ -4,7 +4,7 @@
  * stopped in order or the checkpoint is damaged log-kept         D4: no
  * checkpoint passes an entry whose data is unwritten record-majority  D4: a
  * node gives such data up only if a majority has synced it. A node that is down
- * or damaged by now counts
+ * or damaged by now counts, and so does an excused witness (N6)
  */
 #include <inttypes.h>
 #include <unistd.h>
@@ -98,7 +98,8 @@ bool check_giving_up(struct packs *packs, uint64_t id)
 	for (uint32_t i = 0; i < members->count; i++) {
 		const uint32_t node = members->list[i].node.id - 1;
 
-		if (node != self->index && may_count(self->world, node, id))
+		if (members->list[i].node.is_excused ||
+		    (node != self->index && may_count(self->world, node, id)))
 			set |= 1u << i;
 	}
 	if (!members_decide(members, set))

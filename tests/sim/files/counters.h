@@ -38,6 +38,19 @@
 	X(ALARMS_DUE, "moments with damage that status must show", false)      \
 	X(LEFT_LIVING, "living storageds removed", false)                      \
 	X(LEFT_DEAD, "dead storageds removed", false)                          \
+	X(ROLES_CHANGED, "changes of a role", false)                           \
+	X(ROLES_REFUSED, "changes refused because of roles", false)            \
+	X(WITNESS_BYPASSED, "chunks that bypassed the witnesses", false)       \
+	X(WITNESS_NEEDED, "chunks whose majority needed a witness", false)     \
+	X(WITNESS_DROPS, "drops of a witness checked", false)                  \
+	X(WITNESS_KEEPS, "copies that a witness had to keep", false)           \
+	X(WITNESS_FULL, "writes refused for a full witness", false)            \
+	X(WITNESS_LEADS, "moments in which a witness led", false)              \
+	X(CHUNKS_EXCUSED, "chunks whose majority needed an excuse", false)     \
+	X(EXCUSES_ENDED, "excuses that a leader asked to end", false)          \
+	X(FAILED_IN_TURN, "data nodes that failed in turn", false)             \
+	X(READS_WAITED, "reads that waited for the only copy", false)          \
+	X(CHUNKS_KEPT, "stored chunks found on keep-all nodes", false)         \
 	X(CHUNKS_UPLOADED, "uploaded chunks found on a majority", true)        \
 	X(CHUNKS_DELETED, "deletions of chunks checked", true)
 

@@ -19,6 +19,7 @@
 #include "tests/sim/changes.h"
 #include "tests/sim/daemon/daemons.h"
 #include "tests/sim/daemon/hashes.h"
+#include "tests/sim/daemon/node_roles.h"
 #include "tests/sim/daemon/objectstore.h"
 #include "tests/sim/daemon/port.h"
 #include "tests/sim/node.h"
@@ -97,7 +98,7 @@ static void list_node(struct fschunks *chunks, uint32_t node)
 
 /* --- the log --- */
 
-static struct fschunk *find(struct fschunks *chunks, uint64_t id)
+struct fschunk *fschunks_find(struct fschunks *chunks, uint64_t id)
 {
 	for (uint32_t i = chunks->count; i-- > 0;)
 		if (chunks->list[i].id == id)
@@ -111,15 +112,17 @@ static void note_named(struct fschunks *chunks, struct kv *kv, uint64_t index,
 	struct query_chunk known;
 
 	CHECK(query_chunk(kv, id, &known) == RFS_ERR_OK);
-	if (known.state != QUERY_CHUNK_USED || find(chunks, id))
+	if (known.state != QUERY_CHUNK_USED || fschunks_find(chunks, id))
 		return;
 	CHECK(chunks->count < CHUNKS_MAX);
 	struct fschunk *chunk = &chunks->list[chunks->count++];
 
-	*chunk = (struct fschunk){.id = id,
-				  .named_index = index,
-				  .bytes = known.bytes,
-				  .is_new = true};
+	*chunk = (struct fschunk){
+		.id = id,
+		.named_index = index,
+		.bytes = known.bytes,
+		.excused = node_roles_at(chunks->world, index).excused,
+		.is_new = true};
 	memcpy(chunk->sha256, known.sha256, HASH_BYTES);
 	if (hashes_correct(chunk->sha256)) {
 		chunk->corrected_index = UINT64_MAX;
@@ -157,7 +160,7 @@ static bool note_user(void *ctx, const struct query_extent *extent)
 {
 	const struct use *use = ctx;
 
-	add_user(find(use->chunks, extent->chunk), use->ino);
+	add_user(fschunks_find(use->chunks, extent->chunk), use->ino);
 	return true;
 }
 
@@ -171,7 +174,7 @@ static void inherit_users(struct fschunks *chunks, struct bytes sources,
 	for (size_t n = sources.bytes / COMMAND_SOURCE_BYTES; copy && n > 0;
 	     n--) {
 		const struct fschunk *source =
-			find(chunks, command_source_read(&r).chunk);
+			fschunks_find(chunks, command_source_read(&r).chunk);
 
 		if (source && source->user_count > FSCHUNK_USERS_MAX)
 			copy->user_count = source->user_count;
@@ -214,17 +217,19 @@ void fschunks_applied(struct fschunks *chunks, struct kv *kv, uint64_t index,
 	     i++)
 		note_named(chunks, kv, index, effects->stored.chunk + i);
 	if (command->op == COMMAND_COMPACT || command->op == COMMAND_RELOCATE)
-		inherit_users(chunks, command->sources,
-			      find(chunks, command->piece_count > 0
-						   ? command->pieces[0].chunk
-						   : effects->stored.chunk));
+		inherit_users(
+			chunks, command->sources,
+			fschunks_find(chunks, command->piece_count > 0
+						      ? command->pieces[0].chunk
+						      : effects->stored.chunk));
 	/* Other inodes than regular files have no map. */
 	if (chunks->world->options.scenario == SCENARIO_COPIES)
 		CHECK(query_map(kv, use.ino, 0, INODE_SIZE_MAX, note_user,
 				&use) != RFS_ERR_IO);
 	note_corrections(chunks, kv, index);
 	for (size_t i = 0; i < effects->freed_count; i++) {
-		struct fschunk *chunk = find(chunks, effects->freed[i]);
+		struct fschunk *chunk =
+			fschunks_find(chunks, effects->freed[i]);
 
 		world_trace(chunks->world, 0,
 			    "entry %" PRIu64 " frees chunk %016" PRIx64, index,
@@ -260,7 +265,7 @@ static void check_place(struct fschunks *chunks, struct kv *kv, uint64_t chunk)
 			      "%s does not have chunk %016" PRIx64, name,
 			      chunk);
 	world_cover(world, COVER_OBJECT_CHUNKS);
-	struct fschunk *stored = find(chunks, chunk);
+	struct fschunk *stored = fschunks_find(chunks, chunk);
 
 	stored->is_stored = true;
 	stored->had_sound_object |= objectstore_is_sound(name);
@@ -448,7 +453,8 @@ static bool is_majority(uint32_t nodes, uint32_t voters)
 static void check_majority(struct fschunks *chunks, struct fschunk *chunk)
 {
 	struct world *world = chunks->world;
-	uint32_t nodes = chunk->holders | chunk->decayed;
+	uint32_t nodes = chunk->holders | chunk->decayed | chunk->excused |
+			 chunk->dropped;
 
 	/* A damaged disk may have had it: an entry can be committed at any time
 	 * after its upload. */
@@ -481,6 +487,21 @@ static void check_blocks(struct fschunks *chunks, const struct fschunk *chunk,
 			      chunk->id, members, lacking);
 }
 
+static void cover_roles(struct world *world, const struct fschunk *chunk)
+{
+	const uint32_t witnesses =
+		node_roles_at(world, chunk->named_index).witnesses;
+
+	if (is_majority(chunk->holders & ~witnesses, chunk->voters)) {
+		if (witnesses && !(chunk->holders & witnesses))
+			world_cover(world, COVER_WITNESS_BYPASSED);
+	} else if (is_majority(chunk->holders, chunk->voters)) {
+		world_cover(world, COVER_WITNESS_NEEDED);
+	} else if (chunk->excused) {
+		world_cover(world, COVER_CHUNKS_EXCUSED);
+	}
+}
+
 void fschunks_check_new(struct fschunks *chunks)
 {
 	if (chunks->has_new)
@@ -498,6 +519,7 @@ void fschunks_check_new(struct fschunks *chunks)
 		world_cover(chunks->world, COVER_CHUNKS_UPLOADED);
 		check_majority(chunks, chunk);
 		check_blocks(chunks, chunk, UINT32_MAX);
+		cover_roles(chunks->world, chunk);
 	}
 	chunks->has_new = false;
 }
@@ -509,6 +531,12 @@ static void check_deletion(struct world *world, uint32_t node,
 
 	if (chunk->is_stored) {
 		world_cover(world, COVER_CHUNKS_EVICTED);
+		if (!chunk->freed_index &&
+		    world->daemons->nodes[node].had_roles ==
+			    1u << ROLE_KEEP_ALL)
+			world_violate(world, node + 1, "keeps-all",
+				      "chunk %016" PRIx64 " is evicted",
+				      chunk->id);
 		if (!chunk->freed_index && !chunk->had_sound_object)
 			world_violate(world, node + 1, "object-evidence",
 				      "chunk %016" PRIx64
@@ -557,9 +585,12 @@ static void inspect_node(struct fschunks *chunks, uint32_t node)
 		} else if (!is_listed && keepers & bit) {
 			chunk->holders &= ~bit;
 			/* A damaged record is dropped when it is found. */
-			if (!damaged_ns || !is_packed)
+			if ((!damaged_ns || !is_packed) &&
+			    !(chunk->dropping & bit))
 				check_deletion(world, node, chunk);
 		}
+		if (!is_listed)
+			chunk->dropping &= ~bit;
 		if (is_listed && !(chunk->holders & bit))
 			look_for_copy(chunks, node, chunk);
 	}
@@ -598,7 +629,7 @@ void fschunks_inspect(struct fschunks *chunks)
 bool fschunks_are_everywhere(struct fschunks *chunks, bool is_due)
 {
 	struct world *world = chunks->world;
-	const uint32_t members = port_members(world);
+	const uint32_t members = node_roles_now(world).data;
 	const bool scrubs = world->options.scenario == SCENARIO_COPIES;
 
 	for (struct fschunk *chunk = NULL;
@@ -620,6 +651,20 @@ bool fschunks_are_everywhere(struct fschunks *chunks, bool is_due)
 				      "%016" PRIx64,
 				      lacking, chunk->id);
 		return is_due;
+	}
+	return true;
+}
+
+bool fschunks_are_kept(struct fschunks *chunks)
+{
+	const uint32_t nodes = node_roles_now(chunks->world).keep_all;
+
+	for (struct fschunk *chunk = NULL;
+	     (chunk = fschunks_next(chunks, chunk));) {
+		if (nodes & ~chunk->listers)
+			return false;
+		if (nodes && chunk->is_stored)
+			world_cover(chunks->world, COVER_CHUNKS_KEPT);
 	}
 	return true;
 }
@@ -647,7 +692,8 @@ static bool audit_extent(void *ctx, const struct query_extent *extent)
 		memset(chunks->data, 0, extent->chunk_offset + extent->length);
 	} else {
 		add_id(&chunks->needed, extent->chunk);
-		if (find(chunks, extent->chunk)->is_lost)
+		if (fschunks_find(chunks, extent->chunk)->is_lost ||
+		    node_roles_now(chunks->world).witnesses >> audit->node & 1)
 			return true;
 		err = port_node_read_chunk(chunks->world, audit->node,
 					   extent->chunk, chunks->data,

@@ -2,16 +2,17 @@
  *
  *  chunk-majority   F1: a chunk that the log names is on a majority of disks,
  *                   with the right content. A disk that was lost or damaged
- *                   or has left since then counts
+ *                   or has left since then counts. So does a witness that was
+ *                   excused at that entry (N6), or has dropped it (N3)
  *  block-kept       E2, E4: each block of such a chunk is sound on a member
  *  chunk-kept       F7: a node deletes a chunk only after it has a
  *                   checkpoint at or past the entry that freed it. That is
- *                   also true of a damaged copy (E2)
- *  chunk-missing    after the faults, each node fetches all chunks by itself.
- *                   At the end it has every byte of the tree and of the
- *                   snapshots, as the model has them
- *  chunk-left       and no other chunk, except under ids that are granted
- *  hash-corrected   E5: and the state has the true hash of each chunk
+ *                   also true of a damaged copy (E2). See fsroles.h for
+ * witnesses keeps-all        a keep-all node evicts nothing chunk-missing after
+ * the faults, each data node fetches all chunks itself. At the end it has every
+ * byte of the tree and of the snapshots, as the model has them chunk-left and
+ * no other chunk, except under ids that are granted hash-corrected   E5: and
+ * the state has the true hash of each chunk
  */
 #ifndef RAFTFS_TESTS_SIM_FILES_FSCHUNKS_H
 #define RAFTFS_TESTS_SIM_FILES_FSCHUNKS_H
@@ -39,6 +40,11 @@ struct fschunk {
 	uint32_t listers; /* had any copy */
 	uint32_t decayed; /* fsdecay.h has ever struck their copy */
 	uint32_t voters; /* of which a majority stored it; 0: not checked yet */
+	uint32_t excused; /* at named_index */
+	uint32_t
+		asking; /* witnesses that have asked whether they may drop it */
+	uint32_t dropping;  /* witnesses that may drop it now */
+	uint32_t dropped;   /* nodes that were ever in `dropping` */
 	int64_t decayed_ns; /* the last strike */
 	bool is_new;
 	bool is_lost;	/* fsdecay.h has destroyed a block on all nodes */
@@ -78,6 +84,9 @@ void fschunks_inspect(struct fschunks *chunks);
  * pointer is valid until the next inspection. */
 struct fschunk *fschunks_next(struct fschunks *chunks, struct fschunk *after);
 
+/* NULL: the chunk is unknown, or was freed and is on no disk. */
+struct fschunk *fschunks_find(struct fschunks *chunks, uint64_t id);
+
 /* A bit for each block of the chunk. A packed chunk counts as one block. */
 uint32_t fschunks_all_blocks(const struct fschunk *chunk);
 
@@ -91,10 +100,13 @@ uint32_t fschunks_sound_blocks(struct fschunks *chunks,
 bool fschunks_may_fail(const struct fschunks *chunks, uint64_t ino,
 		       uint64_t index);
 
-/* Did the last inspection find a copy of each chunk in use on each member? With
- * is_due, anything else is a violation. Only in the scenario `copies` does the
- * scrub run often enough that the copy must be valid (E1). */
+/* Did the last inspection find a copy of each chunk in use on each data node?
+ * With is_due, anything else is a violation. Only in the scenario `copies` does
+ * the scrub run often enough that the copy must be valid (E1). */
 bool fschunks_are_everywhere(struct fschunks *chunks, bool is_due);
+
+/* Did the last inspection find all chunks on the keep-all nodes? */
+bool fschunks_are_kept(struct fschunks *chunks);
 
 /* The end: all nodes are up, have applied the log, and have rested. */
 void fschunks_finish(struct fschunks *chunks, const struct fs_tree *tree);

@@ -30,7 +30,8 @@ struct fsclient {
 	struct fsclient_plan plan;
 	struct fs_call *call; /* NULL while the session is being opened */
 	uint32_t attempts;
-	bool maybe_done; /* an attempt of the call had no clear outcome */
+	enum rfs_err err; /* of the last reply */
+	bool maybe_done;  /* an attempt of the call had no clear outcome */
 };
 
 static void attempt(struct fsclient *client, uint32_t node);
@@ -61,6 +62,11 @@ bool fsclient_is_busy(const struct fsclient *client)
 uint32_t fsclient_node(const struct fsclient *client)
 {
 	return client->node;
+}
+
+enum rfs_err fsclient_error(const struct fsclient *client)
+{
+	return client->err;
 }
 
 static void end_call(struct fsclient *client, bool succeeded)
@@ -239,6 +245,7 @@ static void on_reply(void *ctx, struct port_conn *conn,
 	if (!client->is_waiting || reply->id != client->id)
 		return;
 	stop_waiting(client);
+	client->err = err;
 	world_trace(client->world, 0, "%s gets %s", client->name,
 		    rfs_err_name(err));
 	if (err == RFS_ERR_UNKNOWN)
@@ -335,5 +342,6 @@ void fsclient_call(struct fsclient *client, const struct fs_op *op,
 	client->plan = *plan;
 	client->call = NULL;
 	client->attempts = 0;
+	client->err = RFS_ERR_OK;
 	attempt(client, plan->node);
 }

@@ -34,6 +34,9 @@ bool fsclient_is_busy(const struct fsclient *client);
 /* The node of its last attempt. */
 uint32_t fsclient_node(const struct fsclient *client);
 
+/* The error of the last reply to its operation; OK if there was no reply. */
+enum rfs_err fsclient_error(const struct fsclient *client);
+
 /* Begin an operation; op NULL: only open a new session. The client must not be
  * busy. plan->done may be NULL, and is never called from inside. */
 void fsclient_call(struct fsclient *client, const struct fs_op *op,

@@ -72,10 +72,17 @@ static bool has_durable_record(struct fsdecay *decay,
 	return is_durable;
 }
 
+/* A witness cannot know of damage that follows the answers to its question. */
+static uint32_t keeping(const struct fschunk *chunk, uint32_t nodes)
+{
+	return nodes & ~(chunk->asking | chunk->dropping);
+}
+
 /* Do these nodes have each block, also after a power cut? */
 static bool is_safe_on(struct fsdecay *decay, const struct fschunk *chunk,
 		       uint32_t nodes)
 {
+	nodes = keeping(chunk, nodes);
 	if (!is_packed(chunk))
 		return sound_blocks(decay, chunk, nodes) ==
 		       fschunks_all_blocks(chunk);
@@ -292,7 +299,8 @@ static void scatter(struct fsdecay *decay)
 		const uint32_t block = (chunk->id + node) % count;
 
 		if (sound_blocks(decay, chunk,
-				 staying(decay) & ~(1u << node)) >>
+				 keeping(chunk, staying(decay)) &
+					 ~(1u << node)) >>
 			    block &
 		    1)
 			damage_block(decay, chunk, node, block);

@@ -7,6 +7,7 @@
 #include "storaged/copies/bad_chunks_collect.h"
 #include "storaged/storaged.h"
 #include "tests/sim/daemon/daemons.h"
+#include "tests/sim/daemon/node_roles.h"
 #include "tests/sim/daemon/port.h"
 
 #define DUE_INTERVALS 4
@@ -37,12 +38,19 @@ static bool looks_healthy(const DistributedFs__CopiesStatus *status)
 	return status->bad == 0 && status->complete && !status->scrub->overdue;
 }
 
+/* The node runs, and knows that it needs no copies. */
+static bool is_witness(const struct world *world, uint32_t node)
+{
+	return members_is_witness(
+		&world->daemons->nodes[node].storaged->members, node + 1);
+}
+
 static void demand_alarm(struct world *world, uint32_t node,
 			 const struct fschunk *chunk)
 {
 	const DistributedFs__CopiesStatus *status = status_of(world, node);
 
-	if (!status)
+	if (!status || is_witness(world, node))
 		return;
 	world_cover(world, COVER_ALARMS_DUE);
 	if (looks_healthy(status))
@@ -126,7 +134,11 @@ static void check_counts(struct world *world, uint32_t node,
 	const DistributedFs__CopiesStatus *status = status_of(world, node);
 
 	CHECK(status);
-	if (status->chunks_lost != lost_count || status->bad != lost_count ||
+	/* A witness hears only of the lost chunks that it has looked for. */
+	const uint64_t least = is_witness(world, node) ? 0 : lost_count;
+
+	if (status->chunks_lost < least || status->chunks_lost > lost_count ||
+	    status->bad < least || status->bad > lost_count ||
 	    status->chunks_short != 0 || !status->complete ||
 	    status->scrub->overdue)
 		world_violate(

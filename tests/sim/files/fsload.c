@@ -12,6 +12,8 @@
 #include "tests/sim/files/fshealth.h"
 #include "tests/sim/files/fsmembers.h"
 #include "tests/sim/files/fsobjects.h"
+#include "tests/sim/files/fsoutage.h"
+#include "tests/sim/files/fsroles.h"
 
 #define USERS	 4
 #define QUIET_NS (18 * NS_PER_SEC)
@@ -39,6 +41,7 @@ struct fsload {
 	struct fsaims *aims;
 	struct fsdecay *decay; /* these two: only in `copies` */
 	struct fsmembers *members;
+	struct fsoutage *outage; /* only with roles */
 	struct user users[USERS];
 	struct probe probes[SIM_NODES_MAX];
 	int64_t think_ns, calm_ns, inspected_ns;
@@ -124,6 +127,10 @@ static void *start(struct world *world)
 	if (world->options.scenario == SCENARIO_COPIES) {
 		load->decay = fsdecay_new(world, load->order);
 		load->members = fsmembers_new(world, load->order, load->decay);
+	}
+	if (world->options.has_roles) {
+		fsroles_start(world, load->order, load->members);
+		load->outage = fsoutage_new(world, load->order);
 	}
 	load->has_quiet_spells = world_chance(world, 0.5);
 	load->think_ns = world_between(world, 300, 900) * NS_PER_MS;
@@ -221,7 +228,7 @@ static bool done(struct world *world, void *ctx)
 	for (uint32_t i = 0; i < world->node_count; i++)
 		if (fsclient_is_busy(load->probes[i].client))
 			return false;
-	return true;
+	return !load->outage || fsoutage_advance(load->outage);
 }
 
 static void inspect(struct world *world, void *ctx)
@@ -246,6 +253,8 @@ static void finish(struct world *world, void *ctx)
 
 	fschunks_inspect(load->chunks);
 	fschunks_finish(load->chunks, tree);
+	if (world->options.has_roles)
+		fsroles_finish(world, load->chunks);
 	if (load->decay)
 		fshealth_finish(world, load->chunks);
 }

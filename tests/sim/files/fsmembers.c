@@ -3,7 +3,8 @@
  *	IDLE -> ASKING -> IDLE			add
  *	IDLE -> JUDGING -> ASKING -> IDLE	remove, replace
  *
- * A refusal is followed by a new judgement, until the node may leave.
+ * A refusal is followed by a new judgement, until the node may leave. The
+ * operator gives up a removal that the roles forbid.
  */
 #include "tests/sim/files/fsmembers.h"
 
@@ -17,6 +18,7 @@
 #include "storaged/storaged.h"
 #include "tests/sim/changes.h"
 #include "tests/sim/daemon/daemons.h"
+#include "tests/sim/daemon/node_roles.h"
 #include "tests/sim/daemon/port.h"
 #include "tests/sim/facts.h"
 
@@ -63,6 +65,27 @@ static void switch_off(struct node *node)
 	node_reboot(node->world, node, 1);
 	node->lost = true;
 	world_trace(node->world, node->id, "switched off");
+}
+
+static void switch_on(struct node *node)
+{
+	world_trace(node->world, node->id, "switched on again");
+	node->lost = false;
+	node_start(node->world, node, ALL_PROCS);
+}
+
+static void become_idle(struct fsmembers *members)
+{
+	fsdecay_set_leaving(members->decay, 0);
+	members->step = STEP_IDLE;
+	members->due_ns = members->world->now_ns +
+			  world_exponential(members->world, GAP_NS);
+}
+
+static void give_up(struct fsmembers *members)
+{
+	switch_on(members->leaver);
+	become_idle(members);
 }
 
 /* --- the beginning --- */
@@ -115,6 +138,7 @@ static void begin(struct fsmembers *members)
 	members->joiner =
 		adds ? &world->nodes[changes_machine(world) - 1] : NULL;
 	members->leaver = NULL;
+	world->daemons->was_removal_refused = false;
 	if (!adds || (count >= VOTERS_LEAST && world_chance(world, 0.5)))
 		choose_leaver(members);
 	if (world_chance(world, 0.5))
@@ -127,7 +151,8 @@ static void begin(struct fsmembers *members)
 static bool is_in_all_lists(const struct fsmembers *members, uint64_t chunk)
 {
 	const struct world *world = members->world;
-	const uint32_t others = port_members(world) & ~bit_of(members->leaver);
+	const uint32_t others =
+		node_roles_now(world).data & ~bit_of(members->leaver);
 
 	for (uint32_t i = 0; i < world->node_count; i++) {
 		const struct storaged *s = world->daemons->nodes[i].storaged;
@@ -169,14 +194,16 @@ static bool help_along(struct fsmembers *members)
 	for (struct fschunk *chunk = NULL;
 	     (chunk = fschunks_next(chunks, chunk));) {
 		is_needed |= !fsdecay_can_spare(members->decay, node, chunk);
+		/* A chunk that bypassed a witness has no copy to spare for E5.
+		 */
+		is_needed |= members->world->options.has_roles &&
+			     chunk->corrected_index == UINT64_MAX;
 		has_lost |= chunk->is_lost;
 	}
 	/* A learner waits until all members say that a chunk is lost. */
 	if (!is_needed && !(has_lost && members->joiner))
 		return has_lost;
-	world_trace(members->world, node->id, "switched on again");
-	node->lost = false;
-	node_start(members->world, node, ALL_PROCS);
+	switch_on(node);
 	return false;
 }
 
@@ -219,6 +246,16 @@ static enum copy_count_verdict ask_for_verdict(struct fsmembers *members)
 	return verdict;
 }
 
+/* Too few data nodes would remain for a majority of copies (N4). */
+static bool must_stay_for_good(const struct fsmembers *members)
+{
+	const struct node_roles roles = node_roles_now(members->world);
+
+	return !members->joiner && roles.data & bit_of(members->leaver) &&
+	       __builtin_popcount(roles.data) - 1 <=
+		       __builtin_popcount(roles.witnesses);
+}
+
 static void judge(struct fsmembers *members)
 {
 	if (!members->judge || members->judge->dead) {
@@ -241,6 +278,8 @@ static void judge(struct fsmembers *members)
 		world_cover(members->world, COVER_REMOVALS_REFUSED);
 	if (verdict == COPY_COUNT_MAY_LEAVE || help_along(members))
 		members->step = STEP_ASKING;
+	else if (must_stay_for_good(members))
+		give_up(members);
 	else
 		members->due_ns = members->judged_ns + NS_PER_SEC;
 }
@@ -252,6 +291,8 @@ static void check_promotion(struct fsmembers *members)
 	struct fschunks *chunks = fsorder_chunks(members->order);
 	const struct node *node = members->joiner;
 
+	if (node_roles_now(members->world).witnesses & bit_of(node))
+		return;
 	world_cover(members->world, COVER_LEARNERS_FILLED);
 	for (struct fschunk *chunk = NULL;
 	     (chunk = fschunks_next(chunks, chunk));)
@@ -277,9 +318,7 @@ static void end(struct fsmembers *members)
 			    leaver->lost ? COVER_LEFT_DEAD : COVER_LEFT_LIVING);
 		switch_off(leaver);
 	}
-	fsdecay_set_leaving(members->decay, 0);
-	members->step = STEP_IDLE;
-	members->due_ns = world->now_ns + world_exponential(world, GAP_NS);
+	become_idle(members);
 }
 
 static void ask(struct fsmembers *members)
@@ -303,6 +342,8 @@ static void ask(struct fsmembers *members)
 		changes_ask(world,
 			    leaver ? RAFT_CHANGE_REPLACE : RAFT_CHANGE_ADD,
 			    joiner, leaver);
+	else if (world->daemons->was_removal_refused)
+		give_up(members);
 	else if (raft_membership_find(&now, leaver))
 		changes_ask(world, RAFT_CHANGE_REMOVE, leaver, 0);
 	else

@@ -107,7 +107,11 @@ static void operate(void *ctx)
 	}
 	if (world->faults_on && world_chance(world, 0.1))
 		mislead(detour.node ? NULL : node);
-	if (port_node_is_up(world, node->index))
+	/* A keep-all node must get all chunks while the store is still on. */
+	const bool waits = world->options.has_roles && !world->faults_on &&
+			   !fschunks_are_kept(fsorder_chunks(detour.order));
+
+	if (!waits && port_node_is_up(world, node->index))
 		task_post(daemon_of(node)->task, 0, give_order, node);
 	task_post_outside(world, world_exponential(world, 3 * NS_PER_SEC),
 			  operate, world);
