@@ -200,6 +200,10 @@ static void operate(void *ctx)
 	uint32_t wish = ROLE_WITNESS;
 
 	CHECK(node);
+	/* The checks of the object store need a keep-all node. */
+	if (world->options.scenario == SCENARIO_OBJECTS &&
+	    now.keep_all == 1u << node->index)
+		return;
 	if (now.witnesses >> node->index & 1 && may_excuse(world) &&
 	    world_chance(world, 0.6))
 		wish = NODE_ROLES_EXCUSE;
