@@ -24,6 +24,7 @@ MUTANTS = {
     'n6-ends-early': (ROLES, '!is_well(view, member->id, now_raw_ns)', 'false'),
     'n7-leads-on': ('raftd/core/fitness.c', 'return reasons | raft->fitness.role;',
                     'return reasons & ~RAFT_UNFIT_WITNESS;'),
+    'n8-trusts-lost-store': (COPY_COUNT, '!j.removal.needs_store &&', ''),
     'keep-all-evicts': ('storaged/data/cache.c', 'cache->role == ROLE_DATA ? catalog.mode',
                         'cache->role != ROLE_WITNESS ? catalog.mode'),
     'keep-all-not-refilled': (BACKFILL, 'if (b->role != ROLE_DATA)', 'if (b->role == ROLE_WITNESS)'),
@@ -41,5 +42,6 @@ ASKED: dict[str, object] = {
     **dict.fromkeys(('keep-all-evicts', 'keep-all-not-refilled'), ['--roles', '--scenario', 'objects']),
     **dict.fromkeys(('d22-foreign-disk', 'd22-older-image', 'd23-takes-chunks'),
                     'storaged/data/chunk_disk_test'),
+    'n8-trusts-lost-store': 'storaged/core/copies/copy_count_test',
     'd23-waits-for-disk': 'common/work_test',
 }
