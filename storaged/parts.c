@@ -62,7 +62,7 @@
 #include "storaged/wiring.h"
 
 #define WORKERS	      8u /* puts take up to six */
-#define STATE_WORKERS 4u /* a base, a sync, a scan, the probe of chunk_dir */
+#define STATE_WORKERS 8u /* a base, a sync, a scan, the disk probe, hashes */
 
 /* From raftd's log to the state, and from the state to checkpoints. */
 static bool make_log(struct storaged *s)
@@ -271,6 +271,7 @@ static bool make_storing(struct storaged *s)
 		.pool = s->pool,
 		.chunks = s->chunks,
 		.chunk_gc = s->chunk_gc,
+		.has_chunk_dir = s->config.chunk_dir[0] != '\0',
 	});
 	s->putqueue = putqueue_new(&(struct putqueue_deps){
 		.staging = s->staging,
@@ -278,6 +279,7 @@ static bool make_storing(struct storaged *s)
 		.pool = s->pool,
 		.chunks = s->chunks,
 		.chunk_gc = s->chunk_gc,
+		.has_chunk_dir = s->config.chunk_dir[0] != '\0',
 	});
 	if (!s->staging || !s->putqueue)
 		return false;
@@ -291,7 +293,7 @@ static bool make_storing(struct storaged *s)
 		.rt = &s->rt,
 		.members = &s->members,
 		.cluster = s->cluster,
-		.pool = s->pool,
+		.pool = s->state_pool,
 		.putqueue = s->putqueue,
 		.chunk_ids = s->chunk_ids,
 		.cache = s->cache,
@@ -324,7 +326,7 @@ static bool make_fetching(struct storaged *s)
 	};
 	s->fetch = fetch_new(&(struct fetch_deps){
 		.rt = &s->rt,
-		.pool = s->pool,
+		.pool = s->state_pool,
 		.state = s->state,
 		.packs = s->packs,
 		.chunks = s->chunks,

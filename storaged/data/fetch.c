@@ -336,6 +336,8 @@ static void write_chunk(struct job *job)
 	job->put.done = on_stored;
 	if (!(job->chunk & MACHINE_CHUNK_INLINE)) {
 		putqueue_add(deps->putqueue, &job->put);
+		if (deps->rt->config->chunk_dir[0] != '\0')
+			set_turn(job, 0.);
 		return;
 	}
 	job->put.chunk.err =
@@ -365,13 +367,20 @@ static void keep_in_memory(struct job *job)
 	start_waiting(fetch);
 }
 
+/* A write to such a disk may never end. */
+static bool is_disk_away(const struct fetch *fetch)
+{
+	return chunks_are_out(fetch->deps.chunks) ||
+	       putqueue_is_stalled(fetch->deps.putqueue);
+}
+
 static bool is_worth_writing(const struct job *job)
 {
 	const struct fetch *fetch = job->fetch;
 
 	if (job->must_keep)
 		return true;
-	if (is_witness(fetch) || chunks_are_out(fetch->deps.chunks))
+	if (is_witness(fetch) || is_disk_away(fetch))
 		return false;
 	if (job->is_cold && (fetch->behind_bytes >= BEHIND_MAX_BYTES ||
 			     fetch->deps.rt->config->objects.cache_bytes == 0))
@@ -778,11 +787,10 @@ static void ask_on(struct job *job)
 		set_turn(job, SILENCE_SEC);
 }
 
-/* A write to a disk that is out may never end. */
 static bool serves_before_write(const struct job *job)
 {
-	return job->is_behind || (job->step == JOB_WRITING &&
-				  chunks_are_out(job->fetch->deps.chunks));
+	return job->is_behind ||
+	       (job->step == JOB_WRITING && is_disk_away(job->fetch));
 }
 
 static void serve_from_memory(struct job *job)
@@ -790,6 +798,8 @@ static void serve_from_memory(struct job *job)
 	if (job->step == JOB_WRITING) {
 		if (serves_before_write(job))
 			tell(job, RFS_ERR_OK);
+		else /* the disk may stall */
+			set_turn(job, SILENCE_SEC);
 	} else if (job->must_keep) {
 		leave_step(job);
 		job->step = JOB_WRITING;

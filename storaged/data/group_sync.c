@@ -70,8 +70,11 @@ static void end_after(struct group_sync *sync, double seconds)
 
 static bool is_decided(const struct group_sync *sync)
 {
+	const bool awaits_own_disk = sync->awaits_own_disk &&
+				     !staging_is_stalled(sync->deps->staging);
+
 	for (uint32_t i = 0; i < sync->piece_count; i++)
-		if (sync->awaits_own_disk || !is_on_majority(sync, i, 0))
+		if (awaits_own_disk || !is_on_majority(sync, i, 0))
 			return sync->outstanding == 0;
 	return true;
 }

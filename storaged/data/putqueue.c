@@ -6,6 +6,7 @@
 
 #include "common/check.h"
 #include "common/list.h"
+#include "common/os/clock.h"
 #include "common/os/work.h"
 #include "storaged/data/chunk_gc.h"
 #include "storaged/data/cache.h"
@@ -27,6 +28,8 @@ struct putqueue {
 	struct putqueue_deps deps;
 	struct put *waiting;
 	struct group groups[GROUPS_MAX];
+	uint32_t busy_count;	/* of groups */
+	int64_t awaited_raw_ns; /* no group has ended since then */
 };
 
 static void start_groups(struct putqueue *queue);
@@ -43,6 +46,8 @@ static void group_done(struct work *work)
 	struct group *group = (struct group *)work;
 	struct putqueue *queue = group->queue;
 
+	queue->busy_count--;
+	queue->awaited_raw_ns = clock_raw_ns();
 	for (uint32_t i = 0; i < group->count; i++) {
 		struct put *put = group->puts[i];
 
@@ -76,6 +81,8 @@ static void start_group(struct putqueue *queue, struct group *group)
 		group->ids[group->count] = put->chunk.id;
 		group->chunks[group->count++] = &put->chunk;
 	}
+	if (queue->busy_count++ == 0)
+		queue->awaited_raw_ns = clock_raw_ns();
 	group->work.run = group_run;
 	group->work.done = group_done;
 	work_submit(queue->deps.pool, &group->work);
@@ -103,6 +110,14 @@ struct putqueue *putqueue_new(const struct putqueue_deps *deps)
 void putqueue_free(struct putqueue *queue)
 {
 	free(queue);
+}
+
+bool putqueue_is_stalled(const struct putqueue *queue)
+{
+	return queue->deps.has_chunk_dir &&
+	       (staging_is_stalled(queue->deps.staging) ||
+		(queue->busy_count > 0 &&
+		 clock_raw_ns() - queue->awaited_raw_ns > STAGING_STALL_NS));
 }
 
 void putqueue_add(struct putqueue *queue, struct put *put)

@@ -12,6 +12,7 @@ struct putqueue_deps {
 	struct chunk_gc *chunk_gc;
 	struct cache *cache;
 	struct staging *staging;
+	bool has_chunk_dir;
 };
 
 struct putqueue *putqueue_new(const struct putqueue_deps *deps);
@@ -20,5 +21,9 @@ void putqueue_free(struct putqueue *queue);
 /* put, and the data it names, stay put until done(), which comes from the
  * loop, never from inside this call. */
 void putqueue_add(struct putqueue *queue, struct put *put);
+
+/* The disk of chunk_dir has ended no write for seconds. It may hang, or only
+ * spin up, so its chunks still count. */
+bool putqueue_is_stalled(const struct putqueue *queue);
 
 #endif

@@ -54,6 +54,7 @@ struct staging {
 	struct stage *stages;
 	struct sync *syncs;
 	uint32_t job_count;
+	int64_t awaited_raw_ns; /* no job has ended since then */
 	int64_t missed_raw_ns; /* when a sync last ended without all its pieces
 				*/
 	bool has_stopped;
@@ -104,6 +105,7 @@ static void end_job(struct work *work)
 	struct put *put = stage->writing;
 
 	staging->job_count--;
+	staging->awaited_raw_ns = clock_raw_ns();
 	stage->is_busy = false;
 	DL_DELETE(staging->stages, stage);
 	if (put) {
@@ -161,12 +163,19 @@ static bool start_job(struct staging *staging)
 	}
 	if (!stage || staging->job_count == JOBS_MAX)
 		return false;
-	staging->job_count++;
+	if (staging->job_count++ == 0)
+		staging->awaited_raw_ns = clock_raw_ns();
 	stage->is_busy = true;
 	stage->writing = DL_SHIFT(stage->waiting);
 	stage->work = (struct work){.run = run_job, .done = end_job};
 	work_submit(staging->deps.pool, &stage->work);
 	return true;
+}
+
+bool staging_is_stalled(const struct staging *staging)
+{
+	return staging->deps.has_chunk_dir && staging->job_count > 0 &&
+	       clock_raw_ns() - staging->awaited_raw_ns > STAGING_STALL_NS;
 }
 
 /* --- blanks --- */

@@ -8,10 +8,12 @@
 #ifndef RAFTFS_STORAGED_DATA_STAGING_H
 #define RAFTFS_STORAGED_DATA_STAGING_H
 
+#include "common/units.h"
 #include "storaged/core/command.h"
 #include "storaged/data/put.h"
 
 #define STAGING_SYNC_MAX 64u /* pieces */
+#define STAGING_STALL_NS (3 * NS_PER_SEC)
 
 struct staging;
 
@@ -22,6 +24,7 @@ struct staging_deps {
 	struct chunks *chunks;
 	struct chunk_gc *chunk_gc;
 	struct cache *cache;
+	bool has_chunk_dir;
 };
 
 struct staging *staging_new(const struct staging_deps *deps);
@@ -31,6 +34,9 @@ void staging_free(struct staging *staging); /* once the workers are drained */
 
 /* For putqueue_add(). */
 void staging_add(struct staging *staging, struct put *put);
+
+/* As putqueue_is_stalled(), for staged chunks only. */
+bool staging_is_stalled(const struct staging *staging);
 
 /* Bit i of `durable`: piece i is durable here, with its hash. */
 typedef void staging_synced(void *ctx, uint64_t durable);

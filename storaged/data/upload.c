@@ -62,7 +62,7 @@ struct piece {
 	uint32_t bytes;
 	struct head head; /* has its results once it is described */
 	bool described;
-	bool tried_here; /* this node's disk has taken or refused it */
+	bool tried_here; /* this node's disk has answered, or is stalled */
 	struct copy copies[CONFIG_NODES_MAX]; /* in no order */
 };
 
@@ -282,7 +282,8 @@ static void send_to_peers(struct piece *piece, const struct chain_route *peers)
 	spread_put(upload->uploads->spread, &order, peers);
 }
 
-/* A full disk here leaves it to the others. */
+/* A full disk here leaves it to the others. A stalled disk gets no more data,
+ * which would pile up in memory. */
 static void store_here(struct piece *piece, struct copy *copy)
 {
 	struct upload *upload = piece->upload;
@@ -301,6 +302,8 @@ static void store_here(struct piece *piece, struct copy *copy)
 		take_answer(copy, RFS_ERR_NOSPC, NULL);
 		return;
 	}
+	if (putqueue_is_stalled(upload->deps->putqueue))
+		return;
 	piece->put.chunk = (struct chunk_put){
 		.id = piece->chunk,
 		.data = piece->data,
@@ -326,9 +329,10 @@ static bool is_well(struct piece *piece, const struct copy *copy)
 		       0;
 	if (copy->state == COPY_EXCUSED || copy->state == COPY_REFUSED)
 		return copy->state == COPY_EXCUSED;
-	return copy->node == runtime_self(upload->deps->rt) ||
-	       (copy->send_count <= WELL_SENDS_MAX &&
-		spread_keeps_up(upload->uploads->spread, copy->node));
+	if (copy->node == runtime_self(upload->deps->rt))
+		return !putqueue_is_stalled(upload->deps->putqueue);
+	return copy->send_count <= WELL_SENDS_MAX &&
+	       spread_keeps_up(upload->uploads->spread, copy->node);
 }
 
 static bool is_left_out(const struct piece *piece, const struct copy *copy)
@@ -385,6 +389,7 @@ static void send_copies(struct piece *piece)
 		piece->tried_here = true;
 	else if (own && own->state == COPY_NONE)
 		store_here(piece, own);
+	piece->tried_here |= putqueue_is_stalled(deps->putqueue);
 	if (own && own->state == COPY_NONE && !piece->tried_here)
 		return;
 	for (uint32_t i = 0; i < deps->members->count; i++) {

@@ -26,6 +26,8 @@ is_read() { soon cat "/$1" | cmp - "$W/large"; }               # name
 as_node 1 init && as_node 2 join --chunk-dir "$W/hdd" $n1 "$(token_in "$W/said1")" &&
 	as_node 3 join --witness $n1 "$(on 1 invite -q)" && put_large a || exit 1
 disk 2 freeze 200
+soon put "$W/large" /early && is_read early
+ok "that node writes and reads new large data long before its disk is out" $?
 for_each put_large b c d && keeps_for 10 soon put "$SELF" /small 2>/dev/null
 ok "large writes go on, and small ones also on that node" $?
 wait_until 60 status_says 1 'n2: the disk of chunk_dir .* has not answered'
