@@ -158,17 +158,20 @@ static bool is_durable(const struct piece *piece, const struct copy *copy)
 		 memcmp(copy->sha256, piece->head.sha256, HASH_BYTES) == 0));
 }
 
-static bool has_full_witness(struct piece *piece)
+/* A witness is needed, and it or a data node is full. */
+static bool is_full_in_outage(const struct piece *piece)
 {
-	for (uint32_t i = 0; i < CONFIG_NODES_MAX; i++)
-		if (piece->copies[i].is_called &&
-		    piece->copies[i].err == RFS_ERR_NOSPC)
-			return true;
-	return false;
+	bool is_called = false, is_full = false;
+
+	for (uint32_t i = 0; i < CONFIG_NODES_MAX; i++) {
+		is_called |= piece->copies[i].is_called;
+		is_full |= piece->copies[i].err == RFS_ERR_NOSPC;
+	}
+	return is_called && is_full;
 }
 
-/* Is it durable on enough nodes; may it still become so? *why: if not. With a
- * full witness, writers do not wait for the end of an outage. */
+/* Is it durable on enough nodes; may it still become so? *why: if not. Beside a
+ * witness, writers that lack room do not wait for the end of an outage. */
 static bool is_stored(struct piece *piece, bool *hopeful, enum rfs_err *why)
 {
 	const struct upload_deps *deps = piece->upload->deps;
@@ -188,7 +191,7 @@ static bool is_stored(struct piece *piece, bool *hopeful, enum rfs_err *why)
 		if (copy && is_durable(piece, copy))
 			durable |= UINT32_C(1) << i;
 	}
-	if (has_full_witness(piece))
+	if (is_full_in_outage(piece))
 		open &= durable | cluster_connected(deps->cluster) |
 			members_bit(members, runtime_self(deps->rt));
 	*hopeful = members_decide(members, open);
@@ -499,7 +502,7 @@ static enum rfs_err why_late(struct upload *upload)
 	if (upload->crowded_raw_ns != 0)
 		return RFS_ERR_BUSY;
 	for (uint32_t i = 0; i < upload->piece_count; i++)
-		if (has_full_witness(&upload->pieces[i]))
+		if (is_full_in_outage(&upload->pieces[i]))
 			return RFS_ERR_NOSPC;
 	return RFS_ERR_NO_QUORUM;
 }

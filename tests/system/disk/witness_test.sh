@@ -5,8 +5,9 @@
 
 world 3
 sed -i '/^node "n3" {/a role = "witness"' "$W"/n[123]/raftfs.conf
-mount -t tmpfs -o size=200m,mode=700 raftfs-test "$W/n3/data" || exit 1
-mounts+=("$W/n3/data")
+mount -t tmpfs -o size=200m,mode=700 raftfs-test "$W/n3/data" &&
+	mount -t tmpfs -o size=500m,mode=700 raftfs-test "$W/n2/data" || exit 1
+mounts+=("$W/n3/data" "$W/n2/data")
 start 1 2 3
 head -c 6000000 /dev/urandom >"$W/large"
 head -c 3000 /dev/urandom >"$W/small"
@@ -52,7 +53,8 @@ stop 2
 wait_until 60 serving && reads_all 1 old new later
 ok "which each then reads alone" $?
 
-fallocate -l $(($(df --output=avail -B1 "$W/n3/data" | tail -n 1) - (40 << 20))) "$W/n3/data/ballast"
+fill() { fallocate -l $(($(df --output=avail -B1 "$1" | tail -n 1) - (40 << 20))) "$1/ballast"; } # dir
+fill "$W/n3/data"
 is_refused() { ! rfs "$1" put "$2" /refused 2>"$W/error" && grep -q 'no space left' "$W/error"; } # N file
 wait_until 20 is_refused 1 "$W/large" && wait_until 20 is_refused 1 "$W/small"
 ok "a full witness gives ENOSPC in an outage" $?
@@ -86,3 +88,6 @@ resume 2
 stop 1
 wait_until 60 serving && rfs 2 cat /paused | cmp - <(cat "$W/large" "$W/large")
 ok "and has what that node lacks" $?
+fill "$W/n2/data"
+wait_until 20 is_refused 2 "$W/small" && is_refused 2 "$W/large" && is_refused 3 "$W/large"
+ok "a full data node gives ENOSPC while the other is away" $?
