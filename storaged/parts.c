@@ -885,6 +885,7 @@ bool parts_make(struct storaged *s)
 	    !make_auth(s) || !make_enrolling(s) || !make_notify(s) ||
 	    !make_operations(s) || !make_server(s) || !make_usage(s))
 		return false;
+	s->bad_chunks.chunks = s->chunks; /* the stored list is loaded by now */
 	wiring_follow_clients(s);
 	make_control(s);
 	return make_peer_server(s) && make_housekeeping(s);

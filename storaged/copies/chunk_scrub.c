@@ -145,8 +145,7 @@ static bool note_finding(struct chunk_scrub *scrub, struct kv *kv,
 	    !backfill_lacks(deps->backfill, kv, item->chunk))
 		return false;
 	/* A disk that is out has its own message. */
-	const bool is_out = !(item->chunk & MACHINE_CHUNK_INLINE) &&
-			    chunks_are_out(deps->chunks);
+	const bool is_out = rawcopy_is_out(deps->chunks, item->chunk);
 
 	if (item->err != RFS_ERR_NOMEM && !is_out &&
 	    !bad_chunks_has(deps->bad_chunks, item->chunk)) {

@@ -21,6 +21,8 @@
 
 /* All zero: it is empty. */
 struct bad_chunks {
+	/* Or NULL. While its disk is out, no large chunk is added or lost. */
+	const struct chunks *chunks;
 	struct table entries;
 	size_t untried_count;
 	uint64_t changes;	   /* counts the changes of the lists */

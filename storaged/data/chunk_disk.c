@@ -352,6 +352,8 @@ static void run_probe(struct work *work)
 		disk->probe_fault = "its label is gone";
 	else if (err == RFS_ERR_IO)
 		disk->probe_fault = "its label cannot be read";
+	else if (!chunk_label_dir_has(disk->dir, CHUNK_LABEL_CHUNKS "/tmp"))
+		disk->probe_fault = "its directory \"chunks\" is gone";
 	if (disk->probe_fault != NULL || (err == RFS_ERR_OK && !disk->stamps))
 		return;
 	disk->label.serial++;

@@ -51,6 +51,7 @@
 #include "storaged/log/relay.h"
 #include "storaged/store/chunks.h"
 #include "storaged/store/packs.h"
+#include "storaged/store/rawcopy.h"
 #include "storaged/store/state.h"
 
 #define SILENCE_SEC  1.0 /* then somebody else is asked as well */
@@ -705,7 +706,7 @@ static bool all_are_bad(const struct job *job)
 	for (uint32_t i = 0; i < job->holder_count; i++)
 		if (!job->holders[i].bad)
 			return false;
-	return true;
+	return !rawcopy_is_out(job->fetch->deps.chunks, job->chunk);
 }
 
 /* True: the chunk has a place in the store that was not tried yet. */

@@ -57,6 +57,8 @@ static void read_chunk(struct work *work)
 	}
 	reading->err =
 		chunks_stat(chunks, reading->chunk, &reading->bytes, sha256);
+	if (chunks_are_out(chunks))
+		reading->err = RFS_ERR_CLOSED; /* the copy may be sound */
 	if (reading->err != RFS_ERR_OK)
 		return;
 	reading->data = malloc(reading->bytes);

@@ -41,6 +41,8 @@ static void read_image(struct work *work)
 	struct reading *r = (struct reading *)work;
 
 	r->err = rawcopy_read(&r->reader, r->chunk, &r->place, &r->image);
+	if (rawcopy_is_out(r->reader.chunks, r->chunk))
+		r->err = RFS_ERR_CLOSED;
 }
 
 static void on_image_read(struct work *work)

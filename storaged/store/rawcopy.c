@@ -171,3 +171,8 @@ enum rfs_err rawcopy_verify(struct rawcopy_reader *reader, uint64_t chunk,
 	return memcmp(found, sha256, HASH_BYTES) == 0 ? RFS_ERR_OK
 						      : RFS_ERR_CORRUPT;
 }
+
+bool rawcopy_is_out(const struct chunks *chunks, uint64_t chunk)
+{
+	return !(chunk & MACHINE_CHUNK_INLINE) && chunks_are_out(chunks);
+}

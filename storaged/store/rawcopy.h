@@ -52,4 +52,7 @@ RFS_MUST_USE enum rfs_err rawcopy_verify(struct rawcopy_reader *reader,
 					 uint32_t bytes,
 					 const uint8_t sha256[HASH_BYTES]);
 
+/* The chunk belongs on a disk that is out, so nothing is known of its copy. */
+bool rawcopy_is_out(const struct chunks *chunks, uint64_t chunk);
+
 #endif

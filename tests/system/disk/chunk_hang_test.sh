@@ -37,3 +37,12 @@ ok "the node then reads and writes large data through the others" $?
 disk 2 heal
 wait_until 60 on 1 status >/dev/null
 ok "a disk that answers again is refilled" $?
+
+# The last copy is on a disk that is out.
+mv "$W/hdd/chunks" "$W/hdd/away" && wait_until 20 status_says 1 'n2: .* its directory "chunks" is gone'
+ok "a disk without its chunks is out" $?
+find "$W/n1/data/storaged/chunks" -name '*.chunk' -delete
+is_unreadable() { ! on "$1" -t 1 cat /a >/dev/null 2>&1; } # N
+none_lost() { ! status_says 1 DATA_LOST; }
+for_each is_unreadable 1 2 3 && keeps_for 2 none_lost
+ok "a disk that is out is no evidence of a loss" $?
