@@ -17,6 +17,7 @@ struct item {
 	uint8_t sha256[HASH_BYTES];
 	struct pack_place place;
 	bool matches;
+	bool had_no_file;
 };
 
 struct copy_check {
@@ -29,12 +30,15 @@ struct copy_check {
 	struct item items[COPY_CHECK_BATCH_MAX];
 };
 
-static bool file_matches(struct chunks *chunks, const struct item *item)
+static bool file_matches(struct chunks *chunks, struct item *item)
 {
 	uint8_t sha256[HASH_BYTES];
 	uint32_t bytes;
+	const enum rfs_err err =
+		chunks_stat(chunks, item->chunk, &bytes, sha256);
 
-	return chunks_stat(chunks, item->chunk, &bytes, sha256) == RFS_ERR_OK &&
+	item->had_no_file = err == RFS_ERR_NOENT;
+	return err == RFS_ERR_OK &&
 	       memcmp(sha256, item->sha256, HASH_BYTES) == 0;
 }
 
@@ -74,12 +78,15 @@ static void on_read(struct work *work)
 	check->deps.done(check->deps.ctx);
 }
 
-/* Compaction or a repair may have moved the record meanwhile. */
+/* Compaction or a repair may have moved the record meanwhile, and a fetch may
+ * have made the file. */
 static enum copy_check_result result_of(const struct copy_check *check,
 					const struct item *item)
 {
 	if (item->matches)
 		return COPY_CHECK_MATCHES;
+	if (item->had_no_file && chunks_has(check->deps.chunks, item->chunk))
+		return COPY_CHECK_UNKNOWN;
 	const struct pack_place place =
 		packs_locate(check->deps.packs, item->chunk);
 
@@ -124,7 +131,7 @@ bool copy_check_add(struct copy_check *check, uint64_t chunk,
 		return true;
 	struct item *item = &check->items[check->count++];
 
-	item->chunk = chunk;
+	*item = (struct item){.chunk = chunk};
 	memcpy(item->sha256, sha256, HASH_BYTES);
 	item->place = packs_locate(check->deps.packs, chunk);
 	check->bytes += item->place.bytes;
