@@ -23,7 +23,7 @@
 	"--data-dir DIR\tfor this node's data; /var/lib/raftfs by "            \
 	"default\n" OPTION_JSON
 #define OPTIONS_OF_DATA \
-	"--chunk-dir DIR\tfor large data, on another disk\n" \
+	"--chunk-dir DIR\tan absolute path on another disk, for large data\n" \
 	"--keep-all\tkeep all file data, also with an object store\n"
 #define OPTIONS_OF_TOKEN                                                       \
 	"--expires TIME\tthe lifetime of the token; 1h by default\n"           \
@@ -439,6 +439,7 @@ static const struct usage_command commands[] = {
 	 "--generation ID, --checkpoint ID\trecover: choose from that list\n"
 	 "--name NAME, --address HOST\trecover: as for init\n"
 	 "--port PORT, --data-dir DIR\trecover: as for init\n"
+	 "--chunk-dir DIR\trecover: an absolute path, as for init\n"
 	 "--keep-all\trecover: the node downloads all data, and keeps it\n"
 	 OPTION_JSON,
 	 "raftfs objects check\n"

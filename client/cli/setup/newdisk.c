@@ -78,6 +78,7 @@ int newdisk_check_chunk_dir(const struct newhost *host)
 {
 	const char *dir = newdisk_chunk_dir(host);
 	char example[NAME_MAX + 1], path[PATH_BYTES];
+	struct chunk_label label;
 
 	if (dir[0] == '\0' || newdisk_has_own_label(host, dir))
 		return CLI_OK;
@@ -87,6 +88,12 @@ int newdisk_check_chunk_dir(const struct newhost *host)
 				    "cannot keep chunks in %s: %s; mount the "
 				    "disk and make that directory, or choose "
 				    "another --chunk-dir",
+				    dir, strerror(errno));
+	if (chunk_label_load(dir, CHUNK_LABEL_FILE, &label) == RFS_ERR_IO)
+		return newhost_fail(host,
+				    "cannot read the label in %s: %s; repair "
+				    "that disk, or name a new one with "
+				    "--chunk-dir",
 				    dir, strerror(errno));
 	if (holds_data_dir(host, dir))
 		return newhost_fail(host,

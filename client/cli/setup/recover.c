@@ -45,7 +45,7 @@ static const struct setting {
 	bool is_file;
 } settings[] = {
 	{"endpoint", 'E', false},
-	{"bucket", 'B', false},
+	{"bucket", 'U', false},
 	{"prefix", 'P', false},
 	{"region", 'R', false},
 	{"ca", 'A', true},
@@ -508,14 +508,14 @@ int objects_recover(struct cli *cli, int argc, char **argv)
 {
 	static const struct option longs[] = {
 		NEWHOST_OPTIONS,
+		NEWHOST_DATA_OPTIONS,
 		{"endpoint", required_argument, NULL, 'E'},
-		{"bucket", required_argument, NULL, 'B'},
+		{"bucket", required_argument, NULL, 'U'},
 		{"prefix", required_argument, NULL, 'P'},
 		{"region", required_argument, NULL, 'R'},
 		{"ca", required_argument, NULL, 'A'},
 		{"credentials", required_argument, NULL, 'S'},
 		{"encryption-key", required_argument, NULL, 'Y'},
-		{"keep-all", no_argument, NULL, 'K'},
 		{"list", no_argument, NULL, 'L'},
 		{"generation", required_argument, NULL, 'G'},
 		{"checkpoint", required_argument, NULL, 'C'},

@@ -81,11 +81,13 @@ wait_until 60 serving && wait_until 30 for_each is_lost_for 1 2 3 && wait_until 
 ok "objects on --force fills a new one, and a checkpoint follows" $?
 
 for n in 1 2 3; do crash $n && rm -rf "$W/n$n/data"; done
+mkdir "$W/hdd"
 on 4 objects recover --name n4 --keep-all --endpoint "$ENDPOINT" --bucket "$BUCKET" --prefix "$PREFIX" \
-	--credentials "$W/credentials" --encryption-key "$W/key" >"$W/said4" 2>&1
+	--credentials "$W/credentials" --encryption-key "$W/key" --chunk-dir "$W/hdd" >"$W/said4" 2>&1
 status=$?
 adopt 4
-[ $status = 0 ] && wait_until 30 has_all 4 && ! grep witness "$W/objects"
+[ $status = 0 ] && wait_until 30 has_all 4 && ! grep witness "$W/objects" &&
+	[ -n "$(find "$W/hdd" -name '*.chunk')" ]
 ok "after the loss of all nodes, a recovered node refills itself" $?
 holds_recovered() { on 4 cat "$1" | cmp - <(content "$1" "${sizes[$1]}"); }
 store_away && for_each holds_recovered "${!sizes[@]}"
