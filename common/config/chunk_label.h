@@ -4,6 +4,7 @@
  *	chunk_dir/chunks/		 storaged/store/chunks.h
  *	chunk_dir/accept-disk		 the administrator lets the node take it
  *	data_dir/storaged/chunk_label	 the label as the node last wrote it
+ *	data_dir/storaged/recovered/	 chunks that must move to chunk_dir
  *
  * All calls block, and any thread may make them.
  */
@@ -16,6 +17,7 @@
 #define CHUNK_LABEL_CHUNKS "chunks"
 #define CHUNK_LABEL_ACCEPT "accept-disk"
 #define CHUNK_LABEL_COPY   "chunk_label"
+#define CHUNK_LABEL_MOVING "recovered"
 
 struct chunk_label {
 	uint64_t owner;	 /* random; the same on all disks of one data_dir */

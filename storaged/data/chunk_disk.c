@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <ftw.h>
 #include <sodium.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -308,6 +309,61 @@ static enum rfs_err open_in_chunk_dir(struct chunk_disk *disk)
 	return is_current ? RFS_ERR_OK : err;
 }
 
+struct move {
+	struct chunks *from, *to;
+	uint8_t *data;
+	enum rfs_err err;
+};
+
+/* An unreadable chunk stays, and the backfill reports it as missing. */
+static bool move_chunk(void *ctx, uint64_t id, uint64_t file_bytes)
+{
+	struct move *move = ctx;
+	struct chunk_put put = {.id = id, .data = move->data};
+
+	(void)file_bytes;
+	if (chunks_stat(move->from, id, &put.bytes, put.sha256) ||
+	    chunks_read(move->from, id, NULL, 0, put.bytes, move->data))
+		return true;
+	chunks_put(move->to, &(struct chunk_put *){&put}, 1);
+	move->err = put.err;
+	if (put.err == RFS_ERR_OK)
+		chunks_delete(move->from, id);
+	return put.err == RFS_ERR_OK;
+}
+
+static int remove_if_empty(const char *path, const struct stat *st, int kind,
+			   struct FTW *walk)
+{
+	(void)st;
+	(void)walk;
+	return kind == FTW_DP ? unlinkat(AT_FDCWD, path, AT_REMOVEDIR) : 0;
+}
+
+/* A checkpoint in the object store holds the chunks that had no object yet, and
+ * a recovery unpacks them in data_dir. */
+static void move_recovered(struct chunk_disk *disk)
+{
+	struct move move = {.to = disk->chunks,
+			    .data = malloc(CHUNKFILE_DATA_MAX)};
+	char path[PATH_BYTES];
+
+	path_in(disk->own_dir, CHUNK_LABEL_MOVING, path);
+	move.err = move.data ? chunks_open(path, &move.from) : RFS_ERR_NOMEM;
+	if (move.err == RFS_ERR_OK)
+		chunks_each(move.from, move_chunk, &move);
+	chunks_close(move.from);
+	free(move.data);
+	if (move.err != RFS_ERR_OK) {
+		disk->is_watched = false;
+		set_fault(disk, CURE_MOUNT,
+			  "cannot move the chunks in %s to chunk_dir %s: %s",
+			  path, disk->dir, rfs_err_text(move.err));
+	} else if (nftw(path, remove_if_empty, 4, FTW_DEPTH | FTW_PHYS) != 0) {
+		log_errno("remove %s", path);
+	}
+}
+
 enum rfs_err chunk_disk_open(const struct config *config,
 			     struct chunk_disk **out, struct chunks **chunks)
 {
@@ -323,6 +379,9 @@ enum rfs_err chunk_disk_open(const struct config *config,
 	enum rfs_err err =
 		is_apart ? open_in_chunk_dir(disk) : open_in_data_dir(disk);
 
+	if (err == RFS_ERR_OK && disk->is_watched &&
+	    chunk_label_dir_has(disk->own_dir, CHUNK_LABEL_MOVING))
+		move_recovered(disk);
 	if (err == RFS_ERR_OK && disk->chunks == NULL)
 		err = chunks_open(NULL, &disk->chunks);
 	if (err != RFS_ERR_OK) {

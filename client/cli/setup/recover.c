@@ -26,6 +26,7 @@
 #include "client/cli/setup/newdisk.h"
 #include "client/cli/setup/service.h"
 #include "client/cli/setup/shelf.h"
+#include "common/config/chunk_label.h"
 #include "common/os/clock.h"
 #include "common/os/directory.h"
 #include "common/os/process.h"
@@ -417,12 +418,13 @@ static int resume(struct recovery *recovery)
 }
 
 /* rename(2) does not replace a folder that has content. */
-static int move_up(const struct recovery *recovery, const char *staged)
+static int move(const struct recovery *recovery, const char *staged,
+		const char *name)
 {
 	char from[PATH_BYTES], to[PATH_BYTES];
 
 	path_of(recovery, staged, from);
-	path_of(recovery, staged + sizeof(STAGE), to);
+	path_of(recovery, name, to);
 	return (rename(from, to) == 0 || errno == ENOENT) &&
 			       directory_sync_of(to) == 0
 		       ? CLI_OK
@@ -477,10 +479,13 @@ static int run(struct cli *cli, struct recovery *recovery)
 	if (status == CLI_OK)
 		status = host->is_configured ? resume(recovery)
 					     : begin(recovery);
+	if (status == CLI_OK && newdisk_chunk_dir(host)[0] != '\0')
+		status = move(recovery, STAGE "/storaged/" CHUNK_LABEL_CHUNKS,
+			      STAGE "/storaged/" CHUNK_LABEL_MOVING);
 	if (status == CLI_OK)
-		status = move_up(recovery, STAGE "/storaged");
+		status = move(recovery, STAGE "/storaged", "storaged");
 	if (status == CLI_OK)
-		status = move_up(recovery, STAGE "/raftd");
+		status = move(recovery, STAGE "/raftd", "raftd");
 	if (status != CLI_OK)
 		return status;
 	tell(&recovery->archive);

@@ -167,6 +167,23 @@ static void chunks_move_there_and_back(void **state)
 	accept_in("storaged");
 }
 
+static void recovered_chunks_move_to_chunk_dir(void **state)
+{
+	struct chunk_put put = {.id = 8, .data = "y", .bytes = 1};
+	struct chunks *chunks;
+	char byte;
+
+	(void)state;
+	assert_false(chunks_open("storaged/" CHUNK_LABEL_MOVING, &chunks));
+	chunks_put(chunks, &(struct chunk_put *){&put}, 1);
+	chunks_close(chunks);
+	accept_in("hdd");
+	assert_false(chunk_label_dir_has("storaged", CHUNK_LABEL_MOVING));
+	assert_false(chunks_open("hdd/chunks", &chunks));
+	assert_false(chunks_read(chunks, put.id, put.sha256, 0, 1, &byte));
+	chunks_close(chunks);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -178,6 +195,7 @@ int main(void)
 		TEST(a_foreign_disk_is_never_taken),
 		TEST(only_a_damaged_label_needs_the_administrator),
 		TEST(chunks_move_there_and_back),
+		TEST(recovered_chunks_move_to_chunk_dir),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
