@@ -14,7 +14,8 @@ struct readchunk_deps {
 };
 
 /* OK: the whole chunk, verified, borrowed for the call. NOENT: it is not here.
- * CORRUPT: the copy here is damaged; it is being replaced. NOMEM, IO. */
+ * CORRUPT: the copy here is damaged; it is being replaced. CLOSED: its disk is
+ * out. NOMEM, IO. */
 typedef void readchunk_done(void *ctx, enum rfs_err err, const uint8_t *data,
 			    uint32_t bytes);
 

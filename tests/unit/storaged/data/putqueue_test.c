@@ -10,8 +10,10 @@
 #include "common/os/work.h"
 #include "storaged/data/cache.h"
 #include "storaged/data/chunk_gc.h"
+#include "storaged/data/copy_check.h"
 #include "storaged/data/putqueue.h"
 #include "storaged/data/staging.h"
+#include "storaged/store/packs.h"
 #include "tests/sim/daemon/replace.h"
 #include "tests/unit/storaged/statedir.h"
 
@@ -116,6 +118,39 @@ static void a_late_staged_chunk_goes_with_the_next_checkpoint(void **state)
 	check_that_only_the_late_chunk_goes(true);
 }
 
+static void on_checked(void *ctx)
+{
+	(void)ctx;
+}
+
+/* To one store, the file of another is like that of an unfinished put. */
+static void a_file_that_came_after_its_check_is_not_wrong(void **state)
+{
+	struct chunk_put put = {.id = 7, .data = "x", .bytes = 1};
+	struct copy_check_deps checks = {
+		.pool = deps.pool, .chunks = deps.chunks, .done = on_checked};
+	struct chunks *other;
+	char path[128];
+
+	(void)state;
+	snprintf(path, sizeof(path), "%s/no-packs", statedir->dir);
+	assert_false(packs_open(path, MIB, &checks.packs));
+	struct copy_check *check = copy_check_new(&checks);
+
+	hash_bytes(put.data, put.bytes, put.sha256);
+	copy_check_add(check, put.id, put.sha256);
+	copy_check_start(check);
+	work_pool_drain(deps.pool);
+	snprintf(path, sizeof(path), "%s/chunks", statedir->dir);
+	assert_false(chunks_open(path, &other));
+	chunks_put(other, &(struct chunk_put *){&put}, 1);
+	assert_int_equal(copy_check_find(check, put.id, put.sha256),
+			 COPY_CHECK_UNKNOWN);
+	chunks_close(other);
+	copy_check_free(check);
+	packs_close(checks.packs);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -123,6 +158,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(a_late_file_goes_with_the_next_checkpoint),
 		TEST(a_late_staged_chunk_goes_with_the_next_checkpoint),
+		TEST(a_file_that_came_after_its_check_is_not_wrong),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
