@@ -55,8 +55,8 @@ struct staging {
 	struct sync *syncs;
 	uint32_t job_count;
 	int64_t awaited_raw_ns; /* no job has ended since then */
-	int64_t missed_raw_ns; /* when a sync last ended without all its pieces
-				*/
+	int64_t missed_raw_ns;	/* when a sync last ended without all its pieces
+				 */
 	bool has_stopped;
 };
 
