@@ -25,7 +25,7 @@ reads_both() { # N name
 reads_all() { for name in "${@:2}"; do reads_both "$1" "$name" || return; done; } # N name...
 a_data_node_leads() { leads 1 || leads 2; }
 total_of() { rfs "$1" df --json | jq .total_bytes; } # N
-shows_data_nodes() { [ "$(total_of 3)" = "$(total_of 1)" ]; }
+shows_data_nodes() { [ "$(total_of 3)" = "$(total_of 2)" ]; } # the smaller one
 
 wait_until 60 serving && wait_until 30 a_data_node_leads
 ok "a data node leads" $?
