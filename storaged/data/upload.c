@@ -62,7 +62,7 @@ struct piece {
 	uint32_t bytes;
 	struct head head; /* has its results once it is described */
 	bool described;
-	bool tried_here; /* this node's disk has taken or refused it */
+	bool tried_here; /* this node's disk has answered, or is stalled */
 	struct copy copies[CONFIG_NODES_MAX]; /* in no order */
 };
 
@@ -158,17 +158,20 @@ static bool is_durable(const struct piece *piece, const struct copy *copy)
 		 memcmp(copy->sha256, piece->head.sha256, HASH_BYTES) == 0));
 }
 
-static bool has_full_witness(struct piece *piece)
+/* A witness is needed, and it or a data node is full. */
+static bool is_full_in_outage(const struct piece *piece)
 {
-	for (uint32_t i = 0; i < CONFIG_NODES_MAX; i++)
-		if (piece->copies[i].is_called &&
-		    piece->copies[i].err == RFS_ERR_NOSPC)
-			return true;
-	return false;
+	bool is_called = false, is_full = false;
+
+	for (uint32_t i = 0; i < CONFIG_NODES_MAX; i++) {
+		is_called |= piece->copies[i].is_called;
+		is_full |= piece->copies[i].err == RFS_ERR_NOSPC;
+	}
+	return is_called && is_full;
 }
 
-/* Is it durable on enough nodes; may it still become so? *why: if not. With a
- * full witness, writers do not wait for the end of an outage. */
+/* Is it durable on enough nodes; may it still become so? *why: if not. Beside a
+ * witness, writers that lack room do not wait for the end of an outage. */
 static bool is_stored(struct piece *piece, bool *hopeful, enum rfs_err *why)
 {
 	const struct upload_deps *deps = piece->upload->deps;
@@ -188,7 +191,7 @@ static bool is_stored(struct piece *piece, bool *hopeful, enum rfs_err *why)
 		if (copy && is_durable(piece, copy))
 			durable |= UINT32_C(1) << i;
 	}
-	if (has_full_witness(piece))
+	if (is_full_in_outage(piece))
 		open &= durable | cluster_connected(deps->cluster) |
 			members_bit(members, runtime_self(deps->rt));
 	*hopeful = members_decide(members, open);
@@ -282,7 +285,8 @@ static void send_to_peers(struct piece *piece, const struct chain_route *peers)
 	spread_put(upload->uploads->spread, &order, peers);
 }
 
-/* A full disk here leaves it to the others. */
+/* A full disk here leaves it to the others. A stalled disk gets no more data,
+ * which would pile up in memory. */
 static void store_here(struct piece *piece, struct copy *copy)
 {
 	struct upload *upload = piece->upload;
@@ -301,6 +305,8 @@ static void store_here(struct piece *piece, struct copy *copy)
 		take_answer(copy, RFS_ERR_NOSPC, NULL);
 		return;
 	}
+	if (putqueue_is_stalled(upload->deps->putqueue))
+		return;
 	piece->put.chunk = (struct chunk_put){
 		.id = piece->chunk,
 		.data = piece->data,
@@ -326,9 +332,10 @@ static bool is_well(struct piece *piece, const struct copy *copy)
 		       0;
 	if (copy->state == COPY_EXCUSED || copy->state == COPY_REFUSED)
 		return copy->state == COPY_EXCUSED;
-	return copy->node == runtime_self(upload->deps->rt) ||
-	       (copy->send_count <= WELL_SENDS_MAX &&
-		spread_keeps_up(upload->uploads->spread, copy->node));
+	if (copy->node == runtime_self(upload->deps->rt))
+		return !putqueue_is_stalled(upload->deps->putqueue);
+	return copy->send_count <= WELL_SENDS_MAX &&
+	       spread_keeps_up(upload->uploads->spread, copy->node);
 }
 
 static bool is_left_out(const struct piece *piece, const struct copy *copy)
@@ -385,6 +392,7 @@ static void send_copies(struct piece *piece)
 		piece->tried_here = true;
 	else if (own && own->state == COPY_NONE)
 		store_here(piece, own);
+	piece->tried_here |= putqueue_is_stalled(deps->putqueue);
 	if (own && own->state == COPY_NONE && !piece->tried_here)
 		return;
 	for (uint32_t i = 0; i < deps->members->count; i++) {
@@ -494,7 +502,7 @@ static enum rfs_err why_late(struct upload *upload)
 	if (upload->crowded_raw_ns != 0)
 		return RFS_ERR_BUSY;
 	for (uint32_t i = 0; i < upload->piece_count; i++)
-		if (has_full_witness(&upload->pieces[i]))
+		if (is_full_in_outage(&upload->pieces[i]))
 			return RFS_ERR_NOSPC;
 	return RFS_ERR_NO_QUORUM;
 }
