@@ -34,7 +34,8 @@ serves() { # N name
 
 refuses 'mount the disk' on 1 init --chunk-dir "$W/absent" &&
 	refuses 'an absolute path.*large data' on 1 init --chunk-dir hdd &&
-	mkdir -p "$W/dead/label" && refuses 'cannot read the label' on 1 init --chunk-dir "$W/dead" &&
+	mkdir "$W/dead" && ln -s label "$W/dead/label" &&
+	refuses 'cannot read the label' on 1 init --chunk-dir "$W/dead" &&
 	as_node 1 init --chunk-dir "$W/hdd1" &&
 	refuses 'chunks of another node' on 2 join --name n2 --chunk-dir "$W/hdd1" $n1 "$(token_in "$W/said1")" &&
 	as_node 2 join --chunk-dir "$hdd" $n1 "$(token_in "$W/said1")" && as_node 3 join $n1 "$(on 1 invite -q)"

@@ -45,7 +45,7 @@ generate "$conf" && generated 'ReadWritePaths="-/srv/big-disk/raftfs"' &&
 	generated 'Wants=srv-big\x2ddisk.mount' && generated 'After=srv-big\x2ddisk.mount' &&
 	generated 'RequiresMountsFor="/var/lib/raftfs"'
 ok "the unit waits for the mount of chunk_dir, and does not need it" $?
-ln -s /srv/hdd/a "$W/link" && configure "chunk_dir = \"$W/link/../b\"" && generate "$conf" &&
+ln -s /srv/hdd/a "$W/disk" && configure "chunk_dir = \"$W/disk/../b\"" && generate "$conf" &&
 	generated After=srv-hdd.mount && generated After=srv-hdd-b.mount
 ok "also behind a symbolic link and two dots" $?
 configure 'data_dir = "/usr/local/data"'
