@@ -114,12 +114,15 @@ static void fill_disks(const struct disks *disks)
 		status.full_dir = (char *)fullest->dir;
 }
 
-static void fill_data(const struct control_data *data)
+static void fill_data(const struct control_data *data, bool is_witness)
 {
 	struct packs_usage packs;
 
 	packs_usage(data->packs, &packs);
-	status.chunk_bytes = packs.file_bytes + chunks_bytes(data->chunks);
+	/* Records that a witness has dropped stay in its open pack. */
+	status.chunk_bytes =
+		(is_witness ? packs.live_bytes : packs.file_bytes) +
+		chunks_bytes(data->chunks);
 	status.read_errors = sectors_read_errors();
 	status.failed_syncs = packs.failed_syncs;
 	status.disk_full = *data->disk_full;
@@ -189,7 +192,8 @@ static void fill(const struct control_deps *deps,
 	fill_log(&deps->log);
 	fill_state(state);
 	wallclocks_report(deps->wallclocks, state, &status);
-	fill_data(&deps->data);
+	fill_data(&deps->data, members_is_witness(deps->peers.members,
+						  runtime_self(deps->rt)));
 	fill_disks(state_disks(deps->state));
 	chunk_disk_report(deps->data.chunk_disk, state_dir_fd(deps->state),
 			  &status);

@@ -14,7 +14,10 @@ head -c 3000 /dev/urandom >"$W/small"
 
 admin() { timeout 60 "$B/raftfs" -c "$W/n$1/raftfs.conf" "${@:2}"; } # N args...
 files_on() { find "$W/n$1/data/storaged/chunks" -name '*.chunk' | wc -l; } # N
-holds_none() { [ "$(files_on 3)" = 0 ]; }
+holds_none() {
+	[ "$(files_on 3)" = 0 ] &&
+		rfs 3 status --json | jq -e '.nodes[] | select(.name == "n3") | .storage.chunk_bytes == 0' >/dev/null
+}
 holds_some() { [ "$(files_on 3)" -ge 6 ]; }
 put_both() { # N name
 	rfs "$1" put "$W/large" "/$2.large" 2>"$W/said" && rfs "$1" put "$W/small" "/$2.small" 2>"$W/said"
