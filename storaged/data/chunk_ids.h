@@ -33,7 +33,7 @@ void chunk_ids_forget(struct chunk_ids *ids);
  * upload gets new ones, instead of sending its data twice. */
 void chunk_ids_outdate(struct chunk_ids *ids);
 
-/* The write of this chunk has failed. Nodes delete it only when its grant has
+/* This chunk may stay unnamed. Nodes delete it only when its grant has
  * ended, so that ends early. */
 void chunk_ids_waste(struct chunk_ids *ids, uint64_t chunk);
 

@@ -368,6 +368,8 @@ static void call_witnesses(struct piece *piece)
 		    !(member->voter || member->voter_before))
 			continue;
 		copy->is_called = true;
+		/* A witness has no room for chunks that no entry names. */
+		chunk_ids_waste(piece->upload->deps->chunk_ids, piece->chunk);
 		if (member->node.is_excused && copy->state == COPY_NONE)
 			copy->state = COPY_EXCUSED;
 		if (is_well(piece, copy))

@@ -300,7 +300,7 @@ static void on_submitted(void *ctx, enum rfs_err err,
 	struct request *request = ctx;
 
 	measure_commit(request, err);
-	if (err != RFS_ERR_OK || result->err != RFS_ERR_OK)
+	if (err != RFS_ERR_OK || result->err != RFS_ERR_OK || result->duplicate)
 		waste_pieces(request);
 	if (err != RFS_ERR_OK) {
 		fail(request, err,
