@@ -70,7 +70,7 @@ const char *members_name(const DistributedFs__MemberStatus *member)
 	return member->about != NULL ? member->about->name : "?";
 }
 
-enum role members_role(const DistributedFs__MemberStatus *member)
+enum role members_role_of(const DistributedFs__MemberStatus *member)
 {
 	return member->about != NULL ? (enum role)member->about->role
 				     : ROLE_DATA;
@@ -155,7 +155,7 @@ bool members_describe(const DistributedFs__MemberStatus *member,
 	node->storage_port = (uint16_t)about->storage_port;
 	node->time_port = (uint16_t)about->time_port;
 	memcpy(node->key, about->key.data, sizeof(node->key));
-	node->role = members_role(member);
+	node->role = members_role_of(member);
 	node->is_excused = about->excused;
 	return config_node_fault(node) == NULL;
 }

@@ -22,7 +22,7 @@ members_by_id(const DistributedFs__MembersStatus *members, uint32_t id);
 /* Its name, or "?". */
 const char *members_name(const DistributedFs__MemberStatus *member);
 
-enum role members_role(const DistributedFs__MemberStatus *member);
+enum role members_role_of(const DistributedFs__MemberStatus *member);
 
 /* CLI_OK: the cluster's version allows roles. Otherwise it has said why not. */
 RFS_MUST_USE int members_check_roles(const struct cli *cli, const char *what,

@@ -662,9 +662,9 @@ static int inherit_role(struct change *change,
 			const DistributedFs__MemberStatus *old)
 {
 	if (!change->has_role)
-		change->node.role = members_role(old);
+		change->node.role = members_role_of(old);
 	if (change->node.role != ROLE_WITNESS ||
-	    members_role(old) == ROLE_WITNESS)
+	    members_role_of(old) == ROLE_WITNESS)
 		return CLI_OK;
 	return give_up(change, "a witness cannot replace a data node; first "
 			       "change that node with: raftfs members role");
@@ -1027,7 +1027,7 @@ static int run_one_copy(struct change *change)
 		const DistributedFs__MemberStatus *member =
 			reply->members->members[i];
 
-		if (members_role(member) != ROLE_WITNESS)
+		if (members_role_of(member) != ROLE_WITNESS)
 			continue;
 		has_witness = true;
 		if ((bool)member->about->excused != change->node.is_excused)
