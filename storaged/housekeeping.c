@@ -18,6 +18,7 @@
 #include "storaged/log/checkpoint.h"
 #include "storaged/log/state_scrub.h"
 #include "storaged/peer/cluster.h"
+#include "storaged/peer/members.h"
 #include "storaged/log/raftd_link.h"
 #include "storaged/core/session/locks.h"
 #include "storaged/core/session/orphans.h"
@@ -232,15 +233,18 @@ static void on_grant_expired(void *ctx, enum rfs_err err,
 }
 
 /* Our own that a run before this one left, or that is used up; anyone's that
- * is very old. Its owner, if it lives, is refused and takes another. */
+ * is very old, or whose node has left. Its owner, if it lives, is refused and
+ * takes another. */
 static bool grant_ended(void *ctx, const struct query_grant *grant)
 {
 	struct ending *ending = ctx;
 	const struct housekeeping_deps *deps = &ending->housekeeping->deps;
 	bool own = grant->node == runtime_self(deps->rt) &&
 		   !chunk_ids_in_use(deps->chunk_ids, grant->first);
-	bool old = ending->leads &&
-		   units_add_sat(grant->ts_ns, GRANT_LIFE_NS) < ending->now_ns;
+	bool old =
+		ending->leads &&
+		(members_find(deps->members, grant->node) == NULL ||
+		 units_add_sat(grant->ts_ns, GRANT_LIFE_NS) < ending->now_ns);
 
 	if (own || old)
 		ending->firsts[ending->count++] = grant->first;
@@ -338,7 +342,8 @@ static void on_trash(struct ev_loop *loop, struct ev_timer *timer, int events)
 /* --- space to be had --- */
 
 /* Freed chunks go with a checkpoint: one is worth making for many of them or
- * much data, for any after a while, and at once when the disk is full. */
+ * much data, for any after a while, and at once when the disk is full. A
+ * witness is to be empty, so any data is much there. */
 static void want_checkpoint(struct housekeeping *housekeeping)
 {
 	const struct housekeeping_deps *deps = &housekeeping->deps;
@@ -352,10 +357,13 @@ static void want_checkpoint(struct housekeeping *housekeeping)
 	if (waiting == 0 || checkpoint_is_running(deps->checkpoint))
 		return;
 	const uint64_t bytes = chunk_gc_waiting_bytes(deps->chunk_gc);
+	const bool is_witness =
+		members_is_witness(deps->members, runtime_self(deps->rt));
+	const uint64_t much_bytes = is_witness ? 1 : RECLAIM_MUCH_BYTES;
 	const bool is_worth =
 		bytes >= RECLAIM_NOW_BYTES ||
 		(age_ns > RECLAIM_MUCH_NS &&
-		 (waiting >= RECLAIM_MANY || bytes >= RECLAIM_MUCH_BYTES));
+		 (waiting >= RECLAIM_MANY || bytes >= much_bytes));
 	/* Until the first scan, the log can still repair a damaged state. */
 	const bool is_scanned = state_scrub_count(deps->state_scrub) > 0;
 

@@ -12,6 +12,7 @@ struct housekeeping;
 
 struct housekeeping_deps {
 	const struct runtime *rt;
+	const struct members *members;
 	struct state *state;
 	struct packs *packs;
 	struct raftd_link *raftd_link;

@@ -856,6 +856,7 @@ static bool make_housekeeping(struct storaged *s)
 	s->housekeeping = housekeeping_new(
 		&(struct housekeeping_deps){
 			.rt = &s->rt,
+			.members = &s->members,
 			.state = s->state,
 			.packs = s->packs,
 			.raftd_link = s->raftd_link,
