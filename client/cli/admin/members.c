@@ -90,7 +90,8 @@ members_find_role(const struct collect_nodes *nodes, const char *name)
 	return NULL;
 }
 
-bool members_is_witness(const struct collect_nodes *nodes, const char *name)
+bool members_has_witness_role(const struct collect_nodes *nodes,
+			      const char *name)
 {
 	const DistributedFs__MemberRole *found = members_find_role(nodes, name);
 

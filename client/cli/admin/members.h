@@ -32,7 +32,8 @@ RFS_MUST_USE int members_check_roles(const struct cli *cli, const char *what,
  * members have the default role, or no storaged has answered. */
 const DistributedFs__MemberRole *
 members_find_role(const struct collect_nodes *nodes, const char *name);
-bool members_is_witness(const struct collect_nodes *nodes, const char *name);
+bool members_has_witness_role(const struct collect_nodes *nodes,
+			      const char *name);
 
 /* "voter", "learner (joins)", ... */
 const char *members_kind(const DistributedFs__MembersStatus *members,

@@ -73,8 +73,8 @@ static int find_node(struct rescue *rescue, const struct collect_nodes *nodes)
 					 collect_name(rescue->node),
 					 collect_name(&nodes->node[i]));
 		rescue->node = &nodes->node[i];
-		rescue->is_witness =
-			members_is_witness(nodes, collect_name(rescue->node));
+		rescue->is_witness = members_has_witness_role(
+			nodes, collect_name(rescue->node));
 		if (nodes->node[i].storage != NULL &&
 		    nodes->node[i].storage->storage != NULL)
 			rescue->chunks_missing =

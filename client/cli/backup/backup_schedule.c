@@ -138,13 +138,14 @@ static bool is_here(const struct collect_nodes *nodes, const char *name)
 static const char *choose_node(const struct collect_nodes *nodes,
 			       const char *present)
 {
-	if (is_here(nodes, present) && !members_is_witness(nodes, present))
+	if (is_here(nodes, present) &&
+	    !members_has_witness_role(nodes, present))
 		return present;
 	for (size_t i = 0; i < nodes->count; i++) {
 		const char *name = collect_name(&nodes->node[i]);
 
 		if (!nodes->node[i].reported &&
-		    !members_is_witness(nodes, name))
+		    !members_has_witness_role(nodes, name))
 			return name;
 	}
 	return NULL;
