@@ -1050,7 +1050,7 @@ static void the_sample_shows_the_defaults(void **state)
 	plain.time_sync.timeout_set = plain.time_sync.void_after_set = true;
 	plain.time_sync.max_rtt_set = plain.time_sync.max_slew_set = true;
 	assert_memory_equal(&plain, &shown, sizeof(plain));
-	assert_int_equal(count, 99);
+	assert_int_equal(count, 100);
 }
 
 static void a_missing_file_is_an_io_error(void **state)
