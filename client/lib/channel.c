@@ -14,6 +14,7 @@
 #include "common/os/clock.h"
 #include "common/os/log.h"
 #include "common/units.h"
+#include "proto/file_op.h"
 
 #define UPLOAD_LOOK_NS (100 * NS_PER_MS)
 #define DIAL_MIN_NS    NS_PER_SEC
@@ -554,10 +555,12 @@ static bool is_at_remote_witness(const struct channel *channel)
 	return false;
 }
 
+/* Renewals and recalls never wait for the search. */
 static bool should_leave_witness(const struct channel *channel,
 				 const struct call *call)
 {
 	return !channel->is_searching && is_at_remote_witness(channel) &&
+	       !file_op_has(call->request.op, FILE_OP_UNMETERED) &&
 	       balance_is_data_search_due(&channel->balance, call,
 					  clock_raw_ns());
 }

@@ -3,8 +3,6 @@
 
 #include <sys/param.h>
 
-#include "proto/file_op.h"
-
 #define TOLD_NS	     (3 * NS_PER_SEC) /* a notice counts for so long */
 #define PAUSE_MIN_NS (100 * NS_PER_MS)
 #define PAUSE_MAX_NS (16 * NS_PER_SEC)
@@ -131,8 +129,7 @@ bool balance_is_data_search_due(const struct balance *balance,
 				const struct call *call, int64_t now_ns)
 {
 	return now_ns >= balance->data_search_ns &&
-	       call->deadline_ns - now_ns > 2 * BALANCE_SEARCH_NS &&
-	       !file_op_has(call->request.op, FILE_OP_UNMETERED);
+	       call->deadline_ns - now_ns > 2 * BALANCE_SEARCH_NS;
 }
 
 void balance_read(struct balance *balance, size_t bytes, int64_t begun_ns,

@@ -78,8 +78,7 @@ void balance_link_lost(struct balance *balance);
 /* The client has a new link, or its search for a data node has failed. */
 void balance_defer_data_search(struct balance *balance, bool is_new_link,
 			       int64_t now_ns);
-/* True: at a witness, the thread of this call should now search. Renewals and
- * recalls never wait for that. */
+/* True: at a witness, the thread of this call has time to search now. */
 bool balance_is_data_search_due(const struct balance *balance,
 				const struct call *call, int64_t now_ns);
 

@@ -163,19 +163,15 @@ static void a_hold_is_short_and_rare_and_spares_urgent_writes(void **state)
 static void a_client_at_a_witness_searches_rarely_and_renews_first(void **state)
 {
 	struct call call = {.deadline_ns = INT64_MAX};
-	struct call renewal = call;
 	struct balance balance = {0};
 	int search_count = 0;
 
 	(void)state;
 	call.request.op = DISTRIBUTED_FS__FILE_OP__OP_GETATTR;
-	renewal.request.op = DISTRIBUTED_FS__FILE_OP__OP_RENEW_SESSION;
 	balance_defer_data_search(&balance, true, START_NS);
 	for (int second = 0; second < 60; second++) {
 		const int64_t now_ns = START_NS + second * NS_PER_SEC;
 
-		assert_false(
-			balance_is_data_search_due(&balance, &renewal, now_ns));
 		if (!balance_is_data_search_due(&balance, &call, now_ns))
 			continue;
 		search_count++;
