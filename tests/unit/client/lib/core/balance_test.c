@@ -160,7 +160,7 @@ static void a_hold_is_short_and_rare_and_spares_urgent_writes(void **state)
 	assert_ptr_equal(send_next(&inflight, due_ns), &held);
 }
 
-static void a_client_at_a_witness_searches_rarely_and_renews_first(void **state)
+static void a_client_at_a_witness_searches_rarely(void **state)
 {
 	struct call call = {.deadline_ns = INT64_MAX};
 	struct balance balance = {0};
@@ -194,8 +194,7 @@ int main(void)
 			a_writer_moves_when_its_large_writes_are_answered),
 		cmocka_unit_test(
 			a_hold_is_short_and_rare_and_spares_urgent_writes),
-		cmocka_unit_test(
-			a_client_at_a_witness_searches_rarely_and_renews_first),
+		cmocka_unit_test(a_client_at_a_witness_searches_rarely),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
