@@ -102,7 +102,7 @@ static void print_point(const char *what, uint64_t index, int64_t ts_ns)
 	       ts_ns != 0 ? show_time(ts_ns, time) : "");
 }
 
-/* What a data node has missed during an outage is on a witness. */
+/* A witness has the data that a data node has missed during an outage. */
 static void print_witnesses(const DistributedFs__RescueStatus *status)
 {
 	for (size_t i = 0; i < status->n_others; i++)

@@ -19,7 +19,7 @@
 		{"data-dir", required_argument, NULL, 'D'},                    \
 		{"help", no_argument, NULL, 'h'}
 
-/* Where the node keeps file data, and which. */
+/* Options that choose the node's file data, and the disk for it. */
 #define NEWHOST_DATA_OPTIONS                                                   \
 	{"keep-all", no_argument, NULL, 'K'},                                  \
 		{"chunk-dir", required_argument, NULL, 'B'}

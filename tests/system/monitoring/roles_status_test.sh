@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# What status, df, scrub, the metrics and the page's data say about a witness.
+# A witness as status, df, scrub, the metrics and the page's data show it.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
 # shellcheck source=tests/system/lib/faults.sh
