@@ -250,11 +250,12 @@ def fill_disks(strike: Strike) -> None:
         return not lab.timeline.finish(put) and "no space" in put.output().lower()
 
     def all_have_filler() -> bool:
-        """A node that is behind does not know yet what it lacks, so its status cannot tell."""
-        names = [{path.name for path in node.chunk_files()} for node in lab.nodes]
-        acknowledged = {name for name in written if sum(name in own for own in names) > 1}
-        return all(node.is_witness or len(acknowledged - own) <= FILLER_CHUNKS - FREED_CHUNKS
-                   for node, own in zip(lab.nodes, names))
+        """A node knows what it lacks only after it has applied the writes, and a read waits for that.
+
+        The nodes' disks cannot be compared: uploads that broke off leave chunks on some of them.
+        """
+        return all(lab.timeline.finish(node.raftfs("-s", node.dir / "run/files.sock", "ls", "/filler")) and
+                   len(node.chunk_files() - old_chunks) >= FREED_CHUNKS for node in lab.data_nodes)
 
     def have_room() -> bool:
         """A snapshot just after the rm still keeps the files, because mounts may have them open."""
@@ -268,7 +269,6 @@ def fill_disks(strike: Strike) -> None:
         lab.insist("mkdir", "-p", "/filler")
         for _ in range(FILLER_COUNT):
             lab.insist("put", filler, f"/filler/{next(numbers)}")
-        written = {path.name for node in lab.nodes for path in node.chunk_files() - old_chunks}
         lab.timeline.wait("all data nodes to have the filler", all_have_filler)
         for node in lab.nodes:
             lab.timeline.wait(f"{node.name} to have all data", node.is_whole_voter)
