@@ -3,6 +3,7 @@
 
 #include <math.h>
 #include <stdio.h>
+#include <sys/param.h>
 
 #include "common/fullness.h"
 #include "common/output/show.h"
@@ -20,7 +21,7 @@ double capacity_percent(const DistributedFs__DiskSupply *supply)
 					  supply->capacity);
 }
 
-uint64_t capacity_available_bytes(const DistributedFs__StorageStatus *storage)
+uint64_t capacity_fullest_bytes(const DistributedFs__StorageStatus *storage)
 {
 	const DistributedFs__DiskSupply *space = storage->disk_space;
 	const DistributedFs__DiskSupply *inodes = storage->disk_inodes;
@@ -33,6 +34,14 @@ uint64_t capacity_available_bytes(const DistributedFs__StorageStatus *storage)
 	if (inodes->capacity > 0 && inodes->remaining < space->remaining / MIB)
 		return inodes->remaining * MIB;
 	return space->remaining;
+}
+
+uint64_t capacity_available_bytes(const DistributedFs__StorageStatus *storage)
+{
+	if (storage->chunk_disk == NULL || storage->disk_full)
+		return capacity_fullest_bytes(storage);
+	/* The first leaves out the reserve, but counts an object store. */
+	return MIN(storage->available_bytes, storage->chunk_disk->free_bytes);
 }
 
 static double days_of(const DistributedFs__DiskSupply *supply)

@@ -9,7 +9,10 @@
 /* The node's reserve counts as used, so writes end at 100. */
 double capacity_percent(const DistributedFs__DiskSupply *supply);
 
-/* The file data that the node can still take. */
+/* The room on the disk that has the least share left. */
+uint64_t capacity_fullest_bytes(const DistributedFs__StorageStatus *storage);
+
+/* The file data that the node can still take: with chunk_dir, on that disk. */
 uint64_t capacity_available_bytes(const DistributedFs__StorageStatus *storage);
 
 /* Until bytes or inodes run out. INFINITY: neither grows. NAN: not known. */

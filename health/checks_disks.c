@@ -53,12 +53,12 @@ static void check_checkpoints(struct findings *found, const char *name,
 	    name);
 }
 
-/* Equal nodes have all data in any majority. A witness, or a chunk_dir that is
- * out, ends that guarantee. */
+/* Equal nodes have all data in any majority. A witness, a chunk_dir that is out
+ * or a rescue ends that guarantee. */
 static void warn_of_failing_reads(const struct findings *found,
 				  struct verdict_fault *fault)
 {
-	bool has_gap = found->verdict->witnesses.count > 0;
+	bool has_gap = found->verdict->witnesses.count > 0 || found->size == 1;
 
 	for (size_t i = 0; i < found->nodes->count; i++) {
 		const struct collect_node *node = &found->nodes->node[i];
@@ -225,7 +225,7 @@ void checks_disk_room(struct findings *found, const struct collect_node *node)
 	SAY(fault->fault, "%s: %d %% of its %s used, room for %s; %s", name,
 	    inodes > space ? inodes : space,
 	    inodes > space ? "inodes are" : "disk is",
-	    units_format_size(capacity_available_bytes(storage), size,
+	    units_format_size(capacity_fullest_bytes(storage), size,
 			      sizeof(size)),
 	    capacity_outlook(storage, outlook));
 	if (findings_is_witness(found, name)) {

@@ -306,16 +306,10 @@ static void find_least_room(const struct findings *found)
 		    !findings_is_member(found, collect_name(node)) ||
 		    findings_is_witness(found, collect_name(node)))
 			continue;
-		const DistributedFs__ChunkDiskStatus *chunks =
-			storage->chunk_disk;
-
 		/* The others take the data of a node whose disk is out. */
-		if (chunks != NULL && chunks->fault[0] != '\0')
+		if (roles_lacks_chunk_disk(storage))
 			continue;
-		const uint64_t bytes =
-			chunks != NULL && !storage->disk_full
-				? chunks->free_bytes
-				: capacity_available_bytes(storage);
+		const uint64_t bytes = capacity_available_bytes(storage);
 
 		if (verdict->fullest[0] != '\0' &&
 		    verdict->available_bytes <= bytes)

@@ -67,14 +67,15 @@ struct space space_now(const struct space_deps *deps, struct kv *kv)
 	struct space space;
 	struct meta meta;
 
-	if ((own_role(deps) == ROLE_WITNESS || chunks_are_out(deps->chunks)) &&
-	    peer_space_of_data_nodes(deps->peers, &space.total_bytes,
+	if (own_role(deps) != ROLE_WITNESS && !chunks_are_out(deps->chunks))
+		return space_of_node(deps, kv);
+	if (peer_space_of_data_nodes(deps->peers, &space.total_bytes,
 				     &space.free_bytes))
 		return space;
 	/* No disk is there to measure, but the files are not empty. */
-	if (chunks_are_out(deps->chunks) && meta_load(kv, &meta) == RFS_ERR_OK)
-		return (struct space){meta.chunk_bytes, 0};
-	return space_of_node(deps, kv);
+	if (meta_load(kv, &meta) != RFS_ERR_OK)
+		return (struct space){0, 0};
+	return (struct space){meta.chunk_bytes, 0};
 }
 
 /* Bytes of the range without data. Less than that, if there are many extents:

@@ -50,3 +50,9 @@ expect_fault ONE_COPY ''
 start 2
 wait_until 60 is_whole
 ok "the warning ends when there are two copies again" $?
+
+# n1 does not take this disk, because it has no label.
+shows_no_room() { rfs 3 df --json | jq -e '.free_bytes == 0 and .total_bytes != 64 * 1048576'; }
+stop 1 2
+mkdir "$W/hdd" && echo "chunk_dir = \"$W/hdd\"" >>"$W/n1/raftfs.conf" && start 1 && wait_until 30 shows_no_room
+ok "without a data node's disk, df on the witness does not offer its own" $?

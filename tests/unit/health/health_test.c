@@ -1114,6 +1114,22 @@ static void a_witness_is_not_the_capacity(void **state)
 	assert_false(verdict.knows_room);
 }
 
+static void room_is_that_of_chunk_dir_without_its_reserve(void **state)
+{
+	DistributedFs__ChunkDiskStatus disk = {.fault = (char *)"",
+					       .free_bytes = 500};
+	struct verdict verdict;
+	struct scene s;
+
+	(void)state;
+	draw_witness(&s);
+	s.stores[1].chunk_disk = s.stores[2].chunk_disk = &disk;
+	s.stores[1].available_bytes = s.stores[2].available_bytes = 400;
+	health_check(&s.nodes, "", &verdict);
+	assert_int_equal(verdict.available_bytes, 400);
+	assert_int_equal(verdict.witnesses.available_bytes, 400);
+}
+
 static void old_data_with_one_copy_is_told(void **state)
 {
 	struct verdict verdict;
@@ -1394,6 +1410,7 @@ int main(void)
 		cmocka_unit_test(a_public_verdict_names_no_files),
 		cmocka_unit_test(a_witness_is_not_the_capacity),
 		cmocka_unit_test(a_witness_that_is_heard_may_answer_late),
+		cmocka_unit_test(room_is_that_of_chunk_dir_without_its_reserve),
 		cmocka_unit_test(old_data_with_one_copy_is_told),
 		cmocka_unit_test(a_witness_may_be_slow_until_writes_need_it),
 		cmocka_unit_test(a_full_witness_explains_enospc_in_an_outage),
