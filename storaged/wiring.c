@@ -409,6 +409,10 @@ static void on_tick(void *ctx, bool leads)
 	uploader_tick(s->uploader);
 	archiver_tick(s->archiver);
 	compactor_tick(s->compactor);
+	/* While a data node is away, this disk may have the last copy (D23). */
+	if (members_data_voters(&s->members) & ~cluster_connected(s->cluster) &
+	    ~members_bit(&s->members, runtime_self(&s->rt)))
+		chunk_disk_doubt(s->chunk_disk);
 	chunk_disk_tick(s->chunk_disk, s->pool, s->state_pool, s->state);
 	cache_tick(s->cache);
 	disk_usage_tick(s->disk_usage);

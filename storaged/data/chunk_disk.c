@@ -32,6 +32,7 @@ struct chunk_disk {
 	const char *dir;		    /* chunk_dir, or else own_dir */
 	bool is_watched;		    /* chunk_dir is in use, or hung */
 	bool is_probing;
+	bool is_doubted;	     /* since the last label */
 	struct work_pool *hung_pool; /* it was diverted */
 	uint32_t probe_ticks;	     /* since the probe began */
 	uint32_t stamp_ticks;	     /* since the last label */
@@ -448,10 +449,11 @@ static void start_probe(struct chunk_disk *disk, struct work_pool *pool)
 	const uint64_t uses = chunks_uses(disk->chunks);
 
 	disk->stamp_ticks++;
-	disk->stamps =
-		disk->failure_count > 0 || (uses != disk->stamped_uses &&
-					    disk->stamp_ticks >= STAMP_TICKS);
+	disk->stamps = disk->failure_count > 0 ||
+		       ((uses != disk->stamped_uses || disk->is_doubted) &&
+			disk->stamp_ticks >= STAMP_TICKS);
 	if (disk->stamps) {
+		disk->is_doubted = false;
 		disk->stamp_ticks = 0;
 		disk->stamped_uses = uses;
 	}
@@ -475,6 +477,11 @@ void chunk_disk_tick(struct chunk_disk *disk, struct work_pool *chunk_pool,
 	}
 	if (disk->dir != disk->own_dir)
 		state_set_chunk_dir(state, chunks_dir_fd(disk->chunks));
+}
+
+void chunk_disk_doubt(struct chunk_disk *disk)
+{
+	disk->is_doubted = true;
 }
 
 void chunk_disk_close(struct chunk_disk *disk)

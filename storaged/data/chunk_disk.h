@@ -35,6 +35,9 @@ void chunk_disk_close(struct chunk_disk *disk);
 void chunk_disk_tick(struct chunk_disk *disk, struct work_pool *chunk_pool,
 		     struct work_pool *state_pool, struct state *state);
 
+/* Test the disk by a write within seconds, even if it is idle. */
+void chunk_disk_doubt(struct chunk_disk *disk);
+
 /* The status borrows from `disk`. */
 void chunk_disk_report(struct chunk_disk *disk, int data_dir_fd,
 		       DistributedFs__StorageStatus *status);

@@ -368,7 +368,8 @@ enum rfs_err join_rules_removal(struct join_case *join,
 		return refuse(join, RFS_ERR_EXIST,
 			      "without %s, some data would have too few sound "
 			      "copies; \"raftfs members remove %s\" on a node "
-			      "names the files, and --force gives them up",
+			      "says why, and names any files that --force "
+			      "may lose",
 			      name, name);
 	return RFS_ERR_OK;
 }

@@ -246,9 +246,24 @@ static void tell_obstacles(const struct copies_removal *removal,
 		else if (node->bad > 0)
 			fprintf(stderr,
 				"%s could not get %" PRIu64
-				" chunks; is its disk full?\n",
+				" chunks; is its disk full, or is the node "
+				"that has them away?\n",
 				node->name, node->bad);
 	}
+}
+
+/* Nobody lists the chunks of a witness, or of a node that is not whole. */
+static const char *list_heading(const struct copies_removal *removal,
+				const DistributedFs__CopiesReport *report)
+{
+	bool is_sure = report->complete_nodes > 0;
+
+	for (size_t i = 0; i < report->n_nodes; i++)
+		is_sure &= !report->nodes[i]->witness;
+	if (!is_sure)
+		return "No other node is known to have these files:";
+	return removal->is_forced ? "These files lose data:"
+				  : "No other node has all of these files:";
 }
 
 int copies_check_removal(struct cli *cli, const struct copies_removal *removal,
@@ -279,12 +294,7 @@ int copies_check_removal(struct cli *cli, const struct copies_removal *removal,
 	if (must_stay && reply->reason[0] != '\0')
 		fprintf(stderr, "%s\n", reply->reason);
 	if (must_stay && report->last_chunks > 0) {
-		fprintf(stderr, "%s\n",
-			report->complete_nodes == 0
-				? "No other node is known to have these files:"
-			: removal->is_forced
-				? "These files lose data:"
-				: "No other node has all of these files:");
+		fprintf(stderr, "%s\n", list_heading(removal, report));
 		(void)!copies_list_files(cli, removal->what, &request, stderr,
 					 NULL);
 	}

@@ -17,6 +17,7 @@
 #include "client/cli/target.h"
 #include "common/os/clock.h"
 #include "common/units.h"
+#include "health/roles.h"
 #include "proto/sockets.h"
 
 #define LOOK_NS (200 * NS_PER_MS)
@@ -118,8 +119,13 @@ static void print_witnesses(const DistributedFs__RescueStatus *status)
 static void print_report(const struct rescue *rescue,
 			 const DistributedFs__RescueStatus *status)
 {
+	const DistributedFs__StorageStatus *storage =
+		collect_storage(rescue->node);
+
 	printf("%s can go on alone, as a new cluster. It has\n", status->node);
-	print_point("committed", status->commit_index, status->commit_ts_ns);
+	if (status->commit_index > 0)
+		print_point("committed", status->commit_index,
+			    status->commit_ts_ns);
 	print_point("last", status->last_index, status->last_ts_ns);
 	printf("What may be missing:\n"
 	       "  everything that was acknowledged after the last entry, "
@@ -138,12 +144,19 @@ static void print_report(const struct rescue *rescue,
 		printf("  entries %" PRIu64 " to %" PRIu64
 		       ", which its disk lost\n",
 		       status->lost_from, status->lost_to);
+	if (storage != NULL && roles_lacks_chunk_disk(storage))
+		printf("  all large data: %s\n", storage->chunk_disk->fault);
 	if (rescue->chunks_missing > 0)
 		printf("  %" PRIu64 " chunks of file data, which only the "
 		       "others have\n",
 		       rescue->chunks_missing);
 	if (status->n_others == 0)
 		return;
+	/* After a start without a majority, the node has not looked for any. */
+	if (rescue->chunks_missing == 0 && !rescue->is_witness)
+		printf("  the data of any entry, if %s had not fetched it yet; "
+		       "afterwards, see: raftfs scrub\n",
+		       status->node);
 	printf("Given up: ");
 	print_others(status, ", ");
 	printf(". Their data can never be part of the new cluster.\n");

@@ -1,5 +1,6 @@
 /* join: makes this host a node or a client of a cluster, by a token. */
 #include <fcntl.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
@@ -606,6 +607,24 @@ static int fail_full(const struct newhost *host)
 			: "");
 }
 
+/* A node also votes without the data that no other node could give it. */
+static void warn_of_missing_data(const struct newhost *host)
+{
+	struct collect_nodes nodes = {.count = 0};
+
+	collect_add_config(&nodes, &host->config);
+	const DistributedFs__StorageStatus *storage =
+		collect_all(&nodes) ? collect_storage(&nodes.node[0]) : NULL;
+
+	if (storage != NULL && storage->chunks_missing > 0)
+		fprintf(stderr,
+			"raftfs: join: %s lacks %" PRIu64 " chunks so far; "
+			"keep any old data until \"raftfs status\" is "
+			"healthy, because it may be the last copy\n",
+			host->config.self, storage->chunks_missing);
+	collect_nodes_free(&nodes);
+}
+
 static int become_voter(struct joiner *joiner)
 {
 	const struct config_node *self = config_self(&joiner->host->config);
@@ -638,6 +657,8 @@ static int become_voter(struct joiner *joiner)
 	if (self->role != ROLE_DATA)
 		result_advise("Its role is %s.\n", role_name(self->role));
 	fflush(stdout);
+	if (joiner->replaces)
+		warn_of_missing_data(joiner->host);
 	return invite_print_next(joiner->cli, "join");
 }
 

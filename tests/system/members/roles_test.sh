@@ -75,8 +75,8 @@ stop 2
 wait_until 20 serving && rfs 1 put "$W/file" /late && change one-copy on && wait_until 10 has n3 .one_copy
 cut 1 3
 offers_rescue() { on "$1" members rescue 2>&1 | grep -q "$2"; } # N text
-wait_until 20 offers_rescue 1 'The witness n3 may have data'
-ok "the rescue of a data node names the witness that it gives up" $?
+wait_until 20 offers_rescue 1 'The witness n3 may have data' && offers_rescue 1 'had not fetched it\|only the others have'
+ok "the rescue of a data node warns of missing data, and names the witness that it gives up" $?
 stop 1
 wait_until 20 offers_rescue 3 'n3 is a witness, and has only' && refuses 'add --force' on 3 members rescue --give-up n1,n2
 ok "a rescue refuses a witness" $?
