@@ -13,7 +13,7 @@ LIMIT_S=3600 # the virtual machine may be emulated
 # The parts after "build" mostly wait for hosts to boot and stop.
 run_parts() { # release
 	local part
-	for part in ${PARTS:-build deploy upgrade portable objects boot replace slips timer volumes csi sysv timedated clock kernel}; do
+	for part in ${PARTS:-build deploy upgrade portable objects boot replace slips disks timer volumes csi sysv timedated clock kernel}; do
 		# Debian 12 has the oldest kernel that is supported.
 		[ "$part" != kernel ] || [ "$1" = bookworm ] || continue
 		[ "$part" != kernel ] || wait # an emulated machine needs the processors
