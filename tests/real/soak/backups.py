@@ -4,22 +4,36 @@ A backup shows one instant, as a power cut does. So each program must recover fr
 before the backup began.
 """
 import json
+import re
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
 import old_tree
 from judge import Record
 from lab import HARD, Disk, Host, Lab
-from processes import Command
+from processes import Command, text_of
 from timeline import Failure
 from volume import QUOTA, Run, Volume
 
 GAP_S = 20
 
 
+def lost_view_count(lab: Lab) -> int:
+    """The views that ended with their storaged."""
+    events = (re.findall(r"view at \d+ (?:opened|closed)|storaged started", text_of(node.dir / "log"))
+              for node in lab.data_nodes)
+    return sum(" ".join(own).count("opened storaged started") for own in events)
+
+
 def finish_backup(lab: Lab, command: Command) -> bool:
-    """Returns whether it succeeded. A fault may foil a backup, but the backup must say so."""
-    if lab.timeline.finish(command):
+    """Returns whether it succeeded. A fault may foil a backup, but the backup must say so.
+
+    A backup begins anew when its node is killed, and so does its time limit.
+    """
+    while not command.ended():
+        lost = lost_view_count(lab)
+        lab.timeline.wait(repr(command.args), lambda: command.ended() or lost_view_count(lab) > lost)
+    if command.returncode == 0:
         return True
     if command.returncode < 0 or not command.output():
         raise Failure(f"a backup crashes or fails silently, with status {command.returncode}: "
