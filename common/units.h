@@ -25,6 +25,11 @@
 /* a * ppb / 1e9 without overflow for |a| < 2^62 and |ppb| < 2^31. */
 static inline int64_t units_scale_ppb(int64_t a_ns, int64_t ppb)
 {
+	int64_t product;
+
+	/* A division of 128 bits is a slow call. */
+	if (!__builtin_mul_overflow(a_ns, ppb, &product))
+		return product / PPB;
 	return (int64_t)((__int128)a_ns * ppb / PPB);
 }
 

@@ -78,9 +78,11 @@ uint64_t members_reached(const struct members *members, const uint64_t *values)
 	for (uint32_t i = 0; i < members->count; i++) {
 		uint32_t there = 0;
 
+		if (values[i] <= best)
+			continue;
 		for (uint32_t k = 0; k < members->count; k++)
 			there |= (uint32_t)(values[k] >= values[i]) << k;
-		if (values[i] > best && members_is_quorum(members, there))
+		if (members_is_quorum(members, there))
 			best = values[i];
 	}
 	return best;
