@@ -363,14 +363,27 @@ static void note_length(struct volume *volume, int fd)
 	synced->bytes = st.st_size;
 }
 
+/* Holes stay holes: a damaged file can have hundreds of MiB of them. */
+static void copy_content(int in, int out)
+{
+	char block[16 * BLOCK_BYTES];
+	ssize_t bytes;
+
+	for (off_t at = 0; (at = lseek(in, at, SEEK_DATA)) >= 0; at += bytes) {
+		bytes = read(in, block, sizeof(block));
+		CHECK(bytes > 0 && lseek(out, at, SEEK_SET) == at);
+		CHECK(write(out, block, (size_t)bytes) == bytes);
+	}
+	CHECK(errno == ENXIO && ftruncate(out, lseek(in, 0, SEEK_END)) == 0);
+}
+
 /* The copies count as synced on the volume, if one is given. */
 static void copy_tree(const char *from, const char *to, struct volume *volume)
 {
 	char *const roots[] = {(char *)from, NULL};
 	FTS *tree = fts_open(roots, FTS_PHYSICAL | FTS_NOCHDIR, by_name);
-	char path[2 * PATH_BYTES], block[16 * BLOCK_BYTES];
+	char path[2 * PATH_BYTES];
 	const FTSENT *entry;
-	ssize_t bytes;
 
 	CHECK(tree);
 	while ((entry = fts_read(tree))) {
@@ -384,8 +397,7 @@ static void copy_tree(const char *from, const char *to, struct volume *volume)
 		const int out = creat(path, 0600);
 
 		CHECK(in >= 0 && out >= 0);
-		while ((bytes = read(in, block, sizeof(block))) > 0)
-			CHECK(write(out, block, (size_t)bytes) == bytes);
+		copy_content(in, out);
 		if (volume)
 			note_length(volume, out);
 		close(in);

@@ -1,4 +1,4 @@
-/* A sorted array of records, a list of copies lent, and an undo list. */
+/* A skip list of records, a list of copies lent, and an undo list. */
 #include "tests/unit/storaged/memkv.h"
 
 #include <endian.h>
@@ -6,23 +6,28 @@
 #include <string.h>
 
 #include "common/check.h"
+#include "common/prng.h"
+#include "common/skiplist.h"
 
 struct record {
-	uint8_t *key;
-	size_t key_bytes;
 	uint8_t *value;
 	size_t value_bytes;
+	size_t key_bytes;
+	uint8_t key[];
 };
 
 /* What a key was before a write; value NULL: it was not there. */
 struct undo {
-	struct record before;
+	struct bytes key;
+	uint8_t *value;
+	size_t value_bytes;
 };
 
 struct memkv {
-	struct record *records;
+	void *records;
 	size_t count;
-	size_t capacity;
+	struct prng levels;
+	struct skiplist_path path; /* of the latest search */
 
 	struct undo *undo;
 	size_t undo_count;
@@ -34,7 +39,7 @@ struct memkv {
 
 	bool is_plain;
 	bool cursor_valid;
-	size_t cursor;
+	const struct record *cursor;
 
 	size_t operations;
 	size_t writes;
@@ -108,69 +113,47 @@ static inline int compare(const struct record *record, struct bytes key)
 	       (record->key_bytes < key.bytes);
 }
 
-/* The first record >= key. */
-static size_t find(const struct memkv *memkv, struct bytes key)
+static inline bool is_below(const void *record, const void *key)
 {
-	size_t low = 0, high = memkv->count;
-
-	while (low < high) {
-		size_t middle = (low + high) / 2;
-
-		if (compare(&memkv->records[middle], key) < 0)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return low;
+	return compare(record, *(const struct bytes *)key) < 0;
 }
 
-static bool is_at(const struct memkv *memkv, size_t at, struct bytes key)
+/* The first record >= key, or NULL. */
+static struct record *search(struct memkv *memkv, struct bytes key)
 {
-	return at < memkv->count && compare(&memkv->records[at], key) == 0;
+	return skiplist_search(memkv->records, &key, is_below, &memkv->path);
 }
 
-/* AddressSanitizer replaces memmove() by a loop over bytes, which takes minutes
- * for the large states of some tests. */
-__attribute__((no_sanitize("address", "undefined"))) static void
-shift(struct record *to, const struct record *from, size_t count)
+static struct record *find(struct memkv *memkv, struct bytes key)
 {
-#ifdef __SANITIZE_ADDRESS__
-	if (to < from) {
-		for (size_t i = 0; i < count; i++)
-			to[i] = from[i];
-		return;
-	}
-	while (count-- > 0)
-		to[count] = from[count];
-#else
-	memmove(to, from, count * sizeof(*to));
-#endif
+	struct record *record = search(memkv, key);
+
+	return record && compare(record, key) == 0 ? record : NULL;
 }
 
-static void insert_at(struct memkv *memkv, size_t at, struct record record)
+/* A new record has no value. */
+static struct record *find_or_add(struct memkv *memkv, struct bytes key)
 {
-	if (memkv->count == memkv->capacity) {
-		memkv->capacity = 2 * memkv->capacity + 64;
-		memkv->records = must(realloc(
-			memkv->records,
-			memkv->capacity * sizeof(*memkv->records)));
-	}
-	shift(&memkv->records[at + 1], &memkv->records[at], memkv->count - at);
-	memkv->records[at] = record;
+	struct record *record = find(memkv, key);
+
+	if (record)
+		return record;
+	record = must(skiplist_insert(&memkv->path, sizeof(*record) + key.bytes,
+				      prng_next(&memkv->levels)));
+	*record = (struct record){ .key_bytes = key.bytes };
+	memcpy(record->key, key.data, key.bytes);
 	memkv->count++;
-}
-
-/* The caller owns the record's buffers afterwards. */
-static struct record remove_at(struct memkv *memkv, size_t at)
-{
-	struct record record = memkv->records[at];
-
-	memkv->count--;
-	shift(&memkv->records[at], &memkv->records[at + 1], memkv->count - at);
 	return record;
 }
 
-static void remember(struct memkv *memkv, struct record before)
+static void remove_found(struct memkv *memkv)
+{
+	skiplist_remove(&memkv->path);
+	memkv->count--;
+}
+
+/* The undo list owns the record's value afterwards. */
+static void remember(struct memkv *memkv, const struct record *record)
 {
 	if (memkv->undo_count == memkv->undo_capacity) {
 		memkv->undo_capacity = 2 * memkv->undo_capacity + 16;
@@ -178,7 +161,10 @@ static void remember(struct memkv *memkv, struct record before)
 					   memkv->undo_capacity *
 						   sizeof(*memkv->undo)));
 	}
-	memkv->undo[memkv->undo_count++].before = before;
+	memkv->undo[memkv->undo_count++] = (struct undo){
+		{ copy_of(record->key, record->key_bytes), record->key_bytes },
+		record->value, record->value_bytes
+	};
 }
 
 /* ---- operations ------------------------------------------------------ */
@@ -191,25 +177,23 @@ static bool fails(struct memkv *memkv)
 static enum rfs_err op_get(void *txn, struct bytes key, struct bytes *value)
 {
 	struct memkv *memkv = txn;
-	size_t at;
+	const struct record *record;
 
 	CHECK(key.bytes > 0);
 	CHECK(key.bytes <= KV_KEY_MAX_BYTES);
 	if (fails(memkv))
 		return RFS_ERR_IO;
-	at = find(memkv, key);
-	if (!is_at(memkv, at, key))
+	record = find(memkv, key);
+	if (!record)
 		return RFS_ERR_NOENT;
-	*value = lend(memkv, memkv->records[at].value,
-		      memkv->records[at].value_bytes);
+	*value = lend(memkv, record->value, record->value_bytes);
 	return RFS_ERR_OK;
 }
 
 static enum rfs_err op_put(void *txn, struct bytes key, struct bytes value)
 {
 	struct memkv *memkv = txn;
-	struct record record;
-	size_t at;
+	struct record *record;
 
 	CHECK(key.bytes > 0);
 	CHECK(key.bytes <= KV_KEY_MAX_BYTES);
@@ -218,25 +202,16 @@ static enum rfs_err op_put(void *txn, struct bytes key, struct bytes value)
 		return RFS_ERR_IO;
 	memkv->writes++;
 	memkv->cursor_valid = false;
-	at = find(memkv, key);
-	if (memkv->is_plain && is_at(memkv, at, key) &&
-	    memkv->records[at].value_bytes == value.bytes && value.bytes > 0) {
-		memmove(memkv->records[at].value, value.data, value.bytes);
+	record = find_or_add(memkv, key);
+	if (memkv->is_plain && record->value &&
+	    record->value_bytes == value.bytes && value.bytes > 0) {
+		memmove(record->value, value.data, value.bytes);
 		return RFS_ERR_OK;
 	}
-	record = (struct record){ copy_of(key.data, key.bytes), key.bytes,
-				  copy_of(value.data, value.bytes),
-				  value.bytes };
-	if (is_at(memkv, at, key)) {
-		remember(memkv, memkv->records[at]);
-		memkv->records[at] = record;
-	} else {
-		if (!memkv->is_plain)
-			remember(memkv,
-				 (struct record){ copy_of(key.data, key.bytes),
-						  key.bytes, NULL, 0 });
-		insert_at(memkv, at, record);
-	}
+	if (record->value || !memkv->is_plain)
+		remember(memkv, record);
+	record->value = copy_of(value.data, value.bytes);
+	record->value_bytes = value.bytes;
 	lent_end(memkv);
 	return RFS_ERR_OK;
 }
@@ -244,16 +219,17 @@ static enum rfs_err op_put(void *txn, struct bytes key, struct bytes value)
 static enum rfs_err op_del(void *txn, struct bytes key)
 {
 	struct memkv *memkv = txn;
-	size_t at;
+	const struct record *record;
 
 	if (fails(memkv))
 		return RFS_ERR_IO;
 	memkv->writes++;
 	memkv->cursor_valid = false;
-	at = find(memkv, key);
-	if (!is_at(memkv, at, key))
+	record = find(memkv, key);
+	if (!record)
 		return RFS_ERR_NOENT;
-	remember(memkv, remove_at(memkv, at));
+	remember(memkv, record);
+	remove_found(memkv);
 	lent_end(memkv);
 	return RFS_ERR_OK;
 }
@@ -261,11 +237,10 @@ static enum rfs_err op_del(void *txn, struct bytes key)
 static enum rfs_err give_cursor(struct memkv *memkv, struct bytes *found,
 				struct bytes *value)
 {
-	const struct record *record;
+	const struct record *record = memkv->cursor;
 
-	if (memkv->cursor >= memkv->count)
+	if (!record)
 		return RFS_ERR_NOENT;
-	record = &memkv->records[memkv->cursor];
 	*found = lend(memkv, record->key, record->key_bytes);
 	*value = lend(memkv, record->value, record->value_bytes);
 	return RFS_ERR_OK;
@@ -279,7 +254,7 @@ static enum rfs_err op_seek(void *txn, struct bytes key, struct bytes *found,
 	CHECK(key.bytes > 0);
 	if (fails(memkv))
 		return RFS_ERR_IO;
-	memkv->cursor = find(memkv, key);
+	memkv->cursor = search(memkv, key);
 	memkv->cursor_valid = true;
 	return give_cursor(memkv, found, value);
 }
@@ -292,7 +267,8 @@ static enum rfs_err op_next(void *txn, struct bytes *found,
 	CHECK(memkv->cursor_valid);
 	if (fails(memkv))
 		return RFS_ERR_IO;
-	memkv->cursor++;
+	if (memkv->cursor)
+		memkv->cursor = skiplist_next(memkv->cursor);
 	return give_cursor(memkv, found, value);
 }
 
@@ -310,6 +286,8 @@ struct memkv *memkv_new(void)
 {
 	struct memkv *memkv = must(calloc(1, sizeof(*memkv)));
 
+	memkv->records = must(skiplist_new(0));
+	prng_seed(&memkv->levels, 1);
 	memkv->fail_after = SIZE_MAX;
 	return memkv;
 }
@@ -322,19 +300,15 @@ struct memkv *memkv_new_plain(void)
 	return memkv;
 }
 
-static void record_free(struct record *record)
+static void free_value(void *record)
 {
-	free(record->key);
-	/* NOLINTNEXTLINE(*.Malloc): remove_at() returns each record once */
-	free(record->value);
+	free(((struct record *)record)->value);
 }
 
 void memkv_free(struct memkv *memkv)
 {
 	memkv_commit(memkv);
-	for (size_t i = 0; i < memkv->count; i++)
-		record_free(&memkv->records[i]);
-	free(memkv->records);
+	skiplist_free(memkv->records, free_value);
 	free(memkv->undo);
 	free(memkv->lent);
 	free(memkv);
@@ -358,8 +332,10 @@ static void end(struct memkv *memkv)
 
 void memkv_commit(struct memkv *memkv)
 {
-	for (size_t i = 0; i < memkv->undo_count; i++)
-		record_free(&memkv->undo[i].before);
+	for (size_t i = 0; i < memkv->undo_count; i++) {
+		free((void *)memkv->undo[i].key.data);
+		free(memkv->undo[i].value);
+	}
 	end(memkv);
 }
 
@@ -367,20 +343,15 @@ void memkv_abort(struct memkv *memkv)
 {
 	CHECK(!memkv->is_plain);
 	while (memkv->undo_count > 0) {
-		struct record before =
-			memkv->undo[--memkv->undo_count].before;
-		struct bytes key = { before.key, before.key_bytes };
-		size_t at = find(memkv, key);
+		const struct undo before = memkv->undo[--memkv->undo_count];
+		struct record *record = find_or_add(memkv, before.key);
 
-		if (is_at(memkv, at, key)) {
-			struct record now = remove_at(memkv, at);
-
-			record_free(&now);
-		}
-		if (before.value)
-			insert_at(memkv, at, before);
-		else
-			record_free(&before);
+		free(record->value);
+		record->value = before.value;
+		record->value_bytes = before.value_bytes;
+		if (!before.value)
+			remove_found(memkv);
+		free((void *)before.key.data);
 	}
 	end(memkv);
 }

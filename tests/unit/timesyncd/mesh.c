@@ -64,11 +64,11 @@ static double truth_of(const struct mesh *mesh)
 
 static struct mesh_packet *new_packet(struct mesh *mesh)
 {
-	for (uint32_t i = 0; i < MESH_PACKETS_MAX; i++)
+	for (uint32_t i = 0; i < mesh->packets_used; i++)
 		if (mesh->packets[i].kind == MESH_FREE)
 			return &mesh->packets[i];
-	CHECK(!"room for another packet");
-	return NULL;
+	CHECK(mesh->packets_used < MESH_PACKETS_MAX);
+	return &mesh->packets[mesh->packets_used++];
 }
 
 static int64_t one_way_ns(struct mesh *mesh, uint32_t from, uint32_t to)
@@ -424,7 +424,7 @@ static void serve(struct mesh *mesh, const struct mesh_packet *request)
 
 static void forget_timeout(struct mesh *mesh, uint64_t number)
 {
-	for (uint32_t i = 0; i < MESH_PACKETS_MAX; i++)
+	for (uint32_t i = 0; i < mesh->packets_used; i++)
 		if (mesh->packets[i].kind == MESH_TIMEOUT &&
 		    mesh->packets[i].number == number)
 			mesh->packets[i].kind = MESH_FREE;
@@ -529,7 +529,7 @@ static int64_t next_event_ns(const struct mesh *mesh, int64_t until_ns)
 
 	if (mesh->ruled && mesh->look_ns < next_ns)
 		next_ns = mesh->look_ns;
-	for (uint32_t i = 0; i < MESH_PACKETS_MAX; i++)
+	for (uint32_t i = 0; i < mesh->packets_used; i++)
 		if (mesh->packets[i].kind != MESH_FREE &&
 		    mesh->packets[i].due_ns < next_ns)
 			next_ns = mesh->packets[i].due_ns;
@@ -542,11 +542,12 @@ static int64_t next_event_ns(const struct mesh *mesh, int64_t until_ns)
 
 static void fire(struct mesh *mesh)
 {
-	for (uint32_t i = 0; i < MESH_PACKETS_MAX; i++) {
+	for (uint32_t i = 0; i < mesh->packets_used; i++) {
+		if (mesh->packets[i].kind == MESH_FREE ||
+		    mesh->packets[i].due_ns > mesh->now_ns)
+			continue;
 		struct mesh_packet packet = mesh->packets[i];
 
-		if (packet.kind == MESH_FREE || packet.due_ns > mesh->now_ns)
-			continue;
 		mesh->packets[i].kind = MESH_FREE;
 		if (packet.kind == MESH_REQUEST || mesh->nodes[packet.to].up ||
 		    packet.kind == MESH_TIMEOUT)

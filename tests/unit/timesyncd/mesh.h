@@ -76,6 +76,7 @@ struct mesh {
 	uint32_t count;
 	int64_t now_ns;
 	struct mesh_packet packets[MESH_PACKETS_MAX];
+	uint32_t packets_used; /* all later ones are free */
 	uint64_t next_number;
 	uint64_t pending[MESH_NODES_MAX][MESH_NODES_MAX]; /* request under way */
 	bool cut[MESH_NODES_MAX][MESH_NODES_MAX];	  /* from, to */
