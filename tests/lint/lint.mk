@@ -25,14 +25,17 @@ LINT_C := $(filter-out $(GRPC_OFF) $(LINT_OLD),$(sort \
 # check-deep looks deep.
 LINT_DEPTH ?= shallow
 C_STAMPS := $(LINT_C:%=$B/lint/$(LINT_DEPTH)/%.ok)
+# Both spend a seventh of their time in malloc() and page faults without these settings.
+MALLOC := glibc.malloc.hugetlb=1:glibc.malloc.top_pad=67108864:glibc.malloc.tcache_count=2000
 lint-c:
-	@$(STAMPS) c-stamps
+	@GLIBC_TUNABLES=$(MALLOC) $(STAMPS) c-stamps
 c-stamps: $(C_STAMPS)
+# clang-tidy also lists the headers, and the source by an absolute path, which may not last.
 $(C_STAMPS): $B/lint/$(LINT_DEPTH)/%.ok: % .clang-tidy $(wildcard tests/lint/cppcheck.* \
 		tests/lint/lint-c.sh /usr/bin/clang-tidy /usr/bin/cppcheck) | $(PROTO_HDR)
 	@mkdir -p $(@D)
-	@$(CC) -std=gnu11 -D_GNU_SOURCE -I. -I$B -I$B/proto -MM -MP -MT $@ -MF $(@:.ok=.d) $<
-	@sh tests/lint/lint-c.sh $B $(LINT_DEPTH) $<
+	@sh tests/lint/lint-c.sh $B $(LINT_DEPTH) --extra-arg=-Wp,-dependency-file,$@.new,-MP,-MT,$@ $<
+	@sed 's| /.*/$<||' $@.new >$(@:.ok=.d)
 	@sh tests/lint/cppcheck.sh $B $<
 	@touch $@
 ifneq ($(filter c-stamps,$(MAKECMDGOALS)),)
