@@ -30,6 +30,7 @@ from collections.abc import Iterator
 B = os.path.relpath(os.environ.get("B", "build"))
 PROGRAMS = ("raftfs*", "*.so", "?san/raftfs-mount", "tests/bench/*", "tests/system/programs/*")
 PRODUCT = re.compile(r"(lib)?raftfs(?!-(clock)?sim)")
+BLOCK_BYTES = 65536  # a larger buffer costs page faults
 NO_SOURCES = (".git", ".mypy_cache", "__pycache__")
 # These differ between two runs in one place, and change no result.
 VOLATILE = {"JOBS", "MAKEFLAGS", "MAKELEVEL", "OLDPWD", "PATH", "PWD", "RESUME", "TERM", "_"}
@@ -136,8 +137,11 @@ def inputs_of(command: list[str]) -> tuple[set[str], set[str]]:
 
 def checksum(path: str) -> int:
     """It notices edits, not forgeries. Each job reads all programs, so SHA-256 is too slow."""
-    with open(path, "rb") as file:
-        return zlib.crc32(file.read())
+    crc = 0
+    with open(path, "rb", buffering=0) as file:
+        while block := file.read(BLOCK_BYTES):
+            crc = zlib.crc32(block, crc)
+    return crc
 
 
 def main() -> None:

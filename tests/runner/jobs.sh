@@ -30,10 +30,11 @@ verbose=
 mkdir -p "$logs" && results=$(mktemp -d "$logs/results.XXXXXX") || exit 2
 trap 'rm -rf "$results"' EXIT
 
-# A version manager's wrapper adds a tenth of a second to each start, and tests poll
-# with Python. Call the interpreter itself.
-python=$(python3 -c 'import sys; print(sys.executable)')
-[ "$python" -ef "$(command -v python3)" ] || PATH=${python%/*}:$PATH
+# Tests poll with Python. Debian's starts in half the time of a version manager's, or less.
+if [ -x /usr/bin/python3 ] && mkdir -p "$logs/bin"; then
+	[ -L "$logs/bin/python3" ] || ln -sf /usr/bin/python3 "$logs/bin"
+	PATH=$(realpath "$logs/bin"):$PATH
+fi
 
 # Background processes do not get the terminal's SIGINT: each shell tells its children.
 pass_signals_on() {

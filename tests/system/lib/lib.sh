@@ -382,12 +382,13 @@ entries() { # pattern
 	grep -cE "$1" "$W/entries"
 }
 
+# A long wait polls less often, and leaves the processors to what it waits for.
 wait_until() { # seconds command...
-	local end=$((SECONDS + $1 * SLACK))
+	local end=$((SECONDS + $1 * SLACK)) eager_until=$((SECONDS + 2))
 	shift
 	until "$@" >/dev/null 2>&1; do
 		[ $SECONDS -lt $end ] || return $TIMED_OUT
-		sleep 0.1
+		sleep "0.$((SECONDS <= eager_until ? 1 : 3))"
 	done
 }
 
