@@ -98,6 +98,14 @@ lint() {
 	build lint-objects "$B" lint-objects
 }
 
+# apt uses only one processor, so it runs beside the linters. MORE_DEPS names targets of make.
+install_packages() {
+	local target
+	for target in ${MORE_DEPS:-}; do
+		"${MAKE[@]}" "$target" || kill -TERM $$
+	done
+}
+
 # --- 2. deterministic tests, and builds
 
 # From 50 seeds on, the simulator also demands that each rule was exercised.
@@ -200,11 +208,12 @@ stage() { # name
 
 priority=()
 ! has lint || { stage linters && lane "$CORES" lint; }
+install_packages
 if [ "${PARTS[*]}" != lint ] && stage "builds and deterministic tests" && build build "$B" all unit; then
 	priority=("${IDLE[@]}")
 	! has quick || lane "$UNIT_JOBS" unit unit "$B" true
 	! has real || lane 2 packages
-	lane "$CORES" other_builds
+	lane $((CORES + 1)) other_builds
 	lane 1 simulations
 	stage "tests in real time"
 	lane "$JOBS" real_time

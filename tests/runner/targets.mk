@@ -32,8 +32,9 @@ run: deps-run
 	@B=$B ONCE='$(ONCE)' bash contrib/tour.sh
 
 # ALSO names more parts of tests/runner/check.sh, to run in one order with the quick tests.
-check: deps $(if $(ALSO),deps-system) $(if $(filter real soak,$(ALSO)),deps-real)
-	@B=$B SEEDS='$(SEEDS)' bash tests/runner/check.sh quick $(ALSO)
+more_deps = $(if $(ALSO),deps-system) $(if $(filter real soak,$(ALSO)),deps-real)
+check: deps $(if $(ALSO),deps-lint)
+	@B=$B SEEDS='$(SEEDS)' MORE_DEPS='$(more_deps)' bash tests/runner/check.sh quick $(ALSO)
 
 CHECK_PARTS := check-long check-builds check-real check-deep
 .PHONY: $(CHECK_PARTS) check-release deps-real
