@@ -140,16 +140,21 @@ TEST_SRC  := $(filter-out $(GRPC_OFF),$(filter %_test.c,$(call tree,tests/unit/*
 TEST_BIN  := $(TEST_SRC:%.c=$B/%)
 TEST_LIBS := $(DAEMONS:%=$B/%-shell.a) $(DAEMONS:%=$B/%-core.a) $B/objectd-shell.a \
 	$B/client-cli.a $B/client-tree.a $B/health.a $B/client-mount.a $B/client-lib.a $(BASE_LIBS)
+# There are hundreds of these programs, and gold links one in a third of the time. It applies
+# --wrap to shared libraries too, and would then miss their symbols.
+GOLD := -fuse-ld=gold -Wl,--allow-shlib-undefined
+TEST_LDFLAGS := $(shell $(CC) $(GOLD) -Wl,--version >/dev/null 2>&1 && echo $(GOLD))
 helpers_of = $(if $(filter tests/unit/%,$(1)),$B/tests/unit/$(word 3,$(subst /, ,$(1)))/helpers.a)
 $(foreach p,$(wildcard tests/unit/*),$(eval \
 	$B/$(p)/helpers.a: $(filter-out %_test.o,$(call objs,$(p)))))
 $(TEST_BIN): $B/%: $B/%.o $$(call helpers_of,$$*) $(TEST_LIBS)
-	$(call say,LINK)$(CC) $(ALL_LDFLAGS) -o $@ $< -Wl,--start-group \
+	$(call say,LINK)$(CC) $(ALL_LDFLAGS) $(TEST_LDFLAGS) -o $@ $< -Wl,--start-group \
 		$(filter %.a,$^) -Wl,--end-group -lcmocka -lfuse3 -larchive $(LIBS)
 
 # To optimize a test takes longer than to run it, except for a few models.
 TEST_MODELS := $B/tests/unit/storaged/core/record/% $B/tests/unit/timesyncd/core/%
-$(filter-out $(TEST_MODELS),$(TEST_BIN:=.o)): private ALL_CFLAGS += $(if $(SAN),,-O0 -U_FORTIFY_SOURCE)
+$(filter-out $(TEST_MODELS),$(TEST_BIN:=.o)): private ALL_CFLAGS += $(if $(SAN),,-O0)
+$B/tests/%.o: private ALL_CFLAGS += -U_FORTIFY_SOURCE
 
 # It sees which options each command accepts.
 $B/tests/unit/client/cli/usage_test: LIBS += -Wl,--wrap=getopt_long
@@ -182,7 +187,7 @@ LOAD_BIN := $(patsubst %.c,$B/%,$(filter-out $(GRPC_OFF),\
 	$(wildcard tests/bench/*.c tests/system/programs/*.c)))
 all: $(LOAD_BIN)
 $(LOAD_BIN): $B/%: $B/%.o $(TEST_LIBS)
-	$(call say,LINK)$(CC) $(ALL_LDFLAGS) -o $@ $< -Wl,--start-group \
+	$(call say,LINK)$(CC) $(ALL_LDFLAGS) $(TEST_LDFLAGS) -o $@ $< -Wl,--start-group \
 		$(filter %.a,$^) -Wl,--end-group -lfuse3 -larchive $(LIBS)
 
 # The one load program that has parts.

@@ -179,13 +179,16 @@ dist:
 	$(LIST_SOURCES) | tar --null -T - --owner=0 --group=0 --sort=name \
 		--transform='s|^|$(DIST)/|' -cJf $B/$(DIST).tar.xz
 
+# Tests pass objects of these sources in the directory COMPILED.
 package: dist
 	@sh tests/runner/deps.sh $(BUILD_DEPS) $(BPF_DEPS) $(PACKAGE_DEPS)
 	rm -rf $B/package
 	mkdir -p $B/package
 	cp $B/$(DIST).tar.xz $B/package/raftfs_$(VERSION).orig.tar.xz
 	tar -C $B/package -xf $B/$(DIST).tar.xz
-	cd $B/package/$(DIST) && env -u CC -u MAKEFLAGS -u MAKELEVEL dpkg-buildpackage -us -uc -b -j2
+	$(if $(COMPILED),cp -a $(COMPILED) $B/package/$(DIST)/debian/build)
+	cd $B/package/$(DIST) && env -u CC -u MAKEFLAGS -u MAKELEVEL dpkg-buildpackage -us -uc -b -j2 \
+		$(if $(COMPILED),--no-pre-clean --check-builddeps)
 	@ls $B/package/*.deb
 
 # The container image, in the format of `docker save`, with the programs of this build.

@@ -25,6 +25,13 @@ must() { # what, command...
 	exit 1
 }
 
+copy_objects() { # directory: it gets the product's, from $B
+	local dir
+	for dir in */; do
+		[ "$dir" = tests/ ] || [ ! -d "$B/$dir" ] || cp -a "$B/$dir" "$1"
+	done
+}
+
 init_pid() { tr -d ' ' <"/proc/${nspawn_pid[$1]}/task/${nspawn_pid[$1]}/children"; } # N
 
 on() ( # N commands

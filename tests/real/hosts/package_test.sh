@@ -6,9 +6,11 @@
 . tests/real/hosts/roots.sh
 
 rm -rf "$W" "$HOSTS"/{new,old,fresh}
-mkdir -p "$W" "$HOSTS/new"
+mkdir -p "$W/objects" "$HOSTS/new"
 must "a bare Debian $RELEASE" make_bare_root
-must "make package" env -u MAKEFLAGS DEB_CFLAGS_APPEND=-g0 DEB_BUILD_OPTIONS=noautodbgsym \
-	nice -n 5 make B="$W" package
+# Objects that have the hardening of a package only need linking.
+[[ ${CFLAGS:-} != *-D_FORTIFY_SOURCE* ]] || copy_objects "$W/objects"
+must "make package" env -u MAKEFLAGS XZ_OPT=-0 DEB_CFLAGS_APPEND=-g0 DEB_BUILD_OPTIONS=noautodbgsym \
+	nice -n 5 make B="$W" COMPILED="$W/objects" package
 must "the packages are there" cp "$W"/package/*.deb "$HOSTS/new"
 must "apt finds what they need" fill_cache "$HOSTS/fresh"

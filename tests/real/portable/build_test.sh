@@ -10,9 +10,5 @@ rm -rf "$W" "$OBJECTS"
 mkdir -p "$W" "$OBJECTS"
 must "a bare Debian $RELEASE" make_bare_root
 # On Debian 12 the objects of $B were compiled with the same headers, so they only need linking.
-if grep -q '^12' /etc/debian_version; then
-	for dir in */; do
-		[ "$dir" = tests/ ] || [ ! -d "$B/$dir" ] || cp -a "$B/$dir" "$OBJECTS"
-	done
-fi
+! grep -q '^12' /etc/debian_version || copy_objects "$OBJECTS"
 must "make portable" env -u MAKEFLAGS make B="$HOSTS" portable ARCHES="$(uname -m)" FORMS=tar
