@@ -17,7 +17,8 @@ run_where_reachable tests/runner/check.sh "$@"
 # shellcheck source=tests/runner/jobs.sh
 . tests/runner/jobs.sh
 RESUME=$B/passed
-unset OUTER_INPUTS
+more_deps=${MORE_DEPS:-}
+unset OUTER_INPUTS MORE_DEPS
 SEEDS=${SEEDS:-200}
 PARTS=("${@:-quick}")
 for part in "${PARTS[@]}"; do
@@ -101,7 +102,7 @@ lint() {
 # apt uses only one processor, so it runs beside the linters. MORE_DEPS names targets of make.
 install_packages() {
 	local target
-	for target in ${MORE_DEPS:-}; do
+	for target in $more_deps; do
 		"${MAKE[@]}" "$target" || kill -TERM $$
 	done
 }
