@@ -112,9 +112,16 @@ ok "damage on the node of the mount reaches no reader" $?
 
 # A disk no larger than the reserve stays full, whatever its node deletes.
 resize() { mount -o "remount,size=$1" "$W/n2/data" && mount -o "remount,size=$1" "$W/n3/data"; }
+export DISK_A=$W/n2/data DISK_B=$W/n3/data SMALL=size=800m LARGE=size=8g
 promises=full
-! in_mode commit || promises=full-fast
-DISK_A=$W/n2/data DISK_B=$W/n3/data SMALL=size=800m check written without-room $promises
+if in_mode commit; then
+	promises=full-fast
+	# After a large file, a mount sends the next one as stores.
+	mount_tree "$W/n1/run/files.sock" "$W/storing" && mkdir "$W/storing/top" && cp "$W/zeros" "$W/storing/top"
+	here=$W/storing/top there=$W/m2/top check written stores-without-room $promises
+	resize 8g && wait_until 60 for_each has_room 2 3 && umount "$W/storing"
+fi
+check written without-room $promises
 says_full() { status_of "$1" | grep -qE '"disk_full": *true'; }
 wait_until 60 says_full 2 && wait_until 60 says_full 3
 ok "two of three disks are full" $?

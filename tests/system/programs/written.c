@@ -319,15 +319,15 @@ static bool syncs(int fd, int expected)
 	return fsync(fd) == (expected ? -1 : 0) && errno == expected;
 }
 
-/* Remounts the disks $DISK_A and $DISK_B with $SMALL. A command could not do
- * that: its exec would close the descriptors, and so send their data. */
-static bool shrink_disks(void)
+/* Remounts the disks $DISK_A and $DISK_B with $SMALL or $LARGE. A command could
+ * not do that: its exec would close the descriptors, and so send their data. */
+static bool resize_disks(const char *size_name)
 {
 	const char *a = getenv("DISK_A"), *b = getenv("DISK_B");
-	const char *small = getenv("SMALL");
+	const char *size = getenv(size_name);
 
-	return a && b && mount(NULL, a, NULL, MS_REMOUNT, small) == 0 &&
-	       mount(NULL, b, NULL, MS_REMOUNT, small) == 0 &&
+	return a && b && mount(NULL, a, NULL, MS_REMOUNT, size) == 0 &&
+	       mount(NULL, b, NULL, MS_REMOUNT, size) == 0 &&
 	       usleep(10000) == 0;
 }
 
@@ -342,7 +342,7 @@ static bool each_is_told(const char *there)
 	(void)there;
 	memset(block, 'n', sizeof(block));
 	if (pwrite(one, block, sizeof(block), 0) != sizeof(block) ||
-	    !shrink_disks())
+	    !resize_disks("SMALL"))
 		return false;
 	if (fork() == 0)
 		_exit(0);
@@ -363,7 +363,7 @@ static bool next_write_fails_itself(const char *there)
 
 	(void)there;
 	memset(block, 'n', sizeof(block));
-	if (!shrink_disks())
+	if (!resize_disks("SMALL"))
 		return false;
 	for (int i = 0; i < 100; i++) {
 		snprintf(name, sizeof(name), "f%d", i);
@@ -378,19 +378,29 @@ static bool next_write_fails_itself(const char *there)
 	return false;
 }
 
-/* Data that write(2) has accepted is lost only together with the mount. */
+/* The nodes refuse a store for a while. Leaves the disks full. */
+static bool arrives_with_room(int folder, const char *there, off_t size)
+{
+	return sleep(2) == 0 && resize_disks("LARGE") && fsync(folder) == 0 &&
+	       size_at(there, "f") == size && resize_disks("SMALL");
+}
+
+/* Data that write(2) has accepted is lost only together with the mount.
+ * close(2) waits for the write cache, but not for a store (H18). */
 static bool loss_stops_mount(const char *there)
 {
 	static char block[600000];
+	const int folder = at(".", ".", O_RDONLY);
 	const int fd = at(".", "f", O_WRONLY | O_CREAT);
 
-	(void)there;
 	memset(block, 'n', sizeof(block));
-	if (!shrink_disks())
+	if (!resize_disks("SMALL"))
 		return false;
 	if (write(fd, block, sizeof(block)) == -1)
 		return errno == ENOSPC && close(fd) == 0;
-	return close(fd) == -1 && mkdir("new", 0700) == -1 && errno == EIO &&
+	if (close(fd) == 0)
+		return arrives_with_room(folder, there, sizeof(block));
+	return mkdir("new", 0700) == -1 && errno == EIO &&
 	       at(".", "f", O_RDONLY) == -1 && errno == EIO;
 }
 
@@ -431,7 +441,8 @@ static const struct promise promises_when_full[] = {
 };
 
 static const struct promise promises_when_full_and_fast[] = {
-	{"write itself fails, or the mount stops", loss_stops_mount},
+	{"write itself fails, its data waits for room, or the mount stops",
+	 loss_stops_mount},
 };
 
 #define COUNT(list) (sizeof(list) / sizeof((list)[0]))
