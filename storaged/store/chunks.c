@@ -64,7 +64,7 @@ static void path_file(uint64_t id, char path[PATH_BYTES])
 
 static void empty_dir(int dir_fd)
 {
-	DIR *dir = fdopendir(dup(dir_fd));
+	DIR *dir = disk_list(dir_fd);
 	struct dirent *entry;
 
 	while (dir && (entry = readdir(dir)))

@@ -98,7 +98,9 @@ bool lmdbkv_is_damaged(const struct lmdbkv *env);
 struct lmdbkv_pin {
 	struct lmdbkv *env;
 	struct MDB_txn *txn;
-	int fd; /* the environment's */
+	/* The environment's. Never move its offset: a commit seeks, and then
+	 * writes. */
+	int fd;
 	struct lmdbscan_version version;
 };
 RFS_MUST_USE enum rfs_err lmdbkv_pin(struct lmdbkv *env,

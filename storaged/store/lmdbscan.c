@@ -9,6 +9,7 @@
 #include <lmdb.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "common/os/log.h"
@@ -500,12 +501,13 @@ enum rfs_err lmdbscan_check(int fd, const struct lmdbscan_version *version,
 	struct scan scan = {
 		.fd = fd, .version = version, .go_on = go_on, .ctx = ctx
 	};
-	off_t end = lseek(fd, 0, SEEK_END);
+	struct stat st;
 	enum rfs_err err = RFS_ERR_NOMEM;
 
 	/* LMDB does not write pages that their own transaction has freed, so the
 	 * last ones may lie behind the end. Each takes 8 bytes in the free tree. */
-	if (end < 0 || version->last_page > (uint64_t)end / 8) {
+	if (fstat(fd, &st) != 0 ||
+	    version->last_page > (uint64_t)st.st_size / 8) {
 		log_error("state: the file is too short for its %" PRIu64
 			  " pages",
 			  version->last_page + 1);

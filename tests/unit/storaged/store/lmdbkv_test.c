@@ -232,6 +232,23 @@ static enum rfs_err copy_now(struct lmdbkv *env, const char *path)
 	return err;
 }
 
+static void users_of_a_pin_leave_the_file_offset_to_lmdb(void **state)
+{
+	struct fixture *f = *state;
+	struct lmdbkv_pin pin;
+	char path[160];
+
+	put_one(f, "k", "v");
+	snprintf(path, sizeof(path), "%s/copy", f->dir);
+	assert_int_equal(lmdbkv_pin(f->env, &pin), RFS_ERR_OK);
+	assert_int_equal(lseek(pin.fd, 123, SEEK_SET), 123);
+	assert_int_equal(lmdbscan_check(pin.fd, &pin.version, NULL, NULL, NULL),
+			 RFS_ERR_OK);
+	assert_int_equal(lmdbkv_copy(&pin, path, NULL), RFS_ERR_OK);
+	assert_int_equal(lseek(pin.fd, 0, SEEK_CUR), 123);
+	lmdbkv_unpin(&pin);
+}
+
 static void a_copy_is_a_state_of_its_own(void **state)
 {
 	struct fixture *f = *state;
@@ -369,6 +386,7 @@ int main(void)
 		ENV_TEST(keys_of_one_byte_are_found_in_their_order),
 		ENV_TEST(deleting_what_is_not_there_is_remembered_as_corrupt),
 		ENV_TEST(what_was_committed_is_there_after_reopening),
+		ENV_TEST(users_of_a_pin_leave_the_file_offset_to_lmdb),
 		ENV_TEST(a_copy_is_a_state_of_its_own),
 		ENV_TEST(a_copy_is_hardly_larger_than_its_records),
 		ENV_TEST(the_map_grows_before_it_is_full),
