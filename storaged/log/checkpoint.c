@@ -82,6 +82,14 @@ static void release_chunks(struct checkpoint *cp)
 		cp->ctx, MIN(cp->released_index, checkpoint_newest(cp)->index));
 }
 
+static void stop_if_damaged(struct checkpoint *cp, enum rfs_err err)
+{
+	if (err != RFS_ERR_CORRUPT)
+		return;
+	cp->has_stopped = true;
+	runtime_fail(cp->deps.rt, err);
+}
+
 /* --- a base --- */
 
 static void base_failed(struct checkpoint *cp, enum rfs_err err)
@@ -99,10 +107,7 @@ static void base_failed(struct checkpoint *cp, enum rfs_err err)
 		now_ns +
 		MAX(NS_PER_SEC, RETRY_TIMES * (now_ns - cp->copy.began_raw_ns));
 	/* The copy is damaged because the state is. */
-	if (err == RFS_ERR_CORRUPT) {
-		cp->has_stopped = true;
-		runtime_fail(cp->deps.rt, err);
-	}
+	stop_if_damaged(cp, err);
 }
 
 static void end_base(struct checkpoint *cp, enum rfs_err err)
@@ -267,6 +272,7 @@ static void begin_sync(struct checkpoint *cp, bool has_changes,
 static void make_plan(struct checkpoint *cp)
 {
 	deltas_sync_begin(cp->deltas, state_env(cp->deps.state), &cp->plan);
+	stop_if_damaged(cp, cp->plan.err);
 	cp->has_plan = cp->plan.note.mark.index > checkpoint_newest(cp)->index;
 }
 

@@ -80,6 +80,38 @@ static void stand_on_base(struct deltas *deltas)
 	deltas->note.meta_bytes = 0;
 }
 
+static bool has_other_meta(const struct changefile_note *note)
+{
+	struct meta meta;
+
+	return meta_decode((struct bytes){note->meta, note->meta_bytes},
+			   &meta) == RFS_ERR_OK &&
+	       meta.applied_index != note->mark.index;
+}
+
+/* CORRUPT: the state is damaged, or a lost write has left an old record. */
+static enum rfs_err copy_meta(struct lmdbkv *env, struct changefile_note *note)
+{
+	struct bytes image;
+	struct kv kv;
+	enum rfs_err err = lmdbkv_begin_read(env, &kv);
+
+	if (err != RFS_ERR_OK)
+		return err;
+	err = meta_image(&kv, &image);
+	if (err == RFS_ERR_OK) {
+		CHECK(image.bytes <= sizeof(note->meta));
+		memcpy(note->meta, image.data, image.bytes);
+		note->meta_bytes = (uint32_t)image.bytes;
+	}
+	lmdbkv_end_read(env, &kv);
+	if (err != RFS_ERR_OK || !has_other_meta(note))
+		return err;
+	log_error("checkpoint: the state is not at entry %" PRIu64,
+		  note->mark.index);
+	return RFS_ERR_CORRUPT;
+}
+
 static enum rfs_err take_note(struct deltas *deltas,
 			      const struct changefile_note *note)
 {
@@ -142,8 +174,9 @@ void deltas_keep_room(struct deltas *deltas, uint64_t bytes)
 
 /* --- opening --- */
 
-/* An earlier process may have died before its note was synced. */
-static enum rfs_err load_checkpoint(struct deltas *deltas)
+/* An earlier process may have died before its note was synced. An earlier
+ * release may have noted an old meta record; the frames have the right one. */
+static enum rfs_err load_checkpoint(struct deltas *deltas, struct lmdbkv *env)
 {
 	enum rfs_err err = snapshots_newest(deltas->snapshots, &deltas->base);
 	struct changefile_note note;
@@ -156,6 +189,8 @@ static enum rfs_err load_checkpoint(struct deltas *deltas)
 				   &deltas->copy);
 	if (err == RFS_ERR_NOENT)
 		return RFS_ERR_OK;
+	if (err == RFS_ERR_OK && has_other_meta(&note))
+		err = copy_meta(env, &note);
 	if (err == RFS_ERR_OK)
 		err = changefile_open(deltas->dir_fd, note.mark.file, 0, &fd);
 	if (err == RFS_ERR_OK)
@@ -244,7 +279,7 @@ enum rfs_err deltas_follow(struct deltas *deltas, struct lmdbkv *env)
 	deltas->has_gap = false;
 	deltas->is_in_doubt = true;
 	if (err == RFS_ERR_OK)
-		err = load_checkpoint(deltas);
+		err = load_checkpoint(deltas, env);
 	if (err != RFS_ERR_OK) {
 		log_error("checkpoint: cannot open it: %s", rfs_err_text(err));
 		return err;
@@ -296,24 +331,6 @@ enum rfs_err deltas_split(struct deltas *deltas)
 	return RFS_ERR_OK;
 }
 
-static enum rfs_err copy_meta(struct lmdbkv *env, struct changefile_note *note)
-{
-	struct bytes image;
-	struct kv kv;
-	enum rfs_err err = lmdbkv_begin_read(env, &kv);
-
-	if (err != RFS_ERR_OK)
-		return err;
-	err = meta_image(&kv, &image);
-	if (err == RFS_ERR_OK) {
-		CHECK(image.bytes <= sizeof(note->meta));
-		memcpy(note->meta, image.data, image.bytes);
-		note->meta_bytes = (uint32_t)image.bytes;
-	}
-	lmdbkv_end_read(env, &kv);
-	return err;
-}
-
 void deltas_sync_begin(struct deltas *deltas, struct lmdbkv *env,
 		       struct deltas_sync *sync)
 {
@@ -328,8 +345,9 @@ void deltas_sync_begin(struct deltas *deltas, struct lmdbkv *env,
 		.note.mark = deltas->tail,
 		.copy = deltas->copy,
 	};
-	sync->err = copy_meta(env, &sync->note) == RFS_ERR_OK ? RFS_ERR_BUSY
-							      : RFS_ERR_IO;
+	const enum rfs_err err = copy_meta(env, &sync->note);
+
+	sync->err = err ? err : RFS_ERR_BUSY;
 }
 
 /* The last frame of a file also syncs it: a walk may pass several files. */
@@ -367,7 +385,7 @@ static enum rfs_err sync_frames(const struct deltas_sync *sync)
 
 void deltas_sync_run(struct deltas_sync *sync)
 {
-	if (sync->note.meta_bytes == 0)
+	if (sync->err != RFS_ERR_BUSY)
 		return;
 	sync->err = sync_frames(sync);
 	if (sync->err == RFS_ERR_OK)

@@ -16,6 +16,7 @@ MUTANTS = {
     'deltas-frame-is-not-verified': (FILE, 'crc != frame_crc(head, frame->records)', 'crc == 0'),
     'deltas-delete-is-not-recorded': ('storaged/store/lmdbkv.c', 'changeset_delete(t->env->changed, key)', '(void)0'),
     'deltas-difference-keeps-records': ('storaged/store/migrate.c', 'changeset_delete(set, base->key)', '(void)0'),
+    'deltas-old-meta-is-noted': (DELTAS, '|| !has_other_meta(note)', '|| true'),
     'deltas-reader-lacks-chunks': (CHECKPOINT, 'MAX(index, cp->released_index)', 'index'),
     'd18-one-answer-is-enough': ('storaged/data/chunk_poll.c', 'members_decide(poll->members, set)', 'set != 0'),
     'd18-later-chunk-is-freed': (
@@ -27,6 +28,7 @@ ASKED.update({
     'deltas-frame-is-not-verified': 'storaged/store/deltas_test',
     'deltas-delete-is-not-recorded': 'storaged/store/deltas_test',
     'deltas-difference-keeps-records': 'storaged/store/deltas_test',
+    'deltas-old-meta-is-noted': 'storaged/store/deltas_test',
     'deltas-reader-lacks-chunks': 'storaged/log/checkpoint_test',
     'd18-one-answer-is-enough': 'storaged/data/chunk_poll_test',
     'd18-later-chunk-is-freed': 'storaged/data/chunk_poll_test',

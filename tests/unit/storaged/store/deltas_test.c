@@ -171,6 +171,44 @@ static void one_copy_of_the_note_is_enough(void **state)
 	}
 }
 
+/* The base stands in for a state whose last commit was lost. */
+static void a_state_that_lost_a_write_gets_no_note(void **state)
+{
+	struct statedir *d = *state;
+	struct deltas *deltas = state_deltas(d->state);
+	struct snapshot_meta base;
+	struct deltas_sync sync;
+	struct lmdbkv *old = NULL;
+
+	statedir_base(d, &base);
+	statedir_mkdir(d, "lost");
+	assert_int_equal(snapshots_open_checked(d->snapshots, &base, &old),
+			 RFS_ERR_OK);
+	deltas_sync_begin(deltas, old, &sync);
+	lmdbkv_close(old);
+	assert_int_equal(sync.err, RFS_ERR_CORRUPT);
+	deltas_sync_run(&sync);
+	rebuild(d);
+	assert_int_equal(state_applied(d->state), base.index);
+}
+
+static void a_note_with_an_old_meta_record_is_repaired(void **state)
+{
+	struct statedir *d = *state;
+	struct deltas_sync sync;
+
+	deltas_sync_begin(state_deltas(d->state), state_env(d->state), &sync);
+	statedir_mkdir(d, "newer");
+	sync.note.mark = *tail(d);
+	deltas_sync_run(&sync);
+	assert_int_equal(sync.err, RFS_ERR_OK);
+	rebuild(d);
+	assert_true(statedir_has(d, "newer"));
+	statedir_mkdir(d, "later");
+	restart(d);
+	assert_comes_back(d);
+}
+
 static void each_byte_of_a_frame_is_verified(void **state)
 {
 	struct statedir *d = *state;
@@ -232,6 +270,8 @@ int main(void)
 		TEST(a_change_costs_the_same_in_a_larger_tree),
 		TEST(a_state_of_an_earlier_release_needs_no_new_base),
 		TEST(one_copy_of_the_note_is_enough),
+		TEST(a_state_that_lost_a_write_gets_no_note),
+		TEST(a_note_with_an_old_meta_record_is_repaired),
 		TEST(each_byte_of_a_frame_is_verified),
 		TEST(unreadable_changes_stay_for_the_next_start),
 		TEST(a_base_closes_a_gap),
