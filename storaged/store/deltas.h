@@ -55,8 +55,8 @@ struct deltas_sync {
 	struct changefile_mark from;
 	struct changefile_note note;
 	unsigned int copy;
-	enum rfs_err
-		err; /* after begin: BUSY, or CORRUPT for a damaged state */
+	/* After begin: BUSY, or CORRUPT for a damaged state. */
+	enum rfs_err err;
 };
 
 /* Later frames go into a new file, so that a base of the committed state can
