@@ -42,9 +42,11 @@ mkdir "$W/backups" && mount -t tmpfs disk "$W/backups" && mounts+=("$W/backups")
 ok "and makes a scheduled backup" $?
 earlier_version=$("$earlier/build/raftfs" --version)
 number=${earlier_version##* }
+# Releases with a cluster version refuse that node themselves.
+aged_is_up() { [[ $(old_rfs 2 status) = *'n3 runs a release before'* ]] || lists 3; }
 mkdir "$W/aged" && cp "$earlier"/build/raftfs-* "$W/aged" &&
 	LC_ALL=C sed -i "s/${number//./[.]}/0.15.0/g" "$W/aged/raftfs-raftd" &&
-	stop 1 3 && programs[3]=$W/aged && start 3 && wait_until 30 lists 3 && refuses_start 1
+	stop 1 3 && programs[3]=$W/aged && start 3 && wait_until 30 aged_is_up && refuses_start 1
 ok "this release does not start beside a node that calls itself 0.15.0" $?
 stop 3
 programs[3]=$earlier/build
@@ -92,7 +94,8 @@ if [ "$EARLIER" = "$OLDEST_PEER" ]; then
 	wait_until 30 says 'waits for n3 (needs release' && says 'cluster version 26'
 	ok "the cluster has the version of its oldest member" $?
 else
-	wait_until 30 says 'cluster version 27'
+	common=$(sed -n 's/^#define COMMAND_VERSION \([0-9]*\)u/\1/p' "$earlier/storaged/core/command.h")
+	wait_until 30 says "cluster version ${common:?}"
 	ok "the cluster has the version of both releases" $?
 fi
 for_each goes_on "${kinds[@]}" && use 2 "$earlier/build"
