@@ -42,7 +42,7 @@ mkdir "$W/backups" && mount -t tmpfs disk "$W/backups" && mounts+=("$W/backups")
 ok "and makes a scheduled backup" $?
 earlier_version=$("$earlier/build/raftfs" --version)
 number=${earlier_version##* }
-# Releases with a cluster version refuse that node themselves.
+# n3 will call itself 0.15.0. Beside a release with a cluster version, it is refused and never serves.
 aged_is_up() { [[ $(old_rfs 2 status) = *'n3 runs a release before'* ]] || lists 3; }
 mkdir "$W/aged" && cp "$earlier"/build/raftfs-* "$W/aged" &&
 	LC_ALL=C sed -i "s/${number//./[.]}/0.15.0/g" "$W/aged/raftfs-raftd" &&
