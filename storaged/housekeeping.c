@@ -258,7 +258,6 @@ static void expire_grants(struct housekeeping *housekeeping, bool leads)
 	struct query_state state;
 	struct kv kv;
 
-	chunk_ids_tick(deps->chunk_ids);
 	if (!housekeeping->caught_up || housekeeping->expiring_grants > 0 ||
 	    state_begin_read(deps->state, &kv) != RFS_ERR_OK)
 		return;
@@ -446,6 +445,7 @@ static void on_second(struct ev_loop *loop, struct ev_timer *timer, int events)
 		expire_sessions(housekeeping);
 	if (leads)
 		take_trash_out(housekeeping);
+	chunk_ids_tick(deps->chunk_ids);
 	if (++housekeeping->ticks % GRANTS_EVERY == 0)
 		expire_grants(housekeeping, leads);
 	/* The heap would keep what a burst has used, and the next adds to it.

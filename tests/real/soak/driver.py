@@ -22,6 +22,7 @@ from volume import Volume
 FAULT_GAP_S = (1, 9)
 SICKNESS_GAP_S = (5, 20)
 SNAPSHOT_GAP_S = 7
+LEFTOVERS_S = 180  # a witness keeps the chunks of broken uploads so long (STORAGE.md, "Roles")
 SNAPSHOTS_KEPT = 3
 RISKIEST_KIND = "remote-lease-commit"  # it accepts changes while its link is down
 
@@ -128,7 +129,7 @@ class Driver:
     def verify_roles(self) -> None:
         """The witness must have no file data. Each data node then reads all files while the other one is down."""
         lab, sums = self.lab, []
-        self.timeline.wait("the witness to drop all file data", lab.nodes[-1].has_no_data)
+        self.timeline.wait("the witness to drop all file data", lab.nodes[-1].has_no_data, limit_s=LEFTOVERS_S)
         for node, other in itertools.permutations(lab.data_nodes):
             with other.dead.held():
                 host = Host(lab, f"alone-{node.name}", node, "ro,noatime", None)

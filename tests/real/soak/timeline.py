@@ -100,11 +100,11 @@ class Timeline:
         self.hang_reports.append(f"at {self.now_s():.1f} s, with a load of {load}: {text}\n{self.describe()}")
         return error
 
-    def wait(self, what: str, done: Callable[[], object], volume: str | None = None) -> None:
+    def wait(self, what: str, done: Callable[[], object], volume: str | None = None, limit_s: int = HANG_S) -> None:
         start_s = self.now_s()
         while not done():
-            if self.calm_s(start_s, volume) > HANG_S:
-                raise self.hang(f"hang: waited {HANG_S} s without a fault for {what}")
+            if self.calm_s(start_s, volume) > limit_s:
+                raise self.hang(f"hang: waited {limit_s} s without a fault for {what}")
             time.sleep(0.2)
 
     def finish(self, command: Command, volume: str | None = None) -> bool:
