@@ -336,9 +336,10 @@ static void write_chunk(struct job *job)
 				   .replaces = true};
 	job->put.done = on_stored;
 	if (!(job->chunk & MACHINE_CHUNK_INLINE)) {
-		putqueue_add(deps->putqueue, &job->put);
 		if (deps->rt->config->chunk_dir[0] != '\0')
 			set_turn(job, 0.);
+		/* During a stop, this ends the job at once. */
+		putqueue_add(deps->putqueue, &job->put);
 		return;
 	}
 	job->put.chunk.err =

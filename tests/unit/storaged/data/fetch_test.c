@@ -98,6 +98,17 @@ static void a_small_write_goes_by_way_of_the_raftds(void **state)
 	assert_int_not_equal(trio_find(trio, 1, "g"), 0);
 }
 
+/* As during a stop, the write ends inside the call that begins it. */
+static void a_chunk_is_kept_after_the_workers_have_ended(void **state)
+{
+	struct fixture *f = *state;
+	struct storaged *s = &f->trio->nodes[2].s;
+
+	strcpy(s->config.chunk_dir, "/bulk");
+	work_pool_drain(s->pool);
+	data_comes_by_way_of_the_raftds(state);
+}
+
 static struct {
 	uint32_t count;
 	uint32_t missing;
@@ -147,6 +158,9 @@ int main(void)
 		cmocka_unit_test_setup_teardown(
 			who_does_not_answer_is_named_and_no_damage_is_reported,
 			begin, end),
+		cmocka_unit_test_setup_teardown(
+			a_chunk_is_kept_after_the_workers_have_ended, begin,
+			end),
 		cmocka_unit_test(few_of_many_chunks_are_asked_for_at_a_time),
 	};
 
