@@ -30,6 +30,7 @@ struct sweep {
 	struct sweep_deps deps;
 	struct ev_timer turn; /* active: a sweep is under way */
 	bool is_caught_up;
+	bool was_out; /* the disk for chunks, at the last tick */
 	bool is_owed; /* there may be garbage, since: */
 	int64_t owed_raw_ns;
 	int64_t began_raw_ns;
@@ -83,7 +84,8 @@ static void end_sweep(struct sweep *sweep)
 	if (sweep->found_count > 0)
 		log_info("sweep: found %" PRIu64 " chunks that no file uses",
 			 sweep->found_count);
-	packs_note(sweep->deps.packs)->swept_wall_ns = clock_wall_ns();
+	if (!sweep->was_out)
+		packs_note(sweep->deps.packs)->swept_wall_ns = clock_wall_ns();
 	sweep->rested_raw_ns =
 		clock_raw_ns() +
 		MIN(clock_raw_ns() - sweep->began_raw_ns, WAIT_NS);
@@ -258,8 +260,10 @@ void sweep_tick(struct sweep *sweep)
 	note_file_bytes(deps);
 	packs_usage(deps->packs, &packs);
 	if (chunk_gc_take_overflow(deps->chunk_gc) ||
-	    packs.bad_indexes > sweep->bad_indexes)
+	    packs.bad_indexes > sweep->bad_indexes ||
+	    (sweep->was_out && !chunks_are_out(deps->chunks)))
 		owe(sweep);
+	sweep->was_out = chunks_are_out(deps->chunks);
 	sweep->bad_indexes = packs.bad_indexes;
 	chunk_poll_tick(deps->poll, *deps->disk_full);
 	if (ev_is_active(&sweep->turn) || !is_due(sweep, &packs))

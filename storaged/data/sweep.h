@@ -1,6 +1,8 @@
 /* Finds chunks on this disk that the state does not know, for chunk_gc.h.
  *
- * A stop, a restored base and a full list of freed chunks leave such garbage.
+ * A stop, a restored base, a full list of freed chunks and a disk that hangs
+ * leave such garbage.
+ *
  * A sweep looks at all chunks, so it begins at once only if that pays: the disk
  * is full, has few chunks, or has 1/32 more than the state names. Otherwise it
  * waits for an hour, and until the last sweep is a week old. It has the ids of
