@@ -152,7 +152,8 @@ is_concurrent() { nm "$1" | grep -qwE 'pthread_create|timer_create'; } # program
 other_builds() {
 	if has builds; then
 		build build-asan "${ASAN[@]}" unit "$B"/asan/raftfs-{sim,mount} &&
-			unit unit-asan "$B/asan" true && compute tally sim-asan "$B/asan/raftfs-sim" --seeds 12
+			unit unit-asan "$B/asan" true && compute tally sim-asan "$B/asan/raftfs-sim" --seeds 12 &&
+			compute tally sim-roles-asan "$B/asan/raftfs-sim" --roles --seeds 14 --minutes 2
 		build build-tsan-mount "${TSAN[@]}" "$B/tsan/raftfs-mount"
 	fi
 	if has long; then

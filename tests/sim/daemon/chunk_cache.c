@@ -94,7 +94,7 @@ bool has_chunk(struct chunks *chunks, uint64_t id)
 {
 	struct cached *cached = table_find(own_ids(), id);
 
-	return cached && is_here(cached, chunks);
+	return cached && !chunks_are_out(chunks) && is_here(cached, chunks);
 }
 
 void chunk_cache_plant(struct chunk_cache *cache, struct chunks *chunks,

@@ -177,6 +177,7 @@ static struct storaged *new_storaged(struct node *node, struct task *task)
 	snprintf(s->config.self, sizeof(s->config.self), "n%u", node->id);
 	snprintf(s->config.data_dir, sizeof(s->config.data_dir), "%s",
 		 daemon_of(node)->volume.path);
+	second_disk_configure(node, &s->config);
 	s->loop = task->loop;
 	s->cons = &node->shared_cons;
 	s->clock = &node->shared_clock;
@@ -198,6 +199,8 @@ static void start_storaged(struct node *node)
 	daemon->volume.full_until_ns = 0;
 	if (loop_open(daemon->storaged) != RFS_ERR_OK)
 		on_exit_of(task);
+	daemon->second_disk.is_open =
+		daemon->storaged && !second_disk_is_out(node);
 	task_enter(before);
 }
 

@@ -14,6 +14,7 @@
 #define RAFTFS_TESTS_SIM_DAEMON_DAEMONS_H
 
 #include "common/config/config.h"
+#include "tests/sim/daemon/second_disk.h"
 #include "tests/sim/daemon/task.h"
 #include "tests/sim/daemon/volume.h"
 
@@ -30,6 +31,7 @@ struct daemon {
 	struct storaged *storaged; /* the same */
 	struct raftd_side *raftd;  /* NULL: it is down */
 	struct volume volume;
+	struct second_disk second_disk;
 	int64_t port_blocked_until_ns; /* the storage port, both ways */
 	int64_t link_slow_until_ns;    /* between raftd and storaged */
 	int64_t thin_bytes_per_sec; /* of each stream with a peer; 0: no limit

@@ -119,13 +119,6 @@ enum rfs_err apply_and_tell(struct state *state,
 
 /* A node that is down has its store opened for the moment. That removes only
  * the leftovers that its next start would remove. */
-static void path_of(const struct world *world, uint32_t node, const char *store,
-		    char path[CONFIG_PATH_MAX])
-{
-	snprintf(path, CONFIG_PATH_MAX, "%s/storaged/%s",
-		 world->daemons->nodes[node].volume.path, store);
-}
-
 uint64_t port_node_checkpoint(struct world *world, uint32_t node)
 {
 	const struct storaged *s = storaged_at(world, node);
@@ -134,7 +127,8 @@ uint64_t port_node_checkpoint(struct world *world, uint32_t node)
 	uint64_t index = 0;
 	char path[CONFIG_PATH_MAX];
 
-	path_of(world, node, "snapshots", path);
+	snprintf(path, sizeof(path), "%s/storaged/snapshots",
+		 world->daemons->nodes[node].volume.path);
 	if (s || snapshots_open(path, &snapshots) == RFS_ERR_OK)
 		index = replay_newest_index(snapshots);
 	if (!s)
@@ -143,24 +137,34 @@ uint64_t port_node_checkpoint(struct world *world, uint32_t node)
 	return index;
 }
 
-/* NULL: its disk is empty. */
-static struct chunks *open_chunks(const struct world *world, uint32_t node)
-{
-	const struct storaged *s = storaged_at(world, node);
-	struct chunks *chunks;
-	char path[CONFIG_PATH_MAX];
+struct store_view {
+	struct chunks *chunks; /* NULL: the disk is empty */
+	bool is_borrowed, was_out;
+};
 
-	if (s)
-		return s->chunks;
-	path_of(world, node, "chunks", path);
-	return chunks_open(path, &chunks) == RFS_ERR_OK ? chunks : NULL;
+/* A disk that is out still has its chunks. */
+static struct store_view open_chunks(const struct world *world, uint32_t node)
+{
+	struct daemon *daemon = &world->daemons->nodes[node];
+	struct store_view view = {.is_borrowed = daemon->storaged &&
+						 daemon->second_disk.is_open};
+
+	if (view.is_borrowed) {
+		view.chunks = daemon->storaged->chunks;
+		view.was_out = chunks_are_out(view.chunks);
+		chunks_set_out(view.chunks, false);
+	} else {
+		view.chunks = volume_open_chunks(&daemon->volume);
+	}
+	return view;
 }
 
-static void close_chunks(const struct world *world, uint32_t node,
-			 struct chunks *chunks)
+static void close_chunks(struct store_view view)
 {
-	if (!storaged_at(world, node))
-		chunks_close(chunks);
+	if (view.is_borrowed)
+		chunks_set_out(view.chunks, view.was_out);
+	else
+		chunks_close(view.chunks);
 }
 
 static void add_id(void *ctx, uint64_t id)
@@ -188,13 +192,14 @@ void port_node_chunks(struct world *world, uint32_t node,
 {
 	const struct storaged *s = storaged_at(world, node);
 	struct task *before = task_enter(NULL);
-	struct chunks *chunks = open_chunks(world, node);
+	const struct store_view view = open_chunks(world, node);
+	struct chunks *chunks = view.chunks;
 	struct ids ids = {.count = 0};
 
 	if (chunks)
 		chunk_cache_each(&world->daemons->nodes[node].volume.chunks,
 				 chunks, add_id, &ids);
-	close_chunks(world, node, chunks);
+	close_chunks(view);
 	for (uint32_t pack = 0;
 	     s && (pack = packs_walk(s->packs, pack, add_id, &ids)) != 0;)
 		continue;
@@ -210,7 +215,8 @@ static enum rfs_err read_file(const struct world *world, uint32_t node,
 			      uint64_t id, void *data, uint32_t size,
 			      uint32_t *bytes)
 {
-	struct chunks *chunks = open_chunks(world, node);
+	const struct store_view view = open_chunks(world, node);
+	struct chunks *chunks = view.chunks;
 	uint8_t sha256[HASH_BYTES];
 	enum rfs_err err =
 		chunks ? chunks_stat(chunks, id, bytes, sha256) : RFS_ERR_NOENT;
@@ -219,7 +225,7 @@ static enum rfs_err read_file(const struct world *world, uint32_t node,
 		err = *bytes > size
 			      ? RFS_ERR_CORRUPT
 			      : chunks_read(chunks, id, NULL, 0, *bytes, data);
-	close_chunks(world, node, chunks);
+	close_chunks(view);
 	return err;
 }
 

@@ -54,7 +54,7 @@ static struct {
 	uint64_t refused_id; /* the highest of a refused checkpoint */
 	void (*deleting)(void *ctx, const char *name);
 	void *deleting_ctx;
-	uint32_t misled_id;
+	uint32_t misled;
 } store;
 
 REPLACE(bucket_put, put_object);
@@ -122,9 +122,9 @@ void objectstore_on_delete(void (*call)(void *ctx, const char *name), void *ctx)
 	store.deleting_ctx = ctx;
 }
 
-void objectstore_mislead(uint32_t node_id)
+void objectstore_mislead(uint32_t nodes)
 {
-	store.misled_id = node_id;
+	store.misled = nodes;
 }
 
 const char *give_fault(const struct bucket *bucket)
@@ -304,7 +304,7 @@ static void begin(struct bucket *bucket, const char *name, struct call model)
 			world->now_ns + world_between(world, 1, 8) * NS_PER_SEC;
 	call->fails = faults && (world->now_ns < store.away_until_ns ||
 				 world_chance(world, 0.05));
-	call->is_misled = task->node->index + 1 == store.misled_id;
+	call->is_misled = store.misled >> task->node->index & 1;
 	if (call->is_misled) {
 		call->fails |= call->kind != CALL_GET;
 	} else if (exceeds_quota(world, call)) {

@@ -26,9 +26,9 @@ bool objectstore_is_sound(const char *name);
 /* Has the quota refused a checkpoint that began after this one? */
 bool objectstore_refused_after(uint64_t checkpoint_id);
 
-/* The node with this id uses an empty bucket that refuses all changes; 0: none
- * does. */
-void objectstore_mislead(uint32_t node_id);
+/* These nodes use an empty bucket that refuses all changes. The set has a bit
+ * for each node's index. */
+void objectstore_mislead(uint32_t nodes);
 
 /* Call before each deletion that takes effect. */
 void objectstore_on_delete(void (*call)(void *ctx, const char *name),

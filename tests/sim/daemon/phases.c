@@ -113,6 +113,10 @@ static void calm_down(struct world *world, const struct phases *phases)
 		if (workloads[i]->done)
 			expect(world, workloads[i]->done, phases->contexts[i],
 			       workloads[i]->name);
+	for (uint32_t i = 0; workloads[i]; i++)
+		if (workloads[i]->drill)
+			expect(world, workloads[i]->drill, phases->contexts[i],
+			       "the drills");
 }
 
 /* False: an entry was committed meanwhile. */

@@ -45,6 +45,8 @@ struct workload {
 	/* Polled after calm(). `liveness` is violated unless it becomes true.
 	 */
 	bool (*done)(struct world *world, void *ctx);
+	/* Polled in the same way after that, for faults with known results. */
+	bool (*drill)(struct world *world, void *ctx);
 	/* Check the final state with the functions under "nodes" below. */
 	void (*finish)(struct world *world, void *ctx);
 	/* For invariants of disks. Called once a second in all phases,

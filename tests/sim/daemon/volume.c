@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "common/check.h"
+#include "common/config/chunk_label.h"
 #include "storaged/store/chunkfile.h"
 #include "tests/sim/daemon/badsectors.h"
 #include "tests/sim/daemon/daemons.h"
@@ -88,6 +89,17 @@ static void make_scratch(struct sim_result *result)
 	_exit(2);
 }
 
+void volume_make_chunk_dir(const char *path, bool is_accepted)
+{
+	char accept[PATH_BYTES];
+
+	walk(path, remove_entry, NULL);
+	CHECK(mkdir(path, 0700) == 0);
+	snprintf(accept, sizeof(accept), "%s/" CHUNK_LABEL_ACCEPT, path);
+	if (is_accepted)
+		CHECK(mknod(accept, S_IFREG | 0600, 0) == 0);
+}
+
 void volume_init(struct volume *volume, struct node *node)
 {
 	struct sim_result *result = node->world->result;
@@ -97,6 +109,17 @@ void volume_init(struct volume *volume, struct node *node)
 	snprintf(volume->path, sizeof(volume->path), "%s/n%u", result->scratch,
 		 node->id);
 	CHECK(mkdir(volume->path, 0700) == 0);
+	const bool is_split = node->world->options.has_roles &&
+			      world_chance(node->world, 0.7);
+
+	snprintf(volume->chunks_path, sizeof(volume->chunks_path),
+		 "%s/%s/" CHUNK_LABEL_CHUNKS, volume->path,
+		 is_split ? VOLUME_CHUNK_DIR : "storaged");
+	if (!is_split)
+		return;
+	snprintf(volume->chunk_dir, sizeof(volume->chunk_dir),
+		 "%s/" VOLUME_CHUNK_DIR, volume->path);
+	volume_make_chunk_dir(volume->chunk_dir, true);
 }
 
 void volume_remove_scratch(const char *path)
@@ -120,7 +143,7 @@ static void undo_delete(struct striking *cut, const FTSENT *entry)
 	char path[PATH_BYTES];
 	char *colon;
 
-	snprintf(path, sizeof(path), "%s/storaged/chunks/%s", cut->volume->path,
+	snprintf(path, sizeof(path), "%s/%s", cut->volume->chunks_path,
 		 entry->fts_name);
 	while ((colon = strchr(path + strlen(cut->volume->path), ':')))
 		*colon = '/';
@@ -162,12 +185,26 @@ void volume_cut_power(struct volume *volume, struct world *world)
 	     &(struct striking){.volume = volume, .world = world});
 }
 
-void volume_wipe(struct volume *volume, struct world *world)
+static void lose_tree(struct volume *volume, struct world *world,
+		      const char *path)
 {
 	chunk_cache_forget(&volume->chunks);
-	walk(volume->path, remove_entry, NULL);
-	CHECK(mkdir(volume->path, 0700) == 0);
+	walk(path, remove_entry, NULL);
 	volume->damaged_ns = world->now_ns;
+}
+
+void volume_replace_chunk_dir(struct volume *volume, struct world *world)
+{
+	lose_tree(volume, world, volume->chunk_dir);
+	volume_make_chunk_dir(volume->chunk_dir, true);
+}
+
+void volume_wipe(struct volume *volume, struct world *world)
+{
+	lose_tree(volume, world, volume->path);
+	CHECK(mkdir(volume->path, 0700) == 0);
+	if (volume->chunk_dir[0] != '\0')
+		volume_make_chunk_dir(volume->chunk_dir, true);
 }
 
 static void choose_file(void *ctx, const FTSENT *entry)
@@ -252,9 +289,8 @@ bool volume_damage_chunk(struct volume *volume, struct world *world)
 static void path_of_copy(const struct volume *volume, uint64_t id,
 			 char path[PATH_BYTES])
 {
-	snprintf(path, PATH_BYTES,
-		 "%s/storaged/chunks/%02x/%03x/%016" PRIx64 CHUNK_SUFFIX,
-		 volume->path, (unsigned int)(id >> 20 & 0xff),
+	snprintf(path, PATH_BYTES, "%s/%02x/%03x/%016" PRIx64 CHUNK_SUFFIX,
+		 volume->chunks_path, (unsigned int)(id >> 20 & 0xff),
 		 (unsigned int)(id >> 8 & 0xfff), id);
 }
 
@@ -415,14 +451,40 @@ void volume_save(struct volume *volume, const char *image)
 void volume_put_back(struct volume *volume, struct world *world,
 		     const char *image)
 {
-	volume_wipe(volume, world);
+	lose_tree(volume, world, volume->path);
 	copy_tree(image, volume->path, volume);
+}
+
+void volume_put_back_part(struct volume *volume, struct world *world,
+			  const char *image, const char *name)
+{
+	char from[PATH_BYTES], to[PATH_BYTES];
+
+	snprintf(from, sizeof(from), "%s/%s", image, name);
+	snprintf(to, sizeof(to), "%s/%s", volume->path, name);
+	lose_tree(volume, world, to);
+	copy_tree(from, to, volume);
+}
+
+static struct volume *opening; /* in volume_open_chunks() */
+
+struct chunks *volume_open_chunks(struct volume *volume)
+{
+	struct chunks *chunks = NULL;
+
+	opening = volume;
+	const enum rfs_err err = chunks_open(volume->chunks_path, &chunks);
+
+	opening = NULL;
+	return err == RFS_ERR_OK ? chunks : NULL;
 }
 
 int sync_file(int fd)
 {
 	struct volume *volume = own_volume();
 
+	if (opening)
+		note_length(opening, fd);
 	if (!volume)
 		return 0;
 	if (!volume->fails_sync) {
@@ -519,8 +581,11 @@ int report_space(int fd, struct statvfs *space)
 {
 	const struct volume *volume = own_volume();
 
-	(void)fd;
 	CHECK(volume);
+	if (fd < 0) {
+		errno = EBADF;
+		return -1;
+	}
 	*space = (struct statvfs){.f_frsize = BLOCK_BYTES,
 				  .f_blocks = TOTAL_BLOCKS};
 	if (volume->low_until_ns <= task_current()->world->now_ns)

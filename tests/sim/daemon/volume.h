@@ -14,8 +14,12 @@
 #include "tests/sim/daemon/chunk_cache.h"
 #include "tests/sim/node.h"
 
+#define VOLUME_CHUNK_DIR "bulk"
+
 struct volume {
-	char path[128]; /* the node's data_dir */
+	char path[128];	       /* the node's data_dir */
+	char chunk_dir[144];   /* inside it; "": the node has none */
+	char chunks_path[160]; /* of its chunk store */
 	struct chunk_cache chunks;
 	struct table synced;   /* lengths of files, by inode */
 	int64_t slow_ns;       /* added to the mean time of jobs */
@@ -45,11 +49,25 @@ void volume_save(struct volume *volume, const char *image);
 void volume_put_back(struct volume *volume, struct world *world,
 		     const char *image);
 
+/* The same for one of its directories. */
+void volume_put_back_part(struct volume *volume, struct world *world,
+			  const char *image, const char *name);
+
+/* The node gets an empty, accepted disk for chunks; storaged is down. */
+void volume_replace_chunk_dir(struct volume *volume, struct world *world);
+
+/* Make an empty directory, in the place of an earlier one. */
+void volume_make_chunk_dir(const char *path, bool is_accepted);
+
 /* Change one byte of a pack, or damage a chunk file: in its head, in any block,
  * or by cutting it short or to nothing. False: there is no such file. */
 bool volume_damage_chunk(struct volume *volume, struct world *world);
 
 /* The functions below leave damaged_ns alone: their caller knows the chunk. */
+
+/* Open its chunk store, which storaged must not have open. As at a start, that
+ * syncs and names the chunks in blanks. NULL: the disk is empty. */
+struct chunks *volume_open_chunks(struct volume *volume);
 
 /* Open the file of a chunk to read and write. -1: there is none. */
 int volume_open_copy(const struct volume *volume, uint64_t id);

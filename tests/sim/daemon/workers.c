@@ -6,9 +6,12 @@
 #include "common/check.h"
 #include "common/list.h"
 #include "common/os/work.h"
+#include "storaged/storaged.h"
 #include "tests/sim/daemon/daemons.h"
 #include "tests/sim/daemon/mishaps.h"
 #include "tests/sim/daemon/replace.h"
+
+#define HUNG_POLL_SEC 0.5
 
 struct job {
 	struct job *prev, *next;
@@ -21,12 +24,14 @@ struct job {
 struct work_pool {
 	struct task *task;
 	struct job *jobs;
+	struct work_pool *detour; /* or NULL */
 	bool drained;
 };
 
 REPLACE(work_pool_new, make_pool);
 REPLACE(work_pool_drain, drain_pool);
 REPLACE(work_pool_free, free_pool);
+REPLACE(work_pool_divert, divert_pool);
 REPLACE(work_submit, submit_job);
 
 static void wait_for_disk(struct job *job)
@@ -53,12 +58,26 @@ static void end_job(struct work_pool *pool, struct job *job)
 	work->done(work);
 }
 
+/* A disk for chunks that hangs holds its probe, and all threads of its pool. */
+static bool hangs(const struct job *job)
+{
+	const struct daemon *daemon = daemon_of(job->pool->task->node);
+
+	return daemon->second_disk.fault == SECOND_DISK_HANGS &&
+	       (job->pool == daemon->storaged->pool ||
+		(void *)job->work == daemon->storaged->chunk_disk);
+}
+
 static void on_timer(struct ev_loop *loop, ev_timer *timer, int events)
 {
 	struct job *job = timer->data;
 
-	(void)loop;
 	(void)events;
+	if (hangs(job)) {
+		ev_timer_set(timer, HUNG_POLL_SEC, 0.);
+		ev_timer_start(loop, timer);
+		return;
+	}
 	if (job->has_run) {
 		end_job(job->pool, job);
 		return;
@@ -94,11 +113,18 @@ void free_pool(struct work_pool *pool)
 	free(pool);
 }
 
+void divert_pool(struct work_pool *pool, struct work_pool *other)
+{
+	pool->detour = other;
+}
+
 void submit_job(struct work_pool *pool, struct work *work)
 {
 	struct job *job = calloc(1, sizeof(*job));
 
 	CHECK(job);
+	if (!pool->drained && pool->detour)
+		pool = pool->detour;
 	job->pool = pool;
 	job->work = work;
 	ev_init(&job->timer, on_timer);

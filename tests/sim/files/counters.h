@@ -50,6 +50,8 @@
 	X(EXCUSES_ENDED, "excuses that a leader asked to end", false)          \
 	X(FAILED_IN_TURN, "data nodes that failed in turn", false)             \
 	X(READS_WAITED, "reads that waited for the only copy", false)          \
+	X(CHUNK_DISK_FAULTS, "faults of a disk for chunks", false)             \
+	X(KEEPERS_NEEDED, "last copies on a keep-all node", false)             \
 	X(CHUNKS_KEPT, "stored chunks found on keep-all nodes", false)         \
 	X(CHUNKS_UPLOADED, "uploaded chunks found on a majority", true)        \
 	X(CHUNKS_DELETED, "deletions of chunks checked", true)

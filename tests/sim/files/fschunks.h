@@ -8,11 +8,13 @@
  *  chunk-kept       F7: a node deletes a chunk only after it has a
  *                   checkpoint at or past the entry that freed it. That is
  *                   also true of a damaged copy (E2). See fsroles.h for
- * witnesses keeps-all        a keep-all node evicts nothing chunk-missing after
- * the faults, each data node fetches all chunks itself. At the end it has every
- * byte of the tree and of the snapshots, as the model has them chunk-left and
- * no other chunk, except under ids that are granted hash-corrected   E5: and
- * the state has the true hash of each chunk
+ *                   witnesses
+ *  keeps-all        a keep-all node evicts nothing
+ *  chunk-missing    after the faults, each data node fetches all chunks itself.
+ *                   At the end it has every byte of the tree and of the
+ *                   snapshots, as the model has them
+ *  chunk-left       and no other chunk, except under ids that are granted
+ *  hash-corrected   E5: and the state has the true hash of each chunk
  */
 #ifndef RAFTFS_TESTS_SIM_FILES_FSCHUNKS_H
 #define RAFTFS_TESTS_SIM_FILES_FSCHUNKS_H

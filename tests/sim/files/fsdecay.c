@@ -239,12 +239,11 @@ static void plant_file(struct fsdecay *decay, const struct fschunk *chunk,
 	uint8_t *data = foreign_data(chunk, node);
 	struct chunk_put put = {
 		.id = chunk->id, .data = data, .bytes = chunk->bytes};
-	char path[sizeof(volume->path) + 32];
-	struct chunks *chunks;
+	struct chunks *chunks = access(volume->chunks_path, F_OK) == 0
+					? volume_open_chunks(volume)
+					: NULL;
 
-	snprintf(path, sizeof(path), "%s/storaged/chunks", volume->path);
-	if (access(path, F_OK) == 0 &&
-	    chunks_open(path, &chunks) == RFS_ERR_OK) {
+	if (chunks) {
 		chunk_cache_plant(&volume->chunks, chunks, &put);
 		chunks_close(chunks);
 		world_cover(decay->world, COVER_COPIES_FOREIGN);

@@ -8,6 +8,7 @@
 #include "tests/sim/files/fsaims.h"
 #include "tests/sim/files/fsclient.h"
 #include "tests/sim/files/fsdecay.h"
+#include "tests/sim/files/fsdisks.h"
 #include "tests/sim/files/fsdraw.h"
 #include "tests/sim/files/fshealth.h"
 #include "tests/sim/files/fsmembers.h"
@@ -41,7 +42,8 @@ struct fsload {
 	struct fsaims *aims;
 	struct fsdecay *decay; /* these two: only in `copies` */
 	struct fsmembers *members;
-	struct fsoutage *outage; /* only with roles */
+	struct fsoutage *outage; /* these two: only with roles */
+	struct fsdisks *disks;
 	struct user users[USERS];
 	struct probe probes[SIM_NODES_MAX];
 	int64_t think_ns, calm_ns, inspected_ns;
@@ -130,7 +132,8 @@ static void *start(struct world *world)
 	}
 	if (world->options.has_roles) {
 		fsroles_start(world, load->order, load->members);
-		load->outage = fsoutage_new(world, load->order);
+		load->outage = fsoutage_new(load->order);
+		load->disks = fsdisks_new(world, load->order);
 	}
 	load->has_quiet_spells = world_chance(world, 0.5);
 	load->think_ns = world_between(world, 300, 900) * NS_PER_MS;
@@ -200,6 +203,8 @@ static void calm(struct world *world, void *ctx)
 
 	load->is_calm = true;
 	load->calm_ns = world->now_ns;
+	if (load->disks)
+		fsdisks_calm(load->disks);
 }
 
 static bool done(struct world *world, void *ctx)
@@ -228,7 +233,15 @@ static bool done(struct world *world, void *ctx)
 	for (uint32_t i = 0; i < world->node_count; i++)
 		if (fsclient_is_busy(load->probes[i].client))
 			return false;
-	return !load->outage || fsoutage_advance(load->outage);
+	return true;
+}
+
+static bool drill(struct world *world, void *ctx)
+{
+	struct fsload *load = ctx;
+
+	return !world->options.has_roles ||
+	       (fsoutage_advance(load->outage) && fsdisks_advance(load->disks));
 }
 
 static void inspect(struct world *world, void *ctx)
@@ -264,6 +277,7 @@ const struct workload fsload_workload = {
 	.start = start,
 	.calm = calm,
 	.done = done,
+	.drill = drill,
 	.finish = finish,
 	.inspect = inspect,
 };

@@ -49,7 +49,7 @@ static uint32_t bit_of(const struct node *node)
 	return 1u << node->index;
 }
 
-static struct node *draw_member(struct world *world, const struct node *except)
+struct node *fsmembers_draw(struct world *world, const struct node *except)
 {
 	struct node *node;
 
@@ -60,14 +60,14 @@ static struct node *draw_member(struct world *world, const struct node *except)
 	return node;
 }
 
-static void switch_off(struct node *node)
+void fsmembers_switch_off(struct node *node)
 {
 	node_reboot(node->world, node, 1);
 	node->lost = true;
 	world_trace(node->world, node->id, "switched off");
 }
 
-static void switch_on(struct node *node)
+void fsmembers_switch_on(struct node *node)
 {
 	world_trace(node->world, node->id, "switched on again");
 	node->lost = false;
@@ -84,7 +84,7 @@ static void become_idle(struct fsmembers *members)
 
 static void give_up(struct fsmembers *members)
 {
-	switch_on(members->leaver);
+	fsmembers_switch_on(members->leaver);
 	become_idle(members);
 }
 
@@ -108,7 +108,7 @@ static int64_t hinder(struct node *node)
 static void choose_leaver(struct fsmembers *members)
 {
 	struct world *world = members->world;
-	struct node *node = draw_member(world, NULL);
+	struct node *node = fsmembers_draw(world, NULL);
 
 	members->leaver = node;
 	members->step = STEP_JUDGING;
@@ -116,7 +116,7 @@ static void choose_leaver(struct fsmembers *members)
 		fsdecay_leave_last_copies(members->decay, node);
 	if (world_chance(world, 0.4) &&
 	    __builtin_popcount(port_members(world)) >= (int)VOTERS_LEAST)
-		switch_off(node);
+		fsmembers_switch_off(node);
 	fsdecay_set_leaving(members->decay, bit_of(node));
 }
 
@@ -142,8 +142,9 @@ static void begin(struct fsmembers *members)
 	if (!adds || (count >= VOTERS_LEAST && world_chance(world, 0.5)))
 		choose_leaver(members);
 	if (world_chance(world, 0.5))
-		members->due_ns = world->now_ns +
-				  hinder(draw_member(world, members->leaver));
+		members->due_ns =
+			world->now_ns +
+			hinder(fsmembers_draw(world, members->leaver));
 }
 
 /* --- the judgement --- */
@@ -203,14 +204,26 @@ static bool help_along(struct fsmembers *members)
 	/* A learner waits until all members say that a chunk is lost. */
 	if (!is_needed && !(has_lost && members->joiner))
 		return has_lost;
-	switch_on(node);
+	fsmembers_switch_on(node);
 	return false;
+}
+
+void fsmembers_ask_judge(const struct node *judge, const struct node *leaver,
+			 bool is_replaced)
+{
+	struct task *before = task_enter(daemon_of(judge)->task);
+
+	world_trace(judge->world, judge->id, "judges the removal of %u",
+		    leaver->id);
+	removal_begin(daemon_of(judge)->storaged->collect, leaver->id,
+		      is_replaced);
+	task_enter(before);
 }
 
 static void begin_judgement(struct fsmembers *members)
 {
 	const struct daemon *daemon =
-		daemon_of(draw_member(members->world, members->leaver));
+		daemon_of(fsmembers_draw(members->world, members->leaver));
 	const uint32_t leaver = members->leaver->id;
 
 	if (!daemon->task || !task_runs(daemon->task))
@@ -220,26 +233,26 @@ static void begin_judgement(struct fsmembers *members)
 
 	if (is_known ||
 	    bad_chunks_collect_answers(daemon->storaged->collect, leaver)) {
-		world_trace(members->world, daemon->task->node->id,
-			    "judges the removal of %u", leaver);
-		removal_begin(daemon->storaged->collect, leaver,
-			      members->joiner != NULL);
+		fsmembers_ask_judge(daemon->task->node, members->leaver,
+				    members->joiner != NULL);
 		members->judge = daemon->task;
 	}
 	task_enter(before);
 }
 
-static enum copy_count_verdict ask_for_verdict(struct fsmembers *members)
+enum copy_count_verdict fsmembers_verdict(const struct node *judge,
+					  const struct node *leaver,
+					  bool is_replaced)
 {
-	struct storaged *s = daemon_of(members->judge->node)->storaged;
-	struct task *before = task_enter(members->judge);
+	struct storaged *s = daemon_of(judge)->storaged;
+	struct task *before = task_enter(daemon_of(judge)->task);
 	enum copy_count_verdict verdict = COPY_COUNT_WAIT;
 	struct kv kv;
 
 	if (state_begin_read(s->state, &kv) == RFS_ERR_OK) {
-		verdict = removal_judge(s->collect, &kv, members->leaver->id,
-					members->joiner != NULL)
-				  .verdict;
+		verdict =
+			removal_judge(s->collect, &kv, leaver->id, is_replaced)
+				.verdict;
 		state_end_read(s->state, &kv);
 	}
 	task_enter(before);
@@ -256,7 +269,7 @@ static bool must_stay_for_good(const struct fsmembers *members)
 		       __builtin_popcount(roles.witnesses);
 }
 
-static void judge(struct fsmembers *members)
+static void advance_judgement(struct fsmembers *members)
 {
 	if (!members->judge || members->judge->dead) {
 		begin_judgement(members);
@@ -264,7 +277,8 @@ static void judge(struct fsmembers *members)
 	}
 	if (!task_runs(members->judge))
 		return;
-	const enum copy_count_verdict verdict = ask_for_verdict(members);
+	const enum copy_count_verdict verdict = fsmembers_verdict(
+		members->judge->node, members->leaver, members->joiner != NULL);
 
 	if (verdict == COPY_COUNT_WAIT)
 		return;
@@ -316,7 +330,7 @@ static void end(struct fsmembers *members)
 	if (leaver) {
 		world_cover(world,
 			    leaver->lost ? COVER_LEFT_DEAD : COVER_LEFT_LIVING);
-		switch_off(leaver);
+		fsmembers_switch_off(leaver);
 	}
 	become_idle(members);
 }
@@ -359,7 +373,7 @@ static void tick(void *ctx)
 	if (world->now_ns < members->due_ns)
 		return;
 	if (members->step == STEP_JUDGING)
-		judge(members);
+		advance_judgement(members);
 	else if (members->step == STEP_ASKING)
 		ask(members);
 	else if (world->faults_on && world->facts->committed_last > 0 &&

@@ -13,6 +13,7 @@
 #ifndef RAFTFS_TESTS_SIM_FILES_FSMEMBERS_H
 #define RAFTFS_TESTS_SIM_FILES_FSMEMBERS_H
 
+#include "storaged/core/copies/copy_count.h"
 #include "tests/sim/files/fsdecay.h"
 
 struct fsmembers;
@@ -22,5 +23,18 @@ struct fsmembers *fsmembers_new(struct world *world, struct fsorder *order,
 
 /* A change is under way. It is completed after the faults. */
 bool fsmembers_is_busy(const struct fsmembers *members);
+
+/* Any member but `except`, which may be NULL. */
+struct node *fsmembers_draw(struct world *world, const struct node *except);
+
+void fsmembers_switch_off(struct node *node);
+void fsmembers_switch_on(struct node *node);
+
+/* The calls of storaged/copies/removal.h, on a node whose storaged runs. */
+void fsmembers_ask_judge(const struct node *judge, const struct node *leaver,
+			 bool is_replaced);
+enum copy_count_verdict fsmembers_verdict(const struct node *judge,
+					  const struct node *leaver,
+					  bool is_replaced);
 
 #endif

@@ -12,6 +12,7 @@
 #include "tests/sim/daemon/daemons.h"
 #include "tests/sim/daemon/objectstore.h"
 #include "tests/sim/daemon/port.h"
+#include "tests/sim/files/fskeeper.h"
 
 #define DETOUR_TRIES_MAX 40u /* one in a second */
 
@@ -22,10 +23,12 @@ static struct {
 	uint32_t tries;
 } detour;
 
+static struct fskeeper *keeper; /* only with roles */
+
 static void mislead(struct node *node)
 {
 	detour.node = node;
-	objectstore_mislead(node ? node->index + 1 : 0);
+	objectstore_mislead(node ? 1u << node->index : 0);
 }
 
 /* 0: no chunk in use lies in a sound object. */
@@ -107,13 +110,17 @@ static void operate(void *ctx)
 	}
 	if (world->faults_on && world_chance(world, 0.1))
 		mislead(detour.node ? NULL : node);
+	if (keeper && !world->faults_on)
+		fskeeper_advance(keeper);
 	/* A keep-all node must get all chunks while the store is still on. */
-	const bool waits = world->options.has_roles && !world->faults_on &&
-			   !fschunks_are_kept(fsorder_chunks(detour.order));
+	const bool waits =
+		keeper && !world->faults_on && !fskeeper_is_done(keeper);
 
 	if (!waits && port_node_is_up(world, node->index))
 		task_post(daemon_of(node)->task, 0, give_order, node);
-	task_post_outside(world, world_exponential(world, 3 * NS_PER_SEC),
+	task_post_outside(world,
+			  waits ? NS_PER_SEC / 4
+				: world_exponential(world, 3 * NS_PER_SEC),
 			  operate, world);
 }
 
@@ -167,6 +174,8 @@ static void check_deletion(void *ctx, const char *name)
 void fsobjects_start(struct world *world, struct fsorder *order)
 {
 	detour.order = order;
+	if (world->options.has_roles)
+		keeper = fskeeper_new(order);
 	objectstore_on_delete(check_deletion, order);
 	task_post_outside(world, NS_PER_SEC, operate, world);
 }
@@ -179,5 +188,6 @@ bool fsobjects_are_off(struct fsorder *order)
 	fsorder_begin_read(order, &kv);
 	CHECK(catalog_load(&kv, &catalog) == RFS_ERR_OK);
 	fsorder_end_read(order);
-	return catalog.mode == CATALOG_OFF;
+	return catalog.mode == CATALOG_OFF &&
+	       (!keeper || fskeeper_is_done(keeper));
 }

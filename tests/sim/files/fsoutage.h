@@ -1,5 +1,5 @@
 /* One outage after the random faults, if there is a witness and a node can be
- * spared. Nothing else goes wrong then, so each step must have its result:
+ * spared. It has these steps (fsdrill.h):
  *
  *  witness-bypassed   N2: all are well, and a write reaches no witness
  *  witness-stands-in  N2: as many data nodes as possible fail; a write succeeds
@@ -20,7 +20,7 @@
 
 struct fsoutage;
 
-struct fsoutage *fsoutage_new(struct world *world, struct fsorder *order);
+struct fsoutage *fsoutage_new(struct fsorder *order);
 
 /* Poll this once all data nodes have all chunks. True: the outage is over. */
 bool fsoutage_advance(struct fsoutage *outage);

@@ -1,0 +1,40 @@
+/* A list of steps after the random faults, with a client of its own. Nothing
+ * else goes wrong then, so each step must have its result within 45 s. */
+#ifndef RAFTFS_TESTS_SIM_FILES_FSDRILL_H
+#define RAFTFS_TESTS_SIM_FILES_FSDRILL_H
+
+#include "tests/sim/files/fsclient.h"
+
+struct fsdrill_step {
+	const char *name;	/* of its invariant; NULL ends the list */
+	void (*act)(void *ctx); /* may be NULL */
+	bool (*is_done)(void *ctx);
+};
+
+struct fsdrill {
+	struct world *world;
+	struct fsorder *order;
+	struct fsclient *client;
+	uint32_t nodes; /* a bit for each member that the client may ask */
+	uint32_t step;
+	int64_t begun_ns;     /* of the step; 0: it has not begun */
+	bool has_succeeded;   /* the last operation of this step */
+	struct fs_op write;   /* the last one */
+	uint64_t write_index; /* committed before it */
+	int64_t write_ns;
+};
+
+void fsdrill_init(struct fsdrill *drill, struct fsorder *order,
+		  const char *name);
+
+/* Poll this. True: all steps are done. */
+bool fsdrill_advance(struct fsdrill *drill, const struct fsdrill_step *steps,
+		     void *ctx);
+
+/* Writes large data until one write has succeeded. */
+bool fsdrill_has_written(struct fsdrill *drill);
+
+/* Begins to read that write. */
+void fsdrill_read(struct fsdrill *drill);
+
+#endif
