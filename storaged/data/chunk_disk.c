@@ -268,7 +268,8 @@ static struct chunk_label next_label(const struct chunk_disk *disk,
 	return label;
 }
 
-/* The disk's label goes first, so it is never behind the copy. */
+/* If either disk has gone back, the note of the packs describes other chunks.
+ */
 static enum rfs_err open_in_chunk_dir(struct chunk_disk *disk)
 {
 	struct found found = {0};
@@ -279,14 +280,14 @@ static enum rfs_err open_in_chunk_dir(struct chunk_disk *disk)
 		return RFS_ERR_OK;
 	const bool is_current = !found.is_accepted &&
 				found.copy_err == RFS_ERR_OK &&
-				found.label.serial >= found.copy.serial;
+				found.label.serial == found.copy.serial;
 	enum rfs_err err = is_current ? RFS_ERR_OK : doubt_all(disk);
 
 	if (err != RFS_ERR_OK)
 		return err;
 	if (!is_current)
-		log_notice("chunk_dir %s is new, or may have older content; "
-			   "looking for all chunks",
+		log_notice("chunk_dir %s is new, or one of the two disks may "
+			   "have older content; looking for all chunks",
 			   disk->dir);
 	disk->label = next_label(disk, &found);
 	err = chunk_label_store(disk->dir, CHUNK_LABEL_FILE, &disk->label);

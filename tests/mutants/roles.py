@@ -1,4 +1,4 @@
-"""Rules of roles, which the simulator tests with --roles, and of a disk for chunks."""
+"""Rules of roles and of a disk for chunks, which the simulator tests with --roles."""
 
 BACKFILL = 'storaged/data/backfill.c'
 CHUNK_DISK = 'storaged/data/chunk_disk.c'
@@ -29,7 +29,14 @@ MUTANTS = {
                         'cache->role != ROLE_WITNESS ? catalog.mode'),
     'keep-all-not-refilled': (BACKFILL, 'if (b->role != ROLE_DATA)', 'if (b->role == ROLE_WITNESS)'),
     'd22-foreign-disk': (CHUNK_DISK, 'else if (is_foreign(disk, found))', 'else if (false)'),
-    'd22-older-image': (CHUNK_DISK, 'found.label.serial >= found.copy.serial', 'true'),
+    'd22-older-image': (CHUNK_DISK, 'found.label.serial == found.copy.serial', 'true'),
+    'd22-older-data-dir': (CHUNK_DISK, 'found.label.serial ==', 'found.label.serial >='),
+    'd22-bare-mount-point': (CHUNK_DISK, 'else if (found->is_accepted)',
+                             'else if (found->is_accepted || found->label_err == RFS_ERR_NOENT)'),
+    'd23-misses-death': (CHUNK_DISK, 'if (disk->failure_count == FAILURES_MAX)', 'if (false)'),
+    'd23-misses-hang': (CHUNK_DISK, '++disk->probe_ticks == HUNG_TICKS', 'false'),
+    'd23-keeps-workers': (CHUNK_DISK, 'work_pool_divert(chunk_pool, state_pool);', ''),
+    'd23-keeps-garbage': ('storaged/data/sweep.c', 'sweep->was_out && !chunks_are_out(deps->chunks)', 'false'),
     'd23-takes-chunks': ('storaged/store/chunks.c', 'is_out ? RFS_ERR_IO : RFS_ERR_NOMEM',
                          'is_out ? RFS_ERR_OK : RFS_ERR_NOMEM'),
     'd23-waits-for-disk': ('common/os/work.c', 'pool->detour = other;', ''),
@@ -39,9 +46,8 @@ ASKED: dict[str, object] = {
     **dict.fromkeys(MUTANTS, ['--roles', '--scenario', 'files']),
     **dict.fromkeys(('n1-replaces-data', 'n3-one-answer', 'n3-unread', 'n4-counts-as-copy'),
                     ['--roles', '--scenario', 'copies']),
-    **dict.fromkeys(('keep-all-evicts', 'keep-all-not-refilled'), ['--roles', '--scenario', 'objects']),
-    **dict.fromkeys(('d22-foreign-disk', 'd22-older-image', 'd23-takes-chunks'),
-                    'storaged/data/chunk_disk_test'),
-    'n8-trusts-lost-store': 'storaged/core/copies/copy_count_test',
+    **dict.fromkeys(('keep-all-evicts', 'keep-all-not-refilled', 'n8-trusts-lost-store'),
+                    ['--roles', '--scenario', 'objects']),
+    **dict.fromkeys(('d22-older-data-dir', 'd23-takes-chunks'), 'storaged/data/chunk_disk_test'),
     'd23-waits-for-disk': 'common/work_test',
 }

@@ -98,17 +98,24 @@ static void a_bare_mount_point_stays_empty(void **state)
 	accept_in("hdd");
 }
 
-static void an_older_image_proves_nothing(void **state)
+static void expect_doubt_after_image(const char *dir, const char *file)
 {
 	struct chunk_label old;
 
-	(void)state;
-	accept_in("hdd");
-	assert_int_equal(chunk_label_load("hdd", CHUNK_LABEL_FILE, &old), 0);
+	assert_int_equal(chunk_label_load(dir, file, &old), 0);
 	assert_true(run_node());
-	assert_int_equal(chunk_label_store("hdd", CHUNK_LABEL_FILE, &old), 0);
+	assert_false(was_doubted);
+	assert_int_equal(chunk_label_store(dir, file, &old), 0);
 	assert_true(run_node());
 	assert_true(was_doubted);
+}
+
+static void an_older_image_proves_nothing(void **state)
+{
+	(void)state;
+	accept_in("hdd");
+	expect_doubt_after_image("hdd", CHUNK_LABEL_FILE);
+	expect_doubt_after_image("storaged", CHUNK_LABEL_COPY);
 }
 
 static void a_replaced_disk_must_be_accepted_again(void **state)
