@@ -48,6 +48,6 @@ ASKED: dict[str, object] = {
                     ['--roles', '--scenario', 'copies']),
     **dict.fromkeys(('keep-all-evicts', 'keep-all-not-refilled', 'n8-trusts-lost-store'),
                     ['--roles', '--scenario', 'objects']),
-    **dict.fromkeys(('d22-older-data-dir', 'd23-takes-chunks'), 'storaged/data/chunk_disk_test'),
+    'd23-takes-chunks': 'storaged/data/chunk_disk_test',
     'd23-waits-for-disk': 'common/work_test',
 }

@@ -199,8 +199,7 @@ static void start_storaged(struct node *node)
 	daemon->volume.full_until_ns = 0;
 	if (loop_open(daemon->storaged) != RFS_ERR_OK)
 		on_exit_of(task);
-	daemon->second_disk.is_open =
-		daemon->storaged && !second_disk_is_out(node);
+	second_disk_started(node);
 	task_enter(before);
 }
 

@@ -39,6 +39,28 @@ bool second_disk_is_out(const struct node *node)
 	return s && chunks_are_out(s->chunks);
 }
 
+void second_disk_started(const struct node *node)
+{
+	struct daemon *daemon = daemon_of(node);
+	struct second_disk *disk = &daemon->second_disk;
+
+	disk->is_open = daemon->storaged && !second_disk_is_out(node);
+	if (!disk->is_open)
+		return;
+	const struct id_spans *unproven =
+		&packs_note(daemon->storaged->packs)->unproven;
+
+	/* A later image of both disks makes them agree again. */
+	if (disk->went_back_ns != 0 &&
+	    disk->went_back_ns == daemon->volume.damaged_ns &&
+	    !(id_spans_has(unproven, 1) &&
+	      id_spans_has(unproven, MACHINE_CHUNK_INLINE | 1)))
+		world_violate(node->world, node->id, "disk-doubted",
+			      "trusts its note, and a disk has gone back");
+	disk->opened_ns = node->world->now_ns;
+	disk->went_back_ns = 0;
+}
+
 static void stop_storaged(struct node *node)
 {
 	node_crash(node->world, node, 1u << PROC_STORAGED,
@@ -97,6 +119,19 @@ static void check_untouched(const struct node *node, const char *path)
 			      "has written to a disk that is not its own");
 }
 
+static void put_back(struct node *node, const char *image, const char *name)
+{
+	struct daemon *daemon = daemon_of(node);
+	struct second_disk *disk = &daemon->second_disk;
+
+	/* The image may be of a disk that was replaced since. */
+	if (daemon->volume.damaged_ns >= disk->begun_ns)
+		return;
+	volume_put_back_part(&daemon->volume, node->world, image, name);
+	if (disk->opened_ns > disk->begun_ns)
+		disk->went_back_ns = node->world->now_ns;
+}
+
 void second_disk_end_fault(struct node *node)
 {
 	struct world *world = node->world;
@@ -115,10 +150,9 @@ void second_disk_end_fault(struct node *node)
 		check_untouched(node, path);
 	else if (fault == SECOND_DISK_DIES)
 		volume_replace_chunk_dir(volume, world);
-	else if (volume->damaged_ns < disk->begun_ns) /* the same two disks */
-		volume_put_back_part(volume, world, path,
-				     fault == SECOND_DISK_GOES_BACK
-					     ? VOLUME_CHUNK_DIR
-					     : "storaged");
+	else
+		put_back(node, path,
+			 fault == SECOND_DISK_GOES_BACK ? VOLUME_CHUNK_DIR
+							: "storaged");
 	phases_inspect_soon(world);
 }

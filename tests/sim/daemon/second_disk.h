@@ -3,6 +3,8 @@
  *
  *  disk-untouched  D22: a node writes nothing into a bare mount point, or onto
  *                  another node's disk, even if the operator has accepted that
+ *  disk-doubted    D22: if one of its disks has gone back behind a start, a
+ *                  node begins without proven ids
  */
 #ifndef RAFTFS_TESTS_SIM_DAEMON_SECOND_DISK_H
 #define RAFTFS_TESTS_SIM_DAEMON_SECOND_DISK_H
@@ -24,11 +26,16 @@ enum second_disk_fault {
 struct second_disk {
 	enum second_disk_fault fault;
 	int64_t begun_ns;
-	bool is_open; /* storaged took the disk at its last start */
+	int64_t opened_ns;    /* the last start with the disk */
+	int64_t went_back_ns; /* to a time before that; 0: it has not */
+	bool is_open;	      /* storaged took the disk at its last start */
 };
 
 /* Sets chunk_dir before a start, if the node has such a disk. */
 void second_disk_configure(const struct node *node, struct config *config);
+
+/* After that start, which may have failed. */
+void second_disk_started(const struct node *node);
 
 /* The node must have such a disk, without a fault. */
 void second_disk_begin_fault(struct node *node, enum second_disk_fault fault);

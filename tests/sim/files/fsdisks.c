@@ -140,7 +140,7 @@ static bool are_everywhere(const struct fsdisks *disks)
 	return fschunks_are_everywhere(chunks, false);
 }
 
-/* A disk goes back only after the node has noted that it has all chunks. */
+/* The pause lets the node look for its chunks, and free some. */
 static bool has_read(void *ctx)
 {
 	struct fsdisks *disks = ctx;
