@@ -395,6 +395,7 @@ static bool make_copies(struct storaged *s)
 		.state = s->state,
 		.packs = s->packs,
 		.chunks = s->chunks,
+		.chunk_disk = s->chunk_disk,
 		.members = &s->members,
 		.read_barrier = s->read_barrier,
 		.bad_chunks = &s->bad_chunks,

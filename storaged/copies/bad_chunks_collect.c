@@ -16,6 +16,7 @@
 #include "storaged/log/state_scrub.h"
 #include "storaged/peer/cluster.h"
 #include "storaged/peer/members.h"
+#include "storaged/store/chunks.h"
 #include "storaged/store/state.h"
 
 #define DEPTH(name) DISTRIBUTED_FS__VERIFY_DEPTH__VERIFY_##name
@@ -54,6 +55,7 @@ struct bad_chunks_collect {
 	struct view views[2 * CONFIG_NODES_MAX]; /* also of members that left */
 	struct view own;
 	uint64_t own_changes; /* of the bad-chunk list, when it was listed */
+	bool was_out;	      /* the disk for chunks, at that time */
 	int64_t refreshed_raw_ns;
 	uint64_t goal_index;
 	int64_t goal_raw_ns;
@@ -117,17 +119,32 @@ static struct view *peer_view(struct bad_chunks_collect *collect, uint32_t node)
 	}
 }
 
+/* A dying disk makes sound copies look bad, and they would count as lost (D23).
+ */
+static void list_own(const struct bad_chunks *bad_chunks, bool only_lost,
+		     struct id_list *list)
+{
+	size_t kept = 0;
+
+	set_list(list, NULL, bad_chunks_list(bad_chunks, only_lost, NULL));
+	bad_chunks_list(bad_chunks, only_lost, list->ids);
+	for (size_t i = 0; i < list->count; i++)
+		if (!bad_chunks_is_out(bad_chunks, list->ids[i]))
+			list->ids[kept++] = list->ids[i];
+	list->count = kept;
+}
+
 static const struct view *own_view(struct bad_chunks_collect *collect)
 {
 	const struct bad_chunks *bad_chunks = collect->deps.bad_chunks;
 	struct view *own = &collect->own;
+	const bool is_out = chunks_are_out(bad_chunks->chunks);
 
-	if (collect->own_changes != bad_chunks->changes) {
-		set_list(&own->bad, NULL, bad_chunks_count(bad_chunks));
-		bad_chunks_list(bad_chunks, false, own->bad.ids);
-		set_list(&own->lost, NULL,
-			 bad_chunks_list(bad_chunks, true, NULL));
-		bad_chunks_list(bad_chunks, true, own->lost.ids);
+	if (collect->own_changes != bad_chunks->changes ||
+	    collect->was_out != is_out) {
+		collect->was_out = is_out;
+		list_own(bad_chunks, false, &own->bad);
+		list_own(bad_chunks, true, &own->lost);
 		collect->own_changes = bad_chunks->changes;
 	}
 	own->is_working = chunk_scrub_is_working(collect->deps.scrub) ||

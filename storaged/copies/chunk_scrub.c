@@ -22,6 +22,7 @@
 #include "storaged/core/record/meta.h"
 #include "storaged/counters.h"
 #include "storaged/data/backfill.h"
+#include "storaged/data/chunk_disk.h"
 #include "storaged/log/read_barrier.h"
 #include "storaged/peer/members.h"
 #include "storaged/store/disk.h"
@@ -153,6 +154,8 @@ static bool note_finding(struct chunk_scrub *scrub, struct kv *kv,
 			 item->err == RFS_ERR_NOENT ? "absent" : "damaged");
 		deps->counters->chunks_bad += item->err != RFS_ERR_NOENT;
 	}
+	if (!(item->chunk & MACHINE_CHUNK_INLINE))
+		chunk_disk_suspect(deps->chunk_disk);
 	bad_chunks_note(deps->bad_chunks, item->chunk);
 	return true;
 }
@@ -652,6 +655,7 @@ bool chunk_scrub_is_working(const struct chunk_scrub *scrub)
 	       (!scrub->is_cut_off &&
 		(!scrub->is_caught_up || scrub->pass.state == PASS_HURRIED ||
 		 scrub->rereading.is_under_way ||
+		 chunk_disk_is_suspected(scrub->deps.chunk_disk) ||
 		 backfill_is_working(scrub->deps.backfill)));
 }
 

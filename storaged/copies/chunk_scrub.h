@@ -23,6 +23,7 @@ struct chunk_scrub_deps {
 	struct state *state;
 	struct packs *packs;
 	struct chunks *chunks;
+	struct chunk_disk *chunk_disk;
 	const struct members *members;
 	struct read_barrier *read_barrier;
 	struct bad_chunks *bad_chunks;

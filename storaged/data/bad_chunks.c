@@ -29,9 +29,7 @@ void bad_chunks_fini(struct bad_chunks *bad_chunks)
 	bad_chunks->untried_count = 0;
 }
 
-/* The copy may be sound. The node is not whole meanwhile, and looks for all
- * chunks when the disk is back. */
-static bool is_out(const struct bad_chunks *bad_chunks, uint64_t chunk)
+bool bad_chunks_is_out(const struct bad_chunks *bad_chunks, uint64_t chunk)
 {
 	return bad_chunks->chunks && rawcopy_is_out(bad_chunks->chunks, chunk);
 }
@@ -41,7 +39,7 @@ static struct entry *find_or_add(struct bad_chunks *bad_chunks, uint64_t chunk)
 {
 	struct entry *entry = table_find(&bad_chunks->entries, chunk);
 
-	if (entry || is_out(bad_chunks, chunk))
+	if (entry || bad_chunks_is_out(bad_chunks, chunk))
 		return entry;
 	bad_chunks->changes++;
 	if (bad_chunks_count(bad_chunks) < BAD_CHUNKS_MAX)
@@ -71,7 +69,8 @@ void bad_chunks_failed(struct bad_chunks *bad_chunks, uint64_t chunk,
 	if (!entry)
 		return;
 	bad_chunks->untried_count -= entry->failures == 0;
-	is_lost &= !bad_chunks->is_behind && !is_out(bad_chunks, chunk);
+	is_lost &=
+		!bad_chunks->is_behind && !bad_chunks_is_out(bad_chunks, chunk);
 	bad_chunks->changes += entry->is_lost != is_lost;
 	entry->is_lost = is_lost;
 	entry->due_raw_ns = clock_raw_ns() + (RETRY_NS << entry->failures);

@@ -45,6 +45,10 @@ void bad_chunks_failed(struct bad_chunks *bad_chunks, uint64_t chunk,
 void bad_chunks_clear(struct bad_chunks *bad_chunks, uint64_t chunk);
 void bad_chunks_retry_all(struct bad_chunks *bad_chunks);
 
+/* The disk of this chunk is out, so the copy may be sound. The node is not
+ * whole meanwhile, and looks for all chunks when the disk is back. */
+bool bad_chunks_is_out(const struct bad_chunks *bad_chunks, uint64_t chunk);
+
 bool bad_chunks_is_complete(const struct bad_chunks *bad_chunks);
 bool bad_chunks_has(const struct bad_chunks *bad_chunks, uint64_t chunk);
 size_t bad_chunks_count(const struct bad_chunks *bad_chunks);

@@ -33,6 +33,7 @@ struct chunk_disk {
 	bool is_watched;		    /* chunk_dir is in use, or hung */
 	bool is_probing;
 	bool is_doubted;	     /* since the last label */
+	bool is_suspected;	     /* until a label is written */
 	struct work_pool *hung_pool; /* it was diverted */
 	uint32_t probe_ticks;	     /* since the probe began */
 	uint32_t stamp_ticks;	     /* since the last label */
@@ -432,6 +433,8 @@ static void on_probed(struct work *work)
 
 	disk->is_probing = false;
 	disk->failure_count = disk->probe_fault ? disk->failure_count + 1 : 0;
+	if (disk->stamps && disk->failure_count == 0)
+		disk->is_suspected = false;
 	if (disk->failure_count == FAILURES_MAX) {
 		disk->is_watched = false;
 		set_fault(disk, CURE_MOUNT,
@@ -450,7 +453,7 @@ static void start_probe(struct chunk_disk *disk, struct work_pool *pool)
 	const uint64_t uses = chunks_uses(disk->chunks);
 
 	disk->stamp_ticks++;
-	disk->stamps = disk->failure_count > 0 ||
+	disk->stamps = disk->failure_count > 0 || disk->is_suspected ||
 		       ((uses != disk->stamped_uses || disk->is_doubted) &&
 			disk->stamp_ticks >= STAMP_TICKS);
 	if (disk->stamps) {
@@ -483,6 +486,16 @@ void chunk_disk_tick(struct chunk_disk *disk, struct work_pool *chunk_pool,
 void chunk_disk_doubt(struct chunk_disk *disk)
 {
 	disk->is_doubted = true;
+}
+
+void chunk_disk_suspect(struct chunk_disk *disk)
+{
+	disk->is_suspected = true;
+}
+
+bool chunk_disk_is_suspected(const struct chunk_disk *disk)
+{
+	return disk->is_suspected && disk->is_watched && disk->fault[0] == '\0';
 }
 
 void chunk_disk_close(struct chunk_disk *disk)

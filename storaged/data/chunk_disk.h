@@ -38,6 +38,11 @@ void chunk_disk_tick(struct chunk_disk *disk, struct work_pool *chunk_pool,
 /* Test the disk by a write within seconds, even if it is idle. */
 void chunk_disk_doubt(struct chunk_disk *disk);
 
+/* A copy is bad, or else the whole disk. The next tick tests it by a write. It
+ * is suspected until that has succeeded, or the disk is out. */
+void chunk_disk_suspect(struct chunk_disk *disk);
+bool chunk_disk_is_suspected(const struct chunk_disk *disk);
+
 /* The status borrows from `disk`. */
 void chunk_disk_report(struct chunk_disk *disk, int data_dir_fd,
 		       DistributedFs__StorageStatus *status);

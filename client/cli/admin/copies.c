@@ -261,7 +261,9 @@ static const char *list_heading(const struct copies_removal *removal,
 	for (size_t i = 0; i < report->n_nodes; i++)
 		is_sure &= !report->nodes[i]->witness;
 	if (!is_sure)
-		return "No other node is known to have these files:";
+		return "Copies on a witness, or on a node without all data, do "
+		       "not count here.\n"
+		       "No other node is known to have these files:";
 	return removal->is_forced ? "These files lose data:"
 				  : "No other node has all of these files:";
 }

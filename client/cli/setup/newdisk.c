@@ -92,8 +92,8 @@ int newdisk_check_chunk_dir(const struct newhost *host)
 	if (chunk_label_load(dir, CHUNK_LABEL_FILE, &label) == RFS_ERR_IO)
 		return newhost_fail(host,
 				    "cannot read the label in %s: %s; repair "
-				    "that disk, or name a new one with "
-				    "--chunk-dir",
+				    "that disk, or stop raftfs here and name a "
+				    "new one with --chunk-dir",
 				    dir, strerror(errno));
 	if (holds_data_dir(host, dir))
 		return newhost_fail(host,
@@ -116,7 +116,8 @@ int newdisk_check_chunk_dir(const struct newhost *host)
 	    !chunk_label_dir_has(dir, CHUNK_LABEL_ACCEPT))
 		return newhost_fail(host,
 				    "chunk_dir %s has no label; mount its "
-				    "disk, or name a new one with --chunk-dir",
+				    "disk, or stop raftfs here and name a new "
+				    "one with --chunk-dir",
 				    dir);
 	return CLI_OK;
 }

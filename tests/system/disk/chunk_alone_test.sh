@@ -1,0 +1,27 @@
+#!/usr/bin/env bash
+# The disk of chunk_dir dies on a single node, and a scrub is the first to notice. Its files are not lost.
+# shellcheck source=tests/system/lib/lib.sh
+. "$(dirname "$0")/../lib/lib.sh"
+# shellcheck source=tests/system/lib/enroll.sh
+. tests/system/lib/enroll.sh
+# shellcheck source=tests/system/lib/faults.sh
+. tests/system/lib/faults.sh
+# shellcheck source=tests/system/lib/sickdisk.sh
+. tests/system/lib/sickdisk.sh
+
+empty_world 1
+mkdir "$W/hdd" && mounts+=("$W/hdd")
+truncate -s 300M "$W/n1/image" && PATH=$PATH:/usr/sbin mkfs.ext4 -q -b 4096 -m 0 "$W/n1/image" &&
+	disk 1 mount "$W/hdd" errors=remount-ro,noinit_itable || exit 1
+before_end() {
+	disk 1 heal
+	[ -n "${supervisor_pid[1]:-}" ] || adopt 1
+}
+head -c 5M /dev/urandom >"$W/large"
+as_node 1 init --chunk-dir "$W/hdd" && on 1 put "$W/large" /kept && on 1 scrub >/dev/null || exit 1
+
+disk 1 die
+refuses 'not every node has verified' on 1 scrub && ! grep -q '/kept\|restore or remove' "$W/out"
+ok "the scrub fails, and calls no file lost" $?
+wait_until 20 status_says 1 CHUNK_DISK_OUT && ! status_says 1 DATA_LOST
+ok "status names the disk, and no loss" $?
