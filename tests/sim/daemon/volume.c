@@ -550,6 +550,9 @@ int delete_file(int dir_fd, const char *name, int flags)
 	snprintf(path, sizeof(path), "%s/%s", volume->path, name);
 	while ((slash = strchr(path + strlen(volume->path) + 1, '/')))
 		*slash = ':';
+	/* A rename onto another name of the same file would do nothing. */
+	if (faccessat(dir_fd, name, F_OK, 0) == 0)
+		unlink(path);
 	return renameat(dir_fd, name, AT_FDCWD, path);
 }
 
