@@ -759,8 +759,10 @@ static void give_up(struct job *job)
 	}
 	const bool all_refuse = all_are_bad(job) && job->store != STORE_AWAY;
 
+	/* A listed copy may be sound, and the only one within reach. */
 	if (job->saw_damage ||
-	    (all_refuse && cache_is_here(deps->cache, job->chunk))) {
+	    ((all_refuse || fetch_distrusts(job->fetch, job->chunk)) &&
+	     cache_is_here(deps->cache, job->chunk))) {
 		job->data_from = FROM_SALVAGE;
 		salvage_start(deps->salvage, job->chunk, job->sha256,
 			      job->bytes, on_salvaged, job);

@@ -109,6 +109,31 @@ static void a_chunk_is_kept_after_the_workers_have_ended(void **state)
 	data_comes_by_way_of_the_raftds(state);
 }
 
+static bool distrust(void *bad_chunks, uint64_t id, uint64_t file_bytes)
+{
+	(void)file_bytes;
+	bad_chunks_note(bad_chunks, id);
+	return true;
+}
+
+static bool trusts_all(struct trio *trio)
+{
+	return bad_chunks_count(&trio->nodes[2].s.bad_chunks) == 0;
+}
+
+/* The list outlives a disk's errors, and a repair just before a crash. */
+static void a_sound_copy_leaves_the_list_while_the_peers_are_away(void **state)
+{
+	struct fixture *f = *state;
+	struct storaged *s = &f->trio->nodes[2].s;
+
+	data_comes_by_way_of_the_raftds(state);
+	chunks_each(s->chunks, distrust, &s->bad_chunks);
+	assert_false(trusts_all(f->trio));
+	trio_until(f->trio, trusts_all);
+	assert_int_equal(trio_read(f->trio, 3, f->ino, 0, BYTES), RFS_ERR_OK);
+}
+
 static struct {
 	uint32_t count;
 	uint32_t missing;
@@ -161,6 +186,9 @@ int main(void)
 		cmocka_unit_test_setup_teardown(
 			a_chunk_is_kept_after_the_workers_have_ended, begin,
 			end),
+		cmocka_unit_test_setup_teardown(
+			a_sound_copy_leaves_the_list_while_the_peers_are_away,
+			begin, end),
 		cmocka_unit_test(few_of_many_chunks_are_asked_for_at_a_time),
 	};
 
