@@ -51,7 +51,7 @@
 	X(FAILED_IN_TURN, "data nodes that failed in turn", false)             \
 	X(READS_WAITED, "reads that waited for the only copy", false)          \
 	X(CHUNK_DISK_FAULTS, "faults of a disk for chunks", false)             \
-	X(KEEPERS_NEEDED, "last copies on a keep-all node", false)             \
+	X(KEEPERS_JUDGED, "removals judged without the bucket", false)         \
 	X(CHUNKS_KEPT, "stored chunks found on keep-all nodes", false)         \
 	X(CHUNKS_UPLOADED, "uploaded chunks found on a majority", true)        \
 	X(CHUNKS_DELETED, "deletions of chunks checked", true)

@@ -67,16 +67,14 @@ static bool is_judged(void *ctx)
 	fsorder_present(keeper->drill.order);
 	fschunks_inspect(chunks);
 	for (struct fschunk *chunk = NULL;
-	     (chunk = fschunks_next(chunks, chunk));) {
-		if (chunk->listers & ~(1u << keeper->node->index))
-			continue;
-		world_cover(world, COVER_KEEPERS_NEEDED);
-		if (verdict == COPY_COUNT_MAY_LEAVE)
+	     (chunk = fschunks_next(chunks, chunk));)
+		if (verdict == COPY_COUNT_MAY_LEAVE &&
+		    !(chunk->listers & ~(1u << keeper->node->index)))
 			world_violate(world, keeper->judge->id, "keeper-stays",
 				      "lets node %u leave with the last copy "
 				      "of chunk %016" PRIx64,
 				      keeper->node->id, chunk->id);
-	}
+	world_cover(world, COVER_KEEPERS_JUDGED);
 	objectstore_mislead(0);
 	if (keeper->node->lost)
 		fsmembers_switch_on(keeper->node);
