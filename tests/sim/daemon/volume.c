@@ -453,6 +453,10 @@ void volume_put_back(struct volume *volume, struct world *world,
 {
 	lose_tree(volume, world, volume->path);
 	copy_tree(image, volume->path, volume);
+	/* The operator replaces a disk that was dead in the image. */
+	if (volume->chunk_dir[0] != '\0' &&
+	    !chunk_label_dir_has(volume->chunk_dir, CHUNK_LABEL_FILE))
+		volume_make_chunk_dir(volume->chunk_dir, true);
 }
 
 void volume_put_back_part(struct volume *volume, struct world *world,
