@@ -279,9 +279,10 @@ static enum rfs_err open_in_chunk_dir(struct chunk_disk *disk)
 	judge(disk, &found);
 	if (disk->fault[0] != '\0')
 		return RFS_ERR_OK;
-	const bool is_current = !found.is_accepted &&
-				found.copy_err == RFS_ERR_OK &&
-				found.label.serial == found.copy.serial;
+	const bool is_paired =
+		!found.is_accepted && found.copy_err == RFS_ERR_OK;
+	const bool is_current =
+		is_paired && found.label.serial == found.copy.serial;
 	enum rfs_err err = is_current ? RFS_ERR_OK : doubt_all(disk);
 
 	if (err != RFS_ERR_OK)
@@ -293,7 +294,7 @@ static enum rfs_err open_in_chunk_dir(struct chunk_disk *disk)
 	disk->label = next_label(disk, &found);
 	err = chunk_label_store(disk->dir, CHUNK_LABEL_FILE, &disk->label);
 	/* A full disk that copies on write must start, to delete chunks. */
-	const bool keeps_label = err == RFS_ERR_NOSPC && is_current;
+	const bool keeps_label = err == RFS_ERR_NOSPC && is_paired;
 
 	if (err == RFS_ERR_OK || keeps_label)
 		err = chunks_open(path_in(disk->dir, CHUNK_LABEL_CHUNKS, path),

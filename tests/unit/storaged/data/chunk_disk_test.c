@@ -17,6 +17,18 @@ static char root[64];
 static struct config config;
 static char fault[1024];
 static bool was_doubted;
+static bool is_full;
+
+__typeof__(chunk_label_store) __real_chunk_label_store,
+	__wrap_chunk_label_store;
+
+enum rfs_err __wrap_chunk_label_store(const char *dir, const char *file,
+				      const struct chunk_label *label)
+{
+	if (is_full && strcmp(dir, config.chunk_dir) == 0)
+		return RFS_ERR_NOSPC;
+	return __real_chunk_label_store(dir, file, label);
+}
 
 static void touch(const char *path)
 {
@@ -27,6 +39,7 @@ static int setup(void **state)
 {
 	(void)state;
 	scratch_make(root);
+	is_full = false;
 	config = (struct config){.self = "n1",
 				 .cluster_id = "test",
 				 .node_count = 1,
@@ -118,6 +131,24 @@ static void an_older_image_proves_nothing(void **state)
 	expect_doubt_after_image("storaged", CHUNK_LABEL_COPY);
 }
 
+static void a_full_disk_starts_unless_it_needs_a_new_label(void **state)
+{
+	struct chunk_label label;
+
+	(void)state;
+	accept_in("hdd");
+	is_full = true;
+	assert_true(run_node());
+	assert_false(was_doubted);
+	assert_int_equal(chunk_label_load("hdd", CHUNK_LABEL_FILE, &label), 0);
+	label.serial++; /* a crash before the write of the copy */
+	assert_false(__real_chunk_label_store("hdd", CHUNK_LABEL_FILE, &label));
+	assert_true(run_node());
+	assert_true(was_doubted);
+	touch("hdd/" CHUNK_LABEL_ACCEPT);
+	expect_fault("cannot write");
+}
+
 static void a_replaced_disk_must_be_accepted_again(void **state)
 {
 	(void)state;
@@ -198,6 +229,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(a_bare_mount_point_stays_empty),
 		TEST(an_older_image_proves_nothing),
+		TEST(a_full_disk_starts_unless_it_needs_a_new_label),
 		TEST(a_replaced_disk_must_be_accepted_again),
 		TEST(a_foreign_disk_is_never_taken),
 		TEST(only_a_damaged_label_needs_the_administrator),
