@@ -46,7 +46,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/../../.." || exit 2
 B=$(realpath "${B:-build}")
 TEST=$(basename "$0" .sh)
 W=$B/system/$TEST
-NS=rfs-$$
+NS=rfs-$$-$RANDOM # a killed test leaves its names, and pids return
 NODES=0
 FOUNDERS=0 # the nodes that start the cluster; the others join
 passed=0
@@ -198,12 +198,12 @@ world() { # count [founders]
 	FOUNDERS=${2:-$1}
 	rm -rf "$W"
 	mkdir -p "$W"
-	ip netns add "$NS-hub"
+	ip netns add "$NS-hub" || exit 2
 	ip -n "$NS-hub" link add br0 type bridge
 	ip -n "$NS-hub" link set br0 up
 	for n in $(seq 1 "$NODES"); do
 		mkdir -p "$W/n$n/data" "$W/n$n/run"
-		ip netns add "$NS-n$n"
+		ip netns add "$NS-n$n" || exit 2
 		ip -n "$NS-n$n" link set lo up
 		ip -n "$NS-n$n" link add eth0 type veth peer name "p$n" \
 			netns "$NS-hub"
