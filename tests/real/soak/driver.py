@@ -22,8 +22,8 @@ from volume import Volume
 FAULT_GAP_S = (1, 9)
 SICKNESS_GAP_S = (5, 20)
 SNAPSHOT_GAP_S = 7
-LEFTOVERS_S = 180  # a witness keeps the chunks of broken uploads so long (STORAGE.md, "Roles")
 SNAPSHOTS_KEPT = 3
+LEFTOVERS_S = 180  # a witness keeps the chunks of broken uploads so long (STORAGE.md, "Roles")
 RISKIEST_KIND = "remote-lease-commit"  # it accepts changes while its link is down
 
 
