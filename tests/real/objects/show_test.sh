@@ -36,8 +36,10 @@ ok "they show the stored, cached and waiting bytes when it is on" $?
 wait_until 20 page_shows '"stored_bytes":2097152,"cached_bytes":0,"waiting_bytes":0'
 ok "so does the status page" $?
 
+stop 1 # a checkpoint may have fetched the chunks, and reads would keep them in memory
 for name in $(s3_list "" | grep /data/); do s3_delete "$name"; done
-ask put "$W/file" /sound 2>/dev/null
+start 1
+wait_until 30 serving && ask put "$W/file" /sound 2>/dev/null
 # An object counts as lost only when it has been absent for some seconds.
 wait_until 20 says "$EIO" cat '/a/b/lost one' && wait_until 20 says "$EIO" cat --at "then" /old
 ok "data of a deleted object gives EIO" $?
