@@ -22,6 +22,7 @@ current, so it can be interrupted and resumed. Remove that folder to start anew.
 """
 
 import concurrent.futures
+import functools
 import glob
 import hashlib
 import importlib.util
@@ -407,6 +408,7 @@ def program_of(name: str) -> str:
     return f'{B}/tests/{test_path(asked)}' if isinstance(asked, str) else f'{B}/raftfs-sim'
 
 
+@functools.cache
 def command_for(target: str, source: str) -> list[str]:
     """The command by which make would build the target if that source were newer."""
     out = subprocess.run([*MAKE, '-n', 'V=1', '-W', source, target], check=True,
@@ -425,7 +427,7 @@ def build(name):
     with open(f'{mutant}.c', 'w', encoding='utf-8') as copy:
         copy.write(text)
     program = program_of(name)
-    link = command_for(program, f'{B}/common.a')
+    link = command_for(program, f'{B}/common.a').copy()
     # The mutant's object stands before the archive that holds the original.
     at = link.index(program)
     link[at:at + 1] = [mutant, f'{mutant}.o']
