@@ -45,7 +45,7 @@ run_suite() { # name
 	status=$?
 	suite_pid=
 	if [ $status = "$SKIPPED" ]; then
-		echo "off: $1: $(tail -n 1 "$W/$1.log")"
+		skip "$1" "$(tail -n 1 "$W/$1.log")"
 		return
 	fi
 	ok "$1: $(tail -n 1 "$W/$1.log") ($((SECONDS - began)) s, leader kills: \
