@@ -52,6 +52,6 @@ for commit in $(releases); do
 	tally "upgrade-$commit" env EARLIER="$commit" bash "tests/system/install/${kind}_test.sh"
 done
 for commit in $(releases | sed "1,/$OLDEST_PEER/d"); do
-	target "hosts-$commit" check-hosts EARLIER="$commit" PARTS='build upgrade'
+	target "hosts-$commit" check-hosts EARLIER="$commit" PARTS='earlier upgrade'
 done
 verdict && rm "$RESUME/soak-seeds"

@@ -10,7 +10,7 @@ names=('' n1 n2 n3 build7)
 
 block() { manual_block DEPLOY.md "$@"; } # section number
 
-offer_packages() { # N new|old
+offer_packages() { # N new|earlier-COMMIT
 	rm -f "$W/host$1"/root/*.deb
 	cp "$HOSTS/$2"/*.deb "$W/host$1/root"
 }
@@ -21,11 +21,11 @@ boot_named() { # N
 		ip -n "$NS-n$1" addr add "192.0.2.$1/24" dev eth0 && boot "$1"
 }
 
-make_host() { # N new|old
+make_host() { # N new|earlier-COMMIT
 	cp -a "$HOSTS/fresh" "$W/host$1" && offer_packages "$1" "$2" && boot_named "$1"
 }
 
-make_hosts() { # new|old
+make_hosts() { # new|earlier-COMMIT
 	local n
 	world 4
 	for n in 1 2 3 4; do make_host $n "$1" || return 1; done

@@ -5,8 +5,6 @@
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/real/hosts/roots.sh
 . tests/real/hosts/roots.sh
-# shellcheck source=tests/system/lib/releases.sh
-. tests/system/lib/releases.sh
 
 # This repository, with changes that are not committed as one more commit.
 publish() { # directory
@@ -15,12 +13,7 @@ publish() { # directory
 		"${git[@]}" add --all -- . && "${git[@]}" commit --quiet --allow-empty -m 'work tree'
 }
 
-keep_packages() { # checkout name
-	mkdir "$HOSTS/$2" && cp "$W/host0/root/$1"/build/package/*.deb "$HOSTS/$2" &&
-		rm -f "$HOSTS/$2"/*dbgsym*
-}
-
-rm -rf "$W" "$HOSTS"/{new,old,fresh,builder}
+rm -rf "$W" "$HOSTS"/{new,fresh,builder}
 mkdir -p "$W"
 must "a bare Debian $RELEASE" make_bare_root
 cp -a "$HOSTS/bare" "$W/host0"
@@ -51,12 +44,5 @@ must "make portable" on 0 "cd raftfs; make portable ARCHES=$(uname -m) FORMS=deb
 	SECURITY_MIRROR=$(sh tests/runner/mirror.sh security)"
 cp "$W"/host0/root/raftfs/build/portable/*.deb "$HOSTS/portable.deb"
 
-# Early releases turn warnings into errors, and newer compilers warn more.
-if git cat-file -e "$EARLIER^{commit}" 2>/dev/null; then
-	must "make package of $EARLIER" on 0 "git clone --no-checkout /srv/raftfs.git old; cd old
-		git checkout $EARLIER
-		DEB_CFLAGS_APPEND='-Wno-error -g0 -O1' DEB_BUILD_OPTIONS=noautodbgsym make package"
-	must "its packages are there" keep_packages old old
-fi
 must "the host powers off" shut_down 0 poweroff
 mv "$W/host0" "$HOSTS/builder"

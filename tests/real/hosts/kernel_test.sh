@@ -37,7 +37,7 @@ cp -a "$HOSTS/builder" "$root"
 cp -a "$HOSTS/new" "$root/root/new"
 must "the host boots" boot 0
 must "a kernel, the packages and the test programs" on 0 'apt-get install ./new/raftfs[_-]*.deb
-	cd raftfs; rm -rf run build/package ../old
+	cd raftfs; rm -rf run build/package
 	sh tests/runner/deps.sh linux-image-cloud-amd64 udev libcmocka-dev python3 iproute2 nftables \
 		acl attr libcap2-bin strace rsync openssl
 	make -j2 all; apt-get clean'

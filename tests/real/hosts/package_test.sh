@@ -5,7 +5,7 @@
 # shellcheck source=tests/real/hosts/roots.sh
 . tests/real/hosts/roots.sh
 
-rm -rf "$W" "$HOSTS"/{new,old,fresh}
+rm -rf "$W" "$HOSTS"/{new,fresh}
 mkdir -p "$W/objects" "$HOSTS/new"
 must "a bare Debian $RELEASE" make_bare_root
 # Objects that have the hardening of a package only need linking.

@@ -24,3 +24,8 @@ fill_cache() { # root
 			apt-get install --download-only logrotate plocate /tmp/new/*.deb' &&
 		rm -r "$1/tmp/new"
 }
+
+keep_packages() { # checkout name
+	mkdir "$HOSTS/$2" && cp "$W/host0/root/$1"/build/package/*.deb "$HOSTS/$2" &&
+		rm -f "$HOSTS/$2"/*dbgsym*
+}

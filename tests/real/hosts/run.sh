@@ -9,16 +9,18 @@ cd "$(dirname "$0")/../../.." || exit 2
 # shellcheck source=tests/runner/jobs.sh
 . tests/runner/jobs.sh
 LIMIT_S=3600 # the virtual machine may be emulated
+ALL_PARTS=(build earlier deploy upgrade portable objects boot replace slips disks timer volumes csi sysv
+	timedated clock kernel)
 
-# The parts after "build" mostly wait for hosts to boot and stop.
+# The parts after the builds mostly wait for hosts to boot and stop.
 run_parts() { # release
 	local part
-	for part in ${PARTS:-build deploy upgrade portable objects boot replace slips disks timer volumes csi sysv timedated clock kernel}; do
+	for part in ${PARTS:-${ALL_PARTS[*]}}; do
 		# Debian 12 has the oldest kernel that is supported.
 		[ "$part" != kernel ] || [ "$1" = bookworm ] || continue
 		[ "$part" != kernel ] || wait # an emulated machine needs the processors
 		tally "$1-$part" env RELEASE="$1" bash "tests/real/hosts/${part}_test.sh"
-		[[ $part != build && $part != package ]] || wait
+		[[ ! $part =~ ^(build|package|earlier)$ ]] || wait
 	done
 }
 

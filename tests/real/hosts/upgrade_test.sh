@@ -1,16 +1,16 @@
 #!/usr/bin/env bash
-# Hosts that were set up with the previous release are upgraded while they serve.
+# Hosts that were set up with the release $EARLIER are upgraded while they serve.
 # shellcheck source=tests/real/hosts/lib.sh
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/real/hosts/book.sh
 . tests/real/hosts/book.sh
 # shellcheck source=tests/real/hosts/writers.sh
 . tests/real/hosts/writers.sh
+# shellcheck source=tests/system/lib/releases.sh
+. tests/system/lib/releases.sh
 
-if [ ! -d "$HOSTS/old" ]; then
-	skip "an upgrade" "this clone lacks the commit of the previous release"
-	exit
-fi
+need_earlier_commit
+must "the part \"earlier\" has left its packages" ls "$HOSTS/earlier-$EARLIER"
 
 # On Debian 13 the release 0.2.0 serves files, but its clock does not work.
 is_healthy() {
@@ -21,7 +21,7 @@ is_healthy() {
 	fi
 }
 
-must "four bare hosts boot" make_hosts old
+must "four bare hosts boot" make_hosts "earlier-$EARLIER"
 run_block "$(block 'Quick start' 1 | head -n 2)"
 follow 'Configure by hand'
 echo /etc/raftfs/raftfs.conf /mnt raftfs defaults,_netdev,nofail 0 0 >"$W/host2/etc/fstab"

@@ -5,13 +5,17 @@ releases() { awk '!/^#/ { print $1 }' tests/releases.txt; }
 OLDEST_PEER=83b299d # RAFTFS_OLDEST_PEER of common/version.h
 : "${EARLIER:=$OLDEST_PEER}"
 
-# Builds $EARLIER once, into $earlier/build. The test ends here if that fails.
-build_earlier() {
-	earlier=$B/earlier/$EARLIER
+need_earlier_commit() {
 	if ! git rev-parse --quiet --verify "$EARLIER^{commit}" >/dev/null 2>&1; then
 		skip "$TEST" "needs the commit $EARLIER from the history of this tree"
 		exit 0
 	fi
+}
+
+# Builds $EARLIER once, into $earlier/build. The test ends here if that fails.
+build_earlier() {
+	earlier=$B/earlier/$EARLIER
+	need_earlier_commit
 	mkdir -p "$B/earlier"
 	B=$B bash tests/runner/earlier.sh "$EARLIER" >>"$earlier.log" 2>&1
 	ok "the earlier version builds" $?
