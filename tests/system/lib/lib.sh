@@ -153,6 +153,7 @@ clean_up() {
 			echo "--- last lines of node $n"
 			tail -n 15 "$W/n$n/log" 2>/dev/null
 		done
+		tail -n +1 "$W"/n[0-9]*/log 2>/dev/null >"$W.failed.log" # a repetition removes $W
 		show_crashes
 		[ "$failed" -gt 0 ] || failed=1
 	elif [[ $0 = *_test.sh && -z ${KEEP:-} ]]; then
