@@ -22,11 +22,11 @@ STORMS = {
     'i23-old-votes': (DISPUTE, 'peer->claim.valid = false;', ''),
     'i23-covers': (DISPUTE, 'if (!t->dispute.open) return both;', 'return both;'),
     'i23-not-alone': (UTC, 'peer->truechimer && !t->dispute.open', 'peer->truechimer'),
-    'i23-last-to-fall-silent': (CORE + 'state.c', 'return peer->heard_ns != 0;', 'return false;'),
 }
 STORIES = {
     'i22-likely': (UTC, 'if (!likely_agree(t, raw_ns, voices, &roll))', 'if (false)'),
     'i23-liar-waits': (DISPUTE, 'party->lost_ns = raw_ns;', 'party->wait_ns = 0;'),
+    'i23-last-to-fall-silent': (CORE + 'state.c', 'return peer->heard_ns != 0;', 'return false;'),
     'bound-far': (CORE + 'bound.c', '+ clock->far_ns', ''),
 }
 

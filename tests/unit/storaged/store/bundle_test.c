@@ -229,6 +229,18 @@ static void assert_intact(struct chunks *store, const struct chunk_put *put)
 	rawcopy_reader_fini(&reader);
 }
 
+static bool is_in_mixed_bundle(const struct chunk_put *put)
+{
+	struct chunkfile file;
+	struct stat st;
+	int fd;
+
+	assert_false(chunks_lend(chunks, put->id, put->sha256, &file, &fd));
+	assert_int_equal(fstat(fd, &st), 0);
+	close(fd);
+	return bundle_is_mixed((uint64_t)st.st_size);
+}
+
 static void a_stream_and_its_end_are_durable_after_two_syncs(void **state)
 {
 	static uint8_t full[FULL];
@@ -257,6 +269,8 @@ static void a_stream_and_its_end_are_durable_after_two_syncs(void **state)
 	chunks_close(store);
 	scratch_remove(after_cut);
 
+	/* The file's size then gives the lengths, without a read. */
+	assert_false(is_in_mixed_bundle(&puts[1]));
 	chunks_delete(chunks, puts[0].id);
 	assert_intact(chunks, &puts[1]);
 	assert_int_equal(chunks_bytes(chunks),

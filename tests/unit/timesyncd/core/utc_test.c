@@ -19,6 +19,7 @@
 #include "timesyncd/core/polling.h"
 #include "timesyncd/core/reference.h"
 #include "timesyncd/core/scale.h"
+#include "timesyncd/core/state.h"
 #include "timesyncd/core/utc.h"
 
 #define S	  NS_PER_SEC
@@ -635,6 +636,22 @@ static void a_falseticker_does_not_win_by_the_silence_of_others(void **state)
 	assert_int_equal(w.wrong, 0);
 }
 
+static void a_silent_server_votes_until_another_answers(void **state)
+{
+	(void)state;
+	plan(1, 2);
+	begin();
+	const struct timesync *core = w.nodes[0].core;
+
+	w.sources[0].silent = w.sources[1].silent = true;
+	run(60 * S);
+	assert_true(core->peers[0].misses >= REFERENCE_SILENT_MISSES);
+	assert_true(state_has_vote(core, &core->peers[0]));
+	w.sources[1].silent = false;
+	run(120 * S);
+	assert_false(state_has_vote(core, &core->peers[0]));
+}
+
 /* -- public servers -------------------------------------------------------- */
 
 static void plan_public(uint32_t nodes, uint32_t servers)
@@ -1064,6 +1081,7 @@ int main(void)
 		cmocka_unit_test(the_fastest_answer_does_not_decide),
 		cmocka_unit_test(
 			a_falseticker_does_not_win_by_the_silence_of_others),
+		cmocka_unit_test(a_silent_server_votes_until_another_answers),
 		cmocka_unit_test(one_node_asks_for_all_and_another_takes_over),
 		cmocka_unit_test(
 			a_silent_public_server_is_asked_ever_more_rarely),
