@@ -45,7 +45,8 @@ run_suite() { # name
 	status=$?
 	suite_pid=
 	if [ $status = "$SKIPPED" ]; then
-		skip "$1" "$(tail -n 1 "$W/$1.log")"
+		echo "off: $1: $(tail -n 1 "$W/$1.log")"
+		skipped=$((skipped + 1))
 		return
 	fi
 	ok "$1: $(tail -n 1 "$W/$1.log") ($((SECONDS - began)) s, leader kills: \
