@@ -749,6 +749,12 @@ static void a_part_names_a_chunk_only_with_its_receipt(void **state)
 
 	put_part(write, signature ^ 1, 0);
 	assert_int_equal(send_batch(COMMAND_HOLD_STORED), RFS_ERR_NOT_STORED);
+	/* The receipt covers only the first piece. */
+	write.pieces[write.piece_count++] =
+		(struct command_piece){.chunk = piece->chunk + 1, .bytes = 1};
+	put_part(write, signature, 0);
+	assert_int_equal(send_batch(COMMAND_HOLD_STORED), RFS_ERR_INVALID);
+	write.piece_count--;
 	put_part(write, signature, 0);
 	assert_int_equal(send_batch(COMMAND_HOLD_STORED), RFS_ERR_OK);
 }
