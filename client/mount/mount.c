@@ -91,8 +91,10 @@ static void log_failure(const char *what, uint64_t ino, enum rfs_err err)
 
 	if (err == RFS_ERR_NO_QUORUM && strcmp(text, reason) == 0)
 		reason = "the node may also be behind; see raftfs status";
-	log_warn("%s, inode %llu: %s: %s", what, (unsigned long long)ino, text,
-		 reason);
+	const bool says_more = strcmp(text, reason) != 0;
+
+	log_warn("%s, inode %llu: %s%s%s", what, (unsigned long long)ino, text,
+		 says_more ? ": " : "", says_more ? reason : "");
 }
 
 void mount_reply(fuse_req_t req, const char *what, uint64_t ino,

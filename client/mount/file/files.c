@@ -70,15 +70,18 @@ static void on_lost(void *ctx, uint64_t ino, enum rfs_err err,
 	int32_t writers[FILES_WRITERS_MAX];
 	const struct loss loss = {ino, writers, count > 0 ? count : 1, err};
 	const bool is_refused = !was_accepted && err == RFS_ERR_DQUOT;
+	const char *text = failure_text(err, raftfs_reason());
+	const bool says_more = strcmp(text, raftfs_reason()) != 0;
 	char reason[CALL_REASON_MAX];
 
 	for (size_t i = 0; i < loss.writer_count; i++)
 		writers[i] = file->writers.list[i];
 	if (!stops_has_loss(stops, ino))
-		log_warn("inode %llu: %s: %s: %s", (unsigned long long)ino,
+		log_warn("inode %llu: %s: %s%s%s", (unsigned long long)ino,
 			 is_refused ? "pages of a mapping are refused"
 				    : "data could not be written back",
-			 failure_text(err, raftfs_reason()), raftfs_reason());
+			 text, says_more ? ": " : "",
+			 says_more ? raftfs_reason() : "");
 	snprintf(reason, sizeof(reason), "written data is lost: %.130s",
 		 raftfs_reason());
 	if (file->files->stops_mount && !is_refused &&
