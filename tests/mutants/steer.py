@@ -13,7 +13,6 @@ SIMULATED = {
     'steer-alone': (AIM, 'timeline->peer_count > 0 &&', ''),
     'steer-holdover': (AIM, '< AIM_HOLDOVER_NS', '< 0'),
     'steer-leap': (AIM, 'held->leap != TIMESYNC_LEAP_NONE &&', 'false &&'),
-    'steer-no-date': (SYSCLOCK, '< AIM_TIME_LEAST_NS', '< 0'),
     'steer-serve-voted': (AIM, '>= AIM_VOTE_NS', '>= 0'),
     'steer-bad-rate': (AIM, '#define FALLBACK_WRONG_PPB 1000000', '#define FALLBACK_WRONG_PPB PPB'),
     'steer-min-peers': ('timesyncd/core/utc.c', '.least = t->config.min_references', '.least = 0'),
@@ -21,6 +20,7 @@ SIMULATED = {
 }
 BY_UNIT_TEST = {
     'steer-at-once': (SYSCLOCK, 'distance_ns(proven, wall_ns) > s->maxerror_us * 1000', 'wall_ns == 0'),
+    'steer-no-date': (SYSCLOCK, '< AIM_TIME_LEAST_NS', '< 0'),
     'steer-vote-first': (SYSCLOCK, 's->raw_ns + AIM_VOTE_NS', 's->raw_ns'),
     'steer-next-look': (SYSCLOCK, 'units_scale_ppb(LOOK_LATEST_NS,', 'units_scale_ppb(0,'),
 }

@@ -850,6 +850,29 @@ nothing_acknowledged_is_lost_by_cuts_kills_and_failed_syncs(void **state)
 	}
 }
 
+/* A process may die between naming a base and syncing its directory. */
+static void names_among_the_bases_are_durable_after_a_start(void **state)
+{
+	(void)state;
+	for (uint64_t seed = 0; seed < SEEDS; seed++) {
+		struct snapshots *snapshots;
+		char path[96];
+
+		w = (struct world){.seed = seed};
+		make_dir();
+		shadowdisk_begin(w.dir, seed);
+		snprintf(path, sizeof(path), "%s/found", w.dir);
+		assert_int_equal(close(creat(path, 0600)), 0);
+		assert_int_equal(snapshots_open(w.dir, &snapshots), RFS_ERR_OK);
+		snapshots_close(snapshots);
+		cut_power();
+		snprintf(path, sizeof(path), "%s/found", w.dir);
+		assert_int_equal(access(path, F_OK), 0);
+		shadowdisk_end();
+		scratch_remove(w.dir);
+	}
+}
+
 int main(void)
 {
 	struct rlimit files;
@@ -876,6 +899,8 @@ int main(void)
 		cmocka_unit_test(any_sync_may_fail_while_the_state_is_rebuilt),
 		cmocka_unit_test(
 			any_sync_may_fail_while_a_snapshot_arrives_again),
+		cmocka_unit_test(
+			names_among_the_bases_are_durable_after_a_start),
 		cmocka_unit_test(
 			a_stored_chunk_is_durable_with_all_directories_above_it),
 		cmocka_unit_test(

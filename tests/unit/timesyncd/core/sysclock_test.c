@@ -374,6 +374,20 @@ static void both_kinds_of_time_obey_the_limits(void **state)
 	}
 }
 
+static void a_time_without_a_date_is_not_followed_after_a_vote(void **state)
+{
+	struct host host;
+
+	(void)state;
+	begin(&host, 0);
+	host.cluster_ns = -1e15;
+	host.aim.vote = AIM_VOTE_LOST;
+	seconds(&host, TIMESYNC_SYNCED, 120);
+	assert_int_equal(host.steps, 0);
+	assert_non_null(strstr(sysclock_remedy(&host.sysclock, &host.aim),
+			       "before 2024"));
+}
+
 /* Cluster time moves by 1/24 s each second, from 13 s before midnight on. The
  * announcement ends a second before the kernel's midnight. */
 static void play_leap(enum timesync_leap leap, double step_ns, bool withdrawn)
@@ -659,6 +673,8 @@ int main(void)
 		cmocka_unit_test(both_kinds_of_time_obey_the_limits),
 		cmocka_unit_test(
 			the_offsets_of_an_earlier_daemon_end_at_the_start),
+		cmocka_unit_test(
+			a_time_without_a_date_is_not_followed_after_a_vote),
 		cmocka_unit_test(a_step_back_has_a_positive_fraction),
 		cmocka_unit_test(another_daemon_is_reported_until_it_is_quiet),
 		cmocka_unit_test(
