@@ -4,10 +4,9 @@
 #include <fcntl.h>
 #include <stdatomic.h>
 #include <stdio.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
-#define FREE_INODES_MIN 4096u
+#include "storaged/store/disk.h"
 
 void blanks_init(struct blanks *blanks, int dir_fd)
 {
@@ -36,20 +35,11 @@ static bool make_file(const struct blanks *blanks, const struct blank *blank)
 	return fd >= 0;
 }
 
-/* Blanks must not take the inodes that a removal has freed on a full disk. */
-static bool has_spare_inodes(int dir_fd)
-{
-	struct statvfs st;
-
-	return fstatvfs(dir_fd, &st) == 0 &&
-	       (st.f_files == 0 || st.f_favail >= FREE_INODES_MIN);
-}
-
 void blanks_make(struct blanks *blanks)
 {
 	uint32_t made = 0;
 
-	if (!has_spare_inodes(blanks->dir_fd))
+	if (!disk_has_spare_inodes(blanks->dir_fd))
 		return;
 	for (uint32_t i = 0; i < BLANKS; i++)
 		if (blanks->list[i].state == BLANK_ABSENT &&

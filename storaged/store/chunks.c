@@ -628,7 +628,9 @@ static enum rfs_err sync_dir_of(struct chunks *chunks, uint64_t id)
 	if (err != RFS_ERR_OK ||
 	    atomic_load(&chunks->durable_dirs[number / 8]) & bit)
 		return err;
-	const uint8_t bits = make_neighbours(chunks, number);
+	const uint8_t bits = disk_has_spare_inodes(chunks->dir_fd)
+				     ? make_neighbours(chunks, number)
+				     : bit;
 
 	path[2] = '\0';
 	err = sync_dir(chunks, path);

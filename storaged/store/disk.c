@@ -18,6 +18,7 @@
 #define PREFETCH_BYTES ((off_t)128 * 1024)
 /* With more under way, syncs of the log would wait behind these reads. */
 #define PREFETCH_AHEAD_BYTES (32 * PREFETCH_BYTES)
+#define SPARE_INODES_MIN     4096u
 
 enum rfs_err disk_open_dir(int dir_fd, const char *name, int *fd)
 {
@@ -166,6 +167,14 @@ bool disk_lacks_inodes(int fd)
 	struct statvfs st;
 
 	return fstatvfs(fd, &st) == 0 && inodes_limit(&st);
+}
+
+bool disk_has_spare_inodes(int fd)
+{
+	struct statvfs st;
+
+	return fstatvfs(fd, &st) == 0 &&
+	       (st.f_files == 0 || st.f_favail >= SPARE_INODES_MIN);
 }
 
 bool disk_frees_late(int fd)

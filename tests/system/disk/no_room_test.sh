@@ -39,6 +39,8 @@ ok "10 MB of metadata go in" $?
 rfs 1 mkdir /large
 for ((i = 0; i < 64; i++)); do put /large/$i 2M || break; done
 expect_fault DISK_FULL n1
+unused=$(find "$data/storaged/chunks/00" -type d -empty) && [ -z "$unused" ]
+ok "no empty directory takes one of the few inodes" $?
 frees /large
 ok "file data has filled the disk, and gives its space back" $?
 blanks=$(find "$data/storaged/chunks/tmp" -name 'blank.*') && [ -z "$blanks" ]
