@@ -30,6 +30,7 @@ add_file() { rfs 1 put "$W/small" "/d/$1"; }
 is_refused add_file
 ok "small files are refused in time" $?
 wait_until 10 grep -q 'storaged.*disk full' "$W/n3/log"
+ok "n3 logs that it is full" $?
 value=$(printf %060000d 0)
 add_attribute() { : >"$W/m/d/a$1" && setfattr -n user.a -v "$value" "$W/m/d/a$1"; }
 is_refused add_attribute
@@ -43,7 +44,9 @@ mount_tree "$W/n3/run/files.sock" "$W/m3" && wait_until 10 fallocate -l 200M "$W
 	! fallocate -l 600M "$W/m3/sparse" 2>/dev/null
 ok "fallocate on the small node goes by the room of the majority" $?
 put_large() { head -c 20M /dev/urandom | rfs 3 put - /d/large; }
+mount -o remount,size=128m "$W/n3/data" # a node fetches nothing into its reserve
 rfs 1 mkdir /d && wait_until 30 put_large && wait_until 30 rfs 3 scrub
+ok "n3 has all of a large file" $?
 head -c 200M /dev/zero 2>/dev/null >"$W/n3/data/other"
 for i in $(seq 100); do add_attribute "$i"; done
 wait_until 30 grep -q 'no free space to apply' "$W/n3/log"
