@@ -471,6 +471,12 @@ class Host:
         self.lab.timeline.wait(f"the mount of {self.name} to exit", lambda: not self.is_running(), self.volume)
         return is_committed
 
+    def reports_only_files(self, most: int) -> bool:
+        """The last unmount reported lost writes to at most so many files, and nothing else."""
+        reports = re.findall("not everything is committed: (.*)", text_of(self.dir / "log")[self.log_read:])
+        counts = [re.fullmatch(r"the last writes to (\d+) files may be lost", report) for report in reports]
+        return bool(counts) and all(count and int(count[1]) <= most for count in counts)
+
     def kill_server(self) -> bool:
         """Kills the serving process, provided that its watcher can replace it."""
         alive = [p for p in self.processes() if p.alive]

@@ -100,7 +100,7 @@ class Volume(threading.Thread):
         self.last_error = ""
         self.is_interrupted = False  # for the next run; see Record
         self.is_stopped = False  # the mount of self.host
-        self.has_logged_loss = False  # that mount; check_log() has judged it
+        self.logged_losses = 0  # of that mount; check_log() has judged them
         self.unexplained_loss = ""  # it fails the judge at the end, so that the program can show the harm
         self.failure = ""
         self.finishing = False
@@ -132,7 +132,7 @@ class Volume(threading.Thread):
 
     def check_log(self) -> None:
         for line in self.host.new_losses():
-            self.has_logged_loss = True
+            self.logged_losses += 1
             more = Effect.OUTAGE if line.endswith(REMOVED_FILES_FREED) else Effect(0)
             if not self.unexplained_loss and not self.cause_of_loss(more):
                 self.unexplained_loss = f"{self.host.name} logs a loss that no fault allows: {line}"
@@ -179,9 +179,10 @@ class Volume(threading.Thread):
         if not self.host.unmount() and not self.is_stopped:
             if self.cause_of_loss(Effect(0) if self.host.is_hard else Effect.OUTAGE):
                 self.note_power_cut()
-            elif not self.has_logged_loss:  # an unmount also reports old losses that no program was told of
+            elif not self.host.reports_only_files(self.logged_losses):  # old losses that no program was told of
                 raise Failure(f"the unmount of {self.host.name} reports a loss that no fault allows")
-        self.is_stopped = self.has_logged_loss = False
+        self.is_stopped = False
+        self.logged_losses = 0
 
     def stop_program(self) -> bool:
         """Returns whether the program has shut down without an error."""
@@ -191,7 +192,7 @@ class Volume(threading.Thread):
 
     def boot(self) -> None:
         self.host.new_losses()  # of its earlier mount
-        self.has_logged_loss = False
+        self.logged_losses = 0
         self.host.mount()
         self.progress_s = self.timeline.now_s()
         self.start_program()
