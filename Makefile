@@ -178,9 +178,9 @@ $B/tests/unit/storaged/objects/upload_job_test: LIBS += \
 	-Wl,--wrap=clock_raw_ns,--wrap=work_submit,--wrap=readchunk_start,--wrap=submit_command \
 	-Wl,--wrap=bucket_put,--wrap=bucket_get,--wrap=store_probe_admit_put \
 	-Wl,--wrap=store_probe_is_same_store,--wrap=store_probe_refused
-# This one runs the work of threads by itself.
 $B/tests/unit/storaged/data/chunk_disk_test: LIBS += -Wl,--wrap=chunk_label_store
 $B/tests/unit/storaged/data/chunk_ids_test: LIBS += -Wl,--wrap=clock_raw_ns,--wrap=submit_command
+# This one runs the work of threads by itself.
 $B/tests/unit/storaged/store/powercut_test: LIBS += -Wl,--wrap=work_submit
 
 # Load programs for benchmarks and system tests: one file, one program.
