@@ -69,7 +69,7 @@ static void print_failure(const char *path, const char *text,
 	fputs("raftfs: ", stderr);
 	quote_print(stderr, path);
 	fprintf(stderr, ": %s", text);
-	if (reason[0] != '\0' && strcmp(reason, text) != 0) {
+	if (failure_reason_adds(text, reason)) {
 		fputs(" (", stderr);
 		quote_print_text(stderr, reason);
 		fputc(')', stderr);

@@ -91,7 +91,7 @@ static void log_failure(const char *what, uint64_t ino, enum rfs_err err)
 
 	if (err == RFS_ERR_NO_QUORUM && strcmp(text, reason) == 0)
 		reason = "the node may also be behind; see raftfs status";
-	const bool says_more = strcmp(text, reason) != 0;
+	const bool says_more = failure_reason_adds(text, reason);
 
 	log_warn("%s, inode %llu: %s%s%s", what, (unsigned long long)ino, text,
 		 says_more ? ": " : "", says_more ? reason : "");

@@ -71,7 +71,7 @@ static void on_lost(void *ctx, uint64_t ino, enum rfs_err err,
 	const struct loss loss = {ino, writers, count > 0 ? count : 1, err};
 	const bool is_refused = !was_accepted && err == RFS_ERR_DQUOT;
 	const char *text = failure_text(err, raftfs_reason());
-	const bool says_more = strcmp(text, raftfs_reason()) != 0;
+	const bool says_more = failure_reason_adds(text, raftfs_reason());
 	char reason[CALL_REASON_MAX];
 
 	for (size_t i = 0; i < loss.writer_count; i++)
