@@ -6,6 +6,7 @@
 # shellcheck source=tests/system/lib/far.sh
 . tests/system/lib/far.sh
 needs_fuse
+not_promised commit "the first MiB travels in the log" "a file that is only closed"
 
 MIB=64
 world 3

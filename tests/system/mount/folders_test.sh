@@ -17,7 +17,9 @@ for ((i = 0; i < FILES; i++)); do
 done
 wait_until 60 serving && wait_until 30 has_risen && mount_tree "$W/n3/run/files.sock" "$W/other"
 mounts+=("$W/near" "$W/far")
-nsenter --net="/run/netns/$NS-n2" "$MOUNT" -f -o commit=5,timeout=60 "$W/n2/raftfs.conf" "$W/near" 2>"$W/near.log" &
+where=$W/n2/raftfs.conf
+! in_mode remote || where=$(sockets_from 2) # that client knows only the named nodes
+nsenter --net="/run/netns/$NS-n2" "$MOUNT" -f -o commit=5,timeout=60 "$where" "$W/near" 2>"$W/near.log" &
 serving_pid=$!
 wait_until 20 mountpoint -q "$W/near" &&
 	in_node 1 "$MOUNT" -o commit=5,timeout=60 "$W/far.conf" "$W/far"
@@ -58,7 +60,8 @@ rfs 1 mkdir /small && rfs 1 quota set /small bytes=1MiB && ! rfs 2 put -r "$W/so
 	grep -Eq 'files?, (0\.[0-9]|1\.0) MiB|put: 0 files in' "$W/error"
 ok "put -r does not count refused data" $?
 
-copy near upgraded && in_node 2 "$MOUNT" --upgrade "$W/near" >/dev/null && is_whole upgraded
+copy near upgraded && in_node 2 "$(readlink /proc/$serving_pid/exe)" --upgrade "$W/near" >/dev/null &&
+	is_whole upgraded
 ok "an upgrade of the mount keeps the files" $?
 
 copy near crashed && kill -KILL "$serving_pid" && sync "$W/near/crashed" && is_whole crashed

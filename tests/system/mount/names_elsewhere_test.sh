@@ -41,7 +41,7 @@ mkdir "$W/kept" "$W/fusectl" "$W/there/wide" && touch "$W"/there/wide/{0..3} && 
 mounts+=("$W/kept")
 "$B/raftfs-mount" -f -o attr_timeout=600 "$socket" "$W/kept" &
 wait_until 60 mountpoint -q "$W/kept" && mount -t fusectl none "$W/fusectl" &&
-	python3 tests/system/mount/parallel_lookups.py $! "$W/kept/wide" "$W/fusectl"
+	python3 tests/system/mount/parallel_lookups.py $! "$W/kept$TOP/wide" "$W/fusectl"
 ok "lookups and listings of one directory do not wait for each other" $?
 umount "$W/fusectl" "$W/kept"
 

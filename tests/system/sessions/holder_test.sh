@@ -14,7 +14,7 @@ mounts+=("$W"/m{1,2,3})
 "$MOUNT" -f -o commit=300,timeout=5min "$W/n1/run/files.sock" "$W/m1" \
 	2>"$W/mount.log" &
 "$MOUNT" -f -o commit=300,timeout=5min "$W/n1/run/files.sock" "$W/m3" 2>"$W/loser.log" &
-"$MOUNT" "$W/n2/run/files.sock" "$W/m2"
+"$MOUNT" -o commit=0 "$W/n2/run/files.sock" "$W/m2" # take() would count its holds
 wait_until 20 mountpoint -q "$W/m1" && wait_until 20 mountpoint -q "$W/m3"
 
 holds() { entries 'hold directory'; }

@@ -111,6 +111,7 @@ wait_until 60 has_inodes "$base"
 ok "what was removed goes once nobody has it open" $?
 
 hold lost
+sync "$W/m1/lost" # a mount that loses unsent changes stops altogether
 kill -STOP "${mount_pid[1]}"
 rm "$W/m2/lost/read" && settled 1
 ok "a mount that hangs holds up nothing for longer than its session" $?
