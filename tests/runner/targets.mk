@@ -99,7 +99,7 @@ soak-asan:
 	@RUNLEVEL=1 sh tests/runner/deps.sh $(RUN_DEPS)
 	@$(MAKE) --no-print-directory -j2 B=$B/asan SAN=address,undefined CFLAGS='-O1 -g1' \
 		$B/asan/raftfs $(addprefix $B/asan/raftfs-,mount monitor $(DAEMONS))
-	@$(MAKE) --no-print-directory soak FROM=$B/asan
+	@SOAK_SLOWDOWN=3 $(MAKE) --no-print-directory soak FROM=$B/asan
 
 # A real S3 server: docs/OBJECTS.md.
 .PHONY: check-objects objects-server

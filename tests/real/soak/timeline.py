@@ -2,6 +2,7 @@
 import contextlib
 import enum
 import math
+import os
 import threading
 import time
 from collections.abc import Callable, Iterator
@@ -10,7 +11,7 @@ from pathlib import Path
 
 from processes import Command, all_processes, stacks, text_of
 
-HANG_S = 90  # the longest wait; time under a fault does not count
+HANG_S = 90 * int(os.environ.get("SOAK_SLOWDOWN", 1))  # the longest wait; time under a fault does not count
 AFTERMATH_S = 30  # a fault explains errors for this long: sessions end, and TCP retransmits
 
 
