@@ -20,7 +20,7 @@ spec:
       tolerations: [{operator: Exists}]
       containers:
         - name: driver
-          image: localhost/raftfs:0.21.3
+          image: localhost/raftfs:0.21.4
           command:
             - raftfs-csi
             - --endpoint=/run/raftfs-csi/socket

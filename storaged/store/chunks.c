@@ -15,17 +15,16 @@
 #include "common/check.h"
 #include "common/os/log.h"
 #include "storaged/store/blanks.h"
+#include "storaged/store/chunk_names.h"
 #include "storaged/store/direct.h"
 #include "storaged/store/disk.h"
 
-#define INNER_DIRS 4096u
-#define DIRS	   (256u * INNER_DIRS)
 #define WALK_FILES 4096u
 #define RECENT_MAX 16384u
 
 struct chunks {
 	struct blanks blanks;
-	_Atomic uint64_t failed_syncs; /* of directories */
+	struct chunk_names names;
 	_Atomic uint64_t uses;
 	_Atomic bool is_out;
 	bool is_tmp_durable;
@@ -37,30 +36,11 @@ struct chunks {
 	_Atomic int64_t bytes;
 	_Atomic uint32_t walked_dirs; /* by chunks_walk(); they hold: */
 	_Atomic int64_t walked_bytes;
-	/* Directories whose own names this process has made durable: one that
-	 * is found may stem from a process that died before it could. */
-	_Atomic uint8_t durable_dirs[DIRS / 8];
 	_Atomic uint64_t recent_puts[RECENT_MAX]; /* put_tag(), by id */
 };
 
-#define PATH_BYTES 64
-
 static void recover_blanks(struct chunks *chunks);
 static void release_blanks(struct chunks *chunks);
-
-/* Consecutive ids, which one writer makes, land in one directory: a batch
- * mostly needs one directory sync. */
-static void path_dir(uint64_t id, char path[PATH_BYTES])
-{
-	snprintf(path, PATH_BYTES, "%02x/%03x", (unsigned)(id >> 20 & 0xff),
-		 (unsigned)(id >> 8 & 0xfff));
-}
-
-static void path_file(uint64_t id, char path[PATH_BYTES])
-{
-	snprintf(path, PATH_BYTES, "%02x/%03x/%016" PRIx64 ".chunk",
-		 (unsigned)(id >> 20 & 0xff), (unsigned)(id >> 8 & 0xfff), id);
-}
 
 static void empty_dir(int dir_fd)
 {
@@ -99,6 +79,7 @@ enum rfs_err chunks_open(const char *dir, struct chunks **out)
 		return err;
 	}
 	empty_dir(chunks->tmp_fd);
+	chunk_names_init(&chunks->names, chunks->dir_fd);
 	blanks_init(&chunks->blanks, chunks->tmp_fd);
 	recover_blanks(chunks);
 	*out = chunks;
@@ -167,11 +148,11 @@ static enum rfs_err open_chunk(struct chunks *chunks, uint64_t id, int *out,
 			       struct chunkfile *file)
 {
 	uint8_t head[CHUNKFILE_HEAD_BYTES];
-	char path[PATH_BYTES];
+	char path[CHUNK_PATH_BYTES];
 
 	if (chunks->is_out)
 		return RFS_ERR_NOENT;
-	path_file(id, path);
+	chunk_file_path(id, path);
 	int fd = openat(chunks->dir_fd, path, O_RDONLY | O_CLOEXEC);
 	if (fd < 0 && errno == ENOENT)
 		return RFS_ERR_NOENT;
@@ -287,14 +268,14 @@ enum rfs_err chunks_stat(struct chunks *chunks, uint64_t id, uint32_t *bytes,
 int chunks_open_raw(const struct chunks *chunks, uint64_t id,
 		    struct bundle_slot *slot)
 {
-	char path[PATH_BYTES];
+	char path[CHUNK_PATH_BYTES];
 
 	if (chunks->is_out) {
 		*slot = (struct bundle_slot){.bytes = 0};
 		errno = ENOENT;
 		return -1;
 	}
-	path_file(id, path);
+	chunk_file_path(id, path);
 	const int fd = disk_open_uncached(chunks->dir_fd, path);
 
 	*slot = bundle_used_slot(fd, id, size_of(fd));
@@ -318,9 +299,9 @@ bool chunks_was_put(const struct chunks *chunks, uint64_t id,
 
 bool chunks_has(struct chunks *chunks, uint64_t id)
 {
-	char path[PATH_BYTES];
+	char path[CHUNK_PATH_BYTES];
 
-	path_file(id, path);
+	chunk_file_path(id, path);
 	return !chunks->is_out && faccessat(chunks->dir_fd, path, F_OK, 0) == 0;
 }
 
@@ -343,25 +324,19 @@ static bool measure(int dir_fd, const char *path, uint64_t id, uint64_t *bytes)
 
 uint64_t chunks_file_bytes(struct chunks *chunks, uint64_t id)
 {
-	char path[PATH_BYTES];
+	char path[CHUNK_PATH_BYTES];
 	uint64_t bytes;
 
-	path_file(id, path);
+	chunk_file_path(id, path);
 	if (chunks->is_out || !measure(chunks->dir_fd, path, id, &bytes))
 		return 0;
 	return bytes;
 }
 
-/* The number of the directory that holds id. */
-static uint32_t dir_number(uint64_t id)
-{
-	return (uint32_t)(id >> 8 & (DIRS - 1));
-}
-
 static void count_bytes(struct chunks *chunks, uint64_t id, int64_t bytes)
 {
 	chunks->bytes += bytes;
-	if (dir_number(id) < chunks->walked_dirs)
+	if (chunk_dir_number(id) < chunks->walked_dirs)
 		chunks->walked_bytes += bytes;
 }
 
@@ -381,10 +356,10 @@ void chunks_set_bytes(struct chunks *chunks, uint64_t bytes)
  * file, so its blocks go by themselves. */
 static int open_if_shared(const struct chunks *chunks, uint64_t id)
 {
-	char path[PATH_BYTES];
+	char path[CHUNK_PATH_BYTES];
 	struct stat st;
 
-	path_file(id, path);
+	chunk_file_path(id, path);
 	if (fstatat(chunks->dir_fd, path, &st, 0) != 0 || st.st_nlink < 2)
 		return -1;
 	return openat(chunks->dir_fd, path, O_WRONLY | O_CLOEXEC);
@@ -401,9 +376,9 @@ static void free_slot(int fd, uint64_t id)
 static bool remove_name(struct chunks *chunks, uint64_t id)
 {
 	const uint64_t bytes = chunks_file_bytes(chunks, id);
-	char path[PATH_BYTES];
+	char path[CHUNK_PATH_BYTES];
 
-	path_file(id, path);
+	chunk_file_path(id, path);
 	if (unlinkat(chunks->dir_fd, path, 0) == 0) {
 		count_bytes(chunks, id, -(int64_t)bytes);
 		return true;
@@ -423,6 +398,7 @@ void chunks_delete(struct chunks *chunks, uint64_t id)
 		free_slot(fd, id);
 	if (fd >= 0)
 		close(fd);
+	chunk_names_prune(&chunks->names, chunk_dir_number(id));
 }
 
 /* OK: this very content is here, whole, and durable once its directory is.
@@ -520,17 +496,6 @@ static void put_write(struct chunks *chunks, struct chunk_put *put,
 		put->err = write_image(chunks, put, &file, aside->fd, 0);
 }
 
-/* sync_dir_of() makes them durable. */
-static enum rfs_err make_dirs(const struct chunks *chunks, const char *path)
-{
-	const char outer[3] = {path[0], path[1], 0};
-
-	if ((mkdirat(chunks->dir_fd, outer, 0700) != 0 && errno != EEXIST) ||
-	    (mkdirat(chunks->dir_fd, path, 0700) != 0 && errno != EEXIST))
-		return rfs_err_from_errno(errno);
-	return RFS_ERR_OK;
-}
-
 static int link_at(int from_fd, const char *from, int to_fd, const char *to)
 {
 	return linkat(from_fd, from, to_fd, to, 0);
@@ -541,23 +506,7 @@ static enum rfs_err give_name(struct chunks *chunks, const char *aside,
 			      uint64_t id,
 			      int (*call)(int, const char *, int, const char *))
 {
-	char dir[PATH_BYTES];
-	char path[PATH_BYTES];
-
-	path_dir(id, dir);
-	path_file(id, path);
-	if (call(chunks->tmp_fd, aside, chunks->dir_fd, path) == 0)
-		return RFS_ERR_OK;
-	if (errno != ENOENT)
-		return rfs_err_from_errno(errno);
-	atomic_fetch_and(&chunks->durable_dirs[dir_number(id) / 8],
-			 (uint8_t)~(1u << dir_number(id) % 8));
-	enum rfs_err err = make_dirs(chunks, dir);
-	if (err != RFS_ERR_OK)
-		return err;
-	if (call(chunks->tmp_fd, aside, chunks->dir_fd, path) != 0)
-		return rfs_err_from_errno(errno);
-	return RFS_ERR_OK;
+	return chunk_names_give(&chunks->names, chunks->tmp_fd, aside, id, call);
 }
 
 static void put_name(struct chunks *chunks, struct chunk_put *put,
@@ -585,70 +534,15 @@ static void put_name(struct chunks *chunks, struct chunk_put *put,
 	close(aside->fd);
 }
 
-static enum rfs_err sync_dir(struct chunks *chunks, const char *path)
-{
-	int fd = openat(chunks->dir_fd, path,
-			O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-
-	if (fd < 0 || fsync(fd) != 0) {
-		chunks->failed_syncs++;
-		log_errno("chunks: sync %s", path);
-		if (fd >= 0)
-			close(fd);
-		return RFS_ERR_IO;
-	}
-	close(fd);
-	return RFS_ERR_OK;
-}
-
-/* Makes the directories that share a byte of durable_dirs with this one, so that
- * they share the syncs of their names. Returns the bits of those that exist. */
-static uint8_t make_neighbours(const struct chunks *chunks, uint32_t number)
-{
-	char path[PATH_BYTES];
-	uint8_t bits = 0;
-
-	for (uint32_t i = 0; i < 8; i++) {
-		path_dir((uint64_t)(number / 8 * 8 + i) << 8, path);
-		if (make_dirs(chunks, path) == RFS_ERR_OK)
-			bits |= (uint8_t)(1u << i);
-	}
-	return bits;
-}
-
-/* The directory that holds id, and once also those that hold its name. */
-static enum rfs_err sync_dir_of(struct chunks *chunks, uint64_t id)
-{
-	uint32_t number = dir_number(id);
-	uint8_t bit = (uint8_t)(1u << number % 8);
-	char path[PATH_BYTES];
-
-	path_dir(id, path);
-	enum rfs_err err = sync_dir(chunks, path);
-	if (err != RFS_ERR_OK ||
-	    atomic_load(&chunks->durable_dirs[number / 8]) & bit)
-		return err;
-	const uint8_t bits = disk_has_spare_inodes(chunks->dir_fd)
-				     ? make_neighbours(chunks, number)
-				     : bit;
-
-	path[2] = '\0';
-	err = sync_dir(chunks, path);
-	if (err == RFS_ERR_OK)
-		err = sync_dir(chunks, ".");
-	if (err == RFS_ERR_OK)
-		atomic_fetch_or(&chunks->durable_dirs[number / 8], bits);
-	return err;
-}
-
 enum rfs_err chunks_sync_names(struct chunks *chunks, const uint64_t *ids,
 			       size_t count)
 {
 	enum rfs_err err = RFS_ERR_OK;
 
 	for (size_t i = 0; i < count && err == RFS_ERR_OK; i++)
-		if (i == 0 || dir_number(ids[i]) != dir_number(ids[i - 1]))
-			err = sync_dir_of(chunks, ids[i]);
+		if (i == 0 ||
+		    chunk_dir_number(ids[i]) != chunk_dir_number(ids[i - 1]))
+			err = chunk_names_sync(&chunks->names, ids[i]);
 	return err;
 }
 
@@ -664,9 +558,9 @@ static void sync_dirs(struct chunks *chunks, struct chunk_put *const *puts,
 	for (uint32_t i = 0; i < count; i++) {
 		if (puts[i]->err != RFS_ERR_OK)
 			continue;
-		if (dir_number(puts[i]->id) != synced)
-			result = sync_dir_of(chunks, puts[i]->id);
-		synced = dir_number(puts[i]->id);
+		if (chunk_dir_number(puts[i]->id) != synced)
+			result = chunk_names_sync(&chunks->names, puts[i]->id);
+		synced = chunk_dir_number(puts[i]->id);
 		puts[i]->err = result;
 		if (result != RFS_ERR_OK && asides[i].fd >= 0 &&
 		    !puts[i]->replaces)
@@ -716,7 +610,7 @@ static struct blank *take_blank(struct chunks *chunks, struct aside *aside)
 	struct blank *blank = blanks_take(&chunks->blanks, &aside->fd);
 
 	if (blank) {
-		blank->failed_syncs = chunks->failed_syncs;
+		blank->failed_syncs = chunks->names.failed_syncs;
 		memcpy(aside->name, blank->name, sizeof(blank->name));
 	}
 	return blank;
@@ -734,10 +628,10 @@ static void release_blanks(struct chunks *chunks)
 
 		if (!(sealed >> i & 1))
 			continue;
-		if (dir_number(blank->named) != synced)
-			(void)sync_dir_of(chunks, blank->named);
-		synced = dir_number(blank->named);
-		if (blank->failed_syncs == chunks->failed_syncs)
+		if (chunk_dir_number(blank->named) != synced)
+			(void)chunk_names_sync(&chunks->names, blank->named);
+		synced = chunk_dir_number(blank->named);
+		if (blank->failed_syncs == chunks->names.failed_syncs)
 			blanks_remove(&chunks->blanks, blank);
 		else
 			blank->state = BLANK_TAKEN;
@@ -758,7 +652,8 @@ void chunks_renew_blanks(struct chunks *chunks)
 	if (!chunks_lack_blanks(chunks))
 		return;
 	if (!chunks->is_tmp_durable)
-		chunks->is_tmp_durable = sync_dir(chunks, ".") == RFS_ERR_OK;
+		chunks->is_tmp_durable =
+			chunk_names_sync_top(&chunks->names) == RFS_ERR_OK;
 	if (chunks->is_tmp_durable)
 		blanks_make(&chunks->blanks);
 }
@@ -785,9 +680,9 @@ static uint64_t read_slot(int fd, struct bundle_slot *slot, uint8_t *image)
 static bool is_name_of(const struct chunks *chunks, uint64_t id, int fd)
 {
 	struct stat named, opened;
-	char path[PATH_BYTES];
+	char path[CHUNK_PATH_BYTES];
 
-	path_file(id, path);
+	chunk_file_path(id, path);
 	return fstatat(chunks->dir_fd, path, &named, 0) == 0 &&
 	       fstat(fd, &opened) == 0 && named.st_ino == opened.st_ino;
 }
@@ -1016,7 +911,8 @@ void chunks_seal(struct chunks *chunks, struct chunk_bundle *bundle)
 		bundle->blank->named = named;
 	const bool is_durable =
 		bundle->blank ||
-		(named != 0 && sync_dir_of(chunks, named) == RFS_ERR_OK);
+		(named != 0 &&
+		 chunk_names_sync(&chunks->names, named) == RFS_ERR_OK);
 
 	for (uint32_t i = 0; named != 0 && i < BUNDLE_WIDE_SLOTS; i++) {
 		const struct staged *staged = &bundle->slots[i];
@@ -1103,25 +999,27 @@ static uint32_t walk_outer(struct counting *counting, uint32_t from)
 {
 	struct chunks *chunks = counting->chunks;
 	struct walk walk = { .call = count_file, .ctx = counting };
-	const uint32_t end = (from / INNER_DIRS + 1) * INNER_DIRS;
-	bool exists[INNER_DIRS] = { false };
+	const uint32_t end = (from / CHUNK_INNER_DIRS + 1) * CHUNK_INNER_DIRS;
+	bool exists[CHUNK_INNER_DIRS] = { false };
 	struct dirent **names;
-	char path[PATH_BYTES];
+	char path[CHUNK_PATH_BYTES];
 
-	snprintf(path, sizeof(path), "%02x", from / INNER_DIRS);
+	snprintf(path, sizeof(path), "%02x", from / CHUNK_INNER_DIRS);
 	const int count = scandirat(chunks->dir_fd, path, &names, NULL, NULL);
 
 	if (count < 0)
 		return end;
 	for (int i = 0; i < count; i++) {
-		exists[strtoul(names[i]->d_name, NULL, 16) % INNER_DIRS] = true;
+		exists[strtoul(names[i]->d_name, NULL, 16) % CHUNK_INNER_DIRS] =
+			true;
 		free(names[i]);
 	}
 	free(names);
 	for (; from < end && counting->count < WALK_FILES; from++) {
-		if (!exists[from % INNER_DIRS])
+		if (!exists[from % CHUNK_INNER_DIRS])
 			continue;
-		path_dir((uint64_t)from << 8, path);
+		chunk_names_prune(&chunks->names, from);
+		chunk_dir_path(from, path);
 		walk_dir(chunks->dir_fd, path, 0, &walk);
 		counting->count++;
 		chunks->walked_dirs = from + 1;
@@ -1140,9 +1038,9 @@ uint32_t chunks_walk(struct chunks *chunks, uint32_t from,
 		chunks->walked_dirs = 0;
 		chunks->walked_bytes = 0;
 	}
-	while (from < DIRS && counting.count < WALK_FILES)
+	while (from < CHUNK_DIRS && counting.count < WALK_FILES)
 		chunks->walked_dirs = from = walk_outer(&counting, from);
-	if (from < DIRS)
+	if (from < CHUNK_DIRS)
 		return from;
 	chunks->bytes = chunks->walked_bytes;
 	return 0;

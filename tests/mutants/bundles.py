@@ -4,14 +4,14 @@ CHUNKS = 'storaged/store/chunks.c'
 
 BY_TEST = {
     'd19-data-is-not-synced': (CHUNKS, 'fdatasync(bundle->aside.fd) == 0', 'true'),
-    'd19-names-are-not-synced': (CHUNKS, '&& sync_dir_of(chunks, named) == RFS_ERR_OK', ''),
+    'd19-names-are-not-synced': (CHUNKS, '&& chunk_names_sync(&chunks->names, named) == RFS_ERR_OK', ''),
     'd19-last-length-is-lost': (CHUNKS, 'ftruncate(bundle->aside.fd, bytes) == 0', 'bytes > 0'),
     'd19-failed-sync-is-forgotten': (CHUNKS, 'bundle->unsynced_count = 0;',
                                      'bundle->unsynced_count = bundle->has_failed = 0;'),
     'd19-deletion-is-damage': (CHUNKS, '&& !chunks_has(chunks, id)', '&& false'),
     'd20-blanks-are-not-synced': ('storaged/store/blanks.c', 'fsync(blanks->dir_fd) == 0', 'true'),
-    'd20-blank-goes-early': (CHUNKS, '(void)sync_dir_of(chunks, blank->named);', '(void)0;'),
-    'd20-failed-sync-counts': (CHUNKS, 'blank->failed_syncs == chunks->failed_syncs', 'true'),
+    'd20-blank-goes-early': (CHUNKS, '(void)chunk_names_sync(&chunks->names, blank->named);', '(void)0;'),
+    'd20-failed-sync-counts': (CHUNKS, 'blank->failed_syncs == chunks->names.failed_syncs', 'true'),
     'd20-nothing-is-recovered': (CHUNKS, 'ids[i] = id;', 'ids[i] = 0;'),
     'd20-torn-chunk-is-named': (CHUNKS, '|| chunkfile_check(&file, 0, data, file.bytes))', ')'),
 }

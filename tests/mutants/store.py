@@ -1,5 +1,6 @@
 """Rules of storaged's stores: what is durable, and what may be believed."""
 
+NAMES = 'storaged/store/chunk_names.c'
 MUTANTS = {
     'packs-found-are-durable': (
         'storaged/store/packs.c', 'pack->durable_bytes = proven_bytes(packs, pack);',
@@ -15,9 +16,9 @@ MUTANTS = {
     'snapshot-found-is-not-synced': (
         'storaged/store/snapshot.c', 'if (fsync(snapshots->dir_fd) != 0) { err =',
         'if (0) { err ='),
-    'chunk-directory-may-vanish': (
-        'storaged/store/chunks.c', 'if (err != RFS_ERR_OK || atomic_load('
-        '&chunks->durable_dirs[number / 8]) & bit)', ''),
+    'chunk-directory-may-vanish': (NAMES, 'if (is_durable)', 'if (true)'),
+    'pruned-directory-stays-durable': (NAMES, 'if (is_removed) {', 'names->removed_count += is_removed; if (false) {'),
+    'pruning-during-a-sync-is-missed': (NAMES, 'names->removed_count++;', ''),
     'chunk-head-is-believed': (
         'storaged/store/chunkfile.c', 'return chunkfile_check(file, 0, data, bytes);',
         'return RFS_ERR_OK;'),

@@ -6,6 +6,7 @@ own. That id finds them after a restart, and selects their packets. Nodes have o
 import contextlib
 import errno
 import functools
+import glob
 import itertools
 import json
 import math
@@ -219,7 +220,8 @@ class Node:
         self.conf.write_text(self.conf.read_text() + f'chunk_dir = "{self.chunk_disk.path}"\n')
 
     def chunk_files(self) -> set[Path]:
-        return set(self.chunk_disk.path.glob("**/*.chunk"))
+        """Path.glob() fails if a directory goes meanwhile."""
+        return {Path(path) for path in glob.glob(f"{self.chunk_disk.path}/**/*.chunk", recursive=True)}
 
     def status_shows(self, condition: Callable[[dict[str, Any]], bool]) -> bool:
         command = self.raftfs("status", "--json")

@@ -6,6 +6,9 @@
 #include <cmocka.h>
 
 #include <dirent.h>
+#include <glob.h>
+#include <pthread.h>
+#include <stdatomic.h>
 #include <string.h>
 #include <sys/stat.h>
 
@@ -19,6 +22,7 @@ struct fixture {
 	struct chunks *chunks;
 	uint8_t data[BYTES];
 	uint8_t got[BYTES];
+	atomic_bool is_done;
 };
 
 static int open_store(void **state)
@@ -245,6 +249,79 @@ static void a_walk_meets_every_chunk_and_no_leftover(void **state)
 	assert_int_equal(sum, 70000 + (UINT64_C(1) << 40));
 }
 
+static size_t dir_count(const struct fixture *f)
+{
+	char pattern[128];
+	glob_t found = {0};
+
+	snprintf(pattern, sizeof(pattern), "%s/0?/*", f->dir);
+	glob(pattern, 0, NULL, &found);
+	const size_t count = found.gl_pathc;
+
+	globfree(&found);
+	return count;
+}
+
+static void a_directory_goes_with_its_last_chunk(void **state)
+{
+	struct fixture *f = *state;
+	const uint64_t ids[] = {3, 4, 70000, 300};
+
+	for (size_t i = 0; i < 4; i++)
+		assert_int_equal(put(f, ids[i]).err, RFS_ERR_OK);
+	for (size_t i = 0; i < 3; i++)
+		chunks_delete(f->chunks, ids[i]);
+	assert_int_equal(chunks_sync_names(f->chunks, ids, 4), RFS_ERR_OK);
+	assert_int_equal(dir_count(f), 1);
+	assert_true(chunks_has(f->chunks, 300));
+}
+
+static void add_id(void *ctx, uint64_t id)
+{
+	*(uint64_t *)ctx += id;
+}
+
+static void a_walk_removes_empty_directories(void **state)
+{
+	struct fixture *f = *state;
+	uint64_t sum = 0;
+	char path[128];
+
+	put(f, 300);
+	put(f, 70000);
+	path_of(f, 70000, path);
+	assert_int_equal(unlink(path), 0);
+	assert_int_equal(chunks_walk(f->chunks, 0, add_id, &sum), 0);
+	assert_int_equal(sum, 300);
+	assert_int_equal(dir_count(f), 1);
+}
+
+static void *keep_pruning(void *ctx)
+{
+	struct fixture *f = ctx;
+
+	while (!f->is_done)
+		chunks_delete(f->chunks, 1);
+	return NULL;
+}
+
+static void no_put_fails_because_its_directory_is_pruned(void **state)
+{
+	struct fixture *f = *state;
+	uint32_t stored_count = 0;
+	pthread_t thread;
+
+	assert_int_equal(pthread_create(&thread, NULL, keep_pruning, f), 0);
+	for (uint64_t id = 100; id < 150; id++) {
+		stored_count += put(f, id).err == RFS_ERR_OK &&
+				chunks_has(f->chunks, id);
+		chunks_delete(f->chunks, id);
+	}
+	f->is_done = true;
+	pthread_join(thread, NULL);
+	assert_int_equal(stored_count, 50);
+}
+
 int main(void)
 {
 #define STORE_TEST(name)                                                       \
@@ -259,6 +336,9 @@ int main(void)
 		STORE_TEST(putting_again_heals_a_damaged_chunk),
 		STORE_TEST(a_head_is_believed_only_for_its_own_data),
 		STORE_TEST(a_walk_meets_every_chunk_and_no_leftover),
+		STORE_TEST(a_directory_goes_with_its_last_chunk),
+		STORE_TEST(a_walk_removes_empty_directories),
+		STORE_TEST(no_put_fails_because_its_directory_is_pruned),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

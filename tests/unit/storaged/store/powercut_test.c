@@ -832,6 +832,48 @@ a_stored_chunk_is_durable_with_all_directories_above_it(void **state)
 	}
 }
 
+/* Other threads prune the directory, and make it again as a neighbour. */
+static void replace_directory(void)
+{
+	char path[96];
+
+	chunks_delete(w.s.chunks, 7);
+	snprintf(path, sizeof(path), "%s/00/000", w.dir);
+	assert_int_equal(mkdir(path, 0700), 0);
+}
+
+static void a_directory_that_was_pruned_is_made_durable_again(void **state)
+{
+	(void)state;
+	for (uint64_t seed = 0; seed < 32; seed++) {
+		uint8_t data[1000] = {1};
+		struct chunk_put put = {.id = 7, .data = data, .bytes = 1000};
+		struct chunk_put *const puts[] = {&put};
+
+		w = (struct world){.seed = seed};
+		make_dir();
+		shadowdisk_begin(w.dir, seed);
+		assert_int_equal(chunks_open(w.dir, &w.s.chunks), RFS_ERR_OK);
+		/* At each sync of a directory, or as the next put begins. */
+		shadowdisk_at_sync(1 + (unsigned int)seed % 4,
+				   replace_directory);
+		for (; put.id <= 8; put.id++) {
+			chunks_put(w.s.chunks, puts, 1);
+			assert_int_equal(put.err, RFS_ERR_OK);
+		}
+		assert_false(chunks_has(w.s.chunks, 7));
+		chunks_close(w.s.chunks);
+		cut_power();
+		assert_int_equal(chunks_open(w.dir, &w.s.chunks), RFS_ERR_OK);
+		assert_int_equal(
+			chunks_read(w.s.chunks, 8, put.sha256, 0, 1000, data),
+			RFS_ERR_OK);
+		chunks_close(w.s.chunks);
+		shadowdisk_end();
+		scratch_remove(w.dir);
+	}
+}
+
 static void
 nothing_acknowledged_is_lost_by_cuts_kills_and_failed_syncs(void **state)
 {
@@ -903,6 +945,8 @@ int main(void)
 			names_among_the_bases_are_durable_after_a_start),
 		cmocka_unit_test(
 			a_stored_chunk_is_durable_with_all_directories_above_it),
+		cmocka_unit_test(
+			a_directory_that_was_pruned_is_made_durable_again),
 		cmocka_unit_test(
 			nothing_acknowledged_is_lost_by_cuts_kills_and_failed_syncs),
 	};
