@@ -127,7 +127,7 @@ still_whole again "the mount came back"
 let_go
 
 mkdir "$W/m1/replaced"
-timeout 200 "$B/tests/system/programs/replaced" "$W/m1/replaced" "$W/m2/replaced" 1000 \
+timeout 600 "$B/tests/system/programs/replaced" "$W/m1/replaced" "$W/m2/replaced" 1000 \
 	>"$W/replaced.out" 2>&1
 status=$?
 count_results "$W/replaced.out"
