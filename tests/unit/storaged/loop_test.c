@@ -315,6 +315,11 @@ static bool is_checkpointed(struct trio *trio)
 	return false;
 }
 
+static bool is_swept(struct trio *trio)
+{
+	return packs_note(trio->nodes[0].s.packs)->swept_wall_ns != 0;
+}
+
 static void freed_chunks_go_with_the_next_checkpoint_and_not_before(
 	void **state)
 {
@@ -322,6 +327,7 @@ static void freed_chunks_go_with_the_next_checkpoint_and_not_before(
 	struct storaged *s = &trio->nodes[0].s;
 	struct packs_usage usage;
 
+	trio_until(trio, is_swept); /* it would find the freed chunk again */
 	assert_int_equal(trio_put(trio, 1, "f", "first", 5), RFS_ERR_OK);
 	assert_int_equal(trio_put(trio, 1, "f", "second", 6), RFS_ERR_OK);
 	packs_usage(s->packs, &usage);

@@ -137,6 +137,7 @@ static void a_sound_copy_leaves_the_list_while_the_peers_are_away(void **state)
 static struct {
 	uint32_t count;
 	uint32_t missing;
+	uint32_t awaited;
 } ended;
 
 static void on_ended(void *ctx, enum rfs_err err, const uint8_t *data,
@@ -152,7 +153,7 @@ static void on_ended(void *ctx, enum rfs_err err, const uint8_t *data,
 static bool are_ended(struct trio *trio)
 {
 	(void)trio;
-	return ended.count == CHUNKS;
+	return ended.count >= ended.awaited;
 }
 
 /* As a read of a file that was made by many small appends. */
@@ -167,7 +168,10 @@ static void few_of_many_chunks_are_asked_for_at_a_time(void **state)
 		fetch_for_reader(fetch, MACHINE_CHUNK_INLINE | (i + 1) << 8,
 				 sha256, 10, on_ended, NULL);
 	assert_int_equal(fetch_active(fetch), FETCH_ACTIVE_MAX);
-	trio_until(trio, are_ended);
+	/* Under ThreadSanitizer, all of them take longer than one wait. */
+	for (ended.awaited = 0; ended.awaited <= CHUNKS; ended.awaited += 1000)
+		trio_until(trio, are_ended);
+	assert_int_equal(ended.count, CHUNKS);
 	assert_int_equal(ended.missing, CHUNKS);
 	assert_int_equal(fetch_active(fetch), 0);
 	trio_free(trio);
