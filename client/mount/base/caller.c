@@ -175,7 +175,7 @@ bool caller_opens(pid_t thread)
 
 static uint64_t sum_segments(pid_t thread, uint64_t address, uint64_t count)
 {
-	struct iovec segments[IOV_MAX + 1]; /* read_proc() adds a NUL */
+	struct iovec segments[IOV_MAX + 1] = {0}; /* read_proc() adds a NUL */
 	const size_t list_bytes = count * sizeof(*segments);
 	uint64_t bytes = 0;
 
