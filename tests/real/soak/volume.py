@@ -101,6 +101,7 @@ class Volume(threading.Thread):
         self.is_interrupted = False  # for the next run; see Record
         self.is_stopped = False  # the mount of self.host
         self.logged_losses = 0  # of that mount; check_log() has judged them
+        self.owes_error = False  # no commit has followed the last of them, so one fsync may still fail (F11)
         self.unexplained_loss = ""  # it fails the judge at the end, so that the program can show the harm
         self.failure = ""
         self.finishing = False
@@ -133,6 +134,7 @@ class Volume(threading.Thread):
     def check_log(self) -> None:
         for line in self.host.new_losses():
             self.logged_losses += 1
+            self.owes_error = True
             more = Effect.OUTAGE if line.endswith(REMOVED_FILES_FREED) else Effect(0)
             if not self.unexplained_loss and not self.cause_of_loss(more):
                 self.unexplained_loss = f"{self.host.name} logs a loss that no fault allows: {line}"
@@ -157,6 +159,9 @@ class Volume(threading.Thread):
         self.is_interrupted = bool(run.cause_of_error(Effect.OUTAGE | Effect.FULL_DISKS))
         if cause := run.cause_of_error(Effect.OUTAGE | Effect.QUOTA | Effect.FULL_DISKS):
             return cause
+        if self.logged_losses and self.owes_error:
+            self.owes_error, self.is_interrupted = False, True
+            return "an earlier loss"
         raise Failure(f"an error that no fault allows: {self.last_error} ({run})")
 
     def end_program(self) -> str | None:
@@ -213,6 +218,7 @@ class Volume(threading.Thread):
         self.check_log()
         if (count := self.acknowledged_count()) > self.progress:
             self.progress, self.progress_s, self.last_error = count, self.timeline.now_s(), ""
+            self.owes_error = False
         if self.timeline.calm_s(self.progress_s, self.name) > HANG_S:
             raise self.timeline.hang(f"no commit of {self.name} in {HANG_S} s without a fault: "
                                      f"{self.last_error or 'the program hangs'}")
