@@ -215,10 +215,11 @@ class Volume(threading.Thread):
         """One step: restarts the program after an error, and notices a hang."""
         time.sleep(0.3)
         run = self.runs[-1]
+        count = self.acknowledged_count()
+        self.owes_error &= count <= self.progress
         self.check_log()
-        if (count := self.acknowledged_count()) > self.progress:
+        if count > self.progress:
             self.progress, self.progress_s, self.last_error = count, self.timeline.now_s(), ""
-            self.owes_error = False
         if self.timeline.calm_s(self.progress_s, self.name) > HANG_S:
             raise self.timeline.hang(f"no commit of {self.name} in {HANG_S} s without a fault: "
                                      f"{self.last_error or 'the program hangs'}")
