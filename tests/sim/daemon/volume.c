@@ -136,6 +136,15 @@ struct striking {
 	char chosen[PATH_BYTES];
 };
 
+static bool restore_dir_of(const char *path)
+{
+	char dir[PATH_BYTES];
+
+	snprintf(dir, sizeof(dir), "%s", path);
+	*strrchr(dir, '/') = '\0';
+	return mkdir(dir, 0700) == 0 || errno == EEXIST;
+}
+
 /* A deleted chunk waits in the node's directory, with ':' for each '/' of its
  * path. */
 static void undo_delete(struct striking *cut, const FTSENT *entry)
@@ -147,7 +156,8 @@ static void undo_delete(struct striking *cut, const FTSENT *entry)
 		 entry->fts_name);
 	while ((colon = strchr(path + strlen(cut->volume->path), ':')))
 		*colon = '/';
-	if (world_chance(cut->world, 0.1) && link(entry->fts_path, path) == 0)
+	if (world_chance(cut->world, 0.1) && restore_dir_of(path) &&
+	    link(entry->fts_path, path) == 0)
 		world_cover(cut->world, COVER_DELETES_UNDONE);
 	unlink(entry->fts_path);
 }
@@ -584,18 +594,18 @@ ssize_t read_without_waiting(int fd, const struct iovec *parts, int count,
 	return -1;
 }
 
+/* The checks open stores too, and always have room. */
 int report_space(int fd, struct statvfs *space)
 {
 	const struct volume *volume = own_volume();
 
-	CHECK(volume);
 	if (fd < 0) {
 		errno = EBADF;
 		return -1;
 	}
 	*space = (struct statvfs){.f_frsize = BLOCK_BYTES,
 				  .f_blocks = TOTAL_BLOCKS};
-	if (volume->low_until_ns <= task_current()->world->now_ns)
+	if (!volume || volume->low_until_ns <= task_current()->world->now_ns)
 		space->f_bavail = TOTAL_BLOCKS / 2;
 	return 0;
 }
