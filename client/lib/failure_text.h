@@ -27,7 +27,7 @@ static inline const char *failure_text(enum rfs_err err, const char *reason)
 		       : rfs_err_text(err);
 }
 
-/* Otherwise the text is shown alone. */
+/* A reason that is empty, or repeats the text, is not worth showing. */
 static inline bool failure_reason_adds(const char *text, const char *reason)
 {
 	return reason[0] != '\0' && strcmp(reason, text) != 0;

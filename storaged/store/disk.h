@@ -48,8 +48,8 @@ uint64_t disk_total_bytes(int fd);
 /* The part of it that file data can use: each MiB also needs an inode. */
 uint64_t disk_free_bytes(int fd);
 bool disk_lacks_inodes(int fd);
-/* Otherwise make no file or directory ahead of its use: it would take an inode
- * that a removal has freed on a full disk. */
+/* Ask before making a file or directory ahead of its use. On a full disk, it
+ * would take an inode that a removal has just freed. */
 bool disk_has_spare_inodes(int fd);
 
 /* The blocks of a removed file are free only after syncfs(2), or after 30 s. */
