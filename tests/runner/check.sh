@@ -127,6 +127,7 @@ long_simulations() {
 }
 
 simulations() {
+	local first
 	if has quick; then
 		compute tally sim "$B/raftfs-sim" --seeds 12
 		compute step pure "${MAKE[@]}" pure
@@ -135,7 +136,9 @@ simulations() {
 	if has deep; then
 		compute step lint-deep "${MAKE[@]}" LINT_DEPTH=deep lint-c
 		compute tally fuzz "${MAKE[@]}" SECONDS=20 fuzz
-		compute tally sim-long "$B/raftfs-sim" --seed 100000 --seeds 2000
+		for first in {100000..101800..200}; do
+			compute tally "sim-$first" "$B/raftfs-sim" --seed "$first" --seeds 200
+		done
 	fi
 }
 

@@ -13,7 +13,8 @@
 #
 # With RESUME=DIR, a job that passes is recorded there, and runs again only when its inputs
 # change (inputs.py). The inputs of a job inside a job include those of the outer one,
-# unless the inner script unsets OUTER_INPUTS.
+# unless the inner script unsets OUTER_INPUTS. With $failures_last set, a job that has
+# failed with the same inputs waits for verdict, so that an interrupted run gets further.
 #
 # verdict repeats each job that only ran out of time, once and alone, and names it.
 
@@ -27,6 +28,7 @@ TIMED_OUT=124 # the status of timeout(1), and of wait_until
 logs=$B/check
 width=1
 verbose=
+failures_last=
 mkdir -p "$logs" && results=$(mktemp -d "$logs/results.XXXXXX") || exit 2
 trap 'rm -rf "$results"' EXIT
 
@@ -100,6 +102,12 @@ report_job() { # name, exit status
 	} | sed "s|^|FAILED $1: |" >"$results/$1.blame"
 }
 
+# Prints a command that starts the job as it was started now.
+restart_command() { # step|tally, name, command...
+	printf 'failures_last= LIMIT_S=%q RESUME=%q OUTER_INPUTS=%q start_job %s\n' "$LIMIT_S" \
+		"${RESUME:-}" "${OUTER_INPUTS:-}" "${*@Q}"
+}
+
 run_job() { # step|tally, name, command...
 	local name=$2 log=$logs/$2.log TIMEFORMAT='%0R %0U %0S' inputs='' status passed failed skipped
 	pass_signals_on
@@ -108,6 +116,11 @@ run_job() { # step|tally, name, command...
 		if is_recorded "$name" "$inputs"; then
 			cut -d ' ' -f 2- "$RESUME/$name" >"$results/$name.count"
 			printf '%-24s has passed with the same inputs\n' "$name"
+			return
+		fi
+		if [ -n "$failures_last" ] && grep -qsx "$inputs" "$RESUME/$name.failed"; then
+			restart_command "$@" >"$results/$name.postponed"
+			printf '%-24s has failed with the same inputs, and runs last\n' "$name"
 			return
 		fi
 		mkdir -p "$RESUME" && rm -f "$RESUME/$name"
@@ -123,9 +136,9 @@ run_job() { # step|tally, name, command...
 	report_job "$name" $status
 	if ((failed == 0)); then
 		[ -z "$inputs" ] || echo "$inputs $passed $failed $skipped" >"$RESUME/$name"
-	elif only_ran_out_of_time "$log" $status "$failed"; then
-		printf 'LIMIT_S=%q RESUME=%q OUTER_INPUTS=%q start_job %s\n' "$LIMIT_S" "${RESUME:-}" \
-			"${OUTER_INPUTS:-}" "${*@Q}" >"$results/$name.late"
+	else
+		[ -z "$inputs" ] || echo "$inputs" >"$RESUME/$name.failed"
+		! only_ran_out_of_time "$log" $status "$failed" || restart_command "$@" >"$results/$name.late"
 	fi
 }
 
@@ -133,6 +146,14 @@ start_job() { # step|tally, name, command...
 	while [ "$(jobs -rp | wc -l)" -ge "$width" ]; do wait -n; done
 	echo "0 1 0" >"$results/$2.count" # stays if the job's shell is killed
 	run_job "$@" &
+}
+
+run_postponed_jobs() {
+	local postponed
+	for postponed in "$results"/*.postponed; do
+		[ ! -e "$postponed" ] || eval "$(<"$postponed")"
+		wait
+	done
 }
 
 repeat_late_jobs() {
@@ -203,6 +224,7 @@ has_failed() { compgen -G "$results/$1.blame" >/dev/null; } # name or pattern
 
 verdict() {
 	wait
+	run_postponed_jobs
 	repeat_late_jobs
 	[ ! -e "$results/repeated" ] || cat "$results/repeated"
 	! has_failed '*' || cat "$results"/*.blame

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # make check-release: all checks, one after the other; the last line is their sum.
-# Another run leaves out each job that has passed with the same inputs.
+# Another run leaves out each job that has passed with the same inputs, and repeats
+# those that have failed at its end.
 set -u
 cd "$(dirname "$0")/../.." || exit 2
 # shellcheck source=tests/runner/jobs.sh
@@ -14,6 +15,7 @@ if ! git rev-parse --git-dir >/dev/null 2>&1; then
 	exit 2
 fi
 RESUME=$B/release
+failures_last=1
 
 # The seeds stay until all checks have passed, so that another run cannot evade a failure.
 # Consecutive ones start each judge on each kind of mount.
@@ -30,8 +32,9 @@ target() { # name, make's arguments...
 	tally "release-$1" make --no-print-directory B="$B" "${@:2}"
 }
 
-for name in lint check check-{long,builds,real,deep,mount,filesystems,objects,containers,hosts,kernels} \
-	check-{portable,arm64,guests} conform mutants; do
+# The checks that differ most from those of CI come early: they are the likeliest to fail.
+target check check ALSO='lint long builds real soak'
+for name in check-{portable,kernels,arm64,hosts,containers,objects,guests,filesystems} conform; do
 	target "$name" "$name"
 done
 for seed in $seeds; do
@@ -53,5 +56,8 @@ for commit in $(releases); do
 done
 for commit in $(releases | sed "1,/$OLDEST_PEER/d"); do
 	target "hosts-$commit" check-hosts EARLIER="$commit" PARTS='earlier upgrade'
+done
+for name in check-{mount,deep} mutants; do
+	target "$name" "$name"
 done
 verdict && rm "$RESUME/soak-seeds"

@@ -53,6 +53,17 @@ class Counting(unittest.TestCase):
         self.expect(run, '6 passed, 0 failed')
         self.assertEqual([self.runs(f'{job}.sh') for job in 'abc'], [1, 2, 2])
 
+    def test_a_known_failure_can_run_last_and_still_counts(self) -> None:
+        run = ('. tests/runner/jobs.sh; RESUME=$B/record; failures_last=1; '
+               'for job in {}; do step $job sh $B/$job.sh; done; verdict')
+        self.script('a.sh', 'printf a >>$B/order; [ $run = 3 ]')
+        self.script('b.sh', 'printf b >>$B/order')
+        self.expect(run.format('a'), '0 passed, 1 failed')
+        self.expect(run.format('a b'), '1 passed, 1 failed')
+        for _ in range(2):
+            self.expect(run.format('a b'), '2 passed, 0 failed')
+        self.assertEqual((self.dir / 'order').read_text(), 'abaa')
+
     def test_an_inner_job_runs_again_when_the_outer_one_has_changed(self) -> None:
         self.script('inner.sh', 'echo 1 passed, 0 failed')
         for comment in 'ab':

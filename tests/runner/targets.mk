@@ -176,7 +176,7 @@ FUZZ_MAKE = $(MAKE) --no-print-directory B=$B/fuzz CC=$(CLANG) \
 .PHONY: fuzz fuzz-build
 fuzz:
 	@sh tests/runner/deps.sh $(FUZZ_DEPS)
-	@$(FUZZ_MAKE) fuzz-build
+	@+$(FUZZ_MAKE) -j2 fuzz-build
 	@B=$B EACH=$(SECONDS) bash tests/fuzz/run.sh
 
 fuzz-build: $(FUZZ_BIN)
