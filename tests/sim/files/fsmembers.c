@@ -354,7 +354,7 @@ static void ask(struct fsmembers *members)
 		changes_ask(world,
 			    leaver ? RAFT_CHANGE_REPLACE : RAFT_CHANGE_ADD,
 			    joiner, leaver);
-	else if (world->daemons->was_removal_refused)
+	else if (leaver && world->daemons->was_removal_refused)
 		give_up(members);
 	else if (raft_membership_find(&now, leaver))
 		changes_ask(world, RAFT_CHANGE_REMOVE, leaver, 0);
