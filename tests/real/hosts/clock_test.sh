@@ -59,9 +59,9 @@ cat >"$root/etc/systemd/system/guest.service" <<-EOF
 EOF
 
 nsenter --net="/run/netns/$NS-n1" python3 tests/system/clock/ntp.py serve 127.0.0.1 123 0 &
-in_node 1 timeout 1200 qemu-system-x86_64 "${machine[@]}" -m 1024 -nodefaults -display none \
-	-no-reboot -serial "file:$W/console" -serial stdio -nic user,ipv6=off,model=virtio-net-pci \
-	-rtc "base=$(date -u -d '-1 hour' +%FT%T)" \
+in_node 1 timeout --foreground 1200 qemu-system-x86_64 "${machine[@]}" -m 1024 -nodefaults \
+	-display none -no-reboot -serial "file:$W/console" -serial stdio \
+	-nic user,ipv6=off,model=virtio-net-pci -rtc "base=$(date -u -d '-1 hour' +%FT%T)" \
 	-virtfs "local,path=$root,mount_tag=host,readonly=on,security_model=none" \
 	-drive "file=$W/disk,format=raw,if=virtio,cache=unsafe" \
 	-kernel "$kernel/vmlinuz" -initrd "$kernel/initrd" -append "$options" \

@@ -17,7 +17,7 @@ machine=(-accel tcg -cpu Westmere)
 ! grep -qwE "vmx|svm" /proc/cpuinfo || machine=(-accel kvm "${machine[@]}")
 
 run_guest() { # name of the boot
-	timeout 3300 qemu-system-x86_64 "${machine[@]}" -smp 2 -m 4096 \
+	timeout --foreground 3300 qemu-system-x86_64 "${machine[@]}" -smp 2 -m 4096 \
 		-display none -nic none -no-reboot -serial "file:$W/console-$1" -serial "file:$W/$1" \
 		-drive "file=$W/disk,format=raw,if=virtio,cache=unsafe" \
 		-kernel "$root"/boot/vmlinuz-* -initrd "$root"/boot/initrd.img-* \
