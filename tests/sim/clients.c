@@ -73,14 +73,28 @@ void clients_stop(struct world *world)
 	world->clients->stopped = true;
 }
 
+/* Most machines may have left, and would use up the time of a probe. */
+static uint32_t next_member(const struct world *world, uint32_t index)
+{
+	for (uint32_t i = 0; i < world->node_count; i++) {
+		const uint32_t next = (index + i) % world->node_count;
+
+		if (changes_takes_part(world, &world->nodes[next]))
+			return next;
+	}
+	return index;
+}
+
 static uint32_t choose_node(struct world *world, const struct client *client)
 {
+	uint32_t index = world->clients->hint;
+
 	if (client->pinned >= 0)
 		return (uint32_t)client->pinned;
 	/* Writes want the leader; reads go anywhere, old leaders included. */
-	if (world_chance(world, client->read ? 0.5 : 0.85))
-		return world->clients->hint;
-	return (uint32_t)world_between(world, 0, world->node_count - 1);
+	if (!world_chance(world, client->read ? 0.5 : 0.85))
+		index = (uint32_t)world_between(world, 0, world->node_count - 1);
+	return client->probe ? next_member(world, index) : index;
 }
 
 static void attempt(struct world *world, uint32_t slot)
