@@ -559,6 +559,10 @@ static void hear_batch(struct deleg_mount *mount, const struct call *call)
 		world_violate(world_of(mount), 0, "early-loss",
 			      "%s gives up a hold that the cluster keeps: %s",
 			      name_of(mount), rfs_err_name(call->err));
+	/* At version 26 a quota can refuse late parts. */
+	if (call->err == RFS_ERR_DQUOT &&
+	    versions_has_old_node(world_of(mount)))
+		return;
 	if (is_late && hold == mount->lapsing_hold)
 		record_stop(mount, hold);
 }

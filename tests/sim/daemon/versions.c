@@ -19,10 +19,15 @@ bool versions_began_old(const struct world *world)
 }
 
 /* Faults last for half of the duration. */
+bool versions_has_old_node(const struct world *world)
+{
+	return versions_began_old(world) &&
+	       world->now_ns < world->options.duration_ns / 3;
+}
+
 static bool is_old(const struct world *world, uint32_t node)
 {
-	return node == ODD_NODE && versions_began_old(world) &&
-	       world->now_ns < world->options.duration_ns / 3;
+	return node == ODD_NODE && versions_has_old_node(world);
 }
 
 void versions_init(struct world *world)

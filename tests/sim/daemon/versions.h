@@ -15,6 +15,9 @@
 /* Did an earlier release found this cluster? */
 bool versions_began_old(const struct world *world);
 
+/* Does a node still keep the cluster at the oldest version? */
+bool versions_has_old_node(const struct world *world);
+
 /* Before the founders start; for each entry that a node applies; at the end. */
 void versions_init(struct world *world);
 void versions_applied(struct node *node, const struct machine_entry *entry);
