@@ -63,7 +63,7 @@ was_repeated() { [ "$(failed_puts "$1" | wc -l)" -ge 5 ]; }
 has_one_name() { [ "$(failed_puts "$1" | sort -u | wc -l)" -eq 1 ]; }
 touch "$W/full.unconfirmed"
 put_file 1 /unconfirmed 500000 && wait_until 40 for_each was_repeated data checkpoints &&
-	for_each has_one_name data checkpoints && keeps_for 12 objects_is 1 reachable false
+	for_each has_one_name data checkpoints && keeps_for 12 misses_store 1
 ok "unconfirmed data and checkpoints keep their names, and the fault stays" $?
 rm "$W/full.unconfirmed"
 wait_until 60 is_cold 1 && holds 1 /unconfirmed 500000 && objects 1 checkpoint >/dev/null

@@ -20,15 +20,20 @@ has_all() { # N
 }
 has_no_chunks() { [ -z "$(find "$W/n$1/data/storaged" -path '*/chunks/*' -type f -size +500k)" ]; }
 delete_all() { s3_list | while read -r name; do s3_delete "$name" || return 1; done; }
-# The nodes would repair a bucket that loses its objects one by one.
-lose_bucket() { store_away && delete_all && store_back; }
+# One object is enough for the nodes to repair the bucket by themselves (E9d). So none may
+# remain for a while, and no node may upload one because it has missed the outage.
+lose_bucket() { store_away && wait_until 30 for_each misses_store 1 2 3 && delete_all && store_back; }
 manifests() { s3_list | grep manifest; }
-# Only a checkpoint that began after the last upload names no lost object.
+data_since() { # id of an object
+	local name
+	for name in $(data_objects); do [[ ${name##*/} < $1 ]] || s3_get "$name"; done
+}
+# Only a checkpoint that began after the last repair names no lost object. It carries the
+# data that waits, so /unsaved may be uploaded later. Encryption adds less than a hundredth.
 has_late_checkpoint() {
-	local data checkpoint
-	data=$(data_objects | sed 's|.*/||; s/-.*//' | sort | tail -n 1)
+	local checkpoint
 	checkpoint=$(manifests | sed 's|/manifest||; s|.*/||; s/-.*//' | sort | tail -n 1)
-	[[ $checkpoint > $data ]]
+	[ -n "$checkpoint" ] && (($(data_since "$checkpoint" | wc -c) <= ${sizes["/unsaved"]} * 101 / 100))
 }
 
 world 4 3
@@ -80,7 +85,8 @@ objects 1 off >/dev/null 2>&1 && [ -z "$(data_objects)" ] && has_no_chunks 3 && 
 ok "the store goes off and on, and the witness fetches nothing" $?
 
 is_lost_for() { objects_field "$1" fault | grep 'not below'; }
-lose_bucket && wait_until 30 for_each is_lost_for 1 2 3 && for_each holds_all 1 2 3 && add 2 /unsaved 3000000
+wait_until 20 manifests && lose_bucket && wait_until 30 for_each is_lost_for 1 2 3 &&
+	for_each holds_all 1 2 3 && add 2 /unsaved 3000000
 ok "a lost bucket loses nothing" $?
 PREFIX=second
 sed -i "s/prefix = .*/prefix = \"$PREFIX\"/" "$W"/n[123]/raftfs.conf

@@ -160,6 +160,7 @@ objects_field() { # N name
 objects_is() { [ "$(objects_field "$1" "$2")" = "$3" ]; } # N name value
 
 reaches_store() { objects_is "$1" reachable true; } # N
+misses_store() { objects_is "$1" reachable false; } # N
 
 turn_on() { # N
 	wait_until 10 objects "$1" on &&

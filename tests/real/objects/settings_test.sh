@@ -9,7 +9,7 @@ conf=$W/n1/raftfs.conf
 
 # The file waits while the settings are wrong, and is stored afterwards.
 outlasts() { # file command-that-repairs...
-	wait_until 20 objects_is 1 reachable false && ! all_uploaded 1 && "${@:2}" &&
+	wait_until 20 misses_store 1 && ! all_uploaded 1 && "${@:2}" &&
 		kill -HUP "${supervisor_pid[1]}" && wait_until 30 is_cold 1 && holds 1 "$1" $BYTES
 }
 
