@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <sodium.h>
 #include <stdarg.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -57,12 +58,25 @@ bool outcome_is_range(const struct s3_request *request)
 	return request->status == 206 || header(request, "Content-Range")[0];
 }
 
+/* storaged logs each new reason, so the reason of one outage must not vary. */
+static void drop_duration(char *error)
+{
+	char *start = strstr(error, " after ");
+	int bytes = 0;
+
+	if (start == NULL)
+		return;
+	(void)sscanf(start, " after %*[0-9] m%*[a-z]%n", &bytes);
+	memmove(start, start + bytes, strlen(start + bytes) + 1);
+}
+
 static enum outcome judge_transport(struct s3_request *request, CURLcode result)
 {
 	const char *error = request->transfer.error;
 	const char *advice = "check the store and the network";
 	bool may_pass = true;
 
+	drop_duration(request->transfer.error);
 	switch (result) {
 	case CURLE_COULDNT_RESOLVE_HOST:
 	case CURLE_COULDNT_CONNECT:
