@@ -359,7 +359,7 @@ ASKED = {
         'repair-not-told repair-not-heard g6 i7-ages i10-not-its-own '
         'i10-not-last i8-last-only i11-other-death k').split(), 'story_test'),
     **dict.fromkeys((
-        'rho younger-margin i9-records i5-younger').split(), 'lease_test'),
+        'rho younger-margin i9-records i5-older i5-younger').split(), 'lease_test'),
     'detector-accident': 'detector_test',
     **dict.fromkeys((
         'vote-forgotten vote-not-durable').split(),

@@ -99,6 +99,21 @@ static void a_known_timeline_shortens_the_wait(void **state)
 	assert_true(lease_clock_at(&clock, 3, from).low_ns > D_NS);
 }
 
+/* Only the early end of the interval proves an age (I5). */
+static void a_wide_interval_shortens_no_wait(void **state)
+{
+	struct lease_clock clock;
+	struct lease_entry entry = { { 3, 0 }, 0 };
+	int64_t exact;
+	(void)state;
+
+	lease_clock_init(&clock, RHO_PPB);
+	lease_clock_note(&clock, 3, 0, (struct interval){ D_NS / 2, D_NS / 2 });
+	exact = lease_older_from(&clock, &entry, D_NS, 0);
+	lease_clock_note(&clock, 3, 0, (struct interval){ D_NS / 2, 2 * D_NS });
+	assert_int_equal(lease_older_from(&clock, &entry, D_NS, 0), exact);
+}
+
 static void an_inherited_entry_of_an_unknown_timeline_gives_no_lease(void **state)
 {
 	struct lease_clock clock;
@@ -302,6 +317,7 @@ int main(void)
 		cmocka_unit_test(
 			without_any_clock_the_time_since_receipt_decides),
 		cmocka_unit_test(a_known_timeline_shortens_the_wait),
+		cmocka_unit_test(a_wide_interval_shortens_no_wait),
 		cmocka_unit_test(
 			an_inherited_entry_of_an_unknown_timeline_gives_no_lease),
 		cmocka_unit_test(younger_ends_in_time_on_the_fastest_clock),
