@@ -202,6 +202,7 @@ PAGES = fnmatch.filter(FILES, "docs/*.md")
 MANUAL = [path for path in PAGES if path.count("/") == 1]
 MANUAL_WORDS = 15000
 MOUNT_WORDS = 4100
+README_WORDS = 979
 BLOCK = re.compile(r"^```(.*)\n(?:.*\n)*?```$", re.M)
 # These pages alone may say what another release does.
 RELEASE_PAGES = ("docs/internals/COMPATIBILITY.md", "man/raftfs.7")
@@ -229,13 +230,15 @@ def check_present():
 
 
 def check_users_pages() -> Iterator[str]:
-    """Users get each fact in place, not as a numbered rule; the mount's page stays short."""
+    """Users get each fact in place, not as a numbered rule; two pages stay short."""
     for path in ["README.md"] + MANUAL + fnmatch.filter(FILES, "man/*"):
         text = pathlib.Path(path).read_text("utf-8")
         for cited in re.findall(r"\b[Rr]ules?\s+[A-Z]-?\d+", text):
             yield f"{path}: {cited} is for developers; state the fact"
     if len(read("man/raftfs-mount.8").split()) > MOUNT_WORDS:
         yield f"man/raftfs-mount.8: more than {MOUNT_WORDS} words; move some to MOUNT.md"
+    if len(pathlib.Path("README.md").read_text("utf-8").split()) > README_WORDS:
+        yield f"README.md: more than {README_WORDS} words; move some to the manual"
 
 
 def manual_blocks():
