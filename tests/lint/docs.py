@@ -230,7 +230,7 @@ def check_present():
 
 
 def check_users_pages() -> Iterator[str]:
-    """Users get each fact in place, not as a numbered rule; two pages stay short."""
+    """Users get each fact in place, not as a numbered rule; README and the mount's page stay short."""
     for path in ["README.md"] + MANUAL + fnmatch.filter(FILES, "man/*"):
         text = pathlib.Path(path).read_text("utf-8")
         for cited in re.findall(r"\b[Rr]ules?\s+[A-Z]-?\d+", text):
