@@ -2,7 +2,6 @@
 #include <errno.h>
 #include <getopt.h>
 #include <limits.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -354,14 +353,8 @@ static int cluster_down(struct cluster *cluster)
 	if (status != CLI_OK)
 		return status;
 	/* All are told first: the last must not wait for a lost quorum. */
-	for (size_t i = 0; i < cluster->count; i++) {
-		pid_t pid = cluster_process_find(&cluster->configs[i]);
-
-		if (pid == 0)
-			continue;
-		cluster_process_signal_all(pid, SIGCONT);
-		kill(pid, SIGTERM);
-	}
+	for (size_t i = 0; i < cluster->count; i++)
+		cluster_process_begin_stop(&cluster->configs[i]);
 	for (size_t i = 0; i < cluster->count; i++) {
 		if (cluster_process_stop(&cluster->configs[i], STOP_LIMIT_NS))
 			continue;
@@ -415,6 +408,15 @@ static pid_t daemon_pid(const struct config *config, const char *daemon)
 	return pid;
 }
 
+static int fail_hung(const char *name)
+{
+	fprintf(stderr,
+		"raftfs: %s: a process hangs in the kernel and may still "
+		"write; check the node's disks\n",
+		name);
+	return CLI_FAILED;
+}
+
 static int cluster_kill(struct cluster *cluster, const char *name,
 			const char *daemon)
 {
@@ -429,8 +431,10 @@ static int cluster_kill(struct cluster *cluster, const char *name,
 		fprintf(stderr, "raftfs: %s: %s does not run\n", name, daemon);
 		return CLI_FAILED;
 	}
-	if (kill(pid, SIGKILL) != 0)
-		return cli_fail_errno(daemon);
+	errno = cluster_process_kill(pid, STOP_LIMIT_NS);
+	if (errno != 0)
+		return errno == ETIMEDOUT ? fail_hung(name)
+					  : cli_fail_errno(daemon);
 	result_print("killed", "killed {daemon} of {node} (pid {pid})",
 		     result_text("daemon", daemon),
 		     result_text("node", cluster->configs[i].self),
@@ -438,10 +442,12 @@ static int cluster_kill(struct cluster *cluster, const char *name,
 	return CLI_OK;
 }
 
-static int cluster_signal(struct cluster *cluster, const char *name, int signal,
-			  const char *done)
+static int cluster_pause(struct cluster *cluster, const char *name,
+			 bool is_paused)
 {
+	const char *done = is_paused ? "paused" : "resumed";
 	size_t i = 0;
+	int count = 0;
 	int status = find_node(cluster, name, &i);
 
 	if (status != CLI_OK)
@@ -452,11 +458,14 @@ static int cluster_signal(struct cluster *cluster, const char *name, int signal,
 		fprintf(stderr, "raftfs: %s does not run\n", name);
 		return CLI_FAILED;
 	}
+	if (!is_paused)
+		count = cluster_process_resume(pid);
+	else if (!cluster_process_pause(pid, STOP_LIMIT_NS, &count))
+		return fail_hung(name);
 	result_advise("%s ", done);
 	result_print(done, "{node}: {processes} processes",
 		     result_text("node", cluster->configs[i].self),
-		     result_int("processes",
-				cluster_process_signal_all(pid, signal)));
+		     result_int("processes", count));
 	return CLI_OK;
 }
 
@@ -674,9 +683,9 @@ static int run(struct cluster *cluster, int argc, char **argv)
 		return cluster_kill(cluster, argv[1],
 				    argc == 3 ? argv[2] : "raftd");
 	if (argc == 2 && strcmp(verb, "pause") == 0)
-		return cluster_signal(cluster, argv[1], SIGSTOP, "paused");
+		return cluster_pause(cluster, argv[1], true);
 	if (argc == 2 && strcmp(verb, "resume") == 0)
-		return cluster_signal(cluster, argv[1], SIGCONT, "resumed");
+		return cluster_pause(cluster, argv[1], false);
 	if (argc == 2 && strcmp(verb, "restart") == 0)
 		return cluster_restart(cluster, argv[1]);
 	if ((argc == 1 || argc == 2) && strcmp(verb, "add") == 0)

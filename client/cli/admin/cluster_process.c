@@ -1,4 +1,4 @@
-/* Starts, finds and signals the supervisors of a local cluster. */
+/* Starts, finds and signals the processes of a node on this machine. */
 #include "client/cli/admin/cluster_process.h"
 
 #include <dirent.h>
@@ -17,8 +17,18 @@
 #include "common/units.h"
 #include "proto/sockets.h"
 
-#define SUPERVISOR   "raftfs-supervisor"
-#define CHILDREN_MAX 16
+#define SUPERVISOR	"raftfs-supervisor"
+#define PROCESSES_MAX	32
+#define SIGNAL_LIMIT_NS (10 * NS_PER_SEC) /* for a system call to end */
+
+/* States of a thread, as in proc_pid_stat(5). */
+#define ENDED  "ZX"
+#define PAUSED "ZXTt"
+
+struct processes {
+	pid_t pid[PROCESSES_MAX];
+	size_t count;
+};
 
 static void nap(int64_t ns)
 {
@@ -42,7 +52,7 @@ const char *cluster_process_log(const struct config *config)
 /* --- finding --- */
 
 /* Linux shows the name's first 15 bytes. */
-static bool is_supervisor(pid_t pid)
+static bool is_program(pid_t pid, const char *program)
 {
 	char path[48], name[32] = "";
 
@@ -51,85 +61,217 @@ static bool is_supervisor(pid_t pid)
 
 	if (in == NULL)
 		return false;
-	bool same = fgets(name, sizeof(name), in) != NULL &&
-		    strncmp(name, SUPERVISOR, 15) == 0;
+	const bool is_read = fgets(name, sizeof(name), in) != NULL;
 
 	fclose(in);
-	return same;
+	name[strcspn(name, "\n")] = '\0';
+	return is_read && strncmp(name, program, 15) == 0;
 }
 
-pid_t cluster_process_find(const struct config *config)
+/* The program that has locked this file and written its pid there; else 0. */
+static pid_t holder_of(const char *dir, const char *file, const char *program)
 {
 	char path[CONFIG_PATH_MAX + 32], text[32] = "";
 
-	snprintf(path, sizeof(path), "%s/%s", config->run_dir,
-		 SOCKETS_PID_FILE);
-	int fd = open(path, O_RDONLY | O_CLOEXEC);
+	snprintf(path, sizeof(path), "%s/%s", dir, file);
+	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
 
 	if (fd < 0)
 		return 0;
 	/* If it can be locked, its process is dead. */
-	bool held = flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+	bool held = flock(fd, LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
 	ssize_t bytes = read(fd, text, sizeof(text) - 1);
 
 	close(fd);
 	pid_t pid = bytes > 0 ? (pid_t)strtol(text, NULL, 10) : 0;
 
-	return held && pid > 1 && is_supervisor(pid) ? pid : 0;
+	return held && pid > 1 && is_program(pid, program) ? pid : 0;
 }
 
-static pid_t parent_of(pid_t pid)
+pid_t cluster_process_find(const struct config *config)
 {
-	char path[48], line[512];
-	pid_t parent = 0;
+	return holder_of(config->run_dir, SOCKETS_PID_FILE, SUPERVISOR);
+}
 
-	snprintf(path, sizeof(path), "/proc/%d/stat", pid);
+struct thread {
+	char state;
+	pid_t parent;
+};
+
+static struct thread thread_of(pid_t pid, pid_t tid)
+{
+	struct thread thread = {.state = 'X'};
+	char path[64], line[512];
+
+	snprintf(path, sizeof(path), "/proc/%d/task/%d/stat", pid, tid);
 	FILE *in = fopen(path, "re");
 
 	if (in == NULL)
-		return 0;
+		return thread;
 	if (fgets(line, sizeof(line), in) != NULL) {
 		/* "pid (name) state ppid": the name may hold anything. */
 		const char *after = strrchr(line, ')');
 
-		if (after != NULL && strlen(after) > 4)
-			parent = (pid_t)strtol(after + 4, NULL, 10);
+		if (after != NULL && strlen(after) > 4) {
+			thread.state = after[2];
+			thread.parent = (pid_t)strtol(after + 4, NULL, 10);
+		}
 	}
 	fclose(in);
-	return parent;
+	return thread;
 }
 
-static size_t children_of(pid_t supervisor, pid_t children[CHILDREN_MAX])
+static void add(struct processes *processes, pid_t pid)
 {
-	DIR *proc = opendir("/proc");
-	struct dirent *entry;
-	size_t count = 0;
+	if (pid > 1 && processes->count < PROCESSES_MAX)
+		processes->pid[processes->count++] = pid;
+}
+
+/* Adds its children, and then the process itself. */
+static void add_family(struct processes *processes, pid_t parent)
+{
+	DIR *proc = parent > 1 ? opendir("/proc") : NULL;
+	const struct dirent *entry;
 
 	if (proc == NULL)
-		return 0;
-	while ((entry = readdir(proc)) != NULL && count < CHILDREN_MAX) {
-		pid_t pid = (pid_t)strtol(entry->d_name, NULL, 10);
+		return;
+	while ((entry = readdir(proc)) != NULL) {
+		const pid_t pid = (pid_t)strtol(entry->d_name, NULL, 10);
 
-		if (pid > 1 && parent_of(pid) == supervisor)
-			children[count++] = pid;
+		if (pid > 1 && thread_of(pid, pid).parent == parent)
+			add(processes, pid);
 	}
 	closedir(proc);
-	return count;
+	add(processes, parent);
 }
 
-int cluster_process_signal_all(pid_t supervisor, int signal)
+/* A daemon that outlives its supervisor still holds its lock in data_dir. A
+ * holder with a supervisor may belong to another node with the same data_dir.
+ */
+static void add_orphan(struct processes *processes, const struct config *config,
+		       const char *lock, const char *program)
 {
-	pid_t children[CHILDREN_MAX];
-	size_t count = children_of(supervisor, children);
+	const pid_t pid = holder_of(config->data_dir, lock, program);
+
+	if (pid != 0 && !is_program(thread_of(pid, pid).parent, SUPERVISOR))
+		add(processes, pid);
+}
+
+static struct processes processes_of(const struct config *config)
+{
+	struct processes processes = {.count = 0};
+
+	add_family(&processes, cluster_process_find(config));
+	add_orphan(&processes, config, "raftd.lock", "raftfs-raftd");
+	add_orphan(&processes, config, "storaged.lock", "raftfs-storaged");
+	return processes;
+}
+
+bool cluster_process_any(const struct config *config)
+{
+	return processes_of(config).count > 0;
+}
+
+/* --- signalling --- */
+
+/* The main thread may end or stop while another thread still writes. */
+static bool all_threads_are(pid_t pid, const char *states)
+{
+	char path[48];
+	const struct dirent *entry;
+	bool all = true;
+
+	snprintf(path, sizeof(path), "/proc/%d/task", pid);
+	DIR *threads = opendir(path);
+
+	if (threads == NULL)
+		return true;
+	while (all && (entry = readdir(threads)) != NULL) {
+		const pid_t tid = (pid_t)strtol(entry->d_name, NULL, 10);
+
+		all = strchr(states, thread_of(pid, tid).state) != NULL;
+	}
+	closedir(threads);
+	return all;
+}
+
+/* Removes each process that reaches these states, as its pid may be reused.
+ * True when none is left. */
+static bool wait_until(struct processes *processes, const char *states,
+		       int64_t limit_ns)
+{
+	const int64_t until_ns = clock_raw_ns() + limit_ns;
+
+	for (;;) {
+		const struct processes before = *processes;
+
+		processes->count = 0;
+		for (size_t i = 0; i < before.count; i++)
+			if (!all_threads_are(before.pid[i], states))
+				add(processes, before.pid[i]);
+		if (processes->count == 0 || clock_raw_ns() >= until_ns)
+			return processes->count == 0;
+		nap(10 * NS_PER_MS);
+	}
+}
+
+static int signal_all(const struct processes *processes, int signal)
+{
 	int reached = 0;
 
-	if (signal != SIGCONT)
-		reached += kill(supervisor, signal) == 0;
-	for (size_t i = 0; i < count; i++)
-		reached += kill(children[i], signal) == 0;
-	if (signal == SIGCONT)
-		reached += kill(supervisor, signal) == 0;
+	for (size_t i = 0; i < processes->count; i++)
+		reached += kill(processes->pid[i], signal) == 0;
 	return reached;
+}
+
+/* Pauses the process first, so that it gets no further child. */
+static struct processes hold_family(pid_t parent)
+{
+	struct processes alone = {.count = 0}, family = {.count = 0};
+
+	add(&alone, parent);
+	if (signal_all(&alone, SIGSTOP) > 0)
+		wait_until(&alone, PAUSED, SIGNAL_LIMIT_NS);
+	add_family(&family, parent);
+	return family;
+}
+
+/* True when all end by themselves. */
+static bool wait_or_kill(struct processes *processes, int64_t limit_ns)
+{
+	if (wait_until(processes, ENDED, limit_ns))
+		return true;
+	signal_all(processes, SIGKILL);
+	wait_until(processes, ENDED, SIGNAL_LIMIT_NS);
+	return false;
+}
+
+bool cluster_process_pause(pid_t supervisor, int64_t limit_ns, int *count)
+{
+	struct processes family = hold_family(supervisor);
+
+	*count = signal_all(&family, SIGSTOP);
+	return wait_until(&family, PAUSED, limit_ns);
+}
+
+int cluster_process_resume(pid_t supervisor)
+{
+	struct processes family = {.count = 0};
+
+	add_family(&family, supervisor);
+	return signal_all(&family, SIGCONT);
+}
+
+int cluster_process_kill(pid_t pid, int64_t limit_ns)
+{
+	struct processes family = hold_family(pid);
+
+	if (kill(pid, SIGKILL) != 0)
+		return errno;
+	/* The kernel signals its children. A paused child must run to end. */
+	signal_all(&family, SIGCONT);
+	wait_or_kill(&family, limit_ns);
+	return family.count == 0 ? 0 : ETIMEDOUT;
 }
 
 /* --- starting and stopping --- */
@@ -195,30 +337,26 @@ pid_t cluster_process_start(const struct config *config)
 	return pid;
 }
 
-static bool wait_gone(const struct config *config, int64_t limit_ns)
+static struct processes tell_to_stop(const struct config *config)
 {
-	int64_t until_ns = clock_raw_ns() + limit_ns;
+	const struct processes processes = processes_of(config);
+	const pid_t supervisor = cluster_process_find(config);
 
-	while (cluster_process_find(config) != 0) {
-		if (clock_raw_ns() >= until_ns)
-			return false;
-		nap(20 * NS_PER_MS);
-	}
-	return true;
+	/* A paused process must run to end. */
+	signal_all(&processes, SIGCONT);
+	if (supervisor != 0)
+		kill(supervisor, SIGTERM);
+	return processes;
+}
+
+void cluster_process_begin_stop(const struct config *config)
+{
+	(void)tell_to_stop(config);
 }
 
 bool cluster_process_stop(const struct config *config, int64_t limit_ns)
 {
-	pid_t pid = cluster_process_find(config);
+	struct processes processes = tell_to_stop(config);
 
-	if (pid == 0)
-		return true;
-	/* A paused one must run to be able to stop. */
-	cluster_process_signal_all(pid, SIGCONT);
-	kill(pid, SIGTERM);
-	if (wait_gone(config, limit_ns))
-		return true;
-	cluster_process_signal_all(pid, SIGKILL);
-	wait_gone(config, NS_PER_SEC);
-	return false;
+	return wait_or_kill(&processes, limit_ns);
 }

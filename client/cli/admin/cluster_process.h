@@ -1,4 +1,9 @@
-/* The supervisors of a local cluster as processes: start, find, signal. */
+/* The processes of a node on this machine: start, find, signal.
+ *
+ * A signal takes effect later than kill(2) returns, and daemons stop later than
+ * their supervisor dies. These functions wait for both, so that the caller may
+ * then move the node's files.
+ */
 #ifndef RAFTFS_CLIENT_CLI_ADMIN_CLUSTER_PROCESS_H
 #define RAFTFS_CLIENT_CLI_ADMIN_CLUSTER_PROCESS_H
 
@@ -16,13 +21,25 @@ pid_t cluster_process_find(const struct config *config);
  * pid, or -1 with the reason said. */
 pid_t cluster_process_start(const struct config *config);
 
-/* SIGTERM, wait at most limit_ns, then SIGKILL to it and its children. True
- * when it went by itself (or did not run). */
-bool cluster_process_stop(const struct config *config, int64_t limit_ns);
+/* Whether the supervisor runs, or a daemon that has outlived it uses data_dir.
+ */
+bool cluster_process_any(const struct config *config);
 
-/* The same signal to the supervisor and every child of it (SIGSTOP: the
- * supervisor first; SIGCONT: last). Returns how many processes got it. */
-int cluster_process_signal_all(pid_t supervisor, int signal);
+/* SIGTERM, wait at most limit_ns, then SIGKILL to what is left of the node.
+ * True when it went by itself (or did not run). begin_stop() does not wait. */
+bool cluster_process_stop(const struct config *config, int64_t limit_ns);
+void cluster_process_begin_stop(const struct config *config);
+
+/* SIGKILL to one process. Its children get limit_ns to end, and then SIGKILL.
+ * Returns 0 or an errno; ETIMEDOUT: a process hangs in the kernel. */
+int cluster_process_kill(pid_t pid, int64_t limit_ns);
+
+/* SIGSTOP to the supervisor and then its children; *count processes got it.
+ * False if one of them hangs in the kernel for limit_ns. */
+bool cluster_process_pause(pid_t supervisor, int64_t limit_ns, int *count);
+
+/* SIGCONT to the children and then the supervisor. Returns how many got it. */
+int cluster_process_resume(pid_t supervisor);
 
 /* The path of a daemon's program in this build directory or installation. If it
  * is in neither, the name alone, for a search in PATH. */

@@ -156,7 +156,7 @@ int service_stop_node(const struct newhost *host)
 		 access(INIT_SCRIPT, X_OK) == 0)
 		(void)RUN(LOG_FILE, INIT_SCRIPT, "stop");
 	(void)cluster_process_stop(config, STOP_NS);
-	return cluster_process_find(config) == 0
+	return !cluster_process_any(config)
 		       ? CLI_OK
 		       : newhost_fail(host, "the node does not stop; stop it, "
 					    "then repeat this command");

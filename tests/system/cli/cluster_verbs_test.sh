@@ -6,16 +6,38 @@
 cluster() { timeout 240 "$B/raftfs" cluster "$@" --dir "$W/c" >"$W/err" 2>&1; }
 supervisor() { head -n 1 "$W/c/$1/run/supervisor.pid"; } # node
 reads() { [ "$("$B/raftfs" -s "$W/c/$1/run/files.sock" -t "$2" cat /file 2>&1)" = text ]; } # node time
+processes() { supervisor "$1" && pgrep -P "$(supervisor "$1")"; } # node
+# The state letters of all their threads that have not ended.
+states() { ps -L -o state= -p "$(paste -sd , <<<"$1")" | tr -d 'ZX\n'; } # lines with pids
+# Kills the supervisor, while the daemons in $pids cannot end.
+orphan_daemons() { # node
+	pids=$(cat "$W/c/$1"/data/{raftd,storaged}.lock)
+	xargs kill -STOP <<<"$pids" && kill -KILL "$(supervisor "$1")"
+}
 
 cluster up --nodes 1 --base-port $((30000 + $$ % 60 * 30)) &&
 	echo text | "$B/raftfs" -d "$W/c" put - /file || exit 1
-cluster pause n1 && ! reads n1 500ms
+pids=$(processes n1)
+cluster pause n1 && [[ $(states "$pids") =~ ^T+$ ]] && ! reads n1 500ms
 ok "a paused node does not answer" $?
 cluster resume n1 && reads n1 100s
 ok "it answers after resume" $?
 before=$(supervisor n1)
 cluster restart n1 && [ "$(supervisor n1)" != "$before" ] && reads n1 100s
 ok "restart starts it anew, with its data" $?
+pids=$(<"$W/c/n1/data/storaged.lock")
+cluster kill n1 storaged && [ -z "$(states "$pids")" ] && reads n1 100s
+ok "kill returns when the daemon has ended, and the supervisor restarts it" $?
+pids=$(processes n1)
+cluster kill n1 supervisor && [ -z "$(states "$pids")" ] && cluster restart n1 && reads n1 100s
+ok "kill of a supervisor returns when its daemons have ended" $?
+pids=$(processes n1)
+cluster pause n1 && cluster kill n1 supervisor && [ -z "$(states "$pids")" ] && cluster restart n1 && reads n1 100s
+ok "that also ends a paused node" $?
+orphan_daemons n1 && cluster restart n1 && [ -z "$(states "$pids")" ] && reads n1 100s
+ok "restart ends the daemons of a dead supervisor" $?
+orphan_daemons n1 && cluster down && [ -z "$(states "$pids")" ] && cluster up && reads n1 100s
+ok "down ends them" $?
 cluster add && reads n2 100s
 ok "add makes a second node, which has the data" $?
 cluster status
@@ -32,6 +54,9 @@ ok "add makes a witness, and remove takes it away" $?
 ok "up refuses a majority of witnesses" $?
 mkdir -p "$W/c/n3/notes" && ! cluster add && grep -q 'has other files' "$W/err" && [ "$(ls "$W/c/n3")" = notes ]
 ok "a directory with other files does not become a node's" $?
+orphan_daemons n2 && "$B/raftfs" -c "$W/c/n2/raftfs.conf" -t 1s leave --force >"$W/err" 2>&1 &&
+	[ -z "$(states "$pids")" ]
+ok "leave ends the daemons of a dead supervisor before it moves their data" $?
 mkdir -p "$W/full/n2" && ln -s /dev/full "$W/full/n2/raftfs.conf.tmp" &&
 	! "$B/raftfs" cluster up --dir "$W/full" 2>"$W/err" && [ ! -e "$W/full/n1/raftfs.conf" ]
 ok "on a full disk, up leaves no part of a cluster" $?
