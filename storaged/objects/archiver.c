@@ -66,7 +66,7 @@ struct archiver {
 	/* The stamp of the last entry, and when a tick first saw it. */
 	int64_t seen_ts_ns;
 	int64_t seen_raw_ns;
-	bool saw_damage;
+	bool may_owe_checkpoint; /* for a repair, until this node leads */
 	uint64_t repaired_index; /* earlier states name objects that are lost */
 	struct upload_stall_refusals refusals; /* of checkpoints */
 	struct upload upload;
@@ -512,7 +512,8 @@ static void note_last_stamp(struct archiver *archiver)
 }
 
 /* Beside a node that keeps all data, the bucket serves as a copy elsewhere. A
- * repair completes that copy only with the next checkpoint. */
+ * repair completes that copy only with the next checkpoint. A node that starts
+ * does not know whether a repair has just ended, so it owes one as well. */
 static void note_repairs(struct archiver *archiver)
 {
 	const struct objects_deps *objects = archiver->deps.objects;
@@ -524,9 +525,12 @@ static void note_repairs(struct archiver *archiver)
 			objects->members->list[i].node.role == ROLE_KEEP_ALL;
 	if (!has_keeper || !store_probe_catalog(objects->store_probe, &catalog))
 		return;
-	if (archiver->saw_damage && catalog.damaged_count == 0)
+	if (catalog.damaged_count > 0) {
+		archiver->may_owe_checkpoint = true;
+	} else if (archiver->may_owe_checkpoint && leads(archiver)) {
+		archiver->may_owe_checkpoint = false;
 		archiver->repaired_index = state_applied(objects->state);
-	archiver->saw_damage = catalog.damaged_count > 0;
+	}
 }
 
 /* Only the leader knows the log's time between entries. A follower adds the
@@ -691,6 +695,7 @@ struct archiver *archiver_new(const struct archiver_deps *deps)
 		(struct work){.run = read_state, .done = on_state_read};
 	archiver->deps = *deps;
 	archiver->upload.fd = -1;
+	archiver->may_owe_checkpoint = true;
 	ev_init(&archiver->turn, on_turn);
 	archiver->turn.data = archiver;
 	return archiver;

@@ -96,6 +96,10 @@ wait_until 60 serving && wait_until 30 for_each is_lost_for 1 2 3 && wait_until 
 	objects 2 on --force --wait >"$W/said" 2>&1 && wait_until 30 has_late_checkpoint &&
 	wait_until 30 status_says 1 '^healthy.* 0 B waiting, a recovery gives the state'
 ok "objects on --force fills a new one, and a checkpoint follows" $?
+before=$(manifests | sort | tail -n 1)
+has_newer_checkpoint() { [[ $(manifests | sort | tail -n 1) > $before ]]; }
+for_each crash 1 2 3 && start 1 2 3 && wait_until 60 serving && wait_until 30 has_newer_checkpoint
+ok "one follows a crash of all nodes too, because a repair may just have ended" $?
 
 for n in 1 2 3; do crash $n && rm -rf "$W/n$n/data"; done
 mkdir "$W/hdd"
