@@ -458,7 +458,7 @@ static const struct usage_command commands[] = {
 	 "run a cluster on this machine for trials and development",
 	 "up\tmake the cluster if it is missing, and run its nodes\n"
 	 "down, status\tstop all nodes; show their health\n"
-	 "kill\tsend SIGKILL to raftd, or to timesyncd, storaged or "
+	 "kill\tsend SIGKILL to raftd, or to another daemon or the "
 	 "supervisor\n"
 	 "pause, resume\tstop and continue the processes of a node\n"
 	 "restart\tstop a node in order, and start it again\n"

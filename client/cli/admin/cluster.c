@@ -348,15 +348,23 @@ static int cluster_up(struct cluster *cluster)
 
 static int cluster_down(struct cluster *cluster)
 {
+	bool is_known[CONFIG_NODES_MAX] = {false};
 	int status = load(cluster);
 
 	if (status != CLI_OK)
 		return status;
 	/* All are told first: the last must not wait for a lost quorum. */
-	for (size_t i = 0; i < cluster->count; i++)
-		cluster_process_begin_stop(&cluster->configs[i]);
 	for (size_t i = 0; i < cluster->count; i++) {
-		if (cluster_process_stop(&cluster->configs[i], STOP_LIMIT_NS))
+		is_known[i] =
+			cluster_process_check(&cluster->configs[i]) == CLI_OK;
+		if (is_known[i])
+			cluster_process_begin_stop(&cluster->configs[i]);
+		else
+			status = CLI_FAILED;
+	}
+	for (size_t i = 0; i < cluster->count; i++) {
+		if (!is_known[i] ||
+		    cluster_process_stop(&cluster->configs[i], STOP_LIMIT_NS))
 			continue;
 		fprintf(stderr, "raftfs: %s did not stop and was killed\n",
 			cluster->configs[i].self);
@@ -382,30 +390,10 @@ static int find_node(struct cluster *cluster, const char *name, size_t *index)
 		if (strcmp(cluster->configs[i].self, name) == 0 ||
 		    strcmp(id, name) == 0) {
 			*index = i;
-			return CLI_OK;
+			return cluster_process_check(&cluster->configs[i]);
 		}
 	}
 	return cli_usage("cluster", "cluster: there is no node \"%s\"", name);
-}
-
-static pid_t daemon_pid(const struct config *config, const char *daemon)
-{
-	DistributedFs__ControlRequest request =
-		DISTRIBUTED_FS__CONTROL_REQUEST__INIT;
-	DistributedFs__ControlReply *reply;
-	pid_t pid = 0;
-
-	if (strcmp(daemon, "supervisor") == 0)
-		return cluster_process_find(config);
-	if (collect_one(config->run_dir, SOCKETS_SUPERVISOR, &request,
-			&reply) == RFS_ERR_OK &&
-	    reply->supervisor != NULL)
-		for (size_t i = 0; i < reply->supervisor->n_children; i++)
-			if (strcmp(reply->supervisor->children[i]->name,
-				   daemon) == 0)
-				pid = reply->supervisor->children[i]->pid;
-	collect_free(reply);
-	return pid;
 }
 
 static int fail_hung(const char *name)
@@ -425,7 +413,7 @@ static int cluster_kill(struct cluster *cluster, const char *name,
 
 	if (status != CLI_OK)
 		return status;
-	pid_t pid = daemon_pid(&cluster->configs[i], daemon);
+	pid_t pid = cluster_process_daemon(&cluster->configs[i], daemon);
 
 	if (pid <= 1) {
 		fprintf(stderr, "raftfs: %s: %s does not run\n", name, daemon);
@@ -479,6 +467,9 @@ static int cluster_restart(struct cluster *cluster, const char *name)
 	if (!cluster_process_stop(&cluster->configs[i], STOP_LIMIT_NS))
 		fprintf(stderr, "raftfs: %s did not stop and was killed\n",
 			name);
+	if (!ports_are_free(&cluster->configs[i],
+			    clock_raw_ns() + PORTS_LIMIT_NS, tell_port))
+		return CLI_FAILED;
 	status = start_node(cluster, i);
 	if (status == CLI_OK)
 		status = wait_until_ready(cluster, (int)i);

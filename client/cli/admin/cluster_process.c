@@ -1,9 +1,9 @@
 /* Starts, finds and signals the processes of a node on this machine. */
 #include "client/cli/admin/cluster_process.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,23 +12,16 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "client/cli/admin/processes.h"
 #include "client/cli/cli.h"
 #include "common/os/clock.h"
 #include "common/units.h"
 #include "proto/sockets.h"
 
 #define SUPERVISOR	"raftfs-supervisor"
-#define PROCESSES_MAX	32
 #define SIGNAL_LIMIT_NS (10 * NS_PER_SEC) /* for a system call to end */
-
-/* States of a thread, as in proc_pid_stat(5). */
-#define ENDED  "ZX"
-#define PAUSED "ZXTt"
-
-struct processes {
-	pid_t pid[PROCESSES_MAX];
-	size_t count;
-};
+#define LOCKS_LIMIT_NS	(5 * NS_PER_SEC)
+#define POLL_NS		(10 * NS_PER_MS)
 
 static void nap(int64_t ns)
 {
@@ -51,41 +44,39 @@ const char *cluster_process_log(const struct config *config)
 
 /* --- finding --- */
 
-/* Linux shows the name's first 15 bytes. */
-static bool is_program(pid_t pid, const char *program)
-{
-	char path[48], name[32] = "";
+/* A file that a process locks, and into which it writes its pid. */
+struct lock {
+	bool is_held;
+	bool is_denied;
+	pid_t pid; /* of the last holder; 0: unknown */
+};
 
-	snprintf(path, sizeof(path), "/proc/%d/comm", pid);
-	FILE *in = fopen(path, "re");
-
-	if (in == NULL)
-		return false;
-	const bool is_read = fgets(name, sizeof(name), in) != NULL;
-
-	fclose(in);
-	name[strcspn(name, "\n")] = '\0';
-	return is_read && strncmp(name, program, 15) == 0;
-}
-
-/* The program that has locked this file and written its pid there; else 0. */
-static pid_t holder_of(const char *dir, const char *file, const char *program)
+static struct lock read_lock(const char *dir, const char *file)
 {
 	char path[CONFIG_PATH_MAX + 32], text[32] = "";
+	struct lock lock = {.pid = 0};
 
 	snprintf(path, sizeof(path), "%s/%s", dir, file);
 	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
 
 	if (fd < 0)
-		return 0;
-	/* If it can be locked, its process is dead. */
-	bool held = flock(fd, LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
-	ssize_t bytes = read(fd, text, sizeof(text) - 1);
-
+		return (struct lock){.is_denied = errno == EACCES};
+	lock.is_held =
+		flock(fd, LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+	if (read(fd, text, sizeof(text) - 1) > 0)
+		lock.pid = (pid_t)strtol(text, NULL, 10);
 	close(fd);
-	pid_t pid = bytes > 0 ? (pid_t)strtol(text, NULL, 10) : 0;
+	return lock;
+}
 
-	return held && pid > 1 && is_program(pid, program) ? pid : 0;
+static pid_t holder_of(const char *dir, const char *file, const char *program)
+{
+	const struct lock lock = read_lock(dir, file);
+
+	return lock.is_held && lock.pid > 1 &&
+			       processes_is_program(lock.pid, program)
+		       ? lock.pid
+		       : 0;
 }
 
 pid_t cluster_process_find(const struct config *config)
@@ -93,156 +84,112 @@ pid_t cluster_process_find(const struct config *config)
 	return holder_of(config->run_dir, SOCKETS_PID_FILE, SUPERVISOR);
 }
 
-struct thread {
-	char state;
-	pid_t parent;
-};
-
-static struct thread thread_of(pid_t pid, pid_t tid)
+/* The supervisor takes and drops its two locks one after the other. */
+int cluster_process_check(const struct config *config)
 {
-	struct thread thread = {.state = 'X'};
-	char path[64], line[512];
+	const int64_t until_ns = clock_raw_ns() + LOCKS_LIMIT_NS;
 
-	snprintf(path, sizeof(path), "/proc/%d/task/%d/stat", pid, tid);
-	FILE *in = fopen(path, "re");
+	if (read_lock(config->run_dir, SOCKETS_PID_FILE).is_denied) {
+		fprintf(stderr,
+			"raftfs: %s: cannot read %s/" SOCKETS_PID_FILE
+			"; run this as the user who started the node\n",
+			config->self, config->run_dir);
+		return CLI_FAILED;
+	}
+	for (;;) {
+		const pid_t found = cluster_process_find(config);
+		const struct lock data =
+			read_lock(config->data_dir, "supervisor.lock");
 
-	if (in == NULL)
-		return thread;
-	if (fgets(line, sizeof(line), in) != NULL) {
-		/* "pid (name) state ppid": the name may hold anything. */
-		const char *after = strrchr(line, ')');
-
-		if (after != NULL && strlen(after) > 4) {
-			thread.state = after[2];
-			thread.parent = (pid_t)strtol(after + 4, NULL, 10);
+		if (!data.is_held ||
+		    (found != 0 && (data.pid == found || data.pid == 0)))
+			return CLI_OK;
+		if (clock_raw_ns() >= until_ns) {
+			fprintf(stderr,
+				"raftfs: %s: process %d uses %s, but is not "
+				"the supervisor in %s/" SOCKETS_PID_FILE
+				"; stop that process first\n",
+				config->self, data.pid, config->data_dir,
+				config->run_dir);
+			return CLI_FAILED;
 		}
+		nap(POLL_NS);
 	}
-	fclose(in);
-	return thread;
 }
 
-static void add(struct processes *processes, pid_t pid)
-{
-	if (pid > 1 && processes->count < PROCESSES_MAX)
-		processes->pid[processes->count++] = pid;
-}
-
-/* Adds its children, and then the process itself. */
-static void add_family(struct processes *processes, pid_t parent)
-{
-	DIR *proc = parent > 1 ? opendir("/proc") : NULL;
-	const struct dirent *entry;
-
-	if (proc == NULL)
-		return;
-	while ((entry = readdir(proc)) != NULL) {
-		const pid_t pid = (pid_t)strtol(entry->d_name, NULL, 10);
-
-		if (pid > 1 && thread_of(pid, pid).parent == parent)
-			add(processes, pid);
-	}
-	closedir(proc);
-	add(processes, parent);
-}
-
-/* A daemon that outlives its supervisor still holds its lock in data_dir. A
- * holder with a supervisor may belong to another node with the same data_dir.
- */
-static void add_orphan(struct processes *processes, const struct config *config,
-		       const char *lock, const char *program)
+/* A daemon that outlives its supervisor still holds its lock in data_dir. The
+ * other daemons are known only if that supervisor led their session. */
+static void add_orphans(struct processes *processes,
+			const struct config *config, const char *lock,
+			const char *program)
 {
 	const pid_t pid = holder_of(config->data_dir, lock, program);
+	const struct process daemon = processes_read(pid);
+	const pid_t last = read_lock(config->run_dir, SOCKETS_PID_FILE).pid;
 
-	if (pid != 0 && !is_program(thread_of(pid, pid).parent, SUPERVISOR))
-		add(processes, pid);
+	/* Another node with the same data_dir has its own supervisor. */
+	if (pid == 0 || (daemon.parent != last &&
+			 processes_is_program(daemon.parent, SUPERVISOR)))
+		return;
+	processes_add(processes, pid);
+	if (daemon.session == last)
+		processes_add_session(processes, last);
 }
 
-static struct processes processes_of(const struct config *config)
+static struct processes find_all(const struct config *config)
 {
 	struct processes processes = {.count = 0};
 
-	add_family(&processes, cluster_process_find(config));
-	add_orphan(&processes, config, "raftd.lock", "raftfs-raftd");
-	add_orphan(&processes, config, "storaged.lock", "raftfs-storaged");
+	processes_add_family(&processes, cluster_process_find(config));
+	/* A supervisor that dies during the search loses its children. */
+	if (cluster_process_find(config) == 0) {
+		add_orphans(&processes, config, "raftd.lock", "raftfs-raftd");
+		add_orphans(&processes, config, "storaged.lock",
+			    "raftfs-storaged");
+	}
 	return processes;
+}
+
+pid_t cluster_process_daemon(const struct config *config, const char *name)
+{
+	const struct processes processes = find_all(config);
+	char program[32];
+
+	if (strcmp(name, "supervisor") == 0)
+		return cluster_process_find(config);
+	snprintf(program, sizeof(program), "raftfs-%s", name);
+	for (size_t i = 0; i < processes.count; i++)
+		if (processes_is_program(processes.pid[i], program))
+			return processes.pid[i];
+	return 0;
 }
 
 bool cluster_process_any(const struct config *config)
 {
-	return processes_of(config).count > 0;
+	return find_all(config).count > 0;
 }
 
 /* --- signalling --- */
-
-/* The main thread may end or stop while another thread still writes. */
-static bool all_threads_are(pid_t pid, const char *states)
-{
-	char path[48];
-	const struct dirent *entry;
-	bool all = true;
-
-	snprintf(path, sizeof(path), "/proc/%d/task", pid);
-	DIR *threads = opendir(path);
-
-	if (threads == NULL)
-		return true;
-	while (all && (entry = readdir(threads)) != NULL) {
-		const pid_t tid = (pid_t)strtol(entry->d_name, NULL, 10);
-
-		all = strchr(states, thread_of(pid, tid).state) != NULL;
-	}
-	closedir(threads);
-	return all;
-}
-
-/* Removes each process that reaches these states, as its pid may be reused.
- * True when none is left. */
-static bool wait_until(struct processes *processes, const char *states,
-		       int64_t limit_ns)
-{
-	const int64_t until_ns = clock_raw_ns() + limit_ns;
-
-	for (;;) {
-		const struct processes before = *processes;
-
-		processes->count = 0;
-		for (size_t i = 0; i < before.count; i++)
-			if (!all_threads_are(before.pid[i], states))
-				add(processes, before.pid[i]);
-		if (processes->count == 0 || clock_raw_ns() >= until_ns)
-			return processes->count == 0;
-		nap(10 * NS_PER_MS);
-	}
-}
-
-static int signal_all(const struct processes *processes, int signal)
-{
-	int reached = 0;
-
-	for (size_t i = 0; i < processes->count; i++)
-		reached += kill(processes->pid[i], signal) == 0;
-	return reached;
-}
 
 /* Pauses the process first, so that it gets no further child. */
 static struct processes hold_family(pid_t parent)
 {
 	struct processes alone = {.count = 0}, family = {.count = 0};
 
-	add(&alone, parent);
-	if (signal_all(&alone, SIGSTOP) > 0)
-		wait_until(&alone, PAUSED, SIGNAL_LIMIT_NS);
-	add_family(&family, parent);
+	processes_add(&alone, parent);
+	if (processes_signal(&alone, SIGSTOP) > 0)
+		processes_wait(&alone, PROCESSES_PAUSED, SIGNAL_LIMIT_NS);
+	processes_add_family(&family, parent);
 	return family;
 }
 
 /* True when all end by themselves. */
 static bool wait_or_kill(struct processes *processes, int64_t limit_ns)
 {
-	if (wait_until(processes, ENDED, limit_ns))
+	if (processes_wait(processes, PROCESSES_ENDED, limit_ns))
 		return true;
-	signal_all(processes, SIGKILL);
-	wait_until(processes, ENDED, SIGNAL_LIMIT_NS);
+	processes_signal(processes, SIGKILL);
+	processes_wait(processes, PROCESSES_ENDED, SIGNAL_LIMIT_NS);
 	return false;
 }
 
@@ -250,16 +197,16 @@ bool cluster_process_pause(pid_t supervisor, int64_t limit_ns, int *count)
 {
 	struct processes family = hold_family(supervisor);
 
-	*count = signal_all(&family, SIGSTOP);
-	return wait_until(&family, PAUSED, limit_ns);
+	*count = processes_signal(&family, SIGSTOP);
+	return processes_wait(&family, PROCESSES_PAUSED, limit_ns);
 }
 
 int cluster_process_resume(pid_t supervisor)
 {
 	struct processes family = {.count = 0};
 
-	add_family(&family, supervisor);
-	return signal_all(&family, SIGCONT);
+	processes_add_family(&family, supervisor);
+	return processes_signal(&family, SIGCONT);
 }
 
 int cluster_process_kill(pid_t pid, int64_t limit_ns)
@@ -269,7 +216,7 @@ int cluster_process_kill(pid_t pid, int64_t limit_ns)
 	if (kill(pid, SIGKILL) != 0)
 		return errno;
 	/* The kernel signals its children. A paused child must run to end. */
-	signal_all(&family, SIGCONT);
+	processes_signal(&family, SIGCONT);
 	wait_or_kill(&family, limit_ns);
 	return family.count == 0 ? 0 : ETIMEDOUT;
 }
@@ -337,26 +284,22 @@ pid_t cluster_process_start(const struct config *config)
 	return pid;
 }
 
-static struct processes tell_to_stop(const struct config *config)
-{
-	const struct processes processes = processes_of(config);
-	const pid_t supervisor = cluster_process_find(config);
-
-	/* A paused process must run to end. */
-	signal_all(&processes, SIGCONT);
-	if (supervisor != 0)
-		kill(supervisor, SIGTERM);
-	return processes;
-}
-
 void cluster_process_begin_stop(const struct config *config)
 {
-	(void)tell_to_stop(config);
+	const pid_t supervisor = cluster_process_find(config);
+
+	if (supervisor == 0)
+		return;
+	/* A paused process must run to end. */
+	cluster_process_resume(supervisor);
+	kill(supervisor, SIGTERM);
 }
 
 bool cluster_process_stop(const struct config *config, int64_t limit_ns)
 {
-	struct processes processes = tell_to_stop(config);
+	struct processes processes = find_all(config);
 
+	processes_signal(&processes, SIGCONT);
+	cluster_process_begin_stop(config);
 	return wait_or_kill(&processes, limit_ns);
 }

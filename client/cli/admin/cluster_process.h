@@ -17,6 +17,14 @@
  * and the process is a raftfs-supervisor; else 0. */
 pid_t cluster_process_find(const struct config *config);
 
+/* Fails, with the reason said, if cluster_process_find() may be wrong: the pid
+ * file cannot be read, or another supervisor has locked data_dir. */
+int cluster_process_check(const struct config *config);
+
+/* The pid of "supervisor", or of the daemon raftfs-NAME, even if paused; else
+ * 0. */
+pid_t cluster_process_daemon(const struct config *config, const char *name);
+
 /* Start the supervisor, detached, output appended to DIR/nX/log. Returns its
  * pid, or -1 with the reason said. */
 pid_t cluster_process_start(const struct config *config);

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "client/cli/admin/cluster_process.h"
+#include "client/lib/relocate.h"
 #include "common/config/node_dir.h"
 #include "common/output/quote.h"
 #include "common/config/config_solo.h"
@@ -209,6 +210,7 @@ static int check_options(const struct newhost *host)
 static int read_config(struct newhost *host, bool is_usual)
 {
 	struct config *config = &host->config;
+	struct relocation relocation;
 	char path[CONFIG_PATH_MAX];
 
 	strcpy(path, config->path);
@@ -224,6 +226,13 @@ static int read_config(struct newhost *host, bool is_usual)
 				    "%s keeps the clock of a single host; stop "
 				    "raftfs-follower, and move the file away",
 				    path);
+	else if (relocate_find(config, &relocation))
+		return newhost_fail(host,
+				    "%s was copied or moved, and still names "
+				    "the files in %s; correct its paths, or "
+				    "run: raftfs cluster up --dir %s",
+				    path, relocation.old_dir,
+				    relocation.new_dir);
 	else if (!is_sample(config))
 		host->is_configured = true;
 	if (host->is_configured)

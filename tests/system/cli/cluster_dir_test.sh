@@ -35,6 +35,15 @@ ok "while it runs the copy does not start" $?
 grep -q "n2: port $((PORT + 11)) of 127.0.0.1 (raft_port) is in use by $holder" \
 	"$W/err"
 ok "and says of each node which port is taken, and by what" $?
+! raftfs cluster restart n2 --dir "$W/copy" >"$W/err" 2>&1 && grep -q "n2: port $((PORT + 11)) .* in use" "$W/err"
+ok "restart says so too" $?
+cp -a "$W/old" "$W/unused"
+for command in 'leave --force' rekey; do
+	# shellcheck disable=SC2086 # several words
+	! raftfs -c "$W/unused/n1/raftfs.conf" $command >"$W/err" 2>&1 && grep -q 'was copied or moved' "$W/err" &&
+		cmp "$W"/{old,unused}/n1/node.key && [ -d "$W/old/n1/data/raftd" ]
+	ok "$command refuses a copy that still names the original's files" $?
+done
 down copy
 has old /before 1
 ok "stopping the copy does not stop the original" $?

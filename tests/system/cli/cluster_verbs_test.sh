@@ -11,8 +11,7 @@ processes() { supervisor "$1" && pgrep -P "$(supervisor "$1")"; } # node
 states() { ps -L -o state= -p "$(paste -sd , <<<"$1")" | tr -d 'ZX\n'; } # lines with pids
 # Kills the supervisor, while the daemons in $pids cannot end.
 orphan_daemons() { # node
-	pids=$(cat "$W/c/$1"/data/{raftd,storaged}.lock)
-	xargs kill -STOP <<<"$pids" && kill -KILL "$(supervisor "$1")"
+	pids=$(processes "$1") && cluster pause "$1" && kill -KILL "$(supervisor "$1")"
 }
 
 cluster up --nodes 1 --base-port $((30000 + $$ % 60 * 30)) &&
@@ -26,7 +25,7 @@ before=$(supervisor n1)
 cluster restart n1 && [ "$(supervisor n1)" != "$before" ] && reads n1 100s
 ok "restart starts it anew, with its data" $?
 pids=$(<"$W/c/n1/data/storaged.lock")
-cluster kill n1 storaged && [ -z "$(states "$pids")" ] && reads n1 100s
+cluster kill n1 storaged && [ -z "$(states "$pids")" ] && cluster up && reads n1 100s
 ok "kill returns when the daemon has ended, and the supervisor restarts it" $?
 pids=$(processes n1)
 cluster kill n1 supervisor && [ -z "$(states "$pids")" ] && cluster restart n1 && reads n1 100s
@@ -38,8 +37,25 @@ orphan_daemons n1 && cluster restart n1 && [ -z "$(states "$pids")" ] && reads n
 ok "restart ends the daemons of a dead supervisor" $?
 orphan_daemons n1 && cluster down && [ -z "$(states "$pids")" ] && cluster up && reads n1 100s
 ok "down ends them" $?
+pids=$(<"$W/c/n1/data/raftd.lock")
+cluster pause n1 && cluster kill n1 && [ -z "$(states "$pids")" ] && cluster resume n1 && reads n1 100s
+ok "kill finds a daemon of a paused node" $?
+pid_file=$W/c/n1/run/supervisor.pid
+mv "$pid_file" "$W/pid" && ! cluster down && grep -q "process $(<"$W/pid") uses" "$W/err"
+ok "without the pid file, down fails and names the process" $?
+mv "$W/pid" "$pid_file"
+without_rights=()
+[ "$(id -u)" != 0 ] || without_rights=(setpriv '--bounding-set=-dac_override,-dac_read_search')
+chmod 0 "$pid_file" && ! "${without_rights[@]}" "$B/raftfs" cluster down --dir "$W/c" 2>"$W/err" &&
+	grep -q 'as the user who started' "$W/err"
+ok "down fails for a user who may not read the pid file" $?
+chmod 600 "$pid_file"
 cluster add && reads n2 100s
 ok "add makes a second node, which has the data" $?
+before=$(supervisor n1)
+supervisor n2 >"$pid_file" && ! cluster kill n1 supervisor && grep -q "process $before uses" "$W/err" && reads n2 100s
+ok "a wrong pid file does not lead to another node's death" $?
+echo "$before" >"$pid_file"
 cluster status
 grep -q ' of 2 nodes' "$W/err"
 ok "status counts both" $?
