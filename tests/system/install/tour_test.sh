@@ -3,7 +3,7 @@
 # first node, and hints name a program that the user can call.
 # shellcheck source=tests/system/lib/small.sh
 . "$(dirname "$0")/../lib/small.sh"
-PORT=$((23500 + $$ % 1000 * 3))
+PORT=$((23500 + $$ % 280 * 3))
 
 # shellcheck disable=SC2016 # a variable of make
 printf 'show:\n\t@echo $(RUN_DEPS)\n' | env -u MAKEFLAGS make -s -f tests/deps.mk -f - show |
