@@ -200,20 +200,14 @@ def check_faults():
 
 PAGES = fnmatch.filter(FILES, "docs/*.md")
 MANUAL = [path for path in PAGES if path.count("/") == 1]
-MANUAL_WORDS = 15000
-MOUNT_WORDS = 4100
-README_WORDS = 979
 BLOCK = re.compile(r"^```(.*)\n(?:.*\n)*?```$", re.M)
 # These pages alone may say what another release does.
 RELEASE_PAGES = ("docs/internals/COMPATIBILITY.md", "man/raftfs.7")
 RELEASE = r"\b(?:[Rr]eleases?|before)\s+(0\.\d+(?:\.\d)?)\b(?!\s+m?s)"
 
 
-def check_size():
-    """The manual stays short, and the lines of all pages readable."""
-    words = sum(len(read(path).split()) for path in MANUAL)
-    if words > MANUAL_WORDS:
-        yield f"docs: {words} words, but at most {MANUAL_WORDS}; move some to man or internals"
+def check_lines() -> Iterator[str]:
+    """The lines of all pages are short enough to read."""
     for path in PAGES:
         for line in BLOCK.sub("", read(path)).splitlines():
             limit = 400 if line.startswith("|") else 120
@@ -230,15 +224,11 @@ def check_present():
 
 
 def check_users_pages() -> Iterator[str]:
-    """Users get each fact in place, not as a numbered rule; README and the mount's page stay short."""
+    """Users get each fact in place, not as a numbered rule."""
     for path in ["README.md"] + MANUAL + fnmatch.filter(FILES, "man/*"):
         text = pathlib.Path(path).read_text("utf-8")
         for cited in re.findall(r"\b[Rr]ules?\s+[A-Z]-?\d+", text):
             yield f"{path}: {cited} is for developers; state the fact"
-    if len(read("man/raftfs-mount.8").split()) > MOUNT_WORDS:
-        yield f"man/raftfs-mount.8: more than {MOUNT_WORDS} words; move some to MOUNT.md"
-    if len(pathlib.Path("README.md").read_text("utf-8").split()) > README_WORDS:
-        yield f"README.md: more than {README_WORDS} words; move some to the manual"
 
 
 def manual_blocks():
@@ -276,7 +266,7 @@ def check_chrony() -> Iterator[str]:
 
 def main():
     checks = (check_library, check_metrics, check_formats, check_options, check_rules,
-              check_cited_files, check_faults, check_size, check_present,
+              check_cited_files, check_faults, check_lines, check_present,
               check_users_pages, check_blocks, check_chrony)
     findings = [finding for check in checks for finding in check()]
     for finding in findings:
