@@ -10,7 +10,7 @@ BUILD_DEPS := gcc make pkgconf protobuf-compiler protobuf-c-compiler libprotobuf
 BPF_DEPS   := clang llvm libbpf-dev linux-libc-dev bpftool
 RUN_DEPS   := $(filter-out libcmocka-dev llvm,$(BUILD_DEPS) $(BPF_DEPS)) curl fuse3 procps
 CHECK_DEPS := acl attr e2fsprogs git iproute2 jq libc6-dev libcap2-bin nftables openssl python3 \
-	rsync strace tar util-linux xz-utils
+	rsync strace tar tini util-linux xz-utils
 # besides, for `make lint`
 LINT_DEPS  := clang-format-19 clang-tidy cppcheck eslint mandoc mypy pyflakes3 python3 shellcheck
 # besides, for the other system tests

@@ -1,13 +1,16 @@
 # The linters. The slow ones leave a stamp in $B/lint for each file that has passed.
 
-# check.sh asks for this list, and runs each as a job. The quick ones come first.
-LINTERS := lint-format lint-docs lint-man lint-js lint-py lint-tools lint-sh lint-c
-.PHONY: lint linters $(LINTERS) lint-objects lint-symbols lint-links c-stamps sh-stamps
+# tests/runner/catalog.py runs each as a job.
+.PHONY: lint lint-format lint-docs lint-man lint-js lint-py lint-tools lint-sh lint-c lint-objects
+.PHONY: lint-symbols lint-links c-stamps sh-stamps
 lint: deps-lint
 	@B=$B bash tests/runner/check.sh lint
-linters:
-	@echo $(LINTERS)
 STAMPS = $(MAKE) --no-print-directory --silent --keep-going -j$(shell nproc)
+
+# The slow ones read only what differs from the last release, and the files that include it.
+# LINT_FILES names others, by patterns of make: % is the whole tree.
+to_lint = $(if $(LINT_FILES),$(filter $(LINT_FILES),$(1)),$(shell python3 tests/runner/changes.py $(1))$(if \
+	$(filter-out 0,$(.SHELLSTATUS)),$(error cannot tell which files have changed)))
 
 # Tests that are older than their linting.
 LINT_OLD := $(wildcard tests/bench/wal/*.c) $(addprefix tests/, \
@@ -29,7 +32,6 @@ C_STAMPS := $(LINT_C:%=$B/lint/$(LINT_DEPTH)/%.ok)
 MALLOC := glibc.malloc.hugetlb=1:glibc.malloc.top_pad=67108864:glibc.malloc.tcache_count=2000
 lint-c:
 	@GLIBC_TUNABLES=$(MALLOC) $(STAMPS) c-stamps
-c-stamps: $(C_STAMPS)
 # clang-tidy also lists the headers, and the source by an absolute path, which may not last.
 $(C_STAMPS): $B/lint/$(LINT_DEPTH)/%.ok: % .clang-tidy $(wildcard tests/lint/cppcheck.* \
 		tests/lint/lint-c.sh /usr/bin/clang-tidy /usr/bin/cppcheck) | $(PROTO_HDR)
@@ -39,6 +41,7 @@ $(C_STAMPS): $B/lint/$(LINT_DEPTH)/%.ok: % .clang-tidy $(wildcard tests/lint/cpp
 	@sh tests/lint/cppcheck.sh $B $<
 	@touch $@
 ifneq ($(filter c-stamps,$(MAKECMDGOALS)),)
+c-stamps: $(patsubst %,$B/lint/$(LINT_DEPTH)/%.ok,$(call to_lint,$(LINT_C)))
 -include $(wildcard $(C_STAMPS:.ok=.d))
 endif
 
@@ -74,7 +77,7 @@ ifneq ($(filter sh-stamps,$(MAKECMDGOALS)),)
 sourced = $(foreach file,$(shell grep -oP '(source=|^\s*\. )\Ktests/[\w/.-]+' $(1) | sort -u),\
 	$(file) $(call sourced,$(file)))
 SH_STAMPS := $(LINT_SH:%=$B/lint/%.ok)
-sh-stamps: $(SH_STAMPS)
+sh-stamps: $(patsubst %,$B/lint/%.ok,$(call to_lint,$(LINT_SH)))
 $(SH_STAMPS): $B/lint/%.ok: % $$(call sourced,$$*) $(wildcard .shellcheckrc /usr/bin/shellcheck)
 	@mkdir -p $(@D)
 	@shellcheck $(if $(filter %.bash,$<),-s bash,-x) $<

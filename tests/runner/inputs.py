@@ -31,6 +31,7 @@ B = os.path.relpath(os.environ.get("B", "build"))
 PROGRAMS = ("raftfs*", "*.so", "?san/raftfs-mount", "tests/bench/*", "tests/system/programs/*")
 PRODUCT = re.compile(r"(lib)?raftfs(?!-(clock)?sim)")
 BLOCK_BYTES = 65536  # a larger buffer costs page faults
+CAMPAIGN_RECORD = "tests/campaign.txt"  # results, from which make builds nothing
 NO_SOURCES = (".git", ".mypy_cache", "__pycache__")
 # These differ between two runs in one place, and change no result.
 VOLATILE = {"JOBS", "MAKEFLAGS", "MAKELEVEL", "OLDPWD", "PATH", "PWD", "RESUME", "TERM", "_"}
@@ -130,7 +131,7 @@ def inputs_of(command: list[str]) -> tuple[set[str], set[str]]:
         waiting |= tree.companions(path).union(*(named_by(word, folder) for word in found)) - files
     files.update(*(tree.by_folder[folder] for folder in folders))
     if "make" in words:
-        files |= tree.sources | tree.product
+        files |= tree.sources - {CAMPAIGN_RECORD} | tree.product
         words.update(*map(words_in, tree.sources))
     return files, (words & os.environ.keys()) - VOLATILE
 

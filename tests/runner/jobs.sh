@@ -4,9 +4,10 @@
 #	step NAME COMMAND...    start a job that counts as one test, by its exit status
 #	tally NAME COMMAND...   start a job that prints "N passed, N failed[, N skipped]"
 #	lane WIDTH COMMAND...   run COMMAND in the background; it gets WIDTH jobs at a time
-#	system_tests PART...    list the system tests of "quick", "long", "release" or "all"
+#	system_tests            list the system tests
 #	mount_tests             list those that follow $MOUNT_MODE (system/lib/modes.sh)
-#	verdict                 wait for all jobs and print the sum; fails if one failed
+#	verdict [MINUTES]       wait for all jobs, and print the dearest ones and the sum; fails if
+#	                        one failed. It warns if the run has taken more than MINUTES
 #
 # Each line "off: ..." or "off here: ..." of a job counts as a skipped test. The
 # output of a job is in $B/check/NAME.log. It is shown if the job fails or $verbose is set.
@@ -24,6 +25,7 @@ CORES=$(nproc)
 JOBS=${JOBS:-$((CORES < 3 ? 3 * CORES : 8))}
 LIMIT_S=1200 # a job that takes so long will not end
 VERDICT='^([0-9]+) passed, ([0-9]+) failed(, ([0-9]+) skipped)?'
+DEAREST=10
 TIMED_OUT=124 # the status of timeout(1), and of wait_until
 logs=$B/check
 width=1
@@ -37,6 +39,10 @@ if [ -x /usr/bin/python3 ] && mkdir -p "$logs/bin"; then
 	[ -L "$logs/bin/python3" ] || ln -sf /usr/bin/python3 "$logs/bin"
 	PATH=$(realpath "$logs/bin"):$PATH
 fi
+
+# A job's processor time includes that of its orphans, such as killed daemons, only if the job reaps them.
+reaper=()
+! command -v tini >/dev/null || reaper=(tini -s --)
 
 # Background processes do not get the terminal's SIGINT: each shell tells its children.
 pass_signals_on() {
@@ -95,6 +101,7 @@ report_job() { # name, exit status
 		fi | tr -d '\0'
 	)
 	flock "$results" cat <<<"$report"
+	echo "$((user_s + system_s)) $wall_s $1" >"$results/$1.cost"
 	grep -a '^REPEATED ' "$log" >>"$results/repeated"
 	((failed == 0)) || {
 		echo "exit status $2, see $log"
@@ -127,7 +134,7 @@ run_job() { # step|tally, name, command...
 	fi
 	{ time {
 		OUTER_INPUTS=$inputs RESUME=${RESUME:+$RESUME/$name.jobs} \
-			timeout -k 60 "$LIMIT_S" "${@:3}" </dev/null >"$log" 2>&1 &
+			"${reaper[@]}" timeout -k 60 "$LIMIT_S" "${@:3}" </dev/null >"$log" 2>&1 &
 		wait $!
 	}; } 2>"$results/$name.time"
 	status=$?
@@ -184,11 +191,10 @@ lane() { # width, command...
 }
 
 # The longest come first, so that no long test runs alone at the end.
-system_tests() { # quick|long|release|all...
-	printf '%s\n' tests/system/*/*_test.sh | awk -v wanted=" $* " '
-		NR == FNR { seconds[$1] = $2; parts[$1] = $3; next }
-		{ gsub(/.*\/|_test\.sh$/, "") }
-		wanted ~ " (all|" (parts[$0] ? parts[$0] : "long") ") " { print seconds[$0] + 0, $0 }
+system_tests() {
+	printf '%s\n' tests/system/*/*_test.sh | awk '
+		NR == FNR { seconds[$1] = $2; next }
+		{ gsub(/.*\/|_test\.sh$/, ""); print seconds[$0] + 0, $0 }
 		' tests/system/times.txt - | sort -s -k 1,1nr | awk '{ print $2 }'
 }
 
@@ -204,12 +210,7 @@ start_system_tests() { # names
 	done
 }
 
-mount_tests() {
-	local name
-	for name in $(system_tests quick long); do
-		! grep -qE 'mount_tree|[$]MOUNT\b' tests/system/*/"${name}_test.sh" || echo "$name"
-	done
-}
+mount_tests() { PYTHONPATH=tests/runner python3 -c 'import catalog; print(*catalog.mount_tests(), sep="\n")'; }
 
 start_in_modes() { # "mode..." names
 	local name mode
@@ -222,10 +223,21 @@ start_in_modes() { # "mode..." names
 
 has_failed() { compgen -G "$results/$1.blame" >/dev/null; } # name or pattern
 
-verdict() {
+report_dearest() {
+	local costs=("$results"/*.cost)
+	((${#costs[@]} > DEAREST)) || return 0
+	echo "== the $DEAREST dearest jobs, after $((SECONDS / 60)) min $((SECONDS % 60)) s"
+	sort -k 1,1nr "${costs[@]}" | awk -v most=$DEAREST 'NR <= most { printf "%5d s CPU %5d s  %s\n", $1, $2, $3 }'
+}
+
+verdict() { # [minutes]
 	wait
 	run_postponed_jobs
 	repeat_late_jobs
+	report_dearest
+	[ -z "${1:-}" ] || ((SECONDS <= $1 * 60)) ||
+		echo "WARNING: this tier took $(((SECONDS + 59) / 60)) minutes, but may take only $1." \
+			"Add the last release to tests/releases.txt, or move a dear job to a later tier."
 	[ ! -e "$results/repeated" ] || cat "$results/repeated"
 	! has_failed '*' || cat "$results"/*.blame
 	awk '{ passed += $1; failed += $2; skipped += $3 }

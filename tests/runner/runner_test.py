@@ -107,6 +107,18 @@ class Counting(unittest.TestCase):
             self.expect(f'. tests/runner/jobs.sh; tally a bash $B/{name}.sh; verdict', '0 passed, 1 failed')
             self.assertEqual(self.runs(f'{name}.sh'), runs)
 
+    def test_the_ten_dearest_jobs_are_named_and_a_late_tier_gets_a_warning(self) -> None:
+        self.script('orphan.sh', '(ulimit -t 2; while :; do :; done & echo $! >$B/pid)\n'
+                    'while [ -e /proc/$(cat $B/pid) ]; do sleep 0.2; done; false')
+        run = """. tests/runner/jobs.sh; width=4
+            for job in {a..k}; do step $job true; done
+            step dear sh $B/orphan.sh
+            SECONDS=%d; verdict 45"""
+        out = self.expect(run % 0, '11 passed, 1 failed')
+        self.assertRegex(out, r'10 dearest jobs.*\n +[12] s CPU +\d+ s  dear\n( +\d+ s CPU .*\n){9}FAILED')
+        self.assertNotIn('WARNING', out)
+        self.assertRegex(self.expect(run % 2701, '11 passed, 1 failed'), 'WARNING: .* minutes, but may take only 45')
+
     def test_a_lane_that_aborts_fails(self) -> None:
         self.expect('. tests/runner/jobs.sh; one() { step a true; wait; exit; }; lane 1 one; verdict',
                     '1 passed, 1 failed')

@@ -4,9 +4,10 @@ help:
 	@echo 'make                build everything under $B/; `make deps` installs what that needs'
 	@echo 'make run            three nodes on loopback, with a tour (ONCE=1: then stop them)'
 	@echo 'make check          unit tests, a short simulation, and real clusters and mounts'
-	@echo 'make lint           all linters, on what has changed since they last passed'
+	@echo 'make lint           all linters, on what differs from the last release'
 	@echo 'make format         format new C files'
-	@echo 'make check-release  every check; it takes hours, and resumes'
+	@echo 'make check-release  the checks of CI, and then a sample of each other kind; it resumes'
+	@echo 'make campaign       all remaining checks and new seeds, for MINUTES=N'
 	@echo 'make bench-NAME     figures beside the peers: fs, lan, raft, clock and others'
 	@echo 'make install        by the FHS (DESTDIR, PREFIX); `make uninstall` undoes it'
 	@echo 'make portable       a tar, a deb and an rpm for any current Linux'
@@ -31,24 +32,34 @@ run: deps-run
 	@$(MAKE) --no-print-directory -j2 installable $B/tests/system/programs/writer
 	@B=$B ONCE='$(ONCE)' bash contrib/tour.sh
 
-# ALSO names more parts of tests/runner/check.sh, to run in one order with the quick tests.
-more_deps = $(if $(ALSO),deps-system) $(if $(filter real soak,$(ALSO)),deps-real)
-check: deps $(if $(ALSO),deps-lint)
-	@B=$B SEEDS='$(SEEDS)' MORE_DEPS='$(more_deps)' bash tests/runner/check.sh quick $(ALSO)
+# tests/runner/catalog.py has the jobs, and ONLY chooses among them by name.
+# .ci/run sets TIER=ci. ALSO names more parts, to run in one order with the quick tests.
+CHECK = B=$B SEEDS='$(SEEDS)' ONLY='$(ONLY)' bash tests/runner/check.sh
+check: deps $(if $(TIER)$(ALSO),deps-lint)
+	@$(CHECK) $(or $(TIER),quick) $(ALSO)
 
 CHECK_PARTS := check-long check-builds check-real check-deep
-.PHONY: $(CHECK_PARTS) check-release deps-real
+.PHONY: $(CHECK_PARTS) check-release campaign deps-soak deps-real version-seed
 $(CHECK_PARTS): check-%: deps-system
-	@B=$B SEEDS='$(SEEDS)' bash tests/runner/check.sh $*
+	@$(CHECK) $*
 
-check-real: deps-real
-deps-real: objects-server
-	@RUNLEVEL=1 sh tests/runner/deps.sh $(SOAK_DEPS)
+deps-soak:
+	@RUNLEVEL=1 sh tests/runner/deps.sh $(RUN_DEPS) $(SOAK_DEPS)
+deps-real: objects-server deps-soak
 	@ONLY_COMPOSE=1 sh tests/real/containers/install.sh $(IMAGE_DEPS) $(DOCKER_DEPS) \
 		$(HOSTS_DEPS) $(PACKAGE_DEPS) $(PORTABLE_DEPS) busybox-static sqlite3
 
-check-release check-full:
-	@B=$B bash tests/runner/release.sh
+check-release check-full: deps-system
+	@$(if $(ONLY),,bash .ci/run)
+	@$(CHECK) release
+
+campaign: deps-system
+	@B=$B python3 tests/runner/campaign.py --only '$(ONLY)' -- '$(MINUTES)'
+
+# Each version soaks another seed: 1.2.3 has 10203.
+VERSION_SEED = $(shell echo $(VERSION) | awk -F. '{ print 10000 * $$1 + 100 * $$2 + $$3 }')
+version-seed:
+	@echo $(VERSION_SEED)
 
 # Bare Debian roots under real systemd. The tests make keys with this build's raftfs.
 .PHONY: check-hosts
@@ -85,12 +96,11 @@ $B/tests/real/guests/rounds: $B/tests/real/guests/rounds.o
 
 # Real programs under faults: docs/internals/HACKING.md.
 .PHONY: soak
-soak:
-	@RUNLEVEL=1 sh tests/runner/deps.sh $(RUN_DEPS) $(SOAK_DEPS)
+soak: deps-soak
 	@$(if $(FROM),,$(MAKE) --no-print-directory -j2 installable)
 	@$(MAKE) --no-print-directory -j2 $B/tests/system/programs/sickdisk
 	@B=$B bash tests/real/soak/run.sh $(if $(FROM),--programs '$(FROM)') \
-		--seeds $(if $(filter file,$(origin SEED)),1,$(SEED)) --minutes $(MINUTES) \
+		--seeds $(if $(filter file,$(origin SEED)),$(VERSION_SEED),$(SEED)) --minutes $(MINUTES) \
 		--jobs $(or $(AT_ONCE),1) --judges '$(JUDGES)' --kinds '$(KINDS)' --faults '$(FAULTS)' \
 		$(if $(filter-out 0,$(WITNESS)),--witness) $(if $(filter-out 0,$(CHUNK_DISK)),--chunk-disk)
 

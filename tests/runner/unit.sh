@@ -1,13 +1,16 @@
 #!/usr/bin/env bash
 # Run cmocka programs one after another; the last line counts their tests.
 #
-#   bash tests/runner/unit.sh PROGRAM...
+#   [ONLY_THREADED=1] bash tests/runner/unit.sh PROGRAM...
+#
+# ThreadSanitizer has nothing to find in a program without threads, and slows its models down.
 set -u
 passed=0
 failed=0
 skipped=0
 
 for program in "$@"; do
+	[ -z "${ONLY_THREADED:-}" ] || nm "$program" | grep -qwE 'pthread_create|timer_create' || continue
 	began=$SECONDS
 	out=$(CMOCKA_MESSAGE_OUTPUT=TAP "$program" 2>&1)
 	status=$?

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Each rule is load-bearing: delete it, and the simulator must notice.
 
-    B=build CC=gcc python3 tests/sim/mutants.py [--find | --sample COUNT SEED | NAME...]
+    B=build CC=gcc python3 tests/sim/mutants.py [--find | --sample COUNT SEED | --part N COUNT | NAME...]
 
 A mutant is a copy of one file with one rule taken out. It is linked with the
 simulator and run on up to SEEDS seeds, until one is violated, so a busy host gets
@@ -36,6 +36,7 @@ import signal
 import subprocess
 import sys
 import time
+import zlib
 
 B = os.environ.get('B', 'build')
 CC = os.environ.get('CC', 'gcc').split()
@@ -538,6 +539,12 @@ def sample(count: int, seed: str) -> list[str]:
     return sorted(drawn[:count], key=lambda name: isinstance(ASKED.get(name), str))
 
 
+def part(number: int, count: int) -> list[str]:
+    """The parts 1 to count have all mutants. A mutant keeps its part when others are added."""
+    names = [name for name in MUTANTS if zlib.crc32(name.encode()) % count + 1 == number]
+    return sorted(names, key=lambda name: isinstance(ASKED.get(name), str))
+
+
 def main():
     """Run the named mutants, or all."""
     add_tables()
@@ -554,6 +561,8 @@ def main():
     names = sys.argv[1:] or list(MUTANTS)
     if names[0] == '--sample':
         names = sample(int(names[1]), names[2])
+    elif names[0] == '--part':
+        names = part(int(names[1]), int(names[2]))
     pending = names if sys.argv[1:] else [name for name in names if not was_killed(name)]
     if len(pending) < len(names):
         print(f'{len(names) - len(pending)} mutants were killed earlier: see {KILLED}', flush=True)

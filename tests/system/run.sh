@@ -22,7 +22,7 @@ if [ -n "${MODES:-}" ]; then
 	[ $# -gt 0 ] || { verbose= && mapfile -t names < <(mount_tests); }
 	lane "$JOBS" start_in_modes "$MODES" "${names[@]%_test.sh}"
 else
-	[ $# -gt 0 ] || mapfile -t names < <(system_tests all)
+	[ $# -gt 0 ] || mapfile -t names < <(system_tests)
 	lane "$JOBS" start_system_tests "${names[@]%_test.sh}"
 fi
 verdict
