@@ -183,7 +183,7 @@ def simulations() -> Iterator[Job]:
 # --- system tests
 
 def system_table() -> dict[str, list[str]]:
-    """For each name of a test: its seconds, its processor seconds, its mark, and the paths that bring it back."""
+    """For each name of a test: its seconds, its mark, and the paths that bring it back."""
     rows = (line.split() for line in read("tests/system/times.txt").splitlines())
     return {row[0]: row[1:] for row in rows if row and row[0] != "#"}
 
@@ -202,7 +202,7 @@ def system_tests() -> Iterator[Job]:
     table = system_table()
     tests = scripts("tests/system/*")
     for name in sorted(tests, key=lambda name: -int(table.get(name, ["0"])[0])):
-        mark, *paths = table.get(name, [])[2:] or ["ci"]
+        mark, *paths = table.get(name, [])[1:] or ["ci"]
         tier, part = {"quick": (CI, "quick"), "ci": (CI, "long"), "release": (RELEASE, "long"),
                       "older": (RELEASE, "")}[mark]
         # The test's own helpers, such as its Python part, begin as its script does.
