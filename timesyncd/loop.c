@@ -736,6 +736,7 @@ int daemon_run(struct daemon *daemon, const struct node_key *key)
 
 	daemon->key = key;
 	daemon->started_ns = clock_raw_ns();
+	paths_init(&daemon->paths);
 	/* Not the default loop: that one listens for signals by a pipe. */
 	daemon->loop = ev_loop_new(EVFLAG_AUTO);
 	if (daemon->loop == NULL) {

@@ -2,6 +2,9 @@
 #include "timesyncd/peers/paths.h"
 
 #include <stddef.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 #include <sys/mman.h>
 
 #include "common/os/clock.h"
@@ -13,6 +16,25 @@
 #define PATHS_BYTES (PATH_RTT_ROWS * sizeof(struct path_rtt))
 /* Longer is no round trip; and so products stay in range. */
 #define RTT_MOST_US (INT64_C(1) << 40)
+
+void paths_init(struct paths *paths)
+{
+	static const char name[] = "boottime";
+	FILE *offsets = fopen("/proc/self/timens_offsets", "re");
+	char line[80], *rest;
+
+	*paths = (struct paths){.rows = NULL};
+	if (offsets == NULL)
+		return;
+	while (fgets(line, sizeof(line), offsets) != NULL) {
+		if (strncmp(line, name, strlen(name)) != 0)
+			continue;
+		paths->boot_lead_ns =
+			strtoll(line + strlen(name), &rest, 10) * NS_PER_SEC;
+		paths->boot_lead_ns += strtoll(rest, NULL, 10);
+	}
+	fclose(offsets);
+}
 
 void paths_take(struct paths *paths, int fd)
 {
@@ -36,7 +58,8 @@ void paths_fini(struct paths *paths)
 void paths_least(const struct paths *paths, uint32_t node, int64_t *rtt_ns,
 		 int64_t *age_ns)
 {
-	int64_t now_ns = clock_slewed_boot_ns() - vmclock_leap_ns();
+	int64_t now_ns = clock_slewed_boot_ns() - vmclock_leap_ns() -
+			 paths->boot_lead_ns;
 
 	*rtt_ns = 0;
 	*age_ns = 0;

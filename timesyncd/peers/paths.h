@@ -10,7 +10,12 @@
 
 struct paths {
 	const struct path_rtt *rows; /* PATH_RTT_ROWS; NULL: no probe */
+	/* Our CLOCK_BOOTTIME less the probe's, which is in no time namespace. */
+	int64_t boot_lead_ns;
 };
+
+/* It reads /proc, so call it before the sandbox closes. */
+void paths_init(struct paths *paths);
 
 /* Map it in place of the one before; fd is borrowed. What cannot be mapped is
  * logged and done without. */

@@ -70,6 +70,18 @@ static void a_nodes_least_row_counts(void **state)
 	assert_int_equal(least_ns(f, 5), 0);
 }
 
+static void ages_are_true_in_a_time_namespace(void **state)
+{
+	struct fixture *f = *state;
+	const uint64_t now_ns = (uint64_t)clock_slewed_boot_ns();
+
+	f->paths.boot_lead_ns = -86400 * NS_PER_SEC;
+	f->rows[0] = (struct path_rtt){2, 0, 300, now_ns};
+	f->rows[1] = (struct path_rtt){3, 0, 300, now_ns + 86400 * NS_PER_SEC};
+	assert_int_equal(least_ns(f, 2), 0);
+	assert_int_equal(least_ns(f, 3), 300 * NS_PER_US);
+}
+
 static void rows_too_old_or_never_filled_say_nothing(void **state)
 {
 	struct fixture *f = *state;
@@ -100,6 +112,8 @@ static void without_a_mapping_nothing_is_known(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup_teardown(
+			ages_are_true_in_a_time_namespace, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(a_nodes_least_row_counts,
 						set_up, tear_down),
 		cmocka_unit_test_setup_teardown(
