@@ -330,6 +330,12 @@ static void propose_order(struct wallclocks *clocks, const struct present *now,
 	propose(clocks, &command);
 }
 
+static bool may_undo(const struct wallclocks *clocks, const struct present *now)
+{
+	return clocks->later_raw_ns != 0 &&
+	       now->raw_ns - clocks->later_raw_ns < UNDO_NS;
+}
+
 static void decide_order(struct wallclocks *clocks, const struct present *now)
 {
 	const struct wallsteer_round round = {
@@ -340,9 +346,8 @@ static void decide_order(struct wallclocks *clocks, const struct present *now)
 		.of_reference = clocks->round.own_bound_ns > 0,
 		.own = clocks->round.votes[0].shift,
 		.own_bound_ns = clocks->round.own_bound_ns,
-		.floor_ns = now->raw_ns - clocks->later_raw_ns < UNDO_NS
-				    ? clocks->found_ns
-				    : INT64_MAX,
+		.floor_ns =
+			may_undo(clocks, now) ? clocks->found_ns : INT64_MAX,
 	};
 	struct filetime_order order;
 
@@ -520,8 +525,7 @@ static bool is_round_due(const struct wallclocks *clocks,
 		       age_ns >= clocks->gap_ns * 3 / 4;
 	return age_ns >= clocks->gap_ns ||
 	       (wall_ns != 0 && llabs(file_ns(now) - wall_ns) > room_ns) ||
-	       (clocks->measured_epoch != now->epoch &&
-		now->raw_ns - clocks->later_raw_ns < UNDO_NS);
+	       (clocks->measured_epoch != now->epoch && may_undo(clocks, now));
 }
 
 static void note_pace(struct wallclocks *clocks,
