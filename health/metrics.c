@@ -119,6 +119,8 @@ static void show_clock_peer(const struct sheet *sheet,
 	char numbered[PEER_BYTES];
 	unsigned int number = 1;
 
+	if (!peers[at]->claims && strcmp(sheet->row->field, "offset_ns") == 0)
+		return;
 	for (size_t i = 0; i < at; i++)
 		number += strcmp(peers[i]->name, peers[at]->name) == 0;
 	snprintf(numbered, sizeof(numbered), "%s#%u", peers[at]->name, number);

@@ -85,7 +85,7 @@ const struct metrics_row metrics_rows[] = {
 	      "Processor time of timesyncd."),
 	/* --- each peer's clock --- */
 	CLOCK_PEER("offset_ns", "clock_peer_offset_seconds",
-		   "The peer's clock minus ours."),
+		   "The peer's time minus ours; absent while it gives none."),
 	CLOCK_PEER("delay_ns", "clock_peer_delay_seconds",
 		   "Round trip of the exchange in use."),
 	CLOCK_PEER("floor_ns", "clock_peer_delay_floor_seconds",

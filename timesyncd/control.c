@@ -81,6 +81,32 @@ static void fill_row(DistributedFs__TimesyncPeer *row,
 	row->served = view->served;
 }
 
+/* The core compares its peers with its own clock, which is arbitrary while it
+ * has no bound. Returns how far that clock is then ahead of the time that this
+ * host shows: cluster time, or else the wall clock. */
+static int64_t core_lead_ns(const struct daemon *daemon, int64_t raw_ns)
+{
+	const struct timesync_clock *core = timesync_clock(daemon->timesync);
+	const struct interval shown =
+		timesync_clock_at(shown_clock(&daemon->shown), raw_ns);
+
+	if (!interval_is_empty(timesync_clock_at(core, raw_ns)))
+		return 0;
+	if (interval_is_empty(shown))
+		return raw_ns + core->offset_ns - clock_wall_ns();
+	return raw_ns + core->offset_ns - shown.low_ns -
+	       (shown.high_ns - shown.low_ns) / 2;
+}
+
+static void shift_claim(struct timesync_peer_view *view, int64_t by_ns)
+{
+	if (!view->claims)
+		return;
+	view->offset_ns += by_ns;
+	view->claim.low_ns += by_ns;
+	view->claim.high_ns += by_ns;
+}
+
 /* Servers that are no peers of the core get rows of their own. Returns the new
  * number of rows. */
 static uint32_t fill_references(struct answer *answer, uint32_t count,
@@ -295,6 +321,7 @@ enum rfs_err control_answer_status(void *ctx,
 	struct timesync_peer_view views[TIMESYNC_PEERS_MAX];
 	struct daemon *daemon = ctx;
 	int64_t raw_ns = clock_raw_ns();
+	const int64_t lead_ns = core_lead_ns(daemon, raw_ns);
 	uint32_t count;
 
 	if (request->kind == DISTRIBUTED_FS__CONTROL_KIND__CONTROL_HISTORY) {
@@ -315,6 +342,7 @@ enum rfs_err control_answer_status(void *ctx,
 	fill_cost(&answer.status, daemon, raw_ns);
 	count = timesync_peers(daemon->timesync, views);
 	for (uint32_t i = 0; i < count; i++) {
+		shift_claim(&views[i], lead_ns);
 		fill_row(&answer.rows[i], &views[i], &daemon->config, raw_ns);
 		answer.row_pointers[i] = &answer.rows[i];
 	}

@@ -184,31 +184,3 @@ void plot_svg(FILE *out, const struct plot_curve *curves, size_t count)
 		svg_panel(out, &curves[i], (double)i * SVG_PANEL + 30);
 	fputs("</svg>\n", out);
 }
-
-void plot_detrend(struct plot_curve *curve)
-{
-	double n = 0, x = 0, y = 0, xx = 0, xy = 0;
-
-	for (size_t i = 0; i < curve->count; i++) {
-		if (isnan(curve->value[i]))
-			continue;
-		n += 1;
-		x += curve->ago_s[i];
-		y += curve->value[i];
-	}
-	if (n < 1)
-		return;
-	x /= n;
-	y /= n;
-	for (size_t i = 0; i < curve->count; i++) {
-		double dx = curve->ago_s[i] - x;
-
-		if (isnan(curve->value[i]))
-			continue;
-		xx += dx * dx;
-		xy += dx * (curve->value[i] - y);
-	}
-	for (size_t i = 0; i < curve->count; i++)
-		curve->value[i] -=
-			y + (xx > 0 ? xy / xx : 0) * (curve->ago_s[i] - x);
-}

@@ -24,8 +24,4 @@ void plot_text(FILE *out, const struct plot_curve *curve);
 /* A document with one panel a curve, one under the other. */
 void plot_svg(FILE *out, const struct plot_curve *curves, size_t count);
 
-/* Take the straight line that fits best off the curve: what is left of an
- * offset that drifts is its wander. */
-void plot_detrend(struct plot_curve *curve);
-
 #endif

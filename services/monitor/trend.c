@@ -59,10 +59,8 @@ static void take_clock(int64_t point[TREND_KINDS], const char *name,
 			continue; /* another, or silent for two exchanges */
 		if (peer->delay_ns > 0)
 			point[TREND_RTT] = peer->delay_ns;
-		if (!peer->claims)
-			continue;
-		point[TREND_OFFSET] =
-			peer->claim_high_ns / 2 + peer->claim_low_ns / 2;
+		if (peer->claims)
+			point[TREND_OFFSET] = peer->offset_ns;
 	}
 }
 

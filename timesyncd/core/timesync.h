@@ -230,7 +230,7 @@ struct timesync_peer_view {
 	bool truechimer;
 	bool chosen; /* asked at present: one of max_peers */
 	bool shared; /* a public server, and another node asks for this one */
-	int64_t offset_ns; /* peer's raw minus ours, minimum-delay sample */
+	int64_t offset_ns; /* its time less what is published; 0 unless `claims` */
 	int64_t delay_ns;
 	int64_t jitter_ns;
 	int32_t drift_ppb;

@@ -51,6 +51,7 @@ static void fill_claim(struct timesync_peer_view *view,
 	view->claims = peer_bears_witness(peer, t->epoch.number, raw_ns);
 	if (!view->claims)
 		return;
+	view->offset_ns = peer_target_at(peer, raw_ns) - t->clock.offset_ns;
 	view->claim = bound_truth_at(&peer->claim.witness, raw_ns, t->rate);
 	view->claim.low_ns -= t->clock.offset_ns;
 	view->claim.high_ns -= t->clock.offset_ns;
@@ -67,7 +68,6 @@ static void fill_view(struct timesync_peer_view *view, const struct peer *peer)
 		.reach = peer->schedule.reach,
 		.truechimer = peer->truechimer,
 		.chosen = peer->chosen,
-		.offset_ns = best != NULL ? best->offset_ns : 0,
 		.delay_ns = best != NULL ? best->delay_ns : 0,
 		.jitter_ns = (int64_t)corridor_sigma_at_ns(
 			&peer->filter.corridor, peer->filter.corridor.at_ns),

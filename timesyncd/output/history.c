@@ -45,6 +45,8 @@ void history_add(struct history *history, int64_t raw_ns, int64_t wall_ns,
 		 const struct timesync_clock *clock)
 {
 	struct interval now = timesync_clock_at(clock, raw_ns);
+	const bool has_time = !interval_is_empty(
+		timesync_clock_at(timesync_clock(timesync), raw_ns));
 	struct timesync_peer_view views[TIMESYNC_PEERS_MAX];
 	struct history_point point = {.raw_ns = raw_ns,
 				      .bound_ns = -1,
@@ -62,7 +64,7 @@ void history_add(struct history *history, int64_t raw_ns, int64_t wall_ns,
 		point.peers[i] = (struct history_peer){
 			.node = views[i].id,
 			.drift_ppb = views[i].drift_ppb,
-			.offset_ns = views[i].offset_ns,
+			.offset_ns = has_time ? views[i].offset_ns : 0,
 			.delay_ns = views[i].delay_ns,
 			.truechimer = views[i].truechimer,
 		};

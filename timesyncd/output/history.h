@@ -17,7 +17,7 @@
 struct history_peer {
 	uint32_t node;
 	int32_t drift_ppb;
-	int64_t offset_ns; /* peer's raw minus ours */
+	int64_t offset_ns; /* its time minus ours; 0: not known */
 	int64_t delay_ns;
 	bool truechimer;
 };

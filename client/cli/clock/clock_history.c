@@ -125,7 +125,9 @@ static double peer_offset_us(const DistributedFs__TimesyncPoint *at,
 {
 	const DistributedFs__TimesyncPeerPoint *peer = peer_at(at, node);
 
-	return peer == NULL ? NAN : (double)peer->offset_ns / 1e3;
+	if (peer == NULL || peer->offset_ns == 0)
+		return NAN;
+	return (double)peer->offset_ns / 1e3;
 }
 
 static double peer_delay_us(const DistributedFs__TimesyncPoint *at,
@@ -151,16 +153,16 @@ struct sheet {
 	size_t count;
 };
 
-/* Add a curve of from->n_points values; NULL: the sheet is full. */
-static struct plot_curve *add_curve(struct sheet *sheet,
-				    const DistributedFs__TimesyncHistory *from,
-				    value_of *value, uint32_t peer,
-				    const char *unit, const char *title)
+/* Add a curve of from->n_points values, unless the sheet is full. */
+static void add_curve(struct sheet *sheet,
+		      const DistributedFs__TimesyncHistory *from,
+		      value_of *value, uint32_t peer, const char *unit,
+		      const char *title)
 {
 	struct plot_curve *curve = &sheet->curves[sheet->count];
 
 	if (sheet->count == CURVES_MAX)
-		return NULL;
+		return;
 	sheet->count++;
 	*curve = (struct plot_curve){
 		.unit = unit,
@@ -171,7 +173,6 @@ static struct plot_curve *add_curve(struct sheet *sheet,
 	snprintf(curve->title, sizeof(curve->title), "%s", title);
 	for (size_t i = 0; i < from->n_points; i++)
 		curve->value[i] = value(from->points[i], peer);
-	return curve;
 }
 
 static void add_peer(struct sheet *sheet,
@@ -179,13 +180,9 @@ static void add_peer(struct sheet *sheet,
 		     const char *name, uint32_t peer)
 {
 	char title[PLOT_TITLE_BYTES];
-	struct plot_curve *offset;
 
-	snprintf(title, sizeof(title), "%s: raw offset of node %u, off trend",
-		 name, peer);
-	offset = add_curve(sheet, from, peer_offset_us, peer, "us", title);
-	if (offset != NULL)
-		plot_detrend(offset);
+	snprintf(title, sizeof(title), "%s: offset of node %u", name, peer);
+	add_curve(sheet, from, peer_offset_us, peer, "us", title);
 	snprintf(title, sizeof(title), "%s: delay to node %u", name, peer);
 	add_curve(sheet, from, peer_delay_us, peer, "us", title);
 	snprintf(title, sizeof(title), "%s: drift of node %u", name, peer);

@@ -82,6 +82,12 @@ static const char *age_of(const DistributedFs__TimesyncPeer *peer,
 	return units_format_duration(peer->age_ns, text, 24);
 }
 
+static const char *offset_of(const DistributedFs__TimesyncPeer *peer,
+			     char text[32])
+{
+	return peer->claims ? clock_signed(peer->offset_ns, text) : "-";
+}
+
 /* Why it has no vote; or, where it has one, why its way is not trusted. */
 static const char *remark(const DistributedFs__TimesyncPeer *peer,
 			  char text[96])
@@ -180,7 +186,7 @@ static void print_peer(const char *name,
 	char offset[32], delay[24], jitter[24], age[24];
 
 	printf("%-8s %-8s   %03o %12s %12s %12s %10s  %s\n", name, peer->name,
-	       peer->reach & 0377, clock_signed(peer->offset_ns, offset),
+	       peer->reach & 0377, offset_of(peer, offset),
 	       units_format_duration(peer->delay_ns, delay, sizeof(delay)),
 	       units_format_duration(peer->jitter_ns, jitter, sizeof(jitter)),
 	       age_of(peer, age), peer->why);
@@ -348,7 +354,7 @@ static void print_source(const char *name,
 
 	printf("%c %-8s %-8s %03o %10s %12s %12s  ", clock_mark(clock, peer),
 	       name, peer->name, peer->reach & 0377, age_of(peer, age),
-	       clock_signed(peer->offset_ns, offset),
+	       offset_of(peer, offset),
 	       units_format_duration(peer->delay_ns, delay, sizeof(delay)));
 	/* The members of a pool have one name. */
 	if (peer->server_address[0] != '\0')
@@ -362,7 +368,7 @@ static void print_source(const char *name,
 void clock_show_sources(const struct collect_nodes *nodes)
 {
 	printf("  %-8s %-8s %3s %10s %12s %12s  %s\n", "node", "source", "rch",
-	       "age", "raw offset", "delay", "remark");
+	       "age", "offset", "delay", "remark");
 	each_source(nodes, print_source);
 }
 

@@ -91,7 +91,7 @@ sys.exit(any(sum(c["part_%s_ns" % p] for p in parts) != c["bound_ns"]
 ok "the parts add up to the bound" $?
 "$B/raftfs" -d "$D" clock --watch sources >"$W/watched" &
 watching=$!
-looked_again() { [ "$(grep -c raw.offset "$W/watched")" -ge 3 ]; }
+looked_again() { [ "$(grep -c "offset.*remark" "$W/watched")" -ge 3 ]; }
 in_the_end looked_again
 ok "--watch looks again and again" $?
 kill "$watching"

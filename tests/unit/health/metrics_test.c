@@ -148,6 +148,7 @@ static char *text_of_scene(void)
 	raft.activity->fsync = activity_durations(&syncs);
 	nodes.node[0].raft = &raft;
 	peer.name = (char *)"n2";
+	peer.claims = true;
 	peer.offset_ns = -1500;
 	peer.drift_ppb = 20;
 	clock.quality = (char *)"SYNCED";

@@ -48,18 +48,6 @@ static size_t count_of(const char *text, const char *what)
 	return count;
 }
 
-static void a_trend_is_taken_off_and_the_rest_left(void **state)
-{
-	(void)state;
-	double values[] = {1000 + 40 * 7.5, 1000 + 30 * 7.5, NAN,
-			   1000 + 10 * 7.5, 1000};
-	struct plot_curve curve = curve_of(values, "t");
-
-	plot_detrend(&curve);
-	for (size_t i = 0; i < 5; i++)
-		assert_true(i == 2 ? isnan(values[i]) : fabs(values[i]) < 1e-6);
-}
-
 static void the_ends_of_the_scale_are_those_of_the_curve(void **state)
 {
 	(void)state;
@@ -118,7 +106,6 @@ static void a_level_curve_is_drawn_too(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(a_trend_is_taken_off_and_the_rest_left),
 		cmocka_unit_test(the_ends_of_the_scale_are_those_of_the_curve),
 		cmocka_unit_test(a_gap_ends_the_line),
 		cmocka_unit_test(nothing_to_show_is_said),

@@ -63,8 +63,7 @@ static void a_claim_is_an_offset_and_silence_a_gap(void **state)
 	(void)state;
 	peer.reach = 1;
 	peer.claims = true;
-	peer.claim_low_ns = -30;
-	peer.claim_high_ns = 10;
+	peer.offset_ns = -10;
 	peer.delay_ns = 7;
 	nodes.node[1].timesync = nodes.node[0].timesync;
 	add(0, TREND_STEP_NS);

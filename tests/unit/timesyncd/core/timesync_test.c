@@ -315,6 +315,31 @@ static void a_lying_peer_is_named_and_moves_nobody(void **state)
 	end_mesh(mesh);
 }
 
+static void a_peers_offset_is_that_of_its_time_at_any_uptime(void **state)
+{
+	(void)state;
+	struct mesh *mesh = new_mesh(3, 43);
+	struct timesync_peer_view views[TIMESYNC_PEERS_MAX];
+
+	mesh->nodes[0].raw_ns = 50 * 3600e9;
+	mesh->nodes[1].raw_ns = 2 * 3600e9;
+	mesh->nodes[2].raw_ns = 2e9;
+	mesh->nodes[2].lies = true;
+	mesh->lie_ns = 100 * NS_PER_MS;
+	mesh_start_all(mesh);
+	mesh_run(mesh, NS_PER_SEC);
+	assert_int_equal(timesync_peers(mesh->nodes[1].timesync, views), 2);
+	assert_false(views[0].claims);
+	assert_int_equal(views[0].offset_ns, 0);
+	mesh_elect(mesh, 0);
+	mesh_run(mesh, 120 * NS_PER_SEC);
+	assert_int_equal(timesync_peers(mesh->nodes[1].timesync, views), 2);
+	assert_true(views[0].claims && views[1].claims);
+	assert_true(llabs(views[0].offset_ns) < 100 * NS_PER_US);
+	assert_true(llabs(views[1].offset_ns - mesh->lie_ns) < 100 * NS_PER_US);
+	end_mesh(mesh);
+}
+
 static void a_restarted_peer_is_measured_afresh(void **state)
 {
 	(void)state;
@@ -680,6 +705,8 @@ int main(void)
 		cmocka_unit_test(
 			a_jumped_leader_is_disrupted_until_the_next_epoch),
 		cmocka_unit_test(a_lying_peer_is_named_and_moves_nobody),
+		cmocka_unit_test(
+			a_peers_offset_is_that_of_its_time_at_any_uptime),
 		cmocka_unit_test(a_restarted_peer_is_measured_afresh),
 		cmocka_unit_test(
 			steady_polling_is_as_slow_as_the_target_allows),
