@@ -79,7 +79,7 @@ top=$(mktemp -d) && chmod 755 "$top" && mkdir -m 1777 "$top/scratch" || exit 1
 trap end_run EXIT
 for n in 1 2; do
 	mkdir "$top/m$n"
-	"$B/raftfs-mount" -f -o "suid,dev${OPTIONS:+,$OPTIONS}" \
+	"$BESIDE" "$B/raftfs-mount" -f -o "suid,dev${OPTIONS:+,$OPTIONS}" \
 		"$W/n$n/run/files.sock" "$top/m$n" 2>"$W/mount$n.log" &
 	wait_until 30 mountpoint "$top/m$n" || exit 1
 done

@@ -29,6 +29,7 @@
 #
 # A test may define before_hosts_end, which runs first at the end.
 
+OWN_HOSTS=1
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/../../system/lib/lib.sh"
 # shellcheck source=tests/real/containers/tools.sh

@@ -13,7 +13,7 @@ declare -A mount_pid=()
 # mount(8) keeps the options of systemd to itself.
 begin_mount() { # N
 	mkdir -p "$W/m$1"
-	nsenter --net="/run/netns/$NS-n$1" "$B/raftfs-mount" -f \
+	"$ON" "$1" "$B/raftfs-mount" -f \
 		-o "config=$W/n$1/raftfs.conf,${OPTIONS%%,x-systemd*}" "$TREE" "$W/m$1" 2>>"$W/mount$1.log" &
 	mount_pid[$1]=$!
 	disown

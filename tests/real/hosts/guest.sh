@@ -2,6 +2,7 @@
 # Runs at each boot of the virtual machine of kernel_test.sh, as a service. The first
 # boot ends during writes to an automount, which no container can have. The second
 # looks for those files, and then runs the system tests that are named.
+OWN_HOSTS=1
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../../system/lib/lib.sh"
 # shellcheck source=tests/real/hosts/writers.sh

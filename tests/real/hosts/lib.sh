@@ -8,6 +8,7 @@
 #	must WHAT CMD...    a step without which the test cannot go on
 #
 # RELEASE names the Debian release. tests/system/lib/lib.sh has the other helpers.
+OWN_HOSTS=1
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/../../system/lib/lib.sh"
 

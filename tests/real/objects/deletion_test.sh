@@ -46,7 +46,7 @@ exec 7<&-
 # The backup stands still at its first file, because nobody reads the pipe.
 upload 1 /a-first $((4 * BYTES)) >/dev/null && upload 1 /z-saved $BYTES >"$W/saved" &&
 	wait_until 20 for_each is_cold 1 2 3
-exec 7< <(timeout 600 "$B/raftfs" -s "$W/n3/run/files.sock" backup - 2>"$W/backup.log")
+exec 7< <(timeout 600 "$BESIDE" "$B/raftfs" -s "$W/n3/run/files.sock" backup - 2>"$W/backup.log")
 dd bs=512 count=1 status=none <&7 >"$W/backup.tar"
 rfs 1 rm /a-first /z-saved /snapped /sparse && rfs 1 snapshot remove kept >/dev/null &&
 	outwait_checkpoints && are_kept "$W/saved"

@@ -61,7 +61,7 @@ ok "a node without its chunk_dir has no large data cached, and the store stays o
 stop 1
 sed -i '/^chunk_dir/d' "$W/n1/raftfs.conf"
 wait_until 60 serving && store_away && wait_until 30 status_says 2 'n2.*cannot use the object store' &&
-	refuses 'no other node keeps all' "$B/raftfs" -c "$W/n2/raftfs.conf" --yes members remove n1
+	refuses 'no other node keeps all' "$BESIDE" "$B/raftfs" -c "$W/n2/raftfs.conf" --yes members remove n1
 ok "without the store, the only node that keeps all may not leave" $?
 store_back
 wait_until 20 rfs 2 members role n2 keep-all && wait_until 30 has_all 2

@@ -13,7 +13,7 @@ removes_all() { # N
 		wait_until 30 are_gone "$W/own$1"
 }
 turns_off() { objects "$1" off >/dev/null && wait_until 30 objects_is "$1" mode off; }
-rescue() { timeout 60 "$B/raftfs" -c "$W/n3/raftfs.conf" members rescue --give-up n1,n2; }
+rescue() { timeout 60 "$BESIDE" "$B/raftfs" -c "$W/n3/raftfs.conf" members rescue --give-up n1,n2; }
 
 objects_conf='cache = 0
 checkpoint_interval = 1s'

@@ -72,7 +72,7 @@ ok "flight_per_user" $?
 
 if [ -c /dev/fuse ]; then
 	mkdir "$W/m" && mounts+=("$W/m") &&
-		in_node 1 "$B/raftfs-mount" -o "config=$W/far.conf" n1:/ci "$W/m" &&
+		in_node 1 "$BESIDE" "$B/raftfs-mount" -o "config=$W/far.conf" n1:/ci "$W/m" &&
 		[ -e "$W/m/file0" ] && umount "$W/m"
 	ok "a client that is allowed /ci// mounts /ci" $?
 else

@@ -18,7 +18,7 @@ wait_until 60 serving
 ok "a leader is elected" $?
 mkdir "$W/m" "$W/n" && mounts+=("$W/m" "$W/n")
 "$B/raftfs-mount" "$(sockets_from 1)" "$W/m" &&
-	"$B/raftfs-mount" "$(sockets_from 2)" "$W/n" && chmod 755 "$W" "$W/m"
+	"$BESIDE" "$B/raftfs-mount" "$(sockets_from 2)" "$W/n" && chmod 755 "$W" "$W/m"
 ok "the tree is mounted twice; the second mount stays idle" $?
 
 head -c 300000 /dev/urandom >"$W/x"

@@ -24,7 +24,7 @@ mount_tree "$(sockets_from 1)" "$W/node" commit=0
 install -d -m 1777 "$W/node/ci"
 record_log 3
 recorder=$!
-nsenter --net="/run/netns/$NS-n4" "$MOUNT" -f -o commit=300 "$conf" "$m" 2>"$W/mount.log" &
+"$ON" 4 "$MOUNT" -f -o commit=300 "$conf" "$m" 2>"$W/mount.log" &
 pid=$!
 in_node 4 "$MOUNT" -o commit=0 "$conf" "$plain"
 in_node 4 "$MOUNT" -o commit=300 "$W/all.conf" "$m.all"

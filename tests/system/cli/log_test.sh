@@ -49,7 +49,7 @@ just_written() {
 wait_until 10 just_written
 ok "no error while the leader that stamped it leads" $?
 
-timeout 300 "$B/raftfs" -s "$W/n3/run/files.sock" log --since now --follow \
+timeout 300 "$BESIDE" "$B/raftfs" -s "$W/n3/run/files.sock" log --since now --follow \
 	>"$W/followed" &
 follower=$!
 follows() { # it shows what comes after it began, whenever that was
@@ -100,7 +100,7 @@ rfs "$compacted" log --since now >"$W/recent" 2>&1 &&
 ok "but not to who asks for nothing of it" $?
 
 third=$((6 - leader - other))
-timeout 60 "$B/raftfs" -c "$W/n$other/raftfs.conf" members remove "n$third" \
+timeout 60 "$BESIDE" "$B/raftfs" -c "$W/n$other/raftfs.conf" members remove "n$third" \
 	>"$W/removed" 2>&1
 rfs "$other" log >"$W/log" 2>/dev/null
 kept=$(printf '%s\n' "n$leader" "n$other" | sort | tr '\n' ' ')

@@ -37,7 +37,7 @@ ok "only the named node makes a backup, once in an interval" $?
 wait_until 10 shows 3 'last backup [0-9]* s ago' status && shows 3 '^raftfs_backup_age_seconds.* [0-9]' metrics
 ok "another node knows its age" $?
 mkfifo "$W/pipe"
-timeout 600 "$B/raftfs" -s "$W/n2/run/files.sock" backup "$W/pipe" 2>"$W/stalled" &
+timeout 600 "$BESIDE" "$B/raftfs" -s "$W/n2/run/files.sock" backup "$W/pipe" 2>"$W/stalled" &
 stalled=$!
 wait_until 20 shows 3 '^running: *process [1-9][0-9]* on n2' backup status
 ok "and shows a backup that runs" $?

@@ -176,7 +176,7 @@ done
 start 1 2 3 4
 wait_until 60 has_snapshot "$leader" && wait_until 60 serving 1 2 3
 ok "and a crash of all nodes" $?
-timeout 240 "$B/raftfs" -c "$W/n3/raftfs.conf" members replace n1 n4 \
+timeout 240 "$BESIDE" "$B/raftfs" -c "$W/n3/raftfs.conf" members replace n1 n4 \
 	--config "$W/n4/raftfs.conf" >"$W/members.log" 2>&1
 crash 1
 wait_until 60 has_snapshot 4

@@ -14,7 +14,7 @@ host=n2
 ! in_mode remote || host=mode
 here=$W/mnt/secret
 mount_tree "$W/n2/run/files.sock" "$W/mnt" allow_other && mkdir -m 777 "$here" "$here/sub" &&
-	mkdir "$W/far" && in_node 1 "$B/raftfs-mount" -o fast,allow_other,subdir=/sub "$W/far.conf" "$W/far" &&
+	mkdir "$W/far" && in_node 1 "$BESIDE" "$B/raftfs-mount" -o fast,allow_other,subdir=/sub "$W/far.conf" "$W/far" &&
 	mounts+=("$W/far") && head -c 1M /dev/urandom | rfs 1 put - /secret/large || exit 1
 
 as_user=(setpriv --reuid 4711 --regid 0 --clear-groups)
@@ -69,7 +69,7 @@ shows "a remote mount with -o fast, in a directory that is gone" \
 ok "no load is that of a mount" $?
 if ! in_mode remote; then
 	pid=$(rfs 2 --json sessions | jq --arg at "$W/mnt" '.[] | select(.mount_point == $at).pid')
-	"$B/raftfs" -c "$W/n2/raftfs.conf" top -i 300ms -n 1 --json |
+	"$BESIDE" "$B/raftfs" -c "$W/n2/raftfs.conf" top -i 300ms -n 1 --json |
 		jq -e "[.clients[] | select(.name == \"raftfs-mount\").pid] == [$pid]" >/dev/null
 	ok "a mount in the background is listed with its present pid" $?
 fi

@@ -16,7 +16,7 @@ grows_within() { # N, least and most ppm
 world 1
 serve_time 127.0.0.11 0 1123
 echo '{"dispersion": 0.7}' >"$W/wide.json"
-nsenter --net="/run/netns/$NS-n1" python3 tests/system/clock/ntp.py script 127.0.0.12 1123 "$W/wide.json" &
+"$ON" 1 python3 tests/system/clock/ntp.py script 127.0.0.12 1123 "$W/wide.json" &
 server=$!
 start_single 4 'servers = "127.0.0.12:1123" bound_growth_ppm = 10000 serve_ntp = 123'
 wait_until 60 is_synced 4

@@ -11,7 +11,7 @@ make_leader 1
 
 clock() { # a Python expression over n2's clock, c
 	! leads 2 || make_leader 1
-	timeout 10 "$B/raftfs" -c "$W/n2/raftfs.conf" clock --json |
+	timeout 10 "$BESIDE" "$B/raftfs" -c "$W/n2/raftfs.conf" clock --json |
 		python3 -c 'import json, sys
 c = [n["clock"] for n in json.load(sys.stdin)["nodes"] if n["name"] == "n2"][0]
 sys.exit(not eval(sys.argv[1]))' "$1"
@@ -38,8 +38,7 @@ signal.pause()' "$W/n2/run/clock.page" &
 reader=$!
 wait_until 60 is_fast
 ok "and fast while a program holds the page" $?
-"$B/tests/system/programs/overlap" "$W/n1/run/clock.page" 0 \
-	"$W/n2/run/clock.page" 0 "$W/n3/run/clock.page" 0
+pages_overlap 1 2 3
 ok "the intervals of all three agree meanwhile" $?
 kill $reader
 wait $reader 2>/dev/null

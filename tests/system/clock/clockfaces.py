@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
-"""Readers of clock pages, for cluster_time_test.sh. A PAGE is PATH[:PPM], where PPM
-is the SKEW_RAW_PPM of its node. Pages are read as raftfs-clockpage(5) describes.
+"""Readers of clock pages, for cluster_time_test.sh. A PAGE is PATH[:PPM[:AHEAD]]. PPM is the
+SKEW_RAW_PPM of its node, whose host has a raw clock that is AHEAD seconds ahead of the reader's.
+Pages are read as raftfs-clockpage(5) describes.
 
     clockfaces.py now PAGE           earliest, latest, epoch, disruptions
     clockfaces.py library LIB PATH   the same from libraftfs-clock
@@ -19,15 +20,15 @@ FIELDS = struct.Struct("=IIQqqqiIqI")
 
 
 def read(page):
-    path, _, ppm = page.partition(":")
+    path, ppm, ahead_s = (page.split(":") + ["0", "0"])[:3]
     try:
         with open(path, "rb", buffering=0) as f:
             before, data, after = (os.pread(f.fileno(), FIELDS.size, 64) for _ in "123")
     except FileNotFoundError:
         return None
     seq, quality, epoch, asof, offset, bound, drift, growth, void, breaks = FIELDS.unpack(data)
-    raw = time.clock_gettime_ns(time.CLOCK_MONOTONIC_RAW)
-    raw += raw * int(ppm or 0) // 10**6
+    raw = time.clock_gettime_ns(time.CLOCK_MONOTONIC_RAW) + int(ahead_s) * 10**9
+    raw += raw * int(ppm) // 10**6
     if seq % 2 or before != after or quality not in (1, 2) or raw >= void:
         return None
     middle = raw + offset + drift * (raw - asof) // 10**9

@@ -17,7 +17,7 @@ start_off() { # wall clocks' offset in ns, N...
 	done
 	start "${@:2}"
 }
-page() { echo "$W/n$1/run/clock.page:${ppm[$1]}"; }
+page() { echo "$W/n$1/run/clock.page:${ppm[$1]}:$(ahead_s "$1")"; }
 now() { "$FACES" now "$(page "$1")"; }
 wall_ns() { echo "${EPOCHREALTIME/./}000"; }
 
@@ -63,7 +63,7 @@ extra_conf+="
 client \"n4\" { allow = \"none\" $key }"
 for n in 1 2 3; do node_conf "$n" >"$W/n$n/raftfs.conf"; done
 extra_conf=${extra_conf#*\}} FOUNDERS=4 node_conf 4 >"$W/n4/raftfs.conf"
-nsenter --net="/run/netns/$NS-n1" "$B/raftfs-timesyncd" --foreground \
+"$ON" 1 "$B/raftfs-timesyncd" --foreground \
 	--config "$W/n4/raftfs.conf" >"$W/n4/log" 2>&1 &
 follower=$!
 start_off $((-12 * SECOND)) 1 2 3

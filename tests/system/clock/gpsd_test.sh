@@ -34,7 +34,7 @@ wait_until 10 test -S "$W/n1/run/gps.sock"
 # gpsd gets terminals, shared memory and a /run of its own. In these namespaces
 # all its processes end with the first.
 # shellcheck disable=SC2016 # for the inner shell
-G=$G nsenter --net="/run/netns/$NS-n1" \
+G=$G "$ON" 1 \
 	unshare --ipc --mount --pid --fork --kill-child bash -c '
 	mount -t tmpfs none /run && mount -t devpts -o newinstance,ptmxmode=666 none /dev/pts &&
 		ln -s "$1" /run/chrony.ttyS0.sock || exit 1

@@ -14,11 +14,11 @@ STEERS='reference = "ntp" servers = "10.77.7.2" discipline_system_clock = true'
 
 start_alone() { # N
 	# shellcheck disable=SC2046 # several words
-	nsenter --net="/run/netns/$NS-n$1" $(simulated "$1") "$B/raftfs-timesyncd" --foreground \
+	"$ON" "$1" $(simulated "$1") "$B/raftfs-timesyncd" --foreground \
 		--config "$W/n$1/raftfs.conf" >>"$W/n$1/log" 2>&1 &
 	supervisor_pid[$1]=$!
 }
-clock() { "$B/raftfs" -c "$W/n$1/raftfs.conf" clock "${@:2}" 2>&1; } # N arguments...
+clock() { "$BESIDE" "$B/raftfs" -c "$W/n$1/raftfs.conf" clock "${@:2}" 2>&1; } # N arguments...
 says() { clock "$1" tracking | grep -q "$2"; }
 is_untouched() { is_at "$1" "${start_s[$1]}" '^64 0$'; } # 64 is STA_UNSYNC
 is_right() { is_at "$1" $UTC_S "^0 $tai\$"; }
@@ -57,7 +57,7 @@ ok "raftfs clock wait --host waits meanwhile, and says why" $?
 
 set_server() { echo "{\"offset\": $1}" >"$W/next" && mv "$W/next" "$W/server.json"; } # seconds
 set_server $UTC_S
-nsenter --net="/run/netns/$NS-n2" python3 tests/system/clock/ntp.py script 10.77.7.2 123 "$W/server.json" &
+"$ON" 2 python3 tests/system/clock/ntp.py script 10.77.7.2 123 "$W/server.json" &
 # A reload ends the pause after unanswered requests.
 kill -HUP "${supervisor_pid[1]}" "${supervisor_pid[2]}"
 for_each waits 1 2 3 && wait_until 5 for_each is_right 1 2 3 && for_each stepped_once 1 2 3
@@ -78,7 +78,7 @@ kernel 2 step -5
 start_alone 2
 waits 2 && stepped 2 3
 ok "a restart allows a step too" $?
-timeout 60 "$B/raftfs" -c "$W/n2/raftfs.conf" status 2>&1 | grep -q 'only for raftfs-timesyncd'
+timeout 60 "$BESIDE" "$B/raftfs" -c "$W/n2/raftfs.conf" status 2>&1 | grep -q 'only for raftfs-timesyncd'
 ok "raftfs status explains that a single host is no node" $?
 
 is_slow() { kernel 2 show | awk '{ exit !($4 > 1000 && $4 < 9000) }'; }

@@ -7,13 +7,13 @@ SERVER='time_sync { reference = "ntp" servers = "10.77.7.2" }'
 declare -A address=([1]=127.0.0.1:7103 [2]=127.0.0.1:7103 [3]=10.77.7.3:9100)
 
 launch() { # N program arguments...
-	nsenter --net="/run/netns/$NS-n$1" "$B/$2" "${@:3}" --config "$W/n$1/raftfs.conf" \
+	"$ON" "$1" "$B/$2" "${@:3}" --config "$W/n$1/raftfs.conf" \
 		>>"$W/n$1/log" 2>&1 &
 }
 scrape() { in_node "$1" curl -fsS -m 20 --noproxy '*' "http://${address[$1]}/metrics" >"$W/metrics"; }
 has_offset() { grep -Eq '^raftfs_clock_host_offset_seconds\{.*\} -(999|1000)\.' "$W/metrics"; }
 serves_offset() { scrape "$1" && has_offset; }
-prints_offset() { "$B/raftfs" -c "$W/n$1/raftfs.conf" metrics >"$W/metrics" && has_offset; }
+prints_offset() { "$BESIDE" "$B/raftfs" -c "$W/n$1/raftfs.conf" metrics >"$W/metrics" && has_offset; }
 has_no_offset() { # N value of raftfs_up
 	scrape "$1" && grep -q "^raftfs_up{.*timesyncd\"} $2" "$W/metrics" &&
 		! grep ^raftfs_clock_host_offset "$W/metrics"
@@ -39,7 +39,7 @@ ok "a host without a bound has no offset" $?
 falls_back() { ! prints_offset 2 && grep -q '^raftfs_clock_quality.*HOLDOVER"} 1' "$W/metrics"; }
 wait_until 60 falls_back && ! grep ^raftfs_clock_host_offset "$W/metrics"
 ok "nor has a host whose servers are silent" $?
-nsenter --net="/run/netns/$NS-n2" python3 tests/system/clock/ntp.py serve 10.77.7.2 123 1000 &
+"$ON" 2 python3 tests/system/clock/ntp.py serve 10.77.7.2 123 1000 &
 kill -HUP "${supervisor_pid[2]}" # ends the pause after unanswered requests
 start 1
 wait_until 90 for_each prints_offset 1 2 3

@@ -9,7 +9,7 @@
 follow() {
 	[ -z "${supervisor_pid[2]:-}" ] || stop 2
 	rm -f "$W/n2/log"
-	(exec nsenter --net="/run/netns/$NS-n2" "$B/raftfs-timesyncd" --foreground \
+	(exec "$ON" 2 "$B/raftfs-timesyncd" --foreground \
 		--config "$W/n2/raftfs.conf") >"$W/n2/log" 2>&1 &
 	supervisor_pid[2]=$!
 }

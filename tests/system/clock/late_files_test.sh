@@ -38,7 +38,7 @@ cat >"$W/early-boot" <<-'EOF'
 EOF
 prefix[3]="unshare --mount sh $W/early-boot"
 start_single 3 'servers = "time.test"'
-nsenter --net="/run/netns/$NS-n1" dnsmasq --no-daemon --conf-file=/dev/null --no-resolv --no-hosts \
+"$ON" 1 dnsmasq --no-daemon --conf-file=/dev/null --no-resolv --no-hosts \
 	--bind-interfaces --listen-address=127.0.0.53 --local=/test/ \
 	--host-record=time.test,127.0.1.1 2>"$W/dnsmasq.log" &
 serve_time 127.0.1.1 1000

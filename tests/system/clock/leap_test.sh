@@ -27,7 +27,7 @@ extra_conf='time_sync {
 world 3 2
 cut 2 3
 in_background() { # N command...
-	nsenter --net="/run/netns/$NS-n$1" "${@:2}" >>"$W/n$1/log" 2>&1 &
+	"$ON" "$1" "${@:2}" >>"$W/n$1/log" 2>&1 &
 }
 announces() { # N leap
 	in_node 1 python3 "$NTP" query "10.77.7.$1" | grep -q "^$2 "

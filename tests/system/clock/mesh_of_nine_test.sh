@@ -7,13 +7,7 @@
 declare -A alone=()
 
 # All pages have the same epoch, and intervals that overlap.
-agree() { # N...
-	local n pages=()
-	for n in "$@"; do
-		pages+=("$W/n$n/run/clock.page" 0)
-	done
-	"$B/tests/system/programs/overlap" "${pages[@]}"
-}
+agree() { pages_overlap "$@"; } # N...
 carries() { # carrier N...: by their epoch files
 	local n epoch
 	for n in "${@:2}"; do
@@ -27,7 +21,7 @@ carries() { # carrier N...: by their epoch files
 extra_conf='time_sync { sync_interval = 1h min_peers = 2 max_peers = 3 }'
 world 9
 for n in {1..9}; do
-	(exec nsenter --net="/run/netns/$NS-n$n" "$B/raftfs-timesyncd" --foreground \
+	(exec "$ON" "$n" "$B/raftfs-timesyncd" --foreground \
 		--config "$W/n$n/raftfs.conf") >"$W/n$n/log" 2>&1 &
 	alone[$n]=$!
 done

@@ -24,6 +24,7 @@ import json
 import os
 import socket
 import struct
+import subprocess
 import sys
 import time
 
@@ -134,8 +135,23 @@ def serve_by_script(address, port, path):
                            stamp(t), origin, stamp(t), stamp(t)), who)
 
 
+def watch_on_hosts(library: str, stop: str, path: str, pages: list[str]) -> None:
+    """Only a process with the clocks of a node's host can read its page."""
+    beside = os.path.join(os.path.dirname(__file__), "../lib/beside.sh")
+    watchers = [subprocess.Popen([beside, sys.executable, __file__, "watch-here", library, stop, path, page],
+                                 stdout=subprocess.PIPE, text=True) for page in pages]
+    counts: dict[str, int] = {}
+    for watcher in watchers:
+        for figure in watcher.communicate()[0].split():
+            name, count = figure.split("=")
+            counts[name] = counts.get(name, 0) + int(count)
+        if watcher.returncode:
+            sys.exit(1)
+    print(*(f"{name}={count}" for name, count in counts.items()))
+
+
 def watch(library, stop, path, pages):
-    lib = ctypes.CDLL(library)
+    lib, parent = ctypes.CDLL(library), os.getppid()
     clocks = [ctypes.c_void_p() for _ in pages]
     for page, clock in zip(pages, clocks):
         if lib.rfsclock_open(page.encode(), ctypes.byref(clock)):
@@ -143,7 +159,7 @@ def watch(library, stop, path, pages):
     out = ctypes.create_string_buffer(32)
     seen = [0] * len(pages)
     counts = dict.fromkeys(("readings", "back", "disrupted", "without", "missed"), 0)
-    while not os.path.exists(stop):
+    while not os.path.exists(stop) and os.getppid() == parent:
         script = load(path)
         for i, clock in enumerate(clocks):
             before = time.time()
@@ -173,6 +189,8 @@ elif sys.argv[1] == "serve":
 elif sys.argv[1] == "script":
     serve_by_script(sys.argv[2], int(sys.argv[3]), sys.argv[4])
 elif sys.argv[1] == "watch":
+    watch_on_hosts(sys.argv[2], sys.argv[3], sys.argv[4], sys.argv[5:])
+elif sys.argv[1] == "watch-here":
     watch(sys.argv[2], sys.argv[3], sys.argv[4], sys.argv[5:])
 elif sys.argv[1] == "odd":
     serve_oddly(sys.argv[2], int(sys.argv[3]), sys.argv[4])

@@ -36,7 +36,7 @@ configure() { # N time_sync-lines
 start_alone() { # N...
 	local n
 	for n in "$@"; do
-		(exec nsenter --net="/run/netns/$NS-n$n" \
+		(exec "$ON" "$n" \
 			"$B/raftfs-timesyncd" --foreground \
 			--config "$W/n$n/raftfs.conf") >>"$W/n$n/log" 2>&1 &
 		pids+=($!)
@@ -49,7 +49,7 @@ start_chronyd() { # N config-lines...
 	printf '%s\n' "pidfile $W/chrony$n/pid" "cmdport 0" \
 		"bindcmdaddress $W/chrony$n/socket" "$@" \
 		>"$W/chrony$n/conf"
-	(exec nsenter --net="/run/netns/$NS-n$n" chronyd -x -d -u root \
+	(exec "$ON" "$n" chronyd -x -d -u root \
 		-f "$W/chrony$n/conf") >"$W/chrony$n/log" 2>&1 &
 	pids+=($!)
 }
@@ -134,7 +134,7 @@ stop_pids
 # -- following: chronyd on host 4, a liar and an honest server on host 3 -------
 start_chronyd 4 'local stratum 3' 'allow all' 'clockprecision 1e-3'
 start_server() { # port offset
-	(exec nsenter --net="/run/netns/$NS-n3" python3 "$NTP" serve \
+	(exec "$ON" 3 python3 "$NTP" serve \
 		10.77.7.3 "$1" "$2") &
 	pids+=($!)
 }
@@ -170,7 +170,7 @@ port=2000
 listens() { in_node 3 ss -Hlun "sport = $port" | grep -q .; }
 for kind in RATE DENY RSTR LOOP; do
 	port=$((port + 1))
-	(exec nsenter --net="/run/netns/$NS-n3" python3 "$NTP" odd \
+	(exec "$ON" 3 python3 "$NTP" odd \
 		10.77.7.3 $port $kind) >"$W/$kind" &
 	pids+=($!)
 	wait_until 10 listens

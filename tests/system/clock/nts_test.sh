@@ -51,7 +51,7 @@ cp "$W/tls/authority.pem" "$W/etc/certs/ca-certificates.crt"
 chmod -R a+rX "$W/etc" "$W/tls"
 
 launch() { # name host command...
-	(exec nsenter --net="/run/netns/$NS-n$2" "${ISOLATED[@]}" "${@:3}") >>"$W/$1.log" 2>&1 &
+	(exec "$ON" "$2" "${ISOLATED[@]}" "${@:3}") >>"$W/$1.log" 2>&1 &
 	pid[$1]=$!
 }
 start_chronyd() { # name wall-offset certificate config-lines...

@@ -81,7 +81,7 @@ rfs 3 log --since -10min | grep -q 'put "f"' && ! rfs 3 log --since now | grep '
 ok "relative times count from cluster time" $?
 
 index=$(entry 1 f | field index)
-"$B/raftfs" -s "$W/n2/run/files.sock" --json watch --since $((index - 1)) / >"$W/events" &
+"$BESIDE" "$B/raftfs" -s "$W/n2/run/files.sock" --json watch --since $((index - 1)) / >"$W/events" &
 watcher=$!
 wait_until 30 grep -q "\"time_ns\": *$(ctime_of /f)" "$W/events"
 ok "a watch event has the time of its file" $?
@@ -126,7 +126,7 @@ ok "an incremental backup continues one with a later date" $?
 stop 1 2 3
 serve() { echo "{$1}" >"$W/script.new" && mv "$W/script.new" "$W/script"; }
 serve ''
-nsenter --net="/run/netns/$NS-n3" python3 tests/system/clock/ntp.py script 10.77.7.3 123 "$W/script" &
+"$ON" 3 python3 tests/system/clock/ntp.py script 10.77.7.3 123 "$W/script" &
 server=$!
 before_end() { finish $server; }
 for n in 1 2 3; do

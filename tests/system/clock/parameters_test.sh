@@ -17,7 +17,7 @@ reload() { # N settings...
 }
 # A Python expression over node N's clock, c, and its sources by name, p.
 value() { # N expression
-	timeout 10 "$B/raftfs" -c "$W/n$1/raftfs.conf" clock sources --json | python3 -Sc "
+	timeout 10 "$BESIDE" "$B/raftfs" -c "$W/n$1/raftfs.conf" clock sources --json | python3 -Sc "
 import json, sys
 c = next(n for n in json.load(sys.stdin)['nodes'] if n['name'] == 'n$1')['clock']
 p = {row['name']: row for row in c['peers']}
@@ -94,7 +94,7 @@ drift_threshold() {
 	ok "drift_threshold = 0.18 allows the same drift" $?
 }
 drifting_metric() {
-	"$B/raftfs" -c "$W/n3/raftfs.conf" metrics >"$W/metrics"
+	"$BESIDE" "$B/raftfs" -c "$W/n3/raftfs.conf" metrics >"$W/metrics"
 	grep -q '^raftfs_clock_peer_drifting{.*peer="n5"} 1$' "$W/metrics"
 }
 

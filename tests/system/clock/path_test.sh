@@ -12,7 +12,7 @@ fi
 . tests/system/lib/delay.sh
 
 row() { # N SOURCE FIELD: of n's view of that source
-	"$B/raftfs" -c "$W/n$1/raftfs.conf" clock sources --json | python3 -c "
+	"$BESIDE" "$B/raftfs" -c "$W/n$1/raftfs.conf" clock sources --json | python3 -c "
 import json, sys
 for node in json.load(sys.stdin)['nodes']:
 	if node['name'] != 'n$1':
@@ -25,7 +25,7 @@ in_doubt() { [ "$(row "$1" "$2" doubtful)" = True ]; }
 trusted() { [ "$(row "$1" "$2" doubtful)" = False ]; }
 sees_tcp() { [ "$(row "$1" "$2" tcp_rtt_ns)" -gt 0 ]; }
 synced() {
-	"$B/raftfs" -c "$W/n$1/raftfs.conf" clock wait --timeout 1s
+	"$BESIDE" "$B/raftfs" -c "$W/n$1/raftfs.conf" clock wait --timeout 1s
 }
 
 extra_conf='time_sync { sync_interval = 300ms timeout = 300ms }'
@@ -55,17 +55,16 @@ wait_until 30 in_doubt 2 n1
 ok "and doubts the way of its time packets" $?
 wait_until 90 grep -q 'node 1: time packets take .* TCP takes .*in doubt' "$W/n2/log"
 ok "which its log says" $?
-"$B/raftfs" -c "$W/n2/raftfs.conf" clock sources | tee "$W/sources" |
+"$BESIDE" "$B/raftfs" -c "$W/n2/raftfs.conf" clock sources | tee "$W/sources" |
 	grep -q 'n1 .*way in doubt: TCP takes'
 ok "and raftfs clock sources" $?
-"$B/raftfs" -c "$W/n2/raftfs.conf" clock selectdata |
+"$BESIDE" "$B/raftfs" -c "$W/n2/raftfs.conf" clock selectdata |
 	grep -q 'n1 .*yes.*way in doubt'
 ok "and selectdata, where its vote still counts" $?
 others_trusted() { trusted 2 n3 && trusted 3 n1; }
 wait_until 10 others_trusted
 ok "no other way is doubted" $?
-"$B/tests/system/programs/overlap" "$W/n1/run/clock.page" 0 \
-	"$W/n2/run/clock.page" 0 "$W/n3/run/clock.page" 0 >"$W/overlap"
+pages_overlap 1 2 3 >"$W/overlap"
 ok "all three clocks agree within their bounds" $?
 
 in_node 2 nft delete table netdev slow

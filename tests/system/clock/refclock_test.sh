@@ -39,7 +39,7 @@ counts() { source_is "$1" "$2" '^[+*]'; }
 has_utc() { # N
 	rfs "$1" clock | grep -Eq "^n$1 +SYNCED .* \+2\.25 s"
 }
-segment_is() { "${DEVICES[@]}" bound "$D/bound$1/shm0" 2.25 "$2" >"$W/segment"; }
+segment_is() { in_node "$1" "${DEVICES[@]}" bound "$D/bound$1/shm0" 2.25 "$2" >"$W/segment"; }
 refuses() { # refclocks, the reason
 	configure 1 "$1"
 	! "$B/raftfs" config check "$W/n1/raftfs.conf" 2>"$W/refusal" &&

@@ -12,12 +12,12 @@ extra_conf='time_sync {
 world 3
 serve() { echo "{$1}" >"$W/script.new" && mv "$W/script.new" "$W/script"; }
 serve '"dispersion": 10'
-nsenter --net="/run/netns/$NS-n3" python3 "$NTP" script 10.77.7.3 123 "$W/script" &
+"$ON" 3 python3 "$NTP" script 10.77.7.3 123 "$W/script" &
 server=$!
 before_end() { finish $server; }
 start 1 2 3
 
-clock() { timeout 10 "$B/raftfs" -c "$W/n$1/raftfs.conf" clock "${@:2}"; }
+clock() { timeout 10 "$BESIDE" "$B/raftfs" -c "$W/n$1/raftfs.conf" clock "${@:2}"; }
 shown() { clock 1 sources | grep -q "10\.77\.7\.3 .*$1"; }
 rejects() { # script, reason
 	serve "$1"

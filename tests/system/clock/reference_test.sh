@@ -20,7 +20,7 @@ mkdir -p "$W/chrony" && chmod 750 "$W/chrony"
 printf '%s\n' "pidfile $W/chrony/pid" 'cmdport 0' \
 	"bindcmdaddress $W/chrony/socket" 'local stratum 3' 'allow all' \
 	>"$W/chrony/conf"
-(exec nsenter --net="/run/netns/$NS-n3" chronyd -x -d -u root \
+(exec "$ON" 3 chronyd -x -d -u root \
 	-f "$W/chrony/conf") >"$W/chrony/log" 2>&1 &
 chronyd_pid=$!
 leave() {

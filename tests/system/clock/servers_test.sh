@@ -27,9 +27,9 @@ in_node 1 ip address add 192.0.2.1/32 dev lo
 serve_time 192.0.2.1
 for n in 1 2 3; do serve_time 127.0.1.$n; done
 echo '{"hold": 0.05}' >"$W/slow.json"
-nsenter --net="/run/netns/$NS-n1" python3 tests/system/clock/ntp.py script 127.0.1.5 123 "$W/slow.json" &
+"$ON" 1 python3 tests/system/clock/ntp.py script 127.0.1.5 123 "$W/slow.json" &
 echo '{"hold": 1.7}' >"$W/far.json"
-nsenter --net="/run/netns/$NS-n1" python3 tests/system/clock/ntp.py script 127.0.1.6 123 "$W/far.json" &
+"$ON" 1 python3 tests/system/clock/ntp.py script 127.0.1.6 123 "$W/far.json" &
 start_single 9 'servers = "127.0.1.6"'
 start_single 2 'servers = "127.0.1.1" min_peers = 2 serve_ntp = 1123'
 start_single 3 'servers = "127.0.1.1 127.0.1.2 127.0.1.4" min_peers = 3'

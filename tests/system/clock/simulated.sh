@@ -10,7 +10,10 @@ simulated() { # N
 		"ASAN_OPTIONS=verify_asan_link_order=0" \
 		"KERNELTIME_CLOCK=$W/clock$1 KERNELTIME_START_S=${start_s[$1]}"
 }
-kernel() { $(simulated "$1") python3 tests/system/clock/kernelclock.py "${@:2}"; } # N verb...
+kernel() { # N verb...
+	# shellcheck disable=SC2046 # a prefix is several words
+	"$ON" --same-network "$1" $(simulated "$1") python3 tests/system/clock/kernelclock.py "${@:2}"
+}
 is_at() { # N seconds: and the rest of the line of "show" matches a pattern
 	kernel "$1" show | awk -v at="$2" -v rest="$3" \
 		'{ good = ($1 - at) ^ 2 < 0.01 && $2 " " $3 ~ rest } END { exit !good }'

@@ -10,15 +10,15 @@ single_conf() { # N options of time_sync
 start_single() { # N options of time_sync
 	single_conf "$@"
 	# shellcheck disable=SC2086 # several words
-	nsenter --net="/run/netns/$NS-n1" ${prefix[$1]:-} "$B/raftfs-timesyncd" --foreground \
+	"$ON" 1 "$BESIDE" ${prefix[$1]:-} "$B/raftfs-timesyncd" --foreground \
 		--config "$W/n$1/raftfs.conf" >>"$W/n$1/log" 2>&1 &
 	# shellcheck disable=SC2034 # for lib.sh
 	supervisor_pid[$1]=$!
 }
 serve_time() { # address [seconds ahead [port]]
-	nsenter --net="/run/netns/$NS-n1" python3 tests/system/clock/ntp.py serve "$1" "${3:-123}" "${2:-0}" &
+	"$ON" 1 python3 tests/system/clock/ntp.py serve "$1" "${3:-123}" "${2:-0}" &
 }
-clock_of() { "$B/raftfs" -c "$W/n$1/raftfs.conf" clock "${@:2}" 2>&1; } # N arguments...
+clock_of() { "$BESIDE" "$B/raftfs" -c "$W/n$1/raftfs.conf" clock "${@:2}" 2>&1; } # N arguments...
 shows() { clock_of "$1" "$2" | grep -Eq -- "$3"; }                      # N view pattern
 is_synced() { shows "$1" tracking 'quality +SYNCED'; }                  # N
 follows() { shows "$1" sources "^[*+].*$2"; }                           # N source

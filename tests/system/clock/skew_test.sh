@@ -18,8 +18,7 @@ for n in 1 2 3; do
 done
 
 # At one instant every node's interval contains the same cluster time.
-"$B/tests/system/programs/overlap" "$W/n1/run/clock.page" 0 \
-	"$W/n2/run/clock.page" 80 "$W/n3/run/clock.page" -80
+pages_overlap 1 2=80 3=-80
 ok "the published intervals of all three agree" $?
 
 stamps=$W/stamps

@@ -14,7 +14,7 @@ declare -A alone=()
 start_alone() { # N...
 	local n
 	for n in "$@"; do
-		(exec nsenter --net="/run/netns/$NS-n$n" env LIBEV_FLAGS=2 \
+		(exec "$ON" "$n" env LIBEV_FLAGS=2 \
 			"$B/raftfs-timesyncd" --foreground \
 			--config "$W/n$n/raftfs.conf" \
 			--bound-log "$W/n$n/bound") >>"$W/n$n/log" 2>&1 &
@@ -42,13 +42,7 @@ unix_time() { # N: as last logged, in seconds
 	tail -n 1 "$W/n$1/bound" | awk '{ print int($1) }'
 }
 # Usable intervals of the same epoch that overlap, ten times.
-agree() { # N...
-	local n pages=()
-	for n in "$@"; do
-		pages+=("$W/n$n/run/clock.page" 0)
-	done
-	"$B/tests/system/programs/overlap" "${pages[@]}" >/dev/null
-}
+agree() { pages_overlap "$@" >/dev/null; } # N...
 last_carrier() { # N: who its log says carries
 	grep -o 'node [0-9]* carries the timeline\|: carries the timeline' \
 		"$W/n$1/log" | tail -n 1 | grep -o '[0-9][0-9]*' || echo "$1"
@@ -71,7 +65,7 @@ fds=$(readlink "/proc/${alone[2]}/fd/"* | grep '^socket:\|^anon_inode:' |
 	sed 's/:\[[0-9]*\]//')
 [ "$fds" = $'socket\nsocket' ]
 ok "sockets for time and status; no epoll, eventfd, signalfd or timerfd" $?
-"$B/raftfs" -c "$W/n2/raftfs.conf" clock wait --timeout 60s
+"$BESIDE" "$B/raftfs" -c "$W/n2/raftfs.conf" clock wait --timeout 60s
 ok "raftfs clock works" $?
 [ "$(find "/proc/${alone[2]}/task" -mindepth 1 -maxdepth 1 | wc -l)" -eq 1 ]
 ok "one thread" $?
@@ -85,14 +79,14 @@ ok "each has saved the epoch's number" $?
 
 # A second one by the same configuration takes nothing away from the first.
 inode=$(stat -c %i "$W/n1/run/clock.page")
-refused=$(nsenter --net="/run/netns/$NS-n1" timeout 20 \
+refused=$("$ON" 1 timeout 20 \
 	"$B/raftfs-timesyncd" --foreground --config "$W/n1/raftfs.conf" 2>&1)
 [ $? -eq 1 ] && [[ $refused == *"Address already in use"* ]]
 ok "a second one of the same configuration says that the port is taken" $?
 [ "$(stat -c %i "$W/n1/run/clock.page")" = "$inode" ]
 ok "and leaves the page of the first alone" $?
 sed "s|^self = .*|self = \"n2\"|" "$W/n1/raftfs.conf" >"$W/n1/other.conf"
-refused=$(nsenter --net="/run/netns/$NS-n1" timeout 20 \
+refused=$("$ON" 1 timeout 20 \
 	"$B/raftfs-timesyncd" --foreground --config "$W/n1/other.conf" 2>&1)
 [ $? -eq 1 ] && [[ $refused == *"not the key that the configuration"* ]]
 ok "one with another node's key says so" $?

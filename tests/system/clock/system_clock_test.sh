@@ -19,7 +19,7 @@ prefix[3]+=" SKEW_WALL_NS=0"
 start 1 2 3
 
 clock() { # N, a Python expression over the node's clock: c, and p by name
-	timeout 10 "$B/raftfs" -c "$W/n$1/raftfs.conf" clock --json |
+	timeout 10 "$BESIDE" "$B/raftfs" -c "$W/n$1/raftfs.conf" clock --json |
 		python3 -c 'import json, sys
 for node in json.load(sys.stdin)["nodes"]:
     if node["name"] == sys.argv[1]:
@@ -37,8 +37,7 @@ for n in 1 2 3; do
 		2000000 <= c["part_dispersion_ns"] < 2100000'
 	ok "with the kernel's maxerror in its bound" $?
 done
-"$B/tests/system/programs/overlap" "$W/n1/run/clock.page" 0 \
-	"$W/n2/run/clock.page" 0 "$W/n3/run/clock.page" 0
+pages_overlap 1 2 3
 ok "the published intervals of all three agree" $?
 is_utc() { # N: it was read between two readings of this host's clock
 	clock "$1" "$(date +%s%N) - 10**9 < c['cluster_ns'] <
@@ -85,6 +84,5 @@ wait_until 40 clock 3 'not p["system"]["truechimer"] and
 ok "a host whose clock lies is told so by its peers" $?
 wait_until 40 clock 3 'c["quality"] == "SYNCED" and p["n1"]["truechimer"]'
 ok "and follows them" $?
-"$B/tests/system/programs/overlap" "$W/n1/run/clock.page" 0 \
-	"$W/n2/run/clock.page" 0 "$W/n3/run/clock.page" 0
+pages_overlap 1 2 3
 ok "the published intervals of all three agree" $?

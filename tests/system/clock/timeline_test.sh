@@ -25,7 +25,7 @@ all_serve() { wait_until 60 serving; }
 
 reading() { # N: earliest, latest and epoch of its clock page; waits for a bound
 	# shellcheck disable=SC2086 # a prefix is several words
-	${prefix[$1]} python3 - "$B" "$W/n$1/run/clock.page" <<-'EOF'
+	"$BESIDE" ${prefix[$1]} python3 - "$B" "$W/n$1/run/clock.page" <<-'EOF'
 		import ctypes, struct, sys, time
 		lib = ctypes.CDLL(sys.argv[1] + "/libraftfs-clock.so")
 		out = ctypes.create_string_buffer(32)

@@ -68,7 +68,7 @@ ok "a remote write goes on through another node while the log is busy" $?
 passes_on_early() {
 	local pid
 	begin_count
-	nsenter --net="/run/netns/$NS-n4" "$B/raftfs" -c "$W/far.conf" put "$W/one" /cut &
+	"$ON" 4 "$B/raftfs" -c "$W/far.conf" put "$W/one" /cut &
 	pid=$!
 	wait_until 20 have_sent $((MIB * 3 / 4)) 1 2 3
 	kill -9 $pid

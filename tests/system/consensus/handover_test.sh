@@ -15,7 +15,7 @@ ok "a leader is elected" $?
 
 # One client's writes through a node in so many seconds.
 pace() { # via, seconds
-	"$B/tests/system/programs/writer" "$W/n$1/run/files.sock" "/pace$RANDOM" write \
+	"$BESIDE" "$B/tests/system/programs/writer" "$W/n$1/run/files.sock" "/pace$RANDOM" write \
 		"$2" "$W/paced" | grep -o '^acknowledged [0-9]*' |
 		grep -o '[0-9]*$'
 }
@@ -27,7 +27,7 @@ said() { # N pattern
 	grep -q -- "$2" "$W/n$1/log"
 }
 transfer() { # to: by a node that can be asked; what it says is in $W/told
-	timeout 60 "$B/raftfs" -c "$W/n$via/raftfs.conf" leader transfer "$@" \
+	timeout 60 "$BESIDE" "$B/raftfs" -c "$W/n$via/raftfs.conf" leader transfer "$@" \
 		>"$W/told" 2>&1
 }
 
@@ -36,7 +36,7 @@ old=$(await_leader 1)
 via=$((old % 3 + 1))
 pace $via 1 >/dev/null
 echo 800 >"$W/n$old/slow"
-"$B/tests/system/programs/writer" "$W/n$via/run/files.sock" /meanwhile write 600 \
+"$BESIDE" "$B/tests/system/programs/writer" "$W/n$via/run/files.sock" /meanwhile write 600 \
 	"$W/acked" >"$W/writer" 2>&1 &
 writer=$!
 wait_until 8 elsewhere "$old"

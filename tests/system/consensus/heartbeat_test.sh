@@ -11,7 +11,7 @@ ways=()
 before_end() { kill "${ways[@]}" 2>/dev/null; }
 
 delay() { # N: all that it receives is 150 ms late
-	(exec nsenter --net="/run/netns/$NS-n$1" "$B/tests/system/programs/delay" slow0 150) >"$W/delay$1" &
+	(exec "$ON" "$1" "$B/tests/system/programs/delay" slow0 150) >"$W/delay$1" &
 	ways+=($!) # exec'ed: its own pid
 	wait_until 5 grep -q ready "$W/delay$1" || return 1
 	in_node "$1" sysctl -qw net.ipv4.conf.all.rp_filter=0 net.ipv4.conf.slow0.rp_filter=0
@@ -37,7 +37,7 @@ count_messages() {
 # The leader of two followers has sent less than 6 messages a second.
 were_few() { leads "$leader" && ((sent * 1000000 < 6 * took_us)); }
 is_settled() { count_messages && were_few; }
-has_metric() { "$B/raftfs" -c "$W/n$1/raftfs.conf" metrics | grep -c "$2"; }
+has_metric() { "$BESIDE" "$B/raftfs" -c "$W/n$1/raftfs.conf" metrics | grep -c "$2"; }
 leader_has_metric() { has_metric "$(leader_by 1)" "$1"; }
 
 # With the defaults, a busy host would count as a slow network.

@@ -21,7 +21,7 @@ uncommitted() { # N: its log is longer than what it knows committed
 }
 rfs "$old" mkdir /other
 echo still | rfs "$old" put - /other/still
-"$B/tests/system/programs/writer" "$W/n$old/run/files.sock" /moving write 900 \
+"$BESIDE" "$B/tests/system/programs/writer" "$W/n$old/run/files.sock" /moving write 900 \
 	"$W/acked" >"$W/writer" 2>&1 &
 writer=$!
 wait_until 10 has_data "$new" /moving
@@ -57,7 +57,7 @@ finish "$writer"
 status=$?
 ok "the writer goes on: $(cat "$W/writer")" "$status"
 for via in 1 2 3; do
-	"$B/tests/system/programs/writer" "$W/n$via/run/files.sock" /moving verify \
+	"$BESIDE" "$B/tests/system/programs/writer" "$W/n$via/run/files.sock" /moving verify \
 		"$W/acked"
 	ok "nothing acknowledged is lost or there twice, by n$via" $?
 done

@@ -13,8 +13,7 @@ for n in 1 2 3; do
 	ok "n$n loses one packet in ten" $?
 done
 load 12
-"$B/tests/system/programs/overlap" "$W/n1/run/clock.page" 0 \
-	"$W/n2/run/clock.page" 0 "$W/n3/run/clock.page" 0 >"$W/overlap"
+pages_overlap 1 2 3 >"$W/overlap"
 ok "the published intervals agree meanwhile" $?
 head -c 3000000 /dev/urandom >"$W/big"
 rfs 2 put "$W/big" /big

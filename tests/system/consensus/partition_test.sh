@@ -21,7 +21,7 @@ wait_until 15 new_leader
 ok "the majority elects another leader" $?
 echo during | rfs "$a" put - /during
 ok "the majority goes on writing" $?
-alone() { timeout 8 "$B/raftfs" -s "$W/n$old/run/files.sock" "$@"; }
+alone() { timeout 8 "$BESIDE" "$B/raftfs" -s "$W/n$old/run/files.sock" "$@"; }
 alone mkdir /minority >/dev/null 2>&1 &
 writer=$!
 ! alone cat /during >"$W/stale" 2>&1 && ! grep -q during "$W/stale"
@@ -42,7 +42,7 @@ ok "and what was there before" $?
 cut_short() {
 	local n
 	old=$(await_leader 1) || return
-	"$B/tests/system/programs/writer" "$W/n$old/run/files.sock" "/cut_short$1" \
+	"$BESIDE" "$B/tests/system/programs/writer" "$W/n$old/run/files.sock" "/cut_short$1" \
 		write 900 "$W/acked" >/dev/null 2>&1 &
 	writer=$!
 	wait_until 10 has_data "$old" "/cut_short$1"
@@ -57,7 +57,7 @@ cut_short() {
 	heal
 	finish $writer
 	wait_until 15 rfs "$old" ls /
-	"$B/tests/system/programs/writer" "$W/n$a/run/files.sock" "/cut_short$1" verify \
+	"$BESIDE" "$B/tests/system/programs/writer" "$W/n$a/run/files.sock" "/cut_short$1" verify \
 		"$W/acked" >/dev/null || lost=1
 }
 settled() {

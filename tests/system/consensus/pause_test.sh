@@ -11,7 +11,7 @@ ok "a leader is elected" $?
 load 12
 
 writes() { # N: through that node, briefly
-	echo "$SECONDS" | timeout 15 "$B/raftfs" -s "$W/n$1/run/files.sock" \
+	echo "$SECONDS" | timeout 15 "$BESIDE" "$B/raftfs" -s "$W/n$1/run/files.sock" \
 		put - "/during$1"
 }
 for what in raftd ""; do

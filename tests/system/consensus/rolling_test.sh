@@ -9,7 +9,7 @@ start 1 2 3
 wait_until 60 serving
 ok "a leader is elected" $?
 load 14
-serves() { timeout 20 "$B/raftfs" -s "$W/n$1/run/files.sock" ls /; }
+serves() { timeout 20 "$BESIDE" "$B/raftfs" -s "$W/n$1/run/files.sock" ls /; }
 for n in 1 2 3; do
 	stop "$n"
 	start "$n"

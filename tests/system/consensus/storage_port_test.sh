@@ -30,7 +30,7 @@ leader=$(await_leader 1)
 blocked=$((leader % 3 + 1))
 other=$((blocked % 3 + 1))
 has_no_connection() {
-	timeout 10 "$B/raftfs" -c "$W/n$other/raftfs.conf" status |
+	timeout 10 "$BESIDE" "$B/raftfs" -c "$W/n$other/raftfs.conf" status |
 		grep -q "no connection to storaged of n$blocked"
 }
 

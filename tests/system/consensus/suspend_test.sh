@@ -58,7 +58,7 @@ for round in 1 2; do
 
 	# Only storaged runs so far: the lease check is on its own.
 	kill -CONT "$(child_pid "$old" storaged)"
-	seen=$(timeout 2 "$B/raftfs" -s "$W/n$old/run/files.sock" -t 1 \
+	seen=$(timeout 2 "$BESIDE" "$B/raftfs" -s "$W/n$old/run/files.sock" -t 1 \
 		cat /value 2>/dev/null)
 	[ "$seen" != "old$round" ]
 	ok "awake again, n$old does not answer by its old lease" $?
@@ -74,7 +74,7 @@ old=$(await_leader 1)
 wait_until 20 reads_alone "$old" && echo moved | rfs "$old" put - /value
 pause "$old" timesyncd && pause "$old" raftd
 migrate
-! timeout 2 "$B/raftfs" -s "$W/n$old/run/files.sock" -t 0.5 cat /value >"$W/seen" 2>/dev/null &&
+! timeout 2 "$BESIDE" "$B/raftfs" -s "$W/n$old/run/files.sock" -t 0.5 cat /value >"$W/seen" 2>/dev/null &&
 	[ ! -s "$W/seen" ]
 ok "after a migration storaged alone refuses to read by its lease" $?
 resume "$old"

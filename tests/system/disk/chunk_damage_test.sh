@@ -62,7 +62,7 @@ ok "they were repaired: reading again finds no more" $?
 crash "$victim"
 flips=$(damage)
 start "$victim"
-serves() { timeout 20 "$B/raftfs" -s "$W/n$victim/run/files.sock" ls /; }
+serves() { timeout 20 "$BESIDE" "$B/raftfs" -s "$W/n$victim/run/files.sock" ls /; }
 wait_until 20 serves
 ok "$flips more while it is down; it starts" $?
 read_all

@@ -48,7 +48,7 @@ says "file system of chunk_dir $W/hdd1" && rm "$W/hdd1/other" && wait_until 30 h
 ok "status names a full chunk_dir" $?
 
 disk 2 freeze 100
-on 1 put "$W/large" /frozen && on 2 put "$SELF" /small && timeout 10 "$B/raftfs" -c "$W/n2/raftfs.conf" put "$SELF" /small
+on 1 put "$W/large" /frozen && on 2 put "$SELF" /small && timeout 10 "$BESIDE" "$B/raftfs" -c "$W/n2/raftfs.conf" put "$SELF" /small
 ok "small writes do not wait for a frozen disk" $?
 disk 2 heal
 

@@ -19,7 +19,7 @@ before_end() {
 	for n in 1 2 3; do [ -n "${supervisor_pid[$n]:-}" ] || adopt $n; done
 }
 head -c 30M /dev/urandom >"$W/large"
-soon() { timeout 20 "$B/raftfs" -c "$W/n2/raftfs.conf" "$@"; } # arguments, on n2
+soon() { timeout 20 "$BESIDE" "$B/raftfs" -c "$W/n2/raftfs.conf" "$@"; } # arguments, on n2
 put_large() { on 1 put "$W/large" "/$1"; }                     # name
 is_read() { soon cat "/$1" | cmp - "$W/large"; }               # name
 

@@ -42,7 +42,7 @@ rfs 1 put -r "$W/local" /t >/dev/null &&
 ok "the files go in" $?
 
 mkfifo "$W/pipe"
-"$B/raftfs" -s "$W/n2/run/files.sock" backup - >"$W/pipe" 2>/dev/null &
+"$BESIDE" "$B/raftfs" -s "$W/n2/run/files.sock" backup - >"$W/pipe" 2>/dev/null &
 backup=$!
 exec 9<"$W/pipe"
 wait_until 20 says 2 keeps_freed

@@ -34,7 +34,7 @@ start 1 2 3
 wait_until 60 serving && make_leader 1
 ok "a leader is elected" $?
 mkdir "$M" "$L" && mounts+=("$M")
-"$B/raftfs-mount" "$(sockets_from 3)" "$M"
+"$BESIDE" "$B/raftfs-mount" "$(sockets_from 3)" "$M"
 ok "the tree is mounted" $?
 
 head -c 4096 /dev/urandom >"$W/block"

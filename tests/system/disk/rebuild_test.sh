@@ -35,7 +35,7 @@ echo "a test" >"$dir/rebuild"
 start "$victim"
 reads_right() {
 	rm -rf "$W/got"
-	timeout 20 "$B/raftfs" -s "$W/n$victim/run/files.sock" get -r /tree1 \
+	timeout 20 "$BESIDE" "$B/raftfs" -s "$W/n$victim/run/files.sock" get -r /tree1 \
 		"$W/got" >/dev/null 2>&1 && diff -r "$W/src" "$W/got"
 }
 wait_until 60 reads_right

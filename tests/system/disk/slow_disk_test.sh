@@ -18,7 +18,7 @@ ok "a leader is elected" $?
 # that waited for it each time would do one in 2 s.
 SLOW_MS=2000
 pace() { # via, seconds
-	"$B/tests/system/programs/writer" "$W/n$1/run/files.sock" "/pace$RANDOM" write \
+	"$BESIDE" "$B/tests/system/programs/writer" "$W/n$1/run/files.sock" "/pace$RANDOM" write \
 		"$2" "$W/paced" | grep -o '^acknowledged [0-9]*' |
 		grep -o '[0-9]*$'
 }
@@ -51,9 +51,9 @@ rm "$W/n$slow/slow"
 recovered() { [ "$(pace $((slow % 3 + 1)) 2)" -ge 10 ]; }
 wait_until 20 recovered
 ok "with a quick disk the pace is back" $?
-"$B/tests/system/programs/writer" "$W/n$slow/run/files.sock" /pace_last write 1 \
+"$BESIDE" "$B/tests/system/programs/writer" "$W/n$slow/run/files.sock" /pace_last write 1 \
 	"$W/paced" >/dev/null &&
-	"$B/tests/system/programs/writer" "$W/n$((slow % 3 + 1))/run/files.sock" \
+	"$BESIDE" "$B/tests/system/programs/writer" "$W/n$((slow % 3 + 1))/run/files.sock" \
 		/pace_last verify "$W/paced"
 ok "and n$slow has not fallen behind" $?
 

@@ -36,7 +36,7 @@ flip() { # bits
 wrong=0
 reads_right() { # N
 	rm -rf "$W/got"
-	timeout 20 "$B/raftfs" -s "$W/n$1/run/files.sock" get -r /tree \
+	timeout 20 "$BESIDE" "$B/raftfs" -s "$W/n$1/run/files.sock" get -r /tree \
 		"$W/got" >/dev/null 2>&1 || return 1
 	diff -r "$W/src" "$W/got" >/dev/null && return 0
 	wrong=$((wrong + 1))

@@ -48,7 +48,7 @@ shown() { # since line, pattern
 	tail -n "+$1" "$W/n$victim/log" | grep -E "$2"
 }
 lines() { echo $(($(wc -l <"$W/n$victim/log") + 1)); } # the next
-serves() { timeout 20 "$B/raftfs" -s "$W/n$victim/run/files.sock" cat /f8; }
+serves() { timeout 20 "$BESIDE" "$B/raftfs" -s "$W/n$victim/run/files.sock" cat /f8; }
 others_go_on() { echo x | rfs "$other" put - "/on$RANDOM"; }
 number() { # node, name of a number in its raftd's status
 	status_of "$1" | grep -o "\"$2\": *[0-9]*" | head -n 1 | grep -o '[0-9]*$'
@@ -131,7 +131,7 @@ ok "the damaged node says what it lost" $?
 [ "$(number "$victim" lost_to)" -gt 0 ]
 ok "and its status does" $?
 sleep 2
-! timeout 3 "$B/raftfs" -s "$W/n$third/run/files.sock" ls / >/dev/null 2>&1
+! timeout 3 "$BESIDE" "$B/raftfs" -s "$W/n$third/run/files.sock" ls / >/dev/null 2>&1
 ok "a node that has forgotten is no majority with a third" $?
 nobody_leads() { ! leader_by "$1"; }
 keeps_for 1 nobody_leads "$third"

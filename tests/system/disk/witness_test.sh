@@ -12,7 +12,7 @@ start 1 2 3
 head -c 6000000 /dev/urandom >"$W/large"
 head -c 3000 /dev/urandom >"$W/small"
 
-admin() { timeout 60 "$B/raftfs" -c "$W/n$1/raftfs.conf" "${@:2}"; } # N args...
+admin() { timeout 60 "$BESIDE" "$B/raftfs" -c "$W/n$1/raftfs.conf" "${@:2}"; } # N args...
 files_on() { find "$W/n$1/data/storaged/chunks" -name '*.chunk' | wc -l; } # N
 holds_none() {
 	[ "$(files_on 3)" = 0 ] &&

@@ -11,7 +11,7 @@ CAPS+=,+net_bind_service,+net_raw,+sys_chroot,+mknod,+audit_write,+setfcap
 # command that runs in that root's directory before.
 contain() { # N SETUP command...
 	# shellcheck disable=SC2016 # for the inner shell
-	exec nsenter --net="/run/netns/$NS-n$1" unshare --mount --pid --kill-child bash -ec '
+	exec "$ON" "$1" unshare --mount --pid --kill-child bash -ec '
 		mount -o bind,ro "$1/root" "$1/root"
 		cd "$1/root"
 		mount -o bind,ro /usr usr

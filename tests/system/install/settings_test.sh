@@ -12,7 +12,7 @@ configure() { { node_conf "$1" && echo "${*:2}"; } >"$W/n$1/raftfs.conf"; } # N 
 reload() { configure "$@" && kill -HUP "${supervisor_pid[$1]}"; }           # N text
 value() { status_of "$1" | jq -ne "input.nodes[] | select(.name == \"n$1\") | $2"; } # N filter
 clock() { # N filter
-	"$B/raftfs" -c "$W/n$1/raftfs.conf" clock sources --json |
+	"$BESIDE" "$B/raftfs" -c "$W/n$1/raftfs.conf" clock sources --json |
 		jq -ne "input.nodes[] | select(.name == \"n$1\") | .clock | $2"
 }
 leader='(.peers[] | select(.name == "n1"))'

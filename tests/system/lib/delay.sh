@@ -5,7 +5,7 @@ ways=()
 before_end() { kill "${ways[@]}" 2>/dev/null; }
 
 delay() { # N FROM MS: what FROM's timesyncd sends N
-	(exec nsenter --net="/run/netns/$NS-n$1" "$B/tests/system/programs/delay" \
+	(exec "$ON" "$1" "$B/tests/system/programs/delay" \
 		slow0 "$3") >"$W/delay$1" &
 	ways+=($!) # exec'ed: its own pid
 	wait_until 5 grep -q ready "$W/delay$1" || return 1

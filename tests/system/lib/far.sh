@@ -2,7 +2,7 @@
 # shellcheck shell=bash
 #
 #	far_admit                   after `world`: the nodes accept the client "far"
-#	far_mount N ARGS... DIR     becomes its raftfs-mount, on the host of node N
+#	far_mount N ARGS... DIR     becomes its raftfs-mount, in the network of node N
 
 far_admit() {
 	local n
@@ -16,5 +16,5 @@ far_admit() {
 }
 
 far_mount() { # N args... directory
-	exec nsenter --net="/run/netns/$NS-n$1" "$MOUNT" "${@:2:$#-2}" "$W/far.conf" "${@: -1}"
+	exec "$ON" "$1" "$MOUNT" "${@:2:$#-2}" "$W/far.conf" "${@: -1}"
 }

@@ -29,7 +29,7 @@ expect_fault() { # CODE ABOUT [N...]
 }
 
 status_says() { # N pattern [arguments of status]
-	timeout 10 "$B/raftfs" -c "$W/n$1/raftfs.conf" status "${@:3}" >"$W/status.$1"
+	timeout 10 "$BESIDE" "$B/raftfs" -c "$W/n$1/raftfs.conf" status "${@:3}" >"$W/status.$1"
 	grep -q -- "$2" "$W/status.$1"
 }
 

@@ -1,4 +1,4 @@
-# Real nodes in network namespaces, for the scripts beside this file.
+# Real nodes on hosts that are namespaces (hosts.sh), for the scripts beside this file.
 # shellcheck shell=bash
 #
 #	world 3             three nodes, addresses 10.77.7.1 to .3, not started
@@ -40,6 +40,9 @@
 # directory $W stays if the test fails, or with KEEP=1.
 
 set -u
+# shellcheck source=tests/system/lib/hosts.sh
+. "$(dirname "${BASH_SOURCE[0]}")/hosts.sh"
+move_to_first_host "$0" "$@"
 # shellcheck disable=SC2034 # for the scripts
 SELF=$(realpath "$0") # a file at hand, for tests that need one
 cd "$(dirname "${BASH_SOURCE[0]}")/../../.." || exit 2
@@ -61,6 +64,10 @@ TIMED_OUT=124 # as of timeout(1); the runner may repeat a test that fails only s
 SLACK=8 # limits are stretched by this, for a busy host
 # shellcheck source=tests/system/lib/modes.sh
 . tests/system/lib/modes.sh
+ON=$PWD/tests/system/lib/on-host.sh
+BESIDE=$PWD/tests/system/lib/beside.sh
+export -n PWD # those scripts would look it up, also in a mount that has no cluster
+export HOST_FILES=$W.hosts HOST_DIRS=$W HOST_NETS=$NS
 
 if [ "$(id -u)" != 0 ]; then
 	echo "off: $TEST needs root for network namespaces"
@@ -96,11 +103,7 @@ count_results() { # FILE
 	done <"$1"
 }
 
-in_node() { # N command...
-	local n=$1
-	shift
-	nsenter --net="/run/netns/$NS-n$n" "$@"
-}
+in_node() { "$ON" "$@"; } # N command...
 
 # The pids of a node's daemons, read from their parent, never by name alone.
 child_pid() { # N daemon
@@ -145,6 +148,7 @@ clean_up() {
 		ip netns del "$NS-n$n" 2>/dev/null
 	done
 	ip netns del "$NS-hub" 2>/dev/null
+	remove_hosts
 	if [ "$TEST" != sandbox_test ] && grep -s 'the sandbox refused' "$W"/n[0-9]/log; then
 		ok "the sandboxes allow what the daemons do" 1
 	fi
@@ -199,7 +203,8 @@ world() { # count [founders]
 	FOUNDERS=${2:-$1}
 	rm -rf "$W"
 	mkdir -p "$W"
-	ip netns add "$NS-hub" || exit 2
+	HOST_DIRS=$W # a script may have moved it
+	make_hosts "$NODES" && ip netns add "$NS-hub" || exit 2
 	ip -n "$NS-hub" link add br0 type bridge
 	ip -n "$NS-hub" link set br0 up
 	for n in $(seq 1 "$NODES"); do
@@ -239,7 +244,7 @@ start() { # N...
 	local n
 	for n in "$@"; do
 		# shellcheck disable=SC2086 # a prefix is several words
-		(exec nsenter --net="/run/netns/$NS-n$n" ${prefix[$n]:-} \
+		(exec "$ON" "$n" ${prefix[$n]:-} \
 			"${programs[$n]:-$B}/raftfs-supervisor" -c "$W/n$n/raftfs.conf") \
 			>>"$W/n$n/log" 2>&1 &
 		supervisor_pid[$n]=$! # exec'ed: its own pid
@@ -307,11 +312,11 @@ rfs() { # N args...
 		operands=()
 		for word in "${@:2}"; do operands+=("$(below_top "$word")"); done
 	fi
-	timeout 60 "$B/raftfs" -s "$W/n$n/run/files.sock" "${operands[@]}"
+	timeout 60 "$BESIDE" "$B/raftfs" -s "$W/n$n/run/files.sock" "${operands[@]}"
 }
 
 status_of() { # N daemon-json-query
-	timeout 10 "$B/raftfs" -c "$W/n$1/raftfs.conf" status --json
+	timeout 10 "$BESIDE" "$B/raftfs" -c "$W/n$1/raftfs.conf" status --json
 }
 
 reads_by_lease() { # N: how many its daemons have answered
@@ -367,7 +372,7 @@ spoil_backlog() { # N...
 record_log() { # N
 	recorded_node=$1
 	: >"$W/entries"
-	"$B/raftfs" -s "$W/n$1/run/files.sock" log --follow >"$W/entries" 2>/dev/null &
+	"$BESIDE" "$B/raftfs" -s "$W/n$1/run/files.sock" log --follow >"$W/entries" 2>/dev/null &
 	wait_until 20 grep -q index "$W/entries"
 }
 
@@ -418,7 +423,7 @@ finish() { # pid
 # The number of the node that node N thinks leads; fails while there is none.
 leader_by() { # N
 	local name
-	name=$(timeout 10 "$B/raftfs" -c "$W/n$1/raftfs.conf" leader \
+	name=$(timeout 10 "$BESIDE" "$B/raftfs" -c "$W/n$1/raftfs.conf" leader \
 		2>/dev/null | head -n 1)
 	case $name in n[1-9]) echo "${name#n}" ;; *) return 1 ;; esac
 }
@@ -439,7 +444,7 @@ make_leader() { # N
 	local end=$((SECONDS + 120))
 	until leads "$1"; do
 		[ $SECONDS -lt $end ] || return $TIMED_OUT
-		timeout 30 "$B/raftfs" -c "$W/n$1/raftfs.conf" leader \
+		timeout 30 "$BESIDE" "$B/raftfs" -c "$W/n$1/raftfs.conf" leader \
 			transfer --force "n$1" >/dev/null 2>&1 || sleep 0.1
 	done
 }
@@ -482,7 +487,7 @@ load() { # seconds
 	writers=()
 	load_until=$((SECONDS + $1))
 	for n in $(seq 1 "$NODES"); do
-		"$B/tests/system/programs/writer" "$W/n$n/run/files.sock" "/records$n" \
+		"$BESIDE" "$B/tests/system/programs/writer" "$W/n$n/run/files.sock" "/records$n" \
 			write 900 "$W/acked$n" >"$W/writer$n" 2>&1 &
 		writers+=($!)
 	done
@@ -499,7 +504,7 @@ prove_load() {
 	done
 	for via in $(seq 1 "$NODES"); do
 		for n in $(seq 1 "$NODES"); do
-			"$B/tests/system/programs/writer" "$W/n$via/run/files.sock" \
+			"$BESIDE" "$B/tests/system/programs/writer" "$W/n$via/run/files.sock" \
 				"/records$n" verify "$W/acked$n" >/dev/null ||
 				return 1
 		done

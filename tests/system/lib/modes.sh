@@ -7,7 +7,7 @@
 #	lease           -o lease
 #	attr_timeout    -o attr_timeout=1 for the test's first mount point; the others
 #	                stay exact, so that the test can check the first one's work
-#	remote          a remote client of the same nodes, on the first one's host
+#	remote          a remote client of the same nodes, in the first one's network
 #	subdir          -o subdir=$TOP. rfs and node_conf put $TOP before paths of the tree;
 #	                a test does that for other programs. $TOP is empty in other modes
 #	asan, tsan      the program in $B/asan or $B/tsan; a report fails the test
@@ -28,7 +28,7 @@
 
 export MOUNT_MODE=${MOUNT_MODE:-default}
 export RAFTFS_NOSUSPEND=1 # -o lease must work without an installed sleep hook
-MOUNT=$B/raftfs-mount
+MOUNT=$PWD/tests/system/lib/mount-in-mode.sh
 declare -A unpromised=() # start of a result: reason
 
 in_mode() { # mode...
@@ -41,7 +41,7 @@ export TOP=
 ! in_mode subdir || TOP=/sub/dir
 
 make_top() { # N
-	[ -z "$TOP" ] || timeout 60 "$B/raftfs" -s "$W/n$1/run/files.sock" mkdir -p "$TOP"
+	[ -z "$TOP" ] || timeout 60 "$BESIDE" "$B/raftfs" -s "$W/n$1/run/files.sock" mkdir -p "$TOP"
 }
 
 # A path of the tree is one whose first name does not exist on this host.
@@ -121,8 +121,5 @@ for mode in ${MOUNT_MODE//-/ }; do
 	exit 2
 done
 unset mode
-if [ "$MOUNT_MODE" != default ]; then
-	W=${W%_test}-$MOUNT_MODE
-	MOUNT=$PWD/tests/system/lib/mount-in-mode.sh
-	export B MODE_DIR=$W MODE_NS=$NS
-fi
+[ "$MOUNT_MODE" = default ] || W=${W%_test}-$MOUNT_MODE
+export B

@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
 # $MOUNT of modes.sh: becomes raftfs-mount in the mode $MOUNT_MODE, with the same pid.
+# It runs on the host of its first node, or on that of a remote client (hosts.sh).
 #
 #	mount-in-mode.sh [ARGS...] WHERE DIRECTORY
 set -eu
-W=$MODE_DIR
+W=$HOST_DIRS
 given=("${@:1:$#-2}")
 where=${*: -2:1}
 directory=${*: -1}
@@ -28,7 +29,7 @@ become_remote() {
 		sed -n 's/.*\(vmclock = "[^"]*"\).*/time_sync { \1 }/p' "$W/n${nodes::1}/raftfs.conf"
 	} >"$conf"
 	where=$conf
-	enter=(nsenter --net="/run/netns/$MODE_NS-n${nodes::1}")
+	enter=(nsenter --net="/run/netns/$HOST_NETS-n${nodes::1}")
 }
 
 # The nodes give a test's own remote clients $TOP as their directory.
@@ -54,5 +55,5 @@ export UBSAN_OPTIONS=log_path=$W/sanitizer:abort_on_error=1
 export LSAN_OPTIONS=suppressions=${0%/*}/../../runner/lsan.txt:print_suppressions=0
 # Without a cluster, the mount exits without joining its threads.
 export TSAN_OPTIONS=log_path=$W/sanitizer:suppressions=${0%/*}/../../runner/tsan.txt:report_thread_leaks=0
-exec "${enter[@]}" "$program" "${options[@]}" "${given[@]}" "$where" "$directory" \
-	200>>"$W/mode.mark"
+exec "${enter[@]}" "${0%/*}/beside.sh" "$program" "${options[@]}" "${given[@]}" \
+	"$where" "$directory" 200>>"$W/mode.mark"

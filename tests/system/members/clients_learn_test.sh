@@ -13,7 +13,7 @@ node_conf 1 | sed "s/^self.*/self = web/; s|$W/n1/|$W/n4/|" >"$conf"
 remote() { in_node 4 timeout 120 "$B/raftfs" -c "$conf" "$@"; }
 replace() { # old new
 	start "$2"
-	timeout 60 "$B/raftfs" -c "$W/n$1/raftfs.conf" members replace \
+	timeout 60 "$BESIDE" "$B/raftfs" -c "$W/n$1/raftfs.conf" members replace \
 		"n$1" "n$2" --config "$W/n$2/raftfs.conf" >>"$W/members.log" 2>&1
 }
 remembers() { # DIR addresses
@@ -21,7 +21,7 @@ remembers() { # DIR addresses
 }
 
 follow() {
-	(exec nsenter --net="/run/netns/$NS-n4" "$B/raftfs-timesyncd" --foreground --config "$conf") \
+	(exec "$ON" 4 "$B/raftfs-timesyncd" --foreground --config "$conf") \
 		>>"$W/n4/log" 2>&1 &
 	supervisor_pid[4]=$!
 }

@@ -7,7 +7,7 @@
 . tests/system/lib/faults.sh
 
 says() { # N text: in its status
-	timeout 10 "$B/raftfs" -c "$W/n$1/raftfs.conf" status | grep -q "$2"
+	timeout 10 "$BESIDE" "$B/raftfs" -c "$W/n$1/raftfs.conf" status | grep -q "$2"
 }
 
 world 3

@@ -8,7 +8,7 @@
 . tests/system/lib/faults.sh
 
 says() { # N text: in its status
-	timeout 10 "$B/raftfs" -c "$W/n$1/raftfs.conf" status | grep -q "$2"
+	timeout 10 "$BESIDE" "$B/raftfs" -c "$W/n$1/raftfs.conf" status | grep -q "$2"
 }
 unmount_disk() { mv "$W/n$1/data" "$W/n$1/disk" && mkdir "$W/n$1/data"; }
 mount_disk() { rm -rf "$W/n$1/data" && mv "$W/n$1/disk" "$W/n$1/data"; }

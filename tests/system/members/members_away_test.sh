@@ -7,7 +7,7 @@
 members() { # N args...: by node N's configuration
 	local n=$1
 	shift
-	timeout 240 "$B/raftfs" -c "$W/n$n/raftfs.conf" members "$@"
+	timeout 240 "$BESIDE" "$B/raftfs" -c "$W/n$n/raftfs.conf" members "$@"
 }
 
 takes_in() { # N

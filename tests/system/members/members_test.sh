@@ -6,7 +6,7 @@
 members() { # N args...: by node N's configuration
 	local n=$1
 	shift
-	timeout 240 "$B/raftfs" -c "$W/n$n/raftfs.conf" members "$@"
+	timeout 240 "$BESIDE" "$B/raftfs" -c "$W/n$n/raftfs.conf" members "$@"
 }
 
 # "n1 voter" and so on, as node N tells; those that are none are left out.
@@ -57,7 +57,7 @@ newcomer() { # N name id member
 }
 
 start_newcomer() { # N name
-	(exec nsenter --net="/run/netns/$NS-n$1" "$B/raftfs-supervisor" \
+	(exec "$ON" "$1" "$B/raftfs-supervisor" \
 		-c "$W/$2/raftfs.conf") >>"$W/$2.log" 2>&1 &
 	supervisor_pid[$1]=$!
 }
@@ -143,7 +143,7 @@ for n in 1 2 3 4 5; do [ "$n" = "$old" ] || other=$n; done
 wait_until 20 rfs "$other" put "$SELF" /after
 ok "the others go on under another leader" $?
 removed_says_so() {
-	timeout 10 "$B/raftfs" -c "$W/n$old/raftfs.conf" status |
+	timeout 10 "$BESIDE" "$B/raftfs" -c "$W/n$old/raftfs.conf" status |
 		grep -q "removed from the cluster (membership entry [0-9]*)"
 }
 wait_until 20 removed_says_so
@@ -199,7 +199,7 @@ wait_until 20 rfs "${left[2]}" put "$SELF" /two-of-three
 ok "two of three voters go on" $?
 # The command asks again until its timeout ends.
 keeps_m7() {
-	! timeout 60 "$B/raftfs" -c "$W/n${left[2]}/raftfs.conf" -t 2s members remove m7 \
+	! timeout 60 "$BESIDE" "$B/raftfs" -c "$W/n${left[2]}/raftfs.conf" -t 2s members remove m7 \
 		>"$W/refused" 2>&1 && grep -q "not enough voters" "$W/refused"
 }
 wait_until 10 keeps_m7
@@ -252,7 +252,7 @@ ok "to come back under another" $?
 # Leadership is handed over by way of any node; --force, for a busy host's disk
 # may look slow.
 leads() { # name
-	[ "$(timeout 10 "$B/raftfs" -c "$W/n${left[1]}/raftfs.conf" leader)" = "$1" ]
+	[ "$(timeout 10 "$BESIDE" "$B/raftfs" -c "$W/n${left[1]}/raftfs.conf" leader)" = "$1" ]
 }
 handed_to() { # name
 	leads "$1" || timeout 60 "$B/raftfs" -s \

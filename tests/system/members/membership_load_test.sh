@@ -33,7 +33,7 @@ lost=$((leader % 3 + 1))
 stays=$((lost % 3 + 1))
 sock() { echo "$W/n$1/run/files.sock"; }
 members() { # verb...
-	timeout 240 "$B/raftfs" -c "$W/n$stays/raftfs.conf" members "$@" \
+	timeout 240 "$BESIDE" "$B/raftfs" -c "$W/n$stays/raftfs.conf" members "$@" \
 		>>"$W/members.log" 2>&1
 }
 start 4 5 6
@@ -76,7 +76,7 @@ another_leads() {
 wait_until 20 another_leads
 ok "another one leads" $?
 members_are() {
-	timeout 10 "$B/raftfs" -c "$W/n$stays/raftfs.conf" members |
+	timeout 10 "$BESIDE" "$B/raftfs" -c "$W/n$stays/raftfs.conf" members |
 		awk '$2 == "voter" { print $1 }' | sort | xargs
 }
 all_in() {

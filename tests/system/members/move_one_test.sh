@@ -86,7 +86,7 @@ ok "a node serves as soon as its address comes" $?
 
 # --- another program has taken one of the log's ports
 stop 3
-nsenter --net="/run/netns/$NS-n3" setpriv --pdeathsig KILL python3 -c 'import signal, socket
+"$ON" 3 setpriv --pdeathsig KILL python3 -c 'import signal, socket
 held = socket.create_server(("10.77.7.23", 7302))
 signal.pause()' &
 holder=$!

@@ -9,7 +9,7 @@ log { level = "info" }
 time_sync { sync_interval = 250ms timeout = 250ms }'
 
 by() { # N args...
-	timeout 120 "$B/raftfs" -c "$W/n$1/raftfs.conf" "${@:2}"
+	timeout 120 "$BESIDE" "$B/raftfs" -c "$W/n$1/raftfs.conf" "${@:2}"
 }
 
 check() { # N [option]: what it says is in $W/out

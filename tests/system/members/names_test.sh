@@ -59,7 +59,7 @@ sed "s|$W/n1/|$W/n4/|; s/^self = .*/self = n4/; s/serve_ntp = 123//" "$W/n1/raft
 : >"$W/n4/etc/resolv.conf"
 hosts 4 "10.77.7.2 n2.test"
 # shellcheck disable=SC2086 # a prefix is several words
-(exec nsenter --net="/run/netns/$NS-n4" ${prefix[4]} "$B/raftfs-timesyncd" --foreground \
+(exec "$ON" 4 ${prefix[4]} "$B/raftfs-timesyncd" --foreground \
 	-c "$W/n4/raftfs.conf") >"$W/n4/log" 2>&1 &
 follower=$!
 follower_reaches() { by 4 clock tree | grep -F "n2.test:7103" | grep -qv "does not answer"; }

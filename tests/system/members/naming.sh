@@ -41,7 +41,7 @@ zone() { # lines...
 
 start_name_server() { # N
 	sh tests/runner/deps.sh dnsmasq-base || exit 1
-	(exec nsenter --net="/run/netns/$NS-n$1" dnsmasq --no-daemon --conf-file=/dev/null \
+	(exec "$ON" "$1" dnsmasq --no-daemon --conf-file=/dev/null \
 		--no-resolv --no-hosts --local=/#/ --addn-hosts="$W/zone") >"$W/dnsmasq.log" 2>&1 &
 	name_server=$!
 	wait_until 10 grep -q "read $W/zone" "$W/dnsmasq.log"

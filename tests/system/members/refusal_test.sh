@@ -19,7 +19,7 @@ ok "two nodes go on without the third" $?
 rfs 1 put "$SELF" /file
 ok "and hold files" $?
 wait_until 10 grep -q 'n3.*key' "$W/n1/log" "$W/n2/log" "$W/n3/log"
-! timeout 5 "$B/raftfs" -s "$W/n3/run/files.sock" cat /file >/dev/null 2>&1
+! timeout 5 "$BESIDE" "$B/raftfs" -s "$W/n3/run/files.sock" cat /file >/dev/null 2>&1
 ok "the stranger serves nothing" $?
 grep -q 'n3.*key' "$W/n1/log" "$W/n2/log" "$W/n3/log"
 ok "the log says it is about n3's key" $?
@@ -32,7 +32,7 @@ printf 'time_sync {\n\tmax_rate_ppm = 50\n}\n' >>"$W/n3/raftfs.conf"
 start 3
 expect_fault LINK_REFUSED 'n.'
 wait_until 10 grep -qi 'config' "$W/n3/log"
-! timeout 5 "$B/raftfs" -s "$W/n3/run/files.sock" cat /file >/dev/null 2>&1
+! timeout 5 "$BESIDE" "$B/raftfs" -s "$W/n3/run/files.sock" cat /file >/dev/null 2>&1
 ok "a node whose configuration differs where all must agree is refused" $?
 grep -qi 'config' "$W/n3/log"
 ok "and told so" $?

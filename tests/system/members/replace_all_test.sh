@@ -26,7 +26,7 @@ start 4 5 6
 for old in 1 2 3; do
 	new=$((old + 3))
 	via=$((old < 3 ? 3 : 4))
-	timeout 240 "$B/raftfs" -c "$W/n$via/raftfs.conf" members replace \
+	timeout 240 "$BESIDE" "$B/raftfs" -c "$W/n$via/raftfs.conf" members replace \
 		"n$old" "n$new" --config "$W/n$new/raftfs.conf" \
 		>>"$W/members.log" 2>&1
 	ok "n$new takes the place of n$old" $?

@@ -8,10 +8,10 @@
 members() { # N args...
 	local n=$1
 	shift
-	timeout 60 "$B/raftfs" -c "$W/n$n/raftfs.conf" members "$@"
+	timeout 60 "$BESIDE" "$B/raftfs" -c "$W/n$n/raftfs.conf" members "$@"
 }
 says() { # N text: in its status
-	timeout 10 "$B/raftfs" -c "$W/n$1/raftfs.conf" status | grep -q "$2"
+	timeout 10 "$BESIDE" "$B/raftfs" -c "$W/n$1/raftfs.conf" status | grep -q "$2"
 }
 holds() { # N path file
 	rfs "$1" -t 5 cat "$2" | cmp -s - "$3"

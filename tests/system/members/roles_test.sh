@@ -50,7 +50,7 @@ ok "add takes a role" $?
 mkdir "$W/backups"
 refuses 'use a data node, such as n1' on 3 backup "$W/b.tar" && [ ! -e "$W/b.tar" ] &&
 	refuses 'on a data node' on 3 backup schedule --root-disk "$W/backups" &&
-	"$B/raftfs" -s "$(sockets_from 3)" backup "$W/b.tar" >/dev/null
+	"$BESIDE" "$B/raftfs" -s "$(sockets_from 3)" backup "$W/b.tar" >/dev/null
 ok "only a data node makes backups" $?
 on 3 snapshot schedule hourly=2 >/dev/null && says created on 3 snapshot run --json
 ok "a witness makes scheduled snapshots" $?

@@ -88,7 +88,7 @@ if [ -c /dev/fuse ]; then
 	quietly on 3 join $n1 "$(on 1 client add ci /ci -q)" &&
 		stays_for_mount 3 -o "config=$W/n3/raftfs.conf" n1:/ci
 	ok "and those of a client" $?
-	"$B/raftfs-mount" "$W/n2/raftfs.conf" "$W/m" &&
+	"$BESIDE" "$B/raftfs-mount" "$W/n2/raftfs.conf" "$W/m" &&
 		{ umount -il "$W/m" && refuses 'umount -l' on 2 leave; } 7<"$W/m/large"
 	ok "and one that the mount table lacks" $?
 	"$B/raftfs-mount" "$W/n1/raftfs.conf" "$W/m" && wait_until 10 on 3 leave

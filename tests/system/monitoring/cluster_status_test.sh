@@ -4,12 +4,12 @@
 . "$(dirname "$0")/../lib/lib.sh"
 
 says() { # N text: in the status of node N
-	timeout 10 "$B/raftfs" -c "$W/n$1/raftfs.conf" status >"$W/status.$1"
+	timeout 10 "$BESIDE" "$B/raftfs" -c "$W/n$1/raftfs.conf" status >"$W/status.$1"
 	grep -q -- "$2" "$W/status.$1"
 }
 all_healthy() { says 1 ^healthy && says 2 ^healthy && says 3 ^healthy; }
 peer_up() { # N peer daemon value
-	timeout 10 "$B/raftfs" -c "$W/n$1/raftfs.conf" metrics |
+	timeout 10 "$BESIDE" "$B/raftfs" -c "$W/n$1/raftfs.conf" metrics |
 		grep -qx "raftfs_peer_up{node=\"n$1\",peer=\"n$2\",daemon=\"$3\"} $4"
 }
 storage_port() { # N add|delete

@@ -246,7 +246,7 @@ reload 1
 gone() { ! child_pid 1 grpc && ! status_of 1 | grep -q '"name":"grpc"'; }
 wait_until 10 gone
 ok "no port: it is stopped" $?
-(exec nsenter --net="/run/netns/$NS-n1" /usr/bin/python3 -c "
+(exec "$ON" 1 /usr/bin/python3 -c "
 import socket, time
 squatter = socket.create_server(('10.77.7.1', $PORT))
 time.sleep(600)") &
@@ -271,7 +271,7 @@ ok "a reload tries again" $?
 
 # -- alone --------------------------------------------------------------------
 sed "s/port = $PORT/port = 7449/" "$W/n1/raftfs.conf" >"$W/alone.conf"
-(exec nsenter --net="/run/netns/$NS-n1" "$B/raftfs-grpc" \
+(exec "$ON" 1 "$B/raftfs-grpc" \
 	--config "$W/alone.conf") >"$W/alone.log" 2>&1 &
 alone=$!
 wait_until 10 grep -q 'serving gRPC' "$W/alone.log"

@@ -22,7 +22,7 @@ world 1
 configure ''
 
 # --- the port is taken
-nsenter --net="/run/netns/$NS-n1" setpriv --pdeathsig KILL python3 -uc '
+"$ON" 1 setpriv --pdeathsig KILL python3 -uc '
 import signal, socket
 print(server := socket.create_server(("127.0.0.1", 7103)))
 signal.pause()' >"$W/other" &

@@ -30,7 +30,7 @@ start 1 2 3
 before_end() { umount "$W"/mnt?; } # while the cluster can still end their sessions
 for n in 1 2 3 4 5; do
 	mounts+=("$W/mnt$n")
-	mkdir "$W/mnt$n" && "$B/raftfs-mount" "$W/n$((n % 3 + 1))/run/files.sock" "$W/mnt$n" || exit
+	mkdir "$W/mnt$n" && "$BESIDE" "$B/raftfs-mount" "$W/n$((n % 3 + 1))/run/files.sock" "$W/mnt$n" || exit
 done
 while [ ! -e "$W/page.png" ] && kill -0 $$; do
 	rfs $((RANDOM % 3 + 1)) put -r man /

@@ -35,7 +35,7 @@ start 1 2 3
 sed 's/192\.0\.2/10.77.7/g; s/scrape_interval: .*/scrape_interval: 3s/; s/15s/1s/' \
 	"$FILES/prometheus.yml" >"$W/prometheus.yml"
 sed '/^ *for:/d' "$FILES/alerts.yml" >"$W/alerts.yml"
-nsenter --net="/run/netns/$NS-n1" setpriv --pdeathsig KILL prometheus \
+"$ON" 1 setpriv --pdeathsig KILL prometheus \
 	--config.file="$W/prometheus.yml" --storage.tsdb.path="$W/tsdb" \
 	--web.listen-address=127.0.0.1:9090 >"$W/prometheus.log" 2>&1 &
 prometheus=$!

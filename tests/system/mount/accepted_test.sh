@@ -27,7 +27,7 @@ for name in "${NAMES[@]}"; do
 	[[ $name != *fast ]] || options+=,fast
 	[[ $name != remote* ]] || where=$W/n2/raftfs.conf node=2
 	mkdir "$W/$name" && mounts+=("$W/$name")
-	nsenter --net="/run/netns/$NS-n$node" "$MOUNT" -f -o "$options" "$where" "$W/$name" 2>"$W/$name.log" &
+	"$ON" "$node" "$MOUNT" -f -o "$options" "$where" "$W/$name" 2>"$W/$name.log" &
 	mounter[$name]=$!
 	wait_until 30 mountpoint -q "$W/$name"
 done

@@ -18,7 +18,7 @@ mounts=("$W/a" "$W/b" "$W/c" "$W/d")
 mkdir "${mounts[@]}" && rfs 1 mkdir /one && rfs 1 mkdir /two || exit
 
 own() { # mount-point directory[,options] source [argument]
-	in_node 1 "$B/raftfs-mount" "${@:4}" -o "exclusive,hard,session=6s,subdir=$2" "$3" "$W/$1"
+	in_node 1 "$BESIDE" "$B/raftfs-mount" "${@:4}" -o "exclusive,hard,session=6s,subdir=$2" "$3" "$W/$1"
 }
 leave() { in_node 1 "$B/raftfs-mount" -u "$W/$1"; }
 refuses() { # message command...

@@ -8,7 +8,7 @@
 before_end() { disk 1 heal; }
 attach() { # name, source, options
 	mkdir -p "$W/$1" && mounts+=("$W/$1")
-	in_node 1 "$B/raftfs-mount" -f -o "$3" "$2" "$W/$1" 2>>"$W/$1.log" &
+	in_node 1 "$BESIDE" "$B/raftfs-mount" -f -o "$3" "$2" "$W/$1" 2>>"$W/$1.log" &
 	disown
 	wait_until 10 mountpoint "$W/$1"
 }

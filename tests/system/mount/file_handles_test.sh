@@ -46,7 +46,7 @@ done
 
 for name in "${!clients[@]}"; do
 	sed "s/^self.*/self = $name/; s|/n1/node.key|/$name.key|" "$W/n1/raftfs.conf" >"$W/$name.conf"
-	mkdir "$W/$name" && in_node 1 "$B/raftfs-mount" "$W/$name.conf" "$W/$name" && mounts+=("$W/$name")
+	mkdir "$W/$name" && in_node 1 "$BESIDE" "$B/raftfs-mount" "$W/$name.conf" "$W/$name" && mounts+=("$W/$name")
 done
 gives whole outside out
 ok "so does a remote client that has the whole tree, and is not squashed" $?

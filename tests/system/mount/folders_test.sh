@@ -19,7 +19,7 @@ wait_until 60 serving && wait_until 30 has_risen && mount_tree "$W/n3/run/files.
 mounts+=("$W/near" "$W/far")
 where=$W/n2/raftfs.conf
 ! in_mode remote || where=$(sockets_from 2) # that client knows only the named nodes
-nsenter --net="/run/netns/$NS-n2" "$MOUNT" -f -o commit=5,timeout=60 "$where" "$W/near" 2>"$W/near.log" &
+"$ON" 2 "$MOUNT" -f -o commit=5,timeout=60 "$where" "$W/near" 2>"$W/near.log" &
 serving_pid=$!
 wait_until 20 mountpoint -q "$W/near" &&
 	in_node 1 "$MOUNT" -o commit=5,timeout=60 "$W/far.conf" "$W/far"

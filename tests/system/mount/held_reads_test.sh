@@ -23,7 +23,7 @@ recorder=$!
 unmount() { ! mountpoint -q "$m" || { sync "$m" && umount "$m" && wait "$mounter"; }; }
 mount_anew() { # more options
 	unmount || return
-	nsenter --net="/run/netns/$NS-n4" "$MOUNT" -f -o "lease,commit=300,nosuspend${1:-}" \
+	"$ON" 4 "$MOUNT" -f -o "lease,commit=300,nosuspend${1:-}" \
 		"$W/n4/raftfs.conf" "$m" 2>>"$W/mount.log" &
 	mounter=$!
 	wait_until 20 mountpoint -q "$m"

@@ -12,7 +12,7 @@ pid=
 
 mount_lease() { # [command...]
 	mkdir -p "$M"
-	(exec nsenter --net="/run/netns/$NS-n1" "$@" "$B/raftfs-mount" -f -o lease \
+	(exec "$ON" 1 "$@" "$B/raftfs-mount" -f -o lease \
 		"$W/n1/run/files.sock" "$M") 2>"$W/mount.log" &
 	pid=$!
 	wait_until 20 grep -q " $M " "/proc/$pid/mountinfo"

@@ -14,13 +14,13 @@ declare -A pid=() place=()
 
 # WHERE is a node, or 4 for a remote client.
 mount_as() { # name where options [command...]
-	local name=$1 where=$W/n$2/run/files.sock options=$3 net=$NS-n$2
+	local name=$1 where=$W/n$2/run/files.sock options=$3 host=$2
 	[ "$2" != 4 ] || where=$W/remote.conf
 	shift 3
-	[ $# = 0 ] || [ "$net" = "$NS-n4" ] || options+=${TOP:+,subdir=$TOP}
+	[ $# = 0 ] || [ "$host" = 4 ] || options+=${TOP:+,subdir=$TOP}
 	[ $# -gt 0 ] || set -- "$MOUNT"
 	mkdir "$W/$name"
-	(exec nsenter --net="/run/netns/$net" "$@" -f -o "$options" "$where" "$W/$name") \
+	(exec "$ON" "$host" "$@" -f -o "$options" "$where" "$W/$name") \
 		2>"$W/$name.log" &
 	pid[$name]=$!
 	mounts+=("$W/$name")

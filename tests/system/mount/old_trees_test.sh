@@ -76,7 +76,7 @@ is_cheap() { # mount program
 
 mount_logged() { # N where directory
 	mkdir -p "$3" && mounts+=("$3")
-	nsenter --net="/run/netns/$NS-n$1" "$MOUNT" -f -o $OPTIONS "$2" "$3" 2>>"$W/mount.log" &
+	"$ON" "$1" "$MOUNT" -f -o $OPTIONS "$2" "$3" 2>>"$W/mount.log" &
 	wait_until 20 mountpoint -q "$3"
 }
 

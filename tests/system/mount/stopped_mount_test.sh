@@ -20,13 +20,13 @@ program() { in_node 2 timeout 60 "$B/raftfs-mount" "$@"; }
 is_mounted() { grep -qF " $W/$1 " /proc/self/mountinfo; }
 pid_of() { pgrep -nf "raftfs-mount .* $W/$1\$"; }
 attach() { # name source options
-	nsenter --net="/run/netns/$NS-n2" "$B/raftfs-mount" -f -o "$3" "$2" "$W/$1" 2>"$W/$1.log" &
+	"$ON" 2 "$BESIDE" "$B/raftfs-mount" -f -o "$3" "$2" "$W/$1" 2>"$W/$1.log" &
 	wait_until 20 is_mounted "$1" && mkdir -p "$W/$1/$1" && touch "$W/$1/$1/other" && sync "$W/$1/$1"
 }
 session_of() { rfs 1 sessions | awk -v path="$W/$1" '{ for (i = 2; i <= NF; i++) if ($i == path) print $1 }'; }
 fails() { ! timeout 20 stat "$W/$1" >/dev/null 2>"$W/said" && grep -q Input/output "$W/said"; }
 halt() { rfs 1 sessions end --force "$(session_of "$1")" >/dev/null && wait_until 10 fails "$1"; }
-is_shown() { status_says 1 "the mount $W/$1 of $2 on host $(uname -n) has stopped: .*sessions end"; }
+is_shown() { status_says 1 "the mount $W/$1 of $2 has stopped: .*sessions end"; }
 is_cleared() { rfs 1 status >"$W/status.1" && ! grep -q _STOPPED "$W/status.1"; }
 use() { # name command...
 	local holder
@@ -43,7 +43,7 @@ attach other "$node" rw && attach a "$W/far.conf" fast,nosuspend,hard && attach 
 
 use a "$B/raftfs" -c "$W/n1/raftfs.conf" sessions end --force "$(session_of a)"
 expect_fault MOUNT_STOPPED n1 1
-is_shown a 'client far' && grep -q "run: umount $W/a " "$W/status.1" && ! rfs 1 status >/dev/null
+is_shown a 'client far on host host0' && grep -q "run: umount $W/a " "$W/status.1" && ! rfs 1 status >/dev/null
 ok "the status is not healthy, and names host, mount point, reason and command" $?
 in_node 2 "$B/raftfs" -c "$W/far.conf" status >"$W/said"
 [ $? = 1 ] && [ "$(grep -c MOUNT_STOPPED "$W/said")" = 1 ] && grep -q "run: umount $W/a " "$W/said"
@@ -56,7 +56,7 @@ ok "a mount on top of it is refused, with the command that helps" $?
 
 exec 7<"$W/c/c/other"
 halt c && kill -KILL "$(pid_of c)" && fails c && program --upgrade "$W/c" && fails c &&
-	wait_until 10 is_shown c 'client far'
+	wait_until 10 is_shown c 'client far on host host0'
 ok "the stop and its report outlast a crash and an upgrade" $?
 
 # The mounts would wait 30 s for a node, or for ever.
@@ -73,13 +73,13 @@ attach a "$W/far.conf" fast,nosuspend && grep -q data "$W/a/a/mapped" &&
 	in_node 2 "$B/raftfs" -c "$W/far.conf" status >/dev/null
 ok "a new mount works there" $?
 
-halt d && halt e && wait_until 10 is_shown d 'user 0' && wait_until 10 is_shown e 'user 0'
+halt d && halt e && wait_until 10 is_shown d 'user 0 on host host1' && wait_until 10 is_shown e 'user 0 on host host1'
 ok "mounts on a node are shown too" $?
 timeout 20 umount -i "$W/d" && timeout 20 fusermount3 -u "$W/e" && wait_until 10 is_cleared
 ok "umount without the helper and fusermount3 remove them" $?
 
 # This stop leaves the mount its session, which would last a minute.
-use b nsenter --net="/run/netns/$NS-n2" "$B/raftfs-mount" --volume stop "$W/b"
+use b "$ON" 2 "$B/raftfs-mount" --volume stop "$W/b"
 has_no_session() { [ -z "$(session_of b)" ]; }
 wait_until 3 has_no_session && is_cleared && ! grep 'has stopped' "$W/b.log"
 ok "a stopped mount ends its session, and the release of a volume is no fault" $?

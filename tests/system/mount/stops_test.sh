@@ -22,7 +22,7 @@ ok "a mount stood still until its session had ended" $?
 count_results "$W/results"
 
 expect_fault FILES_STOPPED 'n[123]' 1 2 3
-wait_until 10 status_says 3 "files:  $W/m1/d/unheard\$" && grep -qF "host $(uname -n) " "$W/status.3"
+wait_until 10 status_says 3 "files:  $W/m1/d/unheard\$" && grep -qF "host $(mount_host 1) " "$W/status.3"
 ok "status names the host, and the file whose loss nobody has been told of" $?
 is_cleared() { status_says 3 healthy && ! grep -q 'lost writes' "$W/status.3"; }
 ! sync "$W/m1/d/unheard" 2>/dev/null && sync "$W/m1/d/unheard" && wait_until 10 is_cleared

@@ -129,7 +129,7 @@ attach attr_writeback && lazily_while_open open beside_mount
 ok "umount -l commits the data of open files; attr_writeback is accepted" $?
 
 # The helper must be in the client's network namespace, too.
-conf=$W/far.conf attach defaults nsenter --net="/run/netns/$NS-n2" &&
+conf=$W/far.conf attach defaults "$ON" 2 &&
 	lazily_while_open far in_node 2
 ok "also on a remote client" $?
 

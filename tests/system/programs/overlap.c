@@ -1,11 +1,12 @@
 /* Do the clocks that several nodes of one machine publish agree?
  *
- *	overlap PAGE PPM [PAGE PPM ...]
+ *	overlap PAGE AHEAD PPM [PAGE AHEAD PPM ...]
  *
- * PAGE is a node's clock page file, PPM the rate its raw clock was skewed by
- * (shim/skew.c). For one instant of the machine's own raw clock, each page
- * gives an interval that must contain the same cluster time: so all must
- * overlap. Tried until all pages are of one epoch; then ten times.
+ * PAGE is a node's clock page file. The raw clock of its host is AHEAD seconds
+ * ahead of this program's, and then skewed by the rate PPM (shim/skew.c). For
+ * one instant, each page gives an interval that must contain the same cluster
+ * time: so all must overlap. Tried until all pages are of one epoch; then ten
+ * times.
  */
 #include <fcntl.h>
 #include <stdio.h>
@@ -13,12 +14,13 @@
 #include <unistd.h>
 
 #include "common/os/clock.h"
+#include "common/units.h"
 #include "shm/clockpage.h"
 
 #define NODES_MAX 9
 
 static const struct clockpage *pages[NODES_MAX];
-static long long ppm[NODES_MAX];
+static long long ahead_s[NODES_MAX], ppm[NODES_MAX];
 static int count;
 
 /* 1: all overlap; 0: two do not; -1: not all usable, or of one epoch. */
@@ -31,8 +33,9 @@ static int compare_once(void)
 	for (int i = 0; i < count; i++) {
 		struct clock_sample sample;
 		struct interval at;
-		int64_t skewed_ns =
-			raw_ns + (int64_t)((__int128)raw_ns * ppm[i] / 1000000);
+		int64_t host_ns = raw_ns + ahead_s[i] * NS_PER_SEC;
+		int64_t skewed_ns = host_ns + (int64_t)((__int128)host_ns *
+							ppm[i] / 1000000);
 
 		if (clockpage_read(pages[i], &sample) != RFS_ERR_OK)
 			return -1;
@@ -52,7 +55,7 @@ int main(int argc, char **argv)
 {
 	int held = 0;
 
-	for (int i = 1; i + 1 < argc && count < NODES_MAX; i += 2) {
+	for (int i = 1; i + 2 < argc && count < NODES_MAX; i += 3) {
 		const void *map;
 		int fd = open(argv[i], O_RDONLY | O_CLOEXEC);
 
@@ -64,7 +67,8 @@ int main(int argc, char **argv)
 			return 1;
 		}
 		pages[count] = map;
-		ppm[count++] = atoll(argv[i + 1]);
+		ahead_s[count] = atoll(argv[i + 1]);
+		ppm[count++] = atoll(argv[i + 2]);
 	}
 	for (int i = 0; i < 3000 && held < 10; i++) {
 		int result = compare_once();

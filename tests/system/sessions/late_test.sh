@@ -15,7 +15,7 @@ start 1
 wait_until 60 serving
 mount_tree "$(sockets_from 1)" "$W/node" commit=0
 record_log 1
-nsenter --net="/run/netns/$NS-n2" "$MOUNT" -f -o commit=300,session=10s,timeout=6s "$conf" "$m" 2>"$W/mount.log" &
+"$ON" 2 "$MOUNT" -f -o commit=300,session=10s,timeout=6s "$conf" "$m" 2>"$W/mount.log" &
 pid=$!
 wait_until 20 mountpoint -q "$m"
 

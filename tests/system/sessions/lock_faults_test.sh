@@ -34,7 +34,7 @@ start_job() { # name, first command of the worker
 	wait_until 30 test -s "$W/$1"
 }
 next_job_is_alone() { # name
-	"$B/raftfs" -s "$W/n2/run/files.sock" lock -w 120s "$TOP/$1" test ! -e "/proc/$(cat "$W/$1")"
+	"$BESIDE" "$B/raftfs" -s "$W/n2/run/files.sock" lock -w 120s "$TOP/$1" test ! -e "/proc/$(cat "$W/$1")"
 }
 
 start_job passed :

@@ -23,10 +23,10 @@ before_end() { kill -TERM "${servers[@]}"; kill -CONT "${servers[@]}"; } 2>/dev/
 # The sleep hook reaches all mounts of its network namespace.
 while read -r name host options; do
 	mkdir -p "$W/other/$name/d" "$W/m/$name" || exit
-	command=("$B/raftfs-mount" -f -o "hard,subdir=/$name,$options")
+	command=("$BESIDE" "$B/raftfs-mount" -f -o "hard,subdir=/$name,$options")
 	case $host in
-	far) nsenter --net="/run/netns/$NS-n2" "${command[@]}" "$W/far.conf" "$W/m/$name" & ;;
-	alone) nsenter --net="/run/netns/$NS-n1" "${command[@]}" "$node" "$W/m/$name" & ;;
+	far) "$ON" 2 "${command[@]}" "$W/far.conf" "$W/m/$name" & ;;
+	alone) "$ON" 1 "${command[@]}" "$node" "$W/m/$name" & ;;
 	*) "${command[@]}" "$node" "$W/m/$name" & ;;
 	esac 2>"$W/$name.log"
 	echo $! >"$W/$name.pid"

@@ -21,7 +21,7 @@ since() { # node position path [option]
 }
 events() { sed "s/^[^ ]* //; s|$TOP/|/|g"; }
 as_user() {
-	setpriv --reuid 1001 --regid 1001 --clear-groups \
+	"$BESIDE" setpriv --reuid 1001 --regid 1001 --clear-groups \
 		"$B/raftfs" -s "$W/n2/run/files.sock" "$@"
 }
 

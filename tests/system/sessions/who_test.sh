@@ -14,7 +14,7 @@ wait_until 60 serving
 mounts=("$W/a" "$W/b" "$W/c")
 mkdir "${mounts[@]}" && rfs 1 mkdir /pub /own && rfs 1 mkdir -m 700 /secret && rfs 1 chmod 777 /pub || exit
 in_node 2 "$B/raftfs-mount" -o allow_other,inotify,timeout=90 "$W/n2/raftfs.conf" "$W/a" &&
-	in_node 1 "$B/raftfs-mount" "$W/far.conf" "$W/b" &&
+	in_node 1 "$BESIDE" "$B/raftfs-mount" "$W/far.conf" "$W/b" &&
 	in_node 3 "$B/raftfs-mount" -o exclusive,subdir=/own,commit=60 "$W/n3/run/files.sock" "$W/c" || exit
 
 as_nobody=(setpriv --reuid 65534 --regid 65534 --clear-groups)
@@ -54,7 +54,7 @@ age='[0-9]+ (s|min)'
 has_three() { [ "$(root sessions | grep -c " $W/")" = 3 ]; }
 version=$("$B/raftfs" --version)
 shows "root sessions list" "n2 raftfs-mount.$(pid_of a). root ${version#* } live $age ago $W/a rw,timeout=90000ms,inotify" \
-	"far@$(uname -n) .* $W/b rw" "n3 .* $W/c rw,commit=60,subdir=/own,exclusive" &&
+	"far@host0 .* $W/b rw" "n3 .* $W/c rw,commit=60,subdir=/own,exclusive" &&
 	wait_until 60 has_three && shows "root status" '\b3 clients' &&
 	[ "$(rfs 2 top -n 1 -i 200ms | grep -c '^n2 *raftfs-mount')" -le 1 ]
 ok "each mount is one session, with host, mount point, options and version, and one client" $?
@@ -63,7 +63,7 @@ hold flock a/pub/job "${as_nobody[@]}" && job=$! && holds "$job" && hold flock a
 hold posix a/secret/db && posix=$! && holds "$posix" && hold ofd a/secret/db && ofd=$! && holds "$ofd"
 hold flock b/remote && remote=$! && holds "$remote"
 hold open a/pub/log && reader=$! && holds "$reader" && root rm /pub/log
-"$B/raftfs" -s "$W/n3/run/files.sock" lock /pub/cli sleep 600 2>"$W/cli.errors" &
+"$BESIDE" "$B/raftfs" -s "$W/n3/run/files.sock" lock /pub/cli sleep 600 2>"$W/cli.errors" &
 cli=$!
 holders+=("$cli")
 everything=("n2 python3.$job. nobody holds $age exclusive flock /pub/job$"
@@ -142,5 +142,5 @@ ok "fenced mounts that come back get no session, and none of their writes land" 
 before_end
 for m in b c; do timeout 60 "$B/raftfs-mount" -u "$W/$m"; done 2>/dev/null
 wait_until 60 eval "! mountpoint $W/b || fusermount3 -u $W/b" &&
-	in_node 1 "$B/raftfs-mount" "$W/far.conf" "$W/b" && touch "$W/b/new"
+	in_node 1 "$BESIDE" "$B/raftfs-mount" "$W/far.conf" "$W/b" && touch "$W/b/new"
 ok "the host can mount again" $?

@@ -47,7 +47,7 @@ chmod 755 "$W/etc/systemctl"
 start_host() { # N
 	mkdir "$W/n$1/ganesha"
 	# shellcheck disable=SC2016 # for the inner shell
-	nsenter --net="/run/netns/$NS-n$1" unshare --mount --pid --fork --mount-proc --kill-child sh -ec '
+	"$ON" "$1" unshare --mount --pid --fork --mount-proc --kill-child sh -ec '
 		umount -acil -t fuse.raftfs # copies would keep other mounts alive
 		mount -t tmpfs -o mode=755 run /run
 		mkdir /run/ganesha /run/rpcbind
@@ -70,14 +70,14 @@ kill_host() { # N
 	crash "$1"
 }
 
-client() { exec nsenter --net="/run/netns/$NS-n4" python3 tests/system/sharing/nfs_client.py "$@" "$tree"; }
+client() { exec "$ON" 4 python3 tests/system/sharing/nfs_client.py "$@" "$tree"; }
 has_written() { [ "$(wc -l <"$W/written")" -ge "$1" ]; } # count
 can_lock() {
 	python3 -c 'import fcntl, sys; fcntl.lockf(open(sys.argv[1], "w"), fcntl.LOCK_EX | fcntl.LOCK_NB)' \
 		"$tree/locked" 2>/dev/null
 }
 
-mkdir "$W/mount" && "$B/raftfs-mount" "$W/n3/run/files.sock" "$W/mount" && mounts+=("$W/mount") &&
+mkdir "$W/mount" && "$BESIDE" "$B/raftfs-mount" "$W/n3/run/files.sock" "$W/mount" && mounts+=("$W/mount") &&
 	start_host 1 && wait_until 10 in_node 4 timeout 2 nfs-ls $v3
 ok "host 1 takes the address and serves NFS" $?
 # Both mounts exist at the same time, so their device numbers differ.

@@ -33,7 +33,7 @@ start_host() { # N
 	wait_until 10 is_mounted "$W/m$1" || return 1
 	mkdir -p "$W/host$1"/{log,lib/private,cache}
 	# shellcheck disable=SC2016 # for the inner shell
-	nsenter --net="/run/netns/$NS-n$1" unshare --mount --pid --kill-child --mount-proc sh -ec '
+	"$ON" "$1" unshare --mount --pid --kill-child --mount-proc sh -ec '
 		for name in lib cache; do mount --bind "$0/host$1/$name" /var/$name/samba; done
 		mount -t tmpfs none /usr/share/doc
 		install -D -m 644 -t /usr/share/doc/raftfs/examples/samba contrib/samba/*
@@ -226,7 +226,7 @@ ok "the same connection writes files that it opens afterwards, and so do others"
 exec 7>&-
 
 if ! in_mode lease remote attr_timeout; then
-	nsenter --net="/run/netns/$NS-n3" stdbuf -oL smbclient -s /dev/null -U alice%secret \
+	"$ON" 3 stdbuf -oL smbclient -s /dev/null -U alice%secret \
 		//10.77.7.1/share -c 'notify /' >"$W/session" 2>&1 &
 	# shellcheck disable=SC2317 # wait_until calls it
 	is_notified() { smb 2 'put one news; del news' && grep -q '0002 news' "$W/session"; }
@@ -237,7 +237,7 @@ fi
 
 in_node 1 ip addr add "10.77.7.$SERVICE/24" dev eth0
 make_leader 1
-nsenter --net="/run/netns/$NS-n3" $PYTHON tests/system/sharing/smb_records.py write \
+"$ON" 3 $PYTHON tests/system/sharing/smb_records.py write \
 	"smb://10.77.7.$SERVICE/share/records" alice secret "$W/acked" >"$W/writer.log" 2>&1 &
 writer=$!
 wait_until 10 has_written 100
