@@ -180,6 +180,7 @@ $B/tests/unit/storaged/objects/upload_job_test: LIBS += \
 	-Wl,--wrap=store_probe_is_same_store,--wrap=store_probe_refused
 $B/tests/unit/storaged/data/chunk_disk_test: LIBS += -Wl,--wrap=chunk_label_store
 $B/tests/unit/storaged/data/chunk_ids_test: LIBS += -Wl,--wrap=clock_raw_ns,--wrap=submit_command
+$B/tests/unit/storaged/time/wallclocks_test: LIBS += -Wl,--wrap=clock_raw_ns
 # This one runs the work of threads by itself.
 $B/tests/unit/storaged/store/powercut_test: LIBS += -Wl,--wrap=work_submit
 

@@ -7,10 +7,24 @@
 #include <cmocka.h>
 
 #include "common/os/clock.h"
+#include "storaged/store/state.h"
 #include "storaged/time/wallclocks.h"
 #include "tests/unit/storaged/trio.h"
 
 #define PRESENT_NS (3600 * NS_PER_SEC)
+
+int64_t __real_clock_raw_ns(void);
+int64_t __wrap_clock_raw_ns(void);
+
+/* The host has booted a second before the test. */
+int64_t __wrap_clock_raw_ns(void)
+{
+	static int64_t boot_ns;
+
+	if (boot_ns == 0)
+		boot_ns = __real_clock_raw_ns() - NS_PER_SEC;
+	return __real_clock_raw_ns() - boot_ns;
+}
 
 /* The stamp up to which the node says that it knows every order. */
 static int64_t known_ns(struct trio *trio, uint32_t node, uint64_t unapplied)
@@ -161,9 +175,96 @@ static void the_error_includes_the_bound_of_the_reference(void **state)
 	trio_free(trio);
 }
 
+#define AHEAD_S 900
+
+/* The pretended raftd writes its page anew for each entry, without an epoch. */
+static void put_stamps_ahead(struct trio_node *leader)
+{
+	struct cons_sample cons;
+
+	assert_int_equal(conspage_read(leader->cons_page, &cons), RFS_ERR_OK);
+	cons.epoch = 1;
+	cons.epoch_raw_ns = clock_raw_ns();
+	cons.epoch_ts_ns = clock_wall_ns() + AHEAD_S * NS_PER_SEC;
+	conspage_write(leader->cons_page, &cons);
+}
+
+static bool has_stepped_back(struct trio *trio)
+{
+	struct storaged *leader = &trio->nodes[0].s;
+	struct query_state state;
+	struct kv kv;
+
+	put_stamps_ahead(&trio->nodes[0]);
+	wallclocks_tick(leader->wallclocks);
+	assert_int_equal(state_begin_read(leader->state, &kv), RFS_ERR_OK);
+	assert_int_equal(query_state(&kv, &state), RFS_ERR_OK);
+	state_end_read(leader->state, &kv);
+	return state.filetime.shift_ns < -AHEAD_S * NS_PER_SEC / 2;
+}
+
+static int64_t rounds_end_raw_ns;
+
+static bool have_rounds_ended(struct trio *trio)
+{
+	return has_stepped_back(trio) || clock_raw_ns() > rounds_end_raw_ns;
+}
+
+/* The leader's storaged starts again within its epoch. */
+static void restart_wallclocks(struct storaged *s)
+{
+	wallclocks_free(s->wallclocks);
+	s->wallclocks = wallclocks_new(&(struct wallclocks_deps){
+		.rt = &s->rt,
+		.state = s->state,
+		.members = &s->members,
+		.raftd_link = s->raftd_link,
+		.cluster = s->cluster,
+		.submit = s->submit,
+		.shift = &s->shift,
+		.restoring = &s->restoring,
+	});
+	assert_non_null(s->wallclocks);
+}
+
+/* File time is ahead of two voters. The third one is third_s ahead of them. */
+static struct trio *new_trio_ahead(int64_t third_s)
+{
+	struct trio *trio = trio_new(3);
+
+	trio_until(trio, trio_all_connected);
+	trio_until(trio, trio_all_applied);
+	restart_wallclocks(&trio->nodes[0].s);
+	for (uint32_t i = 0; i < 3; i++) {
+		trio->nodes[i].s.config.time_sync.reference =
+			CONFIG_REFERENCE_NTP;
+		(void)vote_s(&trio->nodes[i], CLOCK_HOST_FREE, AHEAD_S,
+			     i == 2 ? third_s : 0);
+	}
+	return trio;
+}
+
+/* A majority may step back only in the first minute of a new epoch. */
+static void a_boot_lets_no_majority_step_file_time_back(void **state)
+{
+	struct trio *trio = new_trio_ahead(AHEAD_S);
+
+	(void)state;
+	rounds_end_raw_ns = clock_raw_ns() + 2 * NS_PER_SEC;
+	trio_until(trio, have_rounds_ended);
+	assert_false(has_stepped_back(trio));
+	trio_free(trio);
+
+	/* All voters together may. */
+	trio = new_trio_ahead(0);
+	trio_until(trio, has_stepped_back);
+	trio_free(trio);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_boot_lets_no_majority_step_file_time_back),
 		cmocka_unit_test(
 			only_a_leader_that_has_applied_all_knows_the_present),
 		cmocka_unit_test(
