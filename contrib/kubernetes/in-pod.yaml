@@ -20,7 +20,7 @@ spec:
       tolerations: [{operator: Exists}]
       containers:
         - name: driver
-          image: localhost/raftfs:0.21.5
+          image: localhost/raftfs:0.21.6
           command:
             - raftfs-csi
             - --endpoint=/run/raftfs-csi/socket
