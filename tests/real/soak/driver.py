@@ -13,7 +13,7 @@ from pathlib import Path
 import old_tree
 from backups import Backups
 from judge_main import JUDGES
-from lab import HARD, KINDS, SOFT, Host, Lab, Layout
+from lab import HARD, KINDS, SOFT, Host, Lab, Layout, Programs
 from processes import Command, text_of
 from soak_faults import FAULTS, Strike
 from timeline import Failure, Hang, Timeline
@@ -32,8 +32,8 @@ class Driver:
         self.settings = settings
         self.seed = seed
         self.timeline = Timeline()
-        self.lab = Lab(settings.programs, settings.sickdisk, directory, self.timeline, seed,
-                       Layout(settings.witness, settings.chunk_disk))
+        self.lab = Lab(Programs(settings.programs, settings.sickdisk, settings.wall_shim), directory, self.timeline,
+                       seed, Layout(settings.witness, settings.chunk_disk))
         self.threads: list[threading.Thread] = []
         self.strikes: list[Strike] = []
         self.failures: list[str] = []
@@ -146,8 +146,7 @@ class Driver:
 
     def restore(self) -> None:
         self.timeline.say("the last backup is restored onto new disks")
-        lab = Lab(self.lab.programs, self.settings.sickdisk, self.lab.dir / "restored", self.timeline, self.seed,
-                  self.lab.layout, 1)
+        lab = Lab(self.lab.programs, self.lab.dir / "restored", self.timeline, self.seed, self.lab.layout, 1)
         self.backups.restore_into(lab)
         self.failures += [crash for node in lab.nodes for crash in node.crashes()]
 
@@ -179,6 +178,9 @@ class Driver:
         self.reader.mount()
         while any(volume.is_alive() and not volume.progress for volume in self.volumes):
             time.sleep(0.2)
+        for host in self.reader, *(volume.host for volume in self.volumes if volume.is_alive()):
+            host.machine.prove_running([p for p in host.processes() if p.alive])
+        self.lab.machines.prove_different()
         before = {volume: volume.acknowledged_count() for volume in self.volumes}
         self.timeline.say("the faults begin")
         self.spawn(self.roll_snapshots)

@@ -2,6 +2,7 @@
 
 All share one loopback interface. A host is one mount, whose processes have a group id of their
 own. That id finds them after a restart, and selects their packets. Nodes have one too.
+Each node and each remote client is a machine of its own. A mount on a node runs on that node's machine.
 """
 import contextlib
 import errno
@@ -23,6 +24,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
+from machines import Machines
 from processes import Command, Process, all_processes, descendants, detach, mount_types, send, text_of
 from timeline import Failure, Timeline
 
@@ -61,6 +63,13 @@ storage {{
     flight_max = {BUFFER_BYTES_MAX}
 }}
 """
+
+
+@dataclass
+class Programs:
+    dir: Path  # of those under test
+    sickdisk: Path
+    wall_shim: Path
 
 
 @dataclass
@@ -163,6 +172,7 @@ class Node:
         self.name = f"n{number}"
         self.dir = lab.dir / "cluster" / self.name
         self.conf = self.dir / "raftfs.conf"
+        self.machine = lab.machines.add(self.name + lab.suffix)
         self.first_port = lab.base_port + NODE_PORTS * (number - 1)
         self.storage_port = self.first_port + 2
         self.gid = next(lab.gids)
@@ -190,12 +200,13 @@ class Node:
                                lambda: not any(Path(f"/proc/{p.pid}").exists() for p in victims))
 
     def start(self) -> None:
-        Command("setsid", "-f", self.lab.programs / "raftfs-supervisor", "-c", self.conf,
-                log=self.dir / "log", group=self.gid).must_succeed()
+        Command("setsid", "-f", *self.machine.entry_with_wall(), self.lab.programs.dir / "raftfs-supervisor",
+                "-c", self.conf, log=self.dir / "log", group=self.gid).must_succeed()
         self.lab.timeline.wait(f"the start of {self.name}", self.processes)
 
     def raftfs(self, *words: object) -> Command:
-        return Command(self.lab.programs / "raftfs", "-c", self.conf, *words, group=self.gid)  # a join starts the node
+        return Command(*self.machine.entry_with_wall(), self.lab.programs.dir / "raftfs", "-c", self.conf, *words,
+                       group=self.gid)  # a join starts the node
 
     @contextlib.contextmanager
     def link_rule(self, hook: str, action: str) -> Iterator[None]:
@@ -306,8 +317,8 @@ class BadBase(threading.Thread):
 
 
 class Lab:
-    def __init__(self, programs: Path, sickdisk: Path, directory: Path, timeline: Timeline, seed: int,
-                 layout: Layout, generation: int = 0) -> None:
+    def __init__(self, programs: Programs, directory: Path, timeline: Timeline, seed: int, layout: Layout,
+                 generation: int = 0) -> None:
         """Labs of different generations can run side by side."""
         self.base_port = BASE_PORT + 100 * generation
         self.programs = programs
@@ -315,9 +326,11 @@ class Lab:
         self.timeline = timeline
         self.gids = itertools.count(50000 + 1000 * generation)
         self.layout = layout
+        self.suffix = f"-{generation}" if generation else ""  # of the nodes' host names
+        self.machines = Machines(directory / "machines", programs.wall_shim, seed + generation, timeline)
         # Only one node loses data, so that each chunk keeps a copy.
         sick = NODES[(seed + 1) % len(NODES)]
-        make_sick = functools.partial(SickDisk, program=sickdisk)
+        make_sick = functools.partial(SickDisk, program=programs.sickdisk)
         self.nodes = [Node(self, n, make_sick) if n == sick else Node(self, n, Disk) for n in NODES]
         self.data_nodes = [node for node in self.nodes if not node.is_witness]
         self.sick_node = self.nodes[NODES.index(sick)]
@@ -325,7 +338,7 @@ class Lab:
         self.newest_node = self.nodes[-1]
         self.disk_work = threading.Lock()  # the operator fills or replaces disks, one job at a time
         self.backup_node: Node | None = None
-        usage = Command(programs / "raftfs-mount", "-h").must_succeed()
+        usage = Command(programs.dir / "raftfs-mount", "-h").must_succeed()
         self.has_exclusive = bool(re.search(r"\bexclusive\b", usage))
         Command("ip", "link", "set", "lo", "up").must_succeed()
         Command("nft", "add table ip soak; add set ip soak cut { type mark; };"
@@ -344,9 +357,11 @@ class Lab:
         timeline.describe = self.describe
         for node in self.nodes:
             timeline.wait(f"{node.name} to serve", node.is_whole_voter)
+            node.machine.prove_running(node.processes())
 
     def raftfs(self, *words: object) -> Command:
-        return Command(self.programs / "raftfs", "-d", self.dir / "cluster", *words)
+        """The operator's command reads no clock page, and has the clocks of the soak itself."""
+        return Command(self.programs.dir / "raftfs", "-d", self.dir / "cluster", *words)
 
     def describe(self) -> str:
         status = self.raftfs("status")
@@ -391,7 +406,7 @@ class Host:
         self.gid = next(lab.gids)
         self.dir = lab.dir / "hosts" / name
         self.path = self.dir / "mnt"
-        self.program = lab.programs / "raftfs-mount"
+        self.machine = node.machine if node else lab.machines.add(name)
         self.source = str(node.dir / "run/files.sock" if node else self.dir / "raftfs.conf")
         if node and volume:
             self.source = ",".join(other.name for other in lab.nodes) + f":/{volume}"
@@ -410,10 +425,13 @@ class Host:
         if node is None:
             self.join()
 
+    def program(self) -> list[object]:
+        return [*self.machine.entry_with_wall(), self.lab.programs.dir / "raftfs-mount"]
+
     def join(self) -> None:
         token = self.lab.insist("client", "add", "-q", self.name, "/", "--squash", "none").split()[-1]
-        Command(self.lab.programs / "raftfs", "-c", self.source, "join", f"127.0.0.1:{self.lab.base_port + 2}",
-                token).must_succeed()
+        Command(*self.machine.entry_with_wall(), self.lab.programs.dir / "raftfs", "-c", self.source, "join",
+                f"127.0.0.1:{self.lab.base_port + 2}", token).must_succeed()
         # The mark of the connection also selects the answers of the nodes.
         Command("nft", f"insert rule ip soak out meta skgid {self.gid} ct mark set {self.gid}").must_succeed()
 
@@ -431,7 +449,7 @@ class Host:
         def mounted() -> bool:
             if not self.is_running():
                 detach(self.path, abort=True)
-                Command("setsid", "-f", self.program, "-f", "-o", self.options, self.source, self.path,
+                Command("setsid", "-f", *self.program(), "-f", "-o", self.options, self.source, self.path,
                         log=self.dir / "log", group=self.gid).must_succeed()
                 time.sleep(0.5)
             return self.path in mount_types() and self.lab.timeline.finish(Command("ls", self.path), self.volume)
@@ -464,7 +482,7 @@ class Host:
 
         def unmounted() -> bool:
             nonlocal is_committed
-            command = Command(self.program, "-u", self.path, log=self.dir / "log")
+            command = Command(*self.program(), "-u", self.path, log=self.dir / "log")
             is_committed = self.lab.timeline.finish(command, self.volume)
             return self.path not in mount_types()
 

@@ -26,7 +26,8 @@ def prepare(directory: Path) -> dict[str, str]:
     (directory / REPORTS).mkdir()
     (directory / REPORTS).chmod(0o1777)
     both = f"log_path='{directory / REPORTS}/report':log_exe_name=1:abort_on_error=1"
-    return {"ASAN_OPTIONS": f"{both}:handle_sigbus=0:handle_abort=1:detect_stack_use_after_return=1",
+    return {"ASAN_OPTIONS": f"{both}:handle_sigbus=0:handle_abort=1:detect_stack_use_after_return=1:"
+                            "verify_asan_link_order=0",  # the shim of the wall clock comes first
             "UBSAN_OPTIONS": both,
             "LSAN_OPTIONS": f"suppressions='{SUPPRESSIONS}':print_suppressions=0"}
 

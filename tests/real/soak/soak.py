@@ -19,6 +19,7 @@ import sanitizers
 from driver import Driver
 from judge_main import JUDGES
 from lab import KINDS
+from machines import share_mounts
 from processes import all_processes, descendants, detach, mount_types, send, stacks, text_of
 from soak_faults import FAULTS
 
@@ -40,6 +41,7 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--programs", type=lambda text: Path(text).resolve(), default="build")
     parser.add_argument("--sickdisk", type=lambda text: Path(text).resolve(),
                         default="build/tests/system/programs/sickdisk")
+    parser.add_argument("--wall-shim", type=lambda text: Path(text).resolve(), default="build/wallclock.so")
     parser.add_argument("--seeds", type=int, nargs="+", default=[1])
     parser.add_argument("--jobs", type=int, default=1, help="how many seeds run side by side")
     parser.add_argument("--minutes", type=float, default=10)
@@ -78,6 +80,7 @@ def run_inside(settings: argparse.Namespace, directory: Path) -> None:
     for path, kind in mount_types().items():
         if kind == "fuse.raftfs":
             detach(path, abort=False)
+    share_mounts(directory)
     driver = os.fork()
     if driver == 0:
         os.setsid()

@@ -114,7 +114,7 @@ def upgrade_mount(strike: Strike) -> None:
         return
     strike.announce(host.name)
     run_count = len(strike.volume.runs)
-    command = Command(host.program, "--upgrade", host.path)
+    command = Command(*host.program(), "--upgrade", host.path)
     if not timeline.finish(command, host.volume):
         timeline.say(f"  {host.name} is not upgraded: {command.output()}")
         undisturbed = host.in_service and len(strike.volume.runs) == run_count
@@ -123,6 +123,7 @@ def upgrade_mount(strike: Strike) -> None:
 
 
 def crash_host(strike: Strike) -> None:
+    """A remote client reboots. On a node, only the mount and its program die."""
     volume = strike.volume
     strike.announce(volume.host.name)
     strike.mark(volume.name)
@@ -131,6 +132,8 @@ def crash_host(strike: Strike) -> None:
         volume.host.power_off()
     volume.end_program()
     volume.note_power_cut()
+    if volume.host.node is None:
+        volume.host.machine.reboot()
     volume.boot()
     strike.mark(volume.name)
 
@@ -207,12 +210,20 @@ def fill_quota(strike: Strike) -> None:
 
 
 def read_elsewhere(strike: Strike) -> None:
-    """Recalls the writer's delegations. Files change and vanish meanwhile, so only a hang fails."""
+    """Recalls the writer's delegations. Files change and vanish meanwhile, so only a hang fails.
+
+    It reads the files of the last 3 s, by their own times, because those need not match the soak's wall clock.
+    """
+    def find(*words: str) -> str:
+        command = Command("find", strike.reader.path / strike.volume.name, "-type", "f", *words)
+        strike.lab.timeline.finish(command, strike.volume.name)
+        return command.output()
+
     strike.announce(f"/{strike.volume.name}")
     until_s = time.monotonic() + strike.duration_s
     while time.monotonic() < until_s:
-        strike.lab.timeline.finish(Command("find", strike.reader.path / strike.volume.name, "-type", "f", "-newermt",
-                                           "-3 seconds", "-exec", "cksum", "{}", "+"), strike.volume.name)
+        newest_s = max(map(int, re.findall(r"(?m)^\d+$", find("-printf", "%Ts\n"))), default=0)
+        find("-newermt", f"@{newest_s - 3}", "-exec", "cksum", "{}", "+")
         time.sleep(1.5)
 
 

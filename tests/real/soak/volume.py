@@ -25,7 +25,10 @@ EFFECT_OF_ERRNO = {errno.EDQUOT: Effect.QUOTA, errno.ETIMEDOUT: Effect.OUTAGE, e
 
 
 class Run:
-    """One start of a judge. Like a container, it has its own process ids and System V memory."""
+    """One start of a judge. Like a container, it has its own process ids and System V memory.
+
+    It keeps the kernel's wall clock, because e2fsck compares that with the times that the kernel has written.
+    """
 
     def __init__(self, volume: "Volume") -> None:
         self.volume = volume
@@ -39,7 +42,7 @@ class Run:
                  "interrupted": volume.is_interrupted}
         for name in filter(flags.get, flags):
             self.record.flag(name)
-        self.command = Command("unshare", "--pid", "--ipc", "--fork", sys.executable, "-B",
+        self.command = Command(*self.host.machine.entry(), "unshare", "--pid", "--ipc", "--fork", sys.executable, "-B",
                                Path(__file__).with_name("judge_main.py"), volume.name, self.host.path,
                                self.dir, volume.seed, log=self.dir / "log")
 
