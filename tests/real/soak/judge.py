@@ -13,6 +13,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
+from losses import Symptom, symptoms_in
 from processes import text_of
 
 SLOTS = 12
@@ -131,6 +132,7 @@ class Judge(abc.ABC):
     syncs = True  # a commit survives a power cut on each kind of mount
     maintenance_syncs = False  # maintain() makes all earlier commits durable
     reports_errno = False  # its errors have the errno of the call that failed
+    kernel_writes = False  # through a mapping or a loop device
     list_file = ""  # below the mount: the list as decimal numbers, if other clients can read it
     lock_file = ""  # below the mount: a file that is locked while the program runs
     pause_s = 0.25
@@ -179,6 +181,10 @@ class Judge(abc.ABC):
     def proves_damage(self, error: Exception) -> bool:
         """Whether only wrong data can cause this error."""
         return False
+
+    def symptoms(self, error: Exception) -> list[Symptom]:
+        """The failed calls that may be behind this error. Without one, no earlier loss explains it."""
+        return symptoms_in(str(error))
 
     @staticmethod
     def release(mount: Path, run_dir: Path) -> bool:

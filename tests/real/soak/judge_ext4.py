@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import BinaryIO
 
 from judge import NUMBER_BYTES, SLOTS, Judge, decode, encode, execute, sync_path, value_of
+from losses import UNTOLD, Symptom
 from processes import Command, detach, mount_types, text_of
 
 LOOP_CONFIGURE, LOOP_CTL_GET_FREE, LO_FLAGS_AUTOCLEAR = 0x4C0A, 0x4C82, 4
@@ -35,6 +36,7 @@ def attach(image: Path) -> BinaryIO:
 
 class Ext4(Judge):
     transactional = False
+    kernel_writes = True
 
     @property
     def image(self) -> Path:
@@ -99,6 +101,13 @@ class Ext4(Judge):
     def stop(self) -> None:
         os.chdir("/")
         execute("e2fsck", "-fn", self.image)
+
+    def symptoms(self, error: Exception) -> list[Symptom]:
+        """e2fsck uses the image itself. The loop device and ext4 turn each errno into one of a few."""
+        untold = [Symptom(UNTOLD, True)]
+        if isinstance(error, OSError):
+            return untold if error.errno in (errno.EIO, errno.EROFS, errno.ENOSPC) else super().symptoms(error)
+        return (super().symptoms(error) if str(error).startswith("e2fsck") else []) or untold
 
     @staticmethod
     def release(mount: Path, run_dir: Path) -> bool:

@@ -5,6 +5,7 @@ git syncs as it does by default: packs, but neither loose objects nor references
 import os
 
 from judge import SLOTS, Judge, ProgramError, Wrong, execute, value_of
+from losses import UNTOLD, Symptom
 
 CONFIG = """
 [core]
@@ -79,3 +80,7 @@ class Git(Judge):
     def maintain(self) -> None:
         self.git("repack", "-d", "-n", "--geometric=2")
         self.git("pack-refs", "--all")
+
+    def symptoms(self, error: Exception) -> list[Symptom]:
+        """Many messages of git name no errno, but that of a failed sync does."""
+        return super().symptoms(error) or [Symptom(UNTOLD, False)]

@@ -8,6 +8,7 @@ MAP_BYTES = 128 << 20
 
 class Lmdb(Judge):
     errors = (lmdb.Error,)
+    kernel_writes = True
 
     def create(self) -> None:
         self.start()

@@ -3,9 +3,10 @@
     judge_main.py JUDGE MOUNT RUN_DIR SEED
 
 The file RUN_DIR/stop ends the run. It reports in RUN_DIR/wrong and RUN_DIR/error, and the errno in RUN_DIR/errno.
-RUN_DIR/step is touched when a step begins, until the first error.
+RUN_DIR/symptoms has the failed calls (losses.py). RUN_DIR/step is touched when a step begins, until the first error.
 """
 import itertools
+import json
 import os
 import random
 import sys
@@ -132,6 +133,7 @@ class Trial:
             if not report.exists():
                 if self.judge.reports_errno and isinstance(error, OSError):
                     report.with_name("errno").write_text(str(error.errno))
+                report.with_name("symptoms").write_text(json.dumps(self.judge.symptoms(error)))
                 report.write_text(" ".join(str(error).split())[:300] or repr(error))
             if is_wrong:
                 os._exit(EXIT_ERROR)

@@ -2,6 +2,7 @@
 import errno
 import io
 import os
+import re
 import shutil
 import signal
 import subprocess
@@ -12,6 +13,7 @@ from typing import Any
 import psycopg2  # type: ignore[import]
 
 from judge import SLOTS, Judge, ProgramError, Wrong, execute, value_of
+from losses import Symptom, symptoms_in
 from processes import text_of
 
 AS_POSTGRES: dict[str, Any] = {"user": "postgres", "group": "postgres", "extra_groups": []}
@@ -156,3 +158,8 @@ class Postgres(Judge):
             cause = earlier.rpartition("checkpoint starting")[2]
         has_errno = any(os.strerror(number) in cause for number in errno.errorcode)
         return (error.pgcode or "").startswith(DAMAGE) and not has_errno
+
+    def symptoms(self, error: Exception) -> list[Symptom]:
+        """If another process of the server has failed, only the log has its error."""
+        logged = re.findall("(?:ERROR|FATAL|PANIC): .*", text_of(self.run_dir / "log"))
+        return symptoms_in("\n".join([str(error), *logged]))

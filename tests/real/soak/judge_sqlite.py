@@ -3,12 +3,19 @@
 So nothing syncs the removal of the journal, which is the commit. The unlock that follows must make it durable.
 """
 import ctypes
+import errno
+import random
+import re
 import sqlite3
+from pathlib import Path
 
 from judge import SLOTS, Judge, ProgramError, Wrong, value_of
+from losses import UNTOLD, Symptom
 
 PREAD = ctypes.CFUNCTYPE(ctypes.c_ssize_t, ctypes.c_int, ctypes.c_void_p, ctypes.c_size_t, ctypes.c_int64,
                          use_errno=True)
+LOGGER = ctypes.CFUNCTYPE(None, ctypes.c_void_p, ctypes.c_int, ctypes.c_char_p)
+SQLITE_CONFIG_LOG = 16
 
 
 class Vfs(ctypes.Structure):
@@ -36,9 +43,31 @@ class ReadMonitor:
         return count
 
 
+class ErrorLog:
+    """Only SQLite's log has the errno of a failed sync. Create the object while no database is open."""
+
+    def __init__(self) -> None:
+        self.symptoms: list[Symptom] = []
+        self.logger = LOGGER(self.log)
+        library = ctypes.CDLL("libsqlite3.so.0")
+        if (library.sqlite3_shutdown() or library.sqlite3_config(SQLITE_CONFIG_LOG, self.logger, None) or
+                library.sqlite3_initialize()):
+            raise RuntimeError("SQLite refuses a function for its log")
+
+    def log(self, _context: int, code: int, message: bytes) -> None:
+        call = re.match(rb"os_unix.c:\d+: \((\d+)\) (\w+)", message)
+        if call and code & 0xff in (sqlite3.SQLITE_IOERR, sqlite3.SQLITE_CANTOPEN):
+            self.symptoms.append(Symptom(int(call[1]), b"sync" in call[2]))
+
+
 class Sqlite(Judge):
     errors = (sqlite3.Error,)
     journal_mode = "delete"
+
+    def __init__(self, mount: Path, run_dir: Path, chance: random.Random) -> None:
+        super().__init__(mount, run_dir, chance)
+        self.log = ErrorLog()
+        self.reads = ReadMonitor()
 
     def create(self) -> None:
         db = sqlite3.connect(self.mount / "db")
@@ -50,7 +79,6 @@ class Sqlite(Judge):
         db.close()
 
     def start(self) -> None:
-        self.reads = ReadMonitor()
         self.db = sqlite3.connect(self.mount / "db", timeout=20, isolation_level=None)
         if self.chance.random() < 0.5:
             # These change no promise. SQLite then writes before the commit, and reads back what it wrote.
@@ -87,6 +115,17 @@ class Sqlite(Judge):
         code = getattr(error, "sqlite_errorcode", 0) & 0xff
         return code in (sqlite3.SQLITE_CORRUPT, sqlite3.SQLITE_NOTADB) and not self.reads.failed
 
+    def symptoms(self, error: Exception) -> list[Symptom]:
+        """SQLite logs no failed read, write or lock. A write gives SQLITE_FULL for ENOSPC."""
+        code = getattr(error, "sqlite_errorcode", 0)
+        if code == sqlite3.SQLITE_FULL:
+            return [Symptom(errno.ENOSPC, False)]
+        if code == sqlite3.SQLITE_IOERR_WRITE:
+            return [Symptom(number, False) for number in (errno.EIO, errno.EDQUOT, errno.ESTALE)]
+        is_io = code & 0xff == sqlite3.SQLITE_IOERR or isinstance(error, ProgramError) or self.reads.failed
+        return self.log.symptoms or ([Symptom(UNTOLD, False)] if is_io else [])
+
 
 class SqliteWal(Sqlite):
+    kernel_writes = True
     journal_mode = "wal"

@@ -1,6 +1,7 @@
 """A directory with a quota, its judge, and the operator who keeps that judge running on one of two hosts."""
 import collections
 import errno
+import json
 import signal
 import sys
 import threading
@@ -12,6 +13,7 @@ from pathlib import Path
 from judge import Record
 from judge_main import EXIT_ERROR, JUDGES
 from lab import Host, Lab
+from losses import UNTOLD, Loss, Symptom
 from processes import Command, Process, all_processes, descendants, send, text_of
 from timeline import HANG_S, Effect, Failure, Hang
 
@@ -65,6 +67,13 @@ class Run:
         return timeline.likely_cause(self.volume.name, effects, timeline.time_of(self.dir / "step"),
                                      timeline.time_of(self.dir / "error"))
 
+    def reports(self, losses: list[Loss]) -> bool:
+        """Whether the run's error is one that these losses imply. SIGBUS leaves no symptoms, and has no errno."""
+        text = text_of(self.dir / "symptoms")
+        symptoms = [Symptom(*pair) for pair in json.loads(text)] if text else [Symptom(UNTOLD, False)]
+        return any(loss.explains(symptom, self.record.run_number, JUDGES[self.volume.name].kernel_writes)
+                   for loss in losses for symptom in symptoms)
+
     def check_answers(self) -> None:
         if wrong := text_of(self.dir / "wrong"):
             raise Failure(f"{wrong} ({self})")
@@ -104,7 +113,7 @@ class Volume(threading.Thread):
         self.is_interrupted = False  # for the next run; see Record
         self.is_stopped = False  # the mount of self.host
         self.logged_losses = 0  # of that mount; check_log() has judged them
-        self.owes_error = False  # no commit has followed the last of them, so one fsync may still fail (F11)
+        self.unreported: list[Loss] = []  # no commit has followed them, so one call may still fail (F11)
         self.unexplained_loss = ""  # it fails the judge at the end, so that the program can show the harm
         self.failure = ""
         self.finishing = False
@@ -137,7 +146,7 @@ class Volume(threading.Thread):
     def check_log(self) -> None:
         for line in self.host.new_losses():
             self.logged_losses += 1
-            self.owes_error = True
+            self.unreported.append(Loss(line, len(self.runs) - 1))
             more = Effect.OUTAGE if line.endswith(REMOVED_FILES_FREED) else Effect(0)
             if not self.unexplained_loss and not self.cause_of_loss(more):
                 self.unexplained_loss = f"{self.host.name} logs a loss that no fault allows: {line}"
@@ -162,8 +171,8 @@ class Volume(threading.Thread):
         self.is_interrupted = bool(run.cause_of_error(Effect.OUTAGE | Effect.FULL_DISKS))
         if cause := run.cause_of_error(Effect.OUTAGE | Effect.QUOTA | Effect.FULL_DISKS):
             return cause
-        if self.logged_losses and self.owes_error:
-            self.owes_error, self.is_interrupted = False, True
+        if run.reports(self.unreported):
+            self.unreported, self.is_interrupted = [], True
             return "an earlier loss"
         raise Failure(f"an error that no fault allows: {self.last_error} ({run})")
 
@@ -190,7 +199,7 @@ class Volume(threading.Thread):
             elif not self.host.reports_only_files(self.logged_losses):  # old losses that no program was told of
                 raise Failure(f"the unmount of {self.host.name} reports a loss that no fault allows")
         self.is_stopped = False
-        self.logged_losses = 0
+        self.logged_losses, self.unreported = 0, []
 
     def stop_program(self) -> bool:
         """Returns whether the program has shut down without an error."""
@@ -200,7 +209,7 @@ class Volume(threading.Thread):
 
     def boot(self) -> None:
         self.host.new_losses()  # of its earlier mount
-        self.logged_losses = 0
+        self.logged_losses, self.unreported = 0, []
         self.host.mount()
         self.progress_s = self.timeline.now_s()
         self.start_program()
@@ -219,7 +228,8 @@ class Volume(threading.Thread):
         time.sleep(0.3)
         run = self.runs[-1]
         count = self.acknowledged_count()
-        self.owes_error &= count <= self.progress
+        if count > self.progress:
+            self.unreported = []
         self.check_log()
         if count > self.progress:
             self.progress, self.progress_s, self.last_error = count, self.timeline.now_s(), ""
