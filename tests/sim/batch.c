@@ -244,6 +244,19 @@ static bool is_due_of_roles(const struct batch *batch, uint32_t row)
 	       row <= COVER_CHUNKS_KEPT;
 }
 
+/* These cases are rare, and need roles beside an object store. */
+static bool is_due_of_keepers(const struct batch *batch, uint32_t row)
+{
+	uint64_t count = 0;
+
+	for (uint64_t i = 0; i < batch->started; i++)
+		count += options_of(batch, batch->first_seed + i).scenario ==
+			 SCENARIO_OBJECTS;
+	return batch->options.has_roles &&
+	       ((row == COVER_KEEPERS_NEEDED && count >= 16) ||
+		(row == COVER_KEEPERS_GONE && count >= 128));
+}
+
 /* Essential rows must have happened at least once in a set of mixed seeds
  * large enough to expect them. */
 static bool sum_up(const struct batch *batch)
@@ -272,6 +285,7 @@ static bool sum_up(const struct batch *batch)
 				   is_due_of_copies(batch, row) ||
 				   is_due_of_cache(batch, row) ||
 				   is_due_of_roles(batch, row) ||
+				   is_due_of_keepers(batch, row) ||
 				   is_due_of_owners(batch, row))) {
 			printf("never exercised: %s\n", rows[row].text);
 			complete = false;

@@ -53,6 +53,8 @@
 	X(CHUNK_DISK_FAULTS, "faults of a disk for chunks", false)             \
 	X(KEEPERS_JUDGED, "removals judged without the bucket", false)         \
 	X(CHUNKS_KEPT, "stored chunks found on keep-all nodes", false)         \
+	X(KEEPERS_NEEDED, "last copies on a keep-all node", false)             \
+	X(KEEPERS_GONE, "object stores left without a keep-all node", false)   \
 	X(CHUNKS_UPLOADED, "uploaded chunks found on a majority", true)        \
 	X(CHUNKS_DELETED, "deletions of chunks checked", true)
 

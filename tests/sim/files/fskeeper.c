@@ -67,13 +67,16 @@ static bool is_judged(void *ctx)
 	fsorder_present(keeper->drill.order);
 	fschunks_inspect(chunks);
 	for (struct fschunk *chunk = NULL;
-	     (chunk = fschunks_next(chunks, chunk));)
-		if (verdict == COPY_COUNT_MAY_LEAVE &&
-		    !(chunk->listers & ~(1u << keeper->node->index)))
+	     (chunk = fschunks_next(chunks, chunk));) {
+		if (chunk->listers & ~(1u << keeper->node->index))
+			continue;
+		world_cover(world, COVER_KEEPERS_NEEDED);
+		if (verdict == COPY_COUNT_MAY_LEAVE)
 			world_violate(world, keeper->judge->id, "keeper-stays",
 				      "lets node %u leave with the last copy "
 				      "of chunk %016" PRIx64,
 				      keeper->node->id, chunk->id);
+	}
 	world_cover(world, COVER_KEEPERS_JUDGED);
 	objectstore_mislead(0);
 	if (keeper->node->lost)
@@ -94,6 +97,8 @@ static bool advance(struct fskeeper *keeper)
 	if (!keeper->node) {
 		if (!fschunks_are_kept(fsorder_chunks(keeper->drill.order)))
 			return false;
+		if (nodes == 0)
+			world_cover(world, COVER_KEEPERS_GONE);
 		if (nodes == 0 || world->node_count < 3)
 			return true;
 		keeper->node = &world->nodes[__builtin_ctz(nodes)];

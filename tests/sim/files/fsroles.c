@@ -176,6 +176,14 @@ static bool may_excuse(const struct world *world)
 	return !world->daemons->unlucky && world->options.seed % 2 == 1;
 }
 
+/* The drill of a lost bucket needs a keep-all node. In every second block of
+ * 16 seeds, the operator may take that role from all nodes nevertheless. */
+static bool needs_keeper(const struct world *world)
+{
+	return world->options.scenario == SCENARIO_OBJECTS &&
+	       world->options.seed / 16 % 2 == 0;
+}
+
 /* The operator does not know N1, so raftd must refuse many of its wishes. */
 static void operate(void *ctx)
 {
@@ -200,9 +208,7 @@ static void operate(void *ctx)
 	uint32_t wish = ROLE_WITNESS;
 
 	CHECK(node);
-	/* The checks of the object store need a keep-all node. */
-	if (world->options.scenario == SCENARIO_OBJECTS &&
-	    now.keep_all == 1u << node->index)
+	if (needs_keeper(world) && now.keep_all == 1u << node->index)
 		return;
 	if (now.witnesses >> node->index & 1 && may_excuse(world) &&
 	    world_chance(world, 0.6))
