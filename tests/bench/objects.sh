@@ -43,10 +43,10 @@ curl_mib_s() {
 cold_reads() { # round
 	local link
 	for link in 1gbit 2500mbit local; do
-		[ $link = local ] || in_hub tc qdisc add dev p1 root tbf rate $link burst 1mb latency 20ms
+		[ $link = local ] || must in_hub tc qdisc add dev p1 root tbf rate $link burst 1mb latency 20ms
 		echo "objects.cold.$link $1 raftfs $(fsload raftfs/step1 first "$STEP")"
 		echo "objects.cold.$link $1 curl $(curl_mib_s)"
-		[ $link = local ] || in_hub tc qdisc del dev p1 root
+		[ $link = local ] || must in_hub tc qdisc del dev p1 root
 	done
 }
 

@@ -100,7 +100,7 @@ start_etcd() {
 			--initial-cluster "$cluster" --initial-cluster-state new \
 			--log-level error "$@" >>"$D/$name$i.log" 2>&1 &
 		servers+=($!)
-		renice -n -10 -p $! >/dev/null 2>&1 || true
+		renice -n -10 -p $! >/dev/null || echo "$name$i runs without a higher priority" >&2
 	done
 }
 

@@ -60,7 +60,7 @@ export SLOWSYNC_FILE=$D/slow/ms
 cluster up --nodes 3
 for node in n1 n2 n3; do echo "${CONFIG:-}" >>"$D/cluster/$node/raftfs.conf"; done
 LD_PRELOAD=$B/slowsync.so admit_client
-rfs leader transfer n1 &>/dev/null || true
+[[ $(rfs leader) = n1* ]] || rfs leader transfer --force n1 >/dev/null
 for client in ${CLIENTS:-node node_fast remote remote_fast library}; do
 	measure "$client" | awk -f tests/bench/targets.awk tests/bench/targets.txt -
 done

@@ -140,7 +140,7 @@ use_store() { # N...
 }
 
 small_disk() { # N size
-	mount -t tmpfs -o "size=$2,mode=700" none "$W/n$1/data" && mounts+=("$W/n$1/data")
+	mount -t tmpfs -o "size=$2,mode=700" none "$W/n$1/data" && mounts+=("$W/n$1/data") || exit 2
 }
 
 loop_disk() { # N size

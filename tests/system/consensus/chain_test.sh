@@ -14,7 +14,7 @@ start 1 2 3
 head -c 6M /dev/urandom >"$W/data"
 wait_until 60 serving && wait_until 60 rfs 1 put "$W/data" /first
 ok "the cluster has a file" $?
-for n in 1 2 3 4; do thin $n 60mbit; done
+for n in 1 2 3 4; do thin $n 60mbit || exit 2; done
 
 far() { in_node 4 "$B/raftfs" -c "$W/far.conf" "$@"; }
 sent() { ip -n "$NS-n$1" -s -j link show eth0 | jq '.[0].stats64.tx.bytes'; }
@@ -76,7 +76,7 @@ passes_on_early() {
 	! have_sent $MIB 4
 } 2>/dev/null
 head -c 1M "$W/data" >"$W/one"
-thin 4 2mbit
+thin 4 2mbit || exit 2
 wait_until 60 passes_on_early
 ok "the nodes pass a request on while it arrives" $?
 

@@ -16,7 +16,7 @@ wait_until 60 serving && make_leader 1 && rfs 1 put "$W/file" /file
 ok "the cluster has a file" $?
 
 # A chunk needs 9 s.
-thin 3 1mbit && thin 4 1mbit && cut 4 3
+thin 3 1mbit && thin 4 1mbit && cut 4 3 || exit 2
 reads_remotely() { in_node 4 "$B/raftfs" -c "$W/far.conf" -t 5 cat /file | cmp - "$W/file"; }
 wait_until 10 reads_remotely &
 remote=$!
@@ -32,6 +32,6 @@ ok "a client of n3 reads a chunk that n3 has missed" $?
 wait $remote
 ok "a remote client reads" $?
 
-thin 3 2mbit
+thin 3 2mbit || exit 2
 wait_until 10 rfs 3 -t 5 put "$W/file" /sent && rfs 1 cat /sent | cmp - "$W/file"
 ok "a client of n3 writes" $?

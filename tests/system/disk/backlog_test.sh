@@ -38,9 +38,9 @@ stop 3
 wait_until 20 serving 1 2 && rfs 1 put -r "$W/names" /names >/dev/null && spoil_backlog 1 2
 ok "it misses more, and those entries are damaged" $?
 for n in 1 2; do
-	in_node $n tc qdisc add dev eth0 root handle 1: htb
-	in_node $n tc class add dev eth0 parent 1: classid 1:1 htb rate 4mbit
-	in_node $n tc filter add dev eth0 parent 1: protocol ip u32 match u8 3 0xff at 19 flowid 1:1
+	in_node $n tc qdisc add dev eth0 root handle 1: htb &&
+		in_node $n tc class add dev eth0 parent 1: classid 1:1 htb rate 4mbit &&
+		in_node $n tc filter add dev eth0 parent 1: protocol ip u32 match u8 3 0xff at 19 flowid 1:1 || exit 2
 done
 count=0
 while_writing() { # command...
@@ -51,7 +51,7 @@ while_writing() { # command...
 survives_a_reset() { # transfers by then
 	start 3
 	wait_until 30 while_writing test -s "$W/n3/data/raftd/incoming.snap" || return
-	in_node 3 nft add rule inet cut loss 'meta l4proto tcp reject with tcp reset'
+	in_node 3 nft add rule inet cut loss 'meta l4proto tcp reject with tcp reset' || return
 	keeps_for 1 while_writing true
 	heal
 	received() { [ "$(grep -c 'snapshot: received' "$W/n3/log")" = "$1" ]; }

@@ -1,4 +1,5 @@
-# A slower way for time packets, for scripts that have read lib.sh.
+# A slower way for packets, for scripts that have read lib.sh.
+# A fourth argument of `delay` is an nftables match that selects other packets than those of timesyncd.
 # shellcheck shell=bash disable=SC2154 # variables of lib.sh
 
 ways=()
@@ -15,7 +16,7 @@ delay() { # N FROM MS: what FROM's timesyncd sends N
 		table netdev slow {
 			chain in {
 				type filter hook ingress device "eth0" priority 0;
-				ip saddr 10.77.7.$2 udp sport 7103 fwd to "slow0"
+				ip saddr 10.77.7.$2 ${4:-udp sport 7103} fwd to "slow0"
 			}
 		}
 	EOF

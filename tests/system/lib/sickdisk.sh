@@ -12,7 +12,12 @@ if [ ! -c /dev/loop-control ]; then
 	exit 0
 fi
 
-disk() { "$B/tests/system/programs/sickdisk" "$W/n$1/image" "${@:2}"; }
+# Many results would also hold on a sound disk, so a failure to freeze or kill it ends the test.
+disk() {
+	"$B/tests/system/programs/sickdisk" "$W/n$1/image" "${@:2}" && return
+	[[ $2 != freeze && $2 != die ]] || exit 2
+	return 1
+}
 
 sick_disk() { # N size
 	local data=$W/n$1/data image=$W/n$1/image

@@ -79,7 +79,7 @@ ok "two nodes swap their addresses" $?
 # The daemons can still bind the old ports, but a firewall blocks them.
 stop 2 3 4
 for n in 2 3 4; do
-	in_node $n nft add rule inet cut loss th dport 7101-7103 reject
+	in_node $n nft add rule inet cut loss th dport 7101-7103 reject || exit 2
 	sed -i 's/_port = 710/_port = 740/' "$W/n$n/raftfs.conf"
 done
 update_ports() { update 3 "n$1" --raft-port 7401 --storage-port 7402 --time-port 7403; }

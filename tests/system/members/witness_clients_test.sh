@@ -2,6 +2,8 @@
 # Remote clients and guests use a witness only while no data node serves them.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
+# shellcheck source=tests/system/lib/delay.sh
+. tests/system/lib/delay.sh
 # shellcheck source=tests/system/lib/far.sh
 . tests/system/lib/far.sh
 
@@ -33,15 +35,15 @@ ok "a remote client that reaches no data node uses the witness" $?
 heal && cut 4 1 && wait_until 20 uses 4 far 2
 ok "it leaves the witness for a data node" $?
 
-# The leader is out of reach, so the witness and n1 are both followers.
+# The leader is out of reach, so the witness and n1 are both followers. The
+# kernel's least round trip proves that n1 is slower.
 first_choice() {
-	in_node 4 "$B/raftfs" -c "$W/far.conf" lock /file ss -Htn state established dport = :7102 >"$W/links" &&
-		grep -q 10.77.7.1: "$W/links" && ! grep -q 10.77.7.3: "$W/links"
+	in_node 4 "$B/raftfs" -c "$W/far.conf" lock /file ss -Htni state established dport = :7102 >"$W/links" &&
+		grep -q 10.77.7.1: "$W/links" && ! grep -q 10.77.7.3: "$W/links" &&
+		(($(grep -oPm1 'minrtt:\K\d+' "$W/links") >= 49))
 }
-umount "$W/far" && heal && cut 4 2 && in_node 1 tc qdisc add dev eth0 root netem delay 10ms 2>/dev/null
-wait_until 10 first_choice
+umount "$W/far" && heal && cut 4 2 && delay 4 1 50 'tcp sport 7102' && wait_until 10 first_choice
 ok "a new client takes a slower data node before the witness" $?
-in_node 1 tc qdisc del dev eth0 root 2>/dev/null
 
 heal && cut 1 2 && stop 1 && wait_until 20 uses 1 guest 3
 ok "a guest that reaches no data node uses the witness" $?

@@ -14,7 +14,7 @@ wait_until 60 serving
 head -c 16M /dev/urandom >"$W/data"
 rfs 1 put "$W/data" /data
 for n in 1 2 3; do wait_until 60 keeps_mib $n 16; done
-for n in 1 2 3; do thin $n 40mbit; done
+for n in 1 2 3; do thin $n 40mbit || exit 2; done
 
 pids=() readers=()
 for i in 0 1 2 3; do

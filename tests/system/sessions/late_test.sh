@@ -57,7 +57,7 @@ exec {log}>&-
 
 wait_until 30 take
 head -c 131072 /dev/urandom >"$W/data"
-in_node 2 tc qdisc add dev eth0 root tbf rate 80kbit burst 4kb latency 200ms
+in_node 2 tc qdisc add dev eth0 root tbf rate 80kbit burst 4kb latency 200ms || exit 2
 dd if="$W/data" of="$here/slow" bs=128k status=none && sync "$here" && cmp "$W/data" "$there/slow"
 ok "changes arrive over a link that needs longer than a session for one write" $?
 in_node 2 tc qdisc del dev eth0 root
