@@ -3,6 +3,8 @@
 # one counts on the other, for mounts, the command, backups, and after a restart.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
+# shellcheck source=tests/system/lib/fails.sh
+. tests/system/lib/fails.sh
 
 needs_fuse
 
@@ -30,7 +32,7 @@ use_acls() { # DIR
 		chmod g+w plain && chmod 600 team/sub/deeper/file &&
 		cp -a team copy && setfacl -b copy/inherits &&
 		setfacl -k copy/sub && rsync -aA team/ synced &&
-		! setfacl -d -m u:$A:r plain 2>/dev/null
+		fails_as 1 'Only directories' setfacl -d -m u:$A:r plain
 }
 
 world 3
@@ -63,7 +65,7 @@ socket=$W/n3/run/files.sock
 	grep -qi "permission denied" "$W/error"
 ok "the same holds for the command on a third node" $?
 [ "$(as $C "$B/raftfs" -s "$socket" cat "$TOP/t/team/inherits")" = text ] &&
-	! echo x | as $C "$B/raftfs" -s "$socket" put - "$TOP/t/team/by-c" 2>/dev/null
+	echo x | fails_as 1 'permission denied' as $C "$B/raftfs" -s "$socket" put - "$TOP/t/team/by-c"
 ok "a group that is named may read, and not write" $?
 
 # A program that may read everything, whoever starts it.

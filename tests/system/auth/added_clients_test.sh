@@ -2,6 +2,8 @@
 # Clients as state of the cluster: client add, join, list and remove.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
+# shellcheck source=tests/system/lib/fails.sh
+. tests/system/lib/fails.sh
 # shellcheck source=tests/system/lib/enroll.sh
 . tests/system/lib/enroll.sh
 
@@ -93,11 +95,12 @@ heal
 on 5 join 10.77.7.1 "$(on 1 client add -q second /ci)" >/dev/null 2>&1 || exit 1
 stop 3
 on 1 client remove build7 >/dev/null && refuses 'no added client' on 4 cat /greeting &&
-	! timeout 3 sh -c "echo late >$m/late" 2>/dev/null && ! on 1 stat /ci/jobs/late 2>/dev/null &&
+	! timeout 3 sh -c "echo late >$m/late" 2>/dev/null && finds_no_file on 1 stat /ci/jobs/late &&
 	[ "$(on 2 cat /ci/jobs/greeting)" = hello ] && on 5 ls / >/dev/null
 ok "a removal ends the mount's access at once, and keeps files and other clients" $?
 start 3
-wait_until 30 test -S "$W/n3/run/files.sock" && ! through 3 on 4 -t 3s cat /greeting 2>/dev/null
+wait_until 30 test -S "$W/n3/run/files.sock" &&
+	fails_as '[134]' 'no added client|majority|timed out|connection closed' through 3 on 4 -t 3s cat /greeting
 ok "a node that missed the removal serves nothing" $?
 refuses 'is not known' on 4 join 10.77.7.1 "$token"
 ok "the old token does not bring the client back" $?

@@ -3,6 +3,8 @@
 # mount, where df shows them.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
+# shellcheck source=tests/system/lib/fails.sh
+. tests/system/lib/fails.sh
 
 needs_fuse
 
@@ -75,7 +77,7 @@ ok "others still can" $?
 
 kill_daemon 1 storaged && crash 2 && start 2 && wait_until 60 serving
 ok "the nodes are restarted" $?
-[ "$(quota 2 "user=$USER_ID" files)" = 5 ] && ! as_user touch "$W/m/open/9"
+[ "$(quota 2 "user=$USER_ID" files)" = 5 ] && fails_as 1 'quota exceeded' as_user touch "$W/m/open/9"
 ok "the quota still holds" $?
 wait_until 60 rfs 2 quota clear "user=$USER_ID" && as_user touch "$W/m/open/9"
 ok "without it the user goes on" $?

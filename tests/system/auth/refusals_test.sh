@@ -2,6 +2,8 @@
 # A node that is behind, or has another section, does not cost a client its changes.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
+# shellcheck source=tests/system/lib/fails.sh
+. tests/system/lib/fails.sh
 # shellcheck source=tests/system/lib/enroll.sh
 . tests/system/lib/enroll.sh
 
@@ -34,7 +36,7 @@ enroll 5 five /five && on 3 client list >/dev/null &&
 enroll 4 four /four && on 1 mv /five /former && on 1 mkdir /five || exit 1
 writes_beside_n3 4 /four
 writes_beside_n3 5 /five
-! on 4 -t 12s ls / 2>"$W/said" && ! grep -q 'no added client' "$W/said"
+fails_as 4 'cannot connect to n[123] .*(timed out|without a majority)' on 4 -t 12s ls /
 ok "a node without a majority does not call a client unknown" $?
 heal
 wait "${writers[4]}" && has_lines /four/f4 'old new end'

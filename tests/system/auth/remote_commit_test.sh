@@ -3,6 +3,8 @@
 # option, its hold survives a node, and a revoked one reports its loss.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
+# shellcheck source=tests/system/lib/fails.sh
+. tests/system/lib/fails.sh
 
 needs_fuse
 world 4 3
@@ -125,5 +127,5 @@ record_log $n
 cut_client() { cut 4 "$1"; }
 wait_until 30 take && (cd "$m/$D" && for_each cut_client 1 2 3 && touch unsent) && revoke && heal &&
 	! sync "$m" 2>/dev/null && wait_until 10 grep -qE 'changes are lost|not confirmed' "$W/mount.log" &&
-	! rfs $n stat "/ci/$D/unsent" 2>/dev/null
+	finds_no_file rfs $n stat "/ci/$D/unsent"
 ok "a client that is revoked says that it has lost its hold" $?

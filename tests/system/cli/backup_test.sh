@@ -4,6 +4,8 @@
 # incremental ones. What is damaged, incomplete or out of order is refused.
 # shellcheck source=tests/system/lib/small.sh
 . "$(dirname "$0")/../lib/small.sh"
+# shellcheck source=tests/system/lib/fails.sh
+. tests/system/lib/fails.sh
 PORT=$((15000 + $$ % 30 * 60))
 writers=()
 
@@ -279,7 +281,7 @@ invert_byte "$W/damaged.tar" $((at + 4096))
 refused 'zoo/large: content damaged' \
 	b restore --into /damaged "$W/damaged.tar" &&
 	grep -q 'second-name: hard link to a file that was not' "$W/err" &&
-	! b stat /damaged/zoo/large 2>/dev/null &&
+	finds_no_file b stat /damaged/zoo/large &&
 	b cat /damaged/last >/dev/null && b stat /damaged/zoo/set-id >/dev/null
 ok "damaged content is named and left out, and all else restored" $?
 

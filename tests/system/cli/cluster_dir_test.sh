@@ -3,6 +3,8 @@
 # own: nothing that is done with the copy reaches the original, running or not.
 # shellcheck source=tests/system/lib/small.sh
 . "$(dirname "$0")/../lib/small.sh"
+# shellcheck source=tests/system/lib/fails.sh
+. tests/system/lib/fails.sh
 PORT=$((19000 + $$ % 60 * 30))
 # The daemons are not dumpable, so only root can see which ports they hold.
 holder='another process'
@@ -26,7 +28,7 @@ down copy
 
 up old
 ok "the original starts again" $?
-has old /before 1 && ! raftfs -d "$W/old" cat /after >/dev/null 2>&1
+has old /before 1 && finds_no_file raftfs -d "$W/old" cat /after
 ok "and knows nothing of what was written to the copy" $?
 
 up copy
@@ -47,7 +49,7 @@ done
 down copy
 has old /before 1
 ok "stopping the copy does not stop the original" $?
-! raftfs -d "$W/copy" -t 2s cat /before >/dev/null 2>&1
+fails_as 4 'cannot connect to .*/copy/' raftfs -d "$W/copy" -t 2s cat /before
 ok "and a client of the copy is not answered by it" $?
 
 # Moved with a path that somebody had set, and while it runs.

@@ -3,6 +3,8 @@
 # The remote client has the directory /web.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
+# shellcheck source=tests/system/lib/fails.sh
+. tests/system/lib/fails.sh
 
 needs_fuse
 TOP= # the test chooses the directories of its mounts
@@ -88,7 +90,7 @@ ok "on a terminal they show both meanings, and change nothing without a yes" $?
 ends 0 "would remove" answers n "rm -r --dry-run logs" && ends 0 warning answers n "locks logs" &&
 	ends 0 "[y/N]" answers Y "rm -r logs" && ends 0 warning answers n "rm -r logs2 --yes" &&
 	ends 0 warning answers n "--yes rm -r logs3" && ends 0 warning answers n "rm -r logs4 </dev/null" &&
-	! r ls / | grep logs && r rm -r /web/logs 2>/dev/null
+	omits logs r ls / && r rm -r /web/logs 2>/dev/null
 ok "they go on after a yes, with --yes, and without a person" $?
 ends 2 'is it "raftfs status"' r stauts && [ "$(wc -l <"$W/said")" = 2 ] &&
 	ends 2 'is it "raftfs snapshot restore"' r snapshot restor monday
@@ -209,7 +211,7 @@ ends 0 "unchanged" answer y snapshot restore monday && ends 0 "unchanged" answer
 	ends 0 "unchanged" answer n snapshot restore monday / && ends 0 "unchanged" r snapshot restore --yes monday
 ok "yes, --yes or a path lets the restore run" $?
 skips() { ends 1 "$1" user snapshot restore monday "${2:-/home}"; } # cause [path]
-is_counted() { ! r quota list | grep counting; }
+is_counted() { omits counting r quota list; }
 limit() { r quota set "$@" && wait_until 20 is_counted; }
 user mkdir /home/new && echo text | user put - /home/new/file && limit /home/new files=9 && skips "set its quota" &&
 	r quota clear /home/new && echo newer | user put - /home/note && limit /home bytes=1 &&

@@ -4,6 +4,8 @@
 # reference, and after a cold start a day ahead was corrected.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
+# shellcheck source=tests/system/lib/fails.sh
+. tests/system/lib/fails.sh
 
 S=1000000000 STEP=100000000
 field() { tr -d ' \n' | grep -oP "\"$1\":\\K-?[0-9]+" | tail -n 1; }
@@ -76,7 +78,7 @@ rows = [json.loads(line) for line in sys.stdin]
 print(next(r["ts_ns"] for r in rows if r["ts_ns"] - r["stamp_ns"] > 11e9))')
 shows $((after - 1)) /early before 'stepped over this time' && ! grep exact "$W/said"
 ok "a time that was skipped is not called exact" $?
-rfs 3 log --since -10min | grep -q 'put "f"' && ! rfs 3 log --since now | grep 'put "' &&
+rfs 3 log --since -10min | grep -q 'put "f"' && omits 'put "' rfs 3 log --since now &&
 	[ "$(rfs 3 cat --at now /f)" = ruined ]
 ok "relative times count from cluster time" $?
 

@@ -3,6 +3,8 @@
 # and the minority neither writes nor answers reads.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
+# shellcheck source=tests/system/lib/fails.sh
+. tests/system/lib/fails.sh
 
 world 3
 start 1 2 3
@@ -21,12 +23,12 @@ wait_until 15 new_leader
 ok "the majority elects another leader" $?
 echo during | rfs "$a" put - /during
 ok "the majority goes on writing" $?
-alone() { timeout 8 "$BESIDE" "$B/raftfs" -s "$W/n$old/run/files.sock" "$@"; }
-alone mkdir /minority >/dev/null 2>&1 &
+alone() { rfs "$old" -t 8 "$@"; }
+lacks_quorum alone mkdir /minority &
 writer=$!
-! alone cat /during >"$W/stale" 2>&1 && ! grep -q during "$W/stale"
+lacks_quorum alone cat /during >"$W/stale" && [ ! -s "$W/stale" ]
 ok "the old leader, alone, answers no read" $?
-! wait $writer
+wait $writer
 ok "and takes no write" $?
 
 heal

@@ -4,6 +4,8 @@
 # A migration that VMClock reports ends the lease in the same way.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
+# shellcheck source=tests/system/lib/fails.sh
+. tests/system/lib/fails.sh
 # shellcheck disable=SC2034 # for lib.sh
 extra_conf="raft {
 	lease = 4s
@@ -74,7 +76,7 @@ old=$(await_leader 1)
 wait_until 20 reads_alone "$old" && echo moved | rfs "$old" put - /value
 pause "$old" timesyncd && pause "$old" raftd
 migrate
-! timeout 2 "$BESIDE" "$B/raftfs" -s "$W/n$old/run/files.sock" -t 0.5 cat /value >"$W/seen" 2>/dev/null &&
+lacks_quorum rfs "$old" -t 2 cat /value >"$W/seen" &&
 	[ ! -s "$W/seen" ]
 ok "after a migration storaged alone refuses to read by its lease" $?
 resume "$old"

@@ -2,6 +2,8 @@
 # The disk of chunk_dir hangs on one of two data nodes. The witness stands in until it answers again.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
+# shellcheck source=tests/system/lib/fails.sh
+. tests/system/lib/fails.sh
 # shellcheck source=tests/system/lib/enroll.sh
 . tests/system/lib/enroll.sh
 # shellcheck source=tests/system/lib/faults.sh
@@ -42,7 +44,9 @@ ok "a disk that answers again is refilled" $?
 mv "$W/hdd/chunks" "$W/hdd/away" && wait_until 20 status_says 1 'n2: .* its directory "chunks" is gone'
 ok "a disk without its chunks is out" $?
 find "$W/n1/data/storaged/chunks" -name '*.chunk' -delete
-is_unreadable() { ! on "$1" -t 1 cat /a >/dev/null 2>&1; } # N
+is_unreadable() { # N
+	fails_as '[13]' 'timed out|cannot be transferred|storage I/O failed' on "$1" -t 1 cat /a >/dev/null
+}
 none_lost() { ! status_says 1 DATA_LOST; }
 for_each is_unreadable 1 2 3 && keeps_for 2 none_lost
 ok "a disk that is out is no evidence of a loss" $?

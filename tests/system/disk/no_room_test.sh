@@ -3,6 +3,8 @@
 # larger than the reserve.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
+# shellcheck source=tests/system/lib/fails.sh
+. tests/system/lib/fails.sh
 # shellcheck source=tests/system/lib/faults.sh
 . tests/system/lib/faults.sh
 needs_fuse
@@ -31,7 +33,7 @@ add_metadata() { # directory, number of attributes of 60 kB
 		    os.setxattr(f'{sys.argv[1]}/{i}', 'user.a', bytes(60000))
 	EOF
 }
-put() { head -c "$2" /dev/urandom | rfs 1 put - "$1" 2>/dev/null; }
+put() { head -c "$2" /dev/urandom | rfs 1 put - "$1"; }
 frees() { rfs 1 rm -r "$1" && wait_until 40 put /probe 2M && rfs 1 rm /probe; }
 add_metadata meta 170
 ok "10 MB of metadata go in" $?
@@ -62,7 +64,7 @@ for kind in blocks inodes; do
 	ok "the node has room before the $kind run out" $?
 	fill_$kind 2>/dev/null
 	expect_fault DISK_FULL n1
-	wait_until 10 lacks_$kind && ! put /refused 2M
+	wait_until 10 lacks_$kind && fails_as 1 'no space' put /refused 2M
 	ok "another program takes all $kind: status names the cause, and data is refused" $?
 	stop 1
 	fill_$kind 2>/dev/null

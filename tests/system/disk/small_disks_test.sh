@@ -3,6 +3,8 @@
 # metadata travel in the log, and must not use up the reserves of those two.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
+# shellcheck source=tests/system/lib/fails.sh
+. tests/system/lib/fails.sh
 needs_fuse
 
 extra_conf='raft {
@@ -39,12 +41,12 @@ rfs 1 rm -r /d && wait_until 60 for_each has_room 2 3 && wait_until 20 rfs 1 put
 ok "their removal makes room on all nodes" $?
 
 # With room on a majority, the writes go on until n3 cannot apply them.
-mount -o remount,size=512m "$W/n2/data"
+mount -o remount,size=512m "$W/n2/data" || exit 2
 mount_tree "$W/n3/run/files.sock" "$W/m3" && wait_until 10 fallocate -l 200M "$W/m3/sparse" &&
-	! fallocate -l 600M "$W/m3/sparse" 2>/dev/null
+	fails_as 1 'No space' fallocate -l 600M "$W/m3/sparse"
 ok "fallocate on the small node goes by the room of the majority" $?
 put_large() { head -c 20M /dev/urandom | rfs 3 put - /d/large; }
-mount -o remount,size=128m "$W/n3/data" # a node fetches nothing into its reserve
+mount -o remount,size=128m "$W/n3/data" || exit 2 # a node fetches nothing into its reserve
 rfs 1 mkdir /d && wait_until 30 put_large && wait_until 30 rfs 3 scrub
 ok "n3 has all of a large file" $?
 head -c 200M /dev/zero 2>/dev/null >"$W/n3/data/other"

@@ -4,6 +4,8 @@
 # help. The node never wins by having forgotten.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
+# shellcheck source=tests/system/lib/fails.sh
+. tests/system/lib/fails.sh
 # shellcheck source=tests/system/lib/faults.sh
 . tests/system/lib/faults.sh
 
@@ -131,7 +133,7 @@ ok "the damaged node says what it lost" $?
 [ "$(number "$victim" lost_to)" -gt 0 ]
 ok "and its status does" $?
 sleep 2
-! timeout 3 "$BESIDE" "$B/raftfs" -s "$W/n$third/run/files.sock" ls / >/dev/null 2>&1
+lacks_quorum rfs "$third" -t 3 ls /
 ok "a node that has forgotten is no majority with a third" $?
 nobody_leads() { ! leader_by "$1"; }
 keeps_for 1 nobody_leads "$third"

@@ -2,6 +2,8 @@
 # --help and --version, the answer to a reload, and the rotation of the log.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
+# shellcheck source=tests/system/lib/fails.sh
+. tests/system/lib/fails.sh
 
 world 1
 sed 's/@VERSION@/0.0/' contrib/mount.raftfs | install /dev/stdin "$W/mount.raftfs"
@@ -41,7 +43,7 @@ cp "$W/good.conf" "$conf" && reload || exit 1
 echo 'raft { segment = 9MiB }' >>"$conf"
 ! reload && grep -q refused "$W/said" && status_of 1 | grep -q 'reload refused: .*raft.segment'
 ok "a change that needs a restart is refused, and the status says why" $?
-! reload $$ && grep -q 'no supervisor' "$W/said" && ! reload 12x
+! reload $$ && grep -q 'no supervisor' "$W/said" && fails_as 2 12x "$B/raftfs-supervisor" --reload 12x
 ok "another process gets no signal" $?
 
 all_log_to() { # file

@@ -2,6 +2,8 @@
 # leave, join --replace and rekey, with the commands that raftfs prints for pasting.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
+# shellcheck source=tests/system/lib/fails.sh
+. tests/system/lib/fails.sh
 # shellcheck source=tests/system/lib/enroll.sh
 . tests/system/lib/enroll.sh
 
@@ -29,7 +31,7 @@ ok "both nodes of two renew their keys" $?
 as_node 3 init --port 7301 && on 3 mkdir /given-up &&
 	says 3 join --replace --force $n1 "$(on 1 invite -q)" && adopt 3 && kept 3 storaged &&
 	[ "$(voters)" = 3 ] || exit 1
-! on 3 stat /given-up 2>/dev/null
+finds_no_file on 3 stat /given-up
 ok "with --force, such a node joins too, and its files are set aside" $?
 grep -q '^n3 (id 3)' "$W/said3" && grep -q 'raft_port *= 7301' "$W/n3/raftfs.conf"
 ok "it keeps its name and ports" $?
@@ -71,7 +73,7 @@ ok "a client gets a new key with the same rights, and the old one stays refused"
 
 # --- leaving
 says 4 leave && [ ! -e "$W/n4/node.key" ] && paste_on 1 "$W/said4" 'client remove' &&
-	! on 1 client list | grep build7
+	omits build7 on 1 client list
 ok "a client leaves" $?
 says 1 client add watch --time-only && paste_on 4 "$W/said1" join &&
 	on 1 client list | grep -q '^watch  *joined  *time'

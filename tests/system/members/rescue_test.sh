@@ -4,6 +4,8 @@
 # cluster has no part in it.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
+# shellcheck source=tests/system/lib/fails.sh
+. tests/system/lib/fails.sh
 
 members() { # N args...
 	local n=$1
@@ -40,7 +42,7 @@ grep -q "committed .*log entry" "$W/report" &&
 ok "what may be missing, and whom it gives up" $?
 wait_until 10 says 1 "no quorum"
 ok "without a confirmation nothing changes" $?
-! members 1 rescue --give-up n2 >/dev/null 2>&1
+fails_as 1 'name all other members' members 1 rescue --give-up n2
 ok "the confirmation names all others" $?
 
 # The daemon dies as soon as it was asked. What it noted first makes it go on.
@@ -70,7 +72,7 @@ wait_until 30 says 2 "n1 is in another cluster now"
 ok "a node that comes back is told why it has no part in it" $?
 start 3
 wait_until 60 serving 2 3
-! rfs 2 -t 5 cat /after >/dev/null 2>&1
+finds_no_file rfs 2 cat /after
 ok "with the other one it is the old cluster, as it was" $?
 stop 1
 wait_until 60 serving 4 5

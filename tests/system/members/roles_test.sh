@@ -2,6 +2,8 @@
 # The commands that change roles, and those that must respect them.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
+# shellcheck source=tests/system/lib/fails.sh
+. tests/system/lib/fails.sh
 # shellcheck source=tests/system/lib/enroll.sh
 . tests/system/lib/enroll.sh
 
@@ -82,7 +84,8 @@ wait_until 20 offers_rescue 3 'n3 is a witness, and has only' && refuses 'add --
 ok "a rescue refuses a witness" $?
 is_data_node() { on 3 members --json | jq -e '.[0] | .data_role == "data" and .seen.voter and (.one_copy | not)'; }
 says 'cluster of its own' on 3 members rescue --give-up n1,n2 --force && wait_until 10 is_data_node &&
-	wait_until 20 rfs 3 put "$W/file" /new && rfs 3 cat /late | cmp - "$W/file" && ! rfs 3 -t 2 cat /file &>/dev/null
+	wait_until 20 rfs 3 put "$W/file" /new && rfs 3 cat /late | cmp - "$W/file" &&
+	fails_as '[13]' 'no node has a sound copy|timed out|cannot be transferred' rfs 3 -t 2 cat /file >/dev/null
 ok "by force it becomes a data node, with the data that it had" $?
 grep -q 'role' "$W/n3/data/members.conf"
 [ $? = 1 ]

@@ -3,6 +3,8 @@
 # without a majority. tests/real/hosts/slips_test.sh has those that need systemd.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
+# shellcheck source=tests/system/lib/fails.sh
+. tests/system/lib/fails.sh
 # shellcheck source=tests/system/lib/enroll.sh
 . tests/system/lib/enroll.sh
 
@@ -52,7 +54,7 @@ refuses 'too small' on 2 init && is_empty 2
 ok "init names a disk that is too small" $?
 head -c 12M /dev/urandom | quietly on 1 put - /large && resize "$W/n2" 118m &&
 	refuses "$W/n2/data is too small" on 2 join $n1 "$token" && is_empty 2 &&
-	! on 1 members | grep learner
+	omits learner on 1 members
 ok "join does too, and counts the cluster's data" $?
 resize "$W/n2" 8m && refuses "$W/n2/data is full" on 2 join --no-space-check --name n2 $n1 "$token"
 ok "it ends when the disk fills up" $?
@@ -61,7 +63,7 @@ resize "$W/n2" 200m && wait_until 30 as_node 2 join $n1 "$token"
 ok "with more room, the node votes" $?
 
 # --- keys
-! "$B/raftfs" keygen "$W/key" >/dev/full 2>&1 && quietly "$B/raftfs" keygen "$W/key"
+fails_as 1 'No space' "$B/raftfs" keygen "$W/key" >/dev/full && quietly "$B/raftfs" keygen "$W/key"
 ok "keygen can be repeated if its line was lost" $?
 halt 2 && wait_until 20 refuses '' on 1 -t 1s client list || exit 1
 refuses '' on 1 -t 1s client add late /late && refuses '' on 1 -t 1s rekey && [ ! -e "$W/n1/node.key.rekey" ]

@@ -2,6 +2,8 @@
 # A disk that fills, and the use of quotas and volumes: in status, metrics and the page's data.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
+# shellcheck source=tests/system/lib/fails.sh
+. tests/system/lib/fails.sh
 # shellcheck source=tests/system/lib/faults.sh
 . tests/system/lib/faults.sh
 
@@ -65,7 +67,7 @@ for_each is_served "quota_used_bytes{,kind=\"volume\",id=\"$ino\"} 90000" 'volum
 ok "volumes, directories and users have metrics" $?
 
 mkdir "$W/my private backups" && rfs 1 backup schedule --root-disk "$W/my private backups" >/dev/null 2>&1 &&
-	rm -r "$W/my private backups" && ! rfs 1 backup schedule run 2>/dev/null &&
+	rm -r "$W/my private backups" && fails_as 1 'private backups' rfs 1 backup schedule run &&
 	wait_until 30 status_says 1 'private backups failed' &&
 	wait_until 30 page_has '.tree.volumes == 2 and any(.history[]; .code == "BACKUP_FAILING")' &&
 	{ get 1 page.json && get 1 metrics; } >"$W/public" && ! grep -E "private|nobody|$W" "$W/public"

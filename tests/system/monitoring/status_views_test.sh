@@ -2,6 +2,8 @@
 # The views of raftfs status, its JSON at every exit code, and mutes.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
+# shellcheck source=tests/system/lib/fails.sh
+. tests/system/lib/fails.sh
 # shellcheck source=tests/system/lib/faults.sh
 . tests/system/lib/faults.sh
 
@@ -17,8 +19,8 @@ d = json.load(open(sys.argv[1]))
 sys.exit(d["version"] != 1 or d["state"] != sys.argv[2])' "$W/out" "$2"
 }
 # Relative paths: that user may be unable to reach the build directory.
-as_nobody() { # N args...
-	(cd "$W/n$1/run" && setpriv --reuid 65534 --regid 65534 --clear-groups \
+as_nobody() { # N args...; with group=0 it reaches the control sockets
+	(cd "$W/n$1/run" && setpriv --reuid 65534 --regid "${group:-65534}" --clear-groups \
 		../../raftfs -s files.sock "${@:2}")
 }
 
@@ -60,7 +62,8 @@ ok "the clocks of the other two nodes hold over without a fault" $?
 # -- mutes --
 exits 2 at 1 mute NO_SUCH && exits 2 at 1 mute NO_QUORUM && exits 2 at 1 mute NODE_DOWN n7 &&
 	exits 2 at 1 mute --for soon NODE_DOWN && exits 2 at 1 unmute &&
-	exits 1 at 1 unmute NODE_DOWN && ! as_nobody 1 mute NODE_DOWN 2>/dev/null &&
+	exits 1 at 1 unmute NODE_DOWN && fails_as 4 'permission denied' as_nobody 1 mute NODE_DOWN &&
+	group=0 fails_as 1 'not permitted|permission denied' as_nobody 1 mute NODE_DOWN &&
 	at 1 mute >"$W/mutes" && [ ! -s "$W/mutes" ]
 ok "wrong mutes are refused" $?
 at 1 mute NODE_DOWN n2 && wait_until 10 status_says 1 'code: *NODE_DOWN'

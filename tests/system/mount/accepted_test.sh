@@ -3,11 +3,13 @@
 # is lowered, one is filled and one is set, links are cut, sessions end and a mount crashes.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
+# shellcheck source=tests/system/lib/fails.sh
+. tests/system/lib/fails.sh
 
 needs_fuse
 NAMES=(local local-fast remote remote-fast)
 program() { python3 tests/system/mount/accepted.py "$@"; }
-is_counted() { ! rfs 1 --json quota list | grep -q '"counting": *true'; }
+is_counted() { omits '"counting": *true' rfs 1 --json quota list; }
 
 world 2 1
 chmod 755 "$W"

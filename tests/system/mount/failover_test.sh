@@ -2,6 +2,8 @@
 # A mount on a node goes on through another node while its own is not well (F42).
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
+# shellcheck source=tests/system/lib/fails.sh
+. tests/system/lib/fails.sh
 # shellcheck source=tests/system/lib/sickdisk.sh
 . tests/system/lib/sickdisk.sh
 
@@ -25,7 +27,7 @@ work() {
 	echo $round >&7 && sync "$W/m/log" || return
 	echo "the mount answered after $(((${EPOCHREALTIME/./} - began) / 1000)) ms"
 	echo $round >&8 && cp "$W/data" "$W/fast/dir/$round" && sync "$W/fast/dir/"{log,$round} &&
-		cmp "$W/data" "$W/m/dir/$round" && ! rfs 2 lock -n /log true 2>/dev/null &&
+		cmp "$W/data" "$W/m/dir/$round" && fails_as 1 'locked' rfs 2 lock -n /log true &&
 		rfs 2 cat /log | cmp - <(seq $round) && rfs 2 cat /dir/log | cmp - <(seq $round)
 }
 returns() { wait_until 20 for_each is_home m fast && wait_until 20 serving && work; }
@@ -58,9 +60,9 @@ flock 7 && rm "$W/m/removed" && work || exit 2
 stop 1
 work && is_away m && [ "$(cat <&6)" = kept ]
 ok "without its daemons, a mount goes on with its open files and locks" $?
-! touch "$W/pinned/new" 2>/dev/null
+fails_as 1 'Connection reset|timed out' touch "$W/pinned/new"
 ok "a mount that names a socket stays with it" $?
-(cd "$W/m" && chown 65534 mapped && as_nobody cat mapped >/dev/null && ! as_nobody cat secret 2>/dev/null)
+(cd "$W/m" && chown 65534 mapped && as_nobody cat mapped >/dev/null && fails_as 1 'Permission denied' as_nobody cat secret)
 ok "root and other users have the rights that they had" $?
 python3 - "$W/m/mapped" "$W/fast/mapped" <<-'EOF'
 	import mmap, sys, time
@@ -105,5 +107,6 @@ ok "a node that answers, but gets no log entries, is left too" $?
 exec 6<&- 7>&- 8>&-
 attach revoked "$conf" timeout=5s && wait_until 10 touch "$W/revoked/before" &&
 	rfs 2 members remove --force n1 >/dev/null 2>&1 &&
-	wait_until 10 grep -q "guest's key" "$W"/n[23]/log && ! touch "$W/revoked/after" 2>/dev/null
+	wait_until 10 grep -q "guest's key" "$W"/n[23]/log &&
+	fails_as 1 'Connection reset|timed out|Permission denied' touch "$W/revoked/after"
 ok "the mounts of a removed node lose their access" $?

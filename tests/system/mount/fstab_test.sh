@@ -2,6 +2,8 @@
 # Mounting as /etc/fstab has it, and after the process of a mount has died.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
+# shellcheck source=tests/system/lib/fails.sh
+. tests/system/lib/fails.sh
 
 needs_fuse
 
@@ -82,7 +84,7 @@ ok "umount does not wait for a node" $?
 
 mkdir "$W/bare"
 if chattr +i "$W/bare" 2>/dev/null && chattr -i "$W/bare"; then
-	(cd "$W/bare" && "$B/raftfs-mount" --guard on && ! touch early 2>/dev/null; guarded=$?
+	(cd "$W/bare" && "$B/raftfs-mount" --guard on && fails_as 1 'not permitted' touch early; guarded=$?
 		"$B/raftfs-mount" --guard off && touch late && [ $guarded = 0 ])
 	ok "not even root writes into a mount point while it is guarded" $?
 else

@@ -3,6 +3,8 @@
 # removal still ends its reads (J6).
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
+# shellcheck source=tests/system/lib/fails.sh
+. tests/system/lib/fails.sh
 # shellcheck source=tests/system/lib/enroll.sh
 . tests/system/lib/enroll.sh
 . tests/system/lib/attempts.sh
@@ -60,6 +62,7 @@ kill "$recorder"
 
 holds() { make_leader 1 && mount_anew ,timeout=2 && chmod -R g+w "$m/tree/1" && sync "$m"; }
 wait_until 120 holds &&
-	(cd "$m/tree/1/1" && cut 3 1 && cut 3 2 && on 1 client remove far >/dev/null && ! cat 1 2>/dev/null)
+	(cd "$m/tree/1/1" && cut 3 1 && cut 3 2 && on 1 client remove far >/dev/null &&
+		fails_as 1 'timed out|No route to host|Connection reset|Permission denied' cat 1)
 ok "a removed client reads no held file from a node that is cut off" $?
 heal

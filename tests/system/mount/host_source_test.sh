@@ -2,6 +2,8 @@
 # mount -t raftfs n1,n2:/dir on a remote client, on a node, and on a new host.
 # shellcheck source=tests/system/lib/helpers.sh
 . "$(dirname "$0")/../lib/helpers.sh"
+# shellcheck source=tests/system/lib/fails.sh
+. tests/system/lib/fails.sh
 
 world 2 1
 install_helpers
@@ -17,7 +19,7 @@ mounts+=("$m")
 echo "10.77.7.1 files.test" >"$W/hosts"
 echo "nameserver 10.77.7.1" >"$W/resolv.conf"
 mount --bind "$W/hosts" /etc/hosts && mount --bind "$W/resolv.conf" /etc/resolv.conf || exit 2
-in_node 1 nft add rule inet cut input udp dport 53 drop
+in_node 1 nft add rule inet cut input udp dport 53 drop || exit 2
 
 client() { in_node 2 timeout 60 "$@"; }
 shows() { # file source configuration [options]
@@ -70,7 +72,7 @@ for type in raftfs fuse.raftfs; do
 	echo "n1,n2:/ci/below $m $type _netdev,x-systemd.automount,config=$conf 0 0" >"$W/fstab"
 	client mount -T "$W/fstab" -a && client mount -T "$W/fstab" -a &&
 		[ "$(grep -c "^n1,n2:/ci/below $m " /proc/mounts)" = 1 ] &&
-		client mount -T "$W/fstab" -o remount,ro "$m" && ! touch "$m/file" 2>/dev/null &&
+		client mount -T "$W/fstab" -o remount,ro "$m" && fails_as 1 Read-only touch "$m/file" &&
 		client mount -o remount,rw "$m" && touch "$m/file" && client umount "$m"
 	ok "fstab with the type $type: mount -a twice, remount, umount" $?
 done

@@ -3,6 +3,8 @@
 # On a remote client, descriptors keep their rights, and a refusal harms nobody else.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
+# shellcheck source=tests/system/lib/fails.sh
+. tests/system/lib/fails.sh
 
 needs_fuse
 not_promised attr_timeout "names may be old" "a directory that another" "also in an" "a moved" "O_CREAT"
@@ -58,7 +60,7 @@ fails_with "allocate memory" stat "$home/data" && fails_with "allocate memory" s
 ok "squashed root is refused there, with an error that keeps the name" $?
 fails_with "Permission denied" stat "$W/old/empty/absent"
 ok "where the kernel has no names, the error is EACCES" $?
-! stat "$W/far/alice/data" 2>/dev/null && alice touch "$home/data/file" &&
+fails_as 1 'Permission denied' stat "$W/far/alice/data" && alice touch "$home/data/file" &&
 	[ -z "$(ls "$W/there/alice/data")" ]
 ok "the owner still has her mount" $?
 alice chmod 755 "$home" && umount "$home/data"

@@ -2,6 +2,8 @@
 # A loss of writes or locks stops the programs that relied on them, and no others.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
+# shellcheck source=tests/system/lib/fails.sh
+. tests/system/lib/fails.sh
 # shellcheck source=tests/system/lib/faults.sh
 . tests/system/lib/faults.sh
 
@@ -25,7 +27,7 @@ expect_fault FILES_STOPPED 'n[123]' 1 2 3
 wait_until 10 status_says 3 "files:  $W/m1/d/unheard\$" && grep -qF "host $(mount_host 1) " "$W/status.3"
 ok "status names the host, and the file whose loss nobody has been told of" $?
 is_cleared() { status_says 3 healthy && ! grep -q 'lost writes' "$W/status.3"; }
-! sync "$W/m1/d/unheard" 2>/dev/null && sync "$W/m1/d/unheard" && wait_until 10 is_cleared
+fails_as 1 Input/output sync "$W/m1/d/unheard" && sync "$W/m1/d/unheard" && wait_until 10 is_cleared
 ok "one sync fails, and ends the fault" $?
 kill $mounter && wait $mounter
 ok "the mount ends in order" $?

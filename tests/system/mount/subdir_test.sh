@@ -3,6 +3,8 @@
 # modes.sh runs the other tests of the mount on such a root.
 # shellcheck source=tests/system/lib/helpers.sh
 . "$(dirname "$0")/../lib/helpers.sh"
+# shellcheck source=tests/system/lib/fails.sh
+. tests/system/lib/fails.sh
 
 world 1
 install_helpers
@@ -56,7 +58,7 @@ sees_others() {
 		look && mv "$D/b" "$D/new" && [ -e "$M/new" ] && [ ! -e "$M/b" ]
 }
 follows_rename() { mv "$D" "$D.moved" && mkdir "$D" && touch "$M/later" && [ -e "$D.moved/later" ]; }
-is_removed() { [ "$(stat -c %h "$M")" = 0 ] && [ -z "$(ls -A "$M")" ] && ! touch "$M/no"; }
+is_removed() { [ "$(stat -c %h "$M")" = 0 ] && [ -z "$(ls -A "$M")" ] && fails_as 1 'No such file|Stale' touch "$M/no"; }
 for mode in nolease lease commit=5 remote,nolease remote,lease,commit=5; do
 	D=$ALL/top/$mode
 	mkdir "$D"

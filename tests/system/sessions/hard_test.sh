@@ -4,6 +4,8 @@
 # OUTAGE=SECONDS makes it longer.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
+# shellcheck source=tests/system/lib/fails.sh
+. tests/system/lib/fails.sh
 # shellcheck source=tests/system/lib/far.sh
 . tests/system/lib/far.sh
 
@@ -38,8 +40,9 @@ mount_kind() { # kind
 for_each mount_kind "${!options[@]}"
 ok "all kinds are mounted" $?
 
-remount() { beside_mount "$B/raftfs-mount" -o "remount,$1" none "$W/plain" 2>/dev/null; }
-remount hard,session=10000ms && ! remount soft && ! remount session=20s
+remount() { beside_mount "$B/raftfs-mount" -o "remount,$1" none "$W/plain"; }
+remount hard,session=10000ms && fails_as 1 'soft cannot be set' remount soft &&
+	fails_as 1 'session.* cannot be' remount session=20s
 ok "a remount accepts the same options, and no others" $?
 
 ways=(stat mkdir fsync append stream sync_write lock)
@@ -76,7 +79,7 @@ began=$SECONDS
 touch "$W/down"
 (beside_mount "$B/raftfs-mount" -u "$W/umount") &
 unmounting=$!
-! mkdir "$W/soft/soft/new" 2>/dev/null
+fails_as 1 'timed out|No route to host|Connection reset' mkdir "$W/soft/soft/new"
 ok "a soft mount fails without a quorum" $?
 sleep 1
 kill -USR1 "${worker[@]}"
