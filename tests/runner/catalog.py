@@ -165,6 +165,10 @@ def simulations() -> Iterator[Job]:
         yield Job(f"sim-{name}", CI, "simulations", f"{SIM} {arguments} --seeds {ci_seeds}", "long")
         yield Job(f"new-sim-{name}", CAMPAIGN, "simulations",
                   f'{SIM} {arguments} --seed "$FIRST_SEED" --seeds {new_seeds}', seconds=120, new_seeds=new_seeds)
+    # Only so many seeds must meet the rare cases of keep-all nodes.
+    keepers = f"{SIM} --roles --scenario objects --minutes 2 --seeds 128"
+    yield Job("sim-keepers", CAMPAIGN, "simulations", keepers, seconds=120)
+    yield Job("new-sim-keepers", CAMPAIGN, "simulations", f'{keepers} --seed "$FIRST_SEED"', seconds=120, new_seeds=128)
     yield Job("clocksim", CI, "simulations", '"$B"/raftfs-clocksim --check --seeds 1', "long")
     yield Job("replay", CI, "simulations", make("replay"), "long")
     for name, arguments in (("sim-asan", "--seeds 12"), ("sim-roles-asan", "--roles --seeds 14 --minutes 2")):

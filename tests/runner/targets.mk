@@ -98,7 +98,7 @@ $B/tests/real/guests/rounds: $B/tests/real/guests/rounds.o
 .PHONY: soak
 soak: deps-soak
 	@$(if $(FROM),,$(MAKE) --no-print-directory -j2 installable)
-	@$(MAKE) --no-print-directory -j2 $B/tests/system/programs/sickdisk
+	@$(MAKE) --no-print-directory -j2 $B/tests/system/programs/sickdisk $B/wallclock.so
 	@B=$B bash tests/real/soak/run.sh $(if $(FROM),--programs '$(FROM)') \
 		--seeds $(if $(filter file,$(origin SEED)),$(VERSION_SEED),$(SEED)) --minutes $(MINUTES) \
 		--jobs $(or $(AT_ONCE),1) --judges '$(JUDGES)' --kinds '$(KINDS)' --faults '$(FAULTS)' \
