@@ -62,7 +62,7 @@ move_to_first_host() { # script arguments...
 }
 
 # Files in $HOST_FILES keep the namespaces of a host while no process runs there.
-make_host() { # N
+separate_host() { # N
 	local clocks enter=()
 	[ -z "${OWN_HOSTS:-}" ] || return 0
 	choose_clocks "$1"
@@ -79,10 +79,10 @@ make_host() { # N
 
 # A mount namespace for each host would hide the test's later mounts from it. So the machine
 # id is the NIS domain name, which the kernel takes from the UTS namespace of each reader.
-make_hosts() { # count
+separate_hosts() { # count
 	[ -z "${OWN_HOSTS:-}" ] || return 0
 	mkdir -p "$HOST_FILES" && mount -n -t tmpfs -o mode=755 hosts "$HOST_FILES" &&
-		for_each make_host $(seq 0 "$1") || return
+		for_each separate_host $(seq 0 "$1") || return
 	[ ! -e /etc/machine-id ] || mount -n --bind /proc/sys/kernel/domainname /etc/machine-id || return
 	# Some programs look up the name of their host.
 	[ -e /etc/hosts ] || return 0

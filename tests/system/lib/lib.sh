@@ -204,7 +204,7 @@ world() { # count [founders]
 	rm -rf "$W"
 	mkdir -p "$W"
 	HOST_DIRS=$W # a script may have moved it
-	make_hosts "$NODES" && ip netns add "$NS-hub" || exit 2
+	separate_hosts "$NODES" && ip netns add "$NS-hub" || exit 2
 	ip -n "$NS-hub" link add br0 type bridge
 	ip -n "$NS-hub" link set br0 up
 	for n in $(seq 1 "$NODES"); do
