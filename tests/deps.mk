@@ -27,6 +27,8 @@ FUZZ_DEPS  := clang libclang-rt-dev
 # for `make check-hosts`, and for its part "kernel" and `make check-kernels`
 HOSTS_DEPS := debootstrap dnsmasq-base systemd-container git iproute2 nftables
 KERNEL_DEPS := qemu-system-x86 e2fsprogs debian-archive-keyring
+# besides, for `make check-machines`
+MACHINES_DEPS := $(KERNEL_DEPS) debootstrap iproute2 python3 util-linux xz-utils
 # besides, for `make check-objects`
 OBJECTS_DEPS := curl e2fsprogs faketime iproute2 jq nftables openssl python3 util-linux
 # besides, for `make soak`

@@ -84,6 +84,13 @@ check-kernels: deps-system
 	@$(MAKE) --no-print-directory -j2 all
 	@B=$B bash tests/real/kernels/run.sh
 
+# Three guests in qemu, with systemd. tests/real/machines/run.sh lists the variables.
+.PHONY: check-machines
+check-machines:
+	@sh tests/runner/deps.sh $(RUN_DEPS) $(MACHINES_DEPS)
+	@$(if $(PACKAGES),,$(MAKE) --no-print-directory -j2 installable)
+	@B=$B bash tests/real/machines/run.sh
+
 # A guest in qemu whose disk is an image on a mount.
 .PHONY: check-guests
 check-guests:
