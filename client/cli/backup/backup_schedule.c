@@ -328,7 +328,7 @@ static bool is_due(const DistributedFs__Schedules *plan, int64_t now_ns)
 int backup_schedule_run(struct cli *cli, bool if_due)
 {
 	struct schedule_survey survey;
-	int status = schedule_survey(cli, "backup", &survey);
+	int status = schedule_survey(cli, "backup", cli->timeout_ns, &survey);
 
 	if (status != CLI_OK)
 		return status;
@@ -536,7 +536,7 @@ static int answer_list(const struct cli *cli,
 int backup_schedule_ask(struct cli *cli, enum backup_schedule_question question)
 {
 	struct schedule_survey survey;
-	int status = schedule_survey(cli, "backup", &survey);
+	int status = schedule_survey(cli, "backup", 0, &survey);
 
 	if (status != CLI_OK)
 		return status;
@@ -694,7 +694,7 @@ int backup_schedule_set(struct cli *cli, const char *dir,
 {
 	const DistributedFs__Schedules none = DISTRIBUTED_FS__SCHEDULES__INIT;
 	struct schedule_survey survey;
-	int status = schedule_survey(cli, "backup", &survey);
+	int status = schedule_survey(cli, "backup", cli->timeout_ns, &survey);
 
 	if (status != CLI_OK)
 		return status;

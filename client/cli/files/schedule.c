@@ -4,28 +4,39 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #include "client/cli/target.h"
 #include "client/lib/endpoints.h"
 #include "common/check.h"
+#include "common/os/clock.h"
 #include "common/units.h"
 
-int schedule_survey(struct cli *cli, const char *what,
+#define ASK_AGAIN_NS (200 * NS_PER_MS)
+
+int schedule_survey(struct cli *cli, const char *what, int64_t patience_ns,
 		    struct schedule_survey *survey)
 {
+	const int64_t began_raw_ns = clock_raw_ns();
+
 	if (endpoints_are_remote(cli->where))
 		return cli_usage(what, "%s: schedules work only on a node",
 				 what);
-	const int status = target_collect_cluster(cli, &survey->nodes);
+	for (;;) {
+		const int status = target_collect_cluster(cli, &survey->nodes);
 
-	if (status != CLI_OK)
-		return status;
-	survey->sum = usage_summary_of(&survey->nodes);
-	if (survey->sum.schedules != NULL)
-		return CLI_OK;
+		if (status != CLI_OK)
+			return status;
+		survey->sum = usage_summary_of(&survey->nodes);
+		if (survey->sum.schedules != NULL)
+			return CLI_OK;
+		collect_nodes_free(&survey->nodes);
+		if (clock_raw_ns() - began_raw_ns >= patience_ns)
+			break;
+		nanosleep(&(struct timespec){.tv_nsec = ASK_AGAIN_NS}, NULL);
+	}
 	fprintf(stderr, "raftfs: %s: no storaged answers; see: raftfs status\n",
 		what);
-	collect_nodes_free(&survey->nodes);
 	return CLI_FAILED;
 }
 

@@ -12,9 +12,11 @@ struct schedule_survey {
 	struct usage_summary sum; /* its schedules are never NULL */
 };
 
-/* Returns an exit code; `what` begins a message. After CLI_OK the caller frees
- * survey->nodes. */
+/* Returns an exit code; `what` begins a message. While the node runs and no
+ * storaged answers, it asks again for patience_ns. After CLI_OK the caller
+ * frees survey->nodes. */
 RFS_MUST_USE int schedule_survey(struct cli *cli, const char *what,
+				 int64_t patience_ns,
 				 struct schedule_survey *survey);
 
 /* Read the current value of one part; it is empty if it was never written.

@@ -184,7 +184,7 @@ static int run_plan(struct cli *cli, int64_t now_ns)
 int snapshot_schedule_run(struct cli *cli)
 {
 	struct schedule_survey survey;
-	int status = schedule_survey(cli, "snapshot", &survey);
+	int status = schedule_survey(cli, "snapshot", cli->timeout_ns, &survey);
 
 	if (status != CLI_OK)
 		return status;
@@ -258,7 +258,7 @@ static void print_plan(const struct cli *cli, DistributedFs__Schedules *plan)
 int snapshot_schedule_set(struct cli *cli, char **operands)
 {
 	struct schedule_survey survey;
-	int status = schedule_survey(cli, "snapshot", &survey);
+	int status = schedule_survey(cli, "snapshot", cli->timeout_ns, &survey);
 
 	if (status != CLI_OK)
 		return status;

@@ -23,6 +23,14 @@ shows() { on "$1" "${@:3}" | grep -q -- "$2"; }                      # N text ar
 backs_up() { for _ in $(seq "$1"); do quiet 1 backup schedule run || return 1; done; } # count
 has() { [ "$(find "$disk" -name '0*.tar' -printf '%f\n' | sort | sed -E 's/^0*([0-9]+)-.*-(.).*/\1\2/' | xargs)" = "$1" ]; }
 
+# A survey gives up on a daemon after 2 s.
+pause 1 storaged || exit 2
+(sleep 4 && resume 1) &
+quiet 1 -t 2min backup schedule run --if-due &
+on 1 -t 2min snapshot run && wait $!
+ok "the timers' commands wait for a busy storaged" $?
+wait_until 30 on 1 ls / || exit 1
+
 # --- backups
 echo precious >"$W/m/file"
 on 4 join 10.77.7.1 "$(on 1 client add -q web '/a b,c' --read-only --squash all --anon-uid 7)" >/dev/null &&
