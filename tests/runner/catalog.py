@@ -300,7 +300,8 @@ def counterparts() -> Iterator[Job]:
 
 
 def targets() -> Iterator[Job]:
-    """The targets of make that install, build and run a kind of check: a sample, and then the whole."""
+    """The targets of make that install, build and run a kind of check: a sample, and then the whole.
+    A job must not have the name of a job inside it, because the two would share a log."""
     def target(name: str, tier: str, arguments: str, seconds: int) -> Job:
         return Job(name, tier, "alone", make(arguments), seconds=seconds)
 
@@ -312,7 +313,7 @@ def targets() -> Iterator[Job]:
                  "check-filesystems TESTS='power_test.sh sync_fails_test.sh disk_full_test.sh'", 120)
     yield target("conform-sample", RELEASE, "conform SUITES='fio git'", 120)
 
-    yield target("machines", CAMPAIGN, "check-machines", 1500)
+    yield target("three-machines", CAMPAIGN, "check-machines", 1500)
     yield target("portable", CAMPAIGN, "check-portable", 750)
     yield target("conform", CAMPAIGN, "conform", 800)
     for mode in ("default", "lease-commit", "remote"):
@@ -321,7 +322,7 @@ def targets() -> Iterator[Job]:
         yield target(f"arm64-{release}", CAMPAIGN, f"check-arm64 RELEASES={release}", 1400)
         yield target(f"hosts-{release}", CAMPAIGN, f"check-hosts RELEASES={release}", 3000)
     for kind in ("xfs", "btrfs"):
-        yield target(f"filesystems-{kind}", CAMPAIGN, f"check-filesystems TYPES={kind}", 600)
+        yield target(f"disks-on-{kind}", CAMPAIGN, f"check-filesystems TYPES={kind}", 600)
     for name in scripts("tests/real/containers"):
         yield target(f"engines-{name}", CAMPAIGN, f"check-containers PARTS={name}", 500)
     for number, names in shards(scripts("tests/real/objects"), 3):

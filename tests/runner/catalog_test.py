@@ -91,7 +91,7 @@ class EachCheckHasATier(unittest.TestCase):
     def test_each_shell_test(self):
         hosts = re.findall(r'ALL_PARTS=\(([^)]*)', catalog.read('tests/real/hosts/run.sh'))[0].split()
         forms = re.findall(r'FORMS:-([^}]*)', catalog.read('tests/real/portable/run.sh'))[0].split()
-        runners = catalog.read('tests/real/guests/run.sh') + catalog.read('tests/runner/targets.mk')
+        runners = catalog.read('tests/real/guests/run.sh') + catalog.read('tests/real/machines/run.sh')
         run = words(r'bash (\S+)') | set(re.findall(r'tests/\S+_test\.sh', runners))
         run |= {f'tests/real/hosts/{part}_test.sh' for part in hosts}
         run |= {f'tests/real/portable/{form}_test.sh' for form in forms}

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# For CI: the portable tar of this architecture in $HOSTS/portable, and a root to test it in.
+# For the release check: the portable tar of this architecture in $HOSTS/portable, and a root to test it in.
 # shellcheck source=tests/real/hosts/lib.sh
 . "$(dirname "$0")/../hosts/lib.sh"
 # shellcheck source=tests/real/hosts/roots.sh
