@@ -35,9 +35,9 @@ class Counting(unittest.TestCase):
             lane 1 tally d echo "3 passed, 0 failed, 2 skipped"
             verdict''', '5 passed, 1 failed, 2 skipped')
 
-    def script(self, name: str, text: str) -> None:
+    def script(self, name: str, text: str, before: str = '') -> None:
         """A job that counts its runs, and has the number of this one in $run."""
-        (self.dir / name).write_text(f'echo >>"$0.runs"; run=$(wc -l <"$0.runs")\n{text}\n')
+        (self.dir / name).write_text(f'{before}\necho >>"$0.runs"; run=$(wc -l <"$0.runs")\n{text}\n')
 
     def runs(self, name: str) -> int:
         return len((self.dir / f'{name}.runs').read_text())
@@ -101,9 +101,9 @@ class Counting(unittest.TestCase):
     def test_a_system_test_tells_a_long_wait_from_a_crash(self) -> None:
         for name, log, runs in (('slow', 'signal 9 (Killed)', 2), ('crash', 'signal 6 (Aborted)', 1),
                                 ('check', 'CHECK(a) failed', 1)):
-            self.script(f'{name}.sh', f'''. tests/system/lib/lib.sh
-                mkdir -p $W/n1; echo '{log}' >$W/n1/log
-                wait_until 0 false; ok waits $?''')
+            # lib.sh starts the script again, on the first host.
+            self.script(f'{name}.sh', f'''mkdir -p $W/n1; echo '{log}' >$W/n1/log
+                wait_until 0 false; ok waits $?''', before='. tests/system/lib/lib.sh')
             self.expect(f'. tests/runner/jobs.sh; tally a bash $B/{name}.sh; verdict', '0 passed, 1 failed')
             self.assertEqual(self.runs(f'{name}.sh'), runs)
 
