@@ -21,7 +21,6 @@ plan=$(python3 tests/runner/plan.py --only "${ONLY:-}" "$@") || exit 2
 unset OUTER_INPUTS ONLY TIER MAKEFLAGS
 
 RESUME=$B/passed
-allowed_minutes=
 case $1 in
 ci) allowed_minutes=45 ;;
 release) allowed_minutes=120 failures_last=1 ;;
@@ -103,4 +102,4 @@ if run build; then
 	stage "jobs that run alone" alone
 	run alone
 fi
-verdict "$allowed_minutes"
+verdict

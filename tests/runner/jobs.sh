@@ -6,8 +6,8 @@
 #	lane WIDTH COMMAND...   run COMMAND in the background; it gets WIDTH jobs at a time
 #	system_tests            list the system tests
 #	mount_tests             list those that follow $MOUNT_MODE (system/lib/modes.sh)
-#	verdict [MINUTES]       wait for all jobs, and print the dearest ones and the sum; fails if
-#	                        one failed. It warns if the run has taken more than MINUTES
+#	verdict                 wait for all jobs, and print the dearest ones and the sum; fails if
+#	                        one failed. It warns if the run has taken more than $allowed_minutes
 #
 # Each line "off: ..." or "off here: ..." of a job counts as a skipped test. The
 # output of a job is in $B/check/NAME.log. It is shown if the job fails or $verbose is set.
@@ -31,6 +31,7 @@ logs=$B/check
 width=1
 verbose=
 failures_last=
+allowed_minutes=
 mkdir -p "$logs" && results=$(mktemp -d "$logs/results.XXXXXX") || exit 2
 trap 'rm -rf "$results"' EXIT
 
@@ -230,13 +231,13 @@ report_dearest() {
 	sort -k 1,1nr "${costs[@]}" | awk -v most=$DEAREST 'NR <= most { printf "%5d s CPU %5d s  %s\n", $1, $2, $3 }'
 }
 
-verdict() { # [minutes]
+verdict() {
 	wait
 	run_postponed_jobs
 	repeat_late_jobs
 	report_dearest
-	[ -z "${1:-}" ] || ((SECONDS <= $1 * 60)) ||
-		echo "WARNING: this tier took $(((SECONDS + 59) / 60)) minutes, but may take only $1." \
+	[ -z "$allowed_minutes" ] || ((SECONDS <= allowed_minutes * 60)) ||
+		echo "WARNING: this tier took $(((SECONDS + 59) / 60)) minutes, but may take only $allowed_minutes." \
 			"Add the last release to tests/releases.txt, or move a dear job to a later tier."
 	[ ! -e "$results/repeated" ] || cat "$results/repeated"
 	! has_failed '*' || cat "$results"/*.blame

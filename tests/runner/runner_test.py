@@ -113,7 +113,7 @@ class Counting(unittest.TestCase):
         run = """. tests/runner/jobs.sh; width=4
             for job in {a..k}; do step $job true; done
             step dear sh $B/orphan.sh
-            SECONDS=%d; verdict 45"""
+            SECONDS=%d allowed_minutes=45; verdict"""
         out = self.expect(run % 0, '11 passed, 1 failed')
         self.assertRegex(out, r'10 dearest jobs.*\n +[12] s CPU +\d+ s  dear\n( +\d+ s CPU .*\n){9}FAILED')
         self.assertNotIn('WARNING', out)

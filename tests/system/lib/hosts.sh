@@ -41,12 +41,12 @@ ahead_s() { # N
 mount_host() { if in_mode remote; then echo host0; else echo "host$1"; fi; } # N
 
 pages_overlap() { # N[=PPM]...
-	local node pages=()
+	local node page_words=()
 	for node; do
 		[[ $node = *=* ]] || node+='=0'
-		pages+=("$W/n${node%=*}/run/clock.page" "$(ahead_s "${node%=*}")" "${node#*=}")
+		page_words+=("$W/n${node%=*}/run/clock.page" "$(ahead_s "${node%=*}")" "${node#*=}")
 	done
-	"$B/tests/system/programs/overlap" "${pages[@]}"
+	"$B/tests/system/programs/overlap" "${page_words[@]}"
 }
 
 # Starts the test again, with the same pid, in a mount namespace of its own and on host 1.
