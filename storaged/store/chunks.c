@@ -412,19 +412,22 @@ static enum rfs_err already_here(struct chunks *chunks,
 
 	if (err != RFS_ERR_OK)
 		return RFS_ERR_NOENT;
+	/* A damaged file may have the last sound blocks, and the put may be
+	 * garbled (E2). */
+	if (memcmp(file.sha256, put->sha256, HASH_BYTES) != 0) {
+		close(fd);
+		return RFS_ERR_EXIST;
+	}
 	uint8_t *data = malloc(file.bytes);
 	err = data ? disk_read(fd, data, file.bytes, file.data_offset)
 		   : RFS_ERR_NOMEM;
 	if (err == RFS_ERR_OK)
 		err = chunkfile_check(&file, 0, data, file.bytes);
-	if (err == RFS_ERR_OK &&
-	    memcmp(file.sha256, put->sha256, HASH_BYTES) != 0)
-		err = RFS_ERR_EXIST;
 	if (err == RFS_ERR_OK && fdatasync(fd) != 0)
 		err = RFS_ERR_IO;
 	free(data);
 	close(fd);
-	return err == RFS_ERR_OK || err == RFS_ERR_EXIST ? err : RFS_ERR_NOENT;
+	return err == RFS_ERR_OK ? err : RFS_ERR_NOENT;
 }
 
 struct aside {

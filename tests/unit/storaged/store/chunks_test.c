@@ -171,6 +171,23 @@ static void putting_again_heals_a_damaged_chunk(void **state)
 	assert_memory_equal(f->got, f->data, BYTES);
 }
 
+static void other_content_does_not_replace_the_sound_blocks(void **state)
+{
+	struct fixture *f = *state;
+	const uint32_t block = CHUNKFILE_BLOCK_BYTES;
+	char path[128];
+
+	put(f, 9);
+	path_of(f, 9, path);
+	scratch_flip(path, CHUNKFILE_HEAD_BYTES + block);
+	f->data[0] ^= 1;
+	assert_int_equal(put(f, 9).err, RFS_ERR_EXIST);
+	f->data[0] ^= 1;
+	assert_int_equal(chunks_read(f->chunks, 9, NULL, 0, block, f->got),
+			 RFS_ERR_OK);
+	assert_memory_equal(f->got, f->data, block);
+}
+
 /* The head's hash is all sevens, so a result with that hash shows that none was
  * computed. */
 static bool is_head_believed(struct fixture *f, uint64_t id, uint32_t bytes,
@@ -334,6 +351,7 @@ int main(void)
 		STORE_TEST(a_chunk_under_another_chunks_name_is_corrupt),
 		STORE_TEST(the_same_again_is_fine_and_other_content_is_refused),
 		STORE_TEST(putting_again_heals_a_damaged_chunk),
+		STORE_TEST(other_content_does_not_replace_the_sound_blocks),
 		STORE_TEST(a_head_is_believed_only_for_its_own_data),
 		STORE_TEST(a_walk_meets_every_chunk_and_no_leftover),
 		STORE_TEST(a_directory_goes_with_its_last_chunk),
