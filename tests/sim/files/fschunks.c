@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "common/check.h"
+#include "common/clone_list.h"
 #include "common/pastino.h"
 #include "proto/object_name.h"
 #include "storaged/core/objects/commands.h"
@@ -164,6 +165,24 @@ static bool note_user(void *ctx, const struct query_extent *extent)
 	return true;
 }
 
+static void note_users(struct fschunks *chunks, struct kv *kv,
+		       const struct command *command,
+		       const struct machine_result *result)
+{
+	struct use use = {chunks,
+			  result->has_attr ? result->attr.ino : command->ino};
+	uint32_t count = 1;
+
+	if (command->op == COMMAND_CLONE && result->err == RFS_ERR_OK) {
+		use.ino = clone_list_unpack(result->value).first_ino;
+		count = clone_list_unpack(result->value).count;
+	}
+	/* Other inodes than regular files have no map. */
+	for (; count > 0; count--, use.ino++)
+		CHECK(query_map(kv, use.ino, 0, INODE_SIZE_MAX, note_user,
+				&use) != RFS_ERR_IO);
+}
+
 /* A compaction names no inode. Its copy has the users of its sources. */
 static void inherit_users(struct fschunks *chunks, struct bytes sources,
 			  struct fschunk *copy)
@@ -205,9 +224,6 @@ void fschunks_applied(struct fschunks *chunks, struct kv *kv, uint64_t index,
 		      const struct machine_result *result,
 		      const struct machine_effects *effects)
 {
-	struct use use = {chunks,
-			  result->has_attr ? result->attr.ino : command->ino};
-
 	for (uint32_t i = 0; i < command->piece_count; i++)
 		note_named(chunks, kv, index, command->pieces[i].chunk);
 	if (effects->has_stored)
@@ -222,10 +238,8 @@ void fschunks_applied(struct fschunks *chunks, struct kv *kv, uint64_t index,
 			fschunks_find(chunks, command->piece_count > 0
 						      ? command->pieces[0].chunk
 						      : effects->stored.chunk));
-	/* Other inodes than regular files have no map. */
 	if (chunks->world->options.scenario == SCENARIO_COPIES)
-		CHECK(query_map(kv, use.ino, 0, INODE_SIZE_MAX, note_user,
-				&use) != RFS_ERR_IO);
+		note_users(chunks, kv, command, result);
 	note_corrections(chunks, kv, index);
 	for (size_t i = 0; i < effects->freed_count; i++) {
 		struct fschunk *chunk =
