@@ -187,12 +187,17 @@ static enum rfs_err ssl_failure(struct conn *conn, int result,
 
 	if (error == SSL_ERROR_WANT_READ || error == SSL_ERROR_WANT_WRITE)
 		return RFS_ERR_BUSY;
+	/* A peer that restarts, or finds the handshake too slow, just hangs up.
+	 * That says nothing about keys. */
+	const bool is_refusal = error == SSL_ERROR_SSL &&
+				conn->state != CONN_OPEN &&
+				ERR_GET_REASON(ERR_peek_error()) !=
+					SSL_R_UNEXPECTED_EOF_WHILE_READING;
+
 	if (error == SSL_ERROR_SSL)
 		tls_log_errors(doing);
 	ERR_clear_error();
-	return error == SSL_ERROR_SSL && conn->state != CONN_OPEN
-		       ? RFS_ERR_DENIED
-		       : RFS_ERR_CLOSED;
+	return is_refusal ? RFS_ERR_DENIED : RFS_ERR_CLOSED;
 }
 
 /* Write on a unix socket up to the next descriptor, or with it. */

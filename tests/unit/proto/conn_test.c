@@ -661,6 +661,39 @@ static void dialling_nobody_ends_in_closed(void **state)
 	ev_loop_destroy(w.loop);
 }
 
+/* The socket stays open, because a close with unread data would be a reset. */
+static void hang_up(void *ctx, int fd)
+{
+	*(int *)ctx = fd;
+	assert_int_equal(shutdown(fd, SHUT_WR), 0);
+}
+
+static void a_hang_up_in_the_handshake_is_no_wrong_key(void **state)
+{
+	const uint16_t port = ports_take();
+	struct world w = {0};
+	struct node_key a;
+	int accepted_fd = -1;
+
+	(void)state;
+	assert_int_equal(keys_generate(&a), RFS_ERR_OK);
+	struct tls *tls = tls_new(&a);
+
+	w.loop = w.a.loop = ev_loop_new(EVFLAG_AUTO);
+	struct listener *listener =
+		listener_tcp(w.loop, "127.0.0.1", port, hang_up, &accepted_fd);
+
+	w.a.conn = conn_dial_tls(w.loop, tls, "127.0.0.1", port, a.public_key,
+				 1 << 20, &events, &w.a);
+	run(w.loop);
+	assert_int_equal(w.a.closed, 1);
+	assert_int_equal(w.a.why, RFS_ERR_CLOSED);
+	assert_int_equal(close(accepted_fd), 0);
+	listener_free(listener);
+	tls_free(tls);
+	ev_loop_destroy(w.loop);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -711,6 +744,7 @@ int main(void)
 		cmocka_unit_test(nodes_with_pinned_keys_talk),
 		cmocka_unit_test(a_server_with_another_key_is_refused),
 		cmocka_unit_test(a_client_with_an_unknown_key_is_refused),
+		cmocka_unit_test(a_hang_up_in_the_handshake_is_no_wrong_key),
 		cmocka_unit_test(dialling_nobody_ends_in_closed),
 	};
 
