@@ -125,7 +125,13 @@ revoke() {
 }
 record_log $n
 cut_client() { cut 4 "$1"; }
-wait_until 30 take && (cd "$m/$D" && for_each cut_client 1 2 3 && touch unsent) && revoke && heal &&
+# On a busy host the hold can lapse during the cuts, and touch then waits for the cluster.
+leave_unsent() {
+	take && (cd "$m/$D" && for_each cut_client 1 2 3 && timeout 5 touch unsent) && return
+	heal
+	return 1
+}
+wait_until 30 leave_unsent && revoke && heal &&
 	! sync "$m" 2>/dev/null && wait_until 10 grep -qE 'changes are lost|not confirmed' "$W/mount.log" &&
 	finds_no_file rfs $n stat "/ci/$D/unsent"
 ok "a client that is revoked says that it has lost its hold" $?
