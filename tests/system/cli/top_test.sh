@@ -80,7 +80,7 @@ received='link_received_bytes_total.*"n3",daemon="raftd"'
 note_sent() { bytes=$(metric 3 "$sent") && [ "$bytes" -gt 0 ]; }
 wait_until 20 note_sent && wait_until 20 exceeds 1 "$received" "$bytes"
 ok "n1 receives the bytes that n3 sends" $?
-hold() { exceeds 3 'daemon_held.*storaged' 0 || { kill_daemon 3 storaged; false; }; }
+hold() { exceeds 3 'daemon_held.*storaged' 0 || { kill_if_running 3 storaged; false; }; }
 wait_until 20 hold && wait_until 20 shows daemons 'node == "n3" and state == "held"'
 ok "metrics and top show a held daemon" $?
 crash 3

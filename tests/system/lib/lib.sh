@@ -6,7 +6,8 @@
 #	start N...          supervisor of node N
 #	stop N...           by TERM, waits
 #	crash N             the whole node at once: supervisor and children
-#	kill_daemon N NAME  kill -9 of one daemon, by pid
+#	kill_daemon N NAME  kill -9 of one daemon, by pid; waits until it runs
+#	kill_if_running N NAME  the same for a daemon that may be held
 #	rfs N ARGS...       raftfs(1) against node N
 #	reads_by_lease N    how many reads it has answered so
 #	number N FIELD      a number out of its status; waits for an answer
@@ -29,6 +30,9 @@
 #	load S              writers on all nodes, for S seconds at least and
 #	prove_load          until this: "nothing acknowledged is lost, anywhere"
 #	mount_tree WHERE DIR [OPTIONS]  mount in the mode of this run: see modes.sh
+#
+# The test fails if kill_daemon, pause, make_leader, cut or lossy could not do
+# its work, even if the caller ignores that.
 #
 # Other work on the host may hold any process up, a node too, for seconds. So a
 # test waits for a state and takes none for granted: another node may lead by
@@ -90,6 +94,19 @@ skip() { # what, why
 	echo "off: $1: $2"
 }
 
+# A file takes the message, because the caller may be a subshell without output.
+not_set_up() { # status, what
+	echo "$1 $2" >>"$W/not-set-up"
+	return "$1"
+}
+
+count_set_ups() {
+	local status what
+	[ ! -e "$W/not-set-up" ] || while read -r status what; do
+		ok "the set-up works: $what" "$status"
+	done <"$W/not-set-up"
+}
+
 # Count the results of a test program, printed as "ok: ..." and "not ok: ...".
 count_results() { # FILE
 	local line
@@ -136,6 +153,7 @@ clean_up() {
 	trap '' TERM # timeout(1) sends it twice
 	! declare -F before_end >/dev/null || before_end
 	check_sanitizers
+	count_set_ups
 	for n in "${!supervisor_pid[@]}"; do
 		crash "$n" 2>/dev/null
 	done
@@ -216,7 +234,7 @@ world() { # count [founders]
 		ip -n "$NS-hub" link set "p$n" master br0 up
 		ip -n "$NS-n$n" addr add "10.77.7.$n/24" dev eth0
 		ip -n "$NS-n$n" link set eth0 up
-		in_node "$n" nft -f - <<-EOF
+		in_node "$n" nft -f - <<-EOF || exit 2
 			table inet cut {
 				set in { type ipv4_addr; }
 				set out { type ipv4_addr; }
@@ -281,8 +299,12 @@ crash() { # N
 	unset "supervisor_pid[$1]"
 }
 
+kill_if_running() { kill -KILL "$(child_pid "$1" "$2")"; } # N daemon
+
+# A caller that has found no leader passes no node, and nothing happens.
 kill_daemon() { # N daemon
-	kill -KILL "$(child_pid "$1" "$2")"
+	[ -n "$1" ] || return 1
+	wait_until 5 kill_if_running "$@" || not_set_up $? "kill_daemon $*"
 }
 
 node_pids() { # N
@@ -292,13 +314,14 @@ node_pids() { # N
 
 pause() { # N [daemon]
 	local pids
+	[ -n "$1" ] || return 1
 	if [ -n "${2:-}" ]; then
-		pids=$(child_pid "$1" "$2") || return 1
+		pids=$(child_pid "$1" "$2")
 	else
 		pids=$(node_pids "$1")
 	fi
 	# shellcheck disable=SC2086 # a list of pids
-	kill -STOP $pids
+	kill -STOP $pids || not_set_up 1 "pause $*"
 }
 
 resume() { # N
@@ -443,7 +466,7 @@ leads() { [ "$(leader_by "$1")" = "$1" ]; } # N
 make_leader() { # N
 	local end=$((SECONDS + 120))
 	until leads "$1"; do
-		[ $SECONDS -lt $end ] || return $TIMED_OUT
+		[ $SECONDS -lt $end ] || not_set_up $TIMED_OUT "make_leader $1" || return
 		timeout 30 "$BESIDE" "$B/raftfs" -c "$W/n$1/raftfs.conf" leader \
 			transfer --force "n$1" >/dev/null 2>&1 || sleep 0.1
 	done
@@ -460,14 +483,15 @@ serving() { # [N...]
 }
 
 cut() { # A B [oneway]
-	in_node "$1" nft add element inet cut in "{ 10.77.7.$2 }"
-	[ "${3:-}" = oneway ] && return
-	in_node "$1" nft add element inet cut out "{ 10.77.7.$2 }"
+	local drop="add element inet cut in { 10.77.7.$2 }"
+	# One call, because each takes long enough on a busy host for a hold to lapse.
+	[ "${3:-}" = oneway ] || drop+="; add element inet cut out { 10.77.7.$2 }"
+	in_node "$1" nft "$drop" || not_set_up 1 "cut $*"
 }
 
 lossy() { # N percent
 	in_node "$1" nft add rule inet cut loss \
-		numgen random mod 100 "<" "$2" counter drop
+		numgen random mod 100 "<" "$2" counter drop || not_set_up 1 "lossy $*"
 }
 
 heal() {

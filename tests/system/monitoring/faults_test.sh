@@ -12,7 +12,7 @@ recovers() {
 }
 hold() { # daemon
 	status_says 3 "$1 is held" && return
-	kill_daemon 3 "$1"
+	kill_if_running 3 "$1"
 	return 1
 }
 release() { kill -HUP "${supervisor_pid[3]}"; }

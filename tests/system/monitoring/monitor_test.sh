@@ -14,7 +14,7 @@ configure() { # options of the section metrics
 }
 reload() { configure "$1" && kill -HUP "${supervisor_pid[1]}"; }
 hold() { # daemon
-	kill_daemon 1 "$1"
+	kill_if_running 1 "$1"
 	grep "$1 died: .*now held" "$W/n1/log"
 }
 

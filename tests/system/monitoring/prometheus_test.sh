@@ -53,7 +53,7 @@ is_clean 1 && is_clean 2 && is_clean 3
 ok "promtool accepts their metrics, and no series occurs twice" $?
 
 hold_storaged() {
-	kill_daemon 3 storaged
+	kill_if_running 3 storaged
 	has_result 'raftfs_daemon_held{node="n3",daemon="storaged"} == 1'
 }
 wait_until 30 hold_storaged &&
