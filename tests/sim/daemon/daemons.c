@@ -194,6 +194,7 @@ static void start_storaged(struct node *node)
 
 	task->exits = on_exit_of;
 	daemon->task = task;
+	daemon->question = NULL;
 	daemon->storaged = new_storaged(node, task);
 	/* On a full disk the start would sleep until there is room. */
 	daemon->volume.full_until_ns = 0;

@@ -40,6 +40,7 @@ struct daemon {
 	uint64_t put_bytes; /* of chunks that it has sent or passed on */
 	bool garbles_all;   /* of those */
 	uint32_t had_roles; /* a bit for each role that it was ever given */
+	const struct read_back *question; /* the last one of this storaged */
 };
 
 struct daemons {

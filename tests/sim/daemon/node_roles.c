@@ -220,6 +220,10 @@ static void tell(const struct read_back *read_back)
 
 void ask_and_tell(struct read_back *read_back)
 {
+	struct task *task = task_enter(NULL);
+
+	daemon_of(task->node)->question = read_back;
+	task_enter(task);
 	ask_only(read_back);
 	if (read_back->is_open)
 		tell(read_back);
@@ -233,4 +237,13 @@ uint32_t take_and_tell(struct read_back *read_back)
 	taken.count = count;
 	tell(&taken);
 	return count;
+}
+
+bool node_roles_awaits_answers(const struct node *node)
+{
+	const struct daemon *daemon = daemon_of(node);
+	const struct read_back *question = daemon->question;
+
+	return daemon->storaged && question && question->count > 0 &&
+	       question->members_index == question->members->index;
 }

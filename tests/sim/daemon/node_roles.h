@@ -47,4 +47,8 @@ uint32_t node_roles_look(struct node *node);
 void node_roles_check(const struct node *node,
 		      const struct raft_membership *membership);
 
+/* Could answers still let this node drop chunks? A question is void after a
+ * restart of its storaged, and after a change of the members. */
+bool node_roles_awaits_answers(const struct node *node);
+
 #endif

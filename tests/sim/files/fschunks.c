@@ -579,6 +579,7 @@ static void inspect_node(struct fschunks *chunks, uint32_t node)
 	const bool was_damaged = damaged_ns != chunks->damaged_ns[node];
 	const bool has_stopped = incarnation != chunks->incarnations[node] ||
 				 !port_node_is_up(world, node);
+	const bool is_asking = node_roles_awaits_answers(&world->nodes[node]);
 	const uint32_t bit = 1u << node;
 
 	chunks->damaged_ns[node] = damaged_ns;
@@ -605,6 +606,8 @@ static void inspect_node(struct fschunks *chunks, uint32_t node)
 		}
 		if (!is_listed)
 			chunk->dropping &= ~bit;
+		if (!is_asking)
+			chunk->asking &= ~bit;
 		if (is_listed && !(chunk->holders & bit))
 			look_for_copy(chunks, node, chunk);
 	}
