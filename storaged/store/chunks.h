@@ -58,7 +58,8 @@ struct chunk_put {
 };
 
 /* Make a batch durable together. A chunk that is here already with equal
- * content is OK. A damaged one is replaced, unless its head has another hash. */
+ * content is OK. A damaged one is replaced, unless its head has another
+ * hash. */
 void chunks_put(struct chunks *chunks, struct chunk_put *const *puts,
 		uint32_t count);
 
