@@ -3,6 +3,8 @@
 # and the store are killed. DISK_MIB is the size of a disk; FULL=1 makes it 1 GiB.
 # shellcheck source=tests/real/objects/files.sh
 . "$(dirname "$0")/files.sh"
+# shellcheck source=tests/system/lib/fails.sh
+. tests/system/lib/fails.sh
 needs_fuse
 
 [ -z "${FULL:-}" ] || DISK_MIB=1024
@@ -102,7 +104,7 @@ wait_until 30 lacks_nothing
 kill_store
 wait_until 30 cache_is_used
 ok "without the store, the cache does not count as free" $?
-! rfs 1 -t 4 cat /f1 >/dev/null 2>&1 && keeps_for 8 lacks_nothing
+fails_as 3 'object store' rfs 1 -t 4 cat /f1 >/dev/null && keeps_for 8 lacks_nothing
 ok "a failed read of evicted data is no missing copy" $?
 start_store
 wait_until 30 cache_is_free

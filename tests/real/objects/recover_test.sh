@@ -4,6 +4,8 @@
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/system/lib/enroll.sh
 . tests/system/lib/enroll.sh
+# shellcheck source=tests/system/lib/fails.sh
+. tests/system/lib/fails.sh
 
 extra_conf='storage { chunk = "512KiB"  session_timeout = "3s" }'
 world 4 2
@@ -84,9 +86,9 @@ interrupt_at 2 && [ ! -e "$W/n3/raftfs.conf" ] && interrupt_at 6 &&
 	[ -d "$W/n3/data/storaged" ] && [ ! -e "$W/n3/data/raftd" ] &&
 	recover >"$W/said3" 2>&1 && grep -q '^Its state is of .* s old' "$W/said3"
 ok "an interrupted recovery is finished, and says how old the state is" $?
-has_all 3 && has 3 /late late && has 3 /late-small earlier && ! on 3 stat /too-late 2>/dev/null
+has_all 3 && has 3 /late late && has 3 /late-small earlier && finds_no_file on 3 stat /too-late
 ok "all files of the checkpoint are back" $?
-on 3 cat --at before /q/small | cmp - "$W/earlier" && ! on 3 put "$W/late" /q/big 2>/dev/null &&
+on 3 cat --at before /q/small | cmp - "$W/earlier" && fails_as 1 quota on 3 put "$W/late" /q/big &&
 	grep -q 'chunk = 512KiB' "$W/n3/raftfs.conf"
 ok "snapshots, quotas and storage options are back" $?
 refuses 'needs an empty host' recover && has 3 /late late
