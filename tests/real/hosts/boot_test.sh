@@ -99,6 +99,8 @@ must "its restart succeeds, and the journal tells of the loss" works_after "syst
 	journalctl --sync; journalctl | grep 'had stopped.*are lost'"
 must "the mount stops again" halt_mount
 must "umount and mount succeed too" works_after "umount $M; mount $M"
+must "systemd's limit of five starts in 10 s does not apply" works_after "for _ in 1 2 3 4 5 6; do
+	systemctl restart $M; done"
 
 # --- locate
 indexes() { # count

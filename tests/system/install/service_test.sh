@@ -96,6 +96,8 @@ grep -qxF 'Wants=raftfs-retry@b\x20c.service' "$(drop_in '/b c')" &&
 	grep -qx Wants=raftfs-retry@unit.service "$(drop_in /unit)" &&
 	! grep retry "$(drop_in /auto)" "$(drop_in /early)"
 ok "a mount is repeated, unless it is an automount or precedes all services" $?
+grep -qx StartLimitIntervalSec=0 "$(drop_in /unit)" && ! grep StartLimit "$(drop_in /auto)" "$(drop_in /early)"
+ok "only a mount that is repeated has no limit on its starts" $?
 grep -qx Wants=raftfs-mounts.service "$(drop_in /early)" && ! grep -q After= "$(drop_in /early)"
 ok "a mount that precedes all services gets no ordering cycle" $?
 [ -d "$W/mounts" ] && [ ! -e "$(drop_in /other)" ] && [ ! -e "$(drop_in /comment)" ]
