@@ -74,7 +74,7 @@ names_only_single() {
 wait_until 60 serving && wait_until 30 names_only_single
 ok "the node with that copy may not leave, and only those files are named" $?
 start 1
-excuse_ended() { grep -qs 'no longer excused' "$W"/n[12]/log; }
+excuse_ended() { grep -qs 'no longer excused' "$W"/n?/log; } # the leader says it, and the witness may still lead
 wait_until 60 excuse_ended && put_both 1 both && stop 1 && wait_until 60 serving &&
 	reads_all 2 single single_from_witness both
 ok "that ends when the data node has caught up" $?
