@@ -94,6 +94,8 @@ before_end() {
 		[ "$failed" = 0 ] || { echo "--- journal of host $n"; journal "$n" -n 15; }
 		kill -KILL "$(init_pid "$n")"
 		wait "${nspawn_pid[$n]}"
+		# A guarded mount point stays immutable, and the next run could not remove it.
+		find "$W/host$n" -xdev -type d -exec chattr -f -i {} +
 	done
 	wait_until 5 remove_cgroup "$CGROUP"
 	[ "$failed" != 0 ] || rm -rf "$W"/host?
