@@ -36,7 +36,8 @@ const struct metrics_row metrics_rows[] = {
 
 	/* --- time: how good, by which parts --- */
 	CLOCK("bound_ns", "clock_bound_seconds",
-	      "Half width of the interval that contains cluster time."),
+	      "Half width of the interval that contains cluster time; "
+	      "0: none."),
 	CLOCK_BY("part_delay_ns", "clock_bound_part_seconds", "part=\"delay\"",
 		 "Parts of the bound."),
 	CLOCK_BY("part_dispersion_ns", "clock_bound_part_seconds",

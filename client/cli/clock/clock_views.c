@@ -78,7 +78,7 @@ static const char *age_of(const DistributedFs__TimesyncPeer *peer,
 			  char text[24])
 {
 	if (peer->age_ns < 0)
-		return "never";
+		return "-";
 	return units_format_duration(peer->age_ns, text, 24);
 }
 
@@ -158,17 +158,20 @@ static void print_clock(const char *name,
 			const DistributedFs__TimesyncStatus *clock,
 			int64_t wall_ns)
 {
-	char offset[32], bound[24], part[24], age[24], dominant_text[48];
+	char offset[32] = "-", bound[24] = "-", dominant[48] = "-";
+	char part[24], age[24];
 	int64_t part_ns;
 	const char *part_name = clock_dominant(clock, &part_ns);
 
-	snprintf(dominant_text, sizeof(dominant_text), "%s %s", part_name,
-		 units_format_duration(part_ns, part, sizeof(part)));
+	if (clock->cluster_ns != 0) {
+		clock_signed(clock->cluster_ns - wall_ns, offset);
+		units_format_duration(clock->bound_ns, bound, sizeof(bound));
+		snprintf(dominant, sizeof(dominant), "%s %s", part_name,
+			 units_format_duration(part_ns, part, sizeof(part)));
+	}
 	printf("%-8s %-9s %6" PRIu64 " %12s %12s  %-22s %+9.3f %10s\n", name,
-	       clock->quality, clock->epoch,
-	       clock_signed(clock->cluster_ns - wall_ns, offset),
-	       units_format_duration(clock->bound_ns, bound, sizeof(bound)),
-	       dominant_text, (double)clock->drift_ppb / 1e3,
+	       clock->quality, clock->epoch, offset, bound, dominant,
+	       (double)clock->drift_ppb / 1e3,
 	       units_format_duration(clock->age_ns, age, sizeof(age)));
 	if (clock->why[0] != '\0')
 		printf("         %s\n", clock->why);

@@ -94,3 +94,11 @@ serve_time 127.0.0.12 -$SERVER_AHEAD_S 1123
 start_single 4 'servers = "127.0.0.11:1123 127.0.0.12:1123 127.0.0.13:1123" min_peers = 3'
 expect_offsets "without a bound, offsets count from the wall clock" 4 \
 	127.0.0.11=$SERVER_AHEAD_S 127.0.0.12=-$SERVER_AHEAD_S 127.0.0.13=-
+cli 4 clock >"$W/shown"
+grep -E '^\S+ +UNSYNCED +[0-9]+ +- +-  - ' "$W/shown"
+ok "and the host has no distance to its wall clock, and no bound" $?
+for view in 'clock --json' metrics; do
+	read -ra words <<<"$view"
+	cli 4 "${words[@]}" | python3 $FIGURES durations
+	ok "$view: nor does it show its uptime as a duration" $?
+done
