@@ -48,14 +48,16 @@ class Line:
 
 
 def parse(text: str) -> dict[str, Line]:
-    lines = {}
+    """A merge keeps the lines of both sides. Then a failure counts, or else the later line."""
+    lines: dict[str, Line] = {}
     for number, row in enumerate(text.splitlines(), 1):
         if not row.strip() or row.startswith("#"):
             continue
         fields = re.fullmatch(rf"(\S+) +({PASSED}|{FAILED}|{NEVER}) +(\S+) +(\S+) +(\d+) +(\d+)", row)
-        if not fields or fields[1] in lines:
-            sys.exit(f"{RECORD}:{number}: this line is damaged, or names a job again; keep one whole line for each job")
-        lines[fields[1]] = Line(fields[2], fields[3], fields[4], int(fields[5]), int(fields[6]))
+        if not fields:
+            sys.exit(f"{RECORD}:{number}: this line is damaged; restore it from git")
+        line = Line(fields[2], fields[3], fields[4], int(fields[5]), int(fields[6]))
+        lines[fields[1]] = max(line, lines.get(fields[1], line), key=lambda one: (one.result == FAILED, one.when))
     return lines
 
 
@@ -83,12 +85,14 @@ class Campaign:
 
     def next_job(self) -> Job | None:
         """A half that has no fitting job leaves its time to the other one."""
-        def age(job: Job) -> tuple[bool, str, int]:
+        def age(job: Job) -> tuple[str, int]:
             # The checksum mixes the kinds of jobs that have never run.
-            return self.line(job).result != FAILED, self.line(job).when, zlib.crc32(job.name.encode())
+            return self.line(job).when, zlib.crc32(job.name.encode())
 
         halves = sorted(self.left_s, key=lambda half: -self.left_s[half])
         all_s = sum(self.left_s.values())
+        if failed := [job for job in self.waiting if self.line(job).result == FAILED and self.needs_s(job) <= all_s]:
+            return min(failed, key=age)
         for half, room_s in [(half, min(self.left_s[half], all_s)) for half in halves] + [(False, all_s), (True, all_s)]:
             fitting = [job for job in self.waiting if bool(job.new_seeds) == half and self.needs_s(job) <= room_s]
             if fitting:
@@ -174,12 +178,14 @@ def run(campaign: Campaign, save: Callable[[], None]) -> list[str]:
     return outcomes
 
 
-def report_failures(lines: dict[str, Line]) -> bool:
+def report_failures(jobs: list[Job], lines: dict[str, Line]) -> bool:
     """Returns whether there is one."""
     failed = [name for name, line in lines.items() if line.result == FAILED]
     for name in failed:
-        print(f"not ok: {RECORD}: {name} failed at {lines[name].commit}; repair it, "
-              f"and run: make campaign ONLY={name} MINUTES={lines[name].seconds // 30 + 10}")
+        advice = f"repair it, and run: make campaign ONLY={name} MINUTES={lines[name].seconds // 30 + 10}"
+        if all(job.name != name for job in jobs):
+            advice = "no job has this name now, so give the line the name of the job that has taken over its checks"
+        print(f"not ok: {RECORD}: {name} failed at {lines[name].commit}; {advice}")
     return bool(failed)
 
 
@@ -197,15 +203,17 @@ def main() -> int:
     parser.add_argument("--check", action="store_true")
     options = parser.parse_args()
     record = pathlib.Path(RECORD)
-    lines = parse(record.read_text("utf-8"))
+    if not record.exists():
+        sys.exit(f"{RECORD} is missing; restore it from git")
+    lines = parse(record.read_text("utf-8", "replace"))
+    jobs = [job for job in all_jobs() if job.tier == CAMPAIGN]
     if options.check:
-        return report_failures(lines)
+        return report_failures(jobs, lines)
     if not 0 < options.minutes < 1e6:
-        parser.error("MINUTES must be a positive number")
+        parser.error("MINUTES must be above 0 and below a million")
     for number in (signal.SIGTERM, signal.SIGHUP, signal.SIGINT):
         signal.signal(number, lambda *_: sys.exit(130))
 
-    jobs = [job for job in all_jobs() if job.tier == CAMPAIGN]
     chosen = plan.choose(jobs, [CAMPAIGN], set(), options.only.split())
     end = time.monotonic() + 60 * options.minutes
     this_commit()
@@ -221,11 +229,14 @@ def main() -> int:
     never = sum(campaign.line(job).result == NEVER for job in jobs)
     print(f"{never} of {len(jobs)} jobs have never run. Commit {RECORD}, so that other clones continue from here.")
     if too_long := [job for job in chosen if campaign.needs_s(job) > 30 * options.minutes and job in campaign.waiting]:
-        print(f"{len(too_long)} jobs need a longer campaign, of up to MINUTES={max(map(campaign.needs_s, too_long)) // 30 + 1}")
-    report_failures(lines)
-    failed = outcomes.count(FAILED) if outcomes else 1
-    if not outcomes:
-        print(f"not ok: no job fits into {options.minutes:g} minutes")
+        minutes = max(map(campaign.needs_s, too_long)) // 30 + 1
+        print(f"Jobs that need a longer campaign: {len(too_long)}. MINUTES={minutes} is enough for the longest.")
+    report_failures(jobs, lines)
+    # An earlier failure counts too, if its job has not passed now.
+    failed = sum(campaign.line(job).result == FAILED for job in chosen)
+    if set(outcomes) <= {CUT_OFF}:
+        print(f"not ok: no job has ended within MINUTES={options.minutes:g}")
+        failed = max(failed, 1)
     print(f"{outcomes.count(PASSED)} passed, {failed} failed, {outcomes.count(SKIPPED) + outcomes.count(CUT_OFF)} skipped")
     return failed > 0
 

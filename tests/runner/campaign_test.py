@@ -67,6 +67,17 @@ class Choice(unittest.TestCase):
         self.assertEqual(self.play(jobs, 100)[0], failed[0])
         self.assertEqual(campaign.parse(self.record)['soak'].result, PASSED)
 
+    def test_a_failed_job_may_take_the_time_of_both_halves(self):
+        jobs = [job('soak', 80, 1), job('a'), job('sim', 10, 5)]
+        self.play(jobs[:1], 100, {'soak': FAILED})
+        self.assertEqual(self.play(jobs, 100)[0][0], 'soak')
+
+    def test_after_a_merge_a_failure_counts_or_else_the_later_line(self):
+        rows = ['a passed abc 5 1 0', 'a failed abc 3 1 0', 'b passed abc 2 1 7', 'b passed abc 4 1 9', 'b never - - 0 0']
+        for order in (rows, rows[::-1]):
+            self.assertEqual(campaign.parse('\n'.join(order)),
+                             {'a': Line(FAILED, 'abc', '3', 1, 0), 'b': Line(PASSED, 'abc', '4', 1, 9)})
+
     def test_only_a_pass_removes_a_failure(self):
         self.play([job('a')], 100, {'a': FAILED})
         for jobs, outcome in (([job('a')], SKIPPED), ([job('a')], CUT_OFF), ([job('renamed')], PASSED)):
@@ -79,7 +90,7 @@ class Choice(unittest.TestCase):
 
     def test_a_damaged_record_is_refused(self):
         line = 'a passed abc 1 2 3\n'
-        for text in ('<<<<<<< HEAD\n', line + line, line.replace('passed', 'faled')):
+        for text in ('<<<<<<< HEAD\n', line.replace('passed', 'faled')):
             with self.assertRaisesRegex(SystemExit, 'damaged'):
                 campaign.parse(text)
 
@@ -126,8 +137,18 @@ def all_jobs():
         self.assertRegex(self.lines()['bad'].commit, r'\+$')
         self.assertEqual(self.lines()['good'], good)
 
+    def test_a_failure_that_does_not_fit_fails_the_campaign(self):
+        (self.top / campaign.RECORD).write_text('bad failed abc 1 9999 0\n')
+        self.assertEqual(self.run_campaign('10', '--only', 'good bad'), (1, ['1 passed, 1 failed, 0 skipped']))
+
+    def test_the_failure_of_a_renamed_job_asks_for_the_new_name(self):
+        (self.top / campaign.RECORD).write_text('gone failed abc 1 5 0\n')
+        status, said = self.run_campaign('--check')
+        self.assertEqual(status, 1)
+        self.assertIn('no job has this name now', said[0])
+
     def test_a_job_ends_with_the_campaign(self):
-        self.run_campaign('0.2', '--only', 'endless')
+        self.assertEqual(self.run_campaign('0.2', '--only', 'endless')[0], 1)
         self.assertEqual(self.lines()['endless'].result, NEVER)
         if (self.top / 'pid').exists():  # a busy host may need all the time for the start
             self.assertFalse(os.path.exists(f'/proc/{(self.top / "pid").read_text().strip()}'))
