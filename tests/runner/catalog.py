@@ -9,6 +9,7 @@ import os
 import pathlib
 import re
 import subprocess
+import sys
 import zlib
 from collections.abc import Iterable, Iterator
 
@@ -50,6 +51,14 @@ def scripts(folder: str) -> dict[str, str]:
     """The shell tests of a folder, by name."""
     return {os.path.basename(path).removesuffix("_test.sh"): path
             for path in sorted(glob.glob(f"{folder}/*_test.sh"))}
+
+
+def own_files(script: str) -> tuple[str, ...]:
+    """A test's script, and the files that it names in its folder and in contrib/.
+    The lib.sh of a folder is not among them, because one test is enough to try it."""
+    names = set(re.findall(r"[\w.@-]+", read(script))) - {"lib.sh"}
+    beside = (path for path in glob.glob(f"{os.path.dirname(script)}/*") if os.path.basename(path) in names)
+    return (script, *sorted(beside), *filter(os.path.isfile, re.findall(r"contrib/[\w./@-]+", read(script))))
 
 
 def shards(names: Iterable[str], count: int) -> Iterator[tuple[int, list[str]]]:
@@ -186,6 +195,10 @@ def simulations() -> Iterator[Job]:
 
 # --- system tests
 
+# The tier and the part of each mark in times.txt.
+MARKS = {"quick": (CI, "quick"), "ci": (CI, "long"), "release": (RELEASE, "long"), "older": (RELEASE, "")}
+
+
 def system_table() -> dict[str, list[str]]:
     """For each name of a test: its seconds, its mark, and the paths that bring it back."""
     rows = (line.split() for line in read("tests/system/times.txt").splitlines())
@@ -193,7 +206,8 @@ def system_table() -> dict[str, list[str]]:
 
 
 def system_job(name: str, tier: str, part: str, mode: str = "") -> Job:
-    script = glob.glob(f"tests/system/*/{name}_test.sh")[0]
+    found = glob.glob(f"tests/system/*/{name}_test.sh")
+    script = found[0] if found else sys.exit(f"{__file__} names {name}_test.sh, which does not exist")
     sanitizers = [word for word in mode.split("-") if word in ("asan", "tsan")]
     return Job(f"{name}-{mode}" if mode else f"{name}_test", tier, "sanitized" if sanitizers else "real-time",
                f'{f"env MOUNT_MODE={mode} " if mode else ""}"${{apart[@]}}" bash {script}', part,
@@ -207,12 +221,11 @@ def system_tests() -> Iterator[Job]:
     tests = scripts("tests/system/*")
     for name in sorted(tests, key=lambda name: -int(table.get(name, ["0"])[0])):
         mark, *paths = table.get(name, [])[1:] or ["ci"]
-        tier, part = {"quick": (CI, "quick"), "ci": (CI, "long"), "release": (RELEASE, "long"),
-                      "older": (RELEASE, "")}[mark]
-        # The test's own helpers, such as its Python part, begin as its script does.
-        stem = tests[name].removesuffix("_test.sh")
+        if mark not in MARKS:
+            sys.exit(f"tests/system/times.txt: {name} has the unknown mark {mark}")
+        tier, part = MARKS[mark]
         yield dataclasses.replace(system_job(name, tier, part),
-                                  returns_with=(tests[name], f"{stem}.", f"tests/system/programs/{name}.", *paths),
+                                  returns_with=(*own_files(tests[name]), f"tests/system/programs/{name}.", *paths),
                                   needs=("build-earlier",) if part and "build_earlier" in read(tests[name]) else ())
 
 
@@ -264,50 +277,48 @@ def upgrades() -> Iterator[Job]:
 
 # --- real counterparts
 
-INSTALLED = ("debian/", "contrib/install.mk", "contrib/systemd/", "contrib/mount.", "contrib/umount.",
-             "contrib/raftfs.conf")
+INSTALLED = ("debian/", "contrib/", "Makefile", "tests/real/hosts/roots.sh")
 VOLUMES = ("services/volume/", "tests/real/containers/lib.sh")
-BUCKET = ("services/objectd/", "storaged/bucket/", "storaged/objects/", "tests/real/objects/lib.sh")
+BUCKET = ("services/objectd/", "storaged/bucket/", "storaged/objects/", "tests/real/objects/lib.sh",
+          "tests/real/objects/server.sh", "tests/real/objects/seaweedfs.sh")
 
 
 def counterpart(name: str, script: str, returns_with: tuple[str, ...], needs: tuple[str, ...] = (),
                 variables: str = "", part: str = "real") -> Job:
     script = f"tests/real/{script}_test.sh"
     return Job(name, RELEASE, "counterparts", f"env {variables} bash {script}", part, needs=needs,
-               packages="deps-real", returns_with=(script, *returns_with))
+               packages="deps-real", returns_with=(*own_files(script), *returns_with))
 
 
 def counterparts() -> Iterator[Job]:
     """One test with each counterpart that we ship something for, and the builds that they need."""
     native = 'RELEASE="$DEBIAN_RELEASE"'
     yield Job("build-clang", RELEASE, "builds", '"$B"/clang CC=clang CFLAGS=-O0 all', "long", "build")
-    for name, kind, command in (
-            ("package", "tally", f"env {native} bash tests/real/hosts/package_test.sh"),
-            ("portable-build", "tally", "env RELEASE=trixie bash tests/real/portable/build_test.sh"),
-            ("build-image", "step", make("image"))):
-        yield Job(name, RELEASE, "packages", command, "real", kind, packages="deps-real")
+    for job in (counterpart("package", "hosts/package", (), variables=native),
+                counterpart("portable-build", "portable/build", (), variables="RELEASE=trixie")):
+        yield dataclasses.replace(job, lane="packages")
+    yield Job("build-image", RELEASE, "packages", make("image"), "real", "step", packages="deps-real")
     yield counterpart("containers-image", "containers/image", ("contrib/docker/",), ("build-image",))
-    yield counterpart("containers-docker", "containers/docker",
-                      ("services/docker/", "tests/real/containers/plugin.sh", *VOLUMES))
+    yield counterpart("containers-docker", "containers/docker", ("services/docker/", *VOLUMES))
     yield counterpart("objects-on_off", "objects/on_off", BUCKET)
-    yield counterpart("postgres", "postgres", ("tests/real/postgres.sh",))
-    yield counterpart("containers-csi", "containers/csi",
-                      ("services/csi/", "services/grpc/", "tests/real/containers/csi_calls.py", *VOLUMES))
+    yield counterpart("postgres", "postgres", ())
+    yield counterpart("containers-csi", "containers/csi", ("services/csi/", "services/grpc/", *VOLUMES))
     yield counterpart("boot", "hosts/boot", ("tests/real/hosts/lib.sh", *INSTALLED), ("package",), native)
-    yield counterpart("portable-tar", "portable/tar", ("contrib/portable/", "tests/real/portable/lib.sh", *INSTALLED),
-                      ("portable-build",), 'RELEASE=trixie PACKAGES="$B"/hosts/trixie/portable')
+    yield counterpart("portable-tar", "portable/tar", ("tests/real/portable/lib.sh", *INSTALLED), ("portable-build",),
+                      'RELEASE=trixie PACKAGES="$B"/hosts/trixie/portable')
     yield counterpart("deploy", "hosts/deploy", (), ("package",), native, part="")
+    yield counterpart("sysv", "hosts/sysv", ("contrib/sysv/",), ("package",), native, part="")
 
 
 def targets() -> Iterator[Job]:
     """The targets of make that install, build and run a kind of check: a sample, and then the whole.
     A job must not have the name of a job inside it, because the two would share a log."""
-    def target(name: str, tier: str, arguments: str, seconds: int) -> Job:
-        return Job(name, tier, "alone", make(arguments), seconds=seconds)
+    def target(name: str, tier: str, arguments: str, seconds: int, *returns_with: str) -> Job:
+        return Job(name, tier, "alone", make(arguments), seconds=seconds, returns_with=returns_with)
 
     yield target("kernels-sample", RELEASE, "check-kernels KERNELS=bookworm MODES=lease-commit TESTS=model_test.sh", 300)
     yield target("arm64-sample", RELEASE, "check-arm64 RELEASES= FORMS=tar UNITS=tests/unit/shm/", 500)
-    yield target("kubernetes-sample", RELEASE, "check-containers PARTS=kubernetes", 400)
+    yield target("kubernetes-sample", RELEASE, "check-containers PARTS=kubernetes", 400, "contrib/kubernetes/")
     yield target("guests", RELEASE, "check-guests", 500)
     yield target("filesystems-sample", RELEASE,
                  "check-filesystems TESTS='power_test.sh sync_fails_test.sh disk_full_test.sh'", 120)
@@ -324,7 +335,8 @@ def targets() -> Iterator[Job]:
     for kind in ("xfs", "btrfs"):
         yield target(f"disks-on-{kind}", CAMPAIGN, f"check-filesystems TYPES={kind}", 600)
     for name in scripts("tests/real/containers"):
-        yield target(f"engines-{name}", CAMPAIGN, f"check-containers PARTS={name}", 500)
+        yield target(f"engines-{name}", CAMPAIGN, f"check-containers PARTS={name}", 500,
+                     *(["contrib/nomad/"] if name == "nomad" else []))
     for number, names in shards(scripts("tests/real/objects"), 3):
         tests = " ".join(f"{name}_test.sh" for name in names)
         yield target(f"objects-{number}", CAMPAIGN, f"check-objects TESTS='{tests}'", 400)

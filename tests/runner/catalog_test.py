@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Each check belongs to a tier, and a change brings the checks of its folder back into CI."""
 
+import fnmatch
 import glob
 import os
 import pathlib
@@ -11,6 +12,7 @@ import unittest
 
 import catalog
 import changes
+import inputs
 import plan
 
 os.chdir(pathlib.Path(__file__).resolve().parents[2])
@@ -72,6 +74,10 @@ def from_make(variable: str) -> set[str]:
                                        env={'PATH': os.environ['PATH']}, text=True).split())
 
 
+def in_tree(pattern: str) -> set[str]:
+    return set(fnmatch.filter(inputs.sources(), pattern))
+
+
 def names(wanted: str, *changed: str, only: str = '') -> set[str]:
     return {job.name for job in plan.choose(JOBS, [wanted], set(changed), only.split())}
 
@@ -97,11 +103,11 @@ class EachCheckHasATier(unittest.TestCase):
         run |= {f'tests/real/portable/{form}_test.sh' for form in forms}
         run |= {f'tests/real/containers/{part}_test.sh' for part in words(r'check-containers PARTS=(\S+)')}
         run |= {f'tests/real/objects/{test}' for test in words(r"check-objects TESTS='(.*)'")}
-        self.assertEqual(set(glob.glob('tests/**/*_test.sh', recursive=True)) - run, set())
+        self.assertEqual(in_tree('*_test.sh') - run, set())
 
     def test_each_unit_test_in_each_build_and_once_in_ci(self):
         programs = {path.removeprefix('build/') for path in from_make('TEST_BIN')}
-        self.assertGreater(len(programs), 300)
+        self.assertEqual({f'{program}.c' for program in programs}, in_tree('*_test.c'))
         for build in ('', 'asan/', 'tsan/'):
             self.assertEqual(words(rf'"\$B"/{build}(tests/\S+_test)\b'), programs)
         in_ci = [program.removeprefix('asan/') for job in JOBS if job.tier == catalog.CI
@@ -109,7 +115,7 @@ class EachCheckHasATier(unittest.TestCase):
         self.assertCountEqual(in_ci, programs)
 
     def test_each_test_of_the_tools(self):
-        self.assertEqual({os.path.dirname(path) for path in glob.glob('tests/**/*_test.py', recursive=True)},
+        self.assertEqual({os.path.dirname(path) for path in in_tree('*_test.py')},
                          set(re.findall(r'(tests/[\w/]+)/\*_test\.py', catalog.read('tests/lint/lint.mk'))))
 
     def test_each_test_of_the_mount_in_each_mode(self):
@@ -162,6 +168,16 @@ class Choice(unittest.TestCase):
         self.assertIn('containers-csi', self.returning('services/csi/main.c'))
         self.assertLessEqual({'build-image', 'containers-image'}, self.returning('contrib/docker/image.sh'))
         self.assertEqual(self.returning('tests/system/disk/chunk_hang_test.sh'), {'chunk_hang_test'})
+
+    def test_a_helper_or_a_shipped_file_brings_back_the_test_that_uses_it(self):
+        for path, name in (('system/members/moving.sh', 'move_one_test'), ('system/clock/ntp.py', 'ntp_test'),
+                           ('real/hosts/package_test.sh', 'package'), ('real/portable/build_test.sh', 'portable-build'),
+                           ('real/containers/csi_calls.py', 'containers-csi'), ('real/postgres.sh', 'postgres'),
+                           ('real/containers/plugin.sh', 'containers-docker'), ('real/objects/lib.sh', 'objects-on_off')):
+            self.assertIn(name, self.returning(f'tests/{path}'))
+        for path, name in (('sysv/raftfs', 'sysv'), ('kubernetes/driver.yaml', 'kubernetes-sample'),
+                           ('nomad/volume.hcl', 'engines-nomad'), ('dhcp/client-hook', 'package')):
+            self.assertIn(name, self.returning(f'contrib/{path}'))
 
     def test_each_path_that_brings_a_job_back_exists(self):
         for job in JOBS:
