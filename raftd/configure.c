@@ -334,10 +334,11 @@ static enum rfs_err explain(const struct loop *loop, enum rfs_err err,
 				      "%s is not committed yet",
 				      membership->index,
 				      membership->joint ? " (joint)" : "");
-		/* It passes in a moment, so who asked asks again. */
+		/* fall through */
+	case RFS_ERR_NOT_LEADER:
+		/* It passes in a moment, and the client then asks again. */
 		return refuse(RFS_ERR_NOT_LEADER,
-			      "the new leader has not committed an entry yet: "
-			      "try again");
+			      "the leader is not ready yet: try again");
 	case RFS_ERR_EXIST:
 		return refuse(err, "%s is already a voter",
 			      roster_name(roster, configure->node));

@@ -195,7 +195,8 @@ static enum rfs_err try(struct raft *raft, const struct raft_configure *request)
 	if (raft->role != RAFT_LEADER || raft->transfer_to != RAFT_NOBODY)
 		return RFS_ERR_NOT_LEADER;
 	if (!can_change(raft))
-		return RFS_ERR_BUSY;
+		return reads_own_term_committed(raft) ? RFS_ERR_BUSY :
+							RFS_ERR_NOT_LEADER;
 	err = plan(raft, request, &next);
 	if (err != RFS_ERR_OK)
 		return err;

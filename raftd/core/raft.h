@@ -478,9 +478,9 @@ enum raft_change {
  * made for good if that very entry is committed, and over once raft_membership()
  * is committed, not joint, and no learner waits to be promoted. Else nothing
  * happened:
- *   NOT_LEADER
- *   BUSY     the change before is not committed, or this leader has committed
- *	      nothing in its term yet: ask again
+ *   NOT_LEADER also from a leader that has committed nothing in its term yet.
+ *	      It cannot know whether the change before is committed: ask again
+ *   BUSY     the change before is not committed
  *   EXIST    the id is, or once was, a member's; a promoted one is a voter
  *   NOENT    node, or `replaces`, is no member
  *   INVALID  no such change; no voter would be left; `replaces` is no voter,

@@ -922,7 +922,7 @@ static void a_change_is_made_or_refused_for_a_reason(void **state)
 	raft_step(raft, &tick, &effects);
 	/* Nothing of its own term is committed yet. */
 	assert_int_equal(asked(raft, RAFT_CHANGE_ADD_LEARNER, 2, 0, NULL, 0),
-			 RFS_ERR_BUSY);
+			 RFS_ERR_NOT_LEADER);
 	assert_int_equal(asked(raft, RAFT_CHANGE_REMOVE, 1, 0, NULL, 0),
 			 RFS_ERR_INVALID);
 	assert_int_equal(asked(raft, RAFT_CHANGE_ADD_LEARNER, 3, 0, about, 5),
