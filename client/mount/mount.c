@@ -119,6 +119,14 @@ enum rfs_err mount_check(fuse_req_t req, const struct fuse_file_info *fi,
 			   mount_request(req)->id);
 }
 
+enum rfs_err mount_check_read(fuse_req_t req, struct raftfs *fs, uint64_t ino,
+			      const struct fuse_file_info *fi)
+{
+	const enum rfs_err err = locks_confirm(&mount_of(req)->locks, fs, ino);
+
+	return err != RFS_ERR_OK ? err : mount_check(req, fi, LOSS_USE);
+}
+
 enum rfs_err mount_getattr(struct mount *mount, struct raftfs *fs, uint64_t ino,
 			   struct raftfs_attr *attr)
 {

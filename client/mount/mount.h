@@ -117,6 +117,12 @@ RFS_MUST_USE enum rfs_err mount_check(fuse_req_t req,
 				      const struct fuse_file_info *fi,
 				      enum loss_call call);
 
+/* The same for a request that reads the file. It also fails if a lock of the
+ * file is lost (F19), because the data may then be the next holder's. */
+RFS_MUST_USE enum rfs_err mount_check_read(fuse_req_t req, struct raftfs *fs,
+					   uint64_t ino,
+					   const struct fuse_file_info *fi);
+
 /* From the delegation, the cache or the cluster; data that waits in an open
  * file does not count. STALE: the inode is gone. */
 RFS_MUST_USE enum rfs_err mount_getattr(struct mount *mount, struct raftfs *fs,

@@ -689,9 +689,7 @@ static bool serve_read(const struct read_request *request, unsigned int flags)
 		fuse_reply_err(req, part.room == NULL ? ENOMEM : EINVAL);
 		return true;
 	}
-	err = locks_confirm(&mount->locks, &fs, ino);
-	if (err == RFS_ERR_OK)
-		err = mount_check(req, &request->fi, LOSS_USE);
+	err = mount_check_read(req, &fs, ino, &request->fi);
 	if (err != RFS_ERR_OK) {
 		mount_reply(req, "read", ino, err);
 		return true;
@@ -716,7 +714,7 @@ static bool serve_read(const struct read_request *request, unsigned int flags)
 	if (err == RFS_ERR_BUSY && (flags & WINDOW_NO_WAIT))
 		return false;
 	if (err == RFS_ERR_OK)
-		err = mount_check(req, &request->fi, LOSS_USE);
+		err = mount_check_read(req, &fs, ino, &request->fi);
 	if (err != RFS_ERR_OK) {
 		mount_reply(req, "read", ino, of_handle(err));
 		return true;

@@ -109,7 +109,7 @@ void ranges_seek(fuse_req_t req, fuse_ino_t ino, off_t offset, int whence,
 	}
 	enum rfs_err err = seek(mount, &fs, ino, (uint64_t)offset,
 				whence == SEEK_DATA, &found);
-	const enum rfs_err stop = mount_check(req, fi, LOSS_USE);
+	const enum rfs_err stop = mount_check_read(req, &fs, ino, fi);
 
 	if (stop != RFS_ERR_OK)
 		err = stop;
@@ -154,6 +154,8 @@ static enum rfs_err copy_at_node(struct change *change, struct raftfs *fs)
 		err = files_make_room(&mount->files, fs,
 				      opens_object(change->fi->fh), copy->bytes,
 				      &(struct write_cache_write){0});
+	if (err == RFS_ERR_OK)
+		err = locks_confirm(&mount->locks, fs, copy->from_ino);
 	if (err != RFS_ERR_OK)
 		return err;
 	return change_copy(fs, change->who, copy, change->fence,

@@ -14,7 +14,7 @@ import sys
 import threading
 import traceback
 from collections.abc import Callable, Iterator
-from concurrent.futures import ThreadPoolExecutor, wait
+from concurrent.futures import Future, ThreadPoolExecutor, wait
 from fcntl import flock, lockf
 from functools import partial
 from pathlib import Path
@@ -177,6 +177,34 @@ def writes_images(scene: Scene) -> Steps:
                 not scene.is_free('kept', lockf))
 
 
+def reads_in_outage(scene: Scene) -> Steps:
+    def read(fd: int) -> bytes:
+        """Unlike read(2), this does not wait for the file's attributes first."""
+        output, entry = os.pipe()
+        return os.read(output, os.sendfile(entry, fd, 0, 9))
+
+    for name in 'taken', 'kept':
+        (scene.there / name).write_bytes(b'ours')
+    taken, kept = (os.open(name, os.O_RDWR) for name in ('taken', 'kept'))
+    for fd in taken, kept:
+        flock(fd, SH)
+    copy = scene.create('copy', LARGE)
+    yield
+    yield
+    # These calls begin while the locks are still valid.
+    pool = ThreadPoolExecutor()
+    reads: list[Future[Any]] = [pool.submit(error_of, read, taken), pool.submit(read, kept)]
+    yield
+    scene.check('the reads wait', not any(call.done() for call in reads))
+    scene.take('taken')
+    (scene.there / 'taken').write_bytes(b'theirs')
+    yield
+    results = [call.result(PATIENCE_S) for call in reads]
+    scene.check(f'only the read under the taken lock fails: {results}', results == [errno.EIO, b'ours'])
+    errors = [error_of(os.lseek, taken, 0, os.SEEK_HOLE), error_of(os.copy_file_range, taken, copy, 4, 0, 0)]
+    scene.check(f'so do a search for holes and a copy from that file: {errors}', errors == [errno.EIO] * 2)
+
+
 def replace_input() -> None:
     Path('new').write_bytes(b'output')
     os.rename('new', 'output')
@@ -316,6 +344,7 @@ SCENES: dict[str, tuple[str, str, Play]] = {
     'fast-two-locks': ('far', FAST, partial(loses_one_lock, has_unsent=False)),
     'shared': ('far', DEFAULT, shares_lock),
     'images': ('far', DEFAULT, writes_images),
+    'reads-in-outage': ('far', DEFAULT, reads_in_outage),
     'read': ('far', FAST, is_only_read),
     'temporary': ('far', FAST, has_temporary_file),
     **{f'{name}{"-cached" if cached else ""}': ('far', FAST, partial(stops, interfere=how, only_cached=cached))
