@@ -13,7 +13,8 @@ head -c 6000000 /dev/urandom >"$W/large"
 head -c 3000 /dev/urandom >"$W/small"
 
 admin() { timeout 60 "$BESIDE" "$B/raftfs" -c "$W/n$1/raftfs.conf" "${@:2}"; } # N args...
-files_on() { find "$W/n$1/data/storaged/chunks" -name '*.chunk' | wc -l; } # N
+chunks_on() { find "$W/n$1/data/storaged/chunks" -name '*.chunk'; } # N
+files_on() { chunks_on "$1" | wc -l; } # N
 holds_none() {
 	[ "$(files_on 3)" = 0 ] &&
 		rfs 3 status --json | jq -e '.nodes[] | select(.name == "n3") | .storage.chunk_bytes == 0' >/dev/null
@@ -84,15 +85,17 @@ ok "so the next outage needs two copies again" $?
 rm "$W/n3/data/ballast"
 start 1
 # The writer's first chunks are staged on the node before it hangs.
-used_on() { du -sk "$W/n$1/data/storaged/chunks" | awk '{ print $1 }'; } # N
-uses_over() { [ "$(used_on "$1")" -gt "$2" ]; } # N KiB
+# Only new files count, because the node may remove old chunks meanwhile.
+has_staged() { [ "$(chunks_on 2 | grep -cvxFf "$W/chunks")" -ge 2 ]; }
 writes_past_pause() {
-	local before
-	before=$(used_on 2)
-	{ cat "$W/large" && wait_until 20 uses_over 2 $((before + 2000)) && pause 2 && cat "$W/large"; } | rfs 1 put - /paused &&
+	chunks_on 2 >"$W/chunks"
+	{ cat "$W/large" && wait_until 20 has_staged && pause 2 && cat "$W/large"; } | rfs 1 put - /paused &&
 		rfs 1 cat /paused | cmp - <(cat "$W/large" "$W/large")
 }
-wait_until 60 serving && wait_until 20 has_room 3 && make_leader 1 && writes_past_pause && holds_some
+# Before the new writer has its link to n2, the witness would stand in from the start.
+has_both_links() { rfs 1 status --json | jq -e '.nodes[] | select(.name == "n1") | .storage.peers_connected | length == 2'; }
+wait_until 60 serving && wait_until 20 has_room 3 && wait_until 20 has_both_links && make_leader 1 &&
+	writes_past_pause && holds_some
 ok "the witness also stands in for a node that hangs during a stream" $?
 resume 2
 stop 1
