@@ -234,15 +234,20 @@ static int export_backup(char **from, size_t count, const char *to)
 static int list_backups(struct cli *cli, const struct options *options,
 			char **paths, size_t count)
 {
-	if (options->lists_files)
-		return count > 0
-			       ? backup_search(cli, paths, count,
-					       options->pattern)
-			       : cli_usage(
-					 "backup",
-					 "backup list: DIR or FILE is missing");
-	return count > 0 ? backup_list_show(cli, paths, count)
-			 : backup_schedule_ask(cli, BACKUP_SCHEDULE_LIST);
+	char dir[SCHEDULES_DIR_MAX], *scheduled = dir;
+
+	if (count == 0) {
+		const int status =
+			backup_schedule_find_directory(cli, "backup list", dir);
+
+		if (status != CLI_OK)
+			return status;
+		paths = &scheduled;
+		count = 1;
+	}
+	return options->lists_files
+		       ? backup_search(cli, paths, count, options->pattern)
+		       : backup_list_show(cli, paths, count);
 }
 
 static int after_reading(struct cli *cli, int status)

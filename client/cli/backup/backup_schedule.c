@@ -498,39 +498,51 @@ static int answer_status(const struct cli *cli,
 /* For a command without DIR. False: the reason is reported. */
 static bool has_directory_here(const struct schedule_survey *survey,
 			       const DistributedFs__Schedules *plan,
-			       const char *verb)
+			       const char *command)
 {
 	if (plan->backup_node[0] == '\0')
 		fprintf(stderr,
-			"raftfs: backup %s: there is no schedule; name a "
+			"raftfs: %s: there is no schedule of backups; name a "
 			"directory\n",
-			verb);
+			command);
 	else if (!is_here(&survey->nodes, plan->backup_node))
 		fprintf(stderr,
-			"raftfs: backup %s: the backups are in %s on %s; run "
+			"raftfs: %s: the backups are in %s on %s; run "
 			"this there, or name a directory\n",
-			verb, plan->backup_dir, plan->backup_node);
+			command, plan->backup_dir, plan->backup_node);
 	else
 		return true;
 	return false;
 }
 
-static int answer_list(const struct cli *cli,
-		       const struct schedule_survey *survey)
+static bool is_labelled(const char *dir, const char *command)
 {
-	const DistributedFs__Schedules *plan = survey->sum.schedules;
+	const int fd = open_label(dir, O_PATH);
 
-	if (!has_directory_here(survey, plan, "list"))
-		return CLI_FAILED;
-	const int fd = open_label(plan->backup_dir, O_PATH);
+	if (fd < 0)
+		backup_say(command, dir, explain_open_label());
+	else
+		close(fd);
+	return fd >= 0;
+}
 
-	if (fd < 0) {
-		backup_say("backup list", plan->backup_dir,
-			   explain_open_label());
-		return CLI_FAILED;
-	}
-	close(fd);
-	return backup_list_show(cli, &plan->backup_dir, 1);
+int backup_schedule_find_directory(struct cli *cli, const char *command,
+				   char dir[SCHEDULES_DIR_MAX])
+{
+	struct schedule_survey survey;
+	int status = schedule_survey(cli, "backup", 0, &survey);
+
+	if (status != CLI_OK)
+		return status;
+	const DistributedFs__Schedules *plan = survey.sum.schedules;
+
+	if (has_directory_here(&survey, plan, command) &&
+	    is_labelled(plan->backup_dir, command))
+		snprintf(dir, SCHEDULES_DIR_MAX, "%s", plan->backup_dir);
+	else
+		status = CLI_FAILED;
+	collect_nodes_free(&survey.nodes);
+	return status;
 }
 
 int backup_schedule_ask(struct cli *cli, enum backup_schedule_question question)
@@ -540,9 +552,7 @@ int backup_schedule_ask(struct cli *cli, enum backup_schedule_question question)
 
 	if (status != CLI_OK)
 		return status;
-	if (question == BACKUP_SCHEDULE_LIST)
-		status = answer_list(cli, &survey);
-	else if (question == BACKUP_SCHEDULE_STATUS)
+	if (question == BACKUP_SCHEDULE_STATUS)
 		status = answer_status(cli, &survey);
 	else
 		show_plan(cli, survey.sum.schedules);
@@ -643,7 +653,8 @@ static int change_plan(struct cli *cli, const struct schedule_survey *survey,
 	struct label label;
 	char dir[PATH_MAX];
 
-	if (operand == NULL && !has_directory_here(survey, old, "schedule"))
+	if (operand == NULL &&
+	    !has_directory_here(survey, old, "backup schedule"))
 		return CLI_FAILED;
 	plan.backup_node =
 		(char *)choose_node(&survey->nodes, old->backup_node);

@@ -8,6 +8,7 @@
 #define RAFTFS_CLIENT_CLI_BACKUP_BACKUP_SCHEDULE_H
 
 #include "client/cli/cli.h"
+#include "proto/schedules.h"
 
 /* 0: the option was not given, so that setting stays. */
 struct backup_schedule_options {
@@ -19,12 +20,15 @@ struct backup_schedule_options {
 enum backup_schedule_question {
 	BACKUP_SCHEDULE_SHOW,
 	BACKUP_SCHEDULE_STATUS,
-	BACKUP_SCHEDULE_LIST, /* the backups in its directory */
 };
 
 /* Each function returns an exit code. */
 int backup_schedule_ask(struct cli *cli,
 			enum backup_schedule_question question);
+/* For a command without DIR, such as "restore". It needs no cli_open(). If the
+ * directory is not on this host, the reason is reported. */
+int backup_schedule_find_directory(struct cli *cli, const char *command,
+				   char dir[SCHEDULES_DIR_MAX]);
 /* dir: also "off", or NULL for the present one. */
 int backup_schedule_set(struct cli *cli, const char *dir,
 			const struct backup_schedule_options *options);
