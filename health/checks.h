@@ -23,7 +23,8 @@ bool checks_own_clone(struct findings *found);
 /* checks_disks.c: the disk and the data on it. */
 checks_of_node checks_lost_log, checks_disk, checks_storage, checks_disk_errors;
 checks_of_node checks_disk_room;
-void checks_advise_lost_log(struct verdict_fault *fault, const char *name);
+void checks_advise_lost_log(const struct findings *found,
+			    struct verdict_fault *fault, const char *name);
 
 /* checks_progress.c: applying entries, answering reads, and going back. */
 checks_of_node checks_progress, checks_going_back;

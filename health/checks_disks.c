@@ -4,20 +4,22 @@
 
 #include "health/capacity.h"
 #include "health/checks.h"
+#include "health/recovery.h"
 #include "health/store.h"
 #include "common/fullness.h"
 #include "common/units.h"
 
 #define SLOW_NS (1 * NS_PER_SEC)
 
-void checks_advise_lost_log(struct verdict_fault *fault, const char *name)
+void checks_advise_lost_log(const struct findings *found,
+			    struct verdict_fault *fault, const char *name)
 {
-	SAY(fault->next,
-	    "mount the data_dir of %s and restart it; if all disks are gone, "
-	    "see RECOVERY in raftfs(7); if its disk is gone, on "
-	    "another node: raftfs invite; then on %s: raftfs join --replace "
-	    "HOST TOKEN",
-	    name, name);
+	SAY(fault->next, "mount the data_dir of %s and restart it", name);
+	if (collect_is_alone(found->nodes) &&
+	    strcmp(collect_name(&found->nodes->node[0]), name) == 0)
+		recovery_advise_empty_host(fault, name);
+	else
+		recovery_advise_peer(found, fault, name);
 }
 
 void checks_lost_log(struct findings *found, const struct collect_node *node)
@@ -30,7 +32,7 @@ void checks_lost_log(struct findings *found, const struct collect_node *node)
 		return;
 	fault = findings_add(found, FAULT_LOG_MISSING, name);
 	SAY(fault->fault, "%s", raft->standing_why);
-	checks_advise_lost_log(fault, name);
+	checks_advise_lost_log(found, fault, name);
 }
 
 static void check_checkpoints(struct findings *found, const char *name,

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "health/checks.h"
+#include "health/recovery.h"
 #include "common/units.h"
 #include "proto/refusals.h"
 
@@ -53,7 +54,8 @@ static enum fault_code fault_of(const DistributedFs__RaftPeer *refused)
 }
 
 /* The side without a leader has the keys that are out of date. */
-static void advise_keys(const struct collect_node *node,
+static void advise_keys(const struct findings *found,
+			const struct collect_node *node,
 			struct verdict_fault *fault,
 			const DistributedFs__RaftPeer *refused)
 {
@@ -71,10 +73,11 @@ static void advise_keys(const struct collect_node *node,
 		    unaware, renewed, unaware);
 	else
 		SAY(fault->next,
-		    "if %s has a new key and is no clone, on %s: raftfs "
-		    "members update %s --key KEY, with the key in its "
-		    "raftfs.conf",
+		    "if %s has a new key, still has its data and is no clone, "
+		    "on %s: raftfs members update %s --key KEY, with the key "
+		    "in its raftfs.conf",
 		    renewed, unaware, renewed);
+	recovery_advise_peer(found, fault, refused->name);
 }
 
 static void add_refused(struct findings *found, const struct collect_node *node,
@@ -93,10 +96,10 @@ static void add_refused(struct findings *found, const struct collect_node *node,
 		    "on %s and %s: raftfs --version; upgrade the older one",
 		    collect_name(node), peer);
 	else if (code == FAULT_LOG_MISSING)
-		checks_advise_lost_log(fault, peer);
+		checks_advise_lost_log(found, fault, peer);
 	else if (strcmp(refused->refused_code, REFUSALS_CODE_OWN_KEY) == 0 ||
 		 strcmp(refused->refused_code, REFUSALS_CODE_PEER_KEY) == 0)
-		advise_keys(node, fault, refused);
+		advise_keys(found, node, fault, refused);
 	else
 		SAY(fault->next, "on %s: raftfs status", peer);
 }
@@ -161,6 +164,8 @@ static void add_unreachable(struct findings *found,
 		    peer);
 	else
 		SAY(fault->next, "on %s: raftfs status", peer);
+	if (code == FAULT_NODE_DOWN)
+		recovery_advise_peer(found, fault, peer);
 	if (found->leader == NULL)
 		fault->effect = "it does not count for a majority here";
 }

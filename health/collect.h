@@ -29,7 +29,8 @@ struct collect_node {
 	DistributedFs__ControlReply *raft;
 	DistributedFs__ControlReply *storage;
 	enum rfs_err supervisor_err; /* CLOSED: not there; TIMEDOUT: silent */
-	int64_t timesync_wall_ns;    /* wall clock when it answered */
+	bool lacks_log; /* its supervisor would refuse to start for that */
+	int64_t timesync_wall_ns; /* wall clock when it answered */
 
 	/* Not asked itself: collect_cluster() had it from the only node that
 	 * was. Then timesync has only quality and bound, and raft may be

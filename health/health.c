@@ -9,6 +9,7 @@
 #include "common/version.h"
 #include "health/capacity.h"
 #include "health/checks.h"
+#include "health/recovery.h"
 #include "health/store.h"
 #include "health/usage_summary.h"
 #include "common/output/show.h"
@@ -447,6 +448,13 @@ static bool judge_unanswered(struct findings *found)
 		SAY(fault->fault, "permission denied in %s", first->run_dir);
 		SAY(fault->next, "run it as root, or as a member of the group "
 				 "of supervisor.user");
+	} else if (nodes->count == 1 && first->lacks_log) {
+		fault = findings_add(found, FAULT_NO_DAEMON, first->name);
+		SAY(fault->fault,
+		    "no daemon answers in %s, and data_dir does not have the "
+		    "log of %s",
+		    first->run_dir, first->name);
+		checks_advise_lost_log(found, fault, first->name);
 	} else {
 		fault = findings_add(found, FAULT_NO_DAEMON, first->name);
 		SAY(fault->fault, "no daemon answers in %s%s", first->run_dir,
@@ -494,17 +502,35 @@ static bool judge_outsider(struct findings *found)
 	found->verdict->exit = CLI_FAILED;
 	fault = findings_add(found, FAULT_NOT_MEMBER, collect_name(node));
 	SAY(fault->fault, "%s is no member of the cluster", collect_name(node));
-	if (removed)
+	if (removed) {
 		SAY(fault->next,
 		    "to return, run the command that \"raftfs invite\" prints "
-		    "on a "
-		    "member; otherwise: %s leave",
+		    "on a member; otherwise: %s leave",
 		    found->raftfs);
-	else
-		SAY(fault->next,
-		    "on a member: raftfs members add %s --config FILE",
-		    collect_name(node));
+		return true;
+	}
+	/* A member that has joined once starts like this from an empty disk. */
+	SAY(fault->next,
+	    "if it is new, on a member: raftfs members add %s --config FILE",
+	    collect_name(node));
+	recovery_advise_empty_host(fault, collect_name(node));
 	return true;
+}
+
+void health_check_bare_host(const char *path, struct verdict *verdict)
+{
+	const struct collect_nodes none = {.count = 0};
+	struct findings found = {.nodes = &none, .verdict = verdict};
+
+	*verdict = (struct verdict){.exit = CLI_UNREACHABLE};
+	struct verdict_fault *fault = findings_add(&found, FAULT_NO_DAEMON, "");
+
+	SAY(fault->fault, "%s: no socket, configuration or cluster there",
+	    path);
+	SAY(verdict->line, "%s", fault->fault);
+	SAY(fault->next, "for a new cluster: raftfs init; to join one, on a "
+			 "node: raftfs invite");
+	recovery_advise_empty_host(fault, NULL);
 }
 
 /* --- all together --- */

@@ -15,6 +15,9 @@
 void health_check(const struct collect_nodes *nodes, const char *target,
 		  struct verdict *verdict);
 
+/* The verdict of a host that lacks this configuration file. */
+void health_check_bare_host(const char *path, struct verdict *verdict);
+
 /* On a remote client: adds the fault of a stopped mount of this host. */
 void health_add_own_mount(struct verdict *verdict,
 			  const DistributedFs__StoppedFiles *mount);

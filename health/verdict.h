@@ -28,7 +28,7 @@ struct verdict_fault {
 	char fault[VERDICT_TEXT_MAX];
 	char files[2 * VERDICT_TEXT_MAX]; /* as words of a shell; or "" */
 	const char *effect;		  /* static */
-	char next[VERDICT_TEXT_MAX + CONFIG_PATH_MAX];
+	char next[2 * VERDICT_TEXT_MAX + CONFIG_PATH_MAX];
 };
 
 struct verdict {

@@ -12,6 +12,7 @@
 
 #include "common/os/clock.h"
 #include "common/os/keys.h"
+#include "common/config/node_dir.h"
 #include "common/config/ports.h"
 #include "proto/sockets.h"
 #include "supervisor/endpoint.h"
@@ -190,19 +191,10 @@ static bool has_dir(const struct config *config, const char *option,
 	return fault == NULL;
 }
 
-static bool lacks(const struct config *config, const char *name)
-{
-	char path[CONFIG_PATH_MAX + 32];
-
-	snprintf(path, sizeof(path), "%s/%s", config->data_dir, name);
-	return access(path, F_OK) != 0 && errno == ENOENT;
-}
-
 /* The only founder of a cluster would found another one on an empty disk. */
 static bool has_its_log(const struct config *config)
 {
-	if (!config->founded || !lacks(config, "raftd/hardstate") ||
-	    !lacks(config, CONFIG_FIRST_START))
+	if (!node_dir_lacks_log(config))
 		return true;
 	fprintf(stderr,
 		"%s: founded: %s does not have this node's log; mount its "

@@ -6,10 +6,12 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "health/health.h"
 #include "client/lib/endpoints.h"
 #include "common/config/config_solo.h"
+#include "common/config/node_dir.h"
 #include "proto/sockets.h"
 
 /* The directory of each socket named. */
@@ -62,8 +64,10 @@ static int from_config(const char *path, struct collect_nodes *nodes)
 	enum rfs_err err =
 		endpoints_node_config(path, &config_errors_print, config);
 
-	if (err == RFS_ERR_OK)
+	if (err == RFS_ERR_OK) {
 		collect_add_config(nodes, config);
+		nodes->node[0].lacks_log = node_dir_lacks_log(config);
+	}
 	free(config);
 	return err == RFS_ERR_OK ? CLI_OK : CLI_FAILED;
 }
@@ -73,6 +77,17 @@ static const char *where_of(const struct cli *cli)
 	const char *where = cli->where ? cli->where : getenv("RAFTFS_SOCKET");
 
 	return where != NULL ? where : RAFTFS_CONF;
+}
+
+const char *target_missing_config(const struct cli *cli)
+{
+	const char *where = where_of(cli), *ending = strrchr(where, '.');
+
+	return ending != NULL && strcmp(ending, ".conf") == 0 &&
+			       strchr(where, ',') == NULL &&
+			       access(where, F_OK) != 0 && errno == ENOENT
+		       ? where
+		       : NULL;
 }
 
 int target_find(const struct cli *cli, struct collect_nodes *nodes)

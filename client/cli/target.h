@@ -10,7 +10,11 @@
 RFS_MUST_USE int target_find(const struct cli *cli,
 			     struct collect_nodes *nodes);
 
-/* The same; the configuration may also be that of a follower of the clock. */
+/* The path, if the target is a configuration that does not exist; else NULL. */
+const char *target_missing_config(const struct cli *cli);
+
+/* As target_find(); the configuration may also be that of a follower of the
+ * clock. */
 RFS_MUST_USE int target_find_clocks(const struct cli *cli,
 				    struct collect_nodes *nodes);
 /* False: the target is neither a follower nor a single host. */

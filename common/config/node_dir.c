@@ -2,6 +2,7 @@
 #include "common/config/node_dir.h"
 
 #include <dirent.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <fnmatch.h>
 #include <stdio.h>
@@ -161,4 +162,18 @@ enum rfs_err node_dir_make(const char *dir)
 		(void)chmod(parent, 0755);
 	}
 	return process_make_dir(dir);
+}
+
+static bool lacks(const struct config *config, const char *name)
+{
+	char path[CONFIG_PATH_MAX + 32];
+
+	snprintf(path, sizeof(path), "%s/%s", config->data_dir, name);
+	return access(path, F_OK) != 0 && errno == ENOENT;
+}
+
+bool node_dir_lacks_log(const struct config *config)
+{
+	return config->founded && lacks(config, "raftd/hardstate") &&
+	       lacks(config, CONFIG_FIRST_START);
 }

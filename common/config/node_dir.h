@@ -20,6 +20,10 @@
 /* Is this entry of data_dir a part of the node's present data? */
 bool node_dir_is_data(int dir_fd, const char *name);
 
+/* The node has founded its cluster alone, and data_dir no longer has its log.
+ */
+bool node_dir_lacks_log(const struct config *config);
+
 /* Do others use `dir` too? Then `example` is the name of one of their files.
  * lost+found and the files that `config` names do not count. The two default
  * directories, and one that cannot be read, are not shared. */

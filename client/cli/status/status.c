@@ -19,6 +19,8 @@
 #include "common/os/mounts.h"
 #include "common/units.h"
 
+#define NO_TARGET "no usable socket, configuration or cluster"
+
 /* --- common --- */
 
 /* How the commands that are suggested name the cluster. */
@@ -51,15 +53,32 @@ static void json_without_nodes(const struct cli *cli, enum cli_exit state,
 		verdict_json(stdout, &verdict, &none);
 }
 
+static int advise_bare_host(const struct cli *cli, const char *path)
+{
+	const struct collect_nodes none = {.count = 0};
+	struct verdict verdict;
+
+	health_check_bare_host(path, &verdict);
+	verdict_print_unreachable(&verdict);
+	strcpy(verdict.line, NO_TARGET);
+	if (cli->json)
+		verdict_json(stdout, &verdict, &none);
+	return (int)verdict.exit;
+}
+
 static int find_nodes(const struct cli *cli, struct collect_nodes *nodes)
 {
-	int status = target_find(cli, nodes);
+	const char *missing = target_missing_config(cli);
+
+	if (missing != NULL)
+		return advise_bare_host(cli, missing);
+	const int status = target_find(cli, nodes);
 
 	if (status != CLI_OK)
-		json_without_nodes(
-			cli,
-			status == CLI_UNREACHABLE ? CLI_UNREACHABLE : CLI_USAGE,
-			"no usable socket, configuration or cluster");
+		json_without_nodes(cli,
+				   status == CLI_UNREACHABLE ? CLI_UNREACHABLE
+							     : CLI_USAGE,
+				   NO_TARGET);
 	return status;
 }
 

@@ -232,8 +232,11 @@ static void a_node_that_is_out_says_so_and_nothing_else(void **state)
 	s.rafts[0].standing = (char *)"joiner";
 	s.rafts[0].standing_why = (char *)"waits to be added";
 	health_check(&s.nodes, "", &verdict);
-	assert_string_equal(verdict.faults[0].next,
-			    "on a member: raftfs members add n1 --config FILE");
+	assert_non_null(
+		strstr(verdict.faults[0].next,
+		       "on a member: raftfs members add n1 --config FILE"));
+	assert_non_null(strstr(verdict.faults[0].next,
+			       "on n1: raftfs join --replace --name n1"));
 }
 
 static void a_node_that_lost_its_log_is_not_counted(void **state)
@@ -734,6 +737,52 @@ static void the_code_of_a_refusal_decides_and_not_its_text(void **state)
 			 FAULT_LOG_MISSING);
 	assert_int_equal(fault_of_refusal("other", "n3 has lost its log"),
 			 FAULT_LINK_REFUSED);
+}
+
+static bool advises(const struct scene *s, const char *text)
+{
+	struct verdict verdict;
+
+	health_check(&s->nodes, "", &verdict);
+	for (size_t i = 0; i < verdict.fault_count; i++)
+		if (strstr(verdict.faults[i].next, text) != NULL)
+			return true;
+	return false;
+}
+
+static void a_replacement_is_advised_only_beside_a_leader(void **state)
+{
+	(void)state;
+	static const char *const codes[] = {"", "lost_log", "peer_key"};
+	struct scene s;
+
+	for (size_t i = 0; i < sizeof(codes) / sizeof(codes[0]); i++) {
+		draw(&s);
+		s.nodes.count = 2;
+		s.nodes.node[1].reported = true;
+		s.peer[0][1].connected = false;
+		s.peer[0][1].refused = s.peer[0][1].refused_code =
+			(char *)codes[i];
+		assert_true(advises(&s, "raftfs join --replace --name n3"));
+		assert_false(advises(&s, "raftfs init"));
+		s.rafts[0].leader = s.rafts[1].leader = 0;
+		assert_false(advises(&s, "raftfs join"));
+	}
+}
+
+static void a_founder_without_its_log_is_not_told_to_start(void **state)
+{
+	(void)state;
+	struct scene s;
+
+	draw(&s);
+	s.nodes.count = 1;
+	remove_node(&s, 0, RFS_ERR_CLOSED);
+	assert_true(advises(&s, "systemctl start"));
+	s.nodes.node[0].lacks_log = true;
+	assert_false(advises(&s, "systemctl start"));
+	assert_true(advises(&s, "raftfs join --replace --name n1"));
+	assert_true(advises(&s, "raftfs objects recover --replace"));
 }
 
 static void a_refusal_of_another_release_is_still_a_fault(void **state)
@@ -1393,6 +1442,9 @@ int main(void)
 		cmocka_unit_test(one_node_speaks_for_its_peers),
 		cmocka_unit_test(
 			the_code_of_a_refusal_decides_and_not_its_text),
+		cmocka_unit_test(a_replacement_is_advised_only_beside_a_leader),
+		cmocka_unit_test(
+			a_founder_without_its_log_is_not_told_to_start),
 		cmocka_unit_test(a_refusal_of_another_release_is_still_a_fault),
 		cmocka_unit_test(the_highest_term_names_the_leader),
 		cmocka_unit_test(more_faults_than_fit_are_counted),

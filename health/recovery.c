@@ -1,0 +1,39 @@
+/* Names the commands that replace one node, a majority, or all nodes. */
+#include "health/recovery.h"
+
+#include <string.h>
+
+#define APPEND(fault, ...)                                                     \
+	findings_say((fault)->next + strlen((fault)->next),                    \
+		     sizeof((fault)->next) - strlen((fault)->next),            \
+		     __VA_ARGS__)
+
+static void advise_replacement(struct verdict_fault *fault, const char *name)
+{
+	APPEND(fault,
+	       "; if %s has lost its disk or was reinstalled, on another node: "
+	       "raftfs invite; then on %s: raftfs join --replace --name %s "
+	       "HOST TOKEN",
+	       name, name, name);
+}
+
+void recovery_advise_peer(const struct findings *found,
+			  struct verdict_fault *fault, const char *name)
+{
+	if (found->leader != NULL)
+		advise_replacement(fault, name);
+}
+
+void recovery_advise_empty_host(struct verdict_fault *fault, const char *name)
+{
+	if (name != NULL)
+		advise_replacement(fault, name);
+	APPEND(fault, "; if %s, on a remaining node: raftfs status",
+	       name != NULL ? "a majority is lost" : "this host was a node");
+	APPEND(fault,
+	       "; if all nodes are lost, on one data node: raftfs init%s; then "
+	       "there: raftfs restore DIR; if only a bucket is left, on one "
+	       "data node: raftfs objects recover %s",
+	       name != NULL ? " --replace" : "",
+	       name != NULL ? "--replace" : "--endpoint URL --bucket NAME");
+}
