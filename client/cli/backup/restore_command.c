@@ -1,5 +1,4 @@
 /* raftfs restore: its options, and the choice of a chain of backups. */
-#include <libgen.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -9,6 +8,7 @@
 #include "client/cli/backup/backup_damage.h"
 #include "client/cli/backup/backup_list.h"
 #include "client/cli/backup/backup_schedule.h"
+#include "client/cli/backup/restore.h"
 #include "client/cli/backup/restore_target.h"
 #include "client/cli/files/host_paths.h"
 #include "client/lib/when.h"
@@ -17,27 +17,24 @@
 #include "common/units.h"
 
 struct options {
-	const char *into; /* NULL: the place that it had */
-	const char *only; /* NULL: all */
+	struct restore_order order;
 	bool omits_clients;
 };
 
 static bool take_option(void *ctx, int letter, const char *value)
 {
 	struct options *options = ctx;
+	struct restore_order *order = &options->order;
 
-	if (letter == 'N') {
+	if (letter == 'N')
 		options->omits_clients = true;
-		return true;
-	}
-	if (letter == 'I') {
-		options->into = value;
-		return true;
-	}
-	if (options->only != NULL || value[0] == '\0')
-		return false;
-	options->only = value;
-	return true;
+	else if (letter == 'm')
+		order->adds_missing = true;
+	else if (letter == 'I')
+		order->into = value;
+	else
+		order->only[order->only_count++] = (char *)value;
+	return letter != 'o' || value[0] != '\0';
 }
 
 /* --- one chain --- */
@@ -48,7 +45,7 @@ static void choose_clients(const struct cli *cli, const struct options *options,
 	if (options->omits_clients) {
 		backup_clients_name("left out by --no-clients", settings);
 		settings->client_count = 0;
-	} else if (cli->is_dry && options->into == NULL) {
+	} else if (cli->is_dry && options->order.into == NULL) {
 		backup_clients_name("would admit", settings);
 	}
 }
@@ -56,29 +53,17 @@ static void choose_clients(const struct cli *cli, const struct options *options,
 static int restore_set(struct cli *cli, struct backup_set *set,
 		       const struct options *options)
 {
-	const char *only = options->only != NULL ? options->only : "/";
-	const char *into = options->into;
-	const size_t last = set->count - 1;
 	struct restore_part part;
-	const enum rfs_err err = restore_part_load(set, only, &part);
+	int status = restore_part_load(set, &options->order, &part)
+			     ? cli_open(cli)
+			     : CLI_FAILED;
 
-	if (err == RFS_ERR_NOENT)
-		backup_say(backup_in_path(set->files[last]), only,
-			   "not in this backup; --at chooses an earlier one, "
-			   "see: raftfs backup list");
-	if (err != RFS_ERR_OK)
-		return CLI_FAILED;
-	char *place = strdup(only);
-	int status = cli_open(cli);
-
-	CHECK(place != NULL);
-	choose_clients(cli, options, &set->manifests[last].head.settings);
-	if (into == NULL)
-		into = part.is_file ? dirname(place) : place;
-	if (status == CLI_OK)
-		status = restore_into(cli, set, part, into);
-	free(place);
-	fclose(part.loose);
+	if (status == CLI_OK) {
+		choose_clients(cli, options,
+			       &set->manifests[set->count - 1].head.settings);
+		status = restore_run(cli, set, &part);
+	}
+	restore_part_free(&part);
 	return status;
 }
 
@@ -227,11 +212,12 @@ static int restore_chosen(struct cli *cli, const struct backup_list *list,
 	if (!is_of_one_cluster(list) || backup_below_is_newer(list, until_ns))
 		return CLI_FAILED;
 	/* The choice reads indexes, so a wrong target is reported first. */
+	const struct restore_order *order = &options->order;
 	const int status =
-		options->only != NULL
+		order->only_count > 0 || order->adds_missing
 			? CLI_OK
-			: restore_target_probe(
-				  cli, options->into ? options->into : "/");
+			: restore_target_probe(cli,
+					       order->into ? order->into : "/");
 
 	if (status != CLI_OK)
 		return status;
@@ -288,49 +274,92 @@ static bool needs_choice(char **paths, size_t count)
 	return has_scheduled && count > 1 && !is_one_chain(paths, count);
 }
 
-static int parse_and_restore(struct cli *cli, int argc, char **argv)
+static int restore_operands(struct cli *cli, char **paths, size_t count,
+			    const struct options *options)
 {
-	static const struct option longs[] = {
-		{"into", required_argument, NULL, 'I'},
-		{"dry-run", no_argument, NULL, '%'},
-		{"only", required_argument, NULL, 'o'},
-		{"no-clients", no_argument, NULL, 'N'},
-		{"at", required_argument, NULL, '@'},
-		{"help", no_argument, NULL, 'h'},
-		{NULL, 0, NULL, 0},
-	};
-	struct options options = {.into = NULL};
 	struct backup_list list;
-	int status = cli_long_options(cli, "restore", &argc, &argv,
-				      "hI:", longs, take_option, &options);
 
-	if (status != CLI_OK)
-		return status;
-	if (argc == 0)
-		return cli_usage("restore", "restore: FILE is missing");
-	if (cli->is_dry)
-		backup_damage_leave_marks();
-	char *const given[] = {(char *)options.into, (char *)options.only};
+	if (cli->at == NULL && !needs_choice(paths, count))
+		return restore_files(cli, paths, count, options, NULL);
+	int status = backup_list_read(&list, paths, count, BACKUP_LIST_ALL)
+			     ? restore_chosen(cli, &list, options)
+			     : CLI_FAILED;
 
-	if (options.into != NULL || options.only != NULL)
-		status = host_paths_open(cli, given, 2);
-	if (status != CLI_OK)
-		return status;
-	if (cli->at == NULL && !needs_choice(argv, (size_t)argc))
-		return restore_files(cli, argv, (size_t)argc, &options, NULL);
-	status = backup_list_read(&list, argv, (size_t)argc, BACKUP_LIST_ALL)
-			 ? restore_chosen(cli, &list, &options)
-			 : CLI_FAILED;
 	if (list.incomplete != NULL && cli->at == NULL)
 		status = cli_worst(status, say_incomplete(list.incomplete));
 	backup_list_free(&list);
 	return status;
 }
 
+/* order->only has room for one more. */
+static int check_paths(struct cli *cli, const struct restore_order *order)
+{
+	if (order->into == NULL && order->only_count == 0)
+		return CLI_OK;
+	order->only[order->only_count] = (char *)order->into;
+	return host_paths_open(cli, order->only, (int)order->only_count + 1);
+}
+
+/* "--only A B" is a likely slip, since no operand is needed. */
+static void explain_operands(char **paths, size_t count,
+			     const struct restore_order *order)
+{
+	struct stat file;
+
+	for (size_t i = 0; order->only_count > 0 && i < count; i++)
+		if (stat(paths[i], &file) != 0 && errno == ENOENT) {
+			backup_say(
+				"restore", paths[i],
+				"taken as the name of a backup; each path to "
+				"restore needs its own --only");
+			return;
+		}
+}
+
+static int parse_and_restore(struct cli *cli, int argc, char **argv,
+			     struct options *options)
+{
+	static const struct option longs[] = {
+		{"into", required_argument, NULL, 'I'},
+		{"dry-run", no_argument, NULL, '%'},
+		{"only", required_argument, NULL, 'o'},
+		{"missing", no_argument, NULL, 'm'},
+		{"no-clients", no_argument, NULL, 'N'},
+		{"at", required_argument, NULL, '@'},
+		{"help", no_argument, NULL, 'h'},
+		{NULL, 0, NULL, 0},
+	};
+	char dir[SCHEDULES_DIR_MAX];
+	char *scheduled[] = {dir};
+	int status = cli_long_options(cli, "restore", &argc, &argv,
+				      "hI:", longs, take_option, options);
+
+	if (status == CLI_OK && argc == 0) {
+		status = backup_schedule_find_directory(cli, "restore", dir);
+		argc = 1;
+		argv = scheduled;
+	}
+	if (status == CLI_OK)
+		status = check_paths(cli, &options->order);
+	if (status != CLI_OK)
+		return status;
+	if (cli->is_dry)
+		backup_damage_leave_marks();
+	status = restore_operands(cli, argv, (size_t)argc, options);
+	if (status != CLI_OK)
+		explain_operands(argv, (size_t)argc, &options->order);
+	return status;
+}
+
 int command_restore(struct cli *cli, int argc, char **argv)
 {
-	const int status = parse_and_restore(cli, argc, argv);
+	struct options options = {
+		.order.only = calloc((size_t)argc + 1, sizeof(char *))};
 
+	CHECK(options.order.only != NULL);
+	const int status = parse_and_restore(cli, argc, argv, &options);
+
+	free(options.order.only);
 	backup_schedule_review(cli);
 	return status;
 }

@@ -19,6 +19,13 @@
 /* The holes of a smaller file are not worth a read of its tar header. */
 #define HOLES_MIN_BYTES (64u * 1024)
 
+/* A file whose data later ones may share. */
+struct source {
+	uint64_t
+		ino; /* 0: not made, unreadable for this user, or not trusted */
+	int64_t exposed_ns;
+};
+
 struct restore_content {
 	const struct backup_set *set;
 	const struct restore_tree *tree;
@@ -28,8 +35,8 @@ struct restore_content {
 	enum inventory_spans table;
 	/* Contents are numbered across all trees. */
 	size_t first_number;
-	size_t settled_count; /* so many are made, or have failed */
-	uint64_t *inos; /* of those; 0: not made, or this user cannot read it */
+	size_t settled_count;	/* so many are made, or have failed */
+	struct source *sources; /* of those */
 };
 
 /* A content on its way into a file, one window at a time. */
@@ -37,7 +44,7 @@ struct content {
 	struct restore_content *filling;
 	size_t number;
 	struct restore_node *node;
-	struct raftfs_copy *shares; /* by offset; from_ino 0: of this file */
+	struct maker_share *shares; /* by offset; from_ino 0: of this file */
 	size_t share_count, share_room;
 	size_t next_share; /* the earlier ones are passed */
 	uint64_t shared_bytes;
@@ -50,12 +57,13 @@ struct content {
 
 /* --- sharing --- */
 
-static void add_share(struct content *content, struct raftfs_copy share)
+static void add_share(struct content *content, struct raftfs_copy share,
+		      int64_t exposed_ns)
 {
 	content->shared_bytes += share.bytes;
 	if (content->share_count > 0) {
 		struct raftfs_copy *last =
-			&content->shares[content->share_count - 1];
+			&content->shares[content->share_count - 1].copy;
 
 		if (last->from_ino == share.from_ino &&
 		    last->from_offset + last->bytes == share.from_offset &&
@@ -66,11 +74,13 @@ static void add_share(struct content *content, struct raftfs_copy share)
 	}
 	if (content->share_count == content->share_room) {
 		content->share_room = 2 * content->share_room + 1;
-		content->shares = reallocarray(
-			content->shares, content->share_room, sizeof(share));
+		content->shares =
+			reallocarray(content->shares, content->share_room,
+				     sizeof(*content->shares));
 		CHECK(content->shares != NULL);
 	}
-	content->shares[content->share_count++] = share;
+	content->shares[content->share_count++] =
+		(struct maker_share){share, exposed_ns};
 }
 
 static void settle(struct restore_content *filling, size_t count)
@@ -81,27 +91,30 @@ static void settle(struct restore_content *filling, size_t count)
 	for (size_t i = filling->settled_count; i < count; i++) {
 		const struct restore_node *node =
 			filling->tree->contents[i - filling->first_number];
+		const bool is_usable =
+			(is_root || (node->entry->attr.mode & S_IRUSR)) &&
+			node->exposed_ns != RESTORE_EXPOSED_BEFORE;
 
-		filling->inos[i] = is_root || (node->entry->attr.mode & S_IRUSR)
-					   ? node->ino
-					   : 0;
+		filling->sources[i] = (struct source){is_usable ? node->ino : 0,
+						      node->exposed_ns};
 	}
 	filling->settled_count = count;
 }
 
 /* False: the file that was to hold the span is not there, or is unreadable. */
 static bool find_source(const struct content *content,
-			const struct inventory_span *span, uint64_t *ino)
+			const struct inventory_span *span,
+			struct source *source)
 {
 	struct restore_content *filling = content->filling;
 
-	*ino = 0;
+	*source = (struct source){.ino = 0};
 	if (filling->maker == NULL || span->file == content->number)
 		return true;
 	if (span->file >= filling->settled_count)
 		settle(filling, content->number);
-	*ino = filling->inos[span->file];
-	return *ino != 0;
+	*source = filling->sources[span->file];
+	return source->ino != 0;
 }
 
 static void plan_extent(struct content *content, struct view_extent rest)
@@ -114,16 +127,18 @@ static void plan_extent(struct content *content, struct view_extent rest)
 		struct raftfs_copy share = {.offset = rest.offset};
 		struct inventory_span span;
 		struct view_extent part;
+		struct source source;
 
 		if (!inventory_cut(map, table, &rest, &part, &span)) {
 			span.file = content->number;
 			span.at = part.offset;
 			inventory_add_span(map, table, &span);
-		} else if (find_source(content, &span, &share.from_ino)) {
+		} else if (find_source(content, &span, &source)) {
+			share.from_ino = source.ino;
 			share.from_offset = span.at + (part.chunk_offset -
 						       span.chunk_offset);
 			share.bytes = part.bytes;
-			add_share(content, share);
+			add_share(content, share, source.exposed_ns);
 		} else {
 			inventory_remove_span(map, table, &span);
 			rest = uncut;
@@ -153,7 +168,7 @@ static bool is_shared(struct content *content, uint64_t offset, uint64_t *bytes)
 	for (; content->next_share < content->share_count;
 	     content->next_share++) {
 		const struct raftfs_copy *share =
-			&content->shares[content->next_share];
+			&content->shares[content->next_share].copy;
 		const bool has_begun = share->offset <= offset;
 		const uint64_t end =
 			share->offset + (has_begun ? share->bytes : 0);
@@ -179,7 +194,7 @@ static void send_shares(const struct content *content)
 	bool is_written = false;
 
 	for (size_t i = 0; i < content->share_count; i++) {
-		if (content->shares[i].from_ino == 0 && !is_written) {
+		if (content->shares[i].copy.from_ino == 0 && !is_written) {
 			maker_wait(content->filling->maker);
 			is_written = true;
 		}
@@ -331,7 +346,7 @@ static void count(struct restore_content *filling, size_t position,
 	const struct content content = plan(filling, position);
 	const uint64_t bytes = data_bytes_of(filling, content.node->entry);
 
-	size->data_bytes += bytes;
+	content.node->parent->new_bytes += bytes;
 	size->unique_bytes += bytes - MIN(bytes, content.shared_bytes);
 	free(content.shares);
 }
@@ -341,14 +356,16 @@ void restore_content_measure(struct restore_content *filling,
 			     struct restore_content_size *size)
 {
 	filling->tree = tree;
-	size->name_count += tree->count;
+	for (size_t i = 0; i < tree->count; i++)
+		size->name_count += !tree->nodes[i].seen;
 	for (size_t i = 0; i < tree->content_count; i++)
-		if (tree->contents[i]->entry->from != MANIFEST_NOT_SAVED)
+		if (!tree->contents[i]->seen &&
+		    tree->contents[i]->entry->from != MANIFEST_NOT_SAVED)
 			count(filling, i, size);
 }
 
-static bool has_room(uint64_t bytes, uint64_t free_bytes, const char *where,
-		     const char *advice)
+bool restore_content_has_room(uint64_t bytes, uint64_t free_bytes,
+			      const char *where, const char *advice)
 {
 	char needs[24], has[24];
 
@@ -382,35 +399,18 @@ static uint64_t undo_bytes(struct raftfs *fs)
 	return history.kept_bytes;
 }
 
-static uint64_t quota_free_bytes(struct raftfs *fs, uint64_t dir_ino)
-{
-	struct raftfs_quota *quota = NULL;
-	uint64_t bytes = UINT64_MAX;
-	size_t count = 0;
-
-	if (dir_ino != 0 &&
-	    raftfs_quotas(fs, dir_ino, &quota, &count) == RFS_ERR_OK &&
-	    count > 0 && quota->bytes_max > 0)
-		bytes = quota->bytes_max - MIN(quota->bytes, quota->bytes_max);
-	free(quota);
-	return bytes;
-}
-
-bool restore_content_fits(struct cli *cli, uint64_t dir_ino,
-			  struct restore_content_size size)
+bool restore_content_fits(struct cli *cli, struct restore_content_size size)
 {
 	struct raftfs_space disks;
 
 	/* The restore itself reports a cluster that does not answer. */
 	if (raftfs_statfs(cli->fs, &disks) != RFS_ERR_OK)
 		return true;
-	return has_room(size.unique_bytes + size.name_count * NAME_BYTES,
-			disks.free_bytes + undo_bytes(cli->fs), "the cluster",
-			"remove files, or use larger disks; after an "
-			"interrupted restore, wait a few minutes") &&
-	       has_room(size.data_bytes, quota_free_bytes(cli->fs, dir_ino),
-			"the quota of the target",
-			"raise it with: raftfs quota set");
+	return restore_content_has_room(
+		size.unique_bytes + size.name_count * NAME_BYTES,
+		disks.free_bytes + undo_bytes(cli->fs), "the cluster",
+		"remove files, or use larger disks; after an "
+		"interrupted restore, wait a few minutes");
 }
 
 /* --- all files --- */
@@ -444,14 +444,14 @@ void restore_content_make(struct restore_content *filling,
 	uint64_t *total_bytes = &filling->transfer->total_bytes;
 
 	filling->tree = tree;
-	filling->inos =
-		reallocarray(filling->inos, end + 1, sizeof(*filling->inos));
-	CHECK(filling->inos != NULL);
+	filling->sources = reallocarray(filling->sources, end + 1,
+					sizeof(*filling->sources));
+	CHECK(filling->sources != NULL);
 	for (size_t i = 0;
 	     i < tree->content_count && !maker_has_stopped(filling->maker);
 	     i++) {
 		const struct restore_node *node = tree->contents[i];
-		struct restore_content_size earlier = {.data_bytes = 0};
+		struct restore_content_size earlier = {.unique_bytes = 0};
 
 		if (!node->seen && node->parent->ino != 0)
 			make_or_report(filling, i);
@@ -484,6 +484,6 @@ struct restore_content *restore_content_new(const struct backup_set *set,
 void restore_content_free(struct restore_content *filling)
 {
 	backup_content_free(filling->reader);
-	free(filling->inos);
+	free(filling->sources);
 	free(filling);
 }

@@ -7,7 +7,6 @@
 #include "client/cli/backup/restore_make.h"
 
 struct restore_content_size {
-	uint64_t data_bytes;   /* of all files, as quotas count them */
 	uint64_t unique_bytes; /* shared data counts once */
 	uint64_t name_count;
 };
@@ -21,15 +20,17 @@ struct restore_content *restore_content_new(const struct backup_set *set,
 					    struct transfer *transfer);
 void restore_content_free(struct restore_content *filling);
 
-/* Add the next files to *size. */
+/* Add the next names that are not seen to *size. Their data, as quotas count
+ * it, is added to new_bytes of their directories. */
 void restore_content_measure(struct restore_content *filling,
 			     const struct restore_tree *tree,
 			     struct restore_content_size *size);
 
-/* Do the disks and the quota of this directory have room? False: the lack is
- * reported. */
-bool restore_content_fits(struct cli *cli, uint64_t dir_ino,
-			  struct restore_content_size size);
+/* Do the disks have room? False: the lack is reported. */
+bool restore_content_fits(struct cli *cli, struct restore_content_size size);
+/* The same for any other limit. */
+bool restore_content_has_room(uint64_t bytes, uint64_t free_bytes,
+			      const char *where, const char *advice);
 
 /* Make the files of tree->contents that were not seen, and wait for them. Their
  * directories exist. Damaged ones are named. */

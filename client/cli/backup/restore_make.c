@@ -24,7 +24,6 @@ struct maker {
 	struct raftfs *fs;
 	struct pool *pool;
 	sem_t room;
-	bool continues;
 	atomic_bool stopped;
 };
 
@@ -48,7 +47,7 @@ struct task {
 	uint8_t *data;
 	uint64_t offset;
 	size_t bytes;
-	struct raftfs_copy share;
+	struct maker_share share;
 };
 
 /* Every later run would fail in the same way, and only for this name. */
@@ -83,12 +82,20 @@ bool maker_has_stopped(const struct maker *maker)
 	return maker->stopped || interrupt_is_pending();
 }
 
+static bool is_in_shared_dir(const struct restore_node *node)
+{
+	return node->parent != NULL && node->parent->role == RESTORE_SHARED;
+}
+
 static void fail(struct maker *maker, const struct restore_node *node,
 		 enum rfs_err err)
 {
+	const bool is_taken = err == RFS_ERR_EXIST && is_in_shared_dir(node);
+
 	/* Whatever else is under way fails of the same cause. */
-	if (is_final(err) || (!atomic_exchange(&maker->stopped, true) &&
-			      !interrupt_is_pending()))
+	if (is_final(err) || is_taken ||
+	    (!atomic_exchange(&maker->stopped, true) &&
+	     !interrupt_is_pending()))
 		transfer_fail_handle(maker->transfer, node->entry->path, err);
 }
 
@@ -170,7 +177,63 @@ static void complete_entry(struct maker *maker, struct restore_node *node,
 	count(maker, node, err);
 }
 
-/* --- what an earlier run made --- */
+/* Only the answer to a link has a ctime that no other user can have caused. */
+static enum rfs_err give_name(const struct maker *maker,
+			      struct restore_node *node, struct draft *draft)
+{
+	struct raftfs_attr attr;
+
+	if (!is_in_shared_dir(node))
+		return draft_publish(draft, node->name, false);
+	node->exposed_ns = RESTORE_EXPOSED_BEFORE;
+	if (draft->name[0] != '\0')
+		return draft_publish(draft, node->name, false);
+	const enum rfs_err err =
+		raftfs_link(maker->fs, draft->file.who, draft->file.attr.ino,
+			    node->parent->ino, node->name, &attr);
+
+	if (err == RFS_ERR_OK)
+		node->exposed_ns = attr.ctime_ns;
+	return handle_error_of_cluster(err);
+}
+
+/* The content is worth having, also if an attribute is refused. */
+static void publish(struct maker *maker, struct restore_node *node,
+		    struct draft *draft)
+{
+	enum rfs_err err = RFS_ERR_OK;
+
+	if (is_in_shared_dir(node) && !S_ISLNK(node->entry->attr.mode))
+		err = restore_target_disinherit(&draft->file);
+	if (err == RFS_ERR_OK)
+		err = set_all(&draft->file, node->entry);
+	if (err != RFS_ERR_OK)
+		fail(maker, node, err);
+	if (maker_has_stopped(maker))
+		return;
+	err = give_name(maker, node, draft);
+	if (err == RFS_ERR_OK)
+		node->ino = draft->file.attr.ino;
+	count(maker, node, err);
+}
+
+/* --- what is there --- */
+
+static void run_look(struct maker *maker, struct task *task)
+{
+	struct restore_node *node = task->node;
+	const struct handle dir = handle_of(maker, node->parent);
+	struct handle file;
+	const enum rfs_err err =
+		dir.ops->open(&dir, node->name, NULL, HANDLE_LOOK, &file);
+
+	if (err == RFS_ERR_OK) {
+		node->present_mode = file.attr.mode;
+	} else if (err != RFS_ERR_NOENT) {
+		node->seen = true;
+		fail(maker, node, err);
+	}
+}
 
 static bool is_as_made(const struct restore_node *node,
 		       const struct raftfs_attr *is)
@@ -200,7 +263,13 @@ static void run_find(struct maker *maker, struct task *task)
 			   "changed since the interrupted restore; left as it "
 			   "is");
 		atomic_store(&maker->transfer->status, CLI_FAILED);
-	} else if (node->entry->again) {
+	} else if (node->entry->again || err != RFS_ERR_OK) {
+		count(maker, node, err);
+	} else if (file.attr.nlink > 1) {
+		/* It is complete, and its other name may be within reach of
+		 * other users. */
+		node->ino = file.attr.ino;
+		node->exposed_ns = RESTORE_EXPOSED_BEFORE;
 		count(maker, node, err);
 	} else {
 		complete_entry(maker, node, err, &file);
@@ -220,7 +289,7 @@ static void run_dir(struct maker *maker, struct task *task)
 	enum rfs_err err =
 		place_make_dir(&parent, node->name, &as, &dir, &is_new);
 
-	if (err == RFS_ERR_OK && !is_new && !maker->continues)
+	if (err == RFS_ERR_OK && !is_new && !node->is_continued)
 		err = RFS_ERR_EXIST;
 	/* An earlier run may have finished it. */
 	if (err == RFS_ERR_OK && !is_new &&
@@ -238,6 +307,34 @@ static void run_finish_dir(struct maker *maker, struct task *task)
 	struct handle dir = handle_of(maker, task->node);
 
 	complete_entry(maker, task->node, dir.ops->refresh(&dir), &dir);
+}
+
+/* For a shared directory. A special file has a temporary name there, so nobody
+ * may open it before it has its ACL. */
+static void run_draft(struct maker *maker, struct task *task)
+{
+	struct restore_node *node = task->node;
+	const struct handle dir = handle_of(maker, node->parent);
+	const struct raftfs_stretch part = {0, task->bytes};
+	const struct handle_data data = {task->data, &part, 1};
+	struct raftfs_new as = new_of(node->entry);
+	struct draft draft;
+
+	if (!S_ISREG(as.mode) && !S_ISLNK(as.mode))
+		as.mode &= S_IFMT;
+	enum rfs_err err = draft_begin(&draft, &dir, &as, node->entry->target);
+
+	if (err == RFS_ERR_OK && task->bytes > 0)
+		err = draft.file.ops->write(&draft.file, &data);
+	if (err == RFS_ERR_OK)
+		err = draft.file.ops->refresh(&draft.file);
+	if (err == RFS_ERR_OK) {
+		maker->transfer->done_bytes += task->bytes;
+		publish(maker, node, &draft);
+	} else {
+		fail(maker, node, err);
+	}
+	draft_end(&draft);
 }
 
 static void run_plain(struct maker *maker, struct task *task)
@@ -258,7 +355,7 @@ static void run_link(struct maker *maker, struct task *task)
 	const struct handle dir = handle_of(maker, node->parent);
 	const struct handle first = handle_of(maker, node->first);
 
-	if (maker->continues)
+	if (node->parent->is_continued)
 		run_find(maker, task);
 	if (!node->seen)
 		count(maker, node, dir.ops->link(&first, &dir, node->name));
@@ -283,25 +380,16 @@ static void run_small(struct maker *maker, struct task *task)
 
 /* --- files of several pieces --- */
 
-/* The content is worth having, also if an attribute is refused. */
-static void publish(struct maker_file *file)
+static void publish_file(struct maker_file *file)
 {
-	struct restore_node *node = file->node;
 	struct handle *made = &file->draft.file;
-	enum rfs_err err =
-		made->ops->set(made, &node->entry->attr, RAFTFS_SET_SIZE);
-	const enum rfs_err attr_err =
-		err == RFS_ERR_OK ? set_all(made, node->entry) : RFS_ERR_OK;
+	const enum rfs_err err =
+		made->ops->set(made, &file->node->entry->attr, RAFTFS_SET_SIZE);
 
-	if (attr_err != RFS_ERR_OK)
-		fail(file->maker, node, attr_err);
-	if (maker_has_stopped(file->maker))
-		return;
 	if (err == RFS_ERR_OK)
-		err = draft_publish(&file->draft, node->name, false);
-	if (err == RFS_ERR_OK)
-		node->ino = made->attr.ino;
-	count(file->maker, node, err);
+		publish(file->maker, file->node, &file->draft);
+	else
+		fail(file->maker, file->node, err);
 }
 
 static void fail_file(struct maker_file *file, enum rfs_err err)
@@ -331,7 +419,7 @@ static void release(struct maker_file *file)
 	if (atomic_fetch_sub(&file->pieces, 1) != 1)
 		return;
 	if (file->sound && is_ready(file))
-		publish(file);
+		publish_file(file);
 	if (file->has_draft)
 		draft_end(&file->draft);
 	pthread_mutex_destroy(&file->lock);
@@ -369,15 +457,26 @@ static enum rfs_err share_some(const struct maker_file *file,
 		raftfs_copy_range(cli->fs, cli->who, share, done));
 }
 
+/* Otherwise the owner of one file could choose the content of another (B11). */
+static bool has_changed(const struct maker *maker,
+			const struct maker_share *share)
+{
+	struct raftfs_attr attr;
+
+	return share->exposed_ns != 0 &&
+	       (raftfs_getattr(maker->fs, share->copy.from_ino, &attr) !=
+			RFS_ERR_OK ||
+		attr.ctime_ns != share->exposed_ns);
+}
+
 /* A draft gets its size last. Until then it may end before some zeros. */
 static void run_share(struct maker *maker, struct task *task)
 {
 	struct maker_file *file = task->file;
-	struct raftfs_copy rest = task->share;
+	struct raftfs_copy rest = task->share.copy;
 	const bool is_own = rest.from_ino == 0;
 	uint64_t done = 1;
 
-	(void)maker;
 	while (rest.bytes > 0 && done > 0 && is_ready(file)) {
 		rest.ino = file->draft.file.attr.ino;
 		if (is_own)
@@ -387,10 +486,12 @@ static void run_share(struct maker *maker, struct task *task)
 		rest.offset += done;
 		rest.bytes -= done;
 	}
-	if (done == 0 && !is_own)
-		fail_file(file, handle_refuse(RFS_ERR_INVALID,
-					      "a file that has its data was "
-					      "shortened meanwhile"));
+	if (!is_own && (done == 0 || has_changed(maker, &task->share)))
+		fail_file(file,
+			  handle_refuse(RFS_ERR_INVALID,
+					"a restored file that has its data was "
+					"changed meanwhile; restore it again "
+					"with --missing"));
 	release(file);
 }
 
@@ -432,6 +533,11 @@ void maker_dir(struct maker *maker, struct restore_node *node)
 		add(maker, (struct task){.run = run_dir, .node = node});
 }
 
+void maker_look(struct maker *maker, struct restore_node *node)
+{
+	add(maker, (struct task){.run = run_look, .node = node});
+}
+
 void maker_find(struct maker *maker, struct restore_node *node)
 {
 	if (has_place(node))
@@ -441,7 +547,10 @@ void maker_find(struct maker *maker, struct restore_node *node)
 void maker_plain(struct maker *maker, struct restore_node *node)
 {
 	if (has_place(node))
-		add(maker, (struct task){.run = run_plain, .node = node});
+		add(maker,
+		    (struct task){.run = is_in_shared_dir(node) ? run_draft
+								: run_plain,
+				  .node = node});
 }
 
 void maker_link(struct maker *maker, struct restore_node *node)
@@ -454,10 +563,12 @@ void maker_small(struct maker *maker, struct restore_node *node, uint8_t *data,
 		 size_t bytes)
 {
 	if (has_place(node))
-		add(maker, (struct task){.run = run_small,
-					 .node = node,
-					 .data = data,
-					 .bytes = bytes});
+		add(maker,
+		    (struct task){.run = is_in_shared_dir(node) ? run_draft
+								: run_small,
+				  .node = node,
+				  .data = data,
+				  .bytes = bytes});
 	else
 		free(data);
 }
@@ -493,7 +604,7 @@ void maker_file_piece(struct maker_file *file, uint64_t offset, uint8_t *data,
 				       .bytes = bytes});
 }
 
-void maker_file_share(struct maker_file *file, const struct raftfs_copy *share)
+void maker_file_share(struct maker_file *file, const struct maker_share *share)
 {
 	file->pieces++;
 	add(file->maker,
@@ -518,7 +629,7 @@ void maker_wait(struct maker *maker)
 	pool_drain(maker->pool, on_tick);
 }
 
-struct maker *maker_new(struct transfer *transfer, bool continues)
+struct maker *maker_new(struct transfer *transfer)
 {
 	struct maker *maker = calloc(1, sizeof(*maker));
 
@@ -526,7 +637,6 @@ struct maker *maker_new(struct transfer *transfer, bool continues)
 	maker->transfer = transfer;
 	maker->fs = transfer->cli->fs;
 	maker->fs->shared->shares_syncs = true;
-	maker->continues = continues;
 	sem_init(&maker->room, 0, ROOM);
 	maker->pool = pool_new(THREADS, run, maker);
 	if (maker->pool != NULL)

@@ -2,7 +2,8 @@
  * operations, so that any version's backup can come into any other's cluster.
  *
  * A file gets its name only with all its content, and no name is replaced. So
- * after an interruption only attributes can be missing from what is there.
+ * after an interruption only attributes can be missing from what is there. In a
+ * shared directory, a file has its attributes too before it gets its name.
  *
  * Failures are reported and counted in transfer.status. After one that a later
  * run may not meet (no quorum, no space, no node) nothing more is tried. */
@@ -17,9 +18,8 @@
 
 struct maker;
 
-/* continues: an earlier run made some of the names. NULL: no memory or threads
- * (said). transfer counts; borrowed. */
-struct maker *maker_new(struct transfer *transfer, bool continues);
+/* NULL: no memory or threads (said). transfer counts; borrowed. */
+struct maker *maker_new(struct transfer *transfer);
 /* Waits for what is under way. */
 void maker_free(struct maker *maker);
 
@@ -31,6 +31,8 @@ void maker_note_error(struct maker *maker, enum rfs_err err);
 /* These return before it is done; maker_wait() waits for all of it. Parents and
  * first names must have been made. */
 void maker_dir(struct maker *maker, struct restore_node *node);
+/* Set node->present_mode, or after a failure node->seen. Changes nothing. */
+void maker_look(struct maker *maker, struct restore_node *node);
 /* Look for what an earlier run made of any other first name. If the name is
  * there, node->seen is set and the file gets its attributes. */
 void maker_find(struct maker *maker, struct restore_node *node);
@@ -54,7 +56,11 @@ void maker_file_piece(struct maker_file *file, uint64_t offset, uint8_t *data,
 		      size_t bytes);
 /* A piece that another file has; with from_ino 0, this one. It must be written.
  */
-void maker_file_share(struct maker_file *file, const struct raftfs_copy *share);
+struct maker_share {
+	struct raftfs_copy copy;
+	int64_t exposed_ns; /* of that file */
+};
+void maker_file_share(struct maker_file *file, const struct maker_share *share);
 void maker_file_end(struct maker_file *file, bool sound);
 
 #endif

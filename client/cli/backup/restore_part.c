@@ -1,20 +1,22 @@
-/* Removes the names outside of one path from a manifest. */
+/* Finds the named paths in a backup, and sets its loose files aside. */
 #include "client/cli/backup/restore_part.h"
 
-#include <search.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/cli/backup/backup.h"
 #include "client/cli/backup/scratch.h"
 #include "common/check.h"
+#include "common/prng.h"
 
 #define BATCH_BYTES (4 << 20) /* of text */
+#define ROOT	    "."
 
-/* The path as a manifest has it, but "" for the root. The caller frees it. */
+/* --- paths --- */
+
+/* The path as a manifest has it. The caller frees it. */
 static char *normalize(const char *path)
 {
-	char *plain = calloc(1, strlen(path) + 1), *end = plain;
+	char *plain = calloc(1, strlen(path) + sizeof(ROOT)), *end = plain;
 
 	CHECK(plain != NULL);
 	for (size_t bytes; *path != '\0'; path += bytes) {
@@ -26,62 +28,163 @@ static char *normalize(const char *path)
 			*end++ = '/';
 		end = mempcpy(end, path, bytes);
 	}
+	if (end == plain)
+		memcpy(plain, ROOT, sizeof(ROOT));
 	return plain;
 }
 
-static bool is_inside(const struct manifest_entry *entry, const char *top)
+/* Make a path that of its directory. False: it is the root. */
+static bool go_up(char *text)
 {
-	const size_t bytes = strlen(top);
+	char *slash = strrchr(text, '/');
 
-	return strncmp(entry->path, top, bytes) == 0 &&
-	       (entry->path[bytes] == '\0' || entry->path[bytes] == '/');
+	if (strcmp(text, ROOT) == 0)
+		return false;
+	if (slash != NULL)
+		*slash = '\0';
+	else
+		memcpy(text, ROOT, sizeof(ROOT));
+	return true;
 }
 
-static int by_ino(const void *a, const void *b)
+static int by_text(const void *a, const void *b)
 {
-	const struct manifest_entry *left = a, *right = b;
+	const struct restore_path *left = a, *right = b;
 
-	return (left->attr.ino > right->attr.ino) -
-	       (left->attr.ino < right->attr.ino);
+	return strcmp(left->text, right->text);
 }
 
-static void swap_all_but_paths(struct manifest_entry *a,
-			       struct manifest_entry *b)
+static struct restore_path *find(const struct restore_part *part,
+				 const char *text)
 {
-	const struct manifest_entry old_a = *a, old_b = *b;
+	const struct restore_path key = {.text = (char *)text};
 
-	*a = old_b;
-	a->path = old_a.path;
-	*b = old_a;
-	b->path = old_b.path;
+	return bsearch(&key, part->paths, part->path_count, sizeof(key),
+		       by_text);
 }
 
-static void keep_entry(void *entry)
+const struct restore_path *restore_part_find(const struct restore_part *part,
+					     const char *text)
 {
-	(void)entry;
+	return find(part, text);
 }
 
-/* Only the first name of a file has its attributes and content. */
-static void move_first_names_inside(struct manifest *manifest, const char *top)
+static void add_with_dirs(struct restore_part *part, const char *given)
 {
-	void *outside = NULL;
+	char *text = normalize(given);
+	size_t room = part->path_count + 2;
+	bool is_named = true;
 
-	for (size_t i = 0; i < manifest->count; i++) {
-		struct manifest_entry *entry = &manifest->entries[i];
+	for (const char *at = text; *at != '\0'; at++)
+		room += *at == '/';
+	part->paths = reallocarray(part->paths, room, sizeof(*part->paths));
+	CHECK(part->paths != NULL);
+	do {
+		const struct restore_path path = {.text = strdup(text),
+						  .is_named = is_named};
 
-		if (is_inside(entry, top)) {
-			struct manifest_entry **first =
-				tfind(entry, &outside, by_ino);
+		CHECK(path.text != NULL);
+		part->paths[part->path_count++] = path;
+		is_named = false;
+	} while (go_up(text));
+	free(text);
+}
 
-			if (first != NULL && !(*first)->again)
-				swap_all_but_paths(entry, *first);
-		} else if (!entry->again && entry->attr.nlink > 1 &&
-			   !S_ISDIR(entry->attr.mode)) {
-			CHECK(tsearch(entry, &outside, by_ino) != NULL);
+static void list_paths(struct restore_part *part)
+{
+	const struct restore_order *order = part->order;
+	size_t count = 1;
+
+	if (order->only_count == 0)
+		add_with_dirs(part, ROOT);
+	for (size_t i = 0; i < order->only_count; i++)
+		add_with_dirs(part, order->only[i]);
+	qsort(part->paths, part->path_count, sizeof(*part->paths), by_text);
+	for (size_t i = 1; i < part->path_count; i++) {
+		struct restore_path *last = &part->paths[count - 1];
+
+		if (by_text(last, &part->paths[i]) != 0) {
+			part->paths[count++] = part->paths[i];
+			continue;
+		}
+		last->is_named |= part->paths[i].is_named;
+		free(part->paths[i].text);
+	}
+	part->path_count = count;
+}
+
+/* Is it, or a directory above it, named? */
+static bool is_covered(const struct restore_part *part, const char *path)
+{
+	char *text = strdup(path);
+	const struct restore_path *found;
+	bool is_named;
+
+	CHECK(text != NULL);
+	do {
+		found = find(part, text);
+		is_named = found != NULL && found->is_named;
+	} while (!is_named && go_up(text));
+	free(text);
+	return is_named;
+}
+
+/* A sum, so that the order of the options does not matter. */
+static void add_to_keys(struct restore_part *part,
+			const struct restore_path *path)
+{
+	char *text = strdup(path->text);
+	struct prng mixer;
+
+	CHECK(text != NULL);
+	prng_seed(&mixer, path->ino);
+	const uint64_t key = prng_next(&mixer);
+
+	while (go_up(text))
+		find(part, text)->below_key += key;
+	free(text);
+}
+
+/* False: the backup has none of the paths. */
+static bool sum_up_paths(struct restore_part *part, const char *backup)
+{
+	bool has_any = false;
+
+	for (size_t i = 0; i < part->path_count; i++) {
+		const struct restore_path *path = &part->paths[i];
+
+		has_any |= path->is_found;
+		if (path->is_found) {
+			add_to_keys(part, path);
+		} else if (path->is_named) {
+			backup_say(
+				backup, path->text,
+				"not in this backup; --at chooses an earlier "
+				"one, see: raftfs backup list");
+			part->unknown_count++;
 		}
 	}
-	tdestroy(outside, keep_entry);
+	return has_any;
 }
+
+/* With several paths, names could collide if they lost their directories. */
+static const struct restore_path *find_base(const struct restore_part *part)
+{
+	const struct restore_order *order = part->order;
+
+	if (order->into == NULL || order->only_count != 1)
+		return find(part, ROOT);
+	char *text = normalize(order->only[0]);
+
+	if (!find(part, text)->is_dir)
+		go_up(text);
+	const struct restore_path *base = find(part, text);
+
+	free(text);
+	return base;
+}
+
+/* --- names --- */
 
 static void cut_settings(struct manifest_settings *settings)
 {
@@ -99,109 +202,75 @@ static void cut_settings(struct manifest_settings *settings)
 	};
 }
 
-static struct restore_part cut(struct manifest *manifest,
-			       struct manifest_entry *named, const char *top)
-{
-	const struct restore_part part = {
-		.ino = named->attr.ino, .is_file = !S_ISDIR(named->attr.mode)};
-	const char *end = part.is_file ? strrchr(top, '/') : strchr(top, '\0');
-	const size_t prefix_bytes = end != NULL ? (size_t)(end - top) + 1 : 0;
-	size_t count = 1;
-
-	move_first_names_inside(manifest, top);
-	if (part.is_file)
-		manifest->entries[0].attr.ino = 0;
-	else
-		swap_all_but_paths(&manifest->entries[0], named);
-	for (size_t i = 1; i < manifest->count; i++) {
-		struct manifest_entry *entry = &manifest->entries[i];
-		const size_t bytes = strlen(entry->path);
-
-		if (!is_inside(entry, top) || bytes < prefix_bytes) {
-			manifest_entry_free(entry);
-			continue;
-		}
-		memmove(entry->path, entry->path + prefix_bytes,
-			bytes - prefix_bytes + 1);
-		manifest->entries[count++] = *entry;
-	}
-	manifest->count = count;
-	cut_settings(&manifest->head.settings);
-	return part;
-}
-
-static enum rfs_err cut_at(struct manifest *manifest, const char *top,
-			   struct restore_part *part)
-{
-	bool is_found = top[0] == '\0';
-
-	if (is_found)
-		*part = (struct restore_part){.ino = 0};
-	for (size_t i = 1; !is_found && i < manifest->count; i++) {
-		is_found = strcmp(manifest->entries[i].path, top) == 0;
-		if (is_found)
-			*part = cut(manifest, &manifest->entries[i], top);
-	}
-	return is_found ? RFS_ERR_OK : RFS_ERR_NOENT;
-}
-
 struct loading {
+	struct restore_part *part;
 	struct manifest *kept;
-	char *top;
-	FILE *loose;
-	uint64_t loose_count;
+	bool wants_all;
 };
 
 static bool sort_name(void *ctx, struct manifest_entry *entry)
 {
-	struct loading *loading = ctx;
-	const size_t top_bytes = strlen(loading->top);
-	struct manifest_entry below = *entry;
+	const struct loading *loading = ctx;
+	struct restore_part *part = loading->part;
+	struct restore_path *path = find(part, entry->path);
 
-	if (entry->again || S_ISDIR(entry->attr.mode) ||
-	    entry->attr.nlink > 1 || strcmp(entry->path, loading->top) == 0)
+	if (path != NULL) {
+		path->is_found = path->is_named;
+		path->is_dir = S_ISDIR(entry->attr.mode);
+		path->ino = entry->attr.ino;
+	}
+	if (entry->again || S_ISDIR(entry->attr.mode) || entry->attr.nlink > 1)
 		return manifest_add(loading->kept, entry);
-	if (top_bytes > 0 && !is_inside(entry, loading->top))
-		return true;
-	below.path += top_bytes + (top_bytes > 0);
-	manifest_write(loading->loose, &below);
-	loading->loose_count++;
+	if (loading->wants_all || is_covered(part, entry->path)) {
+		manifest_write(part->loose, entry);
+		part->loose_count++;
+	}
 	return true;
 }
 
 static bool load_names(struct backup_set *set, struct loading *loading)
 {
+	FILE *loose = loading->part->loose;
+
 	if (!backup_set_load_inventory(set) ||
 	    !backup_set_walk(set, sort_name, loading))
 		return false;
-	if (fflush(loading->loose) == 0 && !ferror(loading->loose))
+	if (fflush(loose) == 0 && !ferror(loose))
 		return true;
 	scratch_say(errno);
 	return false;
 }
 
-enum rfs_err restore_part_load(struct backup_set *set, const char *path,
-			       struct restore_part *part)
+bool restore_part_load(struct backup_set *set,
+		       const struct restore_order *order,
+		       struct restore_part *part)
 {
-	struct loading loading = {.kept = &set->manifests[set->count - 1],
-				  .loose = scratch_open_file()};
+	const size_t last = set->count - 1;
 
-	if (loading.loose == NULL)
-		return RFS_ERR_IO;
-	loading.top = normalize(path);
-	const enum rfs_err err =
-		load_names(set, &loading)
-			? cut_at(loading.kept, loading.top, part)
-			: RFS_ERR_IO;
+	*part = (struct restore_part){.order = order,
+				      .loose = scratch_open_file()};
+	list_paths(part);
+	struct loading loading = {.part = part,
+				  .kept = &set->manifests[last],
+				  .wants_all = is_covered(part, ROOT)};
 
-	free(loading.top);
-	if (err != RFS_ERR_OK) {
-		fclose(loading.loose);
-		return err;
-	}
-	part->loose = loading.loose;
-	part->loose_count = loading.loose_count;
-	return RFS_ERR_OK;
+	if (part->loose == NULL || !load_names(set, &loading) ||
+	    !sum_up_paths(part, backup_in_path(set->files[last])))
+		return false;
+	part->base = find_base(part);
+	part->is_whole = loading.wants_all && !order->adds_missing;
+	if (!part->is_whole)
+		cut_settings(&loading.kept->head.settings);
+	return true;
+}
+
+void restore_part_free(struct restore_part *part)
+{
+	for (size_t i = 0; i < part->path_count; i++)
+		free(part->paths[i].text);
+	free(part->paths);
+	if (part->loose != NULL)
+		fclose(part->loose);
 }
 
 enum rfs_err restore_part_read_batch(const struct restore_part *part,

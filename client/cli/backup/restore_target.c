@@ -9,7 +9,7 @@
 #include "client/tree/place.h"
 #include "storaged/core/auth/acl.h"
 
-#define MARK_BYTES (RAFTFS_CLUSTER_MAX + 96)
+#define MARK_BYTES (RAFTFS_CLUSTER_MAX + 128)
 
 /* --- the mark --- */
 
@@ -32,9 +32,12 @@ static const char *mark_of(const struct restore_target *target,
 
 	snprintf(text, MARK_BYTES, "%s %" PRIu64 " %" PRId64 " %s",
 		 words[stage], head->index, head->ts_ns, head->cluster);
-	if (target->part.ino != 0)
+	if (target->only_ino != 0)
 		snprintf(strchr(text, '\0'), MARK_BYTES - strlen(text),
-			 " only %" PRIu64, target->part.ino);
+			 " only %" PRIu64, target->only_ino);
+	if (target->paths_key != 0)
+		snprintf(strchr(text, '\0'), MARK_BYTES - strlen(text),
+			 " for %016" PRIx64, target->paths_key);
 	return text;
 }
 
@@ -59,7 +62,8 @@ static enum rfs_err refuse_filled(void)
 {
 	return handle_refuse(RFS_ERR_NOTEMPTY,
 			     "not empty: restore into a new cluster, "
-			     "or with --into DIR into a new directory");
+			     "or with --into DIR into a new directory; "
+			     "--missing adds the files that are missing");
 }
 
 /* The stage of a directory that is not empty. */
@@ -82,8 +86,9 @@ static enum rfs_err read_mark(struct restore_target *target)
 		return handle_refuse(
 			RFS_ERR_NOTEMPTY,
 			"not empty: it holds an unfinished "
-			"restore of another backup; continue with "
-			"the same files or with --at, or empty it");
+			"restore of another backup or of other paths; "
+			"continue with the same --only, and the same files or "
+			"--at; or empty it");
 	if (target->found == RESTORE_FILLING &&
 	    (dir->attr.uid != dir->who.uid || (dir->attr.mode & 077) != 0))
 		return handle_refuse(RFS_ERR_PERM,
@@ -96,6 +101,11 @@ static enum rfs_err read_mark(struct restore_target *target)
 
 /* --- the directory --- */
 
+enum rfs_err restore_target_disinherit(const struct handle *file)
+{
+	return remove_xattr(file, ACL_ACCESS_NAME);
+}
+
 enum rfs_err restore_target_make_private(struct handle *dir)
 {
 	const struct raftfs_attr want = {.mode = 0700, .uid = dir->who.uid};
@@ -105,32 +115,6 @@ enum rfs_err restore_target_make_private(struct handle *dir)
 	if (err == RFS_ERR_OK)
 		err = remove_xattr(dir, ACL_ACCESS_NAME);
 	return err != RFS_ERR_OK ? err : remove_xattr(dir, ACL_DEFAULT_NAME);
-}
-
-static enum rfs_err find_or_make(struct cli *cli, const char *path,
-				 struct handle *dir)
-{
-	const struct raftfs_new as = {.who = cli->who, .mode = 0700};
-	struct place place;
-	enum rfs_err err = place_open(cli->fs, path, PLACE_FOLLOW, &place);
-
-	if (err == RFS_ERR_NOENT)
-		return handle_refuse(err,
-				     "a directory above it is missing; make or "
-				     "restore that first, or use --into DIR");
-	if (err != RFS_ERR_OK)
-		return err;
-	if (!handle_is_open(&place.file))
-		err = cli_skips(cli, "create", path)
-			      ? RFS_ERR_OK
-			      : place_make_dir(&place.dir, place.name, &as, dir,
-					       NULL);
-	else if (S_ISDIR(place.file.attr.mode))
-		err = handle_copy(&place.file, dir);
-	else
-		err = RFS_ERR_NOTDIR;
-	place_close(&place);
-	return err;
 }
 
 /* The size of a directory of the cluster is the number of its names. */
@@ -158,10 +142,50 @@ static int status_of(const struct restore_target *target, enum rfs_err err)
 	return err == RFS_ERR_OK ? CLI_OK : cli_fail_handle(target->path, err);
 }
 
+/* The time shows whose work the directory is until it has its mark. */
+int restore_target_make(struct restore_target *target,
+			const struct handle *parent, const char *name)
+{
+	const struct raftfs_new as = {
+		.who = parent->who,
+		.mode = S_IFDIR | 0700,
+		.dated = true,
+		.atime_ns = target->head->ts_ns,
+		.mtime_ns = target->head->ts_ns,
+	};
+
+	return status_of(target, parent->ops->make(parent, name, &as, NULL,
+						   &target->dir));
+}
+
+bool restore_target_is_unfinished(const struct restore_target *target)
+{
+	const struct handle *dir = &target->dir;
+	const bool is_own = dir->attr.uid == dir->who.uid;
+	size_t bytes;
+
+	if (is_own && is_empty(dir) && (dir->attr.mode & 077) == 0 &&
+	    dir->attr.mtime_ns == target->head->ts_ns)
+		return true;
+	return (is_own || dir->who.uid == 0) &&
+	       dir->ops->getxattr(dir, mark_name(dir), NULL, 0, &bytes) ==
+		       RFS_ERR_OK;
+}
+
+int restore_target_check(struct restore_target *target)
+{
+	target->found = RESTORE_EMPTY;
+	return is_empty(&target->dir) ? CLI_OK
+				      : status_of(target, read_mark(target));
+}
+
 int restore_target_enter(struct restore_target *target)
 {
-	return status_of(target, is_empty(&target->dir) ? begin(target)
-							: read_mark(target));
+	const int status = restore_target_check(target);
+
+	return status == CLI_OK && target->found == RESTORE_EMPTY
+		       ? status_of(target, begin(target))
+		       : status;
 }
 
 int restore_target_probe(struct cli *cli, const char *path)
@@ -179,54 +203,6 @@ int restore_target_probe(struct cli *cli, const char *path)
 			       &bytes) != RFS_ERR_NODATA)
 		return status;
 	return cli_fail_handle(path, refuse_filled());
-}
-
-/* The file is made exclusively too. This check comes before it is copied. */
-static enum rfs_err check_free(const struct handle *dir, const char *name)
-{
-	struct handle file;
-	const enum rfs_err err =
-		dir->ops->open(dir, name, NULL, HANDLE_LOOK, &file);
-
-	if (err == RFS_ERR_OK)
-		return handle_refuse(
-			RFS_ERR_EXIST,
-			"the file to restore exists in this directory; "
-			"move it away, or use --into DIR");
-	return err == RFS_ERR_NOENT ? RFS_ERR_OK : err;
-}
-
-int restore_target_open(struct cli *cli, const char *path,
-			const struct manifest *last, struct restore_part part,
-			struct restore_target *target)
-{
-	*target = (struct restore_target){
-		.path = path, .head = &last->head, .part = part};
-	enum rfs_err err = find_or_make(cli, path, &target->dir);
-
-	if (err == RFS_ERR_OK && cli->is_dry && is_empty(&target->dir))
-		return CLI_OK;
-	if (err == RFS_ERR_OK && !part.is_file)
-		return restore_target_enter(target);
-	if (err == RFS_ERR_OK)
-		err = check_free(&target->dir, last->entries[1].path);
-	return status_of(target, err);
-}
-
-int restore_target_end_file(const struct restore_target *target,
-			    const struct restore_node *node)
-{
-	const struct manifest_entry *entry = node->entry;
-	const struct handle file =
-		handle_of_inode(target->dir.fs, target->dir.who,
-				&(struct raftfs_attr){.ino = node->ino});
-
-	if (node->ino == 0 || S_ISLNK(entry->attr.mode))
-		return CLI_OK;
-	for (size_t i = 0; i < entry->xattr_count; i++)
-		if (strcmp(entry->xattrs[i].name, ACL_ACCESS_NAME) == 0)
-			return CLI_OK;
-	return status_of(target, remove_xattr(&file, ACL_ACCESS_NAME));
 }
 
 int restore_target_filled(const struct restore_target *target, bool is_whole)

@@ -170,6 +170,25 @@ enum rfs_err restore_tree_new_batch(const struct manifest *manifest,
 	return err;
 }
 
+void restore_tree_promote(struct manifest *manifest, struct restore_tree *tree,
+			  struct restore_node *later)
+{
+	struct restore_node *first = later->first;
+	struct manifest_entry *a = &manifest->entries[first - tree->nodes];
+	struct manifest_entry *b = &manifest->entries[later - tree->nodes];
+	const struct restore_node old_first = *first;
+	char *const old_path = a->path;
+
+	*first = *later;
+	first->entry = a;
+	first->first = NULL;
+	a->path = b->path;
+	*later = old_first;
+	later->entry = b;
+	later->first = first;
+	b->path = old_path;
+}
+
 void restore_tree_free(struct restore_tree *tree)
 {
 	free(tree->nodes);

@@ -5,6 +5,16 @@
 
 #include "client/cli/backup/manifest.h"
 
+/* The fate of a directory; restore_plan.h decides it. */
+enum restore_role {
+	RESTORE_LEFT_OUT, /* with all below it */
+	RESTORE_SHARED,	  /* it exists, may be in use, and only gets names */
+	RESTORE_TOP,	  /* private; its parent is not */
+	RESTORE_INNER,	  /* below a top */
+};
+
+#define RESTORE_EXPOSED_BEFORE (-1) /* it may have been changed already */
+
 struct restore_node {
 	const struct manifest_entry *entry;
 	const char *name;	     /* the last of the path */
@@ -12,7 +22,17 @@ struct restore_node {
 	struct restore_node *first;  /* of entry.again: the name before */
 	uint32_t depth;
 	uint64_t ino; /* in this cluster; 0: not made */
-	bool seen;    /* its name is there, or its content was read */
+	bool seen;    /* its name is there, or is not to be restored */
+	/* Its ctime when other users could first reach it; 0: they cannot. */
+	int64_t exposed_ns;
+	/* What a look has found under its name; mode 0: nothing. */
+	uint32_t present_mode;
+	uint32_t present_uid;
+	/* Only for directories: */
+	enum restore_role role;
+	bool wants_all;	    /* otherwise only the named paths below it */
+	bool is_continued;  /* an earlier run has made some names in it */
+	uint64_t new_bytes; /* of the files that are to be made in it */
 };
 
 struct restore_tree {
@@ -33,6 +53,11 @@ RFS_MUST_USE enum rfs_err
 restore_tree_new_batch(const struct manifest *manifest,
 		       const struct restore_tree *frame,
 		       struct restore_tree *tree);
+
+/* Only the first name of a file has its attributes and content. Exchange that
+ * name with a later one. manifest is the tree's. */
+void restore_tree_promote(struct manifest *manifest, struct restore_tree *tree,
+			  struct restore_node *later);
 void restore_tree_free(struct restore_tree *tree);
 
 #endif

@@ -7,6 +7,8 @@
 #include <unistd.h>
 
 #include "client/cli/files/at.h"
+#include "client/cli/question.h"
+#include "common/os/clock.h"
 #include "common/output/json.h"
 #include "client/lib/snapshot.h"
 #include "client/lib/undo_points.h"
@@ -279,6 +281,36 @@ static void print_window(struct cli *cli, const struct raftfs_history *history)
 	}
 }
 
+/* A shorter window drops earlier trees, and a longer one brings none back. */
+static int ask_before_loss(struct cli *cli, int64_t window_ns)
+{
+	struct raftfs_history history;
+	char oldest[SHOW_TIME_BYTES], length[24];
+
+	if (!question_is_possible(cli))
+		return CLI_OK;
+	const enum rfs_err err = raftfs_history(cli->fs, &history);
+
+	if (err != RFS_ERR_OK)
+		return cli_fail("window", err);
+	if (window_ns >= history.window_ns)
+		return CLI_OK;
+	show_time(history.oldest_ns, oldest);
+	if (window_ns == 0)
+		return question_ask(cli,
+				    "end the window, and lose all its earlier "
+				    "trees since %.*s? Snapshots stay.",
+				    SHOW_SECONDS_LENGTH, oldest);
+	if (clock_wall_ns() - history.oldest_ns <= window_ns)
+		return CLI_OK;
+	return question_ask(
+		cli,
+		"the window begins at %.*s; lose its trees that are "
+		"older than %s? Snapshots stay.",
+		SHOW_SECONDS_LENGTH, oldest,
+		format_length(window_ns, length, sizeof(length)));
+}
+
 static int window(struct cli *cli, char **operands,
 		  const struct options *options)
 {
@@ -305,6 +337,10 @@ static int window(struct cli *cli, char **operands,
 				"snapshot window: %s: not a length of time; "
 				"expected off, or %s",
 				operands[0], value_expected());
+		const int status = ask_before_loss(cli, window_ns);
+
+		if (status != CLI_OK)
+			return status;
 		err = raftfs_set_window(cli->fs, window_ns,
 					options->step_ns ? options->step_ns
 							 : NS_PER_SEC);
