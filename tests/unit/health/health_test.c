@@ -766,7 +766,7 @@ static void a_replacement_is_advised_only_beside_a_leader(void **state)
 		assert_true(advises(&s, "raftfs join --replace --name n3"));
 		assert_false(advises(&s, "raftfs init"));
 		s.rafts[0].leader = s.rafts[1].leader = 0;
-		assert_false(advises(&s, "raftfs join"));
+		assert_false(advises(&s, "--name n3"));
 	}
 }
 
