@@ -105,6 +105,9 @@ static const struct fault_kind kinds[FAULT_CODES] = {
 	     "a restore would lose all changes since the last good backup"),
 	KIND(BACKUP_AT_RISK, NOTICE,
 	     "if the newest chain of backups decays, no other may stand in"),
+	KIND(BACKUP_SHRUNK, NOTICE,
+	     "files that were deleted by mistake are lost when the backups "
+	     "that have them expire"),
 	KIND(BACKUP_STALLED, NOTICE,
 	     "this node keeps the data that was deleted since the backup "
 	     "began, until the backup ends or the disk is full"),

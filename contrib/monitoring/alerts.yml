@@ -189,6 +189,13 @@ groups:
           summary: "The backups on {{ $labels.node }} have damage, or only one chain."
           description: *next
 
+      - alert: RaftfsBackupShrunk
+        expr: job_code_node_severity:raftfs_fault:max{code="BACKUP_SHRUNK"}
+        for: 5m
+        annotations:
+          summary: "The backups on {{ $labels.node }} have shrunk by more than half."
+          description: *next
+
       - alert: RaftfsBackupStalled
         expr: job_code_node_severity:raftfs_fault:max{code="BACKUP_STALLED"}
         for: 30m
