@@ -457,7 +457,7 @@ static enum rfs_err share_some(const struct maker_file *file,
 		raftfs_copy_range(cli->fs, cli->who, share, done));
 }
 
-/* Otherwise the owner of one file could choose the content of another (B11). */
+/* Otherwise the owner of one file could choose the content of another (B14). */
 static bool has_changed(const struct maker *maker,
 			const struct maker_share *share)
 {

@@ -98,29 +98,13 @@ static void add_top(struct restore_plan *plan, const struct restore_top *top)
 	top->node->seen = handle_is_open(&top->target.dir);
 }
 
-/* A user who may write to the parent can put a directory of his own in the
- * place of a lost one, and would then get its files (STORAGE.md, B11). A parent
- * with the same change of owner has passed this check. */
-static bool may_be_planted(const struct restore_plan *plan,
-			   const struct restore_node *dir)
-{
-	const struct restore_node *parent = dir->parent;
-	const uint32_t uid = dir->present_uid;
-
-	if (dir == plan->base || uid == dir->entry->attr.uid || uid == 0 ||
-	    uid == plan->transfer->cli->who.uid)
-		return false;
-	if (parent->present_uid == uid)
-		return parent->entry->attr.uid != dir->entry->attr.uid;
-	return (parent->present_mode & (S_IWGRP | S_IWOTH)) != 0;
-}
-
 static void share(struct restore_plan *plan, struct restore_node *dir,
 		  const struct raftfs_attr *attr)
 {
 	dir->present_mode = attr->mode;
 	dir->present_uid = attr->uid;
-	if (may_be_planted(plan, dir)) {
+	if (dir != plan->base &&
+	    restore_tree_may_be_planted(dir, plan->transfer->cli->who.uid)) {
 		refuse(plan, dir,
 		       handle_refuse(
 			       RFS_ERR_PERM,

@@ -189,6 +189,20 @@ void restore_tree_promote(struct manifest *manifest, struct restore_tree *tree,
 	b->path = old_path;
 }
 
+bool restore_tree_may_be_planted(const struct restore_node *dir,
+				 uint32_t caller_uid)
+{
+	const struct restore_node *parent = dir->parent;
+	const uint32_t uid = dir->present_uid;
+
+	if (uid == dir->entry->attr.uid || uid == 0 || uid == caller_uid)
+		return false;
+	/* After chown -R, the parent shows the same change. */
+	if (parent->present_uid == uid)
+		return parent->entry->attr.uid != dir->entry->attr.uid;
+	return (parent->present_mode & (S_IWGRP | S_IWOTH)) != 0;
+}
+
 void restore_tree_free(struct restore_tree *tree)
 {
 	free(tree->nodes);

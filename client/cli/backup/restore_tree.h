@@ -58,6 +58,13 @@ restore_tree_new_batch(const struct manifest *manifest,
  * name with a later one. manifest is the tree's. */
 void restore_tree_promote(struct manifest *manifest, struct restore_tree *tree,
 			  struct restore_node *later);
+
+/* Could its present owner, who is neither the saved one nor root nor the
+ * caller, have put this directory in the place of a lost one (STORAGE.md, B14)?
+ * Its parent must have passed this check. */
+bool restore_tree_may_be_planted(const struct restore_node *dir,
+				 uint32_t caller_uid);
+
 void restore_tree_free(struct restore_tree *tree);
 
 #endif
