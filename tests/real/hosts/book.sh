@@ -1,4 +1,4 @@
-# Follows docs/DEPLOY.md on three nodes and a remote client.
+# Follows a $page of the manual on three nodes and a remote client.
 # shellcheck shell=bash
 #
 # A comment in a block says where the next lines are run, or which file they are.
@@ -8,7 +8,8 @@ names=('' n1 n2 n3 build7)
 # shellcheck source=tests/system/lib/manual.sh
 . tests/system/lib/manual.sh
 
-block() { manual_block DEPLOY.md "$@"; } # section number
+page=DEPLOY.md
+block() { manual_block "$page" "$@"; } # section number
 
 offer_packages() { # N new|earlier-COMMIT
 	rm -f "$W/host$1"/root/*.deb

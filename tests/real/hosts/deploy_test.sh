@@ -17,7 +17,8 @@ grep -q 'mount -t raftfs n1,n2,n3:/ /mnt' "$W/said3" &&
 	grep -q 'mount -t raftfs n1,n2,n3:/ci /mnt' "$W/said4" &&
 	[ "$(cat "$W"/said[12] | grep -c '^  raftfs join 192\.0\.2\.')" = 3 ]
 ok "each command has printed the next one" $?
-follow Mount Clients 'Back up'
+follow Mount Clients
+page=BACKUPS.md follow 'Back up'
 
 # --- users
 ann='setpriv --reuid ann --regid ann --init-groups'

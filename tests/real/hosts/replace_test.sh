@@ -18,7 +18,7 @@ hints 3 'systemctl start raftfs'
 must "the hint of status starts n3" on 3 "$(grep -o 'systemctl start.*' "$W/hint")"
 wait_until 15 hints 1 'raftfs join --replace'
 ok "status names the command that replaces it" $?
-follow 'Replace a disk'
+page=BACKUPS.md follow 'Replace a disk'
 [ "$(voters)" = 3 ] && on 3 "$(printed 3 'mount -t'); grep -q hello /mnt/ci/greeting"
 ok "n3 votes again, and the printed command mounts the files" $?
 

@@ -314,7 +314,7 @@ def fill_leader_disk(strike: Strike) -> None:
 
 
 def replace_node(strike: Strike) -> None:
-    """Follows "Replace a disk" in DEPLOY.md. Other faults may interrupt the join, and the operator repeats it."""
+    """Follows "Replace a disk" in BACKUPS.md. Other faults may interrupt the join, and the operator repeats it."""
     lab = strike.lab
     node = lab.sick_node
     helper = strike.random.choice([other for other in lab.nodes if other is not node])

@@ -52,7 +52,7 @@ refuses 'has files' on 4 init --replace && quiet 4 cat /ledger
 ok "init --replace alone ends no cluster that has files" $?
 
 # n1 and n2 have lost their disks, and n3 is a new machine.
-lose 1 && lose 2 && manual_block DEPLOY.md 'All nodes are lost' 1 >"$W/recipe" &&
+lose 1 && lose 2 && manual_block BACKUPS.md 'All nodes are lost' 1 >"$W/recipe" &&
 	[ "$(grep -vc '^#' "$W/recipe")" -le 6 ] && follow <"$W/recipe"
 ok "the recipe has at most six commands, and they succeed" $?
 wait_until 30 on 3 status && wait_until 30 has_three_voters && [ "$(on 3 cat /ledger)" = old ] &&

@@ -9,7 +9,7 @@
 #	three        three data nodes
 #	witness      two servers; host 3 is a witness, whose disk is too small for the data
 #	hdd          the same, and each server has a chunk_dir that the data fills by half
-#	bucket       three nodes that keep all, and a bucket; this needs tests/real/objects/lib.sh
+#	bucket       three nodes that keep all, and a bucket; see tests/real/objects/advice_test.sh
 # Disasters:
 #	empty        the victim boots with a new disk for its file data
 #	ssd          it boots with a new data_dir beside its sound chunk_dir, which it has in each layout
@@ -138,7 +138,7 @@ call_owner() {
 	local n options=(--begin $((victim == 2 ? 1 : victim)) --lost "${lost[@]}")
 	for n in 1 2 3; do options+=("--disks=$(disk_options "$n")" "--roles=$(role_option "$n")"); done
 	! is_witness 3 || options+=(--witness 3)
-	[ "$layout" != bucket ] || options+=("--bucket=--endpoint $ENDPOINT --bucket $BUCKET --prefix $PREFIX")
+	[ "$layout" != bucket ] || options+=("--bucket=$bucket_options --prefix $PREFIX")
 	python3 tests/system/members/owner.py --on "$ON" --programs "$PROGRAMS" --dir "$W" --backups "$W/nas" "${options[@]}"
 }
 
