@@ -104,13 +104,6 @@ bool backup_file_has_index(char *path);
  * unchanged. */
 bool backup_head_of(char *path, struct manifest_head *head);
 
-struct restore_part;
-
-/* Restore a chain into this directory; the last manifest is cut down to `part`.
- * Returns the exit code. */
-int restore_into(struct cli *cli, const struct backup_set *set,
-		 struct restore_part part, const char *path);
-
 /* The place where the files before the first named one of a chain must be. */
 enum backup_bases {
 	BACKUP_BASES_ANYWHERE,

@@ -109,18 +109,6 @@ static void note(struct setting *setting, const char *what, enum rfs_err err)
 }
 
 /* True also on an error, which the attempt to set a quota will report. */
-static bool lacks_quota(struct raftfs *fs, uint64_t dir)
-{
-	struct raftfs_quota *quota = NULL;
-	size_t count = 0;
-	const bool lacks =
-		raftfs_quotas(fs, dir, &quota, &count) != RFS_ERR_OK ||
-		count == 0 || quota->ino != dir;
-
-	free(quota);
-	return lacks;
-}
-
 static void set_dir_quota(struct setting *setting,
 			  const struct manifest_settings *settings,
 			  const struct restore_node *dir)
@@ -133,11 +121,6 @@ static void set_dir_quota(struct setting *setting,
 
 	if (found == NULL || dir->ino == 0)
 		return;
-	if (dir->depth == 0 && !setting->is_whole_cluster &&
-	    !lacks_quota(setting->transfer->cli->fs, dir->ino)) {
-		fprintf(stderr, "restore: the target keeps its own quota\n");
-		return;
-	}
 	struct raftfs_quota quota = *found;
 
 	quota.ino = dir->ino;
