@@ -219,14 +219,17 @@ static const struct usage_command commands[] = {
 	 "raftfs backup --since full.tar more.tar\n"
 	 "raftfs backup verify full.tar more.tar\n"},
 	{"restore",
-	 "[--at TIME] [--only PATH] [--into DIR] [--no-clients]\n"
-	 "	       BACKUP-DIR | FILE...",
-	 "restore a backup into a new cluster, or one path of it",
+	 "[--at TIME] [--only PATH]... [--missing] [--into DIR]\n"
+	 "	       [--no-clients] [BACKUP-DIR | FILE...]",
+	 "restore a backup into a new cluster, or some paths of it",
 	 "--at TIME\tthe last backup up to this time, or the one of this name\n"
-	 "--only PATH\trestore only this file or directory; it must not exist\n"
+	 "--only PATH\trestore only this file or directory; it must not exist. "
+	 "Repeat it for more paths\n"
+	 "--missing\tadd only the names that are missing; existing files stay\n"
 	 "--no-clients\tdo not admit the remote clients of the backup\n"
-	 "--into DIR\trestore into this new or empty directory; without it "
-	 "or --only, the whole tree must be empty\n" OPTION_DRY,
+	 "--into DIR\trestore into this new or empty directory; without it, "
+	 "--only or --missing, the whole tree must be empty\n" OPTION_DRY,
+	 "raftfs restore --at -2d --missing --only /home/ann\n"
 	 "raftfs restore --into /restored full.tar more.tar\n"},
 	{"status",
 	 "[raft] [--json] [--watch]\n"

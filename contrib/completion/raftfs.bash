@@ -187,7 +187,7 @@ _raftfs_offer() {
 		fi
 		_raftfs_files
 		mapfile -t -O ${#COMPREPLY[@]} COMPREPLY \
-			< <(compgen -W '--into --no-clients' -- "$cur")
+			< <(compgen -W '--into --missing --no-clients' -- "$cur")
 		;;
 	join)
 		mapfile -t COMPREPLY < <(compgen -A hostname -- "$cur")
