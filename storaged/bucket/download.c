@@ -19,6 +19,7 @@
 #define GAP_MAX_BYTES (32 * KIB) /* read in vain, to save a request */
 /* Chunks that are read ahead together come here as the peers deny them. */
 #define GATHER_SEC 0.001
+#define AWAY_NS	   (60 * NS_PER_SEC) /* a failed request counts so long */
 
 static const struct flow_window_limits limits = {.min_bytes = 2 * MIB,
 						 .max_bytes = 48 * MIB,
@@ -38,6 +39,7 @@ struct downloads {
 	struct flow_window window;
 	struct download *refused; /* they fail without a request */
 	struct ev_timer sending;
+	int64_t away_until_raw_ns; /* 0: the last request has worked */
 	bool has_stopped;
 };
 
@@ -108,6 +110,8 @@ static void leave_window(const struct range *range, enum rfs_err err)
 	const uint64_t bytes = range->end - range->start;
 
 	range->lane->range_count--;
+	range->downloads->away_until_raw_ns =
+		err == RFS_ERR_OK ? 0 : clock_raw_ns() + AWAY_NS;
 	if (err == RFS_ERR_OK) {
 		flow_window_arrived(window, bytes, range->begun_raw_ns,
 				    clock_raw_ns());
@@ -269,6 +273,15 @@ void download_hurry(struct downloads *downloads, struct download *download)
 		return;
 	move_to(&downloads->lanes[LANE_URGENT], download);
 	send_soon(downloads);
+}
+
+/* A node without a way of its own reads through its peers, and one object may
+ * fail alone. So neither sign is enough. */
+bool downloads_are_failing(const struct downloads *downloads)
+{
+	return clock_raw_ns() < downloads->away_until_raw_ns &&
+	       !store_probe_is_trusted(downloads->deps->store_probe) &&
+	       !store_route_has_peer(downloads->deps->route);
 }
 
 /* --- damage --- */

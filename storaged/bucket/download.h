@@ -62,4 +62,7 @@ bool download_confirm(struct downloads *downloads,
 bool download_explain(struct downloads *downloads, uint64_t chunk, char *text,
 		      size_t size);
 
+/* The store seems to be away: its probe and the last request have failed. */
+bool downloads_are_failing(const struct downloads *downloads);
+
 #endif
