@@ -278,17 +278,18 @@ static enum rfs_err open_index_file(const struct backup_out *out,
 				    struct backup_out *index)
 {
 	const struct handle *dir = &out->place.dir;
-	char *name = backup_index_path(out->place.name);
+	char *name = backup_index_new_path(out->place.name);
 	const int bytes = snprintf(index->place.name, sizeof(index->place.name),
 				   "%s", name);
 
 	free(name);
 	if (bytes >= (int)sizeof(index->place.name))
 		return RFS_ERR_NAMETOOLONG;
-	enum rfs_err err = dir->ops->remove(dir, index->place.name, false);
+	const enum rfs_err err =
+		backup_index_remove(dir->fd, out->place.name) == 0
+			? handle_copy(dir, &index->place.dir)
+			: handle_error_of_host();
 
-	if (err == RFS_ERR_OK || err == RFS_ERR_NOENT)
-		err = handle_copy(dir, &index->place.dir);
 	return err == RFS_ERR_OK ? open_new(index) : err;
 }
 
@@ -300,7 +301,7 @@ void backup_out_begin_spare(struct backup_out *out)
 	if (out->unfinished[0] == '\0')
 		return;
 	struct backup_out *index = calloc(1, sizeof(*index));
-	char *path = backup_index_path(out->path);
+	char *path = backup_index_new_path(out->path);
 
 	CHECK(index != NULL);
 	snprintf(index->path, sizeof(index->path), "%s", path);
@@ -417,6 +418,7 @@ static enum rfs_err give_names(struct backup_out *out)
 		err = give_name(out);
 	if (err != RFS_ERR_OK || index == NULL)
 		return err;
+	backup_index_unhide(out->place.dir.fd, out->file.attr.uid);
 	err = give_name(index);
 	if (err != RFS_ERR_OK)
 		cli_fail_handle(index->path, err);

@@ -1,15 +1,16 @@
 /* Seals, finds, renames and removes the copies of a backup's index. */
 #include "client/cli/backup/backup_index.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <fnmatch.h>
 #include <inttypes.h>
 #include <isa-l/crc64.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "client/cli/backup/backup_damage.h"
@@ -18,7 +19,6 @@
 #define END_FORMAT                                                             \
 	"raftfs-end 1\nmanifest %020" PRIu64 "\nbytes %020" PRIu64             \
 	"\ncrc64 %016" PRIx64 "\nmanifest-crc64 %016" PRIx64 "\n"
-#define SUFFIX	   ".index"
 #define SEAL_START "raftfs-seal 1\n"
 #define SEAL_FORMAT(u, x)                                                      \
 	SEAL_START "at %" u "\nindex %" u " %" x "\nfirst %" x                 \
@@ -159,34 +159,171 @@ bool backup_index_find_spare(int fd, uint64_t size, struct backup_seal *seal)
 
 /* --- the file beside the archive --- */
 
-char *backup_index_path(const char *archive)
+static const struct naming {
+	const char *prefix;
+	const char *suffix;
+} visible = {"index-", ".idx"}, hidden = {".", ".index"};
+
+static const char *name_of(const char *path)
 {
-	const char *slash = strrchr(archive, '/');
-	const char *name = slash != NULL ? slash + 1 : archive;
+	const char *slash = strrchr(path, '/');
+
+	return slash != NULL ? slash + 1 : path;
+}
+
+static char *path_by(const struct naming *naming, const char *archive)
+{
+	const char *name = name_of(archive);
 	char *path;
 
-	CHECK(asprintf(&path, "%.*s.%s" SUFFIX, (int)(name - archive), archive,
-		       name) > 0);
+	CHECK(asprintf(&path, "%.*s%s%s%s", (int)(name - archive), archive,
+		       naming->prefix, name, naming->suffix) > 0);
 	return path;
 }
 
-char *backup_index_archive(const char *name)
+static char *archive_by(const struct naming *naming, const char *path)
 {
-	if (fnmatch(".?*" SUFFIX, name, 0) != 0)
-		return NULL;
-	char *archive = strndup(name + 1, strlen(name) - sizeof(SUFFIX));
+	const char *name = name_of(path);
+	const size_t before = strlen(naming->prefix);
+	const size_t after = strlen(naming->suffix);
+	const size_t bytes = strlen(name);
+	char *archive;
 
-	CHECK(archive != NULL);
+	if (bytes <= before + after ||
+	    strncmp(name, naming->prefix, before) != 0 ||
+	    strcmp(name + bytes - after, naming->suffix) != 0)
+		return NULL;
+	CHECK(asprintf(&archive, "%.*s%.*s", (int)(name - path), path,
+		       (int)(bytes - before - after), name + before) > 0);
 	return archive;
+}
+
+/* A hidden one is the newer: this release leaves none beside a visible one. */
+static const struct naming *naming_at(int dir_fd, const char *archive)
+{
+	char *path = path_by(&hidden, archive);
+	const bool is_hidden = faccessat(dir_fd, path, F_OK, 0) == 0;
+
+	free(path);
+	return is_hidden ? &hidden : &visible;
+}
+
+char *backup_index_path(const char *archive)
+{
+	return path_by(naming_at(AT_FDCWD, archive), archive);
+}
+
+char *backup_index_new_path(const char *archive)
+{
+	return path_by(&visible, archive);
+}
+
+char *backup_index_archive(const char *path)
+{
+	char *archive = archive_by(&visible, path);
+
+	return archive != NULL ? archive : archive_by(&hidden, path);
+}
+
+static bool is_beside_archives(const char *path)
+{
+	char *archive = backup_index_archive(path);
+	const bool is_index = archive != NULL;
+
+	free(archive);
+	return is_index || strcmp(name_of(path), BACKUP_LABEL_NAME) == 0 ||
+	       strcmp(name_of(path), "lost+found") == 0;
+}
+
+size_t backup_index_filter(char **paths, size_t count)
+{
+	size_t kept = 0;
+
+	for (size_t i = 0; i < count; i++)
+		if (!is_beside_archives(paths[i]))
+			paths[kept++] = paths[i];
+	if (kept > 0)
+		return kept;
+	for (size_t i = 0; i < count; i++) {
+		char *archive = backup_index_archive(paths[i]);
+
+		if (archive != NULL)
+			paths[kept++] =
+				memcpy(paths[i], archive, strlen(archive) + 1);
+		free(archive);
+	}
+	return kept > 0 ? kept : count;
+}
+
+static bool is_own_index(int dir_fd, const char *name, uid_t uid)
+{
+	struct backup_seal seal;
+	struct stat file;
+
+	if (fstatat(dir_fd, name, &file, AT_SYMLINK_NOFOLLOW) != 0 ||
+	    !S_ISREG(file.st_mode) || file.st_uid != uid)
+		return false;
+	const int fd = openat(dir_fd, name,
+			      O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+
+	if (fd < 0)
+		return false;
+	const bool is_sealed = backup_seal_read(
+		fd, (uint64_t)file.st_size - BACKUP_SEAL_BYTES, &seal);
+
+	close(fd);
+	return is_sealed;
+}
+
+void backup_index_unhide(int dir_fd, uid_t uid)
+{
+	struct dirent **files = NULL;
+	const int count = scandirat(dir_fd, ".", &files, NULL, NULL);
+
+	for (int i = 0; i < count; i++) {
+		const char *name = files[i]->d_name;
+		char *archive = archive_by(&hidden, name);
+
+		if (archive != NULL && is_own_index(dir_fd, name, uid)) {
+			char *to = path_by(&visible, archive);
+
+			(void)renameat(dir_fd, name, dir_fd, to);
+			free(to);
+		}
+		free(archive);
+		free(files[i]);
+	}
+	free(files);
+}
+
+static int remove_by(const struct naming *naming, int dir_fd,
+		     const char *archive)
+{
+	char *path = path_by(naming, archive);
+	const bool is_gone = unlinkat(dir_fd, path, 0) == 0 ||
+			     errno == ENOENT || errno == ENAMETOOLONG;
+
+	free(path);
+	return is_gone ? 0 : -1;
+}
+
+int backup_index_remove(int dir_fd, const char *archive)
+{
+	return remove_by(&visible, dir_fd, archive) == 0
+		       ? remove_by(&hidden, dir_fd, archive)
+		       : -1;
 }
 
 /* In both functions, a crash leaves no index file under the name of a backup
  * whose archive is absent. That would count as a lost backup. */
 int backup_file_rename(int dir_fd, const char *name, const char *new_name)
 {
-	char *from = backup_index_path(name), *to = backup_index_path(new_name);
+	char *from = path_by(naming_at(dir_fd, name), name);
+	char *to = path_by(&visible, new_name);
 	int result = renameat(dir_fd, name, dir_fd, new_name);
 
+	if (result == 0)
+		result = backup_index_remove(dir_fd, new_name);
 	if (result == 0 && renameat(dir_fd, from, dir_fd, to) != 0 &&
 	    errno != ENOENT)
 		result = -1;
@@ -198,9 +335,5 @@ int backup_file_rename(int dir_fd, const char *name, const char *new_name)
 int backup_file_remove(const char *path)
 {
 	backup_damage_forget(path);
-	char *index = backup_index_path(path);
-	const bool is_gone = unlink(index) == 0 || errno == ENOENT;
-
-	free(index);
-	return is_gone ? unlink(path) : -1;
+	return backup_index_remove(AT_FDCWD, path) == 0 ? unlink(path) : -1;
 }

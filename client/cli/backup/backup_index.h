@@ -1,15 +1,19 @@
 /* The copies of a backup's index, which is its inventory and its manifest.
  *
- * One copy is the member "raftfs-spare", and another the file .NAME.index
- * beside the archive. Each has the bytes of both members, and then a *seal* of
- * one block. docs/internals/FORMATS.md gives the reasons. */
+ * One copy is the member "raftfs-spare", and another the file index-NAME.idx
+ * beside the archive; earlier releases named it .NAME.index. Each has the bytes
+ * of both members, and then a *seal* of one block. docs/internals/FORMATS.md
+ * gives the reasons. */
 #ifndef RAFTFS_CLIENT_CLI_BACKUP_BACKUP_INDEX_H
 #define RAFTFS_CLIENT_CLI_BACKUP_BACKUP_INDEX_H
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <sys/types.h>
 
+#define BACKUP_LABEL_NAME "raftfs-backups" /* in the directory of a schedule   \
+					    */
 #define BACKUP_END_NAME	  "raftfs-end"
 #define BACKUP_END_BYTES  512u /* the member's content */
 #define BACKUP_TAIL_BYTES 2048u
@@ -62,11 +66,25 @@ bool backup_index_is_sound(int fd, const struct backup_seal *seal);
  * the whole archive. */
 bool backup_index_find_spare(int fd, uint64_t size, struct backup_seal *seal);
 
-/* The index file of an archive's path or name. The caller frees it. */
+/* The index file of an archive's path, and the one that a new archive gets. The
+ * caller frees them. */
 char *backup_index_path(const char *archive);
+char *backup_index_new_path(const char *archive);
 
-/* The archive's name for the name of an index file, else NULL. The caller frees
- * it. */
-char *backup_index_archive(const char *name);
+/* The archive's path for that of an index file, else NULL. The caller frees it.
+ */
+char *backup_index_archive(const char *path);
+
+/* Drop the operands that a glob gives beside the archives, such as index files.
+ * If no archive is named, each index file is overwritten by its archive's path.
+ * Returns the new count. */
+size_t backup_index_filter(char **paths, size_t count);
+
+/* As unlinkat(2), for the index file under both names. It may be absent. */
+int backup_index_remove(int dir_fd, const char *archive);
+
+/* Give this user's hidden index files in a directory their visible names. One
+ * that cannot be renamed works as before. */
+void backup_index_unhide(int dir_fd, uid_t uid);
 
 #endif

@@ -61,14 +61,14 @@ ok "a time of the list gives that backup" $?
 cp -a "$disk" "$W/copy" && rot "$W"/copy/000004-* linked && quiet 1 restore --into /r4 "$W/copy" &&
 	grep -q 'from another chain' "$W/out" && is "$(cat "$m"/r4/{day,first} | xargs)" 'day-5 linked'
 ok "the chain before a damaged one gives the data that both have" $?
-truncate -s 2000 "$W"/copy/000004-* && is "$(states "$W/copy")" 'r r r d n' && rm "$W"/copy/.000004-*.index &&
+truncate -s 2000 "$W"/copy/000004-* && is "$(states "$W/copy")" 'r r r d n' && rm "$W"/copy/index-000004-* &&
 	refuses 'its base' on 1 backup verify "$W/copy" &&
 	refuses 'NOT RESTORED' on 1 restore --into /r5 "$W"/copy/*.tar && is "$(cat "$m/r5/day")" day-3
 ok "it stands in if no index is left, and that is an error" $?
 cp -a "$disk" "$W/padded" && printf X | dd of="$(echo "$W"/padded/000005-*)" bs=1 seek=1023 conv=notrunc status=none &&
 	refuses damaged on 1 backup verify "$W/padded" && quiet 1 restore --into /r6 "$W/padded" && is "$(cat "$m/r6/day")" day-5
 ok "damage between the contents costs no backup" $?
-mv "$W"/padded/000005-* "$W/padded/incomplete.tar" && rm "$W"/padded/.000005-* &&
+mv "$W"/padded/000005-* "$W/padded/incomplete.tar" && rm "$W"/padded/index-000005-* &&
 	refuses 'incomplete.tar: newer' on 1 restore --into /r8 "$W/padded" &&
 	is "$(cat "$m/r8/day")" day-4
 ok "a newer backup that lacks files is named" $?

@@ -57,13 +57,13 @@ rm "$share"/*.tar && r backup status && r backup schedule run --if-due && [ ! -s
 ok "moving all archives away does not make a backup due" $?
 
 fill() { cat /dev/zero >>"$disk/ballast" 2>/dev/null; truncate -s -500K "$disk/ballast"; }
-rm "$disk"/.*.index && head -c 1M /dev/urandom >"$m/large" && runs 3 && lists 'fr ir fr' && rot 1 && rot 3 &&
+rm "$disk"/*.idx && head -c 1M /dev/urandom >"$m/large" && runs 3 && lists 'fr ir fr' && rot 1 && rot 3 &&
 	refuses . on 1 backup verify "$share" && fill && echo late >"$m/late" &&
 	refuses 'only the changes were saved' on 1 backup schedule run && lists 'fd in fd in' && rm "$m/late" &&
 	r restore --only /late "$share" && grep -q late "$m/late"
 ok "without room and without a whole chain, none is removed, and new files are saved" $?
 rm "$disk/ballast" && mend 3 && fill &&
-	printf Z | dd of="$(echo "$disk"/.000003-*.index)" bs=1 seek=700 conv=notrunc status=none &&
+	printf Z | dd of="$(echo "$disk"/index-000003-*)" bs=1 seek=700 conv=notrunc status=none &&
 	runs 1 && lists 'fd in fr' && r restore --at "$(echo "$share"/000004-*)" --into /r4 "$share"
 ok "a chain that has lost no data stays in place of one that has" $?
 

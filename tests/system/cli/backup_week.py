@@ -82,7 +82,7 @@ def choose_place(backup: Backup, aim: str) -> tuple[Path, int]:
     if aim == "data":
         _, archive, at, data = random.choice(backup.places)
         return COPY / archive, at + random.choice((-1, 0, random.randrange(len(data)), len(data)))
-    path = COPY / (f".{backup.name}.index" if aim == "beside" else backup.name)
+    path = COPY / (f"index-{backup.name}.idx" if aim == "beside" else backup.name)
     size = path.stat().st_size
     if aim == "index":
         with tarfile.open(path) as tar:

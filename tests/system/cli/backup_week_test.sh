@@ -55,6 +55,6 @@ for tool in gzip zstd xz bzip2 lz4; do
 done
 fresh scheduled/. && gzip copy/000007-* && [[ $(states copy) == *'restorable compressed' ]] &&
 	fails 'gzip -d' restore --into /packed copy && fails . ls /packed && fails 'gzip -d' backup verify copy &&
-	mkdir two && a backup two/1.tar && a mkdir '/a[1]' && a backup two/2.tar && a backup verify two/.*.index two/*.tar &&
+	mkdir two && a backup two/1.tar && a mkdir '/a[1]' && a backup two/2.tar && a backup verify two/*.idx two/*.tar &&
 	a backup list --find './a[1]' two && gzip two/2.tar && fails 'is packed' restore --into /packed two
 ok "a compressed backup in a directory is not passed over" $?

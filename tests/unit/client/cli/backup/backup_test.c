@@ -333,7 +333,7 @@ static int make_dir(void **state)
 	if (mkdtemp(dir) == NULL)
 		return -1;
 	snprintf(path, sizeof(path), "%s/x.tar", dir);
-	snprintf(index_path, sizeof(index_path), "%s/.x.tar.index", dir);
+	snprintf(index_path, sizeof(index_path), "%s/index-x.tar.idx", dir);
 	return 0;
 }
 
