@@ -1,8 +1,10 @@
 /* Finds schedules of backups and snapshots that have stopped working. */
+#include <stdlib.h>
 #include <string.h>
 
 #include "health/checks.h"
 #include "health/usage_summary.h"
+#include "common/output/quote.h"
 #include "common/output/show.h"
 #include "common/units.h"
 #include "proto/schedules.h"
@@ -36,32 +38,137 @@ static bool is_down(const struct findings *found, const char *node)
 	return false;
 }
 
+/* The options that have led to this host mean nothing on another one. */
+static const char *raftfs_on(const struct findings *found, const char *name)
+{
+	const struct collect_node *node = collect_named(found->nodes, name);
+
+	return node != NULL && !node->reported ? found->raftfs : "raftfs";
+}
+
+/* Why this node cannot make backups; or NULL. */
+static const char *find_obstacle(const struct findings *found, const char *node)
+{
+	if (!findings_is_member(found, node))
+		return "this node is no longer a member";
+	if (findings_is_witness(found, node))
+		return "this node is a witness";
+	return is_down(found, node) ? "this node does not answer" : NULL;
+}
+
+/* The same from whichever node it is asked. NULL: no data node answers. */
+static const char *find_other_node(const struct findings *found)
+{
+	const char *first = NULL;
+
+	for (size_t i = 0; i < found->nodes->count; i++) {
+		const struct collect_node *node = &found->nodes->node[i];
+		const char *name = collect_name(node);
+
+		if (collect_storage(node) != NULL &&
+		    find_obstacle(found, name) == NULL &&
+		    (first == NULL || strcmp(name, first) < 0))
+			first = name;
+	}
+	return first;
+}
+
+/* node NULL: none can be named. The command is last, so it can be pasted. */
+static void advise_directory(const struct findings *found,
+			     struct verdict_fault *fault, const char *step,
+			     const char *node,
+			     const DistributedFs__Schedules *plan)
+{
+	char *word = plan->backup_dir[0] != '\0' ? quote_name(plan->backup_dir)
+						 : NULL;
+
+	SAY(fault->next, "%s on %s: %s backup schedule %s", step,
+	    node != NULL ? node : "a data node",
+	    node != NULL ? raftfs_on(found, node) : "raftfs",
+	    word != NULL ? word : "DIR");
+	free(word);
+}
+
 /* True: no run of the schedule can succeed, and the fault is added. */
 static bool check_backup_place(struct findings *found,
 			       const DistributedFs__Schedules *plan)
 {
-	const char *node = plan->backup_node, *cause;
-	const char *step = "on another node";
+	const char *node = plan->backup_node, *failure = plan->backup_failure;
+	const char *obstacle = find_obstacle(found, node);
+	const bool is_foreign = schedules_is_foreign(failure);
+	const bool may_continue = strcmp(failure, SCHEDULES_OTHER_CLUSTER) == 0;
 
-	if (strcmp(plan->backup_failure, SCHEDULES_OTHER_CLUSTER) == 0) {
-		cause = SCHEDULES_OTHER_CLUSTER ", as after a restore";
-		step = "continue them if that cluster is lost, or choose a new "
-		       "directory";
-	} else if (!findings_is_member(found, node)) {
-		cause = "this node is no longer a member";
-	} else if (is_down(found, node)) {
-		cause = "this node does not answer";
-		step = "start it; or on another node";
-	} else {
+	if (obstacle == NULL && !is_foreign)
 		return false;
-	}
+	const char *next = obstacle != NULL ? find_other_node(found) : node;
 	struct verdict_fault *fault =
 		findings_add(found, FAULT_BACKUP_FAILING, node);
 
-	SAY(fault->fault, "%s: the scheduled backups to %s have stopped: %s",
-	    node, dir_of(plan), cause);
-	SAY(fault->next, "%s: %s backup schedule DIR", step, found->raftfs);
+	SAY(fault->fault, "%s: the scheduled backups to %s have stopped: %s%s",
+	    node, dir_of(plan), is_foreign ? failure : obstacle,
+	    may_continue ? ", as after a restore, rescue or recovery" : "");
+	if (is_foreign && !may_continue && next != NULL)
+		SAY(fault->next,
+		    "schedule the backups in a new directory; or, if this "
+		    "cluster is a drill, on %s: %s backup schedule off",
+		    next, raftfs_on(found, next));
+	else if (is_foreign)
+		advise_directory(found, fault,
+				 obstacle == NULL
+					 ? "if the old cluster is lost,"
+					 : "if the old cluster is lost, mount "
+					   "the backup disk or a new one; then",
+				 next, plan);
+	else
+		advise_directory(
+			found, fault,
+			findings_is_member(found, node) &&
+					!findings_is_witness(found, node)
+				? "start it; or mount the backup disk or a new "
+				  "one, and then"
+				: "mount the backup disk or a new one; then",
+			next, plan);
 	return true;
+}
+
+static bool lacks_directory(const char *failure)
+{
+	return strcmp(failure, SCHEDULES_NO_LABEL) == 0 ||
+	       strcmp(failure, SCHEDULES_ROOT_DISK) == 0 ||
+	       strcmp(failure, SCHEDULES_ON_RAFTFS) == 0;
+}
+
+/* What must happen before the next run can succeed. */
+static const char *step_before_run(const char *failure)
+{
+	if (failure[0] == '\0')
+		return "check raftfs-backup.timer; ";
+	if (strcmp(failure, SCHEDULES_INCOMPLETE) == 0)
+		return "start the nodes that are away, or restore or remove "
+		       "the damaged files; then ";
+	if (strcmp(failure, SCHEDULES_ROOT_FULL) == 0 ||
+	    strncmp(failure, SCHEDULES_DISK_FULL,
+		    strlen(SCHEDULES_DISK_FULL)) == 0)
+		return "make room on that disk, or enlarge it; then ";
+	return "";
+}
+
+static void advise_run(const struct findings *found,
+		       struct verdict_fault *fault,
+		       const DistributedFs__Schedules *plan)
+{
+	const char *node = plan->backup_node, *failure = plan->backup_failure;
+
+	if (lacks_directory(failure))
+		advise_directory(found, fault,
+				 "mount the backup disk or a new one; then",
+				 node, plan);
+	else if (strcmp(failure, SCHEDULES_BAD_LABEL) == 0)
+		advise_directory(found, fault, "check that disk; then", node,
+				 plan);
+	else
+		SAY(fault->next, "%son %s: %s backup schedule run",
+		    step_before_run(failure), node, raftfs_on(found, node));
 }
 
 /* A backup may take half of its interval. */
@@ -87,9 +194,7 @@ static void check_backups(struct findings *found,
 	else
 		SAY(fault->fault, "%s: no scheduled backup to %s for %s",
 		    plan->backup_node, dir_of(plan), show_span(age_ns, age));
-	SAY(fault->next, "%son %s: %s backup schedule run",
-	    has_failed ? "" : "check raftfs-backup.timer; ", plan->backup_node,
-	    found->raftfs);
+	advise_run(found, fault, plan);
 }
 
 static void check_chains(struct findings *found,
@@ -103,7 +208,26 @@ static void check_chains(struct findings *found,
 	SAY(fault->fault, "%s: in %s, %s", plan->backup_node, dir_of(plan),
 	    plan->backup_warning);
 	SAY(fault->next, "check that disk; on %s: %s backup list",
-	    plan->backup_node, found->raftfs);
+	    plan->backup_node, raftfs_on(found, plan->backup_node));
+}
+
+static void check_shrinking(struct findings *found,
+			    const DistributedFs__Schedules *plan)
+{
+	const char *node = plan->backup_node;
+	char text[USAGE_SUMMARY_SHRUNK_BYTES];
+
+	if (node[0] == '\0' || plan->large_backup[0] == '\0')
+		return;
+	struct verdict_fault *fault =
+		findings_add(found, FAULT_BACKUP_SHRUNK, node);
+
+	SAY(fault->fault, "%s: in %s, %s", node, dir_of(plan),
+	    usage_summary_shrunk(plan, text));
+	SAY(fault->next,
+	    "if that is intended, mute BACKUP_SHRUNK for some days; to see the "
+	    "deleted files, on %s: %s backup list --files",
+	    node, raftfs_on(found, node));
 }
 
 static void check_running_backup(struct findings *found,
@@ -156,6 +280,7 @@ void checks_schedules(struct findings *found)
 		return;
 	check_backups(found, &sum);
 	check_chains(found, sum.schedules);
+	check_shrinking(found, sum.schedules);
 	for (size_t i = 0; i < found->nodes->count; i++)
 		check_running_backup(found, &found->nodes->node[i]);
 	check_snapshots(found, &sum);

@@ -1,6 +1,9 @@
 /* Sums up what the storageds report. */
 #include "health/usage_summary.h"
 
+#include <stdio.h>
+#include <time.h>
+
 #include "common/units.h"
 
 #define HOUR_NS (3600 * NS_PER_SEC)
@@ -51,4 +54,20 @@ int64_t usage_summary_snapshot_period_ns(const DistributedFs__Schedules *plan)
 	if (plan->keep_monthly > 0)
 		return 31 * (24 * HOUR_NS);
 	return plan->keep_yearly > 0 ? 366 * (24 * HOUR_NS) : 0;
+}
+
+const char *usage_summary_shrunk(const DistributedFs__Schedules *run,
+				 char text[USAGE_SUMMARY_SHRUNK_BYTES])
+{
+	const time_t expiry_sec = run->large_expiry_ns / NS_PER_SEC;
+	char end[48] = "stays for a long time";
+	struct tm tm;
+
+	if (expiry_sec > 0 && gmtime_r(&expiry_sec, &tm) != NULL)
+		strftime(end, sizeof(end), "expires on %F after %R UTC", &tm);
+	snprintf(text, USAGE_SUMMARY_SHRUNK_BYTES,
+		 "the backups have shrunk by more than half; the last large "
+		 "one is %s, and %s",
+		 run->large_backup, end);
+	return text;
 }

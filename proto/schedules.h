@@ -9,6 +9,9 @@
 #ifndef RAFTFS_PROTO_SCHEDULES_H
 #define RAFTFS_PROTO_SCHEDULES_H
 
+#include <stdbool.h>
+#include <string.h>
+
 #include "common/root_settings.h"
 
 #define SCHEDULES_BACKUP_PLAN	SCHEDULES_PREFIX "backup-plan"
@@ -16,14 +19,41 @@
 #define SCHEDULES_LAST_BACKUP	SCHEDULES_PREFIX "last-backup"
 #define SCHEDULES_SNAPSHOT_PLAN SCHEDULES_PREFIX "snapshot-plan"
 #define SCHEDULES_SNAPSHOT_RUN	SCHEDULES_PREFIX "snapshot-run"
-/* The backup from which the cluster was restored. storaged does not report it.
- */
+/* How the cluster succeeded another one. storaged does not report it. */
 #define SCHEDULES_ORIGIN SCHEDULES_PREFIX "origin"
 
-/* The backup_failure that no further run can cure, as after a restore. */
+/* Values of backup_failure that decide the advice. They are stored, so their
+ * texts stay. */
+
+/* This cluster may continue the directory, if a user says so. */
 #define SCHEDULES_OTHER_CLUSTER "it has the backups of another cluster"
-/* The backup_failure that a reader of the backups has found. */
+/* It may not. */
+#define SCHEDULES_IN_USE "another cluster still makes its backups there"
+#define SCHEDULES_UNRELATED                                                    \
+	SCHEDULES_OTHER_CLUSTER ", which is no predecessor of this one"
+/* The directory must be scheduled again, unless its disk comes back. */
+#define SCHEDULES_NO_LABEL                                                     \
+	"the directory or its file raftfs-backups is missing; is the disk "    \
+	"mounted?"
+#define SCHEDULES_BAD_LABEL                                                    \
+	"its file raftfs-backups is damaged; schedule the backups again"
+#define SCHEDULES_ROOT_DISK "it is on the root disk; is its own disk mounted?"
+#define SCHEDULES_ON_RAFTFS "it is on a raftfs mount"
+/* A reader of the backups has found this. */
 #define SCHEDULES_DAMAGED "a file of the newest chain is damaged or missing"
+#define SCHEDULES_INCOMPLETE                                                   \
+	"some files cannot be read; the others are in incomplete.tar"
+/* The start of several values. */
+#define SCHEDULES_DISK_FULL "the disk is full"
+#define SCHEDULES_ROOT_FULL                                                    \
+	"a full backup would leave less than a tenth of the root disk free"
+
+static inline bool schedules_is_foreign(const char *failure)
+{
+	return strcmp(failure, SCHEDULES_OTHER_CLUSTER) == 0 ||
+	       strcmp(failure, SCHEDULES_IN_USE) == 0 ||
+	       strcmp(failure, SCHEDULES_UNRELATED) == 0;
+}
 
 #define SCHEDULES_PART_BYTES 512
 #define SCHEDULES_DIR_MAX    256 /* with a NUL */

@@ -13,6 +13,7 @@
 #include "common/output/json_message.h"
 #include "client/cli/admin/log.h"
 #include "client/cli/admin/members.h"
+#include "client/cli/files/schedule.h"
 #include "common/output/show.h"
 #include "client/cli/target.h"
 #include "common/os/clock.h"
@@ -283,6 +284,10 @@ static int carry_out(struct rescue *rescue,
 		printf("%s is a cluster of its own now. Add nodes with: raftfs "
 		       "invite\n",
 		       status->node);
+	if (code == CLI_OK) {
+		fflush(stdout);
+		schedule_note_succession(rescue->cli, "members rescue", NULL);
+	}
 	return code;
 }
 

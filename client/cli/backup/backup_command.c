@@ -151,7 +151,7 @@ static int verify_directory(char *dir)
 	struct backup_list list;
 	int status = CLI_FAILED;
 
-	if (backup_list_read(&list, &dir, 1, BACKUP_LIST_ALL) &&
+	if (backup_list_read(&list, &dir, 1, BACKUP_LIST_WITH_INCOMPLETE) &&
 	    list.count > 0) {
 		char **paths = calloc(list.count, sizeof(*paths));
 
@@ -167,6 +167,15 @@ static int verify_directory(char *dir)
 	return status;
 }
 
+static int verify_scheduled(struct cli *cli)
+{
+	char dir[SCHEDULES_DIR_MAX];
+	const int status =
+		backup_schedule_find_directory(cli, "backup verify", dir);
+
+	return status == CLI_OK ? verify_directory(dir) : status;
+}
+
 /* find(1) lists it too. It is checked with its archive. */
 static bool is_index_file(const char *path)
 {
@@ -179,7 +188,7 @@ static bool is_index_file(const char *path)
 }
 
 /* A schedule keeps each chain in one directory. */
-static int verify(char **paths, size_t count)
+static int verify(struct cli *cli, char **paths, size_t count)
 {
 	enum backup_bases bases = BACKUP_BASES_ANYWHERE;
 	size_t file_count = 0, index_count = 0;
@@ -187,7 +196,7 @@ static int verify(char **paths, size_t count)
 	struct stat file;
 
 	if (count == 0)
-		return cli_usage("backup", "backup verify: FILE is missing");
+		return verify_scheduled(cli);
 	for (size_t i = 0; i < count; i++)
 		if (stat(paths[i], &file) == 0 && S_ISDIR(file.st_mode))
 			status = cli_worst(status, verify_directory(paths[i]));
@@ -261,9 +270,45 @@ static int refuse_option(const char *verb)
 	return cli_usage("backup", "backup %s does not take that option", verb);
 }
 
-static int schedule(struct cli *cli, const struct options *options,
-		    char **operands, size_t count)
+/* Takes the operands such as daily=7, and leaves the others. */
+static int take_periods(struct options *options, char **operands, size_t *count)
 {
+	struct backup_schedule_options *schedule = &options->schedule;
+	size_t other_count = 0;
+
+	for (size_t i = 0; i < *count; i++) {
+		const char *word = operands[i];
+		const enum schedule_kind kind = schedule_kind_of(word);
+		const bool is_count = strchr(word, '=') != NULL &&
+				      strchr(word, '/') == NULL &&
+				      access(word, F_OK) != 0;
+
+		if (kind == SCHEDULE_KINDS && !is_count) {
+			operands[other_count++] = operands[i];
+			continue;
+		}
+		if (kind == SCHEDULE_KINDS ||
+		    !schedule_parse_count(strchr(word, '=') + 1,
+					  &schedule->periods[kind]))
+			return cli_usage("backup",
+					 "backup schedule: %s: expected "
+					 "hourly=N, daily=N, "
+					 "weekly=N, monthly=N or yearly=N with "
+					 "N up to %d",
+					 word, SCHEDULE_KEEP_MAX);
+		schedule->has_period[kind] = options->has_schedule = true;
+	}
+	*count = other_count;
+	return CLI_OK;
+}
+
+static int schedule(struct cli *cli, struct options *options, char **operands,
+		    size_t count)
+{
+	const int status = take_periods(options, operands, &count);
+
+	if (status != CLI_OK)
+		return status;
 	const char *word = count > 0 ? operands[0] : "";
 	const bool runs = strcmp(word, "run") == 0;
 	const bool shows =
@@ -324,7 +369,7 @@ int command_backup(struct cli *cli, int argc, char **argv)
 	     (verifies || lists || asks || exports)))
 		return refuse_option(verb);
 	if (verifies)
-		return after_reading(cli, verify(argv + 1, count));
+		return after_reading(cli, verify(cli, argv + 1, count));
 	if (exports)
 		return count >= 2
 			       ? after_reading(cli, export_backup(argv + 1,

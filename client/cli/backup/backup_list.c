@@ -52,6 +52,12 @@ bool backup_list_is_scheduled(const char *path)
 	return item.number != 0;
 }
 
+bool backup_list_is_incomplete(const char *path)
+{
+	return strcmp(name_of(path), BACKUP_LIST_INCOMPLETE) == 0 ||
+	       strcmp(name_of(path), BACKUP_LIST_EARLIER) == 0;
+}
+
 static void read_head(struct backup_list_item *item)
 {
 	struct stat file = {.st_size = 0};
@@ -85,7 +91,8 @@ static void add_file(struct backup_list *list, const char *path,
 		CHECK(list->incomplete != NULL);
 	}
 	if (strcmp(name, BACKUP_LIST_NEXT) == 0 ||
-	    strcmp(name, BACKUP_LIST_INCOMPLETE) == 0 ||
+	    (scope != BACKUP_LIST_WITH_INCOMPLETE &&
+	     backup_list_is_incomplete(name)) ||
 	    (scope == BACKUP_LIST_SCHEDULED && !backup_list_is_scheduled(name)))
 		return;
 	struct backup_list_item *items =
@@ -183,7 +190,7 @@ static void add_absent(struct backup_list *list, size_t start, const char *dir,
 			if (backup_list_is_scheduled(path) &&
 			    is_missed(list, start, path, scope))
 				add_file(list, path, scope);
-			else if (scope == BACKUP_LIST_ALL)
+			else if (scope != BACKUP_LIST_SCHEDULED)
 				say_absent(list, path);
 		}
 		free(path);
@@ -471,7 +478,10 @@ static const char *state_of(const struct backup_list_item *item)
 		return packed;
 	if (item->state == BACKUP_LIST_DAMAGED)
 		return "damaged";
-	return backup_list_chain_length(item) > 0 ? "restorable" : "no-base";
+	if (backup_list_chain_length(item) == 0)
+		return "no-base";
+	return backup_list_is_incomplete(item->name) ? "incomplete"
+						     : "restorable";
 }
 
 static const char *kind_of(const struct backup_list_item *item)
@@ -527,7 +537,8 @@ static void print_table(const struct backup_list *list)
 int backup_list_show(const struct cli *cli, char *const *paths, size_t count)
 {
 	struct backup_list list;
-	const bool ok = backup_list_read(&list, paths, count, BACKUP_LIST_ALL);
+	const bool ok = backup_list_read(&list, paths, count,
+					 BACKUP_LIST_WITH_INCOMPLETE);
 
 	backup_list_apply_marks(&list, false);
 	if (ok && cli->json)

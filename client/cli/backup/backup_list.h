@@ -9,9 +9,12 @@
 #include "client/cli/backup/manifest.h"
 #include "client/cli/cli.h"
 
-/* Files of a schedule that have not passed their check. No list has them. */
-#define BACKUP_LIST_NEXT       "next.tar"
+/* A file of a schedule that has not passed its check. No list has it. */
+#define BACKUP_LIST_NEXT "next.tar"
+/* Backups of a schedule that lack unreadable files: the newest one, and an
+ * earlier one that lacks fewer. */
 #define BACKUP_LIST_INCOMPLETE "incomplete.tar"
+#define BACKUP_LIST_EARLIER    "incomplete-earlier.tar"
 
 enum backup_list_state {
 	BACKUP_LIST_UNREAD, /* only its head was read */
@@ -41,7 +44,11 @@ struct backup_list {
 	size_t operand_count;
 };
 
-enum backup_list_scope { BACKUP_LIST_ALL, BACKUP_LIST_SCHEDULED };
+enum backup_list_scope {
+	BACKUP_LIST_ALL, /* but the incomplete ones of a schedule */
+	BACKUP_LIST_SCHEDULED,
+	BACKUP_LIST_WITH_INCOMPLETE,
+};
 
 /* A directory stands for its files *.tar. False: the error is reported.
  * backup_list_free() follows in either case. */
@@ -64,6 +71,9 @@ bool backup_list_has_packed(const struct backup_list *list,
 
 /* Has a schedule given the file its name? */
 bool backup_list_is_scheduled(const char *path);
+
+/* Has a schedule named it as one that lacks files? */
+bool backup_list_is_incomplete(const char *path);
 
 /* An archive without a head and a number may be of another program. */
 static inline bool backup_list_is_foreign(const struct backup_list_item *item)

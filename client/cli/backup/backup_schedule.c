@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <libgen.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,77 +15,32 @@
 #include "client/cli/admin/members.h"
 #include "client/cli/backup/backup.h"
 #include "client/cli/backup/backup_damage.h"
-#include "client/cli/backup/backup_list.h"
 #include "client/cli/backup/backup_owner.h"
 #include "client/cli/backup/backup_series.h"
 #include "client/cli/files/schedule.h"
 #include "client/cli/target.h"
 #include "common/check.h"
+#include "common/os/clock.h"
 #include "common/os/mounts.h"
 #include "common/output/quote.h"
 #include "common/output/show.h"
 #include "common/units.h"
 #include "health/health.h"
 
-#define LABEL_NAME	 "raftfs-backups"
 #define DEFAULT_KEEP	 7
 #define DEFAULT_EVERY_NS (24 * 3600 * NS_PER_SEC)
 #define HOUR_NS		 (3600 * NS_PER_SEC)
 
 /* --- the directory --- */
 
-struct label {
-	uint64_t lineage;
-	uint32_t keep;
-	int allows_root_disk;
-};
-
-static int open_label(const char *dir, int flags)
-{
-	char path[PATH_MAX + sizeof("/" LABEL_NAME)];
-
-	snprintf(path, sizeof(path), "%s/" LABEL_NAME, dir);
-	return open(path, flags | O_NOFOLLOW | O_CLOEXEC, 0600);
-}
-
 static const char *explain_open_label(void)
 {
-	return errno == ENOENT ? "the directory or its file " LABEL_NAME
-				 " is missing; is the disk mounted?"
-			       : strerror(errno);
+	return errno == ENOENT ? SCHEDULES_NO_LABEL : strerror(errno);
 }
 
-static bool read_label(int fd, struct label *label)
+static bool is_locked_by_other(int label_fd)
 {
-	char text[128] = "";
-
-	return pread(fd, text, sizeof(text) - 1, 0) > 0 &&
-	       sscanf(text, "lineage=%" SCNx64 " keep=%" SCNu32 " root-disk=%d",
-		      &label->lineage, &label->keep,
-		      &label->allows_root_disk) == 3 &&
-	       label->keep > 0;
-}
-
-/* False: the directory has no sound label. */
-static bool find_label(const char *dir, struct label *label)
-{
-	const int fd = open_label(dir, O_RDONLY | O_NONBLOCK);
-	const bool is_found = fd >= 0 && read_label(fd, label);
-
-	if (fd >= 0)
-		close(fd);
-	return is_found;
-}
-
-/* All labels have one length, so a new one overwrites the old one whole. */
-static bool write_label(int fd, const struct label *label)
-{
-	return dprintf(fd,
-		       "lineage=%016" PRIx64 " keep=%05" PRIu32
-		       " root-disk=%d\n",
-		       label->lineage, label->keep,
-		       label->allows_root_disk) > 0 &&
-	       fsync(fd) == 0;
+	return flock(label_fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK;
 }
 
 static bool is_on_root_disk(const char *dir)
@@ -123,103 +79,138 @@ static uint64_t spare_bytes_of(const char *dir, uint64_t used_bytes)
 
 /* --- this node --- */
 
-/* A cluster on one machine has several nodes here. */
-static bool is_here(const struct collect_nodes *nodes, const char *name)
+/* A cluster on one machine has several nodes here. NULL: it is not here. */
+static const struct collect_node *find_here(const struct collect_nodes *nodes,
+					    const char *name)
 {
 	for (size_t i = 0; i < nodes->count; i++)
 		if (!nodes->node[i].reported &&
 		    strcmp(collect_name(&nodes->node[i]), name) == 0)
-			return true;
-	return false;
-}
-
-/* The node for a schedule: the present one if it is here. NULL: only witnesses
- * are here. */
-static const char *choose_node(const struct collect_nodes *nodes,
-			       const char *present)
-{
-	if (is_here(nodes, present) &&
-	    !members_has_witness_role(nodes, present))
-		return present;
-	for (size_t i = 0; i < nodes->count; i++) {
-		const char *name = collect_name(&nodes->node[i]);
-
-		if (!nodes->node[i].reported &&
-		    !members_has_witness_role(nodes, name))
-			return name;
-	}
+			return &nodes->node[i];
 	return NULL;
 }
 
-/* False: no raftd answers. */
-static bool find_lineage(const struct collect_nodes *nodes, uint64_t *lineage)
+static bool is_here(const struct collect_nodes *nodes, const char *name)
 {
-	for (size_t i = 0; i < nodes->count; i++) {
-		const DistributedFs__RaftStatus *raft =
-			collect_raft(&nodes->node[i]);
-
-		if (raft != NULL && !raft->from_page) {
-			*lineage = raft->lineage;
-			return true;
-		}
-	}
-	return false;
+	return find_here(nodes, name) != NULL;
 }
 
-static int note_run(struct cli *cli, int64_t good_ns, const char *failure,
-		    const char *warning)
+/* The node for a schedule: the present one if it runs here. NULL: only
+ * witnesses do. */
+static const char *choose_node(const struct collect_nodes *nodes,
+			       const char *present)
+{
+	const char *chosen = NULL;
+
+	for (size_t i = 0; i < nodes->count; i++) {
+		const char *name = collect_name(&nodes->node[i]);
+
+		if (nodes->node[i].reported ||
+		    !collect_has_answered(&nodes->node[i]) ||
+		    members_has_witness_role(nodes, name))
+			continue;
+		if (strcmp(name, present) == 0)
+			return present;
+		if (chosen == NULL)
+			chosen = name;
+	}
+	return chosen;
+}
+
+/* Show a drill that this cluster lives, and where (B10). */
+static void sign_label(struct backup_label *label,
+		       const struct collect_node *node)
+{
+	char real[PATH_MAX];
+
+	label->seen_ns = clock_wall_ns();
+	if (gethostname(label->host, sizeof(label->host)) != 0)
+		label->host[0] = '\0';
+	if (realpath(node->run_dir, real) == NULL ||
+	    strlen(real) >= sizeof(label->run_dir))
+		real[0] = '\0';
+	strcpy(label->run_dir, real);
+}
+
+/* --- the result of the last run --- */
+
+struct report {
+	DistributedFs__Schedules run;
+	struct backup_series_health health; /* has a text of `run` */
+};
+
+/* The result of the last run, and what this host sees in the directory now. */
+static void review(const struct schedule_survey *survey,
+		   const DistributedFs__Schedules *plan,
+		   const DistributedFs__Schedules *last, struct report *report)
+{
+	const struct backup_series_health *health = &report->health;
+	DistributedFs__Schedules *now = &report->run;
+	struct backup_label label;
+
+	*report = (struct report){.run = *last, .health.warning = ""};
+	if (!is_here(&survey->nodes, plan->backup_node) ||
+	    !backup_label_find(plan->backup_dir, &label))
+		return;
+	const struct backup_retention rules = backup_label_retention(&label);
+
+	report->health =
+		backup_series_judge(plan->backup_dir, &rules,
+				    survey->sum.now_ns, plan->backup_every_ns);
+	if (health->is_broken && now->backup_failure[0] == '\0')
+		now->backup_failure = (char *)SCHEDULES_DAMAGED;
+	if (health->is_proved &&
+	    strcmp(now->backup_failure, SCHEDULES_DAMAGED) == 0)
+		now->backup_failure = (char *)"";
+	if (health->is_proved || health->warning[0] != '\0')
+		now->backup_warning = (char *)health->warning;
+	if (health->is_known) {
+		now->large_backup = report->health.large;
+		now->large_expiry_ns = health->large_expiry_ns;
+	}
+}
+
+/* It stores only the fields of that part. */
+static int note_run(struct cli *cli, const DistributedFs__Schedules *from)
 {
 	DistributedFs__Schedules run = DISTRIBUTED_FS__SCHEDULES__INIT;
 
-	run.backup_run_ns = good_ns;
-	run.backup_failure = (char *)failure;
-	run.backup_warning = (char *)warning;
+	run.backup_run_ns = from->backup_run_ns;
+	run.backup_failure = from->backup_failure;
+	run.backup_warning = from->backup_warning;
+	run.large_backup = from->large_backup;
+	run.large_expiry_ns = from->large_expiry_ns;
 	return schedule_write(cli, SCHEDULES_BACKUP_RUN, &run);
 }
 
-/* --- damage --- */
-
-/* The result of the last run, and what this host sees in the directory now. */
-static DistributedFs__Schedules reviewed(const struct schedule_survey *survey,
-					 const DistributedFs__Schedules *last)
+static void note_failure(struct cli *cli, const DistributedFs__Schedules *last,
+			 const char *failure)
 {
-	const DistributedFs__Schedules *plan = survey->sum.schedules;
-	DistributedFs__Schedules now = *last;
-	struct label label;
+	DistributedFs__Schedules run = *last;
 
-	if (!is_here(&survey->nodes, plan->backup_node) ||
-	    !find_label(plan->backup_dir, &label))
-		return now;
-	const struct backup_series_health health =
-		backup_series_judge(plan->backup_dir, label.keep);
-
-	if (health.is_broken && now.backup_failure[0] == '\0')
-		now.backup_failure = (char *)SCHEDULES_DAMAGED;
-	if (health.is_proved &&
-	    strcmp(now.backup_failure, SCHEDULES_DAMAGED) == 0)
-		now.backup_failure = (char *)"";
-	if (health.is_proved || health.warning[0] != '\0')
-		now.backup_warning = (char *)health.warning;
-	return now;
+	run.backup_failure = (char *)failure;
+	note_run(cli, &run);
 }
 
 static bool has_news(const struct schedule_survey *survey)
 {
 	const DistributedFs__Schedules *plan = survey->sum.schedules;
+	struct report now;
 
 	if (plan == NULL || plan->backup_node[0] == '\0' ||
 	    !backup_damage_has_notes(plan->backup_dir))
 		return false;
-	const DistributedFs__Schedules now = reviewed(survey, plan);
-
-	return strcmp(now.backup_failure, plan->backup_failure) != 0 ||
-	       strcmp(now.backup_warning, plan->backup_warning) != 0;
+	review(survey, plan, plan, &now);
+	return strcmp(now.run.backup_failure, plan->backup_failure) != 0 ||
+	       strcmp(now.run.backup_warning, plan->backup_warning) != 0 ||
+	       strcmp(now.run.large_backup, plan->large_backup) != 0;
 }
 
 void backup_schedule_review(struct cli *cli)
 {
 	DistributedFs__Schedules *last = NULL;
 	struct schedule_survey survey;
+	struct report now;
 
 	if (!backup_damage_has_notes("") ||
 	    !target_try_cluster(cli, &survey.nodes))
@@ -228,10 +219,8 @@ void backup_schedule_review(struct cli *cli)
 	if (has_news(&survey) && cli_open(cli) == CLI_OK)
 		last = schedule_read(cli, SCHEDULES_BACKUP_RUN);
 	if (last != NULL) {
-		const DistributedFs__Schedules now = reviewed(&survey, last);
-
-		note_run(cli, now.backup_run_ns, now.backup_failure,
-			 now.backup_warning);
+		review(&survey, survey.sum.schedules, last, &now);
+		note_run(cli, &now.run);
 	}
 	schedule_free(last);
 	collect_nodes_free(&survey.nodes);
@@ -245,70 +234,130 @@ static bool has_run_well(const DistributedFs__Schedules *plan)
 	       plan->last_backup_ns >= plan->backup_run_ns;
 }
 
-/* Returns the failure, or NULL. */
-static const char *fill_directory(struct cli *cli,
+/* Returns the failure, which is reported; or NULL. */
+static const char *hold_directory(struct cli *cli,
 				  const struct schedule_survey *survey,
-				  int label_fd, const char **warning)
+				  int label_fd, struct backup_label *label)
 {
-	char *dir = survey->sum.schedules->backup_dir;
-	struct label label;
-	uint64_t lineage;
+	const DistributedFs__Schedules *plan = survey->sum.schedules;
+	struct backup_owner_claim claim = {.dir = plan->backup_dir,
+					   .plan = plan,
+					   .label = label,
+					   .has_label = true};
+	const char *failure = NULL;
 
-	if (!read_label(label_fd, &label))
-		return "its file " LABEL_NAME
-		       " is damaged; schedule the backups again";
-	if (!find_lineage(&survey->nodes, &lineage))
-		return "raftd does not answer";
-	if (label.lineage != lineage)
-		return SCHEDULES_OTHER_CLUSTER;
-	if (is_on_root_disk(dir) && !label.allows_root_disk)
-		return "it is on the root disk; is its own disk mounted?";
-	if (is_on_raftfs(dir))
-		return "it is on a raftfs mount";
-	const struct backup_series_order order = {
-		.dir = dir,
-		.keep = label.keep,
-		.spare_bytes = spare_bytes_of(dir, survey->sum.used_bytes),
-		.now_ns = survey->sum.now_ns,
-		/* A read-only disk has taken no marks of damage. */
-		.rereads = !has_run_well(survey->sum.schedules),
-	};
-	const char *failure = backup_series_add(cli, &order);
+	if (label_fd < 0)
+		failure = explain_open_label();
+	else if (!backup_label_read(label_fd, label))
+		failure = SCHEDULES_BAD_LABEL;
+	else if (!schedule_find_lineage(&survey->nodes, &claim.lineage))
+		failure = "raftd does not answer";
+	else if (is_on_root_disk(claim.dir) && !label->allows_root_disk)
+		failure = SCHEDULES_ROOT_DISK;
+	else if (is_on_raftfs(claim.dir))
+		failure = SCHEDULES_ON_RAFTFS;
+	if (failure != NULL) {
+		backup_say("backup", claim.dir, failure);
+		return failure;
+	}
+	const bool is_own = label->lineage == claim.lineage;
 
-	if (failure == NULL && !cli->is_dry)
-		*warning = backup_series_judge(dir, label.keep).warning;
+	failure = is_own ? NULL : backup_owner_claim(cli, &claim);
+	if (failure != NULL || cli->is_dry)
+		return failure;
+	sign_label(label, find_here(&survey->nodes, plan->backup_node));
+	if (is_own) {
+		/* A disk that refuses this may still get room for a backup. */
+		(void)backup_label_write_owner(label_fd, label);
+	} else if (!backup_label_write(label_fd, label)) {
+		failure = strerror(errno);
+		backup_say("backup", claim.dir, failure);
+	}
 	return failure;
+}
+
+static void say_shrunk(const char *dir, const DistributedFs__Schedules *run)
+{
+	char text[USAGE_SUMMARY_SHRUNK_BYTES];
+
+	if (run->large_backup[0] != '\0')
+		backup_say("warning", dir, usage_summary_shrunk(run, text));
+}
+
+static int note_success(struct cli *cli, const struct schedule_survey *survey)
+{
+	const DistributedFs__Schedules *plan = survey->sum.schedules;
+	DistributedFs__Schedules good = DISTRIBUTED_FS__SCHEDULES__INIT;
+	struct report now;
+
+	if (cli->is_dry)
+		return CLI_OK;
+	good.backup_run_ns = survey->sum.now_ns;
+	review(survey, plan, &good, &now);
+	if (now.run.backup_warning[0] != '\0')
+		backup_say("warning", plan->backup_dir, now.run.backup_warning);
+	say_shrunk(plan->backup_dir, &now.run);
+	backup_note(cli, survey->sum.now_ns);
+	return note_run(cli, &now.run);
+}
+
+static int fill_directory(struct cli *cli, const struct schedule_survey *survey,
+			  int label_fd)
+{
+	const DistributedFs__Schedules *plan = survey->sum.schedules;
+	struct backup_label label;
+	const char *failure = hold_directory(cli, survey, label_fd, &label);
+
+	if (failure == NULL) {
+		const struct backup_series_order order = {
+			.dir = plan->backup_dir,
+			.rules = backup_label_retention(&label),
+			.spare_bytes = spare_bytes_of(plan->backup_dir,
+						      survey->sum.used_bytes),
+			.now_ns = survey->sum.now_ns,
+			/* A read-only disk has taken no marks of damage. */
+			.rereads = !has_run_well(plan),
+		};
+
+		failure = backup_series_add(cli, &order);
+		if (failure == NULL)
+			return note_success(cli, survey);
+		backup_say("backup", plan->backup_dir, failure);
+	}
+	note_failure(cli, plan, failure);
+	return CLI_FAILED;
+}
+
+/* A node without a quorum must not sign the label, or take it back. */
+static int prove_quorum(struct cli *cli)
+{
+	const int status = cli_open(cli);
+
+	if (status != CLI_OK)
+		return status;
+	DistributedFs__Schedules *plan =
+		schedule_read(cli, SCHEDULES_BACKUP_PLAN);
+	const bool is_read = plan != NULL;
+
+	schedule_free(plan);
+	return is_read ? CLI_OK : CLI_FAILED;
 }
 
 /* The open label also keeps the disk from being unmounted. */
 static int run(struct cli *cli, const struct schedule_survey *survey)
 {
-	const DistributedFs__Schedules *plan = survey->sum.schedules;
-	const int fd = open_label(plan->backup_dir, O_RDWR);
-	const char *failure = NULL, *warning = "";
-	int status;
+	const char *dir = survey->sum.schedules->backup_dir;
+	int status = prove_quorum(cli);
 
-	if (fd < 0)
-		failure = explain_open_label();
-	if (fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) != 0 &&
-	    errno == EWOULDBLOCK) {
-		backup_say("backup", plan->backup_dir,
-			   "another backup is running");
-		close(fd);
-		return CLI_FAILED;
-	}
-	if (fd >= 0)
-		failure = fill_directory(cli, survey, fd, &warning);
-	if (failure != NULL) {
-		backup_say("backup", plan->backup_dir, failure);
-		note_run(cli, plan->backup_run_ns, failure,
-			 plan->backup_warning);
+	if (status != CLI_OK)
+		return status;
+	const int fd = backup_label_open(dir, O_RDWR);
+
+	if (fd >= 0 && is_locked_by_other(fd)) {
+		backup_say("backup", dir, "another backup is running");
 		status = CLI_FAILED;
 	} else {
-		if (warning[0] != '\0')
-			backup_say("warning", plan->backup_dir, warning);
-		backup_note(cli, survey->sum.now_ns);
-		status = note_run(cli, survey->sum.now_ns, "", warning);
+		status = fill_directory(cli, survey, fd);
 	}
 	if (fd >= 0)
 		close(fd);
@@ -316,13 +365,47 @@ static int run(struct cli *cli, const struct schedule_survey *survey)
 }
 
 /* One backup in each interval since the epoch: daily ones follow 00:00 UTC.
- * The first one is due at once. */
-static bool is_due(const DistributedFs__Schedules *plan, int64_t now_ns)
+ * The first one is due at once, and so is one after a drill has taken the
+ * directory. */
+static bool is_due(const struct schedule_survey *survey)
 {
+	const DistributedFs__Schedules *plan = survey->sum.schedules;
 	const int64_t every_ns = plan->backup_every_ns;
+	struct backup_label label;
+	struct report now;
+	uint64_t lineage;
 
-	return every_ns <= 0 || !has_run_well(plan) ||
-	       now_ns / every_ns != plan->backup_run_ns / every_ns;
+	if (every_ns <= 0 || !has_run_well(plan) ||
+	    survey->sum.now_ns / every_ns != plan->backup_run_ns / every_ns)
+		return true;
+	if (backup_label_find(plan->backup_dir, &label) &&
+	    schedule_find_lineage(&survey->nodes, &lineage) &&
+	    label.lineage != lineage)
+		return true;
+	review(survey, plan, plan, &now);
+	return now.run.backup_failure[0] != '\0';
+}
+
+/* Between two backups, the timer only signs the label. */
+static void sign_directory(struct cli *cli,
+			   const struct schedule_survey *survey)
+{
+	const DistributedFs__Schedules *plan = survey->sum.schedules;
+	const int fd = backup_label_open(plan->backup_dir, O_RDWR);
+	struct backup_label label;
+	uint64_t lineage;
+
+	if (fd < 0)
+		return;
+	if (!cli->is_dry && backup_owner_has_quorum(&survey->nodes) &&
+	    !is_locked_by_other(fd) && backup_label_read(fd, &label) &&
+	    schedule_find_lineage(&survey->nodes, &lineage) &&
+	    label.lineage == lineage) {
+		sign_label(&label,
+			   find_here(&survey->nodes, plan->backup_node));
+		(void)backup_label_write_owner(fd, &label);
+	}
+	close(fd);
 }
 
 int backup_schedule_run(struct cli *cli, bool if_due)
@@ -336,11 +419,10 @@ int backup_schedule_run(struct cli *cli, bool if_due)
 	const bool is_mine = plan->backup_node[0] != '\0' &&
 			     is_here(&survey.nodes, plan->backup_node);
 
-	if (is_mine && (!if_due || is_due(plan, survey.sum.now_ns) ||
-			reviewed(&survey, plan).backup_failure[0] != '\0')) {
-		status = cli_open(cli);
-		if (status == CLI_OK)
-			status = run(cli, &survey);
+	if (is_mine && (!if_due || is_due(&survey))) {
+		status = run(cli, &survey);
+	} else if (is_mine) {
+		sign_directory(cli, &survey);
 	} else if (!if_due) {
 		fprintf(stderr, "raftfs: backup schedule run: this node has no "
 				"schedule; see: raftfs backup schedule show\n");
@@ -351,6 +433,31 @@ int backup_schedule_run(struct cli *cli, bool if_due)
 }
 
 /* --- questions --- */
+
+static uint32_t count_of(const DistributedFs__Schedules *plan,
+			 enum schedule_kind kind)
+{
+	DistributedFs__Schedules copy = *plan;
+
+	return *schedule_backup_count(&copy, kind);
+}
+
+/* In the words that set them. Prints nothing if all counts are 0. */
+static void print_periods(const char *start,
+			  const DistributedFs__Schedules *plan)
+{
+	bool has_one = false;
+
+	for (enum schedule_kind kind = 0; kind < SCHEDULE_KINDS; kind++) {
+		if (count_of(plan, kind) == 0)
+			continue;
+		printf("%s%s=%" PRIu32, has_one ? " " : start,
+		       schedule_kind_name(kind), count_of(plan, kind));
+		has_one = true;
+	}
+	if (has_one)
+		putchar('\n');
+}
 
 static void print_plan(const DistributedFs__Schedules *plan)
 {
@@ -384,6 +491,8 @@ static void open_plan(struct json *json, const DistributedFs__Schedules *plan)
 	json_text(json, "directory", is_on ? plan->backup_dir : NULL);
 	put_positive(json, "every_ns", plan->backup_every_ns);
 	put_positive(json, "keep", plan->backup_keep);
+	for (enum schedule_kind kind = 0; kind < SCHEDULE_KINDS; kind++)
+		json_uint(json, schedule_kind_name(kind), count_of(plan, kind));
 }
 
 static void show_plan(const struct cli *cli,
@@ -396,6 +505,7 @@ static void show_plan(const struct cli *cli,
 		json_close(&json, '}');
 	} else {
 		print_plan(plan);
+		print_periods("it also keeps ", plan);
 	}
 }
 
@@ -438,7 +548,9 @@ static void show_status(const struct cli *cli,
 	const DistributedFs__Schedules *plan = sum->schedules;
 	const bool warns =
 		plan->backup_node[0] != '\0' && plan->backup_warning[0] != '\0';
-	char age[SHOW_SPAN_BYTES];
+	const bool has_shrunk =
+		plan->backup_node[0] != '\0' && plan->large_backup[0] != '\0';
+	char age[SHOW_SPAN_BYTES], shrunk[USAGE_SUMMARY_SHRUNK_BYTES];
 	struct json json;
 
 	if (cli->json) {
@@ -448,6 +560,10 @@ static void show_status(const struct cli *cli,
 		json_text(&json, "next", fault != NULL ? fault->next : NULL);
 		json_text(&json, "warning",
 			  warns ? plan->backup_warning : NULL);
+		json_text(&json, "large_backup",
+			  has_shrunk ? plan->large_backup : NULL);
+		put_positive(&json, "large_expiry_ns",
+			     has_shrunk ? plan->large_expiry_ns : 0);
 		json_open(&json, "running", '[');
 		show_running(&json, &survey->nodes);
 		json_close(&json, ']');
@@ -458,6 +574,7 @@ static void show_status(const struct cli *cli,
 	print_plan(plan);
 	if (plan->backup_keep > 0)
 		printf("keep:        %" PRIu32 "\n", plan->backup_keep);
+	print_periods("also keep:   ", plan);
 	if (sum->backup_age_ns >= 0)
 		printf("last backup: %s ago\n",
 		       show_span(sum->backup_age_ns, age));
@@ -466,6 +583,8 @@ static void show_status(const struct cli *cli,
 	show_running(NULL, &survey->nodes);
 	if (warns)
 		printf("warning:     %s\n", plan->backup_warning);
+	if (has_shrunk)
+		printf("warning:     %s\n", usage_summary_shrunk(plan, shrunk));
 	if (fault != NULL)
 		printf("fault:       %s\nnext:        %s\n", fault->fault,
 		       fault->next);
@@ -479,10 +598,12 @@ static int answer_status(const struct cli *cli,
 	DistributedFs__Schedules *plan =
 		(DistributedFs__Schedules *)survey->sum.schedules;
 	const DistributedFs__Schedules reported = *plan;
+	struct report now;
 
 	CHECK(verdict != NULL);
 	/* Another host may have marked a file, or removed one. */
-	*plan = reviewed(survey, &reported);
+	review(survey, &reported, &reported, &now);
+	*plan = now.run;
 	health_check(&survey->nodes, "", verdict);
 	for (size_t i = 0; i < verdict->fault_count; i++)
 		if (verdict->faults[i].code == FAULT_BACKUP_FAILING)
@@ -517,7 +638,7 @@ static bool has_directory_here(const struct schedule_survey *survey,
 
 static bool is_labelled(const char *dir, const char *command)
 {
-	const int fd = open_label(dir, O_PATH);
+	const int fd = backup_label_open(dir, O_PATH);
 
 	if (fd < 0)
 		backup_say(command, dir, explain_open_label());
@@ -577,71 +698,176 @@ static const char *judge_directory(const char *dir, bool allows_root_disk)
 	return NULL;
 }
 
-/* Returns the failure, or NULL. */
-static const char *label_directory(const char *dir, bool creates,
-				   const struct label *label, bool takes_over)
-{
-	const char *failure = NULL;
-	/* A sticky directory may refuse O_CREAT for a mapped owner's file. */
-	int fd = open_label(dir, O_RDWR);
+struct change {
+	struct cli *cli;
+	const struct schedule_survey *survey;
+	const struct backup_schedule_options *options;
+	const DistributedFs__Schedules *old;
+	const char *operand; /* NULL: the directory stays */
+	DistributedFs__Schedules plan;
+	char dir[PATH_MAX];
+};
 
-	if (fd < 0 && errno == ENOENT && creates)
-		fd = open_label(dir, O_RDWR | O_CREAT | O_EXCL);
-	if (fd < 0)
-		return explain_open_label();
-	if (takes_over && flock(fd, LOCK_EX | LOCK_NB) != 0 &&
-	    errno == EWOULDBLOCK)
-		failure = "another backup is running";
-	else if (!write_label(fd, label))
-		failure = strerror(errno);
-	close(fd);
-	return failure;
+/* A new disk lacks the directory of the schedule, which the advice names. */
+static void remake_directory(const struct change *change)
+{
+	char parent[SCHEDULES_DIR_MAX];
+
+	if (strcmp(change->operand, change->old->backup_dir) != 0)
+		return;
+	snprintf(parent, sizeof(parent), "%s", change->operand);
+	if (judge_directory(dirname(parent), change->old->backup_root_disk) ==
+	    NULL)
+		(void)mkdir(change->operand, 0700);
 }
 
-/* Only a command that names the directory takes it from another cluster.
- * Returns the failure, or NULL. */
-static const char *claim_directory(struct cli *cli,
-				   const DistributedFs__Schedules *old,
-				   char *dir, bool is_named,
-				   const struct label *label)
+/* An option decides a setting, else the label, else the old schedule. */
+static void choose_settings(struct change *change, struct backup_label *label,
+			    bool has_label)
 {
-	const char *failure = judge_directory(dir, label->allows_root_disk);
-	struct label found = {.lineage = 0};
-	const struct backup_owner_claim claim = {
-		.dir = dir,
-		.has_label = find_label(dir, &found),
-		.is_planned = strcmp(dir, old->backup_dir) == 0,
+	const struct backup_schedule_options *options = change->options;
+	const struct backup_retention found = backup_label_retention(label);
+	const bool has_periods = backup_retention_has_periods(&found);
+	DistributedFs__Schedules *plan = &change->plan;
+
+	if (!has_label)
+		label->keep = plan->backup_keep > 0 ? plan->backup_keep
+						    : DEFAULT_KEEP;
+	if (options->keep > 0)
+		label->keep = options->keep;
+	plan->backup_keep = label->keep;
+	for (enum schedule_kind kind = 0; kind < SCHEDULE_KINDS; kind++) {
+		uint32_t *count = schedule_backup_count(plan, kind);
+
+		if (options->has_period[kind])
+			*count = options->periods[kind];
+		else if (has_periods)
+			*count = label->periods[kind];
+		label->periods[kind] = *count;
+	}
+	label->allows_root_disk |=
+		options->allows_root_disk ||
+		(plan->backup_root_disk &&
+		 strcmp(plan->backup_dir, change->old->backup_dir) == 0);
+	plan->backup_root_disk = label->allows_root_disk;
+	if (options->every_ns > 0)
+		plan->backup_every_ns = options->every_ns;
+	if (plan->backup_every_ns <= 0)
+		plan->backup_every_ns = DEFAULT_EVERY_NS;
+}
+
+static bool refuse(const struct change *change, const char *reason)
+{
+	backup_say("backup schedule", change->plan.backup_dir, reason);
+	return false;
+}
+
+/* The advice of `status` must not repeat a command that was refused. */
+static bool claim_directory(const struct change *change,
+			    const struct backup_owner_claim *claim)
+{
+	const char *failure = backup_owner_claim(change->cli, claim);
+
+	if (failure != NULL && schedules_is_foreign(failure) &&
+	    strcmp(claim->dir, change->old->backup_dir) == 0)
+		note_failure(change->cli, claim->plan, failure);
+	return failure == NULL;
+}
+
+/* *fd is -1 while there is no label. False: the reason is reported. */
+static bool label_directory(struct change *change, int *fd)
+{
+	const struct collect_nodes *nodes = &change->survey->nodes;
+	struct backup_label label;
+	struct backup_owner_claim claim = {
+		.dir = change->plan.backup_dir,
+		.plan = change->survey->sum.schedules,
+		.label = &label,
+		.has_label = *fd >= 0 && backup_label_read(*fd, &label),
+		.is_command = change->operand != NULL,
 	};
-	const bool is_own = claim.has_label && found.lineage == label->lineage;
 
-	if (failure == NULL && !is_own)
-		failure = is_named || !claim.has_label
-				  ? backup_owner_judge(cli, &claim)
-				  : SCHEDULES_OTHER_CLUSTER
-				  "; name a directory";
-	if (failure == NULL)
-		failure = label_directory(dir, is_named, label, !is_own);
-	if (failure == NULL && claim.has_label && !is_own)
-		backup_say("backup schedule", dir,
-			   "this cluster continues the directory; the old "
-			   "cluster can make no more backups there");
-	return failure;
+	if (!claim.has_label)
+		label = (struct backup_label){.lineage = 0};
+	choose_settings(change, &label, claim.has_label);
+	const char *failure =
+		judge_directory(claim.dir, label.allows_root_disk);
+
+	if (failure != NULL)
+		return refuse(change, failure);
+	if (!schedule_find_lineage(nodes, &claim.lineage))
+		return refuse(change, "raftd does not answer");
+	const bool is_own = claim.has_label && label.lineage == claim.lineage;
+
+	if (!is_own && *fd >= 0 && is_locked_by_other(*fd))
+		return refuse(change, "another backup is running");
+	if (!is_own && !claim_directory(change, &claim))
+		return false;
+	if (*fd < 0)
+		*fd = backup_label_open(claim.dir, O_RDWR | O_CREAT | O_EXCL);
+	sign_label(&label, find_here(nodes, change->plan.backup_node));
+	return (*fd >= 0 && backup_label_write(*fd, &label)) ||
+	       refuse(change, strerror(errno));
 }
 
-/* A command that names the directory begins anew: a backup is due at once. */
-static int store_plan(struct cli *cli, const DistributedFs__Schedules *plan,
-		      bool begins, int64_t now_ns)
+static bool prepare_directory(struct change *change)
 {
-	int status = begins ? note_run(cli, now_ns, "", "") : CLI_OK;
+	/* A sticky directory may refuse O_CREAT for a mapped owner's file. */
+	int fd = backup_label_open(change->plan.backup_dir, O_RDWR);
+
+	if (fd < 0 && (errno != ENOENT || change->operand == NULL))
+		return refuse(change, explain_open_label());
+	const bool ok = label_directory(change, &fd);
+
+	if (fd >= 0)
+		close(fd);
+	return ok;
+}
+
+/* A command that names the directory begins anew: a backup is due at once. New
+ * counts change when a large backup expires. */
+static int note_change(const struct change *change)
+{
+	DistributedFs__Schedules begun = DISTRIBUTED_FS__SCHEDULES__INIT;
+	DistributedFs__Schedules *last =
+		schedule_read(change->cli, SCHEDULES_BACKUP_RUN);
+	struct report now;
+
+	if (last == NULL)
+		return CLI_FAILED;
+	begun.backup_run_ns = change->survey->sum.now_ns;
+	DistributedFs__Schedules run = change->operand != NULL ? begun : *last;
+
+	review(change->survey, &change->plan, &run, &now);
+	run.large_backup = now.run.large_backup;
+	run.large_expiry_ns = now.run.large_expiry_ns;
+	const int status = note_run(change->cli, &run);
+
+	schedule_free(last);
+	return status;
+}
+
+static int store_plan(const struct change *change)
+{
+	const DistributedFs__Schedules *plan = &change->plan,
+				       *old = change->old;
+	int status = note_change(change);
 
 	if (status == CLI_OK)
-		status = schedule_write(cli, SCHEDULES_BACKUP_PLAN, plan);
+		status = schedule_write(change->cli, SCHEDULES_BACKUP_PLAN,
+					plan);
 	if (status != CLI_OK)
 		return status;
-	show_plan(cli, plan);
+	show_plan(change->cli, plan);
 	result_advise("the newest %" PRIu32 " are kept; \"raftfs backup "
 		      "schedule run\" makes one now\n",
 		      plan->backup_keep);
+	if (old->backup_node[0] != '\0' &&
+	    plan->backup_node != old->backup_node)
+		fprintf(stderr,
+			"raftfs: warning: a cluster has one schedule, so %s "
+			"makes no more backups in %s\n",
+			old->backup_node, old->backup_dir);
 	return CLI_OK;
 }
 
@@ -649,55 +875,31 @@ static int change_plan(struct cli *cli, const struct schedule_survey *survey,
 		       const DistributedFs__Schedules *old, const char *operand,
 		       const struct backup_schedule_options *options)
 {
-	DistributedFs__Schedules plan = *old;
-	struct label label;
-	char dir[PATH_MAX];
+	struct change change = {.cli = cli,
+				.survey = survey,
+				.options = options,
+				.old = old,
+				.operand = operand,
+				.plan = *old};
 
 	if (operand == NULL &&
 	    !has_directory_here(survey, old, "backup schedule"))
 		return CLI_FAILED;
-	plan.backup_node =
+	change.plan.backup_node =
 		(char *)choose_node(&survey->nodes, old->backup_node);
-	if (plan.backup_node == NULL) {
+	if (change.plan.backup_node == NULL) {
 		fprintf(stderr, "raftfs: backup schedule: a witness has no "
 				"file data to back up; run this on a data "
 				"node\n");
 		return CLI_FAILED;
 	}
-	if (operand != NULL &&
-	    (plan.backup_dir = realpath(operand, dir)) == NULL)
-		return cli_fail_errno(operand);
-	if (!find_label(plan.backup_dir, &label))
-		label = (struct label){.keep = old->backup_keep
-						       ? old->backup_keep
-						       : DEFAULT_KEEP};
-	plan.backup_keep = label.keep =
-		options->keep ? options->keep : label.keep;
-	label.allows_root_disk |= options->allows_root_disk;
-	const char *failure =
-		find_lineage(&survey->nodes, &label.lineage)
-			? claim_directory(cli, old, plan.backup_dir,
-					  operand != NULL, &label)
-			: "raftd does not answer";
-
-	if (failure != NULL) {
-		backup_say("backup schedule", plan.backup_dir, failure);
-		return CLI_FAILED;
+	if (operand != NULL) {
+		remake_directory(&change);
+		change.plan.backup_dir = realpath(operand, change.dir);
+		if (change.plan.backup_dir == NULL)
+			return cli_fail_errno(operand);
 	}
-	if (options->every_ns > 0)
-		plan.backup_every_ns = options->every_ns;
-	if (plan.backup_every_ns <= 0)
-		plan.backup_every_ns = DEFAULT_EVERY_NS;
-	const int status =
-		store_plan(cli, &plan, operand != NULL, survey->sum.now_ns);
-
-	if (status == CLI_OK && old->backup_node[0] != '\0' &&
-	    plan.backup_node != old->backup_node)
-		fprintf(stderr,
-			"raftfs: warning: a cluster has one schedule, so %s "
-			"makes no more backups in %s\n",
-			old->backup_node, old->backup_dir);
-	return status;
+	return prepare_directory(&change) ? store_plan(&change) : CLI_FAILED;
 }
 
 int backup_schedule_set(struct cli *cli, const char *dir,

@@ -8,13 +8,15 @@
 #define RAFTFS_CLIENT_CLI_BACKUP_BACKUP_SCHEDULE_H
 
 #include "client/cli/cli.h"
-#include "proto/schedules.h"
+#include "client/cli/files/schedule.h"
 
 /* 0: the option was not given, so that setting stays. */
 struct backup_schedule_options {
 	int64_t every_ns;
 	uint32_t keep;
 	bool allows_root_disk;
+	bool has_period[SCHEDULE_KINDS]; /* then 0 is a count too */
+	uint32_t periods[SCHEDULE_KINDS];
 };
 
 enum backup_schedule_question {

@@ -213,7 +213,8 @@ int backup_search(const struct cli *cli, char *const *paths, size_t count,
 				.name_width = (int)strlen("BACKUP")};
 	struct backup_list list;
 	struct json json;
-	bool ok = backup_list_read(&list, paths, count, BACKUP_LIST_ALL) &&
+	bool ok = backup_list_read(&list, paths, count,
+				   BACKUP_LIST_WITH_INCOMPLETE) &&
 		  search.map != NULL;
 
 	if (ok)

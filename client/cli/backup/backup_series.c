@@ -18,19 +18,18 @@
 #include "common/check.h"
 #include "common/units.h"
 
-#define CHAIN_MAX 7
-/* So many backups of a new directory may depend on one full backup. */
-#define FIRST_CHAIN_MAX 3u
 /* A disk with less room may refuse even an empty file. */
 #define FULL_BELOW_BYTES (64u * 1024)
 
-#define NO_NEW_CHAIN "the disk is full, so the damaged chain cannot be replaced"
+#define NO_NEW_CHAIN                                                           \
+	SCHEDULES_DISK_FULL ", so the damaged chain cannot be replaced"
 
 static const char no_access[] = "the directory cannot be read or changed";
 static const char no_file[] =
 	"no file was made: the disk fails, or the cluster does not answer";
-static const char no_room[] = "the disk is full, and has no room for a backup "
-			      "beside the last whole chain";
+static const char no_room[] =
+	SCHEDULES_DISK_FULL ", and has no room for a backup "
+			    "beside the last whole chain";
 
 struct series {
 	struct cli *cli;
@@ -63,18 +62,32 @@ static struct backup_list_item *newest_of(const struct series *series)
 	return list->count > 0 ? &list->items[list->count - 1] : NULL;
 }
 
-static uint32_t chains_wanted(uint32_t keep)
+static int64_t now_sec_of(const struct series *series)
 {
-	return MIN(keep, 2);
+	return series->order->now_ns / NS_PER_SEC;
 }
 
-static bool lacks_chain(const struct backup_list *list, uint32_t keep)
+/* The array has room for one more item. The caller frees it. */
+static struct backup_retention_item *describe(const struct backup_list *list)
 {
-	size_t count = 0;
+	struct backup_retention_item *items =
+		calloc(list->count + 1, sizeof(*items));
 
-	for (size_t i = 0; i < list->count; i++)
-		count += backup_list_chain_length(&list->items[i]) == 1;
-	return count < chains_wanted(keep);
+	CHECK(items != NULL);
+	for (size_t i = 0; i < list->count; i++) {
+		const struct backup_list_item *item = &list->items[i];
+
+		items[i] = (struct backup_retention_item){
+			.number = item->number,
+			.made_sec = item->named_sec,
+			.data_bytes = item->head.data_bytes,
+			.name_count = item->head.name_count,
+			.is_full = item->is_full,
+			.is_sound = backup_list_chain_length(item) > 0,
+			.is_absent = item->bytes == 0,
+		};
+	}
+	return items;
 }
 
 /* --- removing --- */
@@ -123,39 +136,50 @@ static bool remove_range(struct series *series, size_t start, size_t end)
 	return true;
 }
 
-/* The first file that the newest `keep` backups and the newest `chains` chains
- * need. Backups that are known to be damaged do not count; with `verifies`,
- * each one that counts is read. */
-static size_t first_needed(struct series *series, uint32_t keep,
-			   uint32_t chains, bool verifies)
+/* False: one of them has turned out to be damaged. */
+static bool verify_relied_on(struct series *series,
+			     const struct backup_retention_item *items)
 {
-	size_t start = series->list.count;
-	uint32_t backup_count = 0, chain_count = 0;
-
-	for (size_t at = start; at-- > 0;) {
-		struct backup_list_item *item = &series->list.items[at];
-		const bool counts =
-			verifies ? backup_list_verify_chain(item)
-				 : backup_list_chain_length(item) > 0;
-
-		if (!counts)
-			continue;
-		chain_count += at < start;
-		start = chain_start(series, at + 1);
-		if (++backup_count >= keep && chain_count >= chains)
-			return start;
-	}
-	return 0;
+	for (size_t i = series->list.count; i-- > 0;)
+		if (items[i].is_relied_on &&
+		    !backup_list_verify_chain(&series->list.items[i]))
+			return false;
+	return true;
 }
 
-/* Earlier backups are read only if that may allow a removal. */
-static bool prune(struct series *series, uint32_t keep, uint32_t chains)
+/* Backups are read only if that may allow a removal. In a dry run, the backup
+ * that would be made counts too. The caller frees the result. */
+static struct backup_retention_item *choose_kept(struct series *series)
 {
-	if (keep == 0)
-		return remove_range(series, 0, series->list.count);
-	return first_needed(series, keep, chains, false) == 0 ||
-	       remove_range(series, 0,
-			    first_needed(series, keep, chains, true));
+	const struct backup_retention *rules = &series->order->rules;
+	const int64_t now_sec = now_sec_of(series);
+
+	for (;;) {
+		struct backup_retention_item *items = describe(&series->list);
+		size_t count = series->list.count;
+
+		if (series->cli->is_dry) {
+			items[count] = backup_retention_next(rules, items,
+							     count, now_sec);
+			count++;
+		}
+		if (backup_retention_choose(rules, items, count, now_sec) ==
+			    0 ||
+		    verify_relied_on(series, items))
+			return items;
+		free(items);
+	}
+}
+
+static bool prune(struct series *series)
+{
+	struct backup_retention_item *items = choose_kept(series);
+	bool ok = true;
+
+	for (size_t i = series->list.count; ok && i-- > 0;)
+		ok = items[i].stays || remove_range(series, i, i + 1);
+	free(items);
+	return ok;
 }
 
 /* --- room --- */
@@ -234,37 +258,53 @@ static bool make_room(struct series *series, uint64_t needed_bytes)
 	       remove_chains(series, 0, kept, &missing_bytes);
 }
 
-static uint64_t incomplete_bytes(const struct series *series)
+static uint64_t bytes_of_file(const struct series *series, const char *name)
 {
 	char path[PATH_MAX];
 	struct stat file;
 
-	return lstat(path_of(series, BACKUP_LIST_INCOMPLETE, path), &file) == 0
+	return lstat(path_of(series, name, path), &file) == 0
 		       ? (uint64_t)file.st_size
 		       : 0;
 }
 
-/* An incomplete backup has the newest data, so it is the last to go. */
-static bool displace_incomplete(struct series *series, uint64_t needed_bytes)
+static uint64_t incomplete_bytes(const struct series *series)
+{
+	return bytes_of_file(series, BACKUP_LIST_INCOMPLETE) +
+	       bytes_of_file(series, BACKUP_LIST_EARLIER);
+}
+
+static bool remove_incomplete(const struct series *series)
+{
+	return (bytes_of_file(series, BACKUP_LIST_EARLIER) == 0 ||
+		remove_file(series, BACKUP_LIST_EARLIER)) &&
+	       remove_file(series, BACKUP_LIST_INCOMPLETE);
+}
+
+/* For a backup that a trial has shown to be complete. The room of incomplete
+ * backups counts first, so they cost no complete one (B13). They have the
+ * newest data, so they go only if the new backup then fits. */
+static bool clear_room(struct series *series, uint64_t needed_bytes)
 {
 	const uint64_t bytes = incomplete_bytes(series);
 	const uint64_t rest_bytes = needed_bytes - MIN(needed_bytes, bytes);
 
-	return bytes > 0 &&
-	       (free_bytes(series) >= rest_bytes ||
+	if (bytes == 0)
+		return make_room(series, needed_bytes);
+	return (free_bytes(series) >= rest_bytes ||
 		make_room(series, rest_bytes)) &&
-	       remove_file(series, BACKUP_LIST_INCOMPLETE);
+	       remove_incomplete(series);
 }
 
 /* --- adding --- */
 
 /* The name is durable before an older backup is removed. */
-static bool rename_next(const struct series *series, const char *name)
+static bool rename_file(const struct series *series, const char *from,
+			const char *name)
 {
 	const char *dir = series->order->dir;
 	const int fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	const bool ok = fd >= 0 &&
-			backup_file_rename(fd, BACKUP_LIST_NEXT, name) == 0 &&
+	const bool ok = fd >= 0 && backup_file_rename(fd, from, name) == 0 &&
 			(fsync(fd) == 0 || errno == EINVAL);
 
 	if (!ok)
@@ -281,7 +321,7 @@ static const char *publish(const struct series *series, char *next)
 	const struct timespec times[] = {{.tv_sec = seconds},
 					 {.tv_sec = seconds}};
 	struct manifest_head head;
-	char name[80], date[32];
+	char name[BACKUP_SERIES_NAME_BYTES], date[32];
 	struct tm tm;
 
 	if (!backup_head_of(next, &head) || !backup_file_is_whole(next))
@@ -291,9 +331,10 @@ static const char *publish(const struct series *series, char *next)
 	CHECK(gmtime_r(&seconds, &tm) != NULL);
 	strftime(date, sizeof(date), "%Y%m%dT%H%M%SZ", &tm);
 	snprintf(name, sizeof(name), "%06lu-%s-%s.tar",
-		 newest != NULL ? newest->number + 1 : 1, date,
-		 head.since == 0 ? "full" : "incr");
-	if (!rename_next(series, name))
+		 MAX(newest != NULL ? newest->number + 1 : 1,
+		     series->order->rules.first_own),
+		 date, head.since == 0 ? "full" : "incr");
+	if (!rename_file(series, BACKUP_LIST_NEXT, name))
 		return "the new file cannot be renamed";
 	char made[PATH_MAX];
 
@@ -319,6 +360,40 @@ static bool write_file(const struct series *series,
 	return status == CLI_OK;
 }
 
+/* The files that the last incomplete backup lacks. 0: there is no such backup.
+ */
+static uint64_t count_unsaved(const struct series *series)
+{
+	struct manifest_head head;
+	char path[PATH_MAX];
+
+	return bytes_of_file(series, BACKUP_LIST_INCOMPLETE) > 0 &&
+			       backup_head_of(path_of(series,
+						      BACKUP_LIST_INCOMPLETE,
+						      path),
+					      &head)
+		       ? head.unsaved_count
+		       : 0;
+}
+
+/* It replaces the one before. If more files have become unreadable since, that
+ * one may have their only copy, so the first such backup stays too. */
+static const char *keep_incomplete(const struct series *series, char *next)
+{
+	const uint64_t before_count = count_unsaved(series);
+	struct manifest_head head;
+
+	if (!backup_head_of(next, &head))
+		return "the new file is damaged or incomplete";
+	if (before_count > 0 && before_count < head.unsaved_count &&
+	    bytes_of_file(series, BACKUP_LIST_EARLIER) == 0 &&
+	    !rename_file(series, BACKUP_LIST_INCOMPLETE, BACKUP_LIST_EARLIER))
+		return "the last incomplete backup cannot be renamed";
+	return rename_file(series, BACKUP_LIST_NEXT, BACKUP_LIST_INCOMPLETE)
+		       ? SCHEDULES_INCOMPLETE
+		       : "the new file cannot be renamed";
+}
+
 /* base NULL: a full backup. Only a trial tells how much room a backup needs. */
 static const char *write_next(struct series *series,
 			      struct backup_list_item *base)
@@ -328,11 +403,8 @@ static const char *write_next(struct series *series,
 
 	path_of(series, BACKUP_LIST_NEXT, next);
 	while (!write_file(series, base, next, &outcome)) {
-		if (access(next, F_OK) == 0) {
-			rename_next(series, BACKUP_LIST_INCOMPLETE);
-			return "some files cannot be read; the others are "
-			       "in " BACKUP_LIST_INCOMPLETE;
-		}
+		if (access(next, F_OK) == 0)
+			return keep_incomplete(series, next);
 		if (!outcome.lacks_room &&
 		    free_bytes(series) >= FULL_BELOW_BYTES)
 			return no_file;
@@ -342,23 +414,33 @@ static const char *write_next(struct series *series,
 		fprintf(stderr, "backup: measuring the room that it needs\n");
 		if (!write_file(series, base, "/dev/null", &outcome))
 			return base != NULL ? no_file : no_room;
-		if (!make_room(series, outcome.bytes) &&
-		    !displace_incomplete(series, outcome.bytes))
+		if (!clear_room(series, outcome.bytes))
 			return no_room;
 	}
 	return publish(series, next);
 }
 
-/* NULL: a full backup is due. */
+/* Log indexes recur in a successor, so another cluster's chain is no base. */
+static bool has_own_chain(const struct series *series)
+{
+	return series->list.count > 0 &&
+	       newest_of(series)->number >= series->order->rules.first_own;
+}
+
+/* NULL: a full backup is due. While files cannot be read, the timer tries again
+ * each hour. Those tries are incremental, and the full backup waits. */
 static struct backup_list_item *choose_base(const struct series *series)
 {
 	struct backup_list_item *newest = newest_of(series);
-	const size_t length = backup_list_chain_length(newest);
+	struct backup_retention_item *items = describe(&series->list);
+	const bool needs_full = backup_retention_needs_full(
+		&series->order->rules, items, series->list.count,
+		now_sec_of(series));
 
-	if (length == 0 || length >= series->order->keep || length >= CHAIN_MAX)
-		return NULL;
-	if (newest->number >= FIRST_CHAIN_MAX &&
-	    lacks_chain(&series->list, series->order->keep))
+	free(items);
+	if (needs_full &&
+	    !(has_own_chain(series) && backup_list_chain_length(newest) > 0 &&
+	      count_unsaved(series) > 0))
 		return NULL;
 	for (struct backup_list_item *item = newest; item; item = item->base)
 		if ((item->is_touched || series->order->rereads) &&
@@ -400,7 +482,7 @@ static const char *write_any(struct series *series)
 		fprintf(stderr, "backup: trying a full backup instead\n");
 		return write_next(series, NULL);
 	}
-	if (failure != no_room || base != NULL || series->list.count == 0)
+	if (failure != no_room || base != NULL || !has_own_chain(series))
 		return failure;
 	fprintf(stderr, "backup: trying an incremental backup instead\n");
 	return backup_list_verify_chain(newest_of(series))
@@ -418,11 +500,22 @@ static const char *add_and_prune(struct series *series)
 		return no_access;
 	if (newest_of(series)->state == BACKUP_LIST_UNREAD)
 		newest_of(series)->state = BACKUP_LIST_WHOLE;
-	return prune(series, series->order->keep,
-		     chains_wanted(series->order->keep)) &&
-			       remove_file(series, BACKUP_LIST_INCOMPLETE)
+	return remove_incomplete(series) && prune(series)
 		       ? NULL
 		       : "old backups cannot be removed";
+}
+
+/* Only a trial tells whether the backup will be complete. */
+static bool spare_room(struct series *series)
+{
+	const uint64_t spare_bytes = series->order->spare_bytes;
+	struct backup_outcome outcome;
+
+	return free_bytes(series) + incomplete_bytes(series) +
+			       bytes_of(series, 0, series->list.count) >=
+		       spare_bytes &&
+	       write_file(series, choose_base(series), "/dev/null", &outcome) &&
+	       clear_room(series, spare_bytes);
 }
 
 static const char *add(struct series *series)
@@ -433,9 +526,8 @@ static const char *add(struct series *series)
 	if (!read_list(series) || !remove_file(series, BACKUP_LIST_NEXT) ||
 	    !remove_file(series, BACKUP_LIST_NEXT ".unfinished"))
 		return no_access;
-	if (free_bytes(series) < spare_bytes && !make_room(series, spare_bytes))
-		return "a full backup would leave less than a tenth of the "
-		       "root disk free";
+	if (free_bytes(series) < spare_bytes && !spare_room(series))
+		return SCHEDULES_ROOT_FULL;
 	const char *failure = add_and_prune(series);
 
 	/* Pruning may find damage in the chain that was just continued. */
@@ -444,10 +536,8 @@ static const char *add(struct series *series)
 	return failure;
 }
 
-/* The new backup would be one of those that are kept. */
 static const char *add_dry(struct series *series)
 {
-	const uint32_t keep = series->order->keep;
 	char next[PATH_MAX];
 
 	backup_damage_leave_marks();
@@ -455,10 +545,7 @@ static const char *add_dry(struct series *series)
 		return no_access;
 	cli_skips(series->cli, "create",
 		  path_of(series, BACKUP_LIST_NEXT, next));
-	const uint32_t chains =
-		chains_wanted(keep) - (choose_base(series) == NULL);
-
-	return prune(series, keep - 1, chains) ? NULL : no_access;
+	return prune(series) ? NULL : no_access;
 }
 
 const char *backup_series_add(struct cli *cli,
@@ -473,15 +560,16 @@ const char *backup_series_add(struct cli *cli,
 
 /* --- health --- */
 
-static const char *warning_of(const struct backup_list *list, uint32_t keep)
+static const char *warning_of(const struct backup_retention *rules,
+			      const struct backup_retention_item *items,
+			      size_t count)
 {
-	for (size_t i = 0; i < list->count; i++)
-		if (backup_list_chain_length(&list->items[i]) == 0)
+	for (size_t i = 0; i < count; i++)
+		if (!items[i].is_sound)
 			return "some backups are damaged or missing";
-	const bool is_new = list->items[0].number == 1 &&
-			    list->count <= MIN(keep, FIRST_CHAIN_MAX);
-
-	return is_new || !lacks_chain(list, keep)
+	return backup_retention_is_young(rules, items, count) ||
+			       !backup_retention_lacks_chain(rules, items,
+							     count)
 		       ? ""
 		       : "there is only one chain of backups; a second one "
 			 "needs room for a full backup";
@@ -513,22 +601,43 @@ static bool is_taken_away(const struct backup_list *list)
 	       backup_packed_state(list->items[list->count - 1].path) != NULL;
 }
 
-struct backup_series_health backup_series_judge(char *dir, uint32_t keep)
+static void judge_list(const struct backup_list *list,
+		       const struct backup_retention *rules, int64_t now_sec,
+		       int64_t every_sec, struct backup_series_health *health)
+{
+	const size_t count = list->count;
+	struct backup_retention_item *items = describe(list);
+	const bool is_sound = items[count - 1].is_sound;
+	const size_t large =
+		backup_retention_find_large(rules, items, count, now_sec);
+
+	health->is_broken = !is_sound && !is_taken_away(list);
+	health->is_proved = is_sound && is_proved(&list->items[count - 1]);
+	health->warning = warning_of(rules, items, count);
+	if (large < count) {
+		snprintf(health->large, sizeof(health->large), "%s",
+			 list->items[large].name);
+		health->large_expiry_ns =
+			NS_PER_SEC *
+			backup_retention_expiry(rules, items, count, large,
+						now_sec, every_sec);
+	}
+	free(items);
+}
+
+struct backup_series_health
+backup_series_judge(char *dir, const struct backup_retention *rules,
+		    int64_t now_ns, int64_t every_ns)
 {
 	struct backup_series_health health = {.warning = ""};
 	struct backup_list list;
 
-	if (backup_list_read(&list, &dir, 1, BACKUP_LIST_SCHEDULED) &&
-	    list.count > 0) {
-		const struct backup_list_item *newest =
-			&list.items[list.count - 1];
-
+	health.is_known =
+		backup_list_read(&list, &dir, 1, BACKUP_LIST_SCHEDULED);
+	if (health.is_known && list.count > 0) {
 		backup_list_apply_marks(&list, false);
-		const bool is_sound = backup_list_chain_length(newest) > 0;
-
-		health.is_broken = !is_sound && !is_taken_away(&list);
-		health.is_proved = is_sound && is_proved(newest);
-		health.warning = warning_of(&list, keep);
+		judge_list(&list, rules, now_ns / NS_PER_SEC,
+			   MAX(every_ns / NS_PER_SEC, 1), &health);
 	}
 	backup_list_free(&list);
 	return health;

@@ -13,21 +13,23 @@
 #ifndef RAFTFS_CLIENT_CLI_BACKUP_BACKUP_SERIES_H
 #define RAFTFS_CLIENT_CLI_BACKUP_BACKUP_SERIES_H
 
+#include "client/cli/backup/backup_retention.h"
 #include "client/cli/cli.h"
+
+#define BACKUP_SERIES_NAME_BYTES 80
 
 struct backup_series_order {
 	char *dir;
-	uint32_t keep;
+	struct backup_retention rules;
 	uint64_t spare_bytes; /* must be free before it begins: the root disk */
 	int64_t now_ns;
 	bool rereads; /* the chain, before it is continued */
 };
 
-/* Add a backup. Then remove the chains that the newest `keep` sound backups do
- * not need, but leave two unless `keep` is 1. A full disk costs further chains,
- * but never the last whole one. The caller has locked the directory, and called
- * cli_open(). Returns NULL, or a short static reason; the details are on
- * stderr. */
+/* Add a backup. If it is complete, remove those that have expired. A full disk
+ * costs further chains, but never the last whole one. The caller has locked the
+ * directory, and called cli_open(). Returns NULL, or a short static reason; the
+ * details are on stderr. */
 const char *backup_series_add(struct cli *cli,
 			      const struct backup_series_order *order);
 
@@ -36,9 +38,16 @@ struct backup_series_health {
 			 */
 	bool is_proved; /* this process has read it whole, or mended it */
 	const char *warning; /* static; "": none */
+	bool is_known;	     /* the directory could be read */
+	/* The last large backup, if they have shrunk by more than half; or "".
+	 */
+	char large[BACKUP_SERIES_NAME_BYTES];
+	int64_t large_expiry_ns; /* 0: too far ahead to tell */
 };
 
 /* Judge by the heads of the files, and by the recorded damage. */
-struct backup_series_health backup_series_judge(char *dir, uint32_t keep);
+struct backup_series_health
+backup_series_judge(char *dir, const struct backup_retention *rules,
+		    int64_t now_ns, int64_t every_ns);
 
 #endif

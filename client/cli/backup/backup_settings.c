@@ -6,11 +6,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "client/cli/backup/backup_clients.h"
 #include "client/cli/files/schedule.h"
 #include "common/os/clock.h"
-#include "common/output/quote.h"
 #include "common/units.h"
 
 /* --- backup --- */
@@ -221,31 +221,29 @@ static void set_snapshot_plan(struct setting *setting,
 	store_part(setting, SCHEDULES_SNAPSHOT_PLAN, &plan);
 }
 
-/* The directory still belongs to the old cluster: a trial restore must not
- * displace its backups. So the schedule comes back as a fault. */
 static void set_backup_plan(struct setting *setting,
-			    const DistributedFs__Schedules *saved)
+			    DistributedFs__Schedules *saved)
 {
 	DistributedFs__Schedules plan = DISTRIBUTED_FS__SCHEDULES__INIT;
-	DistributedFs__Schedules run = DISTRIBUTED_FS__SCHEDULES__INIT;
+	const DistributedFs__Schedules no_run = DISTRIBUTED_FS__SCHEDULES__INIT;
 
 	plan.backup_node = saved->backup_node;
 	plan.backup_dir = saved->backup_dir;
 	plan.backup_every_ns = saved->backup_every_ns;
-	plan.backup_keep = saved->backup_keep;
-	run.backup_failure = (char *)SCHEDULES_OTHER_CLUSTER;
-	store_part(setting, SCHEDULES_BACKUP_RUN, &run);
+	plan.backup_keep = MIN(saved->backup_keep, SCHEDULE_KEEP_MAX);
+	plan.backup_root_disk = saved->backup_root_disk;
+	for (enum schedule_kind kind = 0; kind < SCHEDULE_KINDS; kind++)
+		*schedule_backup_count(&plan, kind) = MIN(
+			*schedule_backup_count(saved, kind), SCHEDULE_KEEP_MAX);
+	store_part(setting, SCHEDULES_BACKUP_RUN, &no_run);
 	store_part(setting, SCHEDULES_BACKUP_PLAN, &plan);
-	fputs("restore: the backup schedule has stopped; if the old cluster is "
-	      "lost, continue with: raftfs backup schedule ",
-	      stderr);
-	quote_print(stderr, saved->backup_dir);
-	fputc('\n', stderr);
 }
 
-static void set_plans(struct setting *setting,
-		      const struct manifest_settings *settings)
+/* The restore of one path has no plans, and makes the cluster no successor. */
+static void set_plans(struct setting *setting, const struct manifest_head *head)
 {
+	const struct manifest_settings *settings = &head->settings;
+	DistributedFs__Schedules restored = DISTRIBUTED_FS__SCHEDULES__INIT;
 	DistributedFs__Schedules *saved = distributed_fs__schedules__unpack(
 		NULL, settings->plans_bytes, settings->plans);
 
@@ -259,25 +257,17 @@ static void set_plans(struct setting *setting,
 	    takes_plan(setting, SCHEDULES_SNAPSHOT_PLAN, "snapshot"))
 		set_snapshot_plan(setting, saved);
 	if (saved->backup_node[0] != '\0' &&
-	    takes_plan(setting, SCHEDULES_BACKUP_PLAN, "backup"))
+	    takes_plan(setting, SCHEDULES_BACKUP_PLAN, "backup")) {
 		set_backup_plan(setting, saved);
+		restored.backup_node = saved->backup_node;
+		restored.backup_dir = saved->backup_dir;
+	}
+	restored.origin_cluster = (char *)head->cluster;
+	restored.origin_ns = head->ts_ns;
+	if (setting->is_whole_cluster && settings->plans_bytes > 0)
+		schedule_note_succession(setting->transfer->cli, "restore",
+					 &restored);
 	schedule_free(saved);
-}
-
-/* The restore of one path has no plans, and gives no origin. Without an origin
- * the cluster only has to choose a new directory, so a failure is only
- * reported. */
-static void set_origin(const struct setting *setting,
-		       const struct manifest_head *head)
-{
-	DistributedFs__Schedules origin = DISTRIBUTED_FS__SCHEDULES__INIT;
-
-	if (!setting->is_whole_cluster || head->settings.plans_bytes == 0)
-		return;
-	origin.origin_cluster = (char *)head->cluster;
-	origin.origin_ns = head->ts_ns;
-	origin.restored_ns = clock_wall_ns();
-	schedule_write(setting->transfer->cli, SCHEDULES_ORIGIN, &origin);
 }
 
 enum rfs_err backup_settings_restore(const struct manifest_head *head,
@@ -300,7 +290,6 @@ enum rfs_err backup_settings_restore(const struct manifest_head *head,
 		set_window(&setting, settings);
 	if (settings->client_count > 0)
 		set_clients(&setting, settings);
-	set_plans(&setting, settings);
-	set_origin(&setting, head);
+	set_plans(&setting, head);
 	return setting.err;
 }

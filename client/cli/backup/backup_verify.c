@@ -9,6 +9,7 @@
 #include "client/cli/backup/backup_content.h"
 #include "client/cli/backup/backup_damage.h"
 #include "client/cli/backup/backup_index.h"
+#include "client/cli/backup/backup_list.h"
 #include "client/cli/backup/backup_losses.h"
 #include "client/cli/copy/transfer.h"
 #include "common/check.h"
@@ -24,6 +25,7 @@ struct check {
 	uint64_t damaged_count;
 	bool has_index;
 	bool lacks_files;
+	bool is_undamaged; /* but it may lack files */
 	bool is_whole;
 };
 
@@ -98,7 +100,7 @@ static bool check_index_file(const struct check *check)
 
 static bool judge(const struct check *check, const struct backup_set *one)
 {
-	bool ok = !backup_set_say_damage(one) && has_contents(check);
+	bool ok = !backup_set_say_damage(one) && check->damaged_count == 0;
 	char count[48];
 
 	snprintf(count, sizeof(count), "%" PRIu64 " of %" PRIu64,
@@ -138,7 +140,8 @@ static struct check check_file(char *path, struct backup_losses *losses)
 			check.head.is_compact
 				? check_spans(&check)
 				: tar_in_names(check.in, check_name, &check);
-		check.is_whole = check.has_index && judge(&check, &one);
+		check.is_undamaged = check.has_index && judge(&check, &one);
+		check.is_whole = check.is_undamaged && !check.lacks_files;
 		transfer_fini(&transfer);
 	}
 	backup_set_free(&one);
@@ -284,17 +287,21 @@ static void name_losses(const struct check *last, size_t length, bool has_full)
 	free(paths);
 }
 
-static bool check_chain(const struct checks *checks, const struct check *last,
-			enum backup_bases bases)
+enum state { RESTORABLE, INCOMPLETE, DAMAGED, NO_BASE, STATES };
+
+static enum state check_chain(const struct checks *checks,
+			      const struct check *last, enum backup_bases bases)
 {
 	const struct check *first = last;
 	bool may_lose = !has_contents(last), has_bases = true;
+	bool has_damaged_base = false;
 	size_t length = 1;
 
 	for (; first->base != NULL && length < checks->count; length++) {
 		first = first->base;
 		may_lose |= first->damaged_count > 0;
 		has_bases &= first->has_index;
+		has_damaged_base |= !first->is_undamaged;
 	}
 	has_bases = has_bases && !lacks_base(checks, first, bases);
 	if (!has_bases)
@@ -303,12 +310,60 @@ static bool check_chain(const struct checks *checks, const struct check *last,
 			   "gap");
 	if (may_lose && last->has_index)
 		name_losses(last, length, first->head.since == 0);
-	return has_bases && last->is_whole;
+	if (!last->is_undamaged)
+		return DAMAGED;
+	if (!has_bases || has_damaged_base)
+		return NO_BASE;
+	return last->lacks_files ? INCOMPLETE : RESTORABLE;
+}
+
+/* --- the summary of a directory --- */
+
+struct summary {
+	size_t counts[STATES];
+	const struct check *newest; /* that is restorable; or NULL */
+};
+
+static void say_summary(const struct summary *summary, size_t count)
+{
+	static const char *const words[STATES] = {
+		[INCOMPLETE] = "incomplete",
+		[DAMAGED] = "damaged",
+		[NO_BASE] = "with a damaged or missing base",
+	};
+	const size_t *counts = summary->counts;
+	const char *newest = summary->newest ? summary->newest->path : NULL;
+
+	result_print("summary", NULL, result_uint("backups", count),
+		     result_uint("restorable", counts[RESTORABLE]),
+		     result_uint("incomplete", counts[INCOMPLETE]),
+		     result_uint("damaged", counts[DAMAGED]),
+		     result_uint("no_base", counts[NO_BASE]),
+		     result_text("newest_restorable", newest));
+	result_advise("%zu backup%s: %zu restorable", count,
+		      count == 1 ? "" : "s", counts[RESTORABLE]);
+	for (enum state state = INCOMPLETE; state < STATES; state++)
+		if (counts[state] > 0)
+			result_advise(", %zu %s", counts[state], words[state]);
+	if (newest != NULL)
+		result_advise("; the newest restorable one is %s", newest);
+	result_advise("\n");
+}
+
+/* The schedule has already failed for its incomplete backup. The directory is
+ * not damaged by it. */
+static bool passes(const struct check *check, enum state state,
+		   enum backup_bases bases)
+{
+	return state == RESTORABLE ||
+	       (state == INCOMPLETE && bases == BACKUP_BASES_NAMED &&
+		backup_list_is_incomplete(check->path));
 }
 
 int backup_verify(char **paths, size_t count, enum backup_bases bases)
 {
 	struct checks checks = {.count = 0};
+	struct summary summary = {.newest = NULL};
 	bool ok = true;
 
 	for (size_t i = 0; i < count; i++)
@@ -317,8 +372,17 @@ int backup_verify(char **paths, size_t count, enum backup_bases bases)
 		add_lost_bases(&checks);
 	for (size_t i = 0; i < checks.count; i++)
 		checks.all[i].base = base_of(&checks, &checks.all[i]);
-	for (size_t i = 0; i < checks.count; i++)
-		ok &= check_chain(&checks, &checks.all[i], bases);
+	for (size_t i = 0; i < checks.count; i++) {
+		const struct check *check = &checks.all[i];
+		const enum state state = check_chain(&checks, check, bases);
+
+		summary.counts[state]++;
+		if (state == RESTORABLE && i < count)
+			summary.newest = check;
+		ok &= passes(check, state, bases);
+	}
+	if (bases == BACKUP_BASES_NAMED)
+		say_summary(&summary, checks.count);
 	for (size_t i = count; i < checks.count; i++)
 		free(checks.all[i].path);
 	free(checks.all);

@@ -10,6 +10,7 @@
 #include "client/lib/endpoints.h"
 #include "common/check.h"
 #include "common/os/clock.h"
+#include "common/output/quote.h"
 #include "common/units.h"
 
 #define ASK_AGAIN_NS (200 * NS_PER_MS)
@@ -85,6 +86,144 @@ int schedule_write(struct cli *cli, const char *name,
 	const enum rfs_err err = schedule_store(cli, name, part);
 
 	return err == RFS_ERR_OK ? CLI_OK : cli_fail(name, err);
+}
+
+/* --- succession --- */
+
+bool schedule_find_lineage(const struct collect_nodes *nodes, uint64_t *lineage)
+{
+	for (size_t i = 0; i < nodes->count; i++) {
+		const DistributedFs__RaftStatus *raft =
+			collect_raft(&nodes->node[i]);
+
+		if (raft != NULL && !raft->from_page) {
+			*lineage = raft->lineage;
+			return true;
+		}
+	}
+	return false;
+}
+
+static void stop_backups(struct cli *cli, const char *what, const char *dir)
+{
+	DistributedFs__Schedules *last =
+		schedule_read(cli, SCHEDULES_BACKUP_RUN);
+
+	if (last == NULL)
+		return;
+	DistributedFs__Schedules run = *last;
+	char *word = quote_name(dir);
+
+	CHECK(word != NULL);
+	run.backup_failure = (char *)SCHEDULES_OTHER_CLUSTER;
+	schedule_write(cli, SCHEDULES_BACKUP_RUN, &run);
+	fprintf(stderr,
+		"%s: the backup schedule has stopped; if the old cluster is "
+		"lost, continue with: raftfs backup schedule %s\n",
+		what, word);
+	free(word);
+	schedule_free(last);
+}
+
+static void write_origin(struct cli *cli, const DistributedFs__Schedules *from,
+			 uint64_t lineage)
+{
+	DistributedFs__Schedules origin = DISTRIBUTED_FS__SCHEDULES__INIT;
+
+	origin.origin_cluster = from->origin_cluster;
+	origin.origin_ns = from->origin_ns;
+	origin.restored_ns = clock_wall_ns();
+	origin.origin_lineage = lineage;
+	schedule_write(cli, SCHEDULES_ORIGIN, &origin);
+}
+
+static void note_kept_state(struct cli *cli, const char *what)
+{
+	DistributedFs__Schedules *origin = NULL;
+	struct schedule_survey survey;
+	uint64_t lineage = 0;
+
+	if (schedule_survey(cli, what, cli->timeout_ns, &survey) != CLI_OK)
+		return;
+	const DistributedFs__Schedules *plan = survey.sum.schedules;
+
+	if (plan->backup_node[0] != '\0' && cli_open(cli) == CLI_OK)
+		origin = schedule_read(cli, SCHEDULES_ORIGIN);
+	if (origin != NULL) {
+		schedule_find_lineage(&survey.nodes, &lineage);
+		write_origin(cli, origin, lineage);
+		stop_backups(cli, what, plan->backup_dir);
+	}
+	schedule_free(origin);
+	collect_nodes_free(&survey.nodes);
+}
+
+void schedule_note_succession(struct cli *cli, const char *what,
+			      const DistributedFs__Schedules *restored)
+{
+	struct collect_nodes nodes;
+	uint64_t lineage = 0;
+
+	if (restored == NULL) {
+		note_kept_state(cli, what);
+		return;
+	}
+	if (target_try_cluster(cli, &nodes)) {
+		schedule_find_lineage(&nodes, &lineage);
+		collect_nodes_free(&nodes);
+	}
+	write_origin(cli, restored, lineage);
+	if (restored->backup_node[0] != '\0')
+		stop_backups(cli, what, restored->backup_dir);
+}
+
+/* --- periods --- */
+
+const char *schedule_kind_name(enum schedule_kind kind)
+{
+	static const char *const names[SCHEDULE_KINDS] = {
+		"hourly", "daily", "weekly", "monthly", "yearly"};
+
+	return names[kind];
+}
+
+enum schedule_kind schedule_kind_of(const char *operand)
+{
+	for (enum schedule_kind kind = 0; kind < SCHEDULE_KINDS; kind++) {
+		const char *name = schedule_kind_name(kind);
+
+		if (strncasecmp(operand, name, strlen(name)) == 0 &&
+		    operand[strlen(name)] == '=')
+			return kind;
+	}
+	return SCHEDULE_KINDS;
+}
+
+int64_t schedule_period_start(enum schedule_kind kind, int64_t time_sec)
+{
+	const time_t seconds = time_sec;
+	struct tm tm;
+
+	CHECK(gmtime_r(&seconds, &tm) != NULL);
+	const int days_back[SCHEDULE_KINDS] = {
+		[SCHEDULE_WEEKLY] = (tm.tm_wday + 6) % 7,
+		[SCHEDULE_MONTHLY] = tm.tm_mday - 1,
+		[SCHEDULE_YEARLY] = tm.tm_yday,
+	};
+	const int64_t hours_back =
+		kind == SCHEDULE_HOURLY ? 0 : days_back[kind] * 24 + tm.tm_hour;
+
+	return time_sec - (hours_back * 60 + tm.tm_min) * 60 - tm.tm_sec;
+}
+
+uint32_t *schedule_backup_count(DistributedFs__Schedules *plan,
+				enum schedule_kind kind)
+{
+	uint32_t *const counts[SCHEDULE_KINDS] = {
+		&plan->backup_hourly, &plan->backup_daily, &plan->backup_weekly,
+		&plan->backup_monthly, &plan->backup_yearly};
+
+	return counts[kind];
 }
 
 bool schedule_parse_count(const char *text, uint32_t *count)

@@ -6,20 +6,16 @@
 #include <string.h>
 #include <time.h>
 
-#include "client/cli/files/schedule.h"
 #include "common/output/json.h"
 #include "common/check.h"
 #include "common/units.h"
 
 #define SUFFIX_BYTES 9 /* "-1a2b3c4d" */
 
-static const char *const kinds[SNAPSHOT_KINDS] = {"hourly", "daily", "weekly",
-						  "monthly", "yearly"};
-
 static uint32_t *keep_of(DistributedFs__Schedules *plan,
-			 enum snapshot_kind kind)
+			 enum schedule_kind kind)
 {
-	uint32_t *const counts[SNAPSHOT_KINDS] = {
+	uint32_t *const counts[SCHEDULE_KINDS] = {
 		&plan->keep_hourly, &plan->keep_daily, &plan->keep_weekly,
 		&plan->keep_monthly, &plan->keep_yearly};
 
@@ -34,43 +30,29 @@ static void write_suffix(const char *name, size_t bytes, char *suffix)
 		 crc32_gzip_refl(0, (const uint8_t *)name, bytes));
 }
 
-static struct tm start_of_period(enum snapshot_kind kind, time_t now_sec)
-{
-	struct tm tm;
-
-	CHECK(gmtime_r(&now_sec, &tm) != NULL);
-	if (kind != SNAPSHOT_HOURLY)
-		tm.tm_hour = 0;
-	if (kind == SNAPSHOT_WEEKLY)
-		tm.tm_mday -= (tm.tm_wday + 6) % 7;
-	if (kind == SNAPSHOT_MONTHLY)
-		tm.tm_mday = 1;
-	if (kind == SNAPSHOT_YEARLY)
-		tm.tm_mday -= tm.tm_yday;
-	timegm(&tm); /* moves a day before the first into its month */
-	return tm;
-}
-
-void snapshot_schedule_name(enum snapshot_kind kind, int64_t time_ns,
+void snapshot_schedule_name(enum schedule_kind kind, int64_t time_ns,
 			    char name[SNAPSHOT_SCHEDULE_NAME_BYTES])
 {
-	const struct tm tm = start_of_period(kind, time_ns / NS_PER_SEC);
+	const time_t start_sec =
+		schedule_period_start(kind, time_ns / NS_PER_SEC);
 	char date[32];
+	struct tm tm;
 
+	CHECK(gmtime_r(&start_sec, &tm) != NULL);
 	strftime(date, sizeof(date), "%Y-%m-%dT%HZ", &tm);
-	snprintf(name, SNAPSHOT_SCHEDULE_NAME_BYTES, "%s-%s", kinds[kind],
-		 date);
+	snprintf(name, SNAPSHOT_SCHEDULE_NAME_BYTES, "%s-%s",
+		 schedule_kind_name(kind), date);
 	write_suffix(name, strlen(name), name + strlen(name));
 }
 
-static bool is_of_kind(const char *name, enum snapshot_kind kind)
+static bool is_of_kind(const char *name, enum schedule_kind kind)
 {
-	const size_t prefix = strlen(kinds[kind]);
+	const size_t prefix = strlen(schedule_kind_name(kind));
 	const size_t bytes = prefix + strlen("-2026-12-27T00Z");
 	char suffix[SUFFIX_BYTES + 1];
 
 	if (strlen(name) != bytes + SUFFIX_BYTES ||
-	    strncmp(name, kinds[kind], prefix) != 0)
+	    strncmp(name, schedule_kind_name(kind), prefix) != 0)
 		return false;
 	write_suffix(name, bytes, suffix);
 	return strcmp(name + bytes, suffix) == 0;
@@ -78,7 +60,7 @@ static bool is_of_kind(const char *name, enum snapshot_kind kind)
 
 bool snapshot_schedule_owns(const char *name)
 {
-	for (enum snapshot_kind kind = 0; kind < SNAPSHOT_KINDS; kind++)
+	for (enum schedule_kind kind = 0; kind < SCHEDULE_KINDS; kind++)
 		if (is_of_kind(name, kind))
 			return true;
 	return false;
@@ -110,7 +92,7 @@ static enum rfs_err create_if_missing(struct cli *cli, const char *name)
 
 /* Later periods than the current one do not count: after a wrong clock they
  * would displace each new snapshot. Another node may be doing the same work. */
-static int rotate(struct cli *cli, enum snapshot_kind kind, uint32_t keep,
+static int rotate(struct cli *cli, enum schedule_kind kind, uint32_t keep,
 		  int64_t now_ns)
 {
 	char name[SNAPSHOT_SCHEDULE_NAME_BYTES];
@@ -148,7 +130,7 @@ static int rotate_all(struct cli *cli, DistributedFs__Schedules *plan,
 {
 	int status = CLI_OK;
 
-	for (enum snapshot_kind kind = 0; kind < SNAPSHOT_KINDS; kind++)
+	for (enum schedule_kind kind = 0; kind < SCHEDULE_KINDS; kind++)
 		if (*keep_of(plan, kind) > 0)
 			status = cli_worst(status, rotate(cli, kind,
 							  *keep_of(plan, kind),
@@ -198,22 +180,18 @@ int snapshot_schedule_run(struct cli *cli)
 
 static bool take_operand(DistributedFs__Schedules *plan, const char *operand)
 {
-	for (enum snapshot_kind kind = 0; kind < SNAPSHOT_KINDS; kind++) {
-		const size_t bytes = strlen(kinds[kind]);
+	const enum schedule_kind kind = schedule_kind_of(operand);
 
-		if (strncasecmp(operand, kinds[kind], bytes) == 0 &&
-		    operand[bytes] == '=')
-			return schedule_parse_count(operand + bytes + 1,
-						    keep_of(plan, kind));
-	}
-	return false;
+	return kind != SCHEDULE_KINDS &&
+	       schedule_parse_count(strchr(operand, '=') + 1,
+				    keep_of(plan, kind));
 }
 
 static int change_plan(struct cli *cli, DistributedFs__Schedules *plan,
 		       char **operands, int64_t now_ns)
 {
 	if (strcasecmp(operands[0], "off") == 0 && operands[1] == NULL) {
-		for (enum snapshot_kind kind = 0; kind < SNAPSHOT_KINDS; kind++)
+		for (enum schedule_kind kind = 0; kind < SCHEDULE_KINDS; kind++)
 			*keep_of(plan, kind) = 0;
 		operands++;
 	}
@@ -240,17 +218,19 @@ static void print_plan(const struct cli *cli, DistributedFs__Schedules *plan)
 	if (cli->json) {
 		json_init(&json, stdout);
 		json_open(&json, NULL, '{');
-		for (enum snapshot_kind kind = 0; kind < SNAPSHOT_KINDS; kind++)
-			json_uint(&json, kinds[kind], *keep_of(plan, kind));
+		for (enum schedule_kind kind = 0; kind < SCHEDULE_KINDS; kind++)
+			json_uint(&json, schedule_kind_name(kind),
+				  *keep_of(plan, kind));
 		json_close(&json, '}');
 	} else if (usage_summary_snapshot_period_ns(plan) == 0) {
 		puts("off");
 	} else {
 		/* Scripts expect just the first three, unless they set more. */
-		for (enum snapshot_kind kind = 0; kind < SNAPSHOT_KINDS; kind++)
-			if (kind <= SNAPSHOT_WEEKLY || *keep_of(plan, kind) > 0)
+		for (enum schedule_kind kind = 0; kind < SCHEDULE_KINDS; kind++)
+			if (kind <= SCHEDULE_WEEKLY || *keep_of(plan, kind) > 0)
 				printf("%s%s=%u", kind > 0 ? " " : "",
-				       kinds[kind], *keep_of(plan, kind));
+				       schedule_kind_name(kind),
+				       *keep_of(plan, kind));
 		putchar('\n');
 	}
 }

@@ -6,22 +6,14 @@
 #ifndef RAFTFS_CLIENT_CLI_FILES_SNAPSHOT_SCHEDULE_H
 #define RAFTFS_CLIENT_CLI_FILES_SNAPSHOT_SCHEDULE_H
 
-#include "client/cli/cli.h"
+#include "client/cli/files/schedule.h"
 
-enum snapshot_kind {
-	SNAPSHOT_HOURLY,
-	SNAPSHOT_DAILY,
-	SNAPSHOT_WEEKLY, /* begins on Monday */
-	SNAPSHOT_MONTHLY,
-	SNAPSHOT_YEARLY,
-	SNAPSHOT_KINDS
-};
-
+#define SNAPSHOT_KINDS		     SCHEDULE_KINDS
 #define SNAPSHOT_SCHEDULE_NAME_BYTES 64
 
 /* Write the name for the period that contains this time:
  * "daily-2026-12-27T00Z-1a2b3c4d". Names of one kind sort by time. */
-void snapshot_schedule_name(enum snapshot_kind kind, int64_t time_ns,
+void snapshot_schedule_name(enum schedule_kind kind, int64_t time_ns,
 			    char name[SNAPSHOT_SCHEDULE_NAME_BYTES]);
 
 /* Is it such a name? */

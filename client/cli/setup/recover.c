@@ -22,6 +22,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "client/cli/files/schedule.h"
 #include "client/cli/setup/init.h"
 #include "client/cli/setup/newdisk.h"
 #include "client/cli/setup/service.h"
@@ -490,7 +491,11 @@ static int run(struct cli *cli, struct recovery *recovery)
 		return status;
 	tell(&recovery->archive);
 	status = init_start(cli, host);
-	return status == CLI_OK ? remove_stage(recovery) : status;
+	if (status != CLI_OK)
+		return status;
+	fflush(stdout);
+	schedule_note_succession(cli, WHAT, NULL);
+	return remove_stage(recovery);
 }
 
 static int list(const struct cli *cli, struct recovery *recovery)

@@ -46,7 +46,7 @@ ok "an empty cluster does not get the directory, even without its label" $?
 quiet 4 restore --no-clients "$disk" && grep -q 'left out.*laptop' "$W/out" && [ "$(on 4 client list --json)" = '[]' ]
 ok "--no-clients leaves the clients out, and names them" $?
 # File time may lag this host's clock.
-sleep 1 && saves 1 old && refuses 'since the restore' on 4 backup schedule "$disk"
+sleep 1 && saves 1 old && refuses 'still makes its backups' on 4 backup schedule "$disk"
 ok "a trial restore does not take it from a cluster that lives" $?
 refuses 'has files' on 4 init --replace && quiet 4 cat /ledger
 ok "init --replace alone ends no cluster that has files" $?

@@ -13,21 +13,21 @@
 static void a_name_has_the_start_of_its_period(void **state)
 {
 	static const struct {
-		enum snapshot_kind kind;
+		enum schedule_kind kind;
 		const char *time, *name;
 	} cases[] = {
-		{SNAPSHOT_HOURLY, "2027-01-03T23:59:59Z",
+		{SCHEDULE_HOURLY, "2027-01-03T23:59:59Z",
 		 "hourly-2027-01-03T23Z"},
-		{SNAPSHOT_DAILY, "2027-01-03T23:59:59Z",
+		{SCHEDULE_DAILY, "2027-01-03T23:59:59Z",
 		 "daily-2027-01-03T00Z"},
-		{SNAPSHOT_WEEKLY, "2027-01-03T23:59:59Z",
+		{SCHEDULE_WEEKLY, "2027-01-03T23:59:59Z",
 		 "weekly-2026-12-28T00Z"},
-		{SNAPSHOT_WEEKLY, "2027-01-04T00:00Z", "weekly-2027-01-04T00Z"},
-		{SNAPSHOT_MONTHLY, "2028-02-29T23:59:59Z",
+		{SCHEDULE_WEEKLY, "2027-01-04T00:00Z", "weekly-2027-01-04T00Z"},
+		{SCHEDULE_MONTHLY, "2028-02-29T23:59:59Z",
 		 "monthly-2028-02-01T00Z"},
-		{SNAPSHOT_MONTHLY, "2028-03-01T00:00Z",
+		{SCHEDULE_MONTHLY, "2028-03-01T00:00Z",
 		 "monthly-2028-03-01T00Z"},
-		{SNAPSHOT_YEARLY, "2028-12-31T23:59:59Z",
+		{SCHEDULE_YEARLY, "2028-12-31T23:59:59Z",
 		 "yearly-2028-01-01T00Z"},
 	};
 	char name[SNAPSHOT_SCHEDULE_NAME_BYTES];
