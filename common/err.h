@@ -64,7 +64,8 @@ extern "C" {
 	X(HELD, 51, EAGAIN, "held by another client, which is asked for it")   \
 	X(FORGOTTEN, 90, ESTALE, "these changes are no longer recorded")       \
 	X(ROFS, 100, EROFS, "read-only file system")                           \
-	X(NOT_OWNER, 115, EIO, "this mount has lost its directory")
+	X(NOT_OWNER, 115, EIO, "this mount has lost its directory") \
+	X(OTHER_CLUSTER, 116, ESTALE, "the cluster of this client was replaced")
 
 enum rfs_err {
 #define X(name, code, eno, text) RFS_ERR_##name = (code),

@@ -1,4 +1,4 @@
-/* Codes and texts for the reasons why two nodes refuse each other. */
+/* Codes and texts for the reasons why a node refuses a peer or a client. */
 #ifndef RAFTFS_PROTO_REFUSALS_H
 #define RAFTFS_PROTO_REFUSALS_H
 
@@ -15,5 +15,14 @@
  * reason, so they must not change. */
 #define REFUSALS_OTHER_VERSION "it speaks another version of the protocol"
 #define REFUSALS_LOST_LOG      "has lost its log"
+
+/* To a client that belongs to another cluster or history (M10). */
+#define REFUSALS_OTHER_CLUSTER                                                 \
+	"another cluster answers now, as after a restore, a rescue or a "      \
+	"recovery; mount or connect again"
+#define REFUSALS_OTHER_HISTORY                                                 \
+	"the cluster has gone back to an earlier state, as after a start "     \
+	"from "                                                                \
+	"disk images; mount or connect again"
 
 #endif

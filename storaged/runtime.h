@@ -31,7 +31,8 @@ struct runtime {
 	 * current one is named. That name may be NULL. */
 	const struct conspage *const *cons;
 	const struct clockpage *const *clock;
-	const bool *failed; /* runtime_fail() was called */
+	const uint64_t *lineage; /* of the cluster, as clients are told it */
+	const bool *failed;	 /* runtime_fail() was called */
 	void (*on_fail)(void *ctx, enum rfs_err why);
 	void *ctx;
 };

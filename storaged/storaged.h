@@ -42,6 +42,7 @@
 #include "storaged/server/quotas.h"
 #include "storaged/server/read.h"
 #include "storaged/server/router.h"
+#include "storaged/request/foreign.h"
 #include "storaged/server/sickness.h"
 #include "storaged/server/snapshot_dirs.h"
 #include "storaged/server/space.h"
@@ -171,6 +172,7 @@ struct storaged {
 	struct router_deps router;
 	struct member_feed member_feed;
 	struct sickness sickness;
+	struct foreign foreign;
 	struct serve *serve;
 
 	struct copies_control *copies_control;

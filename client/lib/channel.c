@@ -15,6 +15,7 @@
 #include "common/os/log.h"
 #include "common/units.h"
 #include "proto/file_op.h"
+#include "proto/refusals.h"
 
 #define UPLOAD_LOOK_NS (100 * NS_PER_MS)
 #define DIAL_MIN_NS    NS_PER_SEC
@@ -220,6 +221,99 @@ void channel_stop(struct channel *channel, const char *reason)
 	wake(channel);
 }
 
+/* --- other clusters --- */
+
+struct belonging_mark channel_mark(struct channel *channel)
+{
+	pthread_mutex_lock(&channel->lock);
+	const struct belonging_mark mark = channel->belonging.mark;
+
+	pthread_mutex_unlock(&channel->lock);
+	return mark;
+}
+
+void channel_set_mark(struct channel *channel, struct belonging_mark mark)
+{
+	pthread_mutex_lock(&channel->lock);
+	channel->belonging.mark = mark;
+	pthread_mutex_unlock(&channel->lock);
+}
+
+bool channel_doubts_cluster(struct channel *channel)
+{
+	pthread_mutex_lock(&channel->lock);
+	const bool doubts = channel->belonging.doubt_ns != 0;
+
+	pthread_mutex_unlock(&channel->lock);
+	return doubts;
+}
+
+bool channel_has_lost_cluster(struct channel *channel)
+{
+	pthread_mutex_lock(&channel->lock);
+	const bool is_lost = channel->belonging.is_lost;
+
+	pthread_mutex_unlock(&channel->lock);
+	return is_lost;
+}
+
+static bool knows_other_nodes(const struct channel *channel)
+{
+	const struct endpoints *endpoints = &channel->endpoints;
+
+	return endpoints->count > 1 ||
+	       (endpoints->guest != NULL &&
+		known_members(&endpoints->known)->count > 1);
+}
+
+/* reason: the node's; may be NULL. */
+static void meet_foreign(struct channel *channel, const char *reason)
+{
+	if (channel->belonging.is_lost)
+		return;
+	snprintf(channel->foreign_reason, sizeof(channel->foreign_reason), "%s",
+		 reason != NULL ? reason : REFUSALS_OTHER_CLUSTER);
+	if (!belonging_met_foreign(&channel->belonging,
+				   knows_other_nodes(channel), clock_raw_ns()))
+		return;
+	channel->inflight.is_cluster_lost = true;
+	channel->inflight.session.id = 0;
+	if (channel->on_cluster_lost != NULL) {
+		channel->on_cluster_lost(channel->cluster_lost_ctx,
+					 channel->foreign_reason);
+		return;
+	}
+	channel->inflight.stop_err = RFS_ERR_OTHER_CLUSTER;
+	channel_stop(channel, channel->foreign_reason);
+}
+
+static void note_dialled(struct channel *channel, const struct dial *dial)
+{
+	if (dial->has_met_own)
+		belonging_met_own(&channel->belonging);
+	else if (dial->has_met_foreign)
+		meet_foreign(channel, NULL);
+}
+
+/* The link must be dropped afterwards. */
+static void refuse_foreign(struct channel *channel, struct call *call,
+			   int64_t now_ns)
+{
+	const bool is_refused = call->reply->err == RFS_ERR_OTHER_CLUSTER;
+	char reason[CHANNEL_REASON_MAX];
+
+	snprintf(reason, sizeof(reason), "%s",
+		 is_refused ? call->reply->reason : REFUSALS_OTHER_CLUSTER);
+	call_drop_reply(call);
+	inflight_shun(&channel->inflight, is_refused ? call : NULL, now_ns);
+	snprintf(channel->connect_reason, sizeof(channel->connect_reason),
+		 "a node of another cluster or history answers, and none of "
+		 "this client's own");
+	meet_foreign(channel, reason);
+}
+
+/* --- connecting --- */
+
 static void note_home(struct channel *channel, int64_t now_ns)
 {
 	if (channel->failover.is_away) {
@@ -257,6 +351,7 @@ static enum rfs_err connect_remote(struct channel *channel, int64_t now_ns,
 {
 	struct dial dial = {.tls = channel->endpoints.tls,
 			    .known = channel->endpoints.known,
+			    .mark = channel->belonging.mark,
 			    .export = channel->export,
 			    .until_raw_ns = until_ns,
 			    .index = channel->inflight.node};
@@ -275,6 +370,9 @@ static enum rfs_err connect_remote(struct channel *channel, int64_t now_ns,
 	enum rfs_err err = dial_nodes(&dial);
 
 	pthread_mutex_lock(&channel->lock);
+	/* Only the answers on the link tell whether the history is the same. */
+	if (err != RFS_ERR_OK && channel->link.fd < 0)
+		note_dialled(channel, &dial);
 	const struct membership *members =
 		known_members(&channel->endpoints.known);
 	const struct config_node *chosen = membership_find(
@@ -371,6 +469,7 @@ static void search_other_node(struct channel *channel, int64_t now_ns)
 	const bool was_away = channel->failover.is_away;
 	const bool is_at_host = was_away && channel->inflight.connected;
 	struct dial dial = {.known = channel->endpoints.known,
+			    .mark = channel->belonging.mark,
 			    .until_raw_ns = now_ns + FAILOVER_ASK_NS};
 
 	channel->is_searching = true;
@@ -380,6 +479,8 @@ static void search_other_node(struct channel *channel, int64_t now_ns)
 
 	pthread_mutex_lock(&channel->lock);
 	channel->is_searching = false;
+	if (dial.has_met_own || !channel->inflight.connected)
+		note_dialled(channel, &dial);
 	now_ns = clock_raw_ns();
 	if (err != RFS_ERR_OK || !needs_other_node(channel, now_ns)) {
 		link_fini(&dial.link);
@@ -397,8 +498,7 @@ static void search_other_node(struct channel *channel, int64_t now_ns)
 static void return_if_well(struct channel *channel, int64_t now_ns)
 {
 	const char *socket = channel->endpoints.path[0];
-	const bool is_well = guest_check_home(channel->endpoints.guest, socket,
-					      channel->inflight.known_index);
+	const bool is_well = guest_check_home(channel->endpoints.guest, socket, &channel->belonging.mark, channel->inflight.known_index);
 	struct link link;
 
 	link_init(&link);
@@ -413,7 +513,7 @@ static void return_if_well(struct channel *channel, int64_t now_ns)
 /* Returns the time afterwards. */
 static int64_t fail_over(struct channel *channel, int64_t now_ns)
 {
-	if (channel->is_searching)
+	if (channel->is_searching || channel->belonging.is_lost)
 		return now_ns;
 	if (failover_is_check_due(&channel->failover, now_ns))
 		return_if_well(channel, now_ns);
@@ -429,6 +529,11 @@ enum rfs_err channel_connect(struct channel *channel, int64_t until_ns,
 	enum rfs_err err = RFS_ERR_OK;
 
 	pthread_mutex_lock(&channel->lock);
+	if (channel->belonging.is_lost) {
+		memcpy(reason, channel->foreign_reason, CHANNEL_REASON_MAX);
+		pthread_mutex_unlock(&channel->lock);
+		return RFS_ERR_OTHER_CLUSTER;
+	}
 	if (channel->link.fd < 0)
 		err = connect_any(channel, clock_raw_ns(), until_ns);
 	if (err == RFS_ERR_CLOSED)
@@ -508,6 +613,7 @@ static void search_better_place(struct channel *channel, bool reads)
 	struct dial dial = {.tls = channel->endpoints.tls,
 			    .known = channel->endpoints.known,
 			    .export = channel->export,
+			    .mark = channel->belonging.mark,
 			    .here = &here,
 			    .until_raw_ns = now_ns + BALANCE_SEARCH_NS};
 
@@ -573,6 +679,7 @@ static void search_data_node(struct channel *channel)
 	struct dial dial = {.tls = channel->endpoints.tls,
 			    .known = channel->endpoints.known,
 			    .export = channel->export,
+			    .mark = channel->belonging.mark,
 			    .leaves_witness = true,
 			    .until_raw_ns = now_ns + BALANCE_SEARCH_NS};
 
@@ -676,6 +783,7 @@ static void send_due(struct channel *channel, int64_t now_ns)
 	       (call = inflight_next_send(inflight, call, now_ns)) != NULL) {
 		call->request.buffers = announces_buffers(channel);
 		call->request.reports_load = channel->reports_load;
+		belonging_name(&channel->belonging.mark, &call->request);
 		wire_encode(&call->request, channel->head, channel->parts);
 		channel->sent_bytes = 0;
 		err = go_on_sending(channel, now_ns);
@@ -713,7 +821,8 @@ static bool take_notice(struct channel *channel, uint8_t *body, size_t bytes)
 			     clock_raw_ns());
 	if (notice->write_through != 0 && channel->endpoints.tls != NULL)
 		take_invitation(channel, notice->write_through);
-	if (notice->members.len > 0)
+	if (notice->members.len > 0 &&
+	    !belonging_excludes(&channel->belonging.mark, notice->lineage))
 		learn_members(channel, (struct bytes){notice->members.data,
 						      notice->members.len});
 	if (notice->node_stops && channel->on_node_stops != NULL) {
@@ -746,6 +855,10 @@ static bool take_frame(struct channel *channel, uint16_t type, uint8_t *body,
 	call->reply = wire_decode(body, bytes, call->sink);
 	if (call->reply == NULL)
 		return false;
+	if (!belonging_take(&channel->belonging, call->reply)) {
+		refuse_foreign(channel, call, now_ns);
+		return false;
+	}
 	if (call->sink != NULL)
 		balance_read(&channel->balance, call->sink->got, call->begun_ns,
 			     now_ns);
@@ -778,7 +891,7 @@ static void receive(struct channel *channel, int64_t now_ns)
 		inflight_note_download(&channel->inflight,
 				       channel->link.start < channel->link.end,
 				       now_ns);
-	if (heard)
+	if (heard && err == RFS_ERR_BUSY)
 		inflight_heard(&channel->inflight, now_ns);
 	if (err != RFS_ERR_BUSY)
 		link_lost(channel, now_ns);
@@ -967,7 +1080,7 @@ enum rfs_err channel_await_room(struct channel *channel, struct call *call)
 		if (inflight_bars(&channel->inflight, call)) {
 			snprintf(call->reason, sizeof(call->reason), "%s",
 				 channel->inflight.stop_reason);
-			return RFS_ERR_NOT_OWNER;
+			return channel->inflight.stop_err;
 		}
 		if (now_ns >= call->deadline_ns)
 			return RFS_ERR_TIMEDOUT;

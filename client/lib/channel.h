@@ -12,6 +12,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "client/lib/core/belonging.h"
 #include "client/lib/core/failover.h"
 #include "client/lib/core/inflight.h"
 #include "client/lib/dial.h"
@@ -30,6 +31,13 @@
 struct channel {
 	pthread_mutex_t lock; /* everything below */
 	struct inflight inflight;
+	struct belonging belonging;
+	/* Why a node was foreign; fixed once the cluster is lost. */
+	char foreign_reason[CHANNEL_REASON_MAX];
+	/* Called under the lock when the cluster is lost. It must call
+	 * channel_stop(). May be NULL. */
+	void (*on_cluster_lost)(void *ctx, const char *reason);
+	void *cluster_lost_ctx;
 	struct endpoints endpoints;
 	struct failover failover; /* with endpoints.guest */
 	uint32_t host_id;	  /* the node that a guest uses while away */
@@ -102,6 +110,19 @@ void channel_await_end(struct channel *channel, struct call *call);
 
 /* Under channel->lock: inflight_stop(). Barred calls fail with NOT_OWNER. */
 void channel_stop(struct channel *channel, const char *reason);
+
+/* The cluster and history of this client, for a request on another connection.
+ */
+struct belonging_mark channel_mark(struct channel *channel);
+
+/* Before the first call: the client belongs where this mark says. */
+void channel_set_mark(struct channel *channel, struct belonging_mark mark);
+
+/* Has a node of another cluster answered, and none of its own since? */
+bool channel_doubts_cluster(struct channel *channel);
+
+/* Has the client stopped, because its cluster was replaced (M10)? */
+bool channel_has_lost_cluster(struct channel *channel);
 
 /* Give up the lock after these: another thread may have to pump now. */
 void channel_unlock(struct channel *channel);

@@ -31,7 +31,8 @@ enum outcome {
 	OUTCOME_PENDING,
 	OUTCOME_FAILED,
 	OUTCOME_WRONG_KEY,
-	OUTCOME_UNSURE, /* the node cannot tell whether it admits the client */
+	OUTCOME_FOREIGN, /* the node is of another cluster or history */
+	OUTCOME_UNSURE,	 /* the node cannot tell whether it admits the client */
 	OUTCOME_REFUSED,
 	OUTCOME_OTHER_RIGHTS,
 	OUTCOME_AVOIDED,
@@ -187,7 +188,8 @@ static bool begin_attempts(struct round *round)
 /* --- going on --- */
 
 /* The request fits into the buffer of any socket. */
-static enum rfs_err ask(struct link *link, uint32_t streams_below)
+static enum rfs_err ask(struct link *link, const struct belonging_mark *mark,
+			uint32_t streams_below)
 {
 	DistributedFs__FileRequest request = DISTRIBUTED_FS__FILE_REQUEST__INIT;
 	uint8_t head[WIRE_HEAD_BYTES_MAX];
@@ -195,6 +197,7 @@ static enum rfs_err ask(struct link *link, uint32_t streams_below)
 	size_t sent_bytes = 0;
 
 	failover_ask(&request);
+	belonging_name(mark, &request);
 	request.if_well = streams_below == 0;
 	request.streams_below = streams_below;
 	wire_encode(&request, head, parts);
@@ -203,9 +206,9 @@ static enum rfs_err ask(struct link *link, uint32_t streams_below)
 		       : RFS_ERR_CLOSED;
 }
 
-enum rfs_err dial_ask_well(struct link *link)
+enum rfs_err dial_ask_well(struct link *link, const struct belonging_mark *mark)
 {
-	return ask(link, 0);
+	return ask(link, mark, 0);
 }
 
 static enum rfs_err take_answer(struct link *link, uint64_t *index,
@@ -227,6 +230,8 @@ static enum rfs_err take_answer(struct link *link, uint64_t *index,
 	if (reply != NULL && reply->id != 0 && reply->err == RFS_ERR_OK) {
 		*index = reply->raft_index;
 		*streams = reply->streams;
+	} else if (reply != NULL && reply->err == RFS_ERR_OTHER_CLUSTER) {
+		err = RFS_ERR_OTHER_CLUSTER;
 	} else {
 		err = RFS_ERR_CLOSED;
 	}
@@ -324,6 +329,12 @@ static enum outcome accepted(const struct attempt *attempt)
 	return attempt->welcome->leads ? OUTCOME_LEADER : OUTCOME_FOLLOWER;
 }
 
+static enum outcome foreign(struct attempt *attempt)
+{
+	attempt->why = "it is a node of another cluster or history now";
+	return OUTCOME_FOREIGN;
+}
+
 /* The client is welcome, and has asked whether the node is well, or for a
  * place. */
 static enum outcome await_well(struct attempt *attempt)
@@ -335,6 +346,8 @@ static enum outcome await_well(struct attempt *attempt)
 	attempt->why = "it cannot serve now";
 	if (err == RFS_ERR_BUSY)
 		return OUTCOME_PENDING;
+	if (err == RFS_ERR_OTHER_CLUSTER)
+		return foreign(attempt);
 	return err == RFS_ERR_OK ? accepted(attempt) : OUTCOME_FAILED;
 }
 
@@ -342,6 +355,8 @@ static enum outcome judge_welcome(struct attempt *attempt)
 {
 	const struct dial *dial = attempt->round->dial;
 
+	if (belonging_excludes(&dial->mark, attempt->welcome->lineage))
+		return foreign(attempt);
 	attempt->why = attempt->welcome->reason;
 	if (attempt->welcome->err == RFS_ERR_CLOSED)
 		return OUTCOME_UNSURE;
@@ -360,8 +375,9 @@ static enum outcome judge_welcome(struct attempt *attempt)
 		return OUTCOME_AVOIDED;
 	if (!needs_well_node(dial))
 		return accepted(attempt);
-	return dial_ask_well(&attempt->link) == RFS_ERR_OK ? await_well(attempt)
-							   : OUTCOME_FAILED;
+	return dial_ask_well(&attempt->link, &dial->mark) == RFS_ERR_OK
+		       ? await_well(attempt)
+		       : OUTCOME_FAILED;
 }
 
 static enum outcome advance(struct attempt *attempt)
@@ -492,7 +508,8 @@ static bool claim_place(struct attempt *attempt)
 	const int64_t until_ns = attempt->round->dial->until_raw_ns;
 	const uint32_t below = attempt->streams + 1;
 
-	attempt->outcome = ask(&attempt->link, below) == RFS_ERR_OK
+	attempt->outcome = ask(&attempt->link, &attempt->round->dial->mark,
+			       below) == RFS_ERR_OK
 				   ? OUTCOME_PENDING
 				   : OUTCOME_FAILED;
 	while (attempt->outcome == OUTCOME_PENDING &&
@@ -533,7 +550,7 @@ static struct attempt *choose(struct round *round)
 /* --- the end --- */
 
 /* Do most members deny the client its former rights? One whose address has
- * another key was replaced, and does not count. */
+ * another key or cluster was replaced, and does not count. */
 static bool is_outvoted(const struct round *round)
 {
 	int margin = 0;
@@ -545,7 +562,7 @@ static bool is_outvoted(const struct round *round)
 			if (round->attempts[i].member ==
 			    &round->members->nodes[m])
 				best = MAX(best, round->attempts[i].outcome);
-		if (best != OUTCOME_WRONG_KEY)
+		if (best != OUTCOME_WRONG_KEY && best != OUTCOME_FOREIGN)
 			margin += best >= OUTCOME_REFUSED ? 1 : -1;
 	}
 	return margin > 0;
@@ -587,6 +604,22 @@ static enum rfs_err take_result(struct dial *dial, struct attempt *best)
 	return RFS_ERR_OK;
 }
 
+static void note_clusters(const struct round *round)
+{
+	struct dial *dial = round->dial;
+
+	for (size_t i = 0; i < round->count; i++) {
+		const struct attempt *attempt = &round->attempts[i];
+
+		if (attempt->outcome == OUTCOME_FOREIGN)
+			dial->has_met_foreign = true;
+		else if (attempt->welcome != NULL &&
+			 (attempt->welcome->lineage != 0 ||
+			  attempt->outcome >= OUTCOME_AVOIDED))
+			dial->has_met_own = true;
+	}
+}
+
 static void free_round(struct round *round)
 {
 	resolver_free(round->resolver);
@@ -615,6 +648,7 @@ enum rfs_err dial_nodes(struct dial *dial)
 	if (round->resolver != NULL && begin_attempts(round)) {
 		struct attempt *best = choose(round);
 
+		note_clusters(round);
 		err = best != NULL ? take_result(dial, best) : RFS_ERR_CLOSED;
 	}
 	free_round(round);

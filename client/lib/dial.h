@@ -10,6 +10,7 @@
 #define RAFTFS_CLIENT_LIB_DIAL_H
 
 #include "client/lib/core/balance.h"
+#include "client/lib/core/belonging.h"
 #include "client/lib/known.h"
 #include "client/lib/link.h"
 
@@ -28,6 +29,7 @@ struct dial {
 	/* The question. */
 	struct tls *tls;
 	struct known known;	      /* its members are the endpoints */
+	struct belonging_mark mark;   /* no node of another cluster is taken */
 	bool avoid[CONFIG_NODES_MAX]; /* taken only if no other answers */
 	/* A guest (guest.h) takes only a node that is well, and none to avoid.
 	 */
@@ -49,7 +51,10 @@ struct dial {
 	/* The answer. */
 	struct link link;		 /* the caller's after OK */
 	struct membership_image members; /* as the chosen node tells them */
-	char reason[DIAL_REASON_MAX];	 /* of an error */
+	/* Nodes of the mark's cluster, or of another, have answered at all. */
+	bool has_met_own;
+	bool has_met_foreign;
+	char reason[DIAL_REASON_MAX]; /* of an error */
 };
 
 /* Blocks. CLOSED: no node answers; DENIED, LIMIT: those that answer refuse;
@@ -58,8 +63,9 @@ RFS_MUST_USE enum rfs_err dial_nodes(struct dial *dial);
 
 /* Ask the node on a new link whether it is well, and take its answer with its
  * log index. Neither blocks. BUSY: there is no answer yet. CLOSED: it is not
- * well. */
-RFS_MUST_USE enum rfs_err dial_ask_well(struct link *link);
+ * well. OTHER_CLUSTER. */
+RFS_MUST_USE enum rfs_err dial_ask_well(struct link *link,
+					const struct belonging_mark *mark);
 RFS_MUST_USE enum rfs_err dial_take_well(struct link *link, uint64_t *index);
 
 #endif

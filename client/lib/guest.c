@@ -114,9 +114,10 @@ enum rfs_err guest_search(struct guest *guest, bool is_at_host,
 	return err;
 }
 
-/* The index keeps the client from a new cluster that has the same socket. */
+/* An older node ignores the mark. The index keeps the client from such a node
+ * of a new cluster that has the same socket. */
 bool guest_check_home(struct guest *guest, const char *socket,
-		      uint64_t known_index)
+		      const struct belonging_mark *mark, uint64_t known_index)
 {
 	uint64_t index = 0;
 	const bool is_well =
@@ -127,7 +128,7 @@ bool guest_check_home(struct guest *guest, const char *socket,
 	guest_end_check(guest);
 	guest->asked_index = known_index;
 	if (link_connect(&guest->home, socket) != RFS_ERR_OK ||
-	    dial_ask_well(&guest->home) != RFS_ERR_OK)
+	    dial_ask_well(&guest->home, mark) != RFS_ERR_OK)
 		guest_end_check(guest);
 	return is_well;
 }

@@ -28,10 +28,11 @@ void guest_free(struct guest *guest); /* may be NULL */
 RFS_MUST_USE enum rfs_err guest_search(struct guest *guest, bool is_at_host,
 				       struct dial *dial);
 
-/* Asks its own node whether it is well, and has reached this log index. True:
+/* Asks its own node whether it is well, is of the mark's history, and has
+ * reached this log index. True:
  * the previous question has had a yes. Never blocks. */
 bool guest_check_home(struct guest *guest, const char *socket,
-		      uint64_t known_index);
+		      const struct belonging_mark *mark, uint64_t known_index);
 /* Takes back the last question. */
 void guest_end_check(struct guest *guest);
 

@@ -55,6 +55,22 @@ void owner_stop(struct owner *owner, const char *reason)
 	pthread_mutex_unlock(&owner->channel->lock);
 }
 
+static void on_cluster_lost(void *ctx, const char *reason)
+{
+	struct owner *owner = ctx;
+
+	ownership_stop(owner->state, &owner->channel->inflight, false, reason);
+	act_if_stopped(owner);
+}
+
+void owner_follow_cluster(struct owner *owner)
+{
+	pthread_mutex_lock(&owner->channel->lock);
+	owner->channel->on_cluster_lost = on_cluster_lost;
+	owner->channel->cluster_lost_ctx = owner;
+	pthread_mutex_unlock(&owner->channel->lock);
+}
+
 static enum rfs_err run_on_session(struct channel *channel,
 				   const struct asker *asker,
 				   DistributedFs__FileOp op, uint64_t session,
@@ -83,7 +99,8 @@ enum rfs_err owner_end_session(struct channel *channel,
 		session, deadline_ns);
 
 	/* NOT_OWNER: `raftfs sessions end` has ended it. */
-	return err == RFS_ERR_NO_SESSION || err == RFS_ERR_NOT_OWNER
+	return err == RFS_ERR_NO_SESSION || err == RFS_ERR_NOT_OWNER ||
+			       err == RFS_ERR_OTHER_CLUSTER
 		       ? RFS_ERR_OK
 		       : err;
 }
@@ -149,7 +166,8 @@ static enum rfs_err note_session(struct owner *owner, uint64_t session,
 		err = session_note_open(owner->mountpoint,
 					owner->state->note_id, &owner->note_fd);
 	if (err == RFS_ERR_OK)
-		err = session_note_write(owner->note_fd, session);
+		err = session_note_write(owner->note_fd, session,
+					 channel_mark(owner->channel));
 	if (err == RFS_ERR_IO) {
 		snprintf(reason, CALL_REASON_MAX,
 			 "cannot note the session beside the mount point: %s",

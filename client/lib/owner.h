@@ -54,6 +54,9 @@ static inline bool owner_is_guarded(const struct owner *owner)
 	       (owner->state->token != 0 || owner->state->note_id != 0);
 }
 
+/* The mount stops when its cluster is replaced (M10). It needs the state. */
+void owner_follow_cluster(struct owner *owner);
+
 /* NOT_OWNER if the mount is stopped. Never blocks. */
 RFS_MUST_USE enum rfs_err owner_check(const struct owner *owner,
 				      char reason[CALL_REASON_MAX]);

@@ -13,15 +13,16 @@
 
 #define LIMIT_SEC    2
 #define REPLY_BYTES  512u
-#define ASKING_BYTES 64u
+#define ASKING_BYTES 128u
 
-static enum rfs_err ask(int link, int kind)
+static enum rfs_err ask(int link, const struct belonging_mark *mark, int kind)
 {
 	DistributedFs__FileRequest request = DISTRIBUTED_FS__FILE_REQUEST__INIT;
 	uint8_t image[FRAME_HEAD_BYTES + ASKING_BYTES];
 
 	request.id = (uint64_t)kind;
 	request.op = DISTRIBUTED_FS__FILE_OP__OP_PAGE;
+	belonging_name(mark, &request);
 	request_set_page_kind(&request, (uint64_t)kind);
 	const struct frame_head head = {
 		.body_bytes =
@@ -97,7 +98,8 @@ void pages_close(struct pages *pages)
 	memset(pages, 0xff, sizeof(*pages));
 }
 
-enum rfs_err pages_ask(const char *socket, struct pages *pages)
+enum rfs_err pages_ask(const char *socket, const struct belonging_mark *mark,
+		       struct pages *pages)
 {
 	const struct timeval limit = {.tv_sec = LIMIT_SEC};
 	enum rfs_err err;
@@ -112,7 +114,7 @@ enum rfs_err pages_ask(const char *socket, struct pages *pages)
 					     &limit, sizeof(limit)) != 0))
 		err = RFS_ERR_CLOSED;
 	for (int kind = 1; kind < PAGES_KINDS && err == RFS_ERR_OK; kind++) {
-		err = ask(pages->link, kind);
+		err = ask(pages->link, mark, kind);
 		if (err == RFS_ERR_OK)
 			err = take(pages->link, &pages->fds[kind]);
 	}

@@ -2,6 +2,7 @@
 #ifndef RAFTFS_CLIENT_LIB_PAGES_H
 #define RAFTFS_CLIENT_LIB_PAGES_H
 
+#include "client/lib/core/belonging.h"
 #include "common/err.h"
 #include "proto/files.pb-c.h"
 
@@ -14,8 +15,10 @@ struct pages {
 
 /* All descriptors are the caller's, to be freed by pages_close(). Blocks for
  * some seconds at most. CLOSED: nobody listens, or no answer; PERM: for root
- * alone; BUSY: try again soon. */
-RFS_MUST_USE enum rfs_err pages_ask(const char *socket, struct pages *pages);
+ * alone; BUSY: try again soon; OTHER_CLUSTER. */
+RFS_MUST_USE enum rfs_err pages_ask(const char *socket,
+				    const struct belonging_mark *mark,
+				    struct pages *pages);
 void pages_close(struct pages *pages);
 
 #endif

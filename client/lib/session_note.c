@@ -16,6 +16,7 @@ enum note_word {
 	NOTE_ID,
 	NOTE_SESSION,
 	NOTE_IS_REVOKED,
+	NOTE_LINEAGE,
 	NOTE_WORDS,
 };
 
@@ -68,17 +69,22 @@ static enum rfs_err keep_if_ok(enum rfs_err err, int opened, int *fd)
 	return err;
 }
 
-enum rfs_err session_note_write(int fd, uint64_t session)
+enum rfs_err session_note_write(int fd, uint64_t session,
+				struct belonging_mark mark)
 {
 	uint64_t words[NOTE_WORDS];
 
-	if (!write_word(fd, NOTE_SESSION, session) || !read_words(fd, words))
+	if (!read_words(fd, words) ||
+	    (words[NOTE_LINEAGE] != mark.lineage &&
+	     !write_word(fd, NOTE_LINEAGE, mark.lineage)) ||
+	    !write_word(fd, NOTE_SESSION, session) || !read_words(fd, words))
 		return RFS_ERR_IO;
 	return words[NOTE_IS_REVOKED] ? RFS_ERR_NOT_OWNER : RFS_ERR_OK;
 }
 
 enum rfs_err session_note_create(const char *mountpoint, uint64_t id,
-				 uint64_t session, int *fd)
+				 uint64_t session, struct belonging_mark mark,
+				 int *fd)
 {
 	session_note_remove(mountpoint);
 	const int opened = open_note(mountpoint, O_CREAT | O_EXCL);
@@ -86,7 +92,7 @@ enum rfs_err session_note_create(const char *mountpoint, uint64_t id,
 	if (opened < 0)
 		return RFS_ERR_IO;
 	return keep_if_ok(write_word(opened, NOTE_ID, id)
-				  ? session_note_write(opened, session)
+				  ? session_note_write(opened, session, mark)
 				  : RFS_ERR_IO,
 			  opened, fd);
 }
@@ -106,7 +112,7 @@ enum rfs_err session_note_open(const char *mountpoint, uint64_t id, int *fd)
 	return keep_if_ok(err, opened, fd);
 }
 
-uint64_t session_note_read(const char *mountpoint)
+uint64_t session_note_read(const char *mountpoint, struct belonging_mark reader)
 {
 	const int fd = open_note(mountpoint, 0);
 	uint64_t words[NOTE_WORDS];
@@ -116,10 +122,13 @@ uint64_t session_note_read(const char *mountpoint)
 	const bool has_read = read_words(fd, words);
 
 	close(fd);
-	return has_read ? words[NOTE_SESSION] : 0;
+	return has_read && !belonging_excludes(&reader, words[NOTE_LINEAGE])
+		       ? words[NOTE_SESSION]
+		       : 0;
 }
 
-enum rfs_err session_note_revoke(const char *mountpoint, uint64_t *session)
+enum rfs_err session_note_revoke(const char *mountpoint, uint64_t *session,
+				 struct belonging_mark *mark)
 {
 	const int fd = open_note(mountpoint, 0);
 	uint64_t words[NOTE_WORDS];
@@ -134,6 +143,7 @@ enum rfs_err session_note_revoke(const char *mountpoint, uint64_t *session)
 	if (!is_done)
 		return RFS_ERR_IO;
 	*session = words[NOTE_SESSION];
+	*mark = (struct belonging_mark){.lineage = words[NOTE_LINEAGE]};
 	return RFS_ERR_OK;
 }
 

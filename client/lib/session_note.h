@@ -13,6 +13,7 @@
 
 #include <stdint.h>
 
+#include "client/lib/core/belonging.h"
 #include "common/err.h"
 
 /* --- the mount --- */
@@ -21,23 +22,28 @@
  */
 RFS_MUST_USE enum rfs_err session_note_create(const char *mountpoint,
 					      uint64_t id, uint64_t session,
+					      struct belonging_mark mark,
 					      int *fd);
 
 /* For a later process. NOT_OWNER: a driver has revoked the note. IO. */
 RFS_MUST_USE enum rfs_err session_note_open(const char *mountpoint, uint64_t id,
 					    int *fd);
 
-/* The earlier session must have ended. Errors as above. */
-RFS_MUST_USE enum rfs_err session_note_write(int fd, uint64_t session);
+/* The earlier session must have ended. The mark tells in which cluster the
+ * number means this session. Errors as above. */
+RFS_MUST_USE enum rfs_err session_note_write(int fd, uint64_t session,
+					     struct belonging_mark mark);
 
 /* --- the driver --- */
 
-/* Returns the last session, or 0. */
-uint64_t session_note_read(const char *mountpoint);
+/* Returns the last session, or 0 if there is none in the reader's cluster. */
+uint64_t session_note_read(const char *mountpoint,
+			   struct belonging_mark reader);
 
 /* Forbids new sessions, and gives the last one, or 0. NOENT: no note. IO. */
 RFS_MUST_USE enum rfs_err session_note_revoke(const char *mountpoint,
-					      uint64_t *session);
+					      uint64_t *session,
+					      struct belonging_mark *mark);
 void session_note_remove(const char *mountpoint);
 
 #endif

@@ -57,6 +57,9 @@ static enum rfs_err ask(struct raftfs_watch *watch, uint32_t flags,
 		channel_prefer(&watch->fs->shared->channel, i);
 		err = ask_node(watch, flags, wait_ns);
 	}
+	if (err == RFS_ERR_OTHER_CLUSTER &&
+	    flags == DISTRIBUTED_FS__WATCH_FLAG__WATCH_NEXT)
+		err = RFS_ERR_FORGOTTEN;
 	watch->taken = 0;
 	watch->count = err ? 0 : watch->call.reply->n_changes;
 	if (!err && watch->cluster == 0)

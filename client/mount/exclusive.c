@@ -173,6 +173,7 @@ void exclusive_init(struct exclusive *exclusive, struct mount *mount)
 		.dir = subdir_root(),
 		.mountpoint = mountstate->head.mountpoint,
 	};
+	owner_follow_cluster(&mount->fs->shared->owner);
 	worker_thread_init(&exclusive->thread, keep_up, exclusive);
 }
 
@@ -201,7 +202,8 @@ static enum rfs_err create_note(struct raftfs *fs)
 
 	owner->state->session = session_in_use(fs);
 	const enum rfs_err err = session_note_create(
-		owner->mountpoint, id, owner->state->session, &owner->note_fd);
+		owner->mountpoint, id, owner->state->session,
+		channel_mark(owner->channel), &owner->note_fd);
 
 	if (err == RFS_ERR_OK) {
 		owner->state->note_id = id;

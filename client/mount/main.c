@@ -216,6 +216,8 @@ static int open_mount(struct mount *mount, const struct options *options)
 	mount->fs->shared->channel.reports_load = true;
 	mount->fs->shared->mount_point = options->mountpoint;
 	serving_show_options(mount, options);
+	belonging_attach(&mount->fs->shared->channel.belonging,
+			 &mountstate->head.belonging);
 	tickets_attach(&mount->fs->shared->tickets, &mountstate->tickets);
 	succession_follow(mount->fs, &mountstate->head.session,
 			  &mountstate->head.saved_session);
@@ -335,13 +337,12 @@ static bool enter_background(struct mount *mount, const struct options *options)
 	return true;
 }
 
-/* Another command may have mounted while this one waited for a node. */
 static bool mount_if_free(struct mount *mount, const struct options *options,
-			  int *status)
+			  struct mountpoint_old *old, int *status)
 {
-	const int lock_fd = mountpoint_lock(options->mountpoint);
+	int lock_fd;
 	const bool is_mounted =
-		mountpoint_is_free(options, status) &&
+		mountpoint_take(options, mount->fs, old, &lock_fd, status) &&
 		fuse_session_mount(mount->session, options->mountpoint) == 0;
 
 	if (lock_fd >= 0)
@@ -349,11 +350,11 @@ static bool mount_if_free(struct mount *mount, const struct options *options,
 	return is_mounted;
 }
 
-static int mount_and_serve(struct mount *mount, const struct options *options)
+static int mount_and_serve(struct mount *mount, const struct options *options, struct mountpoint_old *old)
 {
 	int status = EXIT_FAILURE;
 
-	if (!has_device() || !mount_if_free(mount, options, &status))
+	if (!has_device() || !mount_if_free(mount, options, old, &status))
 		return status;
 	share_with_successors(mount, options);
 	if (!mountflags_complete(options->flags, options->mountpoint)) {
@@ -372,6 +373,7 @@ static int mount_and_serve(struct mount *mount, const struct options *options)
 static int mount_anew(int argc, char **argv, struct options *options)
 {
 	struct mount *mount = &serving.mount;
+	struct mountpoint_old old;
 	int status = options_suit_new_mount(options) ? mountpoint_find(options)
 						     : EXIT_USAGE;
 
@@ -390,7 +392,7 @@ static int mount_anew(int argc, char **argv, struct options *options)
 	status = open_mount(mount, options);
 	if (status == EXIT_SUCCESS)
 		status = reach_tree(mount, options);
-	if (status != EXIT_SUCCESS || !mountpoint_is_free(options, &status)) {
+	if (status != EXIT_SUCCESS || !mountpoint_is_free(options, mount->fs, &old, &status)) {
 		close_mount(mount);
 		return status;
 	}
@@ -402,7 +404,7 @@ static int mount_anew(int argc, char **argv, struct options *options)
 	if (status == EXIT_SUCCESS)
 		status = new_session(mount, options);
 	if (status == EXIT_SUCCESS)
-		status = mount_and_serve(mount, options);
+		status = mount_and_serve(mount, options, &old);
 	close_mount(mount);
 	return status;
 }

@@ -74,6 +74,8 @@ static void answer_caller(void *ctx, const char *request,
 		stopped_amend(&serving->stopped, reply);
 	} else if (strcmp(request, MOUNTCTL_STATE) == 0) {
 		stopped_answer(&serving->stopped, reply);
+	} else if (strcmp(request, MOUNTCTL_CHECK) == 0) {
+		stopped_check(&serving->stopped, reply);
 	} else if (strncmp(request, MOUNTCTL_FLAGS, word) == 0) {
 		follow_flags(mount, strtoul(request + word, NULL, 10));
 		snprintf(reply, MOUNTCTL_TEXT_BYTES, MOUNTCTL_DONE);

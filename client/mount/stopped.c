@@ -1,10 +1,12 @@
 /* Tells of a stop, empties the kernel's caches, and ends the session. */
 #include "client/mount/stopped.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <stdlib.h>
 
+#include "client/lib/core/lockcall.h"
 #include "client/mount/base/fuse_compat.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
@@ -100,6 +102,39 @@ void stopped_answer(const struct stopped *stopped,
 	else
 		snprintf(reply, MOUNTCTL_TEXT_BYTES, MOUNTCTL_STOPPED " %s",
 			 fault_of(stopped));
+}
+
+static bool cluster_answers(struct raftfs *fs)
+{
+	struct call call;
+
+	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_SYNC_POINT);
+	call.deadline_ns = clock_raw_ns() + MOUNTCTL_CHECK_NS;
+	const enum rfs_err err = session_run_plain(fs, &call);
+
+	call_fini(&call);
+	return !lockcall_is_outage(err);
+}
+
+/* A doubt ends with an answer from the mount's own cluster, or with a stop. */
+void stopped_check(const struct stopped *stopped,
+		   char reply[MOUNTCTL_TEXT_BYTES])
+{
+	struct raftfs *fs = stopped->mount->fs;
+	struct channel *channel = &fs->shared->channel;
+	const int64_t end_raw_ns =
+		clock_raw_ns() + BELONGING_DOUBT_NS + NS_PER_SEC;
+	bool answers = cluster_answers(fs);
+
+	while (!answers && channel_doubts_cluster(channel) &&
+	       clock_raw_ns() < end_raw_ns)
+		answers = cluster_answers(fs);
+	if (fault_of(stopped) != NULL)
+		stopped_answer(stopped, reply);
+	else
+		snprintf(reply, MOUNTCTL_TEXT_BYTES, "%s%" PRIx64,
+			 answers ? MOUNTCTL_SERVES : MOUNTCTL_UNANSWERED,
+			 channel_mark(channel).lineage);
 }
 
 void stopped_amend(const struct stopped *stopped,

@@ -31,6 +31,10 @@ void stopped_fini(struct stopped *stopped);
 void stopped_answer(const struct stopped *stopped,
 		    char reply[MOUNTCTL_TEXT_BYTES]);
 
+/* Answers MOUNTCTL_CHECK. Blocks for some seconds. */
+void stopped_check(const struct stopped *stopped,
+		   char reply[MOUNTCTL_TEXT_BYTES]);
+
 /* Makes the answer to a commit a failure, if the mount has stopped. */
 void stopped_amend(const struct stopped *stopped,
 		   char reply[MOUNTCTL_TEXT_BYTES]);

@@ -41,7 +41,7 @@ static void probe(struct rpc *rpc)
 	Csi__Flag ready = CSI__FLAG__INIT;
 
 	ready.value =
-		volume_store_probe(rpc->driver->store, PROBE_NS) == RFS_ERR_OK;
+		volume_store_probe(rpc_store(rpc), PROBE_NS) == RFS_ERR_OK;
 	if (!ready.value)
 		log_warn("not ready: %s", volume_reason());
 	reply.ready = &ready;

@@ -30,6 +30,11 @@ struct rpc {
 	char reason[VOLUME_REASON_BYTES];
 };
 
+static inline struct volume_store *rpc_store(const struct rpc *rpc)
+{
+	return volume_store_current(rpc->driver->store);
+}
+
 /* The slowest thing that a method waits for. Each lane has its own threads, so
  * a pod can be removed while other calls wait for the cluster. */
 enum rpc_lane {

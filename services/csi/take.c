@@ -229,7 +229,7 @@ bool take_parameters(struct rpc *rpc, Csi__Pair *const *pairs, size_t count,
 bool take_volume(struct rpc *rpc, const char *id, Csi__Pair *const *context,
 		 size_t count, struct volume *volume)
 {
-	struct volume_store *store = rpc->driver->store;
+	struct volume_store *store = rpc_store(rpc);
 	const Csi__Pair *path = take_context_pair(context, count, CONTEXT_PATH);
 
 	if (path != NULL)

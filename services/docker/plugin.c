@@ -48,6 +48,7 @@ struct plugin {
 	struct plugin_config config;
 	struct attach attach;
 	struct volume_store *_Atomic store; /* NULL until it is configured */
+	struct volume_store *first_store;   /* under the lock */
 	atomic_bool is_cluster_away;
 	atomic_int rounds_left;
 
@@ -118,14 +119,15 @@ static enum rfs_err open_store(struct plugin *plugin)
 	enum rfs_err err = RFS_ERR_OK;
 
 	pthread_mutex_lock(&plugin->lock);
-	struct volume_store *store = plugin->store;
+	struct volume_store *store = plugin->first_store;
 
 	if (store == NULL && uses_sample(plugin->config.store.source))
 		err = volume_fail(RFS_ERR_INVALID,
 				  RAFTFS_CONF " is only the sample");
 	else if (store == NULL)
 		err = volume_store_open(&plugin->config.store, &store);
-	plugin->store = store;
+	plugin->first_store = store;
+	plugin->store = store != NULL ? volume_store_current(store) : NULL;
 	pthread_mutex_unlock(&plugin->lock);
 	if (err != RFS_ERR_OK)
 		return volume_fail(RFS_ERR_INVALID,
@@ -144,6 +146,8 @@ static enum rfs_err reach_cluster(struct plugin *plugin, int64_t limit_ns)
 	if (err != RFS_ERR_OK)
 		return err;
 	err = volume_store_probe(plugin->store, limit_ns);
+	if (err == RFS_ERR_OTHER_CLUSTER && open_store(plugin) == RFS_ERR_OK)
+		err = volume_store_probe(plugin->store, limit_ns);
 	plugin->is_cluster_away = err != RFS_ERR_OK;
 	return err ? volume_fail(err, "%s; see `raftfs status`",
 				 volume_reason())

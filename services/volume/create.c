@@ -2,8 +2,10 @@
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "client/lib/session.h"
+#include "common/os/log.h"
 #include "services/volume/internal.h"
 #include "services/volume/store.h"
 #include "common/units.h"
@@ -185,11 +187,15 @@ enum rfs_err volume_store_open(const struct volume_store_config *config,
 					      ? config->abandoned_ns
 					      : 60 * NS_PER_SEC,
 		.expand_lock = PTHREAD_MUTEX_INITIALIZER,
+		.source = config->source ? strdup(config->source) : NULL,
+		.successor_lock = PTHREAD_MUTEX_INITIALIZER,
 		.lock = PTHREAD_MUTEX_INITIALIZER,
 		.changed = PTHREAD_COND_INITIALIZER,
 	};
-	if (root[0] != '/' ||
-	    !value_path(root, store->root, sizeof(store->root)))
+	if (config->source != NULL && work->source == NULL)
+		err = volume_fail(RFS_ERR_NOMEM, "out of memory");
+	else if (root[0] != '/' ||
+		 !value_path(root, store->root, sizeof(store->root)))
 		err = volume_fail(RFS_ERR_INVALID,
 				  "the root \"%.200s\" must be an absolute "
 				  "path without \"..\"",
@@ -208,17 +214,62 @@ enum rfs_err volume_store_open(const struct volume_store_config *config,
 	return RFS_ERR_OK;
 }
 
-void volume_store_close(struct volume_store *store)
+static void end_threads(struct volume_store *store)
 {
-	if (store == NULL)
-		return;
 	pthread_mutex_lock(&store->work->lock);
 	store->work->is_stopped = true;
 	pthread_cond_broadcast(&store->work->changed);
 	pthread_mutex_unlock(&store->work->lock);
+}
+
+static void open_successor(struct volume_store *store)
+{
+	const struct volume_store_config config = {
+		.source = store->work->source,
+		.root = store->root,
+		.abandoned_ns = store->abandoned_ns};
+
+	if (volume_store_open(&config, &store->work->successor) != RFS_ERR_OK)
+		return;
+	log_warn("the cluster was replaced, or has gone back to an earlier "
+		 "state; restart the containers that use its volumes");
+	end_threads(store);
+}
+
+/* An operation keeps its store, because it knows inode numbers of that cluster.
+ */
+struct volume_store *volume_store_current(struct volume_store *first)
+{
+	struct volume_store *store = first;
+
+	pthread_mutex_lock(&first->work->successor_lock);
+	while (store->work->successor != NULL)
+		store = store->work->successor;
+	if (channel_has_lost_cluster(&store->fs->shared->channel))
+		open_successor(store);
+	if (store->work->successor != NULL)
+		store = store->work->successor;
+	pthread_mutex_unlock(&first->work->successor_lock);
+	return store;
+}
+
+static void close_one(struct volume_store *store)
+{
+	end_threads(store);
 	for (size_t i = 0; i < store->work->thread_count; i++)
 		pthread_join(store->work->threads[i], NULL);
 	copier_free(store);
 	raftfs_close(store->fs);
+	free(store->work->source);
 	free(store->work);
+}
+
+void volume_store_close(struct volume_store *store)
+{
+	while (store != NULL) {
+		struct volume_store *next = store->work->successor;
+
+		close_one(store);
+		store = next;
+	}
 }

@@ -344,16 +344,19 @@ static enum rfs_err end_session(const struct volume_host *host,
 	const int64_t limit_ns = is_quiet ? NS_PER_SEC : COMMIT_NS;
 	struct raftfs *fs = NULL;
 	uint64_t session;
-	enum rfs_err err = session_note_revoke(path, &session);
+	struct belonging_mark mark;
+	enum rfs_err err = session_note_revoke(path, &session, &mark);
 
 	if (err == RFS_ERR_NOENT)
 		return RFS_ERR_OK;
 	if (err != RFS_ERR_OK)
 		return volume_fail_errno("cannot read the session of %s", path);
 	err = open_with_failover(host->source, &fs);
-	if (err == RFS_ERR_OK)
+	if (err == RFS_ERR_OK) {
+		channel_set_mark(&fs->shared->channel, mark);
 		err = owner_end_session(&fs->shared->channel, NULL, session,
 					clock_raw_ns() + limit_ns);
+	}
 	raftfs_close(fs);
 	if (err != RFS_ERR_OK && !is_quiet)
 		return volume_fail(

@@ -38,6 +38,10 @@ struct store_work {
 	pthread_t threads[STORE_THREADS];
 	size_t thread_count;
 	atomic_bool is_stopped;
+	char *source; /* owned; may be NULL */
+	pthread_mutex_t successor_lock;
+	struct volume_store
+		*successor; /* owned; NULL: the cluster is the same */
 
 	pthread_mutex_t lock; /* for the rest */
 	pthread_cond_t changed;

@@ -41,6 +41,12 @@ volume_store_open(const struct volume_store_config *config,
 /* Stops the threads. No other call may be running. NULL is allowed. */
 void volume_store_close(struct volume_store *store);
 
+/* The store for the next operation. `first` is the result of
+ * volume_store_open(). After its cluster was replaced, all calls of a store
+ * fail, and this opens one for the new cluster. Each stays valid until `first`
+ * is closed. */
+struct volume_store *volume_store_current(struct volume_store *first);
+
 /* The same store; each of its requests has this time limit. */
 #define VOLUME_BRIEF_NS (3 * NS_PER_SEC)
 struct volume_store *volume_store_brief(struct volume_store *store);

@@ -122,7 +122,10 @@ static const char *next_mount(const struct users_host *host,
 		if (strcmp(line.type, MOUNTS_RAFTFS) == 0 &&
 		    strncmp(line.source, host->driver, bytes) == 0 &&
 		    line.source[bytes] == ':' &&
-		    (*session = session_note_read(line.path)) != 0)
+		    (*session = session_note_read(
+			     line.path,
+			     channel_mark(
+				     &host->store->fs->shared->channel))) != 0)
 			return line.source + bytes + 1;
 	return NULL;
 }
@@ -162,14 +165,21 @@ static bool is_recorded(const struct recorded *recorded, uint64_t session)
 	return false;
 }
 
-void users_follow(const struct users_host *host)
+void users_follow(const struct users_host *first)
 {
+	struct users_host current = *first;
+	const struct users_host *host = &current;
+
 	for (struct recorded before = {.count = 0};; sleep(FOLLOW_SECONDS)) {
+		struct volume_store *store = volume_store_current(first->store);
 		struct recorded now = {.count = 0};
 		struct mounts mounts;
 		const char *path;
 		uint64_t session;
 
+		if (store != current.store)
+			before.count = 0;
+		current.store = store;
 		mounts_open(&mounts, MOUNTS_OWN);
 		while ((path = next_mount(host, &mounts, &session)) != NULL) {
 			const enum rfs_err err =

@@ -20,6 +20,6 @@ RFS_MUST_USE enum rfs_err users_add(const struct users_host *host,
 				    const struct volume *volume);
 
 /* Records all mounts of the driver, and their later sessions. Never returns. */
-void users_follow(const struct users_host *host);
+void users_follow(const struct users_host *first);
 
 #endif

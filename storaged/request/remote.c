@@ -109,6 +109,10 @@ static bool has_only_allowed_fields(const DistributedFs__FileRequest *asked)
 	allowed.reports_load = asked->reports_load;
 	allowed.count_from_index = asked->count_from_index;
 	allowed.cluster = asked->cluster;
+	allowed.lineage = asked->lineage;
+	allowed.seen_index = asked->seen_index;
+	allowed.seen_term = asked->seen_term;
+	allowed.seen_stamp_ns = asked->seen_stamp_ns;
 	allowed.at_ns = asked->at_ns;
 	allowed.at_relative = asked->at_relative;
 	allowed.after_stamp_ns = asked->after_stamp_ns;
@@ -182,6 +186,7 @@ void remote_welcome(const struct runtime *rt, struct conn *conn,
 
 	welcome.err = err;
 	welcome.reason = (char *)reason;
+	welcome.lineage = rt->lineage != NULL ? *rt->lineage : 0;
 	welcome.leads = err == RFS_ERR_OK &&
 			runtime_leader(rt, NULL) == runtime_self(rt);
 	if (remote != NULL) {
@@ -635,6 +640,8 @@ enum rfs_err remote_check(struct request *request, struct kv *kv)
 	const struct client *client = request->client;
 	const DistributedFs__FileRequest *asked = request->message;
 
+	if (client->verdict != LANDMARKS_OWN)
+		return RFS_ERR_OTHER_CLUSTER;
 	if (client->remote == NULL)
 		return RFS_ERR_OK;
 	if (!remote_is_current(client->remote, client->remote->deps.rt->config))

@@ -60,7 +60,8 @@ void remote_welcome(const struct runtime *rt, struct conn *conn,
 /* Sets request->who. False: it is refused, and answered now or later. */
 bool remote_admit(struct request *request);
 
-/* OK for a local client. BUSY: the path of the export means another directory
+/* OTHER_CLUSTER: a rescue has come since the request. Otherwise OK for a local
+ * client. BUSY: the path of the export means another directory
  * by now; CLOSED: the client was removed or changed; STALE: a directory has
  * left the export, or the client does not see that moment; NO_SESSION; for the
  * commands of holds, the errors of

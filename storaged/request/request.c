@@ -7,6 +7,7 @@
 
 #include "common/check.h"
 #include "proto/outqueue.h"
+#include "proto/refusals.h"
 #include "common/os/clock.h"
 #include "common/units.h"
 
@@ -41,6 +42,35 @@ static void end_request(struct request *request)
 	free(request);
 }
 
+static const char *why_foreign(enum landmarks_verdict verdict)
+{
+	return verdict == LANDMARKS_OTHER_HISTORY ? REFUSALS_OTHER_HISTORY
+						  : REFUSALS_OTHER_CLUSTER;
+}
+
+/* A client that names no cluster knows only NOT_OWNER as a reason to stop. It
+ * must not take this cluster for its own afterwards. */
+static void name_cluster(const struct request *request,
+			 DistributedFs__FileReply *reply)
+{
+	const struct client *client = request->client;
+	const struct landmarks *landmarks = client->landmarks;
+	const bool is_bound = request->message->lineage != 0 ||
+			      request->message->seen_index != 0;
+
+	if (reply->err == RFS_ERR_OTHER_CLUSTER) {
+		reply->reason = (char *)why_foreign(client->verdict);
+		reply->err = is_bound ? reply->err : RFS_ERR_NOT_OWNER;
+	}
+	if (landmarks == NULL ||
+	    (client->verdict != LANDMARKS_OWN && !is_bound))
+		return;
+	reply->lineage = landmarks->lineage;
+	reply->seen_index = landmarks->latest.index;
+	reply->seen_term = landmarks->latest.term;
+	reply->seen_stamp_ns = landmarks->latest.stamp_ns;
+}
+
 static enum rfs_err send_reply(struct request *request,
 			       DistributedFs__FileReply *reply, int fd,
 			       void *block)
@@ -52,6 +82,7 @@ static enum rfs_err send_reply(struct request *request,
 	    request->message->op != DISTRIBUTED_FS__FILE_OP__OP_OWN)
 		reply->reason = "an administrator has ended this client with "
 				"`raftfs sessions end`; mount or connect again";
+	name_cluster(request, reply);
 	meter_reply(&request->metered, reply);
 	if (client->count_load && request->metered.kind != METER_NONE)
 		client->count_load(client->load, request, reply);

@@ -7,6 +7,7 @@
 #include "proto/files.pb-c.h"
 #include "storaged/auth/access.h"
 #include "storaged/core/command.h"
+#include "storaged/core/session/landmarks.h"
 #include "storaged/core/streams.h"
 #include "storaged/request/meters.h"
 #include "storaged/auth/ticketing.h"
@@ -34,6 +35,9 @@ struct client {
 	/* Rewrites each reply to a remote client; else NULL. */
 	void (*translate)(const struct request *request,
 			  DistributedFs__FileReply *reply);
+	const struct landmarks *landmarks; /* its answers name the latest */
+	enum landmarks_verdict verdict;	   /* a foreign client stays so */
+	uint32_t unsure_count;		   /* requests that wait in foreign.c */
 	struct fair_queue *fair_queue;
 	struct ticketing *ticketing;
 	struct streams *streams;

@@ -177,6 +177,7 @@ static bool hides_first_answer(const struct inflight *inflight,
 {
 	switch (call->err) {
 	case RFS_ERR_NOT_OWNER:
+	case RFS_ERR_OTHER_CLUSTER:
 	case RFS_ERR_NO_SESSION:
 		return true;
 	case RFS_ERR_ROFS:

@@ -17,7 +17,8 @@
 #define PATIENCE_MAX_NS (15 * NS_PER_SEC)
 #define NODES_IN_TIME	3 /* so many are asked within a call's time limit */
 #define AVOID_NS	(10 * NS_PER_SEC)
-#define AFTER_HOLD_NS	(3 * NS_PER_SEC) /* is left of a time limit */
+#define SHUN_PAUSE_NS	(250 * NS_PER_MS) /* between two foreign nodes */
+#define AFTER_HOLD_NS	(3 * NS_PER_SEC)  /* is left of a time limit */
 
 /* Writes in the background leave this room, as for renewals and locks. */
 #define SPARE_CALLS 32u
@@ -33,6 +34,7 @@ void inflight_init(struct inflight *inflight, size_t node_count, bool remote)
 		.node_count = node_count,
 		.remote = remote,
 		.patience_ns = PATIENCE_MIN_NS,
+		.stop_err = RFS_ERR_NOT_OWNER,
 	};
 	session_lease_init(&inflight->session);
 }
@@ -64,6 +66,8 @@ static size_t *bytes_of(struct inflight *inflight, const struct call *call)
 
 bool inflight_bars(const struct inflight *inflight, const struct call *call)
 {
+	if (inflight->is_cluster_lost)
+		return true;
 	return inflight->stop_reason != NULL && !call->is_for_status &&
 	       call->request.op != DISTRIBUTED_FS__FILE_OP__OP_CLOSE_SESSION;
 }
@@ -222,7 +226,7 @@ bool inflight_stop(struct inflight *inflight, const char *reason)
 		end_call(inflight, call,
 			 call->mutation && call->maybe_done
 				 ? RFS_ERR_UNKNOWN
-				 : RFS_ERR_NOT_OWNER);
+				 : inflight->stop_err);
 	}
 	return half_sent;
 }
@@ -525,7 +529,8 @@ void inflight_note_queue(struct inflight *inflight, size_t queued_bytes,
 
 bool inflight_may_connect(const struct inflight *inflight, int64_t now_ns)
 {
-	return !inflight->connected && now_ns >= inflight->connect_ns;
+	return !inflight->connected && !inflight->is_cluster_lost &&
+	       now_ns >= inflight->connect_ns;
 }
 
 bool inflight_avoids(const struct inflight *inflight, size_t node,
@@ -592,8 +597,21 @@ void inflight_link_lost(struct inflight *inflight, int64_t now_ns)
 		call->retry_ns = now_ns;
 	}
 	inflight->node = (inflight->node + 1) % inflight->node_count;
-	inflight->connect_ns = now_ns;
+	inflight->connect_ns =
+		now_ns + (inflight->must_pause ? SHUN_PAUSE_NS : 0);
 	inflight->connect_backoff_ns = 0;
+	inflight->must_pause = false;
+}
+
+void inflight_shun(struct inflight *inflight, struct call *refused,
+		   int64_t now_ns)
+{
+	if (refused != NULL)
+		refused->state = CALL_WAITING;
+	inflight->avoid_ns[inflight->node] = now_ns + AVOID_NS;
+	inflight->must_pause = inflight->shunned_ns != 0 &&
+			       now_ns - inflight->shunned_ns < AVOID_NS;
+	inflight->shunned_ns = now_ns;
 }
 
 bool inflight_may_move(const struct inflight *inflight, size_t node,

@@ -62,6 +62,8 @@ struct inflight {
 	bool is_node_sick;  /* by its last notice */
 	int64_t connect_ns; /* not before */
 	int64_t connect_backoff_ns;
+	int64_t shunned_ns;    /* the last inflight_shun() */
+	bool must_pause;       /* before the next connection */
 	int64_t held_until_ns; /* inflight_holds(); a lost link ends it */
 	int64_t refused_ns;    /* since when only refusals; 0: no */
 	int64_t silent_ns;   /* since when this node owes an answer; 0: none */
@@ -73,6 +75,8 @@ struct inflight {
 	int64_t progress_ns; /* when the queue began, or last shrank */
 	int64_t partial_ns;  /* when an unfinished frame last grew; 0: none */
 	const char *stop_reason; /* of inflight_stop(); NULL: none */
+	bool is_cluster_lost;	 /* set by the host before inflight_stop() */
+	enum rfs_err stop_err;	 /* of barred calls; the host may change it */
 };
 
 void inflight_init(struct inflight *inflight, size_t node_count, bool remote);
@@ -104,8 +108,9 @@ struct call *inflight_take_ended(struct inflight *inflight);
 bool inflight_expire(struct inflight *inflight, int64_t now_ns);
 
 /* The client makes no more calls, except those for the status and those that
- * end a session. The others end now, as NOT_OWNER or UNKNOWN. `reason` must
- * stay. The result is that of inflight_expire(). */
+ * end a session. Without its cluster it makes none. The others end
+ * now, as stop_err or UNKNOWN. `reason` must stay. The result is that of
+ * inflight_expire(). */
 bool inflight_stop(struct inflight *inflight, const char *reason);
 
 /* When there is something to do though nothing arrives; until_ns at most. */
@@ -189,6 +194,11 @@ void inflight_link_lost(struct inflight *inflight, int64_t now_ns);
  * inflight_leave() and drops the link. */
 bool inflight_must_leave(const struct inflight *inflight, int64_t now_ns);
 void inflight_leave(struct inflight *inflight, int64_t now_ns);
+
+/* The node is of another cluster or history. It has executed nothing of
+ * `refused`, which may be NULL. The host then drops the link. */
+void inflight_shun(struct inflight *inflight, struct call *refused,
+		   int64_t now_ns);
 
 /* Can the client change to this node without disturbing a call? */
 bool inflight_may_move(const struct inflight *inflight, size_t node,

@@ -18,6 +18,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "client/lib/core/belonging.h"
 #include "client/lib/core/saved_call.h"
 #include "client/lib/succession.h"
 #include "client/lib/tickets.h"
@@ -239,6 +240,8 @@ struct mountstate_head {
 
 	/* The kernel allows MAP_SHARED on a description with direct_io. */
 	_Atomic uint32_t maps_direct;
+
+	struct belonging_saved belonging;
 };
 
 struct mountstate {

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "client/lib/pages.h"
+#include "client/lib/session.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
 #include "common/os/vmclock.h"
@@ -251,7 +252,9 @@ static enum rfs_err fetch(struct nodepages *pages, int *link)
 {
 	struct nodepages_set set;
 	struct pages asked;
-	enum rfs_err err = pages_ask(raftfs_endpoint(pages->fs), &asked);
+	const struct belonging_mark mark =
+		channel_mark(&pages->fs->shared->channel);
+	enum rfs_err err = pages_ask(raftfs_endpoint(pages->fs), &mark, &asked);
 
 	if (err != RFS_ERR_OK)
 		return err;

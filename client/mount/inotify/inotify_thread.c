@@ -137,6 +137,8 @@ enum rfs_err inotify_thread_open(struct inotify_thread *notify,
 		return err;
 	channel_set_hosts(&notify->fs->shared->channel,
 			  &mount_fs->shared->channel.endpoints.known.hosts);
+	channel_set_mark(&notify->fs->shared->channel,
+			 channel_mark(&mount_fs->shared->channel));
 	subdir_share(mount_fs, notify->fs);
 	/* A remote mount watches for all its users, also if root is squashed.
 	 */

@@ -13,6 +13,9 @@
  *	process: "committed", or "failed " and what is not committed
  *	caller:  "state"
  *	process: "done", or "stopped " and why
+ *	caller:  "check"
+ *	process: asks its cluster. Then "stopped " and why; or else "serves " or
+ *		 "unanswered ", and the cluster's lineage in hexadecimal
  *	caller:  "flags " and those of mount(2) after a remount, in decimal
  *	process: "done"
  *	caller:  "pause STAMP NS", the arguments of suspend_order()
@@ -55,6 +58,12 @@
 #define MOUNTCTL_DONE	   "done"
 #define MOUNTCTL_ENDED	   "ended"
 #define MOUNTCTL_FAILED	   "failed "
+
+#define MOUNTCTL_CHECK	    "check"
+#define MOUNTCTL_SERVES	    "serves "
+#define MOUNTCTL_UNANSWERED "unanswered "
+/* The limit of its question, while no node of another cluster answers. */
+#define MOUNTCTL_CHECK_NS INT64_C(3000000000)
 
 #define MOUNTCTL_VOLUME	     "volume "
 #define MOUNTCTL_VOLUME_USE  "use"

@@ -8,14 +8,19 @@
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <sys/statfs.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
+#include "client/lib/session.h"
 #include "client/mount/base/subdir.h"
 #include "client/mount/setup/mountflags.h"
+#include "client/mount/setup/unmount.h"
 
 #define LOCK_STEP_US 10000
 #define LOCK_STEPS   500
+#define STOP_STEP_US 100000
+#define STOP_STEPS   50
 
 /* With these arguments the kernel answers by itself. */
 dev_t mountpoint_device(const char *path)
@@ -27,64 +32,139 @@ dev_t mountpoint_device(const char *path)
 		       : 0;
 }
 
-/* Whoever has started such a mount takes it for dead. */
-static bool is_detached(const char *mountpoint)
+/* The table also has mounts that a mount on a parent hides. */
+static bool find_mount(const char *path, struct mountinfo *info)
+{
+	const dev_t device = mountpoint_device(path);
+
+	return mountinfo_find(path, info) &&
+	       (device == 0 || device == info->device);
+}
+
+/* Does its process answer? `setting` may be NULL, or else the mount must have
+ * it. */
+static bool is_alive(const struct mountinfo *info, const char *setting)
 {
 	struct mountctl_link link;
-	struct mountinfo info;
 
-	if (!mountinfo_find(mountpoint, &info) ||
-	    mountctl_connect(&info, &link) != MOUNTCTL_ANSWERS)
+	if (mountctl_connect(info, &link) != MOUNTCTL_ANSWERS)
 		return false;
 	close(link.fd);
-	return mountinfo_lists(link.settings, MOUNTCTL_DETACHED);
+	return setting == NULL || mountinfo_lists(link.settings, setting);
 }
 
-/* Says so, if the mount there has stopped. */
-static bool refuse_if_stopped(const char *mountpoint)
+/* Returns the canonical path, or NULL. */
+static char *resolve_directory(const char *arg)
 {
-	char reason[MOUNTCTL_TEXT_BYTES];
-	struct mountinfo info;
-
-	if (!mountinfo_find(mountpoint, &info) ||
-	    !mountctl_has_stopped(&info, reason))
-		return false;
-	fprintf(stderr,
-		"raftfs-mount: %s: the mount there has stopped: %s; remove it "
-		"first with: umount %s\n",
-		mountpoint, reason, mountpoint);
-	return true;
-}
-
-int mountpoint_find(struct options *options)
-{
-	char *arg = options->mountpoint;
+	char *path = NULL;
 	struct statx st;
 	/* With attr_timeout, the kernel would answer for a dead mount. */
 	const bool found = statx(AT_FDCWD, arg, AT_STATX_FORCE_SYNC,
 				 STATX_BASIC_STATS, &st) == 0;
-	const int eno = found ? 0 : errno;
 
-	if (eno == EIO && refuse_if_stopped(arg))
-		return EXIT_FAILURE;
-	options->mountpoint = NULL;
-	if (eno == ENOTCONN)
+	if (!found && errno == ENOTCONN)
 		fprintf(stderr,
 			"raftfs-mount: %s: the process of an earlier mount has "
 			"died; remove that mount with: fusermount3 -u %s\n",
 			arg, arg);
-	else if (found && is_detached(arg))
-		fprintf(stderr,
-			"raftfs-mount: %s: the process of an earlier mount has "
-			"died, and that mount goes on in the background; use "
-			"it, or remove it with: fusermount3 -u %s\n",
-			arg, arg);
 	else if (found && !S_ISDIR(st.stx_mode))
 		fprintf(stderr, "raftfs-mount: %s: not a directory\n", arg);
-	else if ((options->mountpoint = realpath(arg, NULL)) == NULL)
+	else if ((path = realpath(arg, NULL)) == NULL)
 		fprintf(stderr, "raftfs-mount: %s: %s\n", arg, strerror(errno));
+	return path;
+}
+
+/* A mount whose cluster is gone would keep a look at it waiting. */
+int mountpoint_find(struct options *options)
+{
+	char *arg = options->mountpoint;
+	struct mountinfo info;
+
+	options->mountpoint = find_mount(arg, &info) && is_alive(&info, NULL)
+				      ? strdup(info.path)
+				      : resolve_directory(arg);
 	free(arg);
 	return options->mountpoint == NULL ? EXIT_USAGE : EXIT_SUCCESS;
+}
+
+/* --- a mount that is there --- */
+
+static bool has_source(const struct mountinfo *info,
+		       const struct options *options)
+{
+	char source[PATH_MAX];
+
+	options_name_source(options, source);
+	return info->is_whole && strcmp(info->source, source) == 0;
+}
+
+/* Returns the rest of the reply, or NULL. */
+static const char *after_word(const char *reply, const char *word)
+{
+	return strncmp(reply, word, strlen(word)) == 0 ? reply + strlen(word)
+						       : NULL;
+}
+
+/* `lineage` is the text of another mount's, or NULL. */
+static bool is_other_cluster(struct raftfs *fs, const char *lineage)
+{
+	struct raftfs brief = session_within(fs, MOUNTCTL_CHECK_NS);
+
+	if (lineage == NULL || raftfs_sync_point(&brief) != RFS_ERR_OK)
+		return false;
+	const struct belonging_mark mark = channel_mark(&fs->shared->channel);
+
+	return belonging_excludes(&mark, strtoull(lineage, NULL, 16));
+}
+
+/* A process before 0.22.0 knows no check. It stops soon after a node has
+ * refused it, and no cache answers statfs(2). */
+static bool old_process_stops(const struct mountinfo *info,
+			      char reason[MOUNTCTL_TEXT_BYTES])
+{
+	struct statfs st;
+
+	if (statfs(info->path, &st) == 0 || errno != EIO)
+		return false;
+	for (int i = 0; i < STOP_STEPS; i++, usleep(STOP_STEP_US))
+		if (mountctl_has_stopped(info, reason))
+			return true;
+	return false;
+}
+
+enum standing {
+	STANDING_USABLE, /* as far as is known */
+	STANDING_STOPPED,
+	STANDING_GONE,	/* its source leads to another cluster, and its own is
+			   silent */
+	STANDING_OTHER, /* it serves another cluster */
+};
+
+static enum standing find_standing(const struct mountinfo *info,
+				   const struct options *options,
+				   struct raftfs *fs,
+				   char reason[MOUNTCTL_TEXT_BYTES])
+{
+	char reply[MOUNTCTL_TEXT_BYTES];
+	struct mountctl_link link;
+
+	if (mountctl_connect(info, &link) != MOUNTCTL_ANSWERS)
+		return STANDING_USABLE;
+	link.limit_ns = 2 * BELONGING_DOUBT_NS;
+	const bool has_answered = mountctl_ask(&link, MOUNTCTL_CHECK, reply);
+
+	close(link.fd);
+	if (mountctl_has_stopped(info, reason) ||
+	    (has_answered && after_word(reply, MOUNTCTL_FAILED) != NULL &&
+	     old_process_stops(info, reason)))
+		return STANDING_STOPPED;
+	if (!has_answered || !has_source(info, options))
+		return STANDING_USABLE;
+	if (is_other_cluster(fs, after_word(reply, MOUNTCTL_UNANSWERED)))
+		return STANDING_GONE;
+	return is_other_cluster(fs, after_word(reply, MOUNTCTL_SERVES))
+		       ? STANDING_OTHER
+		       : STANDING_USABLE;
 }
 
 /* The kernel may add flags, as nosuid for a user. It shows the rule for access
@@ -120,11 +200,9 @@ static const char *find_difference(const struct mountinfo *info,
 				   const struct options *options)
 {
 	struct mountctl_link link;
-	char source[PATH_MAX];
 	struct statx st;
 
-	options_name_source(options, source);
-	if (!info->is_whole || strcmp(info->source, source) != 0)
+	if (!has_source(info, options))
 		return "from another source";
 	if (options->foreground || options->debug)
 		return "by another process";
@@ -142,17 +220,24 @@ static const char *find_difference(const struct mountinfo *info,
 		       : "with other options";
 }
 
-bool mountpoint_is_free(const struct options *options, int *status)
+/* Returns the exit code. */
+static int explain_mounted(const struct mountinfo *info,
+			   const struct options *options, bool is_foreign)
 {
 	const char *path = options->mountpoint;
-	const dev_t device = mountpoint_device(path);
-	struct mountinfo info;
 
-	/* The table also has mounts that a mount on a parent hides. */
-	if (!mountinfo_find(path, &info) ||
-	    (device != 0 && device != info.device))
-		return true;
-	const char *difference = find_difference(&info, options);
+	/* Whoever has started such a mount takes it for dead. */
+	if (is_alive(info, MOUNTCTL_DETACHED)) {
+		fprintf(stderr,
+			"raftfs-mount: %s: the process of an earlier mount has "
+			"died, and that mount goes on in the background; use "
+			"it, or remove it with: fusermount3 -u %s\n",
+			path, path);
+		return EXIT_USAGE;
+	}
+	const char *difference =
+		is_foreign ? "from another cluster, which still answers"
+			   : find_difference(info, options);
 
 	if (difference == NULL)
 		fprintf(stderr, "raftfs-mount: %s: already mounted\n", path);
@@ -161,12 +246,50 @@ bool mountpoint_is_free(const struct options *options, int *status)
 			"raftfs-mount: %s: already mounted, %s; unmount it "
 			"first\n",
 			path, difference);
-	*status = difference == NULL ? EXIT_SUCCESS : EXIT_FAILURE;
-	return false;
+	return difference == NULL ? EXIT_SUCCESS : EXIT_FAILURE;
+}
+
+bool mountpoint_is_free(const struct options *options, struct raftfs *fs,
+			struct mountpoint_old *old, int *status)
+{
+	char reason[MOUNTCTL_TEXT_BYTES];
+	struct mountinfo info;
+
+	old->device = 0;
+	if (!find_mount(options->mountpoint, &info))
+		return true;
+	const enum standing standing =
+		find_standing(&info, options, fs, reason);
+
+	if (standing == STANDING_USABLE || standing == STANDING_OTHER) {
+		*status = explain_mounted(&info, options,
+					  standing == STANDING_OTHER);
+		return false;
+	}
+	old->device = info.device;
+	if (standing == STANDING_GONE)
+		snprintf(reason, sizeof(reason),
+			 "its cluster does not answer, "
+			 "and another one has taken its place");
+	snprintf(old->why, sizeof(old->why),
+		 "replacing the mount there, which %s: %.256s. Changes that it "
+		 "had not committed are lost; restart the programs that use it",
+		 standing == STANDING_GONE ? "is cut off" : "has stopped",
+		 reason);
+	return true;
+}
+
+/* Another command may have been faster. */
+static bool remove_old(const char *path, const struct mountpoint_old *old)
+{
+	struct mountinfo info;
+
+	return !find_mount(path, &info) || info.device != old->device ||
+	       unmount_detach(path, old->why);
 }
 
 /* Any reader of the directory can hold this lock, so the wait has a limit. */
-int mountpoint_lock(const char *path)
+static int lock(const char *path)
 {
 	const int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
@@ -176,4 +299,24 @@ int mountpoint_lock(const char *path)
 		usleep(LOCK_STEP_US);
 	}
 	return fd;
+}
+
+bool mountpoint_take(const struct options *options, struct raftfs *fs,
+		     struct mountpoint_old *old, int *lock_fd, int *status)
+{
+	const char *path = options->mountpoint;
+
+	*lock_fd = -1;
+	/* Each round removes a mount. */
+	do {
+		if (*lock_fd >= 0)
+			close(*lock_fd);
+		*lock_fd = -1;
+		if (old->device != 0 && !remove_old(path, old))
+			return false;
+		*lock_fd = lock(path);
+		if (!mountpoint_is_free(options, fs, old, status))
+			return false;
+	} while (old->device != 0);
+	return true;
 }

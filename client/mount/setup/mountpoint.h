@@ -3,19 +3,33 @@
 #ifndef RAFTFS_CLIENT_MOUNT_SETUP_MOUNTPOINT_H
 #define RAFTFS_CLIENT_MOUNT_SETUP_MOUNTPOINT_H
 
+#include "client/lib/raftfs.h"
 #include "client/mount/setup/options.h"
+
+/* A mount that the new one replaces: it has stopped, or its cluster is gone. */
+struct mountpoint_old {
+	dev_t device; /* 0: there is none */
+	char why[512];
+};
 
 /* Makes options->mountpoint canonical. Returns an exit code, and says why. */
 RFS_MUST_USE int mountpoint_find(struct options *options);
 
 /* False: raftfs is mounted there, which is said, and the program ends with
- * *status. That is a success if the mount is the wanted one, and works. */
+ * *status. That is a success if the mount is the wanted one, and works. `fs` is
+ * the new mount's. An old mount stays for now, and keeps programs from the
+ * directory below it. */
 RFS_MUST_USE bool mountpoint_is_free(const struct options *options,
-				     int *status);
+				     struct raftfs *fs,
+				     struct mountpoint_old *old, int *status);
 
-/* Keeps other mount commands out between that check and mount(2), until the
- * returned descriptor is closed. -1: go on without the lock. */
-int mountpoint_lock(const char *path);
+/* Just before mount(2): removes the old mount, and checks again, because
+ * another command may have mounted meanwhile. Such commands are kept out until
+ * the caller closes *lock_fd, which it also does after false. That may be -1.
+ */
+RFS_MUST_USE bool mountpoint_take(const struct options *options,
+				  struct raftfs *fs, struct mountpoint_old *old,
+				  int *lock_fd, int *status);
 
 /* Sends no request to the mount. 0: not known. */
 dev_t mountpoint_device(const char *path);

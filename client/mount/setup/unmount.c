@@ -167,6 +167,23 @@ static void add_flag(struct order *order, char letter)
 		order->flags[strlen(order->flags)] = letter;
 }
 
+/* -i: no helper again. -c: no look at the mount; only root may. */
+static const char *base_flags(void)
+{
+	return getuid() == 0 ? "-ic" : "-i";
+}
+
+bool unmount_detach(const char *path, const char *why)
+{
+	struct order order = {.path = path};
+
+	strcpy(order.flags, base_flags());
+	add_flag(&order, 'l');
+	fprintf(stderr, "raftfs-mount: %s: %s\n", path, why);
+	signal(SIGCHLD, SIG_DFL);
+	return run_umount(&order);
+}
+
 /* As for a dead mount, this is the repair. Open files must not hinder it: they
  * can change nothing, and go on failing with EIO. */
 static bool remove_stopped(struct order order, const char *reason)
@@ -215,8 +232,7 @@ static bool parse(int argc, char **argv, struct order *order)
 {
 	int letter;
 
-	/* -i: no helper again. -c: no look at the mount; only root may. */
-	strcpy(order->flags, getuid() == 0 ? "-ic" : "-i");
+	strcpy(order->flags, base_flags());
 	while ((letter = getopt(argc, argv, ":flnrv")) != -1) {
 		if (letter == '?')
 			return false;

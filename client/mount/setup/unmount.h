@@ -3,6 +3,12 @@
 #ifndef RAFTFS_CLIENT_MOUNT_SETUP_UNMOUNT_H
 #define RAFTFS_CLIENT_MOUNT_SETUP_UNMOUNT_H
 
+#include <stdbool.h>
+
+/* Removes a mount that is of no use any more, also if files are open. `why`
+ * goes to standard error. False: umount(8) has said why not. */
+bool unmount_detach(const char *path, const char *why);
+
 /* argv[0] is "-u". Returns the exit status. */
 int unmount_main(int argc, char **argv);
 

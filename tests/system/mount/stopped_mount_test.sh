@@ -50,9 +50,9 @@ in_node 2 "$B/raftfs" -c "$W/far.conf" status >"$W/said"
 ok "so does the status on the remote client" $?
 [ "$(grep -c 'has stopped.*sessions end' "$W/a.log")" = 1 ]
 ok "the log says why, once" $?
-program "$W/far.conf" "$W/a" 2>"$W/said"
-[ $? = 1 ] && grep -q "has stopped.*umount $W/a" "$W/said"
-ok "a mount on top of it is refused, with the command that helps" $?
+program "$W/none.conf" "$W/a" 2>/dev/null
+[ $? != 0 ] && is_mounted a && fails a
+ok "a mount that fails leaves it in place" $?
 
 exec 7<"$W/c/c/other"
 halt c && kill -KILL "$(pid_of c)" && fails c && program --upgrade "$W/c" && fails c &&
@@ -72,6 +72,10 @@ ok "that ends the fault, and the open file goes on failing" $?
 attach a "$W/far.conf" fast,nosuspend && grep -q data "$W/a/a/mapped" &&
 	in_node 2 "$B/raftfs" -c "$W/far.conf" status >/dev/null
 ok "a new mount works there" $?
+
+halt a && program -o nosuspend "$W/far.conf" "$W/a" 2>"$W/said" && grep -q 'replacing.*has stopped.*sessions end' "$W/said" &&
+	[ "$(grep -cF " $W/a " /proc/self/mountinfo)" = 1 ] && grep -q data "$W/a/a/mapped" && wait_until 10 is_cleared
+ok "a mount on top of a stopped one replaces it" $?
 
 halt d && halt e && wait_until 10 is_shown d 'user 0 on host host1' && wait_until 10 is_shown e 'user 0 on host host1'
 ok "mounts on a node are shown too" $?

@@ -1,0 +1,92 @@
+/* Keeps some entries of this history, and compares a client's past with them.
+ */
+#include "storaged/core/session/landmarks.h"
+
+#include <sys/param.h>
+
+static void add(struct landmarks *landmarks, struct log_point point)
+{
+	if (point.index != 0)
+		landmarks->points[landmarks->added_count++ % LANDMARKS_MAX] =
+			point;
+}
+
+void landmarks_reach(struct landmarks *landmarks, struct log_point point)
+{
+	if (point.index <= landmarks->latest.index)
+		return;
+	if (point.term != landmarks->latest.term) {
+		add(landmarks, landmarks->latest);
+		add(landmarks, point);
+	}
+	landmarks->latest = point;
+}
+
+void landmarks_note_no_session(struct landmarks *landmarks, uint64_t index)
+{
+	if (index < LANDMARKS_SESSION_INDEXES)
+		landmarks->is_no_session[index / 8] |=
+			(uint8_t)(1u << index % 8);
+}
+
+static bool is_no_session(const struct landmarks *landmarks, uint64_t index)
+{
+	return index != 0 && index < LANDMARKS_SESSION_INDEXES &&
+	       (landmarks->is_no_session[index / 8] & 1u << index % 8);
+}
+
+static bool may_precede(struct log_point first, struct log_point second)
+{
+	return first.term <= second.term && first.stamp_ns < second.stamp_ns;
+}
+
+/* Can one log have both entries? */
+static bool agree(struct log_point a, struct log_point b)
+{
+	if (a.index == 0 || b.index == 0)
+		return true;
+	if (a.index == b.index)
+		return a.term == b.term && a.stamp_ns == b.stamp_ns;
+	return a.index < b.index ? may_precede(a, b) : may_precede(b, a);
+}
+
+static bool fits(const struct landmarks *landmarks, struct log_point seen)
+{
+	const uint64_t count = MIN(landmarks->added_count, LANDMARKS_MAX);
+
+	if (!agree(seen, landmarks->latest))
+		return false;
+	/* The newest come first. One that may precede `seen` vouches
+	 * for all earlier ones. */
+	for (uint64_t i = 1; i <= count; i++) {
+		const struct log_point point =
+			landmarks->points[(landmarks->added_count - i) %
+					  LANDMARKS_MAX];
+
+		if (!agree(seen, point))
+			return false;
+		if (point.index <= seen.index)
+			break;
+	}
+	return true;
+}
+
+/* A node that is not current may itself be on the side that has lost (E7). */
+enum landmarks_verdict landmarks_judge(const struct landmarks *landmarks,
+				       const struct landmarks_claim *claim,
+				       uint64_t applied_index, bool is_current)
+{
+	if (claim->lineage == 0 && claim->seen.index == 0) {
+		if (MAX(claim->session, claim->known_index) <= applied_index &&
+		    !is_no_session(landmarks, claim->session))
+			return LANDMARKS_OWN;
+		return is_current ? LANDMARKS_NEVER_GIVEN : LANDMARKS_UNSURE;
+	}
+	if (claim->lineage != 0 && landmarks->lineage == 0)
+		return LANDMARKS_UNSURE;
+	if (claim->lineage != 0 && claim->lineage != landmarks->lineage)
+		return LANDMARKS_OTHER_CLUSTER;
+	if (claim->seen.index <= applied_index && fits(landmarks, claim->seen))
+		return LANDMARKS_OWN;
+	return is_current ? LANDMARKS_OTHER_HISTORY : LANDMARKS_UNSURE;
+}
