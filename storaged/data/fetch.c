@@ -81,7 +81,7 @@ static const struct flow_window_limits keeping_limits = {
 	.delay_ns = NS_PER_SEC,
 };
 
-enum purpose { FOR_USE, FOR_READER, FOR_KEEPING };
+enum purpose { FOR_USE, FOR_READER, FOR_BRIEF_READER, FOR_KEEPING };
 
 enum store_step { STORE_UNASKED, STORE_ASKED, STORE_AWAY, STORE_BAD };
 
@@ -147,6 +147,7 @@ struct job {
 	struct ask *asks;
 	bool saw_damage; /* a peer has a copy, but no sound one */
 	bool wanted;	 /* a reader waits */
+	bool is_brief;	 /* it does not wait for a store that is failing */
 	uint32_t silences;
 	struct waiter *waiters;
 	struct ev_timer turn; /* 0 s at first: nothing is called back at once */
@@ -718,9 +719,12 @@ static bool locate(struct job *job)
 		set_cold(job, !job->must_keep);
 	if (!download_locate(job->fetch->deps.downloads, &job->download))
 		return false;
-	job->store = STORE_UNASKED;
+	job->store = job->is_brief && downloads_are_failing(
+					      job->fetch->deps.downloads)
+			     ? STORE_AWAY
+			     : STORE_UNASKED;
 	set_cold(job, !job->must_keep);
-	return true;
+	return job->store == STORE_UNASKED;
 }
 
 static void ask_store(struct job *job)
@@ -867,8 +871,10 @@ static void want(struct fetch *fetch, uint64_t chunk,
 {
 	struct job *job = table_find(&fetch->jobs, chunk);
 
-	if (!job)
+	if (!job) {
 		job = job_new(fetch, chunk, sha256, bytes);
+		job->is_brief = purpose == FOR_BRIEF_READER;
+	}
 	job->wanted |= purpose == FOR_READER;
 	if (job->wanted)
 		download_hurry(fetch->deps.downloads, &job->download);
@@ -906,6 +912,13 @@ void fetch_for_reader(struct fetch *fetch, uint64_t chunk,
 		      fetch_done *done, void *ctx)
 {
 	want(fetch, chunk, sha256, bytes, FOR_READER, done, ctx);
+}
+
+void fetch_briefly(struct fetch *fetch, uint64_t chunk,
+		   const uint8_t sha256[HASH_BYTES], uint32_t bytes,
+		   fetch_done *done, void *ctx)
+{
+	want(fetch, chunk, sha256, bytes, FOR_BRIEF_READER, done, ctx);
 }
 
 void fetch_to_keep(struct fetch *fetch, uint64_t chunk,

@@ -57,6 +57,11 @@ void fetch_for_reader(struct fetch *fetch, uint64_t chunk,
 		      const uint8_t sha256[HASH_BYTES], uint32_t bytes,
 		      fetch_done *done, void *ctx);
 
+/* As fetch_chunk(), but a store that is failing is not asked. */
+void fetch_briefly(struct fetch *fetch, uint64_t chunk,
+		   const uint8_t sha256[HASH_BYTES], uint32_t bytes,
+		   fetch_done *done, void *ctx);
+
 /* As fetch_chunk(), for a chunk that belongs on this disk. */
 void fetch_to_keep(struct fetch *fetch, uint64_t chunk,
 		   const uint8_t sha256[HASH_BYTES], uint32_t bytes,

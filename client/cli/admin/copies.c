@@ -109,8 +109,10 @@ int copies_await(struct cli *cli, const char *what,
 
 /* --- lists of files --- */
 
+/* A script that removes the lost files must not take unreachable ones. */
 static void print_paths(const struct cli *cli, FILE *out,
-			const DistributedFs__DamagedFiles *page)
+			const DistributedFs__DamagedFiles *page,
+			bool are_unreachable)
 {
 	struct json json;
 
@@ -118,11 +120,14 @@ static void print_paths(const struct cli *cli, FILE *out,
 		if (cli->json && out == stdout) {
 			json_init(&json, out);
 			json_open(&json, NULL, '{');
-			json_text(&json, "path", page->paths[i]);
+			json_text(&json,
+				  are_unreachable ? "unreachable" : "path",
+				  page->paths[i]);
 			json_close(&json, '}');
 		} else {
 			quote_print(out, page->paths[i]);
-			putc('\n', out);
+			fputs(are_unreachable ? ": cannot be read now\n" : "\n",
+			      out);
 		}
 	}
 }
@@ -145,7 +150,7 @@ int copies_list_files(struct cli *cli, const char *what,
 			return status;
 		const DistributedFs__DamagedFiles *page = reply->damaged;
 
-		print_paths(cli, out, page);
+		print_paths(cli, out, page, wanted->unreachable);
 		request.damaged_walk = page->walk;
 		request.damaged_from += page->n_paths;
 		found = page->count;

@@ -128,6 +128,8 @@ static int backup_to(struct cli *cli, const char *path, char *since,
 		return cli_usage("backup", "backup: this works only on a node");
 	if (confirm_name(cli, path) != CLI_OK)
 		return CLI_FAILED;
+	if (since != NULL)
+		backup_index_filter(&since, 1);
 	if (since != NULL && backup_damage_of(since) != BACKUP_DAMAGE_UNKNOWN)
 		backup_say("warning", since,
 			   "it is marked as damaged; verify it, or make a full "
@@ -176,31 +178,21 @@ static int verify_scheduled(struct cli *cli)
 	return status == CLI_OK ? verify_directory(dir) : status;
 }
 
-/* find(1) lists it too. It is checked with its archive. */
-static bool is_index_file(const char *path)
-{
-	const char *slash = strrchr(path, '/');
-	char *archive = backup_index_archive(slash != NULL ? slash + 1 : path);
-	const bool is_index = archive != NULL;
-
-	free(archive);
-	return is_index;
-}
-
 /* A schedule keeps each chain in one directory. */
 static int verify(struct cli *cli, char **paths, size_t count)
 {
 	enum backup_bases bases = BACKUP_BASES_ANYWHERE;
-	size_t file_count = 0, index_count = 0;
+	size_t file_count = 0;
 	int status = CLI_OK;
 	struct stat file;
 
 	if (count == 0)
 		return verify_scheduled(cli);
+	count = backup_index_filter(paths, count);
 	for (size_t i = 0; i < count; i++)
 		if (stat(paths[i], &file) == 0 && S_ISDIR(file.st_mode))
 			status = cli_worst(status, verify_directory(paths[i]));
-		else if (!is_index_file(paths[i]) || ++index_count == count)
+		else
 			paths[file_count++] = paths[i];
 	if (file_count > 1 && backup_list_is_scheduled(paths[0]))
 		bases = BACKUP_BASES_BESIDE;
@@ -215,6 +207,7 @@ static int export_backup(char **from, size_t count, const char *to)
 	struct stat file;
 	int status = CLI_FAILED;
 
+	count = backup_index_filter(from, count);
 	if (count > 1 || stat(from[0], &file) != 0 || !S_ISDIR(file.st_mode))
 		return backup_export(from, count, to);
 	if (backup_list_read(&list, from, 1, BACKUP_LIST_ALL))
@@ -378,7 +371,8 @@ int command_backup(struct cli *cli, int argc, char **argv)
 			       : cli_usage("backup", "backup export: needs "
 						     "BACKUP and FILE");
 	if (lists)
-		return list_backups(cli, &options, argv + 1, count);
+		return list_backups(cli, &options, argv + 1,
+				    backup_index_filter(argv + 1, count));
 	if (count > 0)
 		return cli_usage("backup", "backup %s: too many operands",
 				 verb);

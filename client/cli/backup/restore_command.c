@@ -345,6 +345,7 @@ static int parse_and_restore(struct cli *cli, int argc, char **argv,
 		return status;
 	if (cli->is_dry)
 		backup_damage_leave_marks();
+	argc = (int)backup_index_filter(argv, (size_t)argc);
 	status = restore_operands(cli, argv, (size_t)argc, options);
 	if (status != CLI_OK)
 		explain_operands(argv, (size_t)argc, &options->order);

@@ -111,6 +111,38 @@ void copy_count_sum(const struct copy_count *copy_count,
 	each_listed(copy_count, count_chunk, chunks);
 }
 
+bool copy_count_is_unreachable(const struct copy_count *copy_count,
+			       uint64_t chunk)
+{
+	bool may_exist = false;
+
+	for (uint32_t i = 0; i < copy_count->count; i++) {
+		const struct copy_count_node *node = &copy_count->nodes[i];
+
+		if (lists(node->bad, chunk))
+			continue;
+		if (node->answers && !node->is_witness)
+			return false;
+		may_exist |= !node->answers;
+	}
+	return may_exist && any_lists(copy_count, copy_count->count, chunk) &&
+	       copy_count_of(copy_count, chunk) > 0;
+}
+
+static void note_unreachable(const struct copy_count *copy_count,
+			     uint64_t chunk, void *ctx)
+{
+	*(bool *)ctx |= copy_count_is_unreachable(copy_count, chunk);
+}
+
+bool copy_count_has_unreachable(const struct copy_count *copy_count)
+{
+	bool has_one = false;
+
+	each_listed(copy_count, note_unreachable, &has_one);
+	return has_one;
+}
+
 /* --- removal --- */
 
 static bool gives_evidence(const struct copy_count_node *node, uint32_t leaving)

@@ -62,6 +62,11 @@ uint32_t copy_count_of(const struct copy_count *copy_count, uint64_t chunk);
 void copy_count_sum(const struct copy_count *copy_count,
 		    uint64_t chunks[COPY_COUNT_NODES_MAX + 1]);
 
+/* A listed chunk that is not lost, but only a silent node may have it. */
+bool copy_count_is_unreachable(const struct copy_count *copy_count,
+			       uint64_t chunk);
+bool copy_count_has_unreachable(const struct copy_count *copy_count);
+
 /* Values are sent to the command. */
 enum copy_count_verdict {
 	COPY_COUNT_WAIT = 0,
