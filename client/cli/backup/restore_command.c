@@ -242,7 +242,7 @@ static int say_incomplete(const char *path)
 {
 	backup_say("restore", path,
 		   "newer, but NOT RESTORED: it lacks unreadable files; to use "
-		   "it, name the files of its chain and then this one");
+		   "it, add: --at " BACKUP_LIST_INCOMPLETE);
 	return CLI_FAILED;
 }
 
@@ -281,7 +281,11 @@ static int restore_operands(struct cli *cli, char **paths, size_t count,
 
 	if (cli->at == NULL && !needs_choice(paths, count))
 		return restore_files(cli, paths, count, options, NULL);
-	int status = backup_list_read(&list, paths, count, BACKUP_LIST_ALL)
+	const enum backup_list_scope scope =
+		cli->at != NULL && backup_list_is_incomplete(cli->at)
+			? BACKUP_LIST_WITH_INCOMPLETE
+			: BACKUP_LIST_ALL;
+	int status = backup_list_read(&list, paths, count, scope)
 			     ? restore_chosen(cli, &list, options)
 			     : CLI_FAILED;
 

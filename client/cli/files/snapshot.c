@@ -379,7 +379,7 @@ static const struct verb {
 	{"remove", remove_each, 1, INT32_MAX},
 	{"restore", restore, 1, 2},
 	{"window", window, 0, 1},
-	{"schedule", schedule, 0, SNAPSHOT_KINDS},
+	{"schedule", schedule, 0, SCHEDULE_KINDS},
 	{"run", run, 0, 0},
 };
 
