@@ -732,7 +732,13 @@ static bool make_server(struct storaged *s)
 		.read_barrier = s->read_barrier,
 		.submit = s->submit,
 	};
+	s->foreign.state = s->state;
+	s->foreign.read_barrier = s->read_barrier;
+	s->foreign.admitted = serve_admitted;
+	s->rt.lineage = &s->foreign.landmarks.lineage;
+	foreign_follow_state(&s->foreign);
 	s->serve = serve_new(&(struct serve_deps){
+		.foreign = &s->foreign,
 		.applier = s->applier,
 		.rt = &s->rt,
 		.uploads = s->uploads,

@@ -88,6 +88,7 @@ static void on_result(void *ctx, const struct machine_result *result,
 {
 	struct storaged *s = ctx;
 
+	foreign_follow_result(&s->foreign, result, index, term);
 	wiring_follow_clients(s);
 	submit_result(s->submit, result, index, term);
 }
@@ -255,6 +256,8 @@ static void on_members(void *ctx, const struct members *members)
 	struct storaged *s = ctx;
 
 	cluster_set_members(s->cluster, members);
+	if (foreign_set_lineage(&s->foreign, members->lineage))
+		serve_disown_clients(s->serve);
 	serve_reloaded(s->serve);
 	chunk_ids_outdate(s->chunk_ids);
 	backfill_wake(s->backfill);
@@ -290,6 +293,7 @@ void wiring_restored(void *ctx, const struct id_spans *changed)
 	struct storaged *s = ctx;
 
 	s->roll.is_outdated = true;
+	foreign_follow_state(&s->foreign);
 	wiring_follow_clients(s);
 	agreement_restart(s->agreement);
 	mountpages_restored(s->mountpages);

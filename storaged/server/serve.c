@@ -4,6 +4,7 @@
 #include "storaged/core/session/profiles.h"
 #include "storaged/log/read_barrier.h"
 #include "storaged/peer/members.h"
+#include "storaged/request/foreign.h"
 #include "storaged/request/identity.h"
 #include "storaged/server/serve.h"
 
@@ -175,6 +176,7 @@ static void tell_members(const struct client *client)
 	const struct membership_image *image = client->serve->deps.members;
 	DistributedFs__FileReply notice = DISTRIBUTED_FS__FILE_REPLY__INIT;
 
+	notice.lineage = client->landmarks->lineage;
 	notice.members.data = (uint8_t *)image->data;
 	notice.members.len = image->bytes;
 	(void)!conn_send(client->conn, FRAME_FILES_REPLY, &notice.base, -1);
@@ -193,8 +195,6 @@ static void ask_for_load(const struct client *client)
 static void note_wishes(struct client *client,
 			const DistributedFs__FileRequest *message)
 {
-	if (message->session != 0)
-		client->session = message->session;
 	if (message->op == DISTRIBUTED_FS__FILE_OP__OP_PAGE &&
 	    client->requests == 0)
 		client->meter = meter_withdraw(client->meter);
@@ -206,11 +206,25 @@ static void note_wishes(struct client *client,
 		client->reports_load = true;
 		ask_for_load(client);
 	}
+}
+
+void serve_admitted(struct request *request)
+{
+	const DistributedFs__FileRequest *message = request->message;
+	struct client *client = request->client;
+
+	if (message->session != 0)
+		client->session = message->session;
 	if (message->fails_over && !client->fails_over &&
 	    client->who.uid == 0) {
 		client->fails_over = true;
 		tell_members(client);
 	}
+	if (file_op_has(message->op, FILE_OP_QUEUED))
+		fair_queue_take(client->fair_queue, &request->turn,
+				client->who.uid, clock_raw_ns());
+	else
+		start(request);
 }
 
 static void on_frame(struct conn *conn, void *ctx, const struct frame *frame)
@@ -241,13 +255,8 @@ static void on_frame(struct conn *conn, void *ctx, const struct frame *frame)
 	if (client->requests > REQUESTS_MAX)
 		request_fail(request, RFS_ERR_BUSY,
 			     "too many requests at a time from one client");
-	else if (!admission_request(&client->serve->admission, request))
-		return;
-	else if (file_op_has(message->op, FILE_OP_QUEUED))
-		fair_queue_take(client->fair_queue, &request->turn,
-				client->who.uid, now_ns);
-	else
-		start(request);
+	else if (admission_request(&client->serve->admission, request))
+		foreign_check(client->serve->deps.foreign, request);
 }
 
 static uint64_t received_bytes(const struct conn *conn)
@@ -322,6 +331,7 @@ static struct client *new_client(struct serve *serve)
 
 	CHECK(client != NULL);
 	client->serve = serve;
+	client->landmarks = &serve->deps.foreign->landmarks;
 	client->streams = &serve->streams;
 	client->fair_queue = serve->deps.fair_queue;
 	client->ticketing = serve->deps.ticketing;
@@ -501,6 +511,22 @@ void serve_reloaded(struct serve *serve)
 				"client %s: removed or changed; disconnected",
 				client->remote->config.name);
 		else
+			continue;
+		conn_close(client->conn);
+		forget(client);
+	}
+}
+
+/* A client without a session may not have had an answer yet. A mount drops the
+ * shared pages when their connection ends. */
+void serve_disown_clients(struct serve *serve)
+{
+	struct client *client, *next;
+
+	DL_FOREACH_SAFE (serve->first, client, next) {
+		if (client->session != 0)
+			foreign_disown(client, LANDMARKS_OTHER_CLUSTER);
+		if (!client->is_auxiliary)
 			continue;
 		conn_close(client->conn);
 		forget(client);

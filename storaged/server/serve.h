@@ -13,6 +13,7 @@
 #include "storaged/request/stopped_files.h"
 #include "storaged/runtime.h"
 
+struct request;
 struct serve;
 struct turn;
 
@@ -34,6 +35,7 @@ struct serve_deps {
 	const struct membership_image *members;
 	const struct members *nodes; /* their keys admit guests */
 	struct sickness *sickness;
+	struct foreign *foreign;
 };
 
 /* NULL: logged. */
@@ -64,6 +66,12 @@ void serve_reloaded(struct serve *serve);
 
 /* Send *deps.members, which has changed, to the clients that dial them. */
 void serve_tell_members(struct serve *serve);
+
+/* After a rescue: the clients so far belong to the cluster before it. */
+void serve_disown_clients(struct serve *serve);
+
+/* For struct foreign: go on with a request of this cluster's client. */
+void serve_admitted(struct request *request);
 
 /* For fair_queue_new(): carry out the request whose turn it is. */
 void serve_turn(struct turn *turn);
