@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "client/lib/session.h"
 
@@ -25,11 +26,11 @@ enum rfs_err raftfs_view_open(struct raftfs *fs, struct raftfs_view *view)
 {
 	int64_t stamp_ns;
 
-	return view_open_stamped(fs, view, &stamp_ns);
+	return view_open_stamped(fs, VIEW_NEEDS_ALL_DATA, view, &stamp_ns);
 }
 
-enum rfs_err view_open_stamped(struct raftfs *fs, struct raftfs_view *view,
-			       int64_t *stamp_ns)
+enum rfs_err view_open_stamped(struct raftfs *fs, enum view_need need,
+			       struct raftfs_view *view, int64_t *stamp_ns)
 {
 	struct call call;
 
@@ -40,6 +41,8 @@ enum rfs_err view_open_stamped(struct raftfs *fs, struct raftfs_view *view,
 	}
 	fs->shared->view = 0;
 	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_OPEN_VIEW);
+	if (need == VIEW_NEEDS_NAMES)
+		call.request.flags = DISTRIBUTED_FS__VIEW_FLAG__VIEW_PARTIAL;
 	enum rfs_err err = session_run(fs, &call);
 
 	if (err == RFS_ERR_OK && call.reply->raft_index == 0)
@@ -51,6 +54,45 @@ enum rfs_err view_open_stamped(struct raftfs *fs, struct raftfs_view *view,
 	}
 	call_fini(&call);
 	return err;
+}
+
+static enum rfs_err read_window(struct raftfs *fs, uint64_t ino,
+				uint64_t offset, struct wire_sink *sink)
+{
+	struct call call;
+
+	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_READ);
+	call.sink = sink;
+	call.request.ino = ino;
+	call.request.offset = offset;
+	call.request.length = sink->bytes;
+	call.request.flags = DISTRIBUTED_FS__READ_FLAG__READ_BRIEF;
+	const enum rfs_err err = session_run(fs, &call);
+
+	call_fini(&call);
+	return err;
+}
+
+enum rfs_err view_read_briefly(struct raftfs *fs, uint64_t ino, uint64_t offset,
+			       void *data, size_t bytes, size_t *got)
+{
+	size_t done = 0;
+
+	for (bool goes_on = true; goes_on && done < bytes;) {
+		const size_t window = RAFTFS_WINDOW_BYTES -
+				      (offset + done) % RAFTFS_WINDOW_BYTES;
+		struct wire_sink sink = {.data = (uint8_t *)data + done,
+					 .bytes = MIN(window, bytes - done)};
+		const enum rfs_err err =
+			read_window(fs, ino, offset + done, &sink);
+
+		if (err != RFS_ERR_OK)
+			return err;
+		done += sink.got;
+		goes_on = sink.got == sink.bytes;
+	}
+	*got = done;
+	return RFS_ERR_OK;
 }
 
 /* A stretch that goes on where the last one ended is one with it. */

@@ -4,11 +4,25 @@
 
 #include "client/lib/raftfs.h"
 
+enum view_need {
+	VIEW_NEEDS_ALL_DATA,
+	/* A node that lacks data reads it from its peers, which do not keep it
+	 * for the view. A node of an earlier release refuses all the same. */
+	VIEW_NEEDS_NAMES,
+};
+
 /* Like raftfs_view_open(), and gives the stamp of the view's entry. Stamps rise
  * with the log; cluster time can be set back. */
 RFS_MUST_USE enum rfs_err view_open_stamped(struct raftfs *fs,
+					    enum view_need need,
 					    struct raftfs_view *view,
 					    int64_t *stamp_ns);
+
+/* Like raftfs_read(), with or without a view. The node does not wait for a peer
+ * or store that is away, and answers IO. One of an earlier release waits. */
+RFS_MUST_USE enum rfs_err view_read_briefly(struct raftfs *fs, uint64_t ino,
+					    uint64_t offset, void *data,
+					    size_t bytes, size_t *got);
 
 #define VIEW_HASH_BYTES 32
 

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "client/tree/handle.h"
+#include "client/tree/patience.h"
 
 #include "client/lib/pipeline.h"
 #include "client/lib/session.h"
@@ -182,8 +183,8 @@ static enum rfs_err cluster_map(const struct handle *file,
 static enum rfs_err cluster_read(const struct handle *file, uint64_t offset,
 				 void *data, size_t bytes, size_t *got)
 {
-	return handle_error_of_cluster(raftfs_read(file->fs, file->attr.ino,
-						   offset, data, bytes, got));
+	return handle_error_of_cluster(patience_read(file->fs, file->attr.ino,
+						     offset, data, bytes, got));
 }
 
 /* The stretches travel together, so that many short ones share commits. */

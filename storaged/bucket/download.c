@@ -322,12 +322,15 @@ bool download_explain(struct downloads *downloads, uint64_t chunk, char *text,
 {
 	struct download download = {.chunk = chunk};
 	const struct catalog_object *object = &download.object;
-	const char *reason =
-		download_locate(downloads, &download)
-			? suspects_reason(downloads->deps->suspects, object->id)
-			: NULL;
 	char name[OBJECT_NAME_BYTES];
 
+	if (!download_locate(downloads, &download))
+		return false;
+	const char *reason =
+		suspects_reason(downloads->deps->suspects, object->id);
+
+	if (reason == NULL && downloads_are_failing(downloads))
+		reason = store_probe_fault(downloads->deps->store_probe);
 	if (reason == NULL)
 		return false;
 	object_name_of(name, object->generation, false, object->id,

@@ -2,8 +2,11 @@
 #include "storaged/log/checkpoint.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
+#include <sys/mman.h>
 #include <sys/param.h>
+#include <unistd.h>
 
 #include "common/check.h"
 #include "common/os/clock.h"
@@ -39,6 +42,11 @@ struct copy_job {
 	struct snapshot_meta meta;
 	int64_t began_raw_ns;
 	enum rfs_err err;
+
+	/* Of a copy into memory: */
+	struct lmdbkv *env;
+	checkpoint_copied *copied;
+	void *copied_ctx;
 };
 
 struct checkpoint {
@@ -200,6 +208,72 @@ static bool begin_base(struct checkpoint *cp)
 	atomic_store(&copy->stop, false);
 	state_set_copying(cp->deps.state, true);
 	return true;
+}
+
+/* --- a copy in memory --- */
+
+/* It is scanned like a base, because the state may have an old page (D6). */
+static void memory_run(struct work *work)
+{
+	struct copy_job *copy = (struct copy_job *)work;
+	const int fd = memfd_create("view", MFD_CLOEXEC);
+	char path[32];
+
+	copy->env = NULL;
+	copy->err = RFS_ERR_NOMEM;
+	if (fd < 0)
+		return;
+	snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
+	copy->err = lmdbkv_copy(&copy->pin, path, &copy->stop);
+	if (copy->err == RFS_ERR_OK)
+		copy->err = lmdbscan_file_until(path, &copy->stop);
+	if (copy->err == RFS_ERR_OK)
+		copy->err = lmdbkv_open_readonly(path, &copy->env);
+	close(fd);
+}
+
+static void memory_done(struct work *work)
+{
+	struct copy_job *copy = (struct copy_job *)work;
+	struct checkpoint *cp = copy->cp;
+
+	lmdbkv_unpin(&copy->pin);
+	state_set_copying(cp->deps.state, false);
+	copy->is_running = false;
+	stop_if_damaged(cp, copy->err);
+	copy->copied(copy->copied_ctx, copy->env, copy->meta.index);
+	go_on(cp);
+}
+
+enum rfs_err checkpoint_copy_to_memory(struct checkpoint *cp, uint64_t index,
+				       checkpoint_copied *done, void *ctx)
+{
+	struct copy_job *copy = &cp->copy;
+
+	if (*cp->deps.restoring || cp->has_stopped)
+		return RFS_ERR_NOT_WHOLE;
+	if (!copy->is_running)
+		cp->events->commit(cp->ctx);
+	if (copy->is_running)
+		return RFS_ERR_BUSY;
+	const uint64_t tail_index = deltas_tail(cp->deltas)->index;
+
+	if (tail_index < MAX(index, cp->released_index))
+		return RFS_ERR_NOT_WHOLE;
+	const enum rfs_err err =
+		lmdbkv_pin(state_env(cp->deps.state), &copy->pin);
+
+	if (err != RFS_ERR_OK)
+		return err;
+	copy->is_running = copy->has_reader = true;
+	copy->meta.index = tail_index;
+	copy->copied = done;
+	copy->copied_ctx = ctx;
+	atomic_store(&copy->stop, false);
+	state_set_copying(cp->deps.state, true);
+	copy->work = (struct work){.run = memory_run, .done = memory_done};
+	work_submit(cp->deps.pool, &copy->work);
+	return RFS_ERR_OK;
 }
 
 /* --- a checkpoint --- */

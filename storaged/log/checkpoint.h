@@ -81,6 +81,15 @@ RFS_MUST_USE enum rfs_err
 checkpoint_base_with_chunks(struct checkpoint *checkpoint, uint64_t index,
 			    struct snapshot_meta *base);
 
+/* For a reader that cannot get a base: copy the present state into memory. It
+ * needs no room on a disk. `done` gets the environment to close, or NULL, and
+ * must hold its chunks at once. BUSY: another copy runs. NOT_WHOLE: the state
+ * is older than index, or cannot be committed. NOMEM, IO. */
+typedef void checkpoint_copied(void *ctx, struct lmdbkv *env, uint64_t index);
+RFS_MUST_USE enum rfs_err
+checkpoint_copy_to_memory(struct checkpoint *checkpoint, uint64_t index,
+			  checkpoint_copied *done, void *ctx);
+
 /* The base or its changes are damaged: replace them. */
 void checkpoint_replace(struct checkpoint *checkpoint);
 

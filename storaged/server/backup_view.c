@@ -1,17 +1,19 @@
 /* Opens a view in three steps: the read barrier gives an index that contains
- * all acknowledged changes, a checkpoint reaches that index, and its file is
- * opened. */
+ * all acknowledged changes, a base or a copy in memory reaches that index, and
+ * it is opened. */
 #include "storaged/server/backup_view.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/sysinfo.h>
 
 #include "common/check.h"
 #include "common/list.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
+#include "common/units.h"
 #include "storaged/data/backfill.h"
 #include "storaged/log/checkpoint.h"
 #include "storaged/log/raftd_link.h"
@@ -22,12 +24,15 @@
 #include "storaged/request/recalls.h"
 #include "storaged/data/chunk_gc.h"
 #include "storaged/request/request.h"
+#include "storaged/store/deltas.h"
 #include "storaged/store/snapshot.h"
 #include "storaged/store/state.h"
 
-#define LOOK_SEC  0.02 /* for the checkpoint */
-#define IDLE_MAX  250u /* looks at a checkpoint that does not begin */
-#define WATCH_SEC 1.0  /* the disk */
+#define LOOK_SEC     0.02 /* for the checkpoint */
+#define IDLE_MAX     250u /* looks at a checkpoint that does not begin */
+#define WATCH_SEC    1.0  /* the disk */
+#define STALLED_NS   (300 * NS_PER_SEC) /* without a read */
+#define MEMORY_SHARE 4u /* all copies take at most this part of the memory */
 
 struct backup_view {
 	struct views *views;
@@ -37,16 +42,19 @@ struct backup_view {
 	uint64_t index;
 	int64_t opened_raw_ns;
 	int64_t used_raw_ns;
-	uint32_t pid;  /* of the client */
-	uint32_t refs; /* the client, and the reads under way */
-	bool ended;    /* the disk was full */
+	uint32_t pid;	 /* of the client */
+	uint32_t refs;	 /* the client, and the reads under way */
+	bool had_room;	 /* the disk, when the view was opened */
+	bool has_let_go; /* of its chunks */
+	bool is_in_memory;
 };
 
 struct views {
 	struct views_deps deps;
 	struct backup_view *first;
 	struct opening *openings;
-	struct ev_timer watch; /* active while there are views */
+	struct opening *copying; /* it waits for a copy in memory; or NULL */
+	struct ev_timer watch;	 /* active while there are views */
 };
 
 /* An OP_OPEN_VIEW that waits for its checkpoint. */
@@ -62,27 +70,37 @@ struct opening {
 
 /* --- the views there are --- */
 
-static void end_all(struct views *views)
+/* On a disk that was full before, the view takes nothing from writers. Its
+ * owner is probably deleting files, and wants them in the backup. */
+static bool must_let_go(const struct backup_view *view)
 {
-	struct backup_view *view;
+	return (view->had_room && view->chunks.kept.count > 0) ||
+	       clock_raw_ns() - view->used_raw_ns > STALLED_NS;
+}
 
-	DL_FOREACH (views->first, view) {
-		if (!view->ended)
-			log_warn("disk full: view at %" PRIu64
-				 " ended to free its space",
-				 view->index);
-		view->ended = true;
-		chunk_gc_release(views->deps.chunk_gc, &view->chunks);
-	}
+static void let_go(struct backup_view *view)
+{
+	log_warn("disk full: the view at %" PRIu64
+		 " no longer keeps deleted data",
+		 view->index);
+	view->has_let_go = true;
+	chunk_gc_release(view->views->deps.chunk_gc, &view->chunks);
+}
+
+static bool is_full(const struct views *views)
+{
+	return cache_admit(views->deps.cache, 0) == ROOM_NO;
 }
 
 static void on_watch(struct ev_loop *loop, struct ev_timer *timer, int events)
 {
 	struct views *views = timer->data;
+	struct backup_view *view;
 
 	(void)events;
-	if (cache_admit(views->deps.cache, 0) == ROOM_NO)
-		end_all(views);
+	DL_FOREACH (views->first, view)
+		if (!view->has_let_go && is_full(views) && must_let_go(view))
+			let_go(view);
 	if (!views->first)
 		ev_timer_stop(loop, timer);
 }
@@ -128,7 +146,7 @@ void views_report(const struct views *views,
 	const struct backup_view *view, *idlest = NULL;
 
 	DL_FOREACH (views->first, view)
-		if (!view->ended &&
+		if (!view->has_let_go &&
 		    (!idlest || view->used_raw_ns < idlest->used_raw_ns))
 			idlest = view;
 	if (!idlest)
@@ -174,14 +192,16 @@ enum rfs_err backup_view_find(const struct request *request,
 			  "the node's storaged did";
 		return RFS_ERR_STALE;
 	}
-	if (client->view->ended) {
-		*reason = "this node's disk is full: it ended the view to free "
-			  "space";
-		return RFS_ERR_NOSPC;
-	}
 	client->view->used_raw_ns = clock_raw_ns();
 	*view = client->view;
 	return RFS_ERR_OK;
+}
+
+bool backup_view_has_let_go(const struct request *request)
+{
+	const struct backup_view *view = request->client->view;
+
+	return request->message->view != 0 && view && view->has_let_go;
 }
 
 enum rfs_err backup_view_begin_read(struct state *state,
@@ -212,6 +232,8 @@ static void opening_end(struct opening *opening)
 {
 	ev_timer_stop(opening->views->deps.rt->loop, &opening->look);
 	DL_DELETE(opening->views->openings, opening);
+	if (opening->views->copying == opening)
+		opening->views->copying = NULL;
 	free(opening);
 }
 
@@ -226,8 +248,17 @@ static void refuse(struct opening *opening, enum rfs_err err,
  * that no node has must not keep the rest from being saved. */
 static bool is_whole(const struct views_deps *deps)
 {
-	return !*deps->restoring && backfill_is_whole(deps->backfill) &&
+	return backfill_is_whole(deps->backfill) &&
 	       backfill_lacks_only_lost(deps->backfill);
+}
+
+static bool has_enough_data(const struct views_deps *deps,
+			    const struct request *request)
+{
+	const bool may_lack = request->message->flags &
+			      DISTRIBUTED_FS__VIEW_FLAG__VIEW_PARTIAL;
+
+	return !*deps->restoring && (may_lack || is_whole(deps));
 }
 
 static enum rfs_err describe(struct backup_view *view,
@@ -245,29 +276,25 @@ static enum rfs_err describe(struct backup_view *view,
 	return err;
 }
 
-static enum rfs_err make_view(struct views *views,
-			      const struct snapshot_meta *meta,
-			      struct backup_view **out,
+/* The view takes env, also if this fails. */
+static enum rfs_err make_view(struct views *views, struct lmdbkv *env,
+			      uint64_t index, struct backup_view **out,
 			      struct query_state *state)
 {
 	struct backup_view *view = calloc(1, sizeof(*view));
 
-	if (!view)
-		return RFS_ERR_NOMEM;
-	enum rfs_err err =
-		snapshots_open_env(views->deps.snapshots, meta, &view->env);
-	if (err != RFS_ERR_OK) {
-		free(view);
-		return err;
-	}
+	CHECK(view != NULL);
 	view->views = views;
-	view->index = meta->index;
+	view->env = env;
+	view->index = index;
+	view->had_room = !is_full(views);
 	view->refs = 1;
 	DL_PREPEND(views->first, view);
 	view->chunks = (struct chunk_gc_hold){
 		.index = view->index, .env = view->env, .is_view = true};
 	chunk_gc_hold(views->deps.chunk_gc, &view->chunks);
-	err = describe(view, state);
+	const enum rfs_err err = describe(view, state);
+
 	if (err != RFS_ERR_OK) {
 		backup_view_release(view);
 		return err;
@@ -277,7 +304,8 @@ static enum rfs_err make_view(struct views *views,
 	return RFS_ERR_OK;
 }
 
-static void give_view(struct opening *opening, const struct snapshot_meta *base)
+static void give_view(struct opening *opening, struct lmdbkv *env,
+		      uint64_t index)
 {
 	const struct views_deps *deps = &opening->views->deps;
 	struct client *client = opening->request->client;
@@ -286,10 +314,11 @@ static void give_view(struct opening *opening, const struct snapshot_meta *base)
 	struct backup_view *view;
 
 	if (!client->conn) {
+		lmdbkv_close(env);
 		refuse(opening, RFS_ERR_CLOSED, NULL);
 		return;
 	}
-	enum rfs_err err = make_view(opening->views, base, &view, &state);
+	enum rfs_err err = make_view(opening->views, env, index, &view, &state);
 	if (err != RFS_ERR_OK) {
 		refuse(opening, err, "the checkpoint cannot be opened");
 		return;
@@ -298,7 +327,11 @@ static void give_view(struct opening *opening, const struct snapshot_meta *base)
 	client->view = view;
 	view->pid = client->pid;
 	view->opened_raw_ns = view->used_raw_ns = clock_raw_ns();
-	log_info("view at %" PRIu64 " opened", view->index);
+	view->is_in_memory = opening->views->copying == opening;
+	if (view->is_in_memory)
+		log_notice("view at %" PRIu64 " opened in memory", view->index);
+	else
+		log_info("view at %" PRIu64 " opened", view->index);
 	reply.raft_index = view->index;
 	reply.ts_ns = filetime_at(state.filetime, state.ts_ns, state.ts_ns);
 	reply.stamp_ns = state.ts_ns;
@@ -307,6 +340,67 @@ static void give_view(struct opening *opening, const struct snapshot_meta *base)
 	reply.data.len = strlen(deps->rt->config->cluster_id);
 	request_reply(opening->request, &reply);
 	opening_end(opening);
+}
+
+static void give_base(struct opening *opening, const struct snapshot_meta *base)
+{
+	struct lmdbkv *env;
+	const enum rfs_err err =
+		snapshots_open_env(opening->views->deps.snapshots, base, &env);
+
+	if (err == RFS_ERR_OK)
+		give_view(opening, env, base->index);
+	else
+		refuse(opening, err, "the checkpoint cannot be opened");
+}
+
+static void on_copied(void *ctx, struct lmdbkv *env, uint64_t index)
+{
+	struct views *views = ctx;
+
+	if (!views->copying)
+		lmdbkv_close(env);
+	else if (env)
+		give_view(views->copying, env, index);
+	else
+		refuse(views->copying, RFS_ERR_IO,
+		       "this node cannot copy its state; its log says why");
+}
+
+static bool fits_into_memory(const struct views *views)
+{
+	const uint64_t copy_bytes =
+		deltas_tail(state_deltas(views->deps.state))->live_bytes;
+	const struct backup_view *view;
+	uint64_t bytes = copy_bytes;
+	struct sysinfo host;
+
+	DL_FOREACH (views->first, view)
+		bytes += view->is_in_memory ? copy_bytes : 0;
+	return sysinfo(&host) == 0 &&
+	       bytes <= (uint64_t)host.totalram * host.mem_unit / MEMORY_SHARE;
+}
+
+static void copy_to_memory(struct opening *opening)
+{
+	struct views *views = opening->views;
+
+	if (!fits_into_memory(views)) {
+		refuse(opening, RFS_ERR_NOSPC,
+		       "a copy of the metadata fits neither on this node's "
+		       "disk nor into a quarter of its memory; use another "
+		       "node");
+		return;
+	}
+	const enum rfs_err err = checkpoint_copy_to_memory(
+		views->deps.checkpoint, opening->index, on_copied, views);
+
+	if (err == RFS_ERR_OK) {
+		views->copying = opening;
+		ev_timer_stop(views->deps.rt->loop, &opening->look);
+	} else if (err != RFS_ERR_BUSY) {
+		refuse(opening, err, NULL);
+	}
 }
 
 /* Changes that clients made under holds enter the log first. Holds that begin
@@ -328,8 +422,8 @@ static enum rfs_err look_at_holds(struct opening *opening)
 	return RFS_ERR_OK;
 }
 
-/* Two ways to get no checkpoint: it fails (the log says why), or it does not
- * begin, because data went missing since. */
+/* There is no base if it fails, or if it cannot begin because the disk has not
+ * taken all data. */
 static void on_look(struct ev_loop *loop, struct ev_timer *timer, int events)
 {
 	struct opening *opening = timer->data;
@@ -349,14 +443,10 @@ static void on_look(struct ev_loop *loop, struct ev_timer *timer, int events)
 		return;
 	err = checkpoint_base_with_chunks(checkpoint, opening->index, &base);
 	if (err == RFS_ERR_OK)
-		give_view(opening, &base);
-	else if (err == RFS_ERR_BUSY || ++opening->idle <= IDLE_MAX)
-		return;
-	else if (err == RFS_ERR_NOT_WHOLE)
-		refuse(opening, err, NULL);
-	else
-		refuse(opening, RFS_ERR_IO,
-		       "this node cannot make a checkpoint; its log says why");
+		give_base(opening, &base);
+	else if (err == RFS_ERR_NOSPC ||
+		 (err != RFS_ERR_BUSY && ++opening->idle > IDLE_MAX))
+		copy_to_memory(opening);
 }
 
 static void on_fresh(void *ctx, enum rfs_err err)
@@ -406,13 +496,7 @@ void backup_view_open(struct views *views, struct request *request)
 	}
 	if (refuse_as_witness(deps, request))
 		return;
-	if (cache_admit(deps->cache, 0) == ROOM_NO) {
-		request_fail(request, RFS_ERR_NOSPC,
-			     "this node's disk is full: a view would keep "
-			     "deleted data on it");
-		return;
-	}
-	if (!is_whole(deps)) {
+	if (!has_enough_data(deps, request)) {
 		request_fail(request, RFS_ERR_NOT_WHOLE, NULL);
 		return;
 	}

@@ -1,13 +1,14 @@
 /* Views: the whole tree as it was at one log index, for a client that reads it
  * at length (a backup) while others write.
  *
- * A view is the newest checkpoint, opened as an environment of its own: a long
- * read holds up neither commits nor the growth of the live state. The snapshot
- * file may lose its name meanwhile; the open environment keeps its blocks.
+ * A view is the newest base, opened as an environment of its own: a long read
+ * holds up neither commits nor the growth of the live state. The snapshot file
+ * may lose its name meanwhile; the open environment keeps its blocks. A node
+ * that cannot write a base copies its state into memory instead.
  *
  * While a view is open, the chunks that it names stay on this node's disk
- * (chunk_gc_hold()). A view ends with the connection that opened it, with this
- * process, and when the disk is full: then new data needs the space.
+ * (chunk_gc_hold()), unless writers need their room (STORAGE.md F13a). A view
+ * ends with the connection that opened it, and with this process.
  *
  * The loop's thread only.
  */
@@ -56,16 +57,18 @@ void views_report(const struct views *views,
 		  DistributedFs__StorageStatus *status);
 
 /* Answer OP_OPEN_VIEW. Refused: PERM to all but root and the user that storaged
- * runs as; NOTSUP on a witness; NOT_WHOLE while this node lacks data. Replaces
- * the client's view. */
+ * runs as; NOTSUP on a witness; NOT_WHOLE while this node lacks data, unless
+ * VIEW_PARTIAL is set. Replaces the client's view. */
 void backup_view_open(struct views *views, struct request *request);
 
 /* The view that a request names, in *view; NULL when it names none. STALE: it
- * is not open on this connection; NOSPC: it was ended, the disk was full.
- * *reason then says so. */
+ * is not open on this connection. *reason then says so. */
 RFS_MUST_USE enum rfs_err backup_view_find(const struct request *request,
 					   struct backup_view **view,
 					   const char **reason);
+
+/* The request's view no longer keeps deleted data. */
+bool backup_view_has_let_go(const struct request *request);
 
 /* The client's connection is closed. */
 void backup_view_drop(struct client *client);

@@ -383,29 +383,49 @@ static enum rfs_err look_space(struct request *request, struct kv *kv,
 	return err;
 }
 
-static void read_failed(struct request *request, enum rfs_err err,
-			uint64_t chunk)
+static bool is_brief(const struct request *request)
+{
+	return request->message->flags & DISTRIBUTED_FS__READ_FLAG__READ_BRIEF;
+}
+
+/* err is IO or NO_QUORUM. */
+static void explain_unread(const struct request *request, enum rfs_err err,
+			   uint64_t chunk, char *reason, size_t size)
 {
 	char silent[300];
-	char reason[400];
 
-	if ((err == RFS_ERR_IO || err == RFS_ERR_NO_QUORUM) &&
-	    download_explain(deps_of(request)->downloads, chunk, reason,
-			     sizeof(reason))) {
-		request_fail(request, err, reason);
+	if (download_explain(deps_of(request)->downloads, chunk, reason, size))
 		return;
-	}
 	if (err == RFS_ERR_IO) {
-		request_fail(request, err,
-			     "no node has a sound copy of the data");
+		snprintf(reason, size, "no node has a sound copy of the data%s",
+			 backup_view_has_let_go(request)
+				 ? ", or it was deleted meanwhile and this "
+				   "node's disk is too full to keep it"
+				 : "");
 		return;
 	}
 	cluster_tell_silent(deps_of(request)->cluster, silent, sizeof(silent));
-	snprintf(reason, sizeof(reason),
-		 "the data is not on this node, and %s %s not answer",
-		 *silent ? silent : "the nodes that have it",
-		 *silent && !strchr(silent, ',') ? "does" : "do");
-	request_fail(request, err, err == RFS_ERR_NO_QUORUM ? reason : NULL);
+	snprintf(
+		reason, size,
+		"this node has no sound copy of the data, and %s %s not answer",
+		*silent ? silent : "the nodes that have it",
+		*silent && !strchr(silent, ',') ? "does" : "do");
+}
+
+/* A client asks again after NO_QUORUM, which a brief read must not cause. */
+static void read_failed(struct request *request, enum rfs_err err,
+			uint64_t chunk)
+{
+	char reason[400];
+
+	if (err != RFS_ERR_IO && err != RFS_ERR_NO_QUORUM) {
+		request_fail(request, err, NULL);
+		return;
+	}
+	explain_unread(request, err, chunk, reason, sizeof(reason));
+	request_fail(request,
+		     is_brief(request) && chunk != 0 ? RFS_ERR_IO : err,
+		     reason);
 }
 
 struct mapped_chunks {
@@ -573,6 +593,7 @@ static void start_read(struct request *request, struct backup_view *view,
 		.lend = lend,
 		.lend_holes = request->message->lend_holes,
 		.no_wait = request->message->no_wait,
+		.is_brief = is_brief(request),
 		.slowed = on_slowed,
 	};
 

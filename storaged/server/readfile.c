@@ -32,6 +32,9 @@
 #define LENT_MIN_BYTES (64u * 1024)
 
 #define TRIES_MAX 20
+#define TRIES_FEW                                                              \
+	2 /* for a view, whose files do not change, or a brief read            \
+	   */
 #define AGAIN_SEC 0.1
 #define WATCH_SEC 0.5
 /* Then the client is told why it waits; it asks again until its own limit. */
@@ -73,6 +76,7 @@ struct read_job {
 	bool lend; /* try to */
 	bool lend_holes;
 	bool no_wait;
+	bool is_brief;
 	struct readfile_loan *loan; /* instead of data */
 	struct query_extent lent;   /* the last extent of it */
 	struct stretch *stretches;
@@ -296,7 +300,7 @@ static enum rfs_err map(struct read_job *job)
 		prepare_loan(job, kv);
 		prepare_loan_with_holes(job, kv);
 	}
-	if (err == RFS_ERR_OK && stream)
+	if (err == RFS_ERR_OK && stream && !job->is_brief)
 		read_ahead_fetch(ahead, stream, kv, ino);
 	backup_view_end_read(job->deps->state, job->view, &state);
 	return err;
@@ -434,24 +438,25 @@ static void read_files(struct work *work)
 		close(opened.fd);
 }
 
+static bool has_tried_enough(const struct read_job *job)
+{
+	if (job->ino == 0)
+		return true;
+	if (job->unreached && !job->is_brief)
+		return clock_raw_ns() - job->since_raw_ns > UNREACHED_NS;
+	return job->tries >=
+	       (job->view || job->is_brief ? TRIES_FEW : TRIES_MAX);
+}
+
 static void try_again(struct read_job *job)
 {
 	if (!job->lost) {
 		end_read(job, RFS_ERR_OK);
 		return;
 	}
-	if (job->ino == 0) {
-		end_read(job, job->unreached ? RFS_ERR_NO_QUORUM : RFS_ERR_IO);
-		return;
-	}
 	job->tries++;
-	if (job->unreached) {
-		if (clock_raw_ns() - job->since_raw_ns > UNREACHED_NS) {
-			end_read(job, RFS_ERR_NO_QUORUM);
-			return;
-		}
-	} else if (job->tries >= TRIES_MAX) {
-		end_read(job, RFS_ERR_IO);
+	if (has_tried_enough(job)) {
+		end_read(job, job->unreached ? RFS_ERR_NO_QUORUM : RFS_ERR_IO);
 		return;
 	}
 	/* At once the first time: most likely the file changed meanwhile. */
@@ -529,9 +534,9 @@ static void fetch_rest(struct read_job *job)
 				 extent->chunk, rfs_err_text(stretch->err));
 		}
 		job->fetching++;
-		fetch_for_reader(job->deps->fetch, extent->chunk,
-				 extent->sha256, extent->chunk_bytes, fetched,
-				 stretch);
+		(job->is_brief ? fetch_briefly : fetch_for_reader)(
+			job->deps->fetch, extent->chunk, extent->sha256,
+			extent->chunk_bytes, fetched, stretch);
 	}
 	if (job->fetching > 1 && job->slowed)
 		ev_timer_again(job->deps->rt->loop, &job->watch);
@@ -621,6 +626,7 @@ void readfile_start(struct readfile *readfile,
 			      : READFILE_MAX_BYTES;
 	job->lend = question->lend;
 	job->slowed = question->slowed;
+	job->is_brief = question->is_brief;
 	job->lend_holes = question->lend_holes;
 	job->no_wait = question->no_wait && cache_is_in_use(job->deps->cache);
 	map_and_read(job);

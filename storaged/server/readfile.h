@@ -73,6 +73,7 @@ struct readfile_question {
 	bool lend;	 /* a loan will do */
 	bool lend_holes; /* also one with holes */
 	bool no_wait;	 /* BUSY instead of a wait for the object store */
+	bool is_brief;	 /* no wait for a peer or store that is away */
 	/* Called twice a second, with the ctx of `done`, while the data crosses
 	 * a slow link. May be NULL. */
 	void (*slowed)(void *ctx);

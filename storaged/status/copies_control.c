@@ -20,6 +20,7 @@ struct search {
 	struct bad_chunks_collect *collect;
 	uint32_t leaving; /* 0: copies_max decides */
 	uint32_t copies_max;
+	bool wants_unreachable;		     /* instead of both */
 	const struct copy_count *copy_count; /* during a slice of the walk */
 	struct damaged *walk;
 };
@@ -55,6 +56,9 @@ static bool search_counts(void *ctx, struct kv *kv, uint64_t chunk,
 	const struct copy_count *copy_count = search->copy_count;
 
 	(void)in_snapshot;
+	if (search->wants_unreachable)
+		return copy_count_is_unreachable(copy_count, chunk) &&
+		       copy_count->needs_nodes(kv, chunk);
 	if (search->leaving != 0)
 		return copy_count_is_last_copy(copy_count, search->leaving,
 					       chunk);
@@ -84,9 +88,11 @@ static enum rfs_err list_files(struct search *search,
 
 	if (request->damaged_walk == 0 &&
 	    (wanted->leaving != search->leaving ||
+	     wanted->unreachable != search->wants_unreachable ||
 	     wanted->copies_max != search->copies_max)) {
 		damaged_forget(search->walk);
 		search->leaving = wanted->leaving;
+		search->wants_unreachable = wanted->unreachable;
 		search->copies_max = wanted->copies_max;
 	}
 	return damaged_answer(search->walk, request, reply);
@@ -127,6 +133,19 @@ static enum rfs_err judge_removal(struct copies_control *control,
 	return err;
 }
 
+static bool finds_unreachable(const struct copies_control_deps *deps)
+{
+	struct kv kv;
+
+	if (state_begin_read(deps->state, &kv) != RFS_ERR_OK)
+		return false;
+	const bool has_one = copy_count_has_unreachable(
+		bad_chunks_collect_copies(deps->collect, &kv));
+
+	state_end_read(deps->state, &kv);
+	return has_one;
+}
+
 enum rfs_err copies_control_answer(struct copies_control *control,
 				   const DistributedFs__ControlRequest *request,
 				   DistributedFs__ControlReply *reply)
@@ -150,6 +169,7 @@ enum rfs_err copies_control_answer(struct copies_control *control,
 	}
 	bad_chunks_collect_refresh(deps->collect);
 	bad_chunks_collect_report(deps->collect, &control->report);
+	control->report.has_unreachable = finds_unreachable(deps);
 	reply->copies = &control->report;
 	return err;
 }

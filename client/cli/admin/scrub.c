@@ -145,6 +145,32 @@ static bool all_are_sound(const DistributedFs__CopiesReport *report)
 	return true;
 }
 
+/* These files are not lost, so they have a list of their own. */
+static int list_unreachable(struct cli *cli,
+			    const DistributedFs__CopiesReport *report,
+			    FILE *out)
+{
+	DistributedFs__CopiesRequest wanted =
+		DISTRIBUTED_FS__COPIES_REQUEST__INIT;
+	uint64_t count = 0;
+
+	if (!report->has_unreachable)
+		return CLI_OK;
+	wanted.unreachable = true;
+	const int status =
+		copies_list_files(cli, "scrub", &wanted, out, &count);
+
+	fflush(out);
+	if (count > 0)
+		fprintf(stderr,
+			"raftfs: scrub: %" PRIu64 " file%s cannot be read now, "
+			"but a node that does not answer may have a sound "
+			"copy; bring that node back before you remove %s\n",
+			count, count == 1 ? "" : "s",
+			count == 1 ? "it" : "them");
+	return status;
+}
+
 /* Lists the lost files after a pass. */
 static int tell_result(struct cli *cli,
 		       const DistributedFs__CopiesReport *report)
@@ -166,6 +192,7 @@ static int tell_result(struct cli *cli,
 	else
 		fprintf(stderr, "raftfs: scrub: not every node has verified "
 				"all of its copies; see: raftfs status\n");
+	list_unreachable(cli, report, stderr);
 	return CLI_FAILED;
 }
 
@@ -216,6 +243,8 @@ static int run(struct cli *cli, const char *verb, const struct wish *wish)
 		tell_uncounted(reply->copies, wish->copies_max);
 		status =
 			copies_list_files(cli, "scrub", &request, stdout, NULL);
+		if (status == CLI_OK && wish->copies_max == 0)
+			status = list_unreachable(cli, reply->copies, stdout);
 	} else {
 		print_report(cli, reply->copies);
 	}

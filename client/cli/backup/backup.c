@@ -18,7 +18,10 @@
 #include "common/units.h"
 
 #define OPEN_TIMEOUT_NS (600 * NS_PER_SEC) /* a checkpoint of a large state */
-#define AGAIN_NS	(500 * NS_PER_MS)
+#define FILLING_NS                                                             \
+	(10 * NS_PER_SEC) /* the wait for a node that has all data             \
+			   */
+#define AGAIN_NS (500 * NS_PER_MS)
 
 /* --- writing --- */
 
@@ -71,6 +74,7 @@ static void free_backup(struct backup *backup)
 /* --- the view --- */
 
 struct stamped_view {
+	enum view_need need;
 	struct raftfs_view shown;
 	int64_t stamp_ns;
 };
@@ -91,7 +95,8 @@ static enum rfs_err open_at(const struct cli *cli, const char *socket,
 		err = raftfs_statfs(*fs, &space);
 	raftfs_set_timeout(*fs, OPEN_TIMEOUT_NS);
 	if (err == RFS_ERR_OK)
-		err = view_open_stamped(*fs, &view->shown, &view->stamp_ns);
+		err = view_open_stamped(*fs, view->need, &view->shown,
+					&view->stamp_ns);
 	if (err == RFS_ERR_OK) {
 		raftfs_set_timeout(*fs, cli->timeout_ns);
 		return err;
@@ -128,20 +133,26 @@ static enum rfs_err open_at_any(const struct cli *cli, bool say,
 	return worst;
 }
 
-/* Nodes that were started a moment ago still fetch what they missed. */
-static struct raftfs *open_view(const struct cli *cli,
+/* Nodes that were started a moment ago still fetch what they missed. One that
+ * cannot is better than no backup (E9g). */
+static struct raftfs *open_view(const struct cli *cli, enum view_need need,
 				struct stamped_view *view)
 {
 	const struct timespec pause = {.tv_nsec = AGAIN_NS};
-	int64_t until_ns = units_add_sat(clock_raw_ns(), cli->timeout_ns);
+	const int64_t began_ns = clock_raw_ns();
 	struct raftfs *fs = NULL;
-	enum rfs_err err;
 
-	do {
+	view->need = need;
+	enum rfs_err err = open_at_any(cli, false, &fs, view);
+
+	while (err == RFS_ERR_NOT_WHOLE &&
+	       clock_raw_ns() - began_ns < cli->timeout_ns) {
+		nanosleep(&pause, NULL);
+		if (clock_raw_ns() - began_ns >= FILLING_NS)
+			view->need = VIEW_NEEDS_NAMES;
 		err = open_at_any(cli, false, &fs, view);
-		if (err == RFS_ERR_NOT_WHOLE)
-			nanosleep(&pause, NULL);
-	} while (err == RFS_ERR_NOT_WHOLE && clock_raw_ns() < until_ns);
+	}
+	view->need = VIEW_NEEDS_NAMES;
 	if (err != RFS_ERR_OK)
 		err = open_at_any(cli, true, &fs, view);
 	return err == RFS_ERR_OK ? fs : NULL;
@@ -150,7 +161,7 @@ static struct raftfs *open_view(const struct cli *cli,
 bool backup_find_cluster(const struct cli *cli, char name[RAFTFS_CLUSTER_MAX])
 {
 	struct stamped_view view;
-	struct raftfs *fs = open_view(cli, &view);
+	struct raftfs *fs = open_view(cli, VIEW_NEEDS_NAMES, &view);
 
 	if (fs == NULL)
 		return false;
@@ -245,7 +256,7 @@ int backup_make(struct cli *cli, const char *path,
 	struct backup backup = {.out = NULL};
 	struct stamped_view view;
 	char when[BACKUP_WHEN_BYTES];
-	struct raftfs *fs = open_view(cli, &view);
+	struct raftfs *fs = open_view(cli, VIEW_NEEDS_ALL_DATA, &view);
 	bool ok = fs != NULL && choose_base(&backup, before, form, &view);
 
 	*outcome = (struct backup_outcome){.bytes = 0};

@@ -12,6 +12,7 @@
 #include "client/cli/backup/ordered_pool.h"
 #include "client/cli/backup/tar_out.h"
 #include "client/tree/interrupt.h"
+#include "client/tree/patience.h"
 #include "common/check.h"
 #include "storaged/core/record/inode.h"
 
@@ -46,10 +47,26 @@ static void fail(struct backup_read *read, const char *path, enum rfs_err err)
 	ordered_pool_stop(read->queue);
 }
 
-/* Such an error concerns one file; others end the backup. */
+/* Such an error concerns one file; others end the backup. A view needs no
+ * quorum, so that error is about the data too. */
 static bool is_damage(enum rfs_err err)
 {
-	return err == RFS_ERR_IO || err == RFS_ERR_CORRUPT;
+	return err == RFS_ERR_IO || err == RFS_ERR_CORRUPT ||
+	       err == RFS_ERR_NO_QUORUM;
+}
+
+/* The second read is brief. It tells data that is away from a node that hangs.
+ */
+static enum rfs_err read_bytes(const struct backup_read *read, uint64_t ino,
+			       uint64_t offset, uint8_t *data, size_t bytes,
+			       size_t *got)
+{
+	const enum rfs_err err =
+		patience_read(read->fs, ino, offset, data, bytes, got);
+
+	return patience_has_run_out(err)
+		       ? patience_read(read->fs, ino, offset, data, bytes, got)
+		       : err;
 }
 
 static void *must(void *memory)
@@ -152,10 +169,12 @@ static enum rfs_err read_range(const struct backup_read *read,
 		return RFS_ERR_IO;
 	if (piece->data == NULL)
 		piece->data = must(malloc(piece->bytes));
-	const enum rfs_err err = raftfs_read(
-		read->fs, piece->ino, range.start,
+	const enum rfs_err err = read_bytes(
+		read, piece->ino, range.start,
 		piece->data + (range.start - piece->offset), bytes, &got);
 
+	if (is_damage(err) && raftfs_reason()[0] != '\0')
+		piece->reason = must(strdup(raftfs_reason()));
 	return err == RFS_ERR_OK && got != bytes ? RFS_ERR_CORRUPT : err;
 }
 
@@ -314,8 +333,8 @@ static bool is_as_before(struct backup_read *read, struct backup_piece *piece,
 		       read->unreadable_ino != piece->ino) {
 			uint64_t left = stretches[i].end - at;
 			size_t got = left < HASH_BYTES ? left : HASH_BYTES;
-			enum rfs_err err = raftfs_read(read->fs, piece->ino, at,
-						       data, got, &got);
+			enum rfs_err err = read_bytes(read, piece->ino, at,
+						      data, got, &got);
 
 			if (err == RFS_ERR_OK && got == 0)
 				err = RFS_ERR_CORRUPT;
@@ -580,6 +599,7 @@ void backup_piece_free(struct backup_piece *piece)
 		return;
 	manifest_entry_free(&piece->entry);
 	manifest_entry_free(&piece->before);
+	free(piece->reason);
 	free(piece->extents);
 	free(piece->stretches);
 	free(piece->data);

@@ -33,7 +33,8 @@ struct backup_piece {
 	size_t extent_count;
 	bool is_unchanged; /* the file, since the backup before */
 
-	bool is_unreadable; /* no node has a sound copy of this data */
+	bool is_unreadable; /* no sound copy of this data can be had now */
+	char *reason;	    /* of that; NULL: another piece has failed */
 	bool is_retried;    /* the backup before could not read the file */
 
 	bool last; /* of this name */

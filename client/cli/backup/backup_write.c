@@ -24,6 +24,7 @@ struct backup_write {
 	FILE *records;
 	struct manifest_entry entry; /* its content is being written */
 	uint64_t parent_ino;
+	char *reason;	/* why that content cannot be read, or NULL */
 	bool is_member; /* the archive has that entry under its name */
 	bool hashing;
 	struct content_hash hash;
@@ -218,6 +219,19 @@ static bool put_compact(struct backup_write *write,
 
 /* --- both forms --- */
 
+static void say_unsaved(struct backup_write *write)
+{
+	char text[512];
+
+	snprintf(text, sizeof(text), "not saved: %s",
+		 write->reason != NULL
+			 ? write->reason
+			 : "no sound copy of its data can be read");
+	backup_say("backup", write->entry.path, text);
+	free(write->reason);
+	write->reason = NULL;
+}
+
 static void end_entry(struct backup_write *write)
 {
 	struct manifest_entry *entry = &write->entry;
@@ -225,8 +239,7 @@ static void end_entry(struct backup_write *write)
 	if (write->hashing)
 		content_hash_end(&write->hash, entry->sha256);
 	if (entry->from == MANIFEST_NOT_SAVED) {
-		backup_say("backup", entry->path,
-			   "no sound copy of its data can be read; not saved");
+		say_unsaved(write);
 		entry->at = 0;
 		memset(entry->sha256, 0, sizeof(entry->sha256));
 		write->head->unsaved_count++;
@@ -266,6 +279,10 @@ bool backup_write_piece(struct backup_write *write, struct backup_piece *piece)
 	}
 	if (piece->is_unreadable)
 		write->entry.from = MANIFEST_NOT_SAVED;
+	if (write->reason == NULL) {
+		write->reason = piece->reason;
+		piece->reason = NULL;
+	}
 	if (!(write->head->is_compact ? put_compact : put_plain)(write, piece))
 		return false;
 	for (size_t i = 0; i < piece->extent_count; i++)
@@ -329,6 +346,7 @@ void backup_write_free(struct backup_write *write)
 	if (write->records != NULL)
 		fclose(write->records);
 	manifest_entry_free(&write->entry);
+	free(write->reason);
 	tar_out_free(write->tar);
 	free(write);
 }

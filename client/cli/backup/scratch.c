@@ -8,6 +8,11 @@
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdlib.h>
+#include <sys/mman.h>
+#include <sys/sendfile.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <sys/sysinfo.h>
 #include <unistd.h>
 
 #include "common/check.h"
@@ -17,9 +22,18 @@
 #define BATCH_CALLS 384u
 #define BATCH_BYTES (4u << 20)
 #define SPARE_BYTES ((size_t)256 << 20) /* of address space, for one batch */
+/* A failed commit would lose its batch, so a file leaves its disk in time. */
+#define LEAST_FREE_BYTES (64u << 20)
+#define MEMORY_SHARE	 8u
+
+struct store {
+	int fd;
+	bool is_in_memory;
+};
 
 struct scratch {
 	pthread_mutex_t lock;
+	struct store store;
 	MDB_env *env;
 	MDB_txn *txn; /* NULL: between two batches */
 	MDB_cursor *cursor;
@@ -43,23 +57,128 @@ void scratch_say(int error)
 		directory(), mdb_strerror(error));
 }
 
-FILE *scratch_open_file(void)
+/* --- the file; results are values of errno --- */
+
+static bool fits_into_memory(off_t bytes)
+{
+	struct sysinfo host;
+
+	return sysinfo(&host) == 0 &&
+	       (uint64_t)bytes <=
+		       (uint64_t)host.totalram * host.mem_unit / MEMORY_SHARE;
+}
+
+static int move_to_memory(struct store *store, off_t bytes)
+{
+	const int fd = memfd_create("scratch", MFD_CLOEXEC);
+	const off_t position = lseek(store->fd, 0, SEEK_CUR);
+
+	if (fd < 0)
+		return ENOSPC;
+	for (off_t at = 0; at < bytes;)
+		if (sendfile(fd, store->fd, &at, (size_t)(bytes - at)) <= 0) {
+			close(fd);
+			return ENOSPC;
+		}
+	if (store->fd >= 0) {
+		lseek(fd, position, SEEK_SET);
+		close(store->fd);
+	}
+	*store = (struct store){fd, true};
+	return 0;
+}
+
+/* Call it before a write. A file that is too large for memory may use the rest
+ * of its disk. */
+static int make_room(struct store *store)
+{
+	struct statvfs disk;
+	struct stat file;
+
+	if (!store->is_in_memory &&
+	    (fstatvfs(store->fd, &disk) != 0 || disk.f_blocks == 0 ||
+	     (uint64_t)disk.f_bavail * disk.f_frsize >= LEAST_FREE_BYTES))
+		return 0;
+	if (fstat(store->fd, &file) != 0)
+		return errno;
+	if (!fits_into_memory(file.st_size))
+		return store->is_in_memory ? ENOSPC : 0;
+	return store->is_in_memory ? 0 : move_to_memory(store, file.st_size);
+}
+
+static int open_store(struct store *store)
 {
 	char path[PATH_MAX];
 
 	snprintf(path, sizeof(path), "%s/raftfs.XXXXXX", directory());
-	const int fd = mkostemp(path, O_CLOEXEC);
+	*store = (struct store){.fd = mkostemp(path, O_CLOEXEC)};
+	if (store->fd < 0)
+		return errno == ENOSPC || errno == EDQUOT || errno == EROFS
+			       ? move_to_memory(store, 0)
+			       : errno;
+	unlink(path);
+	return 0;
+}
 
-	if (fd < 0) {
-		scratch_say(errno);
+/* --- streams --- */
+
+static ssize_t read_stream(void *cookie, char *data, size_t bytes)
+{
+	return read(((struct store *)cookie)->fd, data, bytes);
+}
+
+static ssize_t write_stream(void *cookie, const char *data, size_t bytes)
+{
+	struct store *store = cookie;
+	const int error = make_room(store);
+	size_t done = 0;
+	ssize_t part;
+
+	if (error != 0) {
+		errno = error;
+		return 0;
+	}
+	while (done < bytes &&
+	       (part = write(store->fd, data + done, bytes - done)) > 0)
+		done += (size_t)part;
+	return (ssize_t)done;
+}
+
+static int seek_stream(void *cookie, off64_t *offset, int whence)
+{
+	*offset = lseek(((struct store *)cookie)->fd, *offset, whence);
+	return *offset < 0 ? -1 : 0;
+}
+
+static int close_stream(void *cookie)
+{
+	const int result = close(((struct store *)cookie)->fd);
+
+	free(cookie);
+	return result;
+}
+
+FILE *scratch_open_file(void)
+{
+	const cookie_io_functions_t calls = {read_stream, write_stream,
+					     seek_stream, close_stream};
+	struct store *store = malloc(sizeof(*store));
+
+	CHECK(store != NULL);
+	const int error = open_store(store);
+
+	if (error != 0) {
+		scratch_say(error);
+		free(store);
 		return NULL;
 	}
-	unlink(path);
-	FILE *file = fdopen(fd, "w+");
+	FILE *file = fopencookie(store, "w+", calls);
 
 	CHECK(file != NULL);
 	return file;
 }
+
+/* --- the map --- */
 
 static bool succeeds(struct scratch *scratch, int error)
 {
@@ -69,25 +188,32 @@ static bool succeeds(struct scratch *scratch, int error)
 	return error == 0;
 }
 
-struct scratch *scratch_new(void)
+/* Between two batches. The environment follows its file into memory. */
+static int open_with_room(struct scratch *scratch)
 {
-	FILE *file = scratch_open_file();
+	const bool was_in_memory = scratch->store.is_in_memory;
+	const int error = make_room(&scratch->store);
 	char path[32];
 
-	if (file == NULL)
-		return NULL;
+	if (error != 0 || (scratch->env != NULL &&
+			   scratch->store.is_in_memory == was_in_memory))
+		return error;
+	mdb_env_close(scratch->env);
+	CHECK(mdb_env_create(&scratch->env) == 0);
+	snprintf(path, sizeof(path), "/proc/self/fd/%d", scratch->store.fd);
+	return mdb_env_open(
+		scratch->env, path,
+		MDB_NOSUBDIR | MDB_NOLOCK | MDB_NOSYNC | MDB_NORDAHEAD, 0600);
+}
+
+struct scratch *scratch_new(void)
+{
 	struct scratch *scratch = calloc(1, sizeof(*scratch));
 
 	CHECK(scratch != NULL);
-	CHECK(mdb_env_create(&scratch->env) == 0);
 	pthread_mutex_init(&scratch->lock, NULL);
-	snprintf(path, sizeof(path), "/proc/self/fd/%d", fileno(file));
-	const int error = mdb_env_open(
-		scratch->env, path,
-		MDB_NOSUBDIR | MDB_NOLOCK | MDB_NOSYNC | MDB_NORDAHEAD, 0600);
-
-	fclose(file);
-	if (succeeds(scratch, error))
+	if (succeeds(scratch, open_store(&scratch->store)) &&
+	    succeeds(scratch, open_with_room(scratch)))
 		return scratch;
 	scratch_free(scratch);
 	return NULL;
@@ -100,6 +226,8 @@ void scratch_free(struct scratch *scratch)
 	if (scratch->txn != NULL)
 		mdb_txn_abort(scratch->txn);
 	mdb_env_close(scratch->env);
+	if (scratch->store.fd >= 0)
+		close(scratch->store.fd);
 	pthread_mutex_destroy(&scratch->lock);
 	free(scratch);
 }
@@ -119,12 +247,14 @@ static int begin_batch(struct scratch *scratch)
 	scratch->txn = NULL;
 	scratch->batch_calls = 0;
 	scratch->batch_bytes = 0;
+	if (error == 0)
+		error = open_with_room(scratch);
+	if (error != 0)
+		return error;
 	mdb_env_info(scratch->env, &info);
 	mdb_env_stat(scratch->env, &stat);
-	if (error == 0)
-		error = mdb_env_set_mapsize(scratch->env,
-					    info.me_last_pgno * stat.ms_psize +
-						    SPARE_BYTES);
+	error = mdb_env_set_mapsize(
+		scratch->env, info.me_last_pgno * stat.ms_psize + SPARE_BYTES);
 	if (error == 0)
 		error = mdb_txn_begin(scratch->env, NULL, 0, &scratch->txn);
 	if (error == 0)

@@ -1,5 +1,6 @@
-/* A sorted map in a temporary file, for tables that grow with the tree. Its
- * memory does not grow. The file is in $TMPDIR or /var/tmp, and has no name.
+/* A sorted map in a temporary file, for tables that grow with the tree. The
+ * file is in $TMPDIR or /var/tmp, and has no name. It moves into memory only if
+ * that disk is full, and may then take an eighth of the host's memory.
  *
  * Any thread may call. The first error is reported. After it nothing is stored
  * or found, so check scratch_has_failed() before a result is used. */

@@ -51,8 +51,9 @@ ok "the earlier files of a chain are found under any name" $?
 fails 'begin with a full one' a backup --compact --since plain mixed
 ok "a plain backup is not continued as a compact one" $?
 mount -t tmpfs -o size=16k tmpfs small &&
-	TMPDIR=$W/small fails 'set TMPDIR' a backup --since next cut && [ ! -e cut ]
-ok "a full temporary directory makes no backup" $?
+	TMPDIR=$W/small a backup --since next roomless && a backup verify roomless &&
+	TMPDIR=$W/absent fails 'set TMPDIR' a backup --since next cut && [ ! -e cut ]
+ok "a full temporary directory stops no backup, and a wrong one is named" $?
 
 dd if=/dev/zero of=renamed bs=4k seek=100 count=1 conv=notrunc status=none
 fails 'damaged content' a backup verify renamed &&

@@ -5,11 +5,16 @@
 #include <stdint.h>
 #include <cmocka.h>
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
+#include "common/os/clock.h"
 #include "common/units.h"
 #include "storaged/data/backfill.h"
+#include "storaged/data/cache.h"
 #include "storaged/log/checkpoint.h"
 #include "storaged/data/chunk_gc.h"
 #include "storaged/store/packs.h"
@@ -35,15 +40,22 @@ static int end(void **state)
 	return 0;
 }
 
-static enum rfs_err open_view(struct trio *trio, uint64_t *index)
+static enum rfs_err open_with(struct trio *trio, uint32_t flags,
+			      uint64_t *index)
 {
 	DistributedFs__FileRequest request = DISTRIBUTED_FS__FILE_REQUEST__INIT;
 
 	request.op = DISTRIBUTED_FS__FILE_OP__OP_OPEN_VIEW;
+	request.flags = flags;
 	enum rfs_err err = trio_ask(trio, 1, &request);
 
 	*index = trio->reply->raft_index;
 	return err;
+}
+
+static enum rfs_err open_view(struct trio *trio, uint64_t *index)
+{
+	return open_with(trio, 0, index);
 }
 
 static enum rfs_err ask(struct trio *trio, DistributedFs__FileOp op,
@@ -243,7 +255,7 @@ static void a_view_that_is_not_open_here_is_refused(void **state)
 			 RFS_ERR_STALE);
 }
 
-static void a_node_that_lacks_data_opens_no_view(void **state)
+static void a_node_that_lacks_data_opens_only_a_partial_view(void **state)
 {
 	struct trio *trio = *state;
 	uint64_t view;
@@ -251,33 +263,102 @@ static void a_node_that_lacks_data_opens_no_view(void **state)
 	backfill_restart(trio->nodes[0].s.backfill,
 			 &(struct id_spans){.count = 0});
 	assert_int_equal(open_view(trio, &view), RFS_ERR_NOT_WHOLE);
+	assert_int_equal(
+		open_with(trio, DISTRIBUTED_FS__VIEW_FLAG__VIEW_PARTIAL, &view),
+		RFS_ERR_OK);
 }
 
-static void a_full_disk_opens_no_view(void **state)
+static void without_a_base_the_view_is_in_memory(void **state)
 {
 	struct trio *trio = *state;
+	char obstacle[128];
 	uint64_t view;
 
-	trio->nodes[0].s.disk_full = true;
-	assert_int_equal(open_view(trio, &view), RFS_ERR_NOSPC);
-}
-
-static void a_disk_that_runs_full_ends_the_view(void **state)
-{
-	struct trio *trio = *state;
-	struct storaged *s = &trio->nodes[0].s;
-	enum rfs_err err = RFS_ERR_OK;
-	uint64_t view;
+	snprintf(obstacle, sizeof(obstacle),
+		 "%s/storaged/snapshots/copying.tmp", trio->nodes[0].dir);
+	assert_int_equal(open_view(trio, &view), RFS_ERR_OK);
+	assert_int_equal(mkdir(obstacle, 0700), 0);
+	put_packed(trio, "f", "first");
+	const uint64_t ino = trio_find(trio, 1, "f");
 
 	assert_int_equal(open_view(trio, &view), RFS_ERR_OK);
-	assert_true(chunk_gc_is_held(s->chunk_gc));
-	s->config.storage.reserve_bytes = INT64_MAX;
-	/* It is looked at once a second. */
-	while (err == RFS_ERR_OK)
-		err = ask(trio, DISTRIBUTED_FS__FILE_OP__OP_GETATTR, view,
-			  INODE_ROOT);
-	assert_int_equal(err, RFS_ERR_NOSPC);
-	assert_false(chunk_gc_is_held(s->chunk_gc));
+	put_packed(trio, "f", "second");
+	trio_until(trio, has_judged_freed);
+	assert_reads(trio, view, ino, "first");
+	assert_int_equal(rmdir(obstacle), 0);
+}
+
+static void fill_disk(struct trio *trio)
+{
+	trio->nodes[0].s.config.storage.reserve_bytes = INT64_MAX;
+}
+
+static bool is_full(struct trio *trio)
+{
+	return cache_admit(trio->nodes[0].s.cache, 0) == ROOM_NO;
+}
+
+static int64_t watched_raw_ns;
+
+static bool was_watched(struct trio *trio)
+{
+	(void)trio;
+	return clock_raw_ns() > watched_raw_ns;
+}
+
+/* The node looks at its disk once a second. */
+static void await_watch(struct trio *trio)
+{
+	watched_raw_ns = clock_raw_ns() + 1500 * NS_PER_MS;
+	trio_until(trio, was_watched);
+}
+
+static void a_view_of_a_full_disk_keeps_what_is_removed(void **state)
+{
+	struct trio *trio = *state;
+	uint64_t view;
+
+	put_packed(trio, "f", "text");
+	const uint64_t ino = trio_find(trio, 1, "f");
+
+	fill_disk(trio);
+	trio_until(trio, is_full);
+	assert_int_equal(open_view(trio, &view), RFS_ERR_OK);
+	assert_int_equal(unlink_name(trio, "f"), RFS_ERR_OK);
+	trio_until(trio, has_judged_freed);
+	await_watch(trio);
+	assert_true(chunk_gc_is_held(trio->nodes[0].s.chunk_gc));
+	assert_reads(trio, view, ino, "text");
+}
+
+static bool has_let_go(struct trio *trio)
+{
+	return !chunk_gc_is_held(trio->nodes[0].s.chunk_gc);
+}
+
+static void a_disk_that_runs_full_costs_only_removed_files(void **state)
+{
+	struct trio *trio = *state;
+	uint64_t view;
+
+	put_packed(trio, "stays", "text");
+	put_packed(trio, "goes", "more");
+	const uint64_t stays = trio_find(trio, 1, "stays");
+	const uint64_t goes = trio_find(trio, 1, "goes");
+
+	assert_int_equal(open_view(trio, &view), RFS_ERR_OK);
+	fill_disk(trio);
+	await_watch(trio);
+	assert_false(has_let_go(trio));
+	assert_int_equal(unlink_name(trio, "goes"), RFS_ERR_OK);
+	trio_until(trio, has_judged_freed);
+	trio_until(trio, has_let_go);
+	trio_until(trio, has_judged_freed);
+	assert_int_equal(
+		ask(trio, DISTRIBUTED_FS__FILE_OP__OP_READ, view, goes),
+		RFS_ERR_IO);
+	assert_non_null(strstr(trio->reply->reason, "too full"));
+	assert_reads(trio, view, stays, "text");
 }
 
 static void write_at(struct trio *trio, uint64_t ino, uint64_t offset)
@@ -319,9 +400,10 @@ int main(void)
 		ONE(only_its_own_data_stays_until_the_view_is_closed),
 		ONE(what_is_done_under_a_hold_is_in_the_view),
 		ONE(a_view_that_is_not_open_here_is_refused),
-		ONE(a_node_that_lacks_data_opens_no_view),
-		ONE(a_full_disk_opens_no_view),
-		ONE(a_disk_that_runs_full_ends_the_view),
+		ONE(a_node_that_lacks_data_opens_only_a_partial_view),
+		ONE(without_a_base_the_view_is_in_memory),
+		ONE(a_view_of_a_full_disk_keeps_what_is_removed),
+		ONE(a_disk_that_runs_full_costs_only_removed_files),
 		ONE(a_map_has_the_data_and_not_the_holes),
 	};
 
