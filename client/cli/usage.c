@@ -192,9 +192,10 @@ static const struct usage_command commands[] = {
 	 "[--compact] [--since EARLIER] FILE\n"
 	 "	       export BACKUP... FILE\n"
 	 "	       list [DIR] | status\n"
-	 "	       list --files | --find PATTERN  DIR | FILE...\n"
-	 "	       verify DIR | FILE...\n"
+	 "	       list --files | --find PATTERN  [DIR | FILE...]\n"
+	 "	       verify [DIR | FILE...]\n"
 	 "	       schedule [--every LENGTH] [--keep N] [--root-disk] [DIR]\n"
+	 "	                [KIND=N...]\n"
 	 "	       schedule off | show | run [--if-due]",
 	 "write all files of one instant to a tar archive; - is stdout",
 	 "--since EARLIER\tstore only the content that changed since this "
@@ -210,6 +211,7 @@ static const struct usage_command commands[] = {
 	 "--every LENGTH\tschedule: whole hours, or hourly, daily, weekly; "
 	 "1d by default\n"
 	 "--keep N\tschedule: keep at least the newest N; 7 by default\n"
+	 "KIND=N\tschedule: also keep N hourly, daily, weekly, monthly or yearly\n"
 	 "--root-disk\tschedule: allow a DIR on the root file system\n"
 	 "schedule run\tmake a scheduled backup now\n"
 	 "--dry-run\trun: only print which backups it would remove\n"
@@ -217,7 +219,8 @@ static const struct usage_command commands[] = {
 	 "does\n" OPTION_JSON,
 	 "raftfs backup full.tar\n"
 	 "raftfs backup --since full.tar more.tar\n"
-	 "raftfs backup verify full.tar more.tar\n"},
+	 "raftfs backup verify full.tar more.tar\n"
+	 "raftfs backup schedule /backup weekly=4 monthly=12\n"},
 	{"restore",
 	 "[--at TIME] [--only PATH]... [--missing] [--into DIR]\n"
 	 "	       [--no-clients] [BACKUP-DIR | FILE...]",

@@ -178,7 +178,7 @@ _raftfs_offer() {
 		[[ $verb != list ]] || mapfile -t -O ${#COMPREPLY[@]} \
 			COMPREPLY < <(compgen -W '--files --find' -- "$cur")
 		[[ $verb != schedule ]] || mapfile -t -O ${#COMPREPLY[@]} \
-			COMPREPLY < <(compgen -W 'off run show' -- "$cur")
+			COMPREPLY < <(compgen -W 'off run show hourly= daily= weekly= monthly= yearly=' -- "$cur")
 		;;
 	restore)
 		if [[ $prev == --into || $prev == --only ]]; then
