@@ -21,6 +21,7 @@
 #include <sodium.h>
 
 #include "common/check.h"
+#include "common/config/config_given.h"
 #include "common/config/config_objects.h"
 #include "common/config/config_refclocks.h"
 #include "common/config/config_schema.h"
@@ -751,8 +752,7 @@ static bool complete_solo(struct load *load)
 	return true;
 }
 
-/* The checked texts become load->config. nodes_only: they hold nodes alone. */
-static bool evaluate(struct load *load, bool nodes_only)
+static void take_values(struct load *load)
 {
 	struct config_source *source = &load->source;
 	struct config *config = &load->config;
@@ -767,6 +767,15 @@ static bool evaluate(struct load *load, bool nodes_only)
 		memcpy(config->clients[i].name, source->clients.list[i].name,
 		       CONFIG_NAME_MAX);
 	read_values(load);
+}
+
+/* The checked texts become load->config. nodes_only: they hold nodes alone. */
+static bool evaluate(struct load *load, bool nodes_only)
+{
+	struct config_source *source = &load->source;
+	struct config *config = &load->config;
+
+	take_values(load);
 	if (!nodes_only && is_solo(load))
 		return complete_solo(load);
 	set_ports_of_relays(source, config);
@@ -794,6 +803,13 @@ static bool evaluate(struct load *load, bool nodes_only)
 	return true;
 }
 
+static void load_free(struct load *load)
+{
+	for (int i = 0; i < load->source.file_count; i++)
+		free(load->texts[i]);
+	free(load);
+}
+
 /* load is freed; *config is written only on RFS_ERR_OK. */
 static enum rfs_err complete(struct load *load, bool nodes_only,
 			     const char *path, struct config *config)
@@ -808,9 +824,7 @@ static enum rfs_err complete(struct load *load, bool nodes_only,
 		*config = load->config;
 		snprintf(config->path, sizeof(config->path), "%s", path);
 	}
-	for (int i = 0; i < load->source.file_count; i++)
-		free(load->texts[i]);
-	free(load);
+	load_free(load);
 	return err;
 }
 
@@ -855,6 +869,45 @@ enum rfs_err config_load_any(const char *path,
 			     struct config *config)
 {
 	return load_files(path, true, errors, config);
+}
+
+static void load_text(struct load *load, const char *text)
+{
+	const int file =
+		config_source_add(&load->source, "the new raftfs.conf");
+
+	load->texts[file] = strdup(text);
+	CHECK(load->texts[file] != NULL);
+	config_text_check(&load->source, file, load->texts[file]);
+}
+
+bool config_given_read(enum config_part part, const char *from,
+		       struct config_given *given)
+{
+	struct load *load = load_new(&config_errors_print);
+
+	CHECK(load != NULL);
+	if (part == CONFIG_PART_TEXT)
+		load_text(load, from);
+	else if (part == CONFIG_PART_FILE)
+		load_path(load, from);
+	else
+		load_conf_d(load, from);
+	if (!load->source.bad)
+		take_values(load);
+	const bool is_good = !load->source.bad;
+
+	given->values = load->config;
+	for (size_t i = 0; i < config_option_count; i++) {
+		const struct option *option = &config_options[i];
+
+		given->is_set[i] =
+			!option_section_is_titled(option->section) &&
+			config_source_option(&load->source, option, -1)->line !=
+				0;
+	}
+	load_free(load);
+	return is_good;
 }
 
 static enum rfs_err load_open(int fd, const char *path, bool handed,

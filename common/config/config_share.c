@@ -5,7 +5,8 @@
 #include <string.h>
 
 #include "common/check.h"
-#include "common/config/config_schema.h"
+#include "common/config/config_given.h"
+#include "common/config/config_objects.h"
 
 /* objects.encryption_key does travel: a node that lacks the file must fail, and
  * not store plain text. So does time_sync.refclocks, which may be the only
@@ -103,6 +104,145 @@ void config_share_print_section(const struct config *config,
 	print_changed(section, NULL, config, usual, out);
 	free(usual);
 }
+
+/* --- a new configuration on a used host --- */
+
+struct merge {
+	struct config_given new, old, conf_d;
+	struct config usual;
+	enum config_carry carry;
+	bool has_other_bucket;
+};
+
+static bool is_named(const struct option *option, const char *section,
+		     const char *name)
+{
+	return option == option_find(section, name);
+}
+
+static bool names_other_bucket(struct config_objects new,
+			       struct config_objects old)
+{
+	(void)config_objects_settle_prefix(&new);
+	(void)config_objects_settle_prefix(&old);
+	return new.endpoint[0] != '\0' &&
+	       (strcmp(new.bucket, old.bucket) != 0 ||
+		strcmp(new.prefix, old.prefix) != 0);
+}
+
+static bool describes_bucket(const struct option *option)
+{
+	return is_named(option, "objects", "endpoint") ||
+	       is_named(option, "objects", "bucket") ||
+	       is_named(option, "objects", "prefix") ||
+	       is_named(option, "objects", "region") ||
+	       is_named(option, "objects", "encryption_key");
+}
+
+/* The node would be another one, or could not link, with another value. */
+static bool is_binding(const struct merge *merge, const struct option *option)
+{
+	return option->section[0] == '\0' ||
+	       is_named(option, "cluster", "id") ||
+	       (merge->carry == CONFIG_CARRY_HOST &&
+		(option->flags & OPTION_AGREED));
+}
+
+static bool is_carried(const struct merge *merge, const struct option *option)
+{
+	if (is_binding(merge, option))
+		return false;
+	if (is_named(option, "raft", "readers"))
+		return merge->carry == CONFIG_CARRY_ALL &&
+		       strcmp(merge->old.values.raft.readers, "none") == 0;
+	return !merge->has_other_bucket || !describes_bucket(option);
+}
+
+/* False: the new file leaves the option out. A binding value that conf.d
+ * contradicts is printed, so that loading the result names both places. */
+static bool choose_value(const struct merge *merge, size_t index,
+			 char value[OPTION_VALUE_MAX])
+{
+	const struct option *option = &config_options[index];
+	const struct config_given *from =
+		merge->old.is_set[index] && is_carried(merge, option)
+			? &merge->old
+			: &merge->new;
+	char other[OPTION_VALUE_MAX];
+
+	option_show(option, &from->values, value);
+	if (!merge->conf_d.is_set[index])
+		return from->is_set[index];
+	option_show(option, &merge->conf_d.values, other);
+	return is_binding(merge, option) && strcmp(value, other) != 0;
+}
+
+static void print_options(const struct merge *merge, FILE *out)
+{
+	char value[OPTION_VALUE_MAX];
+	const char *open = "";
+
+	for (size_t i = 0; i < config_option_count; i++) {
+		const struct option *option = &config_options[i];
+
+		if (option_section_is_titled(option->section) ||
+		    !choose_value(merge, i, value))
+			continue;
+		if (strcmp(open, option->section) != 0)
+			fprintf(out, "%s%s {\n", open[0] != '\0' ? "}\n" : "",
+				option->section);
+		open = option->section;
+		fprintf(out, "%s%s = %s\n", open[0] != '\0' ? "\t" : "",
+			option->name, value);
+	}
+	if (open[0] != '\0')
+		fprintf(out, "}\n");
+}
+
+static void print_machines(struct merge *merge, FILE *out)
+{
+	const struct config *new = &merge->new.values;
+	const struct config *from =
+		merge->carry == CONFIG_CARRY_ALL ? &merge->old.values : new;
+
+	for (uint32_t i = 0; i < new->node_count; i++)
+		print_changed(CONFIG_NODE_SECTION, new->nodes[i].name,
+			      &new->nodes[i], &merge->usual, out);
+	for (uint32_t i = 0; i < from->client_count; i++) {
+		struct config_client client = from->clients[i];
+
+		if (client.address[0] != '\0' && client.time_port == 0)
+			client.time_port = CONFIG_TIME_PORT;
+		if (!config_client_named(&merge->conf_d.values, client.name))
+			print_changed(CONFIG_CLIENT_SECTION, client.name,
+				      &client, &merge->usual, out);
+	}
+}
+
+bool config_share_merge(const char *text, const char *path,
+			enum config_carry carry, FILE *out)
+{
+	struct merge *merge = calloc(1, sizeof(*merge));
+
+	CHECK(merge != NULL);
+	merge->carry = carry;
+	const bool is_good =
+		config_given_read(CONFIG_PART_TEXT, text, &merge->new) &&
+		config_given_read(CONFIG_PART_CONF_D, path, &merge->conf_d) &&
+		(carry == CONFIG_CARRY_NOTHING ||
+		 config_given_read(CONFIG_PART_FILE, path, &merge->old));
+
+	if (is_good) {
+		merge->has_other_bucket = names_other_bucket(
+			merge->new.values.objects, merge->old.values.objects);
+		print_options(merge, out);
+		print_machines(merge, out);
+	}
+	free(merge);
+	return is_good;
+}
+
+/* --- clients --- */
 
 bool config_share_is_name(const char *text)
 {

@@ -15,6 +15,25 @@ void config_share_print(const struct config *config, FILE *out);
 void config_share_print_section(const struct config *config,
 				const char *section, FILE *out);
 
+/* What a node's new configuration takes over from the host's present file. */
+enum config_carry {
+	CONFIG_CARRY_NOTHING,
+	/* All but what the cluster decides: options on which nodes must agree,
+	 * raft.readers, clients, and the bucket if the cluster names another.
+	 */
+	CONFIG_CARRY_HOST,
+	/* For a new cluster: all but the members, and raft.readers if it names
+	 * some. */
+	CONFIG_CARRY_ALL,
+};
+
+/* Print `text`, a node's new configuration, with the options that the file
+ * `path` sets. The top level and cluster.id are always those of `text`. What
+ * conf.d beside `path` sets stays in force there, and is left out. False: the
+ * faults were printed. */
+RFS_MUST_USE bool config_share_merge(const char *text, const char *path,
+				     enum config_carry carry, FILE *out);
+
 /* May a node, a client or a cluster have this name? */
 bool config_share_is_name(const char *text);
 

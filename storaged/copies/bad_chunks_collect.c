@@ -42,7 +42,7 @@ struct view {
 	DistributedFs__VerifyDepth depth; /* still to be sent */
 	bool awaits_verify;		  /* it has not confirmed that yet */
 	DistributedFs__VerifyDepth unfinished; /* it has not ended this one */
-	bool is_working, is_complete, is_witness;
+	bool is_working, is_complete, is_witness, is_empty;
 	uint64_t applied_index;
 	struct id_spans awaited;
 	struct id_list bad, lost;
@@ -87,7 +87,7 @@ static void forget_answer(struct view *view)
 	set_list(&view->lost, NULL, 0);
 	view->answered_raw_ns = 0;
 	view->awaited.count = 0;
-	view->is_working = view->is_complete = false;
+	view->is_working = view->is_complete = view->is_empty = false;
 	view->has_scrub = view->has_store_scrub = false;
 }
 
@@ -216,6 +216,11 @@ static void on_answer(void *ctx, const DistributedFs__StorageStatus *status)
 	forget_answer(view);
 	view->answered_raw_ns = clock_raw_ns();
 	view->applied_index = status->applied_index;
+	/* A disk that is out may have any chunk. */
+	view->is_empty = status->applied_index == 0 &&
+			 status->chunk_bytes == 0 &&
+			 (status->chunk_disk == NULL ||
+			  status->chunk_disk->fault[0] == '\0');
 	view->awaits_verify = view->depth != DEPTH(NOTHING);
 	if (copies == NULL) {
 		/* A release without a bad-chunk list knows only what is absent.
@@ -330,6 +335,16 @@ bool bad_chunks_collect_answers(const struct bad_chunks_collect *collect,
 		 clock_raw_ns() - view->asked_raw_ns < SILENCE_NS));
 }
 
+bool bad_chunks_collect_is_fresh(const struct bad_chunks_collect *collect,
+				 uint32_t node)
+{
+	const struct view *view = find_view(collect, node);
+
+	return node == runtime_self(collect->deps.rt) ||
+	       (view != NULL && view->answered_raw_ns != 0 &&
+		clock_raw_ns() - view->answered_raw_ns < NS_PER_SEC);
+}
+
 bool bad_chunks_collect_is_witness(const struct bad_chunks_collect *collect,
 				   uint32_t node)
 {
@@ -361,6 +376,8 @@ static struct copy_count_node node_of(struct bad_chunks_collect *collect,
 		.is_witness = member->node.role == ROLE_WITNESS,
 		.keeps_all = member->node.role == ROLE_KEEP_ALL,
 		.answers = answers,
+		.is_empty = view->is_empty &&
+			    bad_chunks_collect_is_fresh(collect, id),
 		.is_working =
 			answers && (view->is_working || view->awaits_verify),
 		.is_complete = view->is_complete &&
@@ -465,8 +482,8 @@ void bad_chunks_collect_report(struct bad_chunks_collect *collect,
 			view->has_store_scrub ? &view->store_scrub : NULL;
 		collect->node_list[i] = node;
 		report->current &=
-			!known.answers || view == &collect->own ||
-			clock_raw_ns() - view->answered_raw_ns < NS_PER_SEC;
+			!known.answers ||
+			bad_chunks_collect_is_fresh(collect, known.id);
 		report->current &=
 			!known.is_behind ||
 			clock_raw_ns() - collect->goal_raw_ns > NS_PER_SEC;

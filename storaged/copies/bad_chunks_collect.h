@@ -52,6 +52,10 @@ void bad_chunks_collect_verify(struct bad_chunks_collect *collect,
 bool bad_chunks_collect_answers(const struct bad_chunks_collect *collect,
 				uint32_t node);
 
+/* This node, or one that has answered within the last second. */
+bool bad_chunks_collect_is_fresh(const struct bad_chunks_collect *collect,
+				 uint32_t node);
+
 bool bad_chunks_collect_is_witness(const struct bad_chunks_collect *collect,
 				   uint32_t node);
 

@@ -14,8 +14,11 @@
 void removal_begin(struct bad_chunks_collect *collect, uint32_t leaving,
 		   bool is_replaced);
 
+/* is_unlinked: the leader has no link to the node, as after the loss of its
+ * log.
+ */
 struct copy_count_removal removal_judge(struct bad_chunks_collect *collect,
 					struct kv *kv, uint32_t leaving,
-					bool is_replaced);
+					bool is_replaced, bool is_unlinked);
 
 #endif

@@ -215,12 +215,14 @@ static enum rfs_err find_leaving(struct join_case *join,
 		if (had_key_of(join, &nodes[i]) &&
 		    !is_clone_of(join, &nodes[i], member)) {
 			join->leaving = &nodes[i];
+			join->is_leaving_linked = is_running(member);
 			is_other_host = false;
 			break;
 		}
 		if (join->replaces && !strcmp(nodes[i].name, join->node.name)) {
 			join->leaving = &nodes[i];
-			is_other_host = is_running(member);
+			join->is_leaving_linked = is_other_host =
+				is_running(member);
 		}
 	}
 	/* The command knows this refusal by its first words. */
@@ -326,9 +328,9 @@ static enum rfs_err place_member(struct join_case *join,
 	return member_parse(member->about, member->node, &join->node);
 }
 
-enum rfs_err join_rules_place(struct join_case *join,
-			      const struct config *config,
-			      const DistributedFs__MembersStatus *status)
+static enum rfs_err place_host(struct join_case *join,
+			       const struct config *config,
+			       const DistributedFs__MembersStatus *status)
 {
 	enum rfs_err err = take_members(join, status);
 
@@ -354,6 +356,82 @@ enum rfs_err join_rules_place(struct join_case *join,
 	return RFS_ERR_OK;
 }
 
+/* --- the host's old data --- */
+
+/* The keys decide if there are any, because a name may be used again. */
+static bool knew_this_cluster(const struct join_case *join,
+			      const struct config *config)
+{
+	const ProtobufCBinaryData keys = join->old_chunks->member_keys;
+
+	for (size_t at = 0; at + CONFIG_KEY_BYTES <= keys.len;
+	     at += CONFIG_KEY_BYTES)
+		for (uint32_t i = 0; i < join->members.count; i++)
+			if (memcmp(keys.data + at, join->members.nodes[i].key,
+				   CONFIG_KEY_BYTES) == 0)
+				return true;
+	return keys.len == 0 &&
+	       strcmp(join->old_chunks->cluster_id, config->cluster_id) == 0;
+}
+
+/* A cluster that was founded anew under its old name has no such member. */
+static bool is_former_member(const struct join_case *join, uint32_t id)
+{
+	if (join->leaving != NULL && join->leaving->id == id)
+		return true;
+	return id != 0 && id < join->node.id && !has_id(&join->members, id);
+}
+
+/* STORAGE.md D24. The node would delete the chunks of another cluster. */
+static enum rfs_err judge_chunks(struct join_case *join,
+				 const struct config *config)
+{
+	const DistributedFs__OldChunks *old = join->old_chunks;
+
+	if (old == NULL)
+		return RFS_ERR_OK;
+	join->keeps_chunks = knew_this_cluster(join, config) &&
+			     is_former_member(join, old->node);
+	if (join->keeps_chunks || !old->must_stay)
+		return RFS_ERR_OK;
+	return refuse(
+		join, RFS_ERR_EXIST,
+		"this host's chunk_dir has the chunks of another node (id "
+		"%u of the cluster %.31s); move \"label\" and \"chunks\" "
+		"away, or choose another --chunk-dir",
+		old->node, old->cluster_id);
+}
+
+enum rfs_err join_rules_place(struct join_case *join,
+			      const struct config *config,
+			      const DistributedFs__MembersStatus *status)
+{
+	const enum rfs_err err = place_host(join, config, status);
+
+	return err == RFS_ERR_OK ? judge_chunks(join, config) : err;
+}
+
+/* A clone has the key too, but not the address. */
+bool join_rules_loses_nothing(const struct join_case *join)
+{
+	return join->has_lost_data && !join->is_leaving_linked &&
+	       had_key_of(join, join->leaving) &&
+	       strcmp(join->leaving->address, join->node.address) == 0 &&
+	       (join->old_chunks == NULL || join->keeps_chunks);
+}
+
+static const char *cure_of(const struct copy_count_removal *copy_count)
+{
+	if (copy_count->needs_store)
+		return "repair the object store first (raftfs objects check)";
+	if (copy_count->complete_count > 0 && copy_count->last_count == 0)
+		return "that node still runs and has data: add or repair "
+		       "another "
+		       "data node first, or stop raftfs on it if it is failing";
+	return "no other data node is known to have all data: start or repair "
+	       "them first (raftfs status)";
+}
+
 /* STORAGE.md E4. */
 enum rfs_err join_rules_removal(struct join_case *join,
 				const struct copy_count_removal *copy_count)
@@ -365,12 +443,12 @@ enum rfs_err join_rules_removal(struct join_case *join,
 			      "the nodes verify their copies before %s leaves",
 			      name);
 	if (copy_count->verdict == COPY_COUNT_MUST_STAY && !join->is_forced)
-		return refuse(join, RFS_ERR_EXIST,
-			      "without %s, some data would have too few sound "
-			      "copies; \"raftfs members remove %s\" on a node "
-			      "says why, and names any files that --force "
-			      "may lose",
-			      name, name);
+		return refuse(
+			join, RFS_ERR_EXIST,
+			"without %s, some data would have too few sound "
+			"copies; %s; \"raftfs members remove %s\" on a node "
+			"names any files that --force may lose",
+			name, cure_of(copy_count), name);
 	return RFS_ERR_OK;
 }
 

@@ -4,6 +4,7 @@
 
 #include "common/config/config.h"
 #include "proto/control.pb-c.h"
+#include "proto/enroll.pb-c.h"
 #include "storaged/core/auth/invitations.h"
 #include "storaged/core/copies/copy_count.h"
 
@@ -18,8 +19,10 @@ struct join_case {
 	const uint8_t *previous_key;
 	bool replaces;
 	bool is_forced;
-	bool has_role;	  /* else node.role becomes that of `leaving` */
-	bool is_detached; /* no node on the host is linked to a member */
+	bool has_role;	    /* else node.role becomes that of `leaving` */
+	bool is_detached;   /* no node on the host is linked to a member */
+	bool has_lost_data; /* the node of previous_key has only old_chunks */
+	const DistributedFs__OldChunks *old_chunks; /* NULL: none */
 	/* From the cluster. */
 	struct invitation invitation;
 	uint32_t version;
@@ -28,6 +31,8 @@ struct join_case {
 	bool was_removed;
 	/* The member that has to leave first; NULL: none. One of `members`. */
 	const struct config_node *leaving;
+	bool is_leaving_linked; /* to the leader */
+	bool keeps_chunks;	/* old_chunks are of this cluster */
 	char reason[JOIN_REASON_BYTES];
 };
 
@@ -53,6 +58,10 @@ RFS_MUST_USE enum rfs_err join_rules_room(struct join_case *join,
 RFS_MUST_USE enum rfs_err
 join_rules_place(struct join_case *join, const struct config *config,
 		 const DistributedFs__MembersStatus *status);
+
+/* The host is join->leaving, and gives up no data. So no copies need counting.
+ */
+bool join_rules_loses_nothing(const struct join_case *join);
 
 /* May join->leaving be removed, by this copy_count? BUSY: it is not known yet.
  */

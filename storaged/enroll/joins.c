@@ -98,6 +98,7 @@ static void answer(struct join *join, enum rfs_err err, const char *config)
 	reply.was_removed = join->facts.was_removed;
 	reply.has_role = join->has_placed && join->facts.leaving != NULL;
 	reply.role = join->facts.node.role;
+	reply.keeps_chunks = join->facts.keeps_chunks;
 	if (join->has_proof) {
 		reply.cluster_key = (ProtobufCBinaryData){KEY_PUBLIC_BYTES,
 							  join->cluster_key};
@@ -262,14 +263,16 @@ static enum rfs_err judge_removal(struct join *join)
 	const ev_tstamp now = ev_now(deps->rt->loop);
 	struct kv kv;
 
+	if (join_rules_loses_nothing(&join->facts))
+		return RFS_ERR_OK;
 	if (joins->leaving != id || now - joins->judged_at > RESUME_SEC)
 		removal_begin(deps->collect, id, false);
 	joins->leaving = id;
 	joins->judged_at = now;
 	if (state_begin_read(deps->state, &kv) != RFS_ERR_OK)
 		return RFS_ERR_BUSY;
-	const struct copy_count_removal copy_count =
-		removal_judge(deps->collect, &kv, id, false);
+	const struct copy_count_removal copy_count = removal_judge(
+		deps->collect, &kv, id, false, !join->facts.is_leaving_linked);
 	const bool has_failed = kv.failed;
 
 	state_end_read(deps->state, &kv);
@@ -423,14 +426,12 @@ static bool is_foreign(const struct join *join)
 		      join->joins->deps.rt->config->cluster_id) != 0;
 }
 
-/* The room depends on the role, and the members decide an inherited one. A host
- * of another cluster must hear of a small disk before it leaves that one. */
+/* The members decide an inherited role, and whether old chunks count. But a
+ * host of another cluster must hear of a small disk before it leaves that one.
+ */
 static enum rfs_err check_room_early(struct join *join)
 {
-	return join->facts.replaces && !join->facts.has_role &&
-			       !is_foreign(join)
-		       ? RFS_ERR_OK
-		       : check_room(join);
+	return is_foreign(join) ? check_room(join) : RFS_ERR_OK;
 }
 
 static bool is_too_old(const struct join *join)
@@ -519,6 +520,8 @@ static bool take_request(struct join *join)
 	facts->is_forced = request->force;
 	facts->has_role = request->has_role;
 	facts->is_detached = request->is_detached;
+	facts->has_lost_data = request->has_lost_data;
+	facts->old_chunks = request->old_chunks;
 	facts->is_node = request->node != NULL;
 	if (!facts->is_node)
 		return true;

@@ -115,8 +115,9 @@ static enum rfs_err judge_removal(struct copies_control *control,
 
 	if (err != RFS_ERR_OK)
 		return err;
-	const struct copy_count_removal removal = removal_judge(
-		deps->collect, &kv, request->leaving, request->replaced);
+	const struct copy_count_removal removal =
+		removal_judge(deps->collect, &kv, request->leaving,
+			      request->replaced, request->unlinked);
 
 	err = kv.failed ? RFS_ERR_IO : RFS_ERR_OK;
 	state_end_read(deps->state, &kv);

@@ -283,6 +283,7 @@ int copies_check_removal(struct cli *cli, const struct copies_removal *removal,
 	request.verify = DEPTH(RECENT);
 	request.leaving = removal->id;
 	request.replaced = removal->is_replaced;
+	request.unlinked = removal->is_unlinked;
 	*loses_data = false;
 	int status = await_verdict(cli, removal, request, &reply);
 

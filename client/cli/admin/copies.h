@@ -28,6 +28,7 @@ struct copies_removal {
 	uint32_t id;
 	const char *name;
 	bool is_replaced;
+	bool is_unlinked; /* the leader has no link to it */
 	bool is_forced;
 	int64_t timeout_ns;
 };

@@ -862,12 +862,16 @@ static int check_copies(struct change *change,
 			const DistributedFs__MembersStatus *members)
 {
 	const bool is_replaced = change->kind == KIND(REPLACE);
+	const uint32_t id = is_replaced ? change->replaces_id : change->id;
+	const DistributedFs__MemberStatus *member = members_by_id(members, id);
 	char what[CONFIG_NAME_MAX + 32];
 	const struct copies_removal removal = {
 		.what = what,
-		.id = is_replaced ? change->replaces_id : change->id,
+		.id = id,
 		.name = is_replaced ? change->replaces : change->name,
 		.is_replaced = is_replaced,
+		.is_unlinked = members->leads && member != NULL &&
+			       !member->connected && !member->leader,
 		.is_forced = change->is_forced,
 		.timeout_ns = change->timeout_ns,
 	};
@@ -1132,6 +1136,7 @@ int members_remove_checked(struct cli *cli, const char *name, bool is_forced)
 		.name = name,
 		.is_forced = is_forced,
 		.is_quiet = true,
+		.timeout_ns = is_forced ? cli->timeout_ns : 0,
 	};
 
 	return run_with_nodes(&change);

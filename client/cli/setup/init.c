@@ -26,8 +26,6 @@ struct wish {
 	char cluster[CONFIG_NAME_MAX];
 	bool replaces;
 	bool is_forced;
-	char data_dir[CONFIG_PATH_MAX]; /* of the node that is replaced */
-	char chunk_dir[CONFIG_PATH_MAX];
 };
 
 static bool take_option(void *ctx, int letter, const char *value)
@@ -111,7 +109,7 @@ static int check_room(const struct newhost *host)
 		"the disk of %s is too small: %s are free, and a "
 		"node needs more than %s; free space, or choose "
 		"another --data-dir",
-		host->config.data_dir,
+		newdisk_data_dir(host),
 		units_format_size(free_bytes, has, sizeof(has)),
 		units_format_size(LEAST_FREE_BYTES, needs, sizeof(needs)));
 }
@@ -134,7 +132,7 @@ void init_config_text(const struct config_node *node, const char *cluster,
 	char key[KEY_TEXT_BYTES], ports[96] = "", role[32] = "";
 
 	keys_public_text(node->key, key);
-	if (node->raft_port != CONFIG_RAFT_PORT)
+	if (node->storage_port != 0) /* a recovery's stand-in has only one */
 		snprintf(ports, sizeof(ports),
 			 "\traft_port = %u\n\tstorage_port = %u\n"
 			 "\ttime_port = %u\n",
@@ -183,25 +181,35 @@ static int allow_first_start(const struct config *config)
 		       : cli_fail_errno(first_start_of(config));
 }
 
-static int found_cluster(struct wish *wish)
+static int describe(struct wish *wish, char text[INIT_TEXT_BYTES])
 {
-	char text[INIT_TEXT_BYTES];
-	int status;
+	const int status = init_describe(wish->host);
 
 	if (wish->cluster[0] == '\0')
 		snprintf(wish->cluster, sizeof(wish->cluster), "raftfs-%08x",
 			 randombytes_random());
-	status = init_describe(wish->host);
 	if (status == CLI_OK)
-		status = newdisk_make(wish->host);
+		init_config_text(&wish->host->node, wish->cluster, text);
+	return status;
+}
+
+static int write_files(struct newhost *host, const char *text)
+{
+	int status = newdisk_make(host);
+
 	if (status == CLI_OK)
-		status = allow_first_start(&wish->host->config);
+		status = allow_first_start(&host->config);
 	if (status == CLI_OK)
-		status = newhost_save_key(wish->host);
-	if (status != CLI_OK)
-		return status;
-	init_config_text(&wish->host->node, wish->cluster, text);
-	return newhost_write(wish->host, text, true);
+		status = newhost_save_key(host);
+	return status == CLI_OK ? newhost_write(host, text, true) : status;
+}
+
+static int found_cluster(struct wish *wish)
+{
+	char text[INIT_TEXT_BYTES];
+	const int status = describe(wish, text);
+
+	return status == CLI_OK ? write_files(wish->host, text) : status;
 }
 
 static int check_repeat(const struct wish *wish)
@@ -217,28 +225,77 @@ static int check_repeat(const struct wish *wish)
 			    config->path, config->cluster_id);
 }
 
+/* All that can refuse the new node, while the old one is untouched. */
+static int plan_successor(struct wish *wish, char text[INIT_TEXT_BYTES])
+{
+	struct newhost *host = wish->host;
+	const char *data_dir = newdisk_data_dir(host);
+
+	if (!host->has_role && host->former.role == ROLE_WITNESS)
+		return newhost_fail(
+			host,
+			"%s is a witness, which keeps no data and cannot be "
+			"the first node. Run this command on a data node, and "
+			"\"raftfs join --replace\" here. To make this host a "
+			"data "
+			"node, run \"raftfs leave --force\", then \"raftfs "
+			"init\"",
+			host->config.self);
+	if (strcmp(data_dir, host->config.data_dir) != 0 &&
+	    newhost_has_data(data_dir))
+		return newhost_fail(host,
+				    "%s holds the data of another node; choose "
+				    "another --data-dir",
+				    data_dir);
+	if (keys_generate(&host->key) != RFS_ERR_OK)
+		return CLI_FAILED;
+	const int status = describe(wish, text);
+
+	return status == CLI_OK ? newhost_check_text(host, text) : status;
+}
+
 /* The new node is like the old one, except for the given options. */
-static int leave_first(struct cli *cli, struct wish *wish)
+static int replace_node(struct cli *cli, struct wish *wish)
+{
+	struct newhost *host = wish->host;
+	char text[INIT_TEXT_BYTES];
+	int status = plan_successor(wish, text);
+
+	if (status == CLI_OK && wish->is_forced)
+		status = leave_confirm(cli, host);
+	host->is_replaced = true;
+	if (status == CLI_OK)
+		status = leave_host(cli, host, wish->is_forced);
+	if (status != CLI_OK)
+		return status;
+	newhost_change_dirs(host);
+	return write_files(host, text);
+}
+
+/* A client or a host without a configuration has nothing to hand down. */
+static int leave_unless_node(struct cli *cli, struct wish *wish)
 {
 	struct newhost *old = newhost_new("init");
 
 	if (old == NULL)
 		return cli_fail("init", RFS_ERR_NOMEM);
 	old->data_dir = wish->host->data_dir;
-	old->chunk_dir = wish->host->chunk_dir;
-	old->is_replaced = true;
-	const int status = leave_host(cli, old, wish->is_forced);
+	old->gives_up_key = true;
+	int status = newhost_open(old, cli);
 
-	if (status == CLI_OK && old->is_configured && !old->config.is_client) {
-		strcpy(wish->data_dir, newdisk_data_dir(old));
-		wish->host->data_dir = wish->data_dir;
-		strcpy(wish->chunk_dir, newdisk_chunk_dir(old));
-		wish->host->chunk_dir = wish->chunk_dir;
-		wish->host->has_left = true;
-		newhost_inherit(&wish->host->node, config_self(&old->config));
-	}
+	old->is_replaced = !old->is_configured;
+	wish->host->gives_up_key = old->is_configured && !old->config.is_client;
+	if (status == CLI_OK && !wish->host->gives_up_key)
+		status = leave_host(cli, old, wish->is_forced);
 	newhost_free(old);
 	return status;
+}
+
+static int configure(struct cli *cli, struct wish *wish)
+{
+	if (!wish->host->is_configured)
+		return found_cluster(wish);
+	return wish->replaces ? replace_node(cli, wish) : check_repeat(wish);
 }
 
 static int run(struct cli *cli, struct wish *wish)
@@ -248,15 +305,15 @@ static int run(struct cli *cli, struct wish *wish)
 
 	if (wish->is_forced && !wish->replaces)
 		return cli_usage("init", "init: --force needs --replace");
-	int status = wish->replaces ? leave_first(cli, wish) : CLI_OK;
+	int status = wish->replaces ? leave_unless_node(cli, wish) : CLI_OK;
 
+	host->founds = true;
 	if (status == CLI_OK)
 		status = newhost_open(host, cli);
 	if (status == CLI_OK)
 		status = service_check(host);
 	if (status == CLI_OK)
-		status = host->is_configured ? check_repeat(wish)
-					     : found_cluster(wish);
+		status = configure(cli, wish);
 	if (status == CLI_OK)
 		status = init_start(cli, host);
 	if (status == CLI_OK)

@@ -13,12 +13,12 @@
 #include "client/cli/setup/join_call.h"
 #include "client/cli/setup/leave.h"
 #include "client/cli/setup/newdisk.h"
+#include "client/cli/setup/old_chunks.h"
 #include "client/cli/setup/service.h"
 #include "common/os/clock.h"
 #include "health/store.h"
 #include "proto/address.h"
 #include "proto/member.h"
-#include "proto/sockets.h"
 #include "storaged/core/command.h"
 
 #define RETRY_NS (100 * NS_PER_MS)
@@ -40,14 +40,16 @@ struct joiner {
 	bool replaces;
 	bool is_forced;
 	bool skips_space_check;
-	bool has_role; /* wanted.role is by an option, or by the cluster */
 	enum clone_sign sign;
 	bool spares_node; /* the cluster has answered so, despite a sign */
 	bool is_renewed;  /* the host asks with a next key */
 	bool was_removed; /* the cluster has said so of the present key */
-	struct config_node wanted;	/* by the options */
-	char data_dir[CONFIG_PATH_MAX]; /* after leave_first() */
-	char chunk_dir[CONFIG_PATH_MAX];
+	struct config_node wanted; /* by the options */
+	struct leave_outcome left; /* if host->is_replaced */
+	struct old_chunks old_chunks;
+	bool keeps_chunks; /* the cluster has said so */
+	bool has_measured; /* their size, which takes long */
+	uint64_t kept_bytes;
 	bool may_be_known; /* the cluster may have taken this host's key */
 	char said[256];	   /* progress as last told */
 	int64_t full_since_raw_ns; /* 0: the disk is not full */
@@ -164,8 +166,9 @@ static enum clone_sign find_sign(const struct joiner *joiner)
 {
 	const struct newhost *host = joiner->host;
 
-	if (!joiner->replaces || joiner->spares_node || !is_new_node(joiner) ||
-	    !host->is_configured || !clone_is_possible(host))
+	if (!joiner->replaces || joiner->spares_node || host->is_replaced ||
+	    !is_new_node(joiner) || !host->is_configured ||
+	    !clone_is_possible(host))
 		return SIGN_NONE;
 	if (clone_is_proved(host))
 		return SIGN_PROVED;
@@ -194,31 +197,71 @@ static int prepare(struct joiner *joiner)
 	int status = CLI_OK;
 
 	host->node = joiner->wanted;
-	/* For a member that is removed already, only the host knows it. */
-	if (is_new_node(joiner) && joiner->replaces && !joiner->has_role &&
-	    host->is_configured)
-		host->node.role = config_self(&host->config)->role;
+	host->may_keep_chunks = joiner->is_renewed;
+	/* init may have guessed an address that the other nodes do not reach.
+	 */
+	if (host->is_replaced && host->config.node_count == 1 &&
+	    host->node.address[0] == '\0')
+		strcpy(host->node.address, joiner->call.own_address);
 	if (is_new_node(joiner))
 		status = newhost_describe(host, joiner->call.own_address);
 	else if (!joiner->call.token.for_client)
 		host->node = *config_self(&host->config);
 	if (status == CLI_OK && is_new_node(joiner))
 		status = newdisk_check(host);
+	if (status == CLI_OK && is_new_node(joiner) && joiner->is_renewed)
+		old_chunks_find(host, &joiner->old_chunks);
 	if (status == CLI_OK)
 		joiner->sign = find_sign(joiner);
 	return status == CLI_OK ? newhost_save_key(host) : status;
 }
 
-/* An unknown size is UINT64_MAX, and the sum must not wrap. */
-static void tell_room(const struct newhost *host,
+/* An unknown size is UINT64_MAX, and the sum must not wrap. Chunks that stay
+ * need not be fetched, so they count as room. */
+static void tell_room(const struct joiner *joiner,
 		      DistributedFs__JoinRequest *request)
 {
-	const uint64_t data_bytes = MAX(newdisk_free_bytes(host), 1);
-	const uint64_t chunk_bytes = newdisk_chunk_free_bytes(host);
+	const uint64_t data_bytes = MAX(newdisk_free_bytes(joiner->host), 1);
+	const uint64_t chunk_bytes = newdisk_chunk_free_bytes(joiner->host);
 
-	request->chunk_room_bytes = MIN(chunk_bytes, UINT64_MAX / 2);
-	request->room_bytes =
-		MIN(data_bytes, UINT64_MAX / 2) + request->chunk_room_bytes;
+	request->chunk_room_bytes = MIN(chunk_bytes, UINT64_MAX / 4);
+	request->room_bytes = MIN(data_bytes, UINT64_MAX / 4) +
+			      request->chunk_room_bytes + joiner->kept_bytes;
+	if (chunk_bytes > 0)
+		request->chunk_room_bytes += joiner->kept_bytes;
+}
+
+/* A chunk_dir that is not mounted, or is left behind, may still have data. */
+static bool has_lost_data(const struct joiner *joiner)
+{
+	const struct newhost *host = joiner->host;
+	const char *dir = host->config.chunk_dir;
+
+	return host->is_configured &&
+	       !newhost_has_data(host->config.data_dir) &&
+	       (dir[0] == '\0' || (strcmp(dir, newdisk_chunk_dir(host)) == 0 &&
+				   newdisk_has_own_label(host, dir)));
+}
+
+/* A host that has left another cluster asks as an unused one. */
+static void tell_past(struct joiner *joiner,
+		      DistributedFs__JoinRequest *request)
+{
+	struct newhost *host = joiner->host;
+
+	request->replace = joiner->is_renewed && joiner->replaces;
+	if (joiner->is_renewed && joiner->old_chunks.origin.node != 0)
+		request->old_chunks = &joiner->old_chunks.origin;
+	if (host->is_replaced)
+		return;
+	if (host->is_configured)
+		request->cluster_id = host->config.cluster_id;
+	if (joiner->is_renewed)
+		request->previous_key = (ProtobufCBinaryData){
+			KEY_PUBLIC_BYTES, host->previous_key};
+	request->is_detached = request->replace && clone_is_possible(host);
+	request->has_lost_data = request->replace && has_lost_data(joiner);
+	request->replace &= joiner->sign == SIGN_NONE;
 }
 
 static enum rfs_err ask(struct joiner *joiner)
@@ -229,28 +272,26 @@ static enum rfs_err ask(struct joiner *joiner)
 
 	member_describe(&host->node, &about);
 	request.node = joiner->call.token.for_client ? NULL : &about;
-	request.has_role = joiner->has_role;
+	request.has_role = host->has_role;
 	if (request.node != NULL && about.role != ROLE_DATA)
 		request.role_command_version = COMMAND_VERSION;
 	else
 		request.command_version = COMMAND_VERSION;
-	if (host->is_configured)
-		request.cluster_id = host->config.cluster_id;
-	if (joiner->is_renewed)
-		request.previous_key = (ProtobufCBinaryData){
-			KEY_PUBLIC_BYTES, host->previous_key};
-	request.replace = joiner->is_renewed && joiner->replaces;
-	request.is_detached = request.replace && clone_is_possible(host);
-	request.replace &= joiner->sign == SIGN_NONE;
+	tell_past(joiner, &request);
 	request.force = joiner->is_forced;
 	if (is_new_node(joiner) && !joiner->skips_space_check)
-		tell_room(host, &request);
+		tell_room(joiner, &request);
 	const enum rfs_err err = join_call_ask(&joiner->call, request);
 	const DistributedFs__JoinReply *reply = joiner->call.reply;
 
+	/* The verdict lasts, because the member that leaves may be its proof.
+	 * All own data of a host from another cluster goes aside. */
+	if (reply != NULL && reply->keeps_chunks)
+		joiner->keeps_chunks = !host->is_replaced ||
+				       joiner->old_chunks.origin.must_stay;
 	if (err == RFS_ERR_BUSY && reply != NULL && reply->has_role &&
 	    reply->role < ROLE_COUNT) {
-		joiner->has_role = true;
+		host->has_role = true;
 		host->node.role = joiner->wanted.role = (enum role)reply->role;
 	}
 	/* Only a node that knows roles names this one in its reply. */
@@ -332,6 +373,14 @@ static int give_up(struct joiner *joiner, enum rfs_err err)
 			     joiner->may_be_known && may_pass(err)
 				     ? "; repeat this command to go on"
 				     : "");
+	if (err == RFS_ERR_RANGE && !joiner->keeps_chunks &&
+	    joiner->old_chunks.origin.node != 0)
+		newhost_fail(
+			joiner->host,
+			"the old chunks in %s would stay on that disk, because "
+			"they may be the only old data; to delete them, first "
+			"run \"raftfs leave\", which sets them aside",
+			joiner->old_chunks.dir);
 	/* raftd refuses with these after the token was bound to the key. */
 	if (!may_pass(err) && !joiner->may_be_known && err != RFS_ERR_INVALID &&
 	    err != RFS_ERR_NOTSUP)
@@ -358,43 +407,21 @@ static int take_next_key(struct joiner *joiner)
 	return newhost_next_key(joiner->host, KEY_ENDING_JOIN);
 }
 
-/* init may have guessed an address that the other nodes do not reach. */
-static void keep_description(struct config_node *wanted,
-			     const struct config *old)
-{
-	const bool may_be_guess =
-		wanted->address[0] == '\0' && old->node_count == 1;
-
-	newhost_inherit(wanted, config_self(old));
-	if (may_be_guess)
-		wanted->address[0] = '\0';
-}
-
-/* Go on as a host without a configuration, but on the same disk. */
+/* The host keeps its files until the new cluster has taken it. So a repeat
+ * after a refusal still knows what the host is. */
 static int leave_first(struct joiner *joiner)
 {
-	struct newhost *old = joiner->host;
-	struct newhost *host = newhost_new("join");
+	struct newhost *host = joiner->host;
+	int status =
+		joiner->is_forced ? leave_confirm(joiner->cli, host) : CLI_OK;
 
-	if (host == NULL)
-		return cli_fail("join", RFS_ERR_NOMEM);
-	newhost_drop_key(old);
-	if (!old->config.is_client)
-		keep_description(&joiner->wanted, &old->config);
-	int status = leave_cluster(joiner->cli, old, joiner->is_forced);
-
-	strcpy(joiner->data_dir, newdisk_data_dir(old));
-	host->data_dir = joiner->data_dir;
-	strcpy(joiner->chunk_dir, newdisk_chunk_dir(old));
-	host->chunk_dir =
-		joiner->call.token.for_client ? NULL : joiner->chunk_dir;
-	host->has_left = true;
-	host->gives_up_key = true;
-	joiner->host = host;
-	newhost_free(old);
 	if (status == CLI_OK)
-		status = newhost_open(host, joiner->cli);
-	return status == CLI_OK ? take_next_key(joiner) : status;
+		status = leave_begin(joiner->cli, host, joiner->is_forced,
+				     &joiner->left);
+	if (status != CLI_OK)
+		newhost_drop_key(host);
+	host->is_replaced = true;
+	return status;
 }
 
 /* Some refusals only say how the host has to ask. True: it has changed that, or
@@ -407,8 +434,13 @@ static bool adapt(struct joiner *joiner, enum rfs_err err, int *status)
 	if (reply == NULL)
 		return false;
 	if (err == RFS_ERR_EXIST && reply->is_foreign && joiner->replaces &&
-	    host->is_configured) {
+	    host->is_configured && !host->is_replaced) {
 		*status = leave_first(joiner);
+	} else if (err == RFS_ERR_RANGE && joiner->keeps_chunks &&
+		   !joiner->has_measured) {
+		joiner->has_measured = true;
+		joiner->kept_bytes =
+			newdisk_used_bytes(joiner->old_chunks.dir, UINT64_MAX);
 	} else if (err == RFS_ERR_EXIST && reply->was_removed &&
 		   !joiner->was_removed) {
 		joiner->was_removed = true;
@@ -417,7 +449,7 @@ static bool adapt(struct joiner *joiner, enum rfs_err err, int *status)
 		   !would_remove_node(joiner)) {
 		joiner->spares_node = true;
 	} else if (err == RFS_ERR_DENIED && joiner->is_renewed &&
-		   !joiner->was_removed &&
+		   !joiner->was_removed && !host->is_replaced &&
 		   access(host->config.key_file, F_OK) == 0) {
 		/* The token is used. This may be a repeat of that join. */
 		joiner->is_renewed = false;
@@ -428,41 +460,51 @@ static bool adapt(struct joiner *joiner, enum rfs_err err, int *status)
 	return true;
 }
 
-/* The earlier disk may be dead, so it is not touched. */
-static void change_dir(char *dir, const char *wanted)
+/* An interrupted command may have come as far as the new configuration. */
+static bool has_written_config(const struct newhost *host)
 {
-	if (wanted == NULL || strcmp(dir, wanted) == 0)
-		return;
-	if (dir[0] != '\0')
-		result_advise("The node's old data stays in %s.\n", dir);
-	strcpy(dir, wanted);
+	return host->is_configured &&
+	       memcmp(config_self(&host->config)->key, host->key.public_key,
+		      CONFIG_KEY_BYTES) == 0;
+}
+
+static int clear_disks(struct joiner *joiner)
+{
+	struct newhost *host = joiner->host;
+	int status = service_stop_node(host);
+
+	/* A node before release 0.22 does not judge old chunks. */
+	host->may_keep_chunks = joiner->keeps_chunks;
+	if (status == CLI_OK && joiner->old_chunks.origin.must_stay)
+		status = newdisk_check(host);
+	if (status != CLI_OK || has_written_config(host))
+		return status;
+	newhost_change_dirs(host);
+	return leave_set_aside(host, joiner->keeps_chunks);
 }
 
 /* The cluster has taken the host. Only now its earlier files are touched. */
 static int settle(struct joiner *joiner)
 {
 	struct newhost *host = joiner->host;
+	const char *text = joiner->call.reply->config;
 	const bool is_node = !joiner->call.token.for_client;
 	int status = CLI_OK;
 
 	if (is_node && host->is_configured && !joiner->is_renewed)
 		return CLI_OK;
-	if (is_node && joiner->is_renewed) {
-		status = service_stop_node(host);
-		change_dir(host->config.data_dir, host->data_dir);
-		change_dir(host->config.chunk_dir, host->chunk_dir);
-		if (status == CLI_OK && newhost_has_data(host->config.data_dir))
-			status = leave_set_data_aside(host,
-						      host->config.data_dir);
-		if (status == CLI_OK)
-			status = leave_set_chunks_aside(host,
-							host->config.chunk_dir);
-	}
+	if (is_node && joiner->is_renewed)
+		status = newhost_check_text(host, text);
+	if (status == CLI_OK && host->is_replaced)
+		status = leave_finish(host, &joiner->left);
+	if (status == CLI_OK && is_node && joiner->is_renewed)
+		status = clear_disks(joiner);
 	if (status == CLI_OK && is_node)
 		status = newdisk_make(host);
 	if (status == CLI_OK)
-		status = newhost_write(host, joiner->call.reply->config,
-				       is_node);
+		status = newhost_write(host, text, is_node);
+	if (status == CLI_OK && joiner->keeps_chunks)
+		status = old_chunks_adopt(host);
 	if (status == CLI_OK)
 		status = newhost_install_key(host);
 	if (status == CLI_OK && !is_node && joiner->is_renewed)
@@ -531,19 +573,10 @@ static void welcome_client(const struct config *config)
 	result_advise(" /mnt\n" INVITE_OFFER_FAST);
 }
 
-/* The node runs, and has found that its disk lacks what it has promised. */
 static int check_log(const struct newhost *host)
 {
-	const DistributedFs__ControlRequest request =
-		DISTRIBUTED_FS__CONTROL_REQUEST__INIT;
-	DistributedFs__ControlReply *reply;
-	const bool is_lost = collect_one(host->config.run_dir, SOCKETS_RAFTD,
-					 &request, &reply) == RFS_ERR_OK &&
-			     reply->raft != NULL &&
-			     strcmp(reply->raft->founding, "lost") == 0;
-
-	collect_free(reply);
-	return is_lost ? newhost_fail(host,
+	return newhost_has_lost_log(host)
+		       ? newhost_fail(host,
 				      "%s has lost its data; mount its disk, "
 				      "or repeat this command with --replace",
 				      host->config.self)
@@ -665,7 +698,6 @@ static int become_voter(struct joiner *joiner)
 static int run(struct joiner *joiner)
 {
 	joiner->wanted = joiner->host->node;
-	joiner->has_role = joiner->wanted.role != ROLE_DATA;
 	joiner->host->gives_up_key =
 		joiner->replaces || joiner->call.token.for_client;
 	int status = newhost_open(joiner->host, joiner->cli);

@@ -15,6 +15,7 @@
 #include "client/cli/admin/ask.h"
 #include "client/cli/admin/cluster_process.h"
 #include "client/cli/admin/members.h"
+#include "client/cli/question.h"
 #include "client/cli/setup/clone.h"
 #include "client/cli/setup/newdisk.h"
 #include "client/cli/setup/service.h"
@@ -113,8 +114,9 @@ static bool move_entries(int dir_fd, const char *old, struct dirent **entries,
 }
 
 /* The label goes last, so a repeat goes on. */
-int leave_set_chunks_aside(const struct newhost *host, const char *chunk_dir)
+static int set_chunks_aside(const struct newhost *host)
 {
+	const char *chunk_dir = host->config.chunk_dir;
 	struct dirent chunks = {.d_name = CHUNK_LABEL_CHUNKS};
 	struct dirent label = {.d_name = CHUNK_LABEL_FILE};
 	struct dirent *entries[] = {&chunks, &label};
@@ -134,13 +136,45 @@ int leave_set_chunks_aside(const struct newhost *host, const char *chunk_dir)
 			     "do not need them.",
 			     result_path("path", chunk_dir),
 			     result_path("to", old));
+	if (status == CLI_OK && host->is_replaced)
+		newdisk_warn_of_room(host, old);
 	if (fd >= 0)
 		close(fd);
 	return status;
 }
 
-int leave_set_data_aside(const struct newhost *host, const char *data_dir)
+static int open_folder(int dir_fd, const char *name)
 {
+	return openat(dir_fd, name,
+		      O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+}
+
+/* After all has moved to `old`, so a crash never leaves a part of a state. */
+static bool take_chunks_back(int dir_fd, const char *old)
+{
+	const int old_fd = open_folder(dir_fd, strrchr(old, '/') + 1);
+	const int from_fd = open_folder(old_fd, "storaged");
+	const int to_fd = make_folder(dir_fd, "storaged")
+				  ? open_folder(dir_fd, "storaged")
+				  : -1;
+	const int fds[] = {old_fd, from_fd, to_fd};
+	struct stat st;
+	const bool good = to_fd >= 0 && from_fd >= 0 &&
+			  fstat(from_fd, &st) == 0 &&
+			  fchown(to_fd, st.st_uid, st.st_gid) == 0 &&
+			  renameat(from_fd, CHUNK_LABEL_CHUNKS, to_fd,
+				   CHUNK_LABEL_CHUNKS) == 0 &&
+			  fsync(to_fd) == 0 && fsync(dir_fd) == 0;
+
+	for (size_t i = 0; i < sizeof(fds) / sizeof(*fds); i++)
+		if (fds[i] >= 0)
+			close(fds[i]);
+	return good;
+}
+
+static int set_data_aside(const struct newhost *host, bool keeps_chunks)
+{
+	const char *data_dir = host->config.data_dir;
 	const int fd = open(data_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	struct dirent **entries = NULL;
 	char old[PATH_BYTES];
@@ -157,7 +191,8 @@ int leave_set_data_aside(const struct newhost *host, const char *data_dir)
 				      "repeat this command",
 				      data_dir);
 	else if (count < 0 ||
-		 (count > 0 && !move_entries(fd, old, entries, count)))
+		 (count > 0 && !move_entries(fd, old, entries, count)) ||
+		 (keeps_chunks && !take_chunks_back(fd, old)))
 		status = cli_fail_errno(data_dir);
 	else if (count > 0)
 		result_print("set_aside",
@@ -165,6 +200,8 @@ int leave_set_data_aside(const struct newhost *host, const char *data_dir)
 			     "not need it.",
 			     result_path("path", data_dir),
 			     result_path("to", old));
+	if (status == CLI_OK && count > 0 && host->is_replaced)
+		newdisk_warn_of_room(host, old);
 	for (int i = 0; i < count; i++)
 		free(entries[i]);
 	free(entries);
@@ -172,12 +209,26 @@ int leave_set_data_aside(const struct newhost *host, const char *data_dir)
 	return status;
 }
 
-static int set_file_aside(const char *path)
+int leave_set_aside(const struct newhost *host, bool keeps_chunks)
+{
+	const bool is_apart = host->config.chunk_dir[0] != '\0';
+	const int status =
+		newhost_has_data(host->config.data_dir)
+			? set_data_aside(host, keeps_chunks && !is_apart)
+			: CLI_OK;
+
+	return status != CLI_OK || keeps_chunks ? status
+						: set_chunks_aside(host);
+}
+
+/* call: rename(2), or link(2) for a copy. */
+static int set_file_aside(const char *path,
+			  int (*call)(const char *from, const char *to))
 {
 	char old[PATH_BYTES];
 
 	find_old_path(path, '.', old);
-	if (rename(path, old) != 0)
+	if (call(path, old) != 0)
 		return errno == ENOENT ? CLI_OK : cli_fail_errno(path);
 	result_print("set_aside", "{path} is now {to}",
 		     result_path("path", path), result_path("to", old));
@@ -185,7 +236,7 @@ static int set_file_aside(const char *path)
 }
 
 /* A later join or rekey would take up the key of an interrupted one. */
-static int set_keys_aside(const char *key_file)
+static int set_keys_aside(const struct newhost *host)
 {
 	static const char *const endings[] = {"." KEY_ENDING_JOIN,
 					      "." KEY_ENDING_REKEY,
@@ -195,8 +246,10 @@ static int set_keys_aside(const char *key_file)
 
 	for (size_t i = 0;
 	     i < sizeof(endings) / sizeof(*endings) && status == CLI_OK; i++) {
-		snprintf(path, sizeof(path), "%s%s", key_file, endings[i]);
-		status = set_file_aside(path);
+		snprintf(path, sizeof(path), "%s%s", host->config.key_file,
+			 endings[i]);
+		if (strcmp(path, host->next_key_file) != 0)
+			status = set_file_aside(path, rename);
 	}
 	return status;
 }
@@ -300,16 +353,12 @@ static int check_empty(struct cli *cli, const struct newhost *host)
 		host->config.self, host->config.cluster_id);
 }
 
-static bool reaches_leader(struct cli *cli, const struct newhost *host)
+/* Such a node reaches no leader, and a founder does not even start. The removal
+ * on another node counts the copies. */
+static bool has_lost_data(const struct newhost *host)
 {
-	DistributedFs__ControlReply *reply;
-
-	if (ask_members(cli, host->command, &reply) != CLI_OK)
-		return false;
-	const bool is_from_leader = reply->members->leads;
-
-	collect_free(reply);
-	return is_from_leader;
+	return !newhost_has_data(host->config.data_dir) ||
+	       newhost_has_lost_log(host);
 }
 
 /* *is_listed: the cluster may still count this node as a member. */
@@ -320,6 +369,9 @@ static int end_membership(struct cli *cli, const struct newhost *host,
 	DistributedFs__ControlReply *reply;
 
 	if (knows_its_removal(config))
+		return CLI_OK;
+	*is_listed = has_lost_data(host);
+	if (*is_listed)
 		return CLI_OK;
 	if (cluster_process_find(config) == 0 ||
 	    ask_members(cli, host->command, &reply) != CLI_OK) {
@@ -344,32 +396,56 @@ static int end_membership(struct cli *cli, const struct newhost *host,
 		return is_forced ? CLI_OK : check_empty(cli, host);
 	const int status = members_remove_checked(cli, config->self, is_forced);
 
-	*is_listed =
-		status != CLI_OK && is_forced && !reaches_leader(cli, host);
+	*is_listed = status != CLI_OK && is_forced;
 	return *is_listed ? CLI_OK : status;
 }
 
-/* The configuration goes last, so the command can be repeated. */
-int leave_cluster(struct cli *cli, struct newhost *host, bool is_forced)
+int leave_confirm(const struct cli *cli, const struct newhost *host)
 {
 	const struct config *config = &host->config;
-	bool is_listed = config->is_client;
-	int status = is_forced ? CLI_OK : check_mounts(host);
-	const bool is_clone = !config->is_client && clone_is_proved(host);
 
-	if (status == CLI_OK && !config->is_client && !is_clone)
-		status = end_membership(cli, host, is_forced, &is_listed);
-	if (status == CLI_OK)
-		status = service_disable(host);
+	if (!question_is_possible(cli) || config->is_client ||
+	    cluster_process_find(config) == 0 || has_lost_data(host) ||
+	    knows_its_removal(config))
+		return CLI_OK;
+	return question_ask(
+		cli,
+		"%s runs as a node of the cluster %s. Take it out of "
+		"that cluster, and set its data aside?",
+		config->self, config->cluster_id);
+}
+
+int leave_begin(struct cli *cli, const struct newhost *host, bool is_forced,
+		struct leave_outcome *outcome)
+{
+	const struct config *config = &host->config;
+	const int status = is_forced ? CLI_OK : check_mounts(host);
+
+	outcome->is_listed = config->is_client;
+	outcome->is_clone = !config->is_client && clone_is_proved(host);
+	if (status != CLI_OK || config->is_client || outcome->is_clone)
+		return status;
+	return end_membership(cli, host, is_forced, &outcome->is_listed);
+}
+
+/* The configuration goes last, so the command can be repeated. */
+int leave_finish(const struct newhost *host,
+		 const struct leave_outcome *outcome)
+{
+	const struct config *config = &host->config;
+	const bool is_clone = outcome->is_clone, is_listed = outcome->is_listed;
+	int status = service_disable(host);
+
 	/* A client has no data; its data_dir may be that of a node. */
 	if (status == CLI_OK && !config->is_client)
-		status = leave_set_data_aside(host, config->data_dir);
+		status = set_data_aside(host, false);
 	if (status == CLI_OK)
-		status = leave_set_chunks_aside(host, config->chunk_dir);
+		status = set_chunks_aside(host);
 	if (status == CLI_OK)
-		status = set_keys_aside(config->key_file);
+		status = set_keys_aside(host);
 	if (status == CLI_OK)
-		status = set_file_aside(config->path);
+		status = set_file_aside(config->path,
+					host->is_replaced ? link : rename);
 	if (status != CLI_OK)
 		return status;
 	if (!config->is_client)
@@ -391,21 +467,17 @@ int leave_cluster(struct cli *cli, struct newhost *host, bool is_forced)
 	return CLI_OK;
 }
 
-int leave_host(struct cli *cli, struct newhost *host, bool is_forced)
+int leave_host(struct cli *cli, const struct newhost *host, bool is_forced)
 {
-	host->gives_up_key = true;
-	const int status = newhost_open(host, cli);
+	struct leave_outcome outcome;
 
-	if (status != CLI_OK)
-		return status;
-	if (host->is_configured && host->is_replaced &&
-	    newdisk_check_chunk_dir(host) != CLI_OK)
-		return CLI_FAILED;
-	if (host->is_configured)
-		return leave_cluster(cli, host, is_forced);
-	result_print("no_cluster", "This host belongs to no cluster.");
-	return is_forced ? leave_set_data_aside(host, host->config.data_dir)
-			 : CLI_OK;
+	if (!host->is_configured) {
+		result_print("no_cluster", "This host belongs to no cluster.");
+		return is_forced ? set_data_aside(host, false) : CLI_OK;
+	}
+	const int status = leave_begin(cli, host, is_forced, &outcome);
+
+	return status == CLI_OK ? leave_finish(host, &outcome) : status;
 }
 
 int command_leave(struct cli *cli, int argc, char **argv)
@@ -430,7 +502,10 @@ int command_leave(struct cli *cli, int argc, char **argv)
 		return cli_fail("leave", RFS_ERR_NOMEM);
 	if (cli->where == NULL)
 		cli->where = RAFTFS_CONF;
-	status = leave_host(cli, host, is_forced);
+	host->gives_up_key = true;
+	status = newhost_open(host, cli);
+	if (status == CLI_OK)
+		status = leave_host(cli, host, is_forced);
 	newhost_free(host);
 	return status;
 }

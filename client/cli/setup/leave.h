@@ -4,24 +4,34 @@
 
 #include "client/cli/setup/newhost.h"
 
-/* Take the configured host out of its cluster, stop it, and set its data, key
- * and configuration aside. is_forced: even if the cluster loses data by that,
- * or cannot be told. */
-RFS_MUST_USE int leave_cluster(struct cli *cli, struct newhost *host,
-			       bool is_forced);
+/* For --replace --force on a terminal: asks before a running node leaves. */
+RFS_MUST_USE int leave_confirm(const struct cli *cli,
+			       const struct newhost *host);
 
-/* The whole command, for a host that is not yet open and may be unused. */
-RFS_MUST_USE int leave_host(struct cli *cli, struct newhost *host,
+struct leave_outcome {
+	bool is_clone;
+	bool is_listed; /* the cluster may still count the host */
+};
+
+/* Take the configured host out of its cluster. The host itself is unchanged.
+ * is_forced: even if the cluster loses data by that, refuses, or is silent. */
+RFS_MUST_USE int leave_begin(struct cli *cli, const struct newhost *host,
+			     bool is_forced, struct leave_outcome *outcome);
+
+/* Stop the host, and set its data and keys aside, but not its next key. The
+ * configuration goes too; with is_replaced, it also stays for newhost_write().
+ */
+RFS_MUST_USE int leave_finish(const struct newhost *host,
+			      const struct leave_outcome *outcome);
+
+/* The whole command, for a host that is open and may be unused. */
+RFS_MUST_USE int leave_host(struct cli *cli, const struct newhost *host,
 			    bool is_forced);
 
-/* Move the node's files in data_dir into a new directory "old-TIME" there. It
- * stays on its disk, so this is quick and needs no space. Refused while a node
- * uses the directory. */
-RFS_MUST_USE int leave_set_data_aside(const struct newhost *host,
-				      const char *data_dir);
-
-/* The same for this chunk_dir, if it has the label of the host's node. */
-RFS_MUST_USE int leave_set_chunks_aside(const struct newhost *host,
-					const char *chunk_dir);
+/* Move the node's files in data_dir, and its chunks in chunk_dir, into a new
+ * directory "old-TIME" in each. They stay on their disks, so this is quick and
+ * needs no space. Refused while a node uses data_dir. A chunk_dir without the
+ * label of the host's node is left alone. */
+RFS_MUST_USE int leave_set_aside(const struct newhost *host, bool keeps_chunks);
 
 #endif

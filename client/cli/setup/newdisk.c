@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <fts.h>
 #include <libgen.h>
 #include <pwd.h>
 #include <stdio.h>
@@ -15,6 +16,7 @@
 #include "common/config/chunk_label.h"
 #include "common/config/node_dir.h"
 #include "common/os/directory.h"
+#include "common/units.h"
 
 #define PATH_BYTES (CONFIG_PATH_MAX + 2)
 
@@ -74,7 +76,7 @@ static bool holds_data_dir(const struct newhost *host, const char *dir)
 	       strcmp(real, data) == 0;
 }
 
-int newdisk_check_chunk_dir(const struct newhost *host)
+static int check_chunk_dir(const struct newhost *host)
 {
 	const char *dir = newdisk_chunk_dir(host);
 	char example[NAME_MAX + 1], path[PATH_BYTES];
@@ -89,7 +91,10 @@ int newdisk_check_chunk_dir(const struct newhost *host)
 				    "disk and make that directory, or choose "
 				    "another --chunk-dir",
 				    dir, strerror(errno));
-	if (chunk_label_load(dir, CHUNK_LABEL_FILE, &label) == RFS_ERR_IO)
+	const enum rfs_err err =
+		chunk_label_load(dir, CHUNK_LABEL_FILE, &label);
+
+	if (err == RFS_ERR_IO)
 		return newhost_fail(host,
 				    "cannot read the label in %s: %s; repair "
 				    "that disk, or stop raftfs here and name a "
@@ -100,6 +105,17 @@ int newdisk_check_chunk_dir(const struct newhost *host)
 				    "%s would also hold data_dir; choose a "
 				    "--chunk-dir on another disk",
 				    dir);
+	if (err == RFS_ERR_OK && host->may_keep_chunks)
+		return CLI_OK;
+	if (err == RFS_ERR_OK)
+		return newhost_fail(host,
+				    "%s holds the chunks of another node: %s "
+				    "of the cluster %s; "
+				    "\"raftfs join --replace\" keeps them for "
+				    "that cluster; otherwise "
+				    "move \"label\" and \"chunks\" away, or "
+				    "choose another --chunk-dir",
+				    dir, label.name, label.cluster);
 	if (chunk_label_dir_has(dir, CHUNK_LABEL_FILE) ||
 	    chunk_label_dir_has(dir, CHUNK_LABEL_CHUNKS))
 		return newhost_fail(host,
@@ -126,7 +142,7 @@ int newdisk_check(const struct newhost *host)
 {
 	const struct config *config = &host->config;
 	const char *dir = newdisk_data_dir(host);
-	const bool was_node = host->is_configured || host->has_left;
+	const bool was_node = host->is_configured;
 	char path[PATH_BYTES], example[NAME_MAX + 1];
 
 	if (!can_follow_dots(dir) || access(nearest(host, path), W_OK) != 0)
@@ -147,7 +163,7 @@ int newdisk_check(const struct newhost *host)
 				    "%s has other files, such as %s; put the "
 				    "configuration into a directory of its own",
 				    config->run_dir, example);
-	return newdisk_check_chunk_dir(host);
+	return check_chunk_dir(host);
 }
 
 static uint64_t free_bytes_of(const char *dir)
@@ -180,6 +196,41 @@ uint64_t newdisk_chunk_free_bytes(const struct newhost *host)
 	const uint64_t bytes = free_bytes_of(dir);
 
 	return bytes > 0 ? bytes : 1;
+}
+
+/* The chunks of a bundle are hard links to one file. */
+uint64_t newdisk_used_bytes(const char *dir, uint64_t limit_bytes)
+{
+	FTS *walk = fts_open((char *const[]){(char *)dir, NULL},
+			     FTS_PHYSICAL | FTS_XDEV, NULL);
+	uint64_t bytes = 0;
+
+	if (walk == NULL)
+		return 0;
+	for (FTSENT *each; bytes <= limit_bytes && (each = fts_read(walk));)
+		if (each->fts_info == FTS_F && each->fts_statp->st_nlink > 0)
+			bytes += (uint64_t)each->fts_statp->st_blocks * 512 /
+				 each->fts_statp->st_nlink;
+	fts_close(walk);
+	return bytes;
+}
+
+void newdisk_warn_of_room(const struct newhost *host, const char *dir)
+{
+	const uint64_t free_bytes = free_bytes_of(dir);
+	struct statvfs fs;
+	char size[24];
+
+	if (statvfs(dir, &fs) != 0 || fs.f_blocks - fs.f_bfree <= fs.f_bavail ||
+	    newdisk_used_bytes(dir, free_bytes) <= free_bytes)
+		return;
+	newhost_fail(
+		host,
+		"only %s are free beside %s, which is larger; a restore of "
+		"that size will not fit. That may be the only old data, so "
+		"delete it only after \"raftfs backup verify\" has passed",
+		units_format_size(free_bytes / KIB * KIB, size, sizeof(size)),
+		dir);
 }
 
 /* The daemons' user may own the directory, so no link in it is followed. */

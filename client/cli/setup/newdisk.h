@@ -12,12 +12,9 @@ const char *newdisk_chunk_dir(const struct newhost *host); /* "": none */
 /* The configuration is that of a node, and this disk has that node's label. */
 bool newdisk_has_own_label(const struct newhost *host, const char *chunk_dir);
 
-/* For --replace, before anything changes: refuses a chunk_dir that may be a
- * bare mount point, unless --chunk-dir names it, and one that others use. */
-RFS_MUST_USE int newdisk_check_chunk_dir(const struct newhost *host);
-
 /* Refuses directories that others use, unless the host's earlier node had them,
- * and a data_dir that cannot be written. Writes nothing. */
+ * a data_dir that cannot be written, and a chunk_dir that may be a bare mount
+ * point, unless --chunk-dir names it. Writes nothing. */
 RFS_MUST_USE int newdisk_check(const struct newhost *host);
 
 /* Free space for data_dir, which need not exist. UINT64_MAX: not known. */
@@ -25,6 +22,13 @@ uint64_t newdisk_free_bytes(const struct newhost *host);
 
 /* The same for chunk_dir. 0: there is none, or it is on the same disk. */
 uint64_t newdisk_chunk_free_bytes(const struct newhost *host);
+
+/* The space that the files below `dir` take. It stops counting above
+ * limit_bytes, because it looks at each file. */
+uint64_t newdisk_used_bytes(const char *dir, uint64_t limit_bytes);
+
+/* Warns if the old data in `dir` leaves no room for as much new data. */
+void newdisk_warn_of_room(const struct newhost *host, const char *dir);
 
 /* Make data_dir, so that the daemons' user owns and reaches it, and let the
  * node take its chunk_dir. */

@@ -16,6 +16,7 @@
 
 #include "client/cli/admin/cluster_process.h"
 #include "client/lib/relocate.h"
+#include "common/check.h"
 #include "common/config/node_dir.h"
 #include "common/output/quote.h"
 #include "common/config/config_solo.h"
@@ -24,6 +25,8 @@
 #include "common/os/host.h"
 #include "common/config/ports.h"
 #include "common/value.h"
+#include "health/collect.h"
+#include "proto/sockets.h"
 
 #define KEY_FILE   "/etc/raftfs/node.key"
 #define DRAFT	   ".raftfs-new" /* the administrator may have a ".new" */
@@ -108,6 +111,7 @@ bool newhost_option(struct newhost *host, int letter, const char *value)
 		const enum role before = node->role;
 
 		node->role = letter == 'W' ? ROLE_WITNESS : ROLE_KEEP_ALL;
+		host->has_role = true;
 		host->has_two_roles |=
 			before != ROLE_DATA && before != node->role;
 		return true;
@@ -207,6 +211,22 @@ static int check_options(const struct newhost *host)
 				      config->path, option);
 }
 
+/* `members role` and `members update` do not change raftfs.conf. */
+static void find_former(struct newhost *host)
+{
+	struct config_members members;
+	char path[PATH_BYTES];
+
+	host->former = *config_self(&host->config);
+	snprintf(path, sizeof(path), "%s/" CONFIG_MEMBERS_FILE,
+		 host->config.data_dir);
+	if (config_load_members(path, &config_errors_print, &members))
+		return;
+	for (uint32_t i = 0; i < members.count; i++)
+		if (members.nodes[i].id == host->former.id)
+			host->former = members.nodes[i];
+}
+
 static int read_config(struct newhost *host, bool is_usual)
 {
 	struct config *config = &host->config;
@@ -235,6 +255,8 @@ static int read_config(struct newhost *host, bool is_usual)
 				    relocation.new_dir);
 	else if (!is_sample(config))
 		host->is_configured = true;
+	if (host->is_configured && !config->is_client)
+		find_former(host);
 	if (host->is_configured)
 		return host->gives_up_key ? CLI_OK : check_options(host);
 	if (host->data_dir != NULL)
@@ -270,6 +292,21 @@ int newhost_open(struct newhost *host, const struct cli *cli)
 
 /* --- a new node --- */
 
+static void change_dir(char *dir, const char *wanted)
+{
+	if (wanted == NULL || strcmp(dir, wanted) == 0)
+		return;
+	if (dir[0] != '\0')
+		result_advise("The node's old data stays in %s.\n", dir);
+	strcpy(dir, wanted);
+}
+
+void newhost_change_dirs(struct newhost *host)
+{
+	change_dir(host->config.data_dir, host->data_dir);
+	change_dir(host->config.chunk_dir, host->chunk_dir);
+}
+
 bool newhost_has_data(const char *data_dir)
 {
 	static const char *const names[] = {"raftd", "storaged",
@@ -284,22 +321,42 @@ bool newhost_has_data(const char *data_dir)
 	return false;
 }
 
+bool newhost_has_lost_log(const struct newhost *host)
+{
+	const DistributedFs__ControlRequest request =
+		DISTRIBUTED_FS__CONTROL_REQUEST__INIT;
+	DistributedFs__ControlReply *reply;
+	const bool is_lost = collect_one(host->config.run_dir, SOCKETS_RAFTD,
+					 &request, &reply) == RFS_ERR_OK &&
+			     reply->raft != NULL &&
+			     strcmp(reply->raft->founding, "lost") == 0;
+
+	collect_free(reply);
+	return is_lost;
+}
+
 static void print_line(const char *text)
 {
 	fprintf(stderr, "raftfs: %s\n", text);
 }
 
-void newhost_inherit(struct config_node *node, const struct config_node *old)
+/* Begins with the whole former node, so no field can be forgotten. */
+static void inherit(struct newhost *host)
 {
-	if (node->name[0] == '\0')
-		strcpy(node->name, old->name);
-	if (node->address[0] == '\0' && ports_address_is_local(old->address))
-		strcpy(node->address, old->address);
-	if (node->raft_port != 0)
-		return;
-	node->raft_port = old->raft_port;
-	node->storage_port = old->storage_port;
-	node->time_port = old->time_port;
+	const struct config_node given = host->node;
+	struct config_node *node = &host->node;
+
+	*node = host->former;
+	if (!ports_address_is_local(node->address))
+		strcpy(node->address, config_self(&host->config)->address);
+	if (given.address[0] != '\0' || !ports_address_is_local(node->address))
+		strcpy(node->address, given.address);
+	if (given.name[0] != '\0')
+		strcpy(node->name, given.name);
+	if (given.raft_port != 0)
+		set_ports(node, given.raft_port);
+	if (host->has_role)
+		node->role = given.role;
 }
 
 int newhost_describe(struct newhost *host, const char *address)
@@ -309,7 +366,7 @@ int newhost_describe(struct newhost *host, const char *address)
 	const char *fault;
 
 	if (host->is_configured)
-		newhost_inherit(node, config_self(&host->config));
+		inherit(host);
 	else if (!host->gives_up_key && newhost_has_data(host->config.data_dir))
 		return newhost_fail(host,
 				    "%s holds the data of a node; restore its "
@@ -493,16 +550,15 @@ static void print_place(FILE *out, const char *option, const char *value,
 		fprintf(out, "%s = \"%s\"\n", option, value);
 }
 
-static bool write_draft(const struct newhost *host, const char *draft,
-			const char *text, bool is_node)
+/* The caller frees it. */
+static char *text_with_places(const struct config *config, const char *text,
+			      bool is_node)
 {
-	const struct config *config = &host->config;
-	FILE *out = fopen(draft, "we");
+	char *whole;
+	size_t bytes;
+	FILE *out = open_memstream(&whole, &bytes);
 
-	if (out == NULL)
-		return false;
-	fprintf(out, "# Made by \"raftfs %s\"; see raftfs.conf(5).\n",
-		host->command);
+	CHECK(out != NULL);
 	print_place(out, "data_dir", config->data_dir, NODE_DIR_DATA);
 	print_place(out, "chunk_dir", config->chunk_dir, "");
 	print_place(out, "run_dir", config->run_dir, NODE_DIR_RUN);
@@ -511,10 +567,49 @@ static bool write_draft(const struct newhost *host, const char *draft,
 	if (is_node && config->supervisor.user[0] != '\0')
 		fprintf(out, "supervisor {\n\tuser = \"%s\"\n}\n",
 			config->supervisor.user);
+	CHECK(fclose(out) == 0);
+	return whole;
+}
+
+static enum config_carry carry_of(const struct newhost *host)
+{
+	if (!host->is_configured)
+		return CONFIG_CARRY_NOTHING;
+	return host->founds ? CONFIG_CARRY_ALL : CONFIG_CARRY_HOST;
+}
+
+static int fail_text(const struct newhost *host)
+{
+	return newhost_fail(host,
+			    "cannot use the new configuration; correct those "
+			    "options in %s or conf.d, and repeat this command",
+			    host->config.path);
+}
+
+static int write_draft(const struct newhost *host, const char *draft,
+		       const char *text, bool is_node)
+{
+	FILE *out = fopen(draft, "we");
+
+	if (out == NULL)
+		return fail_errno(host, draft);
+	char *whole = text_with_places(&host->config, text, is_node);
+	bool is_sound = true;
+
+	fprintf(out, "# Made by \"raftfs %s\"; see raftfs.conf(5).\n",
+		host->command);
+	if (is_node)
+		is_sound = config_share_merge(whole, host->config.path,
+					      carry_of(host), out);
+	else
+		fputs(whole, out);
+	free(whole);
 	const bool good = fflush(out) == 0 && fchmod(fileno(out), 0644) == 0 &&
 			  fsync(fileno(out)) == 0;
 
-	return fclose(out) == 0 && good;
+	if (fclose(out) != 0 || !good)
+		return fail_errno(host, draft);
+	return is_sound ? CLI_OK : fail_text(host);
 }
 
 /* The text has come from another host, so it must not move this one's places.
@@ -545,16 +640,13 @@ static int install(struct newhost *host, const char *draft, struct config *new)
 	const char *path = host->config.path;
 	char old[PATH_BYTES];
 
-	if (config_load_any(draft, &config_errors_print, new) != RFS_ERR_OK ||
-	    !has_same_places(new, &host->config))
-		return newhost_fail(host, "cannot use the new configuration");
 	if (host->is_configured && is_same_client(new, &host->config))
 		return CLI_OK;
 	snprintf(old, sizeof(old), "%s.old", path);
 	if ((rename(path, old) != 0 && errno != ENOENT) ||
 	    rename(draft, path) != 0 || directory_sync_of(path) != 0)
 		return fail_errno(host, path);
-	if (host->is_configured)
+	if (host->is_configured && !host->is_replaced)
 		fprintf(stderr, "raftfs: the earlier configuration is in %s\n",
 			old);
 	strcpy(new->path, path);
@@ -563,16 +655,32 @@ static int install(struct newhost *host, const char *draft, struct config *new)
 	return CLI_OK;
 }
 
-int newhost_write(struct newhost *host, const char *text, bool is_node)
+static int write_text(struct newhost *host, const char *text, bool is_node,
+		      bool installs)
 {
 	struct config *new = malloc(sizeof(*new));
 	char draft[PATH_BYTES];
 
+	CHECK(new != NULL);
 	snprintf(draft, sizeof(draft), "%s" DRAFT, host->config.path);
-	const int status = new != NULL &&write_draft(host, draft, text, is_node)
-				   ? install(host, draft, new)
-				   : fail_errno(host, draft);
+	int status = write_draft(host, draft, text, is_node);
 
+	if (status == CLI_OK &&
+	    (config_load_any(draft, &config_errors_print, new) != RFS_ERR_OK ||
+	     !has_same_places(new, &host->config)))
+		status = fail_text(host);
+	if (status == CLI_OK && installs)
+		status = install(host, draft, new);
 	free(new);
 	return status;
+}
+
+int newhost_check_text(struct newhost *host, const char *text)
+{
+	return write_text(host, text, true, false);
+}
+
+int newhost_write(struct newhost *host, const char *text, bool is_node)
+{
+	return write_text(host, text, is_node, true);
 }

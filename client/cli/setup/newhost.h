@@ -9,7 +9,7 @@
 #define RAFTFS_CLIENT_CLI_SETUP_NEWHOST_H
 
 #include "client/cli/cli.h"
-#include "common/config/config.h"
+#include "common/config/config_share.h"
 #include "common/os/keys.h"
 
 #define NEWHOST_OPTIONS                                                        \
@@ -31,16 +31,21 @@ struct newhost {
 	const char *data_dir;
 	const char *chunk_dir;
 	bool has_two_roles;
+	bool has_role; /* node.role is by an option, or by the cluster */
+	bool founds;   /* the node is the first of a new cluster */
 	/* The key may be lost, and the options may differ from the
 	 * configuration. */
 	bool gives_up_key;
-	bool is_replaced; /* a new node follows, on the same disks */
-	bool has_left;	  /* its earlier node has left during this command */
+	bool is_replaced; /* a node of another cluster follows, on its disks */
+	/* The cluster will say whether a labelled chunk_dir is its own. */
+	bool may_keep_chunks;
 
 	/* After newhost_open(). Unless is_configured, `config` has only the
 	 * path, the places and the user. */
 	struct config config;
 	bool is_configured;
+	/* Of a configured node. Its members.conf has later changes. */
+	struct config_node former;
 	struct node_key key;
 	bool is_key_saved;
 	bool is_key_new;
@@ -63,16 +68,20 @@ bool newhost_option(struct newhost *host, int letter, const char *value);
  * a faulty configuration, and one that contradicts the options. */
 RFS_MUST_USE int newhost_open(struct newhost *host, const struct cli *cli);
 
+/* Go on with the directories that the options name. The earlier disks may be
+ * dead, so they are not touched. */
+void newhost_change_dirs(struct newhost *host);
+
 /* Has a node run in this directory? */
 bool newhost_has_data(const char *data_dir);
 
-/* Fill what the options have left out from the host's earlier node: the name,
- * the ports, and the address if the host still has it. */
-void newhost_inherit(struct config_node *node, const struct config_node *old);
+/* The configured node runs, and has found that its log is gone. */
+bool newhost_has_lost_log(const struct newhost *host);
 
 /* Complete host->node for a new node. `address` is its default; "": none.
  * Refuses data of an earlier node, and ports that are in use, unless that node
- * is being replaced: then it also gives the defaults. */
+ * is being replaced. It then gives all that the options have left out; its
+ * address only if the host still has it. */
 RFS_MUST_USE int newhost_describe(struct newhost *host, const char *address);
 
 RFS_MUST_USE int newhost_save_key(struct newhost *host);
@@ -94,11 +103,15 @@ RFS_MUST_USE int newhost_install_key(struct newhost *host);
 RFS_MUST_USE int newhost_draft_key_line(const struct newhost *host);
 RFS_MUST_USE int newhost_write_key_line(const struct newhost *host);
 
-/* Write this host's places and `text` as its configuration, and load it. A file
+/* Write this host's places and `text` as its configuration, and load it. A node
+ * keeps the settings of its predecessor (config_share_merge()). A file
  * that was there is kept with the ending ".old"; that of a client with the same
  * name, key, directory and nodes stays in force. */
 RFS_MUST_USE int newhost_write(struct newhost *host, const char *text,
 			       bool is_node);
+
+/* Would that succeed for a node? Changes nothing. */
+RFS_MUST_USE int newhost_check_text(struct newhost *host, const char *text);
 
 /* "raftfs: COMMAND: text" on stderr. Returns CLI_FAILED. */
 int newhost_fail(const struct newhost *host, const char *format, ...)

@@ -227,6 +227,7 @@ copy_count_judge_removal(const struct copy_count *copy_count, uint32_t leaving)
 {
 	struct judging j = {.leaving = leaving};
 	bool answers = false, others_work = false, is_a_copy = true;
+	bool is_unlinked = false, is_empty = false;
 	uint32_t voter_count = 0, data_count = 0;
 
 	for (uint32_t i = 0; i < copy_count->count; i++) {
@@ -234,6 +235,8 @@ copy_count_judge_removal(const struct copy_count *copy_count, uint32_t leaving)
 
 		if (node->id == leaving) {
 			answers = node->answers;
+			is_unlinked = node->is_unlinked;
+			is_empty = node->is_empty;
 			is_a_copy = node->is_voter && !node->is_witness;
 			continue;
 		}
@@ -245,7 +248,13 @@ copy_count_judge_removal(const struct copy_count *copy_count, uint32_t leaving)
 		others_work |= node->is_voter && node->is_working;
 		j.removal.complete_count += gives_evidence(node, leaving);
 	}
-	j.removal.needed_copies = answers ? voter_count / 2 + 1 : 1;
+	j.removal.needed_copies =
+		answers && !is_unlinked ? voter_count / 2 + 1 : 1;
+	/* Its removal lowers no count, however few copies the others have. */
+	if (answers && is_unlinked && is_empty) {
+		j.removal.verdict = COPY_COUNT_MAY_LEAVE;
+		return j.removal;
+	}
 	/* The data nodes may be fewer, and stay as many as they were. */
 	if (!is_a_copy && data_count > 0 &&
 	    data_count < j.removal.needed_copies)

@@ -28,6 +28,9 @@ struct copy_count_node {
 	bool is_witness; /* it confirms no copy, whatever it has (N4) */
 	bool keeps_all;	 /* also the chunks that the object store has */
 	bool answers;
+	bool is_unlinked; /* the leader has no link to it, so it cannot catch up
+			   */
+	bool is_empty;	  /* it has just reported no state and no chunk */
 	bool is_working;  /* it is still reading or repairing */
 	bool is_complete; /* it has a sound copy of each chunk not in `bad` */
 	bool is_behind;	  /* it does not know all chunks yet */
@@ -76,8 +79,8 @@ enum copy_count_verdict {
 
 struct copy_count_removal {
 	enum copy_count_verdict verdict;
-	/* On the other voters: a majority, or 1 if the node does not answer.
-	 * Only the data nodes among them count. */
+	/* On the other voters: a majority, or 1 if the node does not answer or
+	 * is unlinked. Only the data nodes among them count. */
 	uint32_t needed_copies;
 	uint32_t answer_count;	 /* of those data nodes: they answer */
 	uint32_t complete_count; /* of those: with a complete bad-chunk list */

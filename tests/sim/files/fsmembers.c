@@ -248,9 +248,9 @@ enum copy_count_verdict fsmembers_verdict(const struct node *judge,
 	struct kv kv;
 
 	if (state_begin_read(s->state, &kv) == RFS_ERR_OK) {
-		verdict =
-			removal_judge(s->collect, &kv, leaver->id, is_replaced)
-				.verdict;
+		verdict = removal_judge(s->collect, &kv, leaver->id,
+					is_replaced, false)
+				  .verdict;
 		state_end_read(s->state, &kv);
 	}
 	task_enter(before);

@@ -95,5 +95,5 @@ ok "a removed option is reported, and can be set again" $?
 
 crash 2
 rm -rf "$W/n2/data"
-wait_until 60 as_node 2 join --replace $n1 "$(on 1 invite -q)" && wait_until 60 has_all "$hdd" && [ -f "$(echo "$hdd"/old-*/label)" ]
-ok "join --replace keeps chunk_dir, and sets the old chunks aside" $?
+wait_until 60 as_node 2 join --replace $n1 "$(on 1 invite -q)" && wait_until 60 has_all "$hdd" && ! compgen -G "$hdd/old-*"
+ok "join --replace keeps chunk_dir and its chunks" $?

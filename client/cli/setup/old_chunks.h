@@ -1,0 +1,30 @@
+/* The chunks that a host brings along when it joins (STORAGE.md D24).
+ *
+ * The host says whose they were, and the cluster decides whether they stay
+ * (storaged/enroll/join_rules.c). The new node then proves each one by its
+ * hash.
+ */
+#ifndef RAFTFS_CLIENT_CLI_SETUP_OLD_CHUNKS_H
+#define RAFTFS_CLIENT_CLI_SETUP_OLD_CHUNKS_H
+
+#include "client/cli/setup/newhost.h"
+#include "proto/enroll.pb-c.h"
+
+#define OLD_CHUNKS_IN_DATA_DIR "storaged/chunks"
+
+struct old_chunks {
+	char dir[CONFIG_PATH_MAX + 32];
+	/* For the request; `node` 0: there are none. It points to the rest. */
+	DistributedFs__OldChunks origin;
+	char cluster[CONFIG_NAME_MAX];
+	uint8_t keys[CONFIG_NODES_MAX][CONFIG_KEY_BYTES];
+};
+
+/* Looks where the described node will have its chunks. Writes nothing. */
+void old_chunks_find(const struct newhost *host, struct old_chunks *old);
+
+/* Gives the chunks to the node of the new configuration, which must not run
+ * yet. Returns an exit code, and has printed the reason. */
+RFS_MUST_USE int old_chunks_adopt(const struct newhost *host);
+
+#endif

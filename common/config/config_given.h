@@ -1,0 +1,24 @@
+/* What one part of a configuration says, without the checks of a whole one.
+ * Only config*.c include this. */
+#ifndef RAFTFS_COMMON_CONFIG_CONFIG_GIVEN_H
+#define RAFTFS_COMMON_CONFIG_CONFIG_GIVEN_H
+
+#include "common/config/config_text.h"
+
+struct config_given {
+	struct config values; /* with defaults */
+	/* By the index in the schema; false in sections with a title. */
+	bool is_set[CONFIG_OPTIONS_MAX];
+};
+
+enum config_part {
+	CONFIG_PART_TEXT,   /* `from` is the text itself */
+	CONFIG_PART_FILE,   /* the file `from`, without conf.d */
+	CONFIG_PART_CONF_D, /* only conf.d beside that file */
+};
+
+/* False: the faults were printed. Not thread-safe (libconfuse). */
+RFS_MUST_USE bool config_given_read(enum config_part part, const char *from,
+				    struct config_given *given);
+
+#endif
