@@ -150,7 +150,9 @@ static bool is_binding(const struct merge *merge, const struct option *option)
 
 static bool is_carried(const struct merge *merge, const struct option *option)
 {
-	if (is_binding(merge, option))
+	if (is_binding(merge, option) ||
+	    (merge->carry == CONFIG_CARRY_ALL &&
+	     merge->new.is_set[option - config_options]))
 		return false;
 	if (is_named(option, "raft", "readers"))
 		return merge->carry == CONFIG_CARRY_ALL &&

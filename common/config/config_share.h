@@ -22,8 +22,8 @@ enum config_carry {
 	 * raft.readers, clients, and the bucket if the cluster names another.
 	 */
 	CONFIG_CARRY_HOST,
-	/* For a new cluster: all but the members, and raft.readers if it names
-	 * some. */
+	/* For a new cluster: all but the members, what `text` sets, and
+	 * raft.readers if it names members. */
 	CONFIG_CARRY_ALL,
 };
 

@@ -114,10 +114,66 @@ static int check_room(const struct newhost *host)
 		units_format_size(LEAST_FREE_BYTES, needs, sizeof(needs)));
 }
 
+/* A client or a host without a configuration has nothing to hand down. */
+int init_open_used(struct cli *cli, struct newhost *host, bool is_forced)
+{
+	struct newhost *old = newhost_new(host->command);
+
+	if (old == NULL)
+		return cli_fail(host->command, RFS_ERR_NOMEM);
+	old->data_dir = host->data_dir;
+	old->gives_up_key = true;
+	int status = newhost_open(old, cli);
+
+	old->is_replaced = !old->is_configured;
+	host->gives_up_key = old->is_configured && !old->config.is_client;
+	host->founds = true;
+	if (status == CLI_OK && !host->gives_up_key)
+		status = leave_host(cli, old, is_forced);
+	newhost_free(old);
+	return status == CLI_OK ? newhost_open(host, cli) : status;
+}
+
+int init_end_predecessor(struct cli *cli, struct newhost *host, bool is_forced)
+{
+	int status = is_forced ? leave_confirm(cli, host) : CLI_OK;
+
+	host->is_replaced = true;
+	if (status == CLI_OK)
+		status = leave_host(cli, host, is_forced);
+	if (status == CLI_OK)
+		newhost_change_dirs(host);
+	return status;
+}
+
+static int prepare_successor(struct newhost *host)
+{
+	const char *data_dir = newdisk_data_dir(host);
+
+	if (!host->has_role && host->former.role == ROLE_WITNESS)
+		return newhost_fail(
+			host,
+			"%s is a witness, which keeps no data and cannot be "
+			"the first node. Run this command on a data node, and "
+			"\"raftfs join --replace\" here. To make this host a "
+			"data "
+			"node instead, first run \"raftfs leave --force\"",
+			host->config.self);
+	if (strcmp(data_dir, host->config.data_dir) != 0 &&
+	    newhost_has_data(data_dir))
+		return newhost_fail(host,
+				    "%s holds the data of another node; choose "
+				    "another --data-dir",
+				    data_dir);
+	return keys_generate(&host->key) == RFS_ERR_OK ? CLI_OK : CLI_FAILED;
+}
+
 int init_describe(struct newhost *host)
 {
 	char address[HOST_BYTES] = "";
 
+	if (host->is_configured && prepare_successor(host) != CLI_OK)
+		return CLI_FAILED;
 	find_address(address);
 	int status = newhost_describe(host, address);
 
@@ -225,70 +281,19 @@ static int check_repeat(const struct wish *wish)
 			    config->path, config->cluster_id);
 }
 
-/* All that can refuse the new node, while the old one is untouched. */
-static int plan_successor(struct wish *wish, char text[INIT_TEXT_BYTES])
-{
-	struct newhost *host = wish->host;
-	const char *data_dir = newdisk_data_dir(host);
-
-	if (!host->has_role && host->former.role == ROLE_WITNESS)
-		return newhost_fail(
-			host,
-			"%s is a witness, which keeps no data and cannot be "
-			"the first node. Run this command on a data node, and "
-			"\"raftfs join --replace\" here. To make this host a "
-			"data "
-			"node, run \"raftfs leave --force\", then \"raftfs "
-			"init\"",
-			host->config.self);
-	if (strcmp(data_dir, host->config.data_dir) != 0 &&
-	    newhost_has_data(data_dir))
-		return newhost_fail(host,
-				    "%s holds the data of another node; choose "
-				    "another --data-dir",
-				    data_dir);
-	if (keys_generate(&host->key) != RFS_ERR_OK)
-		return CLI_FAILED;
-	const int status = describe(wish, text);
-
-	return status == CLI_OK ? newhost_check_text(host, text) : status;
-}
-
-/* The new node is like the old one, except for the given options. */
+/* The new node is like the old one, except for the given options. The old one
+ * is untouched until nothing can refuse the new one. */
 static int replace_node(struct cli *cli, struct wish *wish)
 {
 	struct newhost *host = wish->host;
 	char text[INIT_TEXT_BYTES];
-	int status = plan_successor(wish, text);
+	int status = describe(wish, text);
 
-	if (status == CLI_OK && wish->is_forced)
-		status = leave_confirm(cli, host);
-	host->is_replaced = true;
 	if (status == CLI_OK)
-		status = leave_host(cli, host, wish->is_forced);
-	if (status != CLI_OK)
-		return status;
-	newhost_change_dirs(host);
-	return write_files(host, text);
-}
-
-/* A client or a host without a configuration has nothing to hand down. */
-static int leave_unless_node(struct cli *cli, struct wish *wish)
-{
-	struct newhost *old = newhost_new("init");
-
-	if (old == NULL)
-		return cli_fail("init", RFS_ERR_NOMEM);
-	old->data_dir = wish->host->data_dir;
-	old->gives_up_key = true;
-	int status = newhost_open(old, cli);
-
-	old->is_replaced = !old->is_configured;
-	wish->host->gives_up_key = old->is_configured && !old->config.is_client;
-	if (status == CLI_OK && !wish->host->gives_up_key)
-		status = leave_host(cli, old, wish->is_forced);
-	newhost_free(old);
-	return status;
+		status = newhost_check_text(host, text);
+	if (status == CLI_OK)
+		status = init_end_predecessor(cli, host, wish->is_forced);
+	return status == CLI_OK ? write_files(host, text) : status;
 }
 
 static int configure(struct cli *cli, struct wish *wish)
@@ -305,11 +310,9 @@ static int run(struct cli *cli, struct wish *wish)
 
 	if (wish->is_forced && !wish->replaces)
 		return cli_usage("init", "init: --force needs --replace");
-	int status = wish->replaces ? leave_unless_node(cli, wish) : CLI_OK;
+	int status = wish->replaces ? init_open_used(cli, host, wish->is_forced)
+				    : newhost_open(host, cli);
 
-	host->founds = true;
-	if (status == CLI_OK)
-		status = newhost_open(host, cli);
 	if (status == CLI_OK)
 		status = service_check(host);
 	if (status == CLI_OK)

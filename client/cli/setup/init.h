@@ -6,6 +6,17 @@
 
 #define INIT_TEXT_BYTES 1024
 
+/* newhost_open() for --replace. A node is not changed, and host->is_configured
+ * is then true: init_describe() and newhost_write() carry its description and
+ * settings over. Any other host leaves now. */
+RFS_MUST_USE int init_open_used(struct cli *cli, struct newhost *host,
+				bool is_forced);
+
+/* Take that node out of its cluster, and set its data and key aside. Call it
+ * after init_describe() and all other checks, before anything is written. */
+RFS_MUST_USE int init_end_predecessor(struct cli *cli, struct newhost *host,
+				      bool is_forced);
+
 /* newhost_describe(), with this host's best address as the default. Also
  * refuses directories and disks that cannot take a node. */
 RFS_MUST_USE int init_describe(struct newhost *host);

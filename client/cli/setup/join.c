@@ -237,8 +237,7 @@ static bool has_lost_data(const struct joiner *joiner)
 	const struct newhost *host = joiner->host;
 	const char *dir = host->config.chunk_dir;
 
-	return host->is_configured &&
-	       !newhost_has_data(host->config.data_dir) &&
+	return host->is_configured && newhost_is_empty(host) &&
 	       (dir[0] == '\0' || (strcmp(dir, newdisk_chunk_dir(host)) == 0 &&
 				   newdisk_has_own_label(host, dir)));
 }

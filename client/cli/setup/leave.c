@@ -183,6 +183,7 @@ static int set_data_aside(const struct newhost *host, bool keeps_chunks)
 	if (fd < 0)
 		return errno == ENOENT ? CLI_OK : cli_fail_errno(data_dir);
 	const int count = list_data(fd, &entries);
+	const bool is_empty = newhost_is_empty(host);
 
 	find_old_path(data_dir, '/', old);
 	if (is_in_use(fd))
@@ -196,8 +197,10 @@ static int set_data_aside(const struct newhost *host, bool keeps_chunks)
 		status = cli_fail_errno(data_dir);
 	else if (count > 0)
 		result_print("set_aside",
-			     "The old data is in {to}; delete it when you do "
-			     "not need it.",
+			     is_empty ? "The node had no data; its other files "
+					"are in {to}."
+				      : "The old data is in {to}; delete it "
+					"when you do not need it.",
 			     result_path("path", data_dir),
 			     result_path("to", old));
 	if (status == CLI_OK && count > 0 && host->is_replaced)
@@ -357,8 +360,7 @@ static int check_empty(struct cli *cli, const struct newhost *host)
  * on another node counts the copies. */
 static bool has_lost_data(const struct newhost *host)
 {
-	return !newhost_has_data(host->config.data_dir) ||
-	       newhost_has_lost_log(host);
+	return newhost_is_empty(host) || newhost_has_lost_log(host);
 }
 
 /* *is_listed: the cluster may still count this node as a member. */

@@ -1,6 +1,7 @@
 /* Finds a host's places, and writes its key and configuration. */
 #include "client/cli/setup/newhost.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <libgen.h>
@@ -319,6 +320,32 @@ bool newhost_has_data(const char *data_dir)
 			return true;
 	}
 	return false;
+}
+
+/* A node that joins writes members.conf with its first log entries. That file
+ * alone could be lost, so small data is looked for too. */
+bool newhost_is_empty(const struct newhost *host)
+{
+	const struct config *config = &host->config;
+	char path[PATH_BYTES];
+
+	if (!newhost_has_data(config->data_dir))
+		return true;
+	snprintf(path, sizeof(path), "%s/" CONFIG_MEMBERS_FILE,
+		 config->data_dir);
+	if (!host->is_configured || !config->join || access(path, F_OK) == 0)
+		return false;
+	snprintf(path, sizeof(path), "%s/storaged/packs", config->data_dir);
+	DIR *packs = opendir(path);
+	const struct dirent *entry = NULL;
+
+	if (packs == NULL)
+		return errno == ENOENT;
+	while ((entry = readdir(packs)) != NULL &&
+	       !strstr(entry->d_name, ".pack"))
+		continue;
+	closedir(packs);
+	return entry == NULL;
 }
 
 bool newhost_has_lost_log(const struct newhost *host)

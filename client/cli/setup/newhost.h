@@ -75,6 +75,9 @@ void newhost_change_dirs(struct newhost *host);
 /* Has a node run in this directory? */
 bool newhost_has_data(const char *data_dir);
 
+/* No node has run in data_dir, or only one that no leader has reached. */
+bool newhost_is_empty(const struct newhost *host);
+
 /* The configured node runs, and has found that its log is gone. */
 bool newhost_has_lost_log(const struct newhost *host);
 
