@@ -11,6 +11,7 @@
 
 #include "storaged/log/checkpoint.h"
 #include "storaged/store/deltas.h"
+#include "storaged/store/packs.h"
 #include "storaged/store/state.h"
 #include "tests/unit/storaged/trio.h"
 
@@ -133,12 +134,68 @@ static void a_restore_waits_for_the_checkpoint_and_ends_the_base(void **state)
 	assert_int_equal(checkpoint_fault(f.checkpoint), RFS_ERR_OK);
 }
 
+static atomic_bool delays_copy;
+
+enum rfs_err __real_lmdbkv_copy(const struct lmdbkv_pin *pin, const char *path,
+				const atomic_bool *stop);
+enum rfs_err __wrap_lmdbkv_copy(const struct lmdbkv_pin *pin, const char *path,
+				const atomic_bool *stop);
+
+enum rfs_err __wrap_lmdbkv_copy(const struct lmdbkv_pin *pin, const char *path,
+				const atomic_bool *stop)
+{
+	while (delays_copy && !*stop)
+		usleep(1000);
+	return __real_lmdbkv_copy(pin, path, stop);
+}
+
+static uint64_t copied_index;
+
+static void on_copied(void *chunk, struct lmdbkv *env, uint64_t index)
+{
+	if (env && packs_has(f.trio->nodes[0].s.packs, *(uint64_t *)chunk))
+		copied_index = index;
+	else
+		copied_index = UINT64_MAX;
+	lmdbkv_close(env);
+}
+
+static bool is_copied(struct trio *trio)
+{
+	(void)trio;
+	return copied_index != 0;
+}
+
+static void no_chunk_of_a_copy_in_memory_goes_meanwhile(void **state)
+{
+	static uint64_t chunk;
+
+	(void)state;
+	put();
+	const uint64_t index = f.trio->reply->raft_index;
+
+	chunk = MACHINE_CHUNK_INLINE | index << 8;
+	assert_int_equal(checkpoint_copy_to_memory(f.checkpoint, index + 100,
+						   on_copied, &chunk),
+			 RFS_ERR_NOT_WHOLE);
+	delays_copy = true;
+	assert_int_equal(checkpoint_copy_to_memory(f.checkpoint, index,
+						   on_copied, &chunk),
+			 RFS_ERR_OK);
+	put();
+	trio_until(f.trio, is_checkpointed);
+	delays_copy = false;
+	trio_until(f.trio, is_copied);
+	assert_int_equal(copied_index, index);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(a_checkpoint_copies_no_state),
+		TEST(no_chunk_of_a_copy_in_memory_goes_meanwhile),
 		TEST(checkpoints_go_on_while_bases_fail),
 		TEST(a_reader_gets_no_base_whose_chunks_were_released),
 		TEST(a_restore_waits_for_the_checkpoint_and_ends_the_base),

@@ -327,6 +327,35 @@ static void a_cut_costs_only_the_files_behind_it(void **state)
 	}
 }
 
+static void a_new_backup_makes_only_index_files_visible(void **state)
+{
+	char hidden[64], shown[64], foreign[64];
+
+	(void)state;
+	snprintf(hidden, sizeof(hidden), "%s/.old.tar.index", dir);
+	snprintf(shown, sizeof(shown), "%s/index-old.tar.idx", dir);
+	snprintf(foreign, sizeof(foreign), "%s/.mail.index", dir);
+	assert_true(write_backup(true));
+	assert_int_equal(rename(index_path, hidden), 0);
+	assert_int_equal(rename(path, foreign), 0);
+	assert_true(write_backup(true));
+	assert_int_equal(unlink(shown), 0);
+	assert_int_equal(unlink(foreign), 0);
+}
+
+static void operands_lose_their_index_files(void **state)
+{
+	char index[] = "d/index-b.tar.idx", label[] = "d/raftfs-backups";
+	char archive[] = "d/a.tar";
+	char *all[] = {index, archive, label}, *no_archive[] = {label, index};
+
+	(void)state;
+	assert_int_equal(backup_index_filter(all, 3), 1);
+	assert_string_equal(all[0], "d/a.tar");
+	assert_int_equal(backup_index_filter(no_archive, 2), 1);
+	assert_string_equal(no_archive[0], "d/b.tar");
+}
+
 static int make_dir(void **state)
 {
 	(void)state;
@@ -367,6 +396,9 @@ int main(void)
 			a_changed_end_does_not_change_the_checksum, begin),
 		cmocka_unit_test_setup(
 			the_index_file_of_another_backup_is_not_used, begin),
+		cmocka_unit_test_setup(
+			a_new_backup_makes_only_index_files_visible, begin),
+		cmocka_unit_test(operands_lose_their_index_files),
 		cmocka_unit_test(stretches_become_whole_blocks_within_the_file),
 		cmocka_unit_test_setup(a_cut_costs_only_the_files_behind_it,
 				       begin),

@@ -151,6 +151,21 @@ static void the_last_keeper_stays_while_the_store_is_in_doubt(void **state)
 	assert_int_equal(on_first(&copy_count), COPY_COUNT_MUST_STAY);
 }
 
+static void only_a_silent_node_may_have_an_unreachable_chunk(void **state)
+{
+	struct copy_count copy_count = three_sound_nodes();
+
+	(void)state;
+	copy_count.nodes[0].bad = (struct copy_count_list){five, 1};
+	copy_count.nodes[1].answers = false;
+	assert_false(copy_count_has_unreachable(&copy_count));
+	copy_count.nodes[2].is_witness = true;
+	assert_true(copy_count_has_unreachable(&copy_count));
+	assert_false(copy_count_is_unreachable(&copy_count, 6));
+	copy_count.nodes[0].lost = copy_count.nodes[0].bad;
+	assert_false(copy_count_has_unreachable(&copy_count));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -160,6 +175,8 @@ int main(void)
 		cmocka_unit_test(silence_proves_neither_a_copy_nor_a_loss),
 		cmocka_unit_test(a_silent_node_stays_only_for_a_last_copy),
 		cmocka_unit_test(a_witness_is_no_copy),
+		cmocka_unit_test(
+			only_a_silent_node_may_have_an_unreachable_chunk),
 		cmocka_unit_test(a_witness_stays_while_it_may_have_a_last_copy),
 		cmocka_unit_test(
 			the_last_keeper_stays_while_the_store_is_in_doubt),
