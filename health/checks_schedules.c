@@ -46,10 +46,24 @@ static const char *raftfs_on(const struct findings *found, const char *name)
 	return node != NULL && !node->reported ? found->raftfs : "raftfs";
 }
 
+/* A restored schedule may name any node, also while the members are still the
+ * founders. A leader knows them all the same. */
+static bool is_member(const struct findings *found, const char *node)
+{
+	const DistributedFs__RaftStatus *leader = found->leader;
+
+	if (leader == NULL || leader->from_page)
+		return findings_is_member(found, node);
+	for (size_t i = 0; i < leader->n_peers; i++)
+		if (strcmp(leader->peers[i]->name, node) == 0)
+			return true;
+	return strcmp(leader->node, node) == 0;
+}
+
 /* Why this node cannot make backups; or NULL. */
 static const char *find_obstacle(const struct findings *found, const char *node)
 {
-	if (!findings_is_member(found, node))
+	if (!is_member(found, node))
 		return "this node is no longer a member";
 	if (findings_is_witness(found, node))
 		return "this node is a witness";
@@ -122,7 +136,7 @@ static bool check_backup_place(struct findings *found,
 	else
 		advise_directory(
 			found, fault,
-			findings_is_member(found, node) &&
+			is_member(found, node) &&
 					!findings_is_witness(found, node)
 				? "start it; or mount the backup disk or a new "
 				  "one, and then"

@@ -64,3 +64,42 @@ MUTANTS.update(FILES | TARGETS | CHAINS)
 ASKED.update({name: 'client/cli/backup/inventory_test' for name in CHAINS})
 ASKED.update({name: 'client/cli/backup/backup_test' for name in FILES})
 ASKED.update({name: 'client/cli/backup/restore_target_test' for name in TARGETS})
+
+OWNERS = {
+    'directory-needs-heir': ('client/cli/backup/backup_owner.c',
+                             'if (!facts->is_heir)', 'if (false)'),
+    'directory-owner-runs': ('client/cli/backup/backup_owner.c',
+                             'if (facts->answer == BACKUP_OWNER_USES)', 'if (false)'),
+    'directory-owner-seen': ('client/cli/backup/backup_owner.c',
+                             'MAX(label->seen_ns, facts->last_backup_ns)',
+                             'facts->last_backup_ns'),
+    'directory-returns-soon': ('client/cli/backup/backup_owner.c',
+                               'label->formers[i] == lineage && may_return(label, now_ns)',
+                               'label->formers[i] == lineage && now_ns != 0'),
+    'directory-returns-once': ('client/cli/backup/backup_owner.c',
+                               'label->former_count = former;',
+                               'label->formers[former] = label->lineage;'),
+    'label-stops-old-release': ('client/cli/backup/backup_label.c',
+                                'backup_retention_has_periods(&rules)',
+                                '!backup_retention_has_periods(&rules)'),
+}
+RETENTION = {
+    'retention-keeps-bases': ('client/cli/backup/backup_retention.c',
+                              'for (size_t i = chain_start(items, at); i <= at; i++)',
+                              'for (size_t i = at; i <= at; i++)'),
+    'retention-counts-sound': ('client/cli/backup/backup_retention.c',
+                               'if (left->is_sound != right->is_sound)', 'if (false)'),
+    'retention-reads-first': ('client/cli/backup/backup_retention.c',
+                              'items[first->at].is_relied_on = true;', '(void)first;'),
+    'retention-wrong-clock': ('client/cli/backup/backup_retention.c',
+                              'place->start_sec > present_sec', 'present_sec < 0'),
+    'retention-leaves-large': ('client/cli/backup/backup_retention.c',
+                               'keep_with_bases(items, count - 2);', '(void)items;'),
+    'successor-own-chain': ('client/cli/backup/backup_retention.c',
+                            'last->number < rules->first_own', 'false'),
+    'successor-holds-backups': ('client/cli/backup/backup_retention.c',
+                                'now_sec < rules->held_until_sec', 'false'),
+}
+MUTANTS.update(OWNERS | RETENTION)
+ASKED.update({name: 'client/cli/backup/backup_owner_test' for name in OWNERS})
+ASKED.update({name: 'client/cli/backup/backup_retention_test' for name in RETENTION})

@@ -8,7 +8,6 @@
 
 #include "client/cli/files/schedule.h"
 
-#define SNAPSHOT_KINDS		     SCHEDULE_KINDS
 #define SNAPSHOT_SCHEDULE_NAME_BYTES 64
 
 /* Write the name for the period that contains this time:

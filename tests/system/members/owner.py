@@ -88,6 +88,8 @@ class Owner:
             return int(lost[1]) in self.lost
         if rekeyed := re.match(r"if host(\d) has a new key", condition):
             return "still has its data" not in condition or int(rekeyed[1]) not in self.lost
+        if condition.startswith("if the old cluster is lost"):
+            return True
         known = {
             "if its disk is gone": bool(self.lost),
             "if this host was a node": here in self.members,
