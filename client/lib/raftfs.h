@@ -18,6 +18,10 @@
  * time that a write waits for a slow object store does not count. Nothing is
  * cached.
  *
+ * A handle belongs to the cluster that has first answered it. After a restore, a
+ * rescue or a recovery its calls fail with RFS_ERR_OTHER_CLUSTER for good,
+ * because its inode numbers would mean other files.
+ *
  * Pointers passed in are borrowed for the call. Results are written only on
  * RFS_ERR_OK. Inode 1 is the root. Names are bytes without '/' and NUL.
  */

@@ -58,8 +58,12 @@ static enum rfs_err ask(struct raftfs_watch *watch, uint32_t flags,
 		err = ask_node(watch, flags, wait_ns);
 	}
 	if (err == RFS_ERR_OTHER_CLUSTER &&
-	    flags == DISTRIBUTED_FS__WATCH_FLAG__WATCH_NEXT)
+	    flags == DISTRIBUTED_FS__WATCH_FLAG__WATCH_NEXT) {
+		session_set_reason("the position belongs to another cluster or "
+				   "history; connect again, watch from now on, "
+				   "and read the tree again");
 		err = RFS_ERR_FORGOTTEN;
+	}
 	watch->taken = 0;
 	watch->count = err ? 0 : watch->call.reply->n_changes;
 	if (!err && watch->cluster == 0)

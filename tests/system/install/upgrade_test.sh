@@ -6,6 +6,8 @@
 . "$(dirname "$0")/../lib/lib.sh"
 # shellcheck source=tests/system/lib/releases.sh
 . tests/system/lib/releases.sh
+# shellcheck source=tests/system/lib/held.sh
+. tests/system/lib/held.sh
 
 needs_fuse
 build_earlier
@@ -142,3 +144,15 @@ programs[3]=$W/aged
 start 3 1
 wait_until 30 says 'n3 runs a release before 0.15.1' && wait_until 30 lists 1 && rfs 1 mkdir /after
 ok "a node that is too old is refused when it returns" $?
+
+# --- a new cluster takes the place of this one (M10)
+mkdir "$W/old" && mounts+=("$W/old") && make_logs 1 /logs &&
+	"$earlier/build/raftfs-mount" "$W/n1/run/files.sock" "$W/old" && hold old mount "$W/old/logs" &&
+	goes_on_with old && stop 1 2 3 && rm -r "$W/n1/data" && mkdir "$W/n1/data" &&
+	FOUNDERS=1 node_conf 1 >"$W/n1/raftfs.conf" && start 1 && wait_until 60 serving 1 && make_theses 1 &&
+	wait_until 10 gets_eio old && theses_are_sound 1
+ok "a new cluster refuses the earlier release's mount" $?
+if grep -q MOUNTCTL_STATE "$earlier/client/mount/setup/mountctl.h"; then
+	"$B/raftfs-mount" "$W/n1/run/files.sock" "$W/old" && cmp "$W/old/ann/ch1" "$W/theses/ch1"
+	ok "and a mount command replaces it" $?
+fi

@@ -4,7 +4,8 @@
  *
  * It prints the result, or the name and reason of an error. With then=kill it
  * dies after the call. With then=stay its background work goes on, and with
- * then=rest for a second. With then=follow it also records its mounts. */
+ * then=rest for a second. With then=follow it also records its mounts. With
+ * then=renew it waits for a new cluster, and makes the volume "after" there. */
 #include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
@@ -143,6 +144,19 @@ static enum rfs_err run(struct volume_store *store, const char *verb,
 			 volume);
 }
 
+static enum rfs_err renew(struct volume_store *first)
+{
+	struct volume volume;
+
+	while (volume_store_probe(first, NS_PER_SEC) != RFS_ERR_OTHER_CLUSTER)
+		usleep(100000);
+	const enum rfs_err err =
+		run(volume_store_current(first), "create", "after", &volume);
+
+	printf("%s\n", err ? volume_reason() : "renewed");
+	return err;
+}
+
 int main(int argc, char **argv)
 {
 	struct volume_store *store = NULL;
@@ -173,6 +187,8 @@ int main(int argc, char **argv)
 		pause();
 	if (is_set("then", "follow") && store != NULL)
 		users_follow(&(struct users_host){store, "test", "here"});
+	if (is_set("then", "renew") && store != NULL)
+		err = renew(store);
 	if (is_set("then", "rest"))
 		sleep(1);
 	volume_store_close(store);
