@@ -423,7 +423,8 @@ static const struct usage_command commands[] = {
 	 "[status] [--json] | check | damaged\n"
 	 "	       on [--wait] [--force] | off [--no-wait] | adopt --force\n"
 	 "	       checkpoint [--timeout TIME]\n"
-	 "	       recover --endpoint URL --bucket NAME [--list] [OPTION...]",
+	 "	       recover --endpoint URL --bucket NAME [--list] [OPTION...]\n"
+	 "	       recover --replace [--force] [OPTION...]",
 	 "keep file data in an S3 object store",
 	 "status\tshow stored, cached and waiting bytes, and each node's access\n"
 	 "check\ttry every needed permission with this node's configuration\n"
@@ -432,7 +433,7 @@ static const struct usage_command commands[] = {
 	 "off\tbring all data back to every node, then delete the objects\n"
 	 "checkpoint\tstore the metadata in the bucket now; run it on the leader\n"
 	 "adopt\ttake over the objects of the cluster that this one came from\n"
-	 "recover\trebuild the cluster from the bucket, on an empty host\n"
+	 "recover\trebuild the cluster from the bucket\n"
 	 "--wait\ton: end when all data is uploaded\n"
 	 "--no-wait\toff: end when the change has begun\n"
 	 "--timeout TIME\twait at most so long; the work continues\n"
@@ -441,6 +442,7 @@ static const struct usage_command commands[] = {
 	 "--prefix TEXT, --region NAME\trecover: the same\n"
 	 "--ca FILE, --credentials FILE\trecover: the same\n"
 	 "--encryption-key FILE\trecover: the same\n"
+	 "--replace\trecover: on an old host, with its store; --force as for init\n"
 	 "--list\trecover: only show the checkpoints and their age\n"
 	 "--generation ID, --checkpoint ID\trecover: choose from that list\n"
 	 "--name NAME, --address HOST\trecover: as for init\n"

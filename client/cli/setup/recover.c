@@ -7,7 +7,8 @@
  * Then follow the key and raftfs.conf, and the two folders move up. So a
  * repeated command begins anew on a host without a configuration, and goes on
  * where it has one and that manifest. The supervisor refuses to start before
- * raftd's folder has moved.
+ * raftd's folder has moved. With --replace the configuration may still be that
+ * of the old node, so that command always begins anew.
  */
 #include "client/cli/setup/recover.h"
 
@@ -17,6 +18,7 @@
 #include <inttypes.h>
 #include <limits.h>
 #include <pwd.h>
+#include <stddef.h>
 #include <stdlib.h>
 #include <sys/param.h>
 #include <sys/stat.h>
@@ -27,6 +29,7 @@
 #include "client/cli/setup/newdisk.h"
 #include "client/cli/setup/service.h"
 #include "client/cli/setup/shelf.h"
+#include "common/check.h"
 #include "common/config/chunk_label.h"
 #include "common/os/clock.h"
 #include "common/os/directory.h"
@@ -41,25 +44,31 @@
 #define WHEN_BYTES    96
 
 /* The options that go into the section "objects". */
+#define SETTING(name, letter, is_file)                                         \
+	{#name, offsetof(struct config_objects, name), letter, is_file}
 static const struct setting {
 	const char *name;
+	size_t offset;
 	int letter;
 	bool is_file;
 } settings[] = {
-	{"endpoint", 'E', false},
-	{"bucket", 'U', false},
-	{"prefix", 'P', false},
-	{"region", 'R', false},
-	{"ca", 'A', true},
-	{"credentials", 'S', true},
-	{"encryption_key", 'Y', true},
+	SETTING(endpoint, 'E', false),
+	SETTING(bucket, 'U', false),
+	SETTING(prefix, 'P', false),
+	SETTING(region, 'R', false),
+	SETTING(ca, 'A', true),
+	SETTING(credentials, 'S', true),
+	SETTING(encryption_key, 'Y', true),
 };
 #define SETTING_COUNT (sizeof(settings) / sizeof(settings[0]))
 
 struct recovery {
 	struct newhost *host;
 	const char *values[SETTING_COUNT]; /* NULL: not given */
+	struct config_objects former;	   /* of the node that is replaced */
 	bool lists;
+	bool replaces;
+	bool is_forced;
 	uint64_t generation; /* 0: the only one */
 	uint64_t checkpoint; /* 0: the newest that is sound */
 	char section[SECTION_BYTES];
@@ -94,6 +103,10 @@ static bool take_option(void *ctx, int letter, const char *value)
 	}
 	if (letter == 'L')
 		return recovery->lists = true;
+	if (letter == 'X')
+		return recovery->replaces = true;
+	if (letter == 'F')
+		return recovery->is_forced = true;
 	if (letter == 'G')
 		return parse_hex(value, &recovery->generation);
 	if (letter == 'C')
@@ -101,11 +114,39 @@ static bool take_option(void *ctx, int letter, const char *value)
 	return newhost_option(recovery->host, letter, value);
 }
 
+/* An old host knows its store, unless the options name another. */
+static int inherit_store(const struct cli *cli, struct recovery *recovery)
+{
+	if (access(cli->where, F_OK) != 0)
+		return CLI_OK;
+	struct config *config = malloc(sizeof(*config));
+
+	CHECK(config != NULL);
+	const enum rfs_err err =
+		config_load_any(cli->where, &config_errors_print, config);
+
+	if (err == RFS_ERR_OK)
+		recovery->former = config->objects;
+	free(config);
+	for (size_t i = 0; i < SETTING_COUNT; i++) {
+		const char *value =
+			(const char *)&recovery->former + settings[i].offset;
+
+		if (recovery->values[i] == NULL && value[0] != '\0' &&
+		    is_quotable(value))
+			recovery->values[i] = value;
+	}
+	return err == RFS_ERR_OK ? CLI_OK : CLI_FAILED;
+}
+
 static int make_section(struct recovery *recovery)
 {
 	char *at = stpcpy(recovery->section, "objects {\n");
 	char path[PATH_MAX];
 
+	if (recovery->values[0] == NULL || recovery->values[1] == NULL)
+		return cli_usage("objects",
+				 WHAT ": needs --endpoint and --bucket");
 	for (size_t i = 0; i < SETTING_COUNT; i++) {
 		const char *value = recovery->values[i];
 
@@ -378,7 +419,19 @@ static int configure(struct recovery *recovery)
 		       : newhost_write(recovery->host, recovery->text, true);
 }
 
-static int begin(struct recovery *recovery)
+/* The old node stays until the bucket has shown a checkpoint. */
+static int end_predecessor(struct cli *cli, struct recovery *recovery)
+{
+	struct newhost *host = recovery->host;
+	const int status = newhost_check_text(
+		host, make_text(recovery, &host->node, "recover", ""));
+
+	return status == CLI_OK
+		       ? init_end_predecessor(cli, host, recovery->is_forced)
+		       : status;
+}
+
+static int begin(struct cli *cli, struct recovery *recovery)
 {
 	int status = init_describe(recovery->host);
 
@@ -387,6 +440,8 @@ static int begin(struct recovery *recovery)
 	status = open_shelf(recovery);
 	if (status == CLI_OK)
 		status = check_choice(recovery);
+	if (status == CLI_OK && recovery->host->is_configured)
+		status = end_predecessor(cli, recovery);
 	if (status == CLI_OK)
 		status = unpack_newest(recovery);
 	shelf_close(&recovery->shelf);
@@ -414,7 +469,7 @@ static int resume(struct recovery *recovery)
 		return CLI_OK;
 	return newhost_fail(recovery->host,
 			    "by %s this host belongs to the cluster %s; a "
-			    "recovery needs an empty host",
+			    "recovery needs an empty host, or --replace",
 			    config->path, config->cluster_id);
 }
 
@@ -473,13 +528,16 @@ static void tell(const struct archive *archive)
 static int run(struct cli *cli, struct recovery *recovery)
 {
 	struct newhost *host = recovery->host;
-	int status = newhost_open(host, cli);
+	int status = recovery->replaces
+			     ? init_open_used(cli, host, recovery->is_forced)
+			     : newhost_open(host, cli);
 
 	if (status == CLI_OK)
 		status = service_check(host);
 	if (status == CLI_OK)
-		status = host->is_configured ? resume(recovery)
-					     : begin(recovery);
+		status = host->is_configured && !recovery->replaces
+				 ? resume(recovery)
+				 : begin(cli, recovery);
 	if (status == CLI_OK && newdisk_chunk_dir(host)[0] != '\0')
 		status = move(recovery, STAGE "/storaged/" CHUNK_LABEL_CHUNKS,
 			      STAGE "/storaged/" CHUNK_LABEL_MOVING);
@@ -527,6 +585,8 @@ int objects_recover(struct cli *cli, int argc, char **argv)
 		{"credentials", required_argument, NULL, 'S'},
 		{"encryption-key", required_argument, NULL, 'Y'},
 		{"list", no_argument, NULL, 'L'},
+		{"replace", no_argument, NULL, 'X'},
+		{"force", no_argument, NULL, 'F'},
 		{"generation", required_argument, NULL, 'G'},
 		{"checkpoint", required_argument, NULL, 'C'},
 		{NULL, 0, NULL, 0},
@@ -540,11 +600,12 @@ int objects_recover(struct cli *cli, int argc, char **argv)
 
 	if (cli->where == NULL)
 		cli->where = RAFTFS_CONF;
-	if (status == CLI_OK &&
-	    (argc > 0 || !recovery.values[0] || !recovery.values[1]))
-		status = cli_usage("objects",
-				   WHAT ": needs --endpoint and --bucket, and "
-					"takes only options");
+	if (status == CLI_OK && argc > 0)
+		status = cli_usage("objects", WHAT ": takes only options");
+	if (status == CLI_OK && recovery.is_forced && !recovery.replaces)
+		status = cli_usage("objects", WHAT ": --force needs --replace");
+	if (status == CLI_OK && recovery.replaces)
+		status = inherit_store(cli, &recovery);
 	if (status == CLI_OK)
 		status = make_section(&recovery);
 	if (status == CLI_OK)

@@ -93,6 +93,9 @@ on 3 cat --at before /q/small | cmp - "$W/earlier" && fails_as 1 quota on 3 put 
 ok "snapshots, quotas and storage options are back" $?
 refuses 'needs an empty host' recover && has 3 /late late
 ok "a recovery does not replace a node" $?
+refuses 'has no checkpoint' on 3 objects recover --replace --force --prefix other &&
+	refuses 'has files' on 3 objects recover --replace --generation "$old" && has 3 /late late
+ok "nor does --replace, without a checkpoint or without --force" $?
 
 # The path of the credentials does not travel, and this host has not the usual one.
 on 3 put "$W/late" /new 2>/dev/null && as_node 4 join 10.77.7.3 "$(token_in "$W/said3")" &&
