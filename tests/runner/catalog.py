@@ -352,6 +352,9 @@ def soaks() -> Iterator[Job]:
                                      ("soak-chunk-disk", "soak CHUNK_DISK=1", 750), ("soak-asan", "soak-asan", 1100)):
         yield Job(f"new-{name}", CAMPAIGN, "alone", make(f'{arguments} SEED="$FIRST_SEED" MINUTES=10'),
                   seconds=seconds, new_seeds=1)
+    model = system_job("backup_model", CAMPAIGN, "")
+    yield dataclasses.replace(model, name="new-backup-model", seconds=240, new_seeds=12,
+                              command=f'env RAFTFS_SEED="$FIRST_SEED" RAFTFS_SEEDS=12 {model.command}')
 
 
 def all_jobs() -> list[Job]:
