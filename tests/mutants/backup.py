@@ -4,7 +4,7 @@ MUTANTS = {
     'view-keeps-chunks': ('storaged/data/chunk_gc.c',
                           'if (give_to_hold(gc, freed))', 'if (false)'),
     'view-needs-all-data': ('storaged/server/backup_view.c',
-                            'if (!is_whole(deps)) {', 'if (false) {'),
+                            'may_lack || is_whole(deps)', 'may_lack || is_whole(deps) || true'),
     'view-of-this-connection': ('storaged/server/backup_view.c',
                                 'if (!client->view || client->view->index != '
                                 'request->message->view) {',
