@@ -411,7 +411,7 @@ enum rfs_err join_rules_place(struct join_case *join,
 	return err == RFS_ERR_OK ? judge_chunks(join, config) : err;
 }
 
-/* A clone has the key too, but not the address. */
+/* STORAGE.md E4d. A clone has the key too, but not the address. */
 bool join_rules_loses_nothing(const struct join_case *join)
 {
 	return join->has_lost_data && !join->is_leaving_linked &&

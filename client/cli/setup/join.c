@@ -354,7 +354,8 @@ static int give_up(struct joiner *joiner, enum rfs_err err)
 	else if (err == RFS_ERR_RANGE)
 		newhost_fail(joiner->host,
 			     "the disk of %s is too small: %s; free space, or "
-			     "choose another --data-dir; if the disk "
+			     "choose another --data-dir, or name a second disk "
+			     "with --chunk-dir; if the disk "
 			     "compresses, add --no-space-check",
 			     newdisk_data_dir(joiner->host), call->why);
 	else if (would_remove_node(joiner))

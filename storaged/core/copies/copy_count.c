@@ -250,7 +250,7 @@ copy_count_judge_removal(const struct copy_count *copy_count, uint32_t leaving)
 	}
 	j.removal.needed_copies =
 		answers && !is_unlinked ? voter_count / 2 + 1 : 1;
-	/* Its removal lowers no count, however few copies the others have. */
+	/* E4d: its removal lowers no count, whatever the others have. */
 	if (answers && is_unlinked && is_empty) {
 		j.removal.verdict = COPY_COUNT_MAY_LEAVE;
 		return j.removal;

@@ -44,7 +44,7 @@ token=$(on 1 invite -q)
 refuses 'with --replace' on 3 -t 3s join $n1 "$token"
 ok "join names --replace after a dead disk" $?
 adopt 3
-wait_until 5 hints 1 'on n3: raftfs join --replace HOST TOKEN' &&
+wait_until 5 hints 1 'on n3: raftfs join --replace --name n3 HOST TOKEN' &&
 	sed -n -i "s/HOST TOKEN/$n1 $token/p" "$W/hint" && paste_on 3 "$W/hint" join &&
 	[ "$(voters)" = 3 ] && grep -q 'id 4' "$W/said3" && on 3 cat /large | cmp - "$W/large"
 ok "the hint of status replaces the node, with the token of the refused join" $?

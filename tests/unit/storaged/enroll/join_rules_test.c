@@ -204,6 +204,66 @@ static void the_last_copy_leaves_only_by_force(void **state)
 	assert_int_equal(join_rules_removal(&join, &copy_count), RFS_ERR_OK);
 }
 
+static bool keeps(DistributedFs__OldChunks *old)
+{
+	join.old_chunks = old;
+	join.leaving = NULL;
+	assert_int_equal(place(), RFS_ERR_OK);
+	return join.keeps_chunks;
+}
+
+static void only_chunks_of_a_former_member_stay(void **state)
+{
+	DistributedFs__OldChunks old = {.node = 2,
+					.cluster_id = (char *)"office"};
+
+	(void)state;
+	strcpy(config.cluster_id, "office");
+	assert_false(keeps(&old));
+	add_member(2, true);
+	assert_false(keeps(&old));
+	join.node = host(2);
+	join.node.key[0] = 20;
+	join.replaces = true;
+	assert_true(keeps(&old));
+	status.n_members--;
+	assert_true(keeps(&old));
+	old.cluster_id = (char *)"home";
+	assert_false(keeps(&old));
+	old.must_stay = true;
+	assert_int_equal(place(), RFS_ERR_EXIST);
+}
+
+static void the_keys_of_members_tell_clusters_of_one_name_apart(void **state)
+{
+	uint8_t keys[2][CONFIG_KEY_BYTES] = {{7}, {8}};
+	DistributedFs__OldChunks old = {
+		.node = 2,
+		.cluster_id = (char *)"office",
+		.member_keys = {sizeof(keys), (uint8_t *)keys}};
+
+	(void)state;
+	strcpy(config.cluster_id, "office");
+	status.last_id = 5;
+	assert_false(keeps(&old));
+	keys[1][0] = 1;
+	old.cluster_id = (char *)"";
+	assert_true(keeps(&old));
+}
+
+static void only_the_node_itself_can_say_that_it_is_empty(void **state)
+{
+	(void)state;
+	join.leaving = &nodes[0];
+	join.node = host(1);
+	join.has_lost_data = true;
+	assert_false(join_rules_loses_nothing(&join));
+	join.previous_key = nodes[0].key;
+	assert_true(join_rules_loses_nothing(&join));
+	join.node = host(20);
+	assert_false(join_rules_loses_nothing(&join));
+}
+
 #define TEST(name) cmocka_unit_test_setup(name, setup)
 
 static void a_disk_needs_room_for_what_no_store_takes(void **state)
@@ -302,6 +362,9 @@ int main(void)
 		TEST(the_room_follows_role_and_disks),
 		TEST(a_role_needs_the_version_and_a_data_node),
 		TEST(a_replacement_inherits_the_role),
+		TEST(only_chunks_of_a_former_member_stay),
+		TEST(the_keys_of_members_tell_clusters_of_one_name_apart),
+		TEST(only_the_node_itself_can_say_that_it_is_empty),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

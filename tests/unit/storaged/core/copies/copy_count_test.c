@@ -166,6 +166,31 @@ static void only_a_silent_node_may_have_an_unreachable_chunk(void **state)
 	assert_false(copy_count_has_unreachable(&copy_count));
 }
 
+static void a_node_without_a_leader_leaves_like_a_silent_one(void **state)
+{
+	struct copy_count copy_count = three_sound_nodes();
+
+	(void)state;
+	copy_count.nodes[2].is_witness = true;
+	copy_count.nodes[0].is_unlinked = true;
+	assert_int_equal(on_first(&copy_count), COPY_COUNT_MAY_LEAVE);
+	copy_count.nodes[1].bad = (struct copy_count_list){five, 1};
+	assert_int_equal(on_first(&copy_count), COPY_COUNT_MUST_STAY);
+}
+
+static void an_empty_node_may_always_leave(void **state)
+{
+	struct copy_count copy_count = three_sound_nodes();
+
+	(void)state;
+	copy_count.nodes[0].is_unlinked = copy_count.nodes[0].is_empty = true;
+	copy_count.nodes[0].keeps_all = copy_count.doubts_store = true;
+	copy_count.nodes[1].is_complete = copy_count.nodes[2].answers = false;
+	assert_int_equal(on_first(&copy_count), COPY_COUNT_MAY_LEAVE);
+	copy_count.nodes[0].answers = false;
+	assert_int_equal(on_first(&copy_count), COPY_COUNT_MUST_STAY);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -174,6 +199,9 @@ int main(void)
 			a_node_that_answers_leaves_a_verified_majority),
 		cmocka_unit_test(silence_proves_neither_a_copy_nor_a_loss),
 		cmocka_unit_test(a_silent_node_stays_only_for_a_last_copy),
+		cmocka_unit_test(
+			a_node_without_a_leader_leaves_like_a_silent_one),
+		cmocka_unit_test(an_empty_node_may_always_leave),
 		cmocka_unit_test(a_witness_is_no_copy),
 		cmocka_unit_test(
 			only_a_silent_node_may_have_an_unreachable_chunk),
