@@ -356,7 +356,7 @@ static const struct usage_command commands[] = {
 	 "make this host the first node of a new cluster, and start it",
 	 "--cluster ID\tthe cluster's name; a random one by default\n"
 	 OPTIONS_OF_DATA
-	 "--replace\tfirst leave this host's earlier cluster\n"
+	 "--replace\tleave the earlier cluster; keep role, disks and options\n"
 	 "--force\tleave even if that cluster does not answer, or loses data\n" OPTIONS_OF_HOST,
 	 "raftfs init\n"
 	 "raftfs init --address 192.0.2.1 --data-dir /srv/raftfs\n"},
