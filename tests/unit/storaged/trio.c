@@ -347,7 +347,8 @@ static void client_frame(struct conn *conn, void *ctx,
 	DistributedFs__FileReply *reply = (DistributedFs__FileReply *)frame_unpack(
 		frame, &distributed_fs__file_reply__descriptor);
 
-	if (reply->slowed_ms > 0) { /* a busy host looks like a slow link */
+	/* A busy host looks like a slow link. A foreign client is called. */
+	if (reply->slowed_ms > 0 || reply->roll_call == UINT64_MAX) {
 		frame_free(reply);
 		return;
 	}

@@ -162,6 +162,7 @@ static int set_up(void **state)
 	struct node_key key;
 
 	(void)state;
+	session = 0;
 	trio = trio_new(1);
 	trio_until(trio, can_sign);
 	prepare(OP(CREATE), top, "outside");
