@@ -50,7 +50,6 @@ static bool parse_periods(const char *text, struct backup_label *label)
 		return false;
 	if (label->keep == SCHEDULE_KEEP_MAX)
 		label->keep = newest;
-	label->has_all_lines = true;
 	return true;
 }
 
@@ -80,34 +79,6 @@ static void parse_text(const char *text, const char *key, char *value,
 		snprintf(value, bytes, "%.*s", (int)strcspn(at, "\n"), at);
 }
 
-bool backup_label_read(int fd, struct backup_label *label)
-{
-	char text[TEXT_BYTES] = "";
-	int allows_root_disk;
-
-	*label = (struct backup_label){.lineage = 0};
-	if (pread(fd, text, sizeof(text) - 1, 0) <= 0 ||
-	    sscanf(text, "lineage=%" SCNx64 " keep=%" SCNu32 " root-disk=%d",
-		   &label->lineage, &label->keep, &allows_root_disk) != 3 ||
-	    !parse_periods(text, label))
-		return false;
-	label->allows_root_disk = allows_root_disk != 0;
-	parse_owner(text, label);
-	parse_text(text, "host=", label->host, sizeof(label->host));
-	parse_text(text, "run-dir=", label->run_dir, sizeof(label->run_dir));
-	return label->keep > 0;
-}
-
-bool backup_label_find(const char *dir, struct backup_label *label)
-{
-	const int fd = backup_label_open(dir, O_RDONLY | O_NONBLOCK);
-	const bool is_found = fd >= 0 && backup_label_read(fd, label);
-
-	if (fd >= 0)
-		close(fd);
-	return is_found;
-}
-
 /* Both lines have a fixed length, which is returned. */
 static size_t format_settings(const struct backup_label *label,
 			      char text[TEXT_BYTES])
@@ -126,6 +97,36 @@ static size_t format_settings(const struct backup_label *label,
 		at += sprintf(at, " %s=%05" PRIu32, schedule_kind_name(kind),
 			      label->periods[kind]);
 	return (size_t)(stpcpy(at, "\n") - text);
+}
+
+bool backup_label_read(int fd, struct backup_label *label)
+{
+	char text[TEXT_BYTES] = "", settings[TEXT_BYTES];
+	int allows_root_disk;
+
+	*label = (struct backup_label){.lineage = 0};
+	if (pread(fd, text, sizeof(text) - 1, 0) <= 0 ||
+	    sscanf(text, "lineage=%" SCNx64 " keep=%" SCNu32 " root-disk=%d",
+		   &label->lineage, &label->keep, &allows_root_disk) != 3 ||
+	    !parse_periods(text, label))
+		return false;
+	label->allows_root_disk = allows_root_disk != 0;
+	label->is_aligned =
+		strncmp(text, settings, format_settings(label, settings)) == 0;
+	parse_owner(text, label);
+	parse_text(text, "host=", label->host, sizeof(label->host));
+	parse_text(text, "run-dir=", label->run_dir, sizeof(label->run_dir));
+	return label->keep > 0;
+}
+
+bool backup_label_find(const char *dir, struct backup_label *label)
+{
+	const int fd = backup_label_open(dir, O_RDONLY | O_NONBLOCK);
+	const bool is_found = fd >= 0 && backup_label_read(fd, label);
+
+	if (fd >= 0)
+		close(fd);
+	return is_found;
 }
 
 static bool write_text(int fd, const struct backup_label *label,
@@ -159,7 +160,7 @@ bool backup_label_write(int fd, const struct backup_label *label)
 
 bool backup_label_write_owner(int fd, const struct backup_label *label)
 {
-	return write_text(fd, label, !label->has_all_lines);
+	return write_text(fd, label, !label->is_aligned);
 }
 
 struct backup_retention backup_label_retention(const struct backup_label *label)

@@ -25,7 +25,7 @@ struct backup_label {
 	bool allows_root_disk;
 	uint32_t keep;
 	uint32_t periods[SCHEDULE_KINDS];
-	bool has_all_lines;
+	bool is_aligned; /* the third line begins where this release puts it */
 	unsigned long first_own; /* the number of the owner's first backup */
 	int64_t taken_ns; /* when the owner got it from another cluster */
 	/* The lineages that lost it just then, the first one first. */

@@ -336,8 +336,11 @@ int64_t backup_retention_expiry(const struct backup_retention *rules,
 	for (size_t seen = 0; is_kept && seen < FORECAST_ITEMS_MAX &&
 			      run_sec < SCHEDULE_SEC_MAX - every_sec;
 	     seen += count) {
-		ahead = reallocarray(ahead, count + 1, sizeof(*ahead));
-		CHECK(ahead != NULL);
+		struct backup_retention_item *grown =
+			reallocarray(ahead, count + 1, sizeof(*grown));
+
+		CHECK(grown != NULL);
+		ahead = grown;
 		run_sec += every_sec;
 		ahead[count] =
 			backup_retention_next(rules, ahead, count, run_sec);

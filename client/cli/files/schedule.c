@@ -137,44 +137,48 @@ static void write_origin(struct cli *cli, const DistributedFs__Schedules *from,
 	schedule_write(cli, SCHEDULES_ORIGIN, &origin);
 }
 
+static void note(struct cli *cli, const char *what,
+		 const DistributedFs__Schedules *origin,
+		 const DistributedFs__Schedules *plan)
+{
+	struct collect_nodes nodes;
+	uint64_t lineage = 0;
+
+	if (target_try_cluster(cli, &nodes)) {
+		schedule_find_lineage(&nodes, &lineage);
+		collect_nodes_free(&nodes);
+	}
+	write_origin(cli, origin, lineage);
+	if (plan->backup_node[0] != '\0')
+		stop_backups(cli, what, plan->backup_dir);
+}
+
+/* The report of a node that has just started may not have the plan yet. */
 static void note_kept_state(struct cli *cli, const char *what)
 {
-	DistributedFs__Schedules *origin = NULL;
+	DistributedFs__Schedules *plan = NULL, *origin = NULL;
 	struct schedule_survey survey;
-	uint64_t lineage = 0;
 
 	if (schedule_survey(cli, what, cli->timeout_ns, &survey) != CLI_OK)
 		return;
-	const DistributedFs__Schedules *plan = survey.sum.schedules;
-
-	if (plan->backup_node[0] != '\0' && cli_open(cli) == CLI_OK)
-		origin = schedule_read(cli, SCHEDULES_ORIGIN);
-	if (origin != NULL) {
-		schedule_find_lineage(&survey.nodes, &lineage);
-		write_origin(cli, origin, lineage);
-		stop_backups(cli, what, plan->backup_dir);
-	}
-	schedule_free(origin);
 	collect_nodes_free(&survey.nodes);
+	if (cli_open(cli) == CLI_OK)
+		plan = schedule_read(cli, SCHEDULES_BACKUP_PLAN);
+	if (plan != NULL && plan->backup_node[0] != '\0')
+		origin = schedule_read(cli, SCHEDULES_ORIGIN);
+	if (origin != NULL)
+		note(cli, what, origin, plan);
+	schedule_free(origin);
+	schedule_free(plan);
 }
 
 void schedule_note_succession(struct cli *cli, const char *what,
 			      const DistributedFs__Schedules *restored)
 {
-	struct collect_nodes nodes;
-	uint64_t lineage = 0;
-
-	if (restored == NULL) {
+	if (restored != NULL)
+		note(cli, what, restored, restored);
+	else
 		note_kept_state(cli, what);
-		return;
-	}
-	if (target_try_cluster(cli, &nodes)) {
-		schedule_find_lineage(&nodes, &lineage);
-		collect_nodes_free(&nodes);
-	}
-	write_origin(cli, restored, lineage);
-	if (restored->backup_node[0] != '\0')
-		stop_backups(cli, what, restored->backup_dir);
 }
 
 /* --- periods --- */
