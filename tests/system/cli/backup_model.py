@@ -152,10 +152,15 @@ class Model:
     def start(self, cluster: str) -> None:
         self.cluster = cluster
         self.run("raftfs", "cluster", "up", "--nodes", 1, "--dir", cluster, "--base-port", self.port)
-        self.run("raftfs-mount", "-o", "noatime", Path(cluster).resolve(), MOUNT)
+        self.mount = subprocess.Popen(["raftfs-mount", "-f", "-o", "noatime", Path(cluster).resolve(), MOUNT],
+                                      env=self.env)
+        while not MOUNT.is_mount():
+            assert self.mount.poll() is None, "no mount"
+            time.sleep(0.01)
 
     def stop(self) -> None:
         self.run("umount", MOUNT)
+        self.mount.wait()  # it needs the node to end its session
         self.run("raftfs", "cluster", "down", "--dir", self.cluster)
 
     def now_sec(self) -> float:
