@@ -177,14 +177,15 @@ static enum finding look_for(const struct backfill *b, struct copy_check *check,
 	return result == COPY_CHECK_MATCHES ? FOUND_PROOF : FOUND_WRONG;
 }
 
-static void note_wrong(struct backfill *b, uint64_t chunk)
+static void note_wrong(struct backfill *b, const struct copy_check *check,
+		       uint64_t chunk)
 {
 	if (bad_chunks_has(b->deps.bad_chunks, chunk))
 		return;
 	log_warn("backfill: chunk %016" PRIx64 " is damaged, or has other "
 		 "content; replacing it",
 		 chunk);
-	b->deps.counters->chunks_bad++;
+	b->deps.counters->chunks_bad += !copy_check_was_foreign(check);
 	bad_chunks_note(b->deps.bad_chunks, chunk);
 }
 
@@ -419,7 +420,7 @@ static bool prove_named(struct backfill *b, struct kv *kv, uint64_t chunk)
 	if (found == FOUND_UNREAD)
 		check_named(b, &known);
 	if (found == FOUND_WRONG)
-		note_wrong(b, chunk);
+		note_wrong(b, b->ring_check, chunk);
 	if (found == FOUND_WRONG || found == FOUND_NONE)
 		fetch_wanted(b, (struct wanted){.chunk = chunk}, &known);
 	return found != FOUND_UNREAD;
@@ -600,7 +601,7 @@ static bool walk_one(struct backfill *b, struct kv *kv, uint64_t chunk,
 	if (b->is_stuck || !may_fetch(b))
 		return false;
 	if (found == FOUND_WRONG)
-		note_wrong(b, chunk);
+		note_wrong(b, b->walk_check, chunk);
 	b->missing++;
 	b->on_their_way++;
 	fetch_wanted(b,

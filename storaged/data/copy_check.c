@@ -18,6 +18,7 @@ struct item {
 	struct pack_place place;
 	bool matches;
 	bool had_no_file;
+	bool has_sound_head;
 };
 
 struct copy_check {
@@ -38,6 +39,7 @@ static bool file_matches(struct chunks *chunks, struct item *item)
 		chunks_stat(chunks, item->chunk, &bytes, sha256);
 
 	item->had_no_file = err == RFS_ERR_NOENT;
+	item->has_sound_head = err == RFS_ERR_OK;
 	return err == RFS_ERR_OK &&
 	       memcmp(sha256, item->sha256, HASH_BYTES) == 0;
 }
@@ -112,6 +114,12 @@ enum copy_check_result copy_check_find(struct copy_check *check, uint64_t chunk,
 			return result_of(check, item);
 	}
 	return COPY_CHECK_UNKNOWN;
+}
+
+bool copy_check_was_foreign(const struct copy_check *check)
+{
+	CHECK(check->asked < check->count);
+	return check->items[check->asked].has_sound_head;
 }
 
 bool copy_check_reset(struct copy_check *check)

@@ -38,6 +38,10 @@ void copy_check_free(struct copy_check *check);
 enum copy_check_result copy_check_find(struct copy_check *check, uint64_t chunk,
 				       const uint8_t sha256[HASH_BYTES]);
 
+/* After COPY_CHECK_WRONG: the file has a sound head with another hash. It is
+ * from another history, and no sign of a failing disk. */
+bool copy_check_was_foreign(const struct copy_check *check);
+
 /* Forgets the last batch. False: it is still under way; add nothing. */
 bool copy_check_reset(struct copy_check *check);
 /* False: the batch is full now. */

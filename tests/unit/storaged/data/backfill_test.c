@@ -291,6 +291,8 @@ static void a_node_is_whole_only_without_foreign_copies(void **state)
 	backfill_doubt_all(s->backfill);
 	trio_until(trio, is_complete);
 	assert_int_equal(s->counters.chunks_fetched, 2);
+	/* The file has a sound head, so only the record counts as damage. */
+	assert_int_equal(s->counters.chunks_bad, 1);
 }
 
 static void foreign_files_fail_no_write(void **state)
