@@ -101,7 +101,7 @@ static size_t format_settings(const struct backup_label *label,
 
 bool backup_label_read(int fd, struct backup_label *label)
 {
-	char text[TEXT_BYTES] = "", settings[TEXT_BYTES];
+	char text[TEXT_BYTES] = "", settings[TEXT_BYTES] = "";
 	int allows_root_disk;
 
 	*label = (struct backup_label){.lineage = 0};

@@ -52,12 +52,6 @@ bool backup_list_is_scheduled(const char *path)
 	return item.number != 0;
 }
 
-bool backup_list_is_incomplete(const char *path)
-{
-	return strcmp(name_of(path), BACKUP_LIST_INCOMPLETE) == 0 ||
-	       strcmp(name_of(path), BACKUP_LIST_EARLIER) == 0;
-}
-
 static void read_head(struct backup_list_item *item)
 {
 	struct stat file = {.st_size = 0};

@@ -6,6 +6,8 @@
 #ifndef RAFTFS_CLIENT_CLI_BACKUP_BACKUP_LIST_H
 #define RAFTFS_CLIENT_CLI_BACKUP_BACKUP_LIST_H
 
+#include <string.h>
+
 #include "client/cli/backup/manifest.h"
 #include "client/cli/cli.h"
 
@@ -73,7 +75,14 @@ bool backup_list_has_packed(const struct backup_list *list,
 bool backup_list_is_scheduled(const char *path);
 
 /* Has a schedule named it as one that lacks files? */
-bool backup_list_is_incomplete(const char *path);
+static inline bool backup_list_is_incomplete(const char *path)
+{
+	const char *slash = strrchr(path, '/');
+	const char *name = slash != NULL ? slash + 1 : path;
+
+	return strcmp(name, BACKUP_LIST_INCOMPLETE) == 0 ||
+	       strcmp(name, BACKUP_LIST_EARLIER) == 0;
+}
 
 /* An archive without a head and a number may be of another program. */
 static inline bool backup_list_is_foreign(const struct backup_list_item *item)
