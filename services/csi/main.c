@@ -149,7 +149,8 @@ static void *tend_mounts(void *ctx)
 
 	volume_host_upgrade(&driver->host);
 	users_follow(&(struct users_host){driver->store, driver->host.driver,
-					  driver->node_id});
+					  driver->node_id},
+		     volume_store_current);
 	return NULL;
 }
 

@@ -165,13 +165,15 @@ static bool is_recorded(const struct recorded *recorded, uint64_t session)
 	return false;
 }
 
-void users_follow(const struct users_host *first)
+void users_follow(
+	const struct users_host *first,
+	struct volume_store *(*current_of)(struct volume_store *first))
 {
 	struct users_host current = *first;
 	const struct users_host *host = &current;
 
 	for (struct recorded before = {.count = 0};; sleep(FOLLOW_SECONDS)) {
-		struct volume_store *store = volume_store_current(first->store);
+		struct volume_store *store = current_of(first->store);
 		struct recorded now = {.count = 0};
 		struct mounts mounts;
 		const char *path;

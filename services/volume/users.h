@@ -19,7 +19,10 @@ struct users_host {
 RFS_MUST_USE enum rfs_err users_add(const struct users_host *host,
 				    const struct volume *volume);
 
-/* Records all mounts of the driver, and their later sessions. Never returns. */
-void users_follow(const struct users_host *first);
+/* Records all mounts of the driver, and their later sessions. current_of() is
+ * volume_store_current(), which lies above this file. Never returns. */
+void users_follow(
+	const struct users_host *first,
+	struct volume_store *(*current_of)(struct volume_store *first));
 
 #endif

@@ -9,7 +9,7 @@ make_logs() { # N directory
 		rfs "$1" put -r "$W/logs" "$2" 2>/dev/null
 }
 
-hold() { # name argument-of-one_cluster.py...
+hold() { # name argument...
 	local in out line
 	mkfifo "$W/$1".{in,out} && exec {in}<>"$W/$1.in" {out}<>"$W/$1.out" || return
 	python3 tests/system/mount/one_cluster.py "${@:2}" <&"$in" >&"$out" &

@@ -51,7 +51,7 @@ ok "so does the status on the remote client" $?
 [ "$(grep -c 'has stopped.*sessions end' "$W/a.log")" = 1 ]
 ok "the log says why, once" $?
 program "$W/none.conf" "$W/a" 2>/dev/null
-[ $? != 0 ] && is_mounted a && fails a
+[ $? = 4 ] && is_mounted a && fails a
 ok "a mount that fails leaves it in place" $?
 
 exec 7<"$W/c/c/other"

@@ -186,7 +186,8 @@ int main(int argc, char **argv)
 	if (is_set("then", "stay"))
 		pause();
 	if (is_set("then", "follow") && store != NULL)
-		users_follow(&(struct users_host){store, "test", "here"});
+		users_follow(&(struct users_host){store, "test", "here"},
+			     volume_store_current);
 	if (is_set("then", "renew") && store != NULL)
 		err = renew(store);
 	if (is_set("then", "rest"))
