@@ -13,8 +13,8 @@ r() { timeout 120 "$BESIDE" "$B/raftfs" -c "$W/n1/raftfs.conf" -t 3s "$@" 2>"$W/
 witness_has_none() { rfs 3 status --json | jq -e '.nodes[] | select(.name == "n3") | .storage.chunk_bytes == 0' >/dev/null; }
 has_sound_files() { cmp "$W/src/a" "$1/a" && cmp "$W/src/z" "$1/z" && [ -z "$(find "$1" -name 'bad*')" ]; }
 names() { [ "$(grep -c "$1" "$W/err")" = "$2" ]; } # pattern count
-# A read that waits names the missing quorum; a brief one is an I/O error.
-few_have_waited() { [ "$(grep -c 'bad.*\(no majority\|timed out\)' "$W/err")" -lt 50 ]; }
+# Only a read that has not waited ends as an I/O error.
+few_have_waited() { [ "$(grep -c 'bad.*storage I/O failed' "$W/err")" -gt 250 ]; }
 
 mkdir "$W/src" "$W/plain"
 for name in a z; do head -c 2M /dev/urandom >"$W/src/$name"; done
