@@ -150,7 +150,8 @@ int copies_list_files(struct cli *cli, const char *what,
 			return status;
 		const DistributedFs__DamagedFiles *page = reply->damaged;
 
-		print_paths(cli, out, page, wanted->unreachable);
+		print_paths(cli, out, page,
+			    wanted != NULL && wanted->unreachable);
 		request.damaged_walk = page->walk;
 		request.damaged_from += page->n_paths;
 		found = page->count;

@@ -1,13 +1,12 @@
 /* The cluster and the history to which a client belongs (rule M10, MOUNT.md).
  *
- *	        an answer names       a foreign node answers,      for 10 s, or
- * the a lineage or entry    and none of its own          client has no other
- * NEW
- *----------------> BOUND <======================> DOUBT ----------------> LOST
+ *	NEW    An answer names a lineage or an entry: BOUND.
+ *	BOUND  A foreign node answers: DOUBT, or LOST without other nodes.
+ *	DOUBT  A node of its own answers: BOUND. None does for 10 s: LOST.
+ *	LOST   This state is final.
  *
  * Each request names what the client has learned, so a foreign node executes
- * none (storaged/core/session/landmarks.h). A doubt ends with any answer from
- * the client's own cluster. LOST is final. Times are of the raw clock.
+ * none (storaged/core/session/landmarks.h). Times are of the raw clock.
  */
 #ifndef RAFTFS_CLIENT_LIB_CORE_BELONGING_H
 #define RAFTFS_CLIENT_LIB_CORE_BELONGING_H
