@@ -38,7 +38,7 @@ make_tree() {
 		for name in ann/thesis/{ch1,ch2,figures/one} ann/mail/{1,2} ann/notes bob/todo; do echo "$name" >"home/$name"; done &&
 		echo secret >drop/bob/file && ln home/ann/thesis/ch2 home/ann/twin && ln -s notes home/ann/link &&
 		mkfifo home/ann/pipe && touch home/ann/empty && head -c 3000000 /dev/urandom >vm/a && r cp /vm/a /vm/b &&
-		chown -Rh 1000:1000 home/ann vm/a && chown -R 1001:1001 home/bob drop/bob && chmod 1777 drop && chmod 700 drop/bob &&
+		chown -Rh 1000:1000 home/ann && chown -R 1001:1001 home/bob drop/bob && chmod 1777 drop && chmod 700 drop/bob &&
 		chgrp 50 home/ann/thesis && chmod 2750 home/ann/thesis && setfacl -m u:7:rx,d:u:8:rwx home/ann/thesis &&
 		setfattr -n user.tag -v draft home/ann/thesis && r quota set /home/ann/thesis files=50
 }
@@ -129,17 +129,19 @@ rm -r home/ann && mkdir -m 700 home/ann &&
 	r restore --missing "$W/full.tar" && are_whole home/ann
 ok "also if it ended before its directory had the mark" $?
 
-# Each read of the backup is delayed, so that Ann can write before the clone is made.
+# Each read of the backup is delayed. So Ann can change a while b is read, before c becomes a clone of a.
 changes_source() {
 	local tracer
-	strace -o /dev/null -P "$W/full.tar" -e trace=pread64 -e inject=pread64:delay_enter=100ms \
-		raftfs -d "$W/a" restore --missing --only /vm "$W/full.tar" 2>"$W/err" &
+	strace -o /dev/null -P "$W/clones.tar" -e trace=pread64 -e inject=pread64:delay_enter=100ms \
+		raftfs -d "$W/a" restore --missing --only /clones "$W/clones.tar" 2>"$W/err" &
 	tracer=$!
-	until [ -e vm/a ] || ! kill -0 $tracer 2>/dev/null; do sleep 0.01; done
-	echo changed | ann dd of=vm/a conv=notrunc status=none
-	wait $tracer || { grep -q 'vm/b: .*changed meanwhile' "$W/err" && echo '# the write came first'; }
+	until [ -e clones/a ] || ! kill -0 $tracer 2>/dev/null; do sleep 0.01; done
+	echo changed | ann dd of=clones/a conv=notrunc status=none || return
+	wait $tracer || { grep -q 'clones/c: .*changed meanwhile' "$W/err" && echo '# the write came first'; }
 }
-r quota clear /vm && rm vm/* && changes_source && r restore --missing --only /vm && is_as_saved vm/b
+mkdir clones && head -c 100000 /dev/urandom | tee "$W/data" >clones/a && head -c 6000000 /dev/urandom >clones/b &&
+	r cp /clones/a /clones/c && chown 1000 clones/a && r backup "$W/clones.tar" && rm clones/* && changes_source &&
+	r restore --missing --only /clones "$W/clones.tar" && cmp "$W/data" clones/c
 ok "the owner of a restored file cannot change its clones" $?
 
 # --- the window
