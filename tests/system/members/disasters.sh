@@ -1,5 +1,5 @@
 # Clusters of several layouts, the disasters that strike them, and an owner who follows the advice.
-# shellcheck shell=bash disable=SC2154 # variables of lib.sh
+# shellcheck shell=bash disable=SC2154,SC2034 # variables of lib.sh
 #
 #	make_hosts                            first, in place of `world`
 #	try_disaster LAYOUT DISASTER VICTIM   on a new cluster; the victim is host 1, 2 or 3
