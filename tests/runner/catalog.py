@@ -229,6 +229,15 @@ def system_tests() -> Iterator[Job]:
                                   needs=("build-earlier",) if part and "build_earlier" in read(tests[name]) else ())
 
 
+def advice() -> Iterator[Job]:
+    """Each disaster of each layout; CI has a sample among the system tests."""
+    sample = system_job("advice", RELEASE, "")
+    for layout in ("three", "witness", "hdd"):
+        yield dataclasses.replace(sample, name=f"advice-{layout}", command=f"env LAYOUT={layout} {sample.command}",
+                                  seconds=400)
+    yield dataclasses.replace(counterpart("advice-bucket", "objects/advice", (), part=""), returns_with=(), seconds=500)
+
+
 def mount_tests() -> list[str]:
     table = system_table()
     return [name for name, path in scripts("tests/system/*").items()
@@ -359,5 +368,6 @@ def soaks() -> Iterator[Job]:
 
 def all_jobs() -> list[Job]:
     """The jobs of a lane start in this order."""
-    return [job for group in (soaks, linters, units, simulations, counterparts, system_tests, modes, upgrades, targets)
+    return [job for group in (soaks, linters, units, simulations, counterparts, advice, system_tests, modes, upgrades,
+                              targets)
             for job in group()]

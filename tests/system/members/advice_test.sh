@@ -1,13 +1,20 @@
 #!/usr/bin/env bash
-# A sample of advice_all_test.sh: the advice of `raftfs status` repairs a disaster of each kind.
+# The advice of `raftfs status` repairs a sample of the disasters. With LAYOUT, it repairs all
+# of that layout; DISASTERS and VICTIMS then choose some.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
 # shellcheck source=tests/system/members/disasters.sh
 . tests/system/members/disasters.sh
 
+W+=${LAYOUT:+-$LAYOUT}
+HOST_FILES=$W.hosts
 make_hosts
-try_disaster witness empty 2
-try_disaster hdd ssd 1
-try_disaster three rekeyed 2
-try_disaster three majority 2
-try_disaster witness all-old 3
+if [ -n "${LAYOUT:-}" ]; then
+	try_all_disasters "$LAYOUT"
+else
+	try_disaster witness empty 2
+	try_disaster hdd ssd 1
+	try_disaster three rekeyed 2
+	try_disaster three majority 2
+	try_disaster witness all-old 3
+fi
