@@ -99,7 +99,7 @@ static void find_address(char address[HOST_BYTES])
 
 static int check_room(const struct newhost *host)
 {
-	const uint64_t free_bytes = newdisk_free_bytes(host);
+	const uint64_t free_bytes = newdisk_room_bytes(host);
 	char has[24], needs[24];
 
 	if (free_bytes >= LEAST_FREE_BYTES)

@@ -221,7 +221,7 @@ static int prepare(struct joiner *joiner)
 static void tell_room(const struct joiner *joiner,
 		      DistributedFs__JoinRequest *request)
 {
-	const uint64_t data_bytes = MAX(newdisk_free_bytes(joiner->host), 1);
+	const uint64_t data_bytes = MAX(newdisk_room_bytes(joiner->host), 1);
 	const uint64_t chunk_bytes = newdisk_chunk_free_bytes(joiner->host);
 
 	request->chunk_room_bytes = MIN(chunk_bytes, UINT64_MAX / 4);
@@ -341,6 +341,31 @@ static enum rfs_err ask_until_answered(struct joiner *joiner)
 	return err;
 }
 
+/* The configuration stays, so the repeat still knows what the host is. */
+static void tell_of_old_data(const struct joiner *joiner)
+{
+	const struct newhost *host = joiner->host;
+	const char *dirs[] = {
+		newhost_is_empty(host) ? NULL : host->config.data_dir,
+		!joiner->keeps_chunks && newdisk_chunk_dir(host)[0] != '\0' &&
+				newdisk_used_bytes(joiner->old_chunks.dir, 0) >
+					0
+			? joiner->old_chunks.dir
+			: NULL,
+	};
+
+	for (size_t i = 0; i < sizeof(dirs) / sizeof(*dirs); i++)
+		if (dirs[i] != NULL)
+			newhost_fail(host,
+				     "the old data in %s would stay on that "
+				     "disk; if a "
+				     "healthy node or a verified backup has "
+				     "all files, stop "
+				     "raftfs here, delete that data, and "
+				     "repeat this command",
+				     dirs[i]);
+}
+
 static int give_up(struct joiner *joiner, enum rfs_err err)
 {
 	const struct join_call *call = &joiner->call;
@@ -373,14 +398,8 @@ static int give_up(struct joiner *joiner, enum rfs_err err)
 			     joiner->may_be_known && may_pass(err)
 				     ? "; repeat this command to go on"
 				     : "");
-	if (err == RFS_ERR_RANGE && !joiner->keeps_chunks &&
-	    joiner->old_chunks.origin.node != 0)
-		newhost_fail(
-			joiner->host,
-			"the old chunks in %s would stay on that disk, because "
-			"they may be the only old data; to delete them, first "
-			"run \"raftfs leave\", which sets them aside",
-			joiner->old_chunks.dir);
+	if (err == RFS_ERR_RANGE && joiner->is_renewed)
+		tell_of_old_data(joiner);
 	/* raftd refuses with these after the token was bound to the key. */
 	if (!may_pass(err) && !joiner->may_be_known && err != RFS_ERR_INVALID &&
 	    err != RFS_ERR_NOTSUP)

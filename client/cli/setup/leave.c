@@ -1,9 +1,10 @@
-/* leave: takes this host out of its cluster. Nothing is deleted. */
+/* leave: takes this host out of its cluster. No data is deleted. */
 #include "client/cli/setup/leave.h"
 
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <fts.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -172,6 +173,20 @@ static bool take_chunks_back(int dir_fd, const char *old)
 	return good;
 }
 
+static bool remove_tree(char *dir)
+{
+	FTS *walk = fts_open((char *const[]){dir, NULL},
+			     FTS_PHYSICAL | FTS_XDEV, NULL);
+	bool good = walk != NULL;
+
+	for (FTSENT *each; good && (each = fts_read(walk));)
+		good = each->fts_info == FTS_D ||
+		       remove(each->fts_accpath) == 0;
+	if (walk != NULL)
+		fts_close(walk);
+	return good;
+}
+
 static int set_data_aside(const struct newhost *host, bool keeps_chunks)
 {
 	const char *data_dir = host->config.data_dir;
@@ -183,7 +198,7 @@ static int set_data_aside(const struct newhost *host, bool keeps_chunks)
 	if (fd < 0)
 		return errno == ENOENT ? CLI_OK : cli_fail_errno(data_dir);
 	const int count = list_data(fd, &entries);
-	const bool is_empty = newhost_is_empty(host);
+	const bool is_blank = newdisk_is_blank(host);
 
 	find_old_path(data_dir, '/', old);
 	if (is_in_use(fd))
@@ -193,14 +208,13 @@ static int set_data_aside(const struct newhost *host, bool keeps_chunks)
 				      data_dir);
 	else if (count < 0 ||
 		 (count > 0 && !move_entries(fd, old, entries, count)) ||
-		 (keeps_chunks && !take_chunks_back(fd, old)))
+		 (keeps_chunks && !take_chunks_back(fd, old)) ||
+		 (count > 0 && is_blank && !remove_tree(old)))
 		status = cli_fail_errno(data_dir);
-	else if (count > 0)
+	else if (count > 0 && !is_blank)
 		result_print("set_aside",
-			     is_empty ? "The node had no data; its other files "
-					"are in {to}."
-				      : "The old data is in {to}; delete it "
-					"when you do not need it.",
+			     "The old data is in {to}; delete it "
+			     "when you do not need it.",
 			     result_path("path", data_dir),
 			     result_path("to", old));
 	if (status == CLI_OK && count > 0 && host->is_replaced)
@@ -461,11 +475,14 @@ int leave_finish(const struct newhost *host,
 		     result_bool("was_clone", is_clone),
 		     result_bool("may_be_listed", is_listed));
 	if (is_listed)
-		result_advise(
-			"If the cluster still lists it, and this host was no "
-			"clone of it, run this on one of its nodes:\n"
-			"  raftfs %s remove %s\n",
-			config->is_client ? "client" : "members", config->self);
+		result_advise("If the old cluster %s still runs and lists it, "
+			      "and this host was no "
+			      "clone of it, run this on a node of that "
+			      "cluster, and of no other:\n"
+			      "  raftfs %s remove %s\n",
+			      config->cluster_id,
+			      config->is_client ? "client" : "members",
+			      config->self);
 	return CLI_OK;
 }
 

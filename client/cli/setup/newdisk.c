@@ -184,6 +184,34 @@ uint64_t newdisk_free_bytes(const struct newhost *host)
 	return free_bytes_of(nearest(host, path));
 }
 
+static uint64_t used_in_data_dir(const struct newhost *host, const char *name,
+				 uint64_t limit_bytes)
+{
+	char path[CONFIG_PATH_MAX + 32];
+
+	snprintf(path, sizeof(path), "%s/%s", host->config.data_dir, name);
+	return newdisk_used_bytes(path, limit_bytes);
+}
+
+bool newdisk_is_blank(const struct newhost *host)
+{
+	return host->is_configured && !host->has_changed_data_dir &&
+	       newhost_is_empty(host) &&
+	       used_in_data_dir(host, "storaged/" CHUNK_LABEL_CHUNKS, 0) == 0;
+}
+
+uint64_t newdisk_room_bytes(const struct newhost *host)
+{
+	const uint64_t free_bytes = newdisk_free_bytes(host);
+
+	if (free_bytes == UINT64_MAX ||
+	    strcmp(newdisk_data_dir(host), host->config.data_dir) != 0 ||
+	    !newdisk_is_blank(host))
+		return free_bytes;
+	return free_bytes + used_in_data_dir(host, "raftd", UINT64_MAX) +
+	       used_in_data_dir(host, "storaged", UINT64_MAX);
+}
+
 uint64_t newdisk_chunk_free_bytes(const struct newhost *host)
 {
 	const char *dir = newdisk_chunk_dir(host);

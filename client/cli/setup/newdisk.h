@@ -17,10 +17,17 @@ bool newdisk_has_own_label(const struct newhost *host, const char *chunk_dir);
  * point, unless --chunk-dir names it. Writes nothing. */
 RFS_MUST_USE int newdisk_check(const struct newhost *host);
 
+/* The host's node has left in data_dir only the files that it allocates in
+ * advance. They are deleted, and not set aside. */
+bool newdisk_is_blank(const struct newhost *host);
+
 /* Free space for data_dir, which need not exist. UINT64_MAX: not known. */
 uint64_t newdisk_free_bytes(const struct newhost *host);
 
-/* The same for chunk_dir. 0: there is none, or it is on the same disk. */
+/* The same, with the space of a blank node that is being replaced. */
+uint64_t newdisk_room_bytes(const struct newhost *host);
+
+/* Free space for chunk_dir. 0: there is none, or it is on the same disk. */
 uint64_t newdisk_chunk_free_bytes(const struct newhost *host);
 
 /* The space that the files below `dir` take. It stops counting above

@@ -304,6 +304,9 @@ static void change_dir(char *dir, const char *wanted)
 
 void newhost_change_dirs(struct newhost *host)
 {
+	host->has_changed_data_dir |=
+		host->data_dir != NULL &&
+		strcmp(host->data_dir, host->config.data_dir) != 0;
 	change_dir(host->config.data_dir, host->data_dir);
 	change_dir(host->config.chunk_dir, host->chunk_dir);
 }

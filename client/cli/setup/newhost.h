@@ -46,6 +46,7 @@ struct newhost {
 	bool is_configured;
 	/* Of a configured node. Its members.conf has later changes. */
 	struct config_node former;
+	bool has_changed_data_dir; /* config.data_dir is not that node's */
 	struct node_key key;
 	bool is_key_saved;
 	bool is_key_new;

@@ -37,7 +37,7 @@ static void find_in_data_dir(const struct newhost *host, struct old_chunks *old)
 
 	snprintf(old->dir, sizeof(old->dir), "%s/" OLD_CHUNKS_IN_DATA_DIR, dir);
 	snprintf(path, sizeof(path), "%s/" CONFIG_MEMBERS_FILE, dir);
-	if (access(old->dir, F_OK) != 0)
+	if (newdisk_used_bytes(old->dir, 0) == 0)
 		return;
 	const bool is_own =
 		host->is_configured && strcmp(dir, config->data_dir) == 0;

@@ -32,6 +32,11 @@ as_node 1 init && echo 'storage { scrub_interval = 3d  scrub_rate = 7MiB }' >>"$
 mkdir "$W/n2/conf.d" && sed -i '/scrub_rate/d; s/72h/96h/' "$W/n2/raftfs.conf" &&
 	echo 'storage.scrub_rate = 9MiB' >"$W/n2/conf.d/own.conf" && echo 'metrics.interval = 42s' >>"$W/n2/raftfs.conf" || exit 1
 
+refuses 'n3 is a witness' on 3 init --replace --force && role_is 3 witness
+ok "a witness founds no cluster, and stays where it is" $?
+stop_node 3 && mount -t tmpfs -o size=130m,mode=755 raftfs-test "$W/n3/data" && mounts+=("$W/n3/data") && start 3 &&
+	has_lost_log 3 && join_via 3 1 --replace && role_is 3 witness && is_healthy 1
+ok "the files that an empty witness has allocated count as room" $?
 refuses 'still runs and has data.*stop raftfs' on 2 join --replace 10.77.7.1 "$(on 1 invite -q)"
 ok "a sound server is not replaced, and the refusal names the cure" $?
 stop_node 2 && rm -r "$W/n2/data" && start 2 && has_lost_log 2 && join_via 2 1 --replace && kept "$hdd/chunks" && is_healthy 1
@@ -49,28 +54,26 @@ stop_node 1 && rm -r "$W/n1/data/raftd" && start 1 && has_lost_log 1 && join_via
 	kept "$W/n1/data/storaged" && is_healthy 1
 ok "a server that runs without its log needs no force" $?
 stop_node 1 && rm -r "$W/n1/data" && start 1 && has_lost_log 1 && on 2 members remove n1 >/dev/null &&
-	join_via 1 2 --replace && grep -q 'had no data' "$W/said1" && is_healthy 1
-ok "nor does the removal of an empty one" $?
+	join_via 1 2 --replace && ! compgen -G "$W/n1/data/old-*" && is_healthy 1
+ok "nor does the removal of an empty one, which leaves no files behind" $?
 
 # --- another cluster on the same hosts, while the old nodes run
-refuses 'n3 is a witness' on 3 init --replace --force && role_is 3 witness
-ok "a witness founds no cluster, and stays where it is" $?
 refuses 'Take it out of that cluster' answers 1 n 'init --replace --force' && is_healthy 1
 ok "on a terminal, init asks before it ends a node" $?
-echo 'metrics.interval = 43s' >>"$W/n1/raftfs.conf" && as_node 1 init --replace --force --cluster office &&
-	sets 1 'interval = 43s' && sets 1 'scrub_interval = 72h'
-ok "the first node of the new cluster keeps its options" $?
+echo 'metrics.interval = 43s' >>"$W/n1/raftfs.conf" && answers 1 n 'init --replace --force --yes --cluster office' >"$W/said1" &&
+	adopt 1 && sets 1 'interval = 43s' && sets 1 'scrub_interval = 72h'
+ok "with --yes it does not ask; the first node of the new cluster keeps its options" $?
 refuses 'Take it out of that cluster' answers 2 n "join --replace --force 10.77.7.1 $(on 1 invite -q)" && note "$hdd/chunks"
 ok "join asks too" $?
 head -c 60M /dev/zero >"$hdd/lost+found" &&
 	join_via 2 1 --replace --force --no-space-check && kept "$hdd"/old-*/chunks && grep -q 'will not fit' "$W/said2"
 ok "force leaves a cluster that refuses; its chunks go aside, with a warning of the room" $?
-rm -r "$hdd/lost+found" "$hdd"/old-* && on 3 -t 3s join --replace --force 10.77.7.1 "$(on 1 invite -q)" >"$W/said3" 2>&1
+rm -r "$hdd/lost+found" "$hdd"/old-* && on 3 -t 3s join --no-space-check --replace --force 10.77.7.1 "$(on 1 invite -q)" >"$W/said3" 2>&1
 adopt 3
 wait_until 30 role_is 3 witness && role_is 3 witness
 ok "force leaves a cluster without a majority, and the witness stays one" $?
 
 on 1 put "$W/large" /large 2>/dev/null && note "$hdd/chunks" && stop_node 1 && stop_node 2 && rm -r "$W"/n[12]/data &&
-	as_node 1 init --replace --cluster office && join_via 2 1 --replace --no-space-check && kept "$hdd"/old-*/chunks &&
+	as_node 1 init --yes --replace --cluster office && join_via 2 1 --replace --no-space-check && kept "$hdd"/old-*/chunks &&
 	[ -z "$(inodes "$hdd/chunks")" ]
 ok "empty hosts need no force; a new cluster with the old name does not take the old chunks" $?
