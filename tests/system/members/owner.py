@@ -42,7 +42,7 @@ class Owner:
         self.lost: set[int] = set(world.lost)  # hosts without the log of the present cluster
         self.members = set(HOSTS)  # of the present cluster, running or not
         self.invitation = ""  # the command that `raftfs invite` has printed last
-        self.followed: set[Advice] = set()
+        self.followed: set[tuple[Advice, str]] = set()
 
     # --- the hosts
 
@@ -198,9 +198,9 @@ class Owner:
                 deadline = time.monotonic() + PATIENCE_S
 
     def follow(self, advice: Advice, steps: list[tuple[int, str]]) -> None:
-        if advice in self.followed:
+        if (advice, steps[0][1]) in self.followed:
             fail(f"the advice is circular: {advice}")
-        self.followed.add(advice)
+        self.followed.add((advice, steps[0][1]))
         print(f"host{advice.host}# raftfs status\n{advice.code}: {advice.text}")
         for host, command in steps:
             self.run(host, command)
