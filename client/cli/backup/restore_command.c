@@ -204,6 +204,12 @@ static int restore_chosen(struct cli *cli, const struct backup_list *list,
 		    strcmp(cli->at, list->items[i].path) == 0)
 			return restore_item(cli, list, &list->items[i],
 					    options);
+	if (cli->at != NULL && strstr(cli->at, ".tar") != NULL) {
+		backup_say("restore", cli->at,
+			   "no backup has this name; it may have expired, see: "
+			   "raftfs backup list");
+		return CLI_USAGE;
+	}
 	if (cli->at != NULL && !parse_time(cli->at, &until_ns))
 		return cli_usage("restore",
 				 "restore: --at %s: expected the name of a "

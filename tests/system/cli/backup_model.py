@@ -143,7 +143,8 @@ class Model:
         self.env["WALLCLOCK_AHEAD_NS"] = f"{self.ahead_sec}000000000"
         done = subprocess.run(list(map(str, words)), env=self.env, capture_output=True, text=True, check=False)
         print("$", *words, "->", done.returncode, *["\n" + done.stderr.rstrip()] * bool(done.stderr), flush=True)
-        assert done.returncode in (0, may_fail), "exit status"
+        lacks_name = done.returncode == 2 and "no backup has this name" in done.stderr
+        assert done.returncode == 0 or (may_fail and (done.returncode == 1 or lacks_name)), "exit status"
         return done
 
     def raftfs(self, *words: object, may_fail: bool = False) -> Done:
@@ -314,7 +315,7 @@ class Model:
         if is_due:
             assert taken is asked, "the wrong backup"
             return taken
-        assert done.returncode == 1 or (has_begun and taken is asked), "another backup, and no failure"
+        assert done.returncode != 0 or (has_begun and taken is asked), "another backup, and no failure"
         self.counts.update(["restores without an index"] * bool(asked))
         return taken if has_begun else None
 

@@ -75,8 +75,8 @@ echo mine >home/ann/twin && rm -r home/ann/thesis/figures &&
 		--only /home/ann/thesis/figures && grep -q 'twin: .*exists' "$W/err" && grep -q 'thesis: not empty' "$W/err" &&
 	are_whole home/bob home/ann/thesis/figures && [ "$(cat home/ann/twin)" = mine ]
 ok "a bad path is named, and stops no other" $?
-ends 1 'needs its own --only' restore --only /vm /home/ann/mail
-ok "a second path without --only is explained" $?
+ends 1 'needs its own --only' restore --only /vm /home/ann/mail && ends 2 'may have expired' restore --missing --at 0.tar
+ok "a second path without --only is explained, and so is an unknown backup" $?
 r restore --only /home/bob/todo --only /vm --into /two && (cd two && are_whole vm home/bob && is_as_saved home)
 ok "with --into, several paths keep their directories" $?
 
