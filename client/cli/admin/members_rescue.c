@@ -160,7 +160,7 @@ static void print_report(const struct rescue *rescue,
 		       status->node);
 	printf("Given up: ");
 	print_others(status, ", ");
-	printf(". Their data can never be part of the new cluster.\n");
+	printf(". Their later changes can never be part of the new cluster.\n");
 	if (rescue->is_witness)
 		printf("Rescue a data node instead, or restore a backup. Only "
 		       "--force rescues a witness.\n");

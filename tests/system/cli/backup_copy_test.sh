@@ -50,7 +50,7 @@ for dir in compact plain; do
 		rm -rf original copy && mkdir copy && cp -a $dir original && cp $dir/* copy &&
 			harm "$(archive original "$number")" "$how" && harm "$(archive copy "$number")" "$how" &&
 			survivors original >expected && survivors copy >found && cmp expected found && [ "$(wc -l <found)" -ge "$least" ]
-		ok "$dir, archive $number $how: the copy gives $(wc -l <found) of 36 files, as the original" $?
+		ok "$dir, archive $number $how: the copy gives the same files as the original, at least $least of 36" $?
 	done
 	a backup verify $dir/* && [ "$(grep -c ': whole: ' out)" = 3 ] && a backup list --json $dir/* && [ "$(jq length out)" = 3 ] &&
 		a restore --into /$dir $dir/* && a cat /$dir/src/day3-1 && cmp out src/day3-1 &&
