@@ -149,7 +149,7 @@ def units() -> Iterator[Job]:
 # The arguments of raftfs-sim; the number of seeds in CI; the number in each job of a campaign.
 SIMULATIONS = {
     "objects": ("--scenario objects --decay-objects", 12, 48),
-    "copies": ("--scenario copies", 8, 32),
+    "copies": ("--scenario copies", 16, 32),
     "images": ("--scenario images", 6, 24),
     "roles": ("--roles --minutes 2", 7, 56),
     "diverge": ("--scenario diverge", 4, 16),
