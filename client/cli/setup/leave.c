@@ -523,6 +523,8 @@ int command_leave(struct cli *cli, int argc, char **argv)
 		cli->where = RAFTFS_CONF;
 	host->gives_up_key = true;
 	status = newhost_open(host, cli);
+	if (status == CLI_OK && is_forced && host->is_configured)
+		status = leave_confirm(cli, host);
 	if (status == CLI_OK)
 		status = leave_host(cli, host, is_forced);
 	newhost_free(host);

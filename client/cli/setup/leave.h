@@ -4,7 +4,7 @@
 
 #include "client/cli/setup/newhost.h"
 
-/* For --replace --force on a terminal: asks before a running node leaves. */
+/* For --force on a terminal: asks before a running node leaves. */
 RFS_MUST_USE int leave_confirm(const struct cli *cli,
 			       const struct newhost *host);
 

@@ -58,8 +58,9 @@ stop_node 1 && rm -r "$W/n1/data" && start 1 && has_lost_log 1 && on 2 members r
 ok "nor does the removal of an empty one, which leaves no files behind" $?
 
 # --- another cluster on the same hosts, while the old nodes run
-refuses 'Take it out of that cluster' answers 1 n 'init --replace --force' && is_healthy 1
-ok "on a terminal, init asks before it ends a node" $?
+refuses 'Take it out of that cluster' answers 1 n 'init --replace --force' &&
+	refuses 'Take it out of that cluster' answers 1 n 'leave --force' && is_healthy 1
+ok "on a terminal, init and leave ask before they end a node" $?
 echo 'metrics.interval = 43s' >>"$W/n1/raftfs.conf" && answers 1 n 'init --replace --force --yes --cluster office' >"$W/said1" &&
 	adopt 1 && sets 1 'interval = 43s' && sets 1 'scrub_interval = 72h'
 ok "with --yes it does not ask; the first node of the new cluster keeps its options" $?
