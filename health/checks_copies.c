@@ -83,7 +83,12 @@ void checks_lost_data(struct findings *found)
 	findings_name_files(fault, worst->lost_paths, worst->n_lost_paths,
 			    worst->lost_files);
 	SAY(fault->next,
-	    "%srestore or remove the files in this list: %s scrub damaged",
+	    "%s%srestore or remove the files in this list: %s scrub damaged",
+	    /* A rescue leaves fewer than three voters. */
+	    found->size < 3 ? "if a former node's disk is left, it may have "
+			      "this data, so first run there: raftfs join "
+			      "--replace HOST TOKEN; otherwise "
+			    : "",
 	    has_damaged_objects(found)
 		    ? "first see OBJECTS_DAMAGED: the store may still have "
 		      "this data; then "

@@ -255,7 +255,8 @@ void checks_disk_room(struct findings *found, const struct collect_node *node)
 	else
 		SAY(fault->next,
 		    "remove files or snapshots, or enlarge the disk of %s; "
-		    "see there: raftfs df",
+		    "a replaced node also leaves a folder old-TIME on it; see "
+		    "there: raftfs df",
 		    name);
 }
 

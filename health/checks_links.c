@@ -91,6 +91,8 @@ static void add_refused(struct findings *found, const struct collect_node *node,
 	SAY(fault->part, "%s", collect_name(node));
 	SAY(fault->fault, "%s: no connection to %s: %s", collect_name(node),
 	    peer, refused->refused);
+	if (recovery_advise_if_given_up(found, fault))
+		return;
 	if (code == FAULT_PROTOCOL_MISMATCH)
 		SAY(fault->next,
 		    "on %s and %s: raftfs --version; upgrade the older one",

@@ -135,6 +135,8 @@ static void look_for_leader(struct findings *found)
 	fault = findings_add(found, FAULT_NO_QUORUM, "");
 	SAY(fault->fault, "no leader; %u of %u nodes take part", found->alive,
 	    found->size);
+	if (recovery_advise_if_given_up(found, fault))
+		return;
 	if (2 * found->alive > found->size)
 		SAY(fault->next,
 		    "wait a second for the election, then: %s members",

@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "proto/refusals.h"
+
 #define APPEND(fault, ...)                                                     \
 	findings_say((fault)->next + strlen((fault)->next),                    \
 		     sizeof((fault)->next) - strlen((fault)->next),            \
@@ -36,4 +38,27 @@ void recovery_advise_empty_host(struct verdict_fault *fault, const char *name)
 	       "data node: raftfs objects recover %s",
 	       name != NULL ? " --replace" : "",
 	       name != NULL ? "--replace" : "--endpoint URL --bucket NAME");
+}
+
+bool recovery_advise_if_given_up(const struct findings *found,
+				 struct verdict_fault *fault)
+{
+	const struct collect_node *node = &found->nodes->node[0];
+	const DistributedFs__RaftStatus *raft = collect_raft(node);
+
+	for (size_t i = 0; raft != NULL && i < raft->n_peers; i++) {
+		const char *peer = raft->peers[i]->name;
+
+		if (strcmp(raft->peers[i]->refused_code,
+			   REFUSALS_CODE_GIVEN_UP) != 0)
+			continue;
+		SAY(fault->next,
+		    "write nothing here, and start no other old node; if %s "
+		    "was rescued, on %s: raftfs invite; then on %s: raftfs "
+		    "join --replace --force HOST TOKEN; otherwise see ANOTHER "
+		    "CLUSTER in raftfs-raftd(8)",
+		    peer, peer, collect_name(node));
+		return true;
+	}
+	return false;
 }

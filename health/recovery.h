@@ -1,7 +1,7 @@
 /* Advice for nodes that are lost for good. Pure.
  *
  * Only the owner knows whether a disk is dead or just not mounted. So each
- * function appends one more choice to a fault's advice, with its condition:
+ * choice of an advice has its condition, and these functions append choices:
  *
  *	FIRST CHOICE; if CONDITION, on HOST: COMMAND; then on HOST: COMMAND
  *
@@ -19,5 +19,11 @@ void recovery_advise_peer(const struct findings *found,
 /* The host that was asked has no log, so it cannot know how many other nodes
  * are left. name: NULL if the host has no configuration either. */
 void recovery_advise_empty_host(struct verdict_fault *fault, const char *name);
+
+/* Has a peer gone on in another cluster, without the node that was asked? Then
+ * this replaces the advice: to start or rescue old nodes would split the files.
+ */
+bool recovery_advise_if_given_up(const struct findings *found,
+				 struct verdict_fault *fault);
 
 #endif

@@ -8,6 +8,7 @@
 #define REFUSALS_CODE_VERSION  "version"
 #define REFUSALS_CODE_LOST_LOG "lost_log"
 #define REFUSALS_CODE_CLONE    "clone"	  /* this node is a copy of a member */
+#define REFUSALS_CODE_GIVEN_UP "given_up" /* as by a rescue of the peer */
 #define REFUSALS_CODE_OWN_KEY  "own_key"  /* the peer expects another key */
 #define REFUSALS_CODE_PEER_KEY "peer_key" /* the peer has an unknown key */
 

@@ -77,6 +77,7 @@ static void judge_stranger(const struct config *config,
 	const char *self = config_self(config)->name;
 
 	if (is_of_another_cluster(roster, hello)) {
+		greeting->code = REFUSALS_CODE_GIVEN_UP;
 		refuse(greeting, RFS_ERR_DENIED,
 		       "%s is in another cluster now (lineage %016" PRIx64
 		       ", not %016" PRIx64

@@ -123,6 +123,8 @@ static const char *refusal_code(const DistributedFs__PeerHelloReply *reply)
 {
 	if (strcmp(reply->code, REFUSALS_CODE_CLONE) == 0)
 		return REFUSALS_CODE_CLONE;
+	if (strcmp(reply->code, REFUSALS_CODE_GIVEN_UP) == 0)
+		return REFUSALS_CODE_GIVEN_UP;
 	if (strcmp(reply->code, REFUSALS_CODE_OWN_KEY) == 0)
 		return REFUSALS_CODE_OWN_KEY;
 	return reply->forgotten ? REFUSALS_CODE_LOST_LOG : REFUSALS_CODE_OTHER;

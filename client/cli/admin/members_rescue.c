@@ -163,7 +163,9 @@ static void print_report(const struct rescue *rescue,
 	printf(". Their later changes can never be part of the new cluster.\n");
 	if (rescue->is_witness)
 		printf("Rescue a data node instead, or restore a backup. Only "
-		       "--force rescues a witness.\n");
+		       "--force rescues a witness. If a server's chunk_dir is "
+		       "left, \"raftfs join --replace\" there then brings its "
+		       "data back.\n");
 	else
 		print_witnesses(status);
 }

@@ -409,7 +409,9 @@ bool restore_content_fits(struct cli *cli, struct restore_content_size size)
 	return restore_content_has_room(
 		size.unique_bytes + size.name_count * NAME_BYTES,
 		disks.free_bytes + undo_bytes(cli->fs), "the cluster",
-		"remove files, or use larger disks; after an "
+		"remove files, or use larger disks; after --replace, delete "
+		"the "
+		"folders old-TIME on the nodes' disks; after an "
 		"interrupted restore, wait a few minutes");
 }
 

@@ -16,6 +16,7 @@
 #	reinstalled  it has a new system, and nothing of raftfs but the programs and a chunk_dir
 #	rekeyed      the same, but a tool has written the old raftfs.conf with a new key, and started it
 #	majority     only one data node is left, and the other hosts are new
+#	given-up     that node was rescued, and then the other hosts boot as they were
 #	all-old      all hosts boot with new disks
 #	all-new      all hosts are new
 #
@@ -23,7 +24,7 @@
 # (owner.py) first looks at the victim, unless that is host 2: then she begins at host 1.
 # PROGRAMS=DIR runs another build, such as that of an earlier release.
 
-: "${DISASTERS:=empty ssd reinstalled rekeyed majority all-old all-new}" "${VICTIMS:=1 2 3}" "${PROGRAMS:=$B}"
+: "${DISASTERS:=empty ssd reinstalled rekeyed majority given-up all-old all-new}" "${VICTIMS:=1 2 3}" "${PROGRAMS:=$B}"
 DATA_MIB=80
 RESCUE_SILENCE_S=10 # of raftd/rescue.h: nobody decides faster that two hosts are lost for good
 
@@ -45,8 +46,14 @@ fit_disk() { # directory MiB
 	mkdir -p "$1" && mount -t tmpfs -o "size=$2M,mode=755" disk "$1"
 }
 
-fit_ssd() { fit_disk "$W/n$1/data" "$(if is_witness "$1"; then echo 130; else echo 500; fi)"; } # N
-fit_hdd() { ! has_hdd "$1" || fit_disk "$W/n$1/hdd" $((2 * DATA_MIB + 20)); }                   # N
+# A witness needs 112 MiB, and one that was given up also keeps its old log.
+fit_ssd() { # N
+	local mib=500
+	! is_witness "$1" || mib=$([ "$disaster" = given-up ] && echo 180 || echo 130)
+	fit_disk "$W/n$1/data" "$mib"
+}
+
+fit_hdd() { ! has_hdd "$1" || fit_disk "$W/n$1/hdd" $((2 * DATA_MIB + 20)); } # N
 
 power_off() { # N
 	local pid
@@ -110,9 +117,9 @@ found_cluster() {
 		wait_until 20 has_checkpoint && wait_until 30 at 1 status
 }
 
-# Sets `lost` to the hosts that no longer have the log.
+# Sets `members` to those of the present cluster, and `lost` to the hosts without its log.
 strike() {
-	lost=("$victim")
+	lost=("$victim") members=(1 2 3)
 	case $disaster in
 	empty)
 		power_off "$victim" || return
@@ -125,6 +132,12 @@ strike() {
 			write_new_key "$victim" "$W/saved.conf" && boot "$victim"
 		;;
 	majority) lost=($((victim == 1 ? 1 : 2)) 3) && for_each new_host "${lost[@]}" && sleep $RESCUE_SILENCE_S ;;
+	given-up)
+		lost=($((victim == 1 ? 1 : 2)) 3) members=($((victim == 1 ? 2 : 1)))
+		for_each power_off "${lost[@]}" && sleep $RESCUE_SILENCE_S &&
+			wait_until 10 at "${members[0]}" members rescue --give-up "host${lost[0]},host3" &&
+			for_each boot "${lost[@]}"
+		;;
 	all-old)
 		lost=(1 2 3)
 		for_each power_off 1 2 3 && for_each fit_ssd 1 2 3 && for_each fit_hdd 1 2 3 && for_each boot 1 2 3
@@ -135,7 +148,7 @@ strike() {
 }
 
 call_owner() {
-	local n options=(--begin $((victim == 2 ? 1 : victim)) --lost "${lost[@]}")
+	local n options=(--begin $((victim == 2 ? 1 : victim)) --lost "${lost[@]}" --members "${members[@]}")
 	for n in 1 2 3; do options+=("--disks=$(disk_options "$n")" "--roles=$(role_option "$n")"); done
 	! is_witness 3 || options+=(--witness 3)
 	[ "$layout" != bucket ] || options+=("--bucket=$bucket_options --prefix $PREFIX")
@@ -162,7 +175,7 @@ has_working_backup() {
 }
 
 try_disaster() { # layout disaster victim
-	local layout=$1 disaster=$2 victim=$3 lost status story=$W/$1-$2-$3.txt
+	local layout=$1 disaster=$2 victim=$3 lost members status story=$W/$1-$2-$3.txt
 	found_cluster >"$story" 2>&1 && {
 		strike && call_owner && [ "$(at 1 members | grep -c ' voter')" = 3 ] &&
 			for_each is_as_before 1 2 3 && has_working_backup

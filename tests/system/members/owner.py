@@ -40,7 +40,7 @@ class Owner:
     def __init__(self, world: argparse.Namespace) -> None:
         self.world = world
         self.lost: set[int] = set(world.lost)  # hosts without the log of the present cluster
-        self.members = set(HOSTS)  # of the present cluster, running or not
+        self.members = set(world.members)  # of the present cluster, running or not
         self.invitation = ""  # the command that `raftfs invite` has printed last
         self.followed: set[tuple[Advice, str]] = set()
 
@@ -88,6 +88,8 @@ class Owner:
             return int(lost[1]) in self.lost
         if rekeyed := re.match(r"if host(\d) has a new key", condition):
             return "still has its data" not in condition or int(rekeyed[1]) not in self.lost
+        if rescued := re.fullmatch(r"if host(\d) was rescued", condition):
+            return int(rescued[1]) in self.members and here not in self.members
         if condition.startswith("if the old cluster is lost"):
             return True
         known = {
@@ -217,6 +219,7 @@ def main() -> None:
     parser.add_argument("--disks", action="append", help="for each host, the options that name its disks")
     parser.add_argument("--roles", action="append", help="for each host, the option of its role")
     parser.add_argument("--lost", type=int, nargs="*", default=[])
+    parser.add_argument("--members", type=int, nargs="+", default=HOSTS)
     parser.add_argument("--begin", type=int, required=True, help="the host at which she looks first")
     world = parser.parse_args()
     Owner(world).repair(world.begin)
