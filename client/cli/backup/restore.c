@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "client/cli/backup/backup_damage.h"
 #include "client/cli/backup/backup_settings.h"
@@ -260,6 +261,13 @@ static int run_restore(struct restore *restore, const struct backup_set *set)
 	fprintf(stderr, "restore: %s%s%s\n", backup_when(head, when),
 		status == CLI_OK ? "" : ": NOT COMPLETE, see above",
 		ended ? "" : advice_after_stop(restore));
+	if (!ended && !plan->lacks_mark &&
+	    restore->part->order->backups != NULL &&
+	    restore->transfer.cli->at == NULL)
+		fprintf(stderr,
+			"restore: if a newer backup is made before then, add: "
+			"--at %s\n",
+			basename(backup_in_path(set->files[set->count - 1])));
 	return status;
 }
 

@@ -106,10 +106,12 @@ static int restore_item(struct cli *cli, const struct backup_list *list,
 {
 	size_t count;
 	char **paths = backup_list_chain(last, &count);
+	struct options chosen = *options;
 	bool has_loss;
 
+	chosen.order.backups = list;
 	fprintf(stderr, "restore: from %s\n", last->path);
-	const int status = restore_files(cli, paths, count, options, &has_loss);
+	const int status = restore_files(cli, paths, count, &chosen, &has_loss);
 
 	if (has_loss)
 		say_whole_one(list, last);
@@ -247,8 +249,10 @@ static int restore_chosen(struct cli *cli, const struct backup_list *list,
 static int say_incomplete(const char *path)
 {
 	backup_say("restore", path,
-		   "newer, but NOT RESTORED: it lacks unreadable files; to use "
-		   "it, add: --at " BACKUP_LIST_INCOMPLETE);
+		   "newer, but NOT RESTORED: it lacks unreadable files; for "
+		   "its versions of all files, use --at " BACKUP_LIST_INCOMPLETE
+		   " with --into NEW-DIR; for the files that only it has, add: "
+		   "--missing --at " BACKUP_LIST_INCOMPLETE);
 	return CLI_FAILED;
 }
 

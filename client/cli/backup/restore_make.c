@@ -15,6 +15,7 @@
 #include "common/os/pool.h"
 #include "client/cli/backup/restore_target.h"
 #include "common/check.h"
+#include "storaged/core/auth/acl.h"
 
 #define THREADS 32u
 #define ROOM	48u /* tasks, each with at most one window of data */
@@ -87,6 +88,28 @@ static bool is_in_shared_dir(const struct restore_node *node)
 	return node->parent != NULL && node->parent->role == RESTORE_SHARED;
 }
 
+/* Name the cure for what only root may do. */
+static enum rfs_err explain(const struct maker *maker,
+			    const struct restore_node *node, enum rfs_err err)
+{
+	const struct raftfs_attr *attr =
+		&(node->entry->again ? node->first : node)->entry->attr;
+	const uint32_t uid = maker->transfer->cli->who.uid;
+
+	if (uid != 0 && (err == RFS_ERR_DENIED ||
+			 (err == RFS_ERR_PERM && attr->uid != uid)))
+		return handle_refuse(RFS_ERR_PERM,
+				     "belongs to user %u and group %u; restore "
+				     "it as root",
+				     attr->uid, attr->gid);
+	if (uid != 0 && err == RFS_ERR_ACCESS && is_in_shared_dir(node))
+		return handle_refuse(err,
+				     "permission denied; make its directory "
+				     "writable, use --into DIR, or "
+				     "restore it as root");
+	return err;
+}
+
 static void fail(struct maker *maker, const struct restore_node *node,
 		 enum rfs_err err)
 {
@@ -96,7 +119,8 @@ static void fail(struct maker *maker, const struct restore_node *node,
 	if (is_final(err) || is_taken ||
 	    (!atomic_exchange(&maker->stopped, true) &&
 	     !interrupt_is_pending()))
-		transfer_fail_handle(maker->transfer, node->entry->path, err);
+		transfer_fail_handle(maker->transfer, node->entry->path,
+				     explain(maker, node, err));
 }
 
 /* --- attributes --- */
@@ -122,14 +146,20 @@ static struct raftfs_new new_of(const struct manifest_entry *entry)
 	};
 }
 
-/* One that is refused does not keep the others away, such as an ACL. */
+/* One that is refused does not keep the others away, such as an ACL. That
+ * comes last, because it may forbid the owner to write. */
 static enum rfs_err set_xattrs(const struct handle *file,
 			       const struct manifest_entry *entry)
 {
 	enum rfs_err worst = RFS_ERR_OK;
+	const struct manifest_xattr *acl =
+		restore_tree_find_xattr(entry, ACL_ACCESS_NAME);
+	const size_t first =
+		acl != NULL ? (size_t)(acl - entry->xattrs) + 1 : 0;
 
 	for (size_t i = 0; i < entry->xattr_count; i++) {
-		const struct manifest_xattr *xattr = &entry->xattrs[i];
+		const struct manifest_xattr *xattr =
+			&entry->xattrs[(first + i) % entry->xattr_count];
 		enum rfs_err err = file->ops->setxattr(
 			file, xattr->name, xattr->value, xattr->bytes);
 
@@ -143,11 +173,16 @@ static enum rfs_err set_xattrs(const struct handle *file,
 }
 
 /* A new owner costs a program its capabilities, so extended attributes come
- * after that. An access control list may change the mode. */
+ * after that. An access control list may change the mode. Other users than root
+ * need the permission to write for them. */
 static enum rfs_err set_all(struct handle *file,
 			    const struct manifest_entry *entry)
 {
-	enum rfs_err err = handle_match_attr(file, &entry->attr);
+	struct raftfs_attr first = entry->attr;
+
+	if (entry->xattr_count > 0 && file->who.uid != 0)
+		first.mode |= S_IWUSR;
+	enum rfs_err err = handle_match_attr(file, &first);
 
 	if (err != RFS_ERR_OK || entry->xattr_count == 0)
 		return err;

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/cli/backup/restore_target.h"
 #include "client/cli/backup/scratch.h"
 #include "common/check.h"
 #include "common/prng.h"
@@ -161,27 +162,24 @@ static bool sum_up_paths(struct restore_part *part, const char *backup)
 				backup, path->text,
 				"not in this backup; --at chooses an earlier "
 				"one, see: raftfs backup list");
-			part->unknown_count++;
+			part->lacks_some = true;
 		}
 	}
 	return has_any;
 }
 
 /* With several paths, names could collide if they lost their directories. */
-static const struct restore_path *find_base(const struct restore_part *part)
+static void find_base(struct restore_part *part)
 {
 	const struct restore_order *order = part->order;
+	const bool is_single = order->into != NULL && order->only_count == 1;
+	char *text = normalize(is_single ? order->only[0] : ROOT);
 
-	if (order->into == NULL || order->only_count != 1)
-		return find(part, ROOT);
-	char *text = normalize(order->only[0]);
-
-	if (!find(part, text)->is_dir)
+	part->moved = find(part, text);
+	if (!part->moved->is_dir)
 		go_up(text);
-	const struct restore_path *base = find(part, text);
-
+	part->base = find(part, text);
 	free(text);
-	return base;
 }
 
 /* --- names --- */
@@ -208,6 +206,16 @@ struct loading {
 	bool wants_all;
 };
 
+/* Only the first name of a file has them. */
+static const struct raftfs_attr *attr_of(const struct manifest *kept,
+					 const struct manifest_entry *entry)
+{
+	for (size_t i = 0; entry->again && i < kept->count; i++)
+		if (kept->entries[i].attr.ino == entry->attr.ino)
+			return &kept->entries[i].attr;
+	return &entry->attr;
+}
+
 static bool sort_name(void *ctx, struct manifest_entry *entry)
 {
 	const struct loading *loading = ctx;
@@ -215,10 +223,18 @@ static bool sort_name(void *ctx, struct manifest_entry *entry)
 	struct restore_path *path = find(part, entry->path);
 
 	if (path != NULL) {
+		const struct raftfs_attr *attr = attr_of(loading->kept, entry);
+
+		path->uid = attr->uid;
+		path->mode = attr->mode;
 		path->is_found = path->is_named;
 		path->is_dir = S_ISDIR(entry->attr.mode);
 		path->ino = entry->attr.ino;
 	}
+	if (entry->xattr_count > 0 &&
+	    (path != NULL || is_covered(part, entry->path)))
+		part->lacks_some |= restore_target_say_saved_unfinished(
+			entry, part->order->backups);
 	if (entry->again || S_ISDIR(entry->attr.mode) || entry->attr.nlink > 1)
 		return manifest_add(loading->kept, entry);
 	if (loading->wants_all || is_covered(part, entry->path)) {
@@ -257,7 +273,7 @@ bool restore_part_load(struct backup_set *set,
 	if (part->loose == NULL || !load_names(set, &loading) ||
 	    !sum_up_paths(part, backup_in_path(set->files[last])))
 		return false;
-	part->base = find_base(part);
+	find_base(part);
 	part->is_whole = loading.wants_all && !order->adds_missing;
 	if (!part->is_whole)
 		cut_settings(&loading.kept->head.settings);

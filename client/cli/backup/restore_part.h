@@ -6,6 +6,7 @@
 #define RAFTFS_CLIENT_CLI_BACKUP_RESTORE_PART_H
 
 #include "client/cli/backup/backup.h"
+#include "client/cli/backup/backup_list.h"
 
 /* The user's options. */
 struct restore_order {
@@ -13,6 +14,7 @@ struct restore_order {
 	size_t only_count;
 	const char *into; /* NULL: each name gets the place that it had */
 	bool adds_missing;
+	const struct backup_list *backups; /* NULL: there was no choice */
 };
 
 /* A path that was named, or a directory above one. */
@@ -22,6 +24,8 @@ struct restore_path {
 	bool is_found; /* it is named, and the backup has it */
 	bool is_dir;
 	uint64_t ino;
+	uint32_t uid;
+	uint32_t mode;
 	/* Stands for the found paths below it; 0: there are none. */
 	uint64_t below_key;
 };
@@ -31,9 +35,11 @@ struct restore_part {
 	bool is_whole;		    /* with the settings of the cluster */
 	struct restore_path *paths; /* sorted */
 	size_t path_count;
-	size_t unknown_count; /* named paths that the backup lacks */
+	bool lacks_some; /* a named path, or the rest of a directory */
 	/* The directory of the backup that order->into stands for. */
 	const struct restore_path *base;
+	/* What goes into it: a single file, or else the base. */
+	const struct restore_path *moved;
 	FILE *loose; /* lines of a manifest */
 	uint64_t loose_count;
 };

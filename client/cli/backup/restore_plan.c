@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "client/cli/backup/restore_content.h"
+#include "client/cli/backup/restore_reach.h"
 #include "client/cli/backup/restore_target.h"
 #include "client/tree/place.h"
 #include "common/check.h"
@@ -170,6 +171,21 @@ static enum rfs_err locate(const struct restore_plan *plan,
 		       : err;
 }
 
+static enum rfs_err check_reach(struct restore_plan *plan,
+				const struct place *into, bool is_top)
+{
+	const struct restore_move move = {
+		.part = plan->part,
+		.base = plan->base,
+		.base_entry =
+			&plan->manifest
+				 ->entries[plan->base - plan->tree->nodes],
+		.caller_uid = plan->transfer->cli->who.uid,
+	};
+
+	return restore_reach_check(&move, into, is_top);
+}
+
 /* For the base, or a directory in a shared one. */
 static void look_at_dir(struct restore_plan *plan, struct restore_node *dir)
 {
@@ -182,6 +198,7 @@ static void look_at_dir(struct restore_plan *plan, struct restore_node *dir)
 		.dir = top.place.file,
 		.path = top.path,
 		.head = &plan->manifest->head,
+		.backups = plan->part->order->backups,
 		.only_ino = plan->part->is_whole ? 0 : dir->entry->attr.ino,
 		.paths_key = dir->wants_all ? 0 : below_key(plan, dir),
 	};
@@ -189,12 +206,20 @@ static void look_at_dir(struct restore_plan *plan, struct restore_node *dir)
 		err = handle_refuse(RFS_ERR_NOTDIR,
 				    "not a directory, as it is in the backup; "
 				    "move it away, or use --into DIR");
-	if (err == RFS_ERR_OK && (!exists || judge_existing(plan, &top))) {
+	const bool is_top =
+		err == RFS_ERR_OK && (!exists || judge_existing(plan, &top));
+
+	if (dir == plan->base && plan->part->order->into != NULL &&
+	    (is_top || dir->role == RESTORE_SHARED))
+		err = check_reach(plan, &top.place, is_top);
+	if (err == RFS_ERR_OK && is_top) {
 		add_top(plan, &top);
 		return;
 	}
-	if (err != RFS_ERR_OK)
+	if (err != RFS_ERR_OK) {
+		dir->role = RESTORE_LEFT_OUT;
 		refuse(plan, dir, err);
+	}
 	/* Each further look would wait for the whole time limit again. */
 	if (cli_has_timed_out())
 		maker_note_error(plan->maker, RFS_ERR_TIMEDOUT);
@@ -302,7 +327,7 @@ bool restore_plan_begin(struct restore_plan *plan)
 {
 	const struct restore_tree *tree = plan->tree;
 
-	if (plan->part->unknown_count > 0)
+	if (plan->part->lacks_some)
 		plan->status = CLI_FAILED;
 	for (size_t i = 0; i < tree->dir_count; i++) {
 		plan_dir(plan, tree->dirs[i]);
@@ -553,7 +578,8 @@ bool restore_plan_end(struct restore_plan *plan)
 		if (maker_has_stopped(plan->maker) ||
 		    (plan->tops[i].is_entered &&
 		     !succeeds(plan,
-			       restore_target_end(&plan->tops[i].target))))
+			       restore_target_end(&plan->tops[i].target,
+						  plan->tops[i].node->entry))))
 			return false;
 	return !maker_has_stopped(plan->maker);
 }

@@ -3,21 +3,27 @@
 #include "client/cli/backup/restore_target.h"
 
 #include <inttypes.h>
+#include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
+#include "client/cli/backup/backup.h"
+#include "client/cli/backup/restore_tree.h"
 #include "client/tree/place.h"
 #include "storaged/core/auth/acl.h"
 
-#define MARK_BYTES (RAFTFS_CLUSTER_MAX + 128)
+#define MARK_BYTES   (RAFTFS_CLUSTER_MAX + 128)
+#define ROOT_MARK    "trusted.raftfs.restore"
+#define USER_MARK    "user.raftfs.restore"
+#define ADVICE_BYTES (NAME_MAX + 128)
 
 /* --- the mark --- */
 
 /* No other user can forge root's mark. */
 static const char *mark_name(const struct handle *dir)
 {
-	return dir->who.uid == 0 ? "trusted.raftfs.restore"
-				 : "user.raftfs.restore";
+	return dir->who.uid == 0 ? ROOT_MARK : USER_MARK;
 }
 
 static const char *mark_of(const struct restore_target *target,
@@ -39,6 +45,56 @@ static const char *mark_of(const struct restore_target *target,
 		snprintf(strchr(text, '\0'), MARK_BYTES - strlen(text),
 			 " for %016" PRIx64, target->paths_key);
 	return text;
+}
+
+/* The way to choose the backup that a mark names. */
+static const char *advice_of(const char *mark,
+			     const struct backup_list *backups,
+			     char text[ADVICE_BYTES])
+{
+	struct manifest_head head = {.index = 0};
+	char when[BACKUP_WHEN_BYTES], *rest;
+
+	head.index = strtoull(mark + strcspn(mark, " "), &rest, 10);
+	head.ts_ns = strtoll(rest, NULL, 10);
+	snprintf(text, ADVICE_BYTES, "the backup at %s",
+		 backup_when(&head, when));
+	for (size_t i = 0; backups != NULL && i < backups->count; i++)
+		if (backups->items[i].head.index == head.index &&
+		    backups->items[i].head.ts_ns == head.ts_ns)
+			snprintf(text, ADVICE_BYTES, "--at %s",
+				 backups->items[i].name);
+	return text;
+}
+
+/* With another mode it has its saved attributes, so it was finished. */
+static const struct manifest_xattr *saved_mark(const struct manifest_entry *dir,
+					       const char *name)
+{
+	return S_ISDIR(dir->attr.mode) && (dir->attr.mode & 0777) == 0700
+		       ? restore_tree_find_xattr(dir, name)
+		       : NULL;
+}
+
+bool restore_target_say_saved_unfinished(const struct manifest_entry *dir,
+					 const struct backup_list *backups)
+{
+	const struct manifest_xattr *saved = saved_mark(dir, ROOT_MARK);
+	char mark[MARK_BYTES] = "", advice[ADVICE_BYTES];
+	char text[2 * ADVICE_BYTES];
+
+	if (saved == NULL)
+		saved = saved_mark(dir, USER_MARK);
+	if (saved == NULL)
+		return false;
+	if (saved->bytes > 0 && saved->bytes < sizeof(mark))
+		memcpy(mark, saved->value, saved->bytes);
+	snprintf(text, sizeof(text),
+		 "this backup has only an unfinished restore of it; to get "
+		 "all its files, repeat that restore with %s",
+		 advice_of(mark, backups, advice));
+	backup_say("restore", dir->path, text);
+	return true;
 }
 
 static enum rfs_err set_mark(const struct restore_target *target,
@@ -70,7 +126,7 @@ static enum rfs_err refuse_filled(void)
 static enum rfs_err read_mark(struct restore_target *target)
 {
 	const struct handle *dir = &target->dir;
-	char is[MARK_BYTES] = "", want[MARK_BYTES];
+	char is[MARK_BYTES] = "", want[MARK_BYTES], advice[ADVICE_BYTES];
 	size_t bytes;
 	enum rfs_err err = dir->ops->getxattr(dir, mark_name(dir), is,
 					      sizeof(is) - 1, &bytes);
@@ -87,8 +143,8 @@ static enum rfs_err read_mark(struct restore_target *target)
 			RFS_ERR_NOTEMPTY,
 			"not empty: it holds an unfinished "
 			"restore of another backup or of other paths; "
-			"continue with the same --only, and the same files or "
-			"--at; or empty it");
+			"repeat that restore with %s, or empty it",
+			advice_of(is, target->backups, advice));
 	if (target->found == RESTORE_FILLING &&
 	    (dir->attr.uid != dir->who.uid || (dir->attr.mode & 077) != 0))
 		return handle_refuse(RFS_ERR_PERM,
@@ -213,10 +269,31 @@ int restore_target_filled(const struct restore_target *target, bool is_whole)
 							   : RESTORE_PARTIAL));
 }
 
-int restore_target_end(const struct restore_target *target)
+/* Only root can change an attribute without the permission to write. */
+static enum rfs_err remove_read_only_mark(struct handle dir)
 {
-	if (!target->is_marked)
+	enum rfs_err err = dir.ops->refresh(&dir);
+	const struct raftfs_attr was = {.mode = dir.attr.mode & 07777};
+	const struct raftfs_attr open = {.mode = was.mode | S_IWUSR};
+
+	if (err == RFS_ERR_OK)
+		err = dir.ops->set(&dir, &open, RAFTFS_SET_MODE);
+	if (err == RFS_ERR_OK)
+		err = remove_xattr(&dir, mark_name(&dir));
+	return err != RFS_ERR_OK ? err
+				 : dir.ops->set(&dir, &was, RAFTFS_SET_MODE);
+}
+
+int restore_target_end(const struct restore_target *target,
+		       const struct manifest_entry *saved)
+{
+	const struct handle *dir = &target->dir;
+
+	if (!target->is_marked || saved_mark(saved, mark_name(dir)) != NULL)
 		return CLI_OK;
-	return status_of(target,
-			 remove_xattr(&target->dir, mark_name(&target->dir)));
+	const enum rfs_err err = remove_xattr(dir, mark_name(dir));
+
+	return status_of(target, err == RFS_ERR_ACCESS
+					 ? remove_read_only_mark(*dir)
+					 : err);
 }

@@ -12,7 +12,7 @@
 
 #include "client/cli/cli.h"
 #include "client/tree/handle.h"
-#include "client/cli/backup/manifest.h"
+#include "client/cli/backup/backup_list.h"
 
 enum restore_stage {
 	RESTORE_EMPTY,
@@ -25,6 +25,7 @@ struct restore_target {
 	struct handle dir;
 	const char *path;
 	const struct manifest_head *head;
+	const struct backup_list *backups; /* for advice; may be NULL */
 	uint64_t only_ino; /* of the directory in the backup; 0: a whole restore
 			    */
 	uint64_t
@@ -35,6 +36,11 @@ struct restore_target {
 
 /* Does the directory look like the work of any restore that has not ended? */
 bool restore_target_is_unfinished(const struct restore_target *target);
+
+/* True, and reported: the backup has saved this directory while a restore was
+ * filling it. `backups` may be NULL. */
+bool restore_target_say_saved_unfinished(const struct manifest_entry *dir,
+					 const struct backup_list *backups);
 
 /* Each function returns CLI_OK, or the exit code after the reason was printed.
  * This one makes target->dir; its name must be free. */
@@ -47,7 +53,9 @@ RFS_MUST_USE int restore_target_check(struct restore_target *target);
 RFS_MUST_USE int restore_target_enter(struct restore_target *target);
 RFS_MUST_USE int restore_target_filled(const struct restore_target *target,
 				       bool is_whole);
-RFS_MUST_USE int restore_target_end(const struct restore_target *target);
+/* The copy of an unfinished directory keeps its saved mark. */
+RFS_MUST_USE int restore_target_end(const struct restore_target *target,
+				    const struct manifest_entry *saved);
 
 /* Connect, and refuse a directory that no backup can fill. Changes nothing. */
 RFS_MUST_USE int restore_target_probe(struct cli *cli, const char *path);

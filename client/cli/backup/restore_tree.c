@@ -203,6 +203,15 @@ bool restore_tree_may_be_planted(const struct restore_node *dir,
 	return (parent->present_mode & (S_IWGRP | S_IWOTH)) != 0;
 }
 
+struct manifest_xattr *
+restore_tree_find_xattr(const struct manifest_entry *entry, const char *name)
+{
+	for (size_t i = 0; i < entry->xattr_count; i++)
+		if (strcmp(entry->xattrs[i].name, name) == 0)
+			return &entry->xattrs[i];
+	return NULL;
+}
+
 void restore_tree_free(struct restore_tree *tree)
 {
 	free(tree->nodes);

@@ -65,6 +65,10 @@ void restore_tree_promote(struct manifest *manifest, struct restore_tree *tree,
 bool restore_tree_may_be_planted(const struct restore_node *dir,
 				 uint32_t caller_uid);
 
+/* NULL: it has none of this name. */
+struct manifest_xattr *
+restore_tree_find_xattr(const struct manifest_entry *entry, const char *name);
+
 void restore_tree_free(struct restore_tree *tree);
 
 #endif

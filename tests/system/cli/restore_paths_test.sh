@@ -129,6 +129,16 @@ rm -r home/ann && mkdir -m 700 home/ann &&
 	r restore --missing "$W/full.tar" && are_whole home/ann
 ok "also if it ended before its directory had the mark" $?
 
+first=$(cd "$W/disk" && echo 000001-*.tar)
+rm -r home/ann && r quota set /home files=6 && ends 1 "add: --at $first" restore --only /home/ann && r quota clear /home &&
+	r backup schedule run && ends 1 "not empty: .* --at $first" restore --only /home/ann
+ok "after a newer backup, the one that continues it is named" $?
+unfinished="home/ann: this backup has only an unfinished restore.* --at $first"
+ends 1 "$unfinished" restore --into /all && rm -r all && ends 1 "$unfinished" restore --only /home/ann/mail --into /all &&
+	rm -rf all && find home/ann -mindepth 1 -delete && ends 1 "$unfinished" restore --only /home/ann &&
+	ends 0 '' restore --only /home/ann --at "$first" && are_whole home/ann
+ok "the copy of an unfinished directory does not pass for the whole, and can be finished" $?
+
 # Each read of the backup is delayed. So Ann can change a while b is read, before c becomes a clone of a.
 changes_source() {
 	local tracer
@@ -143,6 +153,39 @@ mkdir clones && head -c 100000 /dev/urandom | tee "$W/data" >clones/a && head -c
 	r cp /clones/a /clones/c && chown 1000 clones/a && r backup "$W/clones.tar" && rm clones/* && changes_source &&
 	r restore --missing --only /clones "$W/clones.tar" && cmp "$W/data" clones/c
 ok "the owner of a restored file cannot change its clones" $?
+
+# --- who can reach the files
+
+as() { setpriv --reuid "$1" --regid "$1" --clear-groups "${@:2}" >"$W/out" 2>"$W/err"; }
+own() { as 1000 "$W/raftfs" -s "$W/a/n1/run/files.sock" restore "$@" "$W/own.tar"; }
+into() { ends "$1" "$2" restore --only "$3" --into "$4" "$W/own.tar"; }
+mkdir -p own/{ann/fixed,bob/docs,team/docs} && touch own/{ann/{a,bobs,fixed/{a,b}},bob/{b,key,docs/d},team/docs/t} &&
+	chown -R 1000:1000 own/ann && chown -R 1001:1001 own/{bob,ann/bobs} && chgrp -R 1002 own/team && chmod 700 own/* &&
+	chmod 750 own/team && chmod 600 own/bob/key && setfattr -n user.tag -v kept own/ann/fixed{,/a} &&
+	setfacl -m u:7:r own/ann/fixed/a && chmod 555 own/ann/fixed{,/a} && r backup "$W/own.tar" && chmod 644 "$W/own.tar" || exit 1
+
+into 0 '' /own/ann/a /old && into 1 'could not enter /own/bob' /own/bob/b /old && [ ! -e old/b ] &&
+	into 1 'could not enter /own/bob' /own/bob/b /drop && into 0 '' /own/bob/key /drop &&
+	into 0 '' /own/bob/docs/d /own/bob && into 0 'owner .* cannot enter' /own/bob/key /old
+ok "--into puts no file into a directory that admits more users" $?
+into 0 'mode 0700, because /own/bob' /own/bob/docs/d /old2 && as 1001 cat old2/d && ! as 1003 cat old2/d &&
+	into 0 'mode 0750' /own/team/docs /old3 && as 1002 cat old3/t && ! as 1003 cat old3/t &&
+	into 0 '' /own/bob/docs /own/bob/old && [ "$(stat -c %a own/bob/old)" = 755 ]
+ok "a new directory keeps out the users that the old place kept out" $?
+mkdir -m 1777 tmp && into 1 'many users share' /own/bob /tmp && [ "$(stat -c %u:%a tmp)" = 0:1777 ] &&
+	chmod 755 tmp && chmod -t tmp && into 0 'owner 1001 and mode 0700, in the place of 0 and 0755' /own/bob /tmp
+ok "an empty directory does not change its owner unnoticed" $?
+rm -r own/ann/{fixed,bobs} && own --only /own/ann/fixed/a && [ "$(stat -c %a own/ann/fixed{,/a} | xargs)" = '555 555' ] &&
+	[ "$(getfattr -d own/ann/fixed{,/a} | grep '=' | xargs)" = 'user.tag=kept user.tag=kept' ]
+ok "a user restores read-only directories and files, with their attributes" $?
+! own --missing --only /own/ann && grep -q 'bobs: belongs to user 1001.* as root' "$W/err" &&
+	grep -q 'fixed/b: .*make its directory writable' "$W/err"
+ok "what she may not restore is named with a cure" $?
+
+mkdir "$W/two" && cp "$W/full.tar" "$W/two" && cp "$W/own.tar" "$W/two/incomplete.tar" &&
+	ends 1 'NOT RESTORED' restore --into /last "$W/two" && read -ra advice < <(sed -n 's/.*add: //p' "$W/err") &&
+	r restore --into /last "$W/two" "${advice[@]}" && [ -e last/own/bob/b ]
+ok "the advice for an incomplete backup works after the restore" $?
 
 # --- the window
 

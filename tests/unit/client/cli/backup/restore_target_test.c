@@ -10,6 +10,7 @@
 #include "client/cli/backup/restore_target.h"
 
 static const struct manifest_head head = {.cluster = "c", .index = 10};
+static const struct manifest_entry saved = {.attr.mode = S_IFDIR | 0755};
 
 /* One directory with room for one extended attribute. */
 static struct {
@@ -93,7 +94,7 @@ static void each_stage_is_found_again_until_the_end(void **state)
 	assert_int_equal(restore_target_filled(&target, true), CLI_OK);
 	dir.attr.mode = S_IFDIR | 0755;
 	assert_int_equal(run(&head), RESTORE_WHOLE);
-	assert_int_equal(restore_target_end(&target), CLI_OK);
+	assert_int_equal(restore_target_end(&target, &saved), CLI_OK);
 	assert_int_equal(run(&head), -1);
 }
 

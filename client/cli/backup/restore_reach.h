@@ -1,0 +1,24 @@
+/* Who can reach the files of restore --into. They leave the directories that
+ * were above them, and that may have kept other users out (STORAGE.md, B14). */
+#ifndef RAFTFS_CLIENT_CLI_BACKUP_RESTORE_REACH_H
+#define RAFTFS_CLIENT_CLI_BACKUP_RESTORE_REACH_H
+
+#include "client/cli/backup/restore_part.h"
+#include "client/cli/backup/restore_tree.h"
+#include "client/tree/place.h"
+
+struct restore_move {
+	const struct restore_part *part;
+	const struct restore_node *base;
+	struct manifest_entry *base_entry;
+	uint32_t caller_uid;
+};
+
+/* `into` is the place of the base. A top that would admit more users gets a
+ * narrower mode in its entry. A shared directory is refused then. Each
+ * change is reported; handle_take_cause() explains errors. */
+RFS_MUST_USE enum rfs_err restore_reach_check(const struct restore_move *move,
+					      const struct place *into,
+					      bool is_top);
+
+#endif
