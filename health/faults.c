@@ -56,8 +56,7 @@ static const struct fault_kind kinds[FAULT_CODES] = {
 	KIND(CHUNK_DISK_OUT, WARNING,
 	     "this node votes and serves, but has no copy of large data"),
 	KIND(CHECKPOINT_FAILING, WARNING,
-	     "this node may free no space, make no backup and bring no other "
-	     "node up to date"),
+	     "this node may free no space, and bring no other node up to date"),
 	KIND(LOG_DAMAGED, WARNING,
 	     "it does not stand for election, and votes only for nodes that "
 	     "have them"),

@@ -1,6 +1,7 @@
 /* Sums up what the storageds report. */
 #include "health/usage_summary.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <time.h>
 
@@ -65,9 +66,16 @@ const char *usage_summary_shrunk(const DistributedFs__Schedules *run,
 
 	if (expiry_sec > 0 && gmtime_r(&expiry_sec, &tm) != NULL)
 		strftime(end, sizeof(end), "expires on %F after %R UTC", &tm);
+	/* Only complete backups have a number. */
+	const bool is_complete = isdigit((unsigned char)run->large_backup[0]);
+
 	snprintf(text, USAGE_SUMMARY_SHRUNK_BYTES,
-		 "the backups have shrunk by more than half; the last large "
-		 "one is %s, and %s",
+		 "%s is %s, and %s, unless the disk is full and nothing else "
+		 "can go",
+		 is_complete ? "the backups have shrunk by more than half; the "
+			       "last large one"
+			     : "an incomplete backup may have the only copy of "
+			       "some files; it",
 		 run->large_backup, end);
 	return text;
 }

@@ -20,7 +20,7 @@ struct usage_summary usage_summary_of(const struct collect_nodes *nodes);
 int64_t usage_summary_snapshot_period_ns(const DistributedFs__Schedules *plan);
 
 /* The warning for a run that has a large_backup, into text; returned. */
-#define USAGE_SUMMARY_SHRUNK_BYTES 256
+#define USAGE_SUMMARY_SHRUNK_BYTES 288
 const char *usage_summary_shrunk(const DistributedFs__Schedules *run,
 				 char text[USAGE_SUMMARY_SHRUNK_BYTES]);
 

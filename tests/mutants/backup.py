@@ -98,7 +98,11 @@ RETENTION = {
     'successor-own-chain': ('client/cli/backup/backup_retention.c',
                             'last->number < rules->first_own', 'false'),
     'successor-holds-backups': ('client/cli/backup/backup_retention.c',
-                                'now_sec < rules->held_until_sec', 'false'),
+                                'now_sec < rules->held_until_sec', 'now_sec < 0'),
+    'retention-holds-base': ('client/cli/backup/backup_retention.c',
+                             'keep_with_bases(items, i);', '(void)items;'),
+    'retention-sees-lost-work': ('client/cli/backup/backup_retention.c',
+                                 'subtract(&next, &complete);', 'subtract(&next, &complete); next = incomplete;'),
 }
 MUTANTS.update(OWNERS | RETENTION)
 ASKED.update({name: 'client/cli/backup/backup_owner_test' for name in OWNERS})

@@ -290,7 +290,8 @@ int backup_make(struct cli *cli, const char *path,
 	if (backup.out != NULL)
 		*outcome = (struct backup_outcome){
 			backup_out_disk_bytes(backup.out),
-			backup_out_lacks_room(backup.out)};
+			backup_out_lacks_room(backup.out),
+			backup.head.data_bytes, backup.head.name_count};
 	free_backup(&backup);
 	raftfs_close(fs);
 	return ok ? CLI_OK : cli_worst(status, CLI_FAILED);

@@ -75,6 +75,7 @@ enum backup_form {
 struct backup_outcome {
 	uint64_t bytes;	 /* of the archive, as far as it was made */
 	bool lacks_room; /* the disk that it goes to is full */
+	uint64_t data_bytes, name_count; /* of the tree */
 };
 
 /* Write a backup; a full one if `before` is empty. Returns the exit code. A

@@ -229,6 +229,13 @@ static int export_backup(char **from, size_t count, const char *to)
 	} else {
 		backup_say("backup export", from[0], "found no backups");
 	}
+	if (list.incomplete != NULL) {
+		backup_say(
+			"backup export", list.incomplete,
+			"newer, but NOT EXPORTED: it lacks unreadable files; "
+			"to use it, name it instead of the directory");
+		status = CLI_FAILED;
+	}
 	backup_list_free(&list);
 	return status;
 }

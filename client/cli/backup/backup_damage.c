@@ -137,3 +137,8 @@ void backup_damage_leave_marks(void)
 {
 	leaves_marks = true;
 }
+
+bool backup_damage_leaves_marks(void)
+{
+	return leaves_marks;
+}

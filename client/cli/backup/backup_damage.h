@@ -30,5 +30,6 @@ bool backup_damage_has_notes(const char *dir);
 
 /* For a dry run: later notes change no mark. */
 void backup_damage_leave_marks(void);
+bool backup_damage_leaves_marks(void);
 
 #endif

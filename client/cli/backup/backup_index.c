@@ -225,6 +225,55 @@ char *backup_index_archive(const char *path)
 	return archive != NULL ? archive : archive_by(&hidden, path);
 }
 
+static bool copy_spare(int from, int to)
+{
+	char block[16384];
+	struct backup_seal seal;
+	struct stat archive;
+
+	if (fstat(from, &archive) != 0 ||
+	    !backup_index_find_spare(from, (uint64_t)archive.st_size, &seal))
+		return false;
+	const uint64_t start = seal.at - seal.index_bytes;
+
+	for (uint64_t at = 0; at < seal.index_bytes; at += sizeof(block)) {
+		const size_t bytes = MIN(sizeof(block), seal.index_bytes - at);
+
+		if (pread(from, block, bytes, (off_t)(start + at)) !=
+			    (ssize_t)bytes ||
+		    pwrite(to, block, bytes, (off_t)at) != (ssize_t)bytes)
+			return false;
+	}
+	seal.at = seal.index_bytes;
+	backup_seal_format(&seal, block);
+	return pwrite(to, block, BACKUP_SEAL_BYTES, (off_t)seal.at) ==
+		       BACKUP_SEAL_BYTES &&
+	       ftruncate(to, (off_t)(seal.at + BACKUP_SEAL_BYTES)) == 0 &&
+	       fsync(to) == 0;
+}
+
+/* In place, because that keeps its owner and needs no room. */
+bool backup_index_mend(const char *archive)
+{
+	char *path = backup_index_path(archive);
+	const int from =
+		open(archive, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+	const int to =
+		open(path, O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+	struct stat source, file;
+	const bool ok = from >= 0 && to >= 0 && fstat(from, &source) == 0 &&
+			fstat(to, &file) == 0 && S_ISREG(file.st_mode) &&
+			file.st_nlink == 1 && file.st_uid == source.st_uid &&
+			copy_spare(from, to);
+
+	if (from >= 0)
+		close(from);
+	if (to >= 0)
+		close(to);
+	free(path);
+	return ok;
+}
+
 static bool is_beside_archives(const char *path)
 {
 	char *archive = backup_index_archive(path);

@@ -67,6 +67,10 @@ bool backup_index_is_sound(int fd, const struct backup_seal *seal);
  * the whole archive. */
 bool backup_index_find_spare(int fd, uint64_t size, struct backup_seal *seal);
 
+/* Overwrite the index file of a sound archive from its spare. False: it cannot
+ * be changed, or has other names. */
+bool backup_index_mend(const char *archive);
+
 /* The index file of an archive's path, and the one that a new archive gets. The
  * caller frees them. */
 char *backup_index_path(const char *archive);

@@ -11,9 +11,7 @@
 
 #include "common/units.h"
 
-#define TEXT_BYTES (512 + CONFIG_PATH_MAX)
-/* The backups of another cluster may have what the owner lacks (B12). */
-#define HELD_SEC (7 * 24 * 3600)
+#define TEXT_BYTES (768 + CONFIG_PATH_MAX)
 
 int backup_label_open(const char *dir, int flags)
 {
@@ -70,6 +68,28 @@ static void parse_owner(const char *text, struct backup_label *label)
 		label->formers[label->former_count++] = strtoull(at, NULL, 16);
 }
 
+/* Without this line, only the end of the last former owner is known. */
+static void parse_ends(const char *text, struct backup_label *label)
+{
+	const char *at = find_line(text, "ends=");
+	unsigned long *ends = label->former_ends;
+
+	if (at != NULL && sscanf(at, "%9lu,%9lu,%9lu", &ends[0], &ends[1],
+				 &ends[2]) == BACKUP_LABEL_FORMERS)
+		return;
+	for (size_t i = 0; i < label->former_count; i++)
+		ends[i] = label->first_own - 1;
+}
+
+static void parse_dropped(const char *text, struct backup_label *label)
+{
+	const char *at = find_line(text, "dropped=");
+
+	if (at == NULL || sscanf(at, "%12" SCNd64 " %79s", &label->dropped_sec,
+				 label->dropped) != 2)
+		label->dropped_sec = 0;
+}
+
 static void parse_text(const char *text, const char *key, char *value,
 		       size_t bytes)
 {
@@ -114,6 +134,8 @@ bool backup_label_read(int fd, struct backup_label *label)
 	label->is_aligned =
 		strncmp(text, settings, format_settings(label, settings)) == 0;
 	parse_owner(text, label);
+	parse_ends(text, label);
+	parse_dropped(text, label);
 	parse_text(text, "host=", label->host, sizeof(label->host));
 	parse_text(text, "run-dir=", label->run_dir, sizeof(label->run_dir));
 	return label->keep > 0;
@@ -145,6 +167,11 @@ static bool write_text(int fd, const struct backup_label *label,
 			      label->formers[i]);
 	at += sprintf(at, "\nhost=%s\nrun-dir=%s\n", label->host,
 		      label->run_dir);
+	at += sprintf(at, "ends=%lu,%lu,%lu\n", label->former_ends[0],
+		      label->former_ends[1], label->former_ends[2]);
+	if (label->dropped_sec != 0)
+		at += sprintf(at, "dropped=%" PRId64 " %s\n",
+			      label->dropped_sec, label->dropped);
 	const size_t end = (size_t)(at - text);
 
 	errno = ENOSPC; /* of a short write */
@@ -168,7 +195,8 @@ struct backup_retention backup_label_retention(const struct backup_label *label)
 	struct backup_retention rules = {
 		.newest = label->keep,
 		.first_own = label->first_own,
-		.held_until_sec = label->taken_ns / NS_PER_SEC + HELD_SEC,
+		.held_until_sec = label->taken_ns / NS_PER_SEC +
+				  BACKUP_RETENTION_HELD_SEC,
 	};
 
 	memcpy(rules.periods, label->periods, sizeof(rules.periods));

@@ -5,6 +5,8 @@
  *	first=N taken=NS seen=NS former=HEX,HEX,HEX
  *	host=NAME
  *	run-dir=PATH
+ *	ends=N,N,N
+ *	dropped=SEC NAME
  *
  * Earlier releases read and write only the first line. They would remove the
  * backups of the periods, so `keep` is at its maximum while there are any.
@@ -30,10 +32,16 @@ struct backup_label {
 	int64_t taken_ns; /* when the owner got it from another cluster */
 	/* The lineages that lost it just then, the first one first. */
 	uint64_t formers[BACKUP_LABEL_FORMERS];
+	unsigned long
+		former_ends[BACKUP_LABEL_FORMERS]; /* their last numbers */
 	size_t former_count;
 	int64_t seen_ns; /* the owner last had a quorum, as far as known here */
 	char host[HOST_NAME_MAX + 1];  /* of the owner's node, */
 	char run_dir[CONFIG_PATH_MAX]; /* and its sockets there */
+	/* The last backup that a full disk has cost before its promised time.
+	 */
+	int64_t dropped_sec;
+	char dropped[BACKUP_RETENTION_NAME_BYTES];
 };
 
 /* As open(2). */

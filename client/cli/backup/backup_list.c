@@ -474,6 +474,8 @@ static const char *state_of(const struct backup_list_item *item)
 		return "damaged";
 	if (backup_list_chain_length(item) == 0)
 		return "no-base";
+	if (backup_aside_kind_of(item->name) == BACKUP_ASIDE_DRILL)
+		return "drill";
 	return backup_list_is_incomplete(item->name) ? "incomplete"
 						     : "restorable";
 }

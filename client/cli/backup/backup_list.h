@@ -8,6 +8,7 @@
 
 #include <string.h>
 
+#include "client/cli/backup/backup_aside.h"
 #include "client/cli/backup/manifest.h"
 #include "client/cli/cli.h"
 
@@ -47,7 +48,7 @@ struct backup_list {
 };
 
 enum backup_list_scope {
-	BACKUP_LIST_ALL, /* but the incomplete ones of a schedule */
+	BACKUP_LIST_ALL, /* but those that a schedule keeps apart */
 	BACKUP_LIST_SCHEDULED,
 	BACKUP_LIST_WITH_INCOMPLETE,
 };
@@ -74,14 +75,15 @@ bool backup_list_has_packed(const struct backup_list *list,
 /* Has a schedule given the file its name? */
 bool backup_list_is_scheduled(const char *path);
 
-/* Has a schedule named it as one that lacks files? */
+/* Does a schedule keep it apart, because it lacks files or is a drill's? */
 static inline bool backup_list_is_incomplete(const char *path)
 {
 	const char *slash = strrchr(path, '/');
 	const char *name = slash != NULL ? slash + 1 : path;
 
 	return strcmp(name, BACKUP_LIST_INCOMPLETE) == 0 ||
-	       strcmp(name, BACKUP_LIST_EARLIER) == 0;
+	       strcmp(name, BACKUP_LIST_EARLIER) == 0 ||
+	       backup_aside_kind_of(name) != BACKUP_ASIDE_NONE;
 }
 
 /* An archive without a head and a number may be of another program. */

@@ -7,6 +7,7 @@
 
 #include "client/cli/admin/members.h"
 #include "client/cli/backup/backup.h"
+#include "client/cli/backup/backup_aside.h"
 #include "client/cli/backup/backup_list.h"
 #include "client/cli/question.h"
 #include "common/os/clock.h"
@@ -35,6 +36,12 @@ static size_t find_former(const struct backup_label *label, uint64_t lineage,
 	return label->former_count;
 }
 
+bool backup_owner_returns(const struct backup_label *label, uint64_t lineage,
+			  int64_t now_ns)
+{
+	return find_former(label, lineage, now_ns) < label->former_count;
+}
+
 enum backup_owner_verdict
 backup_owner_decide(const struct backup_owner_facts *facts)
 {
@@ -42,8 +49,8 @@ backup_owner_decide(const struct backup_owner_facts *facts)
 
 	if (label == NULL && !facts->has_backups)
 		return BACKUP_OWNER_FREE;
-	if (label != NULL && find_former(label, facts->lineage, facts->now_ns) <
-				     label->former_count)
+	if (label != NULL &&
+	    backup_owner_returns(label, facts->lineage, facts->now_ns))
 		return BACKUP_OWNER_RETURNS;
 	if (!facts->is_heir)
 		return BACKUP_OWNER_UNRELATED;
@@ -72,6 +79,7 @@ void backup_owner_pass(struct backup_label *label, bool has_owner,
 			label->former_count = 0;
 		label->former_count =
 			MIN(label->former_count, BACKUP_LABEL_FORMERS - 1);
+		label->former_ends[label->former_count] = last_number;
 		if (has_owner)
 			label->formers[label->former_count++] = label->lineage;
 	}
@@ -252,6 +260,48 @@ static bool is_confirmed(struct cli *cli,
 			    host) == CLI_OK;
 }
 
+/* The lineages after this one have made the backups after its last one. The
+ * newest goes first, so a base expires last. */
+static bool set_drills_aside(const struct cli *cli,
+			     const struct backup_owner_claim *claim,
+			     const struct backup_list *list, int64_t now_ns)
+{
+	const struct backup_label *label = claim->label;
+	const unsigned long end =
+		label->former_ends[find_former(label, claim->lineage, now_ns)];
+	char name[BACKUP_ASIDE_NAME_BYTES], text[256];
+
+	for (size_t i = list->count; i-- > 0;) {
+		const struct backup_list_item *item = &list->items[i];
+
+		if (item->number <= end || item->bytes == 0 ||
+		    cli_skips(cli, "set aside", item->path))
+			continue;
+		if (!backup_aside_put(claim->dir, item->name,
+				      BACKUP_ASIDE_DRILL, now_ns / NS_PER_SEC,
+				      name))
+			return false;
+		snprintf(text, sizeof(text),
+			 "the other cluster has made it; it stays as %s, "
+			 "unless the disk is full",
+			 name);
+		backup_say("warning", item->path, text);
+	}
+	return true;
+}
+
+/* An incomplete backup is newer than all complete ones. */
+static void say_incomplete(const struct backup_list *list)
+{
+	if (list->incomplete != NULL)
+		backup_say(
+			"warning", list->incomplete,
+			"it is the newest backup, and may have changes that "
+			"this cluster lacks; "
+			"the next run renames it to incomplete-until-TIME.tar, "
+			"and it stays as long as the others");
+}
+
 static void say_passed(const struct backup_owner_claim *claim,
 		       enum backup_owner_verdict verdict,
 		       const struct backup_list_item *newest,
@@ -260,14 +310,16 @@ static void say_passed(const struct backup_owner_claim *claim,
 	if (verdict == BACKUP_OWNER_RETURNS) {
 		backup_say("warning", claim->dir,
 			   "another cluster had taken this directory, as in a "
-			   "drill; this cluster takes it back");
+			   "drill; this cluster takes it back, with its own "
+			   "counts");
 		return;
 	}
 	if (verdict == BACKUP_OWNER_FREE)
 		return;
 	backup_say("backup schedule", claim->dir,
 		   "this cluster continues the directory with a full backup; "
-		   "the earlier backups stay for at least 7 days");
+		   "the earlier backups stay for at least 7 days, unless the "
+		   "disk is full and nothing else can go");
 	if (newest != NULL && may_lack(claim, newest, origin))
 		backup_say("warning", newest->path,
 			   "it may have changes that this cluster lacks; "
@@ -312,6 +364,10 @@ static const char *judge(struct cli *cli,
 		return refuse(claim, SCHEDULES_OTHER_CLUSTER,
 			      "choose another directory");
 	say_passed(claim, verdict, newest, origin);
+	if (verdict != BACKUP_OWNER_RETURNS)
+		say_incomplete(list);
+	else if (!set_drills_aside(cli, claim, list, facts.now_ns))
+		return "the backups of the other cluster cannot be renamed";
 	backup_owner_pass(claim->label,
 			  claim->has_label &&
 				  facts.answer != BACKUP_OWNER_RELEASES,

@@ -45,6 +45,10 @@ enum backup_owner_verdict {
 enum backup_owner_verdict
 backup_owner_decide(const struct backup_owner_facts *facts);
 
+/* Was the directory taken from this lineage just now? */
+bool backup_owner_returns(const struct backup_label *label, uint64_t lineage,
+			  int64_t now_ns);
+
 /* Make this lineage the owner. last_number: of the newest backup. */
 void backup_owner_pass(struct backup_label *label, bool has_owner,
 		       uint64_t lineage, unsigned long last_number,

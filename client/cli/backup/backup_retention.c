@@ -120,20 +120,43 @@ backup_retention_next(const struct backup_retention *rules,
 		backup_retention_needs_full(rules, items, count, now_sec);
 	next.is_sound = true;
 	next.is_absent = false;
+	next.held_until_sec = 0;
 	return next;
 }
 
 /* --- shrinking --- */
 
-static bool is_large(const struct backup_retention_item *item,
-		     const struct backup_retention_item *last)
+static bool is_halved(const struct backup_retention_item *item,
+		      const struct backup_retention_item *last)
 {
-	if (!item->is_sound || last->name_count == 0)
-		return false;
 	return (item->data_bytes >= LARGE_BYTES_MIN &&
 		(item->data_bytes - 1) / 2 >= last->data_bytes) ||
 	       (item->name_count >= LARGE_NAMES_MIN &&
 		(item->name_count - 1) / 2 >= last->name_count);
+}
+
+static bool is_large(const struct backup_retention_item *item,
+		     const struct backup_retention_item *last)
+{
+	return item->is_sound && last->name_count > 0 && is_halved(item, last);
+}
+
+static void subtract(struct backup_retention_item *item,
+		     const struct backup_retention_item *part)
+{
+	item->data_bytes -= MIN(item->data_bytes, part->data_bytes);
+	item->name_count -= MIN(item->name_count, part->name_count);
+}
+
+bool backup_retention_loses_much(struct backup_retention_item complete,
+				 struct backup_retention_item incomplete,
+				 struct backup_retention_item next)
+{
+	if (is_halved(&incomplete, &next))
+		return true;
+	subtract(&incomplete, &complete);
+	subtract(&next, &complete);
+	return is_halved(&incomplete, &next);
 }
 
 size_t backup_retention_find_large(const struct backup_retention *rules,
@@ -152,6 +175,27 @@ size_t backup_retention_find_large(const struct backup_retention *rules,
 }
 
 /* --- expiry --- */
+
+static bool is_inherited(const struct backup_retention *rules,
+			 const struct backup_retention_item *item,
+			 int64_t now_sec)
+{
+	return item->number < rules->first_own &&
+	       now_sec < rules->held_until_sec;
+}
+
+enum backup_retention_rank
+backup_retention_rank_of(const struct backup_retention *rules,
+			 const struct backup_retention_item *item,
+			 bool is_last_large, int64_t now_sec)
+{
+	if (now_sec < item->held_until_sec)
+		return BACKUP_RETENTION_BASE;
+	if (is_last_large)
+		return BACKUP_RETENTION_LARGE;
+	return is_inherited(rules, item, now_sec) ? BACKUP_RETENTION_INHERITED
+						  : BACKUP_RETENTION_ORDINARY;
+}
 
 static void keep_with_bases(struct backup_retention_item *items, size_t at)
 {
@@ -290,8 +334,9 @@ size_t backup_retention_choose(const struct backup_retention *rules,
 
 	for (size_t i = 0; i < count; i++) {
 		items[i].is_relied_on = false;
-		items[i].stays = items[i].number < rules->first_own &&
-				 now_sec < rules->held_until_sec;
+		items[i].stays = is_inherited(rules, &items[i], now_sec);
+		if (now_sec < items[i].held_until_sec)
+			keep_with_bases(items, i);
 	}
 	keep_newest(rules, items, count);
 	/* The run that first warns of shrinking must leave the large backup. */

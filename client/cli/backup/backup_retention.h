@@ -18,7 +18,10 @@
 
 #include "client/cli/files/schedule.h"
 
-#define BACKUP_RETENTION_CHAIN_MAX 7u
+#define BACKUP_RETENTION_NAME_BYTES 80
+#define BACKUP_RETENTION_CHAIN_MAX  7u
+/* So long stay backups that may have what the later ones lack (B12, B13). */
+#define BACKUP_RETENTION_HELD_SEC (7 * 24 * 3600)
 
 struct backup_retention {
 	uint32_t newest; /* at least 1 */
@@ -39,6 +42,7 @@ struct backup_retention_item {
 	bool is_full;
 	bool is_sound;	/* no file of its chain is known to be bad or missing */
 	bool is_absent; /* only a trace of its file is left */
+	int64_t held_until_sec; /* an incomplete backup needs it so long */
 	/* Set by backup_retention_choose(): */
 	bool stays;
 	bool is_relied_on; /* it must be read before any other is removed */
@@ -77,6 +81,25 @@ size_t backup_retention_choose(const struct backup_retention *rules,
 size_t backup_retention_find_large(const struct backup_retention *rules,
 				   const struct backup_retention_item *items,
 				   size_t count, int64_t now_sec);
+
+/* Has the next backup lost more than half of an incomplete one, or of what that
+ * had added to the last complete one? Only the sizes count. */
+bool backup_retention_loses_much(struct backup_retention_item complete,
+				 struct backup_retention_item incomplete,
+				 struct backup_retention_item next);
+
+/* What a full disk costs, in the order in which it goes. */
+enum backup_retention_rank {
+	BACKUP_RETENTION_ORDINARY,
+	BACKUP_RETENTION_INHERITED,
+	BACKUP_RETENTION_LARGE,
+	BACKUP_RETENTION_BASE, /* of an incomplete backup that was set aside */
+};
+
+enum backup_retention_rank
+backup_retention_rank_of(const struct backup_retention *rules,
+			 const struct backup_retention_item *item,
+			 bool is_last_large, int64_t now_sec);
 
 /* The time of the run that will remove this backup, if one succeeds in each
  * interval. 0: that is too far ahead to tell. */

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/param.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
@@ -132,11 +133,49 @@ static void sign_label(struct backup_label *label,
 	strcpy(label->run_dir, real);
 }
 
+/* A cluster that takes its directory back must not get the counts of a drill.
+ * An earlier release has recorded none in the cluster. */
+static void take_back_counts(struct backup_label *label, uint64_t lineage,
+			     const DistributedFs__Schedules *plan)
+{
+	DistributedFs__Schedules own = *plan;
+
+	if (!backup_owner_returns(label, lineage, clock_wall_ns()))
+		return;
+	if (own.backup_keep == 0) {
+		label->keep = MAX(label->keep, DEFAULT_KEEP);
+		return;
+	}
+	label->keep = own.backup_keep;
+	for (enum schedule_kind kind = 0; kind < SCHEDULE_KINDS; kind++)
+		label->periods[kind] = *schedule_backup_count(&own, kind);
+}
+
+/* The runs follow the label, which an earlier release may have changed. */
+static DistributedFs__Schedules
+plan_in_force(const struct schedule_survey *survey)
+{
+	DistributedFs__Schedules plan = *survey->sum.schedules;
+	struct backup_label label;
+	uint64_t lineage;
+
+	if (!is_here(&survey->nodes, plan.backup_node) ||
+	    !backup_label_find(plan.backup_dir, &label) ||
+	    !schedule_find_lineage(&survey->nodes, &lineage) ||
+	    label.lineage != lineage)
+		return plan;
+	plan.backup_keep = label.keep;
+	for (enum schedule_kind kind = 0; kind < SCHEDULE_KINDS; kind++)
+		*schedule_backup_count(&plan, kind) = label.periods[kind];
+	return plan;
+}
+
 /* --- the result of the last run --- */
 
 struct report {
 	DistributedFs__Schedules run;
-	struct backup_series_health health; /* has a text of `run` */
+	struct backup_series_health health;	       /* has a text of `run` */
+	char dropped[2 * BACKUP_RETENTION_NAME_BYTES]; /* may be its warning */
 };
 
 /* The result of the last run, and what this host sees in the directory now. */
@@ -157,6 +196,14 @@ static void review(const struct schedule_survey *survey,
 	report->health =
 		backup_series_judge(plan->backup_dir, &rules,
 				    survey->sum.now_ns, plan->backup_every_ns);
+	if (!health->has_damage &&
+	    label.dropped_sec > survey->sum.now_ns / NS_PER_SEC -
+					BACKUP_RETENTION_HELD_SEC) {
+		snprintf(report->dropped, sizeof(report->dropped),
+			 "the disk was full, so %s was removed before its time",
+			 label.dropped);
+		report->health.warning = report->dropped;
+	}
 	if (health->is_broken && now->backup_failure[0] == '\0')
 		now->backup_failure = (char *)SCHEDULES_DAMAGED;
 	if (health->is_proved &&
@@ -262,6 +309,7 @@ static const char *hold_directory(struct cli *cli,
 	}
 	const bool is_own = label->lineage == claim.lineage;
 
+	take_back_counts(label, claim.lineage, plan);
 	failure = is_own ? NULL : backup_owner_claim(cli, &claim);
 	if (failure != NULL || cli->is_dry)
 		return failure;
@@ -301,31 +349,61 @@ static int note_success(struct cli *cli, const struct schedule_survey *survey)
 	return note_run(cli, &now.run);
 }
 
+/* A run that fails may still have set a backup aside, or removed one. */
+static int note_failed_run(struct cli *cli,
+			   const struct schedule_survey *survey,
+			   const char *failure)
+{
+	const DistributedFs__Schedules *plan = survey->sum.schedules;
+	struct report now;
+
+	review(survey, plan, plan, &now);
+	say_shrunk(plan->backup_dir, &now.run);
+	backup_say("backup", plan->backup_dir, failure);
+	note_failure(cli, &now.run, failure);
+	return CLI_FAILED;
+}
+
+/* The label is read again, because a command may have changed it. */
+static void note_dropped(int label_fd, const char *name, int64_t now_ns)
+{
+	struct backup_label label;
+
+	if (name[0] == '\0' || !backup_label_read(label_fd, &label))
+		return;
+	label.dropped_sec = now_ns / NS_PER_SEC;
+	snprintf(label.dropped, sizeof(label.dropped), "%s", name);
+	/* If this fails, only the run has told of it. */
+	(void)backup_label_write_owner(label_fd, &label);
+}
+
 static int fill_directory(struct cli *cli, const struct schedule_survey *survey,
 			  int label_fd)
 {
 	const DistributedFs__Schedules *plan = survey->sum.schedules;
+	char dropped[BACKUP_RETENTION_NAME_BYTES];
 	struct backup_label label;
 	const char *failure = hold_directory(cli, survey, label_fd, &label);
 
-	if (failure == NULL) {
-		const struct backup_series_order order = {
-			.dir = plan->backup_dir,
-			.rules = backup_label_retention(&label),
-			.spare_bytes = spare_bytes_of(plan->backup_dir,
-						      survey->sum.used_bytes),
-			.now_ns = survey->sum.now_ns,
-			/* A read-only disk has taken no marks of damage. */
-			.rereads = !has_run_well(plan),
-		};
-
-		failure = backup_series_add(cli, &order);
-		if (failure == NULL)
-			return note_success(cli, survey);
-		backup_say("backup", plan->backup_dir, failure);
+	if (failure != NULL) {
+		note_failure(cli, plan, failure);
+		return CLI_FAILED;
 	}
-	note_failure(cli, plan, failure);
-	return CLI_FAILED;
+	const struct backup_series_order order = {
+		.dir = plan->backup_dir,
+		.rules = backup_label_retention(&label),
+		.spare_bytes = spare_bytes_of(plan->backup_dir,
+					      survey->sum.used_bytes),
+		.now_ns = survey->sum.now_ns,
+		.taken_ns = label.taken_ns,
+		/* A read-only disk has taken no marks of damage. */
+		.rereads = !has_run_well(plan),
+	};
+
+	failure = backup_series_add(cli, &order, dropped);
+	note_dropped(label_fd, dropped, order.now_ns);
+	return failure == NULL ? note_success(cli, survey)
+			       : note_failed_run(cli, survey, failure);
 }
 
 /* A node without a quorum must not sign the label, or take it back. */
@@ -598,11 +676,12 @@ static int answer_status(const struct cli *cli,
 	DistributedFs__Schedules *plan =
 		(DistributedFs__Schedules *)survey->sum.schedules;
 	const DistributedFs__Schedules reported = *plan;
+	const DistributedFs__Schedules in_force = plan_in_force(survey);
 	struct report now;
 
 	CHECK(verdict != NULL);
 	/* Another host may have marked a file, or removed one. */
-	review(survey, &reported, &reported, &now);
+	review(survey, &reported, &in_force, &now);
 	*plan = now.run;
 	health_check(&survey->nodes, "", verdict);
 	for (size_t i = 0; i < verdict->fault_count; i++)
@@ -673,10 +752,12 @@ int backup_schedule_ask(struct cli *cli, enum backup_schedule_question question)
 
 	if (status != CLI_OK)
 		return status;
+	const DistributedFs__Schedules plan = plan_in_force(&survey);
+
 	if (question == BACKUP_SCHEDULE_STATUS)
 		status = answer_status(cli, &survey);
 	else
-		show_plan(cli, survey.sum.schedules);
+		show_plan(cli, &plan);
 	collect_nodes_free(&survey.nodes);
 	return status;
 }
@@ -789,14 +870,15 @@ static bool label_directory(struct change *change, int *fd)
 
 	if (!claim.has_label)
 		label = (struct backup_label){.lineage = 0};
+	if (!schedule_find_lineage(nodes, &claim.lineage))
+		return refuse(change, "raftd does not answer");
+	take_back_counts(&label, claim.lineage, change->old);
 	choose_settings(change, &label, claim.has_label);
 	const char *failure =
 		judge_directory(claim.dir, label.allows_root_disk);
 
 	if (failure != NULL)
 		return refuse(change, failure);
-	if (!schedule_find_lineage(nodes, &claim.lineage))
-		return refuse(change, "raftd does not answer");
 	const bool is_own = claim.has_label && label.lineage == claim.lineage;
 
 	if (!is_own && *fd >= 0 && is_locked_by_other(*fd))

@@ -27,6 +27,7 @@
 static const char no_access[] = "the directory cannot be read or changed";
 static const char no_file[] =
 	"no file was made: the disk fails, or the cluster does not answer";
+static const char no_rename[] = "the last incomplete backup cannot be renamed";
 static const char no_room[] =
 	SCHEDULES_DISK_FULL ", and has no room for a backup "
 			    "beside the last whole chain";
@@ -34,7 +35,9 @@ static const char no_room[] =
 struct series {
 	struct cli *cli;
 	const struct backup_series_order *order;
-	struct backup_list list; /* a removed file stays in it, as damaged */
+	struct backup_list list;   /* a removed file stays in it, as damaged */
+	struct backup_aside aside; /* a removed file has 0 bytes */
+	char *dropped;
 };
 
 static char *path_of(const struct series *series, const char *name,
@@ -52,6 +55,7 @@ static bool read_list(struct series *series)
 			      BACKUP_LIST_SCHEDULED))
 		return false;
 	backup_list_apply_marks(&series->list, true);
+	backup_aside_read(&series->aside, series->order->dir);
 	return true;
 }
 
@@ -67,8 +71,24 @@ static int64_t now_sec_of(const struct series *series)
 	return series->order->now_ns / NS_PER_SEC;
 }
 
+static int64_t held_until_sec_of(const struct backup_list_item *base,
+				 const struct backup_aside *aside)
+{
+	int64_t until_sec = 0;
+
+	for (size_t i = 0; i < aside->count; i++) {
+		const struct backup_aside_file *file = &aside->files[i];
+
+		if (file->follows_crc64 != 0 &&
+		    file->follows_crc64 == base->head.file_crc64)
+			until_sec = MAX(until_sec, file->until_sec);
+	}
+	return until_sec;
+}
+
 /* The array has room for one more item. The caller frees it. */
-static struct backup_retention_item *describe(const struct backup_list *list)
+static struct backup_retention_item *describe(const struct backup_list *list,
+					      const struct backup_aside *aside)
 {
 	struct backup_retention_item *items =
 		calloc(list->count + 1, sizeof(*items));
@@ -85,6 +105,7 @@ static struct backup_retention_item *describe(const struct backup_list *list)
 			.is_full = item->is_full,
 			.is_sound = backup_list_chain_length(item) > 0,
 			.is_absent = item->bytes == 0,
+			.held_until_sec = held_until_sec_of(item, aside),
 		};
 	}
 	return items;
@@ -147,35 +168,115 @@ static bool verify_relied_on(struct series *series,
 	return true;
 }
 
-/* Backups are read only if that may allow a removal. In a dry run, the backup
- * that would be made counts too. The caller frees the result. */
-static struct backup_retention_item *choose_kept(struct series *series)
+/* In a dry run, the backup that would be made counts too. */
+static size_t choose(const struct series *series,
+		     struct backup_retention_item *items)
 {
 	const struct backup_retention *rules = &series->order->rules;
 	const int64_t now_sec = now_sec_of(series);
+	size_t count = series->list.count;
 
+	if (series->cli->is_dry) {
+		items[count] =
+			backup_retention_next(rules, items, count, now_sec);
+		count++;
+	}
+	return backup_retention_choose(rules, items, count, now_sec);
+}
+
+/* Backups are read only if that may allow a removal. The caller frees the
+ * result. */
+static struct backup_retention_item *choose_kept(struct series *series)
+{
 	for (;;) {
-		struct backup_retention_item *items = describe(&series->list);
-		size_t count = series->list.count;
+		struct backup_retention_item *items =
+			describe(&series->list, &series->aside);
 
-		if (series->cli->is_dry) {
-			items[count] = backup_retention_next(rules, items,
-							     count, now_sec);
-			count++;
-		}
-		if (backup_retention_choose(rules, items, count, now_sec) ==
-			    0 ||
+		if (choose(series, items) == 0 ||
 		    verify_relied_on(series, items))
 			return items;
 		free(items);
 	}
 }
 
+/* NULL: the damage of its chain costs a restore nothing. */
+static const struct backup_list_item *
+find_loss(const struct backup_list_item *item)
+{
+	for (; item != NULL; item = item->is_full ? NULL : item->base)
+		if (item->state == BACKUP_LIST_DAMAGED &&
+		    !backup_file_has_contents(item->path))
+			return item;
+	return NULL;
+}
+
+/* Returns a file that has lost data, although `hoped` counts on it; or NULL. */
+static const struct backup_list_item *
+find_false_hope(const struct series *series,
+		const struct backup_retention_item *items,
+		const struct backup_retention_item *hoped)
+{
+	const struct backup_list_item *lossy = NULL;
+
+	for (size_t i = 0; lossy == NULL && i < series->list.count; i++)
+		if (hoped[i].stays && hoped[i].is_sound && !items[i].stays)
+			lossy = find_loss(&series->list.items[i]);
+	return lossy;
+}
+
+/* A backup is as good as its chain. */
+static void spread_losses(const struct backup_list *list,
+			  struct backup_retention_item *hoped)
+{
+	for (size_t i = 0; i < list->count; i++) {
+		const struct backup_list_item *base = list->items[i].base;
+
+		if (!hoped[i].is_full)
+			hoped[i].is_sound &= base != NULL &&
+					     hoped[base - list->items].is_sound;
+	}
+}
+
+/* A damaged backup that still gives all files stays as long as a sound one
+ * would, but it displaces none (B11). */
+static void keep_restorable(const struct series *series,
+			    struct backup_retention_item *items)
+{
+	const struct backup_list *list = &series->list;
+	struct backup_retention_item *hoped = describe(list, &series->aside);
+
+	for (size_t i = 0; i < list->count; i++)
+		hoped[i].is_sound = !hoped[i].is_absent;
+	for (;;) {
+		spread_losses(list, hoped);
+		choose(series, hoped);
+		const struct backup_list_item *lossy =
+			find_false_hope(series, items, hoped);
+
+		if (lossy == NULL)
+			break;
+		hoped[lossy - list->items].is_sound = false;
+	}
+	for (size_t i = 0; i < list->count; i++)
+		items[i].stays |= hoped[i].stays && hoped[i].is_sound;
+	free(hoped);
+}
+
+static bool remove_expired_aside(const struct series *series)
+{
+	for (size_t i = 0; i < series->aside.count; i++)
+		if (series->aside.files[i].until_sec <= now_sec_of(series) &&
+		    !remove_file(series, series->aside.files[i].name))
+			return false;
+	return true;
+}
+
 static bool prune(struct series *series)
 {
 	struct backup_retention_item *items = choose_kept(series);
-	bool ok = true;
+	bool ok = remove_expired_aside(series);
 
+	keep_restorable(series, items);
 	for (size_t i = series->list.count; ok && i-- > 0;)
 		ok = items[i].stays || remove_range(series, i, i + 1);
 	free(items);
@@ -202,18 +303,133 @@ static uint64_t bytes_of(const struct series *series, size_t start, size_t end)
 	return bytes;
 }
 
-/* Removes chains from `start` on, up to `stop` or until nothing is missing. */
-static bool remove_chains(struct series *series, size_t start, size_t stop,
-			  uint64_t *missing_bytes)
+static uint64_t aside_bytes(const struct series *series)
 {
-	for (size_t end; start < stop && *missing_bytes > 0; start = end) {
+	uint64_t bytes = 0;
+
+	for (size_t i = 0; i < series->aside.count; i++)
+		bytes += series->aside.files[i].bytes;
+	return bytes;
+}
+
+static void say_dropped(const struct series *series, const char *name)
+{
+	char path[PATH_MAX];
+
+	backup_say("warning", path_of(series, name, path),
+		   "it goes before its time, because the disk is full and "
+		   "nothing else can go");
+	snprintf(series->dropped, BACKUP_RETENTION_NAME_BYTES, "%s", name);
+}
+
+/* The removals for one backup. */
+struct clearing {
+	struct backup_retention_item *items;
+	size_t large;
+	size_t kept; /* the start of the chain that must stay */
+	uint64_t missing_bytes;
+};
+
+static enum backup_retention_rank
+rank_of(const struct series *series, const struct clearing *clearing, size_t at)
+{
+	return backup_retention_rank_of(
+		&series->order->rules, &clearing->items[at],
+		at == clearing->large, now_sec_of(series));
+}
+
+/* The newest file of a chain that has its highest rank. */
+static size_t find_dearest(const struct series *series,
+			   const struct clearing *clearing, size_t start)
+{
+	size_t dearest = start;
+
+	for (size_t i = start; i < chain_end(series, start); i++)
+		if (rank_of(series, clearing, i) >=
+		    rank_of(series, clearing, dearest))
+			dearest = i;
+	return dearest;
+}
+
+/* Removes the chains of one rank from `start` on, up to `stop` or until nothing
+ * is missing. */
+static bool remove_chains(struct series *series, struct clearing *clearing,
+			  enum backup_retention_rank rank, size_t start,
+			  size_t stop)
+{
+	for (size_t end; start < stop && clearing->missing_bytes > 0;
+	     start = end) {
+		const size_t dearest = find_dearest(series, clearing, start);
+
 		end = chain_end(series, start);
-		*missing_bytes -=
-			MIN(*missing_bytes, bytes_of(series, start, end));
+		const uint64_t bytes = bytes_of(series, start, end);
+
+		if (rank_of(series, clearing, dearest) != rank)
+			continue;
+		if (bytes > 0 && rank != BACKUP_RETENTION_ORDINARY)
+			say_dropped(series, series->list.items[dearest].name);
+		clearing->missing_bytes -= MIN(clearing->missing_bytes, bytes);
 		if (!remove_range(series, start, end))
 			return false;
 	}
 	return true;
+}
+
+/* Damaged chains go first, then the oldest. */
+static bool remove_rank(struct series *series, struct clearing *clearing,
+			enum backup_retention_rank rank)
+{
+	return remove_chains(series, clearing, rank,
+			     chain_end(series, clearing->kept),
+			     series->list.count) &&
+	       remove_chains(series, clearing, rank, 0, clearing->kept);
+}
+
+/* promised: the incomplete backups whose time is not over; else all others. */
+static bool remove_aside(struct series *series, struct clearing *clearing,
+			 bool promised)
+{
+	for (size_t i = 0;
+	     i < series->aside.count && clearing->missing_bytes > 0; i++) {
+		struct backup_aside_file *file = &series->aside.files[i];
+
+		if (file->bytes == 0 ||
+		    promised != (file->kind == BACKUP_ASIDE_INCOMPLETE &&
+				 now_sec_of(series) < file->until_sec))
+			continue;
+		if (promised)
+			say_dropped(series, file->name);
+		if (!remove_file(series, file->name))
+			return false;
+		clearing->missing_bytes -=
+			MIN(clearing->missing_bytes, file->bytes);
+		file->bytes = 0;
+	}
+	return true;
+}
+
+/* What may have the only copy of some files goes last (B7). */
+static bool remove_in_order(struct series *series, size_t kept,
+			    uint64_t missing_bytes)
+{
+	struct clearing clearing = {
+		.items = describe(&series->list, &series->aside),
+		.kept = kept,
+		.missing_bytes = missing_bytes};
+
+	clearing.large = backup_retention_find_large(
+		&series->order->rules, clearing.items, series->list.count,
+		now_sec_of(series));
+	const bool ok =
+		remove_aside(series, &clearing, false) &&
+		remove_rank(series, &clearing, BACKUP_RETENTION_ORDINARY) &&
+		remove_rank(series, &clearing, BACKUP_RETENTION_INHERITED) &&
+		remove_rank(series, &clearing, BACKUP_RETENTION_LARGE) &&
+		remove_aside(series, &clearing, true) &&
+		remove_rank(series, &clearing, BACKUP_RETENTION_BASE);
+
+	free(clearing.items);
+	return ok;
 }
 
 /* The start of the newest chain that gives all files of some day; or the list's
@@ -231,9 +447,9 @@ static size_t find_last_complete(struct series *series)
 	return series->list.count;
 }
 
-/* Remove at least one chain, and go on until so much is free. Damaged ones go
- * first, then the oldest, and the last whole one stays. False: that would not
- * be enough, or none is whole, so all stay. */
+/* Remove at least one backup, and go on until so much is free. The last whole
+ * chain stays. False: that would not be enough, or none is whole, so all stay.
+ */
 static bool make_room(struct series *series, uint64_t needed_bytes)
 {
 	const size_t count = series->list.count;
@@ -241,21 +457,19 @@ static bool make_room(struct series *series, uint64_t needed_bytes)
 	uint64_t missing_bytes =
 		needed_bytes > room_bytes ? needed_bytes - room_bytes : 1;
 
-	if (bytes_of(series, 0, count) < missing_bytes)
+	if (bytes_of(series, 0, count) + aside_bytes(series) < missing_bytes)
 		return false;
 	const size_t kept = find_last_complete(series);
 
 	if (kept == count ||
-	    bytes_of(series, 0, kept) +
+	    aside_bytes(series) + bytes_of(series, 0, kept) +
 			    bytes_of(series, chain_end(series, kept), count) <
 		    missing_bytes)
 		return false;
 	backup_say(
 		"backup", series->order->dir,
 		"the disk is full; removing old backups, so fewer may be kept");
-	return remove_chains(series, chain_end(series, kept), count,
-			     &missing_bytes) &&
-	       remove_chains(series, 0, kept, &missing_bytes);
+	return remove_in_order(series, kept, missing_bytes);
 }
 
 static uint64_t bytes_of_file(const struct series *series, const char *name)
@@ -274,6 +488,68 @@ static uint64_t incomplete_bytes(const struct series *series)
 	       bytes_of_file(series, BACKUP_LIST_EARLIER);
 }
 
+/* --- incomplete backups --- */
+
+static const char *const incomplete_names[] = {BACKUP_LIST_EARLIER,
+					       BACKUP_LIST_INCOMPLETE};
+
+#define INCOMPLETE_COUNT                                                       \
+	(sizeof(incomplete_names) / sizeof(incomplete_names[0]))
+
+/* Log indexes recur in a successor, so another cluster's chain is no base. */
+static bool has_own_chain(const struct series *series)
+{
+	return series->list.count > 0 &&
+	       newest_of(series)->number >= series->order->rules.first_own;
+}
+
+static struct backup_retention_item sizes_of(const struct manifest_head *head)
+{
+	return (struct backup_retention_item){.data_bytes = head->data_bytes,
+					      .name_count = head->name_count};
+}
+
+/* Is this incomplete backup another cluster's, or has it much that the next
+ * backup lacks? next NULL: that is not known. */
+static bool must_stay(const struct series *series, const char *name,
+		      const struct backup_retention_item *next)
+{
+	const struct backup_list_item *newest = newest_of(series);
+	struct backup_retention_item complete = {.name_count = 0};
+	struct manifest_head head;
+	char path[PATH_MAX];
+
+	if (bytes_of_file(series, name) == 0 ||
+	    !backup_head_of(path_of(series, name, path), &head))
+		return false;
+	if (head.ts_ns < series->order->taken_ns ||
+	    (head.since != 0 && !has_own_chain(series)))
+		return true;
+	if (newest != NULL)
+		complete = sizes_of(&newest->head);
+	return next != NULL &&
+	       backup_retention_loses_much(complete, sizes_of(&head), *next);
+}
+
+/* It comes before each removal or replacement of an incomplete backup (B13). */
+static bool set_aside(struct series *series, struct backup_retention_item next)
+{
+	char name[BACKUP_ASIDE_NAME_BYTES], path[PATH_MAX];
+
+	for (size_t i = 0; i < INCOMPLETE_COUNT; i++) {
+		if (!must_stay(series, incomplete_names[i], &next))
+			continue;
+		if (!backup_aside_put(series->order->dir, incomplete_names[i],
+				      BACKUP_ASIDE_INCOMPLETE,
+				      now_sec_of(series), name))
+			return false;
+		result_print("kept", "kept {path}",
+			     result_path("path", path_of(series, name, path)));
+		backup_aside_read(&series->aside, series->order->dir);
+	}
+	return true;
+}
+
 static bool remove_incomplete(const struct series *series)
 {
 	return (bytes_of_file(series, BACKUP_LIST_EARLIER) == 0 ||
@@ -284,8 +560,14 @@ static bool remove_incomplete(const struct series *series)
 /* For a backup that a trial has shown to be complete. The room of incomplete
  * backups counts first, so they cost no complete one (B13). They have the
  * newest data, so they go only if the new backup then fits. */
-static bool clear_room(struct series *series, uint64_t needed_bytes)
+static bool clear_room(struct series *series,
+		       const struct backup_outcome *trial,
+		       uint64_t needed_bytes)
 {
+	if (!set_aside(series, (struct backup_retention_item){
+				       .data_bytes = trial->data_bytes,
+				       .name_count = trial->name_count}))
+		return false;
 	const uint64_t bytes = incomplete_bytes(series);
 	const uint64_t rest_bytes = needed_bytes - MIN(needed_bytes, bytes);
 
@@ -314,18 +596,20 @@ static bool rename_file(const struct series *series, const char *from,
 	return ok;
 }
 
-static const char *publish(const struct series *series, char *next)
+static const char *publish(struct series *series, char *next)
 {
 	const struct backup_list_item *newest = newest_of(series);
 	const time_t seconds = series->order->now_ns / NS_PER_SEC;
 	const struct timespec times[] = {{.tv_sec = seconds},
 					 {.tv_sec = seconds}};
 	struct manifest_head head;
-	char name[BACKUP_SERIES_NAME_BYTES], date[32];
+	char name[BACKUP_RETENTION_NAME_BYTES], date[32];
 	struct tm tm;
 
 	if (!backup_head_of(next, &head) || !backup_file_is_whole(next))
 		return "the new file is damaged or incomplete";
+	if (!set_aside(series, sizes_of(&head)))
+		return no_rename;
 	/* If this fails, the file is only read more often. */
 	(void)utimensat(AT_FDCWD, next, times, AT_SYMLINK_NOFOLLOW);
 	CHECK(gmtime_r(&seconds, &tm) != NULL);
@@ -378,17 +662,20 @@ static uint64_t count_unsaved(const struct series *series)
 
 /* It replaces the one before. If more files have become unreadable since, that
  * one may have their only copy, so the first such backup stays too. */
-static const char *keep_incomplete(const struct series *series, char *next)
+static const char *keep_incomplete(struct series *series, char *next)
 {
-	const uint64_t before_count = count_unsaved(series);
 	struct manifest_head head;
 
 	if (!backup_head_of(next, &head))
 		return "the new file is damaged or incomplete";
+	if (!set_aside(series, sizes_of(&head)))
+		return no_rename;
+	const uint64_t before_count = count_unsaved(series);
+
 	if (before_count > 0 && before_count < head.unsaved_count &&
 	    bytes_of_file(series, BACKUP_LIST_EARLIER) == 0 &&
 	    !rename_file(series, BACKUP_LIST_INCOMPLETE, BACKUP_LIST_EARLIER))
-		return "the last incomplete backup cannot be renamed";
+		return no_rename;
 	return rename_file(series, BACKUP_LIST_NEXT, BACKUP_LIST_INCOMPLETE)
 		       ? SCHEDULES_INCOMPLETE
 		       : "the new file cannot be renamed";
@@ -409,22 +696,15 @@ static const char *write_next(struct series *series,
 		    free_bytes(series) >= FULL_BELOW_BYTES)
 			return no_file;
 		if (chain_start(series, series->list.count) == 0 &&
-		    incomplete_bytes(series) == 0)
+		    incomplete_bytes(series) + aside_bytes(series) == 0)
 			return no_room;
 		fprintf(stderr, "backup: measuring the room that it needs\n");
 		if (!write_file(series, base, "/dev/null", &outcome))
 			return base != NULL ? no_file : no_room;
-		if (!clear_room(series, outcome.bytes))
+		if (!clear_room(series, &outcome, outcome.bytes))
 			return no_room;
 	}
 	return publish(series, next);
-}
-
-/* Log indexes recur in a successor, so another cluster's chain is no base. */
-static bool has_own_chain(const struct series *series)
-{
-	return series->list.count > 0 &&
-	       newest_of(series)->number >= series->order->rules.first_own;
 }
 
 /* NULL: a full backup is due. While files cannot be read, the timer tries again
@@ -432,7 +712,8 @@ static bool has_own_chain(const struct series *series)
 static struct backup_list_item *choose_base(const struct series *series)
 {
 	struct backup_list_item *newest = newest_of(series);
-	struct backup_retention_item *items = describe(&series->list);
+	struct backup_retention_item *items =
+		describe(&series->list, &series->aside);
 	const bool needs_full = backup_retention_needs_full(
 		&series->order->rules, items, series->list.count,
 		now_sec_of(series));
@@ -512,10 +793,11 @@ static bool spare_room(struct series *series)
 	struct backup_outcome outcome;
 
 	return free_bytes(series) + incomplete_bytes(series) +
+			       aside_bytes(series) +
 			       bytes_of(series, 0, series->list.count) >=
 		       spare_bytes &&
 	       write_file(series, choose_base(series), "/dev/null", &outcome) &&
-	       clear_room(series, spare_bytes);
+	       clear_room(series, &outcome, spare_bytes);
 }
 
 static const char *add(struct series *series)
@@ -538,23 +820,36 @@ static const char *add(struct series *series)
 
 static const char *add_dry(struct series *series)
 {
-	char next[PATH_MAX];
+	char path[PATH_MAX];
 
 	backup_damage_leave_marks();
 	if (!read_list(series))
 		return no_access;
 	cli_skips(series->cli, "create",
-		  path_of(series, BACKUP_LIST_NEXT, next));
+		  path_of(series, BACKUP_LIST_NEXT, path));
+	for (size_t i = 0; i < INCOMPLETE_COUNT; i++) {
+		const char *name = incomplete_names[i];
+
+		if (bytes_of_file(series, name) > 0)
+			cli_skips(series->cli,
+				  must_stay(series, name, NULL) ? "set aside"
+								: "remove",
+				  path_of(series, name, path));
+	}
 	return prune(series) ? NULL : no_access;
 }
 
 const char *backup_series_add(struct cli *cli,
-			      const struct backup_series_order *order)
+			      const struct backup_series_order *order,
+			      char dropped[BACKUP_RETENTION_NAME_BYTES])
 {
-	struct series series = {.cli = cli, .order = order};
+	struct series series = {.cli = cli, .order = order, .dropped = dropped};
+
+	dropped[0] = '\0';
 	const char *failure = cli->is_dry ? add_dry(&series) : add(&series);
 
 	backup_list_free(&series.list);
+	free(series.aside.files);
 	return failure;
 }
 
@@ -564,9 +859,6 @@ static const char *warning_of(const struct backup_retention *rules,
 			      const struct backup_retention_item *items,
 			      size_t count)
 {
-	for (size_t i = 0; i < count; i++)
-		if (!items[i].is_sound)
-			return "some backups are damaged or missing";
 	return backup_retention_is_young(rules, items, count) ||
 			       !backup_retention_lacks_chain(rules, items,
 							     count)
@@ -602,18 +894,23 @@ static bool is_taken_away(const struct backup_list *list)
 }
 
 static void judge_list(const struct backup_list *list,
+		       const struct backup_aside *aside,
 		       const struct backup_retention *rules, int64_t now_sec,
 		       int64_t every_sec, struct backup_series_health *health)
 {
 	const size_t count = list->count;
-	struct backup_retention_item *items = describe(list);
+	struct backup_retention_item *items = describe(list, aside);
 	const bool is_sound = items[count - 1].is_sound;
 	const size_t large =
 		backup_retention_find_large(rules, items, count, now_sec);
 
 	health->is_broken = !is_sound && !is_taken_away(list);
 	health->is_proved = is_sound && is_proved(&list->items[count - 1]);
-	health->warning = warning_of(rules, items, count);
+	for (size_t i = 0; i < count; i++)
+		health->has_damage |= !items[i].is_sound;
+	health->warning = health->has_damage
+				  ? "some backups are damaged or missing"
+				  : warning_of(rules, items, count);
 	if (large < count) {
 		snprintf(health->large, sizeof(health->large), "%s",
 			 list->items[large].name);
@@ -625,20 +922,43 @@ static void judge_list(const struct backup_list *list,
 	free(items);
 }
 
+static void judge_aside(const struct backup_aside *aside,
+			struct backup_series_health *health)
+{
+	for (size_t i = 0; i < aside->count; i++) {
+		const struct backup_aside_file *file = &aside->files[i];
+		const int64_t until_ns =
+			MIN(MAX(file->until_sec, 1), INT64_MAX / NS_PER_SEC) *
+			NS_PER_SEC;
+
+		if (file->kind != BACKUP_ASIDE_INCOMPLETE ||
+		    (health->large_expiry_ns != 0 &&
+		     health->large_expiry_ns < until_ns))
+			continue;
+		snprintf(health->large, sizeof(health->large), "%s",
+			 file->name);
+		health->large_expiry_ns = until_ns;
+	}
+}
+
 struct backup_series_health
 backup_series_judge(char *dir, const struct backup_retention *rules,
 		    int64_t now_ns, int64_t every_ns)
 {
 	struct backup_series_health health = {.warning = ""};
+	struct backup_aside aside = {.count = 0};
 	struct backup_list list;
 
+	backup_aside_read(&aside, dir);
 	health.is_known =
 		backup_list_read(&list, &dir, 1, BACKUP_LIST_SCHEDULED);
 	if (health.is_known && list.count > 0) {
 		backup_list_apply_marks(&list, false);
-		judge_list(&list, rules, now_ns / NS_PER_SEC,
+		judge_list(&list, &aside, rules, now_ns / NS_PER_SEC,
 			   MAX(every_ns / NS_PER_SEC, 1), &health);
 	}
+	judge_aside(&aside, &health);
+	free(aside.files);
 	backup_list_free(&list);
 	return health;
 }

@@ -27,6 +27,7 @@ struct check {
 	bool lacks_files;
 	bool is_undamaged; /* but it may lack files */
 	bool is_whole;
+	bool has_bad_index_file; /* which costs the archive nothing */
 };
 
 /* --- one file --- */
@@ -82,23 +83,33 @@ static bool has_contents(const struct check *check)
 	       !check->lacks_files;
 }
 
-static bool check_index_file(const struct check *check)
+/* Damage may have spared all that a restore needs of this file. */
+static bool gives_all(const struct check *check)
 {
-	const bool is_bad = backup_in_has_bad_index_file(check->in);
+	return check->has_index && check->damaged_count == 0 &&
+	       access(check->path, F_OK) == 0;
+}
+
+static void check_index_file(struct check *check, bool is_archive_sound)
+{
 	char *path = backup_index_path(check->path);
 
-	if (is_bad)
+	check->has_bad_index_file = backup_in_has_bad_index_file(check->in);
+	if (check->has_bad_index_file)
 		backup_say(check->path, path,
-			   "this copy of its index is damaged");
+			   is_archive_sound && !backup_damage_leaves_marks() &&
+					   backup_index_mend(check->path)
+				   ? "this copy of its index was damaged, and "
+				     "is mended from the archive"
+				   : "this copy of its index is damaged");
 	else if (access(check->path, F_OK) != 0)
 		backup_say(check->path,
 			   "if you have removed it on purpose, remove this too",
 			   path);
 	free(path);
-	return !is_bad;
 }
 
-static bool judge(const struct check *check, const struct backup_set *one)
+static bool judge(struct check *check, const struct backup_set *one)
 {
 	bool ok = !backup_set_say_damage(one) && check->damaged_count == 0;
 	char count[48];
@@ -119,7 +130,8 @@ static bool judge(const struct check *check, const struct backup_set *one)
 			   "damaged; the content of every file is whole");
 		ok = false;
 	}
-	return check_index_file(check) && ok;
+	check_index_file(check, ok);
+	return ok;
 }
 
 static struct check check_file(char *path, struct backup_losses *losses)
@@ -301,7 +313,7 @@ static enum state check_chain(const struct checks *checks,
 		first = first->base;
 		may_lose |= first->damaged_count > 0;
 		has_bases &= first->has_index;
-		has_damaged_base |= !first->is_undamaged;
+		has_damaged_base |= !gives_all(first);
 	}
 	has_bases = has_bases && !lacks_base(checks, first, bases);
 	if (!has_bases)
@@ -310,7 +322,7 @@ static enum state check_chain(const struct checks *checks,
 			   "gap");
 	if (may_lose && last->has_index)
 		name_losses(last, length, first->head.since == 0);
-	if (!last->is_undamaged)
+	if (!gives_all(last))
 		return DAMAGED;
 	if (!has_bases || has_damaged_base)
 		return NO_BASE;
@@ -355,6 +367,8 @@ static void say_summary(const struct summary *summary, size_t count)
 static bool passes(const struct check *check, enum state state,
 		   enum backup_bases bases)
 {
+	if (!check->is_undamaged || check->has_bad_index_file)
+		return false;
 	return state == RESTORABLE ||
 	       (state == INCOMPLETE && bases == BACKUP_BASES_NAMED &&
 		backup_list_is_incomplete(check->path));
@@ -377,7 +391,8 @@ int backup_verify(char **paths, size_t count, enum backup_bases bases)
 		const enum state state = check_chain(&checks, check, bases);
 
 		summary.counts[state]++;
-		if (state == RESTORABLE && i < count)
+		if (state == RESTORABLE && i < count &&
+		    backup_aside_kind_of(check->path) != BACKUP_ASIDE_DRILL)
 			summary.newest = check;
 		ok &= passes(check, state, bases);
 	}

@@ -50,6 +50,16 @@ r backup verify && is "$(tail -n 1 "$W/out")" "5 backups: 5 restorable; the newe
 	is "$(on 1 backup verify --json 2>/dev/null | tail -n 1 | jq -c '[.result, .restorable, .damaged]')" '["summary",3,1]'
 ok "verify and --find use the schedule's directory, and verify ends with a summary" $?
 
+# --- damage that costs nothing
+spoil() { printf X | dd of="$1" bs=1 seek="$2" conv=notrunc status=none; } # file offset
+rm -r "$dir" && use periods --keep 2 && runs 2 && index=$(echo "$dir"/index-000001-*) && cp "$index" "$W/index" &&
+	spoil "$index" 700 && refuses 'is mended' on 1 backup verify && cmp "$index" "$W/index" &&
+	r backup verify && r backup status && ! grep warning "$W/out"
+ok "a damaged index file is mended, and costs its backup nothing" $?
+first=$(echo "$dir"/000001-*.tar) && spoil "$first" $(($(stat -c %s "$first") - 1)) &&
+	refuses '2 backups: 2 restorable' on 1 backup verify && runs 6 && has '1f 3f 6f 7i 8f'
+ok "a damaged backup that gives all files is called restorable, and stays for its month" $?
+
 # --- shrinking
 use shrinking --keep 1 monthly=0 && put_random /large 300000 && runs && r rm /large && runs && has '1f 2f' &&
 	said "last large one is 000001-.*expires on 20" && r backup status && said '^warning:.*000001-'
@@ -62,6 +72,18 @@ ok "a higher count moves the expiry, and the warning ends when the files are bac
 r rm /large && r backup schedule --keep 1 && runs && has_fault 1 BACKUP_SHRUNK n1 && runs && has 5f && has_not_shrunk
 ok "it also ends when the large backup has expired" $?
 
+
+# --- a full disk; each backup is a full one, and the first of its month
+fill() { cat /dev/zero >>"$disk/ballast" 2>/dev/null || true; }
+rm -r "$dir" && use shrinking --keep 1 hourly=1 monthly=9 && put_random /large 900K && runs && r rm /large &&
+	put_random /small 200K && put_random /more 100K && day 20200201 && r rm /more && day 20200301 && fill &&
+	day 20200401 && has '1f 3f 4f' && said 'last large one is 000001-.*unless the disk is full'
+ok "a full disk costs the last large backup only after the others" $?
+put_random /more 200K && fill && runs && has '4f 5f' && said '000001-.*goes before its time' && rm "$disk/ballast" && runs &&
+	r backup status && said '^warning:.*000001-.* was removed before its time' && has_fault 1 BACKUP_AT_RISK n1
+ok "if it must go, the run and status say so" $?
+r rm /small /more && r backup schedule hourly=0 monthly=0 || exit 1
+
 # --- incomplete backups
 rm -r "$disk/periods" && use incomplete --keep 2 && put_random /base 500K && runs 4 && has '1f 2i 3f 4i' &&
 	put_random /a 700K && put_random /b 900K && lose_chunk 700 || exit 1
@@ -73,9 +95,23 @@ refuses 'in incomplete.tar' on 1 backup schedule run && fails && before=$(used) 
 ok "an incomplete backup is listed; repeated, it takes no more room, and nothing expires" $?
 r backup verify && said '5 backups: 4 restorable, 1 incomplete' && r backup list --find /b && said incomplete.tar
 ok "it is verified and searched" $?
+refuses 'incomplete.tar: newer, but NOT EXPORTED' on 1 backup export "$dir" "$W/export.tar" && [ -s "$W/export.tar" ] &&
+	r backup schedule run --dry-run && said 'would remove.*incomplete.tar'
+ok "an export of the directory names it, and so does a dry run" $?
 lose_chunk 900 && fails && fails && r restore --at incomplete-earlier.tar --only /b --into /saved "$dir" &&
 	on 1 cat /saved/b | cmp - "$W/b" && r rm -r /saved
 ok "a file that becomes unreadable later stays saved" $?
-r rm /a /b && { cat /dev/zero >"$disk/ballast" 2>/dev/null || true; } && runs && has '1f 2i 3f 4i 5i' &&
+r rm /a /b && r cp /base /c && r cp /base /d && fill && runs && has '1f 2i 3f 4i 5i' &&
 	[ -z "$(find "$dir" -type f -name '*incomplete*')" ] && ! grep 'removing old backups' "$W/out"
 ok "on a full disk, incomplete backups go before any complete one" $?
+
+rm "$disk/ballast" && put_random /a 700K && lose_chunk 700 && refuses 'in incomplete.tar' on 1 backup schedule run &&
+	put_random /work 1200K && fails && r rm /work && fails &&
+	aside=$(basename "$dir"/incomplete-until-*.tar) && r restore --at "$aside" --only /work --into /saved &&
+	on 1 cat /saved/work | cmp - "$W/work" && r rm -r /saved && has_fault 1 BACKUP_SHRUNK n1
+ok "an incomplete backup stays if the next one lacks much of its work" $?
+r rm /a && r cp /base /e && runs 5 && said "only copy of some files; it is $aside" &&
+	r restore --at "$aside" --only /work --into /saved &&
+	r rm -r /saved && mv "$dir/$aside" "$dir/incomplete-until-20200101T000000Z.tar" && runs &&
+	said 'removed.*incomplete-until-2020' && said 'removed.*000005-'
+ok "it keeps its chain until its time is over" $?

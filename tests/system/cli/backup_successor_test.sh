@@ -44,16 +44,26 @@ ok "a rescue stops the schedule, and status says so at once" $?
 ! follows 3 n1 && grep -q 'runs on this host' "$W/out" && refuses 'still makes' on 3 backup schedule run && has 2f &&
 	[[ $(advice 3) == *'backup schedule off' ]]
 ok "a drill on the owner's host is refused before the next backup, and gets another advice" $?
-hide_owner && quiet 3 backup schedule "$disk" && grep -q '000002.*may have changes that this cluster lacks' "$W/out" &&
-	saves 3 drill && saves 3 drill && has '2f 4f'
-ok "a drill that cannot see the owner removes none of its backups" $?
-quiet 1 backup schedule run --if-due && grep -q 'takes it back' "$W/out" && has '2f 4f 5f' && quiet 1 backup status
-ok "and the owner's timer takes the directory back" $?
+cp "$disk"/000002-*.tar "$disk/incomplete.tar" && hide_owner && quiet 3 backup schedule "$disk" &&
+	grep -q '000002.*may have changes that this cluster lacks' "$W/out" && grep -q 'incomplete.tar: it is the newest' "$W/out" &&
+	quiet 3 backup schedule run --dry-run && grep -q 'would set aside.*incomplete.tar' "$W/out" &&
+	saves 3 drill && saves 3 drill && has '2f 4f' && rm "$disk"/incomplete-until-*.tar
+ok "a drill that cannot see the owner removes none of its backups, nor an incomplete one" $?
+quiet 3 backup schedule --keep 9 yearly=2 && sleep 1 && drilled=$(date -u +%FT%TZ) && sleep 1 &&
+	quiet 1 backup schedule run --if-due && grep -q 'takes it back' "$W/out" && has '2f 5f' && quiet 1 backup status &&
+	grep -q '^newest=00001 .* yearly=00000' "$label"
+ok "and the owner's timer takes the directory back, with its own counts" $?
+quiet 1 restore --at "$drilled" --into /own && is "$(on 1 cat /own/ledger)" second &&
+	drill=$(on 1 backup list --json | jq -r '.[] | select(.state == "drill").path') &&
+	quiet 1 restore --at "$drill" --into /drill && is "$(on 1 cat /drill/ledger)" drill
+ok "the drill's backup is listed as such, and restored only by its name" $?
+sed -i 's/keep=00001/keep=00004/' "$label" && is "$(on 1 backup status --json | jq .keep)" 4 && quiet 1 backup schedule --keep 1
+ok "status shows the count in force" $?
 hide_owner && refuses 'since the restore' on 3 backup schedule run --if-due &&
 	refuses 'since the restore' on 3 backup schedule "$disk" && follows 3 n1 && is "$(advice 3)" '' && halt 3
 ok "the drill does not get it again, and its advice ends the fault" $?
 as_node 4 init && quiet 4 restore "$disk" && is "$(on 4 cat /ledger)" second && quiet 1 backup schedule run --if-due &&
-	has '2f 4f 5f' && hide_owner && refuses 'since the restore' on 4 backup schedule "$disk"
+	has '2f 5f' && hide_owner && refuses 'since the restore' on 4 backup schedule "$disk"
 ok "between two backups, the timer shows a restored drill that the owner lives" $?
 cp -a "$disk" "$W/mount/copy" && quiet 1 backup schedule run --if-due && cp "$label" "$W/mount/copy" &&
 	quiet 4 backup schedule "$W/mount/copy" && rm -r "$W/mount/copy"

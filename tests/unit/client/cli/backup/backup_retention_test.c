@@ -390,9 +390,37 @@ static void the_forecast_names_the_run_that_removes_a_backup(void **state)
 	assert_true(forecast_count > 0);
 }
 
+static struct backup_retention_item sized(uint64_t data_bytes)
+{
+	return (struct backup_retention_item){.data_bytes = data_bytes,
+					      .name_count = 1};
+}
+
+static void the_work_of_an_incomplete_backup_stays(void **state)
+{
+	static struct shelf shelf = {.rules.newest = 1, .now_sec = START_SEC};
+
+	(void)state;
+	assert_true(backup_retention_loses_much(sized(900000), sized(900000),
+						sized(400000)));
+	assert_true(backup_retention_loses_much(sized(900000), sized(1000000),
+						sized(940000)));
+	assert_false(backup_retention_loses_much(sized(900000), sized(1000000),
+						 sized(960000)));
+	add(&shelf, TREE_BYTES);
+	shelf.items[0].held_until_sec = START_SEC + DAY_SEC;
+	add(&shelf, TREE_BYTES);
+	add(&shelf, TREE_BYTES);
+	assert_true(shelf.items[0].stays && !shelf.items[1].stays);
+	shelf.now_sec += DAY_SEC;
+	add(&shelf, TREE_BYTES);
+	assert_false(shelf.items[0].stays);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(the_work_of_an_incomplete_backup_stays),
 		cmocka_unit_test(a_count_alone_keeps_whole_chains),
 		cmocka_unit_test(weeks_and_months_cost_one_file_each),
 		cmocka_unit_test(a_wrong_clock_costs_no_period),
