@@ -2,6 +2,8 @@
 #ifndef RAFTFS_PROTO_REFUSALS_H
 #define RAFTFS_PROTO_REFUSALS_H
 
+#include <stdint.h>
+
 /* The values of RaftPeer.refused_code. */
 #define REFUSALS_CODE_NONE     ""
 #define REFUSALS_CODE_OTHER    "other"
@@ -25,5 +27,8 @@
 	"the cluster has gone back to an earlier state, as after a start "     \
 	"from "                                                                \
 	"disk images; mount or connect again"
+
+/* The roll call that precedes a connection's first such refusal. */
+#define REFUSALS_ROLL_CALL UINT64_MAX
 
 #endif

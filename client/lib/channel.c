@@ -266,11 +266,12 @@ static bool knows_other_nodes(const struct channel *channel)
 		known_members(&endpoints->known)->count > 1);
 }
 
-/* reason: the node's; may be NULL. */
+/* reason: the node's; with NULL, an earlier one of this doubt stays. */
 static void meet_foreign(struct channel *channel, const char *reason)
 {
 	if (channel->belonging.is_lost)
 		return;
+	if (reason != NULL || channel->belonging.doubt_ns == 0)
 	snprintf(channel->foreign_reason, sizeof(channel->foreign_reason), "%s",
 		 reason != NULL ? reason : REFUSALS_OTHER_CLUSTER);
 	if (!belonging_met_foreign(&channel->belonging,

@@ -15,6 +15,7 @@
 #include "common/units.h"
 #include "proto/files.pb-c.h"
 #include "proto/frame.h"
+#include "proto/refusals.h"
 
 #define PROGRAM_BYTES_MAX 15u /* as Linux names a process */
 
@@ -23,7 +24,9 @@
 #define ADDRESSES_MAX 4			/* of one name */
 #define ATTEMPTS_MAX  (KNOWN_TARGETS_MAX * ADDRESSES_MAX)
 
-#define IF_REKEYED "; if all keys are new: raftfs rekey CLIENT"
+#define IF_REKEYED                                                             \
+	"; if all keys are new: raftfs rekey CLIENT on a node, then mount "    \
+	"again"
 
 /* From worst to best. */
 enum outcome {
@@ -230,7 +233,8 @@ static enum rfs_err take_answer(struct link *link, uint64_t *index,
 	if (reply != NULL && reply->id != 0 && reply->err == RFS_ERR_OK) {
 		*index = reply->raft_index;
 		*streams = reply->streams;
-	} else if (reply != NULL && reply->err == RFS_ERR_OTHER_CLUSTER) {
+	} else if (reply != NULL && (reply->err == RFS_ERR_OTHER_CLUSTER ||
+				     reply->roll_call == REFUSALS_ROLL_CALL)) {
 		err = RFS_ERR_OTHER_CLUSTER;
 	} else {
 		err = RFS_ERR_CLOSED;
@@ -387,11 +391,11 @@ static enum outcome advance(struct attempt *attempt)
 	enum rfs_err err = identify(attempt);
 
 	if (err == RFS_ERR_DENIED) {
-		attempt->why = attempt->target->member != NULL
-				       ? "it does not have the key of its node "
-					 "section" IF_REKEYED
-				       : "it does not have the key of a member "
-					 "that this client knows" IF_REKEYED;
+		attempt->why =
+			attempt->target->member != NULL
+				? "it lacks the key of its node "
+				  "section" IF_REKEYED
+				: "it lacks the key of a member" IF_REKEYED;
 		return OUTCOME_WRONG_KEY;
 	}
 	if (err == RFS_ERR_OK)

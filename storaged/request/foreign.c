@@ -3,6 +3,7 @@
 
 #include "common/os/log.h"
 #include "proto/file_op.h"
+#include "proto/refusals.h"
 #include "storaged/core/query.h"
 #include "storaged/log/read_barrier.h"
 #include "storaged/store/state.h"
@@ -68,7 +69,7 @@ static void call_roll(const struct client *client)
 {
 	DistributedFs__FileReply notice = DISTRIBUTED_FS__FILE_REPLY__INIT;
 
-	notice.roll_call = UINT64_MAX;
+	notice.roll_call = REFUSALS_ROLL_CALL;
 	(void)!conn_send(client->conn, FRAME_FILES_REPLY, &notice.base, -1);
 }
 

@@ -151,8 +151,9 @@ void invite_print(const struct cli *cli, const struct invite *invite,
 	} else if (is_quiet) {
 		puts(invite->token);
 	} else {
-		printf("%s, within %s:\n  raftfs join %s %s\n", lead,
-		       show_span(invite->lifetime_ns, span), invite->host,
+		printf("%s, within %s:\n  raftfs join %s%s %s\n", lead,
+		       show_span(invite->lifetime_ns, span),
+		       invite->replaces ? "--replace " : "", invite->host,
 		       invite->token);
 	}
 }

@@ -17,6 +17,8 @@ struct invite {
 	char host[HOST_BYTES + 16];			/* the leader */
 	char names[CONFIG_NODES_MAX * CONFIG_NAME_MAX]; /* voters: "n1,n2" */
 	uint32_t voter_count;
+	bool replaces; /* the host may have an earlier cluster's configuration
+			*/
 };
 
 /* One request to the storaged of a node, repeated while it is busy. An exit

@@ -24,7 +24,8 @@ static int invite_again(struct cli *cli,
 {
 	DistributedFs__EnrollRequest asked =
 		DISTRIBUTED_FS__ENROLL_REQUEST__INIT;
-	struct invite invite = {.lifetime_ns = INVITE_LIFETIME_NS};
+	struct invite invite = {.lifetime_ns = INVITE_LIFETIME_NS,
+				.replaces = true};
 	DistributedFs__ControlReply *reply;
 	char lead[CONFIG_NAME_MAX + 64];
 

@@ -61,7 +61,7 @@ fails_with "on a node" remote members && fails_with "on a node" remote backup "$
 ok "what needs a node says so" $?
 sed 's/10.77.7.1/10.77.7.x/; s/10.77.7.2/10.77.7.1/; s/10.77.7.3/10.77.7.2/; s/7\.x/7.3/' \
 	"$conf" >"$W/mixed.conf"
-fails_with "does not have the key" remote -c "$W/mixed.conf" ls /
+fails_with "lacks the key" remote -c "$W/mixed.conf" ls /
 ok "the client checks the keys of the nodes" $?
 
 # --- the mount
