@@ -21,7 +21,7 @@
 #	all-new      all hosts are new
 #
 # Host 1 has founded the cluster. The victim makes the backups, unless it is a witness. The owner
-# (owner.py) first looks at the victim, unless that is host 2: then she begins at host 1.
+# (owner.py) first looks at the victim. If that is host 2, and was not given up, she begins at host 1.
 # PROGRAMS=DIR runs another build, such as that of an earlier release.
 
 : "${DISASTERS:=empty ssd reinstalled rekeyed majority given-up all-old all-new}" "${VICTIMS:=1 2 3}" "${PROGRAMS:=$B}"
@@ -148,7 +148,8 @@ strike() {
 }
 
 call_owner() {
-	local n options=(--begin $((victim == 2 ? 1 : victim)) --lost "${lost[@]}" --members "${members[@]}")
+	local n options=(--lost "${lost[@]}" --members "${members[@]}" --begin "$victim")
+	[[ $victim != 2 || $disaster = given-up ]] || options+=(--begin 1)
 	for n in 1 2 3; do options+=("--disks=$(disk_options "$n")" "--roles=$(role_option "$n")"); done
 	! is_witness 3 || options+=(--witness 3)
 	[ "$layout" != bucket ] || options+=("--bucket=$bucket_options --prefix $PREFIX")
