@@ -11,6 +11,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/bytes.h"
+#include "common/crc32c.h"
 #include "common/config/chunk_label.h"
 #include "common/os/process.h"
 
@@ -176,4 +178,36 @@ bool node_dir_lacks_log(const struct config *config)
 {
 	return config->founded && lacks(config, "raftd/hardstate") &&
 	       lacks(config, CONFIG_FIRST_START);
+}
+
+/* The layout of raftd/hardstate is in raftfs-wal(5). A lineage is synced to
+ * both copies before it is used, so any sound one will do. */
+uint64_t node_dir_lineage(const char *data_dir)
+{
+	enum { LINEAGE_AT = 64, SUM_AT = 76, SECOND_COPY_AT = 4096 };
+	char path[CONFIG_PATH_MAX + 32];
+	uint8_t record[SUM_AT + 4];
+	uint64_t lineage = 0;
+
+	snprintf(path, sizeof(path), "%s/raftd/hardstate", data_dir);
+	const int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+
+	if (fd < 0)
+		return 0;
+	for (off_t at = 0; at <= SECOND_COPY_AT; at += SECOND_COPY_AT) {
+		struct reader r;
+
+		if (pread(fd, record, sizeof(record), at) !=
+		    (ssize_t)sizeof(record))
+			continue;
+		reader_init(&r, record + LINEAGE_AT,
+			    sizeof(record) - LINEAGE_AT);
+		const uint64_t found = reader_u64le(&r);
+
+		(void)reader_u32le(&r); /* the phase */
+		if (reader_u32le(&r) == crc32c(0, record, SUM_AT))
+			lineage = found;
+	}
+	close(fd);
+	return lineage;
 }

@@ -37,4 +37,8 @@ bool node_dir_has_foreign(const char *chunk_dir, char example[NAME_MAX + 1]);
  * makes. The daemons' user has to. */
 RFS_MUST_USE enum rfs_err node_dir_make(const char *dir);
 
+/* The lineage of the log in data_dir, also while its node runs. 0: none is
+ * known. */
+uint64_t node_dir_lineage(const char *data_dir);
+
 #endif

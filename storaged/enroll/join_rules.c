@@ -121,6 +121,13 @@ static bool has_id(const struct config_members *members, uint32_t id)
 	return false;
 }
 
+static bool had_key_of(const struct join_case *join,
+		       const struct config_node *node)
+{
+	return join->previous_key != NULL &&
+	       memcmp(node->key, join->previous_key, CONFIG_KEY_BYTES) == 0;
+}
+
 static enum rfs_err check_clashes(struct join_case *join,
 				  const struct config *config)
 {
@@ -140,6 +147,14 @@ static enum rfs_err check_clashes(struct join_case *join,
 
 		fault = other == join->leaving ? NULL
 					       : config_node_clash(other, node);
+		if (fault != NULL && join->leaving != NULL &&
+		    had_key_of(join, join->leaving))
+			return refuse(join, RFS_ERR_EXIST,
+				      "the member %s already has this %s, and "
+				      "this host is the member %s; to replace "
+				      "%s, run this command on its host",
+				      other->name, fault, join->leaving->name,
+				      other->name);
 		if (fault != NULL)
 			return refuse(join, RFS_ERR_EXIST,
 				      "the member %s already has this %s; use "
@@ -157,13 +172,6 @@ static enum rfs_err check_clashes(struct join_case *join,
 static bool is_running(const DistributedFs__MemberStatus *member)
 {
 	return member->connected || member->leader;
-}
-
-static bool had_key_of(const struct join_case *join,
-		       const struct config_node *node)
-{
-	return join->previous_key != NULL &&
-	       memcmp(node->key, join->previous_key, CONFIG_KEY_BYTES) == 0;
 }
 
 /* CONSENSUS.md R-15. A host with the key of a member that runs elsewhere is a
@@ -390,15 +398,16 @@ static enum rfs_err judge_chunks(struct join_case *join,
 
 	if (old == NULL)
 		return RFS_ERR_OK;
-	join->keeps_chunks = knew_this_cluster(join, config) &&
+	join->keeps_chunks = !join->has_other_history &&
+			     knew_this_cluster(join, config) &&
 			     is_former_member(join, old->node);
-	if (join->keeps_chunks || !old->must_stay)
+	if (join->keeps_chunks || !old->must_stay || join->is_forced)
 		return RFS_ERR_OK;
 	return refuse(
 		join, RFS_ERR_EXIST,
 		"this host's chunk_dir has the chunks of another node (id "
-		"%u of the cluster %.31s); move \"label\" and \"chunks\" "
-		"away, or choose another --chunk-dir",
+		"%u of the cluster %.31s); add --force to set them "
+		"aside, or choose another --chunk-dir",
 		old->node, old->cluster_id);
 }
 
@@ -411,23 +420,38 @@ enum rfs_err join_rules_place(struct join_case *join,
 	return err == RFS_ERR_OK ? judge_chunks(join, config) : err;
 }
 
-/* STORAGE.md E4d. A clone has the key too, but not the address. */
+static bool has_chunks_of(const struct join_case *join,
+			  const struct config_node *node)
+{
+	return join->old_chunks != NULL && join->old_chunks->node == node->id;
+}
+
+/* STORAGE.md E4d. A clone has the key or the chunks too, but not the address.
+ */
 bool join_rules_loses_nothing(const struct join_case *join)
 {
 	return join->has_lost_data && !join->is_leaving_linked &&
-	       had_key_of(join, join->leaving) &&
+	       (had_key_of(join, join->leaving) ||
+		has_chunks_of(join, join->leaving)) &&
 	       strcmp(join->leaving->address, join->node.address) == 0 &&
 	       (join->old_chunks == NULL || join->keeps_chunks);
 }
 
-static const char *cure_of(const struct copy_count_removal *copy_count)
+static const char *cure_of(const struct join_case *join,
+			   const struct copy_count_removal *copy_count)
 {
 	if (copy_count->needs_store)
 		return "repair the object store first (raftfs objects check)";
 	if (copy_count->complete_count > 0 && copy_count->last_count == 0)
 		return "that node still runs and has data: add or repair "
-		       "another "
-		       "data node first, or stop raftfs on it if it is failing";
+		       "another data node first, or stop raftfs on it and "
+		       "repeat this command, which then needs only one copy "
+		       "elsewhere";
+	if (!join->is_configured && join->old_chunks == NULL)
+		return "no other data node is known to have all data: if this "
+		       "host still has the disk of its chunks, name it with "
+		       "--chunk-dir; otherwise start or repair the others "
+		       "first";
 	return "no other data node is known to have all data: start or repair "
 	       "them first (raftfs status)";
 }
@@ -448,7 +472,7 @@ enum rfs_err join_rules_removal(struct join_case *join,
 			"without %s, some data would have too few sound "
 			"copies; %s; \"raftfs members remove %s\" on a node "
 			"names any files that --force may lose",
-			name, cure_of(copy_count), name);
+			name, cure_of(join, copy_count), name);
 	return RFS_ERR_OK;
 }
 

@@ -21,7 +21,8 @@ struct join_case {
 	bool is_forced;
 	bool has_role;	    /* else node.role becomes that of `leaving` */
 	bool is_detached;   /* no node on the host is linked to a member */
-	bool has_lost_data; /* the node of previous_key has only old_chunks */
+	bool has_lost_data; /* the host's earlier node has only old_chunks */
+	bool has_other_history; /* its log is of another lineage */
 	const DistributedFs__OldChunks *old_chunks; /* NULL: none */
 	/* From the cluster. */
 	struct invitation invitation;

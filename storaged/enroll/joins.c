@@ -300,6 +300,10 @@ static void remove_member(struct join *join)
 		       "one as HOST");
 	else if ((err = judge_removal(join)) != RFS_ERR_OK)
 		refuse(join, err, NULL);
+	/* The host saves the role first, because it ends with the member. */
+	else if (join->facts.node.role != join->request->node->role)
+		refuse(join, RFS_ERR_BUSY,
+		       "this host takes the old node's role");
 	else
 		ask_raftd(join, &request);
 }
@@ -419,11 +423,17 @@ static enum rfs_err check_invitation(struct join *join)
 	return join_rules_explain(facts, err);
 }
 
+static bool has_cluster_name(const struct join *join)
+{
+	return strcmp(join->request->cluster_id,
+		      join->joins->deps.rt->config->cluster_id) == 0;
+}
+
+/* STORAGE.md D24. A rescue makes two clusters with one name. */
 static bool is_foreign(const struct join *join)
 {
 	return join->facts.is_configured &&
-	       strcmp(join->request->cluster_id,
-		      join->joins->deps.rt->config->cluster_id) != 0;
+	       (join->facts.has_other_history || !has_cluster_name(join));
 }
 
 /* The members decide an inherited role, and whether old chunks count. But a
@@ -447,8 +457,12 @@ static void refuse_foreign(struct join *join)
 {
 	join->is_foreign = true;
 	refuse(join, RFS_ERR_EXIST,
-	       "this host has the configuration of another cluster; "
-	       "add --replace to leave that one");
+	       has_cluster_name(join)
+		       ? "this host has the log of another cluster with this "
+			 "name, as after a rescue; add --replace to leave that "
+			 "one"
+		       : "this host has the configuration of another cluster; "
+			 "add --replace to leave that one");
 }
 
 static void on_fresh(void *ctx, enum rfs_err err)
@@ -456,8 +470,11 @@ static void on_fresh(void *ctx, enum rfs_err err)
 	DistributedFs__ControlRequest request =
 		DISTRIBUTED_FS__CONTROL_REQUEST__INIT;
 	struct join *join = ctx;
-	const struct join_case *facts = &join->facts;
+	struct join_case *facts = &join->facts;
+	const uint64_t lineage = join->request->lineage;
 
+	facts->has_other_history =
+		lineage != 0 && lineage != *join->joins->deps.rt->lineage;
 	request.kind = DISTRIBUTED_FS__CONTROL_KIND__CONTROL_MEMBERS;
 	join->on_reply = on_members;
 	if (err != RFS_ERR_OK)

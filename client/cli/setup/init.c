@@ -128,6 +128,7 @@ int init_open_used(struct cli *cli, struct newhost *host, bool is_forced)
 	old->is_replaced = !old->is_configured;
 	host->gives_up_key = old->is_configured && !old->config.is_client;
 	host->founds = true;
+	host->clears_chunk_dir = is_forced;
 	if (status == CLI_OK && !host->gives_up_key)
 		status = leave_host(cli, old, is_forced);
 	newhost_free(old);
@@ -144,6 +145,11 @@ int init_end_predecessor(struct cli *cli, struct newhost *host, bool is_forced)
 	if (status == CLI_OK)
 		newhost_change_dirs(host);
 	return status;
+}
+
+int init_clear_chunk_dir(const struct newhost *host)
+{
+	return host->clears_chunk_dir ? leave_set_aside(host, false) : CLI_OK;
 }
 
 static int prepare_successor(struct newhost *host)
@@ -251,8 +257,10 @@ static int describe(struct wish *wish, char text[INIT_TEXT_BYTES])
 
 static int write_files(struct newhost *host, const char *text)
 {
-	int status = newdisk_make(host);
+	int status = init_clear_chunk_dir(host);
 
+	if (status == CLI_OK)
+		status = newdisk_make(host);
 	if (status == CLI_OK)
 		status = allow_first_start(&host->config);
 	if (status == CLI_OK)

@@ -17,6 +17,9 @@ RFS_MUST_USE int init_open_used(struct cli *cli, struct newhost *host,
 RFS_MUST_USE int init_end_predecessor(struct cli *cli, struct newhost *host,
 				      bool is_forced);
 
+/* After that, or in its place: --force sets any other node's chunks aside. */
+RFS_MUST_USE int init_clear_chunk_dir(const struct newhost *host);
+
 /* newhost_describe(), with this host's best address as the default. Also
  * refuses directories and disks that cannot take a node. */
 RFS_MUST_USE int init_describe(struct newhost *host);

@@ -15,7 +15,9 @@
 #include "client/cli/setup/newdisk.h"
 #include "client/cli/setup/old_chunks.h"
 #include "client/cli/setup/service.h"
+#include "common/config/node_dir.h"
 #include "common/os/clock.h"
+#include "common/os/directory.h"
 #include "health/store.h"
 #include "proto/address.h"
 #include "proto/member.h"
@@ -48,6 +50,7 @@ struct joiner {
 	struct config_node wanted; /* by the options */
 	struct leave_outcome left; /* if host->is_replaced */
 	struct old_chunks old_chunks;
+	bool knows_role;   /* by an option, a configuration or the cluster */
 	bool keeps_chunks; /* the cluster has said so */
 	bool has_measured; /* their size, which takes long */
 	uint64_t kept_bytes;
@@ -138,6 +141,74 @@ static int take_operands(struct joiner *joiner, int argc, char **argv)
 		return cli_usage("join", "join: the token is for a client, "
 					 "which keeps no data");
 	return status;
+}
+
+/* --- the role --- */
+
+/* The cluster forgets the role with the member that leaves. So a repeat finds
+ * it in this file, which lasts as long as the next key. */
+static const char *role_file_of(const struct newhost *host)
+{
+	static char path[CONFIG_PATH_MAX + 16];
+
+	snprintf(path, sizeof(path), "%s." KEY_ENDING_JOIN "-role",
+		 host->config.key_file);
+	return path;
+}
+
+static void drop_stale_role(const struct newhost *host)
+{
+	if (!newhost_has_next_key(host, KEY_ENDING_JOIN))
+		(void)unlink(role_file_of(host));
+}
+
+static bool save_role(struct joiner *joiner, enum role role)
+{
+	struct newhost *host = joiner->host;
+	const char *name = role_name(role);
+
+	if (host->has_role && host->node.role == role)
+		return true;
+	joiner->knows_role = host->has_role = true;
+	host->node.role = joiner->wanted.role = role;
+	return directory_replace_file(role_file_of(host), name, strlen(name)) ==
+	       0;
+}
+
+/* It is only a default, because the member may still exist with another role.
+ */
+static void recall_role(struct joiner *joiner)
+{
+	struct newhost *host = joiner->host;
+	char name[16] = "";
+
+	drop_stale_role(host);
+	joiner->knows_role = host->has_role || host->is_configured;
+	FILE *in = host->has_role ? NULL : fopen(role_file_of(host), "re");
+
+	if (in == NULL)
+		return;
+	(void)!fgets(name, sizeof(name), in);
+	fclose(in);
+	for (enum role role = 0; role < ROLE_COUNT; role++) {
+		if (strcmp(name, role_name(role)) != 0)
+			continue;
+		joiner->wanted.role = host->former.role = role;
+		joiner->knows_role = true;
+	}
+}
+
+static void warn_of_unknown_role(const struct joiner *joiner)
+{
+	const struct config_node *self = config_self(&joiner->host->config);
+
+	if (joiner->replaces && !joiner->knows_role && self->role == ROLE_DATA)
+		newhost_fail(joiner->host,
+			     "%s becomes a data node, because no member and no "
+			     "configuration tells its earlier role. A witness "
+			     "needs --witness; if %s was one, run: raftfs "
+			     "members role %s witness",
+			     self->name, self->name, self->name);
 }
 
 /* --- asking --- */
@@ -238,9 +309,20 @@ static bool has_lost_data(const struct joiner *joiner)
 	const struct newhost *host = joiner->host;
 	const char *dir = host->config.chunk_dir;
 
-	return host->is_configured && newhost_is_empty(host) &&
+	if (!host->is_configured)
+		return newhost_is_empty(host) &&
+		       joiner->old_chunks.origin.node != 0;
+	return newhost_is_empty(host) &&
 	       (dir[0] == '\0' || (strcmp(dir, newdisk_chunk_dir(host)) == 0 &&
 				   newdisk_has_own_label(host, dir)));
+}
+
+static uint64_t find_lineage(const struct newhost *host)
+{
+	const uint64_t lineage = node_dir_lineage(host->config.data_dir);
+
+	return lineage != 0 ? lineage
+			    : node_dir_lineage(newdisk_data_dir(host));
 }
 
 /* A host that has left another cluster asks as an unused one. */
@@ -252,6 +334,8 @@ static void tell_past(struct joiner *joiner,
 	request->replace = joiner->is_renewed && joiner->replaces;
 	if (joiner->is_renewed && joiner->old_chunks.origin.node != 0)
 		request->old_chunks = &joiner->old_chunks.origin;
+	if (!joiner->call.token.for_client)
+		request->lineage = find_lineage(host);
 	if (host->is_replaced)
 		return;
 	if (host->is_configured)
@@ -290,10 +374,9 @@ static enum rfs_err ask(struct joiner *joiner)
 		joiner->keeps_chunks = !host->is_replaced ||
 				       joiner->old_chunks.origin.must_stay;
 	if (err == RFS_ERR_BUSY && reply != NULL && reply->has_role &&
-	    reply->role < ROLE_COUNT) {
-		host->has_role = true;
-		host->node.role = joiner->wanted.role = (enum role)reply->role;
-	}
+	    reply->role < ROLE_COUNT &&
+	    !save_role(joiner, (enum role)reply->role))
+		(void)cli_fail_errno(role_file_of(host));
 	/* Only a node that knows roles names this one in its reply. */
 	if (err == RFS_ERR_VERSION && reply != NULL &&
 	    reply->role != about.role)
@@ -735,20 +818,27 @@ static int become_voter(struct joiner *joiner)
 static int run(struct joiner *joiner)
 {
 	joiner->wanted = joiner->host->node;
+	joiner->host->clears_chunk_dir = joiner->is_forced;
 	joiner->host->gives_up_key =
 		joiner->replaces || joiner->call.token.for_client;
 	int status = newhost_open(joiner->host, joiner->cli);
 
 	if (status == CLI_OK)
 		status = check_kind(joiner);
-	if (status == CLI_OK && wants_next_key(joiner))
+	if (status != CLI_OK)
+		return status;
+	recall_role(joiner);
+	if (wants_next_key(joiner))
 		status = take_next_key(joiner);
 	if (status == CLI_OK)
 		status = enrol(joiner);
+	drop_stale_role(joiner->host);
 	if (status != CLI_OK)
 		return status;
-	if (!joiner->call.token.for_client)
+	if (!joiner->call.token.for_client) {
+		warn_of_unknown_role(joiner);
 		return become_voter(joiner);
+	}
 	welcome_client(&joiner->host->config);
 	return CLI_OK;
 }

@@ -115,7 +115,7 @@ static bool move_entries(int dir_fd, const char *old, struct dirent **entries,
 }
 
 /* The label goes last, so a repeat goes on. */
-static int set_chunks_aside(const struct newhost *host)
+static int set_chunks_aside(const struct newhost *host, bool of_any_node)
 {
 	const char *chunk_dir = host->config.chunk_dir;
 	struct dirent chunks = {.d_name = CHUNK_LABEL_CHUNKS};
@@ -124,7 +124,10 @@ static int set_chunks_aside(const struct newhost *host)
 	char old[PATH_BYTES];
 	int status = CLI_OK;
 
-	if (!newdisk_has_own_label(host, chunk_dir))
+	if (of_any_node
+		    ? chunk_dir[0] == '\0' ||
+			      !chunk_label_dir_has(chunk_dir, CHUNK_LABEL_FILE)
+		    : !newdisk_has_own_label(host, chunk_dir))
 		return CLI_OK;
 	const int fd = open(chunk_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
@@ -137,7 +140,7 @@ static int set_chunks_aside(const struct newhost *host)
 			     "do not need them.",
 			     result_path("path", chunk_dir),
 			     result_path("to", old));
-	if (status == CLI_OK && host->is_replaced)
+	if (status == CLI_OK && (host->is_replaced || of_any_node))
 		newdisk_warn_of_room(host, old);
 	if (fd >= 0)
 		close(fd);
@@ -234,8 +237,9 @@ int leave_set_aside(const struct newhost *host, bool keeps_chunks)
 			? set_data_aside(host, keeps_chunks && !is_apart)
 			: CLI_OK;
 
-	return status != CLI_OK || keeps_chunks ? status
-						: set_chunks_aside(host);
+	return status != CLI_OK || keeps_chunks
+		       ? status
+		       : set_chunks_aside(host, host->clears_chunk_dir);
 }
 
 /* call: rename(2), or link(2) for a copy. */
@@ -456,7 +460,7 @@ int leave_finish(const struct newhost *host,
 	if (status == CLI_OK && !config->is_client)
 		status = set_data_aside(host, false);
 	if (status == CLI_OK)
-		status = set_chunks_aside(host);
+		status = set_chunks_aside(host, false);
 	if (status == CLI_OK)
 		status = set_keys_aside(host);
 	if (status == CLI_OK)

@@ -31,7 +31,7 @@ RFS_MUST_USE int leave_host(struct cli *cli, const struct newhost *host,
 /* Move the node's files in data_dir, and its chunks in chunk_dir, into a new
  * directory "old-TIME" in each. They stay on their disks, so this is quick and
  * needs no space. Refused while a node uses data_dir. A chunk_dir without the
- * label of the host's node is left alone. */
+ * label of the host's node is left alone, unless clears_chunk_dir. */
 RFS_MUST_USE int leave_set_aside(const struct newhost *host, bool keeps_chunks);
 
 #endif

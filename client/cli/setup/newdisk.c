@@ -105,15 +105,16 @@ static int check_chunk_dir(const struct newhost *host)
 				    "%s would also hold data_dir; choose a "
 				    "--chunk-dir on another disk",
 				    dir);
-	if (err == RFS_ERR_OK && host->may_keep_chunks)
+	if (err == RFS_ERR_OK &&
+	    (host->may_keep_chunks || host->clears_chunk_dir))
 		return CLI_OK;
 	if (err == RFS_ERR_OK)
 		return newhost_fail(host,
 				    "%s holds the chunks of another node: %s "
 				    "of the cluster %s; "
 				    "\"raftfs join --replace\" keeps them for "
-				    "that cluster; otherwise "
-				    "move \"label\" and \"chunks\" away, or "
+				    "that cluster; otherwise set them aside "
+				    "with --replace --force, or "
 				    "choose another --chunk-dir",
 				    dir, label.name, label.cluster);
 	if (chunk_label_dir_has(dir, CHUNK_LABEL_FILE) ||

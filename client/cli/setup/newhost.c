@@ -389,6 +389,38 @@ static void inherit(struct newhost *host)
 		node->role = given.role;
 }
 
+/* A node with a host name may listen at all addresses. */
+static bool listens_at(const struct config_node *old, const char *address,
+		       uint16_t port)
+{
+	return (port == old->raft_port || port == old->storage_port ||
+		port == old->time_port) &&
+	       (strcmp(address, old->address) == 0 ||
+		!host_is_numeric(address) || !host_is_numeric(old->address));
+}
+
+/* The node that is being replaced will free its ports. Port 0 is always free.
+ */
+static int check_ports(const struct newhost *host)
+{
+	struct config_node node = host->node;
+	uint16_t *ports[] = {&node.raft_port, &node.storage_port,
+			     &node.time_port};
+	const bool runs = cluster_process_find(&host->config) != 0;
+
+	/* Without its configuration, the ports of that node are not known. */
+	if (runs && !host->is_configured)
+		return CLI_OK;
+	for (size_t i = 0; runs && i < sizeof(ports) / sizeof(*ports); i++)
+		if (listens_at(&host->former, node.address, *ports[i]) ||
+		    listens_at(config_self(&host->config), node.address,
+			       *ports[i]))
+			*ports[i] = 0;
+	return ports_of_node_are_free(&node, clock_raw_ns(), print_line)
+		       ? CLI_OK
+		       : newhost_fail(host, "choose other ports with --port");
+}
+
 int newhost_describe(struct newhost *host, const char *address)
 {
 	struct config_node *node = &host->node;
@@ -422,10 +454,7 @@ int newhost_describe(struct newhost *host, const char *address)
 		return newhost_fail(host,
 				    "this host does not have the address %s",
 				    node->address);
-	if (cluster_process_find(&host->config) == 0 &&
-	    !ports_of_node_are_free(node, clock_raw_ns(), print_line))
-		return newhost_fail(host, "choose other ports with --port");
-	return CLI_OK;
+	return check_ports(host);
 }
 
 /* --- writing --- */

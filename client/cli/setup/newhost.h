@@ -39,6 +39,8 @@ struct newhost {
 	bool is_replaced; /* a node of another cluster follows, on its disks */
 	/* The cluster will say whether a labelled chunk_dir is its own. */
 	bool may_keep_chunks;
+	/* By --force: the chunks of any node in chunk_dir may be set aside. */
+	bool clears_chunk_dir;
 
 	/* After newhost_open(). Unless is_configured, `config` has only the
 	 * path, the places and the user. */
@@ -83,8 +85,8 @@ bool newhost_is_empty(const struct newhost *host);
 bool newhost_has_lost_log(const struct newhost *host);
 
 /* Complete host->node for a new node. `address` is its default; "": none.
- * Refuses data of an earlier node, and ports that are in use, unless that node
- * is being replaced. It then gives all that the options have left out; its
+ * Refuses ports that others use, and the data of an earlier node unless that
+ * node is being replaced. It then gives all that the options have left out; its
  * address only if the host still has it. */
 RFS_MUST_USE int newhost_describe(struct newhost *host, const char *address);
 

@@ -443,6 +443,8 @@ static int begin(struct cli *cli, struct recovery *recovery)
 	if (status == CLI_OK && recovery->host->is_configured)
 		status = end_predecessor(cli, recovery);
 	if (status == CLI_OK)
+		status = init_clear_chunk_dir(recovery->host);
+	if (status == CLI_OK)
 		status = unpack_newest(recovery);
 	shelf_close(&recovery->shelf);
 	if (status == CLI_OK)

@@ -29,7 +29,7 @@ as_node 1 init && echo 'storage { scrub_interval = 3d  scrub_rate = 7MiB }' >>"$
 	stop_node 1 && start 1 && wait_until 30 serving 1 && join_via 2 1 --chunk-dir "$hdd" && join_via 3 1 &&
 	on 1 members role n3 witness >/dev/null && on 1 put "$W/large" /large 2>/dev/null && note "$hdd" && is_healthy 1 ||
 	exit 1
-mkdir "$W/n2/conf.d" && sed -i '/scrub_rate/d; s/72h/96h/' "$W/n2/raftfs.conf" &&
+mkdir "$W/n2/conf.d" && sed -i '/scrub_rate/d; s/= 72h/= 96h/' "$W/n2/raftfs.conf" &&
 	echo 'storage.scrub_rate = 9MiB' >"$W/n2/conf.d/own.conf" && echo 'metrics.interval = 42s' >>"$W/n2/raftfs.conf" || exit 1
 
 refuses 'n3 is a witness' on 3 init --replace --force && role_is 3 witness

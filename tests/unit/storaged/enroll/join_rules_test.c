@@ -228,10 +228,15 @@ static void only_chunks_of_a_former_member_stay(void **state)
 	assert_true(keeps(&old));
 	status.n_members--;
 	assert_true(keeps(&old));
+	join.has_other_history = true;
+	assert_false(keeps(&old));
+	join.has_other_history = false;
 	old.cluster_id = (char *)"home";
 	assert_false(keeps(&old));
 	old.must_stay = true;
 	assert_int_equal(place(), RFS_ERR_EXIST);
+	join.is_forced = true;
+	assert_false(keeps(&old));
 }
 
 static void the_keys_of_members_tell_clusters_of_one_name_apart(void **state)
@@ -258,6 +263,14 @@ static void only_the_node_itself_can_say_that_it_is_empty(void **state)
 	join.node = host(1);
 	join.has_lost_data = true;
 	assert_false(join_rules_loses_nothing(&join));
+	DistributedFs__OldChunks old = {.node = join.leaving->id + 1};
+
+	join.old_chunks = &old;
+	join.keeps_chunks = true;
+	assert_false(join_rules_loses_nothing(&join));
+	old.node--;
+	assert_true(join_rules_loses_nothing(&join));
+	join.old_chunks = NULL;
 	join.previous_key = nodes[0].key;
 	assert_true(join_rules_loses_nothing(&join));
 	join.node = host(20);
