@@ -91,11 +91,16 @@ stop 1 2
 # The third server is silent, so this host never has a bound.
 serve_time 127.0.0.11 $SERVER_AHEAD_S 1123
 serve_time 127.0.0.12 -$SERVER_AHEAD_S 1123
-start_single 4 'servers = "127.0.0.11:1123 127.0.0.12:1123 127.0.0.13:1123" min_peers = 3'
+start_alone() { start_single 4 'servers = "127.0.0.11:1123 127.0.0.12:1123 127.0.0.13:1123" min_peers = 3'; }
+# Some seconds after its start, the host goes on with a time of its own.
+is_seen_before_holdover() {
+	stop 4 && rm -r "$W/n4" && start_alone && wait_until 10 shows 4 sources 127.0.0.11 &&
+		{ cli 4 clock >"$W/shown"; grep -E '^\S+ +UNSYNCED' "$W/shown"; }
+}
+start_alone
 expect_offsets "without a bound, offsets count from the wall clock" 4 \
 	127.0.0.11=$SERVER_AHEAD_S 127.0.0.12=-$SERVER_AHEAD_S 127.0.0.13=-
-cli 4 clock >"$W/shown"
-grep -E '^\S+ +UNSYNCED +[0-9]+ +- +-  - ' "$W/shown"
+wait_until 10 is_seen_before_holdover && grep -E '^\S+ +UNSYNCED +[0-9]+ +- +-  - ' "$W/shown"
 ok "and the host has no distance to its wall clock, and no bound" $?
 for view in 'clock --json' metrics; do
 	read -ra words <<<"$view"
