@@ -86,7 +86,7 @@ static void add_file(struct backup_list *list, const char *path,
 	}
 	if (strcmp(name, BACKUP_LIST_NEXT) == 0 ||
 	    (scope != BACKUP_LIST_WITH_INCOMPLETE &&
-	     backup_list_is_incomplete(name)) ||
+	     backup_list_is_apart(name)) ||
 	    (scope == BACKUP_LIST_SCHEDULED && !backup_list_is_scheduled(name)))
 		return;
 	struct backup_list_item *items =
@@ -476,8 +476,7 @@ static const char *state_of(const struct backup_list_item *item)
 		return "no-base";
 	if (backup_aside_kind_of(item->name) == BACKUP_ASIDE_DRILL)
 		return "drill";
-	return backup_list_is_incomplete(item->name) ? "incomplete"
-						     : "restorable";
+	return backup_list_is_apart(item->name) ? "incomplete" : "restorable";
 }
 
 static const char *kind_of(const struct backup_list_item *item)

@@ -76,7 +76,7 @@ bool backup_list_has_packed(const struct backup_list *list,
 bool backup_list_is_scheduled(const char *path);
 
 /* Does a schedule keep it apart, because it lacks files or is a drill's? */
-static inline bool backup_list_is_incomplete(const char *path)
+static inline bool backup_list_is_apart(const char *path)
 {
 	const char *slash = strrchr(path, '/');
 	const char *name = slash != NULL ? slash + 1 : path;

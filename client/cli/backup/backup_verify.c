@@ -371,7 +371,7 @@ static bool passes(const struct check *check, enum state state,
 		return false;
 	return state == RESTORABLE ||
 	       (state == INCOMPLETE && bases == BACKUP_BASES_NAMED &&
-		backup_list_is_incomplete(check->path));
+		backup_list_is_apart(check->path));
 }
 
 int backup_verify(char **paths, size_t count, enum backup_bases bases)

@@ -292,7 +292,7 @@ static int restore_operands(struct cli *cli, char **paths, size_t count,
 	if (cli->at == NULL && !needs_choice(paths, count))
 		return restore_files(cli, paths, count, options, NULL);
 	const enum backup_list_scope scope =
-		cli->at != NULL && backup_list_is_incomplete(cli->at)
+		cli->at != NULL && backup_list_is_apart(cli->at)
 			? BACKUP_LIST_WITH_INCOMPLETE
 			: BACKUP_LIST_ALL;
 	int status = backup_list_read(&list, paths, count, scope)
