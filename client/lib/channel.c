@@ -272,8 +272,9 @@ static void meet_foreign(struct channel *channel, const char *reason)
 	if (channel->belonging.is_lost)
 		return;
 	if (reason != NULL || channel->belonging.doubt_ns == 0)
-	snprintf(channel->foreign_reason, sizeof(channel->foreign_reason), "%s",
-		 reason != NULL ? reason : REFUSALS_OTHER_CLUSTER);
+		snprintf(channel->foreign_reason,
+			 sizeof(channel->foreign_reason), "%s",
+			 reason != NULL ? reason : REFUSALS_OTHER_CLUSTER);
 	if (!belonging_met_foreign(&channel->belonging,
 				   knows_other_nodes(channel), clock_raw_ns()))
 		return;
@@ -499,7 +500,9 @@ static void search_other_node(struct channel *channel, int64_t now_ns)
 static void return_if_well(struct channel *channel, int64_t now_ns)
 {
 	const char *socket = channel->endpoints.path[0];
-	const bool is_well = guest_check_home(channel->endpoints.guest, socket, &channel->belonging.mark, channel->inflight.known_index);
+	const bool is_well = guest_check_home(channel->endpoints.guest, socket,
+					      &channel->belonging.mark,
+					      channel->inflight.known_index);
 	struct link link;
 
 	link_init(&link);

@@ -2,7 +2,9 @@
 #include "client/lib/mount_mark.h"
 
 #include <fcntl.h>
+#include <glob.h>
 #include <libgen.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -48,12 +50,10 @@ void mount_mark_set(const struct endpoints *endpoints, const char *where,
 	}
 }
 
-bool mount_mark_exists(const struct config *config, dev_t device)
+static bool is_marked(const char *path, dev_t device)
 {
 	struct flock range = range_of(device, F_WRLCK);
-	const int fd =
-		open(config->is_client ? config->key_file : config->run_dir,
-		     O_RDONLY | O_CLOEXEC);
+	const int fd = open(path, O_RDONLY | O_CLOEXEC);
 
 	if (fd < 0)
 		return false;
@@ -62,6 +62,27 @@ bool mount_mark_exists(const struct config *config, dev_t device)
 
 	close(fd);
 	return exists;
+}
+
+bool mount_mark_exists(const struct config *config, dev_t device)
+{
+	return is_marked(config->is_client ? config->key_file : config->run_dir,
+			 device);
+}
+
+bool mount_mark_is_left_behind(const struct config *config, dev_t device)
+{
+	char pattern[CONFIG_PATH_MAX + 16];
+	bool is_found = false;
+	glob_t keys;
+
+	snprintf(pattern, sizeof(pattern), "%s.old-*", config->key_file);
+	if (glob(pattern, GLOB_NOESCAPE, NULL, &keys) != 0)
+		return false;
+	for (size_t i = 0; i < keys.gl_pathc && !is_found; i++)
+		is_found = is_marked(keys.gl_pathv[i], device);
+	globfree(&keys);
+	return is_found;
 }
 
 /* No device number of a FUSE mount has these bits. */

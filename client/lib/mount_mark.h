@@ -22,6 +22,9 @@ void mount_mark_set(const struct endpoints *endpoints, const char *where,
 
 bool mount_mark_exists(const struct config *config, dev_t device);
 
+/* Is the mark on a key that this client set aside when it left a cluster? */
+bool mount_mark_is_left_behind(const struct config *config, dev_t device);
+
 /* A mount of a remote client adds a mark when it stops, because that host's
  * `raftfs status` gets no faults from a node. `where` is the configuration. */
 void mount_mark_set_stopped(const char *where, dev_t device,

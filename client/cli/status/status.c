@@ -295,6 +295,11 @@ static void add_if_stopped(const struct config *config,
 	char *path = (char *)entry->path;
 
 	mount.repair = mount_mark_find_stopped(config, entry->device);
+	mount.reason = (char *)"its log says why, and so does a node's status";
+	if (mount_mark_is_left_behind(config, entry->device)) {
+		mount.repair = REQUEST_REPAIR_BY_HAND;
+		mount.reason = (char *)"this host has left its cluster";
+	}
 	if (mount.repair == REQUEST_REPAIR_NONE)
 		return;
 	(void)gethostname(host, sizeof(host) - 1);
@@ -302,7 +307,6 @@ static void add_if_stopped(const struct config *config,
 	mount.host = host;
 	mount.paths = &path;
 	mount.n_paths = mount.file_count = 1;
-	mount.reason = (char *)"its log says why, and so does a node's status";
 	health_add_own_mount(verdict, &mount);
 }
 

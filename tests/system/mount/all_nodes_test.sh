@@ -52,6 +52,8 @@ cure='raftfs rekey CLIENT on a node, then mount again'
 for_each halt 1 2 3 && as_node 1 init --replace --force && on 1 restore "$W/backup.tar" 2>/dev/null || exit
 refuses "$cure" on 4 -t 1 status && ! ls "$W/far/logs" 2>/dev/null && grep -q "$cure" "$W/far.log"
 ok "if all keys are new, the client's status and its mount's log name the cure" $?
-renews && is_replaced far 4
-ok "the printed command works beside the old mount, and a mount command replaces that" $?
+renews && refuses 'far .*this host has left its cluster' on 4 status
+ok "the printed command works beside the old mount, which the status then names" $?
+is_replaced far 4 && on 4 status >/dev/null
+ok "a mount command replaces that mount" $?
 program 4 -u "$W/far"
