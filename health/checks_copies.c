@@ -85,9 +85,9 @@ void checks_lost_data(struct findings *found)
 	SAY(fault->next,
 	    "%s%srestore or remove the files in this list: %s scrub damaged",
 	    /* A rescue leaves fewer than three voters. */
-	    found->size < 3 ? "if a former node's disk is left, it may have "
-			      "this data, so first run there: raftfs join "
-			      "--replace HOST TOKEN; otherwise "
+	    found->size < 3 ? "if a former node has only its chunk_dir left, "
+			      "that may have this data, so first run there: "
+			      "raftfs join --replace HOST TOKEN; otherwise "
 			    : "",
 	    has_damaged_objects(found)
 		    ? "first see OBJECTS_DAMAGED: the store may still have "

@@ -22,8 +22,10 @@ static void advise_replacement(struct verdict_fault *fault, const char *name)
 void recovery_advise_peer(const struct findings *found,
 			  struct verdict_fault *fault, const char *name)
 {
-	if (found->leader != NULL)
-		advise_replacement(fault, name);
+	if (found->leader == NULL)
+		return;
+	advise_replacement(fault, name);
+	APPEND(fault, "; a new system needs its --chunk-dir again");
 }
 
 void recovery_advise_empty_host(struct verdict_fault *fault, const char *name)
@@ -38,6 +40,9 @@ void recovery_advise_empty_host(struct verdict_fault *fault, const char *name)
 	       "data node: raftfs objects recover %s",
 	       name != NULL ? " --replace" : "",
 	       name != NULL ? "--replace" : "--endpoint URL --bucket NAME");
+	if (name == NULL)
+		APPEND(fault, "; add --chunk-dir for a second disk, and "
+			      "--witness on a witness");
 }
 
 bool recovery_advise_if_given_up(const struct findings *found,

@@ -219,8 +219,7 @@ static const struct usage_command commands[] = {
 	 "does\n" OPTION_JSON,
 	 "raftfs backup full.tar\n"
 	 "raftfs backup --since full.tar more.tar\n"
-	 "raftfs backup verify full.tar more.tar\n"
-	 "raftfs backup schedule /backup weekly=4 monthly=12\n"},
+	 "raftfs backup verify full.tar more.tar\n"},
 	{"restore",
 	 "[--at TIME] [--only PATH]... [--missing] [--into DIR]\n"
 	 "	       [--no-clients] [BACKUP-DIR | FILE...]",
@@ -232,8 +231,8 @@ static const struct usage_command commands[] = {
 	 "--no-clients\tdo not admit the remote clients of the backup\n"
 	 "--into DIR\trestore into this new or empty directory; without it, "
 	 "--only or --missing, the whole tree must be empty\n" OPTION_DRY,
-	 "raftfs restore --at -2d --missing --only /home/ann\n"
-	 "raftfs restore --into /restored full.tar more.tar\n"},
+	 "raftfs restore --into /restored full.tar more.tar\n"
+	 "raftfs restore --missing --only /photos full.tar more.tar\n"},
 	{"status",
 	 "[raft] [--json] [--watch]\n"
 	 "	       nodes | history",

@@ -29,6 +29,8 @@ grep -h 'ended early' "$W"/n[12]/log | grep -qF "$oldest:" &&
 	rfs 1 snapshot restore "$oldest" /job 2>&1 | grep -q "for a full disk"
 ok "the oldest point has ended, although it would expire last, and its undo says why" $?
 echo "# left: $(points)"
+# On a slow host, the writer's wait may have ended that point too.
+! has_ended "$newest" || { rm "$W/n2/data/ballast"* && newest=$(job 8M 1h); } || exit 1
 leave_free 14 && wait_until 60 has_ended "$newest" && put /note 100
 ok "a disk that fills ends points without a writer, too" $?
 
