@@ -54,7 +54,8 @@ static void say_repair(struct verdict_fault *fault, uint32_t repair,
 	else
 		SAY(fault->next,
 		    "on %s, run: umount %s (then mount it again, and restart "
-		    "the programs that use it)",
+		    "the programs that use it); if it is busy, the mount "
+		    "command alone replaces it",
 		    host, path);
 }
 

@@ -48,8 +48,8 @@ ok "and gives them back" $?
 says() { status_of 3 | grep -qE '"disk_full": *true'; }
 wait_until 10 says
 ok "n3's status says that its disk is full" $?
-rfs 3 backup /dev/null 2>&1 | grep -q "no space left (this node's disk is full"
-ok "a backup there names that disk, and not the majority" $?
+mkdir "$W/saved" && rfs 3 backup "$W/all.tar" && tar -C "$W/saved" -xf "$W/all.tar" tree && diff -r "$W/src" "$W/saved/tree/tree"
+ok "a backup there has the files all the same" $?
 quiet() { ! grep 'not kept' "$W/n3/log"; }
 keeps_for 4 quiet
 ok "it does not fetch and drop the same data again and again" $?
