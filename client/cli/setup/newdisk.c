@@ -76,6 +76,16 @@ static bool holds_data_dir(const struct newhost *host, const char *dir)
 	       strcmp(real, data) == 0;
 }
 
+static bool is_mount_point(const char *dir)
+{
+	char parent[PATH_BYTES];
+	struct stat own, above;
+
+	snprintf(parent, sizeof(parent), "%s/..", dir);
+	return stat(dir, &own) == 0 && stat(parent, &above) == 0 &&
+	       own.st_dev != above.st_dev;
+}
+
 static int check_chunk_dir(const struct newhost *host)
 {
 	const char *dir = newdisk_chunk_dir(host);
@@ -129,7 +139,8 @@ static int check_chunk_dir(const struct newhost *host)
 				    "%s has other files, such as %s; make a "
 				    "directory there for --chunk-dir",
 				    dir, example);
-	if (host->chunk_dir == NULL &&
+	/* An empty directory may be the place of a disk that is not mounted. */
+	if (host->chunk_dir == NULL && !is_mount_point(dir) &&
 	    !chunk_label_dir_has(dir, CHUNK_LABEL_ACCEPT))
 		return newhost_fail(host,
 				    "chunk_dir %s has no label; mount its "

@@ -16,5 +16,5 @@ else
 	try_disaster hdd ssd 1
 	try_disaster three rekeyed 2
 	try_disaster three majority 2
-	try_disaster witness all-old 3
+	try_disaster hdd all-old 3
 fi

@@ -53,7 +53,12 @@ fit_ssd() { # N
 	fit_disk "$W/n$1/data" "$mib"
 }
 
-fit_hdd() { ! has_hdd "$1" || fit_disk "$W/n$1/hdd" $((2 * DATA_MIB + 20)); } # N
+# A server that was given up keeps its old files aside, because it may have later changes.
+fit_hdd() { # N
+	local copies=2
+	[ "$disaster" != given-up ] || copies=3
+	! has_hdd "$1" || fit_disk "$W/n$1/hdd" $((copies * DATA_MIB + 20))
+}
 
 power_off() { # N
 	local pid
