@@ -23,7 +23,7 @@ BY_ARGUMENTS = '''
     /raftfs-sim --seeds 12
     /raftfs-sim --seeds "$SEEDS"
     /raftfs-sim --scenario objects --decay-objects --seeds 12
-    /raftfs-sim --scenario copies --seeds 8
+    /raftfs-sim --scenario copies --seeds 16
     /raftfs-sim --scenario images --seeds 6
     /raftfs-sim --roles --minutes 2 --seeds 7
     /raftfs-sim --scenario diverge --seeds 4
