@@ -76,6 +76,9 @@ bool mount_mark_is_left_behind(const struct config *config, dev_t device)
 	bool is_found = false;
 	glob_t keys;
 
+	/* A new mount may get the device number while the old process ends. */
+	if (mount_mark_exists(config, device))
+		return false;
 	snprintf(pattern, sizeof(pattern), "%s.old-*", config->key_file);
 	if (glob(pattern, GLOB_NOESCAPE, NULL, &keys) != 0)
 		return false;

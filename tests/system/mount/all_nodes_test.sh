@@ -54,6 +54,6 @@ refuses "$cure" on 4 -t 1 status && ! ls "$W/far/logs" 2>/dev/null && grep -q "$
 ok "if all keys are new, the client's status and its mount's log name the cure" $?
 renews && refuses 'far .*this host has left its cluster' on 4 status
 ok "the printed command works beside the old mount, which the status then names" $?
-is_replaced far 4 && on 4 status >/dev/null
+is_replaced far 4 && on 4 status
 ok "a mount command replaces that mount" $?
 program 4 -u "$W/far"
