@@ -25,7 +25,7 @@ void recovery_advise_peer(const struct findings *found,
 	if (found->leader == NULL)
 		return;
 	advise_replacement(fault, name);
-	APPEND(fault, "; a new system needs its --chunk-dir again");
+	APPEND(fault, " # a new system needs its --chunk-dir again");
 }
 
 void recovery_advise_empty_host(struct verdict_fault *fault, const char *name)

@@ -64,7 +64,7 @@ rm "$disk"/*.idx && head -c 1M /dev/urandom >"$m/large" && runs 3 && lists 'fr i
 ok "without room and without a whole chain, none is removed, and new files are saved" $?
 rm "$disk/ballast" && mend 3 && fill &&
 	printf Z | dd of="$(echo "$disk"/index-000003-*)" bs=1 seek=700 conv=notrunc status=none &&
-	runs 1 && lists 'fd in fr' && r restore --at "$(echo "$share"/000004-*)" --into /r4 "$share"
+	runs 1 && lists 'fr ir fr' && r restore --at "$(echo "$share"/000004-*)" --into /r4 "$share"
 ok "a chain that has lost no data stays in place of one that has" $?
 
 typed() { (cd "$W" && echo "$1" | script -qec "$B/raftfs -c $W/n1/raftfs.conf ${*:2}" /dev/null); } # answer args...

@@ -135,7 +135,7 @@ class Owner:
         command = command.replace("HOST TOKEN", self.invitation.removeprefix("raftfs join "))
         command = re.sub(r"\bDIR\b", self.world.backups, command)
         command = command.replace("--endpoint URL --bucket NAME", self.world.bucket or "")
-        words = shlex.split(command)
+        words = shlex.split(command, comments=True)
         if re.match(r"raftfs (init|join|objects recover)", command) and not os.path.exists(self.config(host)):
             words += shlex.split(self.world.disks[host - 1])
             if host not in self.members or "join" not in words:
