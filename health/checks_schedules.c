@@ -152,7 +152,7 @@ static bool lacks_directory(const char *failure)
 	       strcmp(failure, SCHEDULES_ON_RAFTFS) == 0;
 }
 
-/* What must happen before the next run can succeed. */
+/* The step that is needed before the next run can succeed. */
 static const char *step_before_run(const char *failure)
 {
 	if (failure[0] == '\0')

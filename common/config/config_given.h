@@ -1,4 +1,4 @@
-/* What one part of a configuration says, without the checks of a whole one.
+/* The options of one part of a configuration, without the checks of the whole.
  * Only config*.c include this. */
 #ifndef RAFTFS_COMMON_CONFIG_CONFIG_GIVEN_H
 #define RAFTFS_COMMON_CONFIG_CONFIG_GIVEN_H

@@ -15,7 +15,7 @@ void config_share_print(const struct config *config, FILE *out);
 void config_share_print_section(const struct config *config,
 				const char *section, FILE *out);
 
-/* What a node's new configuration takes over from the host's present file. */
+/* The options that a node's new configuration takes from the present file. */
 enum config_carry {
 	CONFIG_CARRY_NOTHING,
 	/* All but what the cluster decides: options on which nodes must agree,

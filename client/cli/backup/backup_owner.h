@@ -14,7 +14,7 @@
 
 /* --- the rules; pure --- */
 
-/* What the owner's node says, if the label leads to it on this host. */
+/* The answer of the owner's node, if the label leads to it on this host. */
 enum backup_owner_answer {
 	BACKUP_OWNER_SILENT, /* it is elsewhere or gone, or has no quorum */
 	BACKUP_OWNER_USES,

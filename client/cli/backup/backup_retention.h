@@ -88,7 +88,7 @@ bool backup_retention_loses_much(struct backup_retention_item complete,
 				 struct backup_retention_item incomplete,
 				 struct backup_retention_item next);
 
-/* What a full disk costs, in the order in which it goes. */
+/* A full disk loses its backups in this order. */
 enum backup_retention_rank {
 	BACKUP_RETENTION_ORDINARY,
 	BACKUP_RETENTION_INHERITED,

@@ -408,7 +408,7 @@ static bool remove_aside(struct series *series, struct clearing *clearing,
 	return true;
 }
 
-/* What may have the only copy of some files goes last (B7). */
+/* A backup that may have the only copy of some files goes last (B7). */
 static bool remove_in_order(struct series *series, size_t kept,
 			    uint64_t missing_bytes)
 {

@@ -38,7 +38,7 @@ struct restore_part {
 	bool lacks_some; /* a named path, or the rest of a directory */
 	/* The directory of the backup that order->into stands for. */
 	const struct restore_path *base;
-	/* What goes into it: a single file, or else the base. */
+	/* The path that --into moves: a single file, or else the base. */
 	const struct restore_path *moved;
 	FILE *loose; /* lines of a manifest */
 	uint64_t loose_count;

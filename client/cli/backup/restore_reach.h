@@ -1,5 +1,5 @@
-/* Who can reach the files of restore --into. They leave the directories that
- * were above them, and that may have kept other users out (STORAGE.md, B14). */
+/* Checks which users can reach the files of restore --into. The directories of
+ * their old place may have kept other users out (STORAGE.md, B14). */
 #ifndef RAFTFS_CLIENT_CLI_BACKUP_RESTORE_REACH_H
 #define RAFTFS_CLIENT_CLI_BACKUP_RESTORE_REACH_H
 

@@ -25,7 +25,7 @@ struct restore_node {
 	bool seen;    /* its name is there, or is not to be restored */
 	/* Its ctime when other users could first reach it; 0: they cannot. */
 	int64_t exposed_ns;
-	/* What a look has found under its name; mode 0: nothing. */
+	/* The file that has this name in the cluster now; mode 0: none. */
 	uint32_t present_mode;
 	uint32_t present_uid;
 	/* Only for directories: */

@@ -20,7 +20,7 @@
 
 #define BELONGING_DOUBT_NS (10 * NS_PER_SEC)
 
-/* What a request names; 0: not known. */
+/* Each request names this cluster and log entry; 0: not known. */
 struct belonging_mark {
 	uint64_t lineage;
 	struct log_point seen;

@@ -226,7 +226,7 @@ static int explain_mounted(const struct mountinfo *info,
 {
 	const char *path = options->mountpoint;
 
-	/* Whoever has started such a mount takes it for dead. */
+	/* The program that started such a mount takes it for dead. */
 	if (is_alive(info, MOUNTCTL_DETACHED)) {
 		fprintf(stderr,
 			"raftfs-mount: %s: the process of an earlier mount has "

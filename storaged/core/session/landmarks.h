@@ -33,7 +33,7 @@ struct landmarks {
 	uint8_t is_no_session[LANDMARKS_SESSION_INDEXES / 8];
 };
 
-/* What a request tells of its client's past; 0: nothing. */
+/* The cluster and log entry that a request's client has seen; 0: none. */
 struct landmarks_claim {
 	uint64_t lineage;
 	struct log_point seen;
