@@ -39,7 +39,7 @@
 #define COMMAND_RIGHTS_MAX	 512u
 
 /* The newest format. A node that is handed a newer one stops. */
-#define COMMAND_VERSION 29u
+#define COMMAND_VERSION 30u
 
 /* The formats that brought OPEN_KEEPER and SETTLE, the depth limit of RENAME,
  * struct command_user, SECRET, WRITE_SET, locks between nodes, the three from
@@ -92,6 +92,7 @@
 #define COMMAND_VERSION_OVERDRAFT 27u /* the flags of COMMAND_OVERDRAFT */
 #define COMMAND_VERSION_SLICES	  28u /* command.slice_hashes, command.rise */
 #define COMMAND_VERSION_ROLES	  29u /* members may have roles; only a NOOP */
+#define COMMAND_VERSION_GUARDS	  30u /* lapsed holds make changes wait */
 
 /* Each slice of inline data becomes a chunk, because a read of a pack verifies
  * a whole record. */

@@ -15,7 +15,8 @@ static const struct op_row rows[] = {
 		.name = "noop",
 		.op_class = OP_CLASS_CLUSTER,
 		.since = COMMAND_VERSION_FIRST,
-		.later = {COMMAND_VERSION_SLICES, COMMAND_VERSION_ROLES},
+		.later = {COMMAND_VERSION_SLICES, COMMAND_VERSION_ROLES,
+			COMMAND_VERSION_GUARDS},
 	},
 	[COMMAND_REAP] = {
 		.name = "reap",

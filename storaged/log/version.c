@@ -10,15 +10,17 @@
 #include "storaged/store/state.h"
 #include "storaged/store/format.h"
 
-#define NEWEST_SINCE "0.21.0" /* the first release with COMMAND_VERSION */
+#define NEWEST_SINCE "0.23.0" /* the first release with COMMAND_VERSION */
 
-_Static_assert(COMMAND_VERSION == COMMAND_VERSION_ROLES,
+_Static_assert(COMMAND_VERSION == COMMAND_VERSION_GUARDS,
 	       "a new format needs its release here, and a NOOP in op_table.c");
 
 static char *first_release_of(uint32_t format)
 {
 	if (format == COMMAND_VERSION)
 		return NEWEST_SINCE;
+	if (format == COMMAND_VERSION_ROLES)
+		return "0.21.0";
 	if (format == COMMAND_VERSION_SLICES)
 		return "0.19.0";
 	return format == COMMAND_VERSION_CLAIMS ? "0.16.0" : RAFTFS_OLDEST_PEER;
