@@ -174,18 +174,20 @@ int invite_print_next(struct cli *cli, const char *what)
 		result_advise("The cluster has %u voters and tolerates the "
 			      "failure of "
 			      "%u. Next:\n"
-			      "  mount -t raftfs %s:/ /mnt\n"
+			      "  mount -t raftfs -o fast %s:/ /mnt\n"
 			      "  raftfs client add NAME /DIR    (for a host "
 			      "that only "
-			      "mounts)\n" INVITE_OFFER_FAST,
+			      "mounts)\n" INVITE_EXPLAIN_FAST,
 			      present.voter_count,
 			      (present.voter_count - 1) / 2, present.names);
 		return CLI_OK;
 	}
-	result_advise(INVITE_OFFER_FAST "No failure is tolerated until the "
-					"cluster has 3 voters; it has "
-					"%u.\n",
-		      present.voter_count);
+	result_advise(
+		"The files can be mounted already:\n"
+		"  mount -t raftfs -o fast %s:/ /mnt\n" INVITE_EXPLAIN_FAST
+		"No failure is tolerated until the cluster has 3 voters; it "
+		"has %u.\n",
+		present.names, present.voter_count);
 	status = invite_make(cli, what, &asked, &invite);
 	if (status == CLI_OK)
 		invite_print(cli, &invite, false, "Run this on the next host");

@@ -41,10 +41,12 @@ bool invite_take_lifetime(struct invite *invite, const char *value);
 void invite_print(const struct cli *cli, const struct invite *invite,
 		  bool is_quiet, const char *lead);
 
-#define INVITE_OFFER_FAST                                                      \
-	"Mount with -o fast for work with many files. A power cut of that "    \
-	"host "                                                                \
-	"can then\nlose the last 5 s of changes that were not synced.\n"
+/* The figure is that of docs/MOUNTING.md. */
+#define INVITE_EXPLAIN_FAST                                                    \
+	"With -o fast, a power cut of the mounting host can lose its last 6 "  \
+	"s of\n"                                                               \
+	"changes that were not synced. Leave it out for NFS exports and "      \
+	"guests.\n"
 
 /* At the end of init and join: how many failures the cluster survives, and the
  * next command. An exit code. */

@@ -683,14 +683,14 @@ static void welcome_client(const struct config *config)
 		result_advise("  systemctl enable --now raftfs-follower\n");
 		return;
 	}
-	result_advise("  mount -t raftfs ");
+	result_advise("  mount -t raftfs -o fast");
 	if (strcmp(config->path, RAFTFS_CONF) != 0)
-		result_advise("-o config=%s ", config->path);
+		result_advise(",config=%s", config->path);
 	for (uint32_t i = 0; i < config->node_count; i++)
-		result_advise("%s%s", i > 0 ? "," : "", config->nodes[i].name);
+		result_advise("%s%s", i > 0 ? "," : " ", config->nodes[i].name);
 	result_advise(":");
 	print_for_shell(allow->path);
-	result_advise(" /mnt\n" INVITE_OFFER_FAST);
+	result_advise(" /mnt\n" INVITE_EXPLAIN_FAST);
 }
 
 static int check_log(const struct newhost *host)

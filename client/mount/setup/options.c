@@ -116,7 +116,7 @@ static void usage(FILE *out)
 		"  -o fast             lease,commit=5: a power cut of this "
 		"host "
 		"can lose the\n"
-		"                      last 5 s of changes that were not "
+		"                      last 6 s of changes that were not "
 		"synced\n"
 		"  -o config=FILE      with HOST:/DIR: this host's "
 		"configuration\n"

@@ -13,8 +13,8 @@ must "four bare hosts boot" make_hosts new
 follow 'Quick start'
 [ "$(on 2 'raftfs members' | grep -c ' voter')" = 3 ] && on 1 'grep -q hello /mnt/ci/greeting'
 ok "three voters and a fourth host that mounts, and no file was edited" $?
-grep -q 'mount -t raftfs n1,n2,n3:/ /mnt' "$W/said3" &&
-	grep -q 'mount -t raftfs n1,n2,n3:/ci /mnt' "$W/said4" &&
+grep -q 'mount -t raftfs -o fast n1,n2,n3:/ /mnt' "$W/said3" &&
+	grep -q 'mount -t raftfs -o fast n1,n2,n3:/ci /mnt' "$W/said4" &&
 	[ "$(cat "$W"/said[12] | grep -c '^  raftfs join 192\.0\.2\.')" = 3 ]
 ok "each command has printed the next one" $?
 follow Mount Clients
@@ -65,7 +65,7 @@ wait_until 30 on 4 'raftfs clock wait --timeout 2s'
 ok "and follows the clock again" $?
 reboot_during_writes 4 remote "a remote client" /ci
 
-on 3 "sed -i 's/nofail/&,commit=5,nodiratime,acl,user_xattr/' /etc/fstab" &&
+on 3 "sed -i 's/fast,/commit=5,nodiratime,acl,user_xattr,/' /etc/fstab" &&
 	restart_host 3 && is_mounted 3
 ok "a mount with commit=5 and generic options starts at boot" $?
 reboot_during_writes 3 held "a mount with commit=5"

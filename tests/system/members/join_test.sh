@@ -90,10 +90,12 @@ refuses 'no leader reaches n3 at 10.77.7.3' on 3 -t 2s join $n1 --token-file "$W
 ok "join does not wait for ever behind a firewall" $?
 heal
 as_node 3 join $n1 --token-file "$W/token" && [ "$(voters)" = 3 ] &&
-	grep -q 'id 3' "$W/said3" && grep -q 'mount -t raftfs n1,n2,n3:/' "$W/said3"
+	grep -q 'id 3' "$W/said3" && grep -q 'mount -t raftfs -o fast n1,n2,n3:/' "$W/said3"
 ok "the repeated join ends it, through another node" $?
-grep -q -- '-o fast' "$W/said1" && grep -q -- '-o fast' "$W/said3"
-ok "init and join offer the fast mode" $?
+figure=$(grep -o 'the last [0-9]* s' docs/MOUNTING.md) &&
+	grep -q 'mount -t raftfs -o fast n1:/ /mnt' "$W/said1" &&
+	grep -q "${figure#the }" "$W/said1" && grep -q "${figure#the }" "$W/said3"
+ok "init and join show the fast mode, with the manual's figure for a power cut" $?
 wait_until 20 on 3 status && ! on 3 status | grep 'no failure'
 ok "three voters are healthy" $?
 
