@@ -12,14 +12,14 @@
 # Names: fs.WORK.SYSTEM is the median of what that system did a second (MiB for write,
 # first and read, which read it for the first time and again; of "list", whole listings
 # of 10,000 files with their attributes). fs.WORK.ratio_SYSTEM is the median of the ratio
-# within a round; above 1, raftfs is faster. The names of a remote mount begin with
-# fs.remote, those of a mount with commit= with fs.commit. targets.txt has the targets.
+# within a round; above 1, raftfs is faster. The rows remote, commit and nolease put
+# their name after "fs". targets.txt has the targets.
 #
 #	ROUNDS=5 EACH=1		rounds, and seconds of each work
 #	ROWS="warm remote"	these rows of the table below; all by default
 #	WORKS="stat create"	these works, in place of those of the rows
 #	PEERS="moosefs bindfs"	beside these, likewise
-#	OPTIONS=attr_timeout=1	mount options of raftfs, in place of lease
+#	OPTIONS=attr_timeout=1	mount options of raftfs, in place of the row's
 #	NODE=leader		mount the leader; a follower by default
 #	RTT_MS=1 MIB=256	round trip of the remote mount; size of the large file
 #
@@ -37,19 +37,20 @@ TREES="create create8 untar git_commit rm_r"
 DATA="randread sync sqlite first read"
 PROGRAMS="bulk mke2fs link qcow2 random sync8 pg_init pg_clients"
 OTHERS="gluster moosefs cephfs bindfs"
-declare -A table=( # further options | works | peers
-	[warm]="|$LOOKS|$OTHERS"
-	[remote]="|$LOOKS|moosefs bindfs"
-	[commit]="commit=5|$CHANGES $TREES|moosefs cephfs bindfs"
-	[durable]="|$CHANGES|$OTHERS"
-	[write]="|write|dd $OTHERS"
-	[shared]="|shared|nolease"
-	[programs]="nolease|$PROGRAMS|moosefs cephfs"
-	[rest]="|$TREES $DATA|$OTHERS"
-	[plain]="|$LOOKS $CHANGES $TREES write $DATA|$OTHERS"
+declare -A table=( # options | works | peers
+	[warm]="fast|$LOOKS|$OTHERS"
+	[remote]="fast|$LOOKS|moosefs bindfs"
+	[commit]="fast|$CHANGES $TREES|moosefs cephfs bindfs"
+	[durable]="lease|$CHANGES|$OTHERS"
+	[nolease]="nolease|$LOOKS|$OTHERS"
+	[write]="fast|write|dd $OTHERS"
+	[shared]="lease|shared|nolease"
+	[programs]="fast|$PROGRAMS|default moosefs cephfs"
+	[rest]="lease|$TREES $DATA|$OTHERS"
+	[plain]="lease|$LOOKS $CHANGES $TREES write $DATA|$OTHERS"
 )
 [ -z "${WORKS:-}${PEERS:-}${OPTIONS+set}" ] || ROWS=${ROWS:-plain}
-ROWS=${ROWS:-warm remote commit durable write shared programs rest}
+ROWS=${ROWS:-warm remote commit durable nolease write shared programs rest}
 
 read_row() { # row; sets options, works and peers
 	if [ -z "${table[$1]:-}" ]; then
@@ -57,8 +58,7 @@ read_row() { # row; sets options, works and peers
 		exit 2
 	fi
 	IFS='|' read -r options works peers <<<"${table[$1]}"
-	[ "$options" = nolease ] || options=${OPTIONS-lease}${options:+,$options}
-	options=${options#,}
+	options=${OPTIONS-$options}
 	works=${WORKS:-$works}
 	peers=${PEERS:-$peers}
 }
@@ -194,12 +194,11 @@ mount_variant() { # system
 
 run_row() {
 	local name=fs system work round value
+	[[ ! $row =~ remote|commit|nolease ]] || name+=.$row
 	if [ "$row" = remote ]; then
-		name+=.remote
 		make_slow_link
 		print_rtt
 	fi
-	[[ $options != *commit=[1-9]* ]] || name+=.commit
 	for system in raftfs $peers; do prepare "$system"; done
 	for system in raftfs $peers; do mount_variant "$system"; done
 	for work in $works; do

@@ -1,14 +1,14 @@
 #!/usr/bin/env bash
 # make bench-lan: raftfs, MooseFS and CephFS on hosts with limited links and slow syncs.
-# Each host is a network namespace. The systems take turns, with three copies and default
-# options; lan_works.py has the works, and targets.txt the targets.
+# Each host is a network namespace. The systems take turns, with three copies. raftfs has
+# -o fast, and the others their defaults. lan_works.py has the works, and targets.txt the targets.
 #
 #	row		Mbit/s	ms for a sync	works
 #	wire		100	0		streams, random writes, three readers, flushes
 #	five		100	0		streams, with five nodes and without peers
-#	fast		1000	4		programs that walk a tree, with -o fast
+#	fast		1000	4		programs that walk a tree
 #	cpu		any	0		a large file
-#	sizes		any	4		folders with files of about one size, with -o fast
+#	sizes		any	4		folders with files of about one size
 #	sizes_cpu	any	0		the same
 #	sizes_link	100	4		the same, only written, and without peers
 #
@@ -47,10 +47,10 @@ PEERS=${PEERS-default moosefs cephfs}
 AGAINST=${AGAINST:-}
 [ -z "$AGAINST" ] || PEERS=
 declare -A table=( # nodes, Mbit/s, ms for a sync, mount options, Mbit/s of a witness
-	[wire]="3 100 0 defaults"
-	[five]="5 100 0 defaults"
+	[wire]="3 100 0 fast"
+	[five]="5 100 0 fast"
 	[fast]="3 1000 4 fast"
-	[cpu]="3 0 0 defaults"
+	[cpu]="3 0 0 fast"
 	[sizes]="3 0 4 fast"
 	[sizes_cpu]="3 0 0 fast"
 	[sizes_link]="3 100 4 fast"
