@@ -35,6 +35,8 @@ static void after_call(void *ctx, const struct call *call)
 {
 	struct mount *mount = ctx;
 
+	if (mount->deleg.is_enabled)
+		deleg_time_commit(&mount->deleg, call);
 	if (call->mutation && mount->leases.is_enabled)
 		own_after_command(&mount->leases, call);
 }

@@ -1,10 +1,10 @@
 /* The mount's side of a directory delegation: its states, its lease, and the
- * changes that the cluster does not have yet. The rules are H1 to H18 of
+ * changes that the cluster does not have yet. The rules are H1 to H19 of
  * MOUNT.md; storaged/core/session/delegations.h is the cluster's side.
  *
- *	       second change in a directory, or a walk
+ *	             a burst of changes
  *	NONE --------------------------------> ACTIVE
- *	  ^                                      | recalled, idle,
+ *	  ^                                      | recalled, old,
  *	  |                                      | lease over, or in
  *	  |  all changes committed, or lost      v the way of a change
  *	  +----------------------------------- ENDING
@@ -26,6 +26,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "client/mount/core/deleg_bursts.h"
 #include "client/mount/core/deleg_tree.h"
 #include "client/mount/core/deleg_walk.h"
 #include "client/mount/core/outbox.h"
@@ -98,8 +99,8 @@ struct deleg_core {
 	int64_t ts_ns; /* of the last change */
 	int64_t taken_raw_ns;
 	int64_t used_raw_ns;
-	int64_t streamed_raw_ns; /* the latest write to a large file */
-	bool holds_trees;	 /* these two: as in FileReply */
+	uint64_t dir_count; /* directories that it has acquired or made */
+	bool holds_trees;   /* these two: as in FileReply */
 	bool long_batches;
 	bool is_ahead; /* the cluster may keep directories that the tree lacks
 			*/
@@ -163,6 +164,8 @@ struct deleg_core {
 	int64_t handed_raw_ns; /* when a recall that disturbed no work was over
 				*/
 	struct deleg_walk walk;
+	struct burst_runs threads, dirs;
+	int64_t commit_cost_ns; /* of one change outside; 0: not known */
 
 	struct deleg_core_return to_return;
 	uint64_t returned; /* no delegation up to this number may begin here */

@@ -13,7 +13,6 @@
 #include "storaged/core/session/reservations.h"
 
 #define RECENT_NS      (10 * NS_PER_SEC)
-#define RENEWAL_NS     (2 * NS_PER_SEC) /* about so often, a delegation commits */
 #define REFUSED_NS     (30 * NS_PER_SEC)
 #define QUOTA_NS       (2 * NS_PER_SEC) /* its state changes sooner */
 #define LEASED_NS      (10 * NS_PER_MS)
@@ -77,24 +76,12 @@ static bool follows_directory(const struct deleg_core_visit *visit)
 	       visit->command->ino != dir;
 }
 
-/* Large files that follow each other slowly gain nothing from a delegation, and
- * its renewals would cost more commits than their names. */
-static int64_t recent_ns(const struct deleg_core *core,
-			 const struct deleg_core_heat *heat)
-{
-	return core->streamed_raw_ns > heat->since_raw_ns &&
-			       heat->changes < CHANGES_ENOUGH
-		       ? RENEWAL_NS
-		       : RECENT_NS;
-}
-
 /* True: the directory has had enough changes. */
-static bool warm(const struct deleg_core *core,
-		 const struct deleg_core_visit *visit, int64_t now_ns)
+static bool warm(const struct deleg_core_visit *visit, int64_t now_ns)
 {
 	struct deleg_core_heat *heat = visit->heat;
 
-	if (now_ns - heat->since_raw_ns > recent_ns(core, heat)) {
+	if (now_ns - heat->since_raw_ns > RECENT_NS) {
 		heat->since_raw_ns = now_ns;
 		heat->last_ino = heat->changes = 0;
 	}
@@ -146,9 +133,16 @@ bool deleg_core_acquire_pays(struct deleg_core *core, struct deleg_core_now now,
 	*goal = (struct deleg_core_goal){.ino = visit->path.dirs[0]};
 	if (is_delegated(core, goal->ino))
 		return false;
-	const bool is_warm =
-		warm(core, visit, now.raw_ns) || dates_directory(visit);
+	if (op_class(visit->command->op) != OP_CLASS_NAME)
+		deleg_bursts_note(&core->dirs, goal->ino, visit->command,
+				  core->commit_cost_ns, now.raw_ns);
+	const uint32_t dir_changes =
+		deleg_bursts_changes(&core->dirs, goal->ino, now.raw_ns);
+	const bool is_warm = warm(visit, now.raw_ns) ||
+			     dates_directory(visit) || dir_changes > 0;
 
+	/* The changes under an earlier delegation have paid too. */
+	heat->changes = MAX(heat->changes, dir_changes);
 	goal->names_max = names_paid(heat);
 	goal->skips_numbers = deleg_core_acquire_is_upkeep(visit);
 	if (now.raw_ns < core->not_before_raw_ns || core->stopping ||
@@ -156,6 +150,10 @@ bool deleg_core_acquire_pays(struct deleg_core *core, struct deleg_core_now now,
 		return false;
 	goal->levels = deleg_walk_visit(&core->walk, &visit->path,
 					step_of(visit, is_warm), now.raw_ns);
+	if (dir_changes == 0 &&
+	    deleg_bursts_changes(&core->threads, (uint32_t)visit->thread,
+				 now.raw_ns) == 0)
+		return false;
 	return (is_warm || goal->levels > 0 ||
 		deleg_walk_may_begin(&core->walk)) &&
 	       (now.raw_ns >= heat->not_before_raw_ns ||
@@ -483,7 +481,7 @@ static bool begin_delegation(struct deleg_core *core, struct deleg_core_now now,
 	deleg_core_move(core, DELEG_CORE_ACTIVE);
 	core->is_ahead = core->is_recalled = core->is_missed = false;
 	core->holds_trees = core->long_batches = false;
-	core->done = 0;
+	core->done = core->dir_count = 0;
 	core->next_ino = acquire->first_ino;
 	core->end_ino = acquire->first_ino +
 			(acquire->goal.skips_numbers ? 0 : NUMBERS);
@@ -530,6 +528,7 @@ static bool add_to_tree(struct deleg_core *core,
 	if (core->long_batches)
 		core->outbox.batch_bytes = core->batch_bytes;
 	core->is_ahead |= acquire->holds_trees && acquire->goal.levels > 0;
+	core->dir_count += !acquire->goal.is_file;
 	if (acquire->goal.is_file)
 		adopt(core, acquire, &acquire->attr, terms);
 	else

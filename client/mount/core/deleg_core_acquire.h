@@ -39,7 +39,8 @@ struct deleg_core_goal {
 struct deleg_core_visit {
 	const struct command *command;
 	struct deleg_path path;
-	bool is_open; /* the command's inode */
+	int32_t thread; /* as in struct deleg_core_change */
+	bool is_open;	/* the command's inode */
 	struct deleg_core_heat *heat;
 };
 

@@ -8,7 +8,10 @@
 #include "proto/request_fields.h"
 #include "storaged/core/session/delegations.h"
 
-#define IDLE_NS	       (30 * NS_PER_SEC)
+#define AGE_MIN_NS  (5 * NS_PER_SEC)
+#define AGE_MAX_NS  (30 * NS_PER_SEC)
+#define AGE_COMMITS 150 /* a new delegation costs a tree copy about ten */
+
 #define TREE_BYTES_MAX ((size_t)256 * 1024 * 1024)
 #define AGAIN_NS       (10 * NS_PER_MS)
 
@@ -39,10 +42,36 @@ static bool must_send_all(const struct deleg_core *core, int64_t now_ns)
 	       now_ns >= changes_due_raw_ns(core, now_ns);
 }
 
+static int64_t age_max_ns(const struct deleg_core *core)
+{
+	const int64_t age_ns =
+		MAX(core->commit_ns, AGE_COMMITS * core->commit_cost_ns);
+
+	return MIN(MAX(age_ns, AGE_MIN_NS), AGE_MAX_NS);
+}
+
+/* A new delegation would then only list the same directories again. */
+static bool has_only_busy_dirs(const struct deleg_core *core, int64_t now_ns)
+{
+	uint64_t busy_count = 0, change;
+
+	for (size_t i = 0; i < DELEG_BURST_RUNS; i++) {
+		const struct burst_run *run = &core->dirs.runs[i];
+
+		busy_count += run->is_burst && now_ns < run->until_raw_ns &&
+			      deleg_tree_place(core->tree, run->key, &change) ==
+				      DELEG_TREE_HERE;
+	}
+	return !core->is_ahead && busy_count == core->dir_count;
+}
+
+/* The end returns all directories. Bursts take theirs again (H19). */
 static bool is_spent(const struct deleg_core *core, int64_t now_ns)
 {
-	return core->stopping || now_ns - core->used_raw_ns > IDLE_NS ||
-	       deleg_tree_bytes(core->tree) > TREE_BYTES_MAX;
+	return core->stopping ||
+	       deleg_tree_bytes(core->tree) > TREE_BYTES_MAX ||
+	       (now_ns - core->taken_raw_ns >= age_max_ns(core) &&
+		!has_only_busy_dirs(core, now_ns));
 }
 
 /* --- requests --- */

@@ -14,7 +14,6 @@
 #define WAITING_BYTES_MAX (16u * 1024 * 1024)
 /* A remote mount has a limited time to send this much after a recall. */
 #define REMOTE_WAITING_BYTES_MAX (4u * 1024 * 1024)
-#define LARGE_FILE_BYTES	 (UINT64_C(8) << 20)
 /* Each has a copy, however small it is. Half as many are sent at once. */
 #define WAITING_CHANGES_MAX 65536u
 
@@ -112,6 +111,7 @@ static enum deleg_core_step perform(struct deleg_core *core,
 		deleg_tree_do(core->tree, &what, change->attr, &out.change);
 	if (change->err == RFS_ERR_OK) {
 		core->next_ino += makes;
+		core->dir_count += command->op == COMMAND_MKDIR;
 		core->change = out.change;
 		change->err = outbox_add(&core->outbox, &out);
 		if (change->err != RFS_ERR_OK)
@@ -199,11 +199,22 @@ void deleg_core_reserve_heard(struct deleg_core *core,
 		deleg_core_begin_end(core);
 }
 
+/* Only deleg_core_acquire_pays() learns the directory of a file. */
 static void note_attempt(struct deleg_core *core, struct deleg_core_now now,
-			 const struct command *command)
+			 struct deleg_core_change *change)
 {
+	const struct command *command = change->command;
+
 	core->is_missed |= core->state == DELEG_CORE_ENDING;
 	deleg_walk_note_change(&core->walk, command, now.raw_ns);
+	if (change->is_counted || change->origin.is_background)
+		return;
+	change->is_counted = true;
+	deleg_bursts_note(&core->threads, (uint32_t)change->thread, command,
+			  core->commit_cost_ns, now.raw_ns);
+	if (op_class(command->op) == OP_CLASS_NAME)
+		deleg_bursts_note(&core->dirs, command->ino, command,
+				  core->commit_cost_ns, now.raw_ns);
 }
 
 static bool adopts(struct deleg_core *core, struct deleg_core_change *change)
@@ -250,7 +261,7 @@ enum deleg_core_step deleg_core_change(struct deleg_core *core,
 
 	if (lacks_room(core, now) || core->acquirer_count > 0)
 		return DELEG_CORE_WAIT;
-	note_attempt(core, now, change->command);
+	note_attempt(core, now, change);
 	if (may_be_part && adopts(core, change))
 		return DELEG_CORE_ADOPT;
 	if (may_be_part && core->state == DELEG_CORE_ACTIVE)
@@ -422,9 +433,7 @@ static enum deleg_core_step try_write(struct deleg_core *core,
 
 	if (lacks_room(core, now))
 		return DELEG_CORE_WAIT;
-	note_attempt(core, now, change->command);
-	if (command->offset >= LARGE_FILE_BYTES)
-		core->streamed_raw_ns = now.raw_ns;
+	note_attempt(core, now, change);
 	if (deleg_core_knows(core, now, command->ino))
 		return write_known(core, now, change);
 	if (change->origin.is_background || !is_small(core, command) ||

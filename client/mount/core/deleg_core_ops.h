@@ -35,6 +35,7 @@ struct deleg_core_change {
 	int64_t file_ns;	       /* file time; 0: not known */
 	int64_t wall_ns;	       /* counts only without file time */
 	struct deleg_origin origin;
+	int32_t thread;	  /* of the program; 0: not known */
 	bool cannot_save; /* core.save has no room */
 	bool was_refused; /* an acquire has failed: acquire no more for it */
 	struct raftfs_attr *attr; /* gets the subject; may be NULL */
@@ -42,6 +43,7 @@ struct deleg_core_change {
 	enum rfs_err err;
 	uint64_t wanted;
 	bool has_adopted;	 /* or has tried to */
+	bool is_counted;	 /* towards a burst */
 	bool was_offered;	 /* CHOOSE */
 	struct reservation lack; /* RESERVE: for delegation `number` */
 	uint64_t number;

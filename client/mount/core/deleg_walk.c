@@ -102,7 +102,7 @@ void deleg_walk_note_change(struct deleg_walk *walk,
 	const uint64_t file = file_of(command);
 
 	if (now_ns - walk->changed_raw_ns > GAP_NS) {
-		walk->file_count = walk->seen_count = 0;
+		walk->file_count = walk->seen_count = walk->scope.count = 0;
 		walk->changed_raw_ns = now_ns;
 	}
 	if (file != 0)

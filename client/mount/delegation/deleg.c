@@ -22,6 +22,8 @@
 #define USER_XATTRS "user."	      /* they need the permission to read */
 #define GIVE_UP_NS  (500 * NS_PER_MS) /* for the end of an empty delegation */
 
+#define TIMED_BYTES_MAX (64 * KIB) /* more data shows the rate of the link */
+
 /* --- waiting for the cluster: rules H3 and H7 --- */
 
 /* Under the lock. `call` may be NULL. */
@@ -119,6 +121,17 @@ enum rfs_err deleg_let_pass(struct deleg_state *deleg, struct raftfs *fs,
 				     session_known_index(fs), &call->request);
 	deleg_state_unlock(deleg);
 	return err != RFS_ERR_OK ? err : waited;
+}
+
+void deleg_time_commit(struct deleg_state *deleg, const struct call *call)
+{
+	if (!call->mutation || call->first || call->err != RFS_ERR_OK ||
+	    call->request.data.len > TIMED_BYTES_MAX)
+		return;
+	deleg_state_lock(deleg);
+	deleg->core.commit_cost_ns = deleg_bursts_cost_ns(
+		deleg->core.commit_cost_ns, clock_raw_ns() - call->begun_ns);
+	deleg_state_unlock(deleg);
 }
 
 static bool is_behind(void *ctx, uint64_t ino)
@@ -330,6 +343,7 @@ static enum deleg_core_step try_change(struct deleg_state *deleg,
 	const struct command *asked = change->command;
 	struct deleg_user user;
 
+	change->thread = fs->asker.thread;
 	for (;;) {
 		change->file_ns =
 			deleg->core.is_remote || session_is_away(fs)

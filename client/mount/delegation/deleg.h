@@ -108,4 +108,7 @@ RFS_MUST_USE enum rfs_err deleg_sync(struct deleg_state *deleg,
 RFS_MUST_USE enum rfs_err deleg_let_pass(struct deleg_state *deleg,
 					 struct raftfs *fs, struct call *call);
 
+/* For each call that has ended: the core needs the time of a commit (H19). */
+void deleg_time_commit(struct deleg_state *deleg, const struct call *call);
+
 #endif

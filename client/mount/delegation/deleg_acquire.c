@@ -118,6 +118,7 @@ static bool pays(struct deleg_state *deleg, pid_t thread,
 	struct deleg_core_visit visit = {
 		.command = command,
 		.path.process = caller_process(thread),
+		.thread = thread,
 		.is_open = files_is_open(deleg->files, command->ino)};
 
 	find_path(deleg->inodes, goal->ino, &visit.path);

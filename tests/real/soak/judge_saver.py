@@ -42,6 +42,7 @@ def save(path: Path, data: bytes) -> None:
 class Saver(Judge):
     transactional = False
     syncs = False
+    pause_s = 0.1  # so short that the saves are a burst, which a fast mount delegates (H19)
     reports_errno = True
     list_file = "list"
     lock_file = "neighbour/lock"

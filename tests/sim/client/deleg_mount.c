@@ -966,6 +966,16 @@ static int64_t bypassed_raw_ns(void *ctx, uint64_t ino)
 	return mount->bypassed_raw_ns;
 }
 
+/* Programs here make few changes, so most count as the end of a burst. */
+static void feign_burst(struct deleg_mount *mount)
+{
+	const struct command command = {.op = COMMAND_SETATTR};
+
+	for (uint32_t i = 0; i < DELEG_BURST_CERTAIN; i++)
+		deleg_bursts_note(&mount->core.threads, 0, &command, 0,
+				  now_of(mount).raw_ns);
+}
+
 /* Programs here seldom walk, so some acquires take ahead by chance. */
 static bool acquire_pays(struct deleg_op *op, struct deleg_core_goal *goal)
 {
@@ -979,6 +989,8 @@ static bool acquire_pays(struct deleg_op *op, struct deleg_core_goal *goal)
 	/* The kernel may forget a directory, and its count goes with it. */
 	if (world_chance(world_of(mount), 0.3))
 		visit.heat->changes = 0;
+	else
+		feign_burst(mount);
 	if (mount->core.commit_ns == 0 ||
 	    !deleg_core_acquire_pays(&mount->core, now_of(mount), &visit, goal))
 		return false;

@@ -37,7 +37,7 @@ as() { setpriv --reuid "$1" --regid "$1" --groups "$2" sh -c "$3"; } # uid group
 # Prints what three users are told; root is squashed.
 # shellcheck disable=SC2016 # for the inner shell
 work() { # directory
-	cd "$1" || return 1
+	burst "$1" && cd "$1" || return 1
 	as 1000 50 'mkdir -m 700 own; echo a >own/f; mkdir -m 2770 staff; chgrp 50 staff
 		chmod 2770 staff; echo a >staff/f; chmod 664 staff/f; echo a >suid; chmod 4777 suid
 		(umask 222; echo a >object; exec 3>short; echo abc >&3); ln object link; mkfifo fifo
@@ -55,7 +55,7 @@ results() { # directory on a node
 is_held() { # new directory
 	local before
 	before=$(entries 'hold directory')
-	mkdir -p "$1" && touch "$1/"w{1..3} && rm "$1/"w{1..3} &&
+	mkdir -p "$1" && burst "$1" &&
 		[ "$(entries 'hold directory')" -gt "$before" ]
 }
 take() { D=d$((++taken)) && mkdir -m 777 "$W/node/ci/$D" && is_held "$m/$D"; }
@@ -96,7 +96,7 @@ ok "also if all users are squashed" $?
 
 # Its users may make files there, but not list them.
 is_explained() {
-	mkdir -m 733 "$W/node/ci/drop$((++taken))" && touch "$m/drop$taken/"w{1..3} &&
+	mkdir -m 733 "$W/node/ci/drop$((++taken))" && touch "$m/drop$taken/"w{1..70} &&
 		[ "$(grep -c 'commit= has no effect.*may not read' "$W/mount.log")" = 1 ]
 }
 wait_until 30 is_explained && is_explained

@@ -16,7 +16,7 @@ has_risen() { [[ $(rfs 1 status) == *'cluster version 30'* ]]; }
 head -c 900000 /dev/urandom >"$W/source"
 mkdir "$W/mnt" && mounts+=("$W/mnt")
 mount_it() {
-	in_node 1 "$MOUNT" -f -o commit=5,timeout=60 "$W/n1/run/files.sock" "$W/mnt" 2>"$W/mnt.log" &
+	in_node 1 "$MOUNT" -f -o commit=30,timeout=60 "$W/n1/run/files.sock" "$W/mnt" 2>"$W/mnt.log" &
 	wait_until 20 mountpoint -q "$W/mnt"
 }
 wait_until 60 serving && wait_until 30 has_risen && mount_it
@@ -33,7 +33,7 @@ leave_free() { # MiB, on each node
 # No majority can store the file before the disks are full. Earlier files begin the stream.
 copy_and_fill() { # directory, MiB to leave
 	local name status
-	make_leader 1 && mkdir "$W/mnt/$1" || return
+	make_leader 1 && mkdir "$W/mnt/$1" && burst "$W/mnt/$1" || return
 	for name in old older oldest; do cp "$W/source" "$W/mnt/$1/$name" || return; done
 	pause 2 storaged && pause 3 storaged &&
 		timeout 20 cp "$W/source" "$W/mnt/$1/new" && leave_free "$2"

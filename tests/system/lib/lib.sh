@@ -30,6 +30,7 @@
 #	load S              writers on all nodes, for S seconds at least and
 #	prove_load          until this: "nothing acknowledged is lost, anywhere"
 #	mount_tree WHERE DIR [OPTIONS]  mount in the mode of this run: see modes.sh
+#	burst DIR...        make a mount with -o commit take these: see burst.py
 #
 # The test fails if kill_daemon, pause, make_leader, cut or lossy could not do
 # its work, even if the caller ignores that.
@@ -348,6 +349,9 @@ reads_by_lease() { # N: how many its daemons have answered
 }
 
 has_data() { rfs "$1" stat --json "$2" | grep -q '"size": *[1-9]'; } # N path
+
+BURST=$PWD/tests/system/lib/burst.py
+burst() { python3 -B "$BURST" "$@"; } # directory...
 
 has_room() { # N: it answers, and no daemon says that its disk is full
 	local said

@@ -6,6 +6,10 @@ import os
 import signal
 import sys
 from collections.abc import Iterator
+from pathlib import Path
+
+sys.path.append(str(Path(__file__).parents[1] / 'lib'))
+from burst import burst
 
 USER = 1001
 MIB = 1 << 20
@@ -28,6 +32,7 @@ def refused() -> Iterator[None]:
 def write(top: str, name: str, pid: str) -> None:
     """Stops the mount before its write-back, and syncs when a line comes."""
     opened = []
+    burst(f'{top}/lowered/{name}', f'{top}/new/{name}')
     for quota, uid in ('lowered', 0), ('new', USER):
         os.seteuid(uid)
         for file, data in FILES.items():

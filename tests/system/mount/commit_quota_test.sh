@@ -54,8 +54,7 @@ fill() { # DIR prefix bytes [uid]
 reserves() { # DIR
 	local before
 	before=$(entries 'room in the quota')
-	mkdir "$1/"{a,b,c} && rmdir "$1/"{a,b,c} &&
-		[ "$(entries 'room in the quota')" -gt "$before" ]
+	burst "$1" && [ "$(entries 'room in the quota')" -gt "$before" ]
 }
 
 rights() { # DIR
@@ -95,6 +94,7 @@ unpack() { # DIR
 		mkdir masked && touch masked/file && as_user cat d1/3 >/dev/null)
 }
 unpack "$PLAIN/same"
+burst "$HELD/team"
 before=$(entries "$CHANGE")
 unpack "$HELD/team"
 ok "tar unpacks below a default ACL" $?
@@ -121,7 +121,7 @@ wait_until 60 reserves "$HELD/bytes"
 [ "$(fill "$HELD/bytes" f 1000)" = "100 write" ]
 ok "and the first write too many" $?
 wait_until 60 reserves "$HELD/right"
-touch "$HELD/home/"{1..3} && chown $USER_ID "$HELD/home/"{1,2}
+burst "$HELD/home" && touch "$HELD/home/"{1..3} && chown $USER_ID "$HELD/home/"{1,2}
 [ "$(fill "$HELD/home" f 10 $USER_ID)" = "28 create" ]
 ok "a user's quota counts what chown gave" $?
 error=$(chown $USER_ID "$HELD/home/3" 2>&1)
@@ -155,7 +155,7 @@ ok "a file that moves counts for the other quota" $?
 
 # --- the log
 told() {
-	mkdir "$HELD/linked/"{a,b} && rmdir "$HELD/linked/"{a,b} && grep -q 'hard link' "$HELD.log"
+	burst "$HELD/linked" && grep -q 'hard link' "$HELD.log"
 }
 wait_until 60 told
 ok "the log names a hard link that prevents a delegation" $?

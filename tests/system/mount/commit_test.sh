@@ -47,19 +47,19 @@ mkdir "$W/keeping" "$W/m3/links"
 mounts+=("$W/keeping")
 echo data >"$W/m3/links/old"
 ln "$W/m3/links/"{old,second}
-touch "$W/keeping/links/"{a,b,c}
+burst "$W/keeping/links"
 ln "$W/keeping/links/"{old,third}
 [ "$(cat "$W/keeping/links/third")" = data ]
 ok "an old file keeps its size when it gets another name" $?
 umount "$W/keeping"
 
-python3 - "$W"/m{2,3}/modes <<-'EOF'
+PYTHONPATH=tests/system/lib python3 -B - "$W"/m{2,3}/modes <<-'EOF'
 	import os, sys, time
+	from burst import burst
 	fd = os.open(sys.argv[1], os.O_PATH)
 	for mode in 0o700, 0o710, 0o750:
 	    time.sleep(0.5)  # no hold is taken soon after a recall
-	    for name in 'abc':
-	        os.mkdir(f'{name}{mode}', dir_fd=fd)
+	    burst(sys.argv[1])
 	    os.fstat(fd)
 	    os.chmod(sys.argv[2], mode)
 	    assert os.fstat(fd).st_mode & 0o777 == mode
@@ -80,7 +80,7 @@ ordered check "$W/m3/led" 2000
 ok "nothing is lost when the leader dies" $?
 
 # --- a backup
-mkdir "$W/m2/saved"
+mkdir "$W/m2/saved" && burst "$W/m2/saved"
 touch "$W/m2/saved/"{one,two,three}
 rfs 3 backup - 2>"$W/backup" | tar -t | grep -q saved/three
 ok "a backup contains what was done before it" $?
@@ -92,10 +92,10 @@ umount "$W/m2"
 wait "${mount_pid[2]}"
 test -e "$W/m3/left/last" && ordered check "$W/m3/left" 500
 ok "what was not sent is sent when the mount ends" $?
-mount_node 2 commit=5
+mount_node 2 commit=30
 
 # --- a crash of one mount; another one stands still for too long
-make_leader 3 && touch "$W/m2/stopped/"w{1..3} && sync "$W/m2/stopped" && exec {dir}<"$W/m2/stopped" &&
+make_leader 3 && burst "$W/m2/stopped" && exec {dir}<"$W/m2/stopped" &&
 	cut 2 1 && cut 2 3 && touch "/dev/fd/$dir/"f{0..4}
 ok "a mount is cut off with unsent changes" $?
 kill -STOP "${mount_pid[2]}"

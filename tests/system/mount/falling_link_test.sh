@@ -17,7 +17,7 @@ copy() { cat "$W/source" >"$W/m/dir/$1"; }
 is_whole() { on 1 cat "/dir/$1" | cmp - "$W/source"; }
 
 # The copy ends ahead of the link.
-set_rate 100mbit && for_each copy {1..20} && set_rate 2mbit || exit 1
+burst "$W/m/dir" && set_rate 100mbit && for_each copy {1..20} && set_rate 2mbit || exit 1
 on 1 -t 100s mkdir /dir/other &
 neighbour=$!
 unsent_bytes=$(for _ in {1..16}; do in_node 2 ss -tin && sleep 1; done | grep -oP 'notsent:\K\d+' | sort -n | tail -n 1)

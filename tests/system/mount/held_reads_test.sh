@@ -37,16 +37,17 @@ barriers() {
 mount_anew && cp -r "$W/source" "$m/tree" || exit 1
 
 descend() {
-	local waits=' (hold directory|inode numbers|setattr)\b' before
+	local waits=' (hold directory|inode numbers)\b' before changed
 	mount_anew || return
-	before=$(entries "$waits")
+	before=$(entries "$waits") changed=$(entries ' setattr\b')
 	chmod -R g+w "$m/tree" || return
 	waited=$(($(entries "$waits") - before))
-	echo "# $waited entries"
+	alone=$(($(entries ' setattr\b') - changed))
+	echo "# $alone changes before the burst, then $waited entries"
 }
-has_waited_little() { ((waited <= 2)); }
+has_waited_little() { ((alone < 64 && waited <= 2)); }
 each_attempt 3 descend has_waited_little
-ok "chmod -R of 41 directories waits for two entries" $?
+ok "chmod -R of 41 directories waits for the start of its burst, and two entries" $?
 
 read_held() {
 	local before
@@ -60,7 +61,7 @@ each_attempt 3 read_held has_passed_few
 ok "most reads of 256 held files pass no barrier" $?
 kill "$recorder"
 
-holds() { make_leader 1 && mount_anew ,timeout=2 && chmod -R g+w "$m/tree/1" && sync "$m"; }
+holds() { make_leader 1 && mount_anew ,timeout=2 && burst "$m/tree/1/1" && chmod -R g+w "$m/tree/1" && sync "$m"; }
 wait_until 120 holds &&
 	(cd "$m/tree/1/1" && cut 3 1 && cut 3 2 && on 1 client remove far >/dev/null &&
 		fails_as 1 'timed out|No route to host|Connection reset|Permission denied' cat 1)

@@ -117,7 +117,8 @@ promises=full
 if in_mode commit; then
 	promises=full-fast
 	# After a large file, a mount sends the next one as stores.
-	mount_tree "$W/n1/run/files.sock" "$W/storing" && mkdir "$W/storing/top" && cp "$W/zeros" "$W/storing/top"
+	mount_tree "$W/n1/run/files.sock" "$W/storing" && mkdir "$W/storing/top" && burst "$W/storing/top" &&
+		cp "$W/zeros" "$W/storing/top"
 	here=$W/storing/top there=$W/m2/top check written stores-without-room $promises
 	resize 8g && wait_until 60 for_each has_room 2 3 && umount "$W/storing"
 fi

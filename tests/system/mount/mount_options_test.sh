@@ -91,7 +91,7 @@ ok "other options win over fast, in any order" $?
 "$MOUNT" -f -o commit=300,fsname=name "$conf" "$M" &
 pid=$!
 wait_until 30 is_mounted "$M"
-mkdir "$M/d" && for i in $(seq 20); do echo "$i" >"$M/d/$i"; done
+mkdir "$M/d" && burst "$M/d" && for i in $(seq 20); do echo "$i" >"$M/d/$i"; done
 exec 5>>"$M/d/1"
 refuses "open for writing" mount -o remount,ro "$M" && shows rw
 ok "remount,ro is refused while a file is open for writing" $?
@@ -144,7 +144,7 @@ user() { # command line
 trap 'user "raftfs cluster down --dir run" >/dev/null 2>&1; failed=1; clean_up' EXIT
 user 'raftfs cluster up --nodes 1 --dir run --base-port 7300 >/dev/null
 	mkdir mnt; raftfs-mount -o commit=300,nodiratime run mnt
-	mkdir mnt/d; echo one >mnt/d/1; echo two >mnt/d/2'
+	mkdir mnt/d; seq -f mnt/d/x%g 70 | xargs touch; echo one >mnt/d/1; echo two >mnt/d/2'
 ok "a user writes to the mount of their own cluster" $?
 refuses "only root" user 'raftfs-mount -o remount,ro run mnt' && user 'touch mnt/d/3'
 ok "but cannot remount" $?
@@ -169,7 +169,7 @@ timeout 120 strace -f -o /dev/null -P /dev/fuse -e inject=readv:error=EIO \
 logged "^<27>.* raftfs-mount\[[0-9]+\]: $M: fuse: reading device"
 ok "libfuse's errors go to syslog" $?
 mount -t raftfs -o commit=300,timeout=1s "$conf" "$M" && mkdir "$M/lost" &&
-	touch "$M"/lost/{1,2,3} && { crash 1 && touch /dev/fd/6/4; } 6<"$M/lost" && ! stat -f "$M" 2>/dev/null
+	burst "$M/lost" && { crash 1 && touch /dev/fd/6/4; } 6<"$M/lost" && ! stat -f "$M" 2>/dev/null
 logged "^<28>.* raftfs-mount\[[0-9]+\]: $M: statfs"
 ok "a mount in the background warns by syslog" $?
 fusermount3 -u "$M"

@@ -10,6 +10,9 @@ import time
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 
+sys.path.append(os.path.join(os.path.dirname(__file__), '../lib'))
+from burst import burst
+
 RENAME_EXCHANGE = 2
 AT_FDCWD = -100
 libc = ctypes.CDLL(None, use_errno=True)
@@ -183,7 +186,8 @@ def not_permitted(there: str) -> None:
 
 def dropped(there: str) -> None:
     del there
-    for name in "abcdefgh":  # with commit, the last files are in a delegation
+    burst(".")
+    for name in "abcdefgh":  # with commit, the files are in a delegation
         source = os.open(f"{name}.in", os.O_RDWR | os.O_CREAT, 0o600)
         fd = os.open(name, os.O_RDWR | os.O_CREAT, 0o644)
     os.write(source, b"source")

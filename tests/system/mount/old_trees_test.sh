@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# -o fast: a program that changes or removes the files of an old tree waits for at most one
-# commit in 20 files, also after another mount has read them, and has the result that it has
-# on a local disk. Other work takes no directory that it does not change.
+# -o fast: a program that changes or removes the files of an old tree waits for the start of its
+# burst, and then for at most one commit in 20 files, also after another mount has read them. It has
+# the result that it has on a local disk. Other work takes no directory that it does not change.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
 . tests/system/lib/attempts.sh
@@ -9,6 +9,7 @@
 needs_fuse
 
 FILES=800
+BURST_START=64 # DELEG_BURST_CERTAIN
 # Entries that the passing of time causes are left out, such as renewals.
 COUNTED=' (hold directory|inode numbers|room in the quota|create'
 COUNTED+='|unlink|rmdir|rename|setattr|write|write-set|write-ranges|copy|fallocate|setxattr|set-acl)\b'
@@ -68,7 +69,7 @@ run_program() { # mount program
 	(cd "$W/local/top/tree" && as_user sh -c "$2") &&
 		diff <(describe "$W/local/top/tree") <(describe "$W/reader/top/tree")
 }
-has_waited_little() { [ "$commits" -le $((FILES / 20)) ] || ! head -60 "$W/counted"; }
+has_waited_little() { [ "$commits" -le $((BURST_START + FILES / 20)) ] || ! head -60 "$W/counted"; }
 is_cheap() { # mount program
 	commits=
 	each_attempt 1 run_program has_waited_little "$@"
@@ -160,16 +161,16 @@ ok "nor do programs that each change many files of one project" $?
 mkdir "$W/node/pages" && echo old | tee "$W/node/pages/"{a,b,c} >/dev/null &&
 	cat "$W/reader/pages/c" >/dev/null && touch -r "$W/reader/pages/c" "$W/time" &&
 	echo new >"$W/node/pages/c" && touch -r "$W/time" "$W/node/pages/c" &&
-	chmod 600 "$W/reader/pages/"{a,b,c} && [ "$(cat "$W/reader/pages/c")" = new ] &&
+	burst "$W/reader/pages" && chmod 600 "$W/reader/pages/"{a,b,c} && [ "$(cat "$W/reader/pages/c")" = new ] &&
 	echo end >>"$W/reader/pages/c" && [ "$(xargs <"$W/reader/pages/c")" = 'new end' ]
 ok "a file that is changed under a delegation shows no old pages" $?
 
 # The mount always has a poll in flight while it holds a directory. With the
 # configuration, it can fail over, so its node sends it signs of life meanwhile.
 is_freed() {
-	touch "$W/busy/pages/"{a,b} && (($(df --output=iused "$W/reader/top" | tail -n 1) < 5))
+	burst "$W/busy/pages" && (($(df --output=iused "$W/reader/top" | tail -n 1) < 5))
 }
 mkdir "$W/busy" && mounts+=("$W/busy")
-in_node 1 "$MOUNT" -o $OPTIONS "$W/n1/raftfs.conf" "$W/busy" && touch "$W/busy/pages/"{a,b,c} &&
+in_node 1 "$MOUNT" -o $OPTIONS "$W/n1/raftfs.conf" "$W/busy" && burst "$W/busy/"{pages,top} &&
 	touch "$W/busy/top/"{1..9} && rm "$W/busy/top/"? && sync "$W/busy" && wait_until 60 is_freed
 ok "removed files are freed while a mount holds a directory" $?

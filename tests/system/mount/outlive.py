@@ -20,6 +20,9 @@ import threading
 import time
 import traceback
 
+sys.path.append(os.path.join(os.path.dirname(__file__), '../lib'))
+from burst import burst
+
 part, here, there = sys.argv[1:4]
 storageds = [int(pid) for pid in sys.argv[4:]]
 scratch = os.path.dirname(here)
@@ -590,6 +593,7 @@ def directories_outlive(name, replace_process):
     os.rmdir(f'{there}/{name}/removed')
     until(lambda: inodes_in_cluster() < before)
     os.listdir(f'{top}/cached')
+    burst(top)
     os.mkdir(f'{top}/fresh')  # with -o commit, it is delegated
     for number in range(40):
         os.mknod(f'{top}/fresh/{number:0200}')

@@ -26,7 +26,7 @@ attach() { # options [command to run it with...]
 # The last file is made after the fault, so it is still unsent.
 fill() { # name [fault...]
 	local i
-	mkdir "$M/$1" || return 1
+	mkdir "$M/$1" && burst "$M/$1" || return 1
 	for i in $(seq 49); do echo "$i" >"$M/$1/$i" || return 1; done
 	{ "${@:2}" 6<&- && echo 50 >/dev/fd/6/50; } 6<"$M/$1"
 }

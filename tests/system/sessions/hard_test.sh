@@ -60,8 +60,7 @@ done
 works() { wait_until 30 test -e "$W/$1.works"; }
 for_each works "${kinds[@]}" "${!victim[@]}"
 ok "the programs work" $?
-# The delegation arrives in the background, after the first changes.
-make_changes() { mkdir "$W/$1/$1/"{a..z}; }
+make_changes() { burst "$W/$1/$1" && mkdir "$W/$1/$1/"{a..z}; }
 for_each make_changes term force lazy umount
 ok "four mounts hold directories" $?
 # The path to them needs a quorum.

@@ -23,7 +23,8 @@ take() { # [mount]
 	local before
 	before=$(holds)
 	D=d$((++taken))
-	mkdir "$W/m2/$D" && touch "$W/${1:-m1}/$D/"w{1..3} && [ "$(holds)" -gt "$before" ]
+	mkdir "$W/m2/$D" && burst "$W/${1:-m1}/$D" && touch "$W/${1:-m1}/$D/w1" &&
+		[ "$(holds)" -gt "$before" ]
 }
 is_eio() { ! "$@" 2>"$W/error" && grep -q 'Input/output error' "$W/error"; }
 write_line() { echo line >>"$1"; }
@@ -58,7 +59,7 @@ ok "statfs counts held files" $?
 
 mkdir "$W/m2/"{far,near} && echo data >"$W/m2/far/old" && ln "$W/m2/"{far,near}/old
 wait_until 30 take
-touch "$W/m1/near/"w{1..3} && stat "$W/m1/far/old" >/dev/null && rm "$W/m1/near/old"
+burst "$W/m1/near" && stat "$W/m1/far/old" >/dev/null && rm "$W/m1/near/old"
 [ "$(stat --cached=always -c %h "$W/m1/far/old")" = 1 ]
 ok "a lookup outside the hold shows that another name is gone" $?
 

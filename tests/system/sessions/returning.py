@@ -22,11 +22,13 @@ from typing import Any
 
 from lock_programs import EX, NB, PATIENCE_S, SH, UN, Program, end_programs, soon
 
+sys.path.append(str(Path(__file__).parents[1] / 'lib'))
+from burst import burst
+
 Steps = Iterator[None]
 LARGE = bytes(1 << 20)  # too large for the delegated tree, so its writes use the write cache
-DEFAULT, FAST = 'session=6s', 'fast,session=6s'
+DEFAULT, FAST = 'session=6s', 'fast,commit=300,session=6s'  # commit= keeps the delegation until the cut
 STEPS = 'cut', 'expiry', 'return'
-SLOW = 'fast,commit=300,session=6s'
 
 
 def error_of(call: Callable[..., Any], *arguments: Any, **named: Any) -> int | None:
@@ -58,6 +60,7 @@ class Scene:
         return fd
 
     def delegate(self) -> None:
+        burst('.')
         for number in range(4):
             os.mkdir(f'synced{number}')
         os.fsync(os.open('.', os.O_RDONLY))
@@ -353,8 +356,8 @@ SCENES: dict[str, tuple[str, str, Play]] = {
     'moved-above': ('far', FAST, partial(stops, interfere=move_ancestor)),
     'locked-removed': ('far', FAST, partial(stops, interfere=take_removed_lock)),
     'linked': ('far', FAST, loses_linked_file),
-    'changed-cached-in-session': ('far', 'fast,session=60s', partial(stops, interfere=add_name, only_cached=True)),
-    **{call: ('alone' if call == 'sleep' else 'node', SLOW, partial(sends_all, call=call))
+    'changed-cached-in-session': ('far', 'fast,commit=300,session=60s', partial(stops, interfere=add_name, only_cached=True)),
+    **{call: ('alone' if call == 'sleep' else 'node', FAST, partial(sends_all, call=call))
        for call in ('unlock', 'close', 'sleep', 'fsync')},
 }
 

@@ -123,7 +123,7 @@ shows "root sessions" "raftfs.$cli" && session=$(awk "/raftfs.$cli/ { print \$1 
 ok "a live session is ended only by --force, which also ends its job" $?
 
 hold flock b/late && late=$! && holds "$late" && hold write b/data && holds $! && kill -STOP "$(pid_of b)"
-mkdir "$W/c/"{1..20} && hold write c/data && holds $! && kill -STOP "$(pid_of c)"
+burst "$W/c" && hold write c/data && holds $! && kill -STOP "$(pid_of c)"
 hold flock a/pub/late && heir=$!
 shows "root locks /pub/late" "python3.$late. root holds\? " "n2 python3.$heir. root waits" 'does not answer'
 ok "a frozen holder is named, and so is the process that waits for it" $?

@@ -207,7 +207,7 @@ ok "a dead mount and its bind are replaced" $?
 vol delete a && tidy_up && wait_until 10 gives ^STALE check "$W/at" && vol create a &&
 	vol mount a at="$W/at" options=commit=300 && is_empty "$W/at"
 ok "so is the mount of a deleted volume" $?
-touch "$W"/at/{1..5} && vol unbind "$W/bound" && vol unbind "$W/bound" && [ ! -e "$W/bound" ] &&
+burst "$W/at" && touch "$W"/at/{1..5} && vol unbind "$W/bound" && vol unbind "$W/bound" && [ ! -e "$W/bound" ] &&
 	vol unmount "$W/at" && vol unmount "$W/at" && is_empty "$W/at" && [ -e "$V/a/data/5" ]
 ok "unbinding and unmounting can be repeated, and lose nothing" $?
 
@@ -226,7 +226,7 @@ vol mount a at="$W/at" && vol own "$W/at" && vol own "$W/at" && vol mount a at="
 ok "a volume has one owner, and an unmount stops also a mount that is held open" $?
 exec {held}>&-
 vol mount c at="$W/at" && raftfs-mount --volume use "$W/at" && kill_mount "$W/dead" &&
-	vol mount c at="$W/dirty" options=commit=300 && touch "$W"/dirty/{1..19}
+	vol mount c at="$W/dirty" options=commit=300 && burst "$W/dirty"
 umount "$T"
 crash 1
 touch "$W/dirty/20"

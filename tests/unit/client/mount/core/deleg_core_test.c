@@ -5,6 +5,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <cmocka.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 
@@ -541,33 +542,87 @@ static void a_refusal_that_lasts_has_a_reason(void **state)
 	}
 }
 
-static bool second_file_pays(struct scene *scene, uint64_t bytes,
-			     int64_t after_ns)
-{
-	const struct command create = {.op = COMMAND_CREATE, .ino = DIR};
-	const struct command write = {
-		.op = COMMAND_WRITE, .ino = FIRST_INO, .offset = bytes};
-	struct deleg_core_change change = {.command = &write,
-					   .origin.is_background = true};
-	struct deleg_core_heat heat = {.changes = 0};
-	const struct deleg_core_visit visit = {
-		.command = &create,
-		.heat = &heat,
-		.path = {.dirs = {DIR}, .count = 1}};
+/* --- bursts (H19) --- */
 
-	assert_false(deleg_core_acquire_pays(&scene->core, scene->now, &visit,
-					     &scene->goal));
-	scene->now.raw_ns += after_ns;
-	(void)deleg_core_write(&scene->core, scene->now, &change);
+/* A change of a name, 10 ms after the last. Returns whether it is delegated, or
+ * would acquire the directory. */
+static bool is_fast(struct scene *scene, int32_t thread, uint64_t dir,
+		    struct deleg_core_heat *heat)
+{
+	char name[32];
+	const struct command command = {
+		.op = COMMAND_CREATE,
+		.ino = dir,
+		.name = {(const uint8_t *)name,
+			 (size_t)snprintf(name, sizeof(name), "%lld",
+					  (long long)scene->now.raw_ns)},
+		.mode = 0644};
+	struct deleg_core_change change = {
+		.command = &command, .file_ns = 1, .thread = thread};
+	const struct deleg_core_visit visit = {
+		.command = &command,
+		.heat = heat,
+		.thread = thread,
+		.path = {.dirs = {dir}, .count = 1}};
+	struct deleg_core_goal wanted;
+
+	scene->now.raw_ns += 10 * NS_PER_MS;
+	if (deleg_core_change(&scene->core, scene->now, &change) !=
+	    DELEG_CORE_CHOOSE)
+		return true;
 	return deleg_core_acquire_pays(&scene->core, scene->now, &visit,
-				       &scene->goal);
+				       &wanted);
 }
 
-static void slow_streams_take_no_delegation(void **state)
+static void only_the_thread_or_directory_of_a_burst_acquires(void **state)
 {
-	assert_false(second_file_pays(*state, 20 * MIB, 3 * NS_PER_SEC));
-	assert_true(second_file_pays(*state, 20 * MIB, NS_PER_SEC));
-	assert_true(second_file_pays(*state, MIB, 3 * NS_PER_SEC));
+	struct deleg_core_heat heats[3] = {0};
+
+	for (int i = 0; i < 10; i++)
+		assert_int_equal(is_fast(*state, 1, DIR, &heats[0]), i >= 5);
+	assert_true(is_fast(*state, 2, DIR, &heats[0]));
+	for (int i = 0; i < 3; i++)
+		assert_false(is_fast(*state, 3, DIR + 1, &heats[1]));
+	assert_false(is_fast(*state, 1, DIR + 2, &heats[2]));
+	assert_true(is_fast(*state, 1, DIR + 2, &heats[2]));
+}
+
+/* Makes files in DIR, for at most 20 s. Returns how long it stays delegated. */
+static int64_t held_ns(struct scene *scene, int64_t pause_ns)
+{
+	const int64_t start_ns = scene->now.raw_ns;
+	struct deleg_core_heat heat = {0};
+
+	while (scene->core.state == DELEG_CORE_ACTIVE &&
+	       scene->now.raw_ns < start_ns + 20 * NS_PER_SEC) {
+		assert_true(is_fast(scene, 1, DIR, &heat));
+		scene->now.raw_ns += pause_ns;
+		while (sends(scene))
+			hear(scene, RFS_ERR_OK);
+	}
+	return scene->now.raw_ns - start_ns;
+}
+
+static void slow_changes_do_not_keep_a_directory(void **state)
+{
+	assert_int_equal(acquire(*state, RFS_ERR_OK, SESSION), DELEG_CORE_HELD);
+	assert_int_equal(held_ns(*state, 490 * NS_PER_MS), 5 * NS_PER_SEC);
+}
+
+static void a_burst_keeps_its_only_directory(void **state)
+{
+	assert_int_equal(acquire(*state, RFS_ERR_OK, SESSION), DELEG_CORE_HELD);
+	assert_int_equal(held_ns(*state, 0), 20 * NS_PER_SEC);
+}
+
+static void a_burst_does_not_keep_another_directory(void **state)
+{
+	struct deleg_core_heat heat = {0};
+
+	assert_int_equal(acquire(*state, RFS_ERR_OK, SESSION), DELEG_CORE_HELD);
+	assert_int_equal(make_dir(*state), DELEG_CORE_DONE);
+	assert_int_equal(held_ns(*state, 0), 5 * NS_PER_SEC);
+	assert_true(is_fast(*state, 1, DIR, &heat));
 }
 
 /* --- a lapse (H13, F50) --- */
@@ -876,7 +931,10 @@ int main(void)
 		TEST(batches_are_long_if_the_cluster_is_new_and_quick),
 		TEST(times_and_the_next_chmod_are_one_part),
 		TEST(a_refusal_that_lasts_has_a_reason),
-		TEST(slow_streams_take_no_delegation),
+		TEST(only_the_thread_or_directory_of_a_burst_acquires),
+		TEST(slow_changes_do_not_keep_a_directory),
+		TEST(a_burst_keeps_its_only_directory),
+		TEST(a_burst_does_not_keep_another_directory),
 		TEST(a_refused_late_batch_loses_the_core_for_good),
 		TEST(a_refusal_after_the_last_part_loses_nothing),
 		TEST(a_late_batch_also_admits_the_cached_data),

@@ -172,6 +172,7 @@ static void a_descent_is_a_walk_unless_it_is_contested(void **state)
 		.dirs = {111, 11, 1}, .count = 3, .descended = 1};
 
 	(void)state;
+	note(COMMAND_UNLINK, 111, "old");
 	assert_int_equal(
 		deleg_walk_visit(&walk, &path, DELEG_WALK_CHANGES, now_ns), 0);
 	path.descended = 2;

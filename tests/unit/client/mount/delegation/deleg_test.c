@@ -153,6 +153,8 @@ static int set_up(void **state)
 	assert_true(inodes_count(&scene->inodes, DIR, true, RAFTFS_ROOT_INO));
 	scene->deleg.core.retry_raw_ns = INT64_MAX;
 	assert_int_equal(make_dir(scene, "outside"), RFS_ERR_OK);
+	scene->deleg.core.threads.runs[0].is_burst = true;
+	scene->deleg.core.threads.runs[0].until_raw_ns += HOUR_NS;
 	assert_int_equal(make_dir(scene, "held"), RFS_ERR_OK);
 	assert_int_equal(scene->changes, 1);
 	pthread_mutex_lock(&scene->deleg.lock);
