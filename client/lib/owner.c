@@ -59,6 +59,7 @@ static void on_cluster_lost(void *ctx, const char *reason)
 {
 	struct owner *owner = ctx;
 
+	owner->state->is_cluster_lost = true;
 	ownership_stop(owner->state, &owner->channel->inflight, false, reason);
 	act_if_stopped(owner);
 }

@@ -49,9 +49,9 @@ static enum rfs_err open_first_session(struct exclusive *exclusive,
 	return end_call(&call, err);
 }
 
-static void end_first_session(struct exclusive *exclusive)
+static void end_first_session(struct exclusive *exclusive, struct raftfs *fs)
 {
-	(void)!owner_end_session(&exclusive->mount->fs->shared->channel, NULL,
+	(void)!owner_end_session(&fs->shared->channel, NULL,
 				 exclusive->first_session,
 				 clock_raw_ns() + NS_PER_SEC);
 	exclusive->first_session = 0;
@@ -126,6 +126,32 @@ int exclusive_take(struct exclusive *exclusive, const char *dir)
 	return lockcall_is_outage(err) ? EXIT_UNREACHABLE : EXIT_FAILURE;
 }
 
+static struct owner owner_of(struct raftfs *fs, struct ownership *state)
+{
+	return (struct owner){
+		.state = state,
+		.channel = &fs->shared->channel,
+		.tickets = &fs->shared->tickets,
+		.dir = subdir_root(),
+		.mountpoint = mountstate->head.mountpoint,
+	};
+}
+
+enum rfs_err exclusive_take_again(struct raftfs *fs)
+{
+	struct exclusive taker = {.first_session = 0};
+	struct ownership taken = {.token = 0};
+
+	fs->shared->owner = owner_of(fs, &taken);
+	const enum rfs_err err = take(&taker, fs, false);
+
+	if (err == RFS_ERR_OK)
+		mountstate->head.ownership.token = taken.token;
+	end_first_session(&taker, fs);
+	fs->shared->owner.state = NULL;
+	return err;
+}
+
 /* --- the thread --- */
 
 /* A process of 0.10, to which the mount fell back, may have opened the session.
@@ -159,20 +185,15 @@ static int64_t keep_up(void *ctx)
 	if (!exclusive->is_confirmed)
 		exclusive->is_confirmed = confirm_session(&brief);
 	if (exclusive->is_confirmed)
-		end_first_session(exclusive);
+		end_first_session(exclusive, exclusive->mount->fs);
 	return exclusive->is_confirmed ? -1 : LOOK_NS;
 }
 
 void exclusive_init(struct exclusive *exclusive, struct mount *mount)
 {
 	exclusive->mount = mount;
-	mount->fs->shared->owner = (struct owner){
-		.state = &mountstate->head.ownership,
-		.channel = &mount->fs->shared->channel,
-		.tickets = &mount->fs->shared->tickets,
-		.dir = subdir_root(),
-		.mountpoint = mountstate->head.mountpoint,
-	};
+	mount->fs->shared->owner =
+		owner_of(mount->fs, &mountstate->head.ownership);
 	owner_follow_cluster(&mount->fs->shared->owner);
 	worker_thread_init(&exclusive->thread, keep_up, exclusive);
 }
@@ -188,7 +209,7 @@ void exclusive_fini(struct exclusive *exclusive)
 	if (exclusive->mount == NULL)
 		return;
 	worker_thread_stop(&exclusive->thread);
-	end_first_session(exclusive);
+	end_first_session(exclusive, exclusive->mount->fs);
 }
 
 /* --- drivers --- */

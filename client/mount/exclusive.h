@@ -23,6 +23,11 @@ void exclusive_init(struct exclusive *exclusive, struct mount *mount);
  * returns an exit status. */
 int exclusive_take(struct exclusive *exclusive, const char *dir);
 
+/* The same for a stopped mount, through a connection of the caller's own. The
+ * mount gets a new token, which its next session must confirm. LOCKED: another
+ * owner lives. */
+RFS_MUST_USE enum rfs_err exclusive_take_again(struct raftfs *fs);
+
 /* Not before fork(2). */
 void exclusive_start(struct exclusive *exclusive);
 

@@ -37,6 +37,7 @@ struct handover_target {
 	const char *program;
 	char **argv;
 	int namespace_fd; /* -1: the program is in this mount namespace */
+	bool revives;	  /* the mount has stopped, and its changes are lost */
 	char reason[REASON_BYTES]; /* of a failure */
 };
 
@@ -193,6 +194,7 @@ static void have_executed(struct handover *handover,
 			"one goes on");
 	head->is_upgrading = true;
 	head->is_handed_over = true;
+	head->is_reviving = target->revives;
 	/* A program of release 0.10 would let this copy become old. */
 	checked_word_set(&head->saved_session.id, CHECKED_WORD_DAMAGED);
 	handover->target = target;
@@ -201,6 +203,7 @@ static void have_executed(struct handover *handover,
 		handover_cancel(handover);
 	while (sem_wait(&handover->failed) != 0)
 		continue;
+	head->is_reviving = false;
 	head->is_handed_over = false;
 	head->is_upgrading = false;
 }
@@ -263,6 +266,17 @@ static bool freeze(struct mount *mount)
 	return false;
 }
 
+static bool execute_if_sealed(struct handover *handover, struct raftfs *fs,
+			      struct handover_target *target)
+{
+	if (!requests_seal())
+		return false;
+	succession_freeze(fs);
+	have_executed(handover, target);
+	succession_thaw(fs);
+	return true;
+}
+
 /* False: try again. */
 static bool attempt(struct handover *handover, struct raftfs *fs,
 		    struct handover_target *target)
@@ -274,15 +288,26 @@ static bool attempt(struct handover *handover, struct raftfs *fs,
 	if (!await_whole_appends(mount, until_raw_ns) || !commit(mount, fs) ||
 	    !freeze(mount))
 		return false;
-	const bool is_sealed = requests_seal();
+	const bool is_sealed = execute_if_sealed(handover, fs, target);
 
-	if (is_sealed) {
-		succession_freeze(fs);
-		have_executed(handover, target);
-		succession_thaw(fs);
-	}
 	fuse_compat_thaw();
 	locks_thaw(&mount->locks);
+	return is_sealed;
+}
+
+/* The next process drops all changes and locks, so none is waited for. */
+static bool attempt_revival(struct handover *handover, struct raftfs *fs,
+			    struct handover_target *target)
+{
+	const int64_t until_raw_ns = clock_raw_ns() + PAUSE_NS;
+
+	requests_pause(until_raw_ns);
+	if (!await_quiet(handover->mount, until_raw_ns) ||
+	    !fuse_compat_freeze())
+		return false;
+	const bool is_sealed = execute_if_sealed(handover, fs, target);
+
+	fuse_compat_thaw();
 	return is_sealed;
 }
 
@@ -296,12 +321,14 @@ static void attempt_until_done(struct handover *handover, struct raftfs *fs,
 	(void)refuse(target, "the mount or the cluster is too busy; try again");
 	while (!is_over && !handover->is_cancelled &&
 	       clock_raw_ns() < until_raw_ns) {
-		if (!commit(handover->mount, fs)) {
+		if (!target->revives && !commit(handover->mount, fs)) {
 			(void)refuse(target, "changes wait for the cluster");
 			return;
 		}
 		pthread_mutex_lock(&handover->notify->echoing);
-		is_over = attempt(handover, fs, target);
+		is_over = target->revives
+				  ? attempt_revival(handover, fs, target)
+				  : attempt(handover, fs, target);
 		requests_pause(0);
 		pthread_mutex_unlock(&handover->notify->echoing);
 		usleep(BETWEEN_US);
@@ -368,6 +395,23 @@ void handover_answer(struct handover *handover, const char *arguments,
 	pthread_mutex_unlock(&handover->lock);
 	if (target.namespace_fd >= 0)
 		close(target.namespace_fd);
+	free(target.argv);
+}
+
+void handover_revive(struct handover *handover, char reply[MOUNTCTL_TEXT_BYTES])
+{
+	struct handover_target target = {.program = "/proc/self/exe",
+					 .argv = mountstate_arguments(),
+					 .namespace_fd = -1,
+					 .revives = true,
+					 .reason = "out of memory"};
+
+	pthread_mutex_lock(&handover->lock);
+	if (target.argv != NULL)
+		hand_over(handover, &target);
+	pthread_mutex_unlock(&handover->lock);
+	snprintf(reply, MOUNTCTL_TEXT_BYTES, MOUNTCTL_FAILED "%s",
+		 target.reason);
 	free(target.argv);
 }
 

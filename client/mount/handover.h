@@ -43,6 +43,11 @@ void handover_init(struct handover *handover, struct mount *mount,
 void handover_answer(struct handover *handover, const char *arguments,
 		     char reply[MOUNTCTL_TEXT_BYTES]);
 
+/* Hands a stopped mount over to its own program, which ends the stop
+ * (revival.h). It returns only after a failure, which `reply` gets. */
+void handover_revive(struct handover *handover,
+		     char reply[MOUNTCTL_TEXT_BYTES]);
+
 /* The main thread calls this after REQUESTS_WAKE_SIGNAL. It must be the one to
  * execute, because its end would look like a crash to the watcher. */
 void handover_execute_if_asked(struct handover *handover);

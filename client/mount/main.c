@@ -494,20 +494,12 @@ static int try_take_over(void)
 
 /* --- commands --- */
 
-static int remount(const struct options *options)
-{
-	char settings[MOUNTCTL_TEXT_BYTES];
-
-	options_list_settings(options, false, settings);
-	return remount_run(options->mountpoint, options->flags, settings);
-}
-
 static int run(int argc, char **argv, struct options *options)
 {
 	serving.options = options;
 	if (getenv(MOUNTSTATE_VARIABLE) != NULL)
 		return attach_state() ? mount_again(options) : EXIT_FAILURE;
-	return options->flags & MS_REMOUNT ? remount(options)
+	return options->flags & MS_REMOUNT ? remount_run(options)
 					   : mount_anew(argc, argv, options);
 }
 

@@ -10,6 +10,7 @@
 #include "client/lib/session.h"
 #include "client/mount/base/opens.h"
 #include "client/mount/base/saved_changes.h"
+#include "client/mount/revival.h"
 #include "client/mount/setup/upgrade.h"
 #include "client/mount/setup/watcher.h"
 #include "common/os/clock.h"
@@ -76,7 +77,9 @@ static void take_over(const struct resume *resume)
 		return;
 	watcher_start_with_fallback();
 	head->failure[0] = '\0';
-	(void)upgrade_own_program(head->program);
+	/* A package may have replaced the file of a program that stays. */
+	if (!resume->is_revival)
+		(void)upgrade_own_program(head->program);
 }
 
 bool resume_restore(struct resume *resume)
@@ -84,6 +87,7 @@ bool resume_restore(struct resume *resume)
 	struct mount *mount = resume->mount;
 
 	mountstate_resume();
+	resume->is_revival = revival_resume(mount);
 	resume->has_session =
 		!resume->has_crashed || succession_recover(mount->fs);
 	resume->requests =
@@ -122,7 +126,10 @@ static void report(const struct resume *resume, unsigned int locked_files)
 			      resume->lost_changes == 0 &&
 			      resume->requests.failed == 0;
 
-	if (resume->has_crashed && is_whole)
+	if (resume->is_revival)
+		log_notice("this mount serves again after a remount; files "
+			   "that were open before keep failing with EIO");
+	else if (resume->has_crashed && is_whole)
 		log_error("the mount's process had died, and was restarted. "
 			  "Nothing is lost; %zu saved changes are sent now",
 			  resume->saved_changes);

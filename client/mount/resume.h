@@ -14,6 +14,7 @@ struct resume {
 	struct mount *mount;
 	bool is_restart;  /* this process was the watcher */
 	bool has_crashed; /* else the last one has handed over */
+	bool is_revival;  /* this process has ended a stop */
 	bool has_session; /* that of the last process goes on */
 
 	/* For the log. */

@@ -17,6 +17,7 @@
 #include "client/mount/lease/gate.h"
 #include "client/mount/file/load_reports.h"
 #include "client/mount/ops/commit.h"
+#include "client/mount/revival.h"
 #include "client/mount/setup/mountflags.h"
 #include "client/mount/setup/sleep_hook.h"
 #include "client/mount/setup/watcher.h"
@@ -74,6 +75,8 @@ static void answer_caller(void *ctx, const char *request,
 		stopped_amend(&serving->stopped, reply);
 	} else if (strcmp(request, MOUNTCTL_STATE) == 0) {
 		stopped_answer(&serving->stopped, reply);
+	} else if (strcmp(request, MOUNTCTL_REVIVE) == 0) {
+		revival_answer(&serving->stopped, &serving->handover, reply);
 	} else if (strcmp(request, MOUNTCTL_CHECK) == 0) {
 		stopped_check(&serving->stopped, reply);
 	} else if (strncmp(request, MOUNTCTL_FLAGS, word) == 0) {
@@ -104,8 +107,8 @@ static void answer_caller(void *ctx, const char *request,
 			 failure);
 	} else {
 		snprintf(reply, MOUNTCTL_TEXT_BYTES,
-			 MOUNTCTL_FAILED "the mount's process is too old for "
-					 "this; unmount and mount again");
+			 MOUNTCTL_FAILED MOUNTCTL_TOO_OLD
+			 "; unmount and mount again");
 	}
 }
 

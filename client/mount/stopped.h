@@ -16,9 +16,9 @@
 
 struct stopped {
 	struct mount *mount;
-	struct worker_thread thread; /* the rest is its own */
-	bool has_dropped_caches;
-	bool has_ended_sessions;
+	struct worker_thread thread; /* only it changes the rest */
+	_Atomic bool has_dropped_caches;
+	_Atomic bool has_ended_sessions;
 };
 
 /* Not before fork(2). It acts at once if the mount has stopped already. */

@@ -4,8 +4,8 @@
  *	no token --------> a token ---- or a driver stops the mount ---> stopped
  *
  * With a token, the mount confirms it in each new session before it uses that
- * session. A mount without a token can be stopped too. A stop is final.
- * storaged/core/session/owners.h has the cluster's side.
+ * session. A mount without a token can be stopped too. A stop ends only
+ * by a remount. storaged/core/session/owners.h has the cluster's side.
  */
 #ifndef RAFTFS_CLIENT_LIB_CORE_OWNERSHIP_H
 #define RAFTFS_CLIENT_LIB_CORE_OWNERSHIP_H
@@ -20,8 +20,9 @@ struct ownership {
 	_Atomic uint8_t is_stopped;
 	/* Since the stop, no change of this mount can take effect. */
 	_Atomic uint8_t is_quiet;
-	uint8_t unused; /* releases up to 0.16.0 set it */
-	uint8_t spare[5];
+	uint8_t unused;		 /* releases up to 0.16.0 set it */
+	uint8_t is_cluster_lost; /* M10: no remount ends the stop */
+	uint8_t spare[4];
 	char reason[CALL_REASON_MAX]; /* of the stop */
 };
 

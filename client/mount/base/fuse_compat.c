@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #include "client/mount/base/mountstate.h"
+#include "client/mount/base/old_opens.h"
 #include "client/mount/base/requests.h"
 #include "client/mount/base/subdir.h"
 #include "common/check.h"
@@ -56,10 +57,10 @@ void fuse_compat_drop_name(struct fuse_session *session, uint64_t dir,
 					       name, strlen(name));
 }
 
-static ssize_t reply_eio(int fd, uint64_t unique)
+static ssize_t reply_error(int fd, uint64_t unique, int eno)
 {
 	struct fuse_out_header reply = {
-		.len = sizeof(reply), .error = -EIO, .unique = unique};
+		.len = sizeof(reply), .error = -eno, .unique = unique};
 
 	return requests_reply(fd, &(struct iovec){&reply, sizeof(reply)}, 1);
 }
@@ -84,9 +85,23 @@ static bool refuse_if_stopped(int fd, const void *request)
 	case FUSE_RELEASEDIR:
 		return false;
 	default:
-		(void)reply_eio(fd, head.unique);
+		(void)reply_error(fd, head.unique, EIO);
 		return true;
 	}
+}
+
+/* The reply comes first, so that no release counts twice after a crash. */
+static bool refuse_if_old(int fd, const void *request, size_t bytes)
+{
+	const int eno = old_opens_refusal(request, bytes);
+	struct fuse_in_header head;
+
+	if (eno == 0)
+		return false;
+	memcpy(&head, request, sizeof(head));
+	(void)reply_error(fd, head.unique, eno);
+	old_opens_refused(request, bytes);
+	return true;
 }
 
 static ssize_t read_request(int fd, void *buffer, size_t room, void *userdata)
@@ -94,7 +109,8 @@ static ssize_t read_request(int fd, void *buffer, size_t room, void *userdata)
 	ssize_t bytes = requests_read(fd, buffer, room);
 
 	(void)userdata;
-	if (bytes > 0 && refuse_if_stopped(fd, buffer)) {
+	if (bytes > 0 && (refuse_if_old(fd, buffer, (size_t)bytes) ||
+			  refuse_if_stopped(fd, buffer))) {
 		errno = EINTR; /* libfuse reads again */
 		return -1;
 	}
@@ -186,7 +202,7 @@ static ssize_t write_answer(int fd, struct iovec *parts, int count,
 		return notify(fd, parts, count, NULL);
 	/* A request that was under way at a stop may have seen older data. */
 	if (mountstate->head.ownership.is_stopped)
-		return reply_eio(fd, head->unique);
+		return reply_error(fd, head->unique, EIO);
 	if (count == 2 && parts[1].iov_len == sizeof(struct fuse_init_out) &&
 	    head->unique == saved_init().head.unique)
 		return reply_to_init(fd, parts, count);

@@ -30,6 +30,7 @@ HAS_SIZE(mountstate_lockfile, 32);
 HAS_SIZE(mountstate_lock, 64);
 HAS_SIZE(mountstate_inode, 24);
 HAS_SIZE(mountstate_note, 64);
+HAS_SIZE(mountstate_generation, 32);
 HAS_SIZE(succession, 48);
 HAS_SIZE(tickets_copy, 12582928);
 HAS_SIZE(losses_copy, 2883704);
@@ -79,6 +80,7 @@ static struct array {
 	[MOUNTSTATE_INODE] = ARRAY_OF(inodes),
 	[MOUNTSTATE_CHANGE] = ARRAY_OF(changes),
 	[MOUNTSTATE_NOTE] = ARRAY_OF(notes),
+	[MOUNTSTATE_GENERATION] = ARRAY_OF(generations),
 };
 
 /* --- the file --- */
@@ -158,7 +160,7 @@ enum rfs_err mountstate_attach(void)
 	if (pread(fd, &start, sizeof(start), 0) != sizeof(start) ||
 	    start.magic != MAGIC)
 		return RFS_ERR_INVALID;
-	if (start.version > MOUNTSTATE_VERSION)
+	if (start.version > MOUNTSTATE_VERSION_REVIVED)
 		return RFS_ERR_NOTSUP;
 	if (fstat(fd, &st) != 0 ||
 	    (size_t)st.st_size < offsetof(struct mountstate, progress))

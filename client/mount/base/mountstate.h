@@ -28,15 +28,19 @@
 /* This environment variable names the descriptor of the file. */
 #define MOUNTSTATE_VARIABLE "RAFTFS_MOUNT_STATE"
 #define MOUNTSTATE_VERSION  1u
+/* The same layout after a revival. Releases before 0.23.0 must refuse it,
+ * because they know no old descriptions. */
+#define MOUNTSTATE_VERSION_REVIVED 2u
 
-#define MOUNTSTATE_REQUESTS_MAX (1u << 16)
-#define MOUNTSTATE_OPENS_MAX	(1u << 22)
-#define MOUNTSTATE_LOCKS_MAX	(1u << 21)
-#define MOUNTSTATE_INODES_MAX	(1u << 25)
-#define MOUNTSTATE_NOTES_MAX	(1u << 18)
-#define MOUNTSTATE_SIZES_MAX	(1u << 21)
-#define MOUNTSTATE_CRASHES_MAX	10u
-#define MOUNTSTATE_CHANGES_MAX	(1u << 18)
+#define MOUNTSTATE_REQUESTS_MAX	   (1u << 16)
+#define MOUNTSTATE_OPENS_MAX	   (1u << 22)
+#define MOUNTSTATE_LOCKS_MAX	   (1u << 21)
+#define MOUNTSTATE_INODES_MAX	   (1u << 25)
+#define MOUNTSTATE_NOTES_MAX	   (1u << 18)
+#define MOUNTSTATE_SIZES_MAX	   (1u << 21)
+#define MOUNTSTATE_CRASHES_MAX	   10u
+#define MOUNTSTATE_CHANGES_MAX	   (1u << 18)
+#define MOUNTSTATE_GENERATIONS_MAX (1u << 19)
 
 #define MOUNTSTATE_CHANGE_HEAD_BYTES 64u
 #define MOUNTSTATE_SEGMENTS	     88u
@@ -151,6 +155,9 @@ struct mountstate_locker {
 	uint32_t since_sec; /* caller_now_sec(); 0: not known */
 };
 
+/* In is_dir: the mount has removed the directory under a delegation. */
+#define MOUNTSTATE_REMOVED_DIR 2u
+
 /* An inode that the kernel has: cache/inodes.h. */
 struct mountstate_inode {
 	_Atomic uint64_t ino;
@@ -172,6 +179,16 @@ struct mountstate_note {
 	uint8_t part[45];
 };
 
+/* An inode that a revival has found open or removed: old_opens.h. */
+struct mountstate_generation {
+	_Atomic uint64_t ino;
+	uint64_t last_earlier_handle; /* the last one of earlier generations */
+	uint32_t generation;
+	uint32_t old_count; /* of descriptions that have this generation */
+	uint8_t is_removed_dir;
+	uint8_t spare[7];
+};
+
 enum mountstate_kind {
 	MOUNTSTATE_REQUEST,
 	MOUNTSTATE_OPEN,
@@ -181,6 +198,7 @@ enum mountstate_kind {
 	MOUNTSTATE_INODE,
 	MOUNTSTATE_CHANGE,
 	MOUNTSTATE_NOTE,
+	MOUNTSTATE_GENERATION,
 	MOUNTSTATE_KINDS,
 };
 
@@ -242,6 +260,10 @@ struct mountstate_head {
 	_Atomic uint32_t maps_direct;
 
 	struct belonging_saved belonging;
+
+	/* revival.h: the next process ends the stop. */
+	_Atomic uint64_t is_reviving;
+	uint64_t last_old_handle; /* old_opens.h; 0: there was no revival */
 };
 
 struct mountstate {
@@ -270,6 +292,7 @@ struct mountstate {
 	struct loss_writers loss_writers;
 	struct holders holders;
 	struct mountstate_locker lockers[MOUNTSTATE_LOCKS_MAX];
+	struct mountstate_generation generations[MOUNTSTATE_GENERATIONS_MAX];
 };
 
 /* NULL until one of the next two functions has succeeded. */

@@ -153,8 +153,9 @@ static void save(struct inodes_entry *entry)
 		entry->saved = mountstate_take(MOUNTSTATE_INODE);
 	if (entry->saved == NULL)
 		return;
+	if (entry->saved->ino == 0)
+		entry->saved->is_dir = entry->is_dir;
 	entry->saved->lookups = entry->lookups;
-	entry->saved->is_dir = entry->is_dir;
 	save_parent_and_size(entry);
 	if (entry->saved->ino == 0)
 		entry->saved->ino = entry->ino;
@@ -301,6 +302,17 @@ bool inodes_path(struct inodes *inodes, uint64_t ino, char *path, size_t size)
 		inodes_unlock(inodes, entry);
 	}
 	return is_whole;
+}
+
+void inodes_note_removed(struct inodes *inodes, uint64_t ino)
+{
+	struct inodes_entry *entry = inodes_lock_dir(inodes, ino);
+
+	if (entry == NULL)
+		return;
+	if (entry->saved != NULL)
+		entry->saved->is_dir = MOUNTSTATE_REMOVED_DIR;
+	inodes_unlock(inodes, entry);
 }
 
 bool inodes_has(struct inodes *inodes, uint64_t ino)

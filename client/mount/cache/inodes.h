@@ -148,6 +148,10 @@ void inodes_save_dir(struct inodes_entry *entry, enum dir_notes_kind kind);
  * an ancestor. A restart of the mount forgets the names of files. */
 bool inodes_path(struct inodes *inodes, uint64_t ino, char *path, size_t size);
 
+/* The mount has removed this directory under a delegation. If that change is
+ * lost, a revival must give the directory a new inode (base/old_opens.h). */
+void inodes_note_removed(struct inodes *inodes, uint64_t ino);
+
 bool inodes_has(struct inodes *inodes, uint64_t ino);
 /* Does the kernel have an inode in this directory? It searches the whole table.
  */

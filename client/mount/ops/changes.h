@@ -63,6 +63,7 @@ struct change {
 	pid_t process;	/* of a change through a description; 0: not known */
 	uint64_t fence; /* the session of the locks that it relies on; or 0 */
 	uint64_t unnamed_ino;	  /* an open file whose name it takes; or 0 */
+	uint64_t removed_dir;	  /* a directory whose name it takes; or 0 */
 	struct saved_call *saved; /* its progress, for a crash; may be NULL */
 
 	/* Results of the steps. */

@@ -210,13 +210,16 @@ static void before_unnaming(struct change *change, uint64_t dir,
 	struct raftfs_attr attr;
 	enum rfs_err err;
 
-	if (!mount->files.stops_mount || mount->files.count == 0)
+	if (!mount->files.stops_mount ||
+	    (mount->files.count == 0 && change->command.op != COMMAND_RENAME))
 		return;
 	if (!deleg_lookup(&mount->deleg, change->fs, dir, text, &attr, &err))
 		err = cache_lookup(&mount->cache, change->fs, dir, text, &attr);
 	if (err == RFS_ERR_OK && attr.nlink == 1 &&
 	    files_is_open(&mount->files, attr.ino))
 		change->unnamed_ino = attr.ino;
+	if (err == RFS_ERR_OK && S_ISDIR(attr.mode))
+		change->removed_dir = attr.ino;
 }
 
 /* Outside a delegation, another client may have made a link meanwhile. */
@@ -226,6 +229,9 @@ static void after_unnaming(struct change *change)
 
 	if (ino != 0 && (!change->is_at_node || is_gone(change->fs, ino)))
 		files_set_nameless(&change->mount->files, ino, true);
+	if (change->removed_dir != 0 && !change->is_at_node)
+		inodes_note_removed(&change->mount->inodes,
+				    change->removed_dir);
 }
 
 static enum rfs_err prepare_unlink(struct change *change)
@@ -251,6 +257,8 @@ static enum rfs_err finish_remove(struct change *change, enum rfs_err err)
 	cache_unnamed(&change->mount->cache, &change->answer,
 		      change->command.ino,
 		      changes_string(change->command.name));
+	if (change->command.op == COMMAND_RMDIR)
+		change->removed_dir = change->attr.ino;
 	after_unnaming(change);
 	return RFS_ERR_OK;
 }

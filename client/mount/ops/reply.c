@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "client/mount/base/old_opens.h"
 #include "client/mount/base/subdir.h"
 #include "common/pastino.h"
 
@@ -70,7 +71,9 @@ static void fill(struct mount *mount, struct raftfs *fs,
 	*entry = (struct fuse_entry_param){
 		.ino = node_id,
 		/* Only numbers of the past are used again, with their tag. */
-		.generation = pastino_is(node_id) ? (uint32_t)attr->version : 0,
+		.generation =
+			old_opens_generation(node_id) +
+			(pastino_is(node_id) ? (uint32_t)attr->version : 0),
 		.attr_timeout = attr_timeout_s,
 		.entry_timeout = entry_timeout_s,
 	};

@@ -16,6 +16,8 @@
  *	caller:  "check"
  *	process: asks its cluster. Then "stopped " and why; or else "serves " or
  *		 "unanswered ", and the cluster's lineage in hexadecimal
+ *	caller:  "revive"
+ *	process: "failed " and why, or "done" if it has not stopped
  *	caller:  "flags " and those of mount(2) after a remount, in decimal
  *	process: "done"
  *	caller:  "pause STAMP NS", the arguments of suspend_order()
@@ -30,7 +32,8 @@
  * PID is the caller, and NAMESPACE the inode number of its mount namespace. If
  * ALL is 1, the request is only for mounts that run the path PROGRAM in that
  * namespace. When the mount executes PROGRAM, the connection closes without an
- * answer. The caller then asks for the outcome on a new one.
+ * answer. The caller then asks for the outcome on a new one. A revival ends
+ * likewise.
  *
  * When the file system is gone, the process sends every caller its last words
  * instead: "ended", or "failed " as above. The connection closes when the
@@ -54,6 +57,7 @@
 #define MOUNTCTL_FLAGS	   "flags "
 #define MOUNTCTL_PAUSE	   "pause "
 #define MOUNTCTL_UPGRADE   "upgrade "
+#define MOUNTCTL_REVIVE	   "revive"
 #define MOUNTCTL_OUTCOME   "outcome"
 #define MOUNTCTL_DONE	   "done"
 #define MOUNTCTL_ENDED	   "ended"
@@ -72,6 +76,9 @@
 #define MOUNTCTL_STOPPED     "stopped"
 #define MOUNTCTL_QUIET	     "quiet"
 #define MOUNTCTL_REFUSED     "refused "
+
+/* In the answer to an unknown request. */
+#define MOUNTCTL_TOO_OLD "the mount's process is too old for this"
 
 /* In the answer to a commit that has failed: the mount still tries. */
 #define MOUNTCTL_WAITING "changes still wait for a node"

@@ -69,6 +69,27 @@ bool mountflags_take(unsigned long *flags, const char *option)
 	return false;
 }
 
+bool mountflags_is_flag(const char *option)
+{
+	for (size_t i = 0; i < COUNT(table); i++)
+		if (strcmp(option, table[i].name) == 0)
+			return table[i].sets != MS_REMOUNT;
+	return false;
+}
+
+/* The kernel keeps dirsync, and the rule for access times unless one is named.
+ */
+unsigned long mountflags_changed(unsigned long shown, unsigned long wanted)
+{
+	const unsigned long atime = ATIME_MODES | MS_NODIRATIME;
+
+	if (!(wanted & atime))
+		wanted |= shown & atime;
+	if (!(wanted & ATIME_MODES))
+		wanted |= MS_RELATIME;
+	return (shown ^ wanted) & ~(unsigned long)(MS_REMOUNT | MS_DIRSYNC);
+}
+
 unsigned long mountflags_shown(const char *options)
 {
 	unsigned long flags = 0;

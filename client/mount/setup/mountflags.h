@@ -16,6 +16,12 @@
 /* Apply one option to *flags; the last one counts. False: it is not generic. */
 bool mountflags_take(unsigned long *flags, const char *option);
 
+/* Does the option choose a flag of the mount? "remount" does not. */
+bool mountflags_is_flag(const char *option);
+
+/* The flags that a remount with `wanted` would change. */
+unsigned long mountflags_changed(unsigned long shown, unsigned long wanted);
+
 /* The flags of a list of options, as mountinfo.h gives it. */
 unsigned long mountflags_shown(const char *options);
 

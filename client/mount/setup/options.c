@@ -62,6 +62,7 @@ static const struct fuse_opt option_table[] = {
 /* Returns 1 to keep the option for libfuse, 0 to drop it, -1 for an error. */
 static int take_option(struct options *options, const char *option)
 {
+	options->names_flags |= mountflags_is_flag(option);
 	if (mountflags_take(&options->flags, option))
 		return 0;
 	if (strcmp(option, "noacl") == 0 ||
@@ -99,6 +100,7 @@ static void usage(FILE *out)
 		"SOCKET|CLUSTERDIR|CONF MOUNTPOINT\n"
 		"       raftfs-mount [-dfhV] [-o option[,option]] "
 		"HOST[,HOST...]:/DIR MOUNTPOINT\n"
+		"       raftfs-mount -o remount[,option] MOUNTPOINT\n"
 		"       raftfs-mount -u [-flnrv] MOUNTPOINT\n"
 		"       raftfs-mount --upgrade [MOUNTPOINT...]\n"
 		"       raftfs-mount --sleep pre|post\n"
@@ -152,7 +154,8 @@ static void usage(FILE *out)
 		"  -o inotify          raise inotify events for changes made "
 		"elsewhere\n"
 		"  -o remount          change ro, noatime and the like while "
-		"mounted\n"
+		"mounted;\n"
+		"                      alone, it revives a stopped mount\n"
 		"  -o ...              any other mount option\n");
 }
 
@@ -391,7 +394,7 @@ static int check(const struct options *options, int parsed)
 		usage(stderr);
 		return EXIT_USAGE;
 	}
-	if (options->mountpoint == NULL) {
+	if (options->mountpoint == NULL && !(options->flags & MS_REMOUNT)) {
 		fprintf(stderr, "raftfs-mount: no mount point given\n");
 		usage(stderr);
 		return EXIT_USAGE;

@@ -37,6 +37,7 @@ struct options {
 	int exclusive;
 	int wait;	     /* for a node that is still starting */
 	unsigned long flags; /* of mount(2) */
+	bool names_flags;    /* `flags` are not only the defaults */
 	char *others;	     /* options for libfuse, with commas between */
 
 	struct fuse_args args; /* for libfuse */

@@ -1,5 +1,5 @@
-/* Remounting: checks the options, then changes the flags between two commits.
- */
+/* Remounting: checks the options, then changes the flags between two commits,
+ * or asks a stopped mount to go on. */
 #include "client/mount/setup/remount.h"
 
 #include <errno.h>
@@ -10,6 +10,10 @@
 
 #include "client/mount/setup/mountctl.h"
 #include "client/mount/setup/mountflags.h"
+#include "common/units.h"
+
+/* An exclusive mount may wait for the session of a dead owner to end. */
+#define REVIVAL_NS (3600 * NS_PER_SEC)
 
 #define AGAIN "; unmount and mount again"
 
@@ -98,13 +102,103 @@ static bool change(const char *path, const struct mountctl_link *link,
 	       (!commits || ask(path, link, MOUNTCTL_COMMIT));
 }
 
-int remount_run(const char *mountpoint, unsigned long flags,
-		const char *settings)
+/* --- a stopped mount --- */
+
+static bool stays_stopped(const char *path, const char *reply)
 {
+	if (strstr(reply, MOUNTCTL_TOO_OLD) != NULL)
+		reply = "its process is of an earlier release; run "
+			"\"raftfs-mount --upgrade\" on it, and remount again";
+	else if (strncmp(reply, MOUNTCTL_FAILED, strlen(MOUNTCTL_FAILED)) == 0)
+		reply += strlen(MOUNTCTL_FAILED);
+	return refuse(path, "the mount stays stopped: ", reply);
+}
+
+/* execve(2) closes the connection, and the next one waits for the new process.
+ * An owner may stop again when it confirms its token. */
+static bool await_revival(const struct mountinfo *info)
+{
+	char reply[MOUNTCTL_TEXT_BYTES];
+	struct mountctl_link link;
+
+	if (mountctl_connect(info, &link) != MOUNTCTL_ANSWERS)
+		return refuse(info->path, "the mount's process does not answer",
+			      "");
+	const bool has_answered = ask(info->path, &link, MOUNTCTL_CHECK);
+
+	close(link.fd);
+	return has_answered && (!mountctl_has_stopped(info, reply) ||
+				stays_stopped(info->path, reply));
+}
+
+static bool revive(const struct mountinfo *info, struct mountctl_link *link,
+		   const char *fault)
+{
+	char reply[MOUNTCTL_TEXT_BYTES];
+
+	link->limit_ns = REVIVAL_NS;
+	if (mountctl_ask(link, MOUNTCTL_REVIVE, reply) &&
+	    strcmp(reply, MOUNTCTL_DONE) != 0)
+		return stays_stopped(info->path, reply);
+	if (!await_revival(info))
+		return false;
+	fprintf(stderr,
+		"raftfs-mount: %s: the mount serves again. Restart the "
+		"programs "
+		"that had files open. It had stopped: %s\n",
+		info->path, fault);
+	return true;
+}
+
+static bool reconnect(const struct mountinfo *info, struct mountctl_link *link)
+{
+	struct mountctl_link next;
+
+	if (mountctl_connect(info, &next) != MOUNTCTL_ANSWERS)
+		return refuse(info->path, "the mount's process does not answer",
+			      "");
+	close(link->fd);
+	*link = next;
+	return true;
+}
+
+/* A remount that changes flags has another purpose, and ends no stop. But the
+ * helpers of mount(8) add dev and suid by themselves. */
+static bool remount_stopped(const struct mountinfo *info,
+			    struct mountctl_link *link,
+			    const struct options *options, const char *fault)
+{
+	const unsigned long shown = mountflags_shown(info->options);
+	const unsigned long changed =
+		options->names_flags ? mountflags_changed(shown, options->flags)
+				     : 0;
+
+	if (changed & ~(shown & (MS_NOSUID | MS_NODEV))) {
+		fprintf(stderr,
+			"raftfs-mount: %s: the mount has stopped, and a "
+			"remount "
+			"that changes its flags leaves it so; to revive it, "
+			"run: "
+			"raftfs-mount -o remount %s\n",
+			info->path, info->path);
+		return change(info->path, link, options->flags);
+	}
+	return revive(info, link, fault) &&
+	       (changed == 0 || (reconnect(info, link) &&
+				 change(info->path, link, options->flags)));
+}
+
+int remount_run(const struct options *options)
+{
+	const char *mountpoint = options->mountpoint != NULL
+					 ? options->mountpoint
+					 : options->where;
+	char settings[MOUNTCTL_TEXT_BYTES], fault[MOUNTCTL_TEXT_BYTES];
 	struct mountinfo info;
 	struct mountctl_link link;
 	bool done;
 
+	options_list_settings(options, false, settings);
 	if (!mountinfo_find(mountpoint, &info)) {
 		done = refuse(mountpoint, "not a mount of raftfs", "");
 	} else if (mountctl_connect(&info, &link) != MOUNTCTL_ANSWERS) {
@@ -114,8 +208,10 @@ int remount_run(const char *mountpoint, unsigned long flags,
 			      AGAIN);
 	} else {
 		done = keeps_settings(&info, &link, settings) &&
-		       allows_flags(&info, &link, flags) &&
-		       change(info.path, &link, flags);
+		       allows_flags(&info, &link, options->flags) &&
+		       (mountctl_has_stopped(&info, fault)
+				? remount_stopped(&info, &link, options, fault)
+				: change(info.path, &link, options->flags));
 		close(link.fd);
 	}
 	return done ? EXIT_SUCCESS : EXIT_FAILURE;

@@ -96,7 +96,7 @@ static void crash_in(void (*work)(void), useconds_t delay_us)
 static void a_state_of_a_later_version_is_refused(void **state)
 {
 	(void)state;
-	mountstate->head.version++;
+	mountstate->head.version = MOUNTSTATE_VERSION_REVIVED + 1;
 	assert_int_equal(mountstate_attach(), RFS_ERR_NOTSUP);
 	mountstate->head.magic++;
 	assert_int_equal(mountstate_attach(), RFS_ERR_INVALID);
