@@ -59,7 +59,12 @@ bool cli_has_timed_out(void);
  * reason is this thread's last raftfs_reason(). Any thread. */
 int cli_fail(const char *path, enum rfs_err err);
 
-/* The same for a failed system call; errno is read. Returns CLI_FAILED. */
+/* Warns that `what` may lack the changes of these hosts, which raftfs_reason()
+ * has named after a snapshot or a view. Without hosts it prints nothing. */
+void cli_warn_of_unsent(const char *what, const char *hosts);
+
+/* As cli_fail(), for a failed system call; errno is read. Returns CLI_FAILED.
+ */
 int cli_fail_errno(const char *path);
 
 /* "raftfs: text" on stderr, then how to call it. Returns CLI_USAGE. */

@@ -516,7 +516,7 @@ struct raftfs_view {
  * reads fail with STALE, and with raftfs_close(). The node makes a checkpoint
  * first, so set a time limit of minutes. PERM: neither root nor the user that
  * the node runs as; NOT_WHOLE: the node lacks data; ask another one, or later.
- */
+ * After OK, raftfs_reason() is as after raftfs_snapshot_create(). */
 RFS_MUST_USE enum rfs_err raftfs_view_open(struct raftfs *fs,
 					   struct raftfs_view *view);
 
@@ -588,7 +588,10 @@ struct raftfs_history {
 
 /* Keep the whole tree, with all that was acknowledged before the call. PERM: not
  * root; EXIST; FULL: there are 65536; INVALID: the name is a time, or begins
- * with '.' or '-'. */
+ * with '.' or '-'.
+ *
+ * A fast mount that is cut off or slow may not have sent all its changes. After
+ * OK, raftfs_reason() names such hosts, and is empty if there are none. */
 RFS_MUST_USE enum rfs_err raftfs_snapshot_create(struct raftfs *fs,
 						 const char *name);
 RFS_MUST_USE enum rfs_err raftfs_snapshot_remove(struct raftfs *fs,

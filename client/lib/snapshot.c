@@ -266,6 +266,8 @@ static enum rfs_err change(struct raftfs *fs, DistributedFs__FileOp op,
 
 	if (err == RFS_ERR_OK)
 		err = session_run(fs, &call);
+	if (err == RFS_ERR_OK)
+		session_set_reason(call.reply->reason);
 	if (err == RFS_ERR_NOENT)
 		session_set_reason("there is no such snapshot");
 	call_fini(&call);

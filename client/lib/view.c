@@ -51,6 +51,7 @@ enum rfs_err view_open_stamped(struct raftfs *fs, enum view_need need,
 		take_view(call.reply, view);
 		*stamp_ns = call.reply->stamp_ns;
 		fs->shared->view = view->index;
+		session_set_reason(call.reply->reason);
 	}
 	call_fini(&call);
 	return err;

@@ -7,7 +7,7 @@
 #include "storaged/core/op_table.h"
 #include "storaged/core/record/dirent.h"
 #include "storaged/core/session/delegations.h"
-#include "storaged/core/session/lapsed.h"
+#include "storaged/core/session/guards.h"
 #include "storaged/core/session/reservations.h"
 #include "storaged/core/record/deferred.h"
 
@@ -196,6 +196,7 @@ static void count_parts(struct apply *a, struct lapsed *late, uint32_t parts)
 		delegations_did(a, a->command->target, done);
 		return;
 	}
+	late->admits_removals &= done == late->done;
 	late->done = done;
 	lapsed_save(a, late);
 }
@@ -309,15 +310,20 @@ static enum rfs_err run_late(struct apply *a)
 		return RFS_ERR_HOLD_LOST;
 	if (late.is_whole && a->part == 0 && late.failure == RFS_ERR_OK) {
 		/* Other holders may have changes that they have not sent. */
-		if (lapsed_is_spoiled(a, late.number))
+		if (lapsed_is_spoiled(a, &late))
 			late.failure = RFS_ERR_HOLD_LOST;
 		else if (delegations_recall_within(a, late.number))
 			return RFS_ERR_HELD;
 	}
-	if (late.failure == RFS_ERR_OK)
-		return run_next(a, &late, late.done);
-	a->result->value = late.done > before ? late.done - before : 0;
-	return late.failure;
+	if (late.failure != RFS_ERR_OK) {
+		a->result->value = late.done > before ? late.done - before : 0;
+		return late.failure;
+	}
+	if (a->part == 0 && guards_admit_late(a, &late) != RFS_ERR_OK)
+		return RFS_ERR_HELD;
+	if (late.guardian != 0)
+		late.guardian = a->command->session;
+	return run_next(a, &late, late.done);
 }
 
 enum rfs_err batch_run(struct apply *a)

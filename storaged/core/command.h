@@ -92,7 +92,7 @@
 #define COMMAND_VERSION_OVERDRAFT 27u /* the flags of COMMAND_OVERDRAFT */
 #define COMMAND_VERSION_SLICES	  28u /* command.slice_hashes, command.rise */
 #define COMMAND_VERSION_ROLES	  29u /* members may have roles; only a NOOP */
-#define COMMAND_VERSION_GUARDS	  30u /* lapsed holds make changes wait */
+#define COMMAND_VERSION_GUARDS	  30u /* HOLD_GUARDING, ADMIT_REMOVALS */
 
 /* Each slice of inline data becomes a chunk, because a read of a pack verifies
  * a whole record. */
@@ -298,6 +298,11 @@ enum command_op {
 	/* As HOLD_WALK. After a lapse, any change by others refuses all late
 	 * batches. */
 	COMMAND_HOLD_WHOLE = 218,
+	/* As HOLD_WHOLE. After a lapse, changes by others wait: guards.h. */
+	COMMAND_HOLD_GUARDING = 219,
+	/* [] The cluster is full: UNLINK and RMDIR pass each delegation that
+	 * guards now, until its next part. No session, no seq. */
+	COMMAND_ADMIT_REMOVALS = 220,
 	/* [target: hold, offset: the number of a quota, or with QUOTA_USER a
 	 * uid; size_bytes and length: bytes and files that are needed, flags:
 	 * QUOTA_USER] -> value = what was added to the hold's reservation.

@@ -86,9 +86,19 @@ static inline int64_t command_after_ns(const struct command *command)
 	return (int64_t)command->size_bytes;
 }
 
+static inline bool command_is_removal(enum command_op op)
+{
+	return op == COMMAND_UNLINK || op == COMMAND_RMDIR;
+}
+
+static inline bool command_holds_whole(enum command_op op)
+{
+	return op == COMMAND_HOLD_WHOLE || op == COMMAND_HOLD_GUARDING;
+}
+
 static inline bool command_holds_walk(enum command_op op)
 {
-	return op == COMMAND_HOLD_WALK || op == COMMAND_HOLD_WHOLE;
+	return op == COMMAND_HOLD_WALK || command_holds_whole(op);
 }
 
 static inline bool command_holds_tree(enum command_op op)

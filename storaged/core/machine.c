@@ -10,6 +10,7 @@
 #include "storaged/core/bounds.h"
 #include "storaged/core/compaction/compact.h"
 #include "storaged/core/compaction/relocate.h"
+#include "storaged/core/session/guards.h"
 #include "storaged/core/session/hold_dirs.h"
 #include "storaged/core/session/notes.h"
 #include "storaged/core/session/profiles.h"
@@ -137,6 +138,8 @@ static enum rfs_err (*const runners[])(struct apply *a) = {
 	[COMMAND_HOLD_LAPSING] = hold_dirs_take,
 	[COMMAND_HOLD_WALK] = hold_dirs_take,
 	[COMMAND_HOLD_WHOLE] = hold_dirs_take,
+	[COMMAND_HOLD_GUARDING] = hold_dirs_take,
+	[COMMAND_ADMIT_REMOVALS] = guards_admit_removals,
 	[COMMAND_HOLD_TREE] = hold_dirs_take,
 	[COMMAND_RESERVE] = reservations_make,
 	[COMMAND_SET_ACL] = privileges_set,

@@ -71,6 +71,10 @@ struct machine_result {
 	int64_t ts_ns;
 	int64_t time_ns; /* in cluster time; of a retry, by the present shift */
 	enum machine_wait wait;
+	/* HELD: the session that guards what the command changes (guards.h).
+	 * SNAPSHOT: a session whose changes it may lack. 0: none, or a retry.
+	 */
+	uint64_t holder;
 	bool duplicate;
 	bool existed; /* CREATE, PUT: the name was there */
 	bool has_attr;

@@ -447,6 +447,19 @@ static const struct op_row rows[] = {
 		.fields = F_ONCE | F_INO | F_TARGET | F_SIZE | F_OFFSET |
 			F_LENGTH,
 	},
+	[COMMAND_HOLD_GUARDING] = {
+		.name = "hold-guarding",
+		.op_class = OP_CLASS_DELEGATION,
+		.since = COMMAND_VERSION_GUARDS,
+		.traits = OP_REPLIES_VALUE,
+		.fields = F_ONCE | F_INO | F_TARGET | F_SIZE | F_OFFSET |
+			F_LENGTH,
+	},
+	[COMMAND_ADMIT_REMOVALS] = {
+		.name = "admit-removals",
+		.op_class = OP_CLASS_DELEGATION,
+		.since = COMMAND_VERSION_GUARDS,
+	},
 	[COMMAND_RESERVE] = {
 		.name = "reserve",
 		.op_class = OP_CLASS_DELEGATION,

@@ -91,6 +91,7 @@ static bool has_only_allowed_fields(const DistributedFs__FileRequest *asked)
 	allowed.reserves = asked->reserves;
 	allowed.lapses = asked->lapses;
 	allowed.stops = asked->stops;
+	allowed.guards = asked->guards;
 	allowed.hold_levels = asked->hold_levels;
 	allowed.hold_names_max = asked->hold_names_max;
 	allowed.terms_of_hold = asked->terms_of_hold;

@@ -36,6 +36,7 @@ struct recalled {
 	int64_t seen_raw_ns;  /* when it was last known not to have ended */
 	bool has_paid;	      /* DELEGATIONS_PARTS_PAID */
 	bool has_ended;
+	bool guards;
 	bool is_logged;
 	uint64_t bytes;	       /* of its batches since the recall */
 	uint64_t parts_before; /* with hash: of the last counted batch */
@@ -69,6 +70,7 @@ static struct recalled *add(struct remote_holds *holds, struct kv *kv,
 	CHECK(recalled != NULL);
 	recalled->number = hold->number;
 	recalled->session = hold->session;
+	recalled->guards = hold->guards;
 	recalled->epoch = UINT64_MAX;
 	if (query_session(kv, hold->session, &session) == RFS_ERR_OK)
 		memcpy(recalled->label, session.label.data,
@@ -246,7 +248,9 @@ static bool is_overdue(struct recalled *recalled, const struct command *batch,
 		recalled->bytes += batch->data.bytes;
 	recalled->parts_before = command_parts_before(batch);
 	memcpy(recalled->hash, hash, HASH_BYTES);
-	return now_ns - recalled->since_raw_ns > REMOTE_HOLDS_RETURN_NS ||
+	return now_ns - recalled->since_raw_ns >
+		       (recalled->guards ? REMOTE_HOLDS_GUARD_RETURN_NS
+					 : REMOTE_HOLDS_RETURN_NS) ||
 	       recalled->bytes > REMOTE_HOLDS_RETURN_BYTES;
 }
 
@@ -278,8 +282,9 @@ enum rfs_err remote_holds_may_send(struct remote_holds *holds, struct kv *kv,
 		return RFS_ERR_OK;
 	if (!recalled->is_logged)
 		log_warn("%s has not returned hold %" PRIu64 " in time after a "
-			 "recall; others no longer wait for its changes",
-			 recalled->label, recalled->number);
+			 "recall; %s no longer wait for its changes",
+			 recalled->label, recalled->number,
+			 recalled->guards ? "readers" : "others");
 	recalled->is_logged = true;
 	return RFS_ERR_HOLD_LOST;
 }

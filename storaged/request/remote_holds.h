@@ -30,13 +30,16 @@
 #include "storaged/request/remote_batch.h"
 #include "storaged/runtime.h"
 
-#define REMOTE_HOLDS_MAX	  32u /* of one client at a time */
-#define REMOTE_HOLDS_NUMBERS_MAX  4096u
-#define REMOTE_HOLDS_RETURN_NS	  (30 * NS_PER_SEC)
-#define REMOTE_HOLDS_RETURN_BYTES (UINT64_C(8) << 20)
-#define REMOTE_HOLDS_PAUSE_NS	  (250 * NS_PER_MS)
-#define REMOTE_HOLDS_WAIVERS	  4
-#define REMOTE_HOLDS_WAIVER_NS	  (2 * NS_PER_SEC)
+#define REMOTE_HOLDS_MAX	 32u /* of one client at a time */
+#define REMOTE_HOLDS_NUMBERS_MAX 4096u
+#define REMOTE_HOLDS_RETURN_NS	 (30 * NS_PER_SEC)
+/* For a hold that guards. The lookup before a change is a read with a limit of
+ * 30 s, and after this time DELEGATIONS_SILENCE_NS can still pass. */
+#define REMOTE_HOLDS_GUARD_RETURN_NS (15 * NS_PER_SEC)
+#define REMOTE_HOLDS_RETURN_BYTES    (UINT64_C(8) << 20)
+#define REMOTE_HOLDS_PAUSE_NS	     (250 * NS_PER_MS)
+#define REMOTE_HOLDS_WAIVERS	     4
+#define REMOTE_HOLDS_WAIVER_NS	     (2 * NS_PER_SEC)
 
 struct remote_holds;
 

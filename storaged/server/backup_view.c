@@ -24,6 +24,7 @@
 #include "storaged/request/recalls.h"
 #include "storaged/data/chunk_gc.h"
 #include "storaged/request/request.h"
+#include "storaged/server/who.h"
 #include "storaged/store/deltas.h"
 #include "storaged/store/snapshot.h"
 #include "storaged/store/state.h"
@@ -304,6 +305,17 @@ static enum rfs_err make_view(struct views *views, struct lmdbkv *env,
 	return RFS_ERR_OK;
 }
 
+static void name_unsent(const struct backup_view *view,
+			char text[WHO_TEXT_BYTES])
+{
+	struct kv kv;
+
+	if (lmdbkv_begin_read(view->env, &kv) != RFS_ERR_OK)
+		return;
+	who_name_unsent(&kv, view->views->deps.nodes, 0, "a backup", text);
+	lmdbkv_end_read(view->env, &kv);
+}
+
 static void give_view(struct opening *opening, struct lmdbkv *env,
 		      uint64_t index)
 {
@@ -312,6 +324,7 @@ static void give_view(struct opening *opening, struct lmdbkv *env,
 	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
 	struct query_state state;
 	struct backup_view *view;
+	char unsent[WHO_TEXT_BYTES] = "";
 
 	if (!client->conn) {
 		lmdbkv_close(env);
@@ -332,6 +345,8 @@ static void give_view(struct opening *opening, struct lmdbkv *env,
 		log_notice("view at %" PRIu64 " opened in memory", view->index);
 	else
 		log_info("view at %" PRIu64 " opened", view->index);
+	name_unsent(view, unsent);
+	reply.reason = unsent;
 	reply.raft_index = view->index;
 	reply.ts_ns = filetime_at(state.filetime, state.ts_ns, state.ts_ns);
 	reply.stamp_ns = state.ts_ns;

@@ -35,6 +35,7 @@
 #include "storaged/request/request.h"
 #include "storaged/server/space.h"
 #include "storaged/server/undo_room.h"
+#include "storaged/server/who.h"
 #include "storaged/server/write_groups.h"
 #include "storaged/log/submit.h"
 #include "storaged/data/upload.h"
@@ -49,9 +50,10 @@
 
 /* A command that has to wait keeps its stored data and its user's turn for so
  * long. Then the client is told to send it again. */
-#define WAIT_MAX_NS    (2 * NS_PER_SEC)
-#define WAIT_PAUSE_NS  (100 * NS_PER_MS)
-#define LEASE_PAUSE_NS (15 * NS_PER_MS) /* the first one */
+#define WAIT_MAX_NS	(2 * NS_PER_SEC)
+#define WAIT_PAUSE_NS	(100 * NS_PER_MS)
+#define LEASE_PAUSE_NS	(15 * NS_PER_MS)  /* the first one */
+#define HOLDER_PAUSE_NS (500 * NS_PER_MS) /* the longest */
 
 #define OWNER_TEXT_BYTES (COMMAND_LABEL_MAX + 64u)
 
@@ -60,7 +62,8 @@ struct mutations {
 	struct keepalives *keepalives;
 	struct write_groups *groups;
 	struct log_limit log_limit;
-	bool adopts_bounds; /* done, or under way */
+	bool adopts_bounds;	      /* done, or under way */
+	struct submit_once admitting; /* COMMAND_ADMIT_REMOVALS */
 };
 
 static void place_content(struct request *request);
@@ -174,6 +177,21 @@ static char *name_owner(const struct request *request, enum rfs_err refusal,
 	return text;
 }
 
+/* Returns `text`, which is empty if the snapshot lacks nothing. */
+static char *name_unsent(const struct request *request, uint64_t holder,
+			 char text[WHO_TEXT_BYTES])
+{
+	const struct mutation_deps *deps = deps_of(request);
+	struct kv kv;
+
+	text[0] = '\0';
+	if (state_begin_read(deps->state, &kv) != RFS_ERR_OK)
+		return text;
+	who_name_unsent(&kv, deps->members, holder, "a snapshot", text);
+	state_end_read(deps->state, &kv);
+	return text;
+}
+
 static void reply_result(struct request *request,
 			 const struct machine_result *result)
 {
@@ -183,7 +201,7 @@ static void reply_result(struct request *request,
 
 	DistributedFs__FileAttr dirs[MACHINE_DIRS_MAX];
 	DistributedFs__FileAttr *dir_list[MACHINE_DIRS_MAX];
-	char owner[OWNER_TEXT_BYTES];
+	char owner[OWNER_TEXT_BYTES], unsent[WHO_TEXT_BYTES];
 
 	admission_result(request->client, result);
 	convert_result(result, &reply, &attr);
@@ -215,6 +233,8 @@ static void reply_result(struct request *request,
 	if (result->op == COMMAND_OWN &&
 	    (result->err == RFS_ERR_LOCKED || result->err == RFS_ERR_NOT_OWNER))
 		reply.reason = name_owner(request, result->err, owner);
+	if (result->op == COMMAND_SNAPSHOT && result->err == RFS_ERR_OK)
+		reply.reason = name_unsent(request, result->holder, unsent);
 	/* A name that is too long is refused before it is logged. */
 	if (result->op == COMMAND_RENAME && result->err == RFS_ERR_NAMETOOLONG)
 		reply.reason = "the directory would be too many levels deep";
@@ -255,15 +275,64 @@ static const char *wait_reason(enum machine_wait wait)
 	}
 }
 
-/* The command has to wait (core/bounds.h, core/session/leases.h). This node
- * repeats it, so that the data does not cross the client's link again. */
-static void submit_again(struct request *request, enum machine_wait wait)
+/* Nothing has happened, and the client sends the change again, without a time
+ * limit. `holder` is 0 if its session is not known. */
+static void defer_for_holder(struct request *request, uint64_t holder)
+{
+	const struct mutation_deps *deps = deps_of(request);
+	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
+	char name[WHO_TEXT_BYTES] = "another mount", reason[2 * WHO_TEXT_BYTES];
+	struct kv kv;
+
+	if (holder != 0 && state_begin_read(deps->state, &kv) == RFS_ERR_OK) {
+		who_name_session(&kv, deps->members, holder, name);
+		state_end_read(deps->state, &kv);
+	}
+	snprintf(reason, sizeof(reason),
+		 "%s has unsent changes there; see: raftfs locks", name);
+	reply.err = RFS_ERR_BUSY;
+	reply.reason = reason;
+	reply.awaits_holder = true;
+	end_change(request);
+	request_reply(request, &reply);
+}
+
+static int64_t count_wait_ns(struct request *request)
 {
 	const int64_t now_ns = clock_raw_ns();
 
 	if (request->waits_since_raw_ns == 0)
 		request->waits_since_raw_ns = now_ns;
-	const int64_t waited_ns = now_ns - request->waits_since_raw_ns;
+	return now_ns - request->waits_since_raw_ns;
+}
+
+/* This node repeats a command with data, which each new request would send and
+ * store again. Other commands return at once, so a signal finds them undone. */
+static void await_holder(struct request *request, uint64_t holder)
+{
+	static const struct command admit = {.op = COMMAND_ADMIT_REMOVALS};
+	struct mutations *mutations = request->owner;
+	const struct mutation_deps *deps = &mutations->deps;
+	const int64_t waited_ns = count_wait_ns(request);
+
+	if (command_is_removal(request->command->op) &&
+	    !mutations->admitting.is_under_way && space_is_scarce(deps->space))
+		submit_once(deps->submit, &mutations->admitting, &admit);
+	if (command_content_bytes(request->command) <= COMMAND_SLICE_BYTES ||
+	    is_of_hold(request->command) || waited_ns > WAIT_MAX_NS)
+		defer_for_holder(request, holder);
+	else
+		submit_command_after(
+			deps->submit, request->command,
+			MIN(waited_ns + LEASE_PAUSE_NS, HOLDER_PAUSE_NS),
+			on_submitted, request);
+}
+
+/* The command has to wait (core/bounds.h, core/session/leases.h). This node
+ * repeats it, so that the data does not cross the client's link again. */
+static void submit_again(struct request *request, enum machine_wait wait)
+{
+	const int64_t waited_ns = count_wait_ns(request);
 
 	if (waited_ns > WAIT_MAX_NS)
 		fail(request, RFS_ERR_BUSY, wait_reason(wait));
@@ -311,6 +380,10 @@ static void on_submitted(void *ctx, enum rfs_err err,
 	}
 	if (result->wait) {
 		submit_again(request, result->wait);
+		return;
+	}
+	if (result->err == RFS_ERR_HELD && result->holder != 0) {
+		await_holder(request, result->holder);
 		return;
 	}
 	if (result->err == RFS_ERR_HELD) {
@@ -629,6 +702,9 @@ static bool fit_version(const struct request *request)
 	const uint32_t version = cluster_version(deps_of(request)->cluster);
 	struct command *command = request->command;
 
+	if (command->op == COMMAND_HOLD_GUARDING &&
+	    version < COMMAND_VERSION_GUARDS)
+		command->op = COMMAND_HOLD_WHOLE;
 	if (command->op == COMMAND_HOLD_WHOLE &&
 	    version < COMMAND_VERSION_CLAIMS)
 		command->op = COMMAND_HOLD_WALK;
@@ -690,6 +766,7 @@ static void on_fresh(void *ctx, enum rfs_err err)
 {
 	struct request *request = ctx;
 	const struct mutation_deps *deps = deps_of(request);
+	bool is_held = false;
 	struct kv kv;
 
 	if (err == RFS_ERR_OK)
@@ -698,10 +775,9 @@ static void on_fresh(void *ctx, enum rfs_err err)
 		const struct delegations_ask ask =
 			delegations_ask_of(request->command);
 
-		err = needs_recall(&kv, request->command) &&
-				      recalls_in_way(deps->recalls, &kv, &ask)
-			      ? RFS_ERR_BUSY
-			      : remote_check(request, &kv);
+		is_held = needs_recall(&kv, request->command) &&
+			  recalls_in_way(deps->recalls, &kv, &ask);
+		err = is_held ? RFS_ERR_BUSY : remote_check(request, &kv);
 		if (err == RFS_ERR_OK)
 			err = access_change(&kv, &request->who,
 					    request->client->label,
@@ -714,7 +790,9 @@ static void on_fresh(void *ctx, enum rfs_err err)
 	if (err == RFS_ERR_NOT_OWNER &&
 	    command_closes_session(request->command->op))
 		err = RFS_ERR_NO_SESSION;
-	if (err != RFS_ERR_OK)
+	if (is_held && request->command->op != COMMAND_OPEN)
+		defer_for_holder(request, 0);
+	else if (err != RFS_ERR_OK)
 		fail(request, err, NULL);
 	else
 		perform(request);
@@ -774,6 +852,8 @@ static void choose_hold(const struct request *request)
 	if (reach.names_max == 0)
 		return;
 	command->op = asked->stops ? COMMAND_HOLD_WHOLE : COMMAND_HOLD_WALK;
+	if (asked->stops && asked->guards)
+		command->op = COMMAND_HOLD_GUARDING;
 	command->user = request->who;
 	command_set_reach(command, reach);
 }

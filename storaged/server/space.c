@@ -14,8 +14,9 @@
 #include "storaged/store/disk.h"
 #include "storaged/store/state.h"
 
-#define EXTENTS_MAX	 4096u		     /* looked at for one request */
-#define STORE_FREE_BYTES (UINT64_C(1) << 50) /* S3 does not tell */
+#define SCARCE_BYTES	 (UINT64_C(64) << 20) /* the stores of one mount */
+#define EXTENTS_MAX	 4096u		      /* looked at for one request */
+#define STORE_FREE_BYTES (UINT64_C(1) << 50)  /* S3 does not tell */
 
 static uint64_t reserve_bytes(const struct space_deps *deps)
 {
@@ -150,6 +151,22 @@ bool space_admits_logged(const struct space_deps *deps)
 		lack_bytes < local_free_bytes(deps));
 }
 
+/* The room of this node and a majority. Data that a mount holds back must fit
+ * without the store. */
+static uint64_t room_bytes(const struct space_deps *deps)
+{
+	const uint64_t free_bytes =
+		*deps->disk_full ? 0 : local_free_bytes(deps);
+	const uint64_t lack_bytes = peer_space_lack_bytes(deps->peers);
+
+	return free_bytes - MIN(free_bytes, lack_bytes);
+}
+
+bool space_is_scarce(const struct space_deps *deps)
+{
+	return room_bytes(deps) < SCARCE_BYTES || !space_admits_logged(deps);
+}
+
 bool space_refuses_metadata(const struct space_deps *deps,
 			    const struct command *command)
 {
@@ -198,11 +215,7 @@ void space_answer(const struct space_deps *deps, struct request *request)
 	}
 	if (state_format(deps->state) >= COMMAND_VERSION_STORED)
 		reply.stored_part_bytes = upload_window_bytes(deps->rt->config);
-	/* Data that a mount holds back must fit without the store. */
-	reply.free_bytes = *deps->disk_full ? 0 : local_free_bytes(deps);
-	const uint64_t lack_bytes = peer_space_lack_bytes(deps->peers);
-
-	reply.free_bytes -= MIN(reply.free_bytes, lack_bytes);
+	reply.free_bytes = room_bytes(deps);
 	if (inode_load(&kv, request->message->ino, &inode) == RFS_ERR_OK) {
 		const uint64_t of_dir =
 			quota_left_bytes(&kv, QUOTA_USAGE_DIR, inode.quota);

@@ -46,6 +46,10 @@ RFS_MUST_USE enum rfs_err space_for(const struct space_deps *deps,
  * majority have room. */
 bool space_admits_logged(const struct space_deps *deps);
 
+/* So little room is left that a mount's unsent changes may wait for it (H18).
+ */
+bool space_is_scarce(const struct space_deps *deps);
+
 /* The command adds metadata, and that would take the room of the next base
  * (D9). */
 bool space_refuses_metadata(const struct space_deps *deps,

@@ -2,10 +2,12 @@
  * see them. */
 #include "storaged/server/who.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/os/log.h"
 #include "proto/holders.pb-c.h"
 #include "storaged/core/auth/export.h"
 #include "storaged/core/auth/permissions.h"
@@ -13,6 +15,7 @@
 #include "storaged/core/record/dirent.h"
 #include "storaged/core/record/keys.h"
 #include "storaged/core/session/holdings.h"
+#include "storaged/core/session/lapsed.h"
 #include "storaged/core/session/profiles.h"
 
 /* The work of one request. */
@@ -204,6 +207,62 @@ enum rfs_err who_list_sessions(struct request *request, struct kv *kv,
 	}
 	drop_party(&party);
 	return end_page(&page, number == 0);
+}
+
+/* --- mounts with unsent changes --- */
+
+void who_name_session(struct kv *kv, const struct members *members,
+		      uint64_t session, char text[WHO_TEXT_BYTES])
+{
+	const struct page page = {.kv = kv, .members = members};
+	struct party party = {.unpacked = NULL};
+
+	load_party(&page, session, &party);
+	const char *via = party.client.via, *host = party.client.host;
+	const bool has_both = party.info.is_remote && host[0] != '\0' &&
+			      strcmp(host, via) != 0;
+
+	snprintf(text, WHO_TEXT_BYTES, "%.31s%s%.40s (session %" PRIu64 ")",
+		 via[0] != '\0' ? via : "a host", has_both ? "@" : "",
+		 has_both ? host : "", session);
+	drop_party(&party);
+}
+
+static void add_unsent(struct kv *kv, const struct members *members,
+		       uint64_t session, const char *what,
+		       char text[WHO_TEXT_BYTES])
+{
+	static const char more[] = ", and more";
+	const size_t used = strlen(text);
+	char name[WHO_TEXT_BYTES];
+
+	who_name_session(kv, members, session, name);
+	if (strstr(text, name) != NULL)
+		return;
+	log_warn("%s may lack changes that %s has not sent", what, name);
+	if (strstr(text, more) != NULL)
+		return;
+	if (used + strlen(", ") + strlen(name) + sizeof(more) > WHO_TEXT_BYTES)
+		memcpy(text + used, more, sizeof(more));
+	else
+		snprintf(text + used, WHO_TEXT_BYTES - used, "%s%s",
+			 used > 0 ? ", " : "", name);
+}
+
+void who_name_unsent(struct kv *kv, const struct members *members,
+		     uint64_t known, const char *what,
+		     char text[WHO_TEXT_BYTES])
+{
+	struct lapsed lapsed = {.number = 0};
+	struct query_state state;
+
+	text[0] = '\0';
+	if (known != 0)
+		add_unsent(kv, members, known, what, text);
+	if (query_state(kv, &state) != RFS_ERR_OK)
+		return;
+	while (lapsed_next_unsent(kv, state.ts_ns, &lapsed))
+		add_unsent(kv, members, lapsed_sender(&lapsed), what, text);
 }
 
 /* --- the asker's tree --- */

@@ -21,4 +21,17 @@ RFS_MUST_USE enum rfs_err who_list_holdings(struct request *request,
 RFS_MUST_USE enum rfs_err who_find_names(struct request *request,
 					 struct kv *kv);
 
+#define WHO_TEXT_BYTES 160u /* the longest reason that a client keeps */
+
+/* Writes "HOST (session N)". */
+void who_name_session(struct kv *kv, const struct members *members,
+		      uint64_t session, char text[WHO_TEXT_BYTES]);
+
+/* Names the mounts whose changes this state may lack (H22), and logs that for
+ * `what`. `known` is the session of one of them, or 0. Without any, the text is
+ * empty. */
+void who_name_unsent(struct kv *kv, const struct members *members,
+		     uint64_t known, const char *what,
+		     char text[WHO_TEXT_BYTES]);
+
 #endif

@@ -76,7 +76,7 @@ MUTANTS = {
     'deleg-late-never': (FLUSH, 'err == RFS_ERR_HOLD_LOST && !flight->is_late && !flight->ends', 'false'),
     'deleg-late-ended': ('storaged/core/session/delegations.c', 'if (!hold->lapses)', 'if (true)'),
     'deleg-late-count': (LAPSED, '.done = hold->done,', ''),
-    'deleg-late-always-spoiled': (BATCH, 'if (lapsed_is_spoiled(a, late.number))', 'if (true)'),
+    'deleg-late-always-spoiled': (BATCH, 'if (lapsed_is_spoiled(a, &late))', 'if (true)'),
     'deleg-late-elsewhere': (LAPSED, 'a->command->session && hold_records_overlap(a->kv, lapsed.number, &run)) '
                              'add_changer', 'a->command->session) add_changer'),
     'deleg-late-pins': (LAPSED, 'exists ? inode.version != a->index', 'exists ? false'),
@@ -84,7 +84,7 @@ MUTANTS = {
     'deleg-late-freed': (BATCH, '&& !is_for_freed_file(a, late)', ''),
     'deleg-asks-after-end': (FLUSH, 'core->may_end |= is_last && !asks;', ''),
     # H13: nothing arrives late after another client's change.
-    'deleg-late-overwrites': (BATCH, 'if (lapsed_is_spoiled(a, late.number))', 'if (false)'),
+    'deleg-late-overwrites': (BATCH, 'if (lapsed_is_spoiled(a, &late))', 'if (false)'),
     'deleg-late-by-inode': (CORE + 'deleg_core_acquire.c', 'request->stops = true;', ''),
     'deleg-late-names': (LAPSED, 'subjects.inos[2] = command->ino;', ''),
     'deleg-late-moved-in': (LAPSED, 'subjects.inos[3] = command->target;', ''),
@@ -92,7 +92,7 @@ MUTANTS = {
     'deleg-late-removed': (LAPSED, ': op_class(a->command->op) != OP_CLASS_NAME)', ': true)'),
     'deleg-late-unsent': (BATCH, 'delegations_recall_within(a, late.number)', 'false'),
     # H13 for the directories above.
-    'deleg-above-moved': (PATHS, 'lapsed_spoil(a, hold);', ''),
+    'deleg-above-moved': (PATHS, 'lapsed_spoil(a, hold, guards && a->hold != 0);', ''),
     'deleg-above-exchanged': (PATHS, 'command->flags & COMMAND_EXCHANGE', 'false'),
     'deleg-above-stale': (PATHS, 'hold_paths_add(a, hold, moved);', ''),
     'deleg-above-unsent': ('storaged/core/session/hold_records.c',

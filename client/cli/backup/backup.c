@@ -13,6 +13,7 @@
 #include "client/cli/cli.h"
 #include "client/cli/backup/tar_in.h"
 #include "client/cli/files/schedule.h"
+#include "client/lib/core/call.h"
 #include "client/lib/view.h"
 #include "common/os/clock.h"
 #include "common/units.h"
@@ -77,6 +78,7 @@ struct stamped_view {
 	enum view_need need;
 	struct raftfs_view shown;
 	int64_t stamp_ns;
+	char unsent[CALL_REASON_MAX]; /* the hosts whose changes it may lack */
 };
 
 /* A view of one node; its leader has enough to do, so it is asked last. */
@@ -98,6 +100,8 @@ static enum rfs_err open_at(const struct cli *cli, const char *socket,
 		err = view_open_stamped(*fs, view->need, &view->shown,
 					&view->stamp_ns);
 	if (err == RFS_ERR_OK) {
+		snprintf(view->unsent, sizeof(view->unsent), "%s",
+			 raftfs_reason());
 		raftfs_set_timeout(*fs, cli->timeout_ns);
 		return err;
 	}
@@ -271,8 +275,10 @@ int backup_make(struct cli *cli, const char *path,
 	     write_backup(&backup, fs, path);
 	backup.transfer.quiet = !ok;
 	transfer_summary(&backup.transfer);
-	if (ok)
+	if (ok) {
 		backup_settings_say_omitted(&backup.head.settings, "backup");
+		cli_warn_of_unsent("backup", view.unsent);
+	}
 	if (ok)
 		fprintf(stderr, "backup: %s%s\n",
 			backup_when(&backup.head, when),

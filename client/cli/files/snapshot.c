@@ -10,6 +10,7 @@
 #include "client/cli/question.h"
 #include "common/os/clock.h"
 #include "common/output/json.h"
+#include "client/lib/core/call.h"
 #include "client/lib/snapshot.h"
 #include "client/lib/undo_points.h"
 #include "client/tree/place.h"
@@ -50,7 +51,8 @@ static void print_size(struct cli *cli, struct json *json,
 /* size may be NULL. Only an undo point has an end_ns. */
 static void print_snapshot(struct cli *cli, struct json *json,
 			   const struct raftfs_snapshot *snapshot,
-			   const struct snapshot_size *size, int64_t end_ns)
+			   const struct snapshot_size *size, int64_t end_ns,
+			   const char *unsent)
 {
 	char time[SHOW_TIME_BYTES];
 
@@ -63,6 +65,8 @@ static void print_snapshot(struct cli *cli, struct json *json,
 			json_int(json, "end_ns", end_ns);
 		if (size != NULL)
 			print_size(cli, json, size);
+		if (unsent[0] != '\0')
+			json_text(json, "may_lack_changes_of", unsent);
 		json_close(json, '}');
 		return;
 	}
@@ -81,6 +85,7 @@ static int create(struct cli *cli, char **operands,
 		  const struct options *options)
 {
 	struct raftfs_snapshot snapshot;
+	char unsent[CALL_REASON_MAX];
 	struct json json;
 
 	(void)options;
@@ -91,12 +96,15 @@ static int create(struct cli *cli, char **operands,
 				 operands[0]);
 	enum rfs_err err = raftfs_snapshot_create(cli->fs, operands[0]);
 
-	if (err == RFS_ERR_OK)
+	if (err == RFS_ERR_OK) {
+		snprintf(unsent, sizeof(unsent), "%s", raftfs_reason());
+		cli_warn_of_unsent(operands[0], unsent);
 		err = raftfs_snapshot_find(cli->fs, operands[0], &snapshot);
+	}
 	if (err != RFS_ERR_OK)
 		return cli_fail(operands[0], err);
 	json_init(&json, stdout);
-	print_snapshot(cli, &json, &snapshot, NULL, 0);
+	print_snapshot(cli, &json, &snapshot, NULL, 0, unsent);
 	return CLI_OK;
 }
 
@@ -129,7 +137,7 @@ static bool print_point(void *ctx, const struct undo_point *point)
 	size.is_exact &= !printer->is_counting;
 	snprintf(moment.name, sizeof(moment.name), "%s", point->name);
 	print_snapshot(printer->cli, printer->json, &moment, &size,
-		       point->end_ns);
+		       point->end_ns, "");
 	return true;
 }
 
@@ -152,7 +160,7 @@ static int list(struct cli *cli, char **operands, const struct options *options)
 		json_open(&json, NULL, '[');
 	for (size_t i = 0; i < all.count; i++)
 		print_snapshot(cli, &json, &all.snapshots[i],
-			       is_long ? &all.sizes[i] : NULL, 0);
+			       is_long ? &all.sizes[i] : NULL, 0, "");
 	if (cli->json ? options->is_long : is_long)
 		err = undo_points_list(
 			cli->fs, print_point,

@@ -84,10 +84,11 @@ static enum rfs_err create_if_missing(struct cli *cli, const char *name)
 	if (cli_skips(cli, "create", name))
 		return RFS_ERR_OK;
 	err = raftfs_snapshot_create(cli->fs, name);
-	if (err == RFS_ERR_OK)
-		result_print("created", "created {name}",
-			     result_text("name", name));
-	return err == RFS_ERR_EXIST ? RFS_ERR_OK : err;
+	if (err != RFS_ERR_OK)
+		return err == RFS_ERR_EXIST ? RFS_ERR_OK : err;
+	cli_warn_of_unsent(name, raftfs_reason());
+	result_print("created", "created {name}", result_text("name", name));
+	return RFS_ERR_OK;
 }
 
 /* Later periods than the current one do not count: after a wrong clock they

@@ -40,9 +40,12 @@ struct row {
 static const char *kind_name(uint32_t kind)
 {
 	static const char *const names[] = {
-		[HOLDING_RANGE] = "fcntl",	     [HOLDING_FLOCK] = "flock",
-		[HOLDING_DELEGATION] = "delegation", [HOLDING_DELETED] = "open",
+		[HOLDING_RANGE] = "fcntl",
+		[HOLDING_FLOCK] = "flock",
+		[HOLDING_DELEGATION] = "delegation",
+		[HOLDING_DELETED] = "open",
 		[HOLDING_OWNER] = "mount",
+		[HOLDING_CHANGES] = "changes",
 	};
 
 	return kind < sizeof(names) / sizeof(names[0]) ? names[kind] : "other";
@@ -87,6 +90,8 @@ static void add_what(struct grid *grid, const DistributedFs__Holding *h)
 	if (h->kind == HOLDING_DELETED)
 		grid_add(grid, "open, %s",
 			 units_format_size(h->size_bytes, size, sizeof(size)));
+	else if (h->kind == HOLDING_CHANGES)
+		grid_add(grid, "%s", h->waits ? "change" : "unsent changes");
 	else if (h->kind == HOLDING_DELEGATION)
 		grid_add(grid, "%s", kind);
 	else if (h->kind != HOLDING_RANGE)

@@ -179,6 +179,9 @@ static void cool(struct deleg_state *deleg, uint64_t dir,
 static void send_request(struct raftfs *fs, struct deleg_core_acquire *acquire,
 			 struct call *call)
 {
+	/* The successor of an owner or of a pod must not wait longer. */
+	call->request.guards =
+		call->request.stops && !owner_is_guarded(&fs->shared->owner);
 	struct deleg_core_answer answer = {.err = session_run(fs, call)};
 
 	answer.reply = call->reply;

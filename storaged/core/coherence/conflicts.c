@@ -378,6 +378,7 @@ static void touch_all_of(struct conflicts *limbo, struct kv *kv)
 	case COMMAND_RESERVE:
 	case COMMAND_HOLD_NUMBERS:
 	case COMMAND_HOLD_RECALL:
+	case COMMAND_ADMIT_REMOVALS:
 	case COMMAND_LEASE:
 	case COMMAND_LEASE_RETURN:
 	case COMMAND_LEASE_BREAK:
@@ -404,6 +405,7 @@ static void touch_all_of(struct conflicts *limbo, struct kv *kv)
 	case COMMAND_COMPACT:
 	case COMMAND_RELOCATE:
 		return; /* the same bytes, in another place */
+	case COMMAND_HOLD_GUARDING:
 	case COMMAND_HOLD_WHOLE:
 	case COMMAND_HOLD_WALK:
 	case COMMAND_HOLD_TREE:

@@ -8,7 +8,7 @@
 #include "storaged/core/record/dirent.h"
 #include "storaged/core/record/keys.h"
 #include "storaged/core/record/reservation.h"
-#include "storaged/core/session/lapsed.h"
+#include "storaged/core/session/guards.h"
 #include "storaged/core/session/leases.h"
 #include "storaged/core/session/sessions_store.h"
 
@@ -106,6 +106,16 @@ bool delegations_in_way(struct kv *kv, uint64_t session,
 	return next_in_way(kv, session, run, &other);
 }
 
+/* As recall(), for a command that waits. */
+static bool await(struct apply *a, struct hold *hold, uint64_t wanted)
+{
+	const bool lasts = recall(a, hold, wanted);
+
+	if (lasts && hold->guards)
+		guards_note_waiter(a, hold->number, hold->session, wanted);
+	return lasts;
+}
+
 /* Recall what other sessions hold of these numbers. True: there is something.
  */
 static bool claim(struct apply *a, const struct hold_run *run)
@@ -114,7 +124,26 @@ static bool claim(struct apply *a, const struct hold_run *run)
 	bool found = false;
 
 	while (next_in_way(a->kv, a->command->session, run, &hold))
-		found |= recall(a, &hold, run->first);
+		found |= await(a, &hold, run->first);
+	return found;
+}
+
+/* The same for guarding holds below a directory that the command moves. */
+static bool claim_below(struct apply *a)
+{
+	struct hold hold = {.number = 0};
+	bool found = false;
+
+	if (a->command->op != COMMAND_RENAME || a->hold != 0)
+		return false;
+	while (next_hold(a->kv, &hold)) {
+		if (!hold.guards || hold.session == a->command->session)
+			continue;
+		const uint64_t moved = hold_records_moved_above(
+			a->kv, hold.number, a->command);
+
+		found |= moved != 0 && await(a, &hold, moved);
+	}
 	return found;
 }
 
@@ -171,6 +200,7 @@ static bool is_indifferent(enum command_op op)
 	case COMMAND_HOLD_LAPSING:
 	case COMMAND_HOLD_WALK:
 	case COMMAND_HOLD_WHOLE:
+	case COMMAND_HOLD_GUARDING:
 	case COMMAND_HOLD_TREE:
 	case COMMAND_RESERVE:
 	case COMMAND_HOLD_NUMBERS:
@@ -198,6 +228,10 @@ enum rfs_err delegations_admit(struct apply *a)
 	for (size_t i = 0; i < CONCERNED; i++)
 		held |= inos[i] != 0 &&
 			claim(a, &(struct hold_run){inos[i], inos[i]});
+	held |= claim_below(a);
+	/* A wait for a guard can be long, so it leaves the leases alone. */
+	if (guards_admit(a) != RFS_ERR_OK)
+		return RFS_ERR_HELD;
 	if (a->command->op == COMMAND_COPY)
 		inos[1] = 0; /* the source is only read */
 	for (size_t i = 0; i < CONCERNED; i++)
@@ -385,7 +419,7 @@ bool delegations_fence(struct apply *a, uint64_t session)
 			continue;
 		hold.session = FENCED;
 		hold.failed = !hold.of_files;
-		hold.lapses = hold.is_whole = false;
+		hold.lapses = hold.is_whole = hold.guards = false;
 		hold_records_save(a, &hold);
 		reservation_release_all(a->kv, hold.number);
 		has_dirs |= recall(a, &hold, 0) && !hold.of_files;
@@ -461,5 +495,7 @@ uint64_t delegations_recalled(struct kv *kv, uint64_t session, uint64_t *wanted)
 		*wanted = hold.wanted;
 		return hold.number;
 	}
-	return 0;
+	/* The holder may not know it, if the answer to its HOLD was lost. */
+	*wanted = 0;
+	return guards_find(kv, session);
 }

@@ -10,7 +10,8 @@
  *	any  -> none      BATCH with HOLD_END, the end of the session, or
  *	                  silence for DELEGATIONS_SILENCE_NS after a recall
  *
- * In the last two cases, a hold from HOLD_LAPSING only lapses: lapsed.h.
+ * In the last two cases, a hold from HOLD_LAPSING only lapses: lapsed.h. One
+ * from HOLD_GUARDING then still makes changes wait: guards.h.
  *
  * A leased hold (HOLD_LEASED) also promises how long it lasts at least, so that
  * a holder that is cut off can stop in time: delegations_lease_ns().
@@ -145,7 +146,7 @@ void delegations_give_back(struct apply *a, uint64_t hold, uint64_t session);
 void delegations_end_session(struct apply *a, uint64_t session);
 
 /* The hold that this session is to return, and the inode that somebody wants
- * (0: any). 0: none. */
+ * (0: any). A lapsed one that it guards counts too. 0: none. */
 RFS_MUST_USE uint64_t delegations_recalled(struct kv *kv, uint64_t session,
 					   uint64_t *wanted);
 

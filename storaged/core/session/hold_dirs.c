@@ -11,6 +11,7 @@
 #include "storaged/core/record/dirent.h"
 #include "storaged/core/record/keys.h"
 #include "storaged/core/session/delegations.h"
+#include "storaged/core/session/guards.h"
 #include "storaged/core/session/hold_paths.h"
 #include "storaged/core/session/leases.h"
 #include "storaged/core/session/reservations.h"
@@ -112,7 +113,9 @@ static bool is_taken(struct apply *a, const struct takings *takings)
 {
 	for (size_t i = 0; i < takings->count; i++)
 		if (delegations_in_way(a->kv, a->command->session,
-				       &takings->runs[i]))
+				       &takings->runs[i]) ||
+		    guards_in_way(a->kv, a->command->session,
+				  &takings->runs[i]))
 			return true;
 	return false;
 }
@@ -120,7 +123,7 @@ static bool is_taken(struct apply *a, const struct takings *takings)
 static void add_to_hold(struct apply *a, uint64_t hold, const struct inode *dir,
 			const struct takings *takings)
 {
-	if (a->command->op == COMMAND_HOLD_WHOLE)
+	if (command_holds_whole(a->command->op))
 		hold_paths_add(a, hold, dir);
 	for (size_t i = 0; i < takings->count; i++)
 		(void)hold_records_add(a, hold, takings->runs[i]);
@@ -377,7 +380,8 @@ static uint64_t begin_hold(struct apply *a)
 		.session = a->command->session,
 		.leased = op != COMMAND_HOLD,
 		.lapses = op == COMMAND_HOLD_LAPSING || command_holds_tree(op),
-		.is_whole = op == COMMAND_HOLD_WHOLE,
+		.is_whole = command_holds_whole(op),
+		.guards = op == COMMAND_HOLD_GUARDING,
 	};
 
 	a->meta.hold_count++;

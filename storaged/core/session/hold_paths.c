@@ -29,14 +29,14 @@ void hold_paths_add(struct apply *a, uint64_t hold, const struct inode *dir)
 
 /* True: another session than the holder has moved the hold. */
 static bool follow_hold(struct apply *a, const struct inode *moved,
-			uint64_t hold, uint64_t holder)
+			uint64_t hold, uint64_t holder, bool guards)
 {
 	if (!leads_to(a->kv, moved->ino, hold))
 		return false;
 	hold_paths_add(a, hold, moved);
 	if (hold == a->hold || holder == a->command->session)
 		return false;
-	lapsed_spoil(a, hold);
+	lapsed_spoil(a, hold, guards && a->hold != 0);
 	return true;
 }
 
@@ -55,10 +55,10 @@ static void follow_name(struct apply *a, uint64_t dir, struct bytes name)
 	while (lapsed_next(a->kv, &lapsed))
 		if (lapsed.is_whole)
 			(void)follow_hold(a, &moved, lapsed.number,
-					  lapsed.session);
+					  lapsed.session, lapsed.guardian != 0);
 	while (delegations_next(a->kv, &hold))
-		if (hold.is_whole &&
-		    follow_hold(a, &moved, hold.number, hold.session))
+		if (hold.is_whole && follow_hold(a, &moved, hold.number,
+						 hold.session, hold.guards))
 			delegations_recall_one(a, hold.number);
 }
 

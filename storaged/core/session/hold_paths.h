@@ -5,8 +5,9 @@
  * cannot search its subtree, so each delegation from HOLD_WHOLE records its
  * ancestors: rows at HOLD_PATH_BASE, for up to RENAME_LEVELS_MAX levels.
  *
- * Such a move does not wait. It recalls the delegation, so a holder that still
- * answers sends its changes as usual.
+ * Such a move waits only for a delegation from HOLD_GUARDING, and only outside
+ * a batch: two holders could wait for each other. Otherwise it recalls the
+ * delegation, so a holder that still answers sends its changes as usual.
  */
 #ifndef RAFTFS_STORAGED_CORE_SESSION_HOLD_PATHS_H
 #define RAFTFS_STORAGED_CORE_SESSION_HOLD_PATHS_H

@@ -1,6 +1,7 @@
 /* Encodes holds, and keeps their rows ordered and apart. */
 #include "storaged/core/session/hold_records.h"
 
+#include "storaged/core/record/dirent.h"
 #include "storaged/core/record/keys.h"
 
 #define REAP_BUSY  16u /* rows that one entry removes */
@@ -15,7 +16,8 @@
 #define WAITS	 32u
 #define OF_FILES 64u
 #define LAPSES	 128u
-#define WHOLE	 YIELDS /* with LAPSES */
+#define WHOLE	 YIELDS	  /* with LAPSES */
+#define GUARDS	 OF_FILES /* with LAPSES */
 
 static enum rfs_err decode(struct kv *kv, uint64_t number, struct bytes value,
 			   struct hold *hold)
@@ -35,9 +37,10 @@ static enum rfs_err decode(struct kv *kv, uint64_t number, struct bytes value,
 	hold->shared = bits & SHARED;
 	hold->yields = (bits & YIELDS) && !(bits & LAPSES);
 	hold->waits = bits & WAITS;
-	hold->of_files = bits & OF_FILES;
+	hold->of_files = (bits & OF_FILES) && !(bits & LAPSES);
 	hold->lapses = bits & LAPSES;
 	hold->is_whole = (bits & WHOLE) && (bits & LAPSES);
+	hold->guards = (bits & GUARDS) && (bits & LAPSES);
 	hold->wanted = reader_u64le(&r);
 	hold->heard_ts_ns = (int64_t)reader_u64le(&r);
 	hold->done = reader_u64le(&r);
@@ -60,6 +63,7 @@ void hold_records_save(struct apply *a, const struct hold *hold)
 				(hold->waits ? WAITS : 0) |
 				(hold->lapses ? LAPSES : 0) |
 				(hold->is_whole ? WHOLE : 0) |
+				(hold->guards ? GUARDS : 0) |
 				(hold->of_files ? OF_FILES : 0)));
 	writer_u64le(&w, hold->wanted);
 	writer_u64le(&w, (uint64_t)hold->heard_ts_ns);
@@ -131,6 +135,33 @@ bool hold_records_meet(struct kv *kv, uint64_t hold, uint64_t other)
 {
 	return meet_from(kv, hold, 0, other) ||
 	       meet_from(kv, hold, HOLD_PATH_BASE, other);
+}
+
+static uint64_t named_above(struct kv *kv, uint64_t hold, uint64_t dir,
+			    struct bytes name)
+{
+	struct dirent_place place;
+
+	if (dirent_find(kv, dir, name, &place) != RFS_ERR_OK)
+		return 0;
+	const uint64_t row = HOLD_PATH_BASE + place.ino;
+
+	return hold_records_overlap(kv, hold, &(struct hold_run){row, row})
+		       ? place.ino
+		       : 0;
+}
+
+uint64_t hold_records_moved_above(struct kv *kv, uint64_t hold,
+				  const struct command *command)
+{
+	if (command->op != COMMAND_RENAME)
+		return 0;
+	const uint64_t ino = named_above(kv, hold, command->ino, command->name);
+
+	return ino == 0 && (command->flags & COMMAND_EXCHANGE)
+		       ? named_above(kv, hold, command->target,
+				     command->target_name)
+		       : ino;
 }
 
 static void put_row(struct apply *a, uint64_t hold, struct hold_run run)
@@ -205,7 +236,7 @@ static bool is_over(const struct apply *a, const struct hold *hold)
 		a->ts_ns - hold->heard_ts_ns > HOLD_WRITER_SILENCE_NS);
 }
 
-/* Removes one record of lapsed.c. False: the hold has none. */
+/* Removes one record of lapsed.c or guards.c. False: the hold has none. */
 static bool delete_changer(struct apply *a, uint64_t hold)
 {
 	struct bytes found, value;

@@ -18,7 +18,8 @@ struct hold {
 	bool recalled;
 	bool leased;   /* exclusive, and it lasts delegations_lease_ns() */
 	bool lapses;   /* leased, and a break does not end it: lapsed.h */
-	bool is_whole; /* it lapses, and is from HOLD_WHOLE */
+	bool is_whole; /* it lapses, and is from HOLD_WHOLE or later */
+	bool guards;   /* it is whole, and from HOLD_GUARDING */
 	bool failed;
 	uint64_t wanted; /* the inode that it was recalled for; 0: all */
 	union {
@@ -64,6 +65,10 @@ bool hold_records_overlap(struct kv *kv, uint64_t hold,
 
 /* Has `other` an inode of `hold`, or a directory above it? */
 bool hold_records_meet(struct kv *kv, uint64_t hold, uint64_t other);
+
+/* The directory above the hold that the command would move; 0: none. */
+uint64_t hold_records_moved_above(struct kv *kv, uint64_t hold,
+				  const struct command *command);
 
 /* Both return by how much the number of rows has grown. */
 int64_t hold_records_add(struct apply *a, uint64_t hold, struct hold_run run);

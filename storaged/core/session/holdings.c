@@ -4,6 +4,8 @@
 #include <sys/param.h>
 
 #include "common/units.h"
+#include "storaged/core/session/delegations.h"
+#include "storaged/core/session/guards.h"
 #include "storaged/core/session/locks.h"
 #include "storaged/core/session/notes.h"
 #include "storaged/core/session/owners.h"
@@ -168,6 +170,96 @@ static void give_owner(struct holdings *list, const struct inode *dir)
 	give(list, &holding);
 }
 
+/* --- directory delegations --- */
+
+struct delegation {
+	uint64_t number;
+	uint64_t holder;
+	int64_t age_ns;
+	uint64_t ino; /* stands for the whole */
+};
+
+/* The lowest number is a directory, unless older files were moved there. */
+static uint64_t first_inode(struct kv *kv, uint64_t hold)
+{
+	struct hold_run run = {0, 0};
+	struct inode inode;
+
+	for (uint32_t i = 0; i < DELEGATIONS_NAMES_MAX &&
+			     hold_records_run(kv, hold, run.last + 1, &run);
+	     i++)
+		if (inode_load(kv, run.first, &inode) == RFS_ERR_OK)
+			return run.first;
+	return INODE_ROOT;
+}
+
+static void give_changes(struct holdings *list, uint64_t ino, uint64_t session,
+			 int64_t age_ns, bool waits)
+{
+	struct inode inode;
+
+	if (inode_load(list->kv, ino, &inode) != RFS_ERR_OK)
+		return;
+	struct holding holding = plain(&inode, HOLDING_CHANGES, session);
+
+	holding.claim.lock.exclusive = true;
+	holding.claim.waits = waits;
+	holding.age_ns = age_ns;
+	give(list, &holding);
+}
+
+/* The holder appears beside its waiters, at the inodes that they want. */
+static void give_delegation(struct holdings *list, const struct delegation *d,
+			    uint64_t only_ino)
+{
+	struct guards_waiter waiter = {.session = 0};
+	uint64_t shown = 0;
+
+	while (guards_next_waiter(list->kv, d->number, list->now_ts_ns,
+				  &waiter)) {
+		const uint64_t ino = waiter.ino != 0 ? waiter.ino : d->ino;
+
+		if (only_ino != 0 && ino != only_ino)
+			continue;
+		if (ino != shown)
+			give_changes(list, ino, d->holder, d->age_ns, false);
+		shown = ino;
+		give_changes(list, ino, waiter.session,
+			     list->now_ts_ns - waiter.since_ts_ns, true);
+	}
+	if (shown == 0 && (only_ino == 0 || only_ino == d->ino))
+		give_changes(list, d->ino, d->holder, d->age_ns, false);
+}
+
+/* Lists those that are recalled or guard; the others delay nobody. */
+static void give_delegations(struct holdings *list, uint64_t only_ino)
+{
+	struct lapsed lapsed = {.number = 0};
+	struct hold hold = {.number = 0};
+	struct kv *kv = list->kv;
+
+	while (delegations_next(kv, &hold)) {
+		if (!hold.guards || !hold.recalled)
+			continue;
+		const struct delegation d = {
+			hold.number, hold.session, -1,
+			hold.wanted != 0 ? hold.wanted
+					 : first_inode(kv, hold.number)};
+
+		give_delegation(list, &d, only_ino);
+	}
+	while (lapsed_next(kv, &lapsed)) {
+		if (!lapsed_guards(kv, &lapsed))
+			continue;
+		const struct delegation d = {lapsed.number, lapsed.guardian,
+					     list->now_ts_ns -
+						     lapsed.since_ts_ns,
+					     first_inode(kv, lapsed.number)};
+
+		give_delegation(list, &d, only_ino);
+	}
+}
+
 void holdings_of(struct holdings *list, uint64_t ino)
 {
 	struct inode inode;
@@ -176,6 +268,7 @@ void holdings_of(struct holdings *list, uint64_t ino)
 		return;
 	give_locks(list, &inode);
 	give_owner(list, &inode);
+	give_delegations(list, ino);
 }
 
 /* --- all of them; each step returns false after the last record --- */
@@ -230,6 +323,8 @@ bool holdings_go_on(struct holdings *list, struct holdings_cursor *cursor,
 		if (kind == KEY_PIN ? step_pins(list, cursor)
 				    : step_inodes(list, cursor, kind))
 			continue;
+		if (kind == KEY_OWNER)
+			give_delegations(list, 0);
 		cursor->stage++;
 		cursor->first = 0;
 	}

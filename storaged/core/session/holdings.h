@@ -16,6 +16,7 @@ enum holding_kind {
 	HOLDING_DELEGATION = 2, /* of locks, without a note */
 	HOLDING_DELETED = 3,
 	HOLDING_OWNER = 4,
+	HOLDING_CHANGES = 5, /* a directory delegation that keeps others out */
 };
 
 struct holding {
@@ -46,7 +47,7 @@ struct holdings_cursor {
 	uint64_t second;
 };
 
-/* The locks and the owner of one inode. */
+/* The locks and the owner of one inode, and the changes that wait for it. */
 void holdings_of(struct holdings *list, uint64_t ino);
 
 /* Lists whole files until this much work is done. True: that was all. */

@@ -3,20 +3,26 @@
 
 #include <string.h>
 
+#include "storaged/core/command_fields.h"
 #include "storaged/core/op_table.h"
 #include "storaged/core/record/dirent.h"
 #include "storaged/core/record/keys.h"
 #include "storaged/core/session/sessions_store.h"
 
 #define LAPSED_BYTES	 (28u + COMMAND_LABEL_MAX) /* one more if it is whole */
+#define GUARD_BYTES	 9u			   /* more after that byte */
 #define ANY_INODE	 0u
+#define EXCUSED		 1u /* in place of ANY_INODE */
 #define SEVERAL_SESSIONS UINT64_MAX
+
+/* A spoiled delegation is news for so long after its lapse. */
+#define SPOILED_TOLD_NS (3600 * NS_PER_SEC)
 
 /* --- records --- */
 
 void lapsed_save(struct apply *a, const struct lapsed *lapsed)
 {
-	uint8_t image[LAPSED_BYTES + 1];
+	uint8_t image[LAPSED_BYTES + 1 + GUARD_BYTES];
 	struct key key;
 	struct writer w;
 
@@ -28,6 +34,10 @@ void lapsed_save(struct apply *a, const struct lapsed *lapsed)
 	writer_put(&w, lapsed->label, sizeof(lapsed->label));
 	if (lapsed->is_whole)
 		writer_u8(&w, 1);
+	if (lapsed->guardian != 0) {
+		writer_u64le(&w, lapsed->guardian);
+		writer_u8(&w, lapsed->admits_removals);
+	}
 	kv_put(a->kv, key_number(&key, KEY_LAPSED, lapsed->number),
 	       (struct bytes){image, writer_bytes(&w)});
 }
@@ -42,7 +52,9 @@ bool lapsed_next(struct kv *kv, struct lapsed *lapsed)
 		    &found, &value) != RFS_ERR_OK ||
 	    !key_is_number(found, KEY_LAPSED, &lapsed->number))
 		return false;
-	lapsed->is_whole = value.bytes == LAPSED_BYTES + 1;
+	const bool has_guard = value.bytes == LAPSED_BYTES + 1 + GUARD_BYTES;
+
+	lapsed->is_whole = has_guard || value.bytes == LAPSED_BYTES + 1;
 	if (value.bytes != LAPSED_BYTES && !lapsed->is_whole) {
 		kv_corrupt(kv);
 		return false;
@@ -52,8 +64,12 @@ bool lapsed_next(struct kv *kv, struct lapsed *lapsed)
 	lapsed->done = reader_u64le(&r);
 	lapsed->since_ts_ns = (int64_t)reader_u64le(&r);
 	lapsed->failure = (enum rfs_err)reader_u32le(&r);
-	memcpy(lapsed->label, value.data + LAPSED_BYTES - COMMAND_LABEL_MAX,
+	memcpy(lapsed->label, reader_take(&r, COMMAND_LABEL_MAX),
 	       COMMAND_LABEL_MAX);
+	if (lapsed->is_whole)
+		(void)reader_u8(&r);
+	lapsed->guardian = has_guard ? reader_u64le(&r) : 0;
+	lapsed->admits_removals = has_guard && reader_u8(&r) != 0;
 	return true;
 }
 
@@ -76,6 +92,7 @@ static bool convert_hold(struct kv *kv, const struct hold *hold,
 				  .session = hold->session,
 				  .done = hold->done,
 				  .is_whole = hold->is_whole,
+				  .guardian = hold->guards ? hold->session : 0,
 				  .failure = hold->failed ? RFS_ERR_HOLD_LOST
 							  : RFS_ERR_OK};
 	return load_label(kv, hold->session, lapsed->label);
@@ -97,6 +114,20 @@ bool lapsed_find(struct kv *kv, uint64_t number, uint64_t session,
 	       memcmp(label, lapsed->label, sizeof(label)) == 0;
 }
 
+bool lapsed_guards(struct kv *kv, const struct lapsed *lapsed)
+{
+	struct session session;
+
+	return lapsed->guardian != 0 && lapsed->failure == RFS_ERR_OK &&
+	       sessions_load(kv, lapsed->guardian, &session) == RFS_ERR_OK;
+}
+
+bool lapsed_lets_remove(const struct lapsed *lapsed,
+			const struct command *command)
+{
+	return lapsed->admits_removals && command_is_removal(command->op);
+}
+
 /* --- beginning and end --- */
 
 void lapsed_forget(struct apply *a, uint64_t number)
@@ -115,21 +146,27 @@ static void expire(struct apply *a, uint64_t number)
 	hold_records_end(a, number);
 }
 
-/* A client gives up its own oldest one, so it cannot push out all others. */
-static void make_room(struct apply *a, const uint8_t *label)
+/* A client gives up its own oldest one, so it cannot push out all others. Only
+ * its own guardian pushes out a guard, so each session can exceed the limit by
+ * one. */
+static void make_room(struct apply *a, const struct lapsed *next)
 {
 	struct lapsed other = {.number = 0};
 	uint64_t oldest = 0, oldest_own = 0;
 	uint32_t count = 0;
 
 	while (lapsed_next(a->kv, &other)) {
-		if (count++ == 0)
+		count++;
+		if (other.guardian != next->session &&
+		    lapsed_guards(a->kv, &other))
+			continue;
+		if (oldest == 0)
 			oldest = other.number;
 		if (oldest_own == 0 &&
-		    memcmp(other.label, label, COMMAND_LABEL_MAX) == 0)
+		    memcmp(other.label, next->label, COMMAND_LABEL_MAX) == 0)
 			oldest_own = other.number;
 	}
-	if (count >= LAPSED_MAX)
+	if (count >= LAPSED_MAX && oldest != 0)
 		expire(a, oldest_own != 0 ? oldest_own : oldest);
 }
 
@@ -144,7 +181,7 @@ void lapsed_begin(struct apply *a, const struct hold *hold)
 		return;
 	}
 	lapsed.since_ts_ns = a->ts_ns;
-	make_room(a, lapsed.label);
+	make_room(a, &lapsed);
 	kv_del(a->kv, key_number(&key, KEY_HOLD, hold->number));
 	lapsed_save(a, &lapsed);
 }
@@ -153,9 +190,12 @@ void lapsed_reap(struct apply *a)
 {
 	struct lapsed first = {.number = 0};
 
-	if (a->meta.hold_count > 0 && lapsed_next(a->kv, &first) &&
-	    a->ts_ns - first.since_ts_ns > LAPSED_KEPT_NS)
-		expire(a, first.number);
+	while (a->meta.hold_count > 0 && lapsed_next(a->kv, &first) &&
+	       a->ts_ns - first.since_ts_ns > LAPSED_KEPT_NS)
+		if (!lapsed_guards(a->kv, &first)) {
+			expire(a, first.number);
+			return;
+		}
 }
 
 void lapsed_drop_session(struct apply *a, uint64_t session)
@@ -163,7 +203,7 @@ void lapsed_drop_session(struct apply *a, uint64_t session)
 	struct lapsed lapsed = {.number = 0};
 
 	while (lapsed_next(a->kv, &lapsed))
-		if (lapsed.session == session)
+		if (lapsed.session == session || lapsed.guardian == session)
 			expire(a, lapsed.number);
 }
 
@@ -235,6 +275,14 @@ static void add_changer(struct apply *a, uint64_t number, uint64_t ino)
 	       (struct bytes){image, sizeof(image)});
 }
 
+static uint64_t row_of(const struct apply *a, const struct lapsed *lapsed,
+		       uint64_t ino)
+{
+	if (!lapsed->is_whole)
+		return ino;
+	return lapsed_lets_remove(lapsed, a->command) ? EXCUSED : ANY_INODE;
+}
+
 /* Pins and access times leave the version alone, so they do not count. */
 static void note_inode(struct apply *a, uint64_t ino, bool is_file_subject)
 {
@@ -251,8 +299,7 @@ static void note_inode(struct apply *a, uint64_t ino, bool is_file_subject)
 		    lapsed.number != a->hold &&
 		    lapsed.session != a->command->session &&
 		    hold_records_overlap(a->kv, lapsed.number, &run))
-			add_changer(a, lapsed.number,
-				    lapsed.is_whole ? ANY_INODE : ino);
+			add_changer(a, lapsed.number, row_of(a, &lapsed, ino));
 }
 
 void lapsed_note_change(struct apply *a, const struct lapsed_subjects *subjects)
@@ -263,9 +310,9 @@ void lapsed_note_change(struct apply *a, const struct lapsed_subjects *subjects)
 				   i < LAPSED_FILE_SUBJECTS);
 }
 
-void lapsed_spoil(struct apply *a, uint64_t number)
+void lapsed_spoil(struct apply *a, uint64_t number, bool is_excused)
 {
-	add_changer(a, number, ANY_INODE);
+	add_changer(a, number, is_excused ? EXCUSED : ANY_INODE);
 }
 
 static bool is_changed(const struct apply *a, uint64_t number, uint64_t ino)
@@ -275,9 +322,22 @@ static bool is_changed(const struct apply *a, uint64_t number, uint64_t ino)
 	return changer != 0 && changer != a->command->session;
 }
 
-bool lapsed_is_spoiled(const struct apply *a, uint64_t number)
+bool lapsed_is_spoiled(const struct apply *a, const struct lapsed *lapsed)
 {
-	return is_changed(a, number, ANY_INODE);
+	return is_changed(a, lapsed->number, ANY_INODE) ||
+	       (is_changed(a, lapsed->number, EXCUSED) &&
+		!lapsed_guards(a->kv, lapsed));
+}
+
+/* The changes of a spoiled delegation never arrive, and its host may never
+ * return it. */
+bool lapsed_next_unsent(struct kv *kv, int64_t now_ts_ns, struct lapsed *lapsed)
+{
+	while (lapsed_next(kv, lapsed))
+		if (now_ts_ns - lapsed->since_ts_ns <= SPOILED_TOLD_NS ||
+		    load_changer(kv, lapsed->number, ANY_INODE) == 0)
+			return true;
+	return false;
 }
 
 /* A holder that has sent no part may not know the delegation, and would never

@@ -1,7 +1,8 @@
 /* Delegations that were broken, or whose session has ended, while their holder
  * may still have changes to send (rules H12 and H13, MOUNT.md).
  *
- * A lapsed delegation keeps nobody away. It keeps its inode numbers and its
+ * A lapsed delegation keeps no reader away, and writers only while it guards
+ * (guards.h). It keeps its inode numbers and its
  * count of parts, and it records whether another session changes any of these
  * inodes. Until then, any session with the holder's label may send the
  * remaining parts in late batches (batch.h).
@@ -10,7 +11,8 @@
  * refuses only the parts that meet one. Logs of earlier releases need that
  * rule.
  *
- * It ends when it is returned, after LAPSED_KEPT_NS, or to make room.
+ * It ends when it is returned, after LAPSED_KEPT_NS, or to make room. The last
+ * two spare one that guards.
  */
 #ifndef RAFTFS_STORAGED_CORE_SESSION_LAPSED_H
 #define RAFTFS_STORAGED_CORE_SESSION_LAPSED_H
@@ -30,6 +32,9 @@ struct lapsed {
 	enum rfs_err failure; /* of part `done`: no more parts are taken */
 	uint8_t label[COMMAND_LABEL_MAX]; /* of that session; the rest is 0 */
 	bool is_whole;			  /* as in struct hold */
+	uint64_t guardian; /* a session, which may have ended; 0: it never
+			      guards */
+	bool admits_removals;
 };
 
 /* Replaces the record of a delegation. Its session must still exist. */
@@ -50,6 +55,23 @@ RFS_MUST_USE bool lapsed_next(struct kv *kv, struct lapsed *lapsed);
 RFS_MUST_USE bool lapsed_find(struct kv *kv, uint64_t number, uint64_t session,
 			      struct lapsed *lapsed);
 
+/* Do changes of other sessions wait for it now? */
+RFS_MUST_USE bool lapsed_guards(struct kv *kv, const struct lapsed *lapsed);
+
+/* Is the command a removal that passes although it guards (H21)? */
+RFS_MUST_USE bool lapsed_lets_remove(const struct lapsed *lapsed,
+				     const struct command *command);
+
+/* The next one after *lapsed whose changes a snapshot may lack (H22). */
+RFS_MUST_USE bool lapsed_next_unsent(struct kv *kv, int64_t now_ts_ns,
+				     struct lapsed *lapsed);
+
+/* The session that is to send its changes. */
+static inline uint64_t lapsed_sender(const struct lapsed *lapsed)
+{
+	return lapsed->guardian != 0 ? lapsed->guardian : lapsed->session;
+}
+
 /* The existing inodes that a command may change; 0: none. The last two are the
  * directories in which it changes names. */
 #define LAPSED_SUBJECTS	     4u
@@ -64,11 +86,13 @@ void lapsed_note_change(struct apply *a,
 			const struct lapsed_subjects *subjects);
 
 /* With is_whole: a->command counts as a change of the delegation, which need
- * not have lapsed yet. */
-void lapsed_spoil(struct apply *a, uint64_t number);
+ * not have lapsed yet. A change that could not wait for a guard is excused: it
+ * counts only once the guardian has ended. */
+void lapsed_spoil(struct apply *a, uint64_t number, bool is_excused);
 
 /* With is_whole: has another session changed any inode since the lapse? */
-RFS_MUST_USE bool lapsed_is_spoiled(const struct apply *a, uint64_t number);
+RFS_MUST_USE bool lapsed_is_spoiled(const struct apply *a,
+				    const struct lapsed *lapsed);
 
 /* HELD: a->command writes to a file of a lapsed delegation of its own session.
  * The holder must first learn of the lapse, and then stop or return it. */

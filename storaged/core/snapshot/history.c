@@ -10,6 +10,7 @@
 #include "storaged/core/command_fields.h"
 #include "storaged/core/time/entrytime.h"
 #include "storaged/core/session/delegations.h"
+#include "storaged/core/session/lapsed.h"
 
 /* --- beginning --- */
 
@@ -282,6 +283,7 @@ static bool awaits_delegations(struct apply *a)
 enum rfs_err history_snapshot(struct apply *a)
 {
 	const struct command *command = a->command;
+	struct lapsed unsent = {.number = 0};
 	struct moment moment;
 
 	if (command->user.uid != 0)
@@ -297,6 +299,8 @@ enum rfs_err history_snapshot(struct apply *a)
 	memcpy(moment.name, command->name.data, command->name.bytes);
 	begin_moment(a, &moment);
 	a->meta.history.snapshot_count++;
+	if (lapsed_next_unsent(a->kv, a->ts_ns, &unsent))
+		a->result->holder = lapsed_sender(&unsent);
 	return RFS_ERR_OK;
 }
 

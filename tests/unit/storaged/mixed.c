@@ -665,6 +665,8 @@ static const struct choice {
 	{COMMAND_HOLD_TREE, 3, draw_hold},
 	{COMMAND_HOLD_WALK, 3, draw_hold},
 	{COMMAND_HOLD_WHOLE, 3, draw_hold},
+	{COMMAND_HOLD_GUARDING, 3, draw_hold},
+	{COMMAND_ADMIT_REMOVALS, 1, draw_hold},
 	{COMMAND_RESERVE, 12, draw_reserve},
 	{COMMAND_HOLD_NUMBERS, 6, draw_hold},
 	{COMMAND_HOLD_UNUSED, 6, draw_hold},

@@ -75,6 +75,8 @@ static const enum command_op all_ops[] = {
 	COMMAND_EXPIRE_CLAIMING,
 	COMMAND_LOCK_RECLAIM,
 	COMMAND_HOLD_WHOLE,
+	COMMAND_HOLD_GUARDING,
+	COMMAND_ADMIT_REMOVALS,
 };
 #define OPS (sizeof(all_ops) / sizeof(all_ops[0]))
 
@@ -209,6 +211,7 @@ static void make_sound(enum command_op op, struct command *command)
 		break;
 	case COMMAND_HOLD:
 	case COMMAND_HOLD_WHOLE:
+	case COMMAND_HOLD_GUARDING:
 		command->ino = 5;
 		command->target = 65;
 		command->offset = 4096;
@@ -489,6 +492,9 @@ static uint8_t released_version(enum command_op op)
 	case COMMAND_LOCK_RECLAIM:
 	case COMMAND_HOLD_WHOLE:
 		return 27;
+	case COMMAND_HOLD_GUARDING:
+	case COMMAND_ADMIT_REMOVALS:
+		return 30;
 	case COMMAND_EXPIRE_KEEPING:
 		return 22;
 	case COMMAND_SECRET:

@@ -176,6 +176,7 @@ static enum command_op hold_op(struct trio *trio)
 	request.op = DISTRIBUTED_FS__FILE_OP__OP_HOLD_LEASED;
 	request.ino = INODE_ROOT;
 	request.reserves = request.lapses = request.stops = true;
+	request.guards = true;
 	request.hold_names_max = 100;
 	assert_int_equal(trio_ask(trio, 2, &request), RFS_ERR_OK);
 	const uint64_t index = trio->reply->raft_index;
@@ -224,7 +225,7 @@ static void a_node_that_lags_uses_the_clusters_version(void **state)
 	trio_stop(trio, 3);
 	trio->nodes[1].attached =
 		true; /* entries come with its next question */
-	assert_int_equal(hold_op(trio), COMMAND_HOLD_WHOLE);
+	assert_int_equal(hold_op(trio), COMMAND_HOLD_GUARDING);
 }
 
 /* Writes two ranges or one, and returns the slices of the entry. A node's first

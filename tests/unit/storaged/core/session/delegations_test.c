@@ -17,6 +17,7 @@
 #include "storaged/core/coherence/conflicts.h"
 #include "storaged/core/session/delegations.h"
 #include "storaged/core/session/hold_dirs.h"
+#include "storaged/core/session/holdings.h"
 #include "storaged/core/session/leases.h"
 #include "storaged/core/session/lapsed.h"
 #include "tests/unit/storaged/testfs.h"
@@ -1050,7 +1051,7 @@ struct lapse {
 };
 
 /* The holder has not sent its mkdir of /d/late. */
-static void hold_whole(struct testfs *fs, struct lapse *l)
+static void hold_as(struct testfs *fs, struct lapse *l, enum command_op op)
 {
 	l->holder = join(fs);
 	l->other = join(fs);
@@ -1058,9 +1059,14 @@ static void hold_whole(struct testfs *fs, struct lapse *l)
 	l->file = make(fs, COMMAND_CREATE, l->dir, "f");
 	l->outside = make(fs, COMMAND_MKDIR, INODE_ROOT, "e");
 	l->outside_file = make(fs, COMMAND_CREATE, l->outside, "g");
-	hold_with(&l->holder, COMMAND_HOLD_WHOLE, l->dir);
+	hold_with(&l->holder, op, l->dir);
 	add(&l->holder, named(COMMAND_MKDIR, l->dir, "late"),
 	    l->holder.next_ino++);
+}
+
+static void hold_whole(struct testfs *fs, struct lapse *l)
+{
+	hold_as(fs, l, COMMAND_HOLD_WHOLE);
 }
 
 static bool has_name(struct testfs *fs, uint64_t dir, const char *name)
@@ -1305,7 +1311,8 @@ static void a_lapse_without_parts_or_of_an_old_op_stops_no_write(void **state)
 
 /* The holder has /top/middle/d, and has not sent its removal of f there. The
  * directory `outside` is /top/e. Returns /top. */
-static uint64_t hold_deep(struct testfs *fs, struct lapse *l)
+static uint64_t hold_deep_as(struct testfs *fs, struct lapse *l,
+			     enum command_op op)
 {
 	const uint64_t top = make(fs, COMMAND_MKDIR, INODE_ROOT, "top");
 
@@ -1315,9 +1322,14 @@ static uint64_t hold_deep(struct testfs *fs, struct lapse *l)
 		      "d");
 	l->file = make(fs, COMMAND_CREATE, l->dir, "f");
 	l->outside = make(fs, COMMAND_MKDIR, top, "e");
-	hold_with(&l->holder, COMMAND_HOLD_WHOLE, l->dir);
+	hold_with(&l->holder, op, l->dir);
 	add(&l->holder, named(COMMAND_UNLINK, l->dir, "f"), 0);
 	return top;
+}
+
+static uint64_t hold_deep(struct testfs *fs, struct lapse *l)
+{
+	return hold_deep_as(fs, l, COMMAND_HOLD_WHOLE);
 }
 
 static void rename_in(struct client *client, uint64_t dir, const char *name)
@@ -1404,6 +1416,329 @@ static void other_work_in_ancestors_refuses_no_late_part(void **state)
 	hold_with(&l.other, COMMAND_HOLD_WHOLE, l.outside);
 	assert_int_equal(send(&l.holder, COMMAND_HOLD_LATE), RFS_ERR_OK);
 	assert_false(has_name(*state, l.dir, "f"));
+}
+
+/* --- delegations that guard (H19 to H22) --- */
+
+/* A reader recalls all delegations, and their holders stay silent. */
+static void read_past_silence(struct testfs *fs)
+{
+	for (int i = 0; i < 2; i++) {
+		struct command recall = {.op = COMMAND_HOLD_RECALL};
+
+		assert_int_equal(testfs_apply(fs, &recall), RFS_ERR_OK);
+		fs->ts_ns += DELEGATIONS_SILENCE_NS + 1;
+	}
+	assert_false(is_held(fs, UINT64_MAX));
+}
+
+static void guard(struct testfs *fs, struct lapse *l)
+{
+	hold_as(fs, l, COMMAND_HOLD_GUARDING);
+	read_past_silence(fs);
+}
+
+static void assert_waits(struct client *client, struct command change,
+			 const struct client *holder)
+{
+	assert_int_equal(ask(client, change), RFS_ERR_HELD);
+	assert_int_equal(client->fs->result.holder, holder->session);
+}
+
+static void deliver(struct client *holder)
+{
+	assert_int_equal(send(holder, COMMAND_HOLD_LATE), RFS_ERR_OK);
+	begin(holder);
+	assert_int_equal(send(holder, COMMAND_HOLD_END), RFS_ERR_OK);
+}
+
+static void admit_removals(struct testfs *fs)
+{
+	struct command admit = {.op = COMMAND_ADMIT_REMOVALS};
+
+	assert_int_equal(testfs_apply(fs, &admit), RFS_ERR_OK);
+}
+
+static void each_change_waits_until_the_holder_has_delivered(void **state)
+{
+	struct command change;
+	struct lapse l;
+
+	(void)state;
+	for (size_t i = 0;; i++) {
+		struct testfs *fs = testfs_new();
+
+		guard(fs, &l);
+		if (!change_within(&l, i, &change)) {
+			testfs_free(fs);
+			return;
+		}
+		assert_waits(&l.other, change, &l.holder);
+		fs->ts_ns += 2 * LAPSED_KEPT_NS;
+		assert_waits(&l.other, change, &l.holder);
+		assert_waits(&l.other, change, &l.holder);
+		deliver(&l.holder);
+		assert_true(has_name(fs, l.dir, "late"));
+		assert_int_equal(ask(&l.other, change), RFS_ERR_OK);
+		testfs_free(fs);
+	}
+}
+
+static void the_change_that_breaks_a_delegation_waits_too(void **state)
+{
+	struct lapse l;
+
+	hold_as(*state, &l, COMMAND_HOLD_GUARDING);
+	assert_waits(&l.other, chown_of(l.dir), &l.holder);
+	l.other.fs->ts_ns += DELEGATIONS_SILENCE_NS + 1;
+	assert_waits(&l.other, chown_of(l.dir), &l.holder);
+	assert_false(in_way(&l.other, l.dir));
+}
+
+static void a_guard_delays_no_read_and_no_change_elsewhere(void **state)
+{
+	struct lapse l;
+
+	guard(*state, &l);
+	const struct command harmless[] = {
+		{.op = COMMAND_OPEN, .ino = l.file},
+		{.op = COMMAND_RELEASE, .ino = l.file},
+		{.op = COMMAND_LOCK_BORROW, .ino = l.file},
+		{.op = COMMAND_MAKE_UNNAMED, .ino = l.dir},
+		{.op = COMMAND_COPY,
+		 .ino = l.outside_file,
+		 .target = l.file,
+		 .length = 1},
+		named(COMMAND_CREATE, l.dir, "f"),
+		write_of(l.outside_file),
+		named(COMMAND_MKDIR, INODE_ROOT, "beside"),
+	};
+
+	for (size_t i = 0; i < sizeof(harmless) / sizeof(harmless[0]); i++)
+		assert_int_equal(ask(&l.other, harmless[i]), RFS_ERR_OK);
+	assert_int_equal(ask(&l.holder, chown_of(l.file)), RFS_ERR_OK);
+	deliver(&l.holder);
+}
+
+static void nobody_else_gets_a_delegation_of_guarded_inodes(void **state)
+{
+	struct lapse l;
+
+	guard(*state, &l);
+	assert_int_equal(hold(&l.other, l.dir), RFS_ERR_LOCKED);
+	assert_waits(&l.other,
+		     (struct command){.op = COMMAND_HOLD_FILE, .ino = l.file},
+		     &l.holder);
+}
+
+static void a_guard_ends_with_its_session_or_a_fence(void **state)
+{
+	(void)state;
+	for (int fences = 0; fences < 2; fences++) {
+		struct testfs *fs = testfs_new();
+		struct lapse l;
+
+		guard(fs, &l);
+		struct command fence = {.op = COMMAND_FENCE,
+					.target = l.holder.session};
+
+		if (fences) {
+			assert_int_equal(testfs_apply(fs, &fence), RFS_ERR_OK);
+			l.holder.session = join(fs).session;
+		} else {
+			next_session(&l.holder);
+		}
+		assert_int_equal(ask(&l.other, chown_of(l.dir)), RFS_ERR_OK);
+		assert_int_equal(send(&l.holder, COMMAND_HOLD_LATE),
+				 RFS_ERR_HOLD_LOST);
+		testfs_free(fs);
+	}
+}
+
+static void a_holder_that_delivers_in_a_new_session_guards_again(void **state)
+{
+	struct lapse l;
+
+	guard(*state, &l);
+	next_session(&l.holder);
+	assert_int_equal(send(&l.holder, COMMAND_HOLD_LATE), RFS_ERR_OK);
+	assert_waits(&l.other, chown_of(l.dir), &l.holder);
+}
+
+static void a_failed_part_ends_the_guard(void **state)
+{
+	struct lapse l;
+
+	guard(*state, &l);
+	add(&l.holder, named(COMMAND_UNLINK, l.dir, "none"), 0);
+	assert_int_equal(send(&l.holder, COMMAND_HOLD_LATE), RFS_ERR_NOENT);
+	assert_int_equal(ask(&l.other, chown_of(l.dir)), RFS_ERR_OK);
+}
+
+/* The second holder got the directory while the first had no session. */
+static void of_two_lapsed_holders_the_one_that_guards_comes_first(void **state)
+{
+	struct lapse l;
+
+	guard(*state, &l);
+	next_session(&l.holder);
+	hold_with(&l.other, COMMAND_HOLD_GUARDING, l.dir);
+	add(&l.other, chown_of(l.dir), 0);
+	read_past_silence(*state);
+	assert_int_equal(send(&l.holder, COMMAND_HOLD_LATE), RFS_ERR_HELD);
+	deliver(&l.other);
+	assert_int_equal(send(&l.holder, COMMAND_HOLD_LATE), RFS_ERR_HOLD_LOST);
+}
+
+static void a_move_above_waits_before_and_after_the_lapse(void **state)
+{
+	struct lapse l;
+	const uint64_t top = hold_deep_as(*state, &l, COMMAND_HOLD_GUARDING);
+	struct command exchange = rename_of(top, "e", top, "middle");
+
+	exchange.flags = COMMAND_EXCHANGE;
+	assert_waits(&l.other, exchange, &l.holder);
+	read_past_silence(*state);
+	assert_waits(&l.other, rename_of(INODE_ROOT, "top", INODE_ROOT, "x"),
+		     &l.holder);
+	rename_in(&l.other, top, "e");
+	deliver(&l.holder);
+	assert_false(has_name(*state, l.dir, "f"));
+}
+
+static void move_above_in_batch(struct testfs *fs, struct lapse *l)
+{
+	hold_with(&l->other, COMMAND_HOLD_GUARDING,
+		  hold_deep_as(fs, l, COMMAND_HOLD_GUARDING));
+	assert_int_equal(hold(&l->other, INODE_ROOT), RFS_ERR_OK);
+	add(&l->other, rename_of(INODE_ROOT, "top", INODE_ROOT, "safe"), 0);
+	read_past_silence(fs);
+	deliver(&l->other);
+}
+
+static void a_delegated_move_above_neither_waits_nor_spoils(void **state)
+{
+	struct lapse l;
+
+	move_above_in_batch(*state, &l);
+	deliver(&l.holder);
+}
+
+static void a_change_that_could_not_wait_counts_after_the_session(void **state)
+{
+	struct lapse l;
+
+	move_above_in_batch(*state, &l);
+	next_session(&l.holder);
+	assert_removal_is_refused(&l);
+}
+
+static void only_removals_pass_on_a_full_cluster_and_spoil_nothing(void **state)
+{
+	struct lapse l;
+
+	guard(*state, &l);
+	admit_removals(*state);
+	assert_waits(&l.other, chown_of(l.file), &l.holder);
+	assert_int_equal(ask(&l.other, named(COMMAND_UNLINK, l.dir, "f")),
+			 RFS_ERR_OK);
+	add(&l.holder, write_of(l.file), 0);
+	assert_int_equal(send(&l.holder, COMMAND_HOLD_LATE), RFS_ERR_OK);
+	assert_waits(&l.other, named(COMMAND_RMDIR, l.dir, "late"), &l.holder);
+}
+
+static void many_lapses_push_out_no_guard(void **state)
+{
+	struct lapse l;
+
+	guard(*state, &l);
+	for (uint32_t i = 0; i <= LAPSED_MAX; i++) {
+		hold_with(&l.other, COMMAND_HOLD_GUARDING, l.outside);
+		assert_int_equal(send(&l.other, COMMAND_HOLD_LATE), RFS_ERR_OK);
+	}
+	deliver(&l.holder);
+}
+
+static void a_holder_hears_of_a_guard_that_it_may_not_know(void **state)
+{
+	uint64_t wanted;
+	struct lapse l;
+
+	guard(*state, &l);
+	struct kv kv = testfs_begin_read(*state);
+
+	assert_int_equal(delegations_recalled(&kv, l.holder.session, &wanted),
+			 l.holder.hold);
+	testfs_end_read(*state);
+}
+
+struct listed {
+	uint64_t holder, waiter, ino;
+};
+
+static void list_holding(void *ctx, const struct holding *holding)
+{
+	struct listed *listed = ctx;
+
+	assert_int_equal(holding->kind, HOLDING_CHANGES);
+	*(holding->claim.waits ? &listed->waiter : &listed->holder) =
+		holding->session;
+	listed->ino = holding->inode->ino;
+}
+
+static struct listed list_holdings(struct testfs *fs)
+{
+	struct kv kv = testfs_begin_read(fs);
+	struct holdings_cursor cursor = {0};
+	struct listed listed = {0};
+	struct holdings list = {.kv = &kv,
+				.now_ts_ns = fs->ts_ns,
+				.each = list_holding,
+				.ctx = &listed};
+
+	assert_true(holdings_go_on(&list, &cursor, 100));
+	testfs_end_read(fs);
+	return listed;
+}
+
+static void a_waiter_is_listed_beside_its_holder_until_it_gives_up(void **state)
+{
+	struct lapse l;
+
+	guard(*state, &l);
+	assert_waits(&l.other, write_of(l.file), &l.holder);
+	struct listed listed = list_holdings(*state);
+
+	assert_int_equal(listed.holder, l.holder.session);
+	assert_int_equal(listed.waiter, l.other.session);
+	assert_int_equal(listed.ino, l.file);
+	l.other.fs->ts_ns += DELEGATIONS_SILENCE_NS;
+	listed = list_holdings(*state);
+	assert_int_equal(listed.waiter, 0);
+	assert_int_equal(listed.ino, l.dir);
+	next_session(&l.holder);
+	assert_int_equal(list_holdings(*state).holder, 0);
+}
+
+static uint64_t lacked_by_snapshot(struct client *client, const char *name)
+{
+	assert_int_equal(ask(client, named(COMMAND_SNAPSHOT, 0, name)),
+			 RFS_ERR_OK);
+	return client->fs->result.holder;
+}
+
+static void a_snapshot_names_a_holder_until_it_has_delivered(void **state)
+{
+	struct lapse l;
+
+	guard(*state, &l);
+	const uint64_t first = l.holder.session;
+
+	assert_int_equal(lacked_by_snapshot(&l.other, "a"), first);
+	next_session(&l.holder);
+	assert_int_equal(lacked_by_snapshot(&l.other, "b"), first);
+	deliver(&l.holder);
+	assert_int_equal(lacked_by_snapshot(&l.other, "c"), 0);
 }
 
 /* --- trees (H15) --- */
@@ -1704,6 +2039,22 @@ int main(void)
 		TEST(ancestors_follow_a_move_by_the_holder),
 		TEST(an_unsent_move_of_an_ancestor_comes_first),
 		TEST(other_work_in_ancestors_refuses_no_late_part),
+		TEST(each_change_waits_until_the_holder_has_delivered),
+		TEST(the_change_that_breaks_a_delegation_waits_too),
+		TEST(a_guard_delays_no_read_and_no_change_elsewhere),
+		TEST(nobody_else_gets_a_delegation_of_guarded_inodes),
+		TEST(a_guard_ends_with_its_session_or_a_fence),
+		TEST(a_holder_that_delivers_in_a_new_session_guards_again),
+		TEST(a_failed_part_ends_the_guard),
+		TEST(of_two_lapsed_holders_the_one_that_guards_comes_first),
+		TEST(a_move_above_waits_before_and_after_the_lapse),
+		TEST(a_delegated_move_above_neither_waits_nor_spoils),
+		TEST(a_change_that_could_not_wait_counts_after_the_session),
+		TEST(only_removals_pass_on_a_full_cluster_and_spoil_nothing),
+		TEST(many_lapses_push_out_no_guard),
+		TEST(a_holder_hears_of_a_guard_that_it_may_not_know),
+		TEST(a_waiter_is_listed_beside_its_holder_until_it_gives_up),
+		TEST(a_snapshot_names_a_holder_until_it_has_delivered),
 		TEST(only_root_may_hold),
 		TEST(a_batch_happens_once_and_in_order),
 		TEST(nothing_happens_after_a_part_that_fails),

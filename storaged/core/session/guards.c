@@ -1,0 +1,191 @@
+/* Compares commands with the guarded inodes, and keeps the waiters' records. */
+#include "storaged/core/session/guards.h"
+
+#include "storaged/core/op_table.h"
+#include "storaged/core/record/keys.h"
+#include "storaged/core/session/sessions_store.h"
+
+/* Waiters are among the changers, under their session with this added, so they
+ * end with the delegation. Inode numbers are smaller. */
+#define WAITER_BASE  (UINT64_C(1) << 63)
+#define WAITER_BYTES 24u
+
+/* --- waiters --- */
+
+static bool seek_waiter(struct kv *kv, uint64_t hold, uint64_t least_session,
+			struct guards_waiter *waiter)
+{
+	struct bytes found, value;
+	struct reader r;
+	struct key key;
+	uint64_t row;
+
+	if (kv_seek(kv,
+		    key_pair(&key, KEY_CHANGER, hold,
+			     WAITER_BASE + least_session),
+		    &found, &value) != RFS_ERR_OK ||
+	    !key_is_pair(found, KEY_CHANGER, hold, &row))
+		return false;
+	reader_init(&r, value.data, value.bytes);
+	waiter->session = row - WAITER_BASE;
+	waiter->ino = reader_u64le(&r);
+	waiter->since_ts_ns = (int64_t)reader_u64le(&r);
+	waiter->tried_ts_ns = (int64_t)reader_u64le(&r);
+	if (value.bytes != WAITER_BYTES)
+		kv_corrupt(kv);
+	return value.bytes == WAITER_BYTES;
+}
+
+static bool has_given_up(const struct guards_waiter *waiter, int64_t now_ts_ns)
+{
+	return now_ts_ns - waiter->tried_ts_ns > GUARDS_WAITER_SILENCE_NS;
+}
+
+void guards_note_waiter(struct apply *a, uint64_t hold, uint64_t holder,
+			uint64_t ino)
+{
+	const uint64_t session = a->command->session;
+	struct guards_waiter earlier;
+	uint8_t image[WAITER_BYTES];
+	struct writer w;
+	struct key key;
+
+	if (session == 0)
+		return;
+	const bool goes_on = seek_waiter(a->kv, hold, session, &earlier) &&
+			     earlier.session == session &&
+			     !has_given_up(&earlier, a->ts_ns);
+
+	writer_init(&w, image, sizeof(image));
+	writer_u64le(&w, ino);
+	writer_u64le(&w, (uint64_t)(goes_on ? earlier.since_ts_ns : a->ts_ns));
+	writer_u64le(&w, (uint64_t)a->ts_ns);
+	kv_put(a->kv, key_pair(&key, KEY_CHANGER, hold, WAITER_BASE + session),
+	       (struct bytes){image, sizeof(image)});
+	a->result->holder = holder;
+}
+
+bool guards_next_waiter(struct kv *kv, uint64_t hold, int64_t now_ts_ns,
+			struct guards_waiter *waiter)
+{
+	struct session session;
+
+	while (seek_waiter(kv, hold, waiter->session + 1, waiter))
+		if (!has_given_up(waiter, now_ts_ns) &&
+		    sessions_load(kv, waiter->session, &session) == RFS_ERR_OK)
+			return true;
+	return false;
+}
+
+/* --- guards --- */
+
+/* The next delegation after *guard that another session than this one guards.
+ */
+static bool next_guard(struct kv *kv, uint64_t session, struct lapsed *guard)
+{
+	while (lapsed_next(kv, guard))
+		if (guard->guardian != session && lapsed_guards(kv, guard))
+			return true;
+	return false;
+}
+
+static enum rfs_err wait_for(struct apply *a, const struct lapsed *guard,
+			     uint64_t ino)
+{
+	guards_note_waiter(a, guard->number, guard->guardian, ino);
+	return RFS_ERR_HELD;
+}
+
+/* An open(2) with O_CREAT of an existing file only reads. A file delegation
+ * changes nothing yet, but would show data that cannot be committed (Q5). */
+static struct lapsed_subjects changed_by(const struct apply *a)
+{
+	const enum command_op op = a->command->op;
+	const struct lapsed_subjects subjects = lapsed_subjects_of(a);
+
+	if (op == COMMAND_HOLD_FILE)
+		return (struct lapsed_subjects){{a->command->ino}};
+	if (op == COMMAND_MAKE_UNNAMED ||
+	    (op_has(op, OP_MAKES_NAMED) && subjects.inos[0] != 0))
+		return (struct lapsed_subjects){{0}};
+	return subjects;
+}
+
+/* Returns the inode for which the command waits, or 0. A directory comes before
+ * its file, because it tells people more. */
+static uint64_t find_guarded(const struct apply *a, const struct lapsed *guard,
+			     const struct lapsed_subjects *subjects)
+{
+	if (lapsed_lets_remove(guard, a->command))
+		return 0;
+	for (size_t i = LAPSED_SUBJECTS; i-- > 0;) {
+		const struct hold_run run = {subjects->inos[i],
+					     subjects->inos[i]};
+
+		if (run.first != 0 &&
+		    hold_records_overlap(a->kv, guard->number, &run))
+			return run.first;
+	}
+	return hold_records_moved_above(a->kv, guard->number, a->command);
+}
+
+enum rfs_err guards_admit(struct apply *a)
+{
+	const uint64_t session = a->command->session;
+	struct lapsed guard = {.number = 0};
+
+	if (a->hold != 0 || !next_guard(a->kv, session, &guard))
+		return RFS_ERR_OK;
+	const struct lapsed_subjects subjects = changed_by(a);
+
+	do {
+		const uint64_t ino = find_guarded(a, &guard, &subjects);
+
+		if (ino != 0)
+			return wait_for(a, &guard, ino);
+	} while (next_guard(a->kv, session, &guard));
+	return RFS_ERR_OK;
+}
+
+enum rfs_err guards_admit_late(struct apply *a, const struct lapsed *late)
+{
+	struct lapsed guard = {.number = 0};
+
+	if (lapsed_guards(a->kv, late))
+		return RFS_ERR_OK;
+	while (next_guard(a->kv, a->command->session, &guard))
+		if (hold_records_meet(a->kv, guard.number, late->number))
+			return wait_for(a, &guard, 0);
+	return RFS_ERR_OK;
+}
+
+bool guards_in_way(struct kv *kv, uint64_t session, const struct hold_run *run)
+{
+	struct lapsed guard = {.number = 0};
+
+	while (next_guard(kv, session, &guard))
+		if (hold_records_overlap(kv, guard.number, run))
+			return true;
+	return false;
+}
+
+uint64_t guards_find(struct kv *kv, uint64_t session)
+{
+	struct lapsed guard = {.number = 0};
+
+	while (lapsed_next(kv, &guard))
+		if (guard.guardian == session && lapsed_guards(kv, &guard))
+			return guard.number;
+	return 0;
+}
+
+enum rfs_err guards_admit_removals(struct apply *a)
+{
+	struct lapsed guard = {.number = 0};
+
+	while (next_guard(a->kv, 0, &guard)) {
+		guard.admits_removals = true;
+		lapsed_save(a, &guard);
+	}
+	return RFS_ERR_OK;
+}
