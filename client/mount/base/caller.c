@@ -316,7 +316,7 @@ bool caller_is_flock(pid_t process)
 	       strcmp(name, "flock\n") == 0;
 }
 
-bool caller_is_kubelet(pid_t thread)
+static bool has_kubelet_name(pid_t thread)
 {
 	char name[32];
 
@@ -325,6 +325,22 @@ bool caller_is_kubelet(pid_t thread)
 	return !strcmp(name, "kubelet\n") || !strcmp(name, "kubelite\n") ||
 	       !strcmp(name, "k3s\n") || !strcmp(name, "k3s-server\n") ||
 	       !strcmp(name, "k3s-agent\n");
+}
+
+/* chmod -R asks for each file. A stale "no" costs a kubelet only some commits,
+ * so that answer is kept until the second changes. */
+bool caller_is_kubelet(pid_t thread)
+{
+	static _Atomic uint64_t others[KNOWN_THREADS];
+	_Atomic uint64_t *other = &others[(size_t)thread % KNOWN_THREADS];
+	const uint64_t asked = (uint64_t)caller_now_sec() << 32 | (uint32_t)thread;
+
+	if (*other == asked)
+		return false;
+	if (has_kubelet_name(thread))
+		return true;
+	*other = asked;
+	return false;
 }
 
 bool caller_has_open(pid_t process, dev_t device, ino_t ino)

@@ -113,10 +113,18 @@ bool deleg_core_acquire_is_upkeep(const struct deleg_core_visit *visit)
 	       (op == COMMAND_SETATTR && !visit->is_open);
 }
 
+/* cp -al walks its source. With its target, the scope would have their common
+ * ancestor. */
+static bool gets_link(const struct deleg_core_visit *visit)
+{
+	return visit->command->op == COMMAND_LINK &&
+	       visit->command->ino == visit->path.dirs[0];
+}
+
 static enum deleg_walk_step step_of(const struct deleg_core_visit *visit,
 				    bool is_warm)
 {
-	if (visit->command->op == COMMAND_MKDIR)
+	if (visit->command->op == COMMAND_MKDIR || gets_link(visit))
 		return DELEG_WALK_MAKES_DIR;
 	if (dates_directory(visit))
 		return DELEG_WALK_DATES_DIR;

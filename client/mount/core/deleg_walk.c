@@ -77,13 +77,16 @@ static bool is_walk(const struct deleg_walk *walk)
 	       walk->dated_dir == walk->common.dirs[0];
 }
 
-/* A removal has only a name. Other changes of names count as no file: a program
- * that saves one makes several, and also writes to it. Returns 0 for those. */
+/* A removal has only a name, and a link names its file. Other changes of names
+ * count as no file: a program that saves one makes several, and also writes to
+ * it. Returns 0 for those. */
 static uint64_t file_of(const struct command *command)
 {
 	if (command->op == COMMAND_UNLINK || command->op == COMMAND_RMDIR)
 		return command->ino << 32 |
 		       crc32c(0, command->name.data, command->name.bytes);
+	if (command->op == COMMAND_LINK)
+		return command->target;
 	return op_class(command->op) == OP_CLASS_NAME ? 0 : command->ino;
 }
 

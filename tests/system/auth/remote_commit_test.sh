@@ -74,14 +74,15 @@ install -d -m 1777 "$W/node/ci/"{acl,all}.{held,sync}
 setfacl -m u:1002:rwx,d:u:1002:r,d:g:50:rwx "$W/node/ci/acl."{held,sync}
 # On a busy host a hold can lapse. Only then is correct work repeated.
 lapses() { grep -c 'not confirmed' "$W/mount.log"; }
+creates() { entries ' create "[^.]'; } # without those of burst
 work_as_root() {
 	local lapsed before name=root$((++taken))
 	lapsed=$(lapses)
 	install -d -m 1777 "$W/node/ci/$name".{held,sync}
-	before=$(entries ' create ')
+	before=$(creates)
 	is_same_work "$name"
 	status=$?
-	made=$(($(entries ' create ') - before))
+	made=$(($(creates) - before))
 	[ $status != 0 ] || [ "$made" -lt 90 ] || [ "$(lapses)" = "$lapsed" ]
 }
 wait_until 30 work_as_root
