@@ -1,4 +1,4 @@
-/* Brings a stopped mount back in place, when a remount asks for that (rule M11,
+/* Brings a stopped mount back in place, when a remount asks for that (rule M12,
  * MOUNT.md).
  *
  *	ask the cluster -> await the stop's steps -> take the root -> execve

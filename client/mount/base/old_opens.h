@@ -1,5 +1,5 @@
 /* The descriptions that were open when a remount revived a stopped mount (rule
- * M11, MOUNT.md). They fail until they are closed.
+ * M12, MOUNT.md). They fail until they are closed.
  *
  * A handle shows that a request comes from such a description. But the kernel
  * shares a file's pages among all descriptions, writes dirty ones through any

@@ -168,6 +168,7 @@ struct deleg_core {
 	int64_t commit_cost_ns; /* of one change outside; 0: not known */
 
 	struct deleg_core_return to_return;
+	uint64_t given_up; /* the last one that has ended by a refusal */
 	uint64_t returned; /* no delegation up to this number may begin here */
 	bool has_stray;	   /* the cluster may keep an unknown delegation */
 

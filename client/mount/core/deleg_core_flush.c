@@ -358,6 +358,7 @@ static void give_up(struct deleg_core *core, enum rfs_err err, bool loses_data)
 {
 	if (!outbox_is_empty(&core->outbox) || loses_data)
 		deleg_core_lose(core, err, outbox_count(&core->outbox));
+	core->given_up = core->number;
 	deleg_core_return_unused(core, core->number);
 	core->to_return = (struct deleg_core_return){core->number, core->done};
 	deleg_core_begin_end(core);
