@@ -129,7 +129,9 @@ void dir_ahead(struct mount *mount, struct raftfs *fs,
 		(int64_t)wanted * (mount->remote ? SAVED_REMOTE_NS : SAVED_NS);
 
 	leases_lock(leases);
-	if (is_long)
+	/* A remote mount asks anyway, and saves two round trips for each file.
+	 */
+	if (is_long || (mount->remote && wanted >= WANTED_MIN))
 		leases_want_path(leases, part->dir);
 	if (wanted >= WANTED_MIN)
 		leases_await_wanted(leases, MIN(saved_ns, WAIT_MAX_NS));

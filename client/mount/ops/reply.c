@@ -12,8 +12,6 @@
  * allocates a buffer of that size for each. */
 #define LISTING_BYTES 32768
 
-#define LARGE_FILE_BYTES (4 * (uint64_t)RAFTFS_WINDOW_BYTES)
-
 /* Attributes as the kernel gets them. */
 struct told {
 	fuse_req_t req;
@@ -41,7 +39,7 @@ static enum page_cache_state tell(struct mount *mount, struct raftfs *fs,
 		st->st_blksize = LISTING_BYTES;
 	/* Each read(2) costs a round trip. cp and cat take this size. */
 	if (mount->remote && !mount->leases.is_enabled && S_ISREG(attr->mode) &&
-	    attr->size >= LARGE_FILE_BYTES)
+	    st->st_size > st->st_blksize)
 		st->st_blksize = RAFTFS_WINDOW_BYTES;
 	/* The next read must ask. For a closed file, the next open decides. */
 	if (state != PAGE_CACHE_RIGHT && *timeout_s > 0 &&
