@@ -129,6 +129,11 @@ new_key() { "$FROM/raftfs" keygen "$D/raftfs/$1.key" | grep 'key *='; }
 rfs() { "$FROM/raftfs" -c "$D/raftfs/h1/raftfs.conf" "$@"; }
 is_witness() { [[ $layout = witness* && $1 = "$WITNESS" ]]; } # host
 
+has_scrubbed() {
+	local status
+	status=$(rfs --json scrub status) && [[ $status = *'"has_ended":true'* && $status != *'"running":true'* ]]
+}
+
 describe_cluster() { # nodes
 	local host
 	echo 'cluster { id = bench }'
@@ -174,6 +179,7 @@ start_raftfs() { # nodes
 	done
 	try_until 60 rfs status
 	try_until 60 rfs leader transfer --force h1
+	try_until 60 has_scrubbed
 }
 
 mount_raftfs() { on "$1" "$FROM/raftfs-mount" -o "$options" "$D/raftfs/h$1/raftfs.conf" "$2"; }

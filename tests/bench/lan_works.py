@@ -3,6 +3,7 @@
 Every time ends when the work is durable. On limited links, a transfer is given as its share of one link's rate.
 """
 import argparse
+import contextlib
 import json
 import os
 import random
@@ -28,6 +29,9 @@ FLUSHED_FILES = 3
 LARGE_BYTES = 256 * MIB
 FOLDER_BYTES = 80 * MIB
 FOLDER_FILES_MAX = 500
+# The scrub begins to read new chunks back within 2 s after a write.
+QUIET_S = 2.5
+SCRUB_MAX_S = 120
 
 Figures = Iterator[tuple[str, float]]
 
@@ -75,6 +79,27 @@ def seconds_of(work: Callable[..., object], *arguments: object) -> float:
     start_s = time.perf_counter()
     work(*arguments)
     return time.perf_counter() - start_s
+
+
+def nodes_read_bytes() -> int:
+    """From the disk. The benchmark's PID namespace has no other cluster."""
+    total = 0
+    for process in Path("/proc").glob("[0-9]*"):
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+            if (process / "comm").read_text() == "raftfs-storaged\n":
+                total += int(re.findall(r"^read_bytes: (\d+)", (process / "io").read_text(), re.MULTILINE)[0])
+    return total
+
+
+def await_scrub() -> None:
+    """The first scrub of new data would compete with its first reader. The other systems get the same pause."""
+    end_s = time.monotonic() + SCRUB_MAX_S
+    before = -1
+    while (now := nodes_read_bytes()) != before:
+        if time.monotonic() > end_s:
+            raise RuntimeError(f"the nodes still read their disks after {SCRUB_MAX_S} s")
+        before = now
+        time.sleep(QUIET_S)
 
 
 # --- file data
@@ -167,6 +192,7 @@ def large_file(system: System) -> Figures:
     name = f"large-{time.monotonic_ns()}"
     yield "node.write", LARGE_BYTES / MIB / seconds_of(write_stream, system.mount(NODE) / name, data)
     os.sync()  # MooseFS would write during the next work
+    await_scrub()
     yield "client.read", LARGE_BYTES / MIB / seconds_of(read_back, system.mount(CLIENTS[0]) / name, data)
     (system.mount(NODE) / name).unlink()
     time.sleep(2)
@@ -188,6 +214,7 @@ def copy_folder(system: System, place: str, sizes: list[int]) -> dict[str, float
             Path(source, str(number)).write_bytes(os.urandom(size))
         rates = {"write": rate('cp -a "$1" "$2"; sync "$2"', source, here)}
         if not system.settings.mbit:
+            await_scrub()
             rates["read"] = rate('cat "$1"/* >/dev/null', there)
             subprocess.check_call(["diff", "-r", source, there], stdout=2)
     shutil.rmtree(here)
