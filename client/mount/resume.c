@@ -75,11 +75,15 @@ static void take_over(const struct resume *resume)
 	alarm(0);
 	if (resume->is_restart)
 		return;
-	watcher_start_with_fallback();
 	head->failure[0] = '\0';
-	/* A package may have replaced the file of a program that stays. */
-	if (!resume->is_revival)
-		(void)upgrade_own_program(head->program);
+	/* The program stays, and an earlier one could not read the state. */
+	if (resume->is_revival) {
+		head->fallback_fd = 0;
+		watcher_start();
+		return;
+	}
+	watcher_start_with_fallback();
+	(void)upgrade_own_program(head->program);
 }
 
 bool resume_restore(struct resume *resume)

@@ -263,6 +263,23 @@ bool deleg_has_unsent(struct deleg_state *deleg)
 	return has || files_have_older(deleg->files, INT64_MAX);
 }
 
+void deleg_return_lost(struct deleg_state *deleg, struct raftfs *other)
+{
+	const struct deleg_core *core = &deleg->core;
+	struct call call;
+
+	deleg_state_call_init(&call);
+	call.request.op = DISTRIBUTED_FS__FILE_OP__OP_BATCH;
+	call.request.flags = COMMAND_HOLD_END;
+	deleg_state_lock(deleg);
+	call.request.target_ino =
+		core->number != 0 ? core->number : core->given_up;
+	deleg_state_unlock(deleg);
+	if (call.request.target_ino != 0)
+		(void)!session_run(other, &call);
+	call_fini(&call);
+}
+
 uint64_t deleg_take_lost(struct deleg_state *deleg)
 {
 	deleg_state_lock(deleg);

@@ -31,6 +31,10 @@ bool deleg_give_up(struct deleg_state *deleg, struct raftfs *fs);
 /* With -o commit: do delegated changes wait, or data of open files? */
 bool deleg_has_unsent(struct deleg_state *deleg);
 
+/* After a stop: returns the last delegation through another connection. If that
+ * fails, the cluster keeps its record for 7 days, and nobody uses it. */
+void deleg_return_lost(struct deleg_state *deleg, struct raftfs *other);
+
 /* How many changes were lost since the last call. */
 uint64_t deleg_take_lost(struct deleg_state *deleg);
 

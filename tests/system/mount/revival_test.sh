@@ -26,7 +26,7 @@ halt() { fence "$1" && timeout 60 bash -c "until is_stopped '$1'; do sleep 0.1; 
 export -f there ask session_of fence is_stopped halt
 export ON BESIDE B node
 
-pid_of() { pgrep -nf "raftfs-mount .* $1( |\$)"; }
+pid_of() { pgrep -nf "raftfs-mount .* $W/far.conf $1\$"; }
 says() { grep -q "$1" "$W/said" || ! cat "$W/said"; }
 refuses() { ! there "${@:2}" 2>"$W/said" && says "$1"; } # message command...
 revive() { there mount -o remount "$@" 2>"$W/said"; }
@@ -99,7 +99,7 @@ umount "$P/bound" && there umount "$M"
 ok "the lost changes do not fail the unmount" $?
 
 # --- owners and volumes
-own() { there "$B/raftfs-mount" -o exclusive,subdir=/owned "$W/far.conf" "$P/$1"; }
+own() { there "$B/raftfs-mount" -o exclusive,session=6s,subdir=/owned "$W/far.conf" "$P/$1"; }
 own owner && has_session "$P/owner" && halt "$P/owner" && own heir && echo heir >"$P/heir/file" &&
 	refuses 'stays stopped.*owns.*unmount it there first' mount -o remount "$P/owner" && is_stopped "$P/owner"
 ok "a replaced owner stays stopped while the new one lives" $?
