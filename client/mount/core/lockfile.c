@@ -466,6 +466,59 @@ static enum rfs_err withdraw(struct lockfile *file)
 	return ask_about(file, LOCKCALL_CANCEL, ticket, withdrawn);
 }
 
+/* --- indexes in shared mappings (walindex.h) --- */
+
+static enum walindex_kind index_kind(const struct lockfile *file)
+{
+	return walindex_kind_of(&file->request->lock);
+}
+
+/* After LOCKCALL_READ_MAGIC. A file that cannot be read is no index. */
+static enum rfs_err refuse_index(struct lockfile *file, enum walindex_kind kind,
+				 enum rfs_err err)
+{
+	if (lockcall_is_outage(err) || err == RFS_ERR_NO_SESSION)
+		return err;
+	if (err != RFS_ERR_OK ||
+	    !walindex_is_magic(kind, (uint32_t)file->call.value))
+		return RFS_ERR_OK;
+	if (!file->warned)
+		file->notes |= kind == WALINDEX_LMDB
+				       ? LOCKFILE_NOTE_FOREIGN_LMDB
+				       : LOCKFILE_NOTE_FOREIGN_INDEX;
+	file->warned = true;
+	return RFS_ERR_NO_LOCKS;
+}
+
+/* After LOCKCALL_TEST. */
+static bool may_be_foreign_index(const struct lockfile *file,
+				 enum walindex_kind kind)
+{
+	const struct lock *other = &file->call.in_way;
+
+	return file->call.value != 0 && other->session != file->session &&
+	       walindex_kind_of(other) == kind;
+}
+
+/* The request is for byte 0, and no process of this mount has that byte. */
+static bool is_first_at_byte_0(const struct lockfile *file)
+{
+	if (file->request->op != LOCKFILE_TAKE ||
+	    index_kind(file) != WALINDEX_LMDB)
+		return false;
+	for (size_t i = 0; i < file->table.count; i++)
+		if (file->table.locks[i].kind == LOCK_RANGE &&
+		    file->table.locks[i].first == 0)
+			return false;
+	return true;
+}
+
+static bool may_join_foreign(const struct lockfile *file)
+{
+	return file->is_byte_0_foreign && !file->request->lock.exclusive &&
+	       is_first_at_byte_0(file);
+}
+
 /* --- taking --- */
 
 static enum rfs_err refuse_again(struct lockfile *file, enum rfs_err err)
@@ -490,18 +543,34 @@ static enum rfs_err take_here(struct lockfile *file)
 	    !lockfile_claim(file->request))
 		return RFS_ERR_LOCKED;
 	file->freed |= !lock->exclusive && has_exclusive(file, lock);
+	if (index_kind(file) == WALINDEX_LMDB)
+		file->is_byte_0_foreign = false;
 	return locktable_take(&file->table, lock);
 }
 
-static enum rfs_err accept_grant(struct lockfile *file)
+static enum rfs_err take_or_undo(struct lockfile *file, enum rfs_err err)
 {
-	file->request->ticket = 0;
-	const enum rfs_err err = take_here(file);
-
+	if (err == RFS_ERR_OK)
+		err = take_here(file);
 	if (err == RFS_ERR_OK)
 		return err;
 	keep_refusal(file, err);
 	return undo(file);
+}
+
+static enum rfs_err read_after_grant(struct lockfile *file, enum rfs_err err)
+{
+	return take_or_undo(file, refuse_index(file, WALINDEX_LMDB, err));
+}
+
+/* A new lock file of LMDB has no magic number until its first lock is shared.
+ */
+static enum rfs_err accept_grant(struct lockfile *file)
+{
+	file->request->ticket = 0;
+	if (may_join_foreign(file))
+		return ask(file, LOCKCALL_READ_MAGIC, NULL, read_after_grant);
+	return take_or_undo(file, RFS_ERR_OK);
 }
 
 static enum rfs_err polled(struct lockfile *file, enum rfs_err err)
@@ -542,39 +611,28 @@ static enum rfs_err take_there(struct lockfile *file)
 		   &file->request->lock, taken_there);
 }
 
-static void note_foreign_index(struct lockfile *file)
-{
-	if (!file->warned)
-		file->notes |= LOCKFILE_NOTE_FOREIGN_INDEX;
-	file->warned = true;
-}
-
-/* After LOCKCALL_TEST. */
-static bool may_be_foreign_index(const struct lockfile *file)
-{
-	const struct lock *other = &file->call.in_way;
-
-	return file->call.value != 0 && other->session != file->session &&
-	       walindex_is_lock(other);
-}
-
 static enum rfs_err read_index(struct lockfile *file, enum rfs_err err)
 {
-	if (lockcall_is_outage(err) || err == RFS_ERR_NO_SESSION)
-		return err;
-	if (err != RFS_ERR_OK || !walindex_is_magic((uint32_t)file->call.value))
-		return take_there(file);
-	note_foreign_index(file);
-	return RFS_ERR_NO_LOCKS;
+	err = refuse_index(file, index_kind(file), err);
+	return err != RFS_ERR_OK ? err : take_there(file);
 }
 
 static enum rfs_err tested_index(struct lockfile *file, enum rfs_err err)
 {
 	if (err != RFS_ERR_OK)
 		return err;
-	if (!may_be_foreign_index(file))
+	if (!may_be_foreign_index(file, index_kind(file)))
 		return take_there(file);
+	file->is_byte_0_foreign |= index_kind(file) == WALINDEX_LMDB;
 	return ask(file, LOCKCALL_READ_MAGIC, NULL, read_index);
+}
+
+/* With is_byte_0_foreign, take() has read the file's first bytes already. */
+static bool must_test_index(const struct lockfile *file)
+{
+	return index_kind(file) == WALINDEX_SQLITE ||
+	       (is_first_at_byte_0(file) && !file->request->lock.exclusive &&
+		!file->is_byte_0_foreign);
 }
 
 /* As flock(2) says, a conversion that cannot happen at once gives up the old
@@ -594,9 +652,10 @@ static enum rfs_err decide(struct lockfile *file, enum rfs_err err)
 		then(file, yield_if_refused);
 	if (decides_here(file))
 		return take_here(file);
-	if (!walindex_is_lock(&file->request->lock))
+	if (!must_test_index(file))
 		return take_there(file);
-	const struct lock connection = walindex_connection_lock();
+	const struct lock connection =
+		walindex_connection_lock(index_kind(file));
 
 	return ask(file, LOCKCALL_TEST, &connection, tested_index);
 }
@@ -624,6 +683,19 @@ static enum rfs_err avoid_deadlock(struct lockfile *file, enum rfs_err err)
 	return err;
 }
 
+static enum rfs_err take_anew(struct lockfile *file)
+{
+	then(file, write_if_shared);
+	then(file, avoid_deadlock);
+	return try_to_borrow(file);
+}
+
+static enum rfs_err read_before_join(struct lockfile *file, enum rfs_err err)
+{
+	err = refuse_index(file, WALINDEX_LMDB, err);
+	return err != RFS_ERR_OK ? err : take_anew(file);
+}
+
 static enum rfs_err take(struct lockfile *file, enum rfs_err err)
 {
 	const uint64_t ticket = file->request->ticket;
@@ -632,9 +704,9 @@ static enum rfs_err take(struct lockfile *file, enum rfs_err err)
 		return err;
 	if (ticket != 0)
 		return ask_about(file, LOCKCALL_POLL, ticket, polled);
-	then(file, write_if_shared);
-	then(file, avoid_deadlock);
-	return try_to_borrow(file);
+	if (may_join_foreign(file))
+		return ask(file, LOCKCALL_READ_MAGIC, NULL, read_before_join);
+	return take_anew(file);
 }
 
 /* --- testing --- */
@@ -644,12 +716,7 @@ static enum rfs_err take(struct lockfile *file, enum rfs_err err)
  * exclusive lock makes SQLite test again, and then rebuild the index. */
 static enum rfs_err show_index_as_taken(struct lockfile *file, enum rfs_err err)
 {
-	const bool is_index = err == RFS_ERR_OK &&
-			      walindex_is_magic((uint32_t)file->call.value);
-
-	if (is_index)
-		note_foreign_index(file);
-	if (is_index || lockcall_is_outage(err) || err == RFS_ERR_NO_SESSION)
+	if (refuse_index(file, WALINDEX_SQLITE, err) != RFS_ERR_OK)
 		file->request->lock.exclusive = true;
 	return RFS_ERR_OK;
 }
@@ -659,7 +726,7 @@ static enum rfs_err tested(struct lockfile *file, enum rfs_err err)
 	file->request->found = err == RFS_ERR_OK && file->call.value != 0;
 	if (file->request->found)
 		file->request->lock = file->call.in_way;
-	if (file->request->found && may_be_foreign_index(file))
+	if (file->request->found && may_be_foreign_index(file, WALINDEX_SQLITE))
 		return ask(file, LOCKCALL_READ_MAGIC, NULL,
 			   show_index_as_taken);
 	return err;
@@ -733,6 +800,8 @@ static enum rfs_err attempted(struct lockfile *file, enum rfs_err err)
 	struct lockfile_request *request = file->request;
 
 	request->err = err;
+	if (err != RFS_ERR_OK && is_first_at_byte_0(file))
+		file->is_byte_0_foreign = true;
 	request->ended = request->ended || has_ended(request, file->now_ns);
 	then(file, end_attempt);
 	return request->ended && request->ticket != 0 ? withdraw(file) : err;
@@ -821,6 +890,9 @@ bool lockfile_is_quick(const struct lockfile *file,
 {
 	if (file->mode != LOCKFILE_BORROWED || file->recalled ||
 	    file->outage != RFS_ERR_OK || valid_session != file->session)
+		return false;
+	if (file->is_byte_0_foreign &&
+	    walindex_kind_of(&request->lock) == WALINDEX_LMDB)
 		return false;
 	return !request->blocks ||
 	       locktable_conflict(&file->table, &request->lock) == NULL;
@@ -930,12 +1002,14 @@ static int64_t pause_ns(const struct lockfile *file,
 }
 
 /* A file whose idle delegation was returned is remembered, to notice its next
- * use. */
+ * use. So is one in which LMDB may ask for its second lock. */
 static int64_t forget_raw_ns(const struct lockfile *file)
 {
+	const bool is_kept =
+		file->return_raw_ns != 0 || file->is_byte_0_foreign;
+
 	return MAX(file->borrow_raw_ns,
-		   file->return_raw_ns != 0 ? file->used_raw_ns + REMEMBER_NS
-					    : 0);
+		   is_kept ? file->used_raw_ns + REMEMBER_NS : 0);
 }
 
 int64_t lockfile_due_raw_ns(const struct lockfile *file, int64_t now_ns)

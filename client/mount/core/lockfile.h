@@ -73,8 +73,9 @@ enum lockfile_need {
 
 /* Events for the log; the host clears them. */
 enum {
-	LOCKFILE_NOTE_NOT_RETURNED = 2, /* see return_err */
-	LOCKFILE_NOTE_FOREIGN_INDEX = 4,
+	LOCKFILE_NOTE_NOT_RETURNED = 2,	 /* see return_err */
+	LOCKFILE_NOTE_FOREIGN_INDEX = 4, /* of SQLite */
+	LOCKFILE_NOTE_FOREIGN_LMDB = 8,
 };
 
 /* base/mountstate.h stores these numbers. */
@@ -107,8 +108,11 @@ struct lockfile {
 	bool in_doubt;
 	bool has_lapsed; /* its session has ended, and no other is in use yet */
 	bool lost;
-	bool unwritten;	     /* a mapping may have changes from a former lock */
-	bool warned;	     /* of a foreign WAL index */
+	bool unwritten; /* a mapping may have changes from a former lock */
+	bool warned;	/* of a foreign index */
+	/* Another client has had byte 0, or may have, since this mount last got
+	 * it (walindex.h). */
+	bool is_byte_0_foreign;
 	enum rfs_err outage; /* no call is tried until the next round */
 	int64_t used_raw_ns;
 	int64_t borrow_raw_ns; /* not before */

@@ -1,27 +1,39 @@
-/* Recognizing the index of a SQLite database in WAL mode. */
+/* Recognizing the index of SQLite's WAL mode, and the lock file of LMDB. */
 #include "client/mount/core/walindex.h"
 
 #include <byteswap.h>
 
-#define FIRST_LOCK_BYTE 120u
-#define OPEN_LOCK_BYTE	128u
-#define INDEX_VERSION	3007000u /* in the byte order of its host */
+#define SQLITE_FIRST_BYTE 120u
 
-bool walindex_is_lock(const struct lock *lock)
+static const struct {
+	uint64_t open_byte; /* each connection has a lock on it */
+	uint32_t magic;	    /* in the byte order of its host */
+} kinds[] = {
+	[WALINDEX_SQLITE] = {128, 3007000},
+	[WALINDEX_LMDB] = {0, 0xbeefc0de},
+};
+
+enum walindex_kind walindex_kind_of(const struct lock *lock)
 {
-	return lock->kind == LOCK_RANGE && lock->first >= FIRST_LOCK_BYTE &&
-	       lock->last <= OPEN_LOCK_BYTE;
+	if (lock->kind != LOCK_RANGE)
+		return WALINDEX_NONE;
+	if (lock->last == kinds[WALINDEX_LMDB].open_byte)
+		return WALINDEX_LMDB;
+	return lock->first >= SQLITE_FIRST_BYTE &&
+			       lock->last <= kinds[WALINDEX_SQLITE].open_byte
+		       ? WALINDEX_SQLITE
+		       : WALINDEX_NONE;
 }
 
-struct lock walindex_connection_lock(void)
+struct lock walindex_connection_lock(enum walindex_kind kind)
 {
-	return (struct lock){.first = OPEN_LOCK_BYTE,
-			     .last = OPEN_LOCK_BYTE,
+	return (struct lock){.first = kinds[kind].open_byte,
+			     .last = kinds[kind].open_byte,
 			     .exclusive = true};
 }
 
-bool walindex_is_magic(uint32_t first_bytes)
+bool walindex_is_magic(enum walindex_kind kind, uint32_t first_bytes)
 {
-	return first_bytes == INDEX_VERSION ||
-	       first_bytes == bswap_32(INDEX_VERSION);
+	return first_bytes == kinds[kind].magic ||
+	       first_bytes == bswap_32(kinds[kind].magic);
 }

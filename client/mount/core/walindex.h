@@ -1,26 +1,35 @@
-/* Keeping a SQLite database in WAL mode to one mount.
+/* Keeping a database whose processes share a mapped index to one mount.
  *
- * Its connections share an index in a mapped file, and write to one page of it
- * under different locks. Two kernels each have a copy of that page, and one
- * overwrites the other's commits. So a mount refuses the locks of the index
- * while another client uses it, and SQLite reports an error.
+ * Two kernels each have a copy of the mapped pages, and one overwrites the
+ * other's commits. So a mount refuses a lock of the index while another client
+ * uses it, and the program reports an error. An index is known by its locks and
+ * its first four bytes, not by a name.
  *
- * The index is known by what SQLite's "WAL-mode File Format" specifies, not by
- * a name: its version number in the first bytes, locks on bytes 120 to 127, and
- * a lock on byte 128 for as long as a connection is open.
+ * SQLite in WAL mode ("WAL-mode File Format") locks bytes 120 to 127, and has a
+ * lock on byte 128 for as long as a connection is open.
+ *
+ * LMDB has its mutexes, its readers and the last transaction's number in its
+ * lock file. A process first tries an exclusive lock on byte 0. With that lock
+ * it resets the file, and then makes the lock shared. Without it, the process
+ * waits for a shared lock and trusts the file: it *joins*. A process may join
+ * only those of its own mount. It must not join a host that has died meanwhile
+ * either, because that host's last pages are missing. So the mount refuses the
+ * lock, and does not let it wait.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_CORE_WALINDEX_H
 #define RAFTFS_CLIENT_MOUNT_CORE_WALINDEX_H
 
 #include "common/locktable.h"
 
-/* Is this a lock on the bytes that SQLite locks in an index? */
-bool walindex_is_lock(const struct lock *lock);
+enum walindex_kind { WALINDEX_NONE = 0, WALINDEX_SQLITE, WALINDEX_LMDB };
+
+/* The program that takes such a lock in its index. */
+enum walindex_kind walindex_kind_of(const struct lock *lock);
 
 /* A lock that conflicts with that of any open connection. */
-struct lock walindex_connection_lock(void);
+struct lock walindex_connection_lock(enum walindex_kind kind);
 
-/* Does an index begin with these four bytes? */
-bool walindex_is_magic(uint32_t first_bytes);
+/* Does an index of this kind begin with these four bytes? */
+bool walindex_is_magic(enum walindex_kind kind, uint32_t first_bytes);
 
 #endif

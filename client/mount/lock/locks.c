@@ -15,6 +15,7 @@
 #include "client/mount/base/hard.h"
 #include "client/mount/base/condwait.h"
 #include "client/mount/lock/saved_locks.h"
+#include "client/mount/core/walindex.h"
 #include "common/check.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
@@ -239,14 +240,16 @@ static const struct saved_owner *owner_of(void *entry, const struct lock *lock)
 	return locker != NULL ? &locker->saved : NULL;
 }
 
+/* LMDB writes under a shared lock that keeps all other mounts out. */
 static const struct lock *find_exclusive(const struct locktable *table,
 					 const struct locker *locker)
 {
 	for (size_t i = 0; i < table->count; i++) {
 		const struct lock *lock = &table->locks[i];
 
-		if (lock->exclusive && lock->owner == locker->owner &&
-		    lock->kind == locker->kind)
+		if ((lock->exclusive ||
+		     walindex_kind_of(lock) == WALINDEX_LMDB) &&
+		    lock->owner == locker->owner && lock->kind == locker->kind)
 			return lock;
 	}
 	return NULL;
@@ -541,6 +544,11 @@ static void log_notes(struct lockfile *file)
 			"in WAL mode is open through another mount, and would "
 			"lose commits; use one mount, or journal_mode=DELETE",
 			file->ino);
+	if (file->notes & LOCKFILE_NOTE_FOREIGN_LMDB)
+		log_error("inode %" PRIu64 ": lock refused: an LMDB database "
+			  "is open through another mount, and would lose "
+			  "commits; close it there, and try again",
+			  file->ino);
 	file->notes = 0;
 }
 

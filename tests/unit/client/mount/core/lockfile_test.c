@@ -340,6 +340,80 @@ static void the_same_bytes_of_another_file_are_granted(void **state)
 	ends_with(file, RFS_ERR_OK);
 }
 
+#define LMDB_MAGIC 0xbeefc0de
+
+static void ask_shared(struct lockfile *file, struct lockfile_request *request)
+{
+	ask(file, request, LOCKFILE_TAKE, 0);
+	request->lock.exclusive = false;
+	request->lock.owner = 2;
+	request->blocks = true;
+}
+
+/* Another client has byte 0, so LMDB asks for a shared lock next. */
+static void begin_join(struct lockfile *file, uint32_t magic)
+{
+	static struct lockfile_request request;
+
+	ask(file, &request, LOCKFILE_TAKE, 0);
+	CALLS(file, OPEN, OK, 0);
+	CALLS(file, BORROW, LOCKED, 0);
+	CALLS(file, TAKE, LOCKED, 0);
+	ends_with(file, RFS_ERR_LOCKED);
+	assert_false(lockfile_is_unused(file, NS_PER_SEC));
+	ask_shared(file, &request);
+	CALLS(file, CONFIRM, OK, 0);
+	CALLS(file, CONFIRM, OK, 0);
+	CALLS(file, READ_MAGIC, OK, magic);
+}
+
+/* That client may have died since, so its lock is not tested for. */
+static void lmdb_does_not_join_another_mount(void **state)
+{
+	struct lockfile *file = *state;
+
+	begin_join(file, LMDB_MAGIC);
+	ends_with(file, RFS_ERR_NO_LOCKS);
+	assert_int_equal(file->notes, LOCKFILE_NOTE_FOREIGN_LMDB);
+}
+
+static void lmdb_does_not_join_a_mount_that_was_making_the_file(void **state)
+{
+	struct lockfile *file = *state;
+
+	begin_join(file, 0);
+	CALLS(file, WAIT, OK, 0);
+	CALLS(file, READ_MAGIC, OK, LMDB_MAGIC);
+	CALLS(file, RELEASE, OK, 0);
+	ends_with(file, RFS_ERR_NO_LOCKS);
+}
+
+static void byte_0_of_another_file_is_shared(void **state)
+{
+	struct lockfile *file = *state;
+
+	begin_join(file, 1);
+	CALLS(file, WAIT, OK, 0);
+	CALLS(file, READ_MAGIC, OK, 1);
+	NEEDS(file, FENCE);
+	ends_with(file, RFS_ERR_OK);
+}
+
+static void lmdb_is_refused_without_an_earlier_attempt(void **state)
+{
+	struct lockfile *file = *state;
+	struct lockfile_request request;
+
+	ask_shared(file, &request);
+	CALLS(file, OPEN, OK, 0);
+	CALLS(file, BORROW, LOCKED, 0);
+	CALLS(file, TEST, OK, 1);
+	file->call.in_way = file->call.lock;
+	file->call.in_way.session = SESSION + 1;
+	CALLS(file, READ_MAGIC, OK, LMDB_MAGIC);
+	ends_with(file, RFS_ERR_NO_LOCKS);
+}
+
 static void a_grant_that_comes_after_a_signal_is_released(void **state)
 {
 	struct lockfile *file = *state;
@@ -402,6 +476,10 @@ int main(void)
 		TEST(a_refused_session_loses_no_lock),
 		TEST(the_wal_index_of_another_mount_is_refused),
 		TEST(the_same_bytes_of_another_file_are_granted),
+		TEST(lmdb_does_not_join_another_mount),
+		TEST(lmdb_does_not_join_a_mount_that_was_making_the_file),
+		TEST(byte_0_of_another_file_is_shared),
+		TEST(lmdb_is_refused_without_an_earlier_attempt),
 		TEST(a_grant_that_comes_after_a_signal_is_released),
 	};
 
