@@ -4,12 +4,14 @@
 void answer_take(struct answer *answer, const DistributedFs__FileReply *reply)
 {
 	answer->index = 0;
+	answer->err = RFS_ERR_OK;
 	answer->previous_version = 0;
 	answer->has_attr = false;
 	answer->dir_count = 0;
 	if (reply == NULL)
 		return;
 	answer->index = reply->raft_index;
+	answer->err = (enum rfs_err)reply->err;
 	answer->previous_version = reply->previous_version;
 	answer->has_attr = reply->attr != NULL;
 	if (answer->has_attr)

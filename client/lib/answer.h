@@ -7,6 +7,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "common/err.h"
 #include "proto/files.pb-c.h"
 
 #define ANSWER_DIRS_MAX 2u
@@ -16,6 +17,7 @@ struct answer {
 	 * answered, also when it answered with an error. 0: the node did not
 	 * say, or there was no answer. */
 	uint64_t index;
+	enum rfs_err err;	   /* as the node has sent it; else OK */
 	uint64_t previous_version; /* of a written file; 0: not known */
 	/* All attributes are as of that index. */
 	bool has_attr;

@@ -1,4 +1,4 @@
-"""Rules F34, Q8, Q9, P4 and P7 of STORAGE.md and MOUNT.md, in the scenarios cache and locks."""
+"""Rules F34, F50, Q8, Q9, P4 and P7 of STORAGE.md and MOUNT.md, in the scenarios cache and locks."""
 
 SESSIONS = 'storaged/core/session/sessions.c'
 RESEND = 'client/mount/core/resend.c'
@@ -19,6 +19,10 @@ CACHE = {
     'resend-outage-loses': (RESEND, 'lockcall_is_outage(err) ||', ''),
     'resend-expiry-loses': (RESEND, 'err == RFS_ERR_NO_SESSION ||', ''),
     'resend-unknown-append': (RESEND, 'attempt.err == RFS_ERR_UNKNOWN && attempt.is_append', 'false'),
+    # F50
+    'refusal-stops-mount': (RESEND, 'return !is_passing(err) &&', 'return false &&'),
+    'disk-error-stops-mount': (RESEND, 'return node_err == RFS_ERR_IO;', 'return false;'),
+    'fence-stops-one-file': (RESEND, 'return node_err == RFS_ERR_IO;', 'return true;'),
     # Q9
     'resend-no-fence': (RESEND, 'fence == 0 || fence == session', 'fence <= session'),
     'resend-never-overtaken': (RESEND, 'file.version > file.known_index', 'false'),

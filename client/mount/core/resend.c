@@ -32,6 +32,15 @@ enum resend_verdict resend_judge(struct resend_attempt attempt)
 	return attempt.err == RFS_ERR_LIMIT ? RESEND_AGAIN : RESEND_LOST;
 }
 
+/* IO comes from a node's disk, or from a fence in the mount. */
+bool resend_is_refusal(enum rfs_err err, enum rfs_err node_err)
+{
+	if (err == RFS_ERR_IO)
+		return node_err == RFS_ERR_IO;
+	return !is_passing(err) && err != RFS_ERR_HOLD_LOST &&
+	       err != RFS_ERR_NOT_OWNER;
+}
+
 bool resend_allows(uint64_t fence, uint64_t session)
 {
 	return fence == 0 || fence == session;

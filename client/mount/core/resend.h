@@ -24,6 +24,11 @@ enum resend_verdict {
 
 enum resend_verdict resend_judge(struct resend_attempt attempt);
 
+/* For RESEND_LOST. True: the cluster has refused the data, which stops only
+ * its file. Otherwise an outage has caused the loss, which stops a mount with
+ * -o commit (F50). node_err is the error in the node's last answer, or OK. */
+bool resend_is_refusal(enum rfs_err err, enum rfs_err node_err);
+
 /* May data with this fence be sent in this session? Fence 0 allows all. */
 bool resend_allows(uint64_t fence, uint64_t session);
 

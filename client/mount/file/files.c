@@ -59,17 +59,16 @@ static void begin_write(struct file *file, pid_t process)
 	pthread_mutex_unlock(&writers->lock);
 }
 
-/* Two losses part no history, and stop only their file: nobody else can see a
- * file without a name, and mapped pages beyond a quota were never accepted. */
-static void on_lost(void *ctx, uint64_t ino, enum rfs_err err,
-		    bool was_accepted)
+/* A refusal stops only its file in both modes: close(2), rename(2) and link(2)
+ * wait for this cache, so each of them gets the error. The same holds for any
+ * loss in a file without a name, which no other client can see. */
+static void on_lost(void *ctx, uint64_t ino, enum rfs_err err, bool is_refusal)
 {
 	struct file *file = ctx;
 	struct stops *stops = &file->files->stops;
 	const unsigned int count = file->writers.count;
 	int32_t writers[FILES_WRITERS_MAX];
 	const struct loss loss = {ino, writers, count > 0 ? count : 1, err};
-	const bool is_refused = !was_accepted && err == RFS_ERR_DQUOT;
 	const char *text = failure_text(err, raftfs_reason());
 	const bool says_more = failure_reason_adds(text, raftfs_reason());
 	char reason[CALL_REASON_MAX];
@@ -77,14 +76,12 @@ static void on_lost(void *ctx, uint64_t ino, enum rfs_err err,
 	for (size_t i = 0; i < loss.writer_count; i++)
 		writers[i] = file->writers.list[i];
 	if (!stops_has_loss(stops, ino))
-		log_warn("inode %llu: %s: %s%s%s", (unsigned long long)ino,
-			 is_refused ? "pages of a mapping are refused"
-				    : "data could not be written back",
-			 text, says_more ? ": " : "",
+		log_warn("inode %llu: data could not be written back: %s%s%s",
+			 (unsigned long long)ino, text, says_more ? ": " : "",
 			 says_more ? raftfs_reason() : "");
 	snprintf(reason, sizeof(reason), "written data is lost: %.130s",
 		 raftfs_reason());
-	if (file->files->stops_mount && !is_refused &&
+	if (file->files->stops_mount && !is_refusal &&
 	    !file->cache.saved->is_nameless)
 		owner_stop(&file->cache.fs->shared->owner, reason);
 	stops_add(stops, &loss);
@@ -97,7 +94,7 @@ void files_lose_mapped(struct handle *handle, pid_t process, enum rfs_err err)
 	begin_write(file, process);
 	if (raftfs_reason()[0] == '\0')
 		session_set_reason("it was written through a mapping");
-	on_lost(file, file->ino, err, false);
+	on_lost(file, file->ino, err, true);
 	file->writers.busy--;
 }
 

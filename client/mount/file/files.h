@@ -73,7 +73,7 @@ struct files {
 	/* When a bypassed file last left the table, by its number. */
 	int64_t bypassed_raw_ns[FILES_BYPASS_SLOTS];
 
-	bool stops_mount; /* a loss does that, as with -o commit (F50) */
+	bool stops_mount; /* a loss by an outage does: -o commit (F50) */
 	struct stops stops;
 	/* How often a program has stopped waiting for its data, and how many of
 	 * those a later commit has covered (F33). */

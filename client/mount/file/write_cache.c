@@ -76,13 +76,13 @@ static bool is_dirty(const struct write_cache *cache)
 
 /* --- the end of a command --- */
 
-static void lose(struct write_cache *cache, enum rfs_err err, bool was_accepted)
+static void lose(struct write_cache *cache, enum rfs_err err, bool is_refusal)
 {
 	CHECK(err != RFS_ERR_TIMEDOUT);
 	cache->loss_count++;
 	cache->loss_err = err;
 	if (cache->lost != NULL)
-		cache->lost(cache->lost_ctx, cache->ino, err, was_accepted);
+		cache->lost(cache->lost_ctx, cache->ino, err, is_refusal);
 }
 
 /* After an answer. If nobody else has changed the file since what the kernel
@@ -102,7 +102,7 @@ static void end_command(void *ctx, struct write_batch *batch, enum rfs_err err)
 	struct write_cache *cache = ctx;
 
 	if (err != RFS_ERR_OK)
-		lose(cache, err, batch->write.is_accepted);
+		lose(cache, err, resend_is_refusal(err, batch->answer.err));
 	else
 		note_own_change(cache, &batch->answer);
 	if (err == RFS_ERR_OK && batch->result != NULL &&
@@ -887,7 +887,7 @@ static bool take_saved(struct write_cache *cache,
 		return true;
 	session_set_reason(
 		"the mount's process has died, and has left no sound copy");
-	lose(cache, RFS_ERR_IO, true);
+	lose(cache, RFS_ERR_IO, false);
 	return false;
 }
 

@@ -36,9 +36,9 @@ struct write_cache {
 	struct mountstate_file *saved;
 
 	/* Called under the lock, while the data still counts as dirty. It must
-	 * not block. May be NULL. */
+	 * not block. May be NULL. is_refusal: as resend_is_refusal(). */
 	void (*lost)(void *ctx, uint64_t ino, enum rfs_err err,
-		     bool was_accepted);
+		     bool is_refusal);
 	void *lost_ctx;
 
 	struct write_queue queue; /* its lock protects the rest too */

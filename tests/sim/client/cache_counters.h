@@ -13,6 +13,8 @@
 	X(CACHE_TIMES, "times compared before and after a commit", false)      \
 	X(CACHE_SCATTERED, "commands with several ranges", false)              \
 	X(CACHE_LATE, "write-backs committed after a break", false)            \
+	X(CACHE_LATE_TIMES, "times compared across a break", false)            \
+	X(CACHE_REFUSED, "refused writes that stopped one file", false)        \
 	X(CACHE_SYNCS, "write caches synced", false)                           \
 	X(CACHE_APPENDS, "cached appends committed", false)                    \
 	X(CACHE_OUTWAITED, "write-backs that outlasted a time limit", false)   \

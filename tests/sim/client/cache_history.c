@@ -225,7 +225,8 @@ void cache_history_watch(struct cache_history *history,
 }
 
 void cache_history_ended(struct cache_history *history,
-			 struct cache_write *write, enum rfs_err err)
+			 struct cache_write *write, enum rfs_err err,
+			 bool stops_mount)
 {
 	const bool is_fenced =
 		write->lock_session != 0 &&
@@ -234,6 +235,13 @@ void cache_history_ended(struct cache_history *history,
 	write->has_ended = true;
 	if (err == RFS_ERR_OK && write->committed_index == 0)
 		violate(history, write, "silent-loss", "is not in the log");
+	if (stops_mount &&
+	    !(is_fenced || write->may_be_overtaken || write->is_unknown))
+		violate(history, write, "needless-stop", rfs_err_name(err));
+	if (err != RFS_ERR_OK && !stops_mount && !write->is_refused)
+		violate(history, write, "missed-stop", rfs_err_name(err));
+	cover_if(history, err != RFS_ERR_OK && !stops_mount,
+		 COVER_CACHE_REFUSED);
 	if (err == RFS_ERR_OK || (write->is_unknown && write->is_append))
 		return;
 	if ((write->committed_index != 0 && !write->is_unknown) ||

@@ -6,6 +6,8 @@
  *	write-order	no write overtakes one that conflicts with it (Q3)
  *	silent-loss	a write leaves the cache committed or reported (Q8, P7)
  *	needless-loss	each reported loss has a cause (Q8, Q9)
+ *	needless-stop	a refusal would not stop a mount with -o commit (F50)
+ *	missed-stop	each other loss would (F50)
  *	needless-doubt	no time-out, crash or expired session leaves an outcome
  *			unknown (F34, P7)
  *	fenced		a write under a lock stays in its session (Q9)
@@ -70,9 +72,11 @@ void cache_history_compared(struct cache_history *history, uint32_t mount,
 void cache_history_opened(struct cache_history *history, uint32_t mount,
 			  uint64_t ended, uint64_t session);
 
-/* The write leaves the cache. An error is reported as a loss. */
+/* The write leaves the cache. An error is reported as a loss, which may stop a
+ * mount with -o commit. */
 void cache_history_ended(struct cache_history *history,
-			 struct cache_write *write, enum rfs_err err);
+			 struct cache_write *write, enum rfs_err err,
+			 bool stops_mount);
 
 bool cache_history_conflict(const struct cache_write *a,
 			    const struct cache_write *b);

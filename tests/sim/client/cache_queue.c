@@ -11,13 +11,14 @@
 
 #define OP(name) DISTRIBUTED_FS__FILE_OP__OP_##name
 
-#define CHANGES_MAX  12u /* then the writer waits */
-#define CELLS	     4
-#define CELL_BYTES   1200u /* too large to go inline */
-#define SESSION_MS   5000u
-#define THINK_NS     NS_PER_SEC
-#define RETRY_NS     (100 * NS_PER_MS)
-#define STRAY_CHANCE 0.15
+#define CHANGES_MAX    12u /* then the writer waits */
+#define CELLS	       4
+#define CELL_BYTES     1200u /* too large to go inline */
+#define SESSION_MS     5000u
+#define THINK_NS       NS_PER_SEC
+#define RETRY_NS       (100 * NS_PER_MS)
+#define STRAY_CHANCE   0.15
+#define REFUSAL_CHANCE 0.01
 
 /* At each critical moment. */
 #define CRASH_CHANCE  0.05
@@ -33,7 +34,7 @@ struct change {
 	size_t bytes;
 	bool has_stamp;
 	int64_t sent_raw_ns;
-	enum rfs_err open_err;
+	enum rfs_err open_err, node_err;
 	bool is_busy; /* in an attempt, or in the pause after it */
 };
 
@@ -88,7 +89,9 @@ static void end_attempt(struct change *change, enum rfs_err err)
 		library_after(queue->library, RETRY_NS, end_pause, change);
 		return;
 	}
-	cache_history_ended(queue->history, &change->write, err);
+	cache_history_ended(queue->history, &change->write, err,
+			    verdict == RESEND_LOST &&
+				    !resend_is_refusal(err, change->node_err));
 	DL_DELETE(queue->changes, change);
 	queue->change_count--;
 	send_due(queue);
@@ -101,6 +104,7 @@ static void on_answer(void *ctx, struct call *call)
 	const struct cache_queue *queue = change->queue;
 	const bool has_left = call->request.seq != 0;
 
+	change->node_err = call->reply != NULL ? call->reply->err : RFS_ERR_OK;
 	if (call->err == RFS_ERR_OK &&
 	    raw_ns(queue) - change->sent_raw_ns >
 		    queue->library->options.timeout_ns)
@@ -136,6 +140,17 @@ static void send_change(struct change *change, uint64_t session)
 	library_run(call, on_answer, change);
 }
 
+/* As a node does that has no room, or whose export no longer permits it. */
+static void refuse(struct change *change)
+{
+	static const enum rfs_err errs[] = {RFS_ERR_NOSPC, RFS_ERR_DQUOT,
+					    RFS_ERR_ACCESS, RFS_ERR_IO};
+
+	change->write.is_refused = true;
+	change->node_err = errs[world_between(change->queue->world, 0, 3)];
+	end_attempt(change, change->node_err);
+}
+
 static void on_session(void *ctx)
 {
 	struct change *change = ctx;
@@ -145,6 +160,8 @@ static void on_session(void *ctx)
 		end_attempt(change, RFS_ERR_TIMEDOUT);
 	else if (!resend_allows(change->fence, session))
 		end_attempt(change, RFS_ERR_IO);
+	else if (world_chance(change->queue->world, REFUSAL_CHANCE))
+		refuse(change);
 	else
 		send_change(change, session);
 }

@@ -191,6 +191,39 @@ static void data_that_fails_with_attributes_is_reported(void **state)
 	files_close(&s->files, s->fs, file);
 }
 
+static bool stops_mount(struct scene *s, enum rfs_err refusal, uint64_t fence)
+{
+	struct handle *file = open_file(s);
+	const struct write_cache_write write = {
+		.who = root, .session = fence, .data = "abc", .bytes = 3};
+
+	s->files.stops_mount = true;
+	s->tree.refuse_writes = refusal;
+	assert_int_equal(files_write(&s->files, s->fs, file, getpid(), &write),
+			 RFS_ERR_OK);
+	assert_int_equal(files_drain(&s->files, s->fs, s->ino), refusal);
+	assert_int_not_equal(stops_rely_on(&s->files.stops, s->ino),
+			     RFS_ERR_OK);
+	stops_emptied(&s->files.stops, s->ino);
+	files_close(&s->files, s->fs, file);
+	return owner_is_stopped(&s->fs->shared->owner);
+}
+
+static void a_refusal_stops_its_file_and_a_fence_stops_the_mount(void **state)
+{
+	static const enum rfs_err refusals[] = {
+		RFS_ERR_NOSPC, RFS_ERR_DQUOT, RFS_ERR_ACCESS, RFS_ERR_PERM,
+		RFS_ERR_NOENT, RFS_ERR_FBIG,  RFS_ERR_IO};
+	static struct ownership ownership;
+	struct scene *s = *state;
+
+	s->fs->shared->owner.state = &ownership;
+	s->fs->shared->owner.channel = &s->fs->shared->channel;
+	for (size_t i = 0; i < sizeof(refusals) / sizeof(*refusals); i++)
+		assert_false(stops_mount(s, refusals[i], 0));
+	assert_true(stops_mount(s, RFS_ERR_IO, UINT32_MAX));
+}
+
 static void only_an_open_inode_is_pinned_and_only_once(void **state)
 {
 	struct scene *s = *state;
@@ -308,6 +341,7 @@ int main(void)
 		IN_SCENE(attributes_go_with_what_waits),
 		IN_SCENE(an_older_cluster_gets_the_data_first),
 		IN_SCENE(data_that_fails_with_attributes_is_reported),
+		IN_SCENE(a_refusal_stops_its_file_and_a_fence_stops_the_mount),
 		IN_SCENE(only_an_open_inode_is_pinned_and_only_once),
 		IN_SCENE(the_end_of_the_mount_writes_everything),
 		IN_SCENE(the_end_of_the_mount_does_not_wait_for_ever),

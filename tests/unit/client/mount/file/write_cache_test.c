@@ -24,13 +24,12 @@ struct scene {
 	_Atomic bool stop;
 };
 
-static void on_lost(void *ctx, uint64_t ino, enum rfs_err err,
-		    bool was_accepted)
+static void on_lost(void *ctx, uint64_t ino, enum rfs_err err, bool is_refusal)
 {
 	struct scene *scene = ctx;
 
 	(void)ino;
-	(void)was_accepted;
+	(void)is_refusal;
 	scene->lost = err;
 }
 

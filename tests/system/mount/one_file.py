@@ -1,0 +1,43 @@
+"""The programs of one_file_test.sh.
+
+    one_file.py map FILE MIB              fills a mapping, and prints the error
+    one_file.py refused FILE COMMAND...   the command makes the cluster refuse the writes of the open file
+"""
+import errno
+import mmap
+import os
+import subprocess
+import sys
+
+
+def error_of(call, *arguments):
+    try:
+        call(*arguments)
+    except OSError as error:
+        return errno.errorcode[error.errno]
+    return None
+
+
+def fill_mapping(path, mib):
+    fd = os.open(path, os.O_RDWR | os.O_CREAT)
+    os.ftruncate(fd, int(mib) << 20)
+    mapping, piece = mmap.mmap(fd, 0), os.urandom(4 << 20)
+    for at in range(0, len(mapping), len(piece)):
+        mapping[at:at + len(piece)] = piece
+        if error := error_of(mapping.flush):
+            print(error)
+            return
+
+
+def lose_write(path, *command):
+    fd = os.open(path, os.O_RDWR)
+    os.write(fd, b'kept')
+    os.fsync(fd)
+    subprocess.run(command, check=True)
+    if error_of(os.write, fd, b'lost') is None:
+        assert error_of(os.fsync, fd), 'fsync hides the loss'
+        assert error_of(os.pread, fd, 8, 0), 'read shows an older state'
+        assert error_of(os.close, fd), 'close hides the loss'
+
+
+{'map': fill_mapping, 'refused': lose_write}[sys.argv[1]](*sys.argv[2:])
