@@ -59,6 +59,8 @@ uint8_t command_version(const struct command *command)
 
 	if (command->rise != 0)
 		return command->rise;
+	if (command->keeps_times)
+		return COMMAND_VERSION_TIMES;
 	if (command->slice_hashes.bytes > 0)
 		return COMMAND_VERSION_SLICES;
 	if (command->op == COMMAND_BATCH &&
@@ -1009,6 +1011,9 @@ enum rfs_err command_decode(const void *image, size_t bytes,
 				 version >= RENAME_VERSION_LIMITED;
 	command->yields = command->op == COMMAND_LEASE &&
 			  version >= COMMAND_VERSION_YIELDS;
+	command->keeps_times = (command->op == COMMAND_HOLD_WHOLE ||
+				command->op == COMMAND_WRITE_RANGES) &&
+			       version >= COMMAND_VERSION_TIMES;
 	command->linux_locks = command->op == COMMAND_LOCK &&
 			       version >= COMMAND_VERSION_LINUX_LOCKS;
 	if (command->op == COMMAND_NOOP && version >= COMMAND_VERSION_SLICES)

@@ -93,6 +93,7 @@
 #define COMMAND_VERSION_SLICES	  28u /* command.slice_hashes, command.rise */
 #define COMMAND_VERSION_ROLES	  29u /* members may have roles; only a NOOP */
 #define COMMAND_VERSION_GUARDS	  30u /* HOLD_GUARDING, ADMIT_REMOVALS */
+#define COMMAND_VERSION_TIMES	  30u /* command.keeps_times */
 
 /* Each slice of inline data becomes a chunk, because a read of a pack verifies
  * a whole record. */
@@ -520,6 +521,9 @@ struct command {
 	bool depth_limited;
 	bool linux_locks; /* LOCK: not by the old rules of common/locktable.h */
 	bool yields; /* LEASE: writers that wait for it come first (leases.h) */
+	/* HOLD_WHOLE: the hold records its start, as HOLD_GUARDING does.
+	 * WRITE_RANGES: a late stamp needs no file delegation (Q4). */
+	bool keeps_times;
 	uint8_t rise; /* NOOP: 0, or the format to which it raises the cluster
 		       */
 	uint32_t mode;

@@ -293,7 +293,8 @@ static const struct op_row rows[] = {
 		.name = "write-ranges",
 		.op_class = OP_CLASS_INODE,
 		.since = COMMAND_VERSION_RANGES,
-		.later = {COMMAND_VERSION_OVERDRAFT, COMMAND_VERSION_SLICES},
+		.later = {COMMAND_VERSION_OVERDRAFT, COMMAND_VERSION_SLICES,
+			COMMAND_VERSION_TIMES},
 		.traits = OP_WRITES | OP_NAMES_CHUNKS,
 		.fields = F_ONCE | F_INO | F_FLAGS | F_TIMES | F_OFFSET |
 			F_CONTENT | F_RANGES,
@@ -443,6 +444,7 @@ static const struct op_row rows[] = {
 		.name = "hold-whole",
 		.op_class = OP_CLASS_DELEGATION,
 		.since = COMMAND_VERSION_CLAIMS,
+		.later = {COMMAND_VERSION_TIMES},
 		.traits = OP_REPLIES_VALUE,
 		.fields = F_ONCE | F_INO | F_TARGET | F_SIZE | F_OFFSET |
 			F_LENGTH,

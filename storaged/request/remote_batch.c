@@ -8,13 +8,14 @@
 #include "storaged/core/batch.h"
 #include "storaged/core/op_table.h"
 #include "storaged/core/session/delegations.h"
+#include "storaged/core/session/lapsed.h"
 #include "storaged/store/hash.h"
 
 /* The check of one batch. */
 struct taking {
 	struct remote_batch *batch;
 	struct kv *kv;
-	int64_t now_ns;
+	struct lapsed_times times;
 };
 
 /* A chunk that a part named could belong to any file. With a wrong hash, no
@@ -102,8 +103,8 @@ static enum rfs_err take_part(struct taking *taking, struct batch_part *part,
 		return RFS_ERR_HOLD_LOST;
 	command->session = batch->session;
 	command->depth_limited = command->op == COMMAND_RENAME;
-	part->ts_ns = MAX(part->ts_ns, taking->now_ns - REMOTE_BATCH_PAST_NS);
-	part->ts_ns = MIN(part->ts_ns, taking->now_ns + REMOTE_BATCH_FUTURE_NS);
+	part->ts_ns = MAX(part->ts_ns, taking->times.earliest_ns);
+	part->ts_ns = MIN(part->ts_ns, taking->times.latest_ns);
 	return RFS_ERR_OK;
 }
 
@@ -137,7 +138,7 @@ enum rfs_err remote_batch_take(struct remote_batch *batch, struct kv *kv,
 
 	if (err != RFS_ERR_OK)
 		return err;
-	taking.now_ns = meta_time_ns(&meta);
+	taking.times = lapsed_times_of(kv, batch->hold, meta_time_ns(&meta));
 	for (uint32_t count = 0; at < data.len; count++) {
 		uint8_t *place = data.data + at;
 

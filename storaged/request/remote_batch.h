@@ -11,14 +11,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "common/units.h"
 #include "proto/files.pb-c.h"
 #include "storaged/core/auth/export.h"
-
-/* The time of a part is brought into this range around that of the last entry.
- * A change waits for up to 300 s in an honest mount. */
-#define REMOTE_BATCH_PAST_NS   (600 * NS_PER_SEC)
-#define REMOTE_BATCH_FUTURE_NS (60 * NS_PER_SEC)
 
 struct remote_batch {
 	const struct export_users *users;

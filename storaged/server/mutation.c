@@ -467,6 +467,11 @@ static void submit(struct request *request)
 		command->flags |= convert_overdraft_flags(
 			request->message, command, is_local_root(request));
 	command->yields = command->op == COMMAND_LEASE;
+	command->keeps_times =
+		cluster_version(deps->cluster) >= COMMAND_VERSION_TIMES &&
+		(command->op == COMMAND_HOLD_WHOLE ||
+		 (command->op == COMMAND_WRITE_RANGES &&
+		  command->set_mask != 0));
 	if (!dating_before(deps->dating, command, on_dated, request))
 		submit_command(deps->submit, command, on_submitted, request);
 }

@@ -12,7 +12,8 @@ MUTANTS = {
     'cachesim-no-conflict': ('storaged/core/coherence/conflicts.c',
                           'case COMMAND_HOLD_FILE: touch(limbo, limbo->command.ino, TOUCH_ALL);',
                           'case COMMAND_HOLD_FILE:'),
-    'cachesim-no-stamp': ('storaged/core/tree/content.c', 'if (has_stamp(a))', 'if (false)'),
+    'cachesim-no-late-stamp': ('storaged/core/tree/content.c', 'is_late_stamp(a, inode) ||', 'false ||'),
+    'cachesim-no-stamp': ('storaged/core/tree/content.c', 'if (has_stamp(a, inode))', 'if (false)'),
 }
 
 ASKED = dict.fromkeys(MUTANTS, ['--scenario', 'cache'])

@@ -11,6 +11,9 @@
 /* A stamp that is further ahead of its entry comes from a wrong clock. */
 #define STAMP_AHEAD_NS INT64_C(1000000000)
 
+/* An older stamp has met an outage: a mount sends its data within 0.5 s. */
+#define STAMP_LATE_NS INT64_C(1000000000)
+
 struct stamp_times {
 	int64_t mtime_ns;
 	int64_t ctime_ns;

@@ -382,6 +382,10 @@ static uint64_t begin_hold(struct apply *a)
 		.lapses = op == COMMAND_HOLD_LAPSING || command_holds_tree(op),
 		.is_whole = command_holds_whole(op),
 		.guards = op == COMMAND_HOLD_GUARDING,
+		.began_file_ns =
+			op == COMMAND_HOLD_GUARDING || a->command->keeps_times
+				? a->file_ns
+				: 0,
 	};
 
 	a->meta.hold_count++;

@@ -4,8 +4,9 @@
 #include "storaged/core/record/dirent.h"
 #include "storaged/core/record/keys.h"
 
-#define REAP_BUSY  16u /* rows that one entry removes */
-#define HOLD_BYTES 33u
+#define REAP_BUSY   16u /* rows that one entry removes */
+#define HOLD_BYTES  33u
+#define BEGAN_BYTES 8u /* more, unless began_file_ns is 0 */
 
 /* Bits of the record. */
 #define RECALLED 1u
@@ -24,7 +25,8 @@ static enum rfs_err decode(struct kv *kv, uint64_t number, struct bytes value,
 {
 	struct reader r;
 
-	if (value.bytes != HOLD_BYTES)
+	if (value.bytes != HOLD_BYTES &&
+	    value.bytes != HOLD_BYTES + BEGAN_BYTES)
 		return kv_corrupt(kv);
 	reader_init(&r, value.data, value.bytes);
 	hold->number = number;
@@ -44,12 +46,14 @@ static enum rfs_err decode(struct kv *kv, uint64_t number, struct bytes value,
 	hold->wanted = reader_u64le(&r);
 	hold->heard_ts_ns = (int64_t)reader_u64le(&r);
 	hold->done = reader_u64le(&r);
+	hold->began_file_ns =
+		reader_left(&r) > 0 ? (int64_t)reader_u64le(&r) : 0;
 	return RFS_ERR_OK;
 }
 
 void hold_records_save(struct apply *a, const struct hold *hold)
 {
-	uint8_t image[HOLD_BYTES];
+	uint8_t image[HOLD_BYTES + BEGAN_BYTES];
 	struct key key;
 	struct writer w;
 
@@ -68,8 +72,10 @@ void hold_records_save(struct apply *a, const struct hold *hold)
 	writer_u64le(&w, hold->wanted);
 	writer_u64le(&w, (uint64_t)hold->heard_ts_ns);
 	writer_u64le(&w, hold->done);
+	if (hold->began_file_ns != 0)
+		writer_u64le(&w, (uint64_t)hold->began_file_ns);
 	kv_put(a->kv, key_number(&key, KEY_HOLD, hold->number),
-	       (struct bytes){image, sizeof(image)});
+	       (struct bytes){image, writer_bytes(&w)});
 }
 
 bool hold_records_next(struct kv *kv, struct hold *hold)

@@ -21,7 +21,8 @@ struct hold {
 	bool is_whole; /* it lapses, and is from HOLD_WHOLE or later */
 	bool guards;   /* it is whole, and from HOLD_GUARDING */
 	bool failed;
-	uint64_t wanted; /* the inode that it was recalled for; 0: all */
+	int64_t began_file_ns; /* if whole; 0: before COMMAND_VERSION_TIMES */
+	uint64_t wanted;       /* the inode that it was recalled for; 0: all */
 	union {
 		int64_t heard_ts_ns;   /* of the holder, since the recall;
 					* of a writer, its last try */

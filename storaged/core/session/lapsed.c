@@ -2,6 +2,7 @@
 #include "storaged/core/session/lapsed.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 #include "storaged/core/command_fields.h"
 #include "storaged/core/op_table.h"
@@ -11,6 +12,7 @@
 
 #define LAPSED_BYTES	 (28u + COMMAND_LABEL_MAX) /* one more if it is whole */
 #define GUARD_BYTES	 9u			   /* more after that byte */
+#define BEGAN_BYTES	 8u			   /* more at the end */
 #define ANY_INODE	 0u
 #define EXCUSED		 1u /* in place of ANY_INODE */
 #define SEVERAL_SESSIONS UINT64_MAX
@@ -22,7 +24,7 @@
 
 void lapsed_save(struct apply *a, const struct lapsed *lapsed)
 {
-	uint8_t image[LAPSED_BYTES + 1 + GUARD_BYTES];
+	uint8_t image[LAPSED_BYTES + 1 + GUARD_BYTES + BEGAN_BYTES];
 	struct key key;
 	struct writer w;
 
@@ -38,6 +40,8 @@ void lapsed_save(struct apply *a, const struct lapsed *lapsed)
 		writer_u64le(&w, lapsed->guardian);
 		writer_u8(&w, lapsed->admits_removals);
 	}
+	if (lapsed->began_file_ns != 0)
+		writer_u64le(&w, (uint64_t)lapsed->began_file_ns);
 	kv_put(a->kv, key_number(&key, KEY_LAPSED, lapsed->number),
 	       (struct bytes){image, writer_bytes(&w)});
 }
@@ -52,13 +56,13 @@ bool lapsed_next(struct kv *kv, struct lapsed *lapsed)
 		    &found, &value) != RFS_ERR_OK ||
 	    !key_is_number(found, KEY_LAPSED, &lapsed->number))
 		return false;
-	const bool has_guard = value.bytes == LAPSED_BYTES + 1 + GUARD_BYTES;
+	const bool has_guard = value.bytes >= LAPSED_BYTES + 1 + GUARD_BYTES;
 
-	lapsed->is_whole = has_guard || value.bytes == LAPSED_BYTES + 1;
-	if (value.bytes != LAPSED_BYTES && !lapsed->is_whole) {
+	if (value.bytes < LAPSED_BYTES) {
 		kv_corrupt(kv);
 		return false;
 	}
+	lapsed->is_whole = value.bytes > LAPSED_BYTES;
 	reader_init(&r, value.data, value.bytes);
 	lapsed->session = reader_u64le(&r);
 	lapsed->done = reader_u64le(&r);
@@ -70,7 +74,11 @@ bool lapsed_next(struct kv *kv, struct lapsed *lapsed)
 		(void)reader_u8(&r);
 	lapsed->guardian = has_guard ? reader_u64le(&r) : 0;
 	lapsed->admits_removals = has_guard && reader_u8(&r) != 0;
-	return true;
+	lapsed->began_file_ns =
+		reader_left(&r) == BEGAN_BYTES ? (int64_t)reader_u64le(&r) : 0;
+	if (reader_left(&r) > 0)
+		kv_corrupt(kv);
+	return reader_left(&r) == 0;
 }
 
 static bool load_label(struct kv *kv, uint64_t number,
@@ -92,6 +100,7 @@ static bool convert_hold(struct kv *kv, const struct hold *hold,
 				  .session = hold->session,
 				  .done = hold->done,
 				  .is_whole = hold->is_whole,
+				  .began_file_ns = hold->began_file_ns,
 				  .guardian = hold->guards ? hold->session : 0,
 				  .failure = hold->failed ? RFS_ERR_HOLD_LOST
 							  : RFS_ERR_OK};
@@ -112,6 +121,25 @@ bool lapsed_find(struct kv *kv, uint64_t number, uint64_t session,
 
 	return exists && load_label(kv, session, label) &&
 	       memcmp(label, lapsed->label, sizeof(label)) == 0;
+}
+
+/* File time may have been stepped back since the start. */
+struct lapsed_times lapsed_times_of(struct kv *kv, uint64_t number,
+				    int64_t now_file_ns)
+{
+	struct lapsed lapsed = {.number = number - 1};
+	int64_t began_ns = 0;
+	struct hold hold;
+
+	if (hold_records_find(kv, number, &hold))
+		began_ns = hold.began_file_ns;
+	else if (lapsed_next(kv, &lapsed) && lapsed.number == number)
+		began_ns = lapsed.began_file_ns;
+	if (began_ns == 0)
+		began_ns = now_file_ns - LAPSED_UNKNOWN_AGE_NS;
+	return (struct lapsed_times){MIN(began_ns, now_file_ns) -
+					     LAPSED_TIME_MARGIN_NS,
+				     now_file_ns + LAPSED_TIME_MARGIN_NS};
 }
 
 bool lapsed_guards(struct kv *kv, const struct lapsed *lapsed)

@@ -35,6 +35,7 @@ struct lapsed {
 	uint64_t guardian; /* a session, which may have ended; 0: it never
 			      guards */
 	bool admits_removals;
+	int64_t began_file_ns; /* as in struct hold */
 };
 
 /* Replaces the record of a delegation. Its session must still exist. */
@@ -54,6 +55,19 @@ RFS_MUST_USE bool lapsed_next(struct kv *kv, struct lapsed *lapsed);
  * one that can lapse. */
 RFS_MUST_USE bool lapsed_find(struct kv *kv, uint64_t number, uint64_t session,
 			      struct lapsed *lapsed);
+
+/* The times that a remote client's parts may have (X8), in file time. Its clock
+ * may be off by the margin. A delegation whose start is not recorded counts as
+ * having begun LAPSED_UNKNOWN_AGE_NS ago. */
+#define LAPSED_TIME_MARGIN_NS (60 * NS_PER_SEC)
+#define LAPSED_UNKNOWN_AGE_NS (540 * NS_PER_SEC)
+struct lapsed_times {
+	int64_t earliest_ns, latest_ns;
+};
+
+/* The delegation need not have lapsed. */
+struct lapsed_times lapsed_times_of(struct kv *kv, uint64_t number,
+				    int64_t now_file_ns);
 
 /* Do changes of other sessions wait for it now? */
 RFS_MUST_USE bool lapsed_guards(struct kv *kv, const struct lapsed *lapsed);

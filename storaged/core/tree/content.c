@@ -218,16 +218,28 @@ static enum rfs_err put_content(struct apply *a, struct inode *inode)
 	return RFS_ERR_OK;
 }
 
+/* The holder may have lost its delegation in an outage. Others may then have
+ * read the file, so the write must still change its times. */
+static bool is_late_stamp(const struct apply *a, const struct inode *inode)
+{
+	const int64_t stamp_ns = a->command->mtime_ns;
+
+	return a->command->keeps_times && stamp_ns > inode->ctime_ns &&
+	       stamp_ns < a->file_ns - STAMP_LATE_NS;
+}
+
 /* Only a holder's programs can have seen the time of their write (Q4). */
-static bool has_stamp(struct apply *a)
+static bool has_stamp(struct apply *a, const struct inode *inode)
 {
 	const struct command *command = a->command;
 	struct hold files;
 
 	return (command->set_mask & COMMAND_SET_MTIME) &&
 	       command->mtime_ns <= units_add_sat(a->file_ns, STAMP_AHEAD_NS) &&
-	       a->meta.hold_count > 0 &&
-	       leases_find_file(a->kv, command->session, command->ino, &files);
+	       (is_late_stamp(a, inode) ||
+		(a->meta.hold_count > 0 &&
+		 leases_find_file(a->kv, command->session, command->ino,
+				  &files)));
 }
 
 static void save_written(struct apply *a, struct inode *inode)
@@ -235,7 +247,7 @@ static void save_written(struct apply *a, struct inode *inode)
 	const int64_t entry_ns = a->file_ns;
 	struct stamp_times times = {entry_ns, entry_ns};
 
-	if (has_stamp(a))
+	if (has_stamp(a, inode))
 		times = stamp_apply(
 			(struct stamp_times){inode->mtime_ns, inode->ctime_ns},
 			a->command->mtime_ns);

@@ -9,6 +9,7 @@
 #include "common/list.h"
 #include "storaged/core/record/stamp.h"
 #include "storaged/core/session/leases.h"
+#include "tests/sim/daemon/versions.h"
 
 #define OP(name) DISTRIBUTED_FS__FILE_OP__OP_##name
 
@@ -104,6 +105,33 @@ static void drain(struct cache_file *file, void (*call)(void *mount))
 	await_commit(file, file->write_count, call);
 }
 
+static void note_own_change(struct cache_file *file,
+			    const DistributedFs__FileAttr *attr)
+{
+	file->own_version = attr->version;
+	file->own_ctime_ns = attr->ctime_ns;
+}
+
+static void check_late_time(const struct cache_file *file,
+			    const DistributedFs__FileReply *reply)
+{
+	const int64_t stamp_ns = file->sent_times.mtime_ns;
+	struct world *world = file->mount->world;
+
+	if (!file->seen.is_overlaid || file->seen.stamp_ns != stamp_ns ||
+	    reply->previous_version != file->own_version ||
+	    stamp_ns <= file->own_ctime_ns ||
+	    reply->ts_ns - stamp_ns <= STAMP_LATE_NS ||
+	    versions_began_old(world))
+		return;
+	world_cover(world, COVER_CACHE_LATE_TIMES);
+	if (reply->attr->mtime_ns != file->seen.mtime_ns)
+		world_violate(world, 0, "late-time",
+			      "the late write of mount%u moves the mtime of "
+			      "inode %ju",
+			      file->mount->stripe, (uintmax_t)file->truth->ino);
+}
+
 static void on_written(void *ctx, struct call *call)
 {
 	struct cache_file *file = ctx;
@@ -116,8 +144,11 @@ static void on_written(void *ctx, struct call *call)
 	}
 	if (file->sent.set.count > 1)
 		world_cover(mount->world, COVER_CACHE_SCATTERED);
-	if (file->truth->loser == call->request.session)
+	if (file->truth->loser == call->request.session) {
 		world_cover(mount->world, COVER_CACHE_LATE);
+		check_late_time(file, call->reply);
+	}
+	note_own_change(file, call->reply->attr);
 	group->file_ns = MAX(group->file_ns, call->reply->attr->ctime_ns);
 	file->committed_count = file->sent_count;
 	rangeset_batch_fini(&file->sent);
@@ -384,6 +415,7 @@ static void on_taken(void *ctx, struct call *call)
 	}
 	world_cover(mount->world, COVER_CACHE_TAKES);
 	mount->taken_attr.version = call->reply->attr->version;
+	note_own_change(file, call->reply->attr);
 	file->session = call->request.session;
 	await_commit(file, file->sent_count, end_take);
 }

@@ -9,6 +9,8 @@
  *			cluster has its delegation (Q6)
  *	time-changed	under a delegation, only a write changes the mtime that
  *			a program has seen (Q4)
+ *	late-time	nor does a late commit after a break, unless another
+ *			mount has changed the file (Q4)
  */
 #ifndef RAFTFS_TESTS_SIM_CLIENT_CACHE_MOUNT_H
 #define RAFTFS_TESTS_SIM_CLIENT_CACHE_MOUNT_H
@@ -35,7 +37,9 @@ struct cache_file {
 	uint64_t write_count, sent_count, committed_count;
 	struct cache_waiter *waiters;
 
-	uint64_t session; /* that took the delegation last */
+	uint64_t session;     /* that took the delegation last */
+	uint64_t own_version; /* these two: after its last take or write */
+	int64_t own_ctime_ns;
 	struct cache_seen {
 		uint64_t version; /* of the delegation */
 		int64_t stamp_ns, mtime_ns;

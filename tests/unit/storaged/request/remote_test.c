@@ -20,6 +20,7 @@
 #include "storaged/core/batch.h"
 #include "storaged/core/query.h"
 #include "storaged/core/session/delegations.h"
+#include "storaged/core/session/lapsed.h"
 #include "storaged/notify/watches.h"
 #include "storaged/server/serve.h"
 #include "storaged/store/hash.h"
@@ -776,20 +777,20 @@ static void a_malformed_batch_stays_out_of_the_log(void **state)
 static void the_time_of_a_part_is_near_that_of_the_cluster(void **state)
 {
 	const struct handle file = file_of("f", 0, 0, 0666);
-	const int64_t made_ns = reply->attr->ctime_ns;
+	const int64_t made_ns = reply->attr->ctime_ns - LAPSED_UNKNOWN_AGE_NS;
 
 	(void)state;
 	take_hold(top);
 	put_part(writing(file.ino, ann, 1), 0, INT64_MIN);
 	assert_int_equal(send_batch(0), RFS_ERR_OK);
 	get(OP(GETATTR), file, "");
-	assert_true(reply->attr->ctime_ns >= made_ns - REMOTE_BATCH_PAST_NS);
+	assert_true(reply->attr->ctime_ns >= made_ns - LAPSED_TIME_MARGIN_NS);
 	put_part(writing(file.ino, ann, 1), 0, INT64_MAX);
 	assert_int_equal(send_batch(0), RFS_ERR_OK);
 	const int64_t sent_ns = reply->ts_ns;
 
 	get(OP(GETATTR), file, "");
-	assert_true(reply->attr->ctime_ns <= sent_ns + REMOTE_BATCH_FUTURE_NS);
+	assert_true(reply->attr->ctime_ns <= sent_ns + LAPSED_TIME_MARGIN_NS);
 }
 
 /* Watchers are told the session, and a rename may climb the whole tree. */

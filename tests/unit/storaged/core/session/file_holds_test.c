@@ -303,6 +303,38 @@ static void only_a_holders_stamp_counts(void **state)
 	assert_true(write_at(bob, file, stamp_ns) > stamp_ns + NS_PER_MS);
 }
 
+static int64_t write_late(int64_t stamp_ns)
+{
+	RUN(ann, .op = COMMAND_WRITE_RANGES, .ino = file, .keeps_times = true,
+	    .data = testfs_text("x"), .set_mask = COMMAND_SET_MTIME,
+	    .mtime_ns = stamp_ns);
+	return fs->result.attr.mtime_ns;
+}
+
+static void a_late_stamp_counts_if_the_file_has_no_later_change(void **state)
+{
+	const int64_t stamp_ns = fs->ts_ns + 5;
+
+	(void)state;
+	fs->ts_ns += 2 * STAMP_LATE_NS;
+	assert_int_equal(write_late(stamp_ns), stamp_ns);
+	assert_true(write_late(stamp_ns) > stamp_ns + STAMP_LATE_NS);
+
+	const int64_t prompt_ns = fs->ts_ns + 5;
+
+	fs->ts_ns += STAMP_LATE_NS / 2;
+	assert_true(write_late(prompt_ns) > prompt_ns);
+}
+
+static void a_late_stamp_of_an_older_format_does_not_count(void **state)
+{
+	const int64_t stamp_ns = fs->ts_ns + 5;
+
+	(void)state;
+	fs->ts_ns += 2 * STAMP_LATE_NS;
+	assert_true(write_at(ann, file, stamp_ns) > stamp_ns + STAMP_LATE_NS);
+}
+
 static void the_later_stamp_stays_unless_its_clock_is_wrong(void **state)
 {
 	(void)state;
@@ -340,6 +372,8 @@ int main(void)
 		TEST(only_a_writer_of_a_regular_file_gets_it),
 		TEST(it_has_a_limited_number_of_rows),
 		TEST(only_a_holders_stamp_counts),
+		TEST(a_late_stamp_counts_if_the_file_has_no_later_change),
+		TEST(a_late_stamp_of_an_older_format_does_not_count),
 		TEST(the_later_stamp_stays_unless_its_clock_is_wrong),
 		TEST(a_stamp_replaces_a_time_that_was_set_ahead),
 	};
