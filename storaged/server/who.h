@@ -27,7 +27,7 @@ RFS_MUST_USE enum rfs_err who_find_names(struct request *request,
 void who_name_session(struct kv *kv, const struct members *members,
 		      uint64_t session, char text[WHO_TEXT_BYTES]);
 
-/* Names the mounts whose changes this state may lack (H22), and logs that for
+/* Names the mounts whose changes this state may lack (H23), and logs that for
  * `what`. `known` is the session of one of them, or 0. Without any, the text is
  * empty. */
 void who_name_unsent(struct kv *kv, const struct members *members,

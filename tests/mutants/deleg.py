@@ -1,9 +1,11 @@
-"""Rules H1 to H18 and F50 in the simulator's scenario delegations."""
+"""Rules H1 to H23 and F50 in the simulator's scenario delegations."""
 
 CORE = 'client/mount/core/'
 FLUSH = CORE + 'deleg_core_flush.c'
 BATCH = 'storaged/core/batch.c'
 LAPSED = 'storaged/core/session/lapsed.c'
+GUARDS = 'storaged/core/session/guards.c'
+HOLDS = 'storaged/core/session/delegations.c'
 PATHS = 'storaged/core/session/hold_paths.c'
 
 MUTANTS = {
@@ -105,6 +107,29 @@ MUTANTS = {
     'deleg-old-overwrites': (BATCH, 'lapsed_conflicts(a, late->number)', 'false'),
     'deleg-old-passes': (BATCH, ': delegations_admit(a);', ': RFS_ERR_OK;'),
     'deleg-old-fenced': (BATCH, 'a->command->seq == BATCH_SEQ_FENCED', 'false'),
+    # H20: changes wait for a holder whose session lives, and no longer.
+    'deleg-guard-passes': (HOLDS, 'if (guards_admit(a) != RFS_ERR_OK)', 'if (false)'),
+    'deleg-guard-taken': ('storaged/core/session/hold_dirs.c',
+                          'guards_in_way(a->kv, a->command->session, &takings->runs[i])', 'false'),
+    'deleg-guard-endless': (LAPSED, 'sessions_load(kv, lapsed->guardian, &session) == RFS_ERR_OK;',
+                            '(sessions_load(kv, lapsed->guardian, &session) == RFS_ERR_OK || true);'),
+    'deleg-guard-unknown': (HOLDS, 'return guards_find(kv, session);', 'return 0;'),
+    'deleg-guard-opens': (GUARDS, 'op_has(op, OP_MAKES_NAMED) &&', 'false &&'),
+    'deleg-guard-pushed-out': (LAPSED, 'other.guardian != next->session &&', 'false &&'),
+    'deleg-guard-ages': (LAPSED, 'if (!lapsed_guards(a->kv, &first))', 'if (true)'),
+    'deleg-guard-next-session': (BATCH, 'late.guardian = a->command->session;', ';'),
+    'deleg-guard-above': (GUARDS, 'return hold_records_moved_above(a->kv, guard->number, a->command);', 'return 0;'),
+    'deleg-guard-above-early': (HOLDS, 'held |= claim_below(a);', 'held |= false && claim_below(a);'),
+    # H21: holders do not wait for each other in a circle.
+    'deleg-guard-overtaken': (BATCH, 'guards_admit_late(a, &late) != RFS_ERR_OK', 'false'),
+    'deleg-guard-unexcused': (PATHS, 'guards && a->hold != 0', 'guards && false'),
+    'deleg-guard-excused': (LAPSED, '!lapsed_guards(a->kv, lapsed));', 'false);'),
+    # H22: removals on a full cluster.
+    'deleg-guard-full': (GUARDS, 'guard.admits_removals = true;', ''),
+    'deleg-guard-full-spoils': (LAPSED, 'return lapsed_lets_remove(lapsed, a->command) ?',
+                                'return lapsed_lets_remove(lapsed, a->command) && false ?'),
+    # H23: a snapshot names the holder.
+    'deleg-guard-unnamed': ('storaged/core/snapshot/history.c', 'a->result->holder = lapsed_sender(&unsent);', ';'),
     # H14: the next process sends the same parts.
     'deleg-copy-missing': (CORE + 'outbox.c',
                            '!save(outbox->next_part, change, encode(outbox, change))', 'false'),
@@ -139,6 +164,10 @@ for rule in 'old-overwrites', 'old-passes', 'old-fenced', 'late-pins', 'late-fre
     ASKED[f'deleg-{rule}'] = 'storaged/core/session/delegations_test'
 for rule in 'moved', 'exchanged', 'stale', 'unsent':
     ASKED[f'deleg-above-{rule}'] = 'storaged/core/session/delegations_test'
+# Simulated mounts move no directory, fill no disk and make no snapshot. Few seeds have the other moments.
+for rule in ('unknown', 'opens', 'pushed-out', 'ages', 'next-session', 'above', 'above-early', 'overtaken',
+             'unexcused', 'excused', 'full', 'full-spoils', 'unnamed'):
+    ASKED[f'deleg-guard-{rule}'] = 'storaged/core/session/delegations_test'
 # Few seeds have these moments.
 for rule in 'late-unsent', 'late-files', 'late-moved-in', 'cached-admitted':
     ASKED[f'deleg-{rule}'] = 'storaged/core/session/delegations_test'

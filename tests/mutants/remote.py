@@ -38,7 +38,7 @@ MUTANTS = {
                            'is_remote(a->command) && !delegations_is_unused',
                            'false && !delegations_is_unused'),
     'remote-hold-left': (HOLDS, '|| parts->has_left', ''),
-    'remote-hold-overdue': (HOLDS, '> REMOTE_HOLDS_RETURN_NS', '< 0'),
+    'remote-hold-overdue': (HOLDS, ': REMOTE_HOLDS_RETURN_NS)', ': INT64_MAX)'),
     'remote-hold-turn': (HOLDS, '<= REMOTE_HOLDS_PAUSE_NS', '<= 0'),
     'remote-past-read': (REMOTE,
                          '!remote_sees_moment(request, present, pastino_tag(ino))',

@@ -13,7 +13,6 @@
 #include "client/cli/cli.h"
 #include "client/cli/backup/tar_in.h"
 #include "client/cli/files/schedule.h"
-#include "client/lib/core/call.h"
 #include "client/lib/view.h"
 #include "common/os/clock.h"
 #include "common/units.h"
@@ -78,7 +77,7 @@ struct stamped_view {
 	enum view_need need;
 	struct raftfs_view shown;
 	int64_t stamp_ns;
-	char unsent[CALL_REASON_MAX]; /* the hosts whose changes it may lack */
+	char unsent[CLI_UNSENT_BYTES]; /* the hosts whose changes it may lack */
 };
 
 /* A view of one node; its leader has enough to do, so it is asked last. */

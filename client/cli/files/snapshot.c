@@ -10,7 +10,6 @@
 #include "client/cli/question.h"
 #include "common/os/clock.h"
 #include "common/output/json.h"
-#include "client/lib/core/call.h"
 #include "client/lib/snapshot.h"
 #include "client/lib/undo_points.h"
 #include "client/tree/place.h"
@@ -85,7 +84,7 @@ static int create(struct cli *cli, char **operands,
 		  const struct options *options)
 {
 	struct raftfs_snapshot snapshot;
-	char unsent[CALL_REASON_MAX];
+	char unsent[CLI_UNSENT_BYTES];
 	struct json json;
 
 	(void)options;

@@ -1,5 +1,5 @@
-/* Makes changes of other sessions wait for a lapsed delegation (rules H19 to
- * H21, MOUNT.md), and records who waits.
+/* Makes changes of other sessions wait for a lapsed delegation (rules H20 to
+ * H22, MOUNT.md), and records who waits.
  *
  * A delegation from HOLD_GUARDING lapses like any other, so readers go on. It
  * then guards its inodes while its guardian lives: the session that got it, or

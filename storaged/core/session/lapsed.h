@@ -72,11 +72,11 @@ struct lapsed_times lapsed_times_of(struct kv *kv, uint64_t number,
 /* Do changes of other sessions wait for it now? */
 RFS_MUST_USE bool lapsed_guards(struct kv *kv, const struct lapsed *lapsed);
 
-/* Is the command a removal that passes although it guards (H21)? */
+/* Is the command a removal that passes although it guards (H22)? */
 RFS_MUST_USE bool lapsed_lets_remove(const struct lapsed *lapsed,
 				     const struct command *command);
 
-/* The next one after *lapsed whose changes a snapshot may lack (H22). */
+/* The next one after *lapsed whose changes a snapshot may lack (H23). */
 RFS_MUST_USE bool lapsed_next_unsent(struct kv *kv, int64_t now_ts_ns,
 				     struct lapsed *lapsed);
 

@@ -22,6 +22,7 @@
 	X(CACHED_WRITES, "writes cached under a hold", false)                  \
 	X(LAPSES_ASKED, "lapsed holds asked for cached data", false)           \
 	X(CHANGES_OVERTAKEN, "unsent changes overtaken by others", false)      \
+	X(GUARDS_AWAITED, "looks at a lapsed hold with a waiter", false)       \
 	X(HOLD_LOSSES, "mounts stopped by a loss", false)                      \
 	X(HELD_CHANGES_LOST, "held changes that never took effect", false)     \
 	X(HOLDERS_KILLED, "mounts with -o commit killed", false)               \

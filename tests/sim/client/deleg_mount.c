@@ -115,6 +115,9 @@ static bool has_ended_on(struct deleg_mount *mount, uint32_t node)
 
 	if (hold_records_find(&kv, core->number, &hold) && hold.lapses)
 		mount->lapsing_hold = hold.number;
+	if (hold.number == core->number && hold.guards)
+		mount->guarding =
+			(struct deleg_guard){hold.number, hold.session};
 	port_node_end_read(world_of(mount), node, &kv);
 	return ended;
 }
@@ -258,6 +261,24 @@ void deleg_mount_overtake(const struct deleg_mount *mount,
 		overtake_cached(other, &kv, lapsed.done, change);
 	}
 	port_node_end_read(history->world, node, &kv);
+}
+
+/* Sessions never return, so one that lives now has lived since the grant. */
+static void check_guard(const struct deleg_mount *mount, uint64_t hold)
+{
+	struct query_session session;
+	uint32_t node;
+	struct kv kv;
+
+	if (hold != mount->guarding.hold ||
+	    !deleg_begin_read(world_of(mount), &node, &kv))
+		return;
+	if (query_session(&kv, mount->guarding.session, &session) == RFS_ERR_OK)
+		world_violate(world_of(mount), 0, "live-loss",
+			      "%s loses hold %" PRIu64
+			      " while its session lives",
+			      name_of(mount), hold);
+	port_node_end_read(world_of(mount), node, &kv);
 }
 
 /* A late batch has stopped the mount. The history looks for the cause. */
@@ -563,6 +584,7 @@ static void hear_batch(struct deleg_mount *mount, const struct call *call)
 	if (call->err == RFS_ERR_DQUOT &&
 	    versions_has_old_node(world_of(mount)))
 		return;
+	check_guard(mount, hold);
 	if (is_late && hold == mount->lapsing_hold)
 		record_stop(mount, hold);
 }
@@ -886,6 +908,7 @@ static void step_acquire(void *ctx)
 	case DELEG_CORE_ACQUIRE_SEND:
 		call = deleg_core_call(mount);
 		call->request = request;
+		call->request.guards = request.stops && mount->asks_for_guards;
 		library_run(call, on_acquire_answer, op);
 		maybe_stall(mount, 0.02);
 		break;
@@ -1470,6 +1493,7 @@ struct deleg_mount *deleg_mount_new(struct deleg_group *group,
 	mount->group = group;
 	mount->library = library;
 	mount->recall.kind = RECALL_HOLDS;
+	mount->asks_for_guards = world_chance(library->world, 0.6);
 	mount->slept_ns =
 		port_boot_ns(library->port) - port_raw_ns(library->port);
 	deleg_core_init(&mount->core, commit_ns);

@@ -15,6 +15,8 @@
  *	early-loss	no hold is lost during its lease (H8)
  * and each batch:
  *	stored-part	it names only chunks that have a receipt (H17)
+ * and each stop:
+ *	live-loss	the hold did not guard, or its session has ended (H20)
  * and each restart:
  *	saved-outbox	the copies give the same parts again (H14)
  * and each recall that is pending:
@@ -76,14 +78,21 @@ struct deleg_group {
 		      */
 };
 
+struct deleg_guard {
+	uint64_t hold;
+	uint64_t session; /* of the grant */
+};
+
 struct deleg_mount {
 	struct deleg_mount *prev, *next;
 	struct deleg_group *group;
 	int64_t stalled_until_ns; /* true time */
 	struct library *library;
 	struct deleg_core core;
-	struct deleg_copy *copies; /* of the outbox, oldest first */
-	uint64_t lapsing_hold;	   /* the last one that a node has shown */
+	struct deleg_copy *copies;   /* of the outbox, oldest first */
+	uint64_t lapsing_hold;	     /* the last one that a node has shown */
+	struct deleg_guard guarding; /* the same, of those that guard */
+	bool asks_for_guards;	     /* owners and earlier releases do not */
 	struct recall recall;
 	struct table heats;
 	struct deleg_op *waiters; /* for DELEG_CORE_WAKE */

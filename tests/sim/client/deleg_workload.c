@@ -5,7 +5,9 @@
 #include <stdlib.h>
 
 #include "common/check.h"
+#include "storaged/core/query.h"
 #include "storaged/core/session/delegations.h"
+#include "storaged/core/session/guards.h"
 #include "tests/sim/client/deleg_program.h"
 
 #define OP(name) DISTRIBUTED_FS__FILE_OP__OP_##name
@@ -273,6 +275,26 @@ static void *start(struct world *world)
 	return run;
 }
 
+/* Returns the number of lapsed holds that guard. */
+static uint32_t inspect_guards(struct world *world, struct kv *kv)
+{
+	struct lapsed lapsed = {.number = 0};
+	struct query_state state;
+	uint32_t count = 0;
+
+	CHECK(query_state(kv, &state) == RFS_ERR_OK);
+	while (lapsed_next(kv, &lapsed)) {
+		struct guards_waiter waiter = {.session = 0};
+
+		if (!lapsed_guards(kv, &lapsed))
+			continue;
+		count++;
+		if (guards_next_waiter(kv, lapsed.number, state.ts_ns, &waiter))
+			world_cover(world, COVER_GUARDS_AWAITED);
+	}
+	return count;
+}
+
 static void inspect(struct world *world, void *ctx)
 {
 	struct deleg_run *run = ctx;
@@ -284,6 +306,7 @@ static void inspect(struct world *world, void *ctx)
 	if (!deleg_begin_read(world, &node, &kv))
 		return;
 	deleg_quotas_inspect(&run->quotas, &kv);
+	(void)inspect_guards(world, &kv);
 	DL_FOREACH (run->group.mounts, mount)
 		deleg_mount_check_recalls(mount, &kv);
 	port_node_end_read(world, node, &kv);
@@ -379,6 +402,10 @@ static void finish(struct world *world, void *ctx)
 		if (delegations_older(&kv, UINT64_MAX))
 			world_violate(world, node + 1, "hold-left",
 				      "has a hold at the end");
+		if (inspect_guards(world, &kv) > 0)
+			world_violate(
+				world, node + 1, "endless-wait",
+				"has a guard after all mounts have rested");
 		port_node_end_read(world, node, &kv);
 	}
 }

@@ -53,5 +53,7 @@ ok "the closed file arrives, so a removal beside it stops nothing" $?
 rm "$W"/n?/data/ballast && umount "$W/mnt" && wait_until 30 shows_room && mount_it &&
 	copy_and_fill second 16 && wait_until 30 grep -q 'written files wait in this mount' "$W/mnt.log"
 ok "without the reserve, the mount says that the file waits" $?
+rfs 2 -t 60 rm /second/old
+ok "a removal beside it need not wait for room (H22)" $?
 rm "$W"/n?/data/ballast && has_arrived second
 ok "the file arrives when there is room" $?

@@ -92,7 +92,7 @@ umount "$W/m2"
 wait "${mount_pid[2]}"
 test -e "$W/m3/left/last" && ordered check "$W/m3/left" 500
 ok "what was not sent is sent when the mount ends" $?
-mount_node 2 commit=30
+mount_node 2 commit=30,session=10s
 
 # --- a crash of one mount; another one stands still for too long
 make_leader 3 && burst "$W/m2/stopped" && exec {dir}<"$W/m2/stopped" &&

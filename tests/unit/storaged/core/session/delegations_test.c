@@ -1418,7 +1418,7 @@ static void other_work_in_ancestors_refuses_no_late_part(void **state)
 	assert_false(has_name(*state, l.dir, "f"));
 }
 
-/* --- delegations that guard (H19 to H22) --- */
+/* --- delegations that guard (H20 to H23) --- */
 
 /* A reader recalls all delegations, and their holders stay silent. */
 static void read_past_silence(struct testfs *fs)
