@@ -7,14 +7,15 @@
 needs_fuse
 world 2 1
 conf=$W/n2/raftfs.conf
-mkdir "$W/far" && mounts+=("$W/far")
+mkdir "$W/far" "$W/owner" && mounts+=("$W/far" "$W/owner")
 extra_conf="storage { session_timeout = 10min }
 client far { $(cat "$W/n2/key.line") allow = rw:/ squash = none }" node_conf 1 >"$W/n1/raftfs.conf"
 sed 's/^self.*/self = far/; s|/n1/node.key|/n2/node.key|' "$W/n1/raftfs.conf" >"$conf"
 start 1
 has_risen() { [[ $(rfs 1 status) == *'cluster version 30'* ]]; }
 wait_until 60 serving && wait_until 30 has_risen && mount_tree "$(sockets_from 1)" "$W/near" commit=0,hard &&
-	in_node 2 "$MOUNT" -o commit=300,hard "$conf" "$W/far" || exit 1
+	in_node 2 "$MOUNT" -o commit=300,hard "$conf" "$W/far" && rfs 1 mkdir /own &&
+	in_node 2 "$MOUNT" -o commit=300,exclusive,subdir=/own "$conf" "$W/owner" || exit 1
 
 # A colleague adds a file to a directory in which the far mount has an unsent one.
 collide() { # directory
@@ -30,20 +31,23 @@ shows_waiter() { # directory
 }
 has_passed() { [ -e "$W/passed" ]; }
 holder() { awk '/unsent changes/ { print $1 }' "$W/locks"; }
-names_holder() { "$@" 2>&1 >/dev/null | grep -q "may lack unsent changes of far.* (session $(holder))"; }
+names_holder() { "$@" 2>&1 >/dev/null | grep -q "may lack unsent changes of .*far[^,]* (session $(holder))"; }
 
-collide one && [ "$(rfs 1 ls /one)" = old ] && ! has_passed
+burst "$W/owner" && collide one && [ "$(rfs 1 ls /one)" = old ] && ! has_passed
 ok "a reader goes on, and raftfs locks shows for whom a change waits" $?
 rfs 1 locks --json /one 2>/dev/null | tr -d ' \n' | grep -q '"kind":"changes","exclusive":true,"waits":true'
 ok "so does its JSON" $?
 names_holder rfs 1 snapshot create early && names_holder rfs 1 backup "$W/early.tar" &&
 	grep -q 'a snapshot may lack changes that far' "$W/n1/log"
 ok "a snapshot and a backup name the host whose changes they lack" $?
+rfs 1 -t 60 mkdir /own/next
+ok "no change waits for the session of an owner" $?
 heal
 wait_until 60 has_passed && sync "$W/far" && [ "$(cat "$W/far/one/"{mine,theirs} | xargs)" = "mine theirs" ] &&
 	[ "$(rfs 1 cat /one/mine)" = mine ]
 ok "the mount returns, and both files arrive" $?
-rfs 1 snapshot create late 2>"$W/said" >/dev/null && [ ! -s "$W/said" ]
+is_complete() { rfs 1 snapshot create "late$RANDOM" 2>"$W/said" >/dev/null && [ ! -s "$W/said" ]; }
+wait_until 30 is_complete
 ok "the next snapshot names nobody" $?
 
 collide two && rfs 1 sessions end --force "$(holder)" >/dev/null && wait_until 60 has_passed
