@@ -133,3 +133,18 @@ WALKS = {
 }
 MUTANTS |= WALKS
 ASKED.update(dict.fromkeys(WALKS, 'client/mount/core/deleg_walk_test'))
+# H19: only a burst takes a delegation, and old directories go back.
+BURST = 'client/mount/core/deleg_bursts.c'
+BURSTS = {
+    'hold-burst-no-end': (BURST, '&& now_ns < run->until_raw_ns', ''),
+    'hold-burst-large-file': (BURST, 'is_data && run->last_ino == command->ino', 'false && is_data'),
+    'hold-burst-temporary': (BURST, '(void)remove_file(&run->names, name);', ''),
+}
+RETURNS = {
+    'hold-burst-needless': ('client/mount/core/deleg_core_acquire.c', 'if (dir_changes == 0 &&', 'if (false &&'),
+    'hold-burst-keeps-old': ('client/mount/core/deleg_core_flush.c', 'busy_count == core->dir_count',
+                             'busy_count > 0'),
+}
+MUTANTS |= BURSTS | RETURNS
+ASKED.update(dict.fromkeys(BURSTS, 'client/mount/core/deleg_bursts_test'))
+ASKED.update(dict.fromkeys(RETURNS, 'client/mount/core/deleg_core_test'))

@@ -333,7 +333,8 @@ bool caller_is_kubelet(pid_t thread)
 {
 	static _Atomic uint64_t others[KNOWN_THREADS];
 	_Atomic uint64_t *other = &others[(size_t)thread % KNOWN_THREADS];
-	const uint64_t asked = (uint64_t)caller_now_sec() << 32 | (uint32_t)thread;
+	const uint64_t asked =
+		(uint64_t)caller_now_sec() << 32 | (uint32_t)thread;
 
 	if (*other == asked)
 		return false;

@@ -11,6 +11,7 @@
 #define AGE_MIN_NS  (5 * NS_PER_SEC)
 #define AGE_MAX_NS  (30 * NS_PER_SEC)
 #define AGE_COMMITS 150 /* a new delegation costs a tree copy about ten */
+#define WALK_DIRS   8u
 
 #define TREE_BYTES_MAX ((size_t)256 * 1024 * 1024)
 #define AGAIN_NS       (10 * NS_PER_MS)
@@ -289,7 +290,10 @@ static void judge_end(struct deleg_core *core, int64_t now_ns)
 	const bool has_paid =
 		core->done >= DELEGATIONS_PARTS_PAID && !core->is_missed;
 
-	deleg_walk_end(&core->walk, core->is_recalled && !has_paid, now_ns);
+	/* A walk that is still under way goes on in the next delegation. */
+	if (core->is_recalled || core->dir_count < WALK_DIRS)
+		deleg_walk_end(&core->walk, core->is_recalled && !has_paid,
+			       now_ns);
 	if (!core->is_recalled || !has_paid)
 		return;
 	core->not_before_raw_ns = core->pause.last_ns = 0;

@@ -130,19 +130,21 @@ ok "rm -r" $?
 # Each work has projects of its own, and a process of its own.
 cat >"$W/few.py" <<-'END'
 	import os, sys
+	from burst import burst
 	def save(path):
 	    with open(f'{path}.new', 'w') as file:
 	        file.write('new')
 	    os.chmod(f'{path}.new', 0o640)
 	    os.rename(f'{path}.new', path)
 	os.chdir(sys.argv[1])
+	burst("p9/sub")  # so that the following changes may take directories
 	exec(sys.argv[2])
 END
 mkdir -p "$W"/reader/few/{1..5}/p{0..9}/sub && touch "$W"/reader/few/{1..5}/{,p{0..9}/}{a,b,c} && sync "$W/reader"
 takes_nothing_ahead() { # number, Python
 	local before
 	before=$(entries 'and others around it')
-	python3 "$W/few.py" "$W/node/few/$1" "$2" && sync "$W/node" &&
+	PYTHONPATH=tests/system/lib python3 -B "$W/few.py" "$W/node/few/$1" "$2" && sync "$W/node" &&
 		[ "$(entries 'and others around it')" = "$before" ]
 }
 takes_nothing_ahead 1 'for n in range(30): save(f"p{n // 3}/" + "abc"[n % 3])'

@@ -625,6 +625,25 @@ static void a_burst_does_not_keep_another_directory(void **state)
 	assert_true(is_fast(*state, 1, DIR, &heat));
 }
 
+static bool keeps_scope(struct scene *scene, uint64_t dir_count)
+{
+	scene->core.returned = 0;
+	assert_int_equal(acquire(scene, RFS_ERR_OK, SESSION), DELEG_CORE_HELD);
+	scene->core.walk.scope.count = 1;
+	scene->core.dir_count = dir_count;
+	scene->now.raw_ns += 5 * NS_PER_SEC;
+	while (sends(scene))
+		hear(scene, RFS_ERR_OK);
+	assert_true(deleg_core_is_idle(&scene->core));
+	return scene->core.walk.scope.count > 0;
+}
+
+static void only_a_walk_under_way_outlasts_its_delegation(void **state)
+{
+	assert_true(keeps_scope(*state, 50));
+	assert_false(keeps_scope(*state, 2));
+}
+
 /* --- a lapse (H13, F50) --- */
 
 static void send_late(struct scene *scene, bool has_parts, enum rfs_err err)
@@ -934,6 +953,7 @@ int main(void)
 		TEST(only_the_thread_or_directory_of_a_burst_acquires),
 		TEST(slow_changes_do_not_keep_a_directory),
 		TEST(a_burst_keeps_its_only_directory),
+		TEST(only_a_walk_under_way_outlasts_its_delegation),
 		TEST(a_burst_does_not_keep_another_directory),
 		TEST(a_refused_late_batch_loses_the_core_for_good),
 		TEST(a_refusal_after_the_last_part_loses_nothing),

@@ -166,6 +166,18 @@ static void a_gap_or_a_new_tree_begins_other_work(void **state)
 	assert_int_equal(third_of(131, 132, 133), 2);
 }
 
+static void links_count_as_their_files(void **state)
+{
+	struct command link = {.op = COMMAND_LINK, .ino = 2};
+
+	(void)state;
+	assert_int_equal(visit(11, false), 0);
+	assert_int_equal(visit(12, false), 0);
+	for (link.target = 1; link.target <= DELEG_WALK_FILES; link.target++)
+		deleg_walk_note_change(&walk, &link, now_ns);
+	assert_int_equal(visit(13, false), 2);
+}
+
 static void a_descent_is_a_walk_unless_it_is_contested(void **state)
 {
 	struct deleg_path path = {
@@ -220,6 +232,7 @@ int main(void)
 		TEST(removals_count_by_name),
 		TEST(a_busy_file_joins_no_saves_that_are_far_apart),
 		TEST(a_gap_or_a_new_tree_begins_other_work),
+		TEST(links_count_as_their_files),
 		TEST(a_descent_is_a_walk_unless_it_is_contested),
 		TEST(two_changes_in_an_open_directory_take_the_subtree),
 		TEST(a_contested_scope_is_avoided_for_a_while),
