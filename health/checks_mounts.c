@@ -1,6 +1,7 @@
 /* Finds the mounts that have stopped, or on which a loss has stopped files. */
 #include <inttypes.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "health/checks.h"
 #include "health/health.h"
@@ -40,23 +41,39 @@ static void add_files(struct findings *found, const char *node,
 	    "FILE");
 }
 
-static void say_repair(struct verdict_fault *fault, uint32_t repair,
-		       const char *host, const char *path)
+/* `unsent` is the mount's sentence about its saved files, or NULL. The command
+ * comes last, so that it can be pasted. */
+static void say_repair(struct verdict_fault *fault,
+		       const DistributedFs__StoppedFiles *files,
+		       const char *host, const char *path, const char *unsent)
 {
+	const uint32_t repair = files->repair;
+	char first[REQUEST_STOPS_TEXT_BYTES + 64] = "";
+
+	if (unsent != NULL)
+		SAY(first, "%s (see \"Unsent files\" in raftfs-mount(8)); ",
+		    unsent + strlen("; "));
 	if (repair == REQUEST_REPAIR_VOLUME)
 		SAY(fault->next,
-		    "on %s, restart the containers that use this volume", host);
+		    "%son %s, restart the containers that use this volume",
+		    first, host);
 	else if (repair == REQUEST_REPAIR_UNIT)
 		SAY(fault->next,
-		    "on %s, run: systemctl restart %s (then restart the "
+		    "%son %s, run: systemctl restart %s (then restart the "
 		    "programs that use it)",
-		    host, path);
-	else
+		    first, host, path);
+	else if (repair != REQUEST_REPAIR_REMOUNT)
 		SAY(fault->next,
-		    "on %s, run: umount %s (then mount it again, and restart "
+		    "%son %s, run: umount %s (then mount it again, and restart "
 		    "the programs that use it); if it is busy, the mount "
 		    "command alone replaces it",
-		    host, path);
+		    first, host, path);
+	else
+		SAY(fault->next,
+		    "%sprograms must open their files again after the "
+		    "remount; on %s, run: %s -o remount %s",
+		    first, host, files->uid == 0 ? "mount" : "raftfs-mount",
+		    path);
 }
 
 static void add_mount(struct findings *found, const char *node,
@@ -66,12 +83,17 @@ static void add_mount(struct findings *found, const char *node,
 	struct verdict_fault *fault =
 		add_fault(found, FAULT_MOUNT_STOPPED, node, files);
 	char *path = quote_name(files->paths[0]);
+	const char *unsent = strstr(files->reason, REQUEST_STOPS_UNSENT);
+	const size_t reason_bytes = unsent != NULL
+					    ? (size_t)(unsent - files->reason)
+					    : strlen(files->reason);
 
-	SAY(fault->fault, "%s: the mount %s of %s on host %s has stopped: %s",
-	    node, path != NULL ? path : "?", fault->part, host, files->reason);
+	SAY(fault->fault, "%s: the mount %s of %s on host %s has stopped: %.*s",
+	    node, path != NULL ? path : "?", fault->part, host,
+	    (int)reason_bytes, files->reason);
 	findings_name_files(fault, files->paths + 1, files->n_paths - 1,
 			    files->file_count - 1);
-	say_repair(fault, files->repair, host, path != NULL ? path : "?");
+	say_repair(fault, files, host, path != NULL ? path : "?", unsent);
 	free(path);
 }
 

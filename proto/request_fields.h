@@ -172,12 +172,16 @@ request_watch(const DistributedFs__FileRequest *request)
 #define REQUEST_STOPS_PATHS_MAX	 8u
 #define REQUEST_STOPS_TEXT_BYTES 384u /* of each, at most */
 
+/* In the reason of a stop, these words begin a sentence about saved files. */
+#define REQUEST_STOPS_UNSENT "; its unsent files "
+
 /* Its flags: what replaces a mount that has stopped as a whole. */
 enum request_repair {
 	REQUEST_REPAIR_NONE = 0, /* the mount serves */
 	REQUEST_REPAIR_BY_HAND = 1,
-	REQUEST_REPAIR_UNIT = 2,   /* systemd has mounted it */
-	REQUEST_REPAIR_VOLUME = 3, /* the driver of a volume has */
+	REQUEST_REPAIR_UNIT = 2,    /* systemd has mounted it */
+	REQUEST_REPAIR_VOLUME = 3,  /* the driver of a volume has */
+	REQUEST_REPAIR_REMOUNT = 4, /* earlier releases show it as BY_HAND */
 };
 
 #endif

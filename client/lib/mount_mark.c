@@ -103,7 +103,7 @@ void mount_mark_set_stopped(const char *where, dev_t device,
 enum request_repair mount_mark_find_stopped(const struct config *config,
 					    dev_t device)
 {
-	enum request_repair repair = REQUEST_REPAIR_VOLUME;
+	enum request_repair repair = REQUEST_REPAIR_REMOUNT;
 
 	while (repair != REQUEST_REPAIR_NONE &&
 	       !mount_mark_exists(config, stopped_place(device, repair)))

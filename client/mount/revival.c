@@ -8,6 +8,7 @@
 #include "client/lib/core/lockcall.h"
 #include "client/mount/base/old_opens.h"
 #include "client/mount/exclusive.h"
+#include "client/mount/unsent/unsent.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
 
@@ -82,6 +83,19 @@ static bool await_steps(const struct stopped *stopped,
 		      "see its log, and remount again");
 }
 
+/* The next process discards the unsent changes. */
+static bool has_saved(const struct stopped *stopped,
+		      char reply[MOUNTCTL_TEXT_BYTES])
+{
+	char unsent[UNSENT_TEXT_BYTES];
+
+	if (unsent_save(stopped->mount->fs, &stopped->mount->files))
+		return true;
+	unsent_describe(unsent);
+	return refuse(reply, unsent + strlen("; "),
+		      "remount again when they are saved");
+}
+
 static bool owns_root(struct raftfs *fs, char reply[MOUNTCTL_TEXT_BYTES])
 {
 	if (mountstate->head.ownership.token == 0)
@@ -117,7 +131,8 @@ static bool cluster_admits(const struct stopped *stopped,
 	fs->shared->wanted_life_ns = own->shared->wanted_life_ns;
 	raftfs_set_timeout(fs, CLUSTER_NS);
 	const bool admits = has_root(fs, reply) &&
-			    await_steps(stopped, reply) && owns_root(fs, reply);
+			    await_steps(stopped, reply) &&
+			    has_saved(stopped, reply) && owns_root(fs, reply);
 
 	raftfs_close(fs);
 	return admits;
@@ -162,6 +177,7 @@ static void forget_old_session(struct mountstate_head *head)
 	memset(mountstate->holders.list, 0,
 	       mountstate->holders.used * sizeof(struct holder));
 	mountstate->holders.used = 0;
+	memset(&head->unsent, 0, sizeof(head->unsent));
 	head->ownership.session = 0;
 	head->ownership.is_quiet = false;
 }

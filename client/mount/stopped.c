@@ -1,33 +1,68 @@
-/* Tells of a stop, empties the kernel's caches, and ends the session. */
+/* Empties the kernel's caches, ends the session, saves, and tells of a stop. */
 #include "client/mount/stopped.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "client/lib/core/lockcall.h"
 #include "client/mount/base/fuse_compat.h"
+#include "client/mount/base/saved_changes.h"
+#include "client/mount/unsent/unsent.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
+#include "common/output/quote.h"
 #include "common/units.h"
 
 #define REQUEST_NS (2 * NS_PER_SEC)
 #define RETRY_NS   NS_PER_SEC
+#define LOOK_US	   10000u
 
 static const char *fault_of(const struct stopped *stopped)
 {
 	return owner_fault(&stopped->mount->fs->shared->owner);
 }
 
+static bool save(const struct stopped *stopped)
+{
+	return unsent_save(stopped->mount->fs, &stopped->mount->files);
+}
+
+/* For a mount that has no fault, or has told of its stop already. */
+static void log_saving(void)
+{
+	char unsent[UNSENT_TEXT_BYTES];
+
+	unsent_describe(unsent);
+	if (unsent[0] != '\0')
+		log_error("this mount cannot send all changes%s", unsent);
+}
+
 static void tell(struct stopped *stopped)
 {
-	if (fault_of(stopped) == NULL)
+	char unsent[UNSENT_TEXT_BYTES];
+
+	if (fault_of(stopped) == NULL) {
+		log_saving();
 		return;
+	}
+	const enum request_repair repair = stop_reports_repair();
+	char *path = repair == REQUEST_REPAIR_REMOUNT
+			     ? quote_name(mountstate->head.mountpoint)
+			     : NULL;
+
+	unsent_describe(unsent);
 	log_error(
 		"this mount has stopped, and all calls fail with EIO until it "
-		"is unmounted and mounted again: %s",
-		fault_of(stopped));
+		"is mounted again: %s%s%s%s",
+		fault_of(stopped), unsent,
+		path == NULL	 ? ""
+		: geteuid() == 0 ? "; run: mount -o remount "
+				 : "; run: raftfs-mount -o remount ",
+		path != NULL ? path : "");
+	free(path);
 	stop_reports_tell_stop(&stopped->mount->stop_reports);
 }
 
@@ -56,20 +91,32 @@ static bool end_sessions(const struct stopped *stopped)
 	       RFS_ERR_OK;
 }
 
-/* The lease ends with the session, so the kernel must have nothing by then. */
+/* The lease ends with the session, so the kernel must have nothing by then. The
+ * saving needs the dirty pages, and its reads would wait for the delegation. */
 static int64_t follow_stop(void *ctx)
 {
 	struct stopped *stopped = ctx;
+	const bool is_first = !stopped->has_dropped_caches;
+	const bool is_told_early = is_first && !saved_changes_exist();
 
-	if (!stopped->has_dropped_caches) {
-		tell(stopped);
+	if (is_first) {
+		if (is_told_early)
+			tell(stopped);
 		locks_fail_waits(&stopped->mount->locks);
 		drop_caches(stopped);
 		stopped->has_dropped_caches = true;
 	}
 	if (!stopped->has_ended_sessions && !stopped->thread.stopping)
 		stopped->has_ended_sessions = end_sessions(stopped);
-	return stopped->has_ended_sessions ? -1 : RETRY_NS;
+	const bool tries = is_first || unsent_may_retry();
+	const bool has_saved = tries && save(stopped);
+
+	if (is_first && !is_told_early)
+		tell(stopped);
+	else if (is_first || has_saved)
+		log_saving();
+	return stopped->has_ended_sessions && !unsent_has_failed() ? -1
+								   : RETRY_NS;
 }
 
 static void wake(void *ctx)
@@ -97,11 +144,14 @@ void stopped_fini(struct stopped *stopped)
 void stopped_answer(const struct stopped *stopped,
 		    char reply[MOUNTCTL_TEXT_BYTES])
 {
+	char unsent[UNSENT_TEXT_BYTES];
+
+	unsent_describe(unsent);
 	if (fault_of(stopped) == NULL)
 		snprintf(reply, MOUNTCTL_TEXT_BYTES, MOUNTCTL_DONE);
 	else
-		snprintf(reply, MOUNTCTL_TEXT_BYTES, MOUNTCTL_STOPPED " %s",
-			 fault_of(stopped));
+		snprintf(reply, MOUNTCTL_TEXT_BYTES, MOUNTCTL_STOPPED " %s%s",
+			 fault_of(stopped), unsent);
 }
 
 static bool cluster_answers(struct raftfs *fs)
@@ -140,10 +190,30 @@ void stopped_check(const struct stopped *stopped,
 void stopped_amend(const struct stopped *stopped,
 		   char reply[MOUNTCTL_TEXT_BYTES])
 {
+	const int64_t end_raw_ns = clock_raw_ns() + REQUEST_NS;
+	char unsent[UNSENT_TEXT_BYTES];
+
+	while (owner_is_stopped(&stopped->mount->fs->shared->owner) &&
+	       !stopped->has_dropped_caches && clock_raw_ns() < end_raw_ns)
+		usleep(LOOK_US);
+	const bool was_due = unsent_is_pending() || unsent_has_failed();
+
+	(void)save(stopped);
+	if (was_due)
+		log_saving();
+	unsent_describe(unsent);
 	if (fault_of(stopped) != NULL &&
-	    strncmp(reply, MOUNTCTL_FAILED, strlen(MOUNTCTL_FAILED)) != 0)
+	    (unsent[0] != '\0' ||
+	     strncmp(reply, MOUNTCTL_FAILED, strlen(MOUNTCTL_FAILED)) != 0))
 		snprintf(reply, MOUNTCTL_TEXT_BYTES,
-			 MOUNTCTL_FAILED "the mount has stopped: %s; changes "
-					 "that it had not committed are lost",
-			 fault_of(stopped));
+			 MOUNTCTL_FAILED "the mount has stopped: %s%s",
+			 fault_of(stopped),
+			 unsent[0] != '\0' ? ""
+					   : "; changes that it had not "
+					     "committed are lost");
+	snprintf(reply + strlen(reply), MOUNTCTL_TEXT_BYTES - strlen(reply),
+		 "%s",
+		 strncmp(reply, MOUNTCTL_FAILED, strlen(MOUNTCTL_FAILED)) == 0
+			 ? unsent
+			 : "");
 }

@@ -1,9 +1,10 @@
 /* The steps after the stop of a mount, in this order:
  *
- *	the log and `raftfs status` say why (F38)
  *	programs that wait for a lock get EIO
  *	the kernel drops all attributes and pages
  *	the session ends, so that others get its locks and delegations
+ *	the unsent files are saved (P8)
+ *	the log and `raftfs status` say why (F38); at once if nothing is unsent
  *
  * owner_stop() has ended all calls before, and base/fuse_compat.c fails the
  * kernel's requests. A later process of the mount repeats the steps.
@@ -35,7 +36,8 @@ void stopped_answer(const struct stopped *stopped,
 void stopped_check(const struct stopped *stopped,
 		   char reply[MOUNTCTL_TEXT_BYTES]);
 
-/* Makes the answer to a commit a failure, if the mount has stopped. */
+/* Saves the changes that can no longer be sent, and says where. Makes the
+ * answer to a commit a failure, if the mount has stopped. */
 void stopped_amend(const struct stopped *stopped,
 		   char reply[MOUNTCTL_TEXT_BYTES]);
 

@@ -36,6 +36,7 @@ spec:
             - {name: config, mountPath: /etc/raftfs, readOnly: true}
             - {name: sockets, mountPath: /run/raftfs}
             - {name: state, mountPath: /var/lib/raftfs} # a remote client's list of nodes
+            - {name: unsent, mountPath: /var/lib/raftfs-unsent} # the files of a mount that stops
             - {name: journal, mountPath: /dev/log} # for the log of the mounts
       volumes:
         - {name: kubelet, hostPath: {path: /var/lib/kubelet, type: Directory}}
@@ -43,4 +44,5 @@ spec:
         - {name: config, hostPath: {path: /etc/raftfs, type: Directory}}
         - {name: sockets, hostPath: {path: /run/raftfs, type: DirectoryOrCreate}}
         - {name: state, hostPath: {path: /var/lib/raftfs, type: DirectoryOrCreate}}
+        - {name: unsent, hostPath: {path: /var/lib/raftfs-unsent, type: DirectoryOrCreate}}
         - {name: journal, hostPath: {path: /run/systemd/journal/dev-log}}

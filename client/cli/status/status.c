@@ -15,6 +15,7 @@
 #include "client/cli/status/status_nodes.h"
 #include "client/cli/target.h"
 #include "client/lib/mount_mark.h"
+#include "client/mount/setup/mountctl.h"
 #include "client/lib/session.h"
 #include "common/os/mounts.h"
 #include "common/units.h"
@@ -293,6 +294,8 @@ static void add_if_stopped(const struct config *config,
 	DistributedFs__StoppedFiles mount = DISTRIBUTED_FS__STOPPED_FILES__INIT;
 	char host[HOST_NAME_MAX + 1] = "";
 	char *path = (char *)entry->path;
+	char reason[MOUNTCTL_TEXT_BYTES];
+	struct mountinfo info;
 
 	mount.repair = mount_mark_find_stopped(config, entry->device);
 	mount.reason = (char *)"its log says why, and so does a node's status";
@@ -302,6 +305,10 @@ static void add_if_stopped(const struct config *config,
 	}
 	if (mount.repair == REQUEST_REPAIR_NONE)
 		return;
+	/* Only root and the user who mounted get an answer. */
+	if (mountinfo_find(path, &info) && info.device == entry->device &&
+	    mountctl_has_stopped(&info, reason))
+		mount.reason = reason;
 	(void)gethostname(host, sizeof(host) - 1);
 	mount.client = (char *)config->self;
 	mount.host = host;

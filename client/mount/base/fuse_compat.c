@@ -19,6 +19,7 @@
 #include "client/mount/base/mountstate.h"
 #include "client/mount/base/old_opens.h"
 #include "client/mount/base/requests.h"
+#include "client/mount/base/saved_changes.h"
 #include "client/mount/base/subdir.h"
 #include "common/check.h"
 
@@ -65,14 +66,38 @@ static ssize_t reply_error(int fd, uint64_t unique, int eno)
 	return requests_reply(fd, &(struct iovec){&reply, sizeof(reply)}, 1);
 }
 
+/* The kernel gives the dirty pages of a mapping only once. */
+static void keep_mapped(const void *request, size_t bytes)
+{
+	struct {
+		struct fuse_in_header head;
+		struct fuse_write_in in;
+	} write;
+
+	if (bytes <= sizeof(write))
+		return;
+	memcpy(&write, request, sizeof(write));
+	if (!(write.in.write_flags & FUSE_WRITE_CACHE))
+		return;
+	const char *data = requests_find((pid_t)write.head.pid)->long_data;
+
+	if (data == NULL)
+		data = (const char *)request + sizeof(write);
+	saved_changes_keep_pages(
+		write.head.nodeid, write.in.offset,
+		(struct bytes){(const uint8_t *)data, write.in.size});
+}
+
 /* A stopped mount serves only the requests that free something (F50). */
-static bool refuse_if_stopped(int fd, const void *request)
+static bool refuse_if_stopped(int fd, const void *request, size_t bytes)
 {
 	struct fuse_in_header head;
 
 	if (!mountstate->head.ownership.is_stopped)
 		return false;
 	memcpy(&head, request, sizeof(head));
+	if (head.opcode == FUSE_WRITE)
+		keep_mapped(request, bytes);
 	switch (head.opcode) {
 	case FUSE_BATCH_FORGET:
 	case FUSE_DESTROY:
@@ -110,7 +135,7 @@ static ssize_t read_request(int fd, void *buffer, size_t room, void *userdata)
 
 	(void)userdata;
 	if (bytes > 0 && (refuse_if_old(fd, buffer, (size_t)bytes) ||
-			  refuse_if_stopped(fd, buffer))) {
+			  refuse_if_stopped(fd, buffer, (size_t)bytes))) {
 		errno = EINTR; /* libfuse reads again */
 		return -1;
 	}

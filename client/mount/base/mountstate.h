@@ -189,6 +189,16 @@ struct mountstate_generation {
 	uint8_t spare[7];
 };
 
+/* How far the saving of unsent files has come: unsent/unsent.h. */
+struct mountstate_unsent {
+	_Atomic int32_t eno; /* of the last attempt; 0: none has failed */
+	_Atomic uint8_t is_saved;
+	_Atomic uint8_t has_dir; /* else `dir` is only the place that failed */
+	_Atomic uint8_t lacks_changes; /* they were damaged, or found no room */
+	uint8_t spare;
+	char dir[256];
+};
+
 enum mountstate_kind {
 	MOUNTSTATE_REQUEST,
 	MOUNTSTATE_OPEN,
@@ -264,6 +274,8 @@ struct mountstate_head {
 	/* revival.h: the next process ends the stop. */
 	_Atomic uint64_t is_reviving;
 	uint64_t last_old_handle; /* old_opens.h; 0: there was no revival */
+
+	struct mountstate_unsent unsent;
 };
 
 struct mountstate {

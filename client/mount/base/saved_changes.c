@@ -24,6 +24,9 @@
 /* The memory of a segment is returned after about so long without a use. */
 #define TRIM_NS (5 * NS_PER_SEC)
 
+/* In sent_with: the change is kept, and belongs to no list. */
+#define KEPT CHECKED_WORD_MAX
+
 struct segment {
 	uint32_t change_count;
 	uint32_t used_bytes;
@@ -39,6 +42,7 @@ static struct {
 	_Atomic uint32_t change_count;
 	struct worker_thread trimmer;
 	bool is_trimming;
+	_Atomic bool keeps;
 
 	/* The last process's changes, sorted by list and age. */
 	struct left {
@@ -125,12 +129,18 @@ static bool place(struct mountstate_change *change)
 	return segment != NULL;
 }
 
+/* The lock keeps a change that saved_changes_list_all() has seen. */
 static void discard(struct mountstate_change *change)
 {
 	struct segment *segment = &saved.segments[change->segment];
 
-	mountstate_give(MOUNTSTATE_CHANGE, change);
 	pthread_mutex_lock(&saved.lock);
+	if (saved_changes_are_kept()) {
+		checked_word_set(&change->sent_with, KEPT);
+		pthread_mutex_unlock(&saved.lock);
+		return;
+	}
+	mountstate_give(MOUNTSTATE_CHANGE, change);
 	saved.change_count--;
 	if (--segment->change_count == 0) {
 		saved.segment_count--;
@@ -223,6 +233,65 @@ void saved_changes_drop(struct saved_changes_list list,
 	discard(change);
 }
 
+bool saved_changes_exist(void)
+{
+	return saved.change_count > 0;
+}
+
+/* --- when nothing can be sent any more --- */
+
+void saved_changes_keep(void)
+{
+	saved.keeps = true;
+}
+
+bool saved_changes_are_kept(void)
+{
+	return saved.keeps || mountstate->head.ownership.is_stopped;
+}
+
+void saved_changes_keep_pages(uint64_t ino, uint64_t offset, struct bytes data)
+{
+	struct checked_word count;
+	const struct saved_changes_list list = {ino, &count};
+	const struct saved_changes_new pages = {
+		.head = {(const uint8_t *)&offset, sizeof(offset)},
+		.data = data,
+		.ino = ino,
+	};
+
+	checked_word_set(&count, 0);
+	struct mountstate_change *change = saved_changes_add(list, &pages);
+
+	if (change != NULL)
+		saved_changes_drop(list, change);
+	else
+		mountstate->head.unsent.lacks_changes = true;
+}
+
+static int compare_age(const void *a, const void *b)
+{
+	const uint64_t first = (*(struct mountstate_change *const *)a)->serial;
+	const uint64_t second = (*(struct mountstate_change *const *)b)->serial;
+
+	return (first > second) - (first < second);
+}
+
+size_t saved_changes_list_all(struct mountstate_change ***changes)
+{
+	struct mountstate_change *change;
+	size_t count = 0;
+
+	*changes = calloc(MOUNTSTATE_CHANGES_MAX, sizeof(void *));
+	CHECK(*changes != NULL && saved_changes_are_kept());
+	pthread_mutex_lock(&saved.lock);
+	mountstate_for_each (MOUNTSTATE_CHANGE, change)
+		(*changes)[count++] = change;
+	pthread_mutex_unlock(&saved.lock);
+	qsort(*changes, count, sizeof(void *), compare_age);
+	return count;
+}
+
 /* --- the next process --- */
 
 static bool is_sound(const struct mountstate_change *change)
@@ -256,6 +325,24 @@ static void keep(struct mountstate_change *change)
 	saved.left[saved.left_count++] = (struct left){change->list, change};
 }
 
+/* A mount that has ended its stop has no use for the changes that it kept. */
+static void resume_change(struct mountstate_change *change, bool has_crashed)
+{
+	const bool is_stopped = mountstate->head.ownership.is_stopped;
+	const bool is_kept = checked_word_get(&change->sent_with) == KEPT;
+	const bool counts = is_stopped || (has_crashed && !is_kept);
+
+	if (!counts || !is_sound(change)) {
+		mountstate->head.unsent.lacks_changes |= is_stopped;
+		mountstate_give(MOUNTSTATE_CHANGE, change);
+	} else if (is_kept || !has_crashed) {
+		count_in(&saved.segments[change->segment]);
+		discard(change);
+	} else {
+		keep(change);
+	}
+}
+
 void saved_changes_resume(bool has_crashed)
 {
 	struct mountstate_change *change;
@@ -267,12 +354,9 @@ void saved_changes_resume(bool has_crashed)
 	saved.left = calloc(mountstate->head.used[MOUNTSTATE_CHANGE] + 1,
 			    sizeof(*saved.left));
 	CHECK(saved.left != NULL);
-	mountstate_for_each (MOUNTSTATE_CHANGE, change) {
-		if (has_crashed && is_sound(change))
-			keep(change);
-		else
-			mountstate_give(MOUNTSTATE_CHANGE, change);
-	}
+	saved.keeps = false;
+	mountstate_for_each (MOUNTSTATE_CHANGE, change)
+		resume_change(change, has_crashed);
 	qsort(saved.left, saved.left_count, sizeof(*saved.left), compare_left);
 }
 
@@ -319,5 +403,5 @@ size_t saved_changes_end_resume(void)
 	free(saved.left);
 	saved.left = NULL;
 	saved.left_count = 0;
-	return saved.change_count;
+	return saved_changes_are_kept() ? 0 : saved.change_count;
 }

@@ -50,10 +50,27 @@ void saved_changes_drop(struct saved_changes_list list,
 			struct mountstate_change *change);
 struct bytes saved_changes_data(const struct mountstate_change *change);
 
+bool saved_changes_exist(void);
+
+/* --- when nothing can be sent any more (P8) --- */
+
+/* From the stop of the mount on, or from this call on, a dropped change only
+ * leaves its list. It stays for unsent/unsent.h, also in later processes. */
+void saved_changes_keep(void);
+bool saved_changes_are_kept(void);
+
+/* On a stopped mount: keeps pages of a mapping. The change's head is the
+ * offset, and zeros behind it. */
+void saved_changes_keep_pages(uint64_t ino, uint64_t offset, struct bytes data);
+
+/* Only while changes are kept: all of them, oldest first. They stay valid. The
+ * caller frees the array. */
+size_t saved_changes_list_all(struct mountstate_change ***changes);
+
 /* --- in the next process --- */
 
 /* After requests_resume(). It drops the changes that are damaged. A hand-over
- * leaves none that count. */
+ * leaves none that count, except those that a stopped mount keeps. */
 void saved_changes_resume(bool has_crashed);
 
 /* Gives the changes of a list, oldest first, linked as by common/list.h, and
@@ -62,7 +79,7 @@ void saved_changes_resume(bool has_crashed);
 RFS_MUST_USE bool saved_changes_take(struct saved_changes_list list,
 				     struct mountstate_change **changes);
 
-/* Drops the lists that nobody has taken. Returns how many changes remain. */
+/* Drops the lists that nobody has taken. Returns how many remain to be sent. */
 size_t saved_changes_end_resume(void);
 
 #endif

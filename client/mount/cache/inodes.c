@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/mount/cache/forgotten.h"
 #include "common/check.h"
 #include "common/path_build.h"
 #include "common/treehash.h"
@@ -232,6 +233,9 @@ void inodes_forget(struct inodes *inodes, uint64_t ino, uint64_t lookups)
 		entry->lookups -= lookups;
 		save(entry);
 	} else if (entry != NULL) {
+		forgotten_add(ino, entry->parent,
+			      entry->is_dir ? entry->dir.name
+					    : entry->file_name);
 		take_out(part, entry);
 	}
 	pthread_mutex_unlock(&part->lock);

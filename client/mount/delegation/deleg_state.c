@@ -70,7 +70,8 @@ static void stop_mount(struct deleg_state *deleg)
 	const enum rfs_err err = deleg->core.loss_err;
 	char reason[CALL_REASON_MAX];
 
-	snprintf(reason, sizeof(reason), "its unsent changes are lost: %s",
+	snprintf(reason, sizeof(reason),
+		 "its unsent changes are lost to the cluster: %s",
 		 lockcall_is_outage(err) ? "it has ended while no node answered"
 		 : err == RFS_ERR_HOLD_LOST
 			 ? "another client has changed their directories "

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "client/lib/asker.h"
@@ -12,46 +13,15 @@
 #include "client/lib/mount_mark.h"
 #include "client/lib/session.h"
 #include "client/mount/base/subdir.h"
+#include "client/mount/unsent/unsent.h"
+#include "client/mount/unsent/unsent_names.h"
 #include "common/os/mounts.h"
 #include "common/units.h"
 
-#define PERIOD_NS    NS_PER_SEC
-#define REQUEST_NS   (2 * NS_PER_SEC)
-#define PAGES_MAX    256u /* of a directory that is searched for a name */
-#define PAGE_ENTRIES 1024u
+#define PERIOD_NS  NS_PER_SEC
+#define REQUEST_NS (2 * NS_PER_SEC)
 
 /* --- paths --- */
-
-/* Leaves `name` as it is if the inode is not found. */
-static void search_name(struct raftfs *fs, uint64_t dir, uint64_t ino,
-			char name[NAME_MAX + 1])
-{
-	uint64_t cookie = 0;
-	bool is_done = false;
-	struct call call;
-
-	for (unsigned int n = 0; n < PAGES_MAX && !is_done; n++) {
-		call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_READDIR);
-		call.is_for_status = true;
-		call.request.ino = dir;
-		call.request.cookie = cookie;
-		call.request.count = PAGE_ENTRIES;
-		const bool is_read = session_run(fs, &call) == RFS_ERR_OK;
-
-		is_done = !is_read || call.reply->end;
-		for (size_t i = 0; is_read && i < call.reply->n_entries; i++) {
-			const DistributedFs__DirEntry *entry =
-				call.reply->entries[i];
-
-			cookie = entry->cookie;
-			if (entry->ino != ino)
-				continue;
-			snprintf(name, NAME_MAX + 1, "%s", entry->name);
-			is_done = true;
-		}
-		call_fini(&call);
-	}
-}
 
 /* Returns the directory of that name; 0: it is not known. */
 static uint64_t find_name(const struct stop_reports *reports, struct raftfs *fs,
@@ -70,7 +40,7 @@ static uint64_t find_name(const struct stop_reports *reports, struct raftfs *fs,
 		snprintf(name, NAME_MAX + 1, "%s", entry->dir.name);
 	inodes_unlock(inodes, entry);
 	if (!is_known && parent != 0)
-		search_name(fs, parent, ino, name);
+		unsent_names_search(fs, parent, ino, name);
 	return parent;
 }
 
@@ -171,10 +141,12 @@ static bool is_in_mount_unit(void)
 	return is_in;
 }
 
-static enum request_repair choose_repair(void)
+enum request_repair stop_reports_repair(void)
 {
 	if (mountstate->head.ownership.note_id != 0)
 		return REQUEST_REPAIR_VOLUME;
+	if (!mountstate->head.ownership.is_cluster_lost)
+		return REQUEST_REPAIR_REMOUNT;
 	return is_in_mount_unit() ? REQUEST_REPAIR_UNIT
 				  : REQUEST_REPAIR_BY_HAND;
 }
@@ -201,7 +173,7 @@ static enum rfs_err send_report(struct raftfs *fs,
 	call.request.data =
 		(ProtobufCBinaryData){(size_t)(end - texts), (uint8_t *)texts};
 	if (fault != NULL) {
-		call.request.flags = choose_repair();
+		call.request.flags = stop_reports_repair();
 		call.request.name =
 			(ProtobufCBinaryData){strlen(fault), (uint8_t *)fault};
 	}
@@ -211,15 +183,39 @@ static enum rfs_err send_report(struct raftfs *fs,
 	return err;
 }
 
+/* The reason travels as a name. The directory matters more than the end of the
+ * fault, but a part of a path would mislead. */
+static void describe_stop(const char *fault, char reason[NAME_MAX + 1])
+{
+	char unsent[UNSENT_TEXT_BYTES];
+
+	unsent_describe(unsent);
+	if (strlen(unsent) > NAME_MAX)
+		snprintf(unsent, sizeof(unsent),
+			 REQUEST_STOPS_UNSENT
+			 "are %s; the mount's log says where",
+			 unsent_has_failed() ? "NOT all saved" : "saved");
+	const size_t bytes = MIN(strlen(fault), NAME_MAX - strlen(unsent));
+
+	(void)stpcpy(mempcpy(reason, fault, bytes), unsent);
+}
+
 /* files[0] is free for the mount point. A released volume is no fault. */
 static int64_t report_stopped_mount(struct raftfs *fs,
 				    struct stop_reports_file *files,
 				    size_t file_count)
 {
 	const char *fault = owner_fault(&fs->shared->owner);
+	char reason[NAME_MAX + 1];
+
+	if (unsent_is_pending())
+		return PERIOD_NS;
+	if (fault != NULL)
+		describe_stop(fault, reason);
 	const bool is_shown = fault != NULL && find_mount_point(files[0].path);
 	const enum rfs_err err =
-		send_report(fs, files, is_shown ? 1 + file_count : 0, fault);
+		send_report(fs, files, is_shown ? 1 + file_count : 0,
+			    fault != NULL ? reason : NULL);
 
 	return is_shown || lockcall_is_outage(err) ? PERIOD_NS : -1;
 }
@@ -269,6 +265,6 @@ void stop_reports_tell_stop(struct stop_reports *reports)
 	if (session_is_remote(reports->fs))
 		mount_mark_set_stopped(mountstate->head.source,
 				       mountstate->head.device,
-				       choose_repair());
+				       stop_reports_repair());
 	(void)worker_thread_wake(&reports->thread);
 }

@@ -22,6 +22,9 @@ struct stop_reports {
 void stop_reports_init(struct stop_reports *reports, struct raftfs *fs,
 		       struct files *files);
 
+/* How a user gets the stopped mount back. */
+enum request_repair stop_reports_repair(void);
+
 /* Call it once, when the whole mount has stopped by a fault. */
 void stop_reports_tell_stop(struct stop_reports *reports);
 

@@ -7,11 +7,12 @@
 #include <string.h>
 
 #include "client/lib/session.h"
+#include "client/mount/base/saved_changes.h"
 #include "common/os/log.h"
 #include "common/units.h"
 
 #define SLEEP_NS    (5 * NS_PER_SEC)
-#define LAST_TRY_NS (10 * NS_PER_MS) /* when the delegation had no answer */
+#define LAST_TRY_NS (10 * NS_PER_MS) /* when no node has answered */
 
 struct missing {
 	uint64_t lost_changes;
@@ -114,8 +115,11 @@ void commit_last(struct mount *mount, char reply[MOUNTCTL_TEXT_BYTES])
 {
 	struct missing missing = {.waiting = false};
 
-	if (!deleg_finish(&mount->deleg))
+	if (!deleg_finish(&mount->deleg) ||
+	    !files_commit(&mount->files, mount->fs, NULL)) {
+		saved_changes_keep();
 		raftfs_set_timeout(mount->fs, LAST_TRY_NS);
+	}
 	missing.lost_changes = deleg_take_lost(&mount->deleg);
 	missing.lost_files = files_drain_all(&mount->files, mount->fs);
 	if (!describe(&missing, MOUNTCTL_ENDED, reply))

@@ -96,7 +96,8 @@ enum rfs_err next_session_prepare(struct locks *locks,
 	if (err == RFS_ERR_OK && all.taken_count > 0 &&
 	    deleg_has_unsent(deleg)) {
 		owner_stop(&fs->shared->owner,
-			   "its unsent changes are lost: another client has "
+			   "its unsent changes are lost to the cluster: "
+			   "another client has "
 			   "taken one of its locks during an outage");
 		err = RFS_ERR_NOT_OWNER;
 	}

@@ -18,6 +18,7 @@
 #include "common/os/clock.h"
 #include "common/os/log.h"
 #include "common/units.h"
+#include "proto/request_fields.h"
 
 #define STATE_NS	(2 * NS_PER_SEC)
 #define NAME_START	"raftfs-mount/"
@@ -370,6 +371,19 @@ bool mountctl_has_stopped(const struct mountinfo *info,
 	if (has_stopped)
 		memmove(reason, reason + word, strlen(reason + word) + 1);
 	return has_stopped;
+}
+
+void mountctl_await_saving(const struct mountctl_link *link,
+			   char reason[MOUNTCTL_TEXT_BYTES])
+{
+	const size_t word = strlen(MOUNTCTL_STOPPED " ");
+	char reply[MOUNTCTL_TEXT_BYTES];
+
+	if (strstr(reason, REQUEST_STOPS_UNSENT) != NULL &&
+	    mountctl_ask(link, MOUNTCTL_COMMIT, reply) &&
+	    mountctl_ask(link, MOUNTCTL_STATE, reply) &&
+	    strncmp(reply, MOUNTCTL_STOPPED " ", word) == 0)
+		memcpy(reason, reply + word, strlen(reply + word) + 1);
 }
 
 void mountctl_await_exit(const struct mountctl_link *link, int64_t limit_ns)

@@ -153,6 +153,11 @@ bool mountctl_ask(const struct mountctl_link *link, const char *request,
 bool mountctl_has_stopped(const struct mountinfo *info,
 			  char reason[MOUNTCTL_TEXT_BYTES]);
 
+/* For a stopped mount that has unsent files: waits until it has saved them, or
+ * has tried once more, and brings `reason` up to date. */
+void mountctl_await_saving(const struct mountctl_link *link,
+			   char reason[MOUNTCTL_TEXT_BYTES]);
+
 /* Send the request to the mounts of all users in this network namespace. It may
  * arrive twice. It waits limit_ns for processes that stand still, which get the
  * request when they continue, and MOUNTCTL_ANSWER_NS for the answer of each

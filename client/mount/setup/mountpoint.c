@@ -16,6 +16,7 @@
 #include "client/mount/base/subdir.h"
 #include "client/mount/setup/mountflags.h"
 #include "client/mount/setup/unmount.h"
+#include "proto/request_fields.h"
 
 #define LOCK_STEP_US 10000
 #define LOCK_STEPS   500
@@ -272,10 +273,13 @@ bool mountpoint_is_free(const struct options *options, struct raftfs *fs,
 			 "its cluster does not answer, "
 			 "and another one has taken its place");
 	snprintf(old->why, sizeof(old->why),
-		 "replacing the mount there, which %s: %.256s. Changes that it "
-		 "had not committed are lost; restart the programs that use it",
+		 "replacing the mount there, which %s: %.512s%s; restart the "
+		 "programs that use it",
 		 standing == STANDING_GONE ? "is cut off" : "has stopped",
-		 reason);
+		 reason,
+		 strstr(reason, REQUEST_STOPS_UNSENT) != NULL
+			 ? ""
+			 : ". Changes that it had not committed are lost");
 	return true;
 }
 

@@ -9,7 +9,7 @@
 /* A mount that the new one replaces: it has stopped, or its cluster is gone. */
 struct mountpoint_old {
 	dev_t device; /* 0: there is none */
-	char why[512];
+	char why[768];
 };
 
 /* Makes options->mountpoint canonical. Returns an exit code, and says why. */

@@ -132,11 +132,12 @@ static bool await_revival(const struct mountinfo *info)
 }
 
 static bool revive(const struct mountinfo *info, struct mountctl_link *link,
-		   const char *fault)
+		   char fault[MOUNTCTL_TEXT_BYTES])
 {
 	char reply[MOUNTCTL_TEXT_BYTES];
 
 	link->limit_ns = REVIVAL_NS;
+	mountctl_await_saving(link, fault);
 	if (mountctl_ask(link, MOUNTCTL_REVIVE, reply) &&
 	    strcmp(reply, MOUNTCTL_DONE) != 0)
 		return stays_stopped(info->path, reply);
@@ -166,7 +167,8 @@ static bool reconnect(const struct mountinfo *info, struct mountctl_link *link)
  * helpers of mount(8) add dev and suid by themselves. */
 static bool remount_stopped(const struct mountinfo *info,
 			    struct mountctl_link *link,
-			    const struct options *options, const char *fault)
+			    const struct options *options,
+			    char fault[MOUNTCTL_TEXT_BYTES])
 {
 	const unsigned long shown = mountflags_shown(info->options);
 	const unsigned long changed =

@@ -19,6 +19,7 @@
 #include "common/os/log.h"
 #include "common/units.h"
 #include "common/value.h"
+#include "proto/request_fields.h"
 
 #define EXIT_USAGE    2
 #define FORCED_NS     (5 * NS_PER_SEC)	 /* -f waits no longer */
@@ -190,10 +191,10 @@ static bool remove_stopped(struct order order, const char *reason)
 {
 	char text[MOUNTCTL_TEXT_BYTES];
 
-	snprintf(text, sizeof(text),
-		 "the mount had stopped: %.1024s; changes that it had not "
-		 "committed are lost",
-		 reason);
+	snprintf(text, sizeof(text), "the mount had stopped: %.1500s%s", reason,
+		 strstr(reason, REQUEST_STOPS_UNSENT) != NULL
+			 ? ""
+			 : "; changes that it had not committed are lost");
 	report(LOG_LEVEL_WARN, order.path, text);
 	add_flag(&order, 'l');
 	return run_umount(&order);
@@ -207,6 +208,7 @@ static bool unmount(const struct order *order, const struct mountinfo *info)
 	bool committed = false;
 
 	if (found == MOUNTCTL_ANSWERS && mountctl_has_stopped(info, reason)) {
+		mountctl_await_saving(&link, reason);
 		close(link.fd);
 		return remove_stopped(*order, reason);
 	}

@@ -90,11 +90,11 @@ ok "the mount point is empty, and an ordinary directory again" $?
 halt_mount() {
 	on 4 "touch $M/used; systemd-run --quiet --collect -p StandardInput=file:$M/used sleep 600" &&
 		on 1 "raftfs sessions end --force \$(raftfs sessions | grep -F ' $M' | awk '{ print \$1 }')" &&
-		wait_until 3 on 1 "raftfs status | grep 'run: systemctl restart $M '"
+		wait_until 3 on 1 "raftfs status | grep 'run: mount -o remount $M\$'"
 }
 works_after() { on 4 "$1; touch $M/used" && wait_until 3 is_healthy 1; } # commands
 on 4 "systemctl start $M"
-must "the status names the unit of a stopped mount" halt_mount
+must "the status names the repair of a stopped mount" halt_mount
 must "its restart succeeds, and the journal tells of the loss" works_after "systemctl restart $M
 	journalctl --sync; journalctl | grep 'had stopped.*are lost'"
 must "the mount stops again" halt_mount

@@ -72,6 +72,7 @@ SLACK=8 # limits are stretched by this, for a busy host
 ON=$PWD/tests/system/lib/on-host.sh
 BESIDE=$PWD/tests/system/lib/beside.sh
 export -n PWD # those scripts would look it up, also in a mount that has no cluster
+export RAFTFS_UNSENT_DIR=$W/unsent
 export HOST_FILES=$W.hosts HOST_DIRS=$W HOST_NETS=$NS
 
 if [ "$(id -u)" != 0 ]; then

@@ -43,10 +43,10 @@ attach other "$node" rw && attach a "$W/far.conf" fast,nosuspend,hard && attach 
 
 use a "$B/raftfs" -c "$W/n1/raftfs.conf" sessions end --force "$(session_of a)"
 expect_fault MOUNT_STOPPED n1 1
-is_shown a 'client far on host host0' && grep -q "run: umount $W/a " "$W/status.1" && ! rfs 1 status >/dev/null
+is_shown a 'client far on host host0' && grep -q "run: mount -o remount $W/a$" "$W/status.1" && ! rfs 1 status >/dev/null
 ok "the status is not healthy, and names host, mount point, reason and command" $?
 in_node 2 "$B/raftfs" -c "$W/far.conf" status >"$W/said"
-[ $? = 1 ] && [ "$(grep -c MOUNT_STOPPED "$W/said")" = 1 ] && grep -q "run: umount $W/a " "$W/said"
+[ $? = 1 ] && [ "$(grep -c MOUNT_STOPPED "$W/said")" = 1 ] && grep -q "run: mount -o remount $W/a$" "$W/said"
 ok "so does the status on the remote client" $?
 [ "$(grep -c 'has stopped.*sessions end' "$W/a.log")" = 1 ]
 ok "the log says why, once" $?

@@ -1,0 +1,19 @@
+/* Finds the name of an inode, for a saving or a report. Thread-safe. */
+#ifndef RAFTFS_CLIENT_MOUNT_UNSENT_UNSENT_NAMES_H
+#define RAFTFS_CLIENT_MOUNT_UNSENT_UNSENT_NAMES_H
+
+#include <limits.h>
+
+#include "client/mount/cache/inodes.h"
+
+/* Returns the directory in which the kernel got the inode last, or 0. `name` is
+ * "" if it is not known. */
+uint64_t unsent_names_find(struct inodes *inodes, uint64_t ino,
+			   char name[NAME_MAX + 1]);
+
+/* Lists a directory, also on a stopped mount. Leaves `name` as it is if the
+ * inode is not found. */
+void unsent_names_search(struct raftfs *fs, uint64_t dir, uint64_t ino,
+			 char name[NAME_MAX + 1]);
+
+#endif

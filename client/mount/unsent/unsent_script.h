@@ -1,0 +1,16 @@
+/* The three texts beside the saved files, which bring them back. */
+#ifndef RAFTFS_CLIENT_MOUNT_UNSENT_UNSENT_SCRIPT_H
+#define RAFTFS_CLIENT_MOUNT_UNSENT_UNSENT_SCRIPT_H
+
+#include "client/mount/unsent/unsent_tree.h"
+
+/* restore.sh. It is right whether an old file is in files/ or in partial/. */
+void unsent_script_restore(const struct unsent_tree *tree, FILE *out);
+
+/* new.list: the paths of the new inodes, in the order that tar(1) needs. */
+void unsent_script_new(const struct unsent_tree *tree, FILE *out);
+
+/* removed-and-renamed.txt */
+void unsent_script_names(const struct unsent_tree *tree, FILE *out);
+
+#endif

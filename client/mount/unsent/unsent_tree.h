@@ -1,0 +1,91 @@
+/* The tree that results from the saved changes of a stopped mount: the inodes
+ * that they concern, and the directories above them.
+ *
+ * The changes name new inodes. An *old* inode is one that the cluster has; its
+ * name comes from the inode table, or else from the cluster. An inode whose
+ * name is not known gets the name "inode-NUMBER". Without memory the process
+ * ends, which loses no data. One thread at a time.
+ */
+#ifndef RAFTFS_CLIENT_MOUNT_UNSENT_UNSENT_TREE_H
+#define RAFTFS_CLIENT_MOUNT_UNSENT_UNSENT_TREE_H
+
+#include <stdio.h>
+
+#include "client/mount/file/files.h"
+#include "storaged/core/command.h"
+
+/* A change of one inode. Its views lie in the shared state. */
+struct unsent_step {
+	struct unsent_step *prev, *next;
+	enum {
+		UNSENT_WRITE,
+		UNSENT_APPEND, /* the offset is the kernel's guess */
+		UNSENT_RESIZE, /* to the offset */
+		UNSENT_SET_XATTR,
+		UNSENT_REMOVE_XATTR,
+	} kind;
+	uint64_t offset;
+	struct bytes name, data;
+};
+
+struct unsent_name {
+	struct unsent_name *prev, *next; /* of the same inode */
+	struct table_link in_table;
+	struct unsent_inode *dir, *inode;
+	uint64_t dir_ino; /* these two are the key */
+	char text[];
+};
+
+struct unsent_inode {
+	struct table_link in_table;
+	uint64_t ino;
+	struct unsent_name *names; /* NULL: the root, or it is removed */
+	struct unsent_step *steps; /* oldest first */
+	struct bytes target;	   /* of a symbolic link */
+	struct raftfs_attr attr;   /* as programs saw it, as far as known */
+	uint32_t set_mask;	   /* COMMAND_SET_*: unsent attributes */
+	bool is_new;
+	bool has_saved; /* a directory with a new inode or unsent data below */
+
+	/* The rest is for old inodes. */
+	bool is_placed;
+	char *old_path;	     /* before the unsent renames; owned */
+	bool has_data;	     /* its content has unsent changes */
+	uint64_t kept_bytes; /* of the cluster's content; UINT64_MAX: all */
+	bool is_found;	     /* the next member is valid */
+	struct raftfs_attr in_cluster;
+	int64_t changed_ns;   /* file time of the latest unsent change */
+	uint64_t known_index; /* at that time, if known: core/resend.h */
+};
+
+struct unsent_tree {
+	struct raftfs *fs;
+	struct files *files;
+	int64_t ask_until_raw_ns; /* the cluster gets no later question */
+	bool has_timed_out;	  /* an answer is missing for that reason */
+	struct table inodes, names;
+	struct unsent_inode *root;
+	/* Unsent removals, renames and links, as commands of a shell. */
+	char *commands;
+	size_t commands_bytes;
+	FILE *commands_file;
+};
+
+/* ask_ns limits all questions to the cluster together. */
+void unsent_tree_build(struct unsent_tree *tree, struct raftfs *fs,
+		       struct files *files, int64_t ask_ns);
+void unsent_tree_fini(struct unsent_tree *tree);
+
+/* "./DIR/NAME", or "." for NULL. The caller frees it. */
+char *unsent_tree_path(const struct unsent_name *name);
+
+/* Prints text as one word of a POSIX shell. */
+void unsent_tree_quote(FILE *out, const char *text);
+
+/* Reads at most a window of an old file. False: no node answers in time, or
+ * another client may have changed the file since this mount wrote to it. */
+bool unsent_tree_read(struct unsent_tree *tree,
+		      const struct unsent_inode *inode, uint64_t offset,
+		      void *data, size_t bytes);
+
+#endif

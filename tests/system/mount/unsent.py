@@ -1,0 +1,85 @@
+"""Programs for unsent_test.sh.
+
+    unsent.py tree DIR OUTSIDE      makes a tree with each kind of inode and attribute
+    unsent.py picture DIR           prints all that a copy of a tree must keep
+    unsent.py hold DIR MODEL PID    writes to open files and to MODEL, and stops the mount's process before the write-back
+    unsent.py late FILE PID         the same for one file, which it then closes
+"""
+import contextlib
+import hashlib
+import mmap
+import os
+import signal
+import stat
+import struct
+import sys
+import time
+
+
+def put(path, data):
+    with open(path, 'wb') as file:
+        file.write(data)
+
+
+def tree(top, outside):
+    os.makedirs(top + '/a/closed')
+    os.chdir(top)
+    put('a/photo', os.urandom(200_000))
+    put('a/closed/secret', b'secret')
+    put('a.b', b'')
+    put("-it's $(odd)\n\\n\udcff", b'odd')
+    with open('sparse', 'wb') as file:
+        file.seek(100_000)
+        file.write(b'middle')
+        file.truncate(150_000)
+    os.link('a/photo', 'link')
+    os.symlink(outside, 'out')
+    os.mkfifo('fifo')
+    os.setxattr('a/photo', 'user.note', b'\0value')
+    entries = [(1, 6, -1), (2, 4, 77), (4, 0, -1), (16, 4, -1), (32, 0, -1)]
+    os.setxattr('a.b', 'system.posix_acl_access', b'\2\0\0\0' + b''.join(struct.pack('<HHi', *e) for e in entries))
+    for path, mode in ('a/closed/secret', 0o400), ('a/closed', 0o500), ('a/photo', 0o4750), ('out', None):
+        os.chown(path, 1234, 4321, follow_symlinks=False)
+        if mode:
+            os.chmod(path, mode)
+        os.utime(path, ns=(10**18, 10**18 + 1), follow_symlinks=False)
+
+
+def picture(top):
+    os.chdir(top)
+    for path in sorted(['.'] + [os.path.join(at, name) for at, dirs, files in os.walk('.') for name in dirs + files]):
+        st = os.lstat(path)
+        content = os.readlink(path) if stat.S_ISLNK(st.st_mode) else ''
+        if stat.S_ISREG(st.st_mode):
+            with open(path, 'rb') as file:
+                content = st.st_nlink, hashlib.sha256(file.read()).hexdigest()
+        xattrs = [(name, os.getxattr(path, name, follow_symlinks=False))
+                  for name in sorted(os.listxattr(path, follow_symlinks=False))]
+        print(ascii(path), oct(st.st_mode), st.st_uid, st.st_gid, st.st_mtime_ns, content, xattrs)
+
+
+def hold(top, model, mount):
+    files = [os.open(path, os.O_WRONLY) for path in (model, top + '/large', top + '/shared')]
+    journal = os.open(top + '/journal', os.O_WRONLY | os.O_APPEND)
+    pages = mmap.mmap(os.open(top + '/mapped', os.O_RDWR), 0)
+    pages[5000:5005] = b'dirty'
+    data = os.urandom(300_000)
+    for offset in 4096, 2_900_000:
+        for fd in files:
+            os.pwrite(fd, data, offset)
+    os.write(journal, b'three\n')
+    os.kill(int(mount), signal.SIGSTOP)
+    time.sleep(300)
+
+
+def late(path, mount):
+    fd = os.open(path, os.O_WRONLY | os.O_CREAT)
+    os.write(fd, b'one\n')
+    os.fsync(fd)
+    os.write(fd, b'two\n')
+    os.kill(int(mount), signal.SIGSTOP)
+    with contextlib.suppress(OSError):
+        os.close(fd)
+
+
+globals()[sys.argv[1]](*sys.argv[2:])

@@ -1,0 +1,115 @@
+#!/usr/bin/env bash
+# A stop loses no bytes: the mount saves its unsent files, and a script copies them back (P8).
+# shellcheck source=tests/system/lib/lib.sh
+. "$(dirname "$0")/../lib/lib.sh"
+# shellcheck source=tests/system/lib/faults.sh
+. tests/system/lib/faults.sh
+
+needs_fuse
+before_end() { umount -l "$W/small" 2>/dev/null; }
+world 2 1
+extra_conf="client far { $(cat "$W/n2/key.line") allow = rw:/ squash = none }"
+node_conf 1 >"$W/n1/raftfs.conf"
+node_conf 1 | sed 's/^self.*/self = far/; s|/n1/node.key|/n2/node.key|' >"$W/far.conf"
+start 1
+wait_until 60 serving
+m=$W/m node=$W/node work=$PWD/tests/system/mount/unsent.py
+mkdir "$m" "$W/small" "$W/outside" && mounts+=("$m") && mount_tree "$W/n1/run/files.sock" "$node" commit=0 || exit
+
+program() { in_node 2 timeout 100 "$B/raftfs-mount" "$@"; }
+attach() { # options
+	"$ON" 2 "$BESIDE" "$B/raftfs-mount" -f -o "$1" "$W/far.conf" "$m" 2>"$W/log" &
+	wait_until 20 grep -qF " $m " /proc/self/mountinfo
+}
+mount_pid() { pgrep -nf "^[^ ]*raftfs-mount -f .* $m\$"; }
+stands_still() { grep -q 'State:.T' "/proc/$1/status"; }
+session() { rfs 1 sessions | awk -v path="$m" '{ for (i = 2; i <= NF; i++) if ($i == path) print $1 }'; }
+fence() { rfs 1 sessions end --force "$(session)" >/dev/null && heal; }
+find_saved() { saved=$(sed -n 's/.*unsent files are saved in \([^;]*\).*/\1/p' "$W/log" | tail -n 1) && [ -n "$saved" ]; }
+is_new_saved() { find_saved && [ "$saved" != "$1" ]; }
+picture() { python3 -B "$work" picture "$1"; }
+same() { diff <(picture "$1") <(picture "$2"); }
+# The command of the manual.
+restore() { sh "$saved/restore.sh" "$1"; }
+
+# --- mv brings a tree, and other changes follow
+attach fast,nosuspend,commit=300
+python3 -B "$work" tree "$W/local" "$W/outside" && cp -a "$W/local" "$W/model" && mkdir -p "$m/top/d" && cd "$m/top/d" &&
+	head -c 300000 /dev/urandom >old && cp old "$W/old" && echo 1 >gone && echo 2 >moved && echo 3 >mode &&
+	chown 7:8 old && chmod 640 old && burst . && chmod 644 mode && chmod 640 old && sync . || exit
+cut 2 1
+mv "$W/local" tree && rm gone && mv moved 'new name' && chmod 600 mode && echo x >temp && rm temp && echo y >temp && mv temp final &&
+	for f in old "$W/old"; do echo middle | dd of="$f" bs=1 seek=1000 conv=notrunc status=none; done
+ok "a cut-off mount takes the changes" $?
+cd "$OLDPWD" && fence && wait_until 60 find_saved
+ok "the log names the directory" $?
+[ ! -e "$W/local" ] && [ ! -e "$node/top/d/tree" ] && same "$W/model" "$saved/files/top/d/tree"
+ok "the tree is there, with owners, modes, times, links and extended attributes" $?
+[ "$(stat -c %a "$saved")" = 700 ] && [ -z "$(ls -A "$W/outside")" ] && [ ! -e "$saved/INCOMPLETE" ]
+ok "the directory is private, and no saved symbolic link was followed" $?
+cmp "$W/old" "$saved/files/top/d/old" && [ "$(stat -c %u:%g:%a "$saved/files/top/d/old")" = 7:8:640 ] &&
+	[ "$(cat "$saved/files/top/d/final")" = y ] && [ ! -e "$saved/files/top/d/temp" ]
+ok "an old file is completed from the cluster, and a renamed one has its last name" $?
+[ "$(grep -v '^#' "$saved/removed-and-renamed.txt")" = "rm './top/d/gone'
+mv -T './top/d/moved' './top/d/new name'" ]
+ok "removals and renames are listed" $?
+wait_until 10 status_says 1 "saved in $saved .*run: mount -o remount $m\$" &&
+	{ in_node 2 "$B/raftfs" -c "$W/far.conf" status || true; } | grep -q "saved in $saved "
+ok "the status names the directory, on a node and on the client" $?
+kill -KILL "$(mount_pid)" && wait_until 20 eval "[ \$(grep -c 'saved in $saved' '$W/log') -ge 2 ]" &&
+	[ "$(ls "$RAFTFS_UNSENT_DIR")" = "${saved##*/}" ]
+ok "a later process names the same directory" $?
+program -o remount "$m" 2>"$W/said" && grep -qF "saved in $saved" "$W/said" &&
+	(cd "$m" && sh -e "$saved/removed-and-renamed.txt") && restore "$m" && same "$W/model" "$node/top/d/tree" &&
+	cmp "$W/old" "$node/top/d/old" && [ "$(stat -c %a "$node/top/d/mode")" = 600 ] && [ ! -e "$node/top/d/gone" ]
+ok "after a remount, the script brings everything back" $?
+
+# --- a crash before the stop; the write cache, a mapping, and a file that another host has changed
+first=$saved
+mkdir "$m/e" && head -c 3000000 /dev/urandom | tee "$m/e/"{large,shared} >"$W/large" && head -c 8192 /dev/zero >"$m/e/mapped" &&
+	echo one >"$m/e/journal" && sync "$m/e" || exit
+pid=$(mount_pid)
+python3 -B "$work" hold "$m/e" "$W/large" "$pid" &
+holder=$!
+wait_until 20 stands_still "$pid" && cut 2 1 && kill -KILL "$pid" &&
+	rfs 1 sessions end --force "$(session)" >/dev/null && echo two >>"$node/e/journal" &&
+	printf other | dd of="$node/e/shared" conv=notrunc status=none && heal && wait_until 60 is_new_saved "$first"
+ok "a second stop saves into another directory, also after a crash" $?
+kill $holder && wait $holder
+cmp "$W/large" "$saved/files/e/large" && grep -q dirty "$saved/partial/e/mapped"
+ok "cached writes and the dirty pages of a mapping are saved" $?
+[ -f "$saved/partial/e/shared" ] && [ ! -e "$saved/files/e/shared" ]
+ok "a file that another host has changed does not count as whole" $?
+program -o remount "$m" 2>/dev/null && restore "$m" && cmp -i 5 "$W/large" "$node/e/shared" && cmp "$W/large" "$node/e/large" &&
+	grep -q dirty "$node/e/mapped" && [ "$(head -c 5 "$node/e/shared")" = other ] && [ -f "$node/e/shared.~1~" ] && [ "$(xargs <"$node/e/journal")" = "one two three" ]
+ok "the script adds the unsent bytes to such files, and keeps their versions" $?
+mv "$node/e/shared" "$node/e/elsewhere" && echo new >"$node/e/shared" && ! restore "$node" 2>"$W/said" &&
+	grep -q 'shared is not restored' "$W/said" && [ "$(cat "$node/e/shared")" = new ]
+ok "it patches no other file of that name" $?
+program -u "$m"
+
+# --- a full local disk
+mount -t tmpfs -o size=1M,mode=700 small "$W/small" && head -c 900K /dev/zero >"$W/small/ballast" || exit
+RAFTFS_UNSENT_DIR=$W/small attach fast,nosuspend,commit=300
+head -c 200000 /dev/urandom >"$W/data" && mkdir "$m/f" && cd "$m/f" && burst . && cut 2 1 && cp "$W/data" big && echo small >small
+cd "$OLDPWD" && fence && wait_until 30 grep -q 'has stopped.*NOT all saved.*local disk is full' "$W/log" &&
+	wait_until 10 status_says 1 'local disk is full'
+ok "the log and the status say that the local disk is full" $?
+saved=$(echo "$W/small/"2*)
+[ -e "$saved/INCOMPLETE" ] && [ ! -e "$saved/files/f/big" ] && grep -q small "$saved/files/f/small" &&
+	! program -o remount "$m" 2>"$W/said" && grep -q 'disk is full' "$W/said"
+ok "the files that fit are saved, no half file is, and a remount is refused" $?
+rm "$W/small/ballast" && wait_until 20 find_saved && cmp "$W/data" "$saved/files/f/big" && [ ! -e "$saved/INCOMPLETE" ] &&
+	program -u "$m" 2>"$W/said" && grep -qF "saved in $saved" "$W/said"
+ok "with free space the mount saves the rest, and the unmount names the directory" $?
+
+# --- the default mode ends without a node
+attach timeout=2s
+pid=$(mount_pid)
+python3 -B "$work" late "$m/late" "$pid" &
+wait_until 20 stands_still "$pid" && cut 2 1
+kill -CONT "$pid" && wait $!
+! program -u "$m" 2>"$W/said" && find_saved && grep -qF "saved in $saved" "$W/said" && [ -f "$saved/partial/late" ] &&
+	heal && restore "$node" && [ "$(xargs <"$node/late")" = "one two" ]
+ok "an unmount during an outage saves cached writes too" $?
+wait_until 30 eval "! mount_pid"
