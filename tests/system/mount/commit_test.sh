@@ -27,6 +27,18 @@ mount_node 1 commit=1 && mount_node 2 commit=5 && mount_node 3 commit=0
 ok "nodes 1 and 2 have a mount with -o commit" $?
 mkdir "$W/m1/seen" "$W/m1/"{killed,stopped,led,left}
 
+# --- only bursts hold directories (H19)
+mkdir "$W/m3/"{desk,old-work,new-work} && echo old >"$W/m3/desk/text"
+before=$(entries 'hold directory')
+(cd "$W/m2/desk" && echo new >text.new && chmod 600 text.new && mv text text~ && mv text.new text &&
+	touch lock && echo line >>log && rm lock) && [ "$(entries 'hold directory')" = "$before" ]
+ok "a save, a lock file and a log line take no delegation" $?
+ends() { entries 'under hold .*, which ends'; }
+ends_during_work() { burst "$W/m2/new-work" && [ "$(ends)" -gt "$before" ]; }
+before=$(ends)
+burst "$W/m2/old-work" && wait_until 20 ends_during_work
+ok "a delegation ends while the mount is busy in another directory" $?
+
 # --- files that existed before the hold
 mkdir "$W/m3/"{modes,old} "$W/old"
 touch "$W/m3/modes/"{1..300}
