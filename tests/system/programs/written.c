@@ -385,9 +385,9 @@ static bool arrives_with_room(int folder, const char *there, off_t size)
 	       size_at(there, "f") == size && resize_disks("SMALL");
 }
 
-/* Data that write(2) has accepted is lost only together with the mount.
- * close(2) waits for the write cache, but not for a store (H18). */
-static bool loss_stops_mount(const char *there)
+/* close(2) waits for the write cache, and reports its loss. It does not wait
+ * for a store, which is never refused for good (H18). */
+static bool loss_stops_one_file(const char *there)
 {
 	static char block[600000];
 	const int folder = at(".", ".", O_RDONLY);
@@ -400,8 +400,8 @@ static bool loss_stops_mount(const char *there)
 		return errno == ENOSPC && close(fd) == 0;
 	if (close(fd) == 0)
 		return arrives_with_room(folder, there, sizeof(block));
-	return mkdir("new", 0700) == -1 && errno == EIO &&
-	       at(".", "f", O_RDONLY) == -1 && errno == EIO;
+	return errno == ENOSPC && rename("f", "g") == -1 && errno == ENOSPC &&
+	       unlink("f") == 0;
 }
 
 static const struct promise promises_of_records[] = {
@@ -441,8 +441,8 @@ static const struct promise promises_when_full[] = {
 };
 
 static const struct promise promises_when_full_and_fast[] = {
-	{"write itself fails, its data waits for room, or the mount stops",
-	 loss_stops_mount},
+	{"write or close fails, or the data waits for room; the mount goes on",
+	 loss_stops_one_file},
 };
 
 #define COUNT(list) (sizeof(list) / sizeof((list)[0]))

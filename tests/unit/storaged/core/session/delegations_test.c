@@ -1565,6 +1565,52 @@ static void a_holder_that_delivers_in_a_new_session_guards_again(void **state)
 	assert_waits(&l.other, chown_of(l.dir), &l.holder);
 }
 
+#define HOUR_NS (3600 * NS_PER_SEC)
+
+static struct lapsed_times times_at(const struct client *holder, int64_t now_ns)
+{
+	struct kv kv = testfs_begin_read(holder->fs);
+	const struct lapsed_times times =
+		lapsed_times_of(&kv, holder->hold, now_ns);
+
+	testfs_end_read(holder->fs);
+	return times;
+}
+
+/* Relative to the start of the hold, if it is now `age_ns` old. */
+static int64_t earliest_part_ns(enum command_op op, int64_t age_ns)
+{
+	struct testfs *fs = testfs_new();
+	struct lapse l;
+
+	hold_as(fs, &l, op);
+	const int64_t began_ns = fs->ts_ns;
+	const struct lapsed_times held = times_at(&l.holder, began_ns + age_ns);
+
+	next_session(&l.holder);
+	const struct lapsed_times lapsed =
+		times_at(&l.holder, began_ns + age_ns);
+
+	assert_memory_equal(&held, &lapsed, sizeof(held));
+	testfs_free(fs);
+	return lapsed.earliest_ns - began_ns;
+}
+
+static void the_start_of_a_hold_bounds_the_times_of_its_parts(void **state)
+{
+	const int64_t margin_ns = LAPSED_TIME_MARGIN_NS;
+
+	(void)state;
+	assert_in_range(-earliest_part_ns(COMMAND_HOLD_GUARDING, HOUR_NS),
+			margin_ns, margin_ns + NS_PER_SEC);
+	/* File time was stepped back. */
+	assert_int_equal(earliest_part_ns(COMMAND_HOLD_GUARDING, -HOUR_NS),
+			 -HOUR_NS - margin_ns);
+	/* The record of an older command has no start. */
+	assert_int_equal(earliest_part_ns(COMMAND_HOLD_WHOLE, HOUR_NS),
+			 HOUR_NS - 600 * NS_PER_SEC);
+}
+
 static void a_failed_part_ends_the_guard(void **state)
 {
 	struct lapse l;
@@ -2045,6 +2091,7 @@ int main(void)
 		TEST(nobody_else_gets_a_delegation_of_guarded_inodes),
 		TEST(a_guard_ends_with_its_session_or_a_fence),
 		TEST(a_holder_that_delivers_in_a_new_session_guards_again),
+		TEST(the_start_of_a_hold_bounds_the_times_of_its_parts),
 		TEST(a_failed_part_ends_the_guard),
 		TEST(of_two_lapsed_holders_the_one_that_guards_comes_first),
 		TEST(a_move_above_waits_before_and_after_the_lapse),
