@@ -20,6 +20,9 @@
 	X(RESERVATIONS_REFUSED, "reservations refused", false)                 \
 	X(QUOTA_REFUSALS, "changes refused by a quota", false)                 \
 	X(CACHED_WRITES, "writes cached under a hold", false)                  \
+	X(CACHED_REFUSED, "such writes refused, with the mount going on",      \
+	  false)                                                               \
+	X(LATE_TIMES, "late batches whose times were checked", false)          \
 	X(LAPSES_ASKED, "lapsed holds asked for cached data", false)           \
 	X(CHANGES_OVERTAKEN, "unsent changes overtaken by others", false)      \
 	X(GUARDS_AWAITED, "looks at a lapsed hold with a waiter", false)       \

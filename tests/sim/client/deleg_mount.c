@@ -9,6 +9,7 @@
 #include "client/lib/convert.h"
 #include "client/mount/core/deleg_core_flush.h"
 #include "client/mount/core/deleg_core_store.h"
+#include "client/mount/core/resend.h"
 #include "common/check.h"
 #include "common/os/clock.h"
 #include "storaged/core/batch.h"
@@ -557,6 +558,34 @@ static void check_receipts(struct deleg_mount *mount, ProtobufCBinaryData data)
 				      name_of(mount));
 }
 
+/* No run lasts long enough, so this asks for the bounds of a week later. */
+static void check_late_times(const struct deleg_mount *mount)
+{
+	const int64_t began_ns = mount->began_file_ns;
+	const uint64_t hold = mount->core.number;
+	struct world *world = world_of(mount);
+	struct lapsed lapsed = {.number = hold - 1};
+	uint32_t node;
+	struct kv kv;
+
+	if (hold != mount->newest_hold || !deleg_begin_read(world, &node, &kv))
+		return;
+	const struct lapsed_times times =
+		lapsed_times_of(&kv, hold, began_ns + LAPSED_KEPT_NS);
+
+	if (lapsed_next(&kv, &lapsed) && lapsed.number == hold) {
+		world_cover(world, COVER_LATE_TIMES);
+		if (times.earliest_ns > began_ns ||
+		    times.earliest_ns < began_ns - LAPSED_TIME_MARGIN_NS)
+			world_violate(world, 0, "late-times",
+				      "parts of hold %" PRIu64
+				      " may begin %" PRId64
+				      " ns after its start",
+				      hold, times.earliest_ns - began_ns);
+	}
+	port_node_end_read(world, node, &kv);
+}
+
 /* --- flushes and recalls, as deleg.c --- */
 
 static void hear_batch(struct deleg_mount *mount, const struct call *call)
@@ -657,6 +686,8 @@ static void flush(void *ctx)
 		return;
 	}
 	check_receipts(mount, request.data);
+	if (core->flight.is_late)
+		check_late_times(mount);
 	if (core->is_late)
 		deleg_history_late(
 			mount->group->history,
@@ -805,6 +836,24 @@ static struct deleg_core_heat *heat_of(struct deleg_mount *mount, uint64_t dir)
 	return &heat->heat;
 }
 
+/* A node that has not reached COMMAND_VERSION_TIMES records no start. */
+static void note_start(struct deleg_mount *mount,
+		       const DistributedFs__FileReply *reply)
+{
+	struct hold hold;
+	uint32_t node;
+	struct kv kv;
+
+	if (!deleg_begin_read(world_of(mount), &node, &kv))
+		return;
+	if (hold_records_find(&kv, reply->raft_index, &hold) &&
+	    hold.began_file_ns != 0) {
+		mount->newest_hold = hold.number;
+		mount->began_file_ns = reply->ts_ns;
+	}
+	port_node_end_read(world_of(mount), node, &kv);
+}
+
 static void on_acquire_answer(void *ctx, struct call *call)
 {
 	struct deleg_op *op = ctx;
@@ -820,6 +869,8 @@ static void on_acquire_answer(void *ctx, struct call *call)
 	if (call->err == RFS_ERR_OK && !call->mutation &&
 	    !op->acquire.goal.is_file && call->reply->terms.len > 0)
 		world_cover(world_of(op->mount), COVER_HELD_AHEAD);
+	if (call->err == RFS_ERR_OK && call->mutation)
+		note_start(op->mount, call->reply);
 	deleg_core_acquire_heard(&op->acquire, &answer);
 	step_acquire(op);
 }
@@ -1060,6 +1111,35 @@ static void write_outside(void *op)
 
 static void write_back(void *ctx);
 
+static void wake_after_loss(struct deleg_op *op)
+{
+	wake_waiters(op->mount);
+}
+
+/* As on_lost() in files.c. The file's close gets the error, so the history
+ * counts the append as refused, and no read may ever show it. */
+static void lose_cached(struct deleg_op *op, enum rfs_err err)
+{
+	struct deleg_mount *mount = op->mount;
+
+	if (!resend_is_refusal(err, err)) {
+		if (err != RFS_ERR_UNKNOWN)
+			world_violate(world_of(mount), 0, "needless-stop",
+				      "%s stops for one file: %s",
+				      name_of(mount), rfs_err_name(err));
+		deleg_core_lose(&mount->core, err, 1);
+		carry_out(mount);
+		return;
+	}
+	world_cover(world_of(mount), COVER_CACHED_REFUSED);
+	op->record->err = RFS_ERR_NOSPC;
+	op->record->known = UINT64_MAX;
+	op->record = NULL;
+	op->done = wake_after_loss;
+	mount->bypassed_raw_ns = now_of(mount).raw_ns;
+	close_file(op, err);
+}
+
 /* An append with an unknown outcome cannot be repeated, so it is lost. */
 static void on_written_back(void *ctx, struct call *call)
 {
@@ -1070,8 +1150,7 @@ static void on_written_back(void *ctx, struct call *call)
 	if (mount->is_stopped)
 		return;
 	if (call->err == RFS_ERR_UNKNOWN) {
-		deleg_core_lose(&mount->core, call->err, 1);
-		carry_out(mount);
+		lose_cached(op, call->err);
 	} else if (call->err != RFS_ERR_OK) {
 		preempt(mount, write_back, op);
 	} else {
@@ -1082,6 +1161,11 @@ static void on_written_back(void *ctx, struct call *call)
 static void write_back(void *ctx)
 {
 	struct deleg_op *op = ctx;
+
+	if (!op->mount->is_stopped && world_chance(world_of(op->mount), 0.2)) {
+		lose_cached(op, RFS_ERR_NOSPC);
+		return;
+	}
 	struct call *call = append_call(op);
 
 	call->persists = true;

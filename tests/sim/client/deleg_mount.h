@@ -17,6 +17,12 @@
  *	stored-part	it names only chunks that have a receipt (H17)
  * and each stop:
  *	live-loss	the hold did not guard, or its session has ended (H20)
+ * and each late batch:
+ *	late-times	after any outage, a remote client's parts may have the
+ *			times since the start of the hold, and none much older
+ *			(X8)
+ * and each refusal of cached data:
+ *	needless-stop	it stops only its file (F50)
  * and each restart:
  *	saved-outbox	the copies give the same parts again (H14)
  * and each recall that is pending:
@@ -93,6 +99,8 @@ struct deleg_mount {
 	uint64_t lapsing_hold;	     /* the last one that a node has shown */
 	struct deleg_guard guarding; /* the same, of those that guard */
 	bool asks_for_guards;	     /* owners and earlier releases do not */
+	uint64_t newest_hold;	     /* and the file time of its entry */
+	int64_t began_file_ns;
 	struct recall recall;
 	struct table heats;
 	struct deleg_op *waiters; /* for DELEG_CORE_WAKE */

@@ -1611,6 +1611,21 @@ static void the_start_of_a_hold_bounds_the_times_of_its_parts(void **state)
 			 HOUR_NS - 600 * NS_PER_SEC);
 }
 
+static void a_hold_that_does_not_guard_can_record_its_start(void **state)
+{
+	struct testfs *fs = *state;
+	struct client client = join(fs);
+	const struct command take = {
+		.op = COMMAND_HOLD_WHOLE,
+		.ino = make(fs, COMMAND_MKDIR, INODE_ROOT, "d"),
+		.keeps_times = true};
+
+	assert_int_equal(ask(&client, take), RFS_ERR_OK);
+	client.hold = fs->index;
+	assert_int_equal(times_at(&client, fs->ts_ns + HOUR_NS).earliest_ns,
+			 fs->ts_ns - LAPSED_TIME_MARGIN_NS);
+}
+
 static void a_failed_part_ends_the_guard(void **state)
 {
 	struct lapse l;
@@ -2092,6 +2107,7 @@ int main(void)
 		TEST(a_guard_ends_with_its_session_or_a_fence),
 		TEST(a_holder_that_delivers_in_a_new_session_guards_again),
 		TEST(the_start_of_a_hold_bounds_the_times_of_its_parts),
+		TEST(a_hold_that_does_not_guard_can_record_its_start),
 		TEST(a_failed_part_ends_the_guard),
 		TEST(of_two_lapsed_holders_the_one_that_guards_comes_first),
 		TEST(a_move_above_waits_before_and_after_the_lapse),
