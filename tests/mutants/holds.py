@@ -138,7 +138,7 @@ BURST = 'client/mount/core/deleg_bursts.c'
 BURSTS = {
     'hold-burst-no-end': (BURST, '&& now_ns < run->until_raw_ns', ''),
     'hold-burst-large-file': (BURST, 'is_data && run->last_ino == command->ino', 'false && is_data'),
-    'hold-burst-temporary': (BURST, '(void)remove_file(&run->names, name);', ''),
+    'hold-burst-temporary': (BURST, '!remove_file(&run->names, name)', 'true'),
 }
 RETURNS = {
     'hold-burst-needless': ('client/mount/core/deleg_core_acquire.c', 'if (dir_changes == 0 &&', 'if (false &&'),
