@@ -134,6 +134,8 @@ static bool cluster_admits(const struct stopped *stopped,
 			    await_steps(stopped, reply) &&
 			    has_saved(stopped, reply) && owns_root(fs, reply);
 
+	if (admits)
+		deleg_return_lost(&stopped->mount->deleg, fs);
 	raftfs_close(fs);
 	return admits;
 }

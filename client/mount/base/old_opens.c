@@ -32,7 +32,8 @@ static struct old_inode *add(uint64_t ino, struct mountstate_generation *saved)
 	struct old_inode *inode = calloc(1, sizeof(*inode));
 
 	CHECK(inode != NULL && saved != NULL);
-	inode->ino = saved->ino = ino;
+	saved->ino = ino;
+	inode->ino = ino;
 	inode->saved = saved;
 	CHECK(table_add(&old.inodes, inode, &inode->in_table, &inode->ino));
 	old.count++;

@@ -32,7 +32,8 @@ bool deleg_give_up(struct deleg_state *deleg, struct raftfs *fs);
 bool deleg_has_unsent(struct deleg_state *deleg);
 
 /* After a stop: returns the last delegation through another connection. If that
- * fails, the cluster keeps its record for 7 days, and nobody uses it. */
+ * fails, or a crash has lost the number, the cluster keeps a record for 7 days,
+ * which nobody uses. */
 void deleg_return_lost(struct deleg_state *deleg, struct raftfs *other);
 
 /* How many changes were lost since the last call. */

@@ -114,21 +114,33 @@ static bool stays_stopped(const char *path, const char *reply)
 	return refuse(path, "the mount stays stopped: ", reply);
 }
 
-/* execve(2) closes the connection, and the next one waits for the new process.
- * An owner may stop again when it confirms its token. */
-static bool await_revival(const struct mountinfo *info)
+static bool reconnect(const struct mountinfo *info, struct mountctl_link *link)
 {
-	char reply[MOUNTCTL_TEXT_BYTES];
-	struct mountctl_link link;
+	struct mountctl_link next;
 
-	if (mountctl_connect(info, &link) != MOUNTCTL_ANSWERS)
+	if (mountctl_connect(info, &next) != MOUNTCTL_ANSWERS)
 		return refuse(info->path, "the mount's process does not answer",
 			      "");
-	const bool has_answered = ask(info->path, &link, MOUNTCTL_CHECK);
+	close(link->fd);
+	*link = next;
+	return true;
+}
 
-	close(link.fd);
-	return has_answered && (!mountctl_has_stopped(info, reply) ||
-				stays_stopped(info->path, reply));
+/* execve(2) closes the connection, and so does a crash. The next connection
+ * waits for the new process. An owner may stop again at its first call. */
+static bool await_revival(const struct mountinfo *info,
+			  struct mountctl_link *link)
+{
+	char fault[MOUNTCTL_TEXT_BYTES], outcome[MOUNTCTL_TEXT_BYTES];
+
+	if (!reconnect(info, link) || !ask(info->path, link, MOUNTCTL_CHECK))
+		return false;
+	if (!mountctl_has_stopped(info, fault))
+		return true;
+	const bool has_failed = mountctl_ask(link, MOUNTCTL_OUTCOME, outcome) &&
+				strcmp(outcome, MOUNTCTL_DONE) != 0;
+
+	return stays_stopped(info->path, has_failed ? outcome : fault);
 }
 
 static bool revive(const struct mountinfo *info, struct mountctl_link *link,
@@ -141,25 +153,13 @@ static bool revive(const struct mountinfo *info, struct mountctl_link *link,
 	if (mountctl_ask(link, MOUNTCTL_REVIVE, reply) &&
 	    strcmp(reply, MOUNTCTL_DONE) != 0)
 		return stays_stopped(info->path, reply);
-	if (!await_revival(info))
+	if (!await_revival(info, link))
 		return false;
 	fprintf(stderr,
 		"raftfs-mount: %s: the mount serves again. Restart the "
 		"programs "
 		"that had files open. It had stopped: %s\n",
 		info->path, fault);
-	return true;
-}
-
-static bool reconnect(const struct mountinfo *info, struct mountctl_link *link)
-{
-	struct mountctl_link next;
-
-	if (mountctl_connect(info, &next) != MOUNTCTL_ANSWERS)
-		return refuse(info->path, "the mount's process does not answer",
-			      "");
-	close(link->fd);
-	*link = next;
 	return true;
 }
 
@@ -186,8 +186,19 @@ static bool remount_stopped(const struct mountinfo *info,
 		return change(info->path, link, options->flags);
 	}
 	return revive(info, link, fault) &&
-	       (changed == 0 || (reconnect(info, link) &&
-				 change(info->path, link, options->flags)));
+	       (changed == 0 || change(info->path, link, options->flags));
+}
+
+/* The short form for a revival must not make a read-only mount writable. */
+static bool remount(const struct mountinfo *info, struct mountctl_link *link,
+		    const struct options *options)
+{
+	char fault[MOUNTCTL_TEXT_BYTES];
+
+	if (mountctl_has_stopped(info, fault))
+		return remount_stopped(info, link, options, fault);
+	return (options->mountpoint == NULL && !options->names_flags) ||
+	       change(info->path, link, options->flags);
 }
 
 int remount_run(const struct options *options)
@@ -195,7 +206,7 @@ int remount_run(const struct options *options)
 	const char *mountpoint = options->mountpoint != NULL
 					 ? options->mountpoint
 					 : options->where;
-	char settings[MOUNTCTL_TEXT_BYTES], fault[MOUNTCTL_TEXT_BYTES];
+	char settings[MOUNTCTL_TEXT_BYTES];
 	struct mountinfo info;
 	struct mountctl_link link;
 	bool done;
@@ -211,9 +222,7 @@ int remount_run(const struct options *options)
 	} else {
 		done = keeps_settings(&info, &link, settings) &&
 		       allows_flags(&info, &link, options->flags) &&
-		       (mountctl_has_stopped(&info, fault)
-				? remount_stopped(&info, &link, options, fault)
-				: change(info.path, &link, options->flags));
+		       remount(&info, &link, options);
 		close(link.fd);
 	}
 	return done ? EXIT_SUCCESS : EXIT_FAILURE;

@@ -20,10 +20,12 @@ mkdir "$P/"{bound,far,near,owner,heir} && rfs 1 mkdir /sub /owned || exit
 there() { "$ON" 2 "$BESIDE" "$@"; }
 ask() { "$ON" 1 "$B/raftfs" -c "$node" "$@"; }
 session_of() { ask sessions | awk -v path="$1" '{ for (i = 2; i <= NF; i++) if ($i == path) last = $1 } END { print last }'; }
-fence() { ask sessions end --force "$(session_of "$1")" >/dev/null; }
 is_stopped() { LC_ALL=C stat "$1" 2>&1 | grep -q Input/output; }
-halt() { fence "$1" && timeout 60 bash -c "until is_stopped '$1'; do sleep 0.1; done"; }
-export -f there ask session_of fence is_stopped halt
+halt() {
+	ask sessions end --force "$(session_of "$1")" >/dev/null &&
+		timeout 60 bash -c "until is_stopped '$1'; do sleep 0.1; done"
+}
+export -f there ask session_of is_stopped halt
 export ON BESIDE B node
 
 pid_of() { pgrep -nf "raftfs-mount .* $W/far.conf $1\$"; }
@@ -40,12 +42,13 @@ use() { # mount-point directory command
 }
 
 M=$P/far
-there mount -t raftfs -o fast,commit=300,nosuspend,subdir=/sub "$W/far.conf" "$M" &&
+there mount -t raftfs -o fast,commit=300,session=6s,nosuspend,subdir=/sub "$W/far.conf" "$M" &&
 	there "$B/raftfs-mount" "$node" "$P/near" || exit
 use "$M" first "mount -o remount $M" /sub
 use "$P/near" default "$B/raftfs-mount -o remount $P/near" ""
 
 # --- changes that never reached the cluster
+there "$B/raftfs-mount" "$W/far.conf" "$P/heir" && has_session "$P/heir" && halt "$P/heir" || exit
 mkdir "$M/work" && mount --bind "$M/work" "$P/bound" && burst "$M/work" && mkdir "$M/work/"{gone,moved,old} &&
 	echo short >"$M/work/file" && echo inside >"$M/work/moved/file" && sync "$M" || exit
 exec 5<"$M/work/gone" 6<"$M/work/old"
@@ -53,22 +56,24 @@ cut 1 2
 mkdir "$M/work/lost" && exec 7<"$M/work/lost" && echo longer and lost >>"$M/work/file" && rmdir "$M/work/gone" &&
 	mv "$M/work/moved" "$M/work/renamed" && mkdir "$M/work/new" && mv -T "$M/work/new" "$M/work/old"
 ok "a mount that is cut off accepts changes" $?
-fence "$M" && heal && wait_until 60 is_stopped "$M" && wait_until 10 status_says 1 MOUNT_STOPPED || exit
+refuses 'stays stopped: cannot reach the cluster' mount -o remount "$P/heir" && is_stopped "$P/heir" &&
+	there umount "$P/heir" 2>/dev/null
+ok "without the cluster a remount fails, and says so" $?
+rfs 1 mkdir /sub/work/intruder && heal && wait_until 60 is_stopped "$M" &&
+	wait_until 10 status_says 1 "mount $M .* has stopped" || exit
 
-kill -KILL "$(pid_of "$M")" && is_stopped "$M" && there "$P/bin/raftfs-mount" --upgrade "$M" && is_stopped "$M"
-ok "neither a crash nor an upgrade revives a mount" $?
 revive -o noexec "$M" && says 'changes its flags' && is_stopped "$M" && refuses 'has stopped' mount -o remount,ro "$M" &&
 	refuses 'cannot be set' mount -o remount,hard "$M" && is_stopped "$M"
-ok "nor does a remount that changes options" $?
-cut 1 2
-refuses 'stays stopped: cannot reach the cluster' mount -o remount "$M" && is_stopped "$M"
-ok "without the cluster a remount fails, and says so" $?
-heal
+ok "a remount that changes options revives no mount" $?
+returns() { rfs 1 log --since -1h | grep -c 'under hold .*, which ends'; }
+before=$(returns)
 revive "$P/bound" && says 'serves again.*had stopped' && logged 'serves again' && wait_until 10 is_cleared &&
 	there "$B/raftfs" -c "$W/far.conf" status >/dev/null
 ok "a remount of a bind mount revives the mount, and ends the fault" $?
+(($(returns) == before + 1))
+ok "it returns the lapsed delegation" $?
 [ "$(cat "$P/bound/file" "$P/bound/moved/file")" = "short
-inside" ] && [ ! -e "$P/bound/lost" ] && [ ! -e "$P/bound/renamed" ]
+inside" ] && [ -d "$P/bound/intruder" ] && [ ! -e "$P/bound/lost" ] && [ ! -e "$P/bound/renamed" ]
 ok "the bind mount shows the cluster's state" $?
 touch "$P/bound/"{gone,old}/file && rfs 1 ls /sub/work/gone | grep -q file && [ "$(ls "$P/bound/old")" = file ]
 ok "directories whose removal is lost work again, although programs had them" $?
@@ -80,19 +85,23 @@ exec 5<&- 6<&- 7<&-
 # --- later processes
 exec 8<"$M/work/file"
 old_fails() { ! LC_ALL=C cat <&8 2>"$W/said" && says Input/output; }
-echo "$W/far.conf $M raftfs fast,commit=300,nosuspend,subdir=/sub,noexec,nofail,_netdev 0 0" >"$W/fstab"
-halt "$M" && revive -T "$W/fstab" "$M" && exec 4<"$M/work/file" && old_fails
+echo "$W/far.conf $M raftfs fast,commit=300,session=6s,nosuspend,subdir=/sub,noexec,nofail,_netdev 0 0" >"$W/fstab"
+halt "$M" && kill -KILL "$(pid_of "$M")" && is_stopped "$M" && there "$P/bin/raftfs-mount" --upgrade "$M" &&
+	is_stopped "$M"
+ok "neither a crash nor an upgrade revives a mount" $?
+revive -T "$W/fstab" "$M" && exec 4<"$M/work/file" && old_fails
 ok "a remount by fstab revives it too" $?
 kill -KILL "$(pid_of "$M")" && has_session "$M" && there "$P/bin/raftfs-mount" --upgrade "$M" && old_fails &&
 	grep -qx short "$M/work/file" && grep -qx short <&4
 ok "after a crash and an upgrade, old descriptors fail and new ones work" $?
-revive "$M" && [ ! -s "$W/said" ] && grep -qx short /proc/self/fd/4
+revive "$M" && [ ! -s "$W/said" ] && there "$B/raftfs-mount" -o remount "$M" &&
+	grep -q " $M .*noexec" /proc/self/mountinfo && grep -qx short /proc/self/fd/4
 ok "a remount leaves a mount alone that serves" $?
 # bash would keep the second descriptor after an error of the first.
 exec 4<&-
 exec 8<&-
 # systemctl reload runs this command.
-halt "$M" && there mount "$W/far.conf" "$M" -o remount,fast,commit=300,nosuspend,subdir=/sub,noexec -t raftfs 2>/dev/null &&
+halt "$M" && there mount "$W/far.conf" "$M" -o remount,fast,commit=300,session=6s,nosuspend,subdir=/sub,noexec -t raftfs 2>/dev/null &&
 	has_session "$M"
 ok "a mount unit's reload revives it" $?
 umount "$P/bound" && there umount "$M"
