@@ -86,7 +86,6 @@ $B/client-mount.a: $(filter-out %/main.o,$(call tree_objs,client/mount))
 $B/client-bench.a: $(filter-out %/main.o,$(call objs,client/bench))
 $B/raftfs:       $B/client/cli/main.o $B/client-cli.a $B/client-tree.a $B/health.a $B/client-lib.a \
 	$B/storaged-core.a $(BASE_LIBS)
-$B/raftfs:       $B/client/mount/setup/mountctl.o $B/client/mount/setup/mountinfo.o
 $B/raftfs:       LIBS += -larchive
 $B/raftfs-mount: $B/client/mount/main.o $B/client-mount.a $B/client-lib.a $B/storaged-core.a $(BASE_LIBS)
 $B/raftfs-mount: LIBS += -lfuse3

@@ -151,8 +151,8 @@ static const struct fault_kind kinds[FAULT_CODES] = {
 	     "programs that use these files there get errors; synced data is "
 	     "safe"),
 	KIND(MOUNT_STOPPED, WARNING,
-	     "each call on that mount fails with EIO; its unsent changes are "
-	     "lost, and synced data is safe"),
+	     "each call on that mount fails with EIO; the cluster lacks its "
+	     "unsent changes, and synced data is safe"),
 };
 
 const struct fault_kind *faults_kind(enum fault_code code)

@@ -5,7 +5,7 @@
 #define RAFTFS_CLIENT_MOUNT_EXCLUSIVE_H
 
 #include "client/mount/mount.h"
-#include "client/mount/setup/mountctl.h"
+#include "client/lib/mountctl.h"
 
 struct exclusive {
 	struct mount *mount;

@@ -15,7 +15,7 @@
 #include <semaphore.h>
 
 #include "client/mount/inotify/inotify_thread.h"
-#include "client/mount/setup/mountctl.h"
+#include "client/lib/mountctl.h"
 
 /* The only argument of a trial. The program then checks that it could continue
  * from the shared state, prints HANDOVER_READY, and exits. */

@@ -8,7 +8,7 @@
 #include "client/lib/core/lockcall.h"
 #include "client/mount/base/old_opens.h"
 #include "client/mount/exclusive.h"
-#include "client/mount/unsent/unsent.h"
+#include "client/mount/file/unsent.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
 

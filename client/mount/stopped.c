@@ -10,15 +10,18 @@
 #include "client/lib/core/lockcall.h"
 #include "client/mount/base/fuse_compat.h"
 #include "client/mount/base/saved_changes.h"
-#include "client/mount/unsent/unsent.h"
+#include "client/mount/file/unsent.h"
+#include "client/mount/file/unsent_tree.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
-#include "common/output/quote.h"
 #include "common/units.h"
 
 #define REQUEST_NS (2 * NS_PER_SEC)
 #define RETRY_NS   NS_PER_SEC
 #define LOOK_US	   10000u
+
+#define PLAIN_LETTERS                                                          \
+	"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/._-"
 
 static const char *fault_of(const struct stopped *stopped)
 {
@@ -40,6 +43,28 @@ static void log_saving(void)
 		log_error("this mount cannot send all changes%s", unsent);
 }
 
+/* The caller frees it. NULL: no remount helps, or out of memory. */
+static char *advise(void)
+{
+	const char *path = mountstate->head.mountpoint;
+	char *text = NULL;
+	size_t bytes;
+	FILE *out = stop_reports_repair() == REQUEST_REPAIR_REMOUNT
+			    ? open_memstream(&text, &bytes)
+			    : NULL;
+
+	if (out == NULL)
+		return NULL;
+	fprintf(out, "; run: %s -o remount",
+		geteuid() == 0 ? "mount" : "raftfs-mount");
+	if (path[strspn(path, PLAIN_LETTERS)] == '\0')
+		fprintf(out, " %s", path);
+	else
+		unsent_tree_quote(out, path);
+	(void)fclose(out);
+	return text;
+}
+
 static void tell(struct stopped *stopped)
 {
 	char unsent[UNSENT_TEXT_BYTES];
@@ -48,21 +73,14 @@ static void tell(struct stopped *stopped)
 		log_saving();
 		return;
 	}
-	const enum request_repair repair = stop_reports_repair();
-	char *path = repair == REQUEST_REPAIR_REMOUNT
-			     ? quote_name(mountstate->head.mountpoint)
-			     : NULL;
+	char *advice = advise();
 
 	unsent_describe(unsent);
 	log_error(
 		"this mount has stopped, and all calls fail with EIO until it "
-		"is mounted again: %s%s%s%s",
-		fault_of(stopped), unsent,
-		path == NULL	 ? ""
-		: geteuid() == 0 ? "; run: mount -o remount "
-				 : "; run: raftfs-mount -o remount ",
-		path != NULL ? path : "");
-	free(path);
+		"is mounted again: %s%s%s",
+		fault_of(stopped), unsent, advice != NULL ? advice : "");
+	free(advice);
 	stop_reports_tell_stop(&stopped->mount->stop_reports);
 }
 

@@ -13,7 +13,7 @@
 #define RAFTFS_CLIENT_MOUNT_STOPPED_H
 
 #include "client/mount/mount.h"
-#include "client/mount/setup/mountctl.h"
+#include "client/lib/mountctl.h"
 
 struct stopped {
 	struct mount *mount;

@@ -15,7 +15,7 @@
 #include "client/cli/status/status_nodes.h"
 #include "client/cli/target.h"
 #include "client/lib/mount_mark.h"
-#include "client/mount/setup/mountctl.h"
+#include "client/lib/mountctl.h"
 #include "client/lib/session.h"
 #include "common/os/mounts.h"
 #include "common/units.h"

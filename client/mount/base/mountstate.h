@@ -189,7 +189,7 @@ struct mountstate_generation {
 	uint8_t spare[7];
 };
 
-/* How far the saving of unsent files has come: unsent/unsent.h. */
+/* How far the saving of unsent files has come: file/unsent.h. */
 struct mountstate_unsent {
 	_Atomic int32_t eno; /* of the last attempt; 0: none has failed */
 	_Atomic uint8_t is_saved;
@@ -247,7 +247,7 @@ struct mountstate_head {
 	char source[PATH_MAX]; /* for raftfs_open() */
 	char mountpoint[PATH_MAX];
 	char program[PATH_MAX];
-	char settings[2048]; /* setup/mountctl.h */
+	char settings[2048]; /* client/lib/mountctl.h */
 	char failure[256];   /* of the last hand-over; "": none */
 	uint32_t argument_count;
 	char arguments[32764]; /* each ended by NUL */

@@ -55,7 +55,7 @@ bool saved_changes_exist(void);
 /* --- when nothing can be sent any more (P8) --- */
 
 /* From the stop of the mount on, or from this call on, a dropped change only
- * leaves its list. It stays for unsent/unsent.h, also in later processes. */
+ * leaves its list. It stays for file/unsent.h, also in later processes. */
 void saved_changes_keep(void);
 bool saved_changes_are_kept(void);
 

@@ -76,6 +76,9 @@ static void stop_mount(struct deleg_state *deleg)
 		 : err == RFS_ERR_HOLD_LOST
 			 ? "another client has changed their directories "
 			   "while they could not be sent, or 7 days have passed"
+		 : err == RFS_ERR_NOT_OWNER
+			 ? "`raftfs sessions end` has ended it, or another "
+			   "mount has taken over its directory"
 			 : rfs_err_text(err));
 	owner_stop(&deleg->fs->shared->owner, reason);
 }

@@ -13,8 +13,8 @@
 #include "client/lib/mount_mark.h"
 #include "client/lib/session.h"
 #include "client/mount/base/subdir.h"
-#include "client/mount/unsent/unsent.h"
-#include "client/mount/unsent/unsent_names.h"
+#include "client/mount/file/unsent.h"
+#include "client/mount/file/unsent_names.h"
 #include "common/os/mounts.h"
 #include "common/units.h"
 

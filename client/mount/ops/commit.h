@@ -4,7 +4,7 @@
 #define RAFTFS_CLIENT_MOUNT_OPS_COMMIT_H
 
 #include "client/mount/mount.h"
-#include "client/mount/setup/mountctl.h"
+#include "client/lib/mountctl.h"
 
 /* From now on, commit everything when the node says that it stops. Not before
  * fork(2). */

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "client/mount/setup/mountinfo.h"
+#include "client/lib/mountinfo.h"
 
 #define ATIME_MODES (MS_NOATIME | MS_RELATIME | MS_STRICTATIME)
 #define NOT_LIBFUSE (MS_NODIRATIME | MS_STRICTATIME | MS_NOSYMFOLLOW)

@@ -7,7 +7,7 @@
 #include <stdint.h>
 
 #include "client/mount/setup/hostsource.h"
-#include "client/mount/setup/mountctl.h"
+#include "client/lib/mountctl.h"
 
 #define EXIT_USAGE	 2
 #define EXIT_UNREACHABLE 4

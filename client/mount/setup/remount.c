@@ -8,7 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "client/mount/setup/mountctl.h"
+#include "client/lib/mountctl.h"
 #include "client/mount/setup/mountflags.h"
 #include "common/units.h"
 

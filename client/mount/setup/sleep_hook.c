@@ -10,7 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "client/mount/setup/mountctl.h"
+#include "client/lib/mountctl.h"
 #include "common/os/clock.h"
 #include "common/units.h"
 #include "storaged/core/session/leases.h"

@@ -14,7 +14,7 @@
 #include <unistd.h>
 
 #include "client/lib/asker.h"
-#include "client/mount/setup/mountctl.h"
+#include "client/lib/mountctl.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
 #include "common/units.h"

@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "client/mount/setup/mountctl.h"
+#include "client/lib/mountctl.h"
 #include "client/mount/setup/options.h"
 #include "common/units.h"
 

@@ -152,7 +152,7 @@ mkdir "$W/old" && mounts+=("$W/old") && make_logs 1 /logs &&
 	FOUNDERS=1 node_conf 1 >"$W/n1/raftfs.conf" && start 1 && wait_until 60 serving 1 && make_theses 1 &&
 	wait_until 10 gets_eio old && theses_are_sound 1
 ok "a new cluster refuses the earlier release's mount" $?
-if grep -q MOUNTCTL_STATE "$earlier/client/mount/setup/mountctl.h"; then
+if grep -rq --include=mountctl.h MOUNTCTL_STATE "$earlier/client"; then
 	"$B/raftfs-mount" "$W/n1/run/files.sock" "$W/old" && cmp "$W/old/ann/ch1" "$W/theses/ch1"
 	ok "and a mount command replaces it" $?
 fi

@@ -39,14 +39,14 @@
  * instead: "ended", or "failed " as above. The connection closes when the
  * process exits.
  */
-#ifndef RAFTFS_CLIENT_MOUNT_SETUP_MOUNTCTL_H
-#define RAFTFS_CLIENT_MOUNT_SETUP_MOUNTCTL_H
+#ifndef RAFTFS_CLIENT_LIB_MOUNTCTL_H
+#define RAFTFS_CLIENT_LIB_MOUNTCTL_H
 
 #include <pthread.h>
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "client/mount/setup/mountinfo.h"
+#include "client/lib/mountinfo.h"
 
 #define MOUNTCTL_TEXT_BYTES  2048u
 #define MOUNTCTL_CALLERS_MAX 16u

@@ -1,5 +1,5 @@
 /* Finds the old places of inodes first, and then replays the changes. */
-#include "client/mount/unsent/unsent_tree.h"
+#include "client/mount/file/unsent_tree.h"
 
 #include <endian.h>
 #include <inttypes.h>
@@ -15,7 +15,7 @@
 #include "client/lib/core/lockcall.h"
 #include "client/mount/base/saved_changes.h"
 #include "client/mount/core/outbox.h"
-#include "client/mount/unsent/unsent_names.h"
+#include "client/mount/file/unsent_names.h"
 #include "common/check.h"
 #include "common/list.h"
 #include "common/os/clock.h"

@@ -4,8 +4,8 @@
  * The changes and the outcome are in the shared state. So a later process
  * finishes a saving, and does not repeat it. Thread-safe.
  */
-#ifndef RAFTFS_CLIENT_MOUNT_UNSENT_UNSENT_H
-#define RAFTFS_CLIENT_MOUNT_UNSENT_UNSENT_H
+#ifndef RAFTFS_CLIENT_MOUNT_FILE_UNSENT_H
+#define RAFTFS_CLIENT_MOUNT_FILE_UNSENT_H
 
 #include <stdbool.h>
 

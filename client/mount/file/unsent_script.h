@@ -1,8 +1,8 @@
 /* The three texts beside the saved files, which bring them back. */
-#ifndef RAFTFS_CLIENT_MOUNT_UNSENT_UNSENT_SCRIPT_H
-#define RAFTFS_CLIENT_MOUNT_UNSENT_UNSENT_SCRIPT_H
+#ifndef RAFTFS_CLIENT_MOUNT_FILE_UNSENT_SCRIPT_H
+#define RAFTFS_CLIENT_MOUNT_FILE_UNSENT_SCRIPT_H
 
-#include "client/mount/unsent/unsent_tree.h"
+#include "client/mount/file/unsent_tree.h"
 
 /* restore.sh. It is right whether an old file is in files/ or in partial/. */
 void unsent_script_restore(const struct unsent_tree *tree, FILE *out);

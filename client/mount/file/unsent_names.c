@@ -1,5 +1,5 @@
 /* Asks the inode table, the forgotten names, or the cluster. */
-#include "client/mount/unsent/unsent_names.h"
+#include "client/mount/file/unsent_names.h"
 
 #include <stdio.h>
 

@@ -1,5 +1,5 @@
 /* Both ends of the control socket. The process has a thread for each caller. */
-#include "client/mount/setup/mountctl.h"
+#include "client/lib/mountctl.h"
 
 #include <errno.h>
 #include <inttypes.h>

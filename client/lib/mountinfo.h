@@ -1,7 +1,7 @@
 /* The kernel's record of a mount, from /proc/self/mountinfo (proc(5)).
  * Nothing here sends a request to the mount, whose process may not answer. */
-#ifndef RAFTFS_CLIENT_MOUNT_SETUP_MOUNTINFO_H
-#define RAFTFS_CLIENT_MOUNT_SETUP_MOUNTINFO_H
+#ifndef RAFTFS_CLIENT_LIB_MOUNTINFO_H
+#define RAFTFS_CLIENT_LIB_MOUNTINFO_H
 
 #include <limits.h>
 #include <stdbool.h>

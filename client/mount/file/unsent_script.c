@@ -1,6 +1,6 @@
 /* New inodes return through tar(1). Old ones are changed in place, because they
  * have attributes and links that the mount does not know. */
-#include "client/mount/unsent/unsent_script.h"
+#include "client/mount/file/unsent_script.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -1,8 +1,8 @@
 /* Writes the tree of unsent changes to a local directory. */
-#ifndef RAFTFS_CLIENT_MOUNT_UNSENT_UNSENT_WRITE_H
-#define RAFTFS_CLIENT_MOUNT_UNSENT_UNSENT_WRITE_H
+#ifndef RAFTFS_CLIENT_MOUNT_FILE_UNSENT_WRITE_H
+#define RAFTFS_CLIENT_MOUNT_FILE_UNSENT_WRITE_H
 
-#include "client/mount/unsent/unsent_tree.h"
+#include "client/mount/file/unsent_tree.h"
 
 /* `fd` is a private directory, which is empty or has an earlier attempt.
  * Returns the first errno, after it has written and synced all that it could.

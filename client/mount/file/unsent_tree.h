@@ -6,8 +6,8 @@
  * name is not known gets the name "inode-NUMBER". Without memory the process
  * ends, which loses no data. One thread at a time.
  */
-#ifndef RAFTFS_CLIENT_MOUNT_UNSENT_UNSENT_TREE_H
-#define RAFTFS_CLIENT_MOUNT_UNSENT_UNSENT_TREE_H
+#ifndef RAFTFS_CLIENT_MOUNT_FILE_UNSENT_TREE_H
+#define RAFTFS_CLIENT_MOUNT_FILE_UNSENT_TREE_H
 
 #include <stdio.h>
 

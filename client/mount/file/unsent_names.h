@@ -1,6 +1,6 @@
 /* Finds the name of an inode, for a saving or a report. Thread-safe. */
-#ifndef RAFTFS_CLIENT_MOUNT_UNSENT_UNSENT_NAMES_H
-#define RAFTFS_CLIENT_MOUNT_UNSENT_UNSENT_NAMES_H
+#ifndef RAFTFS_CLIENT_MOUNT_FILE_UNSENT_NAMES_H
+#define RAFTFS_CLIENT_MOUNT_FILE_UNSENT_NAMES_H
 
 #include <limits.h>
 

@@ -1,7 +1,7 @@
 /* Each file is made under a temporary name, and gets its names when it is
  * whole. No path is resolved through a saved name without O_NOFOLLOW. Functions
  * return an errno, or 0. */
-#include "client/mount/unsent/unsent_write.h"
+#include "client/mount/file/unsent_write.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -13,7 +13,7 @@
 #include <sys/xattr.h>
 #include <unistd.h>
 
-#include "client/mount/unsent/unsent_script.h"
+#include "client/mount/file/unsent_script.h"
 #include "common/list.h"
 #include "common/units.h"
 

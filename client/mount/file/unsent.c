@@ -1,5 +1,5 @@
 /* Chooses the directory for unsent files, and keeps the outcome. */
-#include "client/mount/unsent/unsent.h"
+#include "client/mount/file/unsent.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -14,7 +14,7 @@
 #include <unistd.h>
 
 #include "client/mount/base/saved_changes.h"
-#include "client/mount/unsent/unsent_write.h"
+#include "client/mount/file/unsent_write.h"
 #include "common/os/clock.h"
 #include "common/units.h"
 #include "proto/request_fields.h"
@@ -125,7 +125,7 @@ static int make_dir(struct mountstate_unsent *state)
 	int first_eno = 0;
 
 	for (size_t i = 0; i < 2 * count; i++) {
-		char *place = places[i % count];
+		char *place = places[i < count ? i : i - count];
 		int eno = is_on_mount(place) ? EXDEV : make_place(place);
 
 		if (eno == 0 && i < count && !is_lasting(place))

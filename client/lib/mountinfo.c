@@ -1,5 +1,5 @@
 /* Finds the mounts of raftfs in the table. */
-#include "client/mount/setup/mountinfo.h"
+#include "client/lib/mountinfo.h"
 
 #include <stdio.h>
 #include <stdlib.h>
