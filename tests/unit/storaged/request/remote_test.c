@@ -980,6 +980,25 @@ static void a_recalled_hold_is_renewed_for_a_limited_time(void **state)
 	remote_holds_free(limits);
 }
 
+static void a_hold_that_guards_lets_readers_in_sooner(void **state)
+{
+	(void)state;
+	prepare(OP(HOLD_LEASED), top, "");
+	request.reserves = request.lapses = true;
+	request.stops = request.guards = true;
+	request.hold_names_max = 100;
+	assert_int_equal(send_remote(), RFS_ERR_OK);
+	hold = reply->raft_index;
+	begin_limits();
+	recall_export();
+	remote_holds_recalled(limits);
+	assert_int_equal(
+		allows_after(REMOTE_HOLDS_GUARD_RETURN_NS, COMMAND_BATCH),
+		RFS_ERR_OK);
+	assert_int_equal(allows_after(1, COMMAND_BATCH), RFS_ERR_HOLD_LOST);
+	remote_holds_free(limits);
+}
+
 static void others_get_their_turn_after_a_recall(void **state)
 {
 	(void)state;
@@ -1642,6 +1661,7 @@ int main(void)
 		REMOTE(a_recalled_client_gets_no_directory),
 		REMOTE(a_client_has_few_holds_and_numbers),
 		REMOTE(a_recalled_hold_is_renewed_for_a_limited_time),
+		REMOTE(a_hold_that_guards_lets_readers_in_sooner),
 		REMOTE(others_get_their_turn_after_a_recall),
 		REMOTE(only_a_few_prompt_returns_need_no_pause),
 		REMOTE(attending_to_orphans_recalls_nothing),
