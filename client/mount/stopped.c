@@ -220,18 +220,17 @@ void stopped_amend(const struct stopped *stopped,
 	if (was_due)
 		log_saving();
 	unsent_describe(unsent);
-	if (fault_of(stopped) != NULL &&
-	    (unsent[0] != '\0' ||
-	     strncmp(reply, MOUNTCTL_FAILED, strlen(MOUNTCTL_FAILED)) != 0))
+	const bool has_failed =
+		strncmp(reply, MOUNTCTL_FAILED, strlen(MOUNTCTL_FAILED)) == 0;
+
+	if (has_failed)
+		snprintf(reply + strlen(reply),
+			 MOUNTCTL_TEXT_BYTES - strlen(reply), "%s", unsent);
+	else if (fault_of(stopped) != NULL)
 		snprintf(reply, MOUNTCTL_TEXT_BYTES,
 			 MOUNTCTL_FAILED "the mount has stopped: %s%s",
 			 fault_of(stopped),
-			 unsent[0] != '\0' ? ""
+			 unsent[0] != '\0' ? unsent
 					   : "; changes that it had not "
 					     "committed are lost");
-	snprintf(reply + strlen(reply), MOUNTCTL_TEXT_BYTES - strlen(reply),
-		 "%s",
-		 strncmp(reply, MOUNTCTL_FAILED, strlen(MOUNTCTL_FAILED)) == 0
-			 ? unsent
-			 : "");
 }

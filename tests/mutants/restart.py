@@ -8,6 +8,8 @@ LOCKFILE = 'client/mount/core/lockfile.c'
 MUTANTS = {
     'restart-change-twice': ('client/mount/base/saved_changes.c',
                              'saved_call_complete(request, change->ino);', ';'),
+    'restart-stop-discards': ('client/mount/base/saved_changes.c',
+                              'is_stopped || (has_crashed && !is_kept);', 'has_crashed && !is_kept;'),
     'restart-truncate-twice': (REQUESTS, 'return !truncates(record);',
                                'return !truncates(record) || true;'),
     'restart-open-stays': (OPENS, 'if (requests_was_unanswered(record->opened_by))', 'if (false)'),
@@ -26,3 +28,4 @@ MUTANTS = {
 
 ASKED = {name: 'client/mount/core/lockfile_test' if 'lockfile' in name
          else 'client/mount/base/mountstate_test' for name in MUTANTS}
+ASKED['restart-stop-discards'] = 'client/mount/delegation/saved_outbox_test'

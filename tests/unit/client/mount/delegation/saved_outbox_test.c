@@ -3,6 +3,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdlib.h>
 #include <cmocka.h>
 
 #include "client/mount/base/saved_changes.h"
@@ -136,6 +137,34 @@ static void changes_that_release_0_10_did_not_save_are_lost(void **state)
 	assert_false(start(&next, true));
 }
 
+static size_t kept_count(void)
+{
+	struct mountstate_change **changes;
+	const size_t count = saved_changes_list_all(&changes);
+
+	free(changes);
+	return count;
+}
+
+static void a_stop_keeps_the_copies_until_it_ends(void **state)
+{
+	(void)state;
+	mountstate->head.ownership.is_stopped = true;
+	const size_t count = kept_count();
+
+	assert_int_not_equal(count, 0);
+	dead.core.number = 0;
+	saved_outbox_update(&dead.saved, &dead.core);
+	assert_int_equal(kept_count(), count);
+	for (int has_crashed = 0; has_crashed < 2; has_crashed++) {
+		assert_true(start(&next, has_crashed));
+		assert_int_equal(kept_count(), count);
+	}
+	mountstate->head.ownership.is_stopped = false;
+	assert_true(start(&next, true));
+	assert_false(saved_changes_exist());
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -144,6 +173,7 @@ int main(void)
 		TEST(after_damage_all_is_lost_and_returned),
 		TEST(a_crash_without_changes_loses_nothing),
 		TEST(changes_that_release_0_10_did_not_save_are_lost),
+		TEST(a_stop_keeps_the_copies_until_it_ends),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
