@@ -3,12 +3,13 @@
     unsent.py tree DIR OUTSIDE      makes a tree with each kind of inode and attribute
     unsent.py picture DIR           prints all that a copy of a tree must keep
     unsent.py hold DIR MODEL PID    writes to open files and to MODEL, and stops the mount's process before the write-back
-    unsent.py late FILE PID         the same for one file, which it then closes
+    unsent.py late FILE PID MARK    the same for one file, which it then closes
 """
 import contextlib
 import hashlib
 import mmap
 import os
+import pathlib
 import signal
 import stat
 import struct
@@ -72,12 +73,16 @@ def hold(top, model, mount):
     time.sleep(300)
 
 
-def late(path, mount):
+def late(path, mount, mark):
     fd = os.open(path, os.O_WRONLY | os.O_CREAT)
     os.write(fd, b'one\n')
     os.fsync(fd)
     os.write(fd, b'two\n')
     os.kill(int(mount), signal.SIGSTOP)
+    # Other threads serve the close until the main thread has taken the signal.
+    while 'State:\tT' not in pathlib.Path(f'/proc/{mount}/status').read_text():
+        time.sleep(0.001)
+    put(mark, b'')
     with contextlib.suppress(OSError):
         os.close(fd)
 

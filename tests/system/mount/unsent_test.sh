@@ -106,8 +106,8 @@ ok "with free space the mount saves the rest, and the unmount names the director
 # --- the default mode ends without a node
 attach timeout=2s
 pid=$(mount_pid)
-python3 -B "$work" late "$m/late" "$pid" &
-wait_until 20 stands_still "$pid" && cut 2 1
+python3 -B "$work" late "$m/late" "$pid" "$W/closing" &
+wait_until 20 test -e "$W/closing" && cut 2 1
 kill -CONT "$pid" && wait $!
 ! program -u "$m" 2>"$W/said" && find_saved && grep -qF "saved in $saved" "$W/said" && [ -f "$saved/partial/late" ] &&
 	heal && restore "$node" && [ "$(xargs <"$node/late")" = "one two" ]
