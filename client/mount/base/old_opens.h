@@ -30,11 +30,11 @@ bool old_opens_have_room(void);
  * before any request is read. A later process may repeat it. */
 void old_opens_take_all(void);
 
-/* The errno with which this request of the kernel must fail, or 0. */
-int old_opens_refusal(const void *request, size_t bytes);
+/* The errno with which the request in these bytes must fail, or 0. */
+int old_opens_refusal(const void *bytes, size_t count);
 
 /* Call it after a request was refused, because that may have been a release. */
-void old_opens_refused(const void *request, size_t bytes);
+void old_opens_refused(const void *bytes, size_t count);
 
 /* For a reply that gives the kernel this inode. */
 uint32_t old_opens_generation(uint64_t ino);

@@ -140,7 +140,11 @@ static bool await_revival(const struct mountinfo *info,
 	const bool has_failed = mountctl_ask(link, MOUNTCTL_OUTCOME, outcome) &&
 				strcmp(outcome, MOUNTCTL_DONE) != 0;
 
-	return stays_stopped(info->path, has_failed ? outcome : fault);
+	return stays_stopped(
+		info->path, has_failed
+				    ? outcome
+				    : "its process has died, or it has stopped "
+				      "again; see its log, and remount again");
 }
 
 static bool revive(const struct mountinfo *info, struct mountctl_link *link,
