@@ -189,6 +189,14 @@ void address_notice_silence(int fd)
 			   sizeof(int));
 }
 
+void address_excuse_delay(int fd, bool excuses)
+{
+	const int limit_ms = excuses ? 0 : SILENCE_MAX_MS;
+
+	setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &limit_ms,
+		   sizeof(limit_ms));
+}
+
 bool address_loses_packets(int fd)
 {
 	struct tcp_info info;

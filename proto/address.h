@@ -50,6 +50,10 @@ int address_listen(const char *text, uint16_t port);
  * being sent. */
 void address_notice_silence(int fd);
 
+/* Suspends that limit, or restores it. On a slow link, acknowledgements and
+ * retransmissions wait longer than 5 s behind data that keeps arriving. */
+void address_excuse_delay(int fd, bool excuses);
+
 /* TCP has sent the same data three times without an acknowledgement. The kernel
  * of a peer whose process merely hangs does acknowledge. */
 bool address_loses_packets(int fd);

@@ -9,6 +9,14 @@
 
 #include "proto/files.pb-c.h"
 
+/* A change that waits for another host's delegation can give way: it ends with
+ * TIMEDOUT, certainly without effect, and its asker repeats it later (M11). */
+struct holder_wait {
+	bool is_known; /* from an earlier attempt, so it gives way at once */
+	bool is_last;  /* a signal has come, so no attempt follows */
+	_Atomic bool is_met; /* the result: something has given way */
+};
+
 /* All zero: this process. */
 struct asker {
 	bool is_other;
@@ -17,7 +25,15 @@ struct asker {
 	pid_t thread;	 /* 0: none, or it cannot be seen */
 	bool has_groups; /* those of that thread */
 	bool owns_calls; /* no other program depends on their outcome */
+	struct holder_wait *wait; /* NULL: changes wait up to their limit */
 };
+
+/* Has something given way, and does another attempt follow? */
+static inline bool asker_will_repeat(const struct asker *asker)
+{
+	return asker->wait != NULL && asker->wait->is_met &&
+	       !asker->wait->is_last;
+}
 
 uid_t asker_uid(const struct asker *asker);
 

@@ -774,6 +774,23 @@ static bool announces_buffers(const struct channel *channel)
 	return channel->on_node_stops != NULL && !channel->flushed;
 }
 
+static void encode(struct channel *channel, DistributedFs__FileRequest *request)
+{
+	request->buffers = announces_buffers(channel);
+	request->reports_load = channel->reports_load;
+	belonging_name(&channel->belonging.mark, request);
+	wire_encode(request, channel->head, channel->parts);
+	channel->sent_bytes = 0;
+}
+
+static void encode_probe(struct channel *channel, const struct call *call)
+{
+	DistributedFs__FileRequest probe = call->request;
+
+	inflight_make_probe(&probe);
+	encode(channel, &probe);
+}
+
 /* Send every call that is due, as far as the socket takes them. */
 static void send_due(struct channel *channel, int64_t now_ns)
 {
@@ -785,11 +802,10 @@ static void send_due(struct channel *channel, int64_t now_ns)
 		err = go_on_sending(channel, now_ns);
 	while (err == RFS_ERR_OK &&
 	       (call = inflight_next_send(inflight, call, now_ns)) != NULL) {
-		call->request.buffers = announces_buffers(channel);
-		call->request.reports_load = channel->reports_load;
-		belonging_name(&channel->belonging.mark, &call->request);
-		wire_encode(&call->request, channel->head, channel->parts);
-		channel->sent_bytes = 0;
+		if (call->is_withdrawn)
+			encode_probe(channel, call);
+		else
+			encode(channel, &call->request);
 		err = go_on_sending(channel, now_ns);
 	}
 	/* A node that hung up may have said why. */
@@ -930,6 +946,21 @@ static size_t upload_bytes(const struct channel *channel)
 	return 0;
 }
 
+/* After a wait that began with an upload in the socket. */
+static void watch_upload(struct channel *channel, int64_t now_ns)
+{
+	const size_t queued_bytes = upload_bytes(channel);
+
+	if (queued_bytes > 0 &&
+	    link_delivers(&channel->link, &channel->inflight.is_window_shut))
+		inflight_note_delivery(&channel->inflight, now_ns);
+	inflight_note_queue(&channel->inflight, queued_bytes, now_ns);
+	if (inflight_is_stalled(&channel->inflight, now_ns))
+		link_lost(channel, now_ns);
+	else
+		link_set_uploading(&channel->link, queued_bytes > 0);
+}
+
 /* One turn: bring things forward, then wait for the world, at most until
  * until_ns, and if is_brief for CHANNEL_ASK_NS. The lock is given up while
  * waiting. */
@@ -973,8 +1004,9 @@ static void pump(struct channel *channel, int64_t until_ns, bool is_brief)
 
 	now_ns = clock_raw_ns();
 	if (queued_bytes > 0)
-		inflight_note_queue(&channel->inflight, upload_bytes(channel),
-				    now_ns);
+		watch_upload(channel, now_ns);
+	else
+		link_set_uploading(&channel->link, false);
 	receive(channel, now_ns);
 	wake_searcher(channel, now_ns);
 	expire(channel, now_ns);

@@ -68,6 +68,7 @@ void link_close(struct link *link)
 	close_fds(link);
 	SSL_free(link->ssl);
 	link->ssl = NULL;
+	link->is_uploading = false;
 	if (link->fd >= 0)
 		close(link->fd);
 	link->fd = -1;
@@ -271,6 +272,31 @@ size_t link_queued_bytes(const struct link *link)
 	int bytes;
 
 	return ioctl(link->fd, TIOCOUTQ, &bytes) == 0 ? (size_t)bytes : 0;
+}
+
+bool link_delivers(struct link *link, bool *is_window_shut)
+{
+	const uint32_t before = link->delivered;
+	struct tcp_info info = {.tcpi_delivered = before};
+	socklen_t bytes = sizeof(info);
+
+	(void)getsockopt(link->fd, IPPROTO_TCP, TCP_INFO, &info, &bytes);
+	link->delivered = info.tcpi_delivered;
+	*is_window_shut =
+		info.tcpi_unacked == 0 && info.tcpi_snd_wnd < info.tcpi_snd_mss;
+	return link->delivered != before;
+}
+
+void link_set_uploading(struct link *link, bool is_uploading)
+{
+	const struct linger linger = {.l_onoff = is_uploading};
+
+	if (link->is_uploading == is_uploading)
+		return;
+	link->is_uploading = is_uploading;
+	address_excuse_delay(link->fd, is_uploading);
+	(void)setsockopt(link->fd, SOL_SOCKET, SO_LINGER, &linger,
+			 sizeof(linger));
 }
 
 void link_rtt(const struct link *link, int64_t *min_ns, int64_t *smoothed_ns)

@@ -19,6 +19,8 @@ struct link {
 	int fd;		       /* -1: not connected */
 	struct ssl_st *ssl;    /* NULL: a unix socket */
 	uint32_t key_records;  /* sent with the present TLS key */
+	uint32_t delivered;    /* packets, at the last link_delivers() */
+	bool is_uploading;     /* as link_set_uploading() has set it */
 	int fds[LINK_FDS_MAX]; /* received, of frames not yet taken */
 	size_t fd_count;
 	int frame_fd;	 /* of the frame taken last; -1: none */
@@ -58,6 +60,16 @@ int link_take_fd(struct link *link);
 
 /* The bytes that were sent, and that the other host has not acknowledged. */
 size_t link_queued_bytes(const struct link *link);
+
+/* Has the other host reported packets since the last call? Those behind a lost
+ * one count too, although they leave the queue later.
+ * *is_window_shut: queued bytes wait for that host, and not for the link. */
+bool link_delivers(struct link *link, bool *is_window_shut);
+
+/* During an upload the caller decides when a TCP link is dead, and a close
+ * discards the data in the socket. That data would delay the next connection,
+ * which sends it again. */
+void link_set_uploading(struct link *link, bool is_uploading);
 
 /* The least and the smoothed round-trip time of a TCP link. The kernel measures
  * them, so busy processes do not count. */

@@ -659,6 +659,15 @@ static void tell_ended(struct raftfs *fs, const struct call *call)
 		answer_take(fs->answer, call->reply);
 	if (call->err != RFS_ERR_OK)
 		session_set_reason(call->reason);
+	if (call->has_given_way && fs->asker.wait != NULL)
+		fs->asker.wait->is_met = true;
+}
+
+static int64_t gives_way_ns(const struct holder_wait *wait)
+{
+	if (wait == NULL)
+		return 0;
+	return clock_raw_ns() + (wait->is_known ? 0 : INFLIGHT_RECALL_NS);
 }
 
 enum rfs_err session_begin(struct raftfs *fs, struct call *call)
@@ -669,6 +678,8 @@ enum rfs_err session_begin(struct raftfs *fs, struct call *call)
 		bind_to_fence(fs, call);
 	const enum rfs_err passed = pass_guard(fs, call);
 
+	if (call->mutation)
+		call->gives_way_ns = gives_way_ns(fs->asker.wait);
 	call->request.may_wait |= fs->may_wait && !call->mutation;
 	call->request.shares_syncs |=
 		fs->shared->shares_syncs && call->request.data.len > 0;

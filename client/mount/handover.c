@@ -322,7 +322,9 @@ static void attempt_until_done(struct handover *handover, struct raftfs *fs,
 	while (!is_over && !handover->is_cancelled &&
 	       clock_raw_ns() < until_raw_ns) {
 		if (!target->revives && !commit(handover->mount, fs)) {
-			(void)refuse(target, "changes wait for the cluster");
+			(void)refuse(target,
+				     "changes wait for the cluster, or for "
+				     "another host; see: raftfs locks");
 			return;
 		}
 		pthread_mutex_lock(&handover->notify->echoing);

@@ -99,9 +99,26 @@ static void log_failure(const char *what, uint64_t ino, enum rfs_err err)
 		 says_more ? ": " : "", says_more ? reason : "");
 }
 
+bool mount_set_aside(fuse_req_t req, enum rfs_err err)
+{
+	if (err != RFS_ERR_TIMEDOUT ||
+	    !asker_will_repeat(&mount_request(req)->caller))
+		return false;
+	requests_set_aside(mount_request(req)->id, fuse_req_interrupted(req));
+	fuse_reply_none(req);
+	return true;
+}
+
 void mount_reply(fuse_req_t req, const char *what, uint64_t ino,
 		 enum rfs_err err)
 {
+	if (mount_set_aside(req, err))
+		return;
+	if (err == RFS_ERR_TIMEDOUT &&
+	    mount_request(req)->caller.wait->is_met) {
+		fuse_reply_err(req, EINTR);
+		return;
+	}
 	if (is_remarkable(err))
 		log_failure(what, ino, err);
 	fuse_reply_err(req, rfs_err_errno(err));

@@ -106,7 +106,12 @@ static inline struct raftfs_who mount_who(fuse_req_t req)
 	return (struct raftfs_who){caller->uid, caller->gid};
 }
 
-/* Answer with err's errno (0 too); what is not an everyday error is logged. */
+/* True: the request has given way to another host's delegation, and will come
+ * again (M11). `req` is gone then. */
+bool mount_set_aside(fuse_req_t req, enum rfs_err err);
+
+/* Answer with err's errno (0 too); what is not an everyday error is logged. A
+ * request that has given way is set aside, or gets EINTR after a signal. */
 void mount_reply(fuse_req_t req, const char *what, uint64_t ino,
 		 enum rfs_err err);
 

@@ -63,13 +63,15 @@ struct client {
 	uint64_t moved_bytes; /* when it was last seen to send or to read */
 	int64_t moved_raw_ns;
 	uint64_t asked_at_bytes; /* moved by the last serve_ask_for_load() */
-	/* The request that is arriving: its start or its last renewal of the
-	 * session (0: there is none), and the bytes received by then. */
-	int64_t upload_raw_ns;
-	uint64_t upload_bytes;
-	int64_t slowed_raw_ns;	  /* of its last FileReply.slowed_ms */
-	int64_t settled_raw_ns;	  /* of its last OP_SETTLE */
-	struct backup_view *view; /* or NULL */
+	bool is_uploading;	 /* a request has arrived in part */
+	/* The session that the latest such request names; not checked yet. */
+	uint64_t upload_session;
+	uint64_t upload_bytes;	/* received by upload_raw_ns */
+	int64_t upload_raw_ns;	/* of an upload's last progress; 0: long ago */
+	int64_t renewed_raw_ns; /* when the node last renewed that session */
+	int64_t slowed_raw_ns;	/* of its last FileReply.slowed_ms */
+	int64_t settled_raw_ns; /* of its last OP_SETTLE */
+	struct backup_view *view;	     /* or NULL */
 	struct stopped_files *stopped_files; /* owned; or NULL */
 };
 

@@ -18,7 +18,10 @@
 #include "common/os/clock.h"
 #include "common/os/log.h"
 #include "common/units.h"
+#include "proto/address.h"
+#include "proto/field.h"
 #include "proto/sockets.h"
+#include "storaged/core/session/sessions_store.h"
 #include "storaged/server/admission.h"
 #include "storaged/core/query.h"
 #include "storaged/log/submit.h"
@@ -36,7 +39,10 @@
 #define REQUESTS_MAX 1024u /* of one client at a time */
 #define SOCKET_MODE  0666
 #define TELL_SEC     0.5
-#define UPLOAD_NS    NS_PER_SEC
+
+#define SESSION_FIELD	2u /* of FileRequest */
+#define UPLOAD_PAUSE_NS (5 * NS_PER_SEC)
+#define RENEW_GAP_NS	NS_PER_SEC
 
 /* Other notices of the same turn are still queued, and are no backlog. */
 #define NOTICES_BYTES 4096u
@@ -234,7 +240,7 @@ static void on_frame(struct conn *conn, void *ctx, const struct frame *frame)
 	struct request *request;
 
 	(void)conn;
-	client->upload_raw_ns = 0;
+	client->is_uploading = false;
 	if (frame->type != FRAME_FILES_REQUEST)
 		return;
 	DistributedFs__FileRequest *message =
@@ -259,23 +265,30 @@ static void on_frame(struct conn *conn, void *ctx, const struct frame *frame)
 		foreign_check(client->serve->deps.foreign, request);
 }
 
-static uint64_t received_bytes(const struct conn *conn)
+/* The session follows the id. 0: the request names none. */
+static uint64_t session_of(const struct frame *frame, uint32_t arrived_bytes)
 {
-	uint64_t sent = 0, received = 0;
+	const uint8_t *end = frame->body + arrived_bytes;
+	struct field id, session;
 
-	conn_add_traffic(conn, &sent, &received);
-	return received;
+	return field_read(frame->body, end, &id) &&
+			       field_read(id.end, end, &session) &&
+			       session.number == SESSION_FIELD
+		       ? session.value
+		       : 0;
 }
 
 static bool on_begun(struct conn *conn, void *ctx, const struct frame *frame,
 		     uint32_t arrived_bytes)
 {
 	struct client *client = ctx;
+	const uint64_t session = session_of(frame, arrived_bytes);
 
+	(void)conn;
 	if (!admission_frame(client, frame, arrived_bytes))
 		return false;
-	client->upload_raw_ns = clock_raw_ns();
-	client->upload_bytes = received_bytes(conn);
+	client->is_uploading = true;
+	client->upload_session = session != 0 ? session : client->session;
 	return true;
 }
 
@@ -576,27 +589,56 @@ static void on_renewed(void *ctx, enum rfs_err err,
 	(void)result;
 }
 
-/* The client's own renewals wait behind a long request. If its session ended
- * meanwhile, the request would be refused at each attempt. */
-static void renew_uploaders(struct serve *serve, struct kv *kv)
+/* The client's own renewals wait behind its data. Most of the session's life
+ * must remain for an outage that may follow. */
+static void renew_uploader(struct serve *serve, struct kv *kv,
+			   struct client *client, int64_t now_ns)
+{
+	const struct command renew = {.op = COMMAND_RENEW_SESSION,
+				      .session = client->upload_session};
+	struct query_state state;
+	struct session session;
+
+	if (now_ns - client->renewed_raw_ns < RENEW_GAP_NS ||
+	    access_owns_session(kv, client->label, renew.session) !=
+		    RFS_ERR_OK ||
+	    sessions_load(kv, renew.session, &session) != RFS_ERR_OK ||
+	    query_state(kv, &state) != RFS_ERR_OK)
+		return;
+	const int64_t age_ns = runtime_log_now_ns(serve->deps.rt, state.ts_ns) -
+			       session.renewed_ts_ns;
+
+	if (age_ns < session.lease_ns / 6)
+		return;
+	client->renewed_raw_ns = now_ns;
+	submit_command(serve->deps.submit, &renew, on_renewed, NULL);
+}
+
+/* A client keeps its session and its connection while its data arrives (F52).
+ */
+static void watch_uploads(struct serve *serve, struct kv *kv)
 {
 	const int64_t now_ns = clock_raw_ns();
 	struct client *client;
 
 	DL_FOREACH (serve->first, client) {
-		if (!(client->remote || client->is_guest) ||
-		    client->upload_raw_ns == 0 ||
-		    now_ns - client->upload_raw_ns < UPLOAD_NS ||
-		    received_bytes(client->conn) == client->upload_bytes ||
-		    access_owns_session(kv, client->label, client->session) !=
-			    RFS_ERR_OK)
-			continue;
-		const struct command renew = {.op = COMMAND_RENEW_SESSION,
-					      .session = client->session};
+		const int fd = conn_fd(client->conn);
+		uint64_t sent = 0, received = 0;
 
-		client->upload_raw_ns = now_ns;
-		client->upload_bytes = received_bytes(client->conn);
-		submit_command(serve->deps.submit, &renew, on_renewed, NULL);
+		if (!client->remote && !client->is_guest)
+			continue;
+		if (client->is_uploading)
+			conn_add_traffic(client->conn, &sent, &received);
+		if (received > client->upload_bytes) {
+			client->upload_bytes = received;
+			client->upload_raw_ns = now_ns;
+			address_excuse_delay(fd, true);
+			renew_uploader(serve, kv, client, now_ns);
+		} else if (client->upload_raw_ns != 0 &&
+			   now_ns - client->upload_raw_ns > UPLOAD_PAUSE_NS) {
+			client->upload_raw_ns = 0;
+			address_excuse_delay(fd, false);
+		}
 	}
 }
 
@@ -611,8 +653,7 @@ static void tell_sickness(struct serve *serve)
 	notice.node_is_sick = is_sick;
 	notice.node_is_well = !is_sick;
 	DL_FOREACH (serve->first, client) {
-		const bool waits =
-			client->requests > 0 || client->upload_raw_ns != 0;
+		const bool waits = client->requests > 0 || client->is_uploading;
 		const bool is_news = client->knows_of_sickness != is_sick &&
 				     (waits || !is_sick);
 
@@ -703,7 +744,7 @@ static void on_tell(struct ev_loop *loop, struct ev_timer *timer, int events)
 		return;
 	tell_keepers(serve, &kv);
 	tell_called(serve, &kv);
-	renew_uploaders(serve, &kv);
+	watch_uploads(serve, &kv);
 	state_end_read(serve->deps.state, &kv);
 }
 

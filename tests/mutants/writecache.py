@@ -41,7 +41,7 @@ BY_TEST = {
         'cache-file-ranges': (CACHE, '|| dirty->count > WRITE_CACHE_FILE_RANGES', ''),
         'cache-mount-bytes': (CACHE, '<= WRITE_CACHE_MOUNT_BYTES', '<= INT64_MAX'),
         'cache-view-lacks-sent': (CACHE, '&& add_to_view(view, &batch->ranges.set)', ''),
-        'cache-view-sent-append': (CACHE, 'shows && !batch->write.append', 'shows'),
+        'cache-view-sent-append': (CACHE, 'if (!batch->write.append) return batch', 'if (true) return batch'),
         'cache-view-unstamped': (CACHE, 'shows = cache->queue.sends_stamps &&', 'shows ='),
         'cache-stamp-goes-back': (CACHE, 'MAX(write->stamp_ns, cache->stamp_ns + 1)', 'write->stamp_ns'),
     },

@@ -51,12 +51,15 @@ struct call {
 	int64_t deadline_ns; /* raw */
 	/* Once in flight it outlasts its deadline, and stays in its session. */
 	bool persists;
+	/* Raw. From then on, an answer with awaits_holder ends it; 0: never. */
+	int64_t gives_way_ns;
 	struct saved_call
 		*saved; /* gets the progress of a mutation; may be NULL */
 
 	/* The outcome. */
-	enum rfs_err err; /* DONE: the result; before: the last answer */
-	bool maybe_done;  /* an attempt may have got through unanswered */
+	enum rfs_err err;   /* DONE: the result; before: the last answer */
+	bool maybe_done;    /* an attempt may have got through unanswered */
+	bool has_given_way; /* err is TIMEDOUT, and it never takes effect */
 	DistributedFs__FileReply *reply; /* with err OK; call_fini() frees */
 	int fd; /* that came with it, or -1; call_fini() closes */
 	char reason[CALL_REASON_MAX];
@@ -72,6 +75,7 @@ struct call {
 	/* inflight.c */
 	enum call_state state;
 	bool is_probe;
+	bool is_withdrawn;  /* a probe goes in its place */
 	bool is_of_stream;  /* it began as a write that may wait */
 	bool expired;	    /* its time limit has ended it */
 	int64_t begun_ns;   /* when it was put in flight */

@@ -8,8 +8,10 @@
 #include "common/units.h"
 
 #define PAUSE_MAX_NS	  (10 * NS_PER_SEC) /* a longer pause is an outage */
+#define STALL_NS	  (5 * NS_PER_SEC)  /* as TCP's limit of other links */
 #define BACKOFF_MIN_NS	  (2 * NS_PER_MS)
 #define BACKOFF_MAX_NS	  (100 * NS_PER_MS)
+#define HOLDER_PAUSE_NS	  NS_PER_SEC /* each attempt can be a log entry */
 #define REFUSED_ROTATE_NS NS_PER_SEC /* then ask another node */
 /* With a silent node; doubled each time, so that in the end one has the time
  * to find out and say that there is no quorum. */
@@ -98,6 +100,7 @@ void inflight_add(struct inflight *inflight, struct call *call, int64_t now_ns)
 	call->state = CALL_WAITING;
 	call->err = RFS_ERR_OK;
 	call->expired = false;
+	call->is_withdrawn = false;
 	call->retry_ns = now_ns;
 	call->backoff_ns = 0;
 	call->after_seq = call->fence != 0 ? inflight->session.given_up_seq : 0;
@@ -115,11 +118,25 @@ void inflight_add(struct inflight *inflight, struct call *call, int64_t now_ns)
 	*bytes_of(inflight, call) += call->request.data.len;
 }
 
+void inflight_make_probe(DistributedFs__FileRequest *request)
+{
+	*request = (DistributedFs__FileRequest){
+		.base = request->base,
+		.id = request->id,
+		.session = request->session,
+		.seq = request->seq,
+		.acked_below = request->acked_below,
+		.fails_over = request->fails_over,
+		.hears_sickness = request->hears_sickness,
+		.op = DISTRIBUTED_FS__FILE_OP__OP_RELEASE,
+		.ino = PROBE_INO,
+	};
+}
+
 void inflight_add_probe(struct inflight *inflight, struct call *probe,
 			struct saved_call *saved, int64_t now_ns)
 {
-	probe->request.op = DISTRIBUTED_FS__FILE_OP__OP_RELEASE;
-	probe->request.ino = PROBE_INO;
+	inflight_make_probe(&probe->request);
 	probe->request.session = checked_word_get(&saved->session);
 	probe->request.seq = checked_word_get(&saved->seq);
 	probe->saved = saved;
@@ -419,14 +436,66 @@ static void retry_later(struct call *call, enum rfs_err err, int64_t now_ns)
 	call->retry_ns = now_ns + call->backoff_ns;
 }
 
+static void give_way(struct inflight *inflight, struct call *call)
+{
+	call->maybe_done = false;
+	call->has_given_way = true;
+	end_call(inflight, call, RFS_ERR_TIMEDOUT);
+}
+
+/* Every node would answer alike, so this is no reason to leave it. An attempt
+ * that meets the time limit would make the outcome unknown. */
+static bool await_holder(struct inflight *inflight, struct call *call,
+			 int64_t now_ns)
+{
+	const bool gives_way =
+		call->gives_way_ns != 0 && now_ns >= call->gives_way_ns;
+
+	inflight->refused_ns = 0;
+	if (gives_way && !call->maybe_done) {
+		give_way(inflight, call);
+		return true;
+	}
+	retry_later(call, RFS_ERR_BUSY, now_ns);
+	call->is_withdrawn = gives_way;
+	if (call->gives_way_ns != 0) {
+		call->deadline_ns =
+			MAX(call->deadline_ns, now_ns + 2 * INFLIGHT_RECALL_NS);
+	} else if (now_ns - call->begun_ns >= INFLIGHT_RECALL_NS) {
+		call->retry_ns = now_ns + HOLDER_PAUSE_NS;
+		if (call->deadline_ns - call->retry_ns <= INFLIGHT_RECALL_NS)
+			call->retry_ns = INT64_MAX;
+	}
+	return false;
+}
+
+/* The probe fails by itself, so a success is the answer to an earlier attempt.
+ * The change then asks for its whole answer. */
+static bool take_probe_answer(struct inflight *inflight, struct call *call,
+			      int64_t now_ns)
+{
+	if (call->reply->err != RFS_ERR_OK && is_recorded(call->reply)) {
+		give_way(inflight, call);
+		return true;
+	}
+	call->is_withdrawn = false;
+	retry_later(call, RFS_ERR_BUSY, now_ns);
+	return false;
+}
+
 bool inflight_answered(struct inflight *inflight, struct call *call,
 		       int64_t now_ns)
 {
 	const enum rfs_err err = (enum rfs_err)call->reply->err;
 	const char *reason = call->reply->reason;
 
+	if (call->is_withdrawn)
+		return take_probe_answer(inflight, call, now_ns);
 	if (err != RFS_ERR_OK && reason != NULL && reason[0] != '\0')
 		snprintf(call->reason, sizeof(call->reason), "%s", reason);
+	if (err == RFS_ERR_BUSY && call->reply->awaits_holder &&
+	    !call->takes_busy)
+		return await_holder(inflight, call, now_ns);
 	if (is_try_again(call, err)) {
 		if (inflight->refused_ns == 0)
 			inflight->refused_ns = now_ns;
@@ -508,21 +577,40 @@ void inflight_note_download(struct inflight *inflight, bool is_partial,
 	inflight->partial_ns = is_partial ? now_ns : 0;
 }
 
-void inflight_note_queue(struct inflight *inflight, size_t queued_bytes,
-			 int64_t now_ns)
+void inflight_note_delivery(struct inflight *inflight, int64_t now_ns)
 {
-	const size_t before_bytes = inflight->queued_bytes;
 	const int64_t waited_ns = now_ns - inflight->progress_ns;
 
-	inflight->queued_bytes = queued_bytes;
-	if (before_bytes > 0 && queued_bytes >= before_bytes)
-		return;
 	inflight->progress_ns = now_ns;
-	if (before_bytes == 0 || queued_bytes == 0 || waited_ns > PAUSE_MAX_NS)
+	if (inflight->queued_bytes == 0 || waited_ns > PAUSE_MAX_NS)
 		return;
 	extend_limits(inflight, waited_ns);
 	if (inflight->silent_ns != 0)
 		inflight->silent_ns = now_ns;
+}
+
+void inflight_note_queue(struct inflight *inflight, size_t queued_bytes,
+			 int64_t now_ns)
+{
+	const size_t before_bytes = inflight->queued_bytes;
+	struct call *sending = inflight->sending;
+
+	inflight->queued_bytes = queued_bytes;
+	if (before_bytes == 0 || queued_bytes == 0)
+		inflight->progress_ns = now_ns;
+	else if (queued_bytes < before_bytes)
+		inflight_note_delivery(inflight, now_ns);
+	/* The end of a half-sent renewal would drop the link in a pause. */
+	if (queued_bytes > 0 && !inflight->is_window_shut && sending != NULL &&
+	    sending->request.data.len == 0)
+		sending->deadline_ns = MAX(sending->deadline_ns,
+					   inflight->progress_ns + STALL_NS);
+}
+
+bool inflight_is_stalled(const struct inflight *inflight, int64_t now_ns)
+{
+	return inflight->queued_bytes > 0 &&
+	       now_ns - inflight->progress_ns >= STALL_NS;
 }
 
 /* --- the link --- */
@@ -645,10 +733,17 @@ static int64_t leave_after_ns(const struct inflight *inflight, int64_t since_ns,
 	return since_ns + share_ns(inflight, most_ns);
 }
 
+/* A slow link delivers in bursts, and a new connection loses what is under way.
+ * So an upload gets more patience, as far as the session allows. */
 static int64_t leave_silent_ns(const struct inflight *inflight)
 {
-	return leave_after_ns(inflight, inflight->silent_ns,
-			      inflight->patience_ns);
+	const int64_t at_ns = leave_after_ns(inflight, inflight->silent_ns,
+					     inflight->patience_ns);
+	const int64_t pause_ns = MIN(STALL_NS, inflight->session.life_ns / 2);
+
+	if (inflight->queued_bytes == 0 || inflight->is_window_shut)
+		return at_ns;
+	return MAX(at_ns, inflight->silent_ns + pause_ns);
 }
 
 static int64_t leave_ns(const struct inflight *inflight)

@@ -15,6 +15,10 @@
  * overtaken by it, so they wait for the calls that keep it unacknowledged
  * (F20).
  *
+ * A change that waits for the holder of a delegation can give way, so that it
+ * keeps neither a thread nor a seq. If an attempt may still arrive, a probe
+ * first uses the seq up (M11).
+ *
  * Of several nodes one is asked at a time. When it stays silent, or only
  * refuses, another one is asked the same: after some seconds, and within a
  * third of the time limit of any call in flight. A silence lasts from the first
@@ -37,6 +41,8 @@
 /* A client that moves does not send so much data twice. */
 #define INFLIGHT_LARGE_BYTES (128u * 1024)
 #define INFLIGHT_NODES_MAX   9
+/* A holder that works returns its delegation within this time. */
+#define INFLIGHT_RECALL_NS (2 * NS_PER_SEC)
 
 struct inflight {
 	struct session_lease session;
@@ -72,6 +78,7 @@ struct inflight {
 	/* The sum of inflight_slowed(); may be read without the host's lock. */
 	_Atomic int64_t slowed_ns;
 	size_t queued_bytes;
+	bool is_window_shut; /* the host's: the node takes none of them */
 	int64_t progress_ns; /* when the queue began, or last shrank */
 	int64_t partial_ns;  /* when an unfinished frame last grew; 0: none */
 	const char *stop_reason; /* of inflight_stop(); NULL: none */
@@ -126,6 +133,9 @@ bool inflight_is_urgent(const struct call *call);
 struct call *inflight_next_send(struct inflight *inflight,
 				const struct call *after, int64_t now_ns);
 
+/* Replaces a copy of a withdrawn call's request by its probe. */
+void inflight_make_probe(DistributedFs__FileRequest *request);
+
 /* The link was offered the rest of that call. progressed: it took a further
  * part of a long request. whole: it has all of it. */
 void inflight_wrote(struct inflight *inflight, bool progressed, bool whole,
@@ -158,6 +168,12 @@ void inflight_slowed(struct inflight *inflight, int64_t waited_ns);
  * So the pauses of a lossy link do not add up. */
 void inflight_note_queue(struct inflight *inflight, size_t queued_bytes,
 			 int64_t now_ns);
+
+/* The node has received packets of that upload. This is progress too. */
+void inflight_note_delivery(struct inflight *inflight, int64_t now_ns);
+
+/* Has the upload made no progress for 5 s? Then the host drops the link. */
+bool inflight_is_stalled(const struct inflight *inflight, int64_t now_ns);
 
 /* Bytes have arrived; is_partial: they end inside a frame. All answers wait
  * behind that frame, so the time in which it grows counts against no limit. */

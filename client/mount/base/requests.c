@@ -14,16 +14,26 @@
 #include <unistd.h>
 
 #include "client/lib/succession.h"
+#include "client/mount/base/caller.h"
 #include "client/mount/base/mountstate.h"
+#include "client/mount/base/worker_thread.h"
 #include "common/check.h"
 #include "common/list.h"
 #include "common/os/clock.h"
 #include "common/os/process.h"
 #include "common/table.h"
+#include "common/units.h"
 
 #define PAUSE_LOOK_US 1000u
 /* A request that has met so many crashes may be their cause. */
 #define CRASHES_MAX 3u
+
+/* Each attempt of a request that was set aside can be a log entry. */
+#define ASIDE_NS      NS_PER_SEC
+#define ASIDE_GAP_NS  (250 * NS_PER_MS) /* between any two attempts */
+#define ASIDE_LOOK_NS (20 * NS_PER_MS)
+/* The workers need the other shared bodies. */
+#define ASIDE_BODIES (MOUNTSTATE_BODIES / 3)
 
 #define INTERRUPT_BIT 1u  /* in the id of a request's INTERRUPT */
 #define OPCODE_STATX  52u /* Linux 6.6 */
@@ -35,9 +45,14 @@
 struct request_entry {
 	struct table_link in_table;
 	struct request_info info;
-	bool may_stay; /* unanswered during a hand-over */
-	uint8_t *body; /* all of a long request; else NULL */
+	bool may_stay;	       /* unanswered during a hand-over */
+	uint8_t *body;	       /* all of a long request; else NULL */
+	bool has_private_body; /* it is lost with this process */
 	struct requests_writer writer;
+	struct holder_wait wait;
+	bool is_interrupted;
+	bool is_killed;
+	int64_t aside_raw_ns; /* when it was last set aside; 0: never */
 	struct request_entry *prev, *next;
 };
 
@@ -48,6 +63,9 @@ static struct {
 	struct table unanswered; /* by id */
 	struct request_entry *reading;
 	struct request_entry *to_repeat;
+	struct request_entry *aside; /* oldest first */
+	int64_t next_try_raw_ns;     /* of one of those */
+	struct worker_thread repeater;
 	int64_t paused_until_raw_ns;
 	uint64_t used_bodies; /* a bit for each */
 	uint64_t mapped_bodies;
@@ -221,6 +239,15 @@ static struct mountstate_request *await_turn(void)
 	}
 }
 
+/* After EINTR, a program would append once more what the mount has taken. */
+static bool ends_wait(const struct request_entry *entry)
+{
+	return entry->is_killed ||
+	       (entry->is_interrupted &&
+		saved_call_state(&progress_of(entry)->call) ==
+			SAVED_CALL_UNDONE);
+}
+
 /* Under the lock. A lock can be held for days, and a read can wait for the
  * object store. */
 static void enter(struct request_entry *entry, void *buffer)
@@ -237,14 +264,20 @@ static void enter(struct request_entry *entry, void *buffer)
 			   .uid = head.uid,
 			   .gid = head.gid,
 			   .thread = (pid_t)head.pid,
-			   .has_groups = true},
+			   .has_groups = true,
+			   .wait = &entry->wait},
 		.saved = &progress_of(entry)->call,
+	};
+	entry->wait = (struct holder_wait){
+		.is_known = entry->aside_raw_ns != 0,
+		.is_last = ends_wait(entry),
 	};
 	if (entry->body != NULL)
 		entry->info.long_data = (const char *)entry->body +
 					sizeof(head) +
 					sizeof(struct fuse_write_in);
 	entry->writer.write = NULL;
+	requests.busy_count -= entry->has_private_body;
 	entry->may_stay =
 		head.opcode == FUSE_SETLKW || head.opcode == FUSE_READ;
 	CHECK(table_add(&requests.unanswered, entry, &entry->in_table,
@@ -320,6 +353,41 @@ static void end_reading(struct request_entry *entry)
 	record_of(entry)->thread = 0;
 }
 
+/* Under the lock. A worker that waits for the kernel must return first. */
+static void wake_reader(void)
+{
+	if (requests.to_repeat != NULL && requests.reading != NULL)
+		(void)tgkill(getpid(), record_of(requests.reading)->thread,
+			     REQUESTS_WAKE_SIGNAL);
+}
+
+/* Under the lock. */
+static void take_back(struct request_entry *entry)
+{
+	DL_DELETE(requests.aside, entry);
+	DL_APPEND(requests.to_repeat, entry);
+}
+
+/* Under the lock. True: libfuse does not know the request now, and would ask
+ * the kernel to repeat the INTERRUPT. */
+static bool note_interrupt(const struct mountstate_request *record)
+{
+	const uint64_t id = head_of(record).unique & ~(uint64_t)INTERRUPT_BIT;
+	struct request_entry *entry = table_find(&requests.unanswered, id);
+
+	if (entry != NULL) {
+		entry->is_interrupted = true;
+		return false;
+	}
+	DL_FOREACH (requests.aside, entry)
+		if (entry->info.id == id) {
+			entry->is_interrupted = true;
+			take_back(entry);
+			return true;
+		}
+	return false;
+}
+
 /* libfuse cancels its threads at the end. That happens only without the lock.
  */
 ssize_t requests_read(int fd, void *buffer, size_t room)
@@ -342,6 +410,8 @@ ssize_t requests_read(int fd, void *buffer, size_t room)
 
 	take_body(entry, (uint64_t)__builtin_ctzll(~requests.used_bodies));
 	saved_call_reset(&progress_of(entry)->call);
+	entry->is_interrupted = entry->is_killed = false;
+	entry->aside_raw_ns = 0;
 	record->thread = worker_id;
 	record->is_used = true;
 	DL_APPEND(requests.reading, entry);
@@ -353,6 +423,9 @@ ssize_t requests_read(int fd, void *buffer, size_t room)
 	end_reading(entry);
 	const bool stays = bytes > 0 && has_reply(head_of(record).opcode);
 
+	if (bytes > 0 && head_of(record).opcode == FUSE_INTERRUPT &&
+	    note_interrupt(record))
+		bytes = -EINTR;
 	if (!stays || (size_t)bytes <= sizeof(record->bytes)) {
 		give_body(entry->body);
 		entry->body = NULL;
@@ -420,6 +493,12 @@ static struct request_entry *begin_reply(uint64_t id)
 
 	if (entry != NULL) {
 		table_remove(&requests.unanswered, entry);
+		/* The next one has probably waited for the same holder. */
+		if (entry->aside_raw_ns != 0 && !entry->wait.is_met &&
+		    requests.aside != NULL) {
+			take_back(requests.aside);
+			wake_reader();
+		}
 		record_of(entry)->thread =
 			requests_is_worker() ? worker_id : gettid();
 	}
@@ -429,7 +508,11 @@ static struct request_entry *begin_reply(uint64_t id)
 
 static void end_reply(struct request_entry *entry)
 {
-	if (entry->body != NULL) {
+	if (entry->has_private_body) {
+		free(entry->body);
+		entry->body = NULL;
+		entry->has_private_body = false;
+	} else if (entry->body != NULL) {
 		pthread_mutex_lock(&requests.lock);
 		give_body(entry->body);
 		entry->body = NULL;
@@ -466,6 +549,82 @@ ssize_t requests_reply(int fd, struct iovec *parts, int count)
 	end_reply(entry);
 	errno = eno;
 	return bytes;
+}
+
+/* --- requests that wait for another host --- */
+
+static int64_t repeat_due(void *ctx)
+{
+	const int64_t now_ns = clock_raw_ns();
+
+	(void)ctx;
+	pthread_mutex_lock(&requests.lock);
+	if (requests.aside != NULL && now_ns >= requests.next_try_raw_ns &&
+	    now_ns - requests.aside->aside_raw_ns >= ASIDE_NS) {
+		requests.next_try_raw_ns = now_ns + ASIDE_GAP_NS;
+		take_back(requests.aside);
+	}
+	wake_reader();
+	const bool has_work =
+		requests.aside != NULL || requests.to_repeat != NULL;
+
+	pthread_mutex_unlock(&requests.lock);
+	return has_work ? ASIDE_LOOK_NS : -1;
+}
+
+/* Under the lock. After a crash this request fails, and an upgrade waits for
+ * it. */
+static void make_body_private(struct request_entry *entry)
+{
+	const size_t bytes = head_of(record_of(entry)).len;
+	uint8_t *copy = malloc(bytes);
+
+	if (copy == NULL)
+		return;
+	checked_word_set(&progress_of(entry)->body, MOUNTSTATE_BODIES);
+	memcpy(copy, entry->body, bytes);
+	give_body(entry->body);
+	entry->body = copy;
+	entry->has_private_body = true;
+}
+
+/* Under the lock. */
+static bool are_bodies_scarce(void)
+{
+	const struct request_entry *entry;
+	unsigned int count = 0;
+
+	DL_FOREACH (requests.aside, entry)
+		count += entry->body != NULL && !entry->has_private_body;
+	return count >= ASIDE_BODIES;
+}
+
+/* A thread that closes its files after a fatal signal causes no INTERRUPT. */
+void requests_set_aside(uint64_t id, bool is_interrupted)
+{
+	pthread_mutex_lock(&requests.lock);
+	struct request_entry *entry = table_find(&requests.unanswered, id);
+
+	pthread_mutex_unlock(&requests.lock);
+	CHECK(entry != NULL);
+	entry->is_killed = caller_is_killed(entry->info.caller.thread);
+
+	pthread_mutex_lock(&requests.lock);
+	table_remove(&requests.unanswered, entry);
+	if (entry->body != NULL && !entry->has_private_body &&
+	    are_bodies_scarce())
+		make_body_private(entry);
+	requests.busy_count += entry->has_private_body;
+	requests.busy_count -= !entry->may_stay;
+	entry->is_interrupted |= is_interrupted;
+	entry->aside_raw_ns = clock_raw_ns();
+	DL_APPEND(requests.aside, entry);
+	if (ends_wait(entry))
+		take_back(entry);
+	if (requests.repeater.turn == NULL)
+		worker_thread_init(&requests.repeater, repeat_due, NULL);
+	pthread_mutex_unlock(&requests.lock);
+	CHECK(worker_thread_wake(&requests.repeater));
 }
 
 /* --- a pause --- */

@@ -70,6 +70,11 @@ void requests_observe(requests_observer *observer);
 /* As writev(2) of a reply. It ends the record of its request. */
 ssize_t requests_reply(int fd, struct iovec *parts, int count);
 
+/* The request has given way to another host's delegation (M11). It gets no
+ * reply now, and is read again later; at once if its caller has had a signal.
+ * The caller of this function then frees libfuse's record without a reply. */
+void requests_set_aside(uint64_t id, bool is_interrupted);
+
 /* --- a pause, for a hand-over --- */
 
 /* Read no requests until that time; 0 ends the pause. */

@@ -182,9 +182,11 @@ static bool take_out_if_unused(struct files *files, struct file *file)
 	return true;
 }
 
-static enum rfs_err note_left(struct files *files, enum rfs_err err)
+static enum rfs_err note_left(struct files *files, const struct raftfs *fs,
+			      enum rfs_err err)
 {
-	files->left_count += err == RFS_ERR_TIMEDOUT;
+	files->left_count +=
+		err == RFS_ERR_TIMEDOUT && !asker_will_repeat(&fs->asker);
 	return err;
 }
 
@@ -201,7 +203,7 @@ void files_close(struct files *files, struct raftfs *fs, struct handle *handle)
 	struct file *file = handle->file;
 
 	if (write_cache_since(&file->cache) != 0)
-		(void)note_left(files,
+		(void)note_left(files, fs,
 				files_have_left_writes(files)
 					? RFS_ERR_TIMEDOUT
 					: write_cache_drain(&file->cache, fs));
@@ -378,7 +380,7 @@ static enum rfs_err commit_complete(struct files *files, struct raftfs *fs)
 		unuse(files, file);
 	}
 	free(inos);
-	return note_left(files, err);
+	return note_left(files, fs, err);
 }
 
 enum rfs_err files_sync(struct files *files, struct raftfs *fs)
@@ -444,7 +446,7 @@ enum rfs_err files_write(struct files *files, struct raftfs *fs,
 		headroom_succeeded(&file->headroom, loss_count);
 	if (!file->flush.is_queued)
 		queue_flush(files, file);
-	return note_left(files, err);
+	return note_left(files, fs, err);
 }
 
 enum rfs_err files_drain(struct files *files, struct raftfs *fs, uint64_t ino)
@@ -458,7 +460,7 @@ enum rfs_err files_drain(struct files *files, struct raftfs *fs, uint64_t ino)
 					 : RFS_ERR_OK;
 
 	unuse(files, file);
-	return note_left(files, err);
+	return note_left(files, fs, err);
 }
 
 enum rfs_err files_show(struct files *files, struct raftfs *fs, uint64_t ino)
@@ -488,6 +490,31 @@ bool files_has_dirty(struct files *files, uint64_t ino)
 
 	unuse(files, file);
 	return waits;
+}
+
+bool files_is_held_up(struct files *files, uint64_t ino)
+{
+	struct file *file = use(files, ino);
+
+	if (file == NULL)
+		return false;
+	const bool is = write_queue_is_held_up(&file->cache.queue);
+
+	unuse(files, file);
+	return is;
+}
+
+bool files_is_writer(struct handle *handle, pid_t process)
+{
+	struct file_writers *writers = &handle->file->writers;
+	bool is = false;
+
+	pthread_mutex_lock(&writers->lock);
+	for (unsigned int i = 0; i < writers->count; i++)
+		is |= writers->list[i] == process ||
+		      writers->list[i] == LOSSES_ANYBODY;
+	pthread_mutex_unlock(&writers->lock);
+	return is;
 }
 
 bool files_have_older(struct files *files, int64_t raw_ns)

@@ -142,6 +142,12 @@ RFS_MUST_USE enum rfs_err files_show(struct files *files, struct raftfs *fs,
  * a kill, or a crash of the mount? */
 bool files_have_left_writes(const struct files *files);
 
+/* May this process have written some of the file's cached data? */
+bool files_is_writer(struct handle *handle, pid_t process);
+
+/* Does the file's data wait for another host's delegation (M11)? */
+bool files_is_held_up(struct files *files, uint64_t ino);
+
 /* Commits such data. False: it still waits. */
 RFS_MUST_USE bool files_commit_left(struct files *files, struct raftfs *fs);
 

@@ -167,12 +167,16 @@ bool overlay_is_alone(struct overlay *overlay, uint64_t ino, uint64_t *version)
 
 bool overlay_is_right(struct overlay *overlay, uint64_t ino)
 {
-	return overlay_is_alone(overlay, ino, &(uint64_t){0});
+	return overlay_is_alone(overlay, ino, &(uint64_t){0}) ||
+	       files_is_held_up(overlay->files, ino);
 }
 
 bool overlay_begin(struct overlay *overlay, struct raftfs *fs, uint64_t ino,
 		   struct write_cache_view *view)
 {
+	/* Readers must not wait for a holder, so Q5 pauses as after a break. */
+	if (files_is_held_up(overlay->files, ino))
+		return files_view(overlay->files, fs, ino, view);
 	if (!files_is_read_back(overlay->files, ino))
 		return false;
 	pthread_mutex_lock(&overlay->lock);

@@ -623,6 +623,8 @@ int64_t write_cache_due_raw_ns(struct write_cache *cache, int64_t delay_ns)
 	    cache->record_start == cache->unsealed)
 		due_ns = MIN(cache->record.open_until_raw_ns,
 			     clock_raw_ns() + RECORD_WAIT_NS / 2);
+	if (write_queue_is_held_up(&cache->queue))
+		due_ns = write_queue_retry_raw_ns(&cache->queue);
 	unlock(cache);
 	return due_ns;
 }
@@ -799,8 +801,20 @@ static bool add_to_view(struct write_cache_view *view,
 	       RFS_ERR_OK;
 }
 
-/* Newer data is laid over older. Nobody knows whether the cluster's size has an
- * append that is in flight. */
+/* Nobody knows whether the cluster's size has an append that is in flight. */
+static bool add_batch_to_view(const struct write_cache *cache,
+			      struct write_cache_view *view,
+			      const struct write_batch *batch)
+{
+	if (!batch->write.append)
+		return batch->write.set.set == 0 &&
+		       add_to_view(view, &batch->ranges.set);
+	view->appended_bytes += batch->write.data.bytes;
+	return view->bytes == 0 && batch->state == WRITE_BATCH_WAITING &&
+	       write_queue_is_held_up(&cache->queue);
+}
+
+/* Newer data is laid over older. */
 bool write_cache_view(struct write_cache *cache, struct raftfs *fs,
 		      struct write_cache_view *view)
 {
@@ -812,15 +826,13 @@ bool write_cache_view(struct write_cache *cache, struct raftfs *fs,
 			     (view->bytes == 0 ? RAFTFS_WINDOW_BYTES : 0);
 
 	record_look(&cache->record, fs->asker.thread);
-	DL_FOREACH (cache->queue.batches, batch)
-		shows = shows && !batch->write.append &&
-			batch->write.set.set == 0 &&
-			add_to_view(view, &batch->ranges.set);
-	shows = shows && add_to_view(view, &cache->dirty);
 	view->appended_bytes = cache->appended_bytes;
-	view->dirty_bytes += cache->appended_bytes;
+	DL_FOREACH (cache->queue.batches, batch)
+		shows = shows && add_batch_to_view(cache, view, batch);
+	shows = shows && add_to_view(view, &cache->dirty);
+	view->dirty_bytes += view->appended_bytes;
 	view->stamp_ns = cache->stamp_ns;
-	view->progress = cache->progress;
+	view->progress = cache->progress + cache->queue.held_up_tries;
 	unlock(cache);
 	if (shows && view->dirty_bytes > 0)
 		return true;
@@ -836,7 +848,7 @@ void write_cache_view_fini(struct write_cache_view *view)
 uint64_t write_cache_progress(struct write_cache *cache)
 {
 	lock(cache);
-	const uint64_t progress = cache->progress;
+	const uint64_t progress = cache->progress + cache->queue.held_up_tries;
 
 	unlock(cache);
 	return progress;

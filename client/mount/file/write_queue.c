@@ -16,10 +16,24 @@
 #define PLAIN_NS (10 * NS_PER_SEC)
 #define RETRY_NS (100 * NS_PER_MS) /* from the second failure on */
 
+/* Each attempt of a command that waits for a holder can be a log entry. */
+#define HELD_UP_RETRY_NS NS_PER_SEC
+#define HELD_UP_GAP_NS	 (250 * NS_PER_MS) /* between those of all files */
+/* Without another such answer there is an outage, and time limits count. */
+#define HELD_UP_NS (10 * NS_PER_SEC)
+
 #define TO(state) (1u << WRITE_BATCH_##state)
 
 static _Atomic unsigned int in_flight; /* commands of all files */
 static _Atomic int64_t plain_until_raw_ns;
+static _Atomic int64_t held_up_try_raw_ns; /* of the next such attempt */
+
+bool write_queue_is_held_up(const struct write_queue *queue)
+{
+	const int64_t until_ns = queue->held_up_until_raw_ns;
+
+	return until_ns != 0 && clock_raw_ns() < until_ns;
+}
 
 bool write_queue_must_be_plain(void)
 {
@@ -60,6 +74,10 @@ void write_queue_add(struct write_queue *queue, struct write_batch *batch,
 static void end_batch(struct write_queue *queue, struct write_batch *batch,
 		      enum rfs_err err)
 {
+	if (queue->held_up_until_raw_ns != 0) {
+		queue->held_up_until_raw_ns = 0;
+		held_up_try_raw_ns = 0;
+	}
 	DL_DELETE(queue->batches, batch);
 	queue->ended_count++;
 	queue->ended(queue->ctx, batch, err);
@@ -125,6 +143,18 @@ static void end_attempt(struct write_queue *queue, struct write_batch *batch,
 	batch->write.is_retry = true;
 }
 
+/* Attributes that went with the data are their program's change, which a signal
+ * may cancel. The program's next attempt sets them. */
+static void hold_up(struct write_queue *queue, struct write_batch *batch)
+{
+	const int64_t now_ns = clock_raw_ns();
+
+	queue->held_up_until_raw_ns = now_ns + HELD_UP_NS;
+	batch->retry_raw_ns = now_ns + HELD_UP_RETRY_NS;
+	batch->write.set.set = 0;
+	batch->result = NULL;
+}
+
 /* --- steps; each gives the lock up --- */
 
 static struct write_batch *first_in(const struct write_queue *queue,
@@ -138,6 +168,13 @@ static struct write_batch *first_in(const struct write_queue *queue,
 	return batch;
 }
 
+int64_t write_queue_retry_raw_ns(const struct write_queue *queue)
+{
+	if (first_in(queue, TO(SENT) | TO(FETCHING)) != NULL)
+		return clock_raw_ns() - 1;
+	return MAX(queue->batches->retry_raw_ns, held_up_try_raw_ns);
+}
+
 /* NULL: none may leave now. */
 static struct write_batch *next_to_send(const struct write_queue *queue)
 {
@@ -149,6 +186,9 @@ static struct write_batch *next_to_send(const struct write_queue *queue)
 
 	if (next == NULL || next->state == WRITE_BATCH_SENDING ||
 	    (next->retry_raw_ns != 0 && clock_raw_ns() < next->retry_raw_ns))
+		return NULL;
+	if (write_queue_is_held_up(queue) &&
+	    (next != queue->batches || clock_raw_ns() < held_up_try_raw_ns))
 		return NULL;
 	for (const struct write_batch *earlier = queue->batches;
 	     earlier != next; earlier = earlier->next)
@@ -182,6 +222,14 @@ static bool send_batch(struct write_queue *queue, struct raftfs *fs,
 			       batch->write.set.set == 0 &&
 			       !write_queue_must_be_plain();
 
+	struct holder_wait wait = {.is_known = write_queue_is_held_up(queue)};
+	struct raftfs yielding = *fs;
+
+	if (wait.is_known) {
+		held_up_try_raw_ns = clock_raw_ns() + HELD_UP_GAP_NS;
+		queue->held_up_tries++;
+	}
+	yielding.asker.wait = &wait;
 	set_state(queue, batch, WRITE_BATCH_SENDING);
 	batch->write.streams =
 		batch->number != queue->awaited && !batch->write.is_synced;
@@ -190,7 +238,7 @@ static bool send_batch(struct write_queue *queue, struct raftfs *fs,
 	batch->write.width = WRITE_QUEUE_WIDTH;
 	batch->write.stamp_ns = has_stamp ? batch->stamp_ns : 0;
 	pthread_mutex_unlock(&queue->lock);
-	const enum rfs_err err = hand_over(fs, batch);
+	const enum rfs_err err = hand_over(&yielding, batch);
 
 	pthread_mutex_lock(&queue->lock);
 	batch->may_be_held = batch->write.streams;
@@ -198,25 +246,32 @@ static bool send_batch(struct write_queue *queue, struct raftfs *fs,
 		set_state(queue, batch, WRITE_BATCH_SENT);
 	else
 		end_attempt(queue, batch, err);
+	if (wait.is_met && err == RFS_ERR_TIMEDOUT)
+		hold_up(queue, batch);
 	return err == RFS_ERR_OK;
 }
 
 static void fetch_answer(struct write_queue *queue, struct raftfs *fs,
 			 struct write_batch *batch, bool waits)
 {
+	struct holder_wait wait = {.is_met = false};
+	struct raftfs yielding = *fs;
 	enum rfs_err err = RFS_ERR_OK;
 
+	yielding.asker.wait = &wait;
 	set_state(queue, batch, WRITE_BATCH_FETCHING);
 	pthread_mutex_unlock(&queue->lock);
 	const bool ends = !waits || write_batch_await(batch, fs);
 
 	if (ends)
-		err = write_batch_end(batch, fs);
+		err = write_batch_end(batch, &yielding);
 	pthread_mutex_lock(&queue->lock);
 	if (ends)
 		end_attempt(queue, batch, err);
 	else
 		set_state(queue, batch, WRITE_BATCH_SENT);
+	if (wait.is_met && err == RFS_ERR_TIMEDOUT)
+		hold_up(queue, batch);
 }
 
 /* With its full width in flight, a stream gets answers without asking. */
@@ -321,6 +376,18 @@ static bool gives_up(struct write_queue *queue, struct raftfs *fs,
 	return is_unwanted;
 }
 
+/* The write-back repeats the commands, and serves other files in between. */
+static bool gives_way(const struct write_queue *queue, struct raftfs *fs,
+		      enum write_queue_goal goal)
+{
+	if (!write_queue_is_held_up(queue))
+		return false;
+	if (fs->asker.wait != NULL)
+		fs->asker.wait->is_met = true;
+	return fs->asker.wait != NULL || (goal == WRITE_QUEUE_SETTLED &&
+					  first_in(queue, TO(SENT)) == NULL);
+}
+
 enum rfs_err write_queue_await(struct write_queue *queue, struct raftfs *fs,
 			       enum write_queue_goal goal, int64_t limit_ns)
 {
@@ -331,12 +398,18 @@ enum rfs_err write_queue_await(struct write_queue *queue, struct raftfs *fs,
 	if (goal == WRITE_QUEUE_ENDED)
 		queue->awaited = last;
 	while (!has_reached(queue, goal, last)) {
+		if (gives_way(queue, fs, goal))
+			return RFS_ERR_TIMEDOUT;
 		if (ended_count != queue->ended_count) {
 			ended_count = queue->ended_count;
 			since_ns = waiting_clock_ns(fs);
 		} else if (gives_up(queue, fs, since_ns, limit_ns)) {
 			session_set_reason(
-				"written data still waits for the cluster");
+				write_queue_is_held_up(queue)
+					? "written data waits for another "
+					  "host; see: raftfs locks"
+					: "written data still waits for the "
+					  "cluster");
 			return RFS_ERR_TIMEDOUT;
 		}
 		step(queue, fs, goal, last);

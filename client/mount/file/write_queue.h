@@ -45,7 +45,16 @@ struct write_queue {
 	uint64_t number;	     /* of the latest; they count from 1 */
 	uint64_t awaited; /* the latest for whose end a program has waited */
 	uint64_t ended_count;
+	/* Until then, the commands count as waiting for a holder (M11). */
+	_Atomic int64_t held_up_until_raw_ns;
+	uint64_t held_up_tries;
 };
+
+/* Do the commands wait for another host's delegation? Needs no lock. */
+bool write_queue_is_held_up(const struct write_queue *queue);
+
+/* The time of the next work on a queue that is held up. */
+int64_t write_queue_retry_raw_ns(const struct write_queue *queue);
 
 /* Has the cluster refused ranges lately? */
 bool write_queue_must_be_plain(void);
@@ -64,7 +73,8 @@ enum write_queue_goal {
 };
 
 /* Works until the present commands have reached the goal. TIMEDOUT: none has
- * ended for limit_ns, or the caller has given up (hard.h). */
+ * ended for limit_ns, or the caller has given up (hard.h), or gives way to a
+ * holder (struct holder_wait). */
 RFS_MUST_USE enum rfs_err write_queue_await(struct write_queue *queue,
 					    struct raftfs *fs,
 					    enum write_queue_goal goal,

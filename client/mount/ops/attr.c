@@ -9,6 +9,7 @@
 #include "client/mount/lease/gate.h"
 #include "client/mount/ops/changes.h"
 #include "client/mount/ops/dentries.h"
+#include "client/mount/ops/holder_waits.h"
 #include "client/mount/ops/reply.h"
 #include "common/units.h"
 
@@ -62,7 +63,8 @@ void attr_getattr(fuse_req_t req, fuse_ino_t node_id, struct fuse_file_info *fi)
 	struct raftfs_attr attr;
 	struct lend lend;
 
-	if (refuse_stopped(req, fi))
+	if (refuse_stopped(req, fi) ||
+	    (fi == NULL && holder_waits_stop_walk(req)))
 		return;
 	if (fi != NULL)
 		page_cache_expect_reply(&mount->pages, ino);

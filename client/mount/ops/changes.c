@@ -9,6 +9,7 @@
 #include "client/mount/base/opens.h"
 #include "client/mount/lease/own.h"
 #include "client/mount/ops/dentries.h"
+#include "client/mount/ops/holder_waits.h"
 #include "client/mount/ops/reply.h"
 
 /* --- commands that several operations use --- */
@@ -389,6 +390,9 @@ void changes_serve(fuse_req_t req, struct change *change)
 	change->fs = &fs;
 	change->who = mount_who(req);
 	change->saved = request->saved;
+	/* The kernel gives the pages of a mapping only once. */
+	if (change->fi != NULL && change->fi->writepage)
+		fs.asker.wait = NULL;
 	if (has_lease)
 		err = own_begin(&own, &fs, &mount->leases, &change->command,
 				request);
@@ -412,9 +416,11 @@ void changes_serve(fuse_req_t req, struct change *change)
 		own_end(&own, err, &change->attr, &entry);
 	if (change->has_found)
 		entry.attr_timeout = entry.entry_timeout = 0;
+	const bool restarts = kind->route == CHANGE_NAMES &&
+			      holder_waits_restart(req, &change->command, err);
 	const bool arrived = err == RFS_ERR_OK && reply_success(change, &entry);
 
-	if (err != RFS_ERR_OK)
+	if (err != RFS_ERR_OK && !restarts)
 		mount_reply(req, kind->name, change->command.ino, err);
 	if (has_lease)
 		own_replied(&own);

@@ -38,7 +38,9 @@ static bool describe(const struct missing *missing, const char *success,
 			 "; the last writes to %u files may be lost",
 			 missing->lost_files);
 	snprintf(all, sizeof(all), "%s%s%s", changes, files,
-		 missing->waiting ? "; " MOUNTCTL_WAITING : "");
+		 missing->waiting ? "; " MOUNTCTL_WAITING
+				    " or another host (see: raftfs locks)"
+				  : "");
 	if (all[0] == '\0')
 		snprintf(reply, MOUNTCTL_TEXT_BYTES, "%s", success);
 	else

@@ -254,7 +254,8 @@ static enum rfs_err begin_open(struct mount *mount, struct raftfs *fs,
 			       uint64_t ino, int flags, uint64_t *version)
 {
 	readahead_raise(&mount->readahead);
-	if (files_show(&mount->files, fs, ino) != RFS_ERR_OK)
+	if (((flags & O_TRUNC) || !files_is_held_up(&mount->files, ino)) &&
+	    files_show(&mount->files, fs, ino) != RFS_ERR_OK)
 		return RFS_ERR_TIMEDOUT;
 	return mount->remote ? remotemount_open(mount, fs, ino, flags, version)
 			     : RFS_ERR_OK;
@@ -278,6 +279,8 @@ static enum rfs_err end_open(fuse_req_t req, struct raftfs *fs, uint64_t ino,
 		stops_emptied(&mount->files.stops, ino);
 	enum rfs_err err = mount_getattr(mount, fs, ino, &attr);
 
+	if (err == RFS_ERR_OK && files_is_held_up(&mount->files, ino))
+		err = mount_fresh(mount, fs, &attr);
 	if (err == RFS_ERR_OK)
 		err = orphans_keep(&mount->orphans, fs, &attr);
 	if (err != RFS_ERR_OK) {
@@ -936,9 +939,13 @@ static enum rfs_err sync_written(const struct change *change)
 	const struct write_cache_write *write = change->ctx;
 	enum rfs_err err = RFS_ERR_OK;
 
-	if (write->kind == RECORD_DIRECT_MORE)
+	/* A repeated request may have lost its place in the record. */
+	const bool commits =
+		write->kind == RECORD_DIRECT_LAST || change->has_found;
+
+	if (write->kind == RECORD_DIRECT_MORE && !commits)
 		return RFS_ERR_OK;
-	if (write->kind == RECORD_DIRECT_LAST) {
+	if (commits) {
 		write_cache_begin_sync(&handle_of(change->fi)->file->cache);
 		err = commit_written(change->mount, change->fs,
 				     handle_of(change->fi));
@@ -952,7 +959,9 @@ static enum rfs_err finish_write(struct change *change, enum rfs_err err)
 		files_lose_mapped(handle_of(change->fi), change->process, err);
 	if (err == RFS_ERR_OK)
 		note_written(change);
-	else if (!is_direct(change->fi) && !change->fi->writepage)
+	else if (!is_direct(change->fi) && !change->fi->writepage &&
+		 !(err == RFS_ERR_TIMEDOUT &&
+		   asker_will_repeat(&change->fs->asker)))
 		page_cache_write_failed(&change->mount->pages,
 					change->command.ino);
 	if (err == RFS_ERR_OK && must_be_durable(change->mount, change->fi))
@@ -1023,8 +1032,15 @@ void data_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 		err = commit_written(mount, &fs, handle);
 	else /* The next owner of a lock must see what was written under it. */
 		(void)!files_show(&mount->files, &fs, ino);
+	/* A child closes inherited descriptors in execve(2), and must not wait
+	 * for another host with its parent's data. */
+	if (err == RFS_ERR_TIMEDOUT && fs.asker.wait->is_met &&
+	    !files_is_writer(handle, caller_process(fs.asker.thread)))
+		err = RFS_ERR_OK;
 	if (err == RFS_ERR_OK && may_unlock(mount, &fs, ino, fi))
 		err = commit_before_unlock(mount, &fs);
+	if (mount_set_aside(req, err))
+		return;
 	/* The locks of a killed program then end in data_release(). */
 	if (files_have_left_writes(&mount->files) &&
 	    hard_gives_up(&fs.asker, NULL)) {

@@ -1,5 +1,5 @@
 /* Which time of an upload counts against the limits of calls, and what a stop
- * does to calls. */
+ * or a holder does to calls. */
 #include "client/lib/core/inflight.h"
 
 #include <setjmp.h>
@@ -52,6 +52,115 @@ static void only_the_time_inside_a_reply_is_excused(void **state)
 	assert_int_equal(inflight.slowed_ns, 2 * NS_PER_SEC);
 }
 
+static void send_now(struct inflight *inflight, struct call *call, int64_t at_s)
+{
+	assert_ptr_equal(inflight_next_send(inflight, NULL, at_s * NS_PER_SEC),
+			 call);
+	inflight_wrote(inflight, false, true, at_s * NS_PER_SEC);
+}
+
+static void begin(struct inflight *inflight, struct call *call)
+{
+	inflight_init(inflight, 3, true);
+	inflight_connected(inflight, 0);
+	inflight_add(inflight, call, NS_PER_SEC);
+	send_now(inflight, call, 1);
+}
+
+static void a_renewal_does_not_end_an_upload_in_a_pause(void **state)
+{
+	struct call renewal = {.deadline_ns = 3 * NS_PER_SEC};
+	struct inflight inflight;
+
+	(void)state;
+	begin(&inflight, &renewal);
+	inflight_note_queue(&inflight, 9, NS_PER_SEC);
+	assert_false(inflight_must_leave(&inflight, 3 * NS_PER_SEC));
+	inflight_note_delivery(&inflight, 3 * NS_PER_SEC);
+	assert_false(inflight_must_leave(&inflight, 7 * NS_PER_SEC));
+	assert_true(inflight_must_leave(&inflight, 8 * NS_PER_SEC));
+	assert_false(inflight_is_stalled(&inflight, 7 * NS_PER_SEC));
+	assert_true(inflight_is_stalled(&inflight, 8 * NS_PER_SEC));
+	inflight.is_window_shut = true;
+	assert_true(inflight_must_leave(&inflight, 5 * NS_PER_SEC));
+}
+
+static DistributedFs__FileReply held = {.err = RFS_ERR_BUSY,
+					.awaits_holder = true};
+
+static bool answer(struct inflight *inflight, struct call *call,
+		   DistributedFs__FileReply *reply, int64_t at_s)
+{
+	call->reply = reply;
+	return inflight_answered(inflight, call, at_s * NS_PER_SEC);
+}
+
+static void a_change_gives_way_to_a_slow_holder(void **state)
+{
+	struct call call = {.mutation = true,
+			    .deadline_ns = 30 * NS_PER_SEC,
+			    .gives_way_ns = 3 * NS_PER_SEC};
+	struct inflight inflight;
+
+	(void)state;
+	begin(&inflight, &call);
+	assert_false(answer(&inflight, &call, &held, 1));
+	inflight_heard(&inflight, NS_PER_SEC);
+	assert_false(inflight_must_leave(&inflight, 3 * NS_PER_SEC));
+	send_now(&inflight, &call, 3);
+	assert_true(answer(&inflight, &call, &held, 3));
+	assert_true(call.has_given_way);
+	assert_int_equal(call.err, RFS_ERR_TIMEDOUT);
+}
+
+/* The first attempt may still arrive. Returns whether the probe's answer ends
+ * the call. */
+static bool withdraw(struct call *call, enum rfs_err probe_err)
+{
+	static DistributedFs__FileReply recorded = {.raft_index = 7};
+	struct inflight inflight;
+
+	*call = (struct call){.mutation = true,
+			      .deadline_ns = 30 * NS_PER_SEC,
+			      .gives_way_ns = 1};
+	begin(&inflight, call);
+	inflight_link_lost(&inflight, NS_PER_SEC);
+	inflight_connected(&inflight, 1);
+	send_now(&inflight, call, 2);
+	assert_false(answer(&inflight, call, &held, 2));
+	assert_true(call->is_withdrawn);
+	send_now(&inflight, call, 3);
+	recorded.err = probe_err;
+	return answer(&inflight, call, &recorded, 3);
+}
+
+static void a_change_gives_way_only_if_it_cannot_happen(void **state)
+{
+	struct call call;
+
+	(void)state;
+	assert_true(withdraw(&call, RFS_ERR_INVALID));
+	assert_true(call.has_given_way && !call.maybe_done);
+	assert_false(withdraw(&call, RFS_ERR_OK));
+	assert_false(call.has_given_way || call.is_withdrawn);
+}
+
+static void a_wait_for_a_holder_has_a_known_outcome_at_its_limit(void **state)
+{
+	struct call call = {.mutation = true, .deadline_ns = 7 * NS_PER_SEC};
+	struct inflight inflight;
+
+	(void)state;
+	begin(&inflight, &call);
+	assert_false(answer(&inflight, &call, &held, 3));
+	assert_null(inflight_next_send(&inflight, NULL, 4 * NS_PER_SEC - 1));
+	send_now(&inflight, &call, 4);
+	assert_false(answer(&inflight, &call, &held, 4));
+	assert_null(inflight_next_send(&inflight, NULL, 6 * NS_PER_SEC));
+	assert_false(inflight_expire(&inflight, 7 * NS_PER_SEC));
+	assert_int_equal(call.err, RFS_ERR_BUSY);
+}
+
 static void a_stop_ends_all_calls_but_those_for_the_status(void **state)
 {
 	struct call sent = {.mutation = true}, unsent = {.mutation = true};
@@ -94,6 +203,11 @@ int main(void)
 		cmocka_unit_test(only_the_time_inside_a_reply_is_excused),
 		cmocka_unit_test(
 			a_stop_ends_all_calls_but_those_for_the_status),
+		cmocka_unit_test(a_renewal_does_not_end_an_upload_in_a_pause),
+		cmocka_unit_test(a_change_gives_way_to_a_slow_holder),
+		cmocka_unit_test(a_change_gives_way_only_if_it_cannot_happen),
+		cmocka_unit_test(
+			a_wait_for_a_holder_has_a_known_outcome_at_its_limit),
 		cmocka_unit_test(a_stopped_client_can_only_end_its_session),
 	};
 

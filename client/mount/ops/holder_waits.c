@@ -1,0 +1,171 @@
+/* Moves the waits of changes of names out of the kernel's locks. */
+#include "client/mount/ops/holder_waits.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "client/mount/base/caller.h"
+#include "client/mount/base/fuse_compat.h"
+#include "common/os/clock.h"
+#include "common/units.h"
+
+#define RESTARTS_MAX 1024u
+/* A later GETATTR may belong to another system call. */
+#define WALK_NS NS_PER_SEC
+
+/* A thread that has got ESTALE, until its next change of names. The kernel
+ * would pass a second ESTALE on to the program. */
+struct restart {
+	pid_t thread;	     /* 0: the slot is free */
+	uint64_t dirs[2];    /* 0: none */
+	int64_t walk_raw_ns; /* its GETATTR comes before this time */
+	uint64_t getattr_id; /* of that request, once it has come */
+};
+
+static struct {
+	pthread_mutex_t lock;
+	struct restart list[RESTARTS_MAX];
+	_Atomic unsigned int count;
+} restarts = {.lock = PTHREAD_MUTEX_INITIALIZER};
+
+/* --- the table of restarts --- */
+
+/* Under the lock. */
+static struct restart *find(pid_t thread)
+{
+	for (size_t i = 0; i < RESTARTS_MAX; i++)
+		if (restarts.list[i].thread == thread)
+			return &restarts.list[i];
+	return NULL;
+}
+
+/* False: the thread had no record. */
+static bool forget(pid_t thread)
+{
+	if (restarts.count == 0 || thread == 0)
+		return false;
+	pthread_mutex_lock(&restarts.lock);
+	struct restart *restart = find(thread);
+
+	if (restart != NULL) {
+		restart->thread = 0;
+		restarts.count--;
+	}
+	pthread_mutex_unlock(&restarts.lock);
+	return restart != NULL;
+}
+
+/* False: the table is full. */
+static bool remember(const struct restart *restart)
+{
+	pthread_mutex_lock(&restarts.lock);
+	struct restart *slot = find(restart->thread);
+
+	if (slot == NULL && (slot = find(0)) != NULL)
+		restarts.count++;
+	for (size_t i = 0; slot == NULL && i < RESTARTS_MAX; i++)
+		if (!caller_is_alive(restarts.list[i].thread))
+			slot = &restarts.list[i];
+	if (slot != NULL)
+		*slot = *restart;
+	pthread_mutex_unlock(&restarts.lock);
+	return slot != NULL;
+}
+
+/* True: this is the GETATTR in which the thread waits. */
+static bool claim(const struct request_info *request, struct restart *copy)
+{
+	pthread_mutex_lock(&restarts.lock);
+	struct restart *restart = find(request->caller.thread);
+
+	if (restart != NULL && restart->getattr_id == 0 &&
+	    clock_raw_ns() < restart->walk_raw_ns)
+		restart->getattr_id = request->id;
+	const bool waits =
+		restart != NULL && restart->getattr_id == request->id;
+
+	if (waits)
+		*copy = *restart;
+	pthread_mutex_unlock(&restarts.lock);
+	return waits;
+}
+
+/* --- restarting --- */
+
+/* bind(2), nfsd and others do not begin again after ESTALE. */
+static bool can_restart(pid_t thread, const struct command *command)
+{
+	if (thread == 0 || command->name.bytes == 0)
+		return false;
+	return (command->op == COMMAND_CREATE && caller_opens(thread)) ||
+	       caller_changes_name(thread, (const char *)command->name.data);
+}
+
+bool holder_waits_restart(fuse_req_t req, const struct command *command,
+			  enum rfs_err err)
+{
+	const struct request_info *request = mount_request(req);
+	const pid_t thread = request->caller.thread;
+
+	if (forget(thread) || err != RFS_ERR_TIMEDOUT ||
+	    !asker_will_repeat(&request->caller) ||
+	    request->caller.wait->is_known || fuse_req_interrupted(req) ||
+	    requests_was_unanswered(request->id) ||
+	    saved_call_state(request->saved) != SAVED_CALL_UNDONE ||
+	    !can_restart(thread, command))
+		return false;
+	const struct restart restart = {
+		.thread = thread,
+		.dirs = {command->ino,
+			 command->op == COMMAND_RENAME &&
+					 command->target != command->ino
+				 ? command->target
+				 : 0},
+		.walk_raw_ns = clock_raw_ns() + WALK_NS,
+	};
+
+	if (!remember(&restart))
+		return false;
+	(void)fuse_compat_drop_attributes(mount_of(req)->session, command->ino,
+					  NULL);
+	fuse_reply_err(req, ESTALE);
+	return true;
+}
+
+/* The removal of a name that does not exist waits like any change, and shows
+ * the program in `raftfs locks`. */
+static bool is_held(fuse_req_t req, uint64_t dir)
+{
+	struct raftfs fs = mount_fs(req);
+	char name[64];
+
+	snprintf(name, sizeof(name), ".raftfs-wait-%" PRIx64 "-%" PRIx64,
+		 mount_request(req)->id, (uint64_t)clock_raw_ns());
+	fs.asker.wait->is_known = true;
+	return raftfs_rmdir(&fs, mount_who(req), dir, name) ==
+		       RFS_ERR_TIMEDOUT &&
+	       fs.asker.wait->is_met;
+}
+
+bool holder_waits_stop_walk(fuse_req_t req)
+{
+	const struct request_info *request = mount_request(req);
+	struct restart restart = {.thread = request->caller.thread};
+
+	if (restart.thread == 0)
+		return false;
+	/* The last process may have given ESTALE to this thread. */
+	if (requests_was_unanswered(request->id))
+		(void)remember(&restart);
+	if (restarts.count == 0 || !claim(request, &restart))
+		return false;
+	if (!is_held(req, restart.dirs[0]) &&
+	    (restart.dirs[1] == 0 || !is_held(req, restart.dirs[1])))
+		return false;
+	if (mount_set_aside(req, RFS_ERR_TIMEDOUT))
+		return true;
+	(void)forget(restart.thread);
+	fuse_reply_err(req, EINTR);
+	return true;
+}

@@ -1,0 +1,163 @@
+"""The scenes of waiting_test.sh: WORK-DIRECTORY RAFTFS-MOUNT HOLDER-PID NEAR-PID RAFTFS."""
+import ctypes
+import errno
+import os
+import signal
+import subprocess
+import sys
+import threading
+import time
+from pathlib import Path
+
+sys.path.append(str(Path(__file__).parents[1] / 'lib'))
+from burst import burst
+
+WORK, MOUNT, HOLDER_PID, NEAR_PID, RAFTFS = Path(sys.argv[1]), sys.argv[2], *map(int, sys.argv[3:5]), sys.argv[5]
+HELD = WORK / 'holder/d'
+MOUNTS = 'near', 'far'
+TIMEOUT_S = 5  # of those mounts
+PATIENCE_S = 30
+CROWD = 40  # more than the workers of a mount
+LARGE = os.urandom(6 << 20)
+LIBC = ctypes.CDLL(None, use_errno=True)
+
+
+def check(what, holds):
+    print(f'{"ok" if holds else "not ok"}: {what}', flush=True)
+
+
+class Job(threading.Thread):
+    def __init__(self, function, *arguments):
+        super().__init__(daemon=True)
+        self.call, self.value = lambda: function(*arguments), None
+        self.start()
+
+    def run(self):
+        try:
+            self.value = self.call()
+        except OSError as error:
+            print(error, file=sys.stderr)
+            self.value = error
+
+    def result(self):
+        self.join(PATIENCE_S)
+        return TimeoutError() if self.is_alive() else self.value
+
+    def succeeds(self):
+        return not isinstance(self.result(), OSError)
+
+    def interrupt(self):
+        if self.is_alive():
+            signal.pthread_kill(self.ident, signal.SIGUSR1)
+        return self.result()
+
+
+def errno_of(name, *arguments):
+    """Python would repeat the call after EINTR."""
+    words = [bytes(word) if isinstance(word, Path) else word for word in arguments]
+    return ctypes.get_errno() if getattr(LIBC, name)(*words) < 0 else 0
+
+
+def write(path, data, flags=0):
+    fd = os.open(path, os.O_WRONLY | flags)
+    try:
+        os.write(fd, data)
+    finally:
+        os.close(fd)
+
+
+def write_and_sync(path):
+    fd = os.open(path, os.O_WRONLY)
+    os.write(fd, b'new')
+    return errno_of('fsync', fd), fd
+
+
+def write_and_chmod(path):
+    fd = os.open(path, os.O_WRONLY)
+    os.write(fd, b'new')
+    return errno_of('fchmod', fd, 0o600), fd
+
+
+def raftfs(*words):
+    return subprocess.run([RAFTFS, '-c', WORK / 'n1/raftfs.conf', *words], capture_output=True, text=True)
+
+
+def start_waiters(name):
+    d = WORK / name / 'd'
+    return [Job((d / f'{name}-made').write_bytes, b'made'),
+            Job(os.rename, d / f'{name}-old', d / f'{name}-new'),
+            Job(write, d / f'{name}-log', b'new', os.O_APPEND),
+            Job(write, d / f'{name}-large', LARGE),
+            *(Job(write, d / f'{name}-{number}', b'new') for number in range(CROWD))]
+
+
+def has_arrived(name):
+    return ((HELD / f'{name}-made').read_bytes() == b'made' and (HELD / f'{name}-new').exists() and
+            (HELD / f'{name}-log').read_bytes() == b'oldnew' and (HELD / f'{name}-large').read_bytes() == LARGE and
+            all((HELD / f'{name}-{number}').read_bytes() == b'new' for number in range(CROWD)))
+
+
+def use_the_rest(name):
+    d = WORK / name / 'd'
+    (WORK / name / 'free' / name).write_bytes(b'x')
+    return (f'{name}-log' in os.listdir(d) and not (d / 'absent').exists() and
+            (d / f'{name}-log').stat().st_size == 6 and (d / f'{name}-0').read_bytes() == b'new' and
+            (d / 'synced').read_bytes() == b'old')
+
+
+def send_signals(name):
+    d = WORK / name / 'd'
+    jobs = [Job(errno_of, 'mkdir', d / 'never', 0o755), Job(errno_of, 'truncate', d / 'synced', ctypes.c_long(0)),
+            Job(write_and_sync, d / f'{name}-sync'), Job(write_and_chmod, d / f'{name}-mode')]
+    killed = subprocess.Popen(['touch', d / 'never2'])
+    time.sleep(3)
+    killed.terminate()
+    results = [job.interrupt() for job in jobs]
+    check(f'{name}: a signal ends the wait of mkdir, truncate, fsync and fchmod',
+          results[:2] + [result[0] for result in results[2:]] == [errno.EINTR] * 4)
+    check(f'{name}: a killed program ends', Job(killed.wait).result() == -signal.SIGTERM)
+
+
+def main():
+    signal.signal(signal.SIGUSR1, lambda *_: None)
+    (WORK / 'holder/free').mkdir()
+    HELD.mkdir()
+    (HELD / 'synced').write_bytes(b'old')
+    for name in MOUNTS:
+        for file in 'old', 'log', 'large', 'sync', 'mode', *range(CROWD):
+            (HELD / f'{name}-{file}').write_bytes(b'old')
+    os.listdir(WORK / 'near/free')  # ends the first delegation
+    burst(HELD)
+    (HELD / 'unsent').write_bytes(b'unsent')
+    os.kill(HOLDER_PID, signal.SIGSTOP)
+    check('a reader goes on without the holder', raftfs('-t', '60s', 'cat', '/d/synced').stdout == 'old')
+
+    waiters = {name: start_waiters(name) for name in MOUNTS}
+    refused = raftfs('-t', f'{TIMEOUT_S + 1}s', 'mkdir', '/d/never')
+    check('the command keeps its time limit, and names the cause',
+          refused.returncode != 0 and 'raftfs locks' in refused.stderr)
+    for job in [Job(send_signals, name) for name in MOUNTS]:
+        job.result()
+    for name in MOUNTS:
+        check(f'{name}: readers of the directory, and changes elsewhere go on',
+              Job(use_the_rest, name).result() is True)
+    upgrade = subprocess.run([MOUNT, '--upgrade', WORK / 'near'], capture_output=True, text=True)
+    check('an upgrade is refused while written data waits', 'raftfs locks' in upgrade.stderr)
+    os.kill(NEAR_PID, signal.SIGKILL)
+    check('near: a crash of the mount ends no wait', Job(os.listdir, WORK / 'near/free').succeeds())
+    for name in MOUNTS:
+        check(f'{name}: changes wait beyond the time limit', all(job.is_alive() for job in waiters[name]))
+
+    os.kill(HOLDER_PID, signal.SIGCONT)
+    for name in MOUNTS:
+        check(f'{name}: each change happens once when the holder is back',
+              all(job.succeeds() for job in waiters[name]) and has_arrived(name))
+    check('the holder has lost nothing', (WORK / 'near/d/unsent').read_bytes() == b'unsent')
+    check('no interrupted change is made',
+          not list(HELD.glob('never*')) and (HELD / 'synced').read_bytes() == b'old' and
+          all((HELD / f'{name}-mode').stat().st_mode & 0o44 for name in MOUNTS))
+    check('written data stays after a signal',
+          all((WORK / name / 'd' / f'{name}-sync').read_bytes() == b'new' for name in MOUNTS))
+
+
+main()
