@@ -12,7 +12,7 @@ from pathlib import Path
 
 import old_tree
 from backups import Backups
-from judge_main import JUDGES
+from judge_main import JUDGES, SHARED
 from lab import HARD, KINDS, SOFT, Host, Lab, Layout, Programs
 from processes import Command, text_of
 from soak_faults import FAULTS, Strike
@@ -52,10 +52,12 @@ class Driver:
         kind, is_hard = kinds[(turn + side) % len(kinds)], (turn + turn // len(KINDS) + side) % 2 == 0
         if judge == "saver" and RISKIEST_KIND in kinds:
             kind, is_hard = (kind, False) if side else (RISKIEST_KIND, True)
+        if judge == SHARED and RISKIEST_KIND in kinds:
+            kind = RISKIEST_KIND
         is_remote, options = KINDS[kind]
         nodes = self.lab.nodes
         node = None if is_remote else nodes[(random.Random(f"{self.seed} {judge}").randrange(6) + side) % len(nodes)]
-        owner = "exclusive" if self.lab.has_exclusive else ""
+        owner = "exclusive" if self.lab.has_exclusive and judge != SHARED else ""
         options = ",".join(filter(None, [owner, HARD if is_hard else SOFT, options]))
         host = Host(self.lab, f"{judge}-{'ab'[side]}", node, options, judge)
         self.timeline.say(f"host {host.name}: {node.name if node else 'remote'}, {options}")

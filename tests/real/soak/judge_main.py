@@ -31,7 +31,9 @@ JUDGES: dict[str, type[Judge]] = {
     "ext4": Ext4,
     "git": Git,
     "saver": Saver,
+    "laptop": Saver,
 }
+SHARED = "laptop"  # its hosts mount without `exclusive`, so their delegations make the changes of others wait
 EXIT_ERROR = 3
 VERIFY_INTERVAL_S = 15
 STEPS_AFTER_ERROR = 3

@@ -84,6 +84,10 @@ def switch_stopped(processes: Callable[[], list[Process]], on: bool) -> None:
         send(processes(), signal.SIGSTOP if on else signal.SIGCONT)
 
 
+def tc(words: str) -> None:
+    Command("tc", *words.split()).must_succeed()
+
+
 class Condition:
     """A state that overlapping faults share. It lasts until the last of them ends."""
 
@@ -338,6 +342,7 @@ class Lab:
         self.newest_node = self.nodes[-1]
         self.disk_work = threading.Lock()  # the operator fills or replaces disks, one job at a time
         self.backup_node: Node | None = None
+        self.shaped = Condition(self.switch_shaped)
         usage = Command(programs.dir / "raftfs-mount", "-h").must_succeed()
         self.has_exclusive = bool(re.search(r"\bexclusive\b", usage))
         Command("ip", "link", "set", "lo", "up").must_succeed()
@@ -358,6 +363,27 @@ class Lab:
         for node in self.nodes:
             timeline.wait(f"{node.name} to serve", node.is_whole_voter)
             node.machine.prove_running(node.processes())
+
+    def switch_shaped(self, on: bool) -> None:
+        if not on:
+            tc("qdisc del dev lo root")
+        elif self.shaped.count == 1:
+            tc("qdisc add dev lo root handle 1: htb")
+
+    @contextlib.contextmanager
+    def thin_class(self, number: int, rate: str, queue: str) -> Iterator[Callable[[str], None]]:
+        """Limits the packets with the priority 1:number; others pass the queue. It yields a setter of the rate."""
+        def set_rate(new_rate: str) -> None:
+            tc(f"class replace dev lo parent 1: classid 1:{number} htb rate {new_rate} burst 128k cburst 128k "
+               "quantum 65536")
+
+        with self.shaped.held():
+            set_rate(rate)
+            tc(f"qdisc add dev lo parent 1:{number} bfifo limit {queue}")
+            try:
+                yield set_rate
+            finally:
+                tc(f"class del dev lo classid 1:{number}")
 
     def raftfs(self, *words: object) -> Command:
         """The operator's command reads no clock page, and has the clocks of the soak itself."""
@@ -415,6 +441,8 @@ class Host:
             self.options += f",subdir=/{volume}"
         self.is_fast = "fast" in options.split(",")
         self.is_hard = "hard" in options.split(",")
+        self.is_exclusive = "exclusive" in options.split(",")
+        self.unsent_dir = self.dir / "unsent"
         self.mount_count = 0
         self.log_read = 0  # characters
         self.in_service = False
@@ -450,13 +478,44 @@ class Host:
             if not self.is_running():
                 detach(self.path, abort=True)
                 Command("setsid", "-f", *self.program(), "-f", "-o", self.options, self.source, self.path,
-                        log=self.dir / "log", group=self.gid).must_succeed()
+                        log=self.dir / "log", group=self.gid,
+                        env=os.environ | {"RAFTFS_UNSENT_DIR": str(self.unsent_dir)}).must_succeed()
                 time.sleep(0.5)
             return self.path in mount_types() and self.lab.timeline.finish(Command("ls", self.path), self.volume)
 
         self.lab.timeline.wait(f"{self.name} to mount", mounted, self.volume)
         self.mount_count += 1
         self.in_service = True
+
+    def remount(self) -> None:
+        """Revives a stopped mount in place. That fails while no node answers, or the volume has another owner."""
+        def revived() -> bool:
+            command = Command(*self.program(), "-o", "remount", self.path, log=self.dir / "log")
+            return self.lab.timeline.finish(command, self.volume)
+
+        self.lab.timeline.wait(f"the remount of {self.name}", revived, self.volume)
+        if self.has_stopped():
+            raise Failure(f"{self.name} is still stopped after its remount")
+        self.mount_count += 1
+
+    @contextlib.contextmanager
+    def thin_upload(self, rate: str) -> Iterator[Callable[[str], None]]:
+        """As Lab.thin_class(), for one host at a time. Its packets have a later hook than those of a thin node."""
+        with self.lab.thin_class(2, rate, "192k") as set_rate:
+            Command("nft", "add table ip slow; add chain ip slow out { type filter hook postrouting priority 1; };"
+                    f'add rule ip slow out meta skgid {self.gid} meta priority set "1:2"').must_succeed()
+            try:
+                yield set_rate
+            finally:
+                Command("nft", "delete table ip slow").must_succeed()
+
+    def sessions(self) -> set[int]:
+        """Those of a remote client that the cluster has now."""
+        listed = json.loads(self.lab.insist("--json", "sessions"))
+        return {each["session"] for each in listed if each.get("client") == self.name}
+
+    def stop_reason(self) -> str:
+        return "".join(re.findall("this mount has stopped.*", text_of(self.dir / "log"))[-1:])
 
     def gives_eio(self, *words: object) -> bool:
         command = Command(*words, env=os.environ | {"LC_ALL": "C"})

@@ -9,6 +9,7 @@ import json
 import os
 import random
 import re
+import sys
 import time
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
@@ -16,7 +17,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from backups import finish_backup
-from judge_main import JUDGES
+from judge_main import JUDGES, SHARED
 from lab import MIB, RESERVE_BYTES, SESSION_END_S, BadBase, Host, Lab, Node, SickDisk
 from old_tree import METADATA_BYTES
 from processes import Command, text_of
@@ -28,6 +29,9 @@ SPOILED_FILES = ("snapshots/*.snap", "snapshots/*", CHUNK_FILES, "packs/*.pack",
 SECTORS_PER_KIND = 3
 THAW_S = 3  # of the duration of a freeze: the disk works off its queue
 RESTART_S = 15  # after its outage, a node may not take data yet
+BURST = Path(__file__).parents[2] / "system/lib/burst.py"  # the copy then runs ahead of the link
+SLOW_RATES = "200kbit", "1500kbit", "3mbit"
+PHOTO_BYTES, PHOTO_COUNT = 3 * MIB, 12
 FILLER_BYTES = 8 * MIB
 FILLER_COUNT = 12  # before the disks shrink, so that the judges cannot take their room
 FILLER_CHUNKS = FILLER_COUNT * FILLER_BYTES // MIB
@@ -150,6 +154,8 @@ def take_over(strike: Strike) -> None:
     """
     volume = strike.volume
     old_host, old_run = volume.host, volume.runs[-1]
+    if volume.name == SHARED:
+        return
     strike.announce(f"{old_host.name} to {volume.spare.name}")
     with (old_host.frozen if old_host.node else old_host.cut).held():
         volume.note_power_cut()
@@ -182,7 +188,12 @@ def await_stop(strike: Strike, run: Run, unsent: set[int]) -> None:
                           "after another client had changed their directory")
         return is_over
 
+    stop_count = strike.volume.stop_count
     strike.lab.timeline.wait(f"the mount of {run.host.name} to stop", has_ended, run.host.volume)
+    if strike.volume.stop_count > stop_count and run.host.in_service and run.host.mount_count == run.mount_count + 1:
+        saved = [path for path in run.host.unsent_dir.rglob("*") if path.is_file()]
+        if not any(str(max(unsent)) in text_of(path).split() for path in saved):
+            raise Failure(f"{run.host.name} has stopped, and has not saved the list with transaction {max(unsent)}")
 
 
 def intrude(strike: Strike) -> None:
@@ -198,6 +209,49 @@ def intrude(strike: Strike) -> None:
     if unsent:
         lab.timeline.say(f"  {host.name} returns with {len(unsent)} unsent transactions")
         await_stop(strike, run, unsent)
+
+
+def add_note(strike: Strike, path: str, sessions: set[int]) -> None:
+    """The mount may stop only if another fault has ended its session before the note was added."""
+    lab, volume, since_s = strike.lab, strike.volume, strike.lab.timeline.now_s()
+    lab.insist("put", "/dev/null", path)
+    if sessions & volume.host.sessions():
+        return
+    if not lab.timeline.likely_cause(volume.name, Effect.OUTAGE | Effect.FULL_DISKS, since_s):
+        raise Failure(f"the session of {volume.host.name} has ended although its link delivered")
+    strike.mark(volume.name)
+
+
+def slow_link(strike: Strike) -> None:
+    """The link slows down during a copy, and another client adds a file to that directory. That excuses nothing."""
+    lab, volume, host = strike.lab, strike.volume, strike.volume.host
+    if host.is_exclusive or host.node or not host.is_fast or volume.is_stopped:
+        return
+    photo, copy, name = host.dir / "photo", host.dir / "copy", f"photos{strike.random.getrandbits(32)}"
+    photo.write_bytes(strike.random.randbytes(PHOTO_BYTES))
+    rate, sessions = strike.random.choice(SLOW_RATES), host.sessions()
+    lab.insist("mkdir", "-p", f"/{volume.name}/{name}")
+    with ThreadPoolExecutor(1) as pool, host.thin_upload("100mbit") as set_rate:
+        copier = Command("sh", "-c", f'"$2" -B "$3" "$1"; for i in $(seq {PHOTO_COUNT}); do '
+                         'cp "$0" "$1/$i" && echo closed $i; done', photo, host.path / name, sys.executable, BURST)
+        volume.wait("the first photos", lambda: copier.ended() or f"closed {PHOTO_COUNT // 2}" in copier.output())
+        set_rate(rate)
+        strike.announce(f"{host.name} at {rate}")
+        intruder = pool.submit(add_note, strike, f"/{volume.name}/{name}/note", sessions)
+        time.sleep(strike.duration_s)
+        set_rate("1gbit")
+        lab.timeline.finish(copier, volume.name)
+        is_synced = lab.timeline.finish(Command("sync", host.path), volume.name)
+        intruder.result()
+    if volume.cause_of_loss():
+        return
+    if host.has_stopped():
+        raise Failure(f"a slow link has stopped {host.name}: {host.stop_reason()}")
+    for number in re.findall(r"closed (\d+)", copier.output()) if is_synced else ():
+        lab.insist("get", f"/{volume.name}/{name}/{number}", copy)
+        if copy.read_bytes() != photo.read_bytes():
+            raise Failure(f"{name}/{number} was closed on {host.name}, and differs in the cluster")
+    lab.timeline.finish(Command("rm", "-r", host.path / name), volume.name)
 
 
 def fill_quota(strike: Strike) -> None:
@@ -423,16 +477,11 @@ def freeze_disk(strike: Strike) -> None:
 
 
 def thin_link(strike: Strike) -> None:
-    """Both directions share the rate. Packets without the class pass the queue."""
+    """Both directions share the rate."""
     node, rate = strike.random.choice(strike.lab.nodes), f"{strike.random.randrange(10, 40)}mbit"
-    for words in ("qdisc add dev lo root handle 1: htb",
-                  f"class add dev lo parent 1: classid 1:1 htb rate {rate} burst 128k cburst 128k quantum 65536",
-                  "qdisc add dev lo parent 1:1 bfifo limit 256k"):
-        Command("tc", *words.split()).must_succeed()
-    with node.link_rule("postrouting", 'meta priority set "1:1"'):
+    with strike.lab.thin_class(1, rate, "256k"), node.link_rule("postrouting", 'meta priority set "1:1"'):
         strike.announce(f"{node.name} at {rate}")
         time.sleep(strike.duration_s)
-    Command("tc", "qdisc", "del", "dev", "lo", "root").must_succeed()
 
 
 def lose_packets(strike: Strike) -> None:
@@ -466,6 +515,7 @@ FAULTS = {
     "move": Fault(move, share=0.3, by_operator=True),
     "takeover": Fault(take_over, share=0.3, by_operator=True),
     "intruder": Fault(intrude, share=0.15, favourite="saver", effect=Effect.OUTAGE | Effect.CONFLICT, cure_s=45),
+    "link-slow": Fault(slow_link, (30, 40), favourite=SHARED, effect=Effect.CONFLICT, by_operator=True, cure_s=45),
     "quota-full": Fault(fill_quota, (3, 8), share=0.3, effect=Effect.QUOTA),
     "reader": Fault(read_elsewhere, (5, 15), share=0.5),
     "node-kill": Fault(kill_node, (1, 5)),

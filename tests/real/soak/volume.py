@@ -2,6 +2,7 @@
 import collections
 import errno
 import json
+import re
 import signal
 import sys
 import threading
@@ -21,6 +22,7 @@ QUOTA = "bytes=1GiB"
 SUSPECT_S = 15
 # The end of a session frees the files that are open and have no name. PostgreSQL keeps such files.
 REMOVED_FILES_FREED = "open files are lost"
+REFUSED_WRITE = "written data is lost: .*(no space|quota|permission)"
 # Full disks explain each errno.
 EFFECT_OF_ERRNO = {errno.EDQUOT: Effect.QUOTA, errno.ETIMEDOUT: Effect.OUTAGE, errno.EHOSTUNREACH: Effect.OUTAGE,
                    errno.ECONNRESET: Effect.OUTAGE}
@@ -112,6 +114,7 @@ class Volume(threading.Thread):
         self.last_error = ""
         self.is_interrupted = False  # for the next run; see Record
         self.is_stopped = False  # the mount of self.host
+        self.stop_count = 0
         self.logged_losses = 0  # of that mount; check_log() has judged them
         self.unreported: list[Loss] = []  # no commit has followed them, so one call may still fail (F11)
         self.unexplained_loss = ""  # it fails the judge at the end, so that the program can show the harm
@@ -152,10 +155,22 @@ class Volume(threading.Thread):
                 self.unexplained_loss = f"{self.host.name} logs a loss that no fault allows: {line}"
                 self.timeline.say(f"  {self.unexplained_loss}")
 
-    def start_program(self) -> None:
-        if self.is_stopped:
+    def end_stop(self) -> None:
+        """Uses both repairs in turn."""
+        if self.stop_count % 2 == 0:
             self.unmount()
             self.host.mount()
+            return
+        self.host.remount()
+        self.check_log()
+        self.is_stopped = False
+        self.logged_losses, self.unreported = 0, []
+        self.restarts["remount"] += 1
+        self.timeline.say(f"  {self.host.name} is remounted in place")
+
+    def start_program(self) -> None:
+        if self.is_stopped:
+            self.end_stop()
         self.runs.append(Run(self))
         self.is_interrupted = False
 
@@ -163,7 +178,10 @@ class Volume(threading.Thread):
         """Returns the fault that allows the run's error."""
         if self.host.has_stopped():
             self.is_stopped = True
+            self.stop_count += 1
             self.note_power_cut()
+            if re.search(REFUSED_WRITE, reason := self.host.stop_reason()):
+                raise Failure(f"the error of one file has stopped the mount: {reason} ({run})")
             if self.host.is_fast and (cause := self.cause_of_loss()):
                 return f"{cause} (mount stopped)"
             raise Failure(f"the mount has stopped without a cause: {self.last_error} ({run})")
