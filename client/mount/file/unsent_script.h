@@ -4,7 +4,7 @@
 
 #include "client/mount/file/unsent_tree.h"
 
-/* restore.sh. It is right whether an old file is in files/ or in partial/. */
+/* The script. It is right whether an old file is saved whole or in part. */
 void unsent_script_restore(const struct unsent_tree *tree, FILE *out);
 
 /* new.list: the paths of the new inodes, in the order that tar(1) needs. */
