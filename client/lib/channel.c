@@ -20,6 +20,8 @@
 #define UPLOAD_LOOK_NS (100 * NS_PER_MS)
 #define DIAL_MIN_NS    NS_PER_SEC
 #define DIAL_MAX_NS    (10 * NS_PER_SEC)
+/* A trade copies the start of the next frames, which can be as long. */
+#define TRADE_MIN_BYTES ((size_t)64 * 1024)
 
 _Static_assert(CONFIG_NODES_MAX <= INFLIGHT_NODES_MAX, "nodes of a client");
 
@@ -855,6 +857,17 @@ static bool take_notice(struct channel *channel, uint8_t *body, size_t bytes)
 	return stays;
 }
 
+/* The data is still in the link's buffer. */
+static void fill_sink(struct link *link, struct wire_sink *sink)
+{
+	if (sink->spare != NULL && sink->got >= TRADE_MIN_BYTES &&
+	    link_trade(link, sink->spare))
+		return;
+	if (sink->got > 0)
+		memcpy(sink->data, sink->found, sink->got);
+	sink->found = sink->data;
+}
+
 /* false: what came is not our protocol, or ends the connection. A late answer
  * to a call that has ended is nobody's. */
 static bool take_frame(struct channel *channel, uint16_t type, uint8_t *body,
@@ -875,6 +888,8 @@ static bool take_frame(struct channel *channel, uint16_t type, uint8_t *body,
 	call->reply = wire_decode(body, bytes, call->sink);
 	if (call->reply == NULL)
 		return false;
+	if (call->sink != NULL)
+		fill_sink(&channel->link, call->sink);
 	if (!belonging_take(&channel->belonging, call->reply)) {
 		refuse_foreign(channel, call, now_ns);
 		return false;

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <sys/param.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -18,6 +19,7 @@
 #include "proto/frame.h"
 
 #define BUFFER_BYTES (64u * 1024)
+#define GROWTH_BYTES (128u * 1024)
 #define SOCKET_BYTES (2 * 1024 * 1024)
 #define PARTS_MAX    4
 
@@ -129,9 +131,8 @@ static size_t wanted(const struct link *link)
 	return whole > have ? whole - have : BUFFER_BYTES;
 }
 
-static enum rfs_err make_room(struct link *link)
+static enum rfs_err make_room(struct link *link, size_t want)
 {
-	size_t want = wanted(link) + (link->ssl ? TLSLINK_RECORD_BYTES : 0);
 	size_t have = link->end - link->start;
 
 	if (link->start > 0 && have > 0 && link->capacity - link->end < want)
@@ -143,12 +144,13 @@ static enum rfs_err make_room(struct link *link)
 	if (link->capacity - link->end >= want)
 		return RFS_ERR_OK;
 
-	uint8_t *bigger = realloc(link->buffer, link->end + want);
+	const size_t capacity = roundup(link->end + want, GROWTH_BYTES);
+	uint8_t *bigger = realloc(link->buffer, capacity);
 
 	if (bigger == NULL)
 		return RFS_ERR_NOMEM;
 	link->buffer = bigger;
-	link->capacity = link->end + want;
+	link->capacity = capacity;
 	return RFS_ERR_OK;
 }
 
@@ -190,7 +192,10 @@ static ssize_t receive_part(struct link *link)
 
 enum rfs_err link_receive(struct link *link)
 {
-	enum rfs_err err = make_room(link);
+	/* TLS stops soon after the frame's end, so a trade copies little. */
+	const size_t want =
+		wanted(link) + (link->ssl ? TLSLINK_RECORD_BYTES : 0);
+	enum rfs_err err = make_room(link, want);
 
 	if (err != RFS_ERR_OK)
 		return err;
@@ -198,7 +203,7 @@ enum rfs_err link_receive(struct link *link)
 		ssize_t got =
 			link->ssl ? tlslink_receive(link->ssl,
 						    link->buffer + link->end,
-						    link->capacity - link->end)
+						    want)
 				  : receive_part(link);
 
 		if (got > 0) {
@@ -265,6 +270,29 @@ enum rfs_err link_frame(struct link *link, uint16_t *type, uint8_t **body,
 	*bytes = head.body_bytes;
 	link->start += FRAME_HEAD_BYTES + head.body_bytes;
 	return RFS_ERR_OK;
+}
+
+bool link_trade(struct link *link, struct link_buffer *spare)
+{
+	const struct link_buffer full = {link->buffer, link->capacity};
+	const size_t have = link->end - link->start;
+
+	/* With equal sizes, the buffers soon stop growing. */
+	if (spare->capacity < full.capacity) {
+		uint8_t *larger = malloc(full.capacity);
+
+		if (larger == NULL)
+			return false;
+		free(spare->data);
+		*spare = (struct link_buffer){larger, full.capacity};
+	}
+	memcpy(spare->data, full.data + link->start, have);
+	link->buffer = spare->data;
+	link->capacity = spare->capacity;
+	link->start = 0;
+	link->end = have;
+	*spare = full;
+	return true;
 }
 
 size_t link_queued_bytes(const struct link *link)

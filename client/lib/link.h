@@ -15,6 +15,12 @@
 
 #define LINK_FDS_MAX 64u
 
+/* Memory from malloc(3). All zero: none yet. */
+struct link_buffer {
+	uint8_t *data;
+	size_t capacity;
+};
+
 struct link {
 	int fd;		       /* -1: not connected */
 	struct ssl_st *ssl;    /* NULL: a unix socket */
@@ -53,6 +59,10 @@ bool link_has_input(const struct link *link);
  * link_receive(). BUSY: not there yet; VERSION, INVALID: not our protocol. */
 RFS_MUST_USE enum rfs_err link_frame(struct link *link, uint16_t *type,
 				     uint8_t **body, size_t *bytes);
+
+/* The frame taken last stays where it is, in a buffer that becomes *spare. The
+ * link goes on with the former spare. False: no memory; nothing has changed. */
+RFS_MUST_USE bool link_trade(struct link *link, struct link_buffer *spare);
 
 /* The descriptor that came with the frame taken last, the caller's from now on;
  * -1: none. One that is not taken is closed. */

@@ -19,18 +19,19 @@ static enum rfs_err take_answer(struct call *call, struct window_answer *answer)
 }
 
 enum rfs_err window_read(struct raftfs *fs, uint64_t ino, uint64_t offset,
-			 void *data, size_t bytes, unsigned int flags,
+			 struct window_room room, unsigned int flags,
 			 struct window_answer *answer)
 {
 	const bool lend = (flags & WINDOW_LEND) != 0;
-	struct wire_sink sink = {.data = data, .bytes = bytes};
+	struct wire_sink sink = {
+		.data = room.data, .bytes = room.bytes, .spare = room.spare};
 	struct call call;
 
 	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_READ);
 	call.sink = &sink;
 	call.request.ino = ino;
 	call.request.offset = offset;
-	call.request.length = bytes;
+	call.request.length = room.bytes;
 	call.request.lend = lend;
 	call.request.lend_holes = lend && !session_is_remote(fs);
 	call.first = (flags & WINDOW_FIRST) != 0;
@@ -41,6 +42,7 @@ enum rfs_err window_read(struct raftfs *fs, uint64_t ino, uint64_t offset,
 
 	if (err == RFS_ERR_OK)
 		err = take_answer(&call, answer);
+	answer->data = sink.found;
 	answer->got = sink.got;
 	call_fini(&call);
 	return err;

@@ -7,6 +7,7 @@
 #include "client/lib/wire.h"
 
 #include <stdbool.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "common/check.h"
@@ -86,25 +87,41 @@ uint64_t wire_reply_id(const uint8_t *body, size_t bytes)
 	return field.value;
 }
 
-DistributedFs__FileReply *wire_decode(uint8_t *body, size_t bytes,
+static DistributedFs__FileReply *
+unpack_without(const uint8_t *body, size_t bytes, const struct field *field)
+{
+	const size_t before = (size_t)(field->start - body);
+	const size_t after = (size_t)(body + bytes - field->end);
+	uint8_t *rest = malloc(before + after + 1);
+
+	if (rest == NULL)
+		return NULL;
+	memcpy(rest, body, before);
+	memcpy(rest + before, field->end, after);
+	DistributedFs__FileReply *reply =
+		distributed_fs__file_reply__unpack(NULL, before + after, rest);
+
+	free(rest);
+	return reply;
+}
+
+DistributedFs__FileReply *wire_decode(const uint8_t *body, size_t bytes,
 				      struct wire_sink *sink)
 {
 	struct field field;
 
+	if (sink != NULL)
+		sink->got = 0;
 	if (sink == NULL ||
 	    !find_field(body, bytes, REPLY_DATA_FIELD, WIRE_BYTES, &field))
 		return distributed_fs__file_reply__unpack(NULL, bytes, body);
 	if (field.value > sink->bytes)
 		return NULL;
-	if (field.value > 0)
-		memcpy(sink->data, field.payload, field.value);
-	sink->got = field.value;
+	DistributedFs__FileReply *reply = unpack_without(body, bytes, &field);
 
-	/* What stands before the data joins what follows it. */
-	size_t before = (size_t)(field.start - body);
-	uint8_t *joined = body + (field.end - body) - before;
-
-	memmove(joined, body, before);
-	return distributed_fs__file_reply__unpack(
-		NULL, bytes - (size_t)(joined - body), joined);
+	if (reply != NULL) {
+		sink->found = field.payload;
+		sink->got = field.value;
+	}
+	return reply;
 }

@@ -1,5 +1,4 @@
-/* Requests and replies as bytes. Bulk data is never copied on the way out and
- * copied once, to where it is wanted, on the way in. */
+/* Requests and replies as bytes. Bulk data is copied in neither direction. */
 #ifndef RAFTFS_CLIENT_LIB_WIRE_H
 #define RAFTFS_CLIENT_LIB_WIRE_H
 
@@ -25,16 +24,21 @@ void wire_encode(const DistributedFs__FileRequest *request,
 struct wire_sink {
 	void *data;
 	size_t bytes;
-	size_t got; /* set by wire_decode() */
+	/* With a spare, large data is not copied: the link gives the buffer
+	 * that has it for the spare (link_trade). */
+	struct link_buffer *spare;
+	const void *found; /* in `data` or `spare`, once the call has ended */
+	size_t got;
 };
 
 /* The id of a reply, found without decoding it; 0 when it has none. */
 uint64_t wire_reply_id(const uint8_t *body, size_t bytes);
 
-/* Decode a reply; body is scratch afterwards. sink NULL: data stays in the
- * message. NULL: not a reply, or more data than the sink holds, or no memory.
- * Freed by distributed_fs__file_reply__free_unpacked(). */
-DistributedFs__FileReply *wire_decode(uint8_t *body, size_t bytes,
+/* Decode a reply. With a sink, the data stays in the body, where sink->found
+ * and sink->got describe it; otherwise the message has it. NULL: not a reply,
+ * or more data than the sink holds, or no memory. Freed by
+ * distributed_fs__file_reply__free_unpacked(). */
+DistributedFs__FileReply *wire_decode(const uint8_t *body, size_t bytes,
 				      struct wire_sink *sink);
 
 #endif

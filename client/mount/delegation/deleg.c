@@ -667,7 +667,8 @@ bool deleg_read_adopted(struct deleg_state *deleg, struct raftfs *fs,
 
 	deleg_state_unlock(deleg);
 	if (!begins ||
-	    window_read(fs, read->ino, read->offset, read->data, read->bytes,
+	    window_read(fs, read->ino, read->offset,
+			(struct window_room){read->data, read->bytes, NULL},
 			flags | WINDOW_FIRST, &answer) != RFS_ERR_OK)
 		return false;
 	*version = answer.version;

@@ -422,30 +422,46 @@ void data_release(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 
 /* --- reading and writing --- */
 
-/* One window for each thread that reads, for the life of the thread: pages
- * once touched stay. NULL: out of memory. */
+/* Each thread that reads has a room for its life: pages once touched stay. */
+struct room {
+	uint8_t *window;
+	struct link_buffer spare;
+};
+
 static pthread_key_t room_key;
+
+static void free_room(void *ctx)
+{
+	struct room *room = ctx;
+
+	free(room->spare.data);
+	free(room->window);
+	free(room);
+}
 
 static void make_room_key(void)
 {
-	CHECK(pthread_key_create(&room_key, free) == 0);
+	CHECK(pthread_key_create(&room_key, free_room) == 0);
 }
 
-static uint8_t *thread_room(void)
+/* NULL: out of memory. */
+static struct room *thread_room(void)
 {
 	static pthread_once_t once = PTHREAD_ONCE_INIT;
-	uint8_t *room;
 
 	pthread_once(&once, make_room_key);
-	room = pthread_getspecific(room_key);
+	struct room *room = pthread_getspecific(room_key);
+
 	if (room != NULL)
 		return room;
-	room = malloc(LENT_ROOM(RAFTFS_WINDOW_BYTES));
-	if (room != NULL && pthread_setspecific(room_key, room) != 0) {
-		free(room);
+	room = calloc(1, sizeof(*room));
+	if (room == NULL)
 		return NULL;
-	}
-	return room;
+	room->window = malloc(LENT_ROOM(RAFTFS_WINDOW_BYTES));
+	if (room->window != NULL && pthread_setspecific(room_key, room) == 0)
+		return room;
+	free_room(room);
+	return NULL;
 }
 
 void data_forget_pages(void *ctx, uint64_t ino)
@@ -495,6 +511,7 @@ struct part {
 	uint64_t offset;
 	size_t bytes; /* asked for, then found */
 	uint8_t *room;
+	struct link_buffer *spare;
 	const void *data;
 	uint64_t version; /* of the file; 0: not known */
 };
@@ -537,8 +554,9 @@ static enum rfs_err ask(struct mount *mount, struct raftfs *fs,
 			struct part *part, unsigned int flags)
 {
 	struct window_answer answer;
-	enum rfs_err err = window_read(fs, part->ino, part->offset, part->room,
-				       part->bytes, flags, &answer);
+	const struct window_room room = {part->room, part->bytes, part->spare};
+	enum rfs_err err =
+		window_read(fs, part->ino, part->offset, room, flags, &answer);
 
 	if (err != RFS_ERR_OK)
 		return err;
@@ -550,7 +568,7 @@ static enum rfs_err ask(struct mount *mount, struct raftfs *fs,
 							chunk_fd, part)
 					: RFS_ERR_NOMEM;
 	}
-	part->data = part->room;
+	part->data = answer.data;
 	part->bytes = answer.got;
 	part->version = answer.version;
 	return RFS_ERR_OK;
@@ -680,19 +698,21 @@ static bool serve_read(const struct read_request *request, unsigned int flags)
 	struct handle *handle = handle_of(&request->fi);
 	const uint64_t ino = request->ino;
 	const size_t bytes = request->bytes;
+	struct room *room = thread_room();
+
+	if (room == NULL || bytes > RAFTFS_WINDOW_BYTES) {
+		fuse_reply_err(req, room == NULL ? ENOMEM : EINVAL);
+		return true;
+	}
 	struct part part = {
 		.ino = ino,
 		.offset = (uint64_t)request->offset,
 		.bytes = bytes,
-		.room = thread_room(),
+		.room = room->window,
+		.spare = &room->spare,
 	};
-	enum rfs_err err;
+	enum rfs_err err = mount_check_read(req, &fs, ino, &request->fi);
 
-	if (part.room == NULL || bytes > RAFTFS_WINDOW_BYTES) {
-		fuse_reply_err(req, part.room == NULL ? ENOMEM : EINVAL);
-		return true;
-	}
-	err = mount_check_read(req, &fs, ino, &request->fi);
 	if (err != RFS_ERR_OK) {
 		mount_reply(req, "read", ino, err);
 		return true;

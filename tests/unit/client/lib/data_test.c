@@ -6,6 +6,7 @@
 #include <cmocka.h>
 
 #include "client/lib/raftfs.h"
+#include "client/lib/window.h"
 #include "tests/unit/client/fake_tree.h"
 
 #define BIG (5u * 1024 * 1024 + 12345)
@@ -81,6 +82,37 @@ static void a_large_write_tells_the_node_when_it_waits(void **state)
 	assert_int_equal(scene->tree.held_count, BIG / RAFTFS_WINDOW_BYTES);
 }
 
+static void only_large_data_comes_in_the_spare(void **state)
+{
+	struct scene *scene = *state;
+	struct link_buffer spare = {NULL, 0};
+	uint8_t *back = malloc(RAFTFS_WINDOW_BYTES);
+	const size_t sizes[] = {100, RAFTFS_WINDOW_BYTES, 100000, 4096};
+
+	assert_int_equal(
+		raftfs_write(scene->fs, root, scene->ino, 0, scene->bytes, BIG),
+		RFS_ERR_OK);
+	for (size_t i = 0; i < sizeof(sizes) / sizeof(sizes[0]); i++) {
+		const struct window_room room = {back, sizes[i], &spare};
+		const size_t offset = i * RAFTFS_WINDOW_BYTES;
+		struct window_answer answer;
+		struct raftfs_attr attr;
+
+		assert_int_equal(window_read(scene->fs, scene->ino, offset,
+					     room, 0, &answer),
+				 RFS_ERR_OK);
+		/* The link receives again meanwhile. */
+		assert_int_equal(raftfs_getattr(scene->fs, scene->ino, &attr),
+				 RFS_ERR_OK);
+		assert_int_equal(answer.got, sizes[i]);
+		assert_int_equal(answer.data == back, sizes[i] <= 4096);
+		assert_memory_equal(answer.data, scene->bytes + offset,
+				    sizes[i]);
+	}
+	free(spare.data);
+	free(back);
+}
+
 static void reading_at_the_end_gives_nothing(void **state)
 {
 	struct scene *scene = *state;
@@ -148,6 +180,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		IN_SCENE(a_large_write_is_cut_at_windows_and_reads_back),
 		IN_SCENE(a_large_write_tells_the_node_when_it_waits),
+		IN_SCENE(only_large_data_comes_in_the_spare),
 		IN_SCENE(reading_at_the_end_gives_nothing),
 		IN_SCENE(one_refused_piece_fails_the_whole_write),
 		IN_SCENE(appends_land_one_after_the_other),

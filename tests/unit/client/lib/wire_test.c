@@ -64,7 +64,7 @@ static size_t pack_reply(uint8_t *body, uint8_t *data, size_t bytes)
 	return distributed_fs__file_reply__pack(&reply, body);
 }
 
-static void data_goes_to_the_sink_and_the_rest_to_the_message(void **state)
+static void data_stays_in_place_and_the_rest_goes_to_the_message(void **state)
 {
 	(void)state;
 	uint8_t data[200], sunk[200], body[400];
@@ -82,7 +82,8 @@ static void data_goes_to_the_sink_and_the_rest_to_the_message(void **state)
 	assert_int_equal(reply->raft_index, 99);
 	assert_int_equal(reply->data.len, 0);
 	assert_int_equal(sink.got, sizeof(data));
-	assert_memory_equal(sunk, data, sizeof(data));
+	assert_in_range(sink.found, body, body + bytes - sizeof(data));
+	assert_memory_equal(sink.found, data, sizeof(data));
 	distributed_fs__file_reply__free_unpacked(reply, NULL);
 }
 
@@ -116,6 +117,9 @@ static void damaged_replies_never_reach_beyond_their_bytes(void **state)
 				wire_decode(copy, cut + 1, &sink);
 
 			assert_true(reply == NULL || sink.got <= sizeof(sunk));
+			if (sink.got > 0)
+				assert_in_range(sink.found, copy,
+						copy + cut + 1 - sink.got);
 			if (reply != NULL)
 				distributed_fs__file_reply__free_unpacked(reply,
 									  NULL);
@@ -129,7 +133,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_request_with_data_reads_back_whole),
 		cmocka_unit_test(
-			data_goes_to_the_sink_and_the_rest_to_the_message),
+			data_stays_in_place_and_the_rest_goes_to_the_message),
 		cmocka_unit_test(more_data_than_was_asked_for_is_refused),
 		cmocka_unit_test(
 			damaged_replies_never_reach_beyond_their_bytes),
