@@ -37,9 +37,10 @@ attach fast,nosuspend,commit=300
 python3 -B "$work" tree "$W/local" "$W/outside" && cp -a "$W/local" "$W/model" && mkdir -p "$m/top/d" && cd "$m/top/d" &&
 	head -c 300000 /dev/urandom >old && cp old "$W/old" && echo 1 >gone && echo 2 >moved && echo 3 >mode &&
 	chown 7:8 old && chmod 640 old && burst . && chmod 644 mode && chmod 640 old && sync . || exit
+overwrite() { echo middle | dd of="$1" bs=1 seek=1000 conv=notrunc status=none; }
 cut 2 1
 mv "$W/local" tree && rm gone && mv moved 'new name' && chmod 600 mode && echo x >temp && rm temp && echo y >temp && mv temp final &&
-	for f in old "$W/old"; do echo middle | dd of="$f" bs=1 seek=1000 conv=notrunc status=none; done
+	overwrite old && overwrite "$W/old"
 ok "a cut-off mount takes the changes" $?
 cd "$OLDPWD" && fence && wait_until 60 find_saved
 ok "the log names the directory" $?
