@@ -9,6 +9,7 @@
 
 #define BURST_NS      (50 * NS_PER_MS)
 #define BURST_CHANGES 24u
+#define BURST_DATED   2u
 
 #define CREDIT_COMMITS 20
 #define CREDIT_MIN_NS  (50 * NS_PER_MS)
@@ -64,6 +65,9 @@ static void count_files(struct burst_run *run, const struct command *command)
 {
 	if (op_class(command->op) != OP_CLASS_NAME) {
 		add_file(&run->inodes, (uint32_t)command->ino);
+		if (command->op == COMMAND_SETATTR &&
+		    (command->set_mask & COMMAND_SET_MTIME))
+			add_file(&run->dated, (uint32_t)command->ino);
 		return;
 	}
 	const uint32_t name = hash_name(command->ino, command->name);
@@ -82,6 +86,7 @@ static bool is_enough(const struct burst_run *run, int64_t now_ns)
 {
 	const bool has_many =
 		run->changes >= BURST_CHANGES ||
+		run->dated.count >= BURST_DATED ||
 		MAX(run->names.count, run->inodes.count) == DELEG_BURST_FILES;
 
 	return run->changes >= DELEG_BURST_CERTAIN ||

@@ -6,6 +6,10 @@
  * than a twentieth of a program's time. A run becomes a burst after 50 ms, if
  * it has changed five files or made 24 changes. 64 changes are always a burst.
  *
+ * tar and rsync need up to six commits for a file. They show themselves sooner,
+ * because they set modification times: two such files or directories are
+ * enough. A save dates at most one file, its backup.
+ *
  * A name that the run has made and removed again is no file, so a save with
  * temporary and backup files stays below the limits. Writes that continue a
  * file do not count at all, because the write cache serves them as well.
@@ -29,7 +33,7 @@ struct burst_run {
 	struct burst_run_files {
 		uint32_t hashes[DELEG_BURST_FILES];
 		uint32_t count;
-	} names, inodes;
+	} names, inodes, dated;
 };
 
 /* Zero at first. A new run replaces the one that ends first. */

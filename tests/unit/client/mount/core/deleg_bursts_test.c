@@ -85,6 +85,34 @@ static void save(void)
 	change_name(COMMAND_UNLINK, ".text.swp");
 }
 
+static void date_file(void)
+{
+	note((struct command){.op = COMMAND_SETATTR,
+			      .ino = ino,
+			      .set_mask = COMMAND_SET_MTIME});
+}
+
+/* The backup gets the time of the original, which is then overwritten. */
+static void save_in_place(void)
+{
+	make_file("text~");
+	date_file();
+	date_file();
+	ino++;
+	change_file(COMMAND_SETATTR);
+	change_file(COMMAND_WRITE);
+	change_name(COMMAND_UNLINK, "text~");
+}
+
+/* As tar -x by root. */
+static void extract_file(void)
+{
+	make_new_file();
+	date_file();
+	change_file(COMMAND_SETATTR);
+	change_file(COMMAND_SETATTR);
+}
+
 static void lock(void)
 {
 	make_file("index.lock");
@@ -133,6 +161,7 @@ static void saves_locks_logs_and_large_files_are_no_burst(void **state)
 	(void)state;
 	for (size_t i = 0; i < COSTS; i++) {
 		assert_false(is_burst(save, costs_ms[i], 1500));
+		assert_false(is_burst(save_in_place, costs_ms[i], 1500));
 		assert_false(is_burst(lock, costs_ms[i], 1500));
 		assert_false(is_burst(log_line, costs_ms[i], 1500));
 		assert_false(is_burst(write_large_file, costs_ms[i], 0));
@@ -145,6 +174,15 @@ static void a_copy_waits_for_50_ms_or_four_files(void **state)
 	for (size_t i = 0; i < COSTS; i++) {
 		assert_true(is_burst(make_new_file, costs_ms[i], 0));
 		assert_int_equal(waited, costs_ms[i] == 1 ? 50 : 8);
+	}
+}
+
+static void a_copy_with_times_waits_for_50_ms_or_its_second_file(void **state)
+{
+	(void)state;
+	for (size_t i = 0; i < COSTS; i++) {
+		assert_true(is_burst(extract_file, costs_ms[i], 0));
+		assert_int_equal(waited, costs_ms[i] == 1 ? 50 : 7);
 	}
 }
 
@@ -178,6 +216,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(saves_locks_logs_and_large_files_are_no_burst),
 		cmocka_unit_test(a_copy_waits_for_50_ms_or_four_files),
+		cmocka_unit_test(
+			a_copy_with_times_waits_for_50_ms_or_its_second_file),
 		cmocka_unit_test(a_loop_on_one_name_is_a_burst),
 		cmocka_unit_test(a_build_is_a_burst_if_commits_slow_it_down),
 		cmocka_unit_test(one_late_commit_hardly_changes_the_cost),
