@@ -128,6 +128,9 @@ WALKS = {
     'hold-walk-few-files': (WALK, 'walk->file_count >= DELEG_WALK_FILES', 'true'),
     'hold-walk-same-file': (WALK, 'walk->files[i] == file', 'false'),
     'hold-walk-other-process': (WALK, 'path->process != walk->process', 'false'),
+    'hold-walk-other-maker': (WALK, 'walk->process != path->process', 'false'),
+    'hold-walk-link-target': (WALK, 'walk->follows_links = !walk->follows_links; walk->seen_count = 0;',
+                              'walk->follows_links = !walk->follows_links;'),
     'hold-walk-above-copy': (WALK, 'walk->dated_dir == walk->common.dirs[0]', 'walk->dated_dir != 0'),
     'hold-walk-paid-below': (WALK, 'if (below > 0) walk->file_count = 0;', ''),
 }
@@ -139,6 +142,7 @@ BURSTS = {
     'hold-burst-no-end': (BURST, '&& now_ns < run->until_raw_ns', ''),
     'hold-burst-large-file': (BURST, 'is_data && run->last_ino == command->ino', 'false && is_data'),
     'hold-burst-temporary': (BURST, '!remove_file(&run->names, name)', 'true'),
+    'hold-burst-dated-backup': (BURST, 'run->dated.count >= BURST_DATED', 'run->dated.count > 0'),
 }
 RETURNS = {
     'hold-burst-needless': ('client/mount/core/deleg_core_acquire.c', 'if (dir_changes == 0 &&', 'if (false &&'),

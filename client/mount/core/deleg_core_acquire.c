@@ -126,6 +126,8 @@ static enum deleg_walk_step step_of(const struct deleg_core_visit *visit,
 {
 	if (visit->command->op == COMMAND_MKDIR || gets_link(visit))
 		return DELEG_WALK_MAKES_DIR;
+	if (visit->command->op == COMMAND_LINK)
+		return DELEG_WALK_LINKS_FROM;
 	if (dates_directory(visit))
 		return DELEG_WALK_DATES_DIR;
 	return is_warm && !counts_once(visit) ? DELEG_WALK_REPEATS

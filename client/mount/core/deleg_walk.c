@@ -121,8 +121,13 @@ static uint32_t visit(struct deleg_walk *walk, const struct deleg_path *path,
 		return scope_level(walk, path);
 	/* A new tree begins, which says nothing about its neighbours. */
 	if (step == DELEG_WALK_MAKES_DIR) {
-		walk->seen_count = 0;
+		if (!walk->follows_links || walk->process != path->process)
+			walk->seen_count = 0;
 		return 0;
+	}
+	if (walk->follows_links != (step == DELEG_WALK_LINKS_FROM)) {
+		walk->follows_links = !walk->follows_links;
+		walk->seen_count = 0;
 	}
 	if (path->descended > (step == DELEG_WALK_REPEATS ? 0 : 1) &&
 	    !is_shared(walk, path->dirs[path->descended - 1], now_ns)) {

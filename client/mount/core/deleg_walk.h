@@ -12,6 +12,9 @@
  * A program such as rm -r shows itself sooner, because it keeps directories
  * open. One change is enough if it has the directory and its parent open, and
  * two are if it has only the directory open.
+ *
+ * cp -al walks its source, and builds a new tree meanwhile. That tree does not
+ * end the walk, and is no part of it.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_CORE_DELEG_WALK_H
 #define RAFTFS_CLIENT_MOUNT_CORE_DELEG_WALK_H
@@ -37,6 +40,7 @@ struct deleg_walk {
 	struct deleg_path common; /* their ancestors */
 	int32_t process;	  /* of the latest visit */
 	uint64_t dated_dir;	  /* the walk began by dating it; 0: no */
+	bool follows_links;	  /* `seen` has only sources of links */
 
 	uint64_t files[DELEG_WALK_FILES]; /* a ring of the latest ones */
 	uint64_t file_count;		  /* since `common` has changed */
@@ -58,7 +62,8 @@ enum deleg_walk_step {
 	DELEG_WALK_CHANGES = 0,
 	DELEG_WALK_REPEATS, /* the directory has just had another change */
 	DELEG_WALK_MAKES_DIR,
-	DELEG_WALK_DATES_DIR, /* it gets a given modification time */
+	DELEG_WALK_DATES_DIR,  /* it gets a given modification time */
+	DELEG_WALK_LINKS_FROM, /* one of its files gets a name elsewhere */
 };
 
 /* A change needs path->dirs[0], which is not delegated. Returns the levels of

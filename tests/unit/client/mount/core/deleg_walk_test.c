@@ -166,6 +166,40 @@ static void a_gap_or_a_new_tree_begins_other_work(void **state)
 	assert_int_equal(third_of(131, 132, 133), 2);
 }
 
+static uint32_t link_files(uint64_t from_dir)
+{
+	struct deleg_path path = {.process = process};
+
+	for (uint32_t i = 0; i < DELEG_WALK_FILES; i++)
+		deleg_walk_note_change(&walk,
+				       &(struct command){.op = COMMAND_LINK,
+							 .target = ++last_ino},
+				       now_ns);
+	for (; from_dir > 0; from_dir /= 10)
+		path.dirs[path.count++] = from_dir;
+	return deleg_walk_visit(&walk, &path, DELEG_WALK_LINKS_FROM, now_ns);
+}
+
+static void a_copy_by_links_makes_directories_beside_its_walk(void **state)
+{
+	(void)state;
+	assert_int_equal(link_files(111) + link_files(112), 0);
+	assert_int_equal(visit(2, true), 0);
+	assert_int_equal(link_files(113), 2);
+
+	process++;
+	assert_int_equal(visit(2, true), 0);
+	assert_int_equal(link_files(12) + link_files(13), 0);
+}
+
+static void the_target_of_links_does_not_widen_the_scope(void **state)
+{
+	(void)state;
+	assert_int_equal(visit(12, false), 0);
+	assert_int_equal(link_files(111) + link_files(112), 0);
+	assert_int_equal(link_files(113), 2);
+}
+
 static void links_count_as_their_files(void **state)
 {
 	struct command link = {.op = COMMAND_LINK, .ino = 2};
@@ -232,6 +266,8 @@ int main(void)
 		TEST(removals_count_by_name),
 		TEST(a_busy_file_joins_no_saves_that_are_far_apart),
 		TEST(a_gap_or_a_new_tree_begins_other_work),
+		TEST(a_copy_by_links_makes_directories_beside_its_walk),
+		TEST(the_target_of_links_does_not_widen_the_scope),
 		TEST(links_count_as_their_files),
 		TEST(a_descent_is_a_walk_unless_it_is_contested),
 		TEST(two_changes_in_an_open_directory_take_the_subtree),
