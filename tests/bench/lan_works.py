@@ -245,15 +245,16 @@ NEW_TREES = {
     "rsync": 'rsync -a "$SOURCE/" copied',
     "untar": 'mkdir tree && tar -C tree -xf "$SOURCE.tar"',
 }
-# Another host lists the tree before each of these.
+# Another host lists the trees before each of these. cp_links has another tree, so that rm finds no second names.
 OLD_TREES = {
     "chmod": "chmod -R g+w tree",
     "sed": "find tree -type f -exec sed -i 1d {} +",
     "rsync_over": 'rsync -a "$SOURCE/" tree',
+    "cp_links": "cp -al copied linked",
     "rm": "rm -r tree",
 }
 # CephFS can take minutes to list files that were just replaced.
-LOOK = "timeout 10 ls -lR tree || test $? = 124"
+LOOK = "timeout 10 ls -lR tree copied || test $? = 124"
 MAKE_SOURCE = """
     cp -r "$TREE" "$SOURCE"; cd "$SOURCE"; tar -cf "$SOURCE.tar" .
     git init -q --bare "$SOURCE.git"; export GIT_DIR=$SOURCE.git GIT_WORK_TREE=$SOURCE
