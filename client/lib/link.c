@@ -284,7 +284,8 @@ bool link_trade(struct link *link, struct link_buffer *spare)
 		if (larger == NULL)
 			return false;
 		free(spare->data);
-		*spare = (struct link_buffer){larger, full.capacity};
+		spare->data = larger;
+		spare->capacity = full.capacity;
 	}
 	memcpy(spare->data, full.data + link->start, have);
 	link->buffer = spare->data;

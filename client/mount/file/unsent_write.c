@@ -5,6 +5,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -15,6 +16,7 @@
 
 #include "client/mount/file/unsent_script.h"
 #include "common/list.h"
+#include "common/os/log.h"
 #include "common/units.h"
 
 #define WHOLE	  "files"
@@ -102,11 +104,15 @@ static void set_attributes(int dir_fd, const char *name,
 	struct timespec times[2] = {timespec_of(attr->atime_ns),
 				    timespec_of(attr->mtime_ns)};
 
-	if (has_mode)
-		(void)fchmodat(dir_fd, name, mode | S_IWUSR, 0);
+	/* Extended attributes need the permission to write. */
+	const bool takes_modes =
+		has_mode && fchmodat(dir_fd, name, mode | S_IWUSR, 0) == 0;
+
 	set_xattrs(dir_fd, name, inode);
-	if (has_mode)
-		(void)fchmodat(dir_fd, name, mode, 0);
+	if (has_mode && (!takes_modes || fchmodat(dir_fd, name, mode, 0) != 0))
+		log_warn("the saved copy of inode %" PRIu64
+			 " lacks its mode %04o",
+			 inode->ino, (unsigned)mode);
 	if (!is_known)
 		times[0].tv_nsec = UTIME_OMIT;
 	if (is_known || (inode->set_mask & COMMAND_SET_MTIME))

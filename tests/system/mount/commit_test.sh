@@ -65,7 +65,7 @@ ln "$W/keeping/links/"{old,third}
 ok "an old file keeps its size when it gets another name" $?
 umount "$W/keeping"
 
-PYTHONPATH=tests/system/lib python3 -B - "$W"/m{2,3}/modes <<-'EOF'
+PYTHONPATH=${BURST%/*} python3 -B - "$W"/m{2,3}/modes <<-'EOF'
 	import os, sys, time
 	from burst import burst
 	fd = os.open(sys.argv[1], os.O_PATH)

@@ -144,7 +144,7 @@ mkdir -p "$W"/reader/few/{1..5}/p{0..9}/sub && touch "$W"/reader/few/{1..5}/{,p{
 takes_nothing_ahead() { # number, Python
 	local before
 	before=$(entries 'and others around it')
-	PYTHONPATH=tests/system/lib python3 -B "$W/few.py" "$W/node/few/$1" "$2" && sync "$W/node" &&
+	PYTHONPATH=${BURST%/*} python3 -B "$W/few.py" "$W/node/few/$1" "$2" && sync "$W/node" &&
 		[ "$(entries 'and others around it')" = "$before" ]
 }
 takes_nothing_ahead 1 'for n in range(30): save(f"p{n // 3}/" + "abc"[n % 3])'

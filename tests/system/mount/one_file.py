@@ -40,4 +40,7 @@ def lose_write(path, *command):
         assert error_of(os.close, fd), 'close hides the loss'
 
 
-{'map': fill_mapping, 'refused': lose_write}[sys.argv[1]](*sys.argv[2:])
+if sys.argv[1] == 'map':
+    fill_mapping(*sys.argv[2:])
+else:
+    lose_write(*sys.argv[2:])

@@ -107,15 +107,18 @@ static void say_bytes(struct world *w, const uint8_t *data, size_t bytes,
 static void say(struct world *w, const uint32_t *sizes, size_t count,
 		size_t record_bytes)
 {
-	uint8_t *stream = NULL;
-	size_t end = 0;
+	size_t total = count * FRAME_HEAD_BYTES, end = 0;
 
+	for (size_t i = 0; i < count; i++)
+		total += sizes[i];
+	uint8_t *stream = malloc(total);
+
+	assert_non_null(stream);
 	for (size_t i = 0; i < count; i++) {
 		const struct frame_head head = {.body_bytes = sizes[i],
 						.type = w->said_count++,
 						.version = FRAME_VERSION};
 
-		stream = realloc(stream, end + FRAME_HEAD_BYTES + sizes[i]);
 		frame_head_encode(&head, stream + end);
 		end += FRAME_HEAD_BYTES;
 		for (size_t at = 0; at < sizes[i]; at++)
