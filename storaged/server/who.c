@@ -245,8 +245,8 @@ static void add_unsent(struct kv *kv, const struct members *members,
 	if (used + strlen(", ") + strlen(name) + sizeof(more) > WHO_TEXT_BYTES)
 		memcpy(text + used, more, sizeof(more));
 	else
-		snprintf(text + used, WHO_TEXT_BYTES - used, "%s%s",
-			 used > 0 ? ", " : "", name);
+		memcpy(stpcpy(text + used, used > 0 ? ", " : ""), name,
+		       strlen(name) + 1);
 }
 
 void who_name_unsent(struct kv *kv, const struct members *members,
