@@ -85,6 +85,8 @@ on 3 'mount -t raftfs -o commit=300,timeout=2s /run/raftfs/files.sock /srv
 	grep -q 'not everything is committed' "$W/said" &&
 	wait_until 5 on 3 'journalctl -t raftfs-mount | grep "/srv: the mount ends, and not everything"'
 ok "umount reports what it could not commit, also in the journal" $?
+on 3 'grep -qx unsent /var/lib/raftfs-unsent/*/files/lost/51 && rm -r /var/lib/raftfs-unsent/*'
+ok "and the mount has saved that file on the local disk" $?
 
 cp "$W/own.service" "$W/host2/etc/systemd/system/mnt-raftfs.service"
 on 2 ': >/etc/fstab; systemctl --quiet enable mnt-raftfs' && restart_host 2 &&
