@@ -268,7 +268,7 @@ extern const struct config_errors config_errors_check; /* warnings, too */
 /* Read and check. On RFS_ERR_OK *config is filled, defaults included. INVALID:
  * every fault found has been given to errors. IO: unreadable, said there too.
  * fd variant: the same from an open descriptor (rewound first, not closed),
- * `path` only for messages. Not thread-safe (libconfuse). */
+ * `path` only for messages. Thread-safe; errors must not load a file. */
 RFS_MUST_USE enum rfs_err config_load(const char *path,
 				      const struct config_errors *errors,
 				      struct config *config);
@@ -361,7 +361,7 @@ struct config_members {
 };
 
 /* NOENT: there is no such file. INVALID: every fault was given to errors. IO:
- * unreadable, said there. Not thread-safe (libconfuse). */
+ * unreadable, said there. Thread-safe. */
 RFS_MUST_USE enum rfs_err
 config_load_members(const char *path, const struct config_errors *errors,
 		    struct config_members *members);

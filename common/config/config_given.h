@@ -17,7 +17,7 @@ enum config_part {
 	CONFIG_PART_CONF_D, /* only conf.d beside that file */
 };
 
-/* False: the faults were printed. Not thread-safe (libconfuse). */
+/* False: the faults were printed. */
 RFS_MUST_USE bool config_given_read(enum config_part part, const char *from,
 				    struct config_given *given);
 

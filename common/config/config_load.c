@@ -13,6 +13,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -70,7 +71,9 @@ struct load {
 	struct config config;
 };
 
-/* libconfuse's callbacks have no context. Set around cfg_parse_buf() alone. */
+/* libconfuse's scanner is global, and its callbacks have no context. The mutex
+ * covers every call of it, the schema and `loading`. */
+static pthread_mutex_t parsing = PTHREAD_MUTEX_INITIALIZER;
 static struct load *loading;
 
 static void confuse_error(cfg_t *cfg, const char *format, va_list args)
@@ -206,6 +209,7 @@ static void read_values(struct load *load)
 	static cfg_opt_t options[2 * CONFIG_OPTIONS_MAX];
 	struct config_source *source = &load->source;
 
+	pthread_mutex_lock(&parsing);
 	if (root[0].name == NULL)
 		fill_schema(root, options);
 	loading = load;
@@ -222,6 +226,7 @@ static void read_values(struct load *load)
 				     "syntax", "cannot be parsed");
 		cfg_free(cfg);
 	}
+	pthread_mutex_unlock(&parsing);
 }
 
 static void set_defaults(struct config_source *source, struct config *config)

@@ -6,6 +6,7 @@
 #include <cmocka.h>
 
 #include <fcntl.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -52,6 +53,40 @@ static enum rfs_err load(const char *text, struct config *config)
 	err = config_load_fd(fd, "a.conf", &errors, config);
 	close(fd);
 	return err;
+}
+
+/* Returns non-NULL after a failure, because cmocka has only one thread. */
+static void *load_often(void *text)
+{
+	const struct config_errors errors = {.line = collect};
+	const int fd = memfd_create("conf", MFD_CLOEXEC);
+	struct config *config = malloc(sizeof(*config));
+	bool is_right = write(fd, text, strlen(text)) > 0;
+
+	for (int i = 0; is_right && i < 300; i++)
+		is_right = config_load_fd(fd, "a.conf", &errors, config) ==
+				   RFS_ERR_OK &&
+			   config->node_count == 3;
+	free(config);
+	close(fd);
+	return is_right ? NULL : text;
+}
+
+static void threads_load_at_the_same_time(void **state)
+{
+	static char text[] = HEAD NODES;
+	pthread_t threads[4];
+	size_t failed_count = 0;
+	void *failure;
+
+	(void)state;
+	for (size_t i = 0; i < 4; i++)
+		assert_int_equal(
+			pthread_create(&threads[i], NULL, load_often, text), 0);
+	for (size_t i = 0; i < 4; i++)
+		failed_count += pthread_join(threads[i], &failure) != 0 ||
+				failure != NULL;
+	assert_int_equal(failed_count, 0);
 }
 
 /* Loading text fails, and some line says exactly this. */
@@ -1146,6 +1181,7 @@ int main(void)
 		cmocka_unit_test(ntp_servers_are_numeric_addresses_with_ports),
 		cmocka_unit_test(servers_that_cannot_be_are_refused),
 		cmocka_unit_test(the_sample_shows_the_defaults),
+		cmocka_unit_test(threads_load_at_the_same_time),
 		cmocka_unit_test(a_missing_file_is_an_io_error),
 		cmocka_unit_test(comments_do_not_shift_line_numbers),
 	};
