@@ -81,7 +81,6 @@ static void tell(struct stopped *stopped)
 		"is mounted again: %s%s%s",
 		fault_of(stopped), unsent, advice != NULL ? advice : "");
 	free(advice);
-	stop_reports_tell_stop(&stopped->mount->stop_reports);
 }
 
 /* Cached names need no drop. The kernel checks the permissions of a directory
@@ -120,6 +119,8 @@ static int64_t follow_stop(void *ctx)
 	if (is_first) {
 		if (is_told_early)
 			tell(stopped);
+		if (fault_of(stopped) != NULL)
+			stop_reports_tell_stop(&stopped->mount->stop_reports);
 		locks_fail_waits(&stopped->mount->locks);
 		drop_caches(stopped);
 		stopped->has_dropped_caches = true;
@@ -133,6 +134,8 @@ static int64_t follow_stop(void *ctx)
 		tell(stopped);
 	else if (is_first || has_saved)
 		log_saving();
+	if (tries)
+		(void)worker_thread_wake(&stopped->mount->stop_reports.thread);
 	return stopped->has_ended_sessions && !unsent_has_failed() ? -1
 								   : RETRY_NS;
 }

@@ -208,8 +208,6 @@ static int64_t report_stopped_mount(struct raftfs *fs,
 	const char *fault = owner_fault(&fs->shared->owner);
 	char reason[NAME_MAX + 1];
 
-	if (unsent_is_pending())
-		return PERIOD_NS;
 	if (fault != NULL)
 		describe_stop(fault, reason);
 	const bool is_shown = fault != NULL && find_mount_point(files[0].path);

@@ -82,10 +82,21 @@ ok "mounts on a node are shown too" $?
 timeout 20 umount -i "$W/d" && timeout 20 fusermount3 -u "$W/e" && wait_until 10 is_cleared
 ok "umount without the helper and fusermount3 remove them" $?
 
+# The place for unsent files is on a mount that stands still, as a busy disk would.
+program -u "$W/a" &&
+	RAFTFS_UNSENT_DIR=$W/other/unsent attach a "$W/far.conf" fast,nosuspend,commit=300 && burst "$W/a/a" && cut 2 1 &&
+	echo unsent >"$W/a/a/unsent" && kill -STOP "$(pid_of other)" && rfs 1 sessions end --force "$(session_of a)" >/dev/null &&
+	heal && wait_until 30 status_says 1 'unsent files are being saved' && is_shown a 'client far on host host0'
+ok "the status shows a stop while the mount still saves" $?
+kill -CONT "$(pid_of other)" && wait_until 60 status_says 1 "unsent files are saved in $W/other/unsent/"
+ok "it names the directory afterwards" $?
+program -u "$W/a" 2>/dev/null
+wait_until 10 is_cleared
+
 # This stop leaves the mount its session, which would last a minute.
 use b "$ON" 2 "$B/raftfs-mount" --volume stop "$W/b"
 has_no_session() { [ -z "$(session_of b)" ]; }
 wait_until 3 has_no_session && is_cleared && ! grep 'has stopped' "$W/b.log"
 ok "a stopped mount ends its session, and the release of a volume is no fault" $?
-for name in a b other; do program -u "$W/$name"; done
+for name in b other; do program -u "$W/$name"; done
 wait_until 10 eval "! pid_of other"
