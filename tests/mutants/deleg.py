@@ -1,4 +1,4 @@
-"""Rules H1 to H23 and F50 in the simulator's scenario delegations."""
+"""Rules H1 to H24 and F50 in the simulator's scenario delegations."""
 
 CORE = 'client/mount/core/'
 FLUSH = CORE + 'deleg_core_flush.c'
@@ -186,3 +186,15 @@ ASKED['deleg-quick-late'] = 'client/mount/core/deleg_core_test'
 for rule in 'read', 'unbounded', 'full-lost', 'no-reserve', 'long', 'lapses', 'loss-silent':
     ASKED[f'deleg-store-{rule}'] = 'client/mount/core/deleg_core_test'
 ASKED['deleg-store-unsigned'] = 'storaged/request/remote_test'
+
+# H24: only requests that no waiting change concerns pass a wait for room.
+FULL = CORE + 'deleg_core_full.c'
+PASSING = {
+    'deleg-full-name': (FULL, 'if (has_name(core, request)) return DELEG_CORE_FULL_REFUSE;', ''),
+    'deleg-full-inode': (FULL, 'deleg_core_is_behind(core, removed_ino) ?', 'false ?'),
+    'deleg-full-read': (FULL, '&& !deleg_core_is_behind(core, request->ino)', ''),
+    'deleg-full-always': (FULL, 'if (!deleg_core_waits_for_room(core)) return DELEG_CORE_FULL_WAIT;', ''),
+    'deleg-full-rights': (CORE + 'outbox.c', '(command.set_mask & rights)', '(command.set_mask & rights & 0)'),
+}
+MUTANTS |= PASSING
+ASKED.update(dict.fromkeys(PASSING, 'client/mount/core/deleg_core_test'))

@@ -166,11 +166,24 @@ bool deleg_core_is_settled(const struct deleg_core *core, uint64_t change)
 	return core->committed >= change || outbox_is_empty(&core->outbox);
 }
 
-/* A tree that ends may be broken, so then every change counts. */
+bool deleg_core_waits_for_room(const struct deleg_core *core)
+{
+	const bool is_refused =
+		core->is_log_full || (core->outbox.stores != NULL &&
+				      core->stream.err == RFS_ERR_NOSPC);
+
+	return is_refused && core->state == DELEG_CORE_ENDING &&
+	       !outbox_is_empty(&core->outbox) && core->tree != NULL &&
+	       !deleg_tree_is_broken(core->tree);
+}
+
+/* An end is short unless it waits for room, so then every change counts. */
 uint64_t deleg_core_change_of(struct deleg_core *core, uint64_t ino)
 {
 	uint64_t change;
 
+	if (deleg_core_waits_for_room(core))
+		return deleg_tree_last_change(core->tree, ino);
 	if (deleg_core_is_settled(core, core->change) ||
 	    core->state != DELEG_CORE_ACTIVE ||
 	    deleg_tree_place(core->tree, ino, &change) == DELEG_TREE_HERE)

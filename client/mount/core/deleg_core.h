@@ -1,5 +1,5 @@
 /* The mount's side of a directory delegation: its states, its lease, and the
- * changes that the cluster does not have yet. The rules are H1 to H19 of
+ * changes that the cluster does not have yet. The rules are H1 to H24 of
  * MOUNT.md; storaged/core/session/delegations.h is the cluster's side.
  *
  *	             a burst of changes
@@ -133,6 +133,7 @@ struct deleg_core {
 	uint64_t sent;	    /* the cluster may have so many parts */
 	size_t slice_bytes; /* the limit for a request on this link */
 	size_t batch_bytes; /* the room of a batch, with long_batches */
+	bool is_log_full;   /* the last batch got NOSPC */
 	bool is_late;	    /* the cluster has broken the delegation */
 	bool may_end;	    /* cached data needs no late batch (H13) */
 
@@ -244,6 +245,10 @@ void deleg_core_resume(struct deleg_core *core,
 
 /* Are all changes up to this one in the cluster, or lost? */
 bool deleg_core_is_settled(const struct deleg_core *core, uint64_t change);
+
+/* Do changes wait for room, and does the tree tell which inodes they concern?
+ * Some requests then pass them: deleg_core_full.h. */
+bool deleg_core_waits_for_room(const struct deleg_core *core);
 
 /* The last change that the cluster needs to answer about this inode. */
 uint64_t deleg_core_change_of(struct deleg_core *core, uint64_t ino);

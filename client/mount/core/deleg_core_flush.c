@@ -412,6 +412,9 @@ void deleg_core_flush_heard(struct deleg_core *core, struct deleg_core_now now,
 
 	CHECK(flight.kind != DELEG_CORE_SENT_NOTHING);
 	core->flight.kind = DELEG_CORE_SENT_NOTHING;
+	core->is_log_full = err == RFS_ERR_NOSPC;
+	if (core->is_log_full)
+		core->effects |= DELEG_CORE_WAKE;
 	if (core->is_remote)
 		fit_slice(core, flight.slice.bytes,
 			  now.raw_ns - flight.since_raw_ns);

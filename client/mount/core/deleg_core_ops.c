@@ -34,6 +34,21 @@ bool deleg_core_knows(struct deleg_core *core, struct deleg_core_now now,
 		deleg_tree_is_adopted(core->tree, ino));
 }
 
+bool deleg_core_shows(struct deleg_core *core, struct deleg_core_now now,
+		      uint64_t ino)
+{
+	struct raftfs_attr attr;
+	uint64_t change;
+
+	if (deleg_core_knows(core, now, ino))
+		return true;
+	if (!deleg_core_waits_for_room(core) ||
+	    deleg_tree_place(core->tree, ino, &change) != DELEG_TREE_HERE)
+		return false;
+	deleg_tree_getattr(core->tree, ino, &attr);
+	return S_ISDIR(attr.mode) && deleg_core_is_behind(core, ino);
+}
+
 /* --- delegated changes --- */
 
 /* Never the same twice, so that the order of changes shows. */
@@ -483,7 +498,7 @@ void deleg_core_send_away(struct deleg_core *core, struct deleg_core_now now,
 bool deleg_core_getattr(struct deleg_core *core, struct deleg_core_now now,
 			uint64_t ino, struct raftfs_attr *attr)
 {
-	const bool is_here = deleg_core_knows(core, now, ino);
+	const bool is_here = deleg_core_shows(core, now, ino);
 
 	if (is_here)
 		deleg_tree_getattr(core->tree, ino, attr);

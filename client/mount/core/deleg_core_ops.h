@@ -98,6 +98,11 @@ bool deleg_core_has(struct deleg_core *core, struct deleg_core_now now,
 bool deleg_core_knows(struct deleg_core *core, struct deleg_core_now now,
 		      uint64_t ino);
 
+/* For reads of attributes: also a directory whose changes wait for room. Paths
+ * lead through it, so the tree answers even without a lease (H24). */
+bool deleg_core_shows(struct deleg_core *core, struct deleg_core_now now,
+		      uint64_t ino);
+
 /* False: the cluster has to answer. */
 bool deleg_core_getattr(struct deleg_core *core, struct deleg_core_now now,
 			uint64_t ino, struct raftfs_attr *attr);

@@ -168,6 +168,8 @@ void deleg_core_store_heard(struct deleg_core *core, struct deleg_core_now now,
 		fit_backlog(stream, store, now.raw_ns);
 		return;
 	}
+	if (err == RFS_ERR_NOSPC)
+		core->effects |= DELEG_CORE_WAKE;
 	if (err == RFS_ERR_NOSPC && stream->full_number != core->number) {
 		stream->full_number = core->number;
 		core->effects |= DELEG_CORE_NO_ROOM;

@@ -158,6 +158,17 @@ enum deleg_tree_place deleg_tree_place(struct deleg_tree *tree, uint64_t ino,
 	return exists(tree, ino) ? DELEG_TREE_HERE : DELEG_TREE_OUTSIDE;
 }
 
+uint64_t deleg_tree_last_change(struct deleg_tree *tree, uint64_t ino)
+{
+	struct inode inode;
+	uint64_t change;
+
+	if (away_since(tree, ino, &change))
+		return change;
+	return inode_load(&tree->kv, ino, &inode) == RFS_ERR_OK ? inode.version
+								: 0;
+}
+
 /* A program that has a removed file open continues with it in the cluster. */
 static void note_changed(struct deleg_tree *tree, uint64_t ino)
 {
@@ -472,7 +483,7 @@ static struct inode inode_of(const struct raftfs_attr *attr)
 		.atime_ns = attr->atime_ns,
 		.mtime_ns = attr->mtime_ns,
 		.ctime_ns = attr->ctime_ns,
-		.version = attr->version,
+		.version = 0,	      /* the number of its last change here */
 		.parent = INODE_ROOT, /* deleg_tree_judge() sees to it */
 		.map = attr->ino,
 	};

@@ -51,6 +51,9 @@ enum deleg_tree_place {
 enum deleg_tree_place deleg_tree_place(struct deleg_tree *tree, uint64_t ino,
 				       uint64_t *change);
 
+/* No later change here concerns the inode; 0: none does. */
+uint64_t deleg_tree_last_change(struct deleg_tree *tree, uint64_t ino);
+
 /* From now on the inode is AWAY: the cluster is going to change it otherwise.
  */
 void deleg_tree_send_away(struct deleg_tree *tree, uint64_t ino);

@@ -485,6 +485,46 @@ bool outbox_restore(struct outbox *outbox, const struct outcopy *copy)
 
 /* --- sending --- */
 
+static bool is_same(struct bytes a, struct bytes b)
+{
+	return a.bytes == b.bytes && a.bytes > 0 &&
+	       memcmp(a.data, b.data, a.bytes) == 0;
+}
+
+static bool affects_name(const struct batch_part *part, uint64_t dir,
+			 struct bytes name)
+{
+	const uint32_t rights =
+		COMMAND_SET_MODE | COMMAND_SET_UID | COMMAND_SET_GID;
+	struct command command;
+
+	if (command_decode(part->image.data, part->image.bytes, &command) !=
+	    RFS_ERR_OK)
+		return true;
+	if (op_class(command.op) != OP_CLASS_NAME)
+		return command.ino == dir && (command.op != COMMAND_SETATTR ||
+					      (command.set_mask & rights));
+	return part->new_ino == dir ||
+	       (command.ino == dir && is_same(command.name, name)) ||
+	       (command.target == dir && is_same(command.target_name, name));
+}
+
+bool outbox_affects_name(const struct outbox *outbox, uint64_t dir,
+			 struct bytes name)
+{
+	const struct outbatch *batch;
+	struct batch_part part;
+
+	DL_FOREACH (outbox->batches, batch) {
+		const struct bytes parts = {batch->data, batch->bytes};
+
+		for (size_t at = 0; batch_next(parts, &at, &part);)
+			if (affects_name(&part, dir, name))
+				return true;
+	}
+	return false;
+}
+
 bool outbox_is_empty(const struct outbox *outbox)
 {
 	return outbox->batches == NULL && outbox->write.bytes == 0;

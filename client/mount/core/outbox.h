@@ -119,6 +119,11 @@ RFS_MUST_USE bool outbox_restore(struct outbox *outbox,
 bool outbox_continues(const struct outbox *outbox,
 		      const struct command *command);
 
+/* Does a change make, remove or move this name, make its directory, or change
+ * the permissions there? Reads all parts. */
+bool outbox_affects_name(const struct outbox *outbox, uint64_t dir,
+			 struct bytes name);
+
 bool outbox_is_empty(const struct outbox *outbox);
 
 /* How many changes wait; writes that became one count once. */

@@ -2,12 +2,14 @@
  * libraftfs, and in the threads that send batches and listen for recalls. */
 #include "client/mount/delegation/deleg.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "client/lib/session.h"
 #include "client/lib/window.h"
 #include "client/mount/core/deleg_core_flush.h"
+#include "client/mount/core/deleg_core_full.h"
 #include "client/mount/core/deleg_core_ops.h"
 #include "client/mount/delegation/deleg_acquire.h"
 #include "client/mount/delegation/deleg_store.h"
@@ -26,10 +28,20 @@
 
 /* --- waiting for the cluster: rules H3 and H7 --- */
 
+static enum deleg_core_full_step judge_full(struct deleg_state *deleg,
+					    const struct call *call,
+					    uint64_t removed_ino)
+{
+	return deleg_core_full_judge(&deleg->core, &call->request,
+				     call->mutation, removed_ino);
+}
+
 /* Under the lock. `call` may be NULL. */
 static bool must_wait(struct deleg_state *deleg, uint64_t change,
 		      const struct call *call)
 {
+	if (call != NULL && judge_full(deleg, call, 0) != DELEG_CORE_FULL_WAIT)
+		return false;
 	return !deleg_core_is_settled(&deleg->core, change) ||
 	       (call != NULL && call->mutation &&
 		deleg_core_flush_bars(&deleg->core, deleg_state_now(deleg)));
@@ -105,22 +117,73 @@ enum rfs_err deleg_sync(struct deleg_state *deleg, struct raftfs *fs)
 	return err;
 }
 
+/* Under the lock, which is given up meanwhile. The answer stays true: the
+ * kernel locks the name, and other hosts cannot move a held inode there. */
+static enum rfs_err find_removed(struct deleg_state *deleg,
+				 const struct raftfs *fs,
+				 const struct call *call, uint64_t *ino)
+{
+	const DistributedFs__FileRequest *request = &call->request;
+	struct raftfs asking = *deleg->fs;
+	char name[RAFTFS_NAME_MAX + 1];
+	struct raftfs_attr attr;
+
+	asking.asker = fs->asker;
+	snprintf(name, sizeof(name), "%.*s", (int)request->name.len,
+		 (const char *)request->name.data);
+	deleg_state_unlock(deleg);
+	const enum rfs_err err =
+		raftfs_lookup(&asking, request->ino, name, &attr);
+
+	deleg_state_lock(deleg);
+	if (err == RFS_ERR_OK)
+		*ino = attr.ino;
+	return err;
+}
+
+/* Under the lock. */
+static enum rfs_err pass_barrier(struct deleg_state *deleg, struct raftfs *fs,
+				 const struct call *call)
+{
+	const uint64_t change = deleg_core_barrier_begin(
+		&deleg->core, &call->request, call->mutation);
+	uint64_t removed_ino = 0;
+
+	for (;;) {
+		enum rfs_err err = settle(deleg, fs, change, call);
+		const enum rfs_err end =
+			deleg_core_barrier_end(&deleg->core, change);
+
+		if (end != RFS_ERR_TIMEDOUT)
+			return end != RFS_ERR_OK ? end : err;
+		switch (judge_full(deleg, call, removed_ino)) {
+		case DELEG_CORE_FULL_WAIT:
+			return end;
+		case DELEG_CORE_FULL_PASS:
+			return RFS_ERR_OK;
+		case DELEG_CORE_FULL_REFUSE:
+			return RFS_ERR_NOSPC;
+		case DELEG_CORE_FULL_LOOK_UP:
+			err = find_removed(deleg, fs, call, &removed_ino);
+		}
+		if (err != RFS_ERR_OK)
+			return err;
+	}
+}
+
 enum rfs_err deleg_let_pass(struct deleg_state *deleg, struct raftfs *fs,
 			    struct call *call)
 {
 	if (call->first)
 		return RFS_ERR_OK;
 	deleg_state_lock(deleg);
-	const uint64_t change = deleg_core_barrier_begin(
-		&deleg->core, &call->request, call->mutation);
-	const enum rfs_err waited = settle(deleg, fs, change, call);
-	const enum rfs_err err = deleg_core_barrier_end(&deleg->core, change);
+	const enum rfs_err err = pass_barrier(deleg, fs, call);
 
 	if (!call->mutation)
 		deleg_core_mark_read(&deleg->core, deleg_state_now(deleg),
 				     session_known_index(fs), &call->request);
 	deleg_state_unlock(deleg);
-	return err != RFS_ERR_OK ? err : waited;
+	return err;
 }
 
 void deleg_time_commit(struct deleg_state *deleg, const struct call *call)
@@ -588,7 +651,7 @@ bool deleg_has_changed(struct deleg_state *deleg, uint64_t ino)
 bool deleg_permits(struct deleg_state *deleg, struct raftfs *fs, uint64_t ino,
 		   uint32_t wanted, enum rfs_err *err)
 {
-	if (lock_tree(deleg, ino, deleg_core_knows) == NULL)
+	if (lock_tree(deleg, ino, deleg_core_shows) == NULL)
 		return false;
 	*err = deleg_user_may(deleg, fs, ino, wanted) ? RFS_ERR_OK
 						      : RFS_ERR_ACCESS;
@@ -600,7 +663,7 @@ bool deleg_getxattr(struct deleg_state *deleg, struct raftfs *fs, uint64_t ino,
 		    const char *name, void *value, size_t bytes, size_t *got,
 		    enum rfs_err *err)
 {
-	struct deleg_tree *tree = lock_tree(deleg, ino, deleg_core_knows);
+	struct deleg_tree *tree = lock_tree(deleg, ino, deleg_core_shows);
 
 	if (tree == NULL)
 		return false;
@@ -618,7 +681,7 @@ bool deleg_getxattr(struct deleg_state *deleg, struct raftfs *fs, uint64_t ino,
 bool deleg_listxattr(struct deleg_state *deleg, uint64_t ino, char *names,
 		     size_t bytes, size_t *got, enum rfs_err *err)
 {
-	struct deleg_tree *tree = lock_tree(deleg, ino, deleg_core_knows);
+	struct deleg_tree *tree = lock_tree(deleg, ino, deleg_core_shows);
 
 	if (tree == NULL)
 		return false;

@@ -94,8 +94,8 @@ static void carry_out(struct deleg_state *deleg)
 			 "time: programs now wait for the cluster");
 	if (effects & DELEG_CORE_NO_ROOM)
 		log_warn("the nodes' disks are full, so written files wait in "
-			 "this mount. Free space outside the directories that "
-			 "it has changed: a change there stops the mount");
+			 "this mount. Remove older files, here or on another "
+			 "host, or free space on the nodes");
 	if (effects & DELEG_CORE_LOST)
 		stop_mount(deleg);
 	if ((effects & DELEG_CORE_SAVE) && deleg->core.save != NULL)

@@ -35,6 +35,8 @@ copy_and_fill() { # directory, MiB to leave
 	local name status
 	make_leader 1 && mkdir "$W/mnt/$1" && burst "$W/mnt/$1" || return
 	for name in old older oldest; do cp "$W/source" "$W/mnt/$1/$name" || return; done
+	# The read of a large file waits for its commit.
+	cmp "$W/source" "$W/mnt/$1/oldest" || return
 	pause 2 storaged && pause 3 storaged &&
 		timeout 20 cp "$W/source" "$W/mnt/$1/new" && leave_free "$2"
 	status=$?
@@ -50,10 +52,20 @@ ok "new data is refused" $?
 rfs 2 -t 60 rm /first/old && has_arrived first
 ok "the closed file arrives, so a removal beside it stops nothing" $?
 
-rm "$W"/n?/data/ballast && umount "$W/mnt" && wait_until 30 shows_room && mount_it &&
+rm "$W"/n?/data/ballast && umount "$W/mnt" && wait_until 30 shows_room &&
+	head -c 120M /dev/urandom >"$W/large" && rfs 1 put "$W/large" /large && mount_it &&
 	copy_and_fill second 16 && wait_until 30 grep -q 'written files wait in this mount' "$W/mnt.log"
 ok "without the reserve, the mount says that the file waits" $?
+timeout 20 cmp "$W/source" "$W/mnt/first/new" && timeout 20 cmp "$W/source" "$W/mnt/second/older" &&
+	timeout 20 ls -l "$W/mnt" "$W/mnt/first" >/dev/null && timeout 20 df "$W/mnt" >/dev/null
+ok "the mount reads all that has no unsent change (H24)" $?
+(cd "$W/mnt" && timeout 20 setpriv --reuid 77 cat second/older) | cmp - "$W/source"
+ok "so does another user, whose path needs the ACL of the changed directory" $?
+! timeout 20 mkdir "$W/mnt/second/more" 2>"$W/error" && grep -q 'No space left' "$W/error"
+ok "it refuses new names" $?
+timeout 20 rm "$W/mnt/second/older" && ! rfs 2 -t 60 stat /second/older 2>/dev/null
+ok "it removes a file beside the waiting one" $?
 rfs 2 -t 60 rm /second/old
-ok "a removal beside it need not wait for room (H22)" $?
-rm "$W"/n?/data/ballast && has_arrived second
-ok "the file arrives when there is room" $?
+ok "another host's removal there need not wait for room (H22)" $?
+timeout 20 cmp "$W/source" "$W/mnt/second/oldest" && timeout 20 rm "$W/mnt/large" && wait_until 60 has_arrived second
+ok "a removal on the mount makes room, and the file arrives" $?

@@ -7,10 +7,12 @@
 #include <cmocka.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/stat.h>
 
 #include "client/mount/core/deleg_core_acquire.h"
 #include "client/mount/core/deleg_core_flush.h"
+#include "client/mount/core/deleg_core_full.h"
 #include "client/mount/core/deleg_core_ops.h"
 #include "client/mount/core/deleg_core_store.h"
 #include "storaged/core/batch.h"
@@ -846,6 +848,94 @@ static void later_changes_wait_for_data_and_for_a_full_disk(void **state)
 	assert_int_equal(scene->core.done, 3);
 }
 
+static enum deleg_core_full_step judge(struct scene *scene,
+				       DistributedFs__FileOp op, uint64_t ino,
+				       const char *name, uint64_t removed_ino)
+{
+	DistributedFs__FileRequest request = DISTRIBUTED_FS__FILE_REQUEST__INIT;
+
+	request.op = op;
+	request.ino = ino;
+	request.name = (ProtobufCBinaryData){strlen(name), (uint8_t *)name};
+	return deleg_core_full_judge(&scene->core, &request,
+				     op != OP(LOOKUP) && op != OP(GETATTR),
+				     removed_ino);
+}
+
+#define ASSERT_STEP(step, op, ...)                                             \
+	assert_int_equal(judge(scene, OP(op), __VA_ARGS__),                    \
+			 DELEG_CORE_FULL_##step)
+
+static void send_the_store(struct scene *scene)
+{
+	answer_store(scene, RFS_ERR_OK);
+	assert_false(deleg_core_waits_for_room(&scene->core));
+	assert_true(sends(scene));
+	hear(scene, RFS_ERR_OK);
+}
+
+static void unrelated_requests_pass_a_wait_for_room(void **state)
+{
+	const uint64_t old = 50, made = FIRST_INO + 1;
+	struct scene *scene = *state;
+	struct raftfs_attr attr;
+
+	begin_copy(scene, 1024 * MIB);
+	assert_int_equal(write_window(scene, 0), DELEG_CORE_DONE);
+	assert_int_equal(make_dir(scene), DELEG_CORE_DONE);
+	ASSERT_STEP(WAIT, UNLINK, DIR, "old", old);
+	answer_store(scene, RFS_ERR_NOSPC);
+	ASSERT_STEP(PASS, GETATTR, old, "", 0);
+	ASSERT_STEP(WAIT, GETATTR, FIRST_INO, "", 0);
+	ASSERT_STEP(WAIT, SETATTR, old, "", 0);
+	ASSERT_STEP(PASS, LOOKUP, DIR, "old", 0);
+	ASSERT_STEP(WAIT, LOOKUP, DIR, "d", 0);
+	ASSERT_STEP(WAIT, LOOKUP, made, "x", 0);
+	ASSERT_STEP(LOOK_UP, UNLINK, DIR, "old", 0);
+	ASSERT_STEP(PASS, UNLINK, DIR, "old", old);
+	ASSERT_STEP(REFUSE, UNLINK, old, "link", FIRST_INO);
+	ASSERT_STEP(REFUSE, RMDIR, old, "dir", DIR);
+	ASSERT_STEP(REFUSE, RMDIR, DIR, "d", old);
+	ASSERT_STEP(REFUSE, CREATE, old, "new", 0);
+	scene->now.raw_ns += 20 * NS_PER_SEC;
+	assert_true(deleg_core_getattr(&scene->core, scene->now, DIR, &attr));
+	assert_int_equal(attr.nlink, 3);
+	assert_false(
+		deleg_core_getattr(&scene->core, scene->now, FIRST_INO, &attr));
+	send_the_store(scene);
+}
+
+static void no_removal_passes_a_chmod_of_its_directory(void **state)
+{
+	const struct command chmod = {.op = COMMAND_SETATTR,
+				      .ino = DIR,
+				      .set_mask = COMMAND_SET_MODE};
+	struct deleg_core_change change = {.command = &chmod, .file_ns = 1};
+	struct scene *scene = *state;
+
+	begin_copy(scene, 1024 * MIB);
+	assert_int_equal(write_window(scene, 0), DELEG_CORE_DONE);
+	assert_int_equal(deleg_core_change(&scene->core, scene->now, &change),
+			 DELEG_CORE_DONE);
+	answer_store(scene, RFS_ERR_NOSPC);
+	ASSERT_STEP(REFUSE, UNLINK, DIR, "old", 50);
+	ASSERT_STEP(WAIT, LOOKUP, DIR, "old", 0);
+	send_the_store(scene);
+}
+
+static void a_full_log_is_a_wait_for_room_too(void **state)
+{
+	struct scene *scene = *state;
+
+	assert_int_equal(acquire(scene, RFS_ERR_OK, SESSION), DELEG_CORE_HELD);
+	assert_int_equal(make_dir(scene), DELEG_CORE_DONE);
+	deleg_core_begin_end(&scene->core);
+	assert_true(sends(scene));
+	hear(scene, RFS_ERR_NOSPC);
+	ASSERT_STEP(PASS, UNLINK, DIR, "old", 50);
+	scene->now.raw_ns += NS_PER_SEC;
+}
+
 static void full_disks_get_one_store_at_a_time(void **state)
 {
 	struct scene *scene = *state;
@@ -961,6 +1051,9 @@ int main(void)
 		TEST(cached_data_asks_by_an_empty_late_batch),
 		TEST(a_refusal_of_cached_data_is_a_loss),
 		TEST(later_changes_wait_for_data_and_for_a_full_disk),
+		TEST(unrelated_requests_pass_a_wait_for_room),
+		TEST(no_removal_passes_a_chmod_of_its_directory),
+		TEST(a_full_log_is_a_wait_for_room_too),
 		TEST(full_disks_get_one_store_at_a_time),
 		TEST(an_unknown_link_gets_short_and_few_stores),
 		TEST(an_ending_delegation_is_renewed_unless_stores_fail),

@@ -1,0 +1,65 @@
+/* Compares a request with the changes that wait for room. */
+#include "client/mount/core/deleg_core_full.h"
+
+#define OP(name) DISTRIBUTED_FS__FILE_OP__OP_##name
+
+static bool has_name(const struct deleg_core *core,
+		     const DistributedFs__FileRequest *request)
+{
+	return outbox_affects_name(
+		&core->outbox, request->ino,
+		(struct bytes){request->name.data, request->name.len});
+}
+
+static enum deleg_core_full_step pass_if(bool passes)
+{
+	return passes ? DELEG_CORE_FULL_PASS : DELEG_CORE_FULL_WAIT;
+}
+
+/* The inode may have unsent changes under another name, or in its own names. */
+static enum deleg_core_full_step
+judge_removal(struct deleg_core *core,
+	      const DistributedFs__FileRequest *request, uint64_t removed_ino)
+{
+	if (has_name(core, request))
+		return DELEG_CORE_FULL_REFUSE;
+	if (removed_ino == 0)
+		return DELEG_CORE_FULL_LOOK_UP;
+	return deleg_core_is_behind(core, removed_ino) ? DELEG_CORE_FULL_REFUSE
+						       : DELEG_CORE_FULL_PASS;
+}
+
+enum deleg_core_full_step
+deleg_core_full_judge(struct deleg_core *core,
+		      const DistributedFs__FileRequest *request, bool mutation,
+		      uint64_t removed_ino)
+{
+	if (!deleg_core_waits_for_room(core))
+		return DELEG_CORE_FULL_WAIT;
+	const bool is_current =
+		request->ino != 0 && !deleg_core_is_behind(core, request->ino);
+
+	switch (request->op) {
+	case OP(UNLINK):
+	case OP(RMDIR):
+		return judge_removal(core, request, removed_ino);
+	/* The kernel locks the directory meanwhile, also against removals. */
+	case OP(CREATE):
+	case OP(MKDIR):
+	case OP(MKNOD):
+	case OP(SYMLINK):
+	case OP(LINK):
+	case OP(RENAME):
+		return DELEG_CORE_FULL_REFUSE;
+	case OP(STATFS):
+		return DELEG_CORE_FULL_PASS;
+	case OP(LOOKUP):
+		return pass_if(!has_name(core, request));
+	case OP(OPEN):
+	case OP(RELEASE):
+	case OP(ACCESSED):
+		return pass_if(is_current);
+	default:
+		return pass_if(is_current && !mutation);
+	}
+}
