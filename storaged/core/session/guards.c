@@ -12,8 +12,15 @@
 
 /* --- waiters --- */
 
-static bool seek_waiter(struct kv *kv, uint64_t hold, uint64_t least_session,
-			struct guards_waiter *waiter)
+/* The record of one session: an item for each inode that it waits for. */
+struct waits {
+	uint64_t session;
+	uint32_t count;
+	struct guards_waiter items[GUARDS_WAITS_MAX];
+};
+
+static bool seek_waits(struct kv *kv, uint64_t hold, uint64_t least_session,
+		       struct waits *waits)
 {
 	struct bytes found, value;
 	struct reader r;
@@ -26,14 +33,30 @@ static bool seek_waiter(struct kv *kv, uint64_t hold, uint64_t least_session,
 		    &found, &value) != RFS_ERR_OK ||
 	    !key_is_pair(found, KEY_CHANGER, hold, &row))
 		return false;
-	reader_init(&r, value.data, value.bytes);
-	waiter->session = row - WAITER_BASE;
-	waiter->ino = reader_u64le(&r);
-	waiter->since_ts_ns = (int64_t)reader_u64le(&r);
-	waiter->tried_ts_ns = (int64_t)reader_u64le(&r);
-	if (value.bytes != WAITER_BYTES)
+	if (value.bytes % WAITER_BYTES != 0 ||
+	    value.bytes > GUARDS_WAITS_MAX * WAITER_BYTES) {
 		kv_corrupt(kv);
-	return value.bytes == WAITER_BYTES;
+		return false;
+	}
+	reader_init(&r, value.data, value.bytes);
+	waits->session = row - WAITER_BASE;
+	for (waits->count = 0; reader_left(&r) > 0; waits->count++) {
+		struct guards_waiter *item = &waits->items[waits->count];
+
+		item->session = waits->session;
+		item->next_item = waits->count + 1;
+		item->ino = reader_u64le(&r);
+		item->since_ts_ns = (int64_t)reader_u64le(&r);
+		item->tried_ts_ns = (int64_t)reader_u64le(&r);
+	}
+	return true;
+}
+
+static void write_item(struct writer *w, const struct guards_waiter *item)
+{
+	writer_u64le(w, item->ino);
+	writer_u64le(w, (uint64_t)item->since_ts_ns);
+	writer_u64le(w, (uint64_t)item->tried_ts_ns);
 }
 
 static bool has_given_up(const struct guards_waiter *waiter, int64_t now_ts_ns)
@@ -45,23 +68,33 @@ void guards_note_waiter(struct apply *a, uint64_t hold, uint64_t holder,
 			uint64_t ino)
 {
 	const uint64_t session = a->command->session;
-	struct guards_waiter earlier;
-	uint8_t image[WAITER_BYTES];
+	struct guards_waiter tried = {
+		.ino = ino, .since_ts_ns = a->ts_ns, .tried_ts_ns = a->ts_ns};
+	uint8_t image[GUARDS_WAITS_MAX * WAITER_BYTES];
+	struct waits earlier;
 	struct writer w;
 	struct key key;
 
 	if (session == 0)
 		return;
-	const bool goes_on = seek_waiter(a->kv, hold, session, &earlier) &&
-			     earlier.session == session &&
-			     !has_given_up(&earlier, a->ts_ns);
-
+	if (!seek_waits(a->kv, hold, session, &earlier) ||
+	    earlier.session != session)
+		earlier.count = 0;
 	writer_init(&w, image, sizeof(image));
-	writer_u64le(&w, ino);
-	writer_u64le(&w, (uint64_t)(goes_on ? earlier.since_ts_ns : a->ts_ns));
-	writer_u64le(&w, (uint64_t)a->ts_ns);
+	for (uint32_t i = 0; i < earlier.count; i++) {
+		const struct guards_waiter *item = &earlier.items[i];
+
+		if (has_given_up(item, a->ts_ns))
+			continue;
+		if (item->ino == ino)
+			tried.since_ts_ns = item->since_ts_ns;
+		else
+			write_item(&w, item);
+	}
+	if (writer_bytes(&w) < sizeof(image))
+		write_item(&w, &tried);
 	kv_put(a->kv, key_pair(&key, KEY_CHANGER, hold, WAITER_BASE + session),
-	       (struct bytes){image, sizeof(image)});
+	       (struct bytes){image, writer_bytes(&w)});
 	a->result->holder = holder;
 }
 
@@ -69,11 +102,23 @@ bool guards_next_waiter(struct kv *kv, uint64_t hold, int64_t now_ts_ns,
 			struct guards_waiter *waiter)
 {
 	struct session session;
+	struct waits waits;
 
-	while (seek_waiter(kv, hold, waiter->session + 1, waiter))
-		if (!has_given_up(waiter, now_ts_ns) &&
-		    sessions_load(kv, waiter->session, &session) == RFS_ERR_OK)
+	for (uint64_t least = waiter->session;
+	     seek_waits(kv, hold, least, &waits); least = waits.session + 1) {
+		uint32_t i = waits.session == waiter->session
+				     ? waiter->next_item
+				     : 0;
+
+		while (i < waits.count &&
+		       has_given_up(&waits.items[i], now_ts_ns))
+			i++;
+		if (i < waits.count &&
+		    sessions_load(kv, waits.session, &session) == RFS_ERR_OK) {
+			*waiter = waits.items[i];
 			return true;
+		}
+	}
 	return false;
 }
 

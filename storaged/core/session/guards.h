@@ -16,6 +16,8 @@
 
 /* A waiter that does not try again for so long, by log time, has given up. */
 #define GUARDS_WAITER_SILENCE_NS (5 * NS_PER_SEC)
+/* So many inodes are recorded for one session and one delegation. */
+#define GUARDS_WAITS_MAX 16u
 
 /* HELD: a->command would spoil a delegation that another session guards. */
 RFS_MUST_USE enum rfs_err guards_admit(struct apply *a);
@@ -37,7 +39,8 @@ enum rfs_err guards_admit_removals(struct apply *a);
 
 struct guards_waiter {
 	uint64_t session;
-	uint64_t ino; /* of its last try */
+	uint32_t next_item; /* for guards_next_waiter() */
+	uint64_t ino;
 	int64_t since_ts_ns;
 	int64_t tried_ts_ns;
 };
@@ -46,7 +49,8 @@ struct guards_waiter {
 void guards_note_waiter(struct apply *a, uint64_t hold, uint64_t holder,
 			uint64_t ino);
 
-/* The waiter after *waiter that has not given up; start with session 0. */
+/* The waiter after *waiter that has not given up; start with session 0. A
+ * session appears once for each inode. */
 RFS_MUST_USE bool guards_next_waiter(struct kv *kv, uint64_t hold,
 				     int64_t now_ts_ns,
 				     struct guards_waiter *waiter);

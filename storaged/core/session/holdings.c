@@ -11,6 +11,8 @@
 #include "storaged/core/session/owners.h"
 #include "storaged/core/session/sessions_store.h"
 
+#define WAITERS_SHOWN_MAX 1024u /* of one delegation */
+
 static struct holding plain(const struct inode *inode, enum holding_kind kind,
 			    uint64_t session)
 {
@@ -208,26 +210,36 @@ static void give_changes(struct holdings *list, uint64_t ino, uint64_t session,
 	give(list, &holding);
 }
 
+static bool is_among(uint64_t ino, const uint64_t *inos, size_t count)
+{
+	for (size_t i = 0; i < count; i++)
+		if (inos[i] == ino)
+			return true;
+	return false;
+}
+
 /* The holder appears beside its waiters, at the inodes that they want. */
 static void give_delegation(struct holdings *list, const struct delegation *d,
 			    uint64_t only_ino)
 {
 	struct guards_waiter waiter = {.session = 0};
-	uint64_t shown = 0;
+	uint64_t shown[WAITERS_SHOWN_MAX];
+	size_t count = 0;
 
-	while (guards_next_waiter(list->kv, d->number, list->now_ts_ns,
+	while (count < WAITERS_SHOWN_MAX &&
+	       guards_next_waiter(list->kv, d->number, list->now_ts_ns,
 				  &waiter)) {
 		const uint64_t ino = waiter.ino != 0 ? waiter.ino : d->ino;
 
 		if (only_ino != 0 && ino != only_ino)
 			continue;
-		if (ino != shown)
+		if (!is_among(ino, shown, count))
 			give_changes(list, ino, d->holder, d->age_ns, false);
-		shown = ino;
+		shown[count++] = ino;
 		give_changes(list, ino, waiter.session,
 			     list->now_ts_ns - waiter.since_ts_ns, true);
 	}
-	if (shown == 0 && (only_ino == 0 || only_ino == d->ino))
+	if (count == 0 && (only_ino == 0 || only_ino == d->ino))
 		give_changes(list, d->ino, d->holder, d->age_ns, false);
 }
 
@@ -344,5 +356,6 @@ static bool has_record(struct kv *kv, enum key_kind kind, uint64_t session)
 bool holdings_any(struct kv *kv, uint64_t session)
 {
 	return has_record(kv, KEY_LOCKER, session) ||
-	       has_record(kv, KEY_PIN, session);
+	       has_record(kv, KEY_PIN, session) ||
+	       guards_find(kv, session) != 0;
 }

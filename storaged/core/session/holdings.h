@@ -54,7 +54,7 @@ void holdings_of(struct holdings *list, uint64_t ino);
 bool holdings_go_on(struct holdings *list, struct holdings_cursor *cursor,
 		    uint32_t work_max);
 
-/* Has the session a lock, a lock delegation or a pin? */
+/* Has the session a lock, a lock delegation, a pin or a guard? */
 bool holdings_any(struct kv *kv, uint64_t session);
 
 #endif

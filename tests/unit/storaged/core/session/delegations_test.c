@@ -1735,6 +1735,8 @@ static void a_holder_hears_of_a_guard_that_it_may_not_know(void **state)
 
 struct listed {
 	uint64_t holder, waiter, ino;
+	uint32_t holder_rows, waiter_rows;
+	int64_t waited_ns; /* of the last waiter */
 };
 
 static void list_holding(void *ctx, const struct holding *holding)
@@ -1745,6 +1747,10 @@ static void list_holding(void *ctx, const struct holding *holding)
 	*(holding->claim.waits ? &listed->waiter : &listed->holder) =
 		holding->session;
 	listed->ino = holding->inode->ino;
+	listed->holder_rows += !holding->claim.waits;
+	listed->waiter_rows += holding->claim.waits;
+	if (holding->claim.waits)
+		listed->waited_ns = holding->age_ns;
 }
 
 static struct listed list_holdings(struct testfs *fs)
@@ -1779,6 +1785,29 @@ static void a_waiter_is_listed_beside_its_holder_until_it_gives_up(void **state)
 	assert_int_equal(listed.ino, l.dir);
 	next_session(&l.holder);
 	assert_int_equal(list_holdings(*state).holder, 0);
+}
+
+static void a_waiter_is_listed_at_each_inode_that_it_wants(void **state)
+{
+	struct testfs *fs = *state;
+	struct lapse l;
+
+	guard(fs, &l);
+	struct command chmod_dir = {.op = COMMAND_SETATTR,
+				    .ino = l.dir,
+				    .set_mask = COMMAND_SET_MODE,
+				    .mode = 0700};
+
+	assert_waits(&l.other, write_of(l.file), &l.holder);
+	for (int i = 0; i < 2; i++) {
+		assert_waits(&l.other, chmod_dir, &l.holder);
+		assert_int_equal(list_holdings(fs).waiter_rows, 2);
+		assert_int_equal(list_holdings(fs).holder_rows, 2);
+		fs->ts_ns += 3 * NS_PER_SEC;
+	}
+	assert_int_equal(list_holdings(fs).waiter_rows, 1);
+	assert_int_equal(list_holdings(fs).ino, l.dir);
+	assert_true(list_holdings(fs).waited_ns >= 6 * NS_PER_SEC);
 }
 
 static uint64_t lacked_by_snapshot(struct client *client, const char *name)
@@ -2117,6 +2146,7 @@ int main(void)
 		TEST(many_lapses_push_out_no_guard),
 		TEST(a_holder_hears_of_a_guard_that_it_may_not_know),
 		TEST(a_waiter_is_listed_beside_its_holder_until_it_gives_up),
+		TEST(a_waiter_is_listed_at_each_inode_that_it_wants),
 		TEST(a_snapshot_names_a_holder_until_it_has_delivered),
 		TEST(only_root_may_hold),
 		TEST(a_batch_happens_once_and_in_order),
