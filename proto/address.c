@@ -220,3 +220,12 @@ bool address_swap_congestion(int fd, const char *from, const char *to)
 	       setsockopt(fd, IPPROTO_TCP, TCP_CONGESTION, to,
 			  (socklen_t)strlen(to)) == 0;
 }
+
+uint32_t address_segments_received(int fd)
+{
+	struct tcp_info info = {0};
+	socklen_t bytes = sizeof(info);
+
+	(void)getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &bytes);
+	return info.tcpi_data_segs_in;
+}

@@ -54,6 +54,10 @@ void address_notice_silence(int fd);
  * retransmissions wait longer than 5 s behind data that keeps arriving. */
 void address_excuse_delay(int fd, bool excuses);
 
+/* Counts the TCP segments with data, also those behind a lost one, which no
+ * read returns yet. It wraps around. */
+uint32_t address_segments_received(int fd);
+
 /* TCP has sent the same data three times without an acknowledgement. The kernel
  * of a peer whose process merely hangs does acknowledge. */
 bool address_loses_packets(int fd);

@@ -89,18 +89,6 @@ int cli_fail(const char *path, enum rfs_err err)
 	return err == RFS_ERR_CLOSED ? CLI_UNREACHABLE : CLI_FAILED;
 }
 
-void cli_warn_of_unsent(const char *what, const char *hosts)
-{
-	if (hosts[0] == '\0')
-		return;
-	fprintf(stderr, "raftfs: %s: it may lack unsent changes of ", what);
-	quote_print_text(stderr, hosts);
-	fputs("; repeat it when they have arrived. If such a host is gone, "
-	      "run: "
-	      "raftfs sessions end SESSION\n",
-	      stderr);
-}
-
 int cli_fail_errno(const char *path)
 {
 	print_failure(path, strerror(errno), "");

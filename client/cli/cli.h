@@ -59,11 +59,7 @@ bool cli_has_timed_out(void);
  * reason is this thread's last raftfs_reason(). Any thread. */
 int cli_fail(const char *path, enum rfs_err err);
 
-#define CLI_UNSENT_BYTES 160u /* for a copy of the hosts below */
-
-/* Warns that `what` may lack the changes of these hosts, which raftfs_reason()
- * has named after a snapshot or a view. Without hosts it prints nothing. */
-void cli_warn_of_unsent(const char *what, const char *hosts);
+#define CLI_UNSENT_BYTES 160u /* for the hosts of inquiry_warn_of_unsent() */
 
 /* As cli_fail(), for a failed system call; errno is read. Returns CLI_FAILED.
  */

@@ -69,9 +69,14 @@ struct client {
 	uint64_t upload_bytes;	/* received by upload_raw_ns */
 	int64_t upload_raw_ns;	/* of an upload's last progress; 0: long ago */
 	int64_t renewed_raw_ns; /* when the node last renewed that session */
-	int64_t slowed_raw_ns;	/* of its last FileReply.slowed_ms */
-	int64_t settled_raw_ns; /* of its last OP_SETTLE */
-	struct backup_view *view;	     /* or NULL */
+	/* The last roll call of that session: its index, and the session's
+	 * contact and the received segments when the node saw the call. */
+	uint64_t called_index;
+	int64_t called_contact_ts_ns;
+	uint32_t called_segments;
+	int64_t slowed_raw_ns;	  /* of its last FileReply.slowed_ms */
+	int64_t settled_raw_ns;	  /* of its last OP_SETTLE */
+	struct backup_view *view; /* or NULL */
 	struct stopped_files *stopped_files; /* owned; or NULL */
 };
 

@@ -589,29 +589,70 @@ static void on_renewed(void *ctx, enum rfs_err err,
 	(void)result;
 }
 
+static bool load_own_session(struct kv *kv, const struct client *client,
+			     uint64_t number, struct session *session)
+{
+	return access_owns_session(kv, client->label, number) == RFS_ERR_OK &&
+	       sessions_load(kv, number, session) == RFS_ERR_OK;
+}
+
+static void renew_for(struct client *client, uint64_t session, int64_t now_ns)
+{
+	const struct command renew = {.op = COMMAND_RENEW_SESSION,
+				      .session = session};
+
+	if (now_ns - client->renewed_raw_ns < RENEW_GAP_NS)
+		return;
+	client->renewed_raw_ns = now_ns;
+	submit_command(client->serve->deps.submit, &renew, on_renewed, NULL);
+}
+
 /* The client's own renewals wait behind its data. Most of the session's life
  * must remain for an outage that may follow. */
 static void renew_uploader(struct serve *serve, struct kv *kv,
 			   struct client *client, int64_t now_ns)
 {
-	const struct command renew = {.op = COMMAND_RENEW_SESSION,
-				      .session = client->upload_session};
 	struct query_state state;
 	struct session session;
 
-	if (now_ns - client->renewed_raw_ns < RENEW_GAP_NS ||
-	    access_owns_session(kv, client->label, renew.session) !=
-		    RFS_ERR_OK ||
-	    sessions_load(kv, renew.session, &session) != RFS_ERR_OK ||
+	if (!load_own_session(kv, client, client->upload_session, &session) ||
 	    query_state(kv, &state) != RFS_ERR_OK)
 		return;
 	const int64_t age_ns = runtime_log_now_ns(serve->deps.rt, state.ts_ns) -
 			       session.renewed_ts_ns;
 
-	if (age_ns < session.lease_ns / 6)
+	if (age_ns >= session.lease_ns / 6)
+		renew_for(client, session.session, now_ns);
+}
+
+/* The answer to a roll call waits behind the client's data too, so the node
+ * renews the session once if data arrives. An upload counts during a short
+ * pause as well, because TCP may be waiting to retransmit. */
+static void vouch_for_called(struct kv *kv, struct client *client,
+			     int64_t now_ns)
+{
+	const uint64_t number =
+		client->is_uploading ? client->upload_session : client->session;
+	struct profile profile;
+	struct session session;
+
+	if (!profiles_find(kv, number, &profile) ||
+	    profile.called_index <= profile.answered_index ||
+	    !load_own_session(kv, client, number, &session))
 		return;
-	client->renewed_raw_ns = now_ns;
-	submit_command(serve->deps.submit, &renew, on_renewed, NULL);
+	const uint32_t segments =
+		address_segments_received(conn_fd(client->conn));
+	const bool is_amid_upload =
+		client->is_uploading && client->upload_raw_ns != 0;
+
+	if (client->called_index != profile.called_index) {
+		client->called_index = profile.called_index;
+		client->called_contact_ts_ns = session.renewed_ts_ns;
+		client->called_segments = segments;
+	}
+	if (session.renewed_ts_ns == client->called_contact_ts_ns &&
+	    (is_amid_upload || segments != client->called_segments))
+		renew_for(client, number, now_ns);
 }
 
 /* A client keeps its session and its connection while its data arrives (F52).
@@ -627,6 +668,7 @@ static void watch_uploads(struct serve *serve, struct kv *kv)
 
 		if (!client->remote && !client->is_guest)
 			continue;
+		vouch_for_called(kv, client, now_ns);
 		if (client->is_uploading)
 			conn_add_traffic(client->conn, &sent, &received);
 		if (received > client->upload_bytes) {

@@ -13,6 +13,7 @@
 #include "client/cli/cli.h"
 #include "client/cli/backup/tar_in.h"
 #include "client/cli/files/schedule.h"
+#include "client/cli/who/inquiry.h"
 #include "client/lib/view.h"
 #include "common/os/clock.h"
 #include "common/units.h"
@@ -276,7 +277,7 @@ int backup_make(struct cli *cli, const char *path,
 	transfer_summary(&backup.transfer);
 	if (ok) {
 		backup_settings_say_omitted(&backup.head.settings, "backup");
-		cli_warn_of_unsent("backup", view.unsent);
+		inquiry_warn_of_unsent(cli->fs, "backup", view.unsent);
 	}
 	if (ok)
 		fprintf(stderr, "backup: %s%s\n",

@@ -17,6 +17,7 @@
 #include "client/cli/files/rollback.h"
 #include "client/cli/files/snapshot_schedule.h"
 #include "client/cli/files/host_paths.h"
+#include "client/cli/who/inquiry.h"
 #include "common/output/show.h"
 #include "common/units.h"
 #include "common/value.h"
@@ -97,7 +98,7 @@ static int create(struct cli *cli, char **operands,
 
 	if (err == RFS_ERR_OK) {
 		snprintf(unsent, sizeof(unsent), "%s", raftfs_reason());
-		cli_warn_of_unsent(operands[0], unsent);
+		inquiry_warn_of_unsent(cli->fs, operands[0], unsent);
 		err = raftfs_snapshot_find(cli->fs, operands[0], &snapshot);
 	}
 	if (err != RFS_ERR_OK)

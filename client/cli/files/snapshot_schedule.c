@@ -6,6 +6,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "client/cli/who/inquiry.h"
 #include "common/output/json.h"
 #include "common/check.h"
 #include "common/units.h"
@@ -77,6 +78,7 @@ static int by_name_falling(const void *a, const void *b)
 static enum rfs_err create_if_missing(struct cli *cli, const char *name)
 {
 	struct raftfs_snapshot found;
+	char unsent[CLI_UNSENT_BYTES];
 	enum rfs_err err = raftfs_snapshot_find(cli->fs, name, &found);
 
 	if (err != RFS_ERR_NOENT)
@@ -86,7 +88,8 @@ static enum rfs_err create_if_missing(struct cli *cli, const char *name)
 	err = raftfs_snapshot_create(cli->fs, name);
 	if (err != RFS_ERR_OK)
 		return err == RFS_ERR_EXIST ? RFS_ERR_OK : err;
-	cli_warn_of_unsent(name, raftfs_reason());
+	snprintf(unsent, sizeof(unsent), "%s", raftfs_reason());
+	inquiry_warn_of_unsent(cli->fs, name, unsent);
 	result_print("created", "created {name}", result_text("name", name));
 	return RFS_ERR_OK;
 }

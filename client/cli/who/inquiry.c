@@ -10,6 +10,7 @@
 #include "client/cli/who/grid.h"
 #include "client/lib/locks.h"
 #include "common/check.h"
+#include "common/output/quote.h"
 #include "common/output/show.h"
 #include "storaged/core/session/holdings.h"
 
@@ -17,6 +18,8 @@
 #define SILENT_LOOKS 35u
 #define LOOKS_MAX    300u
 #define PAUSE_US     100000u
+/* The limit of a request that only improves a warning. */
+#define ADVICE_NS (3 * NS_PER_SEC)
 
 /* --- the list --- */
 
@@ -76,7 +79,33 @@ static bool is_concerned(const struct inquiry *inquiry, uint64_t session)
 	return inquiry->list->borrower == session;
 }
 
-static enum rfs_err call_mounts(struct inquiry *inquiry)
+static bool keeps_deleted(const struct inquiry *inquiry,
+			  const DistributedFs__SessionInfo *info)
+{
+	return inquiry->ino == 0 && info->unsettled_index != 0;
+}
+
+static bool may_hold(const struct inquiry *inquiry,
+		     const DistributedFs__SessionInfo *info)
+{
+	return keeps_deleted(inquiry, info) ||
+	       (info->has_holdings && is_concerned(inquiry, info->session));
+}
+
+/* hosts: call only the sessions that this text names; NULL: all that matter. */
+static bool is_to_call(const struct inquiry *inquiry, const char *hosts,
+		       const DistributedFs__SessionInfo *info)
+{
+	char name[40];
+
+	if (hosts == NULL)
+		return info->is_mount && info->answers_calls &&
+		       may_hold(inquiry, info);
+	snprintf(name, sizeof(name), "(session %" PRIu64 ")", info->session);
+	return strstr(hosts, name) != NULL;
+}
+
+static enum rfs_err call_mounts(struct inquiry *inquiry, const char *hosts)
 {
 	const DistributedFs__SessionList *list = inquiry->roster.list;
 
@@ -85,8 +114,9 @@ static enum rfs_err call_mounts(struct inquiry *inquiry)
 	for (size_t i = 0; i < list->n_sessions; i++) {
 		const DistributedFs__SessionInfo *info = list->sessions[i];
 
-		if (info->is_mount && info->answers_calls &&
-		    info->has_holdings && is_concerned(inquiry, info->session))
+		inquiry->before_ts_ns =
+			info->contact_stamp_ns + info->silent_ns;
+		if (is_to_call(inquiry, hosts, info))
 			inquiry->called[inquiry->called_count++] =
 				info->session;
 	}
@@ -99,8 +129,7 @@ bool inquiry_misses(const struct inquiry *inquiry,
 {
 	const uint64_t call_index = inquiry->roster.call_index;
 
-	if (inquiry->ino == 0 && info->unsettled_index != 0 &&
-	    info->unsettled_index < call_index)
+	if (keeps_deleted(inquiry, info) && info->unsettled_index < call_index)
 		return true;
 	for (size_t i = 0; i < inquiry->called_count; i++)
 		if (inquiry->called[i] == info->session)
@@ -172,7 +201,7 @@ enum rfs_err inquiry_run(struct inquiry *inquiry)
 	if (!err)
 		err = roster_read(&inquiry->roster);
 	if (!err)
-		err = call_mounts(inquiry);
+		err = call_mounts(inquiry, NULL);
 	if (!err)
 		err = await_answers(inquiry);
 	return err ? err : read_list(inquiry);
@@ -183,6 +212,60 @@ void inquiry_fini(struct inquiry *inquiry)
 	roster_fini(&inquiry->roster);
 	distributed_fs__holding_list__free_unpacked(inquiry->list, NULL);
 	free(inquiry->called);
+}
+
+/* --- sessions that have not answered --- */
+
+/* A node renews a called session whose bytes arrive (F52). */
+void inquiry_warn_of_miss(const struct inquiry *inquiry,
+			  const DistributedFs__SessionInfo *info)
+{
+	const char *keeps =
+		info->unsettled_index != 0
+			? ", and keeps all files that were deleted since"
+			: "";
+	char span[SHOW_SPAN_BYTES];
+
+	if (info->is_fenced || !inquiry_misses(inquiry, info))
+		return;
+	fprintf(stderr, "raftfs: session %" PRIu64, info->session);
+	if (info->client != NULL)
+		fprintf(stderr, " on %s", info->client->via);
+	if (info->contact_stamp_ns > inquiry->before_ts_ns)
+		fprintf(stderr, " is slow, and still sends; wait for it%s\n",
+			info->unsettled_index != 0
+				? ". Deleted files stay until it has answered"
+				: "");
+	else
+		fprintf(stderr,
+			" does not answer (last contact %s ago)%s; if it is "
+			"dead, run: raftfs sessions end %" PRIu64 "\n",
+			show_span(info->silent_ns, span), keeps, info->session);
+}
+
+void inquiry_warn_of_unsent(struct raftfs *fs, const char *what,
+			    const char *hosts)
+{
+	struct raftfs brief = session_within(fs, ADVICE_NS);
+	struct inquiry inquiry = {.roster.fs = &brief};
+
+	if (hosts[0] == '\0')
+		return;
+	fprintf(stderr, "raftfs: %s: it may lack unsent changes of ", what);
+	quote_print_text(stderr, hosts);
+	fputs("; repeat it when they have arrived\n", stderr);
+	const bool is_known = roster_read(&inquiry.roster) == RFS_ERR_OK &&
+			      call_mounts(&inquiry, hosts) == RFS_ERR_OK &&
+			      await_answers(&inquiry) == RFS_ERR_OK;
+
+	for (size_t i = 0; is_known && i < inquiry.called_count; i++) {
+		const DistributedFs__SessionInfo *info =
+			roster_session(&inquiry.roster, inquiry.called[i]);
+
+		if (info != NULL)
+			inquiry_warn_of_miss(&inquiry, info);
+	}
+	inquiry_fini(&inquiry);
 }
 
 /* --- a refusal --- */

@@ -143,25 +143,13 @@ static void print_rows(const struct cli *cli, const struct row *rows,
 static void warn_of_silence(const struct inquiry *inquiry)
 {
 	const DistributedFs__SessionList *list = inquiry->roster.list;
-	char span[SHOW_SPAN_BYTES];
 
 	fflush(stdout);
 	for (size_t i = 0; i < list->n_sessions; i++) {
 		const DistributedFs__SessionInfo *info = list->sessions[i];
 
-		if (info->client == NULL || info->is_fenced ||
-		    info->is_expired || !inquiry_misses(inquiry, info))
-			continue;
-		fprintf(stderr,
-			"raftfs: session %" PRIu64 " on %s does not answer "
-			"(last contact %s ago)%s; if it is dead, run: raftfs "
-			"sessions end %" PRIu64 "\n",
-			info->session, info->client->via,
-			show_span(info->silent_ns, span),
-			info->unsettled_index != 0 ? ", and keeps all files "
-						     "that were deleted since"
-						   : "",
-			info->session);
+		if (info->client != NULL && !info->is_expired)
+			inquiry_warn_of_miss(inquiry, info);
 	}
 }
 

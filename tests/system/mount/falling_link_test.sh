@@ -12,7 +12,7 @@ head -c 3000000 /dev/urandom >"$W/source"
 as_node 1 init && on 2 join 10.77.7.1 "$(on 1 client add -q far / --squash none)" >/dev/null &&
 	in_node 2 "$MOUNT" -o "config=$W/n2/raftfs.conf,hard,commit=5" n1:/ "$W/m" && mkdir "$W/m/dir" || exit 1
 
-set_rate() { in_node 2 tc qdisc replace dev eth0 root tbf rate "$1" burst 64kb limit 200kb; }
+set_rate() { in_node 2 tc qdisc replace dev eth0 root tbf rate "$1" burst "${2:-64kb}" limit 200kb; }
 copy() { cat "$W/source" >"$W/m/dir/$1"; }
 is_whole() { on 1 cat "/dir/$1" | cmp - "$W/source"; }
 
@@ -26,3 +26,23 @@ ok "a renewal waits behind little data in the socket" $?
 set_rate 1gbit
 wait $neighbour && sync "$W/m" && for_each is_whole {1..20}
 ok "the other host waits, and all closed files arrive" $?
+
+# The answer to a roll call waits behind the data too (F52).
+session=$(on 1 sessions | awk '/ far/ { print $1; exit }')
+is_uploading() { in_node 2 ss -tin | grep -qP 'notsent:\d{6}'; }
+calls_it_slow() {
+	on 1 -t 100s "$@" >"$W/said" 2>&1 && grep -q "session $session .*still sends" "$W/said" &&
+		! grep -q 'sessions end' "$W/said"
+}
+is_refused() { on 1 sessions end "$session" 2>&1 | grep -q 'is alive'; }
+mkdir "$W/m/dir/late" && burst "$W/m/dir/late" && set_rate 200kbit 4kb || exit 1
+for_each copy late/{1..3} &
+copier=$!
+wait_until 30 is_uploading && calls_it_slow snapshot create early && wait_until 30 calls_it_slow locks
+ok "a snapshot and locks say that the client is slow, and do not advise its end" $?
+# A regular renewal may fall into one of the tries.
+is_refused && is_refused && is_refused
+ok "sessions end refuses while its bytes arrive" $?
+set_rate 1gbit
+wait $copier && sync "$W/m" && for_each is_whole late/{1..3}
+ok "these files arrive too" $?

@@ -31,7 +31,7 @@ shows_waiter() { # directory
 }
 has_passed() { [ -e "$W/passed" ]; }
 holder() { awk '/unsent changes/ { print $1 }' "$W/locks"; }
-names_holder() { "$@" 2>&1 >/dev/null | grep -q "may lack unsent changes of .*far[^,]* (session $(holder))"; }
+names_holder() { "$@" 2>"$W/said" >/dev/null && grep -q "may lack unsent changes of .*far[^,]* (session $(holder))" "$W/said"; }
 
 burst "$W/owner" && collide one && [ "$(rfs 1 ls /one)" = old ] && ! has_passed
 ok "a reader goes on, and raftfs locks shows for whom a change waits" $?
@@ -40,6 +40,8 @@ ok "so does its JSON" $?
 names_holder rfs 1 snapshot create early && names_holder rfs 1 backup "$W/early.tar" &&
 	grep -q 'a snapshot may lack changes that far' "$W/n1/log"
 ok "a snapshot and a backup name the host whose changes they lack" $?
+grep -q "does not answer.*sessions end $(holder)" "$W/said"
+ok "the warning says how to end a session that sends nothing" $?
 rfs 1 -t 60 mkdir /own/next
 ok "no change waits for the session of an owner" $?
 heal
@@ -50,6 +52,6 @@ is_complete() { rfs 1 snapshot create "late$RANDOM" 2>"$W/said" >/dev/null && [ 
 wait_until 30 is_complete
 ok "the next snapshot names nobody" $?
 
-collide two && rfs 1 sessions end --force "$(holder)" >/dev/null && wait_until 60 has_passed
+collide two && rfs 1 sessions end "$(holder)" >/dev/null && wait_until 60 has_passed
 ok "a fence ends the wait" $?
 heal
