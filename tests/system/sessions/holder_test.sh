@@ -52,9 +52,10 @@ cp "$W/m1/$D/sparse" "$W/copy" && grep -qa precious "$W/copy"
 ok "cp copies the held data of a sparse file" $?
 
 used_files() { echo $(($(stat -f -c '%c - %d' "$1"))); }
-before=$(used_files "$W/m1")
-touch "$W/m1/$D/"counted{1..10}
-[ "$(used_files "$W/m1")" = $((before + 10)) ]
+# The files that the burst has removed count until the cluster frees them.
+counts_names() { before=$(used_files "$W/m1") && [ "$before" = "$(find "$W/m1" | wc -l)" ]; }
+wait_until 20 counts_names && touch "$W/m1/$D/"counted{1..10} &&
+	[ "$(used_files "$W/m1")" = $((before + 10)) ]
 ok "statfs counts held files" $?
 
 mkdir "$W/m2/"{far,near} && echo data >"$W/m2/far/old" && ln "$W/m2/"{far,near}/old
