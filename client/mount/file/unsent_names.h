@@ -11,9 +11,14 @@
 uint64_t unsent_names_find(struct inodes *inodes, uint64_t ino,
 			   char name[NAME_MAX + 1]);
 
-/* Lists a directory, also on a stopped mount. Leaves `name` as it is if the
- * inode is not found. */
-void unsent_names_search(struct raftfs *fs, uint64_t dir, uint64_t ino,
-			 char name[NAME_MAX + 1]);
+/* Lists a directory, also on a stopped mount, until `visit` returns false. */
+enum rfs_err unsent_names_list(struct raftfs *fs, uint64_t dir,
+			       bool (*visit)(void *ctx, uint64_t ino,
+					     const char *name),
+			       void *ctx);
+
+/* Leaves `name` as it is if the directory's listing lacks the inode. */
+enum rfs_err unsent_names_search(struct raftfs *fs, uint64_t dir, uint64_t ino,
+				 char name[NAME_MAX + 1]);
 
 #endif

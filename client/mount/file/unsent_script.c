@@ -1,72 +1,172 @@
-/* New inodes return through tar(1). Old ones are changed in place, because they
- * have attributes and links that the mount does not know. */
+/* New files are copied back. Old ones get only their unsent changes, in place,
+ * because they have attributes and links that the mount does not know. The
+ * script removes nothing that it has not kept, and changes no directory that it
+ * has not made. */
 #include "client/mount/file/unsent_script.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 
 #include "common/check.h"
 #include "common/list.h"
 #include "common/units.h"
 
-static const char restore_head[] =
+#define OWNER_AND_MODE (COMMAND_SET_UID | COMMAND_SET_GID | COMMAND_SET_MODE)
+
+/* clang-format off */
+static const char script_head[] =
 	"#!/bin/sh\n"
-	"# Copies the unsent files of a raftfs mount back: sh restore.sh "
-	"MOUNTPOINT\n"
-	"# files/ has whole files. partial/ has only the unsent bytes of "
-	"others, between holes.\n"
-	"# A file that is replaced or changed stays as NAME.~1~. See "
-	"raftfs-mount(8).\n"
-	"saved=$(cd \"$(dirname \"$0\")\" && pwd) &&\n"
-	"\tcd \"${1:?usage: sh restore.sh MOUNTPOINT}\" || exit 2\n"
-	"status=0\n"
+	"# Copies the unsent files of a raftfs mount back: sh restore.sh MOUNTPOINT\n"
+	"# See \"Unsent files\" in raftfs-mount(8).\n"
+	"# shellcheck disable=SC2015,SC2016,SC2317 # chains of steps, names with $, unused functions\n"
+	"saved=$(CDPATH='' cd -- \"$(dirname -- \"$0\")\" && pwd) &&\n"
+	"\tCDPATH='' cd -- \"${1:?usage: sh restore.sh MOUNTPOINT}\" || exit 2\n"
+	"umask 077\n"
+	"me=$(id -u) status=0 closed=// made=//\n"
 	"fail() { printf 'restore.sh: %s\\n' \"$*\" >&2; status=1; false; }\n"
-	"[ ! -e \"$saved/INCOMPLETE\" ] || fail 'the saving is incomplete: "
-	"files or writes are missing'\n"
-	"dir() { # path\n"
-	"\t[ ! -L \"$1\" ] && mkdir -p \"$1\" || fail \"$1 is no directory; "
-	"move it away\" || exit\n"
-	"}\n"
 	"has() { [ \"$(stat -c %i \"$2\" 2>/dev/null)\" = \"$1\" ]; }\n"
-	"old() { # inode, path, path before the renames\n"
-	"\tfor f in \"$2\" \"$3\"; do has \"$1\" \"$f\" && return; done\n"
-	"\tfail \"$2 is not restored: another file or none has that name; look "
-	"for inode $1\"\n"
+	"exists() { [ -e \"$1\" ] || [ -L \"$1\" ]; }\n"
+	"attributes() { stat -c '%u:%g %04a' \"$1\"; }\n"
+	"no_owner() {\n"
+	"\tfail \"$1 is not restored: cannot make it for owner $2.\" \\\n"
+	"\t\t'If root is squashed here, run this script on a node'\n"
 	"}\n"
-	"keep() { [ ! -e \"$f\" ] || cp -pf --backup=numbered \"$f\" \"$f\"; "
+	"is_open() { # path: its directories are fit to receive it\n"
+	"\tup=$1\n"
+	"\twhile up=${up%/*}; [ \"$up\" != . ]; do\n"
+	"\t\tcase $closed in *\"//$up//\"*)\n"
+	"\t\t\tfail \"$1 is not restored, because of $up\"; return;;\n"
+	"\t\tesac\n"
+	"\tdone\n"
 	"}\n"
-	"is_whole() { [ -f \"$saved/files/$1\" ]; }\n"
-	"whole() { # inode, path\n"
-	"\tf=$2 from=$saved/files/$2\n"
-	"\tif has \"$1\" \"$f\"; then keep && cp \"$from\" \"$f\"\n"
-	"\telse cp -aT --backup=numbered \"$from\" \"$f\"; fi || fail \"$f is "
-	"not restored\"\n"
-	"}\n"
-	"partial() { # as old, and the offset of the first saved byte\n"
-	"\tfrom=$saved/partial/$2\n"
-	"\t[ -f \"$from\" ] || fail \"$2 was not saved\" && old \"$@\" || "
-	"return\n"
-	"\t[ \"$(stat -c %s \"$f\")\" -ge \"$4\" ] || fail \"$f has a gap "
-	"before byte $4; check it\"\n"
-	"\tkeep\n"
-	"}\n"
-	"copy() { # offset, bytes, append or seek_bytes, offset in the target\n"
-	"\tdd if=\"$from\" of=\"$f\" bs=1M iflag=skip_bytes,count_bytes "
-	"skip=\"$1\" count=\"$2\" \\\n"
-	"\t\toflag=\"$3\" seek=\"$4\" conv=notrunc status=none\n"
+	"keep() { # path\n"
+	"\tmkdir -p \"$saved/replaced/${1%/*}\" &&\n"
+	"\t\tcp -aT --backup=numbered \"$1\" \"$saved/replaced/$1\" &&\n"
+	"\t\tprintf 'replaced %s\\n' \"$1\" && return\n"
+	"\tfail \"$1 is not restored: cannot keep its present version\"\n"
 	"}\n";
 
-static const char restore_new[] =
-	"[ ! -s \"$saved/new.list\" ] || tar -C \"$saved/files\" -c "
-	"--format=posix --sparse --xattrs \\\n"
-	"\t--no-recursion --null -T \"$saved/new.list\" |\n"
-	"\ttar -xp --numeric-owner --xattrs --xattrs-include='*' "
-	"--backup=numbered ||\n"
-	"\tfail 'some new files are not restored'\n"
-	"(cd \"$saved/files\" && xargs -0r stat -c '' <../new.list >/dev/null) "
-	"|| status=1\n";
+static const char script_dirs[] =
+	"make_dir() { # as dir\n"
+	"\tis_open \"$1\" || return\n"
+	"\tif [ -d \"$1\" ] && [ ! -L \"$1\" ]; then\n"
+	"\t\t[ \"$2\" = - ] || has \"$4\" \"$1\" ||\n"
+	"\t\t\t[ \"$(attributes \"$1\")\" = \"$2 $3\" ] && return\n"
+	"\t\tfail \"$1 keeps its owner and mode; the saved ones are $2 $3\"\n"
+	"\t\t# The files of a private directory must not become public.\n"
+	"\t\t[ $((0$3 & 5)) = 5 ]; return\n"
+	"\tfi\n"
+	"\tif exists \"$1\"; then\n"
+	"\t\t[ \"$4\" = new ] || fail \"$1 is no directory\" || return\n"
+	"\t\tkeep \"$1\" && rm -f \"$1\" || return\n"
+	"\tfi\n"
+	"\tmkdir -m 700 \"$1\" || fail \"$1 is not restored\" || return\n"
+	"\tif [ \"$2\" = - ]; then\n"
+	"\t\tfail \"$1 was missing, and is private now; set its owner and mode\"\n"
+	"\telif chown -h \"$2\" \"$1\" 2>/dev/null || [ \"${2%:*}\" = \"$me\" ]; then\n"
+	"\t\tmade=$made$1//\n"
+	"\t\t[ \"$4\" = new ] || printf 'made %s again\\n' \"$1\"\n"
+	"\telse\n"
+	"\t\trmdir \"$1\"; no_owner \"$1\" \"$2\"; return\n"
+	"\tfi\n"
+	"\ttrue\n"
+	"}\n"
+	"dir() { # path, owner or -, mode, inode or \"new\"\n"
+	"\tmake_dir \"$@\" || closed=$closed$1//\n"
+	"}\n"
+	"end_dir() { # as dir\n"
+	"\tcase $made in *\"//$1//\"*) ;; *) return;; esac\n"
+	"\tif [ \"$4\" = new ]; then\n"
+	"\t\ttar -C \"$saved/files\" -cf - --format=posix --xattrs \\\n"
+	"\t\t\t--no-recursion --no-unquote \"$1\" |\n"
+	"\t\t\ttar -xpf - --no-same-owner --xattrs --xattrs-include='*' ||\n"
+	"\t\t\tfail \"$1 lacks some attributes\"\n"
+	"\tfi\n"
+	"\tchmod \"0$3\" \"$1\"\n"
+	"\tcheck \"$@\"\n"
+	"}\n"
+	"check() { # path, owner, mode\n"
+	"\t[ \"$(attributes \"$1\")\" = \"$2 $3\" ] ||\n"
+	"\t\tfail \"$1 has $(attributes \"$1\") instead of $2 $3\"\n"
+	"}\n";
+
+static const char script_new[] =
+	"put() { # path; renames $temp to it\n"
+	"\tif [ -d \"$1\" ] && [ ! -L \"$1\" ]; then\n"
+	"\t\tfail \"$1 is not restored: it is a directory now\"\n"
+	"\telif ! exists \"$1\" || keep \"$1\"; then\n"
+	"\t\tmv -fT \"$temp\" \"$1\" && return\n"
+	"\t\tfail \"$1 is not restored\"\n"
+	"\tfi\n"
+	"\trm -f \"$temp\"; false\n"
+	"}\n"
+	"new() { # path, owner, mode; sets $f\n"
+	"\tf=$1 temp=${1%/*}/.restore.$$\n"
+	"\tis_open \"$f\" || return\n"
+	"\texists \"$saved/files/$f\" || fail \"$f was not saved whole\" || return\n"
+	"\tif ! cp -aT \"$saved/files/$f\" \"$temp\"; then\n"
+	"\t\trm -f \"$temp\"\n"
+	"\t\t[ \"${2%:*}\" = \"$me\" ] || no_owner \"$f\" \"$2\" || return\n"
+	"\t\tcp -aT --no-preserve=ownership \"$saved/files/$f\" \"$temp\" ||\n"
+	"\t\t\t{ rm -f \"$temp\"; fail \"$f is not restored\"; return; }\n"
+	"\tfi\n"
+	"\t[ \"$me\" = 0 ] || [ -L \"$temp\" ] || chmod \"0$3\" \"$temp\"\n"
+	"\tput \"$f\" || return\n"
+	"\t[ -L \"$f\" ] || check \"$@\" || true\n"
+	"}\n"
+	"also() { # path; gives $f this name too\n"
+	"\ttemp=${1%/*}/.restore.$$\n"
+	"\thas \"$(stat -c %i \"$f\")\" \"$1\" && return\n"
+	"\tis_open \"$1\" || return\n"
+	"\tln -PT \"$f\" \"$temp\" || fail \"$1 is not restored\" && put \"$1\"\n"
+	"}\n";
+
+static const char script_old[] =
+	"old() { # inode, its likely paths; sets $f\n"
+	"\tinode=$1; shift\n"
+	"\tfor f; do has \"$inode\" \"$f\" && return; done\n"
+	"\t[ -e \"$saved/inodes\" ] ||\n"
+	"\t\tfind . -xdev -printf '%i %p\\0' >\"$saved/inodes\" 2>/dev/null\n"
+	"\tf=$(grep -azm1 \"^$inode \" \"$saved/inodes\" | tr '\\0' /)\n"
+	"\tf=${f#* }; f=${f%/}\n"
+	"\thas \"$inode\" \"$f\" && printf 'found %s at %s\\n' \"$1\" \"$f\"\n"
+	"}\n"
+	"# A second run must not append the same bytes again.\n"
+	"is_done() { [ -e \"$saved/done/$inode\" ]; }\n"
+	"begin() { # saved path, offset of the first saved byte, latest known time or -\n"
+	"\tfrom=$saved/files/$1 mode=''\n"
+	"\t[ -f \"$from\" ] || from=$saved/partial/$1\n"
+	"\t[ -f \"$from\" ] || fail \"$1 was not saved\" || return\n"
+	"\tif ! (true <>\"$f\") 2>/dev/null; then\n"
+	"\t\tmode=$(stat -c %a \"$f\")\n"
+	"\t\tchmod u+rw \"$f\" || fail \"$f is not restored\" || return\n"
+	"\tfi\n"
+	"\t[ \"$(stat -c %s \"$f\")\" -ge \"$2\" ] ||\n"
+	"\t\tfail \"$f has a gap before byte $2; check it\"\n"
+	"\t[ \"$3\" != - ] || { printf 'appended to %s\\n' \"$f\"; return; }\n"
+	"\t[ \"$(stat -c %.9Y \"$f\" | tr -dc 0-9-)\" -le \"$3\" ] ||\n"
+	"\t\tfail \"$f may lose another client's change; compare it with\" \\\n"
+	"\t\t\t\"$saved/replaced/${f#./}\"\n"
+	"\tkeep \"$f\" || { [ -z \"$mode\" ] || chmod \"$mode\" \"$f\"; false; }\n"
+	"}\n"
+	"copy() { # offset, bytes, append or seek_bytes, offset in the target\n"
+	"\tdd if=\"$from\" of=\"$f\" bs=1M iflag=skip_bytes,count_bytes skip=\"$1\" \\\n"
+	"\t\tcount=\"$2\" oflag=\"$3\" seek=\"$4\" conv=notrunc status=none\n"
+	"}\n"
+	"end() { # follows the last step\n"
+	"\tresult=$?\n"
+	"\t[ -z \"$mode\" ] || chmod \"$mode\" \"$f\"\n"
+	"\t[ \"$result\" = 0 ] || fail \"$f lacks some saved bytes\" || return\n"
+	"\tmkdir -p \"$saved/done\" && true >\"$saved/done/$inode\"\n"
+	"}\n"
+	"rm -f \"$saved/inodes\"\n"
+	"[ ! -e \"$saved/INCOMPLETE\" ] ||\n"
+	"\tfail 'the saving is incomplete: files or writes are missing'\n"
+	"[ \"$me\" = 0 ] || chmod -fR u+rX \"$saved/files\" \"$saved/partial\"\n";
+/* clang-format on */
 
 static void print_path(FILE *out, const struct unsent_name *name)
 {
@@ -81,12 +181,51 @@ static bool is_write(const struct unsent_step *step)
 	return step->kind == UNSENT_WRITE || step->kind == UNSENT_APPEND;
 }
 
-static void print_place(FILE *out, const char *verb,
+/* An inode with unknown attributes stays private. */
+static void print_entry(FILE *out, const char *verb,
 			const struct unsent_inode *inode)
 {
-	fprintf(out, "%s %" PRIu64, verb, inode->ino);
+	const struct raftfs_attr *attr = &inode->attr;
+	const bool is_known = inode->is_new || inode->is_found;
+
+	fputs(verb, out);
 	print_path(out, inode->names);
-	unsent_tree_quote(out, inode->old_path);
+	if (!is_known && S_ISDIR(attr->mode))
+		fputs(" - 0700", out);
+	else
+		fprintf(out, " %" PRIu32 ":%" PRIu32 " %04o", attr->uid,
+			attr->gid,
+			is_known || inode->set_mask & COMMAND_SET_MODE
+				? attr->mode & 07777
+				: 0600);
+}
+
+/* Links the names from `name` on to $f, except the path `skipped`. */
+static void print_links(FILE *out, const struct unsent_name *name,
+			const char *skipped)
+{
+	for (; name != NULL; name = name->next) {
+		char *path = unsent_tree_path(name);
+
+		if (!name->is_made_up &&
+		    (skipped == NULL || strcmp(path, skipped) != 0)) {
+			fputs("\talso", out);
+			unsent_tree_quote(out, path);
+			fputc('\n', out);
+		}
+		free(path);
+	}
+}
+
+static void print_new(FILE *out, const struct unsent_inode *inode)
+{
+	print_entry(out, "new", inode);
+	if (inode->names->next != NULL) {
+		fputs(" && {\n", out);
+		print_links(out, inode->names->next, NULL);
+		fputc('}', out);
+	}
+	fputc('\n', out);
 }
 
 /* One command copies writes that follow one another. Returns the last. */
@@ -99,8 +238,8 @@ static const struct unsent_step *print_copy(FILE *out,
 	while (step->next != NULL && step->next->kind == step->kind &&
 	       step->next->offset == step->offset + step->data.bytes)
 		step = step->next;
-	fprintf(out, "\tcopy %" PRIu64 " %" PRIu64 " %s %" PRIu64, offset,
-		step->offset + step->data.bytes - offset,
+	fprintf(out, " &&\n\t\tcopy %" PRIu64 " %" PRIu64 " %s %" PRIu64,
+		offset, step->offset + step->data.bytes - offset,
 		appends ? "append" : "seek_bytes", appends ? 0 : offset);
 	return step;
 }
@@ -109,29 +248,35 @@ static void print_content(FILE *out, const struct unsent_inode *inode)
 {
 	const struct unsent_step *step;
 	uint64_t first = UINT64_MAX;
+	bool overwrites = false;
 
-	DL_FOREACH (inode->steps, step)
+	DL_FOREACH (inode->steps, step) {
 		if (is_write(step) && step->offset < first)
 			first = step->offset;
+		overwrites |= step->kind == UNSENT_WRITE ||
+			      step->kind == UNSENT_RESIZE;
+	}
 	if (first > inode->kept_bytes || first == UINT64_MAX)
 		first = 0;
-	fputs("if is_whole", out);
+	fputs("\tis_done || { begin", out);
 	print_path(out, inode->names);
-	fputs("; then\n", out);
-	print_place(out, "\twhole", inode);
-	print_place(out, "\nelif partial", inode);
-	fprintf(out, " %" PRIu64 "; then\n", first);
-	DL_FOREACH (inode->steps, step) {
+	fprintf(out, " %" PRIu64, first);
+	if (overwrites)
+		fprintf(out, " %" PRId64,
+			unsent_tree_is_untouched(inode)
+				? MAX(inode->in_cluster.mtime_ns,
+				      inode->changed_ns)
+				: inode->changed_ns);
+	else
+		fputs(" -", out);
+	fputs(" && { true", out);
+	DL_FOREACH (inode->steps, step)
 		if (is_write(step))
 			step = print_copy(out, step);
 		else if (step->kind == UNSENT_RESIZE)
-			fprintf(out, "\ttruncate -s %" PRIu64 " \"$f\"",
+			fprintf(out, " &&\n\t\ttruncate -s %" PRIu64 " \"$f\"",
 				step->offset);
-		else
-			continue;
-		fputs(" || fail \"$f is not whole\"\n", out);
-	}
-	fputs("else false; fi", out);
+	fputs("\n\t\tend; }; }", out);
 }
 
 static void print_xattr(FILE *out, const struct unsent_step *step)
@@ -154,11 +299,18 @@ static void print_old(FILE *out, const struct unsent_inode *inode)
 {
 	const struct raftfs_attr *attr = &inode->attr;
 	const struct unsent_step *step;
+	const struct unsent_name *name;
 
+	fprintf(out, "if old %" PRIu64, inode->ino);
+	DL_FOREACH (inode->names, name)
+		print_path(out, name);
+	if (inode->old_path != NULL)
+		unsent_tree_quote(out, inode->old_path);
+	fputs("; then\n", out);
 	if (inode->has_data)
 		print_content(out, inode);
 	else
-		print_place(out, "old", inode);
+		fputs("\ttrue", out);
 	if (inode->set_mask & COMMAND_SET_UID)
 		fprintf(out, " &&\n\tchown -h +%" PRIu32 " \"$f\"", attr->uid);
 	if (inode->set_mask & COMMAND_SET_GID)
@@ -174,79 +326,121 @@ static void print_old(FILE *out, const struct unsent_inode *inode)
 			attr->mtime_ns < 0 ? "-" : "",
 			imaxabs(attr->mtime_ns / NS_PER_SEC),
 			imaxabs(attr->mtime_ns % NS_PER_SEC));
-	fputs(" || status=1\n", out);
+	fputs(" ||\n\tfail \"$f lacks some unsent changes\"\n", out);
+	/* A new file may take the old name. */
+	if (inode->has_data)
+		print_links(out, inode->names, inode->old_path);
+	fputs("else\n\tfail", out);
+	print_path(out, inode->names);
+	fprintf(out, " 'belongs to inode %" PRIu64 ", which is not found'\n",
+		inode->ino);
+	if (inode->has_data && !inode->names->is_made_up)
+		print_new(out, inode);
+	fputs("fi\n", out);
 }
 
-/* --- names in the order of their paths --- */
+/* --- directories --- */
 
-/* A directory is followed by all that it contains. tar(1) sets its time and
- * mode when it meets a path outside. */
-static int compare_paths(const void *a, const void *b)
+static void print_dir(FILE *out, const char *verb,
+		      const struct unsent_inode *dir)
 {
-	const char *first = *(char *const *)a;
-	const char *second = *(char *const *)b;
-
-	for (; *first == *second && *first != '\0'; first++)
-		second++;
-	return (*first == '/' ? 1 : 2 * (unsigned char)*first) -
-	       (*second == '/' ? 1 : 2 * (unsigned char)*second);
+	print_entry(out, verb, dir);
+	if (dir->is_new)
+		fputs(" new\n", out);
+	else /* With unsent attributes, the inode's number proves nothing. */
+		fprintf(out, " %" PRIu64 "\n",
+			dir->set_mask & OWNER_AND_MODE ? 0 : dir->ino);
 }
 
-/* Prints either the new names, or the old directories. */
-static void print_sorted(const struct unsent_tree *tree, bool is_new, FILE *out)
+static void print_dir_start(FILE *out, const struct unsent_inode *dir)
 {
-	char **all = calloc(table_count(&tree->names) + 1, sizeof(*all));
-	const struct unsent_name *name;
-	size_t count = 0;
-
-	CHECK(all != NULL);
-	table_for_each (&tree->names, name)
-		if (name->inode->is_new == is_new &&
-		    (is_new || name->inode->has_saved))
-			all[count++] = unsent_tree_path(name);
-	qsort(all, count, sizeof(*all), compare_paths);
-	for (size_t i = 0; i < count; i++) {
-		if (is_new) {
-			fwrite(all[i], strlen(all[i]) + 1, 1, out);
-		} else {
-			fputs("dir", out);
-			unsent_tree_quote(out, all[i]);
-			fputc('\n', out);
-		}
-		free(all[i]);
+	if (!dir->names->is_made_up) {
+		print_dir(out, "dir", dir);
+		return;
 	}
-	free(all);
+	fprintf(out,
+		"closed=$closed./%s//\n"
+		"fail 'the path of directory ./%s is not known; try: find . "
+		"-inum %" PRIu64 "'\n",
+		dir->names->text, dir->names->text, dir->ino);
+}
+
+static void print_dir_changes(FILE *out, const struct unsent_inode *dir)
+{
+	fputs("fail", out);
+	print_path(out, dir->names);
+	fputs(" 'is a directory; set these unsent attributes yourself:'", out);
+	if (dir->set_mask & COMMAND_SET_UID)
+		fprintf(out, " owner %" PRIu32, dir->attr.uid);
+	if (dir->set_mask & COMMAND_SET_GID)
+		fprintf(out, " group %" PRIu32, dir->attr.gid);
+	if (dir->set_mask & COMMAND_SET_MODE)
+		fprintf(out, " mode %04o", dir->attr.mode & 07777);
+	fputs(dir->steps != NULL ? " 'ACL or extended attributes'\n" : "\n",
+	      out);
+}
+
+/* A directory comes after its parent, or before it if `is_end`. */
+static void print_dirs(const struct unsent_tree *tree, bool is_end, FILE *out)
+{
+	const struct unsent_inode *dir;
+	size_t deepest = 0;
+
+	table_for_each (&tree->inodes, dir)
+		deepest = MAX(deepest, unsent_tree_depth(dir));
+	for (size_t n = 0; n < deepest; n++)
+		table_for_each (&tree->inodes, dir) {
+			if (!S_ISDIR(dir->attr.mode) ||
+			    !(dir->is_new || dir->has_saved) ||
+			    unsent_tree_depth(dir) !=
+				    (is_end ? deepest - n : n + 1))
+				continue;
+			if (is_end)
+				print_dir(out, "end_dir", dir);
+			else
+				print_dir_start(out, dir);
+		}
 }
 
 void unsent_script_restore(const struct unsent_tree *tree, FILE *out)
 {
 	const struct unsent_inode *inode;
 
-	fputs(restore_head, out);
-	print_sorted(tree, false, out);
-	fputs(restore_new, out);
-	/* A directory gets its mode and time after its files. */
-	for (int pass = 0; pass < 2; pass++)
-		table_for_each (&tree->inodes, inode)
-			if (!inode->is_new && inode->has_data == (pass == 0) &&
-			    (inode->names != NULL || inode == tree->root) &&
-			    (inode->steps != NULL || inode->set_mask != 0))
+	fprintf(out, "%s%s%s%s", script_head, script_dirs, script_new,
+		script_old);
+	print_dirs(tree, false, out);
+	table_for_each (&tree->inodes, inode) {
+		if (inode->is_new ||
+		    (inode->names == NULL && inode != tree->root))
+			continue;
+		if (inode != tree->root && !S_ISDIR(inode->attr.mode)) {
+			if (inode->steps != NULL || inode->set_mask != 0)
 				print_old(out, inode);
+		} else if (inode->steps != NULL ||
+			   inode->set_mask & OWNER_AND_MODE) {
+			print_dir_changes(out, inode);
+		}
+	}
+	table_for_each (&tree->inodes, inode)
+		if (inode->is_new && inode->names != NULL &&
+		    !S_ISDIR(inode->attr.mode))
+			print_new(out, inode);
+	print_dirs(tree, true, out);
+	if (tree->record_bytes > 0)
+		fputs("echo \"This script does not repeat "
+		      "$saved/removed-and-renamed.txt\"\n",
+		      out);
 	fputs("sync . && exit $status\n", out);
-}
-
-void unsent_script_new(const struct unsent_tree *tree, FILE *out)
-{
-	print_sorted(tree, true, out);
 }
 
 void unsent_script_names(const struct unsent_tree *tree, FILE *out)
 {
-	fputs("# Unsent removals and renames, oldest first. The cluster may "
-	      "have the first ones.\n"
-	      "# Others may have changed these files since. Run the lines that "
-	      "you still want\n"
-	      "# in the mount point, before restore.sh.\n",
+	fputs("# Unsent removals, renames and links, oldest first. The cluster "
+	      "may have the first ones.\n"
+	      "# A rename replaces its target. \"(new)\" marks a file whose "
+	      "creation was unsent too.\n"
+	      "# Others may have changed these paths since. Look before you "
+	      "repeat a change.\n",
 	      out);
-	fwrite(tree->commands, 1, tree->commands_bytes, out);
+	fputs(tree->record, out);
 }

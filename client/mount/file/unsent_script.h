@@ -1,4 +1,4 @@
-/* The three texts beside the saved files, which bring them back. */
+/* The two texts beside the saved files. */
 #ifndef RAFTFS_CLIENT_MOUNT_FILE_UNSENT_SCRIPT_H
 #define RAFTFS_CLIENT_MOUNT_FILE_UNSENT_SCRIPT_H
 
@@ -6,9 +6,6 @@
 
 /* The script. It is right whether an old file is saved whole or in part. */
 void unsent_script_restore(const struct unsent_tree *tree, FILE *out);
-
-/* new.list: the paths of the new inodes, in the order that tar(1) needs. */
-void unsent_script_new(const struct unsent_tree *tree, FILE *out);
 
 /* removed-and-renamed.txt */
 void unsent_script_names(const struct unsent_tree *tree, FILE *out);

@@ -35,9 +35,17 @@ static void *allocate(size_t bytes)
 
 /* --- the cluster --- */
 
-static bool may_ask(const struct unsent_tree *tree)
+static bool may_ask(struct unsent_tree *tree)
 {
-	return !tree->has_timed_out && clock_raw_ns() < tree->ask_until_raw_ns;
+	if (clock_raw_ns() >= tree->ask_until_raw_ns)
+		tree->has_timed_out = true;
+	return !tree->has_timed_out;
+}
+
+static void note_answer(struct unsent_tree *tree, enum rfs_err err)
+{
+	if (lockcall_is_outage(err) || err == RFS_ERR_BUSY)
+		tree->has_timed_out = true;
 }
 
 /* A node may squash root, so the file's owner asks. */
@@ -59,16 +67,13 @@ static bool ask(struct unsent_tree *tree, const struct unsent_inode *inode,
 {
 	struct raftfs fs = fs_of(tree, inode);
 
-	if (!may_ask(tree)) {
-		tree->has_timed_out = true;
+	if (!may_ask(tree))
 		return false;
-	}
 	call->first = call->is_for_status = true;
 	call->request.ino = inode->ino;
 	const enum rfs_err err = session_run(&fs, call);
 
-	if (lockcall_is_outage(err) || err == RFS_ERR_BUSY)
-		tree->has_timed_out = true;
+	note_answer(tree, err);
 	return err == RFS_ERR_OK && call->reply->attr != NULL;
 }
 
@@ -88,7 +93,7 @@ static void find_in_cluster(struct unsent_tree *tree,
 
 /* A delegated change has the time that the mount gave it. A cached write gets a
  * later time, but the mount knows its index. */
-static bool is_untouched(const struct unsent_inode *inode)
+bool unsent_tree_is_untouched(const struct unsent_inode *inode)
 {
 	return inode->is_found &&
 	       (inode->in_cluster.ctime_ns <= inode->changed_ns ||
@@ -107,7 +112,7 @@ bool unsent_tree_read(struct unsent_tree *tree,
 	call.request.offset = offset;
 	call.request.length = bytes;
 	const bool is_read =
-		is_untouched(inode) && ask(tree, inode, &call) &&
+		unsent_tree_is_untouched(inode) && ask(tree, inode, &call) &&
 		call.reply->attr->version == inode->in_cluster.version &&
 		sink.got == bytes;
 
@@ -145,16 +150,35 @@ static size_t key_bytes(const struct unsent_name *name)
 	return sizeof(name->dir_ino) + strlen(name->text);
 }
 
+static struct unsent_name *
+find_name(struct table *table, struct unsent_inode *dir, struct bytes text)
+{
+	struct unsent_name *key = new_name(dir, text);
+	struct unsent_name *name =
+		table_find_key(table, &key->dir_ino, key_bytes(key),
+			       keyhash(&key->dir_ino, key_bytes(key)));
+
+	free(key);
+	return name;
+}
+
+static struct unsent_name *put_name(struct table *table,
+				    struct unsent_inode *dir, struct bytes text)
+{
+	struct unsent_name *name = new_name(dir, text);
+
+	CHECK(table_add_key(table, name, &name->in_table, &name->dir_ino,
+			    key_bytes(name),
+			    keyhash(&name->dir_ino, key_bytes(name))));
+	return name;
+}
+
 /* Returns the inode that had the name; NULL: none is known. */
 static struct unsent_inode *
 take_name(struct unsent_tree *tree, struct unsent_inode *dir, struct bytes text)
 {
-	struct unsent_name *key = new_name(dir, text);
-	struct unsent_name *name =
-		table_find_key(&tree->names, &key->dir_ino, key_bytes(key),
-			       keyhash(&key->dir_ino, key_bytes(key)));
+	struct unsent_name *name = find_name(&tree->names, dir, text);
 
-	free(key);
 	if (name == NULL)
 		return NULL;
 	struct unsent_inode *inode = name->inode;
@@ -173,31 +197,18 @@ static bool is_within(const struct unsent_inode *dir,
 	return dir == top;
 }
 
-static void add_number_name(struct unsent_tree *tree,
-			    struct unsent_inode *inode,
-			    struct unsent_inode *dir);
-
 /* The inode table can be out of date. So two inodes may claim one name, and a
  * directory may seem to lie below itself. */
 static void add_name(struct unsent_tree *tree, struct unsent_inode *inode,
 		     struct unsent_inode *dir, struct bytes text)
 {
-	if (inode == tree->root)
+	if (inode == tree->root || is_within(dir, inode))
 		return;
-	if (is_within(dir, inode)) {
-		add_number_name(tree, inode, tree->root);
-		return;
-	}
-	struct unsent_inode *other = take_name(tree, dir, text);
-	struct unsent_name *name = new_name(dir, text);
+	(void)take_name(tree, dir, text);
+	struct unsent_name *name = put_name(&tree->names, dir, text);
 
 	name->inode = inode;
 	DL_APPEND(inode->names, name);
-	CHECK(table_add_key(&tree->names, name, &name->in_table, &name->dir_ino,
-			    key_bytes(name),
-			    keyhash(&name->dir_ino, key_bytes(name))));
-	if (other != NULL && other->names == NULL)
-		add_number_name(tree, other, dir);
 }
 
 static struct bytes bytes_of(const char *text)
@@ -205,14 +216,27 @@ static struct bytes bytes_of(const char *text)
 	return (struct bytes){(const uint8_t *)text, strlen(text)};
 }
 
-static void add_number_name(struct unsent_tree *tree,
-			    struct unsent_inode *inode,
-			    struct unsent_inode *dir)
+bool unsent_tree_root_has(struct unsent_tree *tree, const char *text)
 {
-	char text[32];
+	return find_name(&tree->names, tree->root, bytes_of(text)) != NULL;
+}
 
-	snprintf(text, sizeof(text), "inode-%" PRIu64, inode->ino);
-	add_name(tree, inode, dir, bytes_of(text));
+static void make_up_name(struct unsent_tree *tree, struct unsent_inode *inode)
+{
+	char text[64];
+
+	if (inode->names != NULL || inode == tree->root)
+		return;
+	snprintf(text, sizeof(text), UNSENT_MADE_UP_NAME, inode->ino);
+	for (unsigned int n = 1;
+	     unsent_tree_root_has(tree, text) ||
+	     find_name(&tree->touched, tree->root, bytes_of(text)) != NULL;
+	     n++)
+		snprintf(text, sizeof(text), UNSENT_MADE_UP_NAME ".%u",
+			 inode->ino, n);
+	add_name(tree, inode, tree->root, bytes_of(text));
+	CHECK(inode->names != NULL);
+	inode->names->is_made_up = true;
 }
 
 char *unsent_tree_path(const struct unsent_name *name)
@@ -232,39 +256,48 @@ char *unsent_tree_path(const struct unsent_name *name)
 	return path;
 }
 
+size_t unsent_tree_depth(const struct unsent_inode *inode)
+{
+	size_t depth = 0;
+
+	for (; inode->names != NULL; inode = inode->names->dir)
+		depth++;
+	return depth;
+}
+
 /* --- old inodes --- */
 
 static struct unsent_inode *dir_of(struct unsent_tree *tree, uint64_t ino);
 
-static bool begin_placing(struct unsent_tree *tree, struct unsent_inode *inode)
-{
-	if (inode->is_new || inode->is_placed)
-		return false;
-	inode->is_placed = true;
-	find_in_cluster(tree, inode);
-	return true;
-}
-
+/* The inode table has only the last name of an inode. That name is not the old
+ * one if an unsent change has given it. */
 static struct unsent_inode *place(struct unsent_tree *tree, uint64_t ino)
 {
 	struct unsent_inode *inode = inode_of(tree, ino);
 	char text[NAME_MAX + 1];
 
-	if (!begin_placing(tree, inode) || inode == tree->root)
+	if (inode->is_new || inode->is_placed)
 		return inode;
+	inode->is_placed = true;
+	find_in_cluster(tree, inode);
 	const uint64_t parent =
 		unsent_names_find(tree->files->inodes, ino, text);
-	const bool has_parent = parent != 0 && parent != INODES_FORMER_PARENT;
-	struct unsent_inode *dir =
-		has_parent ? dir_of(tree, parent) : tree->root;
+
+	if (inode == tree->root || inode->names != NULL || parent == 0 ||
+	    parent == INODES_FORMER_PARENT)
+		return inode;
+	struct unsent_inode *dir = dir_of(tree, parent);
 	struct raftfs fs = fs_of(tree, dir);
 
-	if (has_parent && text[0] == '\0' && inode->is_found && may_ask(tree))
-		unsent_names_search(&fs, parent, ino, text);
-	if (has_parent && command_check_name(bytes_of(text)) == RFS_ERR_OK)
-		add_name(tree, inode, dir, bytes_of(text));
-	else
-		add_number_name(tree, inode, dir);
+	if (text[0] == '\0' && S_ISDIR(inode->in_cluster.mode) && may_ask(tree))
+		note_answer(tree, unsent_names_search(&fs, parent, ino, text));
+	const struct bytes name = bytes_of(text);
+
+	if (inode->names == NULL && command_check_name(name) == RFS_ERR_OK &&
+	    find_name(&tree->names, dir, name) == NULL &&
+	    !(inode->has_new_name &&
+	      find_name(&tree->touched, dir, name) != NULL))
+		add_name(tree, inode, dir, name);
 	return inode;
 }
 
@@ -273,10 +306,12 @@ static struct unsent_inode *dir_of(struct unsent_tree *tree, uint64_t ino)
 	struct unsent_inode *dir = place(tree, ino);
 
 	dir->attr.mode = S_IFDIR | (dir->attr.mode & 07777);
+	if (!dir->is_new)
+		make_up_name(tree, dir);
 	return dir;
 }
 
-/* --- the list of commands --- */
+/* --- the record of removals, renames and links --- */
 
 void unsent_tree_quote(FILE *out, const char *text)
 {
@@ -289,33 +324,23 @@ void unsent_tree_quote(FILE *out, const char *text)
 	fputc('\'', out);
 }
 
-static void list_path(struct unsent_tree *tree, const struct unsent_name *name)
-{
-	char *path = unsent_tree_path(name);
-
-	unsent_tree_quote(tree->commands_file, path);
-	free(path);
-}
-
-static void list_name(struct unsent_tree *tree, struct unsent_inode *dir,
-		      struct bytes text)
+static void record(struct unsent_tree *tree, const char *words,
+		   struct unsent_inode *dir, struct bytes text)
 {
 	struct unsent_name *name = new_name(dir, text);
+	char *path = unsent_tree_path(name);
 
-	list_path(tree, name);
+	fputs(words, tree->record_file);
+	unsent_tree_quote(tree->record_file, path);
+	free(path);
 	free(name);
 }
 
-/* The cluster lacks a new directory until the files are copied back. */
-static void begin_command(struct unsent_tree *tree,
-			  const struct unsent_inode *to_dir, const char *verb)
+static void end_record(struct unsent_tree *tree,
+		       const struct unsent_inode *inode)
 {
-	if (to_dir->is_new) {
-		fputs("mkdir -p", tree->commands_file);
-		list_path(tree, to_dir->names);
-		fputs(" && ", tree->commands_file);
-	}
-	fputs(verb, tree->commands_file);
+	fputs(inode != NULL && inode->is_new ? " (new)\n" : "\n",
+	      tree->record_file);
 }
 
 /* --- replaying --- */
@@ -361,53 +386,35 @@ static void make(struct unsent_tree *tree, const struct command *command,
 	add_name(tree, inode, dir, command->name);
 }
 
-/* An old file may have another name, which is not known here. */
-static void unname(struct unsent_tree *tree, struct unsent_inode *inode,
-		   struct unsent_inode *dir)
-{
-	if (inode == NULL || inode->names != NULL)
-		return;
-	if (inode->is_found && S_ISREG(inode->in_cluster.mode) &&
-	    inode->in_cluster.nlink > 1)
-		add_number_name(tree, inode, dir);
-}
-
 static void remove_name(struct unsent_tree *tree, const struct command *command)
 {
 	struct unsent_inode *dir = dir_of(tree, command->ino);
-	struct unsent_inode *inode = take_name(tree, dir, command->name);
 
-	if (inode == NULL || !inode->is_new) {
-		fputs(command->op == COMMAND_RMDIR ? "rmdir" : "rm",
-		      tree->commands_file);
-		list_name(tree, dir, command->name);
-		fputc('\n', tree->commands_file);
-	}
-	unname(tree, inode, dir);
+	record(tree, "removed", dir, command->name);
+	end_record(tree, take_name(tree, dir, command->name));
 }
 
-static void move(struct unsent_tree *tree, const struct command *command)
+static void move(struct unsent_tree *tree, const struct command *command,
+		 struct unsent_inode *subject)
 {
 	struct unsent_inode *from = dir_of(tree, command->ino);
 	struct unsent_inode *to = dir_of(tree, command->target);
-	struct unsent_inode *moved = take_name(tree, from, command->name);
-	struct unsent_inode *other = take_name(tree, to, command->target_name);
 	const bool swaps = (command->flags & COMMAND_EXCHANGE) != 0;
 
-	/* A new directory may have old files. */
-	if (swaps || moved == NULL || !moved->is_new ||
-	    S_ISDIR(moved->attr.mode)) {
-		begin_command(tree, to, swaps ? "mv -T --exchange" : "mv -T");
-		list_name(tree, from, command->name);
-		list_name(tree, to, command->target_name);
-		fputc('\n', tree->commands_file);
-	}
+	record(tree, swaps ? "exchanged" : "renamed", from, command->name);
+	record(tree, swaps ? " and" : " to", to, command->target_name);
+	struct unsent_inode *moved = take_name(tree, from, command->name);
+	struct unsent_inode *other = take_name(tree, to, command->target_name);
+
+	if (subject != from)
+		moved = subject;
+	end_record(tree, swaps ? NULL : moved);
+	if (moved != NULL && moved->names != NULL && moved->names->is_made_up)
+		(void)take_name(tree, tree->root, bytes_of(moved->names->text));
 	if (moved != NULL)
 		add_name(tree, moved, to, command->target_name);
 	if (other != NULL && swaps)
 		add_name(tree, other, from, command->name);
-	else
-		unname(tree, other, to);
 }
 
 static void link_name(struct unsent_tree *tree, const struct command *command)
@@ -415,14 +422,13 @@ static void link_name(struct unsent_tree *tree, const struct command *command)
 	struct unsent_inode *dir = dir_of(tree, command->ino);
 	struct unsent_inode *inode = place(tree, command->target);
 
-	if (!inode->is_new) {
-		begin_command(tree, dir, "ln");
-		fprintf(tree->commands_file,
-			" \"$(find . -xdev -inum %" PRIu64 " -print -quit)\"",
-			inode->ino);
-		list_name(tree, dir, command->name);
-		fputc('\n', tree->commands_file);
-	}
+	record(tree, "linked", dir, command->name);
+	if (inode->names != NULL)
+		record(tree, " to", inode->names->dir,
+		       bytes_of(inode->names->text));
+	else
+		fprintf(tree->record_file, " to inode %" PRIu64, inode->ino);
+	end_record(tree, inode);
 	add_name(tree, inode, dir, command->name);
 }
 
@@ -510,12 +516,13 @@ static void change_inode(struct unsent_tree *tree,
 
 static void replay_command(struct unsent_tree *tree,
 			   const struct command *command,
-			   const struct outcopy_head *head)
+			   const struct outcopy_head *head,
+			   struct unsent_inode *subject)
 {
 	if (op_has(command->op, OP_MAKES_NAMED))
 		make(tree, command, head);
 	else if (command->op == COMMAND_RENAME)
-		move(tree, command);
+		move(tree, command, subject);
 	else if (command->op == COMMAND_LINK)
 		link_name(tree, command);
 	else if (op_has(command->op, OP_REMOVES_NAME))
@@ -561,11 +568,47 @@ static void replay_write(struct unsent_tree *tree,
 /* --- the passes --- */
 
 enum pass {
-	PASS_NEW,    /* which inodes are new? */
-	PASS_MOVED,  /* the inode table has only the last name of an inode */
+	PASS_NAMES,  /* the new inodes, and the old names that changes show */
 	PASS_OLD,    /* all other old inodes */
 	PASS_REPLAY, /* they are all in their old places now */
 };
+
+/* Returns true if no earlier change has mentioned the name. */
+static bool touch(struct unsent_tree *tree, uint64_t dir_ino, struct bytes text)
+{
+	struct unsent_inode *dir = inode_of(tree, dir_ino);
+
+	if (find_name(&tree->touched, dir, text) != NULL)
+		return false;
+	(void)put_name(&tree->touched, dir, text);
+	return true;
+}
+
+static bool changes_names(const struct command *command)
+{
+	return command->op == COMMAND_LINK ||
+	       op_has(command->op, OP_MAKES_NAMED) ||
+	       op_has(command->op, OP_REMOVES_NAME);
+}
+
+static void note_names(struct unsent_tree *tree, const struct command *command,
+		       struct unsent_inode *subject)
+{
+	if (touch(tree, command->ino, command->name) &&
+	    op_has(command->op, OP_REMOVES_NAME) &&
+	    subject->ino != command->ino)
+		add_name(tree, subject, inode_of(tree, command->ino),
+			 command->name);
+	if (command->op == COMMAND_LINK)
+		inode_of(tree, command->target)->has_new_name = true;
+	if (command->op != COMMAND_RENAME)
+		return;
+	(void)touch(tree, command->target, command->target_name);
+	if (subject->ino != command->ino)
+		subject->has_new_name = true;
+	if (command->flags & COMMAND_EXCHANGE)
+		tree->has_exchange = true;
+}
 
 static void visit_command(struct unsent_tree *tree, enum pass pass,
 			  const struct mountstate_change *change)
@@ -583,18 +626,18 @@ static void visit_command(struct unsent_tree *tree, enum pass pass,
 		inode_of(tree, change->ino != 0 ? change->ino : command.ino);
 
 	subject->changed_ns = MAX(subject->changed_ns, head.ts_ns);
-	if (pass == PASS_NEW && head.new_ino != 0)
+	if (pass == PASS_NAMES && head.new_ino != 0)
 		inode_of(tree, head.new_ino)->is_new = true;
-	if (pass == PASS_MOVED && op_has(command.op, OP_REMOVES_NAME) &&
-	    subject->ino != command.ino && begin_placing(tree, subject))
-		add_name(tree, subject, inode_of(tree, command.ino),
-			 command.name);
+	if (pass == PASS_NAMES && changes_names(&command))
+		note_names(tree, &command, subject);
+	if (pass == PASS_OLD && command.op == COMMAND_RENAME)
+		(void)place(tree, subject->ino);
 	if (pass == PASS_OLD)
 		(void)place(tree, command.ino);
 	if (pass == PASS_OLD && command.target != 0)
 		(void)place(tree, command.target);
 	if (pass == PASS_REPLAY)
-		replay_command(tree, &command, &head);
+		replay_command(tree, &command, &head, subject);
 }
 
 static void visit(struct unsent_tree *tree, enum pass pass,
@@ -613,27 +656,96 @@ static void note_old_paths(struct unsent_tree *tree)
 	struct unsent_inode *inode;
 
 	table_for_each (&tree->inodes, inode)
-		if (!inode->is_new)
+		if (!inode->is_new &&
+		    (inode->names != NULL || inode == tree->root))
 			inode->old_path = unsent_tree_path(inode->names);
 }
 
-/* Each name needs a path from the root. Programs have no claim to the data of
- * an open file whose removal the cluster has. */
+static bool has_changes(const struct unsent_inode *inode)
+{
+	return !inode->is_new && !S_ISDIR(inode->attr.mode) &&
+	       (inode->steps != NULL || inode->set_mask != 0);
+}
+
+struct listing {
+	struct unsent_tree *tree;
+	struct unsent_inode *dir;
+};
+
+static bool take_listed(void *ctx, uint64_t ino, const char *text)
+{
+	const struct listing *listing = ctx;
+	struct unsent_tree *tree = listing->tree;
+	struct unsent_inode *dir = listing->dir;
+	struct unsent_inode *inode = table_find(&tree->inodes, ino);
+
+	if (inode == NULL || !inode->is_sought ||
+	    command_check_name(bytes_of(text)) != RFS_ERR_OK)
+		return true;
+	if (inode->old_path == NULL && dir->old_path != NULL)
+		CHECK(asprintf(&inode->old_path, "%s/%s", dir->old_path,
+			       text) >= 0);
+	if (find_name(&tree->touched, dir, bytes_of(text)) != NULL)
+		inode->removed_count++;
+	else
+		add_name(tree, inode, dir, bytes_of(text));
+	return true;
+}
+
+/* Each old directory is listed once, for all files that lack a name. */
+static void seek_names(struct unsent_tree *tree)
+{
+	struct unsent_inode *inode, *dir;
+	bool seeks = false;
+
+	table_for_each (&tree->inodes, inode) {
+		inode->is_sought =
+			has_changes(inode) && inode->is_found &&
+			(inode->names == NULL || inode->old_path == NULL);
+		seeks |= inode->is_sought;
+	}
+	table_for_each (&tree->inodes, dir) {
+		if (!seeks || !S_ISDIR(dir->in_cluster.mode) || !may_ask(tree))
+			continue;
+		struct raftfs fs = fs_of(tree, dir);
+
+		note_answer(tree,
+			    unsent_names_list(&fs, dir->ino, take_listed,
+					      &(struct listing){tree, dir}));
+	}
+}
+
+/* An exchange moves a name's file without saying which file that is. */
+static bool is_removed(const struct unsent_tree *tree,
+		       const struct unsent_inode *inode)
+{
+	if (!inode->is_found || inode->in_cluster.nlink == 0)
+		return inode->is_found ||
+		       files_is_nameless(tree->files, inode->ino);
+	return inode->names == NULL && !tree->has_exchange &&
+	       unsent_tree_is_untouched(inode) &&
+	       inode->removed_count >= inode->in_cluster.nlink;
+}
+
+/* Each changed file needs a name, and each name a path from the root. */
 static void settle_names(struct unsent_tree *tree)
 {
 	struct unsent_inode *inode;
 	struct unsent_name *name;
 
-	table_for_each (&tree->inodes, inode)
-		while (!inode->is_new && !S_ISDIR(inode->attr.mode) &&
-		       files_is_nameless(tree->files, inode->ino) &&
-		       inode->names != NULL)
-			(void)take_name(tree, inode->names->dir,
-					bytes_of(inode->names->text));
+	table_for_each (&tree->inodes, inode) {
+		if (!has_changes(inode))
+			continue;
+		if (!is_removed(tree, inode))
+			make_up_name(tree, inode);
+		else
+			while (inode->names != NULL)
+				(void)take_name(tree, inode->names->dir,
+						bytes_of(inode->names->text));
+	}
 	table_for_each (&tree->inodes, inode) {
 		DL_FOREACH (inode->names, name)
-			if (name->dir->names == NULL)
-				add_number_name(tree, name->dir, tree->root);
+			make_up_name(tree, name->dir);
 	}
 }
 
@@ -659,26 +771,30 @@ void unsent_tree_build(struct unsent_tree *tree, struct raftfs *fs,
 		.files = files,
 		.ask_until_raw_ns = clock_raw_ns() + ask_ns,
 	};
-	tree->commands_file =
-		open_memstream(&tree->commands, &tree->commands_bytes);
-	CHECK(tree->commands_file != NULL);
+	tree->record_file = open_memstream(&tree->record, &tree->record_bytes);
+	CHECK(tree->record_file != NULL);
 	tree->root = inode_of(tree, files->inodes->root.ino);
-	for (enum pass pass = PASS_NEW; pass <= PASS_REPLAY; pass++) {
+	for (enum pass pass = PASS_NAMES; pass <= PASS_REPLAY; pass++) {
 		if (pass == PASS_REPLAY)
 			note_old_paths(tree);
 		for (size_t i = 0; i < count; i++)
 			visit(tree, pass, changes[i]);
 	}
+	seek_names(tree);
 	settle_names(tree);
 	mark_directories(tree);
-	CHECK(fclose(tree->commands_file) == 0);
+	CHECK(fclose(tree->record_file) == 0);
 	free(changes);
 }
 
 void unsent_tree_fini(struct unsent_tree *tree)
 {
 	struct unsent_inode *inode;
+	struct unsent_name *name;
 
+	while ((name = table_shift(&tree->touched)) != NULL)
+		free(name);
+	table_fini(&tree->touched);
 	table_fini(&tree->names);
 	while ((inode = table_shift(&tree->inodes)) != NULL) {
 		while (inode->names != NULL)
@@ -689,5 +805,5 @@ void unsent_tree_fini(struct unsent_tree *tree)
 		free(inode);
 	}
 	table_fini(&tree->inodes);
-	free(tree->commands);
+	free(tree->record);
 }

@@ -2,17 +2,21 @@
  * that they concern, and the directories above them.
  *
  * The changes name new inodes. An *old* inode is one that the cluster has; its
- * name comes from the inode table, or else from the cluster. An inode whose
- * name is not known gets the name "inode-NUMBER". Without memory the process
- * ends, which loses no data. One thread at a time.
+ * name comes from the changes, the inode table, or the cluster. It may have
+ * more names than are known. So its data counts as removed only with proof, and
+ * else gets the made-up name "inode-NUMBER". Without memory the process ends,
+ * which loses no data. One thread at a time.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_FILE_UNSENT_TREE_H
 #define RAFTFS_CLIENT_MOUNT_FILE_UNSENT_TREE_H
 
+#include <inttypes.h>
 #include <stdio.h>
 
 #include "client/mount/file/files.h"
 #include "storaged/core/command.h"
+
+#define UNSENT_MADE_UP_NAME "inode-%" PRIu64 /* in the root */
 
 /* A change of one inode. Its views lie in the shared state. */
 struct unsent_step {
@@ -32,6 +36,7 @@ struct unsent_name {
 	struct unsent_name *prev, *next; /* of the same inode */
 	struct table_link in_table;
 	struct unsent_inode *dir, *inode;
+	bool is_made_up;
 	uint64_t dir_ino; /* these two are the key */
 	char text[];
 };
@@ -49,8 +54,11 @@ struct unsent_inode {
 
 	/* The rest is for old inodes. */
 	bool is_placed;
-	char *old_path;	     /* before the unsent renames; owned */
-	bool has_data;	     /* its content has unsent changes */
+	bool has_new_name;	/* by an unsent link or rename */
+	bool is_sought;		/* in the cluster's directories */
+	uint32_t removed_count; /* of the names found there */
+	char *old_path; /* before the unsent renames; owned; NULL: not known */
+	bool has_data;	/* its content has unsent changes */
 	uint64_t kept_bytes; /* of the cluster's content; UINT64_MAX: all */
 	bool is_found;	     /* the next member is valid */
 	struct raftfs_attr in_cluster;
@@ -65,10 +73,12 @@ struct unsent_tree {
 	bool has_timed_out;	  /* an answer is missing for that reason */
 	struct table inodes, names;
 	struct unsent_inode *root;
-	/* Unsent removals, renames and links, as commands of a shell. */
-	char *commands;
-	size_t commands_bytes;
-	FILE *commands_file;
+	struct table touched; /* the names that the changes mention */
+	bool has_exchange;
+	/* The text that lists unsent removals, renames and links. */
+	char *record;
+	size_t record_bytes;
+	FILE *record_file;
 };
 
 /* ask_ns limits all questions to the cluster together. */
@@ -79,8 +89,16 @@ void unsent_tree_fini(struct unsent_tree *tree);
 /* "./DIR/NAME", or "." for NULL. The caller frees it. */
 char *unsent_tree_path(const struct unsent_name *name);
 
+bool unsent_tree_root_has(struct unsent_tree *tree, const char *text);
+
+/* The number of names in its path. */
+size_t unsent_tree_depth(const struct unsent_inode *inode);
+
 /* Prints text as one word of a POSIX shell. */
 void unsent_tree_quote(FILE *out, const char *text);
+
+/* False: another client may have changed the old inode since this mount did. */
+bool unsent_tree_is_untouched(const struct unsent_inode *inode);
 
 /* Reads at most a window of an old file. False: no node answers in time, or
  * another client may have changed the file since this mount wrote to it. */

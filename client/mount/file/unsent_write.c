@@ -325,16 +325,24 @@ static void complete(struct unsent_tree *tree, int top_fd,
 		(void)act(top_fd, PARTIAL, name, ACTION_REMOVE);
 }
 
-/* --- the whole directory --- */
-
-static size_t depth_of(const struct unsent_inode *inode)
+/* An earlier attempt may have lacked the file's name, or the proof that the
+ * file is removed. */
+static void drop_made_up(struct unsent_tree *tree, int top_fd,
+			 const struct unsent_inode *inode)
 {
-	size_t depth = 0;
+	char name[32], path[64];
 
-	for (; inode->names != NULL; inode = inode->names->dir)
-		depth++;
-	return depth;
+	snprintf(name, sizeof(name), UNSENT_MADE_UP_NAME, inode->ino);
+	if (!inode->has_data || inode->is_new ||
+	    unsent_tree_root_has(tree, name))
+		return;
+	snprintf(path, sizeof(path), WHOLE "/%s", name);
+	(void)unlinkat(top_fd, path, 0);
+	snprintf(path, sizeof(path), PARTIAL "/%s", name);
+	(void)unlinkat(top_fd, path, 0);
 }
+
+/* --- the whole directory --- */
 
 /* The deepest come first, because a mode may shut a user's mount out. */
 static void finish_directories(const struct unsent_tree *tree, int top_fd)
@@ -343,13 +351,13 @@ static void finish_directories(const struct unsent_tree *tree, int top_fd)
 	size_t depth = 0;
 
 	table_for_each (&tree->inodes, dir)
-		depth = MAX(depth, depth_of(dir));
+		depth = MAX(depth, unsent_tree_depth(dir));
 	for (; depth > 0; depth--)
 		table_for_each (&tree->inodes, dir) {
 			if (!S_ISDIR(dir->attr.mode) ||
 			    !(dir->is_new ||
 			      (dir->has_saved && dir->is_found)) ||
-			    depth_of(dir) != depth)
+			    unsent_tree_depth(dir) != depth)
 				continue;
 			(void)act(top_fd, WHOLE, dir->names, ACTION_UPDATE);
 		}
@@ -389,7 +397,6 @@ int unsent_write(const struct unsent_tree *tree, int fd)
 	keep_first(&eno, write_text(tree, fd, MARKER, NULL));
 	keep_first(&eno, write_text(tree, fd, "removed-and-renamed.txt",
 				    unsent_script_names));
-	keep_first(&eno, write_text(tree, fd, "new.list", unsent_script_new));
 	keep_first(&eno,
 		   write_text(tree, fd, "restore.sh", unsent_script_restore));
 	table_for_each (&tree->inodes, inode)
@@ -402,8 +409,10 @@ int unsent_write_finish(struct unsent_tree *tree, int fd)
 {
 	const struct unsent_inode *inode;
 
-	table_for_each (&tree->inodes, inode)
+	table_for_each (&tree->inodes, inode) {
 		complete(tree, fd, inode);
+		drop_made_up(tree, fd, inode);
+	}
 	finish_directories(tree, fd);
 	if (!mountstate->head.unsent.lacks_changes)
 		(void)unlinkat(fd, MARKER, 0);

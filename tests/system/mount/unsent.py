@@ -4,12 +4,17 @@
     unsent.py picture DIR           prints all that a copy of a tree must keep
     unsent.py hold DIR MODEL PID    writes to open files and to MODEL, and stops the mount's process before the write-back
     unsent.py late FILE PID MARK    the same for one file, which it then closes
+    unsent.py old DIR               makes files, some with two names
+    unsent.py shuffle DIR MODEL SEED    changes both at random; prints the removals and renames
+    unsent.py check MODEL DIR [only]    DIR has each written file of MODEL under a real name, [and only such names]
 """
 import contextlib
+import faulthandler
 import hashlib
 import mmap
 import os
 import pathlib
+import random
 import signal
 import stat
 import struct
@@ -85,6 +90,59 @@ def late(path, mount, mark):
     put(mark, b'')
     with contextlib.suppress(OSError):
         os.close(fd)
+
+
+GROUPS = 30
+
+
+def old(top):
+    for group in range(GROUPS):
+        for name in 'abc':
+            put(f'{top}/{group}{name}', f'old {group}{name}\n'.encode())
+        os.link(f'{top}/{group}c', f'{top}/{group}d')
+
+
+def change(kind, path, other, data):
+    if kind in ('wb', 'ab'):
+        with open(path, kind) as file:
+            file.write(data)
+    elif kind == 'removed':
+        os.unlink(path)
+    else:
+        (os.rename if kind == 'renamed' else os.link)(path, other)
+
+
+def shuffle(top, model, seed):
+    faulthandler.dump_traceback_later(30, exit=True)  # a change waits for the cluster
+    rng = random.Random(seed)
+    # The first groups write through a name that then goes, or beside a link that then goes.
+    fixed = [['wb a a', 'linked a e', 'removed e e'], ['wb c c', 'removed c c'], ['ab c c', 'removed c c', 'removed d d'],
+             ['wb a a', 'renamed a e', 'linked b a'], ['wb e e', 'renamed e a', 'removed a a']]
+    for group in range(GROUPS):
+        steps = fixed[group] if group < len(fixed) else [
+            ' '.join([rng.choice(['wb', 'ab', 'removed', 'renamed', 'linked']), *rng.sample('abcde', 2)]) for _ in range(10)]
+        for number, step in enumerate(steps):
+            kind, *names = step.split()
+            names, data = [f'{group}{name}' for name in names], f'unsent {group} {number}\n'.encode()
+            paths = [f'{model}/{name}' for name in names]
+            if kind == 'renamed' and all(map(os.path.exists, paths)) and os.path.samefile(*paths):
+                continue
+            with contextlib.suppress(FileNotFoundError, FileExistsError):
+                change(kind, *paths, data)
+                change(kind, *(f'{top}/{name}' for name in names), data)
+                if kind in ('removed', 'renamed'):
+                    print(kind, *names[:1 + (kind == 'renamed')])
+
+
+def check(model, top, only=None):
+    def contents(at):
+        return {path.name: path.read_bytes() for path in pathlib.Path(at).iterdir()}
+    wanted, got = contents(model), contents(top)
+    written = {data for data in wanted.values() if b'unsent' in data}
+    assert len(written) > GROUPS / 2
+    missing = written - {data for name, data in got.items() if wanted.get(name) == data}
+    assert not missing, missing
+    assert not only or got.items() <= wanted.items(), got.items() - wanted.items()
 
 
 globals()[sys.argv[1]](*sys.argv[2:])

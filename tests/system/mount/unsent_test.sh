@@ -51,8 +51,10 @@ ok "the directory is private, and no saved symbolic link was followed" $?
 cmp "$W/old" "$saved/files/top/d/old" && [ "$(stat -c %u:%g:%a "$saved/files/top/d/old")" = 7:8:640 ] &&
 	[ "$(cat "$saved/files/top/d/final")" = y ] && [ ! -e "$saved/files/top/d/temp" ]
 ok "an old file is completed from the cluster, and a renamed one has its last name" $?
-[ "$(grep -v '^#' "$saved/removed-and-renamed.txt")" = "rm './top/d/gone'
-mv -T './top/d/moved' './top/d/new name'" ]
+[ "$(grep -v '^#\|^linked' "$saved/removed-and-renamed.txt")" = "removed './top/d/gone'
+renamed './top/d/moved' to './top/d/new name'
+removed './top/d/temp' (new)
+renamed './top/d/temp' to './top/d/final' (new)" ]
 ok "removals and renames are listed" $?
 wait_until 10 status_says 1 "saved in $saved .*run: mount -o remount $m\$" &&
 	{ in_node 2 "$B/raftfs" -c "$W/far.conf" status || true; } | grep -q "saved in $saved "
@@ -61,9 +63,19 @@ kill -KILL "$(mount_pid)" && wait_until 20 eval "[ \$(grep -c 'saved in $saved' 
 	[ "$(ls "$RAFTFS_UNSENT_DIR")" = "${saved##*/}" ]
 ok "a later process names the same directory" $?
 program -o remount "$m" 2>"$W/said" && grep -qF "saved in $saved" "$W/said" &&
-	(cd "$m" && sh -e "$saved/removed-and-renamed.txt") && restore "$m" && same "$W/model" "$node/top/d/tree" &&
-	cmp "$W/old" "$node/top/d/old" && [ "$(stat -c %a "$node/top/d/mode")" = 600 ] && [ ! -e "$node/top/d/gone" ]
-ok "after a remount, the script brings everything back" $?
+	restore "$m" && same "$W/model" "$node/top/d/tree" &&
+	cmp "$W/old" "$node/top/d/old" && [ "$(stat -c %a "$node/top/d/mode")" = 600 ] && [ -e "$node/top/d/gone" ]
+ok "after a remount, the script brings the files back, and removes none" $?
+if command -v shellcheck >/dev/null; then
+	shellcheck "$saved/restore.sh"
+	ok "the script passes shellcheck" $?
+fi
+# A root without capabilities stands for a squashed one: it cannot give files away, or ignore modes.
+cp -a "$saved" "$W/copy" && chown -hR 0:0 "$W/copy" && mkdir "$W/squashed" &&
+	! setpriv --bounding-set -all --inh-caps -all sh "$W/copy/restore.sh" "$W/squashed" >"$W/said" 2>&1 &&
+	grep -q 'closed is not restored.*run this script on a node' "$W/said" && [ ! -e "$W/squashed/top/d/tree/a/closed" ] &&
+	cmp "$W/model/sparse" "$W/squashed/top/d/tree/sparse"
+ok "a squashed root restores its own files, and makes nothing that shuts an owner out" $?
 
 # --- a crash before the stop; the write cache, a mapping, and a file that another host has changed
 first=$saved
@@ -81,12 +93,35 @@ cmp "$W/large" "$saved/files/e/large" && grep -q dirty "$saved/partial/e/mapped"
 ok "cached writes and the dirty pages of a mapping are saved" $?
 [ -f "$saved/partial/e/shared" ] && [ ! -e "$saved/files/e/shared" ]
 ok "a file that another host has changed does not count as whole" $?
-program -o remount "$m" 2>/dev/null && restore "$m" && cmp -i 5 "$W/large" "$node/e/shared" && cmp "$W/large" "$node/e/large" &&
-	grep -q dirty "$node/e/mapped" && [ "$(head -c 5 "$node/e/shared")" = other ] && [ -f "$node/e/shared.~1~" ] && [ "$(xargs <"$node/e/journal")" = "one two three" ]
-ok "the script adds the unsent bytes to such files, and keeps their versions" $?
-mv "$node/e/shared" "$node/e/elsewhere" && echo new >"$node/e/shared" && ! restore "$node" 2>"$W/said" &&
-	grep -q 'shared is not restored' "$W/said" && [ "$(cat "$node/e/shared")" = new ]
-ok "it patches no other file of that name" $?
+program -o remount "$m" 2>/dev/null && ! restore "$m" 2>"$W/said" && cmp -i 5 "$W/large" "$node/e/shared" && cmp "$W/large" "$node/e/large" &&
+	grep -q dirty "$node/e/mapped" && [ "$(head -c 5 "$node/e/shared")" = other ] && [ "$(xargs <"$node/e/journal")" = "one two three" ]
+ok "the script adds the unsent bytes to such files" $?
+grep -q "shared may lose another client's change" "$W/said" && ! grep -q 'large\|journal' "$W/said" &&
+	[ -f "$saved/replaced/e/shared" ] && [ -z "$(find "$node" -name '*~' -o -name '.restore*')" ]
+ok "it names the file that both have changed, and keeps its version outside the tree" $?
+rm "$node/e/shared" && echo new >"$node/e/shared" && ! restore "$node" 2>"$W/said" && grep -q 'shared belongs to inode' "$W/said" &&
+	[ "$(cat "$node/e/shared")" = new ] && [ "$(xargs <"$node/e/journal")" = "one two three" ]
+ok "a second run patches no other file of that name, and appends nothing twice" $?
+
+# --- random changes with hard links, and directories that a colleague makes or moves
+first=$saved
+mkdir "$m/r" "$W/r" "$m/s" && python3 -B "$work" old "$m/r" && python3 -B "$work" old "$W/r" && mkdir -m 700 "$m/s/moved" &&
+	chown 7:8 "$m/s/moved" && sync "$m/r" && burst "$m/s" "$m/s/moved" "$m/r" || exit
+# A first change brings each file into the delegation, so later ones need no node.
+chmod 640 "$m/r/"* && sync "$m/r" && cut 2 1 || exit
+python3 -B "$work" shuffle "$m/r" "$W/r" "${SEED:-1}" >"$W/changes" && mkdir -m 777 "$m/s/open" && mkdir -m 2700 "$m/s/private" &&
+	echo mine | tee "$m/s/"{open,private,moved}/f >/dev/null && fence && wait_until 60 is_new_saved "$first" &&
+	python3 -B "$work" check "$W/r" "$saved/files/r" only && [ -z "$(find "$saved" -name 'inode-*')" ]
+ok "each written file that has a name is saved under a real one, and no other file is" $?
+grep '^re' "$saved/removed-and-renamed.txt" | sed "s,'./r/,,g; s/'//g; s/ to / /; s/ (new)//" | diff - "$W/changes"
+ok "the list has every removal and rename" $?
+mkdir -m 750 "$node/s/open" && mkdir "$node/s/private" && echo theirs >"$node/s/open/f" && mv "$node/s/moved" "$node/s/away" &&
+	program -o remount "$m" 2>/dev/null && ! restore "$m" >"$W/said" 2>&1 && python3 -B "$work" check "$W/r" "$node/r"
+ok "the script brings each one back" $?
+[ "$(stat -c %a "$node/s/open")" = 750 ] && grep -qx 'replaced ./s/open/f' "$W/said" && grep -q theirs "$saved/replaced/s/open/f" &&
+	[ ! -e "$node/s/private/f" ] && grep -q 'private/f is not restored' "$W/said" &&
+	[ "$(stat -c %u:%g:%a "$node/s/moved")" = 7:8:700 ] && [ -f "$node/s/moved/f" ]
+ok "it changes no directory of others, and exposes no private file" $?
 program -u "$m"
 
 # --- a full local disk
