@@ -356,7 +356,9 @@ SCENES: dict[str, tuple[str, str, Play]] = {
     'moved-above': ('far', FAST, partial(stops, interfere=move_ancestor)),
     'locked-removed': ('far', FAST, partial(stops, interfere=take_removed_lock)),
     'linked': ('far', FAST, loses_linked_file),
-    'changed-cached-in-session': ('far', 'fast,commit=300,session=60s', partial(stops, interfere=add_name, only_cached=True)),
+    # Without exclusive, the other host's change would wait for the session (H20).
+    'changed-cached-in-session': ('far', 'fast,commit=300,session=60s,exclusive',
+                                  partial(stops, interfere=add_name, only_cached=True)),
     **{call: ('alone' if call == 'sleep' else 'node', FAST, partial(sends_all, call=call))
        for call in ('unlock', 'close', 'sleep', 'fsync')},
 }
