@@ -10,13 +10,13 @@ empty_world 2
 mkdir "$W/m" && mounts+=("$W/m")
 head -c 3000000 /dev/urandom >"$W/source"
 as_node 1 init && on 2 join 10.77.7.1 "$(on 1 client add -q far / --squash none)" >/dev/null &&
-	in_node 2 "$MOUNT" -o "config=$W/n2/raftfs.conf,hard,commit=5" n1:/ "$W/m" && mkdir "$W/m/dir" || exit 1
+	in_node 2 "$MOUNT" -o "config=$W/n2/raftfs.conf,hard,commit=30" n1:/ "$W/m" && mkdir "$W/m/dir" || exit 1
 
 set_rate() { in_node 2 tc qdisc replace dev eth0 root tbf rate "$1" burst "${2:-64kb}" limit 200kb; }
 copy() { cat "$W/source" >"$W/m/dir/$1"; }
 is_whole() { on 1 cat "/dir/$1" | cmp - "$W/source"; }
 
-# The copy ends ahead of the link.
+# The copy ends ahead of the link. It takes about 5 s, so with commit=5 the end of the delegation could catch up.
 burst "$W/m/dir" && set_rate 100mbit && for_each copy {1..20} && set_rate 2mbit || exit 1
 on 1 -t 100s mkdir /dir/other &
 neighbour=$!
