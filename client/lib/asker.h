@@ -13,7 +13,7 @@
  * TIMEDOUT, certainly without effect, and its asker repeats it later (M11). */
 struct holder_wait {
 	bool is_known; /* from an earlier attempt, so it gives way at once */
-	bool is_last;  /* a signal has come, so no attempt follows */
+	bool is_last;  /* a signal ends the wait; no attempt follows */
 	_Atomic bool is_met; /* the result: something has given way */
 };
 

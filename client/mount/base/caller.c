@@ -25,9 +25,19 @@
 #define SLEEP_TRIES	2000u
 #define SLEEP_PERIOD_US 1000u
 
+#define CALL_FCHMODAT2 452 /* Linux 6.6 */
+
 /* The list of groups comes before the signals. */
 #define STATUS_BYTES	   16384u
 #define SIGNAL_BIT(number) (UINT64_C(1) << ((number) - 1))
+#define ENDING_SIGNALS                                                         \
+	(SIGNAL_BIT(SIGKILL) | SIGNAL_BIT(SIGTERM) | SIGNAL_BIT(SIGINT) |      \
+	 SIGNAL_BIT(SIGHUP) | SIGNAL_BIT(SIGQUIT))
+/* The default action of every other signal ends the process. */
+#define HARMLESS_SIGNALS                                                       \
+	(SIGNAL_BIT(SIGCHLD) | SIGNAL_BIT(SIGCONT) | SIGNAL_BIT(SIGURG) |      \
+	 SIGNAL_BIT(SIGWINCH) | SIGNAL_BIT(SIGSTOP) | SIGNAL_BIT(SIGTSTP) |    \
+	 SIGNAL_BIT(SIGTTIN) | SIGNAL_BIT(SIGTTOU))
 
 static ssize_t read_proc(pid_t thread, const char *file, uint64_t offset,
 			 char *text, size_t room)
@@ -131,6 +141,44 @@ bool caller_changes_name(pid_t thread, const char *name)
 	return false;
 }
 
+/* Returns the argument that is the path, or -1. */
+static int path_of_attributes(long call)
+{
+	switch (call) {
+#ifdef SYS_chmod
+	case SYS_chmod:
+	case SYS_chown:
+	case SYS_lchown:
+	case SYS_utimes:
+#endif
+	case SYS_setxattr:
+	case SYS_lsetxattr:
+	case SYS_removexattr:
+	case SYS_lremovexattr:
+		return 0;
+	case SYS_fchmodat:
+	case CALL_FCHMODAT2:
+	case SYS_fchownat:
+	case SYS_utimensat:
+		return 1;
+	default:
+		return -1;
+	}
+}
+
+/* With a null or empty path, some of these calls act on a descriptor. */
+bool caller_sets_by_path(pid_t thread)
+{
+	uint64_t arguments[ARGUMENTS] = {0};
+	const int path = path_of_attributes(read_call(thread, arguments));
+	char start[2];
+
+	return path >= 0 && arguments[path] != 0 &&
+	       read_proc(thread, "mem", arguments[path], start, sizeof(start)) >
+		       0 &&
+	       start[0] != '\0';
+}
+
 /* No other call changes two names. */
 bool caller_renames(pid_t thread)
 {
@@ -212,27 +260,46 @@ static uint64_t signals_in(const char *status, const char *field)
 	return line != NULL ? strtoull(line + strlen(field), NULL, 16) : 0;
 }
 
-/* Linux marks each thread of a killed process with SIGKILL. A thread that
- * already closes its files has only the original signal, in the shared set.
- * The file "stat" would block while the thread closes files in execve(2). */
-bool caller_is_killed(pid_t thread)
+struct signals {
+	uint64_t due; /* pending, and neither blocked nor ignored */
+	uint64_t caught;
+};
+
+/* The file "stat" would block while the thread closes files in execve(2). */
+static bool read_signals(pid_t thread, struct signals *signals)
 {
-	const uint64_t ending = SIGNAL_BIT(SIGKILL) | SIGNAL_BIT(SIGTERM) |
-				SIGNAL_BIT(SIGINT) | SIGNAL_BIT(SIGHUP) |
-				SIGNAL_BIT(SIGQUIT);
 	char status[STATUS_BYTES];
 
 	if (thread == 0 ||
 	    read_proc(thread, "status", 0, status, sizeof(status)) <= 0 ||
 	    strstr(status, "\nCapInh:") == NULL)
 		return false;
-	const uint64_t pending = signals_in(status, "\nSigPnd:") |
-				 signals_in(status, "\nShdPnd:");
-	const uint64_t handled = signals_in(status, "\nSigBlk:") |
-				 signals_in(status, "\nSigIgn:") |
-				 signals_in(status, "\nSigCgt:");
+	signals->due = (signals_in(status, "\nSigPnd:") |
+			signals_in(status, "\nShdPnd:")) &
+		       ~signals_in(status, "\nSigBlk:") &
+		       ~signals_in(status, "\nSigIgn:");
+	signals->caught = signals_in(status, "\nSigCgt:");
+	return true;
+}
 
-	return (pending & ending & ~handled) != 0;
+/* Linux marks each thread of a killed process with SIGKILL. A thread that
+ * already closes its files has only the original signal, in the shared set. */
+bool caller_is_killed(pid_t thread)
+{
+	struct signals signals;
+
+	return read_signals(thread, &signals) &&
+	       (signals.due & ENDING_SIGNALS & ~signals.caught) != 0;
+}
+
+/* A fatal signal that follows another pending signal sets no SIGKILL. */
+bool caller_is_asked_to_end(pid_t thread)
+{
+	struct signals signals;
+
+	return !read_signals(thread, &signals) ||
+	       (signals.due & ENDING_SIGNALS) != 0 ||
+	       (signals.due & ~signals.caught & ~HARMLESS_SIGNALS) != 0;
 }
 
 bool caller_overrides_modes(pid_t thread)

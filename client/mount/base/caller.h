@@ -12,6 +12,10 @@
  * open(2) does not count. It needs the permission to trace the thread. */
 bool caller_changes_name(pid_t thread, const char *name);
 
+/* Is it in chmod(2), chown(2), utimensat(2), setxattr(2) or the like, with a
+ * path? It needs the same permission. */
+bool caller_sets_by_path(pid_t thread);
+
 /* Is it in rename(2)? It needs the same permission. */
 bool caller_renames(pid_t thread);
 
@@ -35,6 +39,10 @@ uint64_t caller_write_bytes(pid_t thread);
 
 /* Has it got a signal that ends its process? */
 bool caller_is_killed(pid_t thread);
+
+/* Has it got a fatal signal, or SIGINT, SIGTERM, SIGHUP or SIGQUIT for a
+ * handler? True also if the thread cannot be seen. */
+bool caller_is_asked_to_end(pid_t thread);
 
 /* Does it have CAP_DAC_OVERRIDE? */
 bool caller_overrides_modes(pid_t thread);

@@ -50,8 +50,10 @@ struct request_entry {
 	bool has_private_body; /* it is lost with this process */
 	struct requests_writer writer;
 	struct holder_wait wait;
-	bool is_interrupted;
+	bool is_interrupted; /* by any signal */
+	bool is_asked_to_end;
 	bool is_killed;
+	int64_t look_raw_ns;  /* when its program's signals were last read */
 	int64_t aside_raw_ns; /* when it was last set aside; 0: never */
 	struct request_entry *prev, *next;
 };
@@ -243,7 +245,7 @@ static struct mountstate_request *await_turn(void)
 static bool ends_wait(const struct request_entry *entry)
 {
 	return entry->is_killed ||
-	       (entry->is_interrupted &&
+	       (entry->is_asked_to_end &&
 		saved_call_state(&progress_of(entry)->call) ==
 			SAVED_CALL_UNDONE);
 }
@@ -382,7 +384,6 @@ static bool note_interrupt(const struct mountstate_request *record)
 	DL_FOREACH (requests.aside, entry)
 		if (entry->info.id == id) {
 			entry->is_interrupted = true;
-			take_back(entry);
 			return true;
 		}
 	return false;
@@ -410,7 +411,8 @@ ssize_t requests_read(int fd, void *buffer, size_t room)
 
 	take_body(entry, (uint64_t)__builtin_ctzll(~requests.used_bodies));
 	saved_call_reset(&progress_of(entry)->call);
-	entry->is_interrupted = entry->is_killed = false;
+	entry->is_interrupted = entry->is_asked_to_end = entry->is_killed =
+		false;
 	entry->aside_raw_ns = 0;
 	record->thread = worker_id;
 	record->is_used = true;
@@ -553,12 +555,44 @@ ssize_t requests_reply(int fd, struct iovec *parts, int count)
 
 /* --- requests that wait for another host --- */
 
+/* Under the lock, which is given up meanwhile. The kernel sends INTERRUPT only
+ * for the first signal, which may be harmless. So the interrupted requests take
+ * turns to have their program's signals read. */
+static void look_at_signals(void)
+{
+	struct request_entry *entry, *next = NULL;
+
+	DL_FOREACH (requests.aside, entry)
+		if (entry->is_interrupted &&
+		    (next == NULL || entry->look_raw_ns < next->look_raw_ns))
+			next = entry;
+	if (next == NULL)
+		return;
+	const uint64_t id = next->info.id;
+	const pid_t thread = next->info.caller.thread;
+
+	next->look_raw_ns = clock_raw_ns();
+	pthread_mutex_unlock(&requests.lock);
+	const bool is_asked_to_end = caller_is_asked_to_end(thread);
+
+	pthread_mutex_lock(&requests.lock);
+	DL_FOREACH (requests.aside, entry)
+		if (entry->info.id == id)
+			break;
+	if (entry == NULL)
+		return;
+	entry->is_asked_to_end = is_asked_to_end;
+	if (ends_wait(entry))
+		take_back(entry);
+}
+
 static int64_t repeat_due(void *ctx)
 {
 	const int64_t now_ns = clock_raw_ns();
 
 	(void)ctx;
 	pthread_mutex_lock(&requests.lock);
+	look_at_signals();
 	if (requests.aside != NULL && now_ns >= requests.next_try_raw_ns &&
 	    now_ns - requests.aside->aside_raw_ns >= ASIDE_NS) {
 		requests.next_try_raw_ns = now_ns + ASIDE_GAP_NS;

@@ -71,7 +71,7 @@ void requests_observe(requests_observer *observer);
 ssize_t requests_reply(int fd, struct iovec *parts, int count);
 
 /* The request has given way to another host's delegation (M11). It gets no
- * reply now, and is read again later; at once if its caller has had a signal.
+ * reply now, and is read again later; at once if its program is asked to end.
  * The caller of this function then frees libfuse's record without a reply. */
 void requests_set_aside(uint64_t id, bool is_interrupted);
 

@@ -416,8 +416,11 @@ void changes_serve(fuse_req_t req, struct change *change)
 		own_end(&own, err, &change->attr, &entry);
 	if (change->has_found)
 		entry.attr_timeout = entry.entry_timeout = 0;
-	const bool restarts = kind->route == CHANGE_NAMES &&
-			      holder_waits_restart(req, &change->command, err);
+	const bool restarts =
+		(kind->route == CHANGE_NAMES ||
+		 kind->route == CHANGE_ATTRIBUTES) &&
+		holder_waits_restart(req, &change->command,
+				     kind->route == CHANGE_NAMES, err);
 	const bool arrived = err == RFS_ERR_OK && reply_success(change, &entry);
 
 	if (err != RFS_ERR_OK && !restarts)

@@ -1,4 +1,4 @@
-/* Moves the waits of changes of names out of the kernel's locks. */
+/* Moves the waits of changes of directories out of the kernel's locks. */
 #include "client/mount/ops/holder_waits.h"
 
 #include <errno.h>
@@ -7,20 +7,22 @@
 
 #include "client/mount/base/caller.h"
 #include "client/mount/base/fuse_compat.h"
+#include "client/mount/ops/dentries.h"
 #include "common/os/clock.h"
 #include "common/units.h"
 
 #define RESTARTS_MAX 1024u
+#define RESTART_DIRS 4u /* two parents and two children */
 /* A later GETATTR may belong to another system call. */
 #define WALK_NS NS_PER_SEC
 
-/* A thread that has got ESTALE, until its next change of names. The kernel
+/* A thread that has got ESTALE, until its next change. The kernel
  * would pass a second ESTALE on to the program. */
 struct restart {
-	pid_t thread;	     /* 0: the slot is free */
-	uint64_t dirs[2];    /* 0: none */
-	int64_t walk_raw_ns; /* its GETATTR comes before this time */
-	uint64_t getattr_id; /* of that request, once it has come */
+	pid_t thread;		     /* 0: the slot is free */
+	uint64_t dirs[RESTART_DIRS]; /* 0: none */
+	int64_t walk_raw_ns;	     /* its GETATTR comes before this time */
+	uint64_t getattr_id;	     /* of that request, once it has come */
 };
 
 static struct {
@@ -93,38 +95,80 @@ static bool claim(const struct request_info *request, struct restart *copy)
 
 /* --- restarting --- */
 
-/* bind(2), nfsd and others do not begin again after ESTALE. */
-static bool can_restart(pid_t thread, const struct command *command)
+/* Returns the inode with this name if it is a directory, else 0. */
+static uint64_t find_dir(fuse_req_t req, uint64_t parent, struct bytes name)
 {
-	if (thread == 0 || command->name.bytes == 0)
+	struct raftfs fs = mount_fs(req);
+	struct raftfs_attr attr;
+
+	if (dentries_find(mount_of(req), &fs, parent, (const char *)name.data,
+			  &attr) != RFS_ERR_OK)
+		return 0;
+	return S_ISDIR(attr.mode) ? attr.ino : 0;
+}
+
+/* A change also waits for the holder of a directory that it moves or removes.
+ * bind(2), nfsd and others do not begin again after ESTALE. */
+static bool prepare_names(fuse_req_t req, const struct command *command,
+			  struct restart *restart)
+{
+	const bool renames = command->op == COMMAND_RENAME;
+
+	if (command->name.bytes == 0 ||
+	    !((command->op == COMMAND_CREATE &&
+	       caller_opens(restart->thread)) ||
+	      caller_changes_name(restart->thread,
+				  (const char *)command->name.data)))
 		return false;
-	return (command->op == COMMAND_CREATE && caller_opens(thread)) ||
-	       caller_changes_name(thread, (const char *)command->name.data);
+	if (renames && command->target != command->ino)
+		restart->dirs[1] = command->target;
+	if (renames || command->op == COMMAND_RMDIR)
+		restart->dirs[2] = find_dir(req, command->ino, command->name);
+	if (renames)
+		restart->dirs[3] =
+			find_dir(req, command->target, command->target_name);
+	return true;
+}
+
+/* The kernel's lock of a file stops no reader. The path of a directory passes
+ * its parent, so the kernel must ask for the parent's attributes. */
+static bool prepare_attributes(fuse_req_t req, const struct command *command,
+			       pid_t thread)
+{
+	struct mount *mount = mount_of(req);
+	struct inodes_entry *entry =
+		inodes_lock_dir(&mount->inodes, command->ino);
+
+	if (entry == NULL)
+		return false;
+	const uint64_t parent = entry->parent;
+
+	inodes_unlock(&mount->inodes, entry);
+	if (!caller_sets_by_path(thread))
+		return false;
+	if (parent != 0)
+		(void)fuse_compat_drop_attributes(mount->session, parent, NULL);
+	return true;
 }
 
 bool holder_waits_restart(fuse_req_t req, const struct command *command,
-			  enum rfs_err err)
+			  bool changes_names, enum rfs_err err)
 {
 	const struct request_info *request = mount_request(req);
 	const pid_t thread = request->caller.thread;
 
-	if (forget(thread) || err != RFS_ERR_TIMEDOUT ||
+	if (thread == 0 || forget(thread) || err != RFS_ERR_TIMEDOUT ||
 	    !asker_will_repeat(&request->caller) ||
-	    request->caller.wait->is_known || fuse_req_interrupted(req) ||
+	    request->caller.wait->is_known ||
 	    requests_was_unanswered(request->id) ||
-	    saved_call_state(request->saved) != SAVED_CALL_UNDONE ||
-	    !can_restart(thread, command))
+	    saved_call_state(request->saved) != SAVED_CALL_UNDONE)
 		return false;
-	const struct restart restart = {
-		.thread = thread,
-		.dirs = {command->ino,
-			 command->op == COMMAND_RENAME &&
-					 command->target != command->ino
-				 ? command->target
-				 : 0},
-		.walk_raw_ns = clock_raw_ns() + WALK_NS,
-	};
+	struct restart restart = {.thread = thread, .dirs = {command->ino}};
 
+	if (changes_names ? !prepare_names(req, command, &restart)
+			  : !prepare_attributes(req, command, thread))
+		return false;
+	restart.walk_raw_ns = clock_raw_ns() + WALK_NS;
 	if (!remember(&restart))
 		return false;
 	(void)fuse_compat_drop_attributes(mount_of(req)->session, command->ino,
@@ -148,6 +192,14 @@ static bool is_held(fuse_req_t req, uint64_t dir)
 	       fs.asker.wait->is_met;
 }
 
+static bool is_any_held(fuse_req_t req, const struct restart *restart)
+{
+	for (size_t i = 0; i < RESTART_DIRS; i++)
+		if (restart->dirs[i] != 0 && is_held(req, restart->dirs[i]))
+			return true;
+	return false;
+}
+
 bool holder_waits_stop_walk(fuse_req_t req)
 {
 	const struct request_info *request = mount_request(req);
@@ -160,8 +212,7 @@ bool holder_waits_stop_walk(fuse_req_t req)
 		(void)remember(&restart);
 	if (restarts.count == 0 || !claim(request, &restart))
 		return false;
-	if (!is_held(req, restart.dirs[0]) &&
-	    (restart.dirs[1] == 0 || !is_held(req, restart.dirs[1])))
+	if (!is_any_held(req, &restart))
 		return false;
 	if (mount_set_aside(req, RFS_ERR_TIMEDOUT))
 		return true;

@@ -3,10 +3,10 @@
  * Such a request fails inside the mount as after a time limit, and is set aside
  * (base/requests.h). So it keeps no worker, mutex, gate or sequence number.
  *
- * The kernel has locked the directory of a change of names, so readers of this
- * host would wait too. That change gets ESTALE instead. The kernel then unlocks
- * the directory, and begins the system call once more. The call waits in the
- * first GETATTR of its path, where the kernel has no lock.
+ * The kernel has locked a directory whose names or attributes change, so
+ * readers of this host would wait too. That change gets ESTALE instead. The
+ * kernel then unlocks the directory, and begins the system call once more. The
+ * call waits in the first GETATTR of its path, where the kernel has no lock.
  *
  * Thread-safe.
  */
@@ -15,10 +15,10 @@
 
 #include "client/mount/mount.h"
 
-/* Call it for each change of names, before the reply. True: the request has got
- * ESTALE. */
+/* Call it for each change of names or attributes, before the reply. True: the
+ * request has got ESTALE. */
 bool holder_waits_restart(fuse_req_t req, const struct command *command,
-			  enum rfs_err err);
+			  bool changes_names, enum rfs_err err);
 
 /* Call it at the start of a GETATTR without a description. True: the request is
  * set aside, or has its reply. */

@@ -46,9 +46,12 @@ class Job(threading.Thread):
     def succeeds(self):
         return not isinstance(self.result(), OSError)
 
-    def interrupt(self):
+    def send(self, number):
         if self.is_alive():
-            signal.pthread_kill(self.ident, signal.SIGUSR1)
+            signal.pthread_kill(self.ident, number)
+
+    def interrupt(self):
+        self.send(signal.SIGHUP)
         return self.result()
 
 
@@ -91,6 +94,18 @@ def start_waiters(name):
             *(Job(write, d / f'{name}-{number}', b'new') for number in range(CROWD))]
 
 
+def start_bystanders(name):
+    """These changes get harmless signals, and must not keep the kernel's lock of d or of its parent."""
+    d = WORK / name / 'd'
+    return [Job(errno_of, 'mkdir', d / f'{name}-sub', 0o755), Job(errno_of, 'chmod', d, 0o750),
+            Job(errno_of, 'chown', d, os.getuid(), os.getgid()), Job(errno_of, 'utimes', d, None),
+            Job(errno_of, 'setxattr', d, f'user.{name}'.encode(), b'x', ctypes.c_size_t(1), 0),
+            Job(subprocess.call, ['sh', '-c', 'mkdir "$0" & while kill -STOP $!; do kill -CONT $!; '
+                                  'test -e "$0" && break; sleep 1; done 2>/dev/null; wait $!', d / f'{name}-stopped']),
+            # On the local mount this move can still keep the lock.
+            *([Job(errno_of, 'rename', WORK / 'far/far-dir', WORK / 'far/far-moved')] if name == 'far' else [])]
+
+
 def has_arrived(name):
     return ((HELD / f'{name}-made').read_bytes() == b'made' and (HELD / f'{name}-new').exists() and
             (HELD / f'{name}-log').read_bytes() == b'oldnew' and (HELD / f'{name}-large').read_bytes() == LARGE and
@@ -100,7 +115,8 @@ def has_arrived(name):
 def use_the_rest(name):
     d = WORK / name / 'd'
     (WORK / name / 'free' / name).write_bytes(b'x')
-    return (f'{name}-log' in os.listdir(d) and not (d / 'absent').exists() and
+    return ('d' in os.listdir(WORK / name) and os.listdir(WORK / name / f'{name}-dir') == [] and
+            f'{name}-log' in os.listdir(d) and not (d / 'absent').exists() and
             (d / f'{name}-log').stat().st_size == 6 and (d / f'{name}-0').read_bytes() == b'new' and
             (d / 'synced').read_bytes() == b'old')
 
@@ -111,28 +127,48 @@ def send_signals(name):
             Job(write_and_sync, d / f'{name}-sync'), Job(write_and_chmod, d / f'{name}-mode')]
     killed = subprocess.Popen(['touch', d / 'never2'])
     time.sleep(3)
-    killed.terminate()
+    for job in jobs[::2]:
+        job.send(signal.SIGUSR1)  # takes the kernel's only INTERRUPT
+    killed.send_signal(signal.SIGSTOP)
+    time.sleep(1)
+    check(f'{name}: harmless signals end no wait', killed.poll() is None and all(job.is_alive() for job in jobs))
+    killed.send_signal(signal.SIGCONT)
+    killed.send_signal(signal.SIGUSR2)
     results = [job.interrupt() for job in jobs]
-    check(f'{name}: a signal ends the wait of mkdir, truncate, fsync and fchmod',
+    check(f'{name}: SIGHUP for a handler ends the wait of mkdir, truncate, fsync and fchmod',
           results[:2] + [result[0] for result in results[2:]] == [errno.EINTR] * 4)
-    check(f'{name}: a killed program ends', Job(killed.wait).result() == -signal.SIGTERM)
+    check(f'{name}: a killed program ends', Job(killed.wait).result() == -signal.SIGUSR2)
+
+
+def unmount_while_waiting():
+    subprocess.run(['timeout', '4', 'sh', '-c', 'echo new >>"$0"', WORK / 'gone/d/unmounted'])
+    ended = subprocess.run([MOUNT, '-u', WORK / 'gone'], capture_output=True, text=True)
+    check('umount gives up, and names the saved copy', ended.returncode != 0 and str(WORK / 'unsent') in ended.stderr)
 
 
 def main():
-    signal.signal(signal.SIGUSR1, lambda *_: None)
+    for number in signal.SIGUSR1, signal.SIGHUP:
+        signal.signal(number, lambda *_: None)
     (WORK / 'holder/free').mkdir()
     HELD.mkdir()
     (HELD / 'synced').write_bytes(b'old')
+    (HELD / 'unmounted').write_bytes(b'old')
     for name in MOUNTS:
+        (WORK / f'holder/{name}-dir').mkdir()
         for file in 'old', 'log', 'large', 'sync', 'mode', *range(CROWD):
             (HELD / f'{name}-{file}').write_bytes(b'old')
     os.listdir(WORK / 'near/free')  # ends the first delegation
-    burst(HELD)
+    burst(HELD, *(WORK / f'holder/{name}-dir' for name in MOUNTS))
     (HELD / 'unsent').write_bytes(b'unsent')
     os.kill(HOLDER_PID, signal.SIGSTOP)
     check('a reader goes on without the holder', raftfs('-t', '60s', 'cat', '/d/synced').stdout == 'old')
 
     waiters = {name: start_waiters(name) for name in MOUNTS}
+    bystanders = {name: start_bystanders(name) for name in MOUNTS}
+    for job in bystanders['near'][::2] + bystanders['far'][1::2]:
+        time.sleep(0.1)
+        job.send(signal.SIGUSR1)
+    unmount = Job(unmount_while_waiting)
     refused = raftfs('-t', f'{TIMEOUT_S + 1}s', 'mkdir', '/d/never')
     check('the command keeps its time limit, and names the cause',
           refused.returncode != 0 and 'raftfs locks' in refused.stderr)
@@ -141,17 +177,20 @@ def main():
     for name in MOUNTS:
         check(f'{name}: readers of the directory, and changes elsewhere go on',
               Job(use_the_rest, name).result() is True)
+    unmount.result()
     upgrade = subprocess.run([MOUNT, '--upgrade', WORK / 'near'], capture_output=True, text=True)
     check('an upgrade is refused while written data waits', 'raftfs locks' in upgrade.stderr)
     os.kill(NEAR_PID, signal.SIGKILL)
     check('near: a crash of the mount ends no wait', Job(os.listdir, WORK / 'near/free').succeeds())
     for name in MOUNTS:
-        check(f'{name}: changes wait beyond the time limit', all(job.is_alive() for job in waiters[name]))
+        check(f'{name}: changes wait beyond the time limit',
+              all(job.is_alive() for job in waiters[name] + bystanders[name]))
 
     os.kill(HOLDER_PID, signal.SIGCONT)
     for name in MOUNTS:
         check(f'{name}: each change happens once when the holder is back',
               all(job.succeeds() for job in waiters[name]) and has_arrived(name))
+        check(f'{name}: changes outlast harmless signals', all(job.result() == 0 for job in bystanders[name]))
     check('the holder has lost nothing', (WORK / 'near/d/unsent').read_bytes() == b'unsent')
     check('no interrupted change is made',
           not list(HELD.glob('never*')) and (HELD / 'synced').read_bytes() == b'old' and

@@ -11,13 +11,14 @@ extra_conf="client far { $(cat "$W/n2/key.line") allow = rw:/ squash = none } st
 sed 's/^self.*/self = far/; s|/n1/node.key|/n2/node.key|' "$W/n1/raftfs.conf" >"$conf"
 start 1
 wait_until 60 serving
-mkdir "$W/"{holder,near,far} && mounts+=("$W/"{holder,near,far})
+mkdir "$W/"{holder,near,far,gone} && mounts+=("$W/"{holder,near,far,gone})
 "$MOUNT" -f -o commit=300 "$(sockets_from 1)" "$W/holder" 2>"$W/holder.log" &
 holder=$!
 "$MOUNT" -f -o timeout=5s "$(sockets_from 1)" "$W/near" 2>"$W/near.log" &
 near=$!
 "$ON" 2 "$MOUNT" -f -o fast,nosuspend,timeout=5s "$conf" "$W/far" 2>"$W/far.log" &
-for name in holder near far; do wait_until 20 mountpoint -q "$W/$name"; done
+"$MOUNT" -f -o timeout=5s "$(sockets_from 1)" "$W/gone" 2>"$W/gone.log" &
+for name in holder near far gone; do wait_until 20 mountpoint -q "$W/$name"; done
 
 python3 -B tests/system/sessions/waiting.py "$W" "$MOUNT" "$holder" "$near" "$B/raftfs" >"$W/results"
 ok "the scenes run to their end" $?
