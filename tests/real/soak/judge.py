@@ -131,6 +131,7 @@ class Judge(abc.ABC):
     transactional = True  # list and slot change atomically, and the program may continue after an error
     syncs = True  # a commit survives a power cut on each kind of mount
     maintenance_syncs = False  # maintain() makes all earlier commits durable
+    maps_for_writing = False  # a full quota may then refuse its pages, which write(2) has not accepted (Q10)
     reports_errno = False  # its errors have the errno of the call that failed
     kernel_writes = False  # through a mapping or a loop device
     list_file = ""  # below the mount: the list as decimal numbers, if other clients can read it

@@ -7,6 +7,7 @@ MAP_BYTES = 128 << 20
 
 
 class Lmdb(Judge):
+    maps_for_writing = True  # its table of readers
     errors = (lmdb.Error,)
     kernel_writes = True
 

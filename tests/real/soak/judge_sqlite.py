@@ -127,5 +127,6 @@ class Sqlite(Judge):
 
 
 class SqliteWal(Sqlite):
+    maps_for_writing = True  # its index
     kernel_writes = True
     journal_mode = "wal"

@@ -22,6 +22,7 @@ QUOTA = "bytes=1GiB"
 SUSPECT_S = 15
 # The end of a session frees the files that are open and have no name. PostgreSQL keeps such files.
 REMOVED_FILES_FREED = "open files are lost"
+QUOTA_REFUSES = "written back: disk quota exceeded"
 REFUSED_WRITE = "written data is lost: .*(no space|quota|permission)"
 # Full disks explain each errno.
 EFFECT_OF_ERRNO = {errno.EDQUOT: Effect.QUOTA, errno.ETIMEDOUT: Effect.OUTAGE, errno.EHOSTUNREACH: Effect.OUTAGE,
@@ -151,6 +152,8 @@ class Volume(threading.Thread):
             self.logged_losses += 1
             self.unreported.append(Loss(line, len(self.runs) - 1))
             more = Effect.OUTAGE if line.endswith(REMOVED_FILES_FREED) else Effect(0)
+            if line.endswith(QUOTA_REFUSES) and JUDGES[self.name].maps_for_writing:
+                more = Effect.QUOTA
             if not self.unexplained_loss and not self.cause_of_loss(more):
                 self.unexplained_loss = f"{self.host.name} logs a loss that no fault allows: {line}"
                 self.timeline.say(f"  {self.unexplained_loss}")
