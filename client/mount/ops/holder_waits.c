@@ -13,8 +13,10 @@
 
 #define RESTARTS_MAX 1024u
 #define RESTART_DIRS 4u /* two parents and two children */
-/* A later GETATTR may belong to another system call. */
-#define WALK_NS NS_PER_SEC
+/* A later GETATTR may belong to another system call. The one of the restart can
+ * take seconds, because each change that begins to wait keeps a worker for 2 s.
+ */
+#define WALK_NS (15 * NS_PER_SEC)
 
 /* A thread that has got ESTALE, until its next change. The kernel
  * would pass a second ESTALE on to the program. */

@@ -102,8 +102,7 @@ def start_bystanders(name):
             Job(errno_of, 'setxattr', d, f'user.{name}'.encode(), b'x', ctypes.c_size_t(1), 0),
             Job(subprocess.call, ['sh', '-c', 'mkdir "$0" & while kill -STOP $!; do kill -CONT $!; '
                                   'test -e "$0" && break; sleep 1; done 2>/dev/null; wait $!', d / f'{name}-stopped']),
-            # On the local mount this move can still keep the lock.
-            *([Job(errno_of, 'rename', WORK / 'far/far-dir', WORK / 'far/far-moved')] if name == 'far' else [])]
+            Job(errno_of, 'rename', WORK / name / f'{name}-dir', WORK / name / f'{name}-moved')]
 
 
 def has_arrived(name):
