@@ -35,11 +35,13 @@ leave_free 14 && wait_until 60 has_ended "$newest" && put /note 100
 ok "a disk that fills ends points without a writer, too" $?
 
 space() { rfs 2 --json df | jq ".$1_bytes"; }
-# The space of the points that have ended may still arrive.
+# The space of the points that have ended may still arrive. A new segment of the log may instead fill the disk, and
+# end this point too.
 only_a_point_has_room() {
+	! has_ended "$point" || { rm -f "$W/n2/data/ballast"* && point=$(job 32M 1h); } || return
 	leave_free 24
 	(($(space free) < 16 << 20 && $(space snapshot) >= 32 << 20))
 }
-rm "$W/n2/data/ballast"* && rfs 1 backup "$W/full.tar" 2>/dev/null && job 32M 1h >/dev/null &&
+rm "$W/n2/data/ballast"* && rfs 1 backup "$W/full.tar" 2>/dev/null && point=$(job 32M 1h) &&
 	wait_until 30 only_a_point_has_room && rfs 2 restore --into /back "$W/full.tar"
 ok "the restore of a backup counts on the space of undo points" $?
