@@ -49,17 +49,17 @@ use "$P/near" default "$B/raftfs-mount -o remount $P/near" ""
 
 # --- changes that never reached the cluster
 there "$B/raftfs-mount" "$W/far.conf" "$P/heir" && has_session "$P/heir" && halt "$P/heir" || exit
-mkdir "$M/work" && mount --bind "$M/work" "$P/bound" && burst "$M/work" && mkdir "$M/work/"{gone,moved,old} &&
-	echo short >"$M/work/file" && echo inside >"$M/work/moved/file" && sync "$M" || exit
-exec 5<"$M/work/gone" 6<"$M/work/old"
+mkdir "$M/desk" && mount --bind "$M/desk" "$P/bound" && burst "$M/desk" && mkdir "$M/desk/"{gone,moved,old} &&
+	echo short >"$M/desk/file" && echo inside >"$M/desk/moved/file" && sync "$M" || exit
+exec 5<"$M/desk/gone" 6<"$M/desk/old"
 cut 1 2
-mkdir "$M/work/lost" && exec 7<"$M/work/lost" && echo longer and lost >>"$M/work/file" && rmdir "$M/work/gone" &&
-	mv "$M/work/moved" "$M/work/renamed" && mkdir "$M/work/new" && mv -T "$M/work/new" "$M/work/old"
+mkdir "$M/desk/lost" && exec 7<"$M/desk/lost" && echo longer and lost >>"$M/desk/file" && rmdir "$M/desk/gone" &&
+	mv "$M/desk/moved" "$M/desk/renamed" && mkdir "$M/desk/new" && mv -T "$M/desk/new" "$M/desk/old"
 ok "a mount that is cut off accepts changes" $?
 refuses 'stays stopped: cannot reach the cluster' mount -o remount "$P/heir" && is_stopped "$P/heir" &&
 	there umount "$P/heir" 2>/dev/null
 ok "without the cluster a remount fails, and says so" $?
-rfs 1 mkdir /sub/work/intruder && heal && wait_until 60 is_stopped "$M" &&
+rfs 1 mkdir /sub/desk/intruder && heal && wait_until 60 is_stopped "$M" &&
 	wait_until 10 status_says 1 "mount $M .* has stopped" || exit
 
 revive -o noexec "$M" && says 'changes its flags' && is_stopped "$M" && refuses 'has stopped' mount -o remount,ro "$M" &&
@@ -75,24 +75,24 @@ ok "it returns the lapsed delegation" $?
 [ "$(cat "$P/bound/file" "$P/bound/moved/file")" = "short
 inside" ] && [ -d "$P/bound/intruder" ] && [ ! -e "$P/bound/lost" ] && [ ! -e "$P/bound/renamed" ]
 ok "the bind mount shows the cluster's state" $?
-touch "$P/bound/"{gone,old}/file && rfs 1 ls /sub/work/gone | grep -q file && [ "$(ls "$P/bound/old")" = file ]
+touch "$P/bound/"{gone,old}/file && rfs 1 ls /sub/desk/gone | grep -q file && [ "$(ls "$P/bound/old")" = file ]
 ok "directories whose removal is lost work again, although programs had them" $?
-mkdir "$M/work/dir"{1..300} && sync "$M" && ! LC_ALL=C touch /proc/self/fd/7/file 2>"$W/said" && says 'Stale\|No such' &&
-	[ -z "$(find "$M/work/" -path '*/dir*/*')" ] && [ "$(rfs 1 cat /sub/work/file)" = short ]
+mkdir "$M/desk/dir"{1..300} && sync "$M" && ! LC_ALL=C touch /proc/self/fd/7/file 2>"$W/said" && says 'Stale\|No such' &&
+	[ -z "$(find "$M/desk/" -path '*/dir*/*')" ] && [ "$(rfs 1 cat /sub/desk/file)" = short ]
 ok "a directory that never reached the cluster becomes no other one" $?
 exec 5<&- 6<&- 7<&-
 
 # --- later processes
-exec 8<"$M/work/file"
+exec 8<"$M/desk/file"
 old_fails() { ! LC_ALL=C cat <&8 2>"$W/said" && says Input/output; }
 echo "$W/far.conf $M raftfs fast,commit=300,session=6s,nosuspend,subdir=/sub,noexec,nofail,_netdev 0 0" >"$W/fstab"
 halt "$M" && kill -KILL "$(pid_of "$M")" && is_stopped "$M" && there "$P/bin/raftfs-mount" --upgrade "$M" &&
 	is_stopped "$M"
 ok "neither a crash nor an upgrade revives a mount" $?
-revive -T "$W/fstab" "$M" && exec 4<"$M/work/file" && old_fails
+revive -T "$W/fstab" "$M" && exec 4<"$M/desk/file" && old_fails
 ok "a remount by fstab revives it too" $?
 kill -KILL "$(pid_of "$M")" && has_session "$M" && there "$P/bin/raftfs-mount" --upgrade "$M" && old_fails &&
-	grep -qx short "$M/work/file" && grep -qx short <&4
+	grep -qx short "$M/desk/file" && grep -qx short <&4
 ok "after a crash and an upgrade, old descriptors fail and new ones work" $?
 revive "$M" && [ ! -s "$W/said" ] && there "$B/raftfs-mount" -o remount "$M" &&
 	grep -q " $M .*noexec" /proc/self/mountinfo && grep -qx short /proc/self/fd/4
