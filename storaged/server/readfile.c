@@ -24,7 +24,6 @@
 #include "storaged/data/fetch.h"
 #include "storaged/data/cache.h"
 #include "storaged/server/backup_view.h"
-#include "storaged/server/disk_ahead.h"
 #include "storaged/server/read_ahead.h"
 #include "storaged/store/chunks.h"
 #include "storaged/store/packs.h"
@@ -78,9 +77,8 @@ struct read_job {
 	bool lend_holes;
 	bool no_wait;
 	bool is_brief;
-	struct readfile_loan *loan;   /* instead of data */
-	struct query_extent lent;     /* the last extent of it */
-	struct disk_ahead_plan *plan; /* starts with the answer */
+	struct readfile_loan *loan; /* instead of data */
+	struct query_extent lent;   /* the last extent of it */
 	struct stretch *stretches;
 	size_t count;
 	size_t capacity;
@@ -90,7 +88,6 @@ struct readfile {
 	struct readfile_deps deps;
 	struct read_job *pausing; /* before another try */
 	struct read_ahead ahead;
-	struct disk_ahead disk_ahead;
 };
 
 static void map_and_read(struct read_job *job);
@@ -114,7 +111,6 @@ static void end_read(struct read_job *job, enum rfs_err err)
 		.failed_chunk = job->failed_chunk,
 	};
 
-	disk_ahead_start(job->plan);
 	job->done(job->ctx, err, &answer);
 	ev_timer_stop(job->deps->rt->loop, &job->again);
 	ev_timer_stop(job->deps->rt->loop, &job->watch);
@@ -284,11 +280,6 @@ static enum rfs_err map(struct read_job *job)
 	struct read_ahead *ahead = &job->readfile->ahead;
 	struct read_stream *stream =
 		read_ahead_follow(ahead, job->ino, job->offset, end);
-	/* A mount that borrows chunks reads them by itself. */
-	const uint64_t next_bytes =
-		job->lend || job->is_brief || job->tries > 0
-			? 0
-			: disk_ahead_bytes(job->offset, job->length);
 	struct kv state, *kv;
 	struct past past;
 	enum rfs_err err =
@@ -299,8 +290,7 @@ static enum rfs_err map(struct read_job *job)
 	job->bytes = 0;
 	job->count = 0;
 	err = past_open(&past, &state, job->ino, &kv);
-	past.offset_max = MIN(past.offset_max,
-			      MAX(stream ? stream->goal : 0, end + next_bytes));
+	past.offset_max = MIN(past.offset_max, stream ? stream->goal : end);
 	if (err == RFS_ERR_OK)
 		err = query_getattr(kv, ino, &job->inode);
 	if (err == RFS_ERR_OK)
@@ -312,9 +302,6 @@ static enum rfs_err map(struct read_job *job)
 	}
 	if (err == RFS_ERR_OK && stream && !job->is_brief)
 		read_ahead_fetch(ahead, stream, kv, ino);
-	if (err == RFS_ERR_OK && next_bytes > 0 && job->inode.size_bytes > end)
-		job->plan = disk_ahead_plan(&job->readfile->disk_ahead, kv, ino,
-					    end, next_bytes);
 	backup_view_end_read(job->deps->state, job->view, &state);
 	return err;
 }
@@ -667,8 +654,6 @@ struct readfile *readfile_new(const struct readfile_deps *deps)
 	readfile->deps = *deps;
 	readfile->ahead.fetch = deps->fetch;
 	readfile->ahead.cache = deps->cache;
-	readfile->disk_ahead.pool = deps->pool;
-	readfile->disk_ahead.chunks = deps->chunks;
 	return readfile;
 }
 

@@ -233,23 +233,6 @@ enum rfs_err chunks_read(struct chunks *chunks, uint64_t id,
 	return err;
 }
 
-void chunks_prefetch(const struct chunks *chunks, uint64_t id, uint32_t bytes)
-{
-	char path[CHUNK_PATH_BYTES];
-
-	if (chunks->is_out)
-		return;
-	chunk_file_path(id, path);
-	const int fd = openat(chunks->dir_fd, path, O_RDONLY | O_CLOEXEC);
-
-	if (fd < 0)
-		return;
-	(void)posix_fadvise(fd, (off_t)slot_in(fd, id).offset,
-			    CHUNKFILE_HEAD_BYTES + (off_t)bytes,
-			    POSIX_FADV_WILLNEED);
-	close(fd);
-}
-
 enum rfs_err chunks_lend(struct chunks *chunks, uint64_t id,
 			 const uint8_t sha256[HASH_BYTES],
 			 struct chunkfile *file, int *fd)

@@ -99,10 +99,6 @@ RFS_MUST_USE enum rfs_err chunks_read(struct chunks *chunks, uint64_t id,
 				      const uint8_t *sha256, uint32_t offset,
 				      uint32_t bytes, void *data);
 
-/* Starts to bring the head and the first bytes of a chunk into the page cache.
- * Errors are left for the read that follows. */
-void chunks_prefetch(const struct chunks *chunks, uint64_t id, uint32_t bytes);
-
 /* The file of a chunk, for a reader that checks the blocks itself by *file;
  * *fd is the caller's. The data may turn to zeros when the chunk is deleted.
  * NOENT, CORRUPT, IO. */
