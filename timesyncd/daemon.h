@@ -107,6 +107,11 @@ void standalone_look(struct daemon *daemon);
  * batch of handouts has been taken: config, publish, watch are set. */
 int daemon_run(struct daemon *daemon, const struct node_key *key);
 
+/* The parts of daemon_run() before and after its loop, which a simulator runs
+ * itself. False: logged. daemon_close() is due in any case. */
+bool daemon_open(struct daemon *daemon, const struct node_key *key);
+void daemon_close(struct daemon *daemon);
+
 /* handouts.c; the context is the daemon. */
 extern const struct supervised_events daemon_supervised_events;
 

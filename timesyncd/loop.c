@@ -473,7 +473,6 @@ static void start_watchers(struct daemon *daemon)
 	ev_timer_start(loop, &daemon->second);
 	ev_check_init(&daemon->wake, on_wake);
 	ev_check_start(loop, &daemon->wake);
-	catch_signals();
 	if (daemon->alone)
 		return;
 	supervised_watch(&daemon->supervised, loop);
@@ -700,8 +699,10 @@ static enum rfs_err open_all(struct daemon *daemon)
 	return daemon->alone ? standalone_publish(daemon) : RFS_ERR_OK;
 }
 
-static void close_all(struct daemon *daemon)
+void daemon_close(struct daemon *daemon)
 {
+	if (daemon->loop == NULL)
+		return;
 	clockbound_close(&daemon->clockbound);
 	if (daemon->timesync != NULL) {
 		steer_leave(&daemon->steer);
@@ -724,15 +725,15 @@ static void close_all(struct daemon *daemon)
 	demand_close(&daemon->demand);
 	publish_fini(&daemon->publish);
 	boundlog_close(&daemon->boundlog);
+	ev_loop_destroy(daemon->loop);
 }
 
-int daemon_run(struct daemon *daemon, const struct node_key *key)
+bool daemon_open(struct daemon *daemon, const struct node_key *key)
 {
 	/* UTC is one epoch for ever, and nobody's: see core/reference.h. */
 	struct timesync_event utc = { .type = TIMESYNC_EV_EPOCH,
 				      .epoch = { .epoch = REFERENCE_EPOCH } };
 	struct timesync_event first = { .type = TIMESYNC_EV_TICK };
-	int code = 1;
 
 	daemon->key = key;
 	daemon->started_ns = clock_raw_ns();
@@ -741,25 +742,34 @@ int daemon_run(struct daemon *daemon, const struct node_key *key)
 	daemon->loop = ev_loop_new(EVFLAG_AUTO);
 	if (daemon->loop == NULL) {
 		log_error("cannot create an event loop");
-		return 1;
+		return false;
 	}
 	if (daemon->followed != NULL)
 		lookups_watch(daemon->loop);
 	else if (daemon->alone)
 		names_serve(daemon->loop, NULL, NULL);
-	if (open_all(daemon) == RFS_ERR_OK) {
-		demand_open(&daemon->demand, daemon->config.run_dir);
-		start_watchers(daemon);
-		log_notice("serving cluster time on %s port %u, %s stamps",
-			   config_self(&daemon->config)->address,
-			   config_self(&daemon->config)->time_port,
-			   peers_kernel_stamps(daemon->peers) ? "kernel" :
-								"user");
-		step_core(daemon, &first);
-		if (has_reference(daemon))
-			step_core(daemon, &utc);
-		/* A page that says UNSYNCED is an answer too. */
-		step_publish(daemon);
+	if (open_all(daemon) != RFS_ERR_OK)
+		return false;
+	demand_open(&daemon->demand, daemon->config.run_dir);
+	start_watchers(daemon);
+	log_notice("serving cluster time on %s port %u, %s stamps",
+		   config_self(&daemon->config)->address,
+		   config_self(&daemon->config)->time_port,
+		   peers_kernel_stamps(daemon->peers) ? "kernel" : "user");
+	step_core(daemon, &first);
+	if (has_reference(daemon))
+		step_core(daemon, &utc);
+	/* A page that says UNSYNCED is an answer too. */
+	step_publish(daemon);
+	return true;
+}
+
+int daemon_run(struct daemon *daemon, const struct node_key *key)
+{
+	int code = 1;
+
+	catch_signals();
+	if (daemon_open(daemon, key)) {
 		/* Alone it may run anywhere, even in a simulator. There it has
 		 * no control socket. */
 		if (!daemon->alone || (config_is_solo(&daemon->config) &&
@@ -773,7 +783,6 @@ int daemon_run(struct daemon *daemon, const struct node_key *key)
 		process_notify("STOPPING=1");
 		code = 0;
 	}
-	close_all(daemon);
-	ev_loop_destroy(daemon->loop);
+	daemon_close(daemon);
 	return code;
 }
