@@ -30,6 +30,29 @@ int32_t shiftline_rate_at(const struct shiftline *line, int64_t ts_ns)
 	return line->rate_ppb[i];
 }
 
+/* Towards the middle of the band, so that the mark stays inside it. */
+int32_t shiftline_mark_ppb(int32_t last_ppb, enum shiftline_word word)
+{
+	const int64_t band_ppb = shiftline_band_ppb(last_ppb);
+	const bool is_above =
+		last_ppb == band_ppb ? last_ppb > 0 : last_ppb > band_ppb;
+
+	return last_ppb + (is_above ? -(int32_t)word : (int32_t)word);
+}
+
+enum shiftline_word shiftline_word(const struct shiftline *line)
+{
+	const int32_t last_ppb = line->rate_ppb[SHIFTLINE_BENDS];
+
+	if (line->bend_ts_ns[SHIFTLINE_BENDS - 1] != line->origin_ts_ns)
+		return SHIFTLINE_WORD_NONE;
+	for (enum shiftline_word word = SHIFTLINE_WORD_SET;
+	     word <= SHIFTLINE_WORD_HELD; word++)
+		if (line->rate_ppb[1] == shiftline_mark_ppb(last_ppb, word))
+			return word;
+	return SHIFTLINE_WORD_NONE;
+}
+
 void shiftline_write(struct writer *w, const struct shiftline *line)
 {
 	writer_u32le(w, line->serial);

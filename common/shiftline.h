@@ -43,6 +43,23 @@ struct shiftline_promise {
 	struct shiftline line;
 };
 
+/* The administrator's word on the date, as a mark in the line: an empty slew
+ * whose rate differs from the last rate by this number. The mark changes no
+ * value of the line, so every release applies it and passes it on. */
+enum shiftline_word {
+	SHIFTLINE_WORD_NONE = 0,
+	/* The date was set by the command, or on a majority of the hosts. The
+	 * next correction of the line removes this mark. */
+	SHIFTLINE_WORD_SET = 1,
+	/* The same, and the hosts' clocks do not show that date yet. */
+	SHIFTLINE_WORD_HELD = 2,
+};
+
+enum shiftline_word shiftline_word(const struct shiftline *line);
+
+/* The rate of the empty slew that marks a line with this last rate. */
+int32_t shiftline_mark_ppb(int32_t last_ppb, enum shiftline_word word);
+
 /* Before the origin the line has the value and the rate of its origin. */
 int64_t shiftline_at(const struct shiftline *line, int64_t ts_ns);
 int32_t shiftline_rate_at(const struct shiftline *line, int64_t ts_ns);
