@@ -1,6 +1,7 @@
 /* Words of time_sync.servers: a scheme, a host, a port and options. */
 #include "common/config/config_servers.h"
 
+#include <net/if.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -51,7 +52,7 @@ const char *config_servers_next_word(char **rest)
 	return end > word ? word : NULL;
 }
 
-/* The next two functions return the fault; NULL: none. */
+/* The next three functions return the fault; NULL: none. */
 static const char *parse_option(const char *text, struct config_server *server)
 {
 	if (strncmp(text, POLL, strlen(POLL)) != 0)
@@ -67,11 +68,39 @@ static const char *parse_option(const char *text, struct config_server *server)
 	return NULL;
 }
 
+/* The interface need not exist yet, so only the zone's form is checked. */
+static const char *parse_host(char *text, struct config_server *server)
+{
+	char zone[1 + IF_NAMESIZE] = "";
+	char *mark = strchr(text, '%');
+	const char *fault;
+
+	if (mark != NULL) {
+		const size_t bytes = strcspn(mark, "]");
+
+		if (bytes == 1 || bytes >= sizeof(zone) ||
+		    strcspn(mark + 1, "%:/") < bytes - 1 ||
+		    (text[0] == '[') != (mark[bytes] == ']'))
+			return "a zone is the name or number of an interface: "
+			       "fe80::1%eth0 or [fe80::1%eth0]:123";
+		memcpy(zone, mark, bytes);
+		memmove(mark, mark + bytes, strlen(mark + bytes) + 1);
+	}
+	fault = host_split(text, server->address, &server->port);
+	if (fault != NULL)
+		return fault;
+	if (mark != NULL && !host_needs_zone(server->address))
+		return "only an address of fe80::/10 takes a zone";
+	server->numeric = host_is_numeric(server->address);
+	strcat(server->address, zone);
+	return NULL;
+}
+
 static const char *parse_server(const char *word, struct config_server *server)
 {
 	char copy[CONFIG_PATH_MAX];
-	char *rest = copy;
-	const char *host, *fault;
+	char *rest = copy, *host;
+	const char *fault;
 
 	if (is_option(word))
 		return "an option follows its server after a comma, without a "
@@ -81,10 +110,9 @@ static const char *parse_server(const char *word, struct config_server *server)
 	if (strstr(host, "://") != NULL)
 		return "may begin with nts://, pool:// or nts-pool://";
 	server->port = default_port(server);
-	fault = host_split(host, server->address, &server->port);
+	fault = parse_host(host, server);
 	if (fault != NULL)
 		return fault;
-	server->numeric = host_is_numeric(server->address);
 	if (server->pool && server->numeric)
 		return "a pool needs a name, not an address";
 	while (rest != NULL && fault == NULL)

@@ -5,7 +5,8 @@
  *	nts://HOST[:PORT]	an NTS server; PORT is that of key establishment
  *	nts-pool://NAME[:PORT]
  *
- * Each may end with ,poll=DURATION.
+ * Each may end with ,poll=DURATION. An address of fe80::/10 may have a zone
+ * (RFC 4007, section 11), which stays a part of config_server.address.
  */
 #ifndef RAFTFS_COMMON_CONFIG_CONFIG_SERVERS_H
 #define RAFTFS_COMMON_CONFIG_CONFIG_SERVERS_H

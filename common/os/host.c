@@ -59,6 +59,14 @@ bool host_is_loopback(const char *address)
 		strcmp(address, "::1") == 0);
 }
 
+bool host_needs_zone(const char *text)
+{
+	struct in6_addr address;
+
+	return inet_pton(AF_INET6, text, &address) == 1 &&
+	       IN6_IS_ADDR_LINKLOCAL(&address);
+}
+
 bool host_may_overlap(const char *a, const char *b)
 {
 	return strcmp(a, b) == 0 || !host_is_numeric(a) || !host_is_numeric(b);

@@ -14,6 +14,9 @@ bool host_is_numeric(const char *text);
 /* The canonical address is one of loopback. False for names. */
 bool host_is_loopback(const char *address);
 
+/* The text is an address of fe80::/10, without a zone. */
+bool host_needs_zone(const char *text);
+
 /* Listeners at two hosts of this machine may be in each other's way: the hosts
  * are the same, or one is a name, which may stand for every address. */
 bool host_may_overlap(const char *a, const char *b);

@@ -276,7 +276,7 @@ static void move(struct lineup *lineup, struct lineup_seat *seat,
 	const struct lineup_endpoint none = {.port = 0};
 
 	snprintf(seat->where.address, sizeof(seat->where.address), "%.*s",
-		 LINEUP_ADDRESS_BYTES - 1, address);
+		 (int)sizeof(seat->where.address) - 1, address);
 	seat->where.port = name->port;
 	seat->misses = 0;
 	seat->has_answered = false;

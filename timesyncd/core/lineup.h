@@ -57,7 +57,8 @@ struct lineup_name {
 };
 
 struct lineup_endpoint {
-	char address[LINEUP_ADDRESS_BYTES]; /* canonical; "": none */
+	/* Canonical, perhaps with % and an interface; "": none. */
+	char address[LINEUP_ADDRESS_BYTES + 16];
 	uint16_t port;
 };
 

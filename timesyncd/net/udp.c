@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/net_tstamp.h>
+#include <net/if.h>
 #include <netinet/in.h>
 #include <netinet/ip.h>
 #include <stdio.h>
@@ -13,10 +14,13 @@
 
 #include "common/os/log.h"
 #include "common/units.h"
+#include "common/value.h"
 #include "proto/address.h"
 
 /* Expedited forwarding: queues are what time packets suffer from. */
 #define DSCP_EF 0xb8
+/* 169.254.0.0/16 */
+#define LINK_LOCAL_NET 0xa9feu
 
 static bool ask_for_stamps(int fd)
 {
@@ -146,9 +150,10 @@ static int64_t find_stamp(struct msghdr *message)
 	return 0;
 }
 
-static struct in6_addr find_destination(struct msghdr *message)
+static void find_destination(struct msghdr *message,
+			     struct udp_datagram *datagram)
 {
-	struct in6_addr to = IN6ADDR_ANY_INIT;
+	struct in6_pktinfo six = {.ipi6_ifindex = 0};
 
 	for (struct cmsghdr *head = CMSG_FIRSTHDR(message); head != NULL;
 	     head = CMSG_NXTHDR(message, head)) {
@@ -156,17 +161,19 @@ static struct in6_addr find_destination(struct msghdr *message)
 
 		if (head->cmsg_level == IPPROTO_IPV6 &&
 		    head->cmsg_type == IPV6_PKTINFO &&
-		    head->cmsg_len >= CMSG_LEN(sizeof(to)))
-			memcpy(&to, CMSG_DATA(head), sizeof(to));
+		    head->cmsg_len >= CMSG_LEN(sizeof(six)))
+			memcpy(&six, CMSG_DATA(head), sizeof(six));
 		if (head->cmsg_level != IPPROTO_IP ||
 		    head->cmsg_type != IP_PKTINFO ||
 		    head->cmsg_len < CMSG_LEN(sizeof(four)))
 			continue;
 		memcpy(&four, CMSG_DATA(head), sizeof(four));
-		to.s6_addr16[5] = 0xffff;
-		to.s6_addr32[3] = four.ipi_spec_dst.s_addr;
+		six.ipi6_addr.s6_addr16[5] = 0xffff;
+		six.ipi6_addr.s6_addr32[3] = four.ipi_spec_dst.s_addr;
+		six.ipi6_ifindex = (uint32_t)four.ipi_ifindex;
 	}
-	return to;
+	datagram->to = six.ipi6_addr;
+	datagram->interface = six.ipi6_ifindex;
 }
 
 /* An IPv6 socket shows IPv4 senders as mapped addresses, but also sends to plain
@@ -209,7 +216,7 @@ static enum rfs_err receive(int fd, struct udp_datagram *datagram, int flags)
 	datagram->bytes = (size_t)bytes;
 	datagram->from_bytes = message.msg_namelen;
 	unmap(&datagram->from, &datagram->from_bytes);
-	datagram->to = find_destination(&message);
+	find_destination(&message, datagram);
 	datagram->wall_stamp_ns = find_stamp(&message);
 	datagram->departed = (message.msg_flags & MSG_ERRQUEUE) != 0;
 	return RFS_ERR_OK;
@@ -282,9 +289,22 @@ bool udp_send(int fd, const void *data, size_t bytes,
 	return send_with(fd, data, bytes, to, to_bytes, &extra);
 }
 
+/* Routes do not tell the link of a link-local address. 0: they decide. */
+static uint32_t interface_back(const struct udp_datagram *question)
+{
+	const struct sockaddr_in *from = (const void *)&question->from;
+	const bool is_link_local =
+		from->sin_family == AF_INET
+			? ntohl(from->sin_addr.s_addr) >> 16 == LINK_LOCAL_NET
+			: IN6_IS_ADDR_LINKLOCAL(&question->to);
+
+	return is_link_local ? question->interface : 0;
+}
+
 bool udp_answer(int fd, const void *data, size_t bytes,
 		const struct udp_datagram *question)
 {
+	const uint32_t interface = interface_back(question);
 	struct extra extra = { .type = 0 };
 
 	if (IN6_IS_ADDR_V4MAPPED(&question->to))
@@ -294,6 +314,7 @@ bool udp_answer(int fd, const void *data, size_t bytes,
 			.bytes = sizeof(extra.value.four),
 			.value.four.ipi_spec_dst.s_addr =
 				question->to.s6_addr32[3],
+			.value.four.ipi_ifindex = (int)interface,
 		};
 	else if (!IN6_IS_ADDR_UNSPECIFIED(&question->to))
 		extra = (struct extra){
@@ -301,9 +322,41 @@ bool udp_answer(int fd, const void *data, size_t bytes,
 			.type = IPV6_PKTINFO,
 			.bytes = sizeof(extra.value.six),
 			.value.six.ipi6_addr = question->to,
+			.value.six.ipi6_ifindex = interface,
 		};
 	return send_with(fd, data, bytes, &question->from, question->from_bytes,
 			 &extra);
+}
+
+/* 0: there is no such interface. */
+static uint32_t index_of_zone(const char *zone)
+{
+	char name[IF_NAMESIZE];
+	uint64_t index;
+
+	if (value_parse_digits(zone, 10, &index) != RFS_ERR_OK)
+		return if_nametoindex(zone);
+	return index <= INT32_MAX && if_indextoname((uint32_t)index, name) != NULL
+		       ? (uint32_t)index
+		       : 0;
+}
+
+bool udp_parse_zoned(const char *text, uint16_t port,
+		     struct sockaddr_storage *where, socklen_t *bytes)
+{
+	struct sockaddr_in6 *six = (void *)where;
+	const int bare_bytes = (int)strcspn(text, "%");
+	char bare[HOST_BYTES];
+
+	snprintf(bare, sizeof(bare), "%.*s", bare_bytes, text);
+	errno = EINVAL;
+	if (!address_parse(bare, port, where, bytes))
+		return false;
+	if (text[bare_bytes] == '\0')
+		return true;
+	six->sin6_scope_id = index_of_zone(text + bare_bytes + 1);
+	errno = ENODEV;
+	return six->sin6_scope_id != 0;
 }
 
 bool udp_same_address(const struct sockaddr_storage *a,
@@ -323,6 +376,8 @@ bool udp_same_address(const struct sockaddr_storage *a,
 	const struct sockaddr_in6 *y = (const void *)b;
 
 	return x->sin6_port == y->sin6_port &&
+	       (x->sin6_scope_id == y->sin6_scope_id || x->sin6_scope_id == 0 ||
+		y->sin6_scope_id == 0) &&
 	       memcmp(&x->sin6_addr, &y->sin6_addr, sizeof(x->sin6_addr)) == 0;
 }
 

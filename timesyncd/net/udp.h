@@ -20,6 +20,7 @@ struct udp_datagram {
 	/* Our address to which it went, IPv4 mapped; zero unless the socket
 	 * was opened by a name, or serves all addresses. */
 	struct in6_addr to;
+	uint32_t interface; /* its index, if `to` is known */
 	int64_t wall_stamp_ns; /* by the kernel, on arrival or departure; 0:
 				* none */
 	bool departed;	       /* it is one of ours, on its way back with its
@@ -55,7 +56,13 @@ bool udp_answer(int fd, const void *data, size_t bytes,
  * data are what was sent, headers of the kernel's before it. BUSY: none. */
 RFS_MUST_USE enum rfs_err udp_departure(int fd, struct udp_datagram *datagram);
 
-/* The same address and port. */
+/* As address_parse(), but the text may end with a zone: % and the name or index
+ * of an interface. A name's index may change, so call it for each use. False
+ * with errno: EINVAL, or ENODEV if there is no such interface now. */
+bool udp_parse_zoned(const char *text, uint16_t port,
+		     struct sockaddr_storage *where, socklen_t *bytes);
+
+/* The same address and port, and the same zone if both have one. */
 bool udp_same_address(const struct sockaddr_storage *a,
 		      const struct sockaddr_storage *b);
 

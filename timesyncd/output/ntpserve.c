@@ -40,7 +40,7 @@ struct ntpserve {
 	struct ntpserve_counters counters;
 };
 
-/* IPv6 clients own a /64: that is one of them. */
+/* An IPv6 client owns a /64, but all link-local clients have the same one. */
 static struct bucket *share_of(struct ntpserve *serve,
 			       const struct sockaddr_storage *from)
 {
@@ -50,8 +50,9 @@ static struct bucket *share_of(struct ntpserve *serve,
 
 	if (from->ss_family == AF_INET6) {
 		const struct sockaddr_in6 *in6 = (const void *)from;
+		const size_t skip = IN6_IS_ADDR_LINKLOCAL(&in6->sin6_addr) ? 8 : 0;
 
-		memcpy(who, &in6->sin6_addr, sizeof(who));
+		memcpy(who, in6->sin6_addr.s6_addr + skip, sizeof(who));
 	} else {
 		const struct sockaddr_in *in = (const void *)from;
 

@@ -16,7 +16,7 @@
 #include "common/config/config.h"
 #include "common/os/log.h"
 #include "common/units.h"
-#include "proto/address.h"
+#include "timesyncd/net/udp.h"
 #include "timesyncd/core/ntske.h"
 
 struct keyfetch_trust {
@@ -273,9 +273,13 @@ static void on_ntp_host(void *ctx, const struct resolver_answer *answer)
 		     fetch->response.host, answer->why);
 		return;
 	}
-	memcpy(fetch->target.address,
-	       answer->addresses[fetch->order.attempt % answer->count],
-	       sizeof(fetch->target.address));
+	const char *address =
+		answer->addresses[fetch->order.attempt % answer->count];
+	const char *zone = strchrnul(fetch->order.where.address, '%');
+
+	/* A link-local NTP host is on the link of the key server. */
+	snprintf(fetch->target.address, sizeof(fetch->target.address),
+		 "%s%.16s", address, host_needs_zone(address) ? zone : "");
 	finish(fetch, NULL);
 }
 
@@ -322,6 +326,7 @@ static void take_response(struct keyfetch *fetch)
 {
 	const struct ntske_response *response = &fetch->response;
 	struct keyring_keys *keys = &fetch->keys;
+	char own[sizeof(fetch->order.where.address)];
 
 	if (!export_key(fetch->ssl, false, keys->session.send_key) ||
 	    !export_key(fetch->ssl, true, keys->session.receive_key)) {
@@ -335,11 +340,12 @@ static void take_response(struct keyfetch *fetch)
 	(void)SSL_shutdown(fetch->ssl);
 	hang_up(fetch);
 	fetch->stage = LOOKUP;
-	fetch->lookup = resolver_lookup(fetch->resolver,
-					response->host[0] != '\0'
-						? response->host
-						: fetch->order.where.address,
-					on_ntp_host, fetch);
+	memcpy(own, fetch->order.where.address, sizeof(own));
+	*strchrnul(own, '%') = '\0';
+	fetch->lookup = resolver_lookup(
+		fetch->resolver,
+		response->host[0] != '\0' ? response->host : own, on_ntp_host,
+		fetch);
 	if (fetch->lookup == NULL)
 		fail(fetch, "out of memory");
 }
@@ -460,15 +466,18 @@ static void dial(struct keyfetch *fetch, struct keyfetch_trust *trust)
 	struct sockaddr_storage address;
 	socklen_t bytes;
 
-	errno = EINVAL;
-	if (address_parse(where->address, where->port, &address, &bytes))
+	if (udp_parse_zoned(where->address, where->port, &address, &bytes))
 		fetch->fd =
 			socket(address.ss_family,
 			       SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 	if (fetch->fd < 0 ||
 	    (connect(fetch->fd, (struct sockaddr *)&address, bytes) != 0 &&
 	     errno != EINPROGRESS)) {
-		fail(fetch, "cannot connect: %s", strerror(errno));
+		fail(fetch, "cannot connect: %s",
+		     errno == ENODEV ? "its zone names no interface of this host"
+		     : host_needs_zone(where->address)
+			     ? "a link-local address needs a zone, such as %eth0"
+			     : strerror(errno));
 		return;
 	}
 	fetch->ssl = SSL_new(trust->context);
@@ -489,7 +498,8 @@ struct keyfetch *keyfetch_begin(struct ev_loop *loop,
 				const struct keyfetch_order *order)
 {
 	struct keyfetch *fetch = calloc(1, sizeof(*fetch));
-	size_t length = strlen(order->host);
+	/* Certificates name no zone. */
+	size_t length = strcspn(order->host, "%");
 
 	if (fetch == NULL)
 		return NULL;

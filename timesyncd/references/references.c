@@ -334,17 +334,36 @@ static bool read_system(struct server *server,
 
 /* -- asking ---------------------------------------------------------------- */
 
+/* The reason is shown unless an answer comes. */
+static void blame_zone(struct server *server, const char *why)
+{
+	server->upstream.why = why;
+	if (is_first_complaint(server))
+		log_warn("NTP server %s: %s", name_of(server)->host, why);
+}
+
+/* False: the server's interface does not exist at present. Without a zone the
+ * kernel takes its first route, which is right on a host with one link. */
+static bool locate(struct server *server)
+{
+	const struct lineup_endpoint *target = &server->seat->target;
+
+	if (host_needs_zone(target->address))
+		blame_zone(server, "a link-local address needs its interface "
+				   "as a zone, such as fe80::1%eth0");
+	if (udp_parse_zoned(target->address, target->port, &server->address,
+			    &server->address_bytes))
+		return true;
+	blame_zone(server, "its zone names no interface of this host; see: "
+			   "ip link");
+	return false;
+}
+
 /* Any port: the kernel's choice is one thing more to guess. False: logged. */
 static bool open_socket(struct server *server)
 {
-	const struct lineup_endpoint *target = &server->seat->target;
 	bool kernel_stamps;
 
-	if (!address_parse(target->address, target->port, &server->address,
-			   &server->address_bytes)) {
-		log_error("NTP server: %s is not an address", target->address);
-		return false;
-	}
 	server->refid = refid_of(&server->address);
 	server->fd = udp_open(server->address.ss_family == AF_INET6 ?
 				      "::" :
@@ -368,7 +387,7 @@ static void ask_server(struct server *server)
 
 	server->held = lineup_obstacle(server->references->lineup,
 				       server->seat) != NULL;
-	if (server->held || server->upstream.denied ||
+	if (server->held || server->upstream.denied || !locate(server) ||
 	    (server->fd < 0 && !open_socket(server)))
 		return;
 	do
@@ -589,6 +608,7 @@ static bool is_public(const struct server *server)
 		return true;
 	if (inet_pton(AF_INET, text, address) == 1)
 		return polling_is_public_address(address, 4);
+	/* An address with a zone is link-local, and fails here. */
 	return inet_pton(AF_INET6, text, address) == 1 &&
 	       polling_is_public_address(address, 16);
 }

@@ -26,7 +26,7 @@ struct references_row {
 	const char *name; /* as configured, or "system"; until the next event */
 	bool nts;
 	uint32_t cookies;
-	char address[64]; /* with the port; "": none */
+	char address[72]; /* with the port; "": none */
 	char why[320];	  /* "": the core's reason stands */
 };
 

@@ -23,32 +23,94 @@ static int is_listed(const struct dirent *entry)
 	return fnmatch("*.servers", entry->d_name, FNM_PERIOD) == 0;
 }
 
-/* Returns 0 or an errno. A part of a line is never taken, because a part of an
- * address may be another address. */
-static int collect_file(const char *path, char words[SERVER_FILES_BYTES])
+/* Returns 0 or an errno. A missing file is an empty one. */
+static int read_text(const char *path, char text[FILE_BYTES_MAX])
 {
 	const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
-	static char text[FILE_BYTES_MAX];
 
+	text[0] = '\0';
 	if (fd < 0)
 		return errno == ENOENT ? 0 : errno;
-	const ssize_t bytes = read(fd, text, sizeof(text));
+	const ssize_t bytes = read(fd, text, FILE_BYTES_MAX);
 	const int error = bytes < 0 ? errno : EFBIG;
 
 	close(fd);
-	if (bytes < 0 || bytes == sizeof(text))
+	if (bytes < 0 || bytes == FILE_BYTES_MAX)
 		return error;
 	text[bytes] = '\0';
-	for (char *rest = text; rest != NULL;) {
-		const char *line = strsep(&rest, "\n");
-		const size_t used = strlen(words);
-
-		if (strncmp(line, KEY, strlen(KEY)) == 0 &&
-		    used + strlen(line) < SERVER_FILES_BYTES)
-			snprintf(words + used, SERVER_FILES_BYTES - used, " %s",
-				 line + strlen(KEY));
-	}
 	return 0;
+}
+
+/* Cuts the value of the next line with KEY from *rest. NULL: there is none. */
+static char *next_value(char **rest)
+{
+	while (*rest != NULL) {
+		char *line = strsep(rest, "\n");
+
+		if (strncmp(line, KEY, strlen(KEY)) == 0)
+			return line + strlen(KEY);
+	}
+	return NULL;
+}
+
+static bool names_server(const char *path, const char *server)
+{
+	static char text[FILE_BYTES_MAX];
+	char *rest = text;
+	char *value = read_text(path, text) == 0 ? next_value(&rest) : NULL;
+
+	while (value != NULL)
+		if (strcmp(strsep(&value, " "), server) == 0)
+			return true;
+	return false;
+}
+
+/* The state of systemd-networkd has no zones. But the directory links beside it
+ * has a file of the same form for each interface index. 0: none names it. */
+static int networkd_zone(const char *state, const char *server)
+{
+	char real[PATH_MAX], path[PATH_MAX + 16 + NAME_MAX];
+	const struct dirent *link;
+	int index = 0;
+
+	if (!host_needs_zone(server) || realpath(state, real) == NULL)
+		return 0;
+	*strrchr(real, '/') = '\0';
+	snprintf(path, sizeof(path), "%s/links", real);
+	DIR *links = opendir(path);
+
+	if (links == NULL)
+		return 0;
+	while (index == 0 && (link = readdir(links)) != NULL) {
+		snprintf(path, sizeof(path), "%s/links/%s", real, link->d_name);
+		if (names_server(path, server))
+			index = atoi(link->d_name);
+	}
+	closedir(links);
+	return index;
+}
+
+/* Returns 0 or an errno. A part of a word is never taken, because a part of an
+ * address may be another address. */
+static int collect_file(const char *path, char words[SERVER_FILES_BYTES])
+{
+	static char text[FILE_BYTES_MAX];
+	const int error = read_text(path, text);
+	char *rest = text, *value;
+
+	while (error == 0 && (value = next_value(&rest)) != NULL)
+		for (const char *word;
+		     (word = config_servers_next_word(&value)) != NULL;) {
+			const size_t used = strlen(words);
+			const size_t room = SERVER_FILES_BYTES - used;
+			const int zone = networkd_zone(path, word);
+
+			if ((size_t)snprintf(words + used, room,
+					     zone > 0 ? " %s%%%d" : " %s", word,
+					     zone) >= room)
+				words[used] = '\0';
+		}
+	return error;
 }
 
 int server_files_collect(const char *dir)
