@@ -3,11 +3,16 @@
 #define RAFTFS_COMMON_VERSION_H
 
 #include <stdbool.h>
+#include <stdint.h>
 #include <string.h>
 
 #ifndef RAFTFS_VERSION
 #define RAFTFS_VERSION "unknown"
 #endif
+
+/* The day of the newest entry of debian/changelog, 2027-01-04, in Unix time. It
+ * is the one date that a host knows whatever its clock shows. */
+#define RAFTFS_RELEASE_S INT64_C(1799020800)
 
 /* Nodes of this release and later ones may run together. */
 #define RAFTFS_OLDEST_PEER "0.15.1"

@@ -76,6 +76,9 @@ static void read_fields(const struct clockpage *page, struct clock_sample *s)
 	read_utc(page, &s->utc);
 	s->learnt_ppb = SEQLOCK_GET(page->learnt_ppb);
 	s->host = (enum clock_steering)SEQLOCK_GET(page->host);
+	s->date.worth = SEQLOCK_GET(page->date_worth);
+	s->date.offset_ns = SEQLOCK_GET(page->date_offset_ns);
+	s->date.set_raw_ns = SEQLOCK_GET(page->date_set_raw_ns);
 	read_second(page, &s->second);
 }
 
@@ -181,6 +184,9 @@ void clockpage_write(struct clockpage *page, const struct clock_sample *s)
 	write_utc(page, &s->utc);
 	SEQLOCK_PUT(page->learnt_ppb, s->learnt_ppb);
 	SEQLOCK_PUT(page->host, (uint32_t)s->host);
+	SEQLOCK_PUT(page->date_worth, s->date.worth);
+	SEQLOCK_PUT(page->date_offset_ns, s->date.offset_ns);
+	SEQLOCK_PUT(page->date_set_raw_ns, s->date.set_raw_ns);
 	write_second(page, &s->second);
 	seqlock_write_end(&page->seq, odd);
 }

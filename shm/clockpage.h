@@ -102,6 +102,15 @@ enum clock_steering {
 	CLOCK_HOST_BY_CLUSTER = 2,
 };
 
+/* The vote of the host's clock on the date (common/evidence.h). */
+struct clock_date {
+	uint32_t worth; /* enum evidence_worth; 0: not known */
+	/* The vote minus raw, where the steering has moved the clock away from
+	 * it; 0: the vote is the wall clock. */
+	int64_t offset_ns;
+	int64_t set_raw_ns; /* when somebody last set it; 0: not in this boot */
+};
+
 /* A copy of the published clock, for readers. */
 struct clock_sample {
 	enum clock_quality quality;
@@ -131,6 +140,7 @@ struct clock_sample {
 	/* The last known rate of UTC against raw; no proof. 0: unknown. */
 	int32_t learnt_ppb;
 	enum clock_steering host;
+	struct clock_date date;
 };
 
 /* The mapped page. It never grows: a new field needs a new CLOCKPAGE_VERSION,
@@ -199,6 +209,10 @@ struct clockpage {
 	/* offset 384 */
 	_Atomic int32_t learnt_ppb;
 	_Atomic uint32_t host; /* enum clock_steering */
+	/* offset 392: struct clock_date */
+	_Atomic int64_t date_offset_ns;
+	_Atomic int64_t date_set_raw_ns;
+	_Atomic uint32_t date_worth;
 } __attribute__((aligned(64)));
 
 _Static_assert(sizeof(struct clockpage) == 448, "seven cache lines");

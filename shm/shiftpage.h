@@ -22,6 +22,7 @@ struct shiftpage {
 	_Atomic uint64_t epoch;
 	_Atomic int64_t until_ts_ns;
 	_Atomic uint64_t line[SHIFTLINE_WORDS];
+	_Atomic int64_t past_ns; /* outside the seqlock */
 };
 
 _Static_assert(sizeof(struct shiftline) == 56, "layout v1");
@@ -34,6 +35,17 @@ void shiftpage_write(struct shiftpage *page,
 /* False: the page is being written, or holds no promise yet. */
 bool shiftpage_read(const struct shiftpage *page,
 		    struct shiftline_promise *promise);
+
+/* The date that the log has reached: past_ns of common/evidence.h. */
+static inline void shiftpage_write_past(struct shiftpage *page, int64_t past_ns)
+{
+	atomic_store_explicit(&page->past_ns, past_ns, memory_order_relaxed);
+}
+
+static inline int64_t shiftpage_read_past(const struct shiftpage *page)
+{
+	return atomic_load_explicit(&page->past_ns, memory_order_relaxed);
+}
 
 /* A line in shared memory, under the caller's seqlock. */
 void shiftpage_put_line(_Atomic uint64_t words[SHIFTLINE_WORDS],

@@ -13,14 +13,15 @@
 #include <stdint.h>
 
 #include "common/err.h"
+#include "common/version.h"
 #include "timesyncd/core/timesync.h"
 
 #define NTP_BYTES      48u
 #define NTP_STRATUM_MAX 15
 #define NTP_REFID_LOCAL 0x7f7f0101u /* 127.127.1.1 */
-/* The date of this release, 2026-12-27. It decides the era, because the host's
- * clock may show anything. Stamps are right until 68 years after it. */
-#define NTP_RELEASE_S INT64_C(1798329600)
+/* The date of this release decides the era, because the host's clock may show
+ * anything. Stamps are right until 68 years after it. */
+#define NTP_RELEASE_S RAFTFS_RELEASE_S
 
 enum ntp_leap { NTP_LEAP_NONE = 0, NTP_LEAP_UNKNOWN = 3 };
 enum ntp_mode { NTP_MODE_CLIENT = 3, NTP_MODE_SERVER = 4 };
