@@ -243,11 +243,13 @@ void step_poll_consensus(struct daemon *daemon)
 
 static void note_wall_step(struct daemon *daemon, const struct stamps *now)
 {
+	const int64_t by_ns = (now->wall_ns - daemon->last.wall_ns) -
+			      (now->raw_ns - daemon->last.raw_ns);
+
 	log_notice("the wall clock was set, by about %+.3f ms; cluster time is "
 		   "not affected",
-		   (double)((now->wall_ns - daemon->last.wall_ns) -
-			    (now->raw_ns - daemon->last.raw_ns)) /
-			   1e6);
+		   (double)by_ns / 1e6);
+	steer_note_step(&daemon->steer, &daemon->shown.aim, now, by_ns);
 	steer_was_set(&daemon->steer);
 	step_steer(daemon);
 }

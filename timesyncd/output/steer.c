@@ -12,11 +12,6 @@
 #include "timesyncd/net/stamps.h"
 
 #define TAI_READ_EVERY_NS  (3600 * NS_PER_SEC)
-/* Time daemons steer at least every 2048 s. A rival counts as gone when it has
- * missed three of its turns. */
-#define RIVAL_TURNS	3
-#define RIVAL_LEAST_NS	(180 * NS_PER_SEC)
-#define RIVAL_GAP_MAX_NS (2400 * NS_PER_SEC)
 /* A faster rate at the start is the slew of a daemon that was killed. */
 #define FOUND_RATE_MAX_PPB 900000
 
@@ -99,16 +94,17 @@ void steer_init(struct steer *steer, const struct aim *aim, struct story story,
 
 /* -- another daemon -------------------------------------------------------- */
 
-static bool has_rival(const struct steer *steer, int64_t raw_ns)
+static void warn_of_rival(const char *deed)
 {
-	return steer->rival_raw_ns != 0 && raw_ns < steer->rival_until_raw_ns;
+	log_warn("another program %s this host's clock: stop chronyd, ntpd, "
+		 "systemd-timesyncd or a hypervisor's agent, or turn "
+		 "discipline_system_clock off",
+		 deed);
 }
 
 static void look_for_rival(struct steer *steer, int64_t raw_ns)
 {
 	const struct timex left = steer->kernel;
-	const int64_t gap_ns = raw_ns - steer->rival_raw_ns;
-	int64_t memory_ns = RIVAL_LEAST_NS;
 
 	if (!call_kernel(steer, (struct timex){ .modes = 0 }) ||
 	    (steer->kernel.freq == left.freq &&
@@ -116,15 +112,21 @@ static void look_for_rival(struct steer *steer, int64_t raw_ns)
 	     !(steer->kernel.status & ~left.status & (STA_PLL | STA_FLL))))
 		return;
 	cancel_offsets(steer);
-	if (!has_rival(steer, raw_ns))
-		log_warn("another program steers this host's clock: stop "
-			 "chronyd, ntpd or systemd-timesyncd, or turn "
-			 "discipline_system_clock off");
-	if (steer->rival_raw_ns != 0 && gap_ns <= RIVAL_GAP_MAX_NS &&
-	    RIVAL_TURNS * gap_ns > memory_ns)
-		memory_ns = RIVAL_TURNS * gap_ns;
-	steer->rival_raw_ns = raw_ns;
-	steer->rival_until_raw_ns = raw_ns + memory_ns;
+	if (rival_steered(&steer->rival, raw_ns))
+		warn_of_rival("steers");
+}
+
+void steer_note_step(struct steer *steer, const struct aim *aim,
+		     const struct stamps *now, int64_t by_ns)
+{
+	const struct interval time = aim_at(aim, now->raw_ns);
+
+	if (!steer->on || steer->sysclock.leaping || interval_is_empty(time))
+		return;
+	if (rival_stepped(&steer->rival, now->raw_ns, by_ns,
+			  now->wall_ns - time.low_ns -
+				  (time.high_ns - time.low_ns) / 2))
+		warn_of_rival("keeps stepping");
 }
 
 /* -- TAI ------------------------------------------------------------------- */
@@ -236,10 +238,11 @@ static void describe_fault(struct steer *steer, const struct aim *aim,
 	steer->fault[0] = '\0';
 	if (!steer->on)
 		SAY_FAULT("%s", steer->refusal);
-	else if (has_rival(steer, raw_ns))
+	else if (rival_is_active(&steer->rival, raw_ns))
 		SAY_FAULT("another program steers it too, last %" PRId64
-			  " s ago; stop chronyd, ntpd or systemd-timesyncd",
-			  (int64_t)((raw_ns - steer->rival_raw_ns) / NS_PER_SEC));
+			  " s ago; stop chronyd, ntpd, systemd-timesyncd or a "
+			  "hypervisor's agent",
+			  (int64_t)((raw_ns - steer->rival.seen_ns) / NS_PER_SEC));
 	else if (llabs(ahead_ns) > SYSCLOCK_WRONG_NS)
 		SAY_FAULT("it is %.3f s %s; %s", (double)llabs(ahead_ns) / 1e9,
 			  ahead_ns > 0 ? "ahead" : "behind",

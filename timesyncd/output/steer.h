@@ -2,7 +2,7 @@
  * the kernel's TAI offset. Every change is a call of clock_adjtime(2).
  *
  * Another time daemon is noticed when the kernel's frequency, tick or loop is
- * not as this one left it. Steering goes on meanwhile.
+ * not as this one left it, or by its steps. Steering goes on meanwhile.
  */
 #ifndef RAFTFS_TIMESYNCD_OUTPUT_STEER_H
 #define RAFTFS_TIMESYNCD_OUTPUT_STEER_H
@@ -11,7 +11,9 @@
 #include <sys/timex.h>
 
 #include "proto/control.pb-c.h"
+#include "timesyncd/core/rival.h"
 #include "timesyncd/core/sysclock.h"
+#include "timesyncd/net/stamps.h"
 #include "timesyncd/store/leaplist.h"
 
 /* All zero: the option is off. */
@@ -20,8 +22,7 @@ struct steer {
 	const char *refusal; /* static text: why it is not on; or NULL */
 	struct sysclock sysclock;
 	struct timex kernel;  /* as the last call found or left it */
-	int64_t rival_raw_ns; /* when another daemon last steered; 0: never */
-	int64_t rival_until_raw_ns;
+	struct rival rival;
 	struct leaplist tai;
 	int64_t tai_due_raw_ns;	 /* the list is read again then */
 	const char *tai_trouble; /* static text, as last logged; or NULL */
@@ -44,6 +45,10 @@ void steer_follow(struct steer *steer, const struct sysclock_config *config,
 
 /* Somebody else set the clock: steer_follow() looks at it at once. */
 void steer_was_set(struct steer *steer);
+
+/* The clock was stepped by by_ns shortly before `now`, perhaps by a rival. */
+void steer_note_step(struct steer *steer, const struct aim *aim,
+		     const struct stamps *now, int64_t by_ns);
 
 /* Leave the clock at cluster time's rate. */
 void steer_leave(struct steer *steer);

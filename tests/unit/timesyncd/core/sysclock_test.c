@@ -591,7 +591,7 @@ static void another_daemon_is_reported_until_it_is_quiet(void **state)
 		assert_int_equal(
 			strstr(fault_of(&steer, &aim), "another") != NULL,
 			change > 0);
-		steer.rival_until_raw_ns = clock_raw_ns();
+		steer.rival.until_ns = clock_raw_ns();
 		assert_null(strstr(fault_of(&steer, &aim), "another"));
 	}
 }
