@@ -106,6 +106,20 @@ static void learn_rate(struct aim *aim, int64_t sigma_ppb)
 	aim->learnt_sigma_ppb = sigma_ppb;
 }
 
+/* After a contradiction, an earlier interval may be the wrong one. The first few
+ * answers give a rate, but no sigma that can be trusted. */
+static void age_for_ntp(struct aim *aim, const struct timesync *t)
+{
+	if (aim->utc.quality == TIMESYNC_UNSYNCED || t->dispute.open ||
+	    (aim->holds &&
+	     aim->measured_ns - aim->learning_since_ns < LEARN_NS))
+		aim->dispersion.kept = false;
+	else if (has_interval(t))
+		dispersion_offer(&aim->dispersion, &aim->utc,
+				 llround(t->discipline.coast_ppb),
+				 rate_sigma_ppb(t));
+}
+
 static void follow_utc(struct aim *aim, const struct timesync *t,
 		       int64_t raw_ns)
 {
@@ -233,6 +247,7 @@ void aim_update(struct aim *aim, const struct layers *layers,
 	aim->voted = aim->fell_back_ns != 0 &&
 		     raw_ns - aim->fell_back_ns >= AIM_VOTE_NS;
 	bound_utc(aim, t);
+	age_for_ntp(aim, t);
 	if (knows_time(t, raw_ns)) {
 		follow_utc(aim, t, raw_ns);
 	} else if (layers->foreign != NULL && !prefers_held(aim, raw_ns) &&
@@ -313,6 +328,14 @@ static struct timesync_clock stand_in(const struct aim *aim,
 	};
 }
 
+static struct timesync_clock stated(const struct aim *aim,
+				    struct timesync_clock clock)
+{
+	if (clock.epoch == REFERENCE_EPOCH)
+		clock.stated_ns = dispersion_error_ns(&aim->dispersion, &clock);
+	return clock;
+}
+
 struct timesync_clock aim_served(const struct aim *aim,
 				 const struct fallback *fallback,
 				 const struct aim_server *server)
@@ -330,18 +353,18 @@ struct timesync_clock aim_served(const struct aim *aim,
 		return server->local ? stand_in(aim, &wall, wall.offset_ns)
 				     : unsynced;
 	if (!aim_is_orphan(aim, fallback))
-		return fallback->lost ? utc : fallback->shown;
+		return stated(aim, fallback->lost ? utc : fallback->shown);
 	if (server->local)
 		return stand_in(aim,
 				aim->kind != AIM_NONE ? &aim->line
 						      : &fallback->shown,
 				server->wall_offset_ns);
-	utc.bound_ns = MAX(utc.bound_ns, ORPHAN_DISTANCE_NS);
 	/* The cluster's time may show that its hosts have refused this UTC. */
 	if (interval_is_empty(interval_intersect(
-		    timesync_clock_at(&utc, raw_ns), aim_at(aim, raw_ns))))
+		    timesync_clock_at(&utc, raw_ns),
+		    interval_widen(aim_at(aim, raw_ns), ORPHAN_DISTANCE_NS))))
 		return unsynced;
 	/* A root delay tells it from a stand-in. */
 	utc.part_delay_ns = MAX(utc.part_delay_ns, 1);
-	return utc;
+	return stated(aim, utc);
 }

@@ -10,6 +10,7 @@
 #define RAFTFS_TIMESYNCD_CORE_AIM_H
 
 #include "common/shiftline.h"
+#include "timesyncd/core/dispersion.h"
 #include "timesyncd/core/fallback.h"
 #include "timesyncd/core/layers.h"
 
@@ -43,6 +44,7 @@ struct aim {
 	/* Contains UTC, however wide it has become; or is UNSYNCED. */
 	struct timesync_clock utc;
 	int64_t utc_void_ns; /* raw: void_after ends it then */
+	struct dispersion dispersion;
 
 	bool holds; /* `held` is a line of UTC, and no disruption followed */
 	struct timesync_clock held;

@@ -2,9 +2,11 @@
 #include "timesyncd/core/ntp.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/units.h"
 #include "timesyncd/core/bound.h"
+#include "timesyncd/core/dispersion.h"
 #include "timesyncd/core/leap.h"
 #include "timesyncd/core/reference.h"
 
@@ -16,6 +18,9 @@
 #define POLL_MAX 10
 /* A cluster without a reference. chronyd and ntpd use the units 0 to 3. */
 #define REFID_CLUSTER KISS(127, 127, 1, 10)
+/* The fraction of a reference stamp: this tag, and a code of excess_ns(). */
+#define EXCESS_TAG	0x52465300u
+#define EXCESS_CODE_MAX 0xffu
 
 /* -- the wire: big-endian -------------------------------------------------- */
 
@@ -124,6 +129,20 @@ int64_t ntp_unix_ns(uint64_t stamp)
 	       (int64_t)((rest * NS_PER_SEC + (UINT64_C(1) << 31)) >> 32);
 }
 
+/* A small floating-point number: from 1 us to 4026 s, in steps of an eighth. */
+static int64_t excess_ns(uint32_t code)
+{
+	return (int64_t)(8 + code % 8) * 125 << code / 8;
+}
+
+int64_t ntp_proven_ns(const struct ntp_packet *answer)
+{
+	const uint32_t code = (uint32_t)answer->reference ^ EXCESS_TAG;
+
+	return answer->root_delay_ns / 2 + answer->root_dispersion_ns +
+	       (code <= EXCESS_CODE_MAX ? excess_ns(code) : 0);
+}
+
 /* -- as a server ----------------------------------------------------------- */
 
 bool ntp_is_question(const struct ntp_packet *packet)
@@ -157,9 +176,32 @@ static bool undo_smear(struct timesync_clock *clock, int64_t raw_ns)
 	clock->asof_ns = raw_ns;
 	clock->drift_ppb = 0;
 	clock->bound_ns = width_ns / 2 + 1;
+	clock->stated_ns = 0;
 	if (clock->part_delay_ns > clock->bound_ns)
 		clock->part_delay_ns = clock->bound_ns;
 	return true;
+}
+
+/* Lowers the root dispersion from the proven bound to the error of RFC 5905, and
+ * puts the difference into the reference stamp. That stamp becomes earlier, since
+ * clients refuse one that is later than the answer. */
+static void state_as_rfc(const struct timesync_clock *clock, int64_t raw_ns,
+			 int64_t bound_ns, struct ntp_packet *answer)
+{
+	const int64_t stated_ns =
+		MAX(clock->stated_ns, clock->part_delay_ns) +
+		units_scale_ppb(raw_ns - clock->asof_ns, DISPERSION_PHI_PPB);
+	const int64_t less_ns =
+		MIN(bound_ns - stated_ns, excess_ns(EXCESS_CODE_MAX));
+	uint32_t code = 0;
+
+	if (clock->stated_ns == 0 || less_ns <= 0)
+		return;
+	while (excess_ns(code) < less_ns)
+		code++;
+	answer->root_dispersion_ns -= less_ns;
+	answer->reference =
+		((answer->reference >> 32) - 1) << 32 | EXCESS_TAG | code;
 }
 
 bool ntp_answer(const struct ntp_packet *question,
@@ -204,6 +246,7 @@ bool ntp_answer(const struct ntp_packet *question,
 	answer->reference = ntp_stamp(cluster_ns(&clock, published->asof_ns));
 	answer->receive = ntp_stamp(cluster_ns(&clock, receive_raw_ns));
 	answer->transmit = ntp_stamp(cluster_ns(&clock, transmit_raw_ns));
+	state_as_rfc(&clock, transmit_raw_ns, bound_ns, answer);
 	return true;
 }
 
@@ -316,7 +359,7 @@ enum ntp_verdict ntp_take(const struct ntp_packet *answer, uint64_t nonce,
 	int64_t t2_ns = ntp_unix_ns(answer->receive);
 	int64_t t3_ns = ntp_unix_ns(answer->transmit);
 	int64_t stamp_error_ns = precision_ns(answer);
-	int64_t bound_ns =
+	int64_t distance_ns =
 		answer->root_delay_ns / 2 + answer->root_dispersion_ns;
 
 	if (answer->origin != nonce)
@@ -335,9 +378,9 @@ enum ntp_verdict ntp_take(const struct ntp_packet *answer, uint64_t nonce,
 	if (answer->receive == 0 || answer->transmit == 0 || t2_ns < 0 ||
 	    t3_ns < t2_ns - 2 * stamp_error_ns)
 		return NTP_BAD_STAMPS;
-	if (bound_ns > BOUND_FAR_MAX_NS)
+	if (distance_ns > BOUND_FAR_MAX_NS)
 		return NTP_TOO_FAR;
-	if (bound_ns + stamp_error_ns > BOUND_FAR_MAX_NS)
+	if (distance_ns + stamp_error_ns > BOUND_FAR_MAX_NS)
 		return NTP_TOO_COARSE;
 
 	exchange->t2_ns = t2_ns - base_ns;
@@ -351,7 +394,7 @@ enum ntp_verdict ntp_take(const struct ntp_packet *answer, uint64_t nonce,
 		.epoch = REFERENCE_EPOCH,
 		.asof_ns = exchange->t3_ns,
 		.offset_ns = base_ns,
-		.bound_ns = bound_ns + 1,
+		.bound_ns = ntp_proven_ns(answer) + 1,
 		.void_after_ns = INT64_MAX,
 		.stratum = 1,
 		.leap = (enum timesync_leap)answer->leap,

@@ -44,6 +44,12 @@ void ntp_encode(const struct ntp_packet *packet, uint8_t data[NTP_BYTES]);
 uint64_t ntp_stamp(int64_t unix_ns);
 int64_t ntp_unix_ns(uint64_t stamp);
 
+/* The server's error: root delay / 2 + root dispersion. A raftfs server states
+ * less than its proven bound there, and this adds the rest. The rest travels in
+ * the fraction of the reference stamp, which other clients do not need. Another
+ * server's stamp looks so once in 2^24 times, and then only widens a bound. */
+int64_t ntp_proven_ns(const struct ntp_packet *answer);
+
 /* -- as a server ----------------------------------------------------------- */
 
 /* What a server says of itself, whoever asks. */
@@ -58,9 +64,10 @@ struct ntp_identity {
 bool ntp_is_question(const struct ntp_packet *packet);
 
 /* The answer to a question that arrived at receive_raw_ns, about to leave at
- * transmit_raw_ns: cluster time, its bound as root delay and dispersion. Where
- * there is no bound: leap 3, and wall_ns for a time. The reference id marks an
- * epoch that is not UTC; epoch 0 is a stand-in for UTC (aim_served()).
+ * transmit_raw_ns: cluster time, and its error as root delay and dispersion.
+ * That error is stated_ns, growing by 15 ppm, or else the bound. Where there is
+ * no bound: leap 3, and wall_ns for a time. The reference id marks an epoch that
+ * is not UTC; epoch 0 is a stand-in for UTC (aim_served()).
  *
  * A leap second is announced, and never smeared. False: send nothing, because
  * UTC is ambiguous within seconds of a leap (core/leap.h). */
@@ -99,9 +106,9 @@ const char *ntp_verdict_text(enum ntp_verdict verdict);
 
 /* An answer to the question with `nonce`, as an exchange with a peer whose raw
  * clock is UTC minus base_ns and whose published clock is exactly that plus
- * base_ns, within root delay / 2 + root dispersion. The caller sets peer, t1_ns
- * and t4_ns of *exchange beforehand. The server's precision counts as delay, in
- * each direction; t1_ns may become earlier for that. */
+ * base_ns, within ntp_proven_ns(). The caller sets peer, t1_ns and t4_ns of
+ * *exchange beforehand. The server's precision counts as delay, in each
+ * direction; t1_ns may become earlier for that. */
 enum ntp_verdict ntp_take(const struct ntp_packet *answer, uint64_t nonce,
 			  int64_t base_ns,
 			  struct timesync_exchange *exchange);

@@ -42,14 +42,18 @@ static bool is_usable(const struct timesync_clock *clock, int64_t raw_ns)
 	       raw_ns < clock->void_after_ns;
 }
 
-/* Values no honest clock has could overflow the sums below. */
-static bool is_in_range(const struct timesync_clock *clock, int64_t raw_ns)
+/* Values no honest clock has could overflow the sums below. The code that reads
+ * a reference limits its bound. */
+static bool is_in_range(const struct peer *peer, int64_t raw_ns)
 {
+	const struct timesync_clock *clock = &peer->clock;
+
 	return clock->asof_ns > -EXCHANGE_RAW_MAX_NS &&
 	       raw_ns - clock->asof_ns < CLOCK_AGE_MAX_NS &&
 	       clock->offset_ns > -(INT64_C(1) << 62) &&
 	       clock->offset_ns < (INT64_C(1) << 62) &&
-	       clock->bound_ns >= 0 && clock->bound_ns <= BOUND_MAX_NS &&
+	       clock->bound_ns >= 0 &&
+	       (clock->bound_ns <= BOUND_MAX_NS || reference_is_id(peer->id)) &&
 	       clock->drift_ppb < PPB && clock->drift_ppb > -PPB &&
 	       clock->growth_ppb < PPB;
 }
@@ -85,7 +89,7 @@ static void take_claim(struct peer *peer,
 	peer->clock = *clock;
 	peer->heard_raw_ns = exchange->t3_ns;
 	peer->claim.valid = is_usable(clock, exchange->t3_ns) &&
-			    is_in_range(clock, exchange->t3_ns);
+			    is_in_range(peer, exchange->t3_ns);
 	if (!peer->claim.valid)
 		return;
 

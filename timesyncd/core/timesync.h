@@ -65,6 +65,8 @@ struct timesync_clock {
 	enum timesync_leap leap;
 	uint32_t steps_back; /* of UTC; readers see them as disruptions */
 	int64_t far_ns; /* stated by far sources; adds to the usable bound */
+	/* Only for NTP clients: the error by core/dispersion.h; 0: the bound. */
+	int64_t stated_ns;
 	/* The parts of bound_ns; they add up to it. */
 	int64_t part_delay_ns;	    /* half the round trip */
 	int64_t part_dispersion_ns; /* server's own bound, read precision */

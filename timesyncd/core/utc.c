@@ -405,6 +405,13 @@ static bool waits(struct utc *utc, int64_t raw_ns, int64_t heard_ns, bool wild)
 			heard_ns <= utc->wild_since_ns);
 }
 
+static bool is_within(const struct discipline *line, int64_t raw_ns,
+		      struct interval aim)
+{
+	return line->started &&
+	       interval_contains(aim, discipline_offset_at(line, raw_ns));
+}
+
 static void resume_line(struct timesync *t, int64_t raw_ns, int reference,
 			struct interval aim)
 {
@@ -434,17 +441,12 @@ static void resume_line(struct timesync *t, int64_t raw_ns, int reference,
 		floor_ns += DISCIPLINE_LAG_NS;
 	if (floor_ns <= aim.low_ns)
 		discipline_restart(line);
-	else
+	/* The middle of a wide aim is a worse estimate than a line within it. */
+	else if (!is_within(line, raw_ns,
+			    (struct interval){floor_ns, aim.high_ns}))
 		discipline_resume(line, raw_ns,
 				  floor_ns > middle_ns(aim) ? floor_ns
 							    : middle_ns(aim));
-}
-
-static bool is_within(const struct discipline *line, int64_t raw_ns,
-		      struct interval aim)
-{
-	return line->started &&
-	       interval_contains(aim, discipline_offset_at(line, raw_ns));
 }
 
 static void tell_step(struct timesync *t, int64_t raw_ns, struct interval truth)

@@ -72,7 +72,7 @@ static void check_port(uint32_t i)
 	    (host->policy.serve_local && answer.refid == NTP_REFID_LOCAL))
 		return;
 	EXPECT(i, llabs(ntp_unix_ns(answer.transmit) - truth_ns(i)) <=
-			  answer.root_delay_ns / 2 + answer.root_dispersion_ns);
+			  ntp_proven_ns(&answer));
 }
 
 static void check_bounds(uint32_t i)

@@ -25,7 +25,7 @@ FELL_BACK='.quality == "HOLDOVER" and .utc_quality == "UNSYNCED" and .utc_bound_
 leap_indicator() { python3 tests/system/clock/ntp.py query 127.0.0.1 | cut -d' ' -f1; }
 serves_last_utc() {
 	python3 tests/system/clock/ntp.py query 127.0.0.1 |
-		awk '{ good = $1 == 0 && $2 >= 10 && $2 < 15 && $4 >= 1 } END { exit !good }'
+		awk '{ good = $1 == 0 && $2 >= 10 && $2 < 15 && $4 > 0.002 && $4 < 0.1 } END { exit !good }'
 }
 reads_by_lease() { on "$1" status --json | grep -o '"reads_by_lease": *[0-9]*' | tr -d '\n'; }
 # A lease may end before a second process has started.
@@ -64,7 +64,7 @@ kernel_says -1
 await all_show "$FELL_BACK"
 ok "without the reference they keep a bound, in another epoch" $?
 await serves_last_utc
-ok "NTP clients get the last UTC, a second wide" $?
+ok "NTP clients get the last UTC, at a worse stratum" $?
 expect_fault UTC_LOST 'n1: no bound to UTC: system: '
 expect_fault UTC_LOST 'n3: no bound to UTC'
 await says_utc_is_unknown

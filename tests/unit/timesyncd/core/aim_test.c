@@ -35,6 +35,7 @@ static struct world {
 	int64_t lie_ns; /* of the next answer */
 	int misled; /* answers until a lie is out of the time and the rate */
 	enum timesync_leap leap;
+	int64_t cut_ns; /* UTC: the server, a raftfs host, lost its own; or 0 */
 
 	uint32_t node_count; /* other nodes; none of them answers */
 	uint32_t min_references;
@@ -113,6 +114,37 @@ static void step(struct timesync_event event)
 	steer();
 }
 
+static struct ntp_packet answer_of(const struct timesync_clock *clock,
+				   int64_t raw_ns)
+{
+	const struct ntp_identity identity = {.stratum = 2, .precision = -20};
+	struct ntp_packet question, packet;
+
+	ntp_question(0, &question);
+	EXPECT(ntp_answer(&question, clock, &identity, raw_ns, raw_ns, 0,
+			  &packet));
+	return packet;
+}
+
+/* The rate of the server that is cut off has changed by more than it states. */
+static int64_t server_error_ns(void)
+{
+	return units_scale_ppb(w.utc_ns - w.cut_ns, 100000);
+}
+
+static struct ntp_packet answer_in_holdover(void)
+{
+	const struct timesync_clock clock = {.quality = TIMESYNC_HOLDOVER,
+					     .epoch = REFERENCE_EPOCH,
+					     .offset_ns = w.cut_ns,
+					     .bound_ns = MS,
+					     .stated_ns = MS,
+					     .growth_ppb = 200000,
+					     .void_after_ns = INT64_MAX};
+
+	return answer_of(&clock, w.utc_ns - w.cut_ns + server_error_ns());
+}
+
 static void answer(void)
 {
 	struct timesync_exchange reply = {
@@ -146,6 +178,11 @@ static void answer(void)
 						  .stratum = 1,
 						  .receive = stamp,
 						  .transmit = stamp};
+
+		EXPECT(ntp_take(&packet, 0, base_ns, &reply) == NTP_TAKEN);
+	}
+	if (w.cut_ns != 0) {
+		const struct ntp_packet packet = answer_in_holdover();
 
 		EXPECT(ntp_take(&packet, 0, base_ns, &reply) == NTP_TAKEN);
 	}
@@ -257,6 +294,22 @@ static struct timesync_clock served(bool local)
 	return aim_served(&w.aim, &w.fallback, &server);
 }
 
+/* The root distance that NTP clients get. It must cover the error. */
+static int64_t stated_ns(void)
+{
+	const struct timesync_clock clock = served(false);
+	const struct ntp_packet packet = answer_of(&clock, w.raw_ns);
+	const struct interval proven = timesync_clock_at(&clock, w.raw_ns);
+	const int64_t distance_ns =
+		packet.root_delay_ns / 2 + packet.root_dispersion_ns;
+
+	EXPECT(packet.leap != NTP_LEAP_UNKNOWN);
+	EXPECT(packet.reference <= packet.transmit);
+	EXPECT(llabs(ntp_unix_ns(packet.transmit) - w.utc_ns) <= distance_ns);
+	EXPECT(2 * ntp_proven_ns(&packet) >= proven.high_ns - proven.low_ns);
+	return distance_ns;
+}
+
 static void settle(void)
 {
 	w.silent = false;
@@ -315,6 +368,77 @@ static void the_host_keeps_the_time_and_its_kernel_the_truth(void **state)
 		for (int i = 0; i < 4; i++)
 			play_episode();
 	}
+}
+
+static void ntp_clients_are_told_a_growth_of_15_ppm(void **state)
+{
+	(void)state;
+	for (uint64_t seed = 1; seed <= 4; seed++) {
+		begin(seed);
+		w.oscillator_ppb = draw(-80000000, 80000000) >> 4 * seed;
+		boot(0, 7 * 86400 * S);
+		settle();
+		w.silent = true;
+		w.oscillator_ppb += draw(-13000, 13000);
+		for (int64_t s = 600; s <= 13 * 3600; s += 600) {
+			run(600 * S);
+			EXPECT(llabs(stated_ns() - s * 15000) < s * 100 + MS);
+		}
+		EXPECT(aim_utc(&w.aim, w.raw_ns).bound_ns > 9 * S);
+		settle();
+		EXPECT(stated_ns() < MS);
+	}
+}
+
+static void a_rate_that_is_hardly_measured_is_not_trusted(void **state)
+{
+	(void)state;
+	for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+		begin(seed);
+		w.oscillator_ppb = draw(-80000000, 80000000) >> draw(0, 12);
+		boot(0, 86400 * S);
+		run(draw(1, 30) * S);
+		w.silent = true;
+		for (int s = 0; s < 100; s++) {
+			run(S);
+			if (served(false).quality != TIMESYNC_UNSYNCED)
+				stated_ns();
+		}
+	}
+}
+
+static void a_step_of_the_server_is_stated_at_once(void **state)
+{
+	(void)state;
+	begin(1);
+	boot(0, 86400 * S);
+	settle();
+	w.lie_ns = 200 * MS;
+	while (w.lie_ns != 0)
+		run(STEP_NS);
+	EXPECT(stated_ns() > 100 * MS);
+}
+
+static void a_client_stays_with_a_raftfs_server_and_keeps_a_proof(void **state)
+{
+	(void)state;
+	begin(1);
+	boot(0, 86400 * S);
+	settle();
+	w.cut_ns = w.utc_ns;
+	for (int hour = 0; hour < 12; hour++) {
+		run(3600 * S);
+
+		const struct timesync_clock utc = aim_utc(&w.aim, w.raw_ns);
+
+		EXPECT(interval_contains(timesync_clock_at(&utc, w.raw_ns),
+					 w.utc_ns));
+		EXPECT(llabs(w.wall_ns - w.utc_ns - server_error_ns()) < MS / 5);
+	}
+	/* A host that only coasted would now leave the server. */
+	w.oscillator_ppb += 5000;
+	run(3600 * S);
+	EXPECT(llabs(w.wall_ns - w.utc_ns - server_error_ns()) < MS / 5);
 }
 
 static void a_leap_second_in_holdover_is_not_slewed_back(void **state)
@@ -428,6 +552,10 @@ static int end(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(ntp_clients_are_told_a_growth_of_15_ppm),
+		cmocka_unit_test(a_rate_that_is_hardly_measured_is_not_trusted),
+		cmocka_unit_test(a_step_of_the_server_is_stated_at_once),
+		cmocka_unit_test(a_client_stays_with_a_raftfs_server_and_keeps_a_proof),
 		cmocka_unit_test(
 			the_host_keeps_the_time_and_its_kernel_the_truth),
 		cmocka_unit_test(a_leap_second_in_holdover_is_not_slewed_back),
