@@ -5,7 +5,7 @@
  * announces a leap second. Setting anything is refused.
  *
  * With KERNELTIME_CLOCK, the processes that name this file share a simulated
- * CLOCK_REALTIME instead, which adjtimex(2) steers and steps. It begins
+ * CLOCK_REALTIME instead, which adjtimex(2) and clock_settime(2) change. It begins
  * KERNELTIME_START_S seconds ahead of the real one, and makes no leap seconds.
  * No call reaches the real clock.
  */
@@ -142,6 +142,20 @@ static int adjust_simulated(struct timex *change)
 	*change = *kernel;
 	atomic_flag_clear(&simulated->busy);
 	return change->status & STA_UNSYNC ? TIME_ERROR : TIME_OK;
+}
+
+/* As date(1) sets the clock. */
+int clock_settime(clockid_t id, const struct timespec *to)
+{
+	if (simulated == NULL || id != CLOCK_REALTIME) {
+		errno = EPERM;
+		return -1;
+	}
+	lock_clock(&simulated->raw_ns);
+	simulated->wall_ns = to->tv_sec * NS_PER_S + to->tv_nsec;
+	simulated->kernel.status |= STA_UNSYNC;
+	atomic_flag_clear(&simulated->busy);
+	return 0;
 }
 
 static long maxerror_us(int *state)
