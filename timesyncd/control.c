@@ -330,11 +330,17 @@ enum rfs_err control_answer_status(void *ctx,
 	}
 	if (request->kind == DISTRIBUTED_FS__CONTROL_KIND__CONTROL_TREE)
 		return tiers_survey(daemon->tiers, daemon->control);
+	if (request->kind == DISTRIBUTED_FS__CONTROL_KIND__CONTROL_SET_DATE) {
+		reply->reason = (char *)standalone_set_date(
+			daemon, request->date_epoch, request->date_by_ns);
+		return reply->reason != NULL ? RFS_ERR_INVALID : RFS_ERR_OK;
+	}
 	if (request->kind != DISTRIBUTED_FS__CONTROL_KIND__CONTROL_STATUS)
 		return RFS_ERR_NOTSUP;
 
 	distributed_fs__timesync_status__init(&answer.status);
 	answer.status.node = daemon->config.self;
+	answer.status.meshed = daemon->meshed;
 	fill_clock(&answer.status, daemon, raw_ns);
 	fill_timeline(&answer.status, &daemon->ordering.shown, raw_ns);
 	fill_packets(&answer.status, daemon);

@@ -103,6 +103,10 @@ bool standalone_has_unix_sockets(void);
  * follower has learned. */
 void standalone_look(struct daemon *daemon);
 
+/* Takes CONTROL_SET_DATE. Returns static text that says why not, or NULL. */
+const char *standalone_set_date(struct daemon *daemon, uint64_t epoch,
+				int64_t by_ns);
+
 /* Run until SIGTERM or the channel ends; exit code of the process. The first
  * batch of handouts has been taken: config, publish, watch are set. */
 int daemon_run(struct daemon *daemon, const struct node_key *key);

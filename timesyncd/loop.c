@@ -159,6 +159,25 @@ static void host_asked_by(void *ctx, uint32_t peer, bool unsynced)
 	timesync_asked_by(daemon->layers.timeline, peer, unsynced);
 }
 
+static const struct meshdate_ballot *host_ballot(void *ctx)
+{
+	struct daemon *daemon = ctx;
+
+	return daemon->meshed ? step_ballot(daemon) : NULL;
+}
+
+static void host_voted(void *ctx, uint32_t peer,
+		       const struct meshdate_ballot *ballot, int64_t raw_ns)
+{
+	struct daemon *daemon = ctx;
+
+	if (!daemon->meshed)
+		return;
+	step_poll_clocks(daemon);
+	carrier_asked(&daemon->carrier, peer, ballot, raw_ns);
+	step_poll_mesh(daemon);
+}
+
 static bool host_warns(void *ctx)
 {
 	const struct daemon *daemon = ctx;
@@ -656,6 +675,8 @@ static enum rfs_err open_all(struct daemon *daemon)
 		.utc = has_reference(daemon) ? host_clock : NULL,
 		.hears = host_hears,
 		.asked_by = host_asked_by,
+		.ballot = host_ballot,
+		.voted = host_voted,
 		.warns = host_warns,
 		.warned_by = host_warned_by,
 		.replied = host_replied,

@@ -201,3 +201,23 @@ void standalone_look(struct daemon *daemon)
 	}
 	free(file);
 }
+
+const char *standalone_set_date(struct daemon *daemon, uint64_t epoch,
+				int64_t by_ns)
+{
+	const uid_t asker = control_server_asker(daemon->control);
+	const char *refusal;
+
+	if (!daemon->meshed)
+		return "this host only follows the date; set it on a node";
+	if (asker != 0 && asker != geteuid())
+		return "only root may set the date";
+	(void)step_ballot(daemon);
+	refusal = meshdate_command(&daemon->carrier.date, epoch, by_ns);
+	if (refusal != NULL)
+		return refusal;
+	log_notice("user %u sets the date, by %+.3f s", (unsigned)asker,
+		   (double)by_ns / 1e9);
+	step_poll_mesh(daemon);
+	return NULL;
+}

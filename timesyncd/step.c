@@ -109,6 +109,13 @@ static enum clock_steering host_state(const struct daemon *daemon)
 void step_publish(struct daemon *daemon)
 {
 	const struct layers *layers = &daemon->layers;
+	const struct meshdate *date = &daemon->carrier.date;
+
+	daemon->shown.moves = date->moves;
+	daemon->shown.open =
+		daemon->meshed &&
+		meshdate_is_open(date, timesync_clock(layers->timeline)->epoch);
+
 	const struct timesync_clock *clock =
 		shown_update(&daemon->shown, layers);
 	const struct timesync_clock confirmed =
@@ -210,6 +217,20 @@ static struct timesync_clock mesh_goal(const struct daemon *daemon)
 	return goal;
 }
 
+const struct meshdate_ballot *step_ballot(struct daemon *daemon)
+{
+	const struct aim *aim = &daemon->shown.aim;
+	const int64_t raw_ns = clock_raw_ns(), wall_ns = clock_wall_ns();
+	const struct interval utc = aim_at(aim, raw_ns);
+	const struct meshdate_host host = {
+		.vote = {EVIDENCE_BOOTED, {wall_ns, wall_ns}},
+		.utc = aim->kind == AIM_UTC || aim->foreign ? &utc : NULL,
+	};
+
+	return carrier_vote(&daemon->carrier, &host,
+			    timesync_clock(daemon->layers.timeline), raw_ns);
+}
+
 /* Every event of the carrier's makes a step, after which it is asked again;
  * each brings it nearer to having nothing to say. */
 void step_poll_mesh(struct daemon *daemon)
@@ -218,8 +239,11 @@ void step_poll_mesh(struct daemon *daemon)
 	const struct timesync *timeline = daemon->layers.timeline;
 	uint32_t count = timesync_peers(timeline, views);
 	const struct timesync_clock goal = mesh_goal(daemon);
-	const int64_t raw_ns = clock_raw_ns();
 	struct timesync_event event;
+
+	(void)step_ballot(daemon);
+
+	const int64_t raw_ns = clock_raw_ns();
 
 	if (!carrier_step(&daemon->carrier, raw_ns, clock_wall_ns(),
 			  timesync_clock(timeline), views, count, &event) &&

@@ -22,6 +22,9 @@ void step_switch_steering(struct daemon *daemon);
 /* Steer the host's clock between two publications. */
 void step_steer(struct daemon *daemon);
 
+/* This host's ballot in a mesh, as of now; borrowed until the next step. */
+const struct meshdate_ballot *step_ballot(struct daemon *daemon);
+
 /* Each steps the core if it finds news: in the host's clocks (a suspend), on
  * the consensus page, or of the time master where there is no raftd. */
 void step_poll_clocks(struct daemon *daemon);

@@ -46,6 +46,7 @@ void carrier_init(struct carrier *c, uint32_t self, const uint32_t *ids,
 	while (c->rank < count && c->ids[c->rank] != self)
 		c->rank++;
 	CHECK(c->rank < count);
+	meshdate_init(&c->date, count, c->rank, raw_ns);
 }
 
 void carrier_recall(struct carrier *c, uint64_t highest)
@@ -99,6 +100,25 @@ void carrier_heard(struct carrier *c, uint32_t id,
 	};
 	if (c->reports[rank].epoch > c->highest)
 		c->highest = clock->epoch;
+}
+
+const struct meshdate_ballot *carrier_vote(struct carrier *c,
+					   const struct meshdate_host *host,
+					   const struct timesync_clock *clock,
+					   int64_t raw_ns)
+{
+	meshdate_look(&c->date, host, clock, rank_of_epoch(c, clock->epoch),
+		      raw_ns);
+	return meshdate_ballot(&c->date);
+}
+
+void carrier_asked(struct carrier *c, uint32_t id,
+		   const struct meshdate_ballot *ballot, int64_t raw_ns)
+{
+	const uint32_t rank = rank_of_id(c, id);
+
+	if (rank < c->count && rank != c->rank)
+		meshdate_heard(&c->date, rank, ballot, raw_ns);
 }
 
 uint32_t carrier_hears(const struct carrier *c)
@@ -288,10 +308,44 @@ static bool take_over(struct carrier *c, int64_t raw_ns, int64_t wall_ns,
 	c->leads = true;
 	c->hopeful = false;
 	c->anchor_raw_ns = raw_ns;
-	c->anchor_ts_ns = c->remembers ? upper_ns(&c->last, raw_ns) : wall_ns;
+	if (c->remembers) {
+		c->anchor_ts_ns = upper_ns(&c->last, raw_ns);
+		meshdate_continued(&c->date, c->last.epoch, c->epoch);
+	} else {
+		c->anchor_ts_ns = meshdate_first_ns(&c->date, carrier_hears(c),
+						    raw_ns, wall_ns);
+		meshdate_moved(&c->date, c->epoch, EVIDENCE_NONE);
+	}
 	story(&c->story, "carries the timeline from now on, epoch %" PRIu64
 	      ", %s", c->epoch, c->remembers ? "continued" :
-					       "seeded from the wall clock");
+					       "seeded from the wall clocks");
+	return tell(c, raw_ns, event);
+}
+
+static int64_t carried_ns(const struct carrier *c, int64_t raw_ns)
+{
+	return c->anchor_ts_ns + (raw_ns - c->anchor_raw_ns);
+}
+
+/* No bound covers a move of the date, so each one begins an epoch. */
+static bool move_date(struct carrier *c, int64_t raw_ns, int64_t wall_ns,
+		      struct timesync_event *event)
+{
+	const int64_t now_ns = carried_ns(c, raw_ns);
+	int64_t to_ns;
+	const enum evidence_rank by =
+		meshdate_judge(&c->date, carrier_hears(c), now_ns, &to_ns);
+
+	if (by == EVIDENCE_NONE || raw_ns - c->anchor_raw_ns < ROUND_NS)
+		return false;
+	begin_round(c, wall_ns);
+	c->anchor_raw_ns = raw_ns;
+	c->anchor_ts_ns = to_ns;
+	meshdate_moved(&c->date, c->epoch, by);
+	story(&c->story, "moves the date by %+.3f s, %s; epoch %" PRIu64,
+	      (double)(to_ns - now_ns) / 1e9,
+	      by == EVIDENCE_WORD ? "as it was set" : "to the hosts' clocks",
+	      c->epoch);
 	return tell(c, raw_ns, event);
 }
 
@@ -319,9 +373,12 @@ bool carrier_follow_utc(struct carrier *c, int64_t raw_ns, int64_t wall_ns,
 	    interval_contains(
 		    interval_widen(now,
 				   astray_ns(utc, raw_ns - c->anchor_raw_ns)),
-		    c->anchor_ts_ns + (raw_ns - c->anchor_raw_ns)))
+		    carried_ns(c, raw_ns)))
 		return false;
+	const uint64_t before = c->epoch;
+
 	begin_round(c, wall_ns);
+	meshdate_continued(&c->date, before, c->epoch);
 	c->anchor_raw_ns = raw_ns;
 	c->anchor_ts_ns = now.low_ns + (now.high_ns - now.low_ns) / 2;
 	story(&c->story,
@@ -347,6 +404,8 @@ static int64_t settle_ns(const struct carrier *c)
 	for (uint32_t i = 0; c->epoch == 0 && i < c->rank; i++)
 		if (!c->reports[i].told)
 			return CARRIER_START_NS;
+	if (!c->remembers && meshdate_awaits(&c->date, carrier_hears(c)))
+		return CARRIER_START_NS;
 	return CARRIER_SETTLE_NS;
 }
 
@@ -391,6 +450,18 @@ static bool hurry(struct carrier *c, int64_t raw_ns,
 	c->hurried_ns = raw_ns;
 	*event = (struct timesync_event){ .type = TIMESYNC_EV_HURRY,
 					  .raw_ns = raw_ns };
+	return true;
+}
+
+/* Ballots travel with requests. */
+static bool spread_news(struct carrier *c, int64_t raw_ns,
+			struct timesync_event *event)
+{
+	if (!c->date.has_news)
+		return false;
+	c->date.has_news = false;
+	*event = (struct timesync_event){.type = TIMESYNC_EV_HURRY,
+					 .raw_ns = raw_ns};
 	return true;
 }
 
@@ -442,5 +513,10 @@ bool carrier_step(struct carrier *c, int64_t raw_ns, int64_t wall_ns,
 	} else {
 		c->hopeful = false;
 	}
-	return choose_whom(c, raw_ns, event) || hurry(c, raw_ns, event);
+	if (c->leads && sound && highest &&
+	    meshdate_ballot(&c->date)->epoch == c->epoch &&
+	    move_date(c, raw_ns, wall_ns, event))
+		return true;
+	return choose_whom(c, raw_ns, event) || hurry(c, raw_ns, event) ||
+	       spread_news(c, raw_ns, event);
 }

@@ -15,13 +15,13 @@
  *	lower one is back  takes over once it has been synced for RETURN
  *
  * Whoever takes over continues the old timeline from its own upper bound, so
- * that no later stamp is below an earlier one; only where there was none is it
- * seeded from the wall clock. Its epoch number is above all that it has heard
- * of, and names it: epoch = round * 16 + rank + 1, so that two nodes never
- * mean different timelines by one number. A node that was restarted is told the
- * highest number it went by (carrier_recall()). Where that was lost a round is at
- * least not below the wall clock's quarters of a second, which must then not
- * have gone back.
+ * that no later stamp is below an earlier one. Where there was none, the hosts'
+ * clocks give the date, and they may move it later (meshdate.h). Its epoch number
+ * is above all that it has heard of, and names it: epoch = round * 16 + rank + 1,
+ * so that two nodes never mean different timelines by one number. A node that was
+ * restarted is told the highest number it went by (carrier_recall()). Where that
+ * was lost a round is at least not below the wall clock's quarters of a second,
+ * which must then not have gone back.
  *
  * A node follows a higher epoch when its carrier is the candidate by its own
  * count, or when a majority already follows it: a single liar cannot draw
@@ -41,9 +41,10 @@
 #include <stdint.h>
 
 #include "common/units.h"
+#include "timesyncd/core/meshdate.h"
 #include "timesyncd/core/timesync.h"
 
-#define CARRIER_NODES_MAX 15
+#define CARRIER_NODES_MAX MESHDATE_HOSTS_MAX
 #define CARRIER_SETTLE_NS (500 * NS_PER_MS)
 #define CARRIER_START_NS  (2500 * NS_PER_MS)
 #define CARRIER_RETURN_NS (10 * NS_PER_SEC)
@@ -78,6 +79,7 @@ struct carrier {
 	int64_t since_ns;
 	int64_t hurried_ns;
 	bool asks_all; /* as the core was last told */
+	struct meshdate date;
 	struct story story;
 };
 
@@ -92,13 +94,24 @@ void carrier_recall(struct carrier *carrier, uint64_t highest);
 void carrier_heard(struct carrier *carrier, uint32_t id,
 		   const struct timesync_clock *clock, uint32_t hears);
 
+/* Renews and returns this host's ballot: before carrier_step(), and for each
+ * request. A node that never calls it begins timelines at its wall clock. */
+const struct meshdate_ballot *carrier_vote(struct carrier *carrier,
+					   const struct meshdate_host *host,
+					   const struct timesync_clock *clock,
+					   int64_t raw_ns);
+
+/* A request of node `id` has arrived at raw_ns; ballot may be NULL. */
+void carrier_asked(struct carrier *carrier, uint32_t id,
+		   const struct meshdate_ballot *ballot, int64_t raw_ns);
+
 /* Whom this node hears, itself included: bit i is the node with the i-th
  * lowest id. To be told in every answer. */
 uint32_t carrier_hears(const struct carrier *carrier);
 
 /* To be called after every step of the core and a few times a second. True:
  * *event (raw_ns included) is for the core, and then this is to be called
- * again. views: timesync_peers(). wall_ns seeds a first timeline. */
+ * again. views: timesync_peers(). */
 bool carrier_step(struct carrier *carrier, int64_t raw_ns, int64_t wall_ns,
 		  const struct timesync_clock *clock,
 		  const struct timesync_peer_view *views, uint32_t view_count,

@@ -93,13 +93,54 @@ static void fill(uint8_t packet[TIMEPACKET_BYTES], struct timepacket_head *head,
 	timepacket_head_encode(head, packet);
 }
 
+static void encode_ballot(const struct meshdate_ballot *ballot,
+			  DistributedFs__TimeBallot *message)
+{
+	distributed_fs__time_ballot__init(message);
+	message->worth = (uint32_t)ballot->worth;
+	message->date_ns = ballot->date_ns;
+	message->slack_ns = ballot->slack_ns;
+	message->past_ns = ballot->past_ns;
+	message->saw_past = ballot->saw_past;
+	message->epoch = ballot->epoch;
+	message->timeline_ns = ballot->timeline_ns;
+	message->origin = ballot->origin;
+	message->rank = (uint32_t)ballot->rank;
+	message->commands = ballot->commands;
+	message->command_by_ns = ballot->command_by_ns;
+}
+
+static struct meshdate_ballot
+decode_ballot(const DistributedFs__TimeBallot *message)
+{
+	return (struct meshdate_ballot){
+		.worth = evidence_worth_of(message->worth),
+		.date_ns = message->date_ns,
+		.slack_ns = message->slack_ns,
+		.past_ns = message->past_ns,
+		.saw_past = message->saw_past,
+		.epoch = message->epoch,
+		.timeline_ns = message->timeline_ns,
+		.origin = message->origin,
+		.rank = (enum evidence_rank)MIN(message->rank, EVIDENCE_WORD),
+		.commands = message->commands,
+		.command_by_ns = message->command_by_ns,
+	};
+}
+
 void packet_request(uint8_t packet[TIMEPACKET_BYTES],
 		    struct timepacket_head *head, int64_t cluster_ns,
 		    uint64_t last_nonce, int64_t last_elapsed_ns,
-		    bool follow_up, bool warns)
+		    bool follow_up, bool warns,
+		    const struct meshdate_ballot *ballot)
 {
 	DistributedFs__TimeRequest request = DISTRIBUTED_FS__TIME_REQUEST__INIT;
+	DistributedFs__TimeBallot message;
 
+	if (ballot != NULL) {
+		encode_ballot(ballot, &message);
+		request.ballot = &message;
+	}
 	request.client_time = cluster_ns;
 	request.last_nonce = last_nonce;
 	request.last_elapsed_ns = last_elapsed_ns;
@@ -170,6 +211,9 @@ enum rfs_err packet_parse_request(const uint8_t *packet,
 	flags->follow_up = request->follow_up;
 	flags->warns = request->warns;
 	flags->unsynced = request->client_time == 0;
+	flags->has_ballot = request->ballot != NULL;
+	if (flags->has_ballot)
+		flags->ballot = decode_ballot(request->ballot);
 	distributed_fs__time_request__free_unpacked(request, NULL);
 	return RFS_ERR_OK;
 }

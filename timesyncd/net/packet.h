@@ -10,18 +10,22 @@
 
 #include "common/err.h"
 #include "proto/timepacket.h"
+#include "timesyncd/core/meshdate.h"
 #include "timesyncd/core/timesync.h"
 
 /* See TimeRequest. */
 struct packet_flags {
 	bool follow_up, warns, unsynced;
+	bool has_ballot;
+	struct meshdate_ballot ballot;
 };
 
-/* Write header and request into packet; padded, not sealed. */
+/* Write header and request into packet; padded, not sealed. ballot may be NULL. */
 void packet_request(uint8_t packet[TIMEPACKET_BYTES],
 		    struct timepacket_head *head, int64_t cluster_ns,
 		    uint64_t last_nonce, int64_t last_elapsed_ns,
-		    bool follow_up, bool warns);
+		    bool follow_up, bool warns,
+		    const struct meshdate_ballot *ballot);
 
 /* Likewise a follow-up: the kernel's T3 of the reply with head's nonce. */
 void packet_follow_up(uint8_t packet[TIMEPACKET_BYTES],

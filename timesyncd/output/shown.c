@@ -69,12 +69,14 @@ const struct timesync_clock *shown_update(struct shown *shown,
 	const int64_t raw_ns = clock_raw_ns();
 	const bool lacked_utc = shown_lacks_utc(shown);
 	const struct timesync_clock *clock;
+	struct timesync_clock counted = *timeline;
 
+	counted.steps_back += shown->moves;
 	(void)shown_look(shown, timeline);
 	if (shown->plain)
 		shift_alone(shown, layers, raw_ns);
 	clock = fallback_show(
-		&shown->fallback, scale_show(&shown->scale, timeline, raw_ns),
+		&shown->fallback, scale_show(&shown->scale, &counted, raw_ns),
 		layers_utc(layers), layers_utc_is_stepping(layers), raw_ns);
 	aim_update(&shown->aim, layers, &shown->fallback, raw_ns);
 	if (shown_lacks_utc(shown) != lacked_utc)

@@ -271,7 +271,8 @@ static void send_request(struct peer_link *link)
 		       cluster_now_ns(host->clock(host->ctx), clock_raw_ns()),
 		       link->last_nonce, link->last.t4_ns - link->last.t1_ns,
 		       link->asks_follow_up,
-		       host->warns != NULL && host->warns(host->ctx));
+		       host->warns != NULL && host->warns(host->ctx),
+		       host->ballot != NULL ? host->ballot(host->ctx) : NULL);
 	auth_seal(&link->auth, &head, packet);
 	/* Last: T1 is not in the packet, so its making costs no accuracy. */
 	link->departed_wall_ns = 0;
@@ -412,6 +413,10 @@ static void on_request(struct peer_link *link,
 	send_reply(link, head, t2_ns);
 	if (flags.warns && peers->host.warned_by != NULL)
 		peers->host.warned_by(peers->host.ctx, link->id);
+	if (peers->host.voted != NULL)
+		peers->host.voted(peers->host.ctx, link->id,
+				  flags.has_ballot ? &flags.ballot : NULL,
+				  t2_ns);
 }
 
 static void learn_boot(struct peer_link *link,

@@ -15,6 +15,7 @@
 #include "common/config/config.h"
 #include "common/os/keys.h"
 #include "common/shiftline.h"
+#include "timesyncd/core/meshdate.h"
 #include "timesyncd/core/timesync.h"
 #include "timesyncd/net/stamps.h"
 #include "timesyncd/net/udp.h"
@@ -36,6 +37,11 @@ struct peers_host {
 	 * (core/polling.h). May be NULL. */
 	bool (*warns)(void *ctx);
 	void (*warned_by)(void *ctx, uint32_t peer);
+	/* In a mesh, the ballot for the next request, and the arrival of a
+	 * request with one or with NULL (core/meshdate.h). May be NULL. */
+	const struct meshdate_ballot *(*ballot)(void *ctx);
+	void (*voted)(void *ctx, uint32_t peer,
+		      const struct meshdate_ballot *ballot, int64_t raw_ns);
 	/* An exchange is complete; borrowed for the call. */
 	void (*replied)(void *ctx, const struct timesync_exchange *exchange);
 	/* The exchange before, with a later T3: that of the kernel, which came

@@ -104,7 +104,9 @@ static void transmit(struct mesh *mesh, const struct mesh_packet *packet)
 	post(mesh, packet, one_way_ns(mesh, packet->from, packet->to));
 }
 
-static bool ruled_truth(const struct mesh *mesh, uint64_t epoch, double *truth)
+/* Less base_ns, because a double cannot hold a date to the nanosecond. */
+static bool ruled_truth(const struct mesh *mesh, uint64_t epoch,
+			int64_t base_ns, double *truth)
 {
 	for (uint32_t i = 0; i < mesh->carried_count; i++) {
 		const struct mesh_carried *carried = &mesh->carried[i];
@@ -112,7 +114,7 @@ static bool ruled_truth(const struct mesh *mesh, uint64_t epoch, double *truth)
 		if (carried->epoch != epoch)
 			continue;
 		*truth = mesh->nodes[carried->index].raw_ns +
-			 (double)carried->offset_ns;
+			 (double)(carried->offset_ns - base_ns);
 		return true;
 	}
 	return false;
@@ -124,22 +126,21 @@ static void check_clock(struct mesh *mesh, uint32_t index)
 	const struct timesync_clock *clock = timesync_clock(node->timesync);
 	int64_t raw_ns = raw_of(mesh, index);
 	struct interval at = timesync_clock_at(clock, raw_ns);
-	double truth = truth_of(mesh);
+	double truth = truth_of(mesh) - (double)at.low_ns;
 
-	if (mesh->ruled && !ruled_truth(mesh, clock->epoch, &truth))
-		return;
 	if (interval_is_empty(at) ||
-	    (!mesh->ruled && clock->epoch != mesh->epoch))
+	    (mesh->ruled ? !ruled_truth(mesh, clock->epoch, at.low_ns, &truth)
+			 : clock->epoch != mesh->epoch))
 		return;
 	mesh->checks++;
 	/* Doubles carry a few ns of their own at these magnitudes. */
-	if (truth < (double)at.low_ns - 4 || truth > (double)at.high_ns + 4) {
+	if (truth < -4 || truth > (double)(at.high_ns - at.low_ns) + 4) {
 		if (!mesh->quiet)
 			fprintf(stderr,
 				"node %u at %.3f s: [%lld, %lld] +%.0f\n",
 				index, (double)mesh->now_ns / 1e9,
 				(long long)at.low_ns, (long long)at.high_ns,
-				truth - (double)at.low_ns);
+				truth);
 		mesh->violations++;
 	}
 
@@ -151,6 +152,28 @@ static void check_clock(struct mesh *mesh, uint32_t index)
 	node->seen_epoch = clock->epoch;
 	node->seen_disruptions = clock->disruptions;
 	node->seen_ns = middle_ns;
+}
+
+int64_t mesh_date_ns(const struct mesh *mesh)
+{
+	return RAFTFS_RELEASE_S * NS_PER_SEC + mesh->now_ns;
+}
+
+/* NULL: the node has no ballot. */
+static const struct meshdate_ballot *vote(struct mesh *mesh, uint32_t index)
+{
+	struct mesh_node *node = &mesh->nodes[index];
+	const struct interval utc = {mesh_date_ns(mesh), mesh_date_ns(mesh)};
+	const struct meshdate_host host = {
+		.vote = {node->worth, interval_shift(utc, node->ahead_ns)},
+		.saved_ns = node->saved_ns,
+		.utc = node->has_utc ? &utc : NULL,
+	};
+
+	if (node->worth == EVIDENCE_ABSENT)
+		return NULL;
+	return carrier_vote(&node->carrier, &host,
+			    timesync_clock(node->timesync), raw_of(mesh, index));
 }
 
 static void step_unchecked(struct mesh *mesh, uint32_t index,
@@ -176,7 +199,11 @@ static void step_unchecked(struct mesh *mesh, uint32_t index,
 			.exchange = { .t1_ns = event->raw_ns },
 		};
 		struct mesh_packet timeout = request;
+		const struct meshdate_ballot *ballot = vote(mesh, index);
 
+		request.has_ballot = ballot != NULL;
+		if (ballot != NULL)
+			request.ballot = *ballot;
 		node->requests++;
 		timeout.kind = MESH_TIMEOUT;
 		mesh->pending[index][to] = request.number;
@@ -191,7 +218,7 @@ static void note_carried(struct mesh *mesh, uint32_t index,
 	double truth;
 
 	if (event->type != TIMESYNC_EV_EPOCH || !event->epoch.self ||
-	    ruled_truth(mesh, event->epoch.epoch, &truth))
+	    ruled_truth(mesh, event->epoch.epoch, 0, &truth))
 		return;
 	CHECK(mesh->carried_count < MESH_CARRIED_MAX);
 	int64_t offset_ns =
@@ -213,10 +240,13 @@ static void look_at_mesh(struct mesh *mesh, uint32_t index)
 	struct timesync_peer_view views[TIMESYNC_PEERS_MAX];
 	struct timesync_event event;
 
-	while (carrier_step(&node->carrier, raw_of(mesh, index),
-			    mesh->now_ns + INT64_C(1000000000000000),
-			    timesync_clock(node->timesync), views,
-			    timesync_peers(node->timesync, views), &event)) {
+	for (;;) {
+		(void)vote(mesh, index);
+		if (!carrier_step(&node->carrier, raw_of(mesh, index),
+				  mesh->now_ns + INT64_C(1000000000000000),
+				  timesync_clock(node->timesync), views,
+				  timesync_peers(node->timesync, views), &event))
+			return;
 		note_carried(mesh, index, &event);
 		step_unchecked(mesh, index, &event);
 	}
@@ -400,6 +430,10 @@ static void serve(struct mesh *mesh, const struct mesh_packet *request)
 	if (!node->up)
 		return;
 	timesync_asked_by(node->timesync, request->from + 1, request->unsynced);
+	if (node->worth != EVIDENCE_ABSENT)
+		carrier_asked(&node->carrier, request->from + 1,
+			      request->has_ballot ? &request->ballot : NULL,
+			      raw_of(mesh, index));
 	reply.kind = MESH_REPLY;
 	reply.from = index;
 	reply.to = request->from;

@@ -37,6 +37,11 @@ struct mesh_node {
 	int64_t seen_ns;
 	uint64_t requests;
 	struct carrier carrier; /* where nobody elects */
+	/* Its host's clock. With EVIDENCE_ABSENT it sends no ballots. */
+	enum evidence_worth worth;
+	int64_t ahead_ns; /* of mesh_date_ns() */
+	int64_t saved_ns;
+	bool has_utc;
 };
 
 /* One epoch of a mesh that nobody elects for: cluster = raw + offset. */
@@ -56,6 +61,8 @@ struct mesh_packet {
 	uint64_t number;
 	struct timesync_exchange exchange;
 	bool unsynced; /* a request: its sender has no bound */
+	bool has_ballot;
+	struct meshdate_ballot ballot;
 	/* A reply: when the one before it left. */
 	uint64_t previous_number;
 	int64_t previous_t3_ns;
@@ -143,6 +150,8 @@ const struct timesync_clock *mesh_clock(const struct mesh *mesh,
 bool mesh_is_synced(const struct mesh *mesh, uint32_t index);
 /* Half the width of the interval now; INT64_MAX when there is none. */
 int64_t mesh_bound_ns(const struct mesh *mesh, uint32_t index);
+/* The true date now. */
+int64_t mesh_date_ns(const struct mesh *mesh);
 /* Estimate minus truth. */
 int64_t mesh_error_ns(const struct mesh *mesh, uint32_t index);
 

@@ -1,0 +1,382 @@
+/* Collects the ballots of a mesh, and puts them to the order of evidence. */
+#include "timesyncd/core/meshdate.h"
+
+#include <stdlib.h>
+#include <sys/param.h>
+
+/* A mesh cannot slew. So the usual drift between its carrier and a host's clock
+ * moves the date only when it has grown to EVIDENCE_FAR_NS. */
+#define DRIFT_PPB 200000
+/* The origin of a date that was taken over without its history. */
+#define ORIGIN_UNKNOWN 1
+
+static bool is_valid(int64_t date_ns)
+{
+	return evidence_is_date(date_ns) && date_ns <= MESHDATE_MOST_NS;
+}
+
+static int64_t middle_ns(struct interval a)
+{
+	return a.low_ns + (a.high_ns - a.low_ns) / 2;
+}
+
+void meshdate_init(struct meshdate *d, uint32_t count, uint32_t self,
+		   int64_t raw_ns)
+{
+	*d = (struct meshdate){.count = count, .self = self, .cast_ns = raw_ns};
+}
+
+/* -- the ballots ----------------------------------------------------------- */
+
+static void learn(struct meshdate *d, uint64_t epoch, uint64_t origin,
+		  enum evidence_rank rank)
+{
+	if (origin != d->origin) {
+		d->moves += d->origin != 0 && origin != ORIGIN_UNKNOWN &&
+			    !d->has_utc;
+		d->rank = EVIDENCE_NONE;
+	}
+	d->has_news |= rank > d->rank || origin != d->origin;
+	d->origin = origin;
+	d->rank = MAX(d->rank, rank);
+	d->known_epoch = epoch;
+}
+
+static void learn_rank(struct meshdate *d, uint64_t epoch, uint32_t carrier)
+{
+	for (uint32_t i = 0; i < d->count; i++) {
+		const struct meshdate_ballot *b = &d->reports[i].ballot;
+
+		if (i != d->self && b->epoch == epoch && b->origin != 0 &&
+		    (d->known_epoch != epoch || b->origin >= d->origin))
+			learn(d, epoch, b->origin, b->rank);
+	}
+	/* A carrier of an earlier release never moves its date. */
+	if (d->known_epoch != epoch && carrier < d->count &&
+	    d->reports[carrier].is_old)
+		learn(d, epoch, MAX(d->origin, ORIGIN_UNKNOWN),
+		      EVIDENCE_MAJORITY);
+}
+
+/* After a break of the raw clock, nobody knows the age of a ballot. */
+static void forget_ballots(struct meshdate *d)
+{
+	for (uint32_t i = 0; i < d->count; i++)
+		if (i != d->self)
+			d->reports[i] = (struct meshdate_report){0};
+}
+
+static bool was_set(const struct meshdate_report *last,
+		    const struct evidence_clock *vote, int64_t raw_ns)
+{
+	const int64_t expected_ns = last->ballot.date_ns + raw_ns - last->raw_ns;
+
+	return vote->worth == EVIDENCE_SET &&
+	       (last->ballot.worth != EVIDENCE_SET ||
+		llabs(middle_ns(vote->date) - expected_ns) > EVIDENCE_SAME_NS);
+}
+
+void meshdate_look(struct meshdate *d, const struct meshdate_host *host,
+		   const struct timesync_clock *timeline, uint32_t carrier,
+		   int64_t raw_ns)
+{
+	struct meshdate_report *own = &d->reports[d->self];
+	const struct interval now = timesync_clock_at(timeline, raw_ns);
+	const uint64_t epoch = interval_is_empty(now) ? 0 : timeline->epoch;
+
+	if (timeline->disruptions != d->disruptions)
+		forget_ballots(d);
+	d->disruptions = timeline->disruptions;
+	d->has_utc = host->utc != NULL;
+	if (epoch != 0)
+		learn_rank(d, epoch, carrier);
+	if (d->has_utc && epoch != 0 && d->known_epoch == epoch &&
+	    interval_contains(interval_widen(*host->utc, EVIDENCE_FAR_NS),
+			      now.low_ns))
+		learn(d, epoch, d->origin, EVIDENCE_WORD);
+	if (epoch != 0 && !meshdate_is_open(d, epoch))
+		d->past_ns = now.low_ns;
+	if (was_set(own, &host->vote, raw_ns)) {
+		d->cast_ns = raw_ns;
+		d->has_news = true;
+	}
+	d->has_news |= epoch != 0 && epoch != own->ballot.epoch;
+
+	struct meshdate_ballot ballot = {
+		.worth = host->vote.worth,
+		.date_ns = middle_ns(host->vote.date),
+		.slack_ns = units_scale_ppb(raw_ns - d->cast_ns, DRIFT_PPB),
+		.past_ns = d->past_ns != 0 ? d->past_ns : host->saved_ns,
+		.saw_past = d->past_ns != 0,
+		.rank = d->rank,
+	};
+
+	if (epoch != 0) {
+		ballot.slack_ns += (now.high_ns - now.low_ns) / 2;
+		ballot.epoch = epoch;
+		ballot.timeline_ns = middle_ns(now);
+		ballot.origin = d->known_epoch == epoch ? d->origin : 0;
+		ballot.commands = d->command_epoch == epoch &&
+				  raw_ns < d->command_until_ns;
+		ballot.command_by_ns = ballot.commands ? d->command_by_ns : 0;
+	}
+	meshdate_heard(d, d->self, &ballot, raw_ns);
+}
+
+static int64_t clamp_ns(int64_t ns, int64_t most_ns)
+{
+	return MIN(MAX(ns, 0), most_ns);
+}
+
+void meshdate_heard(struct meshdate *d, uint32_t index,
+		    const struct meshdate_ballot *ballot, int64_t raw_ns)
+{
+	struct meshdate_report *report = &d->reports[index];
+	struct meshdate_ballot *b = &report->ballot;
+	const uint64_t told_epoch = b->epoch;
+
+	*report = (struct meshdate_report){
+		.told = true, .is_old = ballot == NULL, .raw_ns = raw_ns};
+	if (ballot == NULL)
+		return;
+	*b = *ballot;
+	if (b->worth != EVIDENCE_ABSENT && !is_valid(b->date_ns))
+		b->worth = EVIDENCE_LOST;
+	b->date_ns = clamp_ns(b->date_ns, MESHDATE_MOST_NS);
+	b->timeline_ns = clamp_ns(b->timeline_ns, MESHDATE_MOST_NS);
+	b->slack_ns = clamp_ns(b->slack_ns, EVIDENCE_FAR_NS);
+	b->past_ns = is_valid(b->past_ns) ? b->past_ns : 0;
+	/* The answers to our requests will tell of the sender's new epoch. A
+	 * sender that has lost its own may begin one, and needs our ballot. */
+	d->has_news |= index != d->self && b->epoch != told_epoch &&
+		       (b->epoch > meshdate_ballot(d)->epoch || b->epoch == 0);
+}
+
+const char *meshdate_command(struct meshdate *d, uint64_t epoch, int64_t by_ns)
+{
+	const struct meshdate_report *own = &d->reports[d->self];
+
+	if (d->has_utc)
+		return "this host follows its references, and they outrank the "
+		       "command";
+	if (own->ballot.epoch == 0)
+		return "this host has no cluster time; see: raftfs clock";
+	if (own->ballot.epoch != epoch)
+		return "cluster time has begun another epoch meanwhile; try again";
+	if (!is_valid(units_add_sat(own->ballot.timeline_ns, by_ns)))
+		return "the date is over a year before this release, or after "
+		       "the year 2199";
+	d->command_epoch = epoch;
+	d->command_by_ns = by_ns;
+	d->command_until_ns = own->raw_ns + MESHDATE_COMMAND_NS;
+	d->has_news = true;
+	return NULL;
+}
+
+/* -- the count ------------------------------------------------------------- */
+
+/* The ballots as of one instant. */
+struct tally {
+	struct evidence_clock clocks[MESHDATE_HOSTS_MAX];
+	struct evidence evidence;
+};
+
+/* NULL: the host is absent. */
+static const struct meshdate_report *report_of(const struct meshdate *d,
+					       uint32_t heard, uint32_t index)
+{
+	return (heard >> index & 1) != 0 && d->reports[index].told
+		       ? &d->reports[index]
+		       : NULL;
+}
+
+/* The latest past of all hosts. But a saved date may be wrong. So unless some
+ * host has seen a confirmed timeline, a clock that has passed its own saved
+ * date counts as kept, and a majority of those lifts the floor. */
+static void add_pasts(const struct meshdate *d, uint32_t heard, struct tally *t)
+{
+	bool was_confirmed = false;
+
+	for (uint32_t i = 0; i < d->count; i++) {
+		const struct meshdate_report *r = report_of(d, heard, i);
+
+		if (r == NULL)
+			continue;
+		was_confirmed |= r->ballot.saw_past;
+		t->evidence.past_ns = MAX(t->evidence.past_ns, r->ballot.past_ns);
+	}
+	for (uint32_t i = 0; i < d->count && !was_confirmed; i++) {
+		const struct meshdate_ballot *b = &d->reports[i].ballot;
+
+		if (t->clocks[i].worth == EVIDENCE_BOOTED && b->past_ns != 0 &&
+		    b->date_ns >= b->past_ns)
+			t->clocks[i].worth = EVIDENCE_KEPT;
+	}
+}
+
+static void begin_tally(const struct meshdate *d, struct tally *t)
+{
+	*t = (struct tally){.evidence = {.clocks = t->clocks,
+					 .count = d->count,
+					 .host_count = d->count}};
+}
+
+static struct evidence_clock clock_at(enum evidence_worth worth,
+				      int64_t date_ns, int64_t slack_ns)
+{
+	return (struct evidence_clock){worth,
+				       {date_ns - slack_ns, date_ns + slack_ns}};
+}
+
+bool meshdate_awaits(const struct meshdate *d, uint32_t heard)
+{
+	for (uint32_t i = 0; i < d->count; i++)
+		if ((heard >> i & 1) != 0 && !d->reports[i].told)
+			return d->reports[d->self].told;
+	return false;
+}
+
+int64_t meshdate_first_ns(const struct meshdate *d, uint32_t heard,
+			  int64_t raw_ns, int64_t wall_ns)
+{
+	struct tally t;
+
+	begin_tally(d, &t);
+	for (uint32_t i = 0; i < d->count; i++) {
+		const struct meshdate_report *r = report_of(d, heard, i);
+
+		/* There is no time left that a steered clock could repeat. */
+		if (r != NULL)
+			t.clocks[i] = clock_at(
+				r->ballot.worth == EVIDENCE_STEERED
+					? EVIDENCE_KEPT
+					: r->ballot.worth,
+				r->ballot.date_ns + (raw_ns - r->raw_ns), 0);
+	}
+	add_pasts(d, heard, &t);
+
+	const int64_t guess_ns = evidence_weigh(&t.evidence).guess_ns;
+
+	return is_valid(guess_ns) ? guess_ns : wall_ns;
+}
+
+/* A vote counts by its distance from the timeline, which its sender has
+ * measured. So a delayed request changes no vote. A node of an earlier release
+ * only repeats the timeline. */
+static void tally_running(const struct meshdate *d, uint32_t heard,
+			  int64_t now_ns, bool with_slack, struct tally *t)
+{
+	begin_tally(d, t);
+	for (uint32_t i = 0; i < d->count; i++) {
+		const struct meshdate_report *r = report_of(d, heard, i);
+		const struct meshdate_ballot *b = &d->reports[i].ballot;
+		const int64_t date_ns =
+			units_add_sat(now_ns, b->date_ns - b->timeline_ns);
+
+		if (r != NULL && r->is_old)
+			t->clocks[i] = clock_at(EVIDENCE_STEERED, now_ns, 0);
+		else if (r != NULL && b->epoch == d->known_epoch)
+			t->clocks[i] = clock_at(
+				b->worth, clamp_ns(date_ns, MESHDATE_MOST_NS),
+				with_slack ? b->slack_ns : 0);
+	}
+	if (d->rank == EVIDENCE_NONE)
+		add_pasts(d, heard, t);
+	else
+		t->evidence.past_ns = now_ns;
+}
+
+/* The least rank of evidence that may move the date. */
+static enum evidence_rank rank_needed(const struct meshdate *d)
+{
+	return MAX(d->rank, EVIDENCE_HOST);
+}
+
+/* The nearest date that the verdict allows. */
+static int64_t allowed_ns(const struct meshdate *d,
+			  const struct evidence_verdict *v, int64_t now_ns)
+{
+	int64_t to_ns = now_ns;
+
+	if (v->rank >= rank_needed(d))
+		to_ns = MIN(MAX(now_ns, v->date.low_ns), v->date.high_ns);
+	else if (!evidence_is_date(now_ns))
+		to_ns = v->guess_ns;
+	to_ns = MAX(to_ns, v->floor_ns);
+	return is_valid(to_ns) ? to_ns : now_ns;
+}
+
+/* Absent hosts can no longer outvote the timeline. */
+static bool is_confirmed(const struct meshdate *d, const struct tally *t,
+			 enum evidence_rank rank, int64_t now_ns)
+{
+	uint32_t present = 0, agreeing = 0;
+
+	for (uint32_t i = 0; i < d->count; i++) {
+		const struct evidence_clock *c = &t->clocks[i];
+
+		present += c->worth != EVIDENCE_ABSENT;
+		agreeing += c->worth >= EVIDENCE_BOOTED &&
+			    interval_contains(
+				    interval_widen(c->date, EVIDENCE_SAME_NS),
+				    now_ns);
+	}
+	return evidence_is_date(now_ns) && rank != EVIDENCE_NONE &&
+	       (agreeing > d->count / 2 || present == d->count);
+}
+
+static bool find_command(const struct meshdate *d, uint32_t heard,
+			 int64_t now_ns, int64_t *to_ns)
+{
+	for (uint32_t i = 0; i < d->count; i++) {
+		const struct meshdate_report *r = report_of(d, heard, i);
+
+		if (r == NULL || !r->ballot.commands ||
+		    r->ballot.epoch != d->known_epoch ||
+		    d->reports[d->self].raw_ns - r->raw_ns > EVIDENCE_SAME_NS)
+			continue;
+		*to_ns = units_add_sat(now_ns, r->ballot.command_by_ns);
+		if (is_valid(*to_ns))
+			return true;
+	}
+	return false;
+}
+
+enum evidence_rank meshdate_judge(struct meshdate *d, uint32_t heard,
+				  int64_t now_ns, int64_t *to_ns)
+{
+	struct evidence_verdict verdict;
+	struct tally t;
+
+	if (d->has_utc)
+		return EVIDENCE_NONE;
+	if (find_command(d, heard, now_ns, to_ns))
+		return EVIDENCE_WORD;
+	tally_running(d, heard, now_ns, true, &t);
+	verdict = evidence_weigh(&t.evidence);
+	if (llabs(allowed_ns(d, &verdict, now_ns) - now_ns) <= EVIDENCE_SAME_NS) {
+		if (is_confirmed(d, &t, verdict.rank, now_ns))
+			learn(d, d->known_epoch, d->origin, EVIDENCE_MAJORITY);
+		return EVIDENCE_NONE;
+	}
+	/* The move goes all the way, or the next one would soon follow. */
+	tally_running(d, heard, now_ns, false, &t);
+	verdict = evidence_weigh(&t.evidence);
+	*to_ns = allowed_ns(d, &verdict, now_ns);
+	return *to_ns != now_ns ? MAX(verdict.rank, EVIDENCE_HOST)
+				: EVIDENCE_NONE;
+}
+
+void meshdate_continued(struct meshdate *d, uint64_t from_epoch, uint64_t epoch)
+{
+	if (d->known_epoch == from_epoch)
+		learn(d, epoch, d->origin, d->rank);
+	else
+		learn(d, epoch, ORIGIN_UNKNOWN, EVIDENCE_NONE);
+}
+
+void meshdate_moved(struct meshdate *d, uint64_t epoch, enum evidence_rank by)
+{
+	learn(d, epoch, epoch,
+	      by >= EVIDENCE_WORD ? EVIDENCE_WORD : EVIDENCE_NONE);
+}
