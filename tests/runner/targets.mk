@@ -248,6 +248,9 @@ sim-speed: $B/raftfs-sim
 all: $B/raftfs-clocksim
 $B/tests-clocksim.a: $(filter-out %/main.o %_test.o,$(call objs,tests/sim/clock))
 $(filter $B/tests/sim/clock/%,$(TEST_BIN)): $B/tests-clocksim.a $B/tests-sim.a
+# Whole hosts on a simulated kernel: tests/sim/clock/site.h.
+$B/tests/sim/clock/policy_test: private LIBS += $(shell \
+	sed -n 's/^REPLACE(\([a-z0-9_]*\), .*);$$/-Wl,--wrap=\1/p' tests/sim/clock/site*.c)
 $B/raftfs-clocksim: $B/tests/sim/clock/main.o $B/tests-clocksim.a \
 		$B/tests-sim.a $B/raftd-core.a $B/timesyncd-core.a $B/common.a
 	$(call say,LINK)$(CC) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) -Wl,--start-group \

@@ -1,275 +1,684 @@
-/* Each seed draws the options of the hosts of a site (site.h), their dates at
- * boot, the uplink and its outages. No host may serve or report a bound that
- * misses. An argument is the number of seeds. */
+/* Each seed draws a site of whole hosts (site.h), their options and a story:
+ * boots, power cuts, outages and settings of clocks. oracle.h judges it.
+ *
+ *	policy_test [SEEDS [FIRST [TEST]]]
+ *
+ * A single seed prints the hosts' logs. TEST is a pattern of names. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
 
 #include <cmocka.h>
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
-#include "tests/sim/clock/site.h"
-#include "timesyncd/core/reference.h"
+#include "tests/sim/clock/oracle.h"
 
-#define S   NS_PER_SEC
-#define DAY (86400 * S)
+#define S    NS_PER_SEC
+#define HOUR (3600 * S)
+#define DAY  (24 * HOUR)
+
+/* The manual lets a host wait 10 minutes for the clocks of absent nodes. */
+#define PATIENCE_NS (700 * S)
+
+#define ONE_OF(...)                                                            \
+	((const int64_t[]){__VA_ARGS__})[draw(                                 \
+		sizeof((int64_t[]){__VA_ARGS__}) / sizeof(int64_t))]
+
+static uint64_t seed_count = 120, first_seed = 1;
 
 static struct site site;
-static uint64_t seed, seeds = 30;
-
-#define EXPECT(index, holds) expect(index, holds, #holds)
-
-static void expect(uint32_t index, bool holds, const char *text)
-{
-	if (!holds)
-		fail_msg("seed %d, host %u at %.3f s: %s", (int)seed, index,
-			 (double)site.hosts[0].raw_ns / 1e9, text);
-}
+static struct oracle oracle;
+static struct story_so_far {
+	int64_t write_gap_ns, write_ns; /* between files; UTC of the next one */
+	uint32_t boot_count;		/* of the whole site */
+	int64_t first_off_ns;		/* of the first node's page */
+	bool has_jumped;		/* that page, since the client's boot */
+	/* UTC, the administrator or a majority of clocks has the right date. */
+	bool has_evidence;
+	/* A wrong clock may have moved the log ahead, with none to outvote it.
+	 */
+	bool may_be_ahead;
+} so_far;
 
 static int64_t draw(int64_t below)
 {
 	return (int64_t)prng_below(&site.prng, (uint64_t)below);
 }
 
-static int64_t one_of(int64_t a, int64_t b, int64_t c)
+static bool has_failed(void)
 {
-	return (const int64_t[]){a, b, c}[draw(3)];
+	return oracle.failure[0] != '\0';
 }
 
-static bool runs(uint32_t i)
+static void on_step(struct site_host *host, int64_t by_ns)
 {
-	return site.hosts[i].layers.timeline != NULL;
+	oracle_stepped(&oracle, host, by_ns);
 }
 
-static int64_t timeline_ns(void)
+static void on_file(int64_t file_ns)
 {
-	return site.hosts[0].raw_ns + site.timeline_offset_ns;
+	oracle_dated(&oracle, file_ns);
 }
 
-/* The time about which the host's kernel and NTP port make their claims. */
-static int64_t truth_ns(uint32_t i)
+static void ignore_step(struct site_host *host, int64_t by_ns)
 {
-	return site_has_reference(&site, i) ? site.utc_ns : timeline_ns();
+	(void)host;
+	(void)by_ns;
 }
 
-static bool misses(const struct timesync_clock *clock, uint32_t i,
-		   int64_t true_ns)
+static void ignore_file(int64_t file_ns)
 {
-	const struct interval at =
-		timesync_clock_at(clock, site.hosts[i].raw_ns);
-
-	return !interval_is_empty(at) && !interval_contains(at, true_ns);
+	(void)file_ns;
 }
 
-static void check_port(uint32_t i)
+/* The hosts have the default options, and steer their clocks. */
+static void begin(uint64_t seed)
 {
-	const struct site_host *host = &site.hosts[i];
-	const struct ntp_packet answer = site_serve(host);
-
-	/* The client must refuse a stand-in, or its own bounds miss. */
-	if (answer.leap == NTP_LEAP_UNKNOWN ||
-	    (host->policy.serve_local && answer.refid == NTP_REFID_LOCAL))
-		return;
-	EXPECT(i, llabs(ntp_unix_ns(answer.transmit) - truth_ns(i)) <=
-			  ntp_proven_ns(&answer));
-}
-
-static void check_bounds(uint32_t i)
-{
-	const struct site_host *host = &site.hosts[i];
-	const struct timesync_clock *page = &host->fallback.shown;
-	const struct timesync_clock utc = aim_utc(&host->aim, host->raw_ns);
-
-	EXPECT(i, !misses(&utc, i, site.utc_ns));
-	if (page->epoch == REFERENCE_EPOCH)
-		EXPECT(i, !misses(page, i, site.utc_ns));
-	else if (i != SITE_CLIENT)
-		EXPECT(i, !misses(page, i, timeline_ns()));
-	if (host->kernel.synchronised)
-		EXPECT(i, llabs(host->wall_ns - truth_ns(i)) <=
-				  host->kernel.maxerror_us * 1000);
-}
-
-static void check_limits(uint32_t i)
-{
-	const struct site_host *host = &site.hosts[i];
-	const struct sysclock_config *limits = &host->policy.steering;
-
-	EXPECT(i, llabs(host->kernel.rate_ppb - host->sysclock.free_ppb) <=
-			  limits->hurry_ppb);
-	/* Each kind of time has its own count. */
-	EXPECT(i, limits->step_limit < 0 ||
-			  host->step_count <= 2 * limits->step_limit);
-}
-
-static void run(int64_t for_ns)
-{
-	for (const int64_t end_ns = site.utc_ns + for_ns;
-	     site.utc_ns < end_ns;) {
-		site_step(&site);
-		for (uint32_t i = 0; i < SITE_HOSTS; i++) {
-			if (!runs(i))
-				continue;
-			if (site.server_ahead_ns == 0)
-				check_bounds(i);
-			check_port(i);
-			check_limits(i);
-		}
+	site = (struct site){.utc_ns = NTP_RELEASE_S * S + 20 * DAY,
+			     .tracing = seed_count == 1,
+			     .stepped = ignore_step,
+			     .dated = ignore_file};
+	oracle = (struct oracle){.site = &site};
+	so_far = (struct story_so_far){0};
+	prng_seed(&site.prng, seed);
+	site_begin(&site);
+	site.is_mesh = draw(5) < 2;
+	for (uint32_t i = 0; i < SITE_HOSTS; i++) {
+		site.hosts[i].oscillator_ppb = draw(160000) - 80000;
+		site.hosts[i].policy =
+			(struct site_policy){.steers = true,
+					     .step_threshold_ns = S,
+					     .step_limit = 3,
+					     .max_change_ns = DAY};
 	}
 }
 
-static void draw_host(struct site_host *host)
+/* Runs a story for one in `share` of the seeds. */
+static void sweep(void (*tell)(void), uint64_t share)
 {
-	struct sysclock_config *steering = &host->policy.steering;
+	const uint64_t count = (seed_count + share - 1) / share;
+	uint64_t failed_count = 0;
 
-	host->oscillator_ppb = draw(160000) - 80000;
-	steering->max_slew_ppb = 500000;
-	steering->hurry_ppb = one_of(500000, 10000000, SYSCLOCK_SLEW_FAST_PPB);
-	steering->step_threshold_ns = one_of(S / 100, S, S);
-	steering->step_limit = draw(5) - 1;
-	steering->max_change_ns = one_of(0, 10 * S, DAY);
-	host->policy.void_after_ns = one_of(0, 0, 100 * S);
-	host->policy.growth_ppb = (uint32_t)one_of(0, 0, 5000000);
-	host->policy.serve_local = draw(2);
+	for (uint64_t seed = first_seed; seed < first_seed + count; seed++) {
+		begin(seed);
+		tell();
+		if (has_failed())
+			printf("seed %" PRIu64 ", %s of %u%s: %s\n", seed,
+			       site.is_mesh ? "mesh" : "cluster",
+			       site.node_count,
+			       site.has_server ? " with a server" : "",
+			       oracle.failure);
+		failed_count += has_failed();
+		site_end(&site);
+	}
+	printf("%" PRIu64 " of %" PRIu64 " seeds passed\n",
+	       count - failed_count, count);
+	assert_int_equal(failed_count, 0);
 }
 
-static void boot(uint32_t i)
-{
-	const int64_t span_ns = one_of(S, 100 * S, 14 * DAY);
+/* --- bounds under any options --- */
 
-	site_boot(&site, i, draw(span_ns) - span_ns / 2);
+static void check_limits(const struct site_host *host)
+{
+	const struct site_policy *policy = &host->policy;
+	const int64_t slew_ppb =
+		host->rate_ppb - host->daemon->steer.sysclock.free_ppb;
+
+	/* The kernel rounds the rate. */
+	if (llabs(slew_ppb) > 1 + (policy->max_slew_ppm != 0
+					   ? policy->max_slew_ppm * 1000
+					   : SYSCLOCK_SLEW_FAST_PPB))
+		oracle_fail(&oracle, "%s slews too fast", site_name(host));
+	/* Each kind of time has its own count. */
+	if (policy->step_limit >= 0 &&
+	    host->step_count > 2 * policy->step_limit)
+		oracle_fail(&oracle, "%s steps too often", site_name(host));
 }
 
-static int end(void **state)
+static struct interval first_time(void)
 {
-	(void)state;
-	for (uint32_t i = 0; i < SITE_HOSTS; i++)
-		layers_fini(&site.hosts[i].layers);
-	return 0;
+	const struct clock_sample page = site_page(&site.hosts[0]);
+
+	return clock_sample_at(&page, site.hosts[0].raw_ns);
 }
 
-static void draw_site(void)
+static void note_jump(void)
 {
-	end(NULL);
-	site = (struct site){.utc_ns = INT64_C(1800000000) * S};
-	prng_seed(&site.prng, seed);
-	site.node_count = draw(2) ? SITE_NODES : 1;
+	const struct interval time = first_time();
+
+	if (site.has_server || interval_is_empty(time))
+		return;
+	so_far.has_jumped |=
+		so_far.first_off_ns != 0 &&
+		llabs(time.low_ns - site.utc_ns - so_far.first_off_ns) > S;
+	so_far.first_off_ns = time.low_ns - site.utc_ns;
+}
+
+static void run_bounded(int64_t for_ns)
+{
+	const int64_t end_ns = site.utc_ns + for_ns;
+
+	while (site.utc_ns < end_ns && !has_failed()) {
+		const int64_t look_ns = MIN(end_ns, site.utc_ns + draw(S / 4));
+
+		while (site.utc_ns < look_ns)
+			site_step(&site, look_ns);
+		oracle_check_bounds(&oracle);
+		note_jump();
+		for (uint32_t i = 0; i < SITE_HOSTS; i++)
+			if (site.hosts[i].daemon != NULL)
+				check_limits(&site.hosts[i]);
+	}
+}
+
+static void draw_options(void)
+{
+	site.node_count = draw(2) ? 3 : 1;
 	site.has_server = draw(4) != 0;
 	site.silent = draw(2);
-	site.uplink_ns = one_of(0, 20, 600) * NS_PER_MS;
-	for (uint32_t i = 0; i < SITE_HOSTS; i++)
-		draw_host(&site.hosts[i]);
+	site.uplink_ns = ONE_OF(0, 20, 600) * NS_PER_MS;
+	for (uint32_t i = 0; i < SITE_HOSTS; i++) {
+		struct site_policy *policy = &site.hosts[i].policy;
+
+		policy->max_slew_ppm = ONE_OF(500, 10000, 0);
+		policy->step_threshold_ns = ONE_OF(S / 100, S, S);
+		policy->step_limit = draw(5) - 1;
+		policy->max_change_ns = ONE_OF(0, 10 * S, DAY);
+		policy->void_after_ns = ONE_OF(0, 0, 100 * S);
+		policy->bound_growth_ppm = ONE_OF(0, 0, 5000);
+		policy->serve_local = draw(2);
+	}
+}
+
+static void boot_at_any_date(uint32_t i)
+{
+	const int64_t span_ns = ONE_OF(S, 100 * S, 14 * DAY);
+
+	site_boot(&site.hosts[i], draw(span_ns) - span_ns / 2);
+	so_far.has_jumped &= i != SITE_CLIENT;
 }
 
 /* The last node of three may stay down. */
-static void boot_site(void)
+static void boot_most(void)
 {
 	for (uint32_t i = 0; i < site.node_count; i++)
 		if (i < 2 || draw(2))
-			boot(i);
-	boot(SITE_CLIENT);
+			boot_at_any_date(i);
+	boot_at_any_date(SITE_CLIENT);
 }
 
-/* A host that may step has the time, if the first node gives it any. */
-static void expect_time(uint32_t i)
+/* A host that may step has the time, if the first node gives it any. To the
+ * client, that node is a source like any other, whose jumps it may refuse. */
+static void expect_time(const struct site_host *host)
 {
-	const struct site_host *host = &site.hosts[i];
+	const int64_t time_ns =
+		site.has_server ? site.utc_ns : first_time().low_ns;
 
-	if (!runs(i) || (i == SITE_CLIENT && site.hosts[0].sysclock.too_far))
+	if (host->daemon == NULL ||
+	    (host->index == SITE_CLIENT &&
+	     (so_far.has_jumped ||
+	      site_serve(&site.hosts[0]).leap == NTP_LEAP_UNKNOWN)))
 		return;
-	EXPECT(i, host->aim.kind == (site.has_server ? AIM_UTC : AIM_CLUSTER));
-	if (host->policy.steering.step_limit != 0 &&
-	    host->aim.vote != AIM_VOTE_WON)
-		EXPECT(i, llabs(host->wall_ns - truth_ns(0)) < 2 * S);
+	if (host->daemon->shown.aim.kind !=
+	    (site.has_server ? AIM_UTC : AIM_CLUSTER))
+		oracle_fail(&oracle, "%s lacks its time", site_name(host));
+	if (host->policy.step_limit != 0 &&
+	    llabs(host->wall_ns - time_ns) >= 2 * S)
+		oracle_fail(&oracle, "%s is %+.3f s off", site_name(host),
+			    (double)(host->wall_ns - time_ns) / 1e9);
 }
 
 /* The oscillator uses up nearly all of the growth that the options allow. */
 static void lose_server(int64_t for_ns)
 {
 	struct site_host *host = &site.hosts[0];
-	const int64_t wander_ppb =
-		site.node_count == 1 ? host->policy.growth_ppb / 10 * 9 : 0;
 
 	site.silent = true;
-	host->oscillator_ppb += wander_ppb;
-	run(for_ns);
-	EXPECT(0, (aim_utc(&host->aim, host->raw_ns).quality !=
-		   TIMESYNC_UNSYNCED) == (host->policy.void_after_ns == 0));
+	if (site.node_count == 1)
+		host->oscillator_ppb += host->policy.bound_growth_ppm * 900;
+	run_bounded(for_ns);
+	if ((aim_utc(&host->daemon->shown.aim, host->raw_ns).quality !=
+	     TIMESYNC_UNSYNCED) != (host->policy.void_after_ns == 0))
+		oracle_fail(&oracle, "n1 ignores void_after");
+}
+
+static void tell_of_options(void)
+{
+	draw_options();
+	boot_most();
+	for (int episode = 0; episode < 4; episode++) {
+		run_bounded(draw(150 * S));
+		if (draw(2))
+			site.silent = !site.silent;
+		else
+			boot_at_any_date(
+				draw(3) ? (uint32_t)draw(site.node_count)
+					: SITE_CLIENT);
+	}
+	site.silent = false;
+	run_bounded(site.has_server ? 250 * S : PATIENCE_NS);
+	for (uint32_t i = 0; i < SITE_HOSTS; i++)
+		expect_time(&site.hosts[i]);
+	if (site.has_server)
+		lose_server(900 * S);
+}
+
+static void tell_of_a_jump(void)
+{
+	draw_options();
+	site.has_server = true;
+	site.silent = false;
+	for (uint32_t i = 0; i < SITE_NODES; i++) {
+		site.hosts[i].policy.step_limit = 3;
+		site.hosts[i].policy.max_change_ns = DAY;
+	}
+	site.hosts[SITE_CLIENT].policy.step_limit = -1;
+	boot_most();
+	run_bounded(200 * S);
+	site.server_ahead_ns = ONE_OF(7168, -7168, 100, -100) * DAY;
+	run_bounded(200 * S);
+	for (uint32_t i = 0; i < SITE_HOSTS; i++)
+		if (site.hosts[i].daemon != NULL &&
+		    llabs(oracle_off_ns(&site.hosts[i])) >= 2 * S)
+			oracle_fail(&oracle, "%s has followed the jump",
+				    site_name(&site.hosts[i]));
+}
+
+/* --- dates --- */
+
+static void run(int64_t for_ns)
+{
+	const int64_t end_ns = site.utc_ns + for_ns;
+
+	while (site.utc_ns < end_ns && !has_failed()) {
+		const int64_t look_ns = MIN(end_ns, site.utc_ns + S);
+
+		while (site.utc_ns < look_ns)
+			site_step(&site, look_ns);
+		if (site.utc_ns >= so_far.write_ns && site_write_file(&site))
+			so_far.write_ns =
+				site.utc_ns + draw(so_far.write_gap_ns);
+		oracle_check_dates(&oracle);
+	}
+}
+
+static bool has_utc(void)
+{
+	return site.has_server && !site.silent &&
+	       site.server_ahead_ns == oracle.right_ns;
+}
+
+/* With evidence, the site must find the right date, and then keep it. */
+static void settle(void)
+{
+	const int64_t end_ns = site.utc_ns + PATIENCE_NS;
+	int64_t kept_ns = ONE_OF(70 * S, 70 * S, 70 * S, 70 * S, PATIENCE_NS);
+	const char *wrong = NULL;
+
+	if (!so_far.has_evidence) {
+		run(kept_ns);
+		return;
+	}
+	for (int64_t since_ns = site.utc_ns;
+	     site.utc_ns - since_ns < kept_ns && !has_failed();) {
+		run(S);
+		wrong = oracle_wrong(&oracle);
+		if (wrong != NULL)
+			since_ns = site.utc_ns;
+		if (wrong != NULL && site.utc_ns > end_ns)
+			oracle_fail(&oracle, "right: %s", wrong);
+	}
+	site_trace(&site, "the date is right");
+	so_far.may_be_ahead = false;
+	oracle_settled(&oracle);
+}
+
+static uint32_t majority(void)
+{
+	return site.node_count / 2 + 1;
+}
+
+/* The nodes and the follower, in any order. */
+static uint32_t shuffle(uint32_t order[SITE_HOSTS], bool with_follower)
+{
+	const uint32_t count = site.node_count + with_follower;
+
+	for (uint32_t i = 0; i < count; i++) {
+		const uint32_t k = (uint32_t)draw(i + 1);
+
+		order[i] = i;
+		order[i] = order[k];
+		order[k] = i < site.node_count ? i : SITE_FOLLOWER;
+	}
+	return count;
+}
+
+static int64_t good_battery_ns(void)
+{
+	return oracle.right_ns + draw(S / 2) - S / 4;
+}
+
+/* The date of the host's image, or 1970. */
+static int64_t no_battery_ns(void)
+{
+	return ONE_OF(site.began_ns - 90 * DAY, site.began_ns - 90 * DAY,
+		      5 * S) -
+	       site.utc_ns;
+}
+
+static int64_t bad_clock_ns(void)
+{
+	return draw(3) ? oracle.right_ns + ONE_OF(100 * S, -100 * S, 8 * HOUR,
+						  -8 * HOUR, 400 * DAY,
+						  -7 * DAY)
+		       : no_battery_ns();
+}
+
+static void boot(uint32_t i, int64_t off_ns)
+{
+	site_boot(&site.hosts[i], off_ns);
+	oracle_booted(&oracle, &site.hosts[i]);
+	so_far.may_be_ahead |= i < SITE_NODES && off_ns > oracle.right_ns + S;
+}
+
+static void set_clock(uint32_t i, int64_t off_ns)
+{
+	site_trace(&site, "date -s on %s, %+.3f s from UTC",
+		   site_name(&site.hosts[i]), (double)off_ns / 1e9);
+	site_set_clock(&site.hosts[i], off_ns);
+	oracle_was_set(&oracle, &site.hosts[i]);
+}
+
+/* `good_count` nodes have the right date. Some hosts are minutes late. */
+static void boot_all(uint32_t good_count, int64_t (*other_ns)(void))
+{
+	const int64_t slow_ns = ONE_OF(S, 10 * S, 10 * S, 200 * S);
+	const bool was_ahead = so_far.may_be_ahead;
+	uint32_t order[SITE_HOSTS], good = 0;
+
+	shuffle(order, false);
+	for (uint32_t i = 0; i < good_count; i++)
+		good |= 1u << order[i];
+	good |= (uint32_t)draw(2) << SITE_FOLLOWER;
+	const uint32_t count = shuffle(order, true);
+
+	for (uint32_t i = 0; i < count; i++) {
+		boot(order[i],
+		     good >> order[i] & 1 ? good_battery_ns() : other_ns());
+		run(draw(slow_ns));
+	}
+	/* Hosts that have lost their date cannot outvote one that has it. */
+	const bool has_past = so_far.boot_count++ > 0;
+	const uint32_t enough =
+		has_past && other_ns == no_battery_ns ? 1 : majority();
+
+	so_far.has_evidence = has_utc() || (good_count >= enough && !was_ahead);
+}
+
+/* The server is absent at first, or counts from 1970. */
+static void delay_uplink(void)
+{
+	site.silent = draw(2);
+	if (!site.silent)
+		site.server_ahead_ns = HOUR - site.utc_ns;
+	site_trace(&site, "the server %s",
+		   site.silent ? "is silent" : "counts from 1970");
+}
+
+static void restore_uplink(void)
+{
+	site_trace(&site, "the server is right");
+	site.silent = false;
+	site.server_ahead_ns = oracle.right_ns;
+	so_far.has_evidence = true;
+}
+
+static void start_site(void)
+{
+	const bool is_late = site.has_server && draw(3) != 0;
+	const uint32_t most =
+		majority() + (uint32_t)draw(site.node_count - majority() + 1);
+
+	if (is_late)
+		delay_uplink();
+	if (draw(2) || (so_far.boot_count == 0 && !site.has_server))
+		boot_all(most, bad_clock_ns);
+	else
+		boot_all((uint32_t)draw(majority()),
+			 draw(2) ? no_battery_ns : bad_clock_ns);
+	if (!is_late)
+		return;
+	settle();
+	restore_uplink();
+}
+
+static void switch_off(void)
+{
+	const int64_t for_ns = ONE_OF(30 * S, HOUR, 7 * DAY);
+	const bool is_cut = draw(4) != 0;
+
+	site_trace(&site, "%s for %" PRId64 " s",
+		   is_cut ? "no power" : "shut down", (int64_t)(for_ns / S));
+	for (uint32_t i = 0; i < SITE_HOSTS; i++)
+		(is_cut ? site_cut_power : site_shut_down)(&site.hosts[i]);
+	site.utc_ns += for_ns;
+	oracle.served_ns = 0;
+}
+
+static void cut_power(void)
+{
+	switch_off();
+	start_site();
+}
+
+/* The server was or becomes a month ahead, so the saved dates may be wrong. */
+static void change_server(void)
+{
+	switch_off();
+	oracle_redate(&oracle, oracle.right_ns == 0 ? 30 * DAY : 0);
+	restore_uplink();
+	so_far.may_be_ahead = true;
+	start_site();
+}
+
+static void reboot_server(void)
+{
+	delay_uplink();
+	settle();
+	restore_uplink();
+}
+
+/* A host whose clock may be wrong without making the wrong ones a majority. */
+static uint32_t draw_victim(void)
+{
+	const uint32_t victim = (uint32_t)draw(site.node_count);
+	uint32_t right_count = 0;
+
+	for (uint32_t i = 0; i < site.node_count; i++)
+		right_count +=
+			i != victim &&
+			oracle_is_right(&oracle, oracle_off_ns(&site.hosts[i]));
+	return (has_utc() || right_count >= majority()) && draw(5) != 0
+		       ? victim
+		       : SITE_FOLLOWER;
+}
+
+static void reboot_one(void)
+{
+	const uint32_t victim = draw_victim();
+
+	site_cut_power(&site.hosts[victim]);
+	run(draw(60 * S));
+	boot(victim, bad_clock_ns());
+}
+
+static void set_one_clock(void)
+{
+	set_clock(draw_victim(),
+		  oracle.right_ns + ONE_OF(20 * S, -20 * S, 5 * HOUR, -5 * HOUR,
+					   30 * DAY, -30 * DAY));
+}
+
+static int64_t draw_new_date_ns(void)
+{
+	int64_t off_ns = oracle.right_ns;
+
+	while (off_ns == oracle.right_ns)
+		off_ns = ONE_OF(0, 0, 20 * S, -20 * S, 5 * HOUR, -5 * HOUR,
+				30 * DAY, -30 * DAY);
+	return off_ns;
+}
+
+/* Only UTC is stronger than this. */
+static void set_most_clocks(void)
+{
+	const int64_t off_ns = draw_new_date_ns();
+	const int64_t slow_ns = ONE_OF(S / 10, 3 * S, 20 * S);
+	uint32_t order[SITE_HOSTS];
+	const uint32_t count =
+		majority() +
+		(uint32_t)draw(shuffle(order, false) - majority() + 1);
+
+	if (!site.has_server)
+		oracle_redate(&oracle, off_ns);
+	for (uint32_t i = 0; i < count; i++) {
+		set_clock(order[i], off_ns + draw(S / 2) - S / 4);
+		run(draw(slow_ns));
+	}
+	so_far.has_evidence = true;
+}
+
+static void set_date(void)
+{
+	struct site_host *host = &site.hosts[draw(site.node_count)];
+	const int64_t off_ns = draw_new_date_ns();
+
+	if (!site.has_server)
+		oracle_redate(&oracle, off_ns);
+	if (site_set_date(host, off_ns) == site.has_server)
+		oracle_fail(&oracle, "clock set is %s",
+			    site.has_server ? "taken beside UTC" : "refused");
+	so_far.has_evidence = true;
+}
+
+/* After a power cut, chronyd keeps the clocks that raftfs does not steer. */
+static void hand_to_chronyd(void)
+{
+	uint32_t order[SITE_HOSTS], free_count = 0;
+
+	for (uint32_t i = 0; i < site.node_count; i++)
+		free_count += !site.hosts[i].policy.steers;
+	if (free_count < majority())
+		return;
+	switch_off();
+	oracle_redate(&oracle, oracle.right_ns == -30 * DAY ? 0 : -30 * DAY);
+	const uint32_t count = shuffle(order, true);
+
+	for (uint32_t i = 0; i < count; i++) {
+		struct site_host *host = &site.hosts[order[i]];
+
+		host->boots_synchronised = !host->policy.steers;
+		boot(order[i], good_battery_ns());
+		host->boots_synchronised = false;
+		run(draw(10 * S));
+	}
+	so_far.has_evidence = true;
+}
+
+/* The administrator follows the advice of `raftfs status`. */
+static void repair_clocks(void)
+{
+	for (uint32_t i = 0; i < SITE_HOSTS; i++)
+		if (site.hosts[i].daemon != NULL &&
+		    !oracle_is_right(&oracle, oracle_off_ns(&site.hosts[i])))
+			set_clock(i, good_battery_ns());
+}
+
+static void draw_episode(void)
+{
+	const int64_t lot = draw(12);
+
+	if (lot < 4)
+		cut_power();
+	else if (lot < 5 && so_far.has_evidence)
+		reboot_one();
+	else if (lot < 6 && so_far.has_evidence)
+		set_one_clock();
+	else if (lot < (site.has_server ? 7 : 8))
+		set_most_clocks();
+	else if (lot < (site.has_server ? 8 : 10))
+		set_date();
+	else if (!site.has_server)
+		hand_to_chronyd();
+	else if (lot < 10)
+		reboot_server();
+	else
+		change_server();
+}
+
+static void tell_of_dates(void)
+{
+	const int64_t steering_percent = ONE_OF(100, 100, 100, 50, 0);
+
+	site.stepped = on_step;
+	site.dated = on_file;
+	site.node_count = (uint32_t)ONE_OF(1, 3, 3, 3, 3, 5);
+	site.has_server = draw(2);
+	site.uplink_ns = 20 * NS_PER_MS;
+	so_far.write_gap_ns = ONE_OF(10 * S, 60 * S);
+	for (uint32_t i = 0; i < site.node_count; i++) {
+		site.hosts[i].policy.steers = draw(100) < steering_percent;
+		site.hosts[i].policy.serve_local = draw(4) == 0;
+		site_trace(&site, "n%u: steers %d, serve_local %d", i + 1,
+			   site.hosts[i].policy.steers,
+			   site.hosts[i].policy.serve_local);
+	}
+	start_site();
+	settle();
+	for (int episode = 0; episode < 3 && !has_failed(); episode++) {
+		if (so_far.has_evidence && draw(2))
+			repair_clocks();
+		draw_episode();
+		settle();
+	}
 }
 
 static void no_policy_gives_a_bound_that_misses(void **state)
 {
 	(void)state;
-	for (seed = 1; seed <= seeds; seed++) {
-		draw_site();
-		boot_site();
-		for (int episode = 0; episode < 4; episode++) {
-			run(draw(150 * S));
-			if (draw(2))
-				site.silent = !site.silent;
-			else
-				boot(draw(3) ? (uint32_t)draw(site.node_count)
-					     : SITE_CLIENT);
-		}
-		site.silent = false;
-		run(site.has_server ? 250 * S : SYSCLOCK_PATIENCE_NS + 100 * S);
-		for (uint32_t i = 0; i < SITE_HOSTS; i++)
-			expect_time(i);
-		if (site.has_server)
-			lose_server(900 * S);
-	}
+	sweep(tell_of_options, 4);
 }
 
 static void a_jump_beyond_max_change_reaches_no_clock(void **state)
 {
 	(void)state;
-	for (seed = 1; seed <= seeds / 4; seed++) {
-		draw_site();
-		site.has_server = true;
-		site.silent = false;
-		for (uint32_t i = 0; i < SITE_NODES; i++) {
-			site.hosts[i].policy.steering.step_limit = 3;
-			site.hosts[i].policy.steering.max_change_ns = DAY;
-		}
-		site.hosts[SITE_CLIENT].policy.steering.step_limit = -1;
-		boot_site();
-		run(200 * S);
-		site.server_ahead_ns = (draw(2) ? 7168 : -7168) * DAY;
-		run(200 * S);
-		for (uint32_t i = 0; i < SITE_HOSTS; i++)
-			EXPECT(i, !runs(i) || llabs(site.hosts[i].wall_ns -
-						    site.utc_ns) < 2 * S);
-	}
+	sweep(tell_of_a_jump, 16);
 }
 
-static void one_old_date_sets_no_majority_back(void **state)
+static void weaker_evidence_never_overrules_stronger(void **state)
 {
 	(void)state;
-	for (seed = 1; seed <= seeds / 10; seed++) {
-		draw_site();
-		site.node_count = SITE_NODES;
-		site.has_server = false;
-		site_boot(&site, 0, -100 * S - draw(DAY / 2));
-		site_boot(&site, 1, 0);
-		run(draw(SYSCLOCK_PATIENCE_NS - 60 * S));
-		site_boot(&site, 2, 0);
-		run(SYSCLOCK_PATIENCE_NS + 100 * S);
-		for (uint32_t i = 1; i < SITE_NODES; i++)
-			EXPECT(i,
-			       llabs(site.hosts[i].wall_ns - site.utc_ns) < S);
-	}
+	sweep(tell_of_dates, 1);
 }
 
 int main(int argc, char **argv)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(no_policy_gives_a_bound_that_misses),
-		cmocka_unit_test(one_old_date_sets_no_majority_back),
 		cmocka_unit_test(a_jump_beyond_max_change_reaches_no_clock),
+		cmocka_unit_test(weaker_evidence_never_overrules_stronger),
 	};
 
 	if (argc > 1)
-		seeds = strtoull(argv[1], NULL, 10);
-	return cmocka_run_group_tests(tests, NULL, end);
+		seed_count = strtoull(argv[1], NULL, 10);
+	if (argc > 2)
+		first_seed = strtoull(argv[2], NULL, 10);
+	if (argc > 3)
+		cmocka_set_test_filter(argv[3]);
+	setvbuf(stdout, NULL, _IOLBF, 0);
+	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,228 +1,386 @@
-/* Drives the cores of each host as timesyncd/step.c does. A request arrives at
- * once, so the whole round trip is the worst asymmetry. */
+/* Configures, starts and stops the hosts, and lets their time pass. */
 #include "tests/sim/clock/site.h"
 
+#include <ftw.h>
+#include <inttypes.h>
+#include <signal.h>
+#include <sodium.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 #include <sys/param.h>
 
 #include "common/check.h"
-#include "tests/sim/clock/sim.h"
-#include "timesyncd/core/reference.h"
+#include "common/config/ports.h"
+#include "common/os/directory.h"
+#include "common/os/log.h"
+#include "common/os/process.h"
+#include "tests/sim/clock/site_parts.h"
+#include "timesyncd/net/lookups.h"
 
-#define SERVER_ID REFERENCE_SERVER_ID(1)
-#define LAN_NS	  (100 * NS_PER_US)
-#define LOOK_NS	  (250 * NS_PER_MS)
+#define PATH_BYTES 64
 
-struct ntp_packet site_serve(const struct site_host *host)
+REPLACE(log_line, site_log);
+REPLACE(randombytes_buf, site_random);
+REPLACE(directory_replace_file, site_replace_file);
+REPLACE(control_server_new, site_open_control);
+REPLACE(control_server_free, site_close_control);
+REPLACE(control_server_asker, site_control_asker);
+REPLACE(supervised_watch, site_watch_supervisor);
+REPLACE(ports_choose_listen, site_choose_listen);
+REPLACE(names_await, site_await_names);
+REPLACE(names_serve, site_serve_names);
+REPLACE(lookups_start, site_start_lookups);
+REPLACE(lookups_watch, site_watch_lookups);
+
+struct site_host *site_running;
+
+static const char *const names[SITE_HOSTS] = {"n1", "n2",     "n3",	 "n4",
+					      "n5", "client", "follower"};
+
+/* -- the operating system -------------------------------------------------- */
+
+static void trace(const struct site *site, const char *who, const char *format,
+		  va_list arguments) __attribute__((format(printf, 3, 0)));
+
+static void trace(const struct site *site, const char *who, const char *format,
+		  va_list arguments)
 {
-	const struct aim_server server = {
-		.wall_offset_ns = host->wall_ns - host->raw_ns,
-		.refuses = host->sysclock.too_far,
-		.local = host->policy.serve_local,
-	};
-	const struct timesync_clock clock =
-		aim_served(&host->aim, &host->fallback, &server);
-	const struct ntp_identity identity = {.stratum = 2, .precision = -20};
-	struct ntp_packet question, answer;
-
-	ntp_question(0, &question);
-	CHECK(ntp_answer(&question, &clock, &identity, host->raw_ns,
-			 host->raw_ns, host->wall_ns, &answer));
-	return answer;
-}
-
-static bool ask_server(struct site *site, struct site_host *host,
-		       struct site_answer *answer)
-{
-	const uint64_t stamp = ntp_stamp(site->utc_ns + site->server_ahead_ns);
-	struct timesync_exchange *reply = &answer->event.reply;
-	struct ntp_packet packet = {.version = 4,
-				    .mode = NTP_MODE_SERVER,
-				    .stratum = 1,
-				    .precision = -20,
-				    .receive = stamp,
-				    .transmit = stamp};
-
-	if (host == &site->hosts[SITE_CLIENT])
-		packet = site_serve(&site->hosts[0]);
-	else if (site->silent)
-		return false;
-	else
-		answer->due_ns += site->uplink_ns;
-	upstream_rebase(&host->upstream,
-			ntp_unix_ns(packet.receive) - host->raw_ns);
-	if (ntp_take(&packet, 0, host->upstream.base_ns, reply) != NTP_TAKEN)
-		return false;
-	reply->server_boot = host->upstream.bases;
-	return true;
-}
-
-static bool ask_node(const struct site_host *node, struct site_answer *answer)
-{
-	struct timesync_exchange *reply = &answer->event.reply;
-
-	if (node->layers.timeline == NULL)
-		return false;
-	reply->t2_ns = reply->t3_ns = node->raw_ns;
-	reply->server_boot = node->boot;
-	if (aim_is_behind(&node->aim, node->raw_ns, node->wall_ns))
-		reply->server_hears = TIMESYNC_WALL_LATER;
-	reply->server_clock = *timesync_clock(node->layers.timeline);
-	if (node->layers.utc != NULL)
-		answer->utc = *timesync_clock(node->layers.utc);
-	return true;
-}
-
-static void ask(struct site *site, struct site_host *host, uint32_t id)
-{
-	struct site_answer *answer =
-		&host->answers[id == SERVER_ID ? SITE_NODES : id - 1];
-
-	*answer = (struct site_answer){
-		.due_ns = site->utc_ns + LAN_NS +
-			  (int64_t)prng_below(&site->prng, LAN_NS / 10),
-		.event = {.type = TIMESYNC_EV_REPLY,
-			  .reply = {.peer = id, .t1_ns = host->raw_ns}},
-	};
-	if (id == SERVER_ID ? ask_server(site, host, answer)
-			    : ask_node(&site->hosts[id - 1], answer))
+	if (!site->tracing)
 		return;
-	answer->event.type = TIMESYNC_EV_TIMEOUT;
-	answer->due_ns = site->utc_ns + NS_PER_SEC;
+	printf("%11.3f %s: ", (double)(site->utc_ns - site->began_ns) / 1e9,
+	       who);
+	vprintf(format, arguments);
+	putchar('\n');
 }
 
-static void steer(struct site_host *host)
+void site_trace(const struct site *site, const char *format, ...)
 {
-	struct sysclock_orders orders;
+	va_list arguments;
 
-	sysclock_follow(&host->sysclock, &host->aim, host->raw_ns,
-			host->wall_ns, 0, &orders);
-	if (!orders.set)
-		return;
-	host->kernel = orders;
-	host->wall_ns += orders.step_ns;
-	host->step_count += orders.step_ns != 0;
+	va_start(arguments, format);
+	trace(site, "SITE", format, arguments);
+	va_end(arguments);
 }
 
-static void tell(struct site *site, struct site_host *host,
-		 struct timesync_event event, const struct timesync_clock *utc)
+void site_log(enum log_level level, const char *format, ...)
 {
-	const struct layers *layers = &host->layers;
-	struct timesync_effects effects;
+	va_list arguments;
 
-	event.raw_ns = host->raw_ns;
-	layers_step(&host->layers, &event, utc, &effects);
-	host->deadline_ns = effects.deadline_ns;
-	for (uint32_t i = 0; i < effects.ask_count; i++)
-		ask(site, host, effects.ask[i]);
-	if (!effects.publish)
-		return;
-	fallback_show(&host->fallback, timesync_clock(layers->timeline),
-		      layers_utc(layers), layers_utc_is_stepping(layers),
-		      host->raw_ns);
-	aim_update(&host->aim, layers, &host->fallback, host->raw_ns);
-	steer(host);
+	va_start(arguments, format);
+	if (level <= LOG_LEVEL_NOTICE)
+		trace(site_running->site, names[site_running->index], format,
+		      arguments);
+	va_end(arguments);
 }
 
-static struct timesync_config config_of(struct site *site, uint32_t index)
+void site_random(void *const buffer, const size_t bytes)
 {
-	const struct site_policy *policy = &site->hosts[index].policy;
-	struct timesync_config config = sim_usual_config();
+	for (size_t i = 0; i < bytes; i++)
+		((uint8_t *)buffer)[i] =
+			(uint8_t)prng_next(&site_running->site->prng);
+}
 
-	config.self = index + 1;
-	config.seed = prng_next(&site->prng);
-	config.growth_ppb = policy->growth_ppb;
-	/* Fewer exchanges make the run quick. */
-	config.target_bound_ns = 20 * NS_PER_MS;
-	config.utc_never_void = policy->void_after_ns == 0;
+/* Without fsync(2), which would take most of the run. */
+int site_replace_file(const char *path, const void *data, size_t bytes)
+{
+	if (site_running->lacks_power)
+		return 0;
+	(void)remove(path);
+	FILE *file = fopen(path, "we");
+
+	if (file == NULL)
+		return -1;
+	CHECK(fwrite(data, 1, bytes, file) == bytes);
+	return fclose(file);
+}
+
+struct control_server *site_open_control(struct ev_loop *loop, const char *path,
+					 control_answer *answer, void *ctx)
+{
+	(void)loop;
+	(void)path;
+	(void)answer;
+	return ctx;
+}
+
+void site_close_control(struct control_server *server)
+{
+	(void)server;
+}
+
+uid_t site_control_asker(const struct control_server *server)
+{
+	(void)server;
+	return 0;
+}
+
+void site_watch_supervisor(struct supervised *supervised, struct ev_loop *loop)
+{
+	(void)supervised;
+	(void)loop;
+}
+
+/* All addresses are numeric, so no host looks a name up. */
+bool site_choose_listen(const struct config *config)
+{
+	(void)config;
+	return false;
+}
+
+void site_await_names(const struct config *config)
+{
+	(void)config;
+}
+
+void site_serve_names(struct ev_loop *loop, void (*changed)(void *ctx),
+		      void *ctx)
+{
+	(void)loop;
+	(void)changed;
+	(void)ctx;
+}
+
+enum rfs_err site_start_lookups(void)
+{
+	return RFS_ERR_OK;
+}
+
+void site_watch_lookups(struct ev_loop *loop)
+{
+	(void)loop;
+}
+
+static int remove_one(const char *path, const struct stat *status, int type,
+		      struct FTW *place)
+{
+	(void)status;
+	(void)type;
+	(void)place;
+	return remove(path);
+}
+
+static void remove_tree(const char *path)
+{
+	CHECK(nftw(path, remove_one, 8, FTW_DEPTH | FTW_PHYS) == 0);
+}
+
+/* -- the configuration ----------------------------------------------------- */
+
+static const char *path_of(const struct site_host *host, const char *ending,
+			   char path[PATH_BYTES])
+{
+	snprintf(path, PATH_BYTES, "%s/%s.%s", host->site->dir,
+		 names[host->index], ending);
+	return path;
+}
+
+static void write_members(FILE *file, const struct site *site)
+{
+	char key[KEY_TEXT_BYTES];
+
+	fputs("cluster { id = \"site\" }\n", file);
+	for (uint32_t i = 0; i < site->node_count; i++) {
+		keys_public_text(site->hosts[i].key.public_key, key);
+		fprintf(file,
+			"node \"%s\" { id = %u address = \"10.0.0.%u\" "
+			"key = \"%s\" }\n",
+			names[i], i + 1, i + 1, key);
+	}
+	keys_public_text(site->hosts[SITE_FOLLOWER].key.public_key, key);
+	fprintf(file, "client \"%s\" { key = \"%s\" allow = \"none\" }\n",
+		names[SITE_FOLLOWER], key);
+}
+
+static void write_policy(FILE *file, const struct site_policy *policy)
+{
+	fprintf(file,
+		"discipline_system_clock = %s\nserve_local = %s\n"
+		"step_threshold = %" PRId64 "ms\nstep_limit = %" PRId64 "\n"
+		"max_change = %" PRId64 "s\n",
+		policy->steers ? "true" : "false",
+		policy->serve_local ? "true" : "false",
+		policy->step_threshold_ns / NS_PER_MS, policy->step_limit,
+		policy->max_change_ns / NS_PER_SEC);
+	if (policy->max_slew_ppm != 0)
+		fprintf(file, "max_slew_ppm = %" PRId64 "\n",
+			policy->max_slew_ppm);
 	if (policy->void_after_ns != 0)
-		config.void_after_ns = policy->void_after_ns;
-	for (uint32_t i = 0; index != SITE_CLIENT && i < site->node_count; i++)
-		if (i != index)
-			config.peers[config.peer_count++] = i + 1;
-	if (site_has_reference(site, index)) {
-		config.peer_gap_ns[config.peer_count] = REFERENCE_SERVER_GAP_NS;
-		config.peers[config.peer_count++] = SERVER_ID;
+		fprintf(file, "void_after = %" PRId64 "s\n",
+			policy->void_after_ns / NS_PER_SEC);
+	if (policy->bound_growth_ppm != 0)
+		fprintf(file, "bound_growth_ppm = %" PRId64 "\n",
+			policy->bound_growth_ppm);
+}
+
+static void write_config(const struct site_host *host, const char *path)
+{
+	const bool is_client = host->index == SITE_CLIENT;
+	FILE *file = fopen(path, "we");
+	char dir[PATH_BYTES];
+
+	CHECK(file != NULL);
+	fprintf(file, "data_dir = \"%s\"\n", path_of(host, "data", dir));
+	CHECK(process_make_dir(dir) == RFS_ERR_OK);
+	fprintf(file, "run_dir = \"%s\"\n", path_of(host, "run", dir));
+	CHECK(process_make_dir(dir) == RFS_ERR_OK);
+	if (!is_client) {
+		fprintf(file, "self = \"%s\"\n", names[host->index]);
+		write_members(file, host->site);
 	}
-	return config;
+	/* Fewer exchanges make the run quick. */
+	fputs("time_sync {\ntarget_bound = 20ms\nbusy_bound = 20ms\n"
+	      "serve_ntp = 123\nvmclock = \"\"\n",
+	      file);
+	if (is_client || (host->site->has_server && host->index < SITE_NODES))
+		fprintf(file, "reference = \"ntp\"\nservers = \"%s\"\n",
+			is_client ? "10.0.0.1" : SITE_SERVER_ADDRESS);
+	write_policy(file, &host->policy);
+	fputs("}\n", file);
+	CHECK(fclose(file) == 0);
 }
 
-void site_boot(struct site *site, uint32_t index, int64_t off_ns)
-{
-	const struct timesync_config config = config_of(site, index);
-	struct site_host *host = &site->hosts[index];
-	struct timesync_event epoch = {.type = TIMESYNC_EV_EPOCH,
-				       .epoch.epoch = REFERENCE_EPOCH};
+/* -- hosts ----------------------------------------------------------------- */
 
-	layers_fini(&host->layers);
-	*host = (struct site_host){.policy = host->policy,
-				   .oscillator_ppb = host->oscillator_ppb,
-				   .raw_ns = MAX(host->raw_ns, NS_PER_SEC),
-				   .wall_ns = site->utc_ns + off_ns,
-				   .boot = host->boot + 1};
-	if (index == 0 && host->boot == 1)
-		site->timeline_offset_ns = host->wall_ns - host->raw_ns;
-	sysclock_init(&host->sysclock, 0, (struct story){0}, &host->kernel);
-	host->sysclock.config = host->policy.steering;
-	CHECK(layers_init(&host->layers, &config,
-			  site_has_reference(site, index),
-			  host->raw_ns) == RFS_ERR_OK);
-	if (site_has_reference(site, index))
-		tell(site, host, epoch, NULL);
-	epoch.epoch.epoch = 1;
-	epoch.epoch.leader = index == SITE_CLIENT ? config.self : 1;
-	epoch.epoch.self = epoch.epoch.leader == config.self;
-	epoch.epoch.anchor_raw_ns = host->raw_ns;
-	epoch.epoch.anchor_ts_ns =
-		index == 0 ? host->raw_ns + site->timeline_offset_ns
-			   : host->wall_ns;
-	tell(site, host, epoch, NULL);
+void site_boot(struct site_host *host, int64_t off_ns)
+{
+	struct site *site = host->site;
+	char path[PATH_BYTES];
+
+	site_shut_down(host);
+	site_trace(site, "%s boots, %+.3f s from UTC", names[host->index],
+		   (double)off_ns / 1e9);
+	site_running = host;
+	site_kernel_boot(host, site->utc_ns + off_ns);
+	write_config(host, path_of(host, "conf", path));
+	host->loop = site_loop_new();
+	host->daemon = calloc(1, sizeof(*host->daemon));
+	CHECK(host->daemon != NULL);
+	host->daemon->alone = site->is_mesh || host->index >= SITE_NODES;
+	if (host->daemon->alone) {
+		CHECK(standalone_init(host->daemon, path) == RFS_ERR_OK);
+		signal(SIGHUP, SIG_DFL);
+	} else {
+		CHECK(config_load(path, &config_errors_print,
+				  &host->daemon->config) == RFS_ERR_OK);
+		site_node_start(host);
+	}
+	CHECK(daemon_open(host->daemon, &host->key));
 }
 
-static void pass_time(struct site *site)
+void site_shut_down(struct site_host *host)
 {
-	int64_t by_ns = LOOK_NS - site->utc_ns % LOOK_NS;
+	char path[PATH_BYTES];
 
-	for (uint32_t i = 0; i < SITE_HOSTS; i++)
-		for (uint32_t k = 0; k <= SITE_NODES; k++) {
-			const int64_t left_ns =
-				site->hosts[i].answers[k].due_ns - site->utc_ns;
+	if (host->daemon == NULL)
+		return;
+	site_running = host;
+	daemon_close(host->daemon);
+	if (host->node != NULL)
+		site_node_stop(host);
+	site_net_unplug(host);
+	remove_tree(path_of(host, "run", path));
+	free(host->daemon);
+	free(host->loop);
+	host->daemon = NULL;
+	host->loop = NULL;
+}
 
-			if (left_ns > 0)
-				by_ns = MIN(by_ns, left_ns);
-		}
-	site->utc_ns += by_ns;
+void site_cut_power(struct site_host *host)
+{
+	host->lacks_power = true;
+	site_shut_down(host);
+	host->lacks_power = false;
+}
+
+const char *site_name(const struct site_host *host)
+{
+	return names[host->index];
+}
+
+struct clock_sample site_page(const struct site_host *host)
+{
+	struct clock_sample sample;
+
+	CHECK(clockpage_read(host->daemon->publish.view, &sample) ==
+	      RFS_ERR_OK);
+	return sample;
+}
+
+bool site_set_date(struct site_host *host, int64_t off_ns)
+{
+	DistributedFs__ControlRequest request =
+		DISTRIBUTED_FS__CONTROL_REQUEST__INIT;
+	DistributedFs__ControlReply reply = DISTRIBUTED_FS__CONTROL_REPLY__INIT;
+	const struct clock_sample page = site_page(host);
+	const struct interval time = clock_sample_at(&page, host->raw_ns);
+
+	site_trace(host->site, "clock set on %s, %+.3f s from UTC",
+		   site_name(host), (double)off_ns / 1e9);
+	if (interval_is_empty(time))
+		return false;
+	site_running = host;
+	request.kind = DISTRIBUTED_FS__CONTROL_KIND__CONTROL_SET_DATE;
+	request.date_epoch = page.epoch;
+	request.date_by_ns = host->site->utc_ns + off_ns - time.low_ns;
+	if (host->node != NULL)
+		return site_node_set_date(host, &request);
+	return control_answer_status(host->daemon, &request, &reply) ==
+	       RFS_ERR_OK;
+}
+
+/* -- the site -------------------------------------------------------------- */
+
+void site_begin(struct site *site)
+{
+	keys_init();
+	site_net_reset();
+	site->began_ns = site->utc_ns;
+	strcpy(site->dir, "/tmp/raftfs-site-XXXXXX");
+	CHECK(mkdtemp(site->dir) != NULL);
 	for (uint32_t i = 0; i < SITE_HOSTS; i++) {
-		struct site_host *host = &site->hosts[i];
-		const int64_t raw_ns =
-			by_ns + units_scale_ppb(by_ns, host->oscillator_ppb);
-
-		host->raw_ns += raw_ns;
-		host->wall_ns +=
-			raw_ns + units_scale_ppb(raw_ns, host->kernel.rate_ppb);
+		site_running = &site->hosts[i];
+		site_running->site = site;
+		site_running->index = i;
+		CHECK(keys_generate(&site_running->key) == RFS_ERR_OK);
 	}
 }
 
-static void run_host(struct site *site, struct site_host *host)
+void site_end(struct site *site)
 {
-	for (uint32_t k = 0; k <= SITE_NODES; k++) {
-		struct site_answer *answer = &host->answers[k];
-
-		if (answer->due_ns != site->utc_ns)
-			continue;
-		answer->due_ns = 0;
-		answer->event.reply.t4_ns = host->raw_ns;
-		tell(site, host, answer->event, &answer->utc);
+	for (uint32_t i = 0; i < SITE_HOSTS; i++) {
+		site_cut_power(&site->hosts[i]);
+		site_node_free(&site->hosts[i]);
 	}
-	if (host->raw_ns >= host->deadline_ns)
-		tell(site, host, (struct timesync_event){0}, NULL);
-	if (host->sysclock.hurry)
-		steer(host);
+	remove_tree(site->dir);
 }
 
-void site_step(struct site *site)
+/* The true time until the host's next timer; slightly more rather than less. */
+static int64_t idle_ns(const struct site_host *host)
 {
-	pass_time(site);
+	const int64_t left_ns = site_loop_due_ns(host->loop) - host->raw_ns;
+
+	if (left_ns <= 0)
+		return 0;
+	return (int64_t)((double)left_ns * 1e9 /
+			 (1e9 + (double)host->oscillator_ppb)) +
+	       2;
+}
+
+void site_step(struct site *site, int64_t until_ns)
+{
+	int64_t by_ns = MIN(until_ns, site_net_due_ns()) - site->utc_ns;
+
 	for (uint32_t i = 0; i < SITE_HOSTS; i++)
-		if (site->hosts[i].layers.timeline != NULL)
-			run_host(site, &site->hosts[i]);
+		if (site->hosts[i].daemon != NULL)
+			by_ns = MIN(by_ns, idle_ns(&site->hosts[i]));
+	site->utc_ns += by_ns;
+	for (uint32_t i = 0; i < SITE_HOSTS; i++)
+		if (site->hosts[i].daemon != NULL)
+			site_kernel_pass(&site->hosts[i], by_ns);
+	site_net_deliver(site);
+	for (uint32_t i = 0; i < SITE_HOSTS; i++)
+		if (site->hosts[i].daemon != NULL)
+			site_loop_run_timers(&site->hosts[i]);
 }

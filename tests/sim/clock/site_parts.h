@@ -1,0 +1,43 @@
+/* The parts of site.h, as they call one another. */
+#ifndef RAFTFS_TESTS_SIM_CLOCK_SITE_PARTS_H
+#define RAFTFS_TESTS_SIM_CLOCK_SITE_PARTS_H
+
+#include "tests/sim/clock/site.h"
+#include "tests/sim/daemon/replace.h"
+
+/* The host whose code runs. Each call into the product sets it first. */
+extern struct site_host *site_running;
+
+/* -- site_kernel.c -- */
+
+void site_kernel_boot(struct site_host *host, int64_t wall_ns);
+void site_kernel_pass(struct site_host *host, int64_t by_ns);
+
+/* -- site_loop.c -- */
+
+/* For free(). */
+struct ev_loop *site_loop_new(void);
+/* Raw time of the next timer; INT64_MAX: there is none. */
+int64_t site_loop_due_ns(const struct ev_loop *loop);
+void site_loop_run_timers(struct site_host *host);
+/* Calls the watcher of this descriptor, if there is one. */
+void site_loop_readable(struct site_host *host, int fd);
+
+/* -- site_net.c -- */
+
+void site_net_reset(void);
+void site_net_unplug(const struct site_host *host);
+/* UTC at the next arrival; INT64_MAX: no datagram is under way. */
+int64_t site_net_due_ns(void);
+void site_net_deliver(struct site *site);
+
+/* -- site_node.c -- */
+
+/* Starts raftd and storaged, and hands their pages to host->daemon. */
+void site_node_start(struct site_host *host);
+void site_node_stop(struct site_host *host);
+bool site_node_set_date(struct site_host *host,
+			const DistributedFs__ControlRequest *request);
+void site_node_free(struct site_host *host);
+
+#endif
