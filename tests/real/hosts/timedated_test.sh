@@ -20,6 +20,13 @@ make_root() {
 	mkdir "$root/etc/systemd/system/systemd-timesyncd.service.d"
 	printf '%s\n' '[Unit]' ConditionVirtualization= '[Service]' AmbientCapabilities= \
 		>"$root/etc/systemd/system/systemd-timesyncd.service.d/container.conf"
+	# A container has no udev. On a machine, a device starts an ordinary unit early in the boot.
+	printf '%s\n' '[Service]' ExecStart=/bin/true >"$root/etc/systemd/system/for-device.service"
+	printf '%s\n' '[Unit]' DefaultDependencies=no Before=sysinit.target '[Install]' WantedBy=sysinit.target \
+		'[Service]' Type=oneshot RemainAfterExit=yes \
+		'ExecStart=/bin/systemctl --no-block --job-mode=fail start for-device.service' \
+		>"$root/etc/systemd/system/device-found.service"
+	chroot "$root" systemctl enable device-found
 }
 runs() { on 1 "systemctl --quiet is-active $1"; }
 set_ntp() { on 1 "timedatectl set-ntp $1"; }
@@ -52,6 +59,13 @@ echo "$STEERS" >"$root/etc/raftfs/raftfs.conf"
 on 1 'systemctl --quiet enable --now raftfs-follower' && wait_until 5 is_on &&
 	restart_host 1 && wait_until 5 is_on
 ok "a single host replaces systemd-timesyncd, also after a boot" $?
+on 1 "sed -i 's/clock = true/clock = false/' /etc/raftfs/raftfs.conf
+	systemctl daemon-reload; systemctl restart raftfs-follower" && set_ntp true &&
+	wait_until 3 runs systemd-timesyncd && restart_host 1 && runs systemd-timesyncd && ! runs raftfs-time
+ok "without the option, systemd-timesyncd is back" $?
+echo "$STEERS" >"$root/etc/raftfs/raftfs.conf"
+on 1 'systemctl daemon-reload; systemctl restart raftfs-follower' && wait_until 5 is_on
+ok "with the option it is stopped again" $?
 on 1 'systemctl --quiet disable --now raftfs-follower' && wait_until 3 ntp_is no &&
 	restart_host 1 && runs systemd-timesyncd
 ok "without the follower, systemd-timesyncd is back" $?
@@ -59,6 +73,7 @@ set_ntp true && wait_until 5 is_on && on 1 'systemctl --quiet is-enabled raftfs-
 ok "set-ntp true enables the follower" $?
 on 1 'systemctl --quiet enable raftfs-time-wait'
 set_ntp false && wait_until 5 is_off && restart_host 1 && wait_until 5 is_off && runs time-sync.target &&
+	! runs systemd-timesyncd &&
 	set_ntp true && wait_until 5 is_on
 ok "set-ntp false ends the steering, also after a boot, and no timer waits" $?
 on 1 'systemctl --no-block start raftfs-time-wait' &&

@@ -62,8 +62,16 @@ is_kept() { # writer's N, round, "readers' N..."
 
 has_ended_in_order() { [ "$(written_by "$1" | tail -n 1)" = last ]; } # writer's N
 
+# Nobody has disabled systemd-timesyncd, so each boot tries to start it.
+has_one_time_daemon() {
+	on_all 'systemctl is-active raftfs-time
+		[ "$(systemctl is-active systemd-timesyncd)" = inactive ]
+		if raftfs clock tracking | grep "another program"; then exit 1; fi'
+}
+
 check_recovery() {
 	must "all guests have the mount" eventually on_all 'findmnt --types fuse.raftfs /mnt'
+	expect "raftfs alone keeps their clocks" eventually has_one_time_daemon
 	expect "all have the true time" eventually for_each has_true_time "${GUESTS[@]}"
 	must "all say that the cluster is healthy" eventually on_all 'raftfs status'
 	expect "all read the tree" has_tree "${GUESTS[*]}"

@@ -62,14 +62,25 @@ generate "$conf" && generated 'DeviceAllow=/dev/vmclock0 r' && ! generated Priva
 	generate "$conf" && generated PrivateDevices=no && generated 'DeviceAllow=char-ptp r'
 ok "the node sees PTP clocks only if it has one as a reference" $?
 
-masks_time() { # more lines
-	rm -f "$W/generated/raftfs-time.service"
+masked() { # more lines, enabled units...: prints the units that get masked
+	local unit
+	rm -rf "$W/time" && mkdir -p "$W"/time/{normal,early,etc/some.target.wants}
+	for unit in "${@:2}"; do ln -s "../$unit.service" "$W/time/etc/some.target.wants"; done
 	configure "$1"
-	sed "s|@PREFIX@/bin|$B|" contrib/systemd/raftfs-time-generator | RAFTFS_CONF=$conf sh -s "$W/generated"
-	[ -L "$W/generated/raftfs-time.service" ]
+	sed "s|@PREFIX@/bin|$B|" contrib/systemd/raftfs-time-generator |
+		RAFTFS_CONF=$conf RAFTFS_UNITS=$W/time/etc sh -s "$W/time/normal" "$W/time/early" || echo failed
+	find "$W/time/early" -lname /dev/null -printf '%f\n' | sed 's/.service$//' | LC_ALL=C sort | xargs
 }
-masks_time '' && masks_time 'raft {' && ! masks_time 'time_sync { discipline_system_clock = true }'
+steers='time_sync { discipline_system_clock = true }'
+[ "$(masked '' raftfs systemd-time-wait-sync)" = raftfs-time ] && [ "$(masked 'raft {' raftfs)" = raftfs-time ]
 ok "timedatectl finds raftfs only where it keeps the host's clock" $?
+[ "$(masked "$steers" raftfs)" = systemd-timesyncd ] && [ "$(masked "$steers" raftfs-follower)" = systemd-timesyncd ]
+ok "a node or a follower that steers masks systemd-timesyncd" $?
+[ -z "$(masked "$steers" systemd-time-wait-sync)" ]
+ok "the option alone leaves the host its time daemon" $?
+[ "$(masked "$steers" raftfs systemd-time-wait-sync)" = 'systemd-time-wait-sync systemd-timesyncd' ] &&
+	grep -qx Wants=raftfs-time-wait.service "$W"/time/normal/sysinit.target.d/*.conf
+ok "a boot that waited for systemd-timesyncd waits for raftfs" $?
 
 # --- fstab, whose last line has no newline
 ln -s place "$W/link"
