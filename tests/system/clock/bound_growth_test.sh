@@ -18,22 +18,27 @@ serve_time 127.0.0.11 0 1123
 echo '{"dispersion": 0.7}' >"$W/wide.json"
 "$ON" 1 python3 tests/system/clock/ntp.py script 127.0.0.12 1123 "$W/wide.json" &
 server=$!
-start_single 4 'servers = "127.0.0.12:1123" bound_growth_ppm = 10000 serve_ntp = 123'
-wait_until 60 is_synced 4
-kill $server
+start_single 4 'servers = "127.0.0.12:1123,poll=2s" bound_growth_ppm = 10000 serve_ntp = 123'
 prefix[2]="env LD_PRELOAD=$B/skew.so SKEW_RAW_PPM=90000"
 prefix[3]="env LD_PRELOAD=$B/skew.so SKEW_RAW_PPM=-50000"
 start_single 2 'servers = "127.0.0.11:1123"'
 start_single 3 'servers = "127.0.0.11:1123" bound_growth_ppm = 5000'
+# The rate is measured for a while before the server is lost.
+wait_until 60 is_synced 4 && sleep 14
+kill $server
 wait_until 60 is_synced 2 && faces wall "$W/n2/run/clock.page:90000"
 ok "a host that runs 9 % fast has a true bound" $?
 wait_until 60 is_synced 3 && faces wall "$W/n3/run/clock.page:-50000"
 ok "so has one that runs 5 % slow" $?
 wait_until 90 grows_within 2 200 4000 && wait_until 90 grows_within 3 5000 9000
 ok "the bound grows by bound_growth_ppm" $?
-serves_wide_utc() {
+states_little() {
 	in_node 1 python3 tests/system/clock/ntp.py query 127.0.0.1 |
-		awk '{ good = $1 == 0 && $4 > 1.05 } END { exit !good }'
+		awk '{ good = $1 == 0 && $4 > 0.7 && $4 < 0.8 } END { exit !good }'
 }
-wait_until 60 serves_wide_utc && wait_until 30 shows 4 tracking 'UTC +UNSYNCED[,:]'
-ok "beyond a second NTP clients keep the bound, and cluster time is not called UTC" $?
+wait_until 90 shows 4 tracking 'UTC +UNSYNCED[,:]' && states_little
+ok "beyond a second cluster time is not called UTC, but NTP clients are told a slow growth" $?
+has_wide_bound() { clock_of 5 --json | jq -e '.nodes[0].clock.utc_bound_ns > 0.95e9'; }
+start_single 5 'servers = "127.0.0.1"'
+wait_until 30 is_synced 5 && has_wide_bound
+ok "a raftfs client of that host takes the proven bound" $?
