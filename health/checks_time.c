@@ -1,4 +1,4 @@
-/* Finds clocks that drift or are not synchronised, and wrong file times. */
+/* Finds clocks that drift or are not synchronised, and wrong dates. */
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
@@ -261,42 +261,164 @@ void checks_clock_quality(struct findings *found,
 		SAY(fault->next, "%s%s clock", first, found->raftfs);
 }
 
+/* -- wrong dates ----------------------------------------------------------- */
+
+/* The host's clock minus cluster time; 0 unless that is far. */
+static int64_t wrong_by_ns(const struct collect_node *node)
+{
+	const DistributedFs__TimesyncStatus *clock = collect_clock(node);
+
+	return clock != NULL && llabs(clock->host_offset_ns) > FILETIME_WRONG_NS
+		       ? clock->host_offset_ns
+		       : 0;
+}
+
+static bool shares_error(const struct collect_node *node, int64_t ahead_ns)
+{
+	return wrong_by_ns(node) != 0 &&
+	       llabs(wrong_by_ns(node) - ahead_ns) <= FILETIME_WRONG_NS;
+}
+
+/* Most nodes' clocks are off as this node's is, so they may well be right. */
+static bool is_of_majority(const struct findings *found,
+			   const struct collect_node *node)
+{
+	uint32_t alike = 0;
+
+	for (size_t i = 0; i < found->nodes->count; i++)
+		alike += shares_error(&found->nodes->node[i], wrong_by_ns(node));
+	return wrong_by_ns(node) != 0 && 2 * alike > found->size;
+}
+
+/* The cluster's date rests on stronger evidence than the hosts' clocks. */
+static bool has_sure_date(const struct findings *found)
+{
+	for (size_t i = 0; i < found->nodes->count; i++) {
+		const struct collect_node *node = &found->nodes->node[i];
+		const DistributedFs__TimesyncStatus *clock = collect_clock(node);
+
+		if (clock != NULL && clock->utc_quality[0] != '\0' &&
+		    strcmp(clock->utc_quality, "UNSYNCED") != 0)
+			return true;
+	}
+	return false;
+}
+
+/* Then the cluster's date is blamed, and not this node's clock. */
+static bool refutes_date(const struct findings *found,
+			 const struct collect_node *node)
+{
+	return is_of_majority(found, node) && !has_sure_date(found);
+}
+
+/* "18000.00 s ahead of THAT (5 h)" */
+static void say_distance(char text[VERDICT_TEXT_MAX], int64_t ahead_ns,
+			 const char *that)
+{
+	char exact[24], rough[SHOW_SPAN_BYTES];
+
+	/* The rough figure is rounded down, and errors are often whole hours. */
+	findings_say(
+		text, VERDICT_TEXT_MAX, "%s %s %s (%s)",
+		units_format_duration(llabs(ahead_ns), exact, sizeof(exact)),
+		ahead_ns > 0 ? "ahead of" : "behind", that,
+		show_span(llabs(ahead_ns) + llabs(ahead_ns) / 100, rough));
+}
+
+static struct verdict_fault *
+report_file_time(struct findings *found, int64_t ahead_ns, const char *that)
+{
+	struct verdict_fault *fault =
+		findings_add(found, FAULT_FILE_TIME_WRONG, "");
+	char distance[VERDICT_TEXT_MAX];
+
+	say_distance(distance, ahead_ns, that);
+	SAY(fault->fault, "file times are %s", distance);
+	return fault;
+}
+
+/* False: the clocks of most nodes do not refute the cluster's date. */
+static bool blames_date(struct findings *found)
+{
+	for (size_t i = 0; i < found->nodes->count; i++) {
+		const struct collect_node *node = &found->nodes->node[i];
+		struct verdict_fault *fault;
+
+		if (!refutes_date(found, node))
+			continue;
+		fault = report_file_time(found, -wrong_by_ns(node),
+					 "the clocks of most nodes");
+		SAY(fault->next,
+		    "if the clock of %s is right, run there: raftfs clock set "
+		    "now; see FILE TIMES in raftfs(7)",
+		    collect_name(node));
+		return true;
+	}
+	return false;
+}
+
 void checks_file_time(struct findings *found, const struct collect_node *node)
 {
 	const DistributedFs__StorageStatus *storage = collect_storage(node);
-	char exact[24], rough[SHOW_SPAN_BYTES];
 	struct verdict_fault *fault;
 
 	/* Only the leader's storaged reports file time. */
-	if (storage == NULL || storage->file_time_ns == 0)
+	if (storage == NULL || storage->file_time_ns == 0 || blames_date(found))
 		return;
 	int64_t ahead_ns = storage->file_time_ns - found->nodes->wall_ns;
 
 	/* Answers take a moment, which makes file time look later. */
 	if (llabs(ahead_ns) <= FILETIME_WRONG_NS + NS_PER_SEC)
 		return;
-	fault = findings_add(found, FAULT_FILE_TIME_WRONG, "");
-	SAY(fault->fault, "file times are %s %s this host's clock (%s)",
-	    units_format_duration(llabs(ahead_ns), exact, sizeof(exact)),
-	    ahead_ns > 0 ? "ahead of" : "behind",
-	    show_span(llabs(ahead_ns), rough));
-	SAY(fault->next,
-	    "set the clocks of all nodes%s; see FILE TIMES in raftfs(7)",
-	    ahead_ns > 0 ? ", then restart one node after the other" : "");
+	/* This host is a node, and checks_host_clock() names its clock. */
+	for (size_t i = 0; i < found->nodes->count; i++)
+		if (!found->nodes->node[i].reported &&
+		    shares_error(&found->nodes->node[i], -ahead_ns))
+			return;
+	fault = report_file_time(found, ahead_ns, "this host's clock");
+	if (has_sure_date(found))
+		SAY(fault->next, "check this host's clock, and: %s clock sources",
+		    found->raftfs);
+	else
+		SAY(fault->next,
+		    "set this host's clock, or if it is right, run: %s clock set "
+		    "now; see FILE TIMES in raftfs(7)",
+		    found->raftfs);
+}
+
+/* A missing bound is a fault of its own. */
+static bool is_not_kept(const DistributedFs__TimesyncStatus *clock)
+{
+	return clock != NULL && clock->steer_fault[0] != '\0' &&
+	       clock->cluster_ns != 0 &&
+	       strcmp(clock->utc_quality, "UNSYNCED") != 0;
 }
 
 void checks_host_clock(struct findings *found, const struct collect_node *node)
 {
 	const DistributedFs__TimesyncStatus *clock = collect_clock(node);
+	const int64_t ahead_ns =
+		refutes_date(found, node) ? 0 : wrong_by_ns(node);
+	const char *name = collect_name(node);
+	char distance[VERDICT_TEXT_MAX];
 	struct verdict_fault *fault;
 
-	/* A missing bound is a fault of its own. */
-	if (clock == NULL || clock->steer_fault[0] == '\0' ||
-	    clock->cluster_ns == 0 ||
-	    strcmp(clock->utc_quality, "UNSYNCED") == 0)
+	if (ahead_ns == 0 && !is_not_kept(clock))
 		return;
-	fault = findings_add(found, FAULT_HOST_CLOCK, collect_name(node));
-	SAY(fault->fault, "%s: the host's clock is not kept: %s",
-	    collect_name(node), clock->steer_fault);
-	SAY(fault->next, "on %s: raftfs clock tracking", collect_name(node));
+	fault = findings_add(found, FAULT_HOST_CLOCK, name);
+	say_distance(distance, ahead_ns, "cluster time");
+	/* Only the node itself tells what its daemon does about it. */
+	if (ahead_ns == 0 || (is_not_kept(clock) && !node->reported))
+		SAY(fault->fault, "%s: the host's clock is not kept: %s", name,
+		    clock->steer_fault);
+	else
+		SAY(fault->fault, "%s: the host's clock is %s", name, distance);
+	if (ahead_ns == 0)
+		SAY(fault->next, "on %s: raftfs clock tracking", name);
+	else
+		SAY(fault->next, "%s; on %s: date -us '%+.3f seconds'",
+		    is_of_majority(found, node)
+			    ? "if cluster time is right, set this clock"
+			    : "set only this clock",
+		    name, (double)-ahead_ns / 1e9);
 }

@@ -66,6 +66,7 @@ static void fill_time(const struct runtime *rt, struct interval now)
 {
 	timesync.bound_ns = (now.high_ns - now.low_ns) / 2;
 	timesync.cluster_ns = now.low_ns + timesync.bound_ns;
+	timesync.host_offset_ns = clock_wall_ns() - timesync.cluster_ns;
 	if (rt->config->time_sync.discipline_system_clock &&
 	    !interval_contains(interval_widen(now, NS_PER_SEC),
 			       clock_wall_ns()))

@@ -512,6 +512,69 @@ static void an_election_is_no_quorum_for_now(void **state)
 	assert_non_null(strstr(verdict.faults[0].next, "election"));
 }
 
+#define HOUR_NS (3600 * NS_PER_SEC)
+
+/* The status as node `asked` collects it. The offsets are from cluster time. */
+static void check_dates(struct scene *s, size_t asked, const int ahead_h[3],
+			struct verdict *verdict)
+{
+	const int64_t now_ns = 500000 * HOUR_NS;
+
+	for (size_t i = 0; i < 3; i++) {
+		s->clocks[i].cluster_ns = now_ns;
+		s->clocks[i].host_offset_ns = ahead_h[i] * HOUR_NS;
+		s->nodes.node[i].reported = i != asked;
+	}
+	s->stores[1].file_time_ns = now_ns;
+	s->nodes.wall_ns = now_ns + ahead_h[asked] * HOUR_NS;
+	health_check(&s->nodes, "", verdict);
+}
+
+static void every_node_names_the_one_wrong_clock(void **state)
+{
+	(void)state;
+	struct verdict verdict;
+	struct scene s;
+
+	for (size_t asked = 0; asked < 3; asked++) {
+		draw(&s);
+		check_dates(&s, asked, (int[]){0, 0, 5}, &verdict);
+		assert_int_equal(verdict.fault_count, 1);
+		assert_int_equal(verdict.faults[0].code, FAULT_HOST_CLOCK);
+		assert_string_equal(verdict.faults[0].fault,
+				    "n3: the host's clock is 18000.00 s ahead of "
+				    "cluster time (5 h)");
+		assert_string_equal(verdict.faults[0].next,
+				    "set only this clock; on n3: date -us "
+				    "'-18000.000 seconds'");
+		check_dates(&s, asked, (int[]){-5, 0, 5}, &verdict);
+		assert_int_equal(verdict.fault_count, 2);
+		assert_non_null(strstr(verdict.faults[0].next, "n1: date -us '+18"));
+	}
+}
+
+static void most_clocks_refute_the_date_unless_it_is_utc(void **state)
+{
+	(void)state;
+	struct verdict verdict;
+	struct scene s;
+
+	for (size_t asked = 0; asked < 3; asked++) {
+		draw(&s);
+		check_dates(&s, asked, (int[]){0, -5, -5}, &verdict);
+		assert_int_equal(verdict.fault_count, 1);
+		assert_int_equal(verdict.faults[0].code, FAULT_FILE_TIME_WRONG);
+		assert_non_null(strstr(verdict.faults[0].next,
+				       "n2 is right, run there: raftfs clock set"));
+		s.clocks[0].utc_quality = (char *)"SYNCED";
+		check_dates(&s, asked, (int[]){0, -5, -5}, &verdict);
+		assert_int_equal(verdict.fault_count, 2);
+		assert_int_equal(verdict.faults[1].code, FAULT_HOST_CLOCK);
+		assert_non_null(strstr(verdict.faults[1].next,
+				       "if cluster time is right"));
+	}
+}
+
 static void a_held_child_a_bad_clock_and_a_full_disk_are_faults(void **state)
 {
 	(void)state;
@@ -1434,6 +1497,8 @@ int main(void)
 		cmocka_unit_test(a_clock_in_holdover_names_the_likely_cause),
 		cmocka_unit_test(a_lost_reference_is_named_with_its_cause),
 		cmocka_unit_test(every_node_names_the_clock_that_drifts),
+		cmocka_unit_test(every_node_names_the_one_wrong_clock),
+		cmocka_unit_test(most_clocks_refute_the_date_unless_it_is_utc),
 		cmocka_unit_test(a_drift_against_a_reference_is_the_nodes_own),
 		cmocka_unit_test(an_election_is_no_quorum_for_now),
 		cmocka_unit_test(
