@@ -264,6 +264,9 @@ static void steered_clocks_begin_a_timeline_exactly(void **state)
 		restart(i);
 	}
 	assert_true(settles_at(0));
+	assert_true(llabs(mesh->carried[0].offset_ns +
+			  (int64_t)mesh->nodes[0].raw_ns - mesh_date_ns(mesh)) <
+		    10 * NS_PER_MS);
 	end();
 }
 

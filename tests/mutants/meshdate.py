@@ -1,0 +1,40 @@
+"""Mutants of the rules by which a mesh finds and keeps its date."""
+
+DATE = 'timesyncd/core/meshdate.c'
+CARRIER = 'timesyncd/core/carrier.c'
+
+MUTANTS = {
+    'meshdate-first-clock': (DATE, 'is_valid(guess_ns) ? guess_ns : wall_ns',
+                             'is_valid(guess_ns) ? meshdate_ballot(d)->date_ns : wall_ns'),
+    'meshdate-never-moves': (CARRIER, 'by == EVIDENCE_NONE ||', 'by != EVIDENCE_WORD ||'),
+    'meshdate-confirms-early': (DATE, 'agreeing > d->count / 2 ||', 'agreeing > present / 2 ||'),
+    'meshdate-open-for-ever': (DATE, '|| present == d->count', '|| present > d->count'),
+    'meshdate-move-confirms': (DATE, '? EVIDENCE_WORD : EVIDENCE_NONE', '? EVIDENCE_WORD : by'),
+    'meshdate-no-past': (DATE, 't->evidence.past_ns = now_ns;', 't->evidence.past_ns = 0;'),
+    'meshdate-one-clock-wins': (DATE, 'MAX(d->rank, EVIDENCE_HOST)',
+                                'd->rank == EVIDENCE_WORD ? d->rank : EVIDENCE_HOST'),
+    'meshdate-clocks-undo-word': (DATE, 'MAX(d->rank, EVIDENCE_HOST)',
+                                  'MIN(MAX(d->rank, EVIDENCE_HOST), EVIDENCE_MAJORITY)'),
+    'meshdate-rank-dies': (DATE, 'learn(d, epoch, d->origin, d->rank);',
+                           'learn(d, epoch, epoch, EVIDENCE_NONE);'),
+    'meshdate-rank-untold': (DATE, 'b->origin, b->rank);', 'b->origin, EVIDENCE_NONE);'),
+    'meshdate-no-saved-date': (DATE, ': host->saved_ns,', ': 0,'),
+    'meshdate-saved-date-wins': (DATE, 't->clocks[i].worth = EVIDENCE_KEPT;', '(void)t;'),
+    'meshdate-survivor-loses': (DATE, 'was_confirmed |= r->ballot.saw_past;', ''),
+    'meshdate-stays-in-1970': (DATE, 'to_ns = v->guess_ns;', 'to_ns = now_ns;'),
+    'meshdate-steered-seed': (DATE, '? EVIDENCE_KEPT : r->ballot.worth', '? EVIDENCE_STEERED : r->ballot.worth'),
+    'meshdate-drift-moves': (DATE, '#define DRIFT_PPB 200000', '#define DRIFT_PPB 0'),
+    'meshdate-moves-halfway': (DATE, 'now_ns, false, &t);', 'now_ns, true, &t);'),
+    'meshdate-set-keeps-slack': (DATE, 'd->cast_ns = raw_ns;', ''),
+    'meshdate-delay-votes': (DATE, 'b->date_ns - b->timeline_ns', 'b->date_ns - now_ns'),
+    'meshdate-command-twice': (DATE, 'r->ballot.epoch != d->known_epoch ||', ''),
+    'meshdate-command-late': (DATE, '&& raw_ns < d->command_until_ns', ''),
+    'meshdate-outvotes-utc': (DATE, 'if (d->has_utc) return EVIDENCE_NONE;', ''),
+    'meshdate-forgets-utc': (DATE, 'learn(d, epoch, d->origin, EVIDENCE_WORD);', '(void)d;'),
+    'meshdate-old-nodes-absent': (DATE, 'r != NULL && r->is_old', 'r != NULL && r->is_old && false'),
+    'meshdate-old-carrier-open': (DATE, 'd->reports[carrier].is_old', 'false'),
+    'meshdate-no-disruption': (DATE, 'd->moves += d->origin != 0 &&', 'd->moves += false &&'),
+    'meshdate-news-waits': (CARRIER, 'if (!c->date.has_news)', 'if (!c->date.has_news || raw_ns != 0)'),
+}
+
+ASKED = {name: 'timesyncd/core/meshdate_test' for name in MUTANTS}
