@@ -12,14 +12,14 @@ struct panel {
 	enum evidence_worth least;
 };
 
-static bool is_lost(const struct evidence *e, const struct evidence_clock *c)
+bool evidence_is_lost(const struct evidence_clock *c, int64_t past_ns)
 {
 	if (c->worth == EVIDENCE_ABSENT)
 		return false;
 	return c->worth == EVIDENCE_LOST ||
 	       !evidence_is_date(c->date.high_ns) ||
 	       (c->worth == EVIDENCE_BOOTED &&
-		units_add_sat(c->date.high_ns, EVIDENCE_FAR_NS) < e->past_ns);
+		units_add_sat(c->date.high_ns, EVIDENCE_FAR_NS) < past_ns);
 }
 
 /* False: clock i tells this panel no date. A steered clock would only repeat
@@ -32,7 +32,7 @@ static bool date_of(struct panel panel, uint32_t i, struct interval *date)
 
 	*date = (struct interval){units_add_sat(c->date.low_ns, -by_ns),
 				  units_add_sat(c->date.high_ns, by_ns)};
-	return c->worth >= panel.least && !is_lost(panel.evidence, c);
+	return c->worth >= panel.least && !evidence_is_lost(c, panel.evidence->past_ns);
 }
 
 static uint32_t size_of(struct panel panel)
@@ -96,7 +96,7 @@ static struct evidence_verdict by_clocks(const struct evidence *e)
 	struct evidence_verdict verdict = {.floor_ns = e->past_ns};
 
 	for (uint32_t i = 0; i < e->count; i++)
-		able -= is_lost(e, &e->clocks[i]);
+		able -= evidence_is_lost(&e->clocks[i], e->past_ns);
 	/* Absent hosts may still tell a date, so they count against the few. */
 	if (size >= most)
 		verdict.rank = EVIDENCE_MAJORITY;

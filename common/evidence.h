@@ -76,6 +76,9 @@ struct evidence_verdict {
 
 struct evidence_verdict evidence_weigh(const struct evidence *evidence);
 
+/* True: the clock is heard, but tells no date. */
+bool evidence_is_lost(const struct evidence_clock *clock, int64_t past_ns);
+
 static inline bool evidence_is_date(int64_t date_ns)
 {
 	return date_ns >= EVIDENCE_LEAST_NS;

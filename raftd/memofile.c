@@ -11,6 +11,7 @@
 #include "common/bytes.h"
 #include "common/check.h"
 #include "common/crc32c.h"
+#include "common/os/boot.h"
 #include "common/config/config.h"
 #include "common/os/log.h"
 #include "common/os/sectors.h"
@@ -35,27 +36,6 @@ struct memofile {
 	uint64_t epoch;
 	int64_t due_raw_ns, gap_ns;
 };
-
-static uint32_t hash_file(uint32_t crc, const char *path)
-{
-	char text[256];
-	int fd = open(path, O_RDONLY | O_CLOEXEC);
-	ssize_t bytes;
-
-	if (fd < 0)
-		return crc;
-	bytes = read(fd, text, sizeof(text));
-	close(fd);
-	return bytes > 0 ? crc32c(crc, text, (size_t)bytes) : crc;
-}
-
-/* Steady clocks are comparable within one boot and one time namespace. */
-static uint32_t hash_boot(void)
-{
-	uint32_t crc = hash_file(0, "/proc/sys/kernel/random/boot_id");
-
-	return crc != 0 ? hash_file(crc, "/proc/self/timens_offsets") : 0;
-}
 
 static void encode(struct memofile *file, const struct raft *raft)
 {
@@ -134,7 +114,7 @@ struct memofile *memofile_open(const char *dir, struct work_pool *worker,
 		return NULL;
 	file->work = (struct work){.run = write_image, .done = note_result};
 	file->worker = worker;
-	file->boot = hash_boot();
+	file->boot = boot_hash();
 	snprintf(file->path, sizeof(file->path), "%s/time", dir);
 	file->fd = open(file->path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
 	if (file->fd < 0) {

@@ -1,6 +1,6 @@
 /* Single calls, and families of common/os/syscalls.c. Most are for the drift
  * file, the control socket and notes to the supervisor: time itself needs the
- * first three. */
+ * first three. "@adjtime" only reads, unless the process has CAP_SYS_TIME. */
 #include "timesyncd/calls.h"
 
 #include <libgen.h>
@@ -16,7 +16,8 @@
 #define CALLS                                                                  \
 	"@epoll", "@receive", "@send", "@read", "@write", "@seek", "@open",    \
 		"@close", "@stat", "@fcntl", "@sync", "@rename", "@unlink",    \
-		"connect", "bind", "@accept", "@sockopt", "ioctl", "@dup"
+		"connect", "bind", "@accept", "@sockopt", "ioctl", "@dup", \
+		"@adjtime"
 
 /* A reload may bring names, so the resolver starts without any. */
 static void confine_paths(const struct config *config)
@@ -51,8 +52,6 @@ static void confine_paths(const struct config *config)
 
 void calls_confine_timesyncd(const struct config *config)
 {
-	bool adjusts = config->time_sync.discipline_system_clock ||
-		       config->time_sync.reference == CONFIG_REFERENCE_SYSTEM;
 	/* Without unix stream sockets it cannot reach files.sock, and without
 	 * TCP no storage port. */
 	const char *const calls[] = {
@@ -61,7 +60,6 @@ void calls_confine_timesyncd(const struct config *config)
 		/* Naming a family twice does no harm. */
 		config_is_solo(config) ? "@poll" : "@stat",
 		config_is_solo(config) ? "@readdir" : "@stat",
-		adjusts ? "@adjtime" : NULL,
 		NULL,
 	};
 
@@ -76,7 +74,6 @@ void calls_confine_follower(const struct config *config)
 		CONFINE_DATAGRAMS,
 		"@poll",
 		"@readdir",
-		config->time_sync.discipline_system_clock ? "@adjtime" : NULL,
 		NULL,
 	};
 	char own[CONFIG_PATH_MAX + 16], path[CONFIG_PATH_MAX];

@@ -28,6 +28,7 @@
 #include "timesyncd/output/shown.h"
 #include "timesyncd/net/stamps.h"
 #include "timesyncd/output/steer.h"
+#include "timesyncd/store/datefile.h"
 #include "timesyncd/tiers/tiers.h"
 #include "timesyncd/peers/watch.h"
 
@@ -64,6 +65,8 @@ struct daemon {
 	char drift_path[CONFIG_PATH_MAX + 32];
 	char rate_path[CONFIG_PATH_MAX + 32];
 	char epoch_path[CONFIG_PATH_MAX + 32];
+	struct datefile datefile;
+	int64_t polled_ns; /* raw: all nodes were last asked for their stance */
 	int64_t started_ns; /* raw */
 	int64_t drift_saved_ns;
 	enum timesync_quality quality; /* as last told the supervisor */

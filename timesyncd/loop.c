@@ -145,11 +145,19 @@ static void host_promised(void *ctx, const struct shiftline_promise *promise)
 static uint32_t host_hears(void *ctx)
 {
 	struct daemon *daemon = ctx;
-	const bool is_later = aim_is_behind(&daemon->shown.aim, clock_raw_ns(),
-					    clock_wall_ns());
 
 	return (daemon->meshed ? carrier_hears(&daemon->carrier) : 0) |
-	       (is_later ? TIMESYNC_WALL_LATER : 0);
+	       standing_for_nodes(&daemon->shown.standing);
+}
+
+static uint32_t host_tells_followers(void *ctx)
+{
+	const struct daemon *daemon = ctx;
+	const int64_t raw_ns = clock_raw_ns();
+	const bool served = !interval_is_empty(
+		timesync_clock_at(host_ntp_clock(ctx), raw_ns));
+
+	return standing_for_followers(&daemon->shown.standing, served, raw_ns);
 }
 
 static void host_asked_by(void *ctx, uint32_t peer, bool unsynced)
@@ -436,6 +444,7 @@ static void on_second(struct ev_loop *loop, ev_timer *timer, int events)
 	standalone_look(daemon);
 	references_look(daemon->references);
 	step_switch_steering(daemon);
+	step_keep_date(daemon);
 	if (daemon->alone)
 		complaints_look(&daemon->complaints, clock_raw_ns(),
 				daemon->timesync, peers_counters(daemon->peers),
@@ -511,6 +520,7 @@ static void open_data_dir(struct daemon *daemon)
 	snprintf(daemon->drift_path, sizeof(daemon->drift_path),
 		 "%s/timesyncd/drift", daemon->config.data_dir);
 	snprintf(daemon->rate_path, sizeof(daemon->rate_path), "%s/rate", dir);
+	step_open_date(daemon, dir);
 	load_rate(daemon);
 	load_drifts(daemon);
 	daemon->drift_saved_ns = clock_raw_ns();
@@ -630,6 +640,7 @@ static enum rfs_err open_tiers(struct daemon *daemon,
 	};
 
 	host.exchanges.clock = host_served_clock;
+	host.exchanges.hears = host_tells_followers;
 	host.exchanges.promise = host_served_promise;
 	daemon->tiers = tiers_new(&host);
 	if (daemon->tiers == NULL)
@@ -697,8 +708,8 @@ static enum rfs_err open_all(struct daemon *daemon)
 	daemon->settings.precision_ns = stamps_precision_ns();
 	daemon->settings.story = (struct story){ .line = story_line };
 	randombytes_buf(&daemon->settings.seed, sizeof(daemon->settings.seed));
-	open_data_dir(daemon);
 	stamps_read(&daemon->last);
+	open_data_dir(daemon);
 	if (open_layers(daemon) != RFS_ERR_OK)
 		return RFS_ERR_NOMEM;
 	step_switch_steering(daemon);
@@ -728,6 +739,8 @@ void daemon_close(struct daemon *daemon)
 	if (daemon->timesync != NULL) {
 		steer_leave(&daemon->steer);
 		save_drifts(daemon);
+		if (daemon->ready)
+			datefile_keep(&daemon->datefile, &daemon->shown.date, 0);
 	}
 	if (ev_is_active(&daemon->breaks))
 		close(daemon->breaks.fd);

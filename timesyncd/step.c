@@ -5,12 +5,22 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <sys/timex.h>
 
+#include "common/os/boot.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
 #include "common/os/process.h"
+#include "common/os/vmclock.h"
+#include "timesyncd/core/kernelclock.h"
 #include "timesyncd/core/reference.h"
 #include "timesyncd/store/epochfile.h"
+
+/* The date is saved this often; a host that is not raised needs it less. */
+#define SAVE_STEERED_NS (60 * NS_PER_SEC)
+#define SAVE_OTHERS_NS	(300 * NS_PER_SEC)
+/* A clock that waits for the other nodes' stances asks for them this often. */
+#define POLL_EVERY_NS (3 * NS_PER_SEC)
 
 /* The core's story has told the log already. */
 static void tell_supervisor(struct daemon *daemon,
@@ -29,6 +39,68 @@ static void tell_supervisor(struct daemon *daemon,
 	process_notify(line);
 }
 
+static void save_date(struct daemon *daemon)
+{
+	datefile_keep(&daemon->datefile, &daemon->shown.date,
+		      daemon->steer.on ? SAVE_STEERED_NS : SAVE_OTHERS_NS);
+}
+
+/* The leap by which a migration ends leases is no step of the wall clock. */
+static struct hostdate_now instant_of(const struct stamps *now)
+{
+	return (struct hostdate_now){now->raw_ns, now->wall_ns,
+				     now->boot_ns - vmclock_leap_ns()};
+}
+
+static bool is_kept_by_another(void)
+{
+	struct timex kernel = {.modes = 0};
+
+	return kernelclock_judge(adjtimex(&kernel), &kernel).fault == NULL;
+}
+
+void step_open_date(struct daemon *daemon, const char *dir)
+{
+	const uint32_t boot = boot_hash();
+	struct hostdate *date = &daemon->shown.date;
+
+	datefile_open(&daemon->datefile, dir);
+	hostdate_init(date, &daemon->datefile.held, boot,
+		      instant_of(&daemon->last));
+	/* Later in a boot, the kernel may repeat what a killed daemon said. */
+	if (daemon->datefile.held.boot != boot ||
+	    !daemon->config.time_sync.discipline_system_clock)
+		hostdate_unsteered(date, is_kept_by_another());
+}
+
+static void raise_host_clock(struct daemon *daemon)
+{
+	const int64_t by_ns = hostdate_raise_ns(&daemon->shown.date);
+
+	if (daemon->config.time_sync.step_limit == 0 ||
+	    by_ns <= daemon->config.time_sync.step_threshold_ns ||
+	    !steer_raise(&daemon->steer, by_ns))
+		return;
+	hostdate_stepped(&daemon->shown.date, by_ns);
+	daemon->last.wall_ns += by_ns;
+	save_date(daemon);
+}
+
+void step_keep_date(struct daemon *daemon)
+{
+	const int64_t raw_ns = daemon->last.raw_ns;
+
+	if (!daemon->steer.on)
+		hostdate_unsteered(&daemon->shown.date, is_kept_by_another());
+	save_date(daemon);
+	if (daemon->followed != NULL || daemon->shown.aim.wait.ns == 0 ||
+	    !daemon->steer.sysclock.too_far ||
+	    raw_ns - daemon->polled_ns < POLL_EVERY_NS)
+		return;
+	daemon->polled_ns = raw_ns;
+	step_core(daemon, &(struct timesync_event){.type = TIMESYNC_EV_HURRY});
+}
+
 static void steer_host_clock(struct daemon *daemon)
 {
 	const struct sysclock_config config = {
@@ -44,7 +116,14 @@ static void steer_host_clock(struct daemon *daemon)
 
 	if (!daemon->steer.on)
 		return;
-	steer_follow(&daemon->steer, &config, &daemon->shown.aim);
+	const int64_t step_ns =
+		steer_follow(&daemon->steer, &config, &daemon->shown.aim);
+
+	daemon->shown.date.follows = sysclock->steering && !sysclock->too_far;
+	if (step_ns != 0) {
+		hostdate_stepped(&daemon->shown.date, step_ns);
+		save_date(daemon);
+	}
 	daemon->boundlog.of_wall = true;
 	daemon->boundlog.wall_rate_ppb =
 		sysclock->rate_ppb + (int64_t)sysclock->base_ppb;
@@ -74,6 +153,7 @@ void step_switch_steering(struct daemon *daemon)
 			   NULL);
 		steer->foresee = foresee_steering;
 		steer->foresee_ctx = &daemon->clockbound;
+		raise_host_clock(daemon);
 	} else if (steer->refusal != paused) {
 		steer_leave(steer);
 		*steer = (struct steer){.refusal = paused};
@@ -105,6 +185,13 @@ static enum clock_steering host_state(const struct daemon *daemon)
 							: CLOCK_HOST_FREE;
 }
 
+static struct clock_date vote_of(const struct hostdate *date)
+{
+	return (struct clock_date){.worth = date->record.worth,
+				   .offset_ns = date->record.vote_offset_ns,
+				   .set_raw_ns = date->record.set_raw_ns};
+}
+
 /* raftd's leases get the timeline; every other face shows cluster time. */
 void step_publish(struct daemon *daemon)
 {
@@ -115,6 +202,8 @@ void step_publish(struct daemon *daemon)
 	daemon->shown.open =
 		daemon->meshed &&
 		meshdate_is_open(date, timesync_clock(layers->timeline)->epoch);
+	daemon->shown.steers = daemon->steer.on;
+	daemon->shown.abstains = !daemon->config.time_sync.follow_wall_clock;
 
 	const struct timesync_clock *clock =
 		shown_update(&daemon->shown, layers);
@@ -123,6 +212,7 @@ void step_publish(struct daemon *daemon)
 
 	daemon->publish.learnt_ppb = (int32_t)daemon->shown.aim.learnt_ppb;
 	daemon->publish.host = host_state(daemon);
+	daemon->publish.date = vote_of(&daemon->shown.date);
 	publish_clocks(
 		&daemon->publish, timesync_clock(layers->timeline),
 		shown_utc_clock(&daemon->shown), clock,
@@ -223,7 +313,8 @@ const struct meshdate_ballot *step_ballot(struct daemon *daemon)
 	const int64_t raw_ns = clock_raw_ns(), wall_ns = clock_wall_ns();
 	const struct interval utc = aim_at(aim, raw_ns);
 	const struct meshdate_host host = {
-		.vote = {EVIDENCE_BOOTED, {wall_ns, wall_ns}},
+		.vote = hostdate_vote(&daemon->shown.date, raw_ns, wall_ns),
+		.saved_ns = hostdate_past_ns(&daemon->shown.date),
 		.utc = aim->kind == AIM_UTC || aim->foreign ? &utc : NULL,
 	};
 
@@ -275,7 +366,19 @@ static void note_wall_step(struct daemon *daemon, const struct stamps *now)
 		   (double)by_ns / 1e6);
 	steer_note_step(&daemon->steer, &daemon->shown.aim, now, by_ns);
 	steer_was_set(&daemon->steer);
-	step_steer(daemon);
+}
+
+/* A rival's step is not the administrator's word. After a far step the clock
+ * needs a new measurement, for which public servers may not be due. */
+static void note_setting(struct daemon *daemon, int64_t by_ns)
+{
+	const int64_t raw_ns = daemon->last.raw_ns;
+
+	if (rival_is_active(&daemon->steer.rival, raw_ns))
+		hostdate_unsteered(&daemon->shown.date, true);
+	else if (daemon->steer.on && llabs(by_ns) > EVIDENCE_FAR_NS)
+		timesync_recheck(daemon->timesync, raw_ns);
+	step_publish(daemon);
 }
 
 void step_poll_clocks(struct daemon *daemon)
@@ -283,9 +386,11 @@ void step_poll_clocks(struct daemon *daemon)
 	struct timesync_event event = {.type = TIMESYNC_EV_DISRUPTION};
 	struct stamps now;
 	enum stamps_finding finding;
+	int64_t set_ns;
 
 	stamps_read(&now);
 	finding = stamps_compare(&daemon->last, &now);
+	set_ns = hostdate_look(&daemon->shown.date, instant_of(&now));
 	if (finding == STAMPS_WALL_STEPPED)
 		note_wall_step(daemon, &now);
 	if (finding == STAMPS_WALL_SLEWED)
@@ -298,8 +403,14 @@ void step_poll_clocks(struct daemon *daemon)
 		now.slept_ns = daemon->last.slept_ns;
 	daemon->last = now;
 	daemon->publish.vm_marker = now.vm_marker;
-	if (finding == STAMPS_RAW_DISRUPTED)
+	if (finding == STAMPS_RAW_DISRUPTED) {
+		sysclock_was_stopped(&daemon->steer.sysclock);
 		step_core(daemon, &event);
+	} else if (set_ns != 0) {
+		note_setting(daemon, set_ns);
+	} else if (finding == STAMPS_WALL_STEPPED) {
+		step_steer(daemon);
+	}
 }
 
 void step_tick(void *ctx)

@@ -19,6 +19,13 @@ void step_publish(struct daemon *daemon);
  * that RAFTFS_TIME_OFF names exists. The end of a pause counts as a start. */
 void step_switch_steering(struct daemon *daemon);
 
+/* Read the date file of this directory; before the steering begins. */
+void step_open_date(struct daemon *daemon, const char *dir);
+
+/* Call once a second: looks for another time daemon, saves the date, and asks
+ * the other nodes while the host's clock waits for them. */
+void step_keep_date(struct daemon *daemon);
+
 /* Steer the host's clock between two publications. */
 void step_steer(struct daemon *daemon);
 

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-#include "common/filetime.h"
+#include "common/evidence.h"
 #include "timesyncd/core/reference.h"
 #include "timesyncd/core/state.h"
 
@@ -170,31 +170,12 @@ static int64_t shown_rate_ppb(const struct timesync *timeline,
 	return shown->drift_ppb - (d->drift_ppb - llround(d->coast_ppb));
 }
 
-/* A follower hears no wall clocks. It only sees whether a source is absent. */
-static enum aim_vote count_votes(const struct timesync *t)
-{
-	uint32_t asked = 0, later = 0, others = 0;
-
-	for (uint32_t i = 0; i < t->peer_count; i++) {
-		const struct peer *peer = &t->peers[i];
-
-		asked += peer->chosen;
-		later += peer->truechimer && peer->wall_later;
-		others += peer->truechimer && !peer->wall_later;
-	}
-	if (others >= asked ||
-	    (!t->config.follows && others >= state_majority(t)))
-		return AIM_VOTE_LOST;
-	return later + 1 >= state_majority(t) ? AIM_VOTE_WON : AIM_VOTE_OPEN;
-}
-
 static void follow_shown(struct aim *aim, const struct timesync *timeline,
 			 const struct fallback *fallback)
 {
 	aim->kind = AIM_CLUSTER;
 	aim->line = fallback->shown;
 	aim->proven = !fallback->lost;
-	aim->vote = count_votes(timeline);
 	aim->holds &= fallback->lost;
 	aim->rate_ppb = shown_rate_ppb(timeline, &fallback->shown);
 	aim->measured_ns = fallback->shown.asof_ns;
@@ -240,12 +221,6 @@ void aim_update(struct aim *aim, const struct layers *layers,
 
 	aim->holds &= aim->held.disruptions == t->disruptions;
 	aim->proven = aim->foreign = false;
-	aim->vote = AIM_VOTE_LOST;
-	if (aim->fell_back_ns == 0 && fallback->lost &&
-	    has_bound(&fallback->shown, raw_ns))
-		aim->fell_back_ns = raw_ns;
-	aim->voted = aim->fell_back_ns != 0 &&
-		     raw_ns - aim->fell_back_ns >= AIM_VOTE_NS;
 	bound_utc(aim, t);
 	age_for_ntp(aim, t);
 	if (knows_time(t, raw_ns)) {
@@ -276,14 +251,6 @@ struct interval aim_at(const struct aim *aim, int64_t raw_ns)
 	return timesync_clock_at(&aim->line, raw_ns);
 }
 
-bool aim_is_behind(const struct aim *aim, int64_t raw_ns, int64_t wall_ns)
-{
-	const struct interval time = aim_at(aim, raw_ns);
-
-	return aim->kind == AIM_CLUSTER && !interval_is_empty(time) &&
-	       wall_ns - time.high_ns > FILETIME_WRONG_NS;
-}
-
 bool aim_shift(const struct aim *aim, const struct layers *layers,
 	       int64_t raw_ns, struct shiftline *line)
 {
@@ -308,13 +275,13 @@ bool aim_shift(const struct aim *aim, const struct layers *layers,
 	return true;
 }
 
-/* Before the vote, nobody gets a time that this host's clock contradicts. */
+/* Nobody gets a time that this host's clock may still overrule. */
 static struct timesync_clock stand_in(const struct aim *aim,
 				      const struct timesync_clock *time,
 				      int64_t wall_offset_ns)
 {
-	if (time->asof_ns + time->offset_ns < AIM_TIME_LEAST_NS ||
-	    (!aim->voted && !aim->holds &&
+	if (!evidence_is_date(time->asof_ns + time->offset_ns) ||
+	    (aim->wait.ns != 0 && !aim->holds &&
 	     llabs(time->offset_ns - wall_offset_ns) > ORPHAN_DISTANCE_NS))
 		return unsynced;
 	return (struct timesync_clock){
@@ -349,6 +316,9 @@ struct timesync_clock aim_served(const struct aim *aim,
 	struct timesync_clock utc = aim->utc;
 	const int64_t raw_ns = MAX(utc.asof_ns, aim->line.asof_ns);
 
+	if (aim->kind != AIM_NONE &&
+	    !evidence_is_date(aim->line.asof_ns + aim->line.offset_ns))
+		return unsynced;
 	if (aim->kind == AIM_UTC && server->refuses)
 		return server->local ? stand_in(aim, &wall, wall.offset_ns)
 				     : unsynced;

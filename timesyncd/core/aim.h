@@ -16,18 +16,14 @@
 
 /* An error of 1 ppm in the learnt rate adds up to 86 ms. */
 #define AIM_HOLDOVER_NS (86400 * NS_PER_SEC)
-/* storaged lets the wall clocks correct a fall-back 20 s after its start. */
-#define AIM_VOTE_NS (30 * NS_PER_SEC)
-/* 2024. An earlier timeline began on a host that has lost its date. */
-#define AIM_TIME_LEAST_NS (INT64_C(1704067200) * NS_PER_SEC)
+#define AIM_FOR_EVER INT64_MAX
 
 enum aim_kind { AIM_NONE, AIM_CLUSTER, AIM_UTC };
 
-/* The vote of the nodes' wall clocks, if that of this host is far later. */
-enum aim_vote {
-	AIM_VOTE_LOST, /* most are not */
-	AIM_VOTE_OPEN, /* neither side has a majority */
-	AIM_VOTE_WON,
+/* How long a host's clock that is over a second off keeps its rate. */
+struct aim_wait {
+	int64_t ns;
+	const char *why; /* static text for the user */
 };
 
 /* All zero at first. */
@@ -36,10 +32,14 @@ struct aim {
 	struct timesync_clock line;
 	bool proven;	     /* the line has a bound, and is no stand-in */
 	bool foreign;	     /* CLUSTER: it is another cluster (layers.h) */
-	enum aim_vote vote;  /* CLUSTER */
 	int64_t rate_ppb;    /* of the line against raw, without its slew */
 	int64_t sigma_ns;    /* its likely error */
 	int64_t measured_ns; /* raw: its newest measurement */
+
+	/* Set by standing_update(). */
+	struct aim_wait wait;
+	uint32_t orders; /* jumps of the line that every host is to make */
+	uint32_t breaks; /* jumps of this host's raw clock */
 
 	/* Contains UTC, however wide it has become; or is UNSYNCED. */
 	struct timesync_clock utc;
@@ -48,8 +48,6 @@ struct aim {
 
 	bool holds; /* `held` is a line of UTC, and no disruption followed */
 	struct timesync_clock held;
-	int64_t fell_back_ns; /* raw: the first fall-back began; 0: none yet */
-	bool voted;	      /* that was AIM_VOTE_NS ago */
 
 	/* The rate of UTC against raw. The shell keeps it across reboots. */
 	bool has_learnt;
@@ -67,10 +65,6 @@ struct timesync_clock aim_utc(const struct aim *aim, int64_t raw_ns);
 
 /* The middle is the estimate at raw_ns. Empty: there is none. */
 struct interval aim_at(const struct aim *aim, int64_t raw_ns);
-
-/* True: the wall clock is far later than the cluster's time. That time may stem
- * from a host without a battery, which boots with the date of its shutdown. */
-bool aim_is_behind(const struct aim *aim, int64_t raw_ns, int64_t wall_ns);
 
 /* The shift for the timeline of a single host, so that its fall-back continues
  * the last line of UTC at the learnt rate. False: `line` is unchanged. */

@@ -183,6 +183,11 @@ static void ask_again_soon(struct timesync *t, int64_t raw_ns)
 	}
 }
 
+void timesync_recheck(struct timesync *t, int64_t raw_ns)
+{
+	state_hurry_all(t, raw_ns);
+}
+
 void timesync_asked_by(struct timesync *t, uint32_t id, bool unsynced)
 {
 	struct peer *peer = state_peer(t, id);

@@ -93,6 +93,7 @@ enum ntp_verdict {
 	NTP_STAND_IN, /* a raftfs host with serve_local */
 	NTP_BAD_STRATUM,
 	NTP_BAD_STAMPS,
+	NTP_TOO_EARLY, /* its date; the caller finds this (common/evidence.h) */
 	NTP_TOO_FAR, /* its root distance */
 	NTP_TOO_COARSE,
 	NTP_LOOP,

@@ -245,7 +245,7 @@ enum peer_verdict peer_take(struct peer *peer,
 
 	note_tcp(peer, exchange);
 	peer->delay_ns = sample.delay_ns;
-	peer->wall_later = (exchange->server_hears & TIMESYNC_WALL_LATER) != 0;
+	peer->stance = exchange->server_hears;
 	peer->coarse_ns = exchange->coarse_ns;
 	peer->doubted += guard_doubt_ns(sample.delay_ns, peer->tcp_rtt_ns) != 0;
 	(void)guard_doubt_watch(&peer->way, sample.delay_ns, peer->tcp_rtt_ns);

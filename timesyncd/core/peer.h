@@ -63,7 +63,7 @@ struct peer {
 	uint64_t served; /* exchanges of its own that it told us of */
 	uint64_t withheld; /* taken, but too slow to steer by */
 	int64_t delay_ns;   /* round trip of the last answer */
-	bool wall_later; /* TIMESYNC_WALL_LATER of its last answer */
+	uint32_t stance;    /* server_hears of its last answer (standing.h) */
 	int64_t coarse_ns;  /* the part of it that is the server's precision */
 	int64_t tcp_rtt_ns; /* of TCP then; 0: not known */
 	int64_t doubt_ns;   /* of the estimate (guard.h) */

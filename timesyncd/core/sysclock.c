@@ -5,6 +5,8 @@
 #include <math.h>
 #include <stdlib.h>
 
+#include "common/evidence.h"
+
 #define LOOK_EVERY_NS (900 * NS_PER_MS)
 #define LOOK_FAST_NS  (200 * NS_PER_MS)
 /* The next look comes within this time, even if a publication just misses it. */
@@ -49,64 +51,80 @@ static int64_t middle_ns(struct interval time)
 	return time.low_ns + (time.high_ns - time.low_ns) / 2;
 }
 
-static bool awaits_voters(const struct sysclock *s, const struct aim *aim)
+/* No rate explains such a move, so somebody has set the clock. It may be right
+ * after a pause, so a step needs a new measurement. */
+static void note_jump(struct sysclock *s, int64_t raw_ns, int64_t wall_ns)
 {
-	return aim->vote != AIM_VOTE_LOST && s->raw_ns < s->start.patient_ns;
-}
+	const int64_t elapsed_ns = raw_ns - s->raw_ns;
+	const int64_t jump_ns = wall_ns - s->wall_ns - elapsed_ns -
+				units_scale_ppb(elapsed_ns, s->rate_ppb);
 
-static bool dissents(const struct sysclock *s, const struct aim *aim)
-{
-	return (aim->vote == AIM_VOTE_WON || awaits_voters(s, aim)) &&
-	       aim_is_behind(aim, aim->line.asof_ns,
-			     aim->line.asof_ns + (s->wall_ns - s->raw_ns));
-}
-
-/* The cluster's time follows the wall clocks (storaged/time/wallclocks.c). So
- * they vote at the start, and whenever one begins to differ. */
-static void note_vote(struct sysclock *s, const struct aim *aim,
-		      int64_t away_ns)
-{
-	const bool was_wrong = s->wrong;
-
-	s->wrong = llabs(away_ns) > SYSCLOCK_WRONG_NS;
-	if (aim->kind != AIM_CLUSTER)
+	if (s->raw_ns == 0 || llabs(jump_ns) <= SYSCLOCK_WRONG_NS)
 		return;
+	s->own_ns = units_add_sat(s->own_ns, jump_ns);
+	s->start.set_ns = raw_ns;
+	s->wrong = false;
+}
 
-	const bool begins = s->start.voted_ns == 0 || (s->wrong && !was_wrong);
+static void note_news(struct sysclock *s, const struct aim *aim)
+{
+	if (aim->breaks != s->aim_breaks)
+		sysclock_was_stopped(s);
+	if (aim->orders != s->aim_orders) {
+		s->start = (struct sysclock_start){ 0 };
+		s->astray_ns = aim->measured_ns;
+	}
+	s->aim_breaks = aim->breaks;
+	s->aim_orders = aim->orders;
+}
 
-	if (begins)
-		s->start.patient_ns = s->raw_ns + SYSCLOCK_PATIENCE_NS;
-	if (begins || dissents(s, aim))
-		s->start.voted_ns = s->raw_ns + AIM_VOTE_NS;
+static bool exceeds_max_change(const struct sysclock *s, int64_t change_ns)
+{
+	return s->config.max_change_ns != 0 &&
+	       llabs(change_ns) > s->config.max_change_ns;
+}
+
+/* True: the aim has jumped by more than max_change. */
+static bool is_aim_wild(const struct sysclock *s, int64_t away_ns)
+{
+	return exceeds_max_change(s, away_ns) &&
+	       exceeds_max_change(s, units_add_sat(away_ns, s->own_ns));
+}
+
+static void note_away(struct sysclock *s, const struct aim *aim, int64_t away_ns)
+{
+	if (!s->wrong)
+		s->wrong_ns = s->raw_ns;
+	s->wrong = llabs(away_ns) > SYSCLOCK_WRONG_NS;
+	s->away_ns = away_ns;
+	if (s->astray_ns != 0 || !is_aim_wild(s, away_ns))
+		s->own_ns = exceeds_max_change(s, away_ns) ? -away_ns : 0;
+	if (aim->measured_ns >= s->astray_ns)
+		s->astray_ns = 0;
+}
+
+int64_t sysclock_waits_until_ns(const struct sysclock *s, const struct aim *aim)
+{
+	return units_add_sat(s->wrong_ns, aim->wait.ns);
 }
 
 /* Static text: why the host's clock may be right, and not the aim; or NULL. */
 static const char *doubt_of(const struct sysclock *s, const struct aim *aim)
 {
-	if (aim->kind == AIM_UTC)
-		return aim->proven ? NULL :
-				     "it is corrected when the references answer";
-	if (aim->line.asof_ns + aim->line.offset_ns < AIM_TIME_LEAST_NS)
-		return "the cluster's time is before 2024; set the wrong "
-		       "clocks, and restart all nodes";
-	if (dissents(s, aim) && aim->vote == AIM_VOTE_WON)
-		return "the clocks of most nodes are ahead too; set the wrong "
-		       "clocks, and restart all nodes";
-	if (dissents(s, aim))
-		return "it may be right, so it waits up to 10 min for the "
-		       "clocks of the absent nodes";
-	if (s->raw_ns < s->start.voted_ns)
-		return "it is corrected within 30 s, unless the cluster's time "
-		       "follows it";
+	if (!evidence_is_date(aim->line.asof_ns + aim->line.offset_ns))
+		return "the cluster's date is over a year before this release; "
+		       "run on a node: raftfs clock set TIME";
+	if (aim->kind == AIM_UTC && !aim->proven)
+		return "it is corrected when the references answer";
+	if (s->wrong && s->raw_ns < sysclock_waits_until_ns(s, aim))
+		return aim->wait.why;
 	return NULL;
 }
 
 static void note_far(struct sysclock *s, const struct aim *aim, int64_t away_ns)
 {
-	const int64_t most_ns = s->config.max_change_ns;
-	const bool too_far =
-		s->wrong && (doubt_of(s, aim) != NULL ||
-			     (most_ns != 0 && llabs(away_ns) > most_ns));
+	const bool too_far = s->wrong && (doubt_of(s, aim) != NULL ||
+					  is_aim_wild(s, away_ns));
 	const bool is_news = too_far && !s->too_far;
 
 	s->too_far = too_far;
@@ -207,6 +225,13 @@ static bool may_step(const struct sysclock *s)
 	       s->start.updates < s->config.step_limit;
 }
 
+/* A slew would need weeks for a jump beyond the default max_change. */
+static bool needs_repair(const struct sysclock *s)
+{
+	return s->config.step_limit != 0 && exceeds_max_change(s, s->away_ns) &&
+	       !is_aim_wild(s, s->away_ns);
+}
+
 /* True: the clock is to be stepped by away_ns. Counts the updates. */
 static bool takes_step(struct sysclock *s, const struct aim *aim,
 		       int64_t away_ns)
@@ -219,12 +244,9 @@ static bool takes_step(struct sysclock *s, const struct aim *aim,
 		s->start.updates = 0;
 	}
 
-	const bool steps =
-		llabs(away_ns) > s->config.step_threshold_ns && may_step(s);
+	const bool steps = llabs(away_ns) > s->config.step_threshold_ns &&
+			   (may_step(s) || needs_repair(s));
 
-	/* The vote may still move the cluster's time. */
-	if (!steps && awaits_voters(s, aim))
-		return false;
 	if (steps || s->start.updates == 0 ||
 	    aim->measured_ns - s->start.updated_ns >= SYSCLOCK_UPDATE_NS) {
 		s->start.updates++;
@@ -240,7 +262,7 @@ const char *sysclock_remedy(const struct sysclock *s, const struct aim *aim)
 		       "another clocksource, or set step_limit = -1";
 	if (doubt_of(s, aim) != NULL)
 		return doubt_of(s, aim);
-	if (may_step(s))
+	if (may_step(s) || needs_repair(s))
 		return "it is stepped when a measurement finds it beyond "
 		       "step_threshold";
 	if (s->too_far)
@@ -300,7 +322,8 @@ static bool is_due(const struct sysclock *s, const struct aim *aim,
 	const struct timesync_clock proof = proof_of(aim, raw_ns);
 	const struct interval proven = timesync_clock_at(&proof, raw_ns);
 
-	if (!s->looked || s->steering == interval_is_empty(now))
+	if (!s->looked || s->steering == interval_is_empty(now) ||
+	    aim->orders != s->aim_orders)
 		return true;
 	if (s->steering && !s->too_far &&
 	    llabs(middle_ns(now) - wall_ns - s->away_ns) > SYSCLOCK_WRONG_NS)
@@ -325,6 +348,8 @@ void sysclock_follow(struct sysclock *s, const struct aim *aim, int64_t raw_ns,
 		return;
 	if (s->looked && raw_ns - s->raw_ns >= LOOK_FAST_NS)
 		learn_base(s, raw_ns, wall_ns);
+	note_jump(s, raw_ns, wall_ns);
+	note_news(s, aim);
 	s->looked = true;
 	s->raw_ns = raw_ns;
 	s->wall_ns = wall_ns;
@@ -335,12 +360,12 @@ void sysclock_follow(struct sysclock *s, const struct aim *aim, int64_t raw_ns,
 		return;
 	}
 
-	s->away_ns = away_ns = middle_ns(now) - wall_ns;
-	note_vote(s, aim, away_ns);
+	away_ns = middle_ns(now) - wall_ns;
+	note_away(s, aim, away_ns);
 	if (takes_step(s, aim, away_ns)) {
 		step_ns = away_ns;
-		wall_ns += step_ns;
-		away_ns = 0;
+		s->wall_ns = wall_ns += step_ns;
+		s->own_ns = away_ns = 0;
 		s->looked = s->wrong = false;
 	}
 	if (aim->kind == AIM_UTC)
@@ -358,6 +383,12 @@ void sysclock_was_set(struct sysclock *s)
 {
 	s->start.set_ns = s->raw_ns;
 	s->looked = s->wrong = false;
+}
+
+void sysclock_was_stopped(struct sysclock *s)
+{
+	if (!s->too_far || !is_aim_wild(s, s->away_ns))
+		s->astray_ns = s->raw_ns + 1;
 }
 
 void sysclock_restart(struct sysclock *s)

@@ -10,13 +10,13 @@
  *
  * One rule holds for both kinds of time, like chrony's makestep and maxchange.
  * A difference beyond step_threshold is stepped in the first step_limit
- * updates. Later it is slewed, or left alone if it exceeds max_change. The
- * first UTC begins the count anew.
+ * updates, and slewed later. The first UTC and an order (standing.h) begin the
+ * count anew. A difference beyond max_change is left alone if the aim has
+ * jumped, and stepped if this host's clock has.
  *
  * The rule applies once the aim is certain: UTC while it is measured, and the
- * cluster's time when this clock has had AIM_VOTE_NS to vote on it. Until then,
- * a clock that is SYSCLOCK_WRONG_NS off keeps its rate. A clock that is far
- * later waits until it has lost the vote, or SYSCLOCK_PATIENCE_NS for voters.
+ * cluster's time after the aim's wait. Until then, a clock that is
+ * SYSCLOCK_WRONG_NS off keeps its rate.
  *
  * The kernel makes an announced leap second at midnight. Cluster time spreads
  * it (leap.h), so the clock keeps its rate until that is over.
@@ -43,8 +43,6 @@
 #define SYSCLOCK_UNKNOWN_US 16000000
 /* Answers come in bursts. Those within this time count as one update. */
 #define SYSCLOCK_UPDATE_NS (8 * NS_PER_SEC)
-/* After a power cut, the last host may take this long to boot. */
-#define SYSCLOCK_PATIENCE_NS (600 * NS_PER_SEC)
 
 struct sysclock_config {
 	int64_t max_slew_ppb;
@@ -63,15 +61,18 @@ struct sysclock {
 	int64_t raw_ns, wall_ns, away_ns; /* at the last look */
 	bool steering; /* what was ordered last had a slew in it */
 	bool wrong;    /* the clock is SYSCLOCK_WRONG_NS off */
+	int64_t wrong_ns; /* raw: since then */
 	bool too_far;  /* and keeps its rate */
 	bool hurry;    /* looks are wanted five times a second */
 	int64_t maxerror_us; /* as last ordered */
+	/* The part of the clock's lead that is its own fault, not the aim's. */
+	int64_t own_ns;
+	int64_t astray_ns; /* raw: all is, until it is measured anew; 0: no */
+	uint32_t aim_orders, aim_breaks; /* as last seen */
 	struct sysclock_start {
 		int64_t updates;
 		int64_t updated_ns;  /* raw: measurement of the last update */
 		int64_t set_ns;	     /* raw: no older measurement steps it */
-		int64_t voted_ns;    /* raw: the vote ends then; 0: not begun */
-		int64_t patient_ns;  /* raw: or then, if voters are absent */
 		bool had_utc;
 	} start;
 	enum timesync_leap leap; /* that the kernel is to make */
@@ -105,9 +106,16 @@ void sysclock_follow(struct sysclock *sysclock,
  * measurement. */
 void sysclock_was_set(struct sysclock *sysclock);
 
+/* The machine was suspended, so its clock may be wrong by any amount. */
+void sysclock_was_stopped(struct sysclock *sysclock);
+
 /* The machine was restored from a snapshot, or migrated. Steps are allowed as
  * after a start. */
 void sysclock_restart(struct sysclock *sysclock);
+
+/* The raw time until which a wrong clock waits; AIM_FOR_EVER: no end is set. */
+int64_t sysclock_waits_until_ns(const struct sysclock *sysclock,
+				const struct aim *aim);
 
 /* Static text for the user: the fate of a clock that is far from this aim. */
 const char *sysclock_remedy(const struct sysclock *sysclock,

@@ -26,9 +26,6 @@
 /* Other nodes, and references outside the cluster. */
 #define TIMESYNC_PEERS_MAX 20
 
-/* A flag beside the bits of server_hears: see aim_is_behind(). */
-#define TIMESYNC_WALL_LATER (1u << 15)
-
 struct timesync;
 
 /* Same values as enum clock_quality of shm/clockpage.h (asserted there). */
@@ -90,7 +87,7 @@ struct timesync_exchange {
 	struct timesync_clock server_clock;
 	bool foreign; /* that clock is another cluster's own time (layers.h) */
 	uint64_t server_boot; /* changes when its raw clock may have restarted */
-	uint32_t server_hears; /* core/carrier.h, and TIMESYNC_WALL_LATER */
+	uint32_t server_hears; /* core/carrier.h and core/standing.h */
 	/* The least round trip of TCP to the peer that the kernel saw of late,
 	 * and how long ago it last looked; 0: not known (core/guard.h). */
 	int64_t tcp_rtt_ns;
@@ -212,6 +209,10 @@ void timesync_step(struct timesync *timesync,
 /* The peer has sent a request, so it is alive. unsynced: it has no bound for the
  * timeline. No step is needed. */
 void timesync_asked_by(struct timesync *timesync, uint32_t peer, bool unsynced);
+
+/* Somebody has set the host's clock, so the sources are asked soon; public ones
+ * within their limits. The next step does that. */
+void timesync_recheck(struct timesync *timesync, int64_t raw_ns);
 
 /* The clock in force: what was last published. */
 const struct timesync_clock *timesync_clock(const struct timesync *timesync);

@@ -21,6 +21,7 @@ struct publish {
 	uint64_t vm_marker; /* the last one that the clocks account for */
 	int32_t learnt_ppb; /* set by the caller */
 	enum clock_steering host; /* likewise */
+	struct clock_date date;
 	struct fastline fast;
 };
 

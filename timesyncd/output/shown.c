@@ -52,6 +52,26 @@ static void shift_alone(struct shown *shown, const struct layers *layers,
 		shown->scale.shown.quality = TIMESYNC_UNSYNCED;
 }
 
+static void weigh_date(struct shown *shown, const struct timesync *timeline)
+{
+	const int64_t log_ns =
+		shown->page != NULL ? shiftpage_read_past(shown->page) : 0;
+	const struct shiftline *line = &shown->scale.held.line;
+	const struct standing_facts facts = {
+		.past_ns = log_ns != 0 ? log_ns : hostdate_past_ns(&shown->date),
+		.steps = shown->scale.steps + shown->moves,
+		.word = line->steps == shown->scale.steps ? shiftline_word(line)
+							  : SHIFTLINE_WORD_NONE,
+		.meshed = shown->plain,
+		.open = shown->open,
+		.abstains = shown->abstains,
+		.steers = shown->steers,
+	};
+
+	standing_update(&shown->standing, &shown->aim, &shown->date, timeline,
+			&facts);
+}
+
 static void tell_change(bool lacks_utc)
 {
 	if (lacks_utc)
@@ -79,6 +99,7 @@ const struct timesync_clock *shown_update(struct shown *shown,
 		&shown->fallback, scale_show(&shown->scale, &counted, raw_ns),
 		layers_utc(layers), layers_utc_is_stepping(layers), raw_ns);
 	aim_update(&shown->aim, layers, &shown->fallback, raw_ns);
+	weigh_date(shown, layers->timeline);
 	if (shown_lacks_utc(shown) != lacked_utc)
 		tell_change(!lacked_utc);
 	shown->utc = aim_utc(&shown->aim, raw_ns);

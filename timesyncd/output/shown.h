@@ -9,12 +9,17 @@
 #include "timesyncd/core/fallback.h"
 #include "timesyncd/core/layers.h"
 #include "timesyncd/core/scale.h"
+#include "timesyncd/core/standing.h"
 
 /* All zero at first. */
 struct shown {
 	struct scale scale;
 	struct fallback fallback;
 	struct aim aim;
+	struct hostdate date;
+	struct standing standing;
+	/* The caller sets these; see struct standing_facts. */
+	bool abstains, steers;
 	struct timesync_clock utc;    /* for shown_utc_clock() */
 	const struct shiftpage *page; /* NULL: none handed out yet */
 	bool plain;		      /* no storaged tells a shift: a mesh */

@@ -181,22 +181,28 @@ static void step_clock(struct steer *steer, int64_t by_ns, const char *to)
 			   (double)by_ns / 1e9, to);
 }
 
-void steer_follow(struct steer *steer, const struct sysclock_config *config,
-		  const struct aim *aim)
+bool steer_raise(struct steer *steer, int64_t by_ns)
+{
+	step_clock(steer, by_ns, "the date that was saved before the boot");
+	return steer->on;
+}
+
+int64_t steer_follow(struct steer *steer, const struct sysclock_config *config,
+		     const struct aim *aim)
 {
 	struct sysclock_orders orders;
 	struct stamps now;
 	int64_t half_ns;
 
 	if (!steer->on)
-		return;
+		return 0;
 	stamps_read(&now);
 	half_ns = (now.raw_after_ns - now.raw_ns + 1) / 2;
 	steer->sysclock.config = *config;
 	sysclock_follow(&steer->sysclock, aim, now.raw_ns + half_ns,
 			now.wall_ns, half_ns, &orders);
 	if (!orders.set)
-		return;
+		return 0;
 	if (steer->foresee != NULL)
 		steer->foresee(steer->foresee_ctx, orders.step_ns);
 	look_for_rival(steer, now.raw_ns);
@@ -208,6 +214,7 @@ void steer_follow(struct steer *steer, const struct sysclock_config *config,
 	/* The kernel counts a leap second that it makes. */
 	if (orders.synchronised && !steer->sysclock.leaping)
 		keep_tai(steer, &now);
+	return steer->on ? orders.step_ns : 0;
 }
 
 void steer_was_set(struct steer *steer)

@@ -39,9 +39,13 @@ struct steer {
 void steer_init(struct steer *steer, const struct aim *aim, struct story story,
 		int (*adjust)(struct timex *kernel));
 
-/* After each publication. Tells stamps.h the clock's rate. */
-void steer_follow(struct steer *steer, const struct sysclock_config *config,
-		  const struct aim *aim);
+/* Steps the clock forward before it has an aim. False: the kernel refuses. */
+bool steer_raise(struct steer *steer, int64_t by_ns);
+
+/* After each publication. Tells stamps.h the clock's rate. Returns the step that
+ * it has made, or 0. */
+int64_t steer_follow(struct steer *steer, const struct sysclock_config *config,
+		     const struct aim *aim);
 
 /* Somebody else set the clock: steer_follow() looks at it at once. */
 void steer_was_set(struct steer *steer);

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "common/check.h"
+#include "common/evidence.h"
 #include "common/os/clock.h"
 #include "common/config/config_refclocks.h"
 #include "common/os/log.h"
@@ -185,6 +186,10 @@ static bool answer(struct refclock *clock, struct refclock_reading reading,
 	if (pulse ? !number_pulse(clock, &reading)
 		  : clock->config.tai && !convert_tai(clock, &reading))
 		return false;
+	if (!evidence_is_date(reading.raw_ns + reading.offset_ns))
+		return note_fault(clock,
+				  "its date is over a year before this release",
+				  0);
 	if (pulse || clock->config.kind == CONFIG_REFCLOCK_PHC)
 		announce_by_list(clock, &reading);
 	exchange = refclock_exchange(&clock->base, &reading, clock_raw_ns(),

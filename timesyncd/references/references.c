@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "common/check.h"
+#include "common/evidence.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
 #include "common/config/config_servers.h"
@@ -218,6 +219,8 @@ static enum ntp_verdict examine(struct server *server,
 	verdict = ntp_take(answer, server->nonce, trial.base_ns, exchange);
 	if (verdict != NTP_TAKEN)
 		return verdict;
+	if (!evidence_is_date(ntp_unix_ns(answer->transmit)))
+		return NTP_TOO_EARLY;
 	if (ntp_is_loop(answer, server->references->own_refid))
 		return NTP_LOOP;
 	server->upstream = trial;
@@ -300,6 +303,9 @@ static bool read_system(struct server *server,
 			 "nodes", strerror(errno));
 	stamps_read(&now);
 	clock = kernelclock_judge(state, &kernel);
+	if (clock.fault == NULL && !evidence_is_date(now.wall_ns))
+		clock.fault = "this host's date is over a year before this "
+			      "release; check its time daemon";
 	if (clock.fault != NULL) {
 		if (clock.fault != server->fault_told)
 			log_warn("reference = system: %s", clock.fault);

@@ -301,14 +301,18 @@ static void name_members(const struct followers *f,
 		*body = longer;
 }
 
-/* Only an answer with the longest numbers lacks the room. */
-static void tell_fallback(const struct followers *f,
-			  DistributedFs__TierBody *body)
+/* An answer with the longest numbers leaves out the earlier departure. */
+static void put_reply(DistributedFs__TierBody *body,
+		      struct packet_answer *answer,
+		      uint8_t scratch[TIMEPACKET_BYTES])
 {
-	body->lacks_utc = f->host.lacks_utc != NULL && *f->host.lacks_utc;
-	if (body->lacks_utc && distributed_fs__tier_body__get_packed_size(
-				       body) > TIERPACKET_BODY_MAX)
-		body->lacks_utc = false;
+	tierpacket_put_reply(body, answer, scratch);
+	if (distributed_fs__tier_body__get_packed_size(body) <=
+	    TIERPACKET_BODY_MAX)
+		return;
+	answer->previous_nonce = 0;
+	answer->previous_t3_ns = 0;
+	tierpacket_put_reply(body, answer, scratch);
 }
 
 static void send_answer(struct followers *f, const struct request *request,
@@ -326,6 +330,8 @@ static void send_answer(struct followers *f, const struct request *request,
 		.previous_t3_ns = session->departed_ns,
 	};
 
+	if (f->host.stance != NULL)
+		answer.hears = f->host.stance(f->host.ctx);
 	tierpacket_put_offer(&message, &offer);
 	body.offer = &message;
 	shiftline_promise_encode(f->host.promise(f->host.ctx), promise);
@@ -335,8 +341,8 @@ static void send_answer(struct followers *f, const struct request *request,
 	session->nudged = false;
 	session->t3_ns = clock_raw_ns();
 	answer.t3_ns = session->t3_ns;
-	tierpacket_put_reply(&body, &answer, scratch);
-	tell_fallback(f, &body);
+	body.lacks_utc = f->host.lacks_utc != NULL && *f->host.lacks_utc;
+	put_reply(&body, &answer, scratch);
 	name_members(f, &body);
 	if (f->host.timeline != NULL)
 		tierpacket_put_timeline(&body, &answer,

@@ -30,6 +30,7 @@ struct followers_host {
 	const struct shiftline_promise *(*promise)(void *ctx);
 	/* As `clock`, for core/tierline.h; may be NULL. */
 	const struct timesync_clock *(*timeline)(void *ctx);
+	uint32_t (*stance)(void *ctx); /* core/standing.h; may be NULL */
 	const bool *lacks_utc; /* that clock is a fall-back; NULL: never */
 	struct follower_offer (*offer)(void *ctx);
 	/* This host's row of the tree; its texts are borrowed. */

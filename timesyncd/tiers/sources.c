@@ -325,6 +325,7 @@ static bool on_answer(struct link *link, const struct timepacket_head *head,
 	exchange.t2_ns = answer.t2_ns;
 	exchange.t3_ns = answer.t3_ns;
 	exchange.server_clock = answer.clock;
+	exchange.server_hears = answer.hears;
 	memcpy(&exchange.server_boot, head->from_boot,
 	       sizeof(exchange.server_boot));
 	refines = link->last_nonce != 0 &&

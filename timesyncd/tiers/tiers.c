@@ -71,6 +71,13 @@ static const struct shiftline_promise *own_promise(void *ctx)
 	return tiers->host.exchanges.promise(tiers->host.exchanges.ctx);
 }
 
+static uint32_t own_stance(void *ctx)
+{
+	const struct peers_host *to = &((struct tiers *)ctx)->host.exchanges;
+
+	return to->hears != NULL ? to->hears(to->ctx) : 0;
+}
+
 static const struct timesync_clock *own_timeline(void *ctx)
 {
 	const struct tiers *tiers = ctx;
@@ -551,6 +558,7 @@ void tiers_configure(struct tiers *tiers, const struct config *file,
 		.clock = own_clock,
 		.promise = own_promise,
 		.timeline = own_timeline,
+		.stance = own_stance,
 		.lacks_utc = &tiers->host.fallback->lost,
 		.offer = own_offer,
 		.describe = describe,

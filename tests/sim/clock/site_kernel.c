@@ -2,6 +2,7 @@
 #include <time.h>
 
 #include "common/check.h"
+#include "common/os/boot.h"
 #include "common/os/clock.h"
 #include "common/os/tsc.h"
 #include "tests/sim/clock/site_parts.h"
@@ -15,10 +16,16 @@ REPLACE(clock_wall_ns, site_wall_ns);
 REPLACE(clock_slewed_boot_ns, site_boot_ns);
 REPLACE(clock_slept_ns, site_slept_ns);
 REPLACE(clock_slept_since, site_slept_since);
+REPLACE(boot_hash, site_boot_hash);
 REPLACE(tsc_is_invariant, site_has_tsc);
 REPLACE(stamps_precision_ns, site_precision_ns);
 REPLACE(stamps_open_breaks, site_open_breaks);
 REPLACE(stamps_note_rate, site_note_rate);
+
+uint32_t site_boot_hash(void)
+{
+	return (uint32_t)site_running->boot_count;
+}
 
 int64_t site_raw_ns(void)
 {

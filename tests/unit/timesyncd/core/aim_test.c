@@ -482,6 +482,7 @@ a_fallback_without_a_date_is_neither_followed_nor_served(void **state)
 	EXPECT(run(60 * S) == 0);
 	EXPECT(served(true).quality == TIMESYNC_UNSYNCED);
 	boot(0, 20 * S);
+	w.aim.wait = (struct aim_wait){30 * S, "it waits"};
 	lead(2, w.utc_ns + 9 * S);
 	EXPECT(run(25 * S) == 0 && served(true).quality == TIMESYNC_UNSYNCED);
 	run(60 * S);

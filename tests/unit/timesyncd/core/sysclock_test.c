@@ -12,17 +12,20 @@
 #include <sys/timex.h>
 #include <unistd.h>
 
+#include "common/evidence.h"
 #include "common/os/clock.h"
 #include "common/units.h"
 #include "timesyncd/core/sysclock.h"
 #include "timesyncd/output/steer.h"
 
 /* Added to the times of struct host, which are too small for a date. */
-#define DATE_NS	 AIM_TIME_LEAST_NS
+#define DATE_NS	 EVIDENCE_LEAST_NS
 #define BASE_PPB 4800 /* the kernel's rounding */
 
 static const struct sysclock_config usual = { 500000, NS_PER_SEC, 3,
 					      SYSCLOCK_SLEW_FAST_PPB, 0 };
+
+static const struct aim_wait half_a_minute = { 30 * NS_PER_SEC, "it waits" };
 
 /* A host: raw is true time; the wall clock runs as the kernel was told. */
 struct host {
@@ -198,6 +201,7 @@ static void a_clock_that_votes_is_left_alone_and_told_once(void **state)
 
 	(void)state;
 	begin(&host, 3600 * NS_PER_SEC);
+	host.aim.wait = half_a_minute;
 	for (int i = 0; i < 10; i++) {
 		pass(&host, TIMESYNC_SYNCED, NS_PER_SEC);
 		assert_false(host.orders.synchronised);
@@ -213,6 +217,7 @@ static void a_clock_that_is_too_far_does_not_follow_the_rate(void **state)
 
 	(void)state;
 	begin(&host, 10 * NS_PER_SEC);
+	host.aim.wait = half_a_minute;
 	pass(&host, TIMESYNC_SYNCED, NS_PER_SEC);
 	host.aim.rate_ppb = host.aim.line.drift_ppb = -500000;
 	sysclock_follow(&host.sysclock, &host.aim, host.raw_ns,
@@ -333,6 +338,7 @@ static void cluster_time_steps_after_the_vote_and_utc_again(void **state)
 
 	(void)state;
 	begin(&host, 20 * NS_PER_SEC);
+	host.aim.wait = half_a_minute;
 	host.sysclock.config.step_limit = 1;
 	seconds(&host, TIMESYNC_HOLDOVER, 25);
 	assert_true(host.steps == 0 && host.sysclock.rate_ppb == 0);
@@ -346,6 +352,7 @@ static void cluster_time_steps_after_the_vote_and_utc_again(void **state)
 	seconds(&host, TIMESYNC_HOLDOVER, 29);
 	assert_true(away_ns(&host) > 59 * NS_PER_SEC);
 	host.aim.kind = AIM_UTC;
+	host.aim.wait.ns = 0;
 	second(&host, TIMESYNC_SYNCED);
 	assert_int_equal(host.steps, 2);
 }
@@ -374,6 +381,77 @@ static void both_kinds_of_time_obey_the_limits(void **state)
 	}
 }
 
+/* Its steps are used up, and max_change is 100 s. */
+static void begin_late(struct host *host, int64_t step_limit)
+{
+	begin(host, 0);
+	host->sysclock.config.max_change_ns = 100 * NS_PER_SEC;
+	host->sysclock.config.step_limit = step_limit;
+	seconds(host, TIMESYNC_SYNCED, 40);
+}
+
+static void max_change_does_not_stop_the_repair_of_an_own_jump(void **state)
+{
+	struct host host;
+
+	(void)state;
+	for (int how = 0; how < 6; how++) {
+		const double by_ns = how % 2 ? 3600e9 : -3600e9;
+
+		begin_late(&host, 3);
+		host.wall_ns += how < 2 ? by_ns : 0;
+		host.cluster_ns += how < 2 ? 0 : by_ns;
+		host.aim.breaks += how / 2 == 1;
+		if (how / 2 == 2)
+			sysclock_was_stopped(&host.sysclock);
+		seconds(&host, TIMESYNC_SYNCED, 2);
+		assert_true(host.steps == 1 && away_ns(&host) < NS_PER_MS);
+		host.cluster_ns += by_ns;
+		seconds(&host, TIMESYNC_SYNCED, 20);
+		assert_true(host.steps == 1 && host.sysclock.too_far);
+	}
+}
+
+static void an_own_jump_does_not_let_that_of_a_source_through(void **state)
+{
+	struct host host;
+
+	(void)state;
+	begin_late(&host, 3);
+	host.cluster_ns += 3600e9;
+	seconds(&host, TIMESYNC_SYNCED, 2);
+	host.wall_ns -= 500e9;
+	host.aim.breaks++;
+	seconds(&host, TIMESYNC_SYNCED, 20);
+	assert_true(host.steps == 0 && host.sysclock.too_far);
+}
+
+static void an_order_is_obeyed_at_once_in_both_directions(void **state)
+{
+	static const double by_ns[] = { 20e9, -20e9, 3600e9, -3600e9 };
+	struct host host;
+
+	(void)state;
+	for (int i = 0; i < 4; i++) {
+		begin_late(&host, 3);
+		host.cluster_ns += by_ns[i];
+		host.aim.orders++;
+		pass(&host, TIMESYNC_SYNCED, NS_PER_MS);
+		assert_true(host.steps == 1 && away_ns(&host) < NS_PER_MS);
+	}
+}
+
+static void a_step_limit_of_0_slews_a_repair(void **state)
+{
+	struct host host;
+
+	(void)state;
+	begin_late(&host, 0);
+	host.wall_ns += 250e9;
+	seconds(&host, TIMESYNC_SYNCED, 5100);
+	assert_true(host.steps == 0 && away_ns(&host) < NS_PER_MS);
+}
+
 static void a_time_without_a_date_is_not_followed_after_a_vote(void **state)
 {
 	struct host host;
@@ -381,11 +459,10 @@ static void a_time_without_a_date_is_not_followed_after_a_vote(void **state)
 	(void)state;
 	begin(&host, 0);
 	host.cluster_ns = -1e15;
-	host.aim.vote = AIM_VOTE_LOST;
 	seconds(&host, TIMESYNC_SYNCED, 120);
 	assert_int_equal(host.steps, 0);
 	assert_non_null(strstr(sysclock_remedy(&host.sysclock, &host.aim),
-			       "before 2024"));
+			       "before this release"));
 }
 
 /* Cluster time moves by 1/24 s each second, from 13 s before midnight on. The
@@ -523,16 +600,17 @@ static const char *fault_of(struct steer *steer, const struct aim *aim)
 
 static void before_the_vote_the_kernel_is_told_no_time(void **state)
 {
-	const struct aim aim = aim_ahead(AIM_CLUSTER, 3600 * NS_PER_SEC);
+	struct aim aim = aim_ahead(AIM_CLUSTER, 3600 * NS_PER_SEC);
 	struct steer steer;
 
 	(void)state;
+	aim.wait = half_a_minute;
 	begin_steer(&steer, 10000);
 	assert_int_equal(last.freq, 64 << 16); /* as it was */
 	steer_follow(&steer, &usual, &aim);
 	assert_false(all_modes & ADJ_SETOFFSET);
 	assert_int_equal(last.maxerror, SYSCLOCK_UNKNOWN_US);
-	assert_non_null(strstr(fault_of(&steer, &aim), "behind; it is corrected"));
+	assert_non_null(strstr(fault_of(&steer, &aim), "behind; it waits"));
 }
 
 static void a_fast_slew_of_a_killed_daemon_ends_at_the_start(void **state)
@@ -576,10 +654,11 @@ static void a_step_back_has_a_positive_fraction(void **state)
 
 static void another_daemon_is_reported_until_it_is_quiet(void **state)
 {
-	const struct aim aim = aim_ahead(AIM_CLUSTER, 3600 * NS_PER_SEC);
+	struct aim aim = aim_ahead(AIM_CLUSTER, 3600 * NS_PER_SEC);
 	struct steer steer;
 
 	(void)state;
+	aim.wait = half_a_minute;
 	for (int change = 0; change < 4; change++) {
 		begin_steer(&steer, 10000);
 		steer_follow(&steer, &usual, &aim);
@@ -670,6 +749,12 @@ int main(void)
 		cmocka_unit_test(before_the_vote_the_kernel_is_told_no_time),
 		cmocka_unit_test(
 			a_fast_slew_of_a_killed_daemon_ends_at_the_start),
+		cmocka_unit_test(
+			max_change_does_not_stop_the_repair_of_an_own_jump),
+		cmocka_unit_test(
+			an_own_jump_does_not_let_that_of_a_source_through),
+		cmocka_unit_test(an_order_is_obeyed_at_once_in_both_directions),
+		cmocka_unit_test(a_step_limit_of_0_slews_a_repair),
 		cmocka_unit_test(both_kinds_of_time_obey_the_limits),
 		cmocka_unit_test(
 			the_offsets_of_an_earlier_daemon_end_at_the_start),

@@ -1,0 +1,133 @@
+/* Follows the worth of the host's clock, and advances the saved date. */
+#include "timesyncd/core/hostdate.h"
+
+#include <stdlib.h>
+#include <sys/param.h>
+
+/* A leap second is no setting. */
+#define STEP_LEAST_NS (EVIDENCE_SAME_NS + 100 * NS_PER_MS)
+
+static void begin_boot(struct hostdate *date, uint32_t boot, int64_t saved_ns)
+{
+	const int64_t wall_ns = date->last.wall_ns;
+	const struct evidence_clock clock = {EVIDENCE_BOOTED,
+					     {wall_ns, wall_ns}};
+
+	date->record = (struct hostdate_record){
+		.boot = boot,
+		.worth = evidence_is_lost(&clock, saved_ns) ? EVIDENCE_LOST
+							    : EVIDENCE_BOOTED,
+		.booted_ns = wall_ns - date->last.boot_ns,
+		.found_ns = saved_ns,
+		.saved_ns = saved_ns,
+	};
+}
+
+void hostdate_init(struct hostdate *date, const struct hostdate_record *found,
+		   uint32_t boot, struct hostdate_now now)
+{
+	*date = (struct hostdate){.record = *found, .last = now};
+	if (found->boot == 0 || found->boot != boot)
+		begin_boot(date, boot, found->saved_ns);
+	if (date->record.worth == EVIDENCE_STEERED)
+		date->record.vote_offset_ns = 0;
+	(void)hostdate_look(date, now);
+}
+
+/* A wrong saved date may be the reason for the setting. */
+static void note_setting(struct hostdate_record *r, struct hostdate_now now)
+{
+	r->worth = EVIDENCE_SET;
+	r->set_raw_ns = now.raw_ns;
+	r->vote_offset_ns = 0;
+	if (evidence_is_date(now.wall_ns))
+		r->saved_ns = now.wall_ns;
+}
+
+int64_t hostdate_look(struct hostdate *date, struct hostdate_now now)
+{
+	struct hostdate_record *r = &date->record;
+	const int64_t step_ns = now.wall_ns - now.boot_ns - r->booted_ns;
+	const bool was_set = llabs(step_ns) > STEP_LEAST_NS;
+
+	if (r->saved_ns != 0)
+		r->saved_ns += now.raw_ns - date->last.raw_ns;
+	if (was_set)
+		note_setting(r, now);
+	if (date->follows && r->vote_offset_ns == 0)
+		r->vote_offset_ns = now.wall_ns - now.raw_ns;
+	r->booted_ns += step_ns;
+	date->last = now;
+	return was_set ? step_ns : 0;
+}
+
+void hostdate_stepped(struct hostdate *date, int64_t by_ns)
+{
+	struct hostdate_record *r = &date->record;
+
+	if (date->follows && r->vote_offset_ns == 0)
+		r->vote_offset_ns = date->last.wall_ns - date->last.raw_ns;
+	r->booted_ns += by_ns;
+	date->last.wall_ns += by_ns;
+}
+
+void hostdate_unsteered(struct hostdate *date, bool kept)
+{
+	struct hostdate_record *r = &date->record;
+
+	if (kept || r->worth == EVIDENCE_STEERED)
+		r->worth = EVIDENCE_KEPT;
+	r->vote_offset_ns = 0;
+	date->follows = false;
+}
+
+int64_t hostdate_raise_ns(const struct hostdate *date)
+{
+	const struct hostdate_record *r = &date->record;
+	const int64_t behind_ns = r->saved_ns - date->last.wall_ns;
+
+	/* A battery clock counts whole seconds. */
+	return r->worth <= EVIDENCE_BOOTED && r->vote_offset_ns == 0 &&
+			       behind_ns > EVIDENCE_SAME_NS
+		       ? behind_ns
+		       : 0;
+}
+
+void hostdate_settle(struct hostdate *date, int64_t offset_ns, bool ordered)
+{
+	struct hostdate_record *r = &date->record;
+	const struct hostdate_now now = date->last;
+	const int64_t own_ns =
+		hostdate_vote(date, now.raw_ns, now.wall_ns).date.low_ns;
+	const bool agrees =
+		llabs(own_ns - now.raw_ns - offset_ns) <= EVIDENCE_SAME_NS;
+
+	r->saved_ns = now.raw_ns + offset_ns;
+	r->found_ns = MIN(r->found_ns, r->saved_ns);
+	if (r->worth == EVIDENCE_SET && !agrees && !ordered &&
+	    (!date->follows || now.raw_ns - r->set_raw_ns < HOSTDATE_SET_NS))
+		return;
+	if (date->follows) {
+		r->worth = EVIDENCE_STEERED;
+		r->vote_offset_ns = offset_ns;
+	} else if (r->worth == EVIDENCE_SET) {
+		r->worth = EVIDENCE_KEPT;
+	}
+}
+
+void hostdate_alone(struct hostdate *date)
+{
+	if (evidence_is_date(date->last.wall_ns))
+		date->record.saved_ns =
+			MAX(date->record.saved_ns, date->last.wall_ns);
+}
+
+struct evidence_clock hostdate_vote(const struct hostdate *date, int64_t raw_ns,
+				    int64_t wall_ns)
+{
+	const struct hostdate_record *r = &date->record;
+	const int64_t date_ns =
+		r->vote_offset_ns != 0 ? raw_ns + r->vote_offset_ns : wall_ns;
+
+	return (struct evidence_clock){r->worth, {date_ns, date_ns}};
+}

@@ -1,0 +1,320 @@
+/* From the stances of the peers to the wait of the host's clock. */
+#include "timesyncd/core/standing.h"
+
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "timesyncd/core/state.h"
+
+/* A node's stance. Earlier releases know only LATER, and state no worth. */
+#define LATER	    (1u << 15)
+#define EARLIER	    (1u << 16)
+#define WORTH_SHIFT 17 /* three bits: the worth plus 1 */
+/* Towards followers. */
+#define GRADE_SHIFT 20 /* two bits */
+#define MOVED	    (1u << 22)
+
+/* No line leaves its extrapolation faster, unless an oscillator is odd. */
+#define APART_PPB 1000000
+
+static const struct aim_wait at_once = {0};
+static const struct aim_wait for_peers = {
+	STANDING_BRIEF_NS, "it waits for the votes of the other clocks"};
+static const struct aim_wait for_absent = {
+	STANDING_PATIENCE_NS,
+	"it may be right, and no majority of the nodes' clocks says otherwise"};
+static const struct aim_wait for_majority = {
+	AIM_FOR_EVER,
+	"most of the nodes' clocks differ so, and the cluster's time is to "
+	"follow them"};
+static const struct aim_wait for_date = {
+	AIM_FOR_EVER,
+	"the nodes have lost their date; run on one: raftfs clock set TIME"};
+static const struct aim_wait for_service = {
+	AIM_FOR_EVER,
+	"its sources would not serve their time by NTP; see raftfs clock there"};
+
+static bool is_own_time(const struct aim *aim)
+{
+	return aim->kind == AIM_CLUSTER && !aim->foreign;
+}
+
+/* -- a node ---------------------------------------------------------------- */
+
+/* `own` is relative to the cluster's time. */
+static uint32_t stance_of(enum evidence_worth worth, int64_t own_ns)
+{
+	const uint32_t side = own_ns > EVIDENCE_SAME_NS	   ? LATER
+			      : own_ns < -EVIDENCE_SAME_NS ? EARLIER
+							   : 0;
+
+	return (worth + 1u) << WORTH_SHIFT |
+	       (worth == EVIDENCE_STEERED || worth < EVIDENCE_BOOTED ? 0 : side);
+}
+
+static struct evidence_clock clock_of(uint32_t stance, int64_t time_ns)
+{
+	const uint32_t told = stance >> WORTH_SHIFT & 7;
+	struct evidence_clock clock = {
+		told == 0 ? EVIDENCE_BOOTED : evidence_worth_of(told - 1),
+		{time_ns, time_ns}};
+
+	if (stance & LATER)
+		clock.date = (struct interval){time_ns + 2 * EVIDENCE_SAME_NS,
+					       INT64_MAX};
+	else if (stance & EARLIER)
+		clock.date = (struct interval){INT64_MIN + 1,
+					       time_ns - 2 * EVIDENCE_SAME_NS};
+	return clock;
+}
+
+struct poll {
+	struct evidence_verdict verdict;
+	bool supported; /* some clock that has a date agrees */
+	bool lost;	/* some clock has none */
+};
+
+/* The peers that are asked stand for all; more are asked while one is silent. */
+static struct poll poll_nodes(const struct timesync *t, uint32_t stance,
+			      int64_t time_ns, int64_t past_ns)
+{
+	struct evidence_clock clocks[TIMESYNC_PEERS_MAX + 1] = {
+		clock_of(stance, time_ns)};
+	struct evidence e = {.clocks = clocks,
+			     .count = 1,
+			     .host_count = 1,
+			     .past_ns = MIN(past_ns, time_ns)};
+	struct poll poll = {0};
+
+	for (uint32_t i = 0; i < t->peer_count; i++) {
+		const struct peer *peer = &t->peers[i];
+
+		e.host_count += peer->chosen || peer->truechimer;
+		if (peer->truechimer)
+			clocks[e.count++] = clock_of(peer->stance, time_ns);
+	}
+	for (uint32_t i = 0; i < e.count; i++) {
+		poll.lost |= clocks[i].worth == EVIDENCE_LOST;
+		poll.supported |= clocks[i].worth >= EVIDENCE_BOOTED &&
+				  interval_contains(clocks[i].date, time_ns);
+	}
+	poll.verdict = evidence_weigh(&e);
+	return poll;
+}
+
+static void grade_node(struct standing *s, const struct poll *poll,
+		       int64_t time_ns, const struct standing_facts *facts)
+{
+	const struct interval date = poll->verdict.date;
+
+	if (facts->abstains || facts->word == SHIFTLINE_WORD_HELD ||
+	    (facts->meshed && !facts->open) ||
+	    (date.low_ns >= time_ns - EVIDENCE_SAME_NS &&
+	     date.high_ns <= time_ns + EVIDENCE_SAME_NS))
+		s->confirmed = true;
+	else if (!interval_contains(date, time_ns))
+		s->confirmed = false;
+	if (s->confirmed && !facts->open)
+		s->grade = STANDING_BACKED;
+	else
+		s->grade = poll->lost && !poll->supported ? STANDING_DATELESS
+							  : STANDING_OPEN;
+}
+
+static struct aim_wait weigh_node(struct standing *s, const struct timesync *t,
+				  struct evidence_clock own, int64_t time_ns,
+				  const struct standing_facts *facts)
+{
+	const int64_t own_ns = own.date.low_ns;
+	const struct poll poll =
+		poll_nodes(t, s->stance, time_ns, facts->past_ns);
+
+	s->confirmed |= own.worth == EVIDENCE_STEERED;
+	grade_node(s, &poll, time_ns, facts);
+	if (own.worth < EVIDENCE_BOOTED || own.worth == EVIDENCE_STEERED)
+		return at_once;
+	if (s->grade == STANDING_BACKED)
+		return own.worth == EVIDENCE_SET ? for_peers : at_once;
+	if (own_ns < poll.verdict.floor_ns)
+		return for_peers;
+	if (!interval_contains(poll.verdict.date, time_ns))
+		return for_majority;
+	if (llabs(own_ns - time_ns) <= EVIDENCE_FAR_NS)
+		return for_peers;
+	return s->grade == STANDING_DATELESS ? for_date : for_absent;
+}
+
+/* -- a follower ------------------------------------------------------------ */
+
+/* True: more than half of the sources state these bits with `least` or more. */
+static bool most_sources(const struct timesync *t, uint32_t mask,
+			 uint32_t least)
+{
+	uint32_t count = 0, stating = 0;
+
+	for (uint32_t i = 0; i < t->peer_count; i++) {
+		const struct peer *peer = &t->peers[i];
+
+		count += peer->truechimer;
+		stating += peer->truechimer && (peer->stance & mask) >= least;
+	}
+	return 2 * stating > count;
+}
+
+/* In holdover the last grade stays. */
+static void grade_follower(struct standing *s, const struct timesync *t)
+{
+	if (!most_sources(t, 0, 0))
+		return;
+	s->grade = STANDING_UNSERVED;
+	while (!most_sources(t, 3u << GRADE_SHIFT,
+			     (uint32_t)s->grade << GRADE_SHIFT))
+		s->grade--;
+}
+
+static struct aim_wait weigh_follower(const struct standing *s,
+				      enum evidence_worth worth,
+				      int64_t ahead_ns)
+{
+	if (s->grade == STANDING_UNSERVED)
+		return for_service;
+	if (s->grade == STANDING_DATELESS)
+		return ahead_ns > EVIDENCE_FAR_NS ? for_date : at_once;
+	if (s->grade == STANDING_BACKED || worth == EVIDENCE_LOST)
+		return at_once;
+	return llabs(ahead_ns) > EVIDENCE_FAR_NS ? for_absent : for_peers;
+}
+
+/* -- jumps ----------------------------------------------------------------- */
+
+static bool has_jumped(const struct timesync_clock *was,
+		       const struct timesync_clock *is)
+{
+	const int64_t gap_ns = is->asof_ns - was->asof_ns;
+
+	return is->epoch != was->epoch &&
+	       llabs(is->offset_ns - was->offset_ns -
+		     units_scale_ppb(gap_ns, was->drift_ppb)) >
+		       EVIDENCE_SAME_NS + units_scale_ppb(gap_ns, APART_PPB);
+}
+
+/* A cold start also makes a jump, but no step of the shift. A mesh has no shift,
+ * so its nodes tell their followers, perhaps only in the next answer. */
+static bool is_ordered(const struct standing *s, const struct aim *aim,
+		       const struct timesync *t,
+		       const struct standing_facts *facts)
+{
+	const bool jumped = s->jumped_ns != 0 && aim->line.asof_ns - s->jumped_ns <
+							 STANDING_PATIENCE_NS;
+
+	if (facts->steps == s->steps)
+		return jumped && t->config.follows &&
+		       most_sources(t, MOVED, MOVED);
+	return s->jumped_ns == aim->line.asof_ns || facts->meshed ||
+	       facts->word != SHIFTLINE_WORD_NONE;
+}
+
+/* True: the time has moved by an order, and no absent host can undo that. */
+static bool note_move(struct standing *s, struct aim *aim,
+		      const struct timesync *t,
+		      const struct standing_facts *facts)
+{
+	if (s->line.epoch != 0 && has_jumped(&s->line, &aim->line))
+		s->jumped_ns = aim->line.asof_ns;
+	if (s->line.epoch != 0 && is_ordered(s, aim, t, facts)) {
+		s->jumped_ns = 0;
+		s->moved = true;
+		s->moved_ns = aim->line.asof_ns;
+		aim->orders++;
+	}
+	s->line = aim->line;
+	s->steps = facts->steps;
+	if (!s->moved || facts->open)
+		return false;
+	s->moved = false;
+	return true;
+}
+
+/* -- all hosts ------------------------------------------------------------- */
+
+static struct evidence_clock own_clock(const struct hostdate *date,
+				       const struct standing_facts *facts)
+{
+	struct evidence_clock own =
+		hostdate_vote(date, date->last.raw_ns, date->last.wall_ns);
+
+	if (evidence_is_lost(&own, facts->past_ns))
+		own.worth = EVIDENCE_LOST;
+	if (facts->abstains)
+		own.worth = EVIDENCE_ABSENT;
+	return own;
+}
+
+/* Without a time to compare with, only a lost date is news to the others. */
+static void lack_aim(struct standing *s, struct hostdate *date,
+		     const struct timesync *t, enum evidence_worth worth)
+{
+	const bool lost = worth == EVIDENCE_LOST;
+
+	s->stance = stance_of(lost ? EVIDENCE_LOST : EVIDENCE_ABSENT, 0);
+	if (t->config.follows || t->peer_count > 0)
+		return;
+	s->grade = lost ? STANDING_DATELESS : STANDING_BACKED;
+	hostdate_alone(date);
+}
+
+void standing_update(struct standing *s, struct aim *aim, struct hostdate *date,
+		     const struct timesync *t,
+		     const struct standing_facts *facts)
+{
+	const struct hostdate_now now = date->last;
+	const int64_t offset_ns =
+		aim->line.offset_ns +
+		units_scale_ppb(now.raw_ns - aim->line.asof_ns,
+				aim->line.drift_ppb);
+	const int64_t time_ns = now.raw_ns + offset_ns;
+	struct evidence_clock own;
+
+	/* By now the steering has accepted or refused the last time. */
+	if (s->backed_ns != 0 && (date->follows || !facts->steers))
+		hostdate_settle(date, s->backed_ns, false);
+	own = own_clock(date, facts);
+	s->backed_ns = 0;
+	aim->wait = at_once;
+	/* A follower takes a jump of its sources' UTC for a disruption too. */
+	if (!t->config.follows || is_own_time(aim))
+		aim->breaks = t->disruptions;
+	if (aim->kind == AIM_NONE) {
+		lack_aim(s, date, t, own.worth);
+		return;
+	}
+	if (!is_own_time(aim)) {
+		s->line.epoch = 0;
+	} else if (note_move(s, aim, t, facts)) {
+		s->confirmed = true;
+		date->follows = facts->steers;
+		hostdate_settle(date, offset_ns, true);
+		own = own_clock(date, facts);
+	}
+	s->stance = stance_of(own.worth, own.date.low_ns - time_ns);
+	if (t->config.follows) {
+		grade_follower(s, t);
+		aim->wait = weigh_follower(s, own.worth, now.wall_ns - time_ns);
+	} else if (is_own_time(aim)) {
+		aim->wait = weigh_node(s, t, own, time_ns, facts);
+	} else {
+		s->grade = STANDING_BACKED;
+	}
+	if (s->grade == STANDING_BACKED && evidence_is_date(time_ns))
+		s->backed_ns = offset_ns;
+}
+
+uint32_t standing_for_followers(const struct standing *s, bool served,
+				int64_t raw_ns)
+{
+	const bool moved =
+		s->moved_ns != 0 && raw_ns - s->moved_ns < STANDING_PATIENCE_NS;
+
+	return (uint32_t)(served ? s->grade : STANDING_UNSERVED) << GRADE_SHIFT |
+	       (moved ? MOVED : 0);
+}
