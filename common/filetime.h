@@ -25,6 +25,8 @@
 #define FILETIME_STEP_NS (125 * NS_PER_MS)
 /* Further from the wall clock, file time counts as wrong. */
 #define FILETIME_WRONG_NS (30 * NS_PER_SEC)
+/* 2100-01-01. A later date for `raftfs clock set` is a typing error. */
+#define FILETIME_SET_MAX_NS (INT64_C(4102444800) * NS_PER_SEC)
 /* 146 years. The difference of two shifts cannot overflow. */
 #define FILETIME_SHIFT_MAX_NS (INT64_MAX / 2)
 

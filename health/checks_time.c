@@ -300,6 +300,9 @@ static bool has_sure_date(const struct findings *found)
 		if (clock != NULL && clock->utc_quality[0] != '\0' &&
 		    strcmp(clock->utc_quality, "UNSYNCED") != 0)
 			return true;
+		if (collect_storage(node) != NULL &&
+		    collect_storage(node)->date_held)
+			return true;
 	}
 	return false;
 }

@@ -65,6 +65,9 @@ struct cons_sample {
 	 * cluster's. From these its own timesyncd publishes the timeline. */
 	int64_t epoch_raw_ns;
 	int64_t epoch_ts_ns;
+	/* Leader only: wall clocks have moved the epoch's start ahead by this
+	 * much, at a cold start. */
+	int64_t epoch_guessed_ns;
 	uint64_t incarnation; /* of this raftd: changes at every start */
 	bool has_clients; /* of late; timesyncd then polls faster */
 };
@@ -91,7 +94,8 @@ struct conspage {
 	_Atomic int64_t lease_ns;
 	_Atomic int64_t lease_slept_ns;
 	_Atomic uint32_t has_clients;
-	uint8_t reserved[12];
+	uint32_t reserved;
+	_Atomic int64_t epoch_guessed_ns;
 } __attribute__((aligned(64)));
 
 _Static_assert(sizeof(struct conspage) == 192, "three cache lines");

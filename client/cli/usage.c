@@ -259,8 +259,9 @@ static const struct usage_command commands[] = {
 	 "[--json] [--watch]\n"
 	 "	       [tracking|sources|sourcestats|selectdata|tree]\n"
 	 "	       wait [--host] [--bound TIME] [--timeout TIME]\n"
-	 "	       history | plot [--svg FILE]",
-	 "show cluster time: quality, bound, peers, history",
+	 "	       history | plot [--svg FILE]\n"
+	 "	       set TIME",
+	 "show cluster time: quality, bound, peers, history; set the date",
 	 "tracking\tshow the parts of the error bound, and the drift\n"
 	 "sources\tshow each source, and the reason for its state\n"
 	 "sourcestats\tshow the exchanges, drift and jitter of each source\n"
@@ -272,8 +273,11 @@ static const struct usage_command commands[] = {
 	 "--timeout TIME\twait: fail after this time\n"
 	 "history, plot\tprint or draw what timesyncd has recorded\n"
 	 "--svg FILE\tplot: draw into this file\n"
+	 "set TIME\tset the date of a cluster without UTC; TIME is a date, "
+	 "-20s or +1h, or now for this host's clock\n"
 	 "--watch\trepeat every second\n" OPTION_JSON,
 	 "raftfs clock sources\n"
+	 "raftfs clock set '2027-03-01 14:30'\n"
 	 "raftfs clock wait --bound 50ms --timeout 30s\n"},
 	{"members",
 	 "[--json]\n"

@@ -261,7 +261,7 @@ _raftfs_offer() {
 		;;
 	clock)
 		mapfile -t COMPREPLY < <(compgen -W 'tracking sources
-			sourcestats selectdata tree wait history plot --json --watch
+			sourcestats selectdata tree wait history plot set --json --watch
 			--bound --host --timeout --svg' -- "$cur")
 		;;
 	top)

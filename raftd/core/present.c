@@ -4,6 +4,7 @@
 
 #include <sys/param.h>
 
+#include "common/evidence.h"
 #include "common/units.h"
 #include "raftd/core/internal.h"
 
@@ -336,21 +337,33 @@ static int64_t agreed_guess_ns(const struct raft *raft, int64_t floor_ns)
 	return median_ns;
 }
 
+/* A new cluster has no past. If no voter knows the date, any time will do. */
+static int64_t first_start_ns(const struct raft *raft)
+{
+	const int64_t agreed_ns = agreed_guess_ns(raft, EVIDENCE_LEAST_NS);
+
+	return raft->now.utc_ns == 0 && agreed_ns > EVIDENCE_LEAST_NS
+		       ? agreed_ns
+		       : wall_ns(raft);
+}
+
 int64_t present_start_ns(struct raft *raft)
 {
 	struct raft_reckoning known = known_now(raft);
 	int64_t start_ns = known.time.high_ns;
-	int64_t wall_start_ns;
 
-	if (known.trust == RAFT_TRUST_NONE)
-		return wall_ns(raft);
+	raft->present.guessed_ns = 0;
+	if (known.trust == RAFT_TRUST_NONE) {
+		raft->present.guessed_ns = first_start_ns(raft);
+		return raft->present.guessed_ns;
+	}
 	if (reckoning_is_bounded(&known) || !raft->votes_cold)
 		return start_ns;
-	wall_start_ns = agreed_guess_ns(raft, start_ns);
-	if (wall_start_ns > start_ns)
+	raft->present.guessed_ns = agreed_guess_ns(raft, start_ns) - start_ns;
+	if (raft->present.guessed_ns > 0)
 		raft_story(raft,
 			   "cold start: time goes on from the wall clock");
-	return wall_start_ns;
+	return start_ns + raft->present.guessed_ns;
 }
 
 void present_carry(struct raft *raft)

@@ -35,6 +35,7 @@ struct present {
 	int64_t wall_ns[RAFT_NODES_MAX]; /* voters' guesses less our steady
 					  * clock, in this campaign */
 	uint32_t wall_count;
+	int64_t guessed_ns; /* leader: wall clocks added this to its start */
 	bool shown; /* leader: readers may see its timeline (I14) */
 };
 

@@ -835,6 +835,7 @@ struct raft_view {
 				     * carries it once it equals `term` */
 	int64_t epoch_raw_ns;	    /* leader only: its raw clock and the */
 	int64_t epoch_ts_ns;	    /* cluster time, at the epoch's first instant */
+	int64_t epoch_guessed_ns; /* leader: wall clocks added this to it (I4) */
 	bool epoch_hidden; /* leader: readers must not see it yet (I14) */
 	uint64_t reckoned_epoch; /* this node can bound its time; 0: none */
 	int64_t election_timeout_ns;

@@ -29,6 +29,7 @@
 #include "storaged/request/load.h"
 #include "storaged/request/meters.h"
 #include "storaged/status/copies_control.h"
+#include "storaged/status/date_control.h"
 #include "storaged/status/disk_usage.h"
 #include "storaged/status/tree_usage.h"
 #include "storaged/status/mutestatus.h"
@@ -322,6 +323,9 @@ enum rfs_err control_reply(void *ctx,
 	const uint32_t asker_uid = control_server_asker(deps->server);
 	DistributedFs__ControlRequest allowed = *request;
 
+	if (request->kind == DISTRIBUTED_FS__CONTROL_KIND__CONTROL_SET_DATE)
+		return date_control_answer(deps->wallclocks, deps->server,
+					   request);
 	/* Only a question about the load tells the peers who asks. */
 	if (request->load != NULL)
 		request->load->uid = asker_uid;

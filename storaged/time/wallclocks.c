@@ -21,15 +21,11 @@
 #define ROUND_SOONEST_NS (125 * NS_PER_MS)
 /* Ticks are a second apart, but entries cause more of them. */
 #define ROUND_AGAIN_NS (500 * NS_PER_MS)
-/* 2024-01-01. A clock that shows less has not been set since its boot. */
-#define WALL_LEAST_NS (1704067200 * NS_PER_SEC)
-/* A steered clock within this distance has reached its aim (sysclock.h). */
-#define STEERED_NS NS_PER_SEC
-/* A majority may undo the jump of a cold start for this long. */
-#define UNDO_NS (60 * NS_PER_SEC)
-/* The references get this long to answer before a wall clock stands in. */
-#define REFERENCE_PATIENCE_NS (20 * NS_PER_SEC)
+/* After a power cut, the last host may take this long to boot. */
+#define COLD_START_NS (600 * NS_PER_SEC)
 #define READABLE_EVERY_S      0.002
+
+_Static_assert(CONFIG_NODES_MAX <= WALLVOTE_VOTERS_MAX, "all members may vote");
 
 /* A voter that hangs keeps its place, and gets no further question. */
 struct question {
@@ -40,8 +36,7 @@ struct question {
 
 struct wallclocks {
 	struct wallclocks_deps deps;
-	int64_t wall_offset_ns; /* wall minus raw at the last reading */
-	bool set_back;
+	DistributedFs__DateVote vote; /* of the last report */
 	int64_t started_raw_ns;
 	bool had_utc;
 	bool proposing;
@@ -51,11 +46,8 @@ struct wallclocks {
 	bool lacked_pace; /* at the last take_over() */
 	int64_t gap_ns;	  /* from this round to the next */
 	ev_timer soon;	  /* for a gap that is shorter than a tick */
-	/* The state that this process found, and when it first saw a later
-	 * epoch. */
-	uint64_t found_epoch;
-	int64_t found_ns;
-	int64_t later_raw_ns;
+	int64_t found_ns; /* file time of the state that this process found */
+	int64_t past_shift_ns; /* of the round's epoch: see wallvote_round */
 	uint64_t shifted_index;
 	ev_timer readable; /* until that entry can be read */
 	/* The last round that had a majority. */
@@ -69,6 +61,7 @@ struct wallclocks {
 		int64_t began_ts_ns;
 		uint32_t voter_count;
 		uint32_t vote_count;
+		uint32_t steered_count; /* of those votes */
 		bool spent;	      /* an entry has followed from it */
 		int64_t own_bound_ns; /* not 0: the first vote is this node's
 					 UTC */
@@ -82,6 +75,7 @@ struct present {
 	int64_t raw_ns;
 	int64_t ts_ns;
 	struct filetime time;
+	int64_t guessed_ns; /* the jump of a recent cold start; 0: none */
 };
 
 /* --- this node's clocks --- */
@@ -148,73 +142,63 @@ static int64_t utc_bound_ns(const struct runtime *rt)
 	return interval_is_empty(utc) ? 0 : (utc.high_ns - utc.low_ns) / 2;
 }
 
-/* File time jumps to UTC only if a steered host has jumped too; until then it
- * follows that host. A wall clock that nothing keeps is worse than the shift's
- * rate. It votes only where file time is wrong and this process has never seen
- * UTC. 0: no vote. */
-static int64_t vote_by_reference_ns(struct wallclocks *clocks,
-				    const struct clock_sample *sample,
-				    int64_t file_time_ns)
+static int64_t middle_ns(struct interval time)
 {
-	const bool is_steered = sample->host == CLOCK_HOST_BY_REFERENCE;
-	const struct interval utc = utc_of(sample);
-	const int64_t raw_ns = clock_raw_ns(), wall_ns = clock_wall_ns();
-
-	if (!interval_is_empty(utc)) {
-		const int64_t utc_ns =
-			utc.low_ns + (utc.high_ns - utc.low_ns) / 2;
-
-		clocks->had_utc = true;
-		if (!is_steered || llabs(utc_ns - wall_ns) <= STEERED_NS ||
-		    llabs(utc_ns - file_time_ns) <= STEERED_NS)
-			return utc_ns;
-	}
-	if (llabs(wall_ns - file_time_ns) <= FILETIME_WRONG_NS)
-		return is_steered ? wall_ns : 0;
-	if (clocks->had_utc || file_time_ns == 0 ||
-	    raw_ns - clocks->started_raw_ns < REFERENCE_PATIENCE_NS)
-		return 0;
-	return wall_ns;
+	return interval_is_empty(time)
+		       ? 0
+		       : time.low_ns + (time.high_ns - time.low_ns) / 2;
 }
 
-/* 0: no vote. */
-static int64_t vote_by_host_ns(struct wallclocks *clocks, int64_t file_time_ns)
-{
-	const int64_t wall_ns = clock_wall_ns();
-	const int64_t offset_ns = wall_ns - clock_raw_ns();
-
-	if (wall_ns < WALL_LEAST_NS)
-		return 0;
-	if (offset_ns < clocks->wall_offset_ns - NS_PER_SEC)
-		clocks->set_back = true;
-	clocks->wall_offset_ns = offset_ns;
-	if (clocks->deps.rt->config->time_sync.discipline_system_clock &&
-	    (file_time_ns == 0 || llabs(wall_ns - file_time_ns) <= STEERED_NS))
-		return 0;
-	return wall_ns;
-}
-
-/* 0: this node abstains. A clock that is steered to file time does, because the
- * two would keep up any error of the rate, and run away from each other. */
-static int64_t read_wall_ns(struct wallclocks *clocks,
-			    const struct query_state *known)
+static DistributedFs__DateVote read_vote(struct wallclocks *clocks,
+					 const struct query_state *known)
 {
 	const struct runtime *rt = clocks->deps.rt;
+	DistributedFs__DateVote vote = DISTRIBUTED_FS__DATE_VOTE__INIT;
 	struct clock_sample sample;
 
+	if (!rt->config->time_sync.follow_wall_clock)
+		return vote;
 	if (!runtime_read_clock(rt, &sample))
 		sample = (struct clock_sample){.quality = CLOCK_UNSYNCED};
 	const int64_t file_time_ns =
 		read_file_ns(&clocks->deps, known, &sample);
-	const int64_t wall_ns =
-		has_reference(rt)
-			? vote_by_reference_ns(clocks, &sample, file_time_ns)
-			: vote_by_host_ns(clocks, file_time_ns);
+	const int64_t utc_ns = middle_ns(utc_of(&sample));
+	const int64_t raw_ns = clock_raw_ns(), wall_ns = clock_wall_ns();
+	const int64_t offset_ns = sample.date.offset_ns;
 
-	if (wall_ns < WALL_LEAST_NS || sample.host == CLOCK_HOST_BY_CLUSTER ||
-	    !rt->config->time_sync.follow_wall_clock)
-		return 0;
-	return wall_ns;
+	clocks->had_utc |= utc_ns != 0;
+	const struct wallvote_answer answer =
+		wallvote_answer(&(struct wallvote_host){
+			.file_ns = file_time_ns,
+			.utc_ns = utc_ns,
+			.wall_ns = wall_ns,
+			.own_ns = offset_ns ? raw_ns + offset_ns : wall_ns,
+			.worth = evidence_worth_of(sample.date.worth),
+			.steers = rt->config->time_sync.discipline_system_clock,
+			.follows_utc = sample.host == CLOCK_HOST_BY_REFERENCE,
+			.follows_files = sample.host == CLOCK_HOST_BY_CLUSTER &&
+					 offset_ns == 0,
+			.has_reference = has_reference(rt),
+			.had_utc = clocks->had_utc,
+			.age_ns = raw_ns - clocks->started_raw_ns,
+		});
+
+	vote.time_ns = answer.time_ns;
+	vote.worth = answer.worth;
+	vote.is_utc = answer.is_utc;
+	if (sample.date.set_raw_ns != 0)
+		vote.set_age_ns = raw_ns - sample.date.set_raw_ns;
+	return vote;
+}
+
+/* 0: this vote moves no file time. */
+static int64_t moving_ns(const DistributedFs__DateVote *vote)
+{
+	return vote->worth >= EVIDENCE_BOOTED &&
+			       vote->worth != EVIDENCE_STEERED &&
+			       evidence_is_date(vote->time_ns)
+		       ? vote->time_ns
+		       : 0;
 }
 
 /* False: this node does not lead, or has applied no entry of its epoch yet. */
@@ -231,6 +215,9 @@ static bool present_of(const struct runtime *rt,
 	now->ts_ns = cons.epoch_ts_ns + (now->raw_ns - cons.epoch_raw_ns);
 	now->time =
 		filetime_advance(state->filetime, now->ts_ns - state->ts_ns);
+	now->guessed_ns = now->raw_ns - cons.epoch_raw_ns < COLD_START_NS
+				  ? cons.epoch_guessed_ns
+				  : 0;
 	return true;
 }
 
@@ -267,6 +254,21 @@ static int64_t known_until_ns(struct wallclocks *clocks,
 	return now.ts_ns;
 }
 
+static int64_t entry_file_ns(const struct query_state *state)
+{
+	return filetime_at(state->filetime, state->ts_ns, state->ts_ns);
+}
+
+/* Only the leader knows whether its time rests on a guess. So a node that has
+ * just started counts only the log that it found as the past. */
+static int64_t past_ns(const struct wallclocks *clocks,
+		       const struct query_state *state)
+{
+	return clock_raw_ns() - clocks->started_raw_ns < COLD_START_NS
+		       ? MIN(clocks->found_ns, entry_file_ns(state))
+		       : entry_file_ns(state);
+}
+
 /* Without a line, clock pages show the stamps. */
 static void promise(struct wallclocks *clocks, const struct query_state *state)
 {
@@ -277,8 +279,10 @@ static void promise(struct wallclocks *clocks, const struct query_state *state)
 		.line = state->filetime.line,
 	};
 
-	if (*clocks->deps.shift)
-		shiftpage_write(*clocks->deps.shift, &promise);
+	if (!*clocks->deps.shift)
+		return;
+	shiftpage_write(*clocks->deps.shift, &promise);
+	shiftpage_write_past(*clocks->deps.shift, past_ns(clocks, state));
 }
 
 /* --- deciding --- */
@@ -304,50 +308,39 @@ static void on_applied(void *ctx, enum rfs_err err,
 	set_gap(clocks, ROUND_SOONEST_NS);
 }
 
-static void propose(struct wallclocks *clocks, const struct command *command)
-{
-	clocks->proposing = true;
-	submit_command(clocks->deps.submit, command, on_applied, clocks);
-}
-
-static void tell_step(int64_t by_ns)
-{
-	log_notice("file time steps by %+.3f s to the wall clocks",
-		   (double)by_ns / 1e9);
-}
-
-static void propose_order(struct wallclocks *clocks, const struct present *now,
-			  const struct filetime_order *order)
+static void submit_order(struct wallclocks *clocks, uint64_t epoch,
+			 const struct filetime_order *order, submit_done *done,
+			 void *ctx)
 {
 	uint8_t image[FILETIME_ORDER_BYTES];
 	struct command command = {.op = COMMAND_STEER_TIME,
 				  .data = {image, sizeof(image)}};
 
-	if (filetime_order_jumps(order))
-		tell_step(order->amount_ns - now->time.shift_ns);
 	filetime_order_encode(order, image);
-	command_set_time_epoch(&command, now->epoch);
-	propose(clocks, &command);
+	command_set_time_epoch(&command, epoch);
+	submit_command(clocks->deps.submit, &command, done, ctx);
 }
 
-static bool may_undo(const struct wallclocks *clocks, const struct present *now)
+static void propose_order(struct wallclocks *clocks, const struct present *now,
+			  const struct filetime_order *order)
 {
-	return clocks->later_raw_ns != 0 &&
-	       now->raw_ns - clocks->later_raw_ns < UNDO_NS;
+	if (filetime_order_jumps(order))
+		log_notice("file time steps by %+.3f s to the wall clocks",
+			   (double)(order->amount_ns - now->time.shift_ns) /
+				   1e9);
+	clocks->proposing = true;
+	submit_order(clocks, now->epoch, order, on_applied, clocks);
 }
 
-static void decide_order(struct wallclocks *clocks, const struct present *now)
+static void decide_order(struct wallclocks *clocks, const struct present *now,
+			 const struct wallvote_verdict *verdict)
 {
 	const struct wallsteer_round round = {
-		.votes = clocks->round.votes,
-		.count = clocks->round.vote_count,
-		.voter_count = clocks->round.voter_count,
+		.verdict = *verdict,
 		.ts_ns = clocks->round.began_ts_ns,
 		.of_reference = clocks->round.own_bound_ns > 0,
 		.own = clocks->round.votes[0].shift,
 		.own_bound_ns = clocks->round.own_bound_ns,
-		.floor_ns =
-			may_undo(clocks, now) ? clocks->found_ns : INT64_MAX,
 	};
 	struct filetime_order order;
 
@@ -370,51 +363,80 @@ static void adopt_shift(struct wallclocks *clocks, const struct present *now)
 static void decide(struct wallclocks *clocks)
 {
 	const struct round *round = &clocks->round;
-	const struct interval most = wallvote_majority(
-		round->votes, round->vote_count, round->voter_count);
 	struct present now;
 
 	if (clocks->proposing || !read_present(&clocks->deps, &now) ||
 	    now.epoch != round->epoch)
 		return;
-	if (filetime_is_shift(most.low_ns) && filetime_is_shift(most.high_ns)) {
+	if (now.guessed_ns == 0)
+		clocks->past_shift_ns = INT64_MAX;
+	const struct wallvote_verdict verdict = wallvote_weigh(
+		&(struct wallvote_round){
+			.votes = round->votes,
+			.count = round->vote_count,
+			.voter_count = round->voter_count,
+			.ts_ns = round->began_ts_ns,
+			.past_shift_ns = clocks->past_shift_ns,
+		},
+		&now.time);
+
+	if (verdict.confirms)
+		clocks->past_shift_ns = INT64_MAX;
+	if (verdict.rank >= EVIDENCE_MAJORITY &&
+	    2 * (round->vote_count - round->steered_count) >
+		    round->voter_count &&
+	    filetime_is_shift(verdict.most.low_ns) &&
+	    filetime_is_shift(verdict.most.high_ns)) {
 		clocks->measured_epoch = round->epoch;
 		clocks->measured_ts_ns = round->began_ts_ns;
-		clocks->measured = most;
+		clocks->measured = verdict.most;
 	}
 	if (!round->spent)
-		decide_order(clocks, &now);
+		decide_order(clocks, &now, &verdict);
 }
 
 /* The clock was read between the beginning of the round and now. */
-static void add_vote(struct wallclocks *clocks, int64_t wall_ns, bool set_back)
+static void add_vote(struct wallclocks *clocks,
+		     const DistributedFs__DateVote *vote)
 {
+	const enum evidence_worth worth = evidence_worth_of(vote->worth);
 	struct round *round = &clocks->round;
 	struct present now;
 
-	if (wall_ns <= 0 || !read_present(&clocks->deps, &now) ||
-	    now.epoch != round->epoch)
+	if (worth == EVIDENCE_ABSENT || vote->time_ns <= 0 ||
+	    !read_present(&clocks->deps, &now) || now.epoch != round->epoch)
 		return;
-	const int64_t low_ns = wall_ns - now.ts_ns;
+	const int64_t low_ns = vote->time_ns - now.ts_ns;
+	const int64_t took_ns = now.raw_ns - round->began_raw_ns;
 
+	if (!filetime_is_shift(low_ns))
+		return;
 	round->votes[round->vote_count++] = (struct wallvote){
-		.shift = {low_ns, low_ns + (now.raw_ns - round->began_raw_ns)},
-		.set_back = set_back,
+		.shift = {low_ns, low_ns + took_ns},
+		.worth = worth,
+		.is_utc = vote->is_utc,
+		.set_ts_ns = round->began_ts_ns - MAX(vote->set_age_ns, 0),
 	};
+	round->steered_count += worth == EVIDENCE_STEERED;
 	if (round->vote_count == round->voter_count)
 		decide(clocks);
 }
 
 /* --- asking --- */
 
+/* An earlier release does not tell the history of its clock. */
 static void on_answer(void *ctx, const DistributedFs__StorageStatus *status)
 {
 	struct question *question = ctx;
 	struct wallclocks *clocks = question->clocks;
+	DistributedFs__DateVote earlier = DISTRIBUTED_FS__DATE_VOTE__INIT;
 
 	question->node = 0;
-	if (status && question->asked_raw_ns == clocks->round.began_raw_ns)
-		add_vote(clocks, status->wall_ns, status->wall_set_back);
+	if (!status || question->asked_raw_ns != clocks->round.began_raw_ns)
+		return;
+	earlier.time_ns = status->wall_ns;
+	earlier.worth = EVIDENCE_BOOTED;
+	add_vote(clocks, status->date_vote ? status->date_vote : &earlier);
 }
 
 static struct question *question_to(struct wallclocks *clocks, uint32_t node)
@@ -427,11 +449,11 @@ static struct question *question_to(struct wallclocks *clocks, uint32_t node)
 
 static void ask_self(struct wallclocks *clocks)
 {
-	const int64_t wall_ns = read_wall_ns(clocks, NULL);
+	const DistributedFs__DateVote vote = read_vote(clocks, NULL);
 
-	if (wall_ns != 0)
+	if (vote.is_utc)
 		clocks->round.own_bound_ns = utc_bound_ns(clocks->deps.rt);
-	add_vote(clocks, wall_ns, clocks->set_back);
+	add_vote(clocks, &vote);
 	if (clocks->round.vote_count == 0)
 		clocks->round.own_bound_ns = 0;
 }
@@ -487,6 +509,8 @@ static void begin_round(struct wallclocks *clocks, const struct present *now)
 	const struct member *self =
 		members_find(members, runtime_self(clocks->deps.rt));
 
+	if (clocks->round.epoch != now->epoch)
+		clocks->past_shift_ns = now->time.shift_ns - now->guessed_ns;
 	if (is_take_over_due(clocks, now) && !clocks->proposing)
 		take_over(clocks, now);
 	else
@@ -524,8 +548,9 @@ static bool is_round_due(const struct wallclocks *clocks,
 		return 2 * round->vote_count > round->voter_count &&
 		       age_ns >= clocks->gap_ns * 3 / 4;
 	return age_ns >= clocks->gap_ns ||
-	       (wall_ns != 0 && llabs(file_ns(now) - wall_ns) > room_ns) ||
-	       (clocks->measured_epoch != now->epoch && may_undo(clocks, now));
+	       (wall_ns != 0 && llabs(file_ns(now) - wall_ns) > room_ns &&
+		shiftline_word(&now->time.line) != SHIFTLINE_WORD_HELD) ||
+	       clocks->past_shift_ns != INT64_MAX;
 }
 
 static void note_pace(struct wallclocks *clocks,
@@ -553,23 +578,25 @@ void wallclocks_tick(struct wallclocks *clocks)
 
 	if (!read_state(deps, &state))
 		return;
-	if (state.epoch != clocks->found_epoch && clocks->later_raw_ns == 0)
-		clocks->later_raw_ns = clock_raw_ns();
 	promise(clocks, &state);
 	note_pace(clocks, &state);
-	const int64_t wall_ns = read_wall_ns(clocks, &state);
+	const DistributedFs__DateVote vote = read_vote(clocks, &state);
 
 	if (!present_of(deps->rt, &state, &now))
 		return;
 	/* An entry that comes after the order settles its fate. */
-	if (clocks->unsure && !clocks->proposing)
-		propose(clocks, &(struct command){.op = COMMAND_NOOP});
+	if (clocks->unsure && !clocks->proposing) {
+		clocks->proposing = true;
+		submit_command(deps->submit,
+			       &(struct command){.op = COMMAND_NOOP},
+			       on_applied, clocks);
+	}
 	adopt_shift(clocks, &now);
 	if (!deps->rt->config->time_sync.follow_wall_clock)
 		return;
 	/* Voters that have not answered by now are not waited for. */
 	decide(clocks);
-	if (is_round_due(clocks, &now, wall_ns))
+	if (is_round_due(clocks, &now, moving_ns(&vote)))
 		begin_round(clocks, &now);
 }
 
@@ -650,8 +677,12 @@ void wallclocks_report(struct wallclocks *clocks,
 {
 	struct present now;
 
-	status->wall_ns = read_wall_ns(clocks, state);
-	status->wall_set_back = clocks->set_back;
+	clocks->vote = read_vote(clocks, state);
+	status->date_vote = &clocks->vote;
+	status->wall_ns = moving_ns(&clocks->vote);
+	status->wall_set_back = clocks->vote.worth == EVIDENCE_BOOTED;
+	status->date_held =
+		shiftline_word(&state->filetime.line) == SHIFTLINE_WORD_HELD;
 	if (!present_of(clocks->deps.rt, state, &now))
 		return;
 	status->file_time_ns = file_ns(&now);
@@ -660,6 +691,32 @@ void wallclocks_report(struct wallclocks *clocks,
 		has_reference(clocks->deps.rt)
 			? reference_error_ns(clocks->deps.rt, &now)
 			: error_ns(clocks, &now);
+}
+
+enum rfs_err wallclocks_set_date(struct wallclocks *clocks, uint64_t epoch,
+				 int64_t by_ns, submit_done *done, void *ctx)
+{
+	struct filetime_order order;
+	struct clock_sample sample;
+	struct query_state state;
+
+	if (!read_state(&clocks->deps, &state) ||
+	    !runtime_read_clock(clocks->deps.rt, &sample))
+		return RFS_ERR_STALE;
+	if (!interval_is_empty(utc_of(&sample)) ||
+	    sample.host == CLOCK_HOST_BY_REFERENCE)
+		return RFS_ERR_EXIST;
+	const int64_t ts_ns =
+		middle_ns(clock_sample_at(&sample, clock_raw_ns()));
+
+	if (ts_ns == 0 || sample.epoch != state.epoch ||
+	    epoch != state.epoch + state.filetime.line.steps)
+		return RFS_ERR_STALE;
+	if (!wallsteer_set(filetime_advance(state.filetime, ts_ns - state.ts_ns),
+			   ts_ns, by_ns, &order))
+		return RFS_ERR_RANGE;
+	submit_order(clocks, state.epoch, &order, done, ctx);
+	return RFS_ERR_OK;
 }
 
 struct wallclocks *wallclocks_new(const struct wallclocks_deps *deps)
@@ -671,12 +728,9 @@ struct wallclocks *wallclocks_new(const struct wallclocks_deps *deps)
 		return NULL;
 	clocks->deps = *deps;
 	clocks->started_raw_ns = clock_raw_ns();
-	clocks->found_ns = INT64_MAX;
-	if (read_state(deps, &state)) {
-		clocks->found_epoch = state.epoch;
-		clocks->found_ns =
-			filetime_at(state.filetime, state.ts_ns, state.ts_ns);
-	}
+	clocks->past_shift_ns = INT64_MAX;
+	if (read_state(deps, &state))
+		clocks->found_ns = entry_file_ns(&state);
 	ev_timer_init(&clocks->readable, on_readable, 0, READABLE_EVERY_S);
 	clocks->readable.data = clocks;
 	ev_timer_init(&clocks->soon, on_soon, 0, 0);

@@ -9,6 +9,7 @@
 
 #include "proto/control.pb-c.h"
 #include "storaged/core/query.h"
+#include "storaged/log/submit.h"
 #include "storaged/runtime.h"
 
 struct wallclocks;
@@ -39,7 +40,15 @@ void wallclocks_shifted(struct wallclocks *clocks, uint64_t index);
 /* UTC by this node's clock page. Empty: there is no reference, or no bound. */
 struct interval wallclocks_reference(const struct runtime *rt);
 
-/* Fill in this node's wall clock and, on the leader, file time. */
+/* `raftfs clock set`, on any node: step file time by by_ns from the time that
+ * clock pages show in this epoch. After OK, done is called. STALE: this node
+ * does not show that epoch. EXIST: it has UTC. RANGE: see wallsteer_set(). */
+RFS_MUST_USE enum rfs_err wallclocks_set_date(struct wallclocks *clocks,
+					      uint64_t epoch, int64_t by_ns,
+					      submit_done *done, void *ctx);
+
+/* Fill in this node's vote and, on the leader, file time. The vote is valid
+ * until the next call. */
 void wallclocks_report(struct wallclocks *clocks,
 		       const struct query_state *state,
 		       DistributedFs__StorageStatus *status);

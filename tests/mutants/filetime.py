@@ -1,13 +1,22 @@
 """Mutants of the rules by which file time follows the wall clocks."""
 
 VOTE = 'storaged/core/time/wallvote.c'
+STEER = 'storaged/core/time/wallsteer.c'
 
 MUTANTS = {
-    'filetime-majority': (VOTE, 'voter_count / 2 + 1', '1'),
-    'filetime-all': (VOTE, 'allowed_by(votes, count, voter_count);',
-                     'allowed_by(votes, count, count);'),
-    'filetime-restart': (VOTE, '!wallvote_any_set_back(votes, count)',
-                         '!wallvote_any_set_back(votes, 0)'),
+    'filetime-majority': (VOTE, '.host_count = round->voter_count,', '.host_count = round->count,'),
+    'filetime-past': (VOTE, 'MIN(round->past_shift_ns, c->shift_ns)', '-round->ts_ns'),
+    'filetime-steered': (VOTE, 'vote->worth == EVIDENCE_STEERED &&', 'false &&'),
+    'filetime-old-setting': (VOTE, 'vote->set_ts_ns <= c->word_ts_ns', 'false'),
+    'filetime-utc': (VOTE, 'return has_utc;', 'return has_utc && false;'),
+    'filetime-had-utc': (VOTE, 'return !host->had_utc &&', 'return'),
+    'filetime-held': (STEER, 'round->verdict.is_held ||', ''),
+    'filetime-held-ends': (VOTE, 'weigh(&c, shows_word, NULL).rank < EVIDENCE_MAJORITY',
+                           'weigh(&c, shows_word, NULL).rank < EVIDENCE_UTC'),
+    'filetime-held-set': (VOTE, 'all.rank < EVIDENCE_WORD &&', ''),
+    'filetime-held-turn': (STEER, 'shiftline_mark_ppb(ppb, shiftline_word(line))', 'ppb'),
+    'filetime-word-steps': (STEER, 'is_word ? EVIDENCE_SAME_NS : EVIDENCE_FAR_NS', 'EVIDENCE_FAR_NS'),
+    'filetime-kept-slews': (STEER, 'is_word ? EVIDENCE_SAME_NS : EVIDENCE_FAR_NS', 'EVIDENCE_SAME_NS'),
     'filetime-epoch': ('storaged/core/time/entrytime.c',
                        'command_time_epoch(a->command) != a->meta.epoch)'
                        '\n\t\treturn RFS_ERR_STALE;\n\tfiletime_aim',
@@ -18,7 +27,6 @@ ASKED = {name: 'storaged/core/time/wallvote_test' for name in MUTANTS}
 
 LINE = 'common/filetime.c'
 SCALE = 'timesyncd/core/scale.c'
-STEER = 'storaged/core/time/wallsteer.c'
 
 for test, table in {
     'common/filetime_test': {
@@ -42,8 +50,11 @@ for test, table in {
         'i15-applied': ('storaged/time/wallclocks.c',
                         'cons.last_index > state->applied_index', 'false'),
     },
+    'raftd/present_test': {
+        'filetime-first': ('raftd/core/present.c', 'raft->now.utc_ns == 0 && agreed_ns', 'false && agreed_ns'),
+    },
     'storaged/core/time/wallsteer_test': {
-        'filetime-floor': (STEER, '> round->floor_ns', '> 0'),
+        'filetime-undo': (VOTE, 'MIN(round->past_shift_ns, c->shift_ns)', 'c->shift_ns'),
         'filetime-turn': (STEER, 'if (needs_turn', 'if (false && needs_turn'),
         'filetime-own': (STEER, 'return interval_is_empty(both) ?', 'return interval_is_empty(both) && false ?'),
         'filetime-rate': (STEER, 'steer->count < 3', 'steer->count < 3000000'),

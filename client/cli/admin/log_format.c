@@ -155,8 +155,12 @@ static void say_steering(struct words *words, const struct command *command)
 	if (filetime_order_decode(command->data, &order) != RFS_ERR_OK)
 		say(words, "steer cluster time");
 	else if (filetime_order_jumps(&order))
-		say(words, "step cluster time to the stamp %+.3f s",
+		say(words, "%s cluster time to the stamp %+.3f s",
+		    order.slew_ppb != order.cruise_ppb ? "set" : "step",
 		    (double)order.amount_ns / 1e9);
+	else if (order.move == FILETIME_BEND && order.amount_ns == 0 &&
+		 order.slew_ppb != order.cruise_ppb)
+		say(words, "follow the hosts' clocks again");
 	else
 		say(words,
 		    "slew cluster time by %+.3f ppm for %.0f s, then %+.3f ppm",

@@ -1,4 +1,4 @@
-/* clock: parses the options, and runs the chosen view of cluster time. */
+/* clock: parses the options, and runs the chosen view or order. */
 #include "client/cli/clock/clock.h"
 
 #include <getopt.h>
@@ -135,7 +135,7 @@ static const char *misplaced(const char *what,
 	bool waits = strcmp(what, "wait") == 0;
 	bool plots = strcmp(what, "plot") == 0;
 
-	if (repeat && waits)
+	if (repeat && (waits || strcmp(what, "set") == 0))
 		return "--watch";
 	if (options->bound_ns > 0 && !waits)
 		return "--bound";
@@ -160,6 +160,7 @@ int command_clock(struct cli *cli, int argc, char **argv)
 		{NULL, 0, NULL, 0},
 	};
 	struct arguments given = {.options = {.timeout_ns = -1}};
+	const char *ago = clock_set_take_ago(&argc, argv);
 	int status = cli_long_options(cli, "clock", &argc, &argv, "h", longs,
 				      take_option, &given);
 	const char *wrong;
@@ -167,9 +168,17 @@ int command_clock(struct cli *cli, int argc, char **argv)
 
 	if (status != CLI_OK)
 		return status;
-	if (argc > 1)
+	const bool sets = strcmp(what, "set") == 0;
+	const int operand_count = argc - 1 + (ago != NULL);
+
+	if (sets && operand_count != 1)
+		return cli_usage("clock", "clock set: %s",
+				 operand_count == 0
+					 ? "TIME is missing"
+					 : "TIME must be one word; quote it");
+	if (!sets && operand_count > 0)
 		return cli_usage("clock", "clock: %s takes no operand", what);
-	if (find_view(what) == NULL && strcmp(what, "wait") != 0 &&
+	if (!sets && find_view(what) == NULL && strcmp(what, "wait") != 0 &&
 	    strcmp(what, "tree") != 0 && strcmp(what, "history") != 0 &&
 	    strcmp(what, "plot") != 0)
 		return cli_usage("clock", "clock: there is no \"%s\"", what);
@@ -177,6 +186,8 @@ int command_clock(struct cli *cli, int argc, char **argv)
 	if (wrong != NULL)
 		return cli_usage("clock", "clock %s: %s cannot be used here",
 				 what, wrong);
+	if (sets)
+		return clock_set(cli, ago != NULL ? ago : argv[1]);
 	return given.repeat ? watch(cli, what, &given.options)
 			    : run(cli, what, &given.options);
 }

@@ -2,6 +2,7 @@
 #include "storaged/core/time/wallsteer.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "common/check.h"
 
@@ -183,24 +184,67 @@ bool wallsteer_take_over(const struct wallsteer_pace *pace,
 
 	*order = (struct filetime_order){.move = FILETIME_TURN,
 					 .serial = line->serial,
-					 .slew_ppb = ppb,
 					 .cruise_ppb = ppb};
+	order->slew_ppb = shiftline_mark_ppb(ppb, shiftline_word(line));
 	return llabs(pace->ppb - line->rate_ppb[SHIFTLINE_BENDS]) >
 	       UNLIKE_PPB + pace->error_ppb;
 }
 
 /* --- orders --- */
 
-static bool may_step_back(const struct wallsteer_round *round,
-			  struct interval most, struct filetime time,
-			  int64_t ts_ns)
+/* It keeps the last rate of the line, and has no slew but the mark. */
+static struct filetime_order marking(const struct shiftline *line,
+				     enum filetime_move move,
+				     enum shiftline_word word)
 {
-	if (most.high_ns >= time.shift_ns - FILETIME_WRONG_NS ||
-	    wallvote_any_set_back(round->votes, round->count))
+	const int32_t ppb = line->rate_ppb[SHIFTLINE_BENDS];
+
+	return (struct filetime_order){
+		.move = move,
+		.serial = line->serial,
+		.slew_ppb = shiftline_mark_ppb(ppb, word),
+		.cruise_ppb = ppb,
+	};
+}
+
+bool wallsteer_set(struct filetime time, int64_t ts_ns, int64_t by_ns,
+		   struct filetime_order *order)
+{
+	*order = marking(&time.line, FILETIME_STEP_BACK, SHIFTLINE_WORD_HELD);
+	order->amount_ns = units_add_sat(time.shift_ns, by_ns);
+	const int64_t date_ns = units_add_sat(ts_ns, order->amount_ns);
+
+	return evidence_is_date(date_ns) && date_ns < FILETIME_SET_MAX_NS &&
+	       filetime_is_shift(order->amount_ns);
+}
+
+/* A step forward goes to the low end, because being late is the error that a
+ * step repairs. So does a step back, unless the clocks are divided. It breaks
+ * the order of ctimes (F6), so it needs the word or a wrong date. False: the
+ * error is slewed. */
+static bool order_step(const struct wallvote_verdict *verdict,
+		       struct interval most, int64_t shift_ns,
+		       struct filetime_order *order)
+{
+	const bool is_word = verdict->rank == EVIDENCE_WORD;
+	const bool is_divided = most.high_ns > most.low_ns + FILETIME_STEP_NS;
+	const int64_t back_ns =
+		shift_ns - (is_word ? EVIDENCE_SAME_NS : EVIDENCE_FAR_NS);
+
+	if (MAX(most.high_ns, verdict->floor_ns) < back_ns) {
+		order->move = FILETIME_STEP_BACK;
+		order->amount_ns = MAX(is_divided ? most.high_ns : most.low_ns,
+				       verdict->floor_ns);
+	} else if (most.low_ns > shift_ns + FILETIME_STEP_NS) {
+		order->move = FILETIME_STEP;
+		order->amount_ns = most.low_ns;
+	} else {
 		return false;
-	return units_add_sat(ts_ns, most.low_ns) > round->floor_ns ||
-	       wallvote_all_earlier(round->votes, round->count,
-				    round->voter_count, time.shift_ns);
+	}
+	order->slew_ppb = shiftline_mark_ppb(
+		order->cruise_ppb,
+		is_word ? SHIFTLINE_WORD_SET : SHIFTLINE_WORD_NONE);
+	return true;
 }
 
 /* The shift that the line would have at ts_ns if its slew were over. */
@@ -336,12 +380,18 @@ bool wallsteer_decide(struct wallsteer *steer,
 		      const struct wallsteer_round *round, struct filetime time,
 		      int64_t ts_ns, struct filetime_order *order)
 {
-	struct interval most = wallvote_majority(round->votes, round->count,
-						 round->voter_count);
+	struct interval most = round->verdict.most;
 	const int32_t was_ppb = time.line.rate_ppb[SHIFTLINE_BENDS];
 
-	if (!filetime_is_shift(most.low_ns) || !filetime_is_shift(most.high_ns))
+	if (round->verdict.is_held || !filetime_is_shift(most.low_ns) ||
+	    !filetime_is_shift(most.high_ns))
 		return false;
+	/* This bend changes no value of the line, so it needs no lead. */
+	if (shiftline_word(&time.line) == SHIFTLINE_WORD_HELD &&
+	    round->verdict.rank != EVIDENCE_WORD) {
+		*order = marking(&time.line, FILETIME_BEND, SHIFTLINE_WORD_SET);
+		return true;
+	}
 	most = narrow(round, most);
 	add_point(steer, round, most);
 	const int32_t ppb = cruise_ppb(steer, round, was_ppb);
@@ -350,21 +400,11 @@ bool wallsteer_decide(struct wallsteer *steer,
 					: tolerance_ns(round);
 
 	most = wallsteer_moved(most, round->ts_ns, ts_ns, ppb);
-	/* A step goes to the low end: being late is the error that a step
-	 * repairs. */
-	*order = (struct filetime_order){
-		.move = FILETIME_STEP,
-		.serial = time.line.serial,
-		.amount_ns = most.low_ns,
-		.slew_ppb = ppb,
-		.cruise_ppb = ppb,
-	};
-	if (may_step_back(round, most, time, ts_ns))
-		order->move = FILETIME_STEP_BACK;
-	else if (most.low_ns <= time.shift_ns + FILETIME_STEP_NS &&
-		 !order_slew(round,
-			     (struct course){most, time, ts_ns, room_ns, ppb},
-			     order))
+	*order = (struct filetime_order){.serial = time.line.serial,
+					 .cruise_ppb = ppb};
+	if (!order_step(&round->verdict, most, time.shift_ns, order) &&
+	    !order_slew(round, (struct course){most, time, ts_ns, room_ns, ppb},
+			order))
 		return false;
 	/* Oscillators wander, so the next rate rests on later rounds alone. */
 	if (order->cruise_ppb != was_ppb)

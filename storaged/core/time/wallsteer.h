@@ -14,9 +14,7 @@
 #define WALLSTEER_REFERENCE_NS NS_PER_MS
 
 struct wallsteer_round {
-	const struct wallvote *votes;
-	uint32_t count; /* of voter_count */
-	uint32_t voter_count;
+	struct wallvote_verdict verdict;
 	int64_t ts_ns; /* the stamp at which it began */
 	/* Clock pages show the reference, so nobody needs an announcement. */
 	bool of_reference;
@@ -24,9 +22,6 @@ struct wallsteer_round {
 	 */
 	struct interval own;
 	int64_t own_bound_ns;
-	/* A majority may step file time back, but not behind this time. It
-	 * undoes the jump of a cold start. INT64_MAX: only all voters may. */
-	int64_t floor_ns;
 };
 
 /* All zero at the start of an epoch. */
@@ -44,6 +39,12 @@ struct wallsteer {
 bool wallsteer_decide(struct wallsteer *steer,
 		      const struct wallsteer_round *round, struct filetime time,
 		      int64_t ts_ns, struct filetime_order *order);
+
+/* The order of `raftfs clock set`: step by by_ns, and hold that date against the
+ * hosts' clocks. `time` is as of the present stamp ts_ns. False: the result is
+ * no date from EVIDENCE_LEAST_NS to FILETIME_SET_MAX_NS. */
+bool wallsteer_set(struct filetime time, int64_t ts_ns, int64_t by_ns,
+		   struct filetime_order *order);
 
 /* The error that is left alone under a page with this bound to UTC. */
 int64_t wallsteer_room_ns(int64_t bound_ns);

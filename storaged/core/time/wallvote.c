@@ -1,48 +1,183 @@
-/* Computes the range of shifts that no majority of wall clocks contradicts. */
+/* Chooses a node's answer, and turns a round of answers into evidence. */
 #include "storaged/core/time/wallvote.h"
 
-/* `needed` clocks are surely at or after the low end, and as many at or before
- * the high end. With fewer votes the range is unlimited. */
-static struct interval allowed_by(const struct wallvote *votes, uint32_t count,
-				  uint32_t needed)
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "common/check.h"
+
+/* --- a voter --- */
+
+static bool is_within(int64_t a_ns, int64_t b_ns, int64_t room_ns)
 {
-	struct interval range = {INT64_MIN, INT64_MAX};
+	return llabs(a_ns - b_ns) <= room_ns;
+}
 
-	for (uint32_t i = 0; i < count; i++) {
-		const struct interval own = votes[i].shift;
-		uint32_t later = 0, earlier = 0;
+/* File time jumps to UTC only if a steered host has jumped too; until then it
+ * follows that host, as it does in holdover. 0: this node has no UTC. */
+static int64_t utc_answer_ns(const struct wallvote_host *host)
+{
+	if (host->utc_ns != 0 &&
+	    (!host->follows_utc ||
+	     is_within(host->utc_ns, host->wall_ns, EVIDENCE_SAME_NS) ||
+	     is_within(host->utc_ns, host->file_ns, EVIDENCE_SAME_NS)))
+		return host->utc_ns;
+	if (host->follows_utc &&
+	    is_within(host->wall_ns, host->file_ns, EVIDENCE_FAR_NS))
+		return host->wall_ns;
+	return 0;
+}
 
-		for (uint32_t k = 0; k < count; k++) {
-			later += votes[k].shift.low_ns >= own.low_ns;
-			earlier += votes[k].shift.high_ns <= own.high_ns;
-		}
-		if (later >= needed && own.low_ns > range.low_ns)
-			range.low_ns = own.low_ns;
-		if (earlier >= needed && own.high_ns < range.high_ns)
-			range.high_ns = own.high_ns;
+/* File time that has had UTC is better than a wall clock that nothing keeps. */
+static bool may_stand_in(const struct wallvote_host *host)
+{
+	if (host->file_ns == 0 || host->age_ns < WALLVOTE_REFERENCE_PATIENCE_NS)
+		return false;
+	if (host->worth == EVIDENCE_SET && !host->follows_utc)
+		return true;
+	return !host->had_utc &&
+	       !is_within(host->own_ns, host->file_ns, EVIDENCE_FAR_NS);
+}
+
+/* A clock that is steered to file time must not correct it: the two would keep
+ * up any error of the rate, and run away from each other. */
+static enum evidence_worth clock_worth(const struct wallvote_host *host)
+{
+	if (host->follows_files ||
+	    ((host->steers || host->has_reference) &&
+	     is_within(host->own_ns, host->file_ns, EVIDENCE_SAME_NS)))
+		return EVIDENCE_STEERED;
+	if (host->has_reference && !may_stand_in(host))
+		return EVIDENCE_ABSENT;
+	if (host->worth != EVIDENCE_ABSENT)
+		return host->worth;
+	return host->steers && host->file_ns == 0 ? EVIDENCE_ABSENT
+						  : EVIDENCE_BOOTED;
+}
+
+struct wallvote_answer wallvote_answer(const struct wallvote_host *host)
+{
+	const int64_t utc_ns = host->has_reference ? utc_answer_ns(host) : 0;
+
+	if (evidence_is_date(utc_ns))
+		return (struct wallvote_answer){utc_ns, EVIDENCE_KEPT, true};
+	return (struct wallvote_answer){host->own_ns, clock_worth(host), false};
+}
+
+/* --- the leader --- */
+
+/* A round, and file time as of its beginning. */
+struct count {
+	const struct wallvote_round *round;
+	int64_t shift_ns;
+	int64_t word_ts_ns; /* of the mark in the line; INT64_MIN: none */
+};
+
+typedef bool admits_vote(const struct count *c, const struct wallvote *vote);
+
+static bool is_near(struct interval a, struct interval b, int64_t room_ns)
+{
+	return !interval_is_empty(
+		interval_intersect(interval_widen(a, room_ns), b));
+}
+
+static bool shows(const struct count *c, const struct wallvote *vote,
+		  int64_t room_ns)
+{
+	return is_near((struct interval){c->shift_ns, c->shift_ns}, vote->shift,
+		       room_ns);
+}
+
+static bool reads_utc(const struct count *c, const struct wallvote *vote)
+{
+	(void)c;
+	return vote->is_utc;
+}
+
+static bool shows_word(const struct count *c, const struct wallvote *vote)
+{
+	return shows(c, vote, FILETIME_STEP_NS);
+}
+
+/* A minority's UTC moves nothing, but no wall clock overrules it. */
+static bool contradicts_utc(const struct count *c, const struct wallvote *vote)
+{
+	bool has_utc = false;
+
+	for (uint32_t i = 0; i < c->round->count; i++) {
+		const struct wallvote *other = &c->round->votes[i];
+
+		if (other->is_utc &&
+		    is_near(other->shift, vote->shift, EVIDENCE_FAR_NS))
+			return false;
+		has_utc |= other->is_utc;
 	}
-	return range;
+	return has_utc;
 }
 
-bool wallvote_any_set_back(const struct wallvote *votes, uint32_t count)
+/* A steered clock that has not followed a step yet must not take it back. Nor
+ * must a setting from before the last word. */
+static bool is_current(const struct count *c, const struct wallvote *vote)
 {
-	for (uint32_t i = 0; i < count; i++)
-		if (votes[i].set_back)
-			return true;
-	return false;
+	if (vote->worth == EVIDENCE_STEERED &&
+	    !shows(c, vote, EVIDENCE_SAME_NS))
+		return false;
+	if (vote->worth == EVIDENCE_SET && vote->set_ts_ns <= c->word_ts_ns)
+		return false;
+	return !contradicts_utc(c, vote);
 }
 
-struct interval wallvote_majority(const struct wallvote *votes, uint32_t count,
-				  uint32_t voter_count)
+static struct evidence_verdict weigh(const struct count *c, admits_vote *admits,
+				     const struct interval *utc)
 {
-	return allowed_by(votes, count, voter_count / 2 + 1);
+	const struct wallvote_round *round = c->round;
+	struct evidence_clock clocks[WALLVOTE_VOTERS_MAX];
+	struct evidence evidence = {
+		.utc = utc,
+		.clocks = clocks,
+		.host_count = round->voter_count,
+		.past_ns = units_add_sat(round->ts_ns,
+					 MIN(round->past_shift_ns, c->shift_ns)),
+	};
+
+	for (uint32_t i = 0; i < round->count; i++)
+		if (admits(c, &round->votes[i]))
+			clocks[evidence.count++] = (struct evidence_clock){
+				round->votes[i].worth,
+				interval_shift(round->votes[i].shift,
+					       round->ts_ns)};
+	return evidence_weigh(&evidence);
 }
 
-bool wallvote_all_earlier(const struct wallvote *votes, uint32_t count,
-			  uint32_t voter_count, int64_t shift_ns)
+struct wallvote_verdict wallvote_weigh(const struct wallvote_round *round,
+				       const struct filetime *time)
 {
-	const struct interval all = allowed_by(votes, count, voter_count);
+	const struct shiftline *line = &time->line;
+	const enum shiftline_word word = shiftline_word(line);
+	const struct count c = {
+		.round = round,
+		.shift_ns = line->serial ? shiftline_at(line, round->ts_ns)
+					 : time->shift_ns,
+		.word_ts_ns = word ? line->origin_ts_ns : INT64_MIN,
+	};
 
-	return all.high_ns < shift_ns - FILETIME_WRONG_NS &&
-	       !wallvote_any_set_back(votes, count);
+	CHECK(round->count <= WALLVOTE_VOTERS_MAX);
+	const struct evidence_verdict utc = weigh(&c, reads_utc, NULL);
+	const struct evidence_verdict all =
+		weigh(&c, is_current,
+		      utc.rank >= EVIDENCE_MAJORITY ? &utc.date : NULL);
+	struct wallvote_verdict verdict = {
+		.rank = all.rank,
+		.most = {units_add_sat(all.date.low_ns, -round->ts_ns),
+			 units_add_sat(all.date.high_ns, -round->ts_ns)},
+		.floor_ns = units_add_sat(all.floor_ns, -round->ts_ns),
+		.is_held = word == SHIFTLINE_WORD_HELD &&
+			   all.rank < EVIDENCE_WORD &&
+			   weigh(&c, shows_word, NULL).rank < EVIDENCE_MAJORITY,
+	};
+
+	verdict.confirms = word != SHIFTLINE_WORD_NONE ||
+			   (all.rank >= EVIDENCE_MAJORITY &&
+			    verdict.most.low_ns >= c.shift_ns - EVIDENCE_FAR_NS);
+	return verdict;
 }

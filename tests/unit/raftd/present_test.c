@@ -477,6 +477,33 @@ static void one_wrong_wall_clock_does_not_move_a_cold_start(void **state)
 	}
 }
 
+static void one_wrong_wall_clock_does_not_date_a_new_cluster(void **state)
+{
+	struct world *w = *state;
+
+	w->count = NODES;
+	w->nodes[2].ahead.wall_ns = DAY_NS;
+	start(w, 1);
+	run(w, 3 * NS_PER_SEC);
+	start(w, 2);
+	assert_ahead(w, -NS_PER_MS, NS_PER_MS);
+	assert_int_equal(leader_of(w), 2);
+}
+
+static void only_a_cold_start_counts_as_a_guess(void **state)
+{
+	struct world *w = begin(state, NODES);
+	uint32_t candidate, voter;
+
+	restart_all(w, HOUR_NS, true);
+	assert_ahead(w, -NS_PER_MS, NS_PER_MS);
+	assert_in_range(view_of(w, leader_of(w)).epoch_guessed_ns, HOUR_NS,
+			HOUR_NS + 200 * NS_PER_SEC);
+	pick(w, &candidate, &voter);
+	elect(w, candidate, voter);
+	assert_int_equal(view_of(w, candidate).epoch_guessed_ns, 0);
+}
+
 static void wall_clocks_that_went_back_do_not_take_time_along(void **state)
 {
 	struct world *w = begin(state, 1);
@@ -609,6 +636,8 @@ int main(void)
 		TEST(a_rescue_goes_on_from_the_present),
 		TEST(a_reboot_of_all_adds_what_the_wall_clocks_counted),
 		TEST(one_wrong_wall_clock_does_not_move_a_cold_start),
+		TEST(one_wrong_wall_clock_does_not_date_a_new_cluster),
+		TEST(only_a_cold_start_counts_as_a_guess),
 		TEST(wall_clocks_that_went_back_do_not_take_time_along),
 		TEST(a_lead_of_years_is_not_added_to_a_corrected_clock),
 		TEST(a_warm_voter_counts_from_an_entry_without_a_bound),

@@ -6,6 +6,7 @@
 
 #include <cmocka.h>
 
+#include "common/evidence.h"
 #include "common/os/clock.h"
 #include "storaged/store/state.h"
 #include "storaged/time/wallclocks.h"
@@ -177,6 +178,8 @@ static void the_error_includes_the_bound_of_the_reference(void **state)
 
 #define AHEAD_S 900
 
+static int64_t guessed_ns;
+
 /* The pretended raftd writes its page anew for each entry, without an epoch. */
 static void put_stamps_ahead(struct trio_node *leader)
 {
@@ -186,6 +189,7 @@ static void put_stamps_ahead(struct trio_node *leader)
 	cons.epoch = 1;
 	cons.epoch_raw_ns = clock_raw_ns();
 	cons.epoch_ts_ns = clock_wall_ns() + AHEAD_S * NS_PER_SEC;
+	cons.epoch_guessed_ns = guessed_ns;
 	conspage_write(leader->cons_page, &cons);
 }
 
@@ -227,8 +231,9 @@ static void restart_wallclocks(struct storaged *s)
 	assert_non_null(s->wallclocks);
 }
 
-/* File time is ahead of two voters. The third one is third_s ahead of them. */
-static struct trio *new_trio_ahead(int64_t third_s)
+/* File time is AHEAD_S ahead of all wall clocks. A cold start has guessed the
+ * last guessed_s of it. */
+static bool steps_back(enum evidence_worth worth, int64_t guessed_s)
 {
 	struct trio *trio = trio_new(3);
 
@@ -236,35 +241,32 @@ static struct trio *new_trio_ahead(int64_t third_s)
 	trio_until(trio, trio_all_applied);
 	restart_wallclocks(&trio->nodes[0].s);
 	for (uint32_t i = 0; i < 3; i++) {
-		trio->nodes[i].s.config.time_sync.reference =
-			CONFIG_REFERENCE_NTP;
-		(void)vote_s(&trio->nodes[i], CLOCK_HOST_FREE, AHEAD_S,
-			     i == 2 ? third_s : 0);
+		trio->nodes[i].s.config.time_sync.follow_wall_clock = true;
+		clockpage_write(trio->nodes[i].clock_page,
+				&(struct clock_sample){.date.worth = worth});
 	}
-	return trio;
-}
-
-/* A majority may step back only in the first minute of a new epoch. */
-static void a_boot_lets_no_majority_step_file_time_back(void **state)
-{
-	struct trio *trio = new_trio_ahead(AHEAD_S);
-
-	(void)state;
+	guessed_ns = guessed_s * NS_PER_SEC;
 	rounds_end_raw_ns = clock_raw_ns() + 2 * NS_PER_SEC;
 	trio_until(trio, have_rounds_ended);
-	assert_false(has_stepped_back(trio));
-	trio_free(trio);
+	const bool has = has_stepped_back(trio);
 
-	/* All voters together may. */
-	trio = new_trio_ahead(0);
-	trio_until(trio, has_stepped_back);
 	trio_free(trio);
+	return has;
+}
+
+static void a_boot_lets_no_clock_step_file_time_behind_the_log(void **state)
+{
+	(void)state;
+	assert_false(steps_back(EVIDENCE_BOOTED, 60));
+	assert_true(steps_back(EVIDENCE_BOOTED, 2 * AHEAD_S));
+	assert_true(steps_back(EVIDENCE_KEPT, 0));
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(a_boot_lets_no_majority_step_file_time_back),
+		cmocka_unit_test(
+			a_boot_lets_no_clock_step_file_time_behind_the_log),
 		cmocka_unit_test(
 			only_a_leader_that_has_applied_all_knows_the_present),
 		cmocka_unit_test(

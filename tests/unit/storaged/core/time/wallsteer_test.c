@@ -23,6 +23,7 @@ struct run {
 	struct wallsteer steer;
 	struct filetime time;
 	struct wallsteer_round rules;
+	int64_t past_shift_ns;
 	int64_t age_ns;
 	int64_t wall_ns, wall_ppb; /* the majority less the stamps */
 	int64_t noise_ns;
@@ -35,10 +36,8 @@ struct run {
 static struct run new_run(int64_t wall_ppb, bool of_reference)
 {
 	struct run run = {
-		.rules = {.count = 3,
-			  .voter_count = 3,
-			  .of_reference = of_reference,
-			  .floor_ns = INT64_MAX},
+		.rules = {.of_reference = of_reference},
+		.past_shift_ns = INT64_MAX,
 		.wall_ppb = wall_ppb,
 		.round_ns = ROUND_NS,
 		.noise_ns = of_reference ? 100 * NS_PER_US : NS_PER_MS,
@@ -62,8 +61,17 @@ static void assert_log_takes(const struct filetime_order *order)
 	assert_int_equal(command_decode(image, bytes, &command), RFS_ERR_OK);
 }
 
+static struct wallvote_verdict
+weigh(const struct run *run, const struct wallvote *votes, uint32_t count)
+{
+	return wallvote_weigh(&(struct wallvote_round){votes, count, 3,
+						       START_NS + run->age_ns,
+						       run->past_shift_ns},
+			      &run->time);
+}
+
 /* The third voter is a day ahead. */
-static void vote(struct run *run, bool set_back)
+static void vote(struct run *run)
 {
 	const int64_t ts_ns = START_NS + run->age_ns;
 	struct wallsteer_round round = run->rules;
@@ -76,10 +84,13 @@ static void vote(struct run *run, bool set_back)
 			(int64_t)prng_below(&run->prng,
 					    (uint64_t)run->noise_ns);
 
-		votes[i] = (struct wallvote){{low_ns, low_ns + run->noise_ns},
-					     set_back};
+		votes[i] = (struct wallvote){
+			.shift = {low_ns, low_ns + run->noise_ns},
+			.worth = round.of_reference ? EVIDENCE_KEPT
+						    : EVIDENCE_BOOTED,
+			.is_utc = round.of_reference};
 	}
-	round.votes = votes;
+	round.verdict = weigh(run, votes, 3);
 	round.ts_ns = ts_ns;
 	round.own.low_ns = round.own.high_ns = run->wall_ns + run->own_off_ns;
 	if (!wallsteer_decide(&run->steer, &round, run->time, ts_ns, &order))
@@ -95,7 +106,7 @@ static void pass(struct run *run, int64_t for_ns)
 	for (; for_ns > 0; for_ns -= run->round_ns) {
 		const int64_t was_ns = run->time.shift_ns - run->wall_ns;
 
-		vote(run, false);
+		vote(run);
 		run->age_ns += run->round_ns;
 		run->wall_ns += units_scale_ppb(run->round_ns, run->wall_ppb);
 		run->time = filetime_advance(run->time, run->round_ns);
@@ -160,15 +171,14 @@ static void a_majority_only_undoes_the_jump_of_a_cold_start(void **state)
 	struct run run = new_run(0, false);
 
 	(void)state;
-	run.wall_ns = -DAY_NS;
-	vote(&run, false);
-	run.rules.floor_ns = START_NS - HOUR_NS;
-	vote(&run, false);
-	run.rules.floor_ns = START_NS - 2 * DAY_NS;
-	vote(&run, true);
-	assert_int_equal(run.time.line.steps, 0);
-	vote(&run, false);
-	assert_true(llabs(run.time.shift_ns + DAY_NS) <= NS_PER_MS);
+	run.wall_ns = -2 * DAY_NS;
+	vote(&run);
+	run.past_shift_ns = -HOUR_NS;
+	vote(&run);
+	assert_int_equal(run.orders, 0);
+	run.past_shift_ns = -3 * DAY_NS;
+	vote(&run);
+	assert_true(llabs(run.time.shift_ns + 2 * DAY_NS) <= NS_PER_MS);
 }
 
 static const int64_t odd_ppb[] = {480000,    -500000,	900000,
@@ -241,14 +251,14 @@ static void a_leader_with_a_wrong_utc_moves_nothing(void **state)
 
 static void nor_does_it_when_only_one_other_node_votes(void **state)
 {
-	const struct wallvote votes[] = {{.shift = {DAY_NS, DAY_NS}},
-					 {.shift = {0, 0}}};
+	const struct wallvote votes[] = {
+		{{DAY_NS, DAY_NS}, EVIDENCE_KEPT, true, 0},
+		{{0, 0}, EVIDENCE_KEPT, true, 0}};
 	struct run run = new_run(0, true);
 	struct filetime_order order;
 
 	(void)state;
-	run.rules.votes = votes;
-	run.rules.count = 2;
+	run.rules.verdict = weigh(&run, votes, 2);
 	run.rules.ts_ns = START_NS;
 	run.rules.own = votes[0].shift;
 	run.rules.own_bound_ns = NS_PER_MS;
