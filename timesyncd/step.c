@@ -368,16 +368,12 @@ static void note_wall_step(struct daemon *daemon, const struct stamps *now)
 	steer_was_set(&daemon->steer);
 }
 
-/* A rival's step is not the administrator's word. After a far step the clock
- * needs a new measurement, for which public servers may not be due. */
+/* After a far step the clock needs a new measurement, for which public servers
+ * may not be due. */
 static void note_setting(struct daemon *daemon, int64_t by_ns)
 {
-	const int64_t raw_ns = daemon->last.raw_ns;
-
-	if (rival_is_active(&daemon->steer.rival, raw_ns))
-		hostdate_unsteered(&daemon->shown.date, true);
-	else if (daemon->steer.on && llabs(by_ns) > EVIDENCE_FAR_NS)
-		timesync_recheck(daemon->timesync, raw_ns);
+	if (daemon->steer.on && llabs(by_ns) > EVIDENCE_FAR_NS)
+		timesync_recheck(daemon->timesync, daemon->last.raw_ns);
 	step_publish(daemon);
 }
 
