@@ -179,6 +179,11 @@ def simulations() -> Iterator[Job]:
     yield Job("sim-keepers", CAMPAIGN, "simulations", keepers, seconds=120)
     yield Job("new-sim-keepers", CAMPAIGN, "simulations", f'{keepers} --seed "$FIRST_SEED"', seconds=120, new_seeds=128)
     yield Job("clocksim", CI, "simulations", '"$B"/raftfs-clocksim --check --seeds 1', "long")
+    policy = "tests/sim/clock/policy_test"
+    yield Job("policy-seeds", RELEASE, "simulations", f'"$B"/{policy} 1000 1001', "deep", "step", (policy,),
+              seconds=90)
+    yield Job("new-policy", CAMPAIGN, "simulations", f'"$B"/{policy} 1000 "$FIRST_SEED"', kind="step",
+              programs=(policy,), seconds=90, new_seeds=1000)
     yield Job("replay", CI, "simulations", make("replay"), "long")
     for name, arguments in (("sim-asan", "--seeds 12"), ("sim-roles-asan", "--roles --seeds 14 --minutes 2")):
         yield Job(name, CI, "builds", f'nice -n 10 "$B"/asan/raftfs-sim {arguments}', "builds",

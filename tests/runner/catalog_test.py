@@ -42,6 +42,7 @@ LATER_BY_ARGUMENTS = '''
     /clang CC=clang CFLAGS=-O0 all
     LINT_FILES=% lint-sh lint-c
     SECONDS=20 fuzz
+    /policy_test 1000 1001
     --roles --scenario objects --minutes 2 --seeds 128
     "$B" image
     "$B" conform
