@@ -151,6 +151,11 @@ void oracle_dated(struct oracle *oracle, int64_t file_ns)
 void oracle_stepped(struct oracle *oracle, const struct site_host *host,
 		    int64_t by_ns)
 {
+	if (oracle->most_are_right && host->index < SITE_NODES &&
+	    oracle_is_right(oracle, oracle_off_ns(host) - by_ns) &&
+	    !oracle_is_right(oracle, oracle_off_ns(host)))
+		oracle_fail(oracle, "kept: %s is stepped by %+.3f s",
+			    site_name(host), seconds(by_ns));
 	if (by_ns < 0 && is_past(oracle, host->wall_ns))
 		oracle_fail(oracle, "past: %s is stepped to %.3f s before it",
 			    site_name(host),
@@ -184,6 +189,7 @@ void oracle_redate(struct oracle *oracle, int64_t right_ns)
 	const int64_t date_ns = oracle->site->utc_ns + right_ns;
 
 	oracle->right_ns = right_ns;
+	oracle->most_are_right = false;
 	oracle->past_ns = MIN(oracle->past_ns, date_ns);
 	for (uint32_t i = 0; i < SITE_HOSTS; i++)
 		oracle->hosts[i].kept_ns =
@@ -206,6 +212,7 @@ void oracle_settled(struct oracle *oracle)
 		if (i < site->node_count)
 			least_ns = MIN(least_ns, oracle->hosts[i].kept_ns);
 	}
+	oracle->most_are_right = true;
 	if (site->is_mesh)
 		oracle->past_ns = MAX(oracle->past_ns, least_ns - UNSAVED_NS);
 }

@@ -4,6 +4,7 @@
  *	bounds  No page, kernel or NTP answer states a bound that misses.
  *	past    No file is dated before an older one, unless that one was ahead
  *		of the right date. No page and no step goes behind the past.
+ *	kept    No node is stepped from the right date while most clocks are right.
  *	saved   A steered host does not begin behind its date before the boot.
  *	served  A follower's clock moves only while a node serves NTP.
  *	right   See oracle_wrong().
@@ -22,6 +23,8 @@ struct oracle {
 	char failure[200]; /* the first one; empty: none */
 
 	int64_t right_ns; /* the right date minus UTC */
+	/* Most nodes have it, or boot with it in time to be waited for. */
+	bool most_are_right;
 	int64_t past_ns;  /* the latest right date that the cluster has kept */
 	int64_t file_ns;  /* of the newest file */
 	int64_t file_off_ns;

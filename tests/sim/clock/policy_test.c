@@ -396,7 +396,8 @@ static void set_clock(uint32_t i, int64_t off_ns)
 /* `good_count` nodes have the right date. Some hosts are minutes late. */
 static void boot_all(uint32_t good_count, int64_t (*other_ns)(void))
 {
-	const int64_t slow_ns = ONE_OF(S, 10 * S, 10 * S, 200 * S);
+	const int64_t slow_ns = ONE_OF(S, 10 * S, 10 * S, 60 * S);
+	const int64_t last_ns = ONE_OF(0, 0, 0, 0, 240 * S, 240 * S, 900 * S);
 	const bool was_ahead = so_far.may_be_ahead;
 	uint32_t order[SITE_HOSTS], good = 0;
 
@@ -406,7 +407,10 @@ static void boot_all(uint32_t good_count, int64_t (*other_ns)(void))
 	good |= (uint32_t)draw(2) << SITE_FOLLOWER;
 	const uint32_t count = shuffle(order, true);
 
+	oracle.most_are_right = good_count >= majority() && !was_ahead &&
+				last_ns < PATIENCE_NS;
 	for (uint32_t i = 0; i < count; i++) {
+		run(i + 1 == count ? last_ns : 0);
 		boot(order[i],
 		     good >> order[i] & 1 ? good_battery_ns() : other_ns());
 		run(draw(slow_ns));
