@@ -389,12 +389,19 @@ enum rfs_err site_ask_report(struct cluster *cluster, uint32_t node,
 	return RFS_ERR_OK;
 }
 
+static void on_date_set(void *ctx, enum rfs_err err,
+			const struct machine_result *result)
+{
+	site_trace(ctx, "clock set: %s",
+		   rfs_err_text(err != RFS_ERR_OK ? err : result->err));
+}
+
 bool site_node_set_date(struct site_host *host,
 			const DistributedFs__ControlRequest *request)
 {
-	(void)host;
-	(void)request;
-	return false;
+	return wallclocks_set_date(host->node->life.wallclocks,
+				   request->date_epoch, request->date_by_ns,
+				   on_date_set, host->site) == RFS_ERR_OK;
 }
 
 static void on_second(struct ev_loop *loop, ev_timer *timer, int events)
