@@ -17,17 +17,19 @@ SIMULATED = {
     'steer-bad-rate': (AIM, '#define FALLBACK_WRONG_PPB 1000000', '#define FALLBACK_WRONG_PPB PPB'),
     'steer-min-peers': ('timesyncd/core/utc.c', '.least = t->config.min_references', '.least = 0'),
     'steer-line-stays': ('timesyncd/core/utc.c', 'return line->started &&', 'return false &&'),
-}
-BY_UNIT_TEST = {
-    'steer-at-once': (SYSCLOCK, 'distance_ns(proven, wall_ns) > s->maxerror_us * 1000', 'wall_ns == 0'),
-    'steer-no-date': (SYSCLOCK, '< AIM_TIME_LEAST_NS', '< 0'),
-    'steer-vote-first': (SYSCLOCK, 's->raw_ns + AIM_VOTE_NS', 's->raw_ns'),
     'ntp-states-proof': ('timesyncd/core/ntp.c', 'answer->root_dispersion_ns -= less_ns;', ''),
     'ntp-never-ages': ('timesyncd/core/dispersion.c', 'utc->asof_ns - dispersion->at_ns', '0'),
     'ntp-early-rate': (AIM, '(aim->holds && aim->measured_ns', '(false && aim->measured_ns'),
     'ntp-in-dispute': (AIM, '|| t->dispute.open', ''),
     'ntp-wide-claim': ('timesyncd/core/peer.c', '|| reference_is_id(peer->id))', ')'),
     'ntp-wide-line': ('timesyncd/core/utc.c', '(struct interval){floor_ns, aim.high_ns}', '(struct interval){1, 0}'),
+}
+BY_UNIT_TEST = {
+    'steer-at-once': (SYSCLOCK, 'distance_ns(proven, wall_ns) > s->maxerror_us * 1000', 'wall_ns == 0'),
+    'steer-no-date': (SYSCLOCK, '< AIM_TIME_LEAST_NS', '< 0'),
+    'steer-vote-first': (SYSCLOCK, 's->raw_ns + AIM_VOTE_NS', 's->raw_ns'),
+    'steer-promise-wait': (SYSCLOCK, 'wait_s + (steps ? 0 : slew_s(s))', 'wait_s'),
+    'steer-promise-rate': (SYSCLOCK, 'fmin((double)s->config.hurry_ppb,', 'fmin(SYSCLOCK_SLEW_FAST_PPB,'),
     'steer-next-look': (SYSCLOCK, 'units_scale_ppb(LOOK_LATEST_NS,', 'units_scale_ppb(0,'),
 }
 BY_POLICIES = {

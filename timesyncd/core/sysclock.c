@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 #include <math.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "common/evidence.h"
@@ -13,6 +14,8 @@
 #define LOOK_LATEST_NS (2 * NS_PER_SEC)
 #define SLEW_SHARE    0.5 /* of the difference, per second */
 #define FAST_SHARE    3.0
+/* The last milliseconds of a hurry go more slowly. */
+#define SLEW_TAIL_S   4.0
 #define LEARN_SHARE   0.125
 /* Beyond this it was not the kernel's rounding but somebody's hand. */
 #define BASE_MAX_PPB  100000.0
@@ -63,7 +66,7 @@ static void note_jump(struct sysclock *s, int64_t raw_ns, int64_t wall_ns)
 		return;
 	s->own_ns = units_add_sat(s->own_ns, jump_ns);
 	s->start.set_ns = raw_ns;
-	s->wrong = false;
+	s->wrong = s->told = false;
 }
 
 static void note_news(struct sysclock *s, const struct aim *aim)
@@ -103,7 +106,7 @@ static void note_away(struct sysclock *s, const struct aim *aim, int64_t away_ns
 		s->astray_ns = 0;
 }
 
-int64_t sysclock_waits_until_ns(const struct sysclock *s, const struct aim *aim)
+static int64_t waits_until_ns(const struct sysclock *s, const struct aim *aim)
 {
 	return units_add_sat(s->wrong_ns, aim->wait.ns);
 }
@@ -115,8 +118,8 @@ static const char *doubt_of(const struct sysclock *s, const struct aim *aim)
 		return "the cluster's date is over a year before this release; "
 		       "run on a node: raftfs clock set TIME";
 	if (aim->kind == AIM_UTC && !aim->proven)
-		return "it is corrected when the references answer";
-	if (s->wrong && s->raw_ns < sysclock_waits_until_ns(s, aim))
+		return "it waits for the references";
+	if (s->wrong && s->raw_ns < waits_until_ns(s, aim))
 		return aim->wait.why;
 	return NULL;
 }
@@ -125,12 +128,14 @@ static void note_far(struct sysclock *s, const struct aim *aim, int64_t away_ns)
 {
 	const bool too_far = s->wrong && (doubt_of(s, aim) != NULL ||
 					  is_aim_wild(s, away_ns));
-	const bool is_news = too_far && !s->too_far;
+	const bool is_news = s->wrong && (!s->told || too_far != s->too_far);
+	char remedy[SYSCLOCK_REMEDY_BYTES];
 
 	s->too_far = too_far;
+	s->told = s->wrong;
 	if (is_news)
 		story(&s->story, "this host's clock is %.3f s off; %s",
-		      (double)away_ns / -1e9, sysclock_remedy(s, aim));
+		      (double)away_ns / -1e9, sysclock_remedy(s, aim, remedy));
 }
 
 /* Begun far away and ended near, so that what lies between is slewed in either
@@ -255,21 +260,68 @@ static bool takes_step(struct sysclock *s, const struct aim *aim,
 	return steps;
 }
 
-const char *sysclock_remedy(const struct sysclock *s, const struct aim *aim)
+/* True seconds until the slew has removed the difference. */
+static double slew_s(const struct sysclock *s)
 {
+	const double free_ppb = (double)s->free_ppb;
+	const double room_ppb =
+		SYSCLOCK_RATE_MAX_PPB - (s->away_ns > 0 ? free_ppb : -free_ppb);
+
+	return fabs((double)s->away_ns) * (1 + free_ppb / 1e9) /
+		       fmin((double)s->config.hurry_ppb, room_ppb) +
+	       SLEW_TAIL_S;
+}
+
+/* Rounded up, because it is a promise. */
+static const char *say_span(double span_s, char text[32])
+{
+	if (span_s <= 120)
+		snprintf(text, 32, "%.0f s", ceil(span_s));
+	else if (span_s <= 7200)
+		snprintf(text, 32, "%.0f min", ceil(span_s / 60));
+	else if (span_s <= 172800)
+		snprintf(text, 32, "%.0f h", ceil(span_s / 3600));
+	else
+		snprintf(text, 32, "%.0f d", ceil(span_s / 86400));
+	return text;
+}
+
+#define SAY(...) snprintf(text, SYSCLOCK_REMEDY_BYTES, __VA_ARGS__)
+
+const char *sysclock_remedy(const struct sysclock *s, const struct aim *aim,
+			    char text[SYSCLOCK_REMEDY_BYTES])
+{
+	const char *doubt = doubt_of(s, aim);
+	const bool is_large = llabs(s->away_ns) > s->config.step_threshold_ns;
+	const bool steps = is_large && (may_step(s) || needs_repair(s));
+	const double wait_s = ((double)waits_until_ns(s, aim) -
+			       (double)s->raw_ns + LOOK_LATEST_NS) / 1e9;
+	char span[32];
+
 	if (llabs(s->free_ppb) >= SYSCLOCK_RATE_MAX_PPB)
 		return "the kernel cannot correct its oscillator; choose "
 		       "another clocksource, or set step_limit = -1";
-	if (doubt_of(s, aim) != NULL)
-		return doubt_of(s, aim);
-	if (may_step(s) || needs_repair(s))
-		return "it is stepped when a measurement finds it beyond "
-		       "step_threshold";
-	if (s->too_far)
+	if (doubt != NULL &&
+	    (doubt != aim->wait.why || aim->wait.ns == AIM_FOR_EVER))
+		return doubt;
+	if (!steps && is_aim_wild(s, s->away_ns))
 		return "that exceeds max_change, so it keeps its rate; if its "
 		       "sources are right, set the clock";
-	return "it is slewed, because step_limit allows no further step before "
-	       "a restart of the service";
+	if (doubt != NULL)
+		SAY("%s; unless the cluster's time moves, it is then %s, and "
+		    "right within %s",
+		    doubt, steps ? "stepped" : "slewed",
+		    say_span(wait_s + (steps ? 0 : slew_s(s)), span));
+	else if (steps)
+		SAY("it is stepped at the next measurement");
+	else
+		SAY("it is slewed, and right within %s, because %s",
+		    say_span(slew_s(s), span),
+		    !is_large		       ? "that is below step_threshold" :
+		    s->config.step_limit == 0 ? "step_limit is 0" :
+			    "step_limit allows no further step before a restart "
+			    "of the service");
+	return text;
 }
 
 /* The clock whose bound the kernel states. */

@@ -63,6 +63,7 @@ struct sysclock {
 	bool wrong;    /* the clock is SYSCLOCK_WRONG_NS off */
 	int64_t wrong_ns; /* raw: since then */
 	bool too_far;  /* and keeps its rate */
+	bool told;     /* the log has its remedy */
 	bool hurry;    /* looks are wanted five times a second */
 	int64_t maxerror_us; /* as last ordered */
 	/* The part of the clock's lead that is its own fault, not the aim's. */
@@ -113,13 +114,13 @@ void sysclock_was_stopped(struct sysclock *sysclock);
  * after a start. */
 void sysclock_restart(struct sysclock *sysclock);
 
-/* The raw time until which a wrong clock waits; AIM_FOR_EVER: no end is set. */
-int64_t sysclock_waits_until_ns(const struct sysclock *sysclock,
-				const struct aim *aim);
+#define SYSCLOCK_REMEDY_BYTES 200
 
-/* Static text for the user: the fate of a clock that is far from this aim. */
+/* For the user: the fate of a clock that was far from this aim at the last look,
+ * and how long that takes. Returns `text`, or a static one. */
 const char *sysclock_remedy(const struct sysclock *sysclock,
-			    const struct aim *aim);
+			    const struct aim *aim,
+			    char text[SYSCLOCK_REMEDY_BYTES]);
 
 /* The last orders before nobody gives any: no slew. */
 void sysclock_leave(struct sysclock *sysclock, struct sysclock_orders *orders);

@@ -241,6 +241,7 @@ static void describe_fault(struct steer *steer, const struct aim *aim,
 			   bool wants_utc, int64_t ahead_ns, int64_t raw_ns)
 {
 	const bool has_aim = aim->proven || aim->foreign;
+	char remedy[SYSCLOCK_REMEDY_BYTES];
 
 	steer->fault[0] = '\0';
 	if (!steer->on)
@@ -253,7 +254,7 @@ static void describe_fault(struct steer *steer, const struct aim *aim,
 	else if (llabs(ahead_ns) > SYSCLOCK_WRONG_NS)
 		SAY_FAULT("it is %.3f s %s; %s", (double)llabs(ahead_ns) / 1e9,
 			  ahead_ns > 0 ? "ahead" : "behind",
-			  sysclock_remedy(&steer->sysclock, aim));
+			  sysclock_remedy(&steer->sysclock, aim, remedy));
 	else if (!has_aim && wants_utc)
 		SAY_FAULT("there is no bound to UTC; it %s",
 			  aim->kind == AIM_CLUSTER ?

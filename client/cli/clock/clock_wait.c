@@ -76,7 +76,7 @@ static int wait_for_all(const struct collect_nodes *nodes,
 {
 	const struct timespec gap = {.tv_nsec = GAP_NS};
 	int64_t start_ns = clock_raw_ns();
-	char missing[256] = "";
+	char missing[320] = "";
 	bool answers = false;
 	size_t next = 0;
 

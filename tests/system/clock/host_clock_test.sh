@@ -66,7 +66,8 @@ ok "with a server, each is stepped once, is synchronised, and has the TAI offset
 ok "the follower changed to UTC at once, although the other time was ahead" $?
 
 kernel 2 step -50
-wait_until 10 says 2 'not kept: it is [0-9.]* s behind; it is slewed' && stepped_once 2
+wait_until 10 says 2 'not kept: it is [0-9.]* s behind; it is slewed, and right within 17 min' &&
+	stepped_once 2
 ok "a later error is reported and slewed" $?
 mark_vm 2
 wait_until 60 stepped 2 2 && waits 2
@@ -85,7 +86,7 @@ is_slow() { kernel 2 show | awk '{ exit !($4 > 1000 && $4 < 9000) }'; }
 sed -i 's/step_limit = 1/& max_slew_ppm = 5000/' "$W/n2/raftfs.conf"
 kill -HUP "${supervisor_pid[2]}"
 kernel 2 step -50
-wait_until 20 says 2 'behind; it is slewed' && wait_until 10 is_slow
+wait_until 20 says 2 'behind; it is slewed, and right within 3 h' && wait_until 10 is_slow
 ok "max_slew_ppm binds the host's clock too" $?
 
 dates_today() {

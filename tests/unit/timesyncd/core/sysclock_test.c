@@ -7,6 +7,7 @@
 #include <cmocka.h>
 
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/timex.h>
@@ -14,6 +15,7 @@
 
 #include "common/evidence.h"
 #include "common/os/clock.h"
+#include "common/prng.h"
 #include "common/units.h"
 #include "timesyncd/core/sysclock.h"
 #include "timesyncd/output/steer.h"
@@ -42,9 +44,11 @@ struct host {
 	int steps;
 };
 
+static char told[256];
+
 static void tell_nothing(void *ctx, const char *text)
 {
-	(void)text;
+	snprintf(told, sizeof(told), "%s", text);
 	(*(int *)ctx)++;
 }
 static int lines;
@@ -107,6 +111,13 @@ static void second(struct host *host, enum timesync_quality quality)
 static int64_t away_ns(const struct host *host)
 {
 	return llabs((int64_t)(host->cluster_ns + 3000 - host->wall_ns));
+}
+
+static const char *remedy_of(const struct host *host)
+{
+	static char text[SYSCLOCK_REMEDY_BYTES];
+
+	return sysclock_remedy(&host->sysclock, &host->aim, text);
 }
 
 static void ten_milliseconds_are_slewed_away_in_a_second(void **state)
@@ -376,7 +387,7 @@ static void both_kinds_of_time_obey_the_limits(void **state)
 		seconds(&host, TIMESYNC_SYNCED, 60);
 		assert_in_range(host.sysclock.rate_ppb, 0, 20000);
 		assert_int_equal(host.steps, 1);
-		assert_non_null(strstr(sysclock_remedy(&host.sysclock, &host.aim),
+		assert_non_null(strstr(remedy_of(&host),
 				       "max_change"));
 	}
 }
@@ -441,6 +452,69 @@ static void an_order_is_obeyed_at_once_in_both_directions(void **state)
 	}
 }
 
+static double promised_s(const char *text)
+{
+	const char *at = strstr(text, "right within ");
+	char *unit;
+
+	assert_non_null(at);
+	const double count = strtod(at + strlen("right within "), &unit);
+
+	return count * (unit[1] == 's' ? 1 : unit[1] == 'm' ? 60 : 3600);
+}
+
+static void after_a_pause_of_a_minute_the_slew_is_announced(void **state)
+{
+	struct host host;
+
+	(void)state;
+	begin_late(&host, 3);
+	host.aim.wait = half_a_minute;
+	host.cluster_ns += 60e9;
+	second(&host, TIMESYNC_SYNCED);
+	assert_non_null(strstr(told, "then slewed, and right within 21 min"));
+	seconds(&host, TIMESYNC_SYNCED, 60);
+	assert_non_null(strstr(told, "it is slewed, and right within 21 min"));
+	assert_non_null(strstr(remedy_of(&host), "within 20 min"));
+	assert_int_equal(lines, 2);
+}
+
+/* Each text holds, and is not far too careful. */
+static void the_stated_time_is_kept(void **state)
+{
+	struct prng prng;
+	struct host host;
+
+	(void)state;
+	prng_seed(&prng, 1);
+	for (int round = 0; round < 200; round++) {
+		const double by_ns = 1.5e9 + (double)prng_below(&prng, 90) * 1e9;
+		double earliest_s = 1e9, latest_s = 0;
+		int gone_s = 0;
+
+		begin_late(&host, 3);
+		host.aim.wait = half_a_minute;
+		host.aim.wait.ns = (int64_t)prng_below(&prng, 3) * 20 * NS_PER_SEC;
+		host.sysclock.config.hurry_ppb >>= prng_below(&prng, 4);
+		if (prng_below(&prng, 3) == 0)
+			host.sysclock.config.step_limit = -1;
+		if (prng_below(&prng, 3) == 0)
+			host.sysclock.config.step_threshold_ns *= 50;
+		host.cluster_ns += round % 2 ? by_ns : -by_ns;
+		for (; away_ns(&host) > NS_PER_MS; gone_s++) {
+			second(&host, TIMESYNC_SYNCED);
+			if (!host.sysclock.wrong)
+				continue;
+			const double end_s = gone_s + promised_s(remedy_of(&host));
+
+			earliest_s = end_s < earliest_s ? end_s : earliest_s;
+			latest_s = end_s > latest_s ? end_s : latest_s;
+		}
+		assert_true(gone_s <= earliest_s + 1);
+		assert_true(latest_s <= 1.5 * gone_s + 10);
+	}
+}
+
 static void a_step_limit_of_0_slews_a_repair(void **state)
 {
 	struct host host;
@@ -461,7 +535,7 @@ static void a_time_without_a_date_is_not_followed_after_a_vote(void **state)
 	host.cluster_ns = -1e15;
 	seconds(&host, TIMESYNC_SYNCED, 120);
 	assert_int_equal(host.steps, 0);
-	assert_non_null(strstr(sysclock_remedy(&host.sysclock, &host.aim),
+	assert_non_null(strstr(remedy_of(&host),
 			       "before this release"));
 }
 
@@ -754,6 +828,9 @@ int main(void)
 		cmocka_unit_test(
 			an_own_jump_does_not_let_that_of_a_source_through),
 		cmocka_unit_test(an_order_is_obeyed_at_once_in_both_directions),
+		cmocka_unit_test(
+			after_a_pause_of_a_minute_the_slew_is_announced),
+		cmocka_unit_test(the_stated_time_is_kept),
 		cmocka_unit_test(a_step_limit_of_0_slews_a_repair),
 		cmocka_unit_test(both_kinds_of_time_obey_the_limits),
 		cmocka_unit_test(
