@@ -153,11 +153,11 @@ static uint32_t host_hears(void *ctx)
 static uint32_t host_tells_followers(void *ctx)
 {
 	const struct daemon *daemon = ctx;
-	const int64_t raw_ns = clock_raw_ns();
-	const bool served = !interval_is_empty(
-		timesync_clock_at(host_ntp_clock(ctx), raw_ns));
+	const struct timesync_clock *served = host_ntp_clock(ctx);
 
-	return standing_for_followers(&daemon->shown.standing, served, raw_ns);
+	return standing_for_followers(&daemon->shown.standing,
+				      shown_clock(&daemon->shown), served,
+				      clock_raw_ns());
 }
 
 static void host_asked_by(void *ctx, uint32_t peer, bool unsynced)

@@ -13,6 +13,7 @@
 /* Towards followers. */
 #define GRADE_SHIFT 20 /* two bits */
 #define MOVED	    (1u << 22)
+#define UNSERVED    (1u << 23)
 
 /* No line leaves its extrapolation faster, unless an oscillator is odd. */
 #define APART_PPB 1000000
@@ -146,27 +147,34 @@ static struct aim_wait weigh_node(struct standing *s, const struct timesync *t,
 
 /* -- a follower ------------------------------------------------------------ */
 
-/* True: more than half of the sources state these bits with `least` or more. */
+/* The sources that agree on the time, and state `least` or more in these bits. */
+static uint32_t count_sources(const struct timesync *t, uint32_t mask,
+			      uint32_t least)
+{
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; i < t->peer_count; i++)
+		count += t->peers[i].truechimer &&
+			 (t->peers[i].stance & mask) >= least;
+	return count;
+}
+
 static bool most_sources(const struct timesync *t, uint32_t mask,
 			 uint32_t least)
 {
-	uint32_t count = 0, stating = 0;
-
-	for (uint32_t i = 0; i < t->peer_count; i++) {
-		const struct peer *peer = &t->peers[i];
-
-		count += peer->truechimer;
-		stating += peer->truechimer && (peer->stance & mask) >= least;
-	}
-	return 2 * stating > count;
+	return 2 * count_sources(t, mask, least) > count_sources(t, 0, 0);
 }
 
 /* In holdover the last grade stays. */
 static void grade_follower(struct standing *s, const struct timesync *t)
 {
-	if (!most_sources(t, 0, 0))
+	const uint32_t count = count_sources(t, 0, 0);
+
+	if (count == 0)
 		return;
 	s->grade = STANDING_UNSERVED;
+	if (count_sources(t, UNSERVED, UNSERVED) == count)
+		return;
 	while (!most_sources(t, 3u << GRADE_SHIFT,
 			     (uint32_t)s->grade << GRADE_SHIFT))
 		s->grade--;
@@ -298,7 +306,8 @@ void standing_update(struct standing *s, struct aim *aim, struct hostdate *date,
 	}
 	s->stance = stance_of(own.worth, own.date.low_ns - time_ns);
 	if (t->config.follows) {
-		grade_follower(s, t);
+		if (!facts->is_old)
+			grade_follower(s, t);
 		aim->wait = weigh_follower(s, own.worth, now.wall_ns - time_ns);
 	} else if (is_own_time(aim)) {
 		aim->wait = weigh_node(s, t, own, time_ns, facts);
@@ -309,12 +318,26 @@ void standing_update(struct standing *s, struct aim *aim, struct hostdate *date,
 		s->backed_ns = offset_ns;
 }
 
-uint32_t standing_for_followers(const struct standing *s, bool served,
+/* NTP clients may get UTC while followers still get a fall-back far from it. */
+static bool is_served(const struct timesync_clock *shown,
+		      const struct timesync_clock *served, int64_t raw_ns)
+{
+	const struct interval told = timesync_clock_at(shown, raw_ns);
+	const struct interval time = timesync_clock_at(served, raw_ns);
+
+	return !interval_is_empty(told) && !interval_is_empty(time) &&
+	       !interval_is_empty(interval_intersect(
+		       interval_widen(told, EVIDENCE_SAME_NS), time));
+}
+
+uint32_t standing_for_followers(const struct standing *s,
+				const struct timesync_clock *shown,
+				const struct timesync_clock *served,
 				int64_t raw_ns)
 {
 	const bool moved =
 		s->moved_ns != 0 && raw_ns - s->moved_ns < STANDING_PATIENCE_NS;
 
-	return (uint32_t)(served ? s->grade : STANDING_UNSERVED) << GRADE_SHIFT |
-	       (moved ? MOVED : 0);
+	return (uint32_t)s->grade << GRADE_SHIFT | (moved ? MOVED : 0) |
+	       (is_served(shown, served, raw_ns) ? 0 : UNSERVED);
 }

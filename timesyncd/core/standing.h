@@ -25,7 +25,7 @@ enum standing_grade {
 	STANDING_BACKED = 0,   /* by evidence that no absent host can outvote */
 	STANDING_OPEN = 1,     /* the clocks differ, or too few are heard */
 	STANDING_DATELESS = 2, /* it only continues the past */
-	STANDING_UNSERVED = 3, /* a follower's sources refuse it to NTP clients */
+	STANDING_UNSERVED = 3, /* no source of a follower serves it by NTP */
 };
 
 /* All that is known besides the aim and the peers. */
@@ -33,6 +33,7 @@ struct standing_facts {
 	int64_t past_ns; /* as in struct evidence */
 	uint32_t steps;	 /* of the shift, or moves of a mesh's date */
 	enum shiftline_word word;
+	bool is_old; /* the aim is of an epoch that the peers have left */
 	bool meshed;
 	bool open;     /* a mesh's date may still move to that of absent hosts */
 	bool abstains; /* follow_wall_clock is off */
@@ -64,8 +65,11 @@ static inline uint32_t standing_for_nodes(const struct standing *standing)
 	return standing->stance;
 }
 
-/* The same for followers; usually 0. served: NTP clients would get a time. */
-uint32_t standing_for_followers(const struct standing *standing, bool served,
+/* The same for followers, which are told `shown`; usually 0. NTP clients get
+ * `served`. */
+uint32_t standing_for_followers(const struct standing *standing,
+				const struct timesync_clock *shown,
+				const struct timesync_clock *served,
 				int64_t raw_ns);
 
 #endif
