@@ -105,6 +105,7 @@ PLAIN_IN_CI = (
     # These models take several times as long under the sanitizer.
     "tests/unit/storaged/core/record/",
     "tests/unit/timesyncd/core/",
+    "tests/sim/clock/policy_test",
     # These programs leave something out under the sanitizer.
     "tests/unit/storaged/core/halts_test",
     "tests/unit/proto/block_test",

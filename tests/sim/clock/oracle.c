@@ -222,10 +222,11 @@ static void check_follower(struct oracle *oracle)
 	struct site *site = oracle->site;
 	const struct site_host *follower = &site->hosts[SITE_FOLLOWER];
 
+	oracle->serving_count = 0;
 	for (uint32_t i = 0; i < site->node_count; i++)
-		if (oracle->served_ns != site->utc_ns &&
-		    serves(&site->hosts[i]))
-			oracle->served_ns = site->utc_ns;
+		oracle->serving_count += serves(&site->hosts[i]);
+	if (oracle->serving_count > 0)
+		oracle->served_ns = site->utc_ns;
 	if (follower->daemon == NULL)
 		return;
 	const int64_t moved_ns =
@@ -270,13 +271,13 @@ static bool is_under_repair(const struct oracle *oracle,
 			: host->rate_ppb) >= REPAIR_PPB;
 }
 
-/* A follower has no time while its sources serve none. */
+/* A follower has no time while most of its sources serve none. */
 static bool must_be_steered(const struct oracle *oracle,
 			    const struct site_host *host)
 {
 	return host->policy.steers && !is_under_repair(oracle, host) &&
 	       (host->index != SITE_FOLLOWER ||
-		oracle->served_ns == oracle->site->utc_ns);
+		oracle->serving_count > oracle->site->node_count / 2);
 }
 
 static const char *say_wrong(const struct oracle *oracle, const char *thing,

@@ -28,6 +28,7 @@ struct oracle {
 	int64_t past_ns;  /* the latest right date that the cluster has kept */
 	int64_t file_ns;  /* of the newest file */
 	int64_t file_off_ns;
+	uint32_t serving_count; /* nodes that give NTP clients a time */
 	int64_t served_ns;	 /* UTC when a node last served NTP */
 	int64_t follower_off_ns; /* its clock then, or after a boot or a setting
 				  */

@@ -87,6 +87,7 @@ static void begin(uint64_t seed)
 	prng_seed(&site.prng, seed);
 	site_begin(&site);
 	site.is_mesh = draw(5) < 2;
+	site.target_bound_ms = draw(8) ? 50 : 1;
 	for (uint32_t i = 0; i < SITE_HOSTS; i++) {
 		site.hosts[i].oscillator_ppb = draw(160000) - 80000;
 		site.hosts[i].policy =
@@ -569,6 +570,15 @@ static void set_date(void)
 	so_far.has_evidence = true;
 }
 
+/* The administrator follows the advice of `raftfs status`. */
+static void repair_clocks(void)
+{
+	for (uint32_t i = 0; i < SITE_HOSTS; i++)
+		if (site.hosts[i].daemon != NULL &&
+		    !oracle_is_right(&oracle, oracle_off_ns(&site.hosts[i])))
+			set_clock(i, good_battery_ns());
+}
+
 /* After a power cut, chronyd keeps the clocks that raftfs does not steer. */
 static void hand_to_chronyd(void)
 {
@@ -576,8 +586,11 @@ static void hand_to_chronyd(void)
 
 	for (uint32_t i = 0; i < site.node_count; i++)
 		free_count += !site.hosts[i].policy.steers;
-	if (free_count < majority())
+	if (free_count < majority() || !so_far.has_evidence)
 		return;
+	/* The command outranks the clocks until most of them have shown it. */
+	repair_clocks();
+	settle();
 	switch_off();
 	oracle_redate(&oracle, oracle.right_ns == -30 * DAY ? 0 : -30 * DAY);
 	const uint32_t count = shuffle(order, true);
@@ -591,15 +604,6 @@ static void hand_to_chronyd(void)
 		run(draw(10 * S));
 	}
 	so_far.has_evidence = true;
-}
-
-/* The administrator follows the advice of `raftfs status`. */
-static void repair_clocks(void)
-{
-	for (uint32_t i = 0; i < SITE_HOSTS; i++)
-		if (site.hosts[i].daemon != NULL &&
-		    !oracle_is_right(&oracle, oracle_off_ns(&site.hosts[i])))
-			set_clock(i, good_battery_ns());
 }
 
 static void draw_episode(void)

@@ -8,8 +8,8 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/param.h>
+#include <unistd.h>
 
 #include "common/check.h"
 #include "common/config/ports.h"
@@ -229,10 +229,10 @@ static void write_config(const struct site_host *host, const char *path)
 		fprintf(file, "self = \"%s\"\n", names[host->index]);
 		write_members(file, host->site);
 	}
-	/* Fewer exchanges make the run quick. */
-	fputs("time_sync {\ntarget_bound = 20ms\nbusy_bound = 20ms\n"
-	      "serve_ntp = 123\nvmclock = \"\"\n",
-	      file);
+	fprintf(file,
+		"time_sync {\ntarget_bound = %dms\nbusy_bound = %dms\n"
+		"serve_ntp = 123\nvmclock = \"\"\n",
+		host->site->target_bound_ms, host->site->target_bound_ms);
 	if (is_client || (host->site->has_server && host->index < SITE_NODES))
 		fprintf(file, "reference = \"ntp\"\nservers = \"%s\"\n",
 			is_client ? "10.0.0.1" : SITE_SERVER_ADDRESS);
@@ -337,7 +337,8 @@ void site_begin(struct site *site)
 	keys_init();
 	site_net_reset();
 	site->began_ns = site->utc_ns;
-	strcpy(site->dir, "/tmp/raftfs-site-XXXXXX");
+	snprintf(site->dir, sizeof(site->dir), "%s/raftfs-site-XXXXXX",
+		 access("/dev/shm", W_OK) == 0 ? "/dev/shm" : "/tmp");
 	CHECK(mkdtemp(site->dir) != NULL);
 	for (uint32_t i = 0; i < SITE_HOSTS; i++) {
 		site_running = &site->hosts[i];
