@@ -12,19 +12,22 @@
 #include "common/os/log.h"
 #include "common/os/process.h"
 #include "timesyncd/daemon.h"
+#include "timesyncd/step.h"
 
 #define EXIT_USAGE 2
 
 static const char usage[] =
 	"usage: raftfs-timesyncd\n"
 	"       raftfs-timesyncd --foreground --config FILE [--bound-log FILE]\n"
+	"       raftfs-timesyncd --raise --config FILE\n"
 	"Keeps cluster time. In the first form raftfs-supervisor(8) starts it and\n"
 	"hands it configuration and pages on descriptor 3. In the second it runs\n"
 	"alone: on a single host, in a cluster of clocks without files, or as a\n"
-	"follower if `self` names a client section. See raftfs-timesyncd(8).\n";
+	"follower if `self` names a client section. The third only raises the\n"
+	"host's clock to the saved date, early in a boot. See raftfs-timesyncd(8).\n";
 
 struct options {
-	bool foreground;
+	bool foreground, raise;
 	const char *config;
 	const char *bound_log;
 };
@@ -34,6 +37,7 @@ static bool parse(int argc, char **argv, struct options *options, int *code)
 {
 	static const struct option longs[] = {
 		{ "foreground", no_argument, NULL, 'f' },
+		{ "raise", no_argument, NULL, 'r' },
 		{ "config", required_argument, NULL, 'c' },
 		{ "bound-log", required_argument, NULL, 'b' },
 		{ "help", no_argument, NULL, 'h' },
@@ -46,6 +50,9 @@ static bool parse(int argc, char **argv, struct options *options, int *code)
 		switch (letter) {
 		case 'f':
 			options->foreground = true;
+			break;
+		case 'r':
+			options->raise = true;
 			break;
 		case 'c':
 			options->config = optarg;
@@ -62,7 +69,7 @@ static bool parse(int argc, char **argv, struct options *options, int *code)
 	}
 	/* Each makes sense only with the others, or none at all. */
 	return optind == argc &&
-	       options->foreground == (options->config != NULL) &&
+	       options->foreground + options->raise == (options->config != NULL) &&
 	       (options->foreground || options->bound_log == NULL);
 }
 
@@ -103,6 +110,15 @@ static enum rfs_err load_key(const struct daemon *daemon, bool alone,
 	return keys_load_own(config->key_file, config_self(config)->key, key);
 }
 
+static int raise_clock(struct daemon *daemon, const char *path)
+{
+	if (config_load_any(path, &config_errors_log, &daemon->config) !=
+	    RFS_ERR_OK)
+		return 1;
+	step_raise_only(daemon);
+	return 0;
+}
+
 int main(int argc, char **argv)
 {
 	static struct daemon daemon;
@@ -115,12 +131,14 @@ int main(int argc, char **argv)
 		return 0;
 	log_init("raftfs-timesyncd", NULL);
 	if (!parse(argc, argv, &options, &code) ||
-	    (!options.foreground && !supervised_is())) {
+	    (options.config == NULL && !supervised_is())) {
 		fputs(usage, code == 0 ? stdout : stderr);
 		return code;
 	}
 	process_harden();
 	keys_init();
+	if (options.raise)
+		return raise_clock(&daemon, options.config);
 
 	if (prepare(&daemon, &options) != RFS_ERR_OK)
 		return 1;

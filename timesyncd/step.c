@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/fsuid.h>
 #include <sys/stat.h>
 #include <sys/timex.h>
 
@@ -159,6 +160,23 @@ void step_switch_steering(struct daemon *daemon)
 		*steer = (struct steer){.refusal = paused};
 		log_notice("this host's clock is not disciplined: %s", paused);
 	}
+}
+
+void step_raise_only(struct daemon *daemon)
+{
+	char dir[CONFIG_PATH_MAX + 16];
+	struct stat status;
+
+	snprintf(dir, sizeof(dir), "%s/timesyncd", daemon->config.data_dir);
+	if (lstat(dir, &status) != 0)
+		return;
+	/* Root must not follow a link that the daemons' user may have made. */
+	(void)setfsgid(status.st_gid);
+	(void)setfsuid(status.st_uid);
+	stamps_read(&daemon->last);
+	step_open_date(daemon, dir);
+	if (hostdate_raise_ns(&daemon->shown.date) != 0)
+		step_switch_steering(daemon);
 }
 
 void step_steer(struct daemon *daemon)

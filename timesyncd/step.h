@@ -22,6 +22,10 @@ void step_switch_steering(struct daemon *daemon);
 /* Read the date file of this directory; before the steering begins. */
 void step_open_date(struct daemon *daemon, const char *dir);
 
+/* Instead of a run of the daemon: raise the host's clock to the saved date, if
+ * its start would. Only daemon->config is needed. A failure is only logged. */
+void step_raise_only(struct daemon *daemon);
+
 /* Call once a second: looks for another time daemon, saves the date, and asks
  * the other nodes while the host's clock waits for them. */
 void step_keep_date(struct daemon *daemon);

@@ -57,7 +57,7 @@ ok "the package alone leaves the host its time daemon" $?
 
 echo "$STEERS" >"$root/etc/raftfs/raftfs.conf"
 on 1 'systemctl --quiet enable --now raftfs-follower' && wait_until 5 is_on &&
-	restart_host 1 && wait_until 5 is_on
+	restart_host 1 && wait_until 5 is_on && runs raftfs-time-set && runs time-set.target
 ok "a single host replaces systemd-timesyncd, also after a boot" $?
 on 1 "sed -i 's/clock = true/clock = false/' /etc/raftfs/raftfs.conf
 	systemctl daemon-reload; systemctl restart raftfs-follower" && set_ntp true &&

@@ -64,7 +64,7 @@ has_ended_in_order() { [ "$(written_by "$1" | tail -n 1)" = last ]; } # writer's
 
 # Nobody has disabled systemd-timesyncd, so each boot tries to start it.
 has_one_time_daemon() {
-	on_all 'systemctl is-active raftfs-time
+	on_all 'systemctl is-active raftfs-time; systemctl is-active raftfs-time-set
 		[ "$(systemctl is-active systemd-timesyncd)" = inactive ]
 		if raftfs clock tracking | grep "another program"; then exit 1; fi'
 }

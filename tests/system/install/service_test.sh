@@ -79,7 +79,7 @@ ok "a node or a follower that steers masks systemd-timesyncd" $?
 [ -z "$(masked "$steers" systemd-time-wait-sync)" ]
 ok "the option alone leaves the host its time daemon" $?
 [ "$(masked "$steers" raftfs systemd-time-wait-sync)" = 'systemd-time-wait-sync systemd-timesyncd' ] &&
-	grep -qx Wants=raftfs-time-wait.service "$W"/time/normal/sysinit.target.d/*.conf
+	grep -qx 'Wants=raftfs-time-set.service raftfs-time-wait.service' "$W"/time/normal/sysinit.target.d/*.conf
 ok "a boot that waited for systemd-timesyncd waits for raftfs" $?
 
 # --- fstab, whose last line has no newline
