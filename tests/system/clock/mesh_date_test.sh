@@ -30,6 +30,7 @@ on_host() { # N command...
 }
 cli() { on_host "$1" "$B/raftfs" -c "$W/n$1/raftfs.conf" "${@:2}" 2>&1; }             # N arguments...
 metric() { cli "$1" metrics | awk -v name="raftfs_clock_$2" '$1 ~ "^" name "({|$)" { print $NF }'; } # N name
+disruptions_of() { cli "$1" clock tracking | awk '$1 == "disruptions" { print $2 }'; } # N
 # The page of each host is so many seconds ahead of the real clock.
 pages_at() { # seconds N...
 	local n
@@ -55,7 +56,7 @@ extra_conf='' node_conf 5 >"$W/n5/raftfs.conf"
 start_alone 1 2 3
 wait_until 20 pages_at $WRONG_S 1 2 3
 ok "three of five hosts begin at their median" $?
-disruptions=$(metric 2 disruptions_total) epoch=$(metric 2 epoch)
+disruptions=$(disruptions_of 2) epoch=$(metric 2 epoch)
 restart_alone 3
 start_alone 4
 wait_until 20 pages_at $WRONG_S 3 4
@@ -63,7 +64,7 @@ ok "two against two change nothing" $?
 start_alone 5
 wait_until 20 all_at $RIGHT_S
 ok "the last host makes a right majority, and all pages and steered clocks follow" $?
-[ "$(metric 2 disruptions_total)" != "$disruptions" ] && [ "$(metric 2 epoch)" != "$epoch" ]
+[ "$(disruptions_of 2)" -gt "$disruptions" ] && [ "$(metric 2 epoch)" != "$epoch" ]
 ok "readers see another epoch and a disruption" $?
 
 date_s 2 $((RIGHT_S - 20)) && date_s 3 $((RIGHT_S - 20)) && keeps_for 2 pages_at $RIGHT_S 1
