@@ -16,7 +16,7 @@ start_alone() { # N...
 		# shellcheck disable=SC2046 # several words
 		"$ON" "$n" $(simulated "$n") "$B/raftfs-timesyncd" --foreground \
 			--config "$W/n$n/raftfs.conf" >>"$W/n$n/log" 2>&1 &
-		supervisor_pid[n]=$!
+		supervisor_pid[$n]=$!
 	done
 }
 restart_alone() { # N
@@ -72,7 +72,7 @@ ok "date -s on two hosts moves nothing" $?
 date_s 5 $((RIGHT_S - 20)) && wait_until 30 all_at $((RIGHT_S - 20))
 ok "date -s on a third takes the mesh back" $?
 
-set_date() { cli "$1" clock set --yes "@$(($(date +%s) + $2))" && wait_until 30 all_at "$2"; } # N seconds
+set_date() { cli "$1" clock set --yes "$(date -ud "@$(($(date +%s) + $2))" +%FT%TZ)" && wait_until 30 all_at "$2"; } # N seconds
 set_date 4 $((RIGHT_S + 86400))
 ok "raftfs clock set takes it forward" $?
 set_date 1 $((RIGHT_S - 86400))
