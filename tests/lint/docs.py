@@ -6,6 +6,7 @@
 Each check is a function that yields its findings. Prints them; exit 1 if any.
 """
 import collections
+import email.utils
 import fnmatch
 import os
 import pathlib
@@ -264,10 +265,18 @@ def check_chrony() -> Iterator[str]:
     yield from differences(path, sorted({line[0] for line in lines}), directives)
 
 
+def check_release_date() -> Iterator[str]:
+    """The daemons believe no date that is a year before that of the changelog."""
+    signed = find(r"^ -- .*>  (.*)", pathlib.Path("debian/changelog").read_text("utf-8"))[0]
+    day_s = int(email.utils.parsedate_to_datetime(signed).timestamp()) // 86400 * 86400
+    if find(r"RAFTFS_RELEASE_S INT64_C\((\d+)\)", read("common/version.h")) != [str(day_s)]:
+        yield f"common/version.h: RAFTFS_RELEASE_S must be {day_s}, the day of debian/changelog"
+
+
 def main():
     checks = (check_library, check_metrics, check_formats, check_options, check_rules,
               check_cited_files, check_faults, check_lines, check_present,
-              check_users_pages, check_blocks, check_chrony)
+              check_users_pages, check_blocks, check_chrony, check_release_date)
     findings = [finding for check in checks for finding in check()]
     for finding in findings:
         print(finding)

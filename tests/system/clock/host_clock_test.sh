@@ -49,8 +49,8 @@ start_alone 3
 has_own_time() { says "$1" 'quality *HOLDOVER'; }
 wait_until 20 for_each has_own_time 1 2 3
 ok "raftfs clock answers on a node, a single host and a follower" $?
-wait_until 90 is_at 3 "${start_s[1]}" '^64 0$' && for_each is_untouched 1 2
-ok "without UTC the follower joins its node, and no kernel is synchronised" $?
+wait_until 20 says 3 'would not serve their time by NTP' && for_each is_untouched 1 2 3
+ok "without UTC the follower is not set, and no kernel is synchronised" $?
 said=$(clock 2 wait --host --timeout 0)
 [ $? = 1 ] && [[ $said == *"no bound to UTC"* ]]
 ok "raftfs clock wait --host waits meanwhile, and says why" $?
