@@ -2,18 +2,19 @@
 
 AIM = 'timesyncd/core/aim.c'
 SYSCLOCK = 'timesyncd/core/sysclock.c'
+STANDING = 'timesyncd/core/standing.c'
 
 SIMULATED = {
     'steer-second-step': (SYSCLOCK, 's->start.updates < s->config.step_limit', 's->start.updates < 1'),
     'steer-limit': (SYSCLOCK, 's->start.updates++;', ''),
-    'steer-restore': (SYSCLOCK, 's->start = (struct sysclock_start){ 0 };', ''),
+    'steer-restore': (SYSCLOCK, 's->start = (struct sysclock_start){ 0 }; s->leap', 's->leap'),
     'steer-unproven': (SYSCLOCK, 'return aim->proven ? aim->line', 'return aim->kind != AIM_NONE ? aim->line'),
     'steer-disrupted': (AIM, 'aim->holds &= aim->held.disruptions == t->disruptions;', ''),
     'steer-learnt': (AIM, 'aim->learnt_ppb = aim->rate_ppb;', ''),
     'steer-alone': (AIM, 'timeline->peer_count > 0 &&', ''),
     'steer-holdover': (AIM, '< AIM_HOLDOVER_NS', '< 0'),
     'steer-leap': (AIM, 'held->leap != TIMESYNC_LEAP_NONE &&', 'false &&'),
-    'steer-serve-voted': (AIM, '>= AIM_VOTE_NS', '>= 0'),
+    'steer-serve-voted': (AIM, 'aim->wait.ns != 0 &&', 'false &&'),
     'steer-bad-rate': (AIM, '#define FALLBACK_WRONG_PPB 1000000', '#define FALLBACK_WRONG_PPB PPB'),
     'steer-min-peers': ('timesyncd/core/utc.c', '.least = t->config.min_references', '.least = 0'),
     'steer-line-stays': ('timesyncd/core/utc.c', 'return line->started &&', 'return false &&'),
@@ -26,11 +27,27 @@ SIMULATED = {
 }
 BY_UNIT_TEST = {
     'steer-at-once': (SYSCLOCK, 'distance_ns(proven, wall_ns) > s->maxerror_us * 1000', 'wall_ns == 0'),
-    'steer-no-date': (SYSCLOCK, '< AIM_TIME_LEAST_NS', '< 0'),
-    'steer-vote-first': (SYSCLOCK, 's->raw_ns + AIM_VOTE_NS', 's->raw_ns'),
+    'steer-no-date': (SYSCLOCK, '!evidence_is_date(aim->line.asof_ns + aim->line.offset_ns)', 'false'),
+    'steer-vote-first': (SYSCLOCK, 'units_add_sat(s->wrong_ns, aim->wait.ns)', 's->wrong_ns + 0 * aim->wait.ns'),
+    'steer-own-jump': (SYSCLOCK, 's->own_ns = units_add_sat(s->own_ns, jump_ns);', ''),
+    'steer-break': (SYSCLOCK, 'aim->breaks != s->aim_breaks', 'false'),
+    'steer-break-excuses': (SYSCLOCK, '!s->too_far || !is_aim_wild(s, s->away_ns)', 'true'),
+    'steer-order': (SYSCLOCK, 'if (aim->orders != s->aim_orders) {', 'if (false) {'),
+    'steer-repair-unasked': (SYSCLOCK, 's->config.step_limit != 0 &&', ''),
     'steer-promise-wait': (SYSCLOCK, 'wait_s + (steps ? 0 : slew_s(s))', 'wait_s'),
     'steer-promise-rate': (SYSCLOCK, 'fmin((double)s->config.hurry_ppb,', 'fmin(SYSCLOCK_SLEW_FAST_PPB,'),
     'steer-next-look': (SYSCLOCK, 'units_scale_ppb(LOOK_LATEST_NS,', 'units_scale_ppb(0,'),
+}
+BY_STANCES = {
+    'stance-impatient': (STANDING, 'llabs(own_ns - time_ns) <= EVIDENCE_FAR_NS', 'true'),
+    'stance-no-majority': (STANDING, '!interval_contains(poll.verdict.date, time_ns)', 'false'),
+    'stance-utc': (STANDING, 'peer->stance & HOLDS_UTC', 'false'),
+    'stance-dateless': (STANDING, 'poll->lost && !poll->supported', 'false'),
+    'stance-unserved': (STANDING, 'count_sources(t, UNSERVED, UNSERVED) == count', 'false'),
+    'stance-other-time-served': (STANDING, 'interval_widen(told, EVIDENCE_SAME_NS), time)', 'time, time)'),
+    'stance-cold-start': (STANDING, 'most_sources(t, MOVED, MOVED)', 'true'),
+    'stance-open-mesh': (STANDING, '!s->moved || facts->open', '!s->moved'),
+    'stance-saves-a-guess': (STANDING, 's->grade == STANDING_BACKED && evidence_is_date', 'evidence_is_date'),
 }
 BY_POLICIES = {
     'policy-always-local': (AIM, 'if (server->local)', 'if (server != NULL)'),
@@ -40,12 +57,11 @@ BY_POLICIES = {
     'policy-foreign-taken': ('timesyncd/core/ntp.c', 'answer->refid == REFID_CLUSTER', 'false'),
     'policy-void': ('timesyncd/core/state.c', '&& t->config.utc_never_void', '&& false'),
     'policy-rtt': ('timesyncd/core/peer.c', 'limits->utc_at_any_rtt &&', 'false &&'),
-    'policy-impatient': (SYSCLOCK, 's->raw_ns + SYSCLOCK_PATIENCE_NS', 's->raw_ns'),
-    'policy-no-vote': (AIM, '? AIM_VOTE_WON :', '? AIM_VOTE_OPEN :'),
     'policy-slew': (SYSCLOCK, '(double)s->config.hurry_ppb', 'SYSCLOCK_SLEW_FAST_PPB'),
 }
 
-MUTANTS = SIMULATED | BY_UNIT_TEST | BY_POLICIES
+MUTANTS = SIMULATED | BY_UNIT_TEST | BY_STANCES | BY_POLICIES
 ASKED = (dict.fromkeys(SIMULATED, 'timesyncd/core/aim_test') |
          dict.fromkeys(BY_UNIT_TEST, 'timesyncd/core/sysclock_test') |
+         dict.fromkeys(BY_STANCES, 'timesyncd/core/standing_test') |
          dict.fromkeys(BY_POLICIES, 'sim/clock/policy_test'))

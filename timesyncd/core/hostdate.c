@@ -29,8 +29,6 @@ void hostdate_init(struct hostdate *date, const struct hostdate_record *found,
 	*date = (struct hostdate){.record = *found, .last = now};
 	if (found->boot == 0 || found->boot != boot)
 		begin_boot(date, boot, found->saved_ns);
-	if (date->record.worth == EVIDENCE_STEERED)
-		date->record.vote_offset_ns = 0;
 	(void)hostdate_look(date, now);
 }
 
@@ -54,6 +52,9 @@ int64_t hostdate_look(struct hostdate *date, struct hostdate_now now)
 		r->saved_ns += now.raw_ns - date->last.raw_ns;
 	if (was_set)
 		note_setting(r, now);
+	/* Without an aim, the wall clock counts a suspend and raw does not. */
+	if (!date->follows && r->worth == EVIDENCE_STEERED)
+		r->vote_offset_ns = 0;
 	if (date->follows && r->vote_offset_ns == 0)
 		r->vote_offset_ns = now.wall_ns - now.raw_ns;
 	r->booted_ns += step_ns;

@@ -10,6 +10,7 @@
 #define LATER	    (1u << 15)
 #define EARLIER	    (1u << 16)
 #define WORTH_SHIFT 17 /* three bits: the worth plus 1 */
+#define HOLDS_UTC   (1u << 20) /* and that agrees with the cluster's time */
 /* Towards followers. */
 #define GRADE_SHIFT 20 /* two bits */
 #define MOVED	    (1u << 22)
@@ -24,10 +25,6 @@ static const struct aim_wait for_peers = {
 static const struct aim_wait for_absent = {
 	STANDING_PATIENCE_NS,
 	"it may be right, and no majority of the nodes' clocks says otherwise"};
-static const struct aim_wait for_majority = {
-	AIM_FOR_EVER,
-	"most of the nodes' clocks differ so, and the cluster's time is to "
-	"follow them"};
 static const struct aim_wait for_date = {
 	AIM_FOR_EVER,
 	"the nodes have lost their date; run on one: raftfs clock set TIME"};
@@ -85,14 +82,18 @@ static struct poll poll_nodes(const struct timesync *t, uint32_t stance,
 			     .count = 1,
 			     .host_count = 1,
 			     .past_ns = MIN(past_ns, time_ns)};
+	const struct interval time = {time_ns, time_ns};
 	struct poll poll = {0};
 
 	for (uint32_t i = 0; i < t->peer_count; i++) {
 		const struct peer *peer = &t->peers[i];
 
 		e.host_count += peer->chosen || peer->truechimer;
-		if (peer->truechimer)
-			clocks[e.count++] = clock_of(peer->stance, time_ns);
+		if (!peer->truechimer)
+			continue;
+		clocks[e.count++] = clock_of(peer->stance, time_ns);
+		if (peer->stance & HOLDS_UTC)
+			e.utc = &time;
 	}
 	for (uint32_t i = 0; i < e.count; i++) {
 		poll.lost |= clocks[i].worth == EVIDENCE_LOST;
@@ -127,6 +128,7 @@ static struct aim_wait weigh_node(struct standing *s, const struct timesync *t,
 				  const struct standing_facts *facts)
 {
 	const int64_t own_ns = own.date.low_ns;
+	const bool is_near = llabs(own_ns - time_ns) <= EVIDENCE_FAR_NS;
 	const struct poll poll =
 		poll_nodes(t, s->stance, time_ns, facts->past_ns);
 
@@ -138,11 +140,28 @@ static struct aim_wait weigh_node(struct standing *s, const struct timesync *t,
 		return own.worth == EVIDENCE_SET ? for_peers : at_once;
 	if (own_ns < poll.verdict.floor_ns)
 		return for_peers;
+	/* With a reference, file time does not follow clocks that are so near. */
 	if (!interval_contains(poll.verdict.date, time_ns))
-		return for_majority;
-	if (llabs(own_ns - time_ns) <= EVIDENCE_FAR_NS)
+		return (struct aim_wait){
+			is_near ? STANDING_PATIENCE_NS : AIM_FOR_EVER,
+			"most of the nodes' clocks differ so, and the "
+			"cluster's time is to follow them"};
+	if (is_near)
 		return for_peers;
 	return s->grade == STANDING_DATELESS ? for_date : for_absent;
+}
+
+/* A node that has lost its references tells the others whether its last UTC
+ * backs their time. If not, its clock has no side to take. */
+static uint32_t stance_in_holdover(uint32_t stance, struct interval own_time,
+				   int64_t utc_ns)
+{
+	if (interval_is_empty(own_time))
+		return stance;
+	return interval_contains(interval_widen(own_time, EVIDENCE_FAR_NS),
+				 utc_ns)
+		       ? stance | HOLDS_UTC
+		       : stance_of(EVIDENCE_ABSENT, 0);
 }
 
 /* -- a follower ------------------------------------------------------------ */
@@ -284,7 +303,8 @@ void standing_update(struct standing *s, struct aim *aim, struct hostdate *date,
 	struct evidence_clock own;
 
 	/* By now the steering has accepted or refused the last time. */
-	if (s->backed_ns != 0 && (date->follows || !facts->steers))
+	if (s->backed_ns != 0 && aim->kind != AIM_NONE &&
+	    (date->follows || !facts->steers))
 		hostdate_settle(date, s->backed_ns, false);
 	own = own_clock(date, facts);
 	s->backed_ns = 0;
@@ -313,6 +333,12 @@ void standing_update(struct standing *s, struct aim *aim, struct hostdate *date,
 		aim->wait = weigh_node(s, t, own, time_ns, facts);
 	} else {
 		s->grade = STANDING_BACKED;
+		if (facts->fallback != NULL)
+			s->stance = stance_in_holdover(
+				s->stance,
+				timesync_clock_at(facts->fallback,
+						  facts->fallback->asof_ns),
+				time_ns);
 	}
 	if (s->grade == STANDING_BACKED && evidence_is_date(time_ns))
 		s->backed_ns = offset_ns;

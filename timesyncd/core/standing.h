@@ -33,6 +33,7 @@ struct standing_facts {
 	int64_t past_ns; /* as in struct evidence */
 	uint32_t steps;	 /* of the shift, or moves of a mesh's date */
 	enum shiftline_word word;
+	const struct timesync_clock *fallback; /* NULL: it is not shown */
 	bool is_old; /* the aim is of an epoch that the peers have left */
 	bool meshed;
 	bool open;     /* a mesh's date may still move to that of absent hosts */

@@ -62,6 +62,7 @@ static void weigh_date(struct shown *shown, const struct timesync *timeline)
 		.steps = shown->scale.steps + shown->moves,
 		.word = line->steps == shown->scale.steps ? shiftline_word(line)
 							  : SHIFTLINE_WORD_NONE,
+		.fallback = shown->fallback.on ? shown_clock(shown) : NULL,
 		.is_old = shown->scale.waiting,
 		.meshed = shown->plain,
 		.open = shown->open,

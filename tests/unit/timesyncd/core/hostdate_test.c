@@ -126,6 +126,18 @@ static void a_slew_a_suspend_and_a_leap_second_are_no_setting(void **state)
 	expect(EVIDENCE_BOOTED, 0);
 }
 
+static void a_steered_vote_counts_a_suspend(void **state)
+{
+	(void)state;
+	date.follows = true;
+	settle(false);
+	now.wall_ns += HOUR;
+	now.boot_ns += HOUR;
+	date.follows = false;
+	pass(S);
+	expect(EVIDENCE_STEERED, 0);
+}
+
 static void a_booted_vote_outlasts_a_step_until_it_is_settled(void **state)
 {
 	(void)state;
@@ -169,6 +181,7 @@ int main(void)
 		TEST(a_synchronised_clock_is_not_raised),
 		TEST(a_setting_is_found_after_a_restart_too),
 		TEST(a_slew_a_suspend_and_a_leap_second_are_no_setting),
+		TEST(a_steered_vote_counts_a_suspend),
 		TEST(a_booted_vote_outlasts_a_step_until_it_is_settled),
 		TEST(a_set_vote_lasts_ten_minutes_or_until_an_order),
 	};

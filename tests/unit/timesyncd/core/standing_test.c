@@ -197,6 +197,17 @@ static void a_word_that_stands_outranks_all_clocks(void **state)
 	WAITS(FOLLOWER, 0);
 }
 
+static void one_node_with_utc_outranks_the_clocks_of_two(void **state)
+{
+	(void)state;
+	begin(0, HOUR, HOUR, 0);
+	WAITS(1, AIM_FOR_EVER);
+	hosts[0].aim.kind = AIM_UTC;
+	facts.fallback = &cluster;
+	exchange();
+	WAITS(1, 0);
+}
+
 static void a_follower_takes_only_a_time_that_ntp_clients_get(void **state)
 {
 	(void)state;
@@ -250,6 +261,7 @@ int main(void)
 		cmocka_unit_test(clocks_behind_the_log_yield_to_its_time),
 		cmocka_unit_test(no_clock_is_set_back_to_a_time_without_evidence),
 		cmocka_unit_test(clocks_that_were_set_make_a_majority),
+		cmocka_unit_test(one_node_with_utc_outranks_the_clocks_of_two),
 		cmocka_unit_test(a_word_that_stands_outranks_all_clocks),
 		cmocka_unit_test(
 			a_follower_takes_only_a_time_that_ntp_clients_get),
