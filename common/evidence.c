@@ -32,6 +32,8 @@ static bool date_of(struct panel panel, uint32_t i, struct interval *date)
 
 	*date = (struct interval){units_add_sat(c->date.low_ns, -by_ns),
 				  units_add_sat(c->date.high_ns, by_ns)};
+	if (c->worth == EVIDENCE_UNDONE && panel.least != EVIDENCE_SET)
+		return false;
 	return c->worth >= panel.least && !evidence_is_lost(c, panel.evidence->past_ns);
 }
 
@@ -68,6 +70,27 @@ static struct interval allowed_by(struct panel panel, uint32_t needed)
 			range.high_ns = MIN(range.high_ns, own.high_ns);
 	}
 	return range;
+}
+
+/* Settings to different dates are separate slips, and no word. */
+static bool are_alike(struct panel panel, uint32_t needed)
+{
+	struct interval own, other;
+
+	for (uint32_t i = 0; i < panel.evidence->count; i++) {
+		uint32_t near = 0;
+
+		if (!date_of(panel, i, &own))
+			continue;
+		own.high_ns = units_add_sat(own.high_ns, EVIDENCE_SETTING_NS);
+		for (uint32_t k = 0; k < panel.evidence->count; k++)
+			near += date_of(panel, k, &other) &&
+				!interval_is_empty(
+					interval_intersect(own, other));
+		if (near >= needed)
+			return true;
+	}
+	return false;
 }
 
 static struct evidence_verdict by_authority(enum evidence_rank rank,
@@ -120,7 +143,7 @@ struct evidence_verdict evidence_weigh(const struct evidence *e)
 		return by_authority(EVIDENCE_UTC, *e->utc);
 	if (tells_date(e->word))
 		return by_authority(EVIDENCE_WORD, *e->word);
-	if (size_of(set) >= most)
+	if (are_alike(set, most))
 		return by_authority(EVIDENCE_WORD, allowed_by(set, most));
 	return by_clocks(e);
 }

@@ -24,6 +24,8 @@
 #define EVIDENCE_SAME_NS NS_PER_SEC
 /* Clocks beyond this distance differ about the date, and not by their drift. */
 #define EVIDENCE_FAR_NS (30 * NS_PER_SEC)
+/* An administrator needs no longer to set most clocks, one after the other. */
+#define EVIDENCE_SETTING_NS (600 * NS_PER_SEC)
 
 /* The history of a host's clock since its boot. Packets, pages and files hold
  * these numbers. */
@@ -36,13 +38,16 @@ enum evidence_worth {
 	 * time has agreed since. */
 	EVIDENCE_KEPT = 4,
 	EVIDENCE_SET = 5, /* somebody has set it to another time */
+	/* The same, and the steering has undone that. The setting counts only
+	 * towards the administrator's word. */
+	EVIDENCE_UNDONE = 6,
 };
 
 enum evidence_rank {
 	EVIDENCE_NONE,	   /* too few clocks tell a date */
 	EVIDENCE_HOST,	   /* a minority does; the others have lost theirs */
 	EVIDENCE_MAJORITY, /* of all hosts */
-	EVIDENCE_WORD,	   /* the command, or most hosts' clocks were set */
+	EVIDENCE_WORD,	   /* the command, or most clocks were set alike */
 	EVIDENCE_UTC,
 };
 
@@ -87,7 +92,7 @@ static inline bool evidence_is_date(int64_t date_ns)
 /* The worth of a number from a packet, a page or a file. */
 static inline enum evidence_worth evidence_worth_of(uint32_t number)
 {
-	return number <= EVIDENCE_SET ? (enum evidence_worth)number
+	return number <= EVIDENCE_UNDONE ? (enum evidence_worth)number
 				      : EVIDENCE_ABSENT;
 }
 

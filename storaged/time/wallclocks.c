@@ -196,6 +196,7 @@ static int64_t moving_ns(const DistributedFs__DateVote *vote)
 {
 	return vote->worth >= EVIDENCE_BOOTED &&
 			       vote->worth != EVIDENCE_STEERED &&
+			       vote->worth != EVIDENCE_UNDONE &&
 			       evidence_is_date(vote->time_ns)
 		       ? vote->time_ns
 		       : 0;

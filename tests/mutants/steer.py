@@ -49,6 +49,10 @@ BY_STANCES = {
     'stance-open-mesh': (STANDING, '!s->moved || facts->open', '!s->moved'),
     'stance-saves-a-guess': (STANDING, 's->grade == STANDING_BACKED && evidence_is_date', 'evidence_is_date'),
 }
+BY_WEIGHING = {
+    'weigh-undone': ('common/evidence.c', 'c->worth == EVIDENCE_UNDONE &&', 'false &&'),
+    'weigh-slips': ('common/evidence.c', 'own.high_ns, EVIDENCE_SETTING_NS', 'own.high_ns, INT64_MAX'),
+}
 BY_POLICIES = {
     'policy-always-local': (AIM, 'if (server->local)', 'if (server != NULL)'),
     'policy-narrow-orphan': ('timesyncd/core/ntp.c', '? excess_ns(code) : 0', '? 0 : 0'),
@@ -60,8 +64,9 @@ BY_POLICIES = {
     'policy-slew': (SYSCLOCK, '(double)s->config.hurry_ppb', 'SYSCLOCK_SLEW_FAST_PPB'),
 }
 
-MUTANTS = SIMULATED | BY_UNIT_TEST | BY_STANCES | BY_POLICIES
+MUTANTS = SIMULATED | BY_UNIT_TEST | BY_STANCES | BY_WEIGHING | BY_POLICIES
 ASKED = (dict.fromkeys(SIMULATED, 'timesyncd/core/aim_test') |
          dict.fromkeys(BY_UNIT_TEST, 'timesyncd/core/sysclock_test') |
          dict.fromkeys(BY_STANCES, 'timesyncd/core/standing_test') |
+         dict.fromkeys(BY_WEIGHING, 'common/evidence_test') |
          dict.fromkeys(BY_POLICIES, 'sim/clock/policy_test'))

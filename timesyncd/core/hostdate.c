@@ -52,6 +52,7 @@ int64_t hostdate_look(struct hostdate *date, struct hostdate_now now)
 		r->saved_ns += now.raw_ns - date->last.raw_ns;
 	if (was_set)
 		note_setting(r, now);
+	date->follows &= !was_set;
 	/* Without an aim, the wall clock counts a suspend and raw does not. */
 	if (!date->follows && r->worth == EVIDENCE_STEERED)
 		r->vote_offset_ns = 0;
@@ -76,7 +77,7 @@ void hostdate_unsteered(struct hostdate *date, bool kept)
 {
 	struct hostdate_record *r = &date->record;
 
-	if (kept || r->worth == EVIDENCE_STEERED)
+	if (kept || r->worth == EVIDENCE_STEERED || r->worth == EVIDENCE_UNDONE)
 		r->worth = EVIDENCE_KEPT;
 	r->vote_offset_ns = 0;
 	date->follows = false;
@@ -100,18 +101,19 @@ void hostdate_settle(struct hostdate *date, int64_t offset_ns, bool ordered)
 	const struct hostdate_now now = date->last;
 	const int64_t own_ns =
 		hostdate_vote(date, now.raw_ns, now.wall_ns).date.low_ns;
-	const bool agrees =
-		llabs(own_ns - now.raw_ns - offset_ns) <= EVIDENCE_SAME_NS;
+	const bool dissents =
+		r->worth >= EVIDENCE_SET && !ordered &&
+		llabs(own_ns - now.raw_ns - offset_ns) > EVIDENCE_SAME_NS;
 
 	r->saved_ns = now.raw_ns + offset_ns;
 	r->found_ns = MIN(r->found_ns, r->saved_ns);
-	if (r->worth == EVIDENCE_SET && !agrees && !ordered &&
-	    (!date->follows || now.raw_ns - r->set_raw_ns < HOSTDATE_SET_NS))
-		return;
-	if (date->follows) {
+	if (date->follows && dissents &&
+	    now.raw_ns - r->set_raw_ns < EVIDENCE_SETTING_NS) {
+		r->worth = EVIDENCE_UNDONE;
+	} else if (date->follows) {
 		r->worth = EVIDENCE_STEERED;
 		r->vote_offset_ns = offset_ns;
-	} else if (r->worth == EVIDENCE_SET) {
+	} else if (r->worth == EVIDENCE_SET && !dissents) {
 		r->worth = EVIDENCE_KEPT;
 	}
 }

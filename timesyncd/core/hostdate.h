@@ -6,7 +6,8 @@
  *	any --another daemon reports it synchronised--> KEPT
  *	any --the steering moves it to a date that has evidence--> STEERED
  *	SET --that date agrees, without steering--> KEPT
- *	STEERED --the steering ends--> KEPT
+ *	  but SET to another date is UNDONE at first, for EVIDENCE_SETTING_NS
+ *	STEERED, UNDONE --the steering ends--> KEPT
  *
  * A step shows as a change of the wall clock minus CLOCK_BOOTTIME, which no slew
  * and no suspend causes. So a daemon also finds the steps made while it was down.
@@ -19,9 +20,6 @@
 #define RAFTFS_TIMESYNCD_CORE_HOSTDATE_H
 
 #include "common/evidence.h"
-
-/* A clock that was set keeps its vote this long against a majority. */
-#define HOSTDATE_SET_NS (600 * NS_PER_SEC)
 
 /* The part that outlives the daemon. */
 struct hostdate_record {

@@ -134,7 +134,8 @@ static struct aim_wait weigh_node(struct standing *s, const struct timesync *t,
 
 	s->confirmed |= own.worth == EVIDENCE_STEERED;
 	grade_node(s, &poll, time_ns, facts);
-	if (own.worth < EVIDENCE_BOOTED || own.worth == EVIDENCE_STEERED)
+	if (own.worth < EVIDENCE_BOOTED || own.worth == EVIDENCE_STEERED ||
+	    own.worth == EVIDENCE_UNDONE)
 		return at_once;
 	if (s->grade == STANDING_BACKED)
 		return own.worth == EVIDENCE_SET ? for_peers : at_once;

@@ -33,7 +33,7 @@ static bool may_stand_in(const struct wallvote_host *host)
 {
 	if (host->file_ns == 0 || host->age_ns < WALLVOTE_REFERENCE_PATIENCE_NS)
 		return false;
-	if (host->worth == EVIDENCE_SET && !host->follows_utc)
+	if (host->worth >= EVIDENCE_SET && !host->follows_utc)
 		return true;
 	return !host->had_utc &&
 	       !is_within(host->own_ns, host->file_ns, EVIDENCE_FAR_NS);
@@ -122,7 +122,7 @@ static bool is_current(const struct count *c, const struct wallvote *vote)
 	if (vote->worth == EVIDENCE_STEERED &&
 	    !shows(c, vote, EVIDENCE_SAME_NS))
 		return false;
-	if (vote->worth == EVIDENCE_SET && vote->set_ts_ns <= c->word_ts_ns)
+	if (vote->worth >= EVIDENCE_SET && vote->set_ts_ns <= c->word_ts_ns)
 		return false;
 	return !contradicts_utc(c, vote);
 }

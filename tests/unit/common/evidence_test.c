@@ -83,6 +83,20 @@ static void clocks_that_were_kept_or_set_are(void **state)
 	       EVIDENCE_HOST, -5, AT(-1));
 }
 
+static void an_undone_setting_counts_only_with_others_like_it(void **state)
+{
+	const struct evidence_clock steered = CLOCK(STEERED, 0);
+
+	(void)state;
+	expect(WEIGH(3, CLOCK(UNDONE, 5), CLOCK(SET, 5), steered), EVIDENCE_WORD,
+	       5, EVIDENCE_LEAST_NS);
+	assert_true(interval_contains(
+		WEIGH(3, CLOCK(UNDONE, 5), CLOCK(SET, 9), steered).date, AT(0)));
+	assert_true(interval_contains(
+		WEIGH(3, CLOCK(UNDONE, 5), CLOCK(BOOTED, 5), steered).date,
+		AT(0)));
+}
+
 static void one_clock_counts_when_no_other_can_tell_a_date(void **state)
 {
 	const struct evidence_verdict open =
@@ -155,6 +169,8 @@ int main(void)
 		cmocka_unit_test(a_majority_overrules_one_clock_of_any_worth),
 		cmocka_unit_test(
 			booted_clocks_are_no_evidence_against_the_past),
+		cmocka_unit_test(
+			an_undone_setting_counts_only_with_others_like_it),
 		cmocka_unit_test(clocks_that_were_kept_or_set_are),
 		cmocka_unit_test(
 			one_clock_counts_when_no_other_can_tell_a_date),

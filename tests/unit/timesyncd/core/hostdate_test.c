@@ -156,14 +156,14 @@ static void a_booted_vote_outlasts_a_step_until_it_is_settled(void **state)
 static void a_set_vote_lasts_ten_minutes_or_until_an_order(void **state)
 {
 	(void)state;
-	date.follows = true;
 	for (int ordered = 0; ordered < 2; ordered++) {
 		now.wall_ns += HOUR;
 		assert_int_equal(pass(S), HOUR);
+		date.follows = true;
 		step(-HOUR);
-		pass(HOSTDATE_SET_NS - S);
+		pass(EVIDENCE_SETTING_NS - S);
 		settle(false);
-		expect(EVIDENCE_SET, HOUR);
+		expect(EVIDENCE_UNDONE, HOUR);
 		assert_int_equal(date.record.saved_ns, now.wall_ns);
 		pass(ordered ? 0 : S);
 		settle(ordered);
