@@ -217,8 +217,9 @@ void step_publish(struct daemon *daemon)
 	const struct meshdate *date = &daemon->carrier.date;
 
 	daemon->shown.moves = date->moves;
+	daemon->shown.weighed = daemon->meshed && !date->old_carrier;
 	daemon->shown.open =
-		daemon->meshed &&
+		daemon->shown.weighed &&
 		meshdate_is_open(date, timesync_clock(layers->timeline)->epoch);
 	daemon->shown.steers = daemon->steer.on;
 	daemon->shown.abstains = !daemon->config.time_sync.follow_wall_clock;

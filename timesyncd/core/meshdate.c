@@ -52,10 +52,9 @@ static void learn_rank(struct meshdate *d, uint64_t epoch, uint32_t carrier)
 			learn(d, epoch, b->origin, b->rank);
 	}
 	/* A carrier of an earlier release never moves its date. */
-	if (d->known_epoch != epoch && carrier < d->count &&
-	    d->reports[carrier].is_old)
-		learn(d, epoch, MAX(d->origin, ORIGIN_UNKNOWN),
-		      EVIDENCE_MAJORITY);
+	d->old_carrier = carrier < d->count && d->reports[carrier].is_old;
+	if (d->known_epoch != epoch && d->old_carrier)
+		learn(d, epoch, MAX(d->origin, ORIGIN_UNKNOWN), EVIDENCE_NONE);
 }
 
 /* After a break of the raw clock, nobody knows the age of a ballot. */

@@ -64,6 +64,7 @@ struct meshdate {
 	uint32_t count, self; /* hosts, and the index of this one */
 	struct meshdate_report reports[MESHDATE_HOSTS_MAX]; /* with our own */
 	bool has_utc;
+	bool old_carrier; /* it weighs no ballots, so the rank says nothing */
 
 	uint64_t origin;
 	enum evidence_rank rank;

@@ -64,7 +64,7 @@ static void weigh_date(struct shown *shown, const struct timesync *timeline)
 							  : SHIFTLINE_WORD_NONE,
 		.fallback = shown->fallback.on ? shown_clock(shown) : NULL,
 		.is_old = shown->scale.waiting,
-		.meshed = shown->plain,
+		.meshed = shown->weighed,
 		.open = shown->open,
 		.abstains = shown->abstains,
 		.steers = shown->steers,

@@ -23,6 +23,7 @@ struct shown {
 	struct timesync_clock utc;    /* for shown_utc_clock() */
 	const struct shiftpage *page; /* NULL: none handed out yet */
 	bool plain;		      /* no storaged tells a shift: a mesh */
+	bool weighed;		      /* its carrier weighs the hosts' clocks */
 	bool open;		      /* a mesh's date may still be outvoted */
 	uint32_t moves;		      /* of that date; each is a disruption */
 	int64_t ask_raw_ns;	      /* the leader is not asked before this */

@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "tests/unit/timesyncd/mesh.h"
+#include "timesyncd/net/packet.h"
 
 #define S	NS_PER_SEC
 #define HOUR	(3600 * S)
@@ -383,10 +384,35 @@ static void nodes_of_an_earlier_release_repeat_the_date(void **state)
 	boot(0, 8 * HOUR);
 	mesh_run(mesh, 5 * S);
 	assert_int_equal(mesh->leader, 1);
-	assert_false(is_open(0));
+	assert_true(date_of(0)->old_carrier);
 	assert_true(settles_at(0));
 	assert_int_equal(mesh->leader, 0);
 	assert_int_equal(date_of(0)->moves, 0);
+	end();
+}
+
+static void an_earlier_release_confirms_no_date(void **state)
+{
+	(void)state;
+	begin(3, 10);
+	mesh_start(mesh, 0);
+	boot(1, 0);
+	boot(2, 0);
+	mesh_run(mesh, 30 * S);
+	assert_false(shows(0));
+	assert_true(is_open(1));
+	boot(0, 8 * HOUR);
+	assert_true(settles_at(0));
+
+	/* Nor does it make the others forget the command. */
+	assert_null(command(1, -DAY));
+	assert_true(settles_at(-DAY));
+	set(0, EVIDENCE_ABSENT, 0);
+	restart(0);
+	assert_true(settles_at(-DAY));
+	assert_true(date_of(1)->old_carrier);
+	mesh_stop(mesh, 0);
+	assert_true(settles_at(-DAY));
 	end();
 }
 
@@ -407,6 +433,39 @@ static void slow_requests_change_no_vote(void **state)
 	meshdate_heard(&date, 2, &late, S);
 	assert_int_equal(meshdate_judge(&date, 7, now_ns, &to_ns), EVIDENCE_NONE);
 	assert_int_equal(date.rank, EVIDENCE_MAJORITY);
+}
+
+/* The largest request must fit its packet, and no value may overflow. */
+static void a_ballot_may_hold_any_numbers(void **state)
+{
+	static const int64_t numbers[] = {INT64_MIN, -1, INT64_MAX};
+	const int64_t now_ns = RAFTFS_RELEASE_S * S;
+
+	(void)state;
+	for (size_t i = 0; i < 9; i++) {
+		const int64_t x = numbers[i % 3], y = numbers[i / 3];
+		const struct meshdate_ballot sent = {
+			EVIDENCE_SET, x, y, x, true, 17, y, 17, EVIDENCE_WORD,
+			true, x == -1 ? -now_ns : x};
+		struct timepacket_head head = {.kind = TIMEPACKET_REQUEST};
+		uint8_t packet[TIMEPACKET_BYTES];
+		struct packet_flags got;
+		struct meshdate date;
+		int64_t to_ns;
+
+		packet_request(packet, &head, -1, 1, -1, true, true, &sent);
+		assert_int_equal(packet_parse_request(packet, &head, &got),
+				 RFS_ERR_OK);
+		assert_true(got.has_ballot && got.ballot.saw_past);
+		assert_int_equal(got.ballot.command_by_ns, sent.command_by_ns);
+		meshdate_init(&date, 3, 0, 0);
+		meshdate_heard(&date, 1, &got.ballot, S);
+		meshdate_heard(&date, 2, &got.ballot, S);
+		assert_int_equal(meshdate_first_ns(&date, 7, S, now_ns), now_ns);
+		meshdate_moved(&date, 17, EVIDENCE_NONE);
+		assert_int_equal(meshdate_judge(&date, 7, now_ns, &to_ns),
+				 EVIDENCE_NONE);
+	}
 }
 
 /* -- any order of booting -------------------------------------------------- */
@@ -477,7 +536,9 @@ int main(void)
 		cmocka_unit_test(a_command_is_carried_out_once_or_never),
 		cmocka_unit_test(utc_outranks_all_also_after_it_is_lost),
 		cmocka_unit_test(nodes_of_an_earlier_release_repeat_the_date),
+		cmocka_unit_test(an_earlier_release_confirms_no_date),
 		cmocka_unit_test(slow_requests_change_no_vote),
+		cmocka_unit_test(a_ballot_may_hold_any_numbers),
 		cmocka_unit_test(a_right_majority_ends_with_the_right_date),
 	};
 
