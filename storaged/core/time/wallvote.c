@@ -43,6 +43,8 @@ static bool may_stand_in(const struct wallvote_host *host)
  * up any error of the rate, and run away from each other. */
 static enum evidence_worth clock_worth(const struct wallvote_host *host)
 {
+	if (host->worth == EVIDENCE_LOST)
+		return EVIDENCE_LOST;
 	if (host->follows_files ||
 	    ((host->steers || host->has_reference) &&
 	     is_within(host->own_ns, host->file_ns, EVIDENCE_SAME_NS)))

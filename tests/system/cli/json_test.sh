@@ -71,6 +71,7 @@ ok "dry runs" $?
 view() { exits=013 json "${1%:*}" "${1#*:}"; } # command:verb
 for_each view status:{nodes,history,raft} clock:{tracking,sources,sourcestats,selectdata,tree,history} &&
 	json clock wait && json clock plot && json clock plot --svg "$W/svg" && [ -s "$W/svg" ] &&
+	json clock set now && has '.result == "set" and .to_ns - .from_ns - .by_ns < 1e4' &&
 	json log && json top --count 1 --interval 100ms &&
 	json metrics && has '.[] | .name == "raftfs_up" and .labels.node == "n1" and .value == 1' &&
 	silent mute DISK_SLOW && json mute && silent unmute DISK_SLOW &&

@@ -27,7 +27,6 @@ dates_now() { # PATH command...: the command gives the file the present time
 	ns=$(rfs 1 stat --json "$1" | grep -oP '"mtime_ns": *\K[0-9]+') &&
 		((ns / 10 ** 9 >= before - 5 && ns / 10 ** 9 <= EPOCHSECONDS + 5))
 }
-stays_wrong() { put && rfs 1 stat /f && ! dates_now /f true; }
 
 world 3
 start_wrong $((-20 * YEAR_NS))
@@ -47,17 +46,9 @@ start_wrong $((10 * YEAR_NS))
 expect_fault FILE_TIME_WRONG ''
 wait_until 10 says "file times are .* ahead"
 ok "status reports file times in the future" $?
-for n in 1 2 3; do number "$n" wall_ns >/dev/null; done
 touch "$W/corrected"
-keeps_for 3 stays_wrong
-ok "running nodes do not step back" $?
-for n in 1 2 3; do
-	stop "$n"
-	start "$n"
-	wait_until 60 serving
-done
 wait_until 20 dates_now /f put
-ok "after a rolling restart new files get the present time" $?
+ok "they step back when the clocks are corrected" $?
 wait_until 20 says "^healthy.*file time [-+][0-9]\."
 ok "status is healthy and shows the distance" $?
 "$B/raftfs" -c "$W/n1/raftfs.conf" log --json | grep -oP '"stamp_ns": *\K[0-9]+' >"$W/stamps" &&

@@ -269,6 +269,17 @@ static void a_wall_clock_stands_in_only_for_utc_that_never_came(void **state)
 	assert_int_equal(worth_of(host, 20), EVIDENCE_SET);
 }
 
+/* Otherwise two raised clocks would outvote the one with a battery. */
+static void a_raised_clock_confirms_no_date(void **state)
+{
+	struct wallvote_host host = {.steers = true, .worth = EVIDENCE_LOST};
+
+	(void)state;
+	assert_int_equal(worth_of(host, 0), EVIDENCE_LOST);
+	host.worth = EVIDENCE_BOOTED;
+	assert_int_equal(worth_of(host, 0), EVIDENCE_STEERED);
+}
+
 /* --- drawn histories --- */
 
 struct history {
@@ -407,6 +418,7 @@ int main(void)
 		cmocka_unit_test(a_later_setting_or_utc_replaces_the_word),
 		cmocka_unit_test(the_word_outlives_a_leader_with_an_odd_oscillator),
 		cmocka_unit_test(the_word_must_be_a_date),
+		cmocka_unit_test(a_raised_clock_confirms_no_date),
 		cmocka_unit_test(a_mark_stays_in_its_band),
 		cmocka_unit_test(a_wall_clock_stands_in_only_for_utc_that_never_came),
 		cmocka_unit_test(weaker_evidence_never_overrules_stronger),
