@@ -75,6 +75,7 @@ struct present {
 	int64_t raw_ns;
 	int64_t ts_ns;
 	struct filetime time;
+	int64_t began_ts_ns; /* of the epoch */
 	int64_t guessed_ns; /* the jump of a recent cold start; 0: none */
 };
 
@@ -216,6 +217,7 @@ static bool present_of(const struct runtime *rt,
 	now->ts_ns = cons.epoch_ts_ns + (now->raw_ns - cons.epoch_raw_ns);
 	now->time =
 		filetime_advance(state->filetime, now->ts_ns - state->ts_ns);
+	now->began_ts_ns = cons.epoch_ts_ns;
 	now->guessed_ns = now->raw_ns - cons.epoch_raw_ns < COLD_START_NS
 				  ? cons.epoch_guessed_ns
 				  : 0;
@@ -359,6 +361,17 @@ static void adopt_shift(struct wallclocks *clocks, const struct present *now)
 	    (time->shift_ns != 0 || time->target_ns != 0))
 		propose_order(clocks, now,
 			      &(struct filetime_order){.move = FILETIME_BEND});
+}
+
+static void correct_cold_start(struct wallclocks *clocks,
+			       const struct present *now)
+{
+	struct filetime_order order;
+
+	if (!clocks->proposing &&
+	    wallsteer_after_cold_start(now->time, now->began_ts_ns,
+				       now->guessed_ns, &order))
+		propose_order(clocks, now, &order);
 }
 
 static void decide(struct wallclocks *clocks)
@@ -595,6 +608,7 @@ void wallclocks_tick(struct wallclocks *clocks)
 	adopt_shift(clocks, &now);
 	if (!deps->rt->config->time_sync.follow_wall_clock)
 		return;
+	correct_cold_start(clocks, &now);
 	/* Voters that have not answered by now are not waited for. */
 	decide(clocks);
 	if (is_round_due(clocks, &now, moving_ns(&vote)))

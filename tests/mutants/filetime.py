@@ -15,8 +15,9 @@ MUTANTS = {
                            'weigh(&c, shows_word, NULL).rank < EVIDENCE_UTC'),
     'filetime-held-set': (VOTE, 'all.rank < EVIDENCE_WORD &&', ''),
     'filetime-held-turn': (STEER, 'shiftline_mark_ppb(ppb, shiftline_word(line))', 'ppb'),
-    'filetime-word-steps': (STEER, 'is_word ? EVIDENCE_SAME_NS : EVIDENCE_FAR_NS', 'EVIDENCE_FAR_NS'),
-    'filetime-kept-slews': (STEER, 'is_word ? EVIDENCE_SAME_NS : EVIDENCE_FAR_NS', 'EVIDENCE_SAME_NS'),
+    'filetime-word-steps': (VOTE, 'all.rank == EVIDENCE_WORD ||', ''),
+    'filetime-kept-slews': (STEER, 'shift_ns - verdict->slewed_ns', 'shift_ns - EVIDENCE_SAME_NS'),
+    'filetime-raised': (VOTE, 'host->worth == EVIDENCE_LOST', 'false'),
     'filetime-epoch': ('storaged/core/time/entrytime.c',
                        'command_time_epoch(a->command) != a->meta.epoch)'
                        '\n\t\treturn RFS_ERR_STALE;\n\tfiletime_aim',
@@ -55,6 +56,8 @@ for test, table in {
     },
     'storaged/core/time/wallsteer_test': {
         'filetime-undo': (VOTE, 'MIN(round->past_shift_ns, c->shift_ns)', 'c->shift_ns'),
+        'filetime-guess': (VOTE, 'verdict.most.high_ns >= round->past_shift_ns', 'false'),
+        'filetime-cut-once': (STEER, 'line->origin_ts_ns < began_ts_ns &&', 'began_ts_ns != 0 &&'),
         'filetime-turn': (STEER, 'if (needs_turn', 'if (false && needs_turn'),
         'filetime-own': (STEER, 'return interval_is_empty(both) ?', 'return interval_is_empty(both) && false ?'),
         'filetime-rate': (STEER, 'steer->count < 3', 'steer->count < 3000000'),

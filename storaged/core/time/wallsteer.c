@@ -218,20 +218,31 @@ bool wallsteer_set(struct filetime time, int64_t ts_ns, int64_t by_ns,
 	       filetime_is_shift(order->amount_ns);
 }
 
+bool wallsteer_after_cold_start(struct filetime time, int64_t began_ts_ns,
+				int64_t guessed_ns, struct filetime_order *order)
+{
+	const struct shiftline *line = &time.line;
+	const int64_t gained_ns =
+		units_scale_ppb(guessed_ns, line->rate_ppb[SHIFTLINE_BENDS]);
+
+	*order = marking(line, FILETIME_STEP_BACK, shiftline_word(line));
+	order->amount_ns = time.shift_ns - gained_ns;
+	return line->origin_ts_ns < began_ts_ns &&
+	       llabs(gained_ns) > EVIDENCE_SAME_NS &&
+	       filetime_is_shift(order->amount_ns);
+}
+
 /* A step forward goes to the low end, because being late is the error that a
- * step repairs. So does a step back, unless the clocks are divided. It breaks
- * the order of ctimes (F6), so it needs the word or a wrong date. False: the
- * error is slewed. */
+ * step repairs. So does a step back, unless the clocks are divided. False:
+ * the error is slewed. */
 static bool order_step(const struct wallvote_verdict *verdict,
 		       struct interval most, int64_t shift_ns,
 		       struct filetime_order *order)
 {
 	const bool is_word = verdict->rank == EVIDENCE_WORD;
 	const bool is_divided = most.high_ns > most.low_ns + FILETIME_STEP_NS;
-	const int64_t back_ns =
-		shift_ns - (is_word ? EVIDENCE_SAME_NS : EVIDENCE_FAR_NS);
 
-	if (MAX(most.high_ns, verdict->floor_ns) < back_ns) {
+	if (MAX(most.high_ns, verdict->floor_ns) < shift_ns - verdict->slewed_ns) {
 		order->move = FILETIME_STEP_BACK;
 		order->amount_ns = MAX(is_divided ? most.high_ns : most.low_ns,
 				       verdict->floor_ns);

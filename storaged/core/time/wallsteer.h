@@ -69,6 +69,13 @@ bool wallsteer_take_over(const struct wallsteer_pace *pace,
 			 const struct shiftline *line,
 			 struct filetime_order *order);
 
+/* The rate of the line corrects an oscillator, and none ran during the
+ * guessed_ns that a cold start has added at the stamp began_ts_ns. This order
+ * takes back the rate's share of that time. False: it is small, or the line has
+ * changed since. */
+bool wallsteer_after_cold_start(struct filetime time, int64_t began_ts_ns,
+				int64_t guessed_ns, struct filetime_order *order);
+
 /* The votes of stamp asof_ts_ns as they would be at ts_ns. */
 static inline struct interval wallsteer_moved(struct interval shift,
 					      int64_t asof_ts_ns, int64_t ts_ns,

@@ -6,6 +6,9 @@
 
 #include "common/check.h"
 
+/* timesyncd dates a setting of the clock when it notices it. */
+#define NOTICE_NS (250 * NS_PER_MS)
+
 /* --- a voter --- */
 
 static bool is_within(int64_t a_ns, int64_t b_ns, int64_t room_ns)
@@ -160,7 +163,7 @@ struct wallvote_verdict wallvote_weigh(const struct wallvote_round *round,
 		.round = round,
 		.shift_ns = line->serial ? shiftline_at(line, round->ts_ns)
 					 : time->shift_ns,
-		.word_ts_ns = word ? line->origin_ts_ns : INT64_MIN,
+		.word_ts_ns = word ? line->origin_ts_ns + NOTICE_NS : INT64_MIN,
 	};
 
 	CHECK(round->count <= WALLVOTE_VOTERS_MAX);
@@ -178,8 +181,14 @@ struct wallvote_verdict wallvote_weigh(const struct wallvote_round *round,
 			   weigh(&c, shows_word, NULL).rank < EVIDENCE_MAJORITY,
 	};
 
-	verdict.confirms = word != SHIFTLINE_WORD_NONE ||
+	/* A step back breaks the order of ctimes (F6). It is for the word, for
+	 * a time that was only guessed, and for a wrong date. */
+	verdict.slewed_ns = all.rank == EVIDENCE_WORD ||
+					    verdict.most.high_ns >= round->past_shift_ns
+				    ? EVIDENCE_SAME_NS
+				    : EVIDENCE_FAR_NS;
+	verdict.confirms = verdict.is_held ||
 			   (all.rank >= EVIDENCE_MAJORITY &&
-			    verdict.most.low_ns >= c.shift_ns - EVIDENCE_FAR_NS);
+			    verdict.most.low_ns >= c.shift_ns - 2 * EVIDENCE_SAME_NS);
 	return verdict;
 }

@@ -66,8 +66,9 @@ struct wallvote_verdict {
 	enum evidence_rank rank;
 	struct interval most; /* shifts that the evidence allows */
 	int64_t floor_ns;     /* no step may end at a lower shift */
+	int64_t slewed_ns;    /* up to this much, an earlier time is slewed to */
 	bool is_held;  /* the word stands, and `most` is weaker evidence */
-	bool confirms; /* file time is not far ahead of a majority */
+	bool confirms; /* file time is not ahead of a majority */
 };
 
 /* `time` may be of any stamp since the round began. */

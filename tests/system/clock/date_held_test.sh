@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Three nodes do not steer their hosts' clocks. These clocks neither undo a date that
-# the administrator has set, nor take files back after a boot. UTC overrules both.
+# the administrator has set, nor take files back after a boot.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
 # shellcheck source=tests/system/clock/dated.sh
@@ -36,5 +36,17 @@ power_cut $((-90 * DAY))
 restart && keeps_for 4 rises
 ok "clocks that boot 90 days early date no file before an older one" $?
 
+as_member() { # of the daemons' group
+	cp "$B/raftfs" "$W/raftfs" && chmod -R go+rX "$W/raftfs" "$W/n1/run" && chmod go+x "$W" "$W/n1" &&
+		"$BESIDE" setpriv --reuid 54321 --regid "$(stat -c %g "$W/n1/run/files.sock")" --clear-groups \
+			"$W/raftfs" -s "$W/n1/run/files.sock" "$@" >"$W/said" 2>&1 </dev/null
+}
+! as_member clock set +1h && grep -q "only root" "$W/said"
+ok "another user of the control socket is refused" $?
+
 stop 1 2 3
-serve_time 127.0.0.1 20000
+serve_time 10.77.7.1 20000
+extra_conf='time_sync { reference = "ntp" servers = "10.77.7.1" }'
+for n in 1 2 3; do node_conf $n >"$W/n$n/raftfs.conf"; done
+restart && wait_until 30 dates_files 1 20000 && refuses 1 "has UTC" 1 -20s
+ok "with UTC the command refuses" $?

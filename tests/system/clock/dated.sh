@@ -36,7 +36,7 @@ begin_dated() { # seconds
 	wait_until 60 serving
 }
 
-# timesyncd knows a boot by the number in its file of the date.
+# Without its file of the date, timesyncd takes the clock for one that has just booted.
 power_cut() { # seconds by which the clocks are then off
 	local n
 	stop 1 2 3

@@ -181,6 +181,35 @@ static void a_majority_only_undoes_the_jump_of_a_cold_start(void **state)
 	assert_true(llabs(run.time.shift_ns + 2 * DAY_NS) <= NS_PER_MS);
 }
 
+static void a_small_wrong_guess_is_undone_too(void **state)
+{
+	struct run run = new_run(0, false);
+
+	(void)state;
+	run.wall_ns = -5 * NS_PER_SEC;
+	run.past_shift_ns = -HOUR_NS;
+	vote(&run);
+	assert_true(llabs(run.time.shift_ns - run.wall_ns) <= NS_PER_MS);
+}
+
+static void the_rate_does_not_count_a_power_cut(void **state)
+{
+	struct run run = new_run(50000, false);
+	struct filetime_order order;
+
+	(void)state;
+	pass(&run, DAY_NS);
+	const int64_t shift_ns = run.time.shift_ns;
+	const int64_t ts_ns = START_NS + 8 * DAY_NS;
+	struct filetime time = filetime_enter_epoch(run.time, 7 * DAY_NS);
+
+	assert_false(wallsteer_after_cold_start(time, ts_ns, 0, &order));
+	assert_true(wallsteer_after_cold_start(time, ts_ns, 7 * DAY_NS, &order));
+	assert_int_equal(filetime_steer(&time, ts_ns, &order), RFS_ERR_OK);
+	assert_true(llabs(time.shift_ns - shift_ns) < NS_PER_MS);
+	assert_false(wallsteer_after_cold_start(time, ts_ns, 7 * DAY_NS, &order));
+}
+
 static const int64_t odd_ppb[] = {480000,    -500000,	900000,
 				  -90909091, 111111111, 0};
 
@@ -300,6 +329,8 @@ int main(void)
 		cmocka_unit_test(a_leader_with_a_wrong_utc_moves_nothing),
 		cmocka_unit_test(nor_does_it_when_only_one_other_node_votes),
 		cmocka_unit_test(a_new_leader_keeps_the_rate_without_votes),
+		cmocka_unit_test(a_small_wrong_guess_is_undone_too),
+		cmocka_unit_test(the_rate_does_not_count_a_power_cut),
 		cmocka_unit_test(clocks_that_were_set_tell_no_rate),
 		cmocka_unit_test(
 			a_majority_only_undoes_the_jump_of_a_cold_start),
