@@ -188,7 +188,7 @@ static DistributedFs__DateVote read_vote(struct wallclocks *clocks,
 	vote.worth = answer.worth;
 	vote.is_utc = answer.is_utc;
 	if (sample.date.set_raw_ns != 0)
-		vote.set_age_ns = raw_ns - sample.date.set_raw_ns;
+		vote.set_age_ns = MAX(raw_ns - sample.date.set_raw_ns, 1);
 	return vote;
 }
 
@@ -429,7 +429,7 @@ static void add_vote(struct wallclocks *clocks,
 		.shift = {low_ns, low_ns + took_ns},
 		.worth = worth,
 		.is_utc = vote->is_utc,
-		.set_ts_ns = round->began_ts_ns - MAX(vote->set_age_ns, 0),
+		.set_ts_ns = vote->set_age_ns > 0 ? round->began_ts_ns - vote->set_age_ns : 0,
 	};
 	round->steered_count += worth == EVIDENCE_STEERED;
 	if (round->vote_count == round->voter_count)

@@ -99,9 +99,12 @@ static bool reads_utc(const struct count *c, const struct wallvote *vote)
 	return vote->is_utc;
 }
 
+/* A clock that was set to the word by hand is less exact. */
 static bool shows_word(const struct count *c, const struct wallvote *vote)
 {
-	return shows(c, vote, FILETIME_STEP_NS);
+	return shows(c, vote,
+		     vote->set_ts_ns > c->word_ts_ns ? EVIDENCE_SAME_NS
+						     : FILETIME_STEP_NS);
 }
 
 /* A minority's UTC moves nothing, but no wall clock overrules it. */

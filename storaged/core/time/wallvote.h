@@ -47,7 +47,7 @@ struct wallvote {
 	struct interval shift; /* contains its time minus the stamps */
 	enum evidence_worth worth;
 	bool is_utc;
-	int64_t set_ts_ns; /* SET: the stamp at which the clock was set */
+	int64_t set_ts_ns; /* when the clock was last set; 0: not since its boot */
 };
 
 #define WALLVOTE_VOTERS_MAX 16u

@@ -9,7 +9,7 @@
 date_at() { date -ud "@$((${EPOCHREALTIME/[.,]/} / 1000000 + $1)).${EPOCHREALTIME#*[.,]}" +%FT%T.%NZ; }
 dates_files() { # N seconds: a new file gets that date
 	local before=$EPOCHSECONDS ns
-	echo x | rfs "$1" put - /f && ns=$(rfs "$1" stat --json /f | jq .mtime_ns) &&
+	echo x | rfs "$1" put - /f && ns=$(rfs "$1" stat --json /f | jq ".[0].mtime_ns") &&
 		awk -v s="$ns" -v from="$((before + $2 - 2))" -v to="$((EPOCHSECONDS + $2 + 3))" \
 			'BEGIN { exit !(s / 1e9 >= from && s / 1e9 <= to) }'
 }

@@ -191,6 +191,20 @@ static void the_word_stands_until_most_clocks_show_it(void **state)
 	assert_int_equal(ROUND(&l, booted(5000), booted(5000)), 5000);
 }
 
+static void clocks_that_were_set_to_the_word_show_it_roughly(void **state)
+{
+	struct leader l = new_leader(1);
+	struct wallvote near = {.shift = {S / 2, S / 2}, .worth = EVIDENCE_KEPT};
+
+	(void)state;
+	give_word(&l, 0);
+	ROUND(&l, near);
+	assert_int_equal(shiftline_word(&l.time.line), SHIFTLINE_WORD_HELD);
+	near.set_ts_ns = l.ts_ns;
+	ROUND(&l, near);
+	assert_int_equal(shiftline_word(&l.time.line), SHIFTLINE_WORD_SET);
+}
+
 static void a_later_setting_or_utc_replaces_the_word(void **state)
 {
 	struct leader l = new_leader(3);
@@ -419,6 +433,7 @@ int main(void)
 		cmocka_unit_test(the_word_outlives_a_leader_with_an_odd_oscillator),
 		cmocka_unit_test(the_word_must_be_a_date),
 		cmocka_unit_test(a_raised_clock_confirms_no_date),
+		cmocka_unit_test(clocks_that_were_set_to_the_word_show_it_roughly),
 		cmocka_unit_test(a_mark_stays_in_its_band),
 		cmocka_unit_test(a_wall_clock_stands_in_only_for_utc_that_never_came),
 		cmocka_unit_test(weaker_evidence_never_overrules_stronger),
