@@ -6,8 +6,8 @@
 
 #include "common/check.h"
 
-/* timesyncd dates a setting of the clock when it notices it. */
-#define NOTICE_NS (250 * NS_PER_MS)
+/* Within this time, timesyncd has seen a step and ended its clock's vote. */
+#define SEEN_NS (5 * NS_PER_SEC)
 
 /* --- a voter --- */
 
@@ -75,7 +75,7 @@ struct wallvote_answer wallvote_answer(const struct wallvote_host *host)
 struct count {
 	const struct wallvote_round *round;
 	int64_t shift_ns;
-	int64_t word_ts_ns; /* of the mark in the line; INT64_MIN: none */
+	int64_t word_ts_ns; /* of a held or recent word; INT64_MIN: none */
 };
 
 typedef bool admits_vote(const struct count *c, const struct wallvote *vote);
@@ -162,11 +162,14 @@ struct wallvote_verdict wallvote_weigh(const struct wallvote_round *round,
 {
 	const struct shiftline *line = &time->line;
 	const enum shiftline_word word = shiftline_word(line);
+	const bool is_recent = word == SHIFTLINE_WORD_HELD ||
+			       (word == SHIFTLINE_WORD_SET &&
+				round->ts_ns < line->origin_ts_ns + SEEN_NS);
 	const struct count c = {
 		.round = round,
 		.shift_ns = line->serial ? shiftline_at(line, round->ts_ns)
 					 : time->shift_ns,
-		.word_ts_ns = word ? line->origin_ts_ns + NOTICE_NS : INT64_MIN,
+		.word_ts_ns = is_recent ? line->origin_ts_ns : INT64_MIN,
 	};
 
 	CHECK(round->count <= WALLVOTE_VOTERS_MAX);

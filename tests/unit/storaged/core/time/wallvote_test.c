@@ -149,6 +149,7 @@ static void clocks_that_were_set_apart_step_it_to_the_nearer(void **state)
 	assert_int_equal(ROUND(&l, set(-20, ts_ns), set(-25, ts_ns), steered(0)),
 			 -20);
 	assert_int_equal(shiftline_word(&l.time.line), SHIFTLINE_WORD_SET);
+	l.ts_ns = ts_ns + S; /* before timesyncd has seen the step */
 	assert_int_equal(
 		ROUND(&l, steered(-20), set(-25, ts_ns), set(-28, l.ts_ns)),
 		-20);
@@ -189,6 +190,19 @@ static void the_word_stands_until_most_clocks_show_it(void **state)
 	assert_int_equal(l.time.line.steps, 1);
 	/* The clocks have counted a power cut. */
 	assert_int_equal(ROUND(&l, booted(5000), booted(5000)), 5000);
+}
+
+static void the_end_of_the_word_loses_no_setting(void **state)
+{
+	struct leader l = new_leader(3);
+
+	(void)state;
+	give_word(&l, 900 * S);
+	const struct wallvote first = set(7, l.ts_ns);
+
+	ROUND(&l, first, steered(900), steered(900));
+	assert_int_equal(shiftline_word(&l.time.line), SHIFTLINE_WORD_SET);
+	assert_int_equal(ROUND(&l, first, set(7, l.ts_ns), steered(900)), 7);
 }
 
 static void clocks_that_were_set_to_the_word_show_it_roughly(void **state)
@@ -434,6 +448,7 @@ int main(void)
 		cmocka_unit_test(the_word_must_be_a_date),
 		cmocka_unit_test(a_raised_clock_confirms_no_date),
 		cmocka_unit_test(clocks_that_were_set_to_the_word_show_it_roughly),
+		cmocka_unit_test(the_end_of_the_word_loses_no_setting),
 		cmocka_unit_test(a_mark_stays_in_its_band),
 		cmocka_unit_test(a_wall_clock_stands_in_only_for_utc_that_never_came),
 		cmocka_unit_test(weaker_evidence_never_overrules_stronger),
