@@ -10,6 +10,7 @@
 #define UNSAVED_NS (3600 * NS_PER_SEC)
 /* A follower learns this late that its sources have stopped serving. */
 #define HEARSAY_NS (70 * NS_PER_SEC)
+#define LAG_NS (5 * NS_PER_SEC)
 /* A clock that is slewed at least this fast is under repair. */
 #define REPAIR_PPB 10000000
 
@@ -241,8 +242,26 @@ static void check_follower(struct oracle *oracle)
 			    seconds(moved_ns));
 }
 
+/* Pages learn a little later of a step forward. */
+static int64_t known_past_ns(struct oracle *oracle)
+{
+	const int64_t age_ns = oracle->site->utc_ns - oracle->lagged_ns;
+
+	if (age_ns >= LAG_NS) {
+		oracle->lagging_ns[1] = age_ns >= 2 * LAG_NS
+						? oracle->past_ns
+						: oracle->lagging_ns[0];
+		oracle->lagging_ns[0] = oracle->past_ns;
+		oracle->lagged_ns = oracle->site->utc_ns;
+	}
+	return MIN(oracle->past_ns,
+		   MIN(oracle->lagging_ns[0], oracle->lagging_ns[1]));
+}
+
 void oracle_check_dates(struct oracle *oracle)
 {
+	const int64_t past_ns = known_past_ns(oracle);
+
 	check_follower(oracle);
 	for (uint32_t i = 0; i < SITE_HOSTS; i++) {
 		const struct site_host *host = &oracle->site->hosts[i];
@@ -251,11 +270,11 @@ void oracle_check_dates(struct oracle *oracle)
 			continue;
 		const struct interval time = page_time(host);
 
-		if (!interval_is_empty(time) && is_past(oracle, time.high_ns))
+		if (!interval_is_empty(time) && time.high_ns < past_ns - ORACLE_SAME_NS)
 			oracle_fail(oracle,
 				    "past: the page of %s is %.3f s before it",
 				    site_name(host),
-				    seconds(oracle->past_ns - time.high_ns));
+				    seconds(past_ns - time.high_ns));
 	}
 }
 

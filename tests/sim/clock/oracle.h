@@ -26,6 +26,7 @@ struct oracle {
 	/* Most nodes have it, or boot with it in time to be waited for. */
 	bool most_are_right;
 	int64_t past_ns;  /* the latest right date that the cluster has kept */
+	int64_t lagging_ns[2], lagged_ns; /* that a few seconds ago; UTC then */
 	int64_t file_ns;  /* of the newest file */
 	int64_t file_off_ns;
 	uint32_t serving_count; /* nodes that give NTP clients a time */

@@ -34,6 +34,7 @@ static struct site site;
 static struct oracle oracle;
 static struct story_so_far {
 	int64_t write_gap_ns, write_ns; /* between files; UTC of the next one */
+	int64_t set_ns; /* UTC when a node was last set to a wrong date */
 	uint32_t boot_count;		/* of the whole site */
 	int64_t first_off_ns;		/* of the first node's page */
 	bool has_jumped;		/* that page, since the client's boot */
@@ -392,6 +393,8 @@ static void set_clock(uint32_t i, int64_t off_ns)
 		   site_name(&site.hosts[i]), (double)off_ns / 1e9);
 	site_set_clock(&site.hosts[i], off_ns);
 	oracle_was_set(&oracle, &site.hosts[i]);
+	if (i < SITE_NODES && oracle.hosts[i].was_set)
+		so_far.set_ns = site.utc_ns;
 }
 
 /* `good_count` nodes have the right date. Some hosts are minutes late. */
@@ -521,9 +524,13 @@ static void reboot_one(void)
 	boot(victim, bad_clock_ns());
 }
 
+/* Settings within ten minutes may be one setting of most clocks. */
 static void set_one_clock(void)
 {
-	set_clock(draw_victim(),
+	const uint32_t victim = draw_victim();
+
+	run(so_far.set_ns + PATIENCE_NS - site.utc_ns);
+	set_clock(victim,
 		  oracle.right_ns + ONE_OF(20 * S, -20 * S, 5 * HOUR, -5 * HOUR,
 					   30 * DAY, -30 * DAY));
 }

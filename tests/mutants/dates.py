@@ -1,0 +1,48 @@
+"""A mutant of each rule of the order of evidence for the date. Whole hosts must show its harm."""
+
+EVIDENCE = 'common/evidence.c'
+HOSTDATE = 'timesyncd/core/hostdate.c'
+MESHDATE = 'timesyncd/core/meshdate.c'
+STANDING = 'timesyncd/core/standing.c'
+SYSCLOCK = 'timesyncd/core/sysclock.c'
+WALLVOTE = 'storaged/core/time/wallvote.c'
+WALLSTEER = 'storaged/core/time/wallsteer.c'
+
+MUTANTS = {
+    # Weaker evidence never overrules stronger.
+    'date-clocks-over-utc': (WALLVOTE, 'if (evidence_is_date(utc_ns))', 'if (false)'),
+    'date-clocks-over-word': (WALLSTEER, 'round->verdict.is_held ||', ''),
+    'date-clocks-over-mesh-word': (MESHDATE, 'MAX(d->rank, EVIDENCE_HOST)',
+                                   'MIN(MAX(d->rank, EVIDENCE_HOST), EVIDENCE_MAJORITY)'),
+    'date-settings-no-word': (EVIDENCE, 'if (size_of(set) >= most)', 'if (false)'),
+    'date-one-setting-is-word': (EVIDENCE, 'if (size_of(set) >= most) return by_authority(EVIDENCE_WORD, allowed_by(set, most));',
+                                 'if (size_of(set) >= 1) return by_authority(EVIDENCE_WORD, allowed_by(set, 1));'),
+    'date-one-clock-wins': (EVIDENCE, 'size >= most ? most : able / 2 + 1', '1'),
+    'date-one-clock-unheard': (EVIDENCE, 'able -= evidence_is_lost(&e->clocks[i], e->past_ns);', ';'),
+    'date-tie-yields': (STANDING, '? for_date : for_absent;', '? for_date : at_once;'),
+    # A clock that has merely booted is no evidence against the past.
+    'date-files-have-no-past': (WALLVOTE, 'MIN(round->past_shift_ns, c->shift_ns)', '-round->ts_ns'),
+    'date-booted-is-kept': (EVIDENCE, 'c->worth == EVIDENCE_BOOTED &&', 'false &&'),
+    'date-kept-is-booted': (EVIDENCE, 'if (allowed_by(kept, most).high_ns < e->past_ns)', 'if (false)'),
+    'date-setting-unseen': (HOSTDATE, 'r->worth = EVIDENCE_SET;', ''),
+    # A steering daemon saves the date, and raises its host to it.
+    'date-unsaved': (HOSTDATE, 'r->saved_ns = now.raw_ns + offset_ns;', ''),
+    'date-unraised': (HOSTDATE, '? behind_ns : 0', '? 0 : 0'),
+    'date-saved-only-rises': (HOSTDATE, 'r->saved_ns = now.raw_ns + offset_ns;',
+                              'r->saved_ns = MAX(r->saved_ns, now.raw_ns + offset_ns);'),
+    # A follower is not set to a time that its source would not serve.
+    'date-follows-unserved': (STANDING, 'served ? s->grade : STANDING_UNSERVED', 's->grade'),
+    # A mesh begins at the median, and late hosts correct it.
+    'date-mesh-first-clock': (MESHDATE, 'is_valid(guess_ns) ? guess_ns : wall_ns', 'wall_ns'),
+    'date-mesh-never-moves': ('timesyncd/core/carrier.c', 'by == EVIDENCE_NONE ||', 'by != EVIDENCE_WORD ||'),
+    'date-mesh-closes-early': (MESHDATE, 'agreeing > d->count / 2 ||', 'agreeing > 0 ||'),
+    # No source is believed with a date long before this release.
+    'date-1970': ('timesyncd/references/references.c', 'if (!evidence_is_date(ntp_unix_ns(answer->transmit)))',
+                  'if (false)'),
+    # max_change limits the jumps of sources, but not the repair of a host.
+    'date-any-jump': (SYSCLOCK, 'return exceeds_max_change(s, away_ns) &&', 'return false &&'),
+    'date-no-repair': (SYSCLOCK, 'exceeds_max_change(s, units_add_sat(away_ns, s->own_ns))', 'true'),
+    'date-order-refused': (STANDING, 'aim->orders++;', ''),
+}
+
+ASKED = dict.fromkeys(MUTANTS, 'sim/clock/policy_test')
