@@ -24,6 +24,9 @@
 /* The manual lets a host wait 10 minutes for the clocks of absent nodes. */
 #define PATIENCE_NS (700 * S)
 
+/* The leader asks for the clocks this often, at least. */
+#define ROUND_NS (20 * S)
+
 #define ONE_OF(...)                                                            \
 	((const int64_t[]){__VA_ARGS__})[draw(                                 \
 		sizeof((int64_t[]){__VA_ARGS__}) / sizeof(int64_t))]
@@ -414,6 +417,8 @@ static void boot_all(uint32_t good_count, int64_t (*other_ns)(void))
 	oracle.most_are_right = good_count >= majority() && !was_ahead &&
 				last_ns < PATIENCE_NS;
 	for (uint32_t i = 0; i < count; i++) {
+		if (site.hosts[order[i]].daemon != NULL)
+			continue;
 		run(i + 1 == count ? last_ns : 0);
 		boot(order[i],
 		     good >> order[i] & 1 ? good_battery_ns() : other_ns());
@@ -464,29 +469,42 @@ static void start_site(void)
 	restore_uplink();
 }
 
-static void switch_off(void)
+/* Through a short cut, the follower and one node may keep their power. */
+static void switch_off(bool may_spare)
 {
-	const int64_t for_ns = ONE_OF(30 * S, HOUR, 7 * DAY);
+	const int64_t for_ns = ONE_OF(30 * S, 300 * S, HOUR, 7 * DAY);
+	const uint32_t node = (uint32_t)draw(site.node_count);
+	uint32_t spared = 0;
 	const bool is_cut = draw(4) != 0;
 
 	site_trace(&site, "%s for %" PRId64 " s",
 		   is_cut ? "no power" : "shut down", (int64_t)(for_ns / S));
+	if (may_spare && for_ns < HOUR) {
+		spared = (uint32_t)draw(2) << SITE_FOLLOWER;
+		if (site.node_count > 1 && so_far.has_evidence && draw(3) == 0 &&
+		    oracle_is_right(&oracle, oracle_off_ns(&site.hosts[node])))
+			spared |= 1u << node;
+	}
 	for (uint32_t i = 0; i < SITE_HOSTS; i++)
-		(is_cut ? site_cut_power : site_shut_down)(&site.hosts[i]);
-	site.utc_ns += for_ns;
-	oracle.served_ns = 0;
+		if (!(spared >> i & 1))
+			(is_cut ? site_cut_power
+				: site_shut_down)(&site.hosts[i]);
+	if (spared != 0)
+		run(for_ns);
+	else
+		site.utc_ns += for_ns;
 }
 
 static void cut_power(void)
 {
-	switch_off();
+	switch_off(true);
 	start_site();
 }
 
 /* The server was or becomes a month ahead, so the saved dates may be wrong. */
 static void change_server(void)
 {
-	switch_off();
+	switch_off(false);
 	oracle_redate(&oracle, oracle.right_ns == 0 ? 30 * DAY : 0);
 	restore_uplink();
 	so_far.may_be_ahead = true;
@@ -564,6 +582,47 @@ static void set_most_clocks(void)
 	so_far.has_evidence = true;
 }
 
+/* The administrator follows the advice of `raftfs status`. */
+static void repair_clocks(void)
+{
+	for (uint32_t i = 0; i < SITE_HOSTS; i++)
+		if (site.hosts[i].daemon != NULL &&
+		    !oracle_is_right(&oracle, oracle_off_ns(&site.hosts[i])))
+			set_clock(i, good_battery_ns());
+	run(ROUND_NS);
+}
+
+/* As in an upgrade. The clocks stay as they are. */
+static void restart_daemons(void)
+{
+	const int64_t slow_ns = ONE_OF(1, 30 * S);
+	uint32_t order[SITE_HOSTS];
+	const uint32_t count = shuffle(order, true);
+
+	for (uint32_t i = 0; i < count; i++) {
+		site_restart(&site.hosts[order[i]]);
+		run(draw(slow_ns));
+	}
+}
+
+/* Each battery clock keeps its error. */
+static void reboot_as_they_are(void)
+{
+	int64_t off_ns[SITE_HOSTS];
+	uint32_t order[SITE_HOSTS];
+	const uint32_t count = shuffle(order, true);
+
+	for (uint32_t i = 0; i < count; i++)
+		off_ns[i] = oracle_off_ns(&site.hosts[order[i]]);
+	switch_off(false);
+	for (uint32_t i = 0; i < count; i++) {
+		boot(order[i], off_ns[i]);
+		run(draw(10 * S));
+	}
+}
+
+/* Clocks that are not steered keep the old date, and must not bring it back. A
+ * mesh has no log, so its date ends with its last daemon. */
 static void set_date(void)
 {
 	struct site_host *host = &site.hosts[draw(site.node_count)];
@@ -575,15 +634,12 @@ static void set_date(void)
 		oracle_fail(&oracle, "clock set is %s",
 			    site.has_server ? "taken beside UTC" : "refused");
 	so_far.has_evidence = true;
-}
-
-/* The administrator follows the advice of `raftfs status`. */
-static void repair_clocks(void)
-{
-	for (uint32_t i = 0; i < SITE_HOSTS; i++)
-		if (site.hosts[i].daemon != NULL &&
-		    !oracle_is_right(&oracle, oracle_off_ns(&site.hosts[i])))
-			set_clock(i, good_battery_ns());
+	settle();
+	if (!site.is_mesh && draw(2)) {
+		(draw(2) ? restart_daemons : reboot_as_they_are)();
+		settle();
+	}
+	repair_clocks();
 }
 
 /* After a power cut, chronyd keeps the clocks that raftfs does not steer. */
@@ -593,12 +649,9 @@ static void hand_to_chronyd(void)
 
 	for (uint32_t i = 0; i < site.node_count; i++)
 		free_count += !site.hosts[i].policy.steers;
-	if (free_count < majority() || !so_far.has_evidence)
+	if (free_count < majority())
 		return;
-	/* The command outranks the clocks until most of them have shown it. */
-	repair_clocks();
-	settle();
-	switch_off();
+	switch_off(false);
 	oracle_redate(&oracle, oracle.right_ns == -30 * DAY ? 0 : -30 * DAY);
 	const uint32_t count = shuffle(order, true);
 
@@ -620,7 +673,7 @@ static void draw_episode(void)
 	if (lot < 4)
 		cut_power();
 	else if (lot < 5 && so_far.has_evidence)
-		reboot_one();
+		(draw(4) ? reboot_one : restart_daemons)();
 	else if (lot < 6 && so_far.has_evidence)
 		set_one_clock();
 	else if (lot < (site.has_server ? 7 : 8))

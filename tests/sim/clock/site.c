@@ -243,16 +243,12 @@ static void write_config(const struct site_host *host, const char *path)
 
 /* -- hosts ----------------------------------------------------------------- */
 
-void site_boot(struct site_host *host, int64_t off_ns)
+static void start_daemons(struct site_host *host)
 {
-	struct site *site = host->site;
+	const struct site *site = host->site;
 	char path[PATH_BYTES];
 
-	site_shut_down(host);
-	site_trace(site, "%s boots, %+.3f s from UTC", names[host->index],
-		   (double)off_ns / 1e9);
 	site_running = host;
-	site_kernel_boot(host, site->utc_ns + off_ns);
 	write_config(host, path_of(host, "conf", path));
 	host->loop = site_loop_new();
 	host->daemon = calloc(1, sizeof(*host->daemon));
@@ -267,6 +263,22 @@ void site_boot(struct site_host *host, int64_t off_ns)
 		site_node_start(host);
 	}
 	CHECK(daemon_open(host->daemon, &host->key));
+}
+
+void site_boot(struct site_host *host, int64_t off_ns)
+{
+	site_shut_down(host);
+	site_trace(host->site, "%s boots, %+.3f s from UTC", names[host->index],
+		   (double)off_ns / 1e9);
+	site_kernel_boot(host, host->site->utc_ns + off_ns);
+	start_daemons(host);
+}
+
+void site_restart(struct site_host *host)
+{
+	site_shut_down(host);
+	site_trace(host->site, "%s restarts its daemons", names[host->index]);
+	start_daemons(host);
 }
 
 void site_shut_down(struct site_host *host)

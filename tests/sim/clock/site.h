@@ -86,6 +86,9 @@ void site_end(struct site *site);
 /* The host boots with a wall clock that is off_ns ahead of UTC. */
 void site_boot(struct site_host *host, int64_t off_ns);
 
+/* Its daemons stop, and start again at once. */
+void site_restart(struct site_host *host);
+
 /* Both do nothing to a host that is down. */
 void site_shut_down(struct site_host *host);
 void site_cut_power(struct site_host *host);

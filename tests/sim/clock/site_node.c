@@ -54,6 +54,7 @@ struct site_node {
 	uint8_t data[ENTRIES_MAX][ENTRY_BYTES];
 	struct memkv *state;
 	uint64_t applied_index;
+	uint64_t boot_count; /* of the memo */
 
 	struct node_life {
 		struct raft *raft;
@@ -472,6 +473,8 @@ static void start_raftd(struct site_host *host)
 		config.members[i].id = i + 1;
 	pages_now(node->life.pages, &now);
 	node->stored.entries = node->entries;
+	node->stored.same_boot = node->boot_count == host->boot_count;
+	node->boot_count = host->boot_count;
 	node->life.raft = raft_new(&config, &node->stored, &now);
 	CHECK(node->life.raft != NULL);
 	ev_timer_init(&node->life.deadline, on_deadline, 0, 0);
