@@ -14,9 +14,9 @@ MUTANTS = {
     'date-clocks-over-word': (WALLSTEER, 'round->verdict.is_held ||', ''),
     'date-clocks-over-mesh-word': (MESHDATE, 'MAX(d->rank, EVIDENCE_HOST)',
                                    'MIN(MAX(d->rank, EVIDENCE_HOST), EVIDENCE_MAJORITY)'),
-    'date-settings-no-word': (EVIDENCE, 'if (size_of(set) >= most)', 'if (false)'),
-    'date-one-setting-is-word': (EVIDENCE, 'if (size_of(set) >= most) return by_authority(EVIDENCE_WORD, allowed_by(set, most));',
-                                 'if (size_of(set) >= 1) return by_authority(EVIDENCE_WORD, allowed_by(set, 1));'),
+    'date-settings-no-word': (EVIDENCE, 'if (are_alike(set, most))', 'if (false)'),
+    'date-one-setting-is-word': (EVIDENCE, 'if (are_alike(set, most)) return by_authority(EVIDENCE_WORD, allowed_by(set, most));',
+                                 'if (are_alike(set, 1)) return by_authority(EVIDENCE_WORD, allowed_by(set, 1));'),
     'date-one-clock-wins': (EVIDENCE, 'size >= most ? most : able / 2 + 1', '1'),
     'date-one-clock-unheard': (EVIDENCE, 'able -= evidence_is_lost(&e->clocks[i], e->past_ns);', ';'),
     'date-tie-yields': (STANDING, '? for_date : for_absent;', '? for_date : at_once;'),
@@ -31,7 +31,7 @@ MUTANTS = {
     'date-saved-only-rises': (HOSTDATE, 'r->saved_ns = now.raw_ns + offset_ns;',
                               'r->saved_ns = MAX(r->saved_ns, now.raw_ns + offset_ns);'),
     # A follower is not set to a time that its source would not serve.
-    'date-follows-unserved': (STANDING, 'served ? s->grade : STANDING_UNSERVED', 's->grade'),
+    'date-follows-unserved': (STANDING, '? 0 : UNSERVED', '? 0 : 0'),
     # A mesh begins at the median, and late hosts correct it.
     'date-mesh-first-clock': (MESHDATE, 'is_valid(guess_ns) ? guess_ns : wall_ns', 'wall_ns'),
     'date-mesh-never-moves': ('timesyncd/core/carrier.c', 'by == EVIDENCE_NONE ||', 'by != EVIDENCE_WORD ||'),
