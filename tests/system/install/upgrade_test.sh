@@ -89,6 +89,10 @@ else
 	wait_until 30 says 'upgrade:.* on n1 n2, .* on n3'
 	ok "status tells which node has which version" $?
 fi
+if ! grep -q DateVote "$earlier/proto/control.proto"; then
+	! rfs 1 clock set now 2>"$W/said" && grep -q 'n3 runs an earlier release' "$W/said"
+	ok "the date cannot be set beside a node that would undo it" $?
+fi
 wait_until 30 in_top 1 'n3 ' && wait_until 30 in_top 3 'n3  *storaged'
 ok "top shows a node of the earlier version, and works there" $?
 make_leader 1
