@@ -36,7 +36,7 @@ struct present {
 					  * clock, in this campaign */
 	uint32_t wall_count;
 	int64_t guessed_ns; /* leader: wall clocks added this to its start */
-	bool shown; /* leader: readers may see its timeline (I14) */
+	bool shown;	    /* leader: readers may see its timeline (I14) */
 };
 
 /* A peer's last question to this leader or candidate. */

@@ -9,7 +9,8 @@ static const char *reason_of(enum rfs_err err)
 {
 	switch (err) {
 	case RFS_ERR_PERM:
-		return "only root, or the user of the daemons, may set the date";
+		return "only root, or the user of the daemons, may set the "
+		       "date";
 	case RFS_ERR_EXIST:
 		return "this node follows UTC, also in holdover, which would "
 		       "overrule this date; correct the reference, or set "

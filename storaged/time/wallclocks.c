@@ -22,8 +22,8 @@
 /* Ticks are a second apart, but entries cause more of them. */
 #define ROUND_AGAIN_NS (500 * NS_PER_MS)
 /* After a power cut, the last host may take this long to boot. */
-#define COLD_START_NS (600 * NS_PER_SEC)
-#define READABLE_EVERY_S      0.002
+#define COLD_START_NS	 (600 * NS_PER_SEC)
+#define READABLE_EVERY_S 0.002
 
 _Static_assert(CONFIG_NODES_MAX <= WALLVOTE_VOTERS_MAX, "all members may vote");
 
@@ -62,9 +62,9 @@ struct wallclocks {
 		uint32_t voter_count;
 		uint32_t vote_count;
 		uint32_t steered_count; /* of those votes */
-		bool spent;	      /* an entry has followed from it */
-		int64_t own_bound_ns; /* not 0: the first vote is this node's
-					 UTC */
+		bool spent;		/* an entry has followed from it */
+		int64_t own_bound_ns;	/* not 0: the first vote is this node's
+					   UTC */
 		struct wallvote votes[CONFIG_NODES_MAX];
 	} round;
 };
@@ -76,7 +76,7 @@ struct present {
 	int64_t ts_ns;
 	struct filetime time;
 	int64_t began_ts_ns; /* of the epoch */
-	int64_t guessed_ns; /* the jump of a recent cold start; 0: none */
+	int64_t guessed_ns;  /* the jump of a recent cold start; 0: none */
 };
 
 /* --- this node's clocks --- */
@@ -429,7 +429,9 @@ static void add_vote(struct wallclocks *clocks,
 		.shift = {low_ns, low_ns + took_ns},
 		.worth = worth,
 		.is_utc = vote->is_utc,
-		.set_ts_ns = vote->set_age_ns > 0 ? round->began_ts_ns - vote->set_age_ns : 0,
+		.set_ts_ns = vote->set_age_ns > 0
+				     ? round->began_ts_ns - vote->set_age_ns
+				     : 0,
 	};
 	round->steered_count += worth == EVIDENCE_STEERED;
 	if (round->vote_count == round->voter_count)
@@ -727,8 +729,9 @@ enum rfs_err wallclocks_set_date(struct wallclocks *clocks, uint64_t epoch,
 	if (ts_ns == 0 || sample.epoch != state.epoch ||
 	    epoch != state.epoch + state.filetime.line.steps)
 		return RFS_ERR_STALE;
-	if (!wallsteer_set(filetime_advance(state.filetime, ts_ns - state.ts_ns),
-			   ts_ns, by_ns, &order))
+	if (!wallsteer_set(
+		    filetime_advance(state.filetime, ts_ns - state.ts_ns),
+		    ts_ns, by_ns, &order))
 		return RFS_ERR_RANGE;
 	submit_order(clocks, state.epoch, &order, done, ctx);
 	return RFS_ERR_OK;

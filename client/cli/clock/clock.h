@@ -48,8 +48,8 @@ int clock_wait(const struct cli *cli, struct collect_nodes *nodes,
 
 /* clock set TIME. */
 int clock_set(struct cli *cli, const char *text);
-/* Removes a TIME such as "-20s" from the arguments, because getopt(3) would take
- * it for options. Returns it, or NULL. */
+/* Removes a TIME such as "-20s" from the arguments, because getopt(3) would
+ * take it for options. Returns it, or NULL. */
 const char *clock_set_take_ago(int *argc, char **argv);
 
 /* All nodes and followers, by the first of `nodes` that answers. CLI_FAILED:

@@ -219,7 +219,8 @@ bool wallsteer_set(struct filetime time, int64_t ts_ns, int64_t by_ns,
 }
 
 bool wallsteer_after_cold_start(struct filetime time, int64_t began_ts_ns,
-				int64_t guessed_ns, struct filetime_order *order)
+				int64_t guessed_ns,
+				struct filetime_order *order)
 {
 	const struct shiftline *line = &time.line;
 	const int64_t gained_ns =
@@ -242,7 +243,8 @@ static bool order_step(const struct wallvote_verdict *verdict,
 	const bool is_word = verdict->rank == EVIDENCE_WORD;
 	const bool is_divided = most.high_ns > most.low_ns + FILETIME_STEP_NS;
 
-	if (MAX(most.high_ns, verdict->floor_ns) < shift_ns - verdict->slewed_ns) {
+	if (MAX(most.high_ns, verdict->floor_ns) <
+	    shift_ns - verdict->slewed_ns) {
 		order->move = FILETIME_STEP_BACK;
 		order->amount_ns = MAX(is_divided ? most.high_ns : most.low_ns,
 				       verdict->floor_ns);
@@ -252,9 +254,9 @@ static bool order_step(const struct wallvote_verdict *verdict,
 	} else {
 		return false;
 	}
-	order->slew_ppb = shiftline_mark_ppb(
-		order->cruise_ppb,
-		is_word ? SHIFTLINE_WORD_SET : SHIFTLINE_WORD_NONE);
+	order->slew_ppb = shiftline_mark_ppb(order->cruise_ppb,
+					     is_word ? SHIFTLINE_WORD_SET
+						     : SHIFTLINE_WORD_NONE);
 	return true;
 }
 

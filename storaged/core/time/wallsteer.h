@@ -40,9 +40,9 @@ bool wallsteer_decide(struct wallsteer *steer,
 		      const struct wallsteer_round *round, struct filetime time,
 		      int64_t ts_ns, struct filetime_order *order);
 
-/* The order of `raftfs clock set`: step by by_ns, and hold that date against the
- * hosts' clocks. `time` is as of the present stamp ts_ns. False: the result is
- * no date from EVIDENCE_LEAST_NS to FILETIME_SET_MAX_NS. */
+/* The order of `raftfs clock set`: step by by_ns, and hold that date against
+ * the hosts' clocks. `time` is as of the present stamp ts_ns. False: the result
+ * is no date from EVIDENCE_LEAST_NS to FILETIME_SET_MAX_NS. */
 bool wallsteer_set(struct filetime time, int64_t ts_ns, int64_t by_ns,
 		   struct filetime_order *order);
 
@@ -74,7 +74,8 @@ bool wallsteer_take_over(const struct wallsteer_pace *pace,
  * takes back the rate's share of that time. False: it is small, or the line has
  * changed since. */
 bool wallsteer_after_cold_start(struct filetime time, int64_t began_ts_ns,
-				int64_t guessed_ns, struct filetime_order *order);
+				int64_t guessed_ns,
+				struct filetime_order *order);
 
 /* The votes of stamp asof_ts_ns as they would be at ts_ns. */
 static inline struct interval wallsteer_moved(struct interval shift,

@@ -144,8 +144,8 @@ static struct evidence_verdict weigh(const struct count *c, admits_vote *admits,
 		.utc = utc,
 		.clocks = clocks,
 		.host_count = round->voter_count,
-		.past_ns = units_add_sat(round->ts_ns,
-					 MIN(round->past_shift_ns, c->shift_ns)),
+		.past_ns = units_add_sat(
+			round->ts_ns, MIN(round->past_shift_ns, c->shift_ns)),
 	};
 
 	for (uint32_t i = 0; i < round->count; i++)
@@ -189,12 +189,14 @@ struct wallvote_verdict wallvote_weigh(const struct wallvote_round *round,
 
 	/* A step back breaks the order of ctimes (F6). It is for the word, for
 	 * a time that was only guessed, and for a wrong date. */
-	verdict.slewed_ns = all.rank == EVIDENCE_WORD ||
-					    verdict.most.high_ns >= round->past_shift_ns
-				    ? EVIDENCE_SAME_NS
-				    : EVIDENCE_FAR_NS;
-	verdict.confirms = verdict.is_held ||
-			   (all.rank >= EVIDENCE_MAJORITY &&
-			    verdict.most.low_ns >= c.shift_ns - 2 * EVIDENCE_SAME_NS);
+	verdict.slewed_ns =
+		all.rank == EVIDENCE_WORD ||
+				verdict.most.high_ns >= round->past_shift_ns
+			? EVIDENCE_SAME_NS
+			: EVIDENCE_FAR_NS;
+	verdict.confirms =
+		verdict.is_held ||
+		(all.rank >= EVIDENCE_MAJORITY &&
+		 verdict.most.low_ns >= c.shift_ns - 2 * EVIDENCE_SAME_NS);
 	return verdict;
 }

@@ -47,7 +47,8 @@ struct wallvote {
 	struct interval shift; /* contains its time minus the stamps */
 	enum evidence_worth worth;
 	bool is_utc;
-	int64_t set_ts_ns; /* when the clock was last set; 0: not since its boot */
+	int64_t set_ts_ns; /* when the clock was last set; 0: not since its boot
+			    */
 };
 
 #define WALLVOTE_VOTERS_MAX 16u
@@ -66,9 +67,9 @@ struct wallvote_verdict {
 	enum evidence_rank rank;
 	struct interval most; /* shifts that the evidence allows */
 	int64_t floor_ns;     /* no step may end at a lower shift */
-	int64_t slewed_ns;    /* up to this much, an earlier time is slewed to */
-	bool is_held;  /* the word stands, and `most` is weaker evidence */
-	bool confirms; /* file time is not ahead of a majority */
+	int64_t slewed_ns; /* up to this much, an earlier time is slewed to */
+	bool is_held;	   /* the word stands, and `most` is weaker evidence */
+	bool confirms;	   /* file time is not ahead of a majority */
 };
 
 /* `time` may be of any stamp since the round began. */

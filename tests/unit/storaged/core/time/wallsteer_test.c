@@ -204,10 +204,12 @@ static void the_rate_does_not_count_a_power_cut(void **state)
 	struct filetime time = filetime_enter_epoch(run.time, 7 * DAY_NS);
 
 	assert_false(wallsteer_after_cold_start(time, ts_ns, 0, &order));
-	assert_true(wallsteer_after_cold_start(time, ts_ns, 7 * DAY_NS, &order));
+	assert_true(
+		wallsteer_after_cold_start(time, ts_ns, 7 * DAY_NS, &order));
 	assert_int_equal(filetime_steer(&time, ts_ns, &order), RFS_ERR_OK);
 	assert_true(llabs(time.shift_ns - shift_ns) < NS_PER_MS);
-	assert_false(wallsteer_after_cold_start(time, ts_ns, 7 * DAY_NS, &order));
+	assert_false(
+		wallsteer_after_cold_start(time, ts_ns, 7 * DAY_NS, &order));
 }
 
 static const int64_t odd_ppb[] = {480000,    -500000,	900000,

@@ -146,8 +146,8 @@ static void clocks_that_were_set_apart_step_it_to_the_nearer(void **state)
 	const int64_t ts_ns = l.ts_ns;
 
 	(void)state;
-	assert_int_equal(ROUND(&l, set(-20, ts_ns), set(-25, ts_ns), steered(0)),
-			 -20);
+	assert_int_equal(
+		ROUND(&l, set(-20, ts_ns), set(-25, ts_ns), steered(0)), -20);
 	assert_int_equal(shiftline_word(&l.time.line), SHIFTLINE_WORD_SET);
 	l.ts_ns = ts_ns + S; /* before timesyncd has seen the step */
 	assert_int_equal(
@@ -208,7 +208,8 @@ static void the_end_of_the_word_loses_no_setting(void **state)
 static void clocks_that_were_set_to_the_word_show_it_roughly(void **state)
 {
 	struct leader l = new_leader(1);
-	struct wallvote near = {.shift = {S / 2, S / 2}, .worth = EVIDENCE_KEPT};
+	struct wallvote near = {.shift = {S / 2, S / 2},
+				.worth = EVIDENCE_KEPT};
 
 	(void)state;
 	give_word(&l, 0);
@@ -239,17 +240,18 @@ static void the_word_outlives_a_leader_with_an_odd_oscillator(void **state)
 
 	(void)state;
 	give_word(&l, -900 * S);
-	assert_true(wallsteer_take_over(
-		&(struct wallsteer_pace){.ppb = 50000000}, &l.time.line, &order));
+	assert_true(
+		wallsteer_take_over(&(struct wallsteer_pace){.ppb = 50000000},
+				    &l.time.line, &order));
 	carry_out(&l, &order);
 	assert_int_equal(shiftline_word(&l.time.line), SHIFTLINE_WORD_HELD);
 }
 
 static void the_word_must_be_a_date(void **state)
 {
-	static const int64_t by_ns[] = {
-		EVIDENCE_LEAST_NS - START_NS - 1, FILETIME_SET_MAX_NS - START_NS,
-		INT64_MIN, INT64_MAX};
+	static const int64_t by_ns[] = {EVIDENCE_LEAST_NS - START_NS - 1,
+					FILETIME_SET_MAX_NS - START_NS,
+					INT64_MIN, INT64_MAX};
 	struct filetime_order order;
 
 	(void)state;
@@ -438,19 +440,24 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_minority_moves_nothing),
 		cmocka_unit_test(a_majority_moves_it_as_far_as_it_agrees),
-		cmocka_unit_test(only_clocks_that_were_kept_or_set_step_it_back),
-		cmocka_unit_test(clocks_that_were_set_apart_step_it_to_the_nearer),
+		cmocka_unit_test(
+			only_clocks_that_were_kept_or_set_step_it_back),
+		cmocka_unit_test(
+			clocks_that_were_set_apart_step_it_to_the_nearer),
 		cmocka_unit_test(wall_clocks_do_not_overrule_one_node_with_utc),
 		cmocka_unit_test(steered_clocks_do_not_take_a_step_back),
 		cmocka_unit_test(the_word_stands_until_most_clocks_show_it),
 		cmocka_unit_test(a_later_setting_or_utc_replaces_the_word),
-		cmocka_unit_test(the_word_outlives_a_leader_with_an_odd_oscillator),
+		cmocka_unit_test(
+			the_word_outlives_a_leader_with_an_odd_oscillator),
 		cmocka_unit_test(the_word_must_be_a_date),
 		cmocka_unit_test(a_raised_clock_confirms_no_date),
-		cmocka_unit_test(clocks_that_were_set_to_the_word_show_it_roughly),
+		cmocka_unit_test(
+			clocks_that_were_set_to_the_word_show_it_roughly),
 		cmocka_unit_test(the_end_of_the_word_loses_no_setting),
 		cmocka_unit_test(a_mark_stays_in_its_band),
-		cmocka_unit_test(a_wall_clock_stands_in_only_for_utc_that_never_came),
+		cmocka_unit_test(
+			a_wall_clock_stands_in_only_for_utc_that_never_came),
 		cmocka_unit_test(weaker_evidence_never_overrules_stronger),
 		cmocka_unit_test(the_entry_shifts_files_but_not_sessions),
 	};
