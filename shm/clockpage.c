@@ -79,6 +79,7 @@ static void read_fields(const struct clockpage *page, struct clock_sample *s)
 	s->date.worth = SEQLOCK_GET(page->date_worth);
 	s->date.offset_ns = SEQLOCK_GET(page->date_offset_ns);
 	s->date.set_raw_ns = SEQLOCK_GET(page->date_set_raw_ns);
+	s->has_rival = SEQLOCK_GET(page->has_rival) != 0;
 	read_second(page, &s->second);
 }
 
@@ -187,6 +188,7 @@ void clockpage_write(struct clockpage *page, const struct clock_sample *s)
 	SEQLOCK_PUT(page->date_worth, s->date.worth);
 	SEQLOCK_PUT(page->date_offset_ns, s->date.offset_ns);
 	SEQLOCK_PUT(page->date_set_raw_ns, s->date.set_raw_ns);
+	SEQLOCK_PUT(page->has_rival, s->has_rival);
 	write_second(page, &s->second);
 	seqlock_write_end(&page->seq, odd);
 }

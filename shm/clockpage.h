@@ -141,6 +141,7 @@ struct clock_sample {
 	int32_t learnt_ppb;
 	enum clock_steering host;
 	struct clock_date date;
+	bool has_rival; /* another program keeps the host's clock too */
 };
 
 /* The mapped page. It never grows: a new field needs a new CLOCKPAGE_VERSION,
@@ -213,6 +214,7 @@ struct clockpage {
 	_Atomic int64_t date_offset_ns;
 	_Atomic int64_t date_set_raw_ns;
 	_Atomic uint32_t date_worth;
+	_Atomic uint32_t has_rival;
 } __attribute__((aligned(64)));
 
 _Static_assert(sizeof(struct clockpage) == 448, "seven cache lines");

@@ -231,6 +231,8 @@ void step_publish(struct daemon *daemon)
 
 	daemon->publish.learnt_ppb = (int32_t)daemon->shown.aim.learnt_ppb;
 	daemon->publish.host = host_state(daemon);
+	daemon->publish.has_rival =
+		rival_is_active(&daemon->steer.rival, daemon->last.raw_ns);
 	daemon->publish.date = vote_of(&daemon->shown.date);
 	publish_clocks(
 		&daemon->publish, timesync_clock(layers->timeline),

@@ -86,6 +86,8 @@ DistributedFs__TimesyncStatus *pagestatus_clock(const struct runtime *rt)
 
 	if (!runtime_read_clock(rt, &sample))
 		return NULL;
+	const bool has_rival = sample.has_rival;
+
 	sample = clock_sample_second(&sample);
 	now = clock_sample_at(&sample, clock_raw_ns());
 	const bool has_utc = sample.epoch == CLOCKPAGE_UTC_EPOCH;
@@ -99,6 +101,9 @@ DistributedFs__TimesyncStatus *pagestatus_clock(const struct runtime *rt)
 	timesync.quality = (char *)qualities[sample.quality];
 	if (now.low_ns <= now.high_ns)
 		fill_time(rt, now);
+	if (has_rival)
+		timesync.steer_fault = "another program steers it too; stop "
+				       "chronyd, ntpd or systemd-timesyncd there";
 	if (wants_utc) {
 		timesync.utc_quality = has_utc ? timesync.quality : "UNSYNCED";
 		timesync.utc_bound_ns = has_utc && !interval_is_empty(now)

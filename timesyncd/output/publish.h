@@ -22,6 +22,7 @@ struct publish {
 	int32_t learnt_ppb; /* set by the caller */
 	enum clock_steering host; /* likewise */
 	struct clock_date date;
+	bool has_rival;
 	struct fastline fast;
 };
 

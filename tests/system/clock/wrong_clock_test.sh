@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # One node's clock is five hours wrong, and nothing steers it. Every node names it, and the
-# advice repairs it. Each host has a simulated clock (kerneltime.so), and no CAP_SYS_TIME.
+# advice repairs it. Then a steered clock gets a rival. Each host has a simulated clock
+# (kerneltime.so), and no CAP_SYS_TIME.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
 # shellcheck source=tests/system/clock/simulated.sh
@@ -38,3 +39,21 @@ wait_until 20 all_name 1
 ok "so they do for a clock that is set back" $?
 follow_advice 1 1 && wait_until 20 all_are_right
 ok "the advice of that node repairs it" $?
+
+# As systemd-timesyncd does beside the daemon, with a server that is 0.7 s off.
+stop 2
+echo 'time_sync { discipline_system_clock = true }' >>"$W/n2/raftfs.conf"
+start 2
+is_kept() { on_host 2 "$B/raftfs" -c "$W/n2/raftfs.conf" clock wait --host --timeout 50s; }
+sets() { grep -c 'wall clock was set' "$W/n2/log"; }
+has_noticed() { [ "$(sets)" -gt "$1" ]; } # earlier sets
+step_by_rival() {
+	local before
+	before=$(sets)
+	on_host 2 date -s '+0.7 seconds' && wait_until 10 has_noticed "$before"
+}
+wait_until 30 all_are_right && is_kept && step_by_rival && wait_until 20 for_each status_on 1 2 3
+ok "one step of a steered clock is no fault" $?
+all_name_cure() { all_name 2 && [ -z "$(grep -L 'stop chronyd' "$W"/status.[123])" ]; }
+step_by_rival && wait_until 20 all_name_cure
+ok "after a second one, every node reports a rival, and names the cure" $?
