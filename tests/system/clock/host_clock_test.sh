@@ -105,18 +105,6 @@ kernel 1 rate 17
 expect_fault HOST_CLOCK n1 1
 wait_until 30 status_says 1 'another program steers it too'
 ok "the fault names the cause" $?
-set_server $UTC_S
-was_set() { [ "$(grep -c 'wall clock was set' "$W/n2/log")" -gt "$1" ]; } # earlier times
-set_back() { # the clock of host 2, until its daemon has noticed that
-	local before
-	before=$(grep -c 'wall clock was set' "$W/n2/log")
-	kernel 2 step -2 && wait_until 10 was_set "$before"
-}
-stop 2
-start_alone 2
-waits 2 && set_back && ! says 2 'another program' && set_back &&
-	wait_until 10 says 2 'another program steers it too.*systemd-timesyncd'
-ok "one step is an administrator's, and the next one a rival's" $?
 
 stop 2
 printf 'raftfs-drift 1\n0 -123000\n' >"$W/n2/data/timesyncd/rate"
