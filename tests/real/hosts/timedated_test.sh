@@ -73,7 +73,7 @@ set_ntp true && wait_until 5 is_on && on 1 'systemctl --quiet is-enabled raftfs-
 ok "set-ntp true enables the follower" $?
 on 1 'systemctl --quiet enable raftfs-time-wait'
 set_ntp false && wait_until 5 is_off && restart_host 1 && wait_until 5 is_off && runs time-sync.target &&
-	! runs systemd-timesyncd &&
+	! runs systemd-timesyncd && ! runs raftfs-time-set &&
 	set_ntp true && wait_until 5 is_on
 ok "set-ntp false ends the steering, also after a boot, and no timer waits" $?
 on 1 'systemctl --no-block start raftfs-time-wait' &&

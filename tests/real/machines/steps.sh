@@ -64,7 +64,7 @@ has_ended_in_order() { [ "$(written_by "$1" | tail -n 1)" = last ]; } # writer's
 
 # Nobody has disabled systemd-timesyncd, so each boot tries to start it.
 has_one_time_daemon() {
-	on_all 'systemctl is-active raftfs-time; systemctl is-active raftfs-time-set
+	on_all 'systemctl is-active raftfs-time
 		[ "$(systemctl is-active systemd-timesyncd)" = inactive ]
 		if raftfs clock tracking | grep "another program"; then exit 1; fi'
 }
@@ -123,6 +123,8 @@ step_clocks() {
 step_reboot() {
 	must "n2 writes" start_writer 2 reboot
 	must "n2 reboots" restart_host 2
+	expect "it has looked at the saved date before time-set.target" eventually on 2 '
+		systemctl is-active raftfs-time-set; systemctl is-active time-set.target'
 	expect "its writer had the mount until its end" has_ended_in_order 2
 	expect "the others read all that it wrote" is_kept 2 reboot "$(others_than 2)"
 	check_recovery
