@@ -222,11 +222,16 @@ static void expect_time(const struct site_host *host)
 {
 	const int64_t time_ns =
 		site.has_server ? site.utc_ns : first_time().low_ns;
+	const struct ntp_packet served = site_serve(&site.hosts[0]);
 
 	if (host->daemon == NULL ||
 	    (host->index == SITE_CLIENT &&
-	     (so_far.has_jumped ||
-	      site_serve(&site.hosts[0]).leap == NTP_LEAP_UNKNOWN)))
+	     (so_far.has_jumped || served.leap == NTP_LEAP_UNKNOWN ||
+	      served.refid == NTP_REFID_LOCAL)))
+		return;
+	/* The only clock that has a date does not yield to one that has none. */
+	if (site.node_count == 3 && site.hosts[2].daemon == NULL &&
+	    host->daemon->shown.standing.grade == STANDING_DATELESS)
 		return;
 	if (host->daemon->shown.aim.kind !=
 	    (site.has_server ? AIM_UTC : AIM_CLUSTER))
@@ -342,6 +347,11 @@ static void settle(void)
 	oracle_settled(&oracle);
 }
 
+static bool is_right(uint32_t i)
+{
+	return oracle_is_right(&oracle, oracle_off_ns(&site.hosts[i]));
+}
+
 static uint32_t majority(void)
 {
 	return site.node_count / 2 + 1;
@@ -429,7 +439,13 @@ static void boot_all(uint32_t good_count, int64_t (*other_ns)(void))
 	const uint32_t enough =
 		has_past && other_ns == no_battery_ns ? 1 : majority();
 
-	so_far.has_evidence = has_utc() || (good_count >= enough && !was_ahead);
+	/* Two of the first three may date the log. After the patience, it is the
+	 * past. */
+	const bool comes_too_late = !site.is_mesh && site.node_count > 3 &&
+				    so_far.may_be_ahead && last_ns > PATIENCE_NS;
+
+	so_far.has_evidence =
+		has_utc() || (good_count >= enough && !was_ahead && !comes_too_late);
 }
 
 /* The server is absent at first, or counts from 1970. */
@@ -480,9 +496,10 @@ static void switch_off(bool may_spare)
 	site_trace(&site, "%s for %" PRId64 " s",
 		   is_cut ? "no power" : "shut down", (int64_t)(for_ns / S));
 	if (may_spare && for_ns < HOUR) {
-		spared = (uint32_t)draw(2) << SITE_FOLLOWER;
+		if (draw(2) && is_right(SITE_FOLLOWER))
+			spared = 1u << SITE_FOLLOWER;
 		if (site.node_count > 1 && so_far.has_evidence && draw(3) == 0 &&
-		    oracle_is_right(&oracle, oracle_off_ns(&site.hosts[node])))
+		    is_right(node))
 			spared |= 1u << node;
 	}
 	for (uint32_t i = 0; i < SITE_HOSTS; i++)
@@ -527,7 +544,7 @@ static uint32_t draw_victim(void)
 	for (uint32_t i = 0; i < site.node_count; i++)
 		right_count +=
 			i != victim &&
-			oracle_is_right(&oracle, oracle_off_ns(&site.hosts[i]));
+			is_right(i);
 	return (has_utc() || right_count >= majority()) && draw(5) != 0
 		       ? victim
 		       : SITE_FOLLOWER;
@@ -587,7 +604,7 @@ static void repair_clocks(void)
 {
 	for (uint32_t i = 0; i < SITE_HOSTS; i++)
 		if (site.hosts[i].daemon != NULL &&
-		    !oracle_is_right(&oracle, oracle_off_ns(&site.hosts[i])))
+		    !is_right(i))
 			set_clock(i, good_battery_ns());
 	run(ROUND_NS);
 }
