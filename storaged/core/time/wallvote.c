@@ -31,7 +31,8 @@ static int64_t utc_answer_ns(const struct wallvote_host *host)
 	return 0;
 }
 
-/* File time that has had UTC is better than a wall clock that nothing keeps. */
+/* File time that has had UTC is better than a wall clock that nothing keeps.
+ * A steered one was kept until the boot, and has counted the power cut. */
 static bool may_stand_in(const struct wallvote_host *host)
 {
 	if (host->file_ns == 0 || host->age_ns < WALLVOTE_REFERENCE_PATIENCE_NS)
@@ -39,7 +40,8 @@ static bool may_stand_in(const struct wallvote_host *host)
 	if (host->worth >= EVIDENCE_SET && !host->follows_utc)
 		return true;
 	return !host->had_utc &&
-	       !is_within(host->own_ns, host->file_ns, EVIDENCE_FAR_NS);
+	       ((host->steers && host->own_ns > host->file_ns) ||
+		!is_within(host->own_ns, host->file_ns, EVIDENCE_FAR_NS));
 }
 
 /* A clock that is steered to file time must not correct it: the two would keep

@@ -293,6 +293,9 @@ static void a_wall_clock_stands_in_only_for_utc_that_never_came(void **state)
 	host.age_ns = WALLVOTE_REFERENCE_PATIENCE_NS;
 	assert_int_equal(worth_of(host, 900), EVIDENCE_BOOTED);
 	assert_int_equal(worth_of(host, 20), EVIDENCE_ABSENT);
+	host.steers = true;
+	assert_int_equal(worth_of(host, 20), EVIDENCE_BOOTED);
+	assert_int_equal(worth_of(host, -20), EVIDENCE_ABSENT);
 	host.had_utc = true;
 	assert_int_equal(worth_of(host, 900), EVIDENCE_ABSENT);
 	host.worth = EVIDENCE_SET;
