@@ -21,6 +21,7 @@ MUTANTS = {
     'meshdate-no-saved-date': (DATE, ': host->saved_ns,', ': 0,'),
     'meshdate-saved-date-wins': (DATE, 't->clocks[i].worth = EVIDENCE_KEPT;', '(void)t;'),
     'meshdate-survivor-loses': (DATE, 'was_confirmed |= r->ballot.saw_past;', ''),
+    'meshdate-moves-to-floor': (DATE, 'v->date.high_ns >= v->floor_ns - EVIDENCE_FAR_NS', 'true'),
     'meshdate-stays-in-1970': (DATE, 'to_ns = v->guess_ns;', 'to_ns = now_ns;'),
     'meshdate-steered-seed': (DATE, '? EVIDENCE_KEPT : r->ballot.worth', '? EVIDENCE_STEERED : r->ballot.worth'),
     'meshdate-drift-moves': (DATE, '#define DRIFT_PPB 200000', '#define DRIFT_PPB 0'),

@@ -291,13 +291,15 @@ static enum evidence_rank rank_needed(const struct meshdate *d)
 	return MAX(d->rank, EVIDENCE_HOST);
 }
 
-/* The nearest date that the verdict allows. */
+/* The nearest date that the verdict allows. A date far behind the floor moves
+ * nothing, because a move would end the votes for it. */
 static int64_t allowed_ns(const struct meshdate *d,
 			  const struct evidence_verdict *v, int64_t now_ns)
 {
 	int64_t to_ns = now_ns;
 
-	if (v->rank >= rank_needed(d))
+	if (v->rank >= rank_needed(d) &&
+	    v->date.high_ns >= v->floor_ns - EVIDENCE_FAR_NS)
 		to_ns = MIN(MAX(now_ns, v->date.low_ns), v->date.high_ns);
 	else if (!evidence_is_date(now_ns))
 		to_ns = v->guess_ns;

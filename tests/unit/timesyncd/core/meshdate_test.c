@@ -256,6 +256,21 @@ static void unless_most_clocks_have_passed_their_own(void **state)
 	end();
 }
 
+static void one_setting_behind_the_floor_moves_nothing(void **state)
+{
+	(void)state;
+	begin(3, 5);
+	for (uint32_t i = 0; i < 3; i++) {
+		mesh->nodes[i].saved_ns = mesh_date_ns(mesh) - HOUR;
+		boot(i, -90 * DAY);
+	}
+	assert_true(settles_at(-HOUR));
+	set(0, EVIDENCE_SET, -30 * DAY);
+	assert_true(settles_at(-HOUR));
+	assert_int_equal(mesh->carried_count, 1);
+	end();
+}
+
 static void steered_clocks_begin_a_timeline_exactly(void **state)
 {
 	(void)state;
@@ -529,6 +544,7 @@ int main(void)
 		cmocka_unit_test(one_battery_outweighs_two_lost_dates),
 		cmocka_unit_test(a_saved_date_is_a_floor),
 		cmocka_unit_test(unless_most_clocks_have_passed_their_own),
+		cmocka_unit_test(one_setting_behind_the_floor_moves_nothing),
 		cmocka_unit_test(steered_clocks_begin_a_timeline_exactly),
 		cmocka_unit_test(most_clocks_that_are_set_set_the_date),
 		cmocka_unit_test(drift_moves_the_date_only_when_it_is_far),
