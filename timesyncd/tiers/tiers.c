@@ -228,6 +228,9 @@ static void on_heard(void *ctx, uint32_t id, const struct follower_offer *offer,
 	struct tiers *tiers = ctx;
 	const struct peers_host *to = &tiers->host.exchanges;
 
+	/* A step of the shift must be known before the standing that rests on
+	 * it. The shift of a new epoch can be taken only afterwards. */
+	learn_shift(tiers);
 	if (follower_heard(&tiers->follower, id, offer, rtt_ns) &&
 	    exchange != NULL)
 		to->replied(to->ctx, exchange);
