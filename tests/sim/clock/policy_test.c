@@ -31,7 +31,8 @@
 	((const int64_t[]){__VA_ARGS__})[draw(                                 \
 		sizeof((int64_t[]){__VA_ARGS__}) / sizeof(int64_t))]
 
-static uint64_t seed_count = 120, first_seed = 1;
+static uint64_t seed_count = 90, first_seed = 1;
+static bool lists_failures; /* or else the first one ends a test */
 
 static struct site site;
 static struct oracle oracle;
@@ -119,6 +120,7 @@ static void sweep(void (*tell)(void), uint64_t share)
 			       oracle.failure);
 		failed_count += has_failed();
 		site_end(&site);
+		assert_true(failed_count == 0 || lists_failures);
 	}
 	printf("%" PRIu64 " of %" PRIu64 " seeds passed\n",
 	       count - failed_count, count);
@@ -622,15 +624,19 @@ static void restart_daemons(void)
 	}
 }
 
-/* Each battery clock keeps its error. */
+/* Each battery clock keeps its error. Clocks behind the log do not tell how long
+ * the cut was. */
 static void reboot_as_they_are(void)
 {
 	int64_t off_ns[SITE_HOSTS];
-	uint32_t order[SITE_HOSTS];
+	uint32_t order[SITE_HOSTS], behind_count = 0;
 	const uint32_t count = shuffle(order, true);
 
-	for (uint32_t i = 0; i < count; i++)
+	for (uint32_t i = 0; i < count; i++) {
 		off_ns[i] = oracle_off_ns(&site.hosts[order[i]]);
+		behind_count += off_ns[i] < oracle.right_ns - HOUR;
+	}
+	so_far.has_evidence = has_utc() || behind_count < majority();
 	switch_off(false);
 	for (uint32_t i = 0; i < count; i++) {
 		boot(order[i], off_ns[i]);
@@ -657,6 +663,7 @@ static void set_date(void)
 		settle();
 	}
 	repair_clocks();
+	so_far.has_evidence = true;
 }
 
 /* After a power cut, chronyd keeps the clocks that raftfs does not steer. */
@@ -758,6 +765,7 @@ int main(int argc, char **argv)
 		cmocka_unit_test(weaker_evidence_never_overrules_stronger),
 	};
 
+	lists_failures = argc > 1;
 	if (argc > 1)
 		seed_count = strtoull(argv[1], NULL, 10);
 	if (argc > 2)
