@@ -10,7 +10,7 @@
 #define UNSAVED_NS (3600 * NS_PER_SEC)
 /* A follower learns this late that its sources have stopped serving. */
 #define HEARSAY_NS (70 * NS_PER_SEC)
-#define LAG_NS (5 * NS_PER_SEC)
+#define LAG_NS	   (5 * NS_PER_SEC)
 /* A clock that is slewed at least this fast is under repair. */
 #define REPAIR_PPB 10000000
 
@@ -270,7 +270,8 @@ void oracle_check_dates(struct oracle *oracle)
 			continue;
 		const struct interval time = page_time(host);
 
-		if (!interval_is_empty(time) && time.high_ns < past_ns - ORACLE_SAME_NS)
+		if (!interval_is_empty(time) &&
+		    time.high_ns < past_ns - ORACLE_SAME_NS)
 			oracle_fail(oracle,
 				    "past: the page of %s is %.3f s before it",
 				    site_name(host),

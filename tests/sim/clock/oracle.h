@@ -4,8 +4,8 @@
  *	bounds  No page, kernel or NTP answer states a bound that misses.
  *	past    No file is dated before an older one, unless that one was ahead
  *		of the right date. No page and no step goes behind the past.
- *	kept    No node is stepped from the right date while most clocks are right.
- *	saved   A steered host does not begin behind its date before the boot.
+ *	kept    No node is stepped from the right date while most clocks are
+ *right. saved   A steered host does not begin behind its date before the boot.
  *	served  A follower's clock moves only while a node serves NTP.
  *	right   See oracle_wrong().
  */
@@ -25,11 +25,11 @@ struct oracle {
 	int64_t right_ns; /* the right date minus UTC */
 	/* Most nodes have it, or boot with it in time to be waited for. */
 	bool most_are_right;
-	int64_t past_ns;  /* the latest right date that the cluster has kept */
+	int64_t past_ns; /* the latest right date that the cluster has kept */
 	int64_t lagging_ns[2], lagged_ns; /* that a few seconds ago; UTC then */
-	int64_t file_ns;  /* of the newest file */
+	int64_t file_ns;		  /* of the newest file */
 	int64_t file_off_ns;
-	uint32_t serving_count; /* nodes that give NTP clients a time */
+	uint32_t serving_count;	 /* nodes that give NTP clients a time */
 	int64_t served_ns;	 /* UTC when a node last served NTP */
 	int64_t follower_off_ns; /* its clock then, or after a boot or a setting
 				  */

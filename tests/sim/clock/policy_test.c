@@ -38,10 +38,10 @@ static struct site site;
 static struct oracle oracle;
 static struct story_so_far {
 	int64_t write_gap_ns, write_ns; /* between files; UTC of the next one */
-	int64_t set_ns; /* UTC when a node was last set to a wrong date */
-	uint32_t boot_count;		/* of the whole site */
-	int64_t first_off_ns;		/* of the first node's page */
-	bool has_jumped;		/* that page, since the client's boot */
+	int64_t set_ns;	      /* UTC when a node was last set to a wrong date */
+	uint32_t boot_count;  /* of the whole site */
+	int64_t first_off_ns; /* of the first node's page */
+	bool has_jumped;      /* that page, since the client's boot */
 	/* UTC, the administrator or a majority of clocks has the right date. */
 	bool has_evidence;
 	/* A wrong clock may have moved the log ahead, with none to outvote it.
@@ -231,7 +231,8 @@ static void expect_time(const struct site_host *host)
 	     (so_far.has_jumped || served.leap == NTP_LEAP_UNKNOWN ||
 	      served.refid == NTP_REFID_LOCAL)))
 		return;
-	/* The only clock that has a date does not yield to one that has none. */
+	/* The only clock that has a date does not yield to one that has none.
+	 */
 	if (site.node_count == 3 && site.hosts[2].daemon == NULL &&
 	    host->daemon->shown.standing.grade == STANDING_DATELESS)
 		return;
@@ -426,8 +427,8 @@ static void boot_all(uint32_t good_count, int64_t (*other_ns)(void))
 	good |= (uint32_t)draw(2) << SITE_FOLLOWER;
 	const uint32_t count = shuffle(order, true);
 
-	oracle.most_are_right = good_count >= majority() && !was_ahead &&
-				last_ns < PATIENCE_NS;
+	oracle.most_are_right =
+		good_count >= majority() && !was_ahead && last_ns < PATIENCE_NS;
 	for (uint32_t i = 0; i < count; i++) {
 		if (site.hosts[order[i]].daemon != NULL)
 			continue;
@@ -441,13 +442,14 @@ static void boot_all(uint32_t good_count, int64_t (*other_ns)(void))
 	const uint32_t enough =
 		has_past && other_ns == no_battery_ns ? 1 : majority();
 
-	/* Two of the first three may date the log. After the patience, it is the
-	 * past. */
+	/* Two of the first three may date the log. After the patience, it is
+	 * the past. */
 	const bool comes_too_late = !site.is_mesh && site.node_count > 3 &&
-				    so_far.may_be_ahead && last_ns > PATIENCE_NS;
+				    so_far.may_be_ahead &&
+				    last_ns > PATIENCE_NS;
 
-	so_far.has_evidence =
-		has_utc() || (good_count >= enough && !was_ahead && !comes_too_late);
+	so_far.has_evidence = has_utc() || (good_count >= enough &&
+					    !was_ahead && !comes_too_late);
 }
 
 /* The server is absent at first, or counts from 1970. */
@@ -500,8 +502,8 @@ static void switch_off(bool may_spare)
 	if (may_spare && for_ns < HOUR) {
 		if (draw(2) && is_right(SITE_FOLLOWER))
 			spared = 1u << SITE_FOLLOWER;
-		if (site.node_count > 1 && so_far.has_evidence && draw(3) == 0 &&
-		    is_right(node))
+		if (site.node_count > 1 && so_far.has_evidence &&
+		    draw(3) == 0 && is_right(node))
 			spared |= 1u << node;
 	}
 	for (uint32_t i = 0; i < SITE_HOSTS; i++)
@@ -544,9 +546,7 @@ static uint32_t draw_victim(void)
 	uint32_t right_count = 0;
 
 	for (uint32_t i = 0; i < site.node_count; i++)
-		right_count +=
-			i != victim &&
-			is_right(i);
+		right_count += i != victim && is_right(i);
 	return (has_utc() || right_count >= majority()) && draw(5) != 0
 		       ? victim
 		       : SITE_FOLLOWER;
@@ -605,8 +605,7 @@ static void set_most_clocks(void)
 static void repair_clocks(void)
 {
 	for (uint32_t i = 0; i < SITE_HOSTS; i++)
-		if (site.hosts[i].daemon != NULL &&
-		    !is_right(i))
+		if (site.hosts[i].daemon != NULL && !is_right(i))
 			set_clock(i, good_battery_ns());
 	run(ROUND_NS);
 }
@@ -624,8 +623,8 @@ static void restart_daemons(void)
 	}
 }
 
-/* Each battery clock keeps its error. Clocks behind the log do not tell how long
- * the cut was. */
+/* Each battery clock keeps its error. Clocks behind the log do not tell how
+ * long the cut was. */
 static void reboot_as_they_are(void)
 {
 	int64_t off_ns[SITE_HOSTS];
@@ -637,6 +636,7 @@ static void reboot_as_they_are(void)
 		behind_count += off_ns[i] < oracle.right_ns - HOUR;
 	}
 	so_far.has_evidence = has_utc() || behind_count < majority();
+	oracle.most_are_right = so_far.has_evidence;
 	switch_off(false);
 	for (uint32_t i = 0; i < count; i++) {
 		boot(order[i], off_ns[i]);

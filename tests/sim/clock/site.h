@@ -66,9 +66,9 @@ struct site {
 	bool has_server; /* the nodes have a reference */
 	bool silent;	 /* it does not answer */
 	int64_t server_ahead_ns;
-	int64_t uplink_ns; /* round trip to it */
+	int64_t uplink_ns;   /* round trip to it */
 	int target_bound_ms; /* of all hosts; a wide one makes the run quick */
-	bool tracing;	   /* print the hosts' logs */
+	bool tracing;	     /* print the hosts' logs */
 	/* A daemon has stepped its host's clock; a file was dated. */
 	void (*stepped)(struct site_host *host, int64_t by_ns);
 	void (*dated)(int64_t file_ns);
