@@ -217,6 +217,7 @@ void step_publish(struct daemon *daemon)
 	const struct meshdate *date = &daemon->carrier.date;
 
 	daemon->shown.moves = date->moves;
+	daemon->shown.by_word = date->rank >= EVIDENCE_WORD;
 	daemon->shown.weighed = daemon->meshed && !date->old_carrier;
 	daemon->shown.open =
 		daemon->shown.weighed &&

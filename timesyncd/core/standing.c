@@ -322,7 +322,9 @@ void standing_update(struct standing *s, struct aim *aim, struct hostdate *date,
 	} else if (note_move(s, aim, t, facts)) {
 		s->confirmed = true;
 		date->follows = facts->steers;
-		hostdate_settle(date, offset_ns, true);
+		/* Weaker evidence must not end a setting: more may follow it. */
+		hostdate_settle(date, offset_ns,
+				facts->word != SHIFTLINE_WORD_NONE);
 		own = own_clock(date, facts);
 	}
 	s->stance = stance_of(own.worth, own.date.low_ns - time_ns);

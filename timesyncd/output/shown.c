@@ -52,16 +52,24 @@ static void shift_alone(struct shown *shown, const struct layers *layers,
 		shown->scale.shown.quality = TIMESYNC_UNSYNCED;
 }
 
+static enum shiftline_word word_of(const struct shown *shown)
+{
+	const struct shiftline *line = &shown->scale.held.line;
+
+	if (shown->by_word)
+		return SHIFTLINE_WORD_SET;
+	return line->steps == shown->scale.steps ? shiftline_word(line)
+						 : SHIFTLINE_WORD_NONE;
+}
+
 static void weigh_date(struct shown *shown, const struct timesync *timeline)
 {
 	const int64_t log_ns =
 		shown->page != NULL ? shiftpage_read_past(shown->page) : 0;
-	const struct shiftline *line = &shown->scale.held.line;
 	const struct standing_facts facts = {
 		.past_ns = log_ns != 0 ? log_ns : hostdate_past_ns(&shown->date),
 		.steps = shown->scale.steps + shown->moves,
-		.word = line->steps == shown->scale.steps ? shiftline_word(line)
-							  : SHIFTLINE_WORD_NONE,
+		.word = word_of(shown),
 		.fallback = shown->fallback.on ? shown_clock(shown) : NULL,
 		.is_old = shown->scale.waiting,
 		.meshed = shown->weighed,

@@ -25,6 +25,7 @@ struct shown {
 	bool plain;		      /* no storaged tells a shift: a mesh */
 	bool weighed;		      /* its carrier weighs the hosts' clocks */
 	bool open;		      /* a mesh's date may still be outvoted */
+	bool by_word;		      /* it stems from the word, or UTC */
 	uint32_t moves;		      /* of that date; each is a disruption */
 	int64_t ask_raw_ns;	      /* the leader is not asked before this */
 };

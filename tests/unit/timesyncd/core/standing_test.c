@@ -186,6 +186,20 @@ static void clocks_that_were_set_make_a_majority(void **state)
 	assert_int_equal(hosts[2].date.record.saved_ns, raw_ns + DATE_NS + LOST);
 }
 
+static void only_the_word_ends_a_setting(void **state)
+{
+	(void)state;
+	begin(0, 0, 0, 0);
+	set_clock(0, HOUR);
+	facts.steps++;
+	jump(100 * S);
+	assert_true(hosts[0].date.record.worth >= EVIDENCE_SET);
+	facts.word = SHIFTLINE_WORD_SET;
+	facts.steps++;
+	jump(0);
+	assert_int_equal(hosts[0].date.record.worth, EVIDENCE_STEERED);
+}
+
 static void a_word_that_stands_outranks_all_clocks(void **state)
 {
 	(void)state;
@@ -262,6 +276,7 @@ int main(void)
 		cmocka_unit_test(no_clock_is_set_back_to_a_time_without_evidence),
 		cmocka_unit_test(clocks_that_were_set_make_a_majority),
 		cmocka_unit_test(one_node_with_utc_outranks_the_clocks_of_two),
+		cmocka_unit_test(only_the_word_ends_a_setting),
 		cmocka_unit_test(a_word_that_stands_outranks_all_clocks),
 		cmocka_unit_test(
 			a_follower_takes_only_a_time_that_ntp_clients_get),
