@@ -21,7 +21,8 @@ plug() { # name on host 1, other host
 	ip -n "$NS-n1" link set "$1" up
 	ip -n "$NS-n$2" link set "$1" up
 }
-index_of() { ip -n "$NS-n1" -o link show "$1" | cut -d: -f1; }
+index_of() { in_node 1 python3 -c "import socket; print(socket.if_nametoindex('$1'))"; }
+is_polled_rarely() { shows "$1" tracking 'poll +every [0-9]{2,}[0-9.]* s'; } # N
 start_chronyd() { # host, seconds ahead, name, config lines...
 	"$ON" "$1" env LD_PRELOAD="$B/skew.so" SKEW_WALL_NS="${2}000000000" chronyd -x -d -u root \
 		"pidfile $W/$3.pid" 'cmdport 0' 'bindcmdaddress /' 'local stratum 3' 'allow all' \
@@ -45,6 +46,8 @@ ip -n "$NS-n1" address add 169.254.7.5/16 dev near
 ip -n "$NS-n2" address add 169.254.7.1/16 dev near
 ip -n "$NS-n1" address add 169.254.8.5/16 dev far
 ip -n "$NS-n3" address add 169.254.8.1/16 dev far
+ip -n "$NS-n1" address add 192.0.2.1/24 dev near
+ip -n "$NS-n2" address add 192.0.2.2/24 dev near
 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 30 -subj /CN=router \
 	-addext subjectAltName=IP:fe80::1 -keyout "$W/tls.key" -out "$W/tls.pem" 2>/dev/null
 start_chronyd 2 0 near 'ntsprocesses 0' "ntsservercert $W/tls.pem" "ntsserverkey $W/tls.key"
@@ -65,14 +68,15 @@ start_single 14 "servers_dir = \"$W/dhcp\""
 start_single 15 "servers_dir = \"$W/networkd\""
 start_single 16 'servers = "fe80::1%late"'
 start_single 17 'servers = "fe80::77"'
+start_single 19 'servers = "192.0.2.2"'
 start_single 18 "servers = \"nts://fe80::1%near\" nts_ca = \"$W/tls.pem\""
 
 wait_until 15 is_ahead 11 0 && wait_until 15 is_ahead 12 60
 ok "the zone chooses the link, with and without a port" $?
 wait_until 15 is_ahead 13 0
 ok "a server at 169.254.0.0/16 is followed" $?
-shows 11 tracking 'poll +every [0-9](\.[0-9]+)? ' && shows 13 tracking 'poll +every [0-9](\.[0-9]+)? '
-ok "both kinds are polled as private servers" $?
+wait_until 30 is_polled_rarely 19 && ! is_polled_rarely 11 && ! is_polled_rarely 13
+ok "both kinds are polled more often than a public server" $?
 wait_until 15 is_ahead 14 60 && wait_until 15 is_ahead 15 60
 ok "a server from DHCP is asked on the link of its lease" $?
 wait_until 15 is_ahead 18 0
