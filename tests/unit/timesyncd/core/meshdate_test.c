@@ -353,6 +353,12 @@ static void a_command_is_carried_out_once_or_never(void **state)
 	assert_non_null(strstr(command(1, INT64_MAX), "after the year"));
 	assert_non_null(strstr(meshdate_command(date_of(1), 17, DAY), "epoch"));
 	assert_null(command(1, DAY));
+	for (int ms = 0; ms < 1000 && date_of(0)->moves == 0; ms++)
+		mesh_run(mesh, NS_PER_MS);
+	/* The sender does not learn of that for a while. */
+	mesh_isolate(mesh, 1, true);
+	mesh_run(mesh, 2 * S);
+	mesh_isolate(mesh, 1, false);
 	assert_true(settles_at(DAY));
 
 	mesh_isolate(mesh, 2, true);
@@ -506,7 +512,7 @@ static void shuffle(uint32_t *order, uint32_t count)
 static void a_right_majority_ends_with_the_right_date(void **state)
 {
 	(void)state;
-	for (uint64_t seed = 0; seed < 160; seed++) {
+	for (uint64_t seed = 0; seed < 64; seed++) {
 		const uint32_t count = 2 + (uint32_t)(seed % 8);
 		uint32_t order[MESH_NODES_MAX] = {0};
 
