@@ -68,7 +68,8 @@ static void forget_ballots(struct meshdate *d)
 static bool was_set(const struct meshdate_report *last,
 		    const struct evidence_clock *vote, int64_t raw_ns)
 {
-	const int64_t expected_ns = last->ballot.date_ns + raw_ns - last->raw_ns;
+	const int64_t expected_ns =
+		last->ballot.date_ns + raw_ns - last->raw_ns;
 
 	return vote->worth == EVIDENCE_SET &&
 	       (last->ballot.worth != EVIDENCE_SET ||
@@ -161,7 +162,8 @@ const char *meshdate_command(struct meshdate *d, uint64_t epoch, int64_t by_ns)
 	if (own->ballot.epoch == 0)
 		return "this host has no cluster time; see: raftfs clock";
 	if (own->ballot.epoch != epoch)
-		return "cluster time has begun another epoch meanwhile; try again";
+		return "cluster time has begun another epoch meanwhile; try "
+		       "again";
 	if (!is_valid(units_add_sat(own->ballot.timeline_ns, by_ns)))
 		return "the date is over a year before this release, or after "
 		       "the year 2199";
@@ -202,7 +204,8 @@ static void add_pasts(const struct meshdate *d, uint32_t heard, struct tally *t)
 		if (r == NULL)
 			continue;
 		was_confirmed |= r->ballot.saw_past;
-		t->evidence.past_ns = MAX(t->evidence.past_ns, r->ballot.past_ns);
+		t->evidence.past_ns =
+			MAX(t->evidence.past_ns, r->ballot.past_ns);
 	}
 	for (uint32_t i = 0; i < d->count && !was_confirmed; i++) {
 		const struct meshdate_ballot *b = &d->reports[i].ballot;
@@ -223,8 +226,8 @@ static void begin_tally(const struct meshdate *d, struct tally *t)
 static struct evidence_clock clock_at(enum evidence_worth worth,
 				      int64_t date_ns, int64_t slack_ns)
 {
-	return (struct evidence_clock){worth,
-				       {date_ns - slack_ns, date_ns + slack_ns}};
+	return (struct evidence_clock){
+		worth, {date_ns - slack_ns, date_ns + slack_ns}};
 }
 
 bool meshdate_awaits(const struct meshdate *d, uint32_t heard)
@@ -355,7 +358,8 @@ enum evidence_rank meshdate_judge(struct meshdate *d, uint32_t heard,
 		return EVIDENCE_WORD;
 	tally_running(d, heard, now_ns, true, &t);
 	verdict = evidence_weigh(&t.evidence);
-	if (llabs(allowed_ns(d, &verdict, now_ns) - now_ns) <= EVIDENCE_SAME_NS) {
+	if (llabs(allowed_ns(d, &verdict, now_ns) - now_ns) <=
+	    EVIDENCE_SAME_NS) {
 		if (is_confirmed(d, &t, verdict.rank, now_ns))
 			learn(d, d->known_epoch, d->origin, EVIDENCE_MAJORITY);
 		return EVIDENCE_NONE;

@@ -31,9 +31,11 @@
 struct meshdate_ballot {
 	enum evidence_worth worth;
 	int64_t date_ns;  /* of the host's clock */
-	int64_t slack_ns; /* a difference up to this is drift, and no evidence */
+	int64_t slack_ns; /* a difference up to this is drift, and no evidence
+			   */
 	int64_t past_ns;  /* the saved date; 0: none */
-	bool saw_past;	  /* instead, the sender saw a confirmed timeline reach it */
+	bool saw_past; /* instead, the sender saw a confirmed timeline reach it
+			*/
 
 	uint64_t epoch;	     /* 0: the sender has no bound */
 	int64_t timeline_ns; /* of that epoch */
@@ -103,7 +105,8 @@ int64_t meshdate_first_ns(const struct meshdate *date, uint32_t heard,
 			  int64_t raw_ns, int64_t wall_ns);
 
 /* For the carrier, whose timeline reads now_ns. May raise the date's rank.
- * Returns the rank of evidence that moves the date to *to_ns; NONE: it stays. */
+ * Returns the rank of evidence that moves the date to *to_ns; NONE: it stays.
+ */
 enum evidence_rank meshdate_judge(struct meshdate *date, uint32_t heard,
 				  int64_t now_ns, int64_t *to_ns);
 

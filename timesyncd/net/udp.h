@@ -20,7 +20,7 @@ struct udp_datagram {
 	/* Our address to which it went, IPv4 mapped; zero unless the socket
 	 * was opened by a name, or serves all addresses. */
 	struct in6_addr to;
-	uint32_t interface; /* its index, if `to` is known */
+	uint32_t interface;    /* its index, if `to` is known */
 	int64_t wall_stamp_ns; /* by the kernel, on arrival or departure; 0:
 				* none */
 	bool departed;	       /* it is one of ours, on its way back with its

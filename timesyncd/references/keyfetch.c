@@ -474,9 +474,11 @@ static void dial(struct keyfetch *fetch, struct keyfetch_trust *trust)
 	    (connect(fetch->fd, (struct sockaddr *)&address, bytes) != 0 &&
 	     errno != EINPROGRESS)) {
 		fail(fetch, "cannot connect: %s",
-		     errno == ENODEV ? "its zone names no interface of this host"
+		     errno == ENODEV
+			     ? "its zone names no interface of this host"
 		     : host_needs_zone(where->address)
-			     ? "a link-local address needs a zone, such as %eth0"
+			     ? "a link-local address needs a zone, such as "
+			       "%eth0"
 			     : strerror(errno));
 		return;
 	}

@@ -452,7 +452,8 @@ static void slow_requests_change_no_vote(void **state)
 	meshdate_moved(&date, 17, EVIDENCE_NONE);
 	meshdate_heard(&date, 1, &late, S);
 	meshdate_heard(&date, 2, &late, S);
-	assert_int_equal(meshdate_judge(&date, 7, now_ns, &to_ns), EVIDENCE_NONE);
+	assert_int_equal(meshdate_judge(&date, 7, now_ns, &to_ns),
+			 EVIDENCE_NONE);
 	assert_int_equal(date.rank, EVIDENCE_MAJORITY);
 }
 
@@ -465,9 +466,17 @@ static void a_ballot_may_hold_any_numbers(void **state)
 	(void)state;
 	for (size_t i = 0; i < 9; i++) {
 		const int64_t x = numbers[i % 3], y = numbers[i / 3];
-		const struct meshdate_ballot sent = {
-			EVIDENCE_SET, x, y, x, true, 17, y, 17, EVIDENCE_WORD,
-			true, x == -1 ? -now_ns : x};
+		const struct meshdate_ballot sent = {EVIDENCE_SET,
+						     x,
+						     y,
+						     x,
+						     true,
+						     17,
+						     y,
+						     17,
+						     EVIDENCE_WORD,
+						     true,
+						     x == -1 ? -now_ns : x};
 		struct timepacket_head head = {.kind = TIMEPACKET_REQUEST};
 		uint8_t packet[TIMEPACKET_BYTES];
 		struct packet_flags got;
@@ -482,7 +491,8 @@ static void a_ballot_may_hold_any_numbers(void **state)
 		meshdate_init(&date, 3, 0, 0);
 		meshdate_heard(&date, 1, &got.ballot, S);
 		meshdate_heard(&date, 2, &got.ballot, S);
-		assert_int_equal(meshdate_first_ns(&date, 7, S, now_ns), now_ns);
+		assert_int_equal(meshdate_first_ns(&date, 7, S, now_ns),
+				 now_ns);
 		meshdate_moved(&date, 17, EVIDENCE_NONE);
 		assert_int_equal(meshdate_judge(&date, 7, now_ns, &to_ns),
 				 EVIDENCE_NONE);
@@ -496,7 +506,10 @@ static int64_t draw_wrong_ns(int64_t common_ns)
 	const uint64_t kind = prng_below(&mesh->prng, 4);
 	const int64_t ns = 5 * S + (int64_t)prng_below(&mesh->prng, 90 * DAY);
 
-	return kind == 0 ? IN_1970 : kind == 1 ? ns : kind == 2 ? -ns : common_ns;
+	return kind == 0   ? IN_1970
+	       : kind == 1 ? ns
+	       : kind == 2 ? -ns
+			   : common_ns;
 }
 
 static void shuffle(uint32_t *order, uint32_t count)
@@ -521,8 +534,9 @@ static void a_right_majority_ends_with_the_right_date(void **state)
 		shuffle(order, count);
 		for (uint32_t i = 0; i < count; i++)
 			set(order[i], EVIDENCE_BOOTED,
-			    i <= count / 2 ? 0
-					   : draw_wrong_ns(seed & 8 ? HOUR : -HOUR));
+			    i <= count / 2
+				    ? 0
+				    : draw_wrong_ns(seed & 8 ? HOUR : -HOUR));
 		shuffle(order, count);
 		for (uint32_t i = 0; i < count; i++) {
 			mesh_start(mesh, order[i]);
@@ -543,7 +557,8 @@ int main(void)
 		cmocka_unit_test(a_mesh_begins_at_the_median),
 		cmocka_unit_test(late_hosts_change_the_majority),
 		cmocka_unit_test(a_date_that_has_moved_stays_open),
-		cmocka_unit_test(booted_clocks_do_not_take_a_confirmed_date_back),
+		cmocka_unit_test(
+			booted_clocks_do_not_take_a_confirmed_date_back),
 		cmocka_unit_test(nor_do_they_leave_it_to_one_clock),
 		cmocka_unit_test(a_survivor_keeps_the_past),
 		cmocka_unit_test(better_clocks_move_a_confirmed_date),
