@@ -34,7 +34,8 @@ static bool date_of(struct panel panel, uint32_t i, struct interval *date)
 				  units_add_sat(c->date.high_ns, by_ns)};
 	if (c->worth == EVIDENCE_UNDONE && panel.least != EVIDENCE_SET)
 		return false;
-	return c->worth >= panel.least && !evidence_is_lost(c, panel.evidence->past_ns);
+	return c->worth >= panel.least &&
+	       !evidence_is_lost(c, panel.evidence->past_ns);
 }
 
 static uint32_t size_of(struct panel panel)

@@ -30,9 +30,9 @@
 /* The history of a host's clock since its boot. Packets, pages and files hold
  * these numbers. */
 enum evidence_worth {
-	EVIDENCE_ABSENT = 0, /* not heard, or it has no vote */
-	EVIDENCE_LOST = 1,   /* it booted behind the past, and may be raised */
-	EVIDENCE_BOOTED = 2, /* nobody has touched it */
+	EVIDENCE_ABSENT = 0,  /* not heard, or it has no vote */
+	EVIDENCE_LOST = 1,    /* it booted behind the past, and may be raised */
+	EVIDENCE_BOOTED = 2,  /* nobody has touched it */
 	EVIDENCE_STEERED = 3, /* it only repeats the cluster's time */
 	/* Another daemon has synchronised it, or it was set and the cluster's
 	 * time has agreed since. */
@@ -93,7 +93,7 @@ static inline bool evidence_is_date(int64_t date_ns)
 static inline enum evidence_worth evidence_worth_of(uint32_t number)
 {
 	return number <= EVIDENCE_UNDONE ? (enum evidence_worth)number
-				      : EVIDENCE_ABSENT;
+					 : EVIDENCE_ABSENT;
 }
 
 #endif

@@ -10,8 +10,8 @@
 #define RAFTFS_VERSION "unknown"
 #endif
 
-/* The day of the newest entry of debian/changelog, in Unix time; `make lint-docs`
- * compares them. A host knows this date whatever its clock shows. */
+/* The day of the newest entry of debian/changelog, in Unix time; `make
+ * lint-docs` compares them. A host knows this date whatever its clock shows. */
 #define RAFTFS_RELEASE_S INT64_C(1799020800)
 
 /* Nodes of this release and later ones may run together. */

@@ -286,7 +286,8 @@ static bool is_of_majority(const struct findings *found,
 	uint32_t alike = 0;
 
 	for (size_t i = 0; i < found->nodes->count; i++)
-		alike += shares_error(&found->nodes->node[i], wrong_by_ns(node));
+		alike +=
+			shares_error(&found->nodes->node[i], wrong_by_ns(node));
 	return wrong_by_ns(node) != 0 && 2 * alike > found->size;
 }
 
@@ -295,7 +296,8 @@ static bool has_sure_date(const struct findings *found)
 {
 	for (size_t i = 0; i < found->nodes->count; i++) {
 		const struct collect_node *node = &found->nodes->node[i];
-		const DistributedFs__TimesyncStatus *clock = collect_clock(node);
+		const DistributedFs__TimesyncStatus *clock =
+			collect_clock(node);
 
 		if (clock != NULL && clock->utc_quality[0] != '\0' &&
 		    strcmp(clock->utc_quality, "UNSYNCED") != 0)
@@ -320,7 +322,8 @@ static void say_distance(char text[VERDICT_TEXT_MAX], int64_t ahead_ns,
 {
 	char exact[24], rough[SHOW_SPAN_BYTES];
 
-	/* The rough figure is rounded down, and errors are often whole hours. */
+	/* The rough figure is rounded down, and errors are often whole hours.
+	 */
 	findings_say(
 		text, VERDICT_TEXT_MAX, "%s %s %s (%s)",
 		units_format_duration(llabs(ahead_ns), exact, sizeof(exact)),
@@ -380,11 +383,13 @@ void checks_file_time(struct findings *found, const struct collect_node *node)
 			return;
 	fault = report_file_time(found, ahead_ns, "this host's clock");
 	if (has_sure_date(found))
-		SAY(fault->next, "check this host's clock, and: %s clock sources",
+		SAY(fault->next,
+		    "check this host's clock, and: %s clock sources",
 		    found->raftfs);
 	else
 		SAY(fault->next,
-		    "set this host's clock, or if it is right, run: %s clock set "
+		    "set this host's clock, or if it is right, run: %s clock "
+		    "set "
 		    "now; see FILE TIMES in raftfs(7)",
 		    found->raftfs);
 }

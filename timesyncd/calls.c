@@ -16,7 +16,7 @@
 #define CALLS                                                                  \
 	"@epoll", "@receive", "@send", "@read", "@write", "@seek", "@open",    \
 		"@close", "@stat", "@fcntl", "@sync", "@rename", "@unlink",    \
-		"connect", "bind", "@accept", "@sockopt", "ioctl", "@dup", \
+		"connect", "bind", "@accept", "@sockopt", "ioctl", "@dup",     \
 		"@adjtime"
 
 /* A reload may bring names, so the resolver starts without any. */
@@ -70,11 +70,7 @@ void calls_confine_timesyncd(const struct config *config)
 void calls_confine_follower(const struct config *config)
 {
 	const char *const calls[] = {
-		CALLS,
-		CONFINE_DATAGRAMS,
-		"@poll",
-		"@readdir",
-		NULL,
+		CALLS, CONFINE_DATAGRAMS, "@poll", "@readdir", NULL,
 	};
 	char own[CONFIG_PATH_MAX + 16], path[CONFIG_PATH_MAX];
 

@@ -102,8 +102,9 @@ DistributedFs__TimesyncStatus *pagestatus_clock(const struct runtime *rt)
 	if (now.low_ns <= now.high_ns)
 		fill_time(rt, now);
 	if (has_rival)
-		timesync.steer_fault = "another program steers it too; stop "
-				       "chronyd, ntpd or systemd-timesyncd there";
+		timesync.steer_fault =
+			"another program steers it too; stop "
+			"chronyd, ntpd or systemd-timesyncd there";
 	if (wants_utc) {
 		timesync.utc_quality = has_utc ? timesync.quality : "UNSYNCED";
 		timesync.utc_bound_ns = has_utc && !interval_is_empty(now)

@@ -49,11 +49,14 @@ class Scenario:
     warm_s: int = 4000
     path: str = WAN  # one way to a server
     servers: int = 4  # without any, the reference is a PHC
-    rate: float = 0  # of all oscillators, give or take 20 ppm
+    private: bool = False  # the servers are named by their addresses, and not as a pool
+    rate: float = 0  # of all oscillators at first
+    spread: float = 20e-6  # each differs from that rate by up to this
     outage: bool = False  # no server answers after warm_s
     pause: bool = False  # at warm_s all clocks lose 3 s within PAUSE_S
     restless: bool = False  # the servers' clocks swing by 0.2 to 0.8 ms
-    detour: tuple[float, float] = (0, 0)  # added to the ways there and back, from half time on
+    detour: tuple[float, float] = (0, 0)  # added to the ways there and back
+    detour_s: int = 8000  # from then on
     detoured: int = 4  # servers that it applies to
     poll: int = 0  # both daemons ask every 2 ** poll seconds; 0: as they choose
     option: str = ''  # of time_sync
@@ -87,6 +90,10 @@ SCENARIOS = {
     'swing': Scenario(swing=1e-6),
     'lan_wander': Scenario(wander=1e-8, seconds=5000, warm_s=1000, path=LAN, servers=1, poll=2),
     'rare': Scenario(poll=9),
+    'lone_unstable': Scenario(servers=1, path='(+ 100e-6 (* 100e-6 (exponential)))', rate=100e-6,
+                              spread=0, wander=1e-7, seconds=10000, warm_s=1000),
+    'route_private': Scenario(private=True, path='(+ 15e-3 (* 2e-3 (exponential)))',
+                              detour=(10e-3, 0), detour_s=3000, seconds=5000, warm_s=1000),
 }
 
 
@@ -126,10 +133,10 @@ def write_world(work: Path, scenario: Scenario, clients: range, seed: int) -> No
     path = scenario.path
     if scenario.outage:  # a negative delay drops the packet
         path = f'(min {path} (+ {scenario.warm_s} (* -1 time)))'
-    second_half = f'(equal 0.1 (max time {scenario.seconds // 2}) time)'
+    on_detour = f'(equal 0.1 (max time {scenario.detour_s}) time)'
     for host in clients:
         dice = random.Random(1000 * seed + host)
-        rate = scenario.rate + dice.uniform(-20e-6, 20e-6)
+        rate = scenario.rate + dice.uniform(-scenario.spread, scenario.spread)
         with open(work / f'rate.{host}', 'w') as rates:
             for second in range(scenario.seconds + 10):
                 rate += dice.gauss(0, scenario.wander)
@@ -139,7 +146,7 @@ def write_world(work: Path, scenario: Scenario, clients: range, seed: int) -> No
         lines.append(f'node{host}_freq = (file "{work}/rate.{host}")')
         lines += [f'node{host}_delay{other} = {LAN}' for other in clients if other != host]
         for server in range(1, scenario.servers + 1):
-            there, back = (f'(+ {path} (* {more} {second_half}))'
+            there, back = (f'(+ {path} (* {more} {on_detour}))'
                            if more and server <= scenario.detoured else path
                            for more in scenario.detour)
             lines.append(f'node{host}_delay{server} = {there}')
@@ -172,9 +179,9 @@ def raftfs_nodes(work: Path, scenario: Scenario, hosts: range) -> list[list[str]
                                        text=True)
         key = next(line for line in made.splitlines() if line.split()[:2] == ['key', '='])
         shared += f'node "n{host}" {{\nid = {host}\naddress = "{address(host)}"\n{key}\n}}\n'
-    servers = (' '.join(f'{address(s + 1)},poll={2 ** scenario.poll}s'
-                        for s in range(scenario.servers))
-               if scenario.poll else f'pool://{POOL}')
+    poll = f',poll={2 ** scenario.poll}s' if scenario.poll else ''
+    servers = (' '.join(address(s + 1) + poll for s in range(scenario.servers))
+               if scenario.poll or scenario.private else f'pool://{POOL}')
     source = (f'servers = "{servers}"' if scenario.servers
               else 'refclocks = "phc:/dev/ptp0,error=1us"')
     shared += (f'time_sync {{\nreference = "ntp"\n{source}\n{scenario.option}\n'

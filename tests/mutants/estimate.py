@@ -9,6 +9,9 @@ OF_CLUSTER = {
     'estimate-back-off': ('timesyncd/core/asking.c', 'gap_ns + gap_ns / 3', 'gap_ns'),
     'estimate-interval': ('timesyncd/core/polling.c', 't->config.public_interval_ns > 0', 'false'),
     'estimate-sooner': ('timesyncd/core/polling.c', 'polling->interval_ns / 4', '0'),
+    'estimate-private': (PUBLICATION, '|| ensemble_has_detour(member)', ''),
+    'estimate-few-servers': ('timesyncd/core/polling.c', 'count / MEMORY_ANSWERS', '1'),
+    'estimate-quiet-path': ('timesyncd/core/polling.c', 'QUIET_JITTER_NS / jitter_ns', '0'),
 }
 OF_FILTER = {
     'estimate-detour': (ENSEMBLE, '>= DETOUR_POINTS', '>= 99'),
@@ -18,6 +21,12 @@ OF_FILTER = {
     'estimate-suspect': (ENSEMBLE, '!point->suspect', 'true'),
     'estimate-suspect-route': (ENSEMBLE, '!member->points[i].suspect', 'true'),
     'estimate-new-rate': (ENSEMBLE, '+= square(by_ppb)', '+= 0 * by_ppb'),
+    'estimate-keep-edge': (ENSEMBLE, 'edge >= EDGE_POINTS', 'true'),
+    'estimate-second-edge': (ENSEMBLE, 'spare = i + EDGE_POINTS;', 'break;'),
+    'estimate-normal-route': (ENSEMBLE, '> ENSEMBLE_DETOUR_NS', '> 9 * ENSEMBLE_DETOUR_NS'),
+    'estimate-withheld': (ENSEMBLE, 'points[i].suspect &&', 'false &&'),
+    'estimate-lone-trip': (ENSEMBLE, 'run >= DETOUR_POINTS', 'true'),
+    'estimate-steady': (ENSEMBLE, 'shape->walk_ns / STEADY_WALK_NS', '0 * shape->walk_ns'),
     'estimate-step': (ENSEMBLE, '#define FITTING_SIGMAS 5.0', '#define FITTING_SIGMAS 5e9'),
 }
 

@@ -106,8 +106,8 @@ static void learn_rate(struct aim *aim, int64_t sigma_ppb)
 	aim->learnt_sigma_ppb = sigma_ppb;
 }
 
-/* After a contradiction, an earlier interval may be the wrong one. The first few
- * answers give a rate, but no sigma that can be trusted. */
+/* After a contradiction, an earlier interval may be the wrong one. The first
+ * few answers give a rate, but no sigma that can be trusted. */
 static void age_for_ntp(struct aim *aim, const struct timesync *t)
 {
 	if (aim->utc.quality == TIMESYNC_UNSYNCED || t->dispute.open ||

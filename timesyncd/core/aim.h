@@ -16,7 +16,7 @@
 
 /* An error of 1 ppm in the learnt rate adds up to 86 ms. */
 #define AIM_HOLDOVER_NS (86400 * NS_PER_SEC)
-#define AIM_FOR_EVER INT64_MAX
+#define AIM_FOR_EVER	INT64_MAX
 
 enum aim_kind { AIM_NONE, AIM_CLUSTER, AIM_UTC };
 

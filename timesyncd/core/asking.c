@@ -221,6 +221,12 @@ static void ask_who_stopped_asking(struct timesync *t, int64_t raw_ns)
 	}
 }
 
+static bool is_server(const struct timesync *t, uint32_t index)
+{
+	return t->config.peer_gap_ns[index] >= REFERENCE_SERVER_GAP_NS &&
+	       !refclock_is_id(t->peers[index].id);
+}
+
 /* Each timeout in a row makes the pause before the next request to a server a
  * third longer (RFC 5905, section 13). A reference clock costs no packet. */
 static int64_t least_gap_ns(const struct timesync *t, uint32_t index)
@@ -228,7 +234,7 @@ static int64_t least_gap_ns(const struct timesync *t, uint32_t index)
 	const struct peer *peer = &t->peers[index];
 	int64_t gap_ns = t->config.peer_gap_ns[index];
 
-	if (gap_ns < REFERENCE_SERVER_GAP_NS || refclock_is_id(peer->id))
+	if (!is_server(t, index))
 		return gap_ns;
 	for (uint32_t i = REFERENCE_SILENT_MISSES;
 	     i <= peer->schedule.missed && gap_ns < POLLING_LEAST_NS; i++)
@@ -264,6 +270,7 @@ void asking_due(struct timesync *t, int64_t raw_ns,
 		if (!peer->chosen || raw_ns < due_ns(t, i) ||
 		    peer->schedule.outstanding)
 			continue;
+		peer->filter.of_server = is_server(t, i);
 		if (t->config.peer_public[i])
 			polling_sent(peer);
 		schedule_sent(&peer->schedule, raw_ns);

@@ -26,6 +26,12 @@
  * for less. */
 #define DETOUR_SIGMAS 2.0
 #define DETOUR_SCORE  (-4.0)
+/* So many points stay on each side of a change of route. The newest points
+ * always stay. */
+#define EDGE_POINTS   10u
+#define NEWEST_POINTS 24u
+/* The walk of a usual server's own clock, per square root of a second. */
+#define STEADY_WALK_NS 500.0
 /* The guess of the drift loses its weight as the points span more time. */
 #define GUESS_FADES_PPB_PER_S 30.0
 
@@ -76,23 +82,7 @@ static double square(double x)
 	return x * x;
 }
 
-void ensemble_add(struct ensemble_member *member,
-		  const struct exchange_sample *sample, bool suspect)
-{
-	if (member->count > 0 &&
-	    sample->middle_ns <= member->points[member->count - 1].at_ns)
-		return;
-	if (member->count == ENSEMBLE_POINTS)
-		memmove(member->points, member->points + 1,
-			--member->count * sizeof(member->points[0]));
-	member->points[member->count++] = (struct ensemble_point){
-		.at_ns = sample->middle_ns,
-		.offset_ns = sample->offset_ns,
-		.delay_ns = sample->delay_ns,
-		.suspect = suspect,
-	};
-	member->has_news = true;
-}
+/* -- the points of one server ---------------------------------------------- */
 
 /* Successive round trips differ by 1.5 mean queues. The difference contains no
  * clock, and a new route changes only one of them. */
@@ -111,12 +101,13 @@ static double measure_jitter_ns(const struct ensemble_member *member)
 	return fmax((double)sum_ns / count / 1.5, JITTER_LEAST_NS);
 }
 
-/* A suspect point stays on the route before it. */
+/* A suspect point stays on the route before it. A past route of one or two
+ * points may be a wrong stamp, so it does not count as the shortest. */
 static void find_routes(struct ensemble_member *member)
 {
 	int64_t trips_ns[ENSEMBLE_POINTS] = {0},
 		usual_ns[ENSEMBLE_POINTS] = {0};
-	uint32_t trip_of[ENSEMBLE_POINTS] = {0}, count = 0;
+	uint32_t trip_of[ENSEMBLE_POINTS] = {0}, count = 0, run = 0;
 
 	for (uint32_t i = 0; i < member->count; i++) {
 		if (i == 0 || !member->points[i].suspect)
@@ -126,10 +117,80 @@ static void find_routes(struct ensemble_member *member)
 	routes_find(trips_ns, count, member->jitter_ns, usual_ns);
 	member->shortest_ns = INT64_MAX;
 	for (uint32_t i = 0; i < member->count; i++) {
-		member->points[i].route_ns = usual_ns[trip_of[i]];
-		member->shortest_ns =
-			MIN(member->shortest_ns, usual_ns[trip_of[i]]);
+		struct ensemble_point *point = &member->points[i];
+
+		point->route_ns = usual_ns[trip_of[i]];
+		run = i > 0 && point[-1].route_ns == point->route_ns ? run + 1
+								     : 1;
+		if (run >= DETOUR_POINTS || i + 1 == member->count)
+			member->shortest_ns =
+				MIN(member->shortest_ns, point->route_ns);
 	}
+}
+
+static bool is_on_detour(const struct ensemble_member *member, uint32_t index)
+{
+	return (double)(member->points[index].route_ns - member->shortest_ns) >
+	       member->jitter_ns;
+}
+
+bool ensemble_has_detour(const struct ensemble_member *member)
+{
+	for (uint32_t i = 0; i < member->count; i++)
+		if (is_on_detour(member, i))
+			return true;
+	return false;
+}
+
+/* Returns the index of the point that a full member can spare best. */
+static uint32_t spare_point(const struct ensemble_member *member)
+{
+	const struct ensemble_point *points = member->points;
+	const uint32_t last = ENSEMBLE_POINTS - 1;
+	uint32_t edge = last, spare;
+
+	/* No model uses these, and the guard may withhold hundreds in a row. */
+	for (uint32_t i = 0; i <= last; i++)
+		if (points[i].suspect &&
+		    (double)(points[i].delay_ns - points[i].route_ns) >
+			    LATE_JITTERS * member->jitter_ns)
+			return i;
+	while (is_on_detour(member, edge) ||
+	       points[edge].route_ns < member->shortest_ns)
+		edge--;
+	if (edge >= EDGE_POINTS ||
+	    points[last].at_ns - points[edge].at_ns > ENSEMBLE_DETOUR_NS)
+		return 0;
+	spare = edge + 1 + EDGE_POINTS;
+	for (uint32_t i = edge + 2; i <= MIN(spare + EDGE_POINTS, last); i++)
+		if (points[i].route_ns != points[i - 1].route_ns)
+			spare = i + EDGE_POINTS;
+	return MIN(spare, ENSEMBLE_POINTS - NEWEST_POINTS);
+}
+
+void ensemble_add(struct ensemble_member *member,
+		  const struct exchange_sample *sample, bool suspect)
+{
+	if (member->count > 0 &&
+	    sample->middle_ns <= member->points[member->count - 1].at_ns)
+		return;
+	if (member->count == ENSEMBLE_POINTS) {
+		const uint32_t spare = spare_point(member);
+
+		memmove(member->points + spare, member->points + spare + 1,
+			(--member->count - spare) * sizeof(member->points[0]));
+	}
+	member->points[member->count++] = (struct ensemble_point){
+		.at_ns = sample->middle_ns,
+		.offset_ns = sample->offset_ns,
+		.delay_ns = sample->delay_ns,
+		.suspect = suspect,
+	};
+	member->news_count++;
+	if (member->count < ENSEMBLE_POINTS_LEAST)
+		return;
+	member->jitter_ns = measure_jitter_ns(member);
+	find_routes(member);
 }
 
 /* -- one model ------------------------------------------------------------- */
@@ -489,7 +550,7 @@ static void store_fit(struct ensemble_member *member,
 	const struct moments *offset = &average->offsets[m];
 	const struct moments *drift = &average->drift;
 
-	member->has_news = false;
+	member->news_count = 0;
 	member->fitted = true;
 	member->at_ns = at_ns;
 	member->offset_ns = member->points[0].offset_ns + llround(offset->mean);
@@ -497,6 +558,15 @@ static void store_fit(struct ensemble_member *member,
 	member->drift_ppb = drift->mean;
 	member->drift_sigma_ppb = sqrt(drift->scatter / drift->weight);
 	member->wander_ppb = exp(average->log_wander.mean);
+}
+
+/* Most oscillators are crystals, which wander little, and most servers are
+ * steady. The points of one server hardly show whose clock moves. If a restless
+ * server cost nothing, it would explain our wander away. */
+static double prior_score(double wander_ppb, const struct shape *shape)
+{
+	return -log(fmax(wander_ppb, 1)) -
+	       log(fmax(shape->walk_ns / STEADY_WALK_NS, 1));
 }
 
 void ensemble_fit(struct ensemble_member *const *members, uint32_t count,
@@ -507,11 +577,9 @@ void ensemble_fit(struct ensemble_member *const *members, uint32_t count,
 
 	CHECK(count >= 1 && count <= ENSEMBLE_MEMBERS);
 	for (uint32_t m = 0; m < count; m++) {
-		struct ensemble_member *member = members[m];
+		const struct ensemble_member *member = members[m];
 
 		CHECK(member->count >= ENSEMBLE_POINTS_LEAST);
-		member->jitter_ns = measure_jitter_ns(member);
-		find_routes(member);
 		first_ns = MIN(first_ns, member->points[0].at_ns);
 		last_ns = MAX(last_ns, member->points[member->count - 1].at_ns);
 	}
@@ -521,9 +589,7 @@ void ensemble_fit(struct ensemble_member *const *members, uint32_t count,
 		struct model model = {
 			.shape = shapes[i % SHAPES],
 			.wander_ppb = wander_ppb,
-			/* Most oscillators are crystals, which wander little.
-			 */
-			.score = -log(fmax(wander_ppb, 1)),
+			.score = prior_score(wander_ppb, &shapes[i % SHAPES]),
 			.walls = 2 * count,
 			.states = 1 + 2 * count,
 			.mean = {drift_ppb},

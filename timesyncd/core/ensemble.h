@@ -1,4 +1,5 @@
-/* One estimate from the few answers of all public servers.
+/* One estimate from several servers whose answers are few, or have come by
+ * several routes.
  *
  * Every server measures the same oscillator, so one Kalman filter takes them
  * all. Its states are the drift, and the two walls (corridor.h) of each server.
@@ -13,7 +14,8 @@
  * A change of route (routes.h) moves no clock. The shortest stored route is
  * taken to be symmetric. One that is longer by d shifts all offsets by up to
  * d / 2. That bias is one more state of the server, so a detour still shows how
- * our clock wanders.
+ * our clock wanders. Only the points around a change show the bias. So they are
+ * stored for ENSEMBLE_DETOUR_NS, however often the server is asked.
  *
  * The walls of a server begin anew when a packet comes impossibly early on the
  * same route. Its clock or our rate has changed then.
@@ -26,36 +28,43 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "common/units.h"
 #include "timesyncd/core/exchange.h"
 
 #define ENSEMBLE_MEMBERS 8u
 #define ENSEMBLE_POINTS	 64u
 /* Fewer points say too little about the noise. */
 #define ENSEMBLE_POINTS_LEAST 6u
+/* A detour that has lasted so long becomes the normal route. */
+#define ENSEMBLE_DETOUR_NS (18 * 3600 * NS_PER_SEC)
 
 /* One server. All zero: no point yet. */
 struct ensemble_member {
 	struct ensemble_point {
 		int64_t at_ns; /* our raw */
 		int64_t offset_ns, delay_ns;
-		int64_t route_ns; /* its route's usual delay, by the last fit */
-		bool suspect;	  /* too slow to be a new route (guard.h) */
+		int64_t route_ns;  /* its route's usual delay */
+		bool suspect;	   /* too slow to be a new route (guard.h) */
 	} points[ENSEMBLE_POINTS]; /* oldest first */
 	uint32_t count;
-	bool has_news; /* a point is newer than the fit */
-	bool fitted;   /* the rest is valid */
+	uint32_t news_count; /* points that are newer than the fit */
+	/* These two and route_ns are 0 before ENSEMBLE_POINTS_LEAST points. */
+	double jitter_ns;    /* of one direction */
+	int64_t shortest_ns; /* the least route_ns that has lasted */
+	bool fitted;	     /* the rest is valid */
 	int64_t at_ns;
 	int64_t offset_ns; /* the server's clock minus ours */
 	double drift_ppb;
 	double offset_sigma_ns, drift_sigma_ppb;
-	double wander_ppb;   /* per square root of a second */
-	double jitter_ns;    /* of one direction */
-	int64_t shortest_ns; /* the least route_ns */
+	double wander_ppb; /* per square root of a second */
 };
 
 /* A sample that is not later than the last one is ignored. */
 void ensemble_add(struct ensemble_member *member,
 		  const struct exchange_sample *sample, bool suspect);
+
+/* True: the stored points have come by routes of clearly different lengths. */
+bool ensemble_has_detour(const struct ensemble_member *member);
 
 /* Fits 1 to ENSEMBLE_MEMBERS members, each with ENSEMBLE_POINTS_LEAST points or
  * more. The drift and its sigma are a first guess. Takes milliseconds. */

@@ -233,7 +233,7 @@ bool filter_add(struct filter *filter, const struct exchange_sample *sample,
 		filter_clear(filter);
 	}
 	append(filter, sample, rho_ppb);
-	if (filter->sparse)
+	if (filter->of_server)
 		ensemble_add(&filter->member, sample, !steers);
 	gauge_rate(filter, sample, rho_ppb);
 	correct_prior(filter, rho_ppb);

@@ -37,7 +37,7 @@ struct filter {
 	struct smoother smoother; /* replaces both where two_sided is set */
 	bool two_sided;		  /* the noise is no queue; the owner sets it */
 	struct ensemble_member member; /* replaces both while it is fitted */
-	bool sparse; /* a public server, so a member; the owner sets it */
+	bool of_server; /* so the member gets points; the owner sets it */
 	bool drift_known; /* to a ppm or so: no longer a guess */
 	bool surprised;	  /* an exchange did not fit; the reader's to clear */
 };

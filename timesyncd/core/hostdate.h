@@ -1,5 +1,6 @@
 /* The history of this host's clock since the boot: its worth as evidence for
- * the date (common/evidence.h), its vote, and the date to save for the next boot.
+ * the date (common/evidence.h), its vote, and the date to save for the next
+ * boot.
  *
  *	at the boot: LOST behind the saved date, else BOOTED
  *	any --somebody else steps the clock--> SET
@@ -9,8 +10,9 @@
  *	  but SET to another date is UNDONE at first, for EVIDENCE_SETTING_NS
  *	STEERED, UNDONE --the steering ends--> KEPT
  *
- * A step shows as a change of the wall clock minus CLOCK_BOOTTIME, which no slew
- * and no suspend causes. So a daemon also finds the steps made while it was down.
+ * A step shows as a change of the wall clock minus CLOCK_BOOTTIME, which no
+ * slew and no suspend causes. So a daemon also finds the steps made while it was
+ * down.
  *
  * The vote outlasts the steering's correction until the clock is STEERED. So
  * late hosts, or an administrator who sets one host after the other, can still
@@ -25,7 +27,7 @@
 struct hostdate_record {
 	uint32_t boot; /* boot_hash(); 0: there is no record */
 	enum evidence_worth worth;
-	int64_t booted_ns; /* the wall clock minus CLOCK_BOOTTIME */
+	int64_t booted_ns;  /* the wall clock minus CLOCK_BOOTTIME */
 	int64_t set_raw_ns; /* the last step by somebody else; 0: none */
 	/* The vote minus raw, once the clock is steered; 0: the wall clock. */
 	int64_t vote_offset_ns;

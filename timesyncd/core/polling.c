@@ -10,6 +10,10 @@
 
 /* The interval is at most this part of the time since the first round. */
 #define GROWTH_PARTS 8
+/* So many answers, of all servers together, fall into the filter's memory. */
+#define MEMORY_ANSWERS 4.0
+/* On so quiet a path one answer does: more would gain only microseconds. */
+#define QUIET_JITTER_NS 10000.0
 /* Rounds come up to this part later, so that hosts do not stay in step. */
 #define JITTER_PARTS 32
 /* A warning outlasts the timeouts of lost requests. */
@@ -139,19 +143,31 @@ bool polling_warned_by(struct timesync *t, uint32_t id, int64_t raw_ns)
 
 /* -- the interval ---------------------------------------------------------- */
 
-/* The mean over the servers that agree; no limit if none does. */
-static int64_t memory_ns(const struct timesync *t)
+/* The longest interval at which the servers that agree keep up with the wander
+ * of our clock; no limit if none agrees. Few servers need more rounds for that.
+ */
+static int64_t wander_limit_ns(const struct timesync *t)
 {
-	double log_sum = 0;
+	double log_sum = 0, jitter_ns = 0;
 	uint32_t count = 0;
 
-	for (uint32_t i = 0; i < t->peer_count; i++)
-		if (t->peers[i].filter.member.fitted) {
-			log_sum += log(
-				ensemble_memory_s(&t->peers[i].filter.member));
-			count++;
-		}
-	return count > 0 ? llround(exp(log_sum / count) * 1e9) : INT64_MAX;
+	for (uint32_t i = 0; i < t->peer_count; i++) {
+		const struct ensemble_member *member =
+			&t->peers[i].filter.member;
+
+		if (!t->config.peer_public[i] || !member->fitted)
+			continue;
+		log_sum += log(ensemble_memory_s(member));
+		jitter_ns = fmax(jitter_ns, member->jitter_ns);
+		count++;
+	}
+	if (count == 0)
+		return INT64_MAX;
+
+	const double part =
+		fmax(count / MEMORY_ANSWERS, QUIET_JITTER_NS / jitter_ns);
+
+	return llround(exp(log_sum / count) * fmin(part, 1) * 1e9);
 }
 
 static uint32_t nodes_heard(const struct timesync *t)
@@ -169,7 +185,7 @@ static int64_t next_interval_ns(struct timesync *t, int64_t raw_ns)
 {
 	int64_t interval_ns = (raw_ns - t->polling.since_ns) / GROWTH_PARTS;
 
-	interval_ns = MIN(interval_ns, memory_ns(t));
+	interval_ns = MIN(interval_ns, wander_limit_ns(t));
 	if (t->config.public_interval_ns > 0)
 		interval_ns = MIN(interval_ns, t->config.public_interval_ns);
 	interval_ns = MAX(interval_ns, POLLING_LEAST_NS);
@@ -201,7 +217,8 @@ void polling_update(struct timesync *t, int64_t raw_ns)
 		begin_asking(t, raw_ns);
 	/* The last round has shown that the rate has changed. */
 	if (polling->asking && t->utc.backed &&
-	    polling->interval_ns / 4 > MAX(memory_ns(t), POLLING_LEAST_NS))
+	    polling->interval_ns / 4 >
+		    MAX(wander_limit_ns(t), POLLING_LEAST_NS))
 		polling->interval_ns = next_interval_ns(t, raw_ns);
 	if (!polling->asking ||
 	    raw_ns < polling->round_ns + polling->interval_ns)
@@ -270,7 +287,6 @@ void polling_sent(struct peer *peer)
 {
 	struct polling_server *server = &peer->polling;
 
-	peer->filter.sparse = true;
 	server->urgent = false;
 	if (server->start_count < POLLING_START_REQUESTS)
 		server->start_count++;

@@ -283,12 +283,23 @@ static void tell_budget(struct timesync *t, uint64_t held_back)
 					"max_correction again");
 }
 
-/* Fits the public servers that agree, when their round is over. */
-static void fit_public(struct timesync *t)
+/* A server that is asked often has more points than the ensemble stores. So its
+ * own corridor is more accurate, but only while the route stays. */
+static bool needs_ensemble(const struct timesync *t, uint32_t index)
+{
+	const struct ensemble_member *member = &t->peers[index].filter.member;
+
+	return member->count >= ENSEMBLE_POINTS_LEAST &&
+	       (t->config.peer_public[index] || ensemble_has_detour(member));
+}
+
+/* Fits the servers that agree, once in a round. Private servers have no common
+ * rounds, so as many answers as there are members count as one. */
+static void fit_servers(struct timesync *t)
 {
 	struct ensemble_member *members[ENSEMBLE_MEMBERS];
 	const struct corridor *guess = NULL;
-	uint32_t count = 0;
+	uint32_t count = 0, news_count = 0;
 	bool changed = false;
 
 	for (uint32_t i = 0; i < t->peer_count; i++)
@@ -298,19 +309,21 @@ static void fit_public(struct timesync *t)
 	for (uint32_t i = 0; i < t->peer_count; i++) {
 		struct filter *filter = &t->peers[i].filter;
 
-		if (!t->config.peer_public[i] || !t->peers[i].truechimer ||
-		    count == ENSEMBLE_MEMBERS ||
-		    filter->member.count < ENSEMBLE_POINTS_LEAST) {
+		if (!t->peers[i].truechimer || count == ENSEMBLE_MEMBERS ||
+		    !needs_ensemble(t, i)) {
 			filter->member.fitted = false;
 			continue;
 		}
 		members[count++] = &filter->member;
-		changed |= filter->member.has_news || !filter->member.fitted;
+		news_count += filter->member.news_count;
+		changed |= !filter->member.fitted ||
+			   (t->config.peer_public[i] &&
+			    filter->member.news_count > 0);
 		if (guess == NULL ||
 		    filter->corridor.drift_sigma_ppb < guess->drift_sigma_ppb)
 			guess = &filter->corridor;
 	}
-	if (guess != NULL && changed)
+	if (guess != NULL && (changed || news_count >= count))
 		ensemble_fit(members, count, guess->drift_ppb,
 			     AGREE_SIGMAS * guess->drift_sigma_ppb);
 }
@@ -370,8 +383,9 @@ static void steer(struct timesync *t, int64_t raw_ns, const struct peer *guide)
 	uint64_t held_back = d->held_back;
 
 	if (guide != NULL) {
-		fit_public(t);
-		if (guide->filter.member.fitted)
+		fit_servers(t);
+		if (t->config.peer_public[guide - t->peers] &&
+		    guide->filter.member.fitted)
 			calm_line(t, guide);
 		if (t->epoch.number == REFERENCE_EPOCH &&
 		    !guide->filter.two_sided)

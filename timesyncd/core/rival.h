@@ -1,8 +1,8 @@
 /* Tells whether another program keeps the host's clock too.
  *
  * A change of the kernel's rate is a sign at once. A step may also be an
- * administrator's, so only a repeated one is a sign. A step towards the daemon's
- * aim never is: that is the daemon's own step, or a repair.
+ * administrator's, so only a repeated one is a sign. A step towards the
+ * daemon's aim never is: that is the daemon's own step, or a repair.
  */
 #ifndef RAFTFS_TIMESYNCD_CORE_RIVAL_H
 #define RAFTFS_TIMESYNCD_CORE_RIVAL_H

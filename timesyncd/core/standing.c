@@ -9,7 +9,7 @@
 /* A node's stance. Earlier releases know only LATER, and state no worth. */
 #define LATER	    (1u << 15)
 #define EARLIER	    (1u << 16)
-#define WORTH_SHIFT 17 /* three bits: the worth plus 1 */
+#define WORTH_SHIFT 17	       /* three bits: the worth plus 1 */
 #define HOLDS_UTC   (1u << 20) /* and that agrees with the cluster's time */
 /* Towards followers. */
 #define GRADE_SHIFT 20 /* two bits */
@@ -29,8 +29,8 @@ static const struct aim_wait for_date = {
 	AIM_FOR_EVER,
 	"the nodes have lost their date; run on one: raftfs clock set TIME"};
 static const struct aim_wait for_service = {
-	AIM_FOR_EVER,
-	"its sources would not serve their time by NTP; see raftfs clock there"};
+	AIM_FOR_EVER, "its sources would not serve their time by NTP; see "
+		      "raftfs clock there"};
 
 static bool is_own_time(const struct aim *aim)
 {
@@ -47,15 +47,16 @@ static uint32_t stance_of(enum evidence_worth worth, int64_t own_ns)
 							   : 0;
 
 	return (worth + 1u) << WORTH_SHIFT |
-	       (worth == EVIDENCE_STEERED || worth < EVIDENCE_BOOTED ? 0 : side);
+	       (worth == EVIDENCE_STEERED || worth < EVIDENCE_BOOTED ? 0
+								     : side);
 }
 
 static struct evidence_clock clock_of(uint32_t stance, int64_t time_ns)
 {
 	const uint32_t told = stance >> WORTH_SHIFT & 7;
-	struct evidence_clock clock = {
-		told == 0 ? EVIDENCE_BOOTED : evidence_worth_of(told - 1),
-		{time_ns, time_ns}};
+	struct evidence_clock clock = {told == 0 ? EVIDENCE_BOOTED
+						 : evidence_worth_of(told - 1),
+				       {time_ns, time_ns}};
 
 	if (stance & LATER)
 		clock.date = (struct interval){time_ns + 2 * EVIDENCE_SAME_NS,
@@ -72,7 +73,8 @@ struct poll {
 	bool lost;	/* some clock has none */
 };
 
-/* The peers that are asked stand for all; more are asked while one is silent. */
+/* The peers that are asked stand for all; more are asked while one is silent.
+ */
 static struct poll poll_nodes(const struct timesync *t, uint32_t stance,
 			      int64_t time_ns, int64_t past_ns)
 {
@@ -141,7 +143,8 @@ static struct aim_wait weigh_node(struct standing *s, const struct timesync *t,
 		return own.worth == EVIDENCE_SET ? for_peers : at_once;
 	if (own_ns < poll.verdict.floor_ns)
 		return for_peers;
-	/* With a reference, file time does not follow clocks that are so near. */
+	/* With a reference, file time does not follow clocks that are so near.
+	 */
 	if (!interval_contains(poll.verdict.date, time_ns))
 		return (struct aim_wait){
 			is_near ? STANDING_PATIENCE_NS : AIM_FOR_EVER,
@@ -167,7 +170,8 @@ static uint32_t stance_in_holdover(uint32_t stance, struct interval own_time,
 
 /* -- a follower ------------------------------------------------------------ */
 
-/* The sources that agree on the time, and state `least` or more in these bits. */
+/* The sources that agree on the time, and state `least` or more in these bits.
+ */
 static uint32_t count_sources(const struct timesync *t, uint32_t mask,
 			      uint32_t least)
 {
@@ -226,14 +230,15 @@ static bool has_jumped(const struct timesync_clock *was,
 		       EVIDENCE_SAME_NS + units_scale_ppb(gap_ns, APART_PPB);
 }
 
-/* A cold start also makes a jump, but no step of the shift. A mesh has no shift,
- * so its nodes tell their followers, perhaps only in the next answer. */
+/* A cold start also makes a jump, but no step of the shift. A mesh has no
+ * shift, so its nodes tell their followers, perhaps only in the next answer. */
 static bool is_ordered(const struct standing *s, const struct aim *aim,
 		       const struct timesync *t,
 		       const struct standing_facts *facts)
 {
-	const bool jumped = s->jumped_ns != 0 && aim->line.asof_ns - s->jumped_ns <
-							 STANDING_PATIENCE_NS;
+	const bool jumped =
+		s->jumped_ns != 0 &&
+		aim->line.asof_ns - s->jumped_ns < STANDING_PATIENCE_NS;
 
 	if (facts->steps == s->steps)
 		return jumped && t->config.follows &&
@@ -322,7 +327,8 @@ void standing_update(struct standing *s, struct aim *aim, struct hostdate *date,
 	} else if (note_move(s, aim, t, facts)) {
 		s->confirmed = true;
 		date->follows = facts->steers;
-		/* Weaker evidence must not end a setting: more may follow it. */
+		/* Weaker evidence must not end a setting: more may follow it.
+		 */
 		hostdate_settle(date, offset_ns,
 				facts->word != SHIFTLINE_WORD_NONE);
 		own = own_clock(date, facts);

@@ -36,7 +36,7 @@ struct standing_facts {
 	const struct timesync_clock *fallback; /* NULL: it is not shown */
 	bool is_old; /* the aim is of an epoch that the peers have left */
 	bool meshed;
-	bool open;     /* a mesh's date may still move to that of absent hosts */
+	bool open; /* a mesh's date may still move to that of absent hosts */
 	bool abstains; /* follow_wall_clock is off */
 	bool steers;   /* the host's clock is steered, or waits to be */
 };
@@ -44,14 +44,15 @@ struct standing_facts {
 /* All zero at first. */
 struct standing {
 	enum standing_grade grade;
-	bool confirmed; /* it was BACKED, and no majority has contradicted since */
+	bool confirmed; /* it was BACKED, and no majority has contradicted since
+			 */
 	uint32_t stance;
 	int64_t backed_ns; /* the last time minus raw, if it was BACKED; or 0 */
 	struct timesync_clock line; /* the last own time; epoch 0: none */
 	uint32_t steps;		    /* of its shift */
 	int64_t jumped_ns; /* raw: it jumped, not yet by a known order; or 0 */
-	bool moved;		    /* votes are to end when it is not open */
-	int64_t moved_ns;	    /* raw; 0: never */
+	bool moved;	   /* votes are to end when it is not open */
+	int64_t moved_ns;  /* raw; 0: never */
 };
 
 /* Call after each aim_update(). Sets the wait, the orders and the breaks of the

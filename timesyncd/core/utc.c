@@ -441,7 +441,8 @@ static void resume_line(struct timesync *t, int64_t raw_ns, int reference,
 		floor_ns += DISCIPLINE_LAG_NS;
 	if (floor_ns <= aim.low_ns)
 		discipline_restart(line);
-	/* The middle of a wide aim is a worse estimate than a line within it. */
+	/* The middle of a wide aim is a worse estimate than a line within it.
+	 */
 	else if (!is_within(line, raw_ns,
 			    (struct interval){floor_ns, aim.high_ns}))
 		discipline_resume(line, raw_ns,

@@ -67,7 +67,8 @@ static void weigh_date(struct shown *shown, const struct timesync *timeline)
 	const int64_t log_ns =
 		shown->page != NULL ? shiftpage_read_past(shown->page) : 0;
 	const struct standing_facts facts = {
-		.past_ns = log_ns != 0 ? log_ns : hostdate_past_ns(&shown->date),
+		.past_ns =
+			log_ns != 0 ? log_ns : hostdate_past_ns(&shown->date),
 		.steps = shown->scale.steps + shown->moves,
 		.word = word_of(shown),
 		.fallback = shown->fallback.on ? shown_clock(shown) : NULL,

@@ -21,7 +21,7 @@ struct steer {
 	bool on;
 	const char *refusal; /* static text: why it is not on; or NULL */
 	struct sysclock sysclock;
-	struct timex kernel;  /* as the last call found or left it */
+	struct timex kernel; /* as the last call found or left it */
 	struct rival rival;
 	struct leaplist tai;
 	int64_t tai_due_raw_ns;	 /* the list is read again then */
@@ -42,8 +42,8 @@ void steer_init(struct steer *steer, const struct aim *aim, struct story story,
 /* Steps the clock forward before it has an aim. False: the kernel refuses. */
 bool steer_raise(struct steer *steer, int64_t by_ns);
 
-/* After each publication. Tells stamps.h the clock's rate. Returns the step that
- * it has made, or 0. */
+/* After each publication. Tells stamps.h the clock's rate. Returns the step
+ * that it has made, or 0. */
 int64_t steer_follow(struct steer *steer, const struct sysclock_config *config,
 		     const struct aim *aim);
 

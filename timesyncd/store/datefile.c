@@ -82,9 +82,9 @@ void datefile_open(struct datefile *file, const char *dir)
 static bool save(const char *path, const struct hostdate_record *record)
 {
 	const int64_t fields[FIELDS] = {
-		[SAVED] = record->saved_ns,	 [BOOT] = record->boot,
-		[WORTH] = record->worth,	 [BOOTED] = record->booted_ns,
-		[SET] = record->set_raw_ns,	 [VOTE] = record->vote_offset_ns,
+		[SAVED] = record->saved_ns, [BOOT] = record->boot,
+		[WORTH] = record->worth,    [BOOTED] = record->booted_ns,
+		[SET] = record->set_raw_ns, [VOTE] = record->vote_offset_ns,
 		[FOUND] = record->found_ns,
 	};
 	char text[TEXT_BYTES];

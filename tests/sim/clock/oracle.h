@@ -5,7 +5,7 @@
  *	past    No file is dated before an older one, unless that one was ahead
  *		of the right date. No page and no step goes behind the past.
  *	kept    No node is stepped from the right date while most clocks are
- *right. saved   A steered host does not begin behind its date before the boot.
+ * right. saved   A steered host does not begin behind its date before the boot.
  *	served  A follower's clock moves only while a node serves NTP.
  *	right   See oracle_wrong().
  */

@@ -106,6 +106,12 @@ void pool_outage(struct sim *sim, uint32_t second)
 		sim->pool.gone_ns = 0;
 }
 
+void pool_detour(struct sim *sim, uint32_t second)
+{
+	if (second == 3000)
+		sim->pool.detour_ns = 10 * NS_PER_MS;
+}
+
 void pool_kiss(struct sim *sim, uint32_t second)
 {
 	if (second == 100)

@@ -30,9 +30,10 @@ struct pool {
 	struct pool_server servers[POOL_MAX];
 	int64_t leapt_ns; /* what leap seconds have added to UTC */
 	enum timesync_leap leap;
-	int8_t precision; /* log2 of a tick in seconds; 0: no ticks */
-	int64_t limit_ns; /* earlier requests get RATE */
-	int64_t gone_ns;  /* true time: all are silent since; 0: they are not */
+	int8_t precision;  /* log2 of a tick in seconds; 0: no ticks */
+	int64_t limit_ns;  /* earlier requests get RATE */
+	int64_t detour_ns; /* added to the way of each request */
+	int64_t gone_ns; /* true time: all are silent since; 0: they are not */
 };
 
 int64_t pool_utc_ns(const struct sim *sim, int64_t true_ns);
@@ -52,6 +53,7 @@ void pool_calm(struct sim *sim, uint32_t second);
 void pool_turns(struct sim *sim, uint32_t second);
 void pool_bad(struct sim *sim, uint32_t second);
 void pool_outage(struct sim *sim, uint32_t second);
+void pool_detour(struct sim *sim, uint32_t second);
 void pool_kiss(struct sim *sim, uint32_t second);
 void pool_leap(struct sim *sim, uint32_t second);
 void pool_false_leap(struct sim *sim, uint32_t second);

@@ -172,12 +172,13 @@ static void cold(struct sim *sim, uint32_t second)
 /* As many packets in all as two clients of chronyd at 16 s: 0.25 a second. */
 #define AS_CHRONY .sync_interval_s = 48, .target_bound_us = 1e6
 
-/* Three nodes with the defaults, and four public servers. */
-#define POOL_AT(delay, jitter)                                                 \
-	.nodes = 3, .delay_us = 100, .jitter_us = 10, .recovered_us = 1e6,     \
+#define DEFAULTS_AT(delay, jitter)                                             \
+	.delay_us = 100, .jitter_us = 10, .recovered_us = 1e6,                 \
 	.start_ppm = 20, .leader_wanders = true, RHO, .sync_interval_s = 60,   \
-	.target_bound_us = 1000, .pool = 4, .pool_delay_us = (delay),          \
+	.target_bound_us = 1000, .pool_delay_us = (delay),                     \
 	.pool_jitter_us = (jitter)
+/* Three nodes with the defaults, and four public servers. */
+#define POOL_AT(delay, jitter) DEFAULTS_AT(delay, jitter), .nodes = 3, .pool = 4
 #define POOL POOL_AT(10000, 1000), .wander_ppb = 1
 #define STORM(count) \
 	.nodes = (count), .delay_us = 100, .jitter_us = 10, .wander_ppb = 1, \
@@ -300,6 +301,26 @@ const struct scenario scenarios[] = {
 	 .about = "the same, rates wander as with changing temperature",
 	 .target = {.rms_us = 700, .pool_per_h = 15.8, .always_bound = true}, .seconds = 16000, .warm_s = 4000,
 	 .each_second = pool_calm},
+	{DEFAULTS_AT(100, 100), .name = "pool_lone", .nodes = 1, .pool = 1,
+	 .about = "one near public server, and a wander of 1e-7",
+	 .target = {.rms_us = 115, .pool_per_h = 60, .always_bound = true},
+	 .wander_ppb = 100, .seconds = 10000, .warm_s = 1000,
+	 .each_second = pool_calm},
+	{DEFAULTS_AT(10000, 1000), .name = "pool_lone_far", .nodes = 1, .pool = 1,
+	 .about = "the same at 10 ms + 1 ms, where its clock might be to blame",
+	 .target = {.rms_us = 1100, .pool_per_h = 35, .always_bound = true},
+	 .wander_ppb = 100, .seconds = 10000, .warm_s = 1000,
+	 .each_second = pool_calm},
+	{DEFAULTS_AT(15000, 2000), .name = "own_route", .nodes = 1, .pool = 4,
+	 .about = "private servers at 15 ms + 2 ms; then 10 ms more one way",
+	 .target = {.rms_us = 400, .always_bound = true}, .own_servers = 4,
+	 .wander_ppb = 1, .seconds = 6000, .warm_s = 1000,
+	 .each_second = pool_detour},
+	{DEFAULTS_AT(100, 10), .name = "own_lan_route", .nodes = 1, .pool = 1,
+	 .about = "the same detour to a server on the LAN, withheld at first",
+	 .target = {.rms_us = 10, .always_bound = true}, .own_servers = 1,
+	 .wander_ppb = 1, .seconds = 5000, .warm_s = 1000,
+	 .each_second = pool_detour},
 	{POOL, .name = "pool_turns", .loss = 0.02,
 	 .about = "the node that asks dies, the next one loses its route",
 	 .target = {.max_us = 5000, .pool_per_h = 80, .always_bound = true},

@@ -118,7 +118,7 @@ static uint32_t slot_of(const struct node *node, uint32_t peer_id)
 static void ask_pool(struct sim *sim, struct node *node,
 		     const struct sim_event *request)
 {
-	int64_t there_ns = links_pool_delay_ns(sim);
+	int64_t there_ns = links_pool_delay_ns(sim) + sim->pool.detour_ns;
 	struct sim_event answer = {
 		.kind = SIM_NTP,
 		.node = node->index,

@@ -5,9 +5,9 @@
  * announces a leap second. Setting anything is refused.
  *
  * With KERNELTIME_CLOCK, the processes that name this file share a simulated
- * CLOCK_REALTIME instead, which adjtimex(2) and clock_settime(2) change. It begins
- * KERNELTIME_START_S seconds ahead of the real one, and makes no leap seconds.
- * No call reaches the real clock.
+ * CLOCK_REALTIME instead, which adjtimex(2) and clock_settime(2) change. It
+ * begins KERNELTIME_START_S seconds ahead of the real one, and makes no leap
+ * seconds. No call reaches the real clock.
  */
 #include <dlfcn.h>
 #include <errno.h>

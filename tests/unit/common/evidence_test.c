@@ -8,10 +8,16 @@
 #include "common/evidence.h"
 #include "common/prng.h"
 
-#define HOUR_NS (3600 * NS_PER_SEC)
-#define NOW_NS	(RAFTFS_RELEASE_S * NS_PER_SEC)
+#define HOUR_NS	  (3600 * NS_PER_SEC)
+#define NOW_NS	  (RAFTFS_RELEASE_S * NS_PER_SEC)
 #define AT(hours) (NOW_NS + (hours) * HOUR_NS)
-#define CLOCK(worth, hours) {EVIDENCE_##worth, {AT(hours), AT(hours)}}
+#define CLOCK(worth, hours)                                                    \
+	{                                                                      \
+		EVIDENCE_##worth,                                              \
+		{                                                              \
+			AT(hours), AT(hours)                                   \
+		}                                                              \
+	}
 
 /* The log has reached the hour -1. */
 #define WEIGH(hosts, ...)                                                      \
@@ -88,10 +94,11 @@ static void an_undone_setting_counts_only_with_others_like_it(void **state)
 	const struct evidence_clock steered = CLOCK(STEERED, 0);
 
 	(void)state;
-	expect(WEIGH(3, CLOCK(UNDONE, 5), CLOCK(SET, 5), steered), EVIDENCE_WORD,
-	       5, EVIDENCE_LEAST_NS);
+	expect(WEIGH(3, CLOCK(UNDONE, 5), CLOCK(SET, 5), steered),
+	       EVIDENCE_WORD, 5, EVIDENCE_LEAST_NS);
 	assert_true(interval_contains(
-		WEIGH(3, CLOCK(UNDONE, 5), CLOCK(SET, 9), steered).date, AT(0)));
+		WEIGH(3, CLOCK(UNDONE, 5), CLOCK(SET, 9), steered).date,
+		AT(0)));
 	assert_true(interval_contains(
 		WEIGH(3, CLOCK(UNDONE, 5), CLOCK(BOOTED, 5), steered).date,
 		AT(0)));

@@ -541,15 +541,17 @@ static void every_node_names_the_one_wrong_clock(void **state)
 		check_dates(&s, asked, (int[]){0, 0, 5}, &verdict);
 		assert_int_equal(verdict.fault_count, 1);
 		assert_int_equal(verdict.faults[0].code, FAULT_HOST_CLOCK);
-		assert_string_equal(verdict.faults[0].fault,
-				    "n3: the host's clock is 18000.00 s ahead of "
-				    "cluster time (5 h)");
+		assert_string_equal(
+			verdict.faults[0].fault,
+			"n3: the host's clock is 18000.00 s ahead of "
+			"cluster time (5 h)");
 		assert_string_equal(verdict.faults[0].next,
 				    "set only this clock; on n3: date -us "
 				    "'-18000.000 seconds'");
 		check_dates(&s, asked, (int[]){-5, 0, 5}, &verdict);
 		assert_int_equal(verdict.fault_count, 2);
-		assert_non_null(strstr(verdict.faults[0].next, "n1: date -us '+18"));
+		assert_non_null(
+			strstr(verdict.faults[0].next, "n1: date -us '+18"));
 	}
 }
 
@@ -564,8 +566,9 @@ static void most_clocks_refute_the_date_unless_it_is_utc(void **state)
 		check_dates(&s, asked, (int[]){0, -5, -5}, &verdict);
 		assert_int_equal(verdict.fault_count, 1);
 		assert_int_equal(verdict.faults[0].code, FAULT_FILE_TIME_WRONG);
-		assert_non_null(strstr(verdict.faults[0].next,
-				       "n2 is right, run there: raftfs clock set"));
+		assert_non_null(
+			strstr(verdict.faults[0].next,
+			       "n2 is right, run there: raftfs clock set"));
 		s.clocks[0].utc_quality = (char *)"SYNCED";
 		check_dates(&s, asked, (int[]){0, -5, -5}, &verdict);
 		assert_int_equal(verdict.fault_count, 2);

@@ -433,7 +433,8 @@ static void a_client_stays_with_a_raftfs_server_and_keeps_a_proof(void **state)
 
 		EXPECT(interval_contains(timesync_clock_at(&utc, w.raw_ns),
 					 w.utc_ns));
-		EXPECT(llabs(w.wall_ns - w.utc_ns - server_error_ns()) < MS / 5);
+		EXPECT(llabs(w.wall_ns - w.utc_ns - server_error_ns()) <
+		       MS / 5);
 	}
 	/* A host that only coasted would now leave the server. */
 	w.oscillator_ppb += 5000;
@@ -556,7 +557,8 @@ int main(void)
 		cmocka_unit_test(ntp_clients_are_told_a_growth_of_15_ppm),
 		cmocka_unit_test(a_rate_that_is_hardly_measured_is_not_trusted),
 		cmocka_unit_test(a_step_of_the_server_is_stated_at_once),
-		cmocka_unit_test(a_client_stays_with_a_raftfs_server_and_keeps_a_proof),
+		cmocka_unit_test(
+			a_client_stays_with_a_raftfs_server_and_keeps_a_proof),
 		cmocka_unit_test(
 			the_host_keeps_the_time_and_its_kernel_the_truth),
 		cmocka_unit_test(a_leap_second_in_holdover_is_not_slewed_back),

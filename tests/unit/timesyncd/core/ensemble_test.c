@@ -6,6 +6,7 @@
 #include <cmocka.h>
 
 #include <math.h>
+#include <string.h>
 
 #include "common/prng.h"
 #include "common/units.h"
@@ -121,6 +122,23 @@ static void the_wander_is_learnt(void **state)
 	assert_true(w.members[0].wander_ppb < 3);
 }
 
+/* A few points of one server would fit a restless server about as well. */
+static void one_server_is_not_blamed_for_our_wander(void **state)
+{
+	struct ensemble_member *lone = &w.members[0];
+	uint32_t learnt = 0;
+
+	(void)state;
+	begin(MS, 0, 100);
+	for (int i = 0; i < 40; i++) {
+		memset(w.members, 0, sizeof(w.members));
+		run(16);
+		ensemble_fit(&lone, 1, w.drift_ppb, 50000);
+		learnt += lone->wander_ppb > 30;
+	}
+	assert_in_range(learnt, 18, 40);
+}
+
 static void a_server_that_steps_or_wanders_moves_no_other(void **state)
 {
 	(void)state;
@@ -174,6 +192,58 @@ static void a_detour_one_way_moves_nothing(void **state)
 		run(4);
 		expect_within(100 * US, 300);
 	}
+}
+
+static void a_detour_outlasts_the_stored_points_until_it_is_normal(void **state)
+{
+	(void)state;
+	begin(100 * US, 0, 3);
+	assert_false(ensemble_has_detour(&w.members[0]));
+	w.there_ns += 10 * MS;
+	run(ENSEMBLE_DETOUR_NS / NS_PER_SEC / ROUND_S - 1);
+	assert_true(ensemble_has_detour(&w.members[0]));
+	expect_within(150 * US, 300);
+	run(20);
+	assert_false(ensemble_has_detour(&w.members[0]));
+	w.offset_ns += 5 * MS;
+	expect_within(150 * US, 300);
+}
+
+/* Each route is longer both ways, so its bias cannot be guessed. */
+static void a_second_detour_moves_nothing_either(void **state)
+{
+	(void)state;
+	begin(100 * US, 0, 3);
+	for (int i = 0; i < 2; i++) {
+		w.there_ns += 20 * MS;
+		w.back_ns += 5 * MS;
+		run(120);
+		expect_within(300 * US, 300);
+	}
+}
+
+static void withheld_points_do_not_displace_the_shortest_route(void **state)
+{
+	(void)state;
+	begin(100 * US, 0, 0);
+	w.there_ns += 200 * MS;
+	w.suspect = true;
+	run(2 * ENSEMBLE_POINTS);
+	w.suspect = false;
+	run(10);
+	expect_within(500 * US, 200);
+}
+
+static void one_short_round_trip_is_no_route(void **state)
+{
+	(void)state;
+	begin(10 * US, 0, 1);
+	w.there_ns -= 2 * MS;
+	run(1);
+	w.there_ns += 2 * MS;
+	run(10);
+	assert_false(ensemble_has_detour(&w.members[0]));
+	expect_within(20 * US, 100);
 }
 
 static void wander_during_a_change_of_route_leaves_no_bias(void **state)
@@ -231,10 +301,17 @@ int main(void)
 		cmocka_unit_test(long_queues_leave_a_small_error),
 		cmocka_unit_test(any_rate_is_measured_on_any_path),
 		cmocka_unit_test(the_wander_is_learnt),
+		cmocka_unit_test(one_server_is_not_blamed_for_our_wander),
 		cmocka_unit_test(a_server_that_steps_or_wanders_moves_no_other),
 		cmocka_unit_test(a_new_rate_is_followed),
 		cmocka_unit_test(a_new_route_is_followed),
 		cmocka_unit_test(a_detour_one_way_moves_nothing),
+		cmocka_unit_test(
+			a_detour_outlasts_the_stored_points_until_it_is_normal),
+		cmocka_unit_test(a_second_detour_moves_nothing_either),
+		cmocka_unit_test(one_short_round_trip_is_no_route),
+		cmocka_unit_test(
+			withheld_points_do_not_displace_the_shortest_route),
 		cmocka_unit_test(
 			wander_during_a_change_of_route_leaves_no_bias),
 		cmocka_unit_test(a_step_on_a_detour_is_followed),

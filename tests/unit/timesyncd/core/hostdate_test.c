@@ -1,4 +1,5 @@
-/* The worth and the vote of a host's clock through boots, restarts and steps. */
+/* The worth and the vote of a host's clock through boots, restarts and steps.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

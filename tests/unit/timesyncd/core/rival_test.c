@@ -21,7 +21,8 @@ static void repeated_steps_are_a_rival_until_three_are_missed(void **state)
 
 		for (int i = 0; i < 5; i++) {
 			raw_ns += gap_ns;
-			assert_int_equal(rival_is_active(&rival, raw_ns), i > 1);
+			assert_int_equal(rival_is_active(&rival, raw_ns),
+					 i > 1);
 			assert_int_equal(
 				rival_stepped(&rival, raw_ns, -S / 2, -S / 2),
 				i == 1);

@@ -89,7 +89,8 @@ static void boot(uint32_t index, int64_t ahead_ns)
 }
 
 /* The clocks are relative to the cluster's time. The log is two hours old. */
-static void begin(int64_t first, int64_t second, int64_t third, int64_t follower)
+static void begin(int64_t first, int64_t second, int64_t third,
+		  int64_t follower)
 {
 	raw_ns = S;
 	facts = (struct standing_facts){.past_ns = DATE_NS - 2 * HOUR,
@@ -183,7 +184,8 @@ static void clocks_that_were_set_make_a_majority(void **state)
 	facts.steps++;
 	jump(LOST);
 	WAITS(0, 0);
-	assert_int_equal(hosts[2].date.record.saved_ns, raw_ns + DATE_NS + LOST);
+	assert_int_equal(hosts[2].date.record.saved_ns,
+			 raw_ns + DATE_NS + LOST);
 }
 
 static void only_the_word_ends_a_setting(void **state)
@@ -273,7 +275,8 @@ int main(void)
 		cmocka_unit_test(
 			a_tie_waits_for_the_absent_node_in_either_direction),
 		cmocka_unit_test(clocks_behind_the_log_yield_to_its_time),
-		cmocka_unit_test(no_clock_is_set_back_to_a_time_without_evidence),
+		cmocka_unit_test(
+			no_clock_is_set_back_to_a_time_without_evidence),
 		cmocka_unit_test(clocks_that_were_set_make_a_majority),
 		cmocka_unit_test(one_node_with_utc_outranks_the_clocks_of_two),
 		cmocka_unit_test(only_the_word_ends_a_setting),

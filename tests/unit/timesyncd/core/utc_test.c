@@ -39,7 +39,8 @@ struct source {
 	bool silent;
 	int64_t gap_ns;
 	int64_t dispersion_ns;
-	int64_t hold_ns; /* on the way of the next request */
+	int64_t hold_ns;   /* on the way of the next request */
+	int64_t detour_ns; /* on the way of every request */
 };
 
 struct request {
@@ -66,6 +67,7 @@ static struct world {
 	uint32_t node_count, server_count; /* no servers: reference = system */
 	int64_t now_ns, start_ns, unknown_until_ns;
 	bool public;
+	int64_t queue_ns; /* the longest of each way; 0: 20 us */
 	/* findings */
 	uint32_t wrong, backwards, disrupted, unusable, unsynced;
 	int64_t widest_ns;
@@ -127,7 +129,9 @@ static struct source *source_of(uint32_t n, uint32_t id)
 
 static int64_t way_ns(void)
 {
-	return 100000 + (int64_t)prng_below(&w.prng, 20000);
+	const int64_t queue_ns = w.queue_ns > 0 ? w.queue_ns : 20000;
+
+	return 100000 + (int64_t)prng_below(&w.prng, (uint64_t)queue_ns);
 }
 
 static void ask(uint32_t n, uint32_t id)
@@ -143,7 +147,7 @@ static void ask(uint32_t n, uint32_t id)
 
 	if (source != NULL) {
 		node->asked++;
-		request.due_ns += source->hold_ns;
+		request.due_ns += source->hold_ns + source->detour_ns;
 		source->hold_ns = 0;
 	}
 	if (request.lost)
@@ -743,6 +747,33 @@ static void requests_begin_with_a_burst_and_end_slowly(void **state)
 	assert_in_range(requests_in(2200 * S), 2, 3);
 }
 
+/* The servers' common wander stands for that of our clock. */
+static void one_server_is_asked_more_often_than_each_of_four(void **state)
+{
+	uint32_t each[2] = {0};
+
+	(void)state;
+	for (int i = 0; i < 2; i++) {
+		double rate_ppb = 0;
+
+		plan_public(1, i == 0 ? 1 : 4);
+		w.queue_ns = 300000;
+		begin();
+		for (int second = 0; second < 8000; second++) {
+			rate_ppb += (double)prng_below(&w.prng, 201) - 100;
+			w.utc.ahead_ns += (int64_t)rate_ppb;
+			for (uint32_t k = 0; k < w.server_count; k++)
+				w.sources[k].ahead_ns = w.utc.ahead_ns;
+			if (second == 4000)
+				w.nodes[0].asked = 0;
+			run(S);
+		}
+		each[i] = w.nodes[0].asked / w.server_count;
+		assert_int_equal(w.wrong, 0);
+	}
+	assert_in_range(each[0], 2 * each[1], 4000 * S / POLLING_LEAST_NS + 1);
+}
+
 static void slow_first_answers_leave_no_node_apart(void **state)
 {
 	(void)state;
@@ -798,6 +829,24 @@ static void a_round_of_public_servers_barely_changes_the_rate(void **state)
 	for (int second = 0; second < 2000; second++) {
 		run(S);
 		assert_in_range(clock_of(0)->drift_ppb, 29950, 30050);
+	}
+}
+
+/* The guard withholds the answers on the longer detour at first. */
+static void a_detour_moves_no_clock_at_any_address(void **state)
+{
+	(void)state;
+	for (int i = 0; i < 4; i++) {
+		plan(1, 1);
+		w.public = i % 2 == 1;
+		begin();
+		run(1000 * S);
+		w.sources[0].detour_ns = i < 2 ? 400000 : 4 * NS_PER_MS;
+		run(1500 * S);
+		read_clock(0);
+		assert_in_range(llabs(w.nodes[0].seen_ns - time_of(&w.utc)), 0,
+				50000);
+		assert_int_equal(w.wrong + w.backwards, 0);
 	}
 }
 
@@ -1091,6 +1140,9 @@ int main(void)
 		cmocka_unit_test(sync_interval_applies_within_the_rate_limit),
 		cmocka_unit_test(
 			a_round_of_public_servers_barely_changes_the_rate),
+		cmocka_unit_test(a_detour_moves_no_clock_at_any_address),
+		cmocka_unit_test(
+			one_server_is_asked_more_often_than_each_of_four),
 		cmocka_unit_test(poll_sets_the_interval_until_a_kiss),
 		cmocka_unit_test(a_surprise_brings_the_next_round_forward),
 		cmocka_unit_test(a_kiss_slows_requests_down_and_ends_the_start),
