@@ -216,6 +216,11 @@ static int step(const struct cli *cli, struct setting *setting)
 			     "may still change; see: raftfs status",
 			     collect_name(setting->node));
 		status = CLI_NO_QUORUM;
+	} else if (err == RFS_ERR_STALE || err == RFS_ERR_NO_QUORUM) {
+		(void)REFUSE("%s has no leader with a majority; see: raftfs "
+			     "status",
+			     collect_name(setting->node));
+		status = CLI_NO_QUORUM;
 	} else {
 		status = members_fail("clock set", err, reply);
 	}
