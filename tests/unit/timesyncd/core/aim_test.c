@@ -43,7 +43,8 @@ static struct world {
 	struct fallback fallback;
 	struct aim aim;
 	struct sysclock sysclock;
-	bool asked;
+	bool has_twin; /* a second server */
+	bool asked, twin_asked;
 	int64_t deadline_ns;
 } w;
 
@@ -103,8 +104,10 @@ static void step(struct timesync_event event)
 	event.raw_ns = w.raw_ns;
 	layers_step(&w.layers, &event, NULL, &effects);
 	w.deadline_ns = effects.deadline_ns;
-	for (uint32_t i = 0; i < effects.ask_count; i++)
+	for (uint32_t i = 0; i < effects.ask_count; i++) {
 		w.asked |= effects.ask[i] == SERVER;
+		w.twin_asked |= effects.ask[i] == SERVER + 1;
+	}
 	if (!effects.publish)
 		return;
 	fallback_show(&w.fallback, timesync_clock(w.layers.timeline),
@@ -145,13 +148,13 @@ static struct ntp_packet answer_in_holdover(void)
 	return answer_of(&clock, w.utc_ns - w.cut_ns + server_error_ns());
 }
 
-static void answer(void)
+static void answer(uint32_t server)
 {
 	struct timesync_exchange reply = {
-		.peer = SERVER, .t1_ns = w.raw_ns, .server_boot = 1};
+		.peer = server, .t1_ns = w.raw_ns, .server_boot = 1};
 	const int64_t base_ns = MIDNIGHT_NS - 400 * 86400 * S;
 
-	w.asked = false;
+	*(server == SERVER ? &w.asked : &w.twin_asked) = false;
 	if (w.silent) {
 		step((struct timesync_event){.type = TIMESYNC_EV_TIMEOUT,
 					     .peer = SERVER});
@@ -211,8 +214,10 @@ static int64_t run(int64_t for_ns)
 		check_kernel();
 		if (w.raw_ns >= w.deadline_ns)
 			step((struct timesync_event){0});
+		if (w.twin_asked)
+			answer(SERVER + 1);
 		if (w.asked)
-			answer();
+			answer(SERVER);
 		if (w.sysclock.hurry)
 			steer();
 		check_kernel();
@@ -260,6 +265,10 @@ static void boot(int64_t off_ns, int64_t void_after_ns)
 	config.peers[w.node_count] = SERVER;
 	config.peer_gap_ns[w.node_count] = 2 * S;
 	config.peer_drift_ppb[w.node_count] = (int32_t)w.aim.learnt_ppb;
+	if (w.has_twin) {
+		config.peer_gap_ns[config.peer_count] = 2 * S;
+		config.peers[config.peer_count++] = SERVER + 1;
+	}
 	w.raw_ns = 10 * S;
 	w.wall_ns = w.utc_ns + off_ns;
 	w.asked = false;
@@ -393,11 +402,11 @@ static void ntp_clients_are_told_a_growth_of_15_ppm(void **state)
 static void a_rate_that_is_hardly_measured_is_not_trusted(void **state)
 {
 	(void)state;
-	for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+	for (uint64_t seed = 1; seed <= 10 * SEEDS; seed++) {
 		begin(seed);
 		w.oscillator_ppb = draw(-80000000, 80000000) >> draw(0, 12);
 		boot(0, 86400 * S);
-		run(draw(1, 30) * S);
+		run(draw(1, seed % 2 ? 12 : 30) * S);
 		w.silent = true;
 		for (int s = 0; s < 100; s++) {
 			run(S);
@@ -407,16 +416,22 @@ static void a_rate_that_is_hardly_measured_is_not_trusted(void **state)
 	}
 }
 
-static void a_step_of_the_server_is_stated_at_once(void **state)
+static void a_step_of_a_server_is_stated_at_once(void **state)
 {
 	(void)state;
-	begin(1);
-	boot(0, 86400 * S);
-	settle();
-	w.lie_ns = 200 * MS;
-	while (w.lie_ns != 0)
-		run(STEP_NS);
-	EXPECT(stated_ns() > 100 * MS);
+	for (int twin = 0; twin < 2; twin++) {
+		begin(1);
+		w.has_twin = twin;
+		boot(0, 86400 * S);
+		settle();
+		while (!w.asked) {
+			pass(STEP_NS);
+			step((struct timesync_event){0});
+		}
+		w.lie_ns = 200 * MS;
+		answer(SERVER);
+		EXPECT(stated_ns() > 100 * MS);
+	}
 }
 
 static void a_client_stays_with_a_raftfs_server_and_keeps_a_proof(void **state)
@@ -556,7 +571,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(ntp_clients_are_told_a_growth_of_15_ppm),
 		cmocka_unit_test(a_rate_that_is_hardly_measured_is_not_trusted),
-		cmocka_unit_test(a_step_of_the_server_is_stated_at_once),
+		cmocka_unit_test(a_step_of_a_server_is_stated_at_once),
 		cmocka_unit_test(
 			a_client_stays_with_a_raftfs_server_and_keeps_a_proof),
 		cmocka_unit_test(
