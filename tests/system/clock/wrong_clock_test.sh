@@ -54,6 +54,6 @@ step_by_rival() {
 }
 wait_until 30 all_are_right && is_kept && step_by_rival && wait_until 20 for_each status_on 1 2 3
 ok "one step of a steered clock is no fault" $?
-all_name_cure() { all_name 2 && [ -z "$(grep -L 'stop chronyd' "$W"/status.[123])" ]; }
-step_by_rival && wait_until 20 all_name_cure
+names_cure() { names_only 2 "$1" && grep -q 'stop chronyd' "$W/status.$1"; } # asked N
+step_by_rival && wait_until 20 for_each names_cure 1 2 3
 ok "after a second one, every node reports a rival, and names the cure" $?
