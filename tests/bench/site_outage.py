@@ -65,7 +65,7 @@ def judge(work: Path, clients: range, hours: int) -> dict[str, float]:
     errors = list({row[2]: float(row[11]) for row in seen}.values())
     updates = [rows_before(work / str(host) / 'tracking.log', hours) for host in clients]
     return {'apart_us': (max(errors) - min(errors)) * 1e6,
-            'error_us': max(map(abs, errors)) * 1e6,
+            'error_us': max(abs(error) for error in errors) * 1e6,
             'distance_s': max(float(row[14]) / 2 + float(row[15]) for row in seen),
             'clients_lost': sum(not rows or rows[-1][2] == '0.0.0.0' for rows in updates)}
 
