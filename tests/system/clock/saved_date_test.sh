@@ -36,11 +36,11 @@ reboot_alone() { # N seconds by which its clock moves
 	start_alone "$1"
 }
 
+world 3 1
 install /dev/stdin "$W/in-boot" <<'EOF'
 #!/bin/sh
 mount --bind "$1" /proc/sys/kernel/random/boot_id && shift && exec "$@"
 EOF
-world 3 1
 for n in 1 2 3; do
 	cat /proc/sys/kernel/random/uuid >"$W/boot$n"
 	prefix[$n]="unshare -m $W/in-boot $W/boot$n $(simulated $n)"

@@ -128,6 +128,7 @@ static int adjust_simulated(struct timex *change)
 		simulated->wall_ns += change->time.tv_sec * NS_PER_S +
 				      change->time.tv_usec * 1000;
 		kernel->status |= STA_UNSYNC;
+		kernel->maxerror = 16000000;
 	}
 	if (change->modes & ADJ_FREQUENCY)
 		kernel->freq = change->freq;
@@ -154,6 +155,7 @@ int clock_settime(clockid_t id, const struct timespec *to)
 	lock_clock(&simulated->raw_ns);
 	simulated->wall_ns = to->tv_sec * NS_PER_S + to->tv_nsec;
 	simulated->kernel.status |= STA_UNSYNC;
+	simulated->kernel.maxerror = 16000000;
 	atomic_flag_clear(&simulated->busy);
 	return 0;
 }
