@@ -11,8 +11,8 @@
  *	STEERED, UNDONE --the steering ends--> KEPT
  *
  * A step shows as a change of the wall clock minus CLOCK_BOOTTIME, which no
- * slew and no suspend causes. So a daemon also finds the steps made while it was
- * down.
+ * slew and no suspend causes. So a daemon also finds the steps made while it
+ * was down.
  *
  * The vote outlasts the steering's correction until the clock is STEERED. So
  * late hosts, or an administrator who sets one host after the other, can still
