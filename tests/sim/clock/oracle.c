@@ -310,6 +310,19 @@ static const char *say_wrong(const struct oracle *oracle, const char *thing,
 	return text;
 }
 
+void oracle_check_pages(struct oracle *oracle)
+{
+	for (uint32_t i = 0; i < oracle->site->node_count; i++) {
+		const struct site_host *host = &oracle->site->hosts[i];
+		const struct interval time = page_time(host);
+
+		if (!interval_is_empty(time) &&
+		    !oracle_is_right(oracle, time.low_ns - host->site->utc_ns))
+			oracle_fail(oracle, "right: %s begins at a wrong date",
+				    site_name(host));
+	}
+}
+
 const char *oracle_wrong(const struct oracle *oracle)
 {
 	const struct site *site = oracle->site;

@@ -60,6 +60,9 @@ void oracle_redate(struct oracle *oracle, int64_t right_ns);
 /* The site has had the right date for a while. */
 void oracle_settled(struct oracle *oracle);
 
+/* No page may show another date than the right one. */
+void oracle_check_pages(struct oracle *oracle);
+
 /* The first file, page or steered clock that lacks the right date, valid until
  * the next call; NULL: none. */
 const char *oracle_wrong(const struct oracle *oracle);

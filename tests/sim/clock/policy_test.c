@@ -32,7 +32,7 @@
 		sizeof((int64_t[]){__VA_ARGS__}) / sizeof(int64_t))]
 
 static uint64_t seed_count = 90, first_seed = 1;
-static bool lists_failures; /* or else the first one ends a test */
+static bool lists_failures; /* or else the first one ends the run */
 
 static struct site site;
 static struct oracle oracle;
@@ -109,6 +109,8 @@ static void sweep(void (*tell)(void), uint64_t share)
 	const uint64_t count = (seed_count + share - 1) / share;
 	uint64_t failed_count = 0;
 
+	if (has_failed() && !lists_failures)
+		skip();
 	for (uint64_t seed = first_seed; seed < first_seed + count; seed++) {
 		begin(seed);
 		tell();
@@ -470,6 +472,23 @@ static void restore_uplink(void)
 	so_far.has_evidence = true;
 }
 
+/* Even the first reading of a mesh is right, if its hosts boot together. */
+static void start_mesh_at_once(void)
+{
+	const int64_t end_ns = site.utc_ns + 5 * S;
+
+	for (uint32_t i = 0; i < site.node_count; i++)
+		boot(i, i + majority() < site.node_count ? bad_clock_ns()
+							 : good_battery_ns());
+	boot(SITE_FOLLOWER, bad_clock_ns());
+	while (site.utc_ns < end_ns) {
+		site_step(&site, end_ns);
+		oracle_check_pages(&oracle);
+	}
+	so_far.boot_count++;
+	so_far.has_evidence = true;
+}
+
 static void start_site(void)
 {
 	const bool is_late = site.has_server && draw(3) != 0;
@@ -516,9 +535,16 @@ static void switch_off(bool may_spare)
 		site.utc_ns += for_ns;
 }
 
+/* Without saved dates, a cluster has only its log for a past. */
 static void cut_power(void)
 {
-	switch_off(true);
+	const bool forgets = !site.is_mesh && draw(3) == 0;
+
+	switch_off(!forgets);
+	for (uint32_t i = 0; forgets && i < site.node_count; i++) {
+		site_forget_date(&site.hosts[i]);
+		oracle.hosts[i].kept_ns = 0;
+	}
 	start_site();
 }
 
@@ -729,7 +755,10 @@ static void tell_of_dates(void)
 			   site.hosts[i].policy.steers,
 			   site.hosts[i].policy.serve_local);
 	}
-	start_site();
+	if (site.is_mesh && !site.has_server && draw(3) == 0)
+		start_mesh_at_once();
+	else
+		start_site();
 	settle();
 	for (int episode = 0; episode < 3 && !has_failed(); episode++) {
 		if (so_far.has_evidence && draw(2))
@@ -760,9 +789,9 @@ static void weaker_evidence_never_overrules_stronger(void **state)
 int main(int argc, char **argv)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(weaker_evidence_never_overrules_stronger),
 		cmocka_unit_test(no_policy_gives_a_bound_that_misses),
 		cmocka_unit_test(a_jump_beyond_max_change_reaches_no_clock),
-		cmocka_unit_test(weaker_evidence_never_overrules_stronger),
 	};
 
 	lists_failures = argc > 1;

@@ -19,7 +19,7 @@
 #include "tests/sim/clock/site_parts.h"
 #include "timesyncd/net/lookups.h"
 
-#define PATH_BYTES 64
+#define PATH_BYTES 80
 
 REPLACE(log_line, site_log);
 REPLACE(randombytes_buf, site_random);
@@ -304,6 +304,13 @@ void site_cut_power(struct site_host *host)
 	host->lacks_power = true;
 	site_shut_down(host);
 	host->lacks_power = false;
+}
+
+void site_forget_date(const struct site_host *host)
+{
+	char path[PATH_BYTES];
+
+	CHECK(remove(path_of(host, "data/timesyncd/date", path)) == 0);
 }
 
 const char *site_name(const struct site_host *host)

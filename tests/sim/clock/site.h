@@ -93,6 +93,9 @@ void site_restart(struct site_host *host);
 void site_shut_down(struct site_host *host);
 void site_cut_power(struct site_host *host);
 
+/* The host is down, and has last run a release that saved no date. */
+void site_forget_date(const struct site_host *host);
+
 /* As `date -s` does. */
 void site_set_clock(struct site_host *host, int64_t off_ns);
 
