@@ -90,7 +90,7 @@ void meshdate_look(struct meshdate *d, const struct meshdate_host *host,
 	d->has_utc = host->utc != NULL;
 	if (epoch != 0)
 		learn_rank(d, epoch, carrier);
-	if (d->has_utc && epoch != 0 && d->known_epoch == epoch &&
+	if (host->utc != NULL && epoch != 0 && d->known_epoch == epoch &&
 	    interval_contains(interval_widen(*host->utc, EVIDENCE_FAR_NS),
 			      now.low_ns))
 		learn(d, epoch, d->origin, EVIDENCE_WORD);
