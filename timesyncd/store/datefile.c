@@ -39,7 +39,9 @@ static bool parse(char text[TEXT_BYTES], int64_t fields[FIELDS])
 		if (fields[i] > NUMBER_MAX || fields[i] < NUMBER_MIN)
 			return false;
 	}
-	return memcmp(text, again, format(fields, again)) == 0;
+	const size_t bytes = format(fields, again);
+
+	return memcmp(text, again, bytes) == 0;
 }
 
 static struct hostdate_record load(const char *path)
