@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# The leap second of 2016. A chronyd (-x: it touches no clock) gets that day from the
-# shim and a mock, and the leap from its time zone files. Node 1 follows it; node 2
-# cannot reach it and follows node 1. Then the kernel announces the leap.
+# A leap second at the end of next year. A chronyd (-x: it touches no clock) gets that day
+# from the shim and a mock, and the leap from the mock. Node 1 follows it; node 2 cannot
+# reach it and follows node 1. Then the kernel announces the leap.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
 
@@ -11,12 +11,8 @@ if ! command -v chronyd >/dev/null && [ -d /run/systemd/system ]; then
 	exit 0
 fi
 sh tests/runner/deps.sh chrony || exit 1
-if [ ! -e /usr/share/zoneinfo/right/UTC ]; then
-	skip "$TEST" "needs the time zone right/UTC (tzdata-legacy)"
-	exit 0
-fi
 NTP=tests/system/clock/ntp.py
-MIDNIGHT=1483228800
+MIDNIGHT=$(date -ud "$(($(date +%Y) + 2))-01-01" +%s)
 
 extra_conf='time_sync {
 	reference = "ntp"
@@ -36,13 +32,13 @@ announces() { # N leap
 # Midnight comes at a set time, whatever the load: a host that is too slow for it
 # skips this part.
 offset=$((MIDNIGHT - 30 - $(date +%s)))
-echo "{\"offset\": $offset, \"midnight\": $MIDNIGHT}" >"$W/script"
+echo "{\"offset\": $offset, \"leap\": 1, \"midnight\": $MIDNIGHT}" >"$W/script"
 left() { echo $((MIDNIGHT - offset - $(date +%s))); }
 in_background 3 python3 "$NTP" script 10.77.7.3 1123 "$W/script"
 mkdir -p "$W/chrony" && chmod 750 "$W/chrony"
 printf '%s\n' "pidfile $W/chrony/pid" 'cmdport 0' 'bindcmdaddress /' \
 	'server 10.77.7.3 port 1123 iburst minpoll 0 maxpoll 0' 'allow all' \
-	'leapsectz right/UTC' 'leapsecmode slew' >"$W/chrony/conf"
+	'leapsecmode slew' >"$W/chrony/conf"
 in_background 3 env "LD_PRELOAD=$B/skew.so" "SKEW_WALL_NS=${offset}000000000" \
 	chronyd -x -d -u root -f "$W/chrony/conf"
 for n in 1 2; do
