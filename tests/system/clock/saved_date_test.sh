@@ -20,6 +20,10 @@ is_near() { # N seconds: up to 100 s behind that
 is_near_utc() { is_near "$1" $UTC_S; }
 is_right() { is_at "$1" $UTC_S '^0 '; }
 has_saved() { awk 'NR == 2 { exit !($1 > 0) }' "$W/n$1/data/timesyncd/date"; }
+saved_near() { # N seconds ahead: within an hour of that
+	awk -v at=$((EPOCHSECONDS + $2)) 'NR == 2 { exit ($1 / 1e9 - at) ^ 2 > 3600 ^ 2 }' \
+		"$W/n$1/data/timesyncd/date"
+}
 raises() { grep -c 'to the date that was saved' "$W/n$1/log"; }
 new_file_s() { echo x | rfs 1 put - "/$1" && rfs 1 stat --json "/$1" | jq '.[0].mtime_ns / 1e9 | floor'; }
 start_alone() { # N
@@ -70,8 +74,7 @@ start_alone 2
 wait_until 20 shows 2 sources 'year before this release' && is_near 2 $((UTC_S - 90 * DAY_S))
 ok "a server that counts from 1970 is refused, and a restart undoes no date -s" $?
 kernel 2 step $((90 * DAY_S))
-wait_until 10 awk -v least=$((EPOCHSECONDS - 100)) 'NR == 2 { exit $1 / 1e9 < least }' \
-	"$W/n2/data/timesyncd/date"
+wait_until 10 saved_near 2 $UTC_S
 
 stop 1
 cat /proc/sys/kernel/random/uuid >"$W/boot1"
@@ -95,8 +98,7 @@ set_server $UTC_S
 kill -HUP "${supervisor_pid[1]}" "${supervisor_pid[2]}"
 wait_until 60 for_each is_right 1 2 3
 ok "UTC repairs a saved date that is wrong by more than max_change" $?
-wait_until 10 awk -v most=$((EPOCHSECONDS - DAY_S)) 'NR == 2 { exit $1 / 1e9 > most }' \
-	"$W/n2/data/timesyncd/date" && reboot_alone 2 0 && wait_until 30 is_synced 2 &&
+wait_until 10 saved_near 2 $UTC_S && reboot_alone 2 0 && wait_until 30 is_synced 2 &&
 	[ "$(raises 2)" = 1 ]
 ok "the saved date has gone back too" $?
 
