@@ -144,6 +144,8 @@ static void a_tie_waits_for_the_absent_node_in_either_direction(void **state)
 		begin(0, by_ns, DOWN, by_ns);
 		WAITS(1, STANDING_PATIENCE_NS);
 		WAITS(FOLLOWER, STANDING_PATIENCE_NS);
+		hosts[0].date.follows = true;
+		exchange();
 		assert_int_equal(hosts[0].date.record.saved_ns, 0);
 		boot(2, by_ns);
 		exchange();
