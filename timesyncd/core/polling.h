@@ -11,8 +11,9 @@
  *
  *  - The start has requests after 0, 2, 4 ... 64 s; two retries come after 2 s.
  *    A server gets a new start at most once an hour.
- *  - Then rounds are 64 to 1024 s apart: as far as the wander of our clock and
- *    the noise of the path allow, and no further than a configured interval.
+ *  - Then rounds are 64 to 1024 s apart: as far as the wander of our clock, the
+ *    noise of the path and the number of servers allow, and no further than a
+ *    configured interval.
  *  - A server with peer_poll_ns has rounds of its own, exactly so far apart.
  *  - A silent server gets two retries after 64 s, then ever fewer.
  *  - A kiss of death RATE doubles the interval, and ends the start.

@@ -282,6 +282,9 @@ static void delayed_packets_move_nothing(void **state)
 {
 	(void)state;
 	begin(100 * US, 0, 1);
+	/* A full member would store only the last of them. */
+	memset(w.members, 0, sizeof(w.members));
+	run(40);
 	w.there_ns += 200 * MS;
 	w.suspect = true;
 	run(10);
