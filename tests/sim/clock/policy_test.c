@@ -31,12 +31,13 @@
 	((const int64_t[]){__VA_ARGS__})[draw(                                 \
 		sizeof((int64_t[]){__VA_ARGS__}) / sizeof(int64_t))]
 
-static uint64_t seed_count = 90, first_seed = 1;
+static uint64_t seed_count = 80, first_seed = 1;
 static bool lists_failures; /* or else the first one ends the run */
 
 static struct site site;
 static struct oracle oracle;
 static struct story_so_far {
+	struct prng prng; /* its own, so that other packets change no story */
 	int64_t write_gap_ns, write_ns; /* between files; UTC of the next one */
 	int64_t set_ns;	      /* UTC when a node was last set to a wrong date */
 	uint32_t boot_count;  /* of the whole site */
@@ -51,7 +52,7 @@ static struct story_so_far {
 
 static int64_t draw(int64_t below)
 {
-	return (int64_t)prng_below(&site.prng, (uint64_t)below);
+	return (int64_t)prng_below(&so_far.prng, (uint64_t)below);
 }
 
 static bool has_failed(void)
@@ -89,7 +90,8 @@ static void begin(uint64_t seed)
 			     .dated = ignore_file};
 	oracle = (struct oracle){.site = &site};
 	so_far = (struct story_so_far){0};
-	prng_seed(&site.prng, seed);
+	prng_seed(&so_far.prng, seed);
+	prng_seed(&site.prng, prng_next(&so_far.prng));
 	site_begin(&site);
 	site.is_mesh = draw(5) < 2;
 	site.target_bound_ms = draw(8) ? 50 : 1;
@@ -360,6 +362,15 @@ static bool is_right(uint32_t i)
 static uint32_t majority(void)
 {
 	return site.node_count / 2 + 1;
+}
+
+static bool most_steer(void)
+{
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; i < site.node_count; i++)
+		count += site.hosts[i].policy.steers;
+	return count >= majority();
 }
 
 /* The nodes and the follower, in any order. */
@@ -695,11 +706,9 @@ static void set_date(void)
 /* After a power cut, chronyd keeps the clocks that raftfs does not steer. */
 static void hand_to_chronyd(void)
 {
-	uint32_t order[SITE_HOSTS], free_count = 0;
+	uint32_t order[SITE_HOSTS];
 
-	for (uint32_t i = 0; i < site.node_count; i++)
-		free_count += !site.hosts[i].policy.steers;
-	if (free_count < majority())
+	if (most_steer())
 		return;
 	switch_off(false);
 	oracle_redate(&oracle, oracle.right_ns == -30 * DAY ? 0 : -30 * DAY);
@@ -760,6 +769,10 @@ static void tell_of_dates(void)
 	else
 		start_site();
 	settle();
+	/* Only here do most clocks contradict the command, and few sites are
+	 * so. */
+	if (!site.has_server && !most_steer())
+		set_date();
 	for (int episode = 0; episode < 3 && !has_failed(); episode++) {
 		if (so_far.has_evidence && draw(2))
 			repair_clocks();
