@@ -137,6 +137,8 @@ void oracle_dated(struct oracle *oracle, int64_t file_ns)
 	const int64_t utc_ns = oracle->site->utc_ns;
 	const int64_t ahead_ns = utc_ns + oracle->right_ns + ORACLE_SAME_NS;
 
+	if (oracle->is_guessing)
+		return;
 	if (is_past(oracle, file_ns) ||
 	    (file_ns < oracle->file_ns && oracle->file_ns < ahead_ns &&
 	     oracle->file_off_ns < oracle->right_ns + ORACLE_SAME_NS))

@@ -25,6 +25,8 @@ struct oracle {
 	int64_t right_ns; /* the right date minus UTC */
 	/* Most nodes have it, or boot with it in time to be waited for. */
 	bool most_are_right;
+	/* A new site has no evidence yet, so its files make no past. */
+	bool is_guessing;
 	int64_t past_ns; /* the latest right date that the cluster has kept */
 	int64_t lagging_ns[2], lagged_ns; /* that a few seconds ago; UTC then */
 	int64_t file_ns;		  /* of the newest file */

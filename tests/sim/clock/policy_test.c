@@ -440,6 +440,8 @@ static void boot_all(uint32_t good_count, int64_t (*other_ns)(void))
 	good |= (uint32_t)draw(2) << SITE_FOLLOWER;
 	const uint32_t count = shuffle(order, true);
 
+	oracle.is_guessing =
+		so_far.boot_count == 0 && good_count < majority() && !has_utc();
 	oracle.most_are_right =
 		good_count >= majority() && !was_ahead && last_ns < PATIENCE_NS;
 	for (uint32_t i = 0; i < count; i++) {
@@ -478,7 +480,7 @@ static void delay_uplink(void)
 static void restore_uplink(void)
 {
 	site_trace(&site, "the server is right");
-	site.silent = false;
+	site.silent = oracle.is_guessing = false;
 	site.server_ahead_ns = oracle.right_ns;
 	so_far.has_evidence = true;
 }
