@@ -291,29 +291,18 @@ static bool is_of_majority(const struct findings *found,
 	return wrong_by_ns(node) != 0 && 2 * alike > found->size;
 }
 
-/* The cluster's date rests on stronger evidence than the hosts' clocks. */
-static bool has_sure_date(const struct findings *found)
+/* Then "raftfs clock set" refuses. */
+static bool has_utc(const struct findings *found)
 {
 	for (size_t i = 0; i < found->nodes->count; i++) {
-		const struct collect_node *node = &found->nodes->node[i];
 		const DistributedFs__TimesyncStatus *clock =
-			collect_clock(node);
+			collect_clock(&found->nodes->node[i]);
 
 		if (clock != NULL && clock->utc_quality[0] != '\0' &&
 		    strcmp(clock->utc_quality, "UNSYNCED") != 0)
 			return true;
-		if (collect_storage(node) != NULL &&
-		    collect_storage(node)->date_held)
-			return true;
 	}
 	return false;
-}
-
-/* Then the cluster's date is blamed, and not this node's clock. */
-static bool refutes_date(const struct findings *found,
-			 const struct collect_node *node)
-{
-	return is_of_majority(found, node) && !has_sure_date(found);
 }
 
 /* "18000.00 s ahead of THAT (5 h)" */
@@ -331,45 +320,76 @@ static void say_distance(char text[VERDICT_TEXT_MAX], int64_t ahead_ns,
 		show_span(llabs(ahead_ns) + llabs(ahead_ns) / 100, rough));
 }
 
-static struct verdict_fault *
-report_file_time(struct findings *found, int64_t ahead_ns, const char *that)
+static struct verdict_fault *report_date(struct findings *found,
+					 const char *subject, int64_t ahead_ns,
+					 const char *that)
 {
 	struct verdict_fault *fault =
 		findings_add(found, FAULT_FILE_TIME_WRONG, "");
 	char distance[VERDICT_TEXT_MAX];
 
 	say_distance(distance, ahead_ns, that);
-	SAY(fault->fault, "file times are %s", distance);
+	SAY(fault->fault, "%s %s", subject, distance);
 	return fault;
 }
 
-/* False: the clocks of most nodes do not refute the cluster's date. */
-static bool blames_date(struct findings *found)
+static bool is_date_held(const struct findings *found)
 {
 	for (size_t i = 0; i < found->nodes->count; i++) {
-		const struct collect_node *node = &found->nodes->node[i];
-		struct verdict_fault *fault;
+		const DistributedFs__StorageStatus *storage =
+			collect_storage(&found->nodes->node[i]);
 
-		if (!refutes_date(found, node))
-			continue;
-		fault = report_file_time(found, -wrong_by_ns(node),
-					 "the clocks of most nodes");
-		SAY(fault->next,
-		    "if the clock of %s is right, run there: raftfs clock set "
-		    "now; see FILE TIMES in raftfs(7)",
-		    collect_name(node));
-		return true;
+		if (storage != NULL && storage->date_held)
+			return true;
 	}
 	return false;
+}
+
+/* The first node of a majority whose clocks are off alike; or NULL. */
+static const struct collect_node *find_majority(const struct findings *found)
+{
+	for (size_t i = 0; i < found->nodes->count; i++)
+		if (is_of_majority(found, &found->nodes->node[i]))
+			return &found->nodes->node[i];
+	return NULL;
+}
+
+/* A server or a typed date can be wrong as well as most clocks. */
+static void report_majority(struct findings *found,
+			    const struct collect_node *node)
+{
+	const bool by_utc = has_utc(found);
+	const char *name = collect_name(node);
+	/* File times do not follow a jump of UTC that steered clocks refuse. */
+	const char *subject =
+		by_utc ? "the references' time is"
+		: is_date_held(found)
+			? "since \"raftfs clock set\", file times are"
+			: "file times are";
+	struct verdict_fault *fault = report_date(
+		found, subject, -wrong_by_ns(node), "the clocks of most nodes");
+
+	SAY(fault->next,
+	    "either may be right, so check the date on %s. If %s is right, %s. "
+	    "If not, run on %s and each node with the same date: date -us "
+	    "'%+.3f seconds'",
+	    name, name,
+	    by_utc ? "correct the references that \"raftfs clock sources\" "
+		     "lists"
+		   : "run there: raftfs clock set now",
+	    name, (double)-wrong_by_ns(node) / 1e9);
 }
 
 void checks_file_time(struct findings *found, const struct collect_node *node)
 {
 	const DistributedFs__StorageStatus *storage = collect_storage(node);
+	const struct collect_node *majority = find_majority(found);
 	struct verdict_fault *fault;
 
+	if (node == majority)
+		report_majority(found, node);
 	/* Only the leader's storaged reports file time. */
-	if (storage == NULL || storage->file_time_ns == 0 || blames_date(found))
+	if (majority != NULL || storage == NULL || storage->file_time_ns == 0)
 		return;
 	int64_t ahead_ns = storage->file_time_ns - found->nodes->wall_ns;
 
@@ -381,8 +401,9 @@ void checks_file_time(struct findings *found, const struct collect_node *node)
 		if (!found->nodes->node[i].reported &&
 		    shares_error(&found->nodes->node[i], -ahead_ns))
 			return;
-	fault = report_file_time(found, ahead_ns, "this host's clock");
-	if (has_sure_date(found))
+	fault = report_date(found, "file times are", ahead_ns,
+			    "this host's clock");
+	if (has_utc(found))
 		SAY(fault->next,
 		    "check this host's clock, and: %s clock sources",
 		    found->raftfs);
@@ -406,7 +427,7 @@ void checks_host_clock(struct findings *found, const struct collect_node *node)
 {
 	const DistributedFs__TimesyncStatus *clock = collect_clock(node);
 	const int64_t ahead_ns =
-		refutes_date(found, node) ? 0 : wrong_by_ns(node);
+		is_of_majority(found, node) ? 0 : wrong_by_ns(node);
 	const char *name = collect_name(node);
 	char distance[VERDICT_TEXT_MAX];
 	struct verdict_fault *fault;
@@ -424,9 +445,7 @@ void checks_host_clock(struct findings *found, const struct collect_node *node)
 	if (ahead_ns == 0)
 		SAY(fault->next, "on %s: raftfs clock tracking", name);
 	else
-		SAY(fault->next, "%s; on %s: date -us '%+.3f seconds'",
-		    is_of_majority(found, node)
-			    ? "if cluster time is right, set this clock"
-			    : "set only this clock",
+		SAY(fault->next,
+		    "set only this clock; on %s: date -us '%+.3f seconds'",
 		    name, (double)-ahead_ns / 1e9);
 }

@@ -129,8 +129,7 @@ static const struct fault_kind kinds[FAULT_CODES] = {
 	     "programs such as make misjudge the age of files; data and leases "
 	     "are not affected"),
 	KIND(HOST_CLOCK, WARNING,
-	     "programs on that host may read a wrong time; file times "
-	     "follow the clocks of most nodes"),
+	     "programs on that host may read a wrong time"),
 	KIND(OBJECTS_FORKED, NOTICE,
 	     "these objects are never deleted, so their space is not freed"),
 	KIND(SERVICE_DOWN, NOTICE,

@@ -555,26 +555,34 @@ static void every_node_names_the_one_wrong_clock(void **state)
 	}
 }
 
-static void most_clocks_refute_the_date_unless_it_is_utc(void **state)
+static void most_clocks_against_the_date_get_both_cures(void **state)
 {
 	(void)state;
 	struct verdict verdict;
 	struct scene s;
 
 	for (size_t asked = 0; asked < 3; asked++) {
-		draw(&s);
-		check_dates(&s, asked, (int[]){0, -5, -5}, &verdict);
-		assert_int_equal(verdict.fault_count, 1);
-		assert_int_equal(verdict.faults[0].code, FAULT_FILE_TIME_WRONG);
-		assert_non_null(
-			strstr(verdict.faults[0].next,
-			       "n2 is right, run there: raftfs clock set"));
-		s.clocks[0].utc_quality = (char *)"SYNCED";
-		check_dates(&s, asked, (int[]){0, -5, -5}, &verdict);
-		assert_int_equal(verdict.fault_count, 2);
-		assert_int_equal(verdict.faults[1].code, FAULT_HOST_CLOCK);
-		assert_non_null(strstr(verdict.faults[1].next,
-				       "if cluster time is right"));
+		for (int by = 0; by < 3; by++) {
+			const struct verdict_fault *fault = &verdict.faults[0];
+
+			draw(&s);
+			s.stores[1].date_held = by == 1;
+			if (by == 2)
+				s.clocks[0].utc_quality = (char *)"SYNCED";
+			check_dates(&s, asked, (int[]){0, -5, -5}, &verdict);
+			assert_int_equal(verdict.fault_count, 1);
+			assert_int_equal(fault->code, FAULT_FILE_TIME_WRONG);
+			assert_int_equal(strstr(fault->fault, "since") != NULL,
+					 by == 1);
+			assert_non_null(strstr(
+				fault->next,
+				by == 2 ? "n2 is right, correct the references"
+					: "n2 is right, run there: raftfs "
+					  "clock "
+					  "set now"));
+			assert_non_null(strstr(
+				fault->next, "date -us '+18000.000 seconds'"));
+		}
 	}
 }
 
@@ -1501,7 +1509,7 @@ int main(void)
 		cmocka_unit_test(a_lost_reference_is_named_with_its_cause),
 		cmocka_unit_test(every_node_names_the_clock_that_drifts),
 		cmocka_unit_test(every_node_names_the_one_wrong_clock),
-		cmocka_unit_test(most_clocks_refute_the_date_unless_it_is_utc),
+		cmocka_unit_test(most_clocks_against_the_date_get_both_cures),
 		cmocka_unit_test(a_drift_against_a_reference_is_the_nodes_own),
 		cmocka_unit_test(an_election_is_no_quorum_for_now),
 		cmocka_unit_test(
