@@ -10,6 +10,8 @@ SIMULATED = {
     'steer-restore': (SYSCLOCK, 's->start = (struct sysclock_start){ 0 }; s->leap', 's->leap'),
     'steer-unproven': (SYSCLOCK, 'return aim->proven ? aim->line', 'return aim->kind != AIM_NONE ? aim->line'),
     'steer-disrupted': (AIM, 'aim->holds &= aim->held.disruptions == t->disruptions;', ''),
+    'steer-outage-waits': (SYSCLOCK, 's->away_ns < 0 &&', ''),
+    'steer-undoes-pause': (SYSCLOCK, 's->away_ns < 0 &&', 'false &&'),
     'steer-learnt': (AIM, 'aim->learnt_ppb = aim->rate_ppb;', ''),
     'steer-alone': (AIM, 'timeline->peer_count > 0 &&', ''),
     'steer-holdover': (AIM, '< AIM_HOLDOVER_NS', '< 0'),

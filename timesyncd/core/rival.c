@@ -36,7 +36,11 @@ static bool note_sign(struct rival *rival, int64_t raw_ns, int64_t gap_ns)
 
 bool rival_steered(struct rival *rival, int64_t raw_ns)
 {
-	return note_sign(rival, raw_ns, turn_ns(rival->seen_ns, raw_ns));
+	const bool is_new =
+		note_sign(rival, raw_ns, turn_ns(rival->seen_ns, raw_ns));
+
+	rival->steered_until_ns = rival->until_ns;
+	return is_new;
 }
 
 bool rival_stepped(struct rival *rival, int64_t raw_ns, int64_t by_ns,
@@ -48,4 +52,10 @@ bool rival_stepped(struct rival *rival, int64_t raw_ns, int64_t by_ns,
 		return false;
 	rival->stepped_ns = raw_ns;
 	return gap_ns != 0 && note_sign(rival, raw_ns, gap_ns);
+}
+
+void rival_forget_steps(struct rival *rival)
+{
+	rival->stepped_ns = 0;
+	rival->until_ns = rival->steered_until_ns;
 }

@@ -54,8 +54,7 @@ static int64_t middle_ns(struct interval time)
 	return time.low_ns + (time.high_ns - time.low_ns) / 2;
 }
 
-/* No rate explains such a move, so somebody has set the clock. It may be right
- * after a pause, so a step needs a new measurement. */
+/* No rate explains such a move, so somebody has set the clock. */
 static void note_jump(struct sysclock *s, int64_t raw_ns, int64_t wall_ns)
 {
 	const int64_t elapsed_ns = raw_ns - s->raw_ns;
@@ -237,12 +236,18 @@ static bool needs_repair(const struct sysclock *s)
 	       !is_aim_wild(s, s->away_ns);
 }
 
+/* An unseen pause leaves the aim behind. So a clock that was set may be right
+ * if it is ahead, until a new measurement tells. */
+static bool may_follow_pause(const struct sysclock *s, const struct aim *aim)
+{
+	return s->away_ns < 0 && aim->measured_ns < s->start.set_ns;
+}
+
 /* True: the clock is to be stepped by away_ns. Counts the updates. */
 static bool takes_step(struct sysclock *s, const struct aim *aim,
 		       int64_t away_ns)
 {
-	if (doubt_of(s, aim) != NULL || s->leaping ||
-	    aim->measured_ns < s->start.set_ns)
+	if (doubt_of(s, aim) != NULL || s->leaping || may_follow_pause(s, aim))
 		return false;
 	if (aim->kind == AIM_UTC && !s->start.had_utc) {
 		s->start.had_utc = true;
@@ -313,7 +318,10 @@ const char *sysclock_remedy(const struct sysclock *s, const struct aim *aim,
 		    doubt, steps ? "stepped" : "slewed",
 		    say_span(wait_s + (steps ? 0 : slew_s(s)), span));
 	else if (steps)
-		SAY("it is stepped at the next measurement");
+		SAY("it is stepped at the next measurement%s",
+		    may_follow_pause(s, aim) ?
+			    ", because it may be right after a pause" :
+			    "");
 	else
 		SAY("it is slewed, and right within %s, because %s",
 		    say_span(slew_s(s), span),

@@ -73,7 +73,7 @@ struct sysclock {
 	struct sysclock_start {
 		int64_t updates;
 		int64_t updated_ns;  /* raw: measurement of the last update */
-		int64_t set_ns;	     /* raw: no older measurement steps it */
+		int64_t set_ns;	     /* raw: no older measurement steps it back */
 		bool had_utc;
 	} start;
 	enum timesync_leap leap; /* that the kernel is to make */
@@ -103,7 +103,7 @@ void sysclock_follow(struct sysclock *sysclock,
 		     struct sysclock_orders *orders);
 
 /* Somebody set the host's clock: look at it at once, and learn nothing from
- * what lies between. It may be right after a pause, so a step needs a new
+ * what lies between. It may be right after a pause, so a step back needs a new
  * measurement. */
 void sysclock_was_set(struct sysclock *sysclock);
 

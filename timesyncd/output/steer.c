@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <time.h>
 
 #include "common/os/clock.h"
@@ -199,6 +200,8 @@ int64_t steer_follow(struct steer *steer, const struct sysclock_config *config,
 	stamps_read(&now);
 	half_ns = (now.raw_after_ns - now.raw_ns + 1) / 2;
 	steer->sysclock.config = *config;
+	if (aim->orders != steer->sysclock.aim_orders)
+		rival_forget_steps(&steer->rival);
 	sysclock_follow(&steer->sysclock, aim, now.raw_ns + half_ns,
 			now.wall_ns, half_ns, &orders);
 	if (!orders.set)
@@ -237,6 +240,18 @@ void steer_leave(struct steer *steer)
 
 #define SAY_FAULT(...) snprintf(steer->fault, sizeof(steer->fault), __VA_ARGS__)
 
+static void add_rival(struct steer *steer, int64_t raw_ns)
+{
+	const size_t used = strlen(steer->fault);
+
+	snprintf(steer->fault + used, sizeof(steer->fault) - used,
+		 "%sanother program steers it too, last %" PRId64
+		 " s ago; stop chronyd, ntpd, systemd-timesyncd or a "
+		 "hypervisor's agent",
+		 used > 0 ? "; " : "",
+		 (int64_t)((raw_ns - steer->rival.seen_ns) / NS_PER_SEC));
+}
+
 static void describe_fault(struct steer *steer, const struct aim *aim,
 			   bool wants_utc, int64_t ahead_ns, int64_t raw_ns)
 {
@@ -246,11 +261,6 @@ static void describe_fault(struct steer *steer, const struct aim *aim,
 	steer->fault[0] = '\0';
 	if (!steer->on)
 		SAY_FAULT("%s", steer->refusal);
-	else if (rival_is_active(&steer->rival, raw_ns))
-		SAY_FAULT("another program steers it too, last %" PRId64
-			  " s ago; stop chronyd, ntpd, systemd-timesyncd or a "
-			  "hypervisor's agent",
-			  (int64_t)((raw_ns - steer->rival.seen_ns) / NS_PER_SEC));
 	else if (llabs(ahead_ns) > SYSCLOCK_WRONG_NS)
 		SAY_FAULT("it is %.3f s %s; %s", (double)llabs(ahead_ns) / 1e9,
 			  ahead_ns > 0 ? "ahead" : "behind",
@@ -262,6 +272,8 @@ static void describe_fault(struct steer *steer, const struct aim *aim,
 				  "keeps its rate");
 	else if (!has_aim)
 		SAY_FAULT("cluster time is not synchronised");
+	if (steer->on && rival_is_active(&steer->rival, raw_ns))
+		add_rival(steer, raw_ns);
 }
 
 void steer_status(struct steer *steer, const struct aim *aim, bool wants_utc,

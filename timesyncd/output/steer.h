@@ -26,7 +26,7 @@ struct steer {
 	struct leaplist tai;
 	int64_t tai_due_raw_ns;	 /* the list is read again then */
 	const char *tai_trouble; /* static text, as last logged; or NULL */
-	char fault[256];	 /* for steer_status() */
+	char fault[384];	 /* for steer_status() */
 	/* As clock_adjtime(CLOCK_REALTIME, timex); tests put another here. */
 	int (*adjust)(struct timex *kernel);
 	/* Called before steer_follow() changes the clock. May be NULL. */

@@ -538,6 +538,26 @@ static void the_fallback_of_a_single_host_continues_utc(void **state)
 	EXPECT(llabs(ts_ns + shiftline_at(&line, ts_ns) - w.utc_ns) < MS);
 }
 
+static void in_an_outage_only_a_jump_back_is_surely_wrong(void **state)
+{
+	(void)state;
+	for (int64_t sign = -1; sign <= 1; sign += 2) {
+		begin(1);
+		boot(0, 600 * S);
+		w.sysclock.config.max_change_ns = 86400 * S;
+		settle();
+		w.silent = true;
+		run(20 * S);
+		w.wall_ns += sign * 3 * 86400 * S;
+		sysclock_was_set(&w.sysclock);
+		steer();
+		run(10 * S);
+		EXPECT(sign < 0 ? error_ns() < MS : error_ns() > 86400 * S);
+		w.silent = false;
+		settle();
+	}
+}
+
 static void fewer_servers_than_min_peers_step_no_clock(void **state)
 {
 	(void)state;
@@ -584,6 +604,7 @@ int main(void)
 		cmocka_unit_test(
 			a_fallback_on_a_bad_oscillator_is_not_followed),
 		cmocka_unit_test(the_fallback_of_a_single_host_continues_utc),
+		cmocka_unit_test(in_an_outage_only_a_jump_back_is_surely_wrong),
 		cmocka_unit_test(fewer_servers_than_min_peers_step_no_clock),
 		cmocka_unit_test(
 			a_server_of_whole_seconds_is_better_than_a_fallback),

@@ -744,9 +744,38 @@ static void another_daemon_is_reported_until_it_is_quiet(void **state)
 		assert_int_equal(
 			strstr(fault_of(&steer, &aim), "another") != NULL,
 			change > 0);
+		assert_non_null(strstr(fault_of(&steer, &aim), "s behind"));
 		steer.rival.until_ns = clock_raw_ns();
 		assert_null(strstr(fault_of(&steer, &aim), "another"));
 	}
+}
+
+static void steps_that_the_cluster_follows_are_no_rival(void **state)
+{
+	struct aim aim = aim_ahead(AIM_CLUSTER, 3600 * NS_PER_SEC);
+	struct steer steer;
+	struct stamps now;
+
+	(void)state;
+	aim.wait = half_a_minute;
+	begin_steer(&steer, 10000);
+	for (int steps = 1; steps <= 3; steps++) {
+		for (int i = 0; i < steps; i++) {
+			stamps_read(&now);
+			now.raw_ns += i;
+			steer_note_step(&steer, &aim, &now, -NS_PER_SEC);
+			assert_int_equal(
+				rival_is_active(&steer.rival, now.raw_ns),
+				i > 0);
+		}
+		aim.orders++;
+		steer_follow(&steer, &usual, &aim);
+		assert_null(strstr(fault_of(&steer, &aim), "another"));
+	}
+	rival_steered(&steer.rival, now.raw_ns);
+	aim.orders++;
+	steer_follow(&steer, &usual, &aim);
+	assert_non_null(strstr(fault_of(&steer, &aim), "another"));
 }
 
 static struct leaplist list_of(const char *text)
@@ -838,6 +867,7 @@ int main(void)
 		cmocka_unit_test(
 			a_time_without_a_date_is_not_followed_after_a_vote),
 		cmocka_unit_test(a_step_back_has_a_positive_fraction),
+		cmocka_unit_test(steps_that_the_cluster_follows_are_no_rival),
 		cmocka_unit_test(another_daemon_is_reported_until_it_is_quiet),
 		cmocka_unit_test(
 			an_old_list_does_not_undo_a_leap_second_of_the_kernel),
