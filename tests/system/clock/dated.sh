@@ -30,7 +30,7 @@ begin_dated() { # seconds
 	world 3
 	for n in 1 2 3; do
 		start_s[$n]=$1
-		prefix[n]=$(simulated $n)
+		prefix["$n"]=$(simulated $n)
 	done
 	start 1 2 3
 	wait_until 60 serving
