@@ -21,8 +21,9 @@ struct memofile;
 struct memofile *memofile_open(const char *dir, struct work_pool *worker,
 			       struct raft_restart *restart);
 
-/* Call after each step. The worker writes the file when the epoch has changed,
- * after a second, and then at intervals that double up to a minute. */
+/* Call after each step. The worker writes the file when the epoch has changed
+ * or the wall clock was stepped, after a second, and then at intervals that
+ * double up to a minute. */
 void memofile_follow(struct memofile *file, const struct raft *raft,
 		     const struct raft_view *view, int64_t raw_ns);
 

@@ -2,16 +2,13 @@
  */
 #include "raftd/core/present.h"
 
+#include <stdlib.h>
 #include <sys/param.h>
 
 #include "common/evidence.h"
 #include "common/units.h"
 #include "raftd/core/internal.h"
 
-/* Oscillators take years to run this far ahead of the wall clocks. A longer
- * lead means that one of the two was wrong, and is not carried over a reboot.
- */
-#define WALL_LEAD_MAX_NS (3600 * NS_PER_SEC)
 /* A voter's guess arrives late, so our own is better if it is this close. */
 #define WALL_AGREES_NS NS_PER_SEC
 
@@ -52,19 +49,30 @@ static int64_t wall_ns(const struct raft *raft)
 	return raft->now.utc_ns != 0 ? raft->now.utc_ns : raft->now.wall_ns;
 }
 
-static bool is_lead(int64_t lead_ns)
+/* A clock that UTC proves far wrong tells nothing about its next boot. */
+static int64_t date_ns(const struct raft *raft)
 {
-	return lead_ns <= WALL_LEAD_MAX_NS && lead_ns > INT64_MIN / 2;
+	return llabs(wall_ns(raft) - raft->now.wall_ns) > EVIDENCE_FAR_NS
+		       ? wall_ns(raft)
+		       : raft->now.wall_ns;
 }
 
+static bool is_lead(int64_t lead_ns)
+{
+	return lead_ns < INT64_MAX / 2 && lead_ns > INT64_MIN / 2;
+}
+
+/* A lead may have any size: a step of file time, which the wall clocks follow,
+ * leaves the timeline alone. A clock without a date has none to keep. */
 static int64_t wall_lead_ns(const struct raft *raft)
 {
 	struct raft_reckoning known = known_now(raft);
-	int64_t lead_ns = known.time.high_ns - raft->now.wall_ns;
+	int64_t lead_ns = known.time.high_ns - date_ns(raft);
 
 	if (!reckoning_is_bounded(&known))
 		return raft->present.wall_lead_ns;
-	return is_lead(lead_ns) ? lead_ns : 0;
+	return evidence_is_date(date_ns(raft)) && is_lead(lead_ns) ? lead_ns
+								   : 0;
 }
 
 /* The timeline by the wall clock, for a cold start. With the lead it gains what
@@ -74,7 +82,7 @@ static int64_t guess_ns(const struct raft *raft)
 {
 	int64_t lead_ns = wall_lead_ns(raft);
 
-	return lead_ns != 0 ? units_add_sat(raft->now.wall_ns, lead_ns)
+	return lead_ns != 0 ? units_add_sat(date_ns(raft), lead_ns)
 			    : wall_ns(raft);
 }
 

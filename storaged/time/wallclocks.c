@@ -46,6 +46,7 @@ struct wallclocks {
 	bool lacked_pace; /* at the last take_over() */
 	int64_t gap_ns;	  /* from this round to the next */
 	ev_timer soon;	  /* for a gap that is shorter than a tick */
+	uint32_t steps;	  /* of the line, at the last tick */
 	int64_t found_ns; /* file time of the state that this process found */
 	int64_t past_shift_ns; /* of the round's epoch: see wallvote_round */
 	uint64_t shifted_index;
@@ -611,6 +612,11 @@ void wallclocks_tick(struct wallclocks *clocks)
 	if (!deps->rt->config->time_sync.follow_wall_clock)
 		return;
 	correct_cold_start(clocks, &now);
+	/* Any node may take the word. Its hold must end as soon as the clocks
+	 * have followed, or they cannot correct a cold start. */
+	if (clocks->steps != now.time.line.steps)
+		set_gap(clocks, ROUND_SOONEST_NS);
+	clocks->steps = now.time.line.steps;
 	/* Voters that have not answered by now are not waited for. */
 	decide(clocks);
 	if (is_round_due(clocks, &now, moving_ns(&vote)))

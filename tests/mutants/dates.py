@@ -3,6 +3,7 @@
 EVIDENCE = 'common/evidence.c'
 HOSTDATE = 'timesyncd/core/hostdate.c'
 MESHDATE = 'timesyncd/core/meshdate.c'
+PRESENT = 'raftd/core/present.c'
 STANDING = 'timesyncd/core/standing.c'
 SYSCLOCK = 'timesyncd/core/sysclock.c'
 WALLVOTE = 'storaged/core/time/wallvote.c'
@@ -25,6 +26,9 @@ MUTANTS = {
     'date-booted-is-kept': (EVIDENCE, 'c->worth == EVIDENCE_BOOTED &&', 'false &&'),
     'date-kept-is-booted': (EVIDENCE, 'if (allowed_by(kept, most).high_ns < e->past_ns)', 'if (false)'),
     'date-setting-unseen': (HOSTDATE, 'r->worth = EVIDENCE_SET;', ''),
+    # A cold start gains what the clocks have counted, and a majority can correct it.
+    'date-long-lead-lost': (PRESENT, 'lead_ns < INT64_MAX / 2', 'lead_ns < 3600 * NS_PER_SEC'),
+    'date-word-held-long': ('storaged/time/wallclocks.c', 'clocks->steps != now.time.line.steps', 'false'),
     # A steering daemon saves the date, and raises its host to it.
     'date-unsaved': (HOSTDATE, 'r->saved_ns = now.raw_ns + offset_ns;', ''),
     'date-unraised': (HOSTDATE, '? behind_ns : 0', '? 0 : 0'),

@@ -662,25 +662,31 @@ static void restart_daemons(void)
 	}
 }
 
-/* Each battery clock keeps its error. Clocks behind the log do not tell how
- * long the cut was. */
+/* Each battery clock keeps its error. */
 static void reboot_as_they_are(void)
 {
 	int64_t off_ns[SITE_HOSTS];
-	uint32_t order[SITE_HOSTS], behind_count = 0;
+	uint32_t order[SITE_HOSTS];
 	const uint32_t count = shuffle(order, true);
 
-	for (uint32_t i = 0; i < count; i++) {
+	for (uint32_t i = 0; i < count; i++)
 		off_ns[i] = oracle_off_ns(&site.hosts[order[i]]);
-		behind_count += off_ns[i] < oracle.right_ns - HOUR;
-	}
-	so_far.has_evidence = has_utc() || behind_count < majority();
-	oracle.most_are_right = so_far.has_evidence;
 	switch_off(false);
 	for (uint32_t i = 0; i < count; i++) {
 		boot(order[i], off_ns[i]);
 		run(draw(10 * S));
 	}
+}
+
+/* The power fails soon after the steering has set the clocks. */
+static void reboot_soon(void)
+{
+	run(ONE_OF(3 * S, 3 * S, 40 * S));
+	for (uint32_t i = 0; i < site.node_count; i++)
+		if (!is_right(i))
+			return;
+	switch_off(false);
+	boot_all(site.node_count, good_battery_ns);
 }
 
 /* Clocks that are not steered keep the old date, and must not bring it back. A
@@ -696,6 +702,8 @@ static void set_date(void)
 		oracle_fail(&oracle, "clock set is %s",
 			    site.has_server ? "taken beside UTC" : "refused");
 	so_far.has_evidence = true;
+	if (!site.has_server && draw(2))
+		reboot_soon();
 	settle();
 	if (!site.is_mesh && draw(2)) {
 		(draw(2) ? restart_daemons : reboot_as_they_are)();

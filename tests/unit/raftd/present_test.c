@@ -514,6 +514,16 @@ static void wall_clocks_that_went_back_do_not_take_time_along(void **state)
 	assert_ahead(w, 0, 0);
 }
 
+static void clocks_that_were_set_back_still_count_a_power_cut(void **state)
+{
+	struct world *w = begin(state, NODES);
+
+	for (uint32_t id = 1; id <= NODES; id++)
+		w->nodes[id].ahead.wall_ns = -2 * HOUR_NS;
+	restart_all(w, HOUR_NS, true);
+	assert_ahead(w, -NS_PER_MS, NS_PER_MS);
+}
+
 static void a_lead_of_years_is_not_added_to_a_corrected_clock(void **state)
 {
 	struct world *w = begin(state, 1);
@@ -639,6 +649,7 @@ int main(void)
 		TEST(one_wrong_wall_clock_does_not_date_a_new_cluster),
 		TEST(only_a_cold_start_counts_as_a_guess),
 		TEST(wall_clocks_that_went_back_do_not_take_time_along),
+		TEST(clocks_that_were_set_back_still_count_a_power_cut),
 		TEST(a_lead_of_years_is_not_added_to_a_corrected_clock),
 		TEST(a_warm_voter_counts_from_an_entry_without_a_bound),
 		TEST(a_warm_candidate_counts_from_an_entry_without_a_bound),
