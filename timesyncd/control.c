@@ -331,6 +331,8 @@ enum rfs_err control_answer_status(void *ctx,
 	if (request->kind == DISTRIBUTED_FS__CONTROL_KIND__CONTROL_TREE)
 		return tiers_survey(daemon->tiers, daemon->control);
 	if (request->kind == DISTRIBUTED_FS__CONTROL_KIND__CONTROL_SET_DATE) {
+		if (daemon->meshed && !carrier_has_majority(&daemon->carrier))
+			return RFS_ERR_NO_QUORUM;
 		reply->reason = (char *)standalone_set_date(
 			daemon, request->date_epoch, request->date_by_ns);
 		return reply->reason != NULL ? RFS_ERR_INVALID : RFS_ERR_OK;

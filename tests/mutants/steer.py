@@ -45,6 +45,7 @@ BY_STANCES = {
     'stance-no-majority': (STANDING, '!interval_contains(poll.verdict.date, time_ns)', 'false'),
     'stance-utc': (STANDING, 'peer->stance & HOLDS_UTC', 'false'),
     'stance-dateless': (STANDING, 'poll->lost && !poll->supported', 'false'),
+    'stance-tie-yields': (STANDING, 'facts->open && poll->complete', 'false'),
     'stance-unserved': (STANDING, 'count_sources(t, UNSERVED, UNSERVED) == count', 'false'),
     'stance-other-time-served': (STANDING, 'interval_widen(told, EVIDENCE_SAME_NS), time)', 'time, time)'),
     'stance-cold-start': (STANDING, 'most_sources(t, MOVED, MOVED)', 'true'),

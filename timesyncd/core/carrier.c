@@ -232,6 +232,11 @@ static bool carrier_works(const struct carrier *c)
 	       (report->epoch == c->epoch && is_usable(report->quality));
 }
 
+bool carrier_has_majority(const struct carrier *c)
+{
+	return c->leads || carrier_works(c);
+}
+
 /* The highest epoch worth following: of the candidate, or of a majority. */
 static uint64_t epoch_to_follow(const struct carrier *c, uint32_t candidate)
 {
@@ -334,7 +339,7 @@ static bool move_date(struct carrier *c, int64_t raw_ns, int64_t wall_ns,
 	const int64_t now_ns = carried_ns(c, raw_ns);
 	int64_t to_ns;
 	const enum evidence_rank by =
-		meshdate_judge(&c->date, carrier_hears(c), now_ns, &to_ns);
+		meshdate_judge(&c->date, carrier_hears(c), c->anchor_ts_ns, now_ns, &to_ns);
 
 	if (by == EVIDENCE_NONE || raw_ns - c->anchor_raw_ns < ROUND_NS)
 		return false;

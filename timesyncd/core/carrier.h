@@ -109,6 +109,9 @@ void carrier_asked(struct carrier *carrier, uint32_t id,
  * lowest id. To be told in every answer. */
 uint32_t carrier_hears(const struct carrier *carrier);
 
+/* True: a node carries the timeline, and a majority hears it. */
+bool carrier_has_majority(const struct carrier *carrier);
+
 /* To be called after every step of the core and a few times a second. True:
  * *event (raw_ns included) is for the core, and then this is to be called
  * again. views: timesync_peers(). */

@@ -9,6 +9,8 @@
 #define DRIFT_PPB 200000
 /* The origin of a date that was taken over without its history. */
 #define ORIGIN_UNKNOWN 1
+/* Hosts that stop together have saved their dates within this time. */
+#define SAVED_APART_NS (3600 * NS_PER_SEC)
 
 static bool is_valid(int64_t date_ns)
 {
@@ -161,6 +163,10 @@ const char *meshdate_command(struct meshdate *d, uint64_t epoch, int64_t by_ns)
 		       "command";
 	if (own->ballot.epoch == 0)
 		return "this host has no cluster time; see: raftfs clock";
+	if (d->old_carrier)
+		return "the node that carries the time runs an earlier "
+		       "release; "
+		       "upgrade it first";
 	if (own->ballot.epoch != epoch)
 		return "cluster time has begun another epoch meanwhile; try "
 		       "again";
@@ -191,7 +197,22 @@ static const struct meshdate_report *report_of(const struct meshdate *d,
 		       : NULL;
 }
 
-/* The latest past of all hosts. But a saved date may be wrong. So unless some
+/* True: most of all hosts have saved a date that is far before saved_ns. */
+static bool is_outvoted(const struct meshdate *d, uint32_t heard,
+			int64_t saved_ns)
+{
+	uint32_t earlier = 0;
+
+	for (uint32_t i = 0; i < d->count; i++) {
+		const struct meshdate_report *r = report_of(d, heard, i);
+
+		earlier += r != NULL && r->ballot.past_ns != 0 &&
+			   r->ballot.past_ns < saved_ns - SAVED_APART_NS;
+	}
+	return earlier > d->count / 2;
+}
+
+/* The latest past that is not outvoted. It may still be wrong. So unless some
  * host has seen a confirmed timeline, a clock that has passed its own saved
  * date counts as kept, and a majority of those lifts the floor. */
 static void add_pasts(const struct meshdate *d, uint32_t heard, struct tally *t)
@@ -201,7 +222,8 @@ static void add_pasts(const struct meshdate *d, uint32_t heard, struct tally *t)
 	for (uint32_t i = 0; i < d->count; i++) {
 		const struct meshdate_report *r = report_of(d, heard, i);
 
-		if (r == NULL)
+		if (r == NULL || (!r->ballot.saw_past &&
+				  is_outvoted(d, heard, r->ballot.past_ns)))
 			continue;
 		was_confirmed |= r->ballot.saw_past;
 		t->evidence.past_ns =
@@ -310,9 +332,40 @@ static int64_t allowed_ns(const struct meshdate *d,
 	return is_valid(to_ns) ? to_ns : now_ns;
 }
 
+/* An open date that no clock tells may stem from a saved date that late hosts
+ * have outvoted. Returns how far that was ahead of the past, or 0. */
+static int64_t excess_ns(const struct meshdate *d, uint32_t heard,
+			 const struct evidence_verdict *v, int64_t began_ns)
+{
+	int64_t saved_ns = v->floor_ns;
+
+	if (d->rank != EVIDENCE_NONE || v->guess_ns != v->floor_ns)
+		return 0;
+	for (uint32_t i = 0; i < d->count; i++) {
+		const struct meshdate_report *r = report_of(d, heard, i);
+
+		if (r != NULL && r->ballot.past_ns <= began_ns)
+			saved_ns = MAX(saved_ns, r->ballot.past_ns);
+	}
+	return saved_ns - v->floor_ns;
+}
+
+/* The two middle clocks differ about the date. */
+static bool is_tied(const struct meshdate *d, uint32_t heard, int64_t now_ns)
+{
+	struct tally t;
+
+	tally_running(d, heard, now_ns, false, &t);
+
+	const struct interval date = evidence_weigh(&t.evidence).date;
+
+	return date.high_ns > units_add_sat(date.low_ns, EVIDENCE_FAR_NS);
+}
+
 /* Absent hosts can no longer outvote the timeline. */
-static bool is_confirmed(const struct meshdate *d, const struct tally *t,
-			 enum evidence_rank rank, int64_t now_ns)
+static bool is_confirmed(const struct meshdate *d, uint32_t heard,
+			 const struct tally *t, enum evidence_rank rank,
+			 int64_t now_ns)
 {
 	uint32_t present = 0, agreeing = 0;
 
@@ -326,7 +379,8 @@ static bool is_confirmed(const struct meshdate *d, const struct tally *t,
 				    now_ns);
 	}
 	return evidence_is_date(now_ns) && rank != EVIDENCE_NONE &&
-	       (agreeing > d->count / 2 || present == d->count);
+	       (agreeing > d->count / 2 ||
+		(present == d->count && !is_tied(d, heard, now_ns)));
 }
 
 static bool find_command(const struct meshdate *d, uint32_t heard,
@@ -347,7 +401,8 @@ static bool find_command(const struct meshdate *d, uint32_t heard,
 }
 
 enum evidence_rank meshdate_judge(struct meshdate *d, uint32_t heard,
-				  int64_t now_ns, int64_t *to_ns)
+				  int64_t began_ns, int64_t now_ns,
+				  int64_t *to_ns)
 {
 	struct evidence_verdict verdict;
 	struct tally t;
@@ -358,16 +413,20 @@ enum evidence_rank meshdate_judge(struct meshdate *d, uint32_t heard,
 		return EVIDENCE_WORD;
 	tally_running(d, heard, now_ns, true, &t);
 	verdict = evidence_weigh(&t.evidence);
-	if (llabs(allowed_ns(d, &verdict, now_ns) - now_ns) <=
+
+	const int64_t from_ns =
+		now_ns - excess_ns(d, heard, &verdict, began_ns);
+
+	if (llabs(allowed_ns(d, &verdict, from_ns) - now_ns) <=
 	    EVIDENCE_SAME_NS) {
-		if (is_confirmed(d, &t, verdict.rank, now_ns))
+		if (is_confirmed(d, heard, &t, verdict.rank, now_ns))
 			learn(d, d->known_epoch, d->origin, EVIDENCE_MAJORITY);
 		return EVIDENCE_NONE;
 	}
 	/* The move goes all the way, or the next one would soon follow. */
 	tally_running(d, heard, now_ns, false, &t);
 	verdict = evidence_weigh(&t.evidence);
-	*to_ns = allowed_ns(d, &verdict, now_ns);
+	*to_ns = allowed_ns(d, &verdict, from_ns);
 	return *to_ns != now_ns ? MAX(verdict.rank, EVIDENCE_HOST)
 				: EVIDENCE_NONE;
 }

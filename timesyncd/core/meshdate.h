@@ -6,7 +6,7 @@
  * of its own, and weaker evidence does not move it:
  *
  *	NONE	  open: absent hosts may still outvote it, either way
- *	MAJORITY  most hosts have agreed, or all were heard; it is now the past
+ *	MAJORITY  most hosts have agreed, or all were heard and are not tied
  *	WORD	  it stems from UTC, the command, or clocks that were set
  *
  * The rank rises until the date moves. All nodes learn it, so it outlives a
@@ -104,11 +104,12 @@ bool meshdate_awaits(const struct meshdate *date, uint32_t heard);
 int64_t meshdate_first_ns(const struct meshdate *date, uint32_t heard,
 			  int64_t raw_ns, int64_t wall_ns);
 
-/* For the carrier, whose timeline reads now_ns. May raise the date's rank.
- * Returns the rank of evidence that moves the date to *to_ns; NONE: it stays.
- */
+/* For the carrier, whose epoch began at the date began_ns and reads now_ns. May
+ * raise the date's rank. Returns the rank of evidence that moves the date to
+ * *to_ns; NONE: it stays. */
 enum evidence_rank meshdate_judge(struct meshdate *date, uint32_t heard,
-				  int64_t now_ns, int64_t *to_ns);
+				  int64_t began_ns, int64_t now_ns,
+				  int64_t *to_ns);
 
 /* This node has begun `epoch`: from the old timeline, or at another date. */
 void meshdate_continued(struct meshdate *date, uint64_t from_epoch,

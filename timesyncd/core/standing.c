@@ -27,7 +27,8 @@ static const struct aim_wait for_absent = {
 	"it may be right, and no majority of the nodes' clocks says otherwise"};
 static const struct aim_wait for_date = {
 	AIM_FOR_EVER,
-	"the nodes have lost their date; run on one: raftfs clock set TIME"};
+	"the nodes have lost their date, or their clocks are tied; run on one: "
+	"raftfs clock set TIME"};
 static const struct aim_wait for_service = {
 	AIM_FOR_EVER, "its sources would not serve their time by NTP; see "
 		      "raftfs clock there"};
@@ -71,6 +72,7 @@ struct poll {
 	struct evidence_verdict verdict;
 	bool supported; /* some clock that has a date agrees */
 	bool lost;	/* some clock has none */
+	bool complete;	/* no node is absent */
 };
 
 /* The peers that are asked stand for all; more are asked while one is silent.
@@ -102,6 +104,7 @@ static struct poll poll_nodes(const struct timesync *t, uint32_t stance,
 		poll.supported |= clocks[i].worth >= EVIDENCE_BOOTED &&
 				  interval_contains(clocks[i].date, time_ns);
 	}
+	poll.complete = e.count == e.host_count;
 	poll.verdict = evidence_weigh(&e);
 	return poll;
 }
@@ -110,16 +113,22 @@ static void grade_node(struct standing *s, const struct poll *poll,
 		       int64_t time_ns, const struct standing_facts *facts)
 {
 	const struct interval date = poll->verdict.date;
+	const bool is_narrow = date.low_ns >= time_ns - EVIDENCE_SAME_NS &&
+			       date.high_ns <= time_ns + EVIDENCE_SAME_NS;
+	/* Only a tie keeps the date of a mesh open when all hosts have voted.
+	 */
+	const bool is_tied = facts->open && poll->complete && !is_narrow &&
+			     interval_contains(date, time_ns);
 
 	if (facts->abstains || facts->word == SHIFTLINE_WORD_HELD ||
-	    (facts->meshed && !facts->open) ||
-	    (date.low_ns >= time_ns - EVIDENCE_SAME_NS &&
-	     date.high_ns <= time_ns + EVIDENCE_SAME_NS))
+	    (facts->meshed && !facts->open) || is_narrow)
 		s->confirmed = true;
 	else if (!interval_contains(date, time_ns))
 		s->confirmed = false;
 	if (s->confirmed && !facts->open)
 		s->grade = STANDING_BACKED;
+	else if (is_tied)
+		s->grade = STANDING_DATELESS;
 	else
 		s->grade = poll->lost && !poll->supported ? STANDING_DATELESS
 							  : STANDING_OPEN;

@@ -24,7 +24,7 @@
 enum standing_grade {
 	STANDING_BACKED = 0,   /* by evidence that no absent host can outvote */
 	STANDING_OPEN = 1,     /* the clocks differ, or too few are heard */
-	STANDING_DATELESS = 2, /* it only continues the past */
+	STANDING_DATELESS = 2, /* it only continues the past, or is tied */
 	STANDING_UNSERVED = 3, /* no source of a follower serves it by NTP */
 };
 

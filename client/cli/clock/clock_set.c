@@ -20,6 +20,8 @@
 #define GAP_NS (50 * NS_PER_MS)
 /* The clock page shows a step within this time. */
 #define SHOWN_NS (10 * NS_PER_SEC)
+/* A mesh drops a command when its carrier is lost or changes. */
+#define MESH_TRIES 3
 
 #define REFUSE(format, ...)                                                    \
 	(fprintf(stderr, "raftfs: clock set: " format "\n", __VA_ARGS__),      \
@@ -148,6 +150,11 @@ static const char *socket_of(const struct collect_node *node)
 		       : SOCKETS_TIMESYNCD;
 }
 
+static bool is_mesh(const struct collect_node *node)
+{
+	return strcmp(socket_of(node), SOCKETS_TIMESYNCD) == 0;
+}
+
 /* Of the nodes on this host, the first that has a time, or else answers. */
 static const struct collect_node *choose_node(const struct collect_nodes *nodes)
 {
@@ -167,7 +174,8 @@ static const struct collect_node *choose_node(const struct collect_nodes *nodes)
 
 /* --- the step --- */
 
-static int await_step(struct setting *setting)
+/* True: the page shows the wanted date, in a new epoch. */
+static bool await_step(struct setting *setting)
 {
 	const int64_t until_raw_ns = clock_raw_ns() + SHOWN_NS;
 	const uint64_t before = setting->epoch;
@@ -176,15 +184,12 @@ static int await_step(struct setting *setting)
 	       llabs(setting->cluster_ns - setting->wanted_ns) >
 		       EVIDENCE_SAME_NS)
 		if (!pause_before(until_raw_ns))
-			return REFUSE("%s does not show the new date; a node "
-				      "may run an earlier release; see: raftfs "
-				      "clock",
-				      collect_name(setting->node));
-	return CLI_OK;
+			return false;
+	return true;
 }
 
 /* Each try measures the distance anew, so a repeated one does no harm. */
-static int step(const struct cli *cli, struct setting *setting)
+static int request_step(const struct cli *cli, struct setting *setting)
 {
 	const int64_t until_raw_ns = clock_raw_ns() + cli->timeout_ns;
 	DistributedFs__ControlRequest request =
@@ -210,22 +215,36 @@ static int step(const struct cli *cli, struct setting *setting)
 		collect_free(reply);
 	}
 	if (err == RFS_ERR_OK) {
-		status = await_step(setting);
+		status = CLI_OK;
 	} else if (err == RFS_ERR_TIMEDOUT || err == RFS_ERR_UNKNOWN) {
 		(void)REFUSE("%s has no answer from a majority, so the date "
 			     "may still change; see: raftfs status",
 			     collect_name(setting->node));
 		status = CLI_NO_QUORUM;
 	} else if (err == RFS_ERR_STALE || err == RFS_ERR_NO_QUORUM) {
-		(void)REFUSE("%s has no leader with a majority; see: raftfs "
-			     "status",
-			     collect_name(setting->node));
+		(void)REFUSE("%s has no leader with a majority; see: raftfs %s",
+			     collect_name(setting->node),
+			     is_mesh(setting->node) ? "clock" : "status");
 		status = CLI_NO_QUORUM;
 	} else {
 		status = members_fail("clock set", err, reply);
 	}
 	collect_free(reply);
 	return status;
+}
+
+static int step(const struct cli *cli, struct setting *setting)
+{
+	const int tries = is_mesh(setting->node) ? MESH_TRIES : 1;
+
+	for (int i = 0; i < tries; i++) {
+		const int status = request_step(cli, setting);
+
+		if (status != CLI_OK || await_step(setting))
+			return status;
+	}
+	return REFUSE("%s does not show the new date; see: raftfs clock",
+		      collect_name(setting->node));
 }
 
 static void advise(const struct setting *setting)

@@ -256,6 +256,73 @@ static void unless_most_clocks_have_passed_their_own(void **state)
 	end();
 }
 
+/* Each host in turn has the wrong date, and each boots late. */
+static void most_saved_dates_outvote_one(void **state)
+{
+	(void)state;
+	for (uint32_t k = 0; k < 12; k++) {
+		const uint32_t wrong = k % 3, late = k / 3;
+
+		begin(3, 11);
+		for (uint32_t i = 0; i < 3; i++) {
+			mesh->nodes[i].saved_ns =
+				mesh_date_ns(mesh) +
+				(i == wrong ? 400 * DAY : -HOUR);
+			if (i != late)
+				boot(i, -90 * DAY);
+		}
+		mesh_run(mesh, 20 * S);
+		if (late < 3)
+			boot(late, -90 * DAY);
+		/* The time stands still until the first timeline begins. */
+		assert_true(settles_at(-HOUR) || shows(-HOUR - 2 * S));
+		end();
+	}
+}
+
+static void the_last_of_near_saved_dates_is_the_past(void **state)
+{
+	(void)state;
+	begin(3, 12);
+	for (uint32_t i = 0; i < 3; i++) {
+		mesh->nodes[i].saved_ns = mesh_date_ns(mesh) - DAY + i * 60 * S;
+		boot(i, -90 * DAY);
+	}
+	assert_true(settles_at(120 * S - DAY));
+	end();
+}
+
+static void a_far_tie_confirms_no_date(void **state)
+{
+	(void)state;
+	for (uint32_t k = 0; k < 4; k++) {
+		const uint32_t count = k & 1 ? 4 : 2;
+		const int64_t behind_ns = k & 2 ? 90 * DAY : 10 * S;
+
+		begin(count, 13);
+		for (uint32_t i = 0; i < count; i++)
+			boot(i, i < count / 2 ? -behind_ns : 0);
+		assert_true(settles_at(-behind_ns));
+		assert_int_equal(is_open(count - 1), behind_ns > DAY);
+		assert_null(command(1, behind_ns));
+		assert_true(settles_at(0) && !is_open(count - 1));
+		end();
+	}
+}
+
+static void a_minority_takes_no_command(void **state)
+{
+	(void)state;
+	three(0, 0, 0);
+	assert_true(settles_at(0));
+	mesh_isolate(mesh, 0, true);
+	mesh_run(mesh, 30 * S);
+	for (uint32_t i = 0; i < 3; i++)
+		assert_int_equal(carrier_has_majority(&mesh->nodes[i].carrier),
+				 i != 0);
+	end();
+}
+
 static void one_setting_behind_the_floor_moves_nothing(void **state)
 {
 	(void)state;
@@ -406,6 +473,7 @@ static void nodes_of_an_earlier_release_repeat_the_date(void **state)
 	mesh_run(mesh, 5 * S);
 	assert_int_equal(mesh->leader, 1);
 	assert_true(date_of(0)->old_carrier);
+	assert_non_null(strstr(command(0, DAY), "earlier release"));
 	assert_true(settles_at(0));
 	assert_int_equal(mesh->leader, 0);
 	assert_int_equal(date_of(0)->moves, 0);
@@ -452,7 +520,7 @@ static void slow_requests_change_no_vote(void **state)
 	meshdate_moved(&date, 17, EVIDENCE_NONE);
 	meshdate_heard(&date, 1, &late, S);
 	meshdate_heard(&date, 2, &late, S);
-	assert_int_equal(meshdate_judge(&date, 7, now_ns, &to_ns),
+	assert_int_equal(meshdate_judge(&date, 7, now_ns, now_ns, &to_ns),
 			 EVIDENCE_NONE);
 	assert_int_equal(date.rank, EVIDENCE_MAJORITY);
 }
@@ -494,8 +562,9 @@ static void a_ballot_may_hold_any_numbers(void **state)
 		assert_int_equal(meshdate_first_ns(&date, 7, S, now_ns),
 				 now_ns);
 		meshdate_moved(&date, 17, EVIDENCE_NONE);
-		assert_int_equal(meshdate_judge(&date, 7, now_ns, &to_ns),
-				 EVIDENCE_NONE);
+		assert_int_equal(
+			meshdate_judge(&date, 7, now_ns, now_ns, &to_ns),
+			EVIDENCE_NONE);
 	}
 }
 
@@ -565,6 +634,10 @@ int main(void)
 		cmocka_unit_test(one_battery_outweighs_two_lost_dates),
 		cmocka_unit_test(a_saved_date_is_a_floor),
 		cmocka_unit_test(unless_most_clocks_have_passed_their_own),
+		cmocka_unit_test(most_saved_dates_outvote_one),
+		cmocka_unit_test(the_last_of_near_saved_dates_is_the_past),
+		cmocka_unit_test(a_far_tie_confirms_no_date),
+		cmocka_unit_test(a_minority_takes_no_command),
 		cmocka_unit_test(one_setting_behind_the_floor_moves_nothing),
 		cmocka_unit_test(steered_clocks_begin_a_timeline_exactly),
 		cmocka_unit_test(most_clocks_that_are_set_set_the_date),

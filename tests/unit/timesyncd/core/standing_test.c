@@ -257,6 +257,20 @@ static void a_step_is_an_order_but_a_cold_start_is_none(void **state)
 	}
 }
 
+static void a_tie_of_all_hosts_of_a_mesh_steps_no_clock(void **state)
+{
+	(void)state;
+	begin(0, HOUR, DOWN, HOUR);
+	facts.meshed = facts.open = true;
+	exchange();
+	WAITS(1, STANDING_PATIENCE_NS);
+	boot(2, LOST);
+	exchange();
+	WAITS(1, AIM_FOR_EVER);
+	WAITS(FOLLOWER, AIM_FOR_EVER);
+	assert_non_null(strstr(hosts[1].aim.wait.why, "raftfs clock set"));
+}
+
 static void the_open_date_of_a_mesh_ends_no_vote(void **state)
 {
 	(void)state;
@@ -286,6 +300,7 @@ int main(void)
 		cmocka_unit_test(
 			a_follower_takes_only_a_time_that_ntp_clients_get),
 		cmocka_unit_test(a_step_is_an_order_but_a_cold_start_is_none),
+		cmocka_unit_test(a_tie_of_all_hosts_of_a_mesh_steps_no_clock),
 		cmocka_unit_test(the_open_date_of_a_mesh_ends_no_vote),
 	};
 
