@@ -15,7 +15,7 @@
 #define REPLY_TIMEOUT_NS (200 * NS_PER_MS)
 /* timesyncd looks for a suspend this often. */
 #define LOOK_NS (20 * NS_PER_MS)
-#define UTC_START_NS (INT64_C(1700000000) * NS_PER_SEC)
+#define UTC_START_NS (INT64_C(1800000000) * NS_PER_SEC)
 
 static void schedule(struct world *world, struct node *node)
 {

@@ -42,7 +42,7 @@ void clocks_init(struct world *world, struct sim_clock *clock)
 		.limit_ppb = limit_of(world->profile.rho_ppb),
 	};
 	clock->wall_ahead_ns =
-		INT64_C(1700000000) * NS_PER_SEC +
+		INT64_C(1800000000) * NS_PER_SEC +
 		world_between(world, -5 * NS_PER_SEC, 5 * NS_PER_SEC);
 	clocks_reboot(world, clock);
 	/* The edges of the rule are where mistakes show: half the clocks. */
