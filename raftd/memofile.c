@@ -32,7 +32,7 @@ struct memofile {
 	uint8_t image[MEMO_BYTES];
 	bool writing;
 	bool must_sync; /* this write */
-	int error; /* of the last write */
+	int error;	/* of the last write */
 	bool complained;
 	uint64_t epoch;
 	int64_t due_raw_ns, gap_ns;

@@ -524,6 +524,20 @@ static void clocks_that_were_set_back_still_count_a_power_cut(void **state)
 	assert_ahead(w, -NS_PER_MS, NS_PER_MS);
 }
 
+static void an_error_that_utc_has_shown_is_not_kept(void **state)
+{
+	struct world *w = begin(state, 1);
+	struct raft_now *ahead = &w->nodes[1].ahead;
+
+	ahead->wall_ns = -DAY_NS;
+	ahead->utc_ns = UTC_NS + w->now_ns;
+	stop(w, 1, true);
+	run(w, 10 * NS_PER_SEC);
+	ahead->wall_ns = ahead->utc_ns = 0;
+	start(w, 1);
+	assert_ahead(w, -NS_PER_MS, NS_PER_MS);
+}
+
 static void a_lead_of_years_is_not_added_to_a_corrected_clock(void **state)
 {
 	struct world *w = begin(state, 1);
@@ -650,6 +664,7 @@ int main(void)
 		TEST(only_a_cold_start_counts_as_a_guess),
 		TEST(wall_clocks_that_went_back_do_not_take_time_along),
 		TEST(clocks_that_were_set_back_still_count_a_power_cut),
+		TEST(an_error_that_utc_has_shown_is_not_kept),
 		TEST(a_lead_of_years_is_not_added_to_a_corrected_clock),
 		TEST(a_warm_voter_counts_from_an_entry_without_a_bound),
 		TEST(a_warm_candidate_counts_from_an_entry_without_a_bound),
