@@ -14,6 +14,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/os/clock.h"
 #include "common/os/log.h"
 #include "common/config/ports.h"
 #include "common/os/process.h"
@@ -202,6 +203,38 @@ void standalone_look(struct daemon *daemon)
 	free(file);
 }
 
+/* Cluster time minus the timeline; 0 unless a single host has learnt a rate. */
+static int64_t shift_ns(const struct daemon *daemon)
+{
+	const struct interval stamp = timesync_clock_at(
+		timesync_clock(daemon->layers.timeline), clock_raw_ns());
+
+	return interval_is_empty(stamp)
+		       ? 0
+		       : shiftline_at(&daemon->shown.scale.held.line,
+				      stamp.low_ns);
+}
+
+/* Without UTC such a host has no aim, and its timeline follows its clock. */
+static bool is_steered_alone(const struct daemon *daemon)
+{
+	return daemon->steer.on && daemon->config.node_count == 1 &&
+	       daemon->shown.aim.kind == AIM_NONE;
+}
+
+/* The daemon then notices the step, as it would one by date(1). */
+static void step_to_cluster_time(struct daemon *daemon)
+{
+	const struct interval time =
+		timesync_clock_at(shown_clock(&daemon->shown), clock_raw_ns());
+
+	if (interval_is_empty(time))
+		return;
+	steer_set(&daemon->steer, time.low_ns - clock_wall_ns() +
+					  (time.high_ns - time.low_ns) / 2);
+	step_poll_clocks(daemon);
+}
+
 const char *standalone_set_date(struct daemon *daemon, uint64_t epoch,
 				int64_t by_ns)
 {
@@ -212,12 +245,20 @@ const char *standalone_set_date(struct daemon *daemon, uint64_t epoch,
 		return "this host only follows the date; set it on a node";
 	if (asker != 0 && asker != geteuid())
 		return "only root may set the date";
+	if (is_steered_alone(daemon) &&
+	    daemon->config.time_sync.step_limit == 0)
+		return "time_sync.step_limit is 0, so the daemon may not step "
+		       "this host's clock; set it by date -s";
 	(void)step_ballot(daemon);
-	refusal = meshdate_command(&daemon->carrier.date, epoch, by_ns);
+	/* The move ends the shift. */
+	refusal = meshdate_command(&daemon->carrier.date, epoch,
+				   units_add_sat(by_ns, shift_ns(daemon)));
 	if (refusal != NULL)
 		return refusal;
 	log_notice("user %u sets the date, by %+.3f s", (unsigned)asker,
 		   (double)by_ns / 1e9);
 	step_poll_mesh(daemon);
+	if (is_steered_alone(daemon))
+		step_to_cluster_time(daemon);
 	return NULL;
 }

@@ -295,8 +295,8 @@ const char *ntp_verdict_text(enum ntp_verdict verdict)
 		[NTP_TOO_COARSE] = "its precision and root distance add up to "
 				   "more than 3 s",
 		[NTP_LOOP] = "takes its time from this node",
-		[NTP_TOO_EARLY] = "tells a date over a year before this release; "
-				  "set its clock",
+		[NTP_TOO_EARLY] = "tells a date over a year before this release, "
+				  "or 68 years after it; set its clock",
 		[NTP_TOO_OFTEN] = "asks for fewer requests (RATE)",
 		[NTP_UNWELCOME] = "denies access (DENY or RSTR) and is not "
 				  "asked again; replace it in time_sync.servers",

@@ -188,6 +188,13 @@ bool steer_raise(struct steer *steer, int64_t by_ns)
 	return steer->on;
 }
 
+void steer_set(struct steer *steer, int64_t by_ns)
+{
+	if (steer->foresee != NULL)
+		steer->foresee(steer->foresee_ctx, by_ns);
+	step_clock(steer, by_ns, "the date that was set");
+}
+
 int64_t steer_follow(struct steer *steer, const struct sysclock_config *config,
 		     const struct aim *aim)
 {

@@ -42,6 +42,9 @@ void steer_init(struct steer *steer, const struct aim *aim, struct story story,
 /* Steps the clock forward before it has an aim. False: the kernel refuses. */
 bool steer_raise(struct steer *steer, int64_t by_ns);
 
+/* Steps a clock that has no aim, on behalf of the administrator. */
+void steer_set(struct steer *steer, int64_t by_ns);
+
 /* After each publication. Tells stamps.h the clock's rate. Returns the step
  * that it has made, or 0. */
 int64_t steer_follow(struct steer *steer, const struct sysclock_config *config,

@@ -73,6 +73,14 @@ set_server $((3600 - EPOCHSECONDS))
 start_alone 2
 wait_until 20 shows 2 sources 'year before this release' && is_near 2 $((UTC_S - 90 * DAY_S))
 ok "a server that counts from 1970 is refused, and a restart undoes no date -s" $?
+set_date() { # seconds from UTC
+	# shellcheck disable=SC2086 # several words
+	"$ON" 2 ${prefix[2]} "$B/raftfs" -c "$W/n2/raftfs.conf" clock set \
+		"$(date -ud @$((EPOCHSECONDS + UTC_S + $1 - 5)) +%FT%TZ)" &&
+		is_near 2 $((UTC_S + $1)) && wait_until 10 saved_near 2 $((UTC_S + $1))
+}
+set_date $((400 * DAY_S)) && set_date $((-90 * DAY_S))
+ok "without UTC, clock set steps a single host both ways, and the date is saved" $?
 kernel 2 step $((90 * DAY_S))
 wait_until 10 saved_near 2 $UTC_S
 
