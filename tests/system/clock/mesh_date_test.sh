@@ -77,9 +77,13 @@ set_date 4 $((RIGHT_S + 86400))
 ok "raftfs clock set takes it forward" $?
 set_date 1 $((RIGHT_S - 86400))
 ok "and back" $?
-restart_alone 1
+kill -KILL "${supervisor_pid[1]}"
+wait "${supervisor_pid[1]}" 2>/dev/null
+cli 2 clock set --yes +1h && wait_until 30 pages_at $((RIGHT_S - 82800)) 2 3 4 5
+ok "also just after the carrier has stopped" $?
+start_alone 1
 restart_alone 5
-wait_until 30 all_at $((RIGHT_S - 86400))
+wait_until 30 all_at $((RIGHT_S - 82800))
 ok "the date outlives the carrier" $?
 clocks_at $((RIGHT_S - 20)) 5
 ok "the host that does not steer keeps its clock" $?

@@ -244,16 +244,19 @@ static void a_saved_date_is_a_floor(void **state)
 static void unless_most_clocks_have_passed_their_own(void **state)
 {
 	(void)state;
-	begin(3, 6);
-	mesh->nodes[0].saved_ns = mesh_date_ns(mesh) + 300 * DAY;
-	mesh->nodes[1].saved_ns = mesh_date_ns(mesh) - HOUR;
-	mesh->nodes[2].saved_ns = mesh_date_ns(mesh) - HOUR;
-	boot(0, 0);
-	boot(1, 0);
-	assert_true(settles_at(300 * DAY));
-	boot(2, 0);
-	assert_true(settles_at(0));
-	end();
+	for (int64_t ahead_ns = HOUR / 2; ahead_ns < 300 * DAY;
+	     ahead_ns *= 100) {
+		begin(3, 6);
+		mesh->nodes[0].saved_ns = mesh_date_ns(mesh) + ahead_ns;
+		mesh->nodes[1].saved_ns = mesh_date_ns(mesh) - 60 * S;
+		mesh->nodes[2].saved_ns = mesh_date_ns(mesh) - 60 * S;
+		boot(0, 0);
+		boot(1, 0);
+		assert_true(settles_at(ahead_ns));
+		boot(2, 0);
+		assert_true(settles_at(0));
+		end();
+	}
 }
 
 /* Each host in turn has the wrong date, and each boots late. */
