@@ -33,6 +33,7 @@ MUTANTS = {
     'meshdate-set-keeps-slack': (DATE, 'd->cast_ns = raw_ns;', ''),
     'meshdate-delay-votes': (DATE, 'b->date_ns - b->timeline_ns', 'b->date_ns - now_ns'),
     'meshdate-command-twice': (DATE, 'r->ballot.epoch != d->known_epoch ||', ''),
+    'meshdate-command-stale': (DATE, 'now_ns - r->ballot.timeline_ns > COMMAND_AGE_NS', 'false'),
     'meshdate-command-late': (DATE, '&& raw_ns < d->command_until_ns', ''),
     'meshdate-outvotes-utc': (DATE, 'if (d->has_utc) return EVIDENCE_NONE;', ''),
     'meshdate-forgets-utc': (DATE, 'learn(d, epoch, d->origin, EVIDENCE_WORD);', '(void)d;'),

@@ -9,6 +9,9 @@
 #define DRIFT_PPB 200000
 /* The origin of a date that was taken over without its history. */
 #define ORIGIN_UNKNOWN 1
+/* An older command has waited for a stalled carrier, and may have been
+ * replaced. */
+#define COMMAND_AGE_NS (2 * NS_PER_SEC)
 /* Hosts that stop together have saved their dates within this time. */
 #define SAVED_APART_NS (3600 * NS_PER_SEC)
 
@@ -391,7 +394,7 @@ static bool find_command(const struct meshdate *d, uint32_t heard,
 
 		if (r == NULL || !r->ballot.commands ||
 		    r->ballot.epoch != d->known_epoch ||
-		    d->reports[d->self].raw_ns - r->raw_ns > EVIDENCE_SAME_NS)
+		    now_ns - r->ballot.timeline_ns > COMMAND_AGE_NS)
 			continue;
 		*to_ns = units_add_sat(now_ns, r->ballot.command_by_ns);
 		if (is_valid(*to_ns))

@@ -528,6 +528,31 @@ static void slow_requests_change_no_vote(void **state)
 	assert_int_equal(date.rank, EVIDENCE_MAJORITY);
 }
 
+static void a_stalled_carrier_drops_a_command(void **state)
+{
+	struct meshdate date;
+	const int64_t sent_ns = RAFTFS_RELEASE_S * S;
+	const struct meshdate_ballot ballot = {.timeline_ns = sent_ns,
+					       .epoch = 17,
+					       .commands = true,
+					       .command_by_ns = HOUR};
+	int64_t to_ns;
+
+	(void)state;
+	meshdate_init(&date, 3, 0, 0);
+	meshdate_moved(&date, 17, EVIDENCE_NONE);
+	meshdate_heard(&date, 1, &ballot, S);
+	assert_int_equal(meshdate_judge(&date, 7, sent_ns, sent_ns + S, &to_ns),
+			 EVIDENCE_WORD);
+	assert_int_equal(
+		meshdate_judge(&date, 7, sent_ns, sent_ns + 5 * S, &to_ns),
+		EVIDENCE_NONE);
+	/* Nor does a move back make the command young again. */
+	meshdate_moved(&date, 33, EVIDENCE_WORD);
+	assert_int_equal(meshdate_judge(&date, 7, sent_ns, sent_ns, &to_ns),
+			 EVIDENCE_NONE);
+}
+
 /* The largest request must fit its packet, and no value may overflow. */
 static void a_ballot_may_hold_any_numbers(void **state)
 {
@@ -651,6 +676,7 @@ int main(void)
 		cmocka_unit_test(nodes_of_an_earlier_release_repeat_the_date),
 		cmocka_unit_test(an_earlier_release_confirms_no_date),
 		cmocka_unit_test(slow_requests_change_no_vote),
+		cmocka_unit_test(a_stalled_carrier_drops_a_command),
 		cmocka_unit_test(a_ballot_may_hold_any_numbers),
 		cmocka_unit_test(a_right_majority_ends_with_the_right_date),
 	};
