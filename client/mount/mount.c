@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "client/mount/base/saved_changes.h"
 #include "client/mount/base/fuse_compat.h"
 #include "client/mount/base/opens.h"
 #include "client/mount/lease/gate.h"
@@ -31,10 +32,23 @@ static enum rfs_err before_call(void *ctx, struct raftfs *fs, struct call *call)
 	return err;
 }
 
+static void note_contact(const struct call *call)
+{
+	const DistributedFs__FileReply *reply = call->reply;
+
+	if (call->err != RFS_ERR_OK || reply == NULL || mountstate == NULL)
+		return;
+	if (call->mutation && reply->ts_ns != 0)
+		saved_changes_hear(reply->ts_ns, true);
+	if (reply->attr != NULL)
+		saved_changes_hear(reply->attr->ctime_ns, false);
+}
+
 static void after_call(void *ctx, const struct call *call)
 {
 	struct mount *mount = ctx;
 
+	note_contact(call);
 	if (mount->deleg.is_enabled)
 		deleg_time_commit(&mount->deleg, call);
 	if (call->mutation && mount->leases.is_enabled)
@@ -61,12 +75,11 @@ void mount_guard_calls(struct mount *mount, bool delegates_or_lends)
 	struct session_guard *guard = &mount->fs->shared->guard;
 
 	*guard = (struct session_guard){.before_session = before_session,
+					.after_call = after_call,
 					.roll_call = on_roll_call,
 					.ctx = mount};
-	if (!delegates_or_lends)
-		return;
-	guard->before_call = before_call;
-	guard->after_call = after_call;
+	if (delegates_or_lends)
+		guard->before_call = before_call;
 }
 
 static bool is_remarkable(enum rfs_err err)

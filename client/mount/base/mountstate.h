@@ -197,6 +197,9 @@ struct mountstate_unsent {
 	_Atomic uint8_t lacks_changes; /* they were damaged, or found no room */
 	uint8_t spare;
 	char dir[256];
+	/* These two are file times: saved_changes.h. */
+	_Atomic int64_t heard_ns;
+	_Atomic int64_t contact_ns;
 };
 
 enum mountstate_kind {

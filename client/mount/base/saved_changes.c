@@ -3,6 +3,7 @@
 #include "client/mount/base/saved_changes.h"
 
 #include <pthread.h>
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -196,6 +197,9 @@ saved_changes_add(struct saved_changes_list list,
 {
 	struct mountstate_change *record = mountstate_take(MOUNTSTATE_CHANGE);
 
+	if (!saved_changes_exist() && !saved_changes_are_kept())
+		mountstate->head.unsent.contact_ns =
+			mountstate->head.unsent.heard_ns;
 	CHECK(change->head.bytes <= sizeof(record->head) &&
 	      change->data.bytes <= SAVED_CHANGES_DATA_BYTES_MAX);
 	if (record == NULL)
@@ -236,6 +240,37 @@ void saved_changes_drop(struct saved_changes_list list,
 bool saved_changes_exist(void)
 {
 	return saved.change_count > 0;
+}
+
+/* --- the last contact --- */
+
+static void raise_to(_Atomic int64_t *time_ns, int64_t least_ns)
+{
+	int64_t old_ns = *time_ns;
+
+	while (old_ns < least_ns &&
+	       !atomic_compare_exchange_weak(time_ns, &old_ns, least_ns))
+		continue;
+}
+
+void saved_changes_hear(int64_t file_ns, bool is_present)
+{
+	_Atomic int64_t *heard_ns = &mountstate->head.unsent.heard_ns;
+
+	if (is_present && file_ns < *heard_ns - NS_PER_SEC)
+		*heard_ns = file_ns;
+	raise_to(heard_ns, file_ns);
+}
+
+void saved_changes_confirm(int64_t file_ns)
+{
+	saved_changes_hear(file_ns, false);
+	raise_to(&mountstate->head.unsent.contact_ns, file_ns);
+}
+
+int64_t saved_changes_contact_ns(void)
+{
+	return mountstate->head.unsent.contact_ns;
 }
 
 /* --- when nothing can be sent any more --- */

@@ -52,6 +52,19 @@ struct bytes saved_changes_data(const struct mountstate_change *change);
 
 bool saved_changes_exist(void);
 
+/* --- the last contact before the saved changes (P8) --- */
+
+/* An answer shows that the cluster's file time has reached this value. It
+ * counts only for changes that begin later. is_present: the value is the time
+ * of the answer, so it replaces a later one from before a step of the date. */
+void saved_changes_hear(int64_t file_ns, bool is_present);
+
+/* The cluster has taken a delegated change with this time. */
+void saved_changes_confirm(int64_t file_ns);
+
+/* A change that the mount may have missed has a later ctime. 0: not known. */
+int64_t saved_changes_contact_ns(void);
+
 /* --- when nothing can be sent any more (P8) --- */
 
 /* From the stop of the mount on, or from this call on, a dropped change only

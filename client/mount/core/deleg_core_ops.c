@@ -93,6 +93,17 @@ static bool save_copy(void *ctx, const struct outcopy *copy)
 				  : performance->out->command->ino);
 }
 
+static struct outrights rights_of(struct deleg_core *core, uint64_t ino)
+{
+	struct inode inode;
+
+	if (ino == 0 || inode_load(deleg_tree_records(core->tree), ino,
+				   &inode) != RFS_ERR_OK)
+		return (struct outrights){0};
+	return (struct outrights){
+		.mode = inode.mode, .gid = inode.gid, .traits = inode.traits};
+}
+
 /* A change that fails here did not happen, but the tree may be wrong. */
 static enum deleg_core_step perform(struct deleg_core *core,
 				    struct deleg_core_now now,
@@ -128,6 +139,7 @@ static enum deleg_core_step perform(struct deleg_core *core,
 		core->next_ino += makes;
 		core->dir_count += command->op == COMMAND_MKDIR;
 		core->change = out.change;
+		out.rights = rights_of(core, out.new_ino);
 		change->err = outbox_add(&core->outbox, &out);
 		if (change->err != RFS_ERR_OK)
 			deleg_core_begin_end(core);

@@ -117,8 +117,8 @@ static struct bytes encode(struct outbox *outbox,
 static bool save(uint64_t part, const struct outchange *change,
 		 struct bytes image)
 {
-	const struct outcopy copy = {{part, change->new_ino, change->ts_ns},
-				     image};
+	const struct outcopy copy = {
+		{part, change->new_ino, change->ts_ns, change->rights}, image};
 
 	return change->save == NULL || change->save(change->save_ctx, &copy);
 }

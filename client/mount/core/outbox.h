@@ -51,6 +51,14 @@ struct outslice {
 	size_t bytes;
 };
 
+/* The rights of a new inode, with all that it has inherited. */
+struct outrights {
+	uint32_t mode; /* with the type; 0: not known */
+	uint32_t gid;
+	uint32_t traits; /* INODE_HAS_* */
+	uint32_t spare;
+};
+
 /* One change, as the next process needs it after a crash (H14). */
 struct outcopy {
 	/* Its layout is part of the shared state. */
@@ -58,6 +66,7 @@ struct outcopy {
 		uint64_t part; /* counted from 0; merged changes share one */
 		uint64_t new_ino;
 		int64_t ts_ns;
+		struct outrights rights;
 	} head;
 	struct bytes image; /* of the command */
 };
@@ -89,6 +98,7 @@ struct outbox {
 struct outchange {
 	const struct command *command; /* without session and seq */
 	uint64_t new_ino;
+	struct outrights rights; /* of that inode */
 	int64_t ts_ns;
 	uint64_t change;
 	int64_t raw_ns;

@@ -6,7 +6,7 @@
 #include "client/mount/base/saved_changes.h"
 #include "common/list.h"
 
-_Static_assert(sizeof(struct outcopy_head) == 24, "the shared state has it");
+_Static_assert(sizeof(struct outcopy_head) == 40, "the shared state has it");
 
 static struct saved_changes_list list(void)
 {
@@ -54,6 +54,10 @@ void saved_outbox_update(struct saved_outbox *saved,
 
 	checked_word_set(&mountstate->head.parts_done, progress.done);
 	checked_word_set(&mountstate->head.delegation, progress.number);
+	for (const struct mountstate_change *change = saved->copies;
+	     change != NULL && copy_of(change).head.part < progress.done;
+	     change = change->next)
+		saved_changes_confirm(copy_of(change).head.ts_ns);
 	drop_before(saved, progress.number != 0 ? progress.done : UINT64_MAX);
 }
 

@@ -10,6 +10,7 @@
 #include <sys/param.h>
 #include <sys/stat.h>
 
+#include "client/mount/base/saved_changes.h"
 #include "common/check.h"
 #include "common/list.h"
 #include "common/units.h"
@@ -25,7 +26,7 @@ static const char script_head[] =
 	"saved=$(CDPATH='' cd -- \"$(dirname -- \"$0\")\" && pwd) &&\n"
 	"\tCDPATH='' cd -- \"${1:?usage: sh restore.sh MOUNTPOINT}\" || exit 2\n"
 	"umask 077\n"
-	"me=$(id -u) status=0 closed=// made=//\n"
+	"me=$(id -u) status=0 closed=// made=// clean=/\n"
 	"fail() { printf 'restore.sh: %s\\n' \"$*\" >&2; status=1; false; }\n"
 	"has() { [ \"$(stat -c %i \"$2\" 2>/dev/null)\" = \"$1\" ]; }\n"
 	"exists() { [ -e \"$1\" ] || [ -L \"$1\" ]; }\n"
@@ -41,6 +42,16 @@ static const char script_head[] =
 	"\t\t\tfail \"$1 is not restored, because of $up\"; return;;\n"
 	"\t\tesac\n"
 	"\tdone\n"
+	"}\n"
+	"# Nobody can set a ctime back. This script moves it, so it asks once for each inode.\n"
+	"is_unchanged() { # path, time of the mount's last contact\n"
+	"\tset -- \"$(stat -c %i \"$1\")\" \"$(stat -c %.9Z \"$1\" | tr -dc 0-9-)\" \"$2\"\n"
+	"\tcase $clean in *\"/$1/\"*) return 0;; esac\n"
+	"\t[ \"$2\" -le \"$3\" ] && clean=$clean$1/\n"
+	"}\n"
+	"conflict() { # path\n"
+	"\tfail \"$1 may lose another client's change; compare it with\" \\\n"
+	"\t\t\"$saved/replaced/${1#./}\"\n"
 	"}\n"
 	"keep() { # path\n"
 	"\tmkdir -p \"$saved/replaced/${1%/*}\" &&\n"
@@ -79,10 +90,10 @@ static const char script_dirs[] =
 	"}\n"
 	"end_dir() { # as dir\n"
 	"\tcase $made in *\"//$1//\"*) ;; *) return;; esac\n"
-	"\tif [ \"$4\" = new ]; then\n"
-	"\t\ttar -C \"$saved/files\" -cf - --format=posix --xattrs \\\n"
+	"\tif [ \"$4\" = new ] || [ -d \"$saved/files/$1\" ]; then\n"
+	"\t\ttar -C \"$saved/files\" -cf - --format=posix --acls --xattrs \\\n"
 	"\t\t\t--no-recursion --no-unquote \"$1\" |\n"
-	"\t\t\ttar -xpf - --no-same-owner --xattrs --xattrs-include='*' ||\n"
+	"\t\t\ttar -xpf - --no-same-owner --acls --xattrs --xattrs-include='*' ||\n"
 	"\t\t\tfail \"$1 lacks some attributes\"\n"
 	"\tfi\n"
 	"\tchmod \"0$3\" \"$1\"\n"
@@ -94,10 +105,17 @@ static const char script_dirs[] =
 	"}\n";
 
 static const char script_new[] =
+	"is_copy() { # path; it equals $temp, as after an earlier run\n"
+	"\t[ \"$(stat -c '%F %u:%g %a' \"$1\")\" = \"$(stat -c '%F %u:%g %a' \"$temp\")\" ] &&\n"
+	"\t\t[ \"$(readlink \"$1\")\" = \"$(readlink \"$temp\")\" ] &&\n"
+	"\t\t{ [ -L \"$1\" ] || [ ! -f \"$1\" ] || cmp -s \"$1\" \"$temp\"; }\n"
+	"}\n"
 	"put() { # path; renames $temp to it\n"
 	"\tif [ -d \"$1\" ] && [ ! -L \"$1\" ]; then\n"
 	"\t\tfail \"$1 is not restored: it is a directory now\"\n"
 	"\telif ! exists \"$1\" || keep \"$1\"; then\n"
+	"\t\t! exists \"$1\" || is_unchanged \"$1\" \"$contact\" || is_copy \"$1\" ||\n"
+	"\t\t\tconflict \"$1\"\n"
 	"\t\tmv -fT \"$temp\" \"$1\" && return\n"
 	"\t\tfail \"$1 is not restored\"\n"
 	"\tfi\n"
@@ -136,7 +154,10 @@ static const char script_old[] =
 	"}\n"
 	"# A second run must not append the same bytes again.\n"
 	"is_done() { [ -e \"$saved/done/$inode\" ]; }\n"
-	"begin() { # saved path, offset of the first saved byte, latest known time or -\n"
+	"look() { # time of the last contact; sets $changed\n"
+	"\tis_done || is_unchanged \"$f\" \"$1\" && changed='' || changed=yes\n"
+	"}\n"
+	"begin() { # saved path, offset of the first saved byte, \"append\" or \"write\"\n"
 	"\tfrom=$saved/files/$1 mode=''\n"
 	"\t[ -f \"$from\" ] || from=$saved/partial/$1\n"
 	"\t[ -f \"$from\" ] || fail \"$1 was not saved\" || return\n"
@@ -146,10 +167,12 @@ static const char script_old[] =
 	"\tfi\n"
 	"\t[ \"$(stat -c %s \"$f\")\" -ge \"$2\" ] ||\n"
 	"\t\tfail \"$f has a gap before byte $2; check it\"\n"
-	"\t[ \"$3\" != - ] || { printf 'appended to %s\\n' \"$f\"; return; }\n"
-	"\t[ \"$(stat -c %.9Y \"$f\" | tr -dc 0-9-)\" -le \"$3\" ] ||\n"
-	"\t\tfail \"$f may lose another client's change; compare it with\" \\\n"
-	"\t\t\t\"$saved/replaced/${f#./}\"\n"
+	"\tif [ \"$3\" = append ]; then\n"
+	"\t\t[ -z \"$changed\" ] ||\n"
+	"\t\t\tfail \"$f may have another client's change before the appended bytes\"\n"
+	"\t\tprintf 'appended to %s\\n' \"$f\"; return\n"
+	"\tfi\n"
+	"\t[ -z \"$changed\" ] || conflict \"$f\"\n"
 	"\tkeep \"$f\" || { [ -z \"$mode\" ] || chmod \"$mode\" \"$f\"; false; }\n"
 	"}\n"
 	"copy() { # offset, bytes, append or seek_bytes, offset in the target\n"
@@ -261,14 +284,7 @@ static void print_content(FILE *out, const struct unsent_inode *inode)
 	fputs("\tis_done || { begin", out);
 	print_path(out, inode->names);
 	fprintf(out, " %" PRIu64, first);
-	if (overwrites)
-		fprintf(out, " %" PRId64,
-			unsent_tree_is_untouched(inode)
-				? MAX(inode->in_cluster.mtime_ns,
-				      inode->changed_ns)
-				: inode->changed_ns);
-	else
-		fputs(" -", out);
+	fputs(overwrites ? " write" : " append", out);
 	fputs(" && { true", out);
 	DL_FOREACH (inode->steps, step)
 		if (is_write(step))
@@ -306,11 +322,16 @@ static void print_old(FILE *out, const struct unsent_inode *inode)
 		print_path(out, name);
 	if (inode->old_path != NULL)
 		unsent_tree_quote(out, inode->old_path);
-	fputs("; then\n", out);
+	fprintf(out, "; then\n\tlook %" PRId64 "\n",
+		unsent_tree_is_untouched(inode)
+			? MAX(inode->in_cluster.ctime_ns, inode->contact_ns)
+			: inode->contact_ns);
 	if (inode->has_data)
 		print_content(out, inode);
 	else
-		fputs("\ttrue", out);
+		fputs("\t[ -z \"$changed\" ] || fail \"$f may lose attributes "
+		      "that another client has set\"\n\ttrue",
+		      out);
 	if (inode->set_mask & COMMAND_SET_UID)
 		fprintf(out, " &&\n\tchown -h +%" PRIu32 " \"$f\"", attr->uid);
 	if (inode->set_mask & COMMAND_SET_GID)
@@ -408,6 +429,7 @@ void unsent_script_restore(const struct unsent_tree *tree, FILE *out)
 
 	fprintf(out, "%s%s%s%s", script_head, script_dirs, script_new,
 		script_old);
+	fprintf(out, "contact=%" PRId64 "\n", saved_changes_contact_ns());
 	print_dirs(tree, false, out);
 	table_for_each (&tree->inodes, inode) {
 		if (inode->is_new ||
@@ -426,6 +448,14 @@ void unsent_script_restore(const struct unsent_tree *tree, FILE *out)
 		    !S_ISDIR(inode->attr.mode))
 			print_new(out, inode);
 	print_dirs(tree, true, out);
+	table_for_each (&tree->inodes, inode)
+		if (inode->lacks_acl && inode->names != NULL) {
+			fputs("fail", out);
+			print_path(out, inode->names);
+			fputs(" 'is private, because its inherited ACL is not "
+			      "known; set its ACL and mode'\n",
+			      out);
+		}
 	if (tree->record_bytes > 0)
 		fputs("echo \"This script does not repeat "
 		      "$saved/removed-and-renamed.txt\"\n",

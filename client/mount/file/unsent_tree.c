@@ -22,8 +22,7 @@
 #include "common/os/keyhash.h"
 #include "common/units.h"
 #include "storaged/core/op_table.h"
-
-#define ACCESS_ACL "system.posix_acl_access"
+#include "storaged/core/record/inode.h"
 
 static void *allocate(size_t bytes)
 {
@@ -31,6 +30,26 @@ static void *allocate(size_t bytes)
 
 	CHECK(memory != NULL);
 	return memory;
+}
+
+static struct bytes copy_of(struct bytes from)
+{
+	if (from.bytes == 0)
+		return (struct bytes){0};
+	return (struct bytes){
+		memcpy(allocate(from.bytes), from.data, from.bytes),
+		from.bytes};
+}
+
+static struct bytes bytes_of(const char *text)
+{
+	return (struct bytes){(const uint8_t *)text, strlen(text)};
+}
+
+static bool is_text(struct bytes name, const char *text)
+{
+	return name.bytes == strlen(text) &&
+	       memcmp(name.data, text, name.bytes) == 0;
 }
 
 /* --- the cluster --- */
@@ -74,7 +93,24 @@ static bool ask(struct unsent_tree *tree, const struct unsent_inode *inode,
 	const enum rfs_err err = session_run(&fs, call);
 
 	note_answer(tree, err);
-	return err == RFS_ERR_OK && call->reply->attr != NULL;
+	return err == RFS_ERR_OK;
+}
+
+static struct bytes fetch_acl(struct unsent_tree *tree,
+			      const struct unsent_inode *inode,
+			      const char *name)
+{
+	struct bytes acl = {0};
+	struct call call;
+
+	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_GETXATTR);
+	call.request.name =
+		(ProtobufCBinaryData){strlen(name), (uint8_t *)name};
+	if (ask(tree, inode, &call))
+		acl = copy_of((struct bytes){call.reply->data.data,
+					     call.reply->data.len});
+	call_fini(&call);
+	return acl;
 }
 
 static void find_in_cluster(struct unsent_tree *tree,
@@ -83,20 +119,28 @@ static void find_in_cluster(struct unsent_tree *tree,
 	struct call call;
 
 	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_GETATTR);
-	inode->is_found = ask(tree, inode, &call);
+	inode->is_found = ask(tree, inode, &call) && call.reply->attr != NULL;
 	if (inode->is_found) {
+		const uint32_t traits = call.reply->attr->traits;
+
 		convert_stat(call.reply->attr, &inode->in_cluster);
 		inode->attr = inode->in_cluster;
+		if (traits & DISTRIBUTED_FS__TRAIT__TRAIT_ACL)
+			inode->access_acl =
+				fetch_acl(tree, inode, UNSENT_ACCESS_ACL);
+		if (traits & DISTRIBUTED_FS__TRAIT__TRAIT_DEFAULT_ACL)
+			inode->default_acl =
+				fetch_acl(tree, inode, UNSENT_DEFAULT_ACL);
 	}
 	call_fini(&call);
 }
 
-/* A delegated change has the time that the mount gave it. A cached write gets a
- * later time, but the mount knows its index. */
+/* The mount's own cached writes may have been committed after the contact, but
+ * it knows their index. */
 bool unsent_tree_is_untouched(const struct unsent_inode *inode)
 {
 	return inode->is_found &&
-	       (inode->in_cluster.ctime_ns <= inode->changed_ns ||
+	       (inode->in_cluster.ctime_ns <= inode->contact_ns ||
 		inode->in_cluster.version <= inode->known_index);
 }
 
@@ -113,6 +157,7 @@ bool unsent_tree_read(struct unsent_tree *tree,
 	call.request.length = bytes;
 	const bool is_read =
 		unsent_tree_is_untouched(inode) && ask(tree, inode, &call) &&
+		call.reply->attr != NULL &&
 		call.reply->attr->version == inode->in_cluster.version &&
 		sink.got == bytes;
 
@@ -131,6 +176,7 @@ static struct unsent_inode *inode_of(struct unsent_tree *tree, uint64_t ino)
 	inode = allocate(sizeof(*inode));
 	inode->ino = ino;
 	inode->kept_bytes = UINT64_MAX;
+	inode->contact_ns = saved_changes_contact_ns();
 	CHECK(table_add(&tree->inodes, inode, &inode->in_table, &inode->ino));
 	return inode;
 }
@@ -209,11 +255,6 @@ static void add_name(struct unsent_tree *tree, struct unsent_inode *inode,
 
 	name->inode = inode;
 	DL_APPEND(inode->names, name);
-}
-
-static struct bytes bytes_of(const char *text)
-{
-	return (struct bytes){(const uint8_t *)text, strlen(text)};
 }
 
 bool unsent_tree_root_has(struct unsent_tree *tree, const char *text)
@@ -361,6 +402,40 @@ static void note_content(struct unsent_inode *inode, int64_t ts_ns)
 	inode->set_mask |= COMMAND_SET_MTIME;
 }
 
+/* As the changes so far have left it. */
+static struct bytes default_acl_of(const struct unsent_inode *dir)
+{
+	const struct unsent_step *step;
+	struct bytes acl = dir->default_acl;
+
+	DL_FOREACH (dir->steps, step)
+		if (is_text(step->name, UNSENT_DEFAULT_ACL))
+			acl = step->kind == UNSENT_SET_XATTR
+				      ? step->data
+				      : (struct bytes){0};
+	return acl;
+}
+
+/* The access ACL is the directory's default ACL, limited by the mode. The chmod
+ * of the saved copy applies that limit. */
+static void inherit(struct unsent_inode *inode, const struct unsent_inode *dir,
+		    struct outrights rights)
+{
+	const struct bytes acl = default_acl_of(dir);
+
+	if (rights.mode == 0)
+		return;
+	inode->attr.mode = rights.mode;
+	inode->attr.gid = rights.gid;
+	if (rights.traits & INODE_HAS_ACL)
+		inode->access_acl = copy_of(acl);
+	if (rights.traits & INODE_HAS_DEFAULT_ACL)
+		inode->default_acl = copy_of(acl);
+	inode->lacks_acl =
+		acl.bytes == 0 &&
+		(rights.traits & (INODE_HAS_ACL | INODE_HAS_DEFAULT_ACL));
+}
+
 static void make(struct unsent_tree *tree, const struct command *command,
 		 const struct outcopy_head *head)
 {
@@ -381,6 +456,7 @@ static void make(struct unsent_tree *tree, const struct command *command,
 		.atime_ns = head->ts_ns,
 		.mtime_ns = head->ts_ns,
 	};
+	inherit(inode, dir, head->rights);
 	inode->kept_bytes = 0;
 	inode->target = command->data;
 	add_name(tree, inode, dir, command->name);
@@ -493,8 +569,7 @@ static void change_xattr(struct unsent_inode *inode,
 						      : UNSENT_SET_XATTR,
 				      .name = command->name,
 				      .data = command->data});
-	if (!removes && command->name.bytes == strlen(ACCESS_ACL) &&
-	    memcmp(command->name.data, ACCESS_ACL, strlen(ACCESS_ACL)) == 0)
+	if (!removes && is_text(command->name, UNSENT_ACCESS_ACL))
 		follow_acl(&inode->attr, command->data);
 }
 
@@ -546,6 +621,9 @@ static void replay_write(struct unsent_tree *tree,
 	/* Pages that came after the stop have only an offset. */
 	const bool is_late = head.stamp_ns == 0;
 
+	inode->contact_ns = MIN(inode->contact_ns, head.stamp_ns);
+	if (last == NULL)
+		inode->known_index = head.known_index;
 	if (head.stamp_ns < NS_PER_SEC)
 		head.stamp_ns = clock_wall_ns();
 	if (head.kind == SAVED_WRITE_APPEND)
@@ -557,8 +635,6 @@ static void replay_write(struct unsent_tree *tree,
 	note_content(inode, head.stamp_ns);
 	if (is_late)
 		return;
-	inode->changed_ns = MAX(inode->changed_ns, head.stamp_ns);
-	inode->known_index = MAX(inode->known_index, head.known_index);
 	if (!inode->is_found && !inode->is_new) {
 		inode->attr.uid = head.uid;
 		inode->attr.gid = head.gid;
@@ -625,7 +701,6 @@ static void visit_command(struct unsent_tree *tree, enum pass pass,
 	struct unsent_inode *subject =
 		inode_of(tree, change->ino != 0 ? change->ino : command.ino);
 
-	subject->changed_ns = MAX(subject->changed_ns, head.ts_ns);
 	if (pass == PASS_NAMES && head.new_ino != 0)
 		inode_of(tree, head.new_ino)->is_new = true;
 	if (pass == PASS_NAMES && changes_names(&command))
@@ -749,6 +824,16 @@ static void settle_names(struct unsent_tree *tree)
 	}
 }
 
+/* Without its ACL, the mode could admit users whom that ACL has shut out. */
+static void close_without_acl(struct unsent_tree *tree)
+{
+	struct unsent_inode *inode;
+
+	table_for_each (&tree->inodes, inode)
+		if (inode->lacks_acl)
+			inode->attr.mode &= ~(uint32_t)(S_IRWXG | S_IRWXO);
+}
+
 static void mark_directories(struct unsent_tree *tree)
 {
 	const struct unsent_name *name;
@@ -783,6 +868,7 @@ void unsent_tree_build(struct unsent_tree *tree, struct raftfs *fs,
 	seek_names(tree);
 	settle_names(tree);
 	mark_directories(tree);
+	close_without_acl(tree);
 	CHECK(fclose(tree->record_file) == 0);
 	free(changes);
 }
@@ -801,6 +887,8 @@ void unsent_tree_fini(struct unsent_tree *tree)
 			free(DL_SHIFT(inode->names));
 		while (inode->steps != NULL)
 			free(DL_SHIFT(inode->steps));
+		free((void *)inode->access_acl.data);
+		free((void *)inode->default_acl.data);
 		free(inode->old_path);
 		free(inode);
 	}

@@ -17,6 +17,8 @@
 #include "storaged/core/command.h"
 
 #define UNSENT_MADE_UP_NAME "inode-%" PRIu64 /* in the root */
+#define UNSENT_ACCESS_ACL   "system.posix_acl_access"
+#define UNSENT_DEFAULT_ACL  "system.posix_acl_default"
 
 /* A change of one inode. Its views lie in the shared state. */
 struct unsent_step {
@@ -50,6 +52,9 @@ struct unsent_inode {
 	struct raftfs_attr attr;   /* as programs saw it, as far as known */
 	uint32_t set_mask;	   /* COMMAND_SET_*: unsent attributes */
 	bool is_new;
+	bool lacks_acl; /* it has inherited an ACL that is not known */
+	/* Before the steps: inherited, or the cluster's. Empty: none. Owned. */
+	struct bytes access_acl, default_acl;
 	bool has_saved; /* a directory with a new inode or unsent data below */
 
 	/* The rest is for old inodes. */
@@ -62,8 +67,8 @@ struct unsent_inode {
 	uint64_t kept_bytes; /* of the cluster's content; UINT64_MAX: all */
 	bool is_found;	     /* the next member is valid */
 	struct raftfs_attr in_cluster;
-	int64_t changed_ns;   /* file time of the latest unsent change */
-	uint64_t known_index; /* at that time, if known: core/resend.h */
+	int64_t contact_ns;   /* a later ctime may be from another client */
+	uint64_t known_index; /* at the first change, if known: core/resend.h */
 };
 
 struct unsent_tree {
@@ -97,7 +102,7 @@ size_t unsent_tree_depth(const struct unsent_inode *inode);
 /* Prints text as one word of a POSIX shell. */
 void unsent_tree_quote(FILE *out, const char *text);
 
-/* False: another client may have changed the old inode since this mount did. */
+/* False: another client may have changed the old inode unnoticed. */
 bool unsent_tree_is_untouched(const struct unsent_inode *inode);
 
 /* Reads at most a window of an old file. False: no node answers in time, or

@@ -69,24 +69,39 @@ static struct timespec timespec_of(int64_t ns)
 	return (struct timespec){ns / NS_PER_SEC - (ns % NS_PER_SEC < 0), rest};
 }
 
-static void set_xattrs(int dir_fd, const char *file,
+/* An empty one removes the ACL that the local directory may have given. */
+static bool set_acl(const char *path, const char *name, struct bytes acl)
+{
+	if (acl.bytes > 0)
+		return lsetxattr(path, name, acl.data, acl.bytes, 0) == 0;
+	(void)lremovexattr(path, name);
+	return true;
+}
+
+/* Returns false if the copy lacks its access ACL. */
+static bool set_xattrs(int dir_fd, const char *file,
 		       const struct unsent_inode *inode)
 {
 	const struct unsent_step *step;
 	char name[XATTR_NAME_MAX + 1], path[NAME_MAX + 32];
 
 	snprintf(path, sizeof(path), "/proc/self/fd/%d/%s", dir_fd, file);
+	bool has_acl = set_acl(path, UNSENT_ACCESS_ACL, inode->access_acl);
+
+	(void)set_acl(path, UNSENT_DEFAULT_ACL, inode->default_acl);
 	DL_FOREACH (inode->steps, step) {
 		if (step->name.bytes == 0)
 			continue;
 		snprintf(name, sizeof(name), "%.*s", (int)step->name.bytes,
 			 (const char *)step->name.data);
-		if (step->kind == UNSENT_SET_XATTR)
-			(void)lsetxattr(path, name, step->data.data,
-					step->data.bytes, 0);
-		else
+		if (step->kind != UNSENT_SET_XATTR)
 			(void)lremovexattr(path, name);
+		else if (lsetxattr(path, name, step->data.data,
+				   step->data.bytes, 0) != 0 &&
+			 strcmp(name, UNSENT_ACCESS_ACL) == 0)
+			has_acl = false;
 	}
+	return has_acl;
 }
 
 /* An inode with unknown attributes stays private. */
@@ -97,7 +112,7 @@ static void set_attributes(int dir_fd, const char *name,
 	const bool is_known = inode->is_new || inode->is_found;
 	const bool is_owned = fchownat(dir_fd, name, attr->uid, attr->gid,
 				       AT_SYMLINK_NOFOLLOW) == 0;
-	const mode_t mode = attr->mode & (is_owned ? 07777 : 01777);
+	mode_t mode = attr->mode & (is_owned ? 07777 : 01777);
 	const bool has_mode =
 		(is_known || inode->set_mask & COMMAND_SET_MODE) &&
 		!S_ISLNK(attr->mode);
@@ -108,7 +123,12 @@ static void set_attributes(int dir_fd, const char *name,
 	const bool takes_modes =
 		has_mode && fchmodat(dir_fd, name, mode | S_IWUSR, 0) == 0;
 
-	set_xattrs(dir_fd, name, inode);
+	if (!set_xattrs(dir_fd, name, inode)) {
+		mode &= ~(mode_t)(S_IRWXG | S_IRWXO);
+		log_warn("the saved copy of inode %" PRIu64
+			 " lacks its ACL, and is private",
+			 inode->ino);
+	}
 	if (has_mode && (!takes_modes || fchmodat(dir_fd, name, mode, 0) != 0))
 		log_warn("the saved copy of inode %" PRIu64
 			 " lacks its mode %04o",

@@ -96,9 +96,10 @@ ok "a file that another host has changed does not count as whole" $?
 program -o remount "$m" 2>/dev/null && ! restore "$m" 2>"$W/said" && cmp -i 5 "$W/large" "$node/e/shared" && cmp "$W/large" "$node/e/large" &&
 	grep -q dirty "$node/e/mapped" && [ "$(head -c 5 "$node/e/shared")" = other ] && [ "$(xargs <"$node/e/journal")" = "one two three" ]
 ok "the script adds the unsent bytes to such files" $?
-grep -q "shared may lose another client's change" "$W/said" && ! grep -q 'large\|journal' "$W/said" &&
+grep -q "shared may lose another client's change" "$W/said" && grep -q "journal may have another client's change" "$W/said" &&
+	! grep -q large "$W/said" &&
 	[ -f "$saved/replaced/e/shared" ] && [ -z "$(find "$node" -name '*~' -o -name '.restore*')" ]
-ok "it names the file that both have changed, and keeps its version outside the tree" $?
+ok "it names the files that both have changed, and keeps a replaced version outside the tree" $?
 rm "$node/e/shared" && echo new >"$node/e/shared" && ! restore "$node" 2>"$W/said" && grep -q 'shared belongs to inode' "$W/said" &&
 	[ "$(cat "$node/e/shared")" = new ] && [ "$(xargs <"$node/e/journal")" = "one two three" ]
 ok "a second run patches no other file of that name, and appends nothing twice" $?
@@ -106,7 +107,7 @@ ok "a second run patches no other file of that name, and appends nothing twice" 
 # --- random changes with hard links, and directories that a colleague makes or moves
 first=$saved
 mkdir "$m/r" "$W/r" "$m/s" && python3 -B "$work" old "$m/r" && python3 -B "$work" old "$W/r" && mkdir -m 700 "$m/s/moved" &&
-	chown 7:8 "$m/s/moved" && sync "$m/r" && burst "$m/s" "$m/s/moved" "$m/r" || exit
+	chown 7:8 "$m/s/moved" && sync "$m/r" && burst "$m" "$m/s" "$m/s/moved" "$m/r" || exit
 # A first change brings each file into the delegation, so later ones need no node.
 chmod 640 "$m/r/"* && sync "$m/r" && cut 2 1 || exit
 python3 -B "$work" shuffle "$m/r" "$W/r" "${SEED:-1}" >"$W/changes" && mkdir -m 777 "$m/s/open" && mkdir -m 2700 "$m/s/private" &&
@@ -122,6 +123,30 @@ ok "the script brings each one back" $?
 	[ ! -e "$node/s/private/f" ] && grep -q 'private/f is not restored' "$W/said" &&
 	[ "$(stat -c %u:%g:%a "$node/s/moved")" = 7:8:700 ] && [ -f "$node/s/moved/f" ]
 ok "it changes no directory of others, and exposes no private file" $?
+
+# --- default ACLs, and a colleague who changes the same files
+first=$saved
+team() { mkdir "$1" && setfacl -m u:77:rwx,d:u:77:rwx,d:o::--- "$1"; }
+inherit() {
+	env -C "$1" -u PWD sh -c 'echo s >f && mkdir d own bare && echo s >d/f && ln -s f link && echo s >less && chmod 640 less &&
+		setfacl -d -m u:78:r,g::--- own && echo s >own/f && mkdir own/d && setfacl -b bare && echo s >bare/f'
+}
+rights() { (cd "$1" && find . ! -type l ! -name '.?*' | sort | xargs getfacl -n); }
+same_rights() { diff <(rights "$W/team") <(rights "$1"); }
+team "$W/team" && inherit "$W/team" && mkdir "$m/c" && cd "$m/c" && team team &&
+	seq 10 | tee saved copied log mode calm{,-saved} >/dev/null && sync . && burst . team && chmod 644 saved copied log mode calm* && sync . &&
+	cut 2 1 || exit
+inherit team && for file in saved calm-saved; do echo mine >new && mv new "$file"; done && chmod 600 mode &&
+	echo mine | tee -a copied log calm >/dev/null && cd "$OLDPWD" && rfs 1 sessions end --force "$(session)" >/dev/null &&
+	echo theirs | tee -a "$node/c/"{saved,log} >/dev/null && seq 101 120 >"$W/older" && touch -d '-1 hour' "$W/older" &&
+	cp -p "$W/older" "$node/c/copied" && chmod 660 "$node/c/mode" && heal && wait_until 60 is_new_saved "$first" &&
+	same_rights "$saved/files/c/team"
+ok "saved files and directories have the modes and ACLs that they have inherited" $?
+program -o remount "$m" 2>/dev/null && ! restore "$m" 2>"$W/said" >/dev/null && same_rights "$node/c/team"
+ok "the script restores them" $?
+[ "$(awk '/another client/ { print $2 } !/another client/' "$W/said" | sort | xargs)" = "./c/copied ./c/log ./c/mode ./c/saved" ] &&
+	grep -q theirs "$saved/replaced/c/saved" && cmp "$W/older" "$saved/replaced/c/copied"
+ok "it names exactly the files that the colleague has changed, whatever their mtime" $?
 program -u "$m"
 
 # --- a full local disk
@@ -148,4 +173,12 @@ kill -CONT "$pid" && wait $!
 ! program -u "$m" 2>"$W/said" && find_saved && grep -qF "saved in $saved" "$W/said" && [ -f "$saved/partial/late" ] &&
 	heal && restore "$node" && [ "$(xargs <"$node/late")" = "one two" ]
 ok "an unmount during an outage saves cached writes too" $?
+wait_until 30 eval "! mount_pid"
+
+# --- without a node, the default ACL of an older directory is not known
+attach fast,nosuspend,commit=300,timeout=2s
+cd "$m/c/team" && burst . && cut 2 1 && echo s >blind && cd "$OLDPWD" && ! program -u "$m" 2>/dev/null && find_saved && fence &&
+	! restore "$node" 2>"$W/said" && grep -q 'blind is private' "$W/said" &&
+	[ "$(stat -c %a "$node/c/team/blind")" = 600 ]
+ok "a file with an unknown ACL stays private, and the script names it" $?
 wait_until 30 eval "! mount_pid"
