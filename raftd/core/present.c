@@ -49,10 +49,10 @@ static int64_t wall_ns(const struct raft *raft)
 	return raft->now.utc_ns != 0 ? raft->now.utc_ns : raft->now.wall_ns;
 }
 
-/* A clock that UTC proves far wrong tells nothing about its next boot. */
+/* A clock that UTC proves wrong tells nothing about its next boot. */
 static int64_t date_ns(const struct raft *raft)
 {
-	return llabs(wall_ns(raft) - raft->now.wall_ns) > EVIDENCE_FAR_NS
+	return llabs(wall_ns(raft) - raft->now.wall_ns) > EVIDENCE_SAME_NS
 		       ? wall_ns(raft)
 		       : raft->now.wall_ns;
 }

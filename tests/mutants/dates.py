@@ -28,7 +28,7 @@ MUTANTS = {
     'date-setting-unseen': (HOSTDATE, 'r->worth = EVIDENCE_SET;', ''),
     # A cold start gains what the clocks have counted, and a majority can correct it.
     'date-long-lead-lost': (PRESENT, 'lead_ns < INT64_MAX / 2', 'lead_ns < 3600 * NS_PER_SEC'),
-    'date-lead-of-wrong-clock': (PRESENT, '> EVIDENCE_FAR_NS', '> INT64_MAX / 2'),
+    'date-lead-of-wrong-clock': (PRESENT, '> EVIDENCE_SAME_NS', '> INT64_MAX / 2'),
     'date-word-held-long': ('storaged/time/wallclocks.c', 'clocks->steps != now.time.line.steps', 'false'),
     # A steering daemon saves the date, and raises its host to it.
     'date-unsaved': (HOSTDATE, 'r->saved_ns = now.raw_ns + offset_ns;', ''),
