@@ -294,7 +294,8 @@ static void the_layout_is_what_the_manual_says(void **state)
 		BODY(second_bound_ns), BODY(second_drift_ppb),
 		BODY(second_growth_ppb), BODY(second_void_after_ns),
 		BODY(learnt_ppb),
-		BODY(host),
+		BODY(host), BODY(date_offset_ns), BODY(date_set_raw_ns),
+		BODY(date_worth), BODY(has_rival),
 	};
 	const size_t count = sizeof(fields) / sizeof(fields[0]);
 	FILE *manual = fopen("man/raftfs-clockpage.5", "r");
