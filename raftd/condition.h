@@ -3,6 +3,7 @@
  * It is unfit when its log cannot grow, or when its storaged is away, does not
  * answer, or does not apply committed entries: every forwarded write would go through
  * it. A process that hangs does not say so, so storaged is asked regularly.
+ * Time in which raftd did not run does not count: the whole host was slow.
  *
  * Pure: no I/O, no clock.
  */
@@ -14,9 +15,9 @@
 
 #include "common/units.h"
 
-#define CONDITION_UNSERVED_NS (1 * NS_PER_SEC)	 /* a restart is quicker */
-#define CONDITION_SILENT_NS   (500 * NS_PER_MS) /* asked, and no word since */
-#define CONDITION_STUCK_NS    (1 * NS_PER_SEC)	 /* nothing applied */
+#define CONDITION_LOOK_NS     (250 * NS_PER_MS) /* between condition_note()s */
+#define CONDITION_UNSERVED_NS (1 * NS_PER_SEC)	/* a restart is quicker */
+#define CONDITION_STUCK_NS    (1 * NS_PER_SEC)	/* nothing applied */
 
 struct condition_facts {
 	bool disk_full;
@@ -28,9 +29,10 @@ struct condition_facts {
 
 struct condition {
 	struct condition_facts facts;
-	int64_t unserved_since_raw_ns; /* meaningful while not served */
-	int64_t applied_since_raw_ns;  /* it last made progress, or had none to
-					* make */
+	int64_t looked_raw_ns;
+	/* For so long storaged has been away, has owed an answer, and has
+	 * applied none of the entries that wait. */
+	int64_t unserved_ns, silent_ns, stuck_ns;
 };
 
 /* At first storaged does not serve. */

@@ -303,7 +303,7 @@ static const char *transfer_refusal(const struct loop *loop, uint32_t node,
 	case RAFT_TRANSFER_SILENT:
 		return "it does not answer";
 	case RAFT_TRANSFER_BEHIND:
-		return "it is far behind and needs a snapshot first";
+		return "it is far behind and has to catch up first";
 	case RAFT_TRANSFER_UNFIT:
 		return raft_unfit_text(condition_of(loop, node));
 	case RAFT_TRANSFER_SLOW:
@@ -312,6 +312,7 @@ static const char *transfer_refusal(const struct loop *loop, uint32_t node,
 		       "anyway";
 	case RAFT_TRANSFER_OK:
 	case RAFT_TRANSFER_NOT_LEADER:
+	case RAFT_TRANSFER_EARLY:
 		break;
 	}
 	return "";
@@ -328,7 +329,8 @@ static enum rfs_err transfer_to(struct loop *loop, uint32_t node, bool force,
 		.force = force,
 	};
 
-	if (answer == RAFT_TRANSFER_NOT_LEADER)
+	/* The client asks again. */
+	if (answer == RAFT_TRANSFER_NOT_LEADER || answer == RAFT_TRANSFER_EARLY)
 		return RFS_ERR_NOT_LEADER;
 	if (answer != RAFT_TRANSFER_OK) {
 		reply->reason = (char *)transfer_refusal(loop, node, answer);

@@ -129,6 +129,7 @@ void convert_message(const struct raft_message *m, struct convert_out *out)
 		to->hint_term = m->append_reply.hint_term;
 		to->round = m->append_reply.round;
 		to->condition = m->append_reply.condition;
+		to->hung_ns = m->append_reply.hung_ns;
 		to->lost = m->append_reply.lost;
 		to->lost_after = m->append_reply.lost_after;
 		to->idle = m->append_reply.idle;
@@ -163,6 +164,7 @@ void convert_message(const struct raft_message *m, struct convert_out *out)
 		break;
 	case RAFT_MSG_TIMEOUT_NOW:
 		to->force = m->timeout_now.force;
+		to->pause_ns = m->timeout_now.pause_ns;
 		break;
 	case RAFT_MSG_FOUNDING:
 		to->phase = m->founding.phase;
@@ -249,6 +251,7 @@ enum rfs_err convert_parse(const DistributedFs__RaftMessage *in, uint32_t from,
 		m->append_reply.hint_term = in->hint_term;
 		m->append_reply.round = in->round;
 		m->append_reply.condition = in->condition;
+		m->append_reply.hung_ns = in->hung_ns;
 		m->append_reply.lost = in->lost;
 		m->append_reply.lost_after = in->lost_after;
 		m->append_reply.idle = in->idle;
@@ -284,6 +287,7 @@ enum rfs_err convert_parse(const DistributedFs__RaftMessage *in, uint32_t from,
 		return RFS_ERR_OK;
 	case RAFT_MSG_TIMEOUT_NOW:
 		m->timeout_now.force = in->force;
+		m->timeout_now.pause_ns = in->pause_ns;
 		return RFS_ERR_OK;
 	case RAFT_MSG_FOUNDING:
 		m->founding.phase = (enum raft_founding_phase)in->phase;

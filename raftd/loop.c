@@ -25,7 +25,7 @@
 
 #define STOP_SEC	 0.5 /* for a hand-over */
 #define HEARTBEAT_SEC	 1.0
-#define CONDITION_SEC	 0.25
+#define CONDITION_SEC	 ((double)CONDITION_LOOK_NS / NS_PER_SEC)
 #define FOLLOWER_CHECKS	 4
 
 /* ---- the supervisor ---- */

@@ -25,7 +25,7 @@ struct raft_message *append_answer(struct raft *raft, bool accepted)
 		reply->append_reply.renewal_ns = raft->renewal.echo_ns;
 	}
 	reply->append_reply.promises = true;
-	reply->append_reply.condition = fitness_condition(raft);
+	fitness_tell(raft, reply);
 	reply->append_reply.idle = raft->idle.told = idle_is(raft);
 	heartbeat_tell(raft, reply);
 	readers_tell(raft, reply);

@@ -248,19 +248,6 @@ void append_receive(struct raft *raft, const struct raft_message *m)
 		append_accept(raft);
 }
 
-/* From our append to its word that it is durable there: what our own disk is
- * compared with. Only what was sent as it came. */
-static void append_note_disk(struct raft *raft, struct peer *peer,
-			     uint64_t match)
-{
-	if (match >= raft->term_first_index &&
-	    match >= log_first_index(&raft->log))
-		fitness_note_disk(&peer->disk,
-				  raft->now.raw_ns -
-					  log_received_raw_ns(&raft->log,
-							      match));
-}
-
 static void append_reply_accepted(struct raft *raft, struct progress *p,
 				  const struct raft_message *m)
 {
@@ -268,8 +255,8 @@ static void append_reply_accepted(struct raft *raft, struct progress *p,
 	/* The disk may have what follows, although it lacked next_index. */
 	const bool passed_gap = raft->config.recalls && match >= p->next_index;
 
+	fitness_note_match(raft, peer_meet(raft, m->from), match);
 	if (match > p->match_index) {
-		append_note_disk(raft, peer_meet(raft, m->from), match);
 		p->match_index = match;
 		p->match_round = raft->round;
 	}
@@ -346,6 +333,7 @@ void append_reply_receive(struct raft *raft, const struct raft_message *m)
 	if (raft->role != RAFT_LEADER || m->term != raft->term)
 		return;
 	readers_note_silence(raft, peer);
+	fitness_note_contact(raft, peer);
 	readers_hear_answer(raft, peer, m);
 	present_hear_follower(raft, m);
 	peer->heard_raw_ns = raft->now.raw_ns;
@@ -358,7 +346,7 @@ void append_reply_receive(struct raft *raft, const struct raft_message *m)
 		return;
 	}
 	append_reply_round(raft, m);
-	fitness_hear(raft, peer_meet(raft, m->from), m->append_reply.condition);
+	fitness_hear(raft, peer, m);
 	heartbeat_hear(raft, peer, m);
 	repair_hear(raft, p, m);
 	const uint64_t match_before = p->match_index;

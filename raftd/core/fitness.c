@@ -1,6 +1,8 @@
 /* Measuring, judging, choosing: see fitness.h. */
 #include "raftd/core/fitness.h"
 
+#include <sys/param.h>
+
 #include "common/check.h"
 #include "common/units.h"
 #include "raftd/core/internal.h"
@@ -9,12 +11,20 @@
 #define FITNESS_CLOCK_NS      (2 * NS_PER_SEC) /* unusable for so long */
 #define FITNESS_CONTRADICT_NS (1 * NS_PER_SEC) /* a report stands so long */
 #define FITNESS_LASTS_NS      (500 * NS_PER_MS)
-#define FITNESS_URGENT_NS     (1 * NS_PER_SEC)
 #define FITNESS_AGAIN_NS      (5 * NS_PER_SEC)
-#define FITNESS_AGAIN_MAX_NS  (320 * NS_PER_SEC)
+#define FITNESS_PAUSE_MAX_NS  (320 * NS_PER_SEC)
 #define FITNESS_DISK_MIN_NS   (20 * NS_PER_MS) /* quicker is quick enough */
 #define FITNESS_DISK_FACTOR   4
+#define FITNESS_DISK_STALE_NS (5 * NS_PER_SEC) /* older writes prove nothing */
 #define FITNESS_HEARD_FACTOR  3 /* election timeouts */
+
+/* A single hang counts for at most the first, many for at most the second. */
+#define FITNESS_HANG_ONCE_NS   (2500 * NS_PER_MS)
+#define FITNESS_HANG_MAX_NS    (10 * NS_PER_SEC)
+#define FITNESS_HANG_HALVES_NS (300 * NS_PER_SEC)
+
+/* All writes wait for such a leader, or pass the link of a witness. */
+#define FITNESS_URGENT (RAFT_UNFIT_HOST | RAFT_UNFIT_WITNESS)
 
 void fitness_start_leading(struct raft *raft)
 {
@@ -27,7 +37,7 @@ void fitness_start_leading(struct raft *raft)
 	fitness->yield_until_raw_ns = 0;
 	for (uint32_t i = 0; i < raft->peer_count; i++) {
 		raft->peers[i].condition = 0;
-		raft->peers[i].disk = (struct rtt){ 0 };
+		raft->peers[i].disk = (struct fitness_disk){ 0 };
 	}
 }
 
@@ -54,11 +64,79 @@ void fitness_contradict(struct raft *raft)
 	raft->fitness.contradicted_raw_ns = raft->now.raw_ns;
 }
 
-void fitness_hear(struct raft *raft, struct peer *peer, uint32_t condition)
+/* The longest recent hang of this node's storaged that has ended. */
+static int64_t past_hang_ns(const struct raft *raft)
 {
-	uint32_t news = condition & ~peer->condition;
+	const struct fitness *fitness = &raft->fitness;
+	const int64_t halvings = (raft->now.raw_ns - fitness->hung_raw_ns) /
+				 FITNESS_HANG_HALVES_NS;
 
-	peer->condition = condition;
+	return fitness->hung_ns >> MIN(halvings, 62);
+}
+
+/* The host reports a hang that has lasted for RAFT_HUNG_NS already. */
+static int64_t present_hang_ns(const struct raft *raft)
+{
+	return raft->now.raw_ns - raft->fitness.hangs_raw_ns + RAFT_HUNG_NS;
+}
+
+static void end_hang(struct raft *raft)
+{
+	const int64_t past_ns = past_hang_ns(raft);
+	const int64_t most_ns = MIN(MAX(2 * past_ns, FITNESS_HANG_ONCE_NS),
+				    FITNESS_HANG_MAX_NS);
+	const int64_t hung_ns = MIN(present_hang_ns(raft), most_ns);
+
+	/* Short hangs must not keep a long one from fading. */
+	if (2 * hung_ns <= past_ns)
+		return;
+	raft->fitness.hung_ns = MAX(hung_ns, past_ns);
+	raft->fitness.hung_raw_ns = raft->now.raw_ns;
+}
+
+void fitness_hear_host(struct raft *raft, uint32_t unfit)
+{
+	struct fitness *fitness = &raft->fitness;
+
+	if (unfit & ~fitness->host & RAFT_UNFIT_HUNG)
+		fitness->hangs_raw_ns = raft->now.raw_ns;
+	if (fitness->host & ~unfit & RAFT_UNFIT_HUNG)
+		end_hang(raft);
+	fitness->host = unfit & RAFT_UNFIT_HOST;
+	fitness->role = unfit & RAFT_UNFIT_WITNESS;
+	fitness->links = unfit & (RAFT_UNFIT_LINK | RAFT_LINKS_GOOD);
+}
+
+void fitness_tell(const struct raft *raft, struct raft_message *reply)
+{
+	reply->append_reply.condition = fitness_condition(raft);
+	reply->append_reply.hung_ns = past_hang_ns(raft);
+}
+
+static bool is_silent(const struct raft *raft, const struct peer *peer)
+{
+	return peer->lost ||
+	       raft->now.raw_ns - peer->heard_raw_ns >=
+		       FITNESS_HEARD_FACTOR * rtt_election_timeout_ns(raft);
+}
+
+void fitness_note_contact(struct raft *raft, struct peer *peer)
+{
+	struct fitness_peer *known = &peer->progress.fitness;
+
+	if (is_silent(raft, peer))
+		known->back_raw_ns = raft->now.raw_ns;
+	known->answered = true;
+}
+
+void fitness_hear(struct raft *raft, struct peer *peer,
+		  const struct raft_message *reply)
+{
+	uint32_t news = reply->append_reply.condition & ~peer->condition;
+
+	peer->condition = reply->append_reply.condition;
+	peer->progress.fitness.hung_ns =
+		MIN(MAX(reply->append_reply.hung_ns, 0), FITNESS_HANG_MAX_NS);
 	/* It would not take over: do not keep the clients waiting. */
 	if (raft->transfer_to != RAFT_NOBODY &&
 	    raft->transfer_to == peer->id &&
@@ -66,50 +144,89 @@ void fitness_hear(struct raft *raft, struct peer *peer, uint32_t condition)
 		transfer_end(raft);
 }
 
-void fitness_note_disk(struct rtt *disk, int64_t took_ns)
+void fitness_note_disk(const struct raft *raft, struct fitness_disk *disk,
+		       uint64_t index)
 {
-	rtt_note(disk, took_ns, 3 * FITNESS_DISK_MIN_NS);
+	const int64_t took_ns =
+		raft->now.raw_ns - log_received_raw_ns(&raft->log, index);
+
+	rtt_note(&disk->usual, took_ns, 3 * FITNESS_DISK_MIN_NS);
+	disk->latest_ns[disk->count++ % FITNESS_DISK_WRITES] = took_ns;
+	disk->noted_raw_ns = raft->now.raw_ns;
+}
+
+void fitness_note_match(struct raft *raft, struct peer *peer, uint64_t match)
+{
+	struct fitness_peer *known = &peer->progress.fitness;
+
+	if (known->back_raw_ns != 0) {
+		known->untimed_index = log_last_index(&raft->log);
+		if (match >= raft->commit_index)
+			known->back_raw_ns = 0;
+	}
+	if (match > peer->progress.match_index &&
+	    match > known->untimed_index && match >= raft->term_first_index &&
+	    match >= log_first_index(&raft->log))
+		fitness_note_disk(raft, &peer->disk, match);
 }
 
 /* The oldest entry of ours that is not durable after `index` has waited. */
 static int64_t waited_ns(const struct raft *raft, uint64_t index)
 {
-	if (index >= log_last_index(&raft->log) ||
+	if (raft->role != RAFT_LEADER || index >= log_last_index(&raft->log) ||
 	    index + 1 < raft->term_first_index ||
 	    index + 1 < log_first_index(&raft->log))
 		return 0;
 	return raft->now.raw_ns - log_received_raw_ns(&raft->log, index + 1);
 }
 
-static int64_t later(int64_t a_ns, int64_t b_ns)
-{
-	return a_ns > b_ns ? a_ns : b_ns;
-}
-
 int64_t fitness_disk_ns(const struct raft *raft)
 {
-	int64_t waited = raft->role == RAFT_LEADER ?
-				 waited_ns(raft, raft->durable_index) :
-				 0;
-
-	return later(raft->disk.smoothed_ns, waited);
+	return MAX(raft->disk.usual.smoothed_ns,
+		   waited_ns(raft, raft->durable_index));
 }
 
 int64_t fitness_peer_disk_ns(const struct raft *raft, uint32_t position)
 {
 	const struct peer *peer = &raft->peers[position];
 
-	return later(peer->disk.smoothed_ns,
-		     waited_ns(raft, peer->progress.match_index));
+	return MAX(peer->disk.usual.smoothed_ns,
+		   waited_ns(raft, peer->progress.match_index));
+}
+
+/* The disk is at least so slow now. An average would outlast its cause. */
+static int64_t proven_ns(const struct raft *raft,
+			 const struct fitness_disk *disk)
+{
+	int64_t least_ns = disk->usual.smoothed_ns;
+
+	if (raft->now.raw_ns - disk->noted_raw_ns > FITNESS_DISK_STALE_NS)
+		return 0;
+	for (uint32_t i = 0; i < FITNESS_DISK_WRITES; i++)
+		least_ns = MIN(least_ns, disk->latest_ns[i]);
+	return least_ns;
+}
+
+/* The same for a peer, without the way there and back. One entry that waits
+ * counts only when it would make that peer hand over. */
+static int64_t peer_proven_ns(const struct raft *raft, const struct peer *peer)
+{
+	const struct progress *p = &peer->progress;
+	const int64_t waited = waited_ns(raft, p->match_index);
+	const bool counts = waited >= FITNESS_LASTS_NS &&
+			    p->fitness.back_raw_ns == 0 &&
+			    p->match_index >= p->fitness.untimed_index;
+
+	return MAX(proven_ns(raft, &peer->disk), counts ? waited : 0) -
+	       peer->rtt.smoothed_ns;
 }
 
 /* ---- who ---- */
 
+/* A new leader counts silence from its election, which shows nobody alive. */
 static bool is_alive(const struct raft *raft, const struct peer *peer)
 {
-	return !peer->lost && raft->now.raw_ns - peer->heard_raw_ns <
-				      FITNESS_HEARD_FACTOR *
-					      rtt_election_timeout_ns(raft);
+	return peer->progress.fitness.answered && !is_silent(raft, peer);
 }
 
 /* A voter, other than us. */
@@ -167,20 +284,28 @@ static uint32_t distance(const struct raft *raft, uint32_t position)
 	return raft->peers[position].id - raft->config.self;
 }
 
-/* Does a go before b? By use, role, links, clock, disk and log. */
+/* Does a go before b? By life, use, role, hangs, links, clock, disk and log. */
 static bool goes_before(const struct raft *raft, uint32_t a, uint32_t b)
 {
 	uint64_t commit = raft->commit_index;
+	bool alive_a = is_alive(raft, &raft->peers[a]);
+	bool alive_b = is_alive(raft, &raft->peers[b]);
+	int64_t hung_a_ns = raft->peers[a].progress.fitness.hung_ns;
+	int64_t hung_b_ns = raft->peers[b].progress.fitness.hung_ns;
 	bool useful_a = is_eligible(raft, a), useful_b = is_eligible(raft, b);
 	bool fresh_a = raft->peers[a].progress.match_index >= commit;
 	bool fresh_b = raft->peers[b].progress.match_index >= commit;
 	uint32_t disk_a = disk_class(fitness_peer_disk_ns(raft, a));
 	uint32_t disk_b = disk_class(fitness_peer_disk_ns(raft, b));
 
+	if (alive_a != alive_b)
+		return alive_a;
 	if (useful_a != useful_b)
 		return useful_a;
 	if (is_witness(raft, a) != is_witness(raft, b))
 		return is_witness(raft, b);
+	if ((raft->fitness.host & RAFT_UNFIT_HUNG) && hung_a_ns != hung_b_ns)
+		return hung_a_ns < hung_b_ns;
 	if (link_class(raft, a) != link_class(raft, b))
 		return link_class(raft, a) < link_class(raft, b);
 	if (has_clock(raft, a) != has_clock(raft, b))
@@ -225,7 +350,9 @@ uint32_t fitness_heir(const struct raft *raft)
 {
 	uint32_t first = first_in_line(raft);
 
-	return first == MEMBERS_NONE ? RAFT_NOBODY : raft->peers[first].id;
+	return first != MEMBERS_NONE && is_alive(raft, &raft->peers[first]) ?
+		       raft->peers[first].id :
+		       RAFT_NOBODY;
 }
 
 uint32_t fitness_successor(const struct raft *raft)
@@ -254,22 +381,36 @@ static bool most_contradict(const struct raft *raft)
 	return members_is_quorum(&raft->members, bits);
 }
 
+/* Where all nodes are slow, each hand-over needs a longer hang than the last.
+ * A witness hands back, so this node must outdo its own hangs too. */
+static bool hangs_much_longer(const struct raft *raft, uint32_t best)
+{
+	int64_t theirs_ns = raft->peers[best].progress.fitness.hung_ns;
+
+	if (is_witness(raft, best))
+		theirs_ns = MAX(theirs_ns, past_hang_ns(raft));
+	return present_hang_ns(raft) >= 2 * theirs_ns;
+}
+
 /* Why the best of the others would be better. */
 static uint32_t reasons_to_go(const struct raft *raft, uint32_t best)
 {
 	uint32_t reasons = fitness_condition(raft) & ~RAFT_CONTRADICTS;
-	int64_t ours_ns = fitness_disk_ns(raft);
-	int64_t theirs_ns = fitness_peer_disk_ns(raft, best);
+	const struct peer *peer = &raft->peers[best];
+	int64_t ours_ns = MAX(proven_ns(raft, &raft->disk),
+			      waited_ns(raft, raft->durable_index));
 
+	if (!hangs_much_longer(raft, best))
+		reasons &= ~RAFT_UNFIT_HUNG;
 	if (!has_clock(raft, best))
 		reasons &= ~RAFT_UNFIT_CLOCK;
 	if (most_contradict(raft))
 		reasons |= RAFT_UNFIT_CONTRADICTED;
 	/* Their figure includes the time on our links. */
-	if (is_much_slower(theirs_ns, ours_ns))
+	if (is_much_slower(peer_proven_ns(raft, peer), fitness_disk_ns(raft)))
 		reasons &= RAFT_UNFIT_HOST | RAFT_UNFIT_LINK;
-	if (raft->peers[best].disk.smoothed_ns != 0 &&
-	    is_much_slower(ours_ns, theirs_ns))
+	if (peer->disk.count > 0 &&
+	    is_much_slower(ours_ns, fitness_peer_disk_ns(raft, best)))
 		reasons |= RAFT_UNFIT_SLOW_DISK;
 	if (link_class(raft, best) != 0)
 		reasons &= RAFT_UNFIT_HOST;
@@ -279,32 +420,42 @@ static uint32_t reasons_to_go(const struct raft *raft, uint32_t best)
 	       (raft->fitness.role ? ~RAFT_UNFIT_WITNESS : RAFT_UNFIT_HOST);
 }
 
-/* All writes wait for a hung storaged or a full log, and pass the link of a
- * witness. So the pause does not grow. */
-static bool is_urgent(const struct raft *raft)
-{
-	const struct fitness *fitness = &raft->fitness;
-
-	return raft->transfer_to == RAFT_NOBODY &&
-	       (fitness->reasons & (RAFT_UNFIT_HUNG | RAFT_UNFIT_DISK_FULL |
-				    RAFT_UNFIT_WITNESS)) != 0 &&
-	       raft->now.raw_ns - fitness->since_raw_ns >= FITNESS_URGENT_NS &&
-	       raft->now.raw_ns - fitness->last.raw_ns >= FITNESS_AGAIN_NS;
-}
-
 /* What the host says of itself it has seen last already. */
 static bool is_due(const struct raft *raft)
 {
 	const struct fitness *fitness = &raft->fitness;
 	int64_t lasted_ns = raft->now.raw_ns - fitness->since_raw_ns;
 
-	if (is_urgent(raft))
-		return true;
 	if (raft->transfer_to != RAFT_NOBODY || fitness->reasons == 0 ||
 	    raft->now.raw_ns < fitness->again_raw_ns)
 		return false;
+	if ((fitness->reasons & FITNESS_URGENT) == 0 &&
+	    raft->now.raw_ns < fitness->paused_raw_ns)
+		return false;
 	return (fitness->reasons & RAFT_UNFIT_HOST) != 0 ||
 	       lasted_ns >= FITNESS_LASTS_NS;
+}
+
+/* A quiet spell pays the debt off. */
+static int64_t last_pause_ns(const struct raft *raft)
+{
+	const struct fitness *fitness = &raft->fitness;
+
+	return raft->now.raw_ns - fitness->paused_raw_ns >
+			       2 * FITNESS_PAUSE_MAX_NS ?
+		       0 :
+		       fitness->pause_ns;
+}
+
+void fitness_pause(struct raft *raft, int64_t pause_ns)
+{
+	struct fitness *fitness = &raft->fitness;
+
+	if (pause_ns <= 0)
+		return;
+	fitness->pause_ns =
+		MIN(MAX(pause_ns, last_pause_ns(raft)), FITNESS_PAUSE_MAX_NS);
+	fitness->paused_raw_ns = raft->now.raw_ns + fitness->pause_ns;
 }
 
 static void note_hand_over(struct raft *raft, uint32_t to)
@@ -312,13 +463,10 @@ static void note_hand_over(struct raft *raft, uint32_t to)
 	struct fitness *fitness = &raft->fitness;
 	int64_t now_ns = raft->now.raw_ns;
 
-	/* A quiet spell pays the debt off. */
-	if (fitness->again_ns < FITNESS_AGAIN_NS ||
-	    now_ns - fitness->again_raw_ns > 2 * FITNESS_AGAIN_MAX_NS)
-		fitness->again_ns = FITNESS_AGAIN_NS;
-	fitness->again_raw_ns = now_ns + fitness->again_ns;
-	if (fitness->again_ns < FITNESS_AGAIN_MAX_NS)
-		fitness->again_ns *= 2;
+	fitness->again_raw_ns = now_ns + FITNESS_AGAIN_NS;
+	if ((fitness->reasons & FITNESS_URGENT) == 0)
+		fitness->passed_pause_ns =
+			MAX(2 * last_pause_ns(raft), FITNESS_AGAIN_NS);
 	fitness->last = (struct raft_handed_over){
 		.to = to, .why = fitness->reasons, .raw_ns = now_ns
 	};
@@ -333,7 +481,7 @@ bool fitness_kept(struct raft *raft)
 	    best_position(raft) != MEMBERS_NONE)
 		return false;
 	if (raft->fitness.reasons != 0)
-		raft->fitness.again_raw_ns =
+		raft->fitness.again_raw_ns = raft->fitness.paused_raw_ns =
 			raft->now.raw_ns + FITNESS_LASTS_NS;
 	return true;
 }
@@ -396,6 +544,15 @@ const char *raft_unfit_text(uint32_t unfit)
 	return "";
 }
 
+/* The peer is back after a silence, and needs more than a moment. */
+static bool catches_up(const struct raft *raft, const struct peer *peer)
+{
+	const int64_t back_raw_ns = peer->progress.fitness.back_raw_ns;
+
+	return back_raw_ns != 0 &&
+	       raft->now.raw_ns - back_raw_ns >= FITNESS_LASTS_NS;
+}
+
 enum raft_transfer raft_transfer_answer(const struct raft *raft, uint32_t peer,
 					bool force)
 {
@@ -407,16 +564,19 @@ enum raft_transfer raft_transfer_answer(const struct raft *raft, uint32_t peer,
 		return RAFT_TRANSFER_SELF;
 	if (at == MEMBERS_NONE || !may_lead(raft, at))
 		return RAFT_TRANSFER_NO_VOTER;
-	if (!is_alive(raft, &raft->peers[at]))
+	if (is_silent(raft, &raft->peers[at]))
 		return RAFT_TRANSFER_SILENT;
+	if (!is_alive(raft, &raft->peers[at]))
+		return RAFT_TRANSFER_EARLY;
 	if (raft->peers[at].progress.state == PROGRESS_SNAPSHOT ||
-	    raft->peers[at].progress.lagging.active)
+	    raft->peers[at].progress.lagging.active ||
+	    (!force && catches_up(raft, &raft->peers[at])))
 		return RAFT_TRANSFER_BEHIND;
 	if (!is_eligible(raft, at) ||
 	    (!force && (raft->peers[at].condition &
 			(RAFT_UNFIT_LINK | RAFT_UNFIT_WITNESS))))
 		return RAFT_TRANSFER_UNFIT;
-	return !force && is_much_slower(fitness_peer_disk_ns(raft, at),
+	return !force && is_much_slower(peer_proven_ns(raft, &raft->peers[at]),
 					fitness_disk_ns(raft)) ?
 		       RAFT_TRANSFER_SLOW :
 		       RAFT_TRANSFER_OK;

@@ -93,6 +93,7 @@ struct lagging {
 struct progress {
 	struct lent reader;
 	struct lagging lagging;
+	struct fitness_peer fitness;
 	bool full; /* as its last answer says */
 	enum progress_state state;
 	uint64_t next_index;
@@ -120,6 +121,15 @@ struct rtt {
 	int64_t variation_ns;
 };
 
+/* How long a disk takes to make entries durable (fitness.h). */
+#define FITNESS_DISK_WRITES 3 /* so many slow ones in a row make it slow */
+struct fitness_disk {
+	struct rtt usual;
+	int64_t latest_ns[FITNESS_DISK_WRITES]; /* a ring */
+	uint64_t count;
+	int64_t noted_raw_ns;
+};
+
 /* How a learner comes closer (thesis 4.2.1): in rounds, each up to where the
  * log ended when it began. */
 struct catchup {
@@ -138,7 +148,7 @@ struct peer {
 	int64_t left_until_raw_ns; /* told until then; 0: not committed yet */
 	struct rtt rtt;	    /* of what it answered */
 	int64_t tcp_rtt_ns; /* the least of its link; 0: not known */
-	struct rtt disk;    /* from our append to its word that it is durable */
+	struct fitness_disk disk; /* from our append to its word of that */
 	uint32_t condition; /* RAFT_UNFIT_*, RAFT_CONTRADICTS: its own word */
 	int64_t heard_raw_ns;
 	bool lost; /* PEER_LOST since it was last heard */
@@ -208,7 +218,7 @@ struct raft {
 	struct fitness fitness;
 	struct idle idle;
 	struct raft_heartbeat heartbeat; /* chosen, or announced */
-	struct rtt disk; /* our own, from append to durable */
+	struct fitness_disk disk; /* our own, from append to durable */
 	uint32_t campaigns; /* since a leader was met */
 	uint32_t votes; /* bits by member position */
 	bool transferred; /* this candidacy overrides "I hear a leader" */
@@ -507,7 +517,7 @@ uint64_t snapshot_disk_compaction(struct raft *raft);
 
 /* timeout_now.c */
 void transfer_start(struct raft *raft, uint32_t peer);
-void transfer_to_best(struct raft *raft); /* the voter that is closest */
+void transfer_to_best(struct raft *raft); /* the best voter that answers */
 void transfer_advance(struct raft *raft);
 /* Our time to lead is over now: whoever should be next stands at once. */
 void transfer_at_once(struct raft *raft);

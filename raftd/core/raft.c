@@ -211,9 +211,7 @@ static void raft_persisted(struct raft *raft, uint64_t index, uint64_t term)
 	    log_term_at(&raft->log, index) != term)
 		return;
 	raft->durable_index = index;
-	fitness_note_disk(&raft->disk,
-			  raft->now.raw_ns -
-				  log_received_raw_ns(&raft->log, index));
+	fitness_note_disk(raft, &raft->disk, index);
 	append_answer_durable(raft);
 }
 
@@ -364,10 +362,7 @@ static void raft_dispatch(struct raft *raft, const struct raft_event *event)
 		raft_transfer(raft, event->peer);
 		break;
 	case RAFT_EV_HOST:
-		raft->fitness.host = event->unfit & RAFT_UNFIT_HOST;
-		raft->fitness.role = event->unfit & RAFT_UNFIT_WITNESS;
-		raft->fitness.links =
-			event->unfit & (RAFT_UNFIT_LINK | RAFT_LINKS_GOOD);
+		fitness_hear_host(raft, event->unfit);
 		break;
 	case RAFT_EV_CONFIGURE:
 		configure_request(raft, &event->configure);
@@ -582,7 +577,7 @@ static struct raft_peer_view raft_view_peer(const struct raft *raft,
 		.tcp_rtt_ns = peer->tcp_rtt_ns,
 		.last_heard_raw_ns =
 			peer->heard_raw_ns - peer->progress.excused_ns,
-		.disk_ns = peer->disk.smoothed_ns,
+		.disk_ns = peer->disk.usual.smoothed_ns,
 		.reads = peer->progress.reader.until_raw_ns >= raft->now.raw_ns,
 		.condition = peer->condition,
 		.snapshotting = peer->progress.state == PROGRESS_SNAPSHOT,
@@ -668,7 +663,7 @@ void raft_view(const struct raft *raft, struct raft_view *view)
 		.idle = idle_is(raft),
 		.has_clients = idle_has_clients(raft),
 		.rest_ns = idle_rest_ns(raft),
-		.disk_ns = raft->disk.smoothed_ns,
+		.disk_ns = raft->disk.usual.smoothed_ns,
 		.condition = raft->role == RAFT_LEADER ?
 				     raft->fitness.reasons :
 				     fitness_condition(raft),

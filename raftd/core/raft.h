@@ -284,6 +284,9 @@ struct raft_floor {
 #define RAFT_UNFIT_HOST                                                        \
 	(RAFT_UNFIT_DISK_FULL | RAFT_UNFIT_UNSERVED | RAFT_UNFIT_HUNG)
 
+/* The host reports RAFT_UNFIT_HUNG when storaged is silent for so long. */
+#define RAFT_HUNG_NS INT64_C(500000000)
+
 /* For people, the gravest only: "its disk is full"; "" for none. */
 const char *raft_unfit_text(uint32_t unfit);
 
@@ -308,7 +311,8 @@ enum raft_transfer {
 	RAFT_TRANSFER_SELF,
 	RAFT_TRANSFER_NO_VOTER,
 	RAFT_TRANSFER_SILENT, /* it was not heard lately */
-	RAFT_TRANSFER_BEHIND, /* it needs a snapshot first */
+	RAFT_TRANSFER_EARLY,  /* it may yet answer this new leader: ask again */
+	RAFT_TRANSFER_BEHIND, /* it has to catch up first */
 	RAFT_TRANSFER_UNFIT,  /* view.peers[].condition says why */
 	RAFT_TRANSFER_SLOW,   /* leadership would not stay: its disk */
 };
@@ -365,6 +369,7 @@ struct raft_message {
 			bool lost; /* the sender's disk lost entries after */
 			uint64_t lost_after; /* this one: match goes back */
 			uint32_t condition; /* RAFT_UNFIT_*, RAFT_CONTRADICTS */
+			int64_t hung_ns; /* its storaged, lately (fitness.h) */
 			bool full; /* no more entries before its next snapshot */
 			bool filling; /* see RAFT_EV_FILLING */
 			bool idle; /* no client needs the log there (idle.h) */
@@ -403,6 +408,7 @@ struct raft_message {
 		} founding;
 		struct {
 			bool force; /* see raft_event.force */
+			int64_t pause_ns; /* until the next one (fitness.h) */
 		} timeout_now;
 	};
 };

@@ -32,7 +32,7 @@ void role_set(struct raft *raft, enum raft_role role, const char *why)
 static int64_t candidate_timeout_ns(const struct raft *raft)
 {
 	int64_t base_ns = rtt_election_timeout_ns(raft);
-	int64_t disks_ns = 2 * rtt_high_ns(&raft->disk);
+	int64_t disks_ns = 2 * rtt_high_ns(&raft->disk.usual);
 
 	if (base_ns < disks_ns)
 		base_ns = disks_ns;
@@ -79,6 +79,7 @@ void election_measured(struct raft *raft)
 void transfer_end(struct raft *raft)
 {
 	raft->fitness.forced = RAFT_NOBODY;
+	raft->fitness.passed_pause_ns = 0;
 	raft->transfer_to = RAFT_NOBODY;
 	raft->transfer_sent = false;
 	raft->transfer_deadline_raw_ns = RAFT_NEVER;

@@ -9,8 +9,6 @@
  */
 #include "raftd/core/internal.h"
 
-#include "common/check.h"
-
 #define TRANSFER_TIMEOUTS 4
 
 /* Only once an entry of ours is committed: before that an earlier leader's
@@ -76,8 +74,8 @@ void transfer_to_best(struct raft *raft)
 {
 	uint32_t heir = fitness_heir(raft);
 
-	CHECK(heir != RAFT_NOBODY);
-	transfer_start(raft, heir);
+	if (heir != RAFT_NOBODY)
+		transfer_start(raft, heir);
 }
 
 void transfer_advance(struct raft *raft)
@@ -97,9 +95,13 @@ void transfer_advance(struct raft *raft)
 	if (raft->transfer_sent ||
 	    p->match_index != log_last_index(&raft->log))
 		return;
-	raft_send(raft, RAFT_MSG_TIMEOUT_NOW, raft->transfer_to)
-		->timeout_now.force =
-		raft->fitness.forced == raft->transfer_to;
+
+	struct raft_message *m =
+		raft_send(raft, RAFT_MSG_TIMEOUT_NOW, raft->transfer_to);
+
+	m->timeout_now.force = raft->fitness.forced == raft->transfer_to;
+	m->timeout_now.pause_ns = raft->fitness.passed_pause_ns;
+	fitness_pause(raft, m->timeout_now.pause_ns);
 	raft->transfer_sent = true;
 }
 
@@ -113,6 +115,7 @@ void timeout_now_receive(struct raft *raft, const struct raft_message *m)
 		return;
 	}
 	raft_story(raft, "told by %u to stand", m->from);
+	fitness_pause(raft, m->timeout_now.pause_ns);
 	election_start(raft, true);
 	if (m->timeout_now.force)
 		raft->fitness.forced_term = raft->term;

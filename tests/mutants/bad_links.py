@@ -27,7 +27,6 @@ BY_FITNESS_TEST = {
     'e17-yields-for-ever': (
         FITNESS, 'return raft->now.raw_ns < fitness->yield_until_raw_ns;',
         'return true;'),
-    'unfit-hung-waits': (FITNESS, 'if (is_urgent(raft)) return true;', ''),
 }
 BY_READERS_TEST = {
     'e17-bad-link-reads': (READERS, '(peer->condition & RAFT_UNFIT_LINK) != 0',

@@ -233,8 +233,7 @@ MUTANTS = {
                        'if (!has_clock(raft, best)) '
                        'reasons &= ~RAFT_UNFIT_CLOCK;', ''),
     'unfit-unreported': ('raftd/core/append_answer.c',
-                         'reply->append_reply.condition = '
-                         'fitness_condition(raft);', ''),
+                         'fitness_tell(raft, reply);', ''),
     'detector-accident': ('common/latency.c',
                           'if (rank == latency->count && rank > 0) rank--;',
                           ''),

@@ -26,6 +26,19 @@ static struct condition well_until(int64_t until_ns)
 	return condition;
 }
 
+/* The same facts at every look for so long; returns the last bits. */
+static uint32_t after(struct condition *condition,
+		      const struct condition_facts *facts, int64_t ns)
+{
+	uint32_t unfit = 0;
+
+	for (; ns > 0; ns -= CONDITION_LOOK_NS)
+		unfit = condition_note(condition, facts,
+				       condition->looked_raw_ns +
+					       CONDITION_LOOK_NS);
+	return unfit;
+}
+
 static void a_node_that_is_well_says_nothing(void **state)
 {
 	(void)state;
@@ -55,8 +68,8 @@ static void a_restart_of_storaged_is_forgiven(void **state)
 			 0);
 	assert_int_equal(condition_note(&condition, &well, 6 * SEC), 0);
 	assert_int_equal(condition_note(&condition, &gone, 7 * SEC), 0);
-	assert_int_equal(condition_note(&condition, &gone, 8 * SEC),
-			 RAFT_UNFIT_UNSERVED);
+	assert_int_equal(after(&condition, &gone, 3 * SEC / 4), 0);
+	assert_int_equal(after(&condition, &gone, SEC / 4), RAFT_UNFIT_UNSERVED);
 }
 
 static void silence_after_a_question_is_a_hang(void **state)
@@ -85,9 +98,8 @@ static void one_that_answers_and_applies_nothing_is_stuck(void **state)
 	/* Slow, but it gets on. */
 	stuck.applied_index = 10;
 	assert_int_equal(condition_note(&condition, &stuck, 6 * SEC), 0);
-	assert_int_equal(condition_note(&condition, &stuck, 7 * SEC - 1), 0);
-	assert_int_equal(condition_note(&condition, &stuck, 7 * SEC),
-			 RAFT_UNFIT_HUNG);
+	assert_int_equal(after(&condition, &stuck, 3 * SEC / 4), 0);
+	assert_int_equal(after(&condition, &stuck, SEC / 4), RAFT_UNFIT_HUNG);
 	stuck.applied_index = 20;
 	assert_int_equal(condition_note(&condition, &stuck, 8 * SEC), 0);
 	/* Nothing to do for long is no hang. */
@@ -105,8 +117,20 @@ static void a_restore_is_not_a_hang(void **state)
 
 	(void)state;
 	assert_int_equal(condition_note(&condition, &restoring, 8 * SEC), 0);
-	assert_int_equal(condition_note(&condition, &restoring, 9 * SEC),
+	assert_int_equal(after(&condition, &restoring, SEC),
 			 RAFT_UNFIT_UNSERVED);
+}
+
+static void a_pause_of_the_whole_host_is_no_hang(void **state)
+{
+	struct condition condition = well_until(5 * SEC);
+	struct condition_facts late = well;
+
+	(void)state;
+	late.asked_raw_ns = 5 * SEC;
+	late.commit_index = 20;
+	assert_int_equal(condition_note(&condition, &late, 9 * SEC), 0);
+	assert_int_equal(after(&condition, &late, SEC / 4), RAFT_UNFIT_HUNG);
 }
 
 int main(void)
@@ -118,6 +142,7 @@ int main(void)
 		cmocka_unit_test(silence_after_a_question_is_a_hang),
 		cmocka_unit_test(one_that_answers_and_applies_nothing_is_stuck),
 		cmocka_unit_test(a_restore_is_not_a_hang),
+		cmocka_unit_test(a_pause_of_the_whole_host_is_no_hang),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
