@@ -41,7 +41,62 @@ uint64_t capacity_available_bytes(const DistributedFs__StorageStatus *storage)
 	if (storage->chunk_disk == NULL || storage->disk_full)
 		return capacity_fullest_bytes(storage);
 	/* The first leaves out the reserve, but counts an object store. */
+	if (capacity_has_two_disks(storage))
+		return MIN(storage->available_bytes,
+			   storage->chunk_disk->room_bytes);
 	return MIN(storage->available_bytes, storage->chunk_disk->free_bytes);
+}
+
+bool capacity_has_two_disks(const DistributedFs__StorageStatus *storage)
+{
+	const DistributedFs__ChunkDiskStatus *disks = storage->chunk_disk;
+
+	return disks != NULL && disks->fault[0] == '\0' &&
+	       disks->data_dir != NULL && disks->data_dir[0] != '\0';
+}
+
+bool capacity_data_dir_is_short(const DistributedFs__ChunkDiskStatus *disks)
+{
+	return (double)disks->data_dir_room_bytes * (double)disks->total_bytes <
+	       (double)disks->room_bytes * (double)disks->data_dir_total_bytes;
+}
+
+static uint64_t beyond(uint64_t bytes, uint64_t limit)
+{
+	return bytes - MIN(bytes, limit);
+}
+
+static bool fits(struct capacity_need *need, const char *where,
+		 uint64_t room_bytes, uint64_t needed_bytes)
+{
+	*need = (struct capacity_need){where, room_bytes, needed_bytes};
+	return needed_bytes <= room_bytes;
+}
+
+bool capacity_takes_all(const DistributedFs__StorageStatus *storage,
+			const DistributedFs__StorageStatus *whole,
+			struct capacity_need *need)
+{
+	const DistributedFs__ChunkDiskStatus *disks = storage->chunk_disk;
+	const uint64_t lacking_bytes =
+		beyond(whole->bytes, storage->chunk_bytes);
+	const uint64_t small_bytes =
+		MIN(lacking_bytes,
+		    beyond(whole->packed_bytes, storage->packed_bytes));
+
+	if (capacity_has_two_disks(storage))
+		return fits(need, " in data_dir", disks->data_dir_room_bytes,
+			    small_bytes) &&
+		       fits(need, " in chunk_dir", disks->room_bytes,
+			    lacking_bytes - small_bytes);
+	if (disks != NULL && disks->fault[0] != '\0')
+		return fits(need, " in chunk_dir", 0, lacking_bytes);
+	/* Its cache stays, so that is no room. */
+	return fits(need, "",
+		    beyond(capacity_fullest_bytes(storage),
+			   storage->disk_space ? storage->disk_space->evictable
+					       : 0),
+		    lacking_bytes);
 }
 
 static double days_of(const DistributedFs__DiskSupply *supply)

@@ -15,6 +15,22 @@ uint64_t capacity_fullest_bytes(const DistributedFs__StorageStatus *storage);
 /* The file data that the node can still take: with chunk_dir, on that disk. */
 uint64_t capacity_available_bytes(const DistributedFs__StorageStatus *storage);
 
+/* Its chunk_dir is in use, and on another file system than data_dir. */
+bool capacity_has_two_disks(const DistributedFs__StorageStatus *storage);
+/* Of these two, data_dir has the smaller share left. */
+bool capacity_data_dir_is_short(const DistributedFs__ChunkDiskStatus *disks);
+
+struct capacity_need {
+	const char *where; /* "", " in data_dir" or " in chunk_dir" */
+	uint64_t room_bytes, needed_bytes;
+};
+
+/* Can the node take the file data that it lacks? `whole` is the status of a
+ * node that has all data. False: *need tells the disk that is too small. */
+bool capacity_takes_all(const DistributedFs__StorageStatus *storage,
+			const DistributedFs__StorageStatus *whole,
+			struct capacity_need *need);
+
 /* Until bytes or inodes run out. INFINITY: neither grows. NAN: not known. */
 double capacity_days_left(const DistributedFs__StorageStatus *storage);
 

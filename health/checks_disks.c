@@ -10,6 +10,8 @@
 #include "common/units.h"
 
 #define SLOW_NS (1 * NS_PER_SEC)
+#define FULL_EFFECT(found, text)                                               \
+	(majority_can_log(found) ? text "; removing works" : text)
 
 void checks_advise_lost_log(const struct findings *found,
 			    struct verdict_fault *fault, const char *name)
@@ -100,6 +102,49 @@ static bool evicts(const struct findings *found,
 	return roles_of(found->nodes, collect_name(node)) == ROLE_DATA;
 }
 
+/* Removals and all other changes need the log. */
+static bool cannot_log(const struct collect_node *node)
+{
+	const DistributedFs__RaftStatus *raft = collect_raft(node);
+	const DistributedFs__StorageStatus *storage = collect_storage(node);
+
+	return (raft != NULL && raft->disk_full) ||
+	       (storage != NULL && storage->lacks_blocks);
+}
+
+static bool majority_can_log(const struct findings *found)
+{
+	uint32_t stuck = 0;
+
+	for (size_t i = 0; i < found->nodes->count; i++) {
+		const struct collect_node *node = &found->nodes->node[i];
+		const DistributedFs__RaftStatus *raft = collect_raft(node);
+
+		stuck += raft != NULL && cannot_log(node) &&
+			 strcmp(raft->standing, "learner") != 0;
+	}
+	return found->alive > found->size / 2 + stuck;
+}
+
+/* No removal can reach this node, so the space must come from outside. */
+static void add_full_log(struct findings *found, const char *name)
+{
+	struct verdict_fault *fault =
+		findings_add(found, FAULT_DISK_FULL, name);
+
+	SAY(fault->fault, "%s: disk full: its log cannot be written", name);
+	fault->effect = majority_can_log(found)
+				? "this node falls behind, and reads on it may "
+				  "wait; the other nodes go on"
+				: "all changes wait or fail, removals too";
+	SAY(fault->next,
+	    "free space on %s, in the file system of data_dir: delete files of "
+	    "other programs or snapshots of that file system, or enlarge it or "
+	    "its quota; delete nothing of raftfs; the node then goes on by "
+	    "itself",
+	    name);
+}
+
 static void add_full_witness(struct findings *found, const char *name)
 {
 	const struct roles_witnesses *witnesses = &found->verdict->witnesses;
@@ -110,9 +155,10 @@ static void add_full_witness(struct findings *found, const char *name)
 	    !roles_member(found->nodes, name)->excused) {
 		SAY(fault->fault, "%s: the witness is full, and %s", name,
 		    witnesses->outage);
-		fault->effect = "writers get ENOSPC, because new data needs "
-				"room on a majority of the nodes; reading and "
-				"removing work";
+		fault->effect = FULL_EFFECT(
+			found,
+			"writers get ENOSPC, because new data needs "
+			"room on a majority of the nodes; reading works");
 		SAY(fault->next,
 		    "repair the data node, or free space on %s; to go on with "
 		    "one copy: %s members one-copy on",
@@ -128,6 +174,17 @@ static void add_full_witness(struct findings *found, const char *name)
 	    name);
 }
 
+static const char *effect_of_full(const struct findings *found)
+{
+	if (found->verdict->witnesses.stopped[0] != '\0')
+		return FULL_EFFECT(found, "writers get ENOSPC, because too few "
+					  "running nodes have room; reads on "
+					  "this node may wait");
+	return FULL_EFFECT(found, "reads on this node may wait until it has "
+				  "room; with a majority "
+				  "full, writes are refused (no space)");
+}
+
 void checks_disk(struct findings *found, const struct collect_node *node)
 {
 	const DistributedFs__RaftStatus *raft = collect_raft(node);
@@ -138,13 +195,17 @@ void checks_disk(struct findings *found, const struct collect_node *node)
 
 	check_chunk_disk(found, name, storage);
 	check_checkpoints(found, name, storage);
-	if (collect_disk_is_full(node) && findings_is_witness(found, name)) {
+	if (cannot_log(node)) {
+		add_full_log(found, name);
+	} else if (collect_disk_is_full(node) &&
+		   findings_is_witness(found, name)) {
 		add_full_witness(found, name);
 	} else if (storage != NULL && storage->disk_full &&
 		   storage->lacks_inodes) {
 		fault = findings_add(found, FAULT_DISK_FULL, name);
 		SAY(fault->fault, "%s: disk full: too few inodes are free",
 		    name);
+		fault->effect = effect_of_full(found);
 		SAY(fault->next,
 		    "remove files, or give %s a file system with an inode for "
 		    "each 64 KiB; see there: df -i",
@@ -152,17 +213,14 @@ void checks_disk(struct findings *found, const struct collect_node *node)
 	} else if (collect_disk_is_full(node)) {
 		fault = findings_add(found, FAULT_DISK_FULL, name);
 		SAY(fault->fault, "%s: disk full", name);
-		if (found->verdict->witnesses.stopped[0] != '\0')
-			fault->effect = "writers get ENOSPC, because too few "
-					"running nodes have room; reads on "
-					"this node may wait; removing works";
+		fault->effect = effect_of_full(found);
 		if (storage != NULL && storage->full_dir[0] != '\0')
 			SAY(fault->next,
 			    "free space on %s, in the file system of "
 			    "data_dir/%s",
 			    name, storage->full_dir);
 		else if (storage != NULL && storage->disk_full &&
-			 storage->chunk_disk != NULL)
+			 capacity_has_two_disks(storage))
 			SAY(fault->next,
 			    "free space on %s, in the file system of chunk_dir "
 			    "%s",
@@ -224,9 +282,22 @@ void checks_disk_room(struct findings *found, const struct collect_node *node)
 	const bool uses_store =
 		store_mode_is(store_of(node), "on") && evicts(found, node);
 
-	SAY(fault->fault, "%s: %d %% of its %s used, room for %s; %s", name,
-	    inodes > space ? inodes : space,
-	    inodes > space ? "inodes are" : "disk is",
+	const char *which =
+		(inodes > space ? storage->disk_inodes : storage->disk_space)
+			->disk;
+	const bool has_several = which != NULL && which[0] != '\0';
+	char subject[CONFIG_PATH_MAX + 64];
+
+	if (has_several)
+		SAY(subject,
+		    inodes > space ? "the inodes of %s are"
+				   : "the disk of %s is",
+		    which);
+	else
+		SAY(subject, "its %s",
+		    inodes > space ? "inodes are" : "disk is");
+	SAY(fault->fault, "%s: %d %% of %s used, room for %s; %s", name,
+	    inodes > space ? inodes : space, subject,
 	    units_format_size(capacity_fullest_bytes(storage), size,
 			      sizeof(size)),
 	    capacity_outlook(storage, outlook));
@@ -252,6 +323,12 @@ void checks_disk_room(struct findings *found, const struct collect_node *node)
 		    "the cache does not count; free other space on %s, or see "
 		    "what waits for upload: %s objects",
 		    name, found->raftfs);
+	else if (has_several)
+		SAY(fault->next,
+		    "remove files or snapshots, or on %s enlarge the disk of "
+		    "%s; "
+		    "see: %s df",
+		    name, which, found->raftfs);
 	else
 		SAY(fault->next,
 		    "remove files or snapshots, or enlarge the disk of %s; "

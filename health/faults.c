@@ -49,7 +49,7 @@ static const struct fault_kind kinds[FAULT_CODES] = {
 	     "the cluster survives one failure less"),
 	KIND(DISK_FULL, WARNING,
 	     "reads on this node may wait until it has room; with a majority "
-	     "full, writes are refused (no space); removing works"),
+	     "full, writes are refused (no space)"),
 	KIND(DISK_SLOW, WARNING,
 	     "clients of this node may wait; all writes wait if a majority "
 	     "needs this disk"),

@@ -569,6 +569,22 @@ static void print_time_left(const struct collect_nodes *nodes, size_t asked,
 	}
 }
 
+static void print_free_space(const struct collect_nodes *nodes, size_t asked,
+			     FILE *out)
+{
+	const uint64_t free_bytes = roles_space(nodes).free_bytes;
+
+	metrics_text_head(out, "free_bytes",
+			  "Data that a writer can store now, as in df.");
+	for (size_t i = 0; i < asked; i++) {
+		if (collect_storage(&nodes->node[i]) == NULL)
+			continue;
+		metrics_text_begin(out, "free_bytes",
+				   collect_name(&nodes->node[i]));
+		fprintf(out, "} %" PRIu64 "\n", free_bytes);
+	}
+}
+
 /* A cluster whose members all have the default role has no such series. */
 static void print_member_roles(const struct collect_nodes *nodes, size_t asked,
 			       FILE *out)
@@ -609,6 +625,7 @@ void metrics_print(const struct collect_nodes *nodes, FILE *out)
 	print_states_of_all(nodes, asked, out);
 	print_backup_age(nodes, asked, out);
 	print_time_left(nodes, asked, out);
+	print_free_space(nodes, asked, out);
 	print_member_roles(nodes, asked, out);
 	if (asked < nodes->count)
 		print_peers_up(nodes, out);

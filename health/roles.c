@@ -117,6 +117,48 @@ const char *roles_whole_keeper(const struct collect_nodes *nodes)
 	return NULL;
 }
 
+static struct holders holders_of(DistributedFs__MemberRole *const *members,
+				 size_t count)
+{
+	struct holders holders = {.voters = 0};
+
+	for (size_t i = 0; i < MIN(count, HOLDERS_MAX); i++) {
+		const DistributedFs__MemberRole *member = members[i];
+		const bool is_witness = member->role == ROLE_WITNESS;
+
+		holders.voters |= (uint32_t)member->voter << i;
+		holders.voters_before |= (uint32_t)member->voter_before << i;
+		holders.witnesses |= (uint32_t)is_witness << i;
+		holders.excused |= (uint32_t)member->excused << i;
+		holders.joining |= (uint32_t)(member->joining && !is_witness)
+				   << i;
+	}
+	return holders;
+}
+
+struct holders_space roles_space(const struct collect_nodes *nodes)
+{
+	const DistributedFs__StorageStatus *newest = newest_of(nodes);
+	DistributedFs__MemberRole *const *members =
+		newest->n_roles > 0 ? newest->roles : newest->plain_members;
+	const uint32_t count = (uint32_t)MIN(
+		newest->n_roles > 0 ? newest->n_roles : newest->n_plain_members,
+		HOLDERS_MAX);
+	const struct holders holders = holders_of(members, count);
+	struct holders_space rooms[HOLDERS_MAX] = {0};
+
+	for (uint32_t i = 0; i < count; i++) {
+		const struct collect_node *node =
+			answering(nodes, members[i]->name);
+
+		if (node != NULL)
+			rooms[i] = (struct holders_space){
+				collect_storage(node)->capacity_bytes,
+				collect_storage(node)->available_bytes};
+	}
+	return holders_space(&holders, rooms, count);
+}
+
 /* --- witnesses --- */
 
 static void append(char list[ROLES_NAMES_BYTES], const char *name,
@@ -192,27 +234,30 @@ static void find_stopped_writes(const struct collect_nodes *nodes,
 				uint32_t majority, struct roles_witnesses *out)
 {
 	const DistributedFs__StorageStatus *newest = newest_of(nodes);
-	uint32_t running = 0, take_small = 0, take_large = 0;
+	const struct holders holders =
+		holders_of(newest->roles, newest->n_roles);
+	uint32_t take_small = holders.excused, take_large = holders.excused;
+	uint32_t running = 0;
 
-	for (size_t i = 0; i < newest->n_roles; i++) {
+	for (size_t i = 0; i < MIN(newest->n_roles, HOLDERS_MAX); i++) {
 		const DistributedFs__MemberRole *member = newest->roles[i];
 		const struct collect_node *node =
 			answering(nodes, member->name);
 		const char *obstacle = obstacle_of(node);
 
-		if (!member->voter)
-			continue;
-		running += node != NULL;
-		take_small += member->excused ||
-			      (node != NULL && !collect_disk_is_full(node));
-		if (member->excused || obstacle == NULL)
-			take_large++;
-		else
+		running += member->voter && node != NULL;
+		if (node != NULL && !collect_disk_is_full(node))
+			take_small |= UINT32_C(1) << i;
+		if (obstacle == NULL)
+			take_large |= UINT32_C(1) << i;
+		else if (member->voter && !member->excused)
 			append(out->stopped, member->name, obstacle);
 	}
-	out->takes_small_writes = take_small >= majority;
-	if (running < majority || take_large >= majority)
+	out->takes_small_writes = holders_suffice(&holders, take_small);
+	if (running < majority || holders_suffice(&holders, take_large)) {
 		out->stopped[0] = '\0';
+		out->block_writes = false;
+	}
 }
 
 static const char *one_copy_effect(const struct tally *tally, bool is_excused)

@@ -2,6 +2,7 @@
 #ifndef RAFTFS_HEALTH_ROLES_H
 #define RAFTFS_HEALTH_ROLES_H
 
+#include "common/holders.h"
 #include "common/role.h"
 #include "health/collect.h"
 
@@ -24,6 +25,9 @@ bool roles_lacks_chunk_disk(const DistributedFs__StorageStatus *storage);
 bool roles_has_caught_up(const struct collect_nodes *nodes, const char *name);
 /* The name of a node that keeps all data and has caught up, or NULL. */
 const char *roles_whole_keeper(const struct collect_nodes *nodes);
+
+/* The figures of df, from the nodes that answer. */
+struct holders_space roles_space(const struct collect_nodes *nodes);
 
 /* All zero in a cluster without a witness. */
 struct roles_witnesses {

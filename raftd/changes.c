@@ -260,6 +260,7 @@ void changes_tell_storaged(struct changes *changes)
 		to->id = from->id;
 		to->voter = from->voter;
 		to->voter_before = from->voter_before;
+		to->promote = from->promote;
 		to->about = &about[message.n_members];
 		members[message.n_members++] = to;
 	}

@@ -99,5 +99,9 @@ struct backlog_policy compaction_backlog_policy(const struct config *config,
 		.catching_up = {advances ? view->catchup_index : UINT64_MAX,
 				UINT64_MAX, free_bytes},
 		.pool_bytes = due_bytes(config) + 3 * segment_bytes,
+		.default_reserve_bytes =
+			config->storage.reserve_set
+				? UINT64_MAX
+				: config->storage.reserve_bytes,
 	};
 }

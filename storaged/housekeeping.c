@@ -26,6 +26,7 @@
 #include "storaged/core/session/sessions.h"
 #include "storaged/log/read_barrier.h"
 #include "storaged/store/packs.h"
+#include "storaged/store/reserve.h"
 #include "storaged/store/state.h"
 #include "storaged/time/grace.h"
 #include "storaged/data/chunk_ids.h"
@@ -71,11 +72,11 @@ struct housekeeping {
 
 static void watch_disk(const struct housekeeping_deps *deps)
 {
-	const struct disks_entry *disk =
-		disks_fullest(state_disks(deps->state));
-	uint64_t free_bytes = disk_free_bytes(disk->fd);
+	const struct reserve fullest =
+		reserve_on_fullest(deps->state, deps->rt->config);
+	const struct disks_entry *disk = fullest.disk;
+	const uint64_t free_bytes = fullest.free_bytes, reserve = fullest.bytes;
 	const uint64_t least = deps->rt->config->storage.reserve_bytes;
-	uint64_t reserve = state_reserve_bytes(deps->state, least);
 	char text[24];
 
 	/* The state grows while a scan pins its pages. */
@@ -435,6 +436,7 @@ static void on_second(struct ev_loop *loop, struct ev_timer *timer, int events)
 	(void)events;
 	tell_status(housekeeping);
 	state_keep_room(deps->state, reserve_bytes);
+	state_measure_disks(deps->state);
 	watch_disk(deps);
 	catch_up(housekeeping);
 	housekeeping->events->tick(housekeeping->ctx, leads);
@@ -452,8 +454,10 @@ static void on_second(struct ev_loop *loop, struct ev_timer *timer, int events)
 	 */
 	if (housekeeping->ticks % TRIM_EVERY == 0)
 		malloc_trim(0);
-	if (packs_tick(deps->packs, reserve_bytes, *deps->disk_full) !=
-	    RFS_ERR_OK) {
+	if (packs_tick(deps->packs,
+		       reserve_in_data_dir(deps->state, deps->rt->config)
+			       .option_bytes,
+		       *deps->disk_full) != RFS_ERR_OK) {
 		log_error("packs: data that was not synced is damaged; "
 			  "restarting to take it from the log");
 		runtime_fail(deps->rt, RFS_ERR_CORRUPT);

@@ -767,6 +767,7 @@ static bool make_usage(struct storaged *s)
 		.pool = s->pool,
 		.state = s->state,
 		.cache = s->cache,
+		.packs = s->packs,
 		.store_probe = s->objects.store_probe,
 		.backfill = s->backfill,
 		.dir_fd = state_dir_fd(s->state),
@@ -922,6 +923,7 @@ static void end_requests(struct storaged *s)
 
 	/* A change must not go on to its next step once the workers are gone.
 	 */
+	peer_space_stop(&s->peer_space);
 	read_barrier_stop(s->read_barrier);
 	mutations_stop(s->mutations);
 	views_stop(s->views);

@@ -204,7 +204,7 @@ bool target_try_cluster(const struct cli *cli, struct collect_nodes *nodes)
 	return false;
 }
 
-bool target_has_role(const struct cli *cli, enum role role)
+bool target_has_special_disks(const struct cli *cli)
 {
 	const DistributedFs__ControlRequest request =
 		DISTRIBUTED_FS__CONTROL_REQUEST__INIT;
@@ -216,8 +216,15 @@ bool target_has_role(const struct cli *cli, enum role role)
 		if (collect_one(nodes.node[i].run_dir, SOCKETS_STORAGED,
 				&request, &nodes.node[i].storage) == RFS_ERR_OK)
 			break;
-	const bool has_role = roles_include(&nodes, role);
+	bool has_some = roles_include(&nodes, ROLE_WITNESS);
 
+	for (size_t i = 0; i < nodes.count; i++) {
+		const DistributedFs__StorageStatus *storage =
+			collect_storage(&nodes.node[i]);
+
+		has_some |= storage != NULL && (storage->chunk_disk != NULL ||
+						storage->peer_has_chunk_dir);
+	}
 	collect_nodes_free(&nodes);
-	return has_role;
+	return has_some;
 }

@@ -32,8 +32,8 @@ RFS_MUST_USE int target_collect_cluster(struct cli *cli,
 					struct collect_nodes *nodes);
 /* The same for a command that needs no cluster: a failure is not reported. */
 bool target_try_cluster(const struct cli *cli, struct collect_nodes *nodes);
-/* Some member has this role, by the first storaged that answers. A failure is
- * not reported. */
-bool target_has_role(const struct cli *cli, enum role role);
+/* Some member is a witness or has a chunk_dir, by the first storaged that
+ * answers. A failure is not reported. */
+bool target_has_special_disks(const struct cli *cli);
 
 #endif

@@ -300,7 +300,7 @@ static const struct usage_command commands[] = {
 	 "rescue\tshow what this node holds after a majority is lost for "
 	 "good\n"
 	 "--force\tremove, replace: also if data loses its last copy; "
-	 "update: also if the majority is at risk; rescue: also a witness\n"
+	 "update: also if the majority is at risk; role: also without room; rescue: also a witness\n"
 	 "--learner\tadd: the node gets all data, but no vote\n"
 	 "--role ROLE\tadd, replace: the role; by default data, or that of "
 	 "OLD\n"

@@ -194,6 +194,7 @@ struct config {
 		uint64_t journal_bytes;	   /* of the latest changes */
 		uint64_t watch_bytes;	   /* of names in watched trees */
 		uint64_t reserve_bytes;	   /* free disk below this: NOSPC */
+		bool reserve_set; /* false: see common/os/cow.h */
 		int64_t scrub_interval_ns; /* 0: only on request */
 		uint64_t scrub_rate_bytes; /* a second */
 		int64_t session_timeout_ns;

@@ -296,6 +296,8 @@ size_t option_set_offset(const struct option *option)
 		return offsetof(struct config, time_sync.max_rtt_set);
 	case offsetof(struct config, time_sync.max_slew_ppm):
 		return offsetof(struct config, time_sync.max_slew_set);
+	case offsetof(struct config, storage.reserve_bytes):
+		return offsetof(struct config, storage.reserve_set);
 	default:
 		return 0;
 	}

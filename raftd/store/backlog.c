@@ -10,10 +10,11 @@
 #include <string.h>
 #include <sys/param.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
+#include <sys/statfs.h>
 #include <unistd.h>
 
 #include "common/check.h"
+#include "common/os/cow.h"
 #include "common/os/directory.h"
 #include "common/os/log.h"
 #include "raftd/store/wal.h"
@@ -52,6 +53,7 @@ struct backlog {
 	bool spare_wanted;
 	bool cannot_create; /* until the timer */
 	uint64_t free_bytes;
+	uint64_t cow_reserve_bytes;
 
 	/* The job under way; the worker's until it is done. */
 	enum job job;
@@ -59,6 +61,7 @@ struct backlog {
 	int spare_fd;
 	enum rfs_err err;
 	uint64_t measured_bytes;
+	struct cow_disk cow;
 };
 
 /* ---- names ---- */
@@ -119,13 +122,14 @@ int backlog_open_segment(const char *dir, const struct wal_extent *extent)
 
 /* ---- on the worker ---- */
 
-static uint64_t measure_free_bytes(const char *dir)
+static uint64_t measure_free_bytes(struct backlog *backlog)
 {
-	struct statvfs fs;
+	struct statfs fs;
 
-	if (statvfs(dir, &fs) != 0 || fs.f_blocks == 0)
+	if (statfs(backlog->dir, &fs) != 0 || fs.f_blocks == 0)
 		return UINT64_MAX;
-	return (uint64_t)fs.f_bavail * fs.f_frsize;
+	cow_measure(&backlog->cow, &fs);
+	return (uint64_t)fs.f_bavail * (uint64_t)fs.f_frsize;
 }
 
 /* A file that stays is taken up at the next start. */
@@ -171,7 +175,7 @@ static int reuse_segment(const struct backlog *backlog, const char *path)
 /* An attempt that must fail would take the last bytes from storaged. */
 static enum rfs_err create_segment(struct backlog *backlog)
 {
-	if (measure_free_bytes(backlog->dir) < backlog->segment_bytes)
+	if (measure_free_bytes(backlog) < backlog->segment_bytes)
 		return RFS_ERR_NOSPC;
 	return wal_create_spare(backlog->dir, backlog->segment_bytes,
 				&backlog->spare_fd);
@@ -191,7 +195,17 @@ static void run_job(struct work *work)
 		backlog->spare_fd = reuse_segment(backlog, paths.in_backlog);
 	else if (backlog->job == JOB_CREATE)
 		backlog->err = create_segment(backlog);
-	backlog->measured_bytes = measure_free_bytes(backlog->dir);
+	backlog->measured_bytes = measure_free_bytes(backlog);
+}
+
+static bool has_free(const struct backlog *backlog, uint64_t bytes)
+{
+	const uint64_t extra_bytes = backlog->cow_reserve_bytes -
+				     MIN(backlog->cow_reserve_bytes,
+					 backlog->policy.default_reserve_bytes);
+
+	return backlog->free_bytes - MIN(backlog->free_bytes, extra_bytes) >=
+	       bytes;
 }
 
 /* ---- which entry is where ---- */
@@ -246,7 +260,7 @@ static bool claims_oldest(const struct backlog *backlog,
 	struct backlog_place place;
 
 	return backlog_bytes(backlog) <= claim->bytes_max &&
-	       backlog->free_bytes >= claim->free_bytes &&
+	       has_free(backlog, claim->free_bytes) &&
 	       backlog_find(backlog,
 			    MAX(claim->index, backlog_first_index(backlog)),
 			    UINT64_MAX, &place) &&
@@ -272,7 +286,7 @@ static bool is_oldest_surplus(const struct backlog *backlog)
 	if (!has_files_to_give(backlog) || is_oldest_needed(backlog))
 		return false;
 	absent.bytes_max += backlog->segment_bytes;
-	return backlog->free_bytes < absent.free_bytes ||
+	return !has_free(backlog, absent.free_bytes) ||
 	       ((backlog->count + 1) * backlog->segment_bytes >
 			backlog->policy.pool_bytes &&
 		!claims_oldest(backlog, &absent));
@@ -329,6 +343,7 @@ static void on_job_done(struct work *work)
 	backlog->job = JOB_NONE;
 	backlog->spare_fd = -1;
 	backlog->free_bytes = backlog->measured_bytes;
+	backlog->cow_reserve_bytes = backlog->cow.reserve_bytes;
 	if (fd >= 0) {
 		backlog->spare_wanted = backlog->cannot_create = false;
 		backlog->made(backlog->ctx, fd, RFS_ERR_OK);
@@ -436,10 +451,11 @@ struct backlog *backlog_new(struct ev_loop *ev, struct work_pool *worker,
 		.made = made,
 		.ctx = ctx,
 		.policy.catching_up.bytes_max = UINT64_MAX,
-		.free_bytes = measure_free_bytes(wal->dir),
 		.spare_fd = -1,
 	};
 	snprintf(backlog->dir, sizeof(backlog->dir), "%s", wal->dir);
+	backlog->free_bytes = measure_free_bytes(backlog);
+	backlog->cow_reserve_bytes = backlog->cow.reserve_bytes;
 	ev_timer_init(&backlog->again, on_again, AGAIN_SEC, 0.);
 	backlog->again.data = backlog;
 	list_files(backlog, wal->log_id);

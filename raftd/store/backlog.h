@@ -34,6 +34,9 @@ struct backlog_policy {
 	/* Segments stay for reuse while all files together have at most this
 	 * size, and absent.free_bytes are left. Three files always stay. */
 	uint64_t pool_bytes;
+	/* Both free_bytes contain this default of storage.reserve, and grow
+	 * with it (common/os/cow.h). UINT64_MAX: the option is set. */
+	uint64_t default_reserve_bytes;
 };
 
 /* The segment that has the last word on the entries index to last_index. */

@@ -17,6 +17,7 @@
 #include "storaged/store/chunks.h"
 #include "storaged/store/disk.h"
 #include "storaged/store/packs.h"
+#include "storaged/store/reserve.h"
 #include "storaged/store/state.h"
 
 #define TURN_SEC 0.02
@@ -422,17 +423,17 @@ static bool evict(struct cache *cache, struct kv *kv)
 
 /* --- the disk --- */
 
-static void measure_free(struct cache *cache)
+static struct reserve measure_free(struct cache *cache)
 {
-	const struct objects_deps *objects = cache->deps.objects;
+	const struct reserve reserve = reserve_on_fullest(
+		cache->state, cache->deps.objects->rt->config);
 
-	cache->room.reserve_bytes = state_reserve_bytes(
-		objects->state, objects->rt->config->storage.reserve_bytes);
-	cache->room.free_bytes =
-		disk_free_bytes(state_fullest_fd(cache->state));
+	cache->room.reserve_bytes = reserve.bytes;
+	cache->room.free_bytes = reserve.free_bytes;
 	cache->room.is_full =
 		*cache->deps.disk_full ||
 		cache->room.free_bytes < cache->room.reserve_bytes;
+	return reserve;
 }
 
 /* Packs are compacted until at most a fifth of them is dead. */
@@ -452,8 +453,7 @@ static void measure(struct cache *cache, uint64_t waiting_bytes)
 	const struct config *config = cache->deps.objects->rt->config;
 	struct room *room = &cache->room;
 
-	measure_free(cache);
-	room->total_bytes = disk_total_bytes(state_fullest_fd(cache->state));
+	room->total_bytes = disk_total_bytes(measure_free(cache).disk->fd);
 	room->leaving_bytes = leaving_packs_bytes(cache);
 	room->cached_max_bytes =
 		cache->role == ROLE_WITNESS ? 0 : config->objects.cache_bytes;
@@ -594,11 +594,9 @@ enum room_answer cache_admit(struct cache *cache, uint64_t bytes)
 
 bool cache_admits_accepted(struct cache *cache)
 {
-	const struct config *config = cache->deps.objects->rt->config;
 	const uint64_t lent_bytes =
-		state_accepted_bytes(config->storage.reserve_bytes);
+		state_accepted_bytes(measure_free(cache).option_bytes);
 
-	measure_free(cache);
 	return !chunks_are_out(cache->deps.chunks) &&
 	       cache->room.free_bytes + lent_bytes > cache->room.reserve_bytes;
 }

@@ -29,7 +29,8 @@ static bool majority_says(const struct chunk_poll *poll, size_t at,
 		    poll->answers[i].node == poll->members->list[i].node.id)
 			set |= 1u << i;
 	}
-	return members_decide(poll->members, set);
+	return or_durable ? members_hold(poll->members, set)
+			  : members_decide(poll->members, set);
 }
 
 static void ask_about_unwritten(struct chunk_poll *poll)

@@ -34,7 +34,7 @@ static bool is_on_majority(const struct group_sync *sync, uint32_t piece,
 	for (uint32_t i = 0; i < CONFIG_NODES_MAX; i++)
 		if (sync->answers[i].durable >> piece & 1)
 			holders |= members_bit(members, sync->answers[i].node);
-	return members_decide(members, holders);
+	return members_hold(members, holders);
 }
 
 void group_sync_end(struct group_sync *sync)

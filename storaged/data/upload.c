@@ -194,8 +194,8 @@ static bool is_stored(struct piece *piece, bool *hopeful, enum rfs_err *why)
 	if (is_full_in_outage(piece))
 		open &= durable | cluster_connected(deps->cluster) |
 			members_bit(members, runtime_self(deps->rt));
-	*hopeful = members_decide(members, open);
-	return members_decide(members, durable);
+	*hopeful = members_hold(members, open);
+	return members_hold(members, durable);
 }
 
 static void look_at_copies(struct upload *upload)
@@ -361,7 +361,7 @@ static void call_witnesses(struct piece *piece)
 		const struct member *member = &members->list[i];
 		struct copy *copy = copies[i];
 
-		if (members_decide(members, well) &&
+		if (members_hold(members, well) &&
 		    !piece->upload->mode.is_repeated)
 			return;
 		if (!copy || !is_left_out(piece, copy) ||
@@ -478,8 +478,8 @@ static bool is_on_its_way(struct piece *piece, int64_t now_ns)
 			 now_ns - moved_ns < MOVING_NS)
 			moving |= UINT32_C(1) << i;
 	}
-	return !members_decide(deps->members, durable) &&
-	       members_decide(deps->members, durable | moving);
+	return !members_hold(deps->members, durable) &&
+	       members_hold(deps->members, durable | moving);
 }
 
 /* The first bytes prove nothing: the kernel of a hung peer takes them too. */

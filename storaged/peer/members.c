@@ -18,7 +18,10 @@ static bool take_member(struct member *member,
 			const DistributedFs__LocalMember *message)
 {
 	*member = (struct member){.voter = message->voter,
-				  .voter_before = message->voter_before};
+				  .voter_before = message->voter_before,
+				  .is_joining = message->promote &&
+						!message->voter &&
+						!message->voter_before};
 	return message->id != 0 && message->about != NULL &&
 	       member_parse(message->about, message->id, &member->node) ==
 		       RFS_ERR_OK &&
@@ -99,22 +102,33 @@ uint32_t members_data_voters(const struct members *members)
 	return set & ~members_witnesses(members);
 }
 
-bool members_decide(const struct members *members, uint32_t set)
+struct holders members_holders(const struct members *members)
 {
-	uint32_t voters = 0;
-	uint32_t before = 0;
-	uint32_t of_voters = 0;
-	uint32_t of_before = 0;
+	struct holders holders = {.witnesses = members_witnesses(members),
+				  .excused = members_excused(members)};
 
 	for (uint32_t i = 0; i < members->count; i++) {
 		const struct member *member = &members->list[i];
-		bool has = set >> i & 1;
 
-		voters += member->voter;
-		before += member->voter_before;
-		of_voters += member->voter && has;
-		of_before += member->voter_before && has;
+		holders.voters |= (uint32_t)member->voter << i;
+		holders.voters_before |=
+			(uint32_t)(members->joint && member->voter_before) << i;
+		holders.joining |= (uint32_t)member->is_joining << i;
 	}
-	return of_voters > voters / 2 &&
-	       (!members->joint || of_before > before / 2);
+	holders.joining &= ~holders.witnesses;
+	return holders;
+}
+
+bool members_hold(const struct members *members, uint32_t set)
+{
+	const struct holders holders = members_holders(members);
+
+	return holders_suffice(&holders, set);
+}
+
+bool members_decide(const struct members *members, uint32_t set)
+{
+	const struct holders holders = members_holders(members);
+
+	return holders_suffice(&holders, set & ~holders.joining);
 }

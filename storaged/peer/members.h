@@ -4,7 +4,7 @@
  * It begins as the configuration's nodes, all of them voters; from the first
  * LocalMembers on it is what raftd says. A chunk counts as stored when a
  * majority of the voters has it, while two sets rule jointly a majority of each
- * (STORAGE.md F1). A learner never counts.
+ * (STORAGE.md F1). A learner counts only in the place of a witness (N9).
  */
 #ifndef RAFTFS_STORAGED_PEER_MEMBERS_H
 #define RAFTFS_STORAGED_PEER_MEMBERS_H
@@ -14,12 +14,14 @@
 
 #include "common/err.h"
 #include "common/config/config.h"
+#include "common/holders.h"
 #include "proto/local.pb-c.h"
 
 struct member {
 	struct config_node node;
 	bool voter;	   /* of the set that rules, or is to rule */
 	bool voter_before; /* joint: of the set it replaces */
+	bool is_joining;   /* a learner that votes once it has caught up */
 };
 
 struct members {
@@ -43,6 +45,10 @@ const struct member *members_find(const struct members *members, uint32_t id);
 
 /* Are those in `set` (a bit for each place in the list) enough to decide? */
 bool members_decide(const struct members *members, uint32_t set);
+
+/* Are copies of new data on `set` enough? See common/holders.h. */
+bool members_hold(const struct members *members, uint32_t set);
+struct holders members_holders(const struct members *members);
 
 /* The set of one node; empty if it is no member. */
 uint32_t members_bit(const struct members *members, uint32_t id);

@@ -23,6 +23,7 @@
 #include "storaged/store/disk.h"
 #include "storaged/log/submit.h"
 #include "storaged/data/upload.h"
+#include "storaged/store/reserve.h"
 #include "storaged/store/state.h"
 
 #define SLICE_NS      (2 * NS_PER_MS)  /* of looking, */
@@ -164,11 +165,13 @@ static enum waste_need least_need(struct compactor *c)
 {
 	const struct compactor_deps *deps = &c->deps;
 	const uint64_t reserve_bytes = deps->rt->config->storage.reserve_bytes;
+	const struct reserve fullest =
+		reserve_on_fullest(deps->state, deps->rt->config);
 	const struct afford_node self = {
 		.answers = true,
 		.keeps_freed = chunk_gc_is_held(deps->chunk_gc),
 		.disk_full = *deps->disk_full,
-		.free_bytes = disk_free_bytes(state_fullest_fd(deps->state)),
+		.free_bytes = fullest.free_bytes,
 	};
 	struct afford_node nodes[CONFIG_NODES_MAX];
 	uint32_t open = 0;
@@ -176,8 +179,7 @@ static enum waste_need least_need(struct compactor *c)
 	/* Reports are seconds old, and the other disks may have filled too. A
 	 * copy in the log that no disk takes blocks all checkpoints
 	 * (D4). */
-	if (disk_unused_bytes(state_fullest_fd(deps->state)) <
-	    reserve_bytes / 4)
+	if (disk_unused_bytes(fullest.disk->fd) < fullest.option_bytes / 4)
 		return WASTE_NEEDS;
 	for (uint32_t i = 0; i < deps->members->count; i++) {
 		const uint32_t node = deps->members->list[i].node.id;

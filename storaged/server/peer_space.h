@@ -1,11 +1,16 @@
 /* How much data a majority of the disks can still take, as far as this node
- * knows. All nodes store the same data. So it is enough to know how much less a
- * peer has free than this node, which changes slowly. That also holds for a
- * witness whenever it is needed. An excused one counts as having room. */
+ * knows. All nodes store the same data. So for a write, it is enough to know
+ * how much less room a peer has than this node, which changes slowly. That also
+ * holds for a witness whenever it is needed. An excused one counts as having
+ * room. Requests that need an exact figure wait for new reports. */
 #ifndef RAFTFS_STORAGED_SERVER_PEER_SPACE_H
 #define RAFTFS_STORAGED_SERVER_PEER_SPACE_H
 
+#include "common/holders.h"
 #include "storaged/peer/cluster.h"
+
+/* is_stopped: storaged is ending, and the request must fail. */
+typedef void peer_space_resume(void *ctx, void *request, bool is_stopped);
 
 struct peer_space {
 	struct cluster *cluster;
@@ -19,13 +24,18 @@ struct peer_space {
 				  room */
 	uint32_t full_ticks;   /* in a row, with such a majority */
 	int64_t asked_raw_ns;
+	struct peer_space_waiter *waiters;
+	struct ev_timer wait;
 	struct peer_space_report {
-		const struct peer_space *space;
+		struct peer_space *space;
 		uint32_t node;
 		bool is_asked;
-		uint64_t lack_bytes; /* UINT64_MAX: its disk is full */
-		uint64_t unused_bytes;
-		uint64_t capacity_bytes, available_bytes; /* 0 without roles */
+		int64_t asked_raw_ns;
+		int64_t fresh_until_raw_ns;
+		uint64_t lack_bytes;   /* UINT64_MAX: its disk is full */
+		uint64_t unused_bytes; /* for metadata */
+		struct holders_space room;
+		bool has_chunk_dir;
 	} reports[CONFIG_NODES_MAX]; /* by the place among the members */
 };
 
@@ -41,14 +51,25 @@ uint64_t peer_space_lack_bytes(struct peer_space *space);
 bool peer_space_is_short(struct peer_space *space, uint64_t bytes,
 			 bool own_is_short);
 
-/* A connected majority without this node is not full, and has so much free. */
-bool peer_space_others_have_room(struct peer_space *space, uint64_t bytes);
+/* The free space that metadata may use. It leaves half of the extra reserve of
+ * a disk that copies on write (D25). */
+uint64_t peer_space_for_metadata(uint64_t unused_bytes, uint64_t extra_bytes);
 
-/* For a witness: the space of the connected data node with the least room.
- * False: none has reported. */
-bool peer_space_of_data_nodes(const struct peer_space *space,
-			      uint64_t *capacity_bytes,
-			      uint64_t *available_bytes);
+/* Without a connected majority, data waits and is not refused. */
+bool peer_space_has_majority(const struct peer_space *space);
+
+/* As holders_space(), from the last reports and this node's own space. */
+struct holders_space peer_space_of_cluster(const struct peer_space *space,
+					   struct holders_space own);
+
+bool peer_space_has_chunk_dir(const struct peer_space *space);
+
+/* False: the reports are fresh, or cannot be had soon. True: `resume` is called
+ * from the loop when they have come, after half a second at most. */
+bool peer_space_await(struct peer_space *space, peer_space_resume *resume,
+		      void *ctx, void *request);
+/* Ends all that wait. */
+void peer_space_stop(struct peer_space *space);
 
 /* Once a second: the report of a full disk must not outlast it. A full leader
  * hands over if a majority without it has room, before its log stops. */

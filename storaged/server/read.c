@@ -373,7 +373,8 @@ static enum rfs_err look_space(struct request *request, struct kv *kv,
 {
 	struct query_state state;
 	enum rfs_err err = query_state(kv, &state);
-	const struct space space = space_now(deps_of(request)->space, kv);
+	const struct holders_space space =
+		space_now(deps_of(request)->space, kv);
 
 	reply->total_bytes = space.total_bytes;
 	reply->free_bytes = space.free_bytes;

@@ -1,6 +1,8 @@
 /* Some operations have a module of their own; the others read or change. */
 #include "storaged/server/router.h"
 
+#include <linux/falloc.h>
+
 #include "proto/file_op.h"
 #include "storaged/notify/mountpages.h"
 #include "storaged/notify/watches.h"
@@ -27,6 +29,22 @@ static void start_by_class(const struct router_deps *deps,
 		request_fail(request, RFS_ERR_INVALID, "no such operation");
 		return;
 	}
+}
+
+/* Its answer depends on the exact room of the other nodes. */
+static bool needs_space(const DistributedFs__FileRequest *message)
+{
+	return message->op == DISTRIBUTED_FS__FILE_OP__OP_STATFS ||
+	       (message->op == DISTRIBUTED_FS__FILE_OP__OP_FALLOCATE &&
+		(message->flags & ~(uint32_t)FALLOC_FL_KEEP_SIZE) == 0);
+}
+
+static void on_reports(void *deps, void *request, bool is_stopped)
+{
+	if (is_stopped)
+		request_fail(request, RFS_ERR_CLOSED, NULL);
+	else
+		start_by_class(deps, request);
 }
 
 static void take_load(struct request *request)
@@ -70,6 +88,9 @@ void router_start(const struct router_deps *deps, struct request *request)
 		take_load(request);
 		return;
 	default:
-		start_by_class(deps, request);
+		if (!needs_space(request->message) ||
+		    !peer_space_await(deps->space->peers, on_reports,
+				      (void *)deps, request))
+			start_by_class(deps, request);
 	}
 }

@@ -12,29 +12,22 @@
 #include "storaged/peer/members.h"
 #include "storaged/store/chunks.h"
 #include "storaged/store/disk.h"
+#include "storaged/store/reserve.h"
 #include "storaged/store/state.h"
 
-#define SCARCE_BYTES	 (UINT64_C(64) << 20) /* the stores of one mount */
-#define EXTENTS_MAX	 4096u		      /* looked at for one request */
-#define STORE_FREE_BYTES (UINT64_C(1) << 50)  /* S3 does not tell */
+#define SCARCE_BYTES	  (UINT64_C(64) << 20) /* the stores of one mount */
+#define EXTENTS_MAX	  4096u		       /* looked at for one request */
+#define STORE_FREE_BYTES  (UINT64_C(1) << 50)  /* S3 does not tell */
+#define DATA_PER_METADATA 1024u /* bytes of large files, at least */
 
-static uint64_t reserve_bytes(const struct space_deps *deps)
+static struct reserve fullest(const struct space_deps *deps)
 {
-	return state_reserve_bytes(deps->state,
-				   deps->rt->config->storage.reserve_bytes);
-}
-
-static uint64_t free_bytes_at(const struct space_deps *deps, int fd)
-{
-	const uint64_t reserve = reserve_bytes(deps);
-	const uint64_t free_bytes = disk_free_bytes(fd);
-
-	return free_bytes > reserve ? free_bytes - reserve : 0;
+	return reserve_on_fullest(deps->state, deps->rt->config);
 }
 
 static uint64_t local_free_bytes(const struct space_deps *deps)
 {
-	return free_bytes_at(deps, state_fullest_fd(deps->state));
+	return *deps->disk_full ? 0 : fullest(deps).room_bytes;
 }
 
 static enum role own_role(const struct space_deps *deps)
@@ -42,41 +35,44 @@ static enum role own_role(const struct space_deps *deps)
 	return members_role(deps->peers->members, runtime_self(deps->rt));
 }
 
-struct space space_of_node(const struct space_deps *deps, struct kv *kv)
+struct holders_space space_of_node(const struct space_deps *deps, struct kv *kv)
 {
+	const struct reserve of_chunks =
+		reserve_on(deps->state, deps->rt->config,
+			   disks_of_chunks(state_disks(deps->state)));
+	const uint64_t least_bytes = local_free_bytes(deps);
+	/* The other disks must take the metadata of that data. */
 	uint64_t free_bytes =
-		local_free_bytes(deps) > 0
-			? free_bytes_at(deps, chunks_dir_fd(deps->chunks))
-			: 0;
+		least_bytes > of_chunks.room_bytes / DATA_PER_METADATA
+			? of_chunks.room_bytes
+			: least_bytes * DATA_PER_METADATA;
 	struct catalog catalog;
 	struct meta meta;
 
-	if (own_role(deps) != ROLE_DATA ||
+	if (chunks_are_out(deps->chunks))
+		return (struct holders_space){0, 0};
+	if (own_role(deps) == ROLE_KEEP_ALL ||
 	    catalog_load(kv, &catalog) != RFS_ERR_OK ||
 	    catalog.mode != CATALOG_ON || meta_load(kv, &meta) != RFS_ERR_OK)
-		return (struct space){
-			disk_total_bytes(chunks_dir_fd(deps->chunks)),
-			free_bytes};
+		return (struct holders_space){
+			disk_total_bytes(of_chunks.disk->fd), free_bytes};
 	if (store_probe_fault(deps->store_probe)[0] == '\0' &&
 	    cache_admit(deps->cache, 0) != ROOM_NO)
 		free_bytes = STORE_FREE_BYTES;
-	return (struct space){meta.chunk_bytes + free_bytes, free_bytes};
+	return (struct holders_space){meta.chunk_bytes + free_bytes,
+				      free_bytes};
 }
 
-struct space space_now(const struct space_deps *deps, struct kv *kv)
+struct holders_space space_now(const struct space_deps *deps, struct kv *kv)
 {
-	struct space space;
+	const struct holders_space space =
+		peer_space_of_cluster(deps->peers, space_of_node(deps, kv));
 	struct meta meta;
 
-	if (own_role(deps) != ROLE_WITNESS && !chunks_are_out(deps->chunks))
-		return space_of_node(deps, kv);
-	if (peer_space_of_data_nodes(deps->peers, &space.total_bytes,
-				     &space.free_bytes))
+	if (space.total_bytes > 0 || meta_load(kv, &meta) != RFS_ERR_OK)
 		return space;
 	/* No disk is there to measure, but the files are not empty. */
-	if (meta_load(kv, &meta) != RFS_ERR_OK)
-		return (struct space){0, 0};
-	return (struct space){meta.chunk_bytes, 0};
+	return (struct holders_space){meta.chunk_bytes, 0};
 }
 
 /* Bytes of the range without data. Less than that, if there are many extents:
@@ -120,8 +116,7 @@ static enum rfs_err find_room(const struct space_deps *deps, struct kv *kv,
 				  meta.ts_ns) == RFS_ERR_DQUOT)
 		return RFS_ERR_DQUOT;
 	return bytes <= space_now(deps, kv).free_bytes ||
-			       peer_space_others_have_room(
-				       deps->peers, bytes + reserve_bytes(deps))
+			       !peer_space_has_majority(deps->peers)
 		       ? RFS_ERR_OK
 		       : RFS_ERR_NOSPC;
 }
@@ -155,8 +150,7 @@ bool space_admits_logged(const struct space_deps *deps)
  * without the store. */
 static uint64_t room_bytes(const struct space_deps *deps)
 {
-	const uint64_t free_bytes =
-		*deps->disk_full ? 0 : local_free_bytes(deps);
+	const uint64_t free_bytes = local_free_bytes(deps);
 	const uint64_t lack_bytes = peer_space_lack_bytes(deps->peers);
 
 	return free_bytes - MIN(free_bytes, lack_bytes);
@@ -165,6 +159,15 @@ static uint64_t room_bytes(const struct space_deps *deps)
 bool space_is_scarce(const struct space_deps *deps)
 {
 	return room_bytes(deps) < SCARCE_BYTES || !space_admits_logged(deps);
+}
+
+static uint64_t metadata_bytes(const struct space_deps *deps)
+{
+	const struct reserve reserve = reserve_on(
+		deps->state, deps->rt->config, state_disks(deps->state)->list);
+
+	return peer_space_for_metadata(disk_unused_bytes(reserve.disk->fd),
+				       reserve.extra_bytes);
 }
 
 bool space_refuses_metadata(const struct space_deps *deps,
@@ -181,8 +184,7 @@ bool space_refuses_metadata(const struct space_deps *deps,
 
 	return peer_space_is_short(deps->peers, least_bytes,
 				   !cache_admits_logged(deps->cache) &&
-					   disk_unused_bytes(state_dir_fd(
-						   deps->state)) < least_bytes);
+					   metadata_bytes(deps) < least_bytes);
 }
 
 /* While a quota is being counted, its room is not known. */

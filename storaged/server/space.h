@@ -1,4 +1,4 @@
-/* How much room is left: on this node's disk, and in quotas. */
+/* How much room is left: on this node, in the cluster, and in quotas. */
 #ifndef RAFTFS_STORAGED_SERVER_SPACE_H
 #define RAFTFS_STORAGED_SERVER_SPACE_H
 
@@ -6,6 +6,7 @@
 #include <stdint.h>
 
 #include "common/err.h"
+#include "common/holders.h"
 #include "storaged/core/command.h"
 #include "storaged/core/record/kv.h"
 #include "storaged/runtime.h"
@@ -22,19 +23,15 @@ struct space_deps {
 	struct peer_space *peers;
 };
 
-struct space {
-	uint64_t total_bytes;
-	uint64_t free_bytes;
-};
+/* The file data that this node can take until it counts as full, and the size
+ * of its disk for chunks. With the object store on, all file data counts as
+ * used, and a PiB as free while the store takes data; but not in ROLE_KEEP_ALL.
+ */
+struct holders_space space_of_node(const struct space_deps *deps,
+				   struct kv *kv);
 
-/* Of this node's disk for chunks, until the node counts as full. With the
- * object store on, all file data counts as used, and a PiB as free while the
- * store takes data; but only in ROLE_DATA. */
-struct space space_of_node(const struct space_deps *deps, struct kv *kv);
-
-/* The same, but a witness shows the space of the data nodes, and so does a node
- * whose disk for chunks is out. */
-struct space space_now(const struct space_deps *deps, struct kv *kv);
+/* The figures of df: the data that a writer can store now, through any node. */
+struct holders_space space_now(const struct space_deps *deps, struct kv *kv);
 
 /* Is there room now for the data that a FALLOCATE is made for? It reserves
  * nothing, so this is asked once, before the command, of a fresh state.

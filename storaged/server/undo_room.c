@@ -183,7 +183,7 @@ static bool note_lack(struct undo_room *room, uint64_t bytes)
 
 	if (state_begin_read(room->space->state, &kv) != RFS_ERR_OK)
 		return false;
-	const struct space space = space_now(room->space, &kv);
+	const struct holders_space space = space_now(room->space, &kv);
 
 	state_end_read(room->space->state, &kv);
 	if (bytes > space.total_bytes)

@@ -44,6 +44,7 @@
 #include "storaged/store/disk.h"
 #include "storaged/log/state_scrub.h"
 #include "storaged/store/packs.h"
+#include "storaged/store/reserve.h"
 #include "storaged/store/state.h"
 #include "storaged/time/wallclocks.h"
 
@@ -82,13 +83,18 @@ static void fill_roles(const struct control_deps *deps, struct kv *kv)
 		roles[i].role = member->node.role;
 		roles[i].excused = member->node.is_excused;
 		roles[i].voter = member->voter;
+		roles[i].voter_before = members->joint && member->voter_before;
+		roles[i].joining = member->is_joining;
 		list[i] = &roles[i];
 		if (member->node.role != ROLE_DATA)
 			status.n_roles = members->count;
 	}
-	const struct space space = space_of_node(deps->data.space, kv);
+	const struct holders_space space = space_of_node(deps->data.space, kv);
 
-	status.roles = list;
+	status.roles = status.plain_members = list;
+	status.n_plain_members = members->count - status.n_roles;
+	status.peer_has_chunk_dir =
+		peer_space_has_chunk_dir(deps->data.space->peers);
 	status.capacity_bytes = space.total_bytes;
 	status.available_bytes = space.free_bytes;
 }
@@ -105,14 +111,25 @@ static void fill_links(const struct control_peers *peers)
 	}
 }
 
-static void fill_disks(const struct disks *disks)
+static void fill_disks(const struct state *state, const struct config *config)
 {
-	const struct disks_entry *fullest = disks_fullest(disks);
+	const struct disks *disks = state_disks(state);
+	const struct disks_entry *of_chunks = disks_of_chunks(disks);
+	const struct reserve fullest = reserve_on_fullest(state, config);
 
-	status.free_bytes = disk_free_bytes(fullest->fd);
-	status.lacks_inodes = disk_lacks_inodes(fullest->fd);
-	if (status.disk_full && disks->count > 1 && fullest->dir != NULL)
-		status.full_dir = (char *)fullest->dir;
+	status.free_bytes = fullest.free_bytes;
+	status.extra_reserve_bytes = fullest.extra_bytes;
+	status.lacks_inodes = disk_lacks_inodes(fullest.disk->fd);
+	status.lacks_blocks = disks_lack_blocks(disks);
+	if (status.disk_full && disks->count > 1 && fullest.disk->dir != NULL)
+		status.full_dir = (char *)fullest.disk->dir;
+	if (status.chunk_disk == NULL || of_chunks->dir != NULL)
+		return;
+	status.chunk_disk->data_dir = (char *)config->data_dir;
+	status.chunk_disk->room_bytes =
+		reserve_on(state, config, of_chunks).room_bytes;
+	status.chunk_disk->data_dir_room_bytes =
+		reserve_in_data_dir(state, config).room_bytes;
 }
 
 static void fill_data(const struct control_data *data, bool is_witness)
@@ -124,6 +141,7 @@ static void fill_data(const struct control_data *data, bool is_witness)
 	status.chunk_bytes =
 		(is_witness ? packs.live_bytes : packs.file_bytes) +
 		chunks_bytes(data->chunks);
+	status.packed_bytes = packs.live_bytes;
 	status.read_errors = sectors_read_errors();
 	status.failed_syncs = packs.failed_syncs;
 	status.disk_full = *data->disk_full;
@@ -195,9 +213,9 @@ static void fill(const struct control_deps *deps,
 	wallclocks_report(deps->wallclocks, state, &status);
 	fill_data(&deps->data, members_is_witness(deps->peers.members,
 						  runtime_self(deps->rt)));
-	fill_disks(state_disks(deps->state));
 	chunk_disk_report(deps->data.chunk_disk, state_dir_fd(deps->state),
 			  &status);
+	fill_disks(deps->state, deps->rt->config);
 	fill_peers(&deps->peers);
 	fill_links(&deps->peers);
 }

@@ -1,6 +1,7 @@
 /* Measures the disk, and saves the samples of its growth. */
 #include "storaged/status/disk_usage.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
 #include <sys/statvfs.h>
@@ -11,6 +12,8 @@
 #include "storaged/data/backfill.h"
 #include "storaged/data/cache.h"
 #include "storaged/store/disk.h"
+#include "storaged/store/packs.h"
+#include "storaged/store/reserve.h"
 #include "storaged/store/state.h"
 
 #define FILE_NAME    "growth"
@@ -29,6 +32,7 @@ struct disk_usage {
 	struct growth growth;
 	struct growth_sample now;
 	DistributedFs__DiskSupply supplies[GROWTH_KINDS];
+	char disk_names[GROWTH_KINDS][CONFIG_PATH_MAX + 32];
 };
 
 /* --- the file --- */
@@ -79,8 +83,8 @@ static void save(struct disk_usage *usage)
 /* --- the disk --- */
 
 struct amounts {
-	uint64_t used, available, cached, reserve;
-	uint64_t used_by_all; /* file systems of the node */
+	const struct disks_entry *disk;
+	uint64_t used, available, evictable, reserve;
 };
 
 static bool store_is_away(const struct store_probe *probe)
@@ -89,67 +93,112 @@ static bool store_is_away(const struct store_probe *probe)
 	       store_probe_fault(probe)[0] != '\0';
 }
 
+static uint64_t remaining(const struct amounts *amounts)
+{
+	const uint64_t room =
+		amounts->available + MIN(amounts->evictable, amounts->used);
+
+	return room - MIN(room, amounts->reserve);
+}
+
+static char *name_disk(struct disk_usage *usage, enum growth_kind kind,
+		       const struct disks_entry *disk)
+{
+	const struct config *config = usage->deps.rt->config;
+	const struct disks *disks = state_disks(usage->deps.state);
+	const size_t size = sizeof(usage->disk_names[kind]);
+	char *name = usage->disk_names[kind];
+
+	if (disks->count == 1)
+		name[0] = '\0';
+	else if (disk->dir == NULL)
+		snprintf(name, size, "chunk_dir %s", config->chunk_dir);
+	else if (disk == disks->list)
+		snprintf(name, size, "data_dir %s", config->data_dir);
+	else
+		snprintf(name, size, "%s/%s", config->data_dir, disk->dir);
+	return name;
+}
+
+/* Of several file systems, the one with the least share left is reported. A
+ * file system without a size, like the inodes of btrfs, has no limit. */
 static void take(struct disk_usage *usage, enum growth_kind kind,
-		 struct amounts disk)
+		 const struct amounts *disks, uint64_t cached)
 {
 	DistributedFs__DiskSupply *supply = &usage->supplies[kind];
-	const uint64_t cached = MIN(disk.cached, disk.used);
-	const uint64_t evictable =
-		store_is_away(usage->deps.store_probe) ? 0 : cached;
-	const uint64_t room = disk.available + evictable;
+	const struct amounts *worst = disks;
+	double least_share = 2;
+	uint64_t used = 0;
 
-	usage->now.used[kind] = disk.used_by_all - cached;
+	for (uint32_t i = 0; i < state_disks(usage->deps.state)->count; i++) {
+		const double size =
+			(double)(disks[i].used + disks[i].available);
+
+		used += disks[i].used;
+		if (size > 0 &&
+		    (double)remaining(&disks[i]) / size < least_share) {
+			worst = &disks[i];
+			least_share = (double)remaining(worst) / size;
+		}
+	}
+	usage->now.used[kind] = used - MIN(used, cached);
 	const struct growth_rate rate =
 		growth_rate(&usage->growth, &usage->now, kind);
 
 	distributed_fs__disk_supply__init(supply);
-	supply->capacity = disk.used + disk.available;
-	supply->remaining = room - MIN(room, disk.reserve);
-	supply->evictable = evictable;
+	supply->capacity = worst->used + worst->available;
+	supply->remaining = remaining(worst);
+	supply->evictable = MIN(worst->evictable, worst->used);
 	supply->growth_per_day = rate.per_day;
 	supply->growth_span_ns = rate.span_ns;
-}
-
-/* Of several file systems, the one with the least share left is reported. */
-static void count_disk(struct amounts *worst, uint64_t used, uint64_t available)
-{
-	if (worst->used == 0 ||
-	    (double)available * (double)worst->used <
-		    (double)worst->available * (double)used) {
-		worst->used = used;
-		worst->available = available;
-	}
-	worst->used_by_all += used;
+	supply->disk = name_disk(usage, kind, worst->disk);
 }
 
 static bool measure(struct disk_usage *usage)
 {
 	const struct disk_usage_deps *deps = &usage->deps;
 	const struct disks *disks = state_disks(deps->state);
-	const uint64_t reserve_bytes = state_reserve_bytes(
-		deps->state, deps->rt->config->storage.reserve_bytes);
+	struct amounts bytes[DISKS_MAX] = {0}, inodes[DISKS_MAX] = {0};
+	struct packs_usage packs;
 	struct cache_size cached;
 	struct statvfs st;
 
 	if (!cache_evictable(deps->cache, &cached))
 		return false;
-	struct amounts bytes = {.cached = cached.bytes,
-				.reserve = reserve_bytes};
-	struct amounts inodes = {
-		.cached = cached.files,
-		.reserve = reserve_bytes / MIB, /* as in disk_free_bytes() */
-	};
-
+	packs_usage(deps->packs, &packs);
 	for (uint32_t i = 0; i < disks->count; i++) {
-		if (fstatvfs(disks->list[i].fd, &st) != 0)
+		const struct disks_entry *disk = &disks->list[i];
+		const uint64_t reserve_bytes =
+			reserve_on(deps->state, deps->rt->config, disk).bytes;
+
+		if (fstatvfs(disk->fd, &st) != 0)
 			return false;
-		count_disk(&bytes, (st.f_blocks - st.f_bfree) * st.f_frsize,
-			   st.f_bavail * st.f_frsize);
-		count_disk(&inodes, st.f_files - st.f_ffree, st.f_favail);
+		bytes[i] = (struct amounts){
+			.disk = disk,
+			.used = (st.f_blocks - st.f_bfree) * st.f_frsize,
+			.available = st.f_bavail * st.f_frsize,
+			.reserve = reserve_bytes,
+		};
+		inodes[i] = (struct amounts){
+			.disk = disk,
+			.used = st.f_files - st.f_ffree,
+			.available = st.f_favail,
+			/* As in disk_free_bytes(). */
+			.reserve = reserve_bytes / MIB,
+		};
+		if (store_is_away(deps->store_probe))
+			continue;
+		/* The other disks have only the small part of the cache. */
+		const bool has_chunks = disk == disks_of_chunks(disks);
+
+		bytes[i].evictable =
+			has_chunks ? cached.bytes
+				   : MIN(cached.bytes, packs.live_bytes);
+		inodes[i].evictable = has_chunks ? cached.files : 0;
 	}
 	usage->now.wall_ns = clock_wall_ns();
-	take(usage, GROWTH_BYTES, bytes);
-	take(usage, GROWTH_INODES, inodes);
+	take(usage, GROWTH_BYTES, bytes, cached.bytes);
+	take(usage, GROWTH_INODES, inodes, cached.files);
 	return true;
 }
 

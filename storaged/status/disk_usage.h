@@ -18,6 +18,7 @@ struct disk_usage_deps {
 	struct work_pool *pool;
 	const struct state *state;
 	const struct cache *cache;
+	struct packs *packs;
 	const struct store_probe *store_probe;
 	const struct backfill *backfill;
 	int dir_fd;

@@ -4,7 +4,10 @@
 #ifndef RAFTFS_STORAGED_STORE_DISKS_H
 #define RAFTFS_STORAGED_STORE_DISKS_H
 
+#include <stdbool.h>
 #include <stdint.h>
+
+#include "common/os/cow.h"
 
 #define DISKS_MAX 7u
 
@@ -13,6 +16,7 @@ struct disks {
 	struct disks_entry {
 		int fd;		 /* for the questions of disk.h about space */
 		const char *dir; /* below data_dir; NULL: it is chunk_dir */
+		struct cow_disk cow;
 	} list[DISKS_MAX];
 };
 
@@ -21,10 +25,18 @@ struct disks {
 void disks_find(struct disks *disks, const char *dir, int dir_fd);
 void disks_close(struct disks *disks);
 
-/* The fd stays borrowed. -1: that disk does not count. Does not block. */
+/* The fd stays borrowed. -1: that disk does not count. Nor does it if data_dir
+ * has the same file system. */
 void disks_set_chunk_dir(struct disks *disks, int fd);
 
-/* The one with the least disk_free_bytes(). */
-const struct disks_entry *disks_fullest(const struct disks *disks);
+/* Once a second: follows the sizes of the file systems. */
+void disks_measure(struct disks *disks);
+
+/* The one for large data. */
+const struct disks_entry *disks_of_chunks(const struct disks *disks);
+
+/* A file system of data_dir copies on write, and has no block left. Nothing
+ * can be written there, not even the log. */
+bool disks_lack_blocks(const struct disks *disks);
 
 #endif

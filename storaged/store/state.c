@@ -867,9 +867,9 @@ void state_set_chunk_dir(struct state *state, int fd)
 	disks_set_chunk_dir(&state->disks, fd);
 }
 
-int state_fullest_fd(const struct state *state)
+void state_measure_disks(struct state *state)
 {
-	return disks_fullest(&state->disks)->fd;
+	disks_measure(&state->disks);
 }
 
 uint64_t state_reserve_bytes(const struct state *state, uint64_t reserve_bytes)

@@ -185,9 +185,9 @@ void state_set_copying(struct state *state, bool copying);
 /* storaged's directory; borrowed. */
 int state_dir_fd(const struct state *state);
 
-/* All file systems of the node, and a descriptor on the fullest; borrowed. */
+/* All file systems of the node; borrowed. */
 const struct disks *state_disks(const struct state *state);
-int state_fullest_fd(const struct state *state);
+void state_measure_disks(struct state *state);
 void state_set_chunk_dir(struct state *state, int fd); /* as in disks.h */
 
 #endif

@@ -18,7 +18,7 @@ BY_TEST = {
 BY_SIMULATOR = {
     'd19-staged-is-durable': ('storaged/data/staging.c', 'awaits_seal = stage->is_closed = true;',
                               'durable |= UINT64_C(1) << i;'),
-    'd19-one-copy-is-enough': ('storaged/data/group_sync.c', 'members_decide(members, holders)', 'holders != 0'),
+    'd19-one-copy-is-enough': ('storaged/data/group_sync.c', 'members_hold(members, holders)', 'holders != 0'),
 }
 
 MUTANTS = {**BY_TEST, **BY_SIMULATOR}

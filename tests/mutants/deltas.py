@@ -18,7 +18,9 @@ MUTANTS = {
     'deltas-difference-keeps-records': ('storaged/store/migrate.c', 'changeset_delete(set, base->key)', '(void)0'),
     'deltas-old-meta-is-noted': (DELTAS, '|| !has_other_meta(note)', '|| true'),
     'deltas-reader-lacks-chunks': (CHECKPOINT, 'MAX(index, cp->released_index)', 'index'),
-    'd18-one-answer-is-enough': ('storaged/data/chunk_poll.c', 'members_decide(poll->members, set)', 'set != 0'),
+    'd18-one-answer-is-enough': ('storaged/data/chunk_poll.c',
+                                 'members_hold(poll->members, set) : members_decide(poll->members, set)',
+                                 'set != 0 : set != 0'),
     'd18-later-chunk-is-freed': (
         'storaged/data/chunk_gc.c', '&& was_issued(kv, chunk)', '&& (was_issued(kv, chunk) | 1)'),
 }

@@ -3,6 +3,7 @@
 BACKFILL = 'storaged/data/backfill.c'
 CHUNK_DISK = 'storaged/data/chunk_disk.c'
 COPY_COUNT = 'storaged/core/copies/copy_count.c'
+HOLDERS = 'common/holders.c'
 READ_BACK = 'storaged/data/read_back.c'
 ROLES = 'raftd/roles.c'
 UPLOAD = 'storaged/data/upload.c'
@@ -25,6 +26,8 @@ MUTANTS = {
     'n7-leads-on': ('raftd/core/fitness.c', 'return reasons | raft->fitness.role;',
                     'return reasons & ~RAFT_UNFIT_WITNESS;'),
     'n8-trusts-lost-store': (COPY_COUNT, '!j.removal.needs_store &&', ''),
+    'n9-never-counts': (HOLDERS, 'size_of(set & voters) + stand_ins', 'size_of(set & voters) + 0 * stand_ins'),
+    'n9-counts-for-anyone': (HOLDERS, 'voters & holders->witnesses & ~set', 'voters & ~set'),
     'keep-all-evicts': ('storaged/data/cache.c', 'cache->role == ROLE_DATA ? catalog.mode',
                         'cache->role != ROLE_WITNESS ? catalog.mode'),
     'keep-all-not-refilled': (BACKFILL, 'if (b->role != ROLE_DATA)', 'if (b->role == ROLE_WITNESS)'),
@@ -48,6 +51,7 @@ ASKED: dict[str, object] = {
                     ['--roles', '--scenario', 'copies']),
     **dict.fromkeys(('keep-all-evicts', 'keep-all-not-refilled', 'n8-trusts-lost-store'),
                     ['--roles', '--scenario', 'objects']),
+    **dict.fromkeys(('n9-never-counts', 'n9-counts-for-anyone'), 'common/holders_test'),
     'd23-takes-chunks': 'storaged/data/chunk_disk_test',
     'd23-waits-for-disk': 'common/work_test',
 }

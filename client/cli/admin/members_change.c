@@ -24,6 +24,8 @@
 #include "common/os/keys.h"
 #include "common/units.h"
 #include "common/value.h"
+#include "health/capacity.h"
+#include "health/store.h"
 #include "health/usage_summary.h"
 #include "proto/address.h"
 #include "proto/member.h"
@@ -203,6 +205,7 @@ static bool take_option(void *ctx, int letter, const char *value)
 		change->is_forced = true;
 		return change->kind == KIND(REMOVE) ||
 		       change->kind == KIND(ABOUT) ||
+		       change->kind == KIND(ROLE) ||
 		       change->kind == KIND(REPLACE);
 	case 'n':
 		return change->no_wait = true;
@@ -918,6 +921,71 @@ static const char *find_backup_node(struct change *change,
 	return is_replaced ? change->replaces : change->name;
 }
 
+/* The node with the most data also knows how much of it is small. */
+static const DistributedFs__StorageStatus *
+find_whole(const struct collect_nodes *nodes)
+{
+	const DistributedFs__StorageStatus *whole = NULL;
+
+	for (size_t i = 0; i < nodes->count; i++) {
+		const DistributedFs__StorageStatus *storage =
+			collect_storage(&nodes->node[i]);
+
+		if (storage != NULL &&
+		    (whole == NULL ||
+		     storage->chunk_bytes > whole->chunk_bytes))
+			whole = storage;
+	}
+	return whole;
+}
+
+static int check_room_among(const struct change *change,
+			    const struct collect_nodes *nodes)
+{
+	const struct collect_node *node =
+		collect_named(nodes, change->node.name);
+	char why[256], has[24], needs[24];
+	struct capacity_need need;
+
+	/* With an object store, a data node needs only a cache. */
+	if (change->node.role == ROLE_DATA &&
+	    store_mode_is(store_newest(nodes), "on"))
+		return CLI_OK;
+	if (node == NULL || collect_storage(node) == NULL)
+		return give_up(change, "it does not answer, so its room is not "
+				       "known; start it, or add --force");
+	if (capacity_takes_all(collect_storage(node), find_whole(nodes), &need))
+		return CLI_OK;
+	snprintf(why, sizeof(why),
+		 "it has room for %s%s, and must fetch %s; free space there or "
+		 "enlarge that disk, or add --force",
+		 units_format_size(need.room_bytes / KIB * KIB, has,
+				   sizeof(has)),
+		 need.where,
+		 units_format_size(need.needed_bytes, needs, sizeof(needs)));
+	return give_up(change, why);
+}
+
+/* A member that is to keep more data must have room for it, like a new one. */
+static int check_room(struct change *change,
+		      const DistributedFs__MemberStatus *member)
+{
+	struct collect_nodes nodes;
+
+	if (change->kind != KIND(ROLE) || change->is_forced ||
+	    change->node.role == ROLE_WITNESS ||
+	    members_role_of(member) == change->node.role ||
+	    members_role_of(member) == ROLE_KEEP_ALL)
+		return CLI_OK;
+	int status = target_collect_cluster(change->cli, &nodes);
+
+	if (status != CLI_OK)
+		return status;
+	status = check_room_among(change, &nodes);
+	collect_nodes_free(&nodes);
+	return status;
+}
+
 /* raftd knows neither the cluster's version nor its schedules. */
 static int check_role(struct change *change,
 		      const DistributedFs__MembersStatus *members)
@@ -954,6 +1022,9 @@ static int run(struct change *change)
 		status = resolve(change, reply->members);
 	if (status == CLI_OK && !change->is_resumed)
 		status = check_role(change, reply->members);
+	if (status == CLI_OK && !change->is_resumed)
+		status = check_room(change,
+				    members_by_id(reply->members, change->id));
 	if (status == CLI_OK && !change->is_resumed) {
 		backup_node = find_backup_node(change, reply->members);
 		status = check_copies(change, reply->members);

@@ -12,6 +12,7 @@
 #include "client/cli/files/mode_change.h"
 #include "client/cli/files/host_paths.h"
 #include "client/cli/target.h"
+#include "health/capacity.h"
 #include "health/store.h"
 #include "health/verdict.h"
 #include "common/output/json.h"
@@ -363,11 +364,69 @@ static void print_kept(struct raftfs *fs, const struct raftfs_history *history)
 			       : "");
 }
 
+/* NULL: that node does not have two disks. */
+static const DistributedFs__ChunkDiskStatus *
+two_disks_of(const struct collect_node *node)
+{
+	const DistributedFs__StorageStatus *storage = collect_storage(node);
+
+	return storage != NULL && capacity_has_two_disks(storage)
+		       ? storage->chunk_disk
+		       : NULL;
+}
+
+static void print_short_disk(const struct collect_node *node)
+{
+	const DistributedFs__ChunkDiskStatus *disks = two_disks_of(node);
+	char small[24], large[24];
+
+	if (disks == NULL)
+		return;
+	const bool is_data_dir = capacity_data_dir_is_short(disks);
+
+	printf("%s: %s %s is the fuller disk; room for %s in data_dir, %s in "
+	       "chunk_dir\n",
+	       collect_name(node), is_data_dir ? "data_dir" : "chunk_dir",
+	       is_data_dir ? disks->data_dir : disks->dir,
+	       units_format_size(disks->data_dir_room_bytes, small,
+				 sizeof(small)),
+	       units_format_size(disks->room_bytes, large, sizeof(large)));
+}
+
+static void print_disks_json(struct json *json,
+			     const struct collect_nodes *nodes)
+{
+	bool is_open = false;
+
+	for (size_t i = 0; i < nodes->count; i++) {
+		const DistributedFs__ChunkDiskStatus *disks =
+			two_disks_of(&nodes->node[i]);
+
+		if (disks == NULL)
+			continue;
+		if (!is_open)
+			json_open(json, "disks", '[');
+		is_open = true;
+		json_open(json, NULL, '{');
+		json_text(json, "node", collect_name(&nodes->node[i]));
+		json_text(json, "fuller",
+			  capacity_data_dir_is_short(disks) ? "data_dir"
+							    : "chunk_dir");
+		json_uint(json, "data_dir_available_bytes",
+			  disks->data_dir_room_bytes);
+		json_uint(json, "chunk_dir_available_bytes", disks->room_bytes);
+		json_close(json, '}');
+	}
+	if (is_open)
+		json_close(json, ']');
+}
+
 /* `objects` is NULL without an object store. */
 static void print_df_json(const struct raftfs_space *space,
 			  const struct raftfs_history *history,
 			  const struct raftfs_objects *objects,
-			  const struct roles_witnesses *witnesses)
+			  const struct roles_witnesses *witnesses,
+			  const struct collect_nodes *nodes)
 {
 	struct json json;
 
@@ -383,22 +442,8 @@ static void print_df_json(const struct raftfs_space *space,
 		json_uint(&json, "waiting_bytes", objects->waiting_bytes);
 	}
 	verdict_json_witnesses(&json, witnesses);
+	print_disks_json(&json, nodes);
 	json_close(&json, '}');
-}
-
-/* Only a user of the control sockets learns of them. The other nodes are asked
- * only in a cluster with a witness, because a silent one delays the answer. */
-static void find_witnesses(const struct cli *cli,
-			   struct roles_witnesses *witnesses)
-{
-	struct collect_nodes nodes;
-
-	*witnesses = (struct roles_witnesses){.count = 0};
-	if (!target_has_role(cli, ROLE_WITNESS) ||
-	    !target_try_cluster(cli, &nodes))
-		return;
-	roles_find_witnesses(&nodes, witnesses);
-	collect_nodes_free(&nodes);
 }
 
 /* Sizes always have units; -h is accepted because people type it. */
@@ -416,6 +461,7 @@ int command_df(struct cli *cli, int argc, char **argv)
 	struct raftfs_objects objects;
 	char total[24], free_text[24], used[24], places[STORE_TEXT_MAX];
 	struct roles_witnesses witnesses;
+	struct collect_nodes nodes;
 	char text[ROLES_TEXT_BYTES];
 	bool human;
 	int status = cli_long_options(cli, "df", &argc, &argv, "h", longs,
@@ -447,10 +493,17 @@ int command_df(struct cli *cli, int argc, char **argv)
 	err = raftfs_objects(cli->fs, &objects);
 	if (err != RFS_ERR_OK && err != RFS_ERR_NOTSUP)
 		return cli_fail("df", err);
-	find_witnesses(cli, &witnesses);
+	/* Only a user of the control sockets learns of single nodes. They are
+	 * asked only where it matters, because a silent one delays the answer.
+	 */
+	if (!target_has_special_disks(cli) || !target_try_cluster(cli, &nodes))
+		nodes = (struct collect_nodes){.count = 0};
+	roles_find_witnesses(&nodes, &witnesses);
 	if (cli->json) {
 		print_df_json(&space, &history,
-			      err == RFS_ERR_OK ? &objects : NULL, &witnesses);
+			      err == RFS_ERR_OK ? &objects : NULL, &witnesses,
+			      &nodes);
+		collect_nodes_free(&nodes);
 		return CLI_OK;
 	}
 	printf("%s total, %s used, %s free, %" PRIu64 " files\n",
@@ -460,6 +513,9 @@ int command_df(struct cli *cli, int argc, char **argv)
 				 sizeof(free_text)),
 	       space.files);
 	print_kept(cli->fs, &history);
+	for (size_t i = 0; i < nodes.count; i++)
+		print_short_disk(&nodes.node[i]);
+	collect_nodes_free(&nodes);
 	if (witnesses.count > 0)
 		puts(roles_text(&witnesses, "\n", text));
 	if (err == RFS_ERR_OK)

@@ -47,8 +47,8 @@ start 1 2 3
 wait_until 60 serving && turn_on 1 && add 1 /large 20000000 && add 2 /medium 300000 && add 3 /small 3000 &&
 	wait_until 20 is_cold 2 && wait_until 20 has_no_chunks 3 && wait_until 20 has_all 1
 ok "with cache = 0, only the node that keeps all has the uploaded data" $?
-rfs 1 df --json | jq -e '.total_bytes < 1e15' >/dev/null
-ok "its df shows its disk" $?
+rfs 1 df --json | jq -e '.free_bytes > 1e15' >/dev/null
+ok "its df shows the room of the store, which the other two can use without it" $?
 refuses 'still reaches' objects 1 on --force && objects_is 1 damaged_objects 0
 ok "a bucket that is not lost is not filled again" $?
 

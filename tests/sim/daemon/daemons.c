@@ -60,6 +60,7 @@ static void draw_config(struct world *world, struct config *config)
 	config->storage.journal_bytes = 64 * KIB;
 	config->storage.watch_bytes = MIB;
 	config->storage.reserve_bytes = MIB;
+	config->storage.reserve_set = true;
 	config->storage.session_timeout_ns =
 		world_between(world, 5, 20) * NS_PER_SEC;
 	if (world->options.scenario == SCENARIO_THIN)

@@ -307,6 +307,7 @@ static void tell_members(struct raftd_side *side)
 		members[i].id = member->id;
 		members[i].voter = member->voter;
 		members[i].voter_before = member->voter_before;
+		members[i].promote = member->promote;
 		members[i].about = &abouts[i];
 		list[i] = &members[i];
 	}

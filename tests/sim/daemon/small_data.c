@@ -102,7 +102,7 @@ bool check_giving_up(struct packs *packs, uint64_t id)
 		    (node != self->index && may_count(self->world, node, id)))
 			set |= 1u << i;
 	}
-	if (!members_decide(members, set))
+	if (!members_hold(members, set))
 		world_violate(self->world, self->id, "record-majority",
 			      "chunk %016" PRIx64 " is given up too early", id);
 	return true;

@@ -34,6 +34,7 @@
 struct voter_set {
 	uint32_t nodes;
 	int64_t seen_ns;
+	uint32_t witnesses, joining; /* at any time while it was seen */
 };
 
 struct ids {
@@ -435,16 +436,32 @@ static bool needs_majority(const struct fschunk *chunk)
 
 static void note_voters(struct fschunks *chunks, struct raft_membership now)
 {
-	uint32_t nodes = 0, at = 0;
+	uint32_t nodes = 0, witnesses = 0, joining = 0, at = 0;
 
-	for (uint32_t i = 0; i < now.count; i++)
-		nodes |= (uint32_t)now.members[i].voter
-			 << (now.members[i].id - 1);
+	for (uint32_t i = 0; i < now.count; i++) {
+		const struct raft_member *member = &now.members[i];
+		const uint32_t bit = 1u << (member->id - 1);
+
+		nodes |= member->voter ? bit : 0;
+		if (node_roles_describe(chunks->world, member).role ==
+		    ROLE_WITNESS)
+			witnesses |= bit;
+		else if (member->promote && !member->voter)
+			joining |= bit;
+	}
 	while (at < chunks->set_count && chunks->sets[at].nodes != nodes)
 		at++;
 	CHECK(at < SETS_MAX);
+	if (at < chunks->set_count &&
+	    chunks->sets[at].seen_ns + UPLOAD_NS > chunks->world->now_ns) {
+		witnesses |= chunks->sets[at].witnesses;
+		joining |= chunks->sets[at].joining;
+	}
 	chunks->set_count = MAX(chunks->set_count, at + 1);
-	chunks->sets[at] = (struct voter_set){nodes, chunks->world->now_ns};
+	chunks->sets[at] = (struct voter_set){.nodes = nodes,
+					      .seen_ns = chunks->world->now_ns,
+					      .witnesses = witnesses,
+					      .joining = joining};
 }
 
 static void note_all_voters(struct fschunks *chunks)
@@ -464,6 +481,18 @@ static bool is_majority(uint32_t nodes, uint32_t voters)
 	       __builtin_popcount(voters);
 }
 
+/* N9: each joining node among `nodes` counts for one witness that is not. */
+static uint32_t stood_in_for(const struct voter_set *set, uint32_t nodes)
+{
+	uint32_t lacking = set->witnesses & set->nodes & ~nodes, counted = 0;
+
+	for (int n = __builtin_popcount(nodes & set->joining); n > 0; n--) {
+		counted |= lacking & -lacking;
+		lacking &= ~counted;
+	}
+	return counted;
+}
+
 static void check_majority(struct fschunks *chunks, struct fschunk *chunk)
 {
 	struct world *world = chunks->world;
@@ -479,6 +508,17 @@ static void check_majority(struct fschunks *chunks, struct fschunk *chunk)
 		if (chunks->sets[i].seen_ns + UPLOAD_NS > world->now_ns &&
 		    is_majority(nodes, chunks->sets[i].nodes))
 			chunk->voters = chunks->sets[i].nodes;
+	for (uint32_t i = chunks->set_count; !chunk->voters && i-- > 0;) {
+		const struct voter_set *set = &chunks->sets[i];
+		const uint32_t counted = stood_in_for(set, nodes);
+
+		if (set->seen_ns + UPLOAD_NS > world->now_ns &&
+		    is_majority(nodes | counted, set->nodes)) {
+			chunk->voters = set->nodes;
+			chunk->excused |= counted;
+			nodes |= counted;
+		}
+	}
 	if (!is_majority(nodes, chunk->voters))
 		world_violate(world, 0, "chunk-majority",
 			      "chunk %016" PRIx64 " is in use, and only the "

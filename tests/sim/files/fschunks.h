@@ -3,7 +3,8 @@
  *  chunk-majority   F1: a chunk that the log names is on a majority of disks,
  *                   with the right content. A disk that was lost or damaged
  *                   or has left since then counts. So does a witness that was
- *                   excused at that entry (N6), or has dropped it (N3)
+ *                   excused at that entry (N6), has dropped it (N3), or for
+ *                   which a joining node has it (N9)
  *  block-kept       E2, E4: each block of such a chunk is sound on a member
  *  chunk-kept       F7: a node deletes a chunk only after it has a
  *                   checkpoint at or past the entry that freed it. That is

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <cmocka.h>
 
+#include "health/capacity.h"
 #include "health/health.h"
 #include "common/units.h"
 
@@ -1253,6 +1254,48 @@ static void room_is_that_of_chunk_dir_without_its_reserve(void **state)
 	assert_int_equal(verdict.witnesses.available_bytes, 400);
 }
 
+static void removals_are_promised_only_with_a_majority_of_logs(void **state)
+{
+	struct verdict verdict;
+	struct scene s;
+
+	(void)state;
+	draw(&s);
+	s.stores[0].disk_full = true;
+	s.rafts[1].disk_full = true;
+	health_check(&s.nodes, "", &verdict);
+	assert_non_null(strstr(verdict.faults[0].effect, "removing works"));
+	assert_non_null(strstr(verdict.faults[1].effect, "other nodes go on"));
+	s.stores[2].lacks_blocks = true;
+	health_check(&s.nodes, "", &verdict);
+	assert_int_equal(verdict.fault_count, 3);
+	for (size_t i = 0; i < verdict.fault_count; i++)
+		assert_null(strstr(verdict.faults[i].effect, "removing works"));
+	assert_non_null(strstr(verdict.faults[2].effect, "removals too"));
+}
+
+static void a_new_role_needs_room_on_each_disk(void **state)
+{
+	DistributedFs__ChunkDiskStatus disks = {.fault = (char *)"",
+						.data_dir = (char *)"/ssd",
+						.data_dir_room_bytes = 99,
+						.room_bytes = 849};
+	const DistributedFs__StorageStatus whole = {.bytes = 1000,
+						    .packed_bytes = 100};
+	const DistributedFs__StorageStatus node = {.chunk_bytes = 50,
+						   .chunk_disk = &disks};
+	struct capacity_need need;
+
+	(void)state;
+	assert_false(capacity_takes_all(&node, &whole, &need));
+	assert_string_equal(need.where, " in data_dir");
+	disks.data_dir_room_bytes++;
+	assert_false(capacity_takes_all(&node, &whole, &need));
+	assert_string_equal(need.where, " in chunk_dir");
+	disks.room_bytes++;
+	assert_true(capacity_takes_all(&node, &whole, &need));
+}
+
 static void old_data_with_one_copy_is_told(void **state)
 {
 	struct verdict verdict;
@@ -1539,6 +1582,9 @@ int main(void)
 		cmocka_unit_test(a_witness_is_not_the_capacity),
 		cmocka_unit_test(a_witness_that_is_heard_may_answer_late),
 		cmocka_unit_test(room_is_that_of_chunk_dir_without_its_reserve),
+		cmocka_unit_test(
+			removals_are_promised_only_with_a_majority_of_logs),
+		cmocka_unit_test(a_new_role_needs_room_on_each_disk),
 		cmocka_unit_test(old_data_with_one_copy_is_told),
 		cmocka_unit_test(a_witness_may_be_slow_until_writes_need_it),
 		cmocka_unit_test(a_full_witness_explains_enospc_in_an_outage),

@@ -1,0 +1,20 @@
+/* File systems that copy on write: ZFS and btrfs. They need free blocks even
+ * for an overwrite, and ZFS counts new data only seconds later. So the default
+ * of storage.reserve is larger there (STORAGE.md D25). */
+#ifndef RAFTFS_COMMON_OS_COW_H
+#define RAFTFS_COMMON_OS_COW_H
+
+#include <stdint.h>
+
+struct statfs;
+
+/* Zero at first. */
+struct cow_disk {
+	uint64_t largest_bytes; /* 0: it writes in place */
+	uint64_t reserve_bytes; /* 1 % of the disk, at most 8 GiB; or 0 */
+};
+
+/* Call it again from time to time: the size may change. */
+void cow_measure(struct cow_disk *disk, const struct statfs *fs);
+
+#endif

@@ -1,0 +1,34 @@
+/* The free space that file data must leave on each disk of a node. Nothing here
+ * blocks for longer than statfs(2). */
+#ifndef RAFTFS_STORAGED_STORE_RESERVE_H
+#define RAFTFS_STORAGED_STORE_RESERVE_H
+
+#include <stdint.h>
+
+#include "common/config/config.h"
+#include "storaged/store/disks.h"
+
+struct state;
+
+struct reserve {
+	const struct disks_entry *disk;
+	uint64_t free_bytes;   /* as disk_free_bytes() */
+	uint64_t option_bytes; /* storage.reserve, as it applies to this disk */
+	uint64_t bytes;	       /* the same, or more for a base (D9) */
+	uint64_t extra_bytes;  /* the part that is due to copy on write (D25) */
+	uint64_t room_bytes;   /* free beyond the reserve */
+};
+
+struct reserve reserve_on(const struct state *state,
+			  const struct config *config,
+			  const struct disks_entry *disk);
+
+/* On the disk that is nearest to its reserve, or furthest into it. */
+struct reserve reserve_on_fullest(const struct state *state,
+				  const struct config *config);
+
+/* The same among the disks of data_dir. */
+struct reserve reserve_in_data_dir(const struct state *state,
+				   const struct config *config);
+
+#endif

@@ -1,0 +1,51 @@
+#!/usr/bin/env bash
+# df shows everywhere what a writer can write: with unequal disks, a quota, a node that is away or full, and a chunk_dir.
+# shellcheck source=tests/system/lib/lib.sh
+. "$(dirname "$0")/../lib/lib.sh"
+# shellcheck source=tests/system/lib/faults.sh
+. tests/system/lib/faults.sh
+# shellcheck source=tests/system/lib/far.sh
+. tests/system/lib/far.sh
+# shellcheck source=tests/system/lib/space.sh
+. tests/system/lib/space.sh
+
+needs_fuse
+extra_conf='raft { segment = 8MiB } storage { reserve = 16MiB map = 1GiB }'
+world 3
+far_admit
+small_disk "$W/n1/data" 90 && small_disk "$W/n2/data" 150 && small_disk "$W/n3/data" 120 &&
+	small_disk "$W/hdd" 200 || exit 1
+echo "chunk_dir = \"$W/hdd\"" >>"$W/n3/raftfs.conf"
+touch "$W/hdd/accept-disk"
+start 1 2 3
+wait_until 60 serving && mount_all 1 2 3 && wait_until 30 all_say ^healthy
+ok "three nodes with unequal disks serve" $?
+
+empty() { # MiB that df must show again
+	rm -f "$W"/m3/fill* "$W"/m3/q/fill* && wait_until 60 has_back "$1"
+}
+has_back() { for_each has_room "${!supervisor_pid[@]}" && figures_agree '' && ((shown_mib >= $1)); }
+
+mkdir "$W/m1/q" && rfs 1 quota set /q bytes=30MiB >/dev/null && df_is_true 2 q && ((promised_mib == 30))
+ok "below a quota" $?
+empty 80 && df_is_true 1 '' && ((promised_mib > 80))
+ok "the second largest disk counts, also for a writer on the smallest" $?
+empty 80 && fallocate -l 70M "$W/m1/fill" && ! fallocate -l 140M "$W/m3/fill2" 2>/dev/null
+ok "fallocate goes by the same figure" $?
+
+umount "$W/m2" && rmdir "$W/m2" && stop 2 && wait_until 30 serving && df_is_true 3 '' && ((promised_mib < 60))
+ok "while that node is away, the smallest counts" $?
+start 2
+wait_until 60 serving && empty 80 && wait_until 60 all_say ^healthy
+ok "the space comes back" $?
+
+names() { rfs 1 df | grep "^n3: $1 is the fuller disk" && wait_until 20 status_says 1 "n3: .* of the disk of $1 is used"; }
+leave() { fallocate -l $(($(df --output=avail -B1M "$1" | tail -n 1) - $2))M "$1/other"; } # dir MiB
+leave "$W/hdd" 26 && names "chunk_dir $W/hdd" && rm "$W/hdd/other"
+ok "df and status name a short chunk_dir" $?
+# The large disk has the smaller share free, but the reserve takes more of the small one.
+leave "$W/n3/data" 28 && leave "$W/hdd" 46 && names "data_dir $W/n3/data" &&
+	rfs 1 df --json | jq -e '.disks == [.disks[0]] and .disks[0].fuller == "data_dir"' >/dev/null
+ok "and a short data_dir" $?
+rm "$W/hdd/other" "$W/n3/data/other" && leave "$W/n3/data" 12 && df_is_true 3 '' && ((promised_mib < 60))
+ok "a chunk_dir does not count while its data_dir is full" $?
