@@ -221,7 +221,8 @@ int loop_run(struct storaged *s, struct supervised *supervised)
 	struct running running = {.s = s, .supervised = supervised};
 	int code = 1;
 
-	s->loop = ev_default_loop(EVFLAG_AUTO);
+	/* The default loop would call wait4(2) for the child of a start. */
+	s->loop = ev_loop_new(EVFLAG_AUTO);
 	CHECK(s->loop != NULL);
 	if (loop_open(s) == RFS_ERR_OK)
 		code = run(&running);

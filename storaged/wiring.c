@@ -171,6 +171,13 @@ static void on_busy(void *ctx)
 	process_notify("WATCHDOG=1");
 }
 
+static void on_grows(void *ctx)
+{
+	struct storaged *s = ctx;
+
+	state_scrub_restart(s->state_scrub);
+}
+
 const struct state_events wiring_state = {
 	.changes = on_changes,
 	.result = on_result,
@@ -183,6 +190,7 @@ const struct state_events wiring_state = {
 	.undone = on_undone,
 	.damaged = on_damaged,
 	.busy = on_busy,
+	.grows = on_grows,
 };
 
 void wiring_second_ended(void *ctx)

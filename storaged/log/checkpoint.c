@@ -14,6 +14,7 @@
 #include "common/units.h"
 #include "storaged/store/deltas.h"
 #include "storaged/store/disk.h"
+#include "storaged/store/lmdbcheck.h"
 #include "storaged/store/packs.h"
 #include "storaged/store/state.h"
 
@@ -226,7 +227,7 @@ static void memory_run(struct work *work)
 	snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
 	copy->err = lmdbkv_copy(&copy->pin, path, &copy->stop);
 	if (copy->err == RFS_ERR_OK)
-		copy->err = lmdbscan_file_until(path, &copy->stop);
+		copy->err = lmdbcheck_file(path, &copy->stop);
 	if (copy->err == RFS_ERR_OK)
 		copy->err = lmdbkv_open_readonly(path, &copy->env);
 	close(fd);

@@ -4,6 +4,7 @@
 
 #include <stdatomic.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "common/os/clock.h"
@@ -14,6 +15,7 @@
 #include "storaged/log/checkpoint.h"
 #include "storaged/log/raftd_link.h"
 #include "storaged/store/deltas.h"
+#include "storaged/store/lmdbcheck.h"
 #include "storaged/store/replay.h"
 #include "storaged/store/state.h"
 
@@ -29,8 +31,9 @@ struct state_scrub {
 	struct state_scrub_deps deps;
 	struct lmdbkv_pin pin;
 	bool pinned;
-	bool running;	     /* from submission until its end is told */
-	atomic_bool working; /* the worker reads the file */
+	struct lmdbcheck *check; /* the worker closes it */
+	bool running;		 /* from submission until its end is told */
+	atomic_bool working;	 /* the worker reads the file */
 	atomic_bool stop;
 	int64_t begun_raw_ns;
 	int64_t slice_raw_ns; /* of the worker: when it last slept */
@@ -39,8 +42,9 @@ struct state_scrub {
 	uint64_t count;
 	enum rfs_err err;
 
-	bool is_hurried; /* the next scan */
-	bool is_awaited; /* the running one */
+	bool is_hurried;  /* the next scan */
+	bool is_awaited;  /* the running one */
+	bool is_repeated; /* the running one, without a rest */
 	int64_t checkpoint_due_raw_ns;
 	uint64_t checkpoint_index; /* 0: this scan does not read it */
 	struct snapshot_meta base;
@@ -83,12 +87,12 @@ static void scrub_run(struct work *work)
 			sectors_drop_cache(scrub->pin.fd);
 	}
 	scrub->slice_raw_ns = clock_raw_ns();
-	scrub->err =
-		atomic_load(&scrub->stop)
-			? RFS_ERR_BUSY
-			: lmdbscan_check(scrub->pin.fd, &scrub->pin.version,
-					 NULL, go_on, scrub);
+	scrub->err = atomic_load(&scrub->stop)
+			     ? RFS_ERR_BUSY
+			     : lmdbcheck_run(scrub->check, go_on, scrub);
 	atomic_store(&scrub->working, false);
+	lmdbcheck_close(scrub->check);
+	scrub->check = NULL;
 }
 
 static void unpin(struct state_scrub *scrub)
@@ -125,9 +129,9 @@ static void scrub_done(struct work *work)
 	int64_t rest_ns = (now_ns - scrub->begun_raw_ns) * REST_TIMES;
 
 	unpin(scrub);
-	scrub->running = scrub->is_awaited = false;
 	scrub->due_raw_ns =
-		now_ns + (rest_ns < REST_LEAST_NS ? REST_LEAST_NS : rest_ns);
+		now_ns + (scrub->is_repeated ? 0 : MAX(rest_ns, REST_LEAST_NS));
+	scrub->running = scrub->is_awaited = scrub->is_repeated = false;
 	/* One that was stopped may have read a file that was closed. */
 	if (atomic_load(&scrub->stop))
 		return;
@@ -135,10 +139,8 @@ static void scrub_done(struct work *work)
 		scrub->count++;
 		scrub->last_raw_ns = now_ns;
 		judge_checkpoint(scrub, now_ns);
-	} else if (scrub->err == RFS_ERR_CORRUPT) {
-		runtime_fail(scrub->deps.rt, scrub->err);
 	} else {
-		log_warn("state: not scanned: %s", rfs_err_text(scrub->err));
+		runtime_fail(scrub->deps.rt, RFS_ERR_CORRUPT);
 	}
 }
 
@@ -168,14 +170,28 @@ bool state_scrub_is_working(const struct state_scrub *scrub)
 	       checkpoint_is_repairing(scrub->deps.checkpoint);
 }
 
+static enum rfs_err pin_and_open(struct state_scrub *scrub)
+{
+	struct state *state = scrub->deps.state;
+	enum rfs_err err = lmdbkv_pin(state_env(state), &scrub->pin);
+
+	if (err != RFS_ERR_OK)
+		return err;
+	err = lmdbcheck_open(state_path(state), &scrub->check);
+	if (err != RFS_ERR_OK)
+		lmdbkv_unpin(&scrub->pin);
+	/* This process has written the file, so LMDB must know it. */
+	return err == RFS_ERR_NOTSUP ? RFS_ERR_CORRUPT : err;
+}
+
 void state_scrub_tick(struct state_scrub *scrub)
 {
 	if (scrub->running || *scrub->deps.rt->failed ||
 	    *scrub->deps.restoring ||
 	    (!scrub->is_hurried && clock_raw_ns() < scrub->due_raw_ns))
 		return;
-	enum rfs_err err =
-		lmdbkv_pin(state_env(scrub->deps.state), &scrub->pin);
+	const enum rfs_err err = pin_and_open(scrub);
+
 	if (err == RFS_ERR_CORRUPT)
 		runtime_fail(scrub->deps.rt, err);
 	if (err != RFS_ERR_OK)
@@ -197,6 +213,15 @@ void state_scrub_stop(struct state_scrub *scrub)
 	while (atomic_load(&scrub->working))
 		usleep(500);
 	unpin(scrub);
+}
+
+void state_scrub_restart(struct state_scrub *scrub)
+{
+	if (!scrub || !scrub->pinned)
+		return;
+	scrub->is_repeated = true;
+	scrub->is_hurried |= scrub->is_awaited;
+	state_scrub_stop(scrub);
 }
 
 uint64_t state_scrub_count(const struct state_scrub *scrub)
@@ -225,5 +250,7 @@ struct state_scrub *state_scrub_new(const struct state_scrub_deps *deps)
 
 void state_scrub_free(struct state_scrub *scrub)
 {
+	if (scrub)
+		lmdbcheck_close(scrub->check);
 	free(scrub);
 }

@@ -3,7 +3,8 @@
  * Reads are verified as they happen (lmdbkv.h). A scan finds the rest: pages
  * that a lost write left old, and damage that nobody has read yet. It runs on a
  * worker, takes at most a quarter of a processor, and about one percent of the
- * time. When it finds damage the daemon restarts and rebuilds the state.
+ * time. When it finds damage, or LMDB crashes on it, the daemon restarts and
+ * rebuilds the state.
  *
  * That needs a sound checkpoint, whose base may be months old. So a scan also
  * reads the checkpoint once a day, and a damaged one is replaced (D10).
@@ -43,6 +44,9 @@ bool state_scrub_is_working(const struct state_scrub *scrub);
 /* End a scan that is under way, before the state is replaced or closed. Waits
  * some milliseconds for the worker. NULL is fine. */
 void state_scrub_stop(struct state_scrub *scrub);
+
+/* The same, but the scan begins anew with the next tick. */
+void state_scrub_restart(struct state_scrub *scrub);
 
 /* Scans that found the state sound, one at the start included, and how long
  * ago the last of them ended. */

@@ -17,6 +17,7 @@
 #include "common/units.h"
 #include "storaged/store/changeset.h"
 #include "storaged/store/disk.h"
+#include "storaged/store/lmdbcheck.h"
 #include "storaged/store/lmdbcopy.h"
 #include "storaged/store/totals.h"
 #include "storaged/store/writeback.h"
@@ -52,6 +53,7 @@ struct lmdbkv {
 	struct writeback *memory; /* of the write transaction */
 	struct changeset *changed; /* by it; NULL: nobody asks */
 	uint64_t room_end;
+	uint32_t pin_count;
 };
 
 static enum rfs_err lmdb_err(int code)
@@ -130,12 +132,51 @@ static int compare(struct bytes a, struct bytes b)
 	return order ? order : a.bytes < b.bytes ? -1 : a.bytes > b.bytes;
 }
 
-/* The cursor stands on the first key that is not below `key`, or at the end:
- * is the one before it below? With a damaged key or branch the search goes
- * astray and ends where this is not so. The cursor moves back only if it is
- * asked to return. */
+/* Searches `from` from the root: does one step lead to `to`? An empty key stands
+ * for the end of the records. */
+static enum rfs_err verify_step(struct lmdb_txn *t, struct bytes from,
+				MDB_cursor_op step, struct bytes to)
+{
+	MDB_cursor *cursor = NULL;
+	MDB_val k = to_val(from);
+	MDB_val v;
+
+	if (from.bytes == 0)
+		return RFS_ERR_OK;
+	const enum rfs_err err = open_cursor(t, &cursor);
+
+	if (err != RFS_ERR_OK)
+		return err;
+	const bool is_found = !mdb_cursor_get(cursor, &k, &v, MDB_SET_KEY);
+
+	if (is_found && mdb_cursor_get(cursor, &k, &v, step) != MDB_SUCCESS)
+		k.mv_size = 0;
+	mdb_cursor_close(cursor);
+	return is_found && compare(to_bytes(k), to) == 0
+		       ? RFS_ERR_OK
+		       : damaged(t, "a page is in the wrong place");
+}
+
+/* A cursor has found no record between these two. A sound page in the place of
+ * another would hide records there; LMDB writes one if its list of free pages is
+ * damaged. Searches for the keys of that page lead elsewhere. */
+static enum rfs_err verify_gap(struct lmdb_txn *t, struct bytes before,
+			       struct bytes after)
+{
+	if (!t->env->summed || lmdbcheck_are_near(before.data, after.data))
+		return RFS_ERR_OK;
+	const enum rfs_err err = verify_step(t, before, MDB_NEXT, after);
+
+	return err ? err : verify_step(t, after, MDB_PREV, before);
+}
+
+/* The cursor stands on `after`, the first key above `key`, or at the end: is the
+ * one before it below? With a damaged key or branch the search goes astray and
+ * ends where this is not so. The cursor moves back only if it is asked to
+ * return. */
 static enum rfs_err verify_before(struct lmdb_txn *t, MDB_cursor *cursor,
-				  struct bytes key, bool returns)
+				  struct bytes key, struct bytes after,
+				  bool returns)
 {
 	MDB_val k;
 	MDB_val v;
@@ -144,18 +185,26 @@ static enum rfs_err verify_before(struct lmdb_txn *t, MDB_cursor *cursor,
 	int code = mdb_cursor_get(cursor, &k, &v, MDB_PREV);
 
 	if (code == MDB_NOTFOUND)
-		return RFS_ERR_OK;
+		return verify_gap(t, (struct bytes){NULL, 0}, after);
 	if (code != MDB_SUCCESS)
 		return failed(code, "look before");
 	if (compare(to_bytes(k), key) >= 0)
 		return damaged(t, "its keys are out of order");
 	enum rfs_err err = verify(t, to_bytes(k), v, &value, &crc);
+	if (err == RFS_ERR_OK)
+		err = verify_gap(t, to_bytes(k), after);
 	if (err != RFS_ERR_OK || !returns)
 		return err;
 	code = mdb_cursor_get(cursor, &k, &v, MDB_NEXT);
 	return code == MDB_SUCCESS || code == MDB_NOTFOUND
 		       ? RFS_ERR_OK
 		       : failed(code, "look behind");
+}
+
+/* The key that a cursor has reached with this code; empty at the end. */
+static struct bytes reached(int code, MDB_val k)
+{
+	return code == MDB_SUCCESS ? to_bytes(k) : (struct bytes){NULL, 0};
 }
 
 static void count_lookup(struct lmdb_txn *t)
@@ -195,7 +244,7 @@ static enum rfs_err look_up(struct lmdb_txn *t, struct bytes key, MDB_val *k,
 	if (code == MDB_SUCCESS)
 		err = verify(t, to_bytes(*k), *stored, &value, &crc);
 	if (err == RFS_ERR_OK)
-		err = verify_before(t, t->look, key, false);
+		err = verify_before(t, t->look, key, reached(code, *k), false);
 	return err == RFS_ERR_OK ? RFS_ERR_NOENT : err;
 }
 
@@ -241,18 +290,11 @@ static enum rfs_err remove_sum(struct lmdb_txn *t, struct bytes key, MDB_val v)
 /* Place t->look on the key and take its record out of the totals. NOENT. */
 static enum rfs_err count_out(struct lmdb_txn *t, struct bytes key)
 {
-	MDB_val k = to_val(key);
+	MDB_val k;
 	MDB_val v;
-	enum rfs_err err = open_cursor(t, &t->look);
+	const enum rfs_err err = look_up(t, key, &k, &v);
 
-	if (err != RFS_ERR_OK)
-		return err;
-	count_lookup(t);
-	int code = mdb_cursor_get(t->look, &k, &v, MDB_SET_KEY);
-	if (code == MDB_NOTFOUND)
-		return RFS_ERR_NOENT;
-	return code == MDB_SUCCESS ? remove_sum(t, to_bytes(k), v)
-				   : failed(code, "look");
+	return err == RFS_ERR_OK ? remove_sum(t, to_bytes(k), v) : err;
 }
 
 /* The record with its checksum, laid out in scratch. */
@@ -357,7 +399,7 @@ static enum rfs_err op_seek(void *ctx, struct bytes key, struct bytes *found,
 		return damaged(t, "its keys are out of order");
 	if (order > 0 && t->env->summed &&
 	    (code == MDB_SUCCESS || code == MDB_NOTFOUND))
-		err = verify_before(t, t->cursor, key, true);
+		err = verify_before(t, t->cursor, key, reached(code, k), true);
 	return err == RFS_ERR_OK ? found_at(t, code, k, v, found, value) : err;
 }
 
@@ -373,7 +415,9 @@ static enum rfs_err op_next(void *ctx, struct bytes *found,
 	int code = mdb_cursor_get(t->cursor, &k, &v, MDB_NEXT);
 	if (code == MDB_SUCCESS && compare(before, to_bytes(k)) >= 0)
 		return damaged(t, "its keys are out of order");
-	return found_at(t, code, k, v, found, value);
+	const enum rfs_err err = verify_gap(t, before, reached(code, k));
+
+	return err == RFS_ERR_OK ? found_at(t, code, k, v, found, value) : err;
 }
 
 static const struct kv_ops read_ops = {
@@ -422,6 +466,7 @@ static int load_totals(struct lmdbkv *env, MDB_txn *txn, bool readonly)
 static int open_dbi(struct lmdbkv *env, bool readonly)
 {
 	MDB_txn *txn;
+	unsigned int flags = 0;
 	int code = mdb_txn_begin(env->env, NULL, readonly ? MDB_RDONLY : 0,
 				 &txn);
 
@@ -429,7 +474,9 @@ static int open_dbi(struct lmdbkv *env, bool readonly)
 		return code;
 	code = mdb_dbi_open(txn, NULL, 0, &env->dbi);
 	if (code == MDB_SUCCESS)
-		code = load_totals(env, txn, readonly);
+		code = mdb_dbi_flags(txn, env->dbi, &flags);
+	if (code == MDB_SUCCESS)
+		code = flags ? MDB_CORRUPTED : load_totals(env, txn, readonly);
 	if (code != MDB_SUCCESS) {
 		mdb_txn_abort(txn);
 		return code;
@@ -513,6 +560,11 @@ enum rfs_err lmdbkv_open(const char *path, uint64_t map_bytes,
 enum rfs_err lmdbkv_open_readonly(const char *path, struct lmdbkv **env)
 {
 	return open_env(path, MIB, MDB_RDONLY | MDB_NOLOCK, env);
+}
+
+enum rfs_err lmdbkv_open_scratch(const char *path, struct lmdbkv **env)
+{
+	return open_env(path, MIB, MDB_NOSYNC | MDB_NOLOCK, env);
 }
 
 /* A write transaction's cursors are freed with it; a read one's are ours. */
@@ -698,19 +750,47 @@ void lmdbkv_abort(struct lmdbkv *env, struct kv *kv)
 	end_write(env);
 }
 
+/* Callers reckon with pages of 4 KiB, and a change dirties whole ones. */
+static uint64_t with_page_size(const struct lmdbkv *env, uint64_t bytes)
+{
+	return bytes * lmdbkv_pages(env).page_bytes / (4 * KIB);
+}
+
+struct lmdbkv_pages lmdbkv_pages(const struct lmdbkv *env)
+{
+	MDB_envinfo info;
+	MDB_stat tree;
+
+	mdb_env_info(env->env, &info);
+	mdb_env_stat(env->env, &tree);
+	return (struct lmdbkv_pages){
+		.page_bytes = tree.ms_psize,
+		.free_count = info.me_last_pgno + 1 - tree.ms_branch_pages -
+			      tree.ms_leaf_pages - tree.ms_overflow_pages,
+	};
+}
+
+bool lmdbkv_has_room(const struct lmdbkv *env, uint64_t spare_bytes)
+{
+	MDB_envinfo info;
+
+	mdb_env_info(env->env, &info);
+	const uint64_t used =
+		(uint64_t)(info.me_last_pgno + 1) * lmdbkv_pages(env).page_bytes;
+
+	return used + with_page_size(env, spare_bytes) <= info.me_mapsize;
+}
+
 enum rfs_err lmdbkv_make_room(struct lmdbkv *env, uint64_t spare_bytes)
 {
 	MDB_envinfo info;
-	MDB_stat stat_info;
 
-	mdb_env_info(env->env, &info);
-	mdb_env_stat(env->env, &stat_info);
-	/* Callers reckon with pages of 4 KiB, and a change dirties whole ones. */
-	spare_bytes = spare_bytes * stat_info.ms_psize / (4 * KIB);
-	uint64_t used = (uint64_t)(info.me_last_pgno + 1) * stat_info.ms_psize;
-	if (used + spare_bytes <= info.me_mapsize)
+	if (lmdbkv_has_room(env, spare_bytes))
 		return RFS_ERR_OK;
-	uint64_t wanted = info.me_mapsize + info.me_mapsize / 2 + spare_bytes;
+	CHECK(env->pin_count == 0);
+	mdb_env_info(env->env, &info);
+	uint64_t wanted = info.me_mapsize + info.me_mapsize / 2 +
+			  with_page_size(env, spare_bytes);
 	wanted -= wanted % MIB;
 	int code = mdb_env_set_mapsize(env->env, wanted);
 	if (code != MDB_SUCCESS)
@@ -739,7 +819,7 @@ void lmdbkv_keep_room(struct lmdbkv *env, uint64_t bytes)
 enum rfs_err lmdbkv_copy(const struct lmdbkv_pin *pin, const char *path,
 			 const atomic_bool *stop)
 {
-	disk_prefetch(pin->fd, lmdbscan_unless_stopped, (void *)stop);
+	disk_prefetch(pin->fd, lmdbcheck_unless_stopped, (void *)stop);
 	int code = lmdbcopy_packed(pin->txn, pin->env->dbi, path, stop);
 
 	if (code == ECANCELED)
@@ -767,20 +847,25 @@ bool lmdbkv_is_damaged(const struct lmdbkv *env)
 
 enum rfs_err lmdbkv_pin(struct lmdbkv *env, struct lmdbkv_pin *pin)
 {
+	MDB_envinfo info;
 	int code = mdb_txn_begin(env->env, NULL, MDB_RDONLY, &pin->txn);
 
 	if (code != MDB_SUCCESS)
 		return failed(code, "begin");
+	/* A lost write may have left the file at an earlier commit. */
+	mdb_env_info(env->env, &info);
+	if (info.me_last_txnid != mdb_txn_id(pin->txn)) {
+		mdb_txn_abort(pin->txn);
+		return damaged(&env->read, "its last commit is missing");
+	}
 	pin->env = env;
 	mdb_env_get_fd(env->env, &pin->fd);
-	enum rfs_err err =
-		lmdbscan_find(pin->fd, mdb_txn_id(pin->txn), &pin->version);
-	if (err != RFS_ERR_OK)
-		mdb_txn_abort(pin->txn);
-	return err == RFS_ERR_NOENT ? RFS_ERR_CORRUPT : err;
+	env->pin_count++;
+	return RFS_ERR_OK;
 }
 
 void lmdbkv_unpin(struct lmdbkv_pin *pin)
 {
 	mdb_txn_abort(pin->txn);
+	pin->env->pin_count--;
 }

@@ -3,7 +3,7 @@
  * LMDB has no checksums. Here every record has one, and all together have
  * totals (totals.h); the core sees neither. Each read is verified: a value by
  * its checksum, that a key is absent or the next by the keys around it. What
- * that cannot show, a missing or outdated page, a scan finds (lmdbscan.h).
+ * that cannot show, a missing or outdated page, a scan finds (lmdbcheck.h).
  * CORRUPT from any call of the transaction means damage, and
  * lmdbkv_is_damaged() stays true.
  *
@@ -20,21 +20,22 @@
 #ifndef RAFTFS_STORAGED_STORE_LMDBKV_H
 #define RAFTFS_STORAGED_STORE_LMDBKV_H
 
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
 
 #include "common/err.h"
 #include "storaged/core/record/kv.h"
-#include "storaged/store/lmdbscan.h"
+#include "storaged/store/totals.h"
 
 struct lmdbkv;
 struct MDB_txn;
 struct changeset;
 
 /* Open or create the file. map_bytes is address space, not disk; more is taken
- * when the file is larger already. LMDB trusts what it maps: scan a file that
- * was not written by this process first. IO, NOSPC, CORRUPT; VERSION: written
- * without checksums, see migrate.h (logged with path). */
+ * when the file is larger already. LMDB trusts what it maps: see lmdbtrial.h
+ * for a file of unknown health. IO, NOSPC, CORRUPT; VERSION: written without
+ * checksums, see migrate.h (logged with path). */
 RFS_MUST_USE enum rfs_err lmdbkv_open(const char *path, uint64_t map_bytes,
 				      struct lmdbkv **env);
 
@@ -42,6 +43,11 @@ RFS_MUST_USE enum rfs_err lmdbkv_open(const char *path, uint64_t map_bytes,
  * without checksums. Leaves no lock file behind: nobody may be writing it. */
 RFS_MUST_USE enum rfs_err lmdbkv_open_readonly(const char *path,
 					       struct lmdbkv **env);
+
+/* The same for a file that is written, and then thrown away. It has no lock file
+ * either, so a read must end before the commit of a write. */
+RFS_MUST_USE enum rfs_err lmdbkv_open_scratch(const char *path,
+					      struct lmdbkv **env);
 
 /* No transaction and no copy may be under way. NULL is fine. */
 void lmdbkv_close(struct lmdbkv *env);
@@ -65,10 +71,19 @@ void lmdbkv_read_written(struct lmdbkv *env, struct kv *kv);
 RFS_MUST_USE enum rfs_err lmdbkv_commit(struct lmdbkv *env, struct kv *kv);
 void lmdbkv_abort(struct lmdbkv *env, struct kv *kv);
 
-/* Grow the map if less than spare_bytes of it is sure to be free. Only while
- * no transaction and no copy is under way. IO (logged). */
+/* Are spare_bytes of the map sure to be free? */
+bool lmdbkv_has_room(const struct lmdbkv *env, uint64_t spare_bytes);
+
+/* Grow the map if they are not. LMDB moves the map for that, so there must be
+ * no transaction and no pin then. IO (logged). */
 RFS_MUST_USE enum rfs_err lmdbkv_make_room(struct lmdbkv *env,
 					   uint64_t spare_bytes);
+
+struct lmdbkv_pages {
+	uint32_t page_bytes;
+	uint64_t free_count; /* pages that the committed records do not use */
+};
+struct lmdbkv_pages lmdbkv_pages(const struct lmdbkv *env);
 
 /* From here on, write transactions add what they change to the set. It is
  * emptied when one ends. */
@@ -91,9 +106,9 @@ struct totals lmdbkv_totals(const struct lmdbkv *env);
  */
 bool lmdbkv_is_damaged(const struct lmdbkv *env);
 
-/* Hold the last committed version for lmdbscan_check(), which may run on another
- * thread: until unpin its pages are not reused, so the file grows with each
- * commit. Pin and unpin on the loop's thread; the map may grow in between, the
+/* Hold the last committed version for a copy or a check on another thread: until
+ * unpin its pages are not reused, so the file grows with each commit. Pin and
+ * unpin on the loop's thread. In between, the map must not grow, and the
  * environment must not be closed. CORRUPT, IO (logged). */
 struct lmdbkv_pin {
 	struct lmdbkv *env;
@@ -101,15 +116,14 @@ struct lmdbkv_pin {
 	/* The environment's. Never move its offset: a commit seeks, and then
 	 * writes. */
 	int fd;
-	struct lmdbscan_version version;
 };
 RFS_MUST_USE enum rfs_err lmdbkv_pin(struct lmdbkv *env,
 				     struct lmdbkv_pin *pin);
 void lmdbkv_unpin(struct lmdbkv_pin *pin);
 
 /* A compacted copy of that version into a new file, not synced. Any thread;
- * blocks; commits go on meanwhile, but the map must not grow. IO, NOSPC (logged);
- * BUSY: *stop was set. stop may be NULL. */
+ * blocks; commits go on meanwhile. IO, NOSPC (logged); BUSY: *stop was set. stop
+ * may be NULL. */
 RFS_MUST_USE enum rfs_err lmdbkv_copy(const struct lmdbkv_pin *pin,
 				      const char *path, const atomic_bool *stop);
 

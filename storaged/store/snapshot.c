@@ -17,7 +17,7 @@
 #include "storaged/core/query.h"
 #include "storaged/store/changefile.h"
 #include "storaged/store/disk.h"
-#include "storaged/store/lmdbscan.h"
+#include "storaged/store/lmdbcheck.h"
 #include "storaged/store/migrate.h"
 
 #define NAME_BYTES 160
@@ -217,7 +217,7 @@ static enum rfs_err sync_and_check(const char *path, const atomic_bool *stop,
 	}
 	if (fd >= 0)
 		close(fd);
-	return err == RFS_ERR_OK ? lmdbscan_file_until(path, stop) : err;
+	return err == RFS_ERR_OK ? lmdbcheck_file(path, stop) : err;
 }
 
 enum rfs_err snapshots_copy(struct snapshots *snapshots,
@@ -439,7 +439,12 @@ static enum rfs_err restore_one(struct snapshots *snapshots,
 	    memcmp(meta->sha256, name->meta.sha256, HASH_BYTES) != 0)
 		err = RFS_ERR_CORRUPT;
 	if (err == RFS_ERR_OK)
-		err = lmdbscan_file(path);
+		err = lmdbcheck_file(path, NULL);
+	/* The hash is right, so this is no damage. */
+	if (err == RFS_ERR_NOTSUP)
+		log_error("snapshot: the base was written by another version of "
+			  "LMDB, or with another word size or byte order: run "
+			  "the node with the LMDB and machine type that wrote it");
 	if (err == RFS_ERR_VERSION)
 		err = migrate_add_checksums(path);
 	if (err == RFS_ERR_OK)

@@ -22,7 +22,7 @@
 #include "storaged/store/format.h"
 #include "storaged/store/hash.h"
 #include "storaged/store/journalfile.h"
-#include "storaged/store/lmdbscan.h"
+#include "storaged/store/lmdbtrial.h"
 #include "storaged/store/replay.h"
 #include "storaged/store/hash_lanes.h"
 
@@ -210,19 +210,22 @@ static bool checkpoint_is_sound(const struct state *state, uint64_t index)
 	       replay_verify(state->snapshots, &base, index, NULL) == RFS_ERR_OK;
 }
 
-/* The totals show whether a power cut has left all pages of one commit. */
-static bool env_can_stand_in(const struct state *state, uint64_t least_index)
+/* The totals show whether a power cut has left all pages of one commit. NOMEM
+ * and NOSPC say nothing about the environment. */
+static enum rfs_err try_as_stand_in(const struct state *state,
+				    uint64_t least_index)
 {
 	struct snapshot_meta meta;
 	struct lmdbkv *env;
+	enum rfs_err err = lmdbtrial_file(state->path, state->staged_path);
 
-	if (lmdbscan_file(state->path) != RFS_ERR_OK ||
-	    lmdbkv_open_readonly(state->path, &env) != RFS_ERR_OK)
-		return false;
-	const enum rfs_err err = snapshots_describe(env, &meta);
-
+	if (err == RFS_ERR_OK)
+		err = lmdbkv_open_readonly(state->path, &env);
+	if (err != RFS_ERR_OK)
+		return err;
+	err = snapshots_describe(env, &meta);
 	lmdbkv_close(env);
-	return err == RFS_ERR_OK && meta.index >= least_index;
+	return !err && meta.index < least_index ? RFS_ERR_STALE : err;
 }
 
 /* An environment that is aside already is the better one: its successor began
@@ -248,11 +251,13 @@ static enum rfs_err start_over(struct state *state)
 		return err;
 	if (checkpoint_is_sound(state, index)) {
 		state_discard_old(state);
-	} else if (env_can_stand_in(state, index)) {
+	} else if ((err = try_as_stand_in(state, index)) == RFS_ERR_OK) {
 		log_warn("state: the checkpoint is damaged, but %s is sound; "
 			 "writing a new base from it", state->path);
 		state->has_bad_checkpoint = true;
 		return open_env(state);
+	} else if (err == RFS_ERR_NOMEM || err == RFS_ERR_NOSPC) {
+		return err;
 	} else if (has_file(state, "state.mdb")) {
 		set_env_aside(state);
 	}
@@ -286,14 +291,18 @@ static enum rfs_err open_clean(struct state *state)
 
 	state->was_scanned = stat(state->path, &st) != 0 ||
 			     (uint64_t)st.st_size <= QUICK_SCAN_BYTES;
-	enum rfs_err err = state->was_scanned ? lmdbscan_file(state->path)
-					      : write_mark(state, false);
+	enum rfs_err err =
+		state->was_scanned
+			? lmdbtrial_file(state->path, state->staged_path)
+			: write_mark(state, false);
 
+	/* The next start must not fail in the same trial. */
+	if (state->was_scanned && err != RFS_ERR_OK && err != RFS_ERR_VERSION)
+		return RFS_ERR_CORRUPT;
 	if (err == RFS_ERR_OK)
 		err = open_env(state);
-	/* LMDB could not read a meta page. */
-	if (err == RFS_ERR_IO && !state->was_scanned &&
-	    lmdbscan_file(state->path) == RFS_ERR_CORRUPT)
+	/* LMDB may have met a bad sector. */
+	if (err == RFS_ERR_IO && !state->was_scanned)
 		err = RFS_ERR_CORRUPT;
 	if (err == RFS_ERR_OK)
 		err = write_mark(state, false);
@@ -303,16 +312,14 @@ static enum rfs_err open_clean(struct state *state)
 static enum rfs_err open_or_start_over(struct state *state)
 {
 	const bool exists = has_file(state, "state.mdb");
-	enum rfs_err err = lmdbscan_knows_library();
 
-	if (err != RFS_ERR_OK)
-		return err;
 	/* An earlier release has kept no room for this start. */
 	if (faccessat(state->dir_fd, "state.mdb-lock", F_OK, 0) != 0 &&
 	    disk_free_bytes(state->dir_fd) < MIB)
 		journalfile_remove(state->dir_fd);
 	if (mark_is_clean(state) && exists) {
-		err = open_clean(state);
+		const enum rfs_err err = open_clean(state);
+
 		if (err == RFS_ERR_VERSION)
 			log_notice("state: %s is of an older version",
 				   state->path);
@@ -484,8 +491,11 @@ static enum rfs_err begin_txn(struct state *state)
 {
 	enum rfs_err err = RFS_ERR_OK;
 
-	if (!state->copying)
+	if (!state->copying && !lmdbkv_has_room(state->env, BATCH_ROOM_BYTES)) {
+		if (state->events->grows)
+			state->events->grows(state->ctx);
 		err = lmdbkv_make_room(state->env, BATCH_ROOM_BYTES);
+	}
 	if (err == RFS_ERR_OK)
 		err = lmdbkv_begin_write(state->env, &state->txn);
 	if (err != RFS_ERR_OK)
@@ -830,6 +840,11 @@ uint32_t state_format(const struct state *state)
 struct lmdbkv *state_env(struct state *state)
 {
 	return state->env;
+}
+
+const char *state_path(const struct state *state)
+{
+	return state->path;
 }
 
 struct deltas *state_deltas(struct state *state)

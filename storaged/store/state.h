@@ -4,8 +4,8 @@
  *	DIR/state.mdb  the environment
  *	DIR/mark       whether the last stop was clean
  *
- * Every read is verified (lmdbkv.h). A start scans the whole environment before
- * it is used (lmdbscan.h), unless it is large and was stopped cleanly. A damaged
+ * Every read is verified (lmdbkv.h). A start tries the whole environment before
+ * it is used (lmdbtrial.h), unless it is large and was stopped cleanly. A damaged
  * one is rebuilt like one that a power cut left behind.
  *
  * The environment is not synced while running. After each stop that was not
@@ -68,6 +68,9 @@ struct state_events {
 	/* Again and again while entries of one batch take long, from inside
 	 * state_apply(): must not use the state. May be NULL. */
 	void (*busy)(void *ctx);
+	/* From inside state_apply(): the map grows next, so a scan must give up
+	 * its pin now. May be NULL. */
+	void (*grows)(void *ctx);
 };
 
 /* Blocks. Logged. NOSPC, IO, NOMEM; CORRUPT: neither environment nor snapshot
@@ -153,6 +156,9 @@ uint32_t state_format(const struct state *state);
 
 /* Before growing the map or copying, the loop makes sure of the other. */
 struct lmdbkv *state_env(struct state *state);
+
+/* The file of that environment; borrowed. */
+const char *state_path(const struct state *state);
 
 struct deltas *state_deltas(struct state *state);
 

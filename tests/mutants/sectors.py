@@ -6,8 +6,8 @@ PACKS = 'storaged/store/packs.c'
 MUTANTS = {
     'e12-scan-gives-up': ('storaged/store/packrecord.c', 'reader->bad_count > BAD_READS_MAX', 'reader->bad_count > 0'),
     'e12-partial-write': ('common/os/sectors.c', 'written >= 0 || errno != EIO', 'true'),
-    'e12-unreadable-state': ('storaged/store/lmdbscan.c', 'return RFS_ERR_CORRUPT; *version =',
-                             'return err; *version ='),
+    'e12-unreadable-state': (STATE, 'return RFS_ERR_CORRUPT; if (err == RFS_ERR_OK) err = open_env(state);',
+                             'return RFS_ERR_IO; if (err == RFS_ERR_OK) err = open_env(state);'),
     'e12-mark-costs-indexes': (PACKS, 'if (mark->is_damaged)', 'if (false)'),
     'e13-deletes-first': (STATE, 'if (checkpoint_is_sound(state, index))', 'if (true)'),
     'e13-deletes-damaged': (STATE, 'set_env_aside(state);', ''),

@@ -33,21 +33,36 @@ MUTANTS = {
         'storaged/store/lmdbkv.c', 'if (!t->env->summed) return RFS_ERR_NOENT;',
         'return RFS_ERR_NOENT;'),
     'state-totals-are-not-compared': (
-        'storaged/store/lmdbscan.c', 'scan->stored.sum == scan->counted.sum',
-        'true'),
+        'storaged/store/lmdbcheck.c', '!totals_equal(stored, check->counted)',
+        'stored.records != check->counted.records'),
+    'state-branches-are-not-checked': (
+        'storaged/store/lmdbcheck.c', '!searches_arrive(check, key)', 'false && searches_arrive(check, key)'),
+    'state-free-pages-are-not-tried': (
+        'storaged/store/lmdbtrial.c', 'err == RFS_ERR_OK && done < count', 'false && done < count'),
+    'state-misplaced-page-hides-records': (
+        'storaged/store/lmdbkv.c', 'lmdbcheck_are_near(before.data, after.data)', 'true'),
+    'state-lost-commit-is-pinned': (
+        'storaged/store/lmdbkv.c', 'info.me_last_txnid != mdb_txn_id(pin->txn)', 'false'),
+    'state-map-grows-under-a-scan': (
+        'storaged/store/state.c', 'if (state->events->grows)', 'if (false)'),
     'state-is-not-scanned-at-start': (
-        'storaged/store/state.c', 'lmdbscan_file(state->path)', 'RFS_ERR_OK'),
+        'storaged/store/state.c', '? lmdbtrial_file(state->path, state->staged_path)', '? RFS_ERR_OK'),
     'checkpoint-spreads-damage': (
         'storaged/store/snapshot.c',
-        'lmdbscan_file_until(path, stop)', 'RFS_ERR_OK'),
+        'lmdbcheck_file(path, stop)', 'RFS_ERR_OK'),
 }
 
 ASKED = {name: 'storaged/store/powercut_test' for name in MUTANTS}
 ASKED.update({
     'chunk-head-is-believed': 'storaged/store/chunks_test',
-    'state-value-is-not-verified': 'storaged/store/lmdbscan_test',
-    'state-absence-is-not-verified': 'storaged/store/lmdbscan_test',
-    'state-totals-are-not-compared': 'storaged/store/lmdbscan_test',
+    'state-value-is-not-verified': 'storaged/store/lmdbcheck_test',
+    'state-absence-is-not-verified': 'storaged/store/lmdbcheck_test',
+    'state-totals-are-not-compared': 'storaged/store/lmdbcheck_test',
+    'state-branches-are-not-checked': 'storaged/store/lmdbcheck_test',
+    'state-free-pages-are-not-tried': 'storaged/store/lmdbcheck_test',
+    'state-misplaced-page-hides-records': 'storaged/store/lmdbcheck_test',
+    'state-lost-commit-is-pinned': 'storaged/store/lmdbcheck_test',
+    'state-map-grows-under-a-scan': 'storaged/log/state_scrub_test',
     'state-is-not-scanned-at-start': 'storaged/store/state_test',
     'checkpoint-spreads-damage': 'storaged/store/state_test',
 })

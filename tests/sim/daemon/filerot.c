@@ -10,10 +10,12 @@
 #include <unistd.h>
 
 #include "common/check.h"
+#include "common/os/helper.h"
 #include "storaged/log/checkpoint.h"
 #include "storaged/log/state_scrub.h"
 #include "storaged/loop.h"
 #include "storaged/store/deltas.h"
+#include "storaged/store/lmdbtrial.h"
 #include "storaged/store/replay.h"
 #include "tests/sim/daemon/badsectors.h"
 #include "tests/sim/daemon/daemons.h"
@@ -148,6 +150,30 @@ static void strike(void *ctx)
 
 /* --- starts --- */
 
+struct child {
+	int (*serve)(const void *ctx);
+	const void *ctx;
+};
+
+/* The child of a trial writes to memory, and not to the node's disk. */
+static int serve_outside(const void *ctx)
+{
+	const struct child *child = ctx;
+
+	task_enter(NULL);
+	return child->serve(child->ctx);
+}
+
+REPLACE(helper_start, start_outside);
+ORIGINAL(helper_start, start_helper);
+
+bool start_outside(struct helper *helper, const char *name, int type,
+		   int (*serve)(const void *ctx), const void *ctx)
+{
+	return start_helper(helper, name, type, serve_outside,
+			    &(struct child){serve, ctx});
+}
+
 /* The index of state.mdb; 0: it is damaged. */
 static uint64_t sound_index(void)
 {
@@ -156,7 +182,7 @@ static uint64_t sound_index(void)
 	struct lmdbkv *env = NULL;
 	char path[PATH_BYTES];
 
-	if (lmdbscan_file(path_of("state.mdb", path)) ||
+	if (lmdbtrial_file(path_of("state.mdb", path), NULL) ||
 	    lmdbkv_open_readonly(path, &env) || snapshots_describe(env, &meta))
 		meta.index = 0;
 	lmdbkv_close(env);

@@ -12,7 +12,9 @@
 #include <unistd.h>
 
 #include "common/units.h"
+#include "storaged/store/lmdbcheck.h"
 #include "storaged/store/lmdbkv.h"
+#include "storaged/store/lmdbtrial.h"
 #include "tests/unit/storaged/scratch.h"
 
 struct fixture {
@@ -242,8 +244,7 @@ static void users_of_a_pin_leave_the_file_offset_to_lmdb(void **state)
 	snprintf(path, sizeof(path), "%s/copy", f->dir);
 	assert_int_equal(lmdbkv_pin(f->env, &pin), RFS_ERR_OK);
 	assert_int_equal(lseek(pin.fd, 123, SEEK_SET), 123);
-	assert_int_equal(lmdbscan_check(pin.fd, &pin.version, NULL, NULL, NULL),
-			 RFS_ERR_OK);
+	assert_int_equal(lmdbcheck_file(f->path, NULL), RFS_ERR_OK);
 	assert_int_equal(lmdbkv_copy(&pin, path, NULL), RFS_ERR_OK);
 	assert_int_equal(lseek(pin.fd, 0, SEEK_CUR), 123);
 	lmdbkv_unpin(&pin);
@@ -289,7 +290,7 @@ static void a_copy_is_hardly_larger_than_its_records(void **state)
 	assert_int_equal(lmdbkv_commit(f->env, &kv), RFS_ERR_OK);
 	snprintf(path, sizeof(path), "%s/copy", f->dir);
 	assert_int_equal(copy_now(f->env, path), RFS_ERR_OK);
-	assert_int_equal(lmdbscan_file(path), RFS_ERR_OK);
+	assert_int_equal(lmdbcheck_file(path, NULL), RFS_ERR_OK);
 	assert_int_equal(stat(path, &st), 0);
 	assert_in_range(st.st_size, RECORDS * VALUE_BYTES,
 			RECORDS * RECORD_BYTES * 12 / 10);
@@ -345,8 +346,10 @@ static void a_state_with_larger_pages_gets_more_room(void **state)
 	struct fixture *f = *state;
 	static uint8_t value[17000];
 	char key[16];
+	char spare[160];
 	struct kv kv;
 
+	snprintf(spare, sizeof(spare), "%s/spare", f->dir);
 	open_with_page_size(f, 32768);
 	assert_int_equal(lmdbkv_make_room(f->env, 48 * MIB), RFS_ERR_OK);
 	assert_int_equal(lmdbkv_begin_write(f->env, &kv), RFS_ERR_OK);
@@ -355,7 +358,8 @@ static void a_state_with_larger_pages_gets_more_room(void **state)
 		kv_put(&kv, text(key), (struct bytes){value, sizeof(value)});
 	}
 	assert_int_equal(lmdbkv_commit(f->env, &kv), RFS_ERR_OK);
-	assert_int_equal(lmdbscan_file(f->path), RFS_ERR_OK);
+	assert_int_equal(lmdbtrial_file(f->path, spare), RFS_ERR_OK);
+	assert_int_equal(access(spare, F_OK), -1);
 }
 
 static void a_file_that_is_no_environment_is_refused(void **state)

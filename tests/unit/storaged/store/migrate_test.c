@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "common/units.h"
+#include "storaged/store/lmdbcheck.h"
 #include "storaged/store/lmdbkv.h"
 #include "storaged/store/migrate.h"
 #include "tests/unit/storaged/scratch.h"
@@ -79,14 +80,14 @@ static void every_record_gets_its_checksum(void **state)
 	scratch_make(dir);
 	snprintf(path, sizeof(path), "%s/state.mdb", dir);
 	write_old(path);
-	assert_int_equal(lmdbscan_file(path), RFS_ERR_VERSION);
+	assert_int_equal(lmdbcheck_file(path, NULL), RFS_ERR_VERSION);
 	assert_int_equal(lmdbkv_open(path, 64 * MIB, &env), RFS_ERR_VERSION);
 	assert_int_equal(lmdbkv_open_readonly(path, &env), RFS_ERR_OK);
 	check_all(env);
 	lmdbkv_close(env);
 
 	assert_int_equal(migrate_add_checksums(path), RFS_ERR_OK);
-	assert_int_equal(lmdbscan_file(path), RFS_ERR_OK);
+	assert_int_equal(lmdbcheck_file(path, NULL), RFS_ERR_OK);
 	assert_int_equal(lmdbkv_open(path, 64 * MIB, &env), RFS_ERR_OK);
 	check_all(env);
 	lmdbkv_close(env);

@@ -6,6 +6,7 @@
 #include <cmocka.h>
 
 #include <fcntl.h>
+#include <glob.h>
 #include <lmdb.h>
 #include <stdio.h>
 #include <string.h>
@@ -14,6 +15,7 @@
 #include "common/units.h"
 #include "storaged/core/query.h"
 #include "storaged/store/format.h"
+#include "storaged/store/lmdbcheck.h"
 #include "tests/unit/storaged/packload.h"
 #include "tests/unit/storaged/statedir.h"
 
@@ -98,47 +100,9 @@ static void a_state_of_a_newer_version_is_refused_and_kept(void **state)
 	assert_int_equal(state_rebuilds(d->state), 0);
 }
 
-static int lmdb_minor = 9;
-static int lmdb_patch = 24;
-
-/* Takes the place of the library's. */
-char *mdb_version(int *major, int *minor, int *patch)
-{
-	*major = 0;
-	*minor = lmdb_minor;
-	*patch = lmdb_patch;
-	return NULL;
-}
-
-static void assert_refused(struct statedir *d)
-{
-	assert_int_equal(statedir_try_open(d), RFS_ERR_NOTSUP);
-	statedir_close(d, false);
-}
-
-static void an_unknown_lmdb_is_refused_before_any_file_changes(void **state)
-{
-	struct statedir *d = *state;
-
-	statedir_mkdir(d, "a");
-	statedir_close(d, true);
-	lmdb_minor = 10;
-	assert_refused(d);
-	lmdb_minor = 9;
-	lmdb_patch = 90;
-	assert_refused(d);
-	lmdb_patch = 24;
-	statedir_open(d);
-	assert_true(statedir_has(d, "a"));
-	assert_int_equal(state_rebuilds(d->state), 0);
-}
-
 /* Bytes 12 to 23 of a meta page. */
-static void sign(struct statedir *d, long page, const char signature[12])
+static void sign_file(const char *path, long page, const char signature[12])
 {
-	char path[128];
-
-	snprintf(path, sizeof(path), "%s/state.mdb", d->dir);
 	const int fd = open(path, O_WRONLY | O_CLOEXEC);
 
 	assert_int_equal(
@@ -147,29 +111,65 @@ static void sign(struct statedir *d, long page, const char signature[12])
 	close(fd);
 }
 
+static void sign(struct statedir *d, long page, const char signature[12])
+{
+	char path[128];
+
+	snprintf(path, sizeof(path), "%s/state.mdb", d->dir);
+	sign_file(path, page, signature);
+}
+
 #define OURS	      "\0\0\0\0\xde\xc0\xef\xbe\1\0\0\0"
 #define OTHER_VERSION "\0\0\0\0\xde\xc0\xef\xbe\3\0\0\0"
 #define OF_32_BITS    "\xde\xc0\xef\xbe\1\0\0\0\0\0\0\0"
 #define OTHER_ORDER   "\0\0\0\0\xbe\xef\xc0\xde\0\0\0\1"
 
-static void a_file_of_an_unknown_lmdb_is_refused_and_kept(void **state)
+/* Its name gets the new hash, as if that LMDB had written it. */
+static void sign_base(struct statedir *d, const char signature[12])
+{
+	uint8_t sha256[HASH_BYTES];
+	char path[320];
+	uint64_t bytes;
+	glob_t found;
+
+	snprintf(path, sizeof(path), "%s/snapshots/*.snap", d->dir);
+	assert_int_equal(glob(path, 0, NULL, &found), 0);
+	snprintf(path, sizeof(path), "%s", found.gl_pathv[0]);
+	sign_file(path, 0, signature);
+	sign_file(path, 1, signature);
+	const int fd = open(path, O_RDONLY | O_CLOEXEC);
+	char *at = path + strlen(path) - strlen(".snap") - 2 * HASH_BYTES;
+
+	assert_int_equal(hash_file(fd, &bytes, sha256), RFS_ERR_OK);
+	close(fd);
+	for (size_t i = 0; i < HASH_BYTES; i++)
+		at += sprintf(at, "%02x", sha256[i]);
+	*at = '.';
+	assert_int_equal(rename(found.gl_pathv[0], path), 0);
+	globfree(&found);
+}
+
+static void files_of_an_unknown_lmdb_are_refused_and_lose_nothing(void **state)
 {
 	static const char *const others[] = {OTHER_VERSION, OF_32_BITS,
 					     OTHER_ORDER};
 	struct statedir *d = *state;
+	struct snapshot_meta meta;
 
 	statedir_mkdir(d, "a");
-	statedir_close(d, true);
+	statedir_base(d, &meta);
+	statedir_mkdir(d, "b");
 	for (size_t i = 0; i < sizeof(others) / sizeof(*others); i++) {
+		statedir_close(d, true);
 		sign(d, 0, others[i]);
 		sign(d, 1, others[i]);
-		assert_refused(d);
+		sign_base(d, others[i]);
+		assert_int_equal(statedir_try_open(d), RFS_ERR_NOTSUP);
+		statedir_close(d, false);
+		sign_base(d, OURS);
+		statedir_open(d);
+		assert_true(statedir_has(d, "a") && statedir_has(d, "b"));
 	}
-	sign(d, 0, OURS);
-	sign(d, 1, OURS);
-	statedir_open(d);
-	assert_true(statedir_has(d, "a"));
-	assert_int_equal(state_rebuilds(d->state), 0);
 }
 
 static void another_version_in_one_meta_page_is_damage(void **state)
@@ -427,6 +427,21 @@ static void a_damaged_state_is_kept_while_nothing_replaces_it(void **state)
 	assert_int_equal(kept.st_ino, old.st_ino);
 }
 
+/* Without a checkpoint to turn to, a crash would end each start. */
+static void a_state_that_crashes_lmdb_does_not_stop_the_start(void **state)
+{
+	struct statedir *d = *state;
+	char path[128];
+
+	cut_power_with_bad_checkpoint(d);
+	snprintf(path, sizeof(path), "%s/state.mdb", d->dir);
+	assert_int_equal(truncate(path, 2 * sysconf(_SC_PAGESIZE)), 0);
+	statedir_open(d);
+	assert_int_equal(state_applied(d->state), 0);
+	strcat(path, ".old");
+	assert_int_equal(access(path, F_OK), 0);
+}
+
 static void a_wrong_flag_in_a_meta_page_is_damage(void **state)
 {
 	const uint8_t flags = MDB_DUPSORT;
@@ -437,9 +452,12 @@ static void a_wrong_flag_in_a_meta_page_is_damage(void **state)
 	snprintf(path, sizeof(path), "%s/state.mdb", d->dir);
 	const int fd = open(path, O_RDWR | O_CLOEXEC);
 
-	assert_int_equal(pwrite(fd, &flags, 1, 92), 1);
+	/* LMDB uses only the newer of the two. */
+	for (long page = 0; page < 2; page++)
+		assert_int_equal(
+			pwrite(fd, &flags, 1, page * getpagesize() + 92), 1);
 	close(fd);
-	assert_int_equal(lmdbscan_file(path), RFS_ERR_CORRUPT);
+	assert_int_equal(lmdbcheck_file(path, NULL), RFS_ERR_CORRUPT);
 	statedir_open(d);
 	assert_int_equal(state_applied(d->state), d->index);
 }
@@ -524,14 +542,15 @@ int main(void)
 		STATE_TEST(damage_while_it_was_stopped_is_found_at_the_start),
 		STATE_TEST(a_sound_state_stands_in_for_a_damaged_checkpoint),
 		STATE_TEST(a_damaged_state_is_kept_while_nothing_replaces_it),
+		STATE_TEST(a_state_that_crashes_lmdb_does_not_stop_the_start),
 		STATE_TEST(a_wrong_flag_in_a_meta_page_is_damage),
 		STATE_TEST(a_damaged_state_becomes_no_snapshot),
 		STATE_TEST(a_replay_over_an_older_state_comes_to_the_same),
 		STATE_TEST(one_entry_that_takes_long_reports_that_it_goes_on),
 		STATE_TEST(the_newest_format_in_use_survives_a_restart),
 		STATE_TEST(a_state_of_a_newer_version_is_refused_and_kept),
-		STATE_TEST(an_unknown_lmdb_is_refused_before_any_file_changes),
-		STATE_TEST(a_file_of_an_unknown_lmdb_is_refused_and_kept),
+		STATE_TEST(
+			files_of_an_unknown_lmdb_are_refused_and_lose_nothing),
 		STATE_TEST(another_version_in_one_meta_page_is_damage),
 	};
 
