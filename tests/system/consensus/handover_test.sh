@@ -72,8 +72,8 @@ status=$?
 ok "with a quick disk it may: $(cat "$W/told")" "$status"
 
 # ---- a storaged that hangs ----
-# Each hand-over puts the next one off for longer, and the supervisor does not
-# let a storaged hang for so long: then it has to hang once more.
+# On a busy host the others may have hung too. The supervisor may then end this
+# storaged before the leader's patience does, and it has to hang once more.
 hands_over_when_hung() {
 	old=$(await_leader 1)
 	via=$((old % 3 + 1))
