@@ -5,6 +5,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
+#include <time.h>
 
 #include "client/lib/control.h"
 #include "common/os/clock.h"
@@ -13,6 +15,7 @@
 #include "proto/sockets.h"
 
 #define LIMIT_NS (2 * NS_PER_SEC)
+#define RETRY_NS (100 * NS_PER_MS)
 #define HEARD_NS (3 * NS_PER_SEC)
 #define STATUS	 DISTRIBUTED_FS__CONTROL_KIND__CONTROL_STATUS
 #define CLUSTER	 DISTRIBUTED_FS__CONTROL_KIND__CONTROL_CLUSTER
@@ -63,6 +66,7 @@ struct question {
 	const char *run_dir;
 	const char *socket;
 	DistributedFs__ControlKind kind;
+	int64_t limit_ns;
 	bool detailed;
 	DistributedFs__LoadQuestion *load;
 	DistributedFs__ControlReply *reply;
@@ -82,7 +86,7 @@ static void *run_request(void *arg)
 	request.load = question->load;
 	question->err =
 		control_ask(question->run_dir, question->socket, &request,
-			    STATUS_LIMIT_NS, &question->reply);
+			    question->limit_ns, &question->reply);
 	question->wall_ns = before_ns + (clock_wall_ns() - before_ns) / 2;
 	if (question->err != RFS_ERR_OK) {
 		collect_free(question->reply);
@@ -93,12 +97,14 @@ static void *run_request(void *arg)
 
 static void begin_request(struct question *question,
 			  const struct collect_nodes *nodes, size_t at,
-			  const char *socket, DistributedFs__ControlKind kind)
+			  const char *socket, DistributedFs__ControlKind kind,
+			  int64_t limit_ns)
 {
 	*question = (struct question){
 		.run_dir = nodes->node[at].run_dir,
 		.socket = socket,
 		.kind = kind,
+		.limit_ns = limit_ns,
 		.detailed = nodes->detailed,
 		.load = nodes->detailed ? nodes->load : NULL,
 	};
@@ -117,7 +123,7 @@ static DistributedFs__ControlReply *end_request(struct question *question,
 	return question->reply;
 }
 
-bool collect_all(struct collect_nodes *nodes)
+static bool ask_all(struct collect_nodes *nodes, int64_t limit_ns)
 {
 	struct question questions[CONFIG_NODES_MAX][4];
 	bool any = false;
@@ -125,13 +131,13 @@ bool collect_all(struct collect_nodes *nodes)
 	nodes->wall_ns = clock_wall_ns();
 	for (size_t i = 0; i < nodes->count; i++) {
 		begin_request(&questions[i][0], nodes, i, SOCKETS_SUPERVISOR,
-			      STATUS);
+			      STATUS, limit_ns);
 		begin_request(&questions[i][1], nodes, i, SOCKETS_TIMESYNCD,
-			      STATUS);
-		begin_request(&questions[i][2], nodes, i, SOCKETS_RAFTD,
-			      STATUS);
+			      STATUS, limit_ns);
+		begin_request(&questions[i][2], nodes, i, SOCKETS_RAFTD, STATUS,
+			      limit_ns);
 		begin_request(&questions[i][3], nodes, i, SOCKETS_STORAGED,
-			      STATUS);
+			      STATUS, limit_ns);
 	}
 	for (size_t i = 0; i < nodes->count; i++) {
 		struct collect_node *node = &nodes->node[i];
@@ -142,6 +148,10 @@ bool collect_all(struct collect_nodes *nodes)
 		node->storage = end_request(&questions[i][3], &any);
 		node->supervisor_err = questions[i][0].err;
 		node->timesync_wall_ns = questions[i][1].wall_ns;
+		node->is_silent = false;
+		for (size_t k = 0; k < 4; k++)
+			node->is_silent |=
+				questions[i][k].err == RFS_ERR_TIMEDOUT;
 	}
 	return any;
 }
@@ -279,17 +289,17 @@ void collect_allow_for_thin_links(struct collect_nodes *nodes)
 	}
 }
 
-bool collect_cluster(struct collect_nodes *nodes)
+static bool ask_cluster(struct collect_nodes *nodes, int64_t limit_ns)
 {
 	struct question raftd, storaged;
 	DistributedFs__ControlReply *by_raftd, *by_storaged;
 	bool any;
 
 	if (nodes->count != 1)
-		return collect_all(nodes);
-	begin_request(&raftd, nodes, 0, SOCKETS_RAFTD, CLUSTER);
-	begin_request(&storaged, nodes, 0, SOCKETS_STORAGED, CLUSTER);
-	any = collect_all(nodes);
+		return ask_all(nodes, limit_ns);
+	begin_request(&raftd, nodes, 0, SOCKETS_RAFTD, CLUSTER, limit_ns);
+	begin_request(&storaged, nodes, 0, SOCKETS_STORAGED, CLUSTER, limit_ns);
+	any = ask_all(nodes, limit_ns);
 	by_raftd = end_request(&raftd, &any);
 	by_storaged = end_request(&storaged, &any);
 	take_reports(nodes, by_raftd, take_raftd);
@@ -298,6 +308,105 @@ bool collect_cluster(struct collect_nodes *nodes)
 	collect_free(by_raftd);
 	collect_free(by_storaged);
 	return any;
+}
+
+/* --- waiting for a slow node --- */
+
+static bool is_coming(const struct collect_node *node, const char *daemon)
+{
+	const DistributedFs__ChildStatus *child = collect_child(node, daemon);
+
+	return child != NULL && strcmp(child->state, "held") != 0;
+}
+
+bool collect_is_coming(const char *run_dir, const char *daemon,
+		       int64_t limit_ns)
+{
+	const DistributedFs__ControlRequest request =
+		DISTRIBUTED_FS__CONTROL_REQUEST__INIT;
+	struct collect_node node = {.supervisor = NULL};
+	const bool is_true =
+		control_ask(run_dir, SOCKETS_SUPERVISOR, &request, limit_ns,
+			    &node.supervisor) == RFS_ERR_OK &&
+		is_coming(&node, daemon);
+
+	collect_free(node.supervisor);
+	return is_true;
+}
+
+/* The name of a needed daemon that has not answered, or NULL. */
+static const char *find_missing(const struct collect_node *node,
+				unsigned int needs)
+{
+	if ((needs & COLLECT_TIMESYNCD) && node->timesync == NULL)
+		return "timesyncd";
+	if ((needs & COLLECT_RAFTD) && node->raft == NULL)
+		return "raftd";
+	if ((needs & COLLECT_STORAGED) && node->storage == NULL)
+		return "storaged";
+	return NULL;
+}
+
+static bool is_worth_waiting(const struct collect_nodes *nodes,
+			     unsigned int needs)
+{
+	bool may_answer = false;
+
+	for (size_t i = 0; i < nodes->count && !nodes->node[i].reported; i++) {
+		const struct collect_node *node = &nodes->node[i];
+		const char *missing = find_missing(node, needs);
+
+		if (missing == NULL)
+			return false;
+		may_answer |= node->supervisor != NULL
+				      ? is_coming(node, missing)
+				      : node->is_silent;
+	}
+	return may_answer;
+}
+
+/* Each round waits twice as long as the last, so a daemon that is always slow
+ * gets through, and one that is not needed costs little. */
+static bool ask_within(struct collect_nodes *nodes,
+		       bool (*ask)(struct collect_nodes *, int64_t),
+		       unsigned int needs, int64_t limit_ns)
+{
+	const int64_t until_raw_ns = clock_raw_ns() + limit_ns;
+	const size_t count = nodes->count;
+
+	for (int64_t round_ns = STATUS_LIMIT_NS;;) {
+		const bool any = ask(nodes, round_ns);
+		const int64_t left_ns = until_raw_ns - clock_raw_ns();
+
+		if (left_ns <= 0 || !is_worth_waiting(nodes, needs))
+			return any;
+		round_ns = MAX(MIN(2 * round_ns, left_ns), STATUS_LIMIT_NS);
+		collect_nodes_free(nodes);
+		nodes->count = count;
+		nanosleep(&(struct timespec){.tv_nsec = RETRY_NS}, NULL);
+	}
+}
+
+bool collect_all_within(struct collect_nodes *nodes, unsigned int needs,
+			int64_t limit_ns)
+{
+	return ask_within(nodes, ask_all, needs, limit_ns);
+}
+
+bool collect_cluster_within(struct collect_nodes *nodes, unsigned int needs,
+			    int64_t limit_ns)
+{
+	return ask_within(nodes, ask_cluster, needs, limit_ns);
+}
+
+bool collect_all(struct collect_nodes *nodes)
+{
+	return ask_all(nodes, STATUS_LIMIT_NS);
+}
+
+bool collect_cluster(struct collect_nodes *nodes)
+{
+	return ask_cluster(nodes, STATUS_LIMIT_NS);
 }
 
 void collect_nodes_free(struct collect_nodes *nodes)

@@ -29,6 +29,7 @@ struct collect_node {
 	DistributedFs__ControlReply *raft;
 	DistributedFs__ControlReply *storage;
 	enum rfs_err supervisor_err; /* CLOSED: not there; TIMEDOUT: silent */
+	bool is_silent; /* a daemon that listens has not answered in time */
 	bool lacks_log; /* its supervisor would refuse to start for that */
 	int64_t timesync_wall_ns; /* wall clock when it answered */
 
@@ -64,8 +65,29 @@ bool collect_all(struct collect_nodes *nodes);
 /* The same. If there is only one node to ask, what it learns from the others is
  * added as further nodes; those whose version reports nothing are left out. */
 bool collect_cluster(struct collect_nodes *nodes);
-/* A step of that. On the thin link of a witness, a question or its answer waits
- * behind log entries. A raftd that is still heard there counts as working. */
+
+enum collect_need {
+	COLLECT_TIMESYNCD = 1,
+	COLLECT_RAFTD = 2,
+	COLLECT_STORAGED = 4,
+};
+
+/* The two above wait less than two seconds, because a status must name a daemon
+ * that hangs. These are for a command that acts on the answers. They ask again,
+ * for limit_ns at most, until one node has answered by all daemons in `needs`.
+ * They do not wait for a daemon that nothing is going to start. */
+bool collect_all_within(struct collect_nodes *nodes, unsigned int needs,
+			int64_t limit_ns);
+bool collect_cluster_within(struct collect_nodes *nodes, unsigned int needs,
+			    int64_t limit_ns);
+/* True: the supervisor in run_dir has not given this daemon up, so a failed
+ * connection is worth another try. Blocks for limit_ns at most. */
+bool collect_is_coming(const char *run_dir, const char *daemon,
+		       int64_t limit_ns);
+
+/* A step of collect_cluster(). On the thin link of a witness, a question or its
+ * answer waits behind log entries. A raftd that is still heard there counts as
+ * working. */
 void collect_allow_for_thin_links(struct collect_nodes *nodes);
 /* Only the first node was asked itself. */
 bool collect_is_alone(const struct collect_nodes *nodes);

@@ -3,25 +3,59 @@
 
 #include <errno.h>
 #include <getopt.h>
+#include <libgen.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+#include <time.h>
 
+#include "client/lib/endpoints.h"
 #include "client/tree/handle.h"
 #include "client/lib/failure_text.h"
+#include "common/os/clock.h"
 #include "common/output/quote.h"
 #include "common/output/show.h"
 #include "client/cli/usage.h"
 #include "common/check.h"
+#include "common/units.h"
 #include "common/value.h"
+#include "health/collect.h"
 
 #define LONG_OPTIONS_MAX 32
 #define OPTION_YES	 0x1000 /* above the values of all commands */
+
+#define RETRY_NS (100 * NS_PER_MS)
 
 void cli_use_json(struct cli *cli)
 {
 	cli->json = true;
 	result_use_json();
+}
+
+/* A node that has just started may not listen yet. */
+static bool is_starting(const struct raftfs *fs, int64_t limit_ns)
+{
+	char socket[ENDPOINTS_PATH_MAX];
+
+	for (size_t i = 0; i < raftfs_endpoint_count(fs); i++) {
+		snprintf(socket, sizeof(socket), "%s",
+			 raftfs_endpoint_at(fs, i));
+		if (collect_is_coming(dirname(socket), "storaged", limit_ns))
+			return true;
+	}
+	return false;
+}
+
+static enum rfs_err connect_in_time(const struct cli *cli)
+{
+	const int64_t until_raw_ns = clock_raw_ns() + cli->timeout_ns;
+	enum rfs_err err;
+
+	while ((err = raftfs_connect(cli->fs)) == RFS_ERR_CLOSED &&
+	       !endpoints_are_remote(cli->where) &&
+	       is_starting(cli->fs, until_raw_ns - clock_raw_ns()))
+		nanosleep(&(struct timespec){.tv_nsec = RETRY_NS}, NULL);
+	return err;
 }
 
 int cli_open(struct cli *cli)
@@ -37,7 +71,7 @@ int cli_open(struct cli *cli)
 		return err == RFS_ERR_INVALID ? CLI_FAILED : CLI_UNREACHABLE;
 	}
 	raftfs_set_timeout(cli->fs, cli->timeout_ns);
-	if (raftfs_connect(cli->fs) == RFS_ERR_OK)
+	if (connect_in_time(cli) == RFS_ERR_OK)
 		return CLI_OK;
 	fprintf(stderr, "raftfs: %s\n", raftfs_reason());
 	raftfs_close(cli->fs);

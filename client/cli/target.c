@@ -152,14 +152,16 @@ int target_no_clock(const struct cli *cli)
 }
 
 static int gather(struct cli *cli, struct collect_nodes *nodes,
-		  bool (*ask_them)(struct collect_nodes *))
+		  bool (*ask_them)(struct collect_nodes *, unsigned int,
+				   int64_t),
+		  unsigned int needs)
 {
 	struct verdict verdict;
 	int status = target_find(cli, nodes);
 
 	if (status != CLI_OK)
 		return status;
-	if (ask_them(nodes))
+	if (ask_them(nodes, needs, cli->timeout_ns))
 		return CLI_OK;
 	health_check(nodes, "", &verdict);
 	verdict_print_unreachable(&verdict);
@@ -169,12 +171,18 @@ static int gather(struct cli *cli, struct collect_nodes *nodes,
 
 int target_collect(struct cli *cli, struct collect_nodes *nodes)
 {
-	return gather(cli, nodes, collect_all);
+	return gather(cli, nodes, collect_all_within, 0);
 }
 
 int target_collect_cluster(struct cli *cli, struct collect_nodes *nodes)
 {
-	return gather(cli, nodes, collect_cluster);
+	return gather(cli, nodes, collect_cluster_within, 0);
+}
+
+int target_await_cluster(struct cli *cli, unsigned int needs,
+			 struct collect_nodes *nodes)
+{
+	return gather(cli, nodes, collect_cluster_within, needs);
 }
 
 static bool may_be_node(const char *where)
@@ -194,11 +202,12 @@ static bool may_be_node(const char *where)
 	return is_node;
 }
 
-bool target_try_cluster(const struct cli *cli, struct collect_nodes *nodes)
+bool target_try_cluster(const struct cli *cli, unsigned int needs,
+			struct collect_nodes *nodes)
 {
 	if (!may_be_node(where_of(cli)) || target_find(cli, nodes) != CLI_OK)
 		return false;
-	if (collect_cluster(nodes))
+	if (collect_cluster_within(nodes, needs, cli->timeout_ns))
 		return true;
 	collect_nodes_free(nodes);
 	return false;

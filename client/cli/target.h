@@ -30,8 +30,13 @@ RFS_MUST_USE int target_collect(struct cli *cli, struct collect_nodes *nodes);
 /* The same by collect_cluster(). */
 RFS_MUST_USE int target_collect_cluster(struct cli *cli,
 					struct collect_nodes *nodes);
+/* The same for a command that acts: it waits for the daemons of `needs`, a set
+ * of enum collect_need, as long as -t says. */
+RFS_MUST_USE int target_await_cluster(struct cli *cli, unsigned int needs,
+				      struct collect_nodes *nodes);
 /* The same for a command that needs no cluster: a failure is not reported. */
-bool target_try_cluster(const struct cli *cli, struct collect_nodes *nodes);
+bool target_try_cluster(const struct cli *cli, unsigned int needs,
+			struct collect_nodes *nodes);
 /* Some member is a witness or has a chunk_dir, by the first storaged that
  * answers. A failure is not reported. */
 bool target_has_special_disks(const struct cli *cli);

@@ -26,17 +26,10 @@ int ask_find_nodes(struct cli *cli, const char *what,
 
 /* A node that has just started may not listen yet. */
 static bool may_pass(enum rfs_err err, const DistributedFs__ControlReply *reply,
-		     const char *run_dir)
+		     const char *run_dir, int64_t limit_ns)
 {
-	DistributedFs__ControlRequest status =
-		DISTRIBUTED_FS__CONTROL_REQUEST__INIT;
-	DistributedFs__ControlReply *supervisor;
-
-	if (reply != NULL)
-		return err == RFS_ERR_BUSY || err == RFS_ERR_NO_QUORUM;
-	err = collect_one(run_dir, SOCKETS_SUPERVISOR, &status, &supervisor);
-	collect_free(supervisor);
-	return err == RFS_ERR_OK;
+	return reply != NULL ? err == RFS_ERR_BUSY || err == RFS_ERR_NO_QUORUM
+			     : collect_is_coming(run_dir, "storaged", limit_ns);
 }
 
 static enum rfs_err ask_any(const struct collect_nodes *nodes,
@@ -57,7 +50,8 @@ static enum rfs_err ask_any(const struct collect_nodes *nodes,
 
 			err = control_ask(run_dir, SOCKETS_STORAGED, request,
 					  limit_ns, reply);
-			again |= may_pass(err, *reply, run_dir);
+			again |= may_pass(err, *reply, run_dir,
+					  until_ns - clock_raw_ns());
 		}
 		again = again && clock_raw_ns() < until_ns;
 		if (again) {

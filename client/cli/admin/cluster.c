@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <time.h>
@@ -166,7 +167,8 @@ static int first_dead(const struct cluster *cluster)
 /* only: this node is ready; -1: all of them are, under a leader. */
 static int wait_until_ready(const struct cluster *cluster, int only)
 {
-	int64_t until_ns = clock_raw_ns() + UP_LIMIT_NS;
+	int64_t until_ns =
+		clock_raw_ns() + MAX(cluster->cli->timeout_ns, UP_LIMIT_NS);
 
 	for (;;) {
 		int dead = first_dead(cluster);

@@ -4,14 +4,14 @@
 #include <unistd.h>
 
 #include "client/cli/cli.h"
+#include "common/os/clock.h"
 #include "common/output/json.h"
 #include "health/health.h"
 #include "client/cli/admin/members.h"
 #include "client/cli/target.h"
 
-#define PATIENCE_MS 10000
-#define AGAIN_MS    2000 /* an attempt is over sooner; then ask once more */
-#define LOOK_MS	    25
+#define AGAIN_MS 2000 /* an attempt is over sooner; then ask once more */
+#define LOOK_MS	 25
 
 static int show_leader(struct cli *cli, const struct collect_nodes *nodes)
 {
@@ -61,9 +61,11 @@ static int outcome(const struct cli *cli, const struct collect_nodes *nodes,
 		   const DistributedFs__ControlRequest *transfer,
 		   const char *to)
 {
+	const int64_t until_raw_ns = clock_raw_ns() + cli->timeout_ns;
 	DistributedFs__ControlReply *reply;
 
-	for (int ms = LOOK_MS; ms <= PATIENCE_MS; ms += LOOK_MS) {
+	for (int ms = LOOK_MS; clock_raw_ns() < until_raw_ns;
+	     ms = ms % AGAIN_MS + LOOK_MS) {
 		usleep(LOOK_MS * 1000);
 		if (has_taken_over(cli, nodes, to)) {
 			result_print("leads", "{leader} leads",
@@ -71,7 +73,7 @@ static int outcome(const struct cli *cli, const struct collect_nodes *nodes,
 				     result_bool("changed", true));
 			return CLI_OK;
 		}
-		if (ms % AGAIN_MS == 0) {
+		if (ms == AGAIN_MS) {
 			/* Refused: the next look tells whether it leads. */
 			(void)!members_ask(nodes, transfer, cli->timeout_ns,
 					   &reply);
@@ -152,7 +154,8 @@ int command_leader(struct cli *cli, int argc, char **argv)
 		return cli_usage("leader", "leader: --force needs transfer");
 	if (argc != 0 && (argc != 2 || strcmp(argv[0], "transfer") != 0))
 		return cli_usage("leader", "leader: transfer: NODE is missing");
-	status = target_collect(cli, &nodes);
+	status = argc == 0 ? target_collect(cli, &nodes)
+			   : target_await_cluster(cli, COLLECT_RAFTD, &nodes);
 	if (status != CLI_OK)
 		return status;
 	status = argc == 0 ? show_leader(cli, &nodes)

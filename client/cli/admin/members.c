@@ -6,14 +6,15 @@
 #include <sys/param.h>
 #include <time.h>
 
+#include "client/lib/control.h"
 #include "common/os/clock.h"
 #include "common/units.h"
 #include "health/releases.h"
 #include "proto/sockets.h"
 #include "storaged/core/command.h"
 
-#define RETRY_NS   (100 * NS_PER_MS)
-#define VERSION_NS (5 * NS_PER_SEC)
+#define RETRY_NS  (100 * NS_PER_MS)
+#define ANSWER_NS (2 * NS_PER_SEC) /* the least time for one request */
 
 /* Another node, or another moment, may know better. */
 static bool may_pass(enum rfs_err err)
@@ -24,15 +25,22 @@ static bool may_pass(enum rfs_err err)
 
 static enum rfs_err ask_each(const struct collect_nodes *nodes,
 			     const DistributedFs__ControlRequest *request,
+			     int64_t until_ns,
 			     DistributedFs__ControlReply **reply)
 {
+	/* Among several nodes, one that hangs must not take all the time. */
+	const bool is_alone = collect_is_alone(nodes);
+	const int64_t limit_ns =
+		is_alone ? MAX(until_ns - clock_raw_ns(), ANSWER_NS)
+			 : ANSWER_NS;
 	enum rfs_err err = RFS_ERR_CLOSED;
 
 	*reply = NULL;
-	for (size_t i = 0; i < nodes->count; i++) {
+	for (size_t i = 0; i < (is_alone ? 1 : nodes->count); i++) {
 		DistributedFs__ControlReply *got;
-		enum rfs_err said = collect_one(nodes->node[i].run_dir,
-						SOCKETS_RAFTD, request, &got);
+		enum rfs_err said =
+			control_ask(nodes->node[i].run_dir, SOCKETS_RAFTD,
+				    request, limit_ns, &got);
 
 		if (got == NULL && *reply != NULL)
 			continue;
@@ -45,6 +53,20 @@ static enum rfs_err ask_each(const struct collect_nodes *nodes,
 	return err;
 }
 
+/* A question may be repeated, but a change without an answer may have arrived.
+ */
+static bool lacks_answer(const struct collect_nodes *nodes, enum rfs_err err,
+			 int64_t until_ns)
+{
+	for (size_t i = 0; err == RFS_ERR_CLOSED && i < nodes->count &&
+			   !nodes->node[i].reported;
+	     i++)
+		if (collect_is_coming(nodes->node[i].run_dir, "raftd",
+				      until_ns - clock_raw_ns()))
+			return true;
+	return err == RFS_ERR_UNKNOWN || err == RFS_ERR_TIMEDOUT;
+}
+
 enum rfs_err members_ask(const struct collect_nodes *nodes,
 			 const DistributedFs__ControlRequest *request,
 			 int64_t limit_ns, DistributedFs__ControlReply **reply)
@@ -53,14 +75,14 @@ enum rfs_err members_ask(const struct collect_nodes *nodes,
 	const bool only_reads =
 		request->kind == DISTRIBUTED_FS__CONTROL_KIND__CONTROL_MEMBERS;
 	int64_t until_ns = clock_raw_ns() + limit_ns;
-	enum rfs_err err = ask_each(nodes, request, reply);
+	enum rfs_err err = ask_each(nodes, request, until_ns, reply);
 
 	while ((err == RFS_ERR_NO_QUORUM || err == RFS_ERR_NOT_LEADER ||
-		(err == RFS_ERR_UNKNOWN && only_reads)) &&
+		(only_reads && lacks_answer(nodes, err, until_ns))) &&
 	       clock_raw_ns() < until_ns) {
 		collect_free(*reply);
 		nanosleep(&nap, NULL);
-		err = ask_each(nodes, request, reply);
+		err = ask_each(nodes, request, until_ns, reply);
 	}
 	return err;
 }
@@ -162,11 +184,12 @@ bool members_describe(const DistributedFs__MemberStatus *member,
 }
 
 /* 0: no storaged tells it. */
-static uint32_t ask_version(const struct collect_nodes *nodes)
+static uint32_t ask_version(const struct collect_nodes *nodes, int64_t until_ns)
 {
 	struct collect_nodes asked = *nodes;
 
-	(void)collect_all(&asked);
+	(void)collect_all_within(&asked, COLLECT_STORAGED,
+				 until_ns - clock_raw_ns());
 	const DistributedFs__StorageStatus *newest = releases_newest(&asked);
 	const uint32_t version = newest != NULL ? newest->cluster_version : 0;
 
@@ -179,11 +202,11 @@ int members_check_roles(const struct cli *cli, const char *what,
 			const struct collect_nodes *nodes)
 {
 	const struct timespec nap = {.tv_nsec = RETRY_NS};
-	const int64_t until_ns =
-		clock_raw_ns() + MIN(cli->timeout_ns, VERSION_NS);
+	const int64_t until_ns = clock_raw_ns() + cli->timeout_ns;
 	uint32_t version;
 
-	while ((version = ask_version(nodes)) < COMMAND_VERSION_ROLES &&
+	while ((version = ask_version(nodes, until_ns)) <
+		       COMMAND_VERSION_ROLES &&
 	       clock_raw_ns() < until_ns)
 		nanosleep(&nap, NULL);
 	if (version >= COMMAND_VERSION_ROLES)

@@ -18,6 +18,7 @@
 #include "client/cli/admin/copies.h"
 #include "client/cli/admin/members.h"
 #include "client/cli/target.h"
+#include "client/lib/control.h"
 #include "common/os/clock.h"
 #include "common/config/config.h"
 #include "common/config/ports.h"
@@ -573,8 +574,9 @@ static bool changes_own_key(struct change *change,
 	    memcmp(present.key, change->node.key, sizeof(present.key)) == 0)
 		return false;
 	const bool is_own =
-		collect_one(change->nodes.node[0].run_dir, SOCKETS_RAFTD,
-			    &request, &reply) == RFS_ERR_OK &&
+		control_ask(change->nodes.node[0].run_dir, SOCKETS_RAFTD,
+			    &request, change->cli->timeout_ns,
+			    &reply) == RFS_ERR_OK &&
 		reply->raft != NULL &&
 		strcmp(reply->raft->node, present.name) == 0;
 
@@ -592,7 +594,8 @@ static bool is_at_new_place(struct change *change, const char *name)
 	struct addrinfo *all;
 	bool found = false;
 
-	if (collect_all(&change->nodes))
+	if (collect_all_within(&change->nodes, COLLECT_RAFTD,
+			       change->cli->timeout_ns))
 		link = collect_link(&change->nodes.node[0], "raftd", name);
 	if (getaddrinfo(node->address, NULL, &hints, &all) != 0)
 		return false;

@@ -10,6 +10,7 @@
 #include <time.h>
 
 #include "client/cli/cli.h"
+#include "client/lib/control.h"
 #include "common/output/json_message.h"
 #include "client/cli/admin/log.h"
 #include "client/cli/admin/members.h"
@@ -22,7 +23,6 @@
 #include "proto/sockets.h"
 
 #define LOOK_NS (200 * NS_PER_MS)
-#define DONE_NS (30 * NS_PER_SEC)
 #define NOBODY	"none" /* --give-up of an only member with a damaged log */
 
 struct rescue {
@@ -222,8 +222,8 @@ static enum rfs_err request(const struct rescue *rescue, uint32_t *ids,
 	request.given_up = ids;
 	request.n_given_up = count;
 	request.force = ids != NULL;
-	return collect_one(rescue->node->run_dir, SOCKETS_RAFTD, &request,
-			   reply);
+	return control_ask(rescue->node->run_dir, SOCKETS_RAFTD, &request,
+			   rescue->cli->timeout_ns, reply);
 }
 
 static bool is_done(const struct rescue *rescue)
@@ -233,8 +233,8 @@ static bool is_done(const struct rescue *rescue)
 	DistributedFs__ControlReply *reply;
 	bool done = false;
 
-	if (collect_one(rescue->node->run_dir, SOCKETS_RAFTD, &status,
-			&reply) == RFS_ERR_OK &&
+	if (control_ask(rescue->node->run_dir, SOCKETS_RAFTD, &status,
+			rescue->cli->timeout_ns, &reply) == RFS_ERR_OK &&
 	    reply->raft != NULL)
 		done = strcmp(reply->raft->role, "leader") == 0 &&
 		       strcmp(reply->raft->founding, "alone") != 0;
@@ -245,7 +245,7 @@ static bool is_done(const struct rescue *rescue)
 /* It is durable already: a crash now delays it, and that is all. */
 static int see_through(const struct rescue *rescue)
 {
-	int64_t end_ns = clock_raw_ns() + DONE_NS;
+	int64_t end_ns = clock_raw_ns() + rescue->cli->timeout_ns;
 	const struct timespec pause = {.tv_nsec = LOOK_NS};
 
 	while (!is_done(rescue)) {
@@ -341,7 +341,7 @@ int members_rescue(struct cli *cli, int argc, char **argv)
 	status = target_find(cli, &nodes);
 	if (status != CLI_OK)
 		return status;
-	collect_all(&nodes);
+	(void)collect_all_within(&nodes, COLLECT_RAFTD, cli->timeout_ns);
 	status = find_node(&rescue, &nodes);
 	if (status == CLI_OK)
 		status = run(&rescue);

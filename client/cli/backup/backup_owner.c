@@ -132,7 +132,7 @@ judge_node(const struct collect_nodes *nodes,
 }
 
 static enum backup_owner_answer
-ask_owner(const struct backup_owner_claim *claim)
+ask_owner(const struct cli *cli, const struct backup_owner_claim *claim)
 {
 	struct collect_nodes nodes = {.count = 0};
 
@@ -140,8 +140,10 @@ ask_owner(const struct backup_owner_claim *claim)
 		return BACKUP_OWNER_SILENT;
 	collect_add_node(&nodes, "", claim->label->run_dir);
 	const enum backup_owner_answer answer =
-		collect_all(&nodes) ? judge_node(&nodes, claim)
-				    : BACKUP_OWNER_SILENT;
+		collect_all_within(&nodes, COLLECT_RAFTD | COLLECT_STORAGED,
+				   cli->timeout_ns)
+			? judge_node(&nodes, claim)
+			: BACKUP_OWNER_SILENT;
 
 	collect_nodes_free(&nodes);
 	return answer;
@@ -338,7 +340,7 @@ static const char *judge(struct cli *cli,
 				 origin->origin_lineage == claim->lineage;
 	struct backup_owner_facts facts = {
 		.label = claim->has_label ? claim->label : NULL,
-		.answer = ask_owner(claim),
+		.answer = ask_owner(cli, claim),
 		.lineage = claim->lineage,
 		.now_ns = clock_wall_ns(),
 		.born_ns = knows_birth ? origin->restored_ns : 0,

@@ -260,7 +260,7 @@ void backup_schedule_review(struct cli *cli)
 	struct report now;
 
 	if (!backup_damage_has_notes("") ||
-	    !target_try_cluster(cli, &survey.nodes))
+	    !target_try_cluster(cli, COLLECT_STORAGED, &survey.nodes))
 		return;
 	survey.sum = usage_summary_of(&survey.nodes);
 	if (has_news(&survey) && cli_open(cli) == CLI_OK)
@@ -489,7 +489,7 @@ static void sign_directory(struct cli *cli,
 int backup_schedule_run(struct cli *cli, bool if_due)
 {
 	struct schedule_survey survey;
-	int status = schedule_survey(cli, "backup", cli->timeout_ns, &survey);
+	int status = schedule_survey(cli, "backup", true, &survey);
 
 	if (status != CLI_OK)
 		return status;
@@ -730,7 +730,7 @@ int backup_schedule_find_directory(struct cli *cli, const char *command,
 				   char dir[SCHEDULES_DIR_MAX])
 {
 	struct schedule_survey survey;
-	int status = schedule_survey(cli, "backup", 0, &survey);
+	int status = schedule_survey(cli, "backup", true, &survey);
 
 	if (status != CLI_OK)
 		return status;
@@ -748,7 +748,7 @@ int backup_schedule_find_directory(struct cli *cli, const char *command,
 int backup_schedule_ask(struct cli *cli, enum backup_schedule_question question)
 {
 	struct schedule_survey survey;
-	int status = schedule_survey(cli, "backup", 0, &survey);
+	int status = schedule_survey(cli, "backup", false, &survey);
 
 	if (status != CLI_OK)
 		return status;
@@ -989,7 +989,7 @@ int backup_schedule_set(struct cli *cli, const char *dir,
 {
 	const DistributedFs__Schedules none = DISTRIBUTED_FS__SCHEDULES__INIT;
 	struct schedule_survey survey;
-	int status = schedule_survey(cli, "backup", cli->timeout_ns, &survey);
+	int status = schedule_survey(cli, "backup", true, &survey);
 
 	if (status != CLI_OK)
 		return status;

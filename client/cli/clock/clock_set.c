@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <time.h>
 
 #include "client/cli/admin/members.h"
@@ -18,7 +19,7 @@
 #include "proto/sockets.h"
 
 #define GAP_NS (50 * NS_PER_MS)
-/* The clock page shows a step within this time. */
+/* The clock page shows a step within this time, unless the host is slow. */
 #define SHOWN_NS (10 * NS_PER_SEC)
 /* A mesh drops a command when its carrier is lost or changes. */
 #define MESH_TRIES 3
@@ -175,9 +176,9 @@ static const struct collect_node *choose_node(const struct collect_nodes *nodes)
 /* --- the step --- */
 
 /* True: the page shows the wanted date, in a new epoch. */
-static bool await_step(struct setting *setting)
+static bool await_step(struct setting *setting, int64_t limit_ns)
 {
-	const int64_t until_raw_ns = clock_raw_ns() + SHOWN_NS;
+	const int64_t until_raw_ns = clock_raw_ns() + limit_ns;
 	const uint64_t before = setting->epoch;
 
 	while (!read_time(setting) || setting->epoch == before ||
@@ -239,8 +240,11 @@ static int step(const struct cli *cli, struct setting *setting)
 
 	for (int i = 0; i < tries; i++) {
 		const int status = request_step(cli, setting);
+		const int64_t limit_ns =
+			i + 1 < tries ? SHOWN_NS
+				      : MAX(cli->timeout_ns, SHOWN_NS);
 
-		if (status != CLI_OK || await_step(setting))
+		if (status != CLI_OK || await_step(setting, limit_ns))
 			return status;
 	}
 	return REFUSE("%s does not show the new date; see: raftfs clock",
@@ -352,7 +356,8 @@ int clock_set(struct cli *cli, const char *text)
 		status = target_find_clocks(cli, &nodes);
 	if (status != CLI_OK)
 		return status;
-	(void)collect_cluster(&nodes);
+	(void)collect_cluster_within(&nodes, COLLECT_TIMESYNCD,
+				     cli->timeout_ns);
 	status = set_date(cli, &nodes, text, when, typed_raw_ns);
 	collect_nodes_free(&nodes);
 	return status;

@@ -23,7 +23,6 @@
 #include "common/output/quote.h"
 #include "common/units.h"
 
-#define ANSWER_NS (10 * NS_PER_SEC)
 #define DELETED	  " (deleted)"
 #define SHOWN_MAX 10 /* paths before a question */
 
@@ -129,9 +128,8 @@ static _Noreturn void send_reply(int fd, const char *point)
 static bool ask_mount(const struct cli *cli, const char *point,
 		      struct reply *reply)
 {
-	const int64_t limit_ns = cli->timeout_ns > 0
-					 ? MIN(cli->timeout_ns, ANSWER_NS)
-					 : ANSWER_NS;
+	const int64_t limit_ns =
+		cli->timeout_ns > 0 ? cli->timeout_ns : RAFTFS_TIMEOUT_NS;
 	int ends[2];
 
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET, 0, ends) != 0)
@@ -142,7 +140,8 @@ static bool ask_mount(const struct cli *cli, const char *point,
 		send_reply(ends[1], point);
 	close(ends[1]);
 	struct pollfd ready = {.fd = ends[0], .events = POLLIN};
-	const bool has_ended = poll(&ready, 1, (int)(limit_ns / NS_PER_MS)) > 0;
+	const bool has_ended =
+		poll(&ready, 1, (int)MIN(limit_ns / NS_PER_MS, INT_MAX)) > 0;
 	const bool has_reply = has_ended && recv(ends[0], reply, sizeof(*reply),
 						 0) == sizeof(*reply);
 

@@ -496,7 +496,8 @@ int command_df(struct cli *cli, int argc, char **argv)
 	/* Only a user of the control sockets learns of single nodes. They are
 	 * asked only where it matters, because a silent one delays the answer.
 	 */
-	if (!target_has_special_disks(cli) || !target_try_cluster(cli, &nodes))
+	if (!target_has_special_disks(cli) ||
+	    !target_try_cluster(cli, 0, &nodes))
 		nodes = (struct collect_nodes){.count = 0};
 	roles_find_witnesses(&nodes, &witnesses);
 	if (cli->json) {

@@ -13,29 +13,22 @@
 #include "common/output/quote.h"
 #include "common/units.h"
 
-#define ASK_AGAIN_NS (200 * NS_PER_MS)
-
-int schedule_survey(struct cli *cli, const char *what, int64_t patience_ns,
+int schedule_survey(struct cli *cli, const char *what, bool acts,
 		    struct schedule_survey *survey)
 {
-	const int64_t began_raw_ns = clock_raw_ns();
-
 	if (endpoints_are_remote(cli->where))
 		return cli_usage(what, "%s: schedules work only on a node",
 				 what);
-	for (;;) {
-		const int status = target_collect_cluster(cli, &survey->nodes);
+	const int status = target_await_cluster(
+		cli, acts ? COLLECT_RAFTD | COLLECT_STORAGED : 0,
+		&survey->nodes);
 
-		if (status != CLI_OK)
-			return status;
-		survey->sum = usage_summary_of(&survey->nodes);
-		if (survey->sum.schedules != NULL)
-			return CLI_OK;
-		collect_nodes_free(&survey->nodes);
-		if (clock_raw_ns() - began_raw_ns >= patience_ns)
-			break;
-		nanosleep(&(struct timespec){.tv_nsec = ASK_AGAIN_NS}, NULL);
-	}
+	if (status != CLI_OK)
+		return status;
+	survey->sum = usage_summary_of(&survey->nodes);
+	if (survey->sum.schedules != NULL)
+		return CLI_OK;
+	collect_nodes_free(&survey->nodes);
 	fprintf(stderr, "raftfs: %s: no storaged answers; see: raftfs status\n",
 		what);
 	return CLI_FAILED;
@@ -144,7 +137,7 @@ static void note(struct cli *cli, const char *what,
 	struct collect_nodes nodes;
 	uint64_t lineage = 0;
 
-	if (target_try_cluster(cli, &nodes)) {
+	if (target_try_cluster(cli, COLLECT_RAFTD, &nodes)) {
 		schedule_find_lineage(&nodes, &lineage);
 		collect_nodes_free(&nodes);
 	}
@@ -159,7 +152,7 @@ static void note_kept_state(struct cli *cli, const char *what)
 	DistributedFs__Schedules *plan = NULL, *origin = NULL;
 	struct schedule_survey survey;
 
-	if (schedule_survey(cli, what, cli->timeout_ns, &survey) != CLI_OK)
+	if (schedule_survey(cli, what, true, &survey) != CLI_OK)
 		return;
 	collect_nodes_free(&survey.nodes);
 	if (cli_open(cli) == CLI_OK)

@@ -12,11 +12,10 @@ struct schedule_survey {
 	struct usage_summary sum; /* its schedules are never NULL */
 };
 
-/* Returns an exit code; `what` begins a message. While the node runs and no
- * storaged answers, it asks again for patience_ns. After CLI_OK the caller
+/* Returns an exit code; `what` begins a message. A command that acts waits
+ * for a slow node as long as -t says. After CLI_OK the caller
  * frees survey->nodes. */
-RFS_MUST_USE int schedule_survey(struct cli *cli, const char *what,
-				 int64_t patience_ns,
+RFS_MUST_USE int schedule_survey(struct cli *cli, const char *what, bool acts,
 				 struct schedule_survey *survey);
 
 /* Read the current value of one part; it is empty if it was never written.

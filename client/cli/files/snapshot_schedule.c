@@ -170,7 +170,7 @@ static int run_plan(struct cli *cli, int64_t now_ns)
 int snapshot_schedule_run(struct cli *cli)
 {
 	struct schedule_survey survey;
-	int status = schedule_survey(cli, "snapshot", cli->timeout_ns, &survey);
+	int status = schedule_survey(cli, "snapshot", true, &survey);
 
 	if (status != CLI_OK)
 		return status;
@@ -242,7 +242,7 @@ static void print_plan(const struct cli *cli, DistributedFs__Schedules *plan)
 int snapshot_schedule_set(struct cli *cli, char **operands)
 {
 	struct schedule_survey survey;
-	int status = schedule_survey(cli, "snapshot", cli->timeout_ns, &survey);
+	int status = schedule_survey(cli, "snapshot", true, &survey);
 
 	if (status != CLI_OK)
 		return status;

@@ -2,10 +2,12 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 #include <time.h>
 
 #include "client/cli/admin/ask.h"
 #include "client/cli/admin/members.h"
+#include "client/lib/control.h"
 #include "health/findings.h"
 #include "health/health.h"
 #include "health/store.h"
@@ -19,7 +21,6 @@
 #define ORDER(name) DISTRIBUTED_FS__OBJECTS_ORDER__OBJECTS_##name
 #define POLL_NS	    (100 * NS_PER_MS)
 #define PROGRESS_NS (2 * NS_PER_SEC)
-#define REACH_NS    (10 * NS_PER_SEC) /* for the first look of each node */
 /* The check before `on` uploads the largest object, also over a slow link. */
 #define CHECK_NS (1000 * NS_PER_SEC)
 
@@ -41,7 +42,8 @@ struct job {
 static int look(struct job *job)
 {
 	collect_nodes_free(&job->nodes);
-	int status = target_collect_cluster(job->cli, &job->nodes);
+	int status =
+		target_await_cluster(job->cli, COLLECT_STORAGED, &job->nodes);
 
 	job->store = store_newest(&job->nodes);
 	return status;
@@ -291,7 +293,7 @@ static int turn_on(struct job *job)
 		return status;
 	result_print("on", "the object store is on");
 	fflush(stdout);
-	status = await(job, all_reach, REACH_NS);
+	status = await(job, all_reach, MAX(timeout_ns, 1));
 	if (status == CLI_FAILED)
 		name_unreaching(job);
 	if (status != CLI_OK || !job->wish->waits)
@@ -439,8 +441,9 @@ static void order_checkpoint(struct job *job)
 		DistributedFs__ControlReply *reply = NULL;
 
 		if (!job->nodes.node[i].reported &&
-		    collect_one(job->nodes.node[i].run_dir, SOCKETS_STORAGED,
-				&request, &reply) == RFS_ERR_OK)
+		    control_ask(job->nodes.node[i].run_dir, SOCKETS_STORAGED,
+				&request, job->cli->timeout_ns,
+				&reply) == RFS_ERR_OK)
 			job->ordered_term = leader_term(job);
 		collect_free(reply);
 	}

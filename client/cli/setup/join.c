@@ -23,9 +23,8 @@
 #include "proto/member.h"
 #include "storaged/core/command.h"
 
-#define RETRY_NS   (100 * NS_PER_MS)
-#define CUT_OFF_NS (3 * NS_PER_SEC)
-#define FULL_NS	   (5 * NS_PER_SEC) /* a node frees space by itself */
+#define RETRY_NS (100 * NS_PER_MS)
+#define FULL_NS	 (5 * NS_PER_SEC) /* a node frees space by itself */
 
 /* A host with a sign of a clone first asks without `replace`. The refusal tells
  * whether its node would be removed, as releases before 0.15 always do. */
@@ -511,14 +510,14 @@ static int take_next_key(struct joiner *joiner)
 }
 
 /* Its mounts do not work anyway, and they go on if their cluster returns. */
-static bool is_cut_off_client(const struct newhost *host)
+static bool is_cut_off_client(const struct cli *cli, const struct newhost *host)
 {
 	struct raftfs *fs;
 
 	if (!host->config.is_client ||
 	    raftfs_open(host->config.path, &fs) != RFS_ERR_OK)
 		return false;
-	raftfs_set_timeout(fs, CUT_OFF_NS);
+	raftfs_set_timeout(fs, cli->timeout_ns);
 	const enum rfs_err err = raftfs_sync_point(fs);
 
 	raftfs_close(fs);
@@ -534,10 +533,11 @@ static int leave_first(struct joiner *joiner)
 		joiner->is_forced ? leave_confirm(joiner->cli, host) : CLI_OK;
 
 	if (status == CLI_OK)
-		status = leave_begin(joiner->cli, host,
-				     joiner->is_forced ||
-					     is_cut_off_client(host),
-				     &joiner->left);
+		status = leave_begin(
+			joiner->cli, host,
+			joiner->is_forced ||
+				is_cut_off_client(joiner->cli, host),
+			&joiner->left);
 	if (status != CLI_OK)
 		newhost_drop_key(host);
 	host->is_replaced = true;
@@ -641,6 +641,7 @@ static int enrol(struct joiner *joiner)
 
 	do {
 		call->key = &joiner->host->key;
+		call->timeout_ns = joiner->cli->timeout_ns;
 		enum rfs_err err = join_call_connect(call);
 
 		if (err == RFS_ERR_OK)

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <netdb.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "client/lib/control.h"
 #include "client/lib/tlslink.h"
@@ -16,9 +17,9 @@
 
 #define SEE_FIREWALL "; if that host is up, see FIREWALLS in raftfs-hosts(7)"
 
-static enum rfs_err shake_hands(struct join_call *call)
+static enum rfs_err shake_hands(struct join_call *call, int64_t limit_ns)
 {
-	const int64_t until_ns = clock_raw_ns() + CONNECT_NS;
+	const int64_t until_ns = clock_raw_ns() + MAX(limit_ns, CONNECT_NS);
 	struct link *link = &call->link;
 	enum rfs_err err;
 
@@ -39,7 +40,7 @@ static enum rfs_err shake_hands(struct join_call *call)
 }
 
 static enum rfs_err connect_to(struct join_call *call,
-			       const struct sockaddr *where)
+			       const struct sockaddr *where, int64_t limit_ns)
 {
 	struct sockaddr_storage own;
 	socklen_t bytes = sizeof(own);
@@ -55,7 +56,7 @@ static enum rfs_err connect_to(struct join_call *call,
 	call->link.fd = SSL_get_rfd(call->link.ssl);
 	if (getsockname(call->link.fd, (struct sockaddr *)&own, &bytes) == 0)
 		address_text((struct sockaddr *)&own, call->own_address);
-	return shake_hands(call);
+	return shake_hands(call, limit_ns);
 }
 
 enum rfs_err join_call_connect(struct join_call *call)
@@ -76,8 +77,10 @@ enum rfs_err join_call_connect(struct join_call *call)
 		call->why = gai_strerror(failed);
 		return RFS_ERR_CLOSED;
 	}
+	/* A dead address must not take the time of the next one. */
 	for (const struct addrinfo *at = all; at && err; at = at->ai_next)
-		err = connect_to(call, at->ai_addr);
+		err = connect_to(call, at->ai_addr,
+				 at->ai_next != NULL ? 0 : call->timeout_ns);
 	freeaddrinfo(all);
 	return err;
 }
@@ -118,7 +121,8 @@ static enum rfs_err take_reply(struct join_call *call, struct bytes body)
 enum rfs_err join_call_ask(struct join_call *call,
 			   DistributedFs__JoinRequest request)
 {
-	const int64_t until_ns = clock_raw_ns() + ANSWER_NS;
+	const int64_t until_ns =
+		clock_raw_ns() + MAX(call->timeout_ns, ANSWER_NS);
 	uint8_t signature[KEY_SIGNATURE_BYTES];
 	struct node_key invitation;
 	struct bytes body;

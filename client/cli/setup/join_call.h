@@ -13,6 +13,7 @@ struct join_call {
 	uint16_t port;
 	struct token token;
 	const struct node_key *key;
+	int64_t timeout_ns; /* of each step; a few seconds at least */
 	/* After join_call_connect(). */
 	struct tls *tls;
 	struct link link;

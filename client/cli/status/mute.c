@@ -183,7 +183,7 @@ static int run(struct cli *cli, mute_action *action, const struct wish *wish)
 	int status = cli_open(cli);
 
 	if (status == CLI_OK)
-		status = target_collect_cluster(cli, &nodes);
+		status = target_await_cluster(cli, COLLECT_STORAGED, &nodes);
 	if (status != CLI_OK)
 		return status;
 	status = action(cli, &nodes, wish);
