@@ -120,6 +120,7 @@ install-doc: install-systemd
 install-systemd:
 	$(INSTALL) -d $(D_SYSTEMD) $(D_SYSTEMD)-generators $(D_LIBEXEC) $(D_SLEEP)
 	for unit in raftfs.service raftfs-mounts.service raftfs-retry@.service \
+		raftfs-mounts-pre.service raftfs-mounts-pre.target \
 		raftfs-follower.service raftfs-time.service raftfs-time-set.service raftfs-time-wait.service \
 		raftfs-docker.service raftfs-docker.socket raftfs-podman.service \
 		raftfs-csi.service raftfs-metrics.service; do \

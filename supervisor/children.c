@@ -77,6 +77,14 @@ static void tell_status(const struct supervisor *supervisor, const char *status)
 	process_notify(text);
 }
 
+void children_end_start(struct supervisor *supervisor)
+{
+	ev_timer_stop(supervisor->loop, &supervisor->start_limit);
+	if (!supervisor->said_ready)
+		process_notify("READY=1");
+	supervisor->said_ready = true;
+}
+
 void children_tell_health(struct supervisor *supervisor)
 {
 	enum supervise_state states[ORDER_CHILDREN];
@@ -100,12 +108,11 @@ void children_tell_health(struct supervisor *supervisor)
 	supervisor->health = health;
 	if (health == ORDER_ALL_READY) {
 		log_notice("all children are ready");
-		if (!supervisor->said_ready)
-			process_notify("READY=1");
-		supervisor->said_ready = true;
+		children_end_start(supervisor);
 	} else if (health == ORDER_DEGRADED) {
 		log_error("degraded: %s; SIGHUP starts them again",
 			  text + strlen("STATUS="));
+		children_end_start(supervisor);
 	}
 }
 

@@ -17,6 +17,10 @@ int64_t children_running_ns(struct supervisor *supervisor);
 /* Take the limits for restarts and stops from the configuration in force. */
 void children_set_policy(struct supervisor *supervisor);
 
+/* Send READY=1 to the init system, once. A boot waits for it, so a node that is
+ * slow or cannot start sends it too. */
+void children_end_start(struct supervisor *supervisor);
+
 /* Send the children's states to the init system; log a change of health. */
 void children_tell_health(struct supervisor *supervisor);
 

@@ -37,6 +37,7 @@
 #include "supervisor/supervisor.h"
 
 #define ENDPOINT_CHECK_SEC 2.0
+#define START_LIMIT_SEC	   60.0 /* below TimeoutStartSec of raftfs.service */
 
 static void on_pulse(struct ev_loop *loop, ev_timer *timer, int events)
 {
@@ -55,6 +56,20 @@ static void on_endpoint_check(struct ev_loop *loop, ev_timer *timer, int events)
 	members_check_endpoint(supervisor);
 	names_ask_missing(&supervisor->config);
 	children_follow_names(supervisor);
+}
+
+static void on_start_limit(struct ev_loop *loop, ev_timer *timer, int events)
+{
+	struct supervisor *supervisor = timer->data;
+
+	(void)loop;
+	(void)events;
+	if (supervisor->stopping)
+		return;
+	log_warn("the node is not ready after %.0f s, and goes on starting; "
+		 "see: raftfs status",
+		 START_LIMIT_SEC);
+	children_end_start(supervisor);
 }
 
 static void on_names_changed(void *ctx)
@@ -234,6 +249,10 @@ static void watch(struct supervisor *supervisor)
 		      ENDPOINT_CHECK_SEC);
 	supervisor->endpoint_check.data = supervisor;
 	ev_timer_again(supervisor->loop, &supervisor->endpoint_check);
+	ev_timer_init(&supervisor->start_limit, on_start_limit, START_LIMIT_SEC,
+		      0.);
+	supervisor->start_limit.data = supervisor;
+	ev_timer_start(supervisor->loop, &supervisor->start_limit);
 	names_serve(supervisor->loop, on_names_changed, supervisor);
 	start_alive(supervisor);
 }

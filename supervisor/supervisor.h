@@ -67,6 +67,7 @@ struct supervisor {
 	struct running running; /* the clock for the children's time limits */
 	ev_timer pulse;		/* reads `running` every RUNNING_PULSE_NS */
 	ev_timer deadline; /* the earliest of the children's */
+	ev_timer start_limit; /* runs until said_ready */
 	ev_io notified;
 	bool handed_vmclock;
 	ev_timer alive; /* WATCHDOG=1 to the init system */

@@ -1241,7 +1241,9 @@ void channel_after_fork(struct channel *channel)
 	if (channel->link.fd >= 0 && channel->endpoints.tls == NULL) {
 		link_lost(channel, clock_raw_ns());
 		channel->inflight.node = node;
-		channel->failover.has_tried_home = false;
+		if (channel->failover.is_away)
+			guest_end_check(channel->endpoints.guest);
+		channel->failover = (struct failover){.has_tried_home = false};
 	}
 	pthread_mutex_unlock(&channel->lock);
 }

@@ -7,8 +7,11 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "client/lib/raftfs.h"
 #include "common/os/keys.h"
 #include "proto/tls.h"
+
+#define CACHE_DIR "/var/cache/raftfs"
 
 /* While a node is replaced or gets a new key, the cluster takes that key before
  * its file has the final name. */
@@ -48,12 +51,22 @@ static void load_next_key(struct guest *guest)
 	guest->tls = tls;
 }
 
-/* The disk of data_dir may hang, so the members are kept in run_dir. */
+/* The disk of data_dir may hang or be dead, so the members are kept elsewhere.
+ * The mounts that systemd makes need them after a boot, when run_dir is empty.
+ */
+static const char *members_dir(const struct config *config)
+{
+	return strcmp(config->path, RAFTFS_CONF) == 0 && geteuid() == 0 &&
+			       access("/run/systemd/system", F_OK) == 0
+		       ? CACHE_DIR
+		       : config->run_dir;
+}
+
 static void find_members(struct config *config, struct known *known)
 {
 	enum config_standing standing;
 
-	known_init(known, config, config->run_dir);
+	known_init(known, config, members_dir(config));
 	if (known->learned.count > 0 ||
 	    config_overlay(config, NULL, &standing) != RFS_ERR_OK)
 		return;

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 static struct flock range_of(dev_t device, short type)
@@ -46,7 +47,12 @@ void mount_mark_set(const struct endpoints *endpoints, const char *where,
 	}
 	for (size_t i = 0; i < endpoints->count; i++) {
 		memcpy(socket, endpoints->path[i], sizeof(socket));
-		mark(dirname(socket), device);
+		const char *run_dir = dirname(socket);
+
+		/* At a boot, the mount may come before its node. */
+		if (endpoints->guest != NULL && mkdir(run_dir, 0755) == 0)
+			(void)chmod(run_dir, 0755);
+		mark(run_dir, device);
 	}
 }
 

@@ -282,8 +282,10 @@ static void close_mount(struct mount *mount)
 
 static int reach_tree(struct mount *mount, struct options *options)
 {
-	int status = connect_cluster(mount->fs,
-				     options->wait ? options->timeout_ns : 0);
+	const char *netdev = getenv("RAFTFS_NETDEV");
+	const bool waits = options->wait || (netdev != NULL && *netdev != '\0');
+	int status =
+		connect_cluster(mount->fs, waits ? options->timeout_ns : 0);
 
 	if (status == EXIT_SUCCESS && options->typed != NULL)
 		status = find_subdir(options, mount->fs);

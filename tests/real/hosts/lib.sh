@@ -2,6 +2,7 @@
 # shellcheck shell=bash
 #
 #	boot N              start $W/hostN in the network of node N (0: this machine's)
+#	start_host N        the same, without a wait for the end of its boot
 #	on N COMMANDS       as root, in a scope unit like that of a login session
 #	shut_down N VERB    systemctl reboot or poweroff; returns when the host is off
 #	restart_host N      a reboot, until the host is up again
@@ -51,7 +52,7 @@ remove_cgroup() { [ ! -d "$1" ] || find "$1" -depth -type d -exec rmdir {} +; } 
 
 # The host gets a cgroup2 tree, a BPF file system and /dev/fuse of its own, so
 # this machine may have any init and any layout of cgroups.
-boot() { # N
+start_host() { # N
 	local network=(nsenter --net="/run/netns/$NS-n$1")
 	[ "$1" != 0 ] || network=()
 	remove_cgroup "$CGROUP/$1"
@@ -68,14 +69,15 @@ boot() { # N
 			mknod -m 666 /run/fuse c 10 229
 			exec systemd-nspawn --directory="$0" --boot --register=no --keep-unit \
 				--console=read-only --resolv-conf=off --link-journal=no \
-				--capability=CAP_BPF,CAP_PERFMON,CAP_NET_ADMIN \
+				--capability=CAP_BPF,CAP_PERFMON,CAP_NET_ADMIN --drop-capability=CAP_SYS_TIME \
 				--system-call-filter="bpf perf_event_open landlock_create_ruleset" \
 				--system-call-filter="landlock_add_rule landlock_restrict_self" \
 				--bind=/run/fuse:/dev/fuse --bind=/run/bpf:/sys/fs/bpf' "$W/host$1"
 	) >>"$W/console$1" 2>&1 </dev/null &
 	nspawn_pid[$1]=$!
-	wait_until 15 is_booted "$1"
 }
+
+boot() { start_host "$1" && wait_until 15 is_booted "$1"; } # N
 
 shut_down() { # N verb
 	on "$1" "systemctl $2" 2>/dev/null # the shutdown may end this command

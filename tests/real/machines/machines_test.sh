@@ -9,7 +9,7 @@
 # shellcheck source=tests/real/machines/steps.sh
 . tests/real/machines/steps.sh
 VERSION=$(sed -n 's/^VERSION *:= //p' contrib/install.mk)
-ALL_STEPS=(boot install tree clocks reboot peer_offsets cut_one cut_all end)
+ALL_STEPS=(boot install tree clocks reboot peer_offsets sick_boot cut_one cut_all end)
 
 hold_guests() {
 	echo "the guests run until process $$ is interrupted; see tests/real/machines/attach.sh"

@@ -130,6 +130,19 @@ step_reboot() {
 	check_recovery
 }
 
+step_sick_boot() {
+	local vote=/var/lib/raftfs/raftd/hardstate
+	must "the vote file of n3 is damaged" on 3 "systemctl stop raftfs; cp $vote vote; head -c 8192 /dev/zero >$vote; sync"
+	must "n3 reboots" restart_host 3
+	expect "its boot ends, and it mounts through the others" eventually on 3 '
+		systemctl is-active multi-user.target; findmnt --types fuse.raftfs /mnt'
+	expect "it reads the tree" has_tree 3
+	must "its node gets the file back" on 3 "systemctl stop raftfs; cat vote >$vote; systemctl start raftfs"
+	check_recovery
+	# Scheduled runs may have failed without the node.
+	must "the scheduled runs succeed again" on 3 'systemctl start raftfs-snapshot raftfs-backup'
+}
+
 uptimes_differ() { # N N: by a minute at least
 	on_each "$*" 'cat /proc/uptime' | awk '{ print; up[NR] = $2 } END { exit !((up[1] - up[2]) ^ 2 > 60 ^ 2) }'
 }

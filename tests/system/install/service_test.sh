@@ -5,14 +5,14 @@
 . "$(dirname "$0")/../lib/small.sh"
 
 mkdir "$W/units"
-for unit in contrib/systemd/*.{service,socket}; do
+for unit in contrib/systemd/*.{service,socket,target}; do
 	sed "s|/usr/sbin|$B|; s|@PREFIX@/bin|$B|; s|@PREFIX@/libexec/raftfs|$TOP/contrib/systemd|" "$unit" \
 		>"$W/units/${unit##*/}"
 done
 systemd-analyze security --offline=true --threshold=28 "$W/units/raftfs.service" >"$W/err"
 ok "the exposure is at most 2.8" $?
 tail -n 1 "$W/err"
-systemd-analyze verify --man=no "$W"/units/* >"$W/err" 2>&1 && ! grep -E 'raftfs.*\.(service|socket)' "$W/err"
+systemd-analyze verify --man=no "$W"/units/* >"$W/err" 2>&1 && ! grep -E 'raftfs.*\.(service|socket|target)' "$W/err"
 ok "systemd knows every setting" $?
 
 # --- raftfs.conf
@@ -99,9 +99,10 @@ printf '%s\n' '[Mount]' Type=nfs Options=_netdev >"$W/own/other.mount"
 RAFTFS_UNITS=$W/own SYSTEMD_FSTAB=$W/fstab sh contrib/systemd/raftfs-fstab-generator "$W/mounts"
 drop_in() { echo "$W/mounts/$(systemd-escape --path --suffix=mount "$1").d/10-raftfs.conf"; } # path
 for place in /a '/b c' /d /e /unit "$(realpath "$W/place")"; do
-	grep -qx After=raftfs.service "$(drop_in "$place")" &&
+	grep -qx 'After=network-online.target raftfs-mounts-pre.target' "$(drop_in "$place")" &&
+		! grep -F raftfs.service "$(drop_in "$place")" &&
 		grep -qx Before=raftfs-mounts.service "$(drop_in "$place")"
-	ok "the mount on $place lies between the node and other services" $?
+	ok "the mount on $place stops between other services and the node, and does not wait for the node" $?
 done
 grep -qxF 'Wants=raftfs-retry@b\x20c.service' "$(drop_in '/b c')" &&
 	grep -qx Wants=raftfs-retry@unit.service "$(drop_in /unit)" &&

@@ -239,7 +239,8 @@ static void a_transfer_waits_for_the_first_answer(void **state)
 static void a_partition_is_no_disk_time(void **state)
 {
 	for (int i = 0; i < 2; i++) {
-		/* First the leader, so that the term is new, then a follower. */
+		/* First the leader, so that the term is new, then a follower.
+		 */
 		cluster_isolate(*state, 1, true);
 		cluster_run(*state, 500 * NS_PER_MS);
 		write_for(*state, 2500, 25);

@@ -647,10 +647,10 @@ static void what_dies_too_often_is_held_until_asked_for(void **state)
 	child_pid(w, "raftd", 4);
 	wait_line_count(w, "stderr", "degraded: timesyncd ready, raftd held",
 			1);
-	assert_null(strstr(w->heard, "READY=1"));
+	wait_heard(w, "READY=1"); /* a boot must not wait for this node */
 	write_file(w, "raftd.mode", "");
 	kill(w->supervisor, SIGHUP);
-	wait_heard(w, "READY=1");
+	wait_heard(w, "raftd ready, storaged ready");
 	assert_int_equal(child_pid(w, "timesyncd", 0), timesyncd);
 	stop(w);
 	no_faults(w);
