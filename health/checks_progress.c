@@ -1,54 +1,98 @@
 /* Finds nodes that do not apply entries, do not answer reads, or went back. */
 #include <inttypes.h>
 #include <string.h>
-#include <sys/param.h>
 
+#include "health/catch_up.h"
 #include "health/checks.h"
 #include "common/output/show.h"
 #include "common/units.h"
 
-#define LAG_ENTRIES    1000u
 #define LAG_NS	       (5 * NS_PER_SEC)
-#define STANDBY_LAG_NS (30 * NS_PER_SEC)
+#define STANDBY_READS_NS (30 * NS_PER_SEC)
 #define WENT_BACK_NS   (3600 * NS_PER_SEC) /* for so long each is shown */
 #define WRITES_LOST_NS (24 * 3600 * NS_PER_SEC)
 
-/* raftd measures how its storaged applies, and the leader how its followers
- * receive. */
-static int64_t lag_ns(const struct findings *found,
-		      const struct collect_node *node)
+static void say_cause(struct verdict_fault *fault, const char *name,
+		      const struct catch_up *lag)
 {
-	const DistributedFs__RaftStatus *raft = collect_raft(node);
-	const DistributedFs__RaftStatus *leader = found->leader;
-	int64_t most_ns = raft == NULL ? 0 : raft->lag_ns;
+	char span[SHOW_SPAN_BYTES], size[24], rate[24];
 
-	for (size_t i = 0; i < leader->n_peers; i++)
-		if (strcmp(leader->peers[i]->name, collect_name(node)) == 0)
-			most_ns = MAX(most_ns, leader->peers[i]->lag_ns);
-	return most_ns;
+	if (lag->stalled_ns >= LAG_NS) {
+		SAY(fault->fault, "%s: is behind, and has %s nothing for %s",
+		    name, lag->is_of_storaged ? "applied" : "received",
+		    show_span(lag->stalled_ns, span));
+		return;
+	}
+	show_span(lag->ns, span);
+	if (lag->is_of_storaged)
+		SAY(fault->fault,
+		    "%s: is behind, and needs about %s to apply its log", name,
+		    span);
+	else if (lag->peer->behind_bytes == 0)
+		SAY(fault->fault, "%s: is behind, for %s", name, span);
+	else if (lag->peer->taken_bytes_per_sec == 0)
+		SAY(fault->fault, "%s: is behind, and waits for %s", name,
+		    lag->peer->snapshotting ? "the whole state" : "entries");
+	else
+		SAY(fault->fault,
+		    "%s: is behind, and needs about %s for %s of %s at %s/s",
+		    name, span,
+		    units_format_size(lag->peer->behind_bytes, size,
+				      sizeof(size)),
+		    lag->peer->snapshotting ? "the whole state" : "the log",
+		    units_format_size(lag->peer->taken_bytes_per_sec, rate,
+				      sizeof(rate)));
 }
 
-static void add_behind(struct findings *found, const struct collect_node *node,
-		       uint64_t entry_count)
+/* With five voters, or for a learner, one lag pauses nothing. */
+static void say_pause(const struct findings *found, struct verdict_fault *fault,
+		      const struct catch_up *lag)
 {
-	const char *name = collect_name(node);
-	const int64_t behind_ns = lag_ns(found, node);
-	const bool is_standby = findings_is_standby(found, name);
-	struct verdict_fault *fault;
+	const int64_t pause_ns = found->verdict->failure_pause_ns;
+	const size_t used = strlen(fault->fault);
 	char span[SHOW_SPAN_BYTES];
 
-	if (is_standby ? behind_ns < STANDBY_LAG_NS
-		       : entry_count <= LAG_ENTRIES && behind_ns < LAG_NS)
+	if (lag->peer == NULL || lag->peer->learner || pause_ns < LAG_NS)
 		return;
-	fault = findings_add(found, FAULT_NODE_BEHIND, name);
-	if (is_standby)
-		fault->effect = "if a data node fails, writes wait until the "
-				"witness has caught up";
-	SAY(fault->fault, "%s: %" PRIu64 " entr%s behind%s%s", name,
-	    entry_count, entry_count == 1 ? "y" : "ies",
-	    behind_ns < LAG_NS ? "" : ", for ",
-	    behind_ns < LAG_NS ? "" : show_span(behind_ns, span));
-	SAY(fault->next, "%s members", found->raftfs);
+	fault->effect = "if another node fails now, writes wait until this one "
+			"has caught up";
+	findings_say(fault->fault + used, sizeof(fault->fault) - used,
+		     "; a failure would pause writes %s%s",
+		     lag->stalled_ns >= LAG_NS ? "until it goes on"
+					       : "for about ",
+		     lag->stalled_ns >= LAG_NS ? "" : show_span(pause_ns, span));
+}
+
+static void check_lag(struct findings *found, const struct collect_node *node)
+{
+	const char *name = collect_name(node);
+	const struct catch_up lag = catch_up_of(found->leader, node);
+
+	if (lag.ns < LAG_NS && (lag.peer == NULL || !lag.peer->snapshotting))
+		return;
+	struct verdict_fault *fault =
+		findings_add(found, FAULT_NODE_BEHIND, name);
+
+	say_cause(fault, name, &lag);
+	say_pause(found, fault, &lag);
+	SAY(fault->next,
+	    "wait; if the time does not fall, write less, or check the %s of "
+	    "%s: %s status nodes",
+	    lag.is_of_storaged ? "processor and the disk" : "link and the disk",
+	    name, found->raftfs);
+	if (lag.peer == NULL || !lag.peer->counts_as_away)
+		return;
+	found->away++;
+	fault->effect = "this witness counts as away: no writer is slowed for "
+			"it, and if a data node fails now, writes wait until "
+			"it has caught up";
+	SAY(fault->next,
+	    "wait; if the time does not fall, write less, or give %s a faster "
+	    "%s; see: %s status nodes",
+	    name,
+	    lag.is_of_storaged ? "processor or disk"
+			       : "link (1 Mbit/s at least) or disk",
+	    found->raftfs);
 }
 
 void checks_progress(struct findings *found, const struct collect_node *node)
@@ -62,12 +106,9 @@ void checks_progress(struct findings *found, const struct collect_node *node)
 	/* Other faults explain these cases. */
 	if (found->leader == NULL || storage == NULL || !storage->attached)
 		return;
-	if (storage->applied_index < found->leader->commit_index)
-		add_behind(found, node,
-			   found->leader->commit_index -
-				   storage->applied_index);
+	check_lag(found, node);
 	const int64_t limit_ns =
-		findings_is_standby(found, name) ? STANDBY_LAG_NS : LAG_NS;
+		findings_is_standby(found, name) ? STANDBY_READS_NS : LAG_NS;
 
 	if (raft == NULL || raft->unread_ns < limit_ns ||
 	    raft->standing_why[0] != '\0' || !findings_is_member(found, name))

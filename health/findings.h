@@ -12,6 +12,7 @@ struct findings {
 	struct verdict *verdict;
 	uint32_t size;	/* of the cluster: its voters */
 	uint32_t alive; /* those known to take part in consensus */
+	uint32_t away;	/* of those: witnesses that are too far behind */
 	const DistributedFs__RaftStatus *newest; /* by its members; or NULL */
 	const DistributedFs__RaftStatus *leader;
 	const char *leader_name;
@@ -33,7 +34,7 @@ bool findings_is_member(const struct findings *found, const char *node);
 
 bool findings_is_witness(const struct findings *found, const char *node);
 
-/* A witness for which no write waits: it may be slow, and lag behind. */
+/* A witness for which no write waits: its link and disk may be slow. */
 bool findings_is_standby(const struct findings *found, const char *node);
 
 /* Its disk has no log: it waits for the other founders, or has lost one. */

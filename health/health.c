@@ -8,6 +8,7 @@
 
 #include "common/version.h"
 #include "health/capacity.h"
+#include "health/catch_up.h"
 #include "health/checks.h"
 #include "health/recovery.h"
 #include "health/store.h"
@@ -405,6 +406,8 @@ static void summarize_tolerance(const struct findings *found)
 	verdict->knows_tolerance = true;
 	verdict->failures_tolerated =
 		MIN(found->alive, found->size) - (found->size / 2 + 1);
+	verdict->failures_tolerated -=
+		MIN(found->away, verdict->failures_tolerated);
 	if (found->size <= 2)
 		findings_say(
 			verdict->line + used, sizeof(verdict->line) - used,
@@ -593,6 +596,7 @@ void health_check(const struct collect_nodes *nodes, const char *target,
 	/* A minority may not know yet that the leader it names is gone. */
 	if (2 * found.alive <= found.size)
 		found.leader = NULL;
+	verdict->failure_pause_ns = catch_up_pause_ns(found.leader, nodes);
 	look_for_leader(&found);
 	look_for_founders(&found);
 	checks_lost_data(&found);

@@ -6,6 +6,8 @@
 #include <string.h>
 
 #include "health/capacity.h"
+#include "health/catch_up.h"
+#include "health/health.h"
 #include "health/metrics_list.h"
 #include "health/metrics_text.h"
 #include "health/roles.h"
@@ -616,6 +618,36 @@ static void print_member_roles(const struct collect_nodes *nodes, size_t asked,
 	}
 }
 
+static void print_catch_up(const struct collect_nodes *nodes, size_t asked,
+			   FILE *out)
+{
+	const char *leader_name;
+	const DistributedFs__RaftStatus *leader =
+		health_leader(nodes, &leader_name);
+	const int64_t pause_ns = catch_up_pause_ns(leader, nodes);
+
+	if (leader == NULL)
+		return;
+	metrics_text_head(out, "raft_catch_up_seconds",
+			  "Time that this node needs to catch up with the log.");
+	for (size_t i = 0; i < asked; i++) {
+		metrics_text_begin(out, "raft_catch_up_seconds",
+				   collect_name(&nodes->node[i]));
+		fprintf(out, "} %.3f\n",
+			(double)catch_up_of(leader, &nodes->node[i]).ns / 1e9);
+	}
+	if (pause_ns < 0)
+		return;
+	metrics_text_head(out, "raft_failure_pause_seconds",
+			  "Writes would wait so long for a lagging voter if "
+			  "another failed.");
+	for (size_t i = 0; i < asked; i++) {
+		metrics_text_begin(out, "raft_failure_pause_seconds",
+				   collect_name(&nodes->node[i]));
+		fprintf(out, "} %.3f\n", (double)pause_ns / 1e9);
+	}
+}
+
 void metrics_print(const struct collect_nodes *nodes, FILE *out)
 {
 	/* The others have series of their own, where they are asked. */
@@ -627,6 +659,7 @@ void metrics_print(const struct collect_nodes *nodes, FILE *out)
 	print_time_left(nodes, asked, out);
 	print_free_space(nodes, asked, out);
 	print_member_roles(nodes, asked, out);
+	print_catch_up(nodes, asked, out);
 	if (asked < nodes->count)
 		print_peers_up(nodes, out);
 	for (size_t r = 0; r < metrics_row_count; r++) {

@@ -241,6 +241,10 @@ const struct metrics_row metrics_rows[] = {
 	STORAGE("compacted_bytes", "storage_compacted_bytes_total",
 		"Data that this node rewrote as the leader, to free space or "
 		"to join extents."),
+	STORAGE("writes_diverted", "storage_writes_diverted_total",
+		"Small writes stored as chunks, to spare a slow witness."),
+	STORAGE("writes_slowed", "storage_writes_slowed_total",
+		"Changes that have waited for a slow witness."),
 	STORAGE("leases_broken", "storage_leases_broken_total",
 		"Leases of mounts that this node ended as the leader, because "
 		"a recall got no answer."),

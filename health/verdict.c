@@ -170,6 +170,10 @@ void verdict_json_open(struct json *json, const struct verdict *verdict)
 			  verdict->failures_tolerated);
 	else
 		json_text(json, "failures_tolerated", NULL);
+	if (verdict->knows_tolerance && verdict->failure_pause_ns >= 0)
+		json_int(json, "failure_pause_ns", verdict->failure_pause_ns);
+	else
+		json_text(json, "failure_pause_ns", NULL);
 	if (verdict->knows_room)
 		json_uint(json, "available_bytes", verdict->available_bytes);
 	verdict_json_witnesses(json, &verdict->witnesses);

@@ -36,6 +36,7 @@ struct verdict {
 	char line[2 * VERDICT_TEXT_MAX]; /* the one line */
 	bool knows_tolerance;
 	uint32_t failures_tolerated; /* so many more voters may fail */
+	int64_t failure_pause_ns;    /* catch_up_pause_ns() */
 	bool knows_usage; /* the next three: see also usage_summary.h */
 	uint64_t used_bytes;
 	uint64_t client_count;

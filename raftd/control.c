@@ -156,7 +156,7 @@ static const char *founding_text(const struct loop *loop,
 static struct lag present_lag(const struct loop *loop,
 			      const struct raft_view *view)
 {
-	const struct lag_facts facts = storage_lag_facts(loop->storage);
+	const struct lag_facts facts = transfer_lag_facts(loop->transfer, view);
 	struct lag lag = loop->lag;
 
 	lag_note(&lag, view, &facts, clock_raw_ns());
@@ -240,6 +240,8 @@ static void fill(const struct loop *loop, struct status *status)
 	const struct lag lag = present_lag(loop, &view);
 
 	raft->lag_ns = lag.applied.lag_ns;
+	raft->stalled_ns = lag.applied.stalled_ns;
+	raft->log_budget_bytes_per_sec = view.budget.bytes_per_sec;
 	raft->unread_ns = lag.unread_ns;
 	for (uint32_t i = 0; i < view.peer_count; i++) {
 		if (!view.peers[i].member ||
@@ -247,7 +249,7 @@ static void fill(const struct loop *loop, struct status *status)
 			continue;
 		status->peers[raft->n_peers] = &status->peer[i];
 		fill_peer(loop, &view.peers[i], &status->peer[i]);
-		status->peer[i].lag_ns = lag.peers[i].lag_ns;
+		lag_describe(&lag.peers[i], &status->peer[i]);
 		raft->n_peers++;
 	}
 	raft->peers = status->peers;

@@ -59,6 +59,8 @@ static void convert_append(const struct raft_message *m,
 	to->renewal_ns = m->append.renewal_ns;
 	to->rest_ns = m->append.rest_ns;
 	to->needed_index = m->append.needed_index;
+	to->budget_bytes_per_sec = m->append.budget.bytes_per_sec;
+	to->budget_slows = m->append.budget.slows_writers;
 	to->interval_ns = m->append.interval_ns;
 	for (uint32_t i = 0; i < m->append.count; i++) {
 		convert_entry(&m->append.entries[i], &out->entry[i]);
@@ -137,6 +139,8 @@ void convert_message(const struct raft_message *m, struct convert_out *out)
 		to->bound_ns = m->append_reply.bound_ns;
 		to->full = m->append_reply.full;
 		to->filling = m->append_reply.filling;
+		to->budget_bytes_per_sec = m->append_reply.budget.bytes_per_sec;
+		to->budget_slows = m->append_reply.budget.slows_writers;
 		to->reads = m->append_reply.reads;
 		to->promises = m->append_reply.promises;
 		to->renewal_ns = m->append_reply.renewal_ns;
@@ -190,6 +194,8 @@ static enum rfs_err parse_append(const DistributedFs__RaftMessage *in,
 	m->append.renewal_ns = in->renewal_ns;
 	m->append.rest_ns = in->rest_ns;
 	m->append.needed_index = in->needed_index;
+	m->append.budget.bytes_per_sec = in->budget_bytes_per_sec;
+	m->append.budget.slows_writers = in->budget_slows;
 	m->append.interval_ns = in->interval_ns;
 	m->append.entries = entries;
 	m->append.count = (uint32_t)in->n_entries;
@@ -259,6 +265,8 @@ enum rfs_err convert_parse(const DistributedFs__RaftMessage *in, uint32_t from,
 		m->append_reply.bound_ns = in->bound_ns;
 		m->append_reply.full = in->full;
 		m->append_reply.filling = in->filling;
+		m->append_reply.budget.bytes_per_sec = in->budget_bytes_per_sec;
+		m->append_reply.budget.slows_writers = in->budget_slows;
 		m->append_reply.reads = in->reads;
 		m->append_reply.promises = in->promises;
 		m->append_reply.renewal_ns = in->renewal_ns;

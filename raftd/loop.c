@@ -125,11 +125,14 @@ static void check_condition(struct ev_loop *ev, ev_timer *timer, int revents)
 		.applied_index = storage_applied(loop->storage),
 		.asked_raw_ns = storage_asked_raw_ns(loop->storage),
 	};
-	const struct lag_facts progress = storage_lag_facts(loop->storage);
+	const struct lag_facts progress =
+		transfer_lag_facts(loop->transfer, &loop->view);
 
 	(void)ev;
 	(void)revents;
-	lag_note(&loop->lag, &loop->view, &progress, now_ns);
+	if (lag_note(&loop->lag, &loop->view, &progress, now_ns))
+		step_post(loop, &(struct raft_event){.type = RAFT_EV_BUDGET,
+						     .budget = loop->lag.budget});
 	questions_expire(&loop->questions, now_ns);
 	rescue_look(loop, now_ns);
 	step_want_snapshot(loop);

@@ -145,6 +145,8 @@ static bool says_the_same(const struct cons_sample *a,
 	       a->limbo_index == b->limbo_index &&
 	       a->lease_ns == b->lease_ns && a->epoch == b->epoch &&
 	       a->has_clients == b->has_clients &&
+	       a->budget_bytes_per_sec == b->budget_bytes_per_sec &&
+	       a->budget_slows_writers == b->budget_slows_writers &&
 	       a->epoch_raw_ns == b->epoch_raw_ns &&
 	       a->epoch_ts_ns == b->epoch_ts_ns;
 }
@@ -184,6 +186,8 @@ void pages_publish(struct pages *pages, const struct raft_view *view)
 	sample.limbo_index = view->limbo_index;
 	sample.lease_ns = view->lease.duration_ns;
 	sample.has_clients = view->has_clients;
+	sample.budget_bytes_per_sec = view->budget.bytes_per_sec;
+	sample.budget_slows_writers = view->budget.slows_writers;
 	sample.epoch = view->epoch_hidden ? 0 : view->epoch;
 	sample.epoch_raw_ns = view->epoch_raw_ns;
 	sample.epoch_ts_ns = view->epoch_ts_ns;

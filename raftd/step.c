@@ -337,7 +337,8 @@ static bool replaces(const struct raft_event *event,
 	return event->type == older->type &&
 	       (event->type == RAFT_EV_HOST || event->type == RAFT_EV_FILLING ||
 		event->type == RAFT_EV_LEASE || event->type == RAFT_EV_RESCUE ||
-		event->type == RAFT_EV_PERSISTED);
+		event->type == RAFT_EV_PERSISTED ||
+		event->type == RAFT_EV_BUDGET);
 }
 
 static void queue_event(struct loop *loop, const struct raft_event *event)

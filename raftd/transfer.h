@@ -92,6 +92,10 @@ void transfer_behind(struct transfer *transfer, uint64_t index);
 bool transfer_progress(const struct transfer *transfer, uint32_t node,
 		       uint64_t *sent_bytes, uint64_t *bytes);
 
+/* storage_lag_facts(), and the progress of the snapshots that are being sent. */
+struct lag_facts transfer_lag_facts(const struct transfer *transfer,
+				    const struct raft_view *view);
+
 /* storaged still waits for a snapshot it needs. */
 bool transfer_is_awaited(const struct transfer *transfer);
 

@@ -70,6 +70,8 @@ struct cons_sample {
 	int64_t epoch_guessed_ns;
 	uint64_t incarnation; /* of this raftd: changes at every start */
 	bool has_clients; /* of late; timesyncd then polls faster */
+	uint32_t budget_bytes_per_sec; /* struct raft_budget; below 2^31 */
+	bool budget_slows_writers;
 };
 
 struct conspage {
@@ -94,7 +96,7 @@ struct conspage {
 	_Atomic int64_t lease_ns;
 	_Atomic int64_t lease_slept_ns;
 	_Atomic uint32_t has_clients;
-	uint32_t reserved;
+	_Atomic uint32_t budget; /* twice the rate, plus 1 if it slows writers */
 	_Atomic int64_t epoch_guessed_ns;
 } __attribute__((aligned(64)));
 

@@ -18,6 +18,7 @@ struct raft_message *append_answer(struct raft *raft, bool accepted)
 
 	reply->append_reply.accepted = accepted;
 	reply->append_reply.filling = raft->filling;
+	reply->append_reply.budget = raft->own_budget;
 	reply->append_reply.full = raft_is_full(raft);
 	/* A joining node without a membership does not confirm the leader. */
 	if (raft->membership.count > 0) {

@@ -191,6 +191,7 @@ static void append_follow(struct raft *raft, const struct raft_message *m)
 	detector_heard(&raft->detector, m->term, raft->now.raw_ns);
 	heartbeat_follow(raft, m->append.interval_ns);
 	raft->fitness.rank = m->append.rank;
+	raft->leader_budget = m->append.budget;
 	if (m->append.needed_index != 0)
 		raft->needed_index = m->append.needed_index;
 	leader->lost = false;
@@ -352,6 +353,7 @@ void append_reply_receive(struct raft *raft, const struct raft_message *m)
 	const uint64_t match_before = p->match_index;
 
 	p->full = m->append_reply.full;
+	p->lagging.budget = m->append_reply.budget;
 	if (m->append_reply.accepted) {
 		append_reply_accepted(raft, p, m);
 	} else {

@@ -87,6 +87,7 @@ struct lagging {
 	uint64_t sent_after; /* the last entries sent followed this one */
 	uint64_t back_step;  /* the next refusal goes back so much further */
 	uint64_t hint_index; /* of its last refusal during a snapshot */
+	struct raft_budget budget; /* as its last answer says */
 };
 
 /* The leader's view of one follower (paper: nextIndex, matchIndex). */
@@ -195,6 +196,7 @@ struct raft {
 	struct log log;
 	struct raft_snapshot_meta snapshot;
 	uint64_t needed_index; /* as in raft_view */
+	struct raft_budget own_budget, leader_budget;
 	struct raft_floor floor; /* repair.h; index 0: none */
 	struct founding founding;
 	uint64_t alone_index; /* rescue: entry of its membership; 0: none yet */

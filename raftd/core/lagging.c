@@ -77,8 +77,18 @@ void lagging_find_needed(struct raft *raft)
 
 void lagging_view(const struct raft *raft, struct raft_view *view)
 {
+	const uint64_t first = log_first_index(&raft->log);
+
 	view->needed_index = raft->needed_index;
 	view->catchup_index = UINT64_MAX;
+	view->first_bytes = raft->log.head;
+	view->commit_bytes =
+		raft->log.head +
+		log_bytes_between(&raft->log, first,
+				  MAX(raft->commit_index + 1, first));
+	if (raft->leader != RAFT_NOBODY)
+		view->budget = raft->role == RAFT_LEADER ? raft->own_budget
+							 : raft->leader_budget;
 	if (raft->role != RAFT_LEADER)
 		return;
 	for (uint32_t i = 0; i < raft->members.count; i++) {

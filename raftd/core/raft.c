@@ -376,6 +376,9 @@ static void raft_dispatch(struct raft *raft, const struct raft_event *event)
 	case RAFT_EV_RECALLED:
 		replicate_recalled(raft, event->recalled);
 		break;
+	case RAFT_EV_BUDGET:
+		raft->own_budget = event->budget;
+		break;
 	case RAFT_EV_FILLING:
 		raft->filling = event->filling;
 		break;
@@ -582,6 +585,7 @@ static struct raft_peer_view raft_view_peer(const struct raft *raft,
 		.condition = peer->condition,
 		.snapshotting = peer->progress.state == PROGRESS_SNAPSHOT,
 		.filling = peer->filling,
+		.budget = peer->progress.lagging.budget,
 		.awaited = founding_awaits(raft, peer->id),
 		.went_back = peer->went_back,
 	};

@@ -317,6 +317,13 @@ enum raft_transfer {
 	RAFT_TRANSFER_SLOW,   /* leadership would not stay: its disk */
 };
 
+/* How much each node may put into the log, so that a witness keeps up with it
+ * (STORAGE.md N9). The core only carries it; raftd/lag.h computes it. */
+struct raft_budget {
+	uint32_t bytes_per_sec; /* 0: there is no limit */
+	bool slows_writers;	/* else only file data stays out of the log */
+};
+
 struct raft_message {
 	enum raft_message_type type;
 	uint32_t from;
@@ -356,6 +363,7 @@ struct raft_message {
 			int64_t rest_ns; /* the next one may be so much late */
 			int64_t interval_ns; /* of heartbeats; 0: not told */
 			uint64_t needed_index; /* as in raft_view; 0: not told */
+			struct raft_budget budget;
 			int64_t renewal_ns; /* renewal.h; 0: none is asked for */
 		} append;
 		struct {
@@ -372,6 +380,7 @@ struct raft_message {
 			int64_t hung_ns; /* its storaged, lately (fitness.h) */
 			bool full; /* no more entries before its next snapshot */
 			bool filling; /* see RAFT_EV_FILLING */
+			struct raft_budget budget; /* see RAFT_EV_BUDGET */
 			bool idle; /* no client needs the log there (idle.h) */
 			int64_t patience_ns; /* heartbeat.h; 0: not told */
 			int64_t bound_ns;    /* of its clock; 0: none */
@@ -445,6 +454,8 @@ enum raft_event_type {
 	RAFT_EV_NEEDED,		/* a client waits for a command that went to the
 				 * leader; repeat within RAFT_IDLE_AFTER_NS */
 	RAFT_EV_RECALLED,	/* the answer to one of effects.recalls */
+	RAFT_EV_BUDGET,		/* a leader's is for all nodes; a follower's
+				 * goes to its leader */
 };
 
 /* A peer needs entries that have left the memory. The host reads as many as it
@@ -560,6 +571,7 @@ struct raft_event {
 		struct raft_configure configure; /* CONFIGURE */
 		const struct raft_recalled *recalled; /* RECALLED */
 		bool filling;			 /* FILLING */
+		struct raft_budget budget;	 /* BUDGET */
 		int64_t lease_ns;		 /* LEASE: as in raft_config */
 	};
 	/* TRANSFER: an operator insists. The peer becomes leader although its
@@ -810,6 +822,10 @@ struct raft_view {
 	struct raft_stamp base_stamp; /* of the entry before that one */
 	uint64_t snapshot_index;
 	uint64_t log_bytes; /* of the entries after it */
+	/* The payload bytes before first_index, and up to commit_index. Both
+	 * count from the start of this process. */
+	uint64_t first_bytes, commit_bytes;
+	struct raft_budget budget; /* the leader's */
 	/* Some member may need the log from this entry on; 0: not known. */
 	uint64_t needed_index;
 	/* Leader: the same for peers that are catching up from the disk or by a
@@ -883,6 +899,7 @@ struct raft_view {
 		bool reads; /* leader: it may read by a lease of ours */
 		bool snapshotting;
 		bool filling; /* it said so when last heard */
+		struct raft_budget budget; /* leader: the same */
 		bool awaited; /* this node may not vote before it answers */
 		struct raft_went_back went_back; /* the last time */
 	} peers[RAFT_PEERS_MAX]; /* leader: meaningful in full */

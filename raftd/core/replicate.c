@@ -243,6 +243,7 @@ static void send_entries(struct raft *raft, uint32_t to, struct progress *p,
 	m->append.previous_term = previous->term;
 	m->append.previous_ts_ns = previous->stamp.ts_ns;
 	m->append.needed_index = raft->needed_index;
+	m->append.budget = raft->own_budget;
 	m->append.commit_index = raft->commit_index;
 	m->append.round = raft->round;
 	m->append.rank = p->rank;

@@ -13,6 +13,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/check.h"
 #include "common/list.h"
@@ -50,6 +51,7 @@ struct submission {
 	submit_done *done;
 	void *ctx;
 	int64_t since_raw_ns;
+	int64_t due_raw_ns;	/* its delay ends */
 	int64_t changed_raw_ns; /* when progress changed */
 	int64_t not_before_ns;
 	enum progress progress;
@@ -369,6 +371,7 @@ void submit_command_after(struct submit *submit, const struct command *command,
 	sub->done = done;
 	sub->ctx = ctx;
 	sub->since_raw_ns = clock_raw_ns();
+	sub->due_raw_ns = sub->since_raw_ns + delay_ns;
 	DL_PREPEND(submit->all, sub);
 	if (submit->count++ == 0)
 		submit->progress_raw_ns = sub->since_raw_ns;
@@ -513,5 +516,9 @@ uint64_t submit_waiting(const struct submit *submit)
 
 int64_t submit_progress_raw_ns(const struct submit *submit)
 {
-	return submit->count > 0 ? submit->progress_raw_ns : 0;
+	int64_t due_raw_ns = INT64_MAX;
+
+	for (const struct submission *sub = submit->all; sub; sub = sub->next)
+		due_raw_ns = MIN(due_raw_ns, sub->due_raw_ns);
+	return submit->count > 0 ? MAX(submit->progress_raw_ns, due_raw_ns) : 0;
 }

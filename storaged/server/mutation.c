@@ -41,6 +41,7 @@
 #include "storaged/data/upload.h"
 #include "proto/request_fields.h"
 #include "storaged/time/grace.h"
+#include "storaged/core/copies/log_budget.h"
 #include "storaged/core/copies/log_limit.h"
 #include "storaged/store/hash_lanes.h"
 
@@ -62,6 +63,7 @@ struct mutations {
 	struct keepalives *keepalives;
 	struct write_groups *groups;
 	struct log_limit log_limit;
+	struct log_budget log_budget;
 	bool adopts_bounds;	      /* done, or under way */
 	struct submit_once admitting; /* COMMAND_ADMIT_REMOVALS */
 };
@@ -82,6 +84,22 @@ static struct write_groups *groups_of(const struct request *request)
 	const struct mutations *mutations = request->owner;
 
 	return mutations->groups;
+}
+
+static struct log_budget *budget_of(const struct request *request)
+{
+	struct mutations *mutations = request->owner;
+	struct cons_sample cons;
+
+	if (members_witnesses(mutations->deps.members) == 0 ||
+	    !runtime_read_cons(mutations->deps.rt, &cons))
+		cons = (struct cons_sample){0};
+	if (cons.budget_bytes_per_sec != 0 ||
+	    mutations->log_budget.bytes_per_sec != 0)
+		log_budget_update(&mutations->log_budget,
+				  cons.budget_bytes_per_sec,
+				  cons.budget_slows_writers, clock_raw_ns());
+	return &mutations->log_budget;
 }
 
 static bool lacks_room(const struct mutation_deps *deps)
@@ -215,8 +233,10 @@ static void reply_result(struct request *request,
 	reply.keeps_files = result->op == COMMAND_OPEN_KEEPER;
 	reply.holds_trees = command_holds_tree(result->op);
 	reply.long_batches = command_holds_walk(result->op);
-	if (result->op == COMMAND_BATCH)
+	if (result->op == COMMAND_BATCH) {
 		reply.value = result->err ? result->value : lacks_room(deps);
+		reply.prefers_stores = log_budget_is_scarce(budget_of(request));
+	}
 	if (command_opens_session(result->op))
 		reply.session_timeout_ms =
 			(uint64_t)(request->command->lease_ns / NS_PER_MS);
@@ -451,6 +471,32 @@ static bool is_local_root(const struct request *request)
 	return request->who.uid == 0 && !request->client->remote;
 }
 
+/* N9: large data adds next to nothing to the log. Others wait for sessions,
+ * locks and leases, and for the end of a delegation. */
+static bool may_be_slowed(const struct command *command)
+{
+	const enum op_class class = op_class(command->op);
+
+	if (command->op == COMMAND_BATCH)
+		return command->data.bytes > 0;
+	return (class == OP_CLASS_NAME || class == OP_CLASS_INODE ||
+		class == OP_CLASS_XATTR) &&
+	       command_content_bytes(command) <= COMMAND_INLINE_MAX_BYTES;
+}
+
+static int64_t spend_budget(const struct request *request)
+{
+	const struct command *command = request->command;
+	const int64_t delay_ns = log_budget_spend(
+		budget_of(request), command->data.bytes + command->ranges.bytes +
+					    command->name.bytes);
+
+	if (delay_ns == 0 || !may_be_slowed(command))
+		return 0;
+	deps_of(request)->counters->writes_slowed++;
+	return delay_ns;
+}
+
 static void submit(struct request *request)
 {
 	struct command *command = request->command;
@@ -473,7 +519,8 @@ static void submit(struct request *request)
 		 (command->op == COMMAND_WRITE_RANGES &&
 		  command->set_mask != 0));
 	if (!dating_before(deps->dating, command, on_dated, request))
-		submit_command(deps->submit, command, on_submitted, request);
+		submit_command_after(deps->submit, command, spend_budget(request),
+				     on_submitted, request);
 }
 
 static void fail_upload(struct request *request, enum rfs_err err)
@@ -564,16 +611,28 @@ static void on_uploaded(void *ctx, enum rfs_err err,
 
 	request->command->piece_count = count;
 	memcpy(request->command->pieces, pieces, count * sizeof(*pieces));
-	if (err != RFS_ERR_OK) {
-		waste_pieces(request);
-		fail_upload(request, err);
+	if (err == RFS_ERR_OK) {
+		submit_content(request);
 		return;
 	}
-	submit_content(request);
+	waste_pieces(request);
+	if (err == RFS_ERR_NOSPC && request->spares_witness) {
+		request->spares_witness = false; /* the log may have room */
+		place_content(request);
+	} else {
+		fail_upload(request, err);
+	}
 }
 
-/* Small data is part of the entry, unless this disk has no room for it: then it
- * is stored on a majority of disks first, like large data. */
+static bool is_small(const struct request *request)
+{
+	return request->message->data.len <=
+	       MIN(deps_of(request)->rt->config->storage.inline_max_bytes,
+		   COMMAND_INLINE_MAX_BYTES);
+}
+
+/* Small data is part of the entry, unless this disk has no room for it or a
+ * witness no time: then it is stored on a majority first, like large data. */
 static void place_content(struct request *request)
 {
 	const struct mutation_deps *deps = deps_of(request);
@@ -589,14 +648,15 @@ static void place_content(struct request *request)
 		upload_data(request, UPLOAD_WHOLE);
 		return;
 	}
-	if (data->len <= deps->rt->config->storage.inline_max_bytes &&
-	    data->len <= COMMAND_INLINE_MAX_BYTES && !lacks_room(deps)) {
+	if (is_small(request) && !request->spares_witness &&
+	    !lacks_room(deps)) {
 		command->data.data = data->data;
 		command->data.bytes = data->len;
 		hash_bytes(data->data, data->len, command->sha256);
 		submit_content(request);
 		return;
 	}
+	command->data = (struct bytes){0};
 	upload_data(request,
 		    command->ranges.bytes > 0 ? UPLOAD_WHOLE : command->offset);
 }
@@ -681,13 +741,31 @@ static bool put_into_log(struct request *request)
 	return true;
 }
 
+/* N9: a chunk bypasses the witness only while the data nodes are a majority. */
+static bool should_spare_witness(const struct request *request)
+{
+	const struct mutation_deps *deps = deps_of(request);
+
+	return is_small(request) &&
+	       request->message->data.len >
+		       log_budget_inline_bytes(budget_of(request)) &&
+	       members_decide(deps->members,
+			      members_data_voters(deps->members) &
+				      (cluster_connected(deps->cluster) |
+				       members_bit(deps->members,
+						   runtime_self(deps->rt))));
+}
+
 /* A synced write takes one sync in the log, or else two in a group. */
 static void write_content(struct request *request)
 {
 	const DistributedFs__FileRequest *asked = request->message;
 	const struct config *config = deps_of(request)->rt->config;
 
-	if (write_groups_is_stream(groups_of(request), request)) {
+	request->spares_witness = should_spare_witness(request);
+	deps_of(request)->counters->writes_diverted += request->spares_witness;
+	if (request->spares_witness ||
+	    write_groups_is_stream(groups_of(request), request)) {
 		write_groups_add(groups_of(request), request);
 	} else if (asked->is_synced &&
 		   asked->data.len > config->storage.inline_max_bytes) {

@@ -184,6 +184,8 @@ static void fill_counters(const struct counters *counters)
 	status.chunks_fetched = counters->chunks_fetched;
 	status.chunks_bad = counters->chunks_bad;
 	status.compacted_bytes = counters->compacted_bytes;
+	status.writes_diverted = counters->writes_diverted;
+	status.writes_slowed = counters->writes_slowed;
 	status.leases_broken = counters->leases_broken;
 }
 

@@ -7,9 +7,10 @@ MUTANTS = {
     'e7-inside-snapshot': ('raftd/core/going_back.c', 'return first->term > second->term ||',
                            'return false &&'),
     'e7-state-unproven': ('raftd/storage.c', 'if (attach->applied_term != 0)', 'if (false)'),
-    'e8-applies': ('raftd/lag.c', 'pursue(&lag->applied, facts->applied_index,',
-                   'pursue(&lag->applied, view->commit_index,'),
-    'e8-receives': ('raftd/lag.c', 'pursue(goal, peer->match_index,', 'pursue(goal, view->commit_index,'),
+    'e8-applies': ('raftd/lag.c', 'follow_log(lag, &lag->applied, facts->applied_index,',
+                   'follow_log(lag, &lag->applied, view->commit_index,'),
+    'e8-receives': ('raftd/lag.c', 'follow_log(lag, gauge, peer->match_index,',
+                    'follow_log(lag, gauge, view->commit_index,'),
     'e8-reads': ('raftd/lag.c', 'view->leader == RAFT_NOBODY || facts->in_doubt',
                  'view->term == 0 || facts->in_doubt'),
 }

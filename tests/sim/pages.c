@@ -47,6 +47,8 @@ void pages_write_consensus(struct node *node)
 		.epoch_ts_ns = page->epoch_ts_ns,
 		.incarnation = node->procs[PROC_RAFTD].incarnation + 1,
 		.has_clients = node->host.view.has_clients,
+		.budget_bytes_per_sec = node->host.view.budget.bytes_per_sec,
+		.budget_slows_writers = node->host.view.budget.slows_writers,
 	};
 
 	conspage_write(&node->shared_cons, &sample);

@@ -9,6 +9,8 @@
  * are as short as a batch until the link has shown that it is fast. */
 #define SHORT_WINDOW_BYTES ((uint64_t)COMMAND_INLINE_MAX_BYTES)
 
+#define SPARING_INLINE_BYTES KIB /* beside a slow witness (N9) */
+
 /* A recall or an fsync waits about this long for the backlog. */
 #define BACKLOG_NS	  (2 * NS_PER_SEC)
 #define BACKLOG_BYTES_MIN (2 * SHORT_WINDOW_BYTES)
@@ -54,6 +56,16 @@ size_t deleg_core_store_window_bytes(const struct deleg_core *core)
 	return stream->link_bytes >= 2 * stream->window_bytes
 		       ? stream->window_bytes
 		       : MIN(stream->window_bytes, SHORT_WINDOW_BYTES);
+}
+
+size_t deleg_core_store_inline_bytes(const struct deleg_core *core,
+				     struct deleg_core_now now)
+{
+	const struct deleg_core_stream *stream = &core->stream;
+
+	return now.raw_ns < stream->spares_until_raw_ns
+		       ? MIN(stream->inline_bytes_max, SPARING_INLINE_BYTES)
+		       : stream->inline_bytes_max;
 }
 
 bool deleg_core_store_is_full(const struct deleg_core *core)

@@ -19,6 +19,10 @@ void deleg_core_store_room(struct deleg_core *core, struct deleg_core_now now,
 /* The most data of the next store. 0: the node takes none. */
 size_t deleg_core_store_window_bytes(const struct deleg_core *core);
 
+/* Writes up to this length stay in their batch. */
+size_t deleg_core_store_inline_bytes(const struct deleg_core *core,
+				     struct deleg_core_now now);
+
 /* Must programs wait, because enough data is on its way? */
 bool deleg_core_store_is_full(const struct deleg_core *core);
 

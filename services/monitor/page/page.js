@@ -24,6 +24,8 @@ function describeHealth(data) {
   const running = data.nodes.filter(({ raft, storage }) => raft && storage).length;
   return [`${running} of ${plural(data.nodes.length, "node")} up. `,
     spare > 0 ? `The quorum survives ${plural(spare, "failure")}.` : "The next failure can stop the cluster.",
+    hasFault(data, "NODE_BEHIND") && data.failure_pause_ns >= 5e9 &&
+      toned("warning", ` A failure would pause writes for about ${Math.round(data.failure_pause_ns / 1e9)} s.`),
     hasFault(data, "DISK_FILLING") && toned("warning", " A disk is nearly full."),
     data.upgrade && ` Upgrade: version ${data.upgrade}.`,
     data.more_faults > 0 && ` ${plural(data.more_faults, "fault is", "faults are")} not shown.`];

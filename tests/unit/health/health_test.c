@@ -1338,24 +1338,20 @@ static void old_data_with_one_copy_is_told(void **state)
 static void a_witness_may_be_slow_until_writes_need_it(void **state)
 {
 	static const enum fault_code codes[] = {
-		FAULT_DISK_SLOW, FAULT_NODE_BEHIND, FAULT_READS_FAILING,
-		FAULT_LINK_SLOW, FAULT_STATE_UNCOMPARED};
+		FAULT_DISK_SLOW, FAULT_READS_FAILING, FAULT_LINK_SLOW,
+		FAULT_STATE_UNCOMPARED};
 	struct verdict verdict;
 	struct scene s;
 
 	(void)state;
 	draw_witness(&s);
 	s.rafts[2].sync_now_ns = 2 * NS_PER_SEC;
-	s.rafts[2].unread_ns = s.peer[1][0].lag_ns = 25 * NS_PER_SEC;
+	s.rafts[2].unread_ns = 25 * NS_PER_SEC;
 	s.peer[1][0].link_flaw = (char *)"slow";
 	s.stores[2].applied_index = 1;
 	s.stores[2].uncompared_ns = 25 * NS_PER_SEC;
 	s.stores[2].files_lacking = 5;
 	expect_none(&s);
-	s.peer[1][0].lag_ns = 30 * NS_PER_SEC;
-	expect_one(&s, FAULT_NODE_BEHIND, "n3", &verdict);
-	assert_non_null(strstr(verdict.faults[0].effect, "data node fails"));
-	s.peer[1][0].lag_ns = 0;
 	remove_node(&s, 0, RFS_ERR_CLOSED);
 	health_check(&s.nodes, "", &verdict);
 	for (size_t i = 0; i < sizeof(codes) / sizeof(codes[0]); i++)

@@ -1,0 +1,77 @@
+/* A token bucket, whose level is measured in the time to pay it off. */
+#include "storaged/core/copies/log_budget.h"
+
+#include <sys/param.h>
+
+#define COMMAND_BYTES 160u /* of an entry without data, about */
+
+#define AMPLE_NS  (250 * NS_PER_MS)
+#define BURST_NS  (750 * NS_PER_MS) /* commands wait beyond this debt */
+#define SCARCE_NS (1500 * NS_PER_MS)
+
+/* The limit for data at AMPLE_NS. It halves with each further step, down to
+ * about the size at which a chunk costs the data nodes as much time as the
+ * data costs a thin link. */
+#define INLINE_FIRST_BYTES (16 * KIB)
+#define INLINE_STEP_NS	   (100 * NS_PER_MS)
+#define INLINE_STEPS	   4
+
+static uint64_t bytes_in(const struct log_budget *budget, int64_t ns)
+{
+	return budget->bytes_per_sec * (uint64_t)ns / (uint64_t)NS_PER_SEC;
+}
+
+static int64_t debt_ns(const struct log_budget *budget)
+{
+	if (budget->bytes_per_sec == 0)
+		return 0;
+	return (int64_t)(budget->debt_bytes * (uint64_t)NS_PER_SEC /
+			 budget->bytes_per_sec);
+}
+
+/* A debt that no writer has waited for must not delay later ones. */
+static int64_t debt_max_ns(const struct log_budget *budget)
+{
+	return BURST_NS + (budget->slows_writers ? LOG_BUDGET_DELAY_MAX_NS : 0);
+}
+
+void log_budget_update(struct log_budget *budget, uint64_t bytes_per_sec,
+		       bool slows_writers, int64_t now_raw_ns)
+{
+	const int64_t passed_ns = MIN(MAX(now_raw_ns - budget->paid_raw_ns, 0),
+				      BURST_NS + LOG_BUDGET_DELAY_MAX_NS);
+
+	budget->debt_bytes -=
+		MIN(bytes_in(budget, passed_ns), budget->debt_bytes);
+	budget->paid_raw_ns = now_raw_ns;
+	budget->bytes_per_sec = bytes_per_sec;
+	budget->slows_writers = slows_writers;
+	budget->debt_bytes =
+		MIN(budget->debt_bytes, bytes_in(budget, debt_max_ns(budget)));
+	if (debt_ns(budget) < AMPLE_NS)
+		budget->ample_raw_ns = now_raw_ns;
+}
+
+uint64_t log_budget_inline_bytes(const struct log_budget *budget)
+{
+	const int64_t excess_ns = debt_ns(budget) - AMPLE_NS;
+
+	if (excess_ns < 0)
+		return UINT64_MAX;
+	return INLINE_FIRST_BYTES >> MIN(excess_ns / INLINE_STEP_NS, INLINE_STEPS);
+}
+
+int64_t log_budget_spend(struct log_budget *budget, uint64_t data_bytes)
+{
+	const int64_t delay_ns = MAX(debt_ns(budget) - BURST_NS, 0);
+
+	budget->debt_bytes =
+		MIN(budget->debt_bytes + COMMAND_BYTES + data_bytes,
+		    bytes_in(budget, debt_max_ns(budget)));
+	return delay_ns;
+}
+
+bool log_budget_is_scarce(const struct log_budget *budget)
+{
+	return budget->paid_raw_ns - budget->ample_raw_ns > SCARCE_NS;
+}
