@@ -161,6 +161,7 @@ $B/tests/unit/client/cli/usage_test: LIBS += -Wl,--wrap=getopt_long
 # It cuts the power at a sync.
 $B/tests/unit/client/tree/patience_test: LIBS += -Wl,--wrap=raftfs_read,--wrap=view_read_briefly,--wrap=clock_raw_ns
 $B/tests/unit/storaged/log/checkpoint_test: LIBS += -Wl,--wrap=lmdbkv_copy
+$B/tests/unit/storaged/data/salvage_test: LIBS += -Wl,--wrap=hash_bytes
 $B/tests/unit/raftd/snapfile_test: LIBS += -Wl,--wrap=fdatasync
 # These have larger pages than the host.
 $B/tests/unit/common/sectors_test: LIBS += -Wl,--wrap=getpagesize,--wrap=pread,--wrap=posix_fadvise

@@ -23,6 +23,8 @@
 #define SILENCE_NS (5 * NS_PER_SEC)
 #define LOOK_SEC   1.0
 
+#define WRONG_BYTES_MAX 8u /* of a hash: one word of memory */
+
 /* --- this node's image --- */
 
 struct reading {
@@ -111,12 +113,18 @@ static void finish(struct salvage *s, enum rfs_err err)
 	free(s);
 }
 
+/* Other data has such a hash with a chance of 2^-168, so the few wrong bytes
+ * are the hash's. */
 static bool has_right_hash(void *ctx, const uint8_t *data, uint32_t bytes)
 {
-	struct salvage *s = ctx;
+	const struct salvage *s = ctx;
+	uint8_t sha256[HASH_BYTES];
+	uint32_t wrong_bytes = 0;
 
-	hash_bytes(data, bytes, s->true_sha256);
-	return memcmp(s->true_sha256, s->sha256, HASH_BYTES) == 0;
+	hash_bytes(data, bytes, sha256);
+	for (uint32_t i = 0; i < HASH_BYTES; i++)
+		wrong_bytes += sha256[i] != s->sha256[i];
+	return wrong_bytes <= WRONG_BYTES_MAX;
 }
 
 static bool assemble_images(struct salvage *s)
@@ -141,40 +149,43 @@ static bool assemble_images(struct salvage *s)
 	return assemble_chunk(&job, s->data);
 }
 
-/* True: a majority of the voters has the same intact data, now in s->data. */
+/* True: enough nodes have the same intact data, now in s->data. A file names
+ * the hash that it was written for, so two are enough if no other contradicts.
+ * A record does not, and a minority may have those of a lost history. */
 static bool find_agreement(struct salvage *s)
 {
 	const uint8_t *intact[CONFIG_NODES_MAX] = {NULL};
+	uint32_t all = 0, equal = 0;
 
 	for (uint32_t i = 0; i < s->members.count; i++) {
-		uint32_t equal = UINT32_C(1) << i;
-
 		if (!rawcopy_is_intact(s->chunk, s->bytes, s->sha256,
 				       s->images[i]))
 			continue;
 		intact[i] = rawcopy_data(s->chunk, s->images[i]).data;
+		memcpy(s->data, intact[i], s->bytes);
+		equal = UINT32_C(1) << i;
+		all |= equal;
 		for (uint32_t k = 0; k < i; k++)
 			if (intact[k] &&
 			    !memcmp(intact[k], intact[i], s->bytes))
 				equal |= UINT32_C(1) << k;
-		if (members_decide(&s->members, equal)) {
-			memcpy(s->data, intact[i], s->bytes);
+		if (members_decide(&s->members, equal))
 			return true;
-		}
 	}
-	return false;
+	return !(s->chunk & MACHINE_CHUNK_INLINE) && equal == all &&
+	       __builtin_popcount(equal) >= 2;
 }
 
 static void judge_images(struct work *work)
 {
 	struct salvage *s = (struct salvage *)work;
 
-	if (assemble_images(s))
-		s->found = FOUND_BLOCKS;
-	else if (find_agreement(s))
-		s->found = has_right_hash(s, s->data, s->bytes)
-				   ? FOUND_BLOCKS
-				   : FOUND_WRONG_HASH;
+	if (!assemble_images(s) && !find_agreement(s))
+		return;
+	hash_bytes(s->data, s->bytes, s->true_sha256);
+	s->found = memcmp(s->true_sha256, s->sha256, HASH_BYTES) == 0
+			   ? FOUND_BLOCKS
+			   : FOUND_WRONG_HASH;
 }
 
 static void on_rehashed(void *ctx, enum rfs_err err,
@@ -186,7 +197,7 @@ static void on_rehashed(void *ctx, enum rfs_err err,
 		finish(s, RFS_ERR_CLOSED);
 		return;
 	}
-	log_warn("chunk %016" PRIx64 ": its copies agree, so its hash was "
+	log_warn("chunk %016" PRIx64 ": its data is intact, so its hash was "
 		 "corrected; test the memory of the node that wrote it",
 		 s->chunk);
 	s->deps->counters->hashes_corrected++;

@@ -1,10 +1,10 @@
 /* The last resort for a chunk of which no copy has the right hash.
  *
  *	gather all copies --> assemble.h --right hash--> done
+ *	                          |--nearly the right hash--> REHASH --> done
  *	                          '--> intact copies agree --> REHASH --> done
  *
- * Copies that are intact by their checksums and equal on a majority of the
- * voters show that the writing node computed a wrong hash. The log then
+ * The last two show that the writing node computed a wrong hash. The log then
  * corrects the hash (STORAGE.md E5).
  */
 #ifndef RAFTFS_STORAGED_DATA_SALVAGE_H

@@ -1,4 +1,4 @@
-"""Rules of sound copies. The simulator's scenario `copies` must notice their removal."""
+"""Rules of sound copies. The simulator's scenario `copies` or a unit test must notice their removal."""
 
 SCRUB = 'storaged/copies/chunk_scrub.c'
 BAD_CHUNKS_COLLECT = 'storaged/copies/bad_chunks_collect.c'
@@ -13,7 +13,7 @@ MUTANTS = {
     # E2: a read that finds a damaged copy fails; no chunk is assembled; a bad copy is deleted before its repair.
     'copies-read-no-repair': ('storaged/server/readfile.c', 'job->deps->counters->chunks_bad++;',
                               'end_read(job, stretch->err); return;'),
-    'copies-no-assembly': (SALVAGE, 'if (assemble_images(s))', 'if (assemble_images(s) && false)'),
+    'copies-no-assembly': (SALVAGE, 'if (!assemble_images(s) &&', 'if ((!assemble_images(s) || true) &&'),
     'copies-deletes-first': ('storaged/data/fetch.c', 'if (err != RFS_ERR_OK) note_failure(job,',
                              'if (err != RFS_ERR_OK) chunks_delete(fetch->deps.chunks, job->chunk); '
                              'if (err != RFS_ERR_OK) note_failure(job,'),
@@ -33,4 +33,14 @@ MUTANTS = {
                                    'bad_chunks_count(bad_chunks) == 0;'),
 }
 
-ASKED = {name: ['--scenario', 'copies'] for name in MUTANTS}
+ASKED: dict[str, object] = {name: ['--scenario', 'copies'] for name in MUTANTS}
+
+# E5: too much or too little evidence corrects a hash.
+BY_SALVAGE_TEST = {
+    'e5-exact-hash-only': (SALVAGE, 'wrong_bytes <= WRONG_BYTES_MAX', 'wrong_bytes == 0'),
+    'e5-any-hash': (SALVAGE, 'wrong_bytes <= WRONG_BYTES_MAX', 'wrong_bytes <= HASH_BYTES'),
+    'e5-majority-only': (SALVAGE, '__builtin_popcount(equal) >= 2', 'false'),
+    'e5-one-copy-agrees': (SALVAGE, '__builtin_popcount(equal) >= 2', 'equal != 0'),
+}
+MUTANTS.update(BY_SALVAGE_TEST)
+ASKED.update(dict.fromkeys(BY_SALVAGE_TEST, 'storaged/data/salvage_test'))

@@ -97,11 +97,9 @@ static uint32_t staying(const struct fsdecay *decay)
 	return port_members(decay->world) & ~decay->leaving;
 }
 
-/* The correction of a wrong hash needs several copies that agree. */
 static bool may_strike(const struct fschunk *chunk)
 {
-	return chunk->data && !chunk->is_lost &&
-	       chunk->corrected_index != UINT64_MAX;
+	return chunk->data && !chunk->is_lost;
 }
 
 /* NULL: there is none. */

@@ -195,8 +195,6 @@ static bool help_along(struct fsmembers *members)
 	for (struct fschunk *chunk = NULL;
 	     (chunk = fschunks_next(chunks, chunk));) {
 		is_needed |= !fsdecay_can_spare(members->decay, node, chunk);
-		/* A chunk on a bare majority has no copy to spare for E5. */
-		is_needed |= chunk->corrected_index == UINT64_MAX;
 		has_lost |= chunk->is_lost;
 	}
 	/* A learner waits until all members say that a chunk is lost. */
