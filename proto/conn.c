@@ -932,14 +932,19 @@ void conn_limit_frames(struct conn *conn, uint32_t body_bytes_max)
 	conn->body_bytes_max = body_bytes_max;
 }
 
-/* Nothing overtakes in the socket, so little may wait there. */
-void conn_defer_loans(struct conn *conn)
+void conn_limit_unsent(struct conn *conn)
 {
 	const int bytes = BYTES_A_TURN;
 
-	conn->defers_loans = conn->ssl != NULL;
 	(void)setsockopt(conn->fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &bytes,
 			 sizeof(bytes));
+}
+
+/* Nothing overtakes in the socket, so little may wait there. */
+void conn_defer_loans(struct conn *conn)
+{
+	conn->defers_loans = conn->ssl != NULL;
+	conn_limit_unsent(conn);
 	/* Replies come in bursts, which BBR stalls as it does relayed data. */
 	conn_set_relaying(conn, true);
 }

@@ -119,6 +119,9 @@ RFS_MUST_USE enum rfs_err conn_send_lazily(struct conn *conn,
 					   enum frame_type type,
 					   const ProtobufCMessage *message);
 
+/* From now on, the kernel holds at most about 256 KiB that it has not sent. */
+void conn_limit_unsent(struct conn *conn);
+
 /* From now on, other frames overtake those with a loan that have not begun to
  * leave. Loans must not be empty. It has no effect on a unix socket. */
 void conn_defer_loans(struct conn *conn);

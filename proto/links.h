@@ -13,8 +13,8 @@
  * send 4 KiB, lasts 3 s, and TLS has proved some key: so a node that is refused
  * is told the reason. Both connections lead to one process: proto/seat.h.
  *
- * A ready link may dial lanes: more connections, for bulk data. Other frames
- * then wait behind that data in no queue and no socket (CONSENSUS.md E16). A
+ * A ready link may dial lanes: more connections, to keep bulk data apart. Other
+ * frames then wait behind it in no queue and no socket (CONSENSUS.md E16). A
  * lane is accepted by its key while that peer's hello stands. Its frames reach
  * the same callbacks. A link and its lanes end together.
  *

@@ -400,7 +400,8 @@ void control_done(void *ctx, uint32_t node,
 enum rfs_err control_ask_peer(struct link *link,
 			      const DistributedFs__PeerControl *question)
 {
-	return conn_send(link->out, FRAME_PEER_CONTROL, &question->base, -1);
+	return conn_send(peers_prompt_conn(link), FRAME_PEER_CONTROL,
+			 &question->base, -1);
 }
 
 static enum rfs_err ask_leader(struct loop *loop,

@@ -62,6 +62,7 @@ static void convert_append(const struct raft_message *m,
 	to->budget_bytes_per_sec = m->append.budget.bytes_per_sec;
 	to->budget_slows = m->append.budget.slows_writers;
 	to->interval_ns = m->append.interval_ns;
+	to->catching_up = m->append.catching_up;
 	for (uint32_t i = 0; i < m->append.count; i++) {
 		convert_entry(&m->append.entries[i], &out->entry[i]);
 		out->entries[i] = &out->entry[i];
@@ -162,6 +163,7 @@ void convert_message(const struct raft_message *m, struct convert_out *out)
 		to->id = m->read_index_reply.id;
 		to->err = m->read_index_reply.err;
 		to->index = m->read_index_reply.index;
+		to->in_limbo = m->read_index_reply.in_limbo;
 		to->session = m->read_index_reply.session;
 		to->raw_ns = m->read_index_reply.raw_ns;
 		to->remaining_ns = m->read_index_reply.remaining_ns;
@@ -197,6 +199,7 @@ static enum rfs_err parse_append(const DistributedFs__RaftMessage *in,
 	m->append.budget.bytes_per_sec = in->budget_bytes_per_sec;
 	m->append.budget.slows_writers = in->budget_slows;
 	m->append.interval_ns = in->interval_ns;
+	m->append.catching_up = in->catching_up;
 	m->append.entries = entries;
 	m->append.count = (uint32_t)in->n_entries;
 	for (uint32_t i = 0; i < m->append.count; i++) {
@@ -289,6 +292,7 @@ enum rfs_err convert_parse(const DistributedFs__RaftMessage *in, uint32_t from,
 		m->read_index_reply.id = in->id;
 		m->read_index_reply.err = (enum rfs_err)in->err;
 		m->read_index_reply.index = in->index;
+		m->read_index_reply.in_limbo = in->in_limbo;
 		m->read_index_reply.session = in->session;
 		m->read_index_reply.raw_ns = in->raw_ns;
 		m->read_index_reply.remaining_ns = in->remaining_ns;

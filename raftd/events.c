@@ -416,6 +416,16 @@ static void on_failed(void *ctx, uint32_t node)
 	step_post(ctx, &event);
 }
 
+static void on_moved(void *ctx, uint32_t node, uint64_t bytes)
+{
+	const struct raft_event event = {
+		.type = RAFT_EV_SNAPSHOT_MOVED,
+		.moved = {.peer = node, .bytes = bytes},
+	};
+
+	step_post(ctx, &event);
+}
+
 static bool on_log_at(void *ctx, uint64_t index,
 		      struct raft_membership *membership,
 		      struct raft_window *window)
@@ -431,6 +441,7 @@ const struct transfer_events events_of_transfer = {
 	.taken = on_taken,
 	.installed = on_installed,
 	.failed = on_failed,
+	.moved = on_moved,
 };
 
 /* ---- the scrubber ---- */

@@ -147,6 +147,7 @@ static bool says_the_same(const struct cons_sample *a,
 	       a->has_clients == b->has_clients &&
 	       a->budget_bytes_per_sec == b->budget_bytes_per_sec &&
 	       a->budget_slows_writers == b->budget_slows_writers &&
+	       a->catching_up == b->catching_up &&
 	       a->epoch_raw_ns == b->epoch_raw_ns &&
 	       a->epoch_ts_ns == b->epoch_ts_ns;
 }
@@ -188,6 +189,7 @@ void pages_publish(struct pages *pages, const struct raft_view *view)
 	sample.has_clients = view->has_clients;
 	sample.budget_bytes_per_sec = view->budget.bytes_per_sec;
 	sample.budget_slows_writers = view->budget.slows_writers;
+	sample.catching_up = view->catching_up;
 	sample.epoch = view->epoch_hidden ? 0 : view->epoch;
 	sample.epoch_raw_ns = view->epoch_raw_ns;
 	sample.epoch_ts_ns = view->epoch_ts_ns;
@@ -202,6 +204,7 @@ void pages_retire(struct pages *pages)
 	sample.lease_valid = false;
 	sample.role = CONSPAGE_FOLLOWER;
 	sample.leader = 0;
+	sample.catching_up = false;
 	write(pages, &sample);
 }
 

@@ -30,11 +30,17 @@
 #define REMOVED_SEC	  30.0 /* a removed node asks seldom */
 #define MESSAGE_BYTES_MAX (FRAME_BODY_BYTES_MAX - 4096)
 #define LINK_PRIORITY	  (EV_MINPRI + 3) /* before storaged and our disk */
+#define BACKLOG_BYTES	  (4 * KIB)	  /* 33 ms at 1 Mbit/s */
+
+/* Entries go over link.out. Snapshots and relayed data have a lane, and so has
+ * all else while entries are queued (E16). */
+enum lane { LANE_BULK, LANE_EXPRESS, LANE_COUNT };
 
 struct peer {
 	struct link link; /* first: proto/links.h makes both */
 	ev_timer ping;	  /* while the link is ready */
 	unsigned int ping_count;
+	bool may_have_backlog;	 /* entries were sent since it had none */
 	int64_t heard_raw_ns;	 /* the last frame or progress on link.out */
 	uint64_t delivered_mark; /* for conn_has_delivered() */
 	uint64_t incarnation; /* of the process that last greeted us or answered
@@ -66,6 +72,23 @@ struct peers {
 	struct raft_entry entries[RAFT_ENTRIES_MAX];
 };
 
+/* ---- lanes ---- */
+
+static bool has_backlog(struct link *link)
+{
+	struct peer *peer = (struct peer *)link;
+
+	if (peer->may_have_backlog)
+		peer->may_have_backlog =
+			conn_undelivered_bytes(link->out) >= BACKLOG_BYTES;
+	return peer->may_have_backlog;
+}
+
+struct conn *peers_prompt_conn(struct link *link)
+{
+	return has_backlog(link) ? link_lane(link, LANE_EXPRESS) : link->out;
+}
+
 /* ---- greeting ---- */
 
 static void send_hello(struct link *link)
@@ -76,6 +99,9 @@ static void send_hello(struct link *link)
 	DistributedFs__PeerHello hello;
 
 	conn_set_priority(link->out, LINK_PRIORITY);
+	/* The kernel sends on after this process has died. The peer would take
+	 * those entries for signs of life, and refuse its vote. */
+	conn_limit_unsent(link->out);
 	greeting_hello(peers->config, peers->roster,
 		       links_incarnation(link->links), &hello);
 	hello.address = (char *)own->address;
@@ -138,7 +164,8 @@ static void send_ping(struct link *link)
 	link_probes_tell(&peers->probes, &ping);
 	ping.raw_ns = clock_raw_ns();
 	/* A full queue means that the peer is slow; its silence will tell. */
-	if (conn_send(link->out, FRAME_PEER_PING, &ping.base, -1) != RFS_ERR_OK)
+	if (conn_send(peers_prompt_conn(link), FRAME_PEER_PING, &ping.base,
+		      -1) != RFS_ERR_OK)
 		log_debug("peer %s: ping not sent", link->node.name);
 }
 
@@ -177,7 +204,7 @@ static void on_hello_reply(void *ctx, void *message)
 		snprintf(why, sizeof(why), GREETING_TOO_OLD, link->node.name);
 		link_refused(link, REFUSALS_CODE_VERSION, why, 0.);
 	} else if (link_accepted(link, reply->incarnation)) {
-		link_open_lanes(link, 1);
+		link_open_lanes(link, LANE_COUNT);
 		peer->delivered_mark = 0;
 		peer->incarnation = reply->incarnation;
 		keep_release(link, reply->release);
@@ -312,7 +339,7 @@ static void on_ping_due(struct ev_loop *ev, ev_timer *timer, int revents)
 		ev_timer_stop(ev, timer);
 		return;
 	}
-	/* On a thin link, a ping waits behind large entries. */
+	/* On a thin link, entries may crowd out the pings. */
 	if (conn_has_delivered(link->out, &peer->delivered_mark))
 		peer->heard_raw_ns = clock_raw_ns();
 	if (clock_raw_ns() - peer->heard_raw_ns > SILENCE_MAX_NS) {
@@ -629,28 +656,26 @@ enum rfs_err peers_send_frame(struct peers *peers, uint32_t node,
 			      enum frame_type type,
 			      const ProtobufCMessage *message)
 {
-	const struct link *link = links_find(peers->links, node);
+	struct link *link = links_find(peers->links, node);
 
 	if (link == NULL || !link->ready)
 		return RFS_ERR_CLOSED;
-	return conn_send(is_bulk(type, message) ? link_lane(link, 0)
-						: link->out,
+	return conn_send(is_bulk(type, message) ? link_lane(link, LANE_BULK)
+						: peers_prompt_conn(link),
 			 type, message, -1);
 }
 
-static void send_whole(struct peers *peers, const struct raft_message *message)
+/* Raft treats a message that is not sent as lost. */
+static void send_whole(struct peers *peers, struct conn *conn,
+		       const struct raft_message *message)
 {
-	const struct link *link = links_find(peers->links, message->to);
 	const ProtobufCMessage *wire = &peers->scratch.message.base;
 
-	/* Raft treats a message that is not sent as lost. */
-	if (link == NULL || !link->ready)
-		return;
 	convert_message(message, &peers->scratch);
 	if (message->lazy)
-		(void)!conn_send_lazily(link->out, FRAME_PEER_RAFT, wire);
+		(void)!conn_send_lazily(conn, FRAME_PEER_RAFT, wire);
 	else
-		(void)!conn_send(link->out, FRAME_PEER_RAFT, wire, -1);
+		(void)!conn_send(conn, FRAME_PEER_RAFT, wire, -1);
 }
 
 /* How many of the entries fit into one frame; at least one. */
@@ -671,14 +696,15 @@ static uint32_t entries_fitting(const struct raft_entry *entries,
 
 /* An AppendEntries too large for a frame is sent as several that follow one
  * another, as the leader might have done itself. */
-static void send_append(struct peers *peers, const struct raft_message *message)
+static void send_append(struct peers *peers, struct conn *conn,
+			const struct raft_message *message)
 {
 	struct raft_message part = *message;
 	uint32_t left = message->append.count;
 
 	do {
 		part.append.count = entries_fitting(part.append.entries, left);
-		send_whole(peers, &part);
+		send_whole(peers, conn, &part);
 		left -= part.append.count;
 		if (left == 0)
 			break;
@@ -692,11 +718,23 @@ static void send_append(struct peers *peers, const struct raft_message *message)
 
 void peers_send(struct peers *peers, const struct raft_message *message)
 {
+	struct link *link = links_find(peers->links, message->to);
+
 	peers->messages_sent++;
-	if (message->type == RAFT_MSG_APPEND)
-		send_append(peers, message);
-	else
-		send_whole(peers, message);
+	if (link == NULL || !link->ready)
+		return;
+	if (message->type != RAFT_MSG_APPEND) {
+		send_whole(peers, peers_prompt_conn(link), message);
+		return;
+	}
+	send_append(peers, link->out, message);
+	((struct peer *)link)->may_have_backlog |= message->append.count > 0;
+	if (message->is_heartbeat && has_backlog(link)) {
+		const struct raft_message copy =
+			raft_overtaking_heartbeat(message);
+
+		send_whole(peers, link_lane(link, LANE_EXPRESS), &copy);
+	}
 }
 
 /* ---- status ---- */

@@ -319,6 +319,7 @@ static bool may_be_lost(const struct loop *loop, enum raft_event_type type)
 	case RAFT_EV_TICK:
 	case RAFT_EV_RTT:
 	case RAFT_EV_NEEDED:
+	case RAFT_EV_SNAPSHOT_MOVED:
 	case RAFT_EV_RECEIVE:
 	case RAFT_EV_CONFIGURE:
 		return true;

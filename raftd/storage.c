@@ -237,7 +237,7 @@ void storage_answer_proposal(struct storage *storage,
 }
 
 static void answer_read(struct storage *storage, uint64_t id, enum rfs_err err,
-			uint64_t index)
+			uint64_t index, uint64_t limbo_term)
 {
 	DistributedFs__LocalReadDone reply =
 		DISTRIBUTED_FS__LOCAL_READ_DONE__INIT;
@@ -247,6 +247,7 @@ static void answer_read(struct storage *storage, uint64_t id, enum rfs_err err,
 	reply.id = id;
 	reply.err = err;
 	reply.index = index;
+	reply.limbo_term = limbo_term;
 	send(storage, FRAME_LOCAL_READ_DONE, &reply.base, -1);
 }
 
@@ -257,12 +258,12 @@ static void on_read(void *ctx, void *message)
 	struct read_slot *slot;
 
 	if (storage_is_in_doubt(storage)) {
-		answer_read(storage, read->id, RFS_ERR_NOT_LEADER, 0);
+		answer_read(storage, read->id, RFS_ERR_NOT_LEADER, 0, 0);
 		return;
 	}
 	slot = &storage->reads[++storage->next_read % READ_SLOTS];
 	if (slot->ours != 0) {
-		answer_read(storage, read->id, RFS_ERR_FULL, 0);
+		answer_read(storage, read->id, RFS_ERR_FULL, 0, 0);
 		return;
 	}
 	slot->ours = storage->next_read;
@@ -278,7 +279,8 @@ void storage_read_done(struct storage *storage,
 	if (slot->ours != done->id)
 		return; /* asked over a link that is gone */
 	slot->ours = 0;
-	answer_read(storage, slot->theirs, done->err, done->index);
+	answer_read(storage, slot->theirs, done->err, done->index,
+		    done->limbo_term);
 }
 
 /* ---- entries ---- */

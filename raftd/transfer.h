@@ -47,6 +47,8 @@ struct transfer_events {
 		       struct raft_membership *membership,
 		       struct raft_window *window);
 	void (*failed)(void *ctx, uint32_t node); /* sending broke off */
+	/* The node holds so many bytes of the snapshot that it is sent. */
+	void (*moved)(void *ctx, uint32_t node, uint64_t bytes);
 };
 
 /* dir: where snapshot.meta and incoming.snap live. noted: what snapshot.meta

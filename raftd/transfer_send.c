@@ -291,6 +291,8 @@ void transfer_ack(struct transfer *transfer, uint32_t node,
 		return;
 	}
 	send_more(transfer, out);
+	if (out->for_raft)
+		transfer->events->moved(transfer->ctx, node, out->acked);
 }
 
 void transfer_vouched(struct transfer *transfer)

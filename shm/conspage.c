@@ -22,11 +22,14 @@ static void load_fields(const struct conspage *page, struct cons_sample *s)
 	s->lease_ns = SEQLOCK_GET(page->lease_ns);
 	s->lease_slept_ns = SEQLOCK_GET(page->lease_slept_ns);
 	s->incarnation = SEQLOCK_GET(page->incarnation);
-	s->has_clients = SEQLOCK_GET(page->has_clients) != 0;
 	const uint32_t budget = SEQLOCK_GET(page->budget);
 
 	s->budget_bytes_per_sec = budget >> 1;
 	s->budget_slows_writers = budget & 1;
+	const uint32_t hints = SEQLOCK_GET(page->hints);
+
+	s->has_clients = (hints & CONSPAGE_HINT_CLIENTS) != 0;
+	s->catching_up = (hints & CONSPAGE_HINT_CATCHING_UP) != 0;
 }
 
 static bool writer_is_gone(const struct conspage *page)
@@ -84,9 +87,11 @@ void conspage_write(struct conspage *page, const struct cons_sample *s)
 	SEQLOCK_PUT(page->lease_ns, s->lease_ns);
 	SEQLOCK_PUT(page->lease_slept_ns, s->lease_slept_ns);
 	SEQLOCK_PUT(page->incarnation, s->incarnation);
-	SEQLOCK_PUT(page->has_clients, s->has_clients ? 1u : 0u);
 	SEQLOCK_PUT(page->budget,
 		    s->budget_bytes_per_sec << 1 | s->budget_slows_writers);
+	SEQLOCK_PUT(page->hints,
+		    (s->has_clients ? CONSPAGE_HINT_CLIENTS : 0u) |
+			    (s->catching_up ? CONSPAGE_HINT_CATCHING_UP : 0u));
 	seqlock_write_end(&page->seq, odd);
 }
 

@@ -39,6 +39,10 @@
 #define CONSPAGE_VERSION   3u
 #define CONSPAGE_RETRY_MAX 64
 
+/* Older readers take any hint for the first one, and only poll faster. */
+#define CONSPAGE_HINT_CLIENTS	  1u
+#define CONSPAGE_HINT_CATCHING_UP 2u
+
 enum conspage_role {
 	CONSPAGE_FOLLOWER = 0,
 	CONSPAGE_PRECANDIDATE = 1,
@@ -72,6 +76,7 @@ struct cons_sample {
 	bool has_clients; /* of late; timesyncd then polls faster */
 	uint32_t budget_bytes_per_sec; /* struct raft_budget; below 2^31 */
 	bool budget_slows_writers;
+	bool catching_up; /* commits wait for a majority that makes progress */
 };
 
 struct conspage {
@@ -95,7 +100,7 @@ struct conspage {
 	_Atomic uint64_t limbo_index;
 	_Atomic int64_t lease_ns;
 	_Atomic int64_t lease_slept_ns;
-	_Atomic uint32_t has_clients;
+	_Atomic uint32_t hints; /* CONSPAGE_HINT_* */
 	_Atomic uint32_t budget; /* twice the rate, plus 1 if it slows writers */
 	_Atomic int64_t epoch_guessed_ns;
 } __attribute__((aligned(64)));

@@ -65,6 +65,7 @@ struct housekeeping {
 	uint32_t expiring_grants;
 	int64_t started_raw_ns;
 	struct grace grace;
+	uint64_t ticked_index; /* applied at the last is_paused() */
 	char status[128];
 };
 
@@ -211,6 +212,17 @@ static void expire_sessions(struct housekeeping *housekeeping)
 		propose_end(housekeeping, 0);
 	for (uint32_t i = 0; !ends_all && i < overdue.count; i++)
 		propose_end(housekeeping, overdue.sessions[i]);
+}
+
+/* Has nothing been committed since the last call, because the majority catches
+ * up? Nobody could renew a session then. */
+static bool is_paused(struct housekeeping *housekeeping)
+{
+	const uint64_t before = housekeeping->ticked_index;
+
+	housekeeping->ticked_index = state_applied(housekeeping->deps.state);
+	return housekeeping->ticked_index == before &&
+	       runtime_is_catching_up(housekeeping->deps.rt);
 }
 
 /* --- grants --- */
@@ -441,7 +453,8 @@ static void on_second(struct ev_loop *loop, struct ev_timer *timer, int events)
 	catch_up(housekeeping);
 	housekeeping->events->tick(housekeeping->ctx, leads);
 	/* A node that still replays its log answers no renewal. */
-	grace_tick(&housekeeping->grace, leads && housekeeping->caught_up,
+	grace_tick(&housekeeping->grace,
+		   leads && housekeeping->caught_up && !is_paused(housekeeping),
 		   clock_raw_ns());
 	if (leads)
 		expire_sessions(housekeeping);

@@ -74,6 +74,14 @@ static inline uint32_t runtime_leader(const struct runtime *rt, uint64_t *term)
 	return cons.leader;
 }
 
+/* Commits are late, but the majority makes progress (U-11). */
+static inline bool runtime_is_catching_up(const struct runtime *rt)
+{
+	struct cons_sample cons;
+
+	return runtime_read_cons(rt, &cons) && cons.catching_up;
+}
+
 /* The stamp that this leader would give an entry now; on other nodes, that of
  * the last entry. */
 static inline int64_t runtime_log_now_ns(const struct runtime *rt,

@@ -70,7 +70,8 @@ int cli_open(struct cli *cli)
 						   : rfs_err_text(err));
 		return err == RFS_ERR_INVALID ? CLI_FAILED : CLI_UNREACHABLE;
 	}
-	raftfs_set_timeout(cli->fs, cli->timeout_ns);
+	if (cli->has_timeout)
+		raftfs_set_timeout(cli->fs, cli->timeout_ns);
 	if (connect_in_time(cli) == RFS_ERR_OK)
 		return CLI_OK;
 	fprintf(stderr, "raftfs: %s\n", raftfs_reason());

@@ -21,6 +21,7 @@ struct cli {
 	bool watch;	  /* the output is repeated */
 	bool assumes_yes; /* --yes */
 	int64_t timeout_ns;
+	bool has_timeout;  /* by -t */
 	struct raftfs *fs; /* after cli_open() */
 	struct raftfs_who who;
 };

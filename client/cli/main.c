@@ -43,6 +43,7 @@ static int parse_options(struct cli *cli, int argc, char **argv)
 					    &cli->timeout_ns))
 				return cli_usage(NULL, "-t %s: expected %s",
 						 optarg, value_expected());
+			cli->has_timeout = true;
 			if (cli->timeout_ns == 0)
 				fputs("raftfs: -t 0 gives requests no time; "
 				      "for a long wait, use -t 1d\n",

@@ -1122,7 +1122,8 @@ static void pump_or_sleep(struct channel *channel, struct call *call)
 
 enum rfs_err channel_await_room(struct channel *channel, struct call *call)
 {
-	int64_t slowed_ns = channel->inflight.slowed_ns;
+	const struct inflight *inflight = &channel->inflight;
+	int64_t excused_ns = inflight_excused_ns(inflight, call->is_patient);
 	int64_t since_ns = 0;
 
 	while (!inflight_has_room(&channel->inflight, call)) {
@@ -1141,10 +1142,11 @@ enum rfs_err channel_await_room(struct channel *channel, struct call *call)
 		else
 			await_event(channel, call, &channel->room);
 		limit_if_unwanted(channel, call, since_ns);
-		call->deadline_ns =
-			units_add_sat(call->deadline_ns,
-				      channel->inflight.slowed_ns - slowed_ns);
-		slowed_ns = channel->inflight.slowed_ns;
+		const int64_t before_ns = excused_ns;
+
+		excused_ns = inflight_excused_ns(inflight, call->is_patient);
+		call->deadline_ns = units_add_sat(call->deadline_ns,
+						  excused_ns - before_ns);
 	}
 	return RFS_ERR_OK;
 }

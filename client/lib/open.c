@@ -98,6 +98,7 @@ void raftfs_set_timeout(struct raftfs *fs, int64_t timeout_ns)
 {
 	fs->shared->timeout_ns =
 		timeout_ns < NS_PER_MS ? NS_PER_MS : timeout_ns;
+	fs->shared->channel.inflight.has_chosen_limit = true;
 }
 
 void raftfs_set_staleness(struct raftfs *fs, int64_t stale_ns)

@@ -66,7 +66,8 @@ RFS_MUST_USE enum rfs_err raftfs_open(const char *where, struct raftfs **fs);
 /* Close the session and free. No other call may be running. NULL is allowed. */
 void raftfs_close(struct raftfs *fs);
 
-/* Time limit of every later call; at least 1 ms. */
+/* Time limit of every later call; at least 1 ms. Unlike the default limit, it
+ * also runs while a slow node that the majority needs catches up. */
 void raftfs_set_timeout(struct raftfs *fs, int64_t timeout_ns);
 
 /* The largest age of data that later reads may return, up to 60 s; 0, the

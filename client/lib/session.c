@@ -68,7 +68,8 @@ const char *raftfs_reason(void)
 
 int64_t session_slowed_ns(const struct raftfs *fs)
 {
-	return fs->shared->channel.inflight.slowed_ns;
+	return inflight_excused_ns(&fs->shared->channel.inflight,
+				   fs->limit_ns == 0);
 }
 
 int64_t session_limit_ns(const struct raftfs *fs)
@@ -79,6 +80,12 @@ int64_t session_limit_ns(const struct raftfs *fs)
 int64_t session_deadline_ns(const struct raftfs *fs)
 {
 	return units_add_sat(clock_raw_ns(), session_limit_ns(fs));
+}
+
+void session_limit_call(const struct raftfs *fs, struct call *call)
+{
+	call->deadline_ns = session_deadline_ns(fs);
+	call->is_patient = fs->limit_ns == 0;
 }
 
 int64_t session_file_ns(const struct raftfs *fs)
@@ -157,7 +164,7 @@ static void lease_granted(struct raftfs *fs, const struct call *call,
 }
 
 static enum rfs_err renew(struct raftfs *fs, uint64_t session,
-			  int64_t within_ns)
+			  int64_t within_ns, bool is_patient)
 {
 	struct call call;
 
@@ -165,6 +172,7 @@ static enum rfs_err renew(struct raftfs *fs, uint64_t session,
 		return RFS_ERR_NO_SESSION;
 	lease_call_init(&call, session,
 			units_add_sat(clock_raw_ns(), within_ns));
+	call.is_patient = is_patient;
 	enum rfs_err err = session_run_plain(fs, &call);
 
 	if (err == RFS_ERR_OK)
@@ -177,7 +185,7 @@ static enum rfs_err renew(struct raftfs *fs, uint64_t session,
 
 enum rfs_err session_renew(struct raftfs *fs, uint64_t session)
 {
-	return renew(fs, session, fs->shared->timeout_ns);
+	return renew(fs, session, fs->shared->timeout_ns, fs->limit_ns == 0);
 }
 
 enum rfs_err session_send_notes(struct raftfs *fs, struct bytes notes,
@@ -285,7 +293,8 @@ static void keep_session(struct raftfs *fs)
 	pthread_mutex_unlock(&fs->shared->channel.lock);
 	if (due == 0)
 		channel_turn(&fs->shared->channel, 0);
-	else if (renew(fs, due, SESSION_LEASE_RENEW_LIMIT_NS) != RFS_ERR_OK)
+	else if (renew(fs, due, SESSION_LEASE_RENEW_LIMIT_NS, false) !=
+		 RFS_ERR_OK)
 		return;
 	if (end_doubts != NULL)
 		end_doubts(&brief);
@@ -298,8 +307,9 @@ static void answer_roll_call(struct raftfs *fs)
 	const uint64_t index =
 		atomic_exchange(&fs->shared->channel.roll_call, 0);
 
-	if (index == 0 || renew(fs, session_in_use(fs),
-				SESSION_LEASE_RENEW_LIMIT_NS) != RFS_ERR_OK)
+	if (index == 0 ||
+	    renew(fs, session_in_use(fs), SESSION_LEASE_RENEW_LIMIT_NS,
+		  false) != RFS_ERR_OK)
 		return;
 	if (guard->roll_call != NULL)
 		guard->roll_call(guard->ctx, index);
@@ -429,6 +439,7 @@ static enum rfs_err ensure_session(struct raftfs *fs, struct call *wanting)
 		goto out;
 	fs->shared->abandoned = 0;
 	open_call_init(fs, &call, wanting->deadline_ns);
+	call.is_patient = wanting->is_patient;
 	call.request.uid = wanting->request.uid;
 	call.request.gid = wanting->request.gid;
 	err = session_run_plain(fs, &call);
@@ -464,7 +475,7 @@ enum rfs_err session_open(struct raftfs *fs, uint64_t *session)
 	enum rfs_err err = RFS_ERR_OK;
 
 	call_init(&wanting, DISTRIBUTED_FS__FILE_OP__OP_NONE);
-	wanting.deadline_ns = session_deadline_ns(fs);
+	session_limit_call(fs, &wanting);
 	while (err == RFS_ERR_OK && (*session = session_in_use(fs)) == 0)
 		err = ensure_session(fs, &wanting);
 	if (err != RFS_ERR_OK)
@@ -508,7 +519,7 @@ enum rfs_err session_version(struct raftfs *fs, uint64_t ino, uint64_t *version)
 
 	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_GETATTR);
 	call.request.ino = ino;
-	call.deadline_ns = session_deadline_ns(fs);
+	session_limit_call(fs, &call);
 	identify(fs, &call);
 	const enum rfs_err err = session_run_plain(fs, &call);
 
@@ -530,7 +541,7 @@ enum rfs_err session_reclaim(struct raftfs *fs, struct lockcall *lockcall)
 	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_NONE);
 	enum rfs_err err = lockcall_fill(lockcall, &call);
 
-	call.deadline_ns = session_deadline_ns(fs);
+	session_limit_call(fs, &call);
 	identify(fs, &call);
 	if (err == RFS_ERR_OK)
 		err = session_run_plain(fs, &call);
@@ -598,11 +609,17 @@ static struct exchange_event meet_need(struct raftfs *fs, struct call *call)
 	} else if (call->need == CALL_NEEDS_DISCARD) {
 		call_drop_reply(call);
 	} else if (call->need != CALL_NEEDS_START) {
+		const int64_t before_ns = channel->inflight.paused_ns;
+
 		channel_unlock(channel);
 		event.err = call->need == CALL_NEEDS_SESSION
 				    ? ensure_session(fs, call)
 				    : look_up_name(fs, call, &event.ino);
 		pthread_mutex_lock(&channel->lock);
+		if (call->is_patient)
+			call->deadline_ns = units_add_sat(
+				call->deadline_ns,
+				channel->inflight.paused_ns - before_ns);
 	}
 	event.now_ns = clock_raw_ns();
 	return event;
@@ -640,12 +657,12 @@ static enum rfs_err pass_guard(struct raftfs *fs, struct call *call)
 			? session_within(fs, UMOUNT_LIMIT_NS)
 			: *fs;
 
-	call->deadline_ns = session_deadline_ns(&timed);
+	session_limit_call(&timed, call);
 	if (guard->before_call == NULL)
 		return RFS_ERR_OK;
 	const enum rfs_err err = guard->before_call(guard->ctx, fs, call);
 
-	call->deadline_ns = session_deadline_ns(&timed);
+	session_limit_call(&timed, call);
 	return err;
 }
 
@@ -700,8 +717,9 @@ static void confirm_read(struct raftfs *fs, struct call *call)
 	if (call->mutation || call->is_for_status || call->reply == NULL ||
 	    !owner_has_token(&fs->shared->owner) || raftfs_session(fs) != 0)
 		return;
-	enum rfs_err err = renew(fs, session_in_use(fs),
-				 call->deadline_ns - clock_raw_ns());
+	enum rfs_err err =
+		renew(fs, session_in_use(fs),
+		      call->deadline_ns - clock_raw_ns(), call->is_patient);
 
 	if (err == RFS_ERR_NO_SESSION)
 		err = ensure_session(fs, call);

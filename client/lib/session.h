@@ -264,6 +264,9 @@ void session_prefer_leader(struct raftfs *fs);
 /* Time limit for a call that starts now. */
 int64_t session_limit_ns(const struct raftfs *fs);
 int64_t session_deadline_ns(const struct raftfs *fs);
+/* Gives a call that deadline. It moves while a majority catches up, unless the
+ * program or session_within() has chosen the limit. */
+void session_limit_call(const struct raftfs *fs, struct call *call);
 
 /* How long nodes have made data wait for a slow object store, in all. Who waits
  * for calls with data adds the growth of this to its own time limit. */

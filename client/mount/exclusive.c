@@ -41,7 +41,7 @@ static enum rfs_err open_first_session(struct exclusive *exclusive,
 	request_set_session_ms(
 		&call.request,
 		(uint64_t)(fs->shared->wanted_life_ns / NS_PER_MS));
-	call.deadline_ns = session_deadline_ns(fs);
+	session_limit_call(fs, &call);
 	const enum rfs_err err = session_run_plain(fs, &call);
 
 	if (err == RFS_ERR_OK)
@@ -73,7 +73,7 @@ static enum rfs_err take_once(struct exclusive *exclusive, struct raftfs *fs,
 		return err;
 	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_NONE);
 	pthread_mutex_lock(&fs->shared->opening);
-	call.deadline_ns = session_deadline_ns(fs);
+	session_limit_call(fs, &call);
 	err = owner_ask(&fs->shared->owner,
 			is_mounted ? session : exclusive->first_session, &call);
 	pthread_mutex_unlock(&fs->shared->opening);

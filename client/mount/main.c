@@ -92,7 +92,8 @@ static int open_cluster(const struct options *options, struct raftfs **fs)
 		return EXIT_UNREACHABLE;
 	}
 	channel_set_hosts(&(*fs)->shared->channel, &options->source.hosts);
-	raftfs_set_timeout(*fs, options->timeout_ns);
+	if (options->timeout != NULL && !options->is_timeout_zero)
+		raftfs_set_timeout(*fs, options->timeout_ns);
 	(*fs)->shared->wanted_life_ns = options->session_ns;
 	return EXIT_SUCCESS;
 }

@@ -12,6 +12,8 @@
  */
 #include "raftd/core/internal.h"
 
+#include <sys/param.h>
+
 #include "common/check.h"
 
 static uint64_t min_u64(uint64_t a, uint64_t b)
@@ -192,6 +194,7 @@ static void append_follow(struct raft *raft, const struct raft_message *m)
 	heartbeat_follow(raft, m->append.interval_ns);
 	raft->fitness.rank = m->append.rank;
 	raft->leader_budget = m->append.budget;
+	raft->leader_catches_up = m->append.catching_up;
 	if (m->append.needed_index != 0)
 		raft->needed_index = m->append.needed_index;
 	leader->lost = false;
@@ -258,6 +261,7 @@ static void append_reply_accepted(struct raft *raft, struct progress *p,
 
 	fitness_note_match(raft, peer_meet(raft, m->from), match);
 	if (match > p->match_index) {
+		majority_hear_match(raft, p);
 		p->match_index = match;
 		p->match_round = raft->round;
 	}
@@ -269,9 +273,10 @@ static void append_reply_accepted(struct raft *raft, struct progress *p,
 			   m->from, (unsigned long long)match);
 		p->state = PROGRESS_STREAM;
 	}
-	/* The logs agree where we probed: from here entries may flow. If this
-	 * answers an older message, the next one is refused and we probe on. */
-	if (p->state == PROGRESS_PROBE) {
+	/* The logs agree where we probed: from here entries may flow. The answer
+	 * to a heartbeat that has overtaken the probe does not show that. */
+	if (p->state == PROGRESS_PROBE &&
+	    MAX(match, m->append_reply.received_index) >= p->next_index - 1) {
 		p->state = PROGRESS_STREAM;
 		p->probe_waits = false;
 		if (p->next_index <= p->probe_last)

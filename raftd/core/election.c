@@ -11,8 +11,6 @@
 
 #include "common/check.h"
 
-#define ELECTION_QUORUM_FACTOR 3
-
 /* Who is needed to elect a leader: a voter, or who was one until a membership
  * that is not known committed: the entry may be nowhere else (4.2.2). */
 bool election_may_stand(const struct raft *raft)
@@ -222,31 +220,10 @@ void election_death(struct raft *raft, uint32_t node, uint64_t term_led)
 		election_peer_lost(raft, node);
 }
 
-/* When a quorum, ourselves included, was last heard; then longer than followers
- * wait before they look for another leader, so that an answer or two may be
- * late. */
-int64_t election_quorum_deadline_ns(const struct raft *raft)
-{
-	uint64_t silence[RAFT_NODES_MAX]; /* recent is higher */
-
-	if (members_is_alone(&raft->members, raft->config.self))
-		return RAFT_NEVER;
-	for (uint32_t i = 0; i < raft->members.count; i++)
-		silence[i] = UINT64_MAX - (uint64_t)(raft->now.raw_ns -
-						     raft->peers[i].heard_raw_ns);
-	if (raft->self_position != MEMBERS_NONE)
-		silence[raft->self_position] = UINT64_MAX;
-
-	uint64_t reached = members_reached(&raft->members, silence);
-
-	return raft->now.raw_ns - (int64_t)(UINT64_MAX - reached) +
-	       ELECTION_QUORUM_FACTOR * rtt_election_timeout_ns(raft);
-}
-
 void election_check_quorum(struct raft *raft)
 {
 	CHECK(raft->role == RAFT_LEADER);
-	if (raft->now.raw_ns < election_quorum_deadline_ns(raft))
+	if (raft->now.raw_ns < majority_deadline_ns(raft))
 		return;
 	raft_story(raft, "no quorum answers");
 	become_follower(raft, raft->term, RAFT_NOBODY);

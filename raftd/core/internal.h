@@ -24,7 +24,7 @@
  *   log	founding raft_append configure_log going_back lagging
  *   role	role reads_queue readers reads_lease
  *   state	raft_effects setting absent slots rtt present repair peer
- *		renewal, and the files that do not include this header
+ *		renewal majority, and the files that do not include this header
  */
 #ifndef RAFTFS_RAFTD_CORE_INTERNAL_H
 #define RAFTFS_RAFTD_CORE_INTERNAL_H
@@ -112,6 +112,8 @@ struct progress {
 	bool idle;     /* as its last message says (idle.h) */
 	int64_t patience_ns, bound_ns; /* likewise (heartbeat.h) */
 	int64_t excused_ns; /* rests have moved heard_raw_ns by so much */
+	int64_t moved_raw_ns; /* it last came closer (majority.c); 0: not yet */
+	uint64_t moved_bytes; /* the most of a snapshot since match_index rose */
 	uint64_t snapshot_index;
 	int64_t snapshot_again_raw_ns;
 };
@@ -165,7 +167,7 @@ struct read {
 	uint64_t id;
 	uint32_t from;	     /* self, or the follower that asked */
 	bool forwarded;	     /* we asked our leader; answered by its reply */
-	uint64_t index;	     /* 0: parked until an own-term entry commits */
+	uint64_t index;	     /* not forwarded: the answer */
 	uint64_t round;	     /* confirmed once a quorum answers this one */
 	int64_t until_raw_ns; /* forwarded: give up then */
 };
@@ -197,6 +199,7 @@ struct raft {
 	struct raft_snapshot_meta snapshot;
 	uint64_t needed_index; /* as in raft_view */
 	struct raft_budget own_budget, leader_budget;
+	bool leader_catches_up; /* as its last message says (majority.c) */
 	struct raft_floor floor; /* repair.h; index 0: none */
 	struct founding founding;
 	uint64_t alone_index; /* rescue: entry of its membership; 0: none yet */
@@ -392,7 +395,12 @@ void election_vote_counted(struct raft *raft);
 void election_peer_lost(struct raft *raft, uint32_t peer);
 void election_death(struct raft *raft, uint32_t node, uint64_t term_led);
 void election_check_quorum(struct raft *raft);
-int64_t election_quorum_deadline_ns(const struct raft *raft);
+
+/* majority.c */
+int64_t majority_deadline_ns(const struct raft *raft); /* of check-quorum */
+void majority_hear_match(struct raft *raft, struct progress *progress);
+void majority_hear_snapshot(struct raft *raft, uint32_t peer, uint64_t bytes);
+bool majority_catches_up(const struct raft *raft);
 
 /* slots.c */
 /* How much longer than the timeout this follower waits, so that followers
@@ -416,6 +424,7 @@ enum raft_rtt_from rtt_from(const struct raft *raft, const struct peer *peer);
 int64_t rtt_over_quorum_ns(const struct raft *raft);
 enum raft_rtt_from rtt_quorum_from(const struct raft *raft); /* its source */
 int64_t rtt_election_timeout_ns(const struct raft *raft);
+int64_t rtt_silence_ns(const struct peer *peer); /* that its link may cause */
 /* What it follows from at present. */
 enum raft_timeout_from rtt_timeout_from(const struct raft *raft);
 /* The election timeout as far as round trips decide it; else the floor. */
@@ -536,8 +545,9 @@ void reads_advance(struct raft *raft);
 /* NULL: the queue is full. */
 struct read *reads_push(struct raft *raft, uint32_t from, uint64_t id);
 void reads_pop(struct raft *raft, uint32_t count); /* the oldest */
-void reads_done(struct raft *raft, uint64_t id, enum rfs_err err,
-		uint64_t index, bool by_lease); /* to our host */
+struct raft_read_done *reads_done(struct raft *raft, uint64_t id,
+				  enum rfs_err err, uint64_t index,
+				  bool by_lease); /* to our host */
 void reads_answer(struct raft *raft, uint32_t from, uint64_t id,
 		  enum rfs_err err, uint64_t index, bool by_lease);
 void reads_expire(struct raft *raft); /* forwarded ones that got no answer */

@@ -357,6 +357,10 @@ static void raft_dispatch(struct raft *raft, const struct raft_event *event)
 	case RAFT_EV_SNAPSHOT_FAILED:
 		snapshot_failed(raft, event->peer);
 		break;
+	case RAFT_EV_SNAPSHOT_MOVED:
+		majority_hear_snapshot(raft, event->moved.peer,
+				       event->moved.bytes);
+		break;
 	case RAFT_EV_TRANSFER:
 		raft->fitness.forced = event->force ? event->peer : RAFT_NOBODY;
 		raft_transfer(raft, event->peer);
@@ -543,7 +547,7 @@ int64_t raft_deadline_ns(const struct raft *raft)
 			       raft->election_deadline_raw_ns);
 	due_ns = earlier(due_ns, raft->heartbeat_deadline_raw_ns);
 	if (raft->idle.phase != IDLE_RESTING)
-		due_ns = earlier(due_ns, election_quorum_deadline_ns(raft));
+		due_ns = earlier(due_ns, majority_deadline_ns(raft));
 	due_ns = earlier(due_ns, raft->c1_deadline_raw_ns);
 	due_ns = earlier(due_ns, raft->readers_deadline_raw_ns);
 	return earlier(due_ns, raft->transfer_deadline_raw_ns);
@@ -680,6 +684,7 @@ void raft_view(const struct raft *raft, struct raft_view *view)
 		.counters = raft->counters,
 	};
 	view->limbo_index = reads_limbo(raft);
+	view->catching_up = majority_catches_up(raft);
 	raft_view_readers(raft, view);
 	lagging_view(raft, view);
 	view->lease_valid =

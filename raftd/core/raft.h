@@ -332,6 +332,7 @@ struct raft_message {
 	uint64_t lineage; /* the sender's cluster; messages of another are
 			   * dropped */
 	bool lazy; /* the host may keep it for the next one, up to 2 ms */
+	bool is_heartbeat; /* it must not wait: raft_overtaking_heartbeat() */
 	struct raft_time time;
 	union {
 		struct {
@@ -365,6 +366,7 @@ struct raft_message {
 			uint64_t needed_index; /* as in raft_view; 0: not told */
 			struct raft_budget budget;
 			int64_t renewal_ns; /* renewal.h; 0: none is asked for */
+			bool catching_up;   /* as in raft_view */
 		} append;
 		struct {
 			bool accepted;
@@ -405,6 +407,7 @@ struct raft_message {
 			uint64_t id;
 			enum rfs_err err; /* OK, NOT_LEADER */
 			uint64_t index;
+			bool in_limbo; /* that entry is not known committed */
 			int64_t remaining_ns; /* a lease ends so long after */
 			int64_t raw_ns; /* this instant on the asker's clock, */
 			uint64_t session; /* in that session; 0: no lease */
@@ -421,6 +424,12 @@ struct raft_message {
 		} timeout_now;
 	};
 };
+
+/* Only AppendEntries need to arrive in order; other messages may overtake them.
+ * If one with is_heartbeat must wait behind entries, the host also sends this
+ * copy ahead. The copy names no place in the log, so it is never refused (E16).
+ */
+struct raft_message raft_overtaking_heartbeat(const struct raft_message *append);
 
 #define RAFT_IDLE_AFTER_NS INT64_C(300000000) /* without a client: idle.h */
 /* A peer that is catching up may be silent for so long, and then go on. */
@@ -440,6 +449,7 @@ enum raft_event_type {
 	RAFT_EV_SNAPSHOT_TAKEN, /* storaged holds a durable snapshot */
 	RAFT_EV_SNAPSHOT_INSTALLED, /* one from the leader is in place */
 	RAFT_EV_SNAPSHOT_FAILED,    /* sending to a peer broke off */
+	RAFT_EV_SNAPSHOT_MOVED,	    /* a peer has received more of one */
 	RAFT_EV_TRANSFER,	/* hand leadership to a peer, or the best */
 	RAFT_EV_HOST,		/* what the host has to say for itself */
 	RAFT_EV_CONFIGURE,	/* operator: change the membership */
@@ -568,6 +578,10 @@ struct raft_event {
 			/* INSTALLED: the same; NULL: no setting was made. */
 			const struct raft_window *window;
 		};
+		struct {
+			uint32_t peer;
+			uint64_t bytes; /* it holds so many of the snapshot */
+		} moved;		/* SNAPSHOT_MOVED */
 		struct raft_configure configure; /* CONFIGURE */
 		const struct raft_recalled *recalled; /* RECALLED */
 		bool filling;			 /* FILLING */
@@ -597,6 +611,9 @@ struct raft_read_done {
 	uint64_t id;
 	enum rfs_err err;
 	uint64_t index;
+	/* Not 0: `index` is of the log in this term, and may never be committed.
+	 * A read that no command up to there can change need not wait (G5). */
+	uint64_t limbo_term;
 	bool by_lease; /* no message was sent for it */
 };
 
@@ -832,6 +849,8 @@ struct raft_view {
 	 * snapshot; UINT64_MAX: none. And when one of them began or advanced. */
 	uint64_t catchup_index;
 	int64_t catchup_raw_ns;
+	/* Commits are late, but a majority answers and comes closer (U-11). */
+	bool catching_up;
 	uint64_t limbo_index; /* leader: the last command it inherited and does
 			       * not know committed; 0: none. Fixed for a
 			       * term until an entry of it commits */

@@ -4,38 +4,30 @@
  *	 that entry answers at its commit index; it may be an earlier leader's
  *   G4  in that last case only what no unsettled inherited command may change:
  *	 who knows which (storaged) sees the lease and how far limbo reaches;
- *	 a read asked here, whose keys we cannot know, waits
- *   G5  otherwise a quorum must answer a round begun after the read arrived,
- *	 and an entry of our own term must be committed (thesis 6.4), or wait
- *	 only for G2 while no command is in limbo
+ *	 a read asked here, whose keys we cannot know, goes by G5
+ *   G5  otherwise a quorum must answer a round begun after the read arrived
+ *	 (thesis 6.4); the read index includes the commands in limbo
  *   I10 once the lease is given up only entries after that give a new one
  *   G6  a read that finds the lease past its half renews it, unless it is
  *	 patient: by promises (renewal.h), or else by an entry
  *
- * Reads wait in the order they came. Their rounds never fall along the queue,
- * and the parked ones (no own-term entry yet) become due together.
+ * Reads wait in the order they came. Their rounds never fall along the queue.
  */
 #include "raftd/core/internal.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/oscillator.h"
 #include "common/units.h"
 
-/* A round in flight began before this read came: it needs the next one. */
-static void reads_assign(struct raft *raft, struct read *read)
+/* G5: no command after this entry can have been committed. A state must have
+ * applied some entry before it answers. */
+static uint64_t reads_index(const struct raft *raft)
 {
-	read->index = raft->commit_index;
-	read->round = raft->round + 1;
-}
+	const uint64_t index = MAX(raft->commit_index, reads_limbo(raft));
 
-/* G5: no command after the commit index can have been committed. G2 has a
- * deadline only while a quorum holds an entry of this term. */
-static bool reads_know_commit(const struct raft *raft)
-{
-	return reads_own_term_committed(raft) ||
-	       (raft->c1_deadline_raw_ns != RAFT_NEVER &&
-		reads_limbo(raft) == 0 && raft->commit_index > 0);
+	return index > 0 ? index : raft->term_first_index;
 }
 
 /* G6 */
@@ -88,16 +80,12 @@ static void reads_ask_leader(struct raft *raft, uint32_t from, uint64_t id,
 		reads_answer(raft, from, id, RFS_ERR_FULL, 0, false);
 		return;
 	}
-	if (reads_know_commit(raft)) {
-		raft_story(raft, "%s -> ask quorum", reads_why_no_lease(raft));
-		reads_assign(raft, read);
-		if (!is_patient)
-			reads_extend(raft);
-	} else {
-		raft_story(raft, "%s -> read parked until term %llu commits",
-			   reads_why_no_lease(raft),
-			   (unsigned long long)raft->term);
-	}
+	raft_story(raft, "%s -> ask quorum", reads_why_no_lease(raft));
+	read->index = reads_index(raft);
+	/* A round in flight began before this read came. */
+	read->round = raft->round + 1;
+	if (!is_patient)
+		reads_extend(raft);
 }
 
 static void reads_forward(struct raft *raft, uint64_t id, bool is_patient)
@@ -160,8 +148,11 @@ void reads_index_reply_receive(struct raft *raft, const struct raft_message *m)
 				raft, "%u answers -> read at commit %llu",
 				m->from,
 				(unsigned long long)m->read_index_reply.index);
-		reads_done(raft, read->id, err, m->read_index_reply.index,
-			   false);
+		struct raft_read_done *done = reads_done(
+			raft, read->id, err, m->read_index_reply.index, false);
+
+		if (m->read_index_reply.in_limbo)
+			done->limbo_term = m->term;
 		raft->read_count--;
 		memmove(read, read + 1, (raft->read_count - i) * sizeof(*read));
 		return;
@@ -175,11 +166,6 @@ static void reads_advance_leader(struct raft *raft)
 	uint64_t confirmed = replicate_round_confirmed(raft);
 	uint32_t count = 0;
 
-	if (!reads_know_commit(raft))
-		return;
-	for (uint32_t i = 0; i < raft->read_count; i++)
-		if (raft->reads[i].index == 0)
-			reads_assign(raft, &raft->reads[i]);
 	while (count < raft->read_count && raft->reads[count].round <= confirmed)
 		count++;
 	for (uint32_t i = 0; i < raft->members.count; i++)
@@ -191,9 +177,10 @@ static void reads_advance_leader(struct raft *raft)
 		const struct read *read = &raft->reads[i];
 
 		raft->counters.reads_by_quorum++;
-		raft_story(raft, "quorum %s of %u -> read at commit %llu",
+		raft_story(raft, "quorum %s of %u -> read at %s %llu",
 			   members_text(&raft->members, bits, voters),
 			   members_voter_count(&raft->members),
+			   read->index > raft->commit_index ? "entry" : "commit",
 			   (unsigned long long)read->index);
 		reads_answer(raft, read->from, read->id, RFS_ERR_OK,
 			     read->index, false);

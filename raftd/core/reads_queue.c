@@ -5,26 +5,31 @@
 
 #include "common/check.h"
 
-void reads_done(struct raft *raft, uint64_t id, enum rfs_err err,
-		uint64_t index, bool by_lease)
+struct raft_read_done *reads_done(struct raft *raft, uint64_t id,
+				  enum rfs_err err, uint64_t index,
+				  bool by_lease)
 {
 	CHECK(raft->read_done_count < RAFT_READS_MAX + 1);
 	if (err != RFS_ERR_OK)
 		raft_story(raft, "no read  %s", rfs_err_name(err));
-	raft->reads_done[raft->read_done_count++] = (struct raft_read_done){
+	raft->reads_done[raft->read_done_count] = (struct raft_read_done){
 		.id = id,
 		.err = err,
 		.index = index,
 		.by_lease = by_lease,
 	};
+	return &raft->reads_done[raft->read_done_count++];
 }
 
 /* To our host, or to the follower that asked. */
 void reads_answer(struct raft *raft, uint32_t from, uint64_t id,
 		  enum rfs_err err, uint64_t index, bool by_lease)
 {
+	const bool in_limbo = index > raft->commit_index;
+
 	if (from == raft->config.self) {
-		reads_done(raft, id, err, index, by_lease);
+		reads_done(raft, id, err, index, by_lease)->limbo_term =
+			in_limbo ? raft->term : 0;
 		return;
 	}
 
@@ -34,6 +39,7 @@ void reads_answer(struct raft *raft, uint32_t from, uint64_t id,
 	reply->read_index_reply.id = id;
 	reply->read_index_reply.err = err;
 	reply->read_index_reply.index = index;
+	reply->read_index_reply.in_limbo = in_limbo;
 	readers_grant(raft, reply);
 }
 

@@ -251,11 +251,26 @@ static void send_entries(struct raft *raft, uint32_t to, struct progress *p,
 	present_answer_follower(raft, m);
 	renewal_tell_follower(raft, m);
 	m->append.interval_ns = raft->heartbeat.interval_ns;
+	m->append.catching_up = majority_catches_up(raft);
+	m->is_heartbeat = p->round_due;
 	m->lazy = count == 0 && commit_may_wait(raft, p);
 	m->append.entries = count > 0 ? entries : NULL;
 	m->append.count = count;
 	p->round_due = false;
 	p->sent_commit = raft->commit_index;
+}
+
+struct raft_message raft_overtaking_heartbeat(const struct raft_message *append)
+{
+	struct raft_message copy = *append;
+
+	CHECK(append->type == RAFT_MSG_APPEND);
+	copy.append.previous_index = 0;
+	copy.append.previous_term = 0;
+	copy.append.previous_ts_ns = 0;
+	copy.append.entries = NULL;
+	copy.append.count = 0;
+	return copy;
 }
 
 static void send_append(struct raft *raft, uint32_t to, struct progress *p,

@@ -50,6 +50,11 @@ int64_t rtt_high_ns(const struct rtt *rtt)
 	return rtt->smoothed_ns + 4 * rtt->variation_ns;
 }
 
+int64_t rtt_silence_ns(const struct peer *peer)
+{
+	return RTT_ELECTION_FACTOR * rtt_high_ns(&peer->rtt);
+}
+
 void rtt_measured(struct peer *peer, enum raft_rtt_from from, int64_t sample_ns)
 {
 	if (from == RAFT_RTT_ANSWERS)

@@ -51,7 +51,7 @@ static void answer(struct question *question, enum rfs_err err, uint64_t index,
 	if (question->proposed)
 		question->proposed(question->ctx, err, index, term);
 	else
-		question->read_point(question->ctx, err, index);
+		question->read_point(question->ctx, err, index, term);
 	free(question);
 }
 
@@ -319,7 +319,8 @@ static void on_read_done(void *ctx, void *message)
 	struct question *question = pending_take(&raftd->questions, done->id);
 
 	if (question)
-		answer(question, (enum rfs_err)done->err, done->index, 0);
+		answer(question, (enum rfs_err)done->err, done->index,
+		       done->limbo_term);
 }
 
 static void on_snapshot_wanted(void *ctx, void *message)

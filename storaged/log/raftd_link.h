@@ -87,8 +87,10 @@ raftd_link_propose_for_peer(struct raftd_link *raftd, struct bytes command,
 			    raftd_link_proposed *proposed, void *ctx);
 
 /* Ask for a read index: a state that has applied that index may answer all
- * requests that came before this call. Answered as above. */
-typedef void raftd_link_read_point(void *ctx, enum rfs_err err, uint64_t index);
+ * requests that came before this call. Answered as above. Unless limbo_term is
+ * 0, the index is of the log in that term, and may never be committed (G5). */
+typedef void raftd_link_read_point(void *ctx, enum rfs_err err, uint64_t index,
+				   uint64_t limbo_term);
 RFS_MUST_USE enum rfs_err raftd_link_read(struct raftd_link *raftd,
 					  bool is_patient,
 					  raftd_link_read_point *done,

@@ -26,8 +26,8 @@ struct waiter {
 	struct conflicts_query query;
 	bool has_query;
 	bool is_patient;
-	uint64_t index;		  /* once it has a read index */
-	struct lease_point lease; /* what that rests on; all 0: raftd's word */
+	uint64_t index; /* once it has a read index */
+	uint64_t term;	/* of the log that has this index; 0: it is committed */
 };
 
 /* One question to raftd and those it is asked for. */
@@ -69,15 +69,13 @@ static void answer_waiter(struct waiter *waiter, enum rfs_err err)
 }
 
 /* The state lacks entries up to the read index, and none of them can change
- * this answer (G4, L4). A read index from raftd does not say of which term they
- * are. */
+ * this answer (G4, G5, L4). */
 static bool may_pass_early(struct read_barrier *barrier,
 			   const struct waiter *waiter)
 {
-	return waiter->has_query && waiter->lease.term != 0 &&
-	       !unapplied_may_change(barrier->deps.unapplied,
-				     waiter->lease.term, waiter->index,
-				     &waiter->query);
+	return waiter->has_query && waiter->term != 0 &&
+	       !unapplied_may_change(barrier->deps.unapplied, waiter->term,
+				     waiter->index, &waiter->query);
 }
 
 static void reach_index(struct read_barrier *barrier, struct waiter *waiter,
@@ -95,7 +93,8 @@ static void reach_index(struct read_barrier *barrier, struct waiter *waiter,
 	}
 }
 
-static void on_point(void *ctx, enum rfs_err err, uint64_t index)
+static void on_point(void *ctx, enum rfs_err err, uint64_t index,
+		     uint64_t limbo_term)
 {
 	struct asking *asking = ctx;
 	struct read_barrier *barrier = asking->barrier;
@@ -110,7 +109,7 @@ static void on_point(void *ctx, enum rfs_err err, uint64_t index)
 	while ((waiter = DL_SHIFT(waiters))) {
 		if (err == RFS_ERR_OK) {
 			barrier->deps.counters->reads_by_raftd++;
-			waiter->lease = (struct lease_point){0};
+			waiter->term = limbo_term;
 			reach_index(barrier, waiter, index);
 		} else {
 			DL_APPEND(barrier->unasked, waiter);
@@ -166,12 +165,14 @@ static void give_up_asking(struct read_barrier *barrier, int64_t now_ns)
 	asking->waiters = NULL;
 }
 
-static void on_renewed(void *ctx, enum rfs_err err, uint64_t index)
+static void on_renewed(void *ctx, enum rfs_err err, uint64_t index,
+		       uint64_t limbo_term)
 {
 	struct read_barrier *barrier = ctx;
 
 	(void)err;
 	(void)index;
+	(void)limbo_term;
 	barrier->renewing = false;
 }
 
@@ -197,7 +198,7 @@ static bool pass_by_lease(struct read_barrier *barrier, struct waiter *waiter)
 	if (!waiter->is_patient)
 		renew(barrier, &lease);
 	barrier->deps.counters->reads_by_lease++;
-	waiter->lease = lease;
+	waiter->term = lease.term;
 	reach_index(barrier, waiter, lease.read_index);
 	return true;
 }
@@ -222,15 +223,15 @@ void read_barrier_retry(struct read_barrier *barrier)
 	ask(barrier);
 }
 
-/* An entry that was not committed when the page was read may never be: another
- * leader's takes its place, perhaps much later. raftd names one that is. */
+/* An entry that was not committed when the read came may never be: another
+ * leader's takes its place, perhaps much later. So raftd is asked again. */
 static void ask_for_late(struct read_barrier *barrier, int64_t now_ns)
 {
 	struct waiter *waiting = take_all(&barrier->reaching);
 	struct waiter *waiter;
 
 	while ((waiter = DL_SHIFT(waiting))) {
-		bool late = waiter->lease.term != 0 &&
+		bool late = waiter->term != 0 &&
 			    now_ns - waiter->since_raw_ns > LATE_NS;
 
 		if (late)

@@ -296,6 +296,16 @@ static void turn_one(struct submit *submit, struct submission *sub,
 		try_one(submit, sub);
 }
 
+/* U-11: a repeated command would only add to what the majority must fetch. */
+static void excuse_waits(struct submit *submit, int64_t now_ns)
+{
+	struct submission *sub;
+
+	submit->progress_raw_ns = now_ns;
+	DL_FOREACH (submit->all, sub)
+		sub->since_raw_ns = sub->changed_raw_ns = now_ns;
+}
+
 static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
 {
 	struct submit *submit = timer->data;
@@ -304,6 +314,8 @@ static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
 	struct submission *sub, *next;
 
 	(void)events;
+	if (runtime_is_catching_up(submit->deps.rt))
+		excuse_waits(submit, now_ns);
 	DL_FOREACH_SAFE (submit->all, sub, next)
 		turn_one(submit, sub, now_ns, changed);
 	if (submit->count == 0)

@@ -67,8 +67,9 @@ void submit_applied(struct submit *submit, uint64_t index);
 void submit_restart(struct submit *submit);
 
 uint64_t submit_waiting(const struct submit *submit);
-/* Since then commands have waited, and none was applied. Their own delays do not
- * count, so it may be in the future. 0: none waits. */
+/* Since then commands have waited, and neither was one applied nor did the
+ * majority catch up. Their own delays do not count, so it may be in the future.
+ * 0: none waits. */
 int64_t submit_progress_raw_ns(const struct submit *submit);
 
 #endif

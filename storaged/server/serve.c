@@ -53,6 +53,7 @@ struct serve {
 	struct remote_deps remote;
 	struct listener *listener;
 	struct ev_timer tell;
+	int64_t paused_raw_ns; /* of the last tell_pause(); 0: no pause */
 	struct streams streams;
 	struct crowding_deps crowding;
 	struct strangers strangers;
@@ -712,6 +713,27 @@ static void tell_sickness(struct serve *serve)
 	}
 }
 
+/* --- a majority that catches up --- */
+
+static void tell_pause(struct serve *serve)
+{
+	DistributedFs__FileReply notice = DISTRIBUTED_FS__FILE_REPLY__INIT;
+	const int64_t now_ns = clock_raw_ns();
+	const int64_t since_ns = serve->paused_raw_ns;
+	struct client *client;
+
+	serve->paused_raw_ns =
+		runtime_is_catching_up(serve->deps.rt) ? now_ns : 0;
+	if (serve->paused_raw_ns == 0 || since_ns == 0)
+		return;
+	notice.paused_ms = (uint32_t)((now_ns - since_ns) / NS_PER_MS) + 1;
+	DL_FOREACH (serve->first, client)
+		if (client->requests > 0 &&
+		    conn_queued_bytes(client->conn) < NOTICES_BYTES)
+			(void)!conn_send(client->conn, FRAME_FILES_REPLY,
+					 &notice.base, -1);
+}
+
 /* --- orphans --- */
 
 static bool is_any(void *ctx, const struct query_orphan *orphan)
@@ -781,6 +803,7 @@ static void on_tell(struct ev_loop *loop, struct ev_timer *timer, int events)
 	(void)events;
 	drop_stuck(serve);
 	tell_sickness(serve);
+	tell_pause(serve);
 	if (!serve->first ||
 	    state_begin_read(serve->deps.state, &kv) != RFS_ERR_OK)
 		return;

@@ -83,11 +83,19 @@ bool sickness_is_of_disk(const struct sickness *sickness)
 	return is_overdue(sickness->probe_raw_ns);
 }
 
+/* No other node could answer such a read sooner. */
+static bool leads_lagging_majority(const struct runtime *rt)
+{
+	return runtime_leader(rt, NULL) == runtime_self(rt) &&
+	       runtime_is_catching_up(rt);
+}
+
 bool sickness_is_present(const struct sickness *sickness)
 {
 	const struct sickness_deps *deps = &sickness->deps;
 
-	return is_overdue(read_barrier_oldest_raw_ns(deps->read_barrier)) ||
+	return (is_overdue(read_barrier_oldest_raw_ns(deps->read_barrier)) &&
+		!leads_lagging_majority(deps->rt)) ||
 	       is_overdue(submit_progress_raw_ns(deps->submit)) ||
 	       sickness_is_of_disk(sickness);
 }

@@ -7,6 +7,9 @@
  *	a read waits at the read barrier
  *	commands wait, and none of them is applied
  *	a worker thread does not return from a small read of the disk
+ *
+ * While a majority catches up, its commands and its leader's reads do not
+ * count.
  */
 #ifndef RAFTFS_STORAGED_SERVER_SICKNESS_H
 #define RAFTFS_STORAGED_SERVER_SICKNESS_H

@@ -5,7 +5,6 @@ RAFT = 'raftd/core/raft.c'
 NOTE = 'raft->renewal.promised_raw_ns = raft->now.raw_ns;'
 
 MUTANTS = {
-    'g5-limbo': ('raftd/core/reads.c', 'reads_limbo(raft) == 0 && raft->commit_index > 0', 'raft->commit_index > 0'),
     'g7-no-quorum': (RENEWAL, '(int64_t)members_reached(&raft->members, ends)', 'raft->renewal.asked_raw_ns'),
     'g7-rate': (RENEWAL, 'oscillator_least_ns(', '('),
     'g7-setting': (RENEWAL, 'raft->commit_index >= raft->window.lease.index &&', ''),

@@ -119,27 +119,6 @@ static void cover_message(struct world *world, const struct raft_message *m)
 		world_cover(world, COVER_RESTS);
 }
 
-/* Asked of a leader that may not answer yet: because of a command that its
- * predecessor may have committed, or because its own term has no commit. */
-static void cover_parked_read(struct world *world, const struct node *node)
-{
-	const struct raft_host *host = &node->host;
-	const struct raft_view *view = &host->view;
-	const struct fact *fact = factlog_at(&host->log, view->commit_index);
-	bool limbo = false;
-
-	if (view->role != RAFT_LEADER || !fact || fact->term == view->term ||
-	    host->effects.read_count > 0)
-		return;
-	for (uint64_t i = view->commit_index + 1; i <= factlog_last(&host->log);
-	     i++) {
-		fact = factlog_at(&host->log, i);
-		limbo |= fact->term != view->term &&
-			 fact->kind == RAFT_ENTRY_COMMAND;
-	}
-	world_cover(world, limbo ? COVER_LIMBO_PARKS : COVER_TERM_PARKS);
-}
-
 static void cover_readers(struct world *world, const struct raft_counters *now,
 			  const struct raft_counters *before)
 {
@@ -176,6 +155,4 @@ void coverage_step(struct world *world, struct node *node,
 	for (uint32_t i = 0; i < effects->proposal_count; i++)
 		if (effects->proposals[i].err == RFS_ERR_FULL)
 			world_cover(world, COVER_BACK_PRESSURE);
-	if (event->type == RAFT_EV_READ)
-		cover_parked_read(world, node);
 }

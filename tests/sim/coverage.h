@@ -50,9 +50,9 @@ struct node;
 	X(SETTINGS_OUTLASTED, "such that a longer lease outlasts", true)       \
 	X(SETTINGS_UNDONE, "lease settings that a truncation took back", true) \
 	X(SETTINGS_INSTALLED, "snapshots that brought one (I9)", true)         \
-	X(LIMBO_PARKS, "reads parked in limbo (G4)", true)                     \
+	X(LIMBO_PARKS, "reads parked in limbo (G5)", true)                     \
 	X(LIMBO_READS, "reads past a limbo that cannot change them (G4)", true) \
-	X(TERM_PARKS, "reads parked until the term commits (G5)", true)        \
+	X(LIMBO_PASSES, "reads by a quorum past limbo (G5)", true)             \
 	X(RENEWALS, "leases renewed by promises (G7)", true)                   \
 	X(EARLIER_RELEASES, "starts of a raftd without promises", true)        \
 	X(EXTENSIONS, "leases renewed by an entry (G6)", true)                 \

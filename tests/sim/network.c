@@ -118,6 +118,21 @@ static bool hostile(struct world *world, const struct flight *flight)
 	return false;
 }
 
+/* E16: a copy of a heartbeat passes the messages that delay it. */
+static void overtake(struct world *world, uint32_t from, uint32_t to,
+		     const struct raft_message *message, int64_t after_ns)
+{
+	if (!message->is_heartbeat)
+		return;
+	const struct raft_message copy = raft_overtaking_heartbeat(message);
+
+	world_post(world, after_ns,
+		   (struct event){.kind = EVENT_RAFT_MESSAGE,
+				  .node = to,
+				  .payload = flight_new(world, from, to, &copy,
+							NULL)});
+}
+
 void network_send_raft(struct world *world, uint32_t from, uint32_t to,
 		       const struct raft_message *message,
 		       const struct fact *const *facts)
@@ -149,8 +164,10 @@ void network_send_raft(struct world *world, uint32_t from, uint32_t to,
 		return;
 	}
 	if (!wild(world)) {
-		if (world->now_ns + after <= stream->last_delivery_ns)
+		if (world->now_ns + after <= stream->last_delivery_ns) {
+			overtake(world, from, to, message, after);
 			after = stream->last_delivery_ns - world->now_ns + 1;
+		}
 		stream->last_delivery_ns = world->now_ns + after;
 	}
 	world_post(world, after, event);

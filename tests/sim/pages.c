@@ -49,6 +49,7 @@ void pages_write_consensus(struct node *node)
 		.has_clients = node->host.view.has_clients,
 		.budget_bytes_per_sec = node->host.view.budget.bytes_per_sec,
 		.budget_slows_writers = node->host.view.budget.slows_writers,
+		.catching_up = node->host.view.catching_up,
 	};
 
 	conspage_write(&node->shared_cons, &sample);

@@ -456,8 +456,10 @@ static void tell_storage(struct world *world, struct node *node,
 		node_post(world, node->index, PROC_STORAGED, NODE_IPC_NS,
 			  (struct event){.kind = EVENT_STORE_READ,
 					 .a = done->id,
-					 .b = done->index,
-					 .c = (uint64_t)done->err});
+					 .b = done->err == RFS_ERR_OK
+						      ? done->index
+						      : 0,
+					 .c = done->limbo_term});
 	}
 }
 

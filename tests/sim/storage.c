@@ -393,9 +393,21 @@ void storage_read(struct world *world, struct event *event)
 
 	if (!request)
 		return;
-	if (event->c != RFS_ERR_OK) {
+	if (event->b == 0) {
 		reply(world, node, request, NULL);
 		return;
+	}
+	const struct lease_point limbo = {.read_index = event->b,
+					  .term = event->c};
+
+	if (limbo.term != 0 &&
+	    node->storage.replica.applied < limbo.read_index) {
+		if (is_settled(&node->storage, &limbo, &request->op)) {
+			world_cover(world, COVER_LIMBO_PASSES);
+			reply_from_state(world, node, request);
+			return;
+		}
+		world_cover(world, COVER_LIMBO_PARKS);
 	}
 	request->state = REQUEST_READING;
 	request->index = event->b;

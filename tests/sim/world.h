@@ -122,7 +122,7 @@ enum event_kind {
 	EVENT_STORE_COMMITTED,	       /* a: index */
 	EVENT_STORE_PROPOSED, /* a: token, b: index, c: term; 0: refused */
 	EVENT_STORE_EARLY,    /* payload: early_set */
-	EVENT_STORE_READ,     /* a: token, b: index, c: error */
+	EVENT_STORE_READ,     /* a: token, b: index or 0, c: limbo_term */
 	EVENT_STORE_REQUEST,  /* payload: request of a client */
 	EVENT_STORE_SNAPSHOT, /* payload: streamed snapshot body */
 	EVENT_CLOCK_TICK,

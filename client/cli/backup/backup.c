@@ -90,7 +90,8 @@ static enum rfs_err open_at(const struct cli *cli, const char *socket,
 
 	if (err != RFS_ERR_OK)
 		return err;
-	raftfs_set_timeout(*fs, cli->timeout_ns);
+	if (cli->has_timeout)
+		raftfs_set_timeout(*fs, cli->timeout_ns);
 	err = raftfs_connect(*fs);
 	/* The long limit is not for a node that lacks a quorum. */
 	if (err == RFS_ERR_OK)

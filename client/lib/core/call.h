@@ -49,6 +49,7 @@ struct call {
 	bool takes_busy;    /* BUSY ends it; the caller decides about a retry */
 	uint64_t fence;	    /* a mutation for this session alone; 0: for any */
 	int64_t deadline_ns; /* raw */
+	bool is_patient;     /* the deadline moves with inflight.paused_ns */
 	/* Once in flight it outlasts its deadline, and stays in its session. */
 	bool persists;
 	/* Raw. From then on, an answer with awaits_holder ends it; 0: never. */

@@ -100,6 +100,7 @@ void exchange_name(const struct call *call, struct call *lookup)
 	lookup->request.ino = is_first ? request->ino : request->target_ino;
 	lookup->request.name = is_first ? request->name : request->target_name;
 	lookup->deadline_ns = call->deadline_ns;
+	lookup->is_patient = call->is_patient;
 }
 
 /* --- on the way out --- */

@@ -521,6 +521,17 @@ bool inflight_answered(struct inflight *inflight, struct call *call,
 	return true;
 }
 
+static void pause_limits(struct inflight *inflight, int64_t paused_ns)
+{
+	struct call *call;
+
+	inflight->paused_ns += paused_ns;
+	DL_FOREACH (inflight->calls, call)
+		if (call->is_patient)
+			call->deadline_ns =
+				units_add_sat(call->deadline_ns, paused_ns);
+}
+
 void inflight_take_notice(struct inflight *inflight,
 			  const DistributedFs__FileReply *notice)
 {
@@ -528,6 +539,8 @@ void inflight_take_notice(struct inflight *inflight,
 		inflight->is_node_sick = notice->node_is_sick;
 	if (notice->slowed_ms > 0)
 		inflight_slowed(inflight, notice->slowed_ms * NS_PER_MS);
+	if (notice->paused_ms > 0 && !inflight->has_chosen_limit)
+		pause_limits(inflight, notice->paused_ms * NS_PER_MS);
 }
 
 void inflight_heard(struct inflight *inflight, int64_t now_ns)
@@ -542,6 +555,11 @@ void inflight_heard(struct inflight *inflight, int64_t now_ns)
 	inflight->patience_ns = PATIENCE_MIN_NS;
 	inflight->avoid_ns[node] = 0;
 	inflight->silent_ns = call != NULL ? now_ns : 0;
+}
+
+int64_t inflight_excused_ns(const struct inflight *inflight, bool is_patient)
+{
+	return inflight->slowed_ns + (is_patient ? inflight->paused_ns : 0);
 }
 
 void inflight_slowed(struct inflight *inflight, int64_t waited_ns)

@@ -77,6 +77,11 @@ struct inflight {
 	int64_t avoid_ns[INFLIGHT_NODES_MAX]; /* it was silent: not before */
 	/* The sum of inflight_slowed(); may be read without the host's lock. */
 	_Atomic int64_t slowed_ns;
+	/* The time for which the log has waited for a majority that catches up
+	 * (U-11). It stops growing once the program has set a time limit. Both
+	 * may be used without the host's lock. */
+	_Atomic int64_t paused_ns;
+	_Atomic bool has_chosen_limit;
 	size_t queued_bytes;
 	bool is_window_shut; /* the host's: the node takes none of them */
 	int64_t progress_ns; /* when the queue began, or last shrank */
@@ -161,6 +166,10 @@ void inflight_heard(struct inflight *inflight, int64_t now_ns);
 /* The node has made data wait so long for a slow link. The time limits of
  * reads and of the calls with data move by as much. */
 void inflight_slowed(struct inflight *inflight, int64_t waited_ns);
+
+/* The sum of all times that count against no limit of such a call. A wait
+ * outside the calls in flight moves its deadline by the growth of this. */
+int64_t inflight_excused_ns(const struct inflight *inflight, bool is_patient);
 
 /* So many bytes of an upload wait in the socket. If that is less than before,
  * the node is receiving, and all calls wait behind that. The time since the

@@ -44,6 +44,8 @@ struct node {
 	bool usable;
 	bool earlier;
 	int64_t blur_ns;
+	int64_t entry_ns;     /* see cluster_thin() */
+	int64_t link_free_ns; /* all entries for it have arrived by then */
 	int64_t disk_ns;  /* until an entry is durable */
 	int64_t wrong_ns; /* what its page adds to cluster time */
 	uint32_t disruptions;
@@ -326,6 +328,23 @@ static void disk_compact(struct node *node, uint64_t to)
 		node->disk.entry_count * sizeof(*entries));
 }
 
+/* As raftd/peers.c. Returns how long the message waits. */
+static int64_t queue_behind_entries(struct cluster *cluster,
+				    const struct raft_message *message)
+{
+	struct node *to = &cluster->nodes[message->to - 1];
+
+	if (message->type != RAFT_MSG_APPEND)
+		return 0;
+	to->link_free_ns = MAX(to->link_free_ns, cluster->now_ns) +
+			   message->append.count * to->entry_ns;
+	if (to->link_free_ns > cluster->now_ns && message->is_heartbeat)
+		coming_add(cluster, MESSAGE_DELAY_NS + cluster->slow_ns,
+			   COMING_MESSAGE, message->to)
+			->message = raft_overtaking_heartbeat(message);
+	return to->link_free_ns - cluster->now_ns;
+}
+
 static void node_send(struct node *node, const struct raft_message *message)
 {
 	struct cluster *cluster = node->cluster;
@@ -341,7 +360,9 @@ static void node_send(struct node *node, const struct raft_message *message)
 	if (cluster->down[node->id][message->to] ||
 	    prng_below(&cluster->prng, 100) < cluster->lossy_percent)
 		return;
-	one = coming_add(cluster, MESSAGE_DELAY_NS + cluster->slow_ns,
+	one = coming_add(cluster,
+			 MESSAGE_DELAY_NS + cluster->slow_ns +
+				 queue_behind_entries(cluster, message),
 			 COMING_MESSAGE, message->to);
 	one->message = *message;
 	if (node->earlier)
@@ -841,6 +862,12 @@ void cluster_rtt(struct cluster *cluster, uint32_t node,
 void cluster_slow(struct cluster *cluster, int64_t more_ns)
 {
 	cluster->slow_ns = more_ns;
+}
+
+void cluster_thin(struct cluster *cluster, uint32_t node, int64_t entry_ns)
+{
+	node_at(cluster, node)->entry_ns = entry_ns;
+	node_at(cluster, node)->link_free_ns = 0;
 }
 
 void cluster_blur(struct cluster *cluster, uint32_t node, int64_t more_ns)

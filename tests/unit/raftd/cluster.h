@@ -65,6 +65,9 @@ void cluster_exchange(struct cluster *cluster, int64_t rtt_ns);
 /* From now on each message takes so much longer, each page is so much wider. */
 void cluster_slow(struct cluster *cluster, int64_t more_ns);
 void cluster_blur(struct cluster *cluster, uint32_t node, int64_t more_ns);
+/* From now on each entry for that node fills its link for so long. The link
+ * begins empty. */
+void cluster_thin(struct cluster *cluster, uint32_t node, int64_t entry_ns);
 /* It neither sends nor reads the fields of heartbeat.h and renewal.h, like a
  * release before. */
 void cluster_earlier(struct cluster *cluster, uint32_t node);

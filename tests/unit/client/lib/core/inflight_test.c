@@ -194,9 +194,35 @@ static void a_stopped_client_can_only_end_its_session(void **state)
 	assert_true(inflight_has_room(&inflight, &end));
 }
 
+static void a_majority_that_catches_up_moves_default_limits(void **state)
+{
+	const DistributedFs__FileReply notice = {.paused_ms = 5000};
+	struct call patient = {.deadline_ns = 3 * NS_PER_SEC,
+			       .is_patient = true};
+	struct call brief = {.deadline_ns = 3 * NS_PER_SEC};
+	struct inflight inflight;
+
+	(void)state;
+	begin(&inflight, &patient);
+	inflight_add(&inflight, &brief, NS_PER_SEC);
+	inflight_take_notice(&inflight, &notice);
+	assert_false(inflight_expire(&inflight, 7 * NS_PER_SEC));
+	assert_int_equal(brief.state, CALL_DONE);
+	assert_int_equal(patient.state, CALL_SENT);
+	assert_int_equal(inflight_excused_ns(&inflight, true), 5 * NS_PER_SEC);
+	assert_int_equal(inflight_excused_ns(&inflight, false), 0);
+
+	inflight.has_chosen_limit = true;
+	inflight_take_notice(&inflight, &notice);
+	assert_false(inflight_expire(&inflight, 8 * NS_PER_SEC));
+	assert_int_equal(patient.err, RFS_ERR_TIMEDOUT);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(
+			a_majority_that_catches_up_moves_default_limits),
 		cmocka_unit_test(pauses_of_a_lossy_link_do_not_add_up),
 		cmocka_unit_test(a_pause_counts_until_it_ends),
 		cmocka_unit_test(time_between_uploads_counts),

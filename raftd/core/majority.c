@@ -1,0 +1,128 @@
+/* Judges a slow majority: does it still answer, and does it come closer to the
+ * next commit? Both only affect availability (U-11). */
+#include "raftd/core/internal.h"
+
+#include <sys/param.h>
+
+#include "common/units.h"
+
+/* Longer than followers wait, so that an answer or two may be late. */
+#define MAJORITY_SILENCE_TIMEOUTS 3
+#define MAJORITY_LATE_NS	  (500 * NS_PER_MS)
+/* A message of entries takes less than this at 0.5 Mbit/s. */
+#define MAJORITY_STALL_NS (10 * NS_PER_SEC)
+
+/* The latest instant that a quorum reaches. Members are in their positions. */
+static int64_t reached_ns(const struct raft *raft,
+			  const int64_t raw_ns[RAFT_NODES_MAX])
+{
+	uint64_t ordered[RAFT_NODES_MAX];
+
+	for (uint32_t i = 0; i < raft->members.count; i++)
+		ordered[i] = (uint64_t)MAX(raw_ns[i], 0);
+	return (int64_t)members_reached(&raft->members, ordered);
+}
+
+/* ---- check-quorum ---- */
+
+/* Was a voter gone already, when this peer last answered? */
+static bool outlasts_a_voter(const struct raft *raft, const struct peer *peer,
+			     int64_t usual_ns)
+{
+	for (uint32_t i = 0; i < raft->members.count; i++) {
+		const struct peer *other = &raft->peers[i];
+
+		if (other != peer && i != raft->self_position &&
+		    members_votes(&raft->members, i) &&
+		    (other->lost || other->progress.acked_round == 0 ||
+		     peer->heard_raw_ns - other->heard_raw_ns > usual_ns))
+			return true;
+	}
+	return false;
+}
+
+/* The election timeout follows the fastest quorum, which may be gone. The peers
+ * that remain may have a thin link, whose queue delays and drops packets. They
+ * could elect nobody else, so patience with them costs nothing. */
+static int64_t silence_limit_ns(const struct raft *raft,
+				const struct peer *peer, int64_t usual_ns)
+{
+	const int64_t most_ns = raft->config.election_timeout_max_ns;
+
+	if (!peer->lost && outlasts_a_voter(raft, peer, usual_ns))
+		return MAX(usual_ns, most_ns);
+	return MAX(usual_ns, MIN(rtt_silence_ns(peer), most_ns));
+}
+
+int64_t majority_deadline_ns(const struct raft *raft)
+{
+	const int64_t usual_ns =
+		MAJORITY_SILENCE_TIMEOUTS * rtt_election_timeout_ns(raft);
+	int64_t until_ns[RAFT_NODES_MAX];
+
+	if (members_is_alone(&raft->members, raft->config.self))
+		return RAFT_NEVER;
+	for (uint32_t i = 0; i < raft->members.count; i++) {
+		const struct peer *peer = &raft->peers[i];
+
+		until_ns[i] = i == raft->self_position
+				      ? RAFT_NEVER
+				      : peer->heard_raw_ns +
+						silence_limit_ns(raft, peer,
+								 usual_ns);
+	}
+	return reached_ns(raft, until_ns);
+}
+
+/* ---- progress ---- */
+
+/* The first answer of a term only says where the follower stands. */
+void majority_hear_match(struct raft *raft, struct progress *progress)
+{
+	if (progress->match_index > 0)
+		progress->moved_raw_ns = raft->now.raw_ns;
+	progress->moved_bytes = 0;
+}
+
+/* A transfer that fails and begins again is no progress. */
+void majority_hear_snapshot(struct raft *raft, uint32_t peer, uint64_t bytes)
+{
+	struct peer *to = peer_find(raft, peer);
+
+	if (!to || raft->role != RAFT_LEADER ||
+	    bytes <= to->progress.moved_bytes)
+		return;
+	to->progress.moved_bytes = bytes;
+	to->progress.moved_raw_ns = raft->now.raw_ns;
+}
+
+static bool leader_catches_up(const struct raft *raft)
+{
+	const uint64_t next =
+		MAX(raft->commit_index + 1, raft->term_first_index);
+	const int64_t now_ns = raft->now.raw_ns;
+	int64_t moved_ns[RAFT_NODES_MAX];
+
+	if (next > log_last_index(&raft->log) ||
+	    now_ns - log_received_raw_ns(&raft->log, next) < MAJORITY_LATE_NS)
+		return false;
+	for (uint32_t i = 0; i < raft->members.count; i++) {
+		const struct progress *p = &raft->peers[i].progress;
+
+		if (i == raft->self_position)
+			moved_ns[i] = raft->durable_index >= next ? now_ns : 0;
+		else
+			moved_ns[i] = p->match_index >= next ? now_ns
+							     : p->moved_raw_ns;
+	}
+	const int64_t quorum_ns = reached_ns(raft, moved_ns);
+
+	return quorum_ns > 0 && now_ns - quorum_ns < MAJORITY_STALL_NS;
+}
+
+bool majority_catches_up(const struct raft *raft)
+{
+	if (raft->role == RAFT_LEADER)
+		return leader_catches_up(raft);
+	return raft->leader != RAFT_NOBODY && raft->leader_catches_up;
+}
