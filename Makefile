@@ -163,6 +163,7 @@ $B/tests/unit/client/tree/patience_test: LIBS += -Wl,--wrap=raftfs_read,--wrap=v
 $B/tests/unit/storaged/log/checkpoint_test: LIBS += -Wl,--wrap=lmdbkv_copy
 $B/tests/unit/storaged/data/salvage_test: LIBS += -Wl,--wrap=hash_bytes
 $B/tests/unit/raftd/snapfile_test: LIBS += -Wl,--wrap=fdatasync
+$B/tests/unit/supervisor/exits_test: LIBS += -Wl,--wrap=fopen
 # These have larger pages than the host.
 $B/tests/unit/common/sectors_test: LIBS += -Wl,--wrap=getpagesize,--wrap=pread,--wrap=posix_fadvise
 $B/tests/unit/client/mount/base/mountstate_test: LIBS += -Wl,--wrap=getpagesize,--wrap=madvise

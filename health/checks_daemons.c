@@ -99,17 +99,52 @@ static struct verdict_fault *add(struct findings *found, enum fault_code code,
 	return fault;
 }
 
+/* The reason for the child's last exit; "" if there was none. */
+static const char *last_exit(const DistributedFs__ChildStatus *child,
+			     char text[VERDICT_TEXT_MAX])
+{
+	findings_say(text, VERDICT_TEXT_MAX, "%s%s%s", child->last_exit,
+		     child->last_error[0] != '\0' ? ": " : "",
+		     child->last_error);
+	return text;
+}
+
+static void add_unstable(struct findings *found, const struct collect_node *node,
+			 const DistributedFs__ChildStatus *child)
+{
+	struct verdict_fault *fault =
+		add(found, FAULT_DAEMON_UNSTABLE, node, child);
+	char text[VERDICT_TEXT_MAX];
+
+	SAY(fault->fault, "%s: %s keeps dying, %u times lately; last: %s",
+	    fault->node, child->name, child->unstable_failures,
+	    last_exit(child, text));
+	if (strncmp(found->target, "-d ", 3) == 0)
+		SAY(fault->next,
+		    "grep -E ' (warn|error): ' %s/%s/log; fix the cause, then "
+		    "wait, or: kill -HUP %d",
+		    found->target + 3, fault->node,
+		    collect_supervisor(node)->pid);
+	else
+		SAY(fault->next,
+		    "on %s, with systemd: journalctl -p warning -u raftfs; fix "
+		    "the cause, then wait, or: systemctl reload raftfs",
+		    fault->node);
+}
+
 static void add_not_ready(struct findings *found, enum fault_code code,
 			  const struct collect_node *node,
 			  const DistributedFs__ChildStatus *child)
 {
 	struct verdict_fault *fault = add(found, code, node, child);
 	bool says_why = is_in(child, "starting") && child->status[0] != '\0';
+	char text[VERDICT_TEXT_MAX];
 
 	SAY(fault->fault, "%s: %s is %s%s%s (%u restarts%s%s)",
 	    collect_name(node), child->name, child->state, says_why ? ": " : "",
 	    says_why ? child->status : "", child->restarts,
-	    child->last_exit[0] != '\0' ? ", last: " : "", child->last_exit);
+	    child->last_exit[0] != '\0' ? ", last: " : "",
+	    last_exit(child, text));
 	if (is_named(child, "timesyncd"))
 		fault->effect = "this node reads by quorum, not by lease";
 	if (is_named(child, "objectd"))
@@ -147,6 +182,8 @@ void checks_daemons(struct findings *found, const struct collect_node *node)
 	for (size_t i = 0; (child = child_at(node, i)) != NULL; i++) {
 		if (is_service(node, child))
 			continue;
+		if (child->unstable_failures > 0 && !is_in(child, "held"))
+			add_unstable(found, node, child);
 		if (is_in(child, "held")) {
 			add_not_ready(found, FAULT_DAEMON_HELD, node, child);
 		} else if (!is_in(child, "ready")) {
@@ -176,17 +213,18 @@ void checks_restarts(struct findings *found, const struct collect_node *node)
 
 	for (size_t i = 0; (child = child_at(node, i)) != NULL; i++) {
 		struct verdict_fault *fault;
-		char age[SHOW_SPAN_BYTES];
+		char age[SHOW_SPAN_BYTES], text[VERDICT_TEXT_MAX];
 
 		if (child->restarts == 0 || !is_in(child, "ready") ||
-		    child->uptime_ns > RESTART_RECENT_NS)
+		    child->uptime_ns > RESTART_RECENT_NS ||
+		    (child->unstable_failures > 0 && !is_service(node, child)))
 			continue;
 		fault = add(found, FAULT_DAEMON_RESTARTED, node, child);
 		SAY(fault->fault,
 		    "%s: restarted %s %s ago (%u restarts, last: %s)",
 		    collect_name(node), child->name,
 		    show_span(child->uptime_ns, age), child->restarts,
-		    child->last_exit);
+		    last_exit(child, text));
 	}
 }
 

@@ -30,6 +30,9 @@ static const struct fault_kind kinds[FAULT_CODES] = {
 	     "its node serves no files"),
 	KIND(DAEMON_SILENT, WARNING,
 	     "it may be stopped or hanging; its watchdog will replace it"),
+	KIND(DAEMON_UNSTABLE, WARNING,
+	     "clients of this node wait at each restart, and the node may "
+	     "fail when it is needed"),
 	KIND(ADDRESS_MISSING, WARNING,
 	     "no other node and no remote client reaches this node"),
 	KIND(LINK_DOWN, WARNING,

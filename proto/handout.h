@@ -6,7 +6,8 @@
  * the configuration and the pages at start, again whenever a sibling was
  * restarted or the configuration reloaded. End of file on the channel means
  * the supervisor is gone: the child stops cleanly. In the other direction a
- * child speaks the readiness protocol of sd_notify(3) to NOTIFY_SOCKET.
+ * child sends the text of each error that it logs. It speaks the readiness
+ * protocol of sd_notify(3) to NOTIFY_SOCKET.
  */
 #ifndef RAFTFS_PROTO_HANDOUT_H
 #define RAFTFS_PROTO_HANDOUT_H

@@ -72,6 +72,7 @@ enum rfs_err supervised_begin(struct supervised *supervised,
 	bool started = false;
 
 	*supervised = (struct supervised){.config = NULL};
+	log_copy_errors(HANDOUT_FD);
 	while (!started) {
 		enum rfs_err err = take_early(supervised, config, &started);
 

@@ -57,12 +57,16 @@ static void log_members(const struct changes *changes,
 static void log_standing(struct changes *changes, const struct raft_view *view)
 {
 	const char *why = changes_why(changes, view);
+	/* Otherwise the node waits, as at each join or founding. */
+	const bool is_out = view->standing == RAFT_REMOVED ||
+			    changes->removed_index > changes->roster.index ||
+			    changes_has_lost_log(changes, view);
 
 	if (changes->standing == view->standing)
 		return;
 	changes->standing = view->standing;
 	if (why[0] != '\0')
-		log_warn("%s", why);
+		log_line(is_out ? LOG_LEVEL_WARN : LOG_LEVEL_NOTICE, "%s", why);
 	else
 		log_notice("this node is %s%s now",
 			   view->standing == RAFT_LEAVING ? "" : "a ",

@@ -17,11 +17,13 @@
 #include "common/os/log.h"
 #include "common/config/ports.h"
 #include "common/os/process.h"
+#include "common/os/procinfo.h"
 #include "common/units.h"
 #include "supervisor/deaths.h"
 #include "supervisor/handouts.h"
 #include "supervisor/probes.h"
 #include "supervisor/spawn.h"
+#include "supervisor/streams.h"
 
 #define SETTLED_NS	 (10 * NS_PER_SEC)
 #define BACKOFF_FIRST_NS (10 * NS_PER_MS)
@@ -164,26 +166,19 @@ static void send_signal(struct child *child, int number)
 			  number);
 }
 
-static void describe_exit(const siginfo_t *info, char *text, size_t size)
-{
-	if (info->si_code == CLD_EXITED)
-		snprintf(text, size, "exit %d%s", info->si_status,
-			 info->si_status == 127 ? " (not started)" : "");
-	else
-		snprintf(text, size, "signal %d (%s%s)", info->si_status,
-			 strsignal(info->si_status),
-			 info->si_code == CLD_DUMPED ? ", dumped" : "");
-}
-
 static void forget_process(struct child *child)
 {
 	ev_io_stop(child->supervisor->loop, &child->exited);
+	ev_io_stop(child->supervisor->loop, &child->erred);
 	close(child->pidfd);
 	close(child->channel_fd);
 	child->pidfd = -1;
 	child->channel_fd = -1;
 	child->pid = 0;
 	child->status[0] = '\0';
+	child->refused[0] = '\0';
+	child->errors = (struct exits_errors){0};
+	child->signalled_for = NULL;
 }
 
 static void tell_peers(struct supervisor *supervisor)
@@ -199,32 +194,58 @@ static void tell_peers(struct supervisor *supervisor)
 			   term_led);
 }
 
+static void on_erred(struct ev_loop *loop, ev_io *watcher, int events)
+{
+	struct child *child = watcher->data;
+
+	(void)events;
+	if (!exits_read_errors(&child->errors, child->channel_fd))
+		ev_io_stop(loop, watcher);
+}
+
+static void note_end(struct child *child, const char *text, bool has_failed)
+{
+	snprintf(child->last_exit, sizeof(child->last_exit), "%s", text);
+	child->last_error[0] = '\0';
+	if (!has_failed)
+		return;
+	exits_recent_errors(&child->errors, child->last_error);
+	supervise_note_failure(&child->life,
+			       children_running_ns(child->supervisor));
+}
+
 static void on_exited(struct ev_loop *loop, ev_io *watcher, int events)
 {
 	struct child *child = watcher->data;
-	siginfo_t info = {0};
+	const char *name = supervisor_names[child->which];
+	char text[EXITS_TEXT_BYTES];
+	siginfo_t info;
 
 	(void)loop;
 	(void)events;
-	if (waitid(P_PIDFD, (id_t)child->pidfd, &info, WEXITED | WNOHANG) !=
-		    0 ||
-	    info.si_pid == 0)
+	if (!streams_take_exit(child->pidfd, &info))
 		return;
 	/* Before anything else: no lease outlives its raftd. */
-	if (child->which == ORDER_RAFTD)
+	if (child->which == ORDER_RAFTD) {
 		pages_revoke_lease(&child->supervisor->cons);
-	describe_exit(&info, child->last_exit, sizeof(child->last_exit));
-	forget_process(child);
-	child->refused[0] = '\0';
-	if (child->which == ORDER_RAFTD)
 		tell_peers(child->supervisor);
+	}
+	/* A daemon exits with 0 only if somebody has asked it to stop. While it
+	 * starts, it has no handler for SIGTERM yet. */
+	const bool has_failed =
+		info.si_status != (info.si_code == CLD_EXITED ? 0 : SIGTERM);
+
+	exits_read_errors(&child->errors, child->channel_fd);
+	exits_describe(&info, child->signalled_for, text);
+	if (child->life.state != SUPERVISE_STOPPING)
+		note_end(child, text, has_failed);
+	forget_process(child);
 	children_step(child, SUPERVISE_EV_EXIT);
 	if (child->life.state == SUPERVISE_DOWN)
-		log_notice("%s stopped: %s", supervisor_names[child->which],
-			   child->last_exit);
+		log_line(has_failed ? LOG_LEVEL_WARN : LOG_LEVEL_NOTICE,
+			 "%s stopped: %s", name, text);
 	else
-		log_warn("%s died: %s; now %s", supervisor_names[child->which],
-			 child->last_exit,
+		log_warn("%s died: %s; now %s", name, text,
 			 supervise_state_name(child->life.state));
 	if (child->supervisor->stopping)
 		children_stop_next(child->supervisor);
@@ -298,13 +319,12 @@ static enum rfs_err start_process(struct child *child)
 		.notify_path = supervisor->notify_path,
 		.watchdog_ns = supervisor->policy.watchdog_ns,
 		.cgroup_fd = supervisor->cgroups.fd[child->which],
+		.has_own_name = true,
 	};
 
 	if (spawn_find(program, path, sizeof(path)) != RFS_ERR_OK) {
 		log_error("%s: found neither in PATH nor beside this program",
 			  path);
-		snprintf(child->last_exit, sizeof(child->last_exit),
-			 "not installed");
 		return RFS_ERR_NOENT;
 	}
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, channel) !=
@@ -316,8 +336,6 @@ static enum rfs_err start_process(struct child *child)
 	err = spawn_child(&spawn, &child->pid, &child->pidfd);
 	close(channel[1]);
 	if (err != RFS_ERR_OK) {
-		snprintf(child->last_exit, sizeof(child->last_exit),
-			 "could not be started");
 		close(channel[0]);
 		return err;
 	}
@@ -325,12 +343,21 @@ static enum rfs_err start_process(struct child *child)
 	ev_io_init(&child->exited, on_exited, child->pidfd, EV_READ);
 	child->exited.data = child;
 	ev_io_start(supervisor->loop, &child->exited);
+	ev_io_init(&child->erred, on_erred, child->channel_fd, EV_READ);
+	child->erred.data = child;
+	ev_io_start(supervisor->loop, &child->erred);
 	return RFS_ERR_OK;
 }
 
 static void spawn_effect(struct child *child)
 {
-	if (start_process(child) != RFS_ERR_OK) {
+	const enum rfs_err err = start_process(child);
+
+	if (err != RFS_ERR_OK) {
+		note_end(child,
+			 err == RFS_ERR_NOENT ? "not installed"
+					      : "could not be started",
+			 true);
 		children_step(child, SUPERVISE_EV_EXIT);
 		return;
 	}
@@ -339,6 +366,21 @@ static void spawn_effect(struct child *child)
 		 (int)child->pid);
 	if (handouts_start(child->supervisor, child->which) != RFS_ERR_OK)
 		send_signal(child, SIGKILL); /* its exit is the event */
+}
+
+static void abort_effect(struct child *child)
+{
+	static const char *const causes[] = {
+		[SUPERVISE_BLOCKED] = "by the watchdog: it was blocked",
+		[SUPERVISE_SPINNING] = "by the watchdog: it ran without end",
+		[SUPERVISE_STARVED] =
+			"by the watchdog: it got too little processor time",
+	};
+
+	child->signalled_for = causes[child->life.silence];
+	log_error("%s: no heartbeat; aborting it",
+		  supervisor_names[child->which]);
+	send_signal(child, SIGABRT);
 }
 
 void children_step(struct child *child, enum supervise_event event)
@@ -352,14 +394,13 @@ void children_step(struct child *child, enum supervise_event event)
 		spawn_effect(child);
 	if (effects & SUPERVISE_DO_TERM)
 		send_signal(child, SIGTERM);
-	if (effects & SUPERVISE_DO_ABORT) {
-		log_error("%s: no heartbeat; aborting it",
-			  supervisor_names[child->which]);
-		send_signal(child, SIGABRT);
-	}
+	if (effects & SUPERVISE_DO_ABORT)
+		abort_effect(child);
 	if (effects & SUPERVISE_DO_KILL) {
 		log_warn("%s: does not stop; killing it",
 			 supervisor_names[child->which]);
+		if (child->signalled_for == NULL)
+			child->signalled_for = "after supervisor.stop_timeout";
 		send_signal(child, SIGKILL);
 		cgroups_kill(&supervisor->cgroups, child->which);
 	}
@@ -368,6 +409,53 @@ void children_step(struct child *child, enum supervise_event event)
 		handouts_status(supervisor);
 	}
 	arm(supervisor);
+}
+
+static void look_if_late(struct child *child, int64_t now_ns)
+{
+	struct supervise *life = &child->life;
+
+	if (!supervise_is_late(life, now_ns)) {
+		child->is_spared = false;
+		return;
+	}
+	supervise_look(life, procinfo_is_busy(child->pid),
+		       procinfo_cpu_ns(child->pid), now_ns);
+	arm(child->supervisor);
+	if (child->is_spared || supervise_deadline_ns(life) <= now_ns ||
+	    now_ns - life->beat_ns < life->policy->watchdog_ns)
+		return;
+	child->is_spared = true;
+	log_warn("%s is silent, but runs or waits for a processor; the "
+		 "watchdog gives it more time. This host may be overloaded",
+		 supervisor_names[child->which]);
+}
+
+static void tell_stability(struct child *child, int64_t now_ns)
+{
+	const bool is_unstable = supervise_unstable(&child->life, now_ns) > 0;
+
+	if (is_unstable == child->is_unstable)
+		return;
+	child->is_unstable = is_unstable;
+	if (is_unstable)
+		log_error("%s dies again and again; see DAEMON_UNSTABLE in "
+			  "raftfs(7)",
+			  supervisor_names[child->which]);
+	else
+		log_notice("%s counts as stable again",
+			   supervisor_names[child->which]);
+	handouts_status(child->supervisor);
+}
+
+void children_look(struct supervisor *supervisor)
+{
+	const int64_t now_ns = children_running_ns(supervisor);
+
+	for (int i = 0; i < ORDER_CHILDREN; i++) {
+		look_if_late(&supervisor->children[i], now_ns);
+		tell_stability(&supervisor->children[i], now_ns);
+	}
 }
 
 /* Daemons bind their ports at their start. One that runs is started again when

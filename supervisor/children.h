@@ -7,6 +7,10 @@
 /* Give one event to the child's state machine, and carry out its effects. */
 void children_step(struct child *child, enum supervise_event event);
 
+/* Look at the children whose heartbeat is late, and tell when an unstable child
+ * has become stable. At each pulse, and before a SUPERVISE_EV_TICK. */
+void children_look(struct supervisor *supervisor);
+
 /* While the node stops: stop the next child in order. Ends the loop when none
  * is left. */
 void children_stop_next(struct supervisor *supervisor);

@@ -22,6 +22,7 @@ static void fill_child(const struct child *child, int64_t now_ns,
 	reply->pid = child->pid;
 	reply->restarts = child->life.restart_count;
 	reply->last_exit = (char *)child->last_exit;
+	reply->last_error = (char *)child->last_error;
 	reply->status = (char *)child->status;
 	reply->refused_calls = (char *)child->refused;
 	if (child->pid != 0)
@@ -71,6 +72,9 @@ enum rfs_err supervisor_answer(void *ctx,
 		if (!supervisor_wants(supervisor, (enum order_child)i))
 			continue;
 		fill_child(&supervisor->children[i], now_ns, child);
+		child->unstable_failures =
+			supervise_unstable(&supervisor->children[i].life,
+					   supervisor->running.ran_ns);
 		child_pointers[status_reply.n_children++] = child;
 	}
 	status_reply.node = supervisor->config.self;

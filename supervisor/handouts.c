@@ -26,7 +26,8 @@ static bool hand(struct child *child, enum handout_kind kind,
 	err = handout_send(child->channel_fd, &handout, fd);
 	/* Its exit, or its missing heartbeat, will be seen in its own time. */
 	if (err != RFS_ERR_OK)
-		log_warn("%s: handout %d: %s", supervisor_names[child->which],
+		log_line(err == RFS_ERR_CLOSED ? LOG_LEVEL_INFO : LOG_LEVEL_WARN,
+			 "%s: handout %d: %s", supervisor_names[child->which],
 			 kind, rfs_err_text(err));
 	return err == RFS_ERR_OK;
 }

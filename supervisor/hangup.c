@@ -121,9 +121,10 @@ static const char *ask(pid_t supervisor)
 		    info.si_pid != supervisor)
 			continue;
 		if (info.si_value.sival_int == HANGUP_RAFT_DEFERRED)
-			fputs("raftfs-supervisor: changes of the section raft, "
-			      "except lease, apply when the node restarts\n",
-			      stderr);
+			log_plain(LOG_LEVEL_NOTICE,
+				  "raftfs-supervisor: changes of the section "
+				  "raft, except lease, apply when the node "
+				  "restarts");
 		return failure_text(
 			(enum hangup_outcome)info.si_value.sival_int);
 	}

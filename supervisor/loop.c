@@ -34,6 +34,7 @@
 #include "supervisor/prepare.h"
 #include "supervisor/probes.h"
 #include "supervisor/reload.h"
+#include "supervisor/streams.h"
 #include "supervisor/supervisor.h"
 
 #define ENDPOINT_CHECK_SEC 2.0
@@ -43,7 +44,8 @@ static void on_pulse(struct ev_loop *loop, ev_timer *timer, int events)
 {
 	(void)loop;
 	(void)events;
-	children_running_ns(timer->data);
+	children_look(timer->data);
+	streams_reap();
 }
 
 static void on_endpoint_check(struct ev_loop *loop, ev_timer *timer, int events)
@@ -52,6 +54,7 @@ static void on_endpoint_check(struct ev_loop *loop, ev_timer *timer, int events)
 
 	(void)loop;
 	(void)events;
+	exits_watch_memory();
 	handouts_vmclock(supervisor);
 	members_check_endpoint(supervisor);
 	names_ask_missing(&supervisor->config);
@@ -79,16 +82,6 @@ static void on_names_changed(void *ctx)
 	children_follow_names(supervisor);
 	if (!supervisor->stopping)
 		probes_follow_peers(supervisor);
-}
-
-static void on_deadline(struct ev_loop *loop, ev_timer *timer, int events)
-{
-	struct supervisor *supervisor = timer->data;
-
-	(void)loop;
-	(void)events;
-	for (int i = 0; i < ORDER_CHILDREN; i++)
-		children_step(&supervisor->children[i], SUPERVISE_EV_TICK);
 }
 
 static struct child *child_of(struct supervisor *supervisor, pid_t pid)
@@ -156,6 +149,17 @@ static void on_notified(struct ev_loop *loop, ev_io *watcher, int events)
 	}
 }
 
+static void on_deadline(struct ev_loop *loop, ev_timer *timer, int events)
+{
+	struct supervisor *supervisor = timer->data;
+
+	/* If the supervisor was starved, heartbeats may wait in its socket. */
+	on_notified(loop, &supervisor->notified, events);
+	children_look(supervisor);
+	for (int i = 0; i < ORDER_CHILDREN; i++)
+		children_step(&supervisor->children[i], SUPERVISE_EV_TICK);
+}
+
 static void on_stop(struct ev_loop *loop, ev_signal *watcher, int events)
 {
 	struct supervisor *supervisor = watcher->data;
@@ -215,12 +219,13 @@ static void watch_signal(struct supervisor *supervisor, ev_signal *watcher,
 	ev_signal_start(supervisor->loop, watcher);
 }
 
-/* The init system's own watchdog, when it asks for one of us. */
+/* The init system's own watchdog, when it asks for one of us. It spares no
+ * starved process, so frequent messages leave most of its time for that. */
 static void start_alive(struct supervisor *supervisor)
 {
 	const char *usec = getenv("WATCHDOG_USEC");
 	const char *pid = getenv("WATCHDOG_PID");
-	double every_s = usec != NULL ? strtod(usec, NULL) / 1e6 / 2 : 0;
+	double every_s = usec != NULL ? strtod(usec, NULL) / 1e6 / 10 : 0;
 
 	ev_timer_init(&supervisor->alive, on_alive, every_s, every_s);
 	if (every_s > 0 && (pid == NULL || atoi(pid) == getpid()))
@@ -352,6 +357,7 @@ static void init(struct supervisor *supervisor, const struct config *config,
 	supervisor->started_ns = clock_raw_ns();
 	running_init(&supervisor->running, supervisor->started_ns);
 	supervisor->cgroups.lock_fd = -1;
+	exits_watch_memory();
 	pages_init_clock(&supervisor->clock);
 	pages_init_cons(&supervisor->cons);
 	pages_init_shift(&supervisor->shift);

@@ -12,6 +12,7 @@
 
 #include "common/os/clock.h"
 #include "common/os/keys.h"
+#include "common/os/log.h"
 #include "common/config/node_dir.h"
 #include "common/config/ports.h"
 #include "proto/sockets.h"
@@ -77,10 +78,10 @@ static bool has_address(const struct config *config, const char *option,
 {
 	if (ports_address_is_local(address))
 		return true;
-	fprintf(stderr,
-		"%s: %s: this host does not have the address %s; add it, or "
-		"see MOVING NODES in raftfs(7)\n",
-		config->path, option, address);
+	log_plain(LOG_LEVEL_WARN,
+		  "%s: %s: this host does not have the address %s; add it, or "
+		  "see MOVING NODES in raftfs(7)",
+		  config->path, option, address);
 	return false;
 }
 
@@ -93,11 +94,11 @@ static void resolve_names(const struct config *config)
 		const struct config_node *node = &config->nodes[i];
 
 		if (names_fault(node->address) != NULL)
-			fprintf(stderr,
-				"%s: node \"%s\".address: cannot resolve %s: "
-				"%s; the node will keep trying\n",
-				config->path, node->name, node->address,
-				names_fault(node->address));
+			log_plain(LOG_LEVEL_WARN,
+				  "%s: node \"%s\".address: cannot resolve %s: "
+				  "%s; the node will keep trying",
+				  config->path, node->name, node->address,
+				  names_fault(node->address));
 	}
 }
 
@@ -127,7 +128,7 @@ static bool overlay(struct config *config, const struct config *written)
 	}
 	endpoint_advise(&choices, chosen, advice);
 	if (advice[0] != '\0')
-		fprintf(stderr, "%s: %s\n", config->path, advice);
+		log_plain(LOG_LEVEL_WARN, "%s: %s", config->path, advice);
 	return true;
 }
 

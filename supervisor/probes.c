@@ -14,6 +14,7 @@
 #include "common/os/log.h"
 #include "supervisor/handouts.h"
 #include "supervisor/spawn.h"
+#include "supervisor/streams.h"
 
 #define LOADER "raftfs-bpf"
 
@@ -62,14 +63,12 @@ static void set_link(const struct supervisor *supervisor,
 static void on_exit_of_loader(struct ev_loop *loop, ev_io *watcher, int events)
 {
 	struct supervisor *supervisor = watcher->data;
-	siginfo_t info = { 0 };
+	siginfo_t info;
 	struct pins pins;
 
 	(void)loop;
 	(void)events;
-	if (waitid(P_PIDFD, (id_t)supervisor->probes_pidfd, &info,
-		   WEXITED | WNOHANG) != 0 ||
-	    info.si_pid == 0)
+	if (!streams_take_exit(supervisor->probes_pidfd, &info))
 		return;
 	forget(supervisor);
 	if (supervisor->probes_stale) {
@@ -96,6 +95,7 @@ static enum rfs_err run_loader(struct supervisor *supervisor,
 		.capabilities = UINT64_MAX, /* all of ours */
 		.channel_fd = -1,
 		.cgroup_fd = -1,
+		.has_own_name = true,
 	};
 
 	if (spawn_find(LOADER, path, sizeof(path)) != RFS_ERR_OK) {

@@ -11,13 +11,16 @@
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "common/os/journal.h"
 #include "common/os/log.h"
 #include "common/os/process.h"
 #include "proto/handout.h"
+#include "supervisor/streams.h"
 
 #ifndef RAFTFS_SBINDIR
 #define RAFTFS_SBINDIR "/usr/sbin"
@@ -102,6 +105,21 @@ static void set_environment(const struct spawn *spawn)
 	}
 }
 
+/* Arranges the two streams of common/os/journal.h. stream_fd may be -1. */
+static void set_streams(int stream_fd)
+{
+	struct stat status;
+	char value[48] = "";
+
+	if (dup2(STDERR_FILENO, STDOUT_FILENO) < 0)
+		return;
+	if (stream_fd >= 0 && fstat(stream_fd, &status) == 0 &&
+	    dup2(stream_fd, STDERR_FILENO) >= 0)
+		snprintf(value, sizeof(value), "%ju:%ju",
+			 (uintmax_t)status.st_dev, (uintmax_t)status.st_ino);
+	setenv(JOURNAL_OWN_VARIABLE, value, 1);
+}
+
 /* Only 0, 1, 2 and the channel as 3 stay open. */
 static int set_descriptors(int channel_fd)
 {
@@ -138,11 +156,11 @@ static void let_hurry(const struct spawn *spawn)
 	const struct rlimit least = { 1, 1 };
 
 	if (setpriority(PRIO_PROCESS, 0, spawn->nice) != 0)
-		log_warn("%s: no priority %d: %s", spawn->path, spawn->nice,
-			 strerror(errno));
+		log_notice("%s: no priority %d: %s", spawn->path, spawn->nice,
+			   strerror(errno));
 	if (setrlimit(RLIMIT_RTPRIO, &least) != 0)
-		log_warn("%s: cannot get real-time priority: %s", spawn->path,
-			 strerror(errno));
+		log_notice("%s: cannot get real-time priority: %s", spawn->path,
+			   strerror(errno));
 }
 
 static void run_child(const struct spawn *spawn, pid_t parent)
@@ -174,6 +192,8 @@ static void run_child(const struct spawn *spawn, pid_t parent)
 
 enum rfs_err spawn_child(const struct spawn *spawn, pid_t *pid, int *pidfd)
 {
+	const bool is_named = spawn->has_own_name && journal_is_stderr();
+	const int stream_fd = is_named ? streams_open(spawn->argv[0]) : -1;
 	pid_t parent = getpid();
 	sigset_t all;
 	sigset_t before;
@@ -189,13 +209,19 @@ enum rfs_err spawn_child(const struct spawn *spawn, pid_t *pid, int *pidfd)
 			 strerror(errno));
 		child = start_process(-1, &fd);
 	}
+	if (child == 0 && is_named)
+		set_streams(stream_fd);
 	if (child == 0)
 		run_child(spawn, parent);
 	sigprocmask(SIG_SETMASK, &before, NULL);
 	if (child < 0) {
 		log_errno("start %s", spawn->argv[0]);
+		if (stream_fd >= 0)
+			close(stream_fd);
 		return RFS_ERR_IO;
 	}
+	if (stream_fd >= 0)
+		streams_keep(child, stream_fd);
 	*pid = child;
 	*pidfd = fd; /* the kernel makes it close-on-exec */
 	return RFS_ERR_OK;

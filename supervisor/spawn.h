@@ -2,6 +2,7 @@
 #ifndef RAFTFS_SUPERVISOR_SPAWN_H
 #define RAFTFS_SUPERVISOR_SPAWN_H
 
+#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 
@@ -19,6 +20,9 @@ struct spawn {
 	int64_t watchdog_ns;	 /* its WATCHDOG_USEC; 0: none */
 	int channel_fd; /* becomes descriptor 3 (HANDOUT_FD); -1: none */
 	int cgroup_fd;	/* directory to be born in; -1: ours */
+	/* In the journal, its lines have the name argv[0]. The caller then takes
+	 * its exit with streams_take_exit(). */
+	bool has_own_name;
 };
 
 /* clone3 and exec. Besides channel_fd the child has stdin from /dev/null, our

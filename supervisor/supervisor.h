@@ -16,6 +16,7 @@
 #include "supervisor/core/running.h"
 #include "supervisor/core/supervise.h"
 #include "supervisor/endpoint.h"
+#include "supervisor/exits.h"
 #include "supervisor/notify.h"
 #include "supervisor/pages.h"
 
@@ -29,7 +30,14 @@ struct child {
 	ev_io exited;			/* on pidfd */
 	char status[NOTIFY_STATUS_MAX]; /* its own STATUS= line */
 	char refused[NOTIFY_STATUS_MAX]; /* system calls, of this process */
-	char last_exit[64];		/* "signal 9 (Killed)", "exit 1", "" */
+	ev_io erred;			/* on channel_fd */
+	struct exits_errors errors;	/* of this process */
+	const char *signalled_for;	/* why it was aborted or killed; NULL */
+	bool is_spared;			/* the watchdog waits for it, as logged */
+	bool is_unstable;		/* as last told */
+	/* Of the last exit that the supervisor has not asked for; "": none. */
+	char last_exit[EXITS_TEXT_BYTES];
+	char last_error[EXITS_ERROR_BYTES];
 	int64_t started_raw_ns;		/* of this process */
 	uint64_t names_generation;	/* that it has received */
 };

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <syslog.h>
 #include <unistd.h>
 
 #include "client/cli/cli.h"
@@ -14,6 +15,7 @@
 #include "client/cli/status/status.h"
 #include "client/cli/usage.h"
 #include "common/os/escape.h"
+#include "common/os/journal.h"
 #include "common/os/log.h"
 #include "common/value.h"
 #include "common/version.h"
@@ -148,6 +150,7 @@ int main(int argc, char **argv)
 	};
 
 	escape_stderr();
+	journal_set_unnamed(LOG_NOTICE); /* progress and summaries */
 	int status = parse_options(&cli, argc, argv);
 
 	hint_set_program(argv[0]);

@@ -8,6 +8,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/os/journal.h"
+
 /* The length of the UTF-8 sequence at `at`; 1 if there is none. */
 static size_t character_bytes(const unsigned char *at, size_t left)
 {
@@ -81,7 +83,9 @@ static ssize_t write_escaped(void *cookie, const char *text, size_t length)
 	for (size_t taken = 0; taken < length;) {
 		taken += escape(text + taken, length - taken, true, out,
 				sizeof(out));
-		if (!write_text(out))
+		if (journal_is_stderr())
+			journal_message(out);
+		else if (!write_text(out))
 			return 0;
 	}
 	return (ssize_t)length;
@@ -92,6 +96,7 @@ void escape_stderr(void)
 	FILE *stream = fopencookie(
 		NULL, "w", (cookie_io_functions_t){.write = write_escaped});
 
+	journal_detect();
 	if (stream == NULL)
 		return;
 	setvbuf(stream, NULL, _IONBF, 0);

@@ -18,7 +18,8 @@ size_t escape_line(const char *text, char *line, size_t bytes);
 /* Replaces stderr by a stream that escapes all but newlines and tabs, and
  * writes to descriptor 2; fileno(stderr) is -1 then. Each main() calls this
  * first. Without memory, stderr stays as it is. A progress line needs its
- * control characters, so it uses dprintf(3). */
+ * control characters, so it uses dprintf(3). Where descriptor 2 is the journal,
+ * the stream and the log also give each line a priority (journal.h). */
 void escape_stderr(void);
 
 #endif

@@ -7,6 +7,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <syslog.h>
 #include <time.h>
 #include <unistd.h>
@@ -14,12 +15,15 @@
 #include "common/check.h"
 #include "common/os/clock.h"
 #include "common/os/escape.h"
+#include "common/os/journal.h"
 #include "common/ratelimit.h"
 
 static const char *log_program = "raftfs";
 static const char *log_node;
 static enum log_level log_level = LOG_LEVEL_NOTICE;
 static bool log_to_syslog;
+static int copy_fd = -1;
+static pid_t copy_pid;
 
 static const char *const level_names[] = { "error", "warn", "notice", "info",
 					   "debug" };
@@ -50,6 +54,12 @@ void log_use_syslog(void)
 {
 	openlog(log_program, LOG_PID, LOG_DAEMON);
 	log_to_syslog = true;
+}
+
+void log_copy_errors(int fd)
+{
+	copy_pid = getpid();
+	copy_fd = fd;
 }
 
 bool log_level_parse(const char *text, enum log_level *level)
@@ -90,48 +100,55 @@ static bool passes(enum log_level level, const char *format, uint64_t *left_out)
 	return pass;
 }
 
-static void emit_to_syslog(enum log_level level, const char *suffix,
-			   const char *format, va_list args)
+static int priority_of(enum log_level level)
 {
-	static const int priorities[] = { LOG_ERR, LOG_WARNING, LOG_NOTICE,
-					  LOG_INFO, LOG_DEBUG };
-	char raw[1024], text[1024];
+	return LOG_ERR + (int)level;
+}
 
-	vsnprintf(raw, sizeof(raw), format, args);
-	escape_line(raw, text, sizeof(text));
-	syslog(priorities[level], "%s%s%s%s", log_node ? log_node : "",
-	       log_node ? ": " : "", text, suffix);
+/* Writes the date, the name and the level. Returns their length. */
+static size_t print_head(enum log_level level, char *line, size_t bytes)
+{
+	struct timespec now;
+	struct tm utc;
+
+	clock_gettime(CLOCK_REALTIME, &now);
+	gmtime_r(&now.tv_sec, &utc);
+	const size_t used = strftime(line, bytes, "%Y-%m-%dT%H:%M:%S", &utc);
+
+	snprintf(line + used, bytes - used, ".%03ldZ %s%s%s%s %s: ",
+		 now.tv_nsec / 1000000, log_program, log_node ? "[" : "",
+		 log_node ? log_node : "", log_node ? "]" : "",
+		 level_names[level]);
+	return strlen(line);
 }
 
 static void emit(enum log_level level, const char *suffix, const char *format,
 		 va_list args)
 {
 	char line[1024], escaped[1024];
-	struct timespec now;
-	struct tm utc;
-	int used;
+	const size_t head = log_to_syslog || journal_is_stderr()
+				    ? 0
+				    : print_head(level, line, sizeof(line));
+	size_t used;
 
+	vsnprintf(line + head, sizeof(line) - head, format, args);
+	used = strlen(line);
+	snprintf(line + used, sizeof(line) - used, "%s", suffix);
+	if (level == LOG_LEVEL_ERROR && copy_fd >= 0 && getpid() == copy_pid)
+		(void)send(copy_fd, line + head, strlen(line + head),
+			   MSG_DONTWAIT | MSG_NOSIGNAL);
+	escape_line(line, escaped, sizeof(escaped) - 1);
 	if (log_to_syslog) {
-		emit_to_syslog(level, suffix, format, args);
+		syslog(priority_of(level), "%s%s%s", log_node ? log_node : "",
+		       log_node ? ": " : "", escaped);
 		return;
 	}
-	clock_gettime(CLOCK_REALTIME, &now);
-	gmtime_r(&now.tv_sec, &utc);
-	used = (int)strftime(line, sizeof(line), "%Y-%m-%dT%H:%M:%S", &utc);
-	used += snprintf(line + used, sizeof(line) - (size_t)used,
-			 ".%03ldZ %s%s%s%s %s: ", now.tv_nsec / 1000000,
-			 log_program, log_node ? "[" : "",
-			 log_node ? log_node : "", log_node ? "]" : "",
-			 level_names[level]);
-	used += vsnprintf(line + used, sizeof(line) - (size_t)used, format,
-			  args);
-	if (used < (int)sizeof(line))
-		snprintf(line + used, sizeof(line) - (size_t)used, "%s",
-			 suffix);
-	escape_line(line, escaped, sizeof(escaped) - 1);
-	used = (int)strlen(escaped);
+	used = strlen(escaped);
 	escaped[used++] = '\n';
-	if (write(STDERR_FILENO, escaped, (size_t)used) < 0)
+	escaped[used] = '\0';
+	if (journal_is_stderr())
+		journal_line(priority_of(level), escaped);
+	else if (write(STDERR_FILENO, escaped, used) < 0)
 		return; /* nowhere left to say it */
 }
 
@@ -189,6 +206,20 @@ void log_unlimited(enum log_level level, const char *format, ...)
 		emit(level, "", format, args);
 	va_end(args);
 	errno = saved;
+}
+
+void log_plain(enum log_level level, const char *format, ...)
+{
+	char text[2048];
+	va_list args;
+
+	va_start(args, format);
+	vsnprintf(text, sizeof(text), format, args);
+	va_end(args);
+	flockfile(stderr);
+	journal_set_next(priority_of(level));
+	fprintf(stderr, "%s\n", text);
+	funlockfile(stderr);
 }
 
 void log_errno(const char *format, ...)

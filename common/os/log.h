@@ -1,9 +1,12 @@
 /* Log lines: "2026-01-02T03:04:05.678Z raftfs-raftd[n1] warn: text".
  *
  * To stderr, one write(2) a line, so that lines of several processes do not
- * mix; or to syslog. Never call from a hot path: a full pipe blocks. A place in
- * the code that repeats itself is limited (common/ratelimit.h), and the lines
- * that were left out are counted in the log; LOG_LEVEL_DEBUG is not limited.
+ * mix; or to syslog. The journal gets only the priority and the text. Never call
+ * from a hot path: a full pipe blocks. A place in the code that repeats itself
+ * is limited (common/ratelimit.h), and the lines that were left out are counted
+ * in the log; LOG_LEVEL_DEBUG is not limited.
+ *
+ * A sound start or stop logs no warning and no error.
  */
 #ifndef RAFTFS_COMMON_OS_LOG_H
 #define RAFTFS_COMMON_OS_LOG_H
@@ -28,6 +31,10 @@ void log_set_level(enum log_level level);
  * with the facility daemon. Before other threads start. */
 void log_use_syslog(void);
 
+/* From now on this process also sends the text of each error to a socket, as
+ * one packet and without waiting. Processes that it forks do not. */
+void log_copy_errors(int fd);
+
 /* "error" .. "debug"; false when it is none of them. */
 bool log_level_parse(const char *text, enum log_level *level);
 
@@ -43,6 +50,11 @@ void log_unlimited(enum log_level level, const char *format, ...)
 #define log_notice(...) log_line(LOG_LEVEL_NOTICE, __VA_ARGS__)
 #define log_info(...)   log_line(LOG_LEVEL_INFO, __VA_ARGS__)
 #define log_debug(...)  log_line(LOG_LEVEL_DEBUG, __VA_ARGS__)
+
+/* Prints a line to stderr for the user of a command: without date and name, and
+ * whatever the log's level is. Only the journal shows `level`. */
+void log_plain(enum log_level level, const char *format, ...)
+	__attribute__((format(printf, 2, 3)));
 
 /* An error with errno's text appended; errno is left as it was. */
 void log_errno(const char *format, ...) __attribute__((format(printf, 1, 2)));

@@ -1,6 +1,7 @@
 /* A process's CPU-time clock, and its files in /proc. */
 #include "common/os/procinfo.h"
 
+#include <dirent.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -35,6 +36,36 @@ int64_t procinfo_cpu_ns(pid_t pid)
 	    clock_gettime(id, &used) != 0)
 		return -1;
 	return units_from_timespec(used);
+}
+
+/* The state follows the name, which may itself contain a parenthesis. */
+static bool is_runnable(pid_t pid, const char *thread)
+{
+	char file[40], line[128];
+
+	snprintf(file, sizeof(file), "task/%.16s/stat", thread);
+	read_line(pid, file, line, sizeof(line));
+	const char *end = strrchr(line, ')');
+
+	return end != NULL && strncmp(end, ") R", 3) == 0;
+}
+
+bool procinfo_is_busy(pid_t pid)
+{
+	const struct dirent *entry;
+	bool is_busy = false;
+	char path[64];
+
+	snprintf(path, sizeof(path), "/proc/%d/task", (int)pid);
+	DIR *threads = opendir(path);
+
+	if (threads == NULL)
+		return false;
+	while (!is_busy && (entry = readdir(threads)) != NULL)
+		is_busy = entry->d_name[0] != '.' &&
+			  is_runnable(pid, entry->d_name);
+	closedir(threads);
+	return is_busy;
 }
 
 uint64_t procinfo_resident_bytes(pid_t pid)

@@ -43,6 +43,12 @@ groups:
           summary: "A daemon of {{ $labels.node }} died too often and is not restarted."
           description: *next
 
+      - alert: RaftfsDaemonUnstable
+        expr: job_code_node_severity:raftfs_fault:max{code="DAEMON_UNSTABLE"}
+        annotations:
+          summary: "A daemon of {{ $labels.node }} dies again and again."
+          description: *next
+
       - alert: RaftfsDaemonDown
         expr: job_code_node_severity:raftfs_fault:max{code=~"DAEMON_DOWN|DAEMON_SILENT|STORAGE_DETACHED|SERVICE_DOWN"}
         for: 2m

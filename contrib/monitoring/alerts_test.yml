@@ -39,6 +39,7 @@ tests:
       - {series: 'raftfs_fault{code="DAEMON_HELD"}', values: 1+0x15}
       - {series: 'raftfs_fault{code="DAEMON_DOWN"}', values: 1+0x15}
       - {series: 'raftfs_fault{code="DAEMON_RESTARTED"}', values: 1+0x15}
+      - {series: 'raftfs_fault{code="DAEMON_UNSTABLE"}', values: 1+0x15}
       - {series: 'raftfs_fault{code="CALL_REFUSED"}', values: 1+0x15}
       - {series: 'raftfs_fault{code="LINK_DOWN"}', values: 1+0x15}
       - {series: 'raftfs_fault{code="DISK_FULL"}', values: 1+0x15}
@@ -67,6 +68,7 @@ tests:
           - {labels: '{alertname="RaftfsDaemonHeld",code="DAEMON_HELD"}', value: 1}
           - {labels: '{alertname="RaftfsDaemonDown",code="DAEMON_DOWN"}', value: 1}
           - {labels: '{alertname="RaftfsDaemonRestarted",code="DAEMON_RESTARTED"}', value: 1}
+          - {labels: '{alertname="RaftfsDaemonUnstable",code="DAEMON_UNSTABLE"}', value: 1}
           - {labels: '{alertname="RaftfsCallRefused",code="CALL_REFUSED"}', value: 1}
           - {labels: '{alertname="RaftfsLinkDown",code="LINK_DOWN"}', value: 1}
           - {labels: '{alertname="RaftfsDiskFull",code="DISK_FULL"}', value: 1}

@@ -12,6 +12,7 @@
 #include "common/os/about.h"
 #include "common/os/confine.h"
 #include "common/os/dirlock.h"
+#include "common/os/escape.h"
 #include "common/os/log.h"
 #include "common/os/process.h"
 #include "common/units.h"
@@ -144,6 +145,7 @@ int main(int argc, char **argv)
 				       .wait_ns = 30 * NS_PER_SEC};
 	int lock;
 
+	escape_stderr();
 	if (about_print(argc, argv, PROGRAM, usage))
 		return 0;
 	if (!parse_arguments(argc, argv, &config)) {

@@ -18,15 +18,18 @@
  * crashed() restarts at once, without BACKOFF, what had been ready for longer
  * than settled_ns. The watchdog runs from READY=1 or the first heartbeat on:
  * a child that recovers for minutes before it is ready is not hung.
+ * supervise_look() moves the watchdog's deadline.
  */
 #include "supervisor/core/supervise.h"
 
 #include <string.h>
 
 #include "common/check.h"
-#include "common/units.h"
+#include "supervisor/core/running.h"
 
 #define NEVER INT64_MAX
+/* Daemons send a heartbeat each second. */
+#define LATE_NS (1500 * NS_PER_MS)
 
 void supervise_init(struct supervise *child,
 		    const struct supervise_policy *policy, uint64_t seed)
@@ -68,6 +71,10 @@ static unsigned int beat(struct supervise *child, int64_t mono_ns)
 {
 	int64_t watchdog_ns = child->policy->watchdog_ns;
 
+	child->beat_ns = mono_ns;
+	child->looked_ns = mono_ns;
+	child->silent_cpu_ns = -1;
+	child->silence = SUPERVISE_BLOCKED;
 	child->deadline_ns =
 		watchdog_ns > 0 ? units_add_sat(mono_ns, watchdog_ns) : NEVER;
 	return 0;
@@ -87,18 +94,21 @@ static unsigned int hung(struct supervise *child, int64_t mono_ns)
 		    SUPERVISE_DO_ABORT);
 }
 
-/* How many restarts lie within the window that ends now. */
-static uint32_t recent_restarts(const struct supervise *child, int64_t mono_ns)
+/* Counts the times of a ring that lie in the window that ends now. *first_ns
+ * becomes the earliest of them. */
+static uint32_t count_recent(const int64_t ring[SUPERVISE_RESTARTS_MAX],
+			     uint32_t count, int64_t window_ns, int64_t mono_ns,
+			     int64_t *first_ns)
 {
-	uint32_t known = child->restart_count < SUPERVISE_RESTARTS_MAX ?
-				 child->restart_count :
-				 SUPERVISE_RESTARTS_MAX;
 	uint32_t recent = 0;
 
-	for (uint32_t i = 0; i < known; i++) {
-		if (mono_ns - child->restarts_ns[i] <
-		    child->policy->restarts_window_ns)
-			recent++;
+	*first_ns = mono_ns;
+	for (uint32_t i = 0; i < count && i < SUPERVISE_RESTARTS_MAX; i++) {
+		if (mono_ns - ring[i] >= window_ns)
+			continue;
+		recent++;
+		if (ring[i] < *first_ns)
+			*first_ns = ring[i];
 	}
 	return recent;
 }
@@ -127,11 +137,13 @@ static bool was_settled(const struct supervise *child, int64_t mono_ns)
 
 static unsigned int crashed(struct supervise *child, int64_t mono_ns)
 {
-	int64_t delay_ns;
+	int64_t delay_ns, first_ns;
 
 	if (child->policy->stopping)
 		return move(child, SUPERVISE_DOWN, NEVER, 0);
-	if (recent_restarts(child, mono_ns) >= child->policy->restarts_max)
+	if (count_recent(child->restarts_ns, child->restart_count,
+			 child->policy->restarts_window_ns, mono_ns,
+			 &first_ns) >= child->policy->restarts_max)
 		return move(child, SUPERVISE_HELD, NEVER, 0);
 	if (was_settled(child, mono_ns)) {
 		child->early_deaths = 0;
@@ -207,8 +219,69 @@ unsigned int supervise_step(struct supervise *child, enum supervise_event event,
 	CHECK(event < SUPERVISE_EVENTS);
 	if (event == SUPERVISE_EV_TICK && mono_ns < child->deadline_ns)
 		return 0;
+	if (event == SUPERVISE_EV_RESUME) {
+		child->failure_count = 0;
+		child->series_count = 0;
+	}
 	act = table[child->state][event];
 	return act != NULL ? act(child, mono_ns) : 0;
+}
+
+bool supervise_is_late(const struct supervise *child, int64_t mono_ns)
+{
+	return (child->state == SUPERVISE_STARTING ||
+		child->state == SUPERVISE_READY) &&
+	       child->deadline_ns != NEVER && child->policy->watchdog_ns > 0 &&
+	       mono_ns - child->beat_ns >= LATE_NS;
+}
+
+void supervise_look(struct supervise *child, bool is_busy, int64_t cpu_ns,
+		    int64_t mono_ns)
+{
+	const int64_t watchdog_ns = child->policy->watchdog_ns;
+	const int64_t limit_ns =
+		child->beat_ns + SUPERVISE_BUSY_SILENCE_FACTOR * watchdog_ns;
+	const int64_t passed_ns = mono_ns - child->looked_ns;
+
+	CHECK(supervise_is_late(child, mono_ns));
+	child->looked_ns = mono_ns;
+	if (child->silent_cpu_ns < 0)
+		child->silent_cpu_ns = cpu_ns;
+	if (cpu_ns - child->silent_cpu_ns >=
+	    SUPERVISE_BUSY_CPU_FACTOR * watchdog_ns) {
+		child->silence = SUPERVISE_SPINNING;
+		child->deadline_ns = mono_ns;
+	} else if (mono_ns >= limit_ns) {
+		child->silence = SUPERVISE_STARVED;
+		child->deadline_ns = mono_ns;
+	} else if (is_busy) {
+		child->deadline_ns += passed_ns;
+		if (child->deadline_ns < mono_ns + RUNNING_PULSE_NS)
+			child->deadline_ns = mono_ns + RUNNING_PULSE_NS;
+	}
+}
+
+void supervise_note_failure(struct supervise *child, int64_t mono_ns)
+{
+	int64_t first_ns, quiet_ns = child->policy->restarts_window_ns;
+
+	child->failures_ns[child->failure_count++ % SUPERVISE_RESTARTS_MAX] =
+		mono_ns;
+	child->series_count =
+		count_recent(child->failures_ns, child->failure_count,
+			     SUPERVISE_UNSTABLE_WINDOW_NS, mono_ns, &first_ns);
+	if (quiet_ns < mono_ns - first_ns)
+		quiet_ns = mono_ns - first_ns;
+	child->unstable_until_ns = mono_ns + quiet_ns;
+}
+
+uint32_t supervise_unstable(const struct supervise *child, int64_t mono_ns)
+{
+	const bool is_unstable =
+		child->series_count >= SUPERVISE_UNSTABLE_FAILURES &&
+		mono_ns < child->unstable_until_ns;
+
+	return is_unstable ? child->series_count : 0;
 }
 
 int64_t supervise_deadline_ns(const struct supervise *child)

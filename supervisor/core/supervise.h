@@ -10,8 +10,18 @@
 #include <stdint.h>
 
 #include "common/prng.h"
+#include "common/units.h"
 
 #define SUPERVISE_RESTARTS_MAX 64
+
+/* Limits for a silent child that is busy, in multiples of watchdog_ns: of the
+ * processor time that it uses, and of its whole silence. */
+#define SUPERVISE_BUSY_CPU_FACTOR     3
+#define SUPERVISE_BUSY_SILENCE_FACTOR 12
+
+/* So many failures within so long a time make a child unstable. */
+#define SUPERVISE_UNSTABLE_FAILURES  3
+#define SUPERVISE_UNSTABLE_WINDOW_NS (900 * NS_PER_SEC)
 
 enum supervise_state {
 	SUPERVISE_DOWN,	    /* not started, or stopped for good */
@@ -54,6 +64,13 @@ struct supervise_policy {
 	bool stopping;		 /* the node stops: nothing is restarted */
 };
 
+/* The evidence against a child that has sent no heartbeat. */
+enum supervise_silence {
+	SUPERVISE_BLOCKED, /* it sleeps, is stopped, or waits for a disk */
+	SUPERVISE_SPINNING,
+	SUPERVISE_STARVED,
+};
+
 struct supervise {
 	const struct supervise_policy *policy; /* borrowed; may change */
 	enum supervise_state state;
@@ -63,6 +80,16 @@ struct supervise {
 	uint32_t early_deaths;	/* in a row */
 	uint32_t restart_count; /* since supervise_init() */
 	int64_t restarts_ns[SUPERVISE_RESTARTS_MAX]; /* ring of the latest */
+
+	int64_t beat_ns;       /* the latest heartbeat */
+	int64_t looked_ns;     /* the latest heartbeat or look */
+	int64_t silent_cpu_ns; /* at the first look of this silence; -1: none */
+	enum supervise_silence silence;
+
+	uint32_t failure_count; /* since the last RESUME */
+	int64_t failures_ns[SUPERVISE_RESTARTS_MAX]; /* ring of the latest */
+	uint32_t series_count; /* the failures in the window before the latest */
+	int64_t unstable_until_ns;
 };
 
 /* policy->restarts_max is at most SUPERVISE_RESTARTS_MAX. */
@@ -72,6 +99,24 @@ void supervise_init(struct supervise *child,
 /* Never fails; an event that means nothing in a state changes nothing. */
 unsigned int supervise_step(struct supervise *child, enum supervise_event event,
 			    int64_t mono_ns);
+
+/* Whether the heartbeat is late. The shell then calls supervise_look() at each
+ * pulse (running.h), and before each SUPERVISE_EV_TICK. */
+bool supervise_is_late(const struct supervise *child, int64_t mono_ns);
+
+/* The watchdog does not count the time in which a late child is busy, up to the
+ * two limits above. is_busy: a thread runs or waits for a processor. cpu_ns:
+ * the processor time of the process; -1 if it is not known. */
+void supervise_look(struct supervise *child, bool is_busy, int64_t cpu_ns,
+		    int64_t mono_ns);
+
+/* The child has ended without having been asked to. Before its EXIT. */
+void supervise_note_failure(struct supervise *child, int64_t mono_ns);
+
+/* The number of recent failures of an unstable child; 0 for any other. A child
+ * is stable again after a RESUME, or when it has not failed for as long as its
+ * failures went on, and at least for restarts_window_ns. */
+uint32_t supervise_unstable(const struct supervise *child, int64_t mono_ns);
 
 /* When the next SUPERVISE_EV_TICK is due; INT64_MAX: never. */
 int64_t supervise_deadline_ns(const struct supervise *child);

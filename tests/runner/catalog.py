@@ -323,6 +323,8 @@ def counterparts() -> Iterator[Job]:
     yield counterpart("portable-tar", "portable/tar", ("tests/real/portable/lib.sh", *INSTALLED), ("portable-build",),
                       'RELEASE=trixie PACKAGES="$B"/hosts/trixie/portable')
     yield counterpart("deploy", "hosts/deploy", (), ("package",), native, part="")
+    yield counterpart("journal", "hosts/journal", ("common/os/journal.c", "supervisor/streams.c"), ("package",), native,
+                      part="")
     yield counterpart("sysv", "hosts/sysv", ("contrib/sysv/",), ("package",), native, part="")
 
 

@@ -38,7 +38,7 @@ struct order {
 /* At shutdown nobody reads standard error. */
 static void report(enum log_level level, const char *path, const char *text)
 {
-	fprintf(stderr, "raftfs-mount: %s: %s\n", path, text);
+	log_plain(level, "raftfs-mount: %s: %s", path, text);
 	log_set_node(path);
 	log_line(level, "%s", text);
 	log_set_node(NULL);

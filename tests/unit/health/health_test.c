@@ -997,6 +997,24 @@ static void a_restart_is_a_notice_for_ten_minutes(void **state)
 	expect_none(&s);
 }
 
+static void a_daemon_that_keeps_dying_is_a_fault_while_it_is_up(void **state)
+{
+	struct verdict verdict;
+	struct scene s;
+
+	(void)state;
+	draw_reported(&s);
+	s.child[2][2].restarts = s.child[2][2].unstable_failures = 14;
+	s.child[2][2].uptime_ns = 20 * NS_PER_SEC;
+	s.child[2][2].last_exit = (char *)"exit 1 (failure)";
+	s.child[2][2].last_error = (char *)"state: bad page";
+	expect_only(&s, FAULT_DAEMON_UNSTABLE, "n3", CLI_FAILED);
+	health_check(&s.nodes, "", &verdict);
+	assert_string_equal(verdict.faults[0].fault,
+			    "n3: storaged keeps dying, 14 times lately; last: "
+			    "exit 1 (failure): state: bad page");
+}
+
 static void a_refused_call_is_a_notice(void **state)
 {
 	struct scene s;
@@ -1588,6 +1606,8 @@ int main(void)
 		cmocka_unit_test(an_unusable_bucket_is_no_copy),
 		cmocka_unit_test(data_without_a_reachable_copy_is_told),
 		cmocka_unit_test(stopped_writes_are_told),
+		cmocka_unit_test(
+			a_daemon_that_keeps_dying_is_a_fault_while_it_is_up),
 		cmocka_unit_test(a_refused_call_is_a_notice),
 		cmocka_unit_test(a_mute_covers_its_node_until_it_ends),
 		cmocka_unit_test(the_newest_state_decides_on_mutes),

@@ -201,6 +201,8 @@ static void serve(int signal_fd)
 			put_line("sees its supervisor gone");
 			return;
 		}
+		while (mode_is("spins"))
+			continue;
 		if (mode_is("wrote members"))
 			process_notify("WATCHDOG=1\nX_MEMBERS=17");
 		else if (!mode_is("hung"))
@@ -801,6 +803,22 @@ static void a_child_without_heartbeat_is_replaced(void **state)
 	no_faults(w);
 }
 
+static void a_child_that_spins_is_spared_and_then_replaced(void **state)
+{
+	struct world *w = *state;
+
+	write_config(w, "supervisor { cgroups = no bpf = no watchdog = 3s }");
+	start(w);
+	wait_heard(w, "READY=1");
+	write_file(w, "storaged.mode", "spins");
+	wait_line_count(w, "stderr", "storaged is silent, but runs", 1);
+	wait_line_count(w, "stderr", "storaged died: signal 6", 1);
+	write_file(w, "storaged.mode", "");
+	assert_null(strstr(read_file(w, "stderr"), "it was blocked"));
+	stop(w);
+	no_faults(w);
+}
+
 static void gone(const struct world *w, const char *name)
 {
 	pid_t pid = child_pid(w, name, 0);
@@ -1033,6 +1051,7 @@ int main(int argc, char **argv)
 		WORLD(children_stop_in_order_when_told),
 		WORLD(a_child_deaf_to_term_is_killed),
 		WORLD(a_child_without_heartbeat_is_replaced),
+		WORLD(a_child_that_spins_is_spared_and_then_replaced),
 		WORLD(no_child_outlives_a_killed_supervisor),
 		WORLD(a_second_supervisor_is_refused),
 		WORLD(a_stranger_cannot_speak_for_a_child),

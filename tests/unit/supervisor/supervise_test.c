@@ -6,6 +6,7 @@
 #include <cmocka.h>
 
 #include "common/units.h"
+#include "supervisor/core/running.h"
 #include "supervisor/core/supervise.h"
 
 static struct supervise_policy policy;
@@ -187,6 +188,127 @@ static void a_slow_start_is_not_hung_until_it_has_a_heartbeat(void **state)
 	     SUPERVISE_ABORTING);
 }
 
+/* A silent child is busy at one of so many looks (0: never), and gets that
+ * percentage of a processor. Returns the seconds until it is aborted. */
+static int64_t seconds_to_abort(int busy_every, int cpu_percent)
+{
+	const int64_t began_ns = 100 * NS_PER_SEC;
+	int64_t now_ns = began_ns;
+
+	supervise_step(&child, SUPERVISE_EV_START, 0);
+	supervise_step(&child, SUPERVISE_EV_SAID_READY, now_ns);
+	for (int look = 1; look < 1000; look++) {
+		now_ns += RUNNING_PULSE_NS;
+		if (supervise_is_late(&child, now_ns))
+			supervise_look(&child,
+				       busy_every > 0 && look % busy_every == 0,
+				       now_ns / 100 * cpu_percent, now_ns);
+		if (supervise_step(&child, SUPERVISE_EV_TICK, now_ns) != 0)
+			break;
+	}
+	assert_int_equal(child.state, SUPERVISE_ABORTING);
+	return (now_ns - began_ns) / NS_PER_SEC;
+}
+
+static void a_blocked_child_gets_no_more_time(void **state)
+{
+	(void)state;
+	assert_int_equal(seconds_to_abort(0, 0), 5);
+	assert_int_equal(child.silence, SUPERVISE_BLOCKED);
+}
+
+static void a_thread_that_wakes_at_times_hides_no_deadlock(void **state)
+{
+	(void)state;
+	assert_int_equal(seconds_to_abort(10, 1), 5);
+}
+
+static void a_starved_child_is_spared_up_to_a_limit(void **state)
+{
+	(void)state;
+	assert_int_equal(seconds_to_abort(1, 1), 60);
+	assert_int_equal(child.silence, SUPERVISE_STARVED);
+}
+
+static void a_spinning_child_is_ended_by_its_processor_time(void **state)
+{
+	(void)state;
+	assert_int_equal(seconds_to_abort(1, 100), 16);
+	assert_int_equal(child.silence, SUPERVISE_SPINNING);
+}
+
+static void a_heartbeat_renews_both_limits(void **state)
+{
+	(void)state;
+	supervise_step(&child, SUPERVISE_EV_START, 0);
+	assert_false(supervise_is_late(&child, 100 * NS_PER_SEC));
+	supervise_step(&child, SUPERVISE_EV_SAID_READY, 0);
+	for (int64_t s = 1; s < 300; s++) {
+		const int64_t now_ns = s * NS_PER_SEC;
+
+		if (s % 14 == 0)
+			goes(SUPERVISE_EV_HEARTBEAT, now_ns, 0, SUPERVISE_READY);
+		if (supervise_is_late(&child, now_ns))
+			supervise_look(&child, true, now_ns, now_ns);
+		goes(SUPERVISE_EV_TICK, now_ns, 0, SUPERVISE_READY);
+	}
+}
+
+static uint32_t unstable_at(int64_t seconds)
+{
+	return supervise_unstable(&child, seconds * NS_PER_SEC);
+}
+
+static void fail_at(int64_t seconds)
+{
+	supervise_note_failure(&child, seconds * NS_PER_SEC);
+}
+
+static void three_failures_make_a_child_unstable_for_a_time(void **state)
+{
+	(void)state;
+	fail_at(1);
+	fail_at(2);
+	assert_int_equal(unstable_at(2), 0);
+	fail_at(3);
+	assert_int_equal(unstable_at(3), 3);
+	assert_int_equal(unstable_at(62), 3);
+	assert_int_equal(unstable_at(63), 0);
+	fail_at(301);
+	assert_int_equal(unstable_at(600), 4);
+	assert_int_equal(unstable_at(601), 0);
+}
+
+static void a_slow_series_is_unstable_between_its_failures(void **state)
+{
+	(void)state;
+	for (int64_t i = 0; i < 200; i++) {
+		fail_at(i * 420);
+		assert_int_equal(unstable_at(i * 420 + 420), i < 2 ? 0 : 3);
+	}
+}
+
+static void rare_failures_are_no_series(void **state)
+{
+	(void)state;
+	for (int64_t i = 0; i < 200; i++) {
+		fail_at(i * 450);
+		assert_int_equal(unstable_at(i * 450), 0);
+	}
+}
+
+static void an_operator_ends_a_series(void **state)
+{
+	(void)state;
+	supervise_step(&child, SUPERVISE_EV_START, 0);
+	for (int i = 0; i < 3; i++)
+		fail_at(i);
+	goes(SUPERVISE_EV_RESUME, 3 * NS_PER_SEC, 0, SUPERVISE_STARTING);
+	assert_int_equal(unstable_at(3), 0);
+	fail_at(4);
+	assert_int_equal(unstable_at(4), 0);
+}
+
 static void without_watchdog_silence_is_fine(void **state)
 {
 	(void)state;
@@ -271,6 +393,15 @@ int main(void)
 		FRESH(restarts_outside_the_window_do_not_count),
 		FRESH(silence_aborts_then_kills_then_restarts),
 		FRESH(a_slow_start_is_not_hung_until_it_has_a_heartbeat),
+		FRESH(a_blocked_child_gets_no_more_time),
+		FRESH(a_thread_that_wakes_at_times_hides_no_deadlock),
+		FRESH(a_starved_child_is_spared_up_to_a_limit),
+		FRESH(a_spinning_child_is_ended_by_its_processor_time),
+		FRESH(a_heartbeat_renews_both_limits),
+		FRESH(three_failures_make_a_child_unstable_for_a_time),
+		FRESH(a_slow_series_is_unstable_between_its_failures),
+		FRESH(rare_failures_are_no_series),
+		FRESH(an_operator_ends_a_series),
 		FRESH(without_watchdog_silence_is_fine),
 		FRESH(stop_asks_then_kills_and_ends_down),
 		FRESH(what_waits_stops_at_once),
