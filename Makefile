@@ -218,7 +218,7 @@ $B/tests-sim.a: $(filter-out %/main.o %_test.o $(SIM_APART),$(call tree_objs,tes
 $(SIM_TESTS): $B/tests-sim.a
 $B/raftfs-sim: $B/tests/sim/main.o $B/tests-sim.a $B/raftd-shell.a $B/raftd-core.a \
 		$B/timesyncd-core.a $B/storaged-shell.a $B/storaged-core.a \
-		$B/client/mount-core.a $B/client-lib.a $(BASE_LIBS)
+		$B/client/mount-core.a $B/health.a $B/client-lib.a $(BASE_LIBS)
 	$(call say,LINK)$(CC) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) -Wl,--start-group \
 		$(filter %.a,$^) -Wl,--end-group $(LIBS)
 # It takes the place of the loop, the network and the disk: tests/sim/daemon/replace.h.

@@ -197,7 +197,7 @@ static void note_peers(struct lag *lag, const struct raft_view *view,
 	}
 }
 
-/* --- the budget beside a witness (N9) --- */
+/* --- the budget beside a witness (N10) --- */
 
 /* Each node may use the whole budget, so it falls with the lag: it is twice the
  * rate without one, the rate at 1 s, and an eighth of it from 4 s on. */

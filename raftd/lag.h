@@ -1,6 +1,6 @@
 /* Estimates how long each follower and this node's storaged need to catch up,
  * and measures for how long no read was possible (E8). The same estimates give
- * the budget of the log beside a witness (N9). It sends nothing, so an idle
+ * the budget of the log beside a witness (N10). It sends nothing, so an idle
  * cluster stays idle.
  *
  * The time to catch up is the committed bytes that a node lacks, divided by the

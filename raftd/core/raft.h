@@ -318,7 +318,7 @@ enum raft_transfer {
 };
 
 /* How much each node may put into the log, so that a witness keeps up with it
- * (STORAGE.md N9). The core only carries it; raftd/lag.h computes it. */
+ * (STORAGE.md N10). The core only carries it; raftd/lag.h computes it. */
 struct raft_budget {
 	uint32_t bytes_per_sec; /* 0: there is no limit */
 	bool slows_writers;	/* else only file data stays out of the log */

@@ -158,6 +158,7 @@ SIMULATIONS = {
     "cache": ("--scenario cache", 6, 24),
     "owners": ("--scenario owners", 6, 24),
     "thin": ("--scenario thin", 2, 8),
+    "standby": ("--scenario standby", 4, 20),
     "failover": ("--scenario failover", 4, 16),
 }
 SIM = '"$B"/raftfs-sim'

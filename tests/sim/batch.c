@@ -44,6 +44,7 @@ const char *const batch_scenario_names[SCENARIO_COUNT] = {
 	[SCENARIO_OWNERS] = "owners",
 	[SCENARIO_THIN] = "thin",
 	[SCENARIO_FAILOVER] = "failover",
+	[SCENARIO_STANDBY] = "standby",
 };
 
 static struct sim_options options_of(const struct batch *batch, uint64_t seed)
@@ -74,6 +75,8 @@ static struct sim_options options_of(const struct batch *batch, uint64_t seed)
 		options.scenario = (enum sim_scenario)(
 			SCENARIO_FILES +
 			seed / 6 % (SCENARIO_OBJECTS - SCENARIO_FILES));
+	if (options.scenario == SCENARIO_STANDBY)
+		options.has_roles = seed % 2 == 1;
 	/* A node with the real storaged costs much more. */
 	if (!batch->nodes && options.scenario >= SCENARIO_FILES)
 		options.node_count = seed % 5 == 0 ? 5 : 3;

@@ -75,6 +75,7 @@ struct node;
 	X(SNAPSHOTS_INSTALLED, "snapshots installed", true)                    \
 	X(RECALLS, "reads of the disk for a follower", true)                   \
 	X(SNAPSHOTS_FAILED, "snapshot streams broken", true)                   \
+	X(HEALTHY_KILLS, "nodes killed while status was healthy", false)       \
 	X(TORN_TAILS, "torn log tails", true)                                  \
 	X(CACHED_TAILS, "log tails that only the page cache had", true)        \
 	X(HARD_STATE_LOST, "crashes before a hard state was durable", true)    \

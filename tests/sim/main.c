@@ -19,7 +19,7 @@ static const char usage_text[] =
 	"scenarios: mixed calm idle crashes partitions clocks disks changes "
 	"hostile beyond-rho figure-8 forget founders timeline links rates\n"
 	"with the real storaged: files locks delegations leases objects "
-	"copies cache owners failover thin\n"
+	"copies cache owners failover thin standby\n"
 	"with --roles: files objects copies images\n"
 	"A seed fixes everything: same seed and options, same run.\n";
 
@@ -74,7 +74,7 @@ static bool suits_roles(int scenario)
 {
 	return scenario < 0 || scenario == SCENARIO_FILES ||
 	       scenario == SCENARIO_OBJECTS || scenario == SCENARIO_COPIES ||
-	       scenario == SCENARIO_IMAGES;
+	       scenario == SCENARIO_IMAGES || scenario == SCENARIO_STANDBY;
 }
 
 static void parse(struct batch *batch, int argc, char **argv)

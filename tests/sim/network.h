@@ -49,10 +49,12 @@ struct packet {
 struct network {
 	int64_t delay_ns[SIM_NODES_MAX][SIM_NODES_MAX];
 	int blocked[SIM_NODES_MAX][SIM_NODES_MAX];
+	int64_t bytes_per_sec[SIM_NODES_MAX]; /* of entries; 0: no limit */
 	bool drops_entries[SIM_NODES_MAX]; /* of this sender: they are large */
 	struct stream {
 		uint32_t generation;
 		int64_t last_delivery_ns;
+		int64_t busy_until_ns; /* with entries on a thin link */
 		int64_t broken_until_ns;
 		struct event *held; /* stalled messages, in order */
 		uint32_t held_count, held_capacity;

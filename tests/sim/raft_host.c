@@ -71,7 +71,7 @@ static struct raft_config config_of(struct world *world, struct node *node)
 		.inflight_entries_max = profile->inflight_entries,
 		.inflight_bytes_max = 64 * KIB,
 		.log_entries_max = profile->log_entries_max,
-		.log_bytes_max = MIB,
+		.log_bytes_max = profile->log_bytes_max,
 		.margin_entries = profile->snapshot_every % 3 * 16,
 		.margin_bytes = 4 * KIB,
 		.recalls = true,

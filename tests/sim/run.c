@@ -57,6 +57,7 @@ static void draw_profile(struct world *world)
 	if (world->options.scenario == SCENARIO_LINKS)
 		profile->think_ns *= 5;
 	profile->inflight_entries = 64;
+	profile->log_bytes_max = MIB;
 	profile->odd_clocks = world->options.scenario == SCENARIO_RATES;
 	schedules_profile(world);
 	if (world->options.scenario >= SCENARIO_FILES)

@@ -67,6 +67,7 @@ enum sim_scenario {
 	SCENARIO_OWNERS,
 	SCENARIO_THIN,
 	SCENARIO_FAILOVER,
+	SCENARIO_STANDBY,
 	SCENARIO_COUNT
 };
 
@@ -187,6 +188,7 @@ struct world_profile {
 	uint64_t snapshot_every;
 	uint64_t log_entries_max;
 	uint32_t inflight_entries;
+	uint64_t log_bytes_max;
 	int64_t think_ns;
 	bool external; /* timesyncd follows an NTP server as well */
 };

@@ -9,7 +9,7 @@
  * are as short as a batch until the link has shown that it is fast. */
 #define SHORT_WINDOW_BYTES ((uint64_t)COMMAND_INLINE_MAX_BYTES)
 
-#define SPARING_INLINE_BYTES KIB /* beside a slow witness (N9) */
+#define SPARING_INLINE_BYTES KIB /* beside a slow witness (N10) */
 
 /* A recall or an fsync waits about this long for the backlog. */
 #define BACKLOG_NS	  (2 * NS_PER_SEC)

@@ -1,5 +1,5 @@
 /* Keeps what this node puts into the log within the rate that a witness can
- * take (STORAGE.md N9). The leader names that rate.
+ * take (STORAGE.md N10). The leader names that rate.
  *
  * Each command adds to a debt, which the rate pays off. As the debt grows, ever
  * smaller file data becomes chunks, which bypass the witness. Commands wait only

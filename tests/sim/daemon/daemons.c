@@ -52,7 +52,7 @@ static void draw_config(struct world *world, struct config *config)
 	config->raft.lease_ns = world->profile.lease_ns;
 	config->raft.snapshot_after_entries = world->profile.snapshot_every;
 	config->raft.snapshot_after_bytes = MIB / 4;
-	config->raft.log_bytes_max = MIB;
+	config->raft.log_bytes_max = world->profile.log_bytes_max;
 	config->storage.inline_max_bytes =
 		inline_bytes[world_between(world, 0, 3)];
 	config->storage.chunk_bytes = 64 * KIB;
@@ -65,6 +65,11 @@ static void draw_config(struct world *world, struct config *config)
 		world_between(world, 5, 20) * NS_PER_SEC;
 	if (world->options.scenario == SCENARIO_THIN)
 		config->storage.session_timeout_ns = 60 * NS_PER_SEC;
+	if (world->options.scenario == SCENARIO_STANDBY) {
+		config->storage.session_timeout_ns = 60 * NS_PER_SEC;
+		config->storage.inline_max_bytes = 64 * KIB;
+		config->raft.snapshot_after_bytes = 4 * MIB;
+	}
 	config->storage.clients = config->storage.flight = ample;
 	config->storage.sessions = config->storage.open_files = ample;
 	config->objects.scrub_bytes_per_sec = MIB;

@@ -49,6 +49,8 @@ void phases_profile(struct world *world)
 		world->profile.lease_ns = 0;
 	if (world_chance(world, 0.5))
 		world->profile.snapshot_every /= 4;
+	if (world->options.scenario == SCENARIO_STANDBY)
+		world->profile.log_bytes_max = 16 * MIB;
 }
 
 static void inspect(void *ctx)

@@ -40,6 +40,7 @@ struct raftd_side {
 	int new_link_fd;
 	struct compaction compaction;
 	struct condition condition;
+	struct lag lag;
 	uint32_t unfit;			   /* as the core was told */
 	struct snapshot_file newest;	   /* storaged's base */
 	struct raft_snapshot_meta offered; /* not known as committed yet */
@@ -527,6 +528,13 @@ static void check_condition(void *ctx)
 		node_roles_look(node);
 
 	task_post(side->task, CHECK_EVERY_NS, check_condition, side);
+	const struct lag_facts progress = storage_lag_facts(side->storage);
+
+	if (lag_note(&side->lag, &node->host.view, &progress, now_ns))
+		post(side,
+		     (struct raft_event){.type = RAFT_EV_BUDGET,
+					 .budget = side->lag.budget},
+		     0);
 	if (node->host.view.role == RAFT_LEADER)
 		storage_ask(side->storage, now_ns);
 	if (unfit == side->unfit)
@@ -552,6 +560,16 @@ static void on_contradicted(void *ctx, uint64_t index)
 struct lag_facts raftd_side_lag_facts(const struct node *node)
 {
 	return storage_lag_facts(daemon_of(node)->raftd->storage);
+}
+
+struct lag raftd_side_lag(const struct node *node)
+{
+	const struct raftd_side *side = daemon_of(node)->raftd;
+	const struct lag_facts facts = storage_lag_facts(side->storage);
+	struct lag lag = side->lag;
+
+	lag_note(&lag, &node->host.view, &facts, task_raw_ns(side->task));
+	return lag;
 }
 
 static const struct storage_events events_of_storaged = {

@@ -29,4 +29,7 @@ struct lag_facts raftd_side_lag_facts(const struct node *node);
 /* Ask storaged for a checkpoint, as the log's scrubber may at any time. */
 void raftd_side_want_checkpoint(struct node *node);
 
+/* As present_lag() in raftd/control.c. Its raftd must run. */
+struct lag raftd_side_lag(const struct node *node);
+
 #endif

@@ -10,6 +10,7 @@
 #include "tests/sim/daemon/diverge.h"
 #include "tests/sim/daemon/filerot.h"
 #include "tests/sim/daemon/images.h"
+#include "tests/sim/daemon/standby.h"
 #include "tests/sim/daemon/thin.h"
 #include "tests/sim/files/fsload.h"
 #include "tests/sim/client/lock_workload.h"
@@ -77,6 +78,12 @@ static const struct workload *const thin[WORKLOADS_MAX + 1] = {
 	NULL,
 };
 
+/* Failures of nodes while status is healthy. */
+static const struct workload *const standby[WORKLOADS_MAX + 1] = {
+	&standby_workload,
+	NULL,
+};
+
 /* Mounts on nodes go on through other nodes, with their locks. */
 static const struct workload *const failover[WORKLOADS_MAX + 1] = {
 	&lock_workload,
@@ -105,6 +112,8 @@ const struct workload *const *workloads_of(enum sim_scenario scenario)
 		return owners;
 	if (scenario == SCENARIO_THIN)
 		return thin;
+	if (scenario == SCENARIO_STANDBY)
+		return standby;
 	if (scenario == SCENARIO_FAILOVER)
 		return failover;
 	CHECK(scenario == SCENARIO_DELEGATIONS);
