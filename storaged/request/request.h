@@ -93,7 +93,7 @@ struct request {
 	struct command *command; /* owned; changes only */
 	uint32_t tries;
 	bool sync_failed;	    /* its data was staged before, in vain */
-	bool spares_witness;	    /* its small data becomes a chunk (N9) */
+	bool spares_witness;	    /* its small data becomes a chunk (N10) */
 	struct streamed *streamed;  /* server/write_groups.h; or NULL */
 	int64_t waits_since_raw_ns; /* 0: its command never had to wait */
 	/* For core/copies/log_limit.h; 0: not measured. */

@@ -471,7 +471,7 @@ static bool is_local_root(const struct request *request)
 	return request->who.uid == 0 && !request->client->remote;
 }
 
-/* N9: large data adds next to nothing to the log. Others wait for sessions,
+/* N10: large data adds next to nothing to the log. Others wait for sessions,
  * locks and leases, and for the end of a delegation. */
 static bool may_be_slowed(const struct command *command)
 {
@@ -741,7 +741,7 @@ static bool put_into_log(struct request *request)
 	return true;
 }
 
-/* N9: a chunk bypasses the witness only while the data nodes are a majority. */
+/* N10: a chunk bypasses the witness only while the data nodes are a majority. */
 static bool should_spare_witness(const struct request *request)
 {
 	const struct mutation_deps *deps = deps_of(request);

@@ -17,6 +17,7 @@
 #
 #	witness		1000	4		streams, trees and pgbench, with 10 Mbit/s for the witness;
 #						the peer "equal" has three equal nodes
+#	witness_wire	100	0		the streams of wire, with 10 Mbit/s for the witness
 #	witness_size	any	0		the disk and memory of a witness with 10 Mbit/s
 #	witness_back	any	0		the costs of a data node's return in a large tree,
 #						divided by those in the peer "small"
@@ -55,6 +56,7 @@ declare -A table=( # nodes, Mbit/s, ms for a sync, mount options, Mbit/s of a wi
 	[sizes_cpu]="3 0 0 fast"
 	[sizes_link]="3 100 4 fast"
 	[witness]="3 1000 4 fast 10"
+	[witness_wire]="3 100 0 fast 10"
 	[witness_size]="3 0 0 defaults 10"
 	[witness_back]="3 0 0 defaults 0"
 	[chunk_dir]="3 200 20 defaults"

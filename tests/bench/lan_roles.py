@@ -14,7 +14,8 @@ from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from lan_works import STREAM_S, Figures, System, parse_arguments, seconds_of, small_syncs_s, trees, write_stream
+from lan_works import (STREAM_S, Figures, System, parse_arguments, seconds_of, small_syncs_s, streams, trees,
+                       write_stream)
 from scale_rig import FILES_PER_DIR, MIB, Node, execute, files_below, wait_for, words_of
 
 LEADER, FOLLOWER, WITNESS = 1, 2, 3
@@ -199,6 +200,12 @@ def witness_back(cluster: Cluster) -> Lines:
             yield from ((work, turn, name, value) for work, value in come_back(cluster))
 
 
+def witness_wire(cluster: Cluster) -> Lines:
+    """Streams as a share of the data nodes' link."""
+    for turn in range(1, cluster.system.settings.rounds + 1):
+        yield from ((work, turn, "raftfs", value) for work, value in streams(cluster.system, LEADER))
+
+
 def chunk_dir(cluster: Cluster) -> Figures:
     """Syncs a second, by the median wait and by the mean. Only the mean shows rare waits for the slow disk."""
     system = cluster.system
@@ -218,7 +225,8 @@ def once(works: Callable[[Cluster], Figures]) -> Callable[[Cluster], Lines]:
 
 
 ROWS: dict[str, Callable[[Cluster], Lines]] = {"witness": once(witness), "witness_size": once(witness_size),
-                                               "witness_back": witness_back, "chunk_dir": once(chunk_dir)}
+                                               "witness_back": witness_back, "witness_wire": witness_wire,
+                                               "chunk_dir": once(chunk_dir)}
 
 
 def main() -> None:

@@ -136,7 +136,7 @@ def small_syncs_s(path: Path, is_over: Callable[[], bool]) -> list[float]:
     return waits_s
 
 
-def streams(system: System) -> Figures:
+def streams(system: System, syncing_host: int = OTHER_NODE) -> Figures:
     """From a node and from a client, while another node syncs small writes."""
     for place, (host, _) in PLACES.items():
         data = os.urandom(system.link_bytes(STREAM_S))
@@ -144,7 +144,7 @@ def streams(system: System) -> Figures:
         sent = system.sent_bytes(host)
         with ThreadPoolExecutor() as pool:
             stream = pool.submit(seconds_of, write_stream, path, data)
-            waits_s = small_syncs_s(system.mount(OTHER_NODE) / "small", stream.done)
+            waits_s = small_syncs_s(system.mount(syncing_host) / "small", stream.done)
         yield f"{place}.small_syncs", 1 / statistics.median(waits_s)
         yield f"{place}.stream", STREAM_S / stream.result()
         time.sleep(1)  # for the last copy

@@ -31,6 +31,7 @@ BY_ARGUMENTS = '''
     /raftfs-sim --scenario cache --seeds 6
     /raftfs-sim --scenario owners --seeds 6
     /raftfs-sim --scenario thin --seeds 2
+    /raftfs-sim --scenario standby --seeds 4
     /raftfs-sim --scenario failover --seeds 4
     /asan/raftfs-sim --seeds 12
     /asan/raftfs-sim --roles --seeds 14 --minutes 2
@@ -60,6 +61,7 @@ LATER_BY_ARGUMENTS = '''
     check-filesystems TYPES=btrfs
     soak SEED="$FIRST_SEED" MINUTES=10
     soak WITNESS=1 SEED="$FIRST_SEED" MINUTES=10
+    soak WITNESS_MBIT=10 SEED="$FIRST_SEED" MINUTES=10
     soak CHUNK_DISK=1 SEED="$FIRST_SEED" MINUTES=10
     soak-asan SEED="$FIRST_SEED" MINUTES=10
 '''.strip().splitlines() + [f'--seed {first} --seeds 200' for first in range(100000, 102000, 200)]

@@ -109,7 +109,8 @@ soak: deps-soak
 	@B=$B bash tests/real/soak/run.sh $(if $(FROM),--programs '$(FROM)') \
 		--seeds $(if $(filter file,$(origin SEED)),$(VERSION_SEED),$(SEED)) --minutes $(MINUTES) \
 		--jobs $(or $(AT_ONCE),1) --judges '$(JUDGES)' --kinds '$(KINDS)' --faults '$(FAULTS)' \
-		$(if $(filter-out 0,$(WITNESS)),--witness) $(if $(filter-out 0,$(CHUNK_DISK)),--chunk-disk)
+		$(if $(filter-out 0,$(WITNESS)),--witness) --witness-mbit $(or $(WITNESS_MBIT),0) \
+		$(if $(filter-out 0,$(CHUNK_DISK)),--chunk-disk)
 
 .PHONY: soak-asan
 soak-asan:

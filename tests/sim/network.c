@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/check.h"
 #include "tests/sim/node.h"
@@ -52,7 +53,7 @@ void network_reset(struct world *world, uint32_t from, uint32_t to)
 	/* Half of the time what is in flight still arrives, but late. */
 	if (world_chance(world, 0.5))
 		stream->generation++;
-	stream->last_delivery_ns = 0;
+	stream->last_delivery_ns = stream->busy_until_ns = 0;
 	stream->broken_until_ns =
 		world->now_ns + world_between(world, 0, 30 * NS_PER_MS);
 	for (uint32_t i = 0; i < stream->held_count; i++)
@@ -133,6 +134,33 @@ static void overtake(struct world *world, uint32_t from, uint32_t to,
 							NULL)});
 }
 
+/* Only AppendEntries wait for a thin link (E16). Returns the new delay. */
+static int64_t cross_thin_link(struct world *world, uint32_t from, uint32_t to,
+			       const struct raft_message *message,
+			       int64_t after_ns)
+{
+	struct network *network = world->network;
+	struct stream *stream = &network->streams[from][to];
+	const int64_t rate =
+		MAX(network->bytes_per_sec[from], network->bytes_per_sec[to]);
+	int64_t bytes = 0;
+
+	if (message->type != RAFT_MSG_APPEND)
+		return after_ns;
+	if (world->now_ns + after_ns <= stream->busy_until_ns) {
+		overtake(world, from, to, message, after_ns);
+		after_ns = stream->busy_until_ns - world->now_ns + 1;
+	} else if (rate == 0) {
+		return after_ns;
+	}
+	for (uint32_t i = 0; i < message->append.count; i++)
+		bytes += message->append.entries[i].bytes;
+	if (rate != 0)
+		after_ns += bytes * NS_PER_SEC / rate;
+	stream->busy_until_ns = world->now_ns + after_ns;
+	return after_ns;
+}
+
 void network_send_raft(struct world *world, uint32_t from, uint32_t to,
 		       const struct raft_message *message,
 		       const struct fact *const *facts)
@@ -170,7 +198,7 @@ void network_send_raft(struct world *world, uint32_t from, uint32_t to,
 		}
 		stream->last_delivery_ns = world->now_ns + after;
 	}
-	world_post(world, after, event);
+	world_post(world, cross_thin_link(world, from, to, message, after), event);
 }
 
 bool network_arrives(struct world *world, struct event *event)

@@ -142,7 +142,7 @@ struct deleg_core {
 		uint64_t unsynced_bytes; /* written since the last fsync */
 		uint64_t synced_bytes;	 /* by the last fsync that had any */
 		size_t inline_bytes_max; /* less data stays in its batch */
-		int64_t spares_until_raw_ns; /* FileReply.prefers_stores holds */
+		bool is_preferred;	 /* FileReply.prefers_stores */
 		size_t window_bytes; /* of a store; 0: the node takes none */
 		int64_t room_until_raw_ns;
 		uint64_t room_bytes, link_bytes; /* limits of the backlog */

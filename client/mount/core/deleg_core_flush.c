@@ -14,7 +14,6 @@
 #define WALK_DIRS   8u
 
 #define TREE_BYTES_MAX ((size_t)256 * 1024 * 1024)
-#define SPARES_NS (60 * NS_PER_SEC) /* a witness, once it was too slow */
 #define AGAIN_NS       (10 * NS_PER_MS)
 
 #define SLICE_NS	NS_PER_SEC
@@ -446,8 +445,7 @@ void deleg_core_flush_heard(struct deleg_core *core, struct deleg_core_now now,
 	 * for. */
 	if (reply->value != 0)
 		pause_for(core, now.raw_ns, core->pause.max_ns);
-	if (reply->prefers_stores)
-		core->stream.spares_until_raw_ns = now.raw_ns + SPARES_NS;
+	core->stream.is_preferred = reply->prefers_stores;
 	fit_batches(core, flight.slice.bytes, now.raw_ns - flight.since_raw_ns);
 	batch_arrived(core, &flight);
 }

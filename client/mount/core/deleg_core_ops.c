@@ -117,7 +117,7 @@ static enum deleg_core_step perform(struct deleg_core *core,
 		.ts_ns = next_ts_ns(core, change),
 		.raw_ns = now.raw_ns,
 		.window_bytes = change->window_bytes,
-		.inline_bytes_max = deleg_core_store_inline_bytes(core, now),
+		.inline_bytes_max = deleg_core_store_inline_bytes(core),
 		.save = save_copy,
 	};
 	struct performance performance = {core, &out, change};
@@ -355,13 +355,12 @@ static struct command at_size(const struct command *asked, uint64_t size)
 /* A store takes more syncs in turn than a batch. So it pays only for programs
  * that write much and do not wait for it. An append must stay one change. */
 static bool wants_store(const struct deleg_core *core,
-			struct deleg_core_now now,
 			const struct deleg_core_change *change,
 			const struct command *write, uint64_t size)
 {
 	return write->op == COMMAND_WRITE && write->offset >= size &&
 	       write->offset + write->data.bytes >
-		       deleg_core_store_inline_bytes(core, now) &&
+		       deleg_core_store_inline_bytes(core) &&
 	       MAX(core->stream.unsynced_bytes, core->stream.synced_bytes) >
 		       (uint64_t)COMMAND_CHUNK_MAX_BYTES &&
 	       core->long_batches && !change->origin.is_background &&
@@ -432,7 +431,7 @@ static enum deleg_core_step write_known(struct deleg_core *core,
 	const struct command filling = {.op = COMMAND_WRITE,
 					.ino = asked->ino,
 					.data.bytes = asked->length};
-	const bool stores = wants_store(core, now, change, &command, attr.size);
+	const bool stores = wants_store(core, change, &command, attr.size);
 
 	if (stores && !change->has_asked_room &&
 	    now.raw_ns >= core->stream.room_until_raw_ns) {

@@ -58,12 +58,11 @@ size_t deleg_core_store_window_bytes(const struct deleg_core *core)
 		       : MIN(stream->window_bytes, SHORT_WINDOW_BYTES);
 }
 
-size_t deleg_core_store_inline_bytes(const struct deleg_core *core,
-				     struct deleg_core_now now)
+size_t deleg_core_store_inline_bytes(const struct deleg_core *core)
 {
 	const struct deleg_core_stream *stream = &core->stream;
 
-	return now.raw_ns < stream->spares_until_raw_ns
+	return stream->is_preferred
 		       ? MIN(stream->inline_bytes_max, SPARING_INLINE_BYTES)
 		       : stream->inline_bytes_max;
 }

@@ -20,8 +20,7 @@ void deleg_core_store_room(struct deleg_core *core, struct deleg_core_now now,
 size_t deleg_core_store_window_bytes(const struct deleg_core *core);
 
 /* Writes up to this length stay in their batch. */
-size_t deleg_core_store_inline_bytes(const struct deleg_core *core,
-				     struct deleg_core_now now);
+size_t deleg_core_store_inline_bytes(const struct deleg_core *core);
 
 /* Must programs wait, because enough data is on its way? */
 bool deleg_core_store_is_full(const struct deleg_core *core);

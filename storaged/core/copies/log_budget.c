@@ -7,7 +7,10 @@
 
 #define AMPLE_NS  (250 * NS_PER_MS)
 #define BURST_NS  (750 * NS_PER_MS) /* commands wait beyond this debt */
-#define SCARCE_NS (1500 * NS_PER_MS)
+
+#define SCARCE_AFTER_NS	     (1500 * NS_PER_MS)
+#define SCARCE_FOR_NS	     (3600 * NS_PER_SEC)
+#define SCARCE_BYTES_PER_SEC (8 * MIB)
 
 /* The limit for data at AMPLE_NS. It halves with each further step, down to
  * about the size at which a chunk costs the data nodes as much time as the
@@ -50,6 +53,10 @@ void log_budget_update(struct log_budget *budget, uint64_t bytes_per_sec,
 		MIN(budget->debt_bytes, bytes_in(budget, debt_max_ns(budget)));
 	if (debt_ns(budget) < AMPLE_NS)
 		budget->ample_raw_ns = now_raw_ns;
+	if (bytes_per_sec > SCARCE_BYTES_PER_SEC)
+		budget->scarce_until_raw_ns = 0;
+	else if (now_raw_ns - budget->ample_raw_ns > SCARCE_AFTER_NS)
+		budget->scarce_until_raw_ns = now_raw_ns + SCARCE_FOR_NS;
 }
 
 uint64_t log_budget_inline_bytes(const struct log_budget *budget)
@@ -73,5 +80,6 @@ int64_t log_budget_spend(struct log_budget *budget, uint64_t data_bytes)
 
 bool log_budget_is_scarce(const struct log_budget *budget)
 {
-	return budget->paid_raw_ns - budget->ample_raw_ns > SCARCE_NS;
+	return budget->bytes_per_sec != 0 &&
+	       budget->paid_raw_ns < budget->scarce_until_raw_ns;
 }

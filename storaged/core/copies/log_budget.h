@@ -22,6 +22,7 @@ struct log_budget {
 	uint64_t debt_bytes;
 	int64_t paid_raw_ns;
 	int64_t ample_raw_ns; /* the debt was last small */
+	int64_t scarce_until_raw_ns;
 };
 
 /* Call this before the others, with the leader's present word. */
@@ -34,8 +35,9 @@ uint64_t log_budget_inline_bytes(const struct log_budget *budget);
 /* Count a command with so much data. Returns how long it should wait. */
 int64_t log_budget_spend(struct log_budget *budget, uint64_t data_bytes);
 
-/* The debt has been high for longer than the rate of a fast witness needs to
- * rise. Clients that put data into batches should then store it as chunks. */
+/* The rate is low, and a debt has lately lasted for longer than the rate of a
+ * fast witness needs to rise. Clients that gather data in batches should then
+ * store it as chunks: they gather much before a delay can tell them. */
 bool log_budget_is_scarce(const struct log_budget *budget);
 
 #endif

@@ -33,7 +33,7 @@ class Driver:
         self.seed = seed
         self.timeline = Timeline()
         self.lab = Lab(Programs(settings.programs, settings.sickdisk, settings.wall_shim), directory, self.timeline,
-                       seed, Layout(settings.witness, settings.chunk_disk))
+                       seed, Layout(settings.witness, settings.chunk_disk, settings.witness_mbit))
         self.threads: list[threading.Thread] = []
         self.strikes: list[Strike] = []
         self.failures: list[str] = []

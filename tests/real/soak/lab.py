@@ -76,6 +76,7 @@ class Programs:
 class Layout:
     has_witness: bool  # the last node
     has_chunk_disks: bool
+    witness_mbit: int = 0  # of its link, in each direction; 0: no limit
 
 
 def switch_stopped(processes: Callable[[], list[Process]], on: bool) -> None:
@@ -86,6 +87,10 @@ def switch_stopped(processes: Callable[[], list[Process]], on: bool) -> None:
 
 def tc(words: str) -> None:
     Command("tc", *words.split()).must_succeed()
+
+
+def set_class_rate(number: int, rate: str) -> None:
+    tc(f"class replace dev lo parent 1: classid 1:{number} htb rate {rate} burst 128k cburst 128k quantum 65536")
 
 
 class Condition:
@@ -359,6 +364,8 @@ class Lab:
             Command("nft", f"insert rule ip soak out ct state new meta skgid {node.gid}",
                     f"ct mark set {node.gid}").must_succeed()
             node.start()
+        if layout.witness_mbit and not generation:
+            self.limit_link(self.nodes[-1], f"{layout.witness_mbit}mbit")
         timeline.describe = self.describe
         for node in self.nodes:
             timeline.wait(f"{node.name} to serve", node.is_whole_voter)
@@ -370,13 +377,23 @@ class Lab:
         elif self.shaped.count == 1:
             tc("qdisc add dev lo root handle 1: htb")
 
+    def limit_link(self, node: Node, rate: str) -> None:
+        """For the life of the lab. Its hook is the last one, so no fault makes that link faster."""
+        self.shaped.count += 1
+        self.switch_shaped(True)
+        ports = f"{node.first_port}-{node.first_port + NODE_PORTS - 1}"
+        Command("nft", "add table ip far; add chain ip far out { type filter hook postrouting priority 2; }"
+                ).must_succeed()
+        for number, port, direction in (3, "sport", "original"), (4, "dport", "reply"):
+            set_class_rate(number, rate)
+            tc(f"qdisc add dev lo parent 1:{number} bfifo limit 256k")
+            for match in f"th {port} {ports}", f"ct mark {node.gid} ct direction {direction}":
+                Command("nft", f'add rule ip far out {match} meta priority set "1:{number}"').must_succeed()
+
     @contextlib.contextmanager
     def thin_class(self, number: int, rate: str, queue: str) -> Iterator[Callable[[str], None]]:
         """Limits the packets with the priority 1:number; others pass the queue. It yields a setter of the rate."""
-        def set_rate(new_rate: str) -> None:
-            tc(f"class replace dev lo parent 1: classid 1:{number} htb rate {new_rate} burst 128k cburst 128k "
-               "quantum 65536")
-
+        set_rate = functools.partial(set_class_rate, number)
         with self.shaped.held():
             set_rate(rate)
             tc(f"qdisc add dev lo parent 1:{number} bfifo limit {queue}")

@@ -48,11 +48,15 @@ def parse_arguments() -> argparse.Namespace:
     for option, known in ("--judges", [*JUDGES]), ("--kinds", [*KINDS]), ("--faults", [*FAULTS, "none"]):
         parser.add_argument(option, type=names_of(known), default="", help=", ".join(known))
     parser.add_argument("--witness", action="store_true", help="n3 is a witness")
+    parser.add_argument("--witness-mbit", type=int, default=0, help="the same, behind a link of this rate")
     parser.add_argument("--chunk-disk", action="store_true", help="each node has a second disk, for chunk_dir")
     parser.add_argument("--inside", type=Path, help=argparse.SUPPRESS)
     settings = parser.parse_args()
     if not (settings.programs / "raftfs-mount").exists():
         parser.error(f"{settings.programs} has no raftfs-mount; name a build directory")
+    if settings.witness_mbit < 0:
+        parser.error("--witness-mbit must be 0 or more")
+    settings.witness |= settings.witness_mbit > 0
     if not settings.chunk_disk:
         settings.faults = [name for name in settings.faults if name != "chunk-disk-death"]
     if settings.jobs < 1:

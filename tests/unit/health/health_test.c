@@ -1376,6 +1376,39 @@ static void a_witness_may_be_slow_until_writes_need_it(void **state)
 		assert_non_null(fault_with(&verdict, codes[i]));
 }
 
+static void a_lag_is_judged_by_the_time_to_catch_up(void **state)
+{
+	struct verdict verdict;
+	struct scene s;
+	DistributedFs__RaftPeer *third = &s.peer[1][0];
+
+	(void)state;
+	draw_witness(&s);
+	s.stores[0].applied_index = s.stores[2].applied_index = 1;
+	third->lag_ns = 4 * NS_PER_SEC;
+	expect_none(&s);
+	third->lag_ns = 50 * NS_PER_SEC;
+	third->behind_bytes = 50 * MIB;
+	third->taken_bytes_per_sec = MIB;
+	expect_one(&s, FAULT_NODE_BEHIND, "n3", &verdict);
+	assert_non_null(strstr(verdict.faults[0].fault,
+			       "would pause writes for about 50 s"));
+	assert_int_equal(verdict.failure_pause_ns, third->lag_ns);
+	assert_int_equal(verdict.failures_tolerated, 1);
+	third->counts_as_away = true;
+	expect_one(&s, FAULT_NODE_BEHIND, "n3", &verdict);
+	assert_non_null(strstr(verdict.faults[0].effect, "counts as away"));
+	assert_int_equal(verdict.failures_tolerated, 0);
+
+	draw(&s);
+	third->snapshotting = true;
+	expect_one(&s, FAULT_NODE_BEHIND, "n3", &verdict);
+	draw(&s);
+	s.rafts[0].lag_ns = 5 * NS_PER_SEC;
+	expect_one(&s, FAULT_NODE_BEHIND, "n1", &verdict);
+	assert_non_null(strstr(verdict.faults[0].fault, "to apply its log"));
+}
+
 static bool is_silent_when_late(size_t late, enum role role, int64_t heard_ns)
 {
 	struct verdict verdict;
@@ -1601,6 +1634,7 @@ int main(void)
 		cmocka_unit_test(a_new_role_needs_room_on_each_disk),
 		cmocka_unit_test(old_data_with_one_copy_is_told),
 		cmocka_unit_test(a_witness_may_be_slow_until_writes_need_it),
+		cmocka_unit_test(a_lag_is_judged_by_the_time_to_catch_up),
 		cmocka_unit_test(a_full_witness_explains_enospc_in_an_outage),
 		cmocka_unit_test(a_node_that_keeps_all_needs_no_store),
 		cmocka_unit_test(an_unusable_bucket_is_no_copy),
