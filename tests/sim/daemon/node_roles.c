@@ -214,7 +214,9 @@ static void tell(const struct read_back *read_back)
 	struct task *task = task_enter(NULL);
 	const struct daemons *daemons = task->world->daemons;
 
-	daemons->reads_back(daemons->reads_back_ctx, task->node, read_back);
+	if (daemons->reads_back)
+		daemons->reads_back(daemons->reads_back_ctx, task->node,
+				    read_back);
 	task_enter(task);
 }
 

@@ -114,7 +114,8 @@ static void start_writers(struct standby *standby)
 				       .timeout_ns = TIMEOUT_NS,
 				       .first_node = node % world->node_count,
 			       });
-		write_next(writer);
+		writer->timer =
+			port_after(writer->library->port, 0, write_next, writer);
 	}
 }
 
