@@ -121,14 +121,15 @@ static int64_t estimate_ns(const struct lag_gauge *gauge)
 	return gauge->stalled_ns + (int64_t)MIN(ns, (double)LAG_MAX_NS);
 }
 
-/* A burst or a short stall is not judged by the rate from before it. */
+/* A burst is not judged by the rate from before it. Nor is a short stall by the
+ * one step that has ended it. */
 static void judge(struct lag_gauge *gauge, int64_t now_raw_ns)
 {
 	const int64_t age_ns = now_raw_ns - gauge->current_raw_ns;
 
 	gauge->stalled_ns = now_raw_ns - gauge->moved_raw_ns;
 	gauge->lag_ns = estimate_ns(gauge);
-	if (age_ns < YOUNG_NS || gauge->stalled_ns >= age_ns)
+	if (age_ns < YOUNG_NS || gauge->step_count < 2)
 		gauge->lag_ns = MIN(gauge->lag_ns, age_ns);
 }
 
@@ -140,10 +141,13 @@ static void pursue(struct lag_gauge *gauge, uint64_t taken_bytes,
 			     now_raw_ns - gauge->moved_raw_ns);
 	if (taken_bytes > 0 || gauge->behind_bytes == 0 || behind_bytes == 0)
 		gauge->moved_raw_ns = now_raw_ns;
+	gauge->step_count += taken_bytes > 0;
 	if (taken_bytes >= gauge->goal_bytes || behind_bytes == 0) {
 		if (gauge->goal_bytes == 0 || behind_bytes == 0 ||
-		    now_raw_ns - gauge->goal_raw_ns < PROMPT_NS)
+		    now_raw_ns - gauge->goal_raw_ns < PROMPT_NS) {
 			gauge->current_raw_ns = now_raw_ns;
+			gauge->step_count = 0;
+		}
 		gauge->goal_bytes = behind_bytes;
 		gauge->goal_raw_ns = now_raw_ns;
 	} else {

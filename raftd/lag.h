@@ -44,6 +44,7 @@ struct lag_gauge {
 	uint64_t goal_bytes;
 	int64_t goal_raw_ns;
 	int64_t current_raw_ns; /* it last reached a goal promptly */
+	uint64_t step_count;	/* notes with progress since then */
 };
 
 /* All zero at first. */

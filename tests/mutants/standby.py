@@ -5,7 +5,7 @@ MUTATION = 'storaged/server/mutation.c'
 
 SIMULATED = {
     'e8-ignores-lag': ('health/checks_progress.c', 'check_lag(found, node);', '(void)check_lag;'),
-    'e8-by-age': (LAG, 'if (age_ns < YOUNG_NS || gauge->stalled_ns >= age_ns)', 'if (true)'),
+    'e8-by-age': (LAG, 'if (age_ns < YOUNG_NS || gauge->step_count < 2)', 'if (true)'),
     'e8-any-voter': ('health/catch_up.c', 'sorted_ns[majority] : -1', 'sorted_ns[majority - 1] : -1'),
     'n10-no-budget': ('raftd/core/append_entries.c', 'raft->leader_budget = m->append.budget;', ''),
     'n10-never-diverts': (MUTATION, 'request->spares_witness = should_spare_witness(request);',
@@ -15,7 +15,7 @@ SIMULATED = {
     'n11-waits-for-hopeless': (LAG, 'gauge->lag_ns < HOPELESS_NS && gauge->stalled_ns < HOPELESS_STALLED_NS', 'true'),
 }
 TESTED = {
-    'e8-judges-bursts': (LAG, 'if (age_ns < YOUNG_NS || gauge->stalled_ns >= age_ns)', 'if (age_ns < 0)'),
+    'e8-judges-bursts': (LAG, 'if (age_ns < YOUNG_NS || gauge->step_count < 2)', 'if (age_ns < 0)'),
     'n10-needed-witness': (LAG, '2 * data_count > voter_count ? budget', '2 * data_count + 1 >= voter_count ? budget'),
     'n11-waits-for-silent': (LAG, '!was_heard || peer->snapshotting', '(was_heard && false) || peer->snapshotting'),
 }

@@ -412,6 +412,9 @@ static void trim_backlog(const struct world *world, struct node *node,
 
 	first = MIN(MAX(first, host->view.needed_index), covered);
 	first = MIN(first, host->view.catchup_index);
+	/* A snapshot would cross its thin link in no time. */
+	if (world->options.scenario == SCENARIO_STANDBY)
+		first = 0;
 	host->backlog_first = MAX(host->backlog_first, first);
 }
 

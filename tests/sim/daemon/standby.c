@@ -275,7 +275,15 @@ static void kill_when_healthy(struct standby *standby)
 }
 
 /* raftd would hand over from a thin link (E17), which the simulator probes only
- * in another scenario. */
+ * in another scenario. Writers on that node would wait for its log. */
+static bool is_in_use(const struct standby *standby)
+{
+	for (uint32_t i = 0; i < WRITER_COUNT; i++)
+		if (standby->writers[i].library->node == standby->thin->index)
+			return true;
+	return standby->thin->page.role == RAFT_LEADER;
+}
+
 static void begin_round(struct standby *standby, int64_t bytes_per_sec)
 {
 	struct world *world = standby->world;
@@ -283,12 +291,12 @@ static void begin_round(struct standby *standby, int64_t bytes_per_sec)
 	set_load(standby, LOAD_TRICKLE);
 	set_link(standby, 0);
 	advance(world, 5 * NS_PER_SEC);
-	while (standby->thin->page.role == RAFT_LEADER) {
-		node_crash(world, standby->thin, 1u << PROC_RAFTD,
-			   2 * NS_PER_SEC);
-		advance(world, 10 * NS_PER_SEC);
-	}
 	await_health(standby);
+	while (is_in_use(standby)) {
+		node_reboot(world, standby->thin, 2 * TRICKLE_NS);
+		advance(world, 4 * TRICKLE_NS);
+		await_health(standby);
+	}
 	set_link(standby, bytes_per_sec);
 }
 

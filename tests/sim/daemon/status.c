@@ -6,9 +6,11 @@
 
 #include "common/check.h"
 #include "health/health.h"
+#include "proto/control_server.h"
 #include "storaged/storaged.h"
 #include "tests/sim/daemon/daemons.h"
 #include "tests/sim/daemon/raftd_side.h"
+#include "tests/sim/daemon/replace.h"
 
 struct answers {
 	DistributedFs__ControlReply of_supervisor, of_clock, of_raft;
@@ -55,6 +57,14 @@ static void describe_raft(const struct node *node, struct answers *answers)
 		lag_describe(&lag.peers[i], peer);
 		raft->peers[raft->n_peers++] = peer;
 	}
+}
+
+REPLACE(control_server_asker, root_asks);
+
+uint32_t root_asks(const struct control_server *server)
+{
+	(void)server;
+	return 0;
 }
 
 /* The reply of a storaged is static, so this returns a copy. */
@@ -115,6 +125,13 @@ const struct verdict *status_ask(struct world *world)
 	nodes.count = nodes.cluster_size = world->node_count;
 	for (uint32_t i = 0; i < world->node_count; i++)
 		ask_node(&world->nodes[i], &answers[i], &nodes.node[i]);
+	for (uint32_t i = 0; i < world->node_count; i++) {
+		const DistributedFs__StorageStatus *storage =
+			collect_storage(&nodes.node[i]);
+
+		if (storage && storage->file_time_ns != 0)
+			nodes.wall_ns = storage->file_time_ns;
+	}
 	health_check(&nodes, "", &verdict);
 	for (uint32_t i = 0; i < world->node_count; i++)
 		if (nodes.node[i].storage)
