@@ -39,7 +39,8 @@ int64_t catch_up_pause_ns(const DistributedFs__RaftStatus *leader,
 	for (size_t i = 0; i < nodes->count && count < CONFIG_NODES_MAX; i++) {
 		const DistributedFs__RaftStatus *raft =
 			collect_raft(&nodes->node[i]);
-		const struct catch_up lag = catch_up_of(leader, &nodes->node[i]);
+		const struct catch_up lag =
+			catch_up_of(leader, &nodes->node[i]);
 		size_t at = count;
 
 		if (raft == NULL ||

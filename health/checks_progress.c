@@ -7,10 +7,10 @@
 #include "common/output/show.h"
 #include "common/units.h"
 
-#define LAG_NS	       (5 * NS_PER_SEC)
+#define LAG_NS		 (5 * NS_PER_SEC)
 #define STANDBY_READS_NS (30 * NS_PER_SEC)
-#define WENT_BACK_NS   (3600 * NS_PER_SEC) /* for so long each is shown */
-#define WRITES_LOST_NS (24 * 3600 * NS_PER_SEC)
+#define WENT_BACK_NS	 (3600 * NS_PER_SEC) /* for so long each is shown */
+#define WRITES_LOST_NS	 (24 * 3600 * NS_PER_SEC)
 
 static void say_cause(struct verdict_fault *fault, const char *name,
 		      const struct catch_up *lag)
@@ -56,11 +56,11 @@ static void say_pause(const struct findings *found, struct verdict_fault *fault,
 		return;
 	fault->effect = "if another node fails now, writes wait until this one "
 			"has caught up";
-	findings_say(fault->fault + used, sizeof(fault->fault) - used,
-		     "; a failure would pause writes %s%s",
-		     lag->stalled_ns >= LAG_NS ? "until it goes on"
-					       : "for about ",
-		     lag->stalled_ns >= LAG_NS ? "" : show_span(pause_ns, span));
+	findings_say(
+		fault->fault + used, sizeof(fault->fault) - used,
+		"; a failure would pause writes %s%s",
+		lag->stalled_ns >= LAG_NS ? "until it goes on" : "for about ",
+		lag->stalled_ns >= LAG_NS ? "" : show_span(pause_ns, span));
 }
 
 static void check_lag(struct findings *found, const struct collect_node *node)

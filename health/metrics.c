@@ -628,8 +628,9 @@ static void print_catch_up(const struct collect_nodes *nodes, size_t asked,
 
 	if (leader == NULL)
 		return;
-	metrics_text_head(out, "raft_catch_up_seconds",
-			  "Time that this node needs to catch up with the log.");
+	metrics_text_head(
+		out, "raft_catch_up_seconds",
+		"Time that this node needs to catch up with the log.");
 	for (size_t i = 0; i < asked; i++) {
 		metrics_text_begin(out, "raft_catch_up_seconds",
 				   collect_name(&nodes->node[i]));

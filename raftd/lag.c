@@ -14,11 +14,11 @@
 #define AVERAGE_NS (3 * NS_PER_SEC)
 #define LAG_MAX_NS (24 * 3600 * NS_PER_SEC)
 
-#define FIRST_BYTES_PER_SEC  (512 * KIB) /* assumed until more is shown */
-#define BUDGET_MIN	     (64 * KIB)
-#define BUDGET_MAX	     (1024 * MIB)
-#define SILENT_NS	     (2 * NS_PER_SEC)
-#define HOPELESS_NS	     (15 * NS_PER_SEC)
+#define FIRST_BYTES_PER_SEC (512 * KIB) /* assumed until more is shown */
+#define BUDGET_MIN	    (64 * KIB)
+#define BUDGET_MAX	    (1024 * MIB)
+#define SILENT_NS	    (2 * NS_PER_SEC)
+#define HOPELESS_NS	    (15 * NS_PER_SEC)
 #define HOPELESS_STALLED_NS (5 * NS_PER_SEC)
 
 /* storaged repeats an unanswered request for a read index after 3 s. */
@@ -47,8 +47,9 @@ static void mark_commit(struct lag *lag, const struct raft_view *view)
 				marks[count++] = marks[i];
 	}
 	if (now.index > marks[count - 1].index) {
-		if (count < 2 || marks[count - 1].bytes - marks[count - 2].bytes >=
-					 MARK_STEP_BYTES)
+		if (count < 2 ||
+		    marks[count - 1].bytes - marks[count - 2].bytes >=
+			    MARK_STEP_BYTES)
 			count++;
 		marks[count - 1] = now;
 	}
@@ -93,10 +94,9 @@ static void measure_rate(struct lag_gauge *gauge, uint64_t taken_bytes,
 	const double old = (double)gauge->bytes_per_sec;
 
 	if (taken_bytes >= gauge->behind_bytes) {
-		gauge->bytes_per_sec =
-			(uint64_t)MAX(rate, gauge->bytes_per_sec != 0
-						    ? old
-						    : FIRST_BYTES_PER_SEC);
+		gauge->bytes_per_sec = (uint64_t)MAX(
+			rate,
+			gauge->bytes_per_sec != 0 ? old : FIRST_BYTES_PER_SEC);
 		gauge->measured_ns = 0;
 		return;
 	}
@@ -243,19 +243,20 @@ static struct raft_budget witness_budget(struct lag_gauge *gauge,
 	const struct raft_budget received = budget_of(gauge);
 	struct raft_budget budget = stricter(received, peer->budget);
 
-	gauge->is_away =
-		!was_heard || peer->snapshotting || !received.slows_writers ||
-		(peer->budget.bytes_per_sec != 0 && !peer->budget.slows_writers);
+	gauge->is_away = !was_heard || peer->snapshotting ||
+			 !received.slows_writers ||
+			 (peer->budget.bytes_per_sec != 0 &&
+			  !peer->budget.slows_writers);
 	if (gauge->is_away)
 		budget = (struct raft_budget){
-			MIN(budget.bytes_per_sec, received.bytes_per_sec), false};
+			MIN(budget.bytes_per_sec, received.bytes_per_sec),
+			false};
 	return budget;
 }
 
 /* Commits wait for a witness that is needed, so it then needs no budget. */
-static struct raft_budget find_budget(struct lag *lag,
-				      const struct raft_view *view,
-				      int64_t now_raw_ns)
+static struct raft_budget
+find_budget(struct lag *lag, const struct raft_view *view, int64_t now_raw_ns)
 {
 	struct raft_budget budget = {0};
 	uint32_t voter_count = 0, data_count = 0;
@@ -274,8 +275,9 @@ static struct raft_budget find_budget(struct lag *lag,
 		lag->peers[i].is_away = false;
 		voter_count += peer->voter;
 		if (peer->voter && condition & RAFT_UNFIT_WITNESS)
-			budget = stricter(budget, witness_budget(&lag->peers[i],
-								 peer, was_heard));
+			budget = stricter(budget,
+					  witness_budget(&lag->peers[i], peer,
+							 was_heard));
 		else
 			data_count += peer->voter && was_heard;
 	}

@@ -31,7 +31,8 @@ struct lag_facts {
 /* The progress of one consumer of the log. */
 struct lag_gauge {
 	int64_t lag_ns;	    /* the time to catch up; 0: it lacks nothing */
-	int64_t stalled_ns; /* it has taken nothing for so long; part of lag_ns */
+	int64_t stalled_ns; /* it has taken nothing for so long; part of lag_ns
+			     */
 	uint64_t behind_bytes;
 	uint64_t bytes_per_sec; /* 0: not measured */
 	bool is_away;		/* a witness for which no writer is slowed */
@@ -39,7 +40,7 @@ struct lag_gauge {
 	uint32_t node;
 	uint64_t index, base_sent_bytes; /* at the last note */
 	int64_t moved_raw_ns; /* it last took something, or lacked nothing */
-	int64_t measured_ns;  /* the weight of bytes_per_sec; 0: a lower bound */
+	int64_t measured_ns; /* the weight of bytes_per_sec; 0: a lower bound */
 	/* The goal is what the node lacked when it reached its previous one. */
 	uint64_t goal_bytes;
 	int64_t goal_raw_ns;

@@ -487,9 +487,10 @@ static bool may_be_slowed(const struct command *command)
 static int64_t spend_budget(const struct request *request)
 {
 	const struct command *command = request->command;
-	const int64_t delay_ns = log_budget_spend(
-		budget_of(request), command->data.bytes + command->ranges.bytes +
-					    command->name.bytes);
+	const int64_t delay_ns =
+		log_budget_spend(budget_of(request),
+				 command->data.bytes + command->ranges.bytes +
+					 command->name.bytes);
 
 	if (delay_ns == 0 || !may_be_slowed(command))
 		return 0;
@@ -519,8 +520,9 @@ static void submit(struct request *request)
 		 (command->op == COMMAND_WRITE_RANGES &&
 		  command->set_mask != 0));
 	if (!dating_before(deps->dating, command, on_dated, request))
-		submit_command_after(deps->submit, command, spend_budget(request),
-				     on_submitted, request);
+		submit_command_after(deps->submit, command,
+				     spend_budget(request), on_submitted,
+				     request);
 }
 
 static void fail_upload(struct request *request, enum rfs_err err)
@@ -741,7 +743,8 @@ static bool put_into_log(struct request *request)
 	return true;
 }
 
-/* N10: a chunk bypasses the witness only while the data nodes are a majority. */
+/* N10: a chunk bypasses the witness only while the data nodes are a majority.
+ */
 static bool should_spare_witness(const struct request *request)
 {
 	const struct mutation_deps *deps = deps_of(request);

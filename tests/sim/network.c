@@ -198,7 +198,8 @@ void network_send_raft(struct world *world, uint32_t from, uint32_t to,
 		}
 		stream->last_delivery_ns = world->now_ns + after;
 	}
-	world_post(world, cross_thin_link(world, from, to, message, after), event);
+	world_post(world, cross_thin_link(world, from, to, message, after),
+		   event);
 }
 
 bool network_arrives(struct world *world, struct event *event)

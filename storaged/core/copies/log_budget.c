@@ -5,8 +5,8 @@
 
 #define COMMAND_BYTES 160u /* of an entry without data, about */
 
-#define AMPLE_NS  (250 * NS_PER_MS)
-#define BURST_NS  (750 * NS_PER_MS) /* commands wait beyond this debt */
+#define AMPLE_NS (250 * NS_PER_MS)
+#define BURST_NS (750 * NS_PER_MS) /* commands wait beyond this debt */
 
 #define SCARCE_AFTER_NS	     (1500 * NS_PER_MS)
 #define SCARCE_FOR_NS	     (3600 * NS_PER_SEC)
@@ -65,7 +65,8 @@ uint64_t log_budget_inline_bytes(const struct log_budget *budget)
 
 	if (excess_ns < 0)
 		return UINT64_MAX;
-	return INLINE_FIRST_BYTES >> MIN(excess_ns / INLINE_STEP_NS, INLINE_STEPS);
+	return INLINE_FIRST_BYTES >>
+	       MIN(excess_ns / INLINE_STEP_NS, INLINE_STEPS);
 }
 
 int64_t log_budget_spend(struct log_budget *budget, uint64_t data_bytes)

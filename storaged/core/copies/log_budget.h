@@ -2,8 +2,9 @@
  * take (STORAGE.md N10). The leader names that rate.
  *
  * Each command adds to a debt, which the rate pays off. As the debt grows, ever
- * smaller file data becomes chunks, which bypass the witness. Commands wait only
- * if the debt still grows. A light writer causes no debt, and notices nothing.
+ * smaller file data becomes chunks, which bypass the witness. Commands wait
+ * only if the debt still grows. A light writer causes no debt, and notices
+ * nothing.
  */
 #ifndef RAFTFS_STORAGED_CORE_COPIES_LOG_BUDGET_H
 #define RAFTFS_STORAGED_CORE_COPIES_LOG_BUDGET_H

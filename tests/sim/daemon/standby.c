@@ -68,8 +68,9 @@ static void on_written(void *ctx, struct call *call)
 	standby->done_count++;
 	standby->answered_begun_ns =
 		MAX(standby->answered_begun_ns, writer->begun_ns);
-	writer->timer = port_after(writer->library->port,
-				   MAX(every_ns - took_ns, 0), write_next, writer);
+	writer->timer =
+		port_after(writer->library->port, MAX(every_ns - took_ns, 0),
+			   write_next, writer);
 }
 
 static void write_next(void *ctx)
@@ -102,8 +103,8 @@ static void start_writers(struct standby *standby)
 
 	for (uint32_t i = 0; i < WRITER_COUNT; i++) {
 		struct writer_state *writer = &standby->writers[i];
-		const uint32_t node = standby->thin->index + 1 +
-				      i % (world->node_count - 1);
+		const uint32_t node =
+			standby->thin->index + 1 + i % (world->node_count - 1);
 
 		snprintf(writer->name, sizeof(writer->name), "writer%u", i);
 		writer->standby = standby;
@@ -114,8 +115,8 @@ static void start_writers(struct standby *standby)
 				       .timeout_ns = TIMEOUT_NS,
 				       .first_node = node % world->node_count,
 			       });
-		writer->timer =
-			port_after(writer->library->port, 0, write_next, writer);
+		writer->timer = port_after(writer->library->port, 0, write_next,
+					   writer);
 	}
 }
 
@@ -189,7 +190,8 @@ static void await_health(struct standby *standby)
 static void expect_speed(struct standby *standby, uint64_t count_before,
 			 int64_t duration_ns, const char *invariant)
 {
-	const uint64_t offered = WRITER_COUNT * (uint64_t)(duration_ns / FLOOD_NS);
+	const uint64_t offered =
+		WRITER_COUNT * (uint64_t)(duration_ns / FLOOD_NS);
 	const uint64_t done = standby->done_count - count_before;
 
 	if (done < offered * 3 / 4)
@@ -305,7 +307,8 @@ static void begin_round(struct standby *standby, int64_t bytes_per_sec)
 static void thin_round(struct standby *standby, enum load load)
 {
 	struct world *world = standby->world;
-	const bool is_whole = load == LOAD_ATTRIBUTES || world_chance(world, 0.6);
+	const bool is_whole =
+		load == LOAD_ATTRIBUTES || world_chance(world, 0.6);
 
 	begin_round(standby, world_between(world, 200, 300) * (int64_t)KIB);
 	const uint64_t count_before = standby->done_count;
@@ -338,7 +341,8 @@ static void hopeless_round(struct standby *standby)
 	    verdict->failures_tolerated != world->node_count / 2 - 1)
 		world_violate(world, 0, "witness-hopeless",
 			      "status tolerates %u failures: %s",
-			      verdict->failures_tolerated, first_fault(verdict));
+			      verdict->failures_tolerated,
+			      first_fault(verdict));
 }
 
 static void run_script(struct world *world, void *ctx)
@@ -348,9 +352,9 @@ static void run_script(struct world *world, void *ctx)
 		world->options.has_roles ? node_roles_now(world).witnesses : 0;
 
 	standby->is_witness = witnesses != 0;
-	standby->thin = &world->nodes[standby->is_witness
-					      ? __builtin_ctz(witnesses)
-					      : world_between(world, 0, 2)];
+	standby->thin =
+		&world->nodes[standby->is_witness ? __builtin_ctz(witnesses)
+						  : world_between(world, 0, 2)];
 	start_writers(standby);
 	thin_round(standby, LOAD_DATA);
 	thin_round(standby, LOAD_ATTRIBUTES);

@@ -22,7 +22,8 @@ struct answers {
 
 static char *name_of(const struct world *world, uint32_t id)
 {
-	return id == RAFT_NOBODY ? "" : world->daemons->config.nodes[id - 1].name;
+	return id == RAFT_NOBODY ? ""
+				 : world->daemons->config.nodes[id - 1].name;
 }
 
 /* As fill() in raftd/control.c. */
@@ -79,11 +80,14 @@ static DistributedFs__ControlReply *ask_storaged(const struct daemon *daemon)
 	CHECK(control_reply(&daemon->storaged->control, &request, &reply) ==
 	      RFS_ERR_OK);
 	task_enter(before);
-	uint8_t *image = malloc(protobuf_c_message_get_packed_size(&reply.base));
+	uint8_t *image =
+		malloc(protobuf_c_message_get_packed_size(&reply.base));
 
 	CHECK(image);
-	DistributedFs__ControlReply *copy = distributed_fs__control_reply__unpack(
-		NULL, protobuf_c_message_pack(&reply.base, image), image);
+	DistributedFs__ControlReply *copy =
+		distributed_fs__control_reply__unpack(
+			NULL, protobuf_c_message_pack(&reply.base, image),
+			image);
 
 	free(image);
 	CHECK(copy);

@@ -171,7 +171,8 @@ static void only_a_spare_witness_has_a_budget(void **state)
 	assert_int_equal(s.lag.budget.bytes_per_sec, 0);
 	s.view.peers[SLOW].condition = RAFT_UNFIT_WITNESS;
 	run(1, MIB);
-	assert_true(s.lag.budget.bytes_per_sec > 0 && s.lag.budget.slows_writers);
+	assert_true(s.lag.budget.bytes_per_sec > 0 &&
+		    s.lag.budget.slows_writers);
 	s.is_silent[1] = true;
 	run(3, MIB);
 	assert_int_equal(s.lag.budget.bytes_per_sec, 0);

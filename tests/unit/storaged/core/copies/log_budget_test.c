@@ -17,8 +17,8 @@ struct tally {
 static struct log_budget budget;
 static int64_t now_ns;
 
-static struct tally write_for_a_minute(uint64_t rate, bool slows, uint64_t bytes,
-				       bool is_data)
+static struct tally write_for_a_minute(uint64_t rate, bool slows,
+				       uint64_t bytes, bool is_data)
 {
 	const int64_t end_ns = now_ns + 60 * NS_PER_SEC;
 	struct tally tally = {0};
@@ -65,10 +65,11 @@ static void data_bypasses_the_log_and_does_not_wait(void **state)
 static void the_rest_waits_unless_the_witness_is_away(void **state)
 {
 	(void)state;
-	assert_in_range(write_for_a_minute(MIB, true, 4 * KIB, false).logged_bytes,
-			55 * MIB, 61 * MIB);
-	assert_int_equal(write_for_a_minute(MIB, false, 4 * KIB, false).waited_ns,
-			 0);
+	assert_in_range(
+		write_for_a_minute(MIB, true, 4 * KIB, false).logged_bytes,
+		55 * MIB, 61 * MIB);
+	assert_int_equal(
+		write_for_a_minute(MIB, false, 4 * KIB, false).waited_ns, 0);
 }
 
 static void scarcity_is_remembered_until_the_rate_is_high(void **state)
