@@ -309,6 +309,19 @@ struct transfer *transfer_new(struct ev_loop *ev, const struct roster *roster,
 	return transfer;
 }
 
+struct lag_facts transfer_lag_facts(const struct transfer *transfer,
+				    const struct raft_view *view)
+{
+	struct lag_facts facts = storage_lag_facts(transfer->storage);
+	uint64_t bytes;
+
+	facts.base_bytes = transfer_base_bytes(transfer);
+	for (uint32_t i = 0; i < view->peer_count; i++)
+		transfer_progress(transfer, view->peers[i].id,
+				  &facts.base_sent_bytes[i], &bytes);
+	return facts;
+}
+
 void transfer_free(struct transfer *transfer)
 {
 	if (transfer == NULL)

@@ -359,19 +359,6 @@ bool transfer_progress(const struct transfer *transfer, uint32_t node,
 	return false;
 }
 
-struct lag_facts transfer_lag_facts(const struct transfer *transfer,
-				    const struct raft_view *view)
-{
-	struct lag_facts facts = storage_lag_facts(transfer->storage);
-	uint64_t bytes;
-
-	facts.base_bytes = transfer_base_bytes(transfer);
-	for (uint32_t i = 0; i < view->peer_count; i++)
-		transfer_progress(transfer, view->peers[i].id,
-				  &facts.base_sent_bytes[i], &bytes);
-	return facts;
-}
-
 static void keep_going(struct transfer *transfer, struct outgoing *out,
 		       int64_t now_raw_ns)
 {

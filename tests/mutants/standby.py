@@ -22,3 +22,5 @@ TESTED = {
 
 MUTANTS = SIMULATED | TESTED
 ASKED = dict.fromkeys(SIMULATED, ['--scenario', 'standby']) | dict.fromkeys(TESTED, 'raftd/lag_test')
+# A wrong verdict must show by its consequence for the clients.
+ASKED['e8-ignores-lag'] = ['--scenario', 'standby', '--skip', 'witness-hopeless,pause-told']

@@ -158,7 +158,7 @@ SIMULATIONS = {
     "cache": ("--scenario cache", 6, 24),
     "owners": ("--scenario owners", 6, 24),
     "thin": ("--scenario thin", 2, 8),
-    "standby": ("--scenario standby", 4, 20),
+    "standby": ("--scenario standby", 10, 60),
     "failover": ("--scenario failover", 4, 16),
 }
 SIM = '"$B"/raftfs-sim'

@@ -31,7 +31,7 @@ BY_ARGUMENTS = '''
     /raftfs-sim --scenario cache --seeds 6
     /raftfs-sim --scenario owners --seeds 6
     /raftfs-sim --scenario thin --seeds 2
-    /raftfs-sim --scenario standby --seeds 4
+    /raftfs-sim --scenario standby --seeds 10
     /raftfs-sim --scenario failover --seeds 4
     /asan/raftfs-sim --seeds 12
     /asan/raftfs-sim --roles --seeds 14 --minutes 2

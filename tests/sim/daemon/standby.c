@@ -308,7 +308,7 @@ static void thin_round(struct standby *standby, enum load load)
 {
 	struct world *world = standby->world;
 	const bool is_whole =
-		load == LOAD_ATTRIBUTES || world_chance(world, 0.6);
+		load == LOAD_ATTRIBUTES || world->options.seed / 2 % 3 != 2;
 
 	begin_round(standby, world_between(world, 200, 300) * (int64_t)KIB);
 	const uint64_t count_before = standby->done_count;
