@@ -8,6 +8,7 @@
 #include "common/units.h"
 
 #define LAG_NS		 (5 * NS_PER_SEC)
+#define UNTOLD_ENTRIES	 1000u
 #define STANDBY_READS_NS (30 * NS_PER_SEC)
 #define WENT_BACK_NS	 (3600 * NS_PER_SEC) /* for so long each is shown */
 #define WRITES_LOST_NS	 (24 * 3600 * NS_PER_SEC)
@@ -63,6 +64,25 @@ static void say_pause(const struct findings *found, struct verdict_fault *fault,
 		lag->stalled_ns >= LAG_NS ? "" : show_span(pause_ns, span));
 }
 
+/* Only the leader's raftd knows the size of what a follower lacks. */
+static void check_untold_lag(struct findings *found,
+			     const struct collect_node *node)
+{
+	const uint64_t applied_index = collect_storage(node)->applied_index;
+	const char *name = collect_name(node);
+
+	if (applied_index + UNTOLD_ENTRIES >= found->leader->commit_index)
+		return;
+	struct verdict_fault *fault =
+		findings_add(found, FAULT_NODE_BEHIND, name);
+
+	SAY(fault->fault,
+	    "%s: is %" PRIu64 " entries behind; the leader's raftd has not "
+	    "told how long that takes",
+	    name, found->leader->commit_index - applied_index);
+	SAY(fault->next, "on %s: raftfs status", found->leader_name);
+}
+
 static void check_lag(struct findings *found, const struct collect_node *node)
 {
 	const char *name = collect_name(node);
@@ -106,7 +126,10 @@ void checks_progress(struct findings *found, const struct collect_node *node)
 	/* Other faults explain these cases. */
 	if (found->leader == NULL || storage == NULL || !storage->attached)
 		return;
-	check_lag(found, node);
+	if (found->leader->from_page)
+		check_untold_lag(found, node);
+	else
+		check_lag(found, node);
 	const int64_t limit_ns =
 		findings_is_standby(found, name) ? STANDBY_READS_NS : LAG_NS;
 

@@ -264,7 +264,7 @@ mkdir -p "$D/disk"
 echo "$WITNESS_SYNC_MS" >"$D/disk/witness_ms"
 trap 'tail -n 5 "$D/setup.log" >&2' ERR
 make_hosts
-if [[ $ROWS = *wire* ]]; then
+if [[ " $ROWS " = *" wire "* ]]; then
 	count_flushes node 2
 	count_flushes client 6
 fi

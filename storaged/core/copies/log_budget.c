@@ -47,10 +47,16 @@ void log_budget_update(struct log_budget *budget, uint64_t bytes_per_sec,
 	budget->debt_bytes -=
 		MIN(bytes_in(budget, passed_ns), budget->debt_bytes);
 	budget->paid_raw_ns = now_raw_ns;
+	/* A lower rate must not turn an accepted debt into a delay. */
+	const int64_t owed_ns = debt_ns(budget);
+	const bool falls = bytes_per_sec < budget->bytes_per_sec;
+
 	budget->bytes_per_sec = bytes_per_sec;
 	budget->slows_writers = slows_writers;
-	budget->debt_bytes =
-		MIN(budget->debt_bytes, bytes_in(budget, debt_max_ns(budget)));
+	if (falls || owed_ns > debt_max_ns(budget))
+		budget->debt_bytes = MIN(
+			budget->debt_bytes,
+			bytes_in(budget, MIN(owed_ns, debt_max_ns(budget))));
 	if (debt_ns(budget) < AMPLE_NS)
 		budget->ample_raw_ns = now_raw_ns;
 	if (bytes_per_sec > SCARCE_BYTES_PER_SEC)

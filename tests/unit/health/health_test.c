@@ -1404,6 +1404,11 @@ static void a_lag_is_judged_by_the_time_to_catch_up(void **state)
 	third->snapshotting = true;
 	expect_one(&s, FAULT_NODE_BEHIND, "n3", &verdict);
 	draw(&s);
+	s.rafts[1].from_page = true;
+	s.stores[2].applied_index = 1;
+	health_check(&s.nodes, "", &verdict);
+	assert_non_null(fault_with(&verdict, FAULT_NODE_BEHIND));
+	draw(&s);
 	s.rafts[0].lag_ns = 5 * NS_PER_SEC;
 	expect_one(&s, FAULT_NODE_BEHIND, "n1", &verdict);
 	assert_non_null(strstr(verdict.faults[0].fault, "to apply its log"));

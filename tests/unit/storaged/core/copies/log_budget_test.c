@@ -72,6 +72,14 @@ static void the_rest_waits_unless_the_witness_is_away(void **state)
 		write_for_a_minute(MIB, false, 4 * KIB, false).waited_ns, 0);
 }
 
+static void a_falling_rate_delays_no_writer_of_data(void **state)
+{
+	(void)state;
+	write_for_a_minute(MIB, true, 60 * KIB, true);
+	log_budget_update(&budget, MIB / 16, true, now_ns);
+	assert_int_equal(log_budget_spend(&budget, 0), 0);
+}
+
 static void scarcity_is_remembered_until_the_rate_is_high(void **state)
 {
 	(void)state;
@@ -90,6 +98,7 @@ int main(void)
 		cmocka_unit_test(a_light_writer_or_no_limit_changes_nothing),
 		cmocka_unit_test(data_bypasses_the_log_and_does_not_wait),
 		cmocka_unit_test(the_rest_waits_unless_the_witness_is_away),
+		cmocka_unit_test(a_falling_rate_delays_no_writer_of_data),
 		cmocka_unit_test(scarcity_is_remembered_until_the_rate_is_high),
 	};
 
