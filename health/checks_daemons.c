@@ -109,7 +109,8 @@ static const char *last_exit(const DistributedFs__ChildStatus *child,
 	return text;
 }
 
-static void add_unstable(struct findings *found, const struct collect_node *node,
+static void add_unstable(struct findings *found,
+			 const struct collect_node *node,
 			 const DistributedFs__ChildStatus *child)
 {
 	struct verdict_fault *fault =

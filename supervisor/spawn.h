@@ -20,8 +20,8 @@ struct spawn {
 	int64_t watchdog_ns;	 /* its WATCHDOG_USEC; 0: none */
 	int channel_fd; /* becomes descriptor 3 (HANDOUT_FD); -1: none */
 	int cgroup_fd;	/* directory to be born in; -1: ours */
-	/* In the journal, its lines have the name argv[0]. The caller then takes
-	 * its exit with streams_take_exit(). */
+	/* In the journal, its lines have the name argv[0]. The caller then
+	 * takes its exit with streams_take_exit(). */
 	bool has_own_name;
 };
 

@@ -37,7 +37,8 @@ int streams_open(const char *program)
 			 program, LOG_DAEMON | LOG_ERR);
 
 	if (fd >= 0 &&
-	    getpeername(STDERR_FILENO, (struct sockaddr *)&where, &bytes) == 0 &&
+	    getpeername(STDERR_FILENO, (struct sockaddr *)&where, &bytes) ==
+		    0 &&
 	    connect(fd, (struct sockaddr *)&where, bytes) == 0 &&
 	    send(fd, header, (size_t)length, MSG_NOSIGNAL) == length)
 		return fd;

@@ -47,9 +47,9 @@ void journal_detect(void)
 {
 	has_unit_stream = getenv(JOURNAL_OWN_VARIABLE) != NULL &&
 			  is_stream(STDOUT_FILENO, "JOURNAL_STREAM");
-	has_stream = is_stream(STDERR_FILENO, has_unit_stream
-						      ? JOURNAL_OWN_VARIABLE
-						      : "JOURNAL_STREAM");
+	has_stream =
+		is_stream(STDERR_FILENO, has_unit_stream ? JOURNAL_OWN_VARIABLE
+							 : "JOURNAL_STREAM");
 	/* journald drops an empty line, but notes the unit of its writer. */
 	if (has_stream && has_unit_stream)
 		(void)write_all(STDERR_FILENO, "\n", 1);
@@ -65,10 +65,10 @@ static bool put(int fd, int priority, const char *name, const char *text,
 		size_t bytes)
 {
 	char line[PIPE_BUF + NAME_MAX];
-	const int length = snprintf(line, sizeof(line), "<%d>%.64s%s%.*s",
-				    priority, name, name[0] != '\0' ? ": " : "",
-				    (int)(bytes < PIPE_BUF ? bytes : PIPE_BUF),
-				    text);
+	const int length =
+		snprintf(line, sizeof(line), "<%d>%.64s%s%.*s", priority, name,
+			 name[0] != '\0' ? ": " : "",
+			 (int)(bytes < PIPE_BUF ? bytes : PIPE_BUF), text);
 
 	return write_all(fd, line, (size_t)length);
 }

@@ -11,8 +11,9 @@
 /* Processor time of all its threads; -1: there is no such process. */
 int64_t procinfo_cpu_ns(pid_t pid);
 
-/* Whether one of its threads runs or waits for a processor, also in a cgroup that
- * has used up its quota. False if that is not known. This call allocates. */
+/* Whether one of its threads runs or waits for a processor, also in a cgroup
+ * that has used up its quota. False if that is not known. This call allocates.
+ */
 bool procinfo_is_busy(pid_t pid);
 
 /* 0: not known. */

@@ -152,7 +152,8 @@ int main(void)
 		cmocka_unit_test(a_line_has_only_its_priority_and_text),
 		cmocka_unit_test(an_inherited_variable_changes_nothing),
 		cmocka_unit_test(messages_of_commands_get_priorities),
-		cmocka_unit_test(the_stream_of_the_unit_takes_what_does_not_fit),
+		cmocka_unit_test(
+			the_stream_of_the_unit_takes_what_does_not_fit),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

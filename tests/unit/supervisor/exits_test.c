@@ -83,7 +83,8 @@ static void the_last_two_recent_errors_outlive_their_process(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(only_a_kill_at_that_time_is_put_down_to_memory),
+		cmocka_unit_test(
+			only_a_kill_at_that_time_is_put_down_to_memory),
 		cmocka_unit_test(
 			the_last_two_recent_errors_outlive_their_process),
 	};
