@@ -306,6 +306,10 @@ static enum rfs_err answer(const struct control_deps *deps,
 	err = query_state(&kv, &state);
 	if (err == RFS_ERR_OK) {
 		fill(deps, &state);
+		/* The view includes an open batch, whose chunks are not awaited
+		 * yet. A peer would count them as copies (E11). */
+		if (request->copies != NULL)
+			status.applied_index = state_applied(deps->state);
 		status.files_lacking = missing_files(deps->data.missing, &kv);
 		fill_roles(deps, &kv);
 		mutestatus_fill(&kv, &status);

@@ -44,3 +44,8 @@ BY_SALVAGE_TEST = {
 }
 MUTANTS.update(BY_SALVAGE_TEST)
 ASKED.update(dict.fromkeys(BY_SALVAGE_TEST, 'storaged/data/salvage_test'))
+
+# E11: a node reports entries as applied whose chunks it does not await yet.
+MUTANTS['e11-open-batch'] = ('storaged/status/control.c', 'status.applied_index = state_applied(deps->state);',
+                             'status.applied_index = state.applied_index;')
+ASKED['e11-open-batch'] = 'storaged/data/backfill_test'

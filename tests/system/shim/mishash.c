@@ -30,6 +30,7 @@ int EVP_Digest(const void *data, size_t count, unsigned char *md,
 
 	if (trigger && count >= strlen(mark) &&
 	    memcmp(data, mark, strlen(mark)) == 0 && unlink(trigger) == 0)
-		memset(md, 0x5a, 32); /* so that only equal copies prove it wrong */
+		memset(md, 0x5a,
+		       32); /* so that only equal copies prove it wrong */
 	return result;
 }

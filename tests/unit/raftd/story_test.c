@@ -26,6 +26,7 @@
  *	disk node=1 ms=200		from now on a sync takes so long
  *	wrong node=1 ms=9		its page is late by that; does not know
  *	full node=1 | well node=1	its host's word: the disk is full
+ *	hung node=1			its host's word: storaged hangs
  *	snapshot node=1
  *	lease node=1 ms=400		its configuration says so now
  *	transfer node=1 to=2 | force node=1 to=2
@@ -230,6 +231,8 @@ static void command_run(struct cluster **cluster, const char *line)
 	else if (strcmp(verb, "full") == 0 || strcmp(verb, "well") == 0)
 		cluster_host(*cluster, node,
 			     verb[0] == 'f' ? RAFT_UNFIT_DISK_FULL : 0);
+	else if (strcmp(verb, "hung") == 0)
+		cluster_host(*cluster, node, RAFT_UNFIT_HUNG);
 	else if (strcmp(verb, "transfer") == 0)
 		cluster_transfer(*cluster, node, number(line, "to", 0));
 	else if (strcmp(verb, "force") == 0)

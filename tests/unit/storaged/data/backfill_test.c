@@ -13,7 +13,9 @@
 #include "storaged/data/backfill.h"
 #include "storaged/data/chunk_gc.h"
 #include "storaged/data/readchunk.h"
+#include "storaged/log/applier.h"
 #include "storaged/log/checkpoint.h"
+#include "storaged/peer/cluster.h"
 #include "storaged/store/chunk_diff.h"
 #include "storaged/store/chunks.h"
 #include "storaged/store/state.h"
@@ -362,6 +364,47 @@ static void a_base_changes_new_chunks_and_those_with_another_hash(void **state)
 	assert_true(ids.list[1].first == reused && ids.list[1].last == reused);
 }
 
+static uint64_t reported_index;
+
+static void on_report(void *ctx, const DistributedFs__StorageStatus *status)
+{
+	(void)ctx;
+	assert_non_null(status);
+	reported_index = status->applied_index;
+}
+
+static bool has_reported(struct trio *trio)
+{
+	(void)trio;
+	return reported_index != 0;
+}
+
+/* The chunks of an open batch are not awaited yet. */
+static void a_report_of_copies_leaves_an_open_batch_out(void **state)
+{
+	struct trio *trio = trio_new(3);
+	DistributedFs__ControlRequest request =
+		DISTRIBUTED_FS__CONTROL_REQUEST__INIT;
+	DistributedFs__CopiesRequest copies =
+		DISTRIBUTED_FS__COPIES_REQUEST__INIT;
+	struct machine_entry entry = {.term = 1, .epoch = 1};
+
+	(void)state;
+	trio_until(trio, trio_all_applied);
+	applier_commit(third(trio)->applier);
+	entry.index = state_applied(third(trio)->state) + 1;
+	entry.ts_ns = (int64_t)entry.index * NS_PER_MS;
+	assert_int_equal(state_apply(third(trio)->state, &entry), RFS_ERR_OK);
+	request.copies = &copies;
+	assert_int_equal(cluster_ask_report(trio->nodes[0].s.cluster, 3,
+					    &request, on_report, NULL),
+			 RFS_ERR_OK);
+	trio_until(trio, has_reported);
+	assert_true(reported_index <= state_applied(third(trio)->state));
+	state_abort(third(trio)->state);
+	trio_free(trio);
+}
+
 int main(void)
 {
 #define TRIO_TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
@@ -377,6 +420,7 @@ int main(void)
 		TRIO_TEST(a_node_is_whole_only_without_foreign_copies),
 		TRIO_TEST(foreign_files_fail_no_write),
 		TRIO_TEST(granted_ids_stay_unproven),
+		cmocka_unit_test(a_report_of_copies_leaves_an_open_batch_out),
 		TRIO_TEST(
 			a_base_changes_new_chunks_and_those_with_another_hash),
 	};

@@ -1,4 +1,5 @@
-/* The writing node computes a wrong hash, and leaves before anybody notices (E5).
+/* The writing node computes a wrong hash, and leaves before anybody notices
+ * (E5).
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -16,8 +17,10 @@
 static uint8_t data[BYTES];
 static atomic_uint wrong_bytes; /* of the next hash of that data */
 
-void __real_hash_bytes(const void *from, size_t bytes, uint8_t hash[HASH_BYTES]);
-void __wrap_hash_bytes(const void *from, size_t bytes, uint8_t hash[HASH_BYTES]);
+void __real_hash_bytes(const void *from, size_t bytes,
+		       uint8_t hash[HASH_BYTES]);
+void __wrap_hash_bytes(const void *from, size_t bytes,
+		       uint8_t hash[HASH_BYTES]);
 
 void __wrap_hash_bytes(const void *from, size_t bytes, uint8_t hash[HASH_BYTES])
 {
@@ -90,7 +93,8 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(one_copy_corrects_a_wrong_word),
-		cmocka_unit_test(two_copies_correct_any_hash_without_a_majority),
+		cmocka_unit_test(
+			two_copies_correct_any_hash_without_a_majority),
 		cmocka_unit_test(one_copy_with_another_hash_is_not_served),
 	};
 
