@@ -31,6 +31,7 @@
 #define MESSAGE_BYTES_MAX (FRAME_BODY_BYTES_MAX - 4096)
 #define LINK_PRIORITY	  (EV_MINPRI + 3) /* before storaged and our disk */
 #define BACKLOG_BYTES	  (4 * KIB)	  /* 33 ms at 1 Mbit/s */
+#define STALE_BYTES	  MIB		  /* worth a new connection */
 
 /* Entries go over link.out. Snapshots and relayed data have a lane, and so has
  * all else while entries are queued (E16). */
@@ -735,6 +736,16 @@ void peers_send(struct peers *peers, const struct raft_message *message)
 
 		send_whole(peers, link_lane(link, LANE_EXPRESS), &copy);
 	}
+}
+
+/* A frame that has begun to leave cannot be taken back, so the link ends. */
+void peers_drop_entries(struct peers *peers)
+{
+	struct link *link;
+
+	for (uint32_t i = 0; (link = links_at(peers->links, i)) != NULL; i++)
+		if (link->ready && conn_queued_bytes(link->out) >= STALE_BYTES)
+			link_break(link);
 }
 
 /* ---- status ---- */

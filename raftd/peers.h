@@ -109,6 +109,10 @@ struct link_verdict peers_link_verdict(const struct peers *peers, uint32_t node)
 /* For reports and the status. */
 const struct links *peers_links(const struct peers *peers);
 
+/* This node leads no more. Long queues of its entries are dropped, because they
+ * would hold up those of the next term. */
+void peers_drop_entries(struct peers *peers);
+
 /* The connection of a ready link on which a frame waits behind no entries. */
 struct link;
 struct conn *peers_prompt_conn(struct link *link);

@@ -242,6 +242,8 @@ static void carry_out(struct loop *loop, const struct raft_effects *effects)
 	changes_follow(&loop->changes, &loop->view, effects->membership_changed,
 		       loop->view.snapshot_index);
 	send_messages(loop, effects);
+	if (was->role == RAFT_LEADER && loop->view.role != RAFT_LEADER)
+		peers_drop_entries(loop->peers);
 	transfer_follow(loop->transfer, &loop->view);
 	storage_stream(loop->storage, loop->raft, &loop->view);
 	answer(loop, effects);

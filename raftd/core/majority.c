@@ -8,6 +8,7 @@
 
 /* Longer than followers wait, so that an answer or two may be late. */
 #define MAJORITY_SILENCE_TIMEOUTS 3
+#define MAJORITY_BACKLOG_BYTES	  (128 * KIB)
 #define MAJORITY_LATE_NS	  (500 * NS_PER_MS)
 /* A message of entries takes less than this at 0.5 Mbit/s. */
 #define MAJORITY_STALL_NS (10 * NS_PER_SEC)
@@ -41,15 +42,26 @@ static bool outlasts_a_voter(const struct raft *raft, const struct peer *peer,
 	return false;
 }
 
+static bool has_backlog(const struct raft *raft, const struct progress *p)
+{
+	const uint64_t next = p->match_index + 1;
+
+	return next <= raft->commit_index &&
+	       (next < log_first_index(&raft->log) ||
+		log_bytes_between(&raft->log, next, raft->commit_index + 1) >=
+			MAJORITY_BACKLOG_BYTES);
+}
+
 /* The election timeout follows the fastest quorum, which may be gone. The peers
- * that remain may have a thin link, whose queue delays and drops packets. They
- * could elect nobody else, so patience with them costs nothing. */
+ * that remain may have a thin link, whose queue delays and drops packets. A
+ * backlog shows that before the round trips do. */
 static int64_t silence_limit_ns(const struct raft *raft,
 				const struct peer *peer, int64_t usual_ns)
 {
 	const int64_t most_ns = raft->config.election_timeout_max_ns;
 
-	if (!peer->lost && outlasts_a_voter(raft, peer, usual_ns))
+	if (!peer->lost && (has_backlog(raft, &peer->progress) ||
+			    outlasts_a_voter(raft, peer, usual_ns)))
 		return MAX(usual_ns, most_ns);
 	return MAX(usual_ns, MIN(rtt_silence_ns(peer), most_ns));
 }

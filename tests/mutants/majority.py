@@ -8,6 +8,7 @@ MUTANTS = {
     'e16-probe': ('raftd/core/append_entries.c',
                   '&& MAX(match, m->append_reply.received_index) >= p->next_index - 1', ''),
     'u11-last-voter': (MAJORITY, 'return MAX(usual_ns, most_ns);', 'return usual_ns;'),
+    'u11-backlog': (MAJORITY, 'has_backlog(raft, &peer->progress) ||', ''),
     'u11-stall': (MAJORITY, '&& now_ns - quorum_ns < MAJORITY_STALL_NS', ''),
 }
 

@@ -3,6 +3,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 #include <cmocka.h>
 
 #include "common/units.h"
@@ -178,6 +179,21 @@ static void the_last_follower_may_be_silent_for_longer(void **state)
 	assert_false(cluster_view(cluster, 1).catching_up);
 }
 
+/* Its link fills at the moment in which the other follower dies. */
+static void so_may_a_follower_with_a_backlog(void **state)
+{
+	static char large[200 * KIB];
+	struct cluster *cluster = *state;
+
+	memset(large, 'x', sizeof(large) - 1);
+	cluster_propose(cluster, 1, large);
+	cluster_settle(cluster);
+	cluster_crash(cluster, 2);
+	cluster_link(cluster, 3, 1, false);
+	cluster_run(cluster, 2 * NS_PER_SEC);
+	assert_int_equal(cluster_leader(cluster), 1);
+}
+
 static void a_leader_that_is_cut_off_steps_down_soon(void **state)
 {
 	struct cluster *cluster = *state;
@@ -199,6 +215,7 @@ int main(void)
 		TEST(a_new_leader_sends_little_twice),
 		TEST(a_follower_that_only_answers_is_no_progress),
 		TEST(the_last_follower_may_be_silent_for_longer),
+		TEST(so_may_a_follower_with_a_backlog),
 		TEST(a_leader_that_is_cut_off_steps_down_soon),
 	};
 

@@ -23,6 +23,7 @@ struct side {
 	struct roster roster;
 	struct peers *peers;
 	unsigned int message_count;
+	unsigned int overtaking_count;
 	unsigned int lost_count;
 	unsigned int rtt_count, tcp_rtt_count;
 	uint64_t removed_index;
@@ -51,6 +52,10 @@ static void on_message(void *ctx, const struct raft_message *message)
 	side->last = *message;
 	if (message->type != RAFT_MSG_APPEND)
 		return;
+	if (message->append.count == 0) {
+		side->overtaking_count++;
+		return;
+	}
 	/* Each part continues the one before it. */
 	assert_int_equal(message->append.previous_index, side->last_index);
 	for (uint32_t i = 0; i < message->append.count; i++) {
@@ -251,15 +256,15 @@ static bool all_big(struct fixture *f)
 	return f->side[1].entry_count == BIG_COUNT;
 }
 
-static void an_append_too_large_for_a_frame_goes_in_parts(void **state)
+static void send_big(struct fixture *f, bool is_heartbeat)
 {
-	struct fixture *f = *state;
 	uint8_t *body = calloc(1, BIG_BYTES);
 	struct raft_entry entries[BIG_COUNT];
 	const struct raft_message append = {
 		.type = RAFT_MSG_APPEND,
 		.to = 2,
 		.term = 3,
+		.is_heartbeat = is_heartbeat,
 		.append = { .entries = entries, .count = BIG_COUNT },
 	};
 
@@ -273,9 +278,47 @@ static void an_append_too_large_for_a_frame_goes_in_parts(void **state)
 	start(f, 1, &f->key[1]);
 	turn_until(f, both_connected);
 	peers_send(f->side[0].peers, &append);
+	free(body);
+}
+
+static void an_append_too_large_for_a_frame_goes_in_parts(void **state)
+{
+	struct fixture *f = *state;
+
+	send_big(f, false);
 	turn_until(f, all_big);
 	assert_true(f->side[1].message_count > 1);
-	free(body);
+}
+
+static bool two_messages(struct fixture *f)
+{
+	return f->side[1].message_count >= 2;
+}
+
+static void heartbeats_and_votes_overtake_entries(void **state)
+{
+	struct fixture *f = *state;
+
+	send_big(f, true);
+	peers_send(f->side[0].peers,
+		   &(struct raft_message){.type = RAFT_MSG_VOTE, .to = 2});
+	turn_until(f, two_messages);
+	assert_int_equal(f->side[1].overtaking_count, 1);
+	assert_int_equal(f->side[1].last.type, RAFT_MSG_VOTE);
+	assert_int_equal(f->side[1].entry_count, 0);
+	turn_until(f, all_big);
+}
+
+static void a_former_leader_drops_its_queued_entries(void **state)
+{
+	struct fixture *f = *state;
+
+	send_big(f, false);
+	peers_drop_entries(f->side[0].peers);
+	assert_false(is_connected(f, 0));
+	turn_until(f, both_connected);
+	peers_drop_entries(f->side[0].peers);
+	assert_true(is_connected(f, 0));
 }
 
 static bool first_lost(struct fixture *f)
@@ -529,6 +572,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(a_message_arrives_from_who_sent_it),
 		TEST(an_append_too_large_for_a_frame_goes_in_parts),
+		TEST(heartbeats_and_votes_overtake_entries),
+		TEST(a_former_leader_drops_its_queued_entries),
 		TEST(a_peer_that_goes_is_told_and_dialled_again),
 		TEST(another_configuration_is_refused_by_its_digest),
 		TEST(other_nodes_to_start_with_are_refused),
