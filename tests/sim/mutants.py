@@ -214,7 +214,7 @@ MUTANTS = {
                                 'granted = granted && '
                                 '!election_hears_leader(raft) &&',
                                 'granted = granted &&'),
-    'check-quorum': ('raftd/core/election.c',
+    'check-quorum': ('raftd/core/majority.c',
                      'if (members_is_alone(&raft->members, '
                      'raft->config.self)) return RAFT_NEVER; for',
                      'return RAFT_NEVER; for'),
