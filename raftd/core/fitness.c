@@ -124,8 +124,11 @@ void fitness_note_contact(struct raft *raft, struct peer *peer)
 {
 	struct fitness_peer *known = &peer->progress.fitness;
 
-	if (is_silent(raft, peer))
+	if (is_silent(raft, peer)) {
 		known->back_raw_ns = raft->now.raw_ns;
+		known->untimed_index = log_last_index(&raft->log);
+		known->missed = true;
+	}
 	known->answered = true;
 }
 
@@ -159,10 +162,10 @@ void fitness_note_match(struct raft *raft, struct peer *peer, uint64_t match)
 {
 	struct fitness_peer *known = &peer->progress.fitness;
 
-	if (known->back_raw_ns != 0) {
+	/* It has what it missed. Later entries have waited behind those. */
+	if (known->missed && match >= known->untimed_index) {
 		known->untimed_index = log_last_index(&raft->log);
-		if (match >= raft->commit_index)
-			known->back_raw_ns = 0;
+		known->missed = false;
 	}
 	if (match > peer->progress.match_index &&
 	    match > known->untimed_index && match >= raft->term_first_index &&
@@ -214,7 +217,6 @@ static int64_t peer_proven_ns(const struct raft *raft, const struct peer *peer)
 	const struct progress *p = &peer->progress;
 	const int64_t waited = waited_ns(raft, p->match_index);
 	const bool counts = waited >= FITNESS_LASTS_NS &&
-			    p->fitness.back_raw_ns == 0 &&
 			    p->match_index >= p->fitness.untimed_index;
 
 	return MAX(proven_ns(raft, &peer->disk), counts ? waited : 0) -
@@ -547,10 +549,10 @@ const char *raft_unfit_text(uint32_t unfit)
 /* The peer is back after a silence, and needs more than a moment. */
 static bool catches_up(const struct raft *raft, const struct peer *peer)
 {
-	const int64_t back_raw_ns = peer->progress.fitness.back_raw_ns;
+	const struct progress *p = &peer->progress;
 
-	return back_raw_ns != 0 &&
-	       raft->now.raw_ns - back_raw_ns >= FITNESS_LASTS_NS;
+	return p->match_index < p->fitness.untimed_index &&
+	       raft->now.raw_ns - p->fitness.back_raw_ns >= FITNESS_LASTS_NS;
 }
 
 enum raft_transfer raft_transfer_answer(const struct raft *raft, uint32_t peer,

@@ -32,8 +32,9 @@ struct fitness_disk;
 /* The leader's knowledge of a follower, within one term. */
 struct fitness_peer {
 	bool answered;
+	bool missed;		/* it lacks entries from its last silence */
 	int64_t hung_ns;	/* its storaged's longest recent hang, or 0 */
-	int64_t back_raw_ns;	/* the end of its silence; 0: it has caught up */
+	int64_t back_raw_ns;	/* the end of that silence */
 	uint64_t untimed_index; /* entries up to here waited for no disk */
 };
 

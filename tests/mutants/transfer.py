@@ -28,7 +28,7 @@ BY_FITNESS_TEST = {
                                'fitness_pause(raft, m->timeout_now.pause_ns); election_start',
                                'election_start'),
     'u4-urgent-pauses': (FITNESS, '(fitness->reasons & FITNESS_URGENT) == 0 && raft->now', 'raft->now'),
-    'disk-timed-in-silence': (FITNESS, 'known->back_raw_ns = raft->now.raw_ns;', 'known->back_raw_ns = 0;'),
+    'disk-timed-in-silence': (FITNESS, 'if (is_silent(raft, peer)) {', 'if (false) {'),
     'disk-never-stale': (FITNESS, '> FITNESS_DISK_STALE_NS) return 0;', '< 0) return 0;'),
     'disk-by-average': (FITNESS, 'MIN(least_ns, disk->latest_ns[i])', 'MAX(least_ns, 0)'),
     'disk-with-distance': (FITNESS, '- peer->rtt.smoothed_ns;', ';'),

@@ -266,6 +266,20 @@ static void a_node_that_catches_up_is_behind_and_not_slow(void **state)
 	assert_int_equal(answer(*state, 3), RAFT_TRANSFER_SLOW);
 }
 
+static void a_slow_disk_shows_after_a_silence_under_steady_writes(void **state)
+{
+	cluster_disk(*state, 3, 800 * NS_PER_MS);
+	cluster_isolate(*state, 3, true);
+	write_for(*state, 500, 50);
+	cluster_isolate(*state, 3, false);
+	write_for(*state, 600, 50);
+	for (int i = 0; i < 60; i++) {
+		assert_int_not_equal(answer(*state, 3), RAFT_TRANSFER_OK);
+		write_for(*state, 50, 50);
+	}
+	assert_int_equal(answer(*state, 3), RAFT_TRANSFER_SLOW);
+}
+
 static void a_slow_disk_is_forgiven_by_one_write_or_by_time(void **state)
 {
 	for (int i = 0; i < 2; i++) {
@@ -320,6 +334,7 @@ int main(void)
 		TEST(a_transfer_waits_for_the_first_answer),
 		TEST(a_partition_is_no_disk_time),
 		TEST(a_node_that_catches_up_is_behind_and_not_slow),
+		TEST(a_slow_disk_shows_after_a_silence_under_steady_writes),
 		TEST(a_slow_disk_is_forgiven_by_one_write_or_by_time),
 		TEST(one_late_write_is_no_slow_disk),
 		TEST(distance_is_no_disk_time),
