@@ -30,7 +30,8 @@
 /* A chunk that begins in one part may end in the next. */
 #define BODY_BYTES                                                             \
 	(ARCHIVE_PART_BYTES + ARCHIVE_CHUNK_HEAD_BYTES + CHUNKFILE_DATA_MAX)
-#define RETRY_NS (5 * NS_PER_SEC)
+#define LOOKS_MAX 4096u /* dead objects in one tick */
+#define RETRY_NS  (5 * NS_PER_SEC)
 /* A snapshot keeps the chunks of removed files on the disk. So an upload that
  * fails for this long closes it, and only repeats its last PUT. */
 #define HOLD_NS (10 * NS_PER_SEC)
@@ -66,8 +67,7 @@ struct archiver {
 	/* The stamp of the last entry, and when a tick first saw it. */
 	int64_t seen_ts_ns;
 	int64_t seen_raw_ns;
-	bool may_owe_checkpoint; /* for a repair, until this node leads */
-	uint64_t repaired_index; /* earlier states name objects that are lost */
+	struct catalog_loss_search loss;
 	struct upload_stall_refusals refusals; /* of checkpoints */
 	struct upload upload;
 };
@@ -512,25 +512,25 @@ static void note_last_stamp(struct archiver *archiver)
 }
 
 /* Beside a node that keeps all data, the bucket serves as a copy elsewhere. A
- * repair completes that copy only with the next checkpoint. A node that starts
- * does not know whether a repair has just ended, so it owes one as well. */
-static void note_repairs(struct archiver *archiver)
+ * repair completes that copy only with the next checkpoint. */
+static bool ends_repair(struct archiver *archiver,
+			const struct catalog *catalog)
 {
 	const struct objects_deps *objects = archiver->deps.objects;
-	struct catalog catalog;
 	bool has_keeper = false;
+	struct kv kv;
 
 	for (uint32_t i = 0; i < objects->members->count; i++)
 		has_keeper |=
 			objects->members->list[i].node.role == ROLE_KEEP_ALL;
-	if (!has_keeper || !store_probe_catalog(objects->store_probe, &catalog))
-		return;
-	if (catalog.damaged_count > 0) {
-		archiver->may_owe_checkpoint = true;
-	} else if (archiver->may_owe_checkpoint && leads(archiver)) {
-		archiver->may_owe_checkpoint = false;
-		archiver->repaired_index = state_applied(objects->state);
-	}
+	if (!has_keeper || catalog->damaged_count > 0 ||
+	    state_begin_read(objects->state, &kv) != RFS_ERR_OK)
+		return false;
+	const bool names_lost = catalog_names_lost_object(
+		&kv, catalog, &archiver->loss, LOOKS_MAX);
+
+	state_end_read(objects->state, &kv);
+	return names_lost;
 }
 
 /* Only the leader knows the log's time between entries. A follower adds the
@@ -584,7 +584,7 @@ static bool is_due(struct archiver *archiver, const struct catalog *catalog)
 		return false;
 	return (archiver->is_wanted ||
 		standing.newest_id < catalog->mode_index ||
-		standing.covers < archiver->repaired_index ||
+		ends_repair(archiver, catalog) ||
 		standing.age_ns >= config->objects.checkpoint_interval_ns) &&
 	       !backlog_wait_holds(archiver->deps.objects->backlog_wait,
 				   standing.backlog_bytes);
@@ -609,7 +609,6 @@ void archiver_tick(struct archiver *archiver)
 	if (archiver->has_stopped)
 		return;
 	note_last_stamp(archiver);
-	note_repairs(archiver);
 	tend_pause(archiver);
 	if (archiver->phase == UPLOADING)
 		return;
@@ -695,7 +694,6 @@ struct archiver *archiver_new(const struct archiver_deps *deps)
 		(struct work){.run = read_state, .done = on_state_read};
 	archiver->deps = *deps;
 	archiver->upload.fd = -1;
-	archiver->may_owe_checkpoint = true;
 	ev_init(&archiver->turn, on_turn);
 	archiver->turn.data = archiver;
 	return archiver;

@@ -381,6 +381,24 @@ struct catalog_checkpoints catalog_checkpoints(struct kv *kv,
 	return stored;
 }
 
+bool catalog_names_lost_object(struct kv *kv, const struct catalog *catalog,
+			       struct catalog_loss_search *search,
+			       uint32_t count)
+{
+	const struct catalog_object newest =
+		catalog_checkpoints(kv, catalog).newest;
+
+	if (search->checkpoint_id != newest.id)
+		*search = (struct catalog_loss_search){
+			.checkpoint_id = newest.id,
+			.last.dead_index = newest.covers + 1,
+		};
+	while (newest.id != 0 && !search->last.is_damaged && count-- > 0 &&
+	       catalog_next_dead(kv, &search->last))
+		continue;
+	return search->last.is_damaged;
+}
+
 /* --- chunks --- */
 
 static enum rfs_err load_place(struct kv *kv, uint64_t chunk,

@@ -132,6 +132,20 @@ struct catalog_checkpoints catalog_checkpoints(struct kv *kv,
  * Such an object stays, even if a full bucket has moved the horizon past it. */
 bool catalog_is_needed(struct kv *kv, const struct catalog_object *dead);
 
+/* A search for a damaged object that has died since the newest checkpoint,
+ * which may therefore name it. The horizon keeps such a record until a later
+ * checkpoint is stored. All zero at first; it only saves reading the same
+ * records again. */
+struct catalog_loss_search {
+	uint64_t checkpoint_id;
+	struct catalog_object last; /* the dead object that was read last */
+};
+
+/* True once the search has found one. A call reads at most `count` records. */
+bool catalog_names_lost_object(struct kv *kv, const struct catalog *catalog,
+			       struct catalog_loss_search *search,
+			       uint32_t count);
+
 /* NULL: nothing is recorded of this node. */
 const struct catalog_node *catalog_node(const struct catalog *catalog,
 					uint32_t id);

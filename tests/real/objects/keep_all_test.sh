@@ -96,10 +96,23 @@ wait_until 60 serving && wait_until 30 for_each is_lost_for 1 2 3 && wait_until 
 	objects 2 on --force --wait >"$W/said" 2>&1 && wait_until 30 has_late_checkpoint &&
 	wait_until 30 status_says 1 '^healthy.* 0 B waiting, a recovery gives the state'
 ok "objects on --force fills a new one, and a checkpoint follows" $?
-before=$(manifests | sort | tail -n 1)
-has_newer_checkpoint() { [[ $(manifests | sort | tail -n 1) > $before ]]; }
-for_each crash 1 2 3 && start 1 2 3 && wait_until 60 serving && wait_until 30 has_newer_checkpoint
-ok "one follows a crash of all nodes too, because a repair may just have ended" $?
+
+# A directory with the name of a new base keeps a node from making checkpoints.
+block_bases() { mkdir "$W/n$1/data/storaged/snapshots/copying.tmp"; }
+allow_bases() { rmdir "$W/n$1/data/storaged/snapshots/copying.tmp"; }
+newest_manifest() { manifests | sort | tail -n 1; }
+has_newer_checkpoint() { [[ $(newest_manifest) > $before ]]; }
+is_replaced() { [[ $(data_objects | tail -n 1) > $last ]] && objects_is 1 damaged_objects 0; }
+wait_until 30 all_uploaded 1 && for_each block_bases 1 2 3 && before=$(newest_manifest) &&
+	last=$(data_objects | tail -n 1) && s3_delete "$last" && wait_until 60 is_replaced && ! has_newer_checkpoint
+ok "an object is repaired while no checkpoint can be made" $?
+for_each crash 1 2 3 && for_each allow_bases 1 2 3 && start 1 2 3 && wait_until 60 serving &&
+	wait_until 30 has_newer_checkpoint
+ok "the checkpoint follows after a crash of all nodes" $?
+before=$(newest_manifest)
+stop 1 2 3 && start 1 2 3 && wait_until 60 serving && wait_until 30 status_says 1 ^healthy && sleep 3 &&
+	! has_newer_checkpoint
+ok "a restart without a repair stores none" $?
 
 for n in 1 2 3; do crash $n && rm -rf "$W/n$n/data"; done
 mkdir "$W/hdd"

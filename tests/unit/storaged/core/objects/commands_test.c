@@ -189,6 +189,46 @@ static void only_a_recorded_sound_copy_allows_eviction(void **state)
 	assert_false(may_evict(fs, chunk));
 }
 
+static bool names_lost(struct testfs *fs, struct catalog_loss_search *search,
+		       uint32_t count)
+{
+	const struct catalog catalog = catalog_of(fs);
+	struct kv kv = testfs_begin_read(fs);
+	const bool does =
+		catalog_names_lost_object(&kv, &catalog, search, count);
+
+	testfs_end_read(fs);
+	return does;
+}
+
+/* A node that has just started, or begun to lead, has a new search. */
+static void a_repair_shows_in_the_state_until_a_checkpoint_follows(void **state)
+{
+	struct testfs *fs = *state;
+	const uint64_t chunk = make_file(fs, "a"), lost = begin(fs, 0);
+	struct catalog_loss_search old = {0}, fresh = {0};
+
+	OK(store(fs, lost, chunk));
+	OK(OBJECT(fs, STORE, begin(fs, fs->index)));
+	OK(OBJECT(fs, ABANDON, begin(fs, 0)));
+	assert_false(names_lost(fs, &old, 9));
+	OK(OBJECT(fs, DAMAGED, lost));
+	const uint64_t too_early = begin(fs, fs->index);
+
+	OK(store(fs, begin(fs, 0), chunk));
+	assert_true(names_lost(fs, &old, 1));
+	assert_false(names_lost(fs, &fresh, 1));
+	assert_true(names_lost(fs, &fresh, 1));
+	assert_true(names_lost(fs, &fresh, 1));
+	OK(OBJECT(fs, STORE, too_early));
+	assert_true(names_lost(fs, &old, 9));
+	const uint64_t late = begin(fs, object_of(fs, lost).dead_index);
+
+	assert_true(names_lost(fs, &old, 9));
+	OK(OBJECT(fs, STORE, late));
+	assert_false(names_lost(fs, &old, 9));
+}
+
 static void an_abandoned_upload_is_never_recorded(void **state)
 {
 	struct testfs *fs = *state;
@@ -603,6 +643,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		WHEN_ON(only_a_recorded_sound_copy_allows_eviction),
+		WHEN_ON(a_repair_shows_in_the_state_until_a_checkpoint_follows),
 		WHEN_ON(an_abandoned_upload_is_never_recorded),
 		WHEN_ON(late_orders_leave_a_stored_object_alone),
 		WHEN_ON(a_chunk_that_is_freed_meanwhile_gets_no_place),
