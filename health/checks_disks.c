@@ -1,6 +1,8 @@
 /* Finds disks that are full, slow or damaged, and data that a node lacks. */
 #include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "health/capacity.h"
 #include "health/checks.h"
@@ -387,26 +389,46 @@ void checks_storage(struct findings *found, const struct collect_node *node)
 	}
 }
 
+/* Appends a count that is not zero. */
+static void add_count(char *list, size_t size, uint64_t count, const char *noun,
+		      const char *where)
+{
+	const size_t used = strlen(list);
+
+	if (count > 0)
+		snprintf(list + used, size - used, "%s%" PRIu64 " %s%s%s",
+			 used > 0 ? ", " : "", count, noun,
+			 count == 1 ? "" : "s", where);
+}
+
+/* The counts are not added up: one unreadable block also damages each chunk in
+ * it, and a damaged place of the log may also cause a repair from the peers. */
 void checks_disk_errors(struct findings *found, const struct collect_node *node)
 {
 	const DistributedFs__RaftStatus *raft = collect_raft(node);
 	const DistributedFs__StorageStatus *storage = collect_storage(node);
-	uint64_t in_log = raft == NULL ? 0
-				       : raft->scrub_bad + raft->repairs +
-						 raft->read_errors;
-	uint64_t in_data = storage == NULL ? 0
-					   : storage->chunks_bad +
-						     storage->failed_syncs +
-						     storage->read_errors;
 	struct verdict_fault *fault;
+	char list[200] = "";
 
-	if (in_log == 0 && in_data == 0)
+	add_count(list, sizeof(list),
+		  (raft ? raft->read_errors : 0) +
+			  (storage ? storage->read_errors : 0),
+		  "unreadable block", "");
+	if (raft != NULL)
+		add_count(list, sizeof(list),
+			  MAX(raft->scrub_bad, raft->repairs), "damaged place",
+			  " in the log");
+	if (storage != NULL) {
+		add_count(list, sizeof(list), storage->chunks_bad,
+			  "damaged chunk", "");
+		add_count(list, sizeof(list), storage->failed_syncs,
+			  "failed sync", "");
+	}
+	if (list[0] == '\0')
 		return;
 	fault = findings_add(found, FAULT_DISK_ERRORS, collect_name(node));
-	SAY(fault->fault,
-	    "%s: disk errors since its start: %" PRIu64 " in the log, %" PRIu64
-	    " in file data",
-	    collect_name(node), in_log, in_data);
+	SAY(fault->fault, "%s: disk errors since its start: %s",
+	    collect_name(node), list);
 	SAY(fault->next, "check the disk of %s: dmesg; smartctl -a DEVICE",
 	    collect_name(node));
 }

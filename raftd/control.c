@@ -226,7 +226,7 @@ static void fill(const struct loop *loop, struct status *status)
 	raft->repairs = loop->log_given_up ? 0 : view.counters.repairs;
 	raft->scrubs = scrub_counters(loop->scrub)->passes;
 	raft->scrub_bad = scrub_counters(loop->scrub)->bad;
-	raft->read_errors = sectors_read_errors();
+	raft->read_errors = sectors_bad_count();
 	raft->scrub_mended = scrub_counters(loop->scrub)->mended;
 	if (view.floor.index > 0) {
 		raft->lost_from = view.durable_index < view.floor.index ?

@@ -16,17 +16,66 @@
 #include "common/os/log.h"
 
 #define FOLIO_MAX_BYTES ((off_t)2 << 20)
+#define PLACES_MAX	1024u
 
-static _Atomic uint64_t read_errors;
+/* An unreadable sector, or a folio whose bad sector is not known. */
+struct place {
+	dev_t device;
+	ino_t inode;
+	off_t offset;
+	bool is_sector;
+};
 
-uint64_t sectors_read_errors(void)
+static pthread_mutex_t places_mutex = PTHREAD_MUTEX_INITIALIZER;
+static struct place places[PLACES_MAX]; /* the latest ones */
+static _Atomic uint64_t place_count;
+
+uint64_t sectors_bad_count(void)
 {
-	return read_errors;
+	return place_count;
 }
 
 static off_t sector_of(off_t offset)
 {
 	return offset - offset % SECTORS_BYTES;
+}
+
+static bool may_be_same(const struct place *a, const struct place *b)
+{
+	return a->device == b->device && a->inode == b->inode &&
+	       (a->is_sector && b->is_sector
+			? a->offset == b->offset
+			: a->offset / FOLIO_MAX_BYTES ==
+				  b->offset / FOLIO_MAX_BYTES);
+}
+
+/* Keeps errno. */
+static void note_place(int fd, off_t offset, bool is_sector)
+{
+	const int saved = errno;
+	struct stat st = {.st_ino = 0};
+	size_t i = 0;
+
+	(void)fstat(fd, &st);
+	const struct place place = {st.st_dev, st.st_ino, sector_of(offset),
+				    is_sector};
+
+	pthread_mutex_lock(&places_mutex);
+	const size_t count = MIN(place_count, PLACES_MAX);
+
+	while (i < count && !may_be_same(&places[i], &place))
+		i++;
+	if (i == count)
+		places[place_count++ % PLACES_MAX] = place;
+	else if (is_sector)
+		places[i] = place;
+	pthread_mutex_unlock(&places_mutex);
+	errno = saved;
+}
+
+void sectors_note_bad(int fd, off_t offset)
+{
+	note_place(fd, offset, true);
 }
 
 void sectors_drop_cache(int fd)
@@ -84,14 +133,14 @@ ssize_t sectors_pread(int fd, void *data, size_t bytes, off_t offset)
 
 	if (got >= 0 || errno != EIO)
 		return got;
-	read_errors++;
 	/* Without read-ahead, each page gets a folio of its own. */
 	(void)posix_fadvise(fd, 0, 0, POSIX_FADV_RANDOM);
 	(void)posix_fadvise(fd, offset - offset % FOLIO_MAX_BYTES,
 			    FOLIO_MAX_BYTES, POSIX_FADV_DONTNEED);
 	got = pread(fd, data, bytes, offset);
 	if (got < 0 && errno == EIO && getpagesize() > SECTORS_BYTES)
-		return read_in_bad_page(fd, data, bytes, offset);
+		got = read_in_bad_page(fd, data, bytes, offset);
+	note_place(fd, offset, got < 0);
 	return got;
 }
 

@@ -33,8 +33,12 @@ ssize_t sectors_read_remains(int fd, void *data, size_t bytes, off_t offset,
 ssize_t sectors_pwrite(int fd, const void *data, size_t bytes, off_t offset);
 int sectors_ftruncate(int fd, off_t bytes);
 
-/* The reads of this process that have met EIO. */
-uint64_t sectors_read_errors(void);
+/* The places where reads of this process have met EIO. Each counts once, unless
+ * 1024 others were met before it is read again. */
+uint64_t sectors_bad_count(void);
+
+/* Count a sector that was read by other means. */
+void sectors_note_bad(int fd, off_t offset);
 
 /* The next reads come from the disk, except for dirty and mapped pages. */
 void sectors_drop_cache(int fd);

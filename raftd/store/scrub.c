@@ -18,8 +18,14 @@
 
 #define REWRITE_ENTRIES_MAX 4096
 #define REWRITE_BYTES_MAX   (8 * MIB)
+#define LEFT_MAX	    64
 
 enum step { STEP_HARDSTATE, STEP_NOTE, STEP_READ, STEP_REWRITE_HEADER, STEP_REWRITE_RECORDS };
+
+struct place {
+	uint64_t seq;
+	uint64_t offset;
+};
 
 struct scrub {
 	struct work work; /* first: a struct work is cast to its scrub */
@@ -34,6 +40,9 @@ struct scrub {
 	void *ctx;
 	ev_timer timer;
 	struct scrub_counters counters;
+	/* The latest damaged places that were not mended. Each pass meets them. */
+	struct place left[LEFT_MAX];
+	uint64_t left_count;
 	bool is_passing;
 	uint64_t next_number, number; /* of scrub_hurry(); 0: none */
 
@@ -183,9 +192,21 @@ static bool gather(struct scrub *scrub, uint64_t index)
 	return count > 0;
 }
 
+static bool is_at_left_place(const struct scrub *scrub)
+{
+	for (size_t i = 0; i < LEFT_MAX; i++)
+		if (scrub->left[i].seq == scrub->extent.seq &&
+		    scrub->left[i].offset == scrub->cursor.offset)
+			return true;
+	return false;
+}
+
 /* Look on behind what cannot be put back. */
 static void give_up(struct scrub *scrub)
 {
+	if (!is_at_left_place(scrub))
+		scrub->left[scrub->left_count++ % LEFT_MAX] =
+			(struct place){scrub->extent.seq, scrub->cursor.offset};
 	scrub->tried = false;
 	if (scrub->cursor.offset == 0) {
 		scrub->cursor.offset = WAL_DATA_OFFSET;
@@ -213,7 +234,7 @@ static void mend(struct scrub *scrub)
 {
 	uint64_t index = scrub->cursor.last_index + 1;
 
-	scrub->counters.bad += !scrub->tried;
+	scrub->counters.bad += !scrub->tried && !is_at_left_place(scrub);
 	if (scrub->tried) {
 		cannot_mend(scrub);
 	} else if (scrub->cursor.offset == 0) {

@@ -966,6 +966,15 @@ bool fetch_distrusts(const struct fetch *fetch, uint64_t chunk)
 	return bad_chunks_has(fetch->deps.bad_chunks, chunk);
 }
 
+bool fetch_count_damage(struct fetch *fetch, uint64_t chunk)
+{
+	const bool is_new = !fetch_distrusts(fetch, chunk) &&
+			    !table_find(&fetch->jobs, chunk);
+
+	fetch->deps.counters->chunks_bad += is_new;
+	return is_new;
+}
+
 void fetch_repair(struct fetch *fetch, uint64_t chunk)
 {
 	struct query_chunk known;
@@ -974,13 +983,13 @@ void fetch_repair(struct fetch *fetch, uint64_t chunk)
 	/* Two nodes with bad copies would keep asking each other. */
 	if (fetch_distrusts(fetch, chunk))
 		return;
-	fetch->deps.counters->chunks_bad++;
 	if (state_begin_read(fetch->deps.state, &kv) != RFS_ERR_OK)
 		return;
 	enum rfs_err err = query_chunk(&kv, chunk, &known);
 	state_end_read(fetch->deps.state, &kv);
 	if (err != RFS_ERR_OK || known.state != QUERY_CHUNK_USED)
 		return;
+	fetch_count_damage(fetch, chunk);
 	bad_chunks_note(fetch->deps.bad_chunks, chunk);
 	fetch_to_keep(fetch, chunk, known.sha256, known.bytes, NULL, NULL);
 }

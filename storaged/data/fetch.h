@@ -84,6 +84,10 @@ void *fetch_block_of(const struct fetch *fetch, uint64_t chunk);
 /* True: the bad-chunk list names the chunk, so a copy here must not be used. */
 bool fetch_distrusts(const struct fetch *fetch, uint64_t chunk);
 
+/* A read has found this node's copy damaged. Counts it and returns true, unless
+ * the copy is known as bad or is being fetched. */
+bool fetch_count_damage(struct fetch *fetch, uint64_t chunk);
+
 /* The copy here is damaged: replace it, if the state still knows it. */
 void fetch_repair(struct fetch *fetch, uint64_t chunk);
 

@@ -528,11 +528,10 @@ static void fetch_rest(struct read_job *job)
 			end_read(job, RFS_ERR_BUSY);
 			return;
 		}
-		if (stretch->err != RFS_ERR_NOENT) {
-			job->deps->counters->chunks_bad++;
+		if (stretch->err != RFS_ERR_NOENT &&
+		    fetch_count_damage(job->deps->fetch, extent->chunk))
 			log_warn("chunk %016" PRIx64 ": %s; asking a peer",
 				 extent->chunk, rfs_err_text(stretch->err));
-		}
 		job->fetching++;
 		(job->is_brief ? fetch_briefly : fetch_for_reader)(
 			job->deps->fetch, extent->chunk, extent->sha256,

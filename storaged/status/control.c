@@ -142,7 +142,7 @@ static void fill_data(const struct control_data *data, bool is_witness)
 		(is_witness ? packs.live_bytes : packs.file_bytes) +
 		chunks_bytes(data->chunks);
 	status.packed_bytes = packs.live_bytes;
-	status.read_errors = sectors_read_errors();
+	status.read_errors = sectors_bad_count();
 	status.failed_syncs = packs.failed_syncs;
 	status.disk_full = *data->disk_full;
 	disk_usage_report(data->disk_usage, &status);

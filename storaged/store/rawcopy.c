@@ -7,6 +7,7 @@
 #include <sys/param.h>
 #include <unistd.h>
 
+#include "common/os/sectors.h"
 #include "storaged/core/machine.h"
 #include "storaged/store/direct.h"
 
@@ -29,9 +30,11 @@ static void read_blocks(struct rawcopy_reader *reader, int fd, size_t bytes)
 
 	while (reader->bytes < bytes && bad_count < BAD_BLOCKS_MAX) {
 		uint8_t *block = reader->buffer + reader->bytes;
-		ssize_t got = pread(fd, block, BLOCK_BYTES,
-				    (off_t)(reader->offset + reader->bytes));
+		const off_t at = (off_t)(reader->offset + reader->bytes);
+		ssize_t got = pread(fd, block, BLOCK_BYTES, at);
 
+		if (got < 0 && errno == EIO)
+			sectors_note_bad(fd, at);
 		if (got < 0) {
 			memset(block, 0, BLOCK_BYTES);
 			got = BLOCK_BYTES;

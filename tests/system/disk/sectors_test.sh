@@ -93,8 +93,8 @@ for round in 'flip 0' 'flip 50' 'spoil 0' 'spoil 100'; do
 done
 logged 'checkpoint is damaged, but .* is sound'
 ok "the state stood in for the checkpoint" $?
-status_says 1 'disk errors .*: [1-9][0-9]* in the log, [1-9]'
-ok "status counts the failed reads" $?
+status_says 1 'disk errors .*: [1-9][0-9]* unreadable blocks, .*[1-9][0-9]* damaged chunk'
+ok "status counts the bad blocks" $?
 
 damage_all spoil 40
 recovers "a running node recovers from a bad sector in each file"

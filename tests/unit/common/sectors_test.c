@@ -98,6 +98,20 @@ static void only_the_bad_sector_is_lost(void **state)
 	assert_memory_equal(found, content + 65543, 5000);
 }
 
+/* With large pages, reads of its neighbours fail at first, too. The inode may
+ * be that of an earlier test, so this one runs first. */
+static void a_bad_sector_counts_once(void **state)
+{
+	(void)state;
+	for (int round = 0; round < 3; round++)
+		for (off_t at = 0; at < FILE_BYTES; at += 100)
+			(void)sectors_pread(file, found, 100, at);
+	sectors_note_bad(file, BAD_OFFSET);
+	assert_int_equal(sectors_bad_count(), 1);
+	sectors_note_bad(file, BAD_OFFSET + SECTORS_BYTES);
+	assert_int_equal(sectors_bad_count(), 2);
+}
+
 static void a_truncation_keeps_a_sound_neighbour(void **state)
 {
 	const off_t bytes = BAD_OFFSET - 100;
@@ -119,6 +133,7 @@ static void a_dropped_range_has_whole_pages(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		TEST(a_bad_sector_counts_once, 16384),
 		TEST(only_the_bad_sector_is_lost, 16384),
 		TEST(only_the_bad_sector_is_lost, 65536),
 		TEST(a_truncation_keeps_a_sound_neighbour, 16384),
