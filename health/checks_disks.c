@@ -182,6 +182,11 @@ static const char *effect_of_full(const struct findings *found)
 		return FULL_EFFECT(found, "writers get ENOSPC, because too few "
 					  "running nodes have room; reads on "
 					  "this node may wait");
+	if (found->verdict->witnesses.count == 0 && found->alive < found->size)
+		return FULL_EFFECT(
+			found,
+			"writers may wait for a node that is away, until their "
+			"timeout; reads on this node may wait");
 	return FULL_EFFECT(found, "reads on this node may wait until it has "
 				  "room; with a majority "
 				  "full, writes are refused (no space)");

@@ -283,7 +283,7 @@ static void on_chunk_sync(void *ctx, void *message)
 		       HASH_BYTES);
 	}
 	staging_sync(call->deps->staging, pieces, (uint32_t)asked->n_chunks,
-		     chunks_synced, sending);
+		     true, chunks_synced, sending);
 }
 
 /* --- the status --- */

@@ -5,10 +5,7 @@
 #include <sys/param.h>
 #include <sys/statfs.h>
 
-#include "common/units.h"
-
-#define ZFS_MAGIC	  0x2fc12fc1u
-#define RESERVE_MAX_BYTES (8 * GIB)
+#define ZFS_MAGIC 0x2fc12fc1u
 
 /* The size of a ZFS dataset is its used and its available space. It shrinks
  * while snapshots or other datasets fill the pool, just when the reserve is
@@ -27,5 +24,5 @@ void cow_measure(struct cow_disk *disk, const struct statfs *fs)
 
 	disk->largest_bytes = MAX(disk->largest_bytes, size_bytes);
 	disk->reserve_bytes = MIN(disk->largest_bytes / 100, size_bytes / 4);
-	disk->reserve_bytes = MIN(disk->reserve_bytes, RESERVE_MAX_BYTES);
+	disk->reserve_bytes = MIN(disk->reserve_bytes, COW_RESERVE_MAX_BYTES);
 }

@@ -6,6 +6,8 @@
 
 #include <stdint.h>
 
+#define COW_RESERVE_MAX_BYTES (UINT64_C(8) << 30)
+
 struct statfs;
 
 /* Zero at first. */

@@ -123,8 +123,8 @@ struct group_sync *group_sync_start(const struct group_sync_deps *deps,
 		answer->sync = sync;
 		answer->node = deps->members->list[i].node.id;
 		if (answer->node == self)
-			staging_sync(deps->staging, pieces, count, on_answer,
-				     answer);
+			staging_sync(deps->staging, pieces, count, false,
+				     on_answer, answer);
 		else if (cluster_sync(deps->cluster, answer->node, pieces,
 				      count, on_answer, answer) != RFS_ERR_OK)
 			on_answer(answer, 0);

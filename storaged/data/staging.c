@@ -287,15 +287,17 @@ static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
 }
 
 void staging_sync(struct staging *staging, const struct command_piece *pieces,
-		  uint32_t count, staging_synced *done, void *ctx)
+		  uint32_t count, bool is_for_peer, staging_synced *done,
+		  void *ctx)
 {
 	struct sync *sync = malloc(sizeof(*sync));
 
 	CHECK(sync != NULL && count <= STAGING_SYNC_MAX);
-	*sync = (struct sync){.done = done,
-			      .ctx = ctx,
-			      .until_raw_ns = clock_raw_ns() + WAIT_NS,
-			      .count = count};
+	*sync = (struct sync){
+		.done = done,
+		.ctx = ctx,
+		.until_raw_ns = is_for_peer ? clock_raw_ns() + WAIT_NS : 0,
+		.count = count};
 	memcpy(sync->pieces, pieces, count * sizeof(*pieces));
 	DL_APPEND(staging->syncs, sync);
 	advance(staging);

@@ -41,9 +41,11 @@ bool staging_is_stalled(const struct staging *staging);
 /* Bit i of `durable`: piece i is durable here, with its hash. */
 typedef void staging_synced(void *ctx, uint64_t durable);
 
-/* Waits up to a second for pieces that are still on their way. pieces is
+/* With is_for_peer, it waits up to a second for pieces that are still on their
+ * way. A piece of this node's own uploads is here, or never comes. pieces is
  * copied. done may be called from inside. */
 void staging_sync(struct staging *staging, const struct command_piece *pieces,
-		  uint32_t count, staging_synced *done, void *ctx);
+		  uint32_t count, bool is_for_peer, staging_synced *done,
+		  void *ctx);
 
 #endif

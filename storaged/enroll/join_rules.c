@@ -73,7 +73,9 @@ enum rfs_err join_rules_room(struct join_case *join,
 		(join->node.role == ROLE_DATA && !sizes->has_store);
 	const uint64_t data_bytes = keeps_data ? sizes->chunk_bytes : 0;
 	const uint64_t small_bytes = MIN(sizes->packed_bytes, data_bytes);
-	const uint64_t own_bytes = sizes->metadata_bytes + sizes->reserve_bytes;
+	const uint64_t own_bytes =
+		sizes->metadata_bytes +
+		MAX(sizes->reserve_bytes, sizes->data_reserve_bytes);
 	const uint64_t chunk_room_bytes =
 		MIN(sizes->chunk_room_bytes, sizes->room_bytes);
 
@@ -89,9 +91,11 @@ enum rfs_err join_rules_room(struct join_case *join,
 
 	if (err != RFS_ERR_OK)
 		return err;
-	return check_disk(join, chunk_room_bytes,
-			  data_bytes - small_bytes + sizes->reserve_bytes,
-			  " in chunk_dir");
+	return check_disk(
+		join, chunk_room_bytes,
+		data_bytes - small_bytes +
+			MAX(sizes->reserve_bytes, sizes->chunk_reserve_bytes),
+		" in chunk_dir");
 }
 
 /* --- the place among the members --- */

@@ -47,6 +47,8 @@ struct join_sizes {
 	uint64_t packed_bytes;	 /* the part of them that stays in data_dir */
 	uint64_t metadata_bytes; /* with the log */
 	uint64_t reserve_bytes;
+	/* Of the host's disks; they count if they are larger (D25). */
+	uint64_t data_reserve_bytes, chunk_reserve_bytes;
 	bool has_store; /* chunks go to an object store */
 };
 

@@ -8,6 +8,7 @@
 
 #include "common/check.h"
 #include "common/list.h"
+#include "common/os/cow.h"
 #include "common/os/log.h"
 #include "proto/address.h"
 #include "proto/member.h"
@@ -327,6 +328,9 @@ static enum rfs_err check_room(struct join *join)
 	if (err != RFS_ERR_OK)
 		return err;
 	packs_usage(deps->packs, &packs);
+	/* The host gets the option from this node. */
+	const uint64_t grown_max_bytes =
+		config->storage.reserve_set ? 0 : COW_RESERVE_MAX_BYTES;
 	const struct join_sizes sizes = {
 		.room_bytes = join->request->room_bytes,
 		.chunk_room_bytes = join->request->chunk_room_bytes,
@@ -339,6 +343,10 @@ static enum rfs_err check_room(struct join *join)
 			2 * config->raft.segment_bytes,
 		.reserve_bytes = state_reserve_bytes(
 			deps->state, config->storage.reserve_bytes),
+		.data_reserve_bytes =
+			MIN(join->request->data_reserve_bytes, grown_max_bytes),
+		.chunk_reserve_bytes = MIN(join->request->chunk_reserve_bytes,
+					   grown_max_bytes),
 		.has_store = catalog.mode == CATALOG_ON,
 	};
 

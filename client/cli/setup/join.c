@@ -295,6 +295,9 @@ static void tell_room(const struct joiner *joiner,
 	const uint64_t data_bytes = MAX(newdisk_room_bytes(joiner->host), 1);
 	const uint64_t chunk_bytes = newdisk_chunk_free_bytes(joiner->host);
 
+	request->data_reserve_bytes = newdisk_reserve_bytes(joiner->host);
+	request->chunk_reserve_bytes =
+		newdisk_chunk_reserve_bytes(joiner->host);
 	request->chunk_room_bytes = MIN(chunk_bytes, UINT64_MAX / 4);
 	request->room_bytes = MIN(data_bytes, UINT64_MAX / 4) +
 			      request->chunk_room_bytes + joiner->kept_bytes;

@@ -10,11 +10,13 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/statfs.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "common/config/chunk_label.h"
 #include "common/config/node_dir.h"
+#include "common/os/cow.h"
 #include "common/os/directory.h"
 #include "common/units.h"
 
@@ -236,6 +238,28 @@ uint64_t newdisk_chunk_free_bytes(const struct newhost *host)
 	const uint64_t bytes = free_bytes_of(dir);
 
 	return bytes > 0 ? bytes : 1;
+}
+
+static uint64_t reserve_bytes_of(const char *dir)
+{
+	struct cow_disk disk = {0, 0};
+	struct statfs fs;
+
+	if (statfs(dir, &fs) == 0)
+		cow_measure(&disk, &fs);
+	return disk.reserve_bytes;
+}
+
+uint64_t newdisk_reserve_bytes(const struct newhost *host)
+{
+	char path[PATH_BYTES];
+
+	return reserve_bytes_of(nearest(host, path));
+}
+
+uint64_t newdisk_chunk_reserve_bytes(const struct newhost *host)
+{
+	return reserve_bytes_of(newdisk_chunk_dir(host));
 }
 
 /* The chunks of a bundle are hard links to one file. */

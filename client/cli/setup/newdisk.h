@@ -30,6 +30,10 @@ uint64_t newdisk_room_bytes(const struct newhost *host);
 /* Free space for chunk_dir. 0: there is none, or it is on the same disk. */
 uint64_t newdisk_chunk_free_bytes(const struct newhost *host);
 
+/* The default reserves of these disks if they copy on write; otherwise 0. */
+uint64_t newdisk_reserve_bytes(const struct newhost *host);
+uint64_t newdisk_chunk_reserve_bytes(const struct newhost *host);
+
 /* The space that the files below `dir` take. It stops counting above
  * limit_bytes, because it looks at each file. */
 uint64_t newdisk_used_bytes(const char *dir, uint64_t limit_bytes);

@@ -13,8 +13,8 @@ needs_fuse
 extra_conf='raft { segment = 8MiB } storage { reserve = 16MiB map = 1GiB }'
 world 3
 far_admit
-small_disk "$W/n1/data" 90 && small_disk "$W/n2/data" 150 && small_disk "$W/n3/data" 120 &&
-	small_disk "$W/hdd" 200 || exit 1
+sized_disk "$W/n1/data" 90 && sized_disk "$W/n2/data" 150 && sized_disk "$W/n3/data" 120 &&
+	sized_disk "$W/hdd" 200 || exit 1
 echo "chunk_dir = \"$W/hdd\"" >>"$W/n3/raftfs.conf"
 touch "$W/hdd/accept-disk"
 start 1 2 3
@@ -33,11 +33,17 @@ ok "the second largest disk counts, also for a writer on the smallest" $?
 empty 80 && fallocate -l 70M "$W/m1/fill" && ! fallocate -l 140M "$W/m3/fill2" 2>/dev/null
 ok "fallocate goes by the same figure" $?
 
-umount "$W/m2" && rmdir "$W/m2" && stop 2 && wait_until 30 serving && df_is_true 3 '' && ((promised_mib < 60))
+writes_mib() { dd if=/dev/zero of="$(mktemp "$W/m3/fillXXXX")" bs=1M count="$1" conv=fsync status=none; } # MiB
+umount "$W/m2" && rmdir "$W/m2" && stop 2 && wait_until 30 serving && wait_until 30 has_settled '' &&
+	((shown_mib < 60)) && writes_mib $((shown_mib - 2))
 ok "while that node is away, the smallest counts" $?
+writes_mib 24 &
+writer=$!
+wait_until 20 is_at_end '' && wait_until 20 status_says 1 'writers may wait for a node that is away' && ! process_ended $writer
+ok "beyond that, a writer waits for the node, and status says so" $?
 start 2
-wait_until 60 serving && empty 80 && wait_until 60 all_say ^healthy
-ok "the space comes back" $?
+wait $writer && empty 80 && wait_until 60 all_say ^healthy
+ok "it then goes on, and the space comes back" $?
 
 names() { rfs 1 df | grep "^n3: $1 is the fuller disk" && wait_until 20 status_says 1 "n3: .* of the disk of $1 is used"; }
 leave() { fallocate -l $(($(df --output=avail -B1M "$1" | tail -n 1) - $2))M "$1/other"; } # dir MiB

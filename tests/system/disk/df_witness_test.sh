@@ -17,7 +17,7 @@ extra_conf='raft { segment = 8MiB } storage { reserve = 16MiB map = 1GiB }'
 world 4 3
 far_admit
 sed -i '/^node "n3" {/a role = "witness"' "$W"/n[1234]/raftfs.conf
-small_disk "$W/n1/data" 300 && small_disk "$W/n2/data" 110 && small_disk "$W/n3/data" 80 || exit 1
+sized_disk "$W/n1/data" 300 && sized_disk "$W/n2/data" 110 && sized_disk "$W/n3/data" 80 || exit 1
 start 1 2 3
 wait_until 60 serving && mount_all 1 3 && wait_until 30 all_say ^healthy && df_is_true 3 '' && ((promised_mib > 90))
 ok "the room of the witness adds to that of the smaller data node" $?
@@ -48,7 +48,9 @@ wait_until 60 has_room_again && ! has_room 3 && cp "$W/new" "$W/m1/new" && cp "$
 ok "while it refills, the full witness stops no writes" $?
 status_says 1 'n3: the witness is full' && ! grep -E 'writers get ENOSPC|writes are stopped' "$W/status.1"
 ok "and status does not say so" $?
+crash 4
 mv "$W/n1/data/hidden" "$hidden"
+start 4
 votes() { on 1 members | grep -q 'n4 .*voter' && ! on 1 members | grep -q n2; }
 wait_until 60 votes && umount "$W/m1" && stop 1 && wait_until 60 serving && rfs 4 cat /new | cmp - "$W/new" &&
 	rfs 4 cat /newer | cmp - "$W/new" && rfs 4 cat /small | cmp - "$SELF" && rfs 4 cat /old | cmp - "$W/old"

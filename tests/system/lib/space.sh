@@ -1,13 +1,14 @@
 # Compares df with what a writer can write, for scripts that have read lib.sh and far.sh.
 # shellcheck shell=bash disable=SC2154 # variables of lib.sh
 #
-#	small_disk DIR MIB      a new file system there
+#	sized_disk DIR MIB      a new file system there
 #	mount_all N...          a mount $W/mN of each, and the remote mount $W/far
 #	df_is_true N DIR        all figures agree; a writer in DIR of mount N gets that much; then all are 0
 
-SLACK_MIB=12 # the log's segments, the last requests, and what mounts may take of the reserve
+LESS_MIB=10 # a segment of the log
+MORE_MIB=18 # half of the reserve (D21), on a data node and on a witness
 
-small_disk() { mkdir -p "$1" && mount -t tmpfs -o "size=$2m,mode=700" raftfs-test "$1" && mounts+=("$1"); }
+sized_disk() { mkdir -p "$1" && mount -t tmpfs -o "size=$2m,mode=700" raftfs-test "$1" && mounts+=("$1"); }
 
 mount_all() {
 	local n
@@ -51,5 +52,5 @@ df_is_true() { # N directory; sets promised_mib
 	written_mib=$(($(stat -c %s "$file") >> 20))
 	wait_until 10 is_at_end "$2"
 	echo "# df showed $promised_mib MiB; $written_mib were written; it then shows $(xargs <"$W/figures")"
-	((shown_mib <= 1 && written_mib >= promised_mib - SLACK_MIB && written_mib <= promised_mib + SLACK_MIB))
+	((shown_mib <= 1 && written_mib >= promised_mib - LESS_MIB && written_mib <= promised_mib + MORE_MIB))
 }

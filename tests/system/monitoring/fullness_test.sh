@@ -76,6 +76,6 @@ ok "without a login, no file, volume, snapshot, user or backup directory is name
 rfs 1 snapshot schedule monthly=2 yearly=1 >/dev/null 2>&1 &&
 	wait_until 30 page_has '.schedules | .monthly == 2 and .yearly == 1'
 ok "the page has all periods of the schedule" $?
-sizes_agree() { page_has ".nodes[0].storage.disk.size_bytes / $(rfs 1 df --json | jq .total_bytes) - 1 | fabs < 0.01"; }
+sizes_agree() { page_has ".nodes[1].storage.disk.size_bytes / $(rfs 1 df --json | jq .total_bytes) - 1 | fabs < 0.01"; }
 wait_until 30 sizes_agree
-ok "the page and df give a disk one size" $?
+ok "the page and df give the fuller disk one size" $?

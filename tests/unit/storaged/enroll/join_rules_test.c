@@ -316,6 +316,12 @@ static void the_room_follows_role_and_disks(void **state)
 	sizes.room_bytes = 31 + 81;
 	sizes.chunk_room_bytes = 81;
 	assert_int_equal(join_rules_room(&join, &sizes), RFS_ERR_OK);
+	sizes.data_reserve_bytes = 2;
+	assert_int_equal(join_rules_room(&join, &sizes), RFS_ERR_RANGE);
+	sizes.data_reserve_bytes = 0;
+	sizes.chunk_reserve_bytes = 2;
+	assert_int_equal(join_rules_room(&join, &sizes), RFS_ERR_RANGE);
+	sizes.chunk_reserve_bytes = 0;
 	sizes.chunk_room_bytes = 80;
 	assert_int_equal(join_rules_room(&join, &sizes), RFS_ERR_RANGE);
 	assert_non_null(strstr(join.reason, "in chunk_dir"));
