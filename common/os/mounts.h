@@ -12,6 +12,9 @@
 /* Each file of such a mount has this attribute, which is not listed: the
  * cluster's path of the directory that was mounted. */
 #define MOUNTS_ROOT_XATTR "raftfs.root"
+/* Another such attribute: the configuration, cluster directory or sockets by
+ * which the mount has found its cluster. */
+#define MOUNTS_SOURCE_XATTR "raftfs.source"
 
 struct mounts {
 	struct libmnt_table *table;

@@ -23,8 +23,10 @@
 #include "common/output/quote.h"
 #include "common/units.h"
 
-#define DELETED	  " (deleted)"
-#define SHOWN_MAX 10 /* paths before a question */
+#define DELETED	     " (deleted)"
+#define BIND_DELETED "//deleted"
+#define OWNER	     ",user_id="
+#define SHOWN_MAX    10 /* paths before a question */
 
 struct host_mount {
 	struct host_mount *next;
@@ -103,8 +105,11 @@ static char *find_working_dir(void)
 /* --- the directory that a mount shows --- */
 
 struct reply {
-	int64_t ctime_ns;    /* of the mount point */
-	char root[PATH_MAX]; /* "": a mount of an earlier release */
+	int64_t ctime_ns; /* of the mount point */
+	bool is_removed;  /* the directory that the mount point shows */
+	/* The mount of an earlier release leaves these empty. */
+	char root[PATH_MAX];
+	char source[PATH_MAX];
 };
 
 static _Noreturn void send_reply(int fd, const char *point)
@@ -116,8 +121,12 @@ static _Noreturn void send_reply(int fd, const char *point)
 	closefrom(STDOUT_FILENO);
 	(void)getxattr(point, MOUNTS_ROOT_XATTR, reply.root,
 		       sizeof(reply.root) - 1);
-	if (statx(AT_FDCWD, point, AT_STATX_FORCE_SYNC, STATX_CTIME, &st) != 0)
+	(void)getxattr(point, MOUNTS_SOURCE_XATTR, reply.source,
+		       sizeof(reply.source) - 1);
+	if (statx(AT_FDCWD, point, AT_STATX_FORCE_SYNC,
+		  STATX_CTIME | STATX_NLINK, &st) != 0)
 		_exit(EXIT_FAILURE);
+	reply.is_removed = st.stx_nlink == 0;
 	reply.ctime_ns =
 		st.stx_ctime.tv_sec * NS_PER_SEC + st.stx_ctime.tv_nsec;
 	(void)send(STDIN_FILENO, &reply, sizeof(reply), 0);
@@ -306,11 +315,35 @@ static int ask_user(const struct check *check)
 			    check->doubt_count);
 }
 
+static void read_mounts(struct check *check, struct mounts *table)
+{
+	struct mounts_entry entry;
+
+	while (mounts_next(table, &entry)) {
+		struct host_mount *mount = calloc(1, sizeof(*mount));
+
+		CHECK(mount != NULL);
+		mount->entry = entry;
+		LL_PREPEND(check->mounts, mount);
+	}
+}
+
+static void end_check(struct check *check, struct mounts *table)
+{
+	struct host_mount *mount;
+
+	while ((mount = check->mounts) != NULL) {
+		check->mounts = mount->next;
+		free(mount->dir);
+		free(mount);
+	}
+	free(check->working_dir);
+	mounts_close(table);
+}
+
 int host_paths_open(struct cli *cli, char *const *paths, int count)
 {
 	int status = cli_open(cli);
-	struct mounts_entry entry;
-	struct host_mount *mount;
 	struct mounts table;
 
 	if (status != CLI_OK || !mounts_open(&table, MOUNTS_OWN))
@@ -321,23 +354,178 @@ int host_paths_open(struct cli *cli, char *const *paths, int count)
 		.warnings_max = question_is_possible(cli) ? SHOWN_MAX : 1,
 	};
 
-	while (mounts_next(&table, &entry)) {
-		mount = calloc(1, sizeof(*mount));
-		CHECK(mount != NULL);
-		mount->entry = entry;
-		LL_PREPEND(check.mounts, mount);
-	}
+	read_mounts(&check, &table);
 	for (int i = 0; i < count; i++)
 		if (paths[i] != NULL && paths[i][0] != '\0')
 			status =
 				cli_worst(status, check_path(&check, paths[i]));
-	while ((mount = check.mounts) != NULL) {
-		check.mounts = mount->next;
-		free(mount->dir);
-		free(mount);
-	}
-	free(check.working_dir);
-	mounts_close(&table);
+	end_check(&check, &table);
 	return status == CLI_OK && check.doubt_count > 0 ? ask_user(&check)
 							 : status;
+}
+
+/* --- commands that take the paths of this host --- */
+
+/* The plain form of dir/path, with the symbolic links resolved in the part that
+ * still exists. The last name is resolved only if a slash follows it. */
+static char *resolve_links(const char *dir, const char *path)
+{
+	char *text, *real = NULL, *slash;
+
+	CHECK(asprintf(&text, "/%s/%s", dir, path) > 0);
+	size_t bytes = strlen(text);
+
+	while (real == NULL && (slash = memrchr(text, '/', bytes)) != NULL) {
+		bytes = (size_t)(slash - text);
+		*slash = '\0';
+		real = realpath(text, NULL);
+		*slash = '/';
+	}
+	char *plain = join(real != NULL ? real : "", text + bytes);
+
+	free(real);
+	free(text);
+	return plain;
+}
+
+/* Another user's mount could name a configuration of that user's choice. */
+static bool is_trusted(const struct mounts_entry *entry)
+{
+	const char *owner = strstr(entry->options, OWNER);
+	const uid_t uid =
+		owner != NULL ? (uid_t)strtoul(owner + strlen(OWNER), NULL, 10)
+			      : 0;
+
+	return uid == 0 || uid == geteuid();
+}
+
+/* Options and environment come first. In a container, the mount's source may
+ * not exist; the default configuration is tried then. */
+static void take_source(struct cli *cli, const struct mounts_entry *entry,
+			const struct reply *reply)
+{
+	static char where[PATH_MAX];
+
+	if (cli->where != NULL || getenv("RAFTFS_SOCKET") != NULL ||
+	    !is_trusted(entry))
+		return;
+	snprintf(where, sizeof(where), "%s",
+		 reply->source[0] != '\0' ? reply->source : entry->source);
+	/* The table of mounts shows a list of sockets with semicolons. */
+	for (char *c = where; reply->source[0] == '\0' && (c = strchr(c, ';'));)
+		*c = ',';
+	if (where[0] == '/' &&
+	    (strchr(where, ',') != NULL || access(where, F_OK) == 0))
+		cli->where = where;
+}
+
+/* A failure shows later, when the cluster is asked. */
+static void send_unsent_changes(const char *point)
+{
+	const int fd = open(point, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+	if (fd < 0)
+		return;
+	(void)fsync(fd);
+	close(fd);
+}
+
+static int refuse_mount(const char *given, const char *point, const char *why)
+{
+	print_path("raftfs: ", given);
+	print_path(": the mount ", point);
+	fprintf(stderr,
+		" %s; write the cluster's path, and begin it with /./\n", why);
+	return CLI_FAILED;
+}
+
+/* The kernel marks a bind mount whose directory was removed. */
+static char *bound_dir_of(const struct mounts_entry *entry)
+{
+	const char *mark = strstr(entry->root, BIND_DELETED);
+	char *dir =
+		strndup(entry->root, mark != NULL ? (size_t)(mark - entry->root)
+						  : strlen(entry->root));
+
+	CHECK(dir != NULL);
+	return dir;
+}
+
+static int open_by_mount(struct cli *cli, const struct mounts_entry *entry,
+			 const char *given, char **dir)
+{
+	struct reply reply;
+
+	if (!ask_mount(cli, entry->path, &reply))
+		return refuse_mount(given, entry->path, "does not answer");
+	send_unsent_changes(entry->path);
+	take_source(cli, entry, &reply);
+	const int status = cli_open(cli);
+
+	if (status != CLI_OK)
+		return status;
+	char *bound_dir = bound_dir_of(entry);
+
+	*dir = dir_of_reply(cli->fs, &reply, bound_dir);
+	free(bound_dir);
+	if (*dir != NULL &&
+	    (reply.is_removed || shows_dir(cli, entry->path, &reply, *dir)))
+		return CLI_OK;
+	return refuse_mount(given, entry->path,
+			    "shows a directory that this command does not "
+			    "find in its cluster");
+}
+
+static int resolve(struct check *check, const char *given, char **path)
+{
+	const bool is_absolute = given[0] == '/';
+
+	if (!is_absolute && check->working_dir == NULL)
+		return refuse_detached(given);
+	char *on_host =
+		resolve_links(is_absolute ? "" : check->working_dir, given);
+	const struct host_mount *mount = strncmp(given, "/./", 3) != 0
+						 ? mount_of_path(check, on_host)
+						 : NULL;
+	char *dir = NULL;
+	int status;
+
+	if (mount != NULL) {
+		status = open_by_mount(check->cli, &mount->entry, given, &dir);
+	} else if (begins_with_dots(given) ||
+		   (!is_absolute &&
+		    mount_of_path(check, check->working_dir) != NULL)) {
+		print_path("raftfs: ", given);
+		fputs(": not on a mount of raftfs; a path of the cluster "
+		      "begins with /\n",
+		      stderr);
+		status = CLI_USAGE;
+	} else {
+		status = cli_open(check->cli);
+	}
+	if (status == CLI_OK)
+		*path = mount != NULL
+				? join(dir, below(mount->entry.path, on_host))
+				: join("", given);
+	free(dir);
+	free(on_host);
+	return status;
+}
+
+int host_paths_resolve(struct cli *cli, const char *given, char **path)
+{
+	struct check check = {.cli = cli, .working_dir = find_working_dir()};
+	struct mounts table;
+
+	if (mounts_open(&table, MOUNTS_OWN))
+		read_mounts(&check, &table);
+	const int status = resolve(&check, given, path);
+
+	end_check(&check, &table);
+	if (status == CLI_OK && (*path)[0] == '\0') {
+		free(*path);
+		*path = strdup("/");
+		CHECK(*path != NULL);
+	}
+	return status;
 }

@@ -15,6 +15,7 @@
 
 #include "client/mount/ops/changes.h"
 #include "client/mount/ops/dentries.h"
+#include "client/mount/base/mountstate.h"
 #include "common/os/mounts.h"
 
 #define CAPABILITY "security.capability"
@@ -190,6 +191,11 @@ void xattr_get(fuse_req_t req, fuse_ino_t node_id, const char *name,
 	}
 	if (strcmp(name, MOUNTS_ROOT_XATTR) == 0) {
 		answer_root(req, bytes);
+		return;
+	}
+	if (strcmp(name, MOUNTS_SOURCE_XATTR) == 0) {
+		answer_text(req, mountstate->head.source,
+			    strlen(mountstate->head.source), bytes);
 		return;
 	}
 	if (is_unsupported(name)) {
