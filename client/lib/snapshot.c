@@ -31,7 +31,23 @@ static void take(const DistributedFs__Snapshot *from,
 
 /* --- reading --- */
 
-enum rfs_err raftfs_history(struct raftfs *fs, struct raftfs_history *history)
+static void take_window(const DistributedFs__History *from,
+			struct snapshot_window *to)
+{
+	*to = (struct snapshot_window){
+		.history = {.window_ns = from->window_ns,
+			    .step_ns = from->step_ns,
+			    .oldest_ns = from->oldest_ns,
+			    .snapshots = from->snapshots,
+			    .kept_bytes = from->kept_bytes},
+		.is_default = from->is_default,
+		.bytes = from->window_bytes,
+		.limit_bytes = from->limit_bytes,
+	};
+}
+
+enum rfs_err snapshot_window_get(struct raftfs *fs,
+				 struct snapshot_window *window)
 {
 	struct call call;
 
@@ -42,14 +58,18 @@ enum rfs_err raftfs_history(struct raftfs *fs, struct raftfs_history *history)
 	if (err == RFS_ERR_OK && call.reply->history == NULL)
 		err = RFS_ERR_CORRUPT;
 	if (err == RFS_ERR_OK)
-		*history = (struct raftfs_history){
-			.window_ns = call.reply->history->window_ns,
-			.step_ns = call.reply->history->step_ns,
-			.oldest_ns = call.reply->history->oldest_ns,
-			.snapshots = call.reply->history->snapshots,
-			.kept_bytes = call.reply->history->kept_bytes,
-		};
+		take_window(call.reply->history, window);
 	call_fini(&call);
+	return err;
+}
+
+enum rfs_err raftfs_history(struct raftfs *fs, struct raftfs_history *history)
+{
+	struct snapshot_window window;
+	const enum rfs_err err = snapshot_window_get(fs, &window);
+
+	if (err == RFS_ERR_OK)
+		*history = window.history;
 	return err;
 }
 
@@ -291,12 +311,12 @@ enum rfs_err raftfs_snapshot_remove(struct raftfs *fs, const char *name)
 	return change(fs, DISTRIBUTED_FS__FILE_OP__OP_REMOVE_SNAPSHOT, name, 0);
 }
 
-enum rfs_err raftfs_set_window(struct raftfs *fs, int64_t window_ns,
-			       int64_t step_ns)
+static enum rfs_err change_window(struct raftfs *fs, DistributedFs__FileOp op,
+				  int64_t window_ns, int64_t step_ns)
 {
 	struct call call;
 
-	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_SET_WINDOW);
+	call_init(&call, op);
 	call.mutation = true;
 	request_set_window(&call.request,
 			   (struct request_window){.window_ns = window_ns,
@@ -308,4 +328,23 @@ enum rfs_err raftfs_set_window(struct raftfs *fs, int64_t window_ns,
 				   "100ms or more");
 	call_fini(&call);
 	return err;
+}
+
+enum rfs_err raftfs_set_window(struct raftfs *fs, int64_t window_ns,
+			       int64_t step_ns)
+{
+	return change_window(fs, DISTRIBUTED_FS__FILE_OP__OP_SET_WINDOW,
+			     window_ns, step_ns);
+}
+
+enum rfs_err snapshot_window_set_default(struct raftfs *fs, int64_t window_ns,
+					 int64_t step_ns)
+{
+	return change_window(fs, DISTRIBUTED_FS__FILE_OP__OP_DEFAULT_WINDOW,
+			     window_ns, step_ns);
+}
+
+enum rfs_err snapshot_window_forget(struct raftfs *fs)
+{
+	return change_window(fs, DISTRIBUTED_FS__FILE_OP__OP_FORGET, 0, 0);
 }

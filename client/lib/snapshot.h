@@ -24,4 +24,27 @@ RFS_MUST_USE enum rfs_err snapshot_list_get(struct raftfs *fs, int64_t wait_ns,
 					    struct snapshot_list *list);
 void snapshot_list_free(struct snapshot_list *list);
 
+#define SNAPSHOT_DEFAULT_WINDOW_NS (INT64_C(24) * 3600 * 1000000000)
+
+struct snapshot_window {
+	struct raftfs_history history;
+	bool is_default;      /* the window gives way to writers */
+	uint64_t bytes;	      /* of data that only the default window keeps */
+	uint64_t limit_bytes; /* of that data; 0: not known */
+};
+
+/* Errors: as raftfs_history(). */
+RFS_MUST_USE enum rfs_err snapshot_window_get(struct raftfs *fs,
+					      struct snapshot_window *window);
+
+/* As raftfs_set_window(), but the window becomes the default window. NOTSUP:
+ * the cluster's version is too old, or has not risen yet in a new cluster. */
+RFS_MUST_USE enum rfs_err snapshot_window_set_default(struct raftfs *fs,
+						      int64_t window_ns,
+						      int64_t step_ns);
+
+/* The window, of either kind, loses its past and begins again now. Snapshots
+ * and undo points stay. PERM: not root; NOTSUP: as above. */
+RFS_MUST_USE enum rfs_err snapshot_window_forget(struct raftfs *fs);
+
 #endif

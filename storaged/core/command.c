@@ -616,6 +616,13 @@ static enum rfs_err check_op(const struct command *command)
 			       : RFS_ERR_INVALID;
 	case COMMAND_OWN:
 		return check_host(command->name);
+	case COMMAND_THIN_WINDOW:
+		return command->data.bytes % sizeof(int64_t) == 0 &&
+				       command->data.bytes <=
+					       COMMAND_THINNED_MAX *
+						       sizeof(int64_t)
+			       ? RFS_ERR_OK
+			       : RFS_ERR_INVALID;
 	case COMMAND_REHASH:
 		return command->data.bytes == 2 * (size_t)COMMAND_HASH_BYTES
 			       ? RFS_ERR_OK

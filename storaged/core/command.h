@@ -39,7 +39,7 @@
 #define COMMAND_RIGHTS_MAX	 512u
 
 /* The newest format. A node that is handed a newer one stops. */
-#define COMMAND_VERSION 30u
+#define COMMAND_VERSION 31u
 
 /* The formats that brought OPEN_KEEPER and SETTLE, the depth limit of RENAME,
  * struct command_user, SECRET, WRITE_SET, locks between nodes, the three from
@@ -94,6 +94,10 @@
 #define COMMAND_VERSION_ROLES	  29u /* members may have roles; only a NOOP */
 #define COMMAND_VERSION_GUARDS	  30u /* HOLD_GUARDING, ADMIT_REMOVALS */
 #define COMMAND_VERSION_TIMES	  30u /* command.keeps_times */
+#define COMMAND_VERSION_DEFAULT_WINDOW 31u /* also FORGET and THIN_WINDOW */
+
+/* Moments in one THIN_WINDOW; each is a stamp of 8 bytes. */
+#define COMMAND_THINNED_MAX 256u
 
 /* Each slice of inline data becomes a chunk, because a read of a pack verifies
  * a whole record. */
@@ -348,6 +352,14 @@ enum command_op {
 	COMMAND_REMOVE_SNAPSHOT = 101, /* [name] NOENT */
 	/* [length: the window in ns, 0: none; offset: its step] RANGE */
 	COMMAND_SET_WINDOW = 102,
+	/* As SET_WINDOW, but the window is the default window from now on. */
+	COMMAND_DEFAULT_WINDOW = 221,
+	/* [] The window, of either kind, loses its past and begins again now. */
+	COMMAND_FORGET = 222,
+	/* [offset: a stamp, data: stamps] The default window loses its moments
+	 * before `offset`, and those in `data`. Another window loses nothing.
+	 * No session, no seq. */
+	COMMAND_THIN_WINDOW = 223,
 	/* For all users. [target: its owner, 0: root; lease_ns: its life;
 	 * offset: as for SNAPSHOT] FULL RANGE NOENT -> value = target. With a
 	 * name, that undo point lives at least so long from now: PERM */

@@ -16,7 +16,7 @@ static const struct op_row rows[] = {
 		.op_class = OP_CLASS_CLUSTER,
 		.since = COMMAND_VERSION_FIRST,
 		.later = {COMMAND_VERSION_SLICES, COMMAND_VERSION_ROLES,
-			COMMAND_VERSION_GUARDS},
+			COMMAND_VERSION_GUARDS, COMMAND_VERSION_DEFAULT_WINDOW},
 	},
 	[COMMAND_REAP] = {
 		.name = "reap",
@@ -538,6 +538,24 @@ static const struct op_row rows[] = {
 		.op_class = OP_CLASS_HISTORY,
 		.since = COMMAND_VERSION_HISTORY,
 		.fields = F_ONCE | F_OFFSET | F_LENGTH,
+	},
+	[COMMAND_DEFAULT_WINDOW] = {
+		.name = "default-window",
+		.op_class = OP_CLASS_HISTORY,
+		.since = COMMAND_VERSION_DEFAULT_WINDOW,
+		.fields = F_ONCE | F_OFFSET | F_LENGTH,
+	},
+	[COMMAND_FORGET] = {
+		.name = "forget",
+		.op_class = OP_CLASS_HISTORY,
+		.since = COMMAND_VERSION_DEFAULT_WINDOW,
+		.fields = F_ONCE,
+	},
+	[COMMAND_THIN_WINDOW] = {
+		.name = "thin-window",
+		.op_class = OP_CLASS_HISTORY,
+		.since = COMMAND_VERSION_DEFAULT_WINDOW,
+		.fields = F_OFFSET | F_DATA,
 	},
 	[COMMAND_UNDO_POINT] = {
 		.name = "undo-point",

@@ -10,15 +10,17 @@
 #include "storaged/store/state.h"
 #include "storaged/store/format.h"
 
-#define NEWEST_SINCE "0.23.0" /* the first release with COMMAND_VERSION */
+#define NEWEST_SINCE "0.25.0" /* the first release with COMMAND_VERSION */
 
-_Static_assert(COMMAND_VERSION == COMMAND_VERSION_GUARDS,
+_Static_assert(COMMAND_VERSION == COMMAND_VERSION_DEFAULT_WINDOW,
 	       "a new format needs its release here, and a NOOP in op_table.c");
 
 static char *first_release_of(uint32_t format)
 {
 	if (format == COMMAND_VERSION)
 		return NEWEST_SINCE;
+	if (format == COMMAND_VERSION_GUARDS)
+		return "0.23.0";
 	if (format == COMMAND_VERSION_ROLES)
 		return "0.21.0";
 	if (format == COMMAND_VERSION_SLICES)

@@ -57,6 +57,8 @@ SAME(ACCESSED);
 SAME(SNAPSHOT);
 SAME(REMOVE_SNAPSHOT);
 SAME(SET_WINDOW);
+SAME(DEFAULT_WINDOW);
+SAME(FORGET);
 
 /* The same for traits. */
 #define SAME_TRAIT(trait)                                                      \
@@ -390,7 +392,10 @@ static enum rfs_err take_fields(const DistributedFs__FileRequest *request,
 		command->name = view(request->name);
 		return RFS_ERR_OK;
 	case COMMAND_SET_WINDOW:
+	case COMMAND_DEFAULT_WINDOW:
 		take_window(request, command);
+		return RFS_ERR_OK;
+	case COMMAND_FORGET:
 		return RFS_ERR_OK;
 	case COMMAND_CLONE:
 	case COMMAND_ACCESSED:

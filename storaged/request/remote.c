@@ -444,6 +444,8 @@ static const char *explain_refusal(DistributedFs__FileOp op)
 	case OP(SNAPSHOT):
 	case OP(REMOVE_SNAPSHOT):
 	case OP(SET_WINDOW):
+	case OP(DEFAULT_WINDOW):
+	case OP(FORGET):
 		return "snapshots and the window are of the whole cluster: "
 		       "change them on a node";
 	/* A directory with its own quota does not count for the one above. */

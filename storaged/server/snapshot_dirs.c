@@ -408,6 +408,7 @@ static enum rfs_err give_history(struct answer *a, enum key_kind set,
 	distributed_fs__history__init(&a->history);
 	a->history.window_ns = history->window_ns;
 	a->history.step_ns = history->step_ns;
+	a->history.is_default = history_is_default(&a->meta);
 	a->history.oldest_ns = timetravel_oldest_ns(&a->kv, &a->meta);
 	a->history.snapshots = history->snapshot_count;
 	a->history.kept_bytes = history->kept_bytes;

@@ -41,7 +41,8 @@ bool dating_before(struct dating *dating, const struct command *command,
 		   submit_done *done, void *ctx)
 {
 	const bool is_for_root = command->op == COMMAND_SNAPSHOT ||
-				 command->op == COMMAND_SET_WINDOW;
+				 command->op == COMMAND_SET_WINDOW ||
+				 command->op == COMMAND_DEFAULT_WINDOW;
 
 	if (is_for_root ? command->user.uid != 0
 			: command->op != COMMAND_UNDO_POINT)

@@ -266,8 +266,23 @@ static const char *format_length(int64_t ns, char *text, size_t bytes)
 	return units_format_duration(ns, text, bytes);
 }
 
-static void print_window(struct cli *cli, const struct raftfs_history *history)
+static void print_default(const struct snapshot_window *window)
 {
+	char kept[SHOW_SIZE_BYTES], limit[SHOW_SIZE_BYTES];
+
+	show_size(window->bytes, true, kept);
+	show_size(window->limit_bytes, true, limit);
+	printf("it is the default window, which gives way to writers; it "
+	       "keeps %s",
+	       kept);
+	if (window->limit_bytes != 0)
+		printf(" of at most %s", limit);
+	printf("\n");
+}
+
+static void print_window(struct cli *cli, const struct snapshot_window *window)
+{
+	const struct raftfs_history *history = &window->history;
 	char length[24], step[24], oldest[SHOW_TIME_BYTES];
 	struct json json;
 
@@ -277,6 +292,9 @@ static void print_window(struct cli *cli, const struct raftfs_history *history)
 		json_int(&json, "window_ns", history->window_ns);
 		json_int(&json, "step_ns", history->step_ns);
 		json_int(&json, "oldest_ns", history->oldest_ns);
+		json_bool(&json, "default", window->is_default);
+		json_uint(&json, "bytes", window->bytes);
+		json_uint(&json, "limit_bytes", window->limit_bytes);
 		json_close(&json, '}');
 	} else if (history->window_ns == 0) {
 		printf("no window\n");
@@ -286,6 +304,8 @@ static void print_window(struct cli *cli, const struct raftfs_history *history)
 				     sizeof(length)),
 		       format_length(history->step_ns, step, sizeof(step)),
 		       show_time(history->oldest_ns, oldest));
+		if (window->is_default)
+			print_default(window);
 	}
 }
 
@@ -319,45 +339,61 @@ static int ask_before_loss(struct cli *cli, int64_t window_ns)
 		format_length(window_ns, length, sizeof(length)));
 }
 
+static int parse_length(const char *text, int64_t *window_ns)
+{
+	/* A window that is too short drops the earlier trees. */
+	if (strcmp(text + strspn(text, "0123456789. "), "m") == 0)
+		return cli_usage("snapshot",
+				 "snapshot window: %s: write min for "
+				 "minutes, or give months in days",
+				 text);
+	if (strcasecmp(text, "off") != 0 &&
+	    !value_duration(text, 0, VALUE_DURATION_MAX_NS, window_ns))
+		return cli_usage("snapshot",
+				 "snapshot window: %s: not a length of time; "
+				 "expected off, default, or %s",
+				 text, value_expected());
+	return CLI_OK;
+}
+
+static int set_window(struct cli *cli, const char *length, int64_t step_ns)
+{
+	const bool is_default = strcasecmp(length, "default") == 0;
+	int64_t window_ns = is_default ? SNAPSHOT_DEFAULT_WINDOW_NS : 0;
+	int status = is_default ? CLI_OK : parse_length(length, &window_ns);
+
+	if (status == CLI_OK)
+		status = ask_before_loss(cli, window_ns);
+	if (status != CLI_OK)
+		return status;
+	const enum rfs_err err =
+		is_default ? snapshot_window_set_default(cli->fs, window_ns,
+							 step_ns)
+			   : raftfs_set_window(cli->fs, window_ns, step_ns);
+
+	return err == RFS_ERR_OK ? CLI_OK : cli_fail("window", err);
+}
+
 static int window(struct cli *cli, char **operands,
 		  const struct options *options)
 {
-	struct raftfs_history history;
-	enum rfs_err err = RFS_ERR_OK;
-	int64_t window_ns = 0;
+	const int64_t step_ns =
+		options->step_ns ? options->step_ns : NS_PER_SEC;
+	struct snapshot_window shown;
 
 	if (operands[0] == NULL && options->step_ns != 0)
 		return cli_usage("snapshot",
 				 "snapshot window: LENGTH is missing");
-	if (operands[0] != NULL) {
-		/* A window that is too short drops the earlier trees. */
-		if (strcmp(operands[0] + strspn(operands[0], "0123456789. "),
-			   "m") == 0)
-			return cli_usage("snapshot",
-					 "snapshot window: %s: write min for "
-					 "minutes, or give months in days",
-					 operands[0]);
-		if (strcasecmp(operands[0], "off") != 0 &&
-		    !value_duration(operands[0], 0, VALUE_DURATION_MAX_NS,
-				    &window_ns))
-			return cli_usage(
-				"snapshot",
-				"snapshot window: %s: not a length of time; "
-				"expected off, or %s",
-				operands[0], value_expected());
-		const int status = ask_before_loss(cli, window_ns);
+	const int status =
+		operands[0] ? set_window(cli, operands[0], step_ns) : CLI_OK;
 
-		if (status != CLI_OK)
-			return status;
-		err = raftfs_set_window(cli->fs, window_ns,
-					options->step_ns ? options->step_ns
-							 : NS_PER_SEC);
-	}
-	if (err == RFS_ERR_OK)
-		err = raftfs_history(cli->fs, &history);
+	if (status != CLI_OK)
+		return status;
+	const enum rfs_err err = snapshot_window_get(cli->fs, &shown);
+
 	if (err != RFS_ERR_OK)
 		return cli_fail("window", err);
-	print_window(cli, &history);
+	print_window(cli, &shown);
 	return CLI_OK;
 }
 

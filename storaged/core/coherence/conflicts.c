@@ -389,6 +389,9 @@ static void touch_all_of(struct conflicts *limbo, struct kv *kv)
 	case COMMAND_SNAPSHOT:
 	case COMMAND_REMOVE_SNAPSHOT:
 	case COMMAND_SET_WINDOW:
+	case COMMAND_DEFAULT_WINDOW:
+	case COMMAND_FORGET:
+	case COMMAND_THIN_WINDOW:
 	case COMMAND_UNDO_POINT:
 		return; /* reads of the past wait for all commands */
 	case COMMAND_INVITE:

@@ -65,6 +65,10 @@ static void write_history(struct writer *w, const struct meta_history *history)
 /* Another one: meta.keeps_quotas. */
 #define META_KEEPS_QUOTAS (1u << 21)
 
+/* With this flag, history.default_until_ns and .record_bytes come next. */
+#define META_DEFAULT	   (1u << 22)
+#define META_DEFAULT_BYTES 16u
+
 enum rfs_err meta_image(struct kv *kv, struct bytes *image)
 {
 	struct key key;
@@ -120,6 +124,12 @@ enum rfs_err meta_decode(struct bytes value, struct meta *meta)
 		meta->history.era_ns = (int64_t)reader_u64le(&r);
 		meta->history.due_time_ns = (int64_t)reader_u64le(&r);
 	}
+	if (version & META_DEFAULT) {
+		version &= ~META_DEFAULT;
+		value.bytes -= META_DEFAULT_BYTES;
+		meta->history.default_until_ns = (int64_t)reader_u64le(&r);
+		meta->history.record_bytes = reader_u64le(&r);
+	}
 	if (version > META_VERSION)
 		return RFS_ERR_VERSION;
 	if (version == 0 || value.bytes != image_bytes(version))
@@ -169,7 +179,8 @@ static uint32_t version_for(const struct meta *meta)
 void meta_save(struct kv *kv, const struct meta *meta)
 {
 	uint8_t image[META_IMAGE_BYTES + META_SHIFTED_BYTES +
-		      META_BOUNDED_BYTES + SHIFTLINE_BYTES + META_DATED_BYTES];
+		      META_BOUNDED_BYTES + SHIFTLINE_BYTES + META_DATED_BYTES +
+		      META_DEFAULT_BYTES];
 	struct key key;
 	struct writer w;
 
@@ -178,13 +189,15 @@ void meta_save(struct kv *kv, const struct meta *meta)
 		meta->filetime.shift_ns || meta->filetime.target_ns;
 
 	writer_init(&w, image, sizeof(image));
-	writer_u32le(&w,
-		     version | (shifted ? META_SHIFTED : 0) |
-			     (meta->filetime.line.serial ? META_STEERED : 0) |
-			     (meta->history.era_ns ? META_DATED : 0) |
-			     (meta->has_catalog ? META_CATALOG : 0) |
-			     (meta->keeps_quotas ? META_KEEPS_QUOTAS : 0) |
-			     (meta->bounded ? META_BOUNDED : 0));
+	writer_u32le(
+		&w,
+		version | (shifted ? META_SHIFTED : 0) |
+			(meta->filetime.line.serial ? META_STEERED : 0) |
+			(meta->history.era_ns ? META_DATED : 0) |
+			(meta->history.default_until_ns ? META_DEFAULT : 0) |
+			(meta->has_catalog ? META_CATALOG : 0) |
+			(meta->keeps_quotas ? META_KEEPS_QUOTAS : 0) |
+			(meta->bounded ? META_BOUNDED : 0));
 	if (shifted) {
 		writer_u64le(&w, (uint64_t)meta->filetime.shift_ns);
 		writer_u64le(&w, (uint64_t)meta->filetime.target_ns);
@@ -196,6 +209,10 @@ void meta_save(struct kv *kv, const struct meta *meta)
 	if (meta->history.era_ns) {
 		writer_u64le(&w, (uint64_t)meta->history.era_ns);
 		writer_u64le(&w, (uint64_t)meta->history.due_time_ns);
+	}
+	if (meta->history.default_until_ns) {
+		writer_u64le(&w, (uint64_t)meta->history.default_until_ns);
+		writer_u64le(&w, meta->history.record_bytes);
 	}
 	writer_u64le(&w, meta->applied_index);
 	writer_u64le(&w, meta->term);

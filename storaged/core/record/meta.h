@@ -21,6 +21,12 @@ struct meta_history {
 	int64_t due_ns;	  /* stamp of its next moment; 0: nothing has changed */
 	int64_t era_ns;	  /* the present era: moment.h */
 	int64_t due_time_ns; /* except in era 0: cluster time of that moment */
+	/* Moments up to this stamp are, or were, in the default window.
+	 * INT64_MAX: the window is the default window. 0: there never was one.
+	 */
+	int64_t default_until_ns;
+	uint64_t
+		record_bytes; /* of the default window's undo records: undo.h */
 };
 
 struct meta {

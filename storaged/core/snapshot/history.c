@@ -120,6 +120,8 @@ void history_begin(struct apply *a, struct undo_writer *writer)
 	if (history->due_ns && time_ns(a) > due_time_ns(history))
 		end_step(a, a->unslewed_before_ns);
 	undo_begin(writer, a->kv, a->meta.keeps_quotas);
+	if (history_is_default(&a->meta))
+		writer->record_bytes = &a->meta.history.record_bytes;
 	a->kv = &writer->kv;
 }
 
@@ -259,8 +261,10 @@ static void reap(struct apply *a, uint32_t budget)
 void history_end(struct apply *a, struct undo_writer *writer, bool idle)
 {
 	const struct meta_history *history = &a->meta.history;
-	const uint32_t budget = idle ? HISTORY_REAP_IDLE : HISTORY_REAP_BUSY;
+	uint32_t budget = idle ? HISTORY_REAP_IDLE : HISTORY_REAP_BUSY;
 
+	if (a->command->op == COMMAND_THIN_WINDOW)
+		budget = HISTORY_REAP_THIN;
 	a->kv = writer->below;
 	if (writer->kv.failed)
 		a->kv->failed = writer->kv.failed;
@@ -393,6 +397,18 @@ enum rfs_err history_remove_snapshot(struct apply *a)
 	return RFS_ERR_OK;
 }
 
+/* A change of the kind does not open the default window's moments to more
+ * readers: they stay marked until they leave. */
+static void set_kind(struct apply *a, bool is_default)
+{
+	int64_t *until_ns = &a->meta.history.default_until_ns;
+
+	if (is_default)
+		*until_ns = INT64_MAX;
+	else if (*until_ns == INT64_MAX)
+		*until_ns = a->ts_ns - 1;
+}
+
 enum rfs_err history_set_window(struct apply *a)
 {
 	struct meta_history *history = &a->meta.history;
@@ -402,6 +418,7 @@ enum rfs_err history_set_window(struct apply *a)
 	if (a->command->user.uid != 0)
 		return RFS_ERR_PERM;
 	if (window_ns == 0) {
+		set_kind(a, false);
 		history->window_ns = history->step_ns = history->due_ns = 0;
 		return RFS_ERR_OK;
 	}
@@ -414,9 +431,71 @@ enum rfs_err history_set_window(struct apply *a)
 		history->since_ns = a->ts_ns;
 	history->window_ns = window_ns;
 	history->step_ns = step_ns;
+	set_kind(a, a->command->op == COMMAND_DEFAULT_WINDOW);
 	struct moment moment = present(a);
 
 	begin_moment(a, &moment);
+	return RFS_ERR_OK;
+}
+
+/* The window begins with its first moment at or after this stamp, or else with
+ * the present tree. move_window() takes the earlier moments out. */
+static void begin_at(struct apply *a, int64_t ts_ns)
+{
+	struct meta_history *history = &a->meta.history;
+	struct moment moment = present(a);
+
+	if (ts_ns <= history->since_ns)
+		return;
+	history->since_ns = moment_after(a->kv, KEY_WINDOW, ts_ns - 1);
+	if (history->since_ns)
+		return;
+	history->since_ns = a->ts_ns;
+	extend_window(a, &moment);
+}
+
+enum rfs_err history_forget(struct apply *a)
+{
+	if (a->command->user.uid != 0)
+		return RFS_ERR_PERM;
+	if (a->meta.history.window_ns)
+		begin_at(a, INT64_MAX);
+	return RFS_ERR_OK;
+}
+
+/* The moment before this one answers for its times from now on. So that moment
+ * must know when the tree first changed, or it would be called exact (V14). */
+static void thin_out(struct apply *a, int64_t ts_ns)
+{
+	struct moment moment, older;
+
+	if (ts_ns <= 0 || !moment_is_in(a->kv, KEY_WINDOW, ts_ns) ||
+	    !moment_after(a->kv, KEY_WINDOW, ts_ns) ||
+	    moment_load(a->kv, ts_ns, &moment) != RFS_ERR_OK ||
+	    !history_may_thin(&a->meta, &moment) ||
+	    moment_up_to(a->kv, ts_ns - 1, &older) != RFS_ERR_OK ||
+	    older.ts_ns < a->meta.history.since_ns ||
+	    !moment_is_in(a->kv, KEY_WINDOW, older.ts_ns))
+		return;
+	if (!older.changed_ns)
+		older.changed_ns = moment.changed_ns;
+	if (older.unslewed_ns < moment.unslewed_ns)
+		older.unslewed_ns = moment.unslewed_ns;
+	moment_save(a->kv, &older);
+	moment_leave(a->kv, KEY_WINDOW, ts_ns);
+	end_if_unused(a, &moment);
+}
+
+enum rfs_err history_thin_window(struct apply *a)
+{
+	struct reader r;
+
+	if (!history_is_default(&a->meta))
+		return RFS_ERR_OK;
+	reader_init(&r, a->command->data.data, a->command->data.bytes);
+	while (reader_left(&r) > 0)
+		thin_out(a, (int64_t)reader_u64le(&r));
+	begin_at(a, (int64_t)a->command->offset);
 	return RFS_ERR_OK;
 }
 

@@ -11,6 +11,9 @@
  * start. It ends when it has neither name nor place in the window. Later
  * entries then hand its undo records down, a few each. Only stamps and the
  * replicated shift decide (F4).
+ *
+ * The default window also loses moments when a node asks for that, because it
+ * must not take room that writers need (V13).
  */
 #ifndef RAFTFS_STORAGED_CORE_SNAPSHOT_HISTORY_H
 #define RAFTFS_STORAGED_CORE_SNAPSHOT_HISTORY_H
@@ -25,6 +28,7 @@
  * without one. */
 #define HISTORY_REAP_BUSY 32u
 #define HISTORY_REAP_IDLE 256u
+#define HISTORY_REAP_THIN 2048u /* with COMMAND_THIN_WINDOW */
 
 /* Must this entry run between history_begin() and history_end()? */
 static inline bool history_is_needed(const struct apply *a)
@@ -32,19 +36,45 @@ static inline bool history_is_needed(const struct apply *a)
 	return a->meta.history.moment_count ||
 	       a->command->op == COMMAND_SNAPSHOT ||
 	       a->command->op == COMMAND_UNDO_POINT ||
-	       a->command->op == COMMAND_SET_WINDOW;
+	       a->command->op == COMMAND_SET_WINDOW ||
+	       a->command->op == COMMAND_DEFAULT_WINDOW;
+}
+
+/* The window is the default window, which gives way. */
+static inline bool history_is_default(const struct meta *meta)
+{
+	return meta->history.window_ns &&
+	       meta->history.default_until_ns == INT64_MAX;
+}
+
+/* The moment of this stamp is in the default window, or was in it before the
+ * window changed its kind. It may be a snapshot or an undo point as well. */
+static inline bool history_was_default(const struct meta *meta, int64_t ts_ns)
+{
+	return ts_ns <= meta->history.default_until_ns;
 }
 
 /* In between, a->kv is that of the writer. */
 void history_begin(struct apply *a, struct undo_writer *writer);
 void history_end(struct apply *a, struct undo_writer *writer, bool idle);
 
-/* COMMAND_SNAPSHOT, _REMOVE_SNAPSHOT, _SET_WINDOW, _UNDO_POINT: see command.h.
- */
+/* The commands of OP_CLASS_HISTORY: see command.h. */
 enum rfs_err history_snapshot(struct apply *a);
 enum rfs_err history_remove_snapshot(struct apply *a);
 enum rfs_err history_set_window(struct apply *a);
+enum rfs_err history_forget(struct apply *a);
+enum rfs_err history_thin_window(struct apply *a);
 enum rfs_err history_undo_point(struct apply *a);
+
+/* Whether COMMAND_THIN_WINDOW may take this moment from the middle of the
+ * window. A moment with a name would free nothing. Steps of cluster time and
+ * earlier eras keep their moments, which tell that a time is in doubt (V6). */
+static inline bool history_may_thin(const struct meta *meta,
+				    const struct moment *moment)
+{
+	return !moment->name[0] && !moment->stepped_from_ns &&
+	       moment->era_ns == meta->history.era_ns;
+}
 
 /* COMMAND_DATE_MOMENTS. Only the first one changes anything. */
 enum rfs_err history_date_moments(struct apply *a);

@@ -1,7 +1,8 @@
 /* Saving, finding and handing down undo records. Each has two keys:
  *
  *	KEY_UNDO, key, 0, time	-> 0: there was no record; or 1, then its value
- *	KEY_UNDO_OF, time, key	-> nothing
+ *	KEY_UNDO_OF, time, key	-> nothing; or 1: it counts for the default
+ * window
  *
  * Names contain no 0, so undo records sort as their keys do, then by time.
  */
@@ -14,6 +15,9 @@
 #include "storaged/core/record/quota_usage.h"
 
 #define TIME_BYTES KEYS_HEAD_BYTES /* with the letter, or the 0, before it */
+
+/* What the engine needs for the two keys of a record, beyond their content. */
+#define OVERHEAD_BYTES 48u
 
 struct undo_key {
 	uint8_t data[1 + KEYS_MAX_BYTES + 1 + TIME_BYTES];
@@ -228,13 +232,25 @@ void undo_replace_extent(struct apply *a, const struct undo_extent *saved,
 
 /* --- saving --- */
 
-static void add(struct kv *kv, struct bytes key, int64_t ts_ns,
-		struct bytes image)
+static uint64_t stored_bytes(struct bytes key, struct bytes image)
 {
+	return 2 * (key.bytes + TIME_BYTES) + image.bytes + OVERHEAD_BYTES;
+}
+
+/* record_bytes may be NULL: the record does not count for the default window.
+ */
+static void add(struct kv *kv, struct bytes key, const struct moment *moment,
+		struct bytes image, uint64_t *record_bytes)
+{
+	static const uint8_t mark = 1;
+	const bool counts = record_bytes != NULL && !moment->name[0];
 	struct undo_key room;
 
-	kv_put(kv, record_key(&room, key, ts_ns), image);
-	kv_put(kv, list_key(&room, key, ts_ns), (struct bytes){0});
+	if (counts)
+		*record_bytes += stored_bytes(key, image);
+	kv_put(kv, record_key(&room, key, moment->ts_ns), image);
+	kv_put(kv, list_key(&room, key, moment->ts_ns),
+	       counts ? (struct bytes){&mark, 1} : (struct bytes){0});
 }
 
 static bool must_save(struct undo_writer *writer, struct bytes key)
@@ -288,7 +304,7 @@ static enum rfs_err change(struct undo_writer *writer, struct bytes key,
 		kv_del(kv, key);
 	if (image.bytes == 0)
 		return kv->failed;
-	add(kv, key, writer->newest.ts_ns, image);
+	add(kv, key, &writer->newest, image, writer->record_bytes);
 	if (!decode_extent(kv, key, image, &old) && old.extent.chunk)
 		chunkmap_keep(kv, old.extent.chunk);
 	return kv->failed;
@@ -333,6 +349,7 @@ void undo_begin(struct undo_writer *writer, struct kv *below, bool keeps_quotas)
 	writer->kv = (struct kv){.ops = &ops, .txn = writer};
 	writer->below = below;
 	writer->keeps_quotas = keeps_quotas;
+	writer->record_bytes = NULL;
 	writer->tree_changed = false;
 	writer->knows_newest = false;
 }
@@ -352,8 +369,9 @@ static void note_extent(struct apply *a, const struct undo_extent *saved,
 }
 
 static void hand_down(struct apply *a, struct bytes key, int64_t ts_ns,
-		      const struct moment *older)
+		      const struct moment *older, bool counts)
 {
+	uint64_t *record_bytes = counts ? &a->meta.history.record_bytes : NULL;
 	struct undo_key room;
 	struct undo_extent old = {.map = 0};
 	struct bytes image;
@@ -362,9 +380,11 @@ static void hand_down(struct apply *a, struct bytes key, int64_t ts_ns,
 			       find(a->kv, key, ts_ns, &image) &&
 			       !decode_extent(a->kv, key, image, &old);
 
+	if (counts && find(a->kv, key, ts_ns, &image))
+		*record_bytes -= stored_bytes(key, image);
 	if (!undo_is_newer(key, older) &&
 	    find(a->kv, key, older->ts_ns, &image) == ts_ns)
-		add(a->kv, key, older->ts_ns, image);
+		add(a->kv, key, older, image, record_bytes);
 	else if (old.extent.chunk)
 		is_lost = chunkmap_release(a, old.extent.chunk);
 	if (is_extent)
@@ -392,7 +412,7 @@ bool undo_hand_down(struct apply *a, int64_t ts_ns, uint32_t *budget)
 			break;
 		}
 		key.data = memcpy(copy.data, key.data, key.bytes);
-		hand_down(a, key, ts_ns, &older);
+		hand_down(a, key, ts_ns, &older, value.bytes > 0);
 	}
 	return false;
 }

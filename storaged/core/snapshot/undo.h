@@ -8,6 +8,9 @@
  * The record of a directory quota changes with each write, so it is saved only
  * when it is erased. A moment shows its limits, but not its usage (V8).
  *
+ * meta_history.record_bytes sums the undo records of the default window. Such a
+ * record has a mark, which it loses when a moment with a name takes it over.
+ *
  * Every function that takes a transaction moves its cursor.
  */
 #ifndef RAFTFS_STORAGED_CORE_SNAPSHOT_UNDO_H
@@ -21,6 +24,7 @@ struct undo_writer {
 	struct kv kv;
 	struct kv *below;
 	bool keeps_quotas;
+	uint64_t *record_bytes; /* NULL: there is no default window */
 	bool tree_changed;
 	bool knows_newest;
 	struct moment newest; /* all zero: there is none */

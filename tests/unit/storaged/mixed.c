@@ -499,10 +499,29 @@ static void draw_other(struct mixed *m, struct command *c)
 		c->target = below(m, 2);
 		c->lease_ns = (int64_t)below(m, 10 * SECOND_NS);
 	}
-	if (c->op == COMMAND_SET_WINDOW) {
+	if (c->op == COMMAND_SET_WINDOW || c->op == COMMAND_DEFAULT_WINDOW) {
 		c->offset = HISTORY_STEP_MIN_NS;
 		c->length = below(m, 3) * 10 * SECOND_NS;
 	}
+}
+
+/* Any moments of the window, and stamps that are none. */
+static void draw_thinning(struct mixed *m, struct command *c)
+{
+	struct kv kv = testfs_begin_read(m->fs);
+	struct writer w;
+	int64_t ts_ns = 0;
+
+	writer_init(&w, m->data, 16 * sizeof(ts_ns));
+	for (int i = 0; i < 16; i++) {
+		ts_ns = moment_after(&kv, KEY_WINDOW, ts_ns);
+		if (below(m, 2))
+			writer_u64le(&w, (uint64_t)ts_ns + !below(m, 8));
+		if (!below(m, 32))
+			c->offset = below(m, 4) ? (uint64_t)ts_ns : INT64_MAX;
+	}
+	testfs_end_read(m->fs);
+	c->data = (struct bytes){m->data, writer_bytes(&w)};
 }
 
 /* Few keys, so that commands meet. An odd invitation is that of a client. */
@@ -625,6 +644,9 @@ static const struct choice {
 	{COMMAND_SNAPSHOT, 3, draw_other},
 	{COMMAND_REMOVE_SNAPSHOT, 3, draw_other},
 	{COMMAND_SET_WINDOW, 1, draw_other},
+	{COMMAND_DEFAULT_WINDOW, 1, draw_other},
+	{COMMAND_FORGET, 1, draw_other},
+	{COMMAND_THIN_WINDOW, 2, draw_thinning},
 	{COMMAND_UNDO_POINT, 1, draw_other},
 	{COMMAND_DATE_MOMENTS, 1, draw_other},
 	{COMMAND_KEEP_QUOTAS, 1, draw_other},

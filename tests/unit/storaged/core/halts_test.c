@@ -258,6 +258,7 @@ static void check_nothing_is_left(struct mixed *m)
 	}
 	testfs_end_read(m->fs);
 	assert_int_equal(meta.history.kept_bytes, 0);
+	assert_int_equal(meta.history.record_bytes, 0);
 	assert_int_equal(m->fs->chunk_count, 0);
 	check_all(m);
 }

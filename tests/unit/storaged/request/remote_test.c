@@ -298,6 +298,8 @@ static void what_is_not_listed_is_refused(void **state)
 					     OP(SNAPSHOT),
 					     OP(REMOVE_SNAPSHOT),
 					     OP(SET_WINDOW),
+					     OP(DEFAULT_WINDOW),
+					     OP(FORGET),
 					     OP(ACCESSED),
 					     OP(CLONE),
 					     9999,
