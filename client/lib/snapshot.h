@@ -25,6 +25,9 @@ RFS_MUST_USE enum rfs_err snapshot_list_get(struct raftfs *fs, int64_t wait_ns,
 void snapshot_list_free(struct snapshot_list *list);
 
 #define SNAPSHOT_DEFAULT_WINDOW_NS (INT64_C(24) * 3600 * 1000000000)
+/* A fast mount sends a change up to 200 ms late. With this step, a file that
+ * has lived for a second is in a moment all the same. */
+#define SNAPSHOT_DEFAULT_STEP_NS INT64_C(500000000)
 
 struct snapshot_window {
 	struct raftfs_history history;

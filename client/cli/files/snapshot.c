@@ -362,6 +362,8 @@ static int set_window(struct cli *cli, const char *length, int64_t step_ns)
 	int64_t window_ns = is_default ? SNAPSHOT_DEFAULT_WINDOW_NS : 0;
 	int status = is_default ? CLI_OK : parse_length(length, &window_ns);
 
+	if (step_ns == 0)
+		step_ns = is_default ? SNAPSHOT_DEFAULT_STEP_NS : NS_PER_SEC;
 	if (status == CLI_OK)
 		status = ask_before_loss(cli, window_ns);
 	if (status != CLI_OK)
@@ -377,15 +379,14 @@ static int set_window(struct cli *cli, const char *length, int64_t step_ns)
 static int window(struct cli *cli, char **operands,
 		  const struct options *options)
 {
-	const int64_t step_ns =
-		options->step_ns ? options->step_ns : NS_PER_SEC;
 	struct snapshot_window shown;
 
 	if (operands[0] == NULL && options->step_ns != 0)
 		return cli_usage("snapshot",
 				 "snapshot window: LENGTH is missing");
 	const int status =
-		operands[0] ? set_window(cli, operands[0], step_ns) : CLI_OK;
+		operands[0] ? set_window(cli, operands[0], options->step_ns)
+			    : CLI_OK;
 
 	if (status != CLI_OK)
 		return status;

@@ -20,7 +20,7 @@
 #include "tests/unit/storaged/mixed.h"
 #include "tests/unit/storaged/testcatalog.h"
 
-#define SEEDS	    12u
+#define SEEDS	    24u
 #define STEPS	    1200u
 #define CHECK_STEPS 100u
 #define IDLE_MAX    2000u /* entries that all deferred work may take */

@@ -420,7 +420,7 @@ static void no_command_changes_a_leased_inode(void **state)
 	uint64_t watched_count = 0;
 
 	(void)state;
-	for (uint64_t seed = 1; seed <= 4; seed++) {
+	for (uint64_t seed = 1; seed <= 6; seed++) {
 		struct mixed *m = mixed_new(seed, &counts);
 
 		fs = m->fs;
