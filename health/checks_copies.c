@@ -4,6 +4,7 @@
 #include "health/checks.h"
 #include "common/output/show.h"
 #include "health/store.h"
+#include "health/usage_summary.h"
 
 static const DistributedFs__CopiesStatus *
 copies_of(const struct findings *found, const struct collect_node *node)
@@ -83,7 +84,7 @@ void checks_lost_data(struct findings *found)
 	findings_name_files(fault, worst->lost_paths, worst->n_lost_paths,
 			    worst->lost_files);
 	SAY(fault->next,
-	    "%s%srestore or remove the files in this list: %s scrub damaged",
+	    "%s%srestore or remove the files in this list: %s scrub damaged%s",
 	    /* A rescue leaves fewer than three voters. */
 	    found->size < 3 ? "if a former node has only its chunk_dir left, "
 			      "that may have this data, so first run there: "
@@ -93,7 +94,11 @@ void checks_lost_data(struct findings *found)
 		    ? "first see OBJECTS_DAMAGED: the store may still have "
 		      "this data; then "
 		    : "",
-	    found->raftfs);
+	    found->raftfs,
+	    usage_summary_of(found->nodes).window_reach_ns >= 0
+		    ? "; the window then keeps this fault until it has passed, "
+		      "or until: raftfs snapshot forget"
+		    : "");
 	for (size_t i = 0; i < found->nodes->count; i++)
 		if (collect_disk_is_full(&found->nodes->node[i]))
 			SAY(fault->next,

@@ -337,6 +337,7 @@ static void summarize_usage(const struct findings *found)
 	verdict->used_bytes = sum.used_bytes;
 	verdict->client_count = sum.client_count;
 	verdict->backup_age_ns = sum.backup_age_ns;
+	verdict->window_reach_ns = sum.window_reach_ns;
 	if (sum.schedules == NULL || found->leader == NULL)
 		return;
 	if (sum.backup_age_ns >= 0)
@@ -419,6 +420,18 @@ static void summarize_tolerance(const struct findings *found)
 }
 
 /* The line names each code that is muted at present, once. */
+static void summarize_window(const struct findings *found)
+{
+	struct verdict *verdict = found->verdict;
+	const size_t used = strlen(verdict->line);
+	char reach[SHOW_SPAN_BYTES];
+
+	if (verdict->window_reach_ns >= 0 && found->leader != NULL)
+		findings_say(verdict->line + used, sizeof(verdict->line) - used,
+			     "; window reaches back %s",
+			     show_span(verdict->window_reach_ns, reach));
+}
+
 static void summarize_mutes(struct verdict *verdict)
 {
 	bool named[FAULT_CODES] = {false};
@@ -618,4 +631,5 @@ void health_check(const struct collect_nodes *nodes, const char *target,
 	summarize_witnesses(verdict);
 	summarize_tolerance(&found);
 	summarize_mutes(verdict);
+	summarize_window(&found);
 }

@@ -197,6 +197,8 @@ const struct metrics_row metrics_rows[] = {
 	TREE("snapshot_count", "snapshots", "Snapshots of the tree."),
 	TREE("history_bytes", "snapshots_kept_bytes",
 	     "Data that only snapshots and the history keep."),
+	TREE("window_reach_ns", "window_reach_seconds",
+	     "How far back the window reaches now; 0: there is none."),
 	TREE("volume_count", "volumes", "Volumes of containers."),
 	QUOTAS("quota_count", "quotas",
 	       "Quotas of volumes, other directories, or users."),

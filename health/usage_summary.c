@@ -9,10 +9,19 @@
 
 #define HOUR_NS (3600 * NS_PER_SEC)
 
+/* A node of an earlier release does not report the reach. */
+static int64_t reach_of(const DistributedFs__TreeUsage *tree)
+{
+	return tree != NULL && tree->window_oldest_ns != 0
+		       ? tree->window_reach_ns
+		       : -1;
+}
+
 struct usage_summary usage_summary_of(const struct collect_nodes *nodes)
 {
 	struct usage_summary sum = {.now_ns = nodes->wall_ns,
-				    .backup_age_ns = -1};
+				    .backup_age_ns = -1,
+				    .window_reach_ns = -1};
 	uint64_t bytes_index = 0, schedules_index = 0;
 
 	for (size_t i = 0; i < nodes->count; i++) {
@@ -28,6 +37,7 @@ struct usage_summary usage_summary_of(const struct collect_nodes *nodes)
 		if (storage->applied_index >= bytes_index) {
 			bytes_index = storage->applied_index;
 			sum.used_bytes = storage->bytes;
+			sum.window_reach_ns = reach_of(storage->tree_usage);
 		}
 		if (storage->schedules != NULL &&
 		    storage->applied_index >= schedules_index) {

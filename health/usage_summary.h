@@ -10,6 +10,8 @@ struct usage_summary {
 	uint64_t client_count; /* connections to the nodes that answered */
 	int64_t now_ns;	       /* file time; without a leader, wall time */
 	int64_t backup_age_ns; /* -1: no backup is known */
+	/* How far back the window reaches; -1: there is none. */
+	int64_t window_reach_ns;
 	/* Of the newest state; borrowed from the nodes. NULL: not known. */
 	const DistributedFs__Schedules *schedules;
 };

@@ -185,6 +185,10 @@ void verdict_json_open(struct json *json, const struct verdict *verdict)
 		json_int(json, "backup_age_ns", verdict->backup_age_ns);
 	else
 		json_text(json, "backup_age_ns", NULL);
+	if (verdict->window_reach_ns >= 0)
+		json_int(json, "window_reach_ns", verdict->window_reach_ns);
+	else
+		json_text(json, "window_reach_ns", NULL);
 }
 
 void verdict_json(FILE *out, const struct verdict *verdict,

@@ -37,10 +37,11 @@ struct verdict {
 	bool knows_tolerance;
 	uint32_t failures_tolerated; /* so many more voters may fail */
 	int64_t failure_pause_ns;    /* catch_up_pause_ns() */
-	bool knows_usage; /* the next three: see also usage_summary.h */
+	bool knows_usage; /* the next four: see also usage_summary.h */
 	uint64_t used_bytes;
 	uint64_t client_count;
 	int64_t backup_age_ns;
+	int64_t window_reach_ns;
 	bool knows_room;
 	char fullest[CONFIG_NAME_MAX]; /* the data node with the least room */
 	uint64_t available_bytes;      /* there, or for a remote client */

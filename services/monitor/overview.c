@@ -226,6 +226,8 @@ static void print_tree(struct json *json,
 	json_uint(json, "snapshots", tree->snapshot_count);
 	json_uint(json, "history_bytes", tree->history_bytes);
 	json_int(json, "window_ns", tree->history_window_ns);
+	if (tree->window_oldest_ns != 0)
+		json_int(json, "window_reach_ns", tree->window_reach_ns);
 	if (tree->oldest_snapshot_ns != 0)
 		json_int(json, "oldest_snapshot_age_ns",
 			 MAX(0, now_ns - tree->oldest_snapshot_ns));

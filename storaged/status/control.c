@@ -362,7 +362,8 @@ enum rfs_err control_reply(void *ctx,
 	const enum rfs_err err = answer(deps, &allowed, reply);
 
 	if (reply->storage != NULL)
-		status.tree_usage = tree_usage_report(deps->data.tree_usage);
+		status.tree_usage = tree_usage_report(deps->data.tree_usage,
+						      status.file_time_ns);
 	return err;
 }
 

@@ -2,9 +2,11 @@
 #include "storaged/status/tree_usage.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "storaged/core/record/meta.h"
-#include "storaged/core/snapshot/moment.h"
+#include "storaged/core/snapshot/history.h"
+#include "storaged/core/snapshot/timetravel.h"
 #include "storaged/core/usage/quota_scan.h"
 #include "storaged/store/state.h"
 
@@ -70,7 +72,8 @@ static void scan_quotas(struct tree_usage *usage, struct kv *kv)
 	usage->message.volume_count = usage->scan.volume_count;
 }
 
-static void report_snapshots(DistributedFs__TreeUsage *message, struct kv *kv)
+static void report_snapshots(DistributedFs__TreeUsage *message, struct kv *kv,
+			     int64_t now_ns)
 {
 	const int64_t oldest_ts_ns = moment_after(kv, KEY_NAMED, 0);
 	struct moment oldest = {.time_ns = 0};
@@ -84,16 +87,24 @@ static void report_snapshots(DistributedFs__TreeUsage *message, struct kv *kv)
 	message->history_bytes = meta.history.kept_bytes;
 	message->history_window_ns = meta.history.window_ns;
 	message->oldest_snapshot_ns = oldest.time_ns;
+	message->window_is_default = history_is_default(&meta);
+	message->window_oldest_ns = timetravel_oldest_ns(kv, &meta);
+	now_ns = MAX(now_ns, history_time_ns(&meta));
+	message->window_reach_ns =
+		message->window_oldest_ns != 0
+			? MAX(0, now_ns - message->window_oldest_ns)
+			: 0;
 }
 
-DistributedFs__TreeUsage *tree_usage_report(struct tree_usage *usage)
+DistributedFs__TreeUsage *tree_usage_report(struct tree_usage *usage,
+					    int64_t now_ns)
 {
 	struct kv kv;
 
 	if (state_begin_read(usage->state, &kv) != RFS_ERR_OK)
 		return NULL;
 	scan_quotas(usage, &kv);
-	report_snapshots(&usage->message, &kv);
+	report_snapshots(&usage->message, &kv, now_ns);
 	state_end_read(usage->state, &kv);
 	return &usage->message;
 }
@@ -101,7 +112,7 @@ DistributedFs__TreeUsage *tree_usage_report(struct tree_usage *usage)
 void tree_usage_tick(struct tree_usage *usage)
 {
 	if (usage->is_scanning)
-		tree_usage_report(usage);
+		tree_usage_report(usage, 0);
 }
 
 struct tree_usage *tree_usage_new(struct state *state)

@@ -196,6 +196,12 @@ function quotasTile(data, title, kinds, total, whenNone) {
     rest.length > 0 && note(rest));
 }
 
+// A node of an earlier release tells only the length that was set.
+function describeWindow({ window_ns: length, window_reach_ns: reach }) {
+  if (!length) return "off";
+  return reach >= 0 ? `the last ${age(reach)}, set to ${age(length)}` : `the last ${age(length)}`;
+}
+
 function snapshotsTile({ tree, schedules }) {
   if (!tree) return tile("Snapshots");
   const kept = ["hourly", "daily", "weekly", "monthly", "yearly"].filter((period) => schedules?.[period] > 0);
@@ -203,7 +209,7 @@ function snapshotsTile({ tree, schedules }) {
     ...tree.oldest_snapshot_age_ns >= 0 && { Oldest: `${age(tree.oldest_snapshot_age_ns)} ago` },
     "Old data": bytes(tree.history_bytes),
     Schedule: kept.map((period) => `${schedules[period]} ${period}`).join(", ") || "none",
-    History: tree.window_ns > 0 ? `the last ${age(tree.window_ns)}` : "off",
+    History: describeWindow(tree),
   }));
 }
 
