@@ -16,6 +16,7 @@
 #include "client/lib/introduce.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
+#include "common/pastino.h"
 #include "common/units.h"
 #include "proto/request_fields.h"
 
@@ -491,6 +492,12 @@ static void identify(struct raftfs *fs, struct call *call)
 	if (session_is_remote(fs)) {
 		call->request.mounted = fs->shared->mounted;
 		call->request.kernel_checked = fs->shared->kernel_checked;
+		asker_name(&fs->asker, &call->request);
+	} else if (pastino_is(call->request.ino) &&
+		   call->request.op != DISTRIBUTED_FS__FILE_OP__OP_READ &&
+		   asker_uid(&fs->asker) != geteuid()) {
+		/* A mount's kernel does not know who may read a private moment,
+		 * so the node must check the mount's caller. */
 		asker_name(&fs->asker, &call->request);
 	}
 }

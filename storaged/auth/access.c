@@ -14,6 +14,7 @@
 #include "storaged/core/auth/permissions.h"
 #include "storaged/core/session/expired.h"
 #include "storaged/core/session/profiles.h"
+#include "storaged/core/snapshot/past_access.h"
 
 #define GROUPS_SYSTEM_MAX 65536u /* NGROUPS_MAX */
 
@@ -122,6 +123,77 @@ enum rfs_err access_read(struct kv *kv, const struct command_user *who,
 	case DISTRIBUTED_FS__FILE_OP__OP_MAP:
 	case DISTRIBUTED_FS__FILE_OP__OP_GETXATTR:
 		return need(kv, who, request, PERMISSIONS_READ);
+	default:
+		return RFS_ERR_OK;
+	}
+}
+
+/* --- looking at private moments --- */
+
+struct command_user access_reader(const struct command_user *who,
+				  const DistributedFs__FileRequest *request)
+{
+	if (who->uid != 0)
+		return *who;
+	return (struct command_user){
+		.uid = request->caller_uid,
+		.gid = request->caller_gid,
+		.groups = {request->caller_groups.data,
+			   request->caller_groups.len},
+	};
+}
+
+bool access_is_acl(struct bytes name)
+{
+	static const char start[] = "system.posix_acl_";
+
+	return name.bytes >= strlen(start) &&
+	       memcmp(name.data, start, strlen(start)) == 0;
+}
+
+static enum rfs_err look_up_past(struct past *past,
+				 const struct command_user *who,
+				 const struct inode *dir, struct bytes name)
+{
+	struct inode found;
+
+	if (past_access_allow(past, who, dir, PERMISSIONS_SEARCH))
+		return RFS_ERR_ACCESS;
+	if (query_lookup(&past->kv, dir->ino, name, &found) != RFS_ERR_OK ||
+	    found.ino == dir->ino || found.ino == dir->parent)
+		return RFS_ERR_OK;
+	return past_access_shows(past, who, dir, name, found.ino)
+		       ? RFS_ERR_OK
+		       : RFS_ERR_ACCESS;
+}
+
+enum rfs_err access_read_past(struct past *past, const struct command_user *who,
+			      const DistributedFs__FileRequest *request)
+{
+	const struct bytes name = {request->name.data, request->name.len};
+	struct inode then;
+
+	if (!past_access_limits(past, who))
+		return RFS_ERR_OK;
+	const enum rfs_err err = query_getattr(&past->kv, request->ino, &then);
+
+	if (err != RFS_ERR_OK)
+		return err == RFS_ERR_NOENT ? RFS_ERR_OK : err;
+	switch (request->op) {
+	case DISTRIBUTED_FS__FILE_OP__OP_LOOKUP:
+		return look_up_past(past, who, &then, name);
+	case DISTRIBUTED_FS__FILE_OP__OP_GETATTR:
+		return request->wanted ? past_access_allow(past, who, &then,
+							   request->wanted & 07)
+				       : RFS_ERR_OK;
+	case DISTRIBUTED_FS__FILE_OP__OP_READDIR:
+	case DISTRIBUTED_FS__FILE_OP__OP_READ:
+	case DISTRIBUTED_FS__FILE_OP__OP_MAP:
+		return past_access_allow(past, who, &then, PERMISSIONS_READ);
+	case DISTRIBUTED_FS__FILE_OP__OP_GETXATTR:
+		return access_is_acl(name) || past_access_owns(past, who, &then)
+			       ? RFS_ERR_OK
+			       : RFS_ERR_NODATA;
 	default:
 		return RFS_ERR_OK;
 	}

@@ -26,6 +26,21 @@ void access_forget(struct command_user *who);
 /* Whether the user is in the group of the daemons, which may add clients. */
 bool access_is_operator(const struct command_user *who);
 
+/* The user for whom `who` asks: a root mount names its caller in requests for
+ * the past. The groups are borrowed. */
+struct command_user access_reader(const struct command_user *who,
+				  const DistributedFs__FileRequest *request);
+
+/* Whether a private moment lets the user read this (past_access.h): OK, ACCESS,
+ * or NODATA for a hidden attribute. request->ino is the inode's own number. */
+struct past;
+RFS_MUST_USE enum rfs_err
+access_read_past(struct past *past, const struct command_user *who,
+		 const DistributedFs__FileRequest *request);
+
+/* Kernels need the ACLs of the past for their checks, whoever asks. */
+bool access_is_acl(struct bytes name);
+
 /* Whether the user may read this, by this state: OK, ACCESS; NODATA: the
  * attribute is hidden from the user. OK also if it does not exist: the
  * operation itself reports that. */

@@ -18,7 +18,7 @@
 #include "storaged/core/session/hold_dirs.h"
 #include "storaged/core/session/lapsed.h"
 #include "storaged/core/session/leases.h"
-#include "storaged/core/snapshot/past.h"
+#include "storaged/core/snapshot/past_access.h"
 #include "storaged/log/read_barrier.h"
 #include "storaged/auth/receipts.h"
 #include "storaged/request/remote_batch.h"
@@ -383,6 +383,9 @@ static void take_user(struct request *request)
 	const struct export_users *users = &request->client->remote->users;
 	DistributedFs__FileRequest *asked = request->message;
 
+	request->reader = export_user(
+		users, asked->caller_uid, asked->caller_gid,
+		asked->caller_groups.data, asked->caller_groups.len);
 	/* As on a node. */
 	if (asked->kernel_checked && !users->squashes_root)
 		asked->caller_uid = 0;
@@ -525,6 +528,16 @@ static bool is_ftruncate(const DistributedFs__FileRequest *asked)
 	       (asked->attr_mask & COMMAND_SET_SIZE);
 }
 
+/* Only its owner can have opened a file of a private moment. */
+static bool could_be_owner(const struct request *request, struct past *past,
+			   const struct inode *file)
+{
+	const struct command_user user = {
+		.uid = export_uid(&request->client->remote->users, file->uid)};
+
+	return past_access_owns(past, &user, file);
+}
+
 /* Permissions count when a file is opened. Later the mount reads ahead and
  * writes behind for any user, and the descriptor may pass to another one. */
 static bool is_open(const struct request *request, struct kv *present)
@@ -538,6 +551,8 @@ static bool is_open(const struct request *request, struct kv *present)
 	if (!asked->mounted || request->who.uid == 0 ||
 	    past_open(&past, present, asked->ino, &kv) != RFS_ERR_OK ||
 	    query_getattr(kv, pastino_own(asked->ino), &file) != RFS_ERR_OK)
+		return false;
+	if (!could_be_owner(request, &past, &file))
 		return false;
 	/* Mounts of earlier releases do not mark ftruncate(2). */
 	if (asked->op == OP(SETATTR) && file.uid == request->who.uid)

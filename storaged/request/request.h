@@ -86,8 +86,11 @@ struct request {
 	struct client *client;
 	DistributedFs__FileRequest *message; /* owned */
 	struct command_user who; /* the client, or a user of a remote one */
-	uint64_t root;		 /* remote: of the export */
-	bool is_open; /* remote: the file is open, its mode does not count */
+	/* The same, or the user for whom a mount with root's rights asks. Only
+	 * private moments check this user (core/snapshot/past_access.h). */
+	struct command_user reader;
+	uint64_t root; /* remote: of the export */
+	bool is_open;  /* remote: the file is open, its mode does not count */
 	size_t bytes;
 	uint64_t held_bytes;	 /* counted in the user's share: admission.h */
 	struct command *command; /* owned; changes only */

@@ -16,7 +16,7 @@
 #include "storaged/peer/cluster.h"
 #include "storaged/request/convert.h"
 #include "storaged/bucket/download.h"
-#include "storaged/core/snapshot/past.h"
+#include "storaged/core/snapshot/past_access.h"
 #include "storaged/core/query.h"
 #include "storaged/core/auth/permissions.h"
 #include "storaged/log/read_barrier.h"
@@ -122,12 +122,25 @@ struct listing {
 	bool with_attr;
 	uint32_t max;
 	uint32_t count;
+	/* In a private moment, `reader` sees only some names of `dir`. */
+	struct past *private; /* else NULL */
+	const struct command_user *reader;
+	struct inode dir;
 	struct listed {
 		DistributedFs__DirEntry entry;
 		DistributedFs__FileAttr attr;
 		char name[INODE_NAME_MAX + 1];
 	} *listed;
 };
+
+/* A hidden name costs as much as one of another time. False: the page ends. */
+static bool pass_hidden(struct past *past, uint64_t cookie)
+{
+	if (--past->passes_left > 0)
+		return true;
+	past->resume_cookie = cookie;
+	return false;
+}
 
 static bool list_name(void *ctx, const struct query_name *name)
 {
@@ -140,6 +153,12 @@ static bool list_name(void *ctx, const struct query_name *name)
 	distributed_fs__dir_entry__init(&to->entry);
 	memcpy(to->name, name->name.data, name->name.bytes);
 	to->name[name->name.bytes] = '\0';
+	if (listing->private &&
+	    !past_access_shows(
+		    listing->private, listing->reader, &listing->dir,
+		    (struct bytes){(const uint8_t *)to->name, name->name.bytes},
+		    name->ino))
+		return pass_hidden(listing->private, name->cookie);
 	to->entry.name = to->name;
 	to->entry.ino = name->ino | listing->moment_bits;
 	to->entry.mode = name->mode;
@@ -215,7 +234,7 @@ static bool lists_held(struct request *request, struct kv *kv,
 
 /* past: what kv belongs to, or NULL. */
 static enum rfs_err look_dir(struct request *request, struct kv *kv,
-			     uint64_t index, const struct past *past)
+			     uint64_t index, struct past *past)
 {
 	const DistributedFs__FileRequest *asked = request->message;
 	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
@@ -228,6 +247,11 @@ static enum rfs_err look_dir(struct request *request, struct kv *kv,
 	};
 	bool end = false;
 
+	if (past && past_access_limits(past, &request->reader) &&
+	    query_getattr(kv, asked->ino, &listing.dir) == RFS_ERR_OK) {
+		listing.private = past;
+		listing.reader = &request->reader;
+	}
 	listing.listed = malloc(listing.max * sizeof(*listing.listed));
 	reply.entries = malloc(listing.max * sizeof(*reply.entries));
 	CHECK(listing.listed != NULL);
@@ -309,6 +333,7 @@ static enum rfs_err look_session(struct kv *kv, uint64_t number,
 
 struct naming {
 	const struct command_user *who;
+	bool only_acls;
 	ProtobufCBinaryData *names;
 	size_t count;
 	size_t capacity;
@@ -319,6 +344,7 @@ static bool add_name(void *ctx, struct bytes name)
 	struct naming *naming = ctx;
 
 	if (permissions_hide_xattr(naming->who, name) ||
+	    (naming->only_acls && !access_is_acl(name)) ||
 	    (name.bytes > strlen(SCHEDULES_PREFIX) &&
 	     memcmp(name.data, SCHEDULES_PREFIX, strlen(SCHEDULES_PREFIX)) ==
 		     0))
@@ -337,10 +363,10 @@ static bool add_name(void *ctx, struct bytes name)
 
 /* The names are views into the transaction, which is open until after. */
 static enum rfs_err look_xattrs(struct request *request, struct kv *kv,
-				uint64_t index)
+				uint64_t index, bool only_acls)
 {
 	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
-	struct naming naming = {.who = &request->who};
+	struct naming naming = {.who = &request->who, .only_acls = only_acls};
 	enum rfs_err err =
 		query_listxattr(kv, request->message->ino, add_name, &naming);
 
@@ -623,7 +649,7 @@ static enum rfs_err answer(struct request *request, struct kv *kv,
 	case DISTRIBUTED_FS__FILE_OP__OP_READDIR:
 		return look_dir(request, kv, index, NULL);
 	case DISTRIBUTED_FS__FILE_OP__OP_LISTXATTR:
-		return look_xattrs(request, kv, index);
+		return look_xattrs(request, kv, index, false);
 	case DISTRIBUTED_FS__FILE_OP__OP_ORPHANS:
 		return look_orphans(request, kv);
 	case DISTRIBUTED_FS__FILE_OP__OP_MAP:
@@ -712,6 +738,27 @@ static enum rfs_err look_present(struct request *request, struct kv *kv,
 	return answer(request, kv, index);
 }
 
+/* A mount has asked for its caller when it opened the file. Later it reads for
+ * whoever has the descriptor. */
+static bool reads_open_file(const struct request *request)
+{
+	return request->is_open ||
+	       (request->who.uid == 0 &&
+		file_op_has(request->message->op, FILE_OP_ON_OPEN_FILE));
+}
+
+static enum rfs_err look_past_xattrs(struct request *request, struct past *past)
+{
+	struct inode then;
+	const enum rfs_err err =
+		query_getattr(&past->kv, request->message->ino, &then);
+
+	return err ? err
+		   : look_xattrs(
+			     request, &past->kv, 0,
+			     !past_access_owns(past, &request->reader, &then));
+}
+
 static enum rfs_err look_past(struct request *request, struct kv *present)
 {
 	DistributedFs__FileRequest *asked = request->message;
@@ -721,12 +768,18 @@ static enum rfs_err look_past(struct request *request, struct kv *present)
 
 	if (err == RFS_ERR_OK)
 		err = past_open(&past, present, asked->ino, &kv);
+	if (err == RFS_ERR_OK && past.is_forgotten)
+		err = RFS_ERR_STALE;
 	request->moment_bits = asked->ino & ~PASTINO_OWN_MAX;
 	asked->ino = pastino_own(asked->ino);
 	if (err == RFS_ERR_OK && !request->is_open)
 		err = access_read(kv, &request->who, asked);
+	if (err == RFS_ERR_OK && !reads_open_file(request))
+		err = access_read_past(&past, &request->reader, asked);
 	if (err != RFS_ERR_OK || asked->op == DISTRIBUTED_FS__FILE_OP__OP_READ)
 		return err;
+	if (asked->op == DISTRIBUTED_FS__FILE_OP__OP_LISTXATTR)
+		return look_past_xattrs(request, &past);
 	if (asked->op != DISTRIBUTED_FS__FILE_OP__OP_READDIR)
 		return answer(request, kv, 0);
 	if (asked->flags & DISTRIBUTED_FS__READDIR_FLAG__READDIR_RESUMES)

@@ -253,6 +253,7 @@ static void on_frame(struct conn *conn, void *ctx, const struct frame *frame)
 	CHECK(request != NULL);
 	request->client = client;
 	request->who = client->who;
+	request->reader = access_reader(&client->who, message);
 	request->message = message;
 	request->bytes = frame->body_bytes;
 	meter_begin(&request->metered, client->meter, message, now_ns);

@@ -160,6 +160,8 @@ static enum rfs_err load(struct answer *a, uint64_t ino, struct inode *inode)
 
 	if (err)
 		return err;
+	if (past.is_forgotten)
+		return RFS_ERR_NOENT;
 	if (pastino_own(ino) != PASTINO_LINK)
 		return inode_load(kv, root_of(a->request), inode);
 	*inode = make_up(ino, INODE_TYPE_SYMLINK | 0777, past.moment.time_ns);

@@ -257,8 +257,10 @@ static enum rfs_err begin_open(struct mount *mount, struct raftfs *fs,
 	if (((flags & O_TRUNC) || !files_is_held_up(&mount->files, ino)) &&
 	    files_show(&mount->files, fs, ino) != RFS_ERR_OK)
 		return RFS_ERR_TIMEDOUT;
-	return mount->remote ? remotemount_open(mount, fs, ino, flags, version)
-			     : RFS_ERR_OK;
+	/* Only the node knows who may read a file of the default window. */
+	return mount->remote || pastino_is(ino)
+		       ? remotemount_open(mount, fs, ino, flags, version)
+		       : RFS_ERR_OK;
 }
 
 /* The second half. On success, fi has the new handle. */

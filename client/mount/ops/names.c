@@ -10,6 +10,7 @@
 #include "client/mount/ops/exports.h"
 #include "client/mount/ops/reply.h"
 #include "client/mount/remotemount.h"
+#include "common/pastino.h"
 
 void names_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
 {
@@ -24,6 +25,9 @@ void names_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
 	deleg_acquire_named(&mount->deleg, &fs, parent, name);
 	lend_begin(&lend, &mount->leases, mount_request(req), DEADLINE_ENTRY);
 	const enum rfs_err err = dentries_find(mount, &fs, parent, name, &attr);
+	/* Private moments refuse names to ordinary users every day. These need
+	 * the true error, even if the kernel then drops the name. */
+	const bool is_private = pastino_is(parent) && fs.asker.uid != 0;
 
 	if (err == RFS_ERR_OK && dentries_prepare(req, parent, name, &attr))
 		return;
@@ -39,7 +43,7 @@ void names_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
 			});
 	else if (err == RFS_ERR_OK)
 		reply_entry(req, parent, &attr);
-	else if (err == RFS_ERR_ACCESS && mount->remote)
+	else if (err == RFS_ERR_ACCESS && mount->remote && !is_private)
 		dentries_refuse(req, parent);
 	else
 		mount_reply(req, "lookup", parent, err);

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "common/pastino.h"
-#include "storaged/core/snapshot/undo.h"
+#include "storaged/core/snapshot/history.h"
 
 #define LEAP_MIN 8u
 
@@ -123,6 +123,23 @@ static enum rfs_err op_seek(void *txn, struct bytes key, struct bytes *found,
 	return op_next(txn, found, value);
 }
 
+/* An undo point is private like the window that allowed it. */
+static enum rfs_err classify(struct past *past, struct kv *present)
+{
+	const struct moment *moment = &past->moment;
+	const bool is_snapshot = moment->name[0] && !moment->end_ns;
+	struct meta meta;
+	const enum rfs_err err = meta_load(present, &meta);
+
+	if (err)
+		return err;
+	past->is_private =
+		!is_snapshot && history_was_default(&meta, moment->ts_ns);
+	past->is_forgotten =
+		!moment->name[0] && moment->ts_ns < meta.history.since_ns;
+	return RFS_ERR_OK;
+}
+
 enum rfs_err past_open(struct past *past, struct kv *present, uint64_t ino,
 		       struct kv **kv)
 {
@@ -138,12 +155,15 @@ enum rfs_err past_open(struct past *past, struct kv *present, uint64_t ino,
 	past->resume_cookie = 0;
 	past->extent_passes_left = UINT64_MAX;
 	past->stop_offset = past->shift = 0;
+	past->is_private = past->is_forgotten = false;
 	*kv = present;
 	if (!pastino_is(ino))
 		return RFS_ERR_OK;
 	enum rfs_err err =
 		moment_by_tag(present, pastino_tag(ino), &past->moment);
 
+	if (!err)
+		err = classify(past, present);
 	if (err)
 		return err == RFS_ERR_NOENT ? RFS_ERR_STALE : err;
 	past->kv = (struct kv){.ops = &ops, .txn = past};

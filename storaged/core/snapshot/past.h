@@ -23,6 +23,8 @@ struct past {
 	struct kv kv;
 	struct kv *present;
 	struct moment moment;
+	bool is_private;   /* only the default window keeps it: past_access.h */
+	bool is_forgotten; /* the window has dropped it, and it ends soon */
 	uint8_t from[KEYS_MAX_BYTES + 1]; /* where the walk goes on */
 	size_t from_bytes;
 };

@@ -6,7 +6,7 @@
 #include "common/units.h"
 #include "storaged/core/command_fields.h"
 #include "storaged/core/record/chunkmap.h"
-#include "storaged/core/snapshot/past.h"
+#include "storaged/core/snapshot/past_access.h"
 #include "storaged/core/journal/journal_write.h"
 #include "storaged/core/auth/privileges.h"
 #include "storaged/core/tree/quota.h"
@@ -364,14 +364,17 @@ enum rfs_err content_fallocate(struct apply *a)
 
 /* ---- copy ------------------------------------------------------------ */
 
-static enum rfs_err load_source(struct apply *a, struct kv *kv,
-				struct inode *source)
+static enum rfs_err load_source(struct apply *a, struct past *past,
+				struct kv *kv, struct inode *source)
 {
 	enum rfs_err err =
 		inode_load(kv, pastino_own(a->command->target), source);
 
 	if (!err)
 		err = check_regular(source);
+	if (!err)
+		err = past_access_allow(past, &a->command->user, source,
+					PERMISSIONS_READ);
 	return err ? err
 		   : permissions_allow(kv, &a->command->user, source,
 				       PERMISSIONS_READ);
@@ -446,7 +449,7 @@ static enum rfs_err copy_from(struct apply *a, struct past *past, struct kv *kv)
 	enum rfs_err err = load_regular(a, &inode);
 
 	if (!err)
-		err = kv ? load_source(a, kv, &source) : RFS_ERR_NOENT;
+		err = kv ? load_source(a, past, kv, &source) : RFS_ERR_NOENT;
 	if (err)
 		return err;
 	if (from >= source.size_bytes)

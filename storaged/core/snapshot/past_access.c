@@ -1,0 +1,142 @@
+/* Compares an inode of a private recovery point with its latest state. */
+#include "storaged/core/snapshot/past_access.h"
+
+#include "storaged/core/auth/export.h"
+#include "storaged/core/auth/permissions.h"
+#include "storaged/core/query.h"
+#include "storaged/core/snapshot/undo.h"
+
+/* An inode as it is now, or as the last moment before its deletion shows it. */
+struct latest {
+	struct inode inode;
+	struct kv *kv; /* has its ACL */
+	struct past past;
+};
+
+/* The stamp of the key's last undo record; 0: it has none. A busy file has one
+ * for each second of the window, so this bisects. */
+static int64_t last_saved_ns(struct kv *kv, struct bytes key)
+{
+	int64_t found_ns = undo_after(kv, key, 0), high_ns = INT64_MAX - 1;
+	int64_t next_ns;
+
+	while (found_ns && (next_ns = undo_after(kv, key, found_ns)) != 0) {
+		const int64_t middle_ns = next_ns + (high_ns - next_ns) / 2;
+
+		found_ns = undo_after(kv, key, middle_ns);
+		if (!found_ns) {
+			found_ns = next_ns;
+			high_ns = middle_ns;
+		}
+	}
+	return found_ns;
+}
+
+static bool find_latest(const struct past *past, uint64_t ino,
+			struct latest *latest)
+{
+	struct key key;
+
+	latest->kv = past->present;
+	const enum rfs_err err = inode_load(latest->kv, ino, &latest->inode);
+
+	if (err != RFS_ERR_NOENT)
+		return err == RFS_ERR_OK;
+	const int64_t ts_ns =
+		last_saved_ns(past->present, key_number(&key, KEY_INODE, ino));
+
+	/* That moment may have ended, so its record cannot be loaded. */
+	latest->past = *past;
+	latest->past.kv.txn = &latest->past;
+	latest->past.moment.ts_ns = ts_ns;
+	latest->past.moment.next_ino = UINT64_MAX;
+	latest->kv = &latest->past.kv;
+	return ts_ns &&
+	       inode_load(latest->kv, ino, &latest->inode) == RFS_ERR_OK;
+}
+
+/* May the user search this directory now, and all above it? */
+static bool reaches(const struct past *past, const struct command_user *who,
+		    uint64_t ino)
+{
+	struct latest dir;
+
+	for (uint32_t level = 0; level < EXPORT_LEVELS_MAX; level++) {
+		if (!find_latest(past, ino, &dir) ||
+		    permissions_allow(dir.kv, who, &dir.inode,
+				      PERMISSIONS_SEARCH))
+			return false;
+		if (ino == INODE_ROOT)
+			return true;
+		ino = dir.inode.parent;
+	}
+	return false;
+}
+
+bool past_access_limits(const struct past *past, const struct command_user *who)
+{
+	return who->uid != 0 && past->is_private;
+}
+
+bool past_access_owns(struct past *past, const struct command_user *who,
+		      const struct inode *then)
+{
+	struct latest now;
+
+	if (!past_access_limits(past, who))
+		return true;
+	return then->uid == who->uid && find_latest(past, then->ino, &now) &&
+	       now.inode.uid == who->uid;
+}
+
+enum rfs_err past_access_allow(struct past *past,
+			       const struct command_user *who,
+			       const struct inode *then, uint32_t wanted)
+{
+	struct latest now;
+
+	if (past_access_owns(past, who, then))
+		return RFS_ERR_OK;
+	if (!inode_is(then, INODE_TYPE_DIR) ||
+	    !find_latest(past, then->ino, &now) ||
+	    permissions_allow(now.kv, who, &now.inode, wanted))
+		return RFS_ERR_ACCESS;
+	/* A removed directory that is still open has no place. */
+	const bool has_moved =
+		now.inode.nlink > 0 && now.inode.parent != then->parent;
+
+	return has_moved && !reaches(past, who, now.inode.parent)
+		       ? RFS_ERR_ACCESS
+		       : RFS_ERR_OK;
+}
+
+/* A kernel opens a device or a pipe by the mode of then, and asks nobody. */
+static bool is_special(const struct inode *inode)
+{
+	return !inode_is(inode, INODE_TYPE_REGULAR) &&
+	       !inode_is(inode, INODE_TYPE_DIR) &&
+	       !inode_is(inode, INODE_TYPE_SYMLINK);
+}
+
+bool past_access_shows(struct past *past, const struct command_user *who,
+		       const struct inode *dir, struct bytes name, uint64_t ino)
+{
+	struct inode then, now;
+
+	if (!past_access_limits(past, who))
+		return true;
+	if (inode_load(&past->kv, ino, &then) != RFS_ERR_OK)
+		return false;
+	if (is_special(&then))
+		return past_access_owns(past, who, &then);
+	if (past_access_owns(past, who, dir))
+		return true;
+	if (query_lookup(past->present, dir->ino, name, &now) == RFS_ERR_OK &&
+	    now.ino == ino)
+		return true;
+	if (inode_is(&then, INODE_TYPE_DIR) && then.uid != who->uid &&
+	    permissions_allow(&past->kv, who, &then, PERMISSIONS_SEARCH))
+		return false;
+	return past_access_allow(past, who, &then, PERMISSIONS_SEARCH) ==
+	       RFS_ERR_OK;
+}
