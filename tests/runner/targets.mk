@@ -110,7 +110,7 @@ soak: deps-soak
 		--seeds $(if $(filter file,$(origin SEED)),$(VERSION_SEED),$(SEED)) --minutes $(MINUTES) \
 		--jobs $(or $(AT_ONCE),1) --judges '$(JUDGES)' --kinds '$(KINDS)' --faults '$(FAULTS)' \
 		$(if $(filter-out 0,$(WITNESS)),--witness) --witness-mbit $(or $(WITNESS_MBIT),0) \
-		$(if $(filter-out 0,$(CHUNK_DISK)),--chunk-disk)
+		$(if $(filter-out 0,$(CHUNK_DISK)),--chunk-disk) $(if $(filter 0,$(WINDOW)),--no-window)
 
 .PHONY: soak-asan
 soak-asan:

@@ -174,6 +174,8 @@ class Driver:
 
     def play(self) -> list[bool]:
         """Returns a result for each judge, and one for the cluster."""
+        if not self.settings.no_window:
+            self.lab.turn_window_on()
         old_tree.plant(self.lab)
         for volume in self.volumes:
             volume.start()

@@ -426,6 +426,13 @@ class Lab:
         self.timeline.wait(f"the success of {command.args!r}", succeeded)
         return command.output()
 
+    def turn_window_on(self) -> None:
+        """As `raftfs init` does. The programs of an earlier release have no default window."""
+        if "--no-window" in Command(self.programs.dir / "raftfs", "help", "init").must_succeed():
+            self.timeline.say(self.insist("snapshot", "window", "default").splitlines()[0])
+        else:
+            self.timeline.say("these programs have no default window")
+
     def remove_snapshots(self) -> None:
         """One attempt, which a fault may foil."""
         if names := re.findall(r"soak\d+", self.insist("snapshot", "list")):

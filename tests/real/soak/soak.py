@@ -50,6 +50,7 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--witness", action="store_true", help="n3 is a witness")
     parser.add_argument("--witness-mbit", type=int, default=0, help="the same, behind a link of this rate")
     parser.add_argument("--chunk-disk", action="store_true", help="each node has a second disk, for chunk_dir")
+    parser.add_argument("--no-window", action="store_true", help="do not turn on the default window")
     parser.add_argument("--inside", type=Path, help=argparse.SUPPRESS)
     settings = parser.parse_args()
     if not (settings.programs / "raftfs-mount").exists():

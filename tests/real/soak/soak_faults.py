@@ -323,7 +323,10 @@ def fill_disks(strike: Strike) -> None:
                    len(node.chunk_files() - old_chunks) >= FREED_CHUNKS for node in lab.data_nodes)
 
     def have_room() -> bool:
-        """A snapshot just after the rm still keeps the files, because mounts may have them open."""
+        """A snapshot just after the rm still keeps the files, because mounts may have them open.
+
+        The default window keeps them too, and must give them up by itself.
+        """
         lab.remove_snapshots()
         gone_counts = [sum(not path.exists() for path in paths) for paths in new_chunks]
         return min(gone_counts) >= FREED_CHUNKS and lab.timeline.finish(lab.raftfs("put", filler, "/refill"))
