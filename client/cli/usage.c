@@ -163,6 +163,7 @@ static const struct usage_command commands[] = {
 	 "[list [--long]] | create NAME | remove NAME...\n"
 	 "	       restore [--keep] [--to NEW] [--] WHEN [PATH]\n"
 	 "	       window [LENGTH [--step LENGTH] | off]\n"
+	 "	       forget\n"
 	 "	       schedule [hourly=N] [daily=N] [weekly=N] [monthly=N] "
 	 "[yearly=N]\n"
 	 "	       schedule off | run\n"
@@ -181,6 +182,7 @@ static const struct usage_command commands[] = {
 	 "--undo\tlist: show the undo points of restores instead\n"
 	 "--dry-run\trestore, remove, schedule, run: only print the changes\n"
 	 "window\tshow or set for how long every earlier tree is kept\n"
+	 "forget\tempty the window now, after a secret was deleted\n"
 	 "schedule\tshow or set how many snapshots of each kind are kept\n"
 	 "run\tmake the snapshots that are due, as the timer does\n"
 	 "--step LENGTH\twindow: time between two kept trees; 1s by "
@@ -355,10 +357,11 @@ static const struct usage_command commands[] = {
 	{"init",
 	 "[--cluster ID] [--name NAME] [--address A]\n"
 	 "	       [--port P] [--data-dir DIR] [--chunk-dir DIR] [--keep-all]\n"
-	 "	       [--replace [--force]]",
+	 "	       [--no-window] [--replace [--force]]",
 	 "make this host the first node of a new cluster, and start it",
 	 "--cluster ID\tthe cluster's name; a random one by default\n"
 	 OPTIONS_OF_DATA
+	 "--no-window\tdo not keep deleted and overwritten files for a day\n"
 	 "--replace\tleave the earlier cluster; keep role, disks and options\n"
 	 "--force\tleave even if that cluster does not answer, or loses data\n" OPTIONS_OF_HOST,
 	 "raftfs init\n"

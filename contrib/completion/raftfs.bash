@@ -204,7 +204,7 @@ _raftfs_offer() {
 		[[ -z $verb ]] || _raftfs_files
 		;;
 	snapshot)
-		local words='create list remove restore window schedule run'
+		local words='create list remove restore window forget schedule run'
 		[[ -z $verb ]] || words='--long --keep --to --step --json off'
 		[[ $verb != schedule ]] || words='hourly= daily= weekly= monthly= yearly= off'
 		mapfile -t COMPREPLY < <(compgen -W "$words" -- "$cur")

@@ -10,6 +10,7 @@
 
 #include "client/cli/backup/backup_clients.h"
 #include "client/cli/files/schedule.h"
+#include "client/lib/snapshot.h"
 #include "common/os/clock.h"
 #include "common/units.h"
 
@@ -48,19 +49,23 @@ static bool read_plan(struct raftfs *fs, const char *name,
 
 bool backup_settings_read(struct raftfs *fs, struct manifest_settings *settings)
 {
-	struct raftfs_history history = {.window_ns = 0};
+	struct snapshot_window window = {.is_default = false};
 
 	*settings = (struct manifest_settings){.are_known = true};
 	if (!is_read("quotas", raftfs_quotas(fs, 0, &settings->quotas,
 					     &settings->quota_count)) ||
-	    !is_read("snapshots", raftfs_history(fs, &history)))
+	    !is_read("snapshots", snapshot_window_get(fs, &window)))
 		return false;
 	if (settings->quota_count > 0)
 		qsort(settings->quotas, settings->quota_count,
 		      sizeof(*settings->quotas), by_ino);
-	settings->window_ns = history.window_ns;
-	settings->step_ns = history.step_ns;
-	settings->snapshot_count = history.snapshots;
+	/* A restore sets an administrator's window, which does not give way and
+	 * has more readers. A cluster gets the default window from init. */
+	if (!window.is_default) {
+		settings->window_ns = window.history.window_ns;
+		settings->step_ns = window.history.step_ns;
+	}
+	settings->snapshot_count = window.history.snapshots;
 	settings->knows_plans =
 		read_plan(fs, SCHEDULES_BACKUP_PLAN, settings) &&
 		read_plan(fs, SCHEDULES_SNAPSHOT_PLAN, settings);

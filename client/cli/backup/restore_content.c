@@ -390,13 +390,15 @@ static bool note_point(void *has_points, const struct undo_point *point)
  * count tells their common data from that of snapshots. */
 static uint64_t undo_bytes(struct raftfs *fs)
 {
-	struct raftfs_history history;
+	struct snapshot_window window;
 	bool has_points = false;
 
 	if (undo_points_list(fs, note_point, &has_points) != RFS_ERR_OK ||
-	    !has_points || raftfs_history(fs, &history) != RFS_ERR_OK)
+	    !has_points || snapshot_window_get(fs, &window) != RFS_ERR_OK)
 		return 0;
-	return history.kept_bytes;
+	/* The data of the default window counts as free already. */
+	return window.history.kept_bytes -
+	       MIN(window.bytes, window.history.kept_bytes);
 }
 
 bool restore_content_fits(struct cli *cli, struct restore_content_size size)

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "client/cli/files/at.h"
+#include "client/cli/files/forget.h"
 #include "client/cli/question.h"
 #include "common/os/clock.h"
 #include "common/output/json.h"
@@ -398,6 +399,14 @@ static int window(struct cli *cli, char **operands,
 	return CLI_OK;
 }
 
+static int forget(struct cli *cli, char **operands,
+		  const struct options *options)
+{
+	(void)operands;
+	(void)options;
+	return forget_run(cli);
+}
+
 static int schedule(struct cli *cli, char **operands,
 		    const struct options *options)
 {
@@ -424,6 +433,7 @@ static const struct verb {
 	{"remove", remove_each, 1, INT32_MAX},
 	{"restore", restore, 1, 2},
 	{"window", window, 0, 1},
+	{"forget", forget, 0, 0},
 	{"schedule", schedule, 0, SCHEDULE_KINDS},
 	{"run", run, 0, 0},
 };
@@ -465,8 +475,8 @@ static bool takes_options(const struct verb *verb, const struct cli *cli,
 	if (verb->run != restore &&
 	    (options->to != NULL || options->keep || options->undo.is_required))
 		return false;
-	if (cli->is_dry &&
-	    (verb->run == list || verb->run == create || verb->run == window))
+	if (cli->is_dry && (verb->run == list || verb->run == create ||
+			    verb->run == window || verb->run == forget))
 		return false;
 	return (options->step_ns == 0 || verb->run == window) &&
 	       (!(options->lists_undo || options->is_long) ||

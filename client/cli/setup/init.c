@@ -8,24 +8,34 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "client/cli/setup/invite.h"
 #include "client/cli/setup/leave.h"
 #include "client/cli/setup/newdisk.h"
 #include "client/cli/setup/service.h"
+#include "client/lib/snapshot.h"
 #include "common/config/config_share.h"
+#include "common/os/clock.h"
 #include "common/os/directory.h"
 #include "common/units.h"
 #include "proto/address.h"
 
 #define LEAST_FREE_BYTES (64 * MIB) /* the default of storage.reserve */
+#define VERSION_WAIT_NS	 (30 * NS_PER_SEC)
+#define VERSION_PAUSE_US 50000
+/* The content of the file CONFIG_FIRST_START if the cluster is to get the
+ * default window. So the repetition of an interrupted init turns it on, and an
+ * init on a finished cluster does not. */
+#define WINDOW_IS_DUE "window\n"
 
 struct wish {
 	struct newhost *host;
 	char cluster[CONFIG_NAME_MAX];
 	bool replaces;
 	bool is_forced;
+	bool declines_window;
 };
 
 static bool take_option(void *ctx, int letter, const char *value)
@@ -34,7 +44,8 @@ static bool take_option(void *ctx, int letter, const char *value)
 
 	wish->replaces |= letter == 'R';
 	wish->is_forced |= letter == 'F';
-	if (letter == 'R' || letter == 'F')
+	wish->declines_window |= letter == 'w';
+	if (letter == 'R' || letter == 'F' || letter == 'w')
 		return true;
 	if (letter != 'C')
 		return newhost_option(wish->host, letter, value);
@@ -210,7 +221,7 @@ void init_config_text(const struct config_node *node, const char *cluster,
 		 key);
 }
 
-int init_start(struct cli *cli, const struct newhost *host)
+static int start_node(const struct newhost *host, bool gets_window)
 {
 	const struct config *config = &host->config;
 	const int status = service_start(host);
@@ -222,10 +233,72 @@ int init_start(struct cli *cli, const struct newhost *host)
 		"{node} runs at {address} as a node of the cluster {cluster}.",
 		result_text("node", config->self),
 		result_text("address", config_self(config)->address),
-		result_text("cluster", config->cluster_id));
+		result_text("cluster", config->cluster_id),
+		result_bool("turns_window_on", gets_window));
 	fflush(stdout);
-	return invite_print_next(cli, host->command);
+	return CLI_OK;
 }
+
+int init_start(struct cli *cli, const struct newhost *host)
+{
+	const int status = start_node(host, false);
+
+	return status == CLI_OK ? invite_print_next(cli, host->command)
+				: status;
+}
+
+/* --- the default window --- */
+
+/* An administrator may have set a window since an init was interrupted. A new
+ * cluster refuses the command until its first entry has raised its version. */
+static enum rfs_err set_window(struct raftfs *fs, bool *is_default)
+{
+	const int64_t end_raw_ns = clock_raw_ns() + VERSION_WAIT_NS;
+	struct snapshot_window window;
+	enum rfs_err err = snapshot_window_get(fs, &window);
+
+	if (err != RFS_ERR_OK)
+		return err;
+	*is_default = window.is_default || window.history.window_ns == 0;
+	if (window.history.window_ns != 0)
+		return RFS_ERR_OK;
+	while ((err = snapshot_window_set_default(
+			fs, SNAPSHOT_DEFAULT_WINDOW_NS, NS_PER_SEC)) ==
+		       RFS_ERR_NOTSUP &&
+	       clock_raw_ns() < end_raw_ns)
+		usleep(VERSION_PAUSE_US);
+	return err;
+}
+
+static int turn_window_on(struct cli *cli)
+{
+	bool is_default = false;
+	int status = invite_await_cluster(cli, "init");
+
+	if (status == CLI_OK)
+		status = cli_open(cli);
+	if (status == CLI_OK) {
+		const enum rfs_err err = set_window(cli->fs, &is_default);
+
+		status = err == RFS_ERR_OK ? CLI_OK : cli_fail("init", err);
+		raftfs_close(cli->fs);
+		cli->fs = NULL;
+	}
+	if (status != CLI_OK)
+		fputs("raftfs: init: the window of 24 hours is not on yet; "
+		      "repeat this command\n",
+		      stderr);
+	else if (is_default)
+		result_advise(
+			"A window keeps deleted and overwritten files for up "
+			"to "
+			"24 hours, in free space:\n"
+			"see \"raftfs undelete\". To end it: raftfs snapshot "
+			"window off\n");
+	return status;
+}
+
+/* --- the command --- */
 
 static const char *first_start_of(const struct config *config)
 {
@@ -236,9 +309,20 @@ static const char *first_start_of(const struct config *config)
 	return path;
 }
 
-static int allow_first_start(const struct config *config)
+static bool is_window_due(const struct config *config)
 {
-	return directory_replace_file(first_start_of(config), "", 0) == 0
+	struct stat file;
+
+	return stat(first_start_of(config), &file) == 0 &&
+	       (size_t)file.st_size == strlen(WINDOW_IS_DUE);
+}
+
+static int allow_first_start(const struct config *config, bool gets_window)
+{
+	const char *text = gets_window ? WINDOW_IS_DUE : "";
+
+	return directory_replace_file(first_start_of(config), text,
+				      strlen(text)) == 0
 		       ? CLI_OK
 		       : cli_fail_errno(first_start_of(config));
 }
@@ -255,14 +339,16 @@ static int describe(struct wish *wish, char text[INIT_TEXT_BYTES])
 	return status;
 }
 
-static int write_files(struct newhost *host, const char *text)
+static int write_files(const struct wish *wish, const char *text)
 {
+	struct newhost *host = wish->host;
 	int status = init_clear_chunk_dir(host);
 
 	if (status == CLI_OK)
 		status = newdisk_make(host);
 	if (status == CLI_OK)
-		status = allow_first_start(&host->config);
+		status = allow_first_start(&host->config,
+					   !wish->declines_window);
 	if (status == CLI_OK)
 		status = newhost_save_key(host);
 	return status == CLI_OK ? newhost_write(host, text, true) : status;
@@ -273,13 +359,18 @@ static int found_cluster(struct wish *wish)
 	char text[INIT_TEXT_BYTES];
 	const int status = describe(wish, text);
 
-	return status == CLI_OK ? write_files(wish->host, text) : status;
+	return status == CLI_OK ? write_files(wish, text) : status;
 }
 
 static int check_repeat(const struct wish *wish)
 {
 	const struct config *config = &wish->host->config;
 
+	if (wish->declines_window && access(first_start_of(config), F_OK) != 0)
+		fputs("raftfs: init: the cluster exists, so --no-window "
+		      "changes "
+		      "nothing; see: raftfs snapshot window\n",
+		      stderr);
 	if (!config->is_client && !config->join &&
 	    (!wish->cluster[0] || !strcmp(wish->cluster, config->cluster_id)))
 		return CLI_OK;
@@ -301,7 +392,7 @@ static int replace_node(struct cli *cli, struct wish *wish)
 		status = newhost_check_text(host, text);
 	if (status == CLI_OK)
 		status = init_end_predecessor(cli, host, wish->is_forced);
-	return status == CLI_OK ? write_files(host, text) : status;
+	return status == CLI_OK ? write_files(wish, text) : status;
 }
 
 static int configure(struct cli *cli, struct wish *wish)
@@ -309,6 +400,18 @@ static int configure(struct cli *cli, struct wish *wish)
 	if (!wish->host->is_configured)
 		return found_cluster(wish);
 	return wish->replaces ? replace_node(cli, wish) : check_repeat(wish);
+}
+
+static int start(struct cli *cli, const struct wish *wish)
+{
+	const struct config *config = &wish->host->config;
+	const bool gets_window =
+		is_window_due(config) && !wish->declines_window;
+	int status = start_node(wish->host, gets_window);
+
+	if (status == CLI_OK && gets_window)
+		status = turn_window_on(cli);
+	return status == CLI_OK ? invite_print_next(cli, "init") : status;
 }
 
 static int run(struct cli *cli, struct wish *wish)
@@ -326,7 +429,7 @@ static int run(struct cli *cli, struct wish *wish)
 	if (status == CLI_OK)
 		status = configure(cli, wish);
 	if (status == CLI_OK)
-		status = init_start(cli, host);
+		status = start(cli, wish);
 	if (status == CLI_OK)
 		(void)unlink(first_start_of(config));
 	return status;
@@ -338,6 +441,7 @@ int command_init(struct cli *cli, int argc, char **argv)
 		NEWHOST_OPTIONS,
 		NEWHOST_DATA_OPTIONS,
 		{"cluster", required_argument, NULL, 'C'},
+		{"no-window", no_argument, NULL, 'w'},
 		{"replace", no_argument, NULL, 'R'},
 		{"force", no_argument, NULL, 'F'},
 		{NULL, 0, NULL, 0},

@@ -1,0 +1,131 @@
+/* Restarts the window, and names the other places that keep deleted data. */
+#include "client/cli/files/forget.h"
+
+#include <stdio.h>
+
+#include "client/cli/question.h"
+#include "client/lib/undo_points.h"
+#include "common/output/result.h"
+#include "common/output/show.h"
+
+#define FLUSH_LIFE_NS (60 * NS_PER_SEC)
+
+/* The removal of the secret may still wait in a mount with -o fast, and the new
+ * window would then begin with the secret. An undo point collects such changes.
+ */
+static enum rfs_err collect_unsent(struct raftfs *fs)
+{
+	char name[UNDO_POINT_NAME_BYTES];
+	enum rfs_err err = undo_points_add(fs, FLUSH_LIFE_NS, name);
+
+	if (err != RFS_ERR_OK)
+		return err;
+	err = raftfs_snapshot_remove(fs, name);
+	return err == RFS_ERR_NOENT ? RFS_ERR_OK : err;
+}
+
+static int restart_window(struct cli *cli, int64_t oldest_ns)
+{
+	char oldest[SHOW_TIME_BYTES];
+	int status =
+		question_ask(cli,
+			     "lose all earlier trees of the window, since "
+			     "%.*s? Nobody can then undelete from them.",
+			     SHOW_SECONDS_LENGTH, show_time(oldest_ns, oldest));
+
+	if (status != CLI_OK)
+		return status;
+	/* The first command does not wait for a mount that is cut off. */
+	enum rfs_err err = snapshot_window_forget(cli->fs);
+
+	if (err != RFS_ERR_OK)
+		return cli_fail("forget", err);
+	err = collect_unsent(cli->fs);
+	if (err == RFS_ERR_OK)
+		err = snapshot_window_forget(cli->fs);
+	if (err == RFS_ERR_OK)
+		return CLI_OK;
+	status = cli_fail("forget", err);
+	fputs("raftfs: forget: the window has lost its past, but it may begin "
+	      "before the latest changes of mounts; repeat this command\n",
+	      stderr);
+	return status;
+}
+
+static void print_holder(const char *place, const char *name, const char *text)
+{
+	if (name != NULL)
+		result_print("holder", "  {place} {name}: {text}",
+			     result_text("place", place),
+			     result_path("name", name),
+			     result_text("text", text));
+	else
+		result_print("holder", "  {place}: {text}",
+			     result_text("place", place),
+			     result_text("text", text));
+}
+
+static bool print_point(void *ctx, const struct undo_point *point)
+{
+	(void)ctx;
+	print_holder("undo point", point->name,
+		     "end it with: raftfs snapshot remove NAME");
+	return true;
+}
+
+static enum rfs_err print_trees(struct raftfs *fs)
+{
+	struct snapshot_list all;
+	const enum rfs_err err = snapshot_list_get(fs, 0, &all);
+
+	if (err != RFS_ERR_OK)
+		return err;
+	for (size_t i = 0; i < all.count; i++)
+		print_holder("snapshot", all.snapshots[i].name,
+			     "end it with: raftfs snapshot remove NAME");
+	snapshot_list_free(&all);
+	return undo_points_list(fs, print_point, NULL);
+}
+
+static int print_holders(struct raftfs *fs)
+{
+	struct raftfs_objects objects;
+
+	result_advise("Deleted and overwritten data may still be in:\n");
+	const enum rfs_err err = print_trees(fs);
+
+	print_holder("backups", NULL,
+		     "each one from that time, until you delete it");
+	if (raftfs_objects(fs, &objects) != RFS_ERR_NOTSUP)
+		print_holder("bucket", NULL,
+			     "objects stay while a checkpoint there needs "
+			     "them; a versioned bucket keeps them longer");
+	print_holder("log", NULL,
+		     "names and small writes stay in each node's log and "
+		     "checkpoints until newer ones replace them");
+	print_holder("disks", NULL,
+		     "nodes free the blocks later, and do not overwrite them");
+	result_advise("So change a leaked password or key in any case.\n");
+	return err == RFS_ERR_OK ? CLI_OK : cli_fail("forget", err);
+}
+
+int forget_run(struct cli *cli)
+{
+	struct raftfs_history history;
+	const enum rfs_err err = raftfs_history(cli->fs, &history);
+
+	if (err != RFS_ERR_OK)
+		return cli_fail("forget", err);
+	const bool has_window = history.window_ns != 0;
+	const int status =
+		has_window ? restart_window(cli, history.oldest_ns) : CLI_OK;
+
+	if (status != CLI_OK)
+		return status;
+	result_print("forgotten",
+		     has_window ? "The window has lost its past, and begins "
+				  "again now."
+				: "The cluster has no window.",
+		     result_bool("window", has_window));
+	return print_holders(cli->fs);
+}

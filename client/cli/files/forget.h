@@ -1,0 +1,11 @@
+/* raftfs snapshot forget: the window loses its past at once. */
+#ifndef RAFTFS_CLIENT_CLI_FILES_FORGET_H
+#define RAFTFS_CLIENT_CLI_FILES_FORGET_H
+
+#include "client/cli/cli.h"
+
+/* Also prints what may still hold deleted data. cli->fs must be open. Returns
+ * the exit code. */
+RFS_MUST_USE int forget_run(struct cli *cli);
+
+#endif
