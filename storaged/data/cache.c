@@ -14,10 +14,10 @@
 #include "storaged/core/record/meta.h"
 #include "storaged/counters.h"
 #include "storaged/data/read_back.h"
+#include "storaged/reserve.h"
 #include "storaged/store/chunks.h"
 #include "storaged/store/disk.h"
 #include "storaged/store/packs.h"
-#include "storaged/store/reserve.h"
 #include "storaged/store/state.h"
 
 #define TURN_SEC 0.02

@@ -8,7 +8,7 @@
 #include "common/os/clock.h"
 #include "common/units.h"
 #include "storaged/log/raftd_link.h"
-#include "storaged/store/reserve.h"
+#include "storaged/reserve.h"
 
 #define ASK_NS		NS_PER_SEC
 #define ASK_IDLE_NS	(60 * NS_PER_SEC)

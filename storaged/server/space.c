@@ -10,9 +10,9 @@
 #include "storaged/data/cache.h"
 #include "storaged/data/upload.h"
 #include "storaged/peer/members.h"
+#include "storaged/reserve.h"
 #include "storaged/store/chunks.h"
 #include "storaged/store/disk.h"
-#include "storaged/store/reserve.h"
 #include "storaged/store/state.h"
 
 #define SCARCE_BYTES	  (UINT64_C(64) << 20) /* the stores of one mount */

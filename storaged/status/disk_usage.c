@@ -11,9 +11,9 @@
 #include "storaged/core/usage/growth.h"
 #include "storaged/data/backfill.h"
 #include "storaged/data/cache.h"
+#include "storaged/reserve.h"
 #include "storaged/store/disk.h"
 #include "storaged/store/packs.h"
-#include "storaged/store/reserve.h"
 #include "storaged/store/state.h"
 
 #define FILE_NAME    "growth"

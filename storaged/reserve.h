@@ -1,7 +1,7 @@
 /* The free space that file data must leave on each disk of a node. Nothing here
  * blocks for longer than statfs(2). */
-#ifndef RAFTFS_STORAGED_STORE_RESERVE_H
-#define RAFTFS_STORAGED_STORE_RESERVE_H
+#ifndef RAFTFS_STORAGED_RESERVE_H
+#define RAFTFS_STORAGED_RESERVE_H
 
 #include <stdint.h>
 

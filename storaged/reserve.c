@@ -1,5 +1,5 @@
 /* Combines the option, the kind of file system and the size of the state. */
-#include "storaged/store/reserve.h"
+#include "storaged/reserve.h"
 
 #include <sys/param.h>
 
