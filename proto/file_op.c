@@ -109,6 +109,8 @@ static const struct row rows[] = {
 	[OP(UNDO_POINTS)] = {FILE_OP_READ, FILE_OP_REMOTE},
 	[OP(SNAPSHOTS)] = {FILE_OP_READ, FILE_OP_REMOTE},
 	[OP(FIND_MOMENT)] = {FILE_OP_READ, FILE_OP_REMOTE},
+	[OP(VERSIONS)] = {FILE_OP_READ, FILE_OP_REMOTE},
+	[OP(LOST_NAMES)] = {FILE_OP_READ, FILE_OP_REMOTE},
 };
 
 static const struct row *row_of(DistributedFs__FileOp op)

@@ -29,6 +29,7 @@ struct cli {
 /* One command: its own arguments from argv[0] (its name) on. */
 typedef int cli_command(struct cli *cli, int argc, char **argv);
 
+cli_command command_history;
 cli_command command_du, command_chmod, command_chown;
 cli_command command_init, command_join, command_invite, command_client;
 cli_command command_leave, command_rekey;

@@ -20,6 +20,7 @@ static const struct {
 	{"ln", command_ln},
 	{"df", command_df},
 	{"du", command_du},
+	{"history", command_history},
 	{"chmod", command_chmod},
 	{"chown", command_chown},
 	{"quota", command_quota},

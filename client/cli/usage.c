@@ -159,6 +159,12 @@ static const struct usage_command commands[] = {
 	 "end\tfree what a dead client holds, and refuse its writes for ever\n"
 	 "--force\tend it also if it is alive\n" OPTION_JSON,
 	 "raftfs sessions\n"},
+	{"history", "[-h] PATH",
+	 "list a file's versions, or what was deleted below a directory",
+	 "PATH\tin the cluster or on a mount; it need not exist any more\n"
+	 "-h, --human-readable\tshow sizes such as 1.5K and 20M\n" OPTION_JSON,
+	 "raftfs history /hello\n"
+	 "raftfs history /\n"},
 	{"snapshot",
 	 "[list [--long]] | create NAME | remove NAME...\n"
 	 "	       restore [--keep] [--to NEW] [--] WHEN [PATH]\n"

@@ -156,7 +156,8 @@ static enum rfs_err check_one(const struct ticketing *ticketing,
 static bool leads_to_inodes(const DistributedFs__FileRequest *asked)
 {
 	return asked->ino != 0 || asked->target_ino != 0 ||
-	       asked->op == DISTRIBUTED_FS__FILE_OP__OP_FIND_MOMENT;
+	       asked->op == DISTRIBUTED_FS__FILE_OP__OP_FIND_MOMENT ||
+	       asked->op == DISTRIBUTED_FS__FILE_OP__OP_VERSIONS;
 }
 
 enum rfs_err ticketing_check(struct ticketing *ticketing,

@@ -23,6 +23,7 @@
 #include "storaged/server/crowding.h"
 #include "storaged/server/snapshot_dirs.h"
 #include "storaged/server/lease_reads.h"
+#include "storaged/server/past_versions.h"
 #include "storaged/server/quotas.h"
 #include "storaged/server/readfile.h"
 #include "storaged/request/recalls.h"
@@ -668,6 +669,10 @@ static enum rfs_err answer(struct request *request, struct kv *kv,
 					 deps_of(request)->members);
 	case DISTRIBUTED_FS__FILE_OP__OP_FIND_NAMES:
 		return who_find_names(request, kv);
+	case DISTRIBUTED_FS__FILE_OP__OP_VERSIONS:
+	case DISTRIBUTED_FS__FILE_OP__OP_LOST_NAMES:
+		return past_versions_answer(request, kv,
+					    deps_of(request)->recalls);
 	case DISTRIBUTED_FS__FILE_OP__OP_LEASES:
 		return lease_reads_answer(request, kv, index);
 	case DISTRIBUTED_FS__FILE_OP__OP_QUOTAS:

@@ -26,8 +26,6 @@
 #define PASSES_MAX 1024u /* those that a remote client does not see, too */
 #define TIME_BYTES 48
 #define PATH_BYTES (sizeof("../snapshots/") + INODE_NAME_MAX)
-/* And a tag: the name of a moment whose time now stands for another one. */
-#define BY_TAG "moment-"
 
 struct answer {
 	const struct snapshot_dirs_deps *deps;
@@ -107,7 +105,7 @@ static const char *path_of(struct answer *a, const struct moment *moment,
 		snprintf(path, PATH_BYTES, "../snapshots/%s", moment->name);
 	else if (find_at(a, moment->time_ns, &found) == RFS_ERR_OK &&
 		 found.moment.tag != moment->tag)
-		snprintf(path, PATH_BYTES, BY_TAG "%" PRIu64, moment->tag);
+		snprintf(path, PATH_BYTES, SNAPSHOT_DIRS_BY_TAG "%" PRIu64, moment->tag);
 	else
 		format_time(moment->time_ns, path);
 	return path;
@@ -116,11 +114,11 @@ static const char *path_of(struct answer *a, const struct moment *moment,
 /* 0: the name that was asked for has another form. */
 static uint64_t tag_asked(const DistributedFs__FileRequest *asked)
 {
-	const size_t skip = strlen(BY_TAG);
+	const size_t skip = strlen(SNAPSHOT_DIRS_BY_TAG);
 	uint64_t tag = 0;
 
 	if (asked->name.len <= skip ||
-	    memcmp(asked->name.data, BY_TAG, skip) != 0)
+	    memcmp(asked->name.data, SNAPSHOT_DIRS_BY_TAG, skip) != 0)
 		return 0;
 	for (size_t i = skip; i < asked->name.len; i++) {
 		const unsigned int digit = asked->name.data[i] - (unsigned)'0';
@@ -352,6 +350,9 @@ static enum rfs_err find_moment(struct answer *a, bool by_time)
 		err = moment_by_tag(&a->kv, tag, a->moments);
 	else
 		err = find_by_time(a, &at_ns);
+	if (err == RFS_ERR_NOENT && !by_time && tag &&
+	    a->asked->op == DISTRIBUTED_FS__FILE_OP__OP_FIND_MOMENT)
+		return find_moment(a, true);
 	if (err == RFS_ERR_NOENT && !by_time)
 		return not_found(a, "there is no such snapshot");
 	if (err)

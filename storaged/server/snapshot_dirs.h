@@ -24,6 +24,9 @@
 #include "storaged/runtime.h"
 #include "storaged/request/request.h"
 
+/* And a tag: the name of a moment whose time now stands for another one. */
+#define SNAPSHOT_DIRS_BY_TAG "moment-"
+
 struct snapshot_dirs_deps {
 	const struct runtime *rt;
 	struct state *state;
