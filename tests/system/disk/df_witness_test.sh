@@ -34,6 +34,9 @@ wait_until 30 serving && df_is_true 1 '' && ((promised_mib < 60))
 ok "in an outage, the witness counts" $?
 refuses 'does not answer' on 1 members role n2 keep-all
 ok "the room of a silent node is not guessed" $?
+on 1 members role n2 keep-all --force >/dev/null && on 1 members | grep -q 'n2 .*keep-all' &&
+	on 1 members role n2 data >/dev/null
+ok "--force changes its role all the same" $?
 
 # The new node cannot finish while the only copy of an old chunk is hidden.
 hidden=$(find "$W/n1/data/storaged/chunks" -name '*.chunk' | sort | head -n 1)

@@ -47,8 +47,10 @@ df_is_true() { # N directory; sets promised_mib
 	wait_until 30 has_settled "$2" || { xargs <"$W/figures" && return 1; }
 	promised_mib=$shown_mib
 	file=$(mktemp "$W/m$1/$2/fillXXXX")
-	! dd if=/dev/zero of="$file" bs=1M count=1000 conv=fsync 2>"$W/dd" && grep -qE 'No space|quota' "$W/dd" ||
-		{ cat "$W/dd" && return 1; }
+	if dd if=/dev/zero of="$file" bs=1M count=1000 conv=fsync 2>"$W/dd" || ! grep -qE 'No space|quota' "$W/dd"; then
+		cat "$W/dd"
+		return 1
+	fi
 	written_mib=$(($(stat -c %s "$file") >> 20))
 	wait_until 10 is_at_end "$2"
 	echo "# df showed $promised_mib MiB; $written_mib were written; it then shows $(xargs <"$W/figures")"
