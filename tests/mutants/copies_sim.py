@@ -11,8 +11,8 @@ MUTANTS = {
     'copies-scrub-silent': (SCRUB, 'bad_chunks_note(deps->bad_chunks, item->chunk);', ''),
     'copies-scrub-no-packs': (SCRUB, '(state_applied(scrub->deps.state) + 1) << 8;', '0;'),
     # E2: a read that finds a damaged copy fails; no chunk is assembled; a bad copy is deleted before its repair.
-    'copies-read-no-repair': ('storaged/server/readfile.c', 'job->deps->counters->chunks_bad++;',
-                              'end_read(job, stretch->err); return;'),
+    'copies-read-no-repair': ('storaged/server/readfile.c', 'if (stretch->err != RFS_ERR_NOENT && fetch_count_damage(',
+                              'if (stretch->err != RFS_ERR_NOENT) { end_read(job, stretch->err); return; } if (fetch_count_damage('),
     'copies-no-assembly': (SALVAGE, 'if (!assemble_images(s) &&', 'if ((!assemble_images(s) || true) &&'),
     'copies-deletes-first': ('storaged/data/fetch.c', 'if (err != RFS_ERR_OK) note_failure(job,',
                              'if (err != RFS_ERR_OK) chunks_delete(fetch->deps.chunks, job->chunk); '
