@@ -9,7 +9,7 @@
 #include <poll.h>
 #include <stdio.h>
 #include <sys/file.h>
-#include <sys/pidfd.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "bpf/loader.h"
@@ -170,7 +170,7 @@ enum rfs_err tracer_run(const char *cgroup, pid_t supervisor)
 
 	close_range(STDERR_FILENO + 1, ~0U,
 		    0); /* the caller's pipes and locks */
-	supervisor_fd = pidfd_open(supervisor, 0);
+	supervisor_fd = (int)syscall(SYS_pidfd_open, supervisor, 0);
 	if (supervisor_fd < 0) {
 		log_errno("supervisor %d", (int)supervisor);
 		return RFS_ERR_NOENT;

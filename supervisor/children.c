@@ -7,9 +7,9 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/pidfd.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -160,7 +160,8 @@ static void send_signal(struct child *child, int number)
 {
 	if (child->pidfd < 0)
 		return;
-	if (pidfd_send_signal(child->pidfd, number, NULL, 0) != 0 &&
+	if (syscall(SYS_pidfd_send_signal, child->pidfd, number, NULL, 0) !=
+		    0 &&
 	    errno != ESRCH)
 		log_errno("%s: send signal %d", supervisor_names[child->which],
 			  number);

@@ -5,7 +5,7 @@
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
-#include <sys/pidfd.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -153,7 +153,8 @@ static void await_loader(struct supervisor *supervisor)
 			       .events = POLLIN };
 
 	if (poll(&done, 1, PROBES_UNLOAD_MS) != 1)
-		pidfd_send_signal(supervisor->probes_pidfd, SIGKILL, NULL, 0);
+		syscall(SYS_pidfd_send_signal, supervisor->probes_pidfd,
+			SIGKILL, NULL, 0);
 	waitpid(supervisor->probes_pid, NULL, 0);
 	forget(supervisor);
 }

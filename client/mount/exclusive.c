@@ -1,6 +1,7 @@
 /* Takes the mount's root, waits out a dead owner, and answers drivers. */
 #include "client/mount/exclusive.h"
 
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -219,8 +220,10 @@ static enum rfs_err create_note(struct raftfs *fs)
 {
 	struct owner *owner = &fs->shared->owner;
 	char reason[CALL_REASON_MAX];
-	const uint64_t id = (uint64_t)arc4random() << 32 | arc4random() | 1;
+	uint64_t id;
 
+	randombytes_buf(&id, sizeof(id));
+	id |= 1;
 	owner->state->session = session_in_use(fs);
 	const enum rfs_err err = session_note_create(
 		owner->mountpoint, id, owner->state->session,

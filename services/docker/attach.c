@@ -3,6 +3,7 @@
 
 #include <glob.h>
 #include <limits.h>
+#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -22,7 +23,8 @@ static enum rfs_err choose_claimant(char claimant[VOLUME_ID_BYTES])
 
 	(void)gethostname(host, sizeof(host));
 	snprintf(claimant, VOLUME_ID_BYTES, "%s-%08x",
-		 volume_id_is_valid(host) ? host : "host", arc4random());
+		 volume_id_is_valid(host) ? host : "host",
+		 randombytes_random());
 	return namefile_change(CLAIMANT, NAMEFILE_ADD, claimant);
 }
 

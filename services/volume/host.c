@@ -9,6 +9,7 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/mount.h>
+#include <sys/syscall.h>
 #include <sys/vfs.h>
 #include <unistd.h>
 
@@ -560,16 +561,17 @@ static int run_bind(void *ctx)
 {
 	const struct binding *binding = ctx;
 	struct mount_attr attr = {.attr_set = MOUNT_ATTR_RDONLY};
-	const int tree = open_tree(AT_FDCWD, binding->from, OPEN_TREE_CLONE);
+	const int tree = (int)syscall(SYS_open_tree, AT_FDCWD, binding->from,
+				      OPEN_TREE_CLONE);
 
 	if (tree < 0 ||
 	    (binding->is_read_only &&
-	     mount_setattr(tree, "", AT_EMPTY_PATH, &attr, sizeof(attr)) !=
-		     0) ||
+	     syscall(SYS_mount_setattr, tree, "", AT_EMPTY_PATH, &attr,
+		     sizeof(attr)) != 0) ||
 	    (binding->replaces &&
 	     umount2(binding->to, MNT_DETACH | UMOUNT_NOFOLLOW) != 0) ||
-	    move_mount(tree, "", AT_FDCWD, binding->to,
-		       MOVE_MOUNT_F_EMPTY_PATH) != 0)
+	    syscall(SYS_move_mount, tree, "", AT_FDCWD, binding->to,
+		    MOVE_MOUNT_F_EMPTY_PATH) != 0)
 		return errno;
 	return 0;
 }
@@ -601,6 +603,11 @@ enum rfs_err volume_host_bind(const struct volume_host *host, const char *path,
 		.goes_on = to.is_mounted,
 	});
 
+	if (status == ENOSYS && is_read_only)
+		return volume_fail(RFS_ERR_NOTSUP,
+				   "cannot bind %s read-only: this host lacks "
+				   "mount_setattr(2) of Linux 5.12",
+				   target);
 	errno = status > 0 ? status : ETIMEDOUT;
 	return status ? volume_fail_errno("cannot bind %s to %s", path, target)
 		      : RFS_ERR_OK;

@@ -6,6 +6,7 @@
 #include "common/check.h"
 #include "timesyncd/core/queues.h"
 #include "timesyncd/core/rate.h"
+#include "timesyncd/core/sigma.h"
 
 /* Kernel stamps are no better than this, whatever the network is. */
 #define QUEUE_LEAST_NS 200.0
@@ -531,11 +532,6 @@ double corridor_sigma_at_ns(const struct corridor *corridor, int64_t raw_ns)
 		    drift_ns * drift_ns + walk_ns * walk_ns);
 }
 
-static double hypot_ns(double a, double b)
-{
-	return sqrt(a * a + b * b);
-}
-
 static void forget(struct corridor *corridor, double spread_ppb)
 {
 	double drift_ppb = corridor->drift_ppb;
@@ -551,8 +547,8 @@ static void forget(struct corridor *corridor, double spread_ppb)
 static bool judge(struct corridor *corridor, int64_t at_ns, int64_t upper_ns,
 		  int64_t lower_ns, bool is_burst)
 {
-	double sigma_ns = hypot_ns(corridor_sigma_at_ns(corridor, at_ns),
-				   TRIP_SIGMA_QUEUES * corridor->queue_ns) +
+	double sigma_ns = sigma_sum_ns(corridor_sigma_at_ns(corridor, at_ns),
+				       TRIP_SIGMA_QUEUES * corridor->queue_ns) +
 			  QUEUE_LEAST_NS;
 	double residual = residual_ns(corridor, at_ns, upper_ns, lower_ns);
 	double off = residual / sigma_ns;

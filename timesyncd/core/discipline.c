@@ -6,6 +6,7 @@
 
 #include "common/check.h"
 #include "common/units.h"
+#include "timesyncd/core/sigma.h"
 
 /* Residuals beyond this are no noise. */
 #define SURE_SIGMAS 3.0
@@ -188,7 +189,7 @@ void discipline_steer(struct discipline *discipline, int64_t raw_ns,
 	int64_t here_ns = discipline_offset_at(discipline, raw_ns);
 	double residual_ns = (double)(offset_ns - here_ns);
 
-	discipline->sigma_ns = hypot(sigma_ns, residual_ns);
+	discipline->sigma_ns = sigma_sum_ns(sigma_ns, residual_ns);
 	bend(discipline, raw_ns, offset_ns, drift_ppb,
 	     slew_for(discipline, residual_ns, sigma_ns));
 }

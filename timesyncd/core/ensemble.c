@@ -9,6 +9,7 @@
 #include "common/check.h"
 #include "timesyncd/core/queues.h"
 #include "timesyncd/core/routes.h"
+#include "timesyncd/core/sigma.h"
 
 #define JITTER_LEAST_NS 1000.0
 /* A packet may come so many sigmas, and one jitter, before its wall. */
@@ -357,7 +358,7 @@ static void assume_side(struct model *model,
 
 		const double most_ns = model->bias_prior_ns[m];
 		const double blur_ns = SIDE_JITTERS * members[m]->jitter_ns;
-		const double prior_ns = hypot(most_ns, blur_ns);
+		const double prior_ns = sigma_sum_ns(most_ns, blur_ns);
 		const double sigma_ns =
 			sqrt(fmax(model->covariance[bias][bias], 0) +
 			     square(blur_ns));

@@ -9,6 +9,7 @@
 #include "common/check.h"
 #include "common/units.h"
 #include "timesyncd/core/reference.h"
+#include "timesyncd/core/sigma.h"
 #include "timesyncd/core/vote.h"
 
 /* Two estimates further apart than this do not measure the same. */
@@ -140,8 +141,8 @@ static struct estimate estimate_with_bias(const struct peer *peer,
 	int64_t distance_ns = guard_path_floor_ns(&peer->path) / 2 +
 			      peer->claim.witness.dispersion_ns;
 
-	estimate.sigma_ns = hypot(estimate.sigma_ns,
-				  BIAS_OF_DISTANCE * (double)distance_ns);
+	estimate.sigma_ns = sigma_sum_ns(
+		estimate.sigma_ns, BIAS_OF_DISTANCE * (double)distance_ns);
 	return estimate;
 }
 

@@ -8,7 +8,6 @@
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
 #include <sys/param.h>
 #include <sys/uio.h>
 #include <unistd.h>
@@ -185,14 +184,17 @@ static bool has_free_body(void)
 }
 
 /* Linux serves no page fault of a killed process. It would fail the request
- * that it is copying with EIO, so the pages are mapped beforehand. The
- * layout aligns a body only to 4 KiB, and pages may be larger. */
-static void map_body(uint8_t *body)
+ * that it is copying with EIO, so the pages are mapped beforehand.
+ * MADV_POPULATE_WRITE would need Linux 5.14. A body keeps its content. */
+static void map_body(volatile uint8_t *body)
 {
-	const size_t in_page = (uintptr_t)body % (size_t)getpagesize();
+	const size_t least_page_bytes = 4096;
 
-	(void)madvise(body - in_page, in_page + MOUNTSTATE_BODY_BYTES,
-		      MADV_POPULATE_WRITE);
+	for (size_t i = 0; i < MOUNTSTATE_BODY_BYTES; i += least_page_bytes) {
+		const uint8_t byte = body[i];
+
+		body[i] = byte;
+	}
 }
 
 static void take_body(struct request_entry *entry, uint64_t index)

@@ -11,6 +11,7 @@
 #include <string.h>
 #include <sys/mount.h>
 #include <sys/prctl.h>
+#include <sys/syscall.h>
 #include <sys/sysmacros.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -47,13 +48,14 @@
  */
 static int open_in_own_fusectl(const char *name)
 {
-	const int context = fsopen("fusectl", FSOPEN_CLOEXEC);
+	const int context = (int)syscall(SYS_fsopen, "fusectl", FSOPEN_CLOEXEC);
 	int root = -1, fd = -1;
 
 	if (context < 0)
 		return -1;
-	if (fsconfig(context, FSCONFIG_CMD_CREATE, NULL, NULL, 0) == 0)
-		root = fsmount(context, FSMOUNT_CLOEXEC, 0);
+	if (syscall(SYS_fsconfig, context, FSCONFIG_CMD_CREATE, NULL, NULL,
+		    0) == 0)
+		root = (int)syscall(SYS_fsmount, context, FSMOUNT_CLOEXEC, 0);
 	if (root >= 0) {
 		fd = openat(root, name, O_WRONLY | O_CLOEXEC);
 		close(root);

@@ -2,7 +2,7 @@
 # Runs tests of the mount on Debian's kernels in qemu. The guest builds nothing: it runs
 # this host's programs. Its console is in $B/kernels/RELEASE/console.
 #
-#	KERNELS   Debian releases: bookworm has Linux 6.1, trixie has 6.12
+#	KERNELS   Debian releases: bullseye has Linux 5.10, bookworm has 6.1, trixie has 6.12
 #	TESTS     system tests; "none" leaves only the cases
 #	MODES     of the mount, see tests/system/lib/modes.sh
 #	CASES     a directory of further scripts, see cases.sh
@@ -10,7 +10,7 @@ set -u
 cd "$(dirname "$0")/../../.." || exit 2
 # shellcheck source=tests/runner/jobs.sh
 . tests/runner/jobs.sh
-KERNELS=${KERNELS:-bookworm trixie}
+KERNELS=${KERNELS:-bullseye bookworm trixie}
 TESTS=${TESTS:-model_test.sh mount_inodes_test.sh names_elsewhere_test.sh subdir_test.sh}
 MODES=${MODES:-default lease-commit remote}
 CASES=${CASES:+$(realpath "$CASES")}

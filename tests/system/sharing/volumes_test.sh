@@ -194,6 +194,10 @@ vol mount a at="$W/at" && vol mount a at="$W/at/" && [ "$(grep -c " $W/at " /pro
 	gives total=536870912 check "$W/at" && gives ^EXIST mount c at="$W/at" && gives ^EXIST unmount "$T" &&
 	gives ^INVALID mount c at="$W/other" options=subdir=/
 ok "a volume is mounted once, and other mounts are left alone" $?
+! strace -f -o /dev/null -e trace=mount_setattr -e inject=mount_setattr:error=ENOSYS \
+	"$VOLUMES" bind "$W/at" at="$W/bound" access=ro >"$W/said" && grep -q '^NOTSUP.*Linux 5.12' "$W/said" &&
+	! mountpoint -q "$W/bound"
+ok "an old kernel refuses a read-only bind, and leaves no writable one" $?
 vol bind "$W/at" at="$W/bound" access=ro && vol bind "$W/at" at="$W/bound" access=ro &&
 	gives ^EXIST bind "$W/at" at="$W/bound" && touch "$W/bound/x" 2>&1 | grep -q Read-only && touch "$W/at/x"
 ok "a bind can be read-only" $?

@@ -28,26 +28,16 @@
 
 static int kernel, device;
 
-/* All tests run as with pages of 64 KiB, where Linux refuses other addresses.
- */
-int large_page(void) __asm__("__wrap_getpagesize");
-int check_advice(void *start, size_t bytes,
-		 int advice) __asm__("__wrap_madvise");
+/* All tests run as on Linux 5.10, which has no MADV_POPULATE_WRITE. */
+int old_madvise(void *start, size_t bytes,
+		int advice) __asm__("__wrap_madvise");
 
-int large_page(void)
+int old_madvise(void *start, size_t bytes, int advice)
 {
-	return 65536;
-}
-
-int check_advice(void *start, size_t bytes, int advice)
-{
-	if (advice != MADV_POPULATE_WRITE)
-		return 0;
-	const uint8_t *end = (uint8_t *)start + bytes;
-
-	CHECK((uintptr_t)start % (size_t)large_page() == 0);
-	CHECK((end - mountstate->bodies[0]) % MOUNTSTATE_BODY_BYTES == 0);
-	return 0;
+	(void)start;
+	(void)bytes;
+	errno = EINVAL;
+	return advice == MADV_POPULATE_WRITE ? -1 : 0;
 }
 
 static int set_up(void **state)
@@ -275,6 +265,22 @@ static void without_the_session_no_change_is_repeated(void **state)
 	end_request(12);
 	requests_pause(clock_raw_ns());
 	assert_false(requests_seal());
+}
+
+static void a_body_is_mapped_before_a_request_is_read(void **state)
+{
+	const size_t page_bytes = (size_t)getpagesize();
+	uint8_t *last = mountstate->bodies[0] + MOUNTSTATE_BODY_BYTES - 1;
+	unsigned char is_resident = 0;
+
+	(void)state;
+	send_request(2, FUSE_OPEN, O_RDWR);
+	assert_int_equal(read_request(), 2);
+	end_request(2);
+	assert_int_equal(mincore(last - (uintptr_t)last % page_bytes,
+				 page_bytes, &is_resident),
+			 0);
+	assert_true(is_resident & 1);
 }
 
 static void a_handle_is_not_used_twice(void **state)
@@ -512,6 +518,7 @@ int main(void)
 		TEST(a_full_array_makes_the_state_incomplete),
 		TEST(a_directory_keeps_its_parent_and_name),
 		TEST(a_note_without_room_leaves_the_state_complete),
+		TEST(a_body_is_mapped_before_a_request_is_read),
 		TEST(without_the_session_no_change_is_repeated),
 		TEST(a_handle_is_not_used_twice),
 		TEST(an_unreported_loss_outlasts_crashes),
