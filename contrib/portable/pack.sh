@@ -9,7 +9,7 @@ here=$(realpath "$(dirname "$0")") out=$(dirname "$2") stage=$dir/stage
 declare -A DEBIAN_ARCH=([x86_64]=amd64 [aarch64]=arm64)
 HOOK=/usr/libexec/raftfs/package-hook
 SUMMARY='strongly consistent, replicated file system and cluster clock'
-ABOUT='All of raftfs, with private libraries, for any current Linux with systemd.'
+ABOUT='All of raftfs, with private libraries, for Linux 5.10 or later with systemd.'
 
 system_check() { sed "s/@ARCH@/$arch/; s/@FORM@/$1/" "$here/check-system"; } # form
 
@@ -45,7 +45,7 @@ pack_deb() {
 		$(sed '/^$/q' "$here/../../debian/control" | grep -E '^(Maintainer|Section|Priority):')
 		Installed-Size: $(du -sk deb | cut -f 1)
 		Pre-Depends: systemd
-		Depends: libc6 (>= 2.36), libssl3t64 | libssl3, libmount1, libzstd1, zlib1g
+		Depends: libc6 (>= 2.34), libssl3t64 | libssl3, libmount1, libzstd1, zlib1g
 		Recommends: ca-certificates, fuse3, tzdata
 		Provides: ${parts//,/ (= $full),} (= $full)
 		Conflicts: $parts
@@ -73,7 +73,7 @@ pack_rpm() {
 		License: BSD-2-Clause, and those in /usr/share/doc/raftfs/libraries
 		AutoReqProv: no
 		Requires(pre): coreutils systemd
-		Requires: glibc >= 2.36 /usr/bin/awk util-linux
+		Requires: glibc >= 2.34 /usr/bin/awk util-linux
 		Requires: $(printf 'lib%s()(64bit) ' {ssl,crypto}.so.3 {mount,z,zstd}.so.1)
 		Recommends: ca-certificates fuse3 tzdata
 		Provides: libraftfs.so.0()(64bit) libraftfs-clock.so.0()(64bit)

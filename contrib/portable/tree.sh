@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Makes DIR/files, the tree that all portable packages of one architecture install.
-# It builds against Debian 12 on any host, because that has the oldest supported glibc.
+# It builds against Debian 12 on any host, and check-symbols.sh then proves that older hosts will do.
 #
 #   tree.sh x86_64|aarch64 DIR DEVELOPMENT-PACKAGE...
 set -euo pipefail
@@ -17,6 +17,9 @@ build() {
 	local headers="--sysroot=$root -isystem $root/usr/include/$triplet -isystem $root/usr/include"
 	# The static libarchive gives its tar reader alone; the shared one needs libxml2 and ICU.
 	rm -f "$libs/libarchive.so" "$dir/build/raftfs"
+	# libexpat calls arc4random_buf() of glibc 2.36. The static one can call libsodium's equivalent.
+	rm -f "$libs/libexpat.so" "$dir/build/raftfs-objectd"
+	"$triplet-objcopy" --redefine-sym arc4random_buf=randombytes_buf "$libs/libexpat.a"
 	env -u MAKEFLAGS make -s -j"$(nproc)" B="$dir/build" PREFIX=/usr LIBDIR=/usr/lib DESTDIR="$files" \
 		CC="$triplet-gcc $headers" AR="$triplet-ar" MACHINE="$arch" BPF_HEADERS="$headers" \
 		CFLAGS='-O2 -D_FORTIFY_SOURCE=2 -fstack-protector-strong -fstack-clash-protection' \
@@ -55,13 +58,13 @@ list_libraries() {
 	cat <<-EOF
 		These files come from Debian 12, except libisal for arm64, which is Debian 13's.
 		The shared libraries are in $PRIVATE, and only their search path was changed.
-		The last two are compiled into the programs.
+		The last three are compiled into the programs; libexpat gets its random bytes from libsodium.
 		PACKAGE.copyright has the licence, and common-licenses the texts that it refers to.
 		On Debian, "apt-get source SOURCE" fetches the source code.
 
 	EOF
 	printf '%-22s %-20s %-36s %s\n' FILE PACKAGE VERSION SOURCE
-	for file in "$files$PRIVATE"/* libarchive.a uthash.h; do credit "${file##*/}"; done
+	for file in "$files$PRIVATE"/* libarchive.a libexpat.a uthash.h; do credit "${file##*/}"; done
 }
 
 declare -A DEBIAN_ARCH=([x86_64]=amd64 [aarch64]=arm64)
@@ -73,6 +76,7 @@ mkdir "$files$PRIVATE" "$notices"
 for file in "$files"/usr/{bin,sbin}/raftfs* "$files"/usr/lib/libraftfs*.so.0; do
 	carry_libraries "$file"
 done
+bash contrib/portable/check-symbols.sh "$files"/usr/{bin,sbin}/raftfs* "$files"/usr/lib/lib*.so.0 "$files$PRIVATE"/*
 list_libraries >"$notices/README"
 cp -r "$root/usr/share/common-licenses" "$notices"
 

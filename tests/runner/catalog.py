@@ -168,6 +168,7 @@ MUTANT_PARTS = 60
 def simulations() -> Iterator[Job]:
     yield Job("sim", CI, "simulations", f"{SIM} --seeds 12", "quick", packages="")
     yield Job("pure", CI, "simulations", make("pure"), "quick", "step", packages="")
+    yield Job("symbols", CI, "simulations", make("check-symbols"), "quick", "step", packages="")
     # From 50 seeds on, the simulator also demands that each rule was exercised.
     yield Job("sim-seeds", CI, "simulations", f'{SIM} --seeds "$SEEDS"', "long")
     yield Job("new-sim", CAMPAIGN, "simulations", f'{SIM} --seed "$FIRST_SEED" --seeds 200', seconds=200,
@@ -323,6 +324,8 @@ def counterparts() -> Iterator[Job]:
     yield counterpart("boot-sick", "hosts/sick", ("contrib/systemd/",), ("package",), native, part="")
     yield counterpart("portable-tar", "portable/tar", ("tests/real/portable/lib.sh", *INSTALLED), ("portable-build",),
                       'RELEASE=trixie PACKAGES="$B"/hosts/trixie/portable')
+    yield counterpart("portable-oldest", "portable/oldest", ("contrib/portable/", "contrib/systemd/"), ("portable-build",),
+                      'PACKAGES="$B"/hosts/trixie/portable', part="")
     yield counterpart("deploy", "hosts/deploy", (), ("package",), native, part="")
     yield counterpart("journal", "hosts/journal", ("common/os/journal.c", "supervisor/streams.c"), ("package",), native,
                       part="")
@@ -335,7 +338,7 @@ def targets() -> Iterator[Job]:
     def target(name: str, tier: str, arguments: str, seconds: int, *returns_with: str) -> Job:
         return Job(name, tier, "alone", make(arguments), seconds=seconds, returns_with=returns_with)
 
-    yield target("kernels-sample", RELEASE, "check-kernels KERNELS=bookworm MODES=lease-commit TESTS=model_test.sh", 300)
+    yield target("kernels-sample", RELEASE, "check-kernels KERNELS=bullseye MODES=lease-commit TESTS=model_test.sh", 300)
     yield target("arm64-sample", RELEASE, "check-arm64 RELEASES= FORMS=tar UNITS=tests/unit/shm/", 500)
     yield target("kubernetes-sample", RELEASE, "check-containers PARTS=kubernetes", 400, "contrib/kubernetes/")
     yield target("guests", RELEASE, "check-guests", 500)
@@ -347,7 +350,7 @@ def targets() -> Iterator[Job]:
     yield target("portable", CAMPAIGN, "check-portable", 750)
     yield target("conform", CAMPAIGN, "conform", 800)
     for mode in ("default", "lease-commit", "remote"):
-        yield target(f"kernels-{mode}", CAMPAIGN, f"check-kernels MODES={mode}", 750)
+        yield target(f"kernels-{mode}", CAMPAIGN, f"check-kernels MODES={mode}", 1300)
     for release in ("bookworm", "trixie"):
         yield target(f"arm64-{release}", CAMPAIGN, f"check-arm64 RELEASES={release}", 1400)
         yield target(f"hosts-{release}", CAMPAIGN, f"check-hosts RELEASES={release}", 3000)

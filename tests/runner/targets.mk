@@ -10,7 +10,7 @@ help:
 	@echo 'make campaign       all remaining checks and new seeds, for MINUTES=N'
 	@echo 'make bench-NAME     figures beside the peers: fs, lan, raft, clock and others'
 	@echo 'make install        by the FHS (DESTDIR, PREFIX); `make uninstall` undoes it'
-	@echo 'make portable       a tar, a deb and an rpm for any current Linux'
+	@echo 'make portable       a tar, a deb and an rpm for Linux 5.10 and glibc 2.34, or later'
 	@echo 'make package        native Debian packages'
 	@echo 'make clean          remove $B/'
 	@echo 'docs/internals/HACKING.md has the other targets.'
@@ -69,7 +69,7 @@ check-hosts: objects-server
 	@$(MAKE) --no-print-directory -j2 $B/raftfs
 	@B=$B bash tests/real/hosts/run.sh
 
-# The portable packages of this architecture, on a bare Debian 13.
+# The portable packages of this architecture, on a bare Debian 13 and on the oldest supported libraries.
 .PHONY: check-portable
 check-portable:
 	@sh tests/runner/deps.sh $(HOSTS_DEPS)

@@ -65,6 +65,27 @@ run_line() { # line N
 	fi
 }
 
+# Gives each line of README's installation to "RUN 'N...' LINE". Only a name such as TOKEN1 is
+# replaced, by the token of the line whose comment says "prints TOKEN1".
+follow_installation() { # RUN, a first line in place of README's
+	local lines line numbers
+	local -A tokens=()
+	lines=$(manual_block ../README.md raftfs 2) || must "README.md has the installation" false
+	[ -z "${2:-}" ] || lines="$2 # on each node"$'\n'${lines#*$'\n'}
+	while IFS= read -ru 3 line; do
+		numbers=$(hosts_of "#${line#*#}")
+		[ -n "$numbers" ] || must "\"$line\" names a host" false
+		if [[ ${line%%#*} =~ TOKEN[0-9]* ]]; then
+			[ -n "${tokens[${BASH_REMATCH[0]}]:-}" ] || must "an earlier line prints ${BASH_REMATCH[0]}" false
+			must "$line" "$1" "$numbers" "${line/${BASH_REMATCH[0]}/${tokens[${BASH_REMATCH[0]}]}}"
+		else
+			must "$line" "$1" "$numbers" "$line"
+		fi
+		[[ ! $line =~ prints\ (TOKEN[0-9]*) ]] ||
+			tokens[${BASH_REMATCH[1]}]=$(grep -oE 'node1\.[-_A-Za-z0-9]+' "$STEP_LOG")
+	done 3<<<"$lines"
+}
+
 hosts_of() { # comment
 	case $1 in
 	*'on each node'*) echo 1 2 3 ;;

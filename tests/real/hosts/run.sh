@@ -16,7 +16,7 @@ ALL_PARTS=(build earlier deploy upgrade portable objects boot sick replace slips
 run_parts() { # release
 	local part
 	for part in ${PARTS:-${ALL_PARTS[*]}}; do
-		# Debian 12 has the oldest kernel that is supported.
+		# Debian 12 has the oldest kernel of those with native packages.
 		[ "$part" != kernel ] || [ "$1" = bookworm ] || continue
 		[ "$part" != kernel ] || wait # an emulated machine needs the processors
 		tally "$1-$part" env RELEASE="$1" bash "tests/real/hosts/${part}_test.sh"

@@ -86,15 +86,7 @@ step_boot() {
 }
 
 step_install() {
-	local lines line command hosts
-	lines=$(manual_block ../README.md raftfs 2) || must "README.md has the installation" false
-	while read -r line; do
-		read -r command <<<"${line%%#*}"
-		hosts=$(hosts_of "#${line#*#}")
-		[ -n "$hosts" ] || must "\"$line\" names a host" false
-		must "$command, on $hosts" on_each "$hosts" "$(with_token "$command")"
-		cat "$STEP_LOG" >>"$W/said"
-	done <<<"$lines"
+	follow_installation on_each
 	expect "the user raftfs has another id on each" all_differ 'id -u raftfs'
 	must "the line of DEPLOY.md goes into fstab" on_all "echo '$(block Mount 1)' >>/etc/fstab"
 }

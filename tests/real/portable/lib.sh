@@ -16,6 +16,9 @@ VERSION=$(sed -n 's/^VERSION *:= //p' contrib/install.mk)
 DROPPED=/usr/share/doc/raftfs/examples/clock.py # the next release lacks this file
 EDITED=/etc/containers/containers.conf.d/50-raftfs.conf
 
+# shellcheck disable=SC2034 # for the tests
+README_INSTALL=$(manual_block ../README.md raftfs 2 | sed -n '1s/ *#.*//p')
+
 pack_next_release() { # form
 	mkdir -p "$W/next/$ARCH" && cp -a "$TREE" "$W/next/$ARCH" && rm "$W/next/$ARCH/files$DROPPED" &&
 		bash contrib/portable/pack.sh "$ARCH" "$W/next/$ARCH" "$VERSION" 2 "$1" && rm -r "${W:?}/next/$ARCH"
@@ -48,18 +51,19 @@ refuses_system() { # install command, program, its argument, the answer, a part 
 }
 
 check_refusals() { # install command
-	refuses_system "$1" uname -r 5.15.0-91-generic 'Linux 6.1 or later, and this system runs 5.15'
-	refuses_system "$1" getconf GNU_LIBC_VERSION 'glibc 2.4' 'glibc 2.36 or later, and this system has glibc 2.4'
+	refuses_system "$1" uname -r 5.4.0-216-generic 'Linux 5.10 or later, and this system runs 5.4'
+	refuses_system "$1" getconf GNU_LIBC_VERSION 'glibc 2.4' 'glibc 2.34 or later, and this system has glibc 2.4'
 	refuses_system "$1" getconf LONG_BIT 32 'it needs a 64-bit system'
 	refuses_system "$1" uname -m riscv64 'this machine is riscv64'
 }
 
-# README.md names the hosts behind each command, and run_block wants them before it.
+on_each() { # "N..." commands
+	local n
+	for n in $1; do on "$n" "$2" || return; done
+}
+
 follow_readme() { # the install command, unless it is that of README.md
-	local lines
-	lines=$(manual_block ../README.md raftfs 2) || must "README.md has the installation" false
-	[ -z "$1" ] || lines="$1 # on each node"$'\n'${lines#*$'\n'}
-	run_block "$(sed -E 's/^(.*[^ ]) +(# on .*)/\2\n\1/' <<<"$lines")"
+	follow_installation on_each "$1"
 	must "the cluster is healthy" wait_until 15 is_healthy 1
 }
 
@@ -78,8 +82,6 @@ check_files() {
 		grep -q "libssl.so.3 => .*/$ARCH-linux-gnu/" "$W/linked" &&
 		! on 1 'ldconfig -p' | grep -E 'lib(confuse|curl|fuse3|isal|lmdb|protobuf-c|sodium)\.'
 	ok "the programs use the listed libraries, which the host lacks, and the host's OpenSSL" $?
-	[ "$({ echo GLIBC_2.36; grep -rahoE 'GLIBC_2\.[0-9]+' "$TREE"/usr/{bin,sbin,lib}; } | sort -V | tail -n 1)" = GLIBC_2.36 ]
-	ok "no file needs a glibc after 2.36" $?
 	gcc -I"$TREE/usr/include/raftfs" contrib/examples/put.c -o "$W/host1/root/put" \
 		-L"$TREE/usr/lib" -Wl,-rpath-link,"$TREE/usr/lib/raftfs" -lraftfs &&
 		on 1 './put /etc/raftfs/raftfs.conf /hello portable' >/dev/null && on 2 'grep -q portable /mnt/hello'
@@ -89,6 +91,13 @@ check_files() {
 		[ "$(systemctl show -P User raftfs)" = raftfs ]
 		raftfs backup /root/backup.tar; raftfs backup verify /root/backup.tar
 		systemctl is-active raftfs-docker.socket; test -L /etc/systemd/system/raftfs.service.wants/raftfs-time.service'
+}
+
+# An upgrade finds the tar of an earlier release, and its unpacked directory. 9 sorts after 10 as text.
+leave_old_tar() { # directory
+	local old=raftfs-0.9.0-$ARCH
+	cp "$PACKAGES/raftfs-$VERSION-$ARCH.tar.gz" "$1/$old.tar.gz" && mkdir "$1/$old" &&
+		tar -xf "$1/$old.tar.gz" -C "$1/$old" --strip-components=1
 }
 
 programs_of() { on "$1" 'readlink /proc/[0-9]*/exe || true' | grep raftfs; } # N

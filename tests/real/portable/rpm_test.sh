@@ -11,7 +11,7 @@ add_rpm() {
 
 must "a root with rpm" add_rpm
 must "three hosts boot" boot_hosts rpm "$PACKAGES/raftfs-$VERSION-1.$ARCH.rpm" "$W/host0"
-refuses 1 'rpm --install raftfs-*.rpm' 'glibc >= 2.36 is needed' && grep -qF 'libssl.so.3()(64bit)' "$W/err"
+refuses 1 'rpm --install raftfs-*.rpm' 'glibc >= 2.34 is needed' && grep -qF 'libssl.so.3()(64bit)' "$W/err"
 ok "it declares what it takes from the host" $?
 check_refusals "$INSTALL"
 follow_readme "$INSTALL"

@@ -10,4 +10,5 @@ for form in ${FORMS:-tar deb rpm}; do
 	tally "portable-$form" env RELEASE=trixie PACKAGES="$B/portable" bash "tests/real/portable/${form}_test.sh"
 	wait # the first one makes the root
 done
+tally portable-oldest env PACKAGES="$B/portable" bash tests/real/portable/oldest_test.sh
 verdict

@@ -2,7 +2,7 @@
 # The portable tar, from the block in README.md to its removal.
 # shellcheck source=tests/real/portable/lib.sh
 . "$(dirname "$0")/lib.sh"
-INSTALL='tar -xf raftfs-*.tar.gz; raftfs-*/install'
+INSTALL=$README_INSTALL
 
 must "three bare hosts boot" boot_hosts tar "$PACKAGES/raftfs-$VERSION-$ARCH.tar.gz" "$HOSTS/bare"
 on 1 'tar -xf raftfs-*.tar.gz'
@@ -24,6 +24,7 @@ must "n3 has the layout of Fedora" on 3 'cp -an /usr/sbin/. /usr/bin; rm -r /usr
 follow_readme ''
 check_files
 
+must "n2 still has an earlier tar" leave_old_tar "$W/host2/root/next"
 on 2 'mount -t tmpfs -o size=64k full /usr/share/man'
 refuses 2 "cd next; $INSTALL" 'no file was replaced' && runs_new_programs 2 &&
 	! on 2 'find /usr /etc -name ".*.new"' | grep .
