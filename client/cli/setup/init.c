@@ -263,8 +263,8 @@ static enum rfs_err set_window(struct raftfs *fs, bool *is_default)
 	if (window.history.window_ns != 0)
 		return RFS_ERR_OK;
 	while ((err = snapshot_window_set_default(
-			fs, SNAPSHOT_DEFAULT_WINDOW_NS, NS_PER_SEC)) ==
-		       RFS_ERR_NOTSUP &&
+			fs, SNAPSHOT_DEFAULT_WINDOW_NS,
+			SNAPSHOT_DEFAULT_STEP_NS)) == RFS_ERR_NOTSUP &&
 	       clock_raw_ns() < end_raw_ns)
 		usleep(VERSION_PAUSE_US);
 	return err;

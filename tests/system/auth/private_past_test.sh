@@ -119,6 +119,11 @@ for word in 'snapshot open' "undo point $point" backups log disks; do
 	grep -q "^  $word: " "$W/forgot"
 	ok "forget names what is left: ${word%% .*}" $?
 done
+keeps_nothing() { on 1 df --json | jq -e '.snapshot_bytes == 0' >/dev/null; }
+on 1 snapshot remove open "$point" && head -c 1M /dev/urandom | on 1 put - /key && mark >/dev/null && on 1 rm /key &&
+	! keeps_nothing && on 1 snapshot list --undo | grep -o '\.undo-[-0-9]*' | xargs -r "${cli[@]}" snapshot remove &&
+	on 1 snapshot forget >/dev/null && wait_until 20 keeps_nothing
+ok "the forgotten data goes, without a further change" $?
 
 at=$(mark) && on 1 snapshot window 2d >/dev/null && later=$(mark) &&
 	denied bob cat "$m/.raftfs/at/$at/tmp/stays" && prints later bob cat "$m/.raftfs/at/$later/tmp/stays"
