@@ -95,10 +95,10 @@ static bool take(void *ctx, const struct versions_found *found)
 	entry->mode = found->inode.mode & INODE_TYPE_MASK;
 	entry->attr = &item->attr;
 	entry->version = version;
-	entry->ticket = client->remote
-				? remote_ticket(a->request, entry->ino)
-				: ticketing_list(client->ticketing, &client->who,
-						 &client->reached, entry->ino);
+	entry->ticket =
+		client->remote ? remote_ticket(a->request, entry->ino)
+			       : ticketing_list(client->ticketing, &client->who,
+						&client->reached, entry->ino);
 	a->list[a->count++] = entry;
 	return a->count < ENTRIES_MAX &&
 	       a->text_bytes + ENTRY_TEXT_BYTES < sizeof(a->text);

@@ -313,6 +313,7 @@ static enum rfs_err look_orphans(struct request *request, struct kv *kv)
 		reply.n_entries = listing.count;
 		reply.end = listing.count < listing.max;
 		reply.raft_index = state.applied_index;
+		reply.files = state.trash_count; /* for `snapshot forget` */
 		request_reply(request, &reply);
 	}
 	free(listing.listed);

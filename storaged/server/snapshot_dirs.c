@@ -105,7 +105,8 @@ static const char *path_of(struct answer *a, const struct moment *moment,
 		snprintf(path, PATH_BYTES, "../snapshots/%s", moment->name);
 	else if (find_at(a, moment->time_ns, &found) == RFS_ERR_OK &&
 		 found.moment.tag != moment->tag)
-		snprintf(path, PATH_BYTES, SNAPSHOT_DIRS_BY_TAG "%" PRIu64, moment->tag);
+		snprintf(path, PATH_BYTES, SNAPSHOT_DIRS_BY_TAG "%" PRIu64,
+			 moment->tag);
 	else
 		format_time(moment->time_ns, path);
 	return path;

@@ -2,13 +2,18 @@
 #include "client/cli/files/forget.h"
 
 #include <stdio.h>
+#include <unistd.h>
 
 #include "client/cli/question.h"
+#include "client/lib/session.h"
 #include "client/lib/undo_points.h"
+#include "common/os/clock.h"
 #include "common/output/result.h"
 #include "common/output/show.h"
 
 #define FLUSH_LIFE_NS (60 * NS_PER_SEC)
+#define FREEING_NS    (10 * NS_PER_SEC)
+#define PAUSE_US      50000
 
 /* The removal of the secret may still wait in a mount with -o fast, and the new
  * window would then begin with the secret. An undo point collects such changes.
@@ -24,7 +29,39 @@ static enum rfs_err collect_unsent(struct raftfs *fs)
 	return err == RFS_ERR_NOENT ? RFS_ERR_OK : err;
 }
 
-static int restart_window(struct cli *cli, int64_t oldest_ns)
+/* A removed file keeps its data until each mount has looked whether it is open,
+ * and a large one is then taken apart in steps. The new window would keep what
+ * is left of it. *is_freed stays false if that takes too long. */
+static enum rfs_err await_freeing(struct raftfs *fs, bool *is_freed)
+{
+	const int64_t end_raw_ns = clock_raw_ns() + FREEING_NS;
+	enum rfs_err err = RFS_ERR_OK;
+	uint64_t first_index = 0;
+
+	while (err == RFS_ERR_OK && clock_raw_ns() < end_raw_ns) {
+		struct call call;
+
+		call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_ORPHANS);
+		call.request.count = 1;
+		err = session_run(fs, &call);
+		if (err == RFS_ERR_OK) {
+			const DistributedFs__FileReply *reply = call.reply;
+
+			if (first_index == 0)
+				first_index = reply->raft_index;
+			*is_freed = reply->files == 0 &&
+				    (reply->n_entries == 0 ||
+				     reply->entries[0]->cookie > first_index);
+		}
+		call_fini(&call);
+		if (*is_freed)
+			break;
+		usleep(PAUSE_US);
+	}
+	return err;
+}
+
+static int restart_window(struct cli *cli, int64_t oldest_ns, bool *is_freed)
 {
 	char oldest[SHOW_TIME_BYTES];
 	int status =
@@ -41,6 +78,8 @@ static int restart_window(struct cli *cli, int64_t oldest_ns)
 	if (err != RFS_ERR_OK)
 		return cli_fail("forget", err);
 	err = collect_unsent(cli->fs);
+	if (err == RFS_ERR_OK)
+		err = await_freeing(cli->fs, is_freed);
 	if (err == RFS_ERR_OK)
 		err = snapshot_window_forget(cli->fs);
 	if (err == RFS_ERR_OK)
@@ -87,13 +126,20 @@ static enum rfs_err print_trees(struct raftfs *fs)
 	return undo_points_list(fs, print_point, NULL);
 }
 
-static int print_holders(struct raftfs *fs)
+static int print_holders(struct raftfs *fs, bool is_freeing)
 {
 	struct raftfs_objects objects;
 
 	result_advise("Deleted and overwritten data may still be in:\n");
 	const enum rfs_err err = print_trees(fs);
 
+	if (is_freeing)
+		print_holder("window", NULL,
+			     "the cluster was still freeing removed files; "
+			     "repeat this command");
+	print_holder("open files", NULL,
+		     "if a program has a removed file open, end the program "
+		     "and repeat this command");
 	print_holder("backups", NULL,
 		     "each one from that time, until you delete it");
 	if (raftfs_objects(fs, &objects) != RFS_ERR_NOTSUP)
@@ -117,8 +163,10 @@ int forget_run(struct cli *cli)
 	if (err != RFS_ERR_OK)
 		return cli_fail("forget", err);
 	const bool has_window = history.window_ns != 0;
+	bool is_freed = false;
 	const int status =
-		has_window ? restart_window(cli, history.oldest_ns) : CLI_OK;
+		has_window ? restart_window(cli, history.oldest_ns, &is_freed)
+			   : CLI_OK;
 
 	if (status != CLI_OK)
 		return status;
@@ -127,5 +175,5 @@ int forget_run(struct cli *cli)
 				  "again now."
 				: "The cluster has no window.",
 		     result_bool("window", has_window));
-	return print_holders(cli->fs);
+	return print_holders(cli->fs, has_window && !is_freed);
 }

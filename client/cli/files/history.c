@@ -80,7 +80,8 @@ static enum rfs_err look_up(struct history *h, struct raftfs_attr *attr)
 
 	for (char *slash = h->path; (slash = strchr(slash + 1, '/')) != NULL;) {
 		*slash = '\0';
-		enum rfs_err err = raftfs_walk(h->cli->fs, h->path, false, attr);
+		enum rfs_err err =
+			raftfs_walk(h->cli->fs, h->path, false, attr);
 
 		if (err == RFS_ERR_OK && S_ISLNK(attr->mode)) {
 			err = ++links > LINKS_MAX
@@ -115,8 +116,9 @@ static void add_own_deletions(struct history *h)
 	struct version_list *to = &h->deleted;
 	const char *slash = strrchr(h->path, '/');
 
-	to->versions = reallocarray(to->versions, to->count + h->versions.count + 1,
-				    sizeof(*to->versions));
+	to->versions =
+		reallocarray(to->versions, to->count + h->versions.count + 1,
+			     sizeof(*to->versions));
 	CHECK(to->versions != NULL);
 	for (size_t i = 0; i < h->versions.count; i++) {
 		struct version own = h->versions.versions[i];
@@ -145,7 +147,8 @@ static int report_absence(const struct history *h, enum rfs_err err)
 		fprintf(stderr,
 			"neither a snapshot nor the window since %.*s shows "
 			"it to this user\n",
-			SHOW_SECONDS_LENGTH, show_time(h->kept.oldest_ns, since));
+			SHOW_SECONDS_LENGTH,
+			show_time(h->kept.oldest_ns, since));
 	else
 		fprintf(stderr, "no snapshot shows it to this user, and there "
 				"is no window; see raftfs snapshot window\n");
@@ -315,14 +318,16 @@ static void print_notes(const struct history *h)
 
 	fflush(stdout);
 	if (h->is_dir && last->fate == VERSION_MOVED)
-		fprintf(stderr, "The directory, or one above it, was renamed "
-				"after %s.\n",
+		fprintf(stderr,
+			"The directory, or one above it, was renamed "
+			"after %s.\n",
 			last->at);
 	if (h->is_dir && h->deleted.count == 0)
 		fprintf(stderr, "No deleted file was found.\n");
 	if (lists_a_tree(&h->deleted))
-		fprintf(stderr, "AT may show only the rest of a deleted "
-				"directory; raftfs undelete brings back all.\n");
+		fprintf(stderr,
+			"AT may show only the rest of a deleted "
+			"directory; raftfs undelete brings back all.\n");
 	if (h->deleted.skipped_dirs > 0)
 		fprintf(stderr,
 			"Directories that this user cannot list were left "

@@ -146,7 +146,8 @@ static void open_tree(struct search *s, int64_t ts_ns, struct tree *tree)
 
 	tree->ts_ns = NOW_NS;
 	tree->kv = &s->kv;
-	if (ts_ns != NOW_NS && moment_load(&s->kv, ts_ns, &moment) == RFS_ERR_OK)
+	if (ts_ns != NOW_NS &&
+	    moment_load(&s->kv, ts_ns, &moment) == RFS_ERR_OK)
 		open_moment(s, &moment, tree);
 }
 
@@ -182,9 +183,10 @@ static bool open_last(struct search *s, int64_t ts_ns, struct tree *tree)
 static int64_t same_until_ns(struct search *s, const struct tree *tree,
 			     struct bytes key)
 {
-	const int64_t ts_ns = tree->ts_ns == NOW_NS
-				      ? 0
-				      : undo_after(&s->kv, key, tree->ts_ns - 1);
+	const int64_t ts_ns =
+		tree->ts_ns == NOW_NS
+			? 0
+			: undo_after(&s->kv, key, tree->ts_ns - 1);
 
 	return ts_ns ? ts_ns : NOW_NS;
 }
@@ -250,7 +252,8 @@ static bool sees_name(struct search *s, struct tree *tree, uint64_t dir_ino,
 	const struct command_user *user = &s->question->user;
 	struct inode dir;
 
-	return tree->ts_ns == NOW_NS || !past_access_limits(&tree->past, user) ||
+	return tree->ts_ns == NOW_NS ||
+	       !past_access_limits(&tree->past, user) ||
 	       (load(s, tree, dir_ino, &dir) &&
 		past_access_shows(&tree->past, user, &dir, name, ino));
 }
@@ -320,8 +323,9 @@ static void give(struct search *s, const struct tree *tree,
 
 	if (tree->ts_ns != NOW_NS) {
 		found->moment = &tree->past.moment;
-		found->is_found_by_time = is_snapshot(found->moment) ||
-					  is_found_by_time(s, found->moment, next);
+		found->is_found_by_time =
+			is_snapshot(found->moment) ||
+			is_found_by_time(s, found->moment, next);
 	}
 	found->inode_exists = links_of(&s->kv, found->inode.ino) > 0;
 	if (!s->kv.failed)
@@ -460,9 +464,10 @@ static bool offer_snapshot(struct search *s, struct bytes path,
 			   const struct target *target,
 			   struct versions_found *found)
 {
-	const int64_t ts_ns = s->meta.history.snapshot_count
-				      ? moment_after(&s->kv, KEY_NAMED, since_ns)
-				      : 0;
+	const int64_t ts_ns =
+		s->meta.history.snapshot_count
+			? moment_after(&s->kv, KEY_NAMED, since_ns)
+			: 0;
 	struct target then = {.dir = 0};
 	struct tree tree;
 
@@ -788,9 +793,9 @@ static void pass_undo_record(struct walk *w)
 		w->done_ns = NOW_NS;
 		return;
 	}
-	const int64_t ts_ns = undo_after(
-		&w->s.kv, key_pair(&key, KEY_COOKIE, dir, w->cookie),
-		w->done_ns);
+	const int64_t ts_ns =
+		undo_after(&w->s.kv, key_pair(&key, KEY_COOKIE, dir, w->cookie),
+			   w->done_ns);
 
 	if (!ts_ns)
 		w->cookie++;
@@ -810,7 +815,8 @@ static bool enter(struct walk *w, uint64_t cookie)
 	if (w->depth == VERSIONS_DEPTH_MAX ||
 	    !read_entry(now.kv, w->levels[w->depth].dir.ino, cookie, &place,
 			&level->dir) ||
-	    place.type != INODE_TYPE_DIR || !load(&w->s, &now, place.ino, &dir) ||
+	    place.type != INODE_TYPE_DIR ||
+	    !load(&w->s, &now, place.ino, &dir) ||
 	    !may(&w->s, &now, &dir, LIST))
 		return false;
 	level->cookie = cookie;
@@ -831,9 +837,9 @@ static enum rfs_err seek_subdir(struct walk *w)
 	if (!w->deleted_only || !w->is_listed ||
 	    (w->cookie == 0 && links_of(kv, dir) <= 2))
 		return RFS_ERR_NOENT;
-	for (enum rfs_err err = kv_seek(
-		     kv, key_pair(&key, KEY_COOKIE, dir, w->cookie), &found,
-		     &value);
+	for (enum rfs_err err =
+		     kv_seek(kv, key_pair(&key, KEY_COOKIE, dir, w->cookie),
+			     &found, &value);
 	     !err && key_is_pair(found, KEY_COOKIE, dir, &w->cookie) &&
 	     !dirent_decode(kv, value, &place, &name);
 	     err = kv_next(kv, &found, &value)) {

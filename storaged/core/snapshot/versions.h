@@ -19,8 +19,8 @@
 #include "storaged/core/command.h"
 #include "storaged/core/snapshot/moment.h"
 
-#define VERSIONS_PATH_BYTES 4096u
-#define VERSIONS_DEPTH_MAX  255u /* of directories below the one asked for */
+#define VERSIONS_PATH_BYTES	4096u
+#define VERSIONS_DEPTH_MAX	255u /* of directories below the one asked for */
 #define VERSIONS_POSITION_BYTES ((VERSIONS_DEPTH_MAX + 3) * sizeof(uint64_t))
 
 /* Pointers and views are valid during take(). */

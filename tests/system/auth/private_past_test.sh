@@ -20,9 +20,9 @@ prints() { # text command...
 mount_at() { # host source name options
 	mkdir "$W/$3" && in_node "$1" "$B/raftfs-mount" -o "$4" "$2" "$W/$3" && mounts+=("$W/$3")
 }
-mount_client() { # host name options-of-client-add...
-	on "$1" join 10.77.7.1 "$(on 1 client add -q "$2" / "${@:3}")" >/dev/null &&
-		mount_at "$1" "$W/n$1/raftfs.conf" "$2" rw
+mount_client() { # host name mount-options options-of-client-add...
+	on "$1" join 10.77.7.1 "$(on 1 client add -q "$2" / "${@:4}")" >/dev/null &&
+		mount_at "$1" "$W/n$1/raftfs.conf" "$2" "$3"
 }
 # Prints the present time. Only the window keeps its tree afterwards.
 mark() {
@@ -37,8 +37,8 @@ ok "init turns the default window on, and says so" $?
 m=$W/plain
 mount_at 1 "$W/n1/run/files.sock" plain rw && mount_at 1 "$W/n1/run/files.sock" fast fast &&
 	mount_at 1 "$W/n1/run/files.sock" cached attr_timeout=60s &&
-	mount_client 2 trusted --squash none && mount_client 3 squashed &&
-	mount_client 4 kiosk --squash all --anon-uid 1002 --anon-gid 2000 || exit 1
+	mount_client 2 trusted fast --squash none && mount_client 3 squashed rw &&
+	mount_client 4 kiosk rw --squash all --anon-uid 1002 --anon-gid 2000 || exit 1
 
 mkdir -m 1777 "$m/tmp" && install -d -g 2000 -m 770 "$m/team" "$m/closed" &&
 	alice sh -ec "umask 022; cd '$m'
@@ -90,6 +90,13 @@ done
 hides_from_bob "$W/kiosk/.raftfs/at/$at" && denied alice cat "$W/kiosk/.raftfs/at/$at/tmp/stays" &&
 	denied cat "$W/squashed/.raftfs/at/$at/tmp/stays" && prints secret cat "$W/trusted/.raftfs/at/$at/tmp/stays"
 ok "a squashed user has the rights of the anonymous one" $?
+mkdir -m 1777 "$W/fast/many" && (cd "$W/fast/many" && seq 4200 | xargs touch) && bob touch "$W/fast/many/last" &&
+	crowded=$(mark) && rm -r "$W/fast/many" && sync "$W/fast" && prints last bob ls "$m/.raftfs/at/$crowded/many" &&
+	prints last bob "${cli[@]}" ls --at "$crowded" /many 2>/dev/null
+ok "a listing goes on after a page of hidden names" $?
+bob "${cli[@]}" history /tmp >"$W/out" && ! grep -E 'gone|link' "$W/out" &&
+	alice "${cli[@]}" history /tmp >"$W/out" && grep -q gone "$W/out"
+ok "history names no deleted file of another user" $?
 on 1 snapshot create open >/dev/null && echo later >"$m/tmp/stays" &&
 	prints public bob cat "$m/.raftfs/snapshots/open/tmp/stays"
 ok "a snapshot keeps its rules" $?
@@ -120,9 +127,11 @@ for word in 'snapshot open' "undo point $point" backups log disks; do
 	ok "forget names what is left: ${word%% .*}" $?
 done
 keeps_nothing() { on 1 df --json | jq -e '.snapshot_bytes == 0' >/dev/null; }
-on 1 snapshot remove open "$point" && head -c 1M /dev/urandom | on 1 put - /key && mark >/dev/null && on 1 rm /key &&
-	! keeps_nothing && on 1 snapshot list --undo | grep -o '\.undo-[-0-9]*' | xargs -r "${cli[@]}" snapshot remove &&
-	on 1 snapshot forget >/dev/null && wait_until 20 keeps_nothing
+# A mount that is cut off cannot tell whether it has the file open, so the removed file stays for a second.
+on 1 snapshot list --undo | grep -o '\.undo-[-0-9]*' | xargs "${cli[@]}" snapshot remove open &&
+	head -c 1M /dev/urandom | on 1 put - /key && mark >/dev/null && cut 1 2 && on 1 rm /key &&
+	{ sleep 1 && heal & } && on 1 snapshot forget >"$W/forgot" && ! grep '^  window' "$W/forgot" &&
+	wait_until 10 keeps_nothing && keeps_for 2 keeps_nothing
 ok "the forgotten data goes, without a further change" $?
 
 at=$(mark) && on 1 snapshot window 2d >/dev/null && later=$(mark) &&

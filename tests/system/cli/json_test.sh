@@ -50,7 +50,8 @@ silent mkdir "$odd" && json ls / && has '.[].name_hex == "ff"' && json stat "$od
 ok "names that are not UTF-8" $?
 
 json snapshot create s && json snapshot list && silent rm /d/f && json snapshot restore s /d && has '.restored > 0 and .undo' &&
-	json snapshot window 1h && json snapshot window off && json snapshot schedule monthly=1 && has '.monthly == 1' &&
+	json snapshot window 1h && json snapshot forget && has '.result == "forgotten" and .window' &&
+	has '.place == "snapshot" and .name == "s"' && json snapshot window off && json snapshot schedule monthly=1 && has '.monthly == 1' &&
 	json snapshot run && has '.result == "created"' && json snapshot schedule off && silent snapshot remove s
 ok "snapshots" $?
 
@@ -99,8 +100,8 @@ change() { wait_until 10 json members "$@" || ! cat "$W/err"; }
 absent=(--address 10.77.7.3 --key "$key" --no-wait)
 change add x --learner "${absent[@]}" && has '.result == "begun" and .node == "x"' &&
 	change update x --time-port 7200 && has '.result == "changed"' &&
-	change role x witness && has '.role == "witness"' && change one-copy on && has .on && change one-copy off &&
-	change role x keep-all && change role x data && change promote x --no-wait &&
+	change role x witness --force && has '.role == "witness"' && change one-copy on && has .on && change one-copy off &&
+	change role x keep-all --force && change role x data --force && change promote x --no-wait &&
 	wait_until 10 eval "on 1 members remove x --no-wait >'$W/said'" && grep -q 'x (id 2) will be removed$' "$W/said" &&
 	change replace n1 y "${absent[@]}" && change remove y && json members
 ok "members" $?

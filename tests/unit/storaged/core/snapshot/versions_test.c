@@ -18,17 +18,17 @@
 #include "storaged/core/snapshot/versions.h"
 #include "tests/unit/storaged/testfs.h"
 
-#define SEEDS	    24u
-#define STEPS	    240u
-#define TREES_MAX   (STEPS + 8)
-#define NODES_MAX   96u
-#define LINES_MAX   512u
-#define PATH_BYTES  64
-#define LINE_BYTES  128
-#define S	    NS_PER_SEC
-#define DAY	    (86400 * S)
-#define USER	    1000u
-#define LIST	    (PERMISSIONS_READ | PERMISSIONS_SEARCH)
+#define SEEDS	   24u
+#define STEPS	   240u
+#define TREES_MAX  (STEPS + 8)
+#define NODES_MAX  96u
+#define LINES_MAX  512u
+#define PATH_BYTES 64
+#define LINE_BYTES 128
+#define S	   NS_PER_SEC
+#define DAY	   (86400 * S)
+#define USER	   1000u
+#define LIST	   (PERMISSIONS_READ | PERMISSIONS_SEARCH)
 
 /* A name in one tree. The first one is the root of the question. */
 struct node {
@@ -123,11 +123,11 @@ static void judge(struct kv *kv, struct past *past, struct node *node)
 	const struct inode *inode = &node->inode;
 
 	node->is_reached =
-		!dir || (dir->is_searched &&
-			 past_access_shows(
-				 past, user, &dir->inode,
-				 testfs_text(strrchr(node->path, '/') + 1),
-				 inode->ino));
+		!dir ||
+		(dir->is_searched &&
+		 past_access_shows(past, user, &dir->inode,
+				   testfs_text(strrchr(node->path, '/') + 1),
+				   inode->ino));
 	node->is_searched =
 		node->is_reached && may(kv, past, inode, PERMISSIONS_SEARCH);
 	node->is_listed = node->is_reached && may(kv, past, inode, LIST);
@@ -253,8 +253,9 @@ static void want_versions(const char *path)
 	for (size_t first = 0, last; first < w->tree_count; first = last + 1) {
 		const struct node *node = find(&w->trees[first], path);
 
-		for (last = first; node && last + 1 < w->tree_count &&
-				   is_same(node, find(&w->trees[last + 1], path));)
+		for (last = first;
+		     node && last + 1 < w->tree_count &&
+		     is_same(node, find(&w->trees[last + 1], path));)
 			last++;
 		if (node)
 			want_version(path, first, last);
@@ -305,7 +306,8 @@ static void want_deleted_below(const struct node *dir)
 
 static void check_time(const struct versions_found *found)
 {
-	const struct timetravel_question question = {.at_ns = found->moment->time_ns};
+	const struct timetravel_question question = {
+		.at_ns = found->moment->time_ns};
 	struct timetravel_answer answer;
 	const enum rfs_err err =
 		timetravel_find(&w->kv, &w->meta, &question, &answer);
@@ -703,7 +705,8 @@ static void bad_questions_are_refused(void **state)
 	for (size_t bytes = 1; bytes <= sizeof(zeros); bytes += 8) {
 		w->question.position = (struct bytes){zeros, bytes};
 		assert_int_equal(versions_find_of_path(&w->kv, &w->question,
-						       testfs_text("/a"), &page),
+						       testfs_text("/a"),
+						       &page),
 				 RFS_ERR_INVALID);
 		assert_int_equal(versions_find_lost(&w->kv, &w->question,
 						    INODE_ROOT, true, &page),
