@@ -27,6 +27,7 @@ static const struct {
 	{"watch", command_watch},
 	{"lock", command_lock},
 	{"snapshot", command_snapshot},
+	{"undelete", command_undelete},
 	{"backup", command_backup},
 	{"restore", command_restore},
 	{"status", command_status},

@@ -196,6 +196,13 @@ static const struct usage_command commands[] = {
 	 "raftfs snapshot create tuesday\n"
 	 "raftfs snapshot restore --to /photos.monday monday /photos\n"
 	 "raftfs snapshot window 24h\n"},
+	{"undelete", "[--all | --since TIME] [--dry-run] PATH...",
+	 "bring back deleted files; PATH may be on a mount",
+	 "--all\tall that was deleted there, not only the last deletion\n"
+	 "--since TIME\tall that was deleted there since TIME\n"
+	 "--dry-run\tonly print what would come back\n" OPTION_JSON,
+	 "raftfs undelete /mnt/photos\n"
+	 "raftfs undelete --dry-run --since -2h .\n"},
 	{"backup",
 	 "[--compact] [--since EARLIER] FILE\n"
 	 "	       export BACKUP... FILE\n"

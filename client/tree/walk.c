@@ -187,7 +187,7 @@ static enum rfs_err check_apart(const struct walk_item *item)
 
 static void visit(struct walk *walk, struct walk_item *item, enum rfs_err err)
 {
-	if (err == RFS_ERR_OK)
+	if (err == RFS_ERR_OK && walk->verb->choose == NULL)
 		err = check_apart(item);
 	call(walk, item, err, walk->verb->visit);
 	release(walk, item);
@@ -301,7 +301,9 @@ enum rfs_err walk_descend(struct walk *walk, struct walk_item *item)
 	enum rfs_err err = RFS_ERR_OK;
 
 	if (is_dir(&item->from))
-		err = item->from.ops->list(&item->from, names);
+		err = walk->verb->choose != NULL
+			      ? walk->verb->choose(walk, item, names)
+			      : item->from.ops->list(&item->from, names);
 	item->source_failed = err != RFS_ERR_OK;
 	if (walk->verb->batch_names > 0)
 		err = handle_error_of_cluster(

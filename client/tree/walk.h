@@ -53,8 +53,14 @@ struct walk_verb {
 	 * one tree of the cluster. */
 	size_t batch_names;
 	enum rfs_err (*visit)(struct walk *walk, struct walk_item *item);
-	/* The rest may be NULL. In a walk of one tree, listed() may sort the
-	 * names, and take some out. */
+	/* The rest may be NULL. choose() gives the sorted names of a source
+	 * directory in place of its listing. It may mix the present with the
+	 * past, so the two trees may then share directories. */
+	enum rfs_err (*choose)(struct walk *walk, const struct walk_item *dir,
+			       struct listing *names);
+	/* In a walk of one tree, listed() may sort the names, and take some
+	 * out.
+	 */
 	void (*listed)(struct walk *walk, const struct walk_item *dir,
 		       struct listing *names);
 	enum rfs_err (*leave)(struct walk *walk, struct walk_item *item);

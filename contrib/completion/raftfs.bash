@@ -119,7 +119,7 @@ _raftfs_offer() {
 	local cur=${typed[-1]} prev=${typed[-2]}
 	local command='' verb='' target=()
 	local commands='put get cat ls stat mkdir rm mv cp ln df du chmod chown watch lock backup restore probes top
-		mute unmute quota help init join leave rekey invite client objects scrub locks sessions
+		mute unmute quota undelete help init join leave rekey invite client objects scrub locks sessions
 		status clock members leader log metrics keygen cluster config snapshot'
 
 	COMPREPLY=()
@@ -160,7 +160,7 @@ _raftfs_offer() {
 		mapfile -t COMPREPLY < <(compgen -W \
 			"-s -d -c -t --json --yes --help $commands" -- "$cur")
 		;;
-	put | get)
+	put | get | undelete)
 		_raftfs_files
 		_raftfs_paths
 		;;

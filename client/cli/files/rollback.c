@@ -30,6 +30,9 @@
  * not have it open. */
 #define IDLE_PASSES_MAX 10u
 #define IDLE_S		1u
+/* An undelete gives a directory this mode until all its names are back. So the
+ * next run knows that an interrupted one has made it. */
+#define UNFINISHED_MODE (S_ISVTX | S_IRWXU)
 
 struct rollback {
 	const struct rollback_order *order;
@@ -38,6 +41,7 @@ struct rollback {
 	struct rollback_guard guard;
 	bool only_counts; /* a dry run that names no files */
 	bool has_stopped;
+	_Atomic bool lacks_moment;
 	_Atomic bool lacks_rights;
 	unsigned int pass;	/* from 1 */
 	pthread_mutex_t links;	/* one file with several names at a time */
@@ -161,6 +165,8 @@ static bool is_failure(struct walk *walk, const struct walk_item *item,
 	    err == RFS_ERR_TIMEDOUT || err == RFS_ERR_UNKNOWN ||
 	    err == RFS_ERR_STALE)
 		walk->is_stopped = true;
+	if (err == RFS_ERR_STALE)
+		r->lacks_moment = true;
 	if (err == RFS_ERR_ACCESS || err == RFS_ERR_PERM)
 		r->lacks_rights = true;
 	pthread_mutex_lock(&r->lock);
@@ -535,6 +541,124 @@ static enum rfs_err leave(struct walk *walk, struct walk_item *item)
 	return restore_file(r, item);
 }
 
+/* --- the walk of an undelete --- */
+
+static bool is_unfinished(const struct walk_item *item)
+{
+	const struct handle *now = &item->to;
+
+	return pastino_is(item->from.attr.ino) &&
+	       (item->is_new || ((now->attr.mode & (S_ISVTX | ACCESSPERMS)) ==
+					 UNFINISHED_MODE &&
+				 (now->attr.uid == now->who.uid ||
+				  now->attr.uid == item->from.attr.uid)));
+}
+
+static enum rfs_err choose_names(struct walk *walk, const struct walk_item *dir,
+				 struct listing *names)
+{
+	const struct rollback *r = walk->ctx;
+	const struct rollback_choice *choice = r->order->choice;
+
+	return choice->list(choice->ctx, dir->from.attr.ino, false, names);
+}
+
+/* A hard link cannot cross the border of a quota, and a user may be unable to
+ * reach the other name. The name then gets a copy. */
+static enum rfs_err add_name(struct rollback *r, struct walk_item *item)
+{
+	const struct rollback_choice *choice = r->order->choice;
+	const uint64_t then = item->from.attr.ino;
+	uint64_t twin = read_note(r, then).twin;
+
+	if (twin == 0)
+		twin = choice->find_twin(choice->ctx, then);
+	if (twin != 0 && replace(r, item, twin) == RFS_ERR_OK)
+		return RFS_ERR_OK;
+	return replace(r, item, 0);
+}
+
+static enum rfs_err add_file(struct rollback *r, struct walk_item *item)
+{
+	const bool has_links = item->from.attr.nlink > 1;
+	enum rfs_err err = RFS_ERR_OK;
+
+	if (has_links)
+		pthread_mutex_lock(&r->links);
+	if (!only_tells(r, "create", item))
+		err = add_name(r, item);
+	if (has_links)
+		pthread_mutex_unlock(&r->links);
+	r->restored += err == RFS_ERR_OK;
+	return err;
+}
+
+static enum rfs_err visit_chosen(struct walk *walk, struct walk_item *item)
+{
+	const struct raftfs_new as = {.who = item->from.who,
+				      .mode = UNFINISHED_MODE};
+	struct rollback *r = walk->ctx;
+	enum rfs_err err = RFS_ERR_OK;
+
+	/* A program has taken the name since the choice was made. */
+	if (handle_is_open(&item->to) &&
+	    !(is_dir(&item->from) && is_dir(&item->to)))
+		return RFS_ERR_EXIST;
+	if (!is_dir(&item->from))
+		return add_file(r, item);
+	if (!handle_is_open(&item->to))
+		err = transfer_make_dir(&r->transfer, item, &as);
+	r->dirs_made += item->is_new;
+	if (err == RFS_ERR_OK && !is_dry(r) && is_unfinished(item))
+		err = begin_quota(r, item);
+	return err == RFS_ERR_OK ? walk_descend(walk, item) : err;
+}
+
+static void add_late_file(struct walk *walk, const struct walk_item *dir,
+			  const struct listing_entry *entry)
+{
+	struct rollback *r = walk->ctx;
+	struct walk_item item = {
+		.from = handle_of_inode(dir->from.fs, dir->from.who,
+					&entry->attr),
+		.dir = &dir->to,
+		.name = entry->name,
+	};
+	char *path;
+
+	CHECK(asprintf(&path, "%s/%s", dir->depth > 0 ? dir->to_path : "",
+		       entry->name) > 0);
+	item.to_path = path;
+	const enum rfs_err err = add_file(r, &item);
+
+	if (err != RFS_ERR_OK && is_failure(walk, &item, err))
+		transfer_fail_handle(&r->transfer, path, err);
+	free(path);
+}
+
+static enum rfs_err leave_chosen(struct walk *walk, struct walk_item *item)
+{
+	struct rollback *r = walk->ctx;
+	const struct rollback_choice *choice = r->order->choice;
+	struct listing late = {.count = 0};
+	enum rfs_err err =
+		choice->list(choice->ctx, item->from.attr.ino, true, &late);
+
+	for (size_t i = 0; i < late.count && !walk->is_stopped; i++)
+		add_late_file(walk, item, &late.entries[i]);
+	listing_free(&late);
+	if (err != RFS_ERR_OK || walk->is_stopped || is_dry(r) ||
+	    !is_unfinished(item))
+		return err;
+	err = end_quota(r, item);
+	if (err == RFS_ERR_OK)
+		err = item->to.ops->refresh(&item->to);
+	return err == RFS_ERR_OK ? restore_attributes(r, &item->from, &item->to)
+				 : err;
+}
+
+/* --- passes --- */
+
 /* The root has no name, and needs none as long as it stays a directory. */
 static enum rfs_err locate(const struct rollback *r, struct place *place)
 {
@@ -557,7 +681,7 @@ static bool prepare_undo(struct rollback *r, const struct place *place)
 	const char *path = r->order->path;
 	enum rfs_err err = RFS_ERR_OK;
 
-	if (r->pass > 1)
+	if (r->pass > 1 || r->order->choice != NULL)
 		return true;
 	if (!is_dry(r))
 		r->transfer.status = rollback_undo_begin(
@@ -583,6 +707,13 @@ static bool run_pass(struct rollback *r)
 		.leave = leave,
 		.is_failure = is_failure,
 	};
+	static const struct walk_verb adds_chosen = {
+		.threads = THREADS,
+		.visit = visit_chosen,
+		.choose = choose_names,
+		.leave = leave_chosen,
+		.is_failure = is_failure,
+	};
 	struct handle source = r->order->source;
 	struct place place;
 	struct walk walk;
@@ -597,7 +728,8 @@ static bool run_pass(struct rollback *r)
 		return false;
 	}
 	if (!prepare_undo(r, &place) ||
-	    !walk_begin(&walk, &verb, &r->transfer.report, r))
+	    !walk_begin(&walk, r->order->choice != NULL ? &adds_chosen : &verb,
+			&r->transfer.report, r))
 		return false;
 	walk_add(&walk, &source, path, &place, path);
 	walk_end(&walk);
@@ -618,7 +750,9 @@ static void run_passes(struct rollback *r)
 		const uint64_t before = count_changes(r);
 
 		listing_free(&r->blocked);
-		if (!run_pass(r) || r->blocked.count == 0)
+		/* An undelete frees no room that a further pass could use. */
+		if (!run_pass(r) || r->blocked.count == 0 ||
+		    r->order->choice != NULL)
 			break;
 		if (r->pass == 1 || count_changes(r) > before) {
 			idle_passes = 0;
@@ -680,6 +814,25 @@ static void print_summary(const struct rollback *r)
 			(uint64_t)r->skipped);
 }
 
+static void print_additions(const struct rollback *r)
+{
+	result_print(is_dry(r) ? "dry-run" : "restored",
+		     is_dry(r) ? "to bring back: files {files}, directories "
+				 "{directories}"
+			       : "brought back: files {files}, directories "
+				 "{directories}",
+		     result_uint("files", r->restored),
+		     result_uint("directories", r->dirs_made));
+	if (r->lacks_rights)
+		refer_to_root(r->transfer.cli->fs);
+	if (r->has_stopped)
+		fprintf(stderr,
+			"raftfs: %s; repeat this command for the rest\n",
+			r->lacks_moment
+				? "the window or the tree has changed meanwhile"
+				: "the undelete has stopped");
+}
+
 static void run(struct rollback *r, struct cli *cli)
 {
 	pthread_mutex_init(&r->links, NULL);
@@ -719,7 +872,9 @@ int rollback_run(struct cli *cli, const struct rollback_order *order)
 	struct rollback r = {.order = order, .undo = order->undo};
 
 	run(&r, cli);
-	if (!r.transfer.quiet) {
+	if (!r.transfer.quiet && order->choice != NULL) {
+		print_additions(&r);
+	} else if (!r.transfer.quiet) {
 		rollback_undo_end(cli, &r.undo, !r.has_stopped);
 		print_summary(&r);
 	}

@@ -15,12 +15,27 @@
 #include "client/cli/files/rollback_undo.h"
 #include "client/tree/handle.h"
 
+/* A source that is put together from several moments, for an undelete. Its
+ * names are only added: nothing is replaced or removed, and a directory that
+ * exists keeps its attributes. Any thread may call the functions. */
+struct rollback_choice {
+	/* The sorted names to add to a directory of the source. The late ones
+	 * are files that appear only after all else below that directory. */
+	enum rfs_err (*list)(const void *ctx, uint64_t dir, bool is_late,
+			     struct listing *names);
+	/* The present inode of which an earlier file is to be another name; 0:
+	 * there is none. */
+	uint64_t (*find_twin)(const void *ctx, uint64_t ino);
+	const void *ctx;
+};
+
 struct rollback_order {
 	struct handle source; /* an inode of the past */
 	const char *path;     /* in the present */
 	bool keeps_new;	      /* names that the moment lacks stay */
 	bool must_be_new;     /* path must not exist */
 	struct rollback_undo undo;
+	const struct rollback_choice *choice; /* NULL: all of the source */
 };
 
 /* On a terminal: counts what a restore of the whole tree would change, and

@@ -327,6 +327,30 @@ def large_deletion():
         lambda: (trash := raftfs("ls", "/csi/.trash")).returncode == 0 and not trash.stdout))
 
 
+def undeleted(name: str, file_count: int) -> None:
+    """With many files, the driver is still emptying its trash during the undelete."""
+    raftfs("snapshot", "window", "default")
+    create(name, parameters=pairs(uid="7"))
+    top = attach(name, use("commit=5"))
+    (top / "f").write_bytes(b"kept")
+    for i in range(file_count):
+        os.mknod(top / str(i))
+    detach(name)
+    expand(name, 9 * MIB)
+    time.sleep(1.1)
+    call("DeleteVolume", volume_id=name)
+    time.sleep(1.1 if file_count else 0)
+    done = raftfs("undelete", f"/csi/{name}")
+    check(f"{name}: a deleted volume comes back: {(done.stdout + done.stderr).strip()}", done.returncode == 0)
+    check(f"{name}: the driver lists it", name.encode() in call("ListVolumes").SerializeToString())
+    top = attach(name)
+    check(f"{name}: and mounts it, with its files, its owner and its last size",
+          (top / "f").read_bytes() == b"kept" and len(os.listdir(top)) == file_count + 1 and
+          top.stat().st_uid == 7 and stats(name).usage[0].total == 9 * MIB)
+    detach(name)
+    expect("OK", f"{name}: it can be deleted again", call, "DeleteVolume", volume_id=name)
+
+
 def kill_mount(volume: str) -> None:
     pids = mount_pids(volume)
     for number in (signal.SIGSTOP, signal.SIGKILL):
@@ -515,6 +539,8 @@ if sys.argv[1] == "node":
     limits_and_copies("cached", "lease", "commit=5")
     many_snapshots()
     large_deletion()
+    undeleted("slip", 0)
+    undeleted("large-slip", 3000)
     deaths()
     stops()
     single_writers()

@@ -11,6 +11,7 @@ check_start
 check_manual 'Volumes for Docker and podman' 1
 check_options
 check_sharing
+check_undelete
 check_restarts
 check_stopped_mount
 check_dead_host

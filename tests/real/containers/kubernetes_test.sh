@@ -69,6 +69,24 @@ test_modes_and_groups() {
 	kube delete pod/{holder,grouped,kept,again} pvc/modes >/dev/null
 }
 
+# The test makes and deletes the volume as the provisioner would.
+provision() { # Create|Remove
+	on_host 1 curl -sf -m 100 --unix-socket /run/docker/plugins/raftfs.sock \
+		-d '{"Name": "pvc-lost", "Opts": {"size": "1GiB"}}' "http://localhost/VolumeDriver.$1"
+}
+
+test_undelete() {
+	spawn 1 plugin raftfs-docker --root /csi
+	rfs 1 snapshot window default >/dev/null && wait_until 10 provision Create &&
+		echo kept | rfs 1 put - /csi/pvc-lost/data/note && sleep 1.1 && provision Remove >/dev/null &&
+		! rfs 1 stat /csi/pvc-lost &>/dev/null && VOLUME=pvc-lost CLAIM=found follow_manual 1 'A deleted claim' >/dev/null &&
+		pod finder 2 found 'sleep 1000000' >/dev/null && is_ready finder >/dev/null &&
+		says finder 'cat /data/note' kept >/dev/null && says finder 'df -k /data' ' 1048576 ' >/dev/null
+	ok "the manual's steps bring back a deleted volume as a claim, with its quota" $?
+	end 1 plugin
+	kube delete pod/finder >/dev/null
+}
+
 test_sharing() {
 	succeeds "the manual's steps install the driver" follow_manual 2 || exit 1
 	[ "$DRIVER" = host ] || kube apply -f contrib/kubernetes/in-pod.yaml >/dev/null
@@ -228,6 +246,7 @@ else
 	skip "claims that are grown and copied" "CSI_HELPERS names no directory with all helpers"
 fi
 test_modes_and_groups
+test_undelete
 test_disturbances
 test_moves
 test_returns

@@ -114,6 +114,16 @@ check_sharing() {
 	ok "a remote client uses, creates and removes volumes, but sets no quota" $?
 }
 
+# The claim of the last container goes just before the volume.
+check_undelete() {
+	rfs 1 snapshot window default >/dev/null && hold 1 data last && sleep 1.1 && drop 1 last &&
+		wait_until 10 is_unclaimed data && remove 1 data && refuses 'no such' rfs 1 stat /docker-volumes/data &&
+		on_host 1 bash -ec "$(manual_block CONTAINERS.md 'A deleted volume' 1)" >"$W/said" && is_unclaimed data &&
+		{ [ "$ENGINE" = docker ] || engine 1 volume reload >/dev/null; } && engine 1 volume ls | grep -q 'raftfs *data$' &&
+		within 1 data 'grep -q hello /v/greeting' && [ "$(status 1 data size)" = 10GiB ]
+	ok "a removed volume comes back by the manual, with its files and its size" $?
+}
+
 lines() { rfs 2 cat /docker-volumes/data/data/log | wc -l; }
 has_more_lines() { [ "$(lines)" -gt "$1" ]; } # count
 writer_goes_on() { wait_until 10 has_more_lines $(($(lines 2>/dev/null) + 5)); }

@@ -27,6 +27,7 @@ check_start
 check_manual 'Volumes for Docker and podman' 2
 check_options
 check_sharing
+check_undelete
 check_restarts
 
 # podman calls the plugin only for the first and the last container of a volume.

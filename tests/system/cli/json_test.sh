@@ -49,7 +49,9 @@ silent mkdir "$odd" && json ls / && has '.[].name_hex == "ff"' && json stat "$od
 	silent mv "$odd" $'/\xfe' && json watch --since 1 --no-wait / && has ".path_hex == $hex and .to_hex == \"2ffe\""
 ok "names that are not UTF-8" $?
 
-json snapshot create s && json snapshot list && silent rm /d/f && json snapshot restore s /d && has '.restored > 0 and .undo' &&
+json snapshot create s && json snapshot list && silent rm /d/f && json undelete --dry-run /d/f &&
+	json undelete /d/f && has '.files == 1' && silent rm /d/f &&
+	json snapshot restore s /d && has '.restored > 0 and .undo' &&
 	json snapshot window 1h && json snapshot forget && has '.result == "forgotten" and .window' &&
 	has '.place == "snapshot" and .name == "s"' && json snapshot window off && json snapshot schedule monthly=1 && has '.monthly == 1' &&
 	json snapshot run && has '.result == "created"' && json snapshot schedule off && silent snapshot remove s

@@ -1,0 +1,214 @@
+/* raftfs undelete: bring back deleted files from the window and the snapshots.
+ */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "client/cli/files/host_paths.h"
+#include "client/cli/files/undelete_choice.h"
+#include "client/lib/when.h"
+#include "common/os/clock.h"
+#include "common/output/show.h"
+
+#define SINCE_EVER_NS 1
+
+static int explain_absence(struct cli *cli, const char *path)
+{
+	struct raftfs_history history;
+	char time[SHOW_TIME_BYTES];
+	const enum rfs_err err = raftfs_history(cli->fs, &history);
+
+	if (err != RFS_ERR_OK)
+		return cli_fail(path, err);
+	if (history.window_ns == 0)
+		return cli_fail_handle(
+			path,
+			handle_refuse(RFS_ERR_NOENT,
+				      "no snapshot has it, and the cluster has "
+				      "no window; "
+				      "\"raftfs snapshot window default\" "
+				      "keeps deleted files from now on"));
+	return cli_fail_handle(
+		path, handle_refuse(RFS_ERR_NOENT,
+				    "neither a snapshot nor the window has "
+				    "it%s; the window begins at %.*s",
+				    cli->who.uid != 0 ? " for this user" : "",
+				    SHOW_SECONDS_LENGTH,
+				    show_time(history.oldest_ns, time)));
+}
+
+/* Returns CLI_OK if the path was deleted, or is a directory. */
+static int check_target(const struct undelete_tree *tree, const char *path)
+{
+	const struct undelete_name *target = tree->target;
+	const struct undelete_name *deepest =
+		target != NULL ? target : tree->last;
+	const bool is_unknown =
+		deepest->now.ino == 0 && deepest->then.attr.ino == 0;
+
+	if (is_unknown && deepest->was_moved)
+		return cli_fail_handle(
+			path,
+			handle_refuse(RFS_ERR_NOENT,
+				      "%s was renamed, not deleted; look under "
+				      "the new name",
+				      target != NULL ? "it"
+						     : "a directory above it"));
+	if (target == NULL || is_unknown)
+		return explain_absence(tree->cli, path);
+	if (target->now.ino == 0 || S_ISDIR(target->now.mode) ||
+	    undelete_tree_is_back(target))
+		return CLI_OK;
+	return cli_fail_handle(
+		path,
+		handle_refuse(RFS_ERR_EXIST,
+			      "it exists, and undelete overwrites nothing; "
+			      "\"raftfs history\" lists its earlier versions"));
+}
+
+static void report_left_out(const struct undelete_tree *tree,
+			    const struct undelete_choice *choice)
+{
+	char time[SHOW_TIME_BYTES];
+
+	fflush(stdout);
+	if (choice->taken_count > 0)
+		fprintf(stderr,
+			"raftfs: left out, because other files have their "
+			"names now: %" PRIu64 "\n",
+			choice->taken_count);
+	if (choice->earlier_count > 0)
+		fprintf(stderr,
+			"raftfs: left out, because they were deleted earlier: "
+			"%" PRIu64 ", the last after %.*s; to get them, add "
+			"--all or --since TIME\n",
+			choice->earlier_count, SHOW_SECONDS_LENGTH,
+			show_time(choice->earlier_ns, time));
+	if (tree->closed_dir_count > 0)
+		fprintf(stderr,
+			"raftfs: left out, because this user may not list "
+			"them: directories %" PRIu64
+			"; root can bring back their files\n",
+			tree->closed_dir_count);
+}
+
+static int bring_back(struct undelete_tree *tree, const char *path,
+		      int64_t since_ns)
+{
+	struct cli *cli = tree->cli;
+	struct undelete_choice choice = {.since_ns = since_ns};
+	const enum rfs_err err = undelete_choice_make(&choice, tree);
+	const struct rollback_choice chosen =
+		undelete_choice_for_rollback(&choice);
+	const struct rollback_order order = {
+		.source = handle_of_inode(cli->fs, cli->who, &tree->root->now),
+		.path = "/",
+		.choice = &chosen,
+	};
+	int status;
+
+	if (err != RFS_ERR_OK)
+		status = cli_fail(path, err);
+	else if (choice.chosen_count == 0 && tree->target->now.ino == 0)
+		status = cli_fail_handle(
+			path,
+			handle_refuse(
+				RFS_ERR_NOENT,
+				"it was deleted before the time of --since"));
+	else if (choice.chosen_count == 0 && tree->target->is_foreign)
+		status = cli_fail_handle(
+			path, handle_refuse(RFS_ERR_EXIST,
+					    "user %" PRIu32
+					    " has made a directory of this "
+					    "name; rename that first",
+					    tree->target->now.uid));
+	else
+		status = rollback_run(cli, &order);
+	if (err == RFS_ERR_OK)
+		report_left_out(tree, &choice);
+	undelete_choice_free(&choice);
+	return status;
+}
+
+static int undelete(struct cli *cli, const char *given, int64_t since_ns)
+{
+	struct undelete_tree tree;
+	char *path;
+	int status = host_paths_resolve(cli, given, &path);
+
+	if (status != CLI_OK)
+		return status;
+	status = undelete_tree_read(&tree, cli, path);
+	if (status == CLI_OK)
+		status = check_target(&tree, path);
+	if (status == CLI_OK)
+		status = bring_back(&tree, path, since_ns);
+	undelete_tree_free(&tree);
+	free(path);
+	return status;
+}
+
+struct options {
+	const char *since;
+	bool takes_all;
+};
+
+static bool take_option(void *ctx, int letter, const char *value)
+{
+	struct options *options = ctx;
+
+	if (letter == 's')
+		options->since = value;
+	else
+		options->takes_all = true;
+	return true;
+}
+
+static int read_since(const struct options *options, int64_t *since_ns)
+{
+	struct when when;
+
+	*since_ns = options->takes_all ? SINCE_EVER_NS : 0;
+	if (options->since == NULL)
+		return CLI_OK;
+	if (options->takes_all)
+		return cli_usage("undelete",
+				 "undelete: give either --all or --since");
+	if (when_parse(options->since, &when) != RFS_ERR_OK)
+		return cli_usage("undelete",
+				 "undelete: --since %s: expected " WHEN_FORMS,
+				 options->since);
+	*since_ns = when.ns + (when.relative ? clock_wall_ns() : 0);
+	*since_ns = MAX(*since_ns, SINCE_EVER_NS);
+	return CLI_OK;
+}
+
+int command_undelete(struct cli *cli, int argc, char **argv)
+{
+	static const struct option longs[] = {
+		{"help", no_argument, NULL, 'h'},
+		{"dry-run", no_argument, NULL, '%'},
+		{"since", required_argument, NULL, 's'},
+		{"all", no_argument, NULL, 'a'},
+		{NULL, 0, NULL, 0},
+	};
+	struct options options = {.since = NULL};
+	int64_t since_ns = 0;
+	int status = cli_long_options(cli, "undelete", &argc, &argv, "h", longs,
+				      take_option, &options);
+
+	if (status == CLI_OK)
+		status = read_since(&options, &since_ns);
+	if (status != CLI_OK)
+		return status;
+	if (argc == 0)
+		return cli_usage("undelete", "undelete: PATH is missing");
+	/* An unset variable of a script must not mean the whole tree. */
+	for (int i = 0; i < argc; i++)
+		if (argv[i][0] == '\0')
+			return cli_usage("undelete", "undelete: PATH is empty");
+	for (int i = 0; i < argc; i++)
+		status = cli_worst(status, undelete(cli, argv[i], since_ns));
+	return status;
+}
