@@ -16,8 +16,8 @@ static const struct group {
 	const char *names[GROUP_NAMES_MAX]; /* NULL ends them */
 } groups[] = {
 	{"Daily operation",
-	 {"status", "top", "df", "undelete", "snapshot", "backup", "restore",
-	  "quota", "clock"}},
+	 {"status", "top", "df", "history", "undelete", "snapshot", "backup",
+	  "restore", "quota", "clock"}},
 	{"Files",
 	 {"put", "get", "cat", "ls", "stat", "du", "mkdir", "cp", "mv", "ln",
 	  "rm", "chmod", "chown", "watch", "lock"}},

@@ -120,7 +120,7 @@ _raftfs_offer() {
 	local command='' verb='' target=()
 	local commands='put get cat ls stat mkdir rm mv cp ln df du chmod chown watch lock backup restore probes top
 		mute unmute quota undelete help init join leave rekey invite client objects scrub locks sessions
-		status clock members leader log metrics keygen cluster config snapshot'
+		status clock members leader log metrics keygen cluster config history snapshot'
 
 	COMPREPLY=()
 	_raftfs_target
@@ -165,6 +165,10 @@ _raftfs_offer() {
 		_raftfs_paths
 		;;
 	cat | ls | lock | locks | stat | mkdir | rm | mv | cp | ln | df | du | chmod)
+		_raftfs_paths
+		;;
+	history)
+		_raftfs_files
 		_raftfs_paths
 		;;
 	watch)

@@ -15,8 +15,8 @@ MUTANTS = {
     'past-replaced-name': (ACCESS, 'now.ino == ino)', 'true)'),
     'past-closed-then': (ACCESS, 'then.uid != who->uid &&', 'false &&'),
     'past-undo-point': (PAST, 'moment->name[0] && !moment->end_ns', 'moment->name[0]'),
-    'past-kind-changed': (PAST, 'history_was_default(&meta, moment->ts_ns)', 'history_is_default(&meta)'),
-    'past-forgotten': (PAST, 'moment->ts_ns < meta.history.since_ns', 'false'),
+    'past-kind-changed': (PAST, 'history_was_default(meta, moment->ts_ns)', 'history_is_default(meta)'),
+    'past-forgotten': (PAST, 'moment->ts_ns < meta->history.since_ns', 'false'),
     'past-copy': ('storaged/core/tree/content.c', 'past_access_allow(past, &a->command->user,',
                   'past_access_allow(past, &(struct command_user){.uid = 0},'),
 }

@@ -123,38 +123,44 @@ static enum rfs_err op_seek(void *txn, struct bytes key, struct bytes *found,
 	return op_next(txn, found, value);
 }
 
-/* An undo point is private like the window that allowed it. */
-static enum rfs_err classify(struct past *past, struct kv *present)
+static void lift_limits(struct past *past)
 {
-	const struct moment *moment = &past->moment;
-	const bool is_snapshot = moment->name[0] && !moment->end_ns;
-	struct meta meta;
-	const enum rfs_err err = meta_load(present, &meta);
-
-	if (err)
-		return err;
-	past->is_private =
-		!is_snapshot && history_was_default(&meta, moment->ts_ns);
-	past->is_forgotten =
-		!moment->name[0] && moment->ts_ns < meta.history.since_ns;
-	return RFS_ERR_OK;
+	past->offset_max = INODE_SIZE_MAX;
+	past->passes_left = UINT64_MAX;
+	past->resume_cookie = 0;
+	past->extent_passes_left = UINT64_MAX;
+	past->stop_offset = past->shift = 0;
 }
 
-enum rfs_err past_open(struct past *past, struct kv *present, uint64_t ino,
-		       struct kv **kv)
+struct kv *past_enter(struct past *past, struct kv *present,
+		      const struct meta *meta)
 {
 	static const struct kv_ops ops = {
 		.get = op_get,
 		.seek = op_seek,
 		.next = op_next,
 	};
-	struct inode inode;
+	const struct moment *moment = &past->moment;
+	const bool is_snapshot = moment->name[0] && !moment->end_ns;
 
-	past->offset_max = INODE_SIZE_MAX;
-	past->passes_left = UINT64_MAX;
-	past->resume_cookie = 0;
-	past->extent_passes_left = UINT64_MAX;
-	past->stop_offset = past->shift = 0;
+	lift_limits(past);
+	/* An undo point is private like the window that allowed it. */
+	past->is_private =
+		!is_snapshot && history_was_default(meta, moment->ts_ns);
+	past->is_forgotten =
+		!moment->name[0] && moment->ts_ns < meta->history.since_ns;
+	past->kv = (struct kv){.ops = &ops, .txn = past};
+	past->present = present;
+	return &past->kv;
+}
+
+enum rfs_err past_open(struct past *past, struct kv *present, uint64_t ino,
+		       struct kv **kv)
+{
+	struct inode inode;
+	struct meta meta;
+
+	lift_limits(past);
 	past->is_private = past->is_forgotten = false;
 	*kv = present;
 	if (!pastino_is(ino))
@@ -163,12 +169,10 @@ enum rfs_err past_open(struct past *past, struct kv *present, uint64_t ino,
 		moment_by_tag(present, pastino_tag(ino), &past->moment);
 
 	if (!err)
-		err = classify(past, present);
+		err = meta_load(present, &meta);
 	if (err)
 		return err == RFS_ERR_NOENT ? RFS_ERR_STALE : err;
-	past->kv = (struct kv){.ops = &ops, .txn = past};
-	past->present = present;
-	*kv = &past->kv;
+	*kv = past_enter(past, present, &meta);
 	if (inode_load(*kv, pastino_own(ino), &inode) == RFS_ERR_OK) {
 		past->offset_max = inode.size_bytes;
 		if (inode.remap.shift > 0)

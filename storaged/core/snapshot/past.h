@@ -35,4 +35,10 @@ struct past {
 RFS_MUST_USE enum rfs_err past_open(struct past *past, struct kv *present,
 				    uint64_t ino, struct kv **kv);
 
+/* The same for past->moment, which the caller has loaded. It reads nothing, and
+ * is not for walks through extents. */
+struct meta;
+struct kv *past_enter(struct past *past, struct kv *present,
+		      const struct meta *meta);
+
 #endif

@@ -130,21 +130,48 @@ int64_t undo_after(struct kv *kv, struct bytes key, int64_t ts_ns)
 	return find(kv, key, ts_ns + 1, &image);
 }
 
-enum rfs_err undo_seek(struct kv *kv, struct bytes from, struct bytes *key)
+static enum rfs_err take_record(struct kv *kv, struct bytes found,
+				struct bytes image, struct undo_record *record)
 {
-	struct bytes found, image;
-	struct undo_key room;
-	enum rfs_err err =
-		kv_seek(kv, record_key(&room, from, 0), &found, &image);
-
-	if (err)
-		return err;
 	if (found.data[0] != KEY_UNDO)
 		return RFS_ERR_NOENT;
 	if (found.bytes <= 1 + TIME_BYTES)
 		return kv_corrupt(kv);
-	*key = (struct bytes){found.data + 1, found.bytes - 1 - TIME_BYTES};
-	return RFS_ERR_OK;
+	record->key =
+		(struct bytes){found.data + 1, found.bytes - 1 - TIME_BYTES};
+	record->ts_ns =
+		(int64_t)key_first_number(found.data + 1 + record->key.bytes);
+	record->has_value = decode(kv, image, &record->value) == RFS_ERR_OK;
+	return kv->failed;
+}
+
+enum rfs_err undo_seek_record(struct kv *kv, struct bytes key, int64_t ts_ns,
+			      struct undo_record *record)
+{
+	struct bytes found, image;
+	struct undo_key room;
+	const enum rfs_err err =
+		kv_seek(kv, record_key(&room, key, ts_ns), &found, &image);
+
+	return err ? err : take_record(kv, found, image, record);
+}
+
+enum rfs_err undo_next_record(struct kv *kv, struct undo_record *record)
+{
+	struct bytes found, image;
+	const enum rfs_err err = kv_next(kv, &found, &image);
+
+	return err ? err : take_record(kv, found, image, record);
+}
+
+enum rfs_err undo_seek(struct kv *kv, struct bytes from, struct bytes *key)
+{
+	struct undo_record record;
+	const enum rfs_err err = undo_seek_record(kv, from, 0, &record);
+
+	if (!err)
+		*key = record.key;
+	return err;
 }
 
 enum rfs_err undo_seek_since(struct kv *kv, struct bytes from, int64_t ts_ns,

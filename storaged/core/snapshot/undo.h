@@ -55,6 +55,23 @@ int64_t undo_after(struct kv *kv, struct bytes key, int64_t ts_ns);
 RFS_MUST_USE enum rfs_err undo_seek(struct kv *kv, struct bytes from,
 				    struct bytes *key);
 
+/* An undo record. Its views are those of kv_seek(). */
+struct undo_record {
+	struct bytes key;
+	int64_t ts_ns;
+	bool has_value; /* False: the key had no record then. */
+	struct bytes value;
+};
+
+/* The first one at or after this key and time, in that order. It may be of a
+ * later key. NOENT: there is none. */
+RFS_MUST_USE enum rfs_err undo_seek_record(struct kv *kv, struct bytes key,
+					   int64_t ts_ns,
+					   struct undo_record *record);
+/* The following one. The cursor must not have moved since. */
+RFS_MUST_USE enum rfs_err undo_next_record(struct kv *kv,
+					   struct undo_record *record);
+
 /* The lowest key from `from` on that has an undo record at or after ts_ns.
  * It takes two seeks for each moment since then. FULL: there are more than
  * moments_max of them. */

@@ -135,9 +135,8 @@ static void open_moment(struct search *s, const struct moment *moment,
 			struct tree *tree)
 {
 	tree->ts_ns = moment->ts_ns;
-	if (past_open(&tree->past, &s->kv, pastino_make(moment->tag, 0),
-		      &tree->kv))
-		kv_corrupt(&s->kv);
+	tree->past.moment = *moment;
+	tree->kv = past_enter(&tree->past, &s->kv, &s->meta);
 }
 
 static void open_tree(struct search *s, int64_t ts_ns, struct tree *tree)
@@ -203,13 +202,15 @@ static bool is_found_by_time(struct search *s, const struct moment *moment,
 	    next->past.moment.time_ns > moment->time_ns &&
 	    !next->past.moment.stepped_from_ns)
 		return true;
+	/* Cluster time was set back, and will pass the moment's time again. */
+	if (moment->era_ns != s->meta.history.era_ns &&
+	    moment->time_ns >= history_time_ns(&s->meta))
+		return false;
 	const enum rfs_err err =
 		timetravel_find(&s->kv, &s->meta, &question, &answer);
 
 	/* BUSY: the last entry has made the moment. The next one settles it. */
-	return err ? err == RFS_ERR_BUSY &&
-			       moment->era_ns == s->meta.history.era_ns
-		   : answer.moment.tag == moment->tag;
+	return err ? err == RFS_ERR_BUSY : answer.moment.tag == moment->tag;
 }
 
 /* --- rights --- */
@@ -765,10 +766,7 @@ static void give_if_lost(struct walk *w, uint64_t dir, struct tree *last)
 	open_tree(s, stamp_after(s, last->ts_ns), &next);
 	if (dirent_find(next.kv, dir, found.name, &heir))
 		heir.ino = 0;
-	if (heir.ino == place.ino ||
-	    (w->deleted_only && heir.ino && heir.type != INODE_TYPE_DIR &&
-	     place.type != INODE_TYPE_DIR) ||
-	    !load(s, last, place.ino, &found.inode))
+	if (heir.ino == place.ino || !load(s, last, place.ino, &found.inode))
 		return;
 	found.fate = fate_of(&found.inode, &next, &heir);
 	if ((w->deleted_only && found.fate != VERSION_DELETED) ||
@@ -782,26 +780,73 @@ static void give_if_lost(struct walk *w, uint64_t dir, struct tree *last)
 	give(s, last, &next, &found);
 }
 
+static bool is_entry_of_file(struct kv *kv, struct bytes value)
+{
+	struct dirent_place place;
+	struct bytes name;
+
+	return !dirent_decode(kv, value, &place, &name) &&
+	       place.type != INODE_TYPE_DIR;
+}
+
+/* An editor's save replaces a file in its entry, which is no deletion. Such
+ * records are the most frequent, so they are passed without their moments.
+ * Returns the stamp up to which the entry has only files, from the record under
+ * the cursor on: NOW_NS if also in the present, and 0 if not even in that one.
+ */
+static int64_t has_files_until_ns(struct walk *w, uint64_t dir,
+				  struct undo_record record)
+{
+	struct kv *kv = &w->s.kv;
+	struct bytes value;
+	struct key key;
+	uint64_t cookie;
+	int64_t until_ns = 0;
+
+	do {
+		if (!record.has_value || !is_entry_of_file(kv, record.value))
+			return until_ns;
+		until_ns = record.ts_ns;
+		if (!goes_on(&w->s))
+			return until_ns;
+	} while (!undo_next_record(kv, &record) &&
+		 key_is_pair(record.key, KEY_COOKIE, dir, &cookie) &&
+		 cookie == w->cookie);
+	return !kv_get(kv, key_pair(&key, KEY_COOKIE, dir, w->cookie),
+		       &value) &&
+			       is_entry_of_file(kv, value)
+		       ? NOW_NS
+		       : until_ns;
+}
+
 static void pass_undo_record(struct walk *w)
 {
 	const uint64_t dir = w->levels[w->depth].dir.ino;
+	struct undo_record record;
 	struct tree last;
 	struct key key;
+	uint64_t cookie;
 
-	if (!w->done_ns && !seek_changed(&w->s, dir, &w->cookie)) {
+	if (undo_seek_record(&w->s.kv,
+			     key_pair(&key, KEY_COOKIE, dir, w->cookie),
+			     w->done_ns + 1, &record) ||
+	    !key_is_pair(record.key, KEY_COOKIE, dir, &cookie)) {
 		w->cookie = 0;
 		w->done_ns = NOW_NS;
 		return;
 	}
-	const int64_t ts_ns =
-		undo_after(&w->s.kv, key_pair(&key, KEY_COOKIE, dir, w->cookie),
-			   w->done_ns);
+	if (cookie != w->cookie)
+		w->done_ns = 0;
+	w->cookie = cookie;
+	const int64_t files_ns =
+		w->deleted_only ? has_files_until_ns(w, dir, record) : 0;
+	const int64_t ts_ns = MAX(record.ts_ns, files_ns);
 
-	if (!ts_ns)
+	if (ts_ns == NOW_NS)
 		w->cookie++;
 	else if (open_last(&w->s, ts_ns, &last) && last.ts_ns > w->done_ns)
 		give_if_lost(w, dir, &last);
-	w->done_ns = ts_ns;
+	w->done_ns = ts_ns == NOW_NS ? 0 : ts_ns;
 }
 
 /* Enters the subdirectory that has this cookie. False: that is not possible. */

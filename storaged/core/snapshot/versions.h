@@ -28,7 +28,8 @@ struct versions_found {
 	struct inode inode; /* as the moment shows it */
 	/* NULL: the version is the current one, and no moment shows it. */
 	const struct moment *moment;
-	/* The cluster time of the moment finds it (timetravel.h). */
+	/* The cluster time of the moment finds it, also later (timetravel.h).
+	 */
 	bool is_found_by_time;
 	enum version_fate fate;
 	/* The version ended between these cluster times; 0 if it is current. */

@@ -97,3 +97,12 @@ root mkdir /shared && root chmod 1777 /shared && ann mkdir /shared/own && ann ch
 	prints "/shared/b:b" deleted bob /shared && fails_with "shows it to this user" bob history /shared/a &&
 	bob history /shared 2>&1 | grep -q 'left out: 1' && fails_with "denied" bob history /shared/own
 ok "in the default window, users see their own files only" $?
+
+root snapshot window 1h --step 100ms >/dev/null
+step() { sleep 0.12; }
+read_listed() { awk '/changed/ { print $4 }' "$W/listed" | while read -r at; do root cat --at "$at" /twice; done; }
+before=$(date -u +%FT%T.%NZ) && step && put root /twice a && put root /twice b && put root /twice c &&
+	root --yes clock set "$before" >/dev/null && put root /twice d && root history /twice >"$W/listed" &&
+	for _ in {1..8}; do put root /other x; done && grep -q " moment-[0-9]" "$W/listed" &&
+	prints "a b c" read_listed
+ok "a line stays right when cluster time passes its time again" $?

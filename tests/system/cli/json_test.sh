@@ -51,6 +51,7 @@ ok "names that are not UTF-8" $?
 
 json snapshot create s && json snapshot list && silent rm /d/f && json undelete --dry-run /d/f &&
 	json undelete /d/f && has '.files == 1' && silent rm /d/f &&
+	json history /d && has '.deleted[0] | .path == "/d/f" and .at == "s"' &&
 	json snapshot restore s /d && has '.restored > 0 and .undo' &&
 	json snapshot window 1h && json snapshot forget && has '.result == "forgotten" and .window' &&
 	has '.place == "snapshot" and .name == "s"' && json snapshot window off && json snapshot schedule monthly=1 && has '.monthly == 1' &&

@@ -93,6 +93,10 @@ if ! grep -q DateVote "$earlier/proto/control.proto"; then
 	! rfs 1 clock set now 2>"$W/said" && grep -q 'n3 runs an earlier release' "$W/said"
 	ok "the date cannot be set beside a node that would undo it" $?
 fi
+if ! grep -q OP_VERSIONS "$earlier/proto/files.proto"; then
+	! rfs 3 history /large 2>"$W/said" && grep -q 'runs a release before 0.25' "$W/said" && rfs 1 history /large &>/dev/null
+	ok "history says that a node is too old for it, and works on an upgraded one" $?
+fi
 wait_until 30 in_top 1 'n3 ' && wait_until 30 in_top 3 'n3  *storaged'
 ok "top shows a node of the earlier version, and works there" $?
 make_leader 1

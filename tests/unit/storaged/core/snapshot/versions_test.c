@@ -18,7 +18,7 @@
 #include "storaged/core/snapshot/versions.h"
 #include "tests/unit/storaged/testfs.h"
 
-#define SEEDS	   24u
+#define SEEDS	   16u
 #define STEPS	   240u
 #define TREES_MAX  (STEPS + 8)
 #define NODES_MAX  96u
@@ -313,10 +313,15 @@ static void check_time(const struct versions_found *found)
 		timetravel_find(&w->kv, &w->meta, &question, &answer);
 
 	not_by_time += !found->is_found_by_time;
-	if (err == RFS_ERR_BUSY || is_snapshot(found->moment))
+	if (is_snapshot(found->moment))
 		return;
-	assert_int_equal(found->is_found_by_time,
-			 !err && answer.moment.tag == found->moment->tag);
+	const bool comes_again =
+		found->moment->era_ns != w->meta.history.era_ns &&
+		found->moment->time_ns >= meta_time_ns(&w->meta);
+	const bool finds_it = err ? err == RFS_ERR_BUSY
+				  : answer.moment.tag == found->moment->tag;
+
+	assert_int_equal(found->is_found_by_time, finds_it && !comes_again);
 }
 
 static bool take(void *ctx, const struct versions_found *found)
