@@ -14,29 +14,13 @@ MODULES=(virtio_pci virtio_blk virtio_net 9pnet_virtio 9p crc32c_generic ext4 ov
 	veth bridge nf_tables nft_numgen sch_netem sch_tbf sch_ingress cls_bpf)
 [ $# -le 3 ] || MODULES=("${@:4}")
 
-# apt with a state of its own: the host's sources need not name the release.
-apt_release() { # get|cache arguments...
-	"apt-$1" -o Dir::Etc::SourceList="$dir/apt/sources.list" -o Dir::Etc::SourceParts=- \
-		-o Dir::State="$dir/apt" -o Dir::State::status=/dev/null -o Dir::Cache="$dir/apt" \
-		-o Acquire::Languages=none -o Acquire::Retries=3 -o Debug::NoLocking=1 \
-		-o APT::Architecture="${flavour%-*}" -o APT::Architectures="${flavour%-*}" \
-		-o APT::Sandbox::User="$(id -un)" "${@:2}"
-}
+# shellcheck source=tests/real/kernels/apt.sh
+. "$(dirname "$0")/apt.sh"
 
 # Debian's cloud kernel is smaller, but has no 9p.
 unpack_packages() {
-	local kernel deb mirror
-	mirror=$(sh "$(dirname "$0")/../../runner/mirror.sh")
-	rm -rf "$dir/apt"
-	mkdir -p "$dir"/apt/{lists/partial,files}
-	echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg]" \
-		"$mirror $release main" >"$dir/apt/sources.list"
-	apt_release get -qq update
-	kernel=$(apt_release cache depends "linux-image-$flavour" |
-		awk '/Depends: linux-image/ { print $2 }')
-	(cd "$dir/apt" && apt_release get -qq download "$kernel" busybox-static)
-	for deb in "$dir"/apt/*.deb; do dpkg-deb -x "$deb" "$dir/apt/files"; done
-	mv -T "$dir/apt/files" "$packages"
+	apt_use "$dir/apt" "${flavour%-*}" "$release main"
+	apt_unpack "$packages" "$(apt_kernel "$flavour")" busybox-static
 	rm -rf "$dir/apt"
 }
 

@@ -10,6 +10,8 @@ set -u
 cd "$(dirname "$0")/../../.." || exit 2
 # shellcheck source=tests/runner/jobs.sh
 . tests/runner/jobs.sh
+# shellcheck source=tests/real/kernels/boot.sh
+. tests/real/kernels/boot.sh
 KERNELS=${KERNELS:-bullseye bookworm trixie}
 TESTS=${TESTS:-model_test.sh mount_inodes_test.sh names_elsewhere_test.sh subdir_test.sh}
 MODES=${MODES:-default lease-commit remote}
@@ -17,33 +19,14 @@ CASES=${CASES:+$(realpath "$CASES")}
 LIMIT_S=14400
 verbose=1
 
-# Without KVM the guest's clock counts instructions, so a slow host causes no timeout.
-# Processors would then take turns and spin for each other, so there is one, with preemption.
-machine=(-accel tcg -cpu Westmere -icount shift=0)
-if [ -w /dev/kvm ] && grep -qwE 'vmx|svm' /proc/cpuinfo; then
-	machine=(-accel kvm -cpu host -smp 2)
-fi
-
 write_job() {
 	export -p | grep -E '^declare -x (PATH|RAFTFS_[A-Z_]+)='
 	printf 'export %q\n' "B=$B" "TESTS=$TESTS" "MODES=$MODES" "CASES=$CASES"
 	printf 'exec bash %q\n' "$PWD/tests/real/kernels/guest.sh"
 }
 
-# Prints what the guest's tests print. The last line is missing if the guest has crashed.
 run_guest() { # release
-	local dir=$B/kernels/$1
-	local options='console=ttyS0 panic=-1 preempt=full mitigations=off tsc=reliable'
-	options+=' cryptomgr.notests init_on_alloc=0'
-	bash tests/real/kernels/image.sh "$1" "$dir" || return
-	rm -rf "$dir"/{disk,files} && mkdir "$dir/files" && write_job >"$dir/files/job" &&
-		/usr/sbin/mkfs.ext4 -q -E lazy_journal_init=1 -d "$dir/files" "$dir/disk" 32G \
-			>/dev/null || return
-	qemu-system-x86_64 "${machine[@]}" -m 3072 -nodefaults -display none -no-reboot \
-		-serial "file:$dir/console" -serial stdio \
-		-virtfs local,path=/,mount_tag=host,readonly=on,security_model=none,multidevs=remap \
-		-drive "file=$dir/disk,format=raw,if=virtio,cache=unsafe" \
-		-kernel "$dir/vmlinuz" -initrd "$dir/initrd" -append "$options"
+	bash tests/real/kernels/image.sh "$1" "$B/kernels/$1" && boot_guest "$B/kernels/$1" "$(write_job)"
 }
 
 if [ "$(uname -m)" != x86_64 ]; then
