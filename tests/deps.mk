@@ -27,6 +27,9 @@ FUZZ_DEPS  := clang libclang-rt-dev
 # for `make check-hosts`, and for its part "kernel" and `make check-kernels`
 HOSTS_DEPS := debootstrap dnsmasq-base systemd-container git iproute2 nftables
 KERNEL_DEPS := qemu-system-x86 e2fsprogs debian-archive-keyring
+# besides, for `make check-pools`
+POOLS_DEPS := $(KERNEL_DEPS) build-essential fdisk file iproute2 jq kmod libelf1 libssl-dev nftables \
+	python3 util-linux xz-utils
 # besides, for `make check-machines`
 MACHINES_DEPS := $(KERNEL_DEPS) debootstrap iproute2 python3 util-linux xz-utils
 # besides, for `make check-objects`

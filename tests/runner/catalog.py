@@ -347,6 +347,7 @@ def targets() -> Iterator[Job]:
     yield target("conform-sample", RELEASE, "conform SUITES='fio git'", 120)
 
     yield target("three-machines", CAMPAIGN, "check-machines", 1500)
+    yield target("pools", CAMPAIGN, "check-pools", 1200)
     yield target("portable", CAMPAIGN, "check-portable", 750)
     yield target("conform", CAMPAIGN, "conform", 800)
     for mode in ("default", "lease-commit", "remote"):

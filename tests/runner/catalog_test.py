@@ -50,6 +50,7 @@ LATER_BY_ARGUMENTS = '''
     "$B" check-portable
     "$B" check-guests
     "$B" check-machines
+    "$B" check-pools
     check-kernels MODES=default
     check-kernels MODES=lease-commit
     check-kernels MODES=remote
@@ -100,7 +101,7 @@ class EachCheckHasATier(unittest.TestCase):
     def test_each_shell_test(self):
         hosts = re.findall(r'ALL_PARTS=\(([^)]*)', catalog.read('tests/real/hosts/run.sh'))[0].split()
         forms = re.findall(r'FORMS:-([^}]*)', catalog.read('tests/real/portable/run.sh'))[0].split()
-        runners = catalog.read('tests/real/guests/run.sh') + catalog.read('tests/real/machines/run.sh')
+        runners = ''.join(catalog.read(f'tests/real/{name}/run.sh') for name in ('guests', 'machines', 'pools'))
         run = words(r'bash (\S+)') | set(re.findall(r'tests/\S+_test\.sh', runners))
         run |= {f'tests/real/hosts/{part}_test.sh' for part in hosts}
         run |= {f'tests/real/portable/{form}_test.sh' for form in forms}

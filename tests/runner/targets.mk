@@ -91,10 +91,17 @@ check-machines:
 	@$(if $(PACKAGES),,$(MAKE) --no-print-directory -j2 installable)
 	@B=$B bash tests/real/machines/run.sh
 
+# A node on LVM-thin and on OpenZFS, in qemu. tests/real/pools/run.sh lists the variables.
+.PHONY: check-pools
+check-pools:
+	@sh tests/runner/deps.sh $(RUN_DEPS) $(POOLS_DEPS)
+	@$(MAKE) --no-print-directory -j2 installable
+	@B=$B bash tests/real/pools/run.sh
+
 # A guest in qemu whose disk is an image on a mount.
 .PHONY: check-guests
 check-guests:
-	@sh tests/runner/deps.sh $(RUN_DEPS) $(KERNEL_DEPS) qemu-utils iproute2 nftables python3
+	@sh tests/runner/deps.sh $(RUN_DEPS) $(KERNEL_DEPS) qemu-utils iproute2 mount nftables perl-base python3 util-linux
 	@$(MAKE) --no-print-directory -j2 installable $B/tests/real/guests/rounds
 	@B=$B bash tests/real/guests/run.sh
 

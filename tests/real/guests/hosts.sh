@@ -1,4 +1,5 @@
-# Three hosts that are nodes, each with the mount of the recipe in TASKS.md at $W/mN.
+# Three hosts that are nodes, each with the mount of the recipe in PROXMOX.md at $W/mN.
+# With HAS_WITNESS set, host 3 is a witness, and mounts nothing.
 # shellcheck shell=bash
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../../system/lib/lib.sh"
@@ -7,7 +8,7 @@
 
 needs_fuse
 PATH+=:/usr/sbin
-read -r TREE _ _ OPTIONS _ < <(manual_block TASKS.md 'Virtual machines' 1 | grep -v '^#') || exit 2
+read -r TREE _ _ OPTIONS _ < <(manual_block PROXMOX.md 'Add the storage' 1 | grep -v '^#') || exit 2
 declare -A mount_pid=()
 
 # mount(8) keeps the options of systemd to itself.
@@ -35,6 +36,11 @@ kill_mounts() {
 before_end() { kill_mounts; }
 
 world 3
+servers=(1 2 3)
+if [ -n "${HAS_WITNESS:-}" ]; then
+	servers=(1 2)
+	sed -i '/^node "n3" {/a role = "witness"' "$W"/n[123]/raftfs.conf
+fi
 start 1 2 3
-wait_until 60 serving && rfs 1 mkdir "${TREE#*:}" && for_each begin_mount 1 2 3 &&
-	wait_until 20 for_each is_mounted 1 2 3 || exit 2
+wait_until 60 serving && rfs 1 mkdir "${TREE#*:}" && for_each begin_mount "${servers[@]}" &&
+	wait_until 20 for_each is_mounted "${servers[@]}" || exit 2

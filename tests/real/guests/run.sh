@@ -20,5 +20,6 @@ bash tests/real/kernels/image.sh bookworm "$B/guests" tests/real/guests/init.sh 
 xz_at=$(LC_ALL=C grep -abo $'\xfd7zXZ' "$B/guests/vmlinuz" | awk -F: 'NR == 1 { print $1 + 1 }')
 tail -c "+$xz_at" "$B/guests/vmlinuz" | xz -d --single-stream >"$B/guests/vmlinux" || exit 2
 tally guests-images bash tests/real/guests/images_test.sh
+tally guests-containers bash tests/real/guests/containers_test.sh
 tally guests-guest bash tests/real/guests/guest_test.sh
 verdict
