@@ -29,6 +29,10 @@ make_root() {
 		chroot "$W/root" ldconfig && mv "$W/root" "$ROOT"
 }
 
+! bash contrib/portable/check-symbols.sh "$PACKAGES/$ARCH/root/usr/lib/$ARCH-linux-gnu/libexpat.so.1" 2>"$W/err" &&
+	grep -q 'GLIBC_2.36.* arc4random_buf' "$W/err"
+ok "the check of symbols refuses Debian 12's shared libexpat" $?
+
 must "a root with glibc 2.34" make_root
 must "three hosts boot" boot_hosts tar "$PACKAGES/raftfs-$VERSION-$ARCH.tar.gz" "$ROOT"
 must "they have glibc 2.34 and systemd 247" on 1 'getconf GNU_LIBC_VERSION | grep -x "glibc 2.34"
