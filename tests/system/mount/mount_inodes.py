@@ -10,6 +10,8 @@ import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
+LINUX = tuple(map(int, re.findall(r'\d+', os.uname().release)[:2]))
+
 
 def wait_for(condition):
     end = time.monotonic() + 120
@@ -162,7 +164,7 @@ def appended_beside_pages() -> None:
 
 def appended_past_pages() -> None:
     """A reader could keep any page that an append has touched."""
-    if tuple(map(int, re.findall(r'\d+', os.uname().release)[:2])) < (6, 6):
+    if LINUX < (6, 6):
         return
     cachestat, whole_file, counts = 451, bytes(16), (ctypes.c_uint64 * 5)()
     for access in os.O_WRONLY, os.O_RDWR:
@@ -270,7 +272,8 @@ def forgetting():
     os.symlink('file', f'{path}/symlink')
     fd = os.open(f'{path}/file', os.O_CREAT)
     os.link(f'{path}/file', f'{path}/link')
-    os.close(os.open(path, os.O_TMPFILE | os.O_WRONLY))
+    if LINUX >= (6, 1):  # FUSE has no O_TMPFILE before
+        os.close(os.open(path, os.O_TMPFILE | os.O_WRONLY))
     os.mknod(f'{there}/{own}/only-listed')
     names = os.listdir(path)
     wait_for(lambda: entries() == before + 6)
