@@ -7,6 +7,7 @@
 
 #include "client/tree/handle.h"
 #include "common/check.h"
+#include "common/pastino.h"
 #include "common/volume_layout.h"
 
 #define DEPTH_MAX 2048u /* Each level takes room on the stack. */
@@ -329,6 +330,11 @@ static int read_below(struct undelete_tree *tree, const struct visit *dir)
 	name->is_inside = bytes == 0;
 	if (name->is_inside && tree->target == NULL)
 		tree->target = name;
+	if (pastino_is(name->now.ino))
+		return fail_at(name,
+			       handle_refuse(RFS_ERR_ROFS,
+					     "this is the past; write the path "
+					     "that the file had in the tree"));
 	if (!name->is_inside && name->now.ino != 0 && !S_ISDIR(name->now.mode))
 		return fail_at(
 			name,

@@ -33,7 +33,7 @@ mkdir "$W/sub" "$W/bound" "$W/far" "$W/fast" && mounts+=("$W/bound" "$W/far" "$W
 	fill tree/{a,sub/b,sub/deep/c} slow/{1,2,x/3,x/4,y/5} live/{gone,stays,again,sub/gone} up/a/b/{one,two} \
 		moves/{old,leaves,dir/f,stays} repo/{.git/index,.git/index.lock,Gemfile,Gemfile.lock} full/{1,2,3,4} \
 		web/{by-sub,site/by-bind,by-far,by-link,cwd/f} home/ann/{mine/f,note} shared/{of-ann,of-root} links/a \
-		drop/private/secret exists &&
+		drop/private/secret exists tight/d/{1..4} && r quota set /tight files=6 &&
 	ln tree/a tree/sub/hard && ln -s a tree/soft && mkfifo tree/pipe && head -c 3000000 /dev/urandom >tree/large &&
 	truncate -s 1M tree/holes && chown -Rh 7:8 tree/sub tree/soft && chmod 2750 tree/sub &&
 	chmod 4711 tree/large && chmod 500 tree/sub/deep && setfacl -m u:9:rx,d:u:10:rwx tree/sub &&
@@ -69,8 +69,9 @@ ok "after a slow rm -r, all is as it was before its first removal" $?
 ends 0 'other files have their names now: 1' undelete live &&
 	has_names live 'again gone stays sub sub/gone' && [ "$(<live/again)" = new ] && [ "$(stat -c %a live)" = 750 ]
 ok "a directory that exists gets only what is missing" $?
-ends 1 'overwrites nothing' undelete exists && [ "$(<exists)" = new ] && ends 1 'the window begins' undelete never/was
-ok "a file that exists, and one that never did, are errors" $?
+ends 1 'overwrites nothing' undelete exists && [ "$(<exists)" = new ] && ends 1 'the window begins' undelete never/was &&
+	ends 1 'this is the past' undelete .raftfs/at
+ok "a file that exists, one that never did, and a path into the past are errors" $?
 ends 0 'files 1, directories 3' undelete up/a/b/one && has_names up 'a a/b a/b/one' &&
 	[ "$(stat -c %u:%a up/a)" = 7:710 ] && ends 0 'files 1, directories 0' undelete up && [ -e up/a/b/two ]
 ok "missing directories above a file come back, and the rest of their names later" $?
@@ -87,14 +88,14 @@ ok "SQLite gets the WAL that matches its database, and no stale one" $?
 
 # --- quotas and interruptions
 
-r quota set /full files=3 && wait_until 10 eval "! r quota list | grep -qi counting" &&
-	ends 1 'raise the quota' undelete full && [ "$(find full -type f | wc -l)" -lt 4 ] &&
-	r quota clear /full && ends 0 '' undelete full && has_names full '1 2 3 4'
+r quota set /full files=3 && ends 1 'raise the quota' undelete full && [ "$(find full -type f | wc -l)" = 2 ] &&
+	r quota clear /full && ends 0 'files 2' undelete full && has_names full '1 2 3 4'
 ok "a quota stops it, and the next run brings the rest" $?
+rm -r tight/d && ends 0 'files 4' undelete tight
+ok "files that had filled their quota come back right after their removal" $?
 "$B/raftfs" undelete many >/dev/null &
 until r stat /many/d1/1 &>/dev/null || ! kill -0 $!; do :; done
-kill -KILL $!
-wait $! 2>/dev/null
+{ kill -KILL $! && wait $!; } 2>/dev/null
 left=$((1000 - $(find many -type f | wc -l)))
 ends 0 '' undelete many && diff "$W/many" <(describe many)
 ok "after a kill with $left of 1000 files left, the next run completes the tree" $?
