@@ -23,7 +23,7 @@ MUTANTS = {
     'backfill-none': ('storaged/data/backfill.c', 'found == FOUND_WRONG || found == FOUND_NONE', 'false'),
     'relocate-past-offset': ('storaged/core/compaction/relocate.c', 'source.at + skipped;',
                              'version->until_ns == VERSION_PRESENT ? source.at + skipped : 0;'),
-    'past-is-present': ('storaged/core/snapshot/past.c', '*kv = &past->kv;', ''),
+    'past-is-present': ('storaged/core/snapshot/past.c', '*kv = past_enter(past, present, &meta);', ''),
     'read-id-reused': ('raftd/storage.c', 'storage->next_read >>= 1;', 'storage->next_read = 0;'),
 }
 

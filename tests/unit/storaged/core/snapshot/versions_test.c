@@ -307,7 +307,7 @@ static void want_deleted_below(const struct node *dir)
 static void check_time(const struct versions_found *found)
 {
 	const struct timetravel_question question = {
-		.at_ns = found->moment->time_ns};
+		.at_ns = found->moment->time_ns, .had_entry = true};
 	struct timetravel_answer answer;
 	const enum rfs_err err =
 		timetravel_find(&w->kv, &w->meta, &question, &answer);
