@@ -69,11 +69,13 @@ static void answer_waiter(struct waiter *waiter, enum rfs_err err)
 }
 
 /* The state lacks entries up to the read index, and none of them can change
- * this answer (G4, G5, L4). */
+ * this answer (G4, G5, L4). The first entry does: it makes the root directory.
+ */
 static bool may_pass_early(struct read_barrier *barrier,
 			   const struct waiter *waiter)
 {
 	return waiter->has_query && waiter->term != 0 &&
+	       state_applied(barrier->deps.state) > 0 &&
 	       !unapplied_may_change(barrier->deps.unapplied, waiter->term,
 				     waiter->index, &waiter->query);
 }
