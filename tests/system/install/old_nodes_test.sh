@@ -51,7 +51,7 @@ load 1
 stop 3
 programs[3]=$B
 start 3
-wait_until 60 serving && wait_until 30 says 'cluster version 30' && for_each lists 1 2 3
+wait_until 60 serving && wait_until 30 says 'cluster version 31' && for_each lists 1 2 3
 ok "after its upgrade the cluster has the newest version, and the earlier command works" $?
 
 if [ -c /dev/fuse ]; then

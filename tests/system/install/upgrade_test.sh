@@ -112,7 +112,7 @@ for_each goes_on "${kinds[@]}" && use 2 "$earlier/build"
 ok "n2 goes back after an upgraded node has led, and they go on" $?
 upgrade 2
 upgrade 3
-has_one_version() { ! says upgrade: && says ', version .*, cluster version 30'; }
+has_one_version() { ! says upgrade: && says ', version .*, cluster version 31'; }
 wait_until 30 has_one_version && for_each goes_on "${kinds[@]}"
 ok "all nodes run one version, and the earlier mounts go on" $?
 if knows --upgrade; then
@@ -138,7 +138,7 @@ rfs 1 backup schedule run &>"$W/said" && rfs 1 backup verify "$W"/backups/000002
 ok "the schedule continues the earlier release's chain, which restores" $?
 
 stop 3 2 && start 2 && wait_until 60 lists 2 && make_leader 2 && rfs 2 quota set user=1001 bytes=1GiB &&
-	wait_until 30 says 'cluster version 30'
+	wait_until 30 says 'cluster version 31'
 ok "the version stays after a restart while a node is away" $?
 if [ "$EARLIER" = "$OLDEST_PEER" ]; then
 	programs[3]=$earlier/build
