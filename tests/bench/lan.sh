@@ -13,7 +13,7 @@
 #	sizes_link	100	4		the same, only written, and without peers
 #
 # The next rows run only on request, and have no other systems; lan_roles.py has their works.
-# Host 3 is a witness with 20 ms for a sync, except in chunk_dir.
+# Host 3 is a witness with 20 ms for a sync, except in pgbench and chunk_dir.
 #
 #	witness		1000	4		streams, trees and pgbench, with 10 Mbit/s for the witness;
 #						the peer "equal" has three equal nodes
@@ -21,6 +21,7 @@
 #	witness_size	any	0		the disk and memory of a witness with 10 Mbit/s
 #	witness_back	any	0		the costs of a data node's return in a large tree,
 #						divided by those in the peer "small"
+#	pgbench		1000	4		pgbench on three equal nodes
 #	chunk_dir	200	20, only there	small syncs beside a stream; the peer "one_disk"
 #						has no chunk_dir
 #
@@ -33,6 +34,8 @@
 #	SIZES="400 3000"	KiB of the folders' files; each is drawn within 30 %
 #	FROM=DIRECTORY		the programs of another build
 #	AGAINST=DIRECTORY	another build as the only peer, "other"; each turn has a new cluster
+#	WINDOW=1		raftfs has the default window, and the only peer, "no_window", has none;
+#				each turn has a new cluster. The row pgbench is made for this
 #	TREE=/usr/include/linux	the files of the rows fast and witness
 #	WITNESS_MBIT=0		in place of the 10; 0 is no limit
 #	FILES=1000000 FILE_BYTES=1024 DATA_MB=10000	for witness_size; large files add the rest
@@ -46,7 +49,8 @@ FROM=${FROM:-$B}
 ROWS=${ROWS:-wire five fast cpu sizes sizes_cpu sizes_link}
 PEERS=${PEERS-default moosefs cephfs}
 AGAINST=${AGAINST:-}
-[ -z "$AGAINST" ] || PEERS=
+WINDOW=${WINDOW:-}
+[ -z "$AGAINST$WINDOW" ] || PEERS=
 declare -A table=( # nodes, Mbit/s, ms for a sync, mount options, Mbit/s of a witness
 	[wire]="3 100 0 fast"
 	[five]="5 100 0 fast"
@@ -59,10 +63,11 @@ declare -A table=( # nodes, Mbit/s, ms for a sync, mount options, Mbit/s of a wi
 	[witness_wire]="3 100 0 fast 10"
 	[witness_size]="3 0 0 defaults 10"
 	[witness_back]="3 0 0 defaults 0"
+	[pgbench]="3 1000 4 fast"
 	[chunk_dir]="3 200 20 defaults"
 )
 declare -A references=([witness]=equal [chunk_dir]=one_disk)
-ROLE_ROW='witness[a-z_]*|chunk_dir'
+ROLE_ROW='witness[a-z_]*|pgbench|chunk_dir'
 [[ ! $ROWS =~ ^(($ROLE_ROW) *)+$ ]] || PEERS=
 WITNESS=3
 WITNESS_SYNC_MS=20
@@ -83,6 +88,8 @@ if [ -z "${LAN_ALONE:-}" ]; then
 	for row in $ROWS; do
 		[ -n "${table[$row]:-}" ] || refuse "there is no row \"$row\"; the rows are: ${!table[*]}"
 		[[ -z $AGAINST || ! $row =~ $ROLE_ROW ]] || refuse "the row $row cannot run with AGAINST"
+		[[ -z $WINDOW || -z $AGAINST && ! $row =~ witness|chunk_dir ]] ||
+			refuse "WINDOW cannot run with AGAINST, or in the row $row"
 	done
 	for peer in $PEERS; do
 		[[ $peer =~ ^(default|moosefs|cephfs)$ ]] || refuse "the peers are default, moosefs and cephfs"
@@ -90,7 +97,7 @@ if [ -z "${LAN_ALONE:-}" ]; then
 	[[ -z $AGAINST || -x $AGAINST/raftfs-mount ]] || refuse "AGAINST=$AGAINST has no built raftfs-mount"
 	# shellcheck disable=SC2046 # a list of names
 	RUNLEVEL=1 sh tests/runner/deps.sh fuse3 git iproute2 python3 rsync $(packages_of "$PEERS") \
-		$([[ " $ROWS " != *" witness "* ]] || echo postgresql)
+		$([[ ! " $ROWS " =~ \ (witness|pgbench)\  ]] || echo postgresql)
 	rm -rf "$D"
 	trap 'rm -rf "$D"' EXIT
 	LAN_ALONE=1 B=$B unshare --net --mount --pid --fork --kill-child --mount-proc bash tests/bench/lan.sh
@@ -182,6 +189,7 @@ start_raftfs() { # nodes
 	try_until 60 rfs status
 	try_until 60 rfs leader transfer --force h1
 	try_until 60 has_scrubbed
+	[[ -z $WINDOW || $layout = no_window ]] || try_until 60 rfs snapshot window default
 }
 
 mount_raftfs() { on "$1" "$FROM/raftfs-mount" -o "$options" "$D/raftfs/h$1/raftfs.conf" "$2"; }
@@ -214,7 +222,7 @@ measure() { # rounds, row, options of lan_works.py...
 	! is_witness "$WITNESS" || limit_links "$witness_mbit" "$WITNESS"
 	start_raftfs "$nodes"
 	mount_everywhere raftfs
-	[[ $peers != *default* && $2 != witness ]] || mount_everywhere default
+	[[ $peers != *default* && $2 != witness && $2 != pgbench ]] || mount_everywhere default
 	# shellcheck disable=SC2086 # lists
 	python3 -B "tests/bench/$works.py" "$2" "$D" "${@:3}" --mbit "$mbit" --rounds "$1" --raftfs "$FROM/raftfs" \
 		--tree "${TREE:-/usr/include/linux}" --places ${PLACES:-node client} --systems raftfs $peers \
@@ -237,7 +245,7 @@ measure_both() { # as measure
 
 run_row() { # row, options of lan_works.py...
 	local nodes mbit sync_ms options witness_mbit peers=$PEERS works=lan_works layout=$1
-	local reference=${references[$1]:-${AGAINST:+other}} MOUNTING=("${MOUNTING[@]}")
+	local reference=${references[$1]:-${AGAINST:+other}${WINDOW:+no_window}} MOUNTING=("${MOUNTING[@]}")
 	read -r nodes mbit sync_ms options witness_mbit <<<"${table[$1]}"
 	[[ ! $1 =~ $ROLE_ROW ]] || works=lan_roles peers='' MOUNTING=(1 2 6)
 	[ "${witness_mbit:-0}" = 0 ] || witness_mbit=${WITNESS_MBIT:-$witness_mbit}
@@ -264,7 +272,7 @@ mkdir -p "$D/disk"
 echo "$WITNESS_SYNC_MS" >"$D/disk/witness_ms"
 trap 'tail -n 5 "$D/setup.log" >&2' ERR
 make_hosts
-if [[ " $ROWS " = *" wire "* ]]; then
+if [[ " $ROWS " = *" wire "* && -z $WINDOW ]]; then
 	count_flushes node 2
 	count_flushes client 6
 fi

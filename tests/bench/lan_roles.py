@@ -129,6 +129,11 @@ def witness(cluster: Cluster) -> Figures:
     yield "third.all.received_mib", (fast.received_bytes(WITNESS) - before) / MIB
 
 
+def database(cluster: Cluster) -> Figures:
+    settings = cluster.system.settings
+    yield from pgbench(cluster.system.mount(FOLLOWER), System("default", settings).mount(FOLLOWER), settings.top / "pg")
+
+
 def witness_size(cluster: Cluster) -> Figures:
     """Peaks are those of samples. Memory is without mapped files, and `resident` with them."""
     count, file_bytes = int(os.getenv("FILES", "1000000")), int(os.getenv("FILE_BYTES", "1024"))
@@ -226,7 +231,7 @@ def once(works: Callable[[Cluster], Figures]) -> Callable[[Cluster], Lines]:
 
 ROWS: dict[str, Callable[[Cluster], Lines]] = {"witness": once(witness), "witness_size": once(witness_size),
                                                "witness_back": witness_back, "witness_wire": witness_wire,
-                                               "chunk_dir": once(chunk_dir)}
+                                               "pgbench": once(database), "chunk_dir": once(chunk_dir)}
 
 
 def main() -> None:
