@@ -78,8 +78,8 @@ bool capacity_takes_all(const DistributedFs__StorageStatus *storage,
 			struct capacity_need *need)
 {
 	const DistributedFs__ChunkDiskStatus *disks = storage->chunk_disk;
-	const uint64_t lacking_bytes =
-		beyond(whole->bytes, storage->chunk_bytes);
+	const uint64_t lacking_bytes = beyond(
+		whole->bytes, whole->window_bytes + storage->chunk_bytes);
 	const uint64_t small_bytes =
 		MIN(lacking_bytes,
 		    beyond(whole->packed_bytes, storage->packed_bytes));

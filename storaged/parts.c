@@ -565,6 +565,7 @@ static bool make_enrolling(struct storaged *s)
 		.read_barrier = s->read_barrier,
 		.ticketing = s->ticketing,
 		.roll = &s->roll,
+		.space = &s->space,
 	});
 	return s->joins != NULL;
 }
@@ -629,6 +630,7 @@ static void make_space(struct storaged *s)
 	};
 	s->space = (struct space_deps){
 		.peers = &s->peer_space,
+		.sizes = s->snapshot_sizes,
 		.rt = &s->rt,
 		.state = s->state,
 		.chunks = s->chunks,
@@ -636,7 +638,14 @@ static void make_space(struct storaged *s)
 		.store_probe = s->objects.store_probe,
 		.disk_full = &s->disk_full,
 	};
+	s->window_room = (struct window_room){
+		.space = &s->space,
+		.submit = s->submit,
+		.chunk_gc = s->chunk_gc,
+		.packs = s->packs,
+	};
 	s->undo_room = (struct undo_room){
+		.window = &s->window_room,
 		.space = &s->space,
 		.submit = s->submit,
 		.chunk_gc = s->chunk_gc,
@@ -645,14 +654,15 @@ static void make_space(struct storaged *s)
 
 static bool make_operations(struct storaged *s)
 {
+	s->snapshot_sizes = snapshot_sizes_new(s->rt.loop, s->state);
+	if (!s->snapshot_sizes)
+		return false;
 	make_space(s);
 	s->quotas = (struct quotas_deps){
 		.submit = s->submit,
 	};
-	s->snapshot_sizes = snapshot_sizes_new(s->rt.loop, s->state);
-	if (!s->snapshot_sizes)
-		return false;
 	s->snapshot_dirs = (struct snapshot_dirs_deps){
+		.space = &s->space,
 		.sizes = s->snapshot_sizes,
 		.rt = &s->rt,
 		.state = s->state,
@@ -770,6 +780,7 @@ static bool make_usage(struct storaged *s)
 		.packs = s->packs,
 		.store_probe = s->objects.store_probe,
 		.backfill = s->backfill,
+		.space = &s->space,
 		.dir_fd = state_dir_fd(s->state),
 	});
 	s->tree_usage = tree_usage_new(s->state);
@@ -966,6 +977,7 @@ void parts_free(struct storaged *s)
 	lease_timer_free(s->lease_timer);
 	remote_holds_free(s->remote_holds);
 	recalls_free(s->recalls);
+	window_room_stop(&s->window_room);
 	snapshot_sizes_free(s->snapshot_sizes);
 	load_free(s->load);
 	paths_free(s->paths);

@@ -163,6 +163,7 @@ struct storaged {
 
 	struct space_deps space;
 	struct peer_space peer_space;
+	struct window_room window_room;
 	struct undo_room undo_room;
 	struct quotas_deps quotas;
 	struct snapshot_dirs_deps snapshot_dirs;

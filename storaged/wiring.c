@@ -430,6 +430,7 @@ static void on_tick(void *ctx, bool leads)
 	disk_usage_tick(s->disk_usage);
 	tree_usage_tick(s->tree_usage);
 	peer_space_tick(&s->peer_space, s->disk_full, leads);
+	window_room_tick(&s->window_room, leads);
 	undo_room_tick(&s->undo_room);
 	sweep_tick(s->sweep);
 	chunk_scrub_tick(s->scrub);

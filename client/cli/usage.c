@@ -168,7 +168,7 @@ static const struct usage_command commands[] = {
 	{"snapshot",
 	 "[list [--long]] | create NAME | remove NAME...\n"
 	 "	       restore [--keep] [--to NEW] [--] WHEN [PATH]\n"
-	 "	       window [LENGTH [--step LENGTH] | off]\n"
+	 "	       window [LENGTH [--step LENGTH] | default | off]\n"
 	 "	       forget\n"
 	 "	       schedule [hourly=N] [daily=N] [weekly=N] [monthly=N] "
 	 "[yearly=N]\n"

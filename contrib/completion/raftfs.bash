@@ -209,7 +209,7 @@ _raftfs_offer() {
 		;;
 	snapshot)
 		local words='create list remove restore window forget schedule run'
-		[[ -z $verb ]] || words='--long --keep --to --step --json off'
+		[[ -z $verb ]] || words='--long --keep --to --step --json default off'
 		[[ $verb != schedule ]] || words='hourly= daily= weekly= monthly= yearly= off'
 		mapfile -t COMPREPLY < <(compgen -W "$words" -- "$cur")
 		[[ $verb != re* ]] || _raftfs_snapshots

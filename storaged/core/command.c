@@ -617,10 +617,10 @@ static enum rfs_err check_op(const struct command *command)
 	case COMMAND_OWN:
 		return check_host(command->name);
 	case COMMAND_THIN_WINDOW:
-		return command->data.bytes % sizeof(int64_t) == 0 &&
+		return command->data.bytes % COMMAND_THINNED_BYTES == 0 &&
 				       command->data.bytes <=
 					       COMMAND_THINNED_MAX *
-						       sizeof(int64_t)
+						       COMMAND_THINNED_BYTES
 			       ? RFS_ERR_OK
 			       : RFS_ERR_INVALID;
 	case COMMAND_REHASH:

@@ -96,8 +96,9 @@
 #define COMMAND_VERSION_TIMES	  30u /* command.keeps_times */
 #define COMMAND_VERSION_DEFAULT_WINDOW 31u /* also FORGET and THIN_WINDOW */
 
-/* Moments in one THIN_WINDOW; each is a stamp of 8 bytes. */
+/* Moments in one THIN_WINDOW; bytes for each: three stamps. */
 #define COMMAND_THINNED_MAX 256u
+#define COMMAND_THINNED_BYTES ((size_t)24)
 
 /* Each slice of inline data becomes a chunk, because a read of a pack verifies
  * a whole record. */
@@ -356,9 +357,11 @@ enum command_op {
 	COMMAND_DEFAULT_WINDOW = 221,
 	/* [] The window, of either kind, loses its past and begins again now. */
 	COMMAND_FORGET = 222,
-	/* [offset: a stamp, data: stamps] The default window loses its moments
-	 * before `offset`, and those in `data`. Another window loses nothing.
-	 * No session, no seq. */
+	/* [offset: a stamp; data: items, each the stamps of three moments] The
+	 * default window loses the middle moment of each item whose outer ones
+	 * are still its neighbours; 0 stands before the oldest. It also loses
+	 * all moments before `offset` -> value = how many items were done.
+	 * Another window loses nothing. No session, no seq. */
 	COMMAND_THIN_WINDOW = 223,
 	/* For all users. [target: its owner, 0: root; lease_ns: its life;
 	 * offset: as for SNAPSHOT] FULL RANGE NOENT -> value = target. With a

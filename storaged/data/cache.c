@@ -436,25 +436,13 @@ static struct reserve measure_free(struct cache *cache)
 	return reserve;
 }
 
-/* Packs are compacted until at most a fifth of them is dead. */
-static uint64_t leaving_packs_bytes(const struct cache *cache)
-{
-	struct packs_usage usage;
-
-	packs_usage(cache->deps.packs, &usage);
-	const uint64_t staying = usage.live_bytes + usage.live_bytes / 4 +
-				 usage.records * packrecord_bytes(0);
-
-	return usage.file_bytes > staying ? usage.file_bytes - staying : 0;
-}
-
 static void measure(struct cache *cache, uint64_t waiting_bytes)
 {
 	const struct config *config = cache->deps.objects->rt->config;
 	struct room *room = &cache->room;
 
 	room->total_bytes = disk_total_bytes(measure_free(cache).disk->fd);
-	room->leaving_bytes = leaving_packs_bytes(cache);
+	room->leaving_bytes = packs_leaving_bytes(cache->deps.packs);
 	room->cached_max_bytes =
 		cache->role == ROLE_WITNESS ? 0 : config->objects.cache_bytes;
 	room->waiting_bytes = waiting_bytes;

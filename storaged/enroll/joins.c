@@ -22,6 +22,8 @@
 #include "storaged/enroll/join_rules.h"
 #include "storaged/log/submit.h"
 #include "storaged/log/read_barrier.h"
+#include "storaged/server/snapshot_sizes.h"
+#include "storaged/server/space.h"
 #include "storaged/store/format.h"
 #include "storaged/store/state.h"
 
@@ -324,6 +326,10 @@ static enum rfs_err check_room(struct join *join)
 	err = query_state(&kv, &now);
 	if (err == RFS_ERR_OK)
 		err = catalog_load(&kv, &catalog);
+	/* The default window gives way to the new node. */
+	const uint64_t window_bytes =
+		snapshot_sizes_of_window(deps->space->sizes, &kv).bytes;
+
 	state_end_read(deps->state, &kv);
 	if (err != RFS_ERR_OK)
 		return err;
@@ -334,7 +340,8 @@ static enum rfs_err check_room(struct join *join)
 	const struct join_sizes sizes = {
 		.room_bytes = join->request->room_bytes,
 		.chunk_room_bytes = join->request->chunk_room_bytes,
-		.chunk_bytes = now.chunk_bytes,
+		.chunk_bytes =
+			now.chunk_bytes - MIN(now.chunk_bytes, window_bytes),
 		.packed_bytes = packs.live_bytes,
 		/* One copy of the state, and what is allocated in advance. */
 		.metadata_bytes =

@@ -21,6 +21,7 @@ struct joins_deps {
 	const struct runtime *rt;
 	struct state *state;
 	struct packs *packs;
+	const struct space_deps *space;
 	struct submit *submit;
 	struct read_barrier *read_barrier;
 	struct ticketing *ticketing;

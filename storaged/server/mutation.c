@@ -134,8 +134,8 @@ static void defer_for_room(struct request *request)
 	request_tell_slowed(request);
 	end_change(request);
 	request_fail(request, RFS_ERR_BUSY,
-		     "the disks are full until undo points have freed their "
-		     "space");
+		     "the disks are full until undo points or the default "
+		     "window have freed their space");
 }
 
 /* A mount that gets no hold writes without one, so it needs no room yet. */

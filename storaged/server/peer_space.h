@@ -35,6 +35,7 @@ struct peer_space {
 		uint64_t lack_bytes;   /* UINT64_MAX: its disk is full */
 		uint64_t unused_bytes; /* for metadata */
 		struct holders_space room;
+		uint64_t disk_bytes; /* for chunks; 0: not known */
 		bool has_chunk_dir;
 	} reports[CONFIG_NODES_MAX]; /* by the place among the members */
 };
@@ -61,6 +62,16 @@ bool peer_space_has_majority(const struct peer_space *space);
 /* As holders_space(), from the last reports and this node's own space. */
 struct holders_space peer_space_of_cluster(const struct peer_space *space,
 					   struct holders_space own);
+
+/* The least room of this node and the connected data nodes that are not full.
+ * own_bytes is UINT64_MAX on a witness, whose disk does not fill with theirs.
+ */
+uint64_t peer_space_least_room_bytes(struct peer_space *space,
+				     uint64_t own_bytes);
+
+/* The smallest disk for chunks among the peers with data; UINT64_MAX: none has
+ * reported. */
+uint64_t peer_space_least_disk_bytes(const struct peer_space *space);
 
 bool peer_space_has_chunk_dir(const struct peer_space *space);
 

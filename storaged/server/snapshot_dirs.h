@@ -34,6 +34,7 @@ struct snapshot_dirs_deps {
 	struct leadertime *leadertime;
 	struct ticketing *ticketing;
 	struct snapshot_sizes *sizes;
+	const struct space_deps *space;
 };
 
 /* Is it a look-up of /.raftfs? */

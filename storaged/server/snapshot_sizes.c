@@ -7,18 +7,21 @@
 #include "common/os/clock.h"
 #include "common/os/log.h"
 #include "common/units.h"
-#include "storaged/core/record/meta.h"
+#include "storaged/core/snapshot/history.h"
 #include "storaged/core/snapshot/unshared.h"
 #include "storaged/store/state.h"
 
-#define SLICE_NS  NS_PER_MS
-#define PAUSE_SEC 0.002
-#define USES_MAX  (1u << 17)
+#define SLICE_NS   NS_PER_MS
+#define PAUSE_SEC  0.002
+#define USES_MAX   (1u << 17)
+#define REST_TIMES 50
 
 struct count {
 	struct unshared *sums; /* NULL: there is no such count */
 	uint64_t index;	       /* at its beginning */
 	int64_t time_ns;
+	struct meta_history history; /* at its beginning */
+	int64_t busy_ns;	     /* the time that it has taken */
 };
 
 struct snapshot_sizes {
@@ -26,6 +29,7 @@ struct snapshot_sizes {
 	struct state *state;
 	struct ev_timer next_slice;
 	struct count running, last;
+	int64_t resting_raw_ns; /* until then, only clients start a count */
 };
 
 static enum rfs_err begin(struct count *count, struct kv *kv)
@@ -36,7 +40,7 @@ static enum rfs_err begin(struct count *count, struct kv *kv)
 	if (err != RFS_ERR_OK)
 		return err;
 	*count = (struct count){unshared_new(USES_MAX), meta.applied_index,
-				meta_time_ns(&meta)};
+				meta_time_ns(&meta), meta.history, 0};
 	return count->sums != NULL ? RFS_ERR_BUSY : RFS_ERR_NOMEM;
 }
 
@@ -54,6 +58,7 @@ static enum rfs_err run_slice(struct count *count, struct state *state)
 					  : begin(count, &kv);
 	while (err == RFS_ERR_BUSY && clock_raw_ns() < until_raw_ns);
 	state_end_read(state, &kv);
+	count->busy_ns += clock_raw_ns() - (until_raw_ns - SLICE_NS);
 	return err;
 }
 
@@ -77,6 +82,8 @@ static void on_slice(struct ev_loop *loop, struct ev_timer *timer, int events)
 			 rfs_err_text(err));
 		unshared_free(sizes->running.sums);
 	}
+	sizes->resting_raw_ns =
+		clock_raw_ns() + REST_TIMES * sizes->running.busy_ns;
 	sizes->running.sums = NULL;
 	ev_timer_stop(loop, timer);
 }
@@ -98,6 +105,73 @@ void snapshot_sizes_fill(struct snapshot_sizes *sizes, uint64_t from_index,
 	for (size_t i = 0; i < reply->n_snapshots; i++)
 		reply->snapshots[i]->frees_bytes = unshared_bytes(
 			last->sums, reply->snapshots[i]->stamp_ns);
+}
+
+static bool has_changed(const struct meta_history *now,
+			const struct meta_history *then)
+{
+	return now->kept_bytes != then->kept_bytes ||
+	       now->record_bytes != then->record_bytes ||
+	       now->moment_count != then->moment_count ||
+	       now->snapshot_count != then->snapshot_count;
+}
+
+void snapshot_sizes_tick(struct snapshot_sizes *sizes)
+{
+	struct meta meta;
+	struct kv kv;
+
+	if (ev_is_active(&sizes->next_slice) ||
+	    clock_raw_ns() < sizes->resting_raw_ns ||
+	    state_begin_read(sizes->state, &kv) != RFS_ERR_OK)
+		return;
+	if (meta_load(&kv, &meta) == RFS_ERR_OK && history_is_default(&meta) &&
+	    has_changed(&meta.history, &sizes->last.history))
+		ev_timer_again(sizes->loop, &sizes->next_slice);
+	state_end_read(sizes->state, &kv);
+}
+
+static uint64_t beyond(uint64_t bytes, uint64_t limit)
+{
+	return bytes - MIN(bytes, limit);
+}
+
+/* Counted bytes shrink with the records that the window has lost since. */
+static uint64_t shrunk(uint64_t bytes, const struct meta_history *now,
+		       const struct meta_history *then)
+{
+	if (now->record_bytes >= then->record_bytes)
+		return bytes;
+	return (uint64_t)((double)bytes * (double)now->record_bytes /
+			  (double)then->record_bytes);
+}
+
+/* meta_history.kept_bytes has only whole chunks, but also those of snapshots
+ * and undo points. */
+struct snapshot_sizes_window
+snapshot_sizes_of_window(const struct snapshot_sizes *sizes, struct kv *kv)
+{
+	const struct count *last = &sizes->last;
+	const uint64_t counted_bytes =
+		last->sums != NULL ? unshared_window_bytes(last->sums) : 0;
+	struct snapshot_sizes_window window = {.bytes = 0};
+	struct meta meta;
+
+	if (meta_load(kv, &meta) != RFS_ERR_OK || !history_is_default(&meta))
+		return window;
+	const struct meta_history *now = &meta.history, *then = &last->history;
+
+	window.partial_bytes =
+		shrunk(beyond(counted_bytes, then->kept_bytes), now, then);
+	if (!now->snapshot_count && !moment_after(kv, KEY_EXPIRING, 0)) {
+		window.bytes = now->kept_bytes + window.partial_bytes;
+		return window;
+	}
+	window.bytes = MIN(shrunk(counted_bytes, now, then),
+			   beyond(counted_bytes,
+				  beyond(then->kept_bytes, now->kept_bytes)));
+	window.uncounted_bytes = beyond(now->kept_bytes, then->kept_bytes);
+	return window;
 }
 
 struct snapshot_sizes *snapshot_sizes_new(struct ev_loop *loop,

@@ -11,6 +11,7 @@
 #include "storaged/data/upload.h"
 #include "storaged/peer/members.h"
 #include "storaged/reserve.h"
+#include "storaged/server/snapshot_sizes.h"
 #include "storaged/store/chunks.h"
 #include "storaged/store/disk.h"
 #include "storaged/store/state.h"
@@ -35,6 +36,36 @@ static enum role own_role(const struct space_deps *deps)
 	return members_role(deps->peers->members, runtime_self(deps->rt));
 }
 
+bool space_is_witness(const struct space_deps *deps)
+{
+	return own_role(deps) == ROLE_WITNESS;
+}
+
+uint64_t space_chunk_disk_bytes(const struct space_deps *deps)
+{
+	if (chunks_are_out(deps->chunks))
+		return 0;
+	return disk_total_bytes(disks_of_chunks(state_disks(deps->state))->fd);
+}
+
+bool space_is_cache(const struct space_deps *deps, struct kv *kv)
+{
+	struct catalog catalog;
+
+	return own_role(deps) != ROLE_KEEP_ALL &&
+	       catalog_load(kv, &catalog) == RFS_ERR_OK &&
+	       catalog.mode == CATALOG_ON;
+}
+
+uint64_t space_window_bytes(const struct space_deps *deps, struct kv *kv)
+{
+	const uint64_t bytes = snapshot_sizes_of_window(deps->sizes, kv).bytes;
+
+	return bytes == 0 || space_is_witness(deps) || space_is_cache(deps, kv)
+		       ? 0
+		       : bytes;
+}
+
 struct holders_space space_of_node(const struct space_deps *deps, struct kv *kv)
 {
 	const struct reserve of_chunks =
@@ -46,21 +77,26 @@ struct holders_space space_of_node(const struct space_deps *deps, struct kv *kv)
 		least_bytes > of_chunks.room_bytes / DATA_PER_METADATA
 			? of_chunks.room_bytes
 			: least_bytes * DATA_PER_METADATA;
-	struct catalog catalog;
+	const uint64_t total_bytes = disk_total_bytes(of_chunks.disk->fd);
 	struct meta meta;
 
 	if (chunks_are_out(deps->chunks))
 		return (struct holders_space){0, 0};
-	if (own_role(deps) == ROLE_KEEP_ALL ||
-	    catalog_load(kv, &catalog) != RFS_ERR_OK ||
-	    catalog.mode != CATALOG_ON || meta_load(kv, &meta) != RFS_ERR_OK)
-		return (struct holders_space){
-			disk_total_bytes(of_chunks.disk->fd), free_bytes};
+	if (!space_is_cache(deps, kv) || meta_load(kv, &meta) != RFS_ERR_OK) {
+		if (!*deps->disk_full)
+			free_bytes += space_window_bytes(deps, kv);
+		return (struct holders_space){total_bytes,
+					      MIN(free_bytes, total_bytes)};
+	}
+	const uint64_t used_bytes =
+		meta.chunk_bytes -
+		MIN(meta.chunk_bytes,
+		    snapshot_sizes_of_window(deps->sizes, kv).bytes);
+
 	if (store_probe_fault(deps->store_probe)[0] == '\0' &&
 	    cache_admit(deps->cache, 0) != ROOM_NO)
 		free_bytes = STORE_FREE_BYTES;
-	return (struct holders_space){meta.chunk_bytes + free_bytes,
-				      free_bytes};
+	return (struct holders_space){used_bytes + free_bytes, free_bytes};
 }
 
 struct holders_space space_now(const struct space_deps *deps, struct kv *kv)
@@ -154,6 +190,14 @@ static uint64_t room_bytes(const struct space_deps *deps)
 	const uint64_t lack_bytes = peer_space_lack_bytes(deps->peers);
 
 	return free_bytes - MIN(free_bytes, lack_bytes);
+}
+
+uint64_t space_least_room_bytes(const struct space_deps *deps)
+{
+	const uint64_t free_bytes = local_free_bytes(deps);
+
+	return peer_space_least_room_bytes(
+		deps->peers, space_is_witness(deps) ? UINT64_MAX : free_bytes);
 }
 
 bool space_is_scarce(const struct space_deps *deps)

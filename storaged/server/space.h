@@ -21,14 +21,31 @@ struct space_deps {
 	const struct store_probe *store_probe;
 	const bool *disk_full;
 	struct peer_space *peers;
+	struct snapshot_sizes *sizes;
 };
 
 /* The file data that this node can take until it counts as full, and the size
  * of its disk for chunks. With the object store on, all file data counts as
  * used, and a PiB as free while the store takes data; but not in ROLE_KEEP_ALL.
+ * The data of the default window counts as free.
  */
 struct holders_space space_of_node(const struct space_deps *deps,
 				   struct kv *kv);
+
+bool space_is_witness(const struct space_deps *deps);
+
+/* The size of this node's disk for chunks; 0: it is out. */
+uint64_t space_chunk_disk_bytes(const struct space_deps *deps);
+
+/* The object store has the data, and this node only a cache of it. */
+bool space_is_cache(const struct space_deps *deps, struct kv *kv);
+
+/* The bytes on this node's disks that only the default window keeps. */
+uint64_t space_window_bytes(const struct space_deps *deps, struct kv *kv);
+
+/* What can be written before the next data node is full: without the object
+ * store, and before the default window has given way. */
+uint64_t space_least_room_bytes(const struct space_deps *deps);
 
 /* The figures of df: the data that a writer can store now, through any node. */
 struct holders_space space_now(const struct space_deps *deps, struct kv *kv);

@@ -1,4 +1,5 @@
-/* Removes one undo point at a time, until enough chunks wait for deletion. */
+/* Shortens the default window, and then removes one undo point at a time, until
+ * enough chunks wait for deletion. */
 #include "storaged/server/undo_room.h"
 
 #include <string.h>
@@ -8,8 +9,10 @@
 #include "common/os/log.h"
 #include "common/undo_point.h"
 #include "common/units.h"
+#include "storaged/core/snapshot/history.h"
 #include "storaged/data/chunk_gc.h"
 #include "storaged/log/submit.h"
+#include "storaged/server/snapshot_sizes.h"
 #include "storaged/store/state.h"
 
 #define REFUSING_NS (2 * NS_PER_SEC)
@@ -35,7 +38,8 @@ static void on_done(void *ctx, enum rfs_err err,
 	struct undo_room *room = ctx;
 
 	room->is_submitting = false;
-	if (err == RFS_ERR_OK && result->op == COMMAND_END_SESSION)
+	if (err == RFS_ERR_OK && (result->op == COMMAND_END_SESSION ||
+				  result->op == COMMAND_THIN_WINDOW))
 		advance(room);
 }
 
@@ -107,8 +111,23 @@ static bool find_oldest(struct kv *kv, struct moment *oldest)
 	return oldest->ts_ns != INT64_MAX;
 }
 
-/* All nodes see a point end, whichever node has removed it. */
-static void observe(struct undo_room *room, bool has_points, bool is_reaping)
+/* How long a writer may hope for room after the last thing has ended that could
+ * free some; 0: there is no such thing. Parts of chunks wait for compaction. */
+static int64_t hope_ns(struct undo_room *room, struct kv *kv)
+{
+	if (moment_after(kv, KEY_EXPIRING, 0)) {
+		room->points_raw_ns = clock_raw_ns() + EXTENDING_NS;
+		return HOPING_NS;
+	}
+	if (window_room_hope_bytes(room->space, kv) == 0)
+		return 0;
+	return snapshot_sizes_of_window(room->space->sizes, kv).partial_bytes
+		       ? HOPING_NS
+		       : FREEING_NS;
+}
+
+/* All nodes see a moment end, whichever node has removed it. */
+static void observe(struct undo_room *room, int64_t hope_ns, bool is_reaping)
 {
 	const struct config *config = room->space->rt->config;
 	const int64_t now_ns = clock_raw_ns();
@@ -116,8 +135,9 @@ static void observe(struct undo_room *room, bool has_points, bool is_reaping)
 	if (chunk_gc_waiting_bytes(room->chunk_gc) >
 	    MAX(room->lack_bytes, config->storage.reserve_bytes / 4))
 		room->freeing_raw_ns = now_ns + FREEING_NS;
-	if (has_points) {
-		room->hoping_raw_ns = now_ns + HOPING_NS;
+	if (hope_ns > 0) {
+		room->hoping_raw_ns =
+			MAX(room->hoping_raw_ns, now_ns + hope_ns);
 		room->extending_raw_ns = now_ns + EXTENDING_NS;
 	} else if (lasts(room->hoping_raw_ns) &&
 		   lasts(room->extending_raw_ns) &&
@@ -127,43 +147,67 @@ static void observe(struct undo_room *room, bool has_points, bool is_reaping)
 	}
 }
 
-/* A point that is newer than a full disk has not filled it. Only a writer ends
- * such a point, so restores can be undone while a minority stays full. */
-static bool must_end_one(struct undo_room *room, struct kv *kv)
+static bool needs_more(struct undo_room *room)
 {
-	const bool has_writer = lasts(room->refusing_raw_ns);
-
-	if (!has_writer && !*room->space->disk_full) {
+	if (!lasts(room->refusing_raw_ns) && !*room->space->disk_full) {
 		room->sparing_raw_ns = clock_raw_ns() + SPARING_NS;
 		room->lack_bytes = 0;
 		return false;
 	}
-	if (lasts(room->freeing_raw_ns) && lasts(room->sparing_raw_ns))
-		return false;
-	return find_oldest(kv, &room->oldest) &&
-	       (has_writer || room->oldest.index < room->roomy_index);
+	return !lasts(room->freeing_raw_ns) || !lasts(room->sparing_raw_ns);
 }
 
-/* Only further entries free the chunks of a point that has ended. */
+/* A point that is newer than a full disk has not filled it. Only a writer ends
+ * such a point, so restores can be undone while a minority stays full. */
+static bool must_end_one(struct undo_room *room, struct kv *kv)
+{
+	return find_oldest(kv, &room->oldest) &&
+	       (lasts(room->refusing_raw_ns) ||
+		room->oldest.index < room->roomy_index);
+}
+
+/* False: the next step is the removal of room->oldest, or there is none. Only
+ * further entries free the chunks of a moment that has ended. The window shares
+ * data with the undo points, so it goes before them however small it is. */
+static bool find_command(struct undo_room *room, struct kv *kv, bool ends_point,
+			 struct command *command)
+{
+	struct meta meta;
+
+	if (meta_load(kv, &meta) != RFS_ERR_OK || !history_is_default(&meta))
+		return ends_point && moment_after(kv, KEY_ENDED, 0) != 0;
+	command->op = COMMAND_THIN_WINDOW;
+	if (history_is_clearing(kv, &meta))
+		return true;
+	command->offset = (uint64_t)thinning_shortened_ns(kv, &meta);
+	/* Other changes may give the window a new past at any time. */
+	if (thinning_is_last(kv, &meta) && lasts(room->emptied_raw_ns))
+		return false;
+	if (!thinning_has_past(kv, &meta))
+		return false;
+	if (thinning_is_last(kv, &meta))
+		room->emptied_raw_ns = clock_raw_ns() + PAUSING_NS;
+	return true;
+}
+
 static void advance(struct undo_room *room)
 {
-	static const struct command noop = {.op = COMMAND_NOOP};
+	struct command command = {.op = COMMAND_NOOP};
 	struct kv kv;
 
 	if (state_begin_read(room->space->state, &kv) != RFS_ERR_OK)
 		return;
-	const bool is_reaping = moment_after(&kv, KEY_ENDED, 0) != 0;
-
-	observe(room, moment_after(&kv, KEY_EXPIRING, 0) != 0, is_reaping);
-	const bool acts = !room->is_submitting && must_end_one(room, &kv);
+	observe(room, hope_ns(room, &kv), moment_after(&kv, KEY_ENDED, 0) != 0);
+	const bool acts = !room->is_submitting && needs_more(room);
+	const bool ends_point = acts && must_end_one(room, &kv);
+	const bool submits =
+		acts && find_command(room, &kv, ends_point, &command);
 
 	state_end_read(room->space->state, &kv);
-	if (!acts)
-		return;
-	room->is_submitting = true;
-	if (is_reaping)
-		submit_command(room->submit, &noop, on_done, room);
-	else
+	room->is_submitting |= submits || ends_point;
+	if (submits)
+		submit_command(room->submit, &command, on_done, room);
+	else if (ends_point)
 		remove_oldest(room, "a disk is full");
 }
 
@@ -176,7 +220,19 @@ static bool keep_waiting(struct undo_room *room)
 	return room->refusing_raw_ns != 0;
 }
 
-/* False: not even an empty disk has so many bytes. */
+/* The figures of df lack the window's data on a full disk, and data that no
+ * count has seen yet. */
+static bool window_may_cover(const struct undo_room *room, struct kv *kv,
+			     uint64_t bytes, uint64_t free_bytes)
+{
+	const struct snapshot_sizes_window window =
+		snapshot_sizes_of_window(room->space->sizes, kv);
+
+	return bytes <= MAX(free_bytes, window.bytes) + window.uncounted_bytes +
+				chunk_gc_waiting_bytes(room->chunk_gc);
+}
+
+/* False: nothing that could end would free so many bytes. */
 static bool note_lack(struct undo_room *room, uint64_t bytes)
 {
 	struct kv kv;
@@ -184,9 +240,13 @@ static bool note_lack(struct undo_room *room, uint64_t bytes)
 	if (state_begin_read(room->space->state, &kv) != RFS_ERR_OK)
 		return false;
 	const struct holders_space space = space_now(room->space, &kv);
+	const bool may_fit =
+		lasts(room->points_raw_ns) ||
+		moment_after(&kv, KEY_EXPIRING, 0) ||
+		window_may_cover(room, &kv, bytes, space.free_bytes);
 
 	state_end_read(room->space->state, &kv);
-	if (bytes > space.total_bytes)
+	if (!may_fit || bytes > space.total_bytes)
 		return false;
 	room->lack_bytes = bytes - MIN(bytes, space.free_bytes);
 	return true;
@@ -204,6 +264,8 @@ bool undo_room_delays_data(struct undo_room *room)
 {
 	const struct space_deps *space = room->space;
 
+	if (window_room_delays_data(room->window))
+		return true;
 	if (!lasts(room->refusing_raw_ns))
 		return false;
 	return peer_space_is_short(space->peers, UINT64_MAX, *space->disk_full)

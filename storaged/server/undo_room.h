@@ -1,5 +1,6 @@
 /* Ends undo points early: when disks are full, or when their owner has too many
- * (STORAGE.md, V10 and V11).
+ * (STORAGE.md, V10 and V11). On full disks, the default window goes first, from
+ * its oldest part on (V13).
  *
  * Free space is no part of the replicated state. So the node that lacks room
  * removes a point as root would, in a short session of its own. Writers get
@@ -9,12 +10,13 @@
 #define RAFTFS_STORAGED_SERVER_UNDO_ROOM_H
 
 #include "storaged/core/snapshot/moment.h"
-#include "storaged/server/space.h"
+#include "storaged/server/window_room.h"
 
 struct undo_room {
 	const struct space_deps *space;
 	struct submit *submit;
 	struct chunk_gc *chunk_gc;
+	struct window_room *window;
 
 	/* The rest is zero at first. */
 	bool is_submitting;
@@ -30,10 +32,12 @@ struct undo_room {
 	int64_t sparing_raw_ns;	  /* that space can spare the next point */
 	int64_t hoping_raw_ns;	  /* writers wait */
 	int64_t extending_raw_ns; /* space on its way prolongs their wait */
+	int64_t points_raw_ns;	/* the space of an undo point may still come */
+	int64_t emptied_raw_ns; /* the default window was just emptied */
 };
 
-/* A change has found no room. True: undo points may free some, so the writer
- * must try again. command may be NULL. */
+/* A change has found no room. True: undo points or the default window may
+ * free some, so the writer must try again. command may be NULL. */
 bool undo_room_make(struct undo_room *room, const struct command *command);
 
 /* True: the writer must try again, without an upload. Each failed upload would

@@ -42,6 +42,7 @@
 #include "storaged/status/pagestatus.h"
 #include "storaged/status/schedulestatus.h"
 #include "storaged/status/tree_usage.h"
+#include "storaged/server/snapshot_sizes.h"
 #include "storaged/store/chunks.h"
 #include "storaged/store/disk.h"
 #include "storaged/store/packs.h"
@@ -68,7 +69,7 @@ static void fill_peers(const struct control_peers *peers)
 	}
 }
 
-static void fill_roles(const struct control_deps *deps, struct kv *kv)
+static void fill_roles(const struct control_deps *deps)
 {
 	static DistributedFs__MemberRole roles[CONFIG_NODES_MAX];
 	static DistributedFs__MemberRole *list[CONFIG_NODES_MAX];
@@ -89,14 +90,26 @@ static void fill_roles(const struct control_deps *deps, struct kv *kv)
 		if (member->node.role != ROLE_DATA)
 			status.n_roles = members->count;
 	}
-	const struct holders_space space = space_of_node(deps->data.space, kv);
-
 	status.roles = status.plain_members = list;
 	status.n_plain_members = members->count - status.n_roles;
+}
+
+/* The data of the default window counts as free. */
+static void fill_space(const struct control_data *data, struct kv *kv)
+{
+	const struct holders_space space = space_of_node(data->space, kv);
+
+	disk_usage_report(data->disk_usage, kv, &status);
 	status.peer_has_chunk_dir =
-		peer_space_has_chunk_dir(deps->data.space->peers);
+		peer_space_has_chunk_dir(data->space->peers);
 	status.capacity_bytes = space.total_bytes;
 	status.available_bytes = space.free_bytes;
+	status.chunk_disk_bytes = space_chunk_disk_bytes(data->space);
+	status.window_bytes =
+		snapshot_sizes_of_window(data->space->sizes, kv).bytes;
+	if (status.chunk_disk != NULL && status.chunk_disk->data_dir[0] != '\0')
+		status.chunk_disk->room_bytes +=
+			space_window_bytes(data->space, kv);
 }
 
 static void fill_links(const struct control_peers *peers)
@@ -145,7 +158,6 @@ static void fill_data(const struct control_data *data, bool is_witness)
 	status.read_errors = sectors_bad_count();
 	status.failed_syncs = packs.failed_syncs;
 	status.disk_full = *data->disk_full;
-	disk_usage_report(data->disk_usage, &status);
 	status.chunks_missing = backfill_missing(data->backfill);
 	status.compacting = compactor_has_work(data->compactor);
 	status.keeps_freed = chunk_gc_is_held(data->chunk_gc);
@@ -311,7 +323,8 @@ static enum rfs_err answer(const struct control_deps *deps,
 		if (request->copies != NULL)
 			status.applied_index = state_applied(deps->state);
 		status.files_lacking = missing_files(deps->data.missing, &kv);
-		fill_roles(deps, &kv);
+		fill_roles(deps);
+		fill_space(&deps->data, &kv);
 		mutestatus_fill(&kv, &status);
 		schedulestatus_fill(&kv, &status);
 		reply->storage = &status;

@@ -12,6 +12,7 @@
 #include "storaged/data/backfill.h"
 #include "storaged/data/cache.h"
 #include "storaged/reserve.h"
+#include "storaged/server/space.h"
 #include "storaged/store/disk.h"
 #include "storaged/store/packs.h"
 #include "storaged/store/state.h"
@@ -85,6 +86,7 @@ static void save(struct disk_usage *usage)
 struct amounts {
 	const struct disks_entry *disk;
 	uint64_t used, available, evictable, reserve;
+	uint64_t window; /* what only the default window keeps */
 };
 
 static bool store_is_away(const struct store_probe *probe)
@@ -96,7 +98,8 @@ static bool store_is_away(const struct store_probe *probe)
 static uint64_t remaining(const struct amounts *amounts)
 {
 	const uint64_t room =
-		amounts->available + MIN(amounts->evictable, amounts->used);
+		amounts->available +
+		MIN(amounts->evictable + amounts->window, amounts->used);
 
 	return room - MIN(room, amounts->reserve);
 }
@@ -134,7 +137,7 @@ static void take(struct disk_usage *usage, enum growth_kind kind,
 		const double size =
 			(double)(disks[i].used + disks[i].available);
 
-		used += disks[i].used;
+		used += disks[i].used - MIN(disks[i].used, disks[i].window);
 		if (size > 0 &&
 		    (double)remaining(&disks[i]) / size < least_share) {
 			worst = &disks[i];
@@ -154,7 +157,7 @@ static void take(struct disk_usage *usage, enum growth_kind kind,
 	supply->disk = name_disk(usage, kind, worst->disk);
 }
 
-static bool measure(struct disk_usage *usage)
+static bool measure(struct disk_usage *usage, struct kv *kv)
 {
 	const struct disk_usage_deps *deps = &usage->deps;
 	const struct disks *disks = state_disks(deps->state);
@@ -186,6 +189,8 @@ static bool measure(struct disk_usage *usage)
 			/* As in disk_free_bytes(). */
 			.reserve = reserve_bytes / MIB,
 		};
+		if (disk == disks_of_chunks(disks))
+			bytes[i].window = space_window_bytes(deps->space, kv);
 		if (store_is_away(deps->store_probe))
 			continue;
 		/* The other disks have only the small part of the cache. */
@@ -204,6 +209,9 @@ static bool measure(struct disk_usage *usage)
 
 void disk_usage_tick(struct disk_usage *usage)
 {
+	struct state *state = usage->deps.space->state;
+	struct kv kv;
+
 	if (++usage->ticks % SAMPLE_TICKS != 0 || usage->is_saving)
 		return;
 	/* The log and the first copies of a new node are no growth. */
@@ -211,14 +219,19 @@ void disk_usage_tick(struct disk_usage *usage)
 	    (usage->ticks < SETTLE_TICKS ||
 	     !backfill_is_whole(usage->deps.backfill)))
 		return;
-	if (measure(usage) && growth_add(&usage->growth, &usage->now))
+	if (state_begin_read(state, &kv) != RFS_ERR_OK)
+		return;
+	const bool is_measured = measure(usage, &kv);
+
+	state_end_read(state, &kv);
+	if (is_measured && growth_add(&usage->growth, &usage->now))
 		save(usage);
 }
 
-void disk_usage_report(struct disk_usage *usage,
+void disk_usage_report(struct disk_usage *usage, struct kv *kv,
 		       DistributedFs__StorageStatus *status)
 {
-	if (!measure(usage))
+	if (!measure(usage, kv))
 		return;
 	status->disk_space = &usage->supplies[GROWTH_BYTES];
 	status->disk_inodes = &usage->supplies[GROWTH_INODES];

@@ -13,6 +13,8 @@
 
 struct disk_usage;
 
+struct kv;
+
 struct disk_usage_deps {
 	const struct runtime *rt;
 	struct work_pool *pool;
@@ -21,6 +23,7 @@ struct disk_usage_deps {
 	struct packs *packs;
 	const struct store_probe *store_probe;
 	const struct backfill *backfill;
+	const struct space_deps *space;
 	int dir_fd;
 };
 
@@ -34,7 +37,7 @@ void disk_usage_tick(struct disk_usage *usage);
 
 /* Sets disk_space and disk_inodes, if they are known. They are valid until the
  * next call. */
-void disk_usage_report(struct disk_usage *usage,
+void disk_usage_report(struct disk_usage *usage, struct kv *kv,
 		       DistributedFs__StorageStatus *status);
 
 #endif

@@ -1261,3 +1261,15 @@ void packs_usage(const struct packs *packs, struct packs_usage *usage)
 				     MIN(pack->hole_bytes, dead_bytes(pack));
 	}
 }
+
+/* Packs are compacted until at most a fifth of them is dead. */
+uint64_t packs_leaving_bytes(struct packs *packs)
+{
+	struct packs_usage usage;
+
+	packs_usage(packs, &usage);
+	const uint64_t staying = usage.live_bytes + usage.live_bytes / 4 +
+				 usage.records * packrecord_bytes(0);
+
+	return usage.file_bytes > staying ? usage.file_bytes - staying : 0;
+}

@@ -187,4 +187,7 @@ bool packs_want_sync(const struct packs *packs);
 
 void packs_usage(const struct packs *packs, struct packs_usage *usage);
 
+/* The bytes that the compaction of packs is about to free. */
+uint64_t packs_leaving_bytes(struct packs *packs);
+
 #endif

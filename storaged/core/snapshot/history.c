@@ -463,20 +463,18 @@ enum rfs_err history_forget(struct apply *a)
 	return RFS_ERR_OK;
 }
 
-/* The moment before this one answers for its times from now on. So that moment
- * must know when the tree first changed, or it would be called exact (V14). */
-static void thin_out(struct apply *a, int64_t ts_ns)
+/* The older moment answers for the times of this one from now on. So it must
+ * know when the tree first changed, or it would be called exact (V14). */
+static bool thin_out(struct apply *a, int64_t older_ns, int64_t ts_ns)
 {
 	struct moment moment, older;
 
-	if (ts_ns <= 0 || !moment_is_in(a->kv, KEY_WINDOW, ts_ns) ||
-	    !moment_after(a->kv, KEY_WINDOW, ts_ns) ||
+	if (older_ns < a->meta.history.since_ns ||
+	    !moment_is_in(a->kv, KEY_WINDOW, older_ns) ||
 	    moment_load(a->kv, ts_ns, &moment) != RFS_ERR_OK ||
 	    !history_may_thin(&a->meta, &moment) ||
-	    moment_up_to(a->kv, ts_ns - 1, &older) != RFS_ERR_OK ||
-	    older.ts_ns < a->meta.history.since_ns ||
-	    !moment_is_in(a->kv, KEY_WINDOW, older.ts_ns))
-		return;
+	    moment_load(a->kv, older_ns, &older) != RFS_ERR_OK)
+		return false;
 	if (!older.changed_ns)
 		older.changed_ns = moment.changed_ns;
 	if (older.unslewed_ns < moment.unslewed_ns)
@@ -484,6 +482,31 @@ static void thin_out(struct apply *a, int64_t ts_ns)
 	moment_save(a->kv, &older);
 	moment_leave(a->kv, KEY_WINDOW, ts_ns);
 	end_if_unused(a, &moment);
+	return true;
+}
+
+static bool follows(struct apply *a, int64_t older_ns, int64_t ts_ns)
+{
+	return ts_ns > 0 && older_ns >= a->meta.history.since_ns - 1 &&
+	       moment_after(a->kv, KEY_WINDOW, older_ns) == ts_ns;
+}
+
+/* Another node may have thinned the window since the item was chosen. Two
+ * neighbours can each be dispensable, but not both (V14). */
+static bool take_item(struct apply *a, struct reader *r)
+{
+	const int64_t older_ns = (int64_t)reader_u64le(r);
+	const int64_t ts_ns = (int64_t)reader_u64le(r);
+	const int64_t newer_ns = (int64_t)reader_u64le(r);
+
+	if (!follows(a, older_ns ? older_ns : a->meta.history.since_ns - 1,
+		     ts_ns) ||
+	    !follows(a, ts_ns, newer_ns))
+		return false;
+	if (older_ns)
+		return thin_out(a, older_ns, ts_ns);
+	begin_at(a, newer_ns);
+	return true;
 }
 
 enum rfs_err history_thin_window(struct apply *a)
@@ -494,12 +517,30 @@ enum rfs_err history_thin_window(struct apply *a)
 		return RFS_ERR_OK;
 	reader_init(&r, a->command->data.data, a->command->data.bytes);
 	while (reader_left(&r) > 0)
-		thin_out(a, (int64_t)reader_u64le(&r));
+		a->result->value += take_item(a, &r);
 	begin_at(a, (int64_t)a->command->offset);
 	return RFS_ERR_OK;
 }
 
 /* --- questions --- */
+
+bool history_is_clearing(struct kv *kv, const struct meta *meta)
+{
+	const int64_t first_ns = moment_after(kv, KEY_WINDOW, 0);
+
+	return (first_ns && first_ns < meta->history.since_ns) ||
+	       moment_after(kv, KEY_ENDED, 0);
+}
+
+/* The default window ages only with entries that come for other reasons, so
+ * that an idle cluster writes nothing (V13). */
+static int64_t window_work_ns(struct kv *kv, const struct meta *meta)
+{
+	const int64_t end_ns =
+		leaves_ns(kv, meta, moment_after(kv, KEY_WINDOW, 0));
+
+	return history_is_default(meta) && end_ns > meta->ts_ns ? 0 : end_ns;
+}
 
 int64_t history_work_ns(struct kv *kv, const struct meta *meta)
 {
@@ -510,8 +551,7 @@ int64_t history_work_ns(struct kv *kv, const struct meta *meta)
 	if (ended_ns)
 		return ended_ns;
 	const int64_t undo_ns = moment_after(kv, KEY_EXPIRING, 0);
-	const int64_t window_ns =
-		leaves_ns(kv, meta, moment_after(kv, KEY_WINDOW, 0));
+	const int64_t window_ns = window_work_ns(kv, meta);
 
 	return undo_ns && (!window_ns || undo_ns < window_ns) ? undo_ns
 							      : window_ns;

@@ -84,6 +84,9 @@ enum rfs_err history_keep_quotas(struct apply *a);
 /* Call after the command: it may have stepped cluster time. */
 void history_follow_step(struct apply *a);
 
+/* Moments that have lost their place still keep records. */
+bool history_is_clearing(struct kv *kv, const struct meta *meta);
+
 /* An entry stamped after this time would find something to clear away. 0: none
  * would. */
 int64_t history_work_ns(struct kv *kv, const struct meta *meta);

@@ -200,6 +200,21 @@ enum rfs_err undo_seek_since(struct kv *kv, struct bytes from, int64_t ts_ns,
 	return RFS_ERR_FULL;
 }
 
+enum rfs_err undo_seek_at(struct kv *kv, struct bytes from, int64_t ts_ns,
+			  struct bytes *key)
+{
+	struct bytes found, value;
+	struct undo_key room;
+	const enum rfs_err err =
+		kv_seek(kv, list_key(&room, from, ts_ns), &found, &value);
+
+	if (err)
+		return err;
+	return key_is_named(found, KEY_UNDO_OF, (uint64_t)ts_ns, key)
+		       ? RFS_ERR_OK
+		       : RFS_ERR_NOENT;
+}
+
 /* --- extents --- */
 
 /* Leaves saved->ts_ns alone. NOENT: the key is of no extent. */

@@ -79,6 +79,11 @@ RFS_MUST_USE enum rfs_err undo_seek_since(struct kv *kv, struct bytes from,
 					  int64_t ts_ns, uint64_t moments_max,
 					  struct bytes *key);
 
+/* The lowest key from `from` on that has an undo record of exactly this time.
+ */
+RFS_MUST_USE enum rfs_err undo_seek_at(struct kv *kv, struct bytes from,
+				       int64_t ts_ns, struct bytes *key);
+
 /* The undo record of an extent. */
 struct undo_extent {
 	uint64_t map;

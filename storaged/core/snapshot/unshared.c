@@ -12,7 +12,8 @@
 #include "storaged/core/snapshot/undo.h"
 
 /* An owner is the stamp of a snapshot or undo point, or one of these. */
-#define SHARED INT64_C(-1) /* the present, the window, or several moments */
+#define WINDOW INT64_C(-2) /* only moments without a name */
+#define SHARED INT64_C(-1) /* the present, or a named moment and another */
 #define NOBODY INT64_C(0)  /* only moments that have ended */
 
 struct use {
@@ -42,10 +43,24 @@ struct viewers {
 	bool ends_at_removal;	    /* the newer one */
 };
 
+struct named {
+	int64_t ts_ns;
+	uint64_t next_ino;
+};
+
 struct unshared {
-	enum { IN_PAST, IN_PRESENT, IN_REST } stage;
+	enum {
+		IN_SNAPSHOTS,
+		IN_UNDO_POINTS,
+		IN_PAST,
+		IN_PRESENT,
+		IN_REST
+	} stage;
 	struct undo_extent last; /* that was passed */
 	struct viewers viewers;
+	struct named *named; /* in the order of stamps, once all are there */
+	size_t named_count, named_capacity;
+	int64_t member_ns;   /* the last one that was read of a set of them */
 	struct table chunks; /* with uses still to come */
 	struct table sums;
 	uint32_t use_count, uses_max;
@@ -209,6 +224,69 @@ static struct chunk *add_chunk(struct unshared *u, uint64_t id,
 	return NULL;
 }
 
+/* --- moments with a name --- */
+
+static int named_order(const void *left, const void *right)
+{
+	const struct named *a = left, *b = right;
+
+	return (a->ts_ns > b->ts_ns) - (a->ts_ns < b->ts_ns);
+}
+
+static void add_named(struct unshared *u, const struct moment *moment)
+{
+	if (u->named_count == u->named_capacity) {
+		const size_t capacity = 2 * u->named_capacity + 8;
+		struct named *grown =
+			realloc(u->named, capacity * sizeof(*grown));
+
+		u->lacks_memory |= grown == NULL;
+		if (grown == NULL)
+			return;
+		u->named = grown;
+		u->named_capacity = capacity;
+	}
+	u->named[u->named_count++] =
+		(struct named){moment->ts_ns, moment->next_ino};
+}
+
+static void step_in_named(struct unshared *u, struct kv *kv)
+{
+	const bool is_last = u->stage == IN_UNDO_POINTS;
+	const enum key_kind set = is_last ? KEY_EXPIRING : KEY_NAMED;
+	struct moment moment;
+
+	for (uint32_t i = 0; i < UNSHARED_STEP_RECORDS; i++) {
+		u->member_ns = moment_after(kv, set, u->member_ns);
+		if (!u->member_ns)
+			break;
+		if (moment_of_member(kv, set, u->member_ns, &moment) ==
+		    RFS_ERR_OK)
+			add_named(u, &moment);
+	}
+	if (u->member_ns)
+		return;
+	u->stage = is_last ? IN_PAST : IN_UNDO_POINTS;
+	if (is_last && u->named_count > 0)
+		qsort(u->named, u->named_count, sizeof(*u->named), named_order);
+}
+
+/* The newest one up to the stamp; all zero: there is none. */
+static struct named named_up_to(const struct unshared *u, int64_t ts_ns)
+{
+	size_t low = 0, high = u->named_count;
+
+	while (low < high) {
+		const size_t middle = low + (high - low) / 2;
+
+		if (u->named[middle].ts_ns <= ts_ns)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return low > 0 ? u->named[low - 1] : (struct named){0, 0};
+}
+
 /* --- the past --- */
 
 static void find_viewers(struct viewers *v, struct kv *kv, int64_t until_ns)
@@ -239,6 +317,11 @@ static int64_t owner_of(struct unshared *u, struct kv *kv,
 		find_viewers(v, kv, saved->ts_ns);
 	if (!shows(&v->newer, saved->map, after_ns))
 		return NOBODY;
+	const struct named named = named_up_to(u, saved->ts_ns);
+
+	if (!v->newer.name[0] &&
+	    (named.ts_ns <= after_ns || saved->map >= named.next_ino))
+		return WINDOW;
 	return v->ends_at_removal && !shows(&v->older, saved->map, after_ns)
 		       ? v->newer.ts_ns
 		       : SHARED;
@@ -322,6 +405,12 @@ static void step_in_rest(struct unshared *u, struct kv *kv)
 
 enum rfs_err unshared_step(struct unshared *u, struct kv *kv)
 {
+	if (u->stage == IN_SNAPSHOTS)
+		step_in_named(u, kv);
+	if (u->stage == IN_UNDO_POINTS)
+		step_in_named(u, kv);
+	if (u->stage < IN_PAST)
+		return kv->failed ? kv->failed : RFS_ERR_BUSY;
 	if (u->stage == IN_PAST) {
 		step_in_past(u, kv);
 	} else if (table_count(&u->chunks) == 0) {
@@ -342,6 +431,11 @@ uint64_t unshared_bytes(const struct unshared *u, int64_t ts_ns)
 	const struct sum *sum = table_find(&u->sums, (uint64_t)ts_ns);
 
 	return sum != NULL ? sum->bytes : 0;
+}
+
+uint64_t unshared_window_bytes(const struct unshared *u)
+{
+	return unshared_bytes(u, WINDOW);
 }
 
 bool unshared_is_estimate(const struct unshared *u)
@@ -370,5 +464,6 @@ void unshared_free(struct unshared *u)
 	while (table_count(&u->sums) > 0)
 		free(table_shift(&u->sums));
 	table_fini(&u->sums);
+	free(u->named);
 	free(u);
 }

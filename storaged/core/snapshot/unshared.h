@@ -1,5 +1,5 @@
 /* Counts for each snapshot the bytes that nothing else shows: its removal alone
- * would free them.
+ * would free them. The moments without a name count together, as the window.
  *
  * No record leads from a chunk to its extents, but a chunk knows their number.
  * So one walk passes the undo records of extents, and then as many present
@@ -29,6 +29,8 @@ RFS_MUST_USE enum rfs_err unshared_step(struct unshared *u, struct kv *kv);
 
 /* Of the snapshot with this stamp. */
 uint64_t unshared_bytes(const struct unshared *u, int64_t ts_ns);
+
+uint64_t unshared_window_bytes(const struct unshared *u);
 
 /* It took a sample, or has noticed a change of a chunk. */
 bool unshared_is_estimate(const struct unshared *u);

@@ -607,5 +607,7 @@ int report_space(int fd, struct statvfs *space)
 				  .f_blocks = TOTAL_BLOCKS};
 	if (!volume || volume->low_until_ns <= task_current()->world->now_ns)
 		space->f_bavail = TOTAL_BLOCKS / 2;
+	if (volume && volume->small_bytes)
+		space->f_blocks = volume->small_bytes / BLOCK_BYTES;
 	return 0;
 }

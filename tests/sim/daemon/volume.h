@@ -25,6 +25,7 @@ struct volume {
 	int64_t slow_ns;       /* added to the mean time of jobs */
 	int64_t low_until_ns;  /* less than storage.reserve is free */
 	int64_t full_until_ns; /* no file can grow */
+	uint64_t small_bytes;  /* its reported size, for limits; 0: the usual */
 	bool fails_sync;       /* the next one, with EIO */
 	bool had_errors;       /* a call failed, or a record decayed */
 	/* Applied when a full disk last blocked checkpoints (D17). */

@@ -15,6 +15,8 @@
 	X(FILE_GARBLINGS, "uploads garbled beside a blocked peer", true)       \
 	X(FILE_RELOCATIONS, "files compacted with their past", false)          \
 	X(FILE_COMPACTIONS, "files compacted amid faults", false)              \
+	X(WINDOW_THINNED, "entries that thinned the default window", false)    \
+	X(WINDOW_SHORTENED, "entries that cut off its oldest part", false)     \
 	X(OBJECT_CHUNKS, "chunks found in the object store", false)            \
 	X(OBJECTS_ABANDONED, "uploads of objects abandoned", false)            \
 	X(OBJECTS_DELETED, "deletions of objects checked", false)              \

@@ -232,6 +232,8 @@ struct fs_op fsdraw_read_after(struct world *world, const struct fs_op *change)
 	case FS_SNAPSHOT:
 	case FS_REMOVE_SNAPSHOT:
 	case FS_UNDO_POINT:
+	case FS_SET_WINDOW:
+	case FS_DEFAULT_WINDOW:
 		op.kind = FS_FIND_SNAPSHOT;
 		break;
 	case FS_RENAME:

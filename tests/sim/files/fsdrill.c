@@ -27,7 +27,7 @@ static void on_done(void *ctx, const struct fs_op *op, bool succeeded)
 	((struct fsdrill *)ctx)->has_succeeded = succeeded;
 }
 
-static void call(struct fsdrill *drill, const struct fs_op *op)
+void fsdrill_call(struct fsdrill *drill, const struct fs_op *op)
 {
 	struct world *world = drill->world;
 	struct fsclient_plan plan = {.stays = true,
@@ -54,7 +54,7 @@ bool fsdrill_has_written(struct fsdrill *drill)
 	drill->write = fsdraw_put(world, fsorder_present(drill->order), bytes);
 	drill->write_index = world->facts->committed_last;
 	drill->write_ns = world->now_ns;
-	call(drill, &drill->write);
+	fsdrill_call(drill, &drill->write);
 	return false;
 }
 
@@ -68,7 +68,7 @@ void fsdrill_read(struct fsdrill *drill)
 				 .ino = dir->names[drill->write.name],
 				 .length = FSDRAW_WHOLE};
 
-	call(drill, &op);
+	fsdrill_call(drill, &op);
 }
 
 bool fsdrill_advance(struct fsdrill *drill, const struct fsdrill_step *steps,

@@ -31,6 +31,9 @@ void fsdrill_init(struct fsdrill *drill, struct fsorder *order,
 bool fsdrill_advance(struct fsdrill *drill, const struct fsdrill_step *steps,
 		     void *ctx);
 
+/* Begins an operation on any of the nodes; the client must not be busy. */
+void fsdrill_call(struct fsdrill *drill, const struct fs_op *op);
+
 /* Writes large data until one write has succeeded. */
 bool fsdrill_has_written(struct fsdrill *drill);
 

@@ -15,6 +15,7 @@
 #include "tests/sim/files/fsobjects.h"
 #include "tests/sim/files/fsoutage.h"
 #include "tests/sim/files/fsroles.h"
+#include "tests/sim/files/fswindow.h"
 
 #define USERS	 4
 #define QUIET_NS (18 * NS_PER_SEC)
@@ -44,6 +45,7 @@ struct fsload {
 	struct fsmembers *members;
 	struct fsoutage *outage; /* these two: only with roles */
 	struct fsdisks *disks;
+	struct fswindow *window; /* NULL: this run has no window */
 	struct user users[USERS];
 	struct probe probes[SIM_NODES_MAX];
 	int64_t think_ns, calm_ns, inspected_ns;
@@ -87,7 +89,9 @@ static void on_user_wakes(void *ctx)
 		return;
 	const struct fs_tree *tree = fsorder_present(load->order);
 
-	if (!only_reads(load) && world_chance(world, 0.5))
+	if (load->window && world_chance(world, 0.01))
+		op = fswindow_draw(world);
+	else if (!only_reads(load) && world_chance(world, 0.5))
 		op = fsdraw_change(world, tree);
 	else if (load->has_changed && world_chance(world, 0.5))
 		op = fsdraw_read_after(world, &load->last_change);
@@ -135,6 +139,9 @@ static void *start(struct world *world)
 		load->outage = fsoutage_new(load->order);
 		load->disks = fsdisks_new(world, load->order);
 	}
+	if (world->options.scenario == SCENARIO_FILES &&
+	    !world->options.has_roles && world_chance(world, 0.5))
+		load->window = fswindow_new(load->order);
 	load->has_quiet_spells = world_chance(world, 0.5);
 	load->think_ns = world_between(world, 300, 900) * NS_PER_MS;
 	for (uint32_t i = 0; i < USERS; i++) {
@@ -240,6 +247,8 @@ static bool drill(struct world *world, void *ctx)
 {
 	struct fsload *load = ctx;
 
+	if (load->window)
+		return fswindow_advance(load->window);
 	return !world->options.has_roles ||
 	       (fsoutage_advance(load->outage) && fsdisks_advance(load->disks));
 }

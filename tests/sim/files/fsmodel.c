@@ -340,7 +340,8 @@ const struct fs_tree *fsmodel_change(const struct fs_tree *tree,
 			c.tree->inodes[c.tree->count++] = tree->inodes[i];
 	if (op->kind == FS_SNAPSHOT || op->kind == FS_REMOVE_SNAPSHOT)
 		err = change_snapshot(&c);
-	else if (op->kind == FS_UNDO_POINT)
+	else if (op->kind == FS_UNDO_POINT || op->kind == FS_SET_WINDOW ||
+		 op->kind == FS_DEFAULT_WINDOW)
 		err = RFS_ERR_OK; /* it must leave no trace (V10) */
 	else if (op->kind == FS_CLONE)
 		err = clone_file(&c);

@@ -38,6 +38,8 @@ enum fs_kind {
 	FS_SNAPSHOT,	    /* [name] */
 	FS_REMOVE_SNAPSHOT, /* [name] */
 	FS_UNDO_POINT,	    /* [length: its life in ns] */
+	FS_SET_WINDOW,	    /* [length offset: its step] */
+	FS_DEFAULT_WINDOW,  /* [length offset] */
 	/* Reads. Their ino may be a number of the past: common/pastino.h. */
 	FS_LOOKUP,	  /* [ino name] */
 	FS_GETATTR,	  /* [ino] */

@@ -8,7 +8,7 @@
 #include "common/clone_list.h"
 #include "common/pastino.h"
 #include "common/undo_point.h"
-#include "storaged/core/snapshot/moment.h"
+#include "storaged/core/snapshot/history.h"
 #include "tests/sim/facts.h"
 #include "tests/sim/files/fswire.h"
 #include "tests/sim/replica.h"
@@ -25,6 +25,8 @@ struct fsorder {
 	struct world *world;
 	struct fschunks *chunks;
 	struct replica replica;
+	struct meta before;    /* the entry that is being followed */
+	uint64_t window_index; /* of the last entry that set the window */
 	uint32_t seen; /* the newest version of any finished operation */
 	uint32_t version_count, change_count, session_count;
 	const struct fs_tree *versions[CALLS_MAX + 1];
@@ -137,8 +139,43 @@ static bool check_yielding(struct fsorder *order, const struct command *command)
 			world_violate(order->world, 0, "undo-oldest-first",
 				      "%s is removed before %s", name,
 				      other.name);
+	if (history_is_default(&order->before) && index > order->window_index &&
+	    moment_load(&kv,
+			moment_after(&kv, KEY_WINDOW,
+				     order->before.history.since_ns - 1),
+			&other) == RFS_ERR_OK &&
+	    other.index + 1 < index)
+		world_violate(order->world, 0, "window-first",
+			      "%s is removed while the window reaches back to "
+			      "entry %" PRIu64,
+			      name, other.index);
 	replica_end_read(&order->replica);
 	return true;
+}
+
+static void follow_window(struct fsorder *order, struct kv *kv,
+			  const struct command *command,
+			  const struct machine_result *result)
+{
+	const struct meta before = order->before;
+
+	CHECK(meta_load(kv, &order->before) == RFS_ERR_OK);
+	if (command->op == COMMAND_SET_WINDOW ||
+	    command->op == COMMAND_DEFAULT_WINDOW)
+		order->window_index = order->replica.applied;
+	if (command->op != COMMAND_THIN_WINDOW)
+		return;
+	const bool has_shortened =
+		before.history.since_ns != order->before.history.since_ns;
+
+	if (result->value > 0)
+		world_cover(order->world, COVER_WINDOW_THINNED);
+	else if (has_shortened)
+		world_cover(order->world, COVER_WINDOW_SHORTENED);
+	if (!history_is_default(&before) && (result->value || has_shortened))
+		world_violate(order->world, 0, "window-of-admin",
+			      "entry %" PRIu64 " takes moments from it",
+			      order->replica.applied);
 }
 
 static void follow(struct fsorder *order, const struct fact *fact)
@@ -170,6 +207,7 @@ static void follow(struct fsorder *order, const struct fact *fact)
 			(struct session){fact->index, command.node, false};
 	}
 	replica_begin_read(&order->replica, &kv);
+	follow_window(order, &kv, &command, &result);
 	fschunks_applied(order->chunks, &kv, fact->index, &command, &result,
 			 &effects);
 	fschunks_note_uploads(order->chunks, &kv, &command, &result);

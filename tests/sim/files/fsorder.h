@@ -15,6 +15,8 @@
  *  file-exactly-once     a change takes effect at one entry
  *  false-refusal         a change that was answered "did not happen" never does
  *  undo-oldest-first     a node that lacks room removes the oldest undo point
+ *  window-first          and only when the default window shows nothing older
+ *  window-of-admin       no node thins a window that an administrator has set
  *  own-session           a new session was made for this request, and is given
  *                        to no other
  */

@@ -32,6 +32,9 @@ static const struct {
 	[FS_REMOVE_SNAPSHOT] = {"remove-snapshot", OP(REMOVE_SNAPSHOT), true,
 				false},
 	[FS_UNDO_POINT] = {"undo-point", OP(UNDO_POINT), false, false},
+	[FS_SET_WINDOW] = {"set-window", OP(SET_WINDOW), false, false},
+	[FS_DEFAULT_WINDOW] = {"default-window", OP(DEFAULT_WINDOW), false,
+			       false},
 	[FS_LOOKUP] = {"lookup", OP(LOOKUP), true, true},
 	[FS_GETATTR] = {"getattr", OP(GETATTR), false, true},
 	[FS_READDIR] = {"readdir", OP(READDIR), false, false},
@@ -82,7 +85,8 @@ void fswire_encode(const struct fs_op *op, struct fswire_request *request)
 	if (op->kind == FS_RENAME)
 		message->target_name = field(fswire_name(op->other_name));
 	if (op->kind == FS_READ || op->kind == FS_PUNCH ||
-	    op->kind == FS_COPY || op->kind == FS_UNDO_POINT)
+	    op->kind == FS_COPY || op->kind == FS_UNDO_POINT ||
+	    op->kind == FS_SET_WINDOW || op->kind == FS_DEFAULT_WINDOW)
 		message->length = op->length;
 	if (op->kind == FS_PUNCH)
 		message->flags = FALLOC_FL_KEEP_SIZE | FALLOC_FL_PUNCH_HOLE;

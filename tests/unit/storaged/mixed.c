@@ -505,20 +505,26 @@ static void draw_other(struct mixed *m, struct command *c)
 	}
 }
 
-/* Any moments of the window, and stamps that are none. */
+/* Any moments of the window, some with wrong neighbours. */
 static void draw_thinning(struct mixed *m, struct command *c)
 {
 	struct kv kv = testfs_begin_read(m->fs);
 	struct writer w;
-	int64_t ts_ns = 0;
+	int64_t older_ns = 0, ts_ns = moment_after(&kv, KEY_WINDOW, 0);
 
-	writer_init(&w, m->data, 16 * sizeof(ts_ns));
-	for (int i = 0; i < 16; i++) {
-		ts_ns = moment_after(&kv, KEY_WINDOW, ts_ns);
-		if (below(m, 2))
-			writer_u64le(&w, (uint64_t)ts_ns + !below(m, 8));
-		if (!below(m, 32))
+	writer_init(&w, m->data, 8 * COMMAND_THINNED_BYTES);
+	for (int i = 0; i < 8; i++) {
+		const int64_t newer_ns = moment_after(&kv, KEY_WINDOW, ts_ns);
+
+		if (one_in(m, 2)) {
+			writer_u64le(&w, (uint64_t)older_ns + one_in(m, 8));
+			writer_u64le(&w, (uint64_t)ts_ns);
+			writer_u64le(&w, (uint64_t)newer_ns);
+		}
+		if (one_in(m, 32))
 			c->offset = below(m, 4) ? (uint64_t)ts_ns : INT64_MAX;
+		older_ns = ts_ns;
+		ts_ns = newer_ns;
 	}
 	testfs_end_read(m->fs);
 	c->data = (struct bytes){m->data, writer_bytes(&w)};

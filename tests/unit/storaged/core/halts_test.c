@@ -170,11 +170,18 @@ static void remove_names(struct mixed *m, uint64_t dir)
 
 		if (is_dir)
 			remove_names(m, inode.ino);
-		assert_int_equal(
-			testfs_remove(m->fs,
-				      is_dir ? COMMAND_RMDIR : COMMAND_UNLINK,
-				      dir, drawn_names[i]),
-			RFS_ERR_OK);
+		const enum command_op op =
+			is_dir ? COMMAND_RMDIR : COMMAND_UNLINK;
+		enum rfs_err err =
+			testfs_remove(m->fs, op, dir, drawn_names[i]);
+
+		/* A delegation can outlive its session. It breaks when it
+		 * stays silent after this recall. */
+		if (err == RFS_ERR_HELD) {
+			m->fs->ts_ns += DELEGATIONS_SILENCE_NS + 1;
+			err = testfs_remove(m->fs, op, dir, drawn_names[i]);
+		}
+		assert_int_equal(err, RFS_ERR_OK);
 	}
 }
 

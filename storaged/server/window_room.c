@@ -1,0 +1,297 @@
+/* Compares the window with its limits, and runs thinning.h in short slices. */
+#include "storaged/server/window_room.h"
+
+#include <sys/param.h>
+
+#include "common/os/clock.h"
+#include "common/units.h"
+#include "storaged/core/snapshot/history.h"
+#include "storaged/data/chunk_gc.h"
+#include "storaged/log/submit.h"
+#include "storaged/server/snapshot_sizes.h"
+#include "storaged/store/disk.h"
+#include "storaged/store/packs.h"
+#include "storaged/reserve.h"
+#include "storaged/store/state.h"
+
+/* The window's data may take a fifth of the disk for chunks. Its records may
+ * take a hundredth of data_dir's disk: the state's file never shrinks. */
+#define DATA_SHARE	  5u
+#define RECORDS_SHARE	  100u
+#define RECORDS_MAX_BYTES GIB
+#define MOMENT_BYTES	  200u /* the records of a moment itself */
+#define RECORD_COPIES	  4u   /* the state, its base, and room for the next */
+
+/* The window leaves a twentieth of a disk free, beyond the reserve. On a small
+ * disk it leaves more, because a writer fills that within a second. */
+#define MARGIN_SHARE	   20u
+#define SMALL_MARGIN_SHARE 8u
+#define SMALL_MARGIN_BYTES GIB
+/* Writes that are under way when the others begin to wait must still fit. */
+#define DELAY_BELOW_BYTES (256 * MIB)
+#define DELAY_SHARE	  6u
+/* Within that margin, the window may still have an eighth of the free space. */
+#define REST_SHARE  8u
+#define WORTH_BYTES (256 * KIB) /* no writer waits for less */
+
+#define SLICE_NS   NS_PER_MS
+#define PAUSE_SEC  0.002
+#define JUDGED_NS  (2 * NS_PER_MS)
+#define PRESSED_NS NS_PER_SEC
+#define GIVING_NS  (10 * NS_PER_SEC) /* for a checkpoint, and the deletion */
+
+static void advance(struct window_room *room);
+
+static bool lasts(int64_t until_raw_ns)
+{
+	return clock_raw_ns() < until_raw_ns;
+}
+
+/* --- sizes --- */
+
+static uint64_t least_disk_bytes(const struct space_deps *space)
+{
+	const uint64_t own_bytes =
+		space_is_witness(space) ? 0 : space_chunk_disk_bytes(space);
+	const uint64_t others_bytes = peer_space_least_disk_bytes(space->peers);
+
+	return own_bytes > 0 ? MIN(own_bytes, others_bytes) : others_bytes;
+}
+
+uint64_t window_room_limit_bytes(const struct space_deps *space)
+{
+	const uint64_t bytes = least_disk_bytes(space);
+
+	return bytes == UINT64_MAX ? 0 : bytes / DATA_SHARE;
+}
+
+static uint64_t margin_of(uint64_t disk_bytes)
+{
+	return MAX(disk_bytes / MARGIN_SHARE,
+		   MIN(disk_bytes / SMALL_MARGIN_SHARE, SMALL_MARGIN_BYTES));
+}
+
+/* Below this room, writers wait while the window gives way. */
+static uint64_t nearly_full_bytes(const struct space_deps *space)
+{
+	return MIN(least_disk_bytes(space) / DELAY_SHARE, DELAY_BELOW_BYTES);
+}
+
+static uint64_t record_bytes(const struct meta *meta)
+{
+	const struct meta_history *history = &meta->history;
+
+	return history->record_bytes +
+	       MOMENT_BYTES * (history->moment_count - history->snapshot_count);
+}
+
+uint64_t window_room_hope_bytes(const struct space_deps *space, struct kv *kv)
+{
+	struct meta meta;
+
+	if (meta_load(kv, &meta) != RFS_ERR_OK || !history_is_default(&meta) ||
+	    !thinning_has_past(kv, &meta))
+		return 0;
+	const struct snapshot_sizes_window window =
+		snapshot_sizes_of_window(space->sizes, kv);
+	const uint64_t bytes = window.bytes + window.uncounted_bytes +
+			       RECORD_COPIES * record_bytes(&meta);
+
+	return bytes >= WORTH_BYTES ? bytes : 0;
+}
+
+static uint64_t coming_bytes(const struct window_room *room)
+{
+	return chunk_gc_waiting_bytes(room->chunk_gc) +
+	       packs_leaving_bytes(room->packs);
+}
+
+/* --- the decision --- */
+
+/* Thinning goes on a little below a limit, so that it is rare. The leader
+ * begins first, so that usually one node does the work. */
+static uint64_t lowered(const struct window_room *room, uint64_t limit_bytes)
+{
+	const uint64_t sixteenths = room->is_thinning ? 14 : 16 - room->leads;
+
+	return limit_bytes / 16 * sixteenths;
+}
+
+static bool exceeds_limit(const struct window_room *room, struct kv *kv,
+			  const struct meta *meta)
+{
+	const struct space_deps *space = room->space;
+	const uint64_t state_disk_bytes =
+		disk_total_bytes(state_dir_fd(space->state));
+	const uint64_t limit_bytes = window_room_limit_bytes(space);
+
+	if (record_bytes(meta) >
+	    lowered(room,
+		    MIN(state_disk_bytes / RECORDS_SHARE, RECORDS_MAX_BYTES)))
+		return true;
+	return limit_bytes > 0 &&
+	       snapshot_sizes_of_window(space->sizes, kv).bytes >
+		       lowered(room, limit_bytes);
+}
+
+static bool takes_room(const struct window_room *room, struct kv *kv,
+		       uint64_t room_bytes, uint64_t margin_bytes)
+{
+	const uint64_t soon_bytes = room_bytes + coming_bytes(room);
+
+	return lowered(room, soon_bytes) < margin_bytes &&
+	       window_room_hope_bytes(room->space, kv) >
+		       soon_bytes / REST_SHARE;
+}
+
+/* With an object store, the cache fills the margin, and gives way by itself. */
+static bool is_in_the_way(const struct window_room *room, struct kv *kv)
+{
+	const struct space_deps *space = room->space;
+	const struct reserve own =
+		reserve_on_fullest(space->state, space->rt->config);
+
+	if (space_is_cache(space, kv))
+		return false;
+	return takes_room(room, kv, own.room_bytes,
+			  margin_of(disk_total_bytes(own.disk->fd))) ||
+	       (lasts(room->pressed_raw_ns) &&
+		takes_room(room, kv, space_least_room_bytes(space),
+			   nearly_full_bytes(space) * 5 / 4));
+}
+
+/* --- thinning --- */
+
+static void on_applied(void *ctx, enum rfs_err err,
+		       const struct machine_result *result)
+{
+	struct window_room *room = ctx;
+
+	room->is_submitting = false;
+	if (err != RFS_ERR_OK) {
+		room->is_thinning = false;
+		return;
+	}
+	if (room->has_chosen)
+		thinning_applied(&room->thinning, result->value);
+	if (room->is_thinning)
+		advance(room);
+}
+
+static void on_slice(struct ev_loop *loop, struct ev_timer *timer, int events)
+{
+	(void)loop;
+	(void)events;
+	advance(timer->data);
+}
+
+static void pause_briefly(struct window_room *room)
+{
+	struct ev_loop *loop = room->space->rt->loop;
+
+	/* The pause must also follow a slice that waited for a disk. */
+	ev_now_update(loop);
+	ev_timer_init(&room->next_slice, on_slice, PAUSE_SEC, 0.);
+	room->next_slice.data = room;
+	ev_timer_start(loop, &room->next_slice);
+}
+
+static void judge(struct window_room *room, struct kv *kv,
+		  const struct meta *meta)
+{
+	room->is_default = history_is_default(meta);
+	const bool may_thin = room->is_default && thinning_has_past(kv, meta);
+	const bool gives_way = may_thin && is_in_the_way(room, kv);
+	const bool must_thin =
+		gives_way || (may_thin && exceeds_limit(room, kv, meta));
+
+	room->gives_way = gives_way;
+	if (gives_way)
+		room->giving_raw_ns = clock_raw_ns() + GIVING_NS;
+	if (must_thin && !room->is_thinning)
+		room->thinning = (struct thinning){
+			.much_bytes =
+				window_room_limit_bytes(room->space) / KIB};
+	room->is_thinning = must_thin;
+}
+
+/* False: there is no command yet. */
+static bool choose(struct window_room *room, struct kv *kv,
+		   const struct meta *meta, struct command *command)
+{
+	const int64_t until_raw_ns = clock_raw_ns() + SLICE_NS;
+	enum thinning_result result;
+
+	*command = (struct command){.op = COMMAND_THIN_WINDOW};
+	/* Only further entries free what the ended moments have kept. */
+	room->has_chosen = false;
+	if (history_is_clearing(kv, meta))
+		return true;
+	do
+		result = thinning_step(&room->thinning, kv, meta);
+	while (result == THINNING_BUSY && !kv->failed && lasts(until_raw_ns));
+	room->has_chosen = result == THINNING_CHOSEN;
+	if (room->has_chosen)
+		*command = thinning_command(&room->thinning);
+	if (result == THINNING_LAST) {
+		/* Writers make a new past at once; the next tick judges it. */
+		command->offset = (uint64_t)thinning_shortened_ns(kv, meta);
+		room->is_thinning = false;
+	}
+	return result != THINNING_BUSY && !kv->failed;
+}
+
+static void advance(struct window_room *room)
+{
+	struct state *state = room->space->state;
+	struct command command;
+	struct meta meta;
+	struct kv kv;
+
+	if (room->is_submitting || ev_is_active(&room->next_slice) ||
+	    state_begin_read(state, &kv) != RFS_ERR_OK)
+		return;
+	if (meta_load(&kv, &meta) == RFS_ERR_OK)
+		judge(room, &kv, &meta);
+	room->is_submitting = room->is_thinning && !kv.failed &&
+			      choose(room, &kv, &meta, &command);
+	room->is_thinning &= !kv.failed;
+	state_end_read(state, &kv);
+	if (room->is_submitting)
+		submit_command(room->submit, &command, on_applied, room);
+	else if (room->is_thinning)
+		pause_briefly(room);
+}
+
+void window_room_tick(struct window_room *room, bool leads)
+{
+	room->leads = leads;
+	if (!space_is_witness(room->space))
+		snapshot_sizes_tick(room->space->sizes);
+	advance(room);
+}
+
+void window_room_stop(struct window_room *room)
+{
+	if (room->space != NULL)
+		ev_timer_stop(room->space->rt->loop, &room->next_slice);
+}
+
+bool window_room_delays_data(struct window_room *room)
+{
+	const struct space_deps *space = room->space;
+
+	if (!room->is_default || lasts(room->judged_raw_ns))
+		return room->is_default && room->delays_data;
+	room->judged_raw_ns = clock_raw_ns() + JUDGED_NS;
+	room->delays_data = false;
+	if (space_least_room_bytes(space) >= nearly_full_bytes(space))
+		return false;
+	room->pressed_raw_ns = clock_raw_ns() + PRESSED_NS;
+	advance(room);
+	room->delays_data =
+		lasts(room->giving_raw_ns) &&
+		(room->gives_way ||
+		 coming_bytes(room) >= nearly_full_bytes(space) / REST_SHARE);
+	return room->delays_data;
+}
