@@ -50,7 +50,8 @@ next_step
 rm slow/{1,x/3} repo/.git/index.lock && mv moves/old moves/new && mv moves/dir moves/dir2 && mv moves/leaves left &&
 	sql db/closed 'insert into t values(2)' || exit 1
 next_step
-rm -r slow/{2,x} live/{again,gone} db/crashed-wal || exit 1
+# A step may have ended between the checkpoint and the removal of the WAL, which would then still match.
+touch db/closed && rm -r slow/{2,x} live/{again,gone} db/crashed-wal || exit 1
 next_step
 rm -r tree slow live/sub up moves repo full/* web/{by-*,site/by-bind} home/ann/{mine,note} shared/* \
 	links/b db many drop/private && echo new >live/again && echo new >exists && chmod 750 live || exit 1
