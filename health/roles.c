@@ -236,7 +236,7 @@ static void find_stopped_writes(const struct collect_nodes *nodes,
 	const DistributedFs__StorageStatus *newest = newest_of(nodes);
 	const struct holders holders =
 		holders_of(newest->roles, newest->n_roles);
-	uint32_t take_small = holders.excused, take_large = holders.excused;
+	uint32_t take_small = holders.excused, take_large = take_small;
 	uint32_t running = 0;
 
 	for (size_t i = 0; i < MIN(newest->n_roles, HOLDERS_MAX); i++) {

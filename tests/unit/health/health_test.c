@@ -1380,10 +1380,11 @@ static void a_lag_is_judged_by_the_time_to_catch_up(void **state)
 {
 	struct verdict verdict;
 	struct scene s;
-	DistributedFs__RaftPeer *third = &s.peer[1][0];
 
 	(void)state;
 	draw_witness(&s);
+	DistributedFs__RaftPeer *third = &s.peer[1][0];
+
 	s.stores[0].applied_index = s.stores[2].applied_index = 1;
 	third->lag_ns = 4 * NS_PER_SEC;
 	expect_none(&s);
