@@ -6,10 +6,12 @@
 #include <string.h>
 
 #include "common/check.h"
+#include "common/os/log.h"
 #include "common/pastino.h"
 #include "common/units.h"
 #include "proto/file_op.h"
 #include "proto/schedules.h"
+#include "storaged/core/record/dirent.h"
 #include "storaged/core/session/hold_dirs.h"
 #include "storaged/core/session/hold_terms.h"
 #include "storaged/data/cache.h"
@@ -33,6 +35,9 @@
 #include "storaged/server/backup_view.h"
 #include "storaged/server/who.h"
 #include "storaged/store/state.h"
+
+/* Counting a larger directory would hold up the other requests. */
+#define COUNTED_NAMES_MAX 32768u
 
 #define STALE_MAX_MS	60000u
 #define MAP_EXTENTS_MAX 4096u
@@ -213,6 +218,38 @@ static bool lists_held(struct request *request, struct kv *kv,
 	return false;
 }
 
+static bool count_name(void *ctx, uint64_t dir, struct bytes name, uint64_t ino)
+{
+	(void)dir;
+	(void)name;
+	(void)ino;
+	++*(uint64_t *)ctx;
+	return true;
+}
+
+/* A damaged page of the state can hide records without breaking a checksum, so
+ * the names are compared with the directory's own count. This precedes the
+ * first reply, because a client would resume after a repair and keep the gap.
+ * listed_count: all names, if the first reply holds them; else NULL. */
+static enum rfs_err verify_name_count(struct kv *kv, uint64_t ino,
+				      const uint32_t *listed_count)
+{
+	struct dirent_scan scan = {.only_dir = ino, .dir = ino};
+	uint64_t count = listed_count ? *listed_count : 0;
+	struct inode dir;
+	const enum rfs_err err = query_getattr(kv, ino, &dir);
+
+	if (err != RFS_ERR_OK || dir.size_bytes > COUNTED_NAMES_MAX)
+		return err;
+	if (!listed_count)
+		dirent_scan(kv, &scan, count_name, &count);
+	if (kv->failed || count == dir.size_bytes)
+		return kv->failed;
+	log_error("state: damaged: directory %ju has %ju names instead of %ju",
+		  (uintmax_t)ino, (uintmax_t)count, (uintmax_t)dir.size_bytes);
+	return kv_corrupt(kv);
+}
+
 /* past: what kv belongs to, or NULL. */
 static enum rfs_err look_dir(struct request *request, struct kv *kv,
 			     uint64_t index, const struct past *past)
@@ -237,6 +274,9 @@ static enum rfs_err look_dir(struct request *request, struct kv *kv,
 	if (err == RFS_ERR_OK && request->message->view == 0 && !past &&
 	    lists_held(request, kv, &listing))
 		err = RFS_ERR_BUSY;
+	if (err == RFS_ERR_OK && !past && asked->cookie < QUERY_COOKIE_FIRST)
+		err = verify_name_count(kv, asked->ino,
+					end ? &listing.count : NULL);
 	if (err == RFS_ERR_OK) {
 		if (searches)
 			give_tickets(request, &listing);

@@ -598,6 +598,24 @@ void lmdbkv_on_busy(struct lmdbkv *env, void (*busy)(void *ctx), void *ctx)
 	env->busy_ctx = ctx;
 }
 
+/* Only this process writes the file, so its pages cannot outgrow the map. */
+static enum rfs_err verify_head(struct lmdbkv *env)
+{
+	MDB_envinfo info;
+
+	mdb_env_info(env->env, &info);
+	if (info.me_last_pgno < info.me_mapsize / lmdbkv_pages(env).page_bytes)
+		return RFS_ERR_OK;
+	return damaged(&env->read, "its head counts too many pages");
+}
+
+static enum rfs_err begin_failed(struct lmdbkv *env, int code)
+{
+	const enum rfs_err err = verify_head(env);
+
+	return err ? err : failed(code, "begin");
+}
+
 static int begin_read(struct lmdbkv *env)
 {
 	struct lmdb_txn *t = &env->read;
@@ -621,7 +639,7 @@ enum rfs_err lmdbkv_begin_read(struct lmdbkv *env, struct kv *kv)
 		drop_cursors(&env->read);
 		mdb_txn_abort(env->read.txn);
 		env->read.txn = NULL;
-		return failed(code, "begin");
+		return begin_failed(env, code);
 	}
 	env->reading = true;
 	*kv = (struct kv){ .ops = &read_ops, .txn = &env->read };
@@ -657,7 +675,7 @@ enum rfs_err lmdbkv_begin_write(struct lmdbkv *env, struct kv *kv)
 	int code = mdb_txn_begin(env->env, NULL, 0, &env->write.txn);
 	if (code != MDB_SUCCESS) {
 		env->write.txn = NULL;
-		return failed(code, "begin");
+		return begin_failed(env, code);
 	}
 	*kv = (struct kv){.ops = &writeback_ops, .txn = env->memory};
 	return RFS_ERR_OK;
@@ -787,6 +805,9 @@ enum rfs_err lmdbkv_make_room(struct lmdbkv *env, uint64_t spare_bytes)
 
 	if (lmdbkv_has_room(env, spare_bytes))
 		return RFS_ERR_OK;
+	/* LMDB would try to map all those pages, and be left without a map. */
+	if (verify_head(env) != RFS_ERR_OK)
+		return RFS_ERR_CORRUPT;
 	CHECK(env->pin_count == 0);
 	mdb_env_info(env->env, &info);
 	uint64_t wanted = info.me_mapsize + info.me_mapsize / 2 +
@@ -851,7 +872,7 @@ enum rfs_err lmdbkv_pin(struct lmdbkv *env, struct lmdbkv_pin *pin)
 	int code = mdb_txn_begin(env->env, NULL, MDB_RDONLY, &pin->txn);
 
 	if (code != MDB_SUCCESS)
-		return failed(code, "begin");
+		return begin_failed(env, code);
 	/* A lost write may have left the file at an earlier commit. */
 	mdb_env_info(env->env, &info);
 	if (info.me_last_txnid != mdb_txn_id(pin->txn)) {

@@ -211,7 +211,10 @@ static enum rfs_err try_file(int fd, const char *path, const char *spare_path)
 	struct stat st = {.st_size = 0};
 	char memory_path[32];
 
-	(void)fstat(fd, &st);
+	if (fstat(fd, &st) == 0 && st.st_size == 0) {
+		log_error("state: %s is damaged: it is empty", path);
+		return RFS_ERR_CORRUPT;
+	}
 	const uint64_t bytes = (uint64_t)st.st_size;
 	const bool is_on_disk =
 		bytes > IN_MEMORY_BYTES && disk_free_bytes(fd) > 3 * bytes;

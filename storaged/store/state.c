@@ -743,10 +743,15 @@ bool state_went_back(const struct state *state)
 
 enum rfs_err state_begin_read(struct state *state, struct kv *kv)
 {
-	if (!state->txn_open)
-		return lmdbkv_begin_read(state->env, kv);
-	lmdbkv_read_written(state->env, kv);
-	return RFS_ERR_OK;
+	if (state->txn_open) {
+		lmdbkv_read_written(state->env, kv);
+		return RFS_ERR_OK;
+	}
+	const enum rfs_err err = lmdbkv_begin_read(state->env, kv);
+
+	if (err == RFS_ERR_CORRUPT && state->events->damaged)
+		state->events->damaged(state->ctx);
+	return err;
 }
 
 void state_end_read(struct state *state, struct kv *kv)

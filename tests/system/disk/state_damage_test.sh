@@ -73,6 +73,29 @@ done
 [ "$(rfs "$victim" cat /tree/dir0/file-number-140)" = "content of file 140" ] &&
 	wait_until 20 has_all_names
 ok "the reader of a damaged name waits for the repair, and gets no error" $?
+
+# Each leaf page with such names then counts one record less. All checksums stay right.
+hide_names() { # prefix
+	python3 - "$state" "$1" <<-'EOF'
+		import struct, sys
+		with open(sys.argv[1], 'r+b', buffering=0) as f:
+		    data = f.read()
+		    for at in range(0, len(data), 4096):
+		        flags, lower = struct.unpack_from('HH', data, at + 10)
+		        if flags == 2 and data[at:at + 4096].count(sys.argv[2].encode()) > 20:
+		            f.seek(at + 12)
+		            f.write(struct.pack('H', lower - 2))
+	EOF
+}
+has_names() { [ "$(grep -aoE "$1[0-9]+" "$state" | sort -u | wc -l)" -ge "$2" ]; } # prefix count
+# The larger listing needs several replies.
+for count in 200 2100; do
+	mkdir "$W/$count" && (cd "$W/$count" && seq -f "of-$count-%g" "$count" | xargs touch) &&
+		rfs 1 put -r "$W/$count" "/$count" >/dev/null && wait_until 20 has_names "of-$count-" "$count" &&
+		hide_names "of-$count-" && [ "$(rfs "$victim" ls "/$count" | wc -l)" = "$count" ]
+	ok "a listing of $count names lacks none, although damaged pages hide some" $?
+done
+
 before=$(rebuilds)
 flip 300
 everywhere "300 bits flipped in the running n$victim"

@@ -473,6 +473,22 @@ static void a_lost_commit_gets_no_pin(void **state)
 	assert_int_equal(lmdbkv_pin(f->env, &pin), RFS_ERR_CORRUPT);
 }
 
+static void a_damaged_head_is_no_lack_of_memory(void **state)
+{
+	struct fixture *f = *state;
+	struct lmdbkv_pin pin;
+	uint8_t head[2 * PAGE];
+	struct kv kv;
+
+	memset(head, 0x11, sizeof(head));
+	write_at(f, head, sizeof(head), 0);
+	assert_int_equal(lmdbkv_make_room(f->env, 64 * MIB), RFS_ERR_CORRUPT);
+	assert_int_equal(lmdbkv_begin_read(f->env, &kv), RFS_ERR_CORRUPT);
+	assert_int_equal(lmdbkv_begin_write(f->env, &kv), RFS_ERR_CORRUPT);
+	assert_int_equal(lmdbkv_pin(f->env, &pin), RFS_ERR_CORRUPT);
+	assert_true(lmdbkv_is_damaged(f->env));
+}
+
 /* --- sound files --- */
 
 static bool write_more(void *ctx)
@@ -584,6 +600,7 @@ int main(void)
 		SCAN_TEST(a_page_with_the_number_of_another_is_found),
 		SCAN_TEST(a_page_in_the_place_of_another_misleads_no_read),
 		SCAN_TEST(a_lost_commit_gets_no_pin),
+		SCAN_TEST(a_damaged_head_is_no_lack_of_memory),
 		SCAN_TEST(a_check_keeps_its_version_while_commits_go_on),
 		SCAN_TEST(no_sound_history_is_called_damage),
 	};
