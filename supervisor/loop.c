@@ -27,6 +27,7 @@
 #include "common/units.h"
 #include "proto/sockets.h"
 #include "supervisor/children.h"
+#include "supervisor/crashes.h"
 #include "supervisor/handouts.h"
 #include "supervisor/hangup.h"
 #include "supervisor/members.h"
@@ -388,6 +389,8 @@ int supervisor_run(const struct config *config, const struct node_key *key,
 		return EXIT_FAILURE;
 	}
 	watch(&supervisor);
+	/* Every node has a raftd, and one fault is enough. */
+	crashes_recall(&supervisor.children[ORDER_RAFTD]);
 	for (int i = 0; i < ORDER_CHILDREN; i++) {
 		if (supervisor_wants(&supervisor, (enum order_child)i))
 			children_step(&supervisor.children[i],

@@ -11,6 +11,7 @@
 #include "common/os/process.h"
 #include "common/units.h"
 #include "supervisor/children.h"
+#include "supervisor/crashes.h"
 #include "supervisor/handouts.h"
 #include "supervisor/hangup.h"
 #include "supervisor/members.h"
@@ -117,6 +118,7 @@ static bool needs_new_raftd(const struct config *a, const struct config *b)
  * not wanted any more stops. */
 static void follow_config(struct supervisor *supervisor)
 {
+	crashes_forget();
 	for (int i = 0; i < ORDER_CHILDREN; i++) {
 		struct child *child = &supervisor->children[i];
 

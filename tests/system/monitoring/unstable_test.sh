@@ -17,7 +17,7 @@ writes_until_failed() { echo x | rfs 1 put - /x; [ ! -e "$W/n3/fail" ]; }
 thrice() { "$@" && "$@" && "$@"; }
 
 world 3
-prefix[3]="env LD_PRELOAD=$B/failsync.so FAILSYNC_FILE=$W/n3/fail"
+prefix[3]="env LD_PRELOAD=$B/failsync.so FAILSYNC_FILE=$W/n3/fail RAFTFS_LAST_END=$W/n3/last-end"
 start 1 2 3
 wait_until 60 all_say ^healthy && wait_until 20 serving && make_leader 1
 ok "the cluster is healthy" $?
@@ -40,6 +40,19 @@ ok "so have the metrics" $?
 
 status_says 1 'systemctl reload raftfs' && kill -HUP "${supervisor_pid[3]}" && wait_until 20 all_say ^healthy
 ok "the advised reload ends the fault" $?
+
+# Does what systemd does when the supervisor of n3 has ended.
+restart_after() { # result status
+	local command
+	command=$(sed -n 's/\$\$/$/g; s/^ExecStopPost=-//p' contrib/systemd/raftfs.service)
+	crash 3
+	SERVICE_RESULT=$1 EXIT_STATUS=$2 RAFTFS_LAST_END=$W/n3/last-end sh -c "$command" && start 3 && wait_until 20 serving
+}
+restart_after signal KILL && restart_after oom-kill KILL && restart_after watchdog ABRT &&
+	wait_until 10 all_say "n3: raftd keeps dying, 3 times lately; last: its supervisor died (ABRT, from systemd's watchdog)"
+ok "a supervisor that systemd restarts again and again is the same fault" $?
+restart_after success 0 && restart_after core-dump SEGV && wait_until 20 all_say ^healthy
+ok "a restart by an administrator ends that series" $?
 
 echo 'supervisor { restarts_window = 3s }' >>"$W/n3/raftfs.conf" && kill -HUP "${supervisor_pid[3]}" &&
 	thrice ends storaged signal storaged SEGV && wait_until 10 grep 'storaged dies again and again' "$W/n3/log" &&

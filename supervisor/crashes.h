@@ -1,0 +1,20 @@
+/* Counts the crashes of earlier supervisors, which systemd has restarted.
+ *
+ * After each end of the service, its unit writes "$SERVICE_RESULT $EXIT_STATUS"
+ * to the file $RAFTFS_LAST_END. The next supervisor adds the time of a crash to
+ * $RAFTFS_LAST_END.times. Both files must vanish at a reboot. Without that
+ * variable, the functions do nothing.
+ */
+#ifndef RAFTFS_SUPERVISOR_CRASHES_H
+#define RAFTFS_SUPERVISOR_CRASHES_H
+
+#include "supervisor/supervisor.h"
+
+/* Notes each crash as a failure of that child, which has died with its
+ * supervisor. To be called once, before the child starts. */
+void crashes_recall(struct child *child);
+
+/* The crashes so far do not count for later supervisors. */
+void crashes_forget(void);
+
+#endif
