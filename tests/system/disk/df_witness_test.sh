@@ -25,6 +25,8 @@ has_back() { for_each has_room 1 2 3 && figures_agree '' && ((shown_mib > 90)); 
 rm "$W"/m1/fill* && wait_until 60 has_back && head -c 50M /dev/urandom >"$W/old" && rfs 1 put "$W/old" /old &&
 	wait_until 60 all_say ^healthy
 ok "the space comes back" $?
+# A chunk of /old. The refused write may have left an older chunk that no file needs.
+hidden=$(find "$W/n1/data/storaged/chunks" -name '*.chunk' -newer "$W/old" | sort | head -n 1)
 
 refuses 'has room for .*, and must fetch' on 1 members role n3 data && on 1 members | grep -q 'n3 .*witness'
 ok "a witness without room for all data does not become a data node" $?
@@ -39,7 +41,6 @@ on 1 members role n2 keep-all --force >/dev/null && on 1 members | grep -q 'n2 .
 ok "--force changes its role all the same" $?
 
 # The new node cannot finish while the only copy of an old chunk is hidden.
-hidden=$(find "$W/n1/data/storaged/chunks" -name '*.chunk' | sort | head -n 1)
 on 1 members replace n2 n4 --config "$W/n4/raftfs.conf" --no-wait >/dev/null && mv "$hidden" "$W/n1/data/hidden"
 ok "the replacement begins" $?
 start 4
