@@ -86,15 +86,17 @@ static bool has_more_room(const struct holders_space *a,
 					      : a->total_bytes > b->total_bytes;
 }
 
-/* The data voter with the least room that a majority cannot do without. Among
- * full ones the size decides, so that the choice stays when they fill up. */
+/* The data voter with the least room that a majority cannot do without. A
+ * witness does not count here, because it holds no old data. Among full voters
+ * the size decides, so that the choice stays when they fill up. */
 static const struct holders_space *
 find_needed(const struct holders *holders, const struct holders_space *members,
 	    uint32_t count)
 {
-	const uint32_t voters = holders->voters | holders->voters_before;
+	const uint32_t voters = (holders->voters | holders->voters_before) &
+				~holders->witnesses;
 	const struct holders_space *needed = NULL;
-	uint32_t set = holders->witnesses;
+	uint32_t set = 0;
 
 	do {
 		uint32_t best = count;

@@ -23,6 +23,8 @@ bool checks_own_clone(struct findings *found);
 /* checks_disks.c: the disk and the data on it. */
 checks_of_node checks_lost_log, checks_disk, checks_storage, checks_disk_errors;
 checks_of_node checks_disk_room;
+/* In a cluster without witnesses, no majority has a chunk_dir that works. */
+bool checks_too_few_chunk_disks(const struct findings *found);
 void checks_advise_lost_log(const struct findings *found,
 			    struct verdict_fault *fault, const char *name);
 

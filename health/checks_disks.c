@@ -84,6 +84,25 @@ static void warn_of_failing_reads(const struct findings *found,
 				"data without a reachable copy wait or fail";
 }
 
+bool checks_too_few_chunk_disks(const struct findings *found)
+{
+	uint32_t out_count = 0;
+
+	/* With a witness, roles_find_witnesses() tells of stopped writes. */
+	if (found->verdict->witnesses.count > 0)
+		return false;
+	for (size_t i = 0; i < found->nodes->count; i++) {
+		const struct collect_node *node = &found->nodes->node[i];
+		const DistributedFs__RaftStatus *raft = collect_raft(node);
+
+		out_count += raft != NULL && collect_storage(node) != NULL &&
+			     findings_is_member(found, collect_name(node)) &&
+			     strcmp(raft->standing, "learner") != 0 &&
+			     roles_lacks_chunk_disk(collect_storage(node));
+	}
+	return out_count > 0 && 2 * out_count >= found->size;
+}
+
 static void check_chunk_disk(struct findings *found, const char *name,
 			     const DistributedFs__StorageStatus *storage)
 {
@@ -94,6 +113,9 @@ static void check_chunk_disk(struct findings *found, const char *name,
 
 	SAY(fault->fault, "%s: %s", name, storage->chunk_disk->fault);
 	SAY(fault->next, "on %s, %s", name, storage->chunk_disk->next);
+	if (checks_too_few_chunk_disks(found))
+		fault->effect = "writers of large data get ENOSPC, because too "
+				"few nodes have their chunk_dir";
 	warn_of_failing_reads(found, fault);
 }
 
@@ -162,8 +184,9 @@ static void add_full_witness(struct findings *found, const char *name)
 			"writers get ENOSPC, because new data needs "
 			"room on a majority of the nodes; reading works");
 		SAY(fault->next,
-		    "repair the data node, or free space on %s; to go on with "
-		    "one copy: %s members one-copy on",
+		    "repair or replace the data node, or free space on %s; if "
+		    "its successor is added already, finish with \"members "
+		    "remove\"; to go on with one copy: %s members one-copy on",
 		    name, found->raftfs);
 		return;
 	}
@@ -221,7 +244,14 @@ void checks_disk(struct findings *found, const struct collect_node *node)
 		fault = findings_add(found, FAULT_DISK_FULL, name);
 		SAY(fault->fault, "%s: disk full", name);
 		fault->effect = effect_of_full(found);
-		if (storage != NULL && storage->full_dir[0] != '\0')
+		if (storage != NULL && storage->full_dir[0] != '\0' &&
+		    capacity_has_two_disks(storage))
+			SAY(fault->next,
+			    "free space on %s, in the file system of data_dir "
+			    "%s/%s",
+			    name, storage->chunk_disk->data_dir,
+			    storage->full_dir);
+		else if (storage != NULL && storage->full_dir[0] != '\0')
 			SAY(fault->next,
 			    "free space on %s, in the file system of "
 			    "data_dir/%s",

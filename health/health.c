@@ -321,6 +321,8 @@ static void find_least_room(const struct findings *found)
 		verdict->available_bytes = bytes;
 		SAY(verdict->fullest, "%s", collect_name(node));
 	}
+	if (checks_too_few_chunk_disks(found))
+		verdict->available_bytes = 0;
 }
 
 /* Scripts count the fields of the line, so new ones go last. */

@@ -305,8 +305,12 @@ void quotas_narrow(const struct request *request, struct kv *kv,
 					: 0;
 
 		reply->total_bytes = ledger.bytes_max;
-		if (left < reply->free_bytes)
+		/* df shows the size minus the free bytes as used. It would hide
+		 * a file system of size 0. */
+		if (left <= reply->free_bytes)
 			reply->free_bytes = left;
+		else if (ledger.bytes + reply->free_bytes > 0)
+			reply->total_bytes = ledger.bytes + reply->free_bytes;
 	}
 	reply->files = ledger.files;
 	reply->files_max = ledger.files_max;

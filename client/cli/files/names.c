@@ -13,6 +13,7 @@
 #include "client/cli/files/host_paths.h"
 #include "client/cli/target.h"
 #include "health/capacity.h"
+#include "health/roles.h"
 #include "health/store.h"
 #include "health/verdict.h"
 #include "common/output/json.h"
@@ -378,8 +379,12 @@ two_disks_of(const struct collect_node *node)
 static void print_short_disk(const struct collect_node *node)
 {
 	const DistributedFs__ChunkDiskStatus *disks = two_disks_of(node);
+	const DistributedFs__StorageStatus *storage = collect_storage(node);
 	char small[24], large[24];
 
+	if (storage != NULL && roles_lacks_chunk_disk(storage))
+		printf("%s: chunk_dir %s is out of use; see raftfs status\n",
+		       collect_name(node), storage->chunk_disk->dir);
 	if (disks == NULL)
 		return;
 	const bool is_data_dir = capacity_data_dir_is_short(disks);

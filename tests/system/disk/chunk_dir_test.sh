@@ -57,7 +57,7 @@ serves 2 dying
 ok "a node serves while its disk dies" $?
 expect_fault CHUNK_DISK_OUT n2
 says "touch $hdd/accept-disk" && serves 2 dead && on 1 members | grep -q 'n2.* voter' &&
-	on 2 df | grep -q '^300.0 MiB total' &&
+	on 2 df | grep -q '^300.0 MiB total' && on 2 df | grep -q "^n2: chunk_dir $hdd is out of use" &&
 	{ on 1 status nodes --json || :; } | jq -e 'any(.nodes[]; .chunk_dir_out and .free_bytes == null)' >/dev/null
 ok "it votes and serves without the disk, and status names the next command" $?
 stop_node 2 && umount "$hdd" && start 2 && says 'is not mounted' && wait_until 30 serves 2 bare && [ -z "$(ls -A "$hdd")" ]

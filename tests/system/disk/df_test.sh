@@ -26,7 +26,11 @@ empty() { # MiB that df must show again
 }
 has_back() { for_each has_room "${!supervisor_pid[@]}" && figures_agree '' && ((shown_mib >= $1)); }
 
-mkdir "$W/m1/q" && rfs 1 quota set /q bytes=30MiB >/dev/null && df_is_true 2 q && ((promised_mib == 30))
+mkdir "$W/m1/q" && rfs 1 quota set /q bytes=10GiB >/dev/null &&
+	rfs 1 df --json /q | jq -e '.free_bytes > 0 and .total_bytes == .free_bytes' >/dev/null &&
+	(($(df --output=used "$W/m1/q" | tail -n 1) == 0))
+ok "an empty directory uses nothing of a quota that exceeds the disks" $?
+rfs 1 quota set /q bytes=30MiB >/dev/null && df_is_true 2 q && ((promised_mib == 30))
 ok "below a quota" $?
 empty 80 && df_is_true 1 '' && ((promised_mib > 80))
 ok "the second largest disk counts, also for a writer on the smallest" $?

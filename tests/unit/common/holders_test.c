@@ -39,6 +39,8 @@ static void a_witness_adds_its_room_to_the_smaller_node(void **state)
 	(void)state;
 	assert_int_equal(space_of(two_and_witness, 100, 851, 30).free_bytes,
 			 130);
+	assert_int_equal(space_of(two_and_witness, 100, 851, 30).total_bytes,
+			 1030);
 	assert_int_equal(space_of(two_and_witness, 100, 110, 30).free_bytes,
 			 110);
 	assert_int_equal(space_of(two_and_witness, 0, 851, 0).free_bytes, 0);

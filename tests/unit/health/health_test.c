@@ -1272,6 +1272,42 @@ static void room_is_that_of_chunk_dir_without_its_reserve(void **state)
 	assert_int_equal(verdict.witnesses.available_bytes, 400);
 }
 
+static void no_room_is_shown_without_a_majority_of_chunk_dirs(void **state)
+{
+	DistributedFs__ChunkDiskStatus disk = {.fault = (char *)"I/O error",
+					       .next = (char *)""};
+	struct verdict verdict;
+	struct scene s;
+
+	(void)state;
+	draw(&s);
+	s.stores[1].free_bytes = s.stores[2].free_bytes = 400;
+	s.stores[0].chunk_disk = &disk;
+	health_check(&s.nodes, "", &verdict);
+	assert_int_equal(verdict.available_bytes, 400);
+	assert_null(strstr(verdict.faults[0].effect, "ENOSPC"));
+	s.stores[1].chunk_disk = &disk;
+	health_check(&s.nodes, "", &verdict);
+	assert_int_equal(verdict.available_bytes, 0);
+	assert_non_null(strstr(verdict.faults[0].effect, "ENOSPC"));
+}
+
+static void a_full_data_dir_is_named_by_its_path(void **state)
+{
+	DistributedFs__ChunkDiskStatus disks = {.fault = (char *)"",
+						.data_dir = (char *)"/ssd"};
+	struct verdict verdict;
+	struct scene s;
+
+	(void)state;
+	draw(&s);
+	s.stores[0].chunk_disk = &disks;
+	s.stores[0].disk_full = true;
+	s.stores[0].full_dir = (char *)"storaged";
+	expect_one(&s, FAULT_DISK_FULL, "n1", &verdict);
+	assert_non_null(strstr(verdict.faults[0].next, "/ssd/storaged"));
+}
+
 static void removals_are_promised_only_with_a_majority_of_logs(void **state)
 {
 	struct verdict verdict;
@@ -1457,6 +1493,7 @@ static void a_full_witness_explains_enospc_in_an_outage(void **state)
 			    "n3: the witness is full, and n1 is away");
 	assert_non_null(strstr(full->effect, "ENOSPC"));
 	assert_non_null(strstr(full->next, "raftfs members one-copy on"));
+	assert_non_null(strstr(full->next, "members remove"));
 	assert_null(fault_with(&verdict, FAULT_ONE_COPY));
 
 	member_roles[2].excused = true;
@@ -1635,6 +1672,9 @@ int main(void)
 		cmocka_unit_test(a_witness_is_not_the_capacity),
 		cmocka_unit_test(a_witness_that_is_heard_may_answer_late),
 		cmocka_unit_test(room_is_that_of_chunk_dir_without_its_reserve),
+		cmocka_unit_test(
+			no_room_is_shown_without_a_majority_of_chunk_dirs),
+		cmocka_unit_test(a_full_data_dir_is_named_by_its_path),
 		cmocka_unit_test(
 			removals_are_promised_only_with_a_majority_of_logs),
 		cmocka_unit_test(a_new_role_needs_room_on_each_disk),
