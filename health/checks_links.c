@@ -152,7 +152,12 @@ static void add_unreachable(struct findings *found,
 		SAY(ports, " (%s ports %u and %u)%s%s", raft->address,
 		    raft->port, data->port, raft->why[0] != '\0' ? ": " : "",
 		    raft->why);
-	if (code == FAULT_NODE_SILENT)
+	if (code == FAULT_NODE_SILENT && other->raft_err == RFS_ERR_OK)
+		SAY(fault->fault,
+		    "%s: takes part, but its status is late; its link may be "
+		    "full",
+		    peer);
+	else if (code == FAULT_NODE_SILENT)
 		SAY(fault->fault,
 		    "%s: connected but does not answer; it may be paused",
 		    peer);

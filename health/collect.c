@@ -213,7 +213,8 @@ static void take_raftd(struct collect_node *node,
 static void take_storaged(struct collect_node *node,
 			  const DistributedFs__NodeReport *report)
 {
-	node->storage_err = report->err;
+	node->storage_err =
+		report->err == RFS_ERR_BUSY ? RFS_ERR_TIMEDOUT : report->err;
 	node->storage = unpack(report);
 	node->timesync = unpack(report);
 	if (node->supervisor == NULL)
@@ -269,23 +270,36 @@ static bool is_witness(const DistributedFs__StorageStatus *storage,
 	return false;
 }
 
+static bool hears(const struct collect_node *node, const char *name)
+{
+	const DistributedFs__RaftStatus *raft = collect_raft(node);
+
+	for (size_t i = 0; raft != NULL && i < raft->n_peers; i++)
+		if (strcmp(raft->peers[i]->name, name) == 0)
+			return raft->peers[i]->heard_ns >= 0 &&
+			       raft->peers[i]->heard_ns <= HEARD_NS;
+	return false;
+}
+
 void collect_allow_for_thin_links(struct collect_nodes *nodes)
 {
 	const struct collect_node *asked = &nodes->node[0];
-	const DistributedFs__RaftStatus *raft = collect_raft(asked);
 	const DistributedFs__StorageStatus *storage = collect_storage(asked);
 
-	for (size_t i = 0; raft && storage && i < raft->n_peers; i++) {
-		const DistributedFs__RaftPeer *peer = raft->peers[i];
+	for (size_t n = 1; n < nodes->count; n++) {
+		struct collect_node *late = &nodes->node[n];
 
-		if (peer->heard_ns < 0 || peer->heard_ns > HEARD_NS ||
-		    (!is_witness(storage, peer->name) &&
-		     !is_witness(storage, collect_name(asked))))
-			continue;
-		for (size_t n = 1; n < nodes->count; n++)
-			if (strcmp(nodes->node[n].name, peer->name) == 0 &&
-			    nodes->node[n].raft_err == RFS_ERR_TIMEDOUT)
-				nodes->node[n].raft_err = RFS_ERR_OK;
+		if (late->raft_err == RFS_ERR_BUSY) {
+			late->raft_err = RFS_ERR_TIMEDOUT;
+			for (size_t i = 0; i < nodes->count; i++)
+				if (hears(&nodes->node[i], late->name))
+					late->raft_err = RFS_ERR_OK;
+		} else if (late->raft_err == RFS_ERR_TIMEDOUT &&
+			   storage != NULL && hears(asked, late->name) &&
+			   (is_witness(storage, late->name) ||
+			    is_witness(storage, collect_name(asked)))) {
+			late->raft_err = RFS_ERR_OK;
+		}
 	}
 }
 

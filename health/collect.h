@@ -85,8 +85,8 @@ bool collect_cluster_within(struct collect_nodes *nodes, unsigned int needs,
 bool collect_is_coming(const char *run_dir, const char *daemon,
 		       int64_t limit_ns);
 
-/* A step of collect_cluster(). On the thin link of a witness, a question or its
- * answer waits behind log entries. A raftd that is still heard there counts as
+/* A step of collect_cluster(). On a full link, or that of a witness, a question
+ * or its answer may be late. A raftd that is still heard there counts as
  * working. */
 void collect_allow_for_thin_links(struct collect_nodes *nodes);
 /* Only the first node was asked itself. */

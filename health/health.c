@@ -83,6 +83,13 @@ static uint32_t count_voters(const DistributedFs__RaftStatus *raft)
 	return count;
 }
 
+/* Its reports are late, but its raftd is heard on a thin link. */
+static bool is_only_late(const struct collect_node *node)
+{
+	return node->raft == NULL && node->raft_err == RFS_ERR_OK &&
+	       node->storage_err == RFS_ERR_TIMEDOUT;
+}
+
 /* Of nodes that report nothing, the connections of the one that was asked tell
  * whether they are there. */
 static void count_alive(struct findings *found)
@@ -103,11 +110,14 @@ static void count_alive(struct findings *found)
 	asked = collect_raft(&found->nodes->node[0]);
 	if (!collect_is_alone(found->nodes) || asked == NULL)
 		return;
-	for (size_t i = 0; i < asked->n_peers; i++)
-		found->alive += asked->peers[i]->connected &&
-				!asked->peers[i]->learner &&
-				collect_named(found->nodes,
-					      asked->peers[i]->name) == NULL;
+	for (size_t i = 0; i < asked->n_peers; i++) {
+		const DistributedFs__RaftPeer *peer = asked->peers[i];
+		const struct collect_node *node =
+			collect_named(found->nodes, peer->name);
+
+		found->alive += peer->connected && !peer->learner &&
+				(node == NULL || is_only_late(node));
+	}
 }
 
 /* --- faults of the whole cluster --- */

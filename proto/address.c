@@ -15,7 +15,9 @@
 
 #define SILENCE_MAX_MS 5000
 #define LAN_RTT_US     1000u
-#define IDLE_SEC       2 /* then TCP probes the peer */
+#define QUEUED_US      100000u /* more than a delayed acknowledgement */
+#define QUEUED_FOR_MS  30000   /* only data renews the round-trip time */
+#define IDLE_SEC       2       /* then TCP probes the peer */
 
 bool address_parse(const char *text, uint16_t port,
 		   struct sockaddr_storage *where, socklen_t *bytes)
@@ -195,6 +197,33 @@ void address_excuse_delay(int fd, bool excuses)
 
 	setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &limit_ms,
 		   sizeof(limit_ms));
+}
+
+void address_limit_silence(int fd, int limit_ms)
+{
+	if (limit_ms == 0)
+		limit_ms = SILENCE_MAX_MS;
+	setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &limit_ms,
+		   sizeof(limit_ms));
+}
+
+bool address_is_answered(int fd)
+{
+	struct tcp_info info = {0};
+	socklen_t bytes = sizeof(info);
+
+	return getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &bytes) == 0 &&
+	       info.tcpi_last_ack_recv < SILENCE_MAX_MS;
+}
+
+bool address_is_queued(int fd)
+{
+	struct tcp_info info = {0};
+	socklen_t bytes = sizeof(info);
+
+	return getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &bytes) == 0 &&
+	       info.tcpi_last_data_sent < QUEUED_FOR_MS &&
+	       info.tcpi_rtt >= (uint64_t)info.tcpi_min_rtt + QUEUED_US;
 }
 
 bool address_loses_packets(int fd)

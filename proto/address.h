@@ -54,6 +54,16 @@ void address_notice_silence(int fd);
  * retransmissions wait longer than 5 s behind data that keeps arriving. */
 void address_excuse_delay(int fd, bool excuses);
 
+/* Sets that limit to limit_ms; 0 restores the 5 s. */
+void address_limit_silence(int fd, int limit_ms);
+
+/* The peer's host has acknowledged data or a keep-alive probe within 5 s. */
+bool address_is_answered(int fd);
+
+/* Data was sent within 30 s, and queues add 100 ms or more to its round trip.
+ */
+bool address_is_queued(int fd);
+
 /* Counts the TCP segments with data, also those behind a lost one, which no
  * read returns yet. It wraps around. */
 uint32_t address_segments_received(int fd);

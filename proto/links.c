@@ -12,6 +12,7 @@
 #include "common/os/clock.h"
 #include "common/os/log.h"
 #include "common/config/ports.h"
+#include "common/units.h"
 #include "proto/address.h"
 #include "proto/tls.h"
 
@@ -21,6 +22,8 @@
 #define HELLO_SEC	3.0
 /* A fallback may be long out of date. It must not keep the link waiting. */
 #define FALLBACK_SEC 1.0
+#define LOOK_NS	     (900 * NS_PER_MS)
+#define CONNS_MAX    (2 * (1 + LINK_LANES_MAX)) /* of one link */
 
 struct links {
 	struct ev_loop *ev;
@@ -37,6 +40,9 @@ struct links {
 	struct inbound *inbound;
 	unsigned int inbound_count;
 	bool is_paused;
+	/* Looks for full links. It is no timer, so it wakes no idle daemon. */
+	ev_prepare look;
+	int64_t looked_raw_ns;
 
 	/* links_set() and links_greet_again() until the next turn of the loop:
 	 * then no callback of a link is under way. */
@@ -689,14 +695,69 @@ struct link *links_find(const struct links *links, uint32_t node)
 	return NULL;
 }
 
+/* The sockets of both directions. Returns their number. */
+static uint32_t list_sockets(const struct link *link, int fds[CONNS_MAX])
+{
+	const struct inbound *in;
+	uint32_t count = 0;
+
+	if (link->ready && link->out != NULL)
+		fds[count++] = conn_fd(link->out);
+	for (uint32_t i = 0; i < LINK_LANES_MAX; i++)
+		if (link->lanes[i] != NULL)
+			fds[count++] = conn_fd(link->lanes[i]);
+	DL_FOREACH (link->links->inbound, in)
+		if (in->link == link && count < CONNS_MAX)
+			fds[count++] = conn_fd(in->conn);
+	return count;
+}
+
+bool link_is_full(const struct link *link)
+{
+	int fds[CONNS_MAX];
+	bool is_queued = false, is_answered = false;
+
+	for (uint32_t i = list_sockets(link, fds); i-- > 0;) {
+		is_queued = is_queued || address_is_queued(fds[i]);
+		is_answered = is_answered || address_is_answered(fds[i]);
+	}
+	return is_queued && is_answered;
+}
+
+/* A new connection would have to send again all that was under way. */
+static void on_look(struct ev_loop *ev, ev_prepare *watcher, int revents)
+{
+	struct links *links = watcher->data;
+	const int64_t now_ns = clock_raw_ns();
+	int fds[CONNS_MAX];
+
+	(void)ev;
+	(void)revents;
+	if (now_ns - links->looked_raw_ns < LOOK_NS)
+		return;
+	links->looked_raw_ns = now_ns;
+	for (uint32_t i = 0; i < links->count; i++) {
+		struct link *link = links->list[i];
+		const bool is_full = link_is_full(link);
+
+		if (!is_full && !link->was_full)
+			continue;
+		link->was_full = is_full;
+		for (uint32_t k = list_sockets(link, fds); k-- > 0;)
+			address_limit_silence(
+				fds[k], is_full ? LINK_FULL_SILENCE_MS : 0);
+	}
+}
+
 bool link_loses_packets(const struct link *link)
 {
-	for (uint32_t i = 0; i < LINK_LANES_MAX; i++)
-		if (link->lanes[i] != NULL &&
-		    address_loses_packets(conn_fd(link->lanes[i])))
-			return true;
-	return link->ready && link->out != NULL &&
-	       address_loses_packets(conn_fd(link->out));
+	bool loses = link->ready && link->out != NULL &&
+		     address_loses_packets(conn_fd(link->out));
+
+	for (uint32_t i = 0; i < LINK_LANES_MAX && !loses; i++)
+		loses = link->lanes[i] != NULL &&
+			address_loses_packets(conn_fd(link->lanes[i]));
+	return loses && !link_is_full(link);
 }
 
 bool link_is_pushing(const struct link *link)
@@ -937,6 +998,9 @@ struct links *links_new(struct ev_loop *ev, const struct links_kind *kind,
 	links->incarnation = incarnation;
 	ev_prepare_init(&links->update, on_update);
 	links->update.data = links;
+	ev_prepare_init(&links->look, on_look);
+	links->look.data = links;
+	ev_prepare_start(ev, &links->look);
 	links->tls = tls_new(key);
 	if (links->tls != NULL)
 		links->listener =
@@ -956,6 +1020,7 @@ void links_free(struct links *links)
 	if (links == NULL)
 		return;
 	ev_prepare_stop(links->ev, &links->update);
+	ev_prepare_stop(links->ev, &links->look);
 	while (links->count > 0)
 		remove_link(links, links->count - 1);
 	DL_FOREACH_SAFE (links->inbound, in, next)

@@ -68,6 +68,7 @@ struct link {
 	struct conn *lanes[LINK_LANES_MAX]; /* dialled; NULL: not in use */
 	struct seat seat;
 	double redial_sec;
+	bool was_full; /* link_is_full() at the last look */
 	ev_timer redial;
 	uint64_t sent_bytes; /* on connections that have ended */
 	uint64_t received_bytes;
@@ -164,7 +165,14 @@ uint64_t links_incarnation(const struct links *links);
 struct link *links_at(const struct links *links, uint32_t i);
 struct link *links_find(const struct links *links, uint32_t node);
 
-/* It is ready, but its packets do not arrive. Its status then has a `why`. */
+/* The peer's host answers, but packets queue on their way. One connection may
+ * then lose its packets for many seconds while others use the whole rate. So a
+ * connection of a full link may be silent for LINK_FULL_SILENCE_MS. */
+#define LINK_FULL_SILENCE_MS 60000
+bool link_is_full(const struct link *link);
+
+/* It is ready and not full, but its packets do not arrive. Its status then has
+ * a `why`. */
 bool link_loses_packets(const struct link *link);
 
 /* The peer is sending bulk data on a connection that it has dialled: a large

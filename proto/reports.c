@@ -63,14 +63,18 @@ static void on_limit(struct ev_loop *ev, ev_timer *timer, int revents)
 
 	(void)ev;
 	(void)revents;
-	/* A question that did not arrive says nothing about the peer. */
+	/* A question that did not arrive says nothing about the peer. BUSY
+	 * means that the question or its answer may wait on a full link. */
 	for (uint32_t i = 0; i < gathering->count; i++) {
 		DistributedFs__NodeReport *report = &gathering->peers[i].report;
 		const struct link *link =
 			links_find(gathering->links, report->node);
 
-		if (gathering->peers[i].awaited && link != NULL &&
-		    link_loses_packets(link))
+		if (!gathering->peers[i].awaited || link == NULL)
+			continue;
+		if (link_is_full(link))
+			report->err = RFS_ERR_BUSY;
+		else if (link_loses_packets(link))
 			report->err = RFS_ERR_CLOSED;
 	}
 	answer(gathering);

@@ -9,6 +9,9 @@
 #define ENTRY_BYTES	48u /* of an entry, beside its payload */
 #define MARK_STEP_BYTES (128 * KIB)
 
+/* Two of the largest messages. A node that stores none of them is stalled. */
+#define ARRIVED_BYTES_MAX (2 * MIB)
+
 #define PROMPT_NS  NS_PER_SEC
 #define YOUNG_NS   (2 * NS_PER_SEC) /* a sound node may stall for so long */
 #define AVERAGE_NS (3 * NS_PER_SEC)
@@ -157,15 +160,34 @@ static void pursue(struct lag_gauge *gauge, uint64_t taken_bytes,
 	judge(gauge, now_raw_ns);
 }
 
-/* Index 0 means that the node has not told its position. */
+/* Index 0 means that the node has not told its position. The link has carried
+ * `carried_bytes` of entries since the last note. They count as taken, but the
+ * last byte is missing until the node has stored its entry. */
 static void follow_log(const struct lag *lag, struct lag_gauge *gauge,
-		       uint64_t index, int64_t now_raw_ns)
+		       uint64_t index, uint64_t carried_bytes,
+		       int64_t now_raw_ns)
 {
+	const uint64_t lacked_bytes = bytes_between(lag, index, UINT64_MAX);
+	const uint64_t before_bytes = gauge->arrived_bytes;
+	uint64_t reached_bytes = 0;
+
 	if (gauge->index == 0 && index != 0)
 		gauge->behind_bytes = gauge->goal_bytes = 0;
-	pursue(gauge,
-	       gauge->index == 0 ? 0 : bytes_between(lag, gauge->index, index),
-	       bytes_between(lag, index, UINT64_MAX), now_raw_ns);
+	gauge->arrived_bytes =
+		index != gauge->index
+			? 0
+			: MIN(before_bytes + carried_bytes, ARRIVED_BYTES_MAX);
+	const uint64_t part_bytes =
+		MIN(gauge->arrived_bytes, MAX(lacked_bytes, 1) - 1);
+
+	if (gauge->index != 0)
+		reached_bytes =
+			bytes_between(lag, gauge->index, index) + part_bytes;
+	/* A stored entry is progress, even if all its bytes have counted. */
+	if (gauge->index != 0 && index > gauge->index && before_bytes > 0)
+		reached_bytes = MAX(reached_bytes, before_bytes + 1);
+	pursue(gauge, reached_bytes - MIN(before_bytes, reached_bytes),
+	       lacked_bytes - part_bytes, now_raw_ns);
 	gauge->index = index;
 	gauge->base_sent_bytes = 0;
 }
@@ -175,7 +197,7 @@ static void follow_base(struct lag_gauge *gauge, uint64_t sent_bytes,
 {
 	pursue(gauge, sent_bytes - MIN(gauge->base_sent_bytes, sent_bytes),
 	       MAX(total_bytes, sent_bytes + 1) - sent_bytes, now_raw_ns);
-	gauge->index = 0;
+	gauge->index = gauge->arrived_bytes = 0;
 	gauge->base_sent_bytes = sent_bytes;
 }
 
@@ -188,16 +210,22 @@ static void note_peers(struct lag *lag, const struct raft_view *view,
 	for (uint32_t i = 0; i < view->peer_count; i++) {
 		const struct raft_peer_view *peer = &view->peers[i];
 		struct lag_gauge *gauge = &lag->peers[i];
+		uint64_t carried_bytes = facts->carried_bytes[i];
 
+		carried_bytes -=
+			MIN(lag->facts.carried_bytes[i], carried_bytes);
 		if (!leads || view->term != lag->term ||
-		    gauge->node != peer->id)
+		    gauge->node != peer->id) {
 			*gauge = (struct lag_gauge){.node = peer->id};
+			carried_bytes = 0;
+		}
 		if (leads && peer->snapshotting)
 			follow_base(gauge, facts->base_sent_bytes[i],
 				    facts->base_bytes + view->log_bytes,
 				    now_raw_ns);
 		else if (leads)
-			follow_log(lag, gauge, peer->match_index, now_raw_ns);
+			follow_log(lag, gauge, peer->match_index, carried_bytes,
+				   now_raw_ns);
 	}
 }
 
@@ -314,7 +342,7 @@ bool lag_note(struct lag *lag, const struct raft_view *view,
 	const struct raft_budget before = lag->budget;
 
 	mark_commit(lag, view);
-	follow_log(lag, &lag->applied, facts->applied_index, now_raw_ns);
+	follow_log(lag, &lag->applied, facts->applied_index, 0, now_raw_ns);
 	note_peers(lag, view, facts, now_raw_ns);
 	note_reads(lag, view, facts, now_raw_ns);
 	lag->budget = find_budget(lag, view, now_raw_ns);

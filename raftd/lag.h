@@ -26,6 +26,8 @@ struct lag_facts {
 	uint64_t base_bytes; /* about the size of a snapshot */
 	/* The part of one that each peer of the view has received. */
 	uint64_t base_sent_bytes[RAFT_PEERS_MAX];
+	/* peers_carried_bytes() of each peer of the view. */
+	uint64_t carried_bytes[RAFT_PEERS_MAX];
 };
 
 /* The progress of one consumer of the log. */
@@ -36,6 +38,9 @@ struct lag_gauge {
 	uint64_t behind_bytes;
 	uint64_t bytes_per_sec; /* 0: not measured */
 	bool is_away;		/* a witness for which no writer is slowed */
+	/* The node's host has received so much since the node last stored an
+	 * entry. A large entry takes many seconds on a thin link. */
+	uint64_t arrived_bytes;
 
 	uint32_t node;
 	uint64_t index, base_sent_bytes; /* at the last note */

@@ -110,6 +110,22 @@ static void log_condition(uint32_t was, uint32_t unfit)
 		log_notice("fit to lead again");
 }
 
+/* Writers wait while the majority makes progress (U-11). A part of an entry
+ * counts as a part of a snapshot does. */
+static void tell_arrivals(struct loop *loop)
+{
+	for (uint32_t i = 0; i < loop->view.peer_count; i++) {
+		const struct lag_gauge *gauge = &loop->lag.peers[i];
+		const struct raft_event event = {
+			.type = RAFT_EV_SNAPSHOT_MOVED,
+			.moved = {gauge->node, gauge->arrived_bytes},
+		};
+
+		if (gauge->arrived_bytes > 0)
+			step_post(loop, &event);
+	}
+}
+
 /* Check whether this node is fit to lead. A storaged that hangs does not say so:
  * the leader asks it at each check, a follower at every fourth. */
 static void check_condition(struct ev_loop *ev, ev_timer *timer, int revents)
@@ -133,6 +149,7 @@ static void check_condition(struct ev_loop *ev, ev_timer *timer, int revents)
 	if (lag_note(&loop->lag, &loop->view, &progress, now_ns))
 		step_post(loop, &(struct raft_event){.type = RAFT_EV_BUDGET,
 						     .budget = loop->lag.budget});
+	tell_arrivals(loop);
 	questions_expire(&loop->questions, now_ns);
 	rescue_look(loop, now_ns);
 	step_want_snapshot(loop);

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/check.h"
 #include "common/os/clock.h"
@@ -44,6 +45,8 @@ struct peer {
 	bool may_have_backlog;	 /* entries were sent since it had none */
 	int64_t heard_raw_ns;	 /* the last frame or progress on link.out */
 	uint64_t delivered_mark; /* for conn_has_delivered() */
+	uint64_t carried_bytes;	 /* for peers_carried_bytes() */
+	uint64_t acked_bytes;	 /* of link.out, at the last such call */
 	uint64_t incarnation; /* of the process that last greeted us or answered
 			       */
 	char release[PEERS_RELEASE_MAX]; /* of the same; "" if it did not say */
@@ -88,6 +91,28 @@ static bool has_backlog(struct link *link)
 struct conn *peers_prompt_conn(struct link *link)
 {
 	return has_backlog(link) ? link_lane(link, LANE_EXPRESS) : link->out;
+}
+
+/* Without a backlog only heartbeats may cross, and those are no progress. */
+uint64_t peers_carried_bytes(struct peers *peers, uint32_t node)
+{
+	struct link *link = links_find(peers->links, node);
+	struct peer *peer = (struct peer *)link;
+	uint64_t acked_bytes = 0, received_bytes = 0;
+
+	if (link == NULL)
+		return 0;
+	if (!link->ready)
+		return peer->carried_bytes;
+	conn_add_traffic(link->out, &acked_bytes, &received_bytes);
+	acked_bytes += conn_queued_bytes(link->out);
+	acked_bytes -= MIN(conn_undelivered_bytes(link->out), acked_bytes);
+	if (acked_bytes > peer->acked_bytes) {
+		if (has_backlog(link))
+			peer->carried_bytes += acked_bytes - peer->acked_bytes;
+		peer->acked_bytes = acked_bytes;
+	}
+	return peer->carried_bytes;
 }
 
 /* ---- greeting ---- */
@@ -206,7 +231,7 @@ static void on_hello_reply(void *ctx, void *message)
 		link_refused(link, REFUSALS_CODE_VERSION, why, 0.);
 	} else if (link_accepted(link, reply->incarnation)) {
 		link_open_lanes(link, LANE_COUNT);
-		peer->delivered_mark = 0;
+		peer->delivered_mark = peer->acked_bytes = 0;
 		peer->incarnation = reply->incarnation;
 		keep_release(link, reply->release);
 		peer->ping_count = 0;
@@ -343,7 +368,9 @@ static void on_ping_due(struct ev_loop *ev, ev_timer *timer, int revents)
 	/* On a thin link, entries may crowd out the pings. */
 	if (conn_has_delivered(link->out, &peer->delivered_mark))
 		peer->heard_raw_ns = clock_raw_ns();
-	if (clock_raw_ns() - peer->heard_raw_ns > SILENCE_MAX_NS) {
+	if (clock_raw_ns() - peer->heard_raw_ns >
+	    (link_is_full(link) ? LINK_FULL_SILENCE_MS * NS_PER_MS
+				: SILENCE_MAX_NS)) {
 		link_break(link);
 		return;
 	}

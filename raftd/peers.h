@@ -113,6 +113,10 @@ const struct links *peers_links(const struct peers *peers);
  * would hold up those of the next term. */
 void peers_drop_entries(struct peers *peers);
 
+/* A running count of the bytes that the node's host has acknowledged while more
+ * entries were queued for it. Only its growth between two calls has a meaning. */
+uint64_t peers_carried_bytes(struct peers *peers, uint32_t node);
+
 /* The connection of a ready link on which a frame waits behind no entries. */
 struct link;
 struct conn *peers_prompt_conn(struct link *link);

@@ -316,9 +316,12 @@ struct lag_facts transfer_lag_facts(const struct transfer *transfer,
 	uint64_t bytes;
 
 	facts.base_bytes = transfer_base_bytes(transfer);
-	for (uint32_t i = 0; i < view->peer_count; i++)
+	for (uint32_t i = 0; i < view->peer_count; i++) {
 		transfer_progress(transfer, view->peers[i].id,
 				  &facts.base_sent_bytes[i], &bytes);
+		facts.carried_bytes[i] =
+			peers_carried_bytes(transfer->peers, view->peers[i].id);
+	}
 	return facts;
 }
 

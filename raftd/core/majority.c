@@ -10,7 +10,7 @@
 #define MAJORITY_SILENCE_TIMEOUTS 3
 #define MAJORITY_BACKLOG_BYTES	  (128 * KIB)
 #define MAJORITY_LATE_NS	  (500 * NS_PER_MS)
-/* A message of entries takes less than this at 0.5 Mbit/s. */
+/* TCP may pause for some seconds on a full link. */
 #define MAJORITY_STALL_NS (10 * NS_PER_SEC)
 
 /* The latest instant that a quorum reaches. Members are in their positions. */
@@ -96,7 +96,8 @@ void majority_hear_match(struct raft *raft, struct progress *progress)
 	progress->moved_bytes = 0;
 }
 
-/* A transfer that fails and begins again is no progress. */
+/* The bytes are of a snapshot, or of entries that are not yet stored. A
+ * transfer that fails and begins again is no progress. */
 void majority_hear_snapshot(struct raft *raft, uint32_t peer, uint64_t bytes)
 {
 	struct peer *to = peer_find(raft, peer);

@@ -1475,6 +1475,36 @@ static void a_witness_that_is_heard_may_answer_late(void **state)
 	assert_true(is_silent_when_late(1, ROLE_WITNESS, NS_PER_SEC));
 }
 
+/* n1 is asked, n2 has a full link, and n3 is dead. */
+static void judge_full_link(int64_t heard_ns, struct verdict *verdict)
+{
+	struct scene s;
+
+	draw_reported(&s);
+	remove_node(&s, 1, RFS_ERR_CLOSED);
+	remove_node(&s, 2, RFS_ERR_CLOSED);
+	s.nodes.node[1].raft_err = RFS_ERR_BUSY;
+	s.nodes.node[1].storage_err = RFS_ERR_TIMEDOUT;
+	s.nodes.node[2].raft_err = s.nodes.node[2].storage_err = RFS_ERR_CLOSED;
+	s.peer[0][0].heard_ns = heard_ns;
+	s.peer[0][1].connected = false;
+	collect_allow_for_thin_links(&s.nodes);
+	health_check(&s.nodes, "", verdict);
+}
+
+static void a_late_voter_on_a_full_link_counts_while_it_is_heard(void **state)
+{
+	struct verdict verdict;
+
+	(void)state;
+	judge_full_link(NS_PER_SEC, &verdict);
+	assert_non_null(strstr(verdict.line, "degraded: 2 of 3 nodes"));
+	assert_non_null(strstr(fault_with(&verdict, FAULT_NODE_SILENT)->fault,
+			       "its link may be full"));
+	judge_full_link(4 * NS_PER_SEC, &verdict);
+	assert_int_equal(verdict.exit, CLI_NO_QUORUM);
+}
+
 static void a_full_witness_explains_enospc_in_an_outage(void **state)
 {
 	const struct verdict_fault *full;
@@ -1671,6 +1701,8 @@ int main(void)
 		cmocka_unit_test(a_public_verdict_names_no_files),
 		cmocka_unit_test(a_witness_is_not_the_capacity),
 		cmocka_unit_test(a_witness_that_is_heard_may_answer_late),
+		cmocka_unit_test(
+			a_late_voter_on_a_full_link_counts_while_it_is_heard),
 		cmocka_unit_test(room_is_that_of_chunk_dir_without_its_reserve),
 		cmocka_unit_test(
 			no_room_is_shown_without_a_majority_of_chunk_dirs),

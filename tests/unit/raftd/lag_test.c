@@ -153,6 +153,39 @@ static void one_entry_that_never_arrives_is_a_lag(void **state)
 	assert_seconds(slow()->stalled_ns, 5, 6);
 }
 
+/* The link carries `carried_per_sec`, and the node stores `stored_per_sec`. */
+static void carry(uint64_t carried_per_sec, uint64_t stored_per_sec)
+{
+	s.facts.carried_bytes[SLOW] += carried_per_sec / LOOKS_PER_SEC;
+	look(stored_per_sec);
+}
+
+static void a_part_of_an_entry_is_progress(void **state)
+{
+	(void)state;
+	commit(1, 200 * KIB); /* a mark, after which all entries are equal */
+	run(1, MIB);
+	commit(6, MIB);
+	for (int i = 0; i < 40 * LOOKS_PER_SEC; i++) {
+		const int left_sec = 48 - i / LOOKS_PER_SEC;
+
+		carry(128 * KIB, 128 * KIB);
+		assert_seconds(slow()->stalled_ns, 0, 1);
+		if (i > 3 * LOOKS_PER_SEC)
+			assert_seconds(slow()->lag_ns, left_sec * 3 / 4,
+				       left_sec * 5 / 4);
+	}
+}
+
+static void a_node_that_stores_nothing_is_stalled(void **state)
+{
+	(void)state;
+	commit(20, MIB);
+	for (int i = 0; i < 8 * LOOKS_PER_SEC; i++)
+		carry(MIB, 0);
+	assert_seconds(slow()->stalled_ns, 5, 7);
+}
+
 static void a_snapshot_counts_by_its_size(void **state)
 {
 	(void)state;
@@ -240,6 +273,8 @@ int main(void)
 		TEST(a_sound_node_may_stall_in_a_burst),
 		TEST(one_entry_that_never_arrives_is_a_lag),
 		TEST(a_snapshot_counts_by_its_size),
+		TEST(a_part_of_an_entry_is_progress),
+		TEST(a_node_that_stores_nothing_is_stalled),
 		TEST(only_a_spare_witness_has_a_budget),
 		TEST(the_budget_holds_the_lag_of_many_writers),
 		TEST(a_hopeless_or_silent_witness_is_away),
