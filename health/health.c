@@ -83,11 +83,16 @@ static uint32_t count_voters(const DistributedFs__RaftStatus *raft)
 	return count;
 }
 
-/* Its reports are late, but its raftd is heard on a thin link. */
+/* Its raftd is heard on a thin link, but the report is late. The page may name
+ * no leader, because heartbeats are late too. */
 static bool is_only_late(const struct collect_node *node)
 {
-	return node->raft == NULL && node->raft_err == RFS_ERR_OK &&
-	       node->storage_err == RFS_ERR_TIMEDOUT;
+	const DistributedFs__RaftStatus *raft = collect_raft(node);
+
+	if (!node->reported || node->raft_err != RFS_ERR_OK)
+		return false;
+	return raft == NULL ? node->storage_err == RFS_ERR_TIMEDOUT
+			    : raft->from_page && raft->leader == 0;
 }
 
 /* Of nodes that report nothing, the connections of the one that was asked tell

@@ -216,6 +216,7 @@ bool address_is_answered(int fd)
 	       info.tcpi_last_ack_recv < SILENCE_MAX_MS;
 }
 
+/* The variation shows a new queue sooner than the mean does. */
 bool address_is_queued(int fd)
 {
 	struct tcp_info info = {0};
@@ -223,7 +224,8 @@ bool address_is_queued(int fd)
 
 	return getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &bytes) == 0 &&
 	       info.tcpi_last_data_sent < QUEUED_FOR_MS &&
-	       info.tcpi_rtt >= (uint64_t)info.tcpi_min_rtt + QUEUED_US;
+	       info.tcpi_rtt + 2 * (uint64_t)info.tcpi_rttvar >=
+		       (uint64_t)info.tcpi_min_rtt + QUEUED_US;
 }
 
 bool address_loses_packets(int fd)

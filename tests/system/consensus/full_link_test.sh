@@ -28,9 +28,12 @@ in_node 2 "$B/raftfs" -c "$W/n2/raftfs.conf" put "$W/large" /large &
 by_command=$!
 only_writers_wait() {
 	rfs 2 status >"$W/said"
-	! grep -E 'NO_QUORUM|LINK_DOWN' "$W/said" && kill -0 $on_mount $by_command
+	! grep -wE 'NO_QUORUM|LINK_DOWN' "$W/said" && kill -0 $on_mount && kill -0 $by_command
 }
-keeps_for 60 only_writers_wait
+# TCP needs some round trips to see the queue.
+is_full() { (($(carried_bytes 3) > 200000)); }
+wait_until 30 is_full
+keeps_for 55 only_writers_wait || ! cat "$W/said"
 ok "writers wait, and status sees the quorum and the link" $?
 
 widen 3

@@ -1503,6 +1503,17 @@ static void a_late_voter_on_a_full_link_counts_while_it_is_heard(void **state)
 			       "its link may be full"));
 	judge_full_link(4 * NS_PER_SEC, &verdict);
 	assert_int_equal(verdict.exit, CLI_NO_QUORUM);
+
+	/* Only its storaged has reported, between two late heartbeats. */
+	struct scene s;
+
+	draw_reported(&s);
+	remove_node(&s, 2, RFS_ERR_CLOSED);
+	s.nodes.node[2].raft_err = s.nodes.node[2].storage_err = RFS_ERR_CLOSED;
+	s.nodes.node[1].raft->raft->from_page = true;
+	s.nodes.node[1].raft->raft->leader = 0;
+	health_check(&s.nodes, "", &verdict);
+	assert_non_null(strstr(verdict.line, "degraded: 2 of 3 nodes"));
 }
 
 static void a_full_witness_explains_enospc_in_an_outage(void **state)
