@@ -83,6 +83,18 @@ static uint32_t count_voters(const DistributedFs__RaftStatus *raft)
 	return count;
 }
 
+/* Its raftd is heard on a thin link, but the report is late. The page may name
+ * no leader, because heartbeats are late too. */
+static bool is_only_late(const struct collect_node *node)
+{
+	const DistributedFs__RaftStatus *raft = collect_raft(node);
+
+	if (!node->reported || node->raft_err != RFS_ERR_OK)
+		return false;
+	return raft == NULL ? node->storage_err == RFS_ERR_TIMEDOUT
+			    : raft->from_page && raft->leader == 0;
+}
+
 /* Of nodes that report nothing, the connections of the one that was asked tell
  * whether they are there. */
 static void count_alive(struct findings *found)
@@ -103,11 +115,14 @@ static void count_alive(struct findings *found)
 	asked = collect_raft(&found->nodes->node[0]);
 	if (!collect_is_alone(found->nodes) || asked == NULL)
 		return;
-	for (size_t i = 0; i < asked->n_peers; i++)
-		found->alive += asked->peers[i]->connected &&
-				!asked->peers[i]->learner &&
-				collect_named(found->nodes,
-					      asked->peers[i]->name) == NULL;
+	for (size_t i = 0; i < asked->n_peers; i++) {
+		const DistributedFs__RaftPeer *peer = asked->peers[i];
+		const struct collect_node *node =
+			collect_named(found->nodes, peer->name);
+
+		found->alive += peer->connected && !peer->learner &&
+				(node == NULL || is_only_late(node));
+	}
 }
 
 /* --- faults of the whole cluster --- */
@@ -321,6 +336,8 @@ static void find_least_room(const struct findings *found)
 		verdict->available_bytes = bytes;
 		SAY(verdict->fullest, "%s", collect_name(node));
 	}
+	if (checks_too_few_chunk_disks(found))
+		verdict->available_bytes = 0;
 }
 
 /* Scripts count the fields of the line, so new ones go last. */

@@ -1272,6 +1272,42 @@ static void room_is_that_of_chunk_dir_without_its_reserve(void **state)
 	assert_int_equal(verdict.witnesses.available_bytes, 400);
 }
 
+static void no_room_is_shown_without_a_majority_of_chunk_dirs(void **state)
+{
+	DistributedFs__ChunkDiskStatus disk = {.fault = (char *)"I/O error",
+					       .next = (char *)""};
+	struct verdict verdict;
+	struct scene s;
+
+	(void)state;
+	draw(&s);
+	s.stores[1].free_bytes = s.stores[2].free_bytes = 400;
+	s.stores[0].chunk_disk = &disk;
+	health_check(&s.nodes, "", &verdict);
+	assert_int_equal(verdict.available_bytes, 400);
+	assert_null(strstr(verdict.faults[0].effect, "ENOSPC"));
+	s.stores[1].chunk_disk = &disk;
+	health_check(&s.nodes, "", &verdict);
+	assert_int_equal(verdict.available_bytes, 0);
+	assert_non_null(strstr(verdict.faults[0].effect, "ENOSPC"));
+}
+
+static void a_full_data_dir_is_named_by_its_path(void **state)
+{
+	DistributedFs__ChunkDiskStatus disks = {.fault = (char *)"",
+						.data_dir = (char *)"/ssd"};
+	struct verdict verdict;
+	struct scene s;
+
+	(void)state;
+	draw(&s);
+	s.stores[0].chunk_disk = &disks;
+	s.stores[0].disk_full = true;
+	s.stores[0].full_dir = (char *)"storaged";
+	expect_one(&s, FAULT_DISK_FULL, "n1", &verdict);
+	assert_non_null(strstr(verdict.faults[0].next, "/ssd/storaged"));
+}
+
 static void removals_are_promised_only_with_a_majority_of_logs(void **state)
 {
 	struct verdict verdict;
@@ -1380,10 +1416,11 @@ static void a_lag_is_judged_by_the_time_to_catch_up(void **state)
 {
 	struct verdict verdict;
 	struct scene s;
-	DistributedFs__RaftPeer *third = &s.peer[1][0];
 
 	(void)state;
 	draw_witness(&s);
+	DistributedFs__RaftPeer *third = &s.peer[1][0];
+
 	s.stores[0].applied_index = s.stores[2].applied_index = 1;
 	third->lag_ns = 4 * NS_PER_SEC;
 	expect_none(&s);
@@ -1438,6 +1475,47 @@ static void a_witness_that_is_heard_may_answer_late(void **state)
 	assert_true(is_silent_when_late(1, ROLE_WITNESS, NS_PER_SEC));
 }
 
+/* n1 is asked, n2 has a full link, and n3 is dead. */
+static void judge_full_link(int64_t heard_ns, struct verdict *verdict)
+{
+	struct scene s;
+
+	draw_reported(&s);
+	remove_node(&s, 1, RFS_ERR_CLOSED);
+	remove_node(&s, 2, RFS_ERR_CLOSED);
+	s.nodes.node[1].raft_err = RFS_ERR_BUSY;
+	s.nodes.node[1].storage_err = RFS_ERR_TIMEDOUT;
+	s.nodes.node[2].raft_err = s.nodes.node[2].storage_err = RFS_ERR_CLOSED;
+	s.peer[0][0].heard_ns = heard_ns;
+	s.peer[0][1].connected = false;
+	collect_allow_for_thin_links(&s.nodes);
+	health_check(&s.nodes, "", verdict);
+}
+
+static void a_late_voter_on_a_full_link_counts_while_it_is_heard(void **state)
+{
+	struct verdict verdict;
+
+	(void)state;
+	judge_full_link(NS_PER_SEC, &verdict);
+	assert_non_null(strstr(verdict.line, "degraded: 2 of 3 nodes"));
+	assert_non_null(strstr(fault_with(&verdict, FAULT_NODE_SILENT)->fault,
+			       "its link may be full"));
+	judge_full_link(4 * NS_PER_SEC, &verdict);
+	assert_int_equal(verdict.exit, CLI_NO_QUORUM);
+
+	/* Only its storaged has reported, between two late heartbeats. */
+	struct scene s;
+
+	draw_reported(&s);
+	remove_node(&s, 2, RFS_ERR_CLOSED);
+	s.nodes.node[2].raft_err = s.nodes.node[2].storage_err = RFS_ERR_CLOSED;
+	s.nodes.node[1].raft->raft->from_page = true;
+	s.nodes.node[1].raft->raft->leader = 0;
+	health_check(&s.nodes, "", &verdict);
+	assert_non_null(strstr(verdict.line, "degraded: 2 of 3 nodes"));
+}
+
 static void a_full_witness_explains_enospc_in_an_outage(void **state)
 {
 	const struct verdict_fault *full;
@@ -1456,6 +1534,7 @@ static void a_full_witness_explains_enospc_in_an_outage(void **state)
 			    "n3: the witness is full, and n1 is away");
 	assert_non_null(strstr(full->effect, "ENOSPC"));
 	assert_non_null(strstr(full->next, "raftfs members one-copy on"));
+	assert_non_null(strstr(full->next, "members remove"));
 	assert_null(fault_with(&verdict, FAULT_ONE_COPY));
 
 	member_roles[2].excused = true;
@@ -1633,7 +1712,12 @@ int main(void)
 		cmocka_unit_test(a_public_verdict_names_no_files),
 		cmocka_unit_test(a_witness_is_not_the_capacity),
 		cmocka_unit_test(a_witness_that_is_heard_may_answer_late),
+		cmocka_unit_test(
+			a_late_voter_on_a_full_link_counts_while_it_is_heard),
 		cmocka_unit_test(room_is_that_of_chunk_dir_without_its_reserve),
+		cmocka_unit_test(
+			no_room_is_shown_without_a_majority_of_chunk_dirs),
+		cmocka_unit_test(a_full_data_dir_is_named_by_its_path),
 		cmocka_unit_test(
 			removals_are_promised_only_with_a_majority_of_logs),
 		cmocka_unit_test(a_new_role_needs_room_on_each_disk),
