@@ -64,7 +64,7 @@ struct world {
 };
 
 static struct world world, *const w = &world;
-static size_t fates_seen[VERSION_DELETED + 1], not_by_time;
+static size_t fates_seen[VERSION_DELETED + 1], not_by_time, thinned;
 
 #define RUN(...) testfs_apply(w->fs, &(struct command){__VA_ARGS__})
 
@@ -506,17 +506,20 @@ static void set_window(enum command_op op, int64_t window_ns)
 
 static void thin_window(void)
 {
-	uint8_t stamp[sizeof(uint64_t)];
-	struct moment moment = {.ts_ns = 1};
+	int64_t ts_ns = w->fs->ts_ns - (int64_t)draw(20) * S;
+	uint8_t item[COMMAND_THINNED_BYTES];
 	struct writer to;
 
 	begin_read(0, "/");
-	(void)!moment_up_to(&w->kv, w->fs->ts_ns - (int64_t)draw(20) * S,
-			    &moment);
+	writer_init(&to, item, sizeof(item));
+	for (int i = 0; i < 3; i++) {
+		ts_ns = moment_after(&w->kv, KEY_WINDOW, ts_ns);
+		writer_u64le(&to, (uint64_t)ts_ns);
+	}
 	testfs_end_read(w->fs);
-	writer_init(&to, stamp, sizeof(stamp));
-	writer_u64le(&to, (uint64_t)moment.ts_ns);
-	RUN(.op = COMMAND_THIN_WINDOW, .data = {stamp, sizeof(stamp)});
+	assert_false(
+		RUN(.op = COMMAND_THIN_WINDOW, .data = {item, sizeof(item)}));
+	thinned += w->fs->result.value;
 }
 
 static void set_time_back(void)
@@ -593,6 +596,7 @@ static void answers_equal_a_walk_through_every_moment(void **state)
 	for (size_t i = 0; i <= VERSION_DELETED; i++)
 		assert_true(fates_seen[i] > 50);
 	assert_true(not_by_time > 0);
+	assert_true(thinned > 0);
 }
 
 /* --- single cases --- */
