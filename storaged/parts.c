@@ -53,7 +53,7 @@
 #include "storaged/log/read_barrier.h"
 #include "storaged/server/readfile.h"
 #include "storaged/server/serve.h"
-#include "storaged/server/snapshot_sizes.h"
+#include "storaged/data/snapshot_sizes.h"
 #include "storaged/request/load.h"
 #include "storaged/request/meters.h"
 #include "storaged/time/dating.h"
@@ -556,6 +556,9 @@ static bool make_enrolling(struct storaged *s)
 		.ticketing = s->ticketing,
 		.roll = &s->roll,
 	};
+	s->snapshot_sizes = snapshot_sizes_new(s->rt.loop, s->state);
+	if (!s->snapshot_sizes)
+		return false;
 	s->joins = joins_new(&(struct joins_deps){
 		.collect = s->collect,
 		.rt = &s->rt,
@@ -565,7 +568,7 @@ static bool make_enrolling(struct storaged *s)
 		.read_barrier = s->read_barrier,
 		.ticketing = s->ticketing,
 		.roll = &s->roll,
-		.space = &s->space,
+		.sizes = s->snapshot_sizes,
 	});
 	return s->joins != NULL;
 }
@@ -654,9 +657,6 @@ static void make_space(struct storaged *s)
 
 static bool make_operations(struct storaged *s)
 {
-	s->snapshot_sizes = snapshot_sizes_new(s->rt.loop, s->state);
-	if (!s->snapshot_sizes)
-		return false;
 	make_space(s);
 	s->quotas = (struct quotas_deps){
 		.submit = s->submit,

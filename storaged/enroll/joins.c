@@ -22,8 +22,7 @@
 #include "storaged/enroll/join_rules.h"
 #include "storaged/log/submit.h"
 #include "storaged/log/read_barrier.h"
-#include "storaged/server/snapshot_sizes.h"
-#include "storaged/server/space.h"
+#include "storaged/data/snapshot_sizes.h"
 #include "storaged/store/format.h"
 #include "storaged/store/state.h"
 
@@ -328,7 +327,7 @@ static enum rfs_err check_room(struct join *join)
 		err = catalog_load(&kv, &catalog);
 	/* The default window gives way to the new node. */
 	const uint64_t window_bytes =
-		snapshot_sizes_of_window(deps->space->sizes, &kv).bytes;
+		snapshot_sizes_of_window(deps->sizes, &kv).bytes;
 
 	state_end_read(deps->state, &kv);
 	if (err != RFS_ERR_OK)

@@ -21,7 +21,7 @@ struct joins_deps {
 	const struct runtime *rt;
 	struct state *state;
 	struct packs *packs;
-	const struct space_deps *space;
+	const struct snapshot_sizes *sizes;
 	struct submit *submit;
 	struct read_barrier *read_barrier;
 	struct ticketing *ticketing;

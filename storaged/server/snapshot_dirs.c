@@ -17,7 +17,7 @@
 #include "storaged/core/snapshot/history.h"
 #include "storaged/core/snapshot/past.h"
 #include "storaged/core/snapshot/timetravel.h"
-#include "storaged/server/snapshot_sizes.h"
+#include "storaged/data/snapshot_sizes.h"
 #include "storaged/server/window_room.h"
 #include "storaged/store/state.h"
 #include "storaged/time/leadertime.h"

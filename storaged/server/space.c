@@ -11,7 +11,7 @@
 #include "storaged/data/upload.h"
 #include "storaged/peer/members.h"
 #include "storaged/reserve.h"
-#include "storaged/server/snapshot_sizes.h"
+#include "storaged/data/snapshot_sizes.h"
 #include "storaged/store/chunks.h"
 #include "storaged/store/disk.h"
 #include "storaged/store/state.h"

@@ -12,7 +12,7 @@
 #include "storaged/core/snapshot/history.h"
 #include "storaged/data/chunk_gc.h"
 #include "storaged/log/submit.h"
-#include "storaged/server/snapshot_sizes.h"
+#include "storaged/data/snapshot_sizes.h"
 #include "storaged/store/state.h"
 
 #define REFUSING_NS (2 * NS_PER_SEC)

@@ -8,7 +8,7 @@
 #include "storaged/core/snapshot/history.h"
 #include "storaged/data/chunk_gc.h"
 #include "storaged/log/submit.h"
-#include "storaged/server/snapshot_sizes.h"
+#include "storaged/data/snapshot_sizes.h"
 #include "storaged/store/disk.h"
 #include "storaged/store/packs.h"
 #include "storaged/reserve.h"

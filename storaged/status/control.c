@@ -42,7 +42,7 @@
 #include "storaged/status/pagestatus.h"
 #include "storaged/status/schedulestatus.h"
 #include "storaged/status/tree_usage.h"
-#include "storaged/server/snapshot_sizes.h"
+#include "storaged/data/snapshot_sizes.h"
 #include "storaged/store/chunks.h"
 #include "storaged/store/disk.h"
 #include "storaged/store/packs.h"

@@ -17,6 +17,7 @@
 struct fswindow {
 	struct fsdrill drill;
 	int64_t next_put_ns;
+	bool wants_point;
 };
 
 static void set_disks(struct world *world, uint64_t small_bytes, bool are_low)
@@ -38,6 +39,7 @@ struct fswindow *fswindow_new(struct fsorder *order)
 	fsdrill_init(&window->drill, order, "window");
 	if (world_chance(world, 0.5))
 		set_disks(world, SMALL_DISK_BYTES / 4, false);
+	window->wants_point = world_chance(world, 0.5);
 	return window;
 }
 
@@ -131,6 +133,16 @@ static bool keeps_much(void *ctx)
 	return false;
 }
 
+/* A writer waits for an undo point in any case, so only some runs have one. */
+static bool has_point(void *ctx)
+{
+	const struct fswindow *window = ctx;
+
+	return !window->wants_point ||
+	       has_done(ctx, (struct fs_op){.kind = FS_UNDO_POINT,
+					    .length = 10 * NS_PER_SEC});
+}
+
 static void fill_disks(void *ctx)
 {
 	set_disks(((struct fswindow *)ctx)->drill.world, 0, true);
@@ -168,6 +180,7 @@ bool fswindow_advance(struct fswindow *window)
 		{"window-off", NULL, is_off},
 		{"window-keeps", NULL, is_on},
 		{"window-keeps", NULL, keeps_much},
+		{"window-keeps", NULL, has_point},
 		{"window-gives-way", fill_disks, has_given_way},
 		{"window-keeps", give_room, keeps_much},
 		{"window-limit", shrink_disks, is_small},

@@ -19,15 +19,15 @@ write() { dd if=/dev/zero of="$W/m/d/$1" bs=1M count="$2" conv=fsync,notrunc sta
 large() { write file "$room_mib"; }
 overwritten() { write rest $((room_mib - 8)) && for _ in 1 2 3; do write image 4 && sleep 0.5 || return; done; }
 small() {
-	write rest $((room_mib - 10)) && head -c 2M /dev/zero | split -b 2K - "$W/m/d/x" && sync "$W/m/d"
+	write rest $((room_mib - 10)) && head -c 1M /dev/zero | split -b 2K - "$W/m/d/x" && sync "$W/m/d"
 }
 shows_room() { (($(free_mib) >= room_mib)); }
 # The pause puts the full tree into a moment. A removal takes effect in the background, also without a window.
 fill_and_empty() { mkdir "$W/m/d" && "$1" && sleep 0.6 && rm -r "$W/m/d" && wait_until 20 shows_room; }
 
-# All that the smaller disk takes, but for a segment that the log may add.
+# All that the smaller disk takes, but for two segments that the log may add.
 wait_until 20 test -e "$W/n2/data/raftd/wal/spare" || exit 1
-room_mib=$(($(disk_mib) - 16 - LESS_MIB))
+room_mib=$(($(disk_mib) - 16 - 8 - LESS_MIB))
 start_mib=$(disk_mib)
 is_empty_again() { (($(disk_mib) >= start_mib - LESS_MIB)); }
 fill_and_empty large && wait_until 30 is_empty_again

@@ -48,6 +48,13 @@ write kept 50 && rfs 1 snapshot create s >/dev/null && rm "$W/m/kept" && sleep 3
 ok "the data of a snapshot does not count for the window" $?
 
 leave_free() { fallocate -l $(($(df --output=avail -B1M "$W/n2/data" | tail -n 1) - $1))M "$W/n2/data/ballast"; }
-point=$(rfs 1 --json snapshot restore s /image | jq -r .undo_point) && leave_free 14 && wait_until 20 is_empty &&
+point=$(rfs 1 --json snapshot restore s /image 2>/dev/null | jq -r .undo_point) && leave_free 14 && wait_until 20 is_empty &&
 	wait_until 20 has_room 2 && write new 8 && rfs 1 snapshot list --undo | grep -qF "$point"
 ok "when another program fills a disk, the window goes, and an undo point stays" $?
+
+is_quiet() {
+	local index
+	index=$(number 1 applied_index) && sleep 3 && [ "$(number 1 applied_index)" = "$index" ]
+}
+rm "$W/n2/data/ballast" && rm "$W/m/new" && umount "$W/m" && wait_until 10 holds 8 && wait_until 30 is_quiet && holds 8
+ok "an idle cluster adds nothing to its log, and keeps its window" $?

@@ -42,7 +42,8 @@ static int64_t end_step(struct rewriter *r)
 
 static void clear_away(struct rewriter *r)
 {
-	while (testfs_state(r->fs).history_work_ns)
+	for (int64_t ns;
+	     (ns = testfs_state(r->fs).history_work_ns) && ns <= r->fs->ts_ns;)
 		assert_int_equal(testfs_apply_image(r->fs, NULL, 0),
 				 RFS_ERR_OK);
 }
@@ -141,6 +142,27 @@ static void delete_amid_overwrites(struct rewriter *r, int file_count,
 static void a_busy_image_spares_the_last_version_of_a_file(void **state)
 {
 	delete_amid_overwrites(*state, 1, false);
+}
+
+static void so_it_does_for_a_file_from_before_the_window(void **state)
+{
+	struct rewriter *r = *state;
+	const uint64_t image = rewriter_create(r, "image");
+	const uint64_t ino = rewriter_create(r, "old");
+	char data[8];
+
+	rewriter_write(r, ino, 0, "draft", 5);
+	set_window(r, COMMAND_DEFAULT_WINDOW);
+	overwrite(r, image, 1, false);
+	rewriter_write(r, ino, 0, "final", 5);
+	const int64_t before_ns = end_step(r);
+
+	rewriter_unlink(r, "old");
+	overwrite(r, image, 100, false);
+	const uint64_t tag = found(r, before_ns).moment.tag;
+
+	assert_int_equal(rewriter_read(r, pastino_make(tag, ino), data, 8), 5);
+	assert_memory_equal(data, "final", 5);
 }
 
 static void a_large_folder_outlasts_scratch_files(void **state)
@@ -290,6 +312,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(a_busy_image_spares_the_last_version_of_a_file),
+		TEST(so_it_does_for_a_file_from_before_the_window),
 		TEST(a_large_folder_outlasts_scratch_files),
 		TEST(steps_get_coarser_with_their_age),
 		TEST(a_thinned_time_is_not_called_exact),

@@ -5,8 +5,8 @@
  * default window changes, the node also counts by itself, for a fiftieth of the
  * time.
  */
-#ifndef RAFTFS_STORAGED_SERVER_SNAPSHOT_SIZES_H
-#define RAFTFS_STORAGED_SERVER_SNAPSHOT_SIZES_H
+#ifndef RAFTFS_STORAGED_DATA_SNAPSHOT_SIZES_H
+#define RAFTFS_STORAGED_DATA_SNAPSHOT_SIZES_H
 
 #include <ev.h>
 

@@ -1,5 +1,5 @@
 /* Runs one count at a time, from a timer. */
-#include "storaged/server/snapshot_sizes.h"
+#include "storaged/data/snapshot_sizes.h"
 
 #include <stdlib.h>
 #include <sys/param.h>
