@@ -106,6 +106,9 @@ static void take_report(struct peer_space_report *report,
 	report->room = (struct holders_space){
 		status->capacity_bytes,
 		status->disk_full ? 0 : status->available_bytes};
+	report->room_bytes =
+		its_bytes -
+		MIN(its_bytes, own.bytes + status->extra_reserve_bytes);
 	report->disk_bytes = status->chunk_disk_bytes;
 	report->has_chunk_dir = status->chunk_disk != NULL;
 }
@@ -297,22 +300,29 @@ struct holders_space peer_space_of_cluster(const struct peer_space *space,
 	return holders_space(&holders, rooms, members->count);
 }
 
+/* All disks fill together, but each frees space at its own time. So a peer has
+ * at most the room that it has reported. */
 uint64_t peer_space_least_room_bytes(struct peer_space *space,
 				     uint64_t own_bytes)
 {
-	uint64_t most_lack_bytes = 0;
+	uint64_t least_bytes = own_bytes;
 
 	refresh(space);
 	for (uint32_t i = 0; i < space->members->count; i++) {
 		const uint32_t node = space->members->list[i].node.id;
-		const uint64_t lack_bytes = space->reports[i].lack_bytes;
+		const struct peer_space_report *report = &space->reports[i];
 
-		if (lack_bytes != UINT64_MAX &&
-		    cluster_is_connected(space->cluster, node) &&
-		    !members_is_witness(space->members, node))
-			most_lack_bytes = MAX(most_lack_bytes, lack_bytes);
+		if (report->disk_bytes == 0 ||
+		    report->lack_bytes == UINT64_MAX ||
+		    !cluster_is_connected(space->cluster, node) ||
+		    members_is_witness(space->members, node))
+			continue;
+		least_bytes = MIN(least_bytes, report->room_bytes);
+		least_bytes =
+			MIN(least_bytes,
+			    own_bytes - MIN(own_bytes, report->lack_bytes));
 	}
-	return own_bytes - MIN(own_bytes, most_lack_bytes);
+	return least_bytes;
 }
 
 uint64_t peer_space_least_disk_bytes(const struct peer_space *space)

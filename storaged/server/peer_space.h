@@ -35,6 +35,7 @@ struct peer_space {
 		uint64_t lack_bytes;   /* UINT64_MAX: its disk is full */
 		uint64_t unused_bytes; /* for metadata */
 		struct holders_space room;
+		uint64_t room_bytes; /* free beyond a reserve like ours */
 		uint64_t disk_bytes; /* for chunks; 0: not known */
 		bool has_chunk_dir;
 	} reports[CONFIG_NODES_MAX]; /* by the place among the members */

@@ -39,6 +39,7 @@
 #define JUDGED_NS  (2 * NS_PER_MS)
 #define PRESSED_NS NS_PER_SEC
 #define GIVING_NS  (10 * NS_PER_SEC) /* for a checkpoint, and the deletion */
+#define FREEING_NS (2 * NS_PER_SEC)  /* until the peers have freed it too */
 
 static void advance(struct window_room *room);
 
@@ -104,6 +105,12 @@ static uint64_t coming_bytes(const struct window_room *room)
 {
 	return chunk_gc_waiting_bytes(room->chunk_gc) +
 	       packs_leaving_bytes(room->packs);
+}
+
+static bool is_much_coming(const struct window_room *room)
+{
+	return coming_bytes(room) >=
+	       nearly_full_bytes(room->space) / REST_SHARE;
 }
 
 /* --- the decision --- */
@@ -205,9 +212,10 @@ static void judge(struct window_room *room, struct kv *kv,
 	const bool must_thin =
 		gives_way || (may_thin && exceeds_limit(room, kv, meta));
 
-	room->gives_way = gives_way;
 	if (gives_way)
 		room->giving_raw_ns = clock_raw_ns() + GIVING_NS;
+	if (lasts(room->giving_raw_ns) && is_much_coming(room))
+		room->freeing_raw_ns = clock_raw_ns() + FREEING_NS;
 	if (must_thin && !room->is_thinning)
 		room->thinning = (struct thinning){
 			.much_bytes =
@@ -289,9 +297,7 @@ bool window_room_delays_data(struct window_room *room)
 		return false;
 	room->pressed_raw_ns = clock_raw_ns() + PRESSED_NS;
 	advance(room);
-	room->delays_data =
-		lasts(room->giving_raw_ns) &&
-		(room->gives_way ||
-		 coming_bytes(room) >= nearly_full_bytes(space) / REST_SHARE);
+	room->delays_data = lasts(room->freeing_raw_ns) ||
+			    (lasts(room->giving_raw_ns) && room->is_thinning);
 	return room->delays_data;
 }

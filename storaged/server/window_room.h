@@ -23,7 +23,6 @@ struct window_room {
 	bool is_default; /* the cluster had the default window at the last look
 			  */
 	bool is_thinning;
-	bool gives_way; /* for lack of room, not because of a limit */
 	bool is_submitting;
 	bool has_chosen; /* that command is from thinning_command() */
 	struct thinning thinning;
@@ -33,6 +32,7 @@ struct window_room {
 	int64_t judged_raw_ns;	/* delays_data is up to date */
 	int64_t pressed_raw_ns; /* a writer has found little room */
 	int64_t giving_raw_ns;	/* the window frees space for writers */
+	int64_t freeing_raw_ns; /* much of that space is on its way */
 };
 
 /* Once a second. */

@@ -152,7 +152,9 @@ static void so_it_does_for_a_file_from_before_the_window(void **state)
 	char data[8];
 
 	rewriter_write(r, ino, 0, "draft", 5);
+	rewriter_create(r, "first");
 	set_window(r, COMMAND_DEFAULT_WINDOW);
+	rewriter_unlink(r, "first"); /* so the oldest moment stays */
 	overwrite(r, image, 1, false);
 	rewriter_write(r, ino, 0, "final", 5);
 	const int64_t before_ns = end_step(r);
