@@ -161,6 +161,8 @@ snapshot_sizes_of_window(const struct snapshot_sizes *sizes, struct kv *kv)
 		return window;
 	const struct meta_history *now = &meta.history, *then = &last->history;
 
+	if (last->sums != NULL)
+		window.inline_bytes = unshared_window_inline_bytes(last->sums);
 	window.partial_bytes =
 		shrunk(beyond(counted_bytes, then->kept_bytes), now, then);
 	if (!now->snapshot_count && !moment_after(kv, KEY_EXPIRING, 0)) {

@@ -36,6 +36,7 @@ struct snapshot_sizes_window {
 	 * to the window, or to a snapshot. */
 	uint64_t uncounted_bytes;
 	uint64_t partial_bytes; /* of `bytes`, in chunks that others use too */
+	uint64_t inline_bytes;	/* in data_dir, by the last count */
 };
 
 /* Brings the last count up to date with the totals of this state. */

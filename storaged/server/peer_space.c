@@ -270,6 +270,27 @@ bool peer_space_is_short(struct peer_space *space, uint64_t bytes,
 	       peer_space_has_majority(space);
 }
 
+bool peer_space_lacks_disks(struct peer_space *space, bool own_is_out)
+{
+	uint32_t set = members_excused(space->members);
+
+	refresh(space);
+	for (uint32_t i = 0; i < space->members->count; i++) {
+		const struct peer_space_report *report = &space->reports[i];
+		const uint32_t node = space->members->list[i].node.id;
+		const bool is_out =
+			report->has_chunk_dir && report->room.total_bytes == 0;
+
+		if (node == runtime_self(space->rt)
+			    ? !own_is_out
+			    : cluster_is_connected(space->cluster, node) &&
+				      !is_out)
+			set |= 1u << i;
+	}
+	return !members_hold(space->members, set) &&
+	       peer_space_has_majority(space);
+}
+
 /* A node without a majority cannot tell which peers are away. It has just
  * started, or its writers wait. So it keeps to the last reports, and takes the
  * other data nodes to be like itself. */

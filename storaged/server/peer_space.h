@@ -53,6 +53,10 @@ uint64_t peer_space_lack_bytes(struct peer_space *space);
 bool peer_space_is_short(struct peer_space *space, uint64_t bytes,
 			 bool own_is_short);
 
+/* A majority is connected, but none can do without a chunk_dir whose disk has
+ * failed. own_is_out says that of this node. */
+bool peer_space_lacks_disks(struct peer_space *space, bool own_is_out);
+
 /* The free space that metadata may use. It leaves half of the extra reserve of
  * a disk that copies on write (D25). */
 uint64_t peer_space_for_metadata(uint64_t unused_bytes, uint64_t extra_bytes);

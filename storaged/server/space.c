@@ -57,9 +57,17 @@ bool space_is_cache(const struct space_deps *deps, struct kv *kv)
 	       catalog.mode == CATALOG_ON;
 }
 
-uint64_t space_window_bytes(const struct space_deps *deps, struct kv *kv)
+uint64_t space_window_bytes(const struct space_deps *deps, struct kv *kv,
+			    const struct disks_entry *disk)
 {
-	const uint64_t bytes = snapshot_sizes_of_window(deps->sizes, kv).bytes;
+	const struct disks *disks = state_disks(deps->state);
+	const struct snapshot_sizes_window window =
+		snapshot_sizes_of_window(deps->sizes, kv);
+	const uint64_t inline_bytes = MIN(window.inline_bytes, window.bytes);
+	const uint64_t bytes =
+		(disk == disks->list ? inline_bytes : 0) +
+		(disk == disks_of_chunks(disks) ? window.bytes - inline_bytes
+						: 0);
 
 	return bytes == 0 || space_is_witness(deps) || space_is_cache(deps, kv)
 		       ? 0
@@ -84,7 +92,8 @@ struct holders_space space_of_node(const struct space_deps *deps, struct kv *kv)
 		return (struct holders_space){0, 0};
 	if (!space_is_cache(deps, kv) || meta_load(kv, &meta) != RFS_ERR_OK) {
 		if (!*deps->disk_full)
-			free_bytes += space_window_bytes(deps, kv);
+			free_bytes +=
+				space_window_bytes(deps, kv, of_chunks.disk);
 		return (struct holders_space){total_bytes,
 					      MIN(free_bytes, total_bytes)};
 	}

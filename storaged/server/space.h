@@ -13,6 +13,8 @@
 #include "storaged/request/request.h"
 #include "storaged/server/peer_space.h"
 
+struct disks_entry;
+
 struct space_deps {
 	const struct runtime *rt;
 	struct state *state;
@@ -40,8 +42,10 @@ uint64_t space_chunk_disk_bytes(const struct space_deps *deps);
 /* The object store has the data, and this node only a cache of it. */
 bool space_is_cache(const struct space_deps *deps, struct kv *kv);
 
-/* The bytes on this node's disks that only the default window keeps. */
-uint64_t space_window_bytes(const struct space_deps *deps, struct kv *kv);
+/* The bytes on this disk that only the default window keeps. Inline chunks
+ * count for the first disk of data_dir. */
+uint64_t space_window_bytes(const struct space_deps *deps, struct kv *kv,
+			    const struct disks_entry *disk);
 
 /* What can be written before the next data node is full: without the object
  * store, and before the default window has given way. */

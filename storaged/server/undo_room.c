@@ -13,6 +13,7 @@
 #include "storaged/data/chunk_gc.h"
 #include "storaged/log/submit.h"
 #include "storaged/data/snapshot_sizes.h"
+#include "storaged/store/chunks.h"
 #include "storaged/store/state.h"
 
 #define REFUSING_NS (2 * NS_PER_SEC)
@@ -252,8 +253,19 @@ static bool note_lack(struct undo_room *room, uint64_t bytes)
 	return true;
 }
 
+/* Failed disks refuse data like full ones, but no free space mends them. */
+static bool lacks_only_disks(const struct space_deps *space)
+{
+	return peer_space_lacks_disks(space->peers,
+				      chunks_are_out(space->chunks)) &&
+	       !peer_space_is_short(space->peers, UINT64_MAX,
+				    *space->disk_full);
+}
+
 bool undo_room_make(struct undo_room *room, const struct command *command)
 {
+	if (lacks_only_disks(room->space))
+		return false;
 	if (command != NULL && command->op == COMMAND_FALLOCATE)
 		return note_lack(room, command->length) && keep_waiting(room);
 	room->pausing_raw_ns = clock_raw_ns() + PAUSING_NS;

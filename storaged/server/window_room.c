@@ -22,6 +22,11 @@
 #define MOMENT_BYTES	  200u /* the records of a moment itself */
 #define RECORD_COPIES	  4u   /* the state, its base, and room for the next */
 
+/* A moment that shows deleted files also keeps all that was overwritten since.
+ * So it may exceed the limit by the size of the present data, and by as much
+ * again for the newest moments and for waste that awaits compaction. */
+#define PRESENT_COPIES 2u
+
 /* The window leaves a twentieth of a disk free, beyond the reserve. On a small
  * disk it leaves more, because a writer fills that within a second. */
 #define MARGIN_SHARE	   20u
@@ -36,6 +41,7 @@
 
 #define SLICE_NS   NS_PER_MS
 #define PAUSE_SEC  0.002
+#define REST_TIMES 20 /* of the time of a search that has spared the rest */
 #define JUDGED_NS  (2 * NS_PER_MS)
 #define PRESSED_NS NS_PER_SEC
 #define GIVING_NS  (10 * NS_PER_SEC) /* for a checkpoint, and the deletion */
@@ -113,6 +119,26 @@ static bool is_much_coming(const struct window_room *room)
 	       nearly_full_bytes(room->space) / REST_SHARE;
 }
 
+/* Up to this size, the window loses only moments without worth. The excess over
+ * the limit leaves as much room free as it takes, once it doubles the window.
+ * The room of a cache says nothing about the object store. */
+static uint64_t ceiling_bytes(const struct window_room *room, struct kv *kv,
+			      const struct meta *meta, uint64_t limit_bytes)
+{
+	const uint64_t present_bytes =
+		meta->chunk_bytes -
+		MIN(meta->chunk_bytes, meta->history.kept_bytes);
+	const uint64_t excess_bytes = PRESENT_COPIES * present_bytes;
+
+	if (space_is_cache(room->space, kv))
+		return limit_bytes + excess_bytes;
+	const uint64_t room_bytes = space_least_room_bytes(room->space);
+	const uint64_t soon_bytes =
+		MIN(room_bytes, excess_bytes) + coming_bytes(room);
+
+	return limit_bytes + MIN(excess_bytes, MAX(soon_bytes, limit_bytes));
+}
+
 /* --- the decision --- */
 
 /* Thinning goes on a little below a limit, so that it is rare. The leader
@@ -124,21 +150,55 @@ static uint64_t lowered(const struct window_room *room, uint64_t limit_bytes)
 	return limit_bytes / 16 * sixteenths;
 }
 
-static bool exceeds_limit(const struct window_room *room, struct kv *kv,
-			  const struct meta *meta)
+/* The same for a limit that costs moments with worth. Thinning that spares them
+ * does not lower it. */
+static uint64_t lowered_for_worth(const struct window_room *room,
+				  uint64_t limit_bytes)
 {
-	const struct space_deps *space = room->space;
-	const uint64_t state_disk_bytes =
-		disk_total_bytes(state_dir_fd(space->state));
-	const uint64_t limit_bytes = window_room_limit_bytes(space);
+	return room->is_thinning && room->thinning.spares_worth
+		       ? limit_bytes
+		       : lowered(room, limit_bytes);
+}
 
-	if (record_bytes(meta) >
-	    lowered(room,
-		    MIN(state_disk_bytes / RECORDS_SHARE, RECORDS_MAX_BYTES)))
-		return true;
+static bool has_many_records(const struct window_room *room,
+			     const struct meta *meta)
+{
+	const uint64_t disk_bytes =
+		disk_total_bytes(state_dir_fd(room->space->state));
+
+	return record_bytes(meta) >
+	       lowered_for_worth(room, MIN(disk_bytes / RECORDS_SHARE,
+					   RECORDS_MAX_BYTES));
+}
+
+static bool exceeds_limit(const struct window_room *room, struct kv *kv)
+{
+	const uint64_t limit_bytes = window_room_limit_bytes(room->space);
+
 	return limit_bytes > 0 &&
-	       snapshot_sizes_of_window(space->sizes, kv).bytes >
+	       snapshot_sizes_of_window(room->space->sizes, kv).bytes >
 		       lowered(room, limit_bytes);
+}
+
+/* Parts of chunks do not count: their figure may be old, and the present uses
+ * these chunks too. */
+static bool exceeds_ceiling(const struct window_room *room, struct kv *kv,
+			    const struct meta *meta)
+{
+	const uint64_t bytes =
+		MIN(snapshot_sizes_of_window(room->space->sizes, kv).bytes,
+		    meta->history.kept_bytes);
+	const uint64_t ceiling = ceiling_bytes(
+		room, kv, meta, window_room_limit_bytes(room->space));
+
+	return bytes > lowered_for_worth(room, ceiling);
+}
+
+/* A search that has just spared the rest would find little. */
+static bool rests(const struct window_room *room, const struct meta *meta)
+{
+	return lasts(room->resting_raw_ns) ||
+	       room->spared_index == meta->applied_index;
 }
 
 static bool takes_room(const struct window_room *room, struct kv *kv,
@@ -146,9 +206,20 @@ static bool takes_room(const struct window_room *room, struct kv *kv,
 {
 	const uint64_t soon_bytes = room_bytes + coming_bytes(room);
 
-	return lowered(room, soon_bytes) < margin_bytes &&
+	return lowered_for_worth(room, soon_bytes) < margin_bytes &&
 	       window_room_hope_bytes(room->space, kv) >
 		       soon_bytes / REST_SHARE;
+}
+
+/* A writer has found little room on some node, and less than below_bytes. */
+static bool presses_writers(const struct window_room *room, struct kv *kv,
+			    uint64_t below_bytes)
+{
+	const struct space_deps *space = room->space;
+
+	return lasts(room->pressed_raw_ns) && !space_is_cache(space, kv) &&
+	       takes_room(room, kv, space_least_room_bytes(space),
+			  MIN(below_bytes, nearly_full_bytes(space) * 5 / 4));
 }
 
 /* With an object store, the cache fills the margin, and gives way by itself. */
@@ -158,13 +229,10 @@ static bool is_in_the_way(const struct window_room *room, struct kv *kv)
 	const struct reserve own =
 		reserve_on_fullest(space->state, space->rt->config);
 
-	if (space_is_cache(space, kv))
-		return false;
-	return takes_room(room, kv, own.room_bytes,
-			  margin_of(disk_total_bytes(own.disk->fd))) ||
-	       (lasts(room->pressed_raw_ns) &&
-		takes_room(room, kv, space_least_room_bytes(space),
-			   nearly_full_bytes(space) * 5 / 4));
+	return (!space_is_cache(space, kv) &&
+		takes_room(room, kv, own.room_bytes,
+			   margin_of(disk_total_bytes(own.disk->fd)))) ||
+	       presses_writers(room, kv, margin_of(least_disk_bytes(space)));
 }
 
 /* --- thinning --- */
@@ -208,18 +276,30 @@ static void judge(struct window_room *room, struct kv *kv,
 {
 	room->is_default = history_is_default(meta);
 	const bool may_thin = room->is_default && thinning_has_past(kv, meta);
-	const bool gives_way = may_thin && is_in_the_way(room, kv);
+	const bool is_in_margin = may_thin && is_in_the_way(room, kv);
+	/* On small disks, writers are pressed before the margin is reached. */
+	const bool gives_way =
+		is_in_margin ||
+		(may_thin && presses_writers(room, kv, UINT64_MAX));
+	const bool is_large = may_thin && exceeds_limit(room, kv);
+	const bool takes_worth = is_in_margin ||
+				 (may_thin && has_many_records(room, meta)) ||
+				 (is_large && exceeds_ceiling(room, kv, meta));
 	const bool must_thin =
-		gives_way || (may_thin && exceeds_limit(room, kv, meta));
+		takes_worth || ((gives_way || is_large) && !rests(room, meta));
 
 	if (gives_way)
 		room->giving_raw_ns = clock_raw_ns() + GIVING_NS;
 	if (lasts(room->giving_raw_ns) && is_much_coming(room))
 		room->freeing_raw_ns = clock_raw_ns() + FREEING_NS;
-	if (must_thin && !room->is_thinning)
+	if (must_thin && (!room->is_thinning ||
+			  room->thinning.spares_worth == takes_worth)) {
 		room->thinning = (struct thinning){
 			.much_bytes =
-				window_room_limit_bytes(room->space) / KIB};
+				window_room_limit_bytes(room->space) / KIB,
+			.spares_worth = !takes_worth};
+		room->busy_ns = 0;
+	}
 	room->is_thinning = must_thin;
 }
 
@@ -238,6 +318,14 @@ static bool choose(struct window_room *room, struct kv *kv,
 	do
 		result = thinning_step(&room->thinning, kv, meta);
 	while (result == THINNING_BUSY && !kv->failed && lasts(until_raw_ns));
+	room->busy_ns += clock_raw_ns() - (until_raw_ns - SLICE_NS);
+	if (result == THINNING_SPARED) {
+		room->resting_raw_ns =
+			clock_raw_ns() + REST_TIMES * room->busy_ns;
+		room->spared_index = meta->applied_index;
+		room->is_thinning = false;
+		return false;
+	}
 	room->has_chosen = result == THINNING_CHOSEN;
 	if (room->has_chosen)
 		*command = thinning_command(&room->thinning);

@@ -26,6 +26,8 @@ struct window_room {
 	bool is_submitting;
 	bool has_chosen; /* that command is from thinning_command() */
 	struct thinning thinning;
+	int64_t busy_ns;       /* the time that this thinning has taken */
+	uint64_t spared_index; /* applied at the last THINNING_SPARED */
 	struct ev_timer next_slice;
 	bool delays_data;
 	/* Each of these states lasts until the given time. */
@@ -33,6 +35,7 @@ struct window_room {
 	int64_t pressed_raw_ns; /* a writer has found little room */
 	int64_t giving_raw_ns;	/* the window frees space for writers */
 	int64_t freeing_raw_ns; /* much of that space is on its way */
+	int64_t resting_raw_ns; /* no search for moments without worth begins */
 };
 
 /* Once a second. */

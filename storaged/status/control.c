@@ -107,9 +107,14 @@ static void fill_space(const struct control_data *data, struct kv *kv)
 	status.chunk_disk_bytes = space_chunk_disk_bytes(data->space);
 	status.window_bytes =
 		snapshot_sizes_of_window(data->space->sizes, kv).bytes;
-	if (status.chunk_disk != NULL && status.chunk_disk->data_dir[0] != '\0')
-		status.chunk_disk->room_bytes +=
-			space_window_bytes(data->space, kv);
+	if (status.chunk_disk == NULL || status.chunk_disk->data_dir[0] == '\0')
+		return;
+	const struct disks *disks = state_disks(data->space->state);
+
+	status.chunk_disk->room_bytes +=
+		space_window_bytes(data->space, kv, disks_of_chunks(disks));
+	status.chunk_disk->data_dir_room_bytes +=
+		space_window_bytes(data->space, kv, disks->list);
 }
 
 static void fill_links(const struct control_peers *peers)

@@ -189,8 +189,7 @@ static bool measure(struct disk_usage *usage, struct kv *kv)
 			/* As in disk_free_bytes(). */
 			.reserve = reserve_bytes / MIB,
 		};
-		if (disk == disks_of_chunks(disks))
-			bytes[i].window = space_window_bytes(deps->space, kv);
+		bytes[i].window = space_window_bytes(deps->space, kv, disk);
 		if (store_is_away(deps->store_probe))
 			continue;
 		/* The other disks have only the small part of the cache. */

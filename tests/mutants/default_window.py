@@ -11,6 +11,8 @@ BY_TEST = {
     'v14-exact': (HISTORY, 'if (!older.changed_ns) older.changed_ns = moment.changed_ns;', ''),
     'v14-neighbours': (HISTORY, '!follows(a, ts_ns, newer_ns))', 'false)'),
     'v14-worth': (THINNING, 'fits && thinning->count.worth <= thinning->allowed_worth', 'fits'),
+    'v14-spares': (THINNING, 'is_same && thinning->spares_worth &&', 'false &&'),
+    'v14-inherits': (THINNING, 'thinning->second_ns == oldest.newer.ts_ns', 'true'),
     'v14-version': (THINNING, '!is_shared(kv, key, &n->moment, &n->older)', 'undo_is_newer(key, &n->older)'),
 }
 

@@ -277,7 +277,10 @@ static void print_default(const struct snapshot_window *window)
 	       "keeps %s",
 	       kept);
 	if (window->limit_bytes != 0)
-		printf(" of at most %s", limit);
+		printf(window->bytes > window->limit_bytes
+			       ? ", above its limit of %s"
+			       : " of at most %s",
+		       limit);
 	printf("\n");
 }
 

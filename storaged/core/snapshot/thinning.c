@@ -184,7 +184,8 @@ static bool begin_bolder_pass(struct thinning *thinning)
 		thinning->boldness++;
 		return true;
 	}
-	if (thinning->allowed_worth == thinning->oldest_worth)
+	if (thinning->spares_worth ||
+	    thinning->allowed_worth == thinning->oldest_worth)
 		return false;
 	thinning->boldness = 0;
 	thinning->allowed_worth = MIN(MAX(1, 4 * thinning->allowed_worth),
@@ -204,19 +205,26 @@ enum thinning_result thinning_step(struct thinning *thinning, struct kv *kv,
 	if (thinning->item_count > 0)
 		return THINNING_CHOSEN;
 	if (!load_with_newer(kv, oldest_ns(kv, meta), &oldest))
-		return THINNING_LAST;
+		return thinning->spares_worth ? THINNING_SPARED : THINNING_LAST;
 	if (!thinning->knows_oldest) {
+		if (thinning->count.ts_ns != oldest.moment.ts_ns)
+			thinning->second_ns = oldest.newer.ts_ns;
 		thinning->knows_oldest =
 			count_worth(&thinning->count, kv, &oldest, WORTH_MAX);
 		thinning->oldest_worth = MIN(thinning->count.worth, WORTH_MAX);
 		thinning->oldest_ns = oldest.moment.ts_ns;
 		return THINNING_BUSY;
 	}
-	const bool is_same = thinning->oldest_ns == oldest.moment.ts_ns;
+	/* The oldest moment inherits worth from a neighbour that has gone. */
+	const bool is_same = thinning->oldest_ns == oldest.moment.ts_ns &&
+			     thinning->second_ns == oldest.newer.ts_ns;
 
 	if (is_same && begin_bolder_pass(thinning))
 		return THINNING_BUSY;
-	*thinning = (struct thinning){.much_bytes = thinning->much_bytes};
+	if (is_same && thinning->spares_worth && thinning->oldest_worth > 0)
+		return THINNING_SPARED;
+	*thinning = (struct thinning){.much_bytes = thinning->much_bytes,
+				      .spares_worth = thinning->spares_worth};
 	if (!is_same)
 		return THINNING_BUSY;
 	add_item(thinning, &oldest);

@@ -11,6 +11,7 @@
  * The first passes take only moments without worth. They are repeated for more
  * and more worth, up to that of the oldest moment. Then the oldest moment goes,
  * and all begins again. The caller stops as soon as the window is small enough.
+ * It can also ask that all moments with worth stay.
  *
  * This code only reads, in short steps. Its result is the data of a
  * COMMAND_THIN_WINDOW. Each item names the neighbours that the choice relied
@@ -25,11 +26,13 @@
 struct thinning {
 	/* A step holds much overwritten data from so many bytes on. */
 	uint64_t much_bytes;
+	bool spares_worth; /* only moments without worth may go */
 
 	/* The rest is zero at first. */
 	bool knows_oldest;
 	uint32_t oldest_worth;
 	int64_t oldest_ns;	/* the moment that has this worth */
+	int64_t second_ns;	/* its neighbour, on which that worth depends */
 	uint32_t allowed_worth; /* of a moment that this pass takes */
 	uint32_t boldness;	/* of this pass; 0: the finest steps */
 	int64_t kept_ns;   /* the last moment that this pass keeps; 0: none */
@@ -47,6 +50,7 @@ enum thinning_result {
 	THINNING_BUSY,	 /* call again */
 	THINNING_CHOSEN, /* propose thinning_command() */
 	THINNING_LAST,	 /* the window has only one moment left */
+	THINNING_SPARED, /* spares_worth allows no further choice */
 };
 
 /* No ended moment may still have undo records. The state may change between two

@@ -9,6 +9,7 @@
 
 #include "common/table.h"
 #include "common/treehash.h"
+#include "storaged/core/machine.h"
 #include "storaged/core/snapshot/undo.h"
 
 /* An owner is the stamp of a snapshot or undo point, or one of these. */
@@ -63,6 +64,7 @@ struct unshared {
 	int64_t member_ns;   /* the last one that was read of a set of them */
 	struct table chunks; /* with uses still to come */
 	struct table sums;
+	uint64_t inline_bytes; /* of the sum of WINDOW */
 	uint32_t use_count, uses_max;
 	uint64_t stride; /* one of so many chunks is in the sample */
 	bool saw_change;
@@ -71,10 +73,13 @@ struct unshared {
 
 /* --- sums --- */
 
-static void credit(struct unshared *u, int64_t owner, uint64_t bytes)
+static void credit(struct unshared *u, int64_t owner, uint64_t chunk_id,
+		   uint64_t bytes)
 {
 	if (owner == SHARED || owner == NOBODY)
 		return;
+	if (owner == WINDOW && (chunk_id & MACHINE_CHUNK_INLINE))
+		u->inline_bytes += bytes;
 	struct sum *sum = table_find(&u->sums, (uint64_t)owner);
 
 	if (sum != NULL) {
@@ -118,7 +123,8 @@ static void credit_parts(struct unshared *u, struct chunk *chunk)
 					    : far.to;
 
 		if (from < to)
-			credit(u, far.owner, (to - from) * u->stride);
+			credit(u, far.owner, chunk->id,
+			       (to - from) * u->stride);
 	}
 }
 
@@ -153,7 +159,7 @@ static void settle(struct unshared *u, struct chunk *chunk)
 	if (owner == SHARED)
 		credit_parts(u, chunk);
 	else
-		credit(u, owner, chunk->bytes * u->stride);
+		credit(u, owner, chunk->id, chunk->bytes * u->stride);
 	drop(u, chunk);
 }
 
@@ -339,7 +345,7 @@ static void take_saved(struct unshared *u, struct kv *kv,
 	else if (chunkmap_chunk(kv, id, &record) != RFS_ERR_OK)
 		kv_corrupt(kv);
 	else if (record.refs == 0 && record.kept == 1)
-		credit(u, owner_of(u, kv, saved), record.bytes);
+		credit(u, owner_of(u, kv, saved), id, record.bytes);
 	else if (is_sampled(u, id))
 		add_use(u, add_chunk(u, id, &record), &saved->extent,
 			owner_of(u, kv, saved));
@@ -436,6 +442,11 @@ uint64_t unshared_bytes(const struct unshared *u, int64_t ts_ns)
 uint64_t unshared_window_bytes(const struct unshared *u)
 {
 	return unshared_bytes(u, WINDOW);
+}
+
+uint64_t unshared_window_inline_bytes(const struct unshared *u)
+{
+	return u->inline_bytes;
 }
 
 bool unshared_is_estimate(const struct unshared *u)

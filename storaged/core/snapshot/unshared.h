@@ -31,6 +31,8 @@ RFS_MUST_USE enum rfs_err unshared_step(struct unshared *u, struct kv *kv);
 uint64_t unshared_bytes(const struct unshared *u, int64_t ts_ns);
 
 uint64_t unshared_window_bytes(const struct unshared *u);
+/* The part of that in inline chunks. */
+uint64_t unshared_window_inline_bytes(const struct unshared *u);
 
 /* It took a sample, or has noticed a change of a chunk. */
 bool unshared_is_estimate(const struct unshared *u);

@@ -59,3 +59,11 @@ leave "$W/n3/data" 28 && leave "$W/hdd" 46 && names "data_dir $W/n3/data" &&
 ok "and a short data_dir" $?
 rm "$W/hdd/other" "$W/n3/data/other" && leave "$W/n3/data" 12 && df_is_true 3 '' && ((promised_mib < 60))
 ok "a chunk_dir does not count while its data_dir is full" $?
+
+small_mib() { echo $(($(rfs 1 df --json | jq '.disks[0].data_dir_available_bytes') >> 20)); }
+takes_small() { (($(small_mib) >= $1)); } # MiB
+rm "$W/n3/data/other" && empty 80 && wait_until 30 has_settled '' && rfs 1 snapshot window default >/dev/null &&
+	mkdir "$W/m1/small" && head -c 8M /dev/urandom | split -b 16K - "$W/m1/small/" &&
+	sync "$W/m1/small/"* && sleep 1.1 && before_mib=$(small_mib) && rm -r "$W/m1/small" &&
+	wait_until 10 takes_small $((before_mib + 6))
+ok "small files in the default window count as room of data_dir" $?

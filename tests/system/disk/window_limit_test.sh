@@ -35,6 +35,15 @@ ok "a read at a time that has lost its moment says how much it lacks" $?
 has_free() { (($(free_mib) >= $1)); } # MiB
 holds() { (($(window bytes) >> 20 >= $1)); }
 is_empty() { ! holds 1; }
+
+write image 42 && rfs 1 snapshot forget --yes >/dev/null && cp -r "$W/folder" "$W/m/" && sleep 1.1 && before=$(now) &&
+	rm -r "$W/m/folder" && write image 42 && sleep 3 && holds 42 &&
+	rfs 2 get -r --at "$before" /folder "$W/back2" 2>/dev/null && diff -r "$W/folder" "$W/back2" &&
+	rfs 1 snapshot window | grep -q 'above its limit of 40'
+ok "a deleted folder also outlasts the overwriting of an image that exceeds the limit" $?
+rm "$W/m/image" && wait_until 10 is_small && write image 10
+ok "without present data, the window returns to its limit" $?
+
 rfs 1 snapshot forget --yes >/dev/null && wait_until 10 is_empty && write old 30 && sleep 2 && full_mib=$(free_mib) &&
 	rm "$W/m/old" && wait_until 10 holds 30 && has_free $((full_mib + 28))
 ok "df counts a deleted file as free, although the window keeps it" $?
@@ -48,6 +57,10 @@ write kept 50 && rfs 1 snapshot create s >/dev/null && rm "$W/m/kept" && sleep 3
 ok "the data of a snapshot does not count for the window" $?
 
 leave_free() { fallocate -l $(($(df --output=avail -B1M "$W/n2/data" | tail -n 1) - $1))M "$W/n2/data/ballast"; }
+# Beyond the reserve, writers are pressed below 33 MiB, and the margin is 25 MiB.
+leave_free 48 && for _ in 1 2 3; do echo x | dd of="$W/m/small" conv=fsync status=none && sleep 0.7; done && holds 30 &&
+	rm "$W/n2/data/ballast"
+ok "a writer that finds little room outside the margin costs no deleted file" $?
 point=$(rfs 1 --json snapshot restore s /image 2>/dev/null | jq -r .undo_point) && leave_free 14 && wait_until 20 is_empty &&
 	wait_until 20 has_room 2 && write new 8 && rfs 1 snapshot list --undo | grep -qF "$point"
 ok "when another program fills a disk, the window goes, and an undo point stays" $?
@@ -56,5 +69,6 @@ is_quiet() {
 	local index
 	index=$(number 1 applied_index) && sleep 3 && [ "$(number 1 applied_index)" = "$index" ]
 }
-rm "$W/n2/data/ballast" && rm "$W/m/new" && umount "$W/m" && wait_until 10 holds 8 && wait_until 30 is_quiet && holds 8
+# The window shows only a file that has lived through the end of a step.
+sleep 1.1 && rm "$W/n2/data/ballast" && rm "$W/m/new" && umount "$W/m" && wait_until 10 holds 8 && wait_until 30 is_quiet && holds 8
 ok "an idle cluster adds nothing to its log, and keeps its window" $?

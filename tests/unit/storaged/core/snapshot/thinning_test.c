@@ -49,11 +49,12 @@ static void clear_away(struct rewriter *r)
 }
 
 /* As a node does. */
-static void thin_to(struct rewriter *r, uint64_t limit_bytes)
+static void thin(struct rewriter *r, uint64_t limit_bytes, bool spares_worth)
 {
 	static struct thinning thinning;
 
-	thinning = (struct thinning){.much_bytes = KIB};
+	thinning = (struct thinning){.much_bytes = KIB,
+				     .spares_worth = spares_worth};
 	while (rewriter_meta(r).history.kept_bytes > limit_bytes) {
 		const struct meta meta = rewriter_meta(r);
 		struct kv kv = testfs_begin_read(r->fs);
@@ -63,6 +64,8 @@ static void thin_to(struct rewriter *r, uint64_t limit_bytes)
 
 		testfs_end_read(r->fs);
 		assert_int_not_equal(result, THINNING_LAST);
+		if (result == THINNING_SPARED && spares_worth)
+			return;
 		if (result == THINNING_BUSY)
 			continue;
 		assert_int_equal(rewriter_apply(r, &command), RFS_ERR_OK);
@@ -70,6 +73,11 @@ static void thin_to(struct rewriter *r, uint64_t limit_bytes)
 		thinning_applied(&thinning, r->fs->result.value);
 		clear_away(r);
 	}
+}
+
+static void thin_to(struct rewriter *r, uint64_t limit_bytes)
+{
+	thin(r, limit_bytes, false);
 }
 
 static enum rfs_err find(struct rewriter *r, int64_t at_ns,
@@ -170,6 +178,47 @@ static void so_it_does_for_a_file_from_before_the_window(void **state)
 static void a_large_folder_outlasts_scratch_files(void **state)
 {
 	delete_amid_overwrites(*state, 100, true);
+}
+
+static void assert_shows(struct rewriter *r, int64_t at_ns, uint64_t ino)
+{
+	const uint64_t tag = found(r, at_ns).moment.tag;
+	char data[8];
+
+	assert_int_equal(rewriter_read(r, pastino_make(tag, ino), data, 8), 5);
+}
+
+/* The oldest moment has no worth until the next one has gone. Both show the
+ * first file. */
+static void only_moments_without_worth_go_if_asked(void **state)
+{
+	struct rewriter *r = *state;
+	const uint64_t image = rewriter_create(r, "image");
+	const uint64_t first = rewriter_create(r, "first");
+
+	rewriter_write(r, first, 0, "first", 5);
+	rewriter_write(r, image, 0, NULL, IMAGE_BYTES);
+	set_window(r, COMMAND_DEFAULT_WINDOW);
+	rewriter_write(r, image, 0, NULL, IMAGE_BYTES);
+	const int64_t first_ns = end_step(r);
+
+	rewriter_unlink(r, "first");
+	end_step(r);
+	const uint64_t second = rewriter_create(r, "second");
+
+	rewriter_write(r, second, 0, "other", 5);
+	const int64_t second_ns = end_step(r);
+
+	rewriter_unlink(r, "second");
+	for (int i = 0; i < 50; i++) {
+		rewriter_write(r, image, 0, NULL, IMAGE_BYTES);
+		end_step(r);
+	}
+	thin(r, KIB, true);
+	assert_shows(r, first_ns, first);
+	assert_shows(r, second_ns, second);
+	assert_in_range(rewriter_meta(r).history.kept_bytes, 0,
+			2 * IMAGE_BYTES + KIB);
 }
 
 static void steps_get_coarser_with_their_age(void **state)
@@ -316,6 +365,7 @@ int main(void)
 		TEST(a_busy_image_spares_the_last_version_of_a_file),
 		TEST(so_it_does_for_a_file_from_before_the_window),
 		TEST(a_large_folder_outlasts_scratch_files),
+		TEST(only_moments_without_worth_go_if_asked),
 		TEST(steps_get_coarser_with_their_age),
 		TEST(a_thinned_time_is_not_called_exact),
 		TEST(two_nodes_cannot_take_two_neighbours),
