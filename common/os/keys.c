@@ -167,7 +167,8 @@ enum rfs_err keys_load(const char *path, struct node_key *key)
 
 	if (fd < 0) {
 		err = errno == ENOENT ? RFS_ERR_NOENT : RFS_ERR_DENIED;
-		log_errno("key file %s: open (raftfs keygen makes one)", path);
+		log_errno("key file %s: open%s", path,
+			  errno == ENOENT ? " (raftfs keygen makes one)" : "");
 		return err;
 	}
 	err = read_file(fd, path, key);

@@ -359,7 +359,7 @@ int command_history(struct cli *cli, int argc, char **argv)
 		return status;
 	if (argc != 1 || argv[0][0] == '\0')
 		return cli_usage("history", "history: give one PATH");
-	status = host_paths_resolve(cli, argv[0], &h.path);
+	status = host_paths_resolve(cli, argv[0], false, &h.path);
 	if (status != CLI_OK)
 		return status;
 	status = ask(&h);

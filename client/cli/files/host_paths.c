@@ -39,6 +39,7 @@ struct check {
 	struct cli *cli;
 	struct host_mount *mounts; /* the latest first */
 	char *working_dir;	   /* NULL: it has no path */
+	bool changes;		   /* The command is to change the path. */
 	int warnings_max;
 	int doubt_count; /* paths with two meanings */
 };
@@ -476,6 +477,11 @@ static int open_by_mount(struct cli *cli, const struct mounts_entry *entry,
 			    "find in its cluster");
 }
 
+static bool is_read_only(const struct mounts_entry *entry)
+{
+	return strncmp(entry->flags, "ro", 2) == 0;
+}
+
 static int resolve(struct check *check, const char *given, char **path)
 {
 	const bool is_absolute = given[0] == '/';
@@ -490,7 +496,11 @@ static int resolve(struct check *check, const char *given, char **path)
 	char *dir = NULL;
 	int status;
 
-	if (mount != NULL) {
+	if (mount != NULL && check->changes && is_read_only(&mount->entry)) {
+		print_path("raftfs: ", given);
+		fputs(": on a read-only mount\n", stderr);
+		status = CLI_FAILED;
+	} else if (mount != NULL) {
 		status = open_by_mount(check->cli, &mount->entry, given, &dir);
 	} else if (begins_with_dots(given) ||
 		   (!is_absolute &&
@@ -512,9 +522,12 @@ static int resolve(struct check *check, const char *given, char **path)
 	return status;
 }
 
-int host_paths_resolve(struct cli *cli, const char *given, char **path)
+int host_paths_resolve(struct cli *cli, const char *given, bool changes,
+		       char **path)
 {
-	struct check check = {.cli = cli, .working_dir = find_working_dir()};
+	struct check check = {.cli = cli,
+			      .working_dir = find_working_dir(),
+			      .changes = changes};
 	struct mounts table;
 
 	if (mounts_open(&table, MOUNTS_OWN))

@@ -19,10 +19,11 @@ RFS_MUST_USE int host_paths_open(struct cli *cli, char *const *paths,
 /* cli_open() for a command that also takes a path on a mount. The path need not
  * exist. Unless options or environment name a cluster, the mount's is opened.
  * A fast mount first sends its changes. A path that is not on a mount, or that
- * begins with "/./", is the cluster's.
+ * begins with "/./", is the cluster's. If the command changes the path, a
+ * read-only mount is refused.
  *
  * *path is the cluster's path from "/", without dots. The caller frees it. */
 RFS_MUST_USE int host_paths_resolve(struct cli *cli, const char *given,
-				    char **path);
+				    bool changes, char **path);
 
 #endif

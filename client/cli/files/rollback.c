@@ -203,20 +203,49 @@ static enum rfs_err restore_owner(const struct raftfs_attr *then,
 	return err == RFS_ERR_PERM ? RFS_ERR_OK : err;
 }
 
+/* A second undelete leaves the file alone, so root needs other commands. */
+static void report_owner(const char *path, const struct raftfs_attr *then)
+{
+	char *word = quote_name(path);
+
+	CHECK(word != NULL);
+	fprintf(stderr,
+		"raftfs: an owner or group is not restored; as root on a node: "
+		"raftfs chown %" PRIu32 ":%" PRIu32 " %s",
+		then->uid, then->gid, word);
+	if (!S_ISLNK(then->mode))
+		fprintf(stderr, " && raftfs chmod %o %s", then->mode & ALLPERMS,
+			word);
+	fputc('\n', stderr);
+	free(word);
+}
+
 /* The owner comes first, because a change of it removes privileges. */
 static enum rfs_err restore_attributes(struct rollback *r,
-				       const struct handle *then,
+				       const struct walk_item *item,
 				       struct handle *now)
 {
+	const struct handle *then = &item->from;
+	const bool is_undelete = r->order->choice != NULL;
 	struct raftfs_attr want = then->attr;
 	enum rfs_err err = restore_owner(&then->attr, now);
+	const bool lacks_owner =
+		err == RFS_ERR_OK &&
+		(want.uid != now->attr.uid || want.gid != now->attr.gid);
 
-	if (err == RFS_ERR_OK &&
-	    (want.uid != now->attr.uid || want.gid != now->attr.gid))
+	if (lacks_owner && is_undelete) {
+		flockfile(stderr);
+		report_owner(item->to_path, &then->attr);
+		funlockfile(stderr);
+	} else if (lacks_owner) {
 		r->lacks_rights = true;
+	}
+	want.mode = put_file_mode(&then->attr, &now->attr);
+	/* Another group gets no more rights than everybody had. */
+	if (is_undelete && want.gid != now->attr.gid)
+		want.mode &= ~(uint32_t)S_IRWXG | (want.mode & S_IRWXO) << 3;
 	want.uid = now->attr.uid;
 	want.gid = now->attr.gid;
-	want.mode = put_file_mode(&then->attr, &now->attr);
 	if (err == RFS_ERR_OK)
 		err = handle_match_xattrs(then, now, true);
 	if (err == RFS_ERR_OK)
@@ -270,7 +299,7 @@ static enum rfs_err make_copy(struct rollback *r, const struct walk_item *item,
 	free(target);
 	if (err == RFS_ERR_OK && S_ISREG(as.mode))
 		err = content_copy_file(then, &draft->file, true);
-	return err == RFS_ERR_OK ? restore_attributes(r, then, &draft->file)
+	return err == RFS_ERR_OK ? restore_attributes(r, item, &draft->file)
 				 : err;
 }
 
@@ -324,7 +353,7 @@ static enum rfs_err overwrite(struct rollback *r, struct walk_item *item)
 	    now->ops->set(now, &empty, RAFTFS_SET_SIZE) == RFS_ERR_OK)
 		err = put_file_overwrite(&item->from, now);
 	if (err == RFS_ERR_OK)
-		err = restore_attributes(r, &item->from, now);
+		err = restore_attributes(r, item, now);
 	if (err == RFS_ERR_OK)
 		note_twin(r, item->from.attr.ino, now->attr.ino);
 	return err;
@@ -487,7 +516,7 @@ static enum rfs_err finish_dir(struct rollback *r, struct walk_item *item)
 	r->dirs_changed += err == RFS_ERR_OK;
 	if (err != RFS_ERR_OK || only_tells(r, "change", item))
 		return err;
-	return restore_attributes(r, &item->from, &item->to);
+	return restore_attributes(r, item, &item->to);
 }
 
 static enum rfs_err enter_dir(struct walk *walk, struct walk_item *item)
@@ -653,8 +682,7 @@ static enum rfs_err leave_chosen(struct walk *walk, struct walk_item *item)
 	err = end_quota(r, item);
 	if (err == RFS_ERR_OK)
 		err = item->to.ops->refresh(&item->to);
-	return err == RFS_ERR_OK ? restore_attributes(r, &item->from, &item->to)
-				 : err;
+	return err == RFS_ERR_OK ? restore_attributes(r, item, &item->to) : err;
 }
 
 /* --- passes --- */

@@ -50,11 +50,13 @@ static int check_target(const struct undelete_tree *tree, const char *path)
 	if (is_unknown && deepest->was_moved)
 		return cli_fail_handle(
 			path,
-			handle_refuse(RFS_ERR_NOENT,
-				      "%s was renamed, not deleted; look under "
-				      "the new name",
-				      target != NULL ? "it"
-						     : "a directory above it"));
+			handle_refuse(
+				RFS_ERR_NOENT,
+				"%s was renamed, not deleted; look under "
+				"the new name, which \"raftfs history\" of a "
+				"directory above lists if it was deleted later",
+				target != NULL ? "it"
+					       : "a directory above it"));
 	if (target == NULL || is_unknown)
 		return explain_absence(tree->cli, path);
 	if (target->now.ino == 0 || S_ISDIR(target->now.mode) ||
@@ -73,11 +75,33 @@ static void report_left_out(const struct undelete_tree *tree,
 	char time[SHOW_TIME_BYTES];
 
 	fflush(stdout);
+	if (choice->chosen_count == 0 && tree->target->now.ino != 0)
+		fputs("raftfs: for a file that was overwritten, see \"raftfs "
+		      "history FILE\"\n",
+		      stderr);
 	if (choice->taken_count > 0)
 		fprintf(stderr,
 			"raftfs: left out, because other files have their "
 			"names now: %" PRIu64 "\n",
 			choice->taken_count);
+	if (choice->others_count > 0)
+		fprintf(stderr,
+			"raftfs: left out, because they belong to other users: "
+			"%" PRIu64
+			"; their owners or root can bring them back\n",
+			choice->others_count);
+	if (choice->tidied_count > 0)
+		fprintf(stderr,
+			"raftfs: left out, because a program at work seems to "
+			"have removed them: %" PRIu64 "; to get them, add "
+			"--since '%.*s'\n",
+			choice->tidied_count, SHOW_SECONDS_LENGTH,
+			show_time(choice->tidied_ns, time));
+	if (choice->overlaps_work)
+		fputs("raftfs: files were made during the deletion, so this "
+		      "may "
+		      "include names that a program removed itself\n",
+		      stderr);
 	if (choice->earlier_count > 0)
 		fprintf(stderr,
 			"raftfs: left out, because they were deleted earlier: "
@@ -110,6 +134,9 @@ static int bring_back(struct undelete_tree *tree, const char *path,
 
 	if (err != RFS_ERR_OK)
 		status = cli_fail(path, err);
+	else if (choice.chosen_count == 0 && choice.others_count > 0 &&
+		 tree->target->now.ino == 0)
+		status = cli_fail(path, RFS_ERR_ACCESS);
 	else if (choice.chosen_count == 0 && tree->target->now.ino == 0)
 		status = cli_fail_handle(
 			path,
@@ -121,7 +148,8 @@ static int bring_back(struct undelete_tree *tree, const char *path,
 			path, handle_refuse(RFS_ERR_EXIST,
 					    "user %" PRIu32
 					    " has made a directory of this "
-					    "name; rename that first",
+					    "name; rename that first, or give "
+					    "it its earlier owner",
 					    tree->target->now.uid));
 	else
 		status = rollback_run(cli, &order);
@@ -135,7 +163,7 @@ static int undelete(struct cli *cli, const char *given, int64_t since_ns)
 {
 	struct undelete_tree tree;
 	char *path;
-	int status = host_paths_resolve(cli, given, &path);
+	int status = host_paths_resolve(cli, given, !cli->is_dry, &path);
 
 	if (status != CLI_OK)
 		return status;

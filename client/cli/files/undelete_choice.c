@@ -6,6 +6,8 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "client/cli/files/undelete_work.h"
+#include "client/lib/session.h"
 #include "client/tree/draft.h"
 #include "common/check.h"
 #include "common/pastino.h"
@@ -19,7 +21,10 @@ struct chooser {
 	/* The deletion has the names whose last moment has this stamp, or a
 	 * later one. */
 	int64_t first_stamp_ns;
-	enum rfs_err err; /* the first one of the cluster */
+	/* The same if work is ignored, and only a long pause ends a deletion.
+	 */
+	int64_t widest_stamp_ns;
+	uint32_t uid; /* the user for whom the node takes the caller */
 };
 
 static bool was_deleted(const struct undelete_name *name)
@@ -30,48 +35,6 @@ static bool was_deleted(const struct undelete_name *name)
 static bool is_taken(const struct undelete_name *name)
 {
 	return name->now.ino != 0 && !undelete_tree_is_back(name);
-}
-
-/* --- looking into a moment --- */
-
-/* Follows the path of the name as far as it exists. False: not to its end. */
-static bool follow(struct chooser *c, const struct undelete_name *name,
-		   struct raftfs_attr *attr)
-{
-	if (name->parent == NULL)
-		return true;
-	if (!follow(c, name->parent, attr))
-		return false;
-	struct raftfs_attr found;
-	const enum rfs_err err =
-		raftfs_lookup(c->tree->cli->fs, attr->ino, name->name, &found);
-
-	if (err == RFS_ERR_OK)
-		*attr = found;
-	else if (err != RFS_ERR_NOENT && err != RFS_ERR_NOTDIR &&
-		 err != RFS_ERR_ACCESS)
-		c->err = err;
-	return err == RFS_ERR_OK;
-}
-
-/* Looks for `name` in the last moment that shows `other`. False: that moment
- * lacks it, and *attr is of the nearest directory above. */
-static bool find_beside(struct chooser *c, const struct undelete_name *other,
-			const struct undelete_name *name,
-			struct raftfs_attr *attr)
-{
-	struct raftfs *fs = c->tree->cli->fs;
-	struct raftfs_snapshot moment;
-
-	*attr = (struct raftfs_attr){.ino = 0};
-	/* No time leads to a moment that cluster time was set back across. */
-	if (other->then.at[0] == '\0')
-		return false;
-	if (c->err == RFS_ERR_OK)
-		c->err = raftfs_snapshot_find(fs, other->then.at, &moment);
-	if (c->err == RFS_ERR_OK)
-		c->err = raftfs_getattr(fs, moment.root, attr);
-	return c->err == RFS_ERR_OK && follow(c, name, attr);
 }
 
 /* --- names that programs make and remove all the time --- */
@@ -185,14 +148,88 @@ static bool continues(struct chooser *c, const struct undelete_name *later,
 		return true;
 	if (then->ended_by_ns < limit_ns)
 		return false;
-	for (size_t i = 0; i < count && c->err == RFS_ERR_OK; i++) {
+	for (size_t i = 0; i < count && c->tree->err == RFS_ERR_OK; i++) {
 		if (i > 0 && step[i]->parent == step[i - 1]->parent)
 			continue;
-		(void)find_beside(c, later, step[i]->parent, &dir);
+		(void)undelete_tree_find_beside(c->tree, later, step[i]->parent,
+						&dir);
 		if (dir.mtime_ns >= limit_ns)
 			return true;
 	}
 	return false;
+}
+
+/* The directory in the target that holds the name, if it was never deleted. */
+static const struct undelete_name *live_branch(const struct chooser *c,
+					       const struct undelete_name *name)
+{
+	const struct undelete_name *dir = name->parent;
+
+	while (dir->is_inside && dir->parent != c->tree->target &&
+	       dir->parent != NULL)
+		dir = dir->parent;
+	return dir->parent == c->tree->target && dir->then.attr.ino == 0 ? dir
+									 : NULL;
+}
+
+/* A program that works in a subdirectory still needs it as it has left it. This
+ * takes its removals out of the list, and returns how many names remain. */
+static size_t drop_tidied(struct chooser *c, struct undelete_name **names,
+			  size_t count)
+{
+	struct undelete_step step;
+	size_t kept = 0;
+
+	for (size_t first = 0; first < count; first += step.count) {
+		const struct undelete_name *branch = NULL;
+		bool is_tidied = false;
+
+		/* Such a pause ends any deletion. */
+		if (kept > 0 && names[first]->then.ended_by_ns <
+					names[kept - 1]->then.ended_after_ns -
+						UNDELETE_PAUSE_NS)
+			break;
+		step = undelete_work_step(&names[first], count - first);
+		for (size_t i = 0; i < step.count; i++) {
+			const struct undelete_name *dir =
+				live_branch(c, step.names[i]);
+
+			if (dir != branch)
+				is_tidied = dir != NULL &&
+					    undelete_work_explains(c->tree,
+								   &step, dir);
+			branch = dir;
+			step.names[i]->is_tidied = is_tidied;
+		}
+		for (size_t i = 0; i < step.count; i++)
+			if (!step.names[i]->is_tidied)
+				names[kept++] = step.names[i];
+	}
+	return kept;
+}
+
+static void find_first_step(struct chooser *c, struct undelete_name **names,
+			    size_t count)
+{
+	struct undelete_step step;
+	bool has_begun = false;
+
+	for (size_t first = 0; first < count; first += step.count) {
+		enum undelete_work work = UNDELETE_WORK_NONE;
+
+		step = undelete_work_step(&names[first], count - first);
+		if (first > 0 &&
+		    !continues(c, names[first - 1], step.names, step.count))
+			break;
+		if (first > 0 && !has_begun)
+			work = undelete_work_between(c->tree, &step,
+						     names[first - 1]);
+		has_begun |= work == UNDELETE_WORK_ENDED;
+		c->choice->overlaps_work |= work == UNDELETE_WORK_GOES_ON;
+		c->widest_stamp_ns = names[first]->then.stamp_ns;
+		if (!has_begun)
+			c->first_stamp_ns = c->widest_stamp_ns;
+	}
 }
 
 static void find_last_deletion(struct chooser *c)
@@ -207,16 +244,8 @@ static void find_last_deletion(struct chooser *c)
 		if (marks_deletion(c, at))
 			names[count++] = at;
 	qsort(names, count, sizeof(struct undelete_name *), by_age);
-	for (size_t first = 0, end = 0; first < count; first = end) {
-		const int64_t stamp_ns = names[first]->then.stamp_ns;
-
-		while (end < count && names[end]->then.stamp_ns == stamp_ns)
-			end++;
-		if (first > 0 &&
-		    !continues(c, names[first - 1], &names[first], end - first))
-			break;
-		c->first_stamp_ns = stamp_ns;
-	}
+	undelete_work_sort(c->tree);
+	find_first_step(c, names, drop_tidied(c, names, count));
 	free(names);
 }
 
@@ -224,7 +253,8 @@ static bool is_in_deletion(const struct chooser *c,
 			   const struct undelete_name *name)
 {
 	if (c->choice->since_ns == 0)
-		return name->then.stamp_ns >= c->first_stamp_ns;
+		return name->then.stamp_ns >= c->first_stamp_ns &&
+		       !name->is_tidied;
 	return name->then.ended_by_ns > c->choice->since_ns;
 }
 
@@ -237,6 +267,28 @@ static void choose(struct chooser *c, struct undelete_name *name)
 		name->is_chosen = true;
 }
 
+static void count_left_out(struct chooser *c, const struct undelete_name *name)
+{
+	struct undelete_choice *choice = c->choice;
+	const int64_t after_ns = name->then.ended_after_ns;
+
+	if (name->is_tidied || name->then.stamp_ns >= c->widest_stamp_ns) {
+		if (choice->tidied_count++ == 0 || after_ns < choice->tidied_ns)
+			choice->tidied_ns = after_ns;
+	} else {
+		choice->earlier_count++;
+		choice->earlier_ns = MAX(choice->earlier_ns, after_ns);
+	}
+}
+
+/* A user would become the owner of what comes back, and so keep the true owner
+ * from it. */
+static bool is_of_other_user(const struct chooser *c,
+			     const struct undelete_name *name)
+{
+	return c->uid != 0 && name->then.attr.uid != c->uid;
+}
+
 static void judge(struct chooser *c, struct undelete_name *name)
 {
 	struct undelete_choice *choice = c->choice;
@@ -245,13 +297,12 @@ static void judge(struct chooser *c, struct undelete_name *name)
 	if (kind == KIND_NEVER || kind == KIND_JOURNAL)
 		return;
 	if (!is_in_deletion(c, name)) {
-		if (kind != KIND_ORDINARY || name->now.ino != 0)
-			return;
-		choice->earlier_count++;
-		choice->earlier_ns =
-			MAX(choice->earlier_ns, name->then.ended_after_ns);
+		if (kind == KIND_ORDINARY && name->now.ino == 0)
+			count_left_out(c, name);
 	} else if (is_taken(name)) {
 		choice->taken_count++;
+	} else if (is_of_other_user(c, name)) {
+		choice->others_count += name->now.ino == 0;
 	} else {
 		choose(c, name);
 		/* A driver lists a volume as soon as it has its record. */
@@ -271,7 +322,7 @@ static bool match_journal(struct chooser *c, struct undelete_name *journal,
 
 	if (journal->then.stamp_ns == database->then.stamp_ns)
 		return true;
-	if (find_beside(c, database, journal, &attr)) {
+	if (undelete_tree_find_beside(c->tree, database, journal, &attr)) {
 		journal->then.attr = attr;
 		return true;
 	}
@@ -280,7 +331,8 @@ static bool match_journal(struct chooser *c, struct undelete_name *journal,
 		journal->then.ended_by_ns >=
 			database->then.ended_after_ns - UNDELETE_PAUSE_NS;
 
-	return is_recent && find_beside(c, journal, database, &attr) &&
+	return is_recent &&
+	       undelete_tree_find_beside(c->tree, journal, database, &attr) &&
 	       attr.version == database->then.attr.version;
 }
 
@@ -308,7 +360,8 @@ static void find_earlier_mtime(struct chooser *c, struct undelete_name *dir)
 		    child->then.stamp_ns < first->then.stamp_ns)
 			first = child;
 	}
-	if (first != dir && find_beside(c, first, dir, &attr) &&
+	if (first != dir &&
+	    undelete_tree_find_beside(c->tree, first, dir, &attr) &&
 	    pastino_own(attr.ino) == pastino_own(dir->then.attr.ino))
 		dir->then.attr.mtime_ns = attr.mtime_ns;
 }
@@ -406,10 +459,21 @@ undelete_choice_for_rollback(const struct undelete_choice *choice)
 	return (struct rollback_choice){list_chosen, find_twin, choice};
 }
 
+static uint32_t find_uid(const struct cli *cli)
+{
+	struct dial_export export;
+
+	if (session_is_remote(cli->fs) && session_export(cli->fs, &export) &&
+	    (export.squashes_all || (cli->who.uid == 0 && !export.trusts_root)))
+		return export.anon_uid;
+	return cli->who.uid;
+}
+
 enum rfs_err undelete_choice_make(struct undelete_choice *choice,
 				  struct undelete_tree *tree)
 {
-	struct chooser c = {choice, tree, .first_stamp_ns = INT64_MAX};
+	struct chooser c = {choice, tree, INT64_MAX, INT64_MAX,
+			    find_uid(tree->cli)};
 	struct undelete_name *name;
 
 	if (choice->since_ns == 0)
@@ -431,7 +495,7 @@ enum rfs_err undelete_choice_make(struct undelete_choice *choice,
 			CHECK(table_add(&choice->sources, name, &name->link,
 					ino));
 	}
-	return c.err;
+	return tree->err;
 }
 
 void undelete_choice_free(struct undelete_choice *choice)

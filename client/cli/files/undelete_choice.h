@@ -1,15 +1,16 @@
 /* Decides which deleted names come back.
  *
  * By default these are the names of the last deletion: the name that went last,
- * and all before it up to a pause of UNDELETE_PAUSE_NS. So a slow `rm -r` is
- * one deletion, and what was deleted long before it stays deleted.
+ * and all before it up to a pause of UNDELETE_PAUSE_NS, or up to a shorter rest
+ * that follows work (undelete_work.h). So a slow `rm -r` is one deletion, and
+ * what a program removed before it stays deleted.
  *
  * Programs make and remove some names all the time. Those neither begin nor
  * prolong a deletion, and come back as follows, unless the user names them:
  *
  *	temporary files of editors	if they went during the deletion
- *	SQLite's journal and WAL	if they match the database that comes
- * back SQLite's index, git's locks	never
+ *	SQLite's journal and WAL	if they match their database
+ *	SQLite's index, git's locks	never
  */
 #ifndef RAFTFS_CLIENT_CLI_FILES_UNDELETE_CHOICE_H
 #define RAFTFS_CLIENT_CLI_FILES_UNDELETE_CHOICE_H
@@ -30,6 +31,11 @@ struct undelete_choice {
 	uint64_t taken_count;	/* Another file has the name now. */
 	uint64_t earlier_count; /* They went before the deletion. */
 	int64_t earlier_ns;	/* The last of those went after this time. */
+	uint64_t tidied_count;	/* A working program seems to have removed them.
+				 */
+	int64_t tidied_ns;	/* The first of those went after this time. */
+	uint64_t others_count;	/* They belong to other users. */
+	bool overlaps_work;	/* Files were made during the deletion. */
 	struct table sources;	/* chosen names, by their source inode */
 };
 

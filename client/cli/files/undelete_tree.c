@@ -103,6 +103,23 @@ static enum rfs_err add_lookup(struct raftfs *fs, uint64_t dir, char *name,
 	return err == RFS_ERR_NOENT ? RFS_ERR_OK : err;
 }
 
+static const char *const journal_suffixes[] = {"-journal", "-wal", NULL};
+
+/* Also looks for SQLite's journals, which come back with their database. */
+static enum rfs_err add_lookups(struct raftfs *fs, uint64_t dir, char *name,
+				struct sightings *all)
+{
+	enum rfs_err err = add_lookup(fs, dir, name, all);
+	char journal[RAFTFS_NAME_MAX + 1];
+
+	for (const char *const *suffix = journal_suffixes;
+	     *suffix != NULL && err == RFS_ERR_OK; suffix++)
+		if (snprintf(journal, sizeof(journal), "%s%s", name, *suffix) <=
+		    (int)RAFTFS_NAME_MAX)
+			err = add_lookup(fs, dir, journal, all);
+	return err;
+}
+
 /* The present comes before the losses, because reading it makes fast mounts
  * send their changes. wanted: NULL, or the only name that matters. */
 static enum rfs_err add_names_of(struct raftfs *fs, const struct sighting *dir,
@@ -115,7 +132,7 @@ static enum rfs_err add_names_of(struct raftfs *fs, const struct sighting *dir,
 	if (dir->is_frozen)
 		return add_listing(fs, ino, *dir, all);
 	if (is_present)
-		err = wanted != NULL ? add_lookup(fs, ino, wanted, all)
+		err = wanted != NULL ? add_lookups(fs, ino, wanted, all)
 				     : add_listing(fs, ino, *dir, all);
 	if (err != RFS_ERR_OK)
 		return err;
@@ -262,6 +279,34 @@ static struct undelete_name *add_name(struct undelete_tree *tree,
 	return name;
 }
 
+/* What an undelete has brought back is no change. */
+static void add_change(struct undelete_tree *tree,
+		       const struct undelete_name *name,
+		       const struct version *version)
+{
+	const bool exists = version->fate == VERSION_CURRENT;
+
+	if (S_ISDIR(version->attr.mode) ||
+	    (exists && undelete_tree_is_back(name)))
+		return;
+	if (tree->change_count == tree->change_room) {
+		tree->change_room = 2 * tree->change_room + 16;
+		tree->changes = reallocarray(tree->changes, tree->change_room,
+					     sizeof(*tree->changes));
+		CHECK(tree->changes != NULL);
+	}
+	tree->changes[tree->change_count++] = (struct undelete_change){
+		.name = name,
+		.ino = pastino_own(version->attr.ino),
+		.ctime_ns = version->attr.ctime_ns,
+		.mtime_ns = version->attr.mtime_ns,
+		.stamp_ns = exists ? INT64_MAX : version->stamp_ns,
+		.deleted_by_ns = version->fate == VERSION_DELETED
+					 ? version->ended_by_ns
+					 : 0,
+	};
+}
+
 /* --- directories --- */
 
 /* A name, and all files that it has led to. */
@@ -321,6 +366,25 @@ static size_t count_same_name(const struct sightings *all, size_t first)
 	return end - first;
 }
 
+static bool is_journal_of_target(const struct undelete_tree *tree,
+				 const struct undelete_name *dir,
+				 const struct version *version)
+{
+	const struct undelete_name *target = tree->target;
+
+	if (target == NULL || target->parent != dir ||
+	    !S_ISREG(target->then.attr.mode) || !S_ISREG(version->attr.mode))
+		return false;
+	const size_t bytes = strlen(target->name);
+
+	for (const char *const *suffix = journal_suffixes; *suffix != NULL;
+	     suffix++)
+		if (strncmp(version->name, target->name, bytes) == 0 &&
+		    strcmp(version->name + bytes, *suffix) == 0)
+			return true;
+	return false;
+}
+
 static int read_below(struct undelete_tree *tree, const struct visit *dir)
 {
 	struct undelete_name *name = dir->name;
@@ -330,6 +394,8 @@ static int read_below(struct undelete_tree *tree, const struct visit *dir)
 	name->is_inside = bytes == 0;
 	if (name->is_inside && tree->target == NULL)
 		tree->target = name;
+	for (size_t i = 0; name->is_inside && i < dir->count; i++)
+		add_change(tree, name, &dir->list[i].version);
 	if (pastino_is(name->now.ino))
 		return fail_at(name,
 			       handle_refuse(RFS_ERR_ROFS,
@@ -369,7 +435,8 @@ static int read_below(struct undelete_tree *tree, const struct visit *dir)
 		const struct sighting *list = &all.list[i];
 
 		count = count_same_name(&all, i);
-		if (wanted != NULL && strcmp(list->version.name, wanted) != 0)
+		if (wanted != NULL && strcmp(list->version.name, wanted) != 0 &&
+		    !is_journal_of_target(tree, name, &list->version))
 			continue;
 		const struct visit child = {add_name(tree, name, list, count),
 					    list, count, rest + bytes,
@@ -399,6 +466,7 @@ int undelete_tree_read(struct undelete_tree *tree, struct cli *cli,
 
 void undelete_tree_free(struct undelete_tree *tree)
 {
+	free(tree->changes);
 	for (struct undelete_name *name; (name = tree->root) != NULL;) {
 		tree->root = name->next;
 		free(name->children);
@@ -435,4 +503,45 @@ char *undelete_tree_path(const struct undelete_name *name)
 		free(rest);
 	}
 	return path;
+}
+
+/* --- looking into a moment --- */
+
+/* Follows the path of the name as far as it exists. False: not to its end. */
+static bool follow(struct undelete_tree *tree, const struct undelete_name *name,
+		   struct raftfs_attr *attr)
+{
+	if (name->parent == NULL)
+		return true;
+	if (!follow(tree, name->parent, attr))
+		return false;
+	struct raftfs_attr found;
+	const enum rfs_err err =
+		raftfs_lookup(tree->cli->fs, attr->ino, name->name, &found);
+
+	if (err == RFS_ERR_OK)
+		*attr = found;
+	else if (err != RFS_ERR_NOENT && err != RFS_ERR_NOTDIR &&
+		 err != RFS_ERR_ACCESS)
+		tree->err = err;
+	return err == RFS_ERR_OK;
+}
+
+bool undelete_tree_find_beside(struct undelete_tree *tree,
+			       const struct undelete_name *other,
+			       const struct undelete_name *name,
+			       struct raftfs_attr *attr)
+{
+	struct raftfs *fs = tree->cli->fs;
+	struct raftfs_snapshot moment;
+
+	*attr = (struct raftfs_attr){.ino = 0};
+	/* No time leads to a moment that cluster time was set back across. */
+	if (other->then.at[0] == '\0')
+		return false;
+	if (tree->err == RFS_ERR_OK)
+		tree->err = raftfs_snapshot_find(fs, other->then.at, &moment);
+	if (tree->err == RFS_ERR_OK)
+		tree->err = raftfs_getattr(fs, moment.root, attr);
+	return tree->err == RFS_ERR_OK && follow(tree, name, attr);
 }

@@ -22,7 +22,8 @@ struct undelete_name {
 	struct version then;
 	struct undelete_name **children; /* sorted by name */
 	size_t child_count;
-	bool is_inside;	 /* It is the path that was asked for, or below it. */
+	/* It is the path that was asked for, its journal, or below it. */
+	bool is_inside;
 	bool was_moved;	 /* A file has left this name by a rename. */
 	bool is_store;	 /* The directory holds volumes. */
 	bool is_volume;	 /* The directory has the record of a volume. */
@@ -30,9 +31,20 @@ struct undelete_name {
 
 	/* undelete_choice.h sets the rest. */
 	bool is_chosen;
+	bool is_tidied; /* A program removed it while it worked there. */
 	bool is_late;
 	uint64_t twin;
 	struct table_link link;
+};
+
+/* The last change of a file that has or had a name inside. */
+struct undelete_change {
+	const struct undelete_name *name;
+	uint64_t ino; /* its own number */
+	int64_t ctime_ns, mtime_ns;
+	int64_t stamp_ns; /* of the last moment with it; INT64_MAX: it exists */
+	int64_t deleted_by_ns;		  /* 0: it was not deleted */
+	int64_t run_start_ns, run_end_ns; /* undelete_work.h sets these. */
 };
 
 struct undelete_tree {
@@ -42,6 +54,9 @@ struct undelete_tree {
 	struct undelete_name *target; /* NULL: nothing is known of the path */
 	size_t name_count;
 	uint64_t closed_dir_count; /* inside; the user may not list them */
+	struct undelete_change *changes;
+	size_t change_count, change_room;
+	enum rfs_err err; /* the first one of undelete_tree_find_beside() */
 };
 
 /* path: as host_paths_resolve() gives it. Prints a failure, and returns the
@@ -53,6 +68,13 @@ void undelete_tree_free(struct undelete_tree *tree);
 /* NULL: the directory has no such name. */
 struct undelete_name *undelete_tree_find(const struct undelete_name *dir,
 					 const char *name);
+
+/* Looks for `name` in the last moment that shows `other`. False: that moment
+ * lacks it, and *attr is of the nearest directory above. */
+bool undelete_tree_find_beside(struct undelete_tree *tree,
+			       const struct undelete_name *other,
+			       const struct undelete_name *name,
+			       struct raftfs_attr *attr);
 
 /* The caller frees the path. */
 char *undelete_tree_path(const struct undelete_name *name);

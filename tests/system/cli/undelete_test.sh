@@ -33,14 +33,16 @@ mkdir "$W/sub" "$W/bound" "$W/far" "$W/fast" && mounts+=("$W/bound" "$W/far" "$W
 	fill tree/{a,sub/b,sub/deep/c} slow/{1,2,x/3,x/4,y/5} live/{gone,stays,again,sub/gone} up/a/b/{one,two} \
 		moves/{old,leaves,dir/f,stays} repo/{.git/index,.git/index.lock,Gemfile,Gemfile.lock} full/{1,2,3,4} \
 		web/{by-sub,site/by-bind,by-far,by-link,cwd/f} home/ann/{mine/f,note} shared/{of-ann,of-root} links/a \
-		drop/private/secret exists tight/d/{1..4} && r quota set /tight files=6 &&
+		drop/private/secret shared/roots/f team/{of-ann,of-root} grouped/f exists tight/d/{1..4} && r quota set /tight files=6 &&
 	ln tree/a tree/sub/hard && ln -s a tree/soft && mkfifo tree/pipe && head -c 3000000 /dev/urandom >tree/large &&
 	truncate -s 1M tree/holes && chown -Rh 7:8 tree/sub tree/soft && chmod 2750 tree/sub &&
 	chmod 4711 tree/large && chmod 500 tree/sub/deep && setfacl -m u:9:rx,d:u:10:rwx tree/sub &&
 	setfattr -n user.tag -v draft tree/a tree && r quota set /tree/sub/deep files=50 && ln slow/1 slow/y/hard &&
 	ln links/a links/b && chown 7 up/a && chmod 710 up/a && chown -R 1000:1000 home/ann shared/of-ann &&
-	chmod 711 home && chmod 1777 shared drop && mkdir db many && ln -s "$M/web" "$W/link" &&
+	chown 1000:1000 team/of-ann && chmod 777 team && mv team grouped && chown 1000:7 grouped/f && chmod 640 grouped/f &&
+	chmod 777 grouped && chmod 711 home && chmod 1777 shared drop && mkdir db many && ln -s "$M/web" "$W/link" &&
 	sql db/crashed 'pragma journal_mode=wal' 'create table t(x)' 'insert into t values(1)' crash >/dev/null &&
+	sql named 'pragma journal_mode=wal' 'create table t(x)' 'insert into t values(1)' crash >/dev/null &&
 	sql db/closed 'pragma journal_mode=wal' 'create table t(x)' 'insert into t values(1)' crash >/dev/null &&
 	"$MOUNT" -o subdir=/web,fsname=other "$SOCKET" "$W/sub" && mount --bind "$W/sub/site" "$W/bound" &&
 	wait_until 20 in_node 2 "$MOUNT" "$W/far.conf" "$W/far" && "$MOUNT" -o fast "$SOCKET" "$W/fast" &&
@@ -54,7 +56,7 @@ next_step
 touch db/closed && rm -r slow/{2,x} live/{again,gone} db/crashed-wal || exit 1
 next_step
 rm -r tree slow live/sub up moves repo full/* web/{by-*,site/by-bind} home/ann/{mine,note} shared/* \
-	links/b db many drop/private && echo new >live/again && echo new >exists && chmod 750 live || exit 1
+	named* grouped/* links/b db many drop/private && echo new >live/again && echo new >exists && chmod 750 live || exit 1
 
 # --- what comes back
 
@@ -86,6 +88,8 @@ ok "git's lock comes back only if it is named" $?
 ends 0 '' undelete db && has_names db 'closed crashed crashed-wal' && [ "$(sql db/crashed 'select sum(x) from t')" = 1 ] &&
 	[ "$(sql db/closed 'select sum(x) from t')" = 3 ]
 ok "SQLite gets the WAL that matches its database, and no stale one" $?
+ends 0 'files 2,' undelete named && [ "$(sql named 'select sum(x) from t')" = 1 ]
+ok "so does a database that is named alone" $?
 
 # --- quotas and interruptions
 
@@ -109,11 +113,20 @@ ok "a user brings back her files" $?
 ends 0 'files 1,' ann "$W/raftfs" undelete shared && has_names shared of-ann &&
 	ends 1 'for this user' ann "$W/raftfs" undelete shared/of-root
 ok "but not those of others" $?
+ends 0 'belong to other users: 1' ann "$W/raftfs" undelete shared && ends 0 '' undelete shared/roots && [ -e shared/roots/f ]
+ok "nor their directories, which root can still bring back" $?
+ends 0 'raftfs chown 1000:7 /grouped/f && raftfs chmod 640' ann "$W/raftfs" undelete grouped &&
+	[ "$(stat -c %g:%a grouped/f)" = 1000:600 ]
+ok "a file that cannot get its group is named, and closed to the user's own group" $?
+r chown 0:0 /grouped/team && ends 0 'files 1,' undelete grouped && has_names grouped/team 'of-ann of-root'
+ok "after the chown that the message gives, root completes a directory that a user has brought back" $?
 ann mkdir drop/private && ends 1 'user 1000 has made a directory' undelete drop/private && has_names drop private
 ok "a user who takes the name of a deleted directory does not get its files" $?
 
 # --- paths
 
+mount -o remount,bind,ro "$W/bound" && ends 1 'read-only mount' undelete "$W/bound/by-bind" && mount -o remount,bind,rw "$W/bound"
+ok "a path on a read-only mount is refused" $?
 ends 0 'files 1,' undelete "$W/sub/by-sub" && ends 0 'files 1,' inside "$W/bound" undelete by-bind &&
 	ends 0 'files 1,' undelete "$W/link/by-link" && ends 0 'files 1,' in_node 2 "$B/raftfs" undelete "$W/far/by-far" &&
 	has_names web 'by-far by-link by-sub cwd cwd/f site site/by-bind'
