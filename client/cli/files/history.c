@@ -136,6 +136,33 @@ static void add_own_deletions(struct history *h)
 	}
 }
 
+/* The directory was deleted and made again. This adds what the last deleted one
+ * had. */
+static enum rfs_err add_names_of_predecessor(struct history *h)
+{
+	struct version_list *to = &h->deleted, lost;
+	const size_t count = h->versions.count;
+
+	if (count < 2)
+		return RFS_ERR_OK;
+	const struct version *before = &h->versions.versions[count - 2];
+
+	if (before->fate != VERSION_DELETED || !S_ISDIR(before->attr.mode))
+		return RFS_ERR_OK;
+	const enum rfs_err err =
+		versions_deleted_below(h->cli->fs, before->attr.ino, &lost);
+
+	if (err != RFS_ERR_OK)
+		return err;
+	to->versions = reallocarray(to->versions, to->count + lost.count + 1,
+				    sizeof(*to->versions));
+	CHECK(to->versions != NULL);
+	while (lost.count > 0)
+		to->versions[to->count++] = lost.versions[--lost.count];
+	versions_free(&lost);
+	return RFS_ERR_OK;
+}
+
 static int report_absence(const struct history *h, enum rfs_err err)
 {
 	char since[SHOW_TIME_BYTES];
@@ -183,6 +210,8 @@ static int ask(struct history *h)
 	if (!h->is_dir)
 		return CLI_OK;
 	err = versions_deleted_below(fs, last->ino, &h->deleted);
+	if (err == RFS_ERR_OK)
+		err = add_names_of_predecessor(h);
 	if (err != RFS_ERR_OK)
 		return cli_fail(h->path, err);
 	add_own_deletions(h);

@@ -67,6 +67,8 @@ ends 0 'files 8, directories 3' undelete tree && diff "$W/tree" <(describe tree)
 ok "a tree that was deleted just now has its owners, modes, times, ACLs, attributes, links and quota again" $?
 chmod 700 tree && ends 0 'files 0, directories 0' undelete tree tree/a && [ "$(stat -c %a tree)" = 700 ]
 ok "a second run changes nothing" $?
+ends 0 /tree/large r history /tree
+ok "the history of a directory that was made again has the names of the deleted one" $?
 ends 0 'files 6' undelete slow && diff "$W/slow" <(describe slow)
 ok "after a slow rm -r, all is as it was before its first removal" $?
 ends 0 'other files have their names now: 1' undelete live &&
