@@ -13,7 +13,8 @@
 #define ASK_NS		NS_PER_SEC
 #define ASK_IDLE_NS	(60 * NS_PER_SEC)
 #define ASK_FULL_NS	(100 * NS_PER_MS) /* while a peer uses its reserve */
-#define HAND_OVER_TICKS 3u		  /* equal disks are all full by then */
+#define SOON_FULL_BYTES GIB /* a writer can fill this within ASK_NS */
+#define HAND_OVER_TICKS 3u  /* equal disks are all full by then */
 #define WAIT_NS		(500 * NS_PER_MS) /* for a report */
 /* A report is fresh for so long, or for so many times the wait for it. So a
  * slow peer takes at most a tenth of the time of a program that keeps asking.
@@ -328,7 +329,6 @@ uint64_t peer_space_least_room_bytes(struct peer_space *space,
 {
 	uint64_t least_bytes = own_bytes;
 
-	refresh(space);
 	for (uint32_t i = 0; i < space->members->count; i++) {
 		const uint32_t node = space->members->list[i].node.id;
 		const struct peer_space_report *report = &space->reports[i];
@@ -343,6 +343,9 @@ uint64_t peer_space_least_room_bytes(struct peer_space *space,
 			MIN(least_bytes,
 			    own_bytes - MIN(own_bytes, report->lack_bytes));
 	}
+	if (least_bytes < SOON_FULL_BYTES)
+		ask(space, true);
+	refresh(space);
 	return least_bytes;
 }
 
