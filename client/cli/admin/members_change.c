@@ -942,6 +942,14 @@ find_whole(const struct collect_nodes *nodes)
 	return whole;
 }
 
+/* With an object store, a data node needs only a cache. */
+static bool is_only_cache(const struct change *change,
+			  const struct collect_nodes *nodes)
+{
+	return change->node.role == ROLE_DATA &&
+	       store_mode_is(store_newest(nodes), "on");
+}
+
 static int check_room_among(const struct change *change,
 			    const struct collect_nodes *nodes)
 {
@@ -950,9 +958,7 @@ static int check_room_among(const struct change *change,
 	char why[256], has[24], needs[24];
 	struct capacity_need need;
 
-	/* With an object store, a data node needs only a cache. */
-	if (change->node.role == ROLE_DATA &&
-	    store_mode_is(store_newest(nodes), "on"))
+	if (is_only_cache(change, nodes))
 		return CLI_OK;
 	if (node == NULL || collect_storage(node) == NULL)
 		return give_up(change, "it does not answer, so its room is not "
@@ -969,6 +975,30 @@ static int check_room_among(const struct change *change,
 	return give_up(change, why);
 }
 
+/* Asks all nodes, until the member's storaged answers or -t has passed. */
+static int await_report(const struct change *change,
+			struct collect_nodes *nodes)
+{
+	const int64_t start_ns = clock_raw_ns();
+
+	for (;;) {
+		const int status = target_await_cluster(
+			change->cli, COLLECT_STORAGED, nodes);
+
+		if (status != CLI_OK)
+			return status;
+		const struct collect_node *node =
+			collect_named(nodes, change->node.name);
+
+		if ((node != NULL && collect_storage(node) != NULL) ||
+		    clock_raw_ns() - start_ns >= change->cli->timeout_ns ||
+		    is_only_cache(change, nodes))
+			return CLI_OK;
+		collect_nodes_free(nodes);
+		usleep(200000);
+	}
+}
+
 /* A member that is to keep more data must have room for it, like a new one. */
 static int check_room(struct change *change,
 		      const DistributedFs__MemberStatus *member)
@@ -980,7 +1010,7 @@ static int check_room(struct change *change,
 	    members_role_of(member) == change->node.role ||
 	    members_role_of(member) == ROLE_KEEP_ALL)
 		return CLI_OK;
-	int status = target_collect_cluster(change->cli, &nodes);
+	int status = await_report(change, &nodes);
 
 	if (status != CLI_OK)
 		return status;

@@ -53,7 +53,7 @@ json snapshot create s && json snapshot list && silent rm /d/f && json undelete 
 	json undelete /d/f && has '.files == 1' && silent rm /d/f &&
 	json history /d && has '.deleted[0] | .path == "/d/f" and .at == "s"' &&
 	json snapshot restore s /d && has '.restored > 0 and .undo' &&
-	json snapshot window 1h && json snapshot forget && has '.result == "forgotten" and .window' &&
+	json snapshot window default && json snapshot window 1h && json snapshot forget && has '.result == "forgotten" and .window' &&
 	has '.place == "snapshot" and .name == "s"' && json snapshot window off && json snapshot schedule monthly=1 && has '.monthly == 1' &&
 	json snapshot run && has '.result == "created"' && json snapshot schedule off && silent snapshot remove s
 ok "snapshots" $?

@@ -34,7 +34,7 @@ ok "a witness without room for all data does not become a data node" $?
 stop 2
 wait_until 30 serving && df_is_true 1 '' && ((promised_mib < 60))
 ok "in an outage, the witness counts" $?
-refuses 'does not answer' on 1 members role n2 keep-all
+refuses 'does not answer' on 1 -t 2 members role n2 keep-all
 ok "the room of a silent node is not guessed" $?
 on 1 members role n2 keep-all --force >/dev/null && on 1 members | grep -q 'n2 .*keep-all' &&
 	on 1 members role n2 data >/dev/null
