@@ -1,7 +1,7 @@
 /* The names of roles, and the rule for a set of voters. */
 #include "common/role.h"
 
-#include <string.h>
+#include <strings.h>
 
 static const char *const names[ROLE_COUNT] = {
 	[ROLE_DATA] = "data",
@@ -17,7 +17,7 @@ const char *role_name(uint32_t role)
 bool role_parse(const char *name, enum role *role)
 {
 	for (uint32_t i = 0; i < ROLE_COUNT; i++) {
-		if (strcmp(name, names[i]) == 0) {
+		if (strcasecmp(name, names[i]) == 0) {
 			*role = (enum role)i;
 			return true;
 		}

@@ -19,6 +19,8 @@ static void the_stored_values_keep_their_names(void **state)
 		assert_int_equal(role, i);
 	}
 	assert_string_equal(role_name(ROLE_COUNT), "unknown");
+	assert_true(role_parse("Witness", &role));
+	assert_int_equal(role, ROLE_WITNESS);
 	assert_false(role_parse("unknown", &role));
 	assert_false(role_parse("", &role));
 }
