@@ -77,6 +77,7 @@ install-dev: $(SHARED)
 			>$(DESTDIR)$(LIBDIR)/pkgconfig/$$lib.pc || exit 1; \
 	done
 
+# Each name under NAME becomes a link to its page: a function, or a command of raftfs.
 install-man:
 	for page in man/*.[0-9]; do \
 		$(INSTALL) -D -m 644 $$page \
@@ -85,6 +86,11 @@ install-man:
 	for page in $(notdir $(wildcard man/*.3)); do \
 		for name in $$(sed -n 's/^\.Nm \([a-z]*_[a-z_]*\).*/\1/p' man/$$page); do \
 			ln -sf $$page $(D_MAN)/man3/$$name.3 || exit 1; \
+		done; \
+	done
+	for page in $(notdir $(wildcard man/*.1)); do \
+		for name in $$(sed -n 's/^\.Nm \(raftfs-[a-z]*\).*/\1/p' man/$$page); do \
+			[ $$name.1 = $$page ] || ln -sf $$page $(D_MAN)/man1/$$name.1 || exit 1; \
 		done; \
 	done
 	ln -sf raftfs-mount.8 $(D_MAN)/man8/mount.raftfs.8

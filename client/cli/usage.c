@@ -618,8 +618,8 @@ void usage_help(const char *name)
 	for (const char *line = command->examples; *line != '\0';
 	     line = strchr(line, '\n') + 1)
 		printf("  %.*s\n", (int)strcspn(line, "\n"), line);
-	printf("\n\"raftfs --help\" has the options that select a cluster. "
-	       "More: man raftfs\n");
+	printf("\n\"raftfs --help\" has the options that select a cluster.\n"
+	       "More: man raftfs-%s\n", name);
 }
 
 void usage_print_json(const char *name)

@@ -77,6 +77,23 @@ def check_library():
                            [(name, errnos.get(name, "?")) for name in named])
 
 
+def check_commands() -> Iterator[str]:
+    """raftfs(1) lists each command under a page that has the name "raftfs-COMMAND".
+
+    The help of a command sends the reader to that name, which is installed as a link.
+    """
+    listed = []
+    for page, lines in find(r"^\.It Xr (raftfs-\w+) 1\n((?:\.Cm .*\n)+)", read("man/raftfs.1")):
+        commands = find(r" ([a-z]+)", lines)
+        listed += commands
+        # A link in section 1 would hide raftfs-metrics(7).
+        yield from differences(f"man/{page}.1: NAME",
+                               find(r"^\.Nm (raftfs-\w+)", read(f"man/{page}.1")),
+                               {page} | {f"raftfs-{name}" for name in commands if name != "metrics"})
+    yield from differences("man/raftfs.1", listed,
+                           find(r'\{"([a-z]+)", command_', read("client/cli/commands.c")))
+
+
 def check_metrics():
     page = "man/raftfs-metrics.7"
     code = read("health/metrics*.c") + read("client/cli/*metrics*.c") + read("services/monitor/*.c")
@@ -274,8 +291,8 @@ def check_release_date() -> Iterator[str]:
 
 
 def main():
-    checks = (check_library, check_metrics, check_formats, check_options, check_rules,
-              check_cited_files, check_faults, check_lines, check_present,
+    checks = (check_library, check_commands, check_metrics, check_formats, check_options,
+              check_rules, check_cited_files, check_faults, check_lines, check_present,
               check_users_pages, check_blocks, check_chrony, check_release_date)
     findings = [finding for check in checks for finding in check()]
     for finding in findings:

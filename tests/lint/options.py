@@ -52,7 +52,7 @@ def heads(line: str) -> list[Words]:
 
 
 def documented_commands(page: str) -> Iterator[Words]:
-    """Each (command, verb, option) of raftfs(1). Verb and option may be missing, and an
+    """Each (command, verb, option) of a page. Verb and option may be missing, and an
     option of all commands stands alone."""
     owners: list[list[Words]] = []  # for each open list, the commands of its item
     shared: list[Words] = []  # the commands of this subsection that take "node-option ..."
@@ -84,9 +84,14 @@ def documented_commands(page: str) -> Iterator[Words]:
             cited = [] if line.endswith((" .", " ,", " ;")) else here
 
 
+def command_pages() -> list[pathlib.Path]:
+    """raftfs(1), and the page of each group of its commands."""
+    return [path for path in sorted(pathlib.Path("man").glob("*.1")) if "\n.Sh COMMANDS\n" in read(path)]
+
+
 def documented_programs() -> Iterator[Words]:
     """The long options of the other programs."""
-    for path in sorted(pathlib.Path("man").glob("raftfs-*.[18]")):
+    for path in sorted(set(pathlib.Path("man").glob("raftfs-*.[18]")) - set(command_pages())):
         for line in re.findall(r"^\.It .*", read(path), re.M):
             yield from ((path.stem, option) for option in long_options(line))
 
@@ -294,7 +299,7 @@ def uses_of(words: Words, names: set[str]) -> Iterator[Words]:
 
 
 def findings() -> Iterator[str]:
-    wanted = set(documented_commands(read("man/raftfs.1")))
+    wanted = {use for path in command_pages() for use in documented_commands(read(path))}
     names = {use[0] for use in wanted if not use[0].startswith("--")}
     programs, mount = set(documented_programs()), set(documented_mount_options())
     settings = set(documented_settings())

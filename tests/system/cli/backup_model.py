@@ -85,7 +85,7 @@ class Backup:
 
 @dataclass
 class Forecast:
-    """What a restore of some paths makes of a tree, as raftfs(1) describes it."""
+    """What a restore of some paths makes of a tree, as raftfs-restore(1) describes it."""
     saved: Tree
     present: Tree
     only: list[str]

@@ -74,7 +74,7 @@ ok "a terminal is asked before a bare word becomes a file" $?
 
 # The added options print the state of each file.
 follow_recipe() {
-	sed -n '/^\.Ss restic and borg/,/^\.Ed/p' man/raftfs.1 | sed "1,/^\.Bd/d; \$d; s|/mnt|$m|; s|\\\\e|\\\\|
+	sed -n '/^\.Ss restic and borg/,/^\.Ed/p' man/raftfs-backup.1 | sed "1,/^\.Bd/d; \$d; s|/mnt|$m|; s|\\\\e|\\\\|
 		s|^raftfs|$B/raftfs -c $W/n1/raftfs.conf|; s|^restic backup|& -vv|; s|^borg create|& --list|" >"$W/recipe"
 	bash -e "$W/recipe" >"$W/out" 2>&1 || { cat "$W/out" && return 1; }
 }

@@ -102,7 +102,7 @@ diff <(declared raftfs.h rfsclock.h) <(find -L "$D/usr/share/man/man3" -type f \
 	-name '*_*.3' -printf '%f\n' | sed 's/\.3$//' | sort)
 ok "each function of the libraries has a manual under its name" $?
 for page in "$D"/usr/share/man/man*/*; do
-	[[ $page != */man3/*_* ]] || continue
+	[[ $page != */man[13]/* || ! -L $page ]] || continue
 	section=${page##*.}
 	[ "$(basename "$(dirname "$page")")" = "man$section" ] &&
 		mandoc -T utf8 "$page" >"$W/page" && [ -s "$W/page" ]
@@ -114,6 +114,10 @@ for page in "$D"/usr/share/man/man*/*; do
 		ok "$(basename "$page"): $name($number) exists" "$status"
 	done < <(grep -hE '^\.Xr (raftfs|rfsclock)' "$page" | sort -u)
 done
+! grep -oP '\{"\K[a-z]+(?=", command_)' client/cli/commands.c | while read -r name; do
+	[ -f "$D/usr/share/man/man1/raftfs-$name.1" ] || [ -f "$D/usr/share/man/man7/raftfs-$name.7" ] || echo "$name"
+done | grep .
+ok "each command has the manual that its help names" $?
 for program in "$D"/usr/bin/* "$D"/usr/sbin/*; do
 	ls "$D"/usr/share/man/man*/"$(basename "$program")".[0-9] >/dev/null
 	status=$?

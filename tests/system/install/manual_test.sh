@@ -64,6 +64,8 @@ run_command() { # page, command
 		here=${here//\/tmp\/c/$W/c}
 	else
 		here=${here//\/tmp\/c/$W/main}
+		# The examples of a group of commands are those of a user on a node.
+		! grep -qs '^\.Sh COMMANDS' "man/$1" || here=${here/raftfs /raftfs -c /etc/raftfs/raftfs.conf }
 	fi
 	here=${here//\/etc\/raftfs\/node.key/$W/node.key}
 	here=${here//\/mnt/$W/mount}
@@ -131,10 +133,14 @@ echo 'int main;' >"$W/linux/main.c"
 tar -C "$W" -cJf "$W/linux.tar.xz" linux
 raftfs cluster up --nodes 3 --dir "$W/main" --base-port "$PORT" >"$W/err" 2>&1
 ok "a cluster to try the examples on" $?
+timeout 60 sh -c "until raftfs -c '$W/main/n1/raftfs.conf' status; do sleep 0.2; done" >"$W/err" 2>&1
+ok "it is healthy" $?
 : >"$W/err"
 
+# The pages of the commands go first: they need a healthy cluster, and raftfs-bench kills a leader.
+mapfile -t pages < <(grep -l '^\.Sh COMMANDS' man/*.[0-9]; grep -L '^\.Sh COMMANDS' man/*.[0-9])
 # The README's steps work again with the cluster that they left.
-for page in man/*.[0-9] README.md README.md; do
+for page in "${pages[@]}" README.md README.md; do
 	rm -f "$W"/block.*
 	if [ "$page" = README.md ]; then
 		first_five_minutes

@@ -107,7 +107,7 @@ static int exit_code_of(const char *words, FILE *output)
 
 static void must_print_help(const char *words)
 {
-	char text[8192] = "", first[64];
+	char text[8192] = "", first[64], last[64];
 	FILE *output = tmpfile();
 
 	assert_int_equal(exit_code_of(words, output), CLI_OK);
@@ -118,6 +118,8 @@ static void must_print_help(const char *words)
 		 current->name);
 	assert_memory_equal(text, first, strlen(first));
 	assert_non_null(strstr(text, "\nExamples:\n  "));
+	snprintf(last, sizeof(last), "man raftfs-%s\n", current->name);
+	assert_non_null(strstr(text, last));
 }
 
 /* Subcommands have options of their own; the examples lead to them. */
