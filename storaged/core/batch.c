@@ -1,4 +1,4 @@
-/* One part at a time, as the command that it is. */
+/* Applies a batch one part at a time, each part as an ordinary command. */
 #include "storaged/core/batch.h"
 
 #include "storaged/core/auth/acl.h"
@@ -37,7 +37,8 @@ void batch_put(struct writer *w, const struct batch_part *part)
 	writer_put(w, part->image.data, part->image.bytes);
 }
 
-/* Slices would take the chunk ids of the following parts. */
+/* A part may not have slices, because they would use the chunk ids of the
+ * following parts. */
 bool batch_takes(const struct command *command)
 {
 	return op_has(command->op, OP_BATCHED) &&
@@ -49,8 +50,9 @@ bool batch_takes(const struct command *command)
 		 command->op == COMMAND_RENAME);
 }
 
-/* A new inode would get the records that the last one of this number has left,
- * and lose its own when those are removed. */
+/* Returns true if a deleted inode with this number has left records that still
+ * await removal. A new inode with the number would inherit those records, and
+ * lose its own when they are removed. */
 static bool has_remains(struct kv *kv, uint64_t ino)
 {
 	struct bytes value;
@@ -64,7 +66,8 @@ static bool is_remote(const struct command *batch)
 	return batch->flags & COMMAND_HOLD_REMOTE;
 }
 
-/* A number of the hold that no inode has. */
+/* Returns true if the delegation has this inode number, and a new inode may
+ * take it. */
 static bool is_free(struct apply *a, uint64_t hold, uint64_t ino)
 {
 	struct inode inode;
@@ -76,7 +79,8 @@ static bool is_free(struct apply *a, uint64_t hold, uint64_t ino)
 	       !(a->meta.bounded && has_remains(a->kv, ino));
 }
 
-/* The inode behind a name that is there. */
+/* Returns true if the name does not exist, or the delegation covers its
+ * inode. */
 static bool has_named(struct apply *a, uint64_t hold, uint64_t dir,
 		      struct bytes name)
 {
@@ -87,7 +91,8 @@ static bool has_named(struct apply *a, uint64_t hold, uint64_t dir,
 	       delegations_have(a->kv, hold, place.ino);
 }
 
-/* For a command of its own, the node that proposes it sees to op and type. */
+/* Check that a part's op fits the attribute's name, and that the file's type
+ * allows the attribute. Outside a batch, the proposing node checks both. */
 static bool takes_xattr(struct apply *a, const struct command *command)
 {
 	struct inode inode;
@@ -100,7 +105,8 @@ static bool takes_xattr(struct apply *a, const struct command *command)
 	       permissions_type_takes_xattr(inode.mode, command->name);
 }
 
-/* Others would not notice what a client changes without holding it. */
+/* A part may touch only inodes of the delegation. Other sessions would not
+ * notice a change of any other inode. */
 static enum rfs_err check(struct apply *a, uint64_t hold,
 			  const struct command *command,
 			  const struct batch_part *part)
@@ -123,7 +129,8 @@ static enum rfs_err check(struct apply *a, uint64_t hold,
 			       : RFS_ERR_OK;
 }
 
-/* a->command is the part. HELD: it has to wait. */
+/* Decide whether a part of a late batch may run; a->command is that part.
+ * Returns HELD if the part has to wait. */
 static enum rfs_err admit_late(struct apply *a, const struct lapsed *late)
 {
 	if (late->is_whole)
@@ -135,8 +142,9 @@ static enum rfs_err admit_late(struct apply *a, const struct lapsed *late)
 						 : delegations_admit(a);
 }
 
-/* The end of the holder's session has freed a file that it had removed and kept
- * open. Nobody could see a change of that file. */
+/* Returns true if the part changes a file that the holder had removed and kept
+ * open, and that was freed when the holder's session ended. The part is
+ * skipped, because nobody could see its effect. */
 static bool is_for_freed_file(const struct apply *a, const struct lapsed *late)
 {
 	struct inode inode;
@@ -146,7 +154,8 @@ static bool is_for_freed_file(const struct apply *a, const struct lapsed *late)
 	       inode_load(a->kv, a->command->ino, &inode) == RFS_ERR_NOENT;
 }
 
-/* Here and below, `late` is the hold of a late batch, and otherwise NULL. */
+/* Here and below, `late` is the lapsed delegation for a late batch, and NULL
+ * for any other batch. */
 static enum rfs_err run_part(struct apply *a, const struct lapsed *late,
 			     const struct batch_part *part)
 {
@@ -155,7 +164,8 @@ static enum rfs_err run_part(struct apply *a, const struct lapsed *late,
 	enum rfs_err err = command_decode(part->image.data, part->image.bytes,
 					  a->part_command);
 
-	/* A newer format would have made the batch a newer one as well. */
+	/* A part in a newer format is malformed, because the batch would then
+	 * have the newer format too. */
 	if (err == RFS_ERR_OK)
 		err = check(a, batch->target, a->part_command, part);
 	if (err != RFS_ERR_OK)
@@ -181,13 +191,14 @@ static enum rfs_err run_part(struct apply *a, const struct lapsed *late,
 	return err;
 }
 
-/* BUSY would mean that nothing happened: the chunks of this part are void. */
+/* A part gets BUSY if its chunk ids are void. Report that as NOT_STORED,
+ * because BUSY would tell the client that no part was applied. */
 static enum rfs_err translated(enum rfs_err err)
 {
 	return err == RFS_ERR_BUSY ? RFS_ERR_NOT_STORED : err;
 }
 
-/* So many parts of this batch are done. */
+/* Record in the delegation that `parts` parts of this batch are applied. */
 static void count_parts(struct apply *a, struct lapsed *late, uint32_t parts)
 {
 	const uint64_t done = command_parts_before(a->command) + parts;
@@ -201,8 +212,9 @@ static void count_parts(struct apply *a, struct lapsed *late, uint32_t parts)
 	lapsed_save(a, late);
 }
 
-/* A part failed: its client has acknowledged it, and perhaps others that rest
- * on it, so what it knows is wrong. */
+/* A part failed, so the delegation accepts no more parts. The client has
+ * reported this change as done, and perhaps others that depend on it. Its copy
+ * of the directories is therefore wrong. */
 static enum rfs_err give_up(struct apply *a, struct lapsed *late,
 			    enum rfs_err err)
 {
@@ -236,8 +248,9 @@ static enum rfs_err complete_parts(struct apply *a, struct lapsed *late,
 	return RFS_ERR_OK;
 }
 
-/* The batch was applied up to this part, which had to wait (bounds.h): go on
- * there. If it has no such part, all of it is done. */
+/* A repeated batch has `done_parts` parts that are applied already; the next
+ * part had to wait (bounds.h). Continue at that part. If the batch has no
+ * further part, it is complete. */
 static enum rfs_err resume(struct apply *a, uint64_t done_parts)
 {
 	struct batch_part part;
@@ -263,8 +276,8 @@ static enum rfs_err run_next(struct apply *a, struct lapsed *late,
 	struct batch_part part;
 	enum rfs_err err;
 
-	/* Sent again, perhaps under another seq, by a client that had no
-	 * answer. */
+	/* The client got no answer and sent the batch again, perhaps under
+	 * another seq. */
 	if (before < done && a->part == 0)
 		return a->meta.bounded ? resume(a, done - before) : RFS_ERR_OK;
 	if (before > done)
@@ -337,7 +350,8 @@ enum rfs_err batch_run(struct apply *a)
 		return RFS_ERR_PERM;
 	if (command->flags & COMMAND_HOLD_LATE)
 		return run_late(a);
-	/* After a crash or a loss, the holder may not know the count. */
+	/* An empty batch ends a lapsed delegation whatever its count of parts.
+	 * After a crash or a loss, the holder may not know that count. */
 	if (ends && command->data.bytes == 0 && find_lapsed(a, &late)) {
 		delegations_end(a, late.number);
 		lapsed_forget(a, late.number);

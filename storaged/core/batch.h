@@ -1,27 +1,28 @@
-/* Several commands in one entry of the log: what a client did under a hold
- * (delegations.h), in order.
+/* A batch is one log entry with several commands: the changes that a client
+ * made under a directory delegation (delegations.h), in order.
  *
- * The data of a COMMAND_BATCH is a row of parts:
+ * The data of a COMMAND_BATCH is a sequence of parts:
  *
  *	u32 bytes of the image; u64 number of the inode that it makes, or 0;
  *	u64 time; image of a command of the same session, with a BATCH_SEQ
  *
- * Each part has the effect of a command of its own at that time. The client has
- * acknowledged it already, so the first part that fails ends the batch, and the
- * hold takes no more: nothing may happen after something that did not.
+ * Each part acts like a separate command at the part's time. The client has
+ * already reported each change as done, and later changes may depend on it. So
+ * the first part that fails ends the batch, and the delegation accepts no more
+ * parts.
  *
- * With COMMAND_HOLD_REMOTE the client is not trusted. Its parts may have a
- * user, whose permissions then count. A new inode needs a number that no inode
+ * With COMMAND_HOLD_REMOTE the client is not trusted. A part may name a user,
+ * whose permissions are then checked. A new inode needs a number that no inode
  * has had, because others may still name a removed file by its number.
  *
- * With COMMAND_HOLD_LATE the hold has lapsed, or lapses now (lapsed.h). Each
- * part then waits for others' holds and leases, as a command of its own would.
- * The batch fails with HOLD_LOST once another session has changed an inode of
- * the hold.
+ * With COMMAND_HOLD_LATE the delegation has lapsed, or lapses now (lapsed.h).
+ * Each part then waits for the delegations and leases of other sessions, as a
+ * separate command would. The batch fails with HOLD_LOST once another session
+ * has changed an inode of the delegation.
  *
- * With COMMAND_HOLD_STORED, a part whose chunk can no longer be named gives
- * NOT_STORED. The earlier parts count, and the hold goes on: the client stores
- * the data again.
+ * With COMMAND_HOLD_STORED, a part whose chunk id has become void gives
+ * NOT_STORED. The earlier parts stay applied, and the delegation continues. The
+ * client stores the data again.
  *
  * A batch without parts renews the holder's lease (delegations.h).
  */
@@ -33,32 +34,34 @@
 
 #define BATCH_HEAD_BYTES 20u
 
-/* Mounts before 0.16 mark a part that relies on locks of the hold's session. It
- * fails in a late batch of another session. */
+/* Values for the seq of a part. Mounts before 0.16 use FENCED for a part that
+ * relies on locks of the delegation's session. Such a part fails in a late
+ * batch that another session sends. */
 #define BATCH_SEQ_PLAIN	 1u
 #define BATCH_SEQ_FENCED 2u
 
 struct batch_part {
 	union {
 		uint64_t new_ino;
-		/* Of a chunk's receipt, from a remote client to its node. */
+		/* Between a remote client and its node: the signature of the
+		 * receipt for the part's chunk. */
 		uint64_t signature;
 	};
 	int64_t ts_ns;
-	struct bytes image; /* a view */
+	struct bytes image; /* the encoded command; borrowed */
 };
 
-/* The part at *at, which moves behind it. False: there is none, or no whole
- * one. */
+/* Read the part at offset *at, and advance *at past it. Returns false if no
+ * complete part is there. */
 bool batch_next(struct bytes data, size_t *at, struct batch_part *part);
 
-/* Append a part; w.bad: it does not fit. */
+/* Append a part. Sets w->bad if the part does not fit. */
 void batch_put(struct writer *w, const struct batch_part *part);
 
-/* May a part be this command? */
+/* Returns true if this command may be a part of a batch. */
 bool batch_takes(const struct command *command);
 
-/* Carry out the part at a->part_at. More to come: effects.next_part is set. */
+/* Apply the part at a->part_at. Sets effects.next_part if more parts follow. */
 enum rfs_err batch_run(struct apply *a);
 
 #endif

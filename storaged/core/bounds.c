@@ -1,4 +1,4 @@
-/* The change to the bounded rules. */
+/* Switches the state to the rules of bounds.h. */
 #include "storaged/core/bounds.h"
 
 #include "storaged/core/tree/quota.h"

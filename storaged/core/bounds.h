@@ -15,7 +15,7 @@
 
 #include "storaged/core/apply.h"
 
-/* COMMAND_ADOPT_BOUNDS. Only the first one changes anything. */
+/* Apply COMMAND_ADOPT_BOUNDS. A repeated command changes nothing. */
 enum rfs_err bounds_adopt(struct apply *a);
 
 #endif

@@ -16,8 +16,8 @@
  * so only the newer one has a depth limit. */
 #define RENAME_VERSION_LIMITED COMMAND_VERSION_DEPTH
 
-/* In the format COMMAND_VERSION_ACL, the upper half of the mode of a new inode is
- * what the umask took from it. */
+/* In the format COMMAND_VERSION_ACL, the upper half of the mode of a new inode
+ * holds the bits that the umask removed. */
 #define MASKED_SHIFT 16u
 #define MASKED_MAX   0777u
 
@@ -25,7 +25,8 @@
  * user, then the command in the format that it would have for root. */
 #define USER_WRITES 1u
 
-#define CATALOG_OPS_FIRST 10u /* so many came with COMMAND_VERSION_OBJECTS */
+/* The number of CATALOG orders in format COMMAND_VERSION_OBJECTS. */
+#define CATALOG_OPS_FIRST 10u
 
 enum content_kind {
 	CONTENT_EMPTY = 0,
@@ -291,7 +292,8 @@ static enum rfs_err check_symlink(struct bytes target)
 	return RFS_ERR_OK;
 }
 
-/* Permission bits alone, or with the type the op makes anyway. */
+/* The mode of a new inode has either no type bits, or those of the type that
+ * the op makes. MKNOD must give a type. */
 static enum rfs_err check_mode(const struct command *command)
 {
 	uint32_t type = command->mode & INODE_TYPE_MASK;
@@ -357,7 +359,7 @@ static enum rfs_err check_content(const struct command *command)
 	return RFS_ERR_OK;
 }
 
-/* No sum of these overflows once each is within INODE_SIZE_MAX. */
+/* offset + bytes cannot overflow once both are within INODE_SIZE_MAX. */
 static enum rfs_err check_range(const struct command *command)
 {
 	uint64_t bytes = command->length;
@@ -427,8 +429,9 @@ static enum rfs_err check_compact(const struct command *command)
 	return check_content(command);
 }
 
-/* The range is a window and its neighbours. A moment may show extents that a
- * remap had put aside. */
+/* The range may cover a window of compaction and its neighbours. It may lie
+ * beyond INODE_SIZE_MAX, because a moment may show extents that a remap had put
+ * aside there. */
 static bool relocation_is_in_range(const struct command *command)
 {
 	return command->target != 0 &&
@@ -467,7 +470,8 @@ static enum rfs_err check_relocate(const struct command *command)
 	return check_content(command);
 }
 
-/* A proposer checks the command before it has placed the content. */
+/* The content may still be empty, because a proposer checks the command before
+ * it adds the content. */
 static enum rfs_err check_ranges(const struct command *command)
 {
 	const struct bytes image = command->ranges;
@@ -578,7 +582,8 @@ static enum rfs_err check_invitation(const struct command *command)
 	return sound ? RFS_ERR_OK : RFS_ERR_INVALID;
 }
 
-/* What is left to say about each op once names and modes are sound. */
+/* The checks that are specific to each op. Names and modes are checked
+ * already. */
 static enum rfs_err check_op(const struct command *command)
 {
 	enum rfs_err err;
@@ -964,7 +969,8 @@ static void read_fields(struct reader *r, struct command *command,
 		command->ranges = read_view(r, reader_u16le(r));
 }
 
-/* Everything but the pieces, which are only read up to piece_count. */
+/* Zero all fields except the large array `pieces`, which is read only up to
+ * piece_count. */
 static void command_clear(struct command *command)
 {
 	memset(command, 0, offsetof(struct command, pieces));
@@ -984,7 +990,8 @@ static void read_user(struct reader *r, struct command_user *user)
 
 	user->writes = bits & USER_WRITES;
 	user->groups = read_view(r, reader_u16le(r));
-	/* One command has one image. */
+	/* Refuse a second encoding of the same command: each has exactly
+	 * one. */
 	if (user->uid == 0 || (bits & ~USER_WRITES))
 		r->bad = true;
 }
@@ -1033,7 +1040,8 @@ enum rfs_err command_decode(const void *image, size_t bytes,
 		command->note = read_view(&r, reader_u16le(&r));
 	if (version >= COMMAND_VERSION_ACL && op_has(command->op, OP_MASKED))
 		split_mode(command);
-	/* One command has one image. */
+	/* Refuse a second encoding of the same command: each has exactly
+	 * one. */
 	if (r.bad || reader_left(&r) != 0 || command_version(command) != version)
 		return RFS_ERR_INVALID;
 	return command_check(command);

@@ -4,10 +4,10 @@
  * image; machine_apply() decodes it on every node.  The image is little-endian,
  * versioned, and has exactly one meaning: FORMATS.md.
  *
- * A command of a session carries (session, seq): applied once however often it
- * is proposed, with the first answer given again.  acked_below says which
- * answers have arrived and may be forgotten.  Commands marked "no seq" may be
- * repeated harmlessly and carry seq 0.
+ * A command of a session carries (session, seq). It is applied once, however
+ * often it is proposed; a repetition gets the first answer. acked_below says
+ * which answers have reached the client and may be forgotten.  Commands marked
+ * "no seq" may be repeated harmlessly and carry seq 0.
  */
 #ifndef RAFTFS_STORAGED_CORE_COMMAND_H
 #define RAFTFS_STORAGED_CORE_COMMAND_H
@@ -26,13 +26,13 @@
 #define COMMAND_LABEL_MAX	 64u
 #define COMMAND_HASH_BYTES	 32u
 #define COMMAND_SECRET_BYTES	 16u
-#define COMMAND_PARTS_MAX	 256u /* of a BATCH */
+#define COMMAND_PARTS_MAX	 256u /* parts in a BATCH */
 #define COMMAND_NUMBERS_MAX	 65536u
-#define COMMAND_SOURCES_MAX	 512u /* of a COMPACT or RELOCATE */
+#define COMMAND_SOURCES_MAX	 512u /* sources in a COMPACT or RELOCATE */
 #define COMMAND_SOURCE_BYTES	 20u
-#define COMMAND_RANGES_MAX	 256u /* of a WRITE_RANGES */
+#define COMMAND_RANGES_MAX	 256u /* ranges in a WRITE_RANGES */
 #define COMMAND_RANGE_BYTES	 12u
-#define COMMAND_RUNS_MAX	 4096u /* of a LEASE or LEASE_RETURN */
+#define COMMAND_RUNS_MAX	 4096u /* runs in a LEASE or LEASE_RETURN */
 #define COMMAND_RUN_BYTES	 16u
 #define COMMAND_KEY_BYTES	 32u /* Ed25519, public */
 #define COMMAND_CLIENT_NAME_MAX	 31u
@@ -41,10 +41,19 @@
 /* The newest format. A node that is handed a newer one stops. */
 #define COMMAND_VERSION 31u
 
-/* The formats that brought OPEN_KEEPER and SETTLE, the depth limit of RENAME,
- * struct command_user, SECRET, WRITE_SET, locks between nodes, the three from
- * SET_QUOTA on, holds, and all from SET_ACL on, with command.masked and new flags
- * of RENAME and FALLOCATE. */
+/* Each COMMAND_VERSION_X is the format that introduced a feature. A comment
+ * beside it names the ops, flags or fields. The first nine introduced:
+ *   KEEPERS    OPEN_KEEPER and SETTLE
+ *   DEPTH      the depth limit of RENAME
+ *   USER       struct command_user
+ *   SECRET     SECRET
+ *   WRITE_SET  WRITE_SET
+ *   LOCKS      locks between nodes
+ *   QUOTA      SET_QUOTA, END_SESSION and END_OVERDUE
+ *   HOLDS      directory delegations
+ *   ACL        SET_ACL, MAKE_UNNAMED, COPY, ACCESSED, command.masked, and
+ *              the flags WHITEOUT, COLLAPSE and INSERT
+ */
 #define COMMAND_VERSION_KEEPERS 2u
 #define COMMAND_VERSION_DEPTH	3u
 #define COMMAND_VERSION_USER	4u
@@ -57,8 +66,8 @@
 #define COMMAND_VERSION_HISTORY	  11u /* snapshots and the window */
 #define COMMAND_VERSION_FILETIME  12u /* SHIFT_TIME */
 #define COMMAND_VERSION_STEER	  15u /* STEER_TIME */
-#define COMMAND_VERSION_PRUNES                                                 \
-	13u /* command.prunes: this byte, then an image */
+/* command.prunes. This byte precedes the image of the command. */
+#define COMMAND_VERSION_PRUNES 13u
 #define COMMAND_VERSION_LEASED	    14u /* HOLD_LEASED */
 #define COMMAND_VERSION_REMOTE	    16u /* HOLD_UNUSED, BATCH with HOLD_REMOTE */
 #define COMMAND_VERSION_LAPSES 22u /* HOLD_LAPSING, BATCH with HOLD_LATE */
@@ -73,14 +82,13 @@
 #define COMMAND_VERSION_RESERVE	    16u /* HOLD_RESERVING, RESERVE */
 #define COMMAND_VERSION_INVITE	    17u /* INVITE, REDEEM, REVOKE */
 #define COMMAND_VERSION_OBJECTS	    18u /* CATALOG, OBJECT */
-#define COMMAND_VERSION_COPIES                                                 \
-	19u /* REHASH, and the OBJECT with these flags: */
+/* REHASH, and an OBJECT whose flags are COMMAND_OBJECT_SCRUBBED. */
+#define COMMAND_VERSION_COPIES 19u
 #define COMMAND_OBJECT_SCRUBBED	 6u
 #define COMMAND_VERSION_EVICTING 20u /* INVITE_EVICTING */
 #define COMMAND_VERSION_YIELDS	 20u /* command.yields */
-#define COMMAND_VERSION_QUOTA_KEEP                                             \
-	20u			    /* SET_QUOTA with a flag of QUOTA_KEEP     \
-				     */
+/* SET_QUOTA with a flag of COMMAND_QUOTA_KEEP. */
+#define COMMAND_VERSION_QUOTA_KEEP 20u
 #define COMMAND_VERSION_EXPIRED 22u /* EXPIRE_KEEPING */
 #define COMMAND_VERSION_RANGES	21u /* WRITE_RANGES, HOLD_FILE, HOLD_FILES */
 #define COMMAND_VERSION_OWNERS	22u /* OWN */
@@ -91,27 +99,32 @@
 #define COMMAND_VERSION_CLAIMS	27u /* EXPIRE_CLAIMING, LOCK_RECLAIM, HOLD_WHOLE */
 #define COMMAND_VERSION_OVERDRAFT 27u /* the flags of COMMAND_OVERDRAFT */
 #define COMMAND_VERSION_SLICES	  28u /* command.slice_hashes, command.rise */
-#define COMMAND_VERSION_ROLES	  29u /* members may have roles; only a NOOP */
+/* Members may have roles. Only the NOOP that raises the cluster's version uses
+ * this format. */
+#define COMMAND_VERSION_ROLES	  29u
 #define COMMAND_VERSION_GUARDS	  30u /* HOLD_GUARDING, ADMIT_REMOVALS */
 #define COMMAND_VERSION_TIMES	  30u /* command.keeps_times */
 #define COMMAND_VERSION_DEFAULT_WINDOW 31u /* also FORGET and THIN_WINDOW */
 
-/* Moments in one THIN_WINDOW; bytes for each: three stamps. */
+/* The most moments that one THIN_WINDOW removes, and the bytes of each item,
+ * which has three stamps. */
 #define COMMAND_THINNED_MAX 256u
 #define COMMAND_THINNED_BYTES ((size_t)24)
 
-/* Each slice of inline data becomes a chunk, because a read of a pack verifies
- * a whole record. */
+/* Long inline data is cut into slices of this size. Each slice becomes a chunk
+ * of its own, because a read from a pack verifies a whole chunk. */
 #define COMMAND_SLICE_BYTES ((size_t)64 * 1024)
 #define COMMAND_SLICES_MAX  16u
 #define COMMAND_VERSION_STORED	  28u /* BATCH with HOLD_STORED */
 
 #define COMMAND_NOTE_MAX_BYTES 2048u
-#define COMMAND_NOTES_MAX      256u /* files of a NOTES, sessions of a call */
+/* The most files in a NOTES, and sessions in a CALL_SESSIONS. */
+#define COMMAND_NOTES_MAX      256u
 
-/* Inodes in one ACCESSED; bytes for each: number and version. From format
- * COMMAND_VERSION_READ_TIMES on, the time of the read may follow; then the number
- * of inodes is odd, so that the length tells the two forms apart. */
+/* The most inodes in one ACCESSED, and the bytes of each item: inode number and
+ * version. From format COMMAND_VERSION_READ_TIMES on, the time of the read may
+ * follow; then the number of inodes is odd, so that the length tells the two
+ * forms apart. */
 #define COMMAND_ACCESSED_MAX   60u
 #define COMMAND_ACCESSED_BYTES 16u
 #define COMMAND_ACCESSED_TIMED_BYTES 24u
@@ -129,7 +142,8 @@ static inline size_t command_accessed_bytes(struct bytes inodes)
 					      : COMMAND_ACCESSED_BYTES;
 }
 
-/* Items in one KEEP_ALIVE; bytes for each: session and log index. */
+/* The most items in one KEEP_ALIVE, and the bytes of each item: a session and a
+ * log index. */
 #define COMMAND_KEEPALIVES_MAX	   512u
 #define COMMAND_KEEPALIVE_BYTES	   16u
 #define COMMAND_VERSION_KEEP_ALIVE 23u
@@ -137,21 +151,25 @@ static inline size_t command_accessed_bytes(struct bytes inodes)
 /* STEER_TIME with FILETIME_TURN, or with a rate outside band 0. */
 #define COMMAND_VERSION_TURN 23u
 
-/* Of the groups of a user so many count. */
+/* The most supplementary groups of a user that a command carries. */
 #define COMMAND_GROUPS_MAX 1024u
 
-/* A BATCH above COMMAND_INLINE_MAX_BYTES is long. Its entry stays below 1 MiB,
- * the reserve of raftd's log. */
+/* The most data in a BATCH. This keeps the entry below 1 MiB, the reserve of
+ * raftd's log. A BATCH above COMMAND_INLINE_MAX_BYTES is called long. */
 #define COMMAND_BATCH_MAX_BYTES (1000u * 1024u)
 
 /* No image is larger than this. */
 #define COMMAND_IMAGE_MAX_BYTES                                                \
 	(COMMAND_CHUNK_MAX_BYTES + 8192u + 4u * COMMAND_GROUPS_MAX)
 
-/* Numbers are for ever. In brackets: the fields each op uses. */
+/* The numbers are stored in the log and never change. Each comment lists the
+ * fields that the op uses in brackets. "-> value" says what result.value is.
+ * Error names in capitals are answers that the op may get. Ops with HOLD in
+ * their name concern delegations. */
 enum command_op {
 	COMMAND_NOOP = 0, /* no session, no seq */
-	/* As several NOOPs, while removed files wait: orphans.h. */
+	/* Does the cleanup of several NOOPs, while removed files wait to be
+	 * freed (orphans.h). */
 	COMMAND_REAP = 201,
 
 	/* Sessions. [lease_ns, node, name: a label for people] -> value = the
@@ -159,23 +177,27 @@ enum command_op {
 	COMMAND_OPEN_SESSION = 1,
 	COMMAND_RENEW_SESSION = 2, /* [] no seq */
 	COMMAND_CLOSE_SESSION = 3, /* [] no seq */
-	/* [target] end session `target`, or every session when target is 0,
-	 * if its lease has run out by log time. No session, no seq. */
+	/* [target] End session `target`, or every session if target is 0,
+	 * provided that its life is over at the entry's stamp. No session, no
+	 * seq. */
 	COMMAND_EXPIRE_SESSIONS = 4,
-	/* [node, length: ids wanted] -> value = first chunk id, ids follow one
-	 * another. No session, no seq. */
+	/* [node, length: number of ids] Give the node a range of consecutive
+	 * chunk ids -> value = the first id. No session, no seq. */
 	COMMAND_GRANT = 5,
-	/* [target: first id of the grant] From here on no entry can name an id
-	 * of it for the first time. No session, no seq. */
+	/* [target: first id of the range] End a range of chunk ids. Later
+	 * entries cannot name those of its ids that are still unused. No
+	 * session, no seq. */
 	COMMAND_EXPIRE_GRANT = 6,
 
-	/* Names. ino is the parent. attr answers with the subject. The four
-	 * that make an inode, and PUT, also take set_mask: ATIME, MTIME and
-	 * those times; without, times are the entry's. A parent's set-gid bit
-	 * decides the group, and is inherited by directories. */
-	COMMAND_CREATE = 30,  /* [ino name mode uid gid flags: EXCL PIN] answers
-			       * with the file found (result.existed) when
-			       * there is one and EXCL is not given */
+	/* Ops on names. `ino` is the parent directory, and result.attr
+	 * describes the named inode. The four ops that make an inode, and PUT,
+	 * also accept ATIME and MTIME in set_mask, with those times. Without
+	 * them, the inode gets the entry's time. If the parent has the set-gid
+	 * bit, the inode gets the parent's group, and a directory inherits the
+	 * bit. */
+	/* [ino name mode uid gid flags: EXCL PIN] Without EXCL, an existing
+	 * file is returned, and result.existed is set. */
+	COMMAND_CREATE = 30,
 	COMMAND_MKDIR = 31,   /* [ino name mode uid gid] */
 	COMMAND_MKNOD = 32,   /* [ino name mode (with type) uid gid rdev] */
 	COMMAND_SYMLINK = 33, /* [ino name uid gid data: target] */
@@ -185,43 +207,49 @@ enum command_op {
 	COMMAND_RENAME = 37,  /* [ino name target target_name flags:
 			       * NOREPLACE WHITEOUT, or EXCHANGE] */
 
-	/* Inodes. ino is the subject. */
+	/* Ops on inodes. `ino` is the inode that the op acts on. */
 	COMMAND_SETATTR = 38, /* [ino set_mask mode uid gid size atime_ns
 			       * mtime_ns flags: KILLPRIV] */
-	COMMAND_WRITE = 39,   /* [ino offset content base_version flags: APPEND
-			       * KILLPRIV] -> value = offset it went to */
+	/* [ino offset content base_version flags: APPEND KILLPRIV] -> value =
+	 * the offset at which the data was written */
+	COMMAND_WRITE = 39,
 	COMMAND_SETXATTR = 40,	  /* [ino name data flags: XCREATE XREPLACE] */
 	COMMAND_REMOVEXATTR = 41, /* [ino name] */
-	COMMAND_OPEN = 42,	  /* [ino] pin: counted per session */
+	/* [ino] Pin an open inode. Pins are counted per session. */
+	COMMAND_OPEN = 42,
 	COMMAND_RELEASE = 43,	  /* [ino] */
 	COMMAND_FALLOCATE = 44,	  /* [ino offset length flags: KEEP_SIZE PUNCH
 				   * ZERO, or COLLAPSE, or INSERT] */
-	/* [ino name mode uid gid content flags: EXCL, set_mask: + MODE]
-	 * create name with this content, or replace the content of the regular
-	 * file there (and its mode, if set_mask says so), in one step. */
+	/* [ino name mode uid gid content flags: EXCL, set_mask: also MODE] In
+	 * one step, create the file with this content, or replace the content
+	 * of the existing regular file. With MODE in set_mask, replace its mode
+	 * too. */
 	COMMAND_PUT = 45,
 
 	/* Files that are open without a pin: orphan_acks.h. */
-	/* [target: log index] This session has pinned everything it has open
-	 * that lost its last name up to this index. No seq. INVALID: the index
-	 * is not applied yet, or the session does not keep files open. */
+	/* [target: log index] The session declares that it has pinned each of
+	 * its open files that lost its last name up to this index. No seq.
+	 * INVALID: the index is not applied yet, or the session is not from
+	 * OPEN_KEEPER. */
 	COMMAND_SETTLE = 46,
-	/* As OPEN_SESSION, for a session that keeps files open. */
+	/* As OPEN_SESSION, for a session that keeps files open without pins. */
 	COMMAND_OPEN_KEEPER = 47,
 
-	/* [target: a directory, or with QUOTA_USER a uid; size_bytes and length:
-	 * most bytes and files, 0: no limit; flags: QUOTA_USER QUOTA_CLEAR, and
-	 * QUOTA_KEEP_BYTES QUOTA_KEEP_FILES: that limit stays as it is]
-	 * quota.h. No session, no seq. */
+	/* [target: a directory, or with QUOTA_USER a uid; size_bytes and
+	 * length: the limits of bytes and files, 0 for no limit; flags:
+	 * QUOTA_USER QUOTA_CLEAR QUOTA_KEEP_BYTES QUOTA_KEEP_FILES] A KEEP flag
+	 * leaves that limit unchanged. See quota.h. No session, no seq. */
 	COMMAND_SET_QUOTA = 48,
-	/* As CLOSE_SESSION, and as EXPIRE_SESSIONS of all, with the work spread
-	 * over later entries. [] -> value = how many ended; if it is
-	 * SESSIONS_OVERDUE_MAX there may be more. Both no seq, the latter no
+	/* [] END_SESSION is like CLOSE_SESSION, and END_OVERDUE like
+	 * EXPIRE_SESSIONS with target 0, but later entries do the cleanup ->
+	 * value = how many sessions ended. If that is SESSIONS_OVERDUE_MAX,
+	 * more may be overdue. Neither op has a seq, and END_OVERDUE has no
 	 * session. */
 	COMMAND_END_SESSION = 49,
 	COMMAND_END_OVERDUE = 50,
-	/* [target: a session; 0: all] As END_OVERDUE, but sessions of
-	 * OPEN_KEEPER keep their answers: expired.h. No session, no seq. */
+	/* [target: a session, or 0 for all] As END_OVERDUE, but the state keeps
+	 * the recorded answers of sessions from OPEN_KEEPER (expired.h). No
+	 * session, no seq. */
 	COMMAND_EXPIRE_KEEPING = 160,
 	/* As EXPIRE_KEEPING; those sessions also keep a claim to their locks. */
 	COMMAND_EXPIRE_CLAIMING = 216,
@@ -229,14 +257,17 @@ enum command_op {
 	 * index is 0, and SETTLE for the others -> value = how many were refused.
 	 * No session, no seq. */
 	COMMAND_KEEP_ALIVE = 185,
-	/* [data: random bytes] secret.h. No session, no seq. */
-	COMMAND_SECRET = 52,
-	/* [target: the epoch it was measured in, offset: the wanted shift, signed,
-	 * flags: STEP_BACK] common/filetime.h. STALE in another epoch. No session,
+	/* [data: random bytes] Set the cluster's secret (secret.h). No session,
 	 * no seq. */
+	COMMAND_SECRET = 52,
+	/* [target: the epoch in which the clocks were measured, offset: the
+	 * wanted shift, signed, flags: STEP_BACK] Shift cluster time
+	 * (common/filetime.h). STALE: the entry is in another epoch. No
+	 * session, no seq. */
 	COMMAND_SHIFT_TIME = 53,
-	/* [target: as above, data: filetime_order_encode()] STALE, BUSY: see
-	 * filetime_steer(). No session, no seq. */
+	/* [target: the epoch, as for SHIFT_TIME; data: filetime_order_encode()]
+	 * Steer cluster time. See filetime_steer() for STALE and BUSY. No
+	 * session, no seq. */
 	COMMAND_STEER_TIME = 120,
 
 	/* [ino offset content set_mask mode uid gid atime_ns mtime_ns flags:
@@ -244,50 +275,57 @@ enum command_op {
 	 * what a program wrote and the attributes that it then set. */
 	COMMAND_WRITE_SET = 56,
 	/* [ino offset content ranges mtime_ns flags: APPEND KILLPRIV] WRITE to
-	 * several places. The content is one chunk: the ranges end to end. Without
-	 * ranges it goes to offset. mtime_ns is the time of the program's write, and
-	 * counts if the session has the file's delegation. LIMIT: the ranges replace
-	 * too many extents; write them one by one. */
+	 * several places. The content is one chunk with the data of all ranges,
+	 * end to end. Without ranges, the content is written at `offset`.
+	 * mtime_ns is the time of the program's write, and is used if the
+	 * session has the file's delegation. LIMIT: the ranges replace too many
+	 * extents; write them one by one. */
 	COMMAND_WRITE_RANGES = 86,
 
-	/* Locks between nodes: locks.h. data is an image of common/locktable.h,
-	 * where the session of a lock does not count.
-	 * BUSY: another session has borrowed the table and is asked for it. */
+	/* Locks between nodes (locks.h). `data` is an encoded table of
+	 * common/locktable.h; the sessions in it are ignored. BUSY: another
+	 * session has the file's lock delegation, which is now recalled. */
 	/* [ino flags: one of RELEASE CANCEL WAIT, data: one lock] -> value =
-	 * the ticket to wait for, 0: granted; of CANCEL: whether it still
-	 * waited. LOCKED DEADLOCK NO_LOCKS */
+	 * the ticket to wait for, or 0 if the lock is granted. With CANCEL,
+	 * value says whether the request was still waiting. LOCKED DEADLOCK
+	 * NO_LOCKS */
 	COMMAND_LOCK = 60,
-	/* [ino] The session decides alone about locks of this file until it
-	 * returns the table. LOCKED: others have locks */
+	/* [ino] Take a lock delegation: the session decides alone about this
+	 * file's locks until LOCK_RETURN. LOCKED: other sessions have locks. */
 	COMMAND_LOCK_BORROW = 61,
-	/* [ino data: all locks] -> tickets: LOCKS_TICKET_BITS */
+	/* [ino data: all locks] Return a lock delegation. The ticket of a
+	 * waiting request is (entry's index << LOCKS_TICKET_BITS) plus its
+	 * place in `data`, from 1. */
 	COMMAND_LOCK_RETURN = 62,
-	/* [ino data: locks, flags: LOCK_BORROWS] The session has these locks and
-	 * no others, waits for none, and has not borrowed the table. With the flag
-	 * it borrows the table if no other session wants it -> value = 1 then.
-	 * NOENT: it had no part in the file's locks. LOCKED */
+	/* [ino data: locks, flags: LOCK_BORROWS] Afterwards the session has
+	 * exactly these locks on the file, no waiting request and no lock
+	 * delegation. With the flag, it takes the lock delegation if no other
+	 * session wants the locks -> value = 1 if it did. NOENT: the session
+	 * had no part in the file's locks. LOCKED */
 	COMMAND_LOCK_RESET = 63,
 	/* [ino target: an expired session of this client, data: its locks,
-	 * flags: LOCK_UNTOUCHED] The session has these locks now:
-	 * lock_claims.h. No seq. LOCKED: they are lost. */
+	 * flags: LOCK_UNTOUCHED] Give these locks to the command's session
+	 * (lock_claims.h). No seq. LOCKED: the locks are lost. */
 	COMMAND_LOCK_RECLAIM = 217,
 
-	/* Holds: delegations.h. */
-	/* [ino: a directory, target: the hold that it joins, or 0 for a new one,
-	 * offset: only names after this cookie] -> value = the cookie to go on
-	 * after, 0: that was all. A new hold is numbered by the entry's index.
-	 * LOCKED: another session holds some of it. NOTSUP: it has attributes or
-	 * too many names, or there are quotas. HOLD_LOST */
+	/* Directory delegations ("holds"): delegations.h. */
+	/* [ino: a directory, target: the delegation to add it to, or 0 for a
+	 * new one, offset: only names after this cookie] -> value = the cookie
+	 * for the next HOLD, or 0 if all names are taken. A new delegation's
+	 * number is the entry's index. LOCKED: another session holds some of
+	 * the inodes. NOTSUP: the directory has extended attributes or too many
+	 * names, or there are quotas. HOLD_LOST */
 	COMMAND_HOLD = 70,
-	/* [target: hold, length] -> value = the first of so many inode numbers,
-	 * which the hold has from now on. HOLD_LOST */
+	/* [target: delegation, length] Add `length` new inode numbers to the
+	 * delegation -> value = the first number. HOLD_LOST */
 	COMMAND_HOLD_NUMBERS = 71,
-	/* [target: hold, offset: how many commands it has had, data: parts
-	 * (batch.h), flags: HOLD_END] Commands under a hold, in order, each once.
-	 * The first that fails ends the hold -> value = how many were done.
-	 * HOLD_LOST */
+	/* [target: delegation, offset: the number of its earlier parts, data:
+	 * parts (batch.h), flags: HOLD_END] Apply delegated changes in order,
+	 * each once. The first part that fails ends the delegation -> value =
+	 * how many parts were applied. HOLD_LOST */
 	COMMAND_BATCH = 72,
-	/* [target: inode; 0: any] Ask for what is held. No session, no seq. */
+	/* [target: an inode, or 0 for all] Recall the delegation of the inode.
+	 * No session, no seq. */
 	COMMAND_HOLD_RECALL = 73,
 	/* As HOLD, for a holder that counts on a lease. */
 	COMMAND_HOLD_LEASED = 74,
@@ -296,62 +334,70 @@ enum command_op {
 	COMMAND_HOLD_RESERVING = 78,
 	/* As HOLD_RESERVING, for a holder that sends late batches: lapsed.h. */
 	COMMAND_HOLD_LAPSING = 166,
-	/* [as HOLD_LAPSING, command_reach()] It waits for leases, and also takes
-	 * directories ahead: hold_dirs.h. It may have a user. ACCESS */
+	/* [as HOLD_LAPSING, command_reach()] It waits until conflicting leases
+	 * end, and also takes the directories that a program will probably
+	 * visit next (hold_dirs.h). The command may name a user. ACCESS */
 	COMMAND_HOLD_TREE = 200,
-	/* As HOLD_TREE. While it waits, it also recalls the leases ahead. */
+	/* As HOLD_TREE. While it waits, it also recalls the leases of the
+	 * directories that it would take next. */
 	COMMAND_HOLD_WALK = 202,
 	/* As HOLD_WALK. After a lapse, any change by others refuses all late
 	 * batches. */
 	COMMAND_HOLD_WHOLE = 218,
 	/* As HOLD_WHOLE. After a lapse, changes by others wait: guards.h. */
 	COMMAND_HOLD_GUARDING = 219,
-	/* [] The cluster is full: UNLINK and RMDIR pass each delegation that
-	 * guards now, until its next part. No session, no seq. */
+	/* [] Proposed when the cluster is full. UNLINK and RMDIR stop waiting
+	 * for each lapsed delegation that guards now (guards.h), until that
+	 * delegation's next part arrives. No session, no seq. */
 	COMMAND_ADMIT_REMOVALS = 220,
-	/* [target: hold, offset: the number of a quota, or with QUOTA_USER a
-	 * uid; size_bytes and length: bytes and files that are needed, flags:
-	 * QUOTA_USER] -> value = what was added to the hold's reservation.
-	 * DQUOT; NOSPC: the hold has too many; HOLD_LOST */
+	/* [target: delegation, offset: the number of a quota, or with
+	 * QUOTA_USER a uid; size_bytes and length: the bytes and files that are
+	 * needed, flags: QUOTA_USER] Reserve room in a quota -> value = what
+	 * was added to the reservation. NOSPC: the delegation has too many
+	 * reservations. DQUOT HOLD_LOST */
 	COMMAND_RESERVE = 79,
 
 	/* Leases: leases.h. data is runs of inode numbers: command_check_runs(). */
-	/* [data] Add those that exist, and that no other session holds. LIMIT */
+	/* [data] Add to the session's lease each of these inodes that exists
+	 * and that no other session holds. LIMIT */
 	COMMAND_LEASE = 75,
 	COMMAND_LEASE_RETURN = 76, /* [data, flags: HOLD_END HOLD_FILES] */
-	/* [ino] Add a regular file to the session's file delegation. LOCKED: that is
-	 * recalled. LIMIT */
+	/* [ino] Add a regular file to the session's file delegation. LOCKED:
+	 * the delegation is being recalled. LIMIT */
 	COMMAND_HOLD_FILE = 85,
-	/* [offset: a log index] End the leases that are recalled since then or
-	 * earlier. No session, no seq. Value: how many have ended. */
+	/* [offset: a log index] End the leases that were recalled at or before
+	 * this index -> value = how many ended. No session, no seq. */
 	COMMAND_LEASE_BREAK = 77,
 
-	/* [ino name data flags: ACL_REMOVE ACL_DROP_SGID, or as SETXATTR] SETXATTR
-	 * and REMOVEXATTR of an ACL, or of the capabilities of a program: from
-	 * here on it counts (privileges.h). */
+	/* [ino name data flags: ACL_REMOVE ACL_DROP_SGID, or as SETXATTR] Set
+	 * or remove an ACL, or the capabilities of a program. Unlike SETXATTR,
+	 * this op makes the attribute take effect (privileges.h). */
 	COMMAND_SET_ACL = 80,
 
-	/* [ino mode uid gid, set_mask: ATIME MTIME, flags: EXCL] a regular file
-	 * without a name, for the directory ino, opened. LINK gives it a name, but
-	 * not with EXCL */
+	/* [ino mode uid gid, set_mask: ATIME MTIME, flags: EXCL] Make and pin a
+	 * regular file without a name, as O_TMPFILE does in the directory
+	 * `ino`. LINK can name the file later, unless EXCL was given. */
 	COMMAND_MAKE_UNNAMED = 81,
-	/* [ino offset target size length, flags: KILLPRIV] share content: ino
-	 * shows at offset what target has from `size` on -> bytes, perhaps fewer
-	 * than length */
+	/* [ino offset target size_bytes length, flags: KILLPRIV] Share content:
+	 * from `offset` on, `ino` shows what the file `target` has from offset
+	 * `size_bytes` on -> value = bytes shared, perhaps fewer than
+	 * `length`. */
 	COMMAND_COPY = 82,
 	/* [data: common/clone_list.h] clone.h -> value = clone_list_pack() */
 	COMMAND_CLONE = 190,
-	/* [data: inode u64 and version u64 of each] they were read */
+	/* [data: for each inode its number and version, both u64] Update the
+	 * access times of inodes that were read. */
 	COMMAND_ACCESSED = 83,
 	/* As HOLD_NUMBERS, for batches with HOLD_REMOTE (batch.h). */
 	COMMAND_HOLD_UNUSED = 84,
 
 	/* Snapshots and the window: history.h. PERM: not root. */
-	/* [name, offset: holds that began up to this log index end first]
-	 * EXIST FULL */
+	/* [name, offset: a log index] Delegations that began up to this index
+	 * must end first. EXIST FULL */
 	COMMAND_SNAPSHOT = 100,
 	COMMAND_REMOVE_SNAPSHOT = 101, /* [name] NOENT */
-	/* [length: the window in ns, 0: none; offset: its step] RANGE */
+	/* [length: the window in ns, or 0 for no window; offset: its step in
+	 * ns] RANGE */
 	COMMAND_SET_WINDOW = 102,
 	/* As SET_WINDOW, but the window is the default window from now on. */
 	COMMAND_DEFAULT_WINDOW = 221,
@@ -363,14 +409,15 @@ enum command_op {
 	 * all moments before `offset` -> value = how many items were done.
 	 * Another window loses nothing. No session, no seq. */
 	COMMAND_THIN_WINDOW = 223,
-	/* For all users. [target: its owner, 0: root; lease_ns: its life;
-	 * offset: as for SNAPSHOT] FULL RANGE NOENT -> value = target. With a
-	 * name, that undo point lives at least so long from now: PERM */
+	/* [target: the owner's uid, 0 for root; lease_ns: the lifetime; offset:
+	 * as for SNAPSHOT] Make an undo point; any user may do so -> value =
+	 * target. FULL RANGE NOENT. With `name`, make that existing undo point
+	 * live at least lease_ns from now; this may give PERM. */
 	COMMAND_UNDO_POINT = 105,
 
 	/* [target: a map, offset, sources, content: one chunk, a copy of the
-	 * sources end to end] compact.h -> value = bytes of the map that use the
-	 * copy now. No session, no seq. */
+	 * sources end to end] Move extents to the copy (compact.h) -> value =
+	 * bytes of the map that use the copy now. No session, no seq. */
 	COMMAND_COMPACT = 110,
 	/* [target: a map, offset, length, command_after_ns(), sources in the order
 	 * of chunk and chunk_offset, content: one chunk with all of them]
@@ -382,19 +429,21 @@ enum command_op {
 	/* [] Later moments are dated by cluster time instead of their stamps. No
 	 * session, no seq. */
 	COMMAND_DATE_MOMENTS = 125,
-	/* [] The same, and from now on all moments keep the limits of directory
-	 * quotas. No session, no seq. */
+	/* [] As DATE_MOMENTS. From now on, all moments also keep the limits of
+	 * directory quotas. No session, no seq. */
 	COMMAND_KEEP_QUOTAS = 195,
 
 	/* Invitations and clients: invitations.h. No session, no seq. */
-	/* [name: of a client, empty: for a node; data: the invitation's key, then
-	 * the rights of a client; lease_ns: its lifetime] EXIST FULL */
+	/* [name: a client's name, or empty to invite a node; data: the
+	 * invitation's key, then a client's rights; lease_ns: the invitation's
+	 * lifetime] EXIST FULL */
 	COMMAND_INVITE = 130,
-	/* [data: the invitation's key, then the host's; node: its id, 0: a client]
-	 * NOENT STALE DENIED EXIST */
+	/* [data: the invitation's key, then the host's key; node: the new
+	 * node's id, or 0 for a client] NOENT STALE DENIED EXIST */
 	COMMAND_REDEEM = 131,
-	/* [name: of a client, empty: all unused invitations of nodes; target: only
-	 * if made up to this log index] -> value = how many */
+	/* [name: a client's name, or empty for all unused invitations of nodes;
+	 * target: a log index] Revoke those that were made up to this index ->
+	 * value = how many. */
 	COMMAND_REVOKE = 132,
 	/* [as INVITE; target: the log index that its proposer had applied] Only
 	 * open invitations count for the limit. EXIST FULL BUSY */
@@ -404,8 +453,9 @@ enum command_op {
 	COMMAND_CATALOG = 140,
 	COMMAND_OBJECT = 141,
 
-	/* [target: a chunk, data: its wrong hash, then the right one] No session,
-	 * no seq. NOENT; STALE: it has neither hash. */
+	/* [target: a chunk, data: its wrong hash, then the right one] Correct
+	 * the recorded hash. No session, no seq. NOENT; STALE: the record has
+	 * neither hash. */
 	COMMAND_REHASH = 150,
 
 	/* [ino: a directory, name: the host, target: the token to confirm, or 0 to
@@ -414,32 +464,36 @@ enum command_op {
 	 * has a newer session. */
 	COMMAND_OWN = 170,
 
-	/* What clients say for people to read: notes.h, profiles.h. No seq. */
+	/* Descriptions of clients and their processes, only for people to read:
+	 * notes.h, profiles.h. No seq. */
 	/* [data: for each file its inode u64, a length u32 and its note;
 	 * target: the roll call that is answered with this, or 0] It also
 	 * renews the session. */
 	COMMAND_NOTES = 210,
-	/* [data: sessions] Ask them for their notes. No session. */
+	/* [data: sessions] A roll call: ask these sessions for their notes. No
+	 * session. */
 	COMMAND_CALL_SESSIONS = 211,
 	/* [target: a session, offset: the stamp of its last renewal, or 0 for
-	 * any] End it for ever -> value = 1 if it had a delegation of
-	 * directories. No session. NOENT; STALE: it was renewed since; EXIST:
-	 * it is fenced. */
+	 * any] End the session, and ban its client for ever -> value = 1 if the
+	 * session had a directory delegation. No session. NOENT; STALE: the
+	 * session was renewed since; EXIST: it is fenced already. */
 	COMMAND_FENCE = 212,
 };
 
-/* Flags; which op takes which: see above. Values are for ever. */
-#define COMMAND_EXCL	  (1u << 0) /* CREATE, PUT: EXIST if it is there */
-#define COMMAND_PIN	  (1u << 1) /* CREATE: and OPEN it */
+/* Flags. enum command_op says which op takes which. The values are stored in
+ * the log and never change. */
+#define COMMAND_EXCL	  (1u << 0) /* CREATE, PUT: fail if the name exists */
+#define COMMAND_PIN	  (1u << 1) /* CREATE: also pin the file */
 #define COMMAND_NOREPLACE (1u << 0) /* as RENAME_NOREPLACE */
 #define COMMAND_EXCHANGE  (1u << 1) /* as RENAME_EXCHANGE */
-#define COMMAND_APPEND	  (1u << 0) /* WRITE: offset is the size at apply */
+#define COMMAND_APPEND	  (1u << 0) /* WRITE: write at the file's end */
 #define COMMAND_WHITEOUT  (1u << 2) /* as RENAME_WHITEOUT */
 #define COMMAND_KILLPRIV  (1u << 1) /* WRITE, SETATTR of size: drop suid */
 #define COMMAND_XCREATE	  (1u << 0) /* as XATTR_CREATE */
 #define COMMAND_XREPLACE  (1u << 1) /* as XATTR_REPLACE */
 #define COMMAND_ACL_REMOVE    (1u << 2)
-#define COMMAND_ACL_DROP_SGID (1u << 3) /* its setter is not of the group */
+/* The caller is not in the file's group, so the set-gid bit is cleared. */
+#define COMMAND_ACL_DROP_SGID (1u << 3)
 #define COMMAND_KEEP_SIZE     (1u << 0) /* as FALLOC_FL_KEEP_SIZE */
 #define COMMAND_PUNCH	      (1u << 1) /* as FALLOC_FL_PUNCH_HOLE; + KEEP_SIZE */
 #define COMMAND_COLLAPSE      (1u << 3) /* as FALLOC_FL_COLLAPSE_RANGE */
@@ -450,16 +504,19 @@ enum command_op {
 #define COMMAND_LOCK_WAIT     (1u << 2)
 #define COMMAND_LOCK_BORROWS  (1u << 0) /* LOCK_RESET */
 #define COMMAND_LOCK_UNTOUCHED (1u << 0) /* LOCK_RECLAIM: any lock conflicts */
-#define COMMAND_HOLD_END      (1u << 0) /* BATCH: then the hold ends */
-#define COMMAND_HOLD_FILES                                                     \
-	(1u << 1) /* LEASE_RETURN: of the file delegation                      \
-		   */
+/* BATCH: end the delegation after the last part. */
+#define COMMAND_HOLD_END      (1u << 0)
+/* LEASE_RETURN: return files of the file delegation. */
+#define COMMAND_HOLD_FILES (1u << 1)
 #define COMMAND_STEP_BACK	 (1u << 0)
 #define COMMAND_HOLD_REMOTE	 (1u << 4) /* BATCH: of a remote client */
-#define COMMAND_HOLD_LATE   (1u << 5) /* BATCH: of a lapsed hold */
+#define COMMAND_HOLD_LATE   (1u << 5) /* BATCH: of a lapsed delegation */
 #define COMMAND_HOLD_XATTRS (1u << 6) /* BATCH: parts may be of OP_CLASS_XATTR */
-#define COMMAND_HOLD_STORED (1u << 7) /* BATCH: a void chunk only delays a part */
-/* WRITE, WRITE_SET, WRITE_RANGES, BATCH: overdraft.h. Only a node sets them. */
+/* BATCH: a part with a void chunk id may be sent again, and does not end the
+ * delegation. */
+#define COMMAND_HOLD_STORED (1u << 7)
+/* For WRITE, WRITE_SET, WRITE_RANGES and BATCH: the command may exceed quotas
+ * (overdraft.h). Only a node sets these flags. */
 #define COMMAND_ACCEPTED	 (1u << 12)
 #define COMMAND_METERED		 (1u << 13)
 #define COMMAND_OVERDRAFT	 (COMMAND_ACCEPTED | COMMAND_METERED)
@@ -469,7 +526,8 @@ enum command_op {
 #define COMMAND_QUOTA_KEEP_FILES (1u << 3)
 #define COMMAND_QUOTA_KEEP (COMMAND_QUOTA_KEEP_BYTES | COMMAND_QUOTA_KEEP_FILES)
 
-/* set_mask; values as libfuse's FUSE_SET_ATTR_*. "now" is the entry's ts. */
+/* Bits of set_mask, with the values of libfuse's FUSE_SET_ATTR_*. NOW means the
+ * entry's time. */
 #define COMMAND_SET_MODE      (1u << 0)
 #define COMMAND_SET_UID	      (1u << 1)
 #define COMMAND_SET_GID	      (1u << 2)
@@ -487,9 +545,12 @@ struct command_piece {
 	uint8_t sha256[COMMAND_HASH_BYTES];
 };
 
-/* A stretch of a map, and where its bytes were when they were copied. */
+/* A range of a file's data that compaction has copied, and the place in a chunk
+ * from which it was read. */
 struct command_source {
-	uint32_t at; /* after command.offset; RELOCATE: in the copy */
+	/* The range's offset from command.offset. For RELOCATE, its offset in
+	 * the copy. */
+	uint32_t at;
 	uint32_t bytes;
 	uint32_t chunk_offset;
 	uint64_t chunk;
@@ -506,24 +567,31 @@ struct command_range {
 struct command_user {
 	uint32_t uid;
 	uint32_t gid;
-	/* This user made the file and has it open for writing since: its mode
-	 * does not matter to WRITE, FALLOCATE and SETATTR of the size. */
+	/* True if this user made the file and has had it open for writing
+	 * since. WRITE, FALLOCATE and SETATTR of the size then ignore the
+	 * file's mode. */
 	bool writes;
 	struct bytes groups; /* supplementary, u32 each, little-endian */
 };
 
-/* Plain values; views are borrowed, from the proposer's buffers or, decoded,
- * from the image.  Fields an op does not use are zero.
+/* A command. Each struct bytes is borrowed: from the proposer's buffers, or
+ * after decoding from the image. Fields that an op does not use are zero.
  *
- * Content (WRITE, PUT) is either inline: data and its sha256; or chunks that
- * are already durable on a majority: pieces, laid end to end from offset.
- * Both empty: zero bytes. */
+ * The content of a WRITE or PUT has one of two forms. Inline content is `data`
+ * with its sha256. Otherwise `pieces` lists chunks that are already durable on
+ * a majority, laid end to end from `offset`. If both are empty, the content has
+ * zero bytes.
+ */
 struct command {
 	enum command_op op;
 	uint64_t session;
 	uint64_t seq; /* 1, 2, ... */
-	uint64_t acked_below; /* <= seq */
-	bool prunes; /* answers below acked_below go at once: sessions.h */
+	/* The client has received the answers to all seqs below this one. At
+	 * most `seq`. */
+	uint64_t acked_below;
+	/* True if the recorded answers below acked_below are deleted at once
+	 * (sessions.h). */
+	bool prunes;
 	struct command_user user; /* only if the op has a seq */
 
 	uint64_t ino;
@@ -531,19 +599,27 @@ struct command {
 	uint64_t target;
 	struct bytes target_name;
 	uint32_t flags;
-	/* RENAME: in a format that has a depth limit (rename.h): 3, and with
-	 * WHITEOUT always. */
+	/* RENAME: the depth limit of rename.h applies. It is true from format 3
+	 * on, and always with WHITEOUT. */
 	bool depth_limited;
-	bool linux_locks; /* LOCK: not by the old rules of common/locktable.h */
-	bool yields; /* LEASE: writers that wait for it come first (leases.h) */
-	/* HOLD_WHOLE: the hold records its start, as HOLD_GUARDING does.
-	 * WRITE_RANGES: a late stamp needs no file delegation (Q4). */
+	/* LOCK: follow the rules of Linux, not the old rules in
+	 * common/locktable.h. */
+	bool linux_locks;
+	/* LEASE: writers that already wait for an inode go before this lease
+	 * (leases.h). */
+	bool yields;
+	/* HOLD_WHOLE: the delegation records its start time, as with
+	 * HOLD_GUARDING. WRITE_RANGES: mtime_ns may be used even after the file
+	 * delegation has ended, so that the file keeps the time that a program
+	 * has seen (Q4). */
 	bool keeps_times;
-	uint8_t rise; /* NOOP: 0, or the format to which it raises the cluster
-		       */
+	/* NOOP: the format to which the entry raises the cluster's version, or
+	 * 0. */
+	uint8_t rise;
 	uint32_t mode;
-	/* CREATE, MKDIR, MKNOD, MAKE_UNNAMED: permissions that the program's umask took from
-	 * the mode. In a directory with a default ACL they count all the same. */
+	/* CREATE, MKDIR, MKNOD, MAKE_UNNAMED: the permission bits that the
+	 * program's umask removed from the mode. They are put back in a
+	 * directory with a default ACL, where the umask does not apply. */
 	uint32_t masked;
 	uint32_t uid;
 	uint32_t gid;
@@ -556,18 +632,23 @@ struct command {
 
 	uint64_t offset;
 	uint64_t length;
-	/* 0, or the inode's version the content was made from: BUSY, with
-	 * nothing done, when it has changed since. */
+	/* The version of the inode from which the content was made, or 0 for no
+	 * check. If the inode has changed since, the command does nothing and
+	 * gets BUSY. */
 	uint64_t base_version;
 	struct bytes data;
 	uint8_t sha256[COMMAND_HASH_BYTES];
 	/* WRITE, WRITE_RANGES: in place of sha256, one hash for each slice. */
 	struct bytes slice_hashes;
-	/* Ascending, within COMMAND_CHUNK_MAX_BYTES. Together with inline data at
-	 * most COMMAND_INLINE_MAX_BYTES. */
+	/* Encoded struct command_source items. They ascend, and lie within
+	 * COMMAND_CHUNK_MAX_BYTES. Together with inline data they take at most
+	 * COMMAND_INLINE_MAX_BYTES. */
 	struct bytes sources;
-	struct bytes ranges; /* ascending, and they do not overlap */
-	struct bytes note;   /* with OP_NOTED; it changes no result */
+	/* Encoded struct command_range items. They ascend and do not
+	 * overlap. */
+	struct bytes ranges;
+	/* Text for people, only in ops with OP_NOTED. It changes no result. */
+	struct bytes note;
 
 	int64_t lease_ns;
 	uint32_t node;
@@ -576,20 +657,22 @@ struct command {
 	struct command_piece pieces[COMMAND_PIECES_MAX];
 };
 
-/* Is it well formed?  A proposer asks before it proposes, so that bad requests
- * never enter the log; apply asks again.
+/* Check that the command is well formed. A proposer calls this first, so that
+ * bad requests never enter the log. Applying the entry checks again.
  *
  * OK; INVALID: fields out of range, unknown op or flag, name empty, "." or
  *     ".." or with '/' or NUL in it;
  *     NAMETOOLONG: name or target_name over INODE_NAME_MAX, symlink target
  *     over INODE_SYMLINK_MAX; FBIG: offsets past INODE_SIZE_MAX; RANGE: xattr
- *     name or value too long. */
+ *     name or value too long.
+ */
 RFS_MUST_USE enum rfs_err command_check(const struct command *command);
 
 /* Encode a command that passed command_check() into size bytes at image.
  *
- * OK: *bytes is the length used; FULL: size is too small (COMMAND_IMAGE_MAX_
- * BYTES always suffices). */
+ * Returns OK and sets *bytes to the length, or FULL if size is too small.
+ * COMMAND_IMAGE_MAX_BYTES always suffices.
+ */
 RFS_MUST_USE enum rfs_err command_encode(const struct command *command,
 					 void *image, size_t size,
 					 size_t *bytes);
@@ -600,48 +683,52 @@ RFS_MUST_USE enum rfs_err command_encode(const struct command *command,
 RFS_MUST_USE enum rfs_err command_decode(const void *image, size_t bytes,
 					 struct command *command);
 
-/* The newest format that a node must know to decode this image; 0: it is empty. */
+/* Returns the format that a node must know to decode this image, or 0 if the
+ * image is empty. */
 uint8_t command_format(struct bytes image);
 
-/* The rule for names in a directory: OK, INVALID, NAMETOOLONG as above. */
+/* Check a name in a directory. Returns OK, INVALID or NAMETOOLONG, as
+ * command_check() does. */
 RFS_MUST_USE enum rfs_err command_check_name(struct bytes name);
 
-/* Runs of inode numbers: the first and the last of each, as u64. INVALID: too
- * many, one is empty, or together they have more than COMMAND_NUMBERS_MAX. */
+/* Check runs of inode numbers; each run is its first and its last number, as
+ * u64. Returns INVALID if there are too many runs, a run is empty, or together
+ * they have more than COMMAND_NUMBERS_MAX numbers. */
 RFS_MUST_USE enum rfs_err command_check_runs(struct bytes runs);
 
 /* Does this op belong to a session; is it applied once by (session, seq)? */
 bool command_has_session(enum command_op op);
 bool command_has_seq(enum command_op op);
 
-/* The format that it needs. */
+/* Returns the format in which this command must be encoded. */
 uint8_t command_version(const struct command *command);
 
-/* OPEN_SESSION and OPEN_KEEPER. */
+/* True for OPEN_SESSION and OPEN_KEEPER. */
 bool command_opens_session(enum command_op op);
 
 /* Is the user a member of the group? */
 bool command_user_is_in(const struct command_user *user, uint32_t gid);
 
-/* Bytes of its content: inline or the sum of its pieces. */
+/* Returns the bytes of the command's content, inline or in pieces. */
 uint64_t command_content_bytes(const struct command *command);
 
-/* So many slices hold inline data of this length. */
+/* Returns the number of slices for inline data of this length. */
 static inline size_t command_slice_count(size_t bytes)
 {
 	return (bytes + COMMAND_SLICE_BYTES - 1) / COMMAND_SLICE_BYTES;
 }
 
-/* The image of one source, COMMAND_SOURCE_BYTES of it. */
+/* Encode or decode one source, in COMMAND_SOURCE_BYTES. */
 void command_source_write(struct writer *w, const struct command_source *source);
 struct command_source command_source_read(struct reader *r);
 
-/* The image of one range, COMMAND_RANGE_BYTES of it. */
+/* Encode or decode one range, in COMMAND_RANGE_BYTES. */
 void command_range_write(struct writer *w, struct command_range range);
 struct command_range command_range_read(struct reader *r);
 
-/* Of a write that passed command_check(): the sum of its ranges, and the end of
- * the last one. Without ranges, those of its content at its offset. */
+/* The part of a file that a write covers: the start of its first range, the end
+ * of its last range, and the sum of their lengths. A write without ranges
+ * counts as one range. The write must have passed command_check(). */
 struct command_span {
 	uint64_t from;
 	uint64_t to;
@@ -649,7 +736,8 @@ struct command_span {
 };
 struct command_span command_span(const struct command *command);
 
-/* "rename", for logs; "unknown" for no op of ours. Never NULL. */
+/* Returns the op's name for logs, such as "rename", or "unknown". Never
+ * NULL. */
 const char *command_name(enum command_op op);
 
 #endif

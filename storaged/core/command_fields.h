@@ -21,7 +21,8 @@ static inline bool command_has_index_in_offset(enum command_op op)
 	return false;
 }
 
-/* The log index up to which one of the ops above acts. Set `op` first. */
+/* Set the log index up to which the command acts. `op` must already be set, to
+ * one of the six ops in command_has_index_in_offset(). */
 static inline void command_set_log_index(struct command *command,
 					 uint64_t index)
 {
@@ -73,8 +74,8 @@ static inline uint64_t command_source_offset(const struct command *command)
 	return command->size_bytes;
 }
 
-/* RELOCATE: of the first key of its range, it leaves out the undo records up to
- * this stamp. */
+/* RELOCATE: for the first key of its range, the command skips the undo records
+ * up to this stamp. */
 static inline void command_set_after_ns(struct command *command,
 					int64_t after_ns)
 {
@@ -106,19 +107,24 @@ static inline bool command_holds_tree(enum command_op op)
 	return op == COMMAND_HOLD_TREE || command_holds_walk(op);
 }
 
-/* Does it take a directory for a holder that knows quotas and ACLs? */
+/* Returns true if the op takes a directory for a holder that knows quotas and
+ * ACLs. */
 static inline bool command_holds_with_terms(enum command_op op)
 {
 	return op == COMMAND_HOLD_RESERVING || op == COMMAND_HOLD_LAPSING ||
 	       command_holds_tree(op);
 }
 
-/* HOLD_TREE: how much it may take. */
+/* HOLD_TREE: the limits of what the command may add to the delegation. */
 struct command_reach {
-	/* 0: only the directory; 1: its subtree; 2: that of its parent; ... */
+	/* How far the command reaches: 0 for only the directory, 1 for its
+	 * subtree, 2 for its parent's subtree, and so on. */
 	uint32_t levels;
-	uint32_t names_max; /* of the directory, if above DELEGATIONS_DIR_MAX */
-	uint64_t root;	    /* nothing outside this subtree is taken ahead */
+	/* The most names that the directory may have. A value below
+	 * DELEGATIONS_DIR_MAX counts as that constant. */
+	uint32_t names_max;
+	/* Further directories are taken only from the subtree of this inode. */
+	uint64_t root;
 };
 
 static inline void command_set_reach(struct command *command,
@@ -146,7 +152,8 @@ static inline uint64_t command_cookie(const struct command *command)
 	return command->offset;
 }
 
-/* BATCH: the number of commands that its delegation has had before. */
+/* BATCH: the number of parts that earlier batches of the delegation have
+ * carried. */
 static inline void command_set_parts_before(struct command *command,
 					    uint64_t parts_before)
 {
@@ -158,7 +165,7 @@ static inline uint64_t command_parts_before(const struct command *command)
 	return command->offset;
 }
 
-/* SET_QUOTA; 0 is no limit. */
+/* The limits in a SET_QUOTA; 0 means no limit. */
 struct command_limits {
 	uint64_t bytes_max;
 	uint64_t files_max;
@@ -182,7 +189,8 @@ command_limits(const struct command *command)
 
 /* RESERVE: what a delegation needs of one quota. */
 struct command_need {
-	uint64_t quota; /* its number, or with COMMAND_QUOTA_USER a uid */
+	/* The quota's number, or with COMMAND_QUOTA_USER a uid. */
+	uint64_t quota;
 	uint64_t bytes;
 	uint64_t files;
 };
@@ -204,7 +212,7 @@ static inline struct command_need command_need(const struct command *command)
 	};
 }
 
-/* SET_WINDOW. */
+/* The length and the step of the window in a SET_WINDOW. */
 struct command_window {
 	int64_t window_ns; /* 0: no window */
 	int64_t step_ns;
@@ -226,7 +234,8 @@ command_window(const struct command *command)
 	};
 }
 
-/* FENCE: the last renewal that its proposer has seen; 0: any will do. */
+/* FENCE: the stamp of the session's last renewal, as the proposer has seen it.
+ * With 0, the session ends whenever it was renewed. */
 static inline int64_t command_contact_ts_ns(const struct command *command)
 {
 	return (int64_t)command->offset;

@@ -1,4 +1,5 @@
-/* Applies the commands that a batch may contain to a client's own store. */
+/* Applies the commands that a batch may contain to a client's own copy of the
+ * state. */
 #include "storaged/core/local_apply.h"
 
 #include <string.h>
@@ -9,7 +10,8 @@
 #include "storaged/core/tree/rename.h"
 #include "storaged/core/tree/xattr.h"
 
-/* Numbers that the copy makes up must not meet those of the cluster. */
+/* Numbers that the client's copy assigns begin here, so that they never equal a
+ * number of the cluster. */
 #define OWN_NUMBERS (UINT64_C(1) << 62)
 
 static enum rfs_err run(struct apply *a)
@@ -61,7 +63,8 @@ enum rfs_err local_apply(struct kv *kv, const struct rehearsal *what,
 
 	if (err != RFS_ERR_OK)
 		return err;
-	/* Inodes that were loaded are not counted, but may be removed. */
+	/* inode_count begins high too. It does not count inodes that were
+	 * loaded from the cluster, but their removal lowers it. */
 	if (a.meta.next_ino == 0)
 		a.meta.next_ino = a.meta.inode_count = OWN_NUMBERS;
 	memset(result, 0, sizeof(*result));

@@ -7,16 +7,21 @@
 #include "storaged/core/apply.h"
 
 struct rehearsal {
-	const struct command *command; /* one that batch_takes() */
-	uint64_t index;		       /* rises; the new version */
+	const struct command *command; /* must pass batch_takes() */
+	/* The new version of the changed inodes; it must rise with each
+	 * command. */
+	uint64_t index;
 	int64_t ts_ns;
-	uint64_t new_ino; /* for the inode that it makes */
+	uint64_t new_ino; /* the number for the inode that the command makes */
 };
 
-/* kv holds the inodes and names that the command concerns. freed: memory for
- * the work, zero at first; its chunks are the caller's to free. result and
- * effects: as of machine_apply(). OK: the command was carried out, or refused
- * by result->err. Else the copy is of no use any more. */
+/* `kv` must hold the inodes and names that the command concerns. `freed` is
+ * scratch memory, zeroed before the first call; the caller frees freed->chunks.
+ * `result` and `effects` are as for machine_apply().
+ *
+ * Returns OK if the command was applied, or was refused with result->err. After
+ * any other return value the copy is unusable.
+ */
 RFS_MUST_USE enum rfs_err
 local_apply(struct kv *kv, const struct rehearsal *what, struct freed *freed,
 	    struct machine_result *result, struct machine_effects *effects);

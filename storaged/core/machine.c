@@ -43,8 +43,8 @@
 #include "storaged/core/tree/xattr.h"
 
 struct machine {
-	struct command command; /* the one being applied */
-	struct command part;	/* and the part of it, if it is a batch */
+	struct command command; /* the command being applied */
+	struct command part;	/* its present part, if it is a batch */
 	struct clone_progress clone;
 	struct freed freed;
 	struct undo_writer undo;
@@ -81,7 +81,7 @@ static enum rfs_err run_noop(struct apply *a)
 	return RFS_ERR_OK;
 }
 
-/* Who carries out what. */
+/* The function that applies each op. */
 static enum rfs_err (*const runners[])(struct apply *a) = {
 	[COMMAND_NOOP] = run_noop,
 	[COMMAND_REAP] = orphans_reap_on,
@@ -186,7 +186,8 @@ static enum rfs_err run_as_is(struct apply *a)
 	return RFS_ERR_OK;
 }
 
-/* Holds of other sessions are recalled first. */
+/* Apply the command, unless it must wait for other sessions' delegations. Those
+ * are recalled. */
 static enum rfs_err run(struct apply *a)
 {
 	enum rfs_err err = RFS_ERR_OK;
@@ -208,14 +209,14 @@ static enum rfs_err run(struct apply *a)
 	return err;
 }
 
-/* A command of a session, once. */
+/* Apply a command that has a seq, or repeat its recorded answer. */
 static void run_once(struct apply *a)
 {
 	struct session session;
 	bool answered;
 	enum rfs_err err;
 
-	/* A batch that goes on has been found to be new. */
+	/* A batch was checked for repetition at its first part. */
 	if (a->part > 0) {
 		answered = false;
 		err = sessions_load(a->kv, a->command->session, &session);
@@ -233,7 +234,8 @@ static void run_once(struct apply *a)
 		overdraft_book(a);
 	if (a->effects->next_part)
 		return;
-	/* These ask for another try under the same seq: no answer yet. */
+	/* BUSY and HELD are not recorded, because they ask for another try
+	 * under the same seq. */
 	if (a->result->err != RFS_ERR_BUSY && a->result->err != RFS_ERR_HELD &&
 	    !a->kv->failed)
 		sessions_record(a, &session);
@@ -249,7 +251,8 @@ static void run_command(struct apply *a)
 		a->result->err = sessions_refuse(a);
 }
 
-/* Entries follow one another, and so does their time (F6). */
+/* An entry must have the next index, and a later stamp than the entry before
+ * (F6). */
 static enum rfs_err check_next(const struct meta *meta,
 			       const struct machine_entry *entry)
 {
@@ -326,7 +329,8 @@ static enum rfs_err entry_decode(const struct machine_entry *entry,
 
 /* ---- foreseeing ------------------------------------------------------ */
 
-/* The state as it is, to be read only: the first write ends the attempt. */
+/* A read-only view of the state. The command's first write fails, which ends
+ * the prediction. */
 static enum rfs_err look_get(void *txn, struct bytes key, struct bytes *value)
 {
 	return kv_get(txn, key, value);
@@ -396,7 +400,8 @@ enum rfs_err machine_foresee(struct kv *kv, const struct command *command)
 	free(freed.chunks);
 	if (kv->failed)
 		return kv->failed;
-	/* A command writes only when nothing can refuse it any more. */
+	/* If the command tried to write, it was allowed: a command writes only
+	 * when nothing can refuse it any more. */
 	if (!look.failed && (err == RFS_ERR_ACCESS || err == RFS_ERR_PERM ||
 			     err == RFS_ERR_DENIED))
 		return err;

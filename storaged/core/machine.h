@@ -1,16 +1,17 @@
-/* The state machine: apply one committed entry; same state, same entry, same
- * outcome, on every node and every replay (STORAGE.md F4).
+/* The state machine applies one committed entry. The same state and entry give
+ * the same outcome, on every node and in every replay (STORAGE.md F4).
  *
  * Everything is in the key-value transaction: the tree, the extents, sessions
- * with their recorded answers, grants, and how far the log was applied (F5).
- * Outside it a struct machine keeps only scratch memory, so a transaction that
- * was aborted leaves nothing to undo, and one store may serve any state.
+ * with their recorded answers, ranges of chunk ids, and how far the log was
+ * applied (F5). Outside it a struct machine keeps only scratch memory, so a
+ * transaction that was aborted leaves nothing to undo, and one machine may
+ * serve any state.
  *
  * Data lives in chunks, named by an id that is never used twice and whose
  * content never changes (F2):
  *
- *	bit 63 set	data that rode in the entry: index << 8 | n
- *	bit 63 clear	data stored beforehand, id from a grant
+ *	bit 63 set	data inside the entry: index << 8 | n
+ *	bit 63 clear	data stored beforehand, id from a GRANT
  *
  * Key layout and command encoding: FORMATS.md.
  */
@@ -32,23 +33,28 @@
 #define MACHINE_CHANGED_MAX  64u
 #define MACHINE_NAMES_MAX    2u
 #define MACHINE_DIRS_MAX     2u
-#define MACHINE_PART_SHIFT   48 /* of the part in a cookie */
-#define MACHINE_INDEX_MASK   ((UINT64_C(1) << MACHINE_PART_SHIFT) - 1)
+/* A directory cookie has the log index below this bit, and the number of a
+ * batch's part from this bit on. */
+#define MACHINE_PART_SHIFT 48
+#define MACHINE_INDEX_MASK ((UINT64_C(1) << MACHINE_PART_SHIFT) - 1)
 
 /* A sequence number may run at most this far ahead of acked_below. */
 #define MACHINE_SESSION_WINDOW 4096u
 
-/* A committed entry. command is empty for entries that are no command of ours
- * (a term's first entry, a lease extension): only "applied" moves. */
+/* A committed entry. `command` is empty for Raft's own entries, such as a
+ * term's first entry or a lease extension. Those are applied as a NOOP. */
 struct machine_entry {
 	uint64_t index;
 	uint64_t term;
 	uint64_t epoch;
 	int64_t ts_ns;
-	bool members;	      /* it changes who is in the cluster; no command */
+	/* True if the entry changes the cluster's members; it then has no
+	 * command. */
+	bool members;
 	struct bytes command; /* image by command_encode() */
-	/* Of a BATCH, which is applied part by part: 0 at first, then what
-	 * effects.next_part and .next_at said. */
+	/* A BATCH is applied part by part. Both fields are 0 in the first call.
+	 * In later calls they are effects.next_part and effects.next_at of the
+	 * call before. */
 	uint32_t part;
 	size_t part_at;
 };
@@ -56,52 +62,64 @@ struct machine_entry {
 /* Why a command was HELD, if no delegation is the reason: bounds.h. */
 enum machine_wait {
 	MACHINE_WAIT_NONE = 0,
-	MACHINE_WAIT_REMAP, /* each try does a step of that work */
-	MACHINE_WAIT_ROOM,  /* in a quota */
-	MACHINE_WAIT_LEASE, /* until it is returned or broken: leases.h */
+	/* The file is being remapped. Each try does a step of that work. */
+	MACHINE_WAIT_REMAP,
+	MACHINE_WAIT_ROOM, /* a quota lacks room for now */
+	/* Another session's lease must be returned or broken (leases.h). */
+	MACHINE_WAIT_LEASE,
 };
 
-/* The answer. Of a retry: the first answer, with duplicate set. */
+/* The answer to a command. A repeated command gets the first answer, with
+ * `duplicate` set. */
 struct machine_result {
 	enum rfs_err err;
 	enum command_op op; /* NOOP when the image was malformed */
-	uint64_t session;   /* whose answer it is; 0: nobody's */
+	uint64_t session;   /* the session that the answer is for, or 0 */
 	uint64_t seq;
-	uint64_t raft_index; /* of the entry that took effect, and when */
+	/* The index and the stamp of the entry in which the command took
+	 * effect. */
+	uint64_t raft_index;
 	int64_t ts_ns;
-	int64_t time_ns; /* in cluster time; of a retry, by the present shift */
+	/* ts_ns in cluster time. For a repeated command it is computed with the
+	 * present shift. */
+	int64_t time_ns;
 	enum machine_wait wait;
-	/* HELD: the session that guards what the command changes (guards.h).
-	 * SNAPSHOT: a session whose changes it may lack. 0: none, or a retry.
-	 */
+	/* With HELD: the session whose lapsed delegation blocks the command
+	 * (guards.h). For SNAPSHOT: a session whose changes the snapshot may
+	 * lack. 0 if there is no such session, and for a repeated command. */
 	uint64_t holder;
 	bool duplicate;
 	bool existed; /* CREATE, PUT: the name was there */
 	bool has_attr;
-	struct inode attr; /* the subject, after the change */
-	uint64_t value;	   /* session, first chunk id, or offset: per op */
-	/* WRITE: the version that the file had before. Not of a retry. */
+	struct inode attr; /* the affected inode, after the change */
+	uint64_t value;	   /* Depends on the op: see "-> value" in command.h. */
+	/* WRITE: the version that the file had before. It is 0 for a repeated
+	 * command. */
 	uint64_t previous_version;
-	/* NO_SESSION: the last index of that session (session/expired.h), which
-	 * proves that this command never happened. 0: not known. */
+	/* With NO_SESSION: the last log index of the ended session
+	 * (session/expired.h), or 0 if unknown. A nonzero value proves that
+	 * this command never took effect. */
 	uint64_t expired_index;
-	/* Directories whose names changed, after the change. Not of a retry. */
+	/* The attributes of the directories whose names changed, after the
+	 * change. A repeated command has none. */
 	struct inode dirs[MACHINE_DIRS_MAX];
 	size_t dir_count;
 };
 
-/* Data to keep under this id, verified against sha256 by the host first. */
+/* Inline data that the host must keep under this chunk id. The host first
+ * verifies the data against sha256. */
 struct machine_chunk {
 	uint64_t chunk;
 	struct bytes data; /* a view into the entry */
 	uint8_t sha256[COMMAND_HASH_BYTES];
-	/* As in the command. The slices are the chunks from this id on. */
+	/* As command.slice_hashes. The slices get consecutive chunk ids, from
+	 * `chunk` on. */
 	struct bytes slice_hashes;
 };
 
 /* A range of the extents of one content: chunkmap.h. */
 struct machine_range {
-	uint64_t map; /* 0: none */
+	uint64_t map; /* the id of the extent map; 0 if there is no range */
 	uint64_t from;
 	uint64_t to;
 };
@@ -109,69 +127,78 @@ struct machine_range {
 /* Extents of the present or the past were cut or added in this range. */
 struct machine_reshape {
 	struct machine_range range;
-	uint64_t lost_bytes; /* at most so many became dead */
+	uint64_t lost_bytes; /* an upper bound of the bytes that became dead */
 };
 
 #define MACHINE_RESHAPED_MAX 4096u
 
-/* Duties of the host, in this order: store, commit the transaction, then the
- * rest.  All of it may be repeated by a replay.  Arrays belong to the store,
- * valid until its next apply. */
+/* What the host must do after an entry, in this order: store the inline chunk,
+ * commit the transaction, and then the rest. A replay may repeat all of it. The
+ * arrays belong to the machine, and are valid until its next
+ * machine_apply(). */
 struct machine_effects {
-	bool replayed; /* index was applied before: nothing done, no result */
+	/* True if the entry was applied before. Nothing was done, and there is
+	 * no result. */
+	bool replayed;
 
-	/* The entry is a BATCH and goes on: apply it again, from this part on,
-	 * in the same transaction. Until then there is no result. 0: it is
-	 * done. */
+	/* If not 0, the entry is a BATCH with more parts, and has no result
+	 * yet. Apply the entry again with this part and next_at, in the same
+	 * transaction. */
 	uint32_t next_part;
 	size_t next_at;
 
-	/* The command that this was about: of the entry, or a part of it. */
+	/* The image of the command that was applied: the entry's, or that of
+	 * one part. */
 	struct bytes command;
 
-	/* Anything may look different to whoever keeps answers. */
+	/* True if anything may have changed, so that caches must drop all
+	 * answers. */
 	bool changed_all;
 
-	/* Holds were recalled: tell those who have them. */
+	/* True if delegations were recalled; the host tells their holders. */
 	bool holds_recalled;
 
-	/* File time changed its course: tell mounts. */
+	/* True if cluster time was shifted or steered; the host tells the
+	 * mounts. */
 	bool time_shifted;
 
-	/* A client has come or gone: client_record.h. */
+	/* True if a remote client was added or removed (client_record.h). */
 	bool clients_changed;
 
 	bool has_stored;
 	struct machine_chunk stored;
 
-	/* No longer named by any file. A state restored from an older
-	 * checkpoint may still name them until it has caught up: delete them
-	 * no earlier than a checkpoint at or past this entry is durable. */
+	/* Chunks that no file names any more. A state that is restored from an
+	 * older checkpoint may still name them. So delete them only once a
+	 * checkpoint at or past this entry is durable. */
 	const uint64_t *freed;
 	size_t freed_count;
 
-	/* For compaction (agenda.h). A list of MACHINE_RESHAPED_MAX lacks some.
-	 */
+	/* Ranges for compaction to examine (agenda.h). If reshaped_count is
+	 * MACHINE_RESHAPED_MAX, the list may be incomplete. */
 	struct machine_reshape *reshaped;
 	size_t reshaped_count;
-	struct machine_range rewritten; /* by compaction itself */
-	uint64_t loosened_bytes; /* given up in chunks that may still be used */
+	/* The range that this entry has compacted. */
+	struct machine_range rewritten;
+	/* Bytes that became dead in chunks that may still be in use. */
+	uint64_t loosened_bytes;
 
-	/* Ids of an expired grant: whatever the node holds of them and
-	 * query_chunk() does not know may be deleted, as freed. */
+	/* The first id and the length of a range of chunk ids that has expired.
+	 * Those of its chunks that query_chunk() does not know may be deleted,
+	 * like the chunks in `freed`. */
 	uint64_t expired_chunk;
 	uint64_t expired_count;
 
-	/* Of this file locks were granted or asked back: tell those who wait.
-	 * 0: none. */
+	/* The file whose locks were granted or recalled, or 0. The host tells
+	 * the sessions that wait. */
 	uint64_t locks_ino;
 
 	/* Inodes whose attributes, content or names changed: for caches. */
 	uint64_t changed[MACHINE_CHANGED_MAX];
 	size_t changed_count;
 
-	/* Names that came, went or mean another inode now: for caches. Views
-	 * into the entry. */
+	/* For caches: names that were created or removed, or name another inode
+	 * now. They point into the entry. */
 	struct store_name {
 		uint64_t dir;
 		struct bytes name;
@@ -181,7 +208,7 @@ struct machine_effects {
 
 struct machine;
 
-/* NOMEM. Owned by the caller. */
+/* The caller owns the machine. May return NOMEM. */
 RFS_MUST_USE enum rfs_err machine_new(struct machine **store);
 void machine_free(struct machine *store); /* NULL may be given */
 
@@ -191,41 +218,47 @@ void machine_set_journal(struct machine *store, struct journal *journal);
 
 /* Apply the entry inside a write transaction that nobody else uses.
  *
- * An empty state becomes a file system on its first apply: a root directory,
- * 0755, of uid and gid 0.  Entries must follow one another; one at or before
- * the applied index is skipped (effects->replayed).
+ * An empty state becomes a file system at its first entry: it gets a root
+ * directory with mode 0755, uid 0 and gid 0. Entries must be consecutive. An
+ * entry at or before the applied index is skipped (effects->replayed).
  *
- * Returns RFS_ERR_OK: what the command came to is in *result, errors included;
- *     commit the transaction and carry out *effects.
- * Anything else: the transaction must be aborted, *result and *effects mean
- *     nothing, and the same entry may be tried again:
- *     INVALID  a gap in the log, or a time stamp that does not rise (F6);
+ * If the function returns RFS_ERR_OK, *result has the command's outcome, which
+ * may be an error. Commit the transaction and carry out *effects.
+ *
+ * After any other value, abort the transaction. *result and *effects mean
+ * nothing, and the same entry may be tried again:
+ *     INVALID  a gap in the log, or a stamp that does not rise (F6);
  *     CORRUPT  the state holds what this code never wrote;
  *     VERSION  the state, or this command, is of a newer format;
  *     NOMEM, or the engine's own error.
  *
- * What result->err may be (beside the errors of command_check()):
- *     NO_SESSION  unknown or ended session: nothing was done, ever;
+ * result->err may be an error of command_check(), or one of these:
+ *     NO_SESSION  the session is unknown or has ended; nothing was done;
  *     STALE       seq was answered, acknowledged and forgotten;
- *     FULL        seq is too far ahead of acked_below, nothing was done;
- *     BUSY        a chunk is not of a live grant, or of one made before the
- *                 last change of the members, or base_version is past: nothing
- *                 was done, not recorded; make the command anew and
- *                 propose it under the same seq;
- *     HELD        another session holds what it concerns (delegations.h): as
- * BUSY, but the command may stay as it is; the rest    as POSIX has it,
- * recorded as the answer to this seq.
+ *     FULL        seq is too far ahead of acked_below; nothing was done;
+ *     BUSY        a chunk id is from an expired range, or from before the
+ *                 last change of the members, or base_version is outdated.
+ *                 Nothing was done or recorded. Build the command again,
+ *                 and propose it under the same seq;
+ *     HELD        another session has a delegation of one of the inodes
+ *                 (delegations.h). As BUSY, but propose the same command.
+ * Any other error has its POSIX meaning, and is recorded as the answer to this
+ * seq.
  */
 RFS_MUST_USE enum rfs_err machine_apply(struct machine *store, struct kv *kv,
 					const struct machine_entry *entry,
 					struct machine_result *result,
 					struct machine_effects *effects);
 
-/* Would the rights of its user refuse this command now? ACCESS, PERM, DENIED:
- * yes. OK: no, or another error would come first, or it was answered before.
- * For a refusal before any data is stored; what counts is the state in which
- * the command is applied. Changes nothing; kv may be a read transaction.
- * Content may be missing. Else: the state cannot be read. */
+/* Predict whether the user's permissions would refuse this command now, so that
+ * a node can refuse before it stores any data. Only the state in which the
+ * command is applied decides finally. The content may be missing. This changes
+ * nothing, so kv may be a read transaction.
+ *
+ * Returns ACCESS, PERM or DENIED for a refusal. Returns OK if the command is
+ * allowed, would fail with another error first, or was answered before. Any
+ * other error means that the state cannot be read.
+ */
 RFS_MUST_USE enum rfs_err machine_foresee(struct kv *kv,
 					  const struct command *command);
 

@@ -6,7 +6,9 @@
 #define F_MAKE	(F_ENTRY | F_OWNER | F_TIMES)
 #define F_ORDER (F_TARGET | F_FLAGS | F_OFFSET | F_LENGTH | F_DATA)
 
-#define ORDER_FLAGS 0xfu /* the number of an order */
+/* In CATALOG and OBJECT, these bits of `flags` select the operation on the
+ * object store. */
+#define ORDER_FLAGS 0xfu
 #define SET_TIMES   (COMMAND_SET_ATIME | COMMAND_SET_MTIME)
 
 /* clang-format off */

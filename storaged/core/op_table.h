@@ -9,8 +9,9 @@
 
 #include "storaged/core/command.h"
 
-/* Most ops are still written in the first format. A newer op has a newer one: a
- * node that does not know it must stop, not pass it by as malformed. */
+/* Most ops are still written in the first format. A newer op gets a newer
+ * format. A node that does not know the op then stops, instead of skipping the
+ * entry as malformed. */
 #define COMMAND_VERSION_FIRST 1u
 
 /* The class of an op names the part of the state that it acts on. */
@@ -37,14 +38,16 @@ enum op_trait {
 	OP_MASKED = 1 << 4,	  /* it may carry command.masked */
 	OP_NAMES_CHUNKS = 1 << 5, /* it or its parts may have pieces */
 	OP_BATCHED = 1 << 6,	  /* it may be a part of a BATCH */
-	/* A remote client may send it as such a part. It must name inodes by
-	 * `ino` and `target` alone, because remote_batch.c checks only those.
-	 */
+	/* A remote client may send it as a part of a BATCH. It must name inodes
+	 * by `ino` and `target` alone, because remote_batch.c checks only
+	 * those. */
 	OP_REMOTE_BATCHED = 1 << 7,
 	OP_REPLIES_VALUE = 1 << 8, /* its result goes into FileReply.value */
 	OP_WRITES = 1 << 9,	   /* it puts content into the file `ino` */
-	OP_ADDS_RECORDS = 1 << 10, /* a full disk may refuse it without data */
-	OP_NOTED = 1 << 11,	   /* it may end with command.note */
+	/* It adds metadata, so a full disk may refuse it even if it carries no
+	 * data. */
+	OP_ADDS_RECORDS = 1 << 10,
+	OP_NOTED = 1 << 11, /* it may end with command.note */
 };
 
 /* Fields, in the order they are written. */
@@ -67,7 +70,7 @@ enum op_trait {
 #define F_NODE	      (1u << 16)
 #define F_SOURCES     (1u << 17)
 #define F_RANGES      (1u << 18)
-/* And what identifies it. */
+/* The op belongs to a session; the op has a sequence number. */
 #define F_SESSION (1u << 30)
 #define F_SEQ	  (1u << 31)
 
@@ -91,8 +94,8 @@ const struct op_row *op_row(enum command_op op);
 enum op_class op_class(enum command_op op);
 bool op_has(enum command_op op, enum op_trait trait);
 
-/* Returns the version that brought the op, or COMMAND_VERSION_FIRST for no op.
- */
+/* Returns the version that brought the op, or COMMAND_VERSION_FIRST if there is
+ * no such op. */
 uint8_t op_since(enum command_op op);
 
 /* True if an image of this op may have this format version. */

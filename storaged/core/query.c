@@ -1,4 +1,5 @@
-/* Reading: each answer is one or a few lookups in the transaction. */
+/* Reads the state. Each answer takes one or a few lookups in the
+ * transaction. */
 #include "storaged/core/query.h"
 
 #include <string.h>
@@ -232,7 +233,8 @@ enum rfs_err query_map(struct kv *kv, uint64_t ino, uint64_t offset,
 
 /* ---- extended attributes --------------------------------------------- */
 
-/* An ACL or file capability that the inode does not have: acl.h. */
+/* Returns true for the attribute of an ACL or file capability that the inode's
+ * traits do not confirm. Such an attribute is treated as absent (acl.h). */
 static bool is_void(const struct inode *inode, struct bytes name)
 {
 	return acl_trait(name) & ~inode->traits;

@@ -1,15 +1,17 @@
 /* Reading the state: lookups, listings, the map of a file, the digest.
  *
- * Every call works inside a transaction the host began, usually a read one,
- * and answers from that one state.  Whether the state is fresh enough to
- * answer from is the host's question (lease or read index), asked before.
+ * Every call reads one state, in a transaction that the host began, usually a
+ * read transaction. The host must first make sure that this state is fresh
+ * enough, by a lease or a read index.
  *
- * Common errors: NOENT, NOTDIR and so on as POSIX has them; CORRUPT or the
- * engine's own error when the state cannot be read.  Results are written only
- * on RFS_ERR_OK.  A callback that returns false ends the walk, which is OK;
- * names and data it is given are valid inside it, and it may call
- * query_getattr, query_lookup, query_readlink, query_getxattr and query_session on the same
- * transaction, but start no other walk.
+ * NOENT, NOTDIR and similar errors have their POSIX meaning. CORRUPT or the
+ * engine's own error means that the state cannot be read. Results are written
+ * only on RFS_ERR_OK.
+ *
+ * A callback that returns false ends the walk, and the call returns OK. Names
+ * and data are valid only inside the callback. It may call query_getattr,
+ * query_lookup, query_readlink, query_getxattr and query_session on the same
+ * transaction, but may start no other walk.
  */
 #ifndef RAFTFS_STORAGED_CORE_QUERY_H
 #define RAFTFS_STORAGED_CORE_QUERY_H
@@ -21,10 +23,11 @@
 #include "common/filetime.h"
 #include "storaged/core/machine.h"
 
-/* Where the state stands, and its totals. An empty state: all zero. */
+/* The last applied entry, and the totals of the state. All zero for an empty
+ * state. */
 struct query_state {
 	uint64_t applied_index;
-	uint64_t term; /* of that entry */
+	uint64_t term; /* term, epoch and stamp of that entry */
 	uint64_t epoch;
 	int64_t ts_ns;
 	struct filetime filetime; /* as of ts_ns */
@@ -32,18 +35,19 @@ struct query_state {
 	uint64_t chunk_count;
 	uint64_t chunk_bytes; /* whole chunks, as stored on each node */
 	uint64_t session_count;
-	/* Deleted files not yet taken apart: each entry takes apart a little,
-	 * one without a command much more, so an idle leader may propose
-	 * COMMAND_NOOP while this is not 0. Orphans that wait for the same
-	 * count as one. */
+	/* Deleted files whose records are not all removed yet. All orphans that
+	 * wait for such cleanup count as one. Each entry removes a few records,
+	 * and a NOOP removes many more. So an idle leader may propose
+	 * COMMAND_NOOP while this is not 0. */
 	uint64_t trash_count;
-	/* The same after this time, for moments that end; 0: none will. */
+	/* The time after which moments end, so that a NOOP has cleanup to do; 0
+	 * if no moment will end. */
 	int64_t history_work_ns;
 };
 RFS_MUST_USE enum rfs_err query_state(struct kv *kv,
 				      struct query_state *state);
 
-/* An orphan (unlinked, still open somewhere) is found by its number. */
+/* This also finds an orphan, which is unlinked but still open somewhere. */
 RFS_MUST_USE enum rfs_err query_getattr(struct kv *kv, uint64_t ino,
 					struct inode *attr);
 
@@ -57,39 +61,41 @@ RFS_MUST_USE enum rfs_err query_lookup(struct kv *kv, uint64_t parent,
 RFS_MUST_USE enum rfs_err query_readlink(struct kv *kv, uint64_t ino,
 					 struct bytes *target);
 
-/* Cookies below this are the caller's, for "." and "..". */
+/* Cookies below this value are reserved for the caller, for "." and "..". */
 #define QUERY_COOKIE_FIRST 16u
 
 struct query_name {
 	uint64_t ino;
 	uint32_t mode; /* the type bits only */
-	uint64_t cookie; /* give it to go on after this name */
+	uint64_t cookie; /* pass it to continue after this name */
 	struct bytes name;
 };
 
-/* Names of a directory after cookie (0, or any below QUERY_COOKIE_FIRST: from
- * the start), in the order they were made; never "." and "..".  A name that
- * is there during the whole of a listing is given exactly once, whatever else
- * is created, renamed and unlinked meanwhile.  *end: the last name was given.
- * NOENT, NOTDIR. */
+/* List a directory's names after `cookie`, in the order they were made, without
+ * "." and "..". A cookie below QUERY_COOKIE_FIRST starts at the beginning. A
+ * name that exists during the whole listing is given exactly once, whatever
+ * else is created, renamed or unlinked meanwhile. *end is true if the last name
+ * was given. Errors: NOENT, NOTDIR. */
 RFS_MUST_USE enum rfs_err
 query_readdir(struct kv *kv, uint64_t ino, uint64_t cookie,
 	      bool (*each)(void *ctx, const struct query_name *name), void *ctx,
 	      bool *end);
 
-/* A stretch of a file. chunk 0: a hole, reads as zeros. */
+/* A range of a file. If `chunk` is 0, the range is a hole and reads as
+ * zeros. */
 struct query_extent {
 	uint64_t offset; /* in the file */
 	uint64_t length; /* > 0 */
 	uint64_t chunk;
 	uint32_t chunk_bytes; /* of the whole chunk */
-	uint32_t chunk_offset; /* where this stretch starts in it */
+	uint32_t chunk_offset; /* where the range starts in the chunk */
 	uint8_t sha256[COMMAND_HASH_BYTES]; /* of the whole chunk */
 };
 
-/* What [offset, offset + length) of a regular file is made of, in order and
- * without gaps, cut at the end of the file (so nothing when offset is past
- * it).  NOENT; ISDIR; INVALID: not a regular file. */
+/* List the extents and holes of [offset, offset + length) of a regular file, in
+ * order and without gaps. The list stops at the end of the file, so it is empty
+ * if offset is past the end. Errors: NOENT, ISDIR, and INVALID for any other
+ * file that is not regular. */
 RFS_MUST_USE enum rfs_err
 query_map(struct kv *kv, uint64_t ino, uint64_t offset, uint64_t length,
 	  bool (*each)(void *ctx, const struct query_extent *extent),
@@ -104,16 +110,21 @@ RFS_MUST_USE enum rfs_err
 query_listxattr(struct kv *kv, uint64_t ino,
 		bool (*each)(void *ctx, struct bytes name), void *ctx);
 
-/* What the state says about a chunk id.  A chunk that a node holds and that is
- * UNKNOWN may be deleted there (as machine_effects.freed). */
+/* What the state says about a chunk id. A node may delete an UNKNOWN chunk, by
+ * the rule for machine_effects.freed. */
 enum query_chunk_state {
-	QUERY_CHUNK_UNKNOWN = 0, /* named by nothing, and never will be again */
-	QUERY_CHUNK_GRANTED = 1, /* may still be named: keep what arrives */
+	/* Nothing names the id, and nothing ever will. */
+	QUERY_CHUNK_UNKNOWN = 0,
+	/* The id is in a live range, and an entry may still name it. Keep data
+	 * that arrives for it. */
+	QUERY_CHUNK_GRANTED = 1,
 	QUERY_CHUNK_USED = 2,
 };
 struct query_chunk {
 	enum query_chunk_state state;
-	uint32_t refs; /* the rest: of a USED one */
+	/* The extents of present files that name the chunk. This and the next
+	 * fields are set only for a USED chunk. */
+	uint32_t refs;
 	uint32_t kept; /* extents in undo records (undo.h) that name it */
 	uint32_t bytes;
 	uint8_t sha256[COMMAND_HASH_BYTES];
@@ -140,19 +151,21 @@ RFS_MUST_USE enum rfs_err
 query_sessions(struct kv *kv,
 	       bool (*each)(void *ctx, const struct query_session *session),
 	       void *ctx);
-/* NO_SESSION. label: as for query_readlink. */
+/* Returns NO_SESSION for an unknown session. answer->label is valid as long as
+ * the transaction is not written to. */
 RFS_MUST_USE enum rfs_err query_session(struct kv *kv, uint64_t session,
 					struct query_session *answer);
 
-/* Up to which index a session that keeps files open has settled: orphan_acks.h.
- * NOENT: it is none. */
+/* Get the log index up to which a tracking session has acknowledged orphans
+ * (orphan_acks.h). Returns NOENT if the session is no tracking session. */
 RFS_MUST_USE enum rfs_err query_settled(struct kv *kv, uint64_t session,
 					uint64_t *index);
 
-/* Inodes that lost their last name after log index `after` and that not every
- * keeping session has settled, in that order. */
+/* query_orphans() lists the inodes that lost their last name after log index
+ * `after`, and that some tracking session has not acknowledged yet. They come
+ * in the order of that index. */
 struct query_orphan {
-	uint64_t index; /* at which it lost its last name */
+	uint64_t index; /* the entry that removed its last name */
 	uint64_t ino;
 };
 RFS_MUST_USE enum rfs_err
@@ -163,7 +176,7 @@ query_orphans(struct kv *kv, uint64_t after,
 struct query_grant {
 	uint64_t first;
 	uint32_t count;
-	uint32_t used; /* ids of it that an entry has named */
+	uint32_t used; /* ids of the range that an entry has named */
 	uint32_t node;
 	int64_t ts_ns;
 };
@@ -172,9 +185,10 @@ query_grants(struct kv *kv,
 	     bool (*each)(void *ctx, const struct query_grant *grant),
 	     void *ctx);
 
-/* Feed the whole replicated state to a hash the host brings, in key order:
- * per key its length and the value's (u32, little-endian), then both.  Equal
- * at equal applied index on all nodes, or one of them is wrong. */
+/* Feed the whole replicated state to the host's hash function, in key order.
+ * For each record, it gets the lengths of key and value (u32, little-endian),
+ * then the key and the value. At the same applied index all nodes get the same
+ * hash, unless a state is wrong. */
 RFS_MUST_USE enum rfs_err
 query_digest(struct kv *kv,
 	     void (*update)(void *ctx, const void *data, size_t bytes),

@@ -1,4 +1,5 @@
-/* To each kind of trash whoever can deal with it. */
+/* Picks one item of deferred work, and calls the module that handles its
+ * kind. */
 #include "storaged/core/reap.h"
 
 #include "storaged/core/record/chunkmap.h"

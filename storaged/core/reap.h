@@ -4,7 +4,8 @@
 
 #include "storaged/core/apply.h"
 
-/* idle: the entry has no command of its own, so it does more. */
+/* `idle` is true if the entry has no other work; it then does a larger
+ * share. */
 void reap_some(struct apply *a, bool idle);
 
 #endif

@@ -17,7 +17,8 @@
 #define SAMPLE_MIN_BYTES (4 * MIB)
 #define SAMPLE_MAX_BYTES (64 * MIB)
 #define SAMPLE_PAUSE_NS	 NS_PER_SEC
-/* A smaller share of the link is not worth a move. */
+/* A writer moves to a follower only if the log's traffic is at least this share
+ * of its own. */
 #define LOG_PERMILLE 5
 
 void streams_remove(struct streams *streams, struct stream *stream)
@@ -57,7 +58,8 @@ uint32_t streams_count(struct streams *streams, int64_t now_ns)
 	return count;
 }
 
-/* Clients that read one after the other do not compete. */
+/* Count the older streams that compete with this one. Those that have not read
+ * since it began are left out, unless data waits for them. */
 static uint32_t count_older(struct streams *streams,
 			    const struct stream *stream, int64_t now_ns)
 {

@@ -1,12 +1,12 @@
 /* Counts the remote clients that compete for this node's link (rule F45).
  *
- * A connection becomes a stream when it has read 256 KiB more than 2 MiB/s
- * explain. It ends at most half a second after its last such read, unless data
+ * A connection becomes a stream when its reads are 256 KiB ahead of a rate of 2
+ * MiB/s. It ends at most half a second after its last such read, unless data
  * still waits for it. Each stream is told how many older ones there are, and
  * client/lib/core/balance.h acts on that.
  *
  * At the leader, a writer competes with the log. It is sent to a follower once
- * the chain has shown that the followers keep up with it (F46).
+ * the peer chain has shown that the followers keep up with it (F46).
  *
  * Times are of the raw clock.
  */
@@ -19,18 +19,21 @@
 /* Counters of a node, which only grow. */
 struct streams_totals {
 	uint64_t log_bytes;
-	uint64_t chained_bytes; /* all nodes of a chain have stored them */
+	/* Bytes that all nodes of a peer chain have stored. */
+	uint64_t chained_bytes;
 };
 
 /* One for each connection. Zero at first. */
 struct stream {
-	struct stream *prev, *next; /* prev NULL: it is no stream now */
+	struct stream *prev, *next; /* prev is NULL while it is no stream */
 	int64_t since_ns;
 	int64_t until_ns;
 	int64_t read_ns;
-	int64_t count_ns; /* the older streams are not counted again before */
+	/* The earliest time to count the older streams again. */
+	int64_t count_ns;
 	uint32_t older_count;
-	/* The sample of its large writes. */
+	/* The present sample of the client's large writes: the node's totals at
+	 * its start, the bytes since then, and the time of the last write. */
 	struct streams_totals before;
 	uint64_t written_bytes;
 	int64_t written_ns;
@@ -41,11 +44,13 @@ struct streams {
 	bool (*has_backlog)(const struct stream *stream);
 };
 
-/* The node answers a read. True: tell the client stream->older_count first. */
+/* Call it when the node answers a read. Returns true if the node must first
+ * tell the client stream->older_count. */
 bool streams_read(struct streams *streams, struct stream *stream,
 		  uint32_t bytes, int64_t now_ns);
 
-/* A large write arrives at the leader. True: send the client to a follower. */
+/* Call it when a large write arrives at the leader. Returns true if the client
+ * should move to a follower. */
 bool streams_write(struct stream *stream, uint32_t bytes,
 		   struct streams_totals totals, uint32_t follower_count,
 		   int64_t now_ns);

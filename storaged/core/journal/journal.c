@@ -11,9 +11,9 @@
 struct journal {
 	uint8_t *ring;
 	size_t ring_bytes;
-	uint64_t *offsets; /* by record number */
+	uint64_t *offsets; /* each record's offset, by its number */
 	size_t offset_count;
-	uint64_t first; /* record numbers */
+	uint64_t first; /* The records have the numbers in [first, end). */
 	uint64_t end;
 	uint64_t end_offset;
 	uint64_t floor;

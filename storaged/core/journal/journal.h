@@ -36,20 +36,25 @@ static inline uint32_t journal_part_of(uint64_t position)
 	return (position & JOURNAL_WHOLE) % JOURNAL_WHOLE;
 }
 
-/* The numbers are those of enum raftfs_change_kind, and are stored. */
+/* The values equal those of enum raftfs_change_kind, and are stored. The
+ * comments name the fields of struct journal_record that a kind uses. */
 enum journal_kind {
-	JOURNAL_CREATE = 1,   /* dir, name */
-	JOURNAL_REMOVE = 2,   /* dir, name */
-	JOURNAL_MOVE = 3,     /* dir, name, to_dir, to_name; other: replaced */
-	JOURNAL_EXCHANGE = 4, /* the same; other moves the opposite way */
+	JOURNAL_CREATE = 1, /* dir, name */
+	JOURNAL_REMOVE = 2, /* dir, name */
+	/* dir, name, to_dir, to_name; `other` is the replaced inode */
+	JOURNAL_MOVE = 3,
+	/* As MOVE; `other` is the inode that moves the opposite way. */
+	JOURNAL_EXCHANGE = 4,
 	JOURNAL_MODIFY = 5,
 	JOURNAL_ATTRIB = 6,
-	/* Not a change: mode, uid, gid and, as the name, the ACL that a
-	 * directory had up to this position. */
+	/* This record is no change. It keeps the mode, uid, gid and ACL that a
+	 * directory had up to this position. The ACL is in the place of the
+	 * name. */
 	JOURNAL_RIGHTS = 100,
 };
 
-/* Name and to_name follow it, then zeros up to a multiple of 8 bytes. */
+/* In the ring, name and to_name follow this struct, padded with zeros to a
+ * multiple of 8 bytes. */
 struct journal_record {
 	uint64_t position;
 	int64_t ts_ns; /* cluster time of the entry */
@@ -57,7 +62,7 @@ struct journal_record {
 	uint64_t ino;
 	uint64_t dir;
 	uint64_t to_dir;
-	uint64_t other; /* an inode, or 0 */
+	uint64_t other; /* The inode that had to_name before a rename, or 0. */
 	uint32_t uid;
 	uint32_t gid;
 	uint16_t mode;
@@ -75,32 +80,37 @@ struct bytes journal_to_name(const struct journal_record *record);
 
 struct journal;
 
-/* NULL: out of memory. */
+/* Returns NULL if memory runs out. */
 struct journal *journal_new(size_t bytes);
 void journal_free(struct journal *journal);
 
-/* The state is at this index. If the journal is ahead, it drops the later
- * records. If it is behind, it drops all, because some are missing. */
+/* Make the journal end at `index`, the state's applied index. A journal that is
+ * ahead drops its later records. A journal that is behind drops all records,
+ * because it would have a gap. */
 void journal_align(struct journal *journal, uint64_t index);
 
-/* The caller adds the records of the entries after `after`, up to `last`. */
+/* Call this before adding the records of the entries in (after, last]. */
 void journal_begin(struct journal *journal, uint64_t after, uint64_t last);
 
-/* Copies the record and sets the lengths of its names. Old records make room.
- */
+/* Copies the record and sets the lengths of its names. The oldest records are
+ * dropped if room is needed. */
 void journal_add(struct journal *journal, const struct journal_record *record,
 		 struct bytes name, struct bytes to_name);
 
-uint64_t journal_floor(const struct journal *journal); /* a position */
+/* Returns the position after which the journal has every record. */
+uint64_t journal_floor(const struct journal *journal);
 uint64_t journal_index(const struct journal *journal);
 
-/* Changes whenever journal_align() had to act; numbers are void then. */
+/* Returns a counter that rises whenever journal_align() moves the journal's
+ * end. Record numbers from before that are void. */
 uint64_t journal_generation(const struct journal *journal);
 
-/* Records have consecutive numbers: that of the first one after a position. */
+/* Returns the number of the first record after a position. Records have
+ * consecutive numbers. */
 uint64_t journal_seek(const struct journal *journal, uint64_t position);
 
-/* NULL: not written yet, or dropped. Valid until the journal changes. */
+/* Returns NULL if the record is not written yet, or was dropped. The pointer is
+ * valid until the journal changes. */
 const struct journal_record *journal_at(const struct journal *journal,
 					uint64_t number);
 

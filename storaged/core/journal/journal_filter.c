@@ -61,7 +61,9 @@ static bool was_allowed(const struct journal_filter *sight, uint64_t dir,
 	       allows(sight, &acl, &inode, wanted);
 }
 
-/* The index has every directory that was moved or removed since. */
+/* Returns the parent that `dir` had at the position, or 0. The index has every
+ * directory that was moved or removed since then; for all others, the present
+ * state is right. */
 static uint64_t parent_at(const struct journal_filter *sight, uint64_t dir,
 			  uint64_t position)
 {
@@ -116,7 +118,8 @@ static bool was_named(const struct journal_filter *sight, uint64_t dir,
 	       now.ino == dir;
 }
 
-/* Compares the path of the export with that of its root, from the end. */
+/* Returns true if the export's root directory had the export's path at the
+ * position. Compares name by name, from the end. */
 static bool was_exported(const struct journal_filter *sight, uint64_t position)
 {
 	const uint8_t *path = (const uint8_t *)sight->root_path;
@@ -149,8 +152,9 @@ void journal_filter_confine(const struct journal_filter *sight,
 	    (was_inside(sight, change->dir, change->position) &&
 	     was_inside(sight, change->to_dir, change->position)))
 		return;
-	/* One end is seen. A name there gets an inode, or loses one; the
-	 * watched directory itself can only go. */
+	/* The watcher sees only one end of the rename. The name at that end
+	 * gets an inode or loses one. The watched directory itself can only
+	 * disappear. */
 	const bool arrives =
 		to->seen ? to->count > 0 : exchanges && path->count > 0;
 

@@ -8,7 +8,8 @@ _Static_assert(COMMAND_PARTS_MAX < JOURNAL_WHOLE, "a part fits a position");
 
 static const struct bytes no_name;
 
-/* Then the entry has two parts: the move, and the new whiteout. */
+/* A rename that leaves a whiteout has two parts in the journal: the move, and
+ * the creation of the whiteout. */
 static bool leaves_whiteout(const struct command *command)
 {
 	return command->op == COMMAND_RENAME &&
@@ -25,7 +26,8 @@ static struct journal_record record_of(const struct apply *a,
 	return (struct journal_record){
 		.position =
 			journal_position(a->index, has_parts ? a->part + 1 : 0),
-		/* Not file_ns, which a part of a batch brings with it. */
+		/* Use the entry's time. In a batch, a->file_ns is the time that
+		 * the client gave the part. */
 		.ts_ns = filetime_at(a->meta.filetime, a->ts_ns, a->ts_ns),
 		.session = a->result->session,
 		.ino = inode->ino,
@@ -36,7 +38,7 @@ static struct journal_record record_of(const struct apply *a,
 	};
 }
 
-/* 0: the command needs no record here. */
+/* Returns 0 if journal_write_command() writes no record for the command. */
 static enum journal_kind kind_of(const struct apply *a)
 {
 	switch (a->command->op) {

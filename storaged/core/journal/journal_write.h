@@ -5,14 +5,16 @@
 
 #include "storaged/core/apply.h"
 
-/* After any command that succeeded. */
+/* Call this after each command that succeeded. */
 void journal_write_command(struct apply *a);
 
-/* After a RENAME. other: the inode that had the new name, or NULL. */
+/* Call this after a RENAME. `other` is the inode that had the new name, or
+ * NULL. */
 void journal_write_rename(struct apply *a, const struct inode *moved,
 			  const struct inode *other);
 
-/* Before an inode is removed, or gets another mode, owner or ACL. */
+/* Record a directory's permissions. Call this before an inode is removed, or
+ * gets another mode, owner or ACL. */
 void journal_write_rights(struct apply *a, const struct inode *inode);
 
 #endif

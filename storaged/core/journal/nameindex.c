@@ -1,8 +1,10 @@
 /* The name index: facts by inode, and a stack of directories to list.
  *
- * The buckets are not common/table.h. An inode has many facts, a link of that
- * table would halve the names that fit into watch_memory, and no step may take
- * as long as growing a table does. */
+ * This file has its own hash table instead of common/table.h, for three
+ * reasons. An inode has many facts. That table's links would halve the names
+ * that fit into watch_memory. And growing that table takes too long for one
+ * step.
+ */
 #include "storaged/core/journal/nameindex.h"
 
 #include <stdlib.h>
@@ -14,13 +16,14 @@
 
 #define BYTES_PER_BUCKET 512u
 #define MALLOC_BYTES	 16u /* overhead of an allocation */
-#define SWEPT_PER_RECORD 4u  /* buckets */
+#define SWEPT_PER_RECORD 4u  /* buckets swept per journal record */
 #define STEPS_PER_CALL	 4096u
 #define FOR_EVER	 UINT64_MAX
 
 enum fact_kind { FACT_NAME, FACT_RIGHTS, FACT_COVERED };
 
-/* True of the inode at the positions in (from, until]. */
+/* A fact that is true of the inode at the journal positions in (from,
+ * until]. */
 struct fact {
 	struct fact *next; /* in its bucket; newest first */
 	uint64_t ino;
@@ -46,14 +49,21 @@ struct nameindex {
 	size_t bucket_count;
 	size_t next_swept;
 	struct listing *listings;
-	uint64_t listed_for; /* the watched directory; 0: for the journal */
+	/* The watched directory whose tree is being listed; 0 while the
+	 * listings serve directories that the journal has moved. */
+	uint64_t listed_for;
 	size_t bytes;
 	size_t bytes_max;
-	bool overflowed;       /* a fact is missing */
-	size_t complete_bytes; /* when no work was left the last time */
-	uint64_t refused;      /* a tree whose watcher is to get LIMIT */
+	/* True if a fact was dropped for lack of memory. */
+	bool overflowed;
+	/* The value of `bytes` when nameindex_cover() last completed. */
+	size_t complete_bytes;
+	/* The root of a tree that did not fit, or 0. Its watcher gets LIMIT at
+	 * its next call. */
+	uint64_t refused;
 	uint64_t steps;
-	uint64_t steps_end; /* of this call */
+	/* The value of `steps` at which the present nameindex_cover() stops. */
+	uint64_t steps_end;
 };
 
 static const struct bytes no_name;
@@ -113,7 +123,8 @@ static void end_fact(struct fact *fact, uint64_t position)
 		fact->until = position;
 }
 
-/* Free the facts of the next buckets that ended up to this position. */
+/* In the next `buckets` buckets, free the facts that ended at or before this
+ * position. */
 static void sweep(struct nameindex *index, size_t buckets, uint64_t position)
 {
 	while (buckets-- > 0 && index->bytes > 0) {
@@ -132,8 +143,8 @@ static void sweep(struct nameindex *index, size_t buckets, uint64_t position)
 	}
 }
 
-/* A name that the inode has now. If it is unknown, it is older than the
- * journal. */
+/* Find or add the fact for a name that the inode has now. A name that the index
+ * does not know yet is older than the journal. */
 static struct fact *learn_name(struct nameindex *index, uint64_t ino,
 			       uint64_t dir, struct bytes name)
 {
@@ -209,7 +220,9 @@ static bool take_listed(void *ctx, const struct query_name *name)
 	return may_go_on(lister->index);
 }
 
-/* A directory that is gone needs no listing: the journal has its names. */
+/* List directories until the steps of this call are used up. Returns true if
+ * none is left. A removed directory is skipped, because the journal has its
+ * names. */
 static bool list_some(struct nameindex *index, struct kv *kv)
 {
 	for (; index->listings && may_go_on(index); index->steps++) {
@@ -343,7 +356,9 @@ enum rfs_err nameindex_cover(struct nameindex *index, struct kv *kv,
 
 	if (covered)
 		index->complete_bytes = index->bytes;
-	/* Trees that nobody watches any more may have filled the index. */
+	/* Refuse a tree only if it had at least half of the memory for itself.
+	 * Otherwise trees that nobody watches any more may have filled the
+	 * index. */
 	if (index->overflowed && index->complete_bytes < index->bytes_max / 2)
 		index->refused = index->listed_for ? index->listed_for : dir;
 	if (index->overflowed || kv->failed)

@@ -18,16 +18,18 @@
 
 struct nameindex;
 
-/* The journal is borrowed. NULL: out of memory. */
+/* The journal is borrowed. Returns NULL if memory runs out. */
 struct nameindex *nameindex_new(const struct journal *journal,
 				size_t bytes_max);
 void nameindex_free(struct nameindex *index);
 
-/* Do a bounded part of the work to cover the tree below dir; with a name, to
- * cover that name in dir alone.
+/* Do a bounded part of the work to index the tree below `dir`. If `name` is not
+ * empty, index only that name in `dir`.
  *
- * OK: the index answers for it until the journal changes. BUSY: call again.
- * LIMIT: it does not fit into bytes_max, and the index starts over. */
+ * Returns OK if the index is complete for that tree or name; this holds until
+ * the journal changes. Returns BUSY if the caller must call again. Returns
+ * LIMIT if the tree does not fit into bytes_max; the index then starts over.
+ */
 RFS_MUST_USE enum rfs_err nameindex_cover(struct nameindex *index,
 					  struct kv *kv, uint64_t dir,
 					  struct bytes name);
@@ -38,11 +40,13 @@ struct nameindex_name {
 	const void *cursor; /* NULL before the first call */
 };
 
-/* The next name of an inode, in no order. False: there is none. */
+/* Get the next name that the inode had at the position, in no order. Returns
+ * false if there is no further name. */
 bool nameindex_next(struct nameindex *index, uint64_t ino, uint64_t position,
 		    struct nameindex_name *name);
 
-/* The JOURNAL_RIGHTS record of a directory. NULL: the state has its rights. */
+/* Returns the JOURNAL_RIGHTS record with a directory's permissions at the
+ * position. Returns NULL if the present state still has those permissions. */
 const struct journal_record *nameindex_rights(struct nameindex *index,
 					      uint64_t dir, uint64_t position);
 

@@ -1,8 +1,9 @@
 /* Reading and changing the records of extents and chunks.
  *
  * Order inside one change: chunks of the new content are counted first, then
- * old extents are cut away, then new ones are placed.  So a chunk that is on
- * both sides is never thought free in between. */
+ * old extents are cut away, then new ones are placed.  So a chunk that is in
+ * both the old and the new content is never freed in between.
+ */
 #include "storaged/core/record/chunkmap.h"
 
 #include <string.h>
@@ -15,8 +16,10 @@
 #include "storaged/core/record/deferred.h"
 
 #define CHUNK_IMAGE_BYTES (8u + COMMAND_HASH_BYTES)
-#define KEPT_BYTES	  4u /* after the image, while undo records name it */
-#define WHOLE_MAP	  (UINT64_MAX - 1) /* as the end of a cut */
+/* The count `kept` follows the image only while undo records name the chunk. */
+#define KEPT_BYTES 4u
+/* The value of `to` that cuts a whole map. */
+#define WHOLE_MAP (UINT64_MAX - 1)
 
 /* ---- chunk records --------------------------------------------------- */
 
@@ -126,7 +129,7 @@ static void chunk_save_or_free(struct apply *a, uint64_t chunk,
 	apply_freed(a, chunk);
 }
 
-/* True: the chunk is still in use. */
+/* Drop one reference. Returns true if the chunk is still in use. */
 static bool chunk_unref(struct apply *a, uint64_t chunk)
 {
 	struct query_chunk record;
@@ -259,7 +262,9 @@ static void extent_note(struct apply *a, uint64_t map,
  *	cut              [from  to)
  *	leaves     |-----|      |----|   either may be empty
  *
- * The left rest ends elsewhere, so it is a new key; the right one keeps it. */
+ * The left remainder has a new end, so it gets a new key. The right remainder
+ * keeps the old key.
+ */
 static void extent_cut(struct apply *a, uint64_t map,
 		       const struct chunkmap_extent *extent, uint64_t from,
 		       uint64_t to)
@@ -289,7 +294,7 @@ static void extent_cut(struct apply *a, uint64_t map,
 }
 
 /* Take [from, to) out of a map, touching at most `limit` extents. Returns the
- * bytes taken; *done: nothing of the range is left. */
+ * bytes removed. *done is true if nothing of the range is left. */
 static uint64_t map_cut(struct apply *a, uint64_t map, uint64_t from,
 			uint64_t to, uint32_t limit, bool *done)
 {
@@ -381,9 +386,9 @@ static void extent_move(struct apply *a, uint64_t map,
 	extent_note(a, new_map, extent, 0);
 }
 
-/* One extent of a remap with a shift above 0: remove a dead one, or else move
- * the first live one down to its place. The remap then begins at the first
- * extent that is left. False: none is. */
+/* Do one step of a remap with a shift above 0: remove one dead extent, or else
+ * move the first live extent down to its place. The remap's start advances past
+ * a moved extent. Returns false if no extent is left. */
 static bool step_down(struct apply *a, struct inode *inode)
 {
 	struct inode_remap *remap = &inode->remap;
@@ -404,8 +409,9 @@ static bool step_down(struct apply *a, struct inode *inode)
 	return remap->from < remap->to;
 }
 
-/* Offsets before the first dead or misplaced extent are free for other
- * commands. So a file can grow again soon after it was truncated. */
+/* Advance the remap's start to its first dead or misplaced extent. Other
+ * commands may then change the offsets before it, so a file can grow again soon
+ * after a truncation. */
 static void pass_hole(struct kv *kv, struct inode *inode)
 {
 	struct inode_remap *remap = &inode->remap;
@@ -425,8 +431,9 @@ static void pass_hole(struct kv *kv, struct inode *inode)
 		remap->from = first;
 }
 
-/* The last extent that ends in (from, to]. The store walks only forwards, so
- * this is a binary search. Its first guess is right unless there is a hole. */
+/* Find the last extent that ends in (from, to]. The key-value cursor moves only
+ * forwards, so this is a binary search. The first guess is right unless there
+ * is a hole. */
 static bool find_last(struct kv *kv, uint64_t map, uint64_t from, uint64_t to,
 		      struct chunkmap_extent *last)
 {
@@ -446,8 +453,9 @@ static bool find_last(struct kv *kv, uint64_t map, uint64_t from, uint64_t to,
 	return found;
 }
 
-/* One extent of a remap with a shift below 0: the last one moves up, so that it
- * meets no other. False: none is left. */
+/* Do one step of a remap with a shift below 0: move the last extent up. Going
+ * from the end keeps it from colliding with another extent. Returns false if no
+ * extent is left. */
 static bool step_up(struct apply *a, struct inode *inode)
 {
 	struct inode_remap *remap = &inode->remap;
@@ -463,7 +471,8 @@ static bool step_up(struct apply *a, struct inode *inode)
 
 static void remap_some(struct apply *a, struct inode *inode, uint32_t limit)
 {
-	/* Each time, because compaction may have joined the two parts again. */
+	/* Split in every call, because compaction may have joined the two parts
+	 * again. */
 	if (inode->remap.shift < 0)
 		split_at(a, inode, inode->remap.from);
 	for (; limit > 0; limit--) {
@@ -476,7 +485,8 @@ static void remap_some(struct apply *a, struct inode *inode, uint32_t limit)
 	pass_hole(a->kv, inode);
 }
 
-/* The command has made its changes: later entries do what is left. */
+/* Call this after the command has made its changes. It leaves an unfinished
+ * remap to later entries. */
 static void remap_later(struct apply *a, struct inode *inode)
 {
 	uint8_t image[8];
@@ -520,7 +530,7 @@ void chunkmap_reap_remap(struct apply *a, uint64_t map, struct bytes value,
 }
 
 /* Make [from, to) a hole. Returns where in the map new content for `from` has
- * to be put. The caller goes on with remap_later(). */
+ * to be put. The caller must call remap_later() afterwards. */
 static uint64_t clear(struct apply *a, struct inode *inode, uint64_t from,
 		      uint64_t to)
 {
@@ -590,8 +600,8 @@ static enum rfs_err piece_check(struct apply *a,
 	enum rfs_err err = chunkmap_chunk(a->kv, piece->chunk, &record);
 
 	if (err == RFS_ERR_NOENT) {
-		/* It may be durable on a majority of nodes that do not count
-		 * any more. */
+		/* The members have changed since this id was handed out. The
+		 * majority that stored the chunk may no longer be one. */
 		if (piece->chunk < a->meta.stale_below)
 			return RFS_ERR_BUSY;
 		err = id_ranges_check(a->kv, piece->chunk);
@@ -628,8 +638,8 @@ static void piece_take(struct apply *a, const struct command_piece *piece)
 	chunk_make(a, piece->chunk, piece->bytes, piece->sha256);
 }
 
-/* Data in the entry becomes the chunk index << 8 | part, which the host stores.
- */
+/* Returns the chunk id for data inside the entry: index << 8 | part, with the
+ * top bit set. */
 static uint64_t inline_chunk(const struct apply *a)
 {
 	return MACHINE_CHUNK_INLINE | a->index << 8 | a->part;
@@ -662,7 +672,7 @@ static void inline_take(struct apply *a)
 			   hashes + i * COMMAND_HASH_BYTES);
 }
 
-/* Count every chunk of the command's content once. */
+/* Add one reference to each chunk of the command's content. */
 static void content_take(struct apply *a)
 {
 	if (a->command->data.bytes)
@@ -681,7 +691,8 @@ static uint64_t extent_place(struct apply *a, uint64_t map, uint64_t offset,
 	return extent.end;
 }
 
-/* Lay the content end to end over a hole of its size. */
+/* Add extents for the command's content from `offset` on. That range must be a
+ * hole. */
 static void content_place(struct apply *a, struct inode *inode, uint64_t offset)
 {
 	const struct command *command = a->command;
@@ -790,7 +801,8 @@ enum rfs_err chunkmap_may_scatter(struct apply *a, const struct inode *inode,
 	return a->kv->failed;
 }
 
-/* Fills a hole from the chunk and chunk_offset of *next, and advances them. */
+/* Add extents for `range`, which must be a hole. The data begins at next->chunk
+ * and next->chunk_offset, and both are advanced. */
 static void range_place(struct apply *a, uint64_t map,
 			struct command_range range,
 			struct chunkmap_extent *next)
@@ -805,7 +817,8 @@ static void range_place(struct apply *a, uint64_t map,
 			next->chunk_offset = 0;
 		}
 		next->end = MIN(end, next->start + step - next->chunk_offset);
-		if (next->chunk_offset > 0) /* the first is counted */
+		/* chunkmap_take() has counted the first extent of a chunk. */
+		if (next->chunk_offset > 0)
 			chunk_ref(a, next->chunk);
 		extent_put(a->kv, map, next);
 		extent_note(a, map, next, 0);
@@ -854,9 +867,9 @@ void chunkmap_copy(struct apply *a, const struct chunkmap_range *range,
 	remap_later(a, inode);
 }
 
-/* Take all extents from there on to another map, moved by so much. Their order
- * is kept, so none is put where one still is, unless it goes up in the same
- * map. */
+/* Move all extents from offset `from` on into new_map, and add `shift` to their
+ * offsets. They move in ascending order, so a move up within one map would
+ * collide; the caller avoids that. */
 static void take_over(struct apply *a, uint64_t map, uint64_t from,
 		      uint64_t new_map, uint64_t shift)
 {
@@ -872,7 +885,8 @@ static void take_over(struct apply *a, uint64_t map, uint64_t from,
 static enum rfs_err move_at_once(struct apply *a, struct inode *inode,
 				 uint64_t from, uint64_t to)
 {
-	const uint64_t no_map = 0; /* no inode has it */
+	/* no inode has this map; it is scratch space */
+	const uint64_t no_map = 0;
 
 	if (has_at_least(a->kv, inode->map, from, UINT64_MAX,
 			 CHUNKMAP_MOVE_MAX + 1))
@@ -897,8 +911,8 @@ enum rfs_err chunkmap_move(struct apply *a, struct inode *inode, uint64_t from,
 		return move_at_once(a, inode, from, to);
 	if (inode->remap.to)
 		return wait_for_remap(a, inode);
-	/* In a collapse, any write after `to` could meet extents that have not
-	 * moved. */
+	/* The remap of a collapse reaches to INODE_SIZE_MAX, because any write
+	 * after `to` could meet extents that have not moved. */
 	if (to < from)
 		inode->remap = (struct inode_remap){to, INODE_SIZE_MAX, shift};
 	else
@@ -911,7 +925,8 @@ enum rfs_err chunkmap_move(struct apply *a, struct inode *inode, uint64_t from,
 
 /* ---- trash ----------------------------------------------------------- */
 
-/* Take apart a whole map, as much as one entry may; the rest is trash. */
+/* Remove as many extents of the map as this entry may. Returns true if the rest
+ * is left to later entries. */
 static bool map_discard(struct apply *a, uint64_t map)
 {
 	bool done = false;

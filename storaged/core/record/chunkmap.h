@@ -1,13 +1,14 @@
 /* The chunk map: the extents of each file, and the reference count of each
  * chunk.
  *
- * A map is the set of extents of one content: non-overlapping stretches, each
- * naming a part of one chunk; between them are holes.  An extent is keyed by
- * where it ends, so the first key past an offset is the only one that can
- * cover it, and a change of any stretch costs only the extents it touches.
+ * A map is the set of extents of one content: non-overlapping ranges, each
+ * naming a part of one chunk; between them are holes. An extent's key is its
+ * end offset. So only the first key past an offset can cover that offset, and a
+ * change of a range costs only the extents it touches.
  *
- * A chunk is counted once per extent that names it.  When the last one goes,
- * so does its record, and the host learns that the chunk is free.
+ * A chunk is counted once per extent that names it.  When its last extent is
+ * removed, its record is removed too, and the host learns that the chunk is
+ * free.
  *
  * Under the bounded rules (bounds.h), a change of more than CHUNKMAP_CHANGE_MAX
  * extents leaves a remap in the inode, and later entries finish it. Until then
@@ -19,21 +20,24 @@
 #include "storaged/core/apply.h"
 #include "storaged/core/query.h"
 
-/* Extents of deleted content that one entry takes apart: at once, of what the
- * entry itself deletes; then of the trash, by an entry with other work to do
- * and by one without.  Each costs some 30 us when its chunk record is cold. */
+/* The most extents of deleted content that one entry removes. DISCARD_MAX is
+ * for a file that the entry itself deletes. REAP_BUSY is for deferred work in
+ * an entry with a command, and REAP_IDLE in an entry without one. An extent
+ * costs about 30 us if its chunk's record is not cached. */
 #define CHUNKMAP_DISCARD_MAX 64u
 #define CHUNKMAP_REAP_BUSY   32u
 #define CHUNKMAP_REAP_IDLE   512u
 
-/* Extents that a command itself removes or moves, and that it copies. */
+/* The most extents that one command removes or moves itself, and the most that
+ * it copies. */
 #define CHUNKMAP_CHANGE_MAX 512u
 #define CHUNKMAP_COPY_MAX   512u
 
 /* Extents that all ranges of one write may touch together. */
 #define CHUNKMAP_SCATTER_MAX (3u * COMMAND_RANGES_MAX)
 
-/* Before the bounded rules, a move is not divided and has this limit. */
+/* Before the rules of bounds.h, one entry does a whole move, of at most this
+ * many extents. */
 #define CHUNKMAP_MOVE_MAX 32768u
 
 /* One extent as stored. */
@@ -44,32 +48,33 @@ struct chunkmap_extent {
 	uint32_t chunk_offset;
 };
 
-/* May [from, to) be written or copied over now? HELD: the command has
- * to wait for the inode's remap, because the ranges overlap or the command
- * would need a remap of its own. Changes nothing. */
+/* Check that [from, to) may be overwritten now; this changes nothing. Returns
+ * HELD if the command must wait for the inode's remap: either the ranges
+ * overlap, or the command would need a remap of its own. */
 RFS_MUST_USE enum rfs_err chunkmap_may_change(struct apply *a,
 					      const struct inode *inode,
 					      uint64_t from, uint64_t to);
 
-/* The same for chunkmap_punch(). A hole that touches the hole of a remap joins
- * it, and need not wait. */
+/* As chunkmap_may_change(), before chunkmap_punch(). A hole that touches the
+ * hole of a remap is joined to it, and need not wait. */
 RFS_MUST_USE enum rfs_err chunkmap_may_punch(struct apply *a,
 					     const struct inode *inode,
 					     uint64_t from, uint64_t to);
 
-/* May the content of the command be named?  BUSY: one of its chunks is neither
- * of a live grant nor in use; INVALID: in use, but with another hash or length.
- * Changes nothing. */
+/* Check that the command's chunks may be named; this changes nothing. Returns
+ * BUSY if a chunk is neither in use nor from a live range of ids. Returns
+ * INVALID if a chunk is in use with another hash or length. */
 RFS_MUST_USE enum rfs_err chunkmap_check(struct apply *a);
 
-/* Put the content of the command (which passed the check) at offset of the
- * inode's map, over whatever was there.  Updates allocated_bytes, not the
- * size, and does not save the inode. */
+/* Write the command's content at `offset` in the inode's map, replacing what
+ * was there. chunkmap_check() must have passed. Updates allocated_bytes but not
+ * the size, and does not save the inode. */
 void chunkmap_write(struct apply *a, struct inode *inode, uint64_t offset);
 
-/* May the ranges of the command be written now? *covered_bytes: the data that
- * they replace. HELD: as chunkmap_may_change(). LIMIT: they touch more than
- * CHUNKMAP_SCATTER_MAX extents. Changes nothing. */
+/* Check that the command's ranges may be written now; this changes nothing.
+ * *covered_bytes gets the amount of data that they replace. Returns HELD as
+ * chunkmap_may_change() does, or LIMIT if they touch more than
+ * CHUNKMAP_SCATTER_MAX extents. */
 RFS_MUST_USE enum rfs_err chunkmap_may_scatter(struct apply *a,
 					       const struct inode *inode,
 					       uint64_t *covered_bytes);
@@ -77,57 +82,65 @@ RFS_MUST_USE enum rfs_err chunkmap_may_scatter(struct apply *a,
 /* As chunkmap_write(), to the ranges of the command. It needs no remap. */
 void chunkmap_scatter(struct apply *a, struct inode *inode);
 
-/* Make the content of the command (which passed the check) the whole content.
- * Same update, same restraint. */
+/* Replace the file's whole content with the command's. chunkmap_check() must
+ * have passed. Updates allocated_bytes but not the size, and does not save the
+ * inode. */
 void chunkmap_replace(struct apply *a, struct inode *inode);
 
-/* Make [from, to) a hole. Same update, same restraint. */
+/* Make [from, to) a hole. Updates allocated_bytes but not the size, and does
+ * not save the inode. */
 void chunkmap_punch(struct apply *a, struct inode *inode, uint64_t from,
 		    uint64_t to);
 
-/* Make the whole content a hole.  A long map is given to the trash and the
- * inode a new, empty one. */
+/* Make the whole content a hole. If the map is long, later entries remove it,
+ * and the inode gets a new, empty map. */
 void chunkmap_empty(struct apply *a, struct inode *inode);
 
-/* A range of some file, with the parts of extents in it: shown_gather(). */
+/* A range of a file, with its extents clipped to the range. shown_gather()
+ * fills it. */
 struct chunkmap_range {
 	uint64_t from;
 	uint64_t length;
-	uint64_t data_bytes; /* not in holes */
+	uint64_t data_bytes; /* bytes of the range that are not in holes */
 	uint32_t count;
 	struct chunkmap_extent extents[CHUNKMAP_COPY_MAX];
 };
 
-/* Let `inode` show that range at offset, over whatever was there: both share
- * the chunks. Updates allocated_bytes, and does not save the inode. */
+/* Copy the range into `inode` at `offset`, replacing what was there. Both files
+ * then share the chunks. Updates allocated_bytes, and does not save the
+ * inode. */
 void chunkmap_copy(struct apply *a, const struct chunkmap_range *range,
 		   struct inode *inode, uint64_t offset);
 
-/* Move all content from `from` on to `to`, and remove the content between them.
- * HELD: the inode has a remap. FBIG: see CHUNKMAP_MOVE_MAX. After either,
- * nothing is changed. Updates allocated_bytes, and does not save the inode. */
+/* Move the content that begins at `from` so that it begins at `to`. A move down
+ * removes the content in between. Returns HELD if the inode has a remap, or
+ * FBIG (see CHUNKMAP_MOVE_MAX); nothing is changed then. Updates
+ * allocated_bytes, and does not save the inode. */
 RFS_MUST_USE enum rfs_err chunkmap_move(struct apply *a, struct inode *inode,
 					uint64_t from, uint64_t to);
 
-/* Take the map of an inode that goes away apart, now or as trash. */
+/* Remove the extents of an inode that is being deleted, now or as deferred
+ * work. */
 void chunkmap_discard(struct apply *a, const struct inode *inode);
 
-/* Once per entry: take apart at most that many extents of the trash. */
+/* Remove at most `limit` extents of a deleted map. Call it once per entry. */
 void chunkmap_reap(struct apply *a, uint32_t limit);
 
-/* Go on for at most that many extents: with the remap of this file, if it has
- * one, or with an item of DEFERRED_REMAP. */
+/* Continue a remap for at most `limit` extents. The first function takes a
+ * file, and does nothing if the file has no remap. The second takes an item of
+ * DEFERRED_REMAP. */
 void chunkmap_remap(struct apply *a, uint64_t ino, uint32_t limit);
 void chunkmap_reap_remap(struct apply *a, uint64_t map, struct bytes value,
 			 uint32_t limit);
 
-/* An undo record that names this chunk was made, or is removed. In between, the
- * chunk stays even if no file names it. keep: a file still does. release
- * returns whether the chunk is still in use. */
+/* Count or uncount an undo record that names this chunk. The chunk stays while
+ * such a record exists, even if no file names it. chunkmap_keep() requires that
+ * a file still names the chunk. chunkmap_release() returns true if the chunk is
+ * still in use. */
 void chunkmap_keep(struct kv *kv, uint64_t chunk);
 bool chunkmap_release(struct apply *a, uint64_t chunk);
 
-/* The value of an extent's record; its key has the end. */
+/* The value of an extent's record. The extent's end is in the key. */
 #define CHUNKMAP_EXTENT_BYTES 16u
 void chunkmap_extent_encode(const struct chunkmap_extent *extent,
 			    uint8_t image[CHUNKMAP_EXTENT_BYTES]);
@@ -135,8 +148,9 @@ RFS_MUST_USE enum rfs_err
 chunkmap_extent_decode(struct kv *kv, uint64_t end, struct bytes value,
 		       struct chunkmap_extent *extent);
 
-/* The first extent of a map that ends after offset; NOENT: none. Moves the
- * cursor there, and chunkmap_next() goes on from it. */
+/* Find the first extent of a map that ends after `offset`; returns NOENT if
+ * there is none. This moves the cursor, and chunkmap_next() continues from
+ * there. */
 RFS_MUST_USE enum rfs_err chunkmap_seek(struct kv *kv, uint64_t map,
 					uint64_t offset,
 					struct chunkmap_extent *extent);
@@ -149,9 +163,11 @@ RFS_MUST_USE enum rfs_err chunkmap_seek_any(struct kv *kv, uint64_t *map,
 					    uint64_t offset,
 					    struct chunkmap_extent *extent);
 
-/* For compact.h, which replaces single extents. take: count the one chunk of
- * the command's content (which passed the check) once, and return it. add and
- * remove also count the extent's chunk. uncount: it has one use less. */
+/* These are for compact.h, which replaces single extents. chunkmap_take() adds
+ * one reference to the command's only chunk, and returns its id;
+ * chunkmap_check() must have passed. chunkmap_add() and chunkmap_remove() also
+ * add or drop the extent's reference to its chunk. chunkmap_uncount() drops one
+ * reference. */
 uint64_t chunkmap_take(struct apply *a);
 void chunkmap_add(struct apply *a, uint64_t map,
 		  const struct chunkmap_extent *extent);
@@ -159,7 +175,8 @@ void chunkmap_remove(struct apply *a, uint64_t map,
 		     const struct chunkmap_extent *extent);
 void chunkmap_uncount(struct apply *a, uint64_t chunk);
 
-/* `right` takes over the extent before it in the map and the chunk. */
+/* Merge `left` into `right`. It must directly precede `right`, in the map and
+ * in the same chunk. */
 void chunkmap_join(struct apply *a, uint64_t map,
 		   const struct chunkmap_extent *left,
 		   struct chunkmap_extent *right);
@@ -167,7 +184,7 @@ void chunkmap_join(struct apply *a, uint64_t map,
 /* COMMAND_REHASH. */
 enum rfs_err chunkmap_rehash(struct apply *a);
 
-/* The record of a chunk in use. NOENT: it is not. */
+/* Load a chunk's record. Returns NOENT if the chunk is not in use. */
 RFS_MUST_USE enum rfs_err chunkmap_chunk(struct kv *kv, uint64_t chunk,
 					 struct query_chunk *record);
 RFS_MUST_USE enum rfs_err chunkmap_chunk_decode(struct kv *kv,

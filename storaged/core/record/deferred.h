@@ -2,9 +2,10 @@
  * takes long.
  *
  * Each item has a kind and a number. Every later entry does a little of one
- * item; which one depends on its log index alone (F4), and in turn each kind is
- * looked at first. While there is any, the leader's storaged proposes entries
- * that do nothing else.
+ * item. The log index alone decides which kind comes first, so all nodes choose
+ * the same item (F4), and the kinds take turns. While items exist, the leader's
+ * storaged proposes entries that do nothing else. Counters and keys call these
+ * items "trash".
  */
 #ifndef RAFTFS_STORAGED_CORE_RECORD_DEFERRED_H
 #define RAFTFS_STORAGED_CORE_RECORD_DEFERRED_H
@@ -16,16 +17,21 @@
 #include "storaged/core/record/kv.h"
 #include "storaged/core/record/meta.h"
 
-/* The top byte of the number in the key. For ever. */
+/* The kind is the top byte of the number in the key. The values are stored and
+ * never change. */
 enum deferred_kind {
-	DEFERRED_MAP = 0, /* extents to remove: chunkmap.h keeps these itself */
-	DEFERRED_DIR = 1, /* a directory whose names a quota has to count */
+	/* A map whose extents must be removed. chunkmap.c deletes these items
+	 * itself. */
+	DEFERRED_MAP = 0,
+	DEFERRED_DIR = 1,     /* a directory whose names a quota has to count */
 	DEFERRED_USER = 2,    /* a user whose files a quota has to count */
 	DEFERRED_SESSION = 3, /* an ended session that still holds files open */
-	/* The rest only under the bounded rules. */
-	DEFERRED_REMAP = 4,  /* a map whose inode has a remap, or had one */
-	DEFERRED_XATTRS = 5, /* an inode that is gone, but not its attributes */
-	DEFERRED_RECOUNT = 6, /* number 0: quotas count all inodes again */
+	/* The following kinds exist only under the rules of bounds.h. */
+	DEFERRED_REMAP = 4, /* a map whose inode has a remap, or had one */
+	/* A deleted inode whose extended attributes must still be removed. */
+	DEFERRED_XATTRS = 5,
+	/* Quotas must count all inodes again. The item's number is 0. */
+	DEFERRED_RECOUNT = 6,
 	DEFERRED_KINDS,
 };
 
@@ -38,10 +44,11 @@ void deferred_del(struct kv *kv, struct meta *meta, enum deferred_kind kind,
 RFS_MUST_USE enum rfs_err deferred_get(struct kv *kv, enum deferred_kind kind,
 				       uint64_t number, struct bytes *value);
 
-/* Is there any of this kind? */
+/* Returns true if an item of this kind exists. */
 bool deferred_has(struct kv *kv, enum deferred_kind kind);
 
-/* The item to work on at this log index. False: there is none. */
+/* Choose the item to work on at this log index. Returns false if there is
+ * none. */
 bool deferred_choose(struct kv *kv, const struct meta *meta, uint64_t index,
 		     enum deferred_kind *kind, uint64_t *number,
 		     struct bytes *value);

@@ -87,8 +87,8 @@ void dirent_point(struct apply *a, uint64_t parent, struct bytes name,
 	       (struct bytes){image, writer_bytes(&w)});
 }
 
-/* One entry, or part of a batch, adds at most one name to a directory, so the
- * two numbers are a cookie that no other name there ever had. */
+/* One entry, or part of a batch, adds at most one name to a directory, so index
+ * and part together make a cookie that no other name there ever had. */
 void dirent_add(struct apply *a, uint64_t parent, struct bytes name,
 		const struct inode *inode)
 {

@@ -1,9 +1,9 @@
 /* Names in directories: found by name, listed by cookie.
  *
  * A name has two records.  (directory, name) answers lookups; (directory,
- * cookie) is the place of the name in listings, which never moves: cookies
- * rise with the log, so a new name comes after every old one, and a listing
- * goes on after the cookie it stopped at whatever happened meanwhile.
+ * cookie) is the name's place in listings, and never changes. Cookies come from
+ * the log index and are never reused. So a listing can continue after its last
+ * cookie, whatever happened meanwhile.
  */
 #ifndef RAFTFS_STORAGED_CORE_RECORD_DIRENT_H
 #define RAFTFS_STORAGED_CORE_RECORD_DIRENT_H
@@ -21,11 +21,12 @@ RFS_MUST_USE enum rfs_err dirent_find(struct kv *kv, uint64_t parent,
 				      struct bytes name,
 				      struct dirent_place *place);
 
-/* A new name, which must not be there; cookie from the entry's index. */
+/* Add a name, which must not exist yet. Its cookie comes from the entry's
+ * index. */
 void dirent_add(struct apply *a, uint64_t parent, struct bytes name,
 		const struct inode *inode);
 
-/* The name at this place means another inode now. */
+/* Make the name at this place refer to `inode`. */
 void dirent_point(struct apply *a, uint64_t parent, struct bytes name,
 		  const struct dirent_place *place, const struct inode *inode);
 
@@ -37,15 +38,17 @@ RFS_MUST_USE enum rfs_err dirent_decode(struct kv *kv, struct bytes value,
 					struct dirent_place *place,
 					struct bytes *name);
 
-/* A scan of the names of one directory, or of all: no record leads from an
- * inode to its names. It begins with dir = only_dir and cookie 0. */
+/* A scan of the names of one directory, or of all directories. It finds an
+ * inode's names, to which no record leads. Begin with dir = only_dir and cookie
+ * = 0. */
 struct dirent_scan {
-	uint64_t only_dir;    /* 0: all */
-	uint64_t dir, cookie; /* of the next name */
+	uint64_t only_dir;    /* the directory to scan; 0 for all */
+	uint64_t dir, cookie; /* the position of the next name */
 };
 
-/* Goes on until take() refuses a name, which then is the next one. take() must
- * not move the cursor. True: the scan has ended, or the engine has failed. */
+/* Call take() for each name until it returns false; the next call begins with
+ * that name again. take() must not move the cursor. Returns true if the scan
+ * has ended, or the engine has failed. */
 bool dirent_scan(struct kv *kv, struct dirent_scan *scan,
 		 bool (*take)(void *ctx, uint64_t dir, struct bytes name,
 			      uint64_t ino),

@@ -6,13 +6,13 @@
 
 #include "storaged/core/record/keys.h"
 
-#define GRANT_HEAD_BYTES 24u /* first, ts, node, used count */
+#define GRANT_HEAD_BYTES 24u /* first id, stamp, node, count of used ids */
 #define GRANT_BITS_BYTES ((COMMAND_GRANT_MAX + 7) / 8)
 
 struct grant {
 	struct query_grant about;
 	uint64_t last;
-	uint8_t bits[GRANT_BITS_BYTES]; /* ids that were named */
+	uint8_t bits[GRANT_BITS_BYTES]; /* one bit for each used id */
 };
 
 static size_t bits_bytes(uint32_t count)
@@ -39,7 +39,7 @@ enum rfs_err id_ranges_decode(struct kv *kv, uint64_t last, struct bytes value,
 	return RFS_ERR_OK;
 }
 
-/* The grant that holds this id. NOENT: none does. */
+/* Find the range that contains this id. Returns NOENT if there is none. */
 static enum rfs_err grant_find(struct kv *kv, uint64_t chunk,
 			       struct grant *grant)
 {

@@ -1,9 +1,10 @@
 /* Chunk id ranges ("grants"): a node gets one for the data that it stores
  * before it proposes the command.
  *
- * Each id of a grant can be named for the first time once (F2): the record
- * remembers which were.  When the last one was, or when an entry expires the
- * grant, the record goes, and no entry can name an id of it anew (F7).
+ * A chunk id is never reused (F2), so the range's record has a bit for each id
+ * that an entry has named. The record is deleted when all ids are used, or when
+ * an entry expires the range. After that, no entry can name an unused id of the
+ * range, so nodes may delete such chunks (F7).
  */
 #ifndef RAFTFS_STORAGED_CORE_RECORD_ID_RANGES_H
 #define RAFTFS_STORAGED_CORE_RECORD_ID_RANGES_H
@@ -17,13 +18,14 @@ enum rfs_err id_ranges_make(struct apply *a);
 /* COMMAND_EXPIRE_GRANT. NOENT: no such grant, perhaps expired before. */
 enum rfs_err id_ranges_expire(struct apply *a);
 
-/* OK: this id may be named for the first time. NOENT: it may not (any more). */
+/* Returns OK if the id is unused and in a live range, otherwise NOENT. */
 RFS_MUST_USE enum rfs_err id_ranges_check(struct kv *kv, uint64_t chunk);
 
-/* It was. Only after id_ranges_check() said OK. */
+/* Mark the id as used. id_ranges_check() must have returned OK. */
 void id_ranges_use(struct apply *a, uint64_t chunk);
 
-/* The grant in a record; INVALID key or value is CORRUPT. */
+/* Decode a range's record; `last` is its key. Returns CORRUPT for an invalid
+ * key or value. */
 RFS_MUST_USE enum rfs_err id_ranges_decode(struct kv *kv, uint64_t last,
 					   struct bytes value,
 					   struct query_grant *grant);

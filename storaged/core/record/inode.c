@@ -3,8 +3,9 @@
 
 #include "storaged/core/record/keys.h"
 
-#define QUOTA_BYTES  8u	 /* after the image, in records that have one */
-#define REMAP_BYTES  24u /* after the quota, likewise */
+/* The quota follows the image if the inode has a quota or a remap. */
+#define QUOTA_BYTES  8u
+#define REMAP_BYTES  24u /* follow the quota if there is a remap */
 #define RECORD_BYTES (INODE_IMAGE_BYTES + QUOTA_BYTES + REMAP_BYTES)
 #define TRAITS_SHIFT 16u
 #define MODE_MASK    ((1u << TRAITS_SHIFT) - 1)

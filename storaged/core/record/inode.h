@@ -9,16 +9,17 @@
 #include "common/err.h"
 #include "storaged/core/record/kv.h"
 
-#define INODE_ROOT	       UINT64_C(1)
-#define INODE_NAME_MAX	       255u
-#define INODE_SYMLINK_MAX      4095u
-#define INODE_LINKS_MAX	       65000u /* hard links of a non-directory */
-#define INODE_SIZE_MAX	       (UINT64_C(1) << 50)
-#define INODE_XATTR_NAME_MAX   255u
-#define INODE_XATTR_VALUE_MAX  (64u * 1024u)
-#define INODE_XATTRS_MAX_BYTES (128u * 1024u) /* names and values together */
+#define INODE_ROOT	      UINT64_C(1)
+#define INODE_NAME_MAX	      255u
+#define INODE_SYMLINK_MAX     4095u
+#define INODE_LINKS_MAX	      65000u /* hard links of a non-directory */
+#define INODE_SIZE_MAX	      (UINT64_C(1) << 50)
+#define INODE_XATTR_NAME_MAX  255u
+#define INODE_XATTR_VALUE_MAX (64u * 1024u)
+/* The limit for all names and values of one inode together. */
+#define INODE_XATTRS_MAX_BYTES (128u * 1024u)
 
-/* File types, as in st_mode. The core is not a place for <sys/stat.h>. */
+/* File types, as in st_mode. The pure core does not include <sys/stat.h>. */
 #define INODE_TYPE_MASK	   0170000u
 #define INODE_TYPE_SOCKET  0140000u
 #define INODE_TYPE_SYMLINK 0120000u
@@ -32,8 +33,8 @@
 #define INODE_GROUP_EXEC   0000010u
 #define INODE_PERM_MASK	   0007777u
 
-/* Traits: other things that give or take rights, in the upper half of the
- * mode's field. */
+/* Traits are flags for further properties that affect permissions. They are
+ * stored in the upper half of the mode's field. */
 #define INODE_HAS_ACL	      (1u << 0)
 #define INODE_HAS_DEFAULT_ACL (1u << 1)
 #define INODE_HAS_CAPS	      (1u << 2) /* file capabilities */
@@ -46,12 +47,12 @@
  *
  *	INODE_REMAP_ASIDE   the range was cut out or overwritten; its new
  *			    extents are stored beyond the end of any file
- *	less, but above 0   so many bytes were taken out at `from`
+ *	less, but above 0   `shift` bytes were removed at `from`
  *	below 0		    a hole of that size was put in at `from`
  */
 struct inode_remap {
 	uint64_t from;
-	uint64_t to; /* 0: there is no such change */
+	uint64_t to; /* 0 if the inode has no remap */
 	int64_t shift;
 };
 
@@ -59,41 +60,52 @@ struct inode_remap {
 
 struct inode {
 	uint64_t ino;
-	uint32_t mode;	/* type and permissions */
-	uint32_t nlink; /* directories: 2 + subdirectories; 0: orphan */
+	uint32_t mode; /* type and permissions */
+	/* Number of names; for a directory 2 + its subdirectories. 0 for an
+	 * orphan. */
+	uint32_t nlink;
 	uint32_t uid;
 	uint32_t gid;
 	uint64_t traits; /* INODE_HAS_... */
 	uint64_t rdev;
-	uint64_t size_bytes;	  /* directories: number of names in it */
-	uint64_t allocated_bytes; /* of extents; st_blocks = this / 512, up */
+	uint64_t size_bytes; /* for a directory, its number of names */
+	/* The sum of the extents' lengths. st_blocks is this / 512, rounded
+	 * up. */
+	uint64_t allocated_bytes;
 	int64_t atime_ns;
 	int64_t mtime_ns;
 	int64_t ctime_ns;
-	uint64_t version;     /* log index of the last visible change */
-	uint64_t parent;      /* directories only; of the root: the root */
-	uint64_t map;	      /* regular files: whose extents are its content */
-	uint32_t pins;	      /* sessions that hold it open */
-	uint32_t xattr_bytes; /* names and values together */
-	uint64_t quota; /* number of a directory quota (quota_usage.h); 0: none
-			 */
+	uint64_t version; /* log index of the last visible change */
+	/* The parent of a directory. The root is its own parent. */
+	uint64_t parent;
+	/* The number of the map that has a regular file's extents
+	 * (chunkmap.h). */
+	uint64_t map;
+	uint32_t pins; /* number of sessions that have pinned it */
+	/* Bytes of the names and values of all extended attributes. */
+	uint32_t xattr_bytes;
+	/* The number of the directory quota that the inode counts for
+	 * (quota_usage.h), or 0. */
+	uint64_t quota;
 	struct inode_remap remap;
 };
 
-/* OK; NOENT: no such inode, live or orphan; else the engine failed. */
+/* This also finds orphans. Returns NOENT if there is no such inode; any other
+ * error means that the engine failed. */
 RFS_MUST_USE enum rfs_err inode_load(struct kv *kv, uint64_t ino,
 				     struct inode *inode);
 void inode_save(struct kv *kv, const struct inode *inode);
 void inode_erase(struct kv *kv, uint64_t ino);
 
-/* The image, INODE_IMAGE_BYTES of it; the number is kept elsewhere, and so are
- * quota and remap. */
+/* Encode or decode an inode in INODE_IMAGE_BYTES. The image lacks the inode's
+ * number, quota and remap. */
 #define INODE_IMAGE_BYTES 96u
 void inode_write(struct writer *w, const struct inode *inode);
 void inode_read(struct reader *r, uint64_t ino, struct inode *inode);
 
-/* What a change of content or owner does to a regular file: drop set-uid, and
- * set-gid too, unless without group execute it means mandatory locking. */
+/* Clear set-uid of a regular file, as a change of its content or owner must.
+ * Also clear set-gid if the group may execute the file; otherwise that bit
+ * means mandatory locking. */
 void inode_drop_privileges(struct inode *inode);
 
 static inline bool inode_is(const struct inode *inode, uint32_t type)

@@ -45,26 +45,26 @@ struct kv_ops {
 struct kv {
 	const struct kv_ops *ops;
 	void *txn;
-	/* Set by the calls below when the engine fails; sticky. The host sets
-	 * it to RFS_ERR_OK when it begins a transaction. */
+	/* The engine's first error, set by the calls below and never cleared by
+	 * them. The host sets it to RFS_ERR_OK when it begins a transaction. */
 	enum rfs_err failed;
 };
 
-/* The same operations, remembering failure: after one, every call returns it
- * without touching the engine.  Errors as in struct kv_ops. */
+/* These call struct kv_ops, and return the same errors. After a failure, every
+ * call returns that error without touching the engine. */
 RFS_MUST_USE enum rfs_err kv_get(struct kv *kv, struct bytes key,
 				 struct bytes *value);
 void kv_put(struct kv *kv, struct bytes key, struct bytes value);
-/* A key that is not there is a CORRUPT engine: the core deletes only what it
- * has just read. */
+/* Deleting an absent key marks the transaction as CORRUPT, because the core
+ * deletes only what it has just read. */
 void kv_del(struct kv *kv, struct bytes key);
 RFS_MUST_USE enum rfs_err kv_seek(struct kv *kv, struct bytes key,
 				  struct bytes *found, struct bytes *value);
 RFS_MUST_USE enum rfs_err kv_next(struct kv *kv, struct bytes *found,
 				  struct bytes *value);
 
-/* Declare what was read to be impossible. Never returns RFS_ERR_OK; in the
- * header so that analyzers know. */
+/* Mark the transaction as failed, because a record cannot be right. Never
+ * returns RFS_ERR_OK. It is inline so that static analyzers see that. */
 static inline enum rfs_err kv_corrupt(struct kv *kv)
 {
 	if (!kv->failed)

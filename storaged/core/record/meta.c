@@ -6,10 +6,10 @@
 #include "storaged/core/record/inode.h"
 #include "storaged/core/record/keys.h"
 
-#define META_VERSION	    6u /* only once there was a moment */
-#define META_VERSION_QUOTAS 3u /* only while there are quotas */
-#define META_VERSION_HOLDS  4u /* only while there are holds */
-#define META_VERSION_TRAITS 5u /* only once there were ACLs, or the like */
+#define META_VERSION	    6u /* used once there was a moment */
+#define META_VERSION_QUOTAS 3u /* used while there are quotas */
+#define META_VERSION_HOLDS  4u /* used while there are delegations */
+#define META_VERSION_TRAITS 5u /* used once an inode had a trait */
 #define META_IMAGE_BYTES    (4 + 23 * 8)
 
 /* Each version before the last added one field. */
@@ -43,26 +43,27 @@ static void write_history(struct writer *w, const struct meta_history *history)
 	writer_u64le(w, (uint64_t)history->due_ns);
 }
 
-/* A flag beside the version: shift and target of file time come first. Earlier
- * releases take it for a newer version. */
+/* The following flags share a word with the version, so earlier releases take
+ * each for a newer version. With this flag, the shift of cluster time and its
+ * target come first. */
 #define META_SHIFTED	   (1u << 16)
 #define META_SHIFTED_BYTES 16u
 
-/* Another such flag: meta.bounded. recounted_below comes next. */
+/* This flag is meta.bounded. With it, recounted_below comes next. */
 #define META_BOUNDED	   (1u << 17)
 #define META_BOUNDED_BYTES 8u
 
-/* Another such flag: the line of file time comes next. */
+/* With this flag, the line of cluster time's shift comes next. */
 #define META_STEERED (1u << 18)
 
-/* And another: history.era_ns and .due_time_ns come next. */
+/* With this flag, history.era_ns and .due_time_ns come next. */
 #define META_DATED	 (1u << 19)
 #define META_DATED_BYTES 16u
 
 /* A flag without a field: meta.has_catalog. */
 #define META_CATALOG (1u << 20)
 
-/* Another one: meta.keeps_quotas. */
+/* A flag without a field: meta.keeps_quotas. */
 #define META_KEEPS_QUOTAS (1u << 21)
 
 /* With this flag, history.default_until_ns and .record_bytes come next. */
@@ -162,8 +163,8 @@ enum rfs_err meta_decode(struct bytes value, struct meta *meta)
 	return RFS_ERR_OK;
 }
 
-/* A node of an earlier release can read a state without what it does not know.
- */
+/* Returns the oldest version that can hold this record. So an earlier release
+ * can read a state that uses none of the newer features. */
 static uint32_t version_for(const struct meta *meta)
 {
 	if (meta->history.last_tag)

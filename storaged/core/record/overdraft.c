@@ -6,7 +6,8 @@
 #include "common/check.h"
 #include "storaged/core/record/keys.h"
 
-/* An account is one unit of one quota: these two, above the quota's number. */
+/* An account is one unit (bytes or files) of one quota. Its number has the unit
+ * and the quota's kind in the top bits, and the quota's number below. */
 #define UNIT_SHIFT 60
 #define KIND_SHIFT 56
 

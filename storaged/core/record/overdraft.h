@@ -1,8 +1,9 @@
 /* Overdrafts: what a quota takes beyond its limit (rule Q10, MOUNT.md).
  *
- * A mount answers a program within the room that a node has named, and sends
- * the change later. The room may be gone by then. Such a command has the flag
- * COMMAND_ACCEPTED; a quota counts it, and neither refuses nor delays it.
+ * A mount accepts a program's change if it fits into the room that a node has
+ * reported, and sends the change later. The room may be gone by then. Such a
+ * command has the flag COMMAND_ACCEPTED; a quota counts it, and neither refuses
+ * nor delays it.
  *
  * The cluster cannot check that claim. So what does not fit becomes a *debt* of
  * its sender, and with COMMAND_METERED that debt has a limit. A sender is known
@@ -14,12 +15,13 @@
 
 #include "storaged/core/record/quota_usage.h"
 
-/* Of one metered sender in one quota. A mount has at most 256 MiB in its write
- * caches, and 16 MiB of delegated changes. */
+/* The largest debt of one metered sender in one quota. For comparison, a mount
+ * has at most 256 MiB in its write caches, and 16 MiB of delegated changes. */
 #define OVERDRAFT_BYTES_MAX (UINT64_C(1) << 30)
 #define OVERDRAFT_FILES_MAX (UINT64_C(1) << 18)
 
-/* Of one quota. Senders that are not metered count as one. */
+/* The most senders with a debt in one quota. All senders without
+ * COMMAND_METERED count as one. */
 #define OVERDRAFT_SENDERS_MAX 1024u
 
 /* These numbers are stored. */
@@ -28,13 +30,14 @@ enum overdraft_unit {
 	OVERDRAFT_FILES = 1,
 };
 
-/* Call the first before a command of a session runs, and the second after its
- * success. The label is borrowed until then. */
+/* Call overdraft_begin() before a session's command runs, and overdraft_book()
+ * after the command has succeeded. The label is borrowed in between. */
 void overdraft_begin(struct apply *a, struct bytes label);
 void overdraft_book(struct apply *a);
 
-/* May the command add so much to this quota? What does not fit is noted for
- * overdraft_book(). False: it is not accepted, or its sender owes too much. */
+/* Returns true if the command may add these files and bytes to the quota as an
+ * overdraft. What does not fit is noted for overdraft_book(). Returns false if
+ * the command lacks COMMAND_ACCEPTED, or its sender would owe too much. */
 RFS_MUST_USE bool overdraft_take(struct apply *a, enum quota_usage_kind kind,
 				 uint64_t number, uint64_t files,
 				 uint64_t bytes);
@@ -43,10 +46,11 @@ RFS_MUST_USE bool overdraft_take(struct apply *a, enum quota_usage_kind kind,
 uint64_t overdraft_sum(struct kv *kv, const struct quota_usage *ledger,
 		       enum overdraft_unit unit);
 
-/* Have accepted bytes put this directory quota beyond its limit? */
+/* Returns true if this directory quota exceeds its limit of bytes and has a
+ * debt of bytes. */
 bool overdraft_is_open(struct kv *kv, uint64_t quota);
 
-/* A limit changes, or the quota ends. */
+/* Delete the quota's debts. Call it when a limit changes, or the quota ends. */
 void overdraft_forget(struct kv *kv, const struct quota_usage *ledger);
 
 #endif

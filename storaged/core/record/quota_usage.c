@@ -6,9 +6,12 @@
 #include "storaged/core/record/keys.h"
 
 #define LEDGER_IMAGE_BYTES (6 * 8)
-#define LEAVING_BYTES	   (3 * 8) /* after the image, while something leaves */
-#define RESERVED_BYTES	   (4 * 8) /* after both, while there are reservations */
-#define RECORD_BYTES	   (LEDGER_IMAGE_BYTES + LEAVING_BYTES + RESERVED_BYTES)
+/* The leaving_ fields follow the image while files are leaving, or the reserved
+ * fields are stored. */
+#define LEAVING_BYTES (3 * 8)
+/* The reserved fields come last, while there are reservations. */
+#define RESERVED_BYTES (4 * 8)
+#define RECORD_BYTES   (LEDGER_IMAGE_BYTES + LEAVING_BYTES + RESERVED_BYTES)
 
 static enum rfs_err decode(struct kv *kv, enum quota_usage_kind kind,
 			   uint64_t number, struct bytes value,
@@ -207,7 +210,7 @@ static void book(struct apply *a, enum quota_usage_kind kind, uint64_t number,
 	quota_usage_save(a->kv, &ledger);
 }
 
-/* In both quotas of the inode. */
+/* Book the change in the inode's directory quota and in its owner's quota. */
 static void book_inode(struct apply *a, const struct inode *inode,
 		       struct weight old, struct weight now)
 {
@@ -215,7 +218,8 @@ static void book_inode(struct apply *a, const struct inode *inode,
 	book(a, QUOTA_USAGE_USER, inode->uid, inode->ino, old, now);
 }
 
-/* From one quota of this kind to another, or within one. */
+/* Book an inode's move between two quotas of this kind. `from` may equal
+ * `to`. */
 static void book_move(struct apply *a, enum quota_usage_kind kind, uint64_t ino,
 		      uint64_t from, struct weight old, uint64_t to,
 		      struct weight now)

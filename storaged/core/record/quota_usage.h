@@ -1,9 +1,9 @@
 /* Quota accounting: the limits of each quota, and its usage.
  *
  * An inode counts for at most one directory quota, whose number it carries
- * (inode.quota), and for the quota of its owner, if there is one. Its file and
- * its bytes are booked whenever its record changes, by comparing the two
- * records. So the sums are exact without a hook at each command.
+ * (inode.quota), and for the quota of its owner, if there is one. Whenever the
+ * inode's record changes, the difference between the old and the new record is
+ * booked. So the sums are exact without a hook at each command.
  *
  * The bytes of an inode are those of its extents. Under the bounded rules they
  * include its extended attributes and the target of a symbolic link, once the
@@ -21,9 +21,9 @@
 #include "common/err.h"
 #include "storaged/core/apply.h"
 
-/* Commands wait for leaving files while these made progress so recently. A
- * mount settles within two seconds; one that has died keeps them for much
- * longer. */
+/* A command waits for the room of removed ("leaving") files only if their sums
+ * changed within this time. A live mount acknowledges a removal within two
+ * seconds. A dead mount keeps the files much longer. */
 #define QUOTA_USAGE_PATIENCE_NS INT64_C(10000000000)
 
 enum quota_usage_kind {
@@ -33,28 +33,34 @@ enum quota_usage_kind {
 
 struct quota_usage {
 	enum quota_usage_kind kind;
-	uint64_t number;    /* of the quota; QUOTA_USAGE_USER: uid */
-	uint64_t ino;	    /* QUOTA_USAGE_DIR: the directory that has it */
+	/* the quota's number; for a user's quota, the uid */
+	uint64_t number;
+	uint64_t ino;	    /* the directory of a directory quota */
 	uint64_t bytes_max; /* 0: no limit */
 	uint64_t files_max;
-	uint64_t bytes; /* used: bytes, inodes */
+	uint64_t bytes; /* the bytes and the inodes in use */
 	uint64_t files;
-	/* Files older than the quota are still being counted.
-	 * QUOTA_USAGE_USER: inodes from here on; UINT64_MAX: none.
-	 * QUOTA_USAGE_DIR: so many directories, whose names are not counted
-	 * yet. */
+	/* The progress of counting the files that are older than the quota. For
+	 * a user's quota: the next inode to count, or UINT64_MAX when done. For
+	 * a directory quota: the number of directories whose names are not
+	 * counted yet. */
 	uint64_t uncounted;
-	/* Of the used ones, those that may soon be free: orphans that nobody
-	 * has pinned, and at least the dead extents of remaps. */
+	/* The share of `bytes` and `files` that may soon be free: orphans that
+	 * nobody has pinned, and an upper bound for the dead extents of
+	 * remaps. */
 	uint64_t leaving_bytes;
 	uint64_t leaving_files;
-	int64_t leaving_ts_ns; /* when they last changed */
-	/* Room that holds have set aside, beside the used: reservation.h. */
+	int64_t leaving_ts_ns; /* stamp of the last change of those two */
+	/* Room that delegations have reserved, in addition to the used room
+	 * (reservation.h). */
 	struct quota_usage_reserved {
 		uint64_t bytes;
 		uint64_t files;
-		uint64_t hold_count; /* also those with an empty reservation */
-		int64_t closed_until_ts_ns; /* nothing is reserved before */
+		/* Delegations with a reservation here, including empty
+		 * reservations. */
+		uint64_t hold_count;
+		/* No new reservation is granted before this stamp. */
+		int64_t closed_until_ts_ns;
 	} reserved;
 };
 
@@ -66,7 +72,8 @@ RFS_MUST_USE enum rfs_err quota_usage_load(struct kv *kv,
 void quota_usage_save(struct kv *kv, const struct quota_usage *ledger);
 void quota_usage_erase(struct kv *kv, const struct quota_usage *ledger);
 
-/* The first one of this kind from that number on. NOENT. */
+/* Load the first quota of this kind whose number is at least `number`. Returns
+ * NOENT if there is none. */
 RFS_MUST_USE enum rfs_err quota_usage_seek(struct kv *kv,
 					   enum quota_usage_kind kind,
 					   uint64_t number,
@@ -75,41 +82,45 @@ RFS_MUST_USE enum rfs_err quota_usage_seek(struct kv *kv,
 /* Is something still to be counted? */
 bool quota_usage_is_counting(const struct quota_usage *ledger);
 
-/* The directory quota that an inode counts for. NOENT: none. */
+/* Load the directory quota that an inode counts for. Returns NOENT if there is
+ * none. */
 RFS_MUST_USE enum rfs_err quota_usage_of(struct kv *kv,
 					 const struct inode *inode,
 					 struct quota_usage *ledger);
 
-/* Its number; 0: none, also if that quota has ended. */
+/* Returns the number of the inode's directory quota; 0 if it has none, or that
+ * quota has ended. */
 uint64_t quota_usage_number(struct kv *kv, const struct inode *inode);
 
-/* The inode's record is about to be replaced by this one, or erased. */
+/* Update the quotas' usage. Call the first before the inode's record is
+ * replaced by `inode`, and the second before the record is erased. */
 void quota_usage_book_change(struct apply *a, const struct inode *inode);
 void quota_usage_book_end(struct apply *a, uint64_t ino);
 
 /* Book the inode by the bounded rules instead of the earlier ones. */
 void quota_usage_book_recount(struct apply *a, const struct inode *inode);
 
-/* Add the inode to a ledger that is loaded. */
+/* Add the inode's usage to *ledger, which is not saved. */
 void quota_usage_add(const struct apply *a, struct quota_usage *ledger,
 		     const struct inode *inode);
 
 /* The bytes that the inode needs in a quota. */
 uint64_t quota_usage_bytes(const struct meta *meta, const struct inode *inode);
 
-/* Is there room for so much more, beside what is reserved? DQUOT: no. */
+/* Returns OK if the quota has room for these further files and bytes beside its
+ * reservations, otherwise DQUOT. */
 RFS_MUST_USE enum rfs_err quota_usage_room(struct kv *kv,
 					   enum quota_usage_kind kind,
 					   uint64_t number, uint64_t files,
 					   uint64_t bytes);
 
-/* Do holds have reservations in this quota? */
+/* Returns true if any delegation has a reservation in this quota. */
 bool quota_usage_has_holds(struct kv *kv, enum quota_usage_kind kind,
 			   uint64_t number);
 
-/* The question of room for the time when reservations have ended and the
- * leaving files have gone. Those count as staying if they have not changed for
- * QUOTA_USAGE_PATIENCE_NS before ts_ns. */
+/* As quota_usage_room(), but as if all reservations had ended and the leaving
+ * files were gone. The leaving files still count if their sums have not changed
+ * for QUOTA_USAGE_PATIENCE_NS before ts_ns. */
 RFS_MUST_USE enum rfs_err quota_usage_room_soon(struct kv *kv,
 						enum quota_usage_kind kind,
 						uint64_t number, uint64_t files,

@@ -5,7 +5,8 @@
 #include "storaged/core/record/dirent.h"
 #include "storaged/core/record/keys.h"
 
-#define KIND_SHIFT  56 /* the key has kind and number in one */
+/* The key joins the quota's kind and number, with the kind in the top byte. */
+#define KIND_SHIFT  56
 #define IMAGE_BYTES 16u
 
 /* --- records --- */
@@ -60,7 +61,8 @@ bool reservation_covers(struct kv *kv, uint64_t hold,
 	       left.files >= amount->files && left.bytes >= amount->bytes;
 }
 
-/* The hold's first reservation after *quota, which is a number of a key. */
+/* Advance *quota to the delegation's next reservation. *quota has kind and
+ * number, as in the key. Returns false if there is none. */
 static bool next_quota(struct kv *kv, uint64_t hold, uint64_t *quota)
 {
 	struct bytes found, value;
@@ -92,7 +94,8 @@ bool reservation_next_hold(struct kv *kv, uint64_t *hold)
 	       key_is_any_pair(found, KEY_RESERVATION, hold, &quota);
 }
 
-/* A directory that was removed has taken its quota with it. */
+/* A reservation's quota may be gone, because it ends when its directory is
+ * removed. */
 void reservation_release_all(struct kv *kv, uint64_t hold)
 {
 	struct quota_usage ledger;
@@ -135,7 +138,8 @@ static void add_both(struct reservation_price *price, uint64_t quota,
 	add(price, QUOTA_USAGE_USER, uid, files, bytes);
 }
 
-/* The inode behind this name may end. */
+/* Removing this name may free its inode, so add empty amounts for the inode's
+ * quotas. */
 static void add_removal(struct kv *kv, struct reservation_price *price,
 			uint64_t dir, struct bytes name)
 {

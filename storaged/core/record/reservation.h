@@ -1,9 +1,9 @@
-/* Reservations: room in a quota that only changes under one hold may use
- * (session/reservations.h has the rules).
+/* Reservations: room in a quota that only changes under one delegation (`hold`)
+ * may use (session/reservations.h has the rules).
  *
- * The cluster and the holder each keep these records, and each takes the same
- * price from them for a change. So a change that the holder could pay for is
- * paid for in the cluster, too.
+ * The cluster and the holder each keep these records, and both subtract the
+ * same amount for a change, its price. So a change that fits the holder's
+ * reservation also fits the cluster's.
  */
 #ifndef RAFTFS_STORAGED_CORE_RECORD_RESERVATION_H
 #define RAFTFS_STORAGED_CORE_RECORD_RESERVATION_H
@@ -18,23 +18,25 @@ struct reservation {
 	uint64_t bytes;
 };
 
-/* Set files and bytes to what the hold has left. False: it has no reservation
- * in this quota, not even an empty one; both are 0. */
+/* Set left->files and left->bytes to what the delegation has left in the quota
+ * that *left names. Returns false, with both 0, if it has no reservation there,
+ * not even an empty one. */
 bool reservation_load(struct kv *kv, uint64_t hold, struct reservation *left);
 void reservation_save(struct kv *kv, uint64_t hold,
 		      const struct reservation *left);
 
-/* Has the hold a reservation of at least this amount? */
+/* Returns true if the delegation has a reservation of at least this amount. */
 bool reservation_covers(struct kv *kv, uint64_t hold,
 			const struct reservation *amount);
 
-/* How many reservations the hold has. */
+/* Returns the number of the delegation's reservations. */
 uint32_t reservation_count(struct kv *kv, uint64_t hold);
 
-/* The first hold after *hold with a reservation in any quota. False: none. */
+/* Advance *hold to the next delegation with a reservation in any quota. Returns
+ * false if there is none. */
 bool reservation_next_hold(struct kv *kv, uint64_t *hold);
 
-/* The hold ends: its quotas get back what it has left. */
+/* Give an ending delegation's unused reservations back to their quotas. */
 void reservation_release_all(struct kv *kv, uint64_t hold);
 
 /* The most that a change adds to each quota whose usage it may change. An
@@ -43,11 +45,12 @@ void reservation_release_all(struct kv *kv, uint64_t hold);
 struct reservation_price {
 	struct reservation amounts[RESERVATION_PRICE_MAX];
 	size_t count;
-	bool grows; /* one of them is not empty */
+	bool grows; /* true if any amount is not empty */
 };
 
-/* The price of a command that a holder sends, in this state. A link or rename
- * across the border of a quota has none: a holder does not make those. */
+/* Returns the price of a holder's command in this state. A link or rename
+ * across the border of a quota is not priced, because a holder never makes
+ * one. */
 struct reservation_price reservation_price_of(struct kv *kv,
 					      const struct command *command);
 

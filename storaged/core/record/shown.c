@@ -9,7 +9,7 @@ struct zone {
 	uint64_t shift; /* modulo 2^64 */
 };
 
-/* Its part within [from, to). */
+/* Cut the extent down to its part within [from, to). */
 static void clip(struct chunkmap_extent *extent, uint64_t from, uint64_t to)
 {
 	if (extent->start < from) {

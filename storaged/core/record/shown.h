@@ -12,14 +12,16 @@
 
 #include "storaged/core/record/chunkmap.h"
 
-/* The first extent that ends after offset, and the one after *extent. */
+/* shown_seek() finds the first extent that ends after `offset`. shown_next()
+ * finds the extent after *extent. */
 RFS_MUST_USE enum rfs_err shown_seek(struct kv *kv, const struct inode *inode,
 				     uint64_t offset,
 				     struct chunkmap_extent *extent);
 RFS_MUST_USE enum rfs_err shown_next(struct kv *kv, const struct inode *inode,
 				     struct chunkmap_extent *extent);
 
-/* As much of the range as one entry may copy. */
+/* Collect the extents of [from, from + length). If there are more than one
+ * entry may copy, range->length is shortened. */
 void shown_gather(struct kv *kv, const struct inode *inode, uint64_t from,
 		  uint64_t length, struct chunkmap_range *range);
 

@@ -11,7 +11,8 @@
 /* A stamp that is further ahead of its entry comes from a wrong clock. */
 #define STAMP_AHEAD_NS INT64_C(1000000000)
 
-/* An older stamp has met an outage: a mount sends its data within 0.5 s. */
+/* A stamp older than this was delayed by an outage, because a mount otherwise
+ * sends its data within 0.5 s. */
 #define STAMP_LATE_NS INT64_C(1000000000)
 
 struct stamp_times {
@@ -19,8 +20,9 @@ struct stamp_times {
 	int64_t ctime_ns;
 };
 
-/* Writes that are in flight together commit in any order, so the later time
- * stays. A modification time after the ctime was set by utimes(2), and goes. */
+/* Returns a file's times after a write with this stamp. Concurrent writes
+ * commit in any order, so the later time wins. An mtime after the ctime was set
+ * by utimes(2), and is replaced. */
 static inline struct stamp_times stamp_apply(struct stamp_times times,
 					     int64_t stamp_ns)
 {

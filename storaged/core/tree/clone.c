@@ -13,12 +13,15 @@
 #include "storaged/core/snapshot/past.h"
 #include "storaged/core/tree/quota.h"
 
-/* The copy of a source with more than this stays bare. */
+/* If a source exceeds one of these limits, its copy stays bare: it gets neither
+ * content nor extended attributes. */
 #define XATTRS_MAX	 64u
 #define XATTRS_MAX_BYTES 8192u
-#define PASSES_MAX	 2048u /* extents of other times */
+/* The most extents of other moments that the search may skip. */
+#define PASSES_MAX 2048u
 
-/* It has its own bytes, because a write ends the views of the store. */
+/* The source of a copy. Its names and values are copied into `room`, because a
+ * write to the state invalidates pointers into the state. */
 struct original {
 	struct inode inode;
 	bool is_whole;
@@ -101,7 +104,9 @@ static enum rfs_err read_original(struct apply *a, uint64_t source,
 	return err == RFS_ERR_STALE ? RFS_ERR_NOENT : err;
 }
 
-/* False: a quota has no room. The caller's own commands then wait or fail. */
+/* Give the new inode its content and extended attributes. Returns false if a
+ * quota has no room. The client then fills the inode with separate commands,
+ * which wait or fail. */
 static bool fill(struct apply *a, const struct original *from)
 {
 	struct inode inode = a->result->attr;
@@ -210,7 +215,7 @@ enum rfs_err clone_run(struct apply *a)
 	const bool has_item = clone_list_next(&r, &item);
 
 	CHECK(has_item);
-	/* The result can only describe numbers that follow each other. */
+	/* The result can only describe consecutive inode numbers. */
 	const enum rfs_err err =
 		a->meta.next_ino == result.first_ino + a->part
 			? run_item(a, &item, &result.is_last_bare)

@@ -6,24 +6,28 @@
  *
  * Each item is a part, as in a batch (batch.h), and waits for delegations and
  * leases like a command of its own. The entry ends early, like a short write,
- * before an item that fails, after a bare one, or when it has done enough work.
- * Only the error of the first item is reported. */
+ * before an item that fails, after a "bare" copy, which lacks its content and
+ * extended attributes, or when it has done enough work. Only the error of the
+ * first item is reported.
+ */
 #ifndef RAFTFS_STORAGED_CORE_TREE_CLONE_H
 #define RAFTFS_STORAGED_CORE_TREE_CLONE_H
 
 #include "storaged/core/apply.h"
 
-/* An entry begins no item after so many extents and attributes (F26). */
+/* An entry begins no further item after this many extents and attributes, so
+ * that its work stays bounded (F26). */
 #define CLONE_RECORDS_MAX 2048u
 
-/* It lasts from one part of an entry to the next. */
+/* State that is kept from one item of an entry to the next. */
 struct clone_progress {
 	uint64_t first_ino;
 	uint64_t record_count;
 };
 
-/* COMMAND_CLONE: the item at a->part_at. PERM: not root; NOENT: the source or
- * its moment is missing; the errors of MKNOD and LINK. */
+/* Apply the item of a COMMAND_CLONE at a->part_at. Returns PERM if the user is
+ * not root, NOENT if the source or its moment is missing, or an error of MKNOD
+ * or LINK. */
 enum rfs_err clone_run(struct apply *a);
 
 #endif

@@ -15,7 +15,7 @@
 #include "storaged/core/record/stamp.h"
 #include "storaged/core/session/leases.h"
 
-/* Extents of other times that a copy from the past passes. */
+/* The most extents of other moments that a copy from the past may skip. */
 #define PASSES_MAX 16384u
 
 static enum rfs_err check_regular(const struct inode *inode)
@@ -38,7 +38,8 @@ static enum rfs_err load_regular(struct apply *a, struct inode *inode)
 
 /* ---- setattr --------------------------------------------------------- */
 
-/* Dead extents of an earlier truncate lie beyond the size. */
+/* Returns the offset at which the file's extents end. That may be beyond the
+ * size, where an earlier truncation has left dead extents. */
 static uint64_t end_of_map(const struct inode *inode)
 {
 	return inode->remap.to > inode->size_bytes ? inode->remap.to
@@ -49,7 +50,7 @@ static enum rfs_err may_resize(struct apply *a, const struct inode *inode)
 {
 	const struct command *command = a->command;
 
-	/* An empty file needs nothing of its old map. */
+	/* A truncation to 0 never waits, because it drops the whole map. */
 	if (!(command->set_mask & COMMAND_SET_SIZE) ||
 	    command->size_bytes == 0 ||
 	    command->size_bytes >= inode->size_bytes)
@@ -147,7 +148,8 @@ enum rfs_err content_setattr(struct apply *a)
 
 /* ---- write ----------------------------------------------------------- */
 
-/* Both put the content into the inode's map, and give where it ends. */
+/* put_together() and put_scattered() write the command's content into the
+ * inode's map, and set *end to the offset after it. */
 static enum rfs_err put_together(struct apply *a, struct inode *inode,
 				 uint64_t *end)
 {
@@ -192,7 +194,8 @@ static enum rfs_err put_scattered(struct apply *a, struct inode *inode,
 	return RFS_ERR_OK;
 }
 
-/* The inode is loaded, and not saved. It keeps its times. */
+/* Load *inode and write the command's content. This neither sets the inode's
+ * times nor saves it. */
 static enum rfs_err put_content(struct apply *a, struct inode *inode)
 {
 	const struct command *command = a->command;
@@ -218,8 +221,9 @@ static enum rfs_err put_content(struct apply *a, struct inode *inode)
 	return RFS_ERR_OK;
 }
 
-/* The holder may have lost its delegation in an outage. Others may then have
- * read the file, so the write must still change its times. */
+/* Returns true if an outage delayed the write, and its stamp may count without
+ * a file delegation. Others may have read the file meanwhile, so the stamp must
+ * be later than the ctime: the write must still change the times. */
 static bool is_late_stamp(const struct apply *a, const struct inode *inode)
 {
 	const int64_t stamp_ns = a->command->mtime_ns;
@@ -228,7 +232,10 @@ static bool is_late_stamp(const struct apply *a, const struct inode *inode)
 	       stamp_ns < a->file_ns - STAMP_LATE_NS;
 }
 
-/* Only a holder's programs can have seen the time of their write (Q4). */
+/* Returns true if the file gets the time that the command carries. Programs may
+ * have seen that time already, so it must not change at the commit (Q4). That
+ * happens only under a file delegation, which an outage may have ended
+ * since. */
 static bool has_stamp(struct apply *a, const struct inode *inode)
 {
 	const struct command *command = a->command;
@@ -335,7 +342,8 @@ static enum rfs_err make_room(struct apply *a, struct inode *inode)
 	return RFS_ERR_OK;
 }
 
-/* The content has changed: it is new, and a program has no privileges. */
+/* Save a file whose content has changed: set its mtime, and drop its set-id
+ * bits and capabilities. */
 static void save_changed(struct apply *a, struct inode *inode)
 {
 	inode->mtime_ns = a->file_ns;
@@ -389,8 +397,9 @@ static bool overlaps(const struct command *command, uint64_t bytes)
 	       to < from + bytes;
 }
 
-/* The walk through the past gave up. Shorten the range to what is known: its
- * extents, or a hole that no extent with a later end can reach. */
+/* The search through the past reached its limit. Shorten the range to the part
+ * that is certain: the extents that were found, or else a hole that no later
+ * extent can reach. */
 static enum rfs_err keep_known(const struct past *past,
 			       const struct inode *source,
 			       struct chunkmap_range *range)
@@ -410,7 +419,8 @@ static enum rfs_err keep_known(const struct past *past,
 	return RFS_ERR_OK;
 }
 
-/* *bytes: wanted, then copied. The inode is not saved. */
+/* Share up to *bytes of the source, and set *bytes to the amount that was
+ * shared. The inode is not saved. */
 static enum rfs_err share(struct apply *a, struct past *past, struct kv *kv,
 			  const struct inode *source, struct inode *inode,
 			  uint64_t *bytes)
@@ -438,7 +448,8 @@ static enum rfs_err share(struct apply *a, struct past *past, struct kv *kv,
 	return RFS_ERR_OK;
 }
 
-/* kv: where the source is; NULL: nowhere. */
+/* `kv` is the present or past state that has the source, or NULL if the
+ * source's moment is missing. */
 static enum rfs_err copy_from(struct apply *a, struct past *past, struct kv *kv)
 {
 	const struct command *command = a->command;
@@ -473,7 +484,8 @@ static enum rfs_err copy_from(struct apply *a, struct past *past, struct kv *kv)
 	return RFS_ERR_OK;
 }
 
-/* A source without its moment is NOENT, as on nodes that know no moments. */
+/* A source whose moment is missing gives NOENT, as it does on older nodes that
+ * know no moments. */
 enum rfs_err content_copy(struct apply *a)
 {
 	struct past past;
@@ -488,7 +500,7 @@ enum rfs_err content_copy(struct apply *a)
 
 /* ---- access times ---------------------------------------------------- */
 
-/* Neither ctime nor version change: no more than the time has. */
+/* Set the atime only. The ctime and the version stay as they are. */
 static void note_access(struct apply *a, uint64_t ino, uint64_t version,
 			int64_t read_ns)
 {

@@ -4,14 +4,16 @@
 
 #include "storaged/core/apply.h"
 
-/* Common errors: NOENT: no such inode; where a regular file is needed, ISDIR
- * and INVALID for what is not. HELD: the command has to wait (bounds.h). */
+/* All of these return NOENT if there is no such inode, and HELD if the command
+ * has to wait (bounds.h). Those that need a regular file return ISDIR for a
+ * directory, and INVALID for other types. */
 
 /* COMMAND_SETATTR. An empty mask changes nothing. */
 enum rfs_err content_setattr(struct apply *a);
 
 /* COMMAND_WRITE and _WRITE_RANGES. FBIG: an append past INODE_SIZE_MAX; BUSY:
- * base_version is past; and as chunkmap_check(). Zero bytes change nothing. */
+ * base_version is outdated; also the errors of chunkmap_check(). Zero bytes
+ * change nothing. */
 enum rfs_err content_write(struct apply *a);
 enum rfs_err content_write_set(struct apply *a);
 

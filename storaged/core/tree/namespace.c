@@ -82,7 +82,8 @@ static uint32_t mode_of_new(const struct command *command)
 	}
 }
 
-/* A new inode as the command wants it; not saved. */
+/* Fill *inode for the new file that the command describes. It is not saved
+ * yet. */
 static void inode_make(struct apply *a, const struct inode *parent,
 		       struct inode *inode)
 {
@@ -134,7 +135,7 @@ static void symlink_save(struct apply *a, struct inode *inode)
 	       a->command->data);
 }
 
-/* The new inode gets its name, and the parent one more. Saves both. */
+/* Add the command's name for the inode to the parent, and save both. */
 static void name_new(struct apply *a, struct inode *parent, struct inode *inode)
 {
 	dirent_add(a, parent->ino, a->command->name, inode);
@@ -146,7 +147,8 @@ static void name_new(struct apply *a, struct inode *parent, struct inode *inode)
 	apply_answer(a, inode);
 }
 
-/* CREATE of a name that is there: the file found is the answer. */
+/* The name exists already. A CREATE without EXCL answers with that file; other
+ * commands get EXIST. */
 static enum rfs_err create_found(struct apply *a,
 				 const struct dirent_place *place)
 {
@@ -219,7 +221,7 @@ enum rfs_err namespace_make(struct apply *a)
 	return RFS_ERR_OK;
 }
 
-/* It is an orphan from the beginning, and lives as long as it is open. */
+/* The file is an orphan from the beginning, and lives as long as it is open. */
 enum rfs_err namespace_make_unnamed(struct apply *a)
 {
 	struct inode parent, inode;
@@ -245,7 +247,7 @@ enum rfs_err namespace_make_unnamed(struct apply *a)
 
 /* ---- put ------------------------------------------------------------- */
 
-/* PUT on a name that is there: same inode, new content. */
+/* PUT on an existing name: the inode stays, and gets the new content. */
 static enum rfs_err put_found(struct apply *a, const struct dirent_place *place)
 {
 	const struct command *command = a->command;
@@ -363,7 +365,8 @@ enum rfs_err namespace_link(struct apply *a)
 	return RFS_ERR_OK;
 }
 
-/* The parent, the name's place and the inode it means, to be removed. */
+/* Load the parent, the name's place and its inode, and check that the user may
+ * remove the name. */
 static enum rfs_err find_named(struct apply *a, struct inode *parent,
 			       struct dirent_place *place, struct inode *inode)
 {

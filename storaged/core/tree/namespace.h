@@ -1,8 +1,9 @@
 /* The commands that make, link and remove names. Renaming is in rename.h;
  * commands that need no name are in content.h.
  *
- * Errors as POSIX has them, each with nothing done. Common to all: NOENT, no
- * such parent (or it was removed); NOTDIR, the parent is no directory.
+ * Errors have their POSIX meaning, and a failed command changes nothing. All
+ * return NOENT if the parent is missing or removed, and NOTDIR if it is no
+ * directory.
  */
 #ifndef RAFTFS_STORAGED_CORE_TREE_NAMESPACE_H
 #define RAFTFS_STORAGED_CORE_TREE_NAMESPACE_H
@@ -10,7 +11,7 @@
 #include "storaged/core/apply.h"
 #include "storaged/core/record/dirent.h"
 
-/* An empty state becomes a root directory. */
+/* Create the root directory in an empty state. */
 void namespace_make_root(struct apply *a);
 
 /* COMMAND_CREATE, MKDIR, MKNOD, SYMLINK. EXIST; CREATE: ISDIR. */
@@ -31,14 +32,16 @@ enum rfs_err namespace_link(struct apply *a);
 enum rfs_err namespace_unlink(struct apply *a);
 enum rfs_err namespace_rmdir(struct apply *a);
 
-/* A directory that names can be put into: NOENT, NOTDIR. */
+/* Load a directory that can take new names. Returns NOENT if it is missing or
+ * removed, or NOTDIR. */
 RFS_MUST_USE enum rfs_err namespace_load_dir(struct kv *kv, uint64_t ino,
 					     struct inode *dir);
 
-/* Stamp mtime too: names in it changed. Saves it. */
+/* Save a directory whose names have changed, with a new mtime and ctime. */
 void namespace_touch_dir(struct apply *a, struct inode *dir);
 
-/* The inode lost one name: count down, drop it if that was the last. */
+/* Lower the inode's link count. After its last name, the inode is deleted or
+ * becomes an orphan. */
 void namespace_lose_name(struct apply *a, struct inode *inode);
 
 #endif

@@ -10,7 +10,8 @@
 
 #define COVERED_MAX 8192u /* extents that one entry looks at */
 
-/* A directory to be counted: for which quota, and the last name that was. */
+/* The progress of counting one directory: the quota that it is counted for, and
+ * the cookie of the last counted name. */
 struct walk {
 	uint64_t quota;
 	uint64_t cookie;
@@ -21,7 +22,8 @@ static bool has_names(const struct inode *inode)
 	return inode_is(inode, INODE_TYPE_DIR) && inode->size_bytes > 0;
 }
 
-/* The quota of this very directory. NOENT: it has none. */
+/* Load the quota that is set on this directory itself. Returns NOENT if there
+ * is none. */
 static enum rfs_err own_quota(struct kv *kv, const struct inode *dir,
 			      struct quota_usage *ledger)
 {
@@ -53,7 +55,7 @@ static void walk_save(struct apply *a, uint64_t ino, const struct walk *walk)
 		     (struct bytes){image, sizeof(image)});
 }
 
-/* One directory more, or less, that this quota still has to count. */
+/* Change the number of directories that this quota still has to count. */
 static void add_uncounted(struct kv *kv, uint64_t quota, int64_t change)
 {
 	struct quota_usage ledger;
@@ -93,7 +95,7 @@ static void count_inode(struct apply *a, uint64_t ino, uint64_t quota)
 		count_later(a, &inode);
 }
 
-/* False: the directory has no more names. */
+/* Count the directory's next name. Returns false if there are no more names. */
 static bool count_name(struct apply *a, uint64_t dir, struct walk *walk)
 {
 	struct dirent_place place;
@@ -209,7 +211,8 @@ static void end_quota(struct apply *a, const struct quota_usage *ledger)
 	a->meta.quota_count--;
 }
 
-/* True: the command leaves no limit. `old` is NULL if there is no quota yet. */
+/* Returns true if the command leaves no limit. `old` is NULL if there is no
+ * quota yet. */
 static bool clears(const struct command *command, const struct quota_usage *old)
 {
 	const struct command_limits limits = command_limits(command);
@@ -296,7 +299,8 @@ static enum rfs_err set_dir(struct apply *a)
 	if (clears(a->command, err ? NULL : &ledger))
 		return err ? RFS_ERR_NODATA : clear_dir(a, &dir, &ledger);
 	if (!err) {
-		/* Moments keep the limits of an erased record (undo.h). */
+		/* Erase the record before changing it, because moments save the
+		 * old limits only when a record is erased (undo.h). */
 		quota_usage_erase(a->kv, &ledger);
 		set_limits(a, &ledger);
 		return RFS_ERR_OK;
@@ -330,9 +334,10 @@ static enum rfs_err room_for(struct apply *a, uint64_t quota, uint64_t uid,
 				      bytes);
 }
 
-/* OK: the quota has room, or may have it after a wait. A holder may have freed
- * room that the log does not show yet, so its hold ends before any refusal:
- * *awaited gets the number. */
+/* Returns OK if the quota has room, or may have room after a wait. The holder
+ * of a delegation may have freed room that the log does not show yet. So
+ * delegations with a reservation must end before any refusal; *awaited then
+ * gets the quota's number. */
 static enum rfs_err may_get_room(struct apply *a, enum quota_usage_kind kind,
 				 uint64_t number, uint64_t files,
 				 uint64_t bytes, uint64_t *awaited)
@@ -347,8 +352,9 @@ static enum rfs_err may_get_room(struct apply *a, enum quota_usage_kind kind,
 				     a->ts_ns);
 }
 
-/* Every refusal for lack of room is decided here. Only the log's time ends the
- * wait, so a command that failed cannot succeed by a later copy of it. */
+/* Every refusal for lack of room is decided here. The wait ends by the entries'
+ * stamps, in the state machine. So the refusal is recorded, and a repetition of
+ * the command cannot succeed later. */
 static enum rfs_err ask_strictly(struct apply *a, uint64_t quota, uint64_t uid,
 				 uint64_t files, uint64_t bytes)
 {
@@ -374,7 +380,7 @@ static enum rfs_err ask(struct apply *a, uint64_t quota, uint64_t uid,
 	return ask_strictly(a, quota, uid, files, bytes);
 }
 
-/* The ACLs that a new inode gets. */
+/* Returns the bytes of the ACLs that a new inode inherits. */
 static uint64_t inherited_bytes(struct apply *a, const struct inode *parent)
 {
 	return a->meta.bounded && a->command->op != COMMAND_RENAME
@@ -408,7 +414,8 @@ enum rfs_err quota_may_replace(struct apply *a, const struct inode *inode)
 	return quota_may_grow(a, inode, bytes - inode->allocated_bytes);
 }
 
-/* The least that [from, to) holds: all holes of the file may be in it. */
+/* Returns a lower bound for the data in [from, to), by assuming that all holes
+ * of the file lie in that range. */
 static uint64_t surely_covered(const struct inode *inode, uint64_t from,
 			       uint64_t to)
 {
@@ -478,7 +485,8 @@ enum rfs_err quota_may_own(struct apply *a, const struct inode *inode)
 		return RFS_ERR_OK;
 	const uint64_t bytes = quota_usage_bytes(&a->meta, inode);
 
-	/* Of a WRITE_SET, the mount has accepted only the data. */
+	/* Outside a batch, a new owner's quota may not be overdrawn: the mount
+	 * has accepted only the data of a WRITE_SET. */
 	return a->hold != 0 ? ask(a, 0, command->uid, 1, bytes)
 			    : ask_strictly(a, 0, command->uid, 1, bytes);
 }
@@ -499,10 +507,12 @@ static bool is_far_beyond(struct kv *kv, uint64_t quota)
 	       exceeds_by(ledger.files, ledger.files_max, OVERDRAFT_FILES_MAX);
 }
 
-/* A holder crosses no border, so a late part meets only one that is newer than
- * its delegation. The size of a subtree is not known. So a metered sender is
- * believed only if the numbers prove that. Between two quotas it could pile up
- * subtrees without end, so neither may be far beyond its limit. */
+/* Returns true if a subtree or a second link may cross the border of a quota.
+ * Only a late part of a batch may do so. A holder never crosses a border that
+ * it knows, so the quota must be newer than the delegation. For a metered
+ * sender that is verified; both numbers are log indexes. The size of a subtree
+ * is unknown, and such a sender could pile up subtrees between two quotas
+ * without end. So neither quota may be far beyond its limit. */
 static bool may_cross(struct apply *a, const struct inode *inode,
 		      const struct inode *parent)
 {
@@ -517,8 +527,9 @@ static bool may_cross(struct apply *a, const struct inode *inode,
 	       !(is_far_beyond(a->kv, from) || is_far_beyond(a->kv, to));
 }
 
-/* Is it the same quota on both sides? If not, an inode that the quota of parent
- * will come to count anyway passes as well. */
+/* Returns true if the inode and `parent` count for the same quota. Also returns
+ * true while the parent's quota is still being counted, because it may come to
+ * include the inode anyway. */
 static bool same_side(struct apply *a, const struct inode *inode,
 		      const struct inode *parent)
 {
@@ -552,8 +563,9 @@ enum rfs_err quota_may_move(struct apply *a, const struct inode *inode,
 	     (!inode_is(inode, INODE_TYPE_DIR) && inode->nlink > 1)) &&
 	    !may_cross(a, inode, parent))
 		return RFS_ERR_XDEV;
-	/* An empty file may have accepted data in a mount. A user could bring
-	 * such files in without end. */
+	/* No regular file may move into an overdrawn quota. Even an empty file
+	 * may have data that a mount has accepted, so a user could bring in
+	 * data without end. */
 	if (inode_is(inode, INODE_TYPE_REGULAR) && !a->overdraft.is_allowed &&
 	    overdraft_is_open(a->kv, parent->quota))
 		return RFS_ERR_DQUOT;

@@ -4,12 +4,12 @@
  * A directory quota counts the inodes that carry its number; new ones take it
  * from their parent. A directory with a quota of its own does not count for the
  * one above it. So a write looks at two records at most, whatever the depth
- * (quota_usage.h). Names stay on their side of the border of a quota, as with
- * XFS: rename moves files with one name, and empty directories, and counts them
- * anew; for others it fails with XDEV, and so does link.
+ * (quota_usage.h). As with XFS, link fails with XDEV across the border of a
+ * quota. So does rename, except for a file with one name or an empty directory;
+ * these then count for the new quota.
  *
- * A quota that is set on what exists already is in force at once; what was
- * there is counted by the entries that follow (deferred.h).
+ * A new quota is in force at once. Later entries count the files that exist
+ * already (deferred.h).
  *
  * A change that a mount has accepted is counted, but not refused (overdraft.h).
  *
@@ -21,8 +21,9 @@
 #include "storaged/core/apply.h"
 #include "storaged/core/record/deferred.h"
 
-/* Names that one entry counts, with and without a command of its own; a user's
- * files cost less each. */
+/* How many names, user's files or recounted inodes one entry counts: BUSY for
+ * an entry with a command, IDLE for one without. A user's files are cheaper to
+ * count than names. */
 #define QUOTA_NAMES_BUSY   16u
 #define QUOTA_NAMES_IDLE   256u
 #define QUOTA_FILES_BUSY   64u
@@ -34,15 +35,17 @@
  * INVALID: root as a user. */
 enum rfs_err quota_set(struct apply *a);
 
-/* Each asks before a command changes anything: is there room? DQUOT; XDEV;
- * HELD: there may be soon, the command has to wait (bounds.h). */
+/* Call these before a command changes anything, to check that its quotas have
+ * room. They return OK, DQUOT, XDEV, or HELD if there may be room soon and the
+ * command has to wait (bounds.h). */
 enum rfs_err quota_may_grow(struct apply *a, const struct inode *inode,
 			    uint64_t bytes);
 enum rfs_err quota_may_make(struct apply *a, const struct inode *parent);
 enum rfs_err quota_may_replace(struct apply *a, const struct inode *inode);
 enum rfs_err quota_may_write(struct apply *a, const struct inode *inode,
 			     uint64_t offset);
-/* data_bytes in a range of length bytes. */
+/* The command puts data_bytes of data into [offset, offset + length); the rest
+ * of that range becomes holes. */
 enum rfs_err quota_may_add(struct apply *a, const struct inode *inode,
 			   uint64_t offset, uint64_t length,
 			   uint64_t data_bytes);
@@ -52,23 +55,27 @@ enum rfs_err quota_may_link(struct apply *a, const struct inode *inode,
 enum rfs_err quota_may_move(struct apply *a, const struct inode *inode,
 			    const struct inode *parent);
 
-/* The quota that a new inode in this directory counts for; 0: none. */
+/* Returns the quota that a new inode in this directory counts for, or 0. */
 uint64_t quota_inherit(struct apply *a, const struct inode *parent);
 
-/* The inode has a new name in parent, and is saved next. */
+/* Set the quota of an inode that has moved into `parent`. The caller saves the
+ * inode afterwards. */
 void quota_move(struct apply *a, struct inode *inode,
 		const struct inode *parent);
 
-/* The inode is about to be erased. */
+/* Call it before the inode is erased. It frees the inode's room, and ends a
+ * directory's own quota. */
 void quota_end(struct apply *a, uint64_t ino);
 
-/* Go on counting: an item of DEFERRED_DIR or DEFERRED_USER. */
+/* Count at most `limit` more names or inodes for an item of DEFERRED_DIR or
+ * DEFERRED_USER. */
 void quota_count_dir(struct apply *a, uint64_t ino, struct bytes value,
 		     uint32_t limit);
 void quota_count_user(struct apply *a, uint64_t uid, uint32_t limit);
 
-/* The bounded rules begin. Quotas that exist count each inode by them once
- * DEFERRED_RECOUNT has passed it, in the order of the numbers. */
+/* Recount existing quotas when the rules of bounds.h begin. quota_recount()
+ * takes at most `limit` inodes, in the order of their numbers. The new rules
+ * apply to an inode once the recount has passed it. */
 void quota_begin_recount(struct apply *a);
 void quota_recount(struct apply *a, uint32_t limit);
 

@@ -1,7 +1,10 @@
-/* Rename, in three steps: find what is there, decide whether it may be, do it.
+/* Rename, in three steps: look up both names, check that the rename is allowed,
+ * and apply it.
  *
  * The parents may be one directory; then both sides use the one record in
- * `parents`, so that counts and stamps meet in it. */
+ * `parents`, so that neither side loses the other's changes of counts and
+ * times.
+ */
 #include "storaged/core/tree/rename.h"
 
 #include "storaged/core/record/dirent.h"
@@ -15,7 +18,7 @@ struct side {
 	struct bytes name;
 	bool exists;
 	struct dirent_place place;
-	struct inode inode; /* when it exists */
+	struct inode inode; /* valid only if `exists` */
 };
 
 struct rename {
@@ -70,13 +73,15 @@ static bool has_subdirectories(const struct inode *dir)
 	return dir->nlink > 2;
 }
 
-/* Would moving the directory of `side` into `parent` make a loop, because
- * `parent` is that directory or below it? INVALID: it would.
+/* Returns INVALID if moving the directory of `side` into `parent` would make a
+ * loop, because `parent` is that directory or lies below it.
  *
- * Two climbs, a level at a time: from the new parent and from the old one. The
- * first ends at the moved directory (a loop), or at its old parent or the root
- * (none). The second ends at the new parent, which is then above the moved
- * directory: a move upwards is cheap at any depth. */
+ * The search climbs from the new parent and from the old parent together, one
+ * level at a time. The first climb finds a loop if it reaches the moved
+ * directory, and none if it reaches the old parent or the root. The second
+ * climb finds no loop if it reaches the new parent. So a move upwards is cheap
+ * at any depth.
+ */
 static enum rfs_err check_loop(struct apply *a, const struct side *side,
 			       const struct inode *parent)
 {
@@ -120,8 +125,8 @@ static enum rfs_err check_moves(struct apply *a, const struct rename *r)
 	return RFS_ERR_OK;
 }
 
-/* Both names get another meaning: each needs the rights to take it away, or to
- * make it. */
+/* Check that the user may remove the old name, and may replace or create the
+ * new one. */
 static enum rfs_err check_names(const struct apply *a, const struct rename *r)
 {
 	const struct command_user *user = &a->command->user;
@@ -201,7 +206,8 @@ static enum rfs_err rename_check(struct apply *a, const struct rename *r)
 	return err ? err : check_quotas(a, r);
 }
 
-/* A directory that changes parents takes its ".." along. */
+/* If the moved inode is a directory, update its ".." and the link counts of
+ * both parents. */
 static void dir_moved(struct side *side, struct inode *old_parent,
 		      struct inode *new_parent)
 {
@@ -234,7 +240,8 @@ static void rename_exchange(struct apply *a, struct rename *r)
 	apply_save(a, &r->to.inode);
 }
 
-/* For overlayfs(5): the old name hides what has it in a lower layer. */
+/* For overlayfs(5): leave a whiteout at the old name, which hides a file of
+ * that name in a lower layer. */
 static void leave_whiteout(struct apply *a, struct rename *r)
 {
 	struct inode whiteout = {

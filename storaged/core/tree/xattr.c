@@ -7,7 +7,8 @@
 #include "storaged/core/auth/permissions.h"
 #include "storaged/core/record/deferred.h"
 
-/* The bytes of the present value. NODATA: there is none. */
+/* Get the length of the attribute's value. Returns NODATA if the attribute does
+ * not exist. */
 static enum rfs_err find(struct apply *a, uint64_t ino, struct bytes name,
 			 size_t *bytes)
 {
@@ -59,8 +60,8 @@ enum rfs_err xattr_take(struct apply *a, struct inode *inode, struct bytes name)
 	return RFS_ERR_OK;
 }
 
-/* The inode, if the user may change this attribute. Those that give rights are
- * changed by privileges_set(). */
+/* Load the inode, and check that the user may change this attribute. An active
+ * ACL or file capability gives NOTSUP; only privileges_set() changes those. */
 static enum rfs_err load(struct apply *a, struct inode *inode)
 {
 	const struct command *command = a->command;
@@ -116,7 +117,7 @@ enum rfs_err xattr_erase(struct apply *a)
 	return RFS_ERR_OK;
 }
 
-/* The key of the inode's first attribute. False: it has none. */
+/* Get the key of the inode's first attribute. Returns false if it has none. */
 static bool find_first(struct kv *kv, uint64_t ino, struct key *room,
 		       struct bytes *key)
 {

@@ -8,7 +8,8 @@
 #define DAY_NS	(24 * HOUR_NS)
 #define WEEK_NS (7 * DAY_NS)
 
-/* Other ages come from a long outage, or from a step of the clock. */
+/* A sample that is over a week old or in the future is ignored. It comes from a
+ * long outage, or from a step of the clock. */
 static bool is_usable(const struct growth_sample *sample, int64_t now_wall_ns)
 {
 	return sample->wall_ns <= now_wall_ns &&
@@ -31,7 +32,8 @@ bool growth_add(struct growth *growth, const struct growth_sample *now)
 	return true;
 }
 
-/* Since the newest sample that is span_ns old, or else since the oldest. */
+/* Returns the mean rate since the newest sample that is at least span_ns old,
+ * or else since the oldest sample. */
 static struct growth_rate mean_over(const struct growth *growth,
 				    const struct growth_sample *now,
 				    enum growth_kind kind, int64_t span_ns)

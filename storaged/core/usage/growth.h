@@ -30,10 +30,13 @@ struct growth {
 
 struct growth_rate {
 	int64_t per_day;
-	int64_t span_ns; /* 0: unknown; no sample is an hour old */
+	/* The time over which the rate was measured. It is 0, and the rate
+	 * unknown, if no sample is an hour old. */
+	int64_t span_ns;
 };
 
-/* False: the last sample is less than an hour old, and this one is not kept. */
+/* Keep this sample. Returns false, and keeps nothing, if the last sample is
+ * less than an hour old. */
 bool growth_add(struct growth *growth, const struct growth_sample *now);
 
 struct growth_rate growth_rate(const struct growth *growth,

@@ -25,7 +25,9 @@ static bool has_driver_dir(struct kv *kv, uint64_t dir, const char *name)
 	       inode_is(&found, INODE_TYPE_DIR);
 }
 
-/* False: this directory is no root of volumes. */
+/* Count the volumes below `root`, unless they are counted already. Returns
+ * false if the directory is no root of volumes, or the table of roots is
+ * full. */
 static bool take_root(struct quota_scan *scan, struct kv *kv,
 		      const struct inode *root)
 {

@@ -9,7 +9,7 @@
 
 #include "storaged/core/record/quota_usage.h"
 
-#define QUOTA_SCAN_STEP	   1024u /* quotas */
+#define QUOTA_SCAN_STEP	   1024u /* quotas that one step examines */
 #define QUOTA_SCAN_FULLEST 100u
 #define QUOTA_SCAN_ROOTS   64u
 
@@ -24,7 +24,7 @@ struct quota_scan_group {
 	uint64_t count;
 	uint64_t nearly_full_count;
 	uint32_t fullest_count;
-	struct quota_usage fullest[QUOTA_SCAN_FULLEST]; /* descending */
+	struct quota_usage fullest[QUOTA_SCAN_FULLEST]; /* fullest first */
 };
 
 struct quota_scan {
@@ -34,12 +34,13 @@ struct quota_scan {
 	enum quota_usage_kind next_kind;
 	uint64_t next_number;
 	uint32_t root_count;
-	uint64_t roots[QUOTA_SCAN_ROOTS]; /* their volumes are counted */
+	/* The root directories whose volumes are already in volume_count. */
+	uint64_t roots[QUOTA_SCAN_ROOTS];
 };
 
 void quota_scan_begin(struct quota_scan *scan, struct kv *kv);
 
-/* True: the scan is complete. */
+/* Returns true if the scan is complete. */
 bool quota_scan_step(struct quota_scan *scan, struct kv *kv);
 
 #endif
