@@ -19,8 +19,8 @@ static bool has_id(uint16_t tag)
 	return tag == ACL_USER || tag == ACL_GROUP;
 }
 
-/* Tags rise. Those without an id come once; named users and groups need a mask.
- */
+/* Returns true if the ACL is valid. Entries are sorted by tag, a tag without an
+ * id occurs only once, and entries for named users or groups need a mask. */
 static bool is_in_order(const struct acl *acl)
 {
 	const uint32_t needed = ACL_OWNER | ACL_OWNING_GROUP | ACL_OTHER;
@@ -155,8 +155,9 @@ static bool allows(const struct acl_entry *entry, uint32_t wanted)
 	return entry == NULL || (entry->perm & wanted) == wanted;
 }
 
-/* A user who is named has only those permissions. Of groups one is enough that
- * gives all; if the user is in any, those of others do not count. */
+/* If an entry names the user, only that entry and the mask decide. Otherwise
+ * one of the user's groups must have all wanted bits. The entry for others
+ * counts only if no group of the user has an entry. */
 bool acl_allows(const struct acl *acl, const struct command_user *user,
 		uint32_t gid, uint32_t wanted)
 {
@@ -184,7 +185,8 @@ bool acl_allows(const struct acl *acl, const struct command_user *user,
 
 /* ---- mode ------------------------------------------------------------ */
 
-/* Of an entry that the mode shows; UINT32_MAX: it does not. */
+/* Returns the position of the entry's three bits in the mode, or UINT32_MAX if
+ * the mode does not show this entry. `masks` is true if the ACL has a mask. */
 static uint32_t shift_of(const struct acl_entry *entry, bool masks)
 {
 	switch (entry->tag) {

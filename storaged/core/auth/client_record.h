@@ -1,5 +1,6 @@
-/* The remote clients that the log knows, by name. invitations.h makes and
- * removes them. Those of raftfs.conf are not here. */
+/* The state's records of remote clients, keyed by the client's name. The
+ * commands of invitations.h create and remove them. Clients that raftfs.conf
+ * lists have no record. */
 #ifndef RAFTFS_STORAGED_CORE_AUTH_CLIENT_RECORD_H
 #define RAFTFS_STORAGED_CORE_AUTH_CLIENT_RECORD_H
 
@@ -11,21 +12,22 @@
 struct client_record {
 	char name[COMMAND_CLIENT_NAME_MAX];
 	size_t name_bytes;
-	uint64_t index; /* of the entry that made it */
+	uint64_t index; /* log index of the entry that made the record */
 	uint8_t invitation[COMMAND_KEY_BYTES];
 	bool has_joined;
-	uint8_t key[COMMAND_KEY_BYTES]; /* once it has joined */
-	/* The core does not look into them: ClientRights of enroll.proto. */
+	uint8_t key[COMMAND_KEY_BYTES]; /* valid only if has_joined */
+	/* An encoded ClientRights of enroll.proto. The core does not decode
+	 * it. */
 	uint8_t rights[COMMAND_RIGHTS_MAX];
 	size_t rights_bytes;
 };
 
-/* NOENT: there is none. */
+/* Returns NOENT if no client has this name. */
 RFS_MUST_USE enum rfs_err client_record_load(struct kv *kv, struct bytes name,
 					     struct client_record *client);
 
-/* The client after *client by name; the first if name_bytes is 0. False: there
- * is none, or the engine has failed. */
+/* Replaces *client with the next client in the order of names, or with the
+ * first if name_bytes is 0. Returns false at the end, or if kv has failed. */
 bool client_record_next(struct kv *kv, struct client_record *client);
 
 void client_record_save(struct kv *kv, const struct client_record *client);

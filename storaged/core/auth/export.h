@@ -8,33 +8,37 @@
 #include "storaged/core/command.h"
 #include "storaged/core/record/inode.h"
 
-#define EXPORT_LEVELS_MAX 2048u /* of directories below its root */
+/* The greatest depth of a directory below the root of an export. */
+#define EXPORT_LEVELS_MAX 2048u
 
 struct export_users {
-	bool squashes_root; /* uid 0 and gid 0 */
+	bool squashes_root; /* replace uid 0 and gid 0 */
 	bool squashes_others;
-	uint32_t anon_uid; /* not 0 */
+	uint32_t anon_uid; /* the uid that replaces a squashed one; never 0 */
 	uint32_t anon_gid;
 };
 
-/* The directory at an absolute path. NOENT; NOTDIR, also for a symbolic link:
- * whoever may write beside it could point it anywhere. */
+/* Finds the inode number of the directory at an absolute path. Returns NOENT or
+ * NOTDIR if there is no such directory. A symbolic link in the path gives
+ * NOTDIR, because a user who can replace the link could point it anywhere. */
 RFS_MUST_USE enum rfs_err export_find_root(struct kv *kv, const char *path,
 					   uint64_t *root);
 
-/* Does the path lead to this directory? An earlier tree belongs to the export
- * only if it did so then (STORAGE.md X10). */
+/* Returns true if the path leads to the directory `root` in the tree of kv. A
+ * client may read an earlier tree only if its present root directory had the
+ * export's path in that tree (STORAGE.md X10). */
 bool export_is_at(struct kv *kv, const char *path, uint64_t root);
 
-/* Is this directory the root, or below it? */
+/* Returns true if dir is the directory `root` or lies below it. */
 bool export_contains(struct kv *kv, uint64_t root, const struct inode *dir);
 
-/* The same, and would find(1) from the root list it for this user? */
+/* Like export_contains(), but the user must also be able to read and search
+ * each directory from `root` down to dir, as find(1) would need. */
 bool export_lists(struct kv *kv, uint64_t root, const struct command_user *user,
 		  uint64_t dir);
 
-/* Does this directory quota lie in the export, or does the root count for it?
- */
+/* Returns true if the directory of this quota lies in the export, or if the
+ * export's root counts for this quota. */
 struct quota_usage;
 bool export_has_quota(struct kv *kv, uint64_t root,
 		      const struct quota_usage *ledger);
@@ -42,23 +46,25 @@ bool export_has_quota(struct kv *kv, uint64_t root,
 uint32_t export_uid(const struct export_users *users, uint32_t uid);
 uint32_t export_gid(const struct export_users *users, uint32_t gid);
 
-/* The user that a caller counts as. groups, as in struct command_user, are
- * squashed in place and borrowed. */
+/* Returns the user as whom a caller acts after squashing. `groups` has the
+ * format of struct command_user. It is squashed in place, and the result points
+ * into it. */
 struct command_user export_user(const struct export_users *users, uint32_t uid,
 				uint32_t gid, uint8_t *groups,
 				size_t groups_bytes);
 
-/* May the client act as this user: would export_user() leave it as it is? */
+/* Returns true if the client may act as this user, which means that
+ * export_user() would change none of the ids. */
 bool export_admits(const struct export_users *users,
 		   const struct command_user *user);
 
-/* Could a user that the client may act as open this file for `wanted`
- * (permissions.h)? The owner always can, after chmod. So to serve an open file
- * by this rule gives the client nothing that it could not get by naming a user.
- */
+/* Returns true if some user as whom the client may act could open this file
+ * with the `wanted` bits (permissions.h). The owner always could, after a
+ * chmod. Serving an open file by this rule is safe: the client could get the
+ * same access by naming that user. */
 bool export_could_open(struct kv *kv, const struct export_users *users,
 		       const struct inode *file, uint32_t wanted);
-/* The same with the access ACL at hand. */
+/* Like export_could_open(), for a caller that has loaded the access ACL. */
 bool export_could_open_by(const struct acl *acl,
 			  const struct export_users *users,
 			  const struct inode *file, uint32_t wanted);

@@ -53,7 +53,8 @@ enum rfs_err invitations_load(struct kv *kv,
 	return err ? err : decode(kv, key, value, invitation);
 }
 
-/* The one after *invitation; the first if its index is 0. */
+/* Replaces *invitation with the next record, or with the first if its index is
+ * 0. Returns false at the end. */
 static bool load_next(struct kv *kv, struct invitation *invitation)
 {
 	const struct bytes after = {invitation->key,
@@ -104,7 +105,7 @@ uint32_t invitations_count(struct kv *kv)
 	return count;
 }
 
-/* True: a host that has not used the invitation yet could join with it. */
+/* Returns true if a new host could still join with the invitation. */
 static bool is_open(struct apply *a, const struct invitation *invitation)
 {
 	struct client_record client;
@@ -117,7 +118,8 @@ static bool is_open(struct apply *a, const struct invitation *invitation)
 		same_key(client.invitation, invitation->key));
 }
 
-/* *victim is the record that must make room; its index is 0 if none must. */
+/* Checks that there is room for another invitation. *victim becomes the record
+ * that must be erased first; victim->index is 0 if no record must go. */
 static enum rfs_err find_room(struct apply *a, struct invitation *victim)
 {
 	struct invitation each = {.index = 0}, oldest = {.index = UINT64_MAX};
@@ -192,7 +194,7 @@ enum rfs_err invitations_make(struct apply *a)
 		invitations_load(a->kv, command->data.data, &invitation);
 
 	if (err != RFS_ERR_NOENT)
-		return err; /* OK: a copy of this command was here before */
+		return err; /* OK if a duplicate was applied earlier */
 	err = find_room(a, &victim);
 	if (!err && command->name.bytes > 0)
 		err = make_client(a);

@@ -3,18 +3,21 @@
  *	INVITE -> open --REDEEM--> used, by one key
  *		   |--its lifetime ends, or REVOKE--> expired
  *
- * An invitation is known by a public key, whose secret is in the token
- * (proto/token.h). The same host may redeem it again, so an interrupted join
- * can be repeated. The record outlives its lifetime by INVITATIONS_KEPT_NS: so
- * a refusal has its reason, and a late copy of INVITE changes nothing.
+ * An invitation is identified by a public key, whose private key is in the
+ * token (proto/token.h). The same host may redeem it again, so an interrupted
+ * join can be repeated. The record is kept for INVITATIONS_KEPT_NS after it
+ * expires. This lets a refusal give its reason, and keeps a late duplicate of
+ * INVITE from having an effect.
  *
- * INVITE counts every record for INVITATIONS_MAX. INVITE_EVICTING counts only
- * open ones. At INVITATION_RECORDS_MAX it erases the oldest record that is not
- * open. It is refused if INVITATIONS_MAX records were made since it was
- * proposed, so a late copy cannot revive an erased invitation.
+ * For INVITE, all records count towards the limit INVITATIONS_MAX. For
+ * INVITE_EVICTING, only open invitations count. When there are
+ * INVITATION_RECORDS_MAX records, INVITE_EVICTING erases the oldest one that is
+ * not open. This command is refused if INVITATIONS_MAX records were made since
+ * it was proposed, so that a late duplicate cannot revive an erased invitation.
  *
- * The INVITE of a client makes its record (client_record.h), or replaces one
- * that has not joined. REDEEM gives it its key, and REVOKE removes it.
+ * An INVITE for a client also creates the client's record (client_record.h), or
+ * replaces the record of a client that has not joined. REDEEM stores the host's
+ * key in that record, and REVOKE removes the record.
  */
 #ifndef RAFTFS_STORAGED_CORE_AUTH_INVITATIONS_H
 #define RAFTFS_STORAGED_CORE_AUTH_INVITATIONS_H
@@ -28,34 +31,42 @@
 
 struct invitation {
 	uint8_t key[COMMAND_KEY_BYTES];
-	uint64_t index;	    /* of the entry that made it */
-	int64_t expires_ns; /* a stamp */
+	uint64_t index;	    /* log index of the entry that made it */
+	int64_t expires_ns; /* the stamp (entry time) at which it expires */
 	bool is_used;
 	uint8_t used_by[COMMAND_KEY_BYTES];
-	uint32_t node; /* the highest id that its node was meant to get */
+	/* The highest node id that a REDEEM has named; 0 if none has. */
+	uint32_t node;
 	char client[COMMAND_CLIENT_NAME_MAX];
-	size_t client_bytes; /* 0: it is for a node */
+	size_t client_bytes; /* length of the client's name; 0 for a node */
 };
 
-/* COMMAND_INVITE and INVITE_EVICTING. EXIST: that client has joined. FULL: too
- * many of either. BUSY: the command is too old. */
+/* Applies COMMAND_INVITE or COMMAND_INVITE_EVICTING. Returns EXIST if a client
+ * of that name has joined, FULL if there are too many invitations or clients,
+ * and BUSY if the command is too old. */
 enum rfs_err invitations_make(struct apply *a);
-/* COMMAND_REDEEM. Errors of invitations_judge(); INVALID: of the other kind. */
+/* Applies COMMAND_REDEEM. Returns the errors of invitations_judge(), or INVALID
+ * if a client redeems a node's invitation or a node redeems a client's. */
 enum rfs_err invitations_redeem(struct apply *a);
-/* COMMAND_REVOKE. */
+/* Applies COMMAND_REVOKE. With a name, it removes that client. Without a name,
+ * it expires the open invitations for nodes. */
 enum rfs_err invitations_revoke(struct apply *a);
 
-/* The number of records, in any state. */
+/* Returns the number of records: open, used and expired ones. */
 uint32_t invitations_count(struct kv *kv);
 
-/* NOENT: there is none. */
+/* Returns NOENT if no invitation has this key. */
 RFS_MUST_USE enum rfs_err invitations_load(struct kv *kv,
 					   const uint8_t key[COMMAND_KEY_BYTES],
 					   struct invitation *invitation);
 
-/* May the host with this key redeem it at that stamp? DENIED: another host has
- * used it. STALE: it has expired. NOENT: its client was removed or invited
- * anew. EXIST: another client has that key. */
+/* Returns OK if the host with the key `host` may redeem the invitation at the
+ * stamp ts_ns. Otherwise returns:
+ *   DENIED  another host has used the invitation
+ *   STALE   the invitation has expired
+ *   NOENT   the invited client was removed, or was invited again
+ *   EXIST   another client has joined with the host's key
+ */
 RFS_MUST_USE enum rfs_err
 invitations_judge(struct kv *kv, const struct invitation *invitation,
 		  const uint8_t host[COMMAND_KEY_BYTES], int64_t ts_ns);

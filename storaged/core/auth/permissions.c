@@ -18,8 +18,8 @@ static bool owns(const struct command_user *user, const struct inode *inode)
 	return is_root(user) || inode->uid == user->uid;
 }
 
-/* As in the kernel, an ACL does not count while the mode gives the group, or
- * the mask, nothing. */
+/* As in the kernel, the ACL is ignored while the mode's group bits (the ACL's
+ * mask) are all zero. */
 bool permissions_allow_by(const struct acl *acl,
 			  const struct command_user *user,
 			  const struct inode *inode, uint32_t wanted)
@@ -98,8 +98,8 @@ enum rfs_err permissions_make(struct kv *kv, const struct command *command,
 	return !err && is_device(command) ? RFS_ERR_PERM : err;
 }
 
-/* As fs.protected_hardlinks = 1: a name keeps a file alive, with its set-id
- * bits, after its owner has removed it. */
+/* The rule of fs.protected_hardlinks = 1. Without it, a user's link could keep
+ * a file alive, with its set-id bits, after the owner has removed it. */
 enum rfs_err permissions_link(struct kv *kv, const struct command_user *user,
 			      const struct inode *inode)
 {
@@ -142,8 +142,9 @@ enum rfs_err permissions_open(struct kv *kv, const struct command_user *user,
 	return permissions_allow(kv, user, inode, PERMISSIONS_READ);
 }
 
-/* Whoever may write may set both times to now, as touch(1) does, or change the
- * size, which moves them. Any other time is the owner's to set. */
+/* A user with write permission may set both times to now, as touch(1) does, or
+ * change the size, which updates the times. Only the owner may set other
+ * times. */
 static enum rfs_err may_set_times(struct kv *kv, const struct command *command,
 				  const struct inode *inode)
 {
@@ -223,7 +224,8 @@ enum rfs_err permissions_set_xattr(struct kv *kv,
 	if (is_in(name, "trusted.") || is_in(name, "security.") ||
 	    !permissions_type_takes_xattr(inode->mode, name))
 		return RFS_ERR_PERM;
-	/* ACLs; and whoever may write in a sticky directory shares it. */
+	/* Only the owner may set ACLs ("system."), or attributes of a sticky
+	 * directory, which many users can write. */
 	if ((is_in(name, "system.") ||
 	     (inode_is(inode, INODE_TYPE_DIR) && (inode->mode & STICKY))) &&
 	    !owns(user, inode))

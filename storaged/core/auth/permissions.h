@@ -1,15 +1,17 @@
 /* The permission rules of Linux, for commands of users who are not root.
  *
- * Each operation asks when its entry is applied, with the inodes as they are at
- * that moment. So nothing that other entries changed meanwhile can lend a user
- * rights. A command without a user is root's, or was logged before commands
- * carried users: then every function says OK and changes no mode.
+ * An operation is checked when its entry is applied, against the inodes as they
+ * are at that time. So a change between proposal and apply cannot give a user
+ * extra rights. A command without a user is root's, or was logged before
+ * commands carried users. For such a command, every function returns OK and
+ * changes no mode.
  *
- * kv: the state, to read an ACL from.
+ * The functions read ACLs from kv, the state.
  *
- * The order of questions and errors is that of the kernel (fs/namei.c,
- * fs/attr.c, fs/xattr.c), with fs.protected_hardlinks set. Errors: ACCESS where
- * permission bits refuse, PERM where only an owner or root may.
+ * The order of checks and errors is that of the kernel (fs/namei.c, fs/attr.c,
+ * fs/xattr.c), with fs.protected_hardlinks set. The error is ACCESS if the
+ * permission bits refuse the operation, and PERM if only the owner or root may
+ * do it.
  */
 #ifndef RAFTFS_STORAGED_CORE_AUTH_PERMISSIONS_H
 #define RAFTFS_STORAGED_CORE_AUTH_PERMISSIONS_H
@@ -25,20 +27,22 @@
 #define PERMISSIONS_WRITE  2u
 #define PERMISSIONS_SEARCH 1u
 
-/* Do the owner, group or other bits, or the ACL, allow all that is wanted? */
+/* Returns OK if the mode bits or the ACL give the user all `wanted` bits. */
 RFS_MUST_USE enum rfs_err permissions_allow(struct kv *kv,
 					    const struct command_user *user,
 					    const struct inode *inode,
 					    uint32_t wanted);
 
-/* The same with the access ACL at hand, for a user who is not root. */
+/* Like permissions_allow(), for a caller that has loaded the access ACL. The
+ * user must not be root. */
 struct acl;
 bool permissions_allow_by(const struct acl *acl,
 			  const struct command_user *user,
 			  const struct inode *inode, uint32_t wanted);
 
-/* Names. First the parent must be searchable; then a new name needs rights_add,
- * a name that goes or means something else rights_remove. */
+/* Checks for changes of names. The caller first checks that the user may search
+ * the parent. A new name then needs permissions_add(). A name that is removed
+ * or replaced needs permissions_remove(). */
 RFS_MUST_USE enum rfs_err permissions_add(struct kv *kv,
 					  const struct command_user *user,
 					  const struct inode *parent);
@@ -46,29 +50,31 @@ RFS_MUST_USE enum rfs_err permissions_remove(struct kv *kv,
 					     const struct command_user *user,
 					     const struct inode *parent,
 					     const struct inode *victim);
-/* A new inode: permissions_add(), and no device. DENIED: it would belong to
- * another user, or to a group that is not the user's. */
+/* Checks the creation of an inode: permissions_add() must pass, and only root
+ * may create a device. Returns DENIED if the inode would belong to another
+ * user, or to a group of which the user is no member. */
 RFS_MUST_USE enum rfs_err permissions_make(struct kv *kv,
 					   const struct command *command,
 					   const struct inode *parent);
-/* Another name for inode. */
+/* Checks the creation of a hard link to the inode. */
 RFS_MUST_USE enum rfs_err permissions_link(struct kv *kv,
 					   const struct command_user *user,
 					   const struct inode *inode);
-/* A directory that gets another parent has its ".." rewritten. */
+/* Checks a move to another parent. A directory needs write permission for that,
+ * because its ".." is rewritten. */
 RFS_MUST_USE enum rfs_err permissions_move(struct kv *kv,
 					   const struct command_user *user,
 					   const struct inode *moved);
 
-/* WRITE, FALLOCATE. */
+/* Checks the commands WRITE and FALLOCATE. */
 RFS_MUST_USE enum rfs_err permissions_write(struct kv *kv,
 					    const struct command_user *user,
 					    const struct inode *inode);
-/* OPEN, and CREATE with a pin of a file that is there. */
+/* Checks OPEN, and a CREATE that pins (opens) an existing file. */
 RFS_MUST_USE enum rfs_err permissions_open(struct kv *kv,
 					   const struct command_user *user,
 					   const struct inode *inode);
-/* SETATTR, and PUT on a file that is there. */
+/* These check SETATTR, and PUT on an existing file. */
 RFS_MUST_USE enum rfs_err permissions_setattr(struct kv *kv,
 					      const struct command *command,
 					      const struct inode *inode);
@@ -76,7 +82,8 @@ RFS_MUST_USE enum rfs_err permissions_put(struct kv *kv,
 					  const struct command *command,
 					  const struct inode *inode);
 
-/* Extended attributes: NODATA for those that this user cannot see. */
+/* Checks for extended attributes. permissions_get_xattr() returns NODATA for an
+ * attribute that this user may not see. */
 RFS_MUST_USE enum rfs_err permissions_set_xattr(struct kv *kv,
 						const struct command_user *user,
 						const struct inode *inode,
@@ -85,22 +92,26 @@ RFS_MUST_USE enum rfs_err permissions_get_xattr(struct kv *kv,
 						const struct command_user *user,
 						const struct inode *inode,
 						struct bytes name);
-/* Is the name left out of this user's listings? */
+/* Returns true if listxattr must not show this name to the user. */
 bool permissions_hide_xattr(const struct command_user *user, struct bytes name);
 
-/* May an inode of this type have that attribute at all? It is root's rule too;
- * the type of an inode never changes. */
+/* Returns true if an inode of this type can have the named attribute. The rule
+ * holds for root too. The answer stays valid, because the type of an inode
+ * never changes. */
 bool permissions_type_takes_xattr(uint32_t mode, struct bytes name);
 
-/* The mode without the set-gid bit, if the user is not of group gid. */
+/* Returns the mode, without the set-gid bit if the user is neither root nor a
+ * member of group gid. */
 uint32_t permissions_mode(const struct command_user *user, uint32_t mode,
 			  uint32_t gid);
-/* The mode of a file that is made in parent: an executable one is not set-gid
- * for a group that comes from the parent and is not the user's. */
+/* Returns the mode for a file that the user creates in parent. An executable
+ * file loses its set-gid bit if it inherits the parent's group and the user is
+ * not in that group. */
 uint32_t permissions_mode_in(const struct command_user *user, uint32_t mode,
 			     const struct inode *parent);
-/* After a change of content or owner: inode_drop_privileges(), and set-gid of a
- * group that is not the user's in any case. For root: nothing. */
+/* Clears set-id bits after a change of content or owner. It calls
+ * inode_drop_privileges(), and also clears set-gid if the user is not in the
+ * file's group. Does nothing for root. */
 void permissions_drop_privileges(const struct command_user *user,
 				 struct inode *inode);
 

@@ -21,7 +21,8 @@ static void add_trait(struct apply *a, struct inode *inode, uint64_t trait)
 
 /* ---- setting --------------------------------------------------------- */
 
-/* An attribute that lost its trait to an earlier release is no obstacle. */
+/* Removes the command's attribute and its flag in inode.traits. An attribute
+ * without its flag, left by an earlier release, counts as absent. */
 static enum rfs_err take_away(struct apply *a, struct inode *inode,
 			      uint64_t trait)
 {
@@ -51,7 +52,8 @@ static enum rfs_err set_caps(struct apply *a, struct inode *inode)
 	return err;
 }
 
-/* The ACL that the command brings; none to remove the present one. */
+/* Decodes the command's ACL, and checks that the user may set it. *acl is empty
+ * if the command removes the ACL. */
 static enum rfs_err new_acl(struct apply *a, const struct inode *inode,
 			    uint64_t trait, struct acl *acl)
 {
@@ -71,7 +73,8 @@ static enum rfs_err new_acl(struct apply *a, const struct inode *inode,
 				     command->name);
 }
 
-/* An access ACL sets the mode. Returns whether it says more than that. */
+/* Sets the mode from an access ACL. Returns true if the mode cannot express the
+ * whole ACL, which must then be stored. */
 static bool set_mode(const struct command *command, const struct acl *acl,
 		     struct inode *inode)
 {
@@ -128,7 +131,8 @@ enum rfs_err privileges_set(struct apply *a)
 
 /* ---- following ------------------------------------------------------- */
 
-/* An ACL that the rules made: it is never larger than the limits. */
+/* Stores an ACL that was derived by inheritance or chmod. Such an ACL never
+ * exceeds the size limits. */
 static void keep_acl(struct apply *a, struct inode *inode, uint64_t trait,
 		     const struct acl *acl)
 {

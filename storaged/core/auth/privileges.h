@@ -5,22 +5,22 @@
 
 #include "storaged/core/apply.h"
 
-/* COMMAND_SET_ACL. INVALID: no such attribute, or no sound ACL; ACCESS: a
- * default ACL for a file; NOTSUP: an ACL for a symbolic link; else as
- * xattr_change() and xattr_erase(), but an ACL that is absent may be removed.
- */
+/* Applies COMMAND_SET_ACL. Returns INVALID for an unknown attribute name or a
+ * malformed ACL, ACCESS for a default ACL on a file, and NOTSUP for an ACL on a
+ * symbolic link. Other errors are those of xattr_change() and xattr_erase(),
+ * except that removing an absent ACL succeeds. */
 enum rfs_err privileges_set(struct apply *a);
 
-/* A new inode in parent: its mode and ACLs as the default ACL of parent has
- * them. The inode is not saved. */
+/* Gives a new inode the mode and the ACLs that follow from its parent's default
+ * ACL. The caller saves the inode. */
 void privileges_inherit(struct apply *a, const struct inode *parent,
 			struct inode *inode);
 
-/* The mode has changed: the ACL follows. */
+/* Updates the inode's access ACL after its mode has changed. */
 void privileges_follow_mode(struct apply *a, struct inode *inode);
 
-/* Content or owner changes: a program loses its capabilities. The inode is not
- * saved. */
+/* Removes the file capabilities, because the content or the owner changes. The
+ * caller saves the inode. */
 void privileges_drop_caps(struct apply *a, struct inode *inode);
 
 #endif

@@ -6,10 +6,10 @@
 
 #include "storaged/core/apply.h"
 
-/* COMMAND_SECRET. A later one changes nothing. */
+/* Applies COMMAND_SECRET. Does nothing if the state has a secret already. */
 enum rfs_err secret_set(struct apply *a);
 
-/* NOENT: there is none yet. */
+/* Returns NOENT if the state has no secret yet. */
 RFS_MUST_USE enum rfs_err secret_get(struct kv *kv,
 				     uint8_t secret[COMMAND_SECRET_BYTES]);
 

@@ -17,11 +17,11 @@
 #include "storaged/core/session/orphans.h"
 #include "storaged/core/record/deferred.h"
 
-/* Of an inode. */
+/* The parts of an inode that a command may change. */
 enum limbo_aspect {
 	TOUCH_STAT = 1u << 0,	/* what getattr shows */
 	TOUCH_ACCESS = 1u << 1, /* existence, type, owner, permissions */
-	TOUCH_DATA = 1u << 2,	/* bytes from .. to, and where the end is */
+	TOUCH_DATA = 1u << 2,	/* a range of bytes, and the size */
 	TOUCH_XATTR = 1u << 3,
 	TOUCH_NAMES = 1u << 4, /* the listing of a directory */
 	TOUCH_ALL = 0x1fu,
@@ -30,20 +30,22 @@ enum limbo_aspect {
 struct touch {
 	uint64_t ino;
 	uint32_t aspects;
-	uint64_t from, to; /* TOUCH_DATA */
+	uint64_t from, to; /* the range of bytes, for TOUCH_DATA */
 };
 
 struct conflicts {
-	bool everything; /* nothing is known: all may change */
-	bool makes;	 /* inodes from next_ino on may come to be */
-	bool ends;	 /* orphans may go, with sessions or settled */
+	bool everything; /* the set is given up: anything may change */
+	bool makes;	 /* inodes from next_ino on may be created */
+	bool ends;	 /* orphans may be deleted */
 	uint64_t next_ino;
-	struct command command; /* the one being added */
-	struct command batch;	/* that it is a part of */
+	struct command command; /* the command that is being added */
+	struct command batch;	/* the batch that contains `command`, if any */
 	uint32_t touch_count;
 	uint32_t name_count;
-	struct touch touches[CONFLICTS_TOUCHES_MAX]; /* ended: by inode */
-	uint64_t names[CONFLICTS_TOUCHES_MAX]; /* hashes; ended: ascending */
+	/* conflicts_end() sorts these by inode number. */
+	struct touch touches[CONFLICTS_TOUCHES_MAX];
+	/* Hashes of the touched names; conflicts_end() sorts them. */
+	uint64_t names[CONFLICTS_TOUCHES_MAX];
 };
 
 struct conflicts *conflicts_new(void)
@@ -91,7 +93,7 @@ static void touch(struct conflicts *limbo, uint64_t ino, uint32_t aspects)
 	touch_bytes(limbo, ino, aspects, 0, UINT64_MAX);
 }
 
-/* What the name means in this state, as far as it means anything. */
+/* Looks the name up. Returns false if it does not exist or cannot be read. */
 static bool named(struct conflicts *limbo, struct kv *kv, uint64_t dir,
 		  struct bytes name, uint64_t *ino)
 {
@@ -106,8 +108,9 @@ static bool named(struct conflicts *limbo, struct kv *kv, uint64_t dir,
 	return true;
 }
 
-/* The name comes, goes, or means something else, and so does whatever bears it
- * now: it may lose its last name, or get another parent. */
+/* The name is created, removed or replaced. The inode that has the name now is
+ * touched completely, because it may lose its last name or get another
+ * parent. */
 static void touch_name(struct conflicts *limbo, struct kv *kv, uint64_t dir,
 		       struct bytes name)
 {
@@ -124,8 +127,8 @@ static void touch_name(struct conflicts *limbo, struct kv *kv, uint64_t dir,
 		touch(limbo, ino, TOUCH_ALL);
 }
 
-/* A file that is found is changed at most in what nobody is shown (its pins).
- */
+/* If the name exists, the command changes at most the file's pins, which no
+ * query shows. */
 static void touch_made(struct conflicts *limbo, struct kv *kv)
 {
 	const struct command *command = &limbo->command;
@@ -161,9 +164,10 @@ static void touch_put(struct conflicts *limbo, struct kv *kv)
 	touch_caps(limbo, kv, ino);
 }
 
-/* Bytes [from, to) change, and with them perhaps where the file ends: what lies
- * between its end and `to` reads as zeros afterwards. An end that another
- * command moved first was moved by one that touches from there on. */
+/* Touches the bytes [from, to) and the file's size. If the file ends before
+ * `from`, the gap becomes zeros and is touched too. An earlier command of the
+ * set may move the end, but that command touches the bytes from there on
+ * itself. */
 static void touch_content(struct conflicts *limbo, struct kv *kv, uint64_t from,
 			  uint64_t to)
 {
@@ -174,7 +178,7 @@ static void touch_content(struct conflicts *limbo, struct kv *kv, uint64_t from,
 	if (err == RFS_ERR_OK && inode.size_bytes < from)
 		from = inode.size_bytes;
 	else if (err != RFS_ERR_OK)
-		from = 0; /* new: its number says enough */
+		from = 0; /* a new inode, which `makes` covers */
 	touch_caps(limbo, kv, ino);
 	touch_bytes(limbo, ino, TOUCH_STAT | TOUCH_DATA, from, to);
 }
@@ -203,8 +207,8 @@ static void touch_attributes(struct conflicts *limbo, struct kv *kv)
 		touch_content(limbo, kv, command->size_bytes, UINT64_MAX);
 }
 
-/* Only what has no name any more can go with whoever holds it open; if it loses
- * its name in limbo, that command touches all of it. */
+/* A release can delete only an inode without a name. If another command of the
+ * set removes the last name, that command touches the whole inode. */
 static void touch_released(struct conflicts *limbo, struct kv *kv)
 {
 	struct inode inode;
@@ -216,7 +220,8 @@ static void touch_released(struct conflicts *limbo, struct kv *kv)
 
 static void touch_all_of(struct conflicts *limbo, struct kv *kv);
 
-/* New inodes have numbers that the state has handed out. */
+/* The new inodes of a batch are touched one by one, because their numbers were
+ * reserved earlier and lie below next_ino. */
 static void touch_parts(struct conflicts *limbo, struct kv *kv)
 {
 	struct batch_part part;
@@ -341,7 +346,7 @@ static void touch_inode(struct conflicts *limbo, struct kv *kv)
 	case COMMAND_RELEASE:
 		touch_released(limbo, kv);
 		return;
-	case COMMAND_SET_QUOTA: /* the ctime of the directory */
+	case COMMAND_SET_QUOTA: /* changes the directory's ctime */
 		if (!(command->flags & COMMAND_QUOTA_USER))
 			touch(limbo, command->target, TOUCH_STAT);
 		return;
@@ -399,7 +404,7 @@ static void touch_all_of(struct conflicts *limbo, struct kv *kv)
 	case COMMAND_REDEEM:
 		return;
 	case COMMAND_REVOKE:
-		/* Once it is committed, the client gets no answer. */
+		/* A revoked client must get no answer after the commit. */
 		limbo->everything = true;
 		return;
 	case COMMAND_CATALOG:
@@ -407,7 +412,7 @@ static void touch_all_of(struct conflicts *limbo, struct kv *kv)
 	case COMMAND_REHASH:
 	case COMMAND_COMPACT:
 	case COMMAND_RELOCATE:
-		return; /* the same bytes, in another place */
+		return; /* the data moves, but does not change */
 	case COMMAND_HOLD_GUARDING:
 	case COMMAND_HOLD_WHOLE:
 	case COMMAND_HOLD_WALK:
@@ -416,7 +421,8 @@ static void touch_all_of(struct conflicts *limbo, struct kv *kv)
 	case COMMAND_HOLD_RESERVING:
 	case COMMAND_HOLD_LEASED:
 	case COMMAND_HOLD:
-		/* Once it is committed, changes there need no entry. */
+		/* After the commit, the holder can change files without an
+		 * entry. */
 		limbo->everything = true;
 		return;
 	case COMMAND_HOLD_FILE:
@@ -538,7 +544,7 @@ static bool is_orphan(struct kv *kv, uint64_t ino)
 	return query_getattr(kv, ino, &inode) == RFS_ERR_OK && inode.nlink == 0;
 }
 
-/* The range counts only for data. */
+/* The range [from, to) applies only to TOUCH_DATA. */
 static bool bytes_touched(const struct conflicts *limbo, struct kv *kv,
 			  uint64_t ino, uint32_t aspects, uint64_t from,
 			  uint64_t to)
@@ -575,7 +581,8 @@ static bool name_touched(const struct conflicts *limbo, uint64_t dir,
 		       hash_order) != NULL;
 }
 
-/* ".." included: what may be moved is touched as a whole. */
+/* This also covers "..", because a directory that may be moved is touched
+ * completely. */
 static bool lookup_touched(const struct conflicts *limbo, struct kv *kv,
 			   const struct conflicts_query *query)
 {
@@ -619,7 +626,7 @@ static bool listing_touched(const struct conflicts *limbo, struct kv *kv,
 		return true;
 	if (!query->with_attr || query->count == 0)
 		return false;
-	/* What cannot be listed is not shown either. */
+	/* If the listing fails, the reply shows no attributes. */
 	return query_readdir(kv, query->ino, query->cookie, look_at_listed,
 			     &listing, &end) == RFS_ERR_OK &&
 	       listing.touched;

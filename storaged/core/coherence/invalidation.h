@@ -1,19 +1,19 @@
-/* Cache invalidation: each inode and each name has a change index ("mark"),
- * that of the latest entry that may change it. A cache compares it with the
- * index of the state that gave a reply (rule M1, MOUNT.md).
+/* Cache invalidation. Each inode and each name has a change index ("mark"): the
+ * index of the latest entry that may change it. A cache compares the mark with
+ * the index of the state that gave a cached reply (rule M1, MOUNT.md).
  *
- * An entry that is received before it is applied is marked twice, because what
- * it changes is not certain yet:
+ * An entry that is received before it is applied is marked twice, because its
+ * effect is not certain until it is applied:
  *
- *	received  by the rules of conflicts.h, from the state as it is. This
- *	          misses a name that an entry in between makes or moves.
- *	applied   exactly, and with the index of the last entry received by then
+ *	received  by the rules of conflicts.h, from the present state. This
+ *	          misses a name that an earlier unapplied entry makes or moves.
+ *	applied   exactly, but with the index of the last entry received so far
  *
- * So what an entry in between changed counts as changed by all that were
- * received after it, and an answer from a state between is not given again.
+ * So whatever an entry changed counts as changed also by the entries that were
+ * received behind it. A reply from a state between these entries is not reused.
  *
- * Inodes without a name have no marks when they end: their answers are not
- * kept.
+ * The deletion of an inode without a name sets no mark, because replies about
+ * such an inode are not cached.
  */
 #ifndef RAFTFS_STORAGED_CORE_COHERENCE_INVALIDATION_H
 #define RAFTFS_STORAGED_CORE_COHERENCE_INVALIDATION_H
@@ -25,24 +25,25 @@
 #include "storaged/core/machine.h"
 
 struct invalidation {
-	/* The thing with this hash (common/treehash.h) may be changed by an
-	 * entry up to index. */
+	/* Reports that an entry up to `index` may change the inode or name with
+	 * this hash (common/treehash.h). */
 	void (*mark)(void *ctx, uint64_t hash, uint64_t index);
 	void *ctx;
-	struct conflicts *limbo; /* memory for the work; borrowed */
-	uint64_t index;		 /* entries up to here are marked */
+	struct conflicts *limbo; /* scratch memory; the caller owns it */
+	uint64_t index;		 /* the last log index that has been marked */
 };
 
-/* An entry was applied; in log order. effects->changed_all is for the caller.
- */
+/* Marks what an applied entry has changed. Call it in log order. The caller
+ * must handle effects->changed_all itself. */
 void invalidation_applied(struct invalidation *marks,
 			  const struct machine_effects *effects,
 			  uint64_t index);
 
-/* Entries after marks->index were received: begin, add each command, end with
- * the index of the last entry. kv: a transaction on the state, in which every
- * entry that invalidation_applied() was told of is to be seen. False: the
- * entries may change anything; there are no marks for them. */
+/* To mark received entries after marks->index, call invalidation_begin(),
+ * invalidation_add() for each command, and invalidation_end() with the index of
+ * the last entry. The transaction kv must show every entry that was passed to
+ * invalidation_applied(). invalidation_end() returns false, and sets no marks,
+ * if the entries may change anything at all. */
 void invalidation_begin(struct invalidation *marks, struct kv *kv);
 void invalidation_add(struct invalidation *marks, struct kv *kv,
 		      struct bytes command);

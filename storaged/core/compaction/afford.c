@@ -18,12 +18,14 @@ enum waste_need afford_least(const struct afford_node *nodes, uint32_t count,
 	for (uint32_t i = 0; i < count; i++) {
 		const struct afford_node *node = &nodes[i];
 
-		/* Speed is not worth a lost copy, or a second one. */
+		/* A rewrite that only speeds up reads is not worth a missing
+		 * copy on this node, or a duplicate. */
 		if (!node->answers || node->disk_full || node->keeps_freed)
 			least = MAX(least, WASTE_DEAD);
 		if (!node->answers)
 			continue;
-		/* A full disk would end the view. */
+		/* A full disk would free the chunks that a backup view
+		 * needs. */
 		if (node->keeps_freed &&
 		    node->free_bytes < VIEW_RESERVES * reserve_bytes)
 			return WASTE_NEEDS;
@@ -34,8 +36,9 @@ enum waste_need afford_least(const struct afford_node *nodes, uint32_t count,
 	return least;
 }
 
-/* A hollow window is cheap to copy, and clients can make one with little work.
- * So those do not yield, or a quota would not protect the disk. */
+/* A hollow (mostly dead) window is cheap to copy, and clients can make one with
+ * little work. Its rewrite does not pause for clients; otherwise they could
+ * fill the disk despite a quota. */
 bool afford_hurries(const struct waste_plan *plan)
 {
 	return plan->need == WASTE_HOLLOW ||

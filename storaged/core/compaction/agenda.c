@@ -13,48 +13,59 @@
 #include "storaged/core/compaction/window_set.h"
 
 #define AREA_WINDOWS  64u
-#define CHECK_NS      NS_PER_SEC /* a waiting area is checked so often */
+#define CHECK_NS      NS_PER_SEC /* interval between checks of an area */
 #define IMAGE_VERSION 1u
 #define BUSY_SLOTS    1024u
 
-/* An area has lost much: so many windows' worth of bytes. */
+/* An area waits only AGENDA_HURRY_NS once the bytes that became dead in it
+ * equal this many windows. */
 #define HURRY_WINDOWS 4u
 
-/* So many bytes of shared windows are judged for each lost byte. The waste that
- * nobody has seen is therefore about this part of them at most. */
+/* For each byte that becomes dead, SHARED_PACE bytes of windows with shared
+ * chunks are examined. So undetected waste is at most about 1/SHARED_PACE of
+ * those windows. */
 #define SHARED_PACE	  16u
-#define SHARED_LOOK_BYTES (8 * KIB) /* a look counts so much more */
-/* A small loss counts as this one, once in AGENDA_QUIET_NS. */
+#define SHARED_LOOK_BYTES (8 * KIB) /* fixed cost of examining a window */
+/* When any bytes become dead, this amount is added to them, at most once in
+ * AGENDA_QUIET_NS. */
 #define SHARED_LOSS_MIN_BYTES (256 * KIB)
 
 struct area {
 	struct table_link in_table;
 	struct area *prev, *next; /* in one of the two queues */
 	struct window_id first;
-	uint64_t changed; /* a bit for each window of the next pass */
-	uint64_t pass;	  /* what is left of this one */
+	uint64_t changed; /* bit mask of the windows for the next pass */
+	uint64_t pass;	  /* bit mask of the windows left in this pass */
 	uint64_t lost_bytes;
-	bool was_rewritten; /* a window may need several rewrites */
-	int64_t since_ns;   /* it waits since then */
-	int64_t quiet_ns;   /* unless it changes again */
+	/* Compaction has rewritten a window here, which may need another
+	 * rewrite. */
+	bool was_rewritten;
+	/* when the area was added, or its last pass began */
+	int64_t since_ns;
+	/* when the area counts as quiet, unless it changes again */
+	int64_t quiet_ns;
 	int64_t check_ns;
 };
 
-/* Each need has the backlog of its number. */
+/* Indexes of the backlogs. A window with some enum waste_need waits in the
+ * backlog with that number. */
 enum {
 	BACKLOG_SHARED = WASTE_NONE,
-	BACKLOG_UNKNOWN = WASTE_HOLLOW, /* it may be as urgent as any */
-	BACKLOG_RELOCATE = WASTE_NEEDS, /* only a stored agenda fills it */
+	/* Windows that were not examined; they may have the highest need. */
+	BACKLOG_UNKNOWN = WASTE_HOLLOW,
+	/* Only agenda_decode() adds windows to this backlog. */
+	BACKLOG_RELOCATE = WASTE_NEEDS,
 	BACKLOGS,
 };
 
 struct backlog {
 	struct window_set set;
-	struct window_id next; /* of its round */
-	int64_t rests_ns;      /* until then */
+	struct window_id next; /* where the present round continues */
+	int64_t rests_ns;      /* the backlog pauses until this time */
 };
 
-/* A recently changed file. Files share the slots, so some are not known. */
+/* A recently changed file. Files that share a slot displace each other, so a
+ * busy file may be missed. */
 struct busy_file {
 	uint64_t map;
 	int64_t quiet_ns;
@@ -63,20 +74,28 @@ struct busy_file {
 struct agenda {
 	uint32_t window_bytes;
 	enum waste_need least;
-	struct waste_query rest; /* of the window at hand; may be empty */
-	bool rest_is_shared;	 /* it came from that backlog */
-	uint32_t turn;		 /* of a backlog; BACKLOGS: of the passes */
+	/* The part of the current window that is not examined yet; may be
+	 * empty. */
+	struct waste_query rest;
+	bool rest_is_shared;	 /* the current window is from BACKLOG_SHARED */
+	/* the backlog to serve next; BACKLOGS stands for the passes */
+	uint32_t turn;
 
 	struct table areas;
 	struct area *waiting; /* in order of check_ns */
-	struct area *passing; /* they take turns */
+	struct area *passing; /* areas in a pass, served in rotation */
 	struct busy_file busy[BUSY_SLOTS];
 
 	struct backlog backlogs[BACKLOGS];
-	uint32_t shared_rounds;	     /* until each was judged since a loss */
-	int64_t shared_credit_bytes; /* that may be judged */
-	int64_t shared_grant_ns;     /* of the next SHARED_LOSS_MIN_BYTES */
-	int64_t repaid_ns;	     /* the allowance for seams is whole then */
+	/* Rounds of BACKLOG_SHARED that must still end before each of its
+	 * windows was examined since bytes last became dead. */
+	uint32_t shared_rounds;
+	/* Bytes of BACKLOG_SHARED that may still be examined. */
+	int64_t shared_credit_bytes;
+	/* The earliest time to add SHARED_LOSS_MIN_BYTES again. */
+	int64_t shared_grant_ns;
+	/* The time at which the allowance for WASTE_SEAMS is fully refilled. */
+	int64_t repaid_ns;
 };
 
 struct agenda *agenda_new(uint32_t window_bytes)
@@ -132,7 +151,8 @@ static void let_wait(struct agenda *agenda, struct area *area, int64_t now_ns)
 	DL_APPEND(agenda->waiting, area);
 }
 
-/* NULL: the table is full, or there is no memory. */
+/* Finds or adds the window's area. Returns NULL if the table is full or memory
+ * is short. */
 static struct area *area_of(struct agenda *agenda, struct window_id window,
 			    int64_t now_ns)
 {
@@ -301,7 +321,8 @@ static bool has_allowance(const struct agenda *agenda, int64_t now_ns)
 	return agenda->repaid_ns - now_ns < AGENDA_SEAMS_NS;
 }
 
-/* Has the backlog windows that wait only for their time? */
+/* Returns true if the backlog has windows that may be examined when their time
+ * comes. */
 static bool is_open(const struct agenda *agenda, uint32_t kind)
 {
 	if (agenda->backlogs[kind].set.count == 0 ||
@@ -368,7 +389,7 @@ static bool is_due(const struct agenda *agenda, uint32_t kind, int64_t now_ns)
 
 /* --- deciding --- */
 
-/* The passes and the backlogs take turns. False: nothing is due. */
+/* The passes and the backlogs take turns. Returns false if nothing is due. */
 static bool choose_window(struct agenda *agenda, struct kv *kv, int64_t now_ns)
 {
 	begin_passes(agenda, now_ns);
@@ -436,7 +457,8 @@ bool agenda_admit(struct agenda *agenda, const struct waste_plan *plan,
 	const struct window_id window = window_of(agenda, plan->range);
 	const int64_t byte_ns = AGENDA_SEAMS_NS / (int64_t)AGENDA_SEAMS_BYTES;
 
-	/* On a full disk, a look may find a hollow part in it. */
+	/* The disks are full, so only hollow parts may be rewritten. Examine
+	 * the window again with is_full set, which may find such a part. */
 	if (plan->need == WASTE_DEAD && agenda->least >= WASTE_HOLLOW &&
 	    !agenda->rest.is_full) {
 		put_off(agenda, BACKLOG_UNKNOWN, window);

@@ -8,17 +8,19 @@
 #include "storaged/core/record/keys.h"
 #include "storaged/core/snapshot/undo.h"
 
-#define UNDO_LOOKS_MAX 4u /* for one key */
+#define UNDO_LOOKS_MAX 4u /* the most undo records read for one key */
 
 struct mover {
 	struct apply *a;
 	uint64_t map;
 	uint32_t looks_left;
-	struct chunkmap_extent run; /* in the copy; not in the map yet */
+	/* Adjacent bytes of the copy that are not yet written to the map. */
+	struct chunkmap_extent run;
 };
 
-/* The time of the key's last undo record: the moments after it show the present
- * record. 0: all do. -1: it has too many to find out. */
+/* Returns the stamp of the last undo record of the extent that ends at `end`;
+ * later moments show the present record. Returns 0 if there is no undo record,
+ * and -1 if there are too many to search. */
 static int64_t shown_after_ns(struct kv *kv, uint64_t map, uint64_t end)
 {
 	struct key room;
@@ -35,8 +37,9 @@ static int64_t shown_after_ns(struct kv *kv, uint64_t map, uint64_t end)
 	return -1;
 }
 
-/* Do the same moments show the present records of the extents that end at these
- * two places? Only then may one record take bytes over from the other. */
+/* Returns true if the same moments show the present records of the extents that
+ * end at `end` and at other_end. Only then may bytes move from one record to
+ * the other. */
 static bool compact_may_join(struct kv *kv, uint64_t map, uint64_t end,
 			     uint64_t other_end)
 {
@@ -75,8 +78,8 @@ static void extend_run(struct mover *m, const struct chunkmap_extent *moved)
 	m->run = *moved;
 }
 
-/* Remove the extent but for what lies outside of `part`. False: it must stay as
- * it is. */
+/* Removes `part` from the extent, and keeps the pieces on both sides. Returns
+ * false if the extent must stay unchanged. */
 static bool take_out(struct mover *m, const struct chunkmap_extent *extent,
 		     const struct chunkmap_extent *part)
 {
@@ -90,7 +93,7 @@ static bool take_out(struct mover *m, const struct chunkmap_extent *extent,
 	struct kv *kv = m->a->kv;
 	struct query_chunk record;
 
-	/* An undo record would keep the chunk beside its copy. */
+	/* If an undo record names the chunk, the copy would free nothing. */
 	if (chunkmap_chunk(kv, extent->chunk, &record) || record.kept > 0)
 		return false;
 	if ((has_left &&
@@ -111,7 +114,8 @@ static bool take_out(struct mover *m, const struct chunkmap_extent *extent,
 	return true;
 }
 
-/* Both are the same stretch of the map: in the old chunk, and in the copy. */
+/* `source` and `copy` describe the same range of the file, in the old chunk and
+ * in the new one. */
 static void move_source(struct mover *m, const struct chunkmap_extent *source,
 			const struct chunkmap_extent *copy)
 {

@@ -12,12 +12,13 @@
 
 #define NEIGHBOURS_MAX (LAYERS_VERSIONS_MAX / 2)
 #define ITEMS_MAX      (LAYERS_VERSIONS_MAX + 2 * NEIGHBOURS_MAX)
-/* Writers may add versions until the entry is applied. */
+/* Leaves a margin, because writers may add versions before the entry is
+ * applied. */
 #define MOVES_MAX (RELOCATE_MOVES_MAX - RELOCATE_MOVES_MAX / 8)
 
 _Static_assert(ITEMS_MAX < RELOCATE_READS_MAX, "an entry reaches all items");
 
-/* Traits of a version. A run has those of all its versions. */
+/* Flags of a version. A run has the flags of all its versions. */
 #define IS_OWN	   1u /* in the range, not beside it */
 #define IS_OLDEST  2u
 #define IS_PRESENT 4u
@@ -34,9 +35,12 @@ struct item {
 
 struct run {
 	struct query_extent part;
-	uint64_t from, first_end, last_end; /* of its versions, in the map */
-	uint64_t live_bytes;		    /* of its chunk */
-	uint32_t count;			    /* of its versions */
+	/* File offsets: the first start, first end and last end of the run's
+	 * versions. */
+	uint64_t from, first_end, last_end;
+	/* estimated live bytes of the run's chunk */
+	uint64_t live_bytes;
+	uint32_t count;			    /* number of versions in the run */
 	uint32_t traits;
 	uint64_t border; /* see border_of() */
 };
@@ -47,8 +51,8 @@ enum layer { LAYER_BASE, LAYER_ABOVE, LAYER_OTHER };
 enum group {
 	GROUP_BASE,
 	GROUP_ABOVE,	/* the other runs that the present shows */
-	GROUP_WASTEFUL, /* those of chunks with too many dead bytes */
-	GROUP_HOLLOW,	/* those of chunks that are half dead */
+	GROUP_WASTEFUL, /* runs in chunks with too many dead bytes */
+	GROUP_HOLLOW,	/* runs in chunks that are at least half dead */
 };
 
 struct look {
@@ -56,14 +60,15 @@ struct look {
 	const struct waste_query *query;
 	struct waste_plan *plan;
 	struct versions walk;
-	/* The present extent that reaches into the next window; else zero. */
+	/* The present extent that reaches into the next window; all zero if
+	 * there is no such extent. */
 	struct chunkmap_extent last;
 	uint32_t joinable_count;
 	uint32_t
-		own_count; /* the first items, until neighbours are sorted in */
+		own_count; /* items that end in the range */
 	uint32_t item_count;
 	uint32_t run_count;
-	struct plan_sum total; /* of the runs */
+	struct plan_sum total; /* sum of all runs */
 	struct item items[ITEMS_MAX];
 	struct run runs[ITEMS_MAX];
 };
@@ -137,7 +142,8 @@ static void collect_own(struct look *l)
 		plan->next_after_ns = l->walk.last.until_ns;
 }
 
-/* Add the versions that name a chunk of the range. False: there are more. */
+/* Continues the walk up to `to`, and adds the versions that use one of the
+ * range's chunks. Returns false if it stopped early, at NEIGHBOURS_MAX. */
 static bool collect_until(struct look *l, uint64_t to)
 {
 	struct version version;
@@ -157,7 +163,8 @@ static bool collect_until(struct look *l, uint64_t to)
 	return versions_next_end(&l->walk) > to;
 }
 
-/* Load the chunk of an item. Returns how many items have it, from there on. */
+/* Loads the chunk record of items[first]. Returns the number of items from
+ * `first` on that use this chunk. */
 static uint32_t load_chunk(struct look *l, uint32_t first,
 			   struct query_chunk *record)
 {
@@ -172,7 +179,8 @@ static uint32_t load_chunk(struct look *l, uint32_t first,
 	return end - first;
 }
 
-/* Other parts of a chunk are most likely where its write has put them. */
+/* Other extents of a chunk are most likely at the file offsets where the chunk
+ * was first written, so the search covers those offsets. */
 static void collect_neighbours(struct look *l)
 {
 	const struct machine_range range = l->query->range;
@@ -194,7 +202,8 @@ static void collect_neighbours(struct look *l)
 		to = MAX(to, MAX(start + record.bytes, range.to));
 	}
 	collect_until(l, to);
-	/* The walk of the entry could not cross a gap before the range. */
+	/* Use the versions before the range only if all were collected. The
+	 * entry's bounded walk could not cross a longer stretch. */
 	if (from < range.from && l->query->after_ns == 0) {
 		const uint32_t count = l->item_count;
 
@@ -219,7 +228,7 @@ static bool continues_run(const struct run *run, const struct item *item)
 		 item->start == part->offset + part->length));
 }
 
-/* The run that begins with the first of these items. */
+/* Builds the run that begins with items[0]. */
 static struct run make_run(const struct item *items, uint32_t count,
 			   const struct query_chunk *record)
 {
@@ -246,9 +255,10 @@ static struct run make_run(const struct item *items, uint32_t count,
 	return run;
 }
 
-/* A number for the windows that the run touches; 0: no other look sees it.
- * Runs share a copy only if they have the same number. Otherwise two windows
- * could take a run out of each other's chunk for ever. */
+/* Returns a number that identifies the windows that the run touches, or 0 if no
+ * other query sees the run. Runs share a copy only if they have the same
+ * number. Otherwise two windows could take a run out of each other's chunk for
+ * ever. */
 static uint64_t border_of(const struct look *l, const struct run *run)
 {
 	const uint64_t first = run->from / l->query->window_bytes;
@@ -352,7 +362,8 @@ static bool is_in(const struct look *l, const struct run *run, enum group group)
 	return 2 * live <= whole;
 }
 
-/* Only seams of the present count: the others end with their moments. */
+/* Only seams between present extents count. Other seams disappear when their
+ * moments end. */
 static bool has_seam(const struct run *left, const struct run *right)
 {
 	const struct query_extent *a = &left->part, *b = &right->part;
@@ -363,7 +374,8 @@ static bool has_seam(const struct run *left, const struct run *right)
 		a->chunk_offset + a->length != b->chunk_offset);
 }
 
-/* Sum up as many runs of the group as fit one command. Returns their end. */
+/* Sums up the group's runs from index `at` on, as many as fit one command.
+ * Returns the index at which the next batch begins. */
 static uint32_t sum_batch(const struct look *l, enum group group, uint32_t at,
 			  struct plan_sum *sum)
 {
@@ -401,14 +413,15 @@ static enum waste_need need_of(const struct look *l, enum group group,
 	const enum waste_need of_seams = plan_seam_need(sum);
 	enum waste_need need = plan_dead_need(sum);
 
-	/* A few wasteful runs are not worth an entry in a sound window. */
+	/* A few wasteful runs are not worth an entry if the whole window has
+	 * little waste. */
 	if (of_all < WASTE_DEAD)
 		need = MIN(need, of_all);
 	if (group == GROUP_BASE)
 		return MAX(need, of_seams);
 	if (group != GROUP_ABOVE)
 		return need;
-	/* Above a base, the window keeps some seams anyway. */
+	/* If the window has a base layer, it keeps some seams anyway. */
 	return of_seams == WASTE_SEAMS && layer_of(&l->runs[0]) == LAYER_BASE
 		       ? WASTE_NONE
 		       : of_seams;
@@ -433,7 +446,8 @@ static void plan_batch(struct look *l, enum group group, uint32_t first,
 	}
 }
 
-/* Plan the group's most urgent batch, or its first with the need `enough`. */
+/* Plans the group's most urgent batch. The search stops once the plan's need is
+ * at least `enough`. */
 static void choose_from(struct look *l, enum group group,
 			enum waste_need enough)
 {

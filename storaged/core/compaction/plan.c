@@ -5,9 +5,10 @@
 
 #include "storaged/core/command_fields.h"
 
-/* WASTE_CRUMBS: one seam for so many bytes. */
+/* WASTE_CRUMBS needs at least one write for this many bytes. */
 #define CRUMBS_BYTES 16384u
-/* WASTE_SEAMS: a smaller window reads as fast in a few pieces. */
+/* WASTE_SEAMS needs more bytes than this. Less data reads as fast in a few
+ * pieces as in one. */
 #define SEAMS_MIN_BYTES 65536u
 #define BEHIND_SHARE	3u
 
@@ -43,7 +44,8 @@ enum waste_need plan_seam_need(const struct plan_sum *sum)
 {
 	/* An overwrite makes two seams, and an append makes one. */
 	const uint32_t writes = sum->dead_bytes ? sum->seams / 2 : sum->seams;
-	/* The end of a file that grows would be rewritten after each append. */
+	/* The end of a growing file is left alone; otherwise each append would
+	 * cause a rewrite. */
 	const bool may_grow = sum->dead_bytes == 0 && sum->ends_early;
 
 	if (sum->seams >= WASTE_CRUMBS_MIN &&

@@ -4,20 +4,24 @@
 
 #include "storaged/core/query.h"
 
-/* A window may have so many dead bytes, or this part of its live ones. */
+/* A window needs no rewrite for its dead bytes if they are fewer than
+ * WASTE_DEAD_MIN_BYTES, or at most 1/WASTE_DEAD_SHARE of its live bytes. */
 #define WASTE_DEAD_MIN_BYTES 512u
 #define WASTE_DEAD_SHARE     8u
-/* Chunk files may have this part while their file is busy. So a rewrite copies
- * at most so many bytes for each dead one. Packs have dead bytes too. */
+/* While a file is busy, its chunk files may have one dead byte for
+ * WASTE_BUSY_SHARE live ones. So a rewrite copies at most that many bytes to
+ * free one. Chunks in packs keep the stricter limit, because a pack has dead
+ * bytes of its own. */
 #define WASTE_BUSY_SHARE 4u
 
-#define WASTE_CRUMBS_MIN 16u /* seams */
+#define WASTE_CRUMBS_MIN 16u /* the fewest seams for WASTE_CRUMBS */
 
-/* A copy up to this size fits into an entry beside any sources. */
+/* The size of the longest encoded list of sources, and the largest copy that
+ * fits into an entry beside that list. */
 #define WASTE_IMAGE_BYTES      (COMMAND_SOURCES_MAX * COMMAND_SOURCE_BYTES)
 #define WASTE_INLINE_MAX_BYTES (COMMAND_INLINE_MAX_BYTES - WASTE_IMAGE_BYTES)
 
-/* Why a window should be rewritten; ascending in urgency. */
+/* Why a window should be rewritten, from the least to the most urgent. */
 enum waste_need {
 	WASTE_NONE,
 	WASTE_SEAMS,  /* a few extents, or a few dead bytes */
@@ -30,38 +34,45 @@ enum waste_need {
 /* A place to look for waste. */
 struct waste_query {
 	struct machine_range range;
-	int64_t after_ns;      /* as for versions_begin() */
+	int64_t after_ns;      /* skips undo records; see versions_begin() */
 	uint32_t window_bytes; /* at most COMMAND_CHUNK_MAX_BYTES */
-	bool is_full;	       /* only WASTE_HOLLOW can be rewritten now */
+	/* disks are full: only WASTE_HOLLOW is allowed */
+	bool is_full;
 };
 
 struct waste_plan {
-	/* The judged range, within one window. The next query begins at
-	 * range.to, with next_after_ns. */
+	/* The range that was examined, within one window. The next query begins
+	 * at range.to, with next_after_ns as its after_ns. */
 	struct machine_range range;
 	int64_t next_after_ns;
 	enum waste_need need;
-	uint64_t seen_bytes; /* live ones in the range, also those that stay */
+	/* Live bytes in the range, including those that are not copied. */
+	uint64_t seen_bytes;
 	bool is_behind;	     /* the dead bytes are well above their limit */
 	bool is_shared;	     /* a change elsewhere can leave waste here */
-	bool is_deferred;    /* later entries still work on the map */
+	/* no rewrite now: later entries still change the map */
+	bool is_deferred;
 
 	enum command_op op;	    /* COMPACT or RELOCATE */
-	struct machine_range reach; /* RELOCATE: its range, */
-	int64_t after_ns;	    /* and command_after_ns() */
-	uint32_t bytes;		    /* of the parts */
-	uint32_t count;		    /* 0: records are only joined */
-	struct query_extent parts[COMMAND_SOURCES_MAX]; /* to be copied */
+	struct machine_range reach; /* the range of a RELOCATE command */
+	int64_t after_ns;	    /* command_after_ns() of a RELOCATE */
+	uint32_t bytes;		    /* total length of the parts */
+	/* Number of parts; 0 if the command only joins extent records. */
+	uint32_t count;
+	/* The ranges to copy. */
+	struct query_extent parts[COMMAND_SOURCES_MAX];
 };
 
-/* Totals of stretches that could be copied together. */
+/* Totals of the ranges that could be copied together. */
 struct plan_sum {
 	uint64_t bytes;
-	uint64_t packed_bytes; /* of those */
-	uint64_t dead_bytes; /* their share of the dead bytes of their chunks */
-	uint32_t seams;	     /* between neighbours */
-	uint32_t breaks;     /* seams at which a read goes elsewhere */
-	bool ends_early;     /* before the end of the window */
+	uint64_t packed_bytes; /* the part of `bytes` that is in packs */
+	/* The ranges' share of the dead bytes of their chunks. */
+	uint64_t dead_bytes;
+	uint32_t seams;	     /* places where two ranges meet without a hole */
+	/* seams at which the data is not contiguous in one chunk */
+	uint32_t breaks;
+	bool ends_early;     /* the data ends before the end of the window */
 };
 
 static inline bool plan_is_partly_dead(uint64_t live, uint64_t whole)
@@ -69,7 +80,8 @@ static inline bool plan_is_partly_dead(uint64_t live, uint64_t whole)
 	return live + live / WASTE_DEAD_SHARE < whole;
 }
 
-/* Count a stretch of a chunk that has live_bytes in use. */
+/* Adds a range to the sum. live_bytes is the number of bytes in use in the
+ * range's whole chunk. */
 void plan_count(struct plan_sum *sum, const struct query_extent *part,
 		uint64_t live_bytes);
 
@@ -77,7 +89,8 @@ enum waste_need plan_dead_need(const struct plan_sum *sum);
 enum waste_need plan_seam_need(const struct plan_sum *sum);
 bool plan_is_behind(const struct plan_sum *sum);
 
-/* The command for a plan, but for its content; it views `image`. */
+/* Builds the command for a plan, without the copied data. command->sources
+ * points into `image`. */
 void plan_command(const struct waste_plan *plan,
 		  uint8_t image[WASTE_IMAGE_BYTES], struct command *command);
 

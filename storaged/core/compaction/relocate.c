@@ -5,7 +5,8 @@
 #include "storaged/core/compaction/versions.h"
 #include "storaged/core/snapshot/undo.h"
 
-/* The last source that begins at or before the extent's bytes; else zero. */
+/* Returns the last source that begins at or before the extent, in the order of
+ * chunk and offset. The result is all zero if there is no such source. */
 static struct command_source source_before(struct bytes sources,
 					   const struct chunkmap_extent *extent)
 {
@@ -32,7 +33,8 @@ static struct command_source source_before(struct bytes sources,
 	return found;
 }
 
-/* False: the copy does not have all bytes of the version. */
+/* Points the version at the copy. Returns false if the copy lacks some of its
+ * bytes. */
 static bool move_version(struct apply *a, struct version *version,
 			 uint64_t copy)
 {

@@ -1,9 +1,10 @@
-/* Walks the extents of a map at all times: the undo records of each key, oldest
- * first, and then its present record. Each of these is a version.
+/* Walks the past and present extents of a file's extent map. For each key (the
+ * end of an extent) it gives the undo records, oldest first, and then the
+ * present record. Each of these records is a "version".
  *
  * A step costs one seek and does not rely on the cursor. So the caller may
- * change the records that the walk has given. kv must not be that of an
- * undo_writer or of the past. A failure of the engine ends the walk.
+ * change the records that the walk has returned. kv must belong neither to an
+ * undo_writer nor to a past moment. A failure of kv ends the walk.
  */
 #ifndef RAFTFS_STORAGED_CORE_COMPACTION_VERSIONS_H
 #define RAFTFS_STORAGED_CORE_COMPACTION_VERSIONS_H
@@ -12,36 +13,46 @@
 
 #define VERSION_PRESENT INT64_MAX
 
-/* The moments with stamps in (after_ns, until_ns] show it. */
+/* An extent as the moments with stamps in (after_ns, until_ns] show it. */
 struct version {
-	struct chunkmap_extent extent; /* chunk 0: none ended there */
-	int64_t after_ns;	       /* -1: the walk began later */
+	/* extent.chunk is 0 if no extent ended at this offset in those
+	 * moments. */
+	struct chunkmap_extent extent;
+	/* -1 if unknown: the walk skipped the previous version */
+	int64_t after_ns;
 	int64_t until_ns;
 };
 
 struct versions {
 	struct kv *kv;
 	uint64_t map;
-	struct version last;	       /* that was given */
-	struct version saved, present; /* the next; end UINT64_MAX: none */
+	struct version last;	       /* the version that was returned last */
+	/* The next undo record and the next present record. extent.end is
+	 * UINT64_MAX if there is no such record. */
+	struct version saved, present;
 };
 
-/* Begin with the extents that end after `offset`. Of those that end at
- * offset + 1, leave out the undo records up to after_ns. */
+/* Begins a walk at the extents that end after `offset`. For the extent that
+ * ends at offset + 1, the undo records with stamps up to after_ns are
+ * skipped. */
 void versions_begin(struct versions *walk, struct kv *kv, uint64_t map,
 		    uint64_t offset, int64_t after_ns);
 
-/* The end of the next version; UINT64_MAX: there is none. */
+/* Returns the end offset of the next version, or UINT64_MAX at the end of the
+ * map. */
 uint64_t versions_next_end(const struct versions *walk);
 
-/* False: no further one ends at or before `to`, which is below UINT64_MAX. */
+/* Gets the next version. Returns false if no further version ends at or before
+ * `to`, which must be below UINT64_MAX. */
 bool versions_next(struct versions *walk, uint64_t to, struct version *version);
 
-/* May these two become one present record, without a change for any moment? */
+/* Returns true if the two versions can be joined into one present record
+ * without a change to any moment. */
 bool versions_may_join(const struct version *left, const struct version *right);
 
-/* Move to the first byte, in this map or a later one, that is in a present
- * extent or is the last one of an earlier version. False: there is none. */
+/* Advances *map and *offset to the next byte that is in a present extent, or
+ * that is the last byte of a past version. Returns false if neither this map
+ * nor a later one has such a byte. */
 bool versions_find(struct kv *kv, uint64_t *map, uint64_t *offset);
 
 #endif

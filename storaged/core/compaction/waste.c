@@ -1,9 +1,11 @@
 /* Finds the waste in a window of a file.
  *
- * The state has no way from a chunk to its extents. So the uses of a chunk are
- * counted near the window, and those elsewhere are taken to be of the same
- * size. If no window has a need, each chunk is about as large as the sum of its
- * extents, or smaller: some of them are at most as large as the mean. */
+ * The state has no index from a chunk to its extents. So the uses of a chunk
+ * are counted near the window, and uses elsewhere are assumed to have the same
+ * mean size. This estimate cannot hide waste from all windows, because some
+ * window has extents that are no larger than the true mean. So if no window
+ * needs a rewrite, no chunk is much larger than the sum of its extents.
+ */
 #include "storaged/core/compaction/waste.h"
 
 #include <stdlib.h>
@@ -20,9 +22,9 @@
 
 /* A chunk that the window names. */
 struct use {
-	uint64_t chunk; /* first: uses are sorted by it */
+	uint64_t chunk; /* must be the first field, for chunk_order() */
 	struct query_chunk record;
-	uint32_t near_count; /* of its extents, in and around the window */
+	uint32_t near_count; /* number of its extents in and near the window */
 	uint64_t near_bytes;
 	bool stays;
 };
@@ -34,7 +36,8 @@ struct look {
 	uint64_t window_end;
 	uint32_t count;
 	uint32_t use_count;
-	struct chunkmap_extent extents[COMMAND_SOURCES_MAX]; /* not clipped */
+	/* These may reach beyond the window. */
+	struct chunkmap_extent extents[COMMAND_SOURCES_MAX];
 	struct use uses[COMMAND_SOURCES_MAX];
 	struct plan_sum sum; /* of the extents that move */
 };
@@ -105,7 +108,8 @@ static void count_between(struct look *l, uint64_t from, uint64_t to)
 	}
 }
 
-/* Other parts of a chunk are most likely where its write has put them. */
+/* Other extents of a chunk are most likely at the file offsets where the chunk
+ * was first written, so the search covers those offsets. */
 static void count_neighbours(struct look *l)
 {
 	uint64_t from = UINT64_MAX, to = 0;
@@ -127,7 +131,7 @@ static void count_neighbours(struct look *l)
 
 /* --- judging --- */
 
-/* The sum of all extents of the chunk, as estimated. */
+/* Estimates the total length of all extents that use the chunk. */
 static uint64_t live_bytes(const struct use *use)
 {
 	return use->near_bytes * use->record.refs / use->near_count;
@@ -142,7 +146,8 @@ static void judge_use(struct use *use)
 	use->stays = shared && !plan_is_partly_dead(live_bytes(use), whole);
 }
 
-/* Before the neighbours are counted: could a change elsewhere leave waste? */
+/* Returns true if a change elsewhere could leave waste in this window. Call it
+ * before the neighbours are counted. */
 static bool depends_on_others(const struct look *l)
 {
 	for (uint32_t i = 0; i < l->use_count; i++) {
@@ -227,7 +232,8 @@ static void collect(struct look *l)
 	}
 }
 
-/* Has any key of the map from first_end to last_end an undo record? */
+/* Returns true if the map has an undo record for an extent that ends in
+ * [first_end, last_end]. */
 static bool has_undo(const struct look *l, uint64_t first_end,
 		     uint64_t last_end)
 {
@@ -238,12 +244,13 @@ static bool has_undo(const struct look *l, uint64_t first_end,
 	       saved.extent.end <= last_end;
 }
 
-/* False: COMMAND_COMPACT could not split or free all of it, because of moments.
- * That is also the result if the engine has failed. */
+/* Plans a COMMAND_COMPACT. Returns false if moments would keep that command
+ * from splitting or freeing some extent, or if kv has failed. */
 static bool judge_present(struct kv *kv, const struct waste_query *query,
 			  struct waste_plan *plan)
 {
-	struct look l; /* large, and used for every file: not cleared */
+	/* not zeroed: it is large, and this runs for every file */
+	struct look l;
 
 	l.kv = kv;
 	l.plan = plan;

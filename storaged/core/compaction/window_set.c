@@ -5,7 +5,7 @@
 
 #include "common/check.h"
 
-/* The first span that ends after the window. */
+/* Returns the index of the first span that ends after the window `at`. */
 static uint32_t index_of(const struct window_set *set, struct window_id at)
 {
 	uint32_t low = 0, high = set->count;
@@ -21,14 +21,16 @@ static uint32_t index_of(const struct window_set *set, struct window_id at)
 	return low;
 }
 
-/* An estimate of the windows between two spans: most maps have one. */
+/* Estimates the number of windows between two spans. Most maps have only one
+ * window. */
 static uint64_t gap(struct window_id from, struct window_id to)
 {
 	return from.map == to.map ? to.number - from.number
 				  : to.map - from.map + to.number;
 }
 
-/* A quarter of the spans goes at once, so this is rare. */
+/* If the set is full, joins the closest spans. A quarter of the spans goes at
+ * once, so this work is rare. */
 static void make_room(struct window_set *set)
 {
 	if (set->count < WINDOW_SET_SPANS_MAX)

@@ -1,6 +1,7 @@
-/* A set of windows of all maps, as sorted spans in fixed memory. A set that is
- * full joins the spans that are closest. So it may gain windows that were not
- * added, but it never loses one. A zeroed set is empty. */
+/* A set of compaction windows (waste.h) of any extent maps, stored as sorted
+ * spans in fixed memory. A set that is full joins the spans that are closest.
+ * So it may gain windows that were not added, but it never loses one. A zeroed
+ * set is empty. */
 #ifndef RAFTFS_STORAGED_CORE_COMPACTION_WINDOW_SET_H
 #define RAFTFS_STORAGED_CORE_COMPACTION_WINDOW_SET_H
 
@@ -13,13 +14,14 @@
 
 struct window_id {
 	uint64_t map;
-	uint64_t number; /* its offset, divided by the size of a window */
+	/* the window's file offset, divided by the window size */
+	uint64_t number;
 };
 
 #define WINDOW_ID_END ((struct window_id){UINT64_MAX, 0})
 
 struct window_span {
-	struct window_id from, to; /* without `to`; may cross maps */
+	struct window_id from, to; /* `to` is excluded; may cross maps */
 };
 
 struct window_set {
@@ -36,11 +38,13 @@ static inline bool window_id_is_before(struct window_id a, struct window_id b)
 void window_set_add(struct window_set *set, struct window_span span);
 void window_set_remove(struct window_set *set, struct window_span span);
 
-/* Move *at to the first member at or after it. False: there is none. */
+/* Advances *at to the first window of the set at or after it. Returns false if
+ * there is no such window. */
 bool window_set_find(const struct window_set *set, struct window_id *at);
 
 void window_set_write(const struct window_set *set, struct writer *w);
-/* Add what was written. False: the input is malformed. */
+/* Adds the spans that window_set_write() has encoded. Returns false if the
+ * input is malformed. */
 bool window_set_read(struct window_set *set, struct reader *r);
 
 #endif

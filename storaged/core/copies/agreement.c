@@ -20,7 +20,8 @@ void agreement_core_add(struct digests *digests, const struct digest *digest)
 	digests->list[digests->count++] = *digest;
 }
 
-/* NULL: that node has no digest of the same entry. */
+/* Returns the digest of the same entry as `like`, or NULL if the list has
+ * none. */
 static const struct digest *find(const struct digests *digests,
 				 const struct digest *like)
 {
@@ -34,7 +35,8 @@ static const struct digest *find(const struct digests *digests,
 	return NULL;
 }
 
-/* The nodes whose digest of that entry is equal to this one, or is not. */
+/* Returns the set of nodes whose digest of the same entry equals `digest`, or
+ * differs from it if `equal` is false. */
 static uint32_t nodes_with(const struct agreement_nodes *nodes,
 			   const struct digest *digest, bool equal)
 {
@@ -49,7 +51,8 @@ static uint32_t nodes_with(const struct agreement_nodes *nodes,
 	return set;
 }
 
-/* The nodes that have one digest of that entry and are a majority; 0: none. */
+/* Returns a majority of nodes that agree on the digest of own's entry, or 0 if
+ * no majority agrees. */
 static uint32_t find_majority(const struct agreement_nodes *nodes,
 			      const struct digest *own)
 {

@@ -1,8 +1,10 @@
-/* Decides from digests whether this node's state is that of a majority (E6).
+/* Decides from digests whether this node has the same state as a majority. A
+ * node that differs from a majority stops serving and rebuilds its state (E6).
  *
  * Each node keeps the digests of its latest states. Two digests are compared
- * only if they are of the same entry: index, term and stamp. States of two
- * histories differ for another reason, which rule E7 handles.
+ * only if they are of the same entry: index, term and stamp. Nodes whose logs
+ * contradict each other also have different states, but raftd handles that case
+ * (E7).
  *
  * The newest entry for which a majority has one digest decides. A difference
  * that later entries have overwritten is therefore no fault.
@@ -15,7 +17,7 @@
 
 #define AGREEMENT_DIGESTS_MAX 32u
 
-/* Of the state that has applied exactly the entries up to this one. */
+/* The checksum of the state after exactly the entries up to `index`. */
 struct digest {
 	uint64_t index;
 	uint64_t term;
@@ -23,7 +25,7 @@ struct digest {
 	uint64_t sum;
 };
 
-/* Of one node, by rising index. */
+/* The digests of one node, sorted by index. */
 struct digests {
 	uint32_t count;
 	struct digest list[AGREEMENT_DIGESTS_MAX];
@@ -33,13 +35,16 @@ struct digests {
  * oldest one if the list is full. The empty state (index 0) is not kept. */
 void agreement_core_add(struct digests *digests, const struct digest *digest);
 
-/* The members. A set has one bit for each place in `digests`. */
+/* The members. A set of nodes is a bit mask, in which bit i stands for
+ * digests[i]. */
 struct agreement_nodes {
-	const struct digests *digests; /* empty for a node that gave none */
+	/* One list for each node; empty if the node has sent no digest. */
+	const struct digests *digests;
 	uint32_t count;
-	uint32_t self;	       /* its place */
-	uint64_t agreed_index; /* of earlier verdicts; only later entries count
-				*/
+	uint32_t self;	       /* this node's index in `digests` */
+	/* The result of earlier verdicts. Only entries after it are
+	 * compared. */
+	uint64_t agreed_index;
 	bool (*is_majority)(const void *ctx, uint32_t set);
 	const void *ctx;
 };
@@ -47,10 +52,11 @@ struct agreement_nodes {
 struct agreement_verdict {
 	/* The newest entry at which a majority had this node's digest. */
 	uint64_t agreed_index;
-	/* The newest entry after that at which some node differs; 0: none. */
+	/* The newest entry after agreed_index at which some node differs from
+	 * this one; 0 if there is no such entry. */
 	uint64_t differing_index;
-	uint32_t differing; /* the set of those nodes */
-	bool is_outvoted;   /* they are a majority, and have one digest */
+	uint32_t differing; /* bit mask of the nodes that differ */
+	bool is_outvoted;   /* those nodes are a majority, with equal digests */
 };
 
 struct agreement_verdict

@@ -1,4 +1,4 @@
-/* Lists the plausible versions of each block, and counts through them. */
+/* Lists the plausible versions of each block, and tries their combinations. */
 #include "storaged/core/copies/assemble.h"
 
 #include <stdlib.h>
@@ -28,7 +28,7 @@ static void add_version(struct block *block, const uint8_t *version)
 	block->versions[block->version_count++] = version;
 }
 
-/* False: no copy has this block. */
+/* Returns false if no copy has a usable version of this block. */
 static bool find_versions(const struct assemble *job, uint32_t number,
 			  struct block *block)
 {
@@ -49,7 +49,7 @@ static bool find_versions(const struct assemble *job, uint32_t number,
 	return block->version_count > 0;
 }
 
-/* False: all combinations were chosen. */
+/* Advances to the next combination. Returns false after the last one. */
 static bool choose_next(struct block *blocks, uint32_t count)
 {
 	for (uint32_t i = 0; i < count; i++) {

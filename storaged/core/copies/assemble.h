@@ -1,4 +1,5 @@
-/* Puts a chunk together from copies of which none is whole (STORAGE.md E2).
+/* Rebuilds a chunk from the sound blocks of several damaged copies (STORAGE.md
+ * E2).
  *
  * Each block is taken from a copy in which it has the right checksum. Without
  * checksums the versions of a block are tried in turn, the most frequent one
@@ -18,15 +19,17 @@
 struct assemble {
 	uint64_t chunk;
 	uint32_t bytes;
-	const uint32_t *block_sums; /* common/blocksum.h; NULL: not known */
-	struct bytes copies[ASSEMBLE_COPIES_MAX]; /* any of them may be short */
+	/* A checksum for each block (common/blocksum.h); NULL if unknown. */
+	const uint32_t *block_sums;
+	/* A copy may be shorter than the chunk. */
+	struct bytes copies[ASSEMBLE_COPIES_MAX];
 	uint32_t copy_count;
 	bool (*has_right_hash)(void *ctx, const uint8_t *data, uint32_t bytes);
 	void *ctx;
 };
 
-/* Fills data, which has room for the chunk. False: no combination that was
- * tried has the right hash, or there is no memory. */
+/* Writes the chunk to data, which must have room for it. Returns false if no
+ * combination that was tried has the right hash, or if memory is short. */
 bool assemble_chunk(const struct assemble *job, uint8_t *data);
 
 #endif

@@ -1,4 +1,4 @@
-/* The order of a chain, its pace, and the verdict on a hop. */
+/* The order of a peer chain, its pace, and the test for a slow hop. */
 #include "storaged/core/copies/chain.h"
 
 #include <sys/param.h>
@@ -9,10 +9,13 @@
 #define DIRECT_MAX_BYTES (256 * KIB)
 #define PROBE_NS	 (2 * NS_PER_SEC)
 #define PROBE_MAX_NS	 (128 * NS_PER_SEC)
-#define PROBE_GAP_CHUNKS 16u /* on a thin link, they take longer */
+/* The fewest chunks between probes. On a slow link they take longer than
+ * PROBE_NS. */
+#define PROBE_GAP_CHUNKS 16u
 #define PACE_LIFE_NS	 (2 * PROBE_NS)
 #define RIVALS_NS	 (2 * NS_PER_SEC)
-/* The time of less data is mostly latency, or the burst of a shaper. */
+/* Smaller transfers are not measured: their time shows mostly latency, or the
+ * burst of a traffic shaper. */
 #define SAMPLE_MIN_BYTES (512 * KIB)
 /* Each hop delays a chunk by one slice, and each slice costs processor time. */
 #define SLICE_MS	8
@@ -20,11 +23,14 @@
 #define ASIDE_MIN_NS	NS_PER_SEC
 #define ASIDE_MAX_NS	(32 * NS_PER_SEC)
 #define PROVEN_CHUNKS	3u
-/* Narrow misses outlast a probe, which may take most of a shared link. Wide
- * ones outlast TCP's shortest retransmission timeout. */
+/* A hop is slow after MISSES_MAX missed goals. That takes longer than a probe,
+ * which may use most of a shared link. A wide miss counts WIDE_FACTOR times; a
+ * series of those still takes longer than TCP's shortest retransmission
+ * timeout. */
 #define MISSES_MAX  12u
 #define WIDE_FACTOR 3u
-/* A sound hop has half of the pace while it shares its link with another. */
+/* Below half, because a healthy hop has only half of the pace while it shares
+ * its link with another hop. */
 #define SLOW_PERCENT	    40
 #define FLOOR_BYTES_PER_SEC (384 * KIB)
 
@@ -116,7 +122,8 @@ uint64_t chain_slice_bytes(const struct chain *chain)
 	return MAX(bytes - bytes % SLICE_MIN_BYTES, SLICE_MIN_BYTES);
 }
 
-/* The time doubles for a peer that fails again within a few chunks. */
+/* A peer that fails again within a few chunks is set aside for twice as
+ * long. */
 void chain_set_aside(struct chain_peer *peer, int64_t now_ns)
 {
 	peer->credit_count = 0;
@@ -146,9 +153,9 @@ bool chain_is_aside(const struct chain_peer *peer, int64_t now_ns)
 	return now_ns < peer->aside_until_ns;
 }
 
-/* Between two looks, a hop must deliver its backlog or its share of the pace.
- * The verdict counts looks, not time, because this node may have been paused.
- */
+/* Between two checks, a hop must deliver all outstanding bytes, or SLOW_PERCENT
+ * of the pace. Misses are counted in checks, not in time, because this node may
+ * have been paused. */
 bool chain_hop_is_slow(struct chain_hop *hop)
 {
 	const uint64_t rate = MAX(hop->pace_bytes_per_sec / 100 * SLOW_PERCENT,

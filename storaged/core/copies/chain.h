@@ -2,17 +2,18 @@
  * (STORAGE.md F43, F44). Pure: the caller passes the time of one monotonic
  * clock.
  *
- * A chain follows the ring of node ids. Each node then sends to one peer and
- * receives from one, however many nodes upload. An uploader without rivals puts
- * the leader last instead, because that node's link also sends the log.
+ * In a peer chain, each node passes the chunk on to the next. The peer chain
+ * follows the ring of node ids. Each node then sends to one peer and receives
+ * from one, however many nodes upload. If no other node uploads, the uploader
+ * puts the leader last instead, because that node's link also sends the log.
  *
  * The uploader measures the pace: the best recent rate of a first hop. A hop
  * that stays far below the pace is slow. Its receiver is set aside for a while,
  * and gets its copies directly.
  *
  * A slow first peer looks like a slow link of the uploader. So now and then one
- * chunk, the probe, begins at the second peer. It disturbs the chain, so probes
- * become rare until the pace drops.
+ * chunk, the probe, begins at the second peer. A probe disturbs the peer chain,
+ * so probes become rare until the pace drops.
  */
 #ifndef RAFTFS_STORAGED_CORE_COPIES_CHAIN_H
 #define RAFTFS_STORAGED_CORE_COPIES_CHAIN_H
@@ -27,65 +28,78 @@ struct chain_route {
 	uint32_t count;
 };
 
-/* Of the uploader. All three structs begin as zeros. */
+/* The uploader's state. This struct and the next two are initially all zero. */
 struct chain {
-	uint64_t pace_bytes_per_sec; /* 0: not known */
-	int64_t pace_until_ns;	     /* then a lower rate replaces it */
-	int64_t probe_ns;	     /* when the next one is due */
-	int64_t pause_ns;	     /* before that */
-	uint32_t probe_gap;	     /* chunks until then, at least */
+	uint64_t pace_bytes_per_sec; /* 0 if not measured yet */
+	/* after this time a lower rate replaces the pace */
+	int64_t pace_until_ns;
+	/* the time at which the next probe is due */
+	int64_t probe_ns;
+	int64_t pause_ns;	     /* the present interval between probes */
+	/* the fewest chunks before the next probe */
+	uint32_t probe_gap;
 	int64_t rivals_until_ns;
 };
 
-/* The uploader's opinion of a peer. */
+/* What the uploader has learned about one peer. */
 struct chain_peer {
 	int64_t aside_until_ns;
 	int64_t aside_ns;
-	uint64_t credit_count; /* since then */
+	/* Chunks that the peer got through a peer chain since it was last set
+	 * aside. */
+	uint64_t credit_count;
 };
 
-/* The sender's end of a hop. Positions count bytes. */
+/* The sender's state of one hop. All positions are counts of bytes. */
 struct chain_hop {
 	uint64_t sent, received; /* the caller advances both */
 	uint64_t pace_bytes_per_sec;
-	uint64_t start, goal; /* `received` at the last look, and at the next */
-	uint32_t miss_count;  /* in a row; a wide miss counts several times */
+	/* The value of `received` at the last check, and the value that it
+	 * should have at the next check. */
+	uint64_t start, goal;
+	/* Consecutive checks that missed the goal. A wide miss counts several
+	 * times. */
+	uint32_t miss_count;
 };
 
-/* False: a node of `part` is not in the route, which stays as it is. */
+/* Removes the nodes of `part` from the route. Returns false, and changes
+ * nothing, if one of them is not in the route. */
 bool chain_route_remove(struct chain_route *route,
 			const struct chain_route *part);
 
-/* Is a chain better for an upload, while others of direct_bytes go directly? */
+/* Returns true if an upload of `bytes` should use a peer chain. direct_bytes is
+ * the size of the other uploads that are being sent directly. */
 bool chain_is_worthwhile(uint64_t bytes, uint64_t direct_bytes);
 
-/* A chunk of another uploader arrives while own ones are under way. */
+/* Call this when a chunk of another uploader arrives while this node is
+ * uploading too. */
 void chain_note_rival(struct chain *chain, uint64_t bytes, int64_t now_ns);
 
 /* Sorts the peers of `self` along the ring. */
 void chain_sort(uint32_t self, struct chain_route *route);
 
-/* Sorts two or more peers of `self` into the order for the next chunk. leader:
- * 0 if it is not known. */
+/* Sorts two or more peers of `self` into the order for the next chunk. `leader`
+ * is the leader's node id, or 0 if unknown. */
 void chain_order(struct chain *chain, uint32_t self, uint32_t leader,
 		 struct chain_route *route, int64_t now_ns);
 
-/* A first hop has carried so much between the start of a chunk and its arrival.
- */
+/* Updates the pace: a first hop has carried `bytes` in the took_ns between the
+ * start of a chunk and its arrival. */
 void chain_measure(struct chain *chain, uint64_t bytes, int64_t took_ns,
 		   int64_t now_ns);
 
-/* A node passes a chunk on in slices of this size. */
+/* Returns the size of the slices in which a node passes a chunk on. */
 uint64_t chain_slice_bytes(const struct chain *chain);
 
 void chain_set_aside(struct chain_peer *peer, int64_t now_ns);
-/* A chunk has reached the peer along a chain. */
+/* Notes that a chunk has reached the peer through a peer chain. */
 void chain_credit(struct chain_peer *peer);
-/* Several have, since it was last set aside. */
+/* Returns true if several chunks have reached the peer through a peer chain
+ * since it was last set aside. */
 bool chain_is_proven(const struct chain_peer *peer);
 bool chain_is_aside(const struct chain_peer *peer, int64_t now_ns);
 
-/* Call it every CHAIN_LOOK_MS while the hop is in use. */
+/* Call chain_hop_is_slow() every CHAIN_LOOK_MS while the hop is in use. */
 #define CHAIN_LOOK_MS 100
 bool chain_hop_is_slow(struct chain_hop *hop);
 

@@ -18,7 +18,7 @@ static bool lists(struct copy_count_list list, uint64_t chunk)
 	return low < list.count && list.ids[low] == chunk;
 }
 
-/* Of the first `count` nodes. */
+/* Returns true if one of the first `count` nodes lists the chunk as bad. */
 static bool any_lists(const struct copy_count *copy_count, uint32_t count,
 		      uint64_t chunk)
 {
@@ -162,8 +162,9 @@ static uint32_t copies_elsewhere(const struct copy_count *copy_count,
 	return copies;
 }
 
-/* A damaged copy counts too: its sound blocks may be the last ones. Only a
- * chunk that could not be assembled with the node's help is lost already. */
+/* Returns true if the leaving node may help to repair the chunk. A damaged copy
+ * counts too, because its sound blocks may be the last ones. The node cannot
+ * help only if it answers and the chunk is lost all the same. */
 static bool may_supply(const struct copy_count *copy_count, uint32_t leaving,
 		       uint64_t chunk)
 {
@@ -186,7 +187,9 @@ bool copy_count_is_last_copy(const struct copy_count *copy_count,
 	       copy_count->needs_nodes(copy_count->ctx, chunk);
 }
 
-/* No other voter is known to have what the store should have (N8). */
+/* Returns true if the leaving node is a keep-all node, and no other voter is
+ * known to have all chunks. Such a node may leave only while the object store
+ * is intact (N8). */
 static bool is_last_keeper(const struct copy_count *copy_count,
 			   uint32_t leaving)
 {
@@ -250,12 +253,14 @@ copy_count_judge_removal(const struct copy_count *copy_count, uint32_t leaving)
 	}
 	j.removal.needed_copies =
 		answers && !is_unlinked ? voter_count / 2 + 1 : 1;
-	/* E4d: its removal lowers no count, whatever the others have. */
+	/* An empty node without a link may always leave, because its removal
+	 * lowers no count of copies (E4d). */
 	if (answers && is_unlinked && is_empty) {
 		j.removal.verdict = COPY_COUNT_MAY_LEAVE;
 		return j.removal;
 	}
-	/* The data nodes may be fewer, and stay as many as they were. */
+	/* There may be fewer data nodes than a majority. Removing a witness or
+	 * learner does not lower their number, so they are enough. */
 	if (!is_a_copy && data_count > 0 &&
 	    data_count < j.removal.needed_copies)
 		j.removal.needed_copies = data_count;

@@ -25,52 +25,61 @@ struct copy_count_list {
 struct copy_count_node {
 	uint32_t id;
 	bool is_voter;
-	bool is_witness; /* it confirms no copy, whatever it has (N4) */
-	bool keeps_all;	 /* also the chunks that the object store has */
+	/* A witness never counts as a copy, whatever it holds (N4). */
+	bool is_witness;
+	bool keeps_all;	 /* it also keeps chunks that are in the object store */
 	bool answers;
 	bool is_unlinked; /* the leader has no link to it, so it cannot catch up
 			   */
 	bool is_empty;	  /* it has just reported no state and no chunk */
-	bool is_working;  /* it is still reading or repairing */
+	bool is_working;  /* it is still reading or repairing its chunks */
 	bool is_complete; /* it has a sound copy of each chunk not in `bad` */
 	bool is_behind;	  /* it does not know all chunks yet */
-	struct id_spans awaited; /* they may still be on their way to it */
+	/* Chunks that may still be on their way to the node. */
+	struct id_spans awaited;
 	struct copy_count_list bad;
-	struct copy_count_list lost; /* of those: no member could supply them */
+	/* The chunks of `bad` that no member could supply. */
+	struct copy_count_list lost;
 };
 
 struct copy_count {
 	struct copy_count_node nodes[COPY_COUNT_NODES_MAX];
 	uint32_t count;
-	bool doubts_store; /* there is one, and it is out of reach or lost */
-	/* False for a chunk that is free, or that the object store has. */
+	/* The cluster has an object store, which is unreachable or lost. */
+	bool doubts_store;
+	/* Returns false for a chunk that is freed, or that the object store
+	 * has. */
 	bool (*needs_nodes)(void *ctx, uint64_t chunk);
 	void *ctx;
 };
 
-/* The copies that each chunk should have: one on each data node. */
+/* Returns the number of copies that each chunk should have: one on each data
+ * node. */
 uint32_t copy_count_full(const struct copy_count *copy_count);
 
-/* False: all data nodes confirm a copy of each chunk. */
+/* Returns false only if every data node confirms a copy of every chunk. */
 bool copy_count_has_doubts(const struct copy_count *copy_count);
 
-/* A node that is silent, behind or incomplete confirms no copy. */
+/* Returns true if the node is known to have a sound copy. A node that is
+ * silent, behind or incomplete confirms no copy. */
 bool copy_count_confirms(const struct copy_count_node *node, uint64_t chunk);
 
-/* The confirmed copies. Silence is no evidence of a loss either, so the result
- * is at least 1 while some node may have the chunk. */
+/* Returns the number of confirmed copies. A silent node does not prove a loss,
+ * so the result is at least 1 while some node may have the chunk. */
 uint32_t copy_count_of(const struct copy_count *copy_count, uint64_t chunk);
 
-/* chunks[n] becomes the number of listed chunks with n copies. */
+/* Sets chunks[n] to the number of chunks that are in some bad-chunk list and
+ * have n copies. */
 void copy_count_sum(const struct copy_count *copy_count,
 		    uint64_t chunks[COPY_COUNT_NODES_MAX + 1]);
 
-/* A listed chunk that is not lost, but only a silent node may have it. */
+/* Returns true if the chunk is in some bad-chunk list and is not lost, but only
+ * a silent node may have it. */
 bool copy_count_is_unreachable(const struct copy_count *copy_count,
 			       uint64_t chunk);
 bool copy_count_has_unreachable(const struct copy_count *copy_count);
 
-/* Values are sent to the command. */
+/* These numbers are sent to the raftfs command, so they must not change. */
 enum copy_count_verdict {
 	COPY_COUNT_WAIT = 0,
 	COPY_COUNT_MAY_LEAVE = 1,
@@ -79,20 +88,26 @@ enum copy_count_verdict {
 
 struct copy_count_removal {
 	enum copy_count_verdict verdict;
-	/* On the other voters: a majority, or 1 if the node does not answer or
-	 * is unlinked. Only the data nodes among them count. */
+	/* Copies that each chunk needs on the other voters: a majority of them,
+	 * or 1 if the leaving node is silent or unlinked. Only data nodes count
+	 * as copies. */
 	uint32_t needed_copies;
-	uint32_t answer_count;	 /* of those data nodes: they answer */
-	uint32_t complete_count; /* of those: with a complete bad-chunk list */
-	uint64_t short_count;	 /* listed chunks with fewer copies there */
-	uint64_t last_count;	 /* of those: with none */
-	bool needs_store; /* the node may have the last copy of stored data */
+	uint32_t answer_count;	 /* other voting data nodes that answer */
+	/* Those of them that have a complete bad-chunk list. */
+	uint32_t complete_count;
+	/* chunks with fewer than needed_copies on them */
+	uint64_t short_count;
+	uint64_t last_count;	 /* chunks with no copy on them */
+	/* The leaving node may have the last copy of data that should be in the
+	 * object store. */
+	bool needs_store;
 };
 
 struct copy_count_removal
 copy_count_judge_removal(const struct copy_count *copy_count, uint32_t leaving);
 
-/* The node may have a sound copy, and no other voter is known to have one. */
+/* Returns true if the leaving node may have a sound copy of the chunk, and no
+ * other voter is known to have one. */
 bool copy_count_is_last_copy(const struct copy_count *copy_count,
 			     uint32_t leaving, uint64_t chunk);
 

@@ -1,4 +1,5 @@
-/* Looks for the three reasons to close a group. */
+/* A group closes when it is full, when a program waits for it, or after a time
+ * limit. */
 #include "storaged/core/copies/grouping.h"
 
 #include <stddef.h>
@@ -23,7 +24,8 @@ static bool is_ready(const struct grouped_write *writes,
 	return true;
 }
 
-/* A program gains nothing before the last write that it waits for. */
+/* Returns true for the last awaited write of its file. Closing the group before
+ * that write would not end the program's wait. */
 static bool ends_wait(const struct grouped_write *write)
 {
 	if (!write->is_awaited)

@@ -12,13 +12,15 @@
 
 #include "common/units.h"
 
-/* The longest pause, and the longest wait of a write. The second leaves time
- * for a commit within the 5 s of a mount with -o fast. */
+/* A group closes when no write was staged for GROUPING_WAIT_NS, or when its
+ * oldest write has waited for GROUPING_WAIT_MAX_NS. The second limit leaves
+ * time for a commit within the 5 s of a mount with -o fast. */
 #define GROUPING_WAIT_NS     (500 * NS_PER_MS)
 #define GROUPING_WAIT_MAX_NS (4800 * NS_PER_MS)
 
 #define GROUPING_PIECES_MAX 64u
-/* So many writes of a client keep the links busy while its group commits. */
+/* This many of a client's writes in flight stay out of a full group. They keep
+ * the links busy while the group commits. */
 #define GROUPING_AHEAD 8u
 
 struct grouped_write {
@@ -26,14 +28,15 @@ struct grouped_write {
 	const void *client;
 	uint64_t ino;
 	bool is_awaited;
-	int64_t staged_ns;    /* on a majority; 0: not yet */
-	uint32_t piece_count; /* once it is staged */
-	uint32_t width; /* its client has at most so many writes in flight */
-	bool is_chosen; /* the result */
+	int64_t staged_ns;    /* when a majority had staged it; 0 before that */
+	uint32_t piece_count; /* valid once the write is staged */
+	uint32_t width; /* the most writes that its client keeps in flight */
+	bool is_chosen; /* set by grouping_choose() */
 };
 
-/* writes: a list in the order of arrival. False: no group is due. The chosen
- * writes have at most GROUPING_PIECES_MAX pieces. */
+/* Chooses the next group from `writes`, a list in order of arrival, and sets
+ * is_chosen in each write. Returns false if no group is due. The chosen writes
+ * have at most GROUPING_PIECES_MAX pieces. */
 bool grouping_choose(struct grouped_write *writes, int64_t now_ns);
 
 #endif

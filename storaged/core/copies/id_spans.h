@@ -1,4 +1,4 @@
-/* A set of chunk ids of a fixed size in memory, as ascending spans.
+/* A set of chunk ids, stored as ascending spans in a fixed amount of memory.
  *
  * When the spans run out, the two closest ones are joined. So the set may gain
  * ids that nobody added, but it never loses one. Pure.
@@ -12,13 +12,14 @@
 #include "common/bytes.h"
 
 #define ID_SPANS_MAX	   24u
-#define ID_SPANS_MAX_BYTES (4 + 16 * ID_SPANS_MAX) /* encoded */
+/* The largest size of an encoded set. */
+#define ID_SPANS_MAX_BYTES (4 + 16 * ID_SPANS_MAX)
 
 struct id_span {
 	uint64_t first, last;
 };
 
-/* All zero: it is empty. */
+/* A zeroed struct is the empty set. */
 struct id_spans {
 	uint32_t count;
 	struct id_span list[ID_SPANS_MAX + 1];
@@ -33,8 +34,9 @@ void id_spans_drop_below(struct id_spans *spans, uint64_t id);
 
 bool id_spans_has(const struct id_spans *spans, uint64_t id);
 
-/* u32 count, and u64 first and last of each span; little-endian. Decoding adds
- * to the set. It adds all ids if the image is not valid. */
+/* The encoding is a u32 count, then u64 first and u64 last of each span,
+ * little-endian. id_spans_decode() adds to the set; if the input is invalid, it
+ * adds all ids. */
 void id_spans_encode(const struct id_spans *spans, struct writer *w);
 void id_spans_decode(struct id_spans *spans, struct reader *r);
 

@@ -1,9 +1,10 @@
-/* A token bucket, whose level is measured in the time to pay it off. */
+/* A token bucket. Its debt is measured as the time that the rate needs to pay
+ * it off. */
 #include "storaged/core/copies/log_budget.h"
 
 #include <sys/param.h>
 
-#define COMMAND_BYTES 160u /* of an entry without data, about */
+#define COMMAND_BYTES 160u /* approximate size of an entry without data */
 
 #define AMPLE_NS (250 * NS_PER_MS)
 #define BURST_NS (750 * NS_PER_MS) /* commands wait beyond this debt */
@@ -12,9 +13,9 @@
 #define SCARCE_FOR_NS	     (3600 * NS_PER_SEC)
 #define SCARCE_BYTES_PER_SEC (8 * MIB)
 
-/* The limit for data at AMPLE_NS. It halves with each further step, down to
- * about the size at which a chunk costs the data nodes as much time as the
- * data costs a thin link. */
+/* The limit for inline data when the debt reaches AMPLE_NS. It halves with each
+ * further INLINE_STEP_NS of debt. At the lowest limit, a chunk costs the data
+ * nodes about as much time as the inline data costs a slow link. */
 #define INLINE_FIRST_BYTES (16 * KIB)
 #define INLINE_STEP_NS	   (100 * NS_PER_MS)
 #define INLINE_STEPS	   4
@@ -32,7 +33,8 @@ static int64_t debt_ns(const struct log_budget *budget)
 			 budget->bytes_per_sec);
 }
 
-/* A debt that no writer has waited for must not delay later ones. */
+/* Returns the cap on the debt. While writers are not slowed, the debt stays too
+ * small to delay later commands. */
 static int64_t debt_max_ns(const struct log_budget *budget)
 {
 	return BURST_NS + (budget->slows_writers ? LOG_BUDGET_DELAY_MAX_NS : 0);

@@ -1,29 +1,36 @@
-/* A write's time beyond one commit counts as its transfer. */
+/* The transfer time of a write is estimated as its duration minus that of one
+ * commit. */
 #include "storaged/core/copies/log_limit.h"
 
 #include <sys/param.h>
 
 #include "common/units.h"
 
-#define FIRST_BYTES (256 * KIB) /* as the first batch of a delegation */
-/* Chunks cost a file and two more messages, however fast the disk syncs. */
+/* The initial limit; the first batch of a delegation has the same size. */
+#define FIRST_BYTES (256 * KIB)
+/* A transfer may always take this long. Chunks cost a file and two more
+ * messages, however fast the disk syncs. */
 #define TRANSFER_MIN_NS (2 * NS_PER_MS)
 #define TRANSFER_MAX_NS (100 * NS_PER_MS)
 /* A longer commit was probably an outage, and must not hide a thin link. */
 #define COMMIT_MAX_NS (250 * NS_PER_MS)
-/* The log's data crosses a link to the leader, and then the leader's twice. */
+/* Data in the log crosses links three times: once to the leader, and twice out
+ * of the leader. */
 #define CROSSINGS     3u
-#define GROWTH_MAX    4u /* a short transfer may be the burst of a shaper */
+/* The limit rises to at most this multiple of a measured write, because a short
+ * transfer may be the burst of a traffic shaper. */
+#define GROWTH_MAX    4u
 #define FLYING_LIMITS 2u
 #define PROBE_SHARE   64u
-#define LATE_WEIGHT   4u /* so many entries in time excuse a late one */
+#define LATE_WEIGHT   4u /* this many timely entries cancel a late one */
 
 struct log_limit log_limit_initial(void)
 {
 	return (struct log_limit){.bytes = FIRST_BYTES};
 }
 
-/* At this size, the log takes as long as chunks with their second sync. */
+/* Returns the break-even size, at which a write through the log takes as long
+ * as one through chunks with their second sync. */
 static uint64_t even_bytes(const struct log_limit *limit, uint64_t bytes,
 			   int64_t took_ns)
 {
@@ -51,7 +58,7 @@ bool log_limit_take(struct log_limit *limit, uint64_t bytes)
 	return true;
 }
 
-/* One late entry may have met a checkpoint. */
+/* A single late entry proves little: a checkpoint may have delayed it. */
 static bool is_often_late(const struct log_limit *limit)
 {
 	return limit->lateness > LATE_WEIGHT;
@@ -78,8 +85,8 @@ void log_limit_note_commit(struct log_limit *limit, int64_t took_ns)
 	limit->commit_ns = MIN(took_ns, COMMIT_MAX_NS);
 }
 
-/* The disk may be the reason for a slow upload. So the log gets the benefit of
- * the doubt, and the limit creeps up unless the link may be thin. */
+/* A slow upload may be due to the disk and not to the link. So the limit also
+ * rises in small steps, unless the time suggests a slow link. */
 void log_limit_note_upload(struct log_limit *limit, uint64_t bytes,
 			   int64_t took_ns)
 {

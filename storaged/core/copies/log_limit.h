@@ -13,20 +13,23 @@
 struct log_limit {
 	uint64_t bytes;
 	uint64_t flying_bytes;
-	int64_t commit_ns; /* of the latest short entry */
-	uint32_t lateness; /* rises with late entries, and falls with others */
+	int64_t commit_ns; /* duration of the latest commit of a short entry */
+	/* Rises with each late entry, and falls with each entry in time. */
+	uint32_t lateness;
 };
 
 struct log_limit log_limit_initial(void);
 
-/* True: the data goes into the log, and log_limit_end() must follow. */
+/* Returns true if a write of this size should go into the log. The caller must
+ * then call log_limit_end(). */
 bool log_limit_take(struct log_limit *limit, uint64_t bytes);
 void log_limit_end(struct log_limit *limit, uint64_t bytes, int64_t took_ns);
 
-/* A short entry was committed. */
+/* Reports how long the commit of a short entry took. */
 void log_limit_note_commit(struct log_limit *limit, int64_t took_ns);
 
-/* A synced write was stored as chunks; took_ns excludes its commit. */
+/* Reports a synced write that was stored as chunks. took_ns excludes its
+ * commit. */
 void log_limit_note_upload(struct log_limit *limit, uint64_t bytes,
 			   int64_t took_ns);
 
