@@ -57,7 +57,7 @@ enum conflicts_look {
 	 * lookup uses ino and name, and includes the attributes of the inode
 	 * that it finds. */
 	CONFLICTS_LOOKUP,
-	CONFLICTS_GETATTR, /* ino */
+	CONFLICTS_GETATTR,   /* ino */
 	CONFLICTS_READLINK,  /* ino */
 	CONFLICTS_READDIR,   /* ino; if with_attr, also cookie and count */
 	CONFLICTS_READ,	     /* ino, offset, length */

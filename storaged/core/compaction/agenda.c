@@ -77,7 +77,7 @@ struct agenda {
 	/* The part of the current window that is not examined yet; may be
 	 * empty. */
 	struct waste_query rest;
-	bool rest_is_shared;	 /* the current window is from BACKLOG_SHARED */
+	bool rest_is_shared; /* the current window is from BACKLOG_SHARED */
 	/* the backlog to serve next; BACKLOGS stands for the passes */
 	uint32_t turn;
 

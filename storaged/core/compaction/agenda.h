@@ -30,7 +30,7 @@
 #define AGENDA_QUIET_NS	 (10 * NS_PER_SEC)
 #define AGENDA_BUSY_NS	 (30 * NS_PER_SEC)
 /* The wait of a busy area in which much data has become dead. */
-#define AGENDA_HURRY_NS	 (2 * NS_PER_SEC)
+#define AGENDA_HURRY_NS (2 * NS_PER_SEC)
 
 /* One small write can give a window the need WASTE_SEAMS, so such rewrites are
  * rate-limited: a burst of AGENDA_SEAMS_BYTES, which is refilled over

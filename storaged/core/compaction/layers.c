@@ -40,7 +40,7 @@ struct run {
 	uint64_t from, first_end, last_end;
 	/* estimated live bytes of the run's chunk */
 	uint64_t live_bytes;
-	uint32_t count;			    /* number of versions in the run */
+	uint32_t count; /* number of versions in the run */
 	uint32_t traits;
 	uint64_t border; /* see border_of() */
 };
@@ -64,8 +64,7 @@ struct look {
 	 * there is no such extent. */
 	struct chunkmap_extent last;
 	uint32_t joinable_count;
-	uint32_t
-		own_count; /* items that end in the range */
+	uint32_t own_count; /* items that end in the range */
 	uint32_t item_count;
 	uint32_t run_count;
 	struct plan_sum total; /* sum of all runs */

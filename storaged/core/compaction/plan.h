@@ -48,8 +48,8 @@ struct waste_plan {
 	enum waste_need need;
 	/* Live bytes in the range, including those that are not copied. */
 	uint64_t seen_bytes;
-	bool is_behind;	     /* the dead bytes are well above their limit */
-	bool is_shared;	     /* a change elsewhere can leave waste here */
+	bool is_behind; /* the dead bytes are well above their limit */
+	bool is_shared; /* a change elsewhere can leave waste here */
 	/* no rewrite now: later entries still change the map */
 	bool is_deferred;
 
@@ -69,10 +69,10 @@ struct plan_sum {
 	uint64_t packed_bytes; /* the part of `bytes` that is in packs */
 	/* The ranges' share of the dead bytes of their chunks. */
 	uint64_t dead_bytes;
-	uint32_t seams;	     /* places where two ranges meet without a hole */
+	uint32_t seams; /* places where two ranges meet without a hole */
 	/* seams at which the data is not contiguous in one chunk */
 	uint32_t breaks;
-	bool ends_early;     /* the data ends before the end of the window */
+	bool ends_early; /* the data ends before the end of the window */
 };
 
 static inline bool plan_is_partly_dead(uint64_t live, uint64_t whole)

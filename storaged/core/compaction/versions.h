@@ -26,7 +26,7 @@ struct version {
 struct versions {
 	struct kv *kv;
 	uint64_t map;
-	struct version last;	       /* the version that was returned last */
+	struct version last; /* the version that was returned last */
 	/* The next undo record and the next present record. extent.end is
 	 * UINT64_MAX if there is no such record. */
 	struct version saved, present;

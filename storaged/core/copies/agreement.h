@@ -41,7 +41,7 @@ struct agreement_nodes {
 	/* One list for each node; empty if the node has sent no digest. */
 	const struct digests *digests;
 	uint32_t count;
-	uint32_t self;	       /* this node's index in `digests` */
+	uint32_t self; /* this node's index in `digests` */
 	/* The result of earlier verdicts. Only entries after it are
 	 * compared. */
 	uint64_t agreed_index;

@@ -35,7 +35,7 @@ struct chain {
 	int64_t pace_until_ns;
 	/* the time at which the next probe is due */
 	int64_t probe_ns;
-	int64_t pause_ns;	     /* the present interval between probes */
+	int64_t pause_ns; /* the present interval between probes */
 	/* the fewest chunks before the next probe */
 	uint32_t probe_gap;
 	int64_t rivals_until_ns;

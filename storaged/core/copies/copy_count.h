@@ -27,7 +27,7 @@ struct copy_count_node {
 	bool is_voter;
 	/* A witness never counts as a copy, whatever it holds (N4). */
 	bool is_witness;
-	bool keeps_all;	 /* it also keeps chunks that are in the object store */
+	bool keeps_all; /* it also keeps chunks that are in the object store */
 	bool answers;
 	bool is_unlinked; /* the leader has no link to it, so it cannot catch up
 			   */
@@ -92,12 +92,12 @@ struct copy_count_removal {
 	 * or 1 if the leaving node is silent or unlinked. Only data nodes count
 	 * as copies. */
 	uint32_t needed_copies;
-	uint32_t answer_count;	 /* other voting data nodes that answer */
+	uint32_t answer_count; /* other voting data nodes that answer */
 	/* Those of them that have a complete bad-chunk list. */
 	uint32_t complete_count;
 	/* chunks with fewer than needed_copies on them */
 	uint64_t short_count;
-	uint64_t last_count;	 /* chunks with no copy on them */
+	uint64_t last_count; /* chunks with no copy on them */
 	/* The leaving node may have the last copy of data that should be in the
 	 * object store. */
 	bool needs_store;

@@ -11,7 +11,7 @@
 
 #include "common/bytes.h"
 
-#define ID_SPANS_MAX	   24u
+#define ID_SPANS_MAX 24u
 /* The largest size of an encoded set. */
 #define ID_SPANS_MAX_BYTES (4 + 16 * ID_SPANS_MAX)
 

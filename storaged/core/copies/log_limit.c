@@ -16,7 +16,7 @@
 #define COMMIT_MAX_NS (250 * NS_PER_MS)
 /* Data in the log crosses links three times: once to the leader, and twice out
  * of the leader. */
-#define CROSSINGS     3u
+#define CROSSINGS 3u
 /* The limit rises to at most this multiple of a measured write, because a short
  * transfer may be the burst of a traffic shaper. */
 #define GROWTH_MAX    4u

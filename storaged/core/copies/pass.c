@@ -5,7 +5,7 @@
 #include "common/units.h"
 
 #define YIELD_DIVISOR 4
-/* A pass that is late reads at most so many times its configured rate. */
+/* A late pass reads at most this many times as fast as configured. */
 #define LATE_FACTOR 16
 
 static void begin(struct pass *pass, enum pass_state state, int64_t wall_ns)
@@ -99,7 +99,8 @@ void pass_end(struct pass *pass, const struct pass_limits *limits,
 	pass->last_took_ns = wall_ns > pass->began_wall_ns
 				     ? wall_ns - pass->began_wall_ns
 				     : 0;
-	/* A pass that a long downtime has interrupted is older than its end. */
+	/* If a pass took longer than an interval, as after a long downtime, its
+	 * early results are old. So its end is dated back. */
 	if (limits->interval_ns != 0 && pass->began_wall_ns != 0 &&
 	    pass->last_took_ns > limits->interval_ns)
 		pass->ended_wall_ns = pass->began_wall_ns + limits->interval_ns;

@@ -5,8 +5,8 @@
  *	  '---------------pass_hurry()--------------> hurried -----> idle
  *
  * A background pass reads at the configured rate, and at a quarter of it while
- * clients are served. It reads faster if it would otherwise end later than one
- * interval after the last. A hurried pass has no limit.
+ * clients are served. It reads faster if it would otherwise end more than one
+ * interval after the previous pass. A hurried pass has no limit.
  *
  * A pass outlives the process, so its dates are wall time. Pure.
  */
@@ -16,26 +16,27 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Values are for ever. */
+/* These numbers are stored, so they must not change. */
 enum pass_state { PASS_IDLE = 0, PASS_BACKGROUND = 1, PASS_HURRIED = 2 };
 
 struct pass_limits {
-	int64_t interval_ns; /* 0: only hurried passes */
+	int64_t interval_ns; /* 0 turns background passes off */
 	uint64_t bytes_per_sec;
 };
 
-/* All zero: nothing is known. */
+/* A zeroed struct means that no pass has run. */
 struct pass {
 	enum pass_state state;
-	uint64_t number; /* of the present pass, or else the last one */
-	uint64_t cursor; /* the owner's; 0 at the beginning */
+	/* number of the running pass, or else of the last one */
+	uint64_t number;
+	uint64_t cursor; /* the caller's position; 0 when a pass begins */
 	uint64_t done_bytes;
-	uint64_t total_bytes; /* an estimate; the owner may update it */
-	uint64_t bad_count;   /* the owner counts its findings here */
+	uint64_t total_bytes; /* an estimate, which the caller may update */
+	uint64_t bad_count;   /* bad items found; the caller counts them */
 	int64_t began_wall_ns;
 
-	/* The last pass that ended. Before it, ended_wall_ns is when
-	 * pass_tick() was first called. */
+	/* These fields describe the last pass that ended. Until has_ended is
+	 * set, ended_wall_ns is the time of the first pass_tick(). */
 	bool has_ended;
 	int64_t ended_wall_ns;
 	bool last_was_hurried;
@@ -43,26 +44,27 @@ struct pass {
 	uint64_t last_bytes;
 	uint64_t last_bad_count;
 
-	int64_t next_raw_ns; /* no read begins earlier; not kept over a restart
-			      */
+	/* The earliest time for the next read. It is not kept over a
+	 * restart. */
+	int64_t next_raw_ns;
 };
 
-/* Begin a background pass if one is due. True: it has begun. */
+/* Begins a background pass if one is due. Returns true if it began one. */
 bool pass_tick(struct pass *pass, const struct pass_limits *limits,
 	       int64_t wall_ns);
 
-/* Begin a hurried pass from the start, unless one is under way. True: it has
- * begun. */
+/* Begins a hurried pass from the start, unless a hurried pass is running.
+ * Returns true if it began one. */
 bool pass_hurry(struct pass *pass, int64_t wall_ns);
 
 /* Begin from the start, because earlier findings no longer count. A hurried
  * pass stays hurried. */
 void pass_begin_again(struct pass *pass, int64_t wall_ns);
 
-/* How long the next read must wait; 0: it may begin. */
+/* Returns how long the next read must wait, or 0 if it may begin now. */
 int64_t pass_wait_ns(const struct pass *pass, int64_t raw_ns);
 
-/* Count a read of so many bytes that begins now. */
+/* Counts a read of `bytes` that begins now, and schedules the next read. */
 void pass_spend(struct pass *pass, const struct pass_limits *limits,
 		uint64_t bytes, bool serves_clients, int64_t wall_ns,
 		int64_t raw_ns);
@@ -70,7 +72,8 @@ void pass_spend(struct pass *pass, const struct pass_limits *limits,
 void pass_end(struct pass *pass, const struct pass_limits *limits,
 	      int64_t wall_ns);
 
-/* Since the last pass ended, or since the first was due. */
+/* Returns the time since the last pass ended, or since the first pass was
+ * due. */
 int64_t pass_age_ns(const struct pass *pass, int64_t wall_ns);
 bool pass_is_overdue(const struct pass *pass, const struct pass_limits *limits,
 		     int64_t wall_ns);

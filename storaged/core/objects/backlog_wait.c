@@ -1,7 +1,8 @@
 /* Counts the bytes of a round, and weighs failures against successes. */
 #include "storaged/core/objects/backlog_wait.h"
 
-/* One broken link fails all three uploads that are under way. */
+/* More than 3, because a single broken link fails all three uploads that are
+ * under way. */
 #define SCORE_FAILING 4u
 #define SCORE_MAX     7u
 

@@ -16,26 +16,30 @@
 
 #include "common/units.h"
 
-#define BACKLOG_WAIT_CARRIED_BYTES (4 * MIB) /* are not worth a wait */
+/* A checkpoint does not wait for a backlog of up to this size. */
+#define BACKLOG_WAIT_CARRIED_BYTES (4 * MIB)
 
-/* All zero at first, after an outage, and on a follower. */
+/* All zero initially, after an outage, and on a follower. */
 struct backlog_wait {
-	uint64_t round_bytes; /* the backlog at its start; 0: no round runs */
+	/* The backlog when the present round began; 0 if no round is
+	 * running. */
+	uint64_t round_bytes;
 	uint64_t uploaded_bytes; /* in this round */
 	uint32_t failed_rounds;
 	uint32_t failure_score;
-	bool was_cut_short; /* by failures */
+	bool was_cut_short; /* failing uploads have ended the wait */
 };
 
-/* An upload of waiting chunks has ended. */
+/* Report that an upload of waiting chunks has succeeded, or has failed. */
 void backlog_wait_note_stored(struct backlog_wait *wait, uint64_t bytes);
 void backlog_wait_note_failed(struct backlog_wait *wait);
 
-/* Call it while a checkpoint is due. False: the checkpoint begins now. */
+/* Call this while a checkpoint is due. Returns true if the checkpoint must
+ * wait, or false if it should begin now. */
 bool backlog_wait_holds(struct backlog_wait *wait, uint64_t backlog_bytes);
 
-/* True if the checkpoint began because uploads failed, and they work again. It
- * is then cheaper to abandon it. */
+/* Returns true if the checkpoint began because uploads failed, and uploads work
+ * again. Abandoning the checkpoint is then cheaper than finishing it. */
 bool backlog_wait_resumes(const struct backlog_wait *wait);
 
 #endif

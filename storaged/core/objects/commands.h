@@ -1,5 +1,6 @@
-/* The two commands that change the catalog. command.flags says what is ordered.
- * They have no session, so each is harmless if a copy of it comes late. */
+/* The two commands that change the catalog. command.flags selects the
+ * operation. The commands have no session, so each operation must be harmless
+ * if a duplicate is applied late. */
 #ifndef RAFTFS_STORAGED_CORE_OBJECTS_COMMANDS_H
 #define RAFTFS_STORAGED_CORE_OBJECTS_COMMANDS_H
 
@@ -7,71 +8,88 @@
 #include "storaged/core/objects/catalog.h"
 
 #define CATALOG_PIN_NS (600 * NS_PER_SEC)
-#define CATALOG_STEP   512u /* records that one entry looks at */
-#define CATALOG_ENTRY_BYTES                                                    \
-	12u /* of STORE: a chunk (u64), its offset (u32)                       \
-	     */
+#define CATALOG_STEP   512u /* the most records that one entry examines */
+/* One entry of OBJECT_OP_STORE: a chunk id (u64) and its offset (u32). */
+#define CATALOG_ENTRY_BYTES 12u
 
-/* COMMAND_CATALOG. target is the generation that the sender has seen, and with
- * another one the order is STALE. Values are for ever. */
+/* The operations of COMMAND_CATALOG. command.target is the generation that the
+ * sender has seen; if the catalog has another generation, the result is STALE.
+ * These numbers are stored, so they must not change. */
 enum catalog_op {
-	/* struct catalog_on. From RETURNING too, with the present generation.
-	 */
+	/* Turns the object store on; takes a struct catalog_on. It also works
+	 * in CATALOG_RETURNING, with the present generation. */
 	CATALOG_OP_ON = 1,
-	/* The next three have a struct catalog_step. */
+	/* The next three operations turn the object store off in steps. Each
+	 * takes a struct catalog_step. */
 	CATALOG_OP_RETURN = 2,
-	CATALOG_OP_RETURNED = 3, /* That node has all chunks on its disk. */
-	CATALOG_OP_EMPTY = 4,	 /* BUSY: a member has not returned. */
-	/* [] ON: queue some of the chunks that are older than the catalog.
-	 * EMPTYING: end some objects, and finally the catalog. -> value: 1 if
-	 * more is left */
+	/* The node reports that it has all chunks on its disk. */
+	CATALOG_OP_RETURNED = 3,
+	/* Gives BUSY until all members have sent RETURNED. */
+	CATALOG_OP_EMPTY = 4,
+	/* Takes no arguments. In CATALOG_ON, queues some chunks that are older
+	 * than the catalog for upload. In CATALOG_EMPTYING, makes some objects
+	 * dead, and finally resets the catalog. The result's value is 1 if work
+	 * is left. */
 	CATALOG_OP_SCAN = 5,
-	CATALOG_OP_FORK = 6,  /* struct catalog_fork */
-	CATALOG_OP_ADOPT = 7, /* [] The objects are this cluster's again. */
-	CATALOG_OP_HOME = 8,  /* struct catalog_home */
-	CATALOG_OP_PIN = 9,   /* struct catalog_pin */
-	/* The rest have a struct catalog_horizon. Drop old checkpoints, and
-	 * move the horizon up to the oldest of those that are kept. */
+	CATALOG_OP_FORK = 6, /* struct catalog_fork */
+	/* Makes all objects this cluster's own again; takes no arguments. */
+	CATALOG_OP_ADOPT = 7,
+	CATALOG_OP_HOME = 8, /* struct catalog_home */
+	CATALOG_OP_PIN = 9,  /* struct catalog_pin */
+	/* The remaining operations take a struct catalog_horizon. HORIZON drops
+	 * old checkpoints, and moves the horizon up to the oldest checkpoint
+	 * that is kept. */
 	CATALOG_OP_HORIZON = 10,
-	/* For a full bucket, in format COMMAND_VERSION_COPIES. THIN keeps only
-	 * the newest checkpoint. RELEASE also lets the horizon pass that one.
-	 */
+	/* These two free space in a full bucket, and need the format
+	 * COMMAND_VERSION_COPIES. THIN keeps only the newest checkpoint.
+	 * RELEASE also lets the horizon pass that checkpoint. */
 	CATALOG_OP_THIN = 11,
 	CATALOG_OP_RELEASE = 12,
 };
 
 struct catalog_on {
-	uint64_t generation; /* a new one, if the store is off */
+	uint64_t generation; /* a new number if the object store is off */
 	uint64_t lineage;
-	uint64_t off_index; /* a log index at which the store was not on */
+	/* A log index at which the sender saw that the object store was not
+	 * on. */
+	uint64_t off_index;
 };
 
-/* An order that an operator or a node gives in the mode that it has seen. */
+/* An operation of an operator or node that is valid only in the mode that the
+ * sender has seen. */
 struct catalog_step {
 	enum catalog_op op; /* RETURN, RETURNED, EMPTY or ADOPT */
 	uint64_t generation;
-	uint64_t mode_index;	 /* Except for ADOPT, another one is STALE. */
-	uint32_t node;		 /* RETURNED */
-	struct bytes member_ids; /* EMPTY: u32 each; the command borrows them */
+	/* The catalog's mode_index that the sender has seen. If it has changed,
+	 * the result is STALE, except for ADOPT. */
+	uint64_t mode_index;
+	uint32_t node; /* for RETURNED: the node's id */
+	/* For EMPTY: a u32 for each member. The command points into this
+	 * memory. */
+	struct bytes member_ids;
 };
 
-/* Leaves all objects so far to another cluster. */
+/* Begins a new generation, and leaves all existing objects to another
+ * cluster. */
 struct catalog_fork {
 	uint64_t generation;
 	uint64_t new_generation;
 	uint64_t lineage;
 };
 
-/* Only the first home of a node counts. */
+/* Reports a node's `home` (see struct catalog_node). Only the first report of a
+ * node counts. */
 struct catalog_home {
 	uint64_t generation;
 	uint32_t node;
 	uint64_t home;
-	struct bytes member_ids; /* u32 each; the command borrows them */
+	/* A u32 for each member. The command points into this memory. */
+	struct bytes member_ids;
 };
 
 /* Keeps the objects of the state at pin_index for CATALOG_PIN_NS. A pin_index
- * of 0 ends the pin; it is STALE unless the pin is older than applied_index. */
+ * of 0 ends the pin, but gives STALE unless the pinned index is below
+ * applied_index. */
 struct catalog_pin {
 	uint64_t generation;
 	uint32_t node;
@@ -83,9 +101,11 @@ struct catalog_pin {
 struct catalog_horizon {
 	enum catalog_op op; /* HORIZON, THIN or RELEASE */
 	uint64_t generation;
-	uint64_t look_index; /* no other cluster used the folder up to here */
-	/* THIN and RELEASE are STALE unless this is the id of the newest stored
-	 * checkpoint, or 0 and there is none. */
+	/* No other cluster has used the bucket's folder up to this log
+	 * index. */
+	uint64_t look_index;
+	/* The id of the newest stored checkpoint, or 0 if there is none. THIN
+	 * and RELEASE give STALE if this is wrong. */
 	uint64_t newest_id;
 };
 
@@ -96,22 +116,28 @@ struct command catalog_home_command(const struct catalog_home *home);
 struct command catalog_pin_command(const struct catalog_pin *pin);
 struct command catalog_horizon_command(const struct catalog_horizon *horizon);
 
-/* COMMAND_OBJECT; target is its id. NOENT: it has none. */
+/* The operations of COMMAND_OBJECT. Except for BEGIN and SCRUBBED,
+ * command.target is the object's id, and an unknown id gives NOENT. */
 enum object_op {
-	/* struct object_begin -> value: the id. STALE: not ON, another
-	 * generation, or that state is behind the horizon. */
+	/* Names a new object; takes a struct object_begin. The result's value
+	 * is the object's id. Gives STALE if the mode is not CATALOG_ON, the
+	 * generation differs, or `covers` is behind the horizon. */
 	OBJECT_OP_BEGIN = 1,
-	/* struct object_store. The upload is verified. STALE: it was abandoned,
-	 * or is of an earlier generation. */
+	/* Records a verified upload; takes a struct object_store. Gives STALE
+	 * if the object was abandoned or belongs to an earlier generation. */
 	OBJECT_OP_STORE = 2,
-	OBJECT_OP_ABANDON = 3, /* [] Only if it is open. */
-	OBJECT_OP_DAMAGED = 4, /* [] For good: a repair makes a new object. */
-	/* [] It was deleted, or is another cluster's and the store is being
-	 * emptied. BUSY: neither can be. */
+	/* Makes an open object dead; does nothing to other objects. */
+	OBJECT_OP_ABANDON = 3,
+	/* Marks an object as damaged for ever. A repair makes a new object. */
+	OBJECT_OP_DAMAGED = 4,
+	/* Removes the record of an object that was deleted, or of another
+	 * cluster's object while the object store is emptied. Gives BUSY if the
+	 * object is still needed. */
 	OBJECT_OP_FORGET = 5,
-	/* [target: the generation, data: catalog_encode_pass()] The progress of
-	 * the scrub. STALE: not ON, or a later one is known. Its format is
-	 * COMMAND_VERSION_COPIES. */
+	/* Records the progress of the scrub. command.target is the generation,
+	 * and command.data is from catalog_encode_pass(). Gives STALE if the
+	 * mode is not CATALOG_ON, or if later progress is recorded. It needs
+	 * the format COMMAND_VERSION_COPIES. */
 	OBJECT_OP_SCRUBBED = COMMAND_OBJECT_SCRUBBED,
 };
 
@@ -124,8 +150,9 @@ struct object_begin {
 struct object_store {
 	uint64_t id;
 	uint64_t bytes;
-	struct bytes entries; /* CATALOG_ENTRY_BYTES each; the command borrows
-				 them */
+	/* CATALOG_ENTRY_BYTES for each chunk. The command points into this
+	 * memory. */
+	struct bytes entries;
 };
 
 struct command object_begin_command(const struct object_begin *begin);

@@ -1,4 +1,4 @@
-/* COMMAND_CATALOG: the mode of the store, its owner, and the horizon. */
+/* COMMAND_CATALOG: the mode of the object store, its owner, and the horizon. */
 #include "storaged/core/objects/commands.h"
 
 #include <string.h>
@@ -127,7 +127,9 @@ static bool is_listed(struct bytes ids, uint32_t id)
 	return false;
 }
 
-/* Ids only grow, so a full table gives up its lowest that is no member. */
+/* Finds or makes the slot of command->node; returns NULL if there is no room.
+ * Node ids only grow, so a full table reuses the slot of the lowest id that is
+ * no member. */
 static struct catalog_node *slot_for(struct catalog *catalog,
 				     const struct command *command)
 {
@@ -236,7 +238,7 @@ static enum rfs_err turn_off(struct apply *a, struct catalog *catalog)
 		return RFS_ERR_BUSY;
 	set_mode(a, catalog, empties ? CATALOG_EMPTYING : CATALOG_RETURNING);
 	if (empties)
-		catalog->scanned_below = 0; /* of objects, from here on */
+		catalog->scanned_below = 0; /* from now on an object id */
 	return RFS_ERR_OK;
 }
 
@@ -316,8 +318,9 @@ static enum rfs_err change_owner(struct apply *a, struct catalog *catalog)
 
 /* --- the horizon --- */
 
-/* Returns the oldest state that the horizon may not pass. A checkpoint that
- * ends is not needed at any horizon. */
+/* Makes surplus checkpoints dead. Returns the log index that the horizon must
+ * not pass. A dropped checkpoint can be deleted at once, wherever the horizon
+ * is. */
 static uint64_t drop_checkpoints(struct apply *a, struct catalog *catalog,
 				 enum catalog_op op, uint32_t count)
 {
@@ -331,7 +334,8 @@ static uint64_t drop_checkpoints(struct apply *a, struct catalog *catalog,
 	while (catalog_next_in(a->kv, CATALOG_SET_CHECKPOINTS, &each)) {
 		const bool is_own = each.generation == catalog->generation;
 
-		/* After a fork, an earlier generation may have the only one. */
+		/* After a fork, the only checkpoint may be of an earlier
+		 * generation. It stays until this generation has one. */
 		if (each.life == CATALOG_STORED &&
 		    (is_own ? count > kept : count > 0)) {
 			count -= is_own;

@@ -61,7 +61,8 @@ static enum rfs_err begin(struct apply *a, struct catalog *catalog)
 	return RFS_ERR_OK;
 }
 
-/* Give one chunk its place, if it is still in use. Returns its bytes then. */
+/* Records the place of one chunk in the new object. Returns the chunk's size,
+ * or 0 if the chunk was skipped, as when it is freed. */
 static uint32_t place_chunk(struct apply *a, struct catalog *catalog,
 			    uint64_t chunk, const struct catalog_place *place)
 {

@@ -1,12 +1,15 @@
-/* Compares free space with two lines above the reserve. */
+/* Compares free space with two thresholds above the reserve. */
 #include "storaged/core/objects/room.h"
 
-#define MARGIN_SHARE	 8u /* of the disk without its reserve */
+/* A margin is 1/MARGIN_SHARE of the disk without its reserve. */
+#define MARGIN_SHARE	 8u
 #define MARGIN_MAX_BYTES (1024 * MIB)
-/* Less than this is not worth a wait: the disk is filled by something else. */
+/* A smaller backlog of uploads is not worth a wait: something else fills the
+ * disk. */
 #define BACKLOG_BYTES (32 * MIB)
-/* While stalled, the last margin lasts at least so long. The rate is limited
- * too, because a full disk is noticed only once a second. */
+/* During a stall, writers need at least LAST_MARGIN_SEC to fill the last
+ * margin. Their rate in bytes a second is also limited to STALLED_RATE, because
+ * a full disk is noticed only once a second. */
 #define LAST_MARGIN_SEC 8u
 #define STALLED_RATE	(16 * MIB)
 

@@ -6,11 +6,12 @@
  *	  reserve		the disk is full
  *
  * If the uploads stall, the last margin is given to writers slowly. So a short
- * failure of the store causes no ENOSPC, and a long one leaves the reserve to
- * the log.
+ * outage of the object store causes no ENOSPC, and after a long outage the
+ * reserve is still free for the log.
  *
- * On a slow link, one object takes longer than ROOM_STALL_NS. While it is on
- * its way, writers get only half of the last margin, and then wait for it.
+ * On a slow link, the upload of one object takes longer than ROOM_STALL_NS.
+ * During that upload, writers get only half of the last margin, and then wait
+ * for the upload.
  */
 #ifndef RAFTFS_STORAGED_CORE_OBJECTS_ROOM_H
 #define RAFTFS_STORAGED_CORE_OBJECTS_ROOM_H
@@ -21,23 +22,27 @@
 #include "common/units.h"
 
 #define ROOM_STALL_NS (5 * NS_PER_SEC)
-/* Writers do not wait for an upload that takes even longer. */
+/* Writers stop waiting for an upload after this time. */
 #define ROOM_UPLOAD_NS (1000 * NS_PER_SEC)
 
 struct room {
-	uint64_t total_bytes; /* of the disk */
+	uint64_t total_bytes; /* size of the disk */
 	uint64_t free_bytes;
-	uint64_t leaving_bytes; /* evicted, and not free yet */
+	uint64_t leaving_bytes; /* evicted chunks whose space is not free yet */
 	uint64_t reserve_bytes;
 	bool is_full;
-	uint64_t waiting_bytes; /* in the cluster, not uploaded */
+	uint64_t waiting_bytes; /* the cluster's data that awaits its upload */
 	uint64_t cached_bytes;
 	uint64_t cached_max_bytes;
-	/* An object was stored or a chunk evicted, or there was room. */
+	/* The last time at which an object was stored, a chunk was evicted, or
+	 * space was not short. */
 	int64_t moved_raw_ns;
-	int64_t next_write_raw_ns; /* while stalled */
-	uint64_t awaited_object;   /* the newest that began before the stall */
-	bool awaits_upload;	   /* it, or an older one, is on its way */
+	/* During a stall: the earliest time for the next write. */
+	int64_t next_write_raw_ns;
+	/* Id of the newest object whose upload began before the stall. */
+	uint64_t awaited_object;
+	/* awaited_object or an older object is being uploaded */
+	bool awaits_upload;
 };
 
 enum room_answer {
@@ -46,18 +51,19 @@ enum room_answer {
 	ROOM_NO,   /* ENOSPC */
 };
 
-/* So much of the cache must go. */
+/* Returns how many bytes of cached chunks must be evicted. */
 uint64_t room_excess_bytes(const struct room *room);
-/* There is space for data that this node can do without. */
+/* Returns true if there is space for data that this node does not need. */
 bool room_is_ample(const struct room *room);
-/* Space is short, and uploads or evictions can make more. */
+/* Returns true if space is short, and uploads or evictions can free some. */
 bool room_is_crowded(const struct room *room);
-/* Updates awaits_upload from the ids of the objects that are on their way; 0:
- * there is none. An object that begins during a stall does not count, because
- * refused uploads are repeated without end. */
+/* Updates awaits_upload. `oldest` and `newest` are the ids of the oldest and
+ * newest object being uploaded, or 0 if there is no upload. An upload that
+ * begins during a stall does not count, because refused uploads are repeated
+ * without end. */
 void room_note_uploads(struct room *room, uint64_t oldest, uint64_t newest,
 		       int64_t now_raw_ns);
-/* May so much new data go to this disk now? */
+/* Decides whether `bytes` of new data may be written to this disk now. */
 enum room_answer room_admit(struct room *room, uint64_t bytes,
 			    int64_t now_raw_ns);
 

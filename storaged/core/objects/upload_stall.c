@@ -1,4 +1,4 @@
-/* The timing of these decisions. */
+/* The timers behind the decisions of upload_stall.h. */
 #include "storaged/core/objects/upload_stall.h"
 
 #include <sys/param.h>
@@ -69,7 +69,8 @@ bool upload_stall_hear(struct upload_stall *stall, uint32_t node,
 		stall->heir = node;
 		return false;
 	}
-	/* Also after a hand-over, because raftd may refuse that node. */
+	/* Move to the next node also after a hand-over, because raftd may
+	 * refuse the chosen one. */
 	stall->turn++;
 	stall->heir = 0;
 	if (can_upload)

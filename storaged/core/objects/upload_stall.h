@@ -26,8 +26,8 @@ void upload_stall_back_off(struct upload_stall_backoff *backoff, int64_t max_ns,
 
 #define UPLOAD_STALL_FULL_MAX_NS (300 * NS_PER_SEC)
 
-/* The checkpoints that the store has refused in a row, while it served reads.
- */
+/* The first and last time of a series of checkpoints that the object store
+ * refused while it served reads. */
 struct upload_stall_refusals {
 	int64_t first_raw_ns, last_raw_ns;
 };
@@ -35,17 +35,18 @@ struct upload_stall_refusals {
 void upload_stall_note_refusal(struct upload_stall_refusals *refusals,
 			       int64_t now_raw_ns);
 
-/* True if the refusals span two intervals or UPLOAD_STALL_FULL_MAX_NS, and the
- * newest checkpoint would have been dropped by now. age_ns is -1 if there is
- * none. */
+/* Returns true if the bucket counts as full. The refusals must span two
+ * checkpoint intervals or UPLOAD_STALL_FULL_MAX_NS, and the newest checkpoint
+ * must be so old that it would normally have been dropped. age_ns is that
+ * checkpoint's age, or -1 if there is no checkpoint. */
 bool upload_stall_is_full(const struct upload_stall_refusals *refusals,
 			  int64_t age_ns, int64_t interval_ns);
 
-/* --- a leader that cannot use the store ---
+/* --- a leader that cannot use the object store ---
  *
- * The leader waits until the other nodes have probed the store too. It then
- * asks one after the other, and hands over to one that says twice that it can
- * use the store. Each hand-over doubles the pause before the next one.
+ * The leader waits until the other nodes have probed the object store too. It
+ * then asks them in turn, and hands over to a node that says twice that it can
+ * upload. Each hand-over doubles the pause before the next one.
  */
 
 #define UPLOAD_STALL_WAIT_NS	  (15 * NS_PER_SEC)
@@ -54,18 +55,21 @@ bool upload_stall_is_full(const struct upload_stall_refusals *refusals,
 #define UPLOAD_STALL_PAUSE_MAX_NS (3600 * NS_PER_SEC)
 
 struct upload_stall {
-	uint32_t turn;	    /* counts up; it selects the node to ask */
-	uint32_t heir;	    /* the node that has said yes once; 0: none */
-	int64_t ask_raw_ns; /* no question before; 0: uploads do not stall */
+	uint32_t turn; /* counts up; it selects the node to ask */
+	uint32_t heir; /* the node that has said yes once, or 0 */
+	/* The earliest time to ask a node; 0 while uploads do not stall. */
+	int64_t ask_raw_ns;
 	int64_t pause_ns;
 	int64_t paused_until_raw_ns;
 };
 
-/* Call it regularly. True: ask the node whose turn it is. */
+/* Call this regularly. Returns true if the caller should ask the node that
+ * `turn` selects. */
 bool upload_stall_should_ask(struct upload_stall *stall, bool is_stalled,
 			     int64_t now_raw_ns);
 
-/* Takes the answer of that node. True: hand over to it now. */
+/* Takes the answer of the node that was asked. Returns true if the leader
+ * should hand over to that node now. */
 bool upload_stall_hear(struct upload_stall *stall, uint32_t node,
 		       bool can_upload, int64_t now_raw_ns);
 

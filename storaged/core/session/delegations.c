@@ -1,4 +1,5 @@
-/* Recalls and ends exclusive holds, and admits commands past both kinds. */
+/* Recalls and ends exclusive holds, and decides whether a command must wait for
+ * a hold or a lease. */
 #include "storaged/core/session/delegations.h"
 
 #include <sys/param.h>
@@ -12,11 +13,12 @@
 #include "storaged/core/session/leases.h"
 #include "storaged/core/session/sessions_store.h"
 
-/* The holder of a fenced session's delegations. No session has this number. */
+/* Stored as the holder of a fenced session's delegations. No real session has
+ * this number. */
 #define FENCED (UINT64_MAX - 1)
 
-/* A number from HOLD_UNUSED is in the rows a second time, with this added,
- * until an inode gets it. */
+/* Until an inode gets a number from HOLD_UNUSED, the hold's rows have that
+ * number a second time, with UNUSED_BASE added. */
 #define UNUSED_BASE (UINT64_C(1) << 62)
 
 /* The next exclusive hold after *hold that has not ended. */
@@ -41,7 +43,7 @@ bool delegations_have(struct kv *kv, uint64_t hold, uint64_t ino)
 
 /* --- recalling --- */
 
-/* The hold is taken from its holder, which may still have changes. */
+/* Takes the hold from its holder, which may still have unsent changes. */
 static void break_hold(struct apply *a, const struct hold *hold)
 {
 	if (!hold->lapses) {
@@ -52,7 +54,8 @@ static void break_hold(struct apply *a, const struct hold *hold)
 	reservation_release_all(a->kv, hold->number);
 }
 
-/* False: the holder has not answered for too long, and has lost it. */
+/* Recalls the hold. Returns false if the holder has been silent for too long
+ * since an earlier recall; the hold is then broken. */
 static bool recall(struct apply *a, struct hold *hold, uint64_t wanted)
 {
 	if (hold->of_files) {
@@ -86,8 +89,7 @@ void delegations_enter_epoch(struct apply *a)
 	}
 }
 
-/* The next hold after *hold that another session than this one has of these
- * numbers. */
+/* Advances *hold to the next hold of another session that overlaps the run. */
 static bool next_in_way(struct kv *kv, uint64_t session,
 			const struct hold_run *run, struct hold *hold)
 {
@@ -106,7 +108,7 @@ bool delegations_in_way(struct kv *kv, uint64_t session,
 	return next_in_way(kv, session, run, &other);
 }
 
-/* As recall(), for a command that waits. */
+/* Like recall(), but also records a->command as a waiter. */
 static bool await(struct apply *a, struct hold *hold, uint64_t wanted)
 {
 	const bool lasts = recall(a, hold, wanted);
@@ -116,8 +118,8 @@ static bool await(struct apply *a, struct hold *hold, uint64_t wanted)
 	return lasts;
 }
 
-/* Recall what other sessions hold of these numbers. True: there is something.
- */
+/* Recalls the holds of other sessions that overlap the run. Returns true if the
+ * command must wait for one. */
 static bool claim(struct apply *a, const struct hold_run *run)
 {
 	struct hold hold = {.number = 0};
@@ -128,7 +130,7 @@ static bool claim(struct apply *a, const struct hold_run *run)
 	return found;
 }
 
-/* The same for guarding holds below a directory that the command moves. */
+/* Like claim(), for guarding holds below a directory that the command moves. */
 static bool claim_below(struct apply *a)
 {
 	struct hold hold = {.number = 0};
@@ -182,7 +184,8 @@ struct delegations_ask delegations_ask_of(const struct command *command)
 	return ask;
 }
 
-/* Locks and pins show nobody what is in a file. */
+/* Returns true for commands that delegations_admit() lets pass. Locks and pins
+ * pass because they reveal nothing about a file's content. */
 static bool is_indifferent(enum command_op op)
 {
 	switch (op) {
@@ -192,8 +195,8 @@ static bool is_indifferent(enum command_op op)
 	case COMMAND_LOCK_BORROW:
 	case COMMAND_LOCK_RETURN:
 	case COMMAND_LOCK_RESET:
-	case COMMAND_ACCESSED: /* whoever read it was admitted */
-	case COMMAND_HOLD:     /* has its own rule */
+	case COMMAND_ACCESSED: /* the read itself was admitted */
+	case COMMAND_HOLD:     /* checked in hold_dirs.c */
 	case COMMAND_HOLD_LEASED:
 	case COMMAND_HOLD_UNUSED:
 	case COMMAND_HOLD_RESERVING:
@@ -205,7 +208,7 @@ static bool is_indifferent(enum command_op op)
 	case COMMAND_RESERVE:
 	case COMMAND_HOLD_NUMBERS:
 	case COMMAND_BATCH:
-	case COMMAND_CLONE: /* each item is admitted */
+	case COMMAND_CLONE: /* each item is admitted separately */
 	case COMMAND_LEASE:
 	case COMMAND_LEASE_RETURN:
 		return true;
@@ -229,7 +232,7 @@ enum rfs_err delegations_admit(struct apply *a)
 		held |= inos[i] != 0 &&
 			claim(a, &(struct hold_run){inos[i], inos[i]});
 	held |= claim_below(a);
-	/* A wait for a guard can be long, so it leaves the leases alone. */
+	/* A wait for a guard can be long, so leases are not recalled yet. */
 	if (guards_admit(a) != RFS_ERR_OK)
 		return RFS_ERR_HELD;
 	if (a->command->op == COMMAND_COPY)
@@ -427,13 +430,15 @@ bool delegations_fence(struct apply *a, uint64_t session)
 	return has_dirs;
 }
 
-/* A kernel keeps what was lent beyond the death of its mount (K6). */
+/* A lease is only recalled and not ended, because the kernel may use the lent
+ * attributes even after its mount has died (K6). */
 void delegations_end_session(struct apply *a, uint64_t session)
 {
 	struct hold hold = {.number = 0};
 
 	while (a->meta.hold_count && hold_records_next(a->kv, &hold)) {
-		/* Perhaps no command ever wants these directories. */
+		/* Break the overdue holds of fenced sessions here, because
+		 * perhaps no command will ever ask for their directories. */
 		if (hold.session == FENCED)
 			(void)recall(a, &hold, 0);
 		if (hold.session != session)
@@ -495,7 +500,8 @@ uint64_t delegations_recalled(struct kv *kv, uint64_t session, uint64_t *wanted)
 		*wanted = hold.wanted;
 		return hold.number;
 	}
-	/* The holder may not know it, if the answer to its HOLD was lost. */
+	/* Also report a lapsed hold. Its holder may not know of it, if the
+	 * answer to the HOLD was lost. */
 	*wanted = 0;
 	return guards_find(kv, session);
 }

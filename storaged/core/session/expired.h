@@ -1,4 +1,5 @@
-/* The expired sessions of mounts, whose answers stay (rule F34, STORAGE.md).
+/* Records of mounts' expired sessions, whose recorded answers are kept (rule
+ * F34, STORAGE.md).
  *
  * A mount that returns after an outage repeats its commands in flight. It then
  * gets the first answer, or learns that the command never happened. So it can
@@ -14,22 +15,24 @@
 
 struct expired {
 	uint64_t ended_index;
-	uint64_t last_index; /* of its last command, or else of its opening */
-	uint64_t floor;	     /* as in struct session */
-	struct bytes label;  /* a view, as from kv_get() */
+	/* log index of its last command, or of its opening */
+	uint64_t last_index;
+	uint64_t floor;	    /* as in struct session */
+	struct bytes label; /* points into kv, like a value of kv_get() */
 };
 
 void expired_add(struct apply *a, const struct session *session,
 		 uint64_t last_index);
 
-/* False: there is no such record, or the engine has failed. */
+/* Returns false if the session has no such record, or if kv has failed. */
 RFS_MUST_USE bool expired_find(struct kv *kv, uint64_t session,
 			       struct expired *expired);
 
-/* False: there was no such record. */
+/* Returns false if the session had no such record. */
 bool expired_remove(struct kv *kv, uint64_t session);
 
-/* The session to forget if there are too many; else 0. */
+/* Returns the session that expired first if there are more than EXPIRED_MAX
+ * records, and otherwise 0. */
 uint64_t expired_surplus(struct kv *kv);
 
 #endif

@@ -5,8 +5,9 @@
 #include "storaged/core/record/keys.h"
 #include "storaged/core/session/sessions_store.h"
 
-/* Waiters are among the changers, under their session with this added, so they
- * end with the delegation. Inode numbers are smaller. */
+/* A waiter's record is a KEY_CHANGER record, so that it is removed with the
+ * delegation. In place of an inode number, its key has the session plus
+ * WAITER_BASE. Inode numbers are smaller. */
 #define WAITER_BASE  (UINT64_C(1) << 63)
 #define WAITER_BYTES 24u
 
@@ -124,8 +125,8 @@ bool guards_next_waiter(struct kv *kv, uint64_t hold, int64_t now_ts_ns,
 
 /* --- guards --- */
 
-/* The next delegation after *guard that another session than this one guards.
- */
+/* Advances *guard to the next delegation that a session other than `session`
+ * guards. */
 static bool next_guard(struct kv *kv, uint64_t session, struct lapsed *guard)
 {
 	while (lapsed_next(kv, guard))
@@ -141,8 +142,10 @@ static enum rfs_err wait_for(struct apply *a, const struct lapsed *guard,
 	return RFS_ERR_HELD;
 }
 
-/* An open(2) with O_CREAT of an existing file only reads. A file delegation
- * changes nothing yet, but would show data that cannot be committed (Q5). */
+/* Returns the inodes for which a->command must wait if they are guarded. An
+ * open(2) with O_CREAT of an existing file only reads. A file delegation
+ * changes nothing yet, but its mount would show data that cannot be committed
+ * (Q5). */
 static struct lapsed_subjects changed_by(const struct apply *a)
 {
 	const enum command_op op = a->command->op;
@@ -156,8 +159,8 @@ static struct lapsed_subjects changed_by(const struct apply *a)
 	return subjects;
 }
 
-/* Returns the inode for which the command waits, or 0. A directory comes before
- * its file, because it tells people more. */
+/* Returns the inode for which the command waits, or 0. A directory is preferred
+ * to its file, because it tells users more in `raftfs locks`. */
 static uint64_t find_guarded(const struct apply *a, const struct lapsed *guard,
 			     const struct lapsed_subjects *subjects)
 {

@@ -2,39 +2,46 @@
  * H22, MOUNT.md), and records who waits.
  *
  * A delegation from HOLD_GUARDING lapses like any other, so readers go on. It
- * then guards its inodes while its guardian lives: the session that got it, or
- * that has sent the last late batch. A command that would spoil it is HELD.
+ * then guards its inodes as long as its guardian exists. The guardian is the
+ * session that took the delegation, or that has sent the last late batch.
+ * Another session's command that would make the late batches fail gets HELD.
  *
- * No session takes a guarded inode, and a late batch begins to guard only where
- * no other delegation does. So a guardian never waits for another guard, and
- * the waits form no cycle.
+ * No other session gets a delegation of a guarded inode, and a late batch
+ * begins to guard only where no other delegation does. So a guardian never
+ * waits for another guard, and the waits form no cycle.
  */
 #ifndef RAFTFS_STORAGED_CORE_SESSION_GUARDS_H
 #define RAFTFS_STORAGED_CORE_SESSION_GUARDS_H
 
 #include "storaged/core/session/lapsed.h"
 
-/* A waiter that does not try again for so long, by log time, has given up. */
+/* A waiter has given up if it does not try again for this long, by log time. */
 #define GUARDS_WAITER_SILENCE_NS (5 * NS_PER_SEC)
-/* So many inodes are recorded for one session and one delegation. */
+/* The most inodes that are recorded for one waiting session and one
+ * delegation. */
 #define GUARDS_WAITS_MAX 16u
 
-/* HELD: a->command would spoil a delegation that another session guards. */
+/* Returns HELD if a->command would change an inode that another session guards,
+ * or move a directory above it. */
 RFS_MUST_USE enum rfs_err guards_admit(struct apply *a);
 
-/* For a late batch. HELD: its delegation does not guard, and has an inode of
- * one that does, or a directory above. */
+/* Decides whether a late batch of the delegation `late` may run. Returns HELD
+ * if `late` does not guard, and includes an inode of a guarding delegation or a
+ * directory above that one. */
 RFS_MUST_USE enum rfs_err guards_admit_late(struct apply *a,
 					    const struct lapsed *late);
 
-/* Does another session guard any of these numbers? */
+/* Returns true if a session other than `session` guards an inode number of the
+ * run. */
 RFS_MUST_USE bool guards_in_way(struct kv *kv, uint64_t session,
 				const struct hold_run *run);
 
-/* The first delegation that the session guards; 0: none. */
+/* Returns the number of the first delegation that the session guards, or 0 if
+ * it guards none. */
 RFS_MUST_USE uint64_t guards_find(struct kv *kv, uint64_t session);
 
-/* COMMAND_ADMIT_REMOVALS. */
+/* Applies COMMAND_ADMIT_REMOVALS: on a full cluster, removals pass the guards
+ * (H22). */
 enum rfs_err guards_admit_removals(struct apply *a);
 
 struct guards_waiter {
@@ -45,12 +52,14 @@ struct guards_waiter {
 	int64_t tried_ts_ns;
 };
 
-/* a->command waits for `holder`, whose delegation need not have lapsed. */
+/* Records that a->command waits for the session `holder`. The delegation need
+ * not have lapsed. */
 void guards_note_waiter(struct apply *a, uint64_t hold, uint64_t holder,
 			uint64_t ino);
 
-/* The waiter after *waiter that has not given up; start with session 0. A
- * session appears once for each inode. */
+/* Replaces *waiter with the next waiter that has not given up; start with
+ * session 0. Returns false at the end. A session appears once for each inode
+ * that it waits for. */
 RFS_MUST_USE bool guards_next_waiter(struct kv *kv, uint64_t hold,
 				     int64_t now_ts_ns,
 				     struct guards_waiter *waiter);

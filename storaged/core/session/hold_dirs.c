@@ -18,8 +18,8 @@
 #include "storaged/core/tree/namespace.h"
 
 #define RUNS_MAX     (DELEGATIONS_NAMES_MAX + 1)
-#define OLD_RUNS_MAX 128u   /* of the ops before HOLD_TREE */
-#define LOOKS_MAX    16384u /* names that one walk passes */
+#define OLD_RUNS_MAX 128u   /* the limit for the ops before HOLD_TREE */
+#define LOOKS_MAX    16384u /* the most names that one walk reads */
 
 /* --- one directory --- */
 
@@ -27,10 +27,10 @@
 struct takings {
 	struct hold_run runs[RUNS_MAX];
 	size_t count;
-	uint64_t cookie; /* of the last name looked at; 0: that was all */
+	uint64_t cookie; /* cookie of the last name taken; 0 if none is left */
 };
 
-/* The name after *cookie, which moves there. */
+/* Finds the directory's next name after *cookie, and advances *cookie to it. */
 static bool next_name(struct kv *kv, uint64_t dir, uint64_t *cookie,
 		      struct dirent_place *place)
 {
@@ -43,7 +43,7 @@ static bool next_name(struct kv *kv, uint64_t dir, uint64_t *cookie,
 	       dirent_decode(kv, value, place, &name) == RFS_ERR_OK;
 }
 
-/* False: no room. */
+/* Returns false if the file would need more than runs_max runs. */
 static bool add_file(struct takings *takings, uint64_t ino, size_t runs_max)
 {
 	struct hold_run *last = &takings->runs[takings->count - 1];
@@ -58,7 +58,8 @@ static bool add_file(struct takings *takings, uint64_t ino, size_t runs_max)
 	return true;
 }
 
-/* Subdirectories are held for themselves. */
+/* Collects the directory and its files. Subdirectories are left out, because
+ * each is taken separately. */
 static void gather_names(struct apply *a, uint64_t dir, uint64_t cookie,
 			 struct takings *takings)
 {
@@ -88,8 +89,10 @@ static int compare_runs(const void *a, const void *b)
 	return (left->first > right->first) - (left->first < right->first);
 }
 
-/* The order of names scatters neighbouring numbers, and each run costs a search
- * in every hold. The older ops keep that order, which decides their recalls. */
+/* Like gather_names(), but also sorts and merges the runs. The order of names
+ * scatters adjacent inode numbers, and each run costs a search in every hold.
+ * Ops before HOLD_WALK keep the order of names, because it decides what they
+ * recall. */
 static void gather(struct apply *a, uint64_t dir, uint64_t cookie,
 		   struct takings *takings)
 {
@@ -108,7 +111,9 @@ static void gather(struct apply *a, uint64_t dir, uint64_t cookie,
 	takings->count = last + 1;
 }
 
-/* A hold is for who is alone there, so it recalls no other exclusive one. */
+/* Returns true if another session holds or guards any of the inodes. That hold
+ * is not recalled: a delegation only pays for a session that works alone in the
+ * directory. */
 static bool is_taken(struct apply *a, const struct takings *takings)
 {
 	for (size_t i = 0; i < takings->count; i++)
@@ -129,7 +134,8 @@ static void add_to_hold(struct apply *a, uint64_t hold, const struct inode *dir,
 		(void)hold_records_add(a, hold, takings->runs[i]);
 }
 
-/* The owner can give itself the permission to write. */
+/* The owner needs no write permission, because the owner could add it with
+ * chmod. */
 enum rfs_err hold_dirs_permit(struct kv *kv, const struct command_user *user,
 			      const struct inode *dir)
 {
@@ -208,11 +214,14 @@ struct walk {
 	bool only_recalls;
 	uint64_t names_left;
 	uint32_t looks_left;
-	bool is_thorough;   /* it also looks below directories of the hold */
-	bool has_neighbour; /* another session holds a directory that it met */
+	/* also search below directories that are held already */
+	bool is_thorough;
+	/* the walk met a directory that another session holds */
+	bool has_neighbour;
 };
 
-/* A leased directory is only recalled, so a later entry can take it. */
+/* Takes one directory ahead, if possible. If it is leased, the lease is only
+ * recalled, so that a later entry can take the directory. */
 static void take_ahead(struct walk *walk, const struct inode *dir)
 {
 	struct apply *a = walk->a;
@@ -252,8 +261,9 @@ static bool may_enter(struct walk *walk, uint64_t ino, struct inode *dir)
 	       hold_dirs_permit(a->kv, &a->command->user, dir) == RFS_ERR_OK;
 }
 
-/* Depth first, so that the limit leaves few subtrees incomplete. The walk has
- * been in `done`. */
+/* Takes the directories below `top`, depth first, so that the limit leaves few
+ * subtrees incomplete. The subtree `done` is skipped, because the walk has been
+ * there. */
 static void take_below(struct walk *walk, uint64_t top, uint64_t done)
 {
 	struct level {
@@ -282,8 +292,8 @@ static void take_below(struct walk *walk, uint64_t top, uint64_t done)
 	}
 }
 
-/* The removal of a tree ends with a change of its parent. That is not taken,
- * but its lease goes back with the others. */
+/* The removal of a tree ends with a change of the tree's parent. The parent is
+ * not taken, but its lease is recalled together with the others. */
 static void free_parent(struct walk *walk, const struct inode *top)
 {
 	const struct hold_run parent = {top->parent, top->parent};
@@ -294,7 +304,9 @@ static void free_parent(struct walk *walk, const struct inode *top)
 		leases_let_pass(walk->a, &parent, 1);
 }
 
-/* The paths of a neighbour lead through the common ancestors. */
+/* Walks upwards from dir, and takes the subtrees on the way. Once the walk has
+ * met another session's hold it takes no more ancestors, because that session's
+ * paths lead through them. */
 static void climb(struct walk *walk, struct inode dir)
 {
 	const struct command_reach reach = command_reach(walk->a->command);
@@ -313,7 +325,8 @@ static void climb(struct walk *walk, struct inode dir)
 	}
 }
 
-/* Most of what is below a held directory is held too, so that comes last. */
+/* Takes the directories ahead in two rounds. Only the second searches below
+ * held directories, because most of what lies there is held already. */
 static void take_around(struct apply *a, uint64_t hold, const struct inode *dir,
 			bool only_recalls)
 {
@@ -340,7 +353,8 @@ static enum rfs_err check_taker(struct apply *a, const struct inode *dir)
 	const struct command *command = a->command;
 	uint64_t done;
 
-	/* Only a holder that reserves knows quotas and default ACLs. */
+	/* Only a holder that uses HOLD_RESERVING or a later op can handle
+	 * quotas and default ACLs. */
 	if (!command_holds_with_terms(command->op) &&
 	    (a->meta.quota_count > 0 || dir->xattr_bytes > 0 ||
 	     dir->size_bytes > DELEGATIONS_DIR_MAX))
@@ -354,7 +368,8 @@ static enum rfs_err check_taker(struct apply *a, const struct inode *dir)
 			       : RFS_ERR_OK;
 }
 
-/* HOLD_TREE waits for leases as a change does (K16). */
+/* Checks for other holds and leases. HOLD_TREE waits for leases like a change,
+ * so nobody gets a new lease on these inodes meanwhile (K16). */
 static enum rfs_err make_way(struct apply *a, const struct takings *takings)
 {
 	const bool is_locked = is_taken(a, takings);

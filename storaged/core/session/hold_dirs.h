@@ -1,13 +1,15 @@
 /* How directories become part of a hold (delegations.h).
  *
  * HOLD and its later forms take one directory with its files. HOLD_TREE also
- * takes directories that a program which walks the tree will probably come to
- * (H15): first those below, then those below the parent, and so on upwards. It
- * passes over each one that it could not take at once, and its answer does not
- * name them. The holder asks by a read when it comes to one: hold_dirs_has().
+ * takes directories "ahead", which a program that walks the tree will probably
+ * visit next (H15): first those below the directory, then those below its
+ * parent, and so on upwards. It skips each directory that it cannot take at
+ * once. The answer does not list the directories that were taken, so the holder
+ * asks with a read when it reaches one (hold_dirs_has()).
  *
- * A HOLD_WALK that must wait for a lease also recalls those of the directories
- * ahead. One return then frees them all for its next attempt.
+ * A HOLD_WALK that must wait for a lease also recalls the leases of the
+ * directories ahead. One return of the lease then frees them all for the next
+ * attempt.
  */
 #ifndef RAFTFS_STORAGED_CORE_SESSION_HOLD_DIRS_H
 #define RAFTFS_STORAGED_CORE_SESSION_HOLD_DIRS_H
@@ -22,8 +24,9 @@
  */
 enum rfs_err hold_dirs_take(struct apply *a);
 
-/* Has the hold this directory and all its files, as after a HOLD_TREE of it?
- * False also for one with more than DELEGATIONS_NAMES_MAX names. */
+/* Returns true if the hold includes this directory and all its files, as after
+ * a HOLD_TREE of the directory. Always returns false for a directory with more
+ * than DELEGATIONS_NAMES_MAX names. */
 RFS_MUST_USE bool hold_dirs_has(struct kv *kv, uint64_t hold,
 				const struct inode *dir);
 
@@ -34,14 +37,17 @@ struct hold_reader {
 	uint64_t known_index;
 };
 
-/* May this state answer without a read barrier (H16)? It must have the reader's
- * commands, and the hold must have every inode that the answer shows. */
+/* Returns true if this state may answer a holder's read without a read barrier
+ * (H16). The state must have applied reader->known_index, and the hold must
+ * include every inode that the answer shows. */
 struct conflicts_query;
 RFS_MUST_USE bool hold_dirs_cover(struct kv *kv,
 				  const struct hold_reader *reader,
 				  const struct conflicts_query *query);
 
-/* May the user of a remote client keep others out of it (X7)? ACCESS. */
+/* Checks that a remote client's user may hold the directory. The user must be
+ * able to read and search it, and must own it or be able to write it (X7).
+ * Otherwise returns ACCESS. */
 RFS_MUST_USE enum rfs_err hold_dirs_permit(struct kv *kv,
 					   const struct command_user *user,
 					   const struct inode *dir);

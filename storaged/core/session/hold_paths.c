@@ -27,7 +27,8 @@ void hold_paths_add(struct apply *a, uint64_t hold, const struct inode *dir)
 	}
 }
 
-/* True: another session than the holder has moved the hold. */
+/* Records the new ancestors if `moved` is in or above the hold. Returns true if
+ * a session other than the holder made that move. */
 static bool follow_hold(struct apply *a, const struct inode *moved,
 			uint64_t hold, uint64_t holder, bool guards)
 {

@@ -1,4 +1,4 @@
-/* Encodes holds, and keeps their rows ordered and apart. */
+/* Encodes holds, and keeps their rows sorted and free of overlaps. */
 #include "storaged/core/session/hold_records.h"
 
 #include "storaged/core/record/dirent.h"
@@ -6,7 +6,7 @@
 
 #define REAP_BUSY   16u /* rows that one entry removes */
 #define HOLD_BYTES  33u
-#define BEGAN_BYTES 8u /* more, unless began_file_ns is 0 */
+#define BEGAN_BYTES 8u /* appended unless began_file_ns is 0 */
 
 /* Bits of the record. */
 #define RECALLED 1u
@@ -17,8 +17,8 @@
 #define WAITS	 32u
 #define OF_FILES 64u
 #define LAPSES	 128u
-#define WHOLE	 YIELDS	  /* with LAPSES */
-#define GUARDS	 OF_FILES /* with LAPSES */
+#define WHOLE	 YIELDS	  /* the bit's meaning if LAPSES is set */
+#define GUARDS	 OF_FILES /* the bit's meaning if LAPSES is set */
 
 static enum rfs_err decode(struct kv *kv, uint64_t number, struct bytes value,
 			   struct hold *hold)
@@ -123,7 +123,8 @@ bool hold_records_overlap(struct kv *kv, uint64_t hold,
 	       run.first <= wanted->last;
 }
 
-/* Compares the inodes of `other` with the rows of `hold`, less `base`. */
+/* Returns true if an inode number of `other`, plus `base`, is in a row of
+ * `hold`. */
 static bool meet_from(struct kv *kv, uint64_t hold, uint64_t base,
 		      uint64_t other)
 {
@@ -189,7 +190,7 @@ static void delete_row(struct apply *a, uint64_t hold, struct hold_run run)
 	kv_del(a->kv, key_pair(&key, KEY_HELD, hold, run.last));
 }
 
-/* Rows never overlap; neighbours become one. */
+/* Rows never overlap, and adjacent rows are merged. */
 int64_t hold_records_add(struct apply *a, uint64_t hold, struct hold_run run)
 {
 	struct hold_run next;
@@ -242,7 +243,8 @@ static bool is_over(const struct apply *a, const struct hold *hold)
 		a->ts_ns - hold->heard_ts_ns > HOLD_WRITER_SILENCE_NS);
 }
 
-/* Removes one record of lapsed.c or guards.c. False: the hold has none. */
+/* Removes one KEY_CHANGER record (lapsed.c, guards.c). Returns false if the
+ * hold has none. */
 static bool delete_changer(struct apply *a, uint64_t hold)
 {
 	struct bytes found, value;

@@ -1,4 +1,4 @@
-/* The terms of a held directory to bytes and back. */
+/* Encoding and decoding the terms of a held directory. */
 #include "storaged/core/session/hold_terms.h"
 
 #include <stdlib.h>
@@ -9,9 +9,8 @@
 #include "storaged/core/record/quota_usage.h"
 
 #define HEAD_BYTES 17u
-#define LENGTHS_BYTES                                                          \
-	5u /* of an attribute, whose name has at least one byte                \
-	    */
+/* The two length fields of an attribute, whose name has at least one byte. */
+#define LENGTHS_BYTES 5u
 
 struct encoding {
 	struct kv *kv;

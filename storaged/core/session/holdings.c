@@ -11,7 +11,7 @@
 #include "storaged/core/session/owners.h"
 #include "storaged/core/session/sessions_store.h"
 
-#define WAITERS_SHOWN_MAX 1024u /* of one delegation */
+#define WAITERS_SHOWN_MAX 1024u /* for one delegation */
 
 static struct holding plain(const struct inode *inode, enum holding_kind kind,
 			    uint64_t session)
@@ -36,7 +36,9 @@ static enum holding_kind kind_of(const struct lock *lock)
 	return lock->kind == LOCK_FILE ? HOLDING_FLOCK : HOLDING_RANGE;
 }
 
-/* `waits` says what has become of the claim since its note. */
+/* Returns how long the claim has been held or has waited, or -1 if unknown.
+ * `waits` is the claim's present state; it may have been granted since the
+ * note. */
 static int64_t age_ns_of(const struct holdings *list, const struct note *note,
 			 const struct claim *claim, bool waits)
 {
@@ -48,7 +50,8 @@ static int64_t age_ns_of(const struct holdings *list, const struct note *note,
 	       (note->head.now_sec - claim->since_sec) * NS_PER_SEC;
 }
 
-/* `model` gives file and session. If it waits, all claims do. */
+/* Reports each claim of the note. `model` supplies the file and the session. If
+ * `model` waits, all claims are reported as waiting. */
 static void give_claims(struct holdings *list, const struct holding *model,
 			const struct note *note)
 {
@@ -102,7 +105,8 @@ static void give_delegated(struct holdings *list, const struct inode *inode,
 		give_claims(list, &model, &note);
 }
 
-/* An owner may hold one range and wait for another. */
+/* Finds the note's claim for this lock. An owner may hold one range and wait
+ * for another, so a claim in the same state is preferred. */
 static bool find_claim(const struct note *note, const struct lock *lock,
 		       struct claim *found)
 {
@@ -178,10 +182,11 @@ struct delegation {
 	uint64_t number;
 	uint64_t holder;
 	int64_t age_ns;
-	uint64_t ino; /* stands for the whole */
+	uint64_t ino; /* the inode that is shown for the whole delegation */
 };
 
-/* The lowest number is a directory, unless older files were moved there. */
+/* Returns an inode that can stand for the hold. The lowest number is a
+ * directory, unless older files were moved into the hold's directories. */
 static uint64_t first_inode(struct kv *kv, uint64_t hold)
 {
 	struct hold_run run = {0, 0};
@@ -218,7 +223,7 @@ static bool is_among(uint64_t ino, const uint64_t *inos, size_t count)
 	return false;
 }
 
-/* The holder appears beside its waiters, at the inodes that they want. */
+/* Reports the waiters, and the holder at each inode that they wait for. */
 static void give_delegation(struct holdings *list, const struct delegation *d,
 			    uint64_t only_ino)
 {
@@ -243,7 +248,8 @@ static void give_delegation(struct holdings *list, const struct delegation *d,
 		give_changes(list, d->ino, d->holder, d->age_ns, false);
 }
 
-/* Lists those that are recalled or guard; the others delay nobody. */
+/* Lists the delegations that are recalled or that guard. Other delegations
+ * delay nobody. */
 static void give_delegations(struct holdings *list, uint64_t only_ino)
 {
 	struct lapsed lapsed = {.number = 0};

@@ -40,7 +40,7 @@ static bool may_precede(struct log_point first, struct log_point second)
 	return first.term <= second.term && first.stamp_ns < second.stamp_ns;
 }
 
-/* Can one log have both entries? */
+/* Returns true if both entries can be in the same log. */
 static bool agree(struct log_point a, struct log_point b)
 {
 	if (a.index == 0 || b.index == 0)
@@ -56,8 +56,8 @@ static bool fits(const struct landmarks *landmarks, struct log_point seen)
 
 	if (!agree(seen, landmarks->latest))
 		return false;
-	/* The newest come first. One that may precede `seen` vouches
-	 * for all earlier ones. */
+	/* Check the newest landmarks first. If one at or before `seen` agrees
+	 * with it, all earlier ones agree too. */
 	for (uint64_t i = 1; i <= count; i++) {
 		const struct log_point point =
 			landmarks->points[(landmarks->added_count - i) %
@@ -71,7 +71,8 @@ static bool fits(const struct landmarks *landmarks, struct log_point seen)
 	return true;
 }
 
-/* A node that is not current may itself be on the side that has lost (E7). */
+/* A node that is not current answers UNSURE, because its own log may be the one
+ * that will be given up (E7). */
 enum landmarks_verdict landmarks_judge(const struct landmarks *landmarks,
 				       const struct landmarks_claim *claim,
 				       uint64_t applied_index, bool is_current)

@@ -8,8 +8,9 @@
  * rise together in one log (I4). A history that went back continues in a new
  * term, so the entries on both sides of each change of term are landmarks.
  *
- * An older client names neither. It is foreign if it names a session or a log
- * index that this cluster has never given.
+ * A client of an older release sends neither lineage nor entry. It counts as
+ * another cluster's client if it names a session or a log index that this
+ * cluster has never given out.
  */
 #ifndef RAFTFS_STORAGED_CORE_SESSION_LANDMARKS_H
 #define RAFTFS_STORAGED_CORE_SESSION_LANDMARKS_H
@@ -20,24 +21,26 @@
 #include "common/log_point.h"
 
 #define LANDMARKS_MAX 256u
-/* Only a young cluster is asked for the sessions of its predecessor. */
+/* Only this many log indexes are checked for sessions. Clients of a previous
+ * cluster appear only while the new cluster is young. */
 #define LANDMARKS_SESSION_INDEXES (1u << 20)
 
-/* Zero at first. */
+/* Initially all zero. */
 struct landmarks {
-	uint64_t lineage; /* 0: not known, or the cluster has none */
+	uint64_t lineage; /* 0 if unknown, or if the cluster has none */
 	struct log_point latest;
-	struct log_point points[LANDMARKS_MAX]; /* a ring */
+	struct log_point points[LANDMARKS_MAX]; /* a ring buffer */
 	uint64_t added_count;
 	/* A bit for each log index whose entry has opened no session. */
 	uint8_t is_no_session[LANDMARKS_SESSION_INDEXES / 8];
 };
 
-/* The cluster and log entry that a request's client has seen; 0: none. */
+/* The lineage and the latest log entry that a request's client has seen. Zero
+ * means that the request does not say. */
 struct landmarks_claim {
 	uint64_t lineage;
 	struct log_point seen;
-	/* These count only without the two above. */
+	/* These two are used only if lineage and `seen` are both zero. */
 	uint64_t session;
 	uint64_t known_index;
 };
@@ -50,13 +53,14 @@ enum landmarks_verdict {
 	LANDMARKS_NEVER_GIVEN,
 };
 
-/* The state has this entry. */
+/* Records that this node's state has applied the entry. */
 void landmarks_reach(struct landmarks *landmarks, struct log_point point);
 
-/* The entry with this index has opened no session. */
+/* Records that the entry with this index did not open a session. */
 void landmarks_note_no_session(struct landmarks *landmarks, uint64_t index);
 
-/* is_current: the node has passed a read barrier since the request came. */
+/* Judges a client's claim. is_current is true if the node has passed a read
+ * barrier since the request came. */
 enum landmarks_verdict landmarks_judge(const struct landmarks *landmarks,
 				       const struct landmarks_claim *claim,
 				       uint64_t applied_index, bool is_current);

@@ -10,14 +10,19 @@
 #include "storaged/core/record/keys.h"
 #include "storaged/core/session/sessions_store.h"
 
-#define LAPSED_BYTES	 (28u + COMMAND_LABEL_MAX) /* one more if it is whole */
-#define GUARD_BYTES	 9u			   /* more after that byte */
-#define BEGAN_BYTES	 8u			   /* more at the end */
-#define ANY_INODE	 0u
-#define EXCUSED		 1u /* in place of ANY_INODE */
+/* The fixed part of a record. One more byte follows if is_whole is set. */
+#define LAPSED_BYTES (28u + COMMAND_LABEL_MAX)
+/* Bytes that follow if there is a guardian. */
+#define GUARD_BYTES 9u
+/* Bytes at the end if began_file_ns is set. */
+#define BEGAN_BYTES 8u
+#define ANY_INODE   0u
+/* Used in place of ANY_INODE for an excused change. */
+#define EXCUSED		 1u
 #define SEVERAL_SESSIONS UINT64_MAX
 
-/* A spoiled delegation is news for so long after its lapse. */
+/* Snapshots report a delegation whose late batches are refused for this long
+ * after its lapse. */
 #define SPOILED_TOLD_NS (3600 * NS_PER_SEC)
 
 /* --- records --- */
@@ -123,7 +128,7 @@ bool lapsed_find(struct kv *kv, uint64_t number, uint64_t session,
 	       memcmp(label, lapsed->label, sizeof(label)) == 0;
 }
 
-/* File time may have been stepped back since the start. */
+/* The start may lie after now, because cluster time can be stepped back. */
 struct lapsed_times lapsed_times_of(struct kv *kv, uint64_t number,
 				    int64_t now_file_ns)
 {
@@ -174,9 +179,10 @@ static void expire(struct apply *a, uint64_t number)
 	hold_records_end(a, number);
 }
 
-/* A client gives up its own oldest one, so it cannot push out all others. Only
- * its own guardian pushes out a guard, so each session can exceed the limit by
- * one. */
+/* Ends an old lapsed delegation if there are LAPSED_MAX. A client loses its own
+ * oldest one first, so that it cannot push out those of all other clients. A
+ * guarding delegation is pushed out only by its own guardian, so each session
+ * can exceed the limit by one. */
 static void make_room(struct apply *a, const struct lapsed *next)
 {
 	struct lapsed other = {.number = 0};
@@ -198,7 +204,7 @@ static void make_room(struct apply *a, const struct lapsed *next)
 		expire(a, oldest_own != 0 ? oldest_own : oldest);
 }
 
-/* It still counts in meta.hold_count. */
+/* A lapsed delegation still counts in meta.hold_count. */
 void lapsed_begin(struct apply *a, const struct hold *hold)
 {
 	struct lapsed lapsed;
@@ -271,7 +277,8 @@ struct lapsed_subjects lapsed_subjects_of(const struct apply *a)
 	return subjects;
 }
 
-/* The session that has changed the inode since the lapse; 0: none. */
+/* Returns the session that has changed the inode since the lapse,
+ * SEVERAL_SESSIONS, or 0 if no session has. */
 static uint64_t load_changer(struct kv *kv, uint64_t number, uint64_t ino)
 {
 	struct bytes value;
@@ -287,7 +294,8 @@ static uint64_t load_changer(struct kv *kv, uint64_t number, uint64_t ino)
 	return reader_u64le(&r);
 }
 
-/* The session is kept because it may turn out to be the holder's next one. */
+/* The changing session is recorded because it may turn out to be the holder's
+ * next session, whose changes are no conflict. */
 static void add_changer(struct apply *a, uint64_t number, uint64_t ino)
 {
 	const uint64_t earlier = load_changer(a->kv, number, ino);
@@ -311,7 +319,8 @@ static uint64_t row_of(const struct apply *a, const struct lapsed *lapsed,
 	return lapsed_lets_remove(lapsed, a->command) ? EXCUSED : ANY_INODE;
 }
 
-/* Pins and access times leave the version alone, so they do not count. */
+/* Pins and access times do not change the inode's version, so they do not count
+ * as changes. */
 static void note_inode(struct apply *a, uint64_t ino, bool is_file_subject)
 {
 	const struct hold_run run = {ino, ino};
@@ -357,8 +366,8 @@ bool lapsed_is_spoiled(const struct apply *a, const struct lapsed *lapsed)
 		!lapsed_guards(a->kv, lapsed));
 }
 
-/* The changes of a spoiled delegation never arrive, and its host may never
- * return it. */
+/* A delegation whose late batches are refused is reported only for a while: its
+ * changes will never arrive, and its host may never return it. */
 bool lapsed_next_unsent(struct kv *kv, int64_t now_ts_ns, struct lapsed *lapsed)
 {
 	while (lapsed_next(kv, lapsed))
@@ -368,8 +377,8 @@ bool lapsed_next_unsent(struct kv *kv, int64_t now_ts_ns, struct lapsed *lapsed)
 	return false;
 }
 
-/* A holder that has sent no part may not know the delegation, and would never
- * return it. */
+/* A delegation without any applied part delays no write. Its holder may not
+ * know of it, and would never return it. */
 enum rfs_err lapsed_admit_write(const struct apply *a)
 {
 	const struct hold_run run = {a->command->ino, a->command->ino};

@@ -6,7 +6,7 @@
 #include "storaged/core/auth/permissions.h"
 #include "storaged/core/command_fields.h"
 
-/* The writer of all commands that have no session. */
+/* Stands for the session of a waiting writer whose command has no session. */
 #define NO_SESSION UINT64_MAX
 
 #define AWAITED_LOOKS_MAX 256u
@@ -155,8 +155,8 @@ void leases_let_pass(struct apply *a, const struct hold_run *runs, size_t count)
 		hold_records_end(a, writer.number);
 }
 
-/* The first inode from this one on that another session waits for; UINT64_MAX:
- * none. */
+/* Returns the first inode at or after ino that another session waits for, or
+ * UINT64_MAX if there is none. */
 static uint64_t first_awaited(struct kv *kv, uint64_t session, uint64_t ino)
 {
 	struct hold writer = {.number = 0};
@@ -195,8 +195,9 @@ size_t leases_awaited(struct kv *kv, const struct hold *lease,
 
 /* --- taking and ending --- */
 
-/* An awaited inode is skipped, not removed afterwards: the lease may have it
- * already, and must then keep it until it is returned. */
+/* Adds the run to the lease, except for inodes that writers wait for. Those are
+ * skipped, not removed afterwards: the lease may have one already, and must
+ * keep it until it is returned. */
 static void add_run(struct apply *a, struct hold *lease, struct hold_run run,
 		    bool has_writers)
 {
@@ -255,7 +256,9 @@ enum rfs_err leases_take(struct apply *a)
 	while (reader_left(&r) > 0) {
 		struct hold_run run = leases_read_run(&r);
 
-		/* A command that makes an inode does not name its number. */
+		/* Future inode numbers are not leased. A command that creates
+		 * an inode does not name its number, so it would recall
+		 * nothing. */
 		run.last = MIN(run.last, a->meta.next_ino - 1);
 		add_run(a, &lease, run, has_writers);
 	}
@@ -266,8 +269,9 @@ enum rfs_err leases_take(struct apply *a)
 	return RFS_ERR_OK;
 }
 
-/* delegations_admit() has made way. A file that is added after a recall could
- * be broken sooner than its holder expects. */
+/* delegations_admit() has already recalled the rights of other sessions. No
+ * file is added after a recall, because the delegation could then be broken
+ * sooner than its holder expects. */
 enum rfs_err leases_take_file(struct apply *a)
 {
 	const struct command *command = a->command;

@@ -10,20 +10,22 @@
  *	any -> none       LEASE_RETURN with HOLD_END
  *	recalled -> none  LEASE_BREAK, LEASES_BREAK_NS after the recall
  *
- * A lease has no end time. A holder that has read it without a recall may count
- * on it for LEASES_TIMEOUT_NS + LEASES_MARGIN_NS from the start of that read.
- * delegations_admit() recalls both kinds of hold.
+ * A lease has no end time. If a read shows that the lease is not recalled, its
+ * holder may count on it for LEASES_TIMEOUT_NS + LEASES_MARGIN_NS from the
+ * start of that read. delegations_admit() recalls both kinds of hold.
  *
- * Waiting writers come before new leases (K16). A command that a lease holds up
- * records its session as a writer that waits for the inodes. No other session
- * gets them until a command of the writer has passed, its session ends, or it
- * is silent for HOLD_WRITER_SILENCE_NS. Only a lease that has had a LEASE with
- * command.yields causes such records, so older entries apply as before.
+ * Waiting writers come before new leases (K16). When a lease delays a command,
+ * the command's session is recorded as a writer that waits for the inodes. No
+ * other session can lease them until a command of the writer has passed, the
+ * writer's session ends, or the writer is silent for HOLD_WRITER_SILENCE_NS.
+ * Only a lease that has had a LEASE with command.yields causes such records, so
+ * older entries apply as before.
  *
  * A session can also have one file delegation (Q5, Q6): a set of regular files
  * that no other session changes or reads. Its mount may show their uncommitted
- * data to programs. HOLD_FILE adds a file. It is recalled, returned and broken
- * like a lease, but ends with its last file and with its session.
+ * data to programs. HOLD_FILE adds a file. A file delegation is recalled,
+ * returned and broken like a lease, but ends with its last file and with its
+ * session.
  */
 #ifndef RAFTFS_STORAGED_CORE_SESSION_LEASES_H
 #define RAFTFS_STORAGED_CORE_SESSION_LEASES_H
@@ -31,41 +33,49 @@
 #include "common/oscillator.h"
 #include "storaged/core/session/hold_records.h"
 
-#define LEASES_TIMEOUT_NS INT64_C(1000000000) /* the longest that is lent */
-#define LEASES_MARGIN_NS  INT64_C(250000000)  /* for replies under way */
+/* The longest cache timeout that a mount gives to its kernel. */
+#define LEASES_TIMEOUT_NS INT64_C(1000000000)
+/* Extra time for replies that are on their way to the kernel. */
+#define LEASES_MARGIN_NS INT64_C(250000000)
 
-/* After this time on a mount's raw clock, its kernel has nothing that was lent.
- * The kernel's timeouts are slewed, which takes up to 117 ms of the margin. */
+/* After this time on a mount's raw clock, all attributes that the mount has
+ * lent to its kernel have expired. A time daemon may slew the kernel's
+ * timeouts, which uses up to 117 ms of the margin. */
 #define LEASES_LAPSE_NS (LEASES_TIMEOUT_NS + LEASES_MARGIN_NS)
 
-/* The same on the raw clock of a node. */
+/* LEASES_LAPSE_NS as a node must count it on its own raw clock, which may run
+ * faster. */
 #define LEASES_BREAK_NS oscillator_most_ns(LEASES_LAPSE_NS)
 
-/* A lease with so many rows does not grow. */
+/* A lease with this many rows accepts no more inodes. */
 #define LEASES_ROWS_MAX	     262144u
-#define LEASES_FILE_ROWS_MAX 1024u /* a file delegation */
+#define LEASES_FILE_ROWS_MAX 1024u /* the limit for a file delegation */
 
 /* COMMAND_LEASE, _LEASE_RETURN, _LEASE_BREAK: see command.h. */
 enum rfs_err leases_take(struct apply *a);
 enum rfs_err leases_return(struct apply *a);
 enum rfs_err leases_break(struct apply *a);
 
-/* COMMAND_HOLD_FILE. */
+/* Applies COMMAND_HOLD_FILE. */
 enum rfs_err leases_take_file(struct apply *a);
 
-/* Ask for one inode of a lease, or with 0 for all. */
+/* Recalls the inode `wanted` of a lease, or the whole lease if `wanted` is
+ * 0. */
 void leases_recall(struct apply *a, struct hold *lease, uint64_t wanted);
 
-/* Recall the leases that other sessions have of these inodes. True: there is
- * one. *yields, unless it is NULL, is set if one of them yields to writers. */
+/* Recalls the leases that other sessions have on these inodes. Returns true if
+ * there is such a lease. If `yields` is not NULL, *yields is set if one of
+ * these leases has hold.yields. */
 bool leases_claim(struct apply *a, const struct hold_run *runs, size_t count,
 		  bool *yields);
 
-/* The same before the command changes these inodes. True: it must wait, and is
- * recorded as waiting. */
+/* Like leases_claim(), for a command that will change these inodes. Returns
+ * true if the command must wait; its session is then recorded as a waiting
+ * writer. */
 bool leases_hold_up(struct apply *a, const struct hold_run *runs, size_t count);
 
-/* The command is admitted: its session waits for these inodes no more. */
+/* Call this when the command is admitted. Its session no longer counts as
+ * waiting for these inodes. */
 void leases_let_pass(struct apply *a, const struct hold_run *runs,
 		     size_t count);
 
@@ -77,24 +87,25 @@ void leases_let_pass(struct apply *a, const struct hold_run *runs,
 size_t leases_awaited(struct kv *kv, const struct hold *lease,
 		      uint64_t inos[LEASES_AWAITED_MAX]);
 
-/* The next run of command.data. */
+/* Reads the next run of inode numbers from a reader over command.data. */
 struct hold_run leases_read_run(struct reader *r);
 
-/* False: the session has no lease. */
+/* Finds the session's lease. Returns false if it has none. */
 RFS_MUST_USE bool leases_find(struct kv *kv, uint64_t session,
 			      struct hold *lease);
 
-/* False: the session has no file delegation, or none with this file. ino 0:
- * any.
- */
+/* Finds the session's file delegation. Returns false if it has none, or if ino
+ * is not 0 and the delegation lacks that file. */
 RFS_MUST_USE bool leases_find_file(struct kv *kv, uint64_t session,
 				   uint64_t ino, struct hold *files);
 
-/* The next lease after *lease with an unanswered recall up to this index. */
+/* Advances *lease to the next lease or file delegation that was recalled at or
+ * before this log index and is not returned yet. Returns false at the end. */
 RFS_MUST_USE bool leases_next_overdue(struct kv *kv, uint64_t index,
 				      struct hold *lease);
 
-/* The log index of the oldest recall that is not answered; 0: none. */
+/* Returns the log index of the oldest unanswered recall, or 0 if there is
+ * none. */
 RFS_MUST_USE uint64_t leases_oldest_recall(struct kv *kv);
 
 #endif

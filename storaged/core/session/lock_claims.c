@@ -9,9 +9,11 @@
 struct claim {
 	uint64_t ino;
 	uint64_t session;
-	uint64_t heir; /* 0: none so far */
+	uint64_t heir; /* the session that has redeemed the claim, or 0 */
 	uint32_t change_count;
-	struct locktable taken; /* without owners, so they may overlap */
+	/* The locks that were granted since the expiry. They have no owners, so
+	 * they may overlap. */
+	struct locktable taken;
 };
 
 static void save(struct apply *a, const struct claim *claim)
@@ -79,7 +81,7 @@ static bool covers(const struct lock *wide, const struct lock *lock)
 	       (wide->exclusive || !lock->exclusive);
 }
 
-/* False: there is no room. */
+/* Returns false if the list is full. */
 static bool add_taken(struct locktable *taken, const struct lock *lock)
 {
 	for (size_t i = 0; i < taken->count; i++)
@@ -95,8 +97,9 @@ static bool add_taken(struct locktable *taken, const struct lock *lock)
 	return true;
 }
 
-/* A mount may abandon a session before it uses it. So the claim stays for
- * another heir until a command with a seq comes. */
+/* Adds the table's granted locks to the claim. Returns false if the claim must
+ * end. A mount may abandon a session before it uses it, so the claim stays for
+ * another heir until this heir sends a command with a sequence number. */
 static bool goes_on(const struct apply *a, struct claim *claim,
 		    const struct locktable *table)
 {

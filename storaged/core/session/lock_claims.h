@@ -1,15 +1,16 @@
-/* The claim of an expired mount to its locks of one file (rule F49,
- * STORAGE.md).
+/* Claims: after a mount's session has expired, its next session gets back each
+ * lock that no other client has taken (rule F49, STORAGE.md). A claim concerns
+ * one file.
  *
  * The locks themselves end with the session, so they delay nobody. The claim
  * lists all locks that the file has had since. The mount's next session, the
- * heir, gets its locks back unless one of them conflicts with that list.
+ * heir, gets the locks back unless one of them conflicts with that list.
  *
  * Locks under a lock delegation would be missing from the list, so a file with
- * a claim has no such delegation, except for an heir that has mapped changes to
- * write. A claim therefore ends after LOCK_CLAIMS_CHANGES_MAX changes of the
- * file's locks. It also ends with the first lock command of its heir, and with
- * its file.
+ * a claim gets no lock delegation, except for an heir that must still write
+ * changes of a memory mapping. That slows locking down, so a claim ends after
+ * LOCK_CLAIMS_CHANGES_MAX changes of the file's locks. It also ends with the
+ * first lock command of its heir, and with its file.
  */
 #ifndef RAFTFS_STORAGED_CORE_SESSION_LOCK_CLAIMS_H
 #define RAFTFS_STORAGED_CORE_SESSION_LOCK_CLAIMS_H
@@ -18,7 +19,8 @@
 #include "storaged/core/apply.h"
 
 #define LOCK_CLAIMS_CHANGES_MAX 256u
-#define LOCK_CLAIMS_LOCKS_MAX	64u /* a claim that needs more ends too */
+/* A claim also ends if its list needs more locks than this. */
+#define LOCK_CLAIMS_LOCKS_MAX 64u
 
 void lock_claims_add(struct apply *a, uint64_t ino, uint64_t session);
 
@@ -28,8 +30,9 @@ void lock_claims_note(struct apply *a, uint64_t ino,
 
 RFS_MUST_USE bool lock_claims_exist(struct kv *kv, uint64_t ino);
 
-/* For COMMAND_LOCK_RECLAIM: makes its session the heir. EXIST: it is the heir
- * already. LOCKED: there is no claim, or one of these locks was taken. */
+/* For COMMAND_LOCK_RECLAIM: makes the command's session the heir. Returns EXIST
+ * if it is the heir already. Returns LOCKED if there is no claim, or if a
+ * wanted lock conflicts with one that was taken since the expiry. */
 RFS_MUST_USE enum rfs_err lock_claims_redeem(struct apply *a,
 					     const struct locktable *wanted);
 

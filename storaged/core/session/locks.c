@@ -14,11 +14,14 @@
 
 #define HEAD_BYTES   10u
 #define RECORD_BYTES (HEAD_BYTES + LOCKTABLE_LOCKS_MAX * LOCKTABLE_LOCK_BYTES)
-#define ENDED	     0u	 /* in place of a session: sessions that ended */
-#define WAITS_MAX    64u /* files of a session that are searched for a circle */
+/* Used in place of a session in the keys that list the ended sessions. */
+#define ENDED 0u
+/* The most files of one session that are searched for a deadlock. */
+#define WAITS_MAX 64u
 
-/* The first byte of a record. A command of format 14 makes it the second: the
- * rules must also be known when a session ends, which is no lock command. */
+/* The first byte of a record says which locking rules apply. A command of
+ * format 14 or later sets LINUX_RULES. The choice is stored because the end of
+ * a session, which is no lock command, needs it too. */
 enum { OLD_RULES = 1, LINUX_RULES = 2 };
 
 /* --- records --- */
@@ -103,7 +106,7 @@ static void note_session(struct apply *a, uint64_t session, uint64_t ino,
 		kv_del(a->kv, key_pair(&key, KEY_LOCKER, session, ino));
 }
 
-/* Grants what nothing blocks any more. */
+/* Grants the waiting locks that nothing blocks any more. */
 static void grant(struct apply *a, uint64_t ino, struct locktable *table)
 {
 	if (locktable_settle(table) == 0)
@@ -131,7 +134,8 @@ static const struct lock *wait_in(const struct locktable *table,
 	return NULL;
 }
 
-/* In the files of its session, the first WAITS_MAX of them. */
+/* Finds a lock that this owner waits for, in the first WAITS_MAX files of its
+ * session. */
 static const struct lock *find_wait(void *ctx, uint64_t session, uint64_t owner,
 				    const struct locktable **table)
 {
@@ -160,7 +164,7 @@ static const struct lock *find_wait(void *ctx, uint64_t session, uint64_t owner,
 	return NULL;
 }
 
-/* As Linux, for ranges only. */
+/* As in Linux, only byte-range locks are checked for deadlocks. */
 static bool is_deadlock(struct apply *a, const struct locks_record *record,
 			const struct lock *wanted)
 {
@@ -192,7 +196,8 @@ static enum rfs_err wait_or_take(struct apply *a, struct locks_record *record,
 	return err;
 }
 
-/* Another session would take the end of its wait for a grant. */
+/* A session may cancel only its own wait. Another session would mistake the end
+ * of its wait for a grant. */
 static bool may_cancel(const struct command *command,
 		       const struct locktable *table, uint64_t ticket)
 {
@@ -223,7 +228,7 @@ static enum rfs_err carry_out(struct apply *a, struct locks_record *record,
 	}
 }
 
-/* The lock in the command: an image of one. */
+/* Decodes the command's data, which must be a table with exactly one lock. */
 static bool read_lock(const struct command *command, struct lock *lock)
 {
 	struct locktable one;
@@ -240,8 +245,8 @@ static bool read_lock(const struct command *command, struct lock *lock)
 	return good;
 }
 
-/* Lent to another session: ask it back. BUSY is not recorded as an answer, so
- * the same command can be tried again. */
+/* Recalls the lock delegation of another session, and returns BUSY. BUSY is not
+ * recorded as an answer, so the same command can be tried again. */
 static enum rfs_err recall(struct apply *a, struct locks_record *record)
 {
 	struct key key;
@@ -288,7 +293,7 @@ static enum rfs_err change(struct apply *a, struct locks_record *record,
 	return RFS_ERR_OK;
 }
 
-/* Errors of memory are the engine's: they end the transaction. */
+/* Treats NOMEM as a failure of kv, which ends the transaction. */
 static enum rfs_err settled(struct apply *a, enum rfs_err err)
 {
 	if (err == RFS_ERR_NOMEM)
@@ -316,7 +321,8 @@ enum rfs_err locks_change(struct apply *a)
 	return settled(a, err);
 }
 
-/* Nobody else may have or want a lock of the file. */
+/* A session gets the delegation only if nobody holds or waits for a lock of the
+ * file. */
 enum rfs_err locks_borrow(struct apply *a)
 {
 	const uint64_t session = a->command->session, ino = a->command->ino;
@@ -330,7 +336,7 @@ enum rfs_err locks_borrow(struct apply *a)
 		return err;
 	err = locks_load(a->kv, ino, &record);
 	if (err == RFS_ERR_OK && record.borrower == session) {
-		/* It has it already. */
+		/* The session has the delegation already. */
 	} else if (err == RFS_ERR_OK && record.borrower != 0) {
 		err = recall(a, &record);
 	} else if (err == RFS_ERR_OK &&
@@ -345,7 +351,8 @@ enum rfs_err locks_borrow(struct apply *a)
 	return settled(a, err);
 }
 
-/* Name the locks that come back by their session, the waiting ones anew. */
+/* Gives the returned locks the command's session, and gives the waiting ones
+ * new tickets. */
 static void adopt(struct apply *a, struct locktable *table)
 {
 	for (size_t i = 0; i < table->count; i++) {
@@ -385,8 +392,9 @@ enum rfs_err locks_return(struct apply *a)
 	return settled(a, err);
 }
 
-/* Put the listed locks in place of all that the session has or waits for. With
- * may_borrow it gets the delegation instead, if it is alone on the file. */
+/* Replaces all locks and waits of the session with the listed locks. If
+ * may_borrow is set and no other session uses the file's locks, the session
+ * gets the lock delegation instead. */
 static enum rfs_err restate(struct apply *a, struct locks_record *record,
 			    const struct locktable *listed, bool may_borrow)
 {
@@ -415,7 +423,8 @@ static enum rfs_err restate(struct apply *a, struct locks_record *record,
 	return RFS_ERR_OK;
 }
 
-/* Rights are not asked: they were when the session came to the file. */
+/* Permissions are not checked here. They were checked when the session first
+ * locked the file. */
 enum rfs_err locks_reset(struct apply *a)
 {
 	struct locks_record record;
@@ -453,7 +462,8 @@ static bool first_file(struct kv *kv, uint64_t session, uint64_t *ino)
 	       key_is_pair(found, KEY_LOCKER, session, ino);
 }
 
-/* The record of an ended session has one byte if it leaves claims. */
+/* The record of an ended session has a value of one byte if its locks become
+ * claims (lock_claims.h), and is otherwise empty. */
 void locks_end_session(struct apply *a, uint64_t session)
 {
 	static const uint8_t claims = 1;
@@ -571,7 +581,8 @@ static void give_up_ended(struct apply *a, uint64_t ino)
 			give_up(a, session, ino);
 }
 
-/* Rights are not asked, so both sessions must have the same label. */
+/* File permissions are not checked, so the heir must have the same label as the
+ * expired session. */
 static enum rfs_err check_heir(struct apply *a)
 {
 	struct session heir;
@@ -589,9 +600,10 @@ static enum rfs_err check_heir(struct apply *a)
 		       : RFS_ERR_LOCKED;
 }
 
-/* An earlier heir that still lives has locks which the claim does not list.
- * Mapped changes may be under no lock, so their mount gets its delegation back
- * until it has written them (F21). */
+/* The present locks are checked too, because an earlier heir that still exists
+ * has locks which the claim does not list. Changes of a memory mapping may be
+ * under no lock, so their mount gets its lock delegation back until it has
+ * written them (F21). */
 static enum rfs_err reclaim(struct apply *a, struct locktable *listed)
 {
 	const bool is_untouched = a->command->flags & COMMAND_LOCK_UNTOUCHED;

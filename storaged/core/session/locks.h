@@ -1,13 +1,15 @@
 /* Locks of files between nodes: flock(2) and fcntl(2) for the whole cluster.
  *
- * All locks of a file are one record: a table of common/locktable.h, owners
- * named by session. So that a file which only one mount uses costs no log entry
- * for each lock, a session can borrow the whole table (COMMAND_LOCK_BORROW) and
- * decide alone. The first lock command of another session asks it back: it is
- * answered BUSY until the borrower has returned the table, or its session ends.
+ * All locks of a file are one record: a table (common/locktable.h) in which
+ * each lock names its session. A session can borrow the whole table
+ * (COMMAND_LOCK_BORROW) and decide alone. With this lock delegation, a file
+ * that only one mount uses costs no log entry for each lock. The first lock
+ * command of another session recalls the table. That command gets BUSY until
+ * the borrower has returned the table, or the borrower's session ends.
  *
- * A client that got no answer to a command does not know what it has. It then
- * states its locks anew (COMMAND_LOCK_RESET), and the rest of its own go.
+ * A client that got no answer to a command does not know which locks it has. It
+ * then sends the list of its locks (COMMAND_LOCK_RESET), and its other locks on
+ * that file are released.
  *
  * A session that ends gives up its locks, a few files with each entry. A mount
  * whose session has expired can get back those that nobody took: lock_claims.h.
@@ -18,8 +20,9 @@
 #include "common/locktable.h"
 #include "storaged/core/apply.h"
 
-/* The ticket of a request that waits: of a COMMAND_LOCK at an index, and of the
- * n-th lock, from 1, of a table that was returned there. */
+/* A waiting request has a ticket: the log index of its entry, shifted left by
+ * this many bits. The low bits are 0 for a COMMAND_LOCK, and n for the n-th
+ * lock, counted from 1, of a returned table. */
 #define LOCKS_TICKET_BITS 12u
 
 /* COMMAND_LOCK, _BORROW, _RETURN, _RESET, _RECLAIM: see command.h. */
@@ -29,33 +32,37 @@ enum rfs_err locks_return(struct apply *a);
 enum rfs_err locks_reset(struct apply *a);
 enum rfs_err locks_reclaim(struct apply *a);
 
-/* The session is over; its locks follow by locks_reap(). */
+/* Marks the session as ended. locks_reap() releases its locks later. */
 void locks_end_session(struct apply *a, uint64_t session);
 
 /* Give up locks of ended sessions in at most `limit` files. */
 void locks_reap(struct apply *a, uint32_t limit);
 
-/* Has locks_reap() work to do? */
+/* Returns true if locks_reap() has work to do. */
 bool locks_need_reaping(struct kv *kv);
 
-/* The inode is gone, and nobody can have it open. */
+/* Removes all lock records of an inode that is deleted, and that nobody has
+ * open. */
 void locks_erase(struct apply *a, uint64_t ino);
 
 /* The record of a file. */
 struct locks_record {
-	uint64_t borrower;	/* session; 0: nobody */
-	bool recalled;		/* somebody else wants it */
-	struct locktable table; /* empty while it is lent */
+	uint64_t borrower;	/* the session with the lock delegation, or 0 */
+	bool recalled;		/* the lock delegation is recalled */
+	struct locktable table; /* empty while there is a borrower */
 };
 
-/* No record: an empty one. The caller frees record->table in any case. */
+/* Loads the file's record, which is empty if the file has no locks. The caller
+ * frees record->table, also after an error. */
 RFS_MUST_USE enum rfs_err locks_load(struct kv *kv, uint64_t ino,
 				     struct locks_record *record);
 
-/* Does the session have, want or borrow locks of this file? */
+/* Returns true if the session holds or waits for a lock of this file, or has
+ * its lock delegation. */
 RFS_MUST_USE bool locks_concern(struct kv *kv, uint64_t session, uint64_t ino);
 
-/* The first file whose table this session is to return; 0: none. */
+/* Returns the first file whose lock delegation this session must return, or 0
+ * if there is none. */
 uint64_t locks_recalled(struct kv *kv, uint64_t session);
 
 #endif

@@ -48,7 +48,7 @@ struct record {
 	enum key_kind kind;
 	uint64_t session;
 	uint64_t ino;
-	uint32_t opens; /* of KEY_PIN */
+	uint32_t opens; /* only for KEY_PIN */
 	bool has_note;
 	struct note note;
 };
@@ -139,7 +139,8 @@ void notes_grant(struct apply *a, uint64_t session, uint64_t ino)
 	save(a->kv, &record);
 }
 
-/* A mount forgets the names of files when its process is replaced. */
+/* Replaces the record's note. If the new note has no file name, the old name
+ * stays, because a mount forgets names when its process is replaced. */
 static void replace(struct apply *a, uint64_t ino, struct note note)
 {
 	struct record record =

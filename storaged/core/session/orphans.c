@@ -34,7 +34,8 @@ static void mark_settled(struct apply *a, uint64_t ino)
 	kv_put(a->kv, key_number(&key, KEY_ORPHAN, ino), (struct bytes){0});
 }
 
-/* One entry, or part of a batch, takes the last name of at most one inode. */
+/* The key is unique, because one entry or part of a batch removes the last name
+ * of at most one inode. */
 static struct bytes unsettled_key(struct key *key, uint64_t index,
 				  uint64_t part)
 {
@@ -93,7 +94,8 @@ void orphans_drop(struct apply *a, struct inode *inode)
 	apply_save(a, inode);
 }
 
-/* How often the session has the inode open; 0: not. */
+/* Returns how many times the session has the inode open, or 0 if it has no
+ * pin. */
 static uint32_t pin_load(struct kv *kv, uint64_t session, uint64_t ino)
 {
 	struct key key;
@@ -149,7 +151,8 @@ enum rfs_err orphans_open(struct apply *a)
 	return RFS_ERR_OK;
 }
 
-/* Erase a pin; the last one of a settled orphan takes the inode with it. */
+/* Erases a pin. If it was the last pin of a settled orphan, the inode is
+ * deleted. */
 static void pin_erase(struct apply *a, uint64_t session, uint64_t ino)
 {
 	struct inode inode;
@@ -229,7 +232,8 @@ bool orphans_decode(struct kv *kv, struct bytes value, uint64_t *ino)
 	return !r.bad;
 }
 
-/* The oldest unsettled orphan, if every keeping session has settled it. */
+/* Finds the oldest unsettled orphan. Returns true if every tracking session has
+ * now acknowledged it. */
 static bool find_settled(struct kv *kv, uint64_t *index, uint64_t *part,
 			 uint64_t *ino)
 {

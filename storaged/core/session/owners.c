@@ -63,7 +63,8 @@ static enum rfs_err take(struct apply *a, const struct owner_record *owner)
 	return RFS_ERR_LOCKED;
 }
 
-/* A late request of an abandoned session must not displace the one in use. */
+/* Moves the ownership to the owner's new session. A late request of an
+ * abandoned, older session must not displace the session in use. */
 static enum rfs_err confirm(struct apply *a, const struct owner_record *owner)
 {
 	if (owner->token != a->command->target)

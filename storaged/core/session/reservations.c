@@ -11,7 +11,8 @@
 
 /* --- holds in a tree with quotas --- */
 
-/* Counting raises usage without a check, and moves inodes to other quotas. */
+/* Returns true while a quota is being counted. No hold begins then, because
+ * counting raises usage without a check and moves inodes to other quotas. */
 static bool is_counting(const struct apply *a)
 {
 	return !a->meta.bounded || deferred_has(a->kv, DEFERRED_DIR) ||
@@ -79,17 +80,18 @@ enum rfs_err reservations_admit_hold(struct apply *a)
 
 /* --- reserving --- */
 
-/* The files, or the bytes, of a quota and of a request. */
+/* The figures of a quota and of a request for one resource: files or bytes. */
 struct measure {
-	uint64_t max; /* 0: no limit */
+	uint64_t max; /* the quota's limit; 0 if there is none */
 	uint64_t taken;
 	uint64_t needed;
 	uint64_t step;
 	uint64_t any; /* the answer if there is no limit */
 };
 
-/* False: there is less than is needed. Half stays for others, so that they
- * recall the hold only when the quota is nearly full. */
+/* Computes how much to reserve. Returns false if less room is left than is
+ * needed. Half of the room stays for others, so that they recall the hold only
+ * when the quota is nearly full. */
 static bool grant(const struct measure *m, bool is_first, uint64_t *granted)
 {
 	const uint64_t room = m->max > m->taken ? m->max - m->taken : 0;
@@ -159,7 +161,8 @@ enum rfs_err reservations_make(struct apply *a)
 
 /* --- paying --- */
 
-/* Reduce the amount to what its quota limits. False: nothing is left of it. */
+/* Zeroes the files or bytes of the amount if its quota does not limit them.
+ * Returns false if nothing is left to pay. */
 static bool limit(struct kv *kv, struct reservation *amount,
 		  struct quota_usage *ledger)
 {

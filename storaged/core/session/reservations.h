@@ -1,17 +1,17 @@
 /* Quotas under holds (delegations.h); rules H10 and H11 of MOUNT.md.
  *
- * A holder answers a change before the cluster has it, so the change must not
- * meet a full quota later. The holder therefore reserves room first (RESERVE),
- * and pays for each change from it (record/reservation.h). Other commands can
- * use only the room that is neither used nor reserved. A reservation ends with
- * its hold. The parts of a lapsed hold overdraw the quota if they must
+ * A holder answers a change before the cluster has it, so no quota may refuse
+ * the change later. The holder therefore reserves room first (RESERVE), and
+ * pays for each change from it (record/reservation.h). Other commands can use
+ * only the room that is neither used nor reserved. A reservation ends with its
+ * hold. The parts of a lapsed hold overdraw the quota if they must
  * (record/overdraft.h).
  *
  * A reservation never causes DQUOT. A command that lacks room waits
  * (MACHINE_WAIT_ROOM) and recalls every hold with a reservation in that quota.
- * A holder also takes an empty reservation before it frees room, so that it is
- * recalled as well. A holder that gets no reservation leaves the change to the
- * cluster, which decides by the exact usage.
+ * A holder also takes an empty reservation before it frees room, so that such a
+ * command recalls it as well. A holder that gets no reservation leaves the
+ * change to the cluster, which decides by the exact usage.
  *
  * No quota is set, changed or cleared while there is a hold, and no hold begins
  * while a quota is being counted. So the limits, and the quota of each held
@@ -27,32 +27,37 @@
 #define RESERVATIONS_STEP_FILES 4096u
 #define RESERVATIONS_STEP_BYTES (UINT64_C(32) << 20)
 
-#define RESERVATIONS_MAX 256u /* of one hold */
+#define RESERVATIONS_MAX 256u /* the most reservations of one hold */
 
-/* A quota grants nothing for so long after a command has waited for its
- * reservations. Otherwise holders could starve that command. */
+/* A quota grants no reservation for this long after a command has waited for
+ * its reservations. Otherwise holders could starve that command. */
 #define RESERVATIONS_PAUSE_NS INT64_C(1000000000)
 
-/* The value of a RESERVE has the files above the bytes. All ones in a field:
- * the quota does not limit that, or there is no such quota. */
+/* The result's value of a RESERVE has the granted bytes in its low
+ * RESERVATIONS_BYTES_BITS bits, and the granted files above them. A field of
+ * all ones means that the quota does not limit that resource, or does not
+ * exist. */
 #define RESERVATIONS_BYTES_BITS 48
 #define RESERVATIONS_ANY_BYTES	((UINT64_C(1) << RESERVATIONS_BYTES_BITS) - 1)
 #define RESERVATIONS_ANY_FILES	(UINT64_MAX >> RESERVATIONS_BYTES_BITS)
 
-/* The value of a HOLD_RESERVING that is refused with NOTSUP. For ever. */
+/* The result's value of a HOLD_RESERVING that is refused with NOTSUP. These
+ * numbers must not change. */
 enum reservations_obstacle {
 	RESERVATIONS_OTHER = 0,
 	RESERVATIONS_TOO_MANY_NAMES = 1,
 	RESERVATIONS_COUNTING = 2,
-	RESERVATIONS_FOREIGN_FILE = 3, /* it counts for another quota */
+	RESERVATIONS_FOREIGN_FILE = 3, /* a file counts for another quota */
 };
 
-/* May HOLD_RESERVING, or a later form, take its directory? NOTSUP. */
+/* Returns OK if HOLD_RESERVING, or a later form, may take its directory.
+ * Otherwise returns NOTSUP, with the obstacle as the result's value. */
 RFS_MUST_USE enum rfs_err reservations_admit_hold(struct apply *a);
 
-/* A holder takes the quota of a file to be that of its directory. That is wrong
- * for a file that had names on both sides when a quota was set. Looks at
- * DELEGATIONS_NAMES_MAX names after the cookie. */
+/* Returns true if one of the DELEGATIONS_NAMES_MAX names after the cookie is a
+ * file that counts for another quota than dir. A holder assumes that each file
+ * has the quota of its directory. That is wrong for a file that had names
+ * inside and outside a quota when the quota was set. */
 RFS_MUST_USE bool reservations_has_foreign_file(struct kv *kv,
 						const struct inode *dir,
 						uint64_t cookie);
@@ -60,17 +65,17 @@ RFS_MUST_USE bool reservations_has_foreign_file(struct kv *kv,
 /* COMMAND_RESERVE: see command.h. */
 enum rfs_err reservations_make(struct apply *a);
 
-/* Run the part of a batch that a->command is. If the hold's reservations cover
- * its price, they pay for it and no quota refuses it. */
+/* Runs a->command, which is a part of a batch. If the hold's reservations cover
+ * the room that it needs, it uses that room and no quota refuses it. */
 enum rfs_err reservations_run_part(struct apply *a, uint64_t hold);
 
-/* May the command go on? HELD: it would move an inode that its own session
- * holds to another quota, of which the holder would not know. That hold is
- * recalled now. */
+/* Returns HELD if the command would move an inode that its own session holds to
+ * another quota, and recalls that hold. The holder would not know the new
+ * quota. */
 RFS_MUST_USE enum rfs_err reservations_admit_move(struct apply *a);
 
-/* The command waits for room: recall the holds with reservations in
- * a->awaited_quota and a->awaited_uid. */
+/* Recalls the holds with reservations in the quotas a->awaited_quota and
+ * a->awaited_uid, for whose room the command waits. */
 void reservations_recall(struct apply *a);
 
 #endif
