@@ -11,6 +11,16 @@ names=('' n1 n2 n3 build7)
 page=DEPLOY.md
 block() { manual_block "$page" "$@"; } # section number
 
+README_INSTALL=$(manual_block ../README.md raftfs 2 | sed -n '1s/ *#.*//p')
+
+# These hosts have the native packages, so the manual's line for those replaces the line that
+# installs the tar. That line must be README's, which tests/real/portable/tar_test.sh runs.
+native_installation() { # N
+	local host='each node'
+	[ "$1" != 4 ] || host=build7
+	manual_block DEPLOY.md 'Native packages' 1 | sed -n "/^# on $host\$/{n;p}" | grep . || echo false
+}
+
 offer_packages() { # N new|earlier-COMMIT
 	rm -f "$W/host$1"/root/*.deb
 	cp "$HOSTS/$2"/*.deb "$W/host$1/root"
@@ -57,6 +67,7 @@ with_token() { # line
 }
 
 run_line() { # line N
+	[ "$1" != "$README_INSTALL" ] || set -- "$(native_installation "$2")" "$2"
 	if [ "$1" = 'raftfs status' ]; then
 		must "${names[$2]}: $1" wait_until 15 is_healthy "$2"
 	else

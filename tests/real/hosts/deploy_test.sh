@@ -100,7 +100,7 @@ ok "the client is removed, without a reload" $?
 daemons_run() { on "$1" 'pgrep -u raftfs' >/dev/null; } # N
 has_state() { on "$1" 'test -s /etc/raftfs/node.key; test -d /var/lib/raftfs/raftd'; } # N
 on 3 'umount /mnt; : >/etc/fstab'
-daemons_run 3 && follow_block Remove 1 && ! daemons_run 3 && has_state 3
+daemons_run 3 && follow_block 'Native packages' 2 && ! daemons_run 3 && has_state 3
 ok "a removal stops the node, and keeps its key and data" $?
 on 3 'apt install ./raftfs_*.deb; systemctl start raftfs' >"$W/again" 2>&1 && wait_until 15 is_healthy 3
 ok "the node returns after a new installation" $?
@@ -110,7 +110,7 @@ ok "a purge stops the node, and says that it keeps key and data" $?
 on 3 'apt install ./raftfs_*.deb; mv /etc/raftfs/raftfs.conf.removed /etc/raftfs/raftfs.conf
 	systemctl enable --now raftfs' >"$W/again" 2>&1 && wait_until 15 is_healthy 3
 ok "they bring the node back" $?
-follow_block Remove 2
+follow_block 'Native packages' 3
 on 3 'apt purge raftfs-client' >>"$W/purge" 2>&1 && ! daemons_run 3 &&
 	! on 3 'find /etc /usr /var -xdev -name "*raftfs*"' | grep .
 ok "a confirmed purge leaves nothing" $?

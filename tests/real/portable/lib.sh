@@ -16,9 +16,6 @@ VERSION=$(sed -n 's/^VERSION *:= //p' contrib/install.mk)
 DROPPED=/usr/share/doc/raftfs/examples/clock.py # the next release lacks this file
 EDITED=/etc/containers/containers.conf.d/50-raftfs.conf
 
-# shellcheck disable=SC2034 # for the tests
-README_INSTALL=$(manual_block ../README.md raftfs 2 | sed -n '1s/ *#.*//p')
-
 pack_next_release() { # form
 	mkdir -p "$W/next/$ARCH" && cp -a "$TREE" "$W/next/$ARCH" && rm "$W/next/$ARCH/files$DROPPED" &&
 		bash contrib/portable/pack.sh "$ARCH" "$W/next/$ARCH" "$VERSION" 2 "$1" && rm -r "${W:?}/next/$ARCH"

@@ -31,7 +31,7 @@ refuses 2 "cd next; $INSTALL" 'no file was replaced' && runs_new_programs 2 &&
 ok "an upgrade on a full disk leaves the installed release" $?
 on 2 'umount /usr/share/man'
 check_upgrade "umask 077; $INSTALL"
-check_removal raftfs-uninstall "$INSTALL"
+check_removal "$(block Remove 1)" "$INSTALL"
 [ -L "$W/host3/usr/sbin" ]
 ok "the link /usr/sbin has stayed" $?
 
