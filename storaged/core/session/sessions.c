@@ -86,7 +86,8 @@ static void answers_forget(struct apply *a, uint64_t session, uint64_t last)
 
 /* ---- around a command ------------------------------------------------ */
 
-/* EXIST: the first answer is the result now. NOENT: there is none. */
+/* Looks for a recorded answer to this command. Returns EXIST if that answer is
+ * now the result, and NOENT if none is recorded. */
 static enum rfs_err repeat_answer(struct apply *a, bool *answered)
 {
 	const struct command *command = a->command;
@@ -168,7 +169,8 @@ void sessions_record(struct apply *a, struct session *session)
 		session->floor = below;
 		dirty = true;
 	}
-	/* A command is a sign of life; noting it rarely is enough. */
+	/* A command also renews its session. Doing that once in an eighth of
+	 * the session's life is enough. */
 	if (a->ts_ns >=
 	    units_add_sat(session->renewed_ts_ns, session->lease_ns / 8)) {
 		session->renewed_ts_ns = a->ts_ns;
@@ -264,7 +266,7 @@ static bool session_is_over(const struct apply *a,
 	       a->ts_ns;
 }
 
-/* Every session whose lease has run out; how many. */
+/* Ends every session whose life has run out, and returns their number. */
 static uint64_t sessions_sweep(struct apply *a)
 {
 	struct session session;
@@ -323,7 +325,8 @@ static bool answers_let_go(struct apply *a, uint64_t session, uint32_t budget)
 	return true;
 }
 
-/* True: nothing of the session is left to remove. */
+/* Removes pins and answers within the budget. Returns true if nothing is left
+ * to remove. */
 static bool let_go(struct apply *a, uint64_t session, uint32_t budget)
 {
 	struct expired expired;
@@ -380,7 +383,8 @@ enum rfs_err sessions_end(struct apply *a)
 	return err;
 }
 
-/* Only a later command removes an answer, so the last one is always there. */
+/* Returns the log index of the session's last command, or of its opening. Only
+ * a later command removes an answer, so the last answer is always recorded. */
 static uint64_t last_index_of(struct kv *kv, uint64_t session)
 {
 	struct machine_result answer;

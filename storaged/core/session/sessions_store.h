@@ -1,4 +1,5 @@
-/* The record of a session, for the modules that sessions.c itself calls. */
+/* The record of a session. It is separate from sessions.h, because modules that
+ * sessions.c calls need it too. */
 #ifndef RAFTFS_STORAGED_CORE_SESSION_SESSIONS_STORE_H
 #define RAFTFS_STORAGED_CORE_SESSION_SESSIONS_STORE_H
 
@@ -15,7 +16,8 @@ struct session {
 	uint32_t label_bytes;
 };
 
-/* Errors: NO_SESSION, CORRUPT, the engine's. */
+/* Returns NO_SESSION if the session is not open, CORRUPT, or the error of
+ * kv. */
 RFS_MUST_USE enum rfs_err sessions_load(struct kv *kv, uint64_t number,
 					struct session *session);
 RFS_MUST_USE enum rfs_err sessions_decode(struct kv *kv, uint64_t number,
@@ -24,7 +26,8 @@ RFS_MUST_USE enum rfs_err sessions_decode(struct kv *kv, uint64_t number,
 
 void sessions_save(struct kv *kv, const struct session *session);
 
-/* The lease of this session begins anew. NO_SESSION. */
+/* Renews the session: its life begins again at this entry. Returns NO_SESSION
+ * if the session is not open. */
 enum rfs_err sessions_extend(struct apply *a, uint64_t number);
 
 #endif

@@ -43,7 +43,8 @@ enum rfs_err usage_count(struct kv *kv, struct bytes label, uint64_t files_max,
 
 	*usage = (struct usage){0};
 	for (; err == RFS_ERR_OK; number++) {
-		/* The one cursor of kv is also used for the pins. */
+		/* Seek again for each session, because count_pins() moves the
+		 * only cursor of kv. */
 		err = kv_seek(kv, key_number(&key, KEY_SESSION, number), &found,
 			      &value);
 		if (err != RFS_ERR_OK ||

@@ -10,11 +10,11 @@
 
 struct usage {
 	uint64_t sessions;
-	uint64_t open_files; /* not looked for beyond files_max */
+	uint64_t open_files; /* counted only up to files_max */
 };
 
-/* Of the sessions with this label; of all when label.data is NULL. Looks at
- * every session, and at most files_max of their open files. */
+/* Counts the sessions with this label, or all sessions if label.data is NULL.
+ * It reads every session's record, and at most files_max pins. */
 RFS_MUST_USE enum rfs_err usage_count(struct kv *kv, struct bytes label,
 				      uint64_t files_max, struct usage *usage);
 

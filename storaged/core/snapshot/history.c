@@ -20,7 +20,7 @@ static bool has_numbers(const struct meta *meta)
 	       meta->history.moment_count < PASTINO_TAG_MAX;
 }
 
-/* Tags are used in turn, so that one returns as late as possible. */
+/* Tags are used in rotation, so that a tag is reused as late as possible. */
 static uint64_t take_tag(struct apply *a)
 {
 	uint64_t *tag = &a->meta.history.last_tag;
@@ -32,7 +32,7 @@ static uint64_t take_tag(struct apply *a)
 	return *tag;
 }
 
-/* Of this entry, on the scale of the present era. */
+/* Returns the cluster time of this entry, or its stamp in era 0. */
 static int64_t time_ns(const struct apply *a)
 {
 	return a->meta.history.era_ns
@@ -45,7 +45,8 @@ static int64_t due_time_ns(const struct meta_history *history)
 	return history->era_ns ? history->due_time_ns : history->due_ns;
 }
 
-/* Of the tree as it is before this entry. The caller has set its times. */
+/* Begins a moment that shows the tree as it is before this entry. The caller
+ * has set the moment's times. */
 static void begin_moment(struct apply *a, struct moment *moment)
 {
 	struct meta_history *history = &a->meta.history;
@@ -69,7 +70,8 @@ static struct moment present(const struct apply *a)
 		.unslewed_ns = entrytime_unslewed_ns(&a->meta.filetime)};
 }
 
-/* The window ends when there are no numbers for its moments. */
+/* Adds a moment to the window. If no inode numbers or tags are left for it, the
+ * window ends. */
 static void extend_window(struct apply *a, struct moment *moment)
 {
 	if (has_numbers(&a->meta))
@@ -92,8 +94,9 @@ static void set_due(struct apply *a, int64_t after_ns)
 	history->due_ns = units_add_sat(a->ts_ns, end_ns - time_ns(a));
 }
 
-/* The shift may have moved since due_ns was computed, so that stamp can lie
- * ahead. The order of the moments is all that matters. */
+/* Makes the moment for a step that has ended. The shift may have changed since
+ * due_ns was computed, so that stamp can lie in the future. An earlier stamp is
+ * then used; only the order of the moments matters. */
 static void end_step(struct apply *a, int64_t unslewed_ns)
 {
 	const struct meta_history *history = &a->meta.history;
@@ -108,7 +111,7 @@ static void end_step(struct apply *a, int64_t unslewed_ns)
 	if (moment.ts_ns == a->meta.ts_ns &&
 	    moment_up_to(a->kv, INT64_MAX, &newest) == RFS_ERR_OK &&
 	    newest.ts_ns == moment.ts_ns)
-		set_due(a, time_ns(a) - 1); /* no stamp is free for it */
+		set_due(a, time_ns(a) - 1); /* that stamp has a moment */
 	else
 		extend_window(a, &moment);
 }
@@ -125,8 +128,8 @@ void history_begin(struct apply *a, struct undo_writer *writer)
 	a->kv = &writer->kv;
 }
 
-/* The first change after the newest moment: the next is due when this step
- * ends. */
+/* Called at the first change after the newest moment. Schedules the next moment
+ * for the end of the present step. */
 static void plan_moment(struct apply *a, struct moment *newest)
 {
 	const struct moment now = present(a);
@@ -191,7 +194,8 @@ static void drop_name(struct apply *a, struct moment *moment)
 	end_if_unused(a, moment);
 }
 
-/* One for each entry: history_work_ns() asks for further entries. */
+/* Ends at most one undo point. If more are due, history_work_ns() asks for
+ * further entries. */
 static void expire_undo_point(struct apply *a)
 {
 	const int64_t due_ns = moment_after(a->kv, KEY_EXPIRING, 0);
@@ -203,9 +207,10 @@ static void expire_undo_point(struct apply *a)
 		drop_name(a, &moment);
 }
 
-/* After which stamp the first moment of the window leaves it; 0: not known yet.
- * The next one must be old enough by the stamps, so that a step of cluster time
- * ends nothing early, and by cluster time, which may run more slowly. */
+/* Returns the stamp after which the window's first moment leaves it, or 0 if
+ * that is not known yet. The next moment must be old enough in two ways: by the
+ * stamps, so that a step of cluster time ends nothing early, and by cluster
+ * time, which may run more slowly. */
 static int64_t leaves_ns(struct kv *kv, const struct meta *meta,
 			 int64_t first_ns)
 {
@@ -277,7 +282,9 @@ void history_end(struct apply *a, struct undo_writer *writer, bool idle)
 
 /* --- commands --- */
 
-/* V4. Newer holds do not count, or busy clients could delay it for ever. */
+/* A snapshot must include the changes made under delegations, so it recalls
+ * them and waits (V4). Delegations newer than the request do not count;
+ * otherwise busy clients could delay it for ever. */
 static bool awaits_delegations(struct apply *a)
 {
 	return delegations_older(a->kv, command_log_index(a->command)) &&
@@ -308,7 +315,8 @@ enum rfs_err history_snapshot(struct apply *a)
 	return RFS_ERR_OK;
 }
 
-/* Users keep earlier trees only in a cluster where root does. */
+/* A user may make undo points only if the cluster has a snapshot or a window,
+ * and only UNDO_POINT_USER_MAX of them. */
 static enum rfs_err check_user(struct apply *a, struct bytes own_names)
 {
 	if (!a->meta.history.snapshot_count && !a->meta.history.window_ns)
@@ -335,7 +343,7 @@ static enum rfs_err add_undo_point(struct apply *a, int64_t end_ns)
 	if (!has_numbers(&a->meta))
 		return RFS_ERR_FULL;
 	moment.end_ns = end_ns;
-	/* The next try has another index. */
+	/* The name contains the log index, so a retry gets another name. */
 	if (moment_by_name(a->kv, name, &other) == RFS_ERR_OK)
 		return RFS_ERR_BUSY;
 	if (awaits_delegations(a))
@@ -376,7 +384,7 @@ enum rfs_err history_undo_point(struct apply *a)
 		return RFS_ERR_RANGE;
 	const int64_t end_ns = a->ts_ns + life_ns;
 
-	/* The next try has another stamp. */
+	/* Undo points are keyed by their end. A retry gets another stamp. */
 	if (moment_is_in(a->kv, KEY_EXPIRING, end_ns))
 		return RFS_ERR_BUSY;
 	return a->command->name.bytes ? prolong_undo_point(a, end_ns)
@@ -397,8 +405,8 @@ enum rfs_err history_remove_snapshot(struct apply *a)
 	return RFS_ERR_OK;
 }
 
-/* A change of the kind does not open the default window's moments to more
- * readers: they stay marked until they leave. */
+/* Sets whether the window is the default window. Its existing moments stay
+ * private until they leave, so a change opens them to no further readers. */
 static void set_kind(struct apply *a, bool is_default)
 {
 	int64_t *until_ns = &a->meta.history.default_until_ns;
@@ -463,8 +471,9 @@ enum rfs_err history_forget(struct apply *a)
 	return RFS_ERR_OK;
 }
 
-/* The older moment answers for the times of this one from now on. So it must
- * know when the tree first changed, or it would be called exact (V14). */
+/* Removes the moment ts_ns from the window. The older moment answers for its
+ * times from now on. That moment must know when the tree first changed, or its
+ * answers would wrongly count as exact (V14). */
 static bool thin_out(struct apply *a, int64_t older_ns, int64_t ts_ns)
 {
 	struct moment moment, older;
@@ -491,8 +500,9 @@ static bool follows(struct apply *a, int64_t older_ns, int64_t ts_ns)
 	       moment_after(a->kv, KEY_WINDOW, older_ns) == ts_ns;
 }
 
-/* Another node may have thinned the window since the item was chosen. Two
- * neighbours can each be dispensable, but not both (V14). */
+/* An item counts only if the moment still has the same neighbours, because
+ * another node may have thinned the window meanwhile. Either of two adjacent
+ * moments can be dispensable, but not both (V14). */
 static bool take_item(struct apply *a, struct reader *r)
 {
 	const int64_t older_ns = (int64_t)reader_u64le(r);

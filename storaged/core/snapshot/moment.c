@@ -4,13 +4,14 @@
 #include <string.h>
 
 #define HEAD_BYTES 32u
-/* After the name, except in era 0: a 0 and four times. */
+/* Except in era 0, a zero byte and four times follow the name. */
 #define DATE_BYTES 33u
-/* Last, for an undo point: a 0 and its end. */
+/* The record of an undo point ends with a zero byte and end_ns. */
 #define END_BYTES   9u
 #define IMAGE_BYTES (HEAD_BYTES + INODE_NAME_MAX + DATE_BYTES + END_BYTES)
 
-/* Newest first, because a store seeks only forwards. */
+/* The stamp is inverted so that the newest moment sorts first, because kv seeks
+ * only forwards. */
 static struct bytes key_of(struct key *key, int64_t ts_ns)
 {
 	return key_number(key, KEY_MOMENT, ~(uint64_t)ts_ns);

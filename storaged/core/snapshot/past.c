@@ -29,10 +29,13 @@ static bool is_in_walk(const struct past *past, struct bytes key)
 	       end < past->offset_max + past->shift + COMMAND_CHUNK_MAX_BYTES;
 }
 
-/* Names that were gone before the moment have only older undo records. The
- * lists of the later moments lead past all of them at once. That is tried each
- * time the passed keys have doubled, so the cheaper way sets the cost. Extents
- * are always passed one by one, because COMMAND_COPY counts them (F4). */
+/* Finds the next key that has an undo record. Names that were removed before
+ * the moment have only older undo records, and there may be many.
+ * undo_seek_since() skips all of them at once, at a cost that grows with the
+ * number of later moments. It is tried each time the count of skipped keys has
+ * doubled, so the cheaper way sets the cost. Extents are always skipped one by
+ * one, because the result of COMMAND_COPY depends on their count and must not
+ * change (F4). */
 static enum rfs_err next_saved(struct past *past, struct bytes from,
 			       uint64_t passed, struct bytes *key)
 {
@@ -47,7 +50,8 @@ static enum rfs_err next_saved(struct past *past, struct bytes from,
 	return undo_seek(past->present, from, key);
 }
 
-/* The next key that may have a value, after so many that had none. */
+/* Finds the next key that may have a value in the moment. `passed` is the
+ * number of keys that were just skipped. */
 static bool next_key(struct past *past, uint64_t passed, struct bytes *key)
 {
 	const struct bytes from = {past->from, past->from_bytes};
@@ -68,14 +72,15 @@ static void go_to(struct past *past, struct bytes key)
 	past->from_bytes = key.bytes;
 }
 
-/* With a 1, not a 0, to get past the key's undo records as well. */
+/* Appends a 1, not a 0, to get past the key's undo records as well. */
 static void go_after(struct past *past, struct bytes key)
 {
 	go_to(past, key);
 	past->from[past->from_bytes++] = 1;
 }
 
-/* The key had no value. False: the walk ends here for now. */
+/* Skips a key that had no value in the moment. Returns false if a limit ends
+ * the walk here. */
 static bool pass(struct past *past, struct bytes key)
 {
 	uint64_t dir, cookie, map, end;
@@ -88,8 +93,8 @@ static bool pass(struct past *past, struct bytes key)
 	}
 	if (!key_is_any_pair(key, KEY_COOKIE, &dir, &cookie))
 		return true;
-	/* Cookies rise with the log, so all that follow are newer too, up to
-	 * those of the next part of a batch. */
+	/* Cookies rise with the log index, so the following cookies are newer
+	 * too. Skip them, up to the cookies of the next part of a batch. */
 	if (undo_is_newer(key, &past->moment))
 		go_after(past, key_pair(&last, KEY_COOKIE, dir,
 					cookie | MACHINE_INDEX_MASK));
@@ -144,7 +149,8 @@ struct kv *past_enter(struct past *past, struct kv *present,
 	const bool is_snapshot = moment->name[0] && !moment->end_ns;
 
 	lift_limits(past);
-	/* An undo point is private like the window that allowed it. */
+	/* An undo point is private if the window was the default window when it
+	 * was made. */
 	past->is_private =
 		!is_snapshot && history_was_default(meta, moment->ts_ns);
 	past->is_forgotten =

@@ -1,8 +1,9 @@
 /* The tree at a recovery point, as a read transaction for query.h and
  * permissions.h.
  *
- * Inside it, inodes have their own numbers (pastino_own()). A walk ends with
- * the inode or map where it began. Other records, such as those of chunks, are
+ * In this transaction, inodes have their original numbers, without the moment's
+ * tag (pastino_own()). A walk with the cursor stays within the inode or extent
+ * map where it began. Records outside the tree, such as those of chunks, are
  * the present ones, and cannot be walked.
  */
 #ifndef RAFTFS_STORAGED_CORE_SNAPSHOT_PAST_H
@@ -10,33 +11,45 @@
 
 #include "storaged/core/snapshot/moment.h"
 
-/* A walk has to pass the records of other times. The caller may lower the three
- * limits after past_open(), to bound that work. */
+/* A walk has to skip the records of other times. To bound that work, the caller
+ * may lower offset_max, passes_left and extent_passes_left after
+ * past_open(). */
 struct past {
-	uint64_t offset_max;	/* content from here on is not needed */
-	uint64_t passes_left;	/* names; then a listing ends early */
-	uint64_t resume_cookie; /* it did, and goes on after this one; else 0 */
-	uint64_t extent_passes_left; /* then no walk finds an extent any more */
-	uint64_t stop_offset; /* so it is: end of the last one passed; else 0 */
+	uint64_t offset_max; /* content from this offset on is not needed */
+	/* Names that may still be skipped. At 0, a listing ends early. */
+	uint64_t passes_left;
+	/* If a listing ended early, the cookie after which it continues;
+	 * otherwise 0. */
+	uint64_t resume_cookie;
+	/* Extents that may still be skipped. At 0, walks find no more
+	 * extents. */
+	uint64_t extent_passes_left;
+	/* If that limit was reached, the end of the last skipped extent;
+	 * otherwise 0. */
+	uint64_t stop_offset;
 
-	uint64_t shift; /* of the file's remap, if that is above 0 */
+	uint64_t shift; /* the shift of the file's remap if positive; else 0 */
 	struct kv kv;
 	struct kv *present;
 	struct moment moment;
-	bool is_private;   /* only the default window keeps it: past_access.h */
-	bool is_forgotten; /* the window has dropped it, and it ends soon */
-	uint8_t from[KEYS_MAX_BYTES + 1]; /* where the walk goes on */
+	/* Users may read only what they own, because the moment belongs to the
+	 * default window (past_access.h). */
+	bool is_private;
+	/* the window has dropped the moment, which ends soon */
+	bool is_forgotten;
+	/* the key at which the walk continues */
+	uint8_t from[KEYS_MAX_BYTES + 1];
 	size_t from_bytes;
 };
 
-/* The transaction in which to read this inode: `present` itself, or for a
- * number of the past one inside *past, which uses the cursor of `present`.
- * STALE: its moment has ended. */
+/* Sets *kv to the transaction in which to read this inode. For a present inode
+ * that is `present`. For an inode number of the past it is past->kv, which uses
+ * the cursor of `present`. Returns STALE if the inode's moment has ended. */
 RFS_MUST_USE enum rfs_err past_open(struct past *past, struct kv *present,
 				    uint64_t ino, struct kv **kv);
 
-/* The same for past->moment, which the caller has loaded. It reads nothing, and
- * is not for walks through extents. */
+/* Like past_open(), for past->moment, which the caller has loaded. It reads
+ * nothing, and the result must not be used to walk extents. */
 struct meta;
 struct kv *past_enter(struct past *past, struct kv *present,
 		      const struct meta *meta);

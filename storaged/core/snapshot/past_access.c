@@ -9,12 +9,12 @@
 /* An inode as it is now, or as the last moment before its deletion shows it. */
 struct latest {
 	struct inode inode;
-	struct kv *kv; /* has its ACL */
+	struct kv *kv; /* the transaction that has the inode's ACL */
 	struct past past;
 };
 
-/* The stamp of the key's last undo record; 0: it has none. A busy file has one
- * for each second of the window, so this bisects. */
+/* Returns the stamp of the key's last undo record, or 0 if it has none. A busy
+ * file has one for each second of the window, so this is a binary search. */
 static int64_t last_saved_ns(struct kv *kv, struct bytes key)
 {
 	int64_t found_ns = undo_after(kv, key, 0), high_ns = INT64_MAX - 1;
@@ -45,7 +45,8 @@ static bool find_latest(const struct past *past, uint64_t ino,
 	const int64_t ts_ns =
 		last_saved_ns(past->present, key_number(&key, KEY_INODE, ino));
 
-	/* That moment may have ended, so its record cannot be loaded. */
+	/* The moment at ts_ns may have ended, so build it here instead of
+	 * loading its record. */
 	latest->past = *past;
 	latest->past.kv.txn = &latest->past;
 	latest->past.moment.ts_ns = ts_ns;
@@ -55,7 +56,7 @@ static bool find_latest(const struct past *past, uint64_t ino,
 	       inode_load(latest->kv, ino, &latest->inode) == RFS_ERR_OK;
 }
 
-/* May the user search this directory now, and all above it? */
+/* Returns true if the user may now search this directory and all above it. */
 static bool reaches(const struct past *past, const struct command_user *who,
 		    uint64_t ino)
 {
@@ -101,7 +102,8 @@ enum rfs_err past_access_allow(struct past *past,
 	    !find_latest(past, then->ino, &now) ||
 	    permissions_allow(now.kv, who, &now.inode, wanted))
 		return RFS_ERR_ACCESS;
-	/* A removed directory that is still open has no place. */
+	/* A directory that was removed but is still open does not count as
+	 * moved. */
 	const bool has_moved =
 		now.inode.nlink > 0 && now.inode.parent != then->parent;
 
@@ -110,7 +112,8 @@ enum rfs_err past_access_allow(struct past *past,
 		       : RFS_ERR_OK;
 }
 
-/* A kernel opens a device or a pipe by the mode of then, and asks nobody. */
+/* Only owners see devices, pipes and sockets. The kernel opens them by their
+ * old mode, without asking the mount. */
 static bool is_special(const struct inode *inode)
 {
 	return !inode_is(inode, INODE_TYPE_REGULAR) &&

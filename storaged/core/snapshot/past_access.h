@@ -1,11 +1,13 @@
 /* Who may read a private recovery point (STORAGE.md, rule V20).
  *
- * Nobody has asked for the default window, so it must show nobody anything
- * new. Its moments are private, and so are the undo points of that time. The
- * rules here apply in addition to the permissions that the moment shows.
+ * The default window exists without anybody asking for it, so it must not give
+ * any user access to more data. Its moments are private, and so are the undo
+ * points that are made while it exists. The rules here apply in addition to the
+ * permissions that the moment shows.
  *
- * "Now" means the present, or for a deleted inode the last moment that has it.
- * Every function moves the cursor of past->present.
+ * "Then" means the moment that is read. "Now" means the present, or for a
+ * deleted inode the last moment that has it. Every function moves the cursor of
+ * past->present.
  */
 #ifndef RAFTFS_STORAGED_CORE_SNAPSHOT_PAST_ACCESS_H
 #define RAFTFS_STORAGED_CORE_SNAPSHOT_PAST_ACCESS_H
@@ -13,15 +15,19 @@
 #include "storaged/core/command.h"
 #include "storaged/core/snapshot/past.h"
 
-/* False for root, the present, a snapshot and an administrator's window. */
+/* Returns true if these rules apply. They do not apply to root, the present, a
+ * snapshot or an administrator's window. */
 bool past_access_limits(const struct past *past,
 			const struct command_user *who);
 
-/* May the user read this inode of the moment? OK or ACCESS.
+/* Returns OK if the user may read this inode of the moment, and otherwise
+ * ACCESS.
  *
- * A user may read what the user owned then and owns now. Another directory
- * must also give `wanted` (permissions.h) now; if it has moved, the user must
- * be able to reach its new place. */
+ * A user may read what the user owned then and owns now. Another user's
+ * directory is readable only if it still gives the `wanted` bits
+ * (permissions.h) now. If it has moved, the user must be able to reach its new
+ * place.
+ */
 RFS_MUST_USE enum rfs_err past_access_allow(struct past *past,
 					    const struct command_user *who,
 					    const struct inode *then,
@@ -36,8 +42,9 @@ bool past_access_shows(struct past *past, const struct command_user *who,
 		       const struct inode *dir, struct bytes name,
 		       uint64_t ino);
 
-/* Is the user root, or the owner then and now, or is the moment not private?
- * Only such a user sees all extended attributes. */
+/* Returns true if the user is root, owns the inode both in the moment and now,
+ * or the moment is not private. Only such a user sees all extended
+ * attributes. */
 bool past_access_owns(struct past *past, const struct command_user *who,
 		      const struct inode *then);
 

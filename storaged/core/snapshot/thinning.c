@@ -5,14 +5,15 @@
 
 #include "storaged/core/snapshot/history.h"
 
-/* A pass allows steps of 1/1024 of their age; each next one four times that. */
+/* The first pass allows steps of 1/1024 of their age. Each further pass allows
+ * four times as much. */
 #define FINEST_SHIFT 10u
 #define BOLDEST	     5u /* this pass allows any step that holds much data */
 #define WORTH_MAX    256u
 #define STEP_RECORDS 64u
 
 struct neighbours {
-	struct moment older; /* all zero: the moment is the oldest */
+	struct moment older; /* all zero if `moment` is the oldest */
 	struct moment moment, newer;
 };
 
@@ -21,7 +22,8 @@ static int64_t oldest_ns(struct kv *kv, const struct meta *meta)
 	return moment_after(kv, KEY_WINDOW, meta->history.since_ns - 1);
 }
 
-/* False: the moment has left the window, or is its newest. */
+/* Loads the moment and the next newer one. Returns false if the moment has left
+ * the window, or is its newest. */
 static bool load_with_newer(struct kv *kv, int64_t ts_ns, struct neighbours *n)
 {
 	const int64_t newer_ns = moment_after(kv, KEY_WINDOW, ts_ns);
@@ -31,8 +33,8 @@ static bool load_with_newer(struct kv *kv, int64_t ts_ns, struct neighbours *n)
 	       moment_load(kv, newer_ns, &n->newer) == RFS_ERR_OK;
 }
 
-/* The key has an undo record of this moment. Does the earlier moment read the
- * same record? */
+/* Returns true if the earlier moment reads the same undo record of this key as
+ * `moment`, which must have one. */
 static bool is_shared(struct kv *kv, struct bytes key,
 		      const struct moment *moment, const struct moment *earlier)
 {
@@ -56,7 +58,8 @@ static bool has_name_at(struct kv *kv, const struct moment *moment,
 	return inode.nlink > 0;
 }
 
-/* Goes on with the count. True: it is complete, or above worth_max. */
+/* Continues to count the moment's worth. Returns true if the count is complete,
+ * or above worth_max. */
 static bool count_worth(struct thinning_count *count, struct kv *kv,
 			const struct neighbours *n, uint32_t worth_max)
 {
@@ -88,8 +91,9 @@ static bool count_worth(struct thinning_count *count, struct kv *kv,
 
 /* --- data --- */
 
-/* Data that the oldest moment shows does not count, because no coarser step
- * frees it. A long list of extents is much in itself. */
+/* Returns true if the moment holds more than much_bytes of overwritten data, or
+ * at least STEP_RECORDS extents. Data that the oldest moment shows does not
+ * count, because no coarser step frees it. */
 static bool holds_much(const struct thinning *thinning, struct kv *kv,
 		       const struct meta *meta, const struct moment *moment)
 {
@@ -146,7 +150,8 @@ static bool fits_pass(const struct thinning *thinning, struct kv *kv,
 	       (FINEST_SHIFT - 2 * thinning->boldness);
 }
 
-/* False: the pass has reached the newest moment. */
+/* Examines the next moment. Returns false if the pass has reached the newest
+ * moment. */
 static bool judge_next(struct thinning *thinning, struct kv *kv,
 		       const struct meta *meta)
 {
@@ -175,8 +180,8 @@ static bool judge_next(struct thinning *thinning, struct kv *kv,
 	return true;
 }
 
-/* False: there is no bolder pass. An oldest moment without worth goes before
- * the steps get coarser than a quarter of their age. */
+/* Returns false if there is no bolder pass. An oldest moment without worth goes
+ * before the steps get coarser than a quarter of their age. */
 static bool begin_bolder_pass(struct thinning *thinning)
 {
 	thinning->kept_ns = 0;
@@ -215,7 +220,8 @@ enum thinning_result thinning_step(struct thinning *thinning, struct kv *kv,
 		thinning->oldest_ns = oldest.moment.ts_ns;
 		return THINNING_BUSY;
 	}
-	/* The oldest moment inherits worth from a neighbour that has gone. */
+	/* If the oldest moment's neighbour has gone, count again: the oldest
+	 * moment inherits its worth. */
 	const bool is_same = thinning->oldest_ns == oldest.moment.ts_ns &&
 			     thinning->second_ns == oldest.newer.ts_ns;
 
@@ -265,7 +271,8 @@ int64_t thinning_shortened_ns(struct kv *kv, const struct meta *meta)
 	const int64_t first_ns = oldest_ns(kv, meta);
 	struct moment last;
 
-	/* The moment that answers for the new beginning stays. */
+	/* Keep the moment that shows the tree at the new start of the
+	 * window. */
 	if (moment_up_to(kv, first_ns + (meta->ts_ns - first_ns) / 4, &last) ==
 		    RFS_ERR_OK &&
 	    last.ts_ns > first_ns)

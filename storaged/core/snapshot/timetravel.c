@@ -9,11 +9,12 @@ struct search {
 	struct kv *kv;
 	const struct meta *meta;
 	const struct timetravel_question *question;
-	int64_t first_ts_ns; /* of the window's first moment; 0: no window */
-	bool is_ahead;	     /* the present era has not passed the time */
+	int64_t first_ts_ns; /* stamp of the window's first moment, or 0 */
+	bool is_ahead;	     /* the present era has not reached at_ns yet */
 	bool is_found;
 	struct timetravel_answer *answer;
-	/* The step that ended the era at hand; both 0 in the present one. */
+	/* Cluster time before and after the step that ended the era being
+	 * searched. Both are 0 in the present era. */
 	int64_t from_ns, to_ns;
 };
 
@@ -68,8 +69,9 @@ void timetravel_doubt(struct timetravel_answer *answer,
 		answer->doubt = doubt;
 }
 
-/* Does the window have this moment for the time? A step over the time changes
- * the answer. */
+/* Returns true if the answer's moment is in the window and covers the time that
+ * was asked for. If cluster time stepped over that time, the answer is
+ * adjusted. */
 static bool stands_for(struct search *s, struct timetravel_answer *answer)
 {
 	const int64_t at_ns = s->question->at_ns, ts_ns = answer->moment.ts_ns;
@@ -89,14 +91,16 @@ static bool stands_for(struct search *s, struct timetravel_answer *answer)
 		return true;
 	timetravel_doubt(answer, TIMETRAVEL_SKIPPED,
 			 distance_ns(next.time_ns, next.stepped_from_ns));
-	/* Only the step's own moment has the last changes before it. */
+	/* Only the moment made at the step has the last changes before the
+	 * step. */
 	if (next.era_ns == answer->moment.era_ns)
 		answer->moment = next;
 	return at_ns < next.time_ns;
 }
 
-/* Has this earlier era a change with a date from the step's end up to the time?
- * Otherwise no file and no log entry can have led the user to it. */
+/* Returns true if this earlier era has a change whose date is between to_ns and
+ * the time that was asked for. Otherwise the user cannot have taken that time
+ * from a file or log entry of this era. */
 static bool competes(const struct search *s, const struct moment *moment)
 {
 	return moment->time_ns >= s->to_ns ||
@@ -114,7 +118,8 @@ static void doubt_era(const struct search *s, struct timetravel_answer *answer)
 				 s->from_ns ? step_ns
 					    : distance_ns(meta_time_ns(s->meta),
 							  s->meta->ts_ns));
-		/* Nobody recorded the shift of then; a cold start resets it. */
+		/* The shift at that time is not recorded, and a cold start
+		 * resets it. So this doubt holds at any offset. */
 		answer->doubt = TIMETRAVEL_STAMPS;
 	} else if (s->from_ns && (s->question->at_ns >= s->to_ns ||
 				  moment->changed_ns >= s->to_ns)) {
@@ -138,7 +143,8 @@ static void consider(struct search *s, const struct moment *moment)
 	s->is_found = true;
 }
 
-/* True: *s->answer is the snapshot of exactly that time. */
+/* Searches all eras. Returns true if *s->answer is a snapshot with exactly the
+ * time that was asked for. */
 static bool walk(struct search *s)
 {
 	const int64_t at_ns = s->question->at_ns;
@@ -155,8 +161,8 @@ static bool walk(struct search *s)
 			}
 			consider(s, &moment);
 		}
-		/* The step has its moment while the window reaches before it.
-		 */
+		/* The step that began this era has a moment as long as the
+		 * window reaches back before it. */
 		if (moment_up_to(s->kv, last.era_ns, &moment) == RFS_ERR_OK) {
 			s->from_ns = moment.stepped_from_ns;
 			s->to_ns = moment.time_ns;
@@ -188,7 +194,8 @@ enum rfs_err timetravel_find(struct kv *kv, const struct meta *meta,
 	if (!is_snapshot && moment->changed_ns &&
 	    moment->changed_ns <= question->at_ns)
 		answer->behind_ns = question->at_ns - moment->changed_ns + 1;
-	/* Nobody knows since when the present correction was due. */
+	/* The present slew counts for every time, because it is not known since
+	 * when the clock was wrong. */
 	timetravel_doubt(answer, TIMETRAVEL_SLEWING,
 			 entrytime_unslewed_ns(&meta->filetime));
 	timetravel_doubt(answer, TIMETRAVEL_SLEWING, moment->unslewed_ns);

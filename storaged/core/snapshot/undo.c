@@ -1,10 +1,11 @@
-/* Saving, finding and handing down undo records. Each has two keys:
+/* Saving and finding undo records, and handing them down to older moments. Each
+ * undo record has two keys:
  *
  *	KEY_UNDO, key, 0, time	-> 0: there was no record; or 1, then its value
- *	KEY_UNDO_OF, time, key	-> nothing; or 1: it counts for the default
- * window
+ *	KEY_UNDO_OF, time, key	-> empty; or 1: counts for the default window
  *
- * Names contain no 0, so undo records sort as their keys do, then by time.
+ * Names contain no zero byte, so undo records sort by their keys, and then by
+ * time.
  */
 #include "storaged/core/snapshot/undo.h"
 
@@ -14,9 +15,11 @@
 #include "common/check.h"
 #include "storaged/core/record/quota_usage.h"
 
-#define TIME_BYTES KEYS_HEAD_BYTES /* with the letter, or the 0, before it */
+/* A stamp in a key, with the byte before it: the key's kind, or 0. */
+#define TIME_BYTES KEYS_HEAD_BYTES
 
-/* What the engine needs for the two keys of a record, beyond their content. */
+/* The space that LMDB needs for the two keys of a record, beyond their
+ * content. */
 #define OVERHEAD_BYTES 48u
 
 struct undo_key {
@@ -85,7 +88,8 @@ bool undo_is_newer(struct bytes key, const struct moment *moment)
 
 /* --- reading --- */
 
-/* The time of the key's first undo record at or after ts_ns; 0: none. */
+/* Returns the stamp of the key's first undo record at or after ts_ns, or 0 if
+ * there is none. */
 static int64_t find(struct kv *kv, struct bytes key, int64_t ts_ns,
 		    struct bytes *image)
 {
@@ -217,7 +221,8 @@ enum rfs_err undo_seek_at(struct kv *kv, struct bytes from, int64_t ts_ns,
 
 /* --- extents --- */
 
-/* Leaves saved->ts_ns alone. NOENT: the key is of no extent. */
+/* Does not set saved->ts_ns. Returns NOENT if the key is not that of an
+ * extent. */
 static enum rfs_err decode_extent(struct kv *kv, struct bytes key,
 				  struct bytes image, struct undo_extent *saved)
 {
@@ -279,8 +284,8 @@ static uint64_t stored_bytes(struct bytes key, struct bytes image)
 	return 2 * (key.bytes + TIME_BYTES) + image.bytes + OVERHEAD_BYTES;
 }
 
-/* record_bytes may be NULL: the record does not count for the default window.
- */
+/* Saves an undo record. If record_bytes is NULL, the record does not count for
+ * the default window. */
 static void add(struct kv *kv, struct bytes key, const struct moment *moment,
 		struct bytes image, uint64_t *record_bytes)
 {
@@ -323,8 +328,9 @@ static struct bytes copy_present(struct undo_writer *writer, struct bytes key)
 	return (struct bytes){writer->image, 1 + value.bytes};
 }
 
-/* value NULL: delete. Key and value may be views that the first write ends, so
- * the change comes before its undo record. */
+/* Writes the value, or deletes the key if `value` is NULL. Key and value may
+ * point into kv, and the first write invalidates such pointers. So the change
+ * is written before its undo record. */
 static enum rfs_err change(struct undo_writer *writer, struct bytes key,
 			   const struct bytes *value)
 {
@@ -398,7 +404,8 @@ void undo_begin(struct undo_writer *writer, struct kv *below, bool keeps_quotas)
 
 /* --- handing down --- */
 
-/* Compaction may find dead bytes in its chunk now, or may join neighbours. */
+/* Tells compaction about a saved extent that was handed down or removed. Its
+ * chunk may now have dead bytes, or its neighbours may be joinable. */
 static void note_extent(struct apply *a, const struct undo_extent *saved,
 			bool is_lost)
 {

@@ -1,4 +1,5 @@
-/* Gives each extent an owner, and sums the bytes of chunks that have only one.
+/* Gives each extent an owner, the only moment that shows it, and sums the bytes
+ * of chunks that have only one owner. The stages:
  *
  *	undo records --> present extents --> chunks that have changed --> done
  */
@@ -18,7 +19,7 @@
 #define NOBODY INT64_C(0)  /* only moments that have ended */
 
 struct use {
-	uint32_t from, to; /* in the chunk */
+	uint32_t from, to; /* offsets in the chunk */
 	int64_t owner;
 };
 
@@ -27,7 +28,7 @@ struct chunk {
 	uint64_t id;
 	uint32_t bytes;
 	uint32_t count, capacity;
-	uint64_t expected; /* uses, by its record */
+	uint64_t expected; /* number of uses that its record counts */
 	struct use *uses;
 };
 
@@ -37,11 +38,14 @@ struct sum {
 	uint64_t bytes;
 };
 
-/* The two newest moments up to a stamp. Most records have that of the last. */
+/* The two newest moments at or before until_ns. They are cached, because most
+ * records have the same stamp as the previous record. */
 struct viewers {
 	int64_t until_ns;
-	struct moment newer, older; /* all zero: there is none */
-	bool ends_at_removal;	    /* the newer one */
+	struct moment newer, older; /* all zero if there is no such moment */
+	/* `newer` has a name and is not in the window, so its removal ends
+	 * it. */
+	bool ends_at_removal;
 };
 
 struct named {
@@ -57,16 +61,18 @@ struct unshared {
 		IN_PRESENT,
 		IN_REST
 	} stage;
-	struct undo_extent last; /* that was passed */
+	struct undo_extent last; /* the extent that was read last */
 	struct viewers viewers;
-	struct named *named; /* in the order of stamps, once all are there */
+	/* snapshots and undo points; sorted by stamp at the end */
+	struct named *named;
 	size_t named_count, named_capacity;
-	int64_t member_ns;   /* the last one that was read of a set of them */
-	struct table chunks; /* with uses still to come */
+	/* the last member read from KEY_NAMED or KEY_EXPIRING */
+	int64_t member_ns;
+	struct table chunks; /* chunks whose uses were not all met yet */
 	struct table sums;
-	uint64_t inline_bytes; /* of the sum of WINDOW */
+	uint64_t inline_bytes; /* the part of WINDOW's sum in inline chunks */
 	uint32_t use_count, uses_max;
-	uint64_t stride; /* one of so many chunks is in the sample */
+	uint64_t stride; /* the sample has one in `stride` chunks */
 	bool saw_change;
 	bool lacks_memory;
 };
@@ -102,8 +108,9 @@ static int use_order(const void *left, const void *right)
 	return (a->from > b->from) - (a->from < b->from);
 }
 
-/* `far` reaches furthest of the uses so far. Others than its owner reach to
- * rival_to, so the bytes between these two ends have one owner. */
+/* Credits the ranges of a shared chunk that have only one owner. `far` is the
+ * use that reaches furthest so far. Uses of other owners reach to rival_to, so
+ * the bytes between these two ends have one owner. */
 static void credit_parts(struct unshared *u, struct chunk *chunk)
 {
 	struct use far = {.owner = NOBODY};
@@ -151,7 +158,8 @@ static void drop(struct unshared *u, struct chunk *chunk)
 	free(chunk);
 }
 
-/* A chunk with one owner goes whole, with its dead bytes. */
+/* A chunk with one owner would be freed completely, so its dead bytes count
+ * too. */
 static void settle(struct unshared *u, struct chunk *chunk)
 {
 	const int64_t owner = owner_of_chunk(chunk);
@@ -163,7 +171,8 @@ static void settle(struct unshared *u, struct chunk *chunk)
 	drop(u, chunk);
 }
 
-/* The low bits of this hash choose the bucket. */
+/* Uses the high bits of the hash, because the low bits choose the table's
+ * bucket. */
 static bool is_sampled(const struct unshared *u, uint64_t id)
 {
 	return (treehash_inode(id) >> 32) % u->stride == 0;
@@ -212,7 +221,7 @@ static void add_use(struct unshared *u, struct chunk *chunk,
 		halve_sample(u);
 }
 
-/* NULL: out of memory. */
+/* Returns NULL if out of memory. */
 static struct chunk *add_chunk(struct unshared *u, uint64_t id,
 			       const struct query_chunk *record)
 {
@@ -277,7 +286,8 @@ static void step_in_named(struct unshared *u, struct kv *kv)
 		qsort(u->named, u->named_count, sizeof(*u->named), named_order);
 }
 
-/* The newest one up to the stamp; all zero: there is none. */
+/* Returns the newest named moment at or before the stamp; all zero if there is
+ * none. */
 static struct named named_up_to(const struct unshared *u, int64_t ts_ns)
 {
 	size_t low = 0, high = u->named_count;
@@ -310,7 +320,8 @@ static bool shows(const struct moment *moment, uint64_t map, int64_t after_ns)
 	return moment->ts_ns > after_ns && map < moment->next_ino;
 }
 
-/* A record serves the moments since the record of its key before it (V1). */
+/* An undo record is shown by the moments between the previous undo record of
+ * its key and its own stamp (V1). */
 static int64_t owner_of(struct unshared *u, struct kv *kv,
 			const struct undo_extent *saved)
 {
@@ -395,8 +406,9 @@ static void step_in_present(struct unshared *u, struct kv *kv)
 	u->stage = IN_REST;
 }
 
-/* This chunk has lost uses during the walk. If it is gone, compaction may have
- * moved bytes that the present still shows. */
+/* Handles a chunk whose uses were not all met, because it lost some during the
+ * walk. A chunk that is gone does not count: compaction may have moved bytes
+ * that the present still shows. */
 static void step_in_rest(struct unshared *u, struct kv *kv)
 {
 	struct chunk *chunk = table_first(&u->chunks);

@@ -1,6 +1,6 @@
 /* Follows the undo records of a path's names and inode, or those of a
  * directory's entries. Each record leads to the last moment that shows its
- * value. The next moment, or the present, tells what became of that. */
+ * value. The next moment, or the present, tells what became of that value. */
 #include "storaged/core/snapshot/versions.h"
 
 #include <string.h>
@@ -14,14 +14,14 @@
 #include "storaged/core/snapshot/past_access.h"
 #include "storaged/core/snapshot/timetravel.h"
 
-#define NOW_NS INT64_MAX /* stands for the present among stamps of moments */
+#define NOW_NS INT64_MAX /* the stamp that stands for the present */
 #define LIST   (PERMISSIONS_READ | PERMISSIONS_SEARCH)
 /* The most reads that the search for one directory's name may take. */
 #define NAME_READS_MAX 262144u
 #define HINTS	       64u
 
 struct search {
-	struct kv kv; /* the state; it counts the reads */
+	struct kv kv; /* wraps `below`, and counts the reads */
 	struct kv *below;
 	uint64_t reads;
 	const struct versions_question *question;
@@ -34,7 +34,7 @@ struct search {
 struct tree {
 	struct kv *kv;
 	int64_t ts_ns;
-	struct past past; /* unless ts_ns is NOW_NS */
+	struct past past; /* not used if ts_ns is NOW_NS */
 };
 
 /* --- the search --- */
@@ -105,7 +105,8 @@ static bool is_snapshot(const struct moment *moment)
 	return moment->name[0] && !moment->end_ns;
 }
 
-/* The first snapshot or moment of the window after this stamp, or NOW_NS. */
+/* Returns the stamp of the first snapshot or moment of the window after ts_ns,
+ * or NOW_NS if there is none. */
 static int64_t stamp_after(struct search *s, int64_t ts_ns)
 {
 	const struct meta_history *history = &s->meta.history;
@@ -150,9 +151,9 @@ static void open_tree(struct search *s, int64_t ts_ns, struct tree *tree)
 		open_moment(s, &moment, tree);
 }
 
-/* Opens the last snapshot or moment of the window up to this stamp. False:
- * there is none. A window that was turned off can leave millions of other
- * moments before the stamp, so those are passed by bisection. */
+/* Opens the last snapshot or moment of the window at or before ts_ns. Returns
+ * false if there is none. A window that was turned off can leave millions of
+ * other moments before ts_ns, so a binary search skips them. */
 static bool open_last(struct search *s, int64_t ts_ns, struct tree *tree)
 {
 	struct moment moment;
@@ -178,7 +179,8 @@ static bool open_last(struct search *s, int64_t ts_ns, struct tree *tree)
 	return tree->ts_ns != NOW_NS;
 }
 
-/* The stamp up to which moments show this record as the tree does. */
+/* Returns the stamp up to which later moments show the same record for this key
+ * as the tree does. */
 static int64_t same_until_ns(struct search *s, const struct tree *tree,
 			     struct bytes key)
 {
@@ -190,7 +192,8 @@ static int64_t same_until_ns(struct search *s, const struct tree *tree,
 	return ts_ns ? ts_ns : NOW_NS;
 }
 
-/* next: the tree that follows the moment, or NULL if it is not at hand. */
+/* Returns true if a search for the moment's time finds this moment. `next` is
+ * the tree that follows the moment, or NULL if it is not open. */
 static bool is_found_by_time(struct search *s, const struct moment *moment,
 			     const struct tree *next)
 {
@@ -209,7 +212,8 @@ static bool is_found_by_time(struct search *s, const struct moment *moment,
 	const enum rfs_err err =
 		timetravel_find(&s->kv, &s->meta, &question, &answer);
 
-	/* BUSY: the last entry has made the moment. The next one settles it. */
+	/* BUSY means that the last entry made the moment. The search will find
+	 * it after the next entry. */
 	return err ? err == RFS_ERR_BUSY : answer.moment.tag == moment->tag;
 }
 
@@ -220,7 +224,8 @@ static bool is_dir(const struct inode *inode)
 	return inode_is(inode, INODE_TYPE_DIR);
 }
 
-/* A record that another one promises. False: the state is damaged. */
+/* Loads an inode that another record refers to. Returns false if it is missing,
+ * which means that the state is damaged. */
 static bool load(struct search *s, struct tree *tree, uint64_t ino,
 		 struct inode *inode)
 {
@@ -259,7 +264,8 @@ static bool sees_name(struct search *s, struct tree *tree, uint64_t dir_ino,
 		past_access_shows(&tree->past, user, &dir, name, ino));
 }
 
-/* Can the user walk from the root to this directory, and use it as wanted? */
+/* Returns true if the user can walk from the root to this directory, and has
+ * the `wanted` bits there. */
 static bool reaches(struct search *s, struct tree *tree, uint64_t ino,
 		    uint32_t wanted)
 {
@@ -285,8 +291,8 @@ static uint32_t links_of(struct kv *kv, uint64_t ino)
 	return inode_load(kv, ino, &inode) == RFS_ERR_OK ? inode.nlink : 0;
 }
 
-/* heir: what the next tree has in the inode's place; its ino is 0 for nothing.
- */
+/* `heir` is what the next tree has in the inode's place; heir->ino is 0 if it
+ * has nothing there. */
 static enum version_fate fate_of(const struct inode *inode, struct tree *next,
 				 const struct dirent_place *heir)
 {
@@ -300,8 +306,9 @@ static enum version_fate fate_of(const struct inode *inode, struct tree *next,
 		       : VERSION_DELETED;
 }
 
-/* The end of the version has changed the inode `witness`, unless that is 0. So
- * its ctime in the next tree is a closer bound than the time of that tree. */
+/* Sets the times between which the version ended. If `witness` is not 0, the
+ * end of the version changed that inode. Its ctime in the next tree is then a
+ * closer bound than the time of that tree. */
 static void date_end(struct search *s, const struct tree *last,
 		     struct tree *next, uint64_t witness,
 		     struct versions_found *found)
@@ -339,13 +346,16 @@ static void give(struct search *s, const struct tree *tree,
 struct target {
 	uint64_t dir;
 	struct bytes name;
-	struct dirent_place place; /* ino 0: nothing */
+	/* place.ino is 0 if the path leads nowhere */
+	struct dirent_place place;
 	struct inode inode;
-	int64_t names_until_ns; /* Moments up to here have the same place. */
-	int64_t until_ns;	/* Those up to here have the same version. */
+	/* Moments up to this stamp have the same `place`. */
+	int64_t names_until_ns;
+	/* Moments up to this stamp have the same version. */
+	int64_t until_ns;
 };
 
-/* Takes the first name off the path. False: there is none. */
+/* Takes the first name off the path. Returns false if no name is left. */
 static bool next_name(struct bytes *path, struct bytes *name)
 {
 	size_t start = 0, end;
@@ -400,7 +410,8 @@ static void descend(struct search *s, struct tree *tree, struct bytes path,
 	}
 }
 
-/* *target is that of an earlier tree, or all zero. */
+/* Resolves the path in this tree. On entry, *target is the result for an
+ * earlier tree, or all zero. */
 static void resolve(struct search *s, struct tree *tree, struct bytes path,
 		    struct target *target)
 {
@@ -439,7 +450,8 @@ static bool is_same_version(const struct target *a, const struct target *b)
 		a->inode.version == b->inode.version);
 }
 
-/* Gives the version by this tree, if the user sees it there. */
+/* Reports the version as this tree shows it. Returns false if the user may not
+ * see it there. */
 static bool offer(struct search *s, struct tree *tree, const struct tree *next,
 		  const struct target *target, struct versions_found *found)
 {
@@ -459,7 +471,8 @@ static bool offer(struct search *s, struct tree *tree, const struct tree *next,
 	return true;
 }
 
-/* since_ns comes from the client's position, so the path is resolved again. */
+/* Reports the version from the first snapshot in (since_ns, last_ns]. since_ns
+ * comes from the client and is not trusted, so the path is resolved again. */
 static bool offer_snapshot(struct search *s, struct bytes path,
 			   int64_t since_ns, int64_t last_ns,
 			   const struct target *target,
@@ -480,8 +493,9 @@ static bool offer_snapshot(struct search *s, struct bytes path,
 	       offer(s, &tree, NULL, &then, found);
 }
 
-/* The moments after since_ns show the version, up to `last`. That is the
- * present if none does. heir: what the next tree has; NULL: it is current. */
+/* Reports a version that the moments after since_ns show, up to `last`. `last`
+ * is the present if no moment shows the version. `heir` is what the next tree
+ * has at the path, or NULL if the version is current. */
 static void give_version(struct search *s, struct bytes path, int64_t since_ns,
 			 struct tree *last, struct tree *next,
 			 const struct target *target, const struct target *heir)
@@ -509,8 +523,9 @@ static void give_version(struct search *s, struct bytes path, int64_t since_ns,
 	offer(s, next, NULL, &now, &found);
 }
 
-/* The version at hand began after *since_ns, and the moments up to *done_ns
- * are dealt with. Returns true at the end. */
+/* Reports versions until the page is full. The version in progress began after
+ * *since_ns, and the moments up to *done_ns are done. Returns true if no
+ * version is left. */
 static bool follow_path(struct search *s, struct bytes path, int64_t *since_ns,
 			int64_t *done_ns)
 {
@@ -589,9 +604,10 @@ struct name {
 	uint8_t data[INODE_NAME_MAX];
 };
 
-/* The walk goes depth first. In each directory it passes the undo records of
- * the entries, and then the present entries, both by their cookies. A position
- * has no names, because the user may not know some of them. */
+/* The walk goes depth first. In each directory it reads the undo records of the
+ * entries, and then the present entries, both in the order of cookies. A
+ * position contains no names, because the user may not be allowed to see some
+ * of them. */
 struct walk {
 	struct search s;
 	bool deleted_only;
@@ -600,16 +616,17 @@ struct walk {
 
 	uint32_t depth;
 	struct level {
-		uint64_t cookie; /* in the level above */
+		uint64_t cookie; /* of this directory's entry in its parent */
 		struct name dir;
 	} levels[VERSIONS_DEPTH_MAX + 1];
-	uint64_t cookie; /* of the next entry in the deepest level */
-	/* The undo records of that entry are passed up to this stamp. NOW_NS:
-	 * all of the directory's are. */
+	uint64_t cookie; /* cookie of the next entry in the deepest level */
+	/* The undo records of that entry are done up to this stamp. NOW_NS
+	 * means that all undo records of the directory are done. */
 	int64_t done_ns;
 
-	struct name hints[HINTS]; /* the results of searches, by inode */
-	/* The last path that was made, and the moments that have it. */
+	struct name hints[HINTS]; /* cached results of find_name() */
+	/* The last path that was built: its directory, and the stamps between
+	 * which the path is valid. */
 	uint64_t path_dir;
 	int64_t path_from_ns, path_until_ns;
 	size_t path_start;
@@ -628,7 +645,7 @@ static struct bytes view_name(const struct name *name)
 	return (struct bytes){name->data, name->bytes};
 }
 
-/* False: the tree has no such entry. */
+/* Returns false if the tree has no entry with this cookie. */
 static bool read_entry(struct kv *kv, uint64_t dir, uint64_t cookie,
 		       struct dirent_place *place, struct name *name)
 {
@@ -642,7 +659,8 @@ static bool read_entry(struct kv *kv, uint64_t dir, uint64_t cookie,
 	return true;
 }
 
-/* Moves *cookie on to an entry that has undo records. False: there is none. */
+/* Advances *cookie to an entry that has undo records. Returns false if there is
+ * no such entry. */
 static bool seek_changed(struct search *s, uint64_t dir, uint64_t *cookie)
 {
 	struct bytes found;
@@ -680,8 +698,9 @@ static bool is_other_name(void *ctx, uint64_t dir, struct bytes name,
 	return ino != search->ino && search->s->reads < search->reads_max;
 }
 
-/* No record leads from a directory to its name. The entry is either a present
- * one, or has an undo record. NULL: the search took too long. */
+/* Searches the parent for the directory's name, because no record leads from a
+ * directory to its name. The entry is either a present one, or has an undo
+ * record. Returns NULL if the search took too many reads. */
 static const struct name *find_name(struct walk *w, struct tree *tree,
 				    const struct inode *dir)
 {
@@ -751,7 +770,8 @@ static struct bytes path_of(struct walk *w, struct tree *tree, uint64_t dir)
 
 /* --- lost names --- */
 
-/* The entry at hand has changed between this tree and the next one. */
+/* The entry at w->cookie changed between the tree `last` and the next tree.
+ * Reports it if its name was lost. */
 static void give_if_lost(struct walk *w, uint64_t dir, struct tree *last)
 {
 	struct search *s = &w->s;
@@ -789,11 +809,11 @@ static bool is_entry_of_file(struct kv *kv, struct bytes value)
 	       place.type != INODE_TYPE_DIR;
 }
 
-/* An editor's save replaces a file in its entry, which is no deletion. Such
- * records are the most frequent, so they are passed without their moments.
- * Returns the stamp up to which the entry has only files, from the record under
- * the cursor on: NOW_NS if also in the present, and 0 if not even in that one.
- */
+/* An editor's save replaces the file in an entry, which is no deletion. Such
+ * undo records are the most frequent, so they are skipped without opening their
+ * moments. Starting at `record`, returns the stamp up to which the entry always
+ * names a file. That is NOW_NS if it still does in the present, and 0 if not
+ * even `record` names one. */
 static int64_t has_files_until_ns(struct walk *w, uint64_t dir,
 				  struct undo_record record)
 {
@@ -849,7 +869,8 @@ static void pass_undo_record(struct walk *w)
 	w->done_ns = ts_ns == NOW_NS ? 0 : ts_ns;
 }
 
-/* Enters the subdirectory that has this cookie. False: that is not possible. */
+/* Enters the subdirectory that has this cookie. Returns false if it is gone,
+ * lies too deep, or the user may not list it. */
 static bool enter(struct walk *w, uint64_t cookie)
 {
 	struct level *level = &w->levels[w->depth + 1];
@@ -869,8 +890,8 @@ static bool enter(struct walk *w, uint64_t cookie)
 	return true;
 }
 
-/* Moves w->cookie on to a subdirectory, or as far as the page may read. NOENT:
- * there is none. BUSY: the page has ended. */
+/* Advances w->cookie to the next subdirectory. Returns NOENT if there is none,
+ * and BUSY if the page's limit of reads was reached first. */
 static enum rfs_err seek_subdir(struct walk *w)
 {
 	const uint64_t dir = w->levels[w->depth].dir.ino;
@@ -906,7 +927,8 @@ static bool is_delegated(const struct walk *w)
 				      w->levels[w->depth].dir.ino);
 }
 
-/* Makes one step. NOENT: the walk has ended. BUSY: a directory is delegated. */
+/* Does one step. Returns NOENT if the walk has ended, and BUSY if a directory
+ * is delegated. */
 static enum rfs_err step(struct walk *w)
 {
 	if (w->done_ns != NOW_NS) {
@@ -933,7 +955,8 @@ static enum rfs_err step(struct walk *w)
 	return is_delegated(w) ? RFS_ERR_BUSY : RFS_ERR_OK;
 }
 
-/* If a directory on the way has gone, the walk goes on behind it. */
+/* Restores the walk from a position. If a directory on the way has gone, the
+ * walk continues with the entry after it. */
 static enum rfs_err resume(struct walk *w, struct bytes position)
 {
 	struct reader r;

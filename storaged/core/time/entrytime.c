@@ -15,7 +15,8 @@ void entrytime_advance(struct apply *a, const struct machine_entry *entry)
 		const int64_t was_ms = time->shift_ns / NS_PER_MS;
 
 		*time = filetime_advance(*time, elapsed_ns);
-		/* Mounts of earlier releases read the shift, not the line. */
+		/* Mounts of earlier releases read the shift's value and not its
+		 * line, so they need to hear when it has changed by 1 ms. */
 		a->effects->time_shifted |=
 			time->line.serial &&
 			time->shift_ns / NS_PER_MS != was_ms;
@@ -72,7 +73,8 @@ void entrytime_follow(struct meta *meta, const struct machine_entry *entry)
 	meta->ts_ns = entry->ts_ns;
 }
 
-/* On a line: how far it leaves its final rate before its last bend. */
+/* If the shift follows a line, the remaining correction is what the line gains
+ * up to its last bend, beyond what its final rate would gain. */
 int64_t entrytime_unslewed_ns(const struct filetime *time)
 {
 	const struct shiftline *line = &time->line;

@@ -4,19 +4,20 @@
 
 #include "storaged/core/apply.h"
 
-/* Move the shift from the last entry's stamp to this one's. */
+/* Advances the shift from the previous entry's stamp to the stamp of this
+ * entry. */
 void entrytime_advance(struct apply *a, const struct machine_entry *entry);
 
 /* COMMAND_SHIFT_TIME, _STEER_TIME: see command.h. */
 enum rfs_err entrytime_shift(struct apply *a);
 enum rfs_err entrytime_steer(struct apply *a);
 
-/* Move *meta past the next entry as machine_apply() would, but only as far as
- * time is concerned. So a reader of the log learns the cluster time of each
- * entry. */
+/* Updates the time fields of *meta for the next entry, as machine_apply()
+ * would. So a reader of the log can learn the cluster time of each entry
+ * without the state. */
 void entrytime_follow(struct meta *meta, const struct machine_entry *entry);
 
-/* The size of the correction that the shift has still to make. */
+/* Returns the size of the correction that the shift has not slewed yet. */
 int64_t entrytime_unslewed_ns(const struct filetime *time);
 
 #endif

@@ -6,15 +6,17 @@
 
 #include "common/check.h"
 
-/* An ordinary oscillator needs no more: half of band 0, so that a slew always
- * has room. Any other is odd, and may need a turn. */
+/* The largest rate that an ordinary oscillator needs. It is half of the band
+ * around 0, so that a slew always has room. An oscillator beyond it may need a
+ * turn, an immediate change of the rate. */
 #define CRUISE_ORDINARY_PPB (SHIFTLINE_RATE_MAX_PPB / 2)
 #define CRUISE_MAX_PPB	    (SHIFTLINE_STEEPEST_PPB / 2)
-/* Two ordinary oscillators differ by less. */
+/* Two ordinary oscillators differ by less than this. */
 #define UNLIKE_PPB 400000
-/* This error of the rate adds up to the tolerance within the lead. */
+/* With this error of the rate, the whole tolerance is used up before an
+ * announced order takes effect (SHIFTLINE_LEAD_NS). */
 #define LEAD_SPOILS_PPB 80000
-/* As fast as a clock page catches up. */
+/* The fastest slew of a turn; a clock page catches up at the same rate. */
 #define TURN_SLEW_PPB  (PPB / 12)
 #define SHORT_TREND_NS (30 * NS_PER_SEC)
 /* An error is spread over this time, if the largest rate allows. NTP clients
@@ -57,8 +59,9 @@ static bool has_own(const struct wallsteer_round *round)
 	return round->of_reference && round->own_bound_ns > 0;
 }
 
-/* The leader's own reading of UTC has no round trip in it. It stands for the
- * majority, unless that contradicts it, or is itself divided. */
+/* Returns the leader's own reading of UTC in place of the majority's interval,
+ * because it has no error from a round trip. Returns `most` if the majority
+ * contradicts that reading, or disagrees within itself. */
 static struct interval narrow(const struct wallsteer_round *round,
 			      struct interval most)
 {
@@ -99,7 +102,8 @@ static void extend(struct wallsteer *steer, struct wallsteer_point point)
 	steer->last = point;
 }
 
-/* A point off the trend begins a new one: clocks that were set tell no rate. */
+/* A point off the trend begins a new trend, because a clock that was set says
+ * nothing about the rate. */
 static void add_point(struct wallsteer *steer,
 		      const struct wallsteer_round *round, struct interval most)
 {
@@ -110,7 +114,8 @@ static void add_point(struct wallsteer *steer,
 	if (half_ns > tolerance_ns(round) ||
 	    (steer->count > 0 && point.ts_ns <= steer->last.ts_ns))
 		return;
-	/* A point so near cannot show whether the first two span a jump. */
+	/* A third point this close cannot show whether the clocks jumped
+	 * between the first two, so drop the first. */
 	if (steer->count == 2 &&
 	    point.ts_ns - steer->last.ts_ns < span_ns(steer) / 2)
 		*steer = (struct wallsteer){1, steer->last, steer->last};
@@ -129,7 +134,8 @@ static void add_point(struct wallsteer *steer,
 	extend(steer, point);
 }
 
-/* The trend, if it differs from the present rate by more than its own error. */
+/* Returns the rate of the trend if it differs from the present rate by more
+ * than the trend's error. Otherwise returns was_ppb. */
 static int32_t cruise_ppb(const struct wallsteer *steer,
 			  const struct wallsteer_round *round, int32_t was_ppb)
 {
@@ -139,8 +145,8 @@ static int32_t cruise_ppb(const struct wallsteer *steer,
 		clip(trend_ppb(steer), -CRUISE_MAX_PPB, CRUISE_MAX_PPB);
 	int64_t error_ppb = trend_error_ppb(steer, tolerance_ns(round) / 10);
 
-	/* An announced rate stays for minutes, so a rough one must be urgent.
-	 */
+	/* An announced rate stays for minutes, so a short trend changes it only
+	 * if the difference is large. */
 	if (!round->of_reference && span_ns(steer) < SHORT_TREND_NS)
 		error_ppb = UNLIKE_PPB + 4 * error_ppb;
 	return llabs(ppb - was_ppb) > error_ppb ? (int32_t)ppb : was_ppb;
@@ -155,7 +161,8 @@ void wallsteer_pace_add(struct wallsteer_pace *pace, uint64_t epoch,
 
 	if (half_ns > FILETIME_STEP_NS)
 		return;
-	/* The first readings of an epoch may be far wider than later ones. */
+	/* Also restart if the first reading was far less precise than this one,
+	 * as early in an epoch. */
 	if (epoch != pace->epoch || disruptions != pace->disruptions ||
 	    pace->trend.first.half_ns > 2 * half_ns + NS_PER_MS)
 		pace->trend.count = 0;
@@ -176,7 +183,7 @@ bool wallsteer_take_over(const struct wallsteer_pace *pace,
 			 const struct shiftline *line,
 			 struct filetime_order *order)
 {
-	/* Within its error, this node's oscillator is taken to be right. */
+	/* A rate within the error of the measurement counts as 0. */
 	const int32_t ppb = llabs(pace->ppb) <= pace->error_ppb
 				    ? 0
 				    : (int32_t)clip(pace->ppb, -CRUISE_MAX_PPB,
@@ -192,7 +199,8 @@ bool wallsteer_take_over(const struct wallsteer_pace *pace,
 
 /* --- orders --- */
 
-/* It keeps the last rate of the line, and has no slew but the mark. */
+/* Returns an order that keeps the line's final rate. Its slew is empty, and
+ * only carries the mark for `word`. */
 static struct filetime_order marking(const struct shiftline *line,
 				     enum filetime_move move,
 				     enum shiftline_word word)
@@ -233,9 +241,10 @@ bool wallsteer_after_cold_start(struct filetime time, int64_t began_ts_ns,
 	       filetime_is_shift(order->amount_ns);
 }
 
-/* A step forward goes to the low end, because being late is the error that a
- * step repairs. So does a step back, unless the clocks are divided. False:
- * the error is slewed. */
+/* Builds a step if the error is too large to slew; otherwise returns false. A
+ * step forward goes to the low end of the majority's interval, because being
+ * late is the error that another step can repair. A step back does the same,
+ * unless the clocks disagree widely. */
 static bool order_step(const struct wallvote_verdict *verdict,
 		       struct interval most, int64_t shift_ns,
 		       struct filetime_order *order)
@@ -283,7 +292,8 @@ static bool has_one_band(const struct shiftline *line)
 	       shiftline_band_ppb(line->rate_ppb[1]) == band_ppb;
 }
 
-/* The part of extra_ppb that fits into the band of a rate. */
+/* Limits extra_ppb so that rate_ppb plus the result stays in the band of
+ * rate_ppb. */
 static int64_t fit_band_ppb(int64_t rate_ppb, int64_t extra_ppb)
 {
 	const int64_t band_ppb = shiftline_band_ppb(rate_ppb);
@@ -295,13 +305,13 @@ static int64_t fit_band_ppb(int64_t rate_ppb, int64_t extra_ppb)
 	return clip(extra_ppb, low_ppb - rate_ppb, high_ppb - rate_ppb);
 }
 
-/* The majority and the line, as of the present stamp. */
+/* The majority's interval and the line, both for the present stamp. */
 struct course {
 	struct interval most;
 	struct filetime time;
 	int64_t ts_ns;
 	int64_t room_ns;
-	int32_t cruise_ppb; /* of the majority */
+	int32_t cruise_ppb; /* the rate of the majority's clocks */
 };
 
 static struct interval most_after(const struct course *c, int64_t after_ns)
@@ -309,7 +319,9 @@ static struct interval most_after(const struct course *c, int64_t after_ns)
 	return wallsteer_moved(c->most, 0, after_ns, c->cruise_ppb);
 }
 
-/* To the middle of the majority, or a little inside its nearer end. */
+/* Returns the correction that is needed after_ns from now. It aims at the
+ * middle of the majority's interval, or a little inside the nearer end of a
+ * wide interval. */
 static int64_t error_after_ns(const struct course *c, int64_t after_ns)
 {
 	const struct interval then = most_after(c, after_ns);
@@ -321,8 +333,10 @@ static int64_t error_after_ns(const struct course *c, int64_t after_ns)
 	       filetime_advance(c->time, after_ns).shift_ns;
 }
 
-/* A fast slew misses its aim by the delay of its entry, so it is corrected only
- * near its end. It then leaves the line: earlier followers cannot read it. */
+/* Returns true if the line needs no order. A fast slew misses its aim by the
+ * delay of its entry, so it is corrected only near its end. Once it has ended,
+ * an order must remove it from the line, because followers of earlier releases
+ * cannot read it. */
 static bool is_on_course(const struct course *c, int64_t after_ns)
 {
 	const struct shiftline *line = &c->time.line;
@@ -339,8 +353,9 @@ static bool is_on_course(const struct course *c, int64_t after_ns)
 		aim_ns(c->time, c->ts_ns + after_ns));
 }
 
-/* Pages that show the shift see a turn as a disruption. So without a reference
- * it is only for an odd oscillator that an announcement cannot correct. */
+/* A turn changes the rate at once, which counts as a disruption on clock pages
+ * that show the shift. So without a reference, a turn is used only for an
+ * unusual oscillator that an announced order cannot correct. */
 static bool needs_turn(const struct wallsteer_round *round,
 		       const struct course *c)
 {
@@ -399,7 +414,8 @@ bool wallsteer_decide(struct wallsteer *steer,
 	if (round->verdict.is_held || !filetime_is_shift(most.low_ns) ||
 	    !filetime_is_shift(most.high_ns))
 		return false;
-	/* This bend changes no value of the line, so it needs no lead. */
+	/* End the hold on the administrator's date. This order changes no value
+	 * of the line, so it need not be announced ahead. */
 	if (shiftline_word(&time.line) == SHIFTLINE_WORD_HELD &&
 	    round->verdict.rank != EVIDENCE_WORD) {
 		*order = marking(&time.line, FILETIME_BEND, SHIFTLINE_WORD_SET);
@@ -419,7 +435,8 @@ bool wallsteer_decide(struct wallsteer *steer,
 	    !order_slew(round, (struct course){most, time, ts_ns, room_ns, ppb},
 			order))
 		return false;
-	/* Oscillators wander, so the next rate rests on later rounds alone. */
+	/* Oscillators wander, so the next rate is computed from later rounds
+	 * only. */
 	if (order->cruise_ppb != was_ppb)
 		*steer = (struct wallsteer){1, steer->last, steer->last};
 	return true;

@@ -1,5 +1,6 @@
-/* Steers the line of file time by the voters' wall clocks: which order, if any,
- * follows from one round of votes (common/filetime.h, wallvote.h).
+/* Steers file time (cluster time) by the voters' wall clocks. It decides
+ * whether a round of votes calls for an "order": a log entry that changes the
+ * line of the shift (common/filetime.h, wallvote.h).
  *
  * The rounds of one leader show how its oscillator runs against the majority.
  * An order sets that rate and slews the remaining error away. So orders become
@@ -10,23 +11,26 @@
 
 #include "storaged/core/time/wallvote.h"
 
-/* The tolerance where the votes are readings of an external reference. */
+/* The tolerated error if the votes are readings of an external reference. */
 #define WALLSTEER_REFERENCE_NS NS_PER_MS
 
 struct wallsteer_round {
 	struct wallvote_verdict verdict;
-	int64_t ts_ns; /* the stamp at which it began */
-	/* Clock pages show the reference, so nobody needs an announcement. */
+	int64_t ts_ns; /* the stamp at which the round began */
+	/* The votes are readings of a reference. Clock pages then show that
+	 * reference and not the shift, so a change need not be announced
+	 * ahead. */
 	bool of_reference;
-	/* The leader's own vote, and its page's bound to UTC; 0: it has none.
-	 */
+	/* The leader's own vote, and the error bound to UTC on its clock page.
+	 * own_bound_ns is 0 if the page has no such bound. */
 	struct interval own;
 	int64_t own_bound_ns;
 };
 
 /* All zero at the start of an epoch. */
 struct wallsteer {
-	uint32_t count; /* rounds from `first` to `last`, all on one trend */
+	/* number of rounds from `first` to `last`, on one trend */
+	uint32_t count;
 	struct wallsteer_point {
 		int64_t ts_ns;
 		int64_t shift_ns;
@@ -34,50 +38,55 @@ struct wallsteer {
 	} first, last;
 };
 
-/* `time` is as of the present stamp ts_ns. A round may be given again. False:
- * no order is needed, or none is possible now. */
+/* Returns true and fills *order if the round calls for an order. Returns false
+ * if no order is needed, or none is possible now. `time` must be valid for the
+ * present stamp ts_ns. The same round may be passed again. */
 bool wallsteer_decide(struct wallsteer *steer,
 		      const struct wallsteer_round *round, struct filetime time,
 		      int64_t ts_ns, struct filetime_order *order);
 
-/* The order of `raftfs clock set`: step by by_ns, and hold that date against
- * the hosts' clocks. `time` is as of the present stamp ts_ns. False: the result
- * is no date from EVIDENCE_LEAST_NS to FILETIME_SET_MAX_NS. */
+/* Builds the order for `raftfs clock set`: step by by_ns, and keep that date
+ * even if the hosts' clocks disagree. `time` must be valid for the present
+ * stamp ts_ns. Returns false if the new date is not between EVIDENCE_LEAST_NS
+ * and FILETIME_SET_MAX_NS. */
 bool wallsteer_set(struct filetime time, int64_t ts_ns, int64_t by_ns,
 		   struct filetime_order *order);
 
-/* The error that is left alone under a page with this bound to UTC. */
+/* Returns the error of file time that is left uncorrected if the clock page has
+ * this bound to UTC. */
 int64_t wallsteer_room_ns(int64_t bound_ns);
 
-/* The rate of file time against one node's raw clock. All zero at first. */
+/* The rate of file time against one node's raw clock. Initially all zero. */
 struct wallsteer_pace {
 	uint64_t epoch;
 	uint32_t disruptions;
-	struct wallsteer trend; /* of the stamps over the raw clock */
+	struct wallsteer trend; /* the stamps against the raw clock */
 	int64_t ppb, error_ppb;
 };
 
-/* Every node calls this with readings of its clock page, and the line of their
- * epoch. */
+/* Adds a measurement. Every node calls this with readings of its clock page,
+ * and with the shift's line for the epoch of those readings. */
 void wallsteer_pace_add(struct wallsteer_pace *pace, uint64_t epoch,
 			uint32_t disruptions, int64_t raw_ns,
 			struct interval stamp, const struct shiftline *line);
 
-/* The first order of a leader whose oscillator is unlike the last leader's. It
- * keeps the rate of file time, and needs no votes. False: none is needed. */
+/* Builds the first order of a new leader whose oscillator runs at a clearly
+ * different rate than the last leader's. The order keeps the rate of file time
+ * as it was, and needs no votes. Returns false if no order is needed. */
 bool wallsteer_take_over(const struct wallsteer_pace *pace,
 			 const struct shiftline *line,
 			 struct filetime_order *order);
 
-/* The rate of the line corrects an oscillator, and none ran during the
- * guessed_ns that a cold start has added at the stamp began_ts_ns. This order
- * takes back the rate's share of that time. False: it is small, or the line has
- * changed since. */
+/* A cold start has added guessed_ns of downtime at the stamp began_ts_ns. The
+ * line's rate was applied to that time too, but the rate corrects an
+ * oscillator, and none was running. Builds an order that takes this gain back.
+ * Returns false if the gain is small, or if the line has changed since. */
 bool wallsteer_after_cold_start(struct filetime time, int64_t began_ts_ns,
 				int64_t guessed_ns,
 				struct filetime_order *order);
 
-/* The votes of stamp asof_ts_ns as they would be at ts_ns. */
+/* Extrapolates a shift that was voted at the stamp asof_ts_ns to the stamp
+ * ts_ns, at the rate ppb. */
 static inline struct interval wallsteer_moved(struct interval shift,
 					      int64_t asof_ts_ns, int64_t ts_ns,
 					      int64_t ppb)

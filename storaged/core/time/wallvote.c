@@ -6,7 +6,8 @@
 
 #include "common/check.h"
 
-/* Within this time, timesyncd has seen a step and ended its clock's vote. */
+/* Within this time after a step, timesyncd has seen the step and withdrawn its
+ * clock's earlier vote. */
 #define SEEN_NS (5 * NS_PER_SEC)
 
 /* --- a voter --- */
@@ -16,8 +17,9 @@ static bool is_within(int64_t a_ns, int64_t b_ns, int64_t room_ns)
 	return llabs(a_ns - b_ns) <= room_ns;
 }
 
-/* File time jumps to UTC only if a steered host has jumped too; until then it
- * follows that host, as it does in holdover. 0: this node has no UTC. */
+/* Returns the time with which this node votes as UTC, or 0 if it has none. A
+ * steered host answers with its wall clock in holdover, and after a jump of UTC
+ * that the host has not made. So file time jumps only when the host does. */
 static int64_t utc_answer_ns(const struct wallvote_host *host)
 {
 	if (host->utc_ns != 0 &&
@@ -31,8 +33,10 @@ static int64_t utc_answer_ns(const struct wallvote_host *host)
 	return 0;
 }
 
-/* File time that has had UTC is better than a wall clock that nothing keeps.
- * A steered one was kept until the boot, and has counted the power cut. */
+/* Returns true if the wall clock may vote although a reference is configured.
+ * File time that has had UTC is better than a wall clock that nothing corrects.
+ * But a steered clock was right until the shutdown, and has counted the time
+ * without power. */
 static bool may_stand_in(const struct wallvote_host *host)
 {
 	if (host->file_ns == 0 || host->age_ns < WALLVOTE_REFERENCE_PATIENCE_NS)
@@ -44,8 +48,8 @@ static bool may_stand_in(const struct wallvote_host *host)
 		!is_within(host->own_ns, host->file_ns, EVIDENCE_FAR_NS));
 }
 
-/* A clock that is steered to file time must not correct it: the two would keep
- * up any error of the rate, and run away from each other. */
+/* A clock that is steered to file time must not correct file time. The two
+ * would preserve any error of the rate, and drift away together. */
 static enum evidence_worth clock_worth(const struct wallvote_host *host)
 {
 	if (host->worth == EVIDENCE_LOST)
@@ -73,11 +77,13 @@ struct wallvote_answer wallvote_answer(const struct wallvote_host *host)
 
 /* --- the leader --- */
 
-/* A round, and file time as of its beginning. */
+/* A round, and the shift at its beginning. */
 struct count {
 	const struct wallvote_round *round;
 	int64_t shift_ns;
-	int64_t word_ts_ns; /* of a held or recent word; INT64_MIN: none */
+	/* The stamp of the administrator's word if it is held or recent;
+	 * otherwise INT64_MIN. */
+	int64_t word_ts_ns;
 };
 
 typedef bool admits_vote(const struct count *c, const struct wallvote *vote);
@@ -101,7 +107,8 @@ static bool reads_utc(const struct count *c, const struct wallvote *vote)
 	return vote->is_utc;
 }
 
-/* A clock that was set to the word by hand is less exact. */
+/* Returns true if the vote shows the administrator's date. A clock that was set
+ * by hand after the word may be less exact. */
 static bool shows_word(const struct count *c, const struct wallvote *vote)
 {
 	return shows(c, vote,
@@ -109,7 +116,8 @@ static bool shows_word(const struct count *c, const struct wallvote *vote)
 						     : FILETIME_STEP_NS);
 }
 
-/* A minority's UTC moves nothing, but no wall clock overrules it. */
+/* Returns true if some nodes have UTC and the vote is far from all of them. UTC
+ * from a minority cannot move file time, but no wall clock may overrule it. */
 static bool contradicts_utc(const struct count *c, const struct wallvote *vote)
 {
 	bool has_utc = false;
@@ -125,8 +133,9 @@ static bool contradicts_utc(const struct count *c, const struct wallvote *vote)
 	return has_utc;
 }
 
-/* A steered clock that has not followed a step yet must not take it back. Nor
- * must a setting from before the last word. */
+/* Returns false for votes that are out of date. A steered clock that has not
+ * followed a step yet must not undo that step. Nor must a clock that was set
+ * before the administrator's last word. */
 static bool is_current(const struct count *c, const struct wallvote *vote)
 {
 	if (vote->worth == EVIDENCE_STEERED &&
@@ -189,8 +198,9 @@ struct wallvote_verdict wallvote_weigh(const struct wallvote_round *round,
 			   weigh(&c, shows_word, NULL).rank < EVIDENCE_MAJORITY,
 	};
 
-	/* A step back breaks the order of ctimes (F6). It is for the word, for
-	 * a time that was only guessed, and for a wrong date. */
+	/* A step back breaks the order of ctimes (F6). So it is used only for
+	 * the administrator's word, to undo the guess of a cold start, or for a
+	 * date that is far off. */
 	verdict.slewed_ns =
 		all.rank == EVIDENCE_WORD ||
 				verdict.most.high_ns >= round->past_shift_ns
