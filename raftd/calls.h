@@ -4,10 +4,12 @@
 
 #include "common/config/config.h"
 
-/* Give up the files that it does not need. Call it before threads start. */
+/* Gives up access to all files that raftd does not need. Call it before threads
+ * start. */
 void calls_confine_raftd_files(const struct config *config);
 
-/* From now on the kernel refuses all other calls. */
+/* Makes the kernel refuse all system calls that the running raftd does not
+ * need. */
 void calls_confine_raftd(void);
 
 #endif

@@ -24,9 +24,9 @@ struct changes {
 	struct peers *peers;
 	struct storage *storage;
 	struct work_pool *worker;
-	enum raft_standing standing; /* as last told */
+	enum raft_standing standing; /* this node's standing, as last logged */
 
-	/* members.conf */
+	/* The job that writes members.conf on the worker thread. */
 	struct work work;
 	bool writing;
 	char path[CONFIG_PATH_MAX + 16];
@@ -34,13 +34,17 @@ struct changes {
 	struct config_members members;
 	enum rfs_err err;
 	int64_t failed_raw_ns;
-	uint64_t written_index; /* 0: not since this process began */
+	/* Log index of the membership in members.conf; 0 if this process has
+	 * not written the file yet. */
+	uint64_t written_index;
 
-	/* A peer reported that this node was removed; our own log may not have
-	 * that entry. */
+	/* Index of the entry that removed this node, as a peer reported it; 0
+	 * if no peer did. This node's own log may lack that entry. */
 	uint64_t removed_index;
 	bool forgotten; /* a peer reported that this node has lost its log */
-	bool shut_out;	/* as in raft_view; peers were told by new hellos */
+	/* True once this node was shut out (see raft_view) and has told its
+	 * peers by new hellos. */
+	bool shut_out;
 };
 
 /* All pointers are borrowed for the life of *changes; changes->peers is set
@@ -49,28 +53,32 @@ void changes_setup(struct changes *changes, const struct config *config,
 		   const struct raft *raft, struct storage *storage,
 		   struct work_pool *worker);
 
-/* Call it after each step. snapshot_index: a durable snapshot covers the log up
- * to here. */
+/* Call it after each step of the core. snapshot_index is the last entry that a
+ * durable snapshot covers. */
 void changes_follow(struct changes *changes, const struct raft_view *view,
 		    bool membership_changed, uint64_t snapshot_index);
 
 /* Call it when storaged has attached: it does not know the members yet. */
 void changes_tell_storaged(struct changes *changes);
 
-/* From peers_events. */
+/* Handlers for peers_events: a peer has shown its membership, has reported that
+ * this node lost its log, or has reported that this node was removed. */
 void changes_shown(struct changes *changes, uint32_t peer, const void *image,
 		   size_t bytes, const struct raft_view *view);
 void changes_forgotten(struct changes *changes, uint32_t peer);
 void changes_removed(struct changes *changes, uint32_t peer, uint64_t index);
 
-/* "voter". */
+/* Returns this node's standing as a word, such as "voter". */
 const char *changes_standing(const struct raft_view *view);
-/* The action that this node's standing asks of an operator, or ""; valid until
+/* Explains why this node takes no part in the cluster, and what the operator
+ * should do. Returns "" if there is nothing to explain. The text is valid until
  * the next call. */
 const char *changes_why(const struct changes *changes,
 			const struct raft_view *view);
 
-/* This founder's disk held no log although its cluster has begun. */
+/* Returns true if this node had a log and has lost it: it is a founder with an
+ * empty disk in a cluster that has begun, or a joiner that peers know as a
+ * voter. */
 bool changes_has_lost_log(const struct changes *changes,
 			  const struct raft_view *view);
 

@@ -5,21 +5,23 @@
 #include "common/latency.h"
 #include "raftd/core/raft.h"
 
-/* Appends that wait for their commit. Further ones get the time of the last. */
+/* The most batches of appended entries that are timed at once. Further entries
+ * join the newest batch, and share its start time. */
 #define COMMITTIME_APPENDS 256u
 
 /* Starts as zeros. */
 struct committime {
 	struct latency latency;
 	struct committime_append {
-		uint64_t next_index; /* the first that is not committed */
+		uint64_t next_index; /* the batch's first uncommitted entry */
 		uint64_t last_index;
 		int64_t raw_ns;
 	} ring[COMMITTIME_APPENDS];
 	uint32_t head, tail; /* the ring holds head .. tail - 1 */
 };
 
-/* A step of the raft at raw_ns has changed its view from `was` to `view`. */
+/* Call it after each step of the core, with the views before (`was`) and after
+ * the step, and the step's raw time. */
 void committime_step(struct committime *times, const struct raft_view *was,
 		     const struct raft_view *view, int64_t raw_ns);
 

@@ -8,9 +8,12 @@
 #include "raftd/store/backlog.h"
 
 struct compaction {
-	int64_t wanted_raw_ns; /* when storaged was last asked; 0: never */
-	/* storaged's newest, beyond what this node knows as committed; index 0:
-	 * none */
+	/* Raw time at which storaged was last asked for a checkpoint; 0 if no
+	 * request is open. */
+	int64_t wanted_raw_ns;
+	/* storaged's newest checkpoint, kept here until this node knows that
+	 * its last entry is committed. The index is 0 if no checkpoint
+	 * waits. */
 	struct raft_snapshot_meta offered;
 };
 
@@ -18,20 +21,23 @@ struct compaction {
 void compaction_set_limits(const struct config *config,
 			   struct raft_config *raft);
 
-/* The log is longer than the configuration allows, and part of it is committed.
- */
+/* Returns true if a checkpoint is due: the log is longer than the configuration
+ * allows, and part of it is committed. */
 bool compaction_is_due(const struct config *config,
 		       const struct raft_view *view);
 
-/* True: ask storaged now. False: it was asked a moment ago. */
+/* Returns true if the caller should ask storaged for a checkpoint now, and
+ * false if storaged was asked a moment ago. */
 bool compaction_ask(struct compaction *compaction, int64_t now_raw_ns);
 
-/* True: the raft may cut the log to the offered snapshot, now in *meta. */
+/* Returns true if the offered checkpoint is known to be committed. The core may
+ * then cut the log up to the entry in *meta. */
 bool compaction_take_offer(struct compaction *compaction, uint64_t commit_index,
 			   struct raft_snapshot_meta *meta);
 
-/* The limits of the backlog on the disk. base_bytes: the size of a base.
- * sent_raw_ns: when a transfer of one last advanced. */
+/* Returns the limits of the backlog: the old log segments that stay on the disk
+ * for lagging members. base_bytes is the size of a whole copy of storaged's
+ * state. sent_raw_ns is when a transfer of such a copy last advanced. */
 struct backlog_policy compaction_backlog_policy(const struct config *config,
 						const struct raft_view *view,
 						uint64_t base_bytes,

@@ -1,9 +1,10 @@
 /* Judges whether this node is fit to lead: the RAFT_UNFIT_HOST bits.
  *
- * It is unfit when its log cannot grow, or when its storaged is away, does not
- * answer, or does not apply committed entries: every forwarded write would go through
- * it. A process that hangs does not say so, so storaged is asked regularly.
- * Time in which raftd did not run does not count: the whole host was slow.
+ * The node is unfit when its log cannot grow, or when its storaged is away,
+ * does not answer, or does not apply committed entries. Every forwarded write
+ * would go through that storaged. A process that hangs does not say so, so
+ * storaged is asked regularly. Time in which raftd did not run does not count:
+ * the whole host was slow.
  *
  * Pure: no I/O, no clock.
  */
@@ -15,30 +16,38 @@
 
 #include "common/units.h"
 
-#define CONDITION_LOOK_NS     (250 * NS_PER_MS) /* between condition_note()s */
-#define CONDITION_UNSERVED_NS (1 * NS_PER_SEC)	/* a restart is quicker */
-#define CONDITION_STUCK_NS    (1 * NS_PER_SEC)	/* nothing applied */
+/* The interval at which condition_note() is called. */
+#define CONDITION_LOOK_NS     (250 * NS_PER_MS)
+/* A node is unfit once storaged has been away for this long. A restart of
+ * storaged takes less time. */
+#define CONDITION_UNSERVED_NS (1 * NS_PER_SEC)
+/* storaged counts as hung once it has applied no waiting entry for this
+ * long. */
+#define CONDITION_STUCK_NS    (1 * NS_PER_SEC)
 
 struct condition_facts {
 	bool disk_full;
 	bool served;		/* storaged is attached and not restoring */
 	uint64_t commit_index;
-	uint64_t applied_index; /* as storaged said */
-	int64_t asked_raw_ns;	/* the question it owes an answer to; 0: none */
+	uint64_t applied_index; /* as storaged last reported it */
+	/* Raw time of the question that storaged has not answered yet; 0 if no
+	 * question is open. */
+	int64_t asked_raw_ns;
 };
 
 struct condition {
 	struct condition_facts facts;
 	int64_t looked_raw_ns;
-	/* For so long storaged has been away, has owed an answer, and has
-	 * applied none of the entries that wait. */
+	/* For how long storaged has been away, has owed an answer, and has
+	 * applied none of the waiting entries. */
 	int64_t unserved_ns, silent_ns, stuck_ns;
 };
 
-/* At first storaged does not serve. */
+/* storaged counts as away until the first facts say otherwise. */
 void condition_init(struct condition *condition, int64_t now_raw_ns);
 
-/* Note the present facts. Returns the bits. */
+/* Records the present facts. Returns the RAFT_UNFIT_HOST bits that apply
+ * now. */
 uint32_t condition_note(struct condition *condition,
 			const struct condition_facts *facts,
 			int64_t now_raw_ns);

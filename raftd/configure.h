@@ -15,15 +15,17 @@ struct loop;
  * of each. The reply points to memory that is valid until the next call. */
 void configure_members(struct loop *loop, DistributedFs__ControlReply *reply);
 
-/* Change the members. NOT_LEADER: ask the leader. Other errors come with a
- * reason in *reply: those of struct raft_configure, and NO_QUORUM if too few of
- * the remaining voters are connected. OK: *reply has the log entry of the
- * change. */
+/* Changes the members. On success, *reply names the log entry of the change.
+ * Returns NOT_LEADER if the caller must ask the leader. Other errors come with
+ * a reason in *reply: those listed at struct raft_configure, and NO_QUORUM if
+ * too few of the remaining voters are connected. */
 RFS_MUST_USE enum rfs_err
 configure_change(struct loop *loop, const DistributedFs__MemberChange *change,
 		 DistributedFs__ControlReply *reply);
 
-/* Often: the leader ends the excuse of a witness when that is due (roles.h). */
+/* Call it often. An excused witness counts as a holder of data without having a
+ * copy. The leader ends such an excuse when roles.h says that the end is
+ * due. */
 void configure_end_excuse(struct loop *loop);
 
 #endif

@@ -1,5 +1,6 @@
 /* The control socket of raftd: status, members, transfers of leadership, the
- * log. A node that does not lead passes questions for the leader on. */
+ * log. A node that does not lead forwards the requests that only the leader can
+ * answer. */
 #ifndef RAFTFS_RAFTD_CONTROL_H
 #define RAFTFS_RAFTD_CONTROL_H
 
@@ -7,20 +8,22 @@
 #include "proto/links.h"
 #include "raftd/peers.h"
 
-/* A request on the socket; ctx is the loop, here and below. */
+/* Handles a request from the control socket. In all functions here, ctx is the
+ * struct loop. */
 enum rfs_err control_request(void *ctx,
 			     const DistributedFs__ControlRequest *request,
 			     DistributedFs__ControlReply *reply);
 
-/* Another node asks for this one's status, or passes on a question for the
- * leader, for which it takes this node. */
+/* Handles a question from another node. That node asks for this node's status,
+ * or forwards a request because it believes that this node leads. */
 void control_asked(void *ctx, struct peers_question *question,
 		   const DistributedFs__PeerControl *control);
-/* The answer to a question of this node. */
+/* Handles a peer's answer to a question that this node sent. */
 void control_done(void *ctx, uint32_t node,
 		  const DistributedFs__PeerControlDone *done);
 
-/* As reports_ask. */
+/* Sends a question to the peer on this link. This is the callback that report.h
+ * calls reports_ask. */
 enum rfs_err control_ask_peer(struct link *link,
 			      const DistributedFs__PeerControl *question);
 

@@ -29,8 +29,9 @@ void convert_meta(const struct raft_snapshot_meta *meta,
 /* Bytes an entry takes inside a message, at most. */
 size_t convert_entry_bytes(const struct raft_entry *entry);
 
-/* *m borrows from `in` and from `entries`. from and to are the caller's
- * knowledge, not the sender's claim. INVALID. */
+/* Parses a received message. *m borrows from `in` and from `entries`. The
+ * caller takes `from` and `to` from the authenticated connection, not from the
+ * message. Returns INVALID if the message is malformed. */
 RFS_MUST_USE enum rfs_err
 convert_parse(const DistributedFs__RaftMessage *in, uint32_t from, uint32_t to,
 	      struct raft_entry entries[RAFT_ENTRIES_MAX],

@@ -2,12 +2,12 @@
  * the next leader need not wait for them (CONSENSUS.md L5).
  *
  * A record is a RAFT_ENTRY_EXTEND with the ids of the absent voters. The leader
- * appends one when a voter was silent for a while and its lease is over. It
- * grants a named voter no lease until a later record without it is committed.
- * So if the newest record of a term that a successor has in its log names a
- * voter, that voter has no lease of that term's leader, whether the record was
- * committed or not. A successor that has no record waits; nothing else depends
- * on them.
+ * appends one when a voter was silent for a while and its lease is over. The
+ * leader grants a named voter no lease until a later record without that voter
+ * is committed. So a successor can trust the newest record in its log,
+ * committed or not: a voter named there has no lease from the leader of the
+ * record's term. A successor without a record waits for the leases. Nothing
+ * else depends on the records.
  */
 #include "raftd/core/internal.h"
 
@@ -30,7 +30,8 @@ void absent_appended(struct raft *raft, const struct raft_entry *entry)
 		raft->absent_index = entry->index;
 }
 
-/* An earlier record may name a voter that this one has let in again. */
+/* If the newest record is cut off, do not fall back to an earlier one. The
+ * earlier record may name a voter that has been granted a lease since. */
 void absent_truncated(struct raft *raft)
 {
 	if (raft->absent_index > log_last_index(&raft->log))

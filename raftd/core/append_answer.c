@@ -5,7 +5,8 @@
 
 #include <sys/param.h>
 
-/* The last index of this leader's log that is on our disk. */
+/* Returns the last index that is durable here and known to agree with the
+ * present leader's log. */
 uint64_t append_match(const struct raft *raft)
 {
 	return MIN(raft->durable_index, raft->verified_index);
@@ -49,7 +50,8 @@ void append_answer_durable(struct raft *raft)
 		append_accept(raft);
 }
 
-/* This node stops: the leader need not wait for it. */
+/* Called when this node is about to stop. Gives up its reader lease, so that
+ * the leader's commits need not wait for this node. */
 void append_give_up_lease(struct raft *raft)
 {
 	uint64_t session = raft->reader.session;

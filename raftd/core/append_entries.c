@@ -5,10 +5,11 @@
  * entry that conflicts goes, with all that follow it; 4. append what is new; 5.
  * commitIndex = min(leaderCommit, index of last new entry).
  *
- * Beyond it: an answer promises only what the disk holds, so a message with
- * entries is answered when they are durable; at once only when it carries a new
- * round (which confirms leadership) or changes what the leader knows. A refusal
- * hints where the logs may still agree.
+ * Beyond the paper: an answer acknowledges only what the disk holds, so a
+ * message with entries is answered once they are durable. The follower answers
+ * at once only if the message begins a new round (which confirms leadership),
+ * or if there is news for the leader. A refusal hints where the logs may still
+ * agree.
  */
 #include "raftd/core/internal.h"
 
@@ -47,8 +48,9 @@ static void append_refuse(struct raft *raft, const struct raft_message *m)
 	uint64_t previous = m->append.previous_index;
 	uint64_t term = m->append.previous_term;
 
-	/* Only the stamp differs: the term had two leaders, whose logs share no
-	 * entry of it (E7). */
+	/* If the terms are equal, only the stamps differ. A forgotten vote then
+	 * gave this term two leaders, and their logs share no entry of the term
+	 * (E7). */
 	if (log_term_at(&raft->log, previous) == term)
 		term--;
 
@@ -67,8 +69,9 @@ static void append_refuse(struct raft *raft, const struct raft_message *m)
 		   (unsigned long long)previous, (unsigned long long)hint);
 }
 
-/* Could a correct leader have sent this? In order, without gap, terms never
- * falling, stamps strictly rising (I4). */
+/* Returns true if a correct leader could have sent this message: the entries
+ * are in order and without a gap, terms never fall, and stamps strictly rise
+ * (I4). */
 static bool append_makes_sense(const struct raft *raft,
 			       const struct raft_message *m)
 {
@@ -96,8 +99,8 @@ static bool append_makes_sense(const struct raft *raft,
 	return true;
 }
 
-/* Compare the previous entry and the first `skip` ones with what is committed.
- */
+/* Compares the message's previous entry and its first `skip` entries with the
+ * entries committed here. Returns false if they contradict each other. */
 static bool append_repeats_committed(struct raft *raft,
 				     const struct raft_message *m,
 				     uint32_t skip)
@@ -114,8 +117,8 @@ static bool append_repeats_committed(struct raft *raft,
 	}
 }
 
-/* An entry of the epoch our clock is in cannot come from the future. Counted;
- * the entry stands: its leader may always append (G1). */
+/* Counts a stamp that lies in the future by this node's clock, in the same
+ * epoch. The entry is kept anyway, because a leader may always append (G1). */
 static void append_judge_stamp(struct raft *raft, const struct raft_entry *e)
 {
 	const struct raft_now *now = &raft->now;
@@ -125,8 +128,9 @@ static void append_judge_stamp(struct raft *raft, const struct raft_entry *e)
 		fitness_contradict(raft);
 }
 
-/* Two partitions, two histories, each with its stamps: the leader's stands
- * (section 5.3). When an entry was made says nothing of whether it is committed. */
+/* Drops the entries that conflict with the leader's entry `instead`. The
+ * leader's log always wins (section 5.3). Stamps play no part: an entry's time
+ * does not show whether it is committed. */
 static void append_truncate(struct raft *raft, const struct raft_entry *instead)
 {
 	uint64_t from = instead->index;
@@ -152,7 +156,8 @@ static void append_truncate(struct raft *raft, const struct raft_entry *instead)
 	absent_truncated(raft);
 }
 
-/* Rules 3 and 4. Returns the last entry known to agree with the leader's. */
+/* Drops conflicting entries and appends new ones (rules 3 and 4 above). Returns
+ * the last index known to agree with the leader's log. */
 static uint64_t append_take(struct raft *raft, const struct raft_message *m,
 			    uint32_t skip)
 {
@@ -174,7 +179,7 @@ static uint64_t append_take(struct raft *raft, const struct raft_message *m,
 			break;
 		}
 		if (raft_append(raft, e) != RFS_ERR_OK)
-			break; /* the leader tries again from what we answer */
+			break; /* our answer makes the leader send it again */
 		append_judge_stamp(raft, e);
 		last = e->index;
 	}
@@ -216,7 +221,8 @@ void append_receive(struct raft *raft, const struct raft_message *m)
 		raft->counters.messages_dropped++;
 		return;
 	}
-	/* A second leader of our term was elected by a forgotten vote (E7). */
+	/* A node that forgot its vote has let a second leader win our term
+	 * (E7). Step down. */
 	if (raft->role == RAFT_LEADER) {
 		raft->counters.messages_dropped++;
 		become_follower(raft, raft->term, RAFT_NOBODY);
@@ -256,7 +262,9 @@ static void append_reply_accepted(struct raft *raft, struct progress *p,
 				  const struct raft_message *m)
 {
 	uint64_t match = m->append_reply.match_index;
-	/* The disk may have what follows, although it lacked next_index. */
+	/* The follower has passed the entry that our disk lacked (next_index).
+	 * Our disk may have the later entries, so the snapshot may be
+	 * needless. */
 	const bool passed_gap = raft->config.recalls && match >= p->next_index;
 
 	fitness_note_match(raft, peer_meet(raft, m->from), match);
@@ -273,8 +281,9 @@ static void append_reply_accepted(struct raft *raft, struct progress *p,
 			   m->from, (unsigned long long)match);
 		p->state = PROGRESS_STREAM;
 	}
-	/* The logs agree where we probed: from here entries may flow. The answer
-	 * to a heartbeat that has overtaken the probe does not show that. */
+	/* The logs agree at the probed index, so entries may be streamed from
+	 * there. The check of the index excludes the answer to a heartbeat that
+	 * overtook the probe. */
 	if (p->state == PROGRESS_PROBE &&
 	    MAX(match, m->append_reply.received_index) >= p->next_index - 1) {
 		p->state = PROGRESS_STREAM;
@@ -291,14 +300,16 @@ static void append_reply_refused(struct raft *raft, struct progress *p,
 	uint64_t refused = m->append_reply.match_index;
 	uint64_t hint = m->append_reply.hint_index;
 
-	/* It has installed a snapshot, but restarted before it could say so. */
+	/* The follower has installed a snapshot, but restarted before it could
+	 * report that. */
 	if (p->state == PROGRESS_SNAPSHOT && raft->config.recalls &&
 	    hint >= p->next_index && hint < refused &&
 	    hint != p->lagging.hint_index) {
 		p->lagging.hint_index = hint;
 		p->state = PROGRESS_STREAM;
 	}
-	/* Overtaken by an acceptance, or an answer to an older probe. */
+	/* Ignore a stale refusal: an acceptance has overtaken it, or it answers
+	 * an older probe. */
 	if (p->state == PROGRESS_SNAPSHOT || refused <= p->match_index ||
 	    hint >= refused ||
 	    (p->state == PROGRESS_PROBE && refused != p->next_index - 1))
@@ -307,7 +318,8 @@ static void append_reply_refused(struct raft *raft, struct progress *p,
 	uint64_t probe = log_agreement(&raft->log, hint,
 				       m->append_reply.hint_term);
 
-	/* Below what we hold the disk helps, or a snapshot: replicate.c. */
+	/* The hint lies before the log in memory. replicate.c then sends
+	 * entries from the disk, or a snapshot. */
 	if (hint < log_first_index(&raft->log) - 1)
 		probe = lagging_probe(p, refused, hint);
 	if (probe < p->match_index)
@@ -317,8 +329,9 @@ static void append_reply_refused(struct raft *raft, struct progress *p,
 	p->probe_waits = false;
 }
 
-/* It follows us, or did when that round began; and says so at once, so that the
- * answer to the present one is a round trip. */
+/* Records the round that the follower has answered: it still followed us after
+ * that round began. A follower answers a new round at once, so an answer to the
+ * present round also measures a round trip. */
 static void append_reply_round(struct raft *raft, const struct raft_message *m)
 {
 	struct peer *peer = peer_meet(raft, m->from);

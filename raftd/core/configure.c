@@ -4,14 +4,15 @@
  *	REPLACE	  the same, and the voter it replaces leaves with the joint one
  *	REMOVE	  joint	 -- committed -->  gone	      (a learner: at once)
  *
- * The newest CONFIG entry is in force (configure_log.c). One change at a time: a
- * leader appends the next only when the one before is committed, and an entry of
- * its own term too. So the memberships of any two logs that could elect a leader
- * are the same or neighbours, and neighbours have no two quorums apart.
+ * The newest CONFIG entry is in force (configure_log.c). One change at a time:
+ * a leader appends the next membership only after the previous one and an entry
+ * of its own term are committed. So any two logs that could elect a leader have
+ * equal or neighbouring memberships, and the quorums of neighbours always
+ * overlap.
  *
- * A leader that is no longer among the voters goes on until that is committed,
- * then hands over (4.2.2). Who is left out is told so, so that it need not
- * guess; who never hears it is refused its pre-votes.
+ * A leader that is no longer among the voters leads until its removal is
+ * committed, and then hands over (4.2.2). The leader tells a removed node of
+ * its removal. If that node never hears of it, the others refuse its pre-votes.
  */
 #include "raftd/core/internal.h"
 
@@ -19,13 +20,14 @@
 
 #include "common/check.h"
 
-/* How long, in election timeouts, one that left is sent heartbeats that carry
- * the commit of its leaving. */
+/* For this many election timeouts, a removed node still gets heartbeats. They
+ * tell it that its removal is committed. */
 #define CONFIGURE_TELL_TIMEOUTS 4
 
 /* ---- making one ---- */
 
-/* Everybody votes as before, and next to that as the caller says from here. */
+/* Returns a joint membership whose old and new voters are both the present
+ * voters. The caller then changes the new set. */
 static struct raft_membership make_joint(const struct raft *raft)
 {
 	struct raft_membership next = raft->membership;
@@ -118,7 +120,7 @@ static enum rfs_err remove_member(const struct raft *raft, uint32_t node,
 		return RFS_ERR_INVALID;
 	*next = make_joint(raft);
 	find(next, node)->voter = false;
-	/* Whoever was to replace it is welcome all the same. */
+	/* A learner that was to replace the removed node is still promoted. */
 	for (uint32_t i = 0; i < next->count; i++)
 		if (next->members[i].replaces == node)
 			next->members[i].replaces = RAFT_NOBODY;
@@ -142,7 +144,7 @@ static enum rfs_err change_member(const struct raft_configure *request,
 	return RFS_ERR_OK;
 }
 
-/* What the change makes of the present membership. */
+/* Computes in *next the membership that results from the request. */
 static enum rfs_err plan(const struct raft *raft,
 			 const struct raft_configure *request,
 			 struct raft_membership *next)
@@ -165,7 +167,8 @@ static enum rfs_err plan(const struct raft *raft,
 	return RFS_ERR_INVALID;
 }
 
-/* Could the voters to come commit anything, as far as we hear? */
+/* Returns true if a majority of the voters in `next` was heard lately, so that
+ * they could commit entries. */
 static bool would_answer(const struct raft *raft,
 			 const struct raft_membership *next)
 {
@@ -228,7 +231,8 @@ void configure_request(struct raft *raft, const struct raft_configure *request)
 
 /* ---- what follows by itself ---- */
 
-/* The joint membership is committed: the voters alone from here. */
+/* The joint membership is committed. Appends the membership that has only the
+ * new voters. */
 static void finish_joint(struct raft *raft)
 {
 	struct raft_membership next = raft->membership;
@@ -242,7 +246,7 @@ static void finish_joint(struct raft *raft)
 		else
 			member->voter_before = false;
 	}
-	/* No room for now: the next step tries again. */
+	/* If the log has no room, the next step tries again. */
 	if (raft_append_membership(raft, &next) != RFS_ERR_OK)
 		raft_story(raft, "no room to end the change of members");
 }
@@ -262,10 +266,11 @@ static void promote(struct raft *raft, uint32_t id)
 		raft_story(raft, "%u has caught up: it will vote", id);
 }
 
-/* A round that took no longer than an election may, once it was asked for: what
- * it still lacks by then holds nobody up for longer than one. And its host has
- * the data that commands name: a voter without it would count for nothing when
- * others are lost. */
+/* Returns true if a learner may become a voter. Its last round of catching up
+ * must have taken at most an election timeout, not counting the wait until it
+ * is asked to answer. The entries that it still lacks then delay no commit by
+ * more than that. Its host must also have the file data that commands name: a
+ * voter without that data is of no use when other nodes are lost. */
 static bool has_caught_up(struct raft *raft, struct peer *peer)
 {
 	struct catchup *c = &peer->catchup;

@@ -30,7 +30,8 @@ static bool parse(const struct raft_entry *entry,
 	       membership->index == entry->index;
 }
 
-/* As of an index from the snapshot's on: the newest entry up to there. */
+/* Returns the membership in force at `index`, which must not be below the
+ * snapshot's index. */
 static struct raft_membership look_up(const struct raft *raft, uint64_t index)
 {
 	struct raft_membership membership;
@@ -83,7 +84,8 @@ static bool votes_in(const struct raft_membership *membership, uint32_t id)
 	return member && (member->voter || member->voter_before);
 }
 
-/* The membership before the newest; itself, when that is the snapshot's. */
+/* Returns the membership before the newest one. If the newest one comes from
+ * the snapshot, returns the snapshot's membership. */
 static struct raft_membership membership_before(const struct raft *raft)
 {
 	if (raft->membership.index <= raft->snapshot.index)
@@ -130,8 +132,9 @@ static void go_by(struct raft *raft, const struct raft_membership *membership)
 	raft->voted_before = votes_in(&before, raft->config.self);
 }
 
-/* Votes were counted by the membership before, and a timer may stand still that
- * a voter needs. */
+/* Call it when the membership has changed. A candidate gives up, because it
+ * counted votes by the old membership. The election timer restarts, because a
+ * node that has become a voter needs it. */
 static void settle(struct raft *raft)
 {
 	tell_story(raft);
@@ -216,8 +219,8 @@ bool configure_is_committed(const struct raft *raft)
 	return raft->commit_index >= raft->membership.index;
 }
 
-/* Ids never come back, so who was given one and is in no committed membership
- * any more will be in none to come. */
+/* Ids are never reused. So a node that had an id and is missing from a
+ * committed membership is removed for good. */
 bool configure_is_removed(const struct raft *raft, uint32_t id)
 {
 	return id <= raft->membership.last_id && configure_is_committed(raft) &&

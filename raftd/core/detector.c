@@ -7,7 +7,7 @@
 
 #define DETECTOR_BLOCK_NS (100 * NS_PER_MS)
 #define DETECTOR_WINDOW	  300 /* blocks */
-#define DETECTOR_BEFORE	  10  /* blocks, before it says anything */
+#define DETECTOR_BEFORE	  10  /* blocks needed before there is a limit */
 #define DETECTOR_FACTOR	  2
 
 static void end_block(struct detector *detector, int64_t raw_ns)

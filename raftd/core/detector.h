@@ -1,14 +1,18 @@
-/* How long a leader that lives may be silent: learnt from how it arrives here.
+/* Learns how long a live leader may be silent, from the arrival times of its
+ * messages.
  *
- * What delays a heartbeat - the leader's loop, the network, this node's own
- * loop, a busy host - shows in one figure, the time between two of its
- * messages. Silences are cut into blocks of time and the longest of each block
- * counts, so that a stream of data does not hide what happens once a second.
- * The limit is twice what all but one block in a hundred stayed below, and so
- * about all but one heartbeat in a thousand (phi accrual, Hayashibara 2004,
- * without assuming a distribution). It forgets within a minute.
+ * A heartbeat can be delayed by the leader's loop, the network, this node's own
+ * loop or a busy host. All of these show in the silence between two messages of
+ * the leader. Time is cut into blocks, and only the longest silence of each
+ * block counts. So a stream of data does not hide a delay that occurs once a
+ * second.
  *
- * Raw durations only (I12).
+ * The limit is twice the 99th percentile of the blocks. That percentile covers
+ * about 999 of 1000 heartbeats (phi accrual, Hayashibara 2004, without assuming
+ * a distribution). The detector forgets a silence within a minute.
+ *
+ * All durations are on the raw clock, so a wrong cluster clock cannot affect
+ * elections (I12).
  */
 #ifndef RAFTFS_RAFTD_CORE_DETECTOR_H
 #define RAFTFS_RAFTD_CORE_DETECTOR_H
@@ -18,30 +22,36 @@
 #include "common/latency.h"
 
 struct detector {
-	struct latency longest; /* of each block */
-	uint64_t term;		/* whose leader was heard last */
+	struct latency longest; /* the longest silence of each block */
+	uint64_t term;		/* the term whose leader was heard last */
 	int64_t heard_raw_ns;
 	int64_t block_from_raw_ns;
 	int64_t block_longest_ns;
-	int64_t usual_ns, interval_ns; /* detector_expect() */
-	int64_t high_ns;	       /* of the blocks; 0: too few */
-	int64_t most_ns;	       /* the longest of all, of this leader */
+	int64_t usual_ns, interval_ns; /* as given to detector_expect() */
+	/* The 99th percentile of `longest`; 0 while there are too few
+	 * blocks. */
+	int64_t high_ns;
+	/* the present leader's longest silence */
+	int64_t most_ns;
 };
 
-/* A message of that term's leader. The first one ends no silence; one that
- * comes after it was given up does. */
+/* Records a message from the leader of `term`. The time before a leader's first
+ * message is no silence. A silence does count if this node had already given
+ * the leader up. */
 void detector_heard(struct detector *detector, uint64_t term, int64_t raw_ns);
 
-/* That message announced a rest, which is not part of the next silence. */
+/* The last message announced a rest: the next heartbeat may be rest_ns late.
+ * That time does not count as silence. */
 void detector_excuse(struct detector *detector, int64_t rest_ns);
 
-/* The leader announced heartbeats at this interval. Its excess over usual_ns
- * is not part of the next silence: it would be remembered for a minute after
- * the interval has become short again. */
+/* The leader announced heartbeats every interval_ns. The excess over usual_ns
+ * does not count as silence. Otherwise the limit would stay high for a minute
+ * after the interval has become short again. */
 void detector_expect(struct detector *detector, int64_t usual_ns,
 		     int64_t interval_ns);
 
-/* Longer than this it is not silent while it lives; 0: not known yet. */
+/* Returns the longest silence to expect of a live leader; 0 if that is not
+ * known yet. */
 int64_t detector_limit_ns(const struct detector *detector);
 
 #endif

@@ -1,9 +1,10 @@
 /* Elections: pre-vote, candidacy, taking office, check-quorum.
  *
- * Deadlines are raw durations only (I12). Pre-vote (thesis 9.6) asks first
- * whether a quorum would vote; only then the term goes up, so that a node which
- * was cut off disturbs nobody when it returns. Check-quorum (thesis 6.2): a
- * leader that a quorum no longer answers stops being one.
+ * All deadlines are on the raw clock, so a wrong cluster clock cannot affect
+ * them (I12). Pre-vote (thesis 9.6) asks first whether a quorum would vote;
+ * only then does the term rise. So a node that was cut off disturbs nobody when
+ * it returns. Check-quorum (thesis 6.2): a leader that a quorum no longer
+ * answers steps down.
  */
 #include "raftd/core/internal.h"
 
@@ -11,8 +12,9 @@
 
 #include "common/check.h"
 
-/* Who is needed to elect a leader: a voter, or who was one until a membership
- * that is not known committed: the entry may be nowhere else (4.2.2). */
+/* A voter may stand for election. So may a former voter until it knows that its
+ * removal is committed, because it may have the only copy of that entry (thesis
+ * 4.2.2). */
 bool election_may_stand(const struct raft *raft)
 {
 	return founding_is_done(raft) && !repair_is_active(raft) &&
@@ -21,7 +23,8 @@ bool election_may_stand(const struct raft *raft)
 		 raft->commit_index < raft->membership.index));
 }
 
-/* G4: the last command that an earlier leader may or may not have committed. */
+/* Returns the index of the last inherited command that an earlier leader may or
+ * may not have committed, or 0. Reads must not depend on such commands (G4). */
 static uint64_t limbo_find_last_command(const struct raft *raft)
 {
 	for (uint64_t i = log_last_index(&raft->log); i > raft->commit_index;
@@ -31,7 +34,8 @@ static uint64_t limbo_find_last_command(const struct raft *raft)
 	return 0;
 }
 
-/* I3: the first entry of the term says where its timeline starts. */
+/* Appends the first entry of the term: the hand-over record, which says where
+ * the new timeline starts (I3). */
 static enum rfs_err append_first_of_term(struct raft *raft)
 {
 	uint64_t old_epoch = lease_clock_newest(&raft->clock);
@@ -205,7 +209,9 @@ void election_peer_lost(struct raft *raft, uint32_t peer)
 	}
 }
 
-/* Kept for G2 (replicate.c). The leader we follow is a reason to stand. */
+/* Records a death notice. A dead leader's lease is over, so replicate.c may
+ * skip the wait for it (G2, I11). If the dead node is our present leader, an
+ * election begins. */
 void election_death(struct raft *raft, uint32_t node, uint64_t term_led)
 {
 	struct peer *dead = peer_find(raft, node);

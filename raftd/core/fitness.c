@@ -1,4 +1,5 @@
-/* Measuring, judging, choosing: see fitness.h. */
+/* Measures disks and hangs, judges the leader and chooses its successor. See
+ * fitness.h. */
 #include "raftd/core/fitness.h"
 
 #include <sys/param.h>
@@ -8,22 +9,28 @@
 #include "raftd/core/internal.h"
 
 #define FITNESS_LOOK_NS	      (50 * NS_PER_MS)
-#define FITNESS_CLOCK_NS      (2 * NS_PER_SEC) /* unusable for so long */
-#define FITNESS_CONTRADICT_NS (1 * NS_PER_SEC) /* a report stands so long */
+/* A node is unfit once its clock has been unusable for this long. */
+#define FITNESS_CLOCK_NS      (2 * NS_PER_SEC)
+/* A follower reports a contradicted stamp for this long. */
+#define FITNESS_CONTRADICT_NS (1 * NS_PER_SEC)
 #define FITNESS_LASTS_NS      (500 * NS_PER_MS)
 #define FITNESS_AGAIN_NS      (5 * NS_PER_SEC)
 #define FITNESS_PAUSE_MAX_NS  (320 * NS_PER_SEC)
-#define FITNESS_DISK_MIN_NS   (20 * NS_PER_MS) /* quicker is quick enough */
+/* A disk that is quicker than this never counts as slow. */
+#define FITNESS_DISK_MIN_NS   (20 * NS_PER_MS)
 #define FITNESS_DISK_FACTOR   4
 #define FITNESS_DISK_STALE_NS (5 * NS_PER_SEC) /* older writes prove nothing */
-#define FITNESS_HEARD_FACTOR  3 /* election timeouts */
+/* A peer counts as silent after this many election timeouts. */
+#define FITNESS_HEARD_FACTOR  3
 
-/* A single hang counts for at most the first, many for at most the second. */
+/* The remembered length of a hang is limited: to ONCE for a single hang, and to
+ * MAX for repeated ones. It halves after each HALVES. */
 #define FITNESS_HANG_ONCE_NS   (2500 * NS_PER_MS)
 #define FITNESS_HANG_MAX_NS    (10 * NS_PER_SEC)
 #define FITNESS_HANG_HALVES_NS (300 * NS_PER_SEC)
 
-/* All writes wait for such a leader, or pass the link of a witness. */
+/* These reasons ignore the pause between hand-overs. With them, all writes wait
+ * for the leader, or must pass over a witness's link. */
 #define FITNESS_URGENT (RAFT_UNFIT_HOST | RAFT_UNFIT_WITNESS)
 
 void fitness_start_leading(struct raft *raft)
@@ -74,7 +81,8 @@ static int64_t past_hang_ns(const struct raft *raft)
 	return fitness->hung_ns >> MIN(halvings, 62);
 }
 
-/* The host reports a hang that has lasted for RAFT_HUNG_NS already. */
+/* Returns the length of the present hang. The host reports a hang only after it
+ * has lasted RAFT_HUNG_NS. */
 static int64_t present_hang_ns(const struct raft *raft)
 {
 	return raft->now.raw_ns - raft->fitness.hangs_raw_ns + RAFT_HUNG_NS;
@@ -140,7 +148,8 @@ void fitness_hear(struct raft *raft, struct peer *peer,
 	peer->condition = reply->append_reply.condition;
 	peer->progress.fitness.hung_ns =
 		MIN(MAX(reply->append_reply.hung_ns, 0), FITNESS_HANG_MAX_NS);
-	/* It would not take over: do not keep the clients waiting. */
+	/* The target of our transfer has just become unfit, and would not take
+	 * over. End the transfer, so that clients stop waiting. */
 	if (raft->transfer_to != RAFT_NOBODY &&
 	    raft->transfer_to == peer->id &&
 	    (news & RAFT_UNFIT_HOST) != 0)
@@ -162,7 +171,8 @@ void fitness_note_match(struct raft *raft, struct peer *peer, uint64_t match)
 {
 	struct fitness_peer *known = &peer->progress.fitness;
 
-	/* It has what it missed. Later entries have waited behind those. */
+	/* The follower has received the entries that it missed. Later entries
+	 * have waited behind those, so they are not timed either. */
 	if (known->missed && match >= known->untimed_index) {
 		known->untimed_index = log_last_index(&raft->log);
 		known->missed = false;
@@ -173,7 +183,8 @@ void fitness_note_match(struct raft *raft, struct peer *peer, uint64_t match)
 		fitness_note_disk(raft, &peer->disk, match);
 }
 
-/* The oldest entry of ours that is not durable after `index` has waited. */
+/* Returns how long the entry after `index` has waited since this leader
+ * appended it; 0 if this term has no such entry in memory. */
 static int64_t waited_ns(const struct raft *raft, uint64_t index)
 {
 	if (raft->role != RAFT_LEADER || index >= log_last_index(&raft->log) ||
@@ -197,7 +208,9 @@ int64_t fitness_peer_disk_ns(const struct raft *raft, uint32_t position)
 		   waited_ns(raft, peer->progress.match_index));
 }
 
-/* The disk is at least so slow now. An average would outlast its cause. */
+/* Returns a time that each of the disk's latest writes has needed; 0 if those
+ * writes are too old. An average alone would stay high after the disk has
+ * recovered. */
 static int64_t proven_ns(const struct raft *raft,
 			 const struct fitness_disk *disk)
 {
@@ -210,8 +223,9 @@ static int64_t proven_ns(const struct raft *raft,
 	return least_ns;
 }
 
-/* The same for a peer, without the way there and back. One entry that waits
- * counts only when it would make that peer hand over. */
+/* Returns proven_ns() of a peer's disk, less the round trip. A single waiting
+ * entry counts only once it has waited long enough to make that peer hand over
+ * as a leader. */
 static int64_t peer_proven_ns(const struct raft *raft, const struct peer *peer)
 {
 	const struct progress *p = &peer->progress;
@@ -225,20 +239,22 @@ static int64_t peer_proven_ns(const struct raft *raft, const struct peer *peer)
 
 /* ---- who ---- */
 
-/* A new leader counts silence from its election, which shows nobody alive. */
+/* A peer must have answered in this term. A new leader counts silence from its
+ * election, so a short silence alone proves nothing. */
 static bool is_alive(const struct raft *raft, const struct peer *peer)
 {
 	return peer->progress.fitness.answered && !is_silent(raft, peer);
 }
 
-/* A voter, other than us. */
+/* Returns true for a voter other than this node. */
 static bool may_lead(const struct raft *raft, uint32_t position)
 {
 	return position != raft->self_position &&
 	       members_votes(&raft->members, position);
 }
 
-/* Of use and near enough: others come last in line, and never by our choice. */
+/* Returns true if the peer is alive, fit and not far behind. Other peers come
+ * last in line, and this leader never chooses them. */
 static bool is_eligible(const struct raft *raft, uint32_t position)
 {
 	const struct peer *peer = &raft->peers[position];
@@ -259,7 +275,8 @@ static bool is_witness(const struct raft *raft, uint32_t position)
 	return (raft->peers[position].condition & RAFT_UNFIT_WITNESS) != 0;
 }
 
-/* Lower is better. Only a leader with bad links needs proof of good ones. */
+/* Grades a peer's links; lower is better. Links that are not proven good count
+ * against a peer only if this leader's own links are bad. */
 static uint32_t link_class(const struct raft *raft, uint32_t position)
 {
 	const uint32_t condition = raft->peers[position].condition;
@@ -270,7 +287,8 @@ static uint32_t link_class(const struct raft *raft, uint32_t position)
 	       (condition & RAFT_LINKS_GOOD) == 0;
 }
 
-/* Durations within a factor of four are alike, and all quick ones. */
+/* Grades a disk's time in steps of FITNESS_DISK_FACTOR; lower is better. All
+ * quick disks get 0. */
 static uint32_t disk_class(int64_t disk_ns)
 {
 	uint32_t class = 0;
@@ -280,13 +298,15 @@ static uint32_t disk_class(int64_t disk_ns)
 	return class;
 }
 
-/* By id from this leader on, so that each leader's successor is another. */
+/* Breaks ties by the distance of the peer's id above ours, wrapping around. So
+ * each leader has a different successor. */
 static uint32_t distance(const struct raft *raft, uint32_t position)
 {
 	return raft->peers[position].id - raft->config.self;
 }
 
-/* Does a go before b? By life, use, role, hangs, links, clock, disk and log. */
+/* Returns true if the peer at position a is a better successor than the one at
+ * b. */
 static bool goes_before(const struct raft *raft, uint32_t a, uint32_t b)
 {
 	uint64_t commit = raft->commit_index;
@@ -383,8 +403,10 @@ static bool most_contradict(const struct raft *raft)
 	return members_is_quorum(&raft->members, bits);
 }
 
-/* Where all nodes are slow, each hand-over needs a longer hang than the last.
- * A witness hands back, so this node must outdo its own hangs too. */
+/* Returns true if our storaged's present hang is twice as long as the
+ * successor's recent ones. So when all nodes are slow, each hand-over needs a
+ * longer hang than the last. A witness would hand the lead back, so for a
+ * witness this node's own past hangs count too. */
 static bool hangs_much_longer(const struct raft *raft, uint32_t best)
 {
 	int64_t theirs_ns = raft->peers[best].progress.fitness.hung_ns;
@@ -394,7 +416,8 @@ static bool hangs_much_longer(const struct raft *raft, uint32_t best)
 	return present_hang_ns(raft) >= 2 * theirs_ns;
 }
 
-/* Why the best of the others would be better. */
+/* Returns the RAFT_UNFIT_* reasons for which the peer at position `best` would
+ * be a better leader. */
 static uint32_t reasons_to_go(const struct raft *raft, uint32_t best)
 {
 	uint32_t reasons = fitness_condition(raft) & ~RAFT_CONTRADICTS;
@@ -408,7 +431,9 @@ static uint32_t reasons_to_go(const struct raft *raft, uint32_t best)
 		reasons &= ~RAFT_UNFIT_CLOCK;
 	if (most_contradict(raft))
 		reasons |= RAFT_UNFIT_CONTRADICTED;
-	/* Their figure includes the time on our links. */
+	/* A much slower disk at the successor cancels most reasons. It does not
+	 * cancel bad links, because the successor's time includes the delay on
+	 * our links. */
 	if (is_much_slower(peer_proven_ns(raft, peer), fitness_disk_ns(raft)))
 		reasons &= RAFT_UNFIT_HOST | RAFT_UNFIT_LINK;
 	if (peer->disk.count > 0 &&
@@ -422,7 +447,9 @@ static uint32_t reasons_to_go(const struct raft *raft, uint32_t best)
 	       (raft->fitness.role ? ~RAFT_UNFIT_WITNESS : RAFT_UNFIT_HOST);
 }
 
-/* What the host says of itself it has seen last already. */
+/* Returns true if a hand-over should begin now. A reason must last
+ * FITNESS_LASTS_NS first. The RAFT_UNFIT_HOST reasons need not, because the
+ * host has already waited before it reported them. */
 static bool is_due(const struct raft *raft)
 {
 	const struct fitness *fitness = &raft->fitness;
@@ -438,7 +465,7 @@ static bool is_due(const struct raft *raft)
 	       lasted_ns >= FITNESS_LASTS_NS;
 }
 
-/* A quiet spell pays the debt off. */
+/* Returns the length of the last pause, or 0 if that pause ended long ago. */
 static int64_t last_pause_ns(const struct raft *raft)
 {
 	const struct fitness *fitness = &raft->fitness;
@@ -546,7 +573,8 @@ const char *raft_unfit_text(uint32_t unfit)
 	return "";
 }
 
-/* The peer is back after a silence, and needs more than a moment. */
+/* Returns true if the peer came back from a silence FITNESS_LASTS_NS ago or
+ * more, and has not caught up yet. */
 static bool catches_up(const struct raft *raft, const struct peer *peer)
 {
 	const struct progress *p = &peer->progress;

@@ -1,4 +1,5 @@
-/* Founding: from an empty disk to a voter, or to one that is shut out. */
+/* Takes a founder with an empty disk through its phases, until it votes or is
+ * shut out. */
 #include "raftd/core/founding.h"
 
 #include "common/check.h"
@@ -31,7 +32,8 @@ void founding_start(struct raft *raft)
 
 	founding->ask_again_raw_ns = RAFT_NEVER;
 	if (raft->config.member_count == 0)
-		founding->state.phase = RAFT_FOUNDED; /* it joins a cluster */
+		/* this node joins a cluster */
+		founding->state.phase = RAFT_FOUNDED;
 	if (founding_is_done(raft))
 		return;
 	CHECK(log_last_index(&raft->log) == 0);
@@ -98,7 +100,8 @@ static void tell(struct raft *raft, uint32_t to, uint64_t answers, bool ask)
 	m->founding.ask = ask;
 }
 
-/* Each question also answers the last one of its receiver. */
+/* Asks the founders whose answers are missing. Each question also answers the
+ * receiver's last question. */
 static void ask_founders(struct raft *raft)
 {
 	struct founding *founding = &raft->founding;
@@ -143,7 +146,8 @@ static void shut_out(struct raft *raft, uint32_t by)
 	raft_story(raft, "shut out: %u is founded, and this disk is empty", by);
 }
 
-/* The greatest lineage that another founder has marked; 0: nobody has. */
+/* Returns the greatest lineage that another founder has marked; 0 if no other
+ * founder is marked. */
 static uint64_t greatest_mark(const struct founding *founding)
 {
 	uint64_t greatest = 0;
@@ -209,7 +213,8 @@ static struct founding_answer *answer_of(struct raft *raft, uint32_t id)
 	return NULL;
 }
 
-/* The sender may vote already. A mark with its lineage lets this node vote too. */
+/* Handles a message from a founded node. This node is founded too if it is
+ * marked with the same lineage. Otherwise it is shut out. */
 static void hear_founded(struct raft *raft, const struct raft_message *m)
 {
 	const struct raft_founding *state = &raft->founding.state;

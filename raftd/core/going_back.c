@@ -1,10 +1,11 @@
 /* Recognises the traces of a disk that was put back to an earlier image (E7).
  *
- * Such a node has forgotten entries and votes, and does not know it. Alone it
- * only has a log that is shorter than it acknowledged. Together with nodes that
- * lag, it can elect a leader that lacks committed entries, even in a term that
- * already had a leader. Index and term then name two entries, so stamps are
- * compared too: two leaders do not choose the same nanosecond.
+ * Such a node has forgotten entries and votes, and does not know it. By itself,
+ * that only leaves its log shorter than it has acknowledged. Together with
+ * nodes that lag, the node can elect a leader that lacks committed entries,
+ * even in a term that already had a leader. One index and term can then name
+ * two different entries, so stamps are compared too: two leaders do not choose
+ * the same nanosecond.
  */
 #include "raftd/core/internal.h"
 
@@ -82,8 +83,9 @@ bool going_back_contradicts(struct raft *raft,
 	return true;
 }
 
-/* Only a refusal that echoes a later round is proof. That round began after the
- * acknowledgement had arrived, so the refusal is neither late nor repeated. */
+/* Only a refusal that echoes a later round proves a loss. That round began
+ * after the acknowledgement had arrived, so the refusal is neither a delayed
+ * nor a repeated message. */
 void going_back_hear_refusal(struct raft *raft, struct peer *peer,
 			     const struct raft_message *reply)
 {
@@ -101,6 +103,7 @@ void going_back_hear_refusal(struct raft *raft, struct peer *peer,
 		.held_index = held,
 		.raw_ns = raft->now.raw_ns,
 	};
-	/* Its remaining entries may be of an earlier leader. */
+	/* Start from 0, not from `held`: the follower's remaining entries may
+	 * come from an earlier leader. */
 	p->match_index = 0;
 }

@@ -6,11 +6,13 @@
 #include "common/units.h"
 
 #define HEARTBEAT_PER_TIMEOUT  5
-#define HEARTBEAT_HEARD_FACTOR 3 /* election timeouts */
+/* A peer counts as down after this many election timeouts of silence. */
+#define HEARTBEAT_HEARD_FACTOR 3
 /* The least election_timeout_min that a configuration may have. */
 #define HEARTBEAT_PATIENCE_LEAST_NS (10 * NS_PER_MS)
 
-/* Half the width of this node's interval; 0: it has none. */
+/* Returns the error bound of this node's cluster time (half the interval's
+ * width); 0 if the node has no bound. */
 static int64_t own_bound_ns(const struct raft *raft)
 {
 	const struct interval *time = &raft->now.cluster;
@@ -21,7 +23,8 @@ static int64_t own_bound_ns(const struct raft *raft)
 			 2);
 }
 
-/* Every release accepts an interval up to this one. */
+/* Returns the longest heartbeat interval that followers of every release
+ * accept. */
 static int64_t usual_ns(const struct raft *raft)
 {
 	return raft->config.election_timeout_min_ns / 2;
@@ -29,8 +32,9 @@ static int64_t usual_ns(const struct raft *raft)
 
 /* ---- the leader ---- */
 
-/* A node that is down must not hold the interval short. heartbeat_hear() acts
- * when it is back. */
+/* Only peers that were heard lately count: a node that is down must not keep
+ * the interval short. heartbeat_hear() shortens the interval when the node is
+ * back. */
 static bool is_listening(const struct raft *raft, uint32_t at)
 {
 	return peer_is_served(raft, at) &&
@@ -95,7 +99,8 @@ static struct raft_heartbeat by_clocks(const struct raft *raft,
 		if (condition & RAFT_UNFIT_CLOCK)
 			return (struct raft_heartbeat){
 				half_ns, RAFT_HEARTBEAT_UNSYNCED, peer->id};
-		/* A far node's bound is wide by its round trip alone. */
+		/* Allow a distant node more, because its round trip alone makes
+		 * its bound wide. */
 		if (bound_ns > MAX(network.interval_ns,
 				   patience_ns / HEARTBEAT_PER_TIMEOUT))
 			return (struct raft_heartbeat){

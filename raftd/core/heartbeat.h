@@ -8,13 +8,13 @@
  * Clocks: the interval is halved while a voter has no error bound, or one that
  * is wider than the interval and a fifth of its patience. That voter has no
  * election slot (slots.c), so an election may collide and a false suspicion
- * costs more. Twice as many heartbeats must then be late before a follower
- * gives its leader up.
+ * costs more. With half the interval, twice as many heartbeats must be late
+ * before a follower gives its leader up.
  *
- * Clocks can only shorten the interval, and no timeout follows them (I12).
+ * Clocks can only shorten the interval, and no timeout depends on them (I12).
  *
- * Each message announces the interval. A follower waits for two of them in any
- * case, and does not learn a long one as a silence (detector.h).
+ * Each message announces the interval. A follower always waits for at least two
+ * intervals, and does not count a long interval as a silence (detector.h).
  */
 #ifndef RAFTFS_RAFTD_CORE_HEARTBEAT_H
 #define RAFTFS_RAFTD_CORE_HEARTBEAT_H
@@ -23,22 +23,27 @@
 
 struct peer;
 
-/* The leader: at a heartbeat, for the time until the next one. */
+/* The leader calls this at each heartbeat, to choose the time until the next
+ * heartbeat. */
 void heartbeat_choose(struct raft *raft);
-/* The leader: an answer of a follower. May make the next heartbeat due. */
+/* The leader calls this for each answer of a follower. It may make the next
+ * heartbeat due at once. */
 void heartbeat_hear(struct raft *raft, struct peer *peer,
 		    const struct raft_message *reply);
 
-/* The follower: a message of its leader, before the election timer is reset. */
+/* A follower calls this for each message of its leader, before it resets the
+ * election timer. */
 void heartbeat_follow(struct raft *raft, int64_t interval_ns);
-/* The follower: completes an answer. */
+/* A follower adds its patience and its clock's error bound to an answer. */
 void heartbeat_tell(const struct raft *raft, struct raft_message *reply);
 
-/* In force: as chosen, or as announced. Else what this node would begin with.
- */
+/* Returns the interval in force: the one that this leader chose, or that our
+ * leader announced. Without either, returns the interval that this node would
+ * begin with. */
 struct raft_heartbeat heartbeat_now(const struct raft *raft);
 
-/* Of so many heartbeats one is answered: `most`, or fewer if they are rare. */
+/* Returns the number of heartbeats per round; followers answer once in a round.
+ * The number is `most`, or less if the interval is long. */
 uint32_t heartbeat_per_round(const struct raft *raft, uint32_t most);
 
 #endif

@@ -1,4 +1,5 @@
-/* Moves the instants from which silence is counted. */
+/* Implements rests, by moving the instants from which silence is counted. See
+ * idle.h. */
 #include "raftd/core/internal.h"
 
 #include <sys/param.h>
@@ -10,7 +11,8 @@ bool idle_has_clients(const struct raft *raft)
 	       readers_is_attentive(raft);
 }
 
-/* A follower first learns how regularly its leader is heard (detector.h). */
+/* A follower is not idle until it has learnt how regularly its leader is heard
+ * (detector.h). */
 bool idle_is(const struct raft *raft)
 {
 	return raft->config.heartbeat_idle_ns > 0 && !idle_has_clients(raft) &&

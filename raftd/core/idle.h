@@ -1,4 +1,4 @@
-/* Less work where no client waits (CONSENSUS.md U-8, U-9).
+/* Saves work on nodes where no client waits (CONSENSUS.md U-8, U-9).
  *
  * A node is idle when none of its clients has needed the log for a while. A
  * follower says so in each answer, and then gets commit indexes lazily.
@@ -13,10 +13,11 @@
  *	       a client on any node, a lost link, a missing answer
  *
  * The time of a rest does not count as silence. A follower that gets a client
- * tells all nodes, and their timeouts run from then on. So that client waits no
- * longer for a new leader than if the old one had failed at its request.
+ * tells all nodes, and their timeouts run from then on. If the leader failed
+ * during the rest, that client waits no longer than if the leader had failed
+ * when the request arrived.
  *
- * Only timing depends on this.
+ * Resting affects only timing, never safety.
  */
 #ifndef RAFTFS_RAFTD_CORE_IDLE_H
 #define RAFTFS_RAFTD_CORE_IDLE_H
@@ -27,34 +28,37 @@ enum idle_phase { IDLE_AWAKE, IDLE_DOZING, IDLE_RESTING };
 
 struct idle {
 	int64_t needed_raw_ns; /* when a client last needed the log */
-	/* A follower's: */
+	/* Used by a follower. */
 	bool told; /* the last answer said "idle" */
-	/* The leader's: */
+	/* Used by the leader. */
 	enum idle_phase phase;
-	uint64_t round; /* that announced the rest */
+	uint64_t round; /* the round that announced the rest */
 	int64_t until_raw_ns;
 };
 
-/* A client needed the log of late, or may read by a lease. */
+/* Returns true if a client needed the log lately, or may read by a lease. */
 bool idle_has_clients(const struct raft *raft);
 
 bool idle_is(const struct raft *raft);
 
-/* A client of this node needs the log. */
+/* Call it when a client of this node needs the log. */
 void idle_end(struct raft *raft);
 
-/* Any message of a peer, before it is handled. */
+/* Call it for each message of a peer, before the message is handled. */
 void idle_hear(struct raft *raft, const struct raft_message *message);
 
-/* The follower has heard its leader, and has reset its election timer. */
+/* A follower calls this after it has heard its leader and reset its election
+ * timer. rest_ns is the rest that the leader announced. */
 void idle_follow(struct raft *raft, int64_t rest_ns);
 
-/* The leader: before an event; at a heartbeat. */
+/* The leader calls idle_excuse_peers() before each event, so that a rest does
+ * not count as silence of its peers. It calls idle_heartbeat() at each
+ * heartbeat. */
 void idle_excuse_peers(struct raft *raft);
 void idle_heartbeat(struct raft *raft);
 
-/* The leader, before messages are sent. True: the rest is over, and a heartbeat
- * must say so now. */
+/* The leader calls this before it sends messages. Returns true if the rest is
+ * over, and a heartbeat must announce that now. */
 bool idle_advance(struct raft *raft);
 
 /* How much later than usual the leader's next message may come. */

@@ -1,7 +1,8 @@
 /* Ends the idle state of a node, and a follower's rest (idle.h). */
 #include "raftd/core/internal.h"
 
-/* Resting followers would refuse our pre-vote. An empty reply wakes them. */
+/* Ends this follower's rest. Other resting followers would refuse our pre-vote,
+ * so an empty reply is sent to wake each of them. */
 static void end_rest(struct raft *raft)
 {
 	raft->leader_heard_raw_ns = raft->now.raw_ns;

@@ -1,9 +1,10 @@
-/* Snapshots: what they let the log forget, and who needs one.
+/* Sends and installs snapshots, and drops the log entries that they cover.
  *
- * Figure 13 of the paper, with the body left to the hosts: the leader's host
- * streams it when it sees the header, the follower's host reports it installed.
- * Rule 6: an entry with the snapshot's index and term keeps what follows it;
- * rule 7: else the whole log goes.
+ * This follows figure 13 of the Raft paper, but the core sends only a header.
+ * The leader's host streams the body when it sees that header, and the
+ * follower's host reports when the snapshot is installed. If the log has an
+ * entry with the snapshot's index and term, the later entries are kept (rule
+ * 6). Otherwise the whole log is discarded (rule 7).
  */
 #include "raftd/core/internal.h"
 
@@ -11,8 +12,8 @@
 
 #include "common/check.h"
 
-/* A header that may have been lost is repeated; the host ignores it while its
- * stream goes on, so this may be frequent without harm. */
+/* The header may be lost, so it is repeated after this many election timeouts.
+ * That does no harm: the host ignores the header while it streams the body. */
 #define SNAPSHOT_AGAIN_TIMEOUTS 4
 
 void snapshot_send(struct raft *raft, uint32_t to, struct progress *p)
@@ -56,13 +57,15 @@ void snapshot_receive(struct raft *raft, const struct raft_message *m)
 	election_timer_reset(raft);
 	if (going_back_contradicts(raft, &m->snapshot, m->snapshot.index))
 		return;
-	/* Repeated after we were done: say so. */
+	/* The header was repeated, but this node already has all that the
+	 * snapshot covers. Tell the leader. */
 	if (m->snapshot.index <= raft->commit_index &&
 	    m->snapshot.index <= raft->durable_index)
 		snapshot_answer(raft, m->snapshot.index);
 }
 
-/* The last entry before the margin. The margin serves followers that are a
+/* Returns the last index before the margin: the entries that stay in memory
+ * although the snapshot covers them. The margin serves followers that are a
  * moment behind, and readers of the log. */
 static uint64_t snapshot_margin_base(const struct raft *raft)
 {
@@ -83,9 +86,9 @@ static uint64_t snapshot_margin_base(const struct raft *raft)
 	return low;
 }
 
-/* What the snapshot covers may leave the disk, but only after it got there: a
- * truncation still on its way would otherwise meet a log without the entries
- * that tell old from new. */
+/* Entries that the snapshot covers may be removed from the disk, but only once
+ * they are durable there. Otherwise a truncation that is still queued would
+ * find a log without the entries that tell old records from new ones. */
 uint64_t snapshot_disk_compaction(struct raft *raft)
 {
 	uint64_t index = raft->snapshot.index;
@@ -139,7 +142,8 @@ void snapshot_installed(struct raft *raft,
 		    log_term_at(&raft->log, meta->index) == meta->term) {
 			log_compact(&raft->log, meta->index);
 		} else {
-			/* A leader holds all that was ever committed. */
+			/* A leader never gets here: it holds every committed
+			 * entry. */
 			CHECK(raft->role != RAFT_LEADER);
 			log_reset(&raft->log, meta, raft->now.raw_ns);
 			raft->durable_index = meta->index;
@@ -167,7 +171,8 @@ void snapshot_failed(struct raft *raft, uint32_t peer)
 	    to->progress.state != PROGRESS_SNAPSHOT)
 		return;
 
-	/* It still needs one. Not at once: what failed may fail again. */
+	/* The peer still needs a snapshot. Wait before the next attempt,
+	 * because it may fail again. */
 	to->progress.snapshot_again_raw_ns =
 		raft->now.raw_ns + rtt_election_timeout_ns(raft);
 }

@@ -11,9 +11,9 @@
  *	   '--- higher term, quorum silent, -- leader <-----' quorum votes:
  *		raw clock disrupted			      become_leader()
  *
- * raft.c takes an event apart and calls the file that owns it; that file changes
- * the log and the roles. Only then raft_step() lets replicate.c send entries and
- * gathers the effects, so that pointers handed out stay valid.
+ * raft.c passes each event to the file that handles it, and that file changes
+ * the log and the role. Only afterwards does raft_step() let replicate.c send
+ * entries, and gather the effects. So the pointers in the effects stay valid.
  *
  * A file calls only files of its own or a lower layer, and never in a cycle:
  *
@@ -52,42 +52,66 @@
 #define PEERS_MAX      (RAFT_PEERS_MAX + RAFT_NODES_MAX)
 
 enum progress_state {
-	PROGRESS_PROBE,	   /* where do the logs part? one message at a time */
-	PROGRESS_STREAM,   /* known; entries flow ahead of the answers */
-	PROGRESS_SNAPSHOT, /* what it needs is compacted away */
+	/* Seeks the point where the logs agree, one message at a time. */
+	PROGRESS_PROBE,
+	/* The logs agree; entries are sent without waiting for answers. */
+	PROGRESS_STREAM,
+	/* The entries that the follower needs were compacted away. */
+	PROGRESS_SNAPSHOT,
 };
 
 /* A reader lease that this leader granted (readers.c). */
 struct lent {
-	uint64_t session;	/* the holder's; 0: it never asked */
-	bool asks;		/* in that session, since the last grant */
-	uint64_t received_index; /* in that session */
-	int64_t asked_raw_ns;	/* on the holder's clock, when it last asked */
-	int64_t until_raw_ns;	/* the lease is certainly over after that */
-	int64_t late_raw_ns;	/* since when it delays a commit; 0: it does not */
+	uint64_t session;	/* the holder's session; 0 if it never asked */
+	/* The holder has asked for a lease in this session, since the last
+	 * grant. */
+	bool asks;
+	/* The last entry that the holder has reported as received in this
+	 * session. */
+	uint64_t received_index;
+	/* Raw time of the holder's last question, on the holder's clock. */
+	int64_t asked_raw_ns;
+	/* Raw time after which the lease is certainly over. */
+	int64_t until_raw_ns;
+	/* Raw time since which the holder delays a commit; 0 if it delays
+	 * none. */
+	int64_t late_raw_ns;
 	int64_t refused_until_raw_ns;
 };
 
 /* The reader lease of this node. */
 struct held {
 	uint64_t session;
-	bool asked;	      /* in this session */
-	int64_t asked_raw_ns; /* the last time */
+	/* this node has asked for a lease in this session */
+	bool asked;
+	int64_t asked_raw_ns; /* when it last asked */
 	int64_t until_raw_ns;
-	uint64_t from_index; /* meaningful once the log is verified up to it */
-	uint64_t told_index; /* what the leader was last told is received */
+	/* The lease may be used once the log is verified up to this index. */
+	uint64_t from_index;
+	/* The last index that was reported to the leader as received. */
+	uint64_t told_index;
 };
 
 /* A follower that needs entries from before the log in memory (lagging.c). */
 struct lagging {
-	bool active;		 /* it has answered since it lags */
-	int64_t advanced_raw_ns; /* that began, or its match index rose */
-	bool recalling;		 /* the host reads for it */
-	struct raft_snapshot_meta previous; /* the last entry read for it */
-	uint64_t sent_after; /* the last entries sent followed this one */
-	uint64_t back_step;  /* the next refusal goes back so much further */
-	uint64_t hint_index; /* of its last refusal during a snapshot */
-	struct raft_budget budget; /* as its last answer says */
+	/* The follower lags, and has answered since it began to lag. */
+	bool active;
+	/* Raw time at which the lag began, or the follower's match index last
+	 * rose. */
+	int64_t advanced_raw_ns;
+	/* The host is reading entries for this follower from the disk. */
+	bool recalling;
+	/* The entry that precedes the next entries to send from the disk. */
+	struct raft_snapshot_meta previous;
+	/* The index just before the entries that were last sent from the
+	 * disk. */
+	uint64_t sent_after;
+	/* After the next refusal, the probe goes back this many further
+	 * entries. */
+	uint64_t back_step;
+	/* The hint of the follower's last refusal during a snapshot. */
+	uint64_t hint_index;
+	struct raft_budget budget; /* from the follower's last answer */
 };
 
 /* The leader's view of one follower (paper: nextIndex, matchIndex). */
@@ -95,25 +119,44 @@ struct progress {
 	struct lent reader;
 	struct lagging lagging;
 	struct fitness_peer fitness;
-	bool full; /* as its last answer says */
+	bool full; /* the follower's last answer said that its log is full */
 	enum progress_state state;
 	uint64_t next_index;
-	uint64_t match_index; /* durable there */
-	uint64_t match_round; /* the present round when that last rose */
-	uint64_t probe_last;  /* last entry the probe under way carries */
-	bool probe_waits;     /* for its answer, or the next round */
-	bool round_due;	      /* owes it a message: a heartbeat, a round */
-	uint64_t sent_commit; /* what it was last told */
+	uint64_t match_index; /* the last entry durable on the follower */
+	uint64_t match_round; /* the round in which match_index last rose */
+	uint64_t probe_last;  /* the last entry in the present probe */
+	/* A probe was sent; the next one waits for its answer, or for the next
+	 * round. */
+	bool probe_waits;
+	/* A message to the follower is due, for a heartbeat or a round. */
+	bool round_due;
+	uint64_t sent_commit; /* the commit index last sent to the follower */
 	uint64_t acked_round;
-	int64_t renewal_raw_ns; /* the latest end that it repeated (renewal.h) */
-	bool cannot_promise;	/* it runs a release before 0.18.0 */
-	uint32_t rank; /* its place in line, as of the last heartbeat */
-	bool absent;   /* as our newest record says (absent.c) */
-	bool idle;     /* as its last message says (idle.h) */
-	int64_t patience_ns, bound_ns; /* likewise (heartbeat.h) */
-	int64_t excused_ns; /* rests have moved heard_raw_ns by so much */
-	int64_t moved_raw_ns; /* it last came closer (majority.c); 0: not yet */
-	uint64_t moved_bytes; /* the most of a snapshot since match_index rose */
+	/* The latest end of our lease that the follower has confirmed by a
+	 * promise (renewal.h). */
+	int64_t renewal_raw_ns;
+	/* The follower runs a release before 0.18.0, which gives no
+	 * promises. */
+	bool cannot_promise;
+	/* The follower's place in line for the next election, as of the last
+	 * heartbeat. */
+	uint32_t rank;
+	/* Our newest record lists the follower as absent (absent.c). */
+	bool absent;
+	/* The follower's last message said that it has no clients (idle.h). */
+	bool idle;
+	/* The follower's election timeout and its clock's error bound, as it
+	 * last reported them (heartbeat.h). */
+	int64_t patience_ns, bound_ns;
+	/* The time by which rests have advanced heard_raw_ns since the
+	 * follower's last answer. */
+	int64_t excused_ns;
+	/* Raw time of the follower's last progress (majority.c); 0 if it has
+	 * made none yet. */
+	int64_t moved_raw_ns;
+	/* The most bytes of a snapshot, or of queued entries, that reached the
+	 * follower since match_index last rose. */
+	uint64_t moved_bytes;
 	uint64_t snapshot_index;
 	int64_t snapshot_again_raw_ns;
 };
@@ -125,39 +168,57 @@ struct rtt {
 };
 
 /* How long a disk takes to make entries durable (fitness.h). */
-#define FITNESS_DISK_WRITES 3 /* so many slow ones in a row make it slow */
+/* A disk counts as slow after this many slow writes in a row. */
+#define FITNESS_DISK_WRITES 3
 struct fitness_disk {
 	struct rtt usual;
-	int64_t latest_ns[FITNESS_DISK_WRITES]; /* a ring */
+	/* The times of the latest writes, as a ring. */
+	int64_t latest_ns[FITNESS_DISK_WRITES];
 	uint64_t count;
 	int64_t noted_raw_ns;
 };
 
-/* How a learner comes closer (thesis 4.2.1): in rounds, each up to where the
- * log ended when it began. */
+/* The progress of a learner that catches up (thesis 4.2.1). It does so in
+ * rounds. Each round must reach the entry that was last in the log when the
+ * round began. */
 struct catchup {
-	uint64_t to_index; /* 0: none under way */
-	uint64_t round;	   /* answered in this one or later: it is alive */
+	uint64_t to_index; /* the round's target; 0 if none is under way */
+	/* The learner must also answer this heartbeat round or a later one, to
+	 * show that it is alive. */
+	uint64_t round;
 	int64_t began_raw_ns;
 };
 
 struct peer {
 	uint32_t id;
 	struct progress progress; /* meaningful while leading */
-	struct catchup catchup;	  /* a learner to be promoted */
-	bool filling;		  /* its host lacks data: not yet */
-	uint64_t left_index; /* the entry that left it out, which it is still
-			      * to be told; 0: nothing to tell */
-	int64_t left_until_raw_ns; /* told until then; 0: not committed yet */
-	struct rtt rtt;	    /* of what it answered */
-	int64_t tcp_rtt_ns; /* the least of its link; 0: not known */
-	struct fitness_disk disk; /* from our append to its word of that */
-	uint32_t condition; /* RAFT_UNFIT_*, RAFT_CONTRADICTS: its own word */
+	struct catchup catchup;	  /* only for a learner to be promoted */
+	/* The peer's host still fetches file data, so the peer is not promoted
+	 * yet. */
+	bool filling;
+	/* Index of the entry that removed the peer, while this leader still
+	 * tells the peer so; otherwise 0. */
+	uint64_t left_index;
+	/* Raw time until which the peer is told of its removal; 0 until the
+	 * removal is committed. */
+	int64_t left_until_raw_ns;
+	struct rtt rtt;	    /* round trips of the peer's answers */
+	/* The least round trip that TCP saw on the link; 0 if it is not
+	 * known. */
+	int64_t tcp_rtt_ns;
+	/* The time from our append until the peer reports the entry as
+	 * durable. */
+	struct fitness_disk disk;
+	/* RAFT_UNFIT_* and RAFT_CONTRADICTS bits, as the peer last reported
+	 * them. */
+	uint32_t condition;
 	int64_t heard_raw_ns;
-	bool lost; /* PEER_LOST since it was last heard */
-	uint64_t led_term;  /* the last in which we heard it lead */
-	uint64_t met_term;  /* the highest it was in when it spoke to us */
-	uint64_t died_term; /* it died leading that one (I11) */
+	bool lost; /* RAFT_EV_PEER_LOST came since the peer was last heard */
+	uint64_t led_term;  /* the last term in which we heard it lead */
+	uint64_t met_term;  /* the highest term of its messages */
+	/* A death notice says that the peer died as the leader of this term
+	 * (I11); 0 if none came. */
+	uint64_t died_term;
 	struct present_asker asker;
 	struct raft_went_back went_back;
 };
@@ -166,92 +227,135 @@ struct peer {
 struct read {
 	uint64_t id;
 	uint32_t from;	     /* self, or the follower that asked */
-	bool forwarded;	     /* we asked our leader; answered by its reply */
-	uint64_t index;	     /* not forwarded: the answer */
-	uint64_t round;	     /* confirmed once a quorum answers this one */
-	int64_t until_raw_ns; /* forwarded: give up then */
+	/* We asked our leader, whose reply will answer the read. */
+	bool forwarded;
+	uint64_t index;	     /* the read index, if not forwarded */
+	/* The read is confirmed once a quorum has answered this round. */
+	uint64_t round;
+	int64_t until_raw_ns; /* A forwarded read fails at this raw time. */
 };
 
 struct raft {
 	struct raft_config config;
 	struct raft_membership membership;	/* the newest in the log */
-	struct raft_membership membership_base; /* at the snapshot */
-	struct members members;			/* the newest, to count by */
-	uint32_t self_position; /* or MEMBERS_NONE */
-	bool voted_before; /* by the membership before the newest */
-	struct raft_window window;	/* as of the end of the log */
-	struct raft_window window_base; /* at the snapshot */
-	uint64_t absent_index; /* the newest record of absent.c; 0: unknown */
-	uint64_t window_index; /* the last entry that said something of leases */
+	struct raft_membership membership_base; /* as of the snapshot */
+	/* `membership`, in a form for counting quorums */
+	struct members members;
+	/* this node's place in `members`, or MEMBERS_NONE */
+	uint32_t self_position;
+	/* This node was a voter in the membership before the newest. */
+	bool voted_before;
+	/* The lease setting and hand-over records, as of the log's end. */
+	struct raft_window window;
+	struct raft_window window_base; /* `window` as of the snapshot */
+	/* Index of the newest record of absent voters (absent.c); 0 if none is
+	 * known. */
+	uint64_t absent_index;
+	/* index of the last entry that changed `window` */
+	uint64_t window_index;
 	struct raft_lease lease_before; /* the setting before the newest */
 	int64_t lease_wanted_ns;
 	struct prng prng;
 	struct prng reader_prng;
 	struct raft_now now;
 
-	/* Figure 2, persistent. */
+	/* The persistent state of the Raft paper's figure 2. */
 	uint64_t term;
 	uint32_t voted_for;
-	uint64_t supported_term; /* see struct raft_effects. That we led need
-				  * not be durable: a leader that crashed
-				  * answers no reads any more. */
+	/* The last term in which this node voted for another node, or led.
+	 * Having led need not be durable, because a leader that crashed answers
+	 * no more reads. */
+	uint64_t supported_term;
 	struct log log;
 	struct raft_snapshot_meta snapshot;
-	uint64_t needed_index; /* as in raft_view */
+	/* Some member may need the log from this entry on; 0 if that is not
+	 * known. */
+	uint64_t needed_index;
 	struct raft_budget own_budget, leader_budget;
-	bool leader_catches_up; /* as its last message says (majority.c) */
-	struct raft_floor floor; /* repair.h; index 0: none */
+	/* The leader's last message said that a slow majority is catching up
+	 * (majority.c). */
+	bool leader_catches_up;
+	/* The last entry that was durable before the log was damaged
+	 * (repair.h); index 0 if nothing is lost. */
+	struct raft_floor floor;
 	struct founding founding;
-	uint64_t alone_index; /* rescue: entry of its membership; 0: none yet */
+	/* During a rescue, the index of the membership with this node alone; 0
+	 * until it is appended. */
+	uint64_t alone_index;
 
-	/* Figure 2, volatile. */
+	/* The volatile state of the Raft paper's figure 2. */
 	uint64_t commit_index;
 	uint64_t durable_index; /* our disk holds the log up to here */
-	bool filling;		/* our host lacks data, and says so */
-	uint64_t disk_first_index; /* and from here on */
+	/* Our host still fetches file data; our answers report that. */
+	bool filling;
+	uint64_t disk_first_index; /* our disk holds the log from here on */
 	enum raft_role role;
 	uint32_t leader;
-	/* The members by position, then others we heard of: who just left, or
-	 * whom only a newer membership knows. */
+	/* The members, by position, and then other nodes that we heard from:
+	 * those that have just left, and those that only a newer membership
+	 * names. */
 	struct peer peers[PEERS_MAX];
 	uint32_t peer_count;
 
 	/* Elections. */
 	int64_t election_deadline_raw_ns;
-	int64_t leader_heard_raw_ns; /* or the end of its rest (idle.h) */
+	/* Raw time at which the leader was last heard, plus the rest that it
+	 * announced (idle.h). */
+	int64_t leader_heard_raw_ns;
 	struct detector detector;
 	struct fitness fitness;
 	struct idle idle;
-	struct raft_heartbeat heartbeat; /* chosen, or announced */
-	struct fitness_disk disk; /* our own, from append to durable */
-	uint32_t campaigns; /* since a leader was met */
-	uint32_t votes; /* bits by member position */
-	bool transferred; /* this candidacy overrides "I hear a leader" */
-	bool met_leader;  /* somebody carried the timeline since raft_new() */
+	/* The interval that we chose as leader, or that our leader
+	 * announced. */
+	struct raft_heartbeat heartbeat;
+	/* our own disk's time from append to durable */
+	struct fitness_disk disk;
+	uint32_t campaigns; /* our candidacies since a leader was last known */
+	uint32_t votes; /* granted votes, one bit per member position */
+	/* This candidacy was asked for by the leader, so it overrides "I hear a
+	 * leader". */
+	bool transferred;
+	/* This node has led, or has heard a leader, since raft_new(). */
+	bool met_leader;
 	uint64_t support_before; /* supported_term before this term's vote */
-	uint64_t votes_support;	 /* highest support_before of our voters */
-	bool votes_cold;  /* none of our voters, nor we, met a leader */
+	/* The highest support_before among the nodes that voted for us. */
+	uint64_t votes_support;
+	/* Neither this node nor any of its voters has met a leader since it
+	 * started. */
+	bool votes_cold;
 
 	/* Following. */
-	uint64_t verified_index; /* our log agrees with this leader's up to it */
-	uint64_t leader_round;	 /* the newest round it began */
+	/* Our log is known to agree with the present leader's up to this
+	 * index. */
+	uint64_t verified_index;
+	uint64_t leader_round;	 /* the newest round that the leader began */
 	uint64_t answered_match;
 	struct held reader;
 
 	/* Leading. */
 	struct timeline timeline;
 	uint64_t term_first_index;   /* our first entry, a NOOP */
-	uint64_t limbo_last_command; /* G4: unsettled until commit passes it */
+	/* Index of the last inherited command whose fate was open at the
+	 * election; 0 if there was none. Reads must not depend on it until it
+	 * is committed (G4). */
+	uint64_t limbo_last_command;
 	bool c1_settled;	     /* every inherited lease is over */
-	uint64_t relinquished_index; /* no lease from entries up to here; 0 */
-	int64_t c1_deadline_raw_ns;  /* when it will be; RAFT_NEVER: not asked */
-	uint64_t absent_own_index; /* this term's newest record; 0: none */
-	int64_t readers_deadline_raw_ns; /* a commit waits for a lease that ends
-					  * then (L2); RAFT_NEVER: none does */
+	/* Entries up to this index give no lease, because it was given up; 0 if
+	 * it was not. */
+	uint64_t relinquished_index;
+	/* Raw time at which the inherited leases are over; RAFT_NEVER if no
+	 * commit waits for that. */
+	int64_t c1_deadline_raw_ns;
+	/* Index of this term's newest record of absent voters; 0 if there is
+	 * none. */
+	uint64_t absent_own_index;
+	/* Raw time at which a reader lease ends whose holder delays a commit
+	 * (L2); RAFT_NEVER if no holder does. */
+	int64_t readers_deadline_raw_ns;
 	int64_t heartbeat_deadline_raw_ns;
-	uint32_t heartbeats; /* since the present round began */
+	uint32_t heartbeats; /* heartbeats sent since the present round began */
 	uint64_t round;
-	int64_t round_raw_ns; /* when it began */
+	int64_t round_raw_ns; /* when the present round began */
 	uint32_t transfer_to;
 	bool transfer_sent;
 	int64_t transfer_deadline_raw_ns;
@@ -265,16 +369,18 @@ struct raft {
 
 	struct raft_counters counters;
 
-	/* This step's effects, under way. */
+	/* The effects of the present step, collected so far. */
 	bool hard_state_changed;
 	bool reset_log;
-	bool reset_first; /* the first step resets what the disk held */
+	bool reset_first; /* the first step must reset the log on the disk */
 	bool membership_changed;
-	bool more; /* a limit stopped us: come back at once */
+	/* A limit cut this step short, so the next step is due at once. */
+	bool more;
 	struct raft_floor contradicted_floor;
 	uint64_t truncate_from;
-	struct raft_conflict conflict; /* at truncate_from */
-	uint64_t append_from; /* 0: nothing */
+	/* describes the truncation at truncate_from */
+	struct raft_conflict conflict;
+	uint64_t append_from; /* the first entry appended in this step, or 0 */
 	struct raft_message *send; /* RAFT_SEND_MAX */
 	uint32_t send_count;
 	struct raft_recall recalls[RAFT_PEERS_MAX];
@@ -285,7 +391,8 @@ struct raft {
 	uint32_t read_done_count;
 };
 
-/* Arguments are looked at only when somebody listens. */
+/* Adds a line to the story, the text trace of the protocol. The arguments are
+ * evaluated only if a callback is set. */
 #define raft_story(raft, ...)                                                  \
 	do {                                                                   \
 		if ((raft)->config.story.line)                                 \
@@ -293,8 +400,9 @@ struct raft {
 	} while (0)
 
 /* raft_effects.c */
-/* A message to fill in; from, to and our term are set. Never NULL: when the
- * step sends too much, the last one is overwritten, as if the network lost it. */
+/* Returns a message for the caller to fill in; from, to and our term are set.
+ * Never returns NULL: if the step sends too many messages, the last one is
+ * overwritten, as if the network had lost it. */
 struct raft_message *raft_send(struct raft *raft, enum raft_message_type type,
 			       uint32_t to);
 void raft_set_commit(struct raft *raft, uint64_t index);
@@ -303,26 +411,32 @@ void raft_set_commit(struct raft *raft, uint64_t index);
 /* Append to our own log and to the effects. */
 RFS_MUST_USE enum rfs_err raft_append(struct raft *raft,
 				      const struct raft_entry *entry);
-/* The same for an entry this leader makes: index, term and stamp are set. */
+/* Like raft_append(), for an entry that this leader makes. Sets its index, term
+ * and stamp. */
 RFS_MUST_USE enum rfs_err raft_append_own(struct raft *raft,
 					  enum raft_entry_kind kind,
 					  const void *data, uint32_t bytes);
-/* The same for a membership, which is in force from then on; sets its index. */
+/* Like raft_append_own(), for a membership, which is in force at once. Sets
+ * next->index. */
 RFS_MUST_USE enum rfs_err raft_append_membership(struct raft *raft,
 						 struct raft_membership *next);
-/* Give back memory that only slow followers still wanted. */
+/* Drops from memory all entries that the snapshot covers, including the margin
+ * kept for slow followers. */
 void raft_compact_fully(struct raft *raft);
 /* Payload bytes of the entries after the snapshot. */
 uint64_t raft_uncovered_bytes(const struct raft *raft);
-/* The log is over its limit, and a snapshot can change that. */
+/* Returns true if the log is over its limit, and a snapshot could shorten
+ * it. */
 bool raft_is_full(const struct raft *raft);
 
 /* peer.c */
-struct peer *peer_find(struct raft *raft, uint32_t id); /* NULL: unknown */
-struct peer *peer_meet(struct raft *raft, uint32_t id); /* make one if need be */
-/* The present members first, in their order; everybody keeps what is known. */
+struct peer *peer_find(struct raft *raft, uint32_t id); /* NULL if unknown */
+/* Like peer_find(), but adds an unknown peer. */
+struct peer *peer_meet(struct raft *raft, uint32_t id);
+/* Reorders raft->peers so that the present members come first, in their order.
+ * Each peer keeps its state. */
 void peers_arrange(struct raft *raft);
-/* Does this leader send the peer at that place the log? */
+/* Returns true if this leader sends the log to raft->peers[at]. */
 bool peer_is_served(const struct raft *raft, uint32_t at);
 
 /* configure.c */
@@ -333,43 +447,52 @@ void configure_advance(struct raft *raft);
 
 /* configure_log.c */
 void configure_load(struct raft *raft, const struct raft_membership *at_base);
-/* A RAFT_ENTRY_CONFIG was appended; entries were cut off the end; the log now
- * begins at another snapshot (NULL: as raft_config has it). */
+/* Call these after a RAFT_ENTRY_CONFIG was appended, after the log was
+ * truncated, and after a snapshot was installed. `base` is the snapshot's
+ * membership; NULL means the one in raft_config. */
 void configure_appended(struct raft *raft, const struct raft_entry *entry);
 void configure_truncated(struct raft *raft);
 void configure_rebased(struct raft *raft, const struct raft_membership *base);
-void configure_compacted(struct raft *raft, uint64_t index); /* before it is */
-/* A new leader tells whom the newest membership leaves out. */
+/* Call it before the log is compacted up to `index`. */
+void configure_compacted(struct raft *raft, uint64_t index);
+/* A new leader begins to tell the nodes that the newest membership removes. */
 void configure_lead(struct raft *raft);
 bool configure_makes_sense(const struct raft *raft,
 			   const struct raft_entry *entry);
 /* During a rescue (rescue.h), every membership is reduced to this node. */
 bool configure_is_in_rescue(const struct raft *raft);
-void configure_alone(struct raft *raft); /* a rescue has begun */
-bool configure_is_committed(const struct raft *raft); /* the newest one */
-/* Knows of no membership, as a joiner, and not because its log lost some. */
+void configure_alone(struct raft *raft); /* Call it when a rescue has begun. */
+/* Returns true if the newest membership is committed. */
+bool configure_is_committed(const struct raft *raft);
+/* Returns true if this node knows no membership because it is joining, and not
+ * because its log was damaged. */
 bool configure_is_nobody(const struct raft *raft);
-/* It has a joiner as a voter: then we were one, and forgot our promises. */
+/* Returns true if this node is joining, but `membership` already lists it as a
+ * voter. The node has then lost its log and its votes. */
 bool configure_was_forgotten(const struct raft *raft,
 			     const struct raft_membership *membership);
-bool configure_is_removed(const struct raft *raft, uint32_t id); /* for good */
+/* Returns true if the node is removed for good. */
+bool configure_is_removed(const struct raft *raft, uint32_t id);
 enum raft_standing configure_standing(const struct raft *raft);
 
 /* setting.c */
 void setting_load(struct raft *raft, const struct raft_window *at_base);
-/* An entry was appended; entries were cut off the end; the log now begins at
- * another snapshot. */
+/* Call these after an entry was appended, after the log was truncated, and
+ * after a snapshot was installed. */
 void setting_appended(struct raft *raft, const struct raft_entry *entry);
 void setting_truncated(struct raft *raft);
 void setting_rebased(struct raft *raft, const struct raft_window *base);
-void setting_compacted(struct raft *raft, uint64_t index); /* before it is */
+/* Call it before the log is compacted up to `index`. */
+void setting_compacted(struct raft *raft, uint64_t index);
 bool setting_makes_sense(const struct raft_entry *entry);
-/* What rules the entry at an index, from the snapshot's on. */
+/* Returns the lease setting in force at `index`, which must not be below the
+ * snapshot's index. */
 struct raft_lease setting_at(const struct raft *raft, uint64_t index);
-/* The first raw instant, not before now, at which every entry of the log up to
- * that one is surely older than its own D, and so is every known promise. */
+/* Returns the first raw time, not before now, at which all entries up to `last`
+ * and all known promises are surely older than their lease duration D. */
 int64_t setting_over_from(const struct raft *raft, uint64_t last);
-/* The longest D that an entry or a promise may still be younger than. */
+/* Returns the longest lease duration D among the entries and promises whose
+ * lease may still last. */
 int64_t setting_outlasting_ns(const struct raft *raft);
 void setting_want(struct raft *raft, int64_t lease_ns);
 
@@ -380,8 +503,10 @@ void lease_records_advance(struct raft *raft);
 void role_set(struct raft *raft, enum raft_role role, const char *why);
 void become_follower(struct raft *raft, uint64_t term, uint32_t leader);
 void election_timer_reset(struct raft *raft);
-void election_timer_start(struct raft *raft); /* at once, when alone */
-void election_measured(struct raft *raft); /* round trips are known now */
+/* Resets the timer. The only voter stands at once. */
+void election_timer_start(struct raft *raft);
+/* Call it when a round trip was measured; the timer may then be shortened. */
+void election_measured(struct raft *raft);
 void transfer_end(struct raft *raft);
 
 /* election.c */
@@ -389,7 +514,8 @@ void election_start(struct raft *raft, bool transfer);
 void election_request_vote(struct raft *raft, uint32_t to);
 bool election_hears_leader(struct raft *raft);
 bool election_may_stand(const struct raft *raft);
-/* No leader is heard: stand, or, if that is not ours, wait for one. */
+/* Call it when no leader is heard. Stands for election if this node may, and
+ * otherwise waits for a leader. */
 void election_begin(struct raft *raft);
 void election_vote_counted(struct raft *raft);
 void election_peer_lost(struct raft *raft, uint32_t peer);
@@ -397,39 +523,48 @@ void election_death(struct raft *raft, uint32_t node, uint64_t term_led);
 void election_check_quorum(struct raft *raft);
 
 /* majority.c */
-int64_t majority_deadline_ns(const struct raft *raft); /* of check-quorum */
+/* Returns the raw time at which check-quorum makes this leader step down. */
+int64_t majority_deadline_ns(const struct raft *raft);
 void majority_hear_match(struct raft *raft, struct progress *progress);
 void majority_hear_snapshot(struct raft *raft, uint32_t peer, uint64_t bytes);
 bool majority_catches_up(const struct raft *raft);
 
 /* slots.c */
-/* How much longer than the timeout this follower waits, so that followers
- * stand in turn; less than the timeout. False: draw it instead. */
+/* Sets *wait_ns to this follower's extra wait after the timeout, so that
+ * followers stand in turn. The wait is less than the timeout. Returns false if
+ * the caller must draw a random wait instead. */
 bool slots_wait_ns(const struct raft *raft, int64_t timeout_ns,
 		   int64_t *wait_ns);
-/* Why not at present; "" when it does. */
+/* Returns why this node has no election slot at present, or "" if it has
+ * one. */
 const char *slots_why_not(const struct raft *raft, int64_t timeout_ns);
 
 /* rtt.c */
-/* One sample counts for twice the high side at most, or for slack_ns if that is
- * more. */
+/* Adds a sample. The sample is limited to twice rtt_high_ns(), or to slack_ns
+ * if that is more. */
 void rtt_note(struct rtt *rtt, int64_t sample_ns, int64_t slack_ns);
-/* What nearly all samples stay below; 0: there is none. */
+/* Returns a duration that nearly all samples stay below; 0 if there is no
+ * sample. */
 int64_t rtt_high_ns(const struct rtt *rtt);
-/* RAFT_EV_RTT. */
+/* Handles RAFT_EV_RTT. */
 void rtt_measured(struct peer *peer, enum raft_rtt_from from,
 		  int64_t sample_ns);
 enum raft_rtt_from rtt_from(const struct raft *raft, const struct peer *peer);
-/* High side of the round trip to the slowest member we need; 0: unknown. */
+/* Returns a high estimate of the round trip to the slowest member of the
+ * fastest quorum; 0 if it is not known. */
 int64_t rtt_over_quorum_ns(const struct raft *raft);
-enum raft_rtt_from rtt_quorum_from(const struct raft *raft); /* its source */
+/* Returns the source of rtt_over_quorum_ns(). */
+enum raft_rtt_from rtt_quorum_from(const struct raft *raft);
 int64_t rtt_election_timeout_ns(const struct raft *raft);
-int64_t rtt_silence_ns(const struct peer *peer); /* that its link may cause */
-/* What it follows from at present. */
+/* Returns the longest silence that the peer's link may cause. */
+int64_t rtt_silence_ns(const struct peer *peer);
+/* Returns what determines the election timeout at present. */
 enum raft_timeout_from rtt_timeout_from(const struct raft *raft);
-/* The election timeout as far as round trips decide it; else the floor. */
+/* Returns the election timeout that round trips alone would give; the least
+ * timeout if they are not known. */
 int64_t rtt_patience_ns(const struct raft *raft);
-/* An interval that suits a follower whose patience is not known. */
+/* Returns a heartbeat interval for a follower that has not reported its
+ * election timeout. */
 int64_t rtt_heartbeat_ns(const struct raft *raft);
 
 /* request_vote.c */
@@ -442,11 +577,13 @@ void append_reply_receive(struct raft *raft,
 			  const struct raft_message *message);
 
 /* going_back.c */
-/* Is it impossible that the entry is in one log with ours up to `last`? */
+/* Returns true if `entry` cannot be in the same log as our entries up to
+ * `last`. */
 bool going_back_clashes(const struct raft *raft, uint64_t last,
 			const struct raft_snapshot_meta *entry);
-/* Compare an entry of our leader with what is committed here. True: they clash,
- * the effects say so, and the message must be dropped. */
+/* Compares an entry of our leader with the entries committed here. Returns true
+ * if they clash. The effects then report the clash, and the caller must drop
+ * the message. */
 bool going_back_contradicts(struct raft *raft,
 			    const struct raft_snapshot_meta *entry,
 			    uint64_t leader_commit);
@@ -456,15 +593,17 @@ void going_back_hear_refusal(struct raft *raft, struct peer *peer,
 
 /* append_answer.c */
 uint64_t append_match(const struct raft *raft);
-/* Tell the leader what is durable: in any case, or if that is news to it. */
+/* Tell the leader which entries are durable here. append_accept() always does,
+ * and append_answer_durable() only if the leader does not know yet. */
 void append_accept(struct raft *raft);
 void append_answer_durable(struct raft *raft);
-/* An answer to the leader, to be completed. */
+/* Returns an answer to the leader, which the caller completes. */
 struct raft_message *append_answer(struct raft *raft, bool accepted);
 void append_give_up_lease(struct raft *raft);
 
 /* readers.c, the follower: */
-void readers_begin_session(struct raft *raft); /* whatever lease there was ends */
+/* Also ends this node's reader lease. */
+void readers_begin_session(struct raft *raft);
 void readers_ask(struct raft *raft, struct raft_message *question);
 void readers_take_grant(struct raft *raft, const struct raft_message *reply);
 bool readers_lease_until(const struct raft *raft, int64_t *until_raw_ns);
@@ -477,15 +616,18 @@ void readers_grant(struct raft *raft, struct raft_message *reply);
 void readers_hear_answer(struct raft *raft, struct peer *peer,
 			 const struct raft_message *reply);
 void readers_note_silence(struct raft *raft, struct peer *peer);
-/* L2: how far of `reached` every holder has received the log. */
+/* Returns the highest index, at most `reached`, that every holder of a reader
+ * lease has received. No later entry may be committed (L2). */
 uint64_t readers_received(struct raft *raft, uint64_t reached);
-/* Any node: what a message says of the sender's term. */
+/* Any node calls this for each message, to record the sender's term. */
 void readers_met(struct raft *raft, const struct raft_message *m);
 
-/* absent.c: an entry was appended; entries were cut off the end. */
+/* absent.c. Call the first two after an entry was appended, and after the log
+ * was truncated. */
 void absent_appended(struct raft *raft, const struct raft_entry *entry);
 void absent_truncated(struct raft *raft);
-/* Does the newest record say that this node has no lease of that term? */
+/* Returns true if the newest record says that node `id` has no lease from the
+ * leader of `term`. */
 bool absent_names(const struct raft *raft, uint64_t term, uint32_t id);
 bool absent_allows(const struct raft *raft, const struct progress *progress);
 
@@ -497,21 +639,26 @@ void replicate_flush(struct raft *raft);
 void replicate_recalled(struct raft *raft, const struct raft_recalled *recalled);
 
 /* lagging.c */
-/* A peer has answered; `advanced`: its match index has risen. */
+/* Call it when a peer has answered. `advanced` says that its match index has
+ * risen. */
 void lagging_hear(struct raft *raft, struct progress *progress, bool advanced);
-/* The next entry to probe after a refusal whose hint has left the memory. */
+/* Returns the index to probe next, after a refusal whose hint lies before the
+ * log in memory. */
 uint64_t lagging_probe(struct progress *progress, uint64_t refused,
 		       uint64_t hint);
-/* Ask the host for the entries from next_index on, unless it reads already. */
+/* Asks the host to read the entries from next_index on from its disk, unless
+ * such a read is under way. */
 void lagging_recall(struct raft *raft, uint32_t to, struct progress *progress);
 void lagging_find_needed(struct raft *raft);
 void lagging_view(const struct raft *raft, struct raft_view *view);
 
 /* replicate_round.c */
-/* A round begins after so many heartbeats at the latest. */
+/* Returns the number of heartbeats after which a new round begins at the
+ * latest. */
 uint32_t replicate_round_heartbeats(const struct raft *raft);
-int64_t replicate_round_every_ns(const struct raft *raft); /* when idle */
-void replicate_round(struct raft *raft); /* begin a new one */
+/* Returns the time between two rounds while no read begins one. */
+int64_t replicate_round_every_ns(const struct raft *raft);
+void replicate_round(struct raft *raft); /* begins a new round */
 uint64_t replicate_round_confirmed(const struct raft *raft);
 
 /* install_snapshot.c */
@@ -523,14 +670,16 @@ void snapshot_installed(struct raft *raft,
 			const struct raft_window *window);
 void snapshot_failed(struct raft *raft, uint32_t peer);
 void snapshot_send(struct raft *raft, uint32_t to, struct progress *progress);
-/* effects.compact_to of this step. */
+/* Returns the value of effects.compact_to for this step. */
 uint64_t snapshot_disk_compaction(struct raft *raft);
 
 /* timeout_now.c */
 void transfer_start(struct raft *raft, uint32_t peer);
-void transfer_to_best(struct raft *raft); /* the best voter that answers */
+/* Hands over to the best voter that answers. */
+void transfer_to_best(struct raft *raft);
 void transfer_advance(struct raft *raft);
-/* Our time to lead is over now: whoever should be next stands at once. */
+/* This leader must step down now. Tells the next node in line to stand at
+ * once. */
 void transfer_at_once(struct raft *raft);
 void timeout_now_receive(struct raft *raft, const struct raft_message *message);
 
@@ -542,26 +691,31 @@ void reads_index_reply_receive(struct raft *raft,
 void reads_advance(struct raft *raft);
 
 /* reads_queue.c */
-/* NULL: the queue is full. */
+/* Returns NULL if the queue is full. */
 struct read *reads_push(struct raft *raft, uint32_t from, uint64_t id);
-void reads_pop(struct raft *raft, uint32_t count); /* the oldest */
+/* Removes the `count` oldest reads. */
+void reads_pop(struct raft *raft, uint32_t count);
 struct raft_read_done *reads_done(struct raft *raft, uint64_t id,
 				  enum rfs_err err, uint64_t index,
-				  bool by_lease); /* to our host */
+				  bool by_lease); /* answers our own host */
 void reads_answer(struct raft *raft, uint32_t from, uint64_t id,
 		  enum rfs_err err, uint64_t index, bool by_lease);
-void reads_expire(struct raft *raft); /* forwarded ones that got no answer */
-void reads_fail(struct raft *raft); /* leadership or leader lost */
+/* Fails the forwarded reads that got no answer in time. */
+void reads_expire(struct raft *raft);
+/* Fails all waiting reads, after this node lost the lead or its leader. */
+void reads_fail(struct raft *raft);
 int64_t reads_deadline_ns(const struct raft *raft);
 
 /* reads_lease.c */
 bool reads_own_term_committed(const struct raft *raft);
-/* G3: may this leader read at its commit index, and how long? */
+/* Returns true if this leader may read at its commit index without a message
+ * (G3), and sets the raw time until which it may. */
 bool reads_lease_until(const struct raft *raft, int64_t *until_raw_ns);
-/* When it may not: why. */
+/* Returns, as text, why this node has no lease. */
 const char *reads_why_no_lease(const struct raft *raft);
-/* G4: the last command inherited and not settled, whose effects such a read
- * must not depend on, nor on any before it; 0: none. */
+/* Returns the index of the last inherited command that is not known to be
+ * committed, or 0. A read by lease must not depend on the undecided commands up
+ * to that index (G4). */
 uint64_t reads_limbo(const struct raft *raft);
 
 #endif

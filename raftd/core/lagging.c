@@ -1,9 +1,10 @@
 /* Followers that need entries from before the log in memory.
  *
  * The host keeps older entries on its disk, and the leader recalls them from
- * there. The view says which ones to keep. Followers learn that from the
- * leader, because each may lead next. A peer that is catching up has a claim of
- * its own, from its first answer until it reaches the memory (D12).
+ * there. struct raft_view tells the host which entries to keep. Followers learn
+ * that from the leader, because each may lead next. Entries are also kept for a
+ * peer that is catching up, from its first answer until it reaches the log in
+ * memory (D12).
  */
 #include "raftd/core/internal.h"
 
@@ -26,8 +27,9 @@ void lagging_hear(struct raft *raft, struct progress *progress, bool advanced)
 		lagging->active = false;
 }
 
-/* Our terms there are not at hand, so the hint may go back by one entry each
- * time. Doubling steps find the agreement with few reads. */
+/* The terms of our entries before the log in memory are not at hand, so each
+ * hint may go back by only one entry. Doubling the step finds the point of
+ * agreement with few disk reads. */
 uint64_t lagging_probe(struct progress *progress, uint64_t refused,
 		       uint64_t hint)
 {
@@ -39,8 +41,8 @@ uint64_t lagging_probe(struct progress *progress, uint64_t refused,
 	return hint - step;
 }
 
-/* D11: until an entry of this term is durable, the disk may still hold entries
- * that were truncated. */
+/* Nothing is read from the disk until an entry of this term is durable. Before
+ * that, the disk may still hold entries that were truncated (D11). */
 void lagging_recall(struct raft *raft, uint32_t to, struct progress *progress)
 {
 	if (progress->lagging.recalling ||
@@ -57,7 +59,8 @@ void lagging_recall(struct raft *raft, uint32_t to, struct progress *progress)
 	};
 }
 
-/* For a member that has not answered in this term, the last value holds. */
+/* Computes the oldest entry that a member may need. For a member that has not
+ * answered in this term, the previous needed_index is used. */
 void lagging_find_needed(struct raft *raft)
 {
 	uint64_t needed = raft->commit_index;

@@ -1,6 +1,7 @@
 /* Ages of entries, by the leader's own clock, by interval, by duration.
  *
- * Every rounding goes the safe way: older late, younger early.
+ * Every rounding is on the safe side: "surely older" begins later, and "surely
+ * younger" ends earlier.
  */
 #include "raftd/core/lease.h"
 
@@ -9,20 +10,21 @@
 #include "common/units.h"
 #include "raftd/core/timestamp.h"
 
-#define ROUNDING_NS 5 /* of oscillator_least_ns() */
+#define ROUNDING_NS 5 /* the rounding error of oscillator_least_ns() */
 
 void lease_clock_init(struct lease_clock *clock, uint32_t max_rate_ppb)
 {
 	*clock = (struct lease_clock){ .max_rate_ppb = max_rate_ppb };
 }
 
-/* rho of an elapsed time, rounded up. */
+/* Returns rho times ns, rounded up. */
 static int64_t lease_skew_ns(const struct lease_clock *clock, int64_t ns)
 {
 	return units_scale_ppb(ns, clock->max_rate_ppb) + 1;
 }
 
-/* Another timeline, after one raw clock has counted from low_ns to high_ns. */
+/* Advances an interval of another clock's timeline by the time that one raw
+ * clock has counted, which is between low_ns and high_ns. */
 static struct interval advance(struct interval time, int64_t low_ns,
 			       int64_t high_ns)
 {
@@ -81,7 +83,8 @@ static struct interval read_at(const struct lease_clock *clock, uint64_t epoch,
 	return unknown;
 }
 
-/* The old timeline, carried on by the new one since the record. */
+/* Converts the new timeline's time `now` to the old timeline: the old time at
+ * the hand-over, plus the time that has passed since. */
 static struct interval convert(const struct raft_handover *record,
 			       struct interval now)
 {
@@ -95,7 +98,7 @@ static struct interval convert(const struct raft_handover *record,
 	return advance(record->old, low_ns, high_ns);
 }
 
-/* From the epoch back through those that took over from it, which are newer. */
+/* The recursion ends, because each hand-over record leads to a newer epoch. */
 struct interval lease_clock_at(const struct lease_clock *clock, uint64_t epoch,
 			       int64_t raw_ns)
 {
@@ -130,7 +133,9 @@ uint64_t lease_clock_newest(const struct lease_clock *clock)
 	return newest;
 }
 
-/* The instant at which even the slowest timeline shows an age of needed_ns. */
+/* Returns the raw time at which the entry's age is needed_ns even if its
+ * timeline runs as slowly as possible; INT64_MAX if that timeline is
+ * unknown. */
 static int64_t lease_by_interval_from(const struct lease_clock *clock,
 				      const struct lease_entry *entry,
 				      int64_t needed_ns, int64_t raw_ns)

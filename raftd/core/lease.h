@@ -1,10 +1,11 @@
-/* How old is an entry, for sure? The judgement every lease rule rests on.
+/* Proves limits for the age of an entry. Every lease rule rests on these
+ * limits. D is the duration of a lease.
  *
- * "The log is the lease" (LeaseGuard): whoever reads by lease shows that the
- * last committed entry is surely younger than its D; a new leader commits
- * nothing before every entry it inherited is surely older than its own D. Both
- * may be in doubt at once; both can never be sure of the opposite. D is an
- * entry's, by the log (setting.c), so both speak of the same one.
+ * "The log is the lease" (LeaseGuard): a node reads by lease only while the
+ * last committed entry is surely younger than its D. A new leader commits
+ * nothing before every entry that it inherited is surely older than its D. Both
+ * nodes may be in doubt at once, but they can never prove opposite things. The
+ * log gives each entry its D (setting.c), so both nodes use the same value.
  *
  * The age of an entry is measured on its own timeline, the raw clock of the
  * leader that made it. Three ways to know something about it:
@@ -15,10 +16,10 @@
  *   duration   the entry was made before this node received it, so it is older
  *		than D once this node counted D(1 + 2 rho) since then (I6)
  *
- * A reader uses only 4/5 of D (reads_lease.c). So once any raw clock has counted
- * D since an entry was made, its lease is over on all clocks (I19). So are those
- * of the entries before it that have no longer D: one entry answers for them.
- * Which ones are asked: setting.c.
+ * A reader uses only 4/5 of D (reads_lease.c). So once any raw clock has
+ * counted D since an entry was made, its lease is over on all clocks (I19). The
+ * leases of all earlier entries with the same or a shorter D are then over too.
+ * setting.c chooses which entries to check.
  *
  * The margins of 2 rho are for nodes before 0.12.0, which use all of D.
  */
@@ -30,12 +31,14 @@
 #define LEASE_EPOCHS_MAX 4
 
 /* What this node knows of timelines: the last trustworthy reading of each, and
- * how those came about of which the log has the hand-over record (I3, I9). */
+ * the log's hand-over records, which convert between timelines (I3, I9). */
 struct lease_clock {
-	uint32_t max_rate_ppb; /* rho */
-	const struct raft_window *window; /* borrowed; NULL: no records */
+	/* rho: the most that two raw clocks' rates differ */
+	uint32_t max_rate_ppb;
+	/* The hand-over records; borrowed. NULL if there are none. */
+	const struct raft_window *window;
 	struct lease_reading {
-		uint64_t epoch; /* 0: free */
+		uint64_t epoch; /* 0 if this slot is free */
 		int64_t raw_ns;
 		struct interval time;
 	} readings[LEASE_EPOCHS_MAX];
@@ -43,23 +46,26 @@ struct lease_clock {
 
 void lease_clock_init(struct lease_clock *clock, uint32_t max_rate_ppb);
 
-/* A sure reading, not earlier than any before it. The oldest makes room. */
+/* Records a sure reading of a timeline. raw_ns must not be earlier than that of
+ * any previous reading. If all slots are used, the oldest epoch is dropped. */
 void lease_clock_note(struct lease_clock *clock, uint64_t epoch, int64_t raw_ns,
 		      struct interval time);
 
-/* This node's raw clock broke its promise (I7): nothing is known any more. */
+/* Forgets all readings. Call it when this node's raw clock was disrupted
+ * (I7). */
 void lease_clock_forget(struct lease_clock *clock);
 
-/* Time of that epoch at a raw instant not before any reading: by its reading,
- * else by that of the epoch it was handed over to, and the record of how they
- * met; empty: unknown. */
+/* Returns the time of `epoch` at raw_ns, which must not be before any reading.
+ * Without a reading of that epoch, the time is converted from a later epoch by
+ * the hand-over record. Returns an empty interval if the time is unknown. */
 struct interval lease_clock_at(const struct lease_clock *clock, uint64_t epoch,
 			       int64_t raw_ns);
 
-/* The newest epoch anything is known of; 0: none. */
+/* Returns the newest epoch that has a reading; 0 if there is none. */
 uint64_t lease_clock_newest(const struct lease_clock *clock);
 
-/* What is asked about: its stamp, and when this node had it on its raw clock. */
+/* An entry whose age is to be judged: its stamp, and the raw time at which this
+ * node received it. */
 struct lease_entry {
 	struct raft_stamp stamp;
 	int64_t received_raw_ns;
@@ -75,12 +81,14 @@ int64_t lease_older_from(const struct lease_clock *clock,
  * term is younger than duration_ns. */
 int64_t lease_own_until(int64_t created_raw_ns, int64_t duration_ns);
 
-/* The last raw instant, on this node's clock, of a lease that another node
- * granted for remaining_ns on its own clock after asked_raw_ns on ours. */
+/* Returns the last raw instant, on this node's clock, of a lease that another
+ * node granted. The lease lasts remaining_ns on the granting node's clock, and
+ * is counted from our question at asked_raw_ns. */
 int64_t lease_granted_until(const struct lease_clock *clock,
 			    int64_t asked_raw_ns, int64_t remaining_ns);
 
-/* The same for another leader's entry, by interval. False: not younger now, or
+/* Like lease_own_until(), but for another leader's entry, judged by interval.
+ * Returns false if the entry is not surely younger than duration_ns now, or if
  * its timeline is unknown. */
 bool lease_inherited_until(const struct lease_clock *clock,
 			   const struct lease_entry *entry,

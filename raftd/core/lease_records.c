@@ -24,7 +24,7 @@ static void record_setting(struct raft *raft)
 		return;
 	next.past_ns = setting_outlasting_ns(raft);
 	raft_lease_encode(&next, image);
-	/* No room for now: the next step tries again. */
+	/* If the log has no room, the next step tries again. */
 	if (raft_append_own(raft, RAFT_ENTRY_LEASE, image, sizeof(image)) !=
 	    RFS_ERR_OK)
 		raft_story(raft, "no room for the lease setting");
@@ -42,7 +42,8 @@ static bool is_away(const struct raft *raft, uint32_t at)
 	       peer->progress.reader.until_raw_ns < raft->now.raw_ns;
 }
 
-/* It begins with 0, no node's id: a record that names nobody is not empty. */
+/* `away` has one bit per member position. The record begins with 0, which is no
+ * node's id, so that a record without voters differs from an empty entry. */
 static void append_record(struct raft *raft, uint32_t away)
 {
 	uint8_t image[ABSENT_BYTES_MAX];
@@ -82,7 +83,8 @@ static void record_absent(struct raft *raft)
 		const struct progress *p = &raft->peers[i].progress;
 		bool is = is_away(raft, i);
 
-		/* One that is back is let in when it asks. */
+		/* A voter that is back stays listed as absent until it asks for
+		 * a lease. */
 		news |= is != p->absent && (is || p->reader.asks);
 		away |= (uint32_t)(is || (p->absent && !p->reader.asks)) << i;
 	}

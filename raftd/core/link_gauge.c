@@ -16,21 +16,29 @@
 
 #define ROUND_EVERY_NS	  (4 * NS_PER_SEC)
 #define ECHO_WAIT_NS	  (3 * NS_PER_SEC)
-#define IDLE_TRAIN_ROUNDS 8u  /* one of so many has a train in any case */
-#define HURRIED_ROUNDS	  16u /* at most so many follow each other at once */
+/* Even on an unused link, one in this many rounds has a train. */
+#define IDLE_TRAIN_ROUNDS 8u
+/* At most this many rounds follow each other without a pause. */
+#define HURRIED_ROUNDS	  16u
 #define SILENT_ROUNDS	  3u
 #define LARGE_LOST_ROUNDS 5u
 #define OTHER_RATE_ROUNDS 3u
 #define LOSSY_TRAINS	  4u
 #define LOSSY_PERMILLE	  20u
 
-#define QUEUE_NS       (300 * NS_PER_US) /* of other traffic */
+/* A round trip that has grown by more than this shows a queue of other
+ * traffic. */
+#define QUEUE_NS       (300 * NS_PER_US)
 #define OWN_QUEUE_NS   (2 * NS_PER_MS)
-#define TRAIN_QUEUE_NS (10 * NS_PER_MS) /* heartbeats wait behind a train */
-#define BASE_RISE_NS   (2 * NS_PER_US)	/* in each round: routes change */
+/* A train should queue no longer than this, because heartbeats wait behind
+ * it. */
+#define TRAIN_QUEUE_NS (10 * NS_PER_MS)
+/* base_rtt_ns may rise by this much in each round, because routes change. */
+#define BASE_RISE_NS   (2 * NS_PER_US)
 /* A shaper lets the front of a train pass, so only its last gaps count. */
 #define GAPS 7u
-/* 165 Mbit/s. Smaller gaps may come from the hosts. */
+/* The gap at 165 Mbit/s. Smaller gaps may be caused by the hosts, not by the
+ * link. */
 #define NARROW_GAP_NS (60 * NS_PER_US)
 /* 20 Mbit/s. A leader behind a thinner link must be found quickly. */
 #define AMPLE_BYTES_PER_SEC 2500000u
@@ -109,7 +117,8 @@ static int64_t note_round_trips(struct link_gauge *gauge)
 	return least_ns + OWN_QUEUE_NS;
 }
 
-/* A full buffer drops many probes in a row, so each run counts once. */
+/* Counts the losses that no queue explains. A full buffer drops many probes in
+ * a row, so each run of lost probes counts once. */
 static uint32_t count_holes(const struct link_gauge *gauge, int64_t unqueued_ns)
 {
 	uint32_t count = 0;
@@ -166,7 +175,8 @@ static void insert_sorted(int64_t *values, uint32_t count, int64_t value)
 	values[count] = value;
 }
 
-/* By medians, which ignore a pause of a host. False: too few probes arrived. */
+/* Measures the rate by the median gap between probes, which ignores a pause of
+ * a host. Returns false if too few probes arrived. */
 static bool measure_rate(const struct link_gauge *gauge,
 			 struct link_reading *found)
 {
@@ -246,8 +256,9 @@ static uint32_t next_train_length(const struct link_gauge *gauge)
 	return MIN(2 * gauge->train_length, TRAIN_MAX);
 }
 
-/* Neither shows a thin link. Without a reading, a fast train may be too short
- * to tell. */
+/* Returns true if neither the old reading nor the new one shows a thin link.
+ * Without an old reading, the new one must be the link's real rate: a short
+ * train can pass a thin link quickly. */
 static bool is_ample(const struct link_reading *reading,
 		     const struct link_reading *found)
 {
@@ -272,8 +283,8 @@ static bool judge_train(struct link_gauge *gauge, int64_t unqueued_ns,
 					     : gauge->other_rate_rounds == 0;
 
 	gauge->doubt_can_wait = ample && rest_agrees && !rate_agrees;
-	/* Behind a queue, a shaper has no burst left, and losses do not count.
-	 */
+	/* Behind a queue, a short train is enough: a shaper has no burst left,
+	 * and losses do not count. */
 	if (ample && found.narrow && unqueued_ns == 0)
 		gauge->train_length = TRAIN_FIRST;
 	else

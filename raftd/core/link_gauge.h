@@ -1,9 +1,10 @@
 /* Measures the link to one peer, by rounds of datagrams that the peer echoes
- * (CONSENSUS.md E17). Unlike a probe over TCP, a lost one holds up no message.
+ * (CONSENSUS.md E17). A lost datagram holds up no message, as a lost probe over
+ * TCP would. Each round sends these probes:
  *
  *	small, large, small, small, and in some rounds a train of medium ones
  *
- * The large one has the size of TCP's full packets. If it alone is lost, the
+ * The large probe has the size of TCP's full packets. If it alone is lost, the
  * path is an MTU black hole (RFC 2923). The train is sent at once, and arrives
  * spaced by the rate of the narrowest hop (packet dispersion).
  *
@@ -11,9 +12,10 @@
  * hardly spreads it. A loss counts only if no queue explains it. The times of
  * arrival are the kernels', so they do not include a wait for the processor.
  *
- * A round that contradicts the reading is repeated at once, unless it only
- * found another ample rate. Behind a shaper that happens with each change of
- * the load, and the trains would take several percent from a stream.
+ * A round that contradicts the reading is repeated at once, unless only the
+ * rate differs and both rates are ample. Behind a traffic shaper, the rate
+ * changes with each change of the load. Repeated trains would then take several
+ * percent of the link from a stream.
  *
  * Probes carry wall times, of which only differences on one host are used. A
  * step of such a clock spoils one round, and no result rests on one round.
@@ -26,25 +28,32 @@
 
 #define LINK_GAUGE_PROBES_MAX  60u
 #define LINK_GAUGE_SMALL_BYTES 40u
-#define LINK_GAUGE_TRAINS      8u /* over which losses are counted */
+/* Losses are counted over this many trains. */
+#define LINK_GAUGE_TRAINS      8u
 
 /* The result for one direction. Losses include those of the echoes. */
 struct link_reading {
 	uint32_t peer;
-	bool settled; /* the last round has confirmed it */
+	bool settled; /* the last round agreed with this reading */
 	bool lossy;
-	bool narrow; /* bytes_per_sec is the link's rate; else a lower bound */
+	/* True if bytes_per_sec is the link's rate; false if it is only a lower
+	 * bound. */
+	bool narrow;
 	uint32_t loss_permille;
-	uint32_t dropped_bytes; /* such payloads never arrive; 0: all do */
-	uint32_t bytes_per_sec; /* 0: not known */
+	/* A payload size that the link always drops; 0 if all sizes arrive. */
+	uint32_t dropped_bytes;
+	uint32_t bytes_per_sec; /* 0 if not known */
 };
 
 struct link_echo {
 	uint32_t round;
 	uint32_t index;
-	int64_t arrived_wall_ns;  /* the probe, on the peer's clock */
-	int64_t held_ns;	  /* from then until the echo left */
-	int64_t returned_wall_ns; /* the echo, on this host's clock */
+	/* when the probe arrived, by the peer's clock */
+	int64_t arrived_wall_ns;
+	/* time from that arrival until the echo left */
+	int64_t held_ns;
+	/* when the echo arrived, by this host's clock */
+	int64_t returned_wall_ns;
 };
 
 /* Begins as all zero, except for reading.peer. */
@@ -52,7 +61,7 @@ struct link_gauge {
 	struct link_reading reading;
 
 	uint32_t round;
-	uint32_t probe_count; /* 0: the round has ended */
+	uint32_t probe_count; /* probes in this round; 0 once it has ended */
 	uint32_t echo_count, echo_count_at_tick;
 	uint32_t large_bytes;
 	int64_t began_raw_ns;
@@ -61,8 +70,11 @@ struct link_gauge {
 		int64_t sent_wall_ns, arrived_wall_ns, rtt_ns;
 	} probes[LINK_GAUGE_PROBES_MAX];
 
-	int64_t base_rtt_ns; /* without a queue; 0: not known */
-	bool doubt_can_wait; /* for the next regular round */
+	/* The round trip without any queue; 0 if it is not known. */
+	int64_t base_rtt_ns;
+	/* The last round disagreed only about an ample rate, so it is not
+	 * repeated at once. */
+	bool doubt_can_wait;
 	uint32_t train_length;
 	uint32_t train_count;
 	struct link_losses {
@@ -73,11 +85,12 @@ struct link_gauge {
 	uint32_t large_lost_rounds, other_rate_rounds;
 };
 
-/* The time from which the next round may begin; INT64_MAX: one is under way. */
+/* Returns the raw time from which the next round may begin; INT64_MAX while a
+ * round is under way. */
 int64_t link_gauge_due_raw_ns(const struct link_gauge *gauge);
 
-/* Begin a round of gauge->probe_count probes. `in_use`: clients write, so a
- * train is worth its traffic. */
+/* Begins a round of gauge->probe_count probes. in_use says that clients write,
+ * so that a train is worth its traffic. */
 void link_gauge_begin(struct link_gauge *gauge, bool in_use, int64_t raw_ns);
 
 /* The host sends this probe now. Returns the size of its payload. full_bytes is
@@ -91,7 +104,7 @@ void link_gauge_echo(struct link_gauge *gauge, const struct link_echo *echo);
 /* Call this a few times a second. It ends a round whose echoes have ceased. */
 void link_gauge_tick(struct link_gauge *gauge, int64_t raw_ns);
 
-/* Is the difference more than noise? */
+/* Returns true if the readings differ by more than noise. */
 bool link_gauge_differ(const struct link_reading *a,
 		       const struct link_reading *b);
 

@@ -7,11 +7,16 @@
 #include "common/units.h"
 
 #define SLOW_FACTOR 6
-/* Far from lossy, so that chance does not tell equal links apart. */
+/* A good link loses at most this much. The limit is far below that of a lossy
+ * link, so that chance cannot make one of two equal links good and the other
+ * bad. */
 #define GOOD_LOSS_PERMILLE 3
-#define IN_USE_ENTRIES	   4 /* between two rounds */
+/* The cluster counts as in use if this many entries were committed between two
+ * rounds. */
+#define IN_USE_ENTRIES	   4
 #define ROW_LASTS_NS	   (30 * NS_PER_SEC)
-/* In this time the peers hear of a change, and put their readings in doubt. */
+/* A node becomes unfit only after this delay. Meanwhile its peers hear of the
+ * change, and check their own readings again. */
 #define UNFIT_AFTER_NS (3 * NS_PER_SEC)
 
 static const struct link_reading *find_reading(const struct link_row *row,
@@ -46,7 +51,7 @@ static enum link_flaw flaw_of(const struct link_map *map,
 	return LINK_FLAW_NONE;
 }
 
-/* DOUBTED: bad, but the last round did not confirm that. */
+/* GRADE_DOUBTED is a bad reading that the last round did not confirm. */
 enum grade { GRADE_BAD, GRADE_DOUBTED, GRADE_NOT_BAD, GRADE_GOOD };
 
 static enum grade grade_of(const struct link_map *map,
@@ -153,8 +158,9 @@ void link_map_own_row(const struct link_map *map, struct link_row *row)
 				map->nodes[i].gauge.reading;
 }
 
-/* A change of one link may be one of the whole network. So it must not be
- * compared with older readings of the others. */
+/* A change of one link may be a change of the whole network, so it must not be
+ * compared with older readings of other links. Any change therefore unsettles
+ * all of this node's readings. */
 static void take_row(struct link_map *map, struct link_map_node *node,
 		     const struct link_row *row, int64_t raw_ns)
 {
@@ -206,7 +212,8 @@ static void follow_members(struct link_map *map,
 	}
 }
 
-/* Only one at a time, so that this node's trains do not meet. */
+/* Begins at most one round per call, so that this node's trains do not disturb
+ * each other. */
 static struct link_gauge *begin_round(struct link_map *map,
 				      uint64_t commit_index, int64_t raw_ns)
 {

@@ -1,14 +1,14 @@
-/* The links between all members, and whether this node's allow it to lead
- * (CONSENSUS.md E17).
+/* Compares the links between all members, to judge whether this node's links
+ * are good enough to lead (CONSENSUS.md E17).
  *
  * A node cannot tell from its own links which end is at fault, or whether all
  * links are like that. So each node measures its links (link_gauge.h), and
  * tells the readings to its peers.
  *
  * A link is bad if either direction is lossy, drops large packets, or is slow.
- * Slow is relative: some node reaches a quorum at six times that rate.
- * A node is unfit if each of its quorums needs a bad link, while another node
- * has a quorum over links that are known to be good.
+ * A link is slow if some node reaches a quorum at six times the link's rate. A
+ * node is unfit if each of its quorums needs a bad link, while another node has
+ * a quorum over links that are known to be good.
  */
 #ifndef RAFTFS_RAFTD_CORE_LINK_MAP_H
 #define RAFTFS_RAFTD_CORE_LINK_MAP_H
@@ -28,27 +28,35 @@ struct link_map {
 	uint32_t condition; /* RAFT_UNFIT_LINK, RAFT_LINKS_GOOD or 0 */
 	struct members members;
 	struct link_map_node {
-		bool echoes; /* its release answers probes */
+		bool echoes; /* the node's release answers probes */
 		struct link_gauge gauge;
-		uint64_t commit_index; /* when the last round began */
+		/* The commit index when the last round to this node began. */
+		uint64_t commit_index;
 		struct link_row row;
 		int64_t row_raw_ns;
-	} nodes[RAFT_NODES_MAX];     /* by position */
-	uint32_t best_bytes_per_sec; /* at which any node reaches a quorum */
-	int64_t well_raw_ns; /* when this node last needed no bad link */
+	} nodes[RAFT_NODES_MAX];     /* by member position */
+	/* The highest rate at which any node reaches a quorum. */
+	uint32_t best_bytes_per_sec;
+	/* The last raw time at which this node had a quorum without a bad link,
+	 * or no voter had one. */
+	int64_t well_raw_ns;
 };
 
 enum link_flaw {
 	LINK_FLAW_NONE,
 	LINK_FLAW_SLOW,
 	LINK_FLAW_MTU,
-	LINK_FLAW_LOSSY, /* last: it can look like the two others */
+	/* Comes last and so ranks worst, because losses can look like the other
+	 * two flaws. */
+	LINK_FLAW_LOSSY,
 };
 
 struct link_verdict {
 	enum link_flaw flaw;
-	struct link_reading reading; /* of the worse direction */
-	bool here; /* this end has more bad links than the other */
+	struct link_reading reading; /* the reading of the worse direction */
+	/* This node has more bad links than the peer, so the fault is probably
+	 * here. */
+	bool here;
 };
 
 /* Call this four times a second. It updates map->condition. Returns a gauge
@@ -57,17 +65,18 @@ struct link_gauge *link_map_tick(struct link_map *map,
 				 const struct raft_membership *membership,
 				 uint64_t commit_index, int64_t raw_ns);
 
-/* The gauge for the echoes of a peer; NULL: it is no member. */
+/* Returns the gauge for a peer's echoes; NULL if the peer is no member. */
 struct link_gauge *link_map_gauge(struct link_map *map, uint32_t peer);
 
 /* The host tells this row to all peers once a second. */
 void link_map_own_row(const struct link_map *map, struct link_row *row);
 
-/* A peer has told its row; NULL: its release knows no probes. */
+/* Records the row that a peer has sent. `row` is NULL if the peer's release has
+ * no probes. */
 void link_map_hear(struct link_map *map, uint32_t peer,
 		   const struct link_row *row, int64_t raw_ns);
 
-/* The link between this node and a peer. */
+/* Judges the link between this node and a peer. */
 struct link_verdict link_map_verdict(const struct link_map *map, uint32_t peer);
 
 #endif

@@ -1,6 +1,7 @@
-/* The log in memory: one sliding array of entries over a chain of blocks.
+/* The log in memory: one sliding array of entries over a list of payload
+ * blocks.
  *
- * The array is twice as long as what it may hold. Compaction moves first_slot
+ * The array is twice as long as the log's capacity. Compaction moves first_slot
  * up. Once more slots are free in front than are in use, the entries move back
  * to the start: at most one copy per append, spread over time. So a short log
  * never touches the memory at the end of the array.
@@ -17,8 +18,8 @@
 
 #define BLOCK_BYTES_MAX (4 * MIB) /* the largest entry */
 
-/* One append slides so many entries. A million at once would stall the caller
- * for about as long as an election timeout. */
+/* One append moves this many entries to the array's start. Moving a million at
+ * once would stall the caller for about an election timeout. */
 #define SLIDE_ENTRIES 64
 
 /* Payloads from position `start` on, up to the start of the next newer block. */
@@ -28,8 +29,9 @@ struct log_block {
 	uint8_t *data;
 };
 
-/* A block is left only for a payload that does not fit. So any two blocks in a
- * row, the oldest aside, hold more than block_bytes together. */
+/* A new block is begun only for a payload that does not fit into the last one.
+ * So any two neighbouring blocks, except the oldest, together hold more than
+ * block_bytes. Twice the capacity is therefore enough. */
 static bool log_make_blocks(struct log *log)
 {
 	const uint64_t count = 2 * howmany(log->capacity_bytes, log->block_bytes);
@@ -175,8 +177,8 @@ static uint8_t *log_place(struct log *log, uint32_t bytes)
 	return block->data;
 }
 
-/* Head or tail has moved: the blocks that hold nothing between them are spare.
- */
+/* Call it after head or tail has moved. Moves the blocks that no longer hold a
+ * payload to the spare list. */
 static void log_trim_blocks(struct log *log)
 {
 	uint64_t end = log->tail;
@@ -194,8 +196,9 @@ static void log_trim_blocks(struct log *log)
 	}
 }
 
-/* Copy up to `most` further entries to the start of the array, which must be
- * free for all of them. The copies take over when they are complete. */
+/* Copies up to `most` further entries to the start of the array, where there
+ * must be room for the whole log. Once all entries are copied, the log uses the
+ * copies. */
 static void log_slide(struct log *log, uint64_t most)
 {
 	const uint64_t count = MIN(most, log->count - log->slid);

@@ -1,12 +1,12 @@
-/* The log in memory: recent entries, their payloads, and when they came.
+/* The log in memory: recent entries, their payloads, and when they arrived.
  *
  * Entries lie in one array, in order, so that any run of them can be handed out
- * as a plain pointer. Payloads lie in a chain of blocks, and never move. Memory
+ * as a plain pointer. Payloads lie in a list of blocks, and never move. Memory
  * is touched only as the log first reaches it, and is kept for later entries:
  * returning it would stall the caller.
  *
- * "base" is the entry just before the first one held: what a snapshot or a
- * compaction left. Index 0 and term 0 mean "none".
+ * "base" is the entry just before the first one held: the last entry that a
+ * snapshot or a compaction removed. Index 0 and term 0 mean "none".
  */
 #ifndef RAFTFS_RAFTD_CORE_LOG_H
 #define RAFTFS_RAFTD_CORE_LOG_H
@@ -20,30 +20,43 @@
 
 struct log {
 	struct raft_entry *entries;
-	int64_t *received_raw_ns; /* same slots; the leader's: when created */
-	uint64_t *position;	  /* same slots; payload bytes before it */
+	/* For each slot, the raw time at which the entry was received or
+	 * created. */
+	int64_t *received_raw_ns;
+	/* For each slot, the payload bytes of all earlier entries. */
+	uint64_t *position;
 	uint64_t slot_count;	  /* twice the capacity, so moves are rare */
 	uint64_t first_slot;
 	uint64_t count;
-	uint64_t slid; /* so many entries have a copy in the first slots */
+	/* The number of entries that an unfinished move has copied to the
+	 * array's start. */
+	uint64_t slid;
 	uint64_t capacity;
 	uint64_t capacity_bytes;
-	uint64_t entries_max; /* for commands; the owner may lower both */
+	/* This limit and bytes_max apply to commands. The owner may lower
+	 * both. */
+	uint64_t entries_max;
 	uint64_t bytes_max;
 
-	struct log_block *blocks; /* newest first; none is empty */
+	/* blocks in use, newest first; none is empty */
+	struct log_block *blocks;
 	struct log_block *spare;
-	struct log_block *arena; /* all blocks, and behind them their data */
+	/* One allocation for all blocks, followed by their data. */
+	struct log_block *arena;
 	uint64_t block_bytes;
-	uint64_t head; /* positions of the first payload, and of the next */
+	/* Position of the first payload held; `tail` is that of the next one to
+	 * append. */
+	uint64_t head;
 	uint64_t tail;
 
 	struct raft_snapshot_meta base;
 	int64_t base_received_raw_ns;
-	int64_t received_floor_raw_ns; /* nothing counts as older than this */
+	/* No entry counts as received before this raw time, at which the clock
+	 * was last disrupted. */
+	int64_t received_floor_raw_ns;
 };
 
-/* RFS_ERR_NOMEM: nothing is left behind. */
+/* Returns RFS_ERR_NOMEM if memory is short; nothing stays allocated then. */
 RFS_MUST_USE enum rfs_err log_setup(struct log *log, uint64_t entries_max,
 				   uint64_t bytes_max);
 void log_fini(struct log *log);
@@ -53,24 +66,28 @@ uint64_t log_last_index(const struct log *log);
 uint64_t log_last_term(const struct log *log);
 struct raft_stamp log_last_stamp(const struct log *log);
 
-/* NULL when not held. Valid until the log next changes. */
+/* Returns NULL if the entry is not in memory. The pointer is valid until the
+ * log next changes. */
 const struct raft_entry *log_at(const struct log *log, uint64_t index);
 
-/* For base and every entry held; 0 for index 0 and for what is not known. */
+/* Returns the term of the base or of an entry in memory; 0 for any other index,
+ * and for index 0. */
 uint64_t log_term_at(const struct log *log, uint64_t index);
 
-/* When this node received (or created) the entry, on its own raw clock. The
- * index is base's or held. Never decreases along the log. */
+/* Returns the raw time at which this node received or created the entry.
+ * `index` must be the base or an entry in memory. The time never decreases
+ * along the log. */
 int64_t log_received_raw_ns(const struct log *log, uint64_t index);
 struct raft_stamp log_stamp_at(const struct log *log, uint64_t index);
 
 /* Payload bytes in [from, to); both within first .. last + 1. */
 uint64_t log_bytes_between(const struct log *log, uint64_t from, uint64_t to);
 
-/* May a command of so many bytes be appended and the reserve kept? */
+/* Returns true if a command of this size fits without using the reserve. */
 bool log_has_room(const struct log *log, uint32_t bytes);
 
-/* Append a copy; entry->index is last + 1. RFS_ERR_FULL: nothing changed. */
+/* Appends a copy of the entry, whose index must be last + 1. Returns
+ * RFS_ERR_FULL, and changes nothing, if it does not fit. */
 RFS_MUST_USE enum rfs_err log_append(struct log *log,
 				     const struct raft_entry *entry,
 				     int64_t raw_ns);
@@ -78,15 +95,17 @@ RFS_MUST_USE enum rfs_err log_append(struct log *log,
 /* Drop entries >= from; from is above base. */
 void log_truncate(struct log *log, uint64_t from);
 
-/* Drop entries <= index, which becomes base; it is held or already below. */
+/* Drops entries <= index, and makes that entry the base. `index` must not be
+ * above the last entry. Does nothing if the entry is already dropped. */
 void log_compact(struct log *log, uint64_t index);
 
 /* Forget everything: the log now begins after this snapshot. */
 void log_reset(struct log *log, const struct raft_snapshot_meta *base,
 	       int64_t raw_ns);
 
-/* Where two logs may still agree: the highest index <= limit whose term is
- * <= term; base's index when nothing held qualifies. */
+/* Returns the last index at which two logs may still agree: the highest index
+ * <= limit whose term is <= term. Returns the base's index if no entry in
+ * memory qualifies. */
 uint64_t log_agreement(const struct log *log, uint64_t limit, uint64_t term);
 
 #endif

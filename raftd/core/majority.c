@@ -6,14 +6,16 @@
 
 #include "common/units.h"
 
-/* Longer than followers wait, so that an answer or two may be late. */
+/* The leader waits this many election timeouts for answers. That is longer than
+ * followers wait, so that an answer or two may be late. */
 #define MAJORITY_SILENCE_TIMEOUTS 3
 #define MAJORITY_BACKLOG_BYTES	  (128 * KIB)
 #define MAJORITY_LATE_NS	  (500 * NS_PER_MS)
 /* TCP may pause for some seconds on a full link. */
 #define MAJORITY_STALL_NS (10 * NS_PER_SEC)
 
-/* The latest instant that a quorum reaches. Members are in their positions. */
+/* Takes one instant per member position, and returns the latest instant that a
+ * quorum reaches. */
 static int64_t reached_ns(const struct raft *raft,
 			  const int64_t raw_ns[RAFT_NODES_MAX])
 {
@@ -26,7 +28,8 @@ static int64_t reached_ns(const struct raft *raft,
 
 /* ---- check-quorum ---- */
 
-/* Was a voter gone already, when this peer last answered? */
+/* Returns true if another voter was already gone when this peer last
+ * answered. */
 static bool outlasts_a_voter(const struct raft *raft, const struct peer *peer,
 			     int64_t usual_ns)
 {
@@ -52,9 +55,10 @@ static bool has_backlog(const struct raft *raft, const struct progress *p)
 			MAJORITY_BACKLOG_BYTES);
 }
 
-/* The election timeout follows the fastest quorum, which may be gone. The peers
- * that remain may have a thin link, whose queue delays and drops packets. A
- * backlog shows that before the round trips do. */
+/* Returns how long a peer may be silent before check-quorum stops counting it.
+ * The election timeout follows the fastest quorum, which may be gone. The
+ * remaining peers may have a thin link, whose queue delays and drops packets. A
+ * backlog of entries shows such a link before the round trips do. */
 static int64_t silence_limit_ns(const struct raft *raft,
 				const struct peer *peer, int64_t usual_ns)
 {
@@ -88,7 +92,8 @@ int64_t majority_deadline_ns(const struct raft *raft)
 
 /* ---- progress ---- */
 
-/* The first answer of a term only says where the follower stands. */
+/* The first answer of a term is no progress: it only says where the follower
+ * stands. */
 void majority_hear_match(struct raft *raft, struct progress *progress)
 {
 	if (progress->match_index > 0)
@@ -96,8 +101,9 @@ void majority_hear_match(struct raft *raft, struct progress *progress)
 	progress->moved_bytes = 0;
 }
 
-/* The bytes are of a snapshot, or of entries that are not yet stored. A
- * transfer that fails and begins again is no progress. */
+/* `bytes` counts what the peer has received of a snapshot, or of entries that
+ * it has not stored yet. Only a new maximum is progress, so a transfer that
+ * fails and begins again is not. */
 void majority_hear_snapshot(struct raft *raft, uint32_t peer, uint64_t bytes)
 {
 	struct peer *to = peer_find(raft, peer);

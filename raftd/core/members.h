@@ -1,8 +1,8 @@
-/* Who counts, and what quorums agree on: a majority of the voters and, in a
- * joint membership, also one of the voters before (thesis 4.3).
+/* Counts quorums. A quorum is a majority of the voters and, in a joint
+ * membership, also a majority of the previous voters (thesis 4.3).
  *
  * Positions are those in raft_membership.members: by id, ascending. Learners
- * have one too, and never count.
+ * have a position too, but never count.
  */
 #ifndef RAFTFS_RAFTD_CORE_MEMBERS_H
 #define RAFTFS_RAFTD_CORE_MEMBERS_H
@@ -17,8 +17,8 @@
 struct members {
 	uint32_t ids[RAFT_NODES_MAX]; /* ascending */
 	uint32_t count;
-	uint32_t voters; /* bits by position */
-	uint32_t before; /* 0: not joint */
+	uint32_t voters; /* one bit per position */
+	uint32_t before; /* the previous voters, as bits; 0 if not joint */
 };
 
 void members_load(struct members *members,
@@ -31,16 +31,19 @@ uint32_t members_position(const struct members *members, uint32_t id);
 bool members_votes(const struct members *members, uint32_t position);
 uint32_t members_voter_count(const struct members *members);
 
-/* Is this node all that a quorum takes? */
+/* Returns true if node `id` is the only voter. */
 bool members_is_alone(const struct members *members, uint32_t id);
 
-/* One value per member: the highest that every quorum needed has reached. */
+/* Takes one value per member position, and returns the highest value that a
+ * quorum has reached. */
 uint64_t members_reached(const struct members *members, const uint64_t *values);
 
-/* Do the members whose bit (1 << position) is set form every quorum needed? */
+/* Returns true if the members whose bit (1 << position) is set form a
+ * quorum. */
 bool members_is_quorum(const struct members *members, uint32_t bits);
 
-/* "1,2" for those bits; into text, returned. */
+/* members_text() writes the ids for the given bits into `text`, such as "1,2",
+ * and returns `text`. */
 #define MEMBERS_TEXT_MAX (RAFT_NODES_MAX * 11 + 1)
 const char *members_text(const struct members *members, uint32_t bits,
 			 char text[MEMBERS_TEXT_MAX]);

@@ -1,4 +1,4 @@
-/* The image of a membership, in entries of the log and beside snapshots.
+/* The encoding of a membership, in entries of the log and beside snapshots.
  *
  *	u8 version, u8 flags, u16 count, u64 index, u32 last_id, u32 0
  *	count times: u32 id, u8 flags, u32 replaces, u16 bytes, about
@@ -80,7 +80,7 @@ static bool member_decode(struct reader *r, struct raft_member *member)
 	return true;
 }
 
-/* A learner, and what it is to replace is a voter. */
+/* Only a learner can wait for promotion, and it can replace only a voter. */
 static bool promote_makes_sense(const struct raft_membership *membership,
 				const struct raft_member *member)
 {

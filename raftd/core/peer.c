@@ -21,7 +21,7 @@ bool peer_is_served(const struct raft *raft, uint32_t at)
 	       (at < raft->members.count || peer->left_index != 0);
 }
 
-/* Heard of just now, and nothing known. */
+/* Returns the state of a new peer, which counts as heard just now. */
 static struct peer peer_fresh(const struct raft *raft, uint32_t id)
 {
 	return (struct peer){
@@ -32,8 +32,9 @@ static struct peer peer_fresh(const struct raft *raft, uint32_t id)
 	};
 }
 
-/* Of those who are no members, the one not heard for the longest; who is still
- * being told of its leaving, and our leader, only if there is nobody else. */
+/* Returns the slot to reuse: that of the non-member which has been silent
+ * longest. Our leader, and nodes that are still being told of their removal,
+ * are chosen only if there is no other non-member. */
 static uint32_t peer_least_wanted(const struct raft *raft)
 {
 	uint32_t least = raft->members.count;

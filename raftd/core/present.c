@@ -9,7 +9,8 @@
 #include "common/units.h"
 #include "raftd/core/internal.h"
 
-/* A voter's guess arrives late, so our own is better if it is this close. */
+/* A voter's guess arrives late. So our own guess is preferred if it is ahead of
+ * the median by at most this much. */
 #define WALL_AGREES_NS NS_PER_SEC
 
 static int64_t steady_ns(const struct raft *raft)
@@ -49,7 +50,8 @@ static int64_t wall_ns(const struct raft *raft)
 	return raft->now.utc_ns != 0 ? raft->now.utc_ns : raft->now.wall_ns;
 }
 
-/* A clock that UTC proves wrong tells nothing about its next boot. */
+/* Returns the wall clock, or UTC if that proves the wall clock wrong. The error
+ * of such a clock says nothing about its value after the next boot. */
 static int64_t date_ns(const struct raft *raft)
 {
 	return llabs(wall_ns(raft) - raft->now.wall_ns) > EVIDENCE_SAME_NS
@@ -62,8 +64,9 @@ static bool is_lead(int64_t lead_ns)
 	return lead_ns < INT64_MAX / 2 && lead_ns > INT64_MIN / 2;
 }
 
-/* A lead may have any size: a step of file time, which the wall clocks follow,
- * leaves the timeline alone. A clock without a date has none to keep. */
+/* Returns the lead: the timeline minus the wall clock. The lead may have any
+ * size, because the wall clocks follow a step of file time, but the timeline
+ * does not. Returns 0 if the wall clock shows no plausible date. */
 static int64_t wall_lead_ns(const struct raft *raft)
 {
 	struct raft_reckoning known = known_now(raft);
@@ -75,9 +78,9 @@ static int64_t wall_lead_ns(const struct raft *raft)
 								   : 0;
 }
 
-/* The timeline by the wall clock, for a cold start. With the lead it gains what
- * the wall clock has counted meanwhile, so the shift of file time stays right.
- */
+/* Guesses the timeline's value from the wall clock, for a cold start. By adding
+ * the lead, the timeline advances as much as the wall clock did meanwhile. So
+ * the shift of file time stays right. */
 static int64_t guess_ns(const struct raft *raft)
 {
 	int64_t lead_ns = wall_lead_ns(raft);
@@ -119,7 +122,8 @@ static void load_memo(struct raft *raft, const struct raft_memo *memo,
 
 void present_load(struct raft *raft, const struct raft_restart *restart)
 {
-	/* Answers to an earlier life of this node must not match. */
+	/* Start at a random number, so that answers to an earlier run of this
+	 * node do not match. */
 	raft->present.question = raft->config.seed >> 1;
 	raft->present.answered = true;
 	raft->present.rates.loss_ppb = raft->config.max_rate_ppb;
@@ -128,8 +132,9 @@ void present_load(struct raft *raft, const struct raft_restart *restart)
 	present_take_stamp(raft, log_last_stamp(&raft->log));
 }
 
-/* The page proves that two oscillators are more than rho apart. The rates never
- * narrow again, because the next timeline may be that node's too. */
+/* Widens the rates if the clock page proves that two oscillators are more than
+ * rho apart. The rates never narrow again, because the same node may carry the
+ * next timeline too. */
 static void widen_rates(struct reckoning_rates *rates,
 			const struct raft_now *now)
 {
@@ -258,8 +263,9 @@ void present_hear_follower(struct raft *raft, const struct raft_message *m)
 		look_at_quorum(raft);
 }
 
-/* The answer in a message, as of now. Without a true upper end, it still says
- * what time has been reached. */
+/* Returns the answer in a message as a reckoning for the present instant. If
+ * the answer gives no valid upper bound, it still shows what time has been
+ * reached. */
 static struct raft_reckoning read_answer(const struct raft *raft,
 					 const struct raft_message *m)
 {
@@ -316,8 +322,9 @@ void present_hear_leader(struct raft *raft, const struct raft_message *m)
 
 /* ---- a new timeline ---- */
 
-/* The lower median of the quorum's guesses: the wall clocks of a minority
- * cannot move time ahead. A guess before floor_ns is wrong, and has no vote. */
+/* Returns the lower median of the quorum's guesses, so the wall clocks of a
+ * minority cannot move time ahead. A guess before floor_ns is wrong, and is
+ * left out. */
 static int64_t agreed_guess_ns(const struct raft *raft, int64_t floor_ns)
 {
 	const struct present *present = &raft->present;
@@ -345,7 +352,8 @@ static int64_t agreed_guess_ns(const struct raft *raft, int64_t floor_ns)
 	return median_ns;
 }
 
-/* A new cluster has no past. If no voter knows the date, any time will do. */
+/* Returns the start of a new cluster's first timeline. No earlier time
+ * restricts it, so if no voter knows the date, any time will do. */
 static int64_t first_start_ns(const struct raft *raft)
 {
 	const int64_t agreed_ns = agreed_guess_ns(raft, EVIDENCE_LEAST_NS);
