@@ -1,4 +1,5 @@
-/* The step: one event in, its owner called, deadlines looked at, effects out. */
+/* One step of the core: passes an event to its handler, checks the deadlines,
+ * and gathers the effects. */
 #include "raftd/core/internal.h"
 
 #include <stdlib.h>
@@ -6,8 +7,9 @@
 
 #include "common/check.h"
 
-/* The stored log must fit, whatever the configuration says now. Until the
- * next snapshot there is room for some more, which may be what frees the disk. */
+/* The stored log must fit, even if the configured limits are lower now. Until
+ * the next snapshot there is room for some more entries, because those may be
+ * needed to free space on the disk. */
 static bool raft_allocate_log(struct raft *raft,
 			      const struct raft_restart *restart)
 {
@@ -43,8 +45,9 @@ static bool raft_allocate(struct raft *raft, const struct raft_restart *restart)
 	       raft->proposals_done && raft_allocate_log(raft, restart);
 }
 
-/* The snapshot was ahead of a log write that a crash undid: what the disk holds
- * is older than the snapshot, or parts from it. Entries must not follow that. */
+/* Returns true if the log on the disk ends before the snapshot, or differs from
+ * it. That happens when a crash undid a log write that the snapshot was ahead
+ * of. New entries must not be appended to such a log. */
 static bool raft_disk_log_is_stale(const struct raft *raft,
 				   const struct raft_restart *restart)
 {
@@ -59,7 +62,8 @@ static bool raft_disk_log_is_stale(const struct raft *raft,
 	return last->index != snapshot->index || last->term != snapshot->term;
 }
 
-/* The last entry before the margin; the snapshot's, unless the disk has that. */
+/* Returns the base of the log in memory: the last entry before the margin. If
+ * the disk's log lacks the snapshot's last entry, that entry is the base. */
 static struct raft_snapshot_meta
 raft_restart_base(const struct raft *raft, const struct raft_restart *restart)
 {
@@ -215,8 +219,9 @@ static void raft_persisted(struct raft *raft, uint64_t index, uint64_t term)
 	append_answer_durable(raft);
 }
 
-/* Figure 2, all servers: a higher term makes us a follower in it. Except for
- * pre-votes, which speak of a term nobody has entered yet. */
+/* A higher term makes this node a follower in that term (figure 2, all
+ * servers). Pre-votes are an exception, because nobody has entered their term
+ * yet. */
 static void raft_meet_term(struct raft *raft, const struct raft_message *m)
 {
 	bool leads = m->type == RAFT_MSG_APPEND || m->type == RAFT_MSG_SNAPSHOT;
@@ -255,7 +260,8 @@ static void raft_receive(struct raft *raft, const struct raft_message *m)
 		raft->counters.messages_dropped++;
 		return;
 	}
-	/* Whoever it is: our membership may be behind (thesis 4.1). */
+	/* Accept any sender, because our membership may be out of date (thesis
+	 * 4.1). */
 	peer_meet(raft, m->from);
 	raft_meet_term(raft, m);
 	readers_met(raft, m);
@@ -318,7 +324,7 @@ static void raft_dispatch(struct raft *raft, const struct raft_event *event)
 {
 	switch (event->type) {
 	case RAFT_EV_TICK:
-		break; /* raft_look_at_deadlines() */
+		break; /* raft_look_at_deadlines() does the work */
 	case RAFT_EV_RECEIVE:
 		raft_receive(raft, event->message);
 		break;
@@ -389,8 +395,9 @@ static void raft_dispatch(struct raft *raft, const struct raft_event *event)
 	}
 }
 
-/* Time first: what it says about other clocks, and whether our own is still to
- * be trusted (I7). */
+/* Takes the event's time, before anything else. Records what the clock page
+ * says about the timeline. If this node's raw clock was disrupted, ends all
+ * that relied on that clock (I7). */
 static void raft_take_now(struct raft *raft, const struct raft_now *now)
 {
 	bool slept = now->slept_ns != raft->now.slept_ns;
@@ -414,7 +421,8 @@ static void raft_take_now(struct raft *raft, const struct raft_now *now)
 		readers_begin_session(raft);
 	}
 	present_take_now(raft, disrupted, slept);
-	/* No entry here is stamped in an epoch above the term. */
+	/* A reading of an epoch above our term is of no use: no entry here has
+	 * such a stamp. */
 	if (now->usable && now->epoch != 0 && now->epoch <= raft->term &&
 	    now->epoch != raft->timeline.epoch &&
 	    !interval_is_empty(now->cluster))
@@ -438,10 +446,10 @@ static void raft_begin(struct raft *raft)
 	raft->read_done_count = 0;
 }
 
-/* Whatever is due, after the event. That others are silent is judged at a tick
- * alone, which the host brings after all that came in: when we were not running
- * for a while, a disk or a client may be heard before the message that was
- * waiting meanwhile. */
+/* Does whatever is due after the event. Silence of other nodes is judged only
+ * at a tick, which the host delivers after all waiting messages. If this
+ * process did not run for a while, an event of a disk or a client may come
+ * before the messages that waited meanwhile. */
 static void raft_look_at_deadlines(struct raft *raft, bool tick)
 {
 	if (tick && raft->role != RAFT_LEADER &&
@@ -611,7 +619,7 @@ static void raft_view_peers(const struct raft *raft, struct raft_view *view)
 				raft_view_peer(raft, i);
 }
 
-/* What a reader by the lease has to know of the log. */
+/* Sets the indexes that a reader by lease needs to know. */
 static void raft_view_readers(const struct raft *raft, struct raft_view *view)
 {
 	view->received_index = raft->role == RAFT_LEADER ?

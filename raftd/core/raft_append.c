@@ -15,7 +15,9 @@ uint64_t raft_uncovered_bytes(const struct raft *raft)
 				 log_last_index(&raft->log) + 1);
 }
 
-/* D8: without a committed entry to free, only more entries can lead to one. */
+/* The log counts as full only if it has a committed entry that a snapshot can
+ * free. Otherwise only further entries can lead to a commit, and refusing them
+ * would stop writes for good (D8). */
 bool raft_is_full(const struct raft *raft)
 {
 	const struct log *log = &raft->log;

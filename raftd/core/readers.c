@@ -6,16 +6,17 @@
  *	   ... reads by its lease ...		 ... L2: commits only what all
  *	APPEND_REPLY {session, received} ->		holders have received
  *
- * A follower asks only when somebody reads there: for a read that no lease
- * covers, and for the first one in the second half of a lease. So an idle
- * cluster sends nothing for it.
+ * A follower asks for a lease only when a client reads there: at a read that no
+ * lease covers, and at the first read in the second half of a lease. So an idle
+ * cluster sends no messages for reader leases.
  *
  * A session is one unbroken time in which a follower follows one leader on an
  * undisturbed clock; its number is drawn at random. What the follower has
  * received only grows during a session, and a lease ends with its session. The
- * leader counts what is received by session, and lets a node begin another one
- * only when the lease of the one before is over. So a message that was delayed
- * from an earlier session, or an earlier life of the node, changes nothing.
+ * leader records received entries per session. It accepts a node's new session
+ * only when the lease of the previous session is over. So a message that was
+ * delayed from an earlier session, or an earlier run of the node, changes
+ * nothing.
  */
 #include "raftd/core/internal.h"
 
@@ -23,18 +24,21 @@
 #include "common/oscillator.h"
 #include "common/units.h"
 
-/* A holder that delays a commit for so long, or is not heard for some election
- * timeouts, gets no lease before it has kept up for a while. An idle follower
- * answers only every third heartbeat. */
+/* A holder gets no new lease for READERS_KEEP_UP_NS if it delays a commit for
+ * READERS_LATE_NS, or is silent for READERS_SILENCE_FACTOR election timeouts.
+ * The factor allows for an idle follower, which answers only every third
+ * heartbeat. */
 #define READERS_LATE_NS	       (10 * NS_PER_MS)
 #define READERS_SILENCE_FACTOR 3
 #define READERS_KEEP_UP_NS     NS_PER_SEC
-/* The same for a holder with bad links, which would soon be late again. */
+/* Stricter limits for a holder with bad links, which would soon be late
+ * again. */
 #define READERS_BAD_LATE_NS    NS_PER_MS
 #define READERS_BAD_KEEP_UP_NS (30 * NS_PER_SEC)
 
-/* May the node hold reader leases? A learner may not: nobody waits for one
- * (R-11). While a membership is not committed, a successor may not know it. */
+/* Returns true if the node may hold a reader lease. A learner may not, because
+ * no commit waits for a learner (R-11). No node may while the newest membership
+ * is uncommitted, because a successor may not know that membership. */
 static bool may_hold(const struct raft *raft, uint32_t id)
 {
 	const struct raft_config *config = &raft->config;
@@ -69,8 +73,8 @@ void readers_ask(struct raft *raft, struct raft_message *question)
 	question->read_index.received_index = raft->verified_index;
 }
 
-/* The lease counts from the question. Our clock may have stood still for a
- * moment since. */
+/* The lease counts from the time of our question. It is shortened by a suspend
+ * that may have gone unnoticed since. */
 void readers_take_grant(struct raft *raft, const struct raft_message *m)
 {
 	struct held *reader = &raft->reader;
@@ -107,7 +111,8 @@ bool readers_lease_until(const struct raft *raft, int64_t *until_raw_ns)
 	return true;
 }
 
-/* It holds a lease, or may be granted one at any moment. */
+/* Returns true if this follower holds a lease, or may be granted one at any
+ * moment. */
 bool readers_is_attentive(const struct raft *raft)
 {
 	const struct held *reader = &raft->reader;
@@ -126,9 +131,10 @@ void readers_tell(struct raft *raft, struct raft_message *reply)
 	raft->reader.told_index = raft->verified_index;
 }
 
-/* A receipt of its own costs two nodes a message. While the disk is still
- * writing what the leader was told of before, the answer to that takes it
- * along. */
+/* Returns true if this follower should tell the leader now which entries it has
+ * received. Such a receipt costs an extra message. So none is sent while the
+ * disk still writes the entries of the last receipt: the answer after that
+ * write will carry the news. */
 bool readers_owes_receipt(const struct raft *raft)
 {
 	return raft->verified_index > raft->reader.told_index &&
@@ -158,7 +164,8 @@ static void refuse(const struct raft *raft, struct lent *reader, int64_t for_ns)
 		reader->refused_until_raw_ns = raft->now.raw_ns + for_ns;
 }
 
-/* It was silent: whatever the reason, it has to show that it keeps up. */
+/* A peer that was silent, for whatever reason, gets no lease until it has kept
+ * up for a while. */
 void readers_note_silence(struct raft *raft, struct peer *peer)
 {
 	if (raft->now.raw_ns - peer->heard_raw_ns >
@@ -187,7 +194,8 @@ void readers_hear_question(struct raft *raft, const struct raft_message *m)
 	reader->asks = true;
 }
 
-/* Entries that it lacks were sent a moment ago. */
+/* Returns true if the follower lacks no committed entry, or only entries that
+ * were appended a moment ago. */
 static bool is_close(const struct raft *raft, const struct lent *reader)
 {
 	uint64_t next = reader->received_index + 1;
@@ -198,7 +206,8 @@ static bool is_close(const struct raft *raft, const struct lent *reader)
 			READERS_LATE_NS);
 }
 
-/* Its receipts would wait for that disk: see readers_owes_receipt(). */
+/* Returns true if the follower's disk is far behind. Its receipts would wait
+ * for that disk; see readers_owes_receipt(). */
 static bool has_stuck_disk(const struct raft *raft, const struct progress *p)
 {
 	const uint64_t next = p->match_index + 1;
@@ -209,7 +218,8 @@ static bool has_stuck_disk(const struct raft *raft, const struct progress *p)
 			READERS_KEEP_UP_NS);
 }
 
-/* L1. From here on nothing is committed that it has not received. */
+/* Adds a reader lease to the reply, if the follower may have one (L1). During
+ * the lease, nothing is committed that the follower has not received (L2). */
 void readers_grant(struct raft *raft, struct raft_message *reply)
 {
 	struct lent *reader = &peer_meet(raft, reply->to)->progress.reader;
@@ -237,7 +247,8 @@ void readers_grant(struct raft *raft, struct raft_message *reply)
 	raft->counters.reader_leases++;
 }
 
-/* It has left the voters, knows it, and dropped its lease. */
+/* Returns true if the peer is no longer a voter and has received that
+ * membership. It has then dropped its lease. */
 static bool has_left(const struct raft *raft, uint32_t at)
 {
 	return !members_votes(&raft->members, at) &&
@@ -263,7 +274,6 @@ static void note_late(struct raft *raft, struct peer *peer, bool late)
 		reader->late_raw_ns = 0;
 }
 
-/* L2 */
 uint64_t readers_received(struct raft *raft, uint64_t reached)
 {
 	uint64_t least = reached;
@@ -289,7 +299,8 @@ uint64_t readers_received(struct raft *raft, uint64_t reached)
 
 /* ---- a new leader ---- */
 
-/* Votes before an election speak of a term that the sender has not entered. */
+/* Pre-votes are ignored, because their sender has not entered the term that
+ * they name. */
 void readers_met(struct raft *raft, const struct raft_message *m)
 {
 	struct peer *peer = peer_meet(raft, m->from);

@@ -1,17 +1,20 @@
-/* Linearizable reads: by lease at no message, else by ReadIndex.
+/* Linearizable reads: by lease without a message, or else by ReadIndex.
  *
- *   G3  a leader whose last committed entry is surely younger than the D of
- *	 that entry answers at its commit index; it may be an earlier leader's
- *   G4  in that last case only what no unsettled inherited command may change:
- *	 who knows which (storaged) sees the lease and how far limbo reaches;
- *	 a read asked here, whose keys we cannot know, goes by G5
- *   G5  otherwise a quorum must answer a round begun after the read arrived
- *	 (thesis 6.4); the read index includes the commands in limbo
- *   I10 once the lease is given up only entries after that give a new one
- *   G6  a read that finds the lease past its half renews it, unless it is
- *	 patient: by promises (renewal.h), or else by an entry
+ *   G3  A leader reads at its commit index while the last committed entry is
+ *       surely younger than that entry's lease duration D. The entry may be an
+ *       earlier leader's.
+ *   G4  In that case, the read must not depend on the limbo region: the
+ *       inherited commands that are not known to be committed. Only storaged
+ *       knows what a command changes, so storaged gets the lease and the end of
+ *       that region. A read that comes to the core follows G5.
+ *   G5  Otherwise a quorum must answer a round that began after the read arrived
+ *       (thesis 6.4). The read index includes the limbo region.
+ *   I10 After the lease was given up, only later entries give a new one.
+ *   G6  A read that finds the lease past its half renews it, by promises
+ *       (renewal.h) or else by an entry. Reads marked as patient do not.
  *
- * Reads wait in the order they came. Their rounds never fall along the queue.
+ * Reads wait in the order of their arrival, so their rounds never fall along
+ * the queue.
  */
 #include "raftd/core/internal.h"
 
@@ -21,8 +24,9 @@
 #include "common/oscillator.h"
 #include "common/units.h"
 
-/* G5: no command after this entry can have been committed. A state must have
- * applied some entry before it answers. */
+/* Returns the read index: no command after it can have been committed (G5). It
+ * is never 0, because a state machine must have applied some entry before it
+ * answers. */
 static uint64_t reads_index(const struct raft *raft)
 {
 	const uint64_t index = MAX(raft->commit_index, reads_limbo(raft));
@@ -30,7 +34,7 @@ static uint64_t reads_index(const struct raft *raft)
 	return index > 0 ? index : raft->term_first_index;
 }
 
-/* G6 */
+/* Renews the lease if it is past its half (G6). */
 static void reads_extend(struct raft *raft)
 {
 	uint64_t commit = raft->commit_index;
@@ -82,7 +86,8 @@ static void reads_ask_leader(struct raft *raft, uint32_t from, uint64_t id,
 	}
 	raft_story(raft, "%s -> ask quorum", reads_why_no_lease(raft));
 	read->index = reads_index(raft);
-	/* A round in flight began before this read came. */
+	/* The present round began before this read arrived, so only the next
+	 * round counts. */
 	read->round = raft->round + 1;
 	if (!is_patient)
 		reads_extend(raft);
@@ -133,8 +138,9 @@ void reads_index_reply_receive(struct raft *raft, const struct raft_message *m)
 {
 	enum rfs_err err = m->read_index_reply.err;
 
-	/* The index is one of the leader's log. Our state may be of another
-	 * until the committed entries are compared (E7). */
+	/* The index refers to the leader's log. Until our committed entries
+	 * have been compared with that log, our state may come from a different
+	 * log (E7). */
 	if (err == RFS_ERR_OK && raft->verified_index < raft->commit_index)
 		err = RFS_ERR_NOT_LEADER;
 	readers_take_grant(raft, m);
@@ -186,7 +192,8 @@ static void reads_advance_leader(struct raft *raft)
 			     read->index, false);
 	}
 	reads_pop(raft, count);
-	/* One round at a time carries all reads that came since the last. */
+	/* Only one round runs at a time. The next one serves all reads that
+	 * arrived meanwhile. */
 	if (raft->read_count && confirmed == raft->round) {
 		replicate_round(raft);
 		if (members_is_alone(&raft->members, raft->config.self))

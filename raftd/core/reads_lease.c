@@ -53,7 +53,6 @@ bool reads_lease_until(const struct raft *raft, int64_t *until_raw_ns)
 	return true;
 }
 
-/* Why a read goes the long way, for the story. */
 const char *reads_why_no_lease(const struct raft *raft)
 {
 	if (setting_at(raft, raft->commit_index).duration_ns == 0)

@@ -21,7 +21,7 @@ struct raft_read_done *reads_done(struct raft *raft, uint64_t id,
 	return &raft->reads_done[raft->read_done_count++];
 }
 
-/* To our host, or to the follower that asked. */
+/* Answers a read: to our own host, or to the follower that asked. */
 void reads_answer(struct raft *raft, uint32_t from, uint64_t id,
 		  enum rfs_err err, uint64_t index, bool by_lease)
 {

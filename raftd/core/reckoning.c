@@ -50,8 +50,10 @@ static bool is_better(const struct raft_reckoning *a,
 	return a->time.high_ns <= b->time.high_ns;
 }
 
-/* A machine that was paused with its clocks reckons too early, and does not
- * know. So a later time is believed, unless a surer clock denies it. */
+/* Returns true if `other` shows a later time than `best` allows, and is to be
+ * believed. A machine that was paused with its clocks reckons too early, and
+ * does not know it. So the later time wins, unless `best` is sure and `other`
+ * is not. */
 static bool overrules(const struct raft_reckoning *other,
 		      const struct raft_reckoning *best)
 {

@@ -6,8 +6,9 @@
 #include "common/oscillator.h"
 #include "common/units.h"
 
-/* Entries renew a longer lease, at less than one a second. The limit bounds the
- * waits after a start and before a stop (G9, G11). */
+/* The longest lease that promises renew. A longer lease is renewed by entries,
+ * which takes less than one entry a second. This limit also bounds the waits
+ * after a start and before a stop (G9, G11). */
 #define RENEWAL_DURATION_MAX_NS (2500 * NS_PER_MS)
 
 static bool is_renewable(int64_t duration_ns)
@@ -25,7 +26,9 @@ void renewal_start_leading(struct raft *raft)
 
 bool renewal_is_possible(const struct raft *raft)
 {
-	/* G10 would delay the election of such a voter. */
+	/* Ask for no promises if a voter runs an older release. Other nodes
+	 * would delay their votes for it until their promises are over
+	 * (G10). */
 	for (uint32_t i = 0; i < raft->members.count; i++)
 		if (members_votes(&raft->members, i) &&
 		    raft->peers[i].progress.cannot_promise)
@@ -87,7 +90,9 @@ void renewal_hear_follower(struct raft *raft, struct progress *progress,
 	if (end_ns <= progress->renewal_raw_ns ||
 	    end_ns > raft->renewal.asked_raw_ns)
 		return;
-	/* For G10, the follower must find D in its own log. */
+	/* A promise counts only once the follower has stored the setting,
+	 * because it needs the lease duration to judge an older release's
+	 * candidate (G10). */
 	if (progress->match_index < raft->window.lease.index)
 		return;
 	progress->renewal_raw_ns = end_ns;

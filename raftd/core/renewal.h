@@ -4,8 +4,10 @@
  *	follower -> leader	APPEND_REPLY {the same}: its promise
  *	voter -> candidate	VOTE_REPLY {age of its last promise}
  *
- * The end is on the leader's raw clock; a follower only repeats it.
- * A new leader waits for its voters' promises as for inherited entries.
+ * The lease's end is on the leader's raw clock; a follower only repeats the
+ * value. That answer is the follower's promise. Before its first commit, a new
+ * leader waits until its voters' promises are older than the lease duration D,
+ * as it does for inherited entries.
  */
 #ifndef RAFTFS_RAFTD_CORE_RENEWAL_H
 #define RAFTFS_RAFTD_CORE_RENEWAL_H
@@ -15,27 +17,36 @@
 struct progress;
 
 struct renewal {
-	/* No promise of this node or of its voters is later. */
+	/* Raw time of the latest promise that this node, or a node that voted
+	 * for it, may have given. */
 	int64_t promised_raw_ns;
-	int64_t echo_ns;      /* follower: the end that it last heard */
-	int64_t asked_raw_ns; /* leader: the end that it last asked for */
-	int64_t until_raw_ns; /* leader: the end that a quorum has repeated */
+	/* on a follower: the lease end that it last heard */
+	int64_t echo_ns;
+	/* on the leader: the lease end that it last asked for */
+	int64_t asked_raw_ns;
+	/* on the leader: the lease end that a quorum has repeated */
+	int64_t until_raw_ns;
 };
 
 /* The leader. */
 void renewal_start_leading(struct raft *raft);
-bool renewal_is_possible(const struct raft *raft); /* without an entry */
+/* Returns true if promises can renew the lease, so that no entry is needed. */
+bool renewal_is_possible(const struct raft *raft);
 void renewal_ask(struct raft *raft);
 void renewal_tell_follower(const struct raft *raft,
 			   struct raft_message *append);
 void renewal_hear_follower(struct raft *raft, struct progress *progress,
 			   const struct raft_message *reply);
-/* The raw instant from which no known promise supports a lease of this D. */
+/* Returns the raw time from which no known promise supports a lease of this
+ * duration. */
 int64_t renewal_over_from(const struct raft *raft, int64_t duration_ns);
 
-/* The follower. True: the leader waits for an answer. */
+/* A follower calls this for each append. Returns true if the leader waits for
+ * its promise. */
 bool renewal_hear_leader(struct raft *raft, const struct raft_message *append);
-/* A start or a disrupted clock hides the age of the last promise (G9). */
+/* Call it at the start, and when the clock was disrupted. The age of the last
+ * promise is then unknown, so this node assumes that it promised just now
+ * (G9). */
 void renewal_assume_promise(struct raft *raft);
 
 /* Elections. */

@@ -4,7 +4,8 @@
 #include "common/check.h"
 #include "raftd/core/internal.h"
 
-/* Section 5.4.1: later term, or the same and not shorter. */
+/* Compares as Raft's section 5.4.1 does: a log reaches the floor if its last
+ * term is later, or if the term is the same and the log is not shorter. */
 static bool repair_reaches(const struct raft_floor *floor, uint64_t index,
 			   uint64_t term)
 {

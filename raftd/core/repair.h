@@ -1,11 +1,12 @@
-/* A node whose disk lost log entries it had promised: how it votes and answers
- * until it holds as much again (CTRL, FAST'18, in its simplest sound form).
+/* Says how a node votes and answers after its disk has lost entries that it had
+ * acknowledged, until its log is refilled (CTRL, FAST'18, in its simplest sound
+ * form).
  *
  * The host kept the log up to the first damaged record and remembers the floor:
- * (index, term) of the last entry this node ever made durable. Raft's safety
- * rests on one thing only that a lost entry did here: keep candidates without
- * it from winning. The floor goes on doing that. So, while the durable log ends
- * before the floor in log order (term first, then index), this node
+ * (index, term) of the last entry this node ever made durable. For Raft's
+ * safety, a lost entry had only one job here: to keep candidates without that
+ * entry from winning. The floor now does that job. So, while the durable log
+ * ends before the floor in log order (term first, then index), this node
  *
  *	votes for nobody whose log ends before the floor,
  *	never stands, not even when told to (TIMEOUT_NOW),
@@ -22,23 +23,28 @@
 
 struct progress;
 
-/* Start from what the host remembers; index 0: nothing was lost. */
+/* Starts with the floor that the host has stored; its index is 0 if nothing was
+ * lost. */
 void repair_start(struct raft *raft, const struct raft_floor *floor);
 
 bool repair_is_active(const struct raft *raft);
 
-/* Does a candidate whose log ends there keep what this node promised? */
+/* Returns true if a candidate whose log ends at this entry reaches the floor,
+ * or if there is no floor. */
 bool repair_allows_vote(const struct raft *raft, uint64_t last_index,
 			uint64_t last_term);
 
-/* After every event: clear the floor when the durable log has reached it. */
+/* Call it after every event. Clears the floor when the durable log has reached
+ * it. */
 void repair_advance(struct raft *raft);
 
-/* Mark an answer to the leader with what we hold, while the floor stands. */
+/* While there is a floor, adds to an answer how much of the log this node still
+ * holds. */
 void repair_tell(const struct raft *raft, struct raft_message *reply);
 
-/* Leader: take back what a follower no longer holds. Not the commit index:
- * for elections its promise stands as if it still held them. */
+/* The leader lowers a follower's match index to what the follower still holds.
+ * The commit index stays, because the follower votes as if it still held the
+ * lost entries. */
 void repair_hear(struct raft *raft, struct progress *progress,
 		 const struct raft_message *reply);
 

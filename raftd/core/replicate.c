@@ -6,7 +6,8 @@
  *			    entries and bytes not yet durable there
  *		  SNAPSHOT  the host streams one; heartbeats go on
  *
- * In the first two, entries that have left the memory come from the host's disk.
+ * In the first two states, entries that have left the memory come from the
+ * host's disk.
  */
 #include "raftd/core/internal.h"
 
@@ -16,7 +17,7 @@
 #include "common/units.h"
 
 #define REPLICATE_MESSAGE_BYTES (512 * KIB)
-#define REPLICATE_MESSAGES_STEP 32 /* per follower and step */
+#define REPLICATE_MESSAGES_STEP 32 /* the most per follower and step */
 
 void replicate_start(struct raft *raft)
 {
@@ -45,8 +46,9 @@ void replicate_heartbeat(struct raft *raft)
 	}
 }
 
-/* I10: the term ended with its leader giving up the lease, as its last word.
- * It does that only after an entry of its own was committed. */
+/* Returns true if the last inherited entry is a RELINQUISH, by which the old
+ * leader gave up its lease (I10). A leader appends one only after an entry of
+ * its own term was committed. */
 static bool lease_is_relinquished(const struct raft *raft, uint64_t last)
 {
 	const struct raft_entry *entry = log_at(&raft->log, last);
@@ -54,9 +56,10 @@ static bool lease_is_relinquished(const struct raft *raft, uint64_t last)
 	return entry && entry->kind == RAFT_ENTRY_RELINQUISH;
 }
 
-/* I11: the leader of the term is dead, and an entry of the term is committed
- * (K). The notice counts only from whom we heard lead that term: a node that
- * lies can give up no lease but its own. */
+/* Returns true if the leader of `term` is dead, and an entry of that term is
+ * committed (I11, with its condition K). A death notice counts only for the
+ * node that we heard lead that term. So a node that lies can give up no lease
+ * but its own. */
 static bool lease_died(const struct raft *raft, uint64_t term)
 {
 	if (log_term_at(&raft->log, raft->commit_index) != term)
@@ -68,8 +71,8 @@ static bool lease_died(const struct raft *raft, uint64_t term)
 	return false;
 }
 
-/* Has every voter of this membership dropped what the leader of an earlier term
- * had granted? That leader itself holds no lease of its own granting. */
+/* Returns true if every voter of this membership has dropped any reader lease
+ * from the leader of granted_term. That leader itself holds no reader lease. */
 static bool have_dropped(struct raft *raft,
 			 const struct raft_membership *membership,
 			 uint64_t granted_term)
@@ -89,9 +92,10 @@ static bool have_dropped(struct raft *raft,
 	return true;
 }
 
-/* L5: nobody can read by a lease that the leader of an earlier term granted,
- * unless there was another leader since. A node that the newest membership
- * leaves out may not know that yet. */
+/* Returns true if no node can still read by a reader lease from the leader of
+ * granted_term, provided that there was no other leader since (L5). A node that
+ * an uncommitted membership removes may not know that yet, so it is checked
+ * too. */
 static bool readers_are_gone(struct raft *raft, uint64_t granted_term)
 {
 	struct raft_membership before;
@@ -104,12 +108,13 @@ static bool readers_are_gone(struct raft *raft, uint64_t granted_term)
 		have_dropped(raft, &before, granted_term));
 }
 
-/* Nobody can read by the lease of the last inherited entry any more. Its
- * leader has committed an entry of its own, so its predecessors' leases were
- * over by then (G2). That says nothing of leaders in between, who may read by
- * an inherited lease and have left nothing in our log; hence P: there was none.
- * Either no term lies between, or none of our voters supported anybody after
- * that term; and a leader needs a quorum too. */
+/* Returns true if no node can read by an inherited lease any more, so the first
+ * commit need not wait. The old leader has committed an entry of its own, so
+ * its predecessors' leases were over by then (G2). But a leader in between may
+ * read by an inherited lease, and have left nothing in our log. There was no
+ * such leader if no term lies between, or if none of our voters led or voted
+ * for another node after the old term (condition P of I10). Such a leader would
+ * have needed a quorum too. */
 static bool commit_lease_given_up(struct raft *raft, uint64_t last)
 {
 	uint64_t term = log_term_at(&raft->log, last);
@@ -130,8 +135,8 @@ static void commit_need_not_wait(struct raft *raft, uint64_t last)
 	raft->c1_settled = true;
 }
 
-/* G2, G8: nothing commits before every inherited entry and every promise of our
- * voters is older than its own D. */
+/* Returns true once this new leader may commit: every inherited entry, and
+ * every promise of its voters, is older than its lease duration (G2, G8). */
 static bool commit_lease_settled(struct raft *raft)
 {
 	uint64_t last = raft->term_first_index - 1;
@@ -163,8 +168,9 @@ static bool commit_lease_settled(struct raft *raft)
 	return false;
 }
 
-/* Figure 2, leaders, last rule: a majority holds it durably and its term is
- * ours; section 5.4.2 says why older terms are never counted. */
+/* Commits the entries that a majority holds durably, if the last of them is of
+ * our term (figure 2, last rule for leaders). Section 5.4.2 says why older
+ * terms are never counted. */
 void replicate_advance_commit(struct raft *raft)
 {
 	uint64_t match[RAFT_NODES_MAX];
@@ -178,8 +184,8 @@ void replicate_advance_commit(struct raft *raft)
 	uint64_t reached = readers_received(
 		raft, members_reached(&raft->members, match));
 
-	/* Nothing waits, or nothing any more: a follower may have lost what it
-	 * had (repair.c), and the members may have changed. */
+	/* No commit waits. An earlier wait may have ended too, because a
+	 * follower lost entries (repair.c) or the members changed. */
 	if (reached <= raft->commit_index ||
 	    log_term_at(&raft->log, reached) != raft->term) {
 		raft->c1_deadline_raw_ns = RAFT_NEVER;
@@ -206,8 +212,9 @@ static uint32_t batch_count(const struct raft *raft, const struct progress *p,
 	return (uint32_t)(end - from);
 }
 
-/* How many more entries may be under way. In bytes the last message may go
- * over the limit, so that one large entry never blocks for ever. */
+/* Returns how many more entries may be sent before an answer. The last message
+ * may exceed the limit in bytes, so that one large entry never blocks for
+ * ever. */
 static uint64_t window_left(const struct raft *raft, const struct progress *p)
 {
 	uint64_t first = p->match_index + 1;
@@ -224,7 +231,8 @@ static uint64_t window_left(const struct raft *raft, const struct progress *p)
 	return raft->config.inflight_entries_max - flying;
 }
 
-/* No client of that node waits for the commit index. */
+/* Returns true if the new commit index may be sent lazily, because no client of
+ * that follower waits for it. */
 static bool commit_may_wait(const struct raft *raft, const struct progress *p)
 {
 	const struct raft_entry *entry = log_at(&raft->log, raft->commit_index);
@@ -294,18 +302,20 @@ static void flush_snapshot(struct raft *raft, uint32_t to, struct progress *p)
 {
 	if (raft->now.raw_ns >= p->snapshot_again_raw_ns) {
 		snapshot_send(raft, to, p);
-		/* The host may send an older snapshot than the header names. A
-		 * refusal of this tells how far the peer has come. */
+		/* The host may send an older snapshot than the header names. If
+		 * the peer refuses this empty append, its hint tells how far it
+		 * has come. */
 		if (raft->config.recalls)
 			send_append(raft, to, p, raft->log.base.index, 0);
 	}
-	/* After index 0 all logs agree: only heard, never refused. */
+	/* This heartbeat names index 0, at which all logs agree, so it is never
+	 * refused. */
 	if (p->round_due)
 		send_append(raft, to, p, 0, 0);
 }
 
-/* Who did not answer the last probe gets the next without entries: it may be
- * dead, and must not cost a batch per heartbeat. */
+/* A follower that did not answer the last probe gets the next one without
+ * entries. It may be dead, and must not cost a batch per heartbeat. */
 static void flush_probe(struct raft *raft, uint32_t to, struct progress *p)
 {
 	uint32_t count = 0;
@@ -340,15 +350,17 @@ static void flush_stream(struct raft *raft, uint32_t to, struct progress *p)
 
 /* ---- from the disk ---- */
 
-/* The entries of two recalls may be under way. */
+/* Returns true if the follower may get more entries from the disk. The entries
+ * of at most two disk reads (recalls) are under way at once. */
 static bool takes_recalled(const struct progress *p)
 {
 	return p->state == PROGRESS_STREAM && !p->full &&
 	       p->match_index >= MIN(p->lagging.sent_after, p->next_index - 1);
 }
 
-/* Probes and heartbeats name the entry before next_index, so that a refusal
- * shows a lost message. That entry too must be recalled. */
+/* Serves a follower whose next entry has left the memory. Probes and heartbeats
+ * name the entry before next_index, so that a refusal reveals a lost message.
+ * That entry's term must come from the disk too. */
 static void flush_lagging(struct raft *raft, uint32_t to, struct progress *p)
 {
 	const bool known = p->lagging.previous.index == p->next_index - 1;
@@ -365,7 +377,8 @@ static void flush_lagging(struct raft *raft, uint32_t to, struct progress *p)
 	}
 }
 
-/* Send one message of them; returns how many it has. */
+/* Sends one message with the first of these entries. Returns how many entries
+ * it carries. */
 static uint32_t send_recalled(struct raft *raft, uint32_t to,
 			      struct progress *p,
 			      const struct raft_entry *entries, uint32_t left)
@@ -427,7 +440,8 @@ void replicate_flush(struct raft *raft)
 		CHECK(p->next_index <= log_last_index(&raft->log) + 1);
 		const bool lags = p->next_index < log_first_index(&raft->log);
 
-		/* For an empty log, a snapshot is shorter than all history. */
+		/* A peer with an empty log always gets a snapshot, which is
+		 * shorter than the whole history. */
 		if (p->state != PROGRESS_SNAPSHOT && lags &&
 		    (!raft->config.recalls || p->next_index == 1))
 			begin_snapshot(raft, p);

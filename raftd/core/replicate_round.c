@@ -1,8 +1,9 @@
 /* Rounds, by which a leader confirms that it still leads.
  *
- * A round asks every follower whether it still follows. Reads begin one, and so
- * does at least every REPLICATE_HEARTBEATS_ROUND-th heartbeat. All messages
- * carry its number. Other heartbeats only say that the leader lives, and get no
+ * A round asks every follower whether it still follows. A read that needs a
+ * quorum begins a round, and so does at least every
+ * REPLICATE_HEARTBEATS_ROUND-th heartbeat. All appends carry the present
+ * round's number. Other heartbeats only say that the leader lives, and get no
  * answer.
  */
 #include "raftd/core/internal.h"

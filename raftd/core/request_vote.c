@@ -5,15 +5,17 @@
  * ours, grant. A pre-vote checks exactly that, and that we hear no leader, but
  * changes nothing here. A refusal carries our term.
  *
- * A vote is not asked of learners, but given by them: who asks may know that we
- * vote by now, and we not yet (thesis 4.2.2). Only who knows of no membership
- * gives none, unless it is because its log lost it (repair.h).
+ * Candidates do not ask learners, but a learner that is asked does vote. The
+ * candidate may know of a promotion that the learner has not received yet
+ * (thesis 4.2.2). Only a node that knows no membership gives no vote, unless it
+ * lost the membership with a damaged log (repair.h).
  */
 #include "raftd/core/internal.h"
 
 #include "common/check.h"
 
-/* Section 5.4.1: later last term, or the same and not shorter. */
+/* The candidate's log is up to date if its last term is later, or if the term
+ * is the same and the log is not shorter (section 5.4.1). */
 static bool vote_is_up_to_date(const struct raft *raft,
 			       const struct raft_message *m)
 {
@@ -58,8 +60,9 @@ static const char *vote_refusal(const struct raft *raft,
 	return "hears a leader";
 }
 
-/* Two that lost the same leader ask at the same time. The better log, then the
- * lower id, goes on; the other steps back, or they would split the vote. */
+/* Two followers that lost the same leader may ask for pre-votes at the same
+ * time. The one with the better log goes on, or with equal logs the one with
+ * the lower id. The other steps back, so that the vote is not split. */
 static void vote_settle_rivals(struct raft *raft, const struct raft_message *m)
 {
 	bool same = m->vote.last_term == log_last_term(&raft->log) &&
@@ -69,8 +72,9 @@ static void vote_settle_rivals(struct raft *raft, const struct raft_message *m)
 	    configure_is_removed(raft, m->from))
 		return;
 	if (!vote_is_up_to_date(raft, m))
-		election_request_vote(raft, m->from); /* it may not have heard
-						       * us when we asked */
+		/* Ask the rival again: it may not have heard our first
+		 * request. */
+		election_request_vote(raft, m->from);
 	else if (!same || m->from < raft->config.self)
 		become_follower(raft, raft->term, RAFT_NOBODY);
 }

@@ -27,7 +27,7 @@ void rescue_start(struct raft *raft)
 	raft_story(raft, "goes on alone, in a new lineage");
 	/* No member is left that could send the entries this disk lost. */
 	raft->floor = (struct raft_floor){ 0 };
-	raft->alone_index = 0; /* that of an earlier rescue has served */
+	raft->alone_index = 0; /* forget the entry of an earlier rescue */
 	founding_renew(raft, RAFT_ALONE);
 	become_follower(raft, raft->term, RAFT_NOBODY);
 	configure_alone(raft);
@@ -38,7 +38,7 @@ static void append_alone(struct raft *raft)
 {
 	struct raft_membership next = raft->membership;
 
-	/* No room for now: the next step tries again. */
+	/* If the log has no room, the next step tries again. */
 	if (raft_append_membership(raft, &next) == RFS_ERR_OK)
 		raft->alone_index = next.index;
 }

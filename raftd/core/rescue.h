@@ -16,7 +16,7 @@
 
 #include "raftd/core/raft.h"
 
-/* RAFT_EV_RESCUE. */
+/* Handles RAFT_EV_RESCUE. */
 void rescue_start(struct raft *raft);
 
 /* Call it while this node leads and its newest membership is committed. Appends

@@ -1,6 +1,6 @@
-/* The move to the follower role, and the election timer of those who do not
- * lead. Any part of the core may cause either; election.c has the other moves.
- * Deadlines are raw durations only (I12). */
+/* The change to the follower role, and the election timer. Any part of the core
+ * may use these; election.c has the other changes of role. All deadlines are on
+ * the raw clock, so a wrong cluster clock cannot affect them (I12). */
 #include "raftd/core/internal.h"
 
 #include "common/check.h"
@@ -27,8 +27,8 @@ void role_set(struct raft *raft, enum raft_role role, const char *why)
 	raft->role = role;
 }
 
-/* A vote needs disks as well as the network: ours is known, and who was not
- * elected in time waits twice as long the next time. */
+/* A vote must be written to disks, so the timeout also allows for the time of
+ * our own disk. Each failed candidacy doubles the timeout. */
 static int64_t candidate_timeout_ns(const struct raft *raft)
 {
 	int64_t base_ns = rtt_election_timeout_ns(raft);
@@ -66,7 +66,8 @@ void election_timer_start(struct raft *raft)
 		raft->election_deadline_raw_ns = raft->now.raw_ns;
 }
 
-/* Before anything was measured a node waits as long as it may. */
+/* Before any round trip is measured, the timer is set to the longest timeout.
+ * This shortens it once measurements are there. */
 void election_measured(struct raft *raft)
 {
 	if (raft->role == RAFT_FOLLOWER && raft->leader == RAFT_NOBODY &&
@@ -87,7 +88,8 @@ void transfer_end(struct raft *raft)
 
 static void leader_lay_down(struct raft *raft)
 {
-	/* Our own timeline stays known to us exactly, as of now. */
+	/* We know our own timeline exactly, so keep its present value as a
+	 * reading. */
 	int64_t ts_ns = timestamp_at(&raft->timeline, raft->now.raw_ns);
 
 	lease_clock_note(&raft->clock, raft->timeline.epoch, raft->now.raw_ns,
@@ -121,8 +123,8 @@ void become_follower(struct raft *raft, uint64_t term, uint32_t leader)
 		raft_story(raft, "follows %u  term %llu", leader,
 			   (unsigned long long)term);
 	raft->leader = leader;
-	/* Even committed entries are compared: a majority may have forgotten
-	 * them (E7). */
+	/* Even committed entries are compared with the new leader's log,
+	 * because a majority may have forgotten them (E7). */
 	raft->verified_index = 0;
 	raft->leader_round = 0;
 	raft->renewal.echo_ns = 0;
