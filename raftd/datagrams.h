@@ -11,12 +11,13 @@
 
 struct datagrams;
 
-/* A datagram from anybody, cut to DATAGRAMS_FRONT_BYTES and borrowed. wall_ns
- * is the time at which the kernel received it. */
+/* Called for each datagram, whose sender is not authenticated. `image` is
+ * borrowed, and cut to DATAGRAMS_FRONT_BYTES. wall_ns is the time at which the
+ * kernel received it. */
 typedef void datagrams_read(void *ctx, const uint8_t *image, size_t bytes,
 			    int64_t wall_ns);
 
-/* NULL: cannot bind (logged), or no memory. */
+/* Returns NULL if the socket cannot be bound (logged), or memory is short. */
 struct datagrams *datagrams_new(struct ev_loop *ev,
 				const struct config_node *self,
 				datagrams_read *read, void *ctx);

@@ -7,10 +7,10 @@
 #include "common/config/config.h"
 #include "raftd/roster.h"
 
-/* The supervisor of that node has signed, for this cluster, that this
- * incarnation of its raftd is dead. The caller checks whether it knows that
- * incarnation. term_led: the term that it led when it died; 0: it did not lead.
- */
+/* Called for a valid notice: the node's supervisor has signed, for this
+ * cluster, that this incarnation (run) of its raftd is dead. The callee checks
+ * whether it knows that incarnation. term_led is the term that the raftd led
+ * when it died; 0 if it did not lead. */
 typedef void death_notices_read(void *ctx, uint32_t node, uint64_t incarnation,
 				uint64_t term_led);
 

@@ -2,10 +2,11 @@
  * keeps a note for `raftfs status`, and gives up a log that the leader
  * contradicts.
  *
- * The log is given up by one write of the hard state: a floor, and no log id.
- * raftd then exits. Each start that finds this state removes the log, so a
- * crash in between does no harm. Term and vote stay, and R-7 applies until the
- * leader has sent its log.
+ * The log is given up by one write of the hard state, which sets a floor and
+ * clears the log id. raftd then exits. Each start that finds this state removes
+ * the log, so a crash in between does no harm. Term and vote stay. Until the
+ * leader has refilled the log up to the floor, the node does not stand for
+ * election, and votes only for logs that reach the floor (R-7).
  *
  * All calls block. `dir` is raftd's directory.
  */
@@ -15,9 +16,10 @@
 #include "raftd/store/hardstate.h"
 
 struct dropped {
-	uint64_t index;	 /* the last entry that may be lost; 0: no note */
-	uint32_t leader; /* whose log lacked it */
-	int64_t wall_ns; /* when that was found */
+	/* The last entry that may be lost; 0 if there is no note. */
+	uint64_t index;
+	uint32_t leader; /* the leader whose log lacked that entry */
+	int64_t wall_ns; /* when the loss was found */
 };
 
 /* Read the note. An absent or damaged one gives index 0. */
@@ -31,10 +33,12 @@ void dropped_note(const char *dir, struct dropped *dropped, uint64_t index,
 void dropped_give_up_log(struct hardstate_file *file, struct hardstate state)
 	__attribute__((noreturn));
 
-/* Did an earlier run give the log up? Then remove it before it is opened. */
+/* Returns true if an earlier run gave the log up. The caller must then remove
+ * the log before opening it. */
 bool dropped_has_given_up(const struct hardstate *state);
 
-/* Remove the log and the note of its snapshot. IO (logged). */
+/* Removes the log and the note of its snapshot. Returns IO on failure
+ * (logged). */
 RFS_MUST_USE enum rfs_err dropped_remove_log(const char *dir);
 
 #endif

@@ -1,5 +1,5 @@
 /* Turns what peers, storaged, snapshots, the scrubber and the disk report into
- * events of the raft. Of all these callbacks ctx is the loop. */
+ * events of the raft. In all these callbacks, ctx is the struct loop. */
 #ifndef RAFTFS_RAFTD_EVENTS_H
 #define RAFTFS_RAFTD_EVENTS_H
 
@@ -13,10 +13,10 @@ extern const struct storage_events events_of_storage;
 extern const struct transfer_events events_of_transfer;
 extern const struct scrub_events events_of_scrub;
 
-/* The log is durable up to there (disk.h). */
+/* The disk_persisted callback (disk.h): the log is durable up to this entry. */
 void events_persisted(void *ctx, uint64_t index, uint64_t term);
 
-/* A logreads_done. */
+/* The logreads_done callback (logreads.h): entries were read from the disk. */
 bool events_recalled(void *ctx, const struct raft_recalled *recalled);
 
 #endif

@@ -10,10 +10,12 @@
 #define EXPLAIN_BYTES 200
 
 struct explain {
-	/* which of its causes is in force, then all of them with limits */
+	/* What determines the election timeout, followed by all inputs and
+	 * limits. */
 	char timeout[EXPLAIN_BYTES];
 	char heartbeat[EXPLAIN_BYTES];
-	const char *heartbeat_reason; /* in one word; static */
+	/* what determines the interval, in one word; static */
+	const char *heartbeat_reason;
 	char slots[EXPLAIN_BYTES];
 	char lease[EXPLAIN_BYTES];
 	char setting[EXPLAIN_BYTES]; /* how long leases last, and why */
@@ -31,7 +33,7 @@ void explain(const struct raft_view *view, const struct config *config,
 	     const char *handed_over_to, int64_t now_raw_ns,
 	     struct explain *explain);
 
-/* explain->setting alone. */
+/* Fills in only explain->setting. */
 void explain_setting(const struct raft_view *view, struct explain *explain);
 
 #endif

@@ -19,21 +19,25 @@
 	"%s runs a release before " RAFTFS_OLDEST_PEER ": upgrade it"
 
 struct greeting {
-	enum rfs_err err; /* OK: welcome */
-	const struct config_node *node; /* who it is; NULL: none of ours */
-	/* It was a member once and is none as of this log entry; 0: not so. */
+	enum rfs_err err; /* OK if the peer is accepted */
+	/* The node that sent the hello; NULL if it is not known here. */
+	const struct config_node *node;
+	/* A log index at which this former member is no longer one; 0 if the
+	 * peer was not removed. */
 	uint64_t removed_index;
-	bool forgotten;	  /* a voter that has lost its log, and its promises */
+	/* The peer is a voter that has lost its log and its votes. */
+	bool forgotten;
 	const char *code; /* of a refusal: REFUSALS_CODE_* */
-	char why[GREETING_WHY_MAX]; /* "" when welcome */
+	char why[GREETING_WHY_MAX]; /* the reason of a refusal, or "" */
 };
 
 /* The hello of this node. *hello borrows from config. */
 void greeting_hello(const struct config *config, const struct roster *roster,
 		    uint64_t incarnation, DistributedFs__PeerHello *hello);
 
-/* True when a voter of a founded cluster has an empty log: it has lost what it
- * promised. Its votes must never count again, so no node links to it under this id. */
+/* Returns true if the node is a voter of a founded cluster but has an empty log
+ * (`fresh`). It has lost what it acknowledged, so its votes must never count
+ * again, and no node links to it under this id. */
 bool greeting_has_forgotten(const struct roster *roster, uint32_t node,
 			    bool fresh, char why[GREETING_WHY_MAX]);
 

@@ -1,12 +1,13 @@
 /* Makes sure that the main loop runs in time on a busy host.
  *
  * Where the scheduler divides the cores among sessions or control groups, a
- * thread that needs 0.1 ms may wait for 200 ms, whatever its own priority: long
- * enough for followers to elect another leader. Real-time priority does not
- * wait. A loop that has little to do has it, and nobody notices. With many
- * messages it would preempt each sender (and halve the writes of 64 clients):
- * then the loop is an ordinary thread, and a second one, which sleeps until the
- * loop's next duty is GUARD_LATE_NS overdue, lends it the priority for a turn.
+ * thread that needs 0.1 ms may wait for 200 ms, whatever its own priority. That
+ * is long enough for followers to elect another leader. A thread with real-time
+ * priority does not wait, so the loop has that priority while it is quiet. A
+ * busy loop would preempt the sender of each message, which halves the writes
+ * of 64 clients. So a busy loop is an ordinary thread. A second thread sleeps
+ * until the loop's next duty is GUARD_LATE_NS overdue, and then lends it
+ * real-time priority for one turn.
  *
  *		30 turns within 100 ms,
  *		or a fifth of a core
@@ -30,18 +31,18 @@
 
 struct guard;
 
-/* Guard the calling thread, which runs that loop. NULL: not permitted (logged).
- */
+/* Guards the calling thread, which runs the loop `ev`. Returns NULL if
+ * real-time priority is not permitted (logged). */
 struct guard *guard_new(struct ev_loop *ev);
 
-/* The loop must run at that instant; replaces the previous one. guard may be
- * NULL. No system call. */
+/* Sets the raw time at which the loop must run next, in place of the previous
+ * one. Makes no system call. guard may be NULL. */
 void guard_expect(struct guard *guard, int64_t raw_ns);
 
-/* How often it lent the priority; 0 without a guard. */
+/* Returns how often the guard has lent the priority; 0 if guard is NULL. */
 uint64_t guard_count(const struct guard *guard);
 
-/* On the loop's thread; guard may be NULL. */
+/* Call it on the loop's thread. guard may be NULL. */
 void guard_free(struct guard *guard);
 
 #endif

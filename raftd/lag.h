@@ -1,11 +1,12 @@
 /* Estimates how long each follower and this node's storaged need to catch up,
  * and measures for how long no read was possible (E8). The same estimates give
- * the budget of the log beside a witness (N10). It sends nothing, so an idle
- * cluster stays idle.
+ * the log's budget: how many bytes a second each node may append, so that a
+ * witness keeps up (N10). This module sends nothing, so an idle cluster stays
+ * idle.
  *
  * The time to catch up is the committed bytes that a node lacks, divided by the
- * rate at which it has taken bytes while it lacked some. New writes are not
- * counted: after a failure they would wait for this node.
+ * rate at which it has taken bytes while it lacked some. Future writes are not
+ * counted, because after another node's failure they would wait for this node.
  *
  * Pure: no I/O, no clock.
  */
@@ -17,14 +18,16 @@
 
 #define LAG_MARKS_MAX 256
 
-/* The host's part of the state. */
+/* The inputs that struct raft_view does not have. */
 struct lag_facts {
 	uint64_t applied_index;
-	bool in_doubt;		/* storage_is_in_doubt() */
-	uint64_t reads_granted; /* requests for a read index, since the start */
+	bool in_doubt; /* storage_is_in_doubt() */
+	/* This counter and the next: answers to requests for a read index,
+	 * since the start. */
+	uint64_t reads_granted;
 	uint64_t reads_refused;
 	uint64_t base_bytes; /* about the size of a snapshot */
-	/* The part of one that each peer of the view has received. */
+	/* The bytes of a snapshot that each peer of the view has received. */
 	uint64_t base_sent_bytes[RAFT_PEERS_MAX];
 	/* peers_carried_bytes() of each peer of the view. */
 	uint64_t carried_bytes[RAFT_PEERS_MAX];
@@ -32,25 +35,37 @@ struct lag_facts {
 
 /* The progress of one consumer of the log. */
 struct lag_gauge {
-	int64_t lag_ns;	    /* the time to catch up; 0: it lacks nothing */
-	int64_t stalled_ns; /* it has taken nothing for so long; part of lag_ns
-			     */
+	int64_t lag_ns; /* the time to catch up; 0 if nothing is lacking */
+	/* The time since the consumer last made progress. lag_ns includes
+	 * it. */
+	int64_t stalled_ns;
 	uint64_t behind_bytes;
-	uint64_t bytes_per_sec; /* 0: not measured */
-	bool is_away;		/* a witness for which no writer is slowed */
-	/* The node's host has received so much since the node last stored an
-	 * entry. A large entry takes many seconds on a thin link. */
+	uint64_t bytes_per_sec; /* the consumer's rate; 0 if not measured */
+	/* The node is a witness that is silent or too far behind, so writers
+	 * are not slowed down for it. */
+	bool is_away;
+	/* The bytes that the node's host has received since the node last
+	 * stored an entry. They count as progress, because a large entry takes
+	 * many seconds on a thin link. */
 	uint64_t arrived_bytes;
 
 	uint32_t node;
-	uint64_t index, base_sent_bytes; /* at the last note */
-	int64_t moved_raw_ns; /* it last took something, or lacked nothing */
-	int64_t measured_ns; /* the weight of bytes_per_sec; 0: a lower bound */
-	/* The goal is what the node lacked when it reached its previous one. */
+	uint64_t index, base_sent_bytes; /* as of the last lag_note() */
+	/* Raw time at which the consumer last made progress, or lacked
+	 * nothing. */
+	int64_t moved_raw_ns;
+	/* The time over which bytes_per_sec is averaged; 0 if that rate is only
+	 * a lower bound. */
+	int64_t measured_ns;
+	/* The consumer's goal is to take all that it lacked when it reached its
+	 * previous goal. goal_bytes is what is left of that, and goal_raw_ns is
+	 * when the goal was set. */
 	uint64_t goal_bytes;
 	int64_t goal_raw_ns;
-	int64_t current_raw_ns; /* it last reached a goal promptly */
-	uint64_t step_count;	/* notes with progress since then */
+	/* Raw time at which the consumer last reached a goal promptly. */
+	int64_t current_raw_ns;
+	/* Calls of lag_note() that found progress since current_raw_ns. */
+	uint64_t step_count;
 };
 
 /* All zero at first. */
@@ -64,11 +79,16 @@ struct lag {
 	} marks[LAG_MARKS_MAX];
 	uint32_t mark_count;
 	struct lag_gauge applied;
-	struct lag_gauge peers[RAFT_PEERS_MAX]; /* as in the view */
-	struct raft_budget budget;		/* for RAFT_EV_BUDGET */
-	int64_t unable_raw_ns; /* no leader, or in doubt, since; 0: not so */
-	int64_t first_refusal_raw_ns, last_refusal_raw_ns; /* in a row; or 0 */
-	int64_t unread_ns; /* no read was possible for so long */
+	/* in the order of the view's peers */
+	struct lag_gauge peers[RAFT_PEERS_MAX];
+	struct raft_budget budget; /* for RAFT_EV_BUDGET */
+	/* Raw time since which there is no leader, or storaged's state is in
+	 * doubt; 0 if neither is the case. */
+	int64_t unable_raw_ns;
+	/* The first and last of the present run of refused reads; 0 if there is
+	 * no such run. */
+	int64_t first_refusal_raw_ns, last_refusal_raw_ns;
+	int64_t unread_ns; /* for how long no read has been possible */
 };
 
 /* Note the present state. Call it several times a second. Returns true if

@@ -10,10 +10,12 @@
 
 #include <stdint.h>
 
-/* Of a connected socket; 0: not TCP, or nothing measured yet. One system call. */
+/* Returns the least round trip of a connected socket; 0 if it is not TCP, or
+ * nothing was measured yet. Makes one system call. */
 int64_t linkrtt_least_ns(int fd);
 
-/* The size of its full segments, TCP's header included; 0: not TCP. */
+/* Returns the size of the socket's full segments, including TCP's header; 0 if
+ * it is not TCP. */
 uint32_t linkrtt_segment_bytes(int fd);
 
 #endif

@@ -1,11 +1,12 @@
-/* The committed log in pages, for `raftfs log`: what is in memory, with stamps
- * and how well they compare with the present.
+/* The committed log in pages, for `raftfs log`: the entries in memory, with
+ * their stamps and the error of each stamp on the present timeline.
  *
  * A stamp is on the timeline of its epoch. A hand-over (rule I3) starts the
  * next timeline at the upper bound of the old one, or later. So on the new
- * timeline an entry may be later than its stamp, by at most the width new - low of
- * that record, and never earlier. The widths of several hand-overs add up. If a
- * record does not know the epoch before it, no comparison is possible.
+ * timeline an entry may be later than its stamp, but never earlier. The
+ * difference is at most the width of the hand-over record: the new timeline's
+ * start minus the old one's lower bound. The widths of several hand-overs add
+ * up. If a record does not know the epoch before it, no comparison is possible.
  */
 #ifndef RAFTFS_RAFTD_LOGPAGE_H
 #define RAFTFS_RAFTD_LOGPAGE_H
@@ -16,15 +17,17 @@
 #include "raftd/timepoints.h"
 
 #define LOGPAGE_ENTRIES_MAX 1024
-#define LOGPAGE_TEXT_BYTES  1024 /* of a membership */
-#define LOGPAGE_BYTES_MAX   (256u * 1024) /* and the entry that exceeds it */
+#define LOGPAGE_TEXT_BYTES  1024 /* for the text of one membership */
+/* A page ends with the entry that exceeds this size. */
+#define LOGPAGE_BYTES_MAX   (256u * 1024)
 
-/* One page; make once, fill again and again. NULL: out of memory. */
+/* One page, which is made once and filled many times. logpage_new() returns
+ * NULL if memory is short. */
 struct logpage;
 struct logpage *logpage_new(void);
 void logpage_free(struct logpage *logpage); /* may be NULL */
 
-/* Each page has some of these. */
+/* Returns the list of time points, of which each page includes a few. */
 struct timepoints *logpage_points(struct logpage *logpage);
 
 /* Committed entries from request->from_index on that are not stamped before

@@ -1,5 +1,6 @@
-/* Answers the raft's recalls from the disk, beside the loop. Each peer has a
- * reader of its own, which is freed when it has been idle for a while. */
+/* Answers the core's recalls: reads old entries from the disk for lagging
+ * peers, on a worker thread. Each peer has a reader of its own, which is freed
+ * when it has been idle for a while. */
 #ifndef RAFTFS_RAFTD_LOGREADS_H
 #define RAFTFS_RAFTD_LOGREADS_H
 
@@ -7,12 +8,12 @@
 
 struct logreads;
 
-/* Called on the loop, never from within logreads_begin(). False: not now; the
- * entries are read again. */
+/* Called on the loop, never from within logreads_begin(). Returns false if it
+ * cannot take the entries now; they are then read again. */
 typedef bool logreads_done(void *ctx, const struct raft_recalled *recalled);
 
-/* dir, of the segments, is copied; the rest is borrowed. NULL: out of memory.
- */
+/* `dir` is the directory of the segments, and is copied. The other arguments
+ * are borrowed. Returns NULL if memory is short. */
 struct logreads *logreads_new(struct work_pool *worker,
 			      const struct backlog *backlog, const char *dir,
 			      logreads_done *done, void *ctx);
@@ -21,7 +22,7 @@ void logreads_free(struct logreads *logreads);
 
 void logreads_begin(struct logreads *logreads,
 		    const struct raft_recall *recall);
-/* The lowest previous_index that is not known to fail. */
+/* Returns the lowest previous_index for which a recall may still succeed. */
 uint64_t logreads_first_index(const struct logreads *logreads);
 /* Call it every few seconds at least. */
 void logreads_free_idle(struct logreads *logreads, int64_t now_raw_ns);

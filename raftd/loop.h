@@ -10,14 +10,15 @@
 
 struct loop;
 
-/* Read the disk, listen, begin to dial. config and key are borrowed for its
- * life. Any error was logged with its cause; CORRUPT: damage, see raftfs-raftd(8). */
+/* Reads the disk, listens, and begins to dial the peers. config and key are
+ * borrowed for the loop's life. Every error is logged with its cause. CORRUPT
+ * means damaged files; see raftfs-raftd(8). */
 RFS_MUST_USE enum rfs_err loop_new(const struct config *config,
 				   const struct node_key *key,
 				   struct loop **loop);
 
-/* Run until SIGTERM, SIGINT or the end of the supervisor, which is told READY at
- * once. */
+/* Tells the supervisor READY, and runs until SIGTERM, SIGINT or the
+ * supervisor's end. */
 void loop_serve(struct loop *loop, struct supervised *supervised);
 
 /* Queued log records are made durable first. loop may be NULL. */

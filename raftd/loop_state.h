@@ -34,16 +34,19 @@ struct loop {
 	struct ev_loop *ev;
 	const struct config *config;
 	uint64_t incarnation;
-	char dir[CONFIG_PATH_MAX + 16]; /* raftd's own, in data_dir */
+	char dir[CONFIG_PATH_MAX + 16]; /* raftd's directory in data_dir */
 
 	struct raft *raft;
 	struct raft_view view; /* after the last step */
 	struct pages *pages;
 	struct work_pool *worker;
-	struct work_pool *bulk_worker; /* for peers that lag; may take minutes */
+	/* Works for peers that lag; a job may take minutes. */
+	struct work_pool *bulk_worker;
 	struct disk *disk;
 	struct logreads *logreads;
-	int64_t no_room_raw_ns; /* since when proposals find none; 0: they do */
+	/* Raw time since which the disk has no room for proposals; 0 while it
+	 * has room. */
+	int64_t no_room_raw_ns;
 	struct scrub *scrub;
 	struct hardstate_file *hardstate_file;
 	struct hardstate hardstate;
@@ -57,43 +60,50 @@ struct loop {
 	struct questions questions;
 	struct reports *reports;
 
-	/* The answer to a RAFT_EV_CONFIGURE, in its own step. */
+	/* `configuring` is true during the step of a RAFT_EV_CONFIGURE, whose
+	 * answer goes to `configured`. */
 	bool configuring;
 	struct raft_proposal_done configured;
 	struct logpage *logpage;
 
-	/* Steps never nest: events that arise inside one wait in `posted`. So do
-	 * events that arise while term and vote are being written; the effects of
-	 * the step that changed them are in `held` until then. */
+	/* Steps never nest: an event that arises inside a step waits in
+	 * `posted`. Events also wait there while term and vote are being
+	 * written. Meanwhile, `held` keeps the effects of the step that changed
+	 * term or vote. */
 	bool stepping;
 	bool holding;
 	struct raft_effects held;
 	/* A posted SNAPSHOT_INSTALLED points to these. */
 	struct raft_membership installed;
 	struct raft_window installed_window;
-	struct raft_view view_before; /* the present step */
+	struct raft_view view_before; /* the view before the present step */
 	struct raft_event posted[LOOP_POSTED_MAX];
 	uint32_t posted_count;
 
 	struct committime committime;
 	struct compaction compaction;
-	int64_t majority_linked_raw_ns; /* when it was last (rescue.h) */
+	/* Raw time at which a majority was last connected (rescue.h). */
+	int64_t majority_linked_raw_ns;
 	struct condition condition;
-	uint32_t unfit; /* of the last RAFT_EV_HOST */
+	uint32_t unfit; /* the bits of the last RAFT_EV_HOST */
 	uint32_t condition_checks;
 	struct lag lag;
 	struct dropped dropped;
-	bool log_given_up; /* before this start; so its floor is no damage */
+	/* The previous run gave its log up (dropped.h), so refilling the log
+	 * does not count as a repair. */
+	bool log_given_up;
 
 	/* Watchers. */
 	ev_io deadline; /* a timerfd */
 	int64_t armed_raw_ns;
-	ev_prepare rearm; /* never started: each step feeds it */
-	struct guard *guard; /* NULL: none */
+	/* Sets `deadline` once per loop turn. It is never started; each step
+	 * feeds it an event. */
+	ev_prepare rearm;
+	struct guard *guard; /* NULL if real-time priority is not permitted */
 	ev_signal term, interrupt;
 	ev_timer heartbeat; /* to the supervisor */
 	ev_timer condition_timer;
-	ev_timer stop_timeout; /* of a hand-over before the end */
+	ev_timer stop_timeout; /* limits the hand-over before a stop */
 	bool stopping;
 	struct stall stall;
 };

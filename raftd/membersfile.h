@@ -1,8 +1,9 @@
-/* members.conf: the members, for the next start; written completely or not at all.
+/* members.conf: the members, for the next start; written completely or not at
+ * all.
  *
- * The supervisor lays it over the node sections of raftfs.conf and hands the
- * result to the daemons (config_overlay()); a person may read it, or copy it
- * into raftfs.conf.
+ * The supervisor lays the file over the node sections of raftfs.conf, and hands
+ * the result to the daemons (config_overlay()). A person may read the file, or
+ * copy it into raftfs.conf.
  */
 #ifndef RAFTFS_RAFTD_MEMBERSFILE_H
 #define RAFTFS_RAFTD_MEMBERSFILE_H
@@ -10,13 +11,14 @@
 #include "common/err.h"
 #include "common/config/config.h"
 
-/* Remove members whose address and ports a newer one (with a higher id) uses, as
- * the replacement of a lost node may: two nodes cannot use one port. */
+/* Removes each member whose address and ports are also used by a newer member
+ * (one with a higher id). The replacement of a lost node may reuse them, but
+ * two nodes cannot use one port. */
 void membersfile_settle(struct config_members *members);
 
-/* Save the members as of log entry `index`, unless the file has them already.
- * Durable when it returns OK. Any thread, one at a time; may block.
- * NOSPC, IO (logged). */
+/* Saves the members as of log entry `index`, unless the file has them already.
+ * The file is durable when OK is returned; errors are NOSPC and IO (logged). It
+ * may block, and may be called on any thread, but only on one at a time. */
 RFS_MUST_USE enum rfs_err membersfile_save(const char *path, uint64_t index,
 					   const struct config_members *members);
 

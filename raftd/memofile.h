@@ -1,8 +1,8 @@
 /* The file data_dir/raftd/time: what raftd knows of cluster time, for its next
  * start (struct raft_memo).
  *
- * It is written in place and never synced: a newer one only makes the next
- * timeline more exact, and a missing or damaged one is ignored.
+ * It is written in place and never synced: a newer memo only makes the next
+ * timeline more exact, and a missing or damaged file is ignored.
  *
  *	u32 magic, u32 version, u32 hash of the boot, u32 trust, u32 carried,
  *	u64 epoch, i64 steady, i64 low, i64 high, i64 age, i64 wall lead,
@@ -16,8 +16,9 @@
 
 struct memofile;
 
-/* Open or create the file in dir, and fill in restart's memo and same_boot.
- * Errors of the file are logged, and nothing is kept then. NULL: no memory. */
+/* Opens or creates the file in dir, and fills in restart->memo and
+ * restart->same_boot. If the file fails, the error is logged and no memo is
+ * kept. Returns NULL if memory is short. */
 struct memofile *memofile_open(const char *dir, struct work_pool *worker,
 			       struct raft_restart *restart);
 
@@ -27,7 +28,8 @@ struct memofile *memofile_open(const char *dir, struct work_pool *worker,
 void memofile_follow(struct memofile *file, const struct raft *raft,
 		     const struct raft_view *view, int64_t raw_ns);
 
-/* After the worker has ended: write once more. Both may be NULL. */
+/* Writes the file once more, and closes it. Call it after the worker has ended.
+ * Both arguments may be NULL. */
 void memofile_close(struct memofile *file, const struct raft *raft);
 
 #endif

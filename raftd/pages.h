@@ -1,5 +1,5 @@
-/* The two shared pages as raftd uses them: it reads the clock's and writes the
- * consensus page. */
+/* The two shared pages as raftd uses them: it reads the clock page and writes
+ * the consensus page. */
 #ifndef RAFTFS_RAFTD_PAGES_H
 #define RAFTFS_RAFTD_PAGES_H
 
@@ -8,7 +8,7 @@
 
 struct pages;
 
-/* NULL: out of memory. */
+/* Returns NULL if memory is short. */
 struct pages *pages_new(uint32_t node, uint64_t incarnation);
 
 /* Map a new page in place of the old one; fd is borrowed. Errors are logged;
@@ -23,7 +23,7 @@ void pages_now(struct pages *pages, struct raft_now *now);
 void pages_withdraw(struct pages *pages, const struct raft_view *view);
 /* Write the page if it differs from this view. */
 void pages_publish(struct pages *pages, const struct raft_view *view);
-/* This raftd stops: no lease, no leader. */
+/* Call it when this raftd stops. The page then shows no lease and no leader. */
 void pages_retire(struct pages *pages);
 
 /* pages may be NULL. */

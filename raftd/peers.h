@@ -1,16 +1,17 @@
-/* The other nodes' raftd: Raft's messages, snapshots, pings and questions to the
- * leader, over the links of proto/links.h, and death notices and probes over UDP.
+/* Talks to the raftd of the other nodes. Raft's messages, snapshots, pings and
+ * questions to the leader use the links of proto/links.h. Death notices and
+ * probes use UDP.
  *
- * A message that cannot be sent now is dropped: Raft treats it as lost. The roster
- * says who the peers are; greeting.h judges their hellos. A removed node is told so
- * and dials again after 30 s.
+ * A message that cannot be sent now is dropped: Raft treats it as lost. The
+ * roster says who the peers are; greeting.h judges their hellos. A removed node
+ * is told so and dials again after 30 s.
  *
- * A broken connection is reported as `lost`: a hint that the peer may be dead, long
- * before its silence would tell.
+ * A broken connection is reported as `lost`: a hint that the peer may be dead,
+ * long before its silence would tell.
  *
- * Pings measure the round trip to the process that would have to vote, which is what
- * election timeouts depend on. The kernel's figure (linkrtt.h) is known as soon as
- * the link is, and is reported with every tenth ping.
+ * Pings measure the round trip to the process that would have to vote, which is
+ * what election timeouts depend on. The kernel's figure (linkrtt.h) is known as
+ * soon as the link is, and is reported with every tenth ping.
  */
 #ifndef RAFTFS_RAFTD_PEERS_H
 #define RAFTFS_RAFTD_PEERS_H
@@ -48,15 +49,16 @@ struct peers_events {
 	/* A peer tells how much of our snapshot it holds. */
 	void (*ack)(void *ctx, uint32_t node,
 		    const DistributedFs__SnapshotAck *ack);
-	/* A peer shows its membership: roster_show(). */
+	/* A peer has sent its membership, for roster_show(). */
 	void (*members)(void *ctx, uint32_t node, const void *image,
 			size_t bytes);
 	/* A peer says that we are no member as of this log entry. */
 	void (*removed)(void *ctx, uint32_t node, uint64_t index);
-	/* A peer says that we were a voter: our log is lost. */
+	/* A peer says that this node was a voter, so it must have lost its
+	 * log. */
 	void (*forgotten)(void *ctx, uint32_t node);
-	/* A peer passes on a question for the leader; answer with peers_answer()
-	 * before this returns. */
+	/* A peer forwards a question for the leader. The callback must call
+	 * peers_answer() before it returns. */
 	void (*control)(void *ctx, struct peers_question *question,
 			const DistributedFs__PeerControl *control);
 	void (*control_done)(void *ctx, uint32_t node,
@@ -65,32 +67,35 @@ struct peers_events {
 	void (*relay)(void *ctx, uint32_t node, DistributedFs__Relay *relay);
 };
 
-/* Listen on this node's raft_port and begin to dial. config, roster and key
- * are borrowed for its life. NULL: cannot listen, out of memory (logged). */
+/* Listens on this node's raft_port and begins to dial. config, roster and key
+ * are borrowed for the result's life. Returns NULL if it cannot listen or
+ * memory is short (logged). */
 struct peers *peers_new(struct ev_loop *ev, const struct config *config,
 			const struct roster *roster, const struct node_key *key,
 			uint64_t incarnation, const struct peers_events *events,
 			void *ctx);
 
-/* The roster has changed: links follow before the loop sleeps. alone: this node
- * was removed and needs no links. */
+/* Call it when the roster has changed; the links are updated before the loop
+ * sleeps. `alone` says that this node was removed and needs no links. */
 void peers_refresh(struct peers *peers, bool alone);
 
-/* The node sections of raftfs.conf are the fallbacks of the links
- * (links_set_fallbacks()). With them nodes find each other when no majority is
- * left at the addresses in the log. fd is a HANDOUT_WRITTEN, and borrowed. */
+/* Takes the addresses in the node sections of raftfs.conf as fallbacks for the
+ * links (links_set_fallbacks()). With them, nodes find each other when no
+ * majority is left at the addresses in the log. fd is the supervisor's
+ * HANDOUT_WRITTEN, and is borrowed. */
 void peers_take_fallbacks(struct peers *peers, int fd);
 
 /* Close all links and dial again, because the hello of this node has changed. */
 void peers_greet_again(struct peers *peers);
 
-/* Send this image of the membership (copied) to all peers, now and whenever a link
- * becomes ready; bytes 0: none. */
+/* Sends a copy of this encoded membership to all peers, now and whenever a link
+ * becomes ready. If bytes is 0, none is sent. */
 void peers_show(struct peers *peers, const void *image, uint32_t bytes);
 
 void peers_send(struct peers *peers, const struct raft_message *message);
 
-/* Snapshot chunks and acknowledgements. CLOSED: not connected; FULL. */
+/* Sends a snapshot chunk or an acknowledgement. Returns CLOSED if the node is
+ * not connected, and FULL if its queue is full. */
 RFS_MUST_USE enum rfs_err peers_send_frame(struct peers *peers, uint32_t node,
 					   enum frame_type type,
 					   const ProtobufCMessage *message);
@@ -109,26 +114,29 @@ struct link_verdict peers_link_verdict(const struct peers *peers, uint32_t node)
 /* For reports and the status. */
 const struct links *peers_links(const struct peers *peers);
 
-/* This node leads no more. Long queues of its entries are dropped, because they
- * would hold up those of the next term. */
+/* Call it when this node stops leading. Long queues of its entries are dropped,
+ * because they would hold up the entries of the next term. */
 void peers_drop_entries(struct peers *peers);
 
 /* A running count of the bytes that the node's host has acknowledged while more
  * entries were queued for it. Only its growth between two calls has a meaning. */
 uint64_t peers_carried_bytes(struct peers *peers, uint32_t node);
 
-/* The connection of a ready link on which a frame waits behind no entries. */
+/* peers_prompt_conn() returns the connection of a ready link on which a frame
+ * does not wait behind entries. */
 struct link;
 struct conn *peers_prompt_conn(struct link *link);
 
-/* *refused: why the hello was refused, or ""; valid until the next event. */
+/* Sets *refused to the reason why the hello was refused, or to "". The text is
+ * valid until the next event. */
 void peers_get_status(const struct peers *peers, uint32_t node,
 		      bool *connected, const char **refused);
-/* The code for that reason: REFUSALS_CODE_*. */
+/* Returns the REFUSALS_CODE_* of the refused hello. */
 const char *peers_refused_code(const struct peers *peers, uint32_t node);
 
-/* The version that the node last ran, as it said; "": not known, or one
- * from before nodes told it. Valid until the next event. */
+/* peers_release() returns the version that the node last reported. It returns
+ * "" if that is not known, or if the node's release does not report it. The
+ * text is valid until the next event. */
 #define PEERS_RELEASE_MAX 24
 const char *peers_release(const struct peers *peers, uint32_t node);
 
@@ -136,7 +144,7 @@ uint64_t peers_bad_messages(const struct peers *peers);
 /* Raft messages given to peers_send(), whether or not a link was there. */
 uint64_t peers_messages_sent(const struct peers *peers);
 
-/* Between the two, frames of peers stay unread. */
+/* From peers_pause() to peers_resume(), frames of peers stay unread. */
 void peers_pause(struct peers *peers);
 void peers_resume(struct peers *peers);
 

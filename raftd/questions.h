@@ -1,9 +1,10 @@
-/* Passes questions on that only the leader can answer, and its answers back.
+/* Forwards questions that only the leader can answer, and returns its answers.
  *
  *	raftfs(1) -> control socket -> this raftd -> leader's raftd
  *	          <-                <-            <-
  *
- * A question is passed on once: a node that is asked and does not lead says so.
+ * A question is forwarded only once. If the node that gets it does not lead,
+ * that node says so.
  */
 #ifndef RAFTFS_RAFTD_QUESTIONS_H
 #define RAFTFS_RAFTD_QUESTIONS_H
@@ -20,7 +21,7 @@
 
 struct questions {
 	struct question {
-		uint64_t id; /* 0: free */
+		uint64_t id; /* 0 if this slot is free */
 		uint32_t node;
 		struct control_question *held;
 		int64_t until_raw_ns;
@@ -28,14 +29,15 @@ struct questions {
 	uint64_t last_id;
 };
 
-/* Ask the leader. OK: the answer comes later; else *reason says why not. */
+/* Forwards the request to the leader. After OK, the answer comes later. After
+ * an error, *reason says why the request was not sent. */
 RFS_MUST_USE enum rfs_err
 questions_pass_on(struct questions *questions, struct control_server *server,
 		  struct peers *peers, uint32_t leader,
 		  const DistributedFs__ControlRequest *request,
 		  const char **reason);
 
-/* From peers_events. */
+/* Handlers for peers_events: a node has answered, or its link has broken. */
 void questions_done(struct questions *questions, uint32_t node,
 		    const DistributedFs__PeerControlDone *done);
 void questions_lost(struct questions *questions, uint32_t node);

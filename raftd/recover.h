@@ -1,5 +1,5 @@
-/* `raftfs-raftd --recover`: begins a log behind a checkpoint of the object
- * store.
+/* `raftfs-raftd --recover`: begins a log that follows a checkpoint from the
+ * object store.
  *
  * The result looks like the disk of a founder that has just taken a snapshot
  * and dropped its log. Index, term and stamps go on from the checkpoint. The
@@ -14,8 +14,9 @@
 #include "common/err.h"
 #include "common/config/config.h"
 
-/* Make the folder "raftd" in the current directory. `in` gives the manifest
- * (proto/archive.h). EXIST: the folder was there. Blocks; errors are logged. */
+/* Makes the folder "raftd" in the current directory. The checkpoint's manifest
+ * (proto/archive.h) is read from `in`. Returns EXIST if the folder is already
+ * there. It blocks, and logs its errors. */
 RFS_MUST_USE enum rfs_err recover_log(const struct config *config, FILE *in);
 
 #endif

@@ -2,7 +2,8 @@
  *
  * storaged uses this when its own connections are blocked and raftd's are not.
  * No message is kept here. A question that cannot be passed on is answered with
- * CLOSED, an answer is dropped; the asking storaged has a time limit.
+ * CLOSED. An answer that cannot be passed on is dropped; the asking storaged
+ * has a time limit.
  */
 #ifndef RAFTFS_RAFTD_RELAY_H
 #define RAFTFS_RAFTD_RELAY_H
@@ -17,7 +18,7 @@
 void relay_out(struct peers *peers, struct storage *storage, uint32_t self,
 	       DistributedFs__Relay *relay);
 
-/* From that node's raftd, to our storaged. */
+/* From the raftd of node `from`, to our storaged. */
 void relay_in(struct peers *peers, struct storage *storage, uint32_t from,
 	      DistributedFs__Relay *relay);
 

@@ -9,14 +9,15 @@
 
 struct loop;
 
-/* "follower". */
+/* Returns the role as a word, such as "follower". */
 const char *report_role(enum raft_role role);
 
-/* A partition left entries that were not committed; the leader's replace them.
- */
+/* Logs that the leader's entries replace uncommitted ones, which a partition
+ * has left here. */
 void report_conflict(const struct raft_effects *effects);
 
-/* Compare loop->view with the view before the step. */
+/* Logs what has changed between `was`, the view before the step, and
+ * loop->view. */
 void report_changes(const struct loop *loop, const struct raft_view *was);
 
 /* One line for the supervisor: the role, or what an operator has to do. */

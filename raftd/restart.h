@@ -7,9 +7,10 @@
 
 struct loop;
 
-/* Open log, hard state and the note of the newest snapshot, and start the raft
- * and the log's writer. *noted: the snapshot; index 0: none. CORRUPT: the files
- * do not belong together (logged). */
+/* Opens the log, the hard state and the note of the newest snapshot, and starts
+ * the core and the log's writer. *noted gets that snapshot; its index is 0 if
+ * there is none. Returns CORRUPT if the files do not belong together
+ * (logged). */
 RFS_MUST_USE enum rfs_err restart_from_disk(struct loop *loop,
 					    disk_persisted *persisted,
 					    struct snapfile_meta *noted);

@@ -22,22 +22,26 @@
 
 struct roster {
 	const struct config *config;
-	struct config_node nodes[ROSTER_NODES_MAX]; /* this one too */
+	struct config_node nodes[ROSTER_NODES_MAX]; /* including this node */
 	uint32_t count;
-	uint64_t index;	  /* of our own membership */
-	uint32_t last_id; /* the highest that was ever used, as far as we know */
-	bool settled;	  /* that membership is known committed */
-	uint32_t peer_count; /* raft_view's when this was made */
-	uint32_t voters[RAFT_NODES_MAX]; /* of our own membership, by id */
+	uint64_t index;	  /* log index of our own membership */
+	uint32_t last_id; /* the highest node id known to have been used */
+	bool settled;	  /* our membership is known to be committed */
+	uint32_t peer_count; /* raft_view.peer_count at the last update */
+	/* the voters' ids in our own membership */
+	uint32_t voters[RAFT_NODES_MAX];
 	uint32_t voter_count;
 	bool fresh;	/* our disk has no log */
 	bool unfounded; /* this founder may not vote yet (core/founding.h) */
-	uint64_t lineage; /* of our cluster; 0: none known */
-	struct raft_membership shown; /* count 0: nothing */
+	uint64_t lineage; /* our cluster's random number; 0 if not known */
+	/* A newer membership that the peer shown_by has sent; its count is 0 if
+	 * there is none. */
+	struct raft_membership shown;
 	uint32_t shown_by;
 };
 
-/* config is borrowed for its life; before the first update its nodes are in. */
+/* config is borrowed for the roster's life. Until the first update, the roster
+ * has the nodes of config. */
 void roster_init(struct roster *roster, const struct config *config);
 
 /* Whether anything has changed on which the roster depends. */
@@ -47,25 +51,27 @@ void roster_update(struct roster *roster,
 		   const struct raft_membership *membership,
 		   const struct raft_view *view);
 
-/* A known peer shows the image of its membership. True: it is newer than ours, so
- * call roster_update(). */
+/* Takes the encoded membership that a known peer has sent. Returns true if it
+ * is newer than ours; the caller must then call roster_update(). */
 bool roster_show(struct roster *roster, uint32_t peer, const void *image,
 		 size_t bytes);
 
-/* NULL: not known. */
+/* Returns NULL if the node is not known. */
 const struct config_node *roster_find(const struct roster *roster, uint32_t id);
-/* For people; never NULL. */
+/* Returns the node's name for messages, never NULL. */
 const char *roster_name(const struct roster *roster, uint32_t id);
 
-/* Of this node. */
+/* Returns true if this node is a witness. */
 bool roster_is_witness(const struct roster *roster);
 
-/* In either set, when two rule. */
+/* In a joint membership, the voters of both sets count. */
 bool roster_is_voter(const struct roster *roster, uint32_t id);
 
-/* raft_member.about and back: a packed Member (peer.proto). */
+/* Encodes a node's description into member->about, as a packed Member
+ * (peer.proto). */
 void roster_about(const struct config_node *node, struct raft_member *member);
-/* INVALID: not a member's description, or not a possible one. */
+/* Decodes member->about. Returns INVALID if that is not a valid description of
+ * a member. */
 RFS_MUST_USE enum rfs_err roster_parse(const struct raft_member *member,
 				       struct config_node *node);
 

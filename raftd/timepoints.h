@@ -1,8 +1,9 @@
 /* Points from which a reader of the log can compute cluster time.
  *
- * Entries carry stamps, and only storaged knows the shift. It reports a point
- * every few entries. raftd keeps them unread while it has those entries, so
- * that `raftfs log` needs no storaged.
+ * Cluster time is an entry's stamp plus a shift, which only storaged knows.
+ * storaged reports the shift as a point every few entries. raftd keeps the
+ * points, without decoding them, as long as it has those entries, so that
+ * `raftfs log` needs no storaged.
  */
 #ifndef RAFTFS_RAFTD_TIMEPOINTS_H
 #define RAFTFS_RAFTD_TIMEPOINTS_H
@@ -15,20 +16,22 @@
 #define TIMEPOINTS_BYTES_MAX 1024u /* of a point */
 #define TIMEPOINTS_CHOSEN    3
 
-/* In order of their index. All zero: empty. */
+/* A list of points, ordered by index. All zero is an empty list. */
 struct timepoints {
 	struct timepoint *first;
 };
 
 void timepoints_fini(struct timepoints *points);
 
-/* Copy the point as of entry `index`; the log begins at first_index. A point
- * that is known, too large or finds no memory is left out. */
+/* Adds a copy of the point for entry `index`. first_index is the log's first
+ * entry; points that are no longer needed are dropped. The point is left out if
+ * it is known already or too large, or if memory is short. */
 void timepoints_add(struct timepoints *points, uint64_t first_index,
 		    uint64_t index, struct bytes image);
 
-/* The last point before entry first_index, the one after that, and the newest,
- * as far as they exist. Returns their number. Valid until the next call. */
+/* Chooses the last point before entry first_index, the next one and the newest,
+ * as far as they exist. Returns their number. They are valid until the next
+ * call. */
 size_t timepoints_choose(struct timepoints *points, uint64_t first_index,
 			 struct bytes chosen[TIMEPOINTS_CHOSEN]);
 

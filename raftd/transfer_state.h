@@ -16,34 +16,42 @@
 #define TRANSFER_PATH_BYTES 400
 #define TRANSFER_IN_FLIGHT  16 /* chunks, at most */
 
-/* A slow node makes or sends a base at this rate, 10 MB/s. Work on a base is
- * waited for as long as repeating it elsewhere would take. */
+/* The rate at which a slow node makes or sends a base: 10 MB/s. This node waits
+ * for a peer's work on a base as long as another peer would need to repeat that
+ * work. */
 #define TRANSFER_NS_PER_BYTE 100
 
-/* The stream to one peer. A read under way outlives it: fd and chunk are the
- * thread's until then, and the next stream waits for them. */
+/* The stream to one peer. A running read may outlive the stream. The worker
+ * owns fd and chunk until that read ends, and the next stream waits for
+ * them. */
 struct outgoing {
-	struct work read; /* first: a read is its stream's */
+	struct work read; /* first, because it is cast to struct outgoing */
 	struct transfer *transfer;
 	uint32_t node;
 	bool active;
-	bool for_raft; /* else it was asked for */
+	/* True if the core wants this transfer; false if the peer asked for
+	 * it. */
+	bool for_raft;
 	struct snapfile_meta meta;
-	int fd; /* a copy of ours */
+	int fd; /* a dup() of the base's descriptor */
 	uint8_t *chunk;
 	bool reading;
 	uint64_t read_offset;
 	ssize_t read_bytes;
 	uint64_t sent;
 	uint64_t acked;
-	struct flow_window window; /* has the bytes from acked to sent */
+	struct flow_window window; /* counts the bytes from acked to sent */
 	int64_t sent_raw_ns[TRANSFER_IN_FLIGHT]; /* by the chunk's number */
-	bool asked_where; /* the first ack tells where to begin */
-	bool begun;	  /* the peer has answered that it lacks some of it */
-	bool complained;  /* since the last progress */
-	int64_t patience_ns; /* without progress, until chunks count as lost */
+	/* The peer's first acknowledgement has said where to begin. */
+	bool asked_where;
+	/* The peer has answered that it lacks part of the base. */
+	bool begun;
+	bool complained;  /* A stall was logged since the last progress. */
+	/* After this long without progress, the sent chunks count as lost. */
+	int64_t patience_ns;
 	int64_t progress_raw_ns;
-	int64_t again_raw_ns; /* after a failure: not before */
+	/* After a failure, no new stream begins before this time. */
+	int64_t again_raw_ns;
 };
 
 enum incoming_state {
@@ -60,11 +68,13 @@ struct incoming {
 	uint32_t from;
 	struct snapfile_meta meta;
 	int fd;
-	uint64_t have; /* in the file */
-	uint64_t next; /* has come */
-	struct buffer gathered; /* of that: not being written yet */
+	uint64_t have; /* bytes written to the file */
+	uint64_t next; /* bytes received */
+	struct buffer gathered; /* received bytes that wait to be written */
 	bool writing;
-	uint64_t stream; /* rises: a write of an older one says nothing */
+	/* The stream's number. It rises, so that a finished write of an older
+	 * stream is ignored. */
+	uint64_t stream;
 	int64_t progress_raw_ns;
 };
 
@@ -86,39 +96,51 @@ struct transfer {
 	void *ctx;
 	ev_timer tick;
 	uint64_t commit_index;
-	uint64_t behind_index; /* storaged needs this entry; 0: it does not */
-	uint64_t log_first_index; /* meanwhile: what it could go on with */
+	/* The entry that storaged needs and the log lacks; 0 if there is
+	 * none. */
+	uint64_t behind_index;
+	/* The log's first entry. A snapshot for storaged must reach up to
+	 * there. */
+	uint64_t log_first_index;
 	uint32_t leader;
-	uint32_t asked_node; /* for that storaged; 0: none yet */
-	int64_t asked_raw_ns; /* for the first time */
-	int64_t wanted_raw_ns; /* a peer last needed our base */
+	/* The peer that was asked for a snapshot for storaged; 0 if none was
+	 * yet. */
+	uint32_t asked_node;
+	int64_t asked_raw_ns; /* when that peer was first asked */
+	int64_t wanted_raw_ns; /* when a peer last needed our base */
 	int64_t sent_raw_ns;
 
 	struct snapfile_meta noted; /* the newest checkpoint, in snapshot.meta */
-	uint64_t noting_index;	    /* of the last note that was begun */
-	struct snapfile_meta unnoted; /* its note failed; index 0: none */
-	struct snapfile_meta beyond; /* storaged's, after the end of the log */
-	struct snapfile_meta announced; /* storaged makes a base there */
+	/* the index of the last note that was begun */
+	uint64_t noting_index;
+	/* A checkpoint whose note failed and is tried again; index 0 if there
+	 * is none. */
+	struct snapfile_meta unnoted;
+	/* storaged's checkpoint, if it lies beyond the end of the log. */
+	struct snapfile_meta beyond;
+	/* The checkpoint for which storaged is making a base. */
+	struct snapfile_meta announced;
 
-	/* Our newest base; fd -1: none at hand. */
+	/* Our newest base. newest_fd is -1 if its file is not open. */
 	struct snapfile_meta newest;
 	int newest_fd;
-	uint64_t useless_index; /* the base there is damaged, or its members
-				 * are not known */
+	/* The base at this index is damaged, or its members are not known. */
+	uint64_t useless_index;
 
 	struct outgoing out[ROSTER_NODES_MAX];
-	uint32_t sending_count; /* of these are active */
+	uint32_t sending_count; /* the number of active streams in `out` */
 	struct incoming in;
 	struct check_job check;
 };
 
-/* A snapshot's description on the wire; it borrows from meta, and from window, which
- * is room for that image. */
+/* Converts a snapshot's description for the wire. `window` is a buffer for the
+ * encoded lease window. *wire borrows from meta and from that buffer. */
 void transfer_meta_to_wire(const struct snapfile_meta *meta,
 			   uint8_t window[RAFT_WINDOW_BYTES_MAX],
 			   DistributedFs__SnapshotMeta *wire);
-/* False: a field that every snapshot has is missing. storaged's own descriptions
- * name neither members nor leases. */
+/* Returns false if a field that every snapshot has is missing. Members and the
+ * lease window may be missing, because storaged's own descriptions have
+ * neither. */
 bool transfer_meta_from_wire(const DistributedFs__SnapshotMeta *wire,
 			     struct snapfile_meta *meta);
 const char *transfer_node_name(const struct transfer *transfer, uint32_t node);
@@ -132,20 +154,23 @@ typedef void transfer_noted(struct transfer *transfer,
 			    const struct snapfile_meta *meta, enum rfs_err err);
 void transfer_note(struct transfer *transfer, const struct snapfile_meta *meta,
 		   transfer_noted *noted);
-/* This snapshot is this node's newest from now on; fd is owned from here. */
+/* Makes this snapshot this node's newest, and takes ownership of fd. */
 void transfer_take_newest(struct transfer *transfer,
 			  const struct snapfile_meta *meta, int fd);
 
-/* transfer_send.c: give up streams without progress; all of them, at the end. */
+/* transfer_send.c. The tick gives up streams without progress, and
+ * transfer_send_fini() closes all streams. */
 void transfer_send_tick(struct transfer *transfer, int64_t now_raw_ns);
-/* Take back the offers to peers that the log serves again. */
+/* Cancels streams that have not begun, to peers that can catch up from the log
+ * again. */
 void transfer_send_follow(struct transfer *transfer,
 			  const struct raft_view *view);
 void transfer_send_fini(struct transfer *transfer);
 
 /* transfer_receive.c */
 void transfer_receive_forget(struct transfer *transfer);
-/* Nothing comes in, or its sender has gone away. */
+/* Returns true if no snapshot is coming in, or its sender has been silent for
+ * too long. */
 bool transfer_receive_is_idle(const struct transfer *transfer);
 void transfer_receive_tick(struct transfer *transfer);
 

@@ -5,7 +5,7 @@
 
 #include "common/units.h"
 
-#define HEARTBEAT_PER_TIMEOUT  5
+#define HEARTBEAT_PER_TIMEOUT 5
 /* A peer counts as down after this many election timeouts of silence. */
 #define HEARTBEAT_HEARD_FACTOR 3
 /* The least election_timeout_min that a configuration may have. */

@@ -14,8 +14,8 @@
 #define MEDIUM_BYTES 1200u
 #define HEADER_BYTES 42u /* Ethernet, IPv4 and UDP */
 
-#define ROUND_EVERY_NS	  (4 * NS_PER_SEC)
-#define ECHO_WAIT_NS	  (3 * NS_PER_SEC)
+#define ROUND_EVERY_NS (4 * NS_PER_SEC)
+#define ECHO_WAIT_NS   (3 * NS_PER_SEC)
 /* Even on an unused link, one in this many rounds has a train. */
 #define IDLE_TRAIN_ROUNDS 8u
 /* At most this many rounds follow each other without a pause. */
@@ -28,13 +28,13 @@
 
 /* A round trip that has grown by more than this shows a queue of other
  * traffic. */
-#define QUEUE_NS       (300 * NS_PER_US)
-#define OWN_QUEUE_NS   (2 * NS_PER_MS)
+#define QUEUE_NS     (300 * NS_PER_US)
+#define OWN_QUEUE_NS (2 * NS_PER_MS)
 /* A train should queue no longer than this, because heartbeats wait behind
  * it. */
 #define TRAIN_QUEUE_NS (10 * NS_PER_MS)
 /* base_rtt_ns may rise by this much in each round, because routes change. */
-#define BASE_RISE_NS   (2 * NS_PER_US)
+#define BASE_RISE_NS (2 * NS_PER_US)
 /* A shaper lets the front of a train pass, so only its last gaps count. */
 #define GAPS 7u
 /* The gap at 165 Mbit/s. Smaller gaps may be caused by the hosts, not by the

@@ -29,7 +29,7 @@
 #define LINK_GAUGE_PROBES_MAX  60u
 #define LINK_GAUGE_SMALL_BYTES 40u
 /* Losses are counted over this many trains. */
-#define LINK_GAUGE_TRAINS      8u
+#define LINK_GAUGE_TRAINS 8u
 
 /* The result for one direction. Losses include those of the echoes. */
 struct link_reading {

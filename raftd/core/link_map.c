@@ -13,8 +13,8 @@
 #define GOOD_LOSS_PERMILLE 3
 /* The cluster counts as in use if this many entries were committed between two
  * rounds. */
-#define IN_USE_ENTRIES	   4
-#define ROW_LASTS_NS	   (30 * NS_PER_SEC)
+#define IN_USE_ENTRIES 4
+#define ROW_LASTS_NS   (30 * NS_PER_SEC)
 /* A node becomes unfit only after this delay. Meanwhile its peers hear of the
  * change, and check their own readings again. */
 #define UNFIT_AFTER_NS (3 * NS_PER_SEC)

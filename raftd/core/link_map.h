@@ -34,7 +34,7 @@ struct link_map {
 		uint64_t commit_index;
 		struct link_row row;
 		int64_t row_raw_ns;
-	} nodes[RAFT_NODES_MAX];     /* by member position */
+	} nodes[RAFT_NODES_MAX]; /* by member position */
 	/* The highest rate at which any node reaches a quorum. */
 	uint32_t best_bytes_per_sec;
 	/* The last raw time at which this node had a quorum without a bad link,

@@ -1,14 +1,17 @@
-/* Timeouts that follow the network that is really there.
+/* Derives the election timeout from measured round trips.
  *
- * Per peer a smoothed round trip and its variation (RFC 6298), of what the
- * peer's raftd answered: that is what a vote takes. Before it has answered
- * anything, the least that the kernel saw on the link to it stands in, and
- * before there is a link the round trip of the time exchange, each taken as RFC
- * 6298 takes a first sample. (Not the kernel's smoothed figure: who is only sent
- * heartbeats delays the acknowledgements, by 40 ms.) What matters to
- * an election is the slowest member of the fastest quorum. What matters to
- * believing in a leader is how regularly it is heard (detector.h). Everything
- * here is raw durations (I12): a broken cluster clock changes nothing.
+ * Each peer has a smoothed round trip and its variation (RFC 6298). They come
+ * from the answers of the peer's raftd, because a vote takes the same path.
+ * Until the peer has answered, the least round trip that the kernel saw on the
+ * link stands in. Until there is a link, the round trip of the time exchange
+ * does. Either is used as RFC 6298 uses a first sample. The kernel's smoothed
+ * value is not used: a peer that gets only heartbeats delays its
+ * acknowledgements by 40 ms.
+ *
+ * The length of an election depends on the slowest member of the fastest
+ * quorum. When to give a leader up depends on how regularly it is heard
+ * (detector.h). All durations are on the raw clock, so a broken cluster clock
+ * changes nothing (I12).
  */
 #include "raftd/core/internal.h"
 
@@ -20,8 +23,9 @@
 
 void rtt_note(struct rtt *rtt, int64_t sample_ns, int64_t slack_ns)
 {
-	/* A process that was stopped, or whose peer was, measures seconds:
-	 * once is an accident, and a network that changed is soon learnt. */
+	/* If this process or its peer was stopped, a sample can be seconds
+	 * long. The limit keeps one such sample from counting much, while a
+	 * lasting change of the network is still learnt soon. */
 	int64_t most_ns = 2 * rtt_high_ns(rtt);
 
 	if (sample_ns <= 0 || sample_ns > RTT_SAMPLE_MAX_NS)
@@ -96,7 +100,9 @@ static int64_t to_peer_ns(const struct raft *raft, const struct peer *peer)
 
 int64_t rtt_over_quorum_ns(const struct raft *raft)
 {
-	uint64_t speed[RAFT_NODES_MAX]; /* faster is higher, as reached() wants */
+	/* Inverted round trips, because members_reached() takes higher as
+	 * better. */
+	uint64_t speed[RAFT_NODES_MAX];
 
 	for (uint32_t i = 0; i < raft->members.count; i++) {
 		int64_t rtt_ns = to_peer_ns(raft, &raft->peers[i]);
@@ -129,7 +135,8 @@ int64_t rtt_patience_ns(const struct raft *raft)
 		   raft->config.election_timeout_max_ns);
 }
 
-/* Our round trips may shrink before the leader learns of it. */
+/* A follower waits for at least two announced heartbeat intervals. Its own
+ * timeout may shrink with its round trips before the leader learns of that. */
 static int64_t two_heartbeats_ns(const struct raft *raft)
 {
 	if (raft->role != RAFT_FOLLOWER || raft->leader == RAFT_NOBODY)
@@ -137,7 +144,8 @@ static int64_t two_heartbeats_ns(const struct raft *raft)
 	return 2 * raft->heartbeat.interval_ns;
 }
 
-/* While nothing was measured the ceiling is the safe guess. */
+/* Returns the election timeout, and in *from what determines it. While no round
+ * trip is known, the configured maximum is the safe guess. */
 static int64_t timeout_of(const struct raft *raft, enum raft_timeout_from *from)
 {
 	const struct raft_config *config = &raft->config;
@@ -193,8 +201,8 @@ enum raft_timeout_from rtt_timeout_from(const struct raft *raft)
 	return from;
 }
 
-/* A fifth of our own timeout, but never so rare that a follower with a better
- * network, whose timeout is at its floor, would give us up. */
+/* The interval is a fifth of our own timeout. It is limited to half the least
+ * timeout, so that a follower with a better network does not give us up. */
 int64_t rtt_heartbeat_ns(const struct raft *raft)
 {
 	int64_t every_ns = rtt_election_timeout_ns(raft) / 5;

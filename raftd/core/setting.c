@@ -1,18 +1,19 @@
 /* The lease setting: how long leases last is part of the log (CONSENSUS.md I8).
  *
- * D of an entry is what the newest RAFT_ENTRY_LEASE up to that entry, itself
- * included, says: so it is the same wherever the entry is, whoever asks, and
- * whatever stands in his configuration. No such entry: no leases, D = 0.
+ * The lease duration D of an entry is that of the newest RAFT_ENTRY_LEASE at or
+ * before the entry. So all nodes agree on D, whatever their configurations say.
+ * Without such an entry, D is 0 and there are no leases.
  *
- * What a configuration says is what its node wants as a leader. A leader that
- * finds another value in its log appends its own, once an entry of its term is
- * committed and no other setting is under way. So nobody argues: followers ask
- * for nothing, and a leader asks once.
+ * A node's configuration says only what the node proposes as a leader. A leader
+ * that finds another value in its log appends its own, once an entry of its
+ * term and the previous setting are committed. So nodes never compete:
+ * followers propose nothing, and a leader proposes once.
  *
- * An earlier entry under a longer D may outlast all that follow. Each setting
- * says so itself: past_ns is the longest D of any entry before it that its
- * maker could not rule out to be younger still. With it, two entries answer for
- * all: the last one for those since the setting, the setting for those before.
+ * The lease of an earlier entry with a longer D may outlast those of all later
+ * entries. So each setting has past_ns: the longest D of any earlier entry
+ * whose lease might still have lasted when the setting was made. It is then
+ * enough to judge two entries. The last entry stands for all entries since the
+ * setting, and the setting stands for all before it.
  */
 #include "raftd/core/internal.h"
 
@@ -21,7 +22,8 @@
 
 /* ---- in the log ---- */
 
-/* As of an index from the snapshot's on. */
+/* Returns the window as of `index`, which must not be below the snapshot's
+ * index. */
 static struct raft_window look_up(const struct raft *raft, uint64_t index)
 {
 	struct raft_window window = raft->window_base;
@@ -131,8 +133,8 @@ bool setting_makes_sense(const struct raft_entry *entry)
 
 /* ---- how long it holds ---- */
 
-/* The entry at an index; from when we had it, when only the log's base is left
- * of it: from then. */
+/* Describes the entry at `index` for judging its age. An entry that has left
+ * the memory counts as received together with the log's base. */
 static struct lease_entry entry_at(const struct raft *raft, uint64_t index,
 				   struct raft_stamp stamp)
 {

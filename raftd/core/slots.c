@@ -1,26 +1,28 @@
 /* Elections that do not collide: followers stand in turn, on cluster time.
  *
- *	leader's last word	  turns of slots of width w on cluster time
+ *	leader's last message     turns of slots of width w on cluster time
  *	|<------ timeout ------>|...|1|2|3|1|2|3|..
- *				    ^ here who is first in line stands, and
+ *				    ^ the first in line stands here, and
  *				      the next one only a slot later
  *
- * All nodes cut the same time line into the same turns and slots, and each
- * stands in its own of the first whole turn, so that the one before it has been
- * heard. Their order is what the leader last told them (fitness.h): who would
- * be of most use comes first. Who was told nothing counts on from the leader. w
- * is beyond twice the bound and a round trip; rounded up to a power of two,
- * since each node knows these a little differently.
+ * All nodes cut cluster time into the same turns and slots. After its timeout,
+ * each follower stands in its own slot of the first whole turn. By then it has
+ * heard the node before it in line. The leader tells the followers their order,
+ * with the best successor first (fitness.h). A follower that was told nothing
+ * counts ids upwards from the leader's. w is more than twice the clock's error
+ * bound plus a round trip. It is rounded up to a power of two, because each
+ * node knows slightly different values.
  *
- * This only shifts a deadline within the span in which it would be drawn at
- * random otherwise, and only for the first attempt: a wrong cluster clock can
- * bring back collisions, never keep them coming (I12).
+ * A slot only moves a deadline within the span from which it would otherwise be
+ * drawn at random, and only for the first attempt. So a wrong cluster clock can
+ * make a first attempt collide, but not the later ones (I12).
  */
 #include "raftd/core/internal.h"
 
 #include "common/check.h"
 
-/* What is too wide for the timeout need not be exact. */
+/* Returns the width of a slot. A width above the timeout is of no use, so it is
+ * not computed exactly. */
 static uint64_t slots_width_ns(const struct raft *raft, int64_t timeout_ns)
 {
 	const struct interval *time = &raft->now.cluster;
@@ -44,7 +46,7 @@ static uint32_t slots_count(const struct raft *raft)
 	       members_votes(&raft->members, leader);
 }
 
-/* From 0, below slots_count(). */
+/* Returns this node's slot in a turn, from 0 to slots_count() - 1. */
 static uint32_t slots_rank(const struct raft *raft)
 {
 	uint32_t told = raft->fitness.rank;

@@ -2,17 +2,18 @@
  * stand at once.
  *
  * Meanwhile nothing new is appended and no read is answered by lease. The lease
- * is given up by an entry (I10), so that the successor need not wait it out. If
- * nobody takes over, the leader goes on, and has a lease again once an entry
- * after that one is committed: then it is in every successor's log, which so
- * does not end in the one that gives up.
+ * is given up by an entry (I10), so that the successor need not wait for the
+ * lease to end. If nobody takes over, the leader goes on. It has a lease again
+ * once an entry after the RELINQUISH is committed. Every successor's log has
+ * that entry, so no such log ends with the RELINQUISH.
  */
 #include "raftd/core/internal.h"
 
 #define TRANSFER_TIMEOUTS 4
 
-/* Only once an entry of ours is committed: before that an earlier leader's
- * lease may hold, which is not ours to give up. */
+/* Gives the lease up, but only once an entry of our term is committed. Before
+ * that, an earlier leader's lease may still hold, and we cannot give that
+ * up. */
 static void transfer_relinquish(struct raft *raft)
 {
 	if ((raft->window.lease.duration_ns == 0 &&
@@ -25,8 +26,9 @@ static void transfer_relinquish(struct raft *raft)
 		   (unsigned long long)raft->relinquished_index);
 }
 
-/* Meanwhile clients wait. It has to store what we store now, then its vote, and
- * others have to store theirs. */
+/* Returns how long a transfer may take; clients wait meanwhile. The successor
+ * must store our last entries and then its vote, and other nodes must store
+ * their votes. */
 static int64_t transfer_patience_ns(const struct raft *raft, uint32_t peer)
 {
 	uint32_t at = members_position(&raft->members, peer);

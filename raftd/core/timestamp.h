@@ -1,30 +1,34 @@
-/* The time an entry gets: on the leader's own raw clock, never backwards.
+/* Stamps entries with a time that comes from the leader's raw clock, and never
+ * goes back.
  *
- * A leader of term t opens timeline (epoch) t with its first entry: from that
- * instant on, time of epoch t = ts + (its raw clock - raw). Followers measure
- * it; the leader's own error is 0 (CONSENSUS.md I1, I3, I4).
+ * The leader of term t opens the timeline of epoch t with its first entry. From
+ * then on, the time of epoch t is ts_ns + (the leader's raw clock - raw_ns).
+ * Followers measure that time; the leader's own error is 0 (CONSENSUS.md I1,
+ * I3, I4).
  */
 #ifndef RAFTFS_RAFTD_CORE_TIMESTAMP_H
 #define RAFTFS_RAFTD_CORE_TIMESTAMP_H
 
 #include "raftd/core/raft.h"
 
-/* How far a stamp may run ahead of its timeline, when more entries than
- * nanoseconds went by. Beyond it the leader refuses commands for a moment. */
+/* Stamps must strictly rise, so many entries in one instant get stamps ahead of
+ * the timeline. Beyond this lead, the leader refuses commands for a moment. */
 #define TIMESTAMP_LEAD_MAX_NS INT64_C(100000)
 
 struct timeline {
-	uint64_t epoch; /* 0: this node carries none */
+	uint64_t epoch; /* 0 if this node carries no timeline */
 	int64_t raw_ns; /* its first instant, on this node's raw clock */
-	int64_t ts_ns;	/* and on its own */
+	int64_t ts_ns;	/* the timeline's value at that instant */
 };
 
-/* Open epoch `term` at start_ns (present.h), and above `last`, the stamp of the
- * log's last entry (I4). */
+/* Opens the timeline of epoch `term` at raw_ns. It begins at start_ns
+ * (present.h), but in any case above `last`, the stamp of the log's last entry
+ * (I4). */
 struct timeline timestamp_open(uint64_t term, int64_t raw_ns,
 			       struct raft_stamp last, int64_t start_ns);
 
-/* The epoch's time at a raw instant not before its first. */
+/* Returns the timeline's value at raw_ns, which must not be before the
+ * timeline's first instant. */
 int64_t timestamp_at(const struct timeline *timeline, int64_t raw_ns);
 
 /* The stamp of the next entry, above `last`. */

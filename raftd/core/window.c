@@ -1,5 +1,5 @@
-/* What a log says of leases up to an index, and its images: in entries of the
- * log and beside snapshots.
+/* The lease window (struct raft_window), and the encodings of a setting in a
+ * log entry and of a window beside a snapshot.
  *
  *	setting  u32 version, u32 0, i64 duration, i64 past
  *	window	 u32 version, u32 count, u64 index, u64 epoch, i64 ts,
@@ -73,7 +73,8 @@ uint32_t raft_window_encode(const struct raft_window *window,
 	return (uint32_t)writer_bytes(&w);
 }
 
-/* In order, each from an older timeline to a newer one. */
+/* The hand-over records must be in order, and each must lead from an older
+ * epoch to a newer one. */
 static bool makes_sense(const struct raft_window *window)
 {
 	uint64_t epoch = 0;
@@ -123,7 +124,8 @@ enum rfs_err raft_window_decode(const void *image, size_t bytes,
 	return RFS_ERR_OK;
 }
 
-/* The oldest makes room. */
+/* Adds the entry's hand-over record to the window. If the window is full, the
+ * oldest record is dropped. */
 static void take_handover(struct raft_window *window,
 			  const struct raft_entry *entry)
 {

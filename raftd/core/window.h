@@ -1,11 +1,13 @@
-/* What a log says of leases up to an index: a function of the log alone. */
+/* Computes the window: the lease setting and hand-over records in force at an
+ * index. It depends on the log alone. */
 #ifndef RAFTFS_RAFTD_CORE_WINDOW_H
 #define RAFTFS_RAFTD_CORE_WINDOW_H
 
 #include "raftd/core/raft.h"
 
-/* One entry further. False: it says nothing of leases. A RAFT_ENTRY_LEASE has
- * been looked at before: its image is good. */
+/* Updates the window for the next entry of the log. Returns false if that kind
+ * of entry does not affect the window. The caller must have validated the data
+ * of a RAFT_ENTRY_LEASE. */
 bool window_take(struct raft_window *window, const struct raft_entry *entry);
 
 #endif

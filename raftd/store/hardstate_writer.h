@@ -10,18 +10,21 @@
 
 struct hardstate_writer;
 
-/* Called on the loop: the state that was begun is durable. */
+/* Called on the loop when the state given to hardstate_writer_begin() is
+ * durable. */
 typedef void hardstate_written(void *ctx);
 
-/* file is borrowed for its life. NULL: no thread or memory (logged). */
+/* file is borrowed for the writer's life. Returns NULL if no thread or memory
+ * is available (logged). */
 struct hardstate_writer *hardstate_writer_new(struct ev_loop *ev,
 					      struct hardstate_file *file,
 					      hardstate_written *written,
 					      void *ctx);
 
-/* Write a copy of state. One at a time: not before written(). On a full disk it is
- * tried again until there is room. Any other write that fails ends the process,
- * because the content of the disk is unknown then. */
+/* Begins to write a copy of state. Do not call it again before the `written`
+ * callback has run. On a full disk, the write is repeated until there is room.
+ * Any other failure ends the process, because the disk's content is then
+ * unknown. */
 void hardstate_writer_begin(struct hardstate_writer *writer,
 			    const struct hardstate *state);
 

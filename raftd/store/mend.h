@@ -1,14 +1,15 @@
-/* A log that lost entries is made good for starting again. */
+/* Makes a log that has lost entries usable again. */
 #ifndef RAFTFS_RAFTD_STORE_MEND_H
 #define RAFTFS_RAFTD_STORE_MEND_H
 
 #include "raftd/store/hardstate.h"
 #include "raftd/store/wal.h"
 
-/* Note what the node promised (log->floor) in the hard state, then cut the log
- * to what is good. In this order: a log cut before the floor is durable would
- * be that of a node which promised less. Nothing to do when nothing was lost.
- * IO (logged): final; NOSPC, NOMEM. */
+/* Saves log->floor, the last entry that was ever durable, in the hard state,
+ * and then cuts the log to its good part. The order matters: with a cut log and
+ * no floor, the node would forget what it has acknowledged. Does nothing if no
+ * entry was lost. After IO (logged), the caller must exit. Other errors are
+ * NOSPC and NOMEM. */
 RFS_MUST_USE enum rfs_err mend_log(struct wal *wal, const struct wal_log *log,
 				   struct hardstate_file *file,
 				   struct hardstate *state);

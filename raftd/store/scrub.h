@@ -1,13 +1,15 @@
-/* The log scrubber: reads the log back now and then, and puts right what the
- * disk has let go bad while this node still knows what stood there.
+/* The log scrubber: reads the log back now and then, and repairs damage on the
+ * disk while this node still knows the right content.
  *
- * Entries behind the snapshot are all in memory, so a bad record is rewritten
- * from there. One that a snapshot covers does not matter. What cannot be put
- * back (a truncation, a reset) is covered by the next snapshot, which is asked
- * for at once; until then a restart would have it repaired by the other nodes.
+ * All entries after the snapshot are in memory, so a bad record is rewritten
+ * from there. A record that a snapshot covers does not matter. A truncation or
+ * a reset cannot be rewritten, so the scrubber asks at once for a snapshot that
+ * covers it. After a restart before that snapshot, the other nodes would repair
+ * the log.
  *
- * It reads WAL_SCRUB_BYTES at a time, SCRUB_STEP_SEC apart, on the worker
- * thread. Each pass begins with the hard state and the note of the snapshot.
+ * The scrubber reads WAL_SCRUB_BYTES at a time, SCRUB_STEP_SEC apart, on the
+ * worker thread. Each pass begins with the hard state and the note of the
+ * snapshot.
  */
 #ifndef RAFTFS_RAFTD_STORE_SCRUB_H
 #define RAFTFS_RAFTD_STORE_SCRUB_H
@@ -28,25 +30,28 @@ struct scrub;
 struct scrub_events {
 	/* The entry in memory, or NULL; valid until the call returns. */
 	const struct raft_entry *(*entry)(void *ctx, uint64_t index);
-	uint64_t (*covered_index)(void *ctx); /* by the newest snapshot */
+	/* Returns the last index that the newest snapshot covers. */
+	uint64_t (*covered_index)(void *ctx);
 	void (*want_snapshot)(void *ctx);
 	void (*hurried_pass_ended)(void *ctx, uint64_t number);
 };
 
 struct scrub_counters {
 	uint64_t passes; /* whole logs read back */
-	uint64_t bad;	 /* places */
-	uint64_t mended; /* of those, in place */
+	uint64_t bad;	 /* damaged places found */
+	uint64_t mended; /* damaged places that were rewritten */
 };
 
-/* interval_ns: from the end of one pass to the next; 0: never. dir is
- * data_dir/raftd. NULL: out of memory. */
+/* interval_ns is the time from the end of one pass to the start of the next;
+ * with 0, there are no regular passes. dir is data_dir/raftd. Returns NULL if
+ * memory is short. */
 struct scrub *scrub_new(struct ev_loop *ev, struct work_pool *worker,
 			struct disk *disk, struct hardstate_file *hardstate,
 			const char *dir, int64_t interval_ns,
 			const struct scrub_events *events, void *ctx);
 
-/* Makes a new pass without pauses, and reports its end by `number`, not 0. */
+/* Makes a new pass without pauses, and then calls hurried_pass_ended() with
+ * `number`, which must not be 0. */
 void scrub_hurry(struct scrub *scrub, uint64_t number);
 
 const struct scrub_counters *scrub_counters(const struct scrub *scrub);

@@ -13,10 +13,11 @@
 
 #include "common/units.h"
 
-#define SYNCTIME_KEPT_NS (60 * NS_PER_SEC) /* after the last sync */
+/* The time of the last sync is forgotten after this long. */
+#define SYNCTIME_KEPT_NS (60 * NS_PER_SEC)
 
 struct synctime {
-	int64_t began_raw_ns; /* 0: none is under way */
+	int64_t began_raw_ns; /* start of the running sync; 0 if none runs */
 	int64_t ended_raw_ns;
 	int64_t last_ns;
 	int64_t before_last_ns;
@@ -26,7 +27,7 @@ void synctime_begin(struct synctime *time, int64_t now_raw_ns);
 /* Does nothing if no sync is under way. */
 void synctime_end(struct synctime *time, int64_t now_raw_ns);
 
-/* 0: not known. */
+/* Returns how long a sync takes at present; 0 if that is not known. */
 int64_t synctime_now_ns(const struct synctime *time, int64_t now_raw_ns);
 
 #endif

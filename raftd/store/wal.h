@@ -3,22 +3,24 @@
  *	segment   page 0: header   pages 1, 2: marks   then records
  *	record    48 bytes of head, the body, padding to 8
  *
- * A segment is a used one (backlog.h), or is written full of zeros first. So a
- * commit overwrites blocks that exist: one fdatasync() and no metadata.
+ * A new segment is either a reused one (backlog.h), or is first filled with
+ * zeros. So a commit overwrites blocks that exist: one fdatasync() and no
+ * metadata.
  *
- * Every sum continues the one before it (record on record, first record on
- * header, header on the last record of the segment before), and the header
- * holds the random id of this log. So a record that was misdirected, belongs
- * to another log or survived a cut cannot pass for the next one. A second sum
- * lets a head be believed alone, but only in its own place.
+ * Every checksum (sum) continues the one before it (record on record, first
+ * record on header, header on the last record of the segment before), and the
+ * header holds the random id of this log. So a record that was misdirected,
+ * belongs to another log or survived a cut cannot pass for the next one. A
+ * second sum verifies a record's head by itself, but only at its own place.
  *
- * A mark, in a page of its own, says how far fdatasync() had returned, and what
- * was promised by then. A record that fails its sum before that point, or before
- * a record that was written after it was synced, is damage: wal_open() says what
- * was promised (the floor), and wal_mend() cuts the log once that is noted. Else
- * it is a torn tail, which nobody was promised, and is cut. The mark catches up
- * when the log is idle (wal_mark()); so only damage to the very last write, in
- * the moment before that, is taken for a torn one.
+ * A mark, in a page of its own, says up to which offset the log was synced, and
+ * which entry was the latest by then. A bad record is damage if it lies before
+ * that offset, or if a record of a later batch follows it. wal_open() then
+ * reports the floor, the latest entry that was ever durable. wal_mend() cuts
+ * the log once the caller has saved the floor. Any other bad record is a torn
+ * tail, which was never acknowledged, and is cut. The mark catches up when the
+ * log is idle (wal_mark()). Only before that can damage to the very last write
+ * be taken for a torn tail.
  *
  * Threads: one at a time, except where a function says otherwise.
  */
@@ -39,24 +41,30 @@ struct wal;
  * owns it; the entries' data lives in `buffers`. */
 struct wal_log {
 	uint64_t log_id;
-	struct raft_snapshot_meta base; /* of the last reset; index 0: none */
+	/* The snapshot of the last reset; index 0 if there was none. */
+	struct raft_snapshot_meta base;
 	uint64_t first_index;		/* of entries[0], or where it would be */
 	struct raft_entry *entries;
 	uint64_t entry_count;
 	uint8_t **buffers;
 	size_t buffer_count;
-	uint64_t cut_bytes; /* of a torn tail; 0: clean */
-	bool damaged; /* what followed these entries is gone: wal_mend() */
-	struct raft_floor floor; /* then: the last entry that was promised;
-				  * index 0: none ever was */
+	uint64_t cut_bytes; /* size of the torn tail that was cut, or 0 */
+	/* The records after these entries are lost; call wal_mend(). */
+	bool damaged;
+	/* If damaged: the latest entry that was ever durable; index 0 if there
+	 * was none. */
+	struct raft_floor floor;
 };
 
-/* Facts about the log that its owner keeps elsewhere. All zero: none. */
+/* Facts about the log that its owner keeps elsewhere; all zero if there are
+ * none. */
 struct wal_known {
 	uint64_t log_id;
-	struct raft_snapshot_meta covered; /* by a durable snapshot: damage to
-					    * entries up to here costs nothing */
-	struct raft_floor floor; /* of an earlier damage, still in force */
+	/* The last entry that a durable snapshot covers. Damage to entries up
+	 * to there loses nothing. */
+	struct raft_snapshot_meta covered;
+	/* the floor of earlier damage, if still in force */
+	struct raft_floor floor;
 };
 
 /* Open the log in directory `dir` (which exists), or start one there with its
@@ -65,31 +73,34 @@ struct wal_known {
  *   segment_bytes  of new segments; at least WAL_SEGMENT_BYTES_MIN, a multiple
  *                  of WAL_PAGE_BYTES
  *
- * Damage is logged by file and offset. When log->damaged says that something was
- * lost, nothing has been changed yet: make log->floor durable elsewhere, then
- * wal_mend(), before anything is written.
+ * Damage is logged by file and offset. When log->damaged says that something
+ * was lost, nothing has been changed yet: make log->floor durable elsewhere,
+ * then wal_mend(), before anything is written.
  *
- * CORRUPT: damage, and what was promised cannot be known (logged).
- * VERSION: not a log of this version. NOSPC: no room for the first segment.
- * IO (logged), NOMEM. */
+ * CORRUPT: the log is damaged, and its floor cannot be found (logged). VERSION:
+ * not a log of this version. NOSPC: no room for the first segment. IO (logged),
+ * NOMEM.
+ */
 RFS_MUST_USE enum rfs_err wal_open(const char *dir, uint64_t segment_bytes,
 				   const struct wal_known *known,
 				   struct wal **wal, struct wal_log *log);
-/* Cut a damaged log to what wal_open() returned of it, durably. May be killed
- * at any point: the next wal_open() finds the damage again, or the log cut. IO
- * (logged), NOSPC, NOMEM. */
+/* Durably cuts a damaged log to the part that wal_open() returned. The process
+ * may be killed at any point: the next wal_open() finds either the damage or
+ * the cut log. Errors are IO (logged), NOSPC and NOMEM. */
 RFS_MUST_USE enum rfs_err wal_mend(struct wal *wal);
-/* Marks what is durable. wal may be NULL. */
+/* Updates the mark, and closes the log. wal may be NULL. */
 void wal_close(struct wal *wal);
 void wal_log_free(struct wal_log *log);
 
-/* Append whole records and make them durable. `records` is changed (sums).
- * *done_bytes: how much of it is durable, always whole records.
- * FULL: the rest needs a new segment and there is no spare: wal_give_spare(),
- * then call again with the rest. NOSPC: the disk is full, or a quota: nothing more
- * counts yet; call again later with the rest as it was left. IO (logged): final. A
- * descriptor that failed a sync otherwise is never tried again: the caller must
- * exit. */
+/* Appends whole records and makes them durable. It writes the checksums into
+ * `records`. *done_bytes is how much of `records` is durable, always whole
+ * records.
+ *
+ * FULL: the rest needs a new segment, and there is no spare. Call
+ * wal_give_spare(), and then call again with the rest. NOSPC: the disk or a
+ * quota is full. Call again later with the rest, unchanged. IO (logged): the
+ * caller must exit, because a sync that failed in this way must not be retried.
+ */
 RFS_MUST_USE enum rfs_err wal_write(struct wal *wal, uint8_t *records,
 				    size_t bytes, size_t *done_bytes);
 
@@ -97,34 +108,36 @@ RFS_MUST_USE enum rfs_err wal_write(struct wal *wal, uint8_t *records,
  * thread, one at a time. NOSPC; IO (logged). *fd is owned by the caller. */
 RFS_MUST_USE enum rfs_err wal_create_spare(const char *dir,
 					   uint64_t segment_bytes, int *fd);
-/* Hand it to the log, which owns fd from here. There must be none. */
+/* Hands a spare to the log, which then owns fd. The log must not have a spare
+ * already. */
 void wal_give_spare(struct wal *wal, int fd);
 bool wal_has_spare(const struct wal *wal);
 
 /* Bytes of records that still fit without a new spare. */
 uint64_t wal_room_bytes(const struct wal *wal);
 
-/* Bring the mark up to date, for an idle log; *synced tells whether that took a
- * sync. IO (logged), final; NOSPC: the next sync will. */
+/* Brings the mark up to date; call it when the log is idle. *synced tells
+ * whether that took a sync. After IO (logged), the caller must exit. After
+ * NOSPC, the next sync writes the mark. */
 RFS_MUST_USE enum rfs_err wal_mark(struct wal *wal, bool *synced);
 
-/* Take the oldest segment out of the log if it holds nothing but entries up to
- * compact_to; false: none such. The file is then the caller's to remove with
- * wal_remove_segment(), oldest first. */
+/* Takes the oldest segment out of the log if it holds only entries up to
+ * compact_to, and returns false otherwise. The caller then owns the file, and
+ * may remove such files with wal_remove_segment(), oldest first. */
 bool wal_drop_segment(struct wal *wal, uint64_t compact_to, uint64_t *seq);
 /* Any thread. IO (logged). */
 RFS_MUST_USE enum rfs_err wal_remove_segment(const char *dir, uint64_t seq);
 
-/* Begin the only segment anew under the next number, if it is half full and
- * holds nothing but entries up to compact_to. This is for a log that can get no
- * spare. NOENT: not so. NOSPC: the next write goes on with it. IO (logged),
- * final. */
+/* Reuses the only segment under the next number, for a log that can get no
+ * spare. Returns NOENT unless that segment is half full and holds only entries
+ * up to compact_to. After NOSPC, the next write finishes the work. After IO
+ * (logged), the caller must exit. */
 RFS_MUST_USE enum rfs_err wal_wrap(struct wal *wal, uint64_t compact_to);
 
 /* Syncs of the log so far. */
 uint64_t wal_syncs(const struct wal *wal);
 
-/* Of all segments in the log, the spare not counted. */
+/* Returns the size of all segments in the log, without the spare. */
 uint64_t wal_bytes(const struct wal *wal);
 
 #endif

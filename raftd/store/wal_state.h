@@ -4,19 +4,25 @@
 
 #include "raftd/store/wal_format.h"
 
-/* A segment has the last word on the entries from first_index on, until a later
- * segment has. Earlier ones may hold entries there that were truncated. */
+/* The entries for which a segment has the valid copies: those from first_index
+ * on, up to the span of a later segment. Earlier segments may still hold
+ * truncated entries with these indexes. */
 struct wal_span {
 	uint64_t first_index;
-	bool restarts; /* no entry of an earlier segment counts */
+	/* The segment has a reset, so no entry of an earlier segment counts. */
+	bool restarts;
 };
 
 struct wal_segment {
 	uint64_t seq;
 	uint64_t bytes;
-	uint64_t last_index;	  /* highest ever written in it; 0: all void */
-	struct wal_header header; /* log_id 0: not known */
-	uint64_t end;		  /* of its records; 0: still the active one */
+	/* The highest index ever written in the segment; 0 if a reset voided
+	 * all of it. */
+	uint64_t last_index;
+	struct wal_header header; /* its log_id is 0 if it is not known */
+	/* The offset at which the records end; 0 while the segment is
+	 * active. */
+	uint64_t end;
 	uint32_t end_chain;
 	struct wal_span span;
 };
@@ -24,16 +30,16 @@ struct wal_segment {
 /* The durable part of a segment. */
 struct wal_extent {
 	uint64_t seq;
-	struct wal_header header; /* log_id 0: not known */
+	struct wal_header header; /* its log_id is 0 if it is not known */
 	uint64_t log_id;
 	uint64_t end;
-	uint32_t end_chain; /* of the record that ends there */
-	bool live;	    /* more may follow */
+	uint32_t end_chain; /* the running checksum at `end` */
+	bool live;	    /* this is the active segment, which may grow */
 	struct wal_span span;
 };
 
-/* The end of the good part of a log. offset 0: not even in the first segment,
- * whose header is bad. */
+/* The end of the good part of a log. The offset is 0 if even the first
+ * segment's header is bad. */
 struct wal_end {
 	size_t segment; /* position in wal->segments */
 	uint64_t offset;
@@ -46,9 +52,10 @@ struct wal {
 	char dir[WAL_PATH_BYTES - WAL_NAME_BYTES];
 	int dir_fd;
 	uint64_t log_id;
-	uint64_t segment_bytes; /* of new ones */
+	uint64_t segment_bytes; /* the size of new segments */
 	uint64_t last_index;
-	struct raft_floor promised; /* the latest entry ever, in log order */
+	/* The latest entry ever written, by term and then index. */
+	struct raft_floor promised;
 
 	struct wal_segment *segments; /* oldest first; the last is active */
 	size_t segment_count;
@@ -58,18 +65,23 @@ struct wal {
 	uint64_t at;	  /* end of what was written */
 	uint64_t durable; /* end of what was synced */
 	struct raft_floor durable_promised;
-	uint64_t marked; /* what the newest mark says */
+	uint64_t marked; /* the offset in the newest mark */
 	uint64_t mark_count;
 	uint64_t sync_count;
 	uint32_t chain;	    /* sum of the last record, or of the header */
-	unsigned int batch; /* the next one */
+	unsigned int batch; /* the number of the next batch */
 
-	int spare_fd;	     /* -1: none */
-	bool spare_named;    /* it has its number, but no header yet */
-	bool wrapping;	     /* wal_wrap() has begun, and found no room */
-	size_t sealed_bytes; /* of the batch that found no room */
+	int spare_fd; /* -1 if there is no spare */
+	/* The spare was renamed to its segment number, but has no header
+	 * yet. */
+	bool spare_named;
+	bool wrapping; /* wal_wrap() has begun, and found no room */
+	/* The size of the batch that has its checksums but found no room; 0 if
+	 * there is none. */
+	size_t sealed_bytes;
 
-	bool damaged; /* wal_mend() is due: the log is good up to here */
+	/* wal_mend() must be called. The log is good up to `end`. */
+	bool damaged;
 	struct wal_end end;
 };
 
@@ -77,30 +89,34 @@ struct wal {
 void wal_span_follow(struct wal_span *span, enum wal_record_type type,
 		     uint64_t index);
 
-/* Erase marks and first records of a used segment, and with `header` that too.
- * Its other records are not valid under another number. Syncs. IO, NOSPC. */
+/* Erases the marks and the first records of a used segment, and also its header
+ * if `header` is true. Then syncs the file. The other records need no erasing,
+ * because they are invalid under another segment number. Errors are IO and
+ * NOSPC. */
 RFS_MUST_USE enum rfs_err wal_erase(int fd, bool header);
 
-/* The file was renamed by wal_wrap(): empty it and write its new header, whose
- * sum is *chain. IO, NOSPC; errno is left. */
+/* Empties a file that wal_wrap() has renamed, and writes its new header. *chain
+ * gets the header's checksum. Errors are IO and NOSPC, and leave errno set. */
 RFS_MUST_USE enum rfs_err wal_renumber(const struct wal *wal, int fd,
 				       const struct wal_header *header,
 				       uint32_t *chain);
 
-/* Of segment i, as of the last sync. */
+/* Returns the extent of segment i, as of the last sync. */
 struct wal_extent wal_extent_of(const struct wal *wal, size_t i);
 size_t wal_segments(const struct wal *wal);
-/* Write both marks anew. IO (logged), final; NOSPC. */
+/* Writes both marks again. May return NOSPC. After IO (logged), the caller must
+ * exit. */
 RFS_MUST_USE enum rfs_err wal_remark(struct wal *wal);
 
-/* IO, NOSPC; errno is left. */
+/* Errors are IO and NOSPC, and leave errno set. */
 RFS_MUST_USE enum rfs_err wal_pwrite(int fd, const void *data, size_t bytes,
 				     uint64_t at);
-/* Everything written is durable when it returns OK. IO (logged), final. NOSPC:
- * what was written since the sync before must be written again. */
+/* All that was written is durable when OK is returned. After NOSPC, all that
+ * was written since the previous sync must be written again. After IO (logged),
+ * the caller must exit. */
 RFS_MUST_USE enum rfs_err wal_sync(struct wal *wal);
-/* Give the spare a name and a header; it is the active segment then. NOSPC:
- * call again; IO (logged), final. */
+/* Gives the spare a name and a header, which makes it the active segment. After
+ * NOSPC, call it again. After IO (logged), the caller must exit. */
 RFS_MUST_USE enum rfs_err wal_activate_spare(struct wal *wal,
 					     const struct wal_header *header);
 
