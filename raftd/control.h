@@ -22,8 +22,8 @@ void control_asked(void *ctx, struct peers_question *question,
 void control_done(void *ctx, uint32_t node,
 		  const DistributedFs__PeerControlDone *done);
 
-/* Sends a question to the peer on this link. This is the callback that report.h
- * calls reports_ask. */
+/* Sends a question to the peer on this link. It is the reports_ask callback of
+ * proto/reports.h. */
 enum rfs_err control_ask_peer(struct link *link,
 			      const DistributedFs__PeerControl *question);
 
