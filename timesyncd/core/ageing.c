@@ -9,7 +9,9 @@
 
 #define CONFIRMING_ANSWERS 3
 
-/* raftd reads the timeline's bound, and may assume no more than rho. */
+/* Returns how far the rate may differ from its measured mean. A timeline with
+ * leases always gets rho (max_rate_ppm): raftd reads its bound, and must not
+ * rest on a stricter assumption. */
 static int64_t growth_ppb(const struct timesync *t)
 {
 	if (t->config.growth_ppb == 0 ||
@@ -72,7 +74,8 @@ static void cast(struct ballot *ballot, struct rate_range range)
 		(struct interval){range.low_ppb, range.high_ppb};
 }
 
-/* False: there is no majority. */
+/* Sets *range to the rates that a majority of the votes covers. Returns false
+ * if there is no majority. */
 static bool count_ballot(const struct ballot *ballot, struct rate_range *range)
 {
 	struct interval got =
@@ -82,8 +85,9 @@ static bool count_ballot(const struct ballot *ballot, struct rate_range *range)
 	return !interval_is_empty(got);
 }
 
-/* A node's growth contains the allowance for a change of rate already. It is
- * not added again, but ours applies where it is larger. */
+/* Returns the epoch's rate against our raw clock, as derived through one node.
+ * That node's growth_ppb already allows for a change of rate. So our own
+ * allowance is not added to it; the larger of the two applies. */
 static struct rate_range rate_by_node(const struct timesync *t,
 				      const struct peer *peer)
 {
@@ -96,8 +100,9 @@ static struct rate_range rate_by_node(const struct timesync *t,
 					   clock->drift_ppb + spare_ppb}));
 }
 
-/* A reference may slew its clock within its stated error. So the range covers
- * both that its rate is right, and that ours is. */
+/* Takes the references' vote on the rate; returns false without a majority. A
+ * reference may slew its clock within its stated error. So the range covers two
+ * cases: the reference's rate is right, or our oscillator's rate is. */
 static bool ask_references(struct timesync *t, int64_t raw_ns,
 			   struct rate_range *range)
 {
@@ -127,7 +132,9 @@ static bool ask_references(struct timesync *t, int64_t raw_ns,
 	return true;
 }
 
-/* Nodes that only repeat each other can narrow the range, but not move it. */
+/* Takes the other nodes' vote on the rate; returns false if the result must not
+ * be used. Nodes that only repeat each other may narrow our range, but not move
+ * it. */
 static bool ask_nodes(const struct timesync *t, int64_t raw_ns,
 		      struct rate_range *range)
 {
@@ -163,7 +170,8 @@ void ageing_derive(struct timesync *t, int64_t raw_ns, int leader)
 	t->ageing.derived = range;
 	if (t->utc.relay != 0)
 		t->ageing.stage = AGEING_CONFIRMED;
-	/* The gauge may have taken an early step for a rate. */
+	/* The gauge contradicts the sources, so it may have mistaken an early
+	 * step for a rate. */
 	if (!rate_meets(range, rate_gauge_mean(&t->ageing.gauge)))
 		t->ageing.gauge = (struct rate_gauge){0};
 	choose_range(t);

@@ -1,7 +1,9 @@
-/* The rate of the epoch's time against our raw clock: `rate` of struct
- * timesync. The extrapolation and all claims age by it.
+/* Keeps `rate` of struct timesync: the range for the rate of the epoch's time
+ * against our raw clock. As time passes, each proven interval moves and widens
+ * by that range ("ages"). This applies to the peers' claims and to our own last
+ * interval, the extrapolation.
  *
- * It is known in two ways, and the narrower one is used:
+ * The range is known in two ways, and the narrower result is used:
  *
  *  - Measured between this node's own proven intervals. This outlives every
  *    source, and does not widen from tier to tier.
@@ -15,32 +17,42 @@
 
 struct timesync;
 
-/* A pause between two answers looks like a rate. Only a third tells them apart.
- */
+/* How well the rate is known. A pause of our clock between two answers looks
+ * like a rate. Only a third answer tells a pause from a rate. */
 enum ageing_stage {
 	AGEING_UNKNOWN,
-	AGEING_TENTATIVE, /* the range also covers an ordinary oscillator */
-	AGEING_CONFIRMED, /* by third answers of most references, or a relay */
+	/* The range is widened to cover an ordinary oscillator too. */
+	AGEING_TENTATIVE,
+	/* Most references have answered three times in a row, or we follow a
+	 * relay. */
+	AGEING_CONFIRMED,
 };
 
 struct ageing {
 	enum ageing_stage stage;
 	struct rate_gauge gauge;
 	struct rate_range derived;
-	int64_t likely_ppb; /* the references' rate that is nearest to zero */
+	/* The value nearest to zero in the range of rates that the references
+	 * give. */
+	int64_t likely_ppb;
 };
 
-/* Nothing is known of the rate: at the start, in a new epoch, and when the
- * bound has proved wrong. */
+/* Forgets all that is known about the rate. Call it at the start, in a new
+ * epoch, and when the bound has proved wrong. */
 void ageing_forget(struct timesync *t);
 
-/* An answer of a reference meets the bound, but not its earlier answers. */
+/* Call when a reference's answer agrees with our bound, but contradicts that
+ * reference's earlier answers. Drops a measured rate that is still
+ * tentative. */
 void ageing_doubt(struct timesync *t);
 
-/* After the claims were judged. leader: index of the carrier, if heard; -1. */
+/* Derives the range from the sources' rates. Call it after the claims were
+ * judged. `leader` is the carrier's index in t->peers, or -1 if the carrier is
+ * not heard. */
 void ageing_derive(struct timesync *t, int64_t raw_ns, int leader);
 
-/* After a majority has confirmed t->truth. */
+/* Adds t->truth to the measurement of the rate. Call it after a majority has
+ * confirmed t->truth. */
 void ageing_measure(struct timesync *t);
 
 #endif

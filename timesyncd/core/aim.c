@@ -1,4 +1,5 @@
-/* Chooses the line for the host's clock, and keeps the last one of UTC. */
+/* Chooses the line that the host's clock follows, and keeps the last line of
+ * UTC. */
 #include "timesyncd/core/aim.h"
 
 #include <math.h>
@@ -11,13 +12,16 @@
 
 /* The likely error of a learnt rate; chrony's maxclockerror assumes as much. */
 #define RATE_SIGMA_PPB 1000
-/* A fall-back this far from the learnt rate has a bad oscillator behind it. */
+/* If the fall-back's rate differs from the learnt rate by more than this, the
+ * carrier has a bad oscillator. */
 #define FALLBACK_WRONG_PPB 1000000
-/* A rate is learnt from measurements that span this long. */
+/* A rate is learnt only from measurements that span at least this time. */
 #define LEARN_NS (10 * NS_PER_SEC)
-/* Clients accept this root distance, and prefer any server that has UTC. */
+/* The root distance stated for a substitute for UTC. NTP clients accept this
+ * distance, but prefer any server that has UTC. */
 #define ORPHAN_DISTANCE_NS NS_PER_SEC
-/* A wide bound that nobody renews ends, because a leap second may follow. */
+/* A published bound to UTC expires after this time unless it is renewed,
+ * because a leap second may follow. */
 #define UTC_LIFE_NS (30 * NS_PER_SEC)
 
 static const struct timesync_clock unsynced = {.quality = TIMESYNC_UNSYNCED};
@@ -27,7 +31,9 @@ static bool has_bound(const struct timesync_clock *clock, int64_t raw_ns)
 	return !interval_is_empty(timesync_clock_at(clock, raw_ns));
 }
 
-/* A far step counts from its confirmation on, when the page shows it. */
+/* Returns true if the core has a proven interval for UTC. After a large step of
+ * the references, that is so only once the step is confirmed and the page shows
+ * it. */
 static bool has_interval(const struct timesync *t)
 {
 	return t->epoch.number == REFERENCE_EPOCH && t->has_truth &&
@@ -65,8 +71,8 @@ static struct timesync_clock line_of_utc(const struct timesync *t)
 	return line;
 }
 
-/* A follower's core leaves UTC with its sources; its last interval then ages.
- */
+/* Updates aim->utc. A follower's core leaves the epoch of UTC when its sources
+ * do. aim->utc then keeps the last interval, which widens with time. */
 static void bound_utc(struct aim *aim, const struct timesync *t)
 {
 	if (has_interval(t)) {
@@ -106,8 +112,10 @@ static void learn_rate(struct aim *aim, int64_t sigma_ppb)
 	aim->learnt_sigma_ppb = sigma_ppb;
 }
 
-/* After a contradiction, an earlier interval may be the wrong one. The first
- * few answers give a rate, but no sigma that can be trusted. */
+/* Updates the interval from which NTP clients are told our error. No interval
+ * is kept during a dispute, because an earlier one may be wrong. Nor is one
+ * kept during the first few answers: they give a rate, but no reliable sigma
+ * for it. */
 static void age_for_ntp(struct aim *aim, const struct timesync *t)
 {
 	if (aim->utc.quality == TIMESYNC_UNSYNCED || t->dispute.open ||
@@ -134,7 +142,8 @@ static void follow_utc(struct aim *aim, const struct timesync *t,
 	learn_rate(aim, rate_sigma_ppb(t));
 	if (aim->has_learnt)
 		aim->rate_ppb = aim->learnt_ppb;
-	/* The line spreads a leap second, and a part of one must not stay. */
+	/* The line spreads a leap second over several seconds. Do not copy the
+	 * line meanwhile, or `held` would keep a part of that second. */
 	if (aim->holds &&
 	    leap_phase_at(raw_ns + aim->line.offset_ns) != LEAP_FAR)
 		return;
@@ -143,7 +152,8 @@ static void follow_utc(struct aim *aim, const struct timesync *t,
 	aim->held.drift_ppb = (int32_t)aim->rate_ppb;
 }
 
-/* The held line makes an announced leap second, as the kernel does. */
+/* Continues the last line of UTC. Applies an announced leap second to that
+ * line, as the kernel does to its clock. */
 static void hold_over(struct aim *aim, int64_t raw_ns)
 {
 	struct timesync_clock *held = &aim->held;
@@ -275,7 +285,8 @@ bool aim_shift(const struct aim *aim, const struct layers *layers,
 	return true;
 }
 
-/* Nobody gets a time that this host's clock may still overrule. */
+/* Returns `time` as an unproven substitute for UTC. Returns UNSYNCED if `time`
+ * is no plausible date, or if this host's clock may still overrule it. */
 static struct timesync_clock stand_in(const struct aim *aim,
 				      const struct timesync_clock *time,
 				      int64_t wall_offset_ns)
@@ -329,12 +340,14 @@ struct timesync_clock aim_served(const struct aim *aim,
 				aim->kind != AIM_NONE ? &aim->line
 						      : &fallback->shown,
 				server->wall_offset_ns);
-	/* The cluster's time may show that its hosts have refused this UTC. */
+	/* If the cluster's time is far from this UTC, the cluster's hosts have
+	 * refused this UTC. Do not serve it. */
 	if (interval_is_empty(interval_intersect(
 		    timesync_clock_at(&utc, raw_ns),
 		    interval_widen(aim_at(aim, raw_ns), ORPHAN_DISTANCE_NS))))
 		return unsynced;
-	/* A root delay tells it from a stand-in. */
+	/* A root delay above zero tells clients that this is UTC, not a
+	 * substitute. */
 	utc.part_delay_ns = MAX(utc.part_delay_ns, 1);
 	return stated(aim, utc);
 }

@@ -1,10 +1,11 @@
-/* The time that the host's clock follows: UTC, or else a cluster's own time. It
- * is an estimate, so it outlives the bound of the clock page.
+/* The aim is the time that the host's clock follows: UTC, or else a cluster's
+ * own time. The aim is an estimate, so it still exists when the clock page has
+ * no bound.
  *
- * Without references, the last line of UTC is held at the learnt rate, until a
- * disruption. Such hosts drift apart, so they change to the cluster's time
- * after AIM_HOLDOVER_NS. A host without peers never follows its own timeline:
- * that time follows the host, by aim_shift().
+ * When the references are lost, the last line of UTC continues at the learnt
+ * rate, until a disruption. Hosts that do this drift apart, so they change to
+ * the cluster's time after AIM_HOLDOVER_NS. A host without peers never follows
+ * its own timeline. Instead, aim_shift() makes that time follow the host.
  */
 #ifndef RAFTFS_TIMESYNCD_CORE_AIM_H
 #define RAFTFS_TIMESYNCD_CORE_AIM_H
@@ -14,13 +15,15 @@
 #include "timesyncd/core/fallback.h"
 #include "timesyncd/core/layers.h"
 
-/* An error of 1 ppm in the learnt rate adds up to 86 ms. */
+/* How long the last line of UTC is preferred to the cluster's time. In this
+ * time, an error of 1 ppm in the learnt rate adds up to 86 ms. */
 #define AIM_HOLDOVER_NS (86400 * NS_PER_SEC)
 #define AIM_FOR_EVER	INT64_MAX
 
 enum aim_kind { AIM_NONE, AIM_CLUSTER, AIM_UTC };
 
-/* How long a host's clock that is over a second off keeps its rate. */
+/* How long the host's clock stays uncorrected if it is over a second from the
+ * aim. The host's clock may be the one that is right. */
 struct aim_wait {
 	int64_t ns;
 	const char *why; /* static text for the user */
@@ -30,48 +33,63 @@ struct aim_wait {
 struct aim {
 	enum aim_kind kind;
 	struct timesync_clock line;
-	bool proven;	     /* the line has a bound, and is no stand-in */
-	bool foreign;	     /* CLUSTER: it is another cluster (layers.h) */
-	int64_t rate_ppb;    /* of the line against raw, without its slew */
-	int64_t sigma_ns;    /* its likely error */
-	int64_t measured_ns; /* raw: its newest measurement */
+	/* `line` has a proven bound, and is not a substitute for lost UTC. */
+	bool proven;
+	/* With AIM_CLUSTER: the time is that of another cluster (layers.h). */
+	bool foreign;
+	/* The rate of `line` against the raw clock, without its slew. */
+	int64_t rate_ppb;
+	int64_t sigma_ns;    /* The likely error of `line`. */
+	/* Raw time of the newest measurement behind `line`. */
+	int64_t measured_ns;
 
 	/* Set by standing_update(). */
 	struct aim_wait wait;
-	uint32_t orders; /* jumps of the line that every host is to make */
-	uint32_t breaks; /* jumps of this host's raw clock */
+	/* Counts the jumps of the line that every host must follow. */
+	uint32_t orders;
+	uint32_t breaks; /* Counts the jumps of this host's raw clock. */
 
-	/* Contains UTC, however wide it has become; or is UNSYNCED. */
+	/* A clock whose interval contains UTC, however wide the interval has
+	 * become. UNSYNCED if there is no such clock. */
 	struct timesync_clock utc;
-	int64_t utc_void_ns; /* raw: void_after ends it then */
+	/* Raw time at which the option void_after ends `utc`. */
+	int64_t utc_void_ns;
 	struct dispersion dispersion;
 
-	bool holds; /* `held` is a line of UTC, and no disruption followed */
+	/* `held` is the last line of UTC, and there was no disruption since. */
+	bool holds;
 	struct timesync_clock held;
 
-	/* The rate of UTC against raw. The shell keeps it across reboots. */
+	/* The learnt rate of UTC against the raw clock. The shell keeps this
+	 * rate across reboots. */
 	bool has_learnt;
 	int64_t learnt_ppb;
 	int64_t learnt_sigma_ppb;
-	int64_t learning_since_ns; /* raw */
+	/* Raw time of the first measurement of UTC since `holds` was last
+	 * false. */
+	int64_t learning_since_ns;
 };
 
 /* Call after each fallback_show(). */
 void aim_update(struct aim *aim, const struct layers *layers,
 		const struct fallback *fallback, int64_t raw_ns);
 
-/* The bound to UTC that may be published at raw_ns; UNSYNCED: none. */
+/* Returns the clock with a bound to UTC that may be published at raw_ns. Its
+ * quality is UNSYNCED if there is no such bound. */
 struct timesync_clock aim_utc(const struct aim *aim, int64_t raw_ns);
 
-/* The middle is the estimate at raw_ns. Empty: there is none. */
+/* Returns an interval whose middle is the aim at raw_ns. The interval is empty
+ * if there is no aim. */
 struct interval aim_at(const struct aim *aim, int64_t raw_ns);
 
-/* The shift for the timeline of a single host, so that its fall-back continues
- * the last line of UTC at the learnt rate. False: `line` is unchanged. */
+/* Computes the shift for the timeline of a single host. With that shift, the
+ * host's fall-back continues the last line of UTC at the learnt rate. Returns
+ * false, and leaves *line unchanged, if this does not apply. */
 bool aim_shift(const struct aim *aim, const struct layers *layers,
 	       int64_t raw_ns, struct shiftline *line);
 
-/* True: the references are lost, so they give NTP clients no stratum. */
+/* Returns true if the references are lost, so that NTP clients can get no
+ * stratum from them. */
 static inline bool aim_is_orphan(const struct aim *aim,
 				 const struct fallback *fallback)
 {
@@ -84,8 +102,9 @@ struct aim_server {
 	bool local;		/* the option serve_local */
 };
 
-/* The clock for NTP clients. Its bound is true for its epoch. With `local`, an
- * orphan serves a stand-in for UTC instead, in epoch 0. */
+/* Returns the clock to serve to NTP clients. Its bound is true for its epoch.
+ * There is one exception: with server->local, a host that has lost its
+ * references serves an unproven substitute for UTC, in epoch 0. */
 struct timesync_clock aim_served(const struct aim *aim,
 				 const struct fallback *fallback,
 				 const struct aim_server *server);

@@ -1,5 +1,5 @@
-/* Turns among peers: the near ones, and one from each stretch of the distance.
- */
+/* Chooses the peers to ask: the nearest ones, and one from each range of
+ * distances. */
 #include "timesyncd/core/asking.h"
 
 #include <stdlib.h>
@@ -19,7 +19,8 @@ static int by_distance(const void *a, const void *b)
 	return (x->rtt_ns > y->rtt_ns) - (x->rtt_ns < y->rtt_ns);
 }
 
-/* Equal distances in any order, so that not all ask the same ones. */
+/* Puts peers of equal distance in random order, so that not all nodes ask the
+ * same peers. */
 static void shuffle(struct asking_candidate *candidates, uint32_t count,
 		    struct prng *prng)
 {
@@ -100,7 +101,7 @@ void asking_choose(const struct asking_rules *rules, struct peer *peers,
 				.rtt_ns = distance_ns(&peers[i]),
 			};
 	}
-	/* No lots where there is nothing to choose. */
+	/* If all candidates have a place, no random draw is needed. */
 	if (others <= places)
 		for (uint32_t i = 0; i < count; i++)
 			peers[i].chosen = true;
@@ -119,7 +120,8 @@ static uint32_t silent_nodes(const struct timesync *t)
 	return silent;
 }
 
-/* A majority may take more than max_peers while a node is silent (state.c). */
+/* Returns how many nodes may be asked. While a node is silent, the majority
+ * that SYNCED needs can be larger than max_peers (state.c). */
 static uint32_t places_now(const struct timesync *t)
 {
 	uint32_t others = state_majority(t) - 1;
@@ -129,8 +131,9 @@ static uint32_t places_now(const struct timesync *t)
 	return others > t->config.max_peers ? others : t->config.max_peers;
 }
 
-/* Among more peers than max_peers. Anew each sync_interval, when the leader is
- * another, and when a node falls silent or answers again. */
+/* Chooses the peers to ask, if there are more than max_peers. The choice is
+ * renewed each sync_interval, when the leader changes, and when a node falls
+ * silent or answers again. */
 static void choose_whom(struct timesync *t, int64_t raw_ns)
 {
 	struct asking_rules rules = {
@@ -149,8 +152,9 @@ static void choose_whom(struct timesync *t, int64_t raw_ns)
 	asking_choose(&rules, t->peers, t->peer_count, &t->prng);
 }
 
-/* Whatever max_peers says, a node keeps its relay (utc.h). It looks for one
- * among all nodes while it has no reference, or asks public servers itself. */
+/* A node always asks its relay, the node from which it gets UTC (utc.h),
+ * whatever max_peers says. It asks all nodes, to find a relay, while it has no
+ * reference or asks public servers itself. */
 static void choose_relays(struct timesync *t)
 {
 	bool seeks =
@@ -160,8 +164,9 @@ static void choose_relays(struct timesync *t)
 		t->peers[i].chosen |= seeks || t->peers[i].id == t->utc.relay;
 }
 
-/* In HOLDOVER, a node that answered without a claim about this epoch may have
- * one by now. The wait doubles, like that for a node that does not answer. */
+/* In HOLDOVER, asks those nodes again soon that answered without a claim about
+ * this epoch: they may have a claim by now. The wait doubles each time, as it
+ * does for a silent node. */
 static void ask_again_soon(struct timesync *t, int64_t raw_ns)
 {
 	if (t->clock.quality != TIMESYNC_HOLDOVER) {
@@ -195,15 +200,16 @@ void timesync_asked_by(struct timesync *t, uint32_t id, bool unsynced)
 	if (peer == NULL)
 		return;
 	peer->asked_us_ns = t->clock.asof_ns;
-	/* The cause may be a jump of our clock, which only an answer shows. */
+	/* The peer may be unsynchronised because our clock has jumped. Only its
+	 * answer can show that, so ask it now. */
 	if (unsynced && t->epoch.meshed && t->epoch.carried)
 		peer->schedule.next_ns =
 			MIN(peer->schedule.next_ns, t->clock.asof_ns);
 }
 
-/* The leader asks seldom, but its followers ask it as often as target_bound
- * needs. One that stops doing so is asked, since it may no longer count for
- * min_peers. */
+/* The leader seldom asks the other nodes, but they ask the leader as often as
+ * target_bound needs. If a node stops asking, the leader asks that node at
+ * once, because it may no longer count for min_peers. */
 static void ask_who_stopped_asking(struct timesync *t, int64_t raw_ns)
 {
 	for (uint32_t i = 0; t->epoch.leads && i < t->peer_count; i++) {
@@ -242,7 +248,8 @@ static int64_t least_gap_ns(const struct timesync *t, uint32_t index)
 	return gap_ns;
 }
 
-/* A reference outside is not asked more often than its gap allows. */
+/* Returns the raw time at which the peer is due. An external reference is not
+ * asked more often than its least gap allows. */
 static int64_t due_ns(const struct timesync *t, uint32_t index)
 {
 	const struct schedule *schedule = &t->peers[index].schedule;

@@ -1,4 +1,5 @@
-/* From an interval and an estimate to a bound, its parts and its end. */
+/* Computes a clock's bound, the bound's parts and its expiry from a proven
+ * interval and an estimate. */
 #include "timesyncd/core/bound.h"
 
 #include <stdlib.h>
@@ -6,7 +7,8 @@
 #include "common/check.h"
 #include "common/units.h"
 
-/* The clock page holds rates below a half; the shift needs some of that. */
+/* The limit for drift plus growth. The clock page can hold only rates below 50
+ * %, and the shift's rate needs the rest of that range. */
 #define PACE_MAX_PPB 480000000
 
 static int64_t max_ns(int64_t a, int64_t b)
@@ -31,8 +33,9 @@ static void fill_parts(struct timesync_clock *clock, int64_t half_ns,
 	int64_t age_ns = max_ns(clock->asof_ns - witness->measured_ns, 0);
 	int64_t left_ns = half_ns;
 
-	/* Older exchanges may have cut the interval below the sum of the parts:
-	 * what ages goes first, the round trip takes what is left. */
+	/* Older exchanges may have made the interval narrower than the sum of
+	 * its parts. So the part for drift is assigned first, and the round
+	 * trip gets at most what is left. */
 	clock->part_unslewed_ns = clock->bound_ns - half_ns;
 	clock->part_drift_ns = min_ns(
 		units_scale_ppb(age_ns, rate_width_ppb(rate) / 2), left_ns);
@@ -41,7 +44,8 @@ static void fill_parts(struct timesync_clock *clock, int64_t half_ns,
 	clock->part_dispersion_ns = left_ns - clock->part_delay_ns;
 }
 
-/* A smaller inset is true as well. */
+/* Limits an inset to 32 bits. That is safe, because a smaller inset only widens
+ * the interval. */
 static uint32_t inset(int64_t spare)
 {
 	return (uint32_t)min_ns(spare, UINT32_MAX);
@@ -107,7 +111,8 @@ struct interval timesync_clock_at(const struct timesync_clock *clock,
 	if (age_ns < 0 || raw_ns >= clock->void_after_ns)
 		return none;
 
-	/* Both scalings round towards zero: two nanoseconds cover that. */
+	/* Both calls of units_scale_ppb() round towards zero. The bound gets 2
+	 * ns more to cover that. */
 	int64_t at_ns = raw_ns + clock->offset_ns +
 			units_scale_ppb(age_ns, clock->drift_ppb);
 	int64_t bound_ns = clock->bound_ns +

@@ -1,11 +1,12 @@
 /* How wrong a published clock can be, now and as time passes.
  *
- * The truth (cluster minus our raw) lies in an interval; the clock says one
- * number. What it can be wrong by is the distance to the further end, and that
- * grows by the distance from the clock's drift to the further end of the rate.
+ * The true offset (cluster time minus our raw clock) lies in a proven interval,
+ * but the clock states one number. The bound is the distance from that number
+ * to the further end of the interval. The bound grows by the distance from the
+ * clock's drift to the further end of the range of rates.
  *
- * The nearer end is closer than that. The insets say by how much, so that
- * readers can compute both ends.
+ * The nearer end of the interval is closer than the bound. The insets say by
+ * how much, so that readers can compute both ends.
  */
 #ifndef RAFTFS_TIMESYNCD_CORE_BOUND_H
 #define RAFTFS_TIMESYNCD_CORE_BOUND_H
@@ -15,22 +16,25 @@
 #include "common/interval.h"
 #include "timesyncd/core/timesync.h"
 
-/* A bound beyond this is of no use to anybody: UNSYNCED. */
+/* A larger bound is useless, so the clock then becomes UNSYNCED. */
 #define BOUND_USABLE_NS NS_PER_SEC
-/* Far sources state up to this error themselves, which is allowed on top. */
+/* Distant sources state an error of their own. Up to this much of it is allowed
+ * in addition to BOUND_USABLE_NS. */
 #define BOUND_FAR_MAX_NS (3 * NS_PER_SEC)
 #define BOUND_MAX_NS (BOUND_USABLE_NS + BOUND_FAR_MAX_NS)
 
-/* Where the truth lies, and why the interval is as wide as it is. */
+/* A proven interval for the true offset, and the reasons for its width. */
 struct bound_witness {
-	int64_t at_ns;		/* our raw instant `truth` speaks of */
-	struct interval truth;	/* cluster minus our raw */
-	int64_t delay_ns;	/* round trip of the exchange behind it */
-	int64_t dispersion_ns;	/* server's own bound and the precision */
-	int64_t measured_ns;	/* our raw instant of that exchange */
+	int64_t at_ns;		/* Our raw time at which `truth` holds. */
+	struct interval truth;	/* Contains cluster time minus our raw clock. */
+	/* The round trip of the exchange that proved `truth`. */
+	int64_t delay_ns;
+	/* The server's own bound, plus the precision of the stamps. */
+	int64_t dispersion_ns;
+	int64_t measured_ns;	/* Our raw time of that exchange. */
 };
 
-/* The witness's interval at a later raw instant. */
+/* Returns witness->truth, aged by `rate` to the later raw time raw_ns. */
 struct interval bound_truth_at(const struct bound_witness *witness,
 			       int64_t raw_ns, struct rate_range rate);
 

@@ -1,4 +1,5 @@
-/* Counting who is heard, and what follows from it. */
+/* Counts which nodes a majority hears, and chooses the mesh's carrier from
+ * that. */
 #include "timesyncd/core/carrier.h"
 
 #include <inttypes.h>
@@ -7,23 +8,26 @@
 #include "common/check.h"
 
 #define RANKS 16u
-/* A round no honest node reaches: wall seconds need 31 bits. */
+/* No honest node reaches this round, because the wall clock's seconds need only
+ * 31 bits. */
 #define ROUND_MAX (UINT64_C(1) << 56)
-/* A node begins rounds less often than this, so that its numbers do not run
- * ahead of its wall clock. */
+/* The least time between two rounds that a node begins. It keeps the round
+ * numbers from running ahead of the node's wall clock. */
 #define ROUND_NS (CARRIER_SETTLE_NS / 2)
-/* How often everybody is asked while the carrier is lost, or none is. */
+/* The time between requests to all nodes while the carrier is lost, and before
+ * there is a first carrier. */
 #define HURRY_LOST_NS  (2 * NS_PER_SEC)
 #define HURRY_START_NS (300 * NS_PER_MS)
-/* At 200 ppm a timeline goes astray in this time. */
+/* At 200 ppm, a timeline needs this time to drift by CARRIER_ASTRAY_NS. */
 #define ASTRAY_LEAST_NS (500 * NS_PER_SEC)
 
 _Static_assert(CARRIER_NODES_MAX < RANKS, "a rank fits an epoch number");
 
 /* How good a carrier a node would make. */
 enum level {
-	LEVEL_BROKEN,	/* its raw clock broke, and it knows no better yet */
-	LEVEL_LOST,	/* has no bound */
+	/* The node's raw clock broke, and it has no new bound yet. */
+	LEVEL_BROKEN,
+	LEVEL_LOST,	/* The node has no bound. */
 	LEVEL_ON_TIMELINE,
 };
 
@@ -64,7 +68,8 @@ static uint32_t rank_of_id(const struct carrier *c, uint32_t id)
 	return rank;
 }
 
-/* c->count or more: not the number of any epoch. */
+/* Returns the rank of the epoch's carrier; c->count or more if the number is no
+ * valid epoch. */
 static uint32_t rank_of_epoch(const struct carrier *c, uint64_t epoch)
 {
 	uint32_t low = (uint32_t)(epoch % RANKS);
@@ -140,15 +145,16 @@ static void look_who_answers(struct carrier *c,
 	for (uint32_t i = 0; i < count; i++) {
 		uint32_t rank = rank_of_id(c, views[i].id);
 
-		/* One of the last three polls, as everywhere in the core. */
+		/* Reachable means that one of the last three polls was
+		 * answered. */
 		if (rank < c->count)
 			c->reports[rank].heard = c->reports[rank].told &&
 						 views[i].reachable;
 	}
 }
 
-/* Up to when the raw clock held, the clock tells where the timeline goes on,
- * void or not. */
+/* Keeps our last clock that had a bound. Even after that clock has expired, it
+ * tells where the timeline continues, unless our raw clock has broken since. */
 static void remember(struct carrier *c, int64_t raw_ns,
 		     const struct timesync_clock *clock)
 {
@@ -193,7 +199,9 @@ static enum level level_of(const struct carrier *c, uint32_t rank,
 					  is_usable(own->quality) ?
 				  TIMESYNC_UNSYNCED :
 				  own->quality;
-	else if (!report->heard) /* others hear it: do not usurp */
+	/* Only others hear the node. If it is the carrier, do not displace
+	 * it. */
+	else if (!report->heard)
 		return rank == rank_of_epoch(c, c->epoch) ? LEVEL_ON_TIMELINE :
 							    LEVEL_LOST;
 	if (quality == TIMESYNC_DISRUPTED)
@@ -201,7 +209,8 @@ static enum level level_of(const struct carrier *c, uint32_t rank,
 	return is_usable(quality) ? LEVEL_ON_TIMELINE : LEVEL_LOST;
 }
 
-/* c->count: there is none. */
+/* Returns the rank of the node that should carry the timeline; c->count if a
+ * majority hears no node. */
 static uint32_t find_candidate(const struct carrier *c, int64_t raw_ns,
 			       const struct timesync_clock *own)
 {
@@ -237,7 +246,8 @@ bool carrier_has_majority(const struct carrier *c)
 	return c->leads || carrier_works(c);
 }
 
-/* The highest epoch worth following: of the candidate, or of a majority. */
+/* Returns the highest epoch that the candidate carries or that a majority
+ * follows; c->epoch if there is no higher one. */
 static uint64_t epoch_to_follow(const struct carrier *c, uint32_t candidate)
 {
 	uint64_t best = c->epoch;
@@ -282,12 +292,14 @@ static bool tell(const struct carrier *c, int64_t raw_ns,
 	return true;
 }
 
-/* Where the old timeline is at most: its clock's upper end, as of raw_ns. */
+/* Returns the highest value that the old timeline can have at raw_ns: the upper
+ * end of the clock's interval. */
 static int64_t upper_ns(const struct timesync_clock *clock, int64_t raw_ns)
 {
 	int64_t age_ns = raw_ns - clock->asof_ns;
 	int64_t pace_ppb = (int64_t)clock->drift_ppb + clock->growth_ppb;
-	/* A carrier's clock is exact, and so is what continues it. */
+	/* A carrier's own clock is exact, so it needs no allowance for
+	 * rounding. */
 	int64_t rounding_ns = clock->bound_ns == 0 && pace_ppb == 0 ? 0 : 3;
 
 	return raw_ns + clock->offset_ns + clock->bound_ns +
@@ -354,7 +366,9 @@ static bool move_date(struct carrier *c, int64_t raw_ns, int64_t wall_ns,
 	return tell(c, raw_ns, event);
 }
 
-/* An oscillator that is far off must not begin an epoch every few seconds. */
+/* Returns how far the timeline may be outside UTC's bound. A young epoch is
+ * allowed its drift as well, so that an oscillator that is far off does not
+ * begin an epoch every few seconds. */
 static int64_t astray_ns(const struct timesync_clock *utc, int64_t age_ns)
 {
 	int64_t drift_ppb = llabs(utc->drift_ppb);
@@ -403,7 +417,8 @@ static bool follow(struct carrier *c, int64_t raw_ns, uint64_t epoch,
 	return tell(c, raw_ns, event);
 }
 
-/* At the very first: everybody could have been asked three times by now. */
+/* Returns how long the candidate waits before it takes over. At the first
+ * start, it waits until every node could have been asked three times. */
 static int64_t settle_ns(const struct carrier *c)
 {
 	for (uint32_t i = 0; c->epoch == 0 && i < c->rank; i++)
@@ -414,11 +429,12 @@ static int64_t settle_ns(const struct carrier *c)
 	return CARRIER_SETTLE_NS;
 }
 
-/* The candidate is this node and does not carry: is it time? */
+/* Called while this node is the candidate. Returns true once it has waited long
+ * enough to take over. */
 static bool is_settled(struct carrier *c, int64_t raw_ns, bool sound)
 {
-	/* A stray epoch is gone above without haste: its maker may do it
-	 * again. */
+	/* A sound carrier that has heard of a stray higher epoch also takes the
+	 * long wait, because the node that made that epoch may do so again. */
 	bool returning = c->leads ? sound : carrier_works(c);
 
 	if (!c->hopeful || c->returning != returning) {
@@ -439,7 +455,8 @@ static uint32_t heard_count(const struct carrier *c)
 	return count;
 }
 
-/* Old answers tell of a carrier that is no more: ask again. */
+/* Makes the core ask all nodes again while the carrier is lost, because their
+ * old answers still name that carrier. */
 static bool hurry(struct carrier *c, int64_t raw_ns,
 		  struct timesync_event *event)
 {
@@ -458,7 +475,8 @@ static bool hurry(struct carrier *c, int64_t raw_ns,
 	return true;
 }
 
-/* Ballots travel with requests. */
+/* Makes the core ask all nodes if our ballot has news, because ballots travel
+ * in requests. */
 static bool spread_news(struct carrier *c, int64_t raw_ns,
 			struct timesync_event *event)
 {
@@ -470,7 +488,8 @@ static bool spread_news(struct carrier *c, int64_t raw_ns,
 	return true;
 }
 
-/* True: the core has to ask other nodes than it does. */
+/* Returns true, with an event, if the core must begin or stop asking all
+ * nodes. */
 static bool choose_whom(struct carrier *c, int64_t raw_ns,
 			struct timesync_event *event)
 {
@@ -502,8 +521,8 @@ bool carrier_step(struct carrier *c, int64_t raw_ns, int64_t wall_ns,
 	if (epoch != c->epoch)
 		return follow(c, raw_ns, epoch, event);
 
-	/* What is carried here goes on here while a majority hears it, the
-	 * clock is whole, and nobody has gone further. */
+	/* This node keeps its epoch while a majority hears it, its clock is not
+	 * disrupted, and no higher epoch is known. */
 	carries = c->epoch != 0 && rank_of_epoch(c, c->epoch) == c->rank;
 	heard = majority_hears(c, c->rank);
 	sound = clock->quality != TIMESYNC_DISRUPTED;

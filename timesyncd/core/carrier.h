@@ -1,38 +1,47 @@
-/* Who carries the timeline where there is no consensus to say it: the mesh
- * rule of standalone nodes.
+/* Chooses the carrier in a mesh of standalone nodes, where there is no Raft
+ * leader. The carrier is the node whose raw clock defines the timeline. The
+ * rule is:
  *
  *	The timeline is carried by the lowest-numbered node that a majority
  *	hears.
  *
  * Each answer says whom its sender hears (carrier_hears()), so every node can
- * count. Nodes whose clock runs on the timeline come before nodes that have
- * lost it, and those before nodes whose raw clock has just broken.
+ * work out this candidate. Nodes whose clock is on the timeline come first,
+ * then nodes that have lost the timeline, then nodes whose raw clock has just
+ * broken. The candidate takes over after a wait:
  *
- *	nobody carries	   the candidate does, SETTLE after it sees that, or
- *			   START while a lower one was never heard: its first
- *			   answers may have been lost
- *	carrier is lost	   the next candidate, SETTLE after the others see it
- *	lower one is back  takes over once it has been synced for RETURN
+ *  - If there is no carrier, the wait is CARRIER_SETTLE_NS. It is
+ *    CARRIER_START_NS if a lower-numbered node was never heard, because that
+ *    node's first answers may have been lost.
+ *  - If the carrier is lost, the wait is CARRIER_SETTLE_NS after the other
+ *    nodes have noticed the loss.
+ *  - If a lower-numbered node returns, it must first be synchronised for
+ *    CARRIER_RETURN_NS.
  *
- * Whoever takes over continues the old timeline from its own upper bound, so
- * that no later stamp is below an earlier one. Where there was none, the hosts'
- * clocks give the date, and they may move it later (meshdate.h). Its epoch number
- * is above all that it has heard of, and names it: epoch = round * 16 + rank + 1,
- * so that two nodes never mean different timelines by one number. A node that was
- * restarted is told the highest number it went by (carrier_recall()). Where that
- * was lost a round is at least not below the wall clock's quarters of a second,
- * which must then not have gone back.
+ * A new carrier continues the old timeline from the upper end of its own
+ * interval, so that no later stamp is below an earlier one. If there was no
+ * timeline, the hosts' clocks give the date, and they may move it later
+ * (meshdate.h).
  *
- * A node follows a higher epoch when its carrier is the candidate by its own
- * count, or when a majority already follows it: a single liar cannot draw
- * others away. A carrier that no majority hears stops leading (HOLDOVER).
+ * The new epoch's number is above all that the carrier has heard of: epoch =
+ * round * 16 + rank + 1. The rank is the carrier's position among the sorted
+ * ids, so two nodes never use one number for different timelines. A restarted
+ * node is told its highest earlier epoch (carrier_recall()). In case that
+ * record is lost, a round is also at least the wall clock's time in quarters of
+ * a second. The wall clock must then not have gone back.
+ *
+ * A node follows a higher epoch if that epoch's carrier is the candidate by the
+ * node's own count, or if a majority follows the epoch already. So a single
+ * liar cannot draw other nodes away. A carrier that no majority hears stops
+ * leading, and is in HOLDOVER.
  *
  * A count needs fresh answers of all nodes, which max_peers would prevent. So
- * the carrier and the nodes before it ask everybody, and the others do while
- * they have no carrier that works.
+ * the carrier and all lower-numbered nodes always ask every node. The other
+ * nodes do so while they have no working carrier.
  *
- * This is not consensus: with one-way cuts two nodes may carry for a while,
- * each its own epoch; every page says whose. Leases need raftd.
+ * This is not consensus. If links fail in one direction, two nodes may carry
+ * for a while, each in its own epoch; every page names its epoch. Leases need
+ * raftd.
  */
 #ifndef RAFTFS_TIMESYNCD_CORE_CARRIER_H
 #define RAFTFS_TIMESYNCD_CORE_CARRIER_H
@@ -52,8 +61,10 @@
 
 /* What another node said in its last answer. */
 struct carrier_report {
-	bool told; /* false: never; the rest is unused */
-	bool heard; /* it still answers */
+	/* The node has answered at least once. If not, the other fields are
+	 * unused. */
+	bool told;
+	bool heard; /* The node still answers. */
 	enum timesync_quality quality;
 	uint64_t epoch;
 	uint32_t hears;
@@ -62,23 +73,32 @@ struct carrier_report {
 struct carrier {
 	uint32_t ids[CARRIER_NODES_MAX]; /* all nodes, ascending */
 	uint32_t count;
-	uint32_t rank; /* of this node */
+	uint32_t rank; /* This node's index in `ids`. */
 	struct carrier_report reports[CARRIER_NODES_MAX]; /* by rank */
 
-	uint64_t epoch; /* in force here; 0: none */
-	uint64_t highest; /* ever heard of */
+	/* The epoch that this node follows or carries; 0 if there is none. */
+	uint64_t epoch;
+	uint64_t highest; /* The highest epoch that this node has heard of. */
 	bool leads;
-	int64_t anchor_raw_ns, anchor_ts_ns; /* of an epoch carried here */
+	/* If this node carries the epoch: the raw time and the stamp at which
+	 * it began. */
+	int64_t anchor_raw_ns, anchor_ts_ns;
 
-	bool remembers; /* `last` is on the timeline */
+	/* `last` is our last clock with a bound, and there was no disruption
+	 * since. */
+	bool remembers;
 	struct timesync_clock last;
 	uint32_t disruptions;
 
-	bool hopeful; /* this node has been the candidate since */
-	bool returning; /* from a carrier that works */
+	/* This node has been the candidate since the raw time since_ns. */
+	bool hopeful;
+	/* This node would take over from a working carrier, so it waits
+	 * longer. */
+	bool returning;
 	int64_t since_ns;
 	int64_t hurried_ns;
-	bool asks_all; /* as the core was last told */
+	/* The value of the last TIMESYNC_EV_ASK_ALL that the core got. */
+	bool asks_all;
 	struct meshdate date;
 	struct story story;
 };
@@ -87,15 +107,18 @@ struct carrier {
 void carrier_init(struct carrier *carrier, uint32_t self, const uint32_t *ids,
 		  uint32_t count, int64_t raw_ns, struct story story);
 
-/* Before the first step: the highest epoch in force in an earlier life. */
+/* Tells the highest epoch that this node followed or carried before it
+ * restarted. Call it before the first carrier_step(). */
 void carrier_recall(struct carrier *carrier, uint64_t highest);
 
-/* An answer of node `id`: its clock, and whom it hears. */
+/* Records an answer of node `id`: its clock, and its value of
+ * carrier_hears(). */
 void carrier_heard(struct carrier *carrier, uint32_t id,
 		   const struct timesync_clock *clock, uint32_t hears);
 
-/* Renews and returns this host's ballot: before carrier_step(), and for each
- * request. A node that never calls it begins timelines at its wall clock. */
+/* Renews and returns this host's ballot on the date. Call it before
+ * carrier_step(), and for each request that is sent. A node that never calls it
+ * begins timelines at its own wall clock. */
 const struct meshdate_ballot *carrier_vote(struct carrier *carrier,
 					   const struct meshdate_host *host,
 					   const struct timesync_clock *clock,
@@ -105,29 +128,33 @@ const struct meshdate_ballot *carrier_vote(struct carrier *carrier,
 void carrier_asked(struct carrier *carrier, uint32_t id,
 		   const struct meshdate_ballot *ballot, int64_t raw_ns);
 
-/* Whom this node hears, itself included: bit i is the node with the i-th
- * lowest id. To be told in every answer. */
+/* Returns the nodes that this node hears, itself included. Bit i is the node
+ * with the i-th lowest id. Every answer must carry this value. */
 uint32_t carrier_hears(const struct carrier *carrier);
 
-/* True: a node carries the timeline, and a majority hears it. */
+/* Returns true if a node carries the timeline, and a majority hears that
+ * node. */
 bool carrier_has_majority(const struct carrier *carrier);
 
-/* To be called after every step of the core and a few times a second. True:
- * *event (raw_ns included) is for the core, and then this is to be called
- * again. views: timesync_peers(). */
+/* Call after every step of the core, and a few times a second. `views` comes
+ * from timesync_peers(). If it returns true, pass *event (whose raw_ns is set)
+ * to the core, and then call it again. */
 bool carrier_step(struct carrier *carrier, int64_t raw_ns, int64_t wall_ns,
 		  const struct timesync_clock *clock,
 		  const struct timesync_peer_view *views, uint32_t view_count,
 		  struct timesync_event *event);
 
-/* A mesh has no shift. So while UTC has a bound, the carrier begins a new epoch
- * at UTC whenever the timeline is CARRIER_ASTRAY_NS from it; nobody reads the
- * timeline then. utc may be NULL. The result is as that of carrier_step(). */
+/* Keeps the timeline near UTC, because a mesh has no shift. While UTC has a
+ * bound, the carrier begins a new epoch at UTC whenever the timeline is
+ * CARRIER_ASTRAY_NS outside that bound. Users read UTC meanwhile, so they see
+ * no jump. `utc` may be NULL. The result means the same as that of
+ * carrier_step(). */
 bool carrier_follow_utc(struct carrier *carrier, int64_t raw_ns,
 			int64_t wall_ns, const struct timesync_clock *utc,
 			struct timesync_event *event);
 
-/* The node that carries an epoch; 0: no such number. */
+/* Returns the id of the node that carries `epoch`; 0 if the number is no valid
+ * epoch. */
 uint32_t carrier_of(const struct carrier *carrier, uint64_t epoch);
 
 #endif

@@ -1,4 +1,5 @@
-/* Two hulls, the likelihood of a drift, and a memory that fits the clocks. */
+/* Fits the corridor's two walls by the likelihood of each drift, and learns how
+ * long old points stay useful. */
 #include "timesyncd/core/corridor.h"
 
 #include <math.h>
@@ -8,45 +9,54 @@
 #include "timesyncd/core/rate.h"
 #include "timesyncd/core/sigma.h"
 
-/* Kernel stamps are no better than this, whatever the network is. */
+/* The least mean queue that is assumed. Kernel stamps have this much noise on
+ * any network. */
 #define QUEUE_LEAST_NS 200.0
-/* A first guess of the queues: a part of the round trip. */
+/* The first guess of the mean queue, as a fraction of the round trip. */
 #define QUEUE_OF_DELAY	  0.05
 #define QUEUE_FIRST_NS	  2000.0
 #define QUEUE_GUESS_TRIPS 3.0
-/* Walks of crystals' rates, per square root of a second: first and limits. */
+/* The random walk of a crystal's rate, per square root of a second: the first
+ * guess, and the limits. */
 #define WANDER_FIRST_PPB 1.5
 #define WANDER_LEAST_PPB 0.5
 #define WANDER_MOST_PPB	 1000.0
 #define WANDER_UP	 1.5
 #define WANDER_DOWN	 0.985
-/* How far an old point may be off before it holds no wall: in sigmas of the
- * walk. A hull is held by its worst point, so more than one. */
+/* An old point is moved away from its wall by this many sigmas of the random
+ * walk. It is more than one sigma, because the single worst point decides a
+ * hull. */
 #define LOOSE_SIGMAS 2.5
-/* Residuals in sigmas: what raises the wander, what drops the past. */
+/* A residual beyond STRANGE_SIGMAS raises the wander. A residual beyond
+ * IMPOSSIBLE_SIGMAS drops all earlier points. */
 #define STRANGE_SIGMAS	  3.0
 #define IMPOSSIBLE_SIGMAS 8.0
 #define IMPOSSIBLE_QUEUES 2.0
 #define FEW_POINTS	  8.0
-/* After that the drift may be this far from what it was. */
+/* After the points were dropped, the drift may be this far from its old
+ * value. */
 #define STEP_SPREAD_PPB 50000.0
-/* Walls too close together, per mean queue. */
+/* The cost of walls that are too close together, for each mean queue that is
+ * missing between them. */
 #define NARROW_COST   20.0
 #define NARROW_QUEUES 0.4
-/* The least of CORRIDOR_TRIPS is known this well. */
+/* The sigma of the least of CORRIDOR_TRIPS round trips, in mean queues. */
 #define TRIP_SIGMA_QUEUES 0.1
-/* Fewer say too little of the least. */
+/* Fewer round trips say too little about the least round trip. */
 #define TRIPS_ENOUGH	  16
-/* A drift this sure is the prior of the next fit, this much wider. */
+/* A drift whose sigma is below DRIFT_KNOWN_PPB becomes the prior of the next
+ * fit, with a spread of PRIOR_SIGMAS sigmas. */
 #define DRIFT_KNOWN_PPB 1000.0
 #define PRIOR_SIGMAS	10.0
-/* Excesses beyond so many means are a burst's, not the queue's. */
+/* An excess of more than this many mean queues comes from a burst of traffic,
+ * not from the usual queue. */
 #define BURST_QUEUES 5.0
 #define POINTS_USUAL 48
-/* Fits keep this gap if the last DENSE_POINTS are closer on average. */
+/* Fits are at least FIT_GAP_NS apart if the last DENSE_POINTS points are closer
+ * than that on average. */
 #define DENSE_POINTS 8
 #define FIT_GAP_NS   INT64_C(250000000)
-/* No drift is beyond this: the search's limits. */
+/* The limit of the search for the drift. No real drift is larger. */
 #define DRIFT_MOST_PPB ((double)RATE_PAIR_MAX_PPB)
 
 static double larger(double a, double b)
@@ -74,13 +84,14 @@ void corridor_init(struct corridor *corridor, double prior_drift_ppb,
 
 /* -- points as the fit sees them ------------------------------------------- */
 
-/* One wall, turned so that excess is upwards: x in seconds before the newest
- * point, y in ns from the fit's base, plus what wander may have done. */
+/* The points of one wall, mirrored if needed so that an excess is positive. x
+ * is in seconds from the newest point, so it is at most 0. y is in ns from the
+ * fit's base, plus the allowance for wander, loose_ns. */
 struct side {
 	double x[CORRIDOR_POINTS], y[CORRIDOR_POINTS];
 	double loose_ns[CORRIDOR_POINTS], weight[CORRIDOR_POINTS];
 	uint32_t count;
-	double turn; /* 1: upper, -1: lower */
+	double turn; /* 1 for the upper wall, -1 for the lower one */
 	double queue_ns;
 };
 
@@ -89,7 +100,8 @@ struct sides {
 	const struct corridor *corridor;
 };
 
-/* a^1.5 / sqrt(3) */
+/* Returns how far the random walk of the rate moves an offset in age_s seconds
+ * (one sigma). */
 static double wander_ns(double wander_ppb, double age_s)
 {
 	return wander_ppb * age_s * sqrt(age_s / 3);
@@ -116,7 +128,8 @@ static void fill_side(struct side *side, const struct corridor_wall *wall,
 	}
 }
 
-/* The wall for a drift: the least of y - f x, both turned. */
+/* Returns the wall's position for a drift f: the least y - f x, mirrored like
+ * the side. */
 static double hull(const struct side *side, double drift_ppb)
 {
 	double slope = side->turn * drift_ppb;
@@ -127,7 +140,8 @@ static double hull(const struct side *side, double drift_ppb)
 	return least;
 }
 
-/* Excesses over the wall, in means of the queue. */
+/* Returns the weighted sum of the points' excesses over the wall, in mean
+ * queues. */
 static double strain(const struct side *side, double drift_ppb, double wall_ns)
 {
 	double slope = side->turn * drift_ppb;
@@ -139,7 +153,7 @@ static double strain(const struct side *side, double drift_ppb, double wall_ns)
 	return sum_ns / side->queue_ns;
 }
 
-/* The walls for a drift, both turned. */
+/* The positions of both walls for one drift, each mirrored like its side. */
 struct walls {
 	double top, bottom;
 };
@@ -172,8 +186,9 @@ static double cost(const struct sides *sides, double drift_ppb)
 /* -- the fit -----------------------------------------------------------------
  */
 
-/* An end of a range around `from` beyond which the cost only rises: it is
- * convex, so as soon as it is higher there than here. */
+/* Walks from `from` in the direction of `step`, and returns a drift beyond
+ * which the cost only rises. The cost is convex, so that is the first step at
+ * which the cost does not fall. */
 static double outside(const struct sides *sides, double from, double step)
 {
 	double here = cost(sides, from), to = from + step;
@@ -186,7 +201,8 @@ static double outside(const struct sides *sides, double from, double step)
 	return larger(-DRIFT_MOST_PPB, smaller(to, DRIFT_MOST_PPB));
 }
 
-/* The cost is convex: golden section, from where the last fit was. */
+/* Returns the drift with the least cost. The cost is convex, so a
+ * golden-section search around the last fit finds it. */
 static double best_drift(const struct sides *sides)
 {
 	const struct corridor *corridor = sides->corridor;
@@ -216,7 +232,8 @@ static double best_drift(const struct sides *sides)
 	return (low + high) / 2;
 }
 
-/* exp(-x) to a percent or so, at most 1: weights need no more. */
+/* Approximates exp(-x) to about a percent, which is enough for weights. The
+ * result is at most 1. */
 static double fading(double x)
 {
 	double root = larger(0, 1 - larger(0, x) / 256);
@@ -257,8 +274,9 @@ static void gather(struct moments *sum, const struct walls *walls, double f,
 	sum->width += weight * (top - bottom);
 }
 
-/* How many points hold a wall: those that wander blurs by less than the wall is
- * off, which is the queue over their number. */
+/* Returns the effective number of points that decide a wall. A point counts if
+ * its allowance for wander is below the wall's own error. That error is the
+ * mean queue divided by this number, so the function iterates. */
 static double holders(const struct side *side)
 {
 	double count = side->count;
@@ -277,7 +295,8 @@ static double holders(const struct side *side)
 	return count;
 }
 
-/* Given the drift, each wall is off by about its queue over its points. */
+/* Returns the sigma of the corridor's middle for a known drift. Each wall is
+ * off by about its mean queue divided by its number of points. */
 static double wall_sigma_ns(const struct sides *sides)
 {
 	double top = sides->upper.queue_ns / holders(&sides->upper);
@@ -286,14 +305,16 @@ static double wall_sigma_ns(const struct sides *sides)
 	return sqrt(top * top + bottom * bottom) / 2;
 }
 
-/* Means under the likelihood, over a grid that holds nearly all of it. */
+/* Sets drift, offset and their sigmas to the means under the likelihood.
+ * Integrates over a grid of drifts that covers nearly all of the likelihood. */
 static void average(struct corridor *corridor, const struct sides *sides,
 		    int64_t base_ns)
 {
 	enum { STEPS = 12 };
 	double best = best_drift(sides);
 	double least = cost(sides, best);
-	/* Points of a clock that broke its promise may fit best outside. */
+	/* If a clock has broken the limit of its rate, the best fit may lie
+	 * outside that limit. */
 	double below =
 		smaller(reach_ppb(sides, best, -1), best + DRIFT_MOST_PPB);
 	double above =
@@ -322,8 +343,9 @@ static void average(struct corridor *corridor, const struct sides *sides,
 	corridor->width_ns = sum.width / sum.weight;
 }
 
-/* Mean excess over the wall of the points that wander does not blur; a burst
- * counts as a long queue, and the guess as two points. */
+/* Returns the mean excess over the wall. Points that wander has blurred have
+ * little weight. An excess is cut to BURST_QUEUES times the guess, and the
+ * guess itself counts as two points. */
 static double mean_excess_ns(const struct side *side, double drift_ppb,
 			     double guess_ns)
 {
@@ -342,7 +364,8 @@ static double mean_excess_ns(const struct side *side, double drift_ppb,
 	return sum_ns / weight;
 }
 
-/* Bursts say nothing of the drift. */
+/* Gives no weight to points that a burst of traffic has delayed. They say
+ * nothing about the drift. */
 static void ignore_bursts(struct side *side, double drift_ppb)
 {
 	double slope = side->turn * drift_ppb;
@@ -364,8 +387,9 @@ static void fill_sides(struct sides *sides, const struct corridor *corridor,
 		  corridor->wander_ppb);
 }
 
-/* Round trips have no clock in them, so they tell the queues whatever the
- * clocks do. Of two exponential queues the median is 1.68 means. */
+/* Estimates the mean queue and the least round trip. The clocks' offset cancels
+ * out in a round trip, so this works whatever the clocks do. The sum of two
+ * exponential queues has a median of 1.68 mean queues. */
 static void learn_trips(struct corridor *corridor)
 {
 	uint32_t count = corridor->trip_count < CORRIDOR_TRIPS
@@ -383,17 +407,19 @@ static void learn_trips(struct corridor *corridor)
 	double guess_ns =
 		larger(QUEUE_FIRST_NS, QUEUE_OF_DELAY * (double)least_ns);
 
-	/* The guess counts as some trips. */
+	/* The guess has the weight of QUEUE_GUESS_TRIPS round trips. */
 	queue_ns = larger((queue_ns * count + guess_ns * QUEUE_GUESS_TRIPS) /
 				  (count + QUEUE_GUESS_TRIPS),
 			  QUEUE_LEAST_NS);
-	/* The least of n sums of two is about this far above both delays. */
+	/* The least of n round trips still contains queues of about sqrt(1.6 /
+	 * n) times the mean. */
 	corridor->queue_ns = queue_ns;
 	corridor->least_trip_ns =
 		(double)least_ns - queue_ns * sqrt(1.6 / count);
 }
 
-/* Of the mean queue, this wall's share. */
+/* Divides the round trip's mean queue between the two walls, in proportion to
+ * their excesses. */
 static void learn_queues(struct corridor *corridor, const struct sides *sides)
 {
 	double queue_ns = corridor->queue_ns;
@@ -408,8 +434,8 @@ static void learn_queues(struct corridor *corridor, const struct sides *sides)
 		larger(QUEUE_LEAST_NS, 2 * queue_ns * bottom / (top + bottom));
 }
 
-/* What was measured well is where the next fit starts from; loosely, so that
- * it does not count twice. */
+/* A drift that was measured well becomes the prior of the next fit. The prior
+ * is wide, so that the same points do not count twice. */
 static void learn_prior(struct corridor *corridor)
 {
 	if (corridor->drift_sigma_ppb > DRIFT_KNOWN_PPB)
@@ -425,8 +451,8 @@ static void fit(struct corridor *corridor, int64_t base_ns)
 
 	learn_trips(corridor);
 	fill_sides(&sides, corridor, base_ns);
-	/* Once with everything, lest a wrong drift makes bursts of the truth.
-	 */
+	/* Fit with all points first. With a wrong drift, good points would look
+	 * like bursts. */
 	corridor->drift_ppb = best_drift(&sides);
 	learn_queues(corridor, &sides);
 	fill_sides(&sides, corridor, base_ns);
@@ -446,8 +472,9 @@ static void drop(struct corridor_wall *wall, uint32_t index)
 		wall->points[i] = wall->points[i + 1];
 }
 
-/* The point that says least: furthest from the wall, wander included. The
- * newest quarter stays. */
+/* If the wall is full, drops the least useful point: the one furthest from the
+ * wall, with its allowance for wander. The newest quarter of the points always
+ * stays. */
 static void make_room(struct corridor *corridor, struct corridor_wall *wall,
 		      double turn)
 {
@@ -480,7 +507,8 @@ static void put(struct corridor *corridor, struct corridor_wall *wall,
 	wall->count++;
 }
 
-/* Of one burst the least queue of each direction stays. */
+/* Merges an exchange into the last point of the same burst. The value with the
+ * shorter queue stays. */
 static void merge(struct corridor *corridor, struct corridor_wall *wall,
 		  double turn, int64_t at_ns, int64_t y_ns)
 {
@@ -495,7 +523,8 @@ static void merge(struct corridor *corridor, struct corridor_wall *wall,
 	wall->points[last].y_ns = y_ns;
 }
 
-/* The round trip of the newest points; a burst's has the least of both. */
+/* Records the round trip of the newest points. For a burst, it combines the
+ * best value of each direction. */
 static void note_trip(struct corridor *corridor)
 {
 	uint32_t last = corridor->upper.count - 1;
@@ -511,7 +540,8 @@ static void note_trip(struct corridor *corridor)
 /* -- residuals ---------------------------------------------------------------
  */
 
-/* How far outside the corridor a new exchange puts the difference, in ns. */
+/* Returns how far the predicted offset is outside the range that a new exchange
+ * allows; 0 if it is inside. */
 static double residual_ns(const struct corridor *corridor, int64_t at_ns,
 			  int64_t upper_ns, int64_t lower_ns)
 {
@@ -543,7 +573,8 @@ static void forget(struct corridor *corridor, double spread_ppb)
 	corridor->surprises = surprises;
 }
 
-/* True: the past may stay. */
+/* Compares a new exchange with the prediction, and adapts the wander. Returns
+ * false if it has dropped all earlier points. */
 static bool judge(struct corridor *corridor, int64_t at_ns, int64_t upper_ns,
 		  int64_t lower_ns, bool is_burst)
 {
@@ -553,7 +584,7 @@ static bool judge(struct corridor *corridor, int64_t at_ns, int64_t upper_ns,
 	double residual = residual_ns(corridor, at_ns, upper_ns, lower_ns);
 	double off = residual / sigma_ns;
 
-	/* A fit through few points thinks too well of itself. */
+	/* A fit through few points underestimates its own error. */
 	double sigmas =
 		IMPOSSIBLE_SIGMAS * (1 + FEW_POINTS / corridor->upper.count);
 
@@ -565,7 +596,8 @@ static bool judge(struct corridor *corridor, int64_t at_ns, int64_t upper_ns,
 	}
 	if (is_burst)
 		return true;
-	/* Walls too close together were bent by what is called wander here. */
+	/* If the walls are too close together, the rate wanders more than
+	 * assumed. */
 	if (corridor->trip_count >= TRIPS_ENOUGH &&
 	    corridor->width_ns <
 	    corridor->least_trip_ns - NARROW_QUEUES * corridor->queue_ns)
@@ -577,8 +609,9 @@ static bool judge(struct corridor *corridor, int64_t at_ns, int64_t upper_ns,
 	return true;
 }
 
-/* A fit costs far more than all else of an exchange. Under lasting fast polling it
- * has many points, and one more changes little. */
+/* A fit costs far more than the rest of an exchange. During long fast polling
+ * there are many points, so one more point changes little, and the fit can
+ * wait. */
 static bool may_put_off_fit(const struct corridor *corridor, int64_t at_ns)
 {
 	const struct corridor_wall *wall = &corridor->upper;

@@ -8,16 +8,17 @@
 #include "common/units.h"
 #include "timesyncd/core/sigma.h"
 
-/* Residuals beyond this are no noise. */
+/* A residual beyond this many sigmas is not noise. */
 #define SURE_SIGMAS 3.0
-/* Of a certain residual, in the next second. */
+/* The largest fraction of such a residual that is corrected in one second. */
 #define FASTEST_RATE 0.7
 
 void discipline_configure(struct discipline *discipline, double adjustment_rate,
 			  int64_t max_slew_ppb, int64_t max_rate_ppb,
 			  int64_t max_correction_ns)
 {
-	/* More than all of it per second would overshoot. */
+	/* To correct more than the whole residual in a second would
+	 * overshoot. */
 	discipline->adjustment_rate = adjustment_rate < 1 ? adjustment_rate : 1;
 	discipline->max_slew_ppb = max_slew_ppb;
 	discipline->max_rate_ppb = max_rate_ppb;
@@ -74,7 +75,7 @@ static double clip(double v, double limit)
 	return v > limit ? limit : v < -limit ? -limit : v;
 }
 
-/* What the line was bent by until raw_ns counts as spent. */
+/* Charges the slew between the last bend and raw_ns to the hourly budget. */
 static void settle(struct discipline *discipline, int64_t raw_ns)
 {
 	guard_budget_spend(&discipline->budget, raw_ns,
@@ -82,7 +83,8 @@ static void settle(struct discipline *discipline, int64_t raw_ns)
 					   discipline->slew_ppb));
 }
 
-/* What may be slewed in the next second: ns per second is ppb. */
+/* Returns the largest slew that max_slew and the budget allow for the next
+ * second. One ns per second is one ppb. */
 static double slew_limit_ppb(struct discipline *discipline, int64_t raw_ns,
 			     double wanted_ppb)
 {
@@ -113,8 +115,9 @@ static void set_line(struct discipline *discipline, int64_t raw_ns,
 		(int32_t)lround(discipline->coast_ppb + slew_ppb);
 }
 
-/* adjustment_rate is meant for a residual that may be noise. One that is
- * certain goes faster, up to most of it in a second. */
+/* Returns the fraction of the residual to correct in the next second.
+ * adjustment_rate applies to a residual that may be noise. A larger residual is
+ * corrected faster, up to FASTEST_RATE. */
 static double pull(const struct discipline *discipline, double residual_ns,
 		   double sigma_ns)
 {
@@ -127,7 +130,7 @@ static double pull(const struct discipline *discipline, double residual_ns,
 						slow;
 }
 
-/* ns per second is ppb. */
+/* Returns the slew for the next second, in ppb, which is ns per second. */
 static double slew_for(const struct discipline *discipline, double residual_ns,
 		       double sigma_ns)
 {
@@ -148,7 +151,8 @@ static int64_t into_aim(const struct discipline *discipline, int64_t offset_ns)
 						   : offset_ns;
 }
 
-/* Bend by slew_ppb, or catch up with a target that lies within the aim. */
+/* Bends the line by slew_ppb. If the line is too far outside `aim`, it catches
+ * up with target_ns instead, which lies within `aim`. */
 static void bend(struct discipline *discipline, int64_t raw_ns,
 		 int64_t target_ns, double drift_ppb, double slew_ppb)
 {

@@ -4,10 +4,10 @@
  * faster.
  *
  * So one proven interval is kept, and aged by that tolerance around the
- * measured rate. A later interval replaces it as soon as it is narrower. This
- * needs no age of a measurement, and so works through any number of nodes and
- * relays. The result is no proof: it is true while the oscillator keeps that
- * tolerance.
+ * measured rate. A later interval replaces it as soon as it is narrower. The
+ * method does not need to know a measurement's age, so it works through any
+ * number of nodes and relays. The result is not proven: it is true only while
+ * the oscillator stays within the tolerance.
  */
 #ifndef RAFTFS_TIMESYNCD_CORE_DISPERSION_H
 #define RAFTFS_TIMESYNCD_CORE_DISPERSION_H
@@ -16,21 +16,23 @@
 
 #define DISPERSION_PHI_PPB 15000
 
-/* All zero: no interval is kept. */
+/* The interval that is kept. In a struct of zeros, none is kept. */
 struct dispersion {
 	bool kept;
-	int64_t at_ns;		/* raw */
+	int64_t at_ns;		/* raw time */
 	struct interval offset; /* UTC minus raw, proven at at_ns */
 	struct rate_range rate;
 };
 
-/* Call with each new bound to UTC. rate_ppb is UTC's rate against raw. While
- * its sigma_ppb is large, three sigmas replace the tolerance. */
+/* Call with each new bound to UTC. rate_ppb is UTC's rate against the raw
+ * clock, and sigma_ppb is that rate's likely error. The tolerance is
+ * DISPERSION_PHI_PPB or three sigmas, whichever is larger. */
 void dispersion_offer(struct dispersion *dispersion,
 		      const struct timesync_clock *utc, int64_t rate_ppb,
 		      int64_t sigma_ppb);
 
-/* The error of a line of UTC at its asof_ns; never more than its bound. */
+/* Returns the error to state for `utc` at its asof_ns. It is never more than
+ * the proven bound. */
 int64_t dispersion_error_ns(const struct dispersion *dispersion,
 			    const struct timesync_clock *utc);
 

@@ -27,7 +27,8 @@ static bool meet(struct interval a, struct interval b)
 	return !interval_is_empty(interval_intersect(a, b));
 }
 
-/* Answers that came while the request was under way are as new as its own. */
+/* Answers that arrived after asked_ns keep their votes, because they are as new
+ * as the answer of `source`. */
 static void open_dispute(struct timesync *t, const struct peer *source,
 			 int64_t asked_ns, int64_t raw_ns)
 {
@@ -54,7 +55,8 @@ static void open_dispute(struct timesync *t, const struct peer *source,
 	state_hurry(t, raw_ns);
 }
 
-/* A node needs no dispute with its leader: select.h ends SYNCED either way. */
+/* A node opens no dispute with its leader, because a leader that contradicts it
+ * ends SYNCED anyway (select.h). */
 static bool may_open(const struct timesync *t, const struct peer *peer,
 		     int64_t raw_ns)
 {
@@ -99,8 +101,8 @@ void dispute_note_answer(struct timesync *t, struct peer *peer,
 	if (party->dissents && may_open(t, peer, raw_ns))
 		open_dispute(t, peer, asked_ns, raw_ns);
 	party->agreed = !party->dissents;
-	/* Our rate may have changed. Claims that age by the old one would never
-	 * agree with each other. */
+	/* Our oscillator's rate may have changed. Claims that age by the old
+	 * rate would never agree with each other. */
 	if (!t->dispute.overruled && most_references_dissent(t)) {
 		t->dispute.overruled = true;
 		ageing_forget(t);
@@ -123,7 +125,9 @@ bool dispute_defers(const struct timesync *t, uint32_t index)
 	return false;
 }
 
-/* Nodes cannot refute a reference: they may have been paused with us. */
+/* Returns true if new answers back our bound against the dispute's claim. Nodes
+ * cannot refute a reference, because they may have been paused together with
+ * us. */
 static bool is_refuted(const struct timesync *t, int64_t raw_ns)
 {
 	const struct dispute *dispute = &t->dispute;
@@ -171,7 +175,8 @@ void dispute_drop(struct timesync *t)
 	for (uint32_t i = 0; i < t->peer_count; i++) {
 		struct dispute_party *party = &t->peers[i].party;
 
-		/* A silent source has taken neither side. */
+		/* A silent source has taken neither side, so it keeps
+		 * `agreed`. */
 		party->agreed = party->dissents ||
 				(party->agreed && t->peers[i].misses > 0);
 		party->dissents = false;

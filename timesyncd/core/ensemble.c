@@ -1,4 +1,5 @@
-/* Replays the points of all servers through each model, and averages those. */
+/* Replays the points of all servers through each model, and averages the
+ * models. */
 #include "timesyncd/core/ensemble.h"
 
 #include <math.h>
@@ -12,23 +13,27 @@
 #include "timesyncd/core/sigma.h"
 
 #define JITTER_LEAST_NS 1000.0
-/* A packet may come so many sigmas, and one jitter, before its wall. */
+/* A packet still fits if it is early by up to this many sigmas plus one jitter,
+ * compared with its wall. */
 #define FITTING_SIGMAS 5.0
-/* A round trip that is so much longer than the walls are apart is late. */
+/* An exchange is late if its round trip exceeds the distance of the walls by
+ * this many jitters. */
 #define LATE_JITTERS 8.0
-/* So many late exchanges in a row are a longer route, however they scatter. */
+/* This many late exchanges in a row mean a longer route, however much they
+ * scatter. */
 #define DETOUR_POINTS 3u
-/* The medians of two routes give half of their difference this well. */
+/* Half of the difference of two routes is known from their medians to within
+ * this many jitters. */
 #define SIDE_JITTERS 0.3
-/* Logarithms of the likelihood of a late exchange, and of a change. */
+/* The log-likelihoods of a late exchange, and of a change of route or clock. */
 #define LATE_SCORE   (-8.0)
 #define CHANGE_SCORE (-16.0)
-/* The start of a detour may be misdated, so its bias is given up sooner, and
- * for less. */
+/* The start of a detour may be misdated. So a detour's bias is reset after
+ * fewer sigmas than a wall, and at a smaller cost in likelihood. */
 #define DETOUR_SIGMAS 2.0
 #define DETOUR_SCORE  (-4.0)
-/* So many points stay on each side of a change of route. The newest points
- * always stay. */
+/* When a point must be dropped, EDGE_POINTS stay on each side of a change of
+ * route. The NEWEST_POINTS newest always stay. */
 #define EDGE_POINTS   10u
 #define NEWEST_POINTS 24u
 /* The walk of a usual server's own clock, per square root of a second. */
@@ -36,15 +41,18 @@
 /* The guess of the drift loses its weight as the points span more time. */
 #define GUESS_FADES_PPB_PER_S 30.0
 
-/* Member m has the upper wall at 1 + 2 m, and the lower wall after it. The
- * biases follow the walls, and exist only for members with a detour. */
+/* The indexes of the states. Member m has its upper wall at 1 + 2 m, and its
+ * lower wall at 2 + 2 m. The biases follow the walls, and exist only for
+ * members with a detour. */
 enum { DRIFT, STATES = 1 + 3 * ENSEMBLE_MEMBERS };
 
-/* From pure queues to almost normal noise, and servers whose own clocks move.
- */
+/* The shapes of noise that are tried. They range from pure queues to almost
+ * normal noise. The last two assume servers whose own clocks wander. */
 static const struct shape {
-	double queue, noise; /* parts of the jitter */
-	double walk_ns;	     /* of each server, per square root of a second */
+	double queue, noise; /* fractions of the jitter */
+	/* The random walk of each server's clock, per square root of a
+	 * second. */
+	double walk_ns;
 } shapes[] = {
 	{1, 0.02, 0},	  {0.9, 0.3, 0},     {0.3, 0.9, 0},
 	{0.9, 0.3, 5000}, {0.9, 0.3, 50000},
@@ -65,12 +73,19 @@ struct model {
 	double wander_ppb;
 	double score; /* logarithm of the likelihood */
 	uint32_t walls, states;
-	uint32_t bias[ENSEMBLE_MEMBERS]; /* index of the state; 0: none */
-	double bias_prior_ns[ENSEMBLE_MEMBERS]; /* its first sigma */
-	double mean[STATES]; /* ppb; ns from the member's first offset */
+	/* The index of each member's bias among the states; 0 if it has no
+	 * bias. */
+	uint32_t bias[ENSEMBLE_MEMBERS];
+	/* The sigma with which each bias began. */
+	double bias_prior_ns[ENSEMBLE_MEMBERS];
+	/* The drift is in ppb. The walls are in ns from their member's first
+	 * offset, and the biases in ns. */
+	double mean[STATES];
 	double covariance[STATES][STATES];
-	uint32_t late_count[ENSEMBLE_MEMBERS]; /* in a row */
-	uint32_t changed; /* bits by member: its last point began new walls */
+	/* The number of late exchanges in a row. */
+	uint32_t late_count[ENSEMBLE_MEMBERS];
+	/* Bit m is set if the last point of member m began new walls. */
+	uint32_t changed;
 };
 
 /* Weighted sums over the models. */
@@ -85,8 +100,9 @@ static double square(double x)
 
 /* -- the points of one server ---------------------------------------------- */
 
-/* Successive round trips differ by 1.5 mean queues. The difference contains no
- * clock, and a new route changes only one of them. */
+/* Estimates the mean queue of one direction. Successive round trips differ by
+ * 1.5 mean queues on average. These differences do not depend on the clocks,
+ * and a new route changes only one of them. */
 static double measure_jitter_ns(const struct ensemble_member *member)
 {
 	const uint32_t count = member->count - 1;
@@ -102,8 +118,9 @@ static double measure_jitter_ns(const struct ensemble_member *member)
 	return fmax((double)sum_ns / count / 1.5, JITTER_LEAST_NS);
 }
 
-/* A suspect point stays on the route before it. A past route of one or two
- * points may be a wrong stamp, so it does not count as the shortest. */
+/* Assigns each point to a route, and finds the shortest route. A suspect point
+ * gets the route of the point before it. A past route of one or two points may
+ * come from a wrong stamp, so it does not count as the shortest. */
 static void find_routes(struct ensemble_member *member)
 {
 	int64_t trips_ns[ENSEMBLE_POINTS] = {0},
@@ -143,14 +160,15 @@ bool ensemble_has_detour(const struct ensemble_member *member)
 	return false;
 }
 
-/* Returns the index of the point that a full member can spare best. */
+/* Returns the index of the least useful point of a member that is full. */
 static uint32_t spare_point(const struct ensemble_member *member)
 {
 	const struct ensemble_point *points = member->points;
 	const uint32_t last = ENSEMBLE_POINTS - 1;
 	uint32_t edge = last, spare;
 
-	/* No model uses these, and the guard may withhold hundreds in a row. */
+	/* Drop a late, suspect point first. No model uses such points, and the
+	 * guard may mark hundreds in a row. */
 	for (uint32_t i = 0; i <= last; i++)
 		if (points[i].suspect &&
 		    (double)(points[i].delay_ns - points[i].route_ns) >
@@ -196,8 +214,9 @@ void ensemble_add(struct ensemble_member *member,
 
 /* -- one model ------------------------------------------------------------- */
 
-/* All walls move together, by the drift and by its random walk. The two of
- * one server also move with its own clock. */
+/* Advances the model by age_s. All walls move together, by the drift and by its
+ * random walk. The two walls of one server also move with that server's own
+ * clock. */
 static void predict(struct model *model, double age_s)
 {
 	double(*p)[STATES] = model->covariance;
@@ -223,11 +242,12 @@ static void predict(struct model *model, double age_s)
 /* One direction of an exchange. It measures the sum of a wall and a bias. */
 struct packet {
 	uint32_t wall, member;
-	double turn; /* 1: upper, -1: lower */
+	double turn; /* 1 for the upper wall, -1 for the lower one */
 	double y_ns, jitter_ns;
 };
 
-/* row: the means, or the covariances with one state. */
+/* Returns the entry of `row` for the packet's bias; 0 if there is no bias.
+ * `row` is the vector of means, or one row of the covariance matrix. */
 static double bias_in(const struct model *model, const struct packet *packet,
 		      const double *row)
 {
@@ -284,8 +304,9 @@ static void begin_wall(struct model *model, const struct packet *packet)
 		packet->turn * model->shape.queue * packet->jitter_ns;
 }
 
-/* The walls of the m-th member keep their middle, and take the distance of a
- * route with that usual round trip. The route has a bias of its own. */
+/* Begins a new route for member m. Its walls keep their middle, and move to the
+ * distance that the usual round trip trip_ns gives. The route gets a new
+ * bias. */
 static void begin_route(struct model *model,
 			const struct ensemble_member *member, uint32_t m,
 			int64_t trip_ns)
@@ -315,8 +336,9 @@ static void begin_route(struct model *model,
 	p[bias][bias] = square(model->bias_prior_ns[m]);
 }
 
-/* A measured quantity moves by so many of its sigmas, and keeps that part of
- * its variance. gain: its covariance with each state, over its sigma. */
+/* The Kalman update. The measured quantity moves by `sigmas` times its sigma,
+ * and keeps the fraction `kept` of its variance. gain[i] is the quantity's
+ * covariance with state i, divided by the quantity's sigma. */
 static void update(struct model *model, const double *gain, double sigmas,
 		   double kept)
 {
@@ -343,10 +365,11 @@ static void observe(struct model *model, const struct packet *packet)
 	model->score += fmax(got.score - log(model->shape.queue), CHANGE_SCORE);
 }
 
-/* Narrows the model to detours that all lie on the way there (side 1), on the
- * way back (-1), or equally on both (0), as after a change of our uplink.
- * Otherwise the clock's error during such a change would stay in the biases.
- * The likelihood changes by the posterior over the prior density. */
+/* Narrows the model by assuming that all detours are alike, as after a change
+ * of our uplink. They lengthen the requests' way (side 1), the answers' way
+ * (-1), or both equally (0). Otherwise the clock's error during such a change
+ * would stay in the biases. The likelihood changes by the ratio of the
+ * posterior density to the prior density. */
 static void assume_side(struct model *model,
 			struct ensemble_member *const *members, int side)
 {
@@ -376,8 +399,9 @@ static void assume_side(struct model *model,
 	}
 }
 
-/* If most servers change at once, our own rate may have changed by that much.
- */
+/* Records that the walls of member m have jumped, by as much as a rate of
+ * by_ppb would explain. If most servers jump at once, our own rate may have
+ * changed by that much. */
 static void note_change(struct model *model, uint32_t m, double by_ppb)
 {
 	model->late_count[m] = 0;
@@ -414,7 +438,8 @@ static double follow_route(struct model *model,
 	return longer;
 }
 
-/* True: the member is on a detour, and another bias explains the point. */
+/* Returns true if the member is on a detour, and a different bias would explain
+ * the point. */
 static bool fits_detour(const struct model *model,
 			const struct ensemble_member *member, uint32_t m,
 			const struct ensemble_point *point)
@@ -429,8 +454,8 @@ static bool fits_detour(const struct model *model,
 			       FITTING_SIGMAS * member->jitter_ns;
 }
 
-/* The first or last point of a detour may be one of the shorter route that met
- * a queue. It would put a wall in the wrong place. */
+/* The first or last point of a detour may really belong to the shorter route,
+ * and have met a queue. Such a point would put a wall in the wrong place. */
 static bool is_edge_of_detour(const struct ensemble_member *member,
 			      uint32_t index)
 {
@@ -511,11 +536,13 @@ static void replay(struct model *model, struct ensemble_member *const *members,
 /* -- all models ------------------------------------------------------------ */
 
 struct average {
-	double best_score; /* it has the weight 1 */
+	/* The best score so far. A model with this score has the weight 1. */
+	double best_score;
 	struct moments drift, log_wander, offsets[ENSEMBLE_MEMBERS];
 };
 
-/* The earlier weights shrink by `kept`. Either that or `weight` is 1. */
+/* Adds one model to the sums, after multiplying the earlier weights by `kept`.
+ * Either `kept` or `weight` is 1. */
 static void gather(struct moments *sum, double kept, double weight, double mean,
 		   double variance)
 {
@@ -561,9 +588,10 @@ static void store_fit(struct ensemble_member *member,
 	member->wander_ppb = exp(average->log_wander.mean);
 }
 
-/* Most oscillators are crystals, which wander little, and most servers are
- * steady. The points of one server hardly show whose clock moves. If a restless
- * server cost nothing, it would explain our wander away. */
+/* Returns the logarithm of a model's prior. Most oscillators are crystals,
+ * which wander little, and most servers are steady. The points of a single
+ * server hardly show whose clock moves. Without a penalty for a wandering
+ * server, the fit would blame the server for our own wander. */
 static double prior_score(double wander_ppb, const struct shape *shape)
 {
 	return -log(fmax(wander_ppb, 1)) -
@@ -626,7 +654,7 @@ double ensemble_sigma_at_ns(const struct ensemble_member *member,
 		    square(member->wander_ppb * age_s) * age_s / 3);
 }
 
-/* wander x age^1.5 / sqrt(3) = jitter */
+/* Solves wander * age^1.5 / sqrt(3) = jitter for the age. */
 double ensemble_memory_s(const struct ensemble_member *member)
 {
 	return fmin(cbrt(3 * square(member->jitter_ns / member->wander_ppb)),

@@ -1,4 +1,4 @@
-/* T1..T4 to an estimate and a proof. */
+/* Turns the stamps T1..T4 into an estimate and a proven interval. */
 #include "timesyncd/core/exchange.h"
 
 #include <stdbool.h>
@@ -30,7 +30,8 @@ enum rfs_err exchange_measure(const struct exchange_limits *limits,
 	int64_t drift_ns = units_scale_ppb(elapsed_ns, limits->rho_ppb) + 1;
 	int64_t slack_ns = 2 * limits->precision_ns + 1;
 
-	/* Two stamps at each end, and the peer's clock may run faster. */
+	/* The delay may be slightly negative: each side has two imprecise
+	 * stamps, and the peer's clock may run faster. */
 	if (delay_ns < -(2 * slack_ns + drift_ns))
 		return RFS_ERR_INVALID;
 	if (delay_ns > limits->max_rtt_ns || elapsed_ns > 2 * limits->max_rtt_ns)
@@ -47,9 +48,9 @@ enum rfs_err exchange_measure(const struct exchange_limits *limits,
 	return RFS_ERR_OK;
 }
 
-/* The request left at T1 before it arrived at T2, and the answer left at T3 before
- * it arrived at T4: at T3 the difference is at least T1 - T2, less what it may
- * have shrunk by since, and at most T4 - T3. */
+/* The request left at T1 before it arrived at T2, and the answer left at T3
+ * before it arrived at T4. So at T3, the peer's clock minus ours is at most T4
+ * - T3. It is at least T1 - T2, minus the drift since T2. */
 enum rfs_err exchange_measure_served(const struct exchange_limits *limits,
 				     int64_t t1_ns, int64_t t2_ns,
 				     int64_t t3_ns, int64_t t4_ns,

@@ -6,8 +6,8 @@
  *	delay  = (T4 - T1) - (T3 - T2)
  *	offset = ((T2 - T1) + (T3 - T4)) / 2
  *
- * The offset is an estimate. What is proven is causality: the request arrived
- * after it left and the answer left after it was asked for, so that at T4
+ * The offset is only an estimate. The proof rests on causality: the request and
+ * the answer each arrived after they left. So at T4:
  *
  *	T3 - T4 <= peer's raw - ours <= T2 - T1 + rho * (T4 - T1)
  */
@@ -20,45 +20,56 @@
 #include "common/interval.h"
 #include "timesyncd/core/rate.h"
 
-/* No raw clock runs this long (36 years): sums of a few cannot overflow. */
+/* The limit for a stamp, 36 years. No raw clock runs that long, and a sum of a
+ * few stamps cannot overflow. */
 #define EXCHANGE_RAW_MAX_NS (INT64_C(1) << 60)
 
 struct exchange_sample {
-	int64_t at_ns;		/* T4, our raw clock; T3 where we answered */
-	int64_t middle_ns;	/* our raw: what offset_ns is of */
-	int64_t offset_ns;	/* peer's raw minus ours: estimate */
-	int64_t delay_ns;	/* both ways, without the peer's residence */
-	struct interval proven; /* the same difference at at_ns, for sure */
+	/* Our raw time of T4, or of T3 if the peer asked and we answered. */
+	int64_t at_ns;
+	/* Our raw time in the middle of the exchange; offset_ns holds for that
+	 * time. */
+	int64_t middle_ns;
+	/* The estimate of the peer's raw clock minus ours. */
+	int64_t offset_ns;
+	/* The round trip, without the time that the answering side took. */
+	int64_t delay_ns;
+	/* Certainly contains the peer's raw clock minus ours, at at_ns. */
+	struct interval proven;
 };
 
-/* What the core knows of clocks, the same for every exchange. */
+/* The core's assumptions about clocks and paths, the same for every
+ * exchange. */
 struct exchange_limits {
 	int64_t rho_ppb;      /* two raw clocks' rates differ by at most this */
-	int64_t precision_ns; /* of one stamp */
+	int64_t precision_ns; /* The precision of one stamp. */
 	int64_t max_rtt_ns;
-	bool utc_at_any_rtt; /* for peer.c, which knows the epoch */
+	/* max_rtt_ns does not apply in the epoch of UTC. Only peer.c reads
+	 * this, because it knows the epoch. */
+	bool utc_at_any_rtt;
 };
 
-/* INVALID: stamps that no exchange can leave (order, range, negative delay).
- * TIMEDOUT: slower than max_rtt_ns. */
+/* Computes the sample of an exchange that we began. Returns RFS_ERR_INVALID for
+ * impossible stamps: out of order, out of range, or with a negative delay.
+ * Returns RFS_ERR_TIMEDOUT if the exchange was slower than max_rtt_ns. */
 RFS_MUST_USE enum rfs_err
 exchange_measure(const struct exchange_limits *limits, int64_t t1_ns,
 		 int64_t t2_ns, int64_t t3_ns, int64_t t4_ns,
 		 struct exchange_sample *sample);
 
-/* The same of an exchange that the peer began: T1 and T4 on its clock, T2 and T3
- * on ours, and the sample as of T3. */
+/* Like exchange_measure(), for an exchange that the peer began. T1 and T4 are
+ * on the peer's clock, and T2 and T3 on ours. The sample holds for T3. */
 RFS_MUST_USE enum rfs_err
 exchange_measure_served(const struct exchange_limits *limits, int64_t t1_ns,
 			int64_t t2_ns, int64_t t3_ns, int64_t t4_ns,
 			struct exchange_sample *sample);
 
-/* The proven interval at a later instant of our raw clock. */
+/* Returns sample->proven, aged by `rate` to the later raw time raw_ns. */
 struct interval exchange_proven_at(const struct exchange_sample *sample,
 				   int64_t raw_ns, struct rate_range rate);
 
-/* The rate bound in force for a configured one: "within rho of each other"
- * leaves the ratio of the two rates a second-order term above rho. */
+/* Returns the limit to use for a configured rho. If two rates are within rho of
+ * each other, their ratio can differ from 1 by rho plus a second-order term. */
 int64_t exchange_effective_rho_ppb(int64_t rho_ppb);
 
 #endif

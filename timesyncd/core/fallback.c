@@ -1,4 +1,5 @@
-/* When to change between the two clocks, and how readers learn of it. */
+/* Decides when to change between UTC and the fall-back, and tells readers by
+ * the disruption counter. */
 #include "timesyncd/core/fallback.h"
 
 #include <stddef.h>
@@ -6,11 +7,14 @@
 #include "timesyncd/core/bound.h"
 #include "timesyncd/core/reference.h"
 
-/* The page is rewritten once a second, and must not expire in between. */
+/* The fall-back begins this long before UTC's bound ends. The page is rewritten
+ * once a second, and must not expire in between. */
 #define LEAVE_BEFORE_NS (3 * NS_PER_SEC / 2)
-/* More than that, so that a bound near its end causes one change only. */
+/* UTC returns only if its bound lasts this long. That is more than
+ * LEAVE_BEFORE_NS, so that a bound near its end causes only one change. */
 #define RETURN_FOR_NS (8 * NS_PER_SEC)
-/* An epoch that was shown for too long may have gained this on the next. */
+/* An old epoch that was shown for too long may be this far ahead of the next
+ * epoch. */
 #define HANDOVER_NS (500 * NS_PER_MS)
 
 static bool has_bound(const struct timesync_clock *clock, int64_t raw_ns)
@@ -18,8 +22,8 @@ static bool has_bound(const struct timesync_clock *clock, int64_t raw_ns)
 	return !interval_is_empty(timesync_clock_at(clock, raw_ns));
 }
 
-/* Answers keep moving the end of a SYNCED clock, unless its bound is too wide.
- */
+/* Returns true if UTC keeps a bound for more than for_ns. New answers keep
+ * extending a SYNCED clock, so only a bound that grows too wide ends it. */
 static bool lasts(const struct timesync_clock *utc, int64_t raw_ns,
 		  int64_t for_ns)
 {
@@ -51,8 +55,10 @@ static bool falls_back(struct fallback *f, const struct timesync_clock *shifted,
 	       has_bound(shifted, raw_ns);
 }
 
-/* The two sources count apart, and a follower's count falls with the steps of
- * a shift that it leaves. The counter that is shown only rises. */
+/* Returns by how much to raise the disruption counter that is shown, which
+ * never falls. `count` is the source clock's counter. UTC and the timeline
+ * count separately. A follower's count includes the steps of a shift, so it
+ * falls when the follower leaves that shift. */
 static uint32_t new_disruptions(struct fallback *f, uint32_t count,
 				bool same_source)
 {
@@ -64,7 +70,7 @@ static uint32_t new_disruptions(struct fallback *f, uint32_t count,
 	return more >= 0 ? (uint32_t)more : 1;
 }
 
-/* True: this sample is the first after a change to or from UTC. */
+/* Returns true if the clock that is shown has just changed to or from UTC. */
 static bool note_change(struct fallback *f)
 {
 	const bool is_utc = f->shown.epoch == REFERENCE_EPOCH;
@@ -72,14 +78,16 @@ static bool note_change(struct fallback *f)
 			     is_utc != (f->bounded_epoch == REFERENCE_EPOCH);
 
 	f->bounded_epoch = f->shown.epoch;
-	/* Sources that are SYNCED without UTC no longer have a reference. */
+	/* Sources that are SYNCED without UTC have not lost it: they no longer
+	 * have a reference configured. */
 	f->lost = !is_utc && (f->lost || changed || f->sources_lost) &&
 		  f->shown.quality != TIMESYNC_SYNCED;
 	return changed;
 }
 
-/* True: the clock is behind what it showed before. A follower has no other sign
- * that its sources began anew. */
+/* Returns true if the clock is behind a time that it showed before. A follower
+ * has no other sign that its sources have begun a new timeline. `counted` means
+ * that the disruption counter rises anyway. */
 static bool note_return(struct fallback *f, struct interval was, bool counted,
 			int64_t raw_ns)
 {
@@ -142,7 +150,8 @@ struct timesync_clock fallback_served(const struct fallback *f,
 
 	if (f->on)
 		cap_quality(&served);
-	/* A change of the clock must not hide a break of the raw clock. */
+	/* Add both counters, so that a change between the clocks cannot hide a
+	 * break of the raw clock. */
 	if (utc != NULL)
 		served.disruptions = timeline->disruptions + utc->disruptions;
 	return served;

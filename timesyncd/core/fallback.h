@@ -1,12 +1,13 @@
-/* Chooses the clock that users read: UTC while it has a bound, and else the
- * timeline plus its shift (scale.h).
+/* Chooses the clock that users read: UTC while it has a bound, and otherwise
+ * the fall-back, which is the timeline plus its shift (scale.h).
  *
  *	UTC --its bound is about to end, or does not begin--> fall-back
  *	fall-back --UTC has a bound that will last--> UTC
  *
  * Programs take SYNCED as a statement about UTC, so the fall-back is HOLDOVER
- * at best. It has another epoch. Time may jump either way at a change, so each
- * one raises the disruption counter. See "Two layers" in CLOCK.md.
+ * at best. The fall-back has a different epoch than UTC. Time may jump either
+ * way at a change between the two, so each change raises the disruption
+ * counter. See "Two layers" in CLOCK.md.
  */
 #ifndef RAFTFS_TIMESYNCD_CORE_FALLBACK_H
 #define RAFTFS_TIMESYNCD_CORE_FALLBACK_H
@@ -16,32 +17,47 @@
 
 /* After a start or a disruption, the references get this long to answer. */
 #define FALLBACK_PATIENCE_NS (5 * NS_PER_SEC)
-/* A step of the references is waited out for this long (utc.h). */
+/* If UTC loses its bound because the references have stepped (utc.h), the
+ * fall-back waits this long for the bound to return. */
 #define FALLBACK_STEP_NS (45 * NS_PER_SEC)
 
 /* All zero at first. */
 struct fallback {
 	struct timesync_clock shown;
-	bool on;   /* this node shows its timeline in the place of UTC */
-	bool lost; /* so it does, or a follower's sources do */
-	bool sources_lost; /* most of them say so; set by the caller */
-	bool began;	   /* the next two are set */
+	bool on;   /* This node shows its timeline in place of UTC. */
+	/* UTC is lost: `on` is set, or this follower's sources have fallen
+	 * back. */
+	bool lost;
+	/* Most of this follower's sources say that they have lost UTC. The
+	 * caller sets it. */
+	bool sources_lost;
+	/* utc_disruptions and patient_until_ns have been set. */
+	bool began;
 	uint32_t utc_disruptions;
-	int64_t patient_until_ns;    /* raw */
-	int64_t bounded_ns;	     /* raw: when UTC last had a bound */
-	uint32_t source_disruptions; /* of the clock that `shown` copies */
-	uint64_t bounded_epoch; /* of the last sample with a bound; 0: none */
-	int64_t floor_ns; /* readers may have seen it under this counter */
+	/* Raw time before which no fall-back begins. */
+	int64_t patient_until_ns;
+	/* Raw time at which UTC last had a bound. */
+	int64_t bounded_ns;
+	/* The disruption counter of the clock from which `shown` was copied. */
+	uint32_t source_disruptions;
+	/* The epoch of the last clock that was shown with a bound; 0 if there
+	 * was none. */
+	uint64_t bounded_epoch;
+	/* A time that readers may have seen since the disruption counter last
+	 * rose. */
+	int64_t floor_ns;
 };
 
-/* The clock to show as of raw_ns; the result is fallback->shown. utc is NULL on
- * a follower, and without a reference. stepping: layers_utc_is_stepping(). */
+/* Updates and returns fallback->shown, the clock to show at raw_ns. `shifted`
+ * is the timeline plus its shift. `utc` is NULL on a follower, and on a node
+ * without a reference. `stepping` is the result of layers_utc_is_stepping(). */
 const struct timesync_clock *fallback_show(struct fallback *fallback,
 					   const struct timesync_clock *shifted,
 					   const struct timesync_clock *utc,
 					   bool stepping, int64_t raw_ns);
 
-/* The clock to tell followers, which measure only one. */
+/* Returns the clock to send to followers: UTC, or else the timeline. A follower
+ * measures only one clock. */
 struct timesync_clock fallback_served(const struct fallback *fallback,
 				      const struct timesync_clock *timeline,
 				      const struct timesync_clock *utc);

@@ -8,16 +8,17 @@
 
 #include "common/check.h"
 
-/* What two crystals' rates differ by before anybody measured them, and what a
- * measured difference may have changed since. */
+/* The likely difference of two crystals' rates before it is measured, and the
+ * likely change of that difference after it was measured. */
 #define UNKNOWN_SPREAD_PPB  50000.0
 #define MEASURED_SPREAD_PPB 1000.0
-/* The smoother has no prior, so its first drifts are wild. */
+/* The smoother is used only from this many points on. It has no prior, so its
+ * first drifts are far off. */
 #define SMOOTHED_POINTS_LEAST 32u
 
-/* Only the few exchanges that met no queue hold a wall, so the estimate needs
- * more of them than the bound does. Beyond about 50 they add little, and each
- * costs time in every fit. */
+/* Only the few exchanges that met no queue decide a wall of the corridor, so
+ * the estimate needs more exchanges than the bound does. Beyond about 50,
+ * further ones add little, and each costs time in every fit. */
 #define POINTS_FOR(capacity) MIN(5 * (capacity) - 2, (capacity) + 38)
 
 _Static_assert(POINTS_FOR(FILTER_HISTORY_MAX) <= CORRIDOR_POINTS, "they fit");
@@ -121,7 +122,8 @@ struct interval filter_interval_at(const struct filter *filter, int64_t raw_ns,
 	return all;
 }
 
-/* The middle of the exchange, and what each direction says there. */
+/* Passes a sample to the estimators. The corridor gets the value of each
+ * direction, as of the middle of the exchange. */
 static void measure(struct filter *filter, const struct exchange_sample *sample)
 {
 	int64_t half_ns = sample->delay_ns / 2;
@@ -141,7 +143,9 @@ static void measure(struct filter *filter, const struct exchange_sample *sample)
 			     sample->offset_ns);
 }
 
-/* Both are proven, so their intersection is; the faster one estimates. */
+/* Merges a sample into the last one of the same burst. Both intervals are
+ * proven, so their intersection is too. The exchange with the smaller delay
+ * gives the estimate. */
 static void merge(struct exchange_sample *last,
 		  const struct exchange_sample *sample, struct rate_range rate)
 {
@@ -185,8 +189,9 @@ void filter_keep_newest(struct filter *filter)
 	rate_gauge_add(&filter->gauge, newest->at_ns, newest->proven, 0);
 }
 
-/* A step that fitted the range before may not fit the narrower one. The rate is
- * then measured again, from this sample on. */
+/* Adds a sample to the measurement of the rate. A clock step that fitted the
+ * earlier, wider range of rates may not fit the new range. The rate is then
+ * measured again, from this sample on. */
 static void gauge_rate(struct filter *filter,
 		       const struct exchange_sample *sample, int64_t rho_ppb)
 {
@@ -195,8 +200,9 @@ static void gauge_rate(struct filter *filter,
 		filter_keep_newest(filter);
 }
 
-/* The corridor's prior is a crystal's. It starts again from the proven rate if
- * that excludes its drift. Else a mere guess is widened to reach that rate. */
+/* The corridor's prior assumes an ordinary crystal. If the proven rate excludes
+ * the corridor's drift, the corridor starts again from that rate. Otherwise a
+ * prior that is only a guess is widened to reach the proven rate. */
 static void correct_prior(struct filter *filter, int64_t rho_ppb)
 {
 	struct rate_range mean = filter_mean_rate(filter);

@@ -8,17 +8,19 @@
 #include "timesyncd/core/reference.h"
 #include "timesyncd/core/state.h"
 
-/* An election or a restart above is over by then; no source is dropped for it.
- */
+/* A source is dropped only after it has been bad for this time. An election or
+ * a restart in a higher tier is over by then. */
 #define GRACE_NS (2 * NS_PER_SEC)
 #define SHUN_NS	 (60 * NS_PER_SEC)
-/* Stale relays notice within this time that they are; a new cluster stays. */
+/* An earlier epoch is adopted only after the sources have stated it for this
+ * time. Stale relays notice their state sooner, but a recreated cluster keeps
+ * its lower epoch. */
 #define BEHIND_NS	 (10 * NS_PER_SEC)
 #define SOURCE_MISSES	 3
 #define FIRST_PROBES	 3
 #define PROBE_GAP_NS	 (500 * NS_PER_MS)
 #define PROBE_GAP_MAX_NS (16 * NS_PER_SEC)
-/* Differences of delay below this decide nothing. */
+/* Candidates whose delays differ by less than this count as equal. */
 #define EQUAL_NS (250 * NS_PER_US)
 
 /* -- candidates ------------------------------------------------------------ */
@@ -95,12 +97,14 @@ bool follower_heard(struct follower *f, uint32_t id,
 	if (c == NULL)
 		return false;
 	c->offer = *offer;
-	/* The configuration says who is a node; a relay cannot claim it. */
+	/* The configuration says who is a node. A relay cannot claim a node's
+	 * tier. */
 	if (c->tag == 0)
 		c->offer.tier = FOLLOWER_NODE_TIER;
 	else if (offer->tier == FOLLOWER_NODE_TIER)
 		c->offer.tier++;
-	/* Queues only add delay: a slower answer counts by a quarter. */
+	/* Queues only add delay, so a slower answer has only a quarter of the
+	 * weight. */
 	if (c->heard == 0 || rtt_ns < c->rtt_ns)
 		c->rtt_ns = rtt_ns;
 	else
@@ -171,7 +175,8 @@ static bool has_lasted(int64_t *since_ns, bool holds, int64_t limit_ns,
 	return holds && raw_ns - *since_ns >= limit_ns;
 }
 
-/* A later epoch is a lie only while the other sources are SYNCED without it. */
+/* Returns true if the source contradicts our clock. A source in a later epoch
+ * is wrong only while the other sources keep us SYNCED in our epoch. */
 static bool is_wrong(const struct timesync *t, const struct peer *peer,
 		     int64_t raw_ns)
 {
@@ -199,7 +204,9 @@ static void regrade(struct follower *f, struct follower_candidate *c,
 		c->grade = grade;
 }
 
-/* The second kind is looked at only while none of the first gives time. */
+/* A leaf prefers relays, and a relay prefers nodes. Candidates of the other
+ * ("second") kind are considered only while none of the preferred kind gives
+ * time. */
 static void weigh_kinds(struct follower *f, int64_t raw_ns)
 {
 	bool listed = false, works = false;
@@ -243,7 +250,8 @@ static int64_t distance_ns(const struct follower_candidate *c)
 	return c->offer.distance_ns + c->rtt_ns / 2;
 }
 
-/* A change of source loses its history, so a source counts as nearer. */
+/* Returns the distance by which candidates are compared. A current source
+ * counts as nearer, because a change of source loses that source's samples. */
 static int64_t cost_ns(const struct follower_candidate *c)
 {
 	int64_t ns = distance_ns(c) + c->lot_ns;
@@ -251,7 +259,7 @@ static int64_t cost_ns(const struct follower_candidate *c)
 	return c->chosen ? ns - ns / 8 - EQUAL_NS : ns;
 }
 
-/* Step 3 and the site; more is better. */
+/* Step 3 of the order in follower.h, and the site; more is better. */
 static uint32_t merit_of(const struct follower *f, const struct timesync *t,
 			 const struct follower_candidate *c)
 {
@@ -313,7 +321,8 @@ static void rank(struct follower *f, const struct timesync *t,
 		choice->count--;
 }
 
-/* The first candidate that answers must not decide alone: it may lie. */
+/* Returns true if the first choice must wait for more answers. The first
+ * candidate that answers must not decide alone, because it may lie. */
 static bool is_premature(const struct follower *f, const struct choice *choice,
 			 uint32_t places)
 {
@@ -326,7 +335,8 @@ static bool is_premature(const struct follower *f, const struct choice *choice,
 	return false;
 }
 
-/* A source was lost: the offers of the others may be a minute old. */
+/* Probes all candidates that answer, at once. It is called after a source was
+ * lost, because their offers may be a minute old. */
 static void probe_all(struct follower *f, int64_t raw_ns)
 {
 	for (uint32_t i = 0; i < f->count; i++) {
@@ -355,7 +365,7 @@ static bool tell_core(const struct follower *f, struct timesync *t)
 		if (f->candidates[i].chosen)
 			config.peers[config.peer_count++] = f->candidates[i].id;
 	timesync_configure(t, &config);
-	/* The core's next step judges by the new list. */
+	/* Make the core judge again at its next step, by the new list. */
 	t->refresh_ns = t->clock.asof_ns;
 	return true;
 }
@@ -409,9 +419,9 @@ static struct tally count_like(const struct follower *f,
 	return tally;
 }
 
-/* The epoch of most sources, and its carrier if most of them are nodes that
- * name the same one. Returns their tally; *event stays as it is without a
- * majority. */
+/* Puts the epoch of most sources into *event, and returns the tally for that
+ * epoch. The carrier is set only if most sources are nodes that name the same
+ * carrier. Without a majority, *event stays unchanged. */
 static struct tally find_majority(const struct follower *f,
 				  const struct timesync *t, int64_t raw_ns,
 				  struct timesync_event *event)
@@ -454,8 +464,9 @@ static bool adopt_epoch(struct follower *f, struct timesync *t, int64_t raw_ns,
 	if (tally.stating == 0 ||
 	    (earlier && !settled && t->clock.quality != TIMESYNC_UNSYNCED))
 		return false;
-	/* A cluster that was made anew, or has another reference now, counts
-	 * from a lower number. The core takes only higher ones. */
+	/* A cluster that was recreated, or has changed its reference, has a
+	 * lower epoch. The core accepts only higher epochs, so reset its
+	 * number. */
 	if (earlier)
 		t->epoch.number = 0;
 	return event->epoch.epoch != t->epoch.number ||

@@ -6,11 +6,13 @@
 
 struct timesync;
 
-/* Drops the extrapolation, and the rate by which it aged. */
+/* Drops our last proven interval (the extrapolation), and the rate by which it
+ * aged. */
 void forget_truth(struct timesync *t);
 
-/* This node's raw clock is not what it was: nothing measured against it holds,
- * and the published line may have to jump. why: static text. */
+/* Call when this node's raw clock has jumped or changed its rate. Drops all
+ * measurements and counts a disruption. The published line may then jump. `why`
+ * must be static text. */
 void forget_clock(struct timesync *t, int64_t raw_ns, const char *why);
 
 #endif

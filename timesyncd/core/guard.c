@@ -1,4 +1,5 @@
-/* Least round trips in two windows; slews of the last hour. */
+/* Keeps the least round trips of two windows, and the sum of the last hour's
+ * slews. */
 #include "timesyncd/core/guard.h"
 
 void guard_path_init(struct guard_path *path)
@@ -61,7 +62,7 @@ bool guard_doubt_watch(struct guard_doubt *doubt, int64_t delay_ns,
 	return true;
 }
 
-/* Slots between the last one used and this hold nothing. */
+/* Advances to the slot of raw_ns, and clears the slots that it enters. */
 static void turn_to(struct guard_budget *budget, int64_t raw_ns)
 {
 	int64_t slot = raw_ns / GUARD_SLOT_NS;

@@ -1,25 +1,26 @@
-/* Guards against who owns the path: which exchanges may steer, and by how much
- * in an hour.
+/* Guards against an attacker who delays packets. They decide which exchanges
+ * may move ("steer") the estimate, and how far it may move in an hour.
  *
- * Delaying one direction moves an estimate by half of the delay, and shows as a
- * longer round trip. An exchange slower than three times the least of late and
- * 200 us still proves its interval (which holds its whole delay), but steers
- * nothing. So a delayer on the path moves an estimate by the least delay and
- * 100 us, or waits until the slow way has become the usual one.
+ * A delay in one direction moves an estimate by half of that delay, and shows
+ * as a longer round trip. An exchange that is slower than three times the least
+ * recent round trip plus 200 us does not steer. It still proves its interval,
+ * which contains the whole delay. So an attacker can move an estimate only by
+ * the least round trip plus 100 us, or must wait until the slow path has become
+ * the usual one.
  *
- * A delayer who was there from the start, or who waits, is told apart by what
- * the kernel sees on TCP to the same node: packets of the two take one way, so
- * time packets that take much longer are delayed by somebody who picks them, or
- * stand in a queue of their own. By how much is the doubt, which counts as one
- * sigma more of what is estimated by them. A round trip of TCP's only ever
- * adds doubt: faster than it the packets cannot be believed to be, whatever it
- * is, and a long one says nothing.
+ * TCP's round trips to the same node, as the kernel sees them, reveal an
+ * attacker who waits or was there from the start. TCP and time packets take the
+ * same path. If time packets take much longer, somebody delays them
+ * selectively, or they have a queue of their own. Half of the difference is the
+ * "doubt", which is added to the sigma of the estimate from those packets.
+ * TCP's round trip can only add doubt, and a long one proves nothing.
  *
- * Whatever gets through is slewed, and all slews of any hour together are at
- * most a budget; what is left over stays in the bound. Following the measured
- * drift is no slew: that is capped by max_rate.
+ * Any correction that passes these guards is slewed. The sum of all slews in
+ * any hour is limited by a budget, and what is not corrected stays in the
+ * bound. Following the measured drift does not count as a slew; max_rate limits
+ * that.
  *
- * Statistics only. No bound rests on anything here.
+ * This is statistics only. No bound rests on anything here.
  */
 #ifndef RAFTFS_TIMESYNCD_CORE_GUARD_H
 #define RAFTFS_TIMESYNCD_CORE_GUARD_H
@@ -29,7 +30,8 @@
 
 #include "common/units.h"
 
-/* A way that is slow for this long and for so many exchanges is another way. */
+/* The length of one window of round trips, in time and in exchanges. A path
+ * that is slow for a whole window becomes the normal path. */
 #define GUARD_WINDOW_NS	   (300 * NS_PER_SEC)
 #define GUARD_WINDOW_COUNT 16u
 
@@ -37,57 +39,68 @@
 #define GUARD_SLACK_NS (200 * NS_PER_US)
 
 struct guard_path {
-	int64_t before_ns; /* least round trip of the window before this one */
-	int64_t now_ns;	   /* and of this one; INT64_MAX: none yet */
-	int64_t since_ns;  /* our raw: start of this one */
+	int64_t before_ns; /* The least round trip of the previous window. */
+	/* The least round trip of the current window; INT64_MAX if it has none
+	 * yet. */
+	int64_t now_ns;
+	int64_t since_ns;  /* Our raw time at which the current window began. */
 	uint32_t count;
 };
 
 void guard_path_init(struct guard_path *path);
 
-/* The least round trip of late; INT64_MAX: none yet. */
+/* Returns the least round trip of the last two windows; INT64_MAX if there is
+ * none yet. */
 int64_t guard_path_floor_ns(const struct guard_path *path);
 
-/* Whether an exchange with this round trip, delay_ns >= 0, may steer. */
+/* Returns true if an exchange with the round trip delay_ns >= 0 may move the
+ * estimate. */
 bool guard_path_allows(const struct guard_path *path, int64_t delay_ns);
 
-/* Take note of one round trip at raw_ns, and the same. */
+/* Records a round trip at raw_ns, and then returns guard_path_allows() for
+ * it. */
 bool guard_path_admits(struct guard_path *path, int64_t delay_ns,
 		       int64_t raw_ns);
 
-/* TCP's round trips of longer ago say nothing of the way now. */
+/* An older round trip of TCP says nothing about the present path. */
 #define GUARD_TCP_AGE_MAX_NS (60 * NS_PER_SEC)
 
-/* How far an estimate by exchanges of this round trip may be off for somebody's
- * delaying them alone; 0: no reason to think so. tcp_rtt_ns is the least round
- * trip of TCP to the same node, 0 when not known. */
+/* Returns how wrong an estimate from exchanges with the round trip delay_ns may
+ * be, if somebody delays only the time packets. Returns 0 if there is no sign
+ * of that. tcp_rtt_ns is TCP's least round trip to the same node, or 0 if that
+ * is unknown. */
 int64_t guard_doubt_ns(int64_t delay_ns, int64_t tcp_rtt_ns);
 
-/* One slow packet is none; as many in a row end a doubt as began it. */
+/* A doubt begins after this many slow exchanges in a row, and ends after as
+ * many normal ones. A single slow packet means nothing. */
 #define GUARD_DOUBT_COUNT 4u
 
-/* All zero: none. */
+/* Whether a path is in doubt. All zero means that it is not. */
 struct guard_doubt {
 	bool on;
-	uint32_t otherwise; /* exchanges in a row that say the opposite */
+	/* The number of exchanges in a row that contradict `on`. */
+	uint32_t otherwise;
 };
 
-/* After each exchange. True: it begins or ends with this one. */
+/* Call after each exchange. Returns true if the doubt begins or ends with this
+ * exchange. */
 bool guard_doubt_watch(struct guard_doubt *doubt, int64_t delay_ns,
 		       int64_t tcp_rtt_ns);
 
-/* Each slot is the twelfth of an hour, and one more is counted than an hour
- * has: at least the last hour. */
+/* A slot is five minutes. There is one slot more than an hour has, so the slots
+ * always cover the whole last hour. */
 #define GUARD_SLOT_NS (300 * NS_PER_SEC)
 #define GUARD_SLOTS   13u
 
-/* All zero: nothing spent. */
+/* The slews of the last hour. All zero if nothing was slewed. */
 struct guard_budget {
 	int64_t spent_ns[GUARD_SLOTS];
-	int64_t slot; /* raw / GUARD_SLOT_NS of the newest one */
+	/* The number of the newest slot: raw time / GUARD_SLOT_NS. */
+	int64_t slot;
 };
 
-/* Corrections of the last hour, at raw_ns, not before the last call's. */
+/* Returns the sum of the slews in the hour before raw_ns. raw_ns must not be
+ * before that of the last call. */
 int64_t guard_budget_spent_ns(struct guard_budget *budget, int64_t raw_ns);
 
 void guard_budget_spend(struct guard_budget *budget, int64_t raw_ns,

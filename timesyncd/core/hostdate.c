@@ -4,7 +4,8 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-/* A leap second is no setting. */
+/* A smaller step does not count as setting the clock, because it may be a leap
+ * second. */
 #define STEP_LEAST_NS (EVIDENCE_SAME_NS + 100 * NS_PER_MS)
 
 static void begin_boot(struct hostdate *date, uint32_t boot, int64_t saved_ns)
@@ -32,7 +33,8 @@ void hostdate_init(struct hostdate *date, const struct hostdate_record *found,
 	(void)hostdate_look(date, now);
 }
 
-/* A wrong saved date may be the reason for the setting. */
+/* The new time also replaces the saved date, because a wrong saved date may be
+ * why the clock was set. */
 static void note_setting(struct hostdate_record *r, struct hostdate_now now)
 {
 	r->worth = EVIDENCE_SET;
@@ -53,7 +55,8 @@ int64_t hostdate_look(struct hostdate *date, struct hostdate_now now)
 	if (was_set)
 		note_setting(r, now);
 	date->follows &= !was_set;
-	/* Without an aim, the wall clock counts a suspend and raw does not. */
+	/* Vote by the wall clock again when the steering has nothing to follow.
+	 * The wall clock counts a suspend, but the raw clock does not. */
 	if (!date->follows && r->worth == EVIDENCE_STEERED)
 		r->vote_offset_ns = 0;
 	if (date->follows && r->vote_offset_ns == 0)
@@ -88,7 +91,8 @@ int64_t hostdate_raise_ns(const struct hostdate *date)
 	const struct hostdate_record *r = &date->record;
 	const int64_t behind_ns = r->saved_ns - date->last.wall_ns;
 
-	/* A battery clock counts whole seconds. */
+	/* A battery clock counts whole seconds, so a smaller difference means
+	 * nothing. */
 	return r->worth <= EVIDENCE_BOOTED && r->vote_offset_ns == 0 &&
 			       behind_ns > EVIDENCE_SAME_NS
 		       ? behind_ns

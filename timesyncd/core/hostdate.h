@@ -1,41 +1,50 @@
-/* The history of this host's clock since the boot: its worth as evidence for
- * the date (common/evidence.h), its vote, and the date to save for the next
- * boot.
+/* The history of this host's clock since the boot. It gives the clock's worth
+ * as evidence for the date (common/evidence.h), its vote on the date, and the
+ * date to save for the next boot. The worth changes as follows:
  *
- *	at the boot: LOST behind the saved date, else BOOTED
+ *	at the boot: LOST if behind the saved date, else BOOTED
  *	any --somebody else steps the clock--> SET
  *	any --another daemon reports it synchronised--> KEPT
  *	any --the steering moves it to a date that has evidence--> STEERED
- *	SET --that date agrees, without steering--> KEPT
- *	  but SET to another date is UNDONE at first, for EVIDENCE_SETTING_NS
+ *	SET --a date with evidence agrees, without steering--> KEPT
  *	STEERED, UNDONE --the steering ends--> KEPT
  *
- * A step shows as a change of the wall clock minus CLOCK_BOOTTIME, which no
- * slew and no suspend causes. So a daemon also finds the steps made while it
- * was down.
+ * If the steering moves a SET clock to another date, the clock is UNDONE until
+ * EVIDENCE_SETTING_NS after it was set, and only then STEERED.
  *
- * The vote outlasts the steering's correction until the clock is STEERED. So
- * late hosts, or an administrator who sets one host after the other, can still
- * make a majority with it.
+ * A step shows as a change of the wall clock minus CLOCK_BOOTTIME. No slew and
+ * no suspend changes that difference. So a daemon also finds the steps that
+ * were made while it was down.
+ *
+ * Until the clock is STEERED, the vote ignores the steering's corrections. So
+ * it can still form a majority with hosts that boot late, or with hosts that an
+ * administrator sets one after the other.
  */
 #ifndef RAFTFS_TIMESYNCD_CORE_HOSTDATE_H
 #define RAFTFS_TIMESYNCD_CORE_HOSTDATE_H
 
 #include "common/evidence.h"
 
-/* The part that outlives the daemon. */
+/* The part that is stored in a file, and so outlives the daemon. */
 struct hostdate_record {
-	uint32_t boot; /* boot_hash(); 0: there is no record */
+	/* boot_hash() of the boot that wrote the record; 0 if there is no
+	 * record. */
+	uint32_t boot;
 	enum evidence_worth worth;
 	int64_t booted_ns;  /* the wall clock minus CLOCK_BOOTTIME */
-	int64_t set_raw_ns; /* the last step by somebody else; 0: none */
-	/* The vote minus raw, once the clock is steered; 0: the wall clock. */
+	/* Raw time of the last step by somebody else; 0 if there was none. */
+	int64_t set_raw_ns;
+	/* While the steering moves the clock: the vote minus raw time. If it is
+	 * 0, the vote is the wall clock. */
 	int64_t vote_offset_ns;
-	int64_t found_ns; /* the saved date at the boot; 0: none */
-	int64_t saved_ns; /* this date has been reached; 0: none is known */
+	/* The saved date that this boot found; 0 if there was none. */
+	int64_t found_ns;
+	/* The date to save: one that has certainly been reached. 0 if none is
+	 * known. */
+	int64_t saved_ns;
 };
 
-/* One instant by three clocks. */
+/* One instant, as read from three clocks. */
 struct hostdate_now {
 	int64_t raw_ns, wall_ns, boot_ns;
 };
@@ -43,7 +52,7 @@ struct hostdate_now {
 struct hostdate {
 	struct hostdate_record record;
 	struct hostdate_now last;
-	bool follows; /* the steering moves the clock; the caller sets it */
+	bool follows; /* The steering moves the clock. The caller sets it. */
 };
 
 /* `found` is the record of an earlier daemon, or all zero. */
@@ -54,20 +63,24 @@ void hostdate_init(struct hostdate *date, const struct hostdate_record *found,
  * else has made since the last call, or 0. */
 int64_t hostdate_look(struct hostdate *date, struct hostdate_now now);
 
-/* This daemon has stepped the clock. */
+/* Call when this daemon has stepped the clock. */
 void hostdate_stepped(struct hostdate *date, int64_t by_ns);
 
-/* This daemon does not steer the clock. kept: another daemon does. */
+/* Call while this daemon does not steer the clock. `kept` means that another
+ * daemon keeps it synchronised. */
 void hostdate_unsteered(struct hostdate *date, bool kept);
 
-/* The step that raises the clock to the saved date; 0: none is due. */
+/* Returns the step that would raise the clock to the saved date; 0 if no step
+ * is due. */
 int64_t hostdate_raise_ns(const struct hostdate *date);
 
-/* There is evidence that the date is raw plus offset_ns. ordered: it has just
- * moved there, and overrules a clock that was set before. */
+/* Call when there is evidence that the date is raw time plus offset_ns.
+ * `ordered` means that the date has just moved there, and overrules a clock
+ * that was set before. */
 void hostdate_settle(struct hostdate *date, int64_t offset_ns, bool ordered);
 
-/* Nothing else tells this host a date, so its own clock is the one to save. */
+/* Call when nothing else tells this host a date. Its own clock then gives the
+ * date to save. */
 void hostdate_alone(struct hostdate *date);
 
 struct evidence_clock hostdate_vote(const struct hostdate *date, int64_t raw_ns,

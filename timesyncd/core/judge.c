@@ -1,4 +1,5 @@
-/* Voices to verdict to published clock. */
+/* Turns the peers' claims into a verdict, and the verdict into the published
+ * clock. */
 #include "timesyncd/core/judge.h"
 
 #include <inttypes.h>
@@ -13,9 +14,11 @@
 #include "timesyncd/core/select.h"
 #include "timesyncd/core/vote.h"
 
-/* A line that catches up has a bound that grows as fast. */
+/* The page is rewritten this often while the line catches up, because the bound
+ * then grows as fast as the line moves. */
 #define CATCH_UP_REFRESH_NS (100 * NS_PER_MS)
-/* A source that states more leaves too little of the usable second. */
+/* A source that states this much error counts as far: it would leave too little
+ * of BOUND_USABLE_NS. */
 #define FAR_LEAST_NS (750 * NS_PER_MS)
 
 static int leader_index(const struct timesync *t, int64_t raw_ns)
@@ -141,8 +144,8 @@ static void name_denied(struct timesync *t, int denied)
 		t->peers[denied].why = contradicted;
 }
 
-/* A reference is not asked within its gap, so silence for that long says
- * nothing about it. */
+/* A reference has a least gap between requests. Wait long enough for its
+ * answers, because silence during that gap says nothing about the reference. */
 static void allow_for_gaps(struct timesync *t)
 {
 	for (uint32_t i = 0; i < t->peer_count; i++) {
@@ -165,7 +168,8 @@ static const char *why_not_synced(const struct timesync *t, const char *few)
 		       : few;
 }
 
-/* The error of far sources and their paths, as much as is in the bound. */
+/* Returns the part of the bound that is due to far sources of UTC and their
+ * paths; 0 if no source is far. */
 static int64_t far_ns(const struct timesync *t)
 {
 	bool by_references = state_keeps_utc(t) && t->utc.relay == 0;
@@ -264,8 +268,9 @@ static void follow(struct timesync *t, int64_t raw_ns)
 	}
 }
 
-/* We carry the timeline; the others only tell whether they could follow. A
- * majority that finds us elsewhere than we are means our clock jumped. */
+/* Judges while this node carries the timeline. The other nodes' claims only
+ * show whether they follow it. If a majority contradicts our timeline, our own
+ * clock has jumped. */
 static void carry(struct timesync *t, int64_t raw_ns)
 {
 	struct select_voice self, voices[TIMESYNC_PEERS_MAX];

@@ -1,16 +1,18 @@
-/* Whom to believe: after every event, voices are heard, weighed (select.h), named,
- * and the clock is published accordingly. */
+/* Decides whom to believe. After every event it collects the peers' claims,
+ * selects among them (select.h), marks each peer as right or wrong, and
+ * publishes the clock. */
 #ifndef RAFTFS_TIMESYNCD_CORE_JUDGE_H
 #define RAFTFS_TIMESYNCD_CORE_JUDGE_H
 
 #include "timesyncd/core/state.h"
 
-/* The page is rewritten at least this often: slews are meant for a second. */
+/* The page is rewritten at least this often, because each slew is computed for
+ * one second. */
 #define JUDGE_REFRESH_NS NS_PER_SEC
 
 void judge_clock(struct timesync *t, int64_t raw_ns);
 
-/* The last source selection has outvoted this peer. */
+/* Returns true if the last source selection has outvoted this peer. */
 bool judge_is_falseticker(const struct peer *peer);
 
 #endif

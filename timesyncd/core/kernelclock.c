@@ -12,9 +12,10 @@ static bool states_no_error(const struct timex *kernel)
 	return kernel->esterror == 0 && kernel->maxerror % GROWTH_US == 0;
 }
 
-/* ntpd, which uses the kernel's loop, sets a small maxerror before it has the
- * time. So STA_UNSYNC is ignored only without that loop, and without the other
- * causes of TIME_ERROR. */
+/* Returns true if STA_UNSYNC can be ignored, as with chronyd without rtcsync.
+ * That is so only if the kernel's loop is off and TIME_ERROR has no other
+ * cause. ntpd uses that loop, and sets a small maxerror before it has the
+ * time. */
 static bool lacks_only_rtcsync(const struct timex *kernel)
 {
 	const int others =
@@ -57,7 +58,8 @@ struct kernelclock kernelclock_judge(int state, const struct timex *kernel)
 
 	if (clock.fault != NULL)
 		return clock;
-	/* maxerror is in us, and as of the kernel's last second. */
+	/* maxerror is in microseconds, and the kernel updates it only once a
+	 * second. Add a margin. */
 	clock.error_ns = (int64_t)kernel->maxerror * NS_PER_US + 1500;
 	clock.assumed = states_no_error(kernel);
 	clock.leap = leap_of(state, kernel->status);

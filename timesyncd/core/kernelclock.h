@@ -1,9 +1,11 @@
-/* The answer of adjtimex(2) for a host's clock that another daemon keeps.
+/* Interprets the result of adjtimex(2), for a host whose clock another daemon
+ * keeps.
  *
- * STA_UNSYNC alone does not decide. While it is clear, Linux also writes the
- * hardware clock, so chronyd clears it only with its directive rtcsync. chronyd
- * states maxerror in either case, and sets it to 16 s when it has no time. So
- * does the kernel at boot and when the clock is set.
+ * STA_UNSYNC alone does not decide. While that flag is clear, Linux also writes
+ * the hardware clock, so chronyd clears the flag only with its directive
+ * rtcsync. chronyd states maxerror in either case, and sets it to 16 s when it
+ * has no time. The kernel also sets maxerror to 16 s, at boot and when the
+ * clock is set.
  */
 #ifndef RAFTFS_TIMESYNCD_CORE_KERNELCLOCK_H
 #define RAFTFS_TIMESYNCD_CORE_KERNELCLOCK_H
@@ -15,13 +17,18 @@
 #include "common/units.h"
 #include "timesyncd/core/timesync.h"
 
-/* Half the round trip to a server on another continent, and its own error. */
+/* The error that is assumed if the daemon states none: half the round trip to a
+ * server on another continent, plus that server's own error. */
 #define KERNELCLOCK_ASSUMED_NS (200 * NS_PER_MS)
 
 struct kernelclock {
-	const char *fault; /* static text: the clock is not usable; else NULL */
-	int64_t error_ns;  /* of CLOCK_REALTIME against UTC, at most */
-	bool assumed;	   /* the daemon states no error: this is no proof */
+	/* Static text that says why the clock is not usable; NULL if it is
+	 * usable. */
+	const char *fault;
+	/* The largest error of CLOCK_REALTIME against UTC. */
+	int64_t error_ns;
+	/* The daemon states no error, so error_ns is a guess and not proven. */
+	bool assumed;
 	enum timesync_leap leap;
 };
 

@@ -56,7 +56,8 @@ void keyring_fetched(struct keyring *ring, const struct keyring_keys *keys,
 	ring->fresh = true;
 }
 
-/* A kiss of death tells no time. */
+/* Returns false if the server's time is outside the dates of its unchecked
+ * certificate. A kiss of death (stratum 0) has no time, so it passes. */
 static bool fits_dates(const struct keyring_keys *keys, struct bytes packet)
 {
 	struct ntp_packet header;

@@ -5,8 +5,9 @@
  * authentic answer, and after four weeks. A NAK is not authenticated, so the
  * old keys stay in use until new ones have arrived.
  *
- * Attempts are 10 s apart, and 1.5 times longer each, up to five minutes. Only
- * an authentic answer to new keys resets that pause.
+ * The pause between attempts begins at 10 s, and grows by half each time, up to
+ * five minutes. Only an authentic answer that uses the new keys resets the
+ * pause.
  */
 #ifndef RAFTFS_TIMESYNCD_CORE_KEYRING_H
 #define RAFTFS_TIMESYNCD_CORE_KEYRING_H
@@ -23,42 +24,49 @@
 
 struct keyring_keys {
 	struct nts_session session;
-	/* The certificate's dates were not checked. The server's time must lie
-	 * between them. */
+	/* The certificate's dates were not checked, so the server's time must
+	 * lie between not_before_s and not_after_s. */
 	bool undated;
 	int64_t not_before_s, not_after_s;
 };
 
-/* All zeros: no keys, and a fetch is due. */
+/* If all is zero, there are no keys, and a fetch is due. */
 struct keyring {
 	struct keyring_keys keys;
-	int64_t fetched_ns; /* raw, as all instants here */
+	/* When the keys were fetched. All instants here are raw times. */
+	int64_t fetched_ns;
 	bool fetching;
-	uint32_t attempts; /* since keys last worked */
+	/* The number of fetches since new keys last worked. */
+	uint32_t attempts;
 	int64_t attempted_ns, pause_ns;
 	bool fresh;	   /* the keys have not been seen to work yet */
-	bool nak;	   /* since the last authentic answer */
-	bool refused;	   /* and an exchange has ended since */
-	const char *fault; /* static text about the last answer; NULL: none */
+	/* A NAK has arrived since the last authentic answer. */
+	bool nak;
+	/* After that NAK, an exchange has ended without an authentic answer. */
+	bool refused;
+	/* Static text about the fault of the last answer; NULL if it had
+	 * none. */
+	const char *fault;
 };
 
-/* The keys cannot bring an answer any more. */
+/* Returns true if the keys can no longer get an answer. */
 bool keyring_is_spent(const struct keyring *ring);
 
 /* When the next fetch is due; INT64_MAX while one is under way. */
 int64_t keyring_due_ns(const struct keyring *ring);
 
-/* True: begin a fetch now, and report its end. keys NULL: it has failed. */
+/* If this returns true, begin a fetch now, and report its end with
+ * keyring_fetched(). Pass NULL as `keys` if the fetch has failed. */
 bool keyring_begin_fetch(struct keyring *ring, int64_t raw_ns);
 void keyring_fetched(struct keyring *ring, const struct keyring_keys *keys,
 		     int64_t raw_ns);
 
-/* True: the packet is the server's answer, and its header may be used. Else
- * `fault` may have changed. */
+/* Returns true if the packet is the server's authentic answer, so that its
+ * header may be used. Otherwise ring->fault may say why not. */
 bool keyring_accepts(struct keyring *ring, const struct nts_cipher *cipher,
 		     struct bytes packet);
 
-/* An exchange has ended without a usable answer. */
+/* Call when an exchange has ended without a usable answer. */
 void keyring_missed(struct keyring *ring);
 
 /* Drop the keys, but keep the pause. */

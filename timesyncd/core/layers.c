@@ -11,7 +11,8 @@ static void tell_of_timeline(void *ctx, const char *text)
 {
 	const struct layers *layers = ctx;
 
-	/* In the log, "clock" is the one that users read. */
+	/* In the log, "clock" means the clock that users read, which is UTC
+	 * here. */
 	if (strncmp(text, "clock ", 6) == 0)
 		story(&layers->story, "timeline %s", text + 6);
 	else
@@ -72,7 +73,8 @@ void layers_configure(struct layers *layers,
 
 /* -- events ---------------------------------------------------------------- */
 
-/* The exchange still measures the node's raw clock, but has no claim. */
+/* Returns `clock` without its time. The exchange then still measures the node's
+ * raw clock, but makes no claim about the epoch. */
 static struct timesync_clock without_claim(const struct timesync_clock *clock)
 {
 	return (struct timesync_clock){
@@ -95,8 +97,8 @@ static void split_clocks(const struct timesync_clock *server_utc,
 		*utc = without_claim(utc);
 }
 
-/* Both begin as copies of one event. An instance that it does not concern gets
- * a TICK, which renews its deadline. */
+/* Adapts two copies of one event to the two instances. An instance that the
+ * event does not concern gets a TICK instead, which renews its deadline. */
 static void route(const struct timesync_clock *server_utc,
 		  struct timesync_event *timeline, struct timesync_event *utc)
 {
@@ -132,8 +134,8 @@ static void route(const struct timesync_clock *server_utc,
 
 /* -- requests -------------------------------------------------------------- */
 
-/* Makes `t` await an answer that the other instance has asked for. False: it
- * has asked itself. */
+/* Makes `t` wait for an answer that the other instance has asked for. Returns
+ * false if `t` already has a request to that peer under way. */
 static bool await_too(struct timesync *t, uint32_t id, int64_t raw_ns)
 {
 	struct peer *peer = state_peer(t, id);
@@ -174,8 +176,8 @@ static struct timesync_event refusal_of(const struct timesync_event *reply)
 	};
 }
 
-/* The instance has the settings of UTC, and hears the answers to its requests.
- */
+/* Steps the instance for foreign time. It has the settings of the instance for
+ * UTC, and gets the answers to that instance's requests. */
 static void step_foreign(struct layers *layers, struct timesync_event event)
 {
 	const bool is_reply = event.type == TIMESYNC_EV_REPLY;

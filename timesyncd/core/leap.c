@@ -4,15 +4,17 @@
 #include "common/units.h"
 
 #define DAY_NS (86400 * NS_PER_SEC)
-/* From midnight. A deleted second begins at -1 s, and a usable interval may be
- * wrong by 1 s more. */
+/* Times relative to midnight. A clock expires at VOID_NS, because a deleted
+ * second begins at -1 s, and a usable interval may be wrong by 1 s more. */
 #define LEAD_IN_NS (-13 * NS_PER_SEC)
 #define BEGIN_NS   (-5 * NS_PER_SEC)
 #define VOID_NS	   (-2 * NS_PER_SEC)
 #define END_NS	   (3 * NS_PER_SEC)
-/* The line needs about 10 s to reach UTC again after the window. */
+/* A safe time after midnight. The line needs about 10 s after the window to
+ * reach UTC again. */
 #define SETTLED_NS (60 * NS_PER_SEC)
-/* A line is up to a second from UTC, and is published once a second. */
+/* A margin: a line is up to a second from UTC, and is published only once a
+ * second. */
 #define SLACK_NS (2 * NS_PER_SEC)
 
 /* Days from 1 January to 1 July, and from then to the next year. */
@@ -26,7 +28,8 @@ static int64_t days_of_half(int64_t year, bool second)
 int64_t leap_midnight_ns(int64_t utc_ns)
 {
 	int64_t tomorrow = utc_ns / DAY_NS + 1;
-	int64_t first = 0; /* of a half year, in days since 1970 */
+	/* The first day of a half year, in days since 1970. */
+	int64_t first = 0;
 
 	if (utc_ns < 0 || utc_ns > INT64_MAX - 2 * DAY_NS)
 		return 0;
@@ -94,7 +97,8 @@ bool leap_close(struct leap *leap, int64_t raw_ns, struct interval *truth)
 		return false;
 	leap->open = false;
 	cut = interval_intersect(*truth, interval_shift(*truth, leap->step_ns));
-	/* Too narrow for both counts: it was measured after the window. */
+	/* An interval that is too narrow for both counts was measured after the
+	 * window, and stays. */
 	if (!interval_is_empty(cut))
 		*truth = cut;
 	return true;

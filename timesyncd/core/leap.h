@@ -10,8 +10,9 @@
  *	      | line moves | intervals hold | intervals hold the new count;
  *	      | half way   | both counts    | the line moves the other half
  *
- * The lead-in keeps the bound near half a second, so the clock stays usable.
- * All intervals are UTC minus raw.
+ * In the lead-in, the line moves to the middle between both counts. That keeps
+ * the bound near half a second, so the clock stays usable. All intervals are
+ * UTC minus raw time.
  */
 #ifndef RAFTFS_TIMESYNCD_CORE_LEAP_H
 #define RAFTFS_TIMESYNCD_CORE_LEAP_H
@@ -22,53 +23,60 @@
 #include "common/interval.h"
 #include "timesyncd/core/timesync.h"
 
-/* All zero: none is known. */
+/* All zero if no leap second is known. */
 struct leap {
-	enum timesync_leap armed; /* until its window opens */
-	int64_t midnight_ns;	  /* UTC */
-	/* The last window, in raw time; step_ns 0: there was none. */
+	/* The announced leap second, until its window opens. */
+	enum timesync_leap armed;
+	/* The midnight of that leap second, in UTC. */
+	int64_t midnight_ns;
+	/* The last window: the step of Unix time, and the raw times at which
+	 * the window begins and ends. step_ns is 0 if there was no window. */
 	int64_t step_ns;
 	int64_t begin_ns, end_ns;
 	bool open;
 };
 
-/* The midnight after utc_ns on 30 June and 31 December; else 0. Every leap
- * second so far was on one of these days, and servers have announced false ones
- * for others. */
+/* Returns the next midnight if utc_ns is on 30 June or 31 December, and
+ * otherwise 0. Every leap second so far was on one of these days, and servers
+ * have announced false ones for other days. */
 int64_t leap_midnight_ns(int64_t utc_ns);
 
-/* The effect of a leap second on a clock whose line shows line_ns. This is the
- * calendar alone, with a margin: usually there is no leap second. */
+/* How a leap second could affect a clock whose line shows line_ns.
+ * leap_phase_at() uses only the calendar, with a margin, so usually no leap
+ * second really occurs. */
 enum leap_phase {
 	LEAP_FAR,
 	LEAP_NEAR,   /* the line may be away from UTC */
-	LEAP_WINDOW, /* and intervals may hold both counts */
+	LEAP_WINDOW, /* intervals may also hold both counts */
 };
 enum leap_phase leap_phase_at(int64_t line_ns);
 
-/* An announcement, or its withdrawal, at utc_ns. It counts only on a day with a
- * leap_midnight_ns(), and not within a window. True: leap->armed has changed.
- */
+/* Records an announcement, or its withdrawal, at utc_ns. An announcement counts
+ * only on 30 June and 31 December, and not while a window is open. Returns true
+ * if leap->armed has changed. */
 bool leap_announce(struct leap *leap, enum timesync_leap kind, int64_t utc_ns);
 
-/* Open the window if it is due at raw_ns, where UTC is raw_ns + offset_ns.
- * True: it was opened, and the caller's own interval needs leap_cover(). */
+/* Opens the window if it is due at raw_ns; UTC is raw_ns + offset_ns. Returns
+ * true if it was opened. The caller must then pass its own interval through
+ * leap_cover(). */
 bool leap_open(struct leap *leap, int64_t raw_ns, int64_t offset_ns);
 
-/* Close the window if it is over. True: it was closed, and *truth, which
- * covered both counts, covers the new one. */
+/* Closes the window if it is over. Returns true if it was closed. *truth, which
+ * covered both counts, is then narrowed to the new count. */
 bool leap_close(struct leap *leap, int64_t raw_ns, struct interval *truth);
 
-/* An interval that was measured at measured_ns, as it holds now. */
+/* Returns `claim`, which was measured at the raw time measured_ns, moved or
+ * widened for the last leap second. */
 struct interval leap_cover(const struct leap *leap, struct interval claim,
 			   int64_t measured_ns);
 
-/* The aim of the published line at raw_ns, given the proven interval. */
+/* Returns the interval in which the published line belongs at raw_ns, given the
+ * proven interval `truth`. */
 struct interval leap_aim(const struct leap *leap, int64_t raw_ns,
 			 struct interval truth);
 
-/* Announce the leap in a clock about to be published, and end that clock before
- * a step that its bound does not cover. */
+/* Sets the leap flag in a clock that is about to be published. Makes the clock
+ * expire before a leap second that its bound does not cover. */
 void leap_mark(const struct leap *leap, struct interval truth,
 	       struct timesync_clock *clock);
 

@@ -1,4 +1,5 @@
-/* Seats: who gets one, when it moves, and which are one server. */
+/* Assigns seats to names, moves seats to other addresses, and finds seats that
+ * are the same server. */
 #include "timesyncd/core/lineup.h"
 
 #include <inttypes.h>
@@ -34,7 +35,7 @@ static bool is_at(const struct lineup_endpoint *endpoint, const char *address,
 	       strcmp(endpoint->address, address) == 0;
 }
 
-/* The seat needs an address, or another one. */
+/* Returns true if the seat needs an address, or a different address. */
 static bool is_dead(const struct lineup_seat *seat)
 {
 	return !seat->ring.fetching &&
@@ -61,7 +62,8 @@ static uint32_t living_of(const struct lineup *lineup, uint32_t entry)
 	return count;
 }
 
-/* The first numbers are those of the first configuration's names. */
+/* Returns an unused id. The lowest numbers are kept for the names of the first
+ * configuration, and are not used again. */
 static uint32_t new_id(struct lineup *lineup)
 {
 	for (;;) {
@@ -122,9 +124,10 @@ static bool agree(const struct lineup *lineup, const struct lineup_seat *a,
 		rate_age(b->claim, -apart_ns, lineup->rate)));
 }
 
-/* Numbers of seats, compared with one of them. */
+/* How one seat compares with all seats: how many are heard, agree with it, and
+ * agree with a far smaller error. */
 struct standing {
-	uint32_t heard, agreeing; /* both with that seat itself */
+	uint32_t heard, agreeing; /* both include the seat itself */
 	uint32_t far_better;
 };
 
@@ -148,7 +151,8 @@ static struct standing standing_of(const struct lineup *lineup,
 	return standing;
 }
 
-/* NULL: the seat is good. Without a majority, none is. */
+/* Returns what is wrong with the seat; NULL if it is good. If the servers have
+ * no majority, no seat is good. */
 static const char *fault_of(struct standing standing)
 {
 	if (2 * standing.agreeing <= standing.heard)
@@ -158,8 +162,9 @@ static const char *fault_of(struct standing standing)
 	return NULL;
 }
 
-/* Of the members that the fewest agree with, the least exact bad one. NULL:
- * none of them has its strikes yet. */
+/* Returns the member of a pool to replace. Among the faulty members that the
+ * fewest others agree with, it is the one with the largest error. Returns NULL
+ * if none of those has LINEUP_STRIKES strikes yet. */
 static struct lineup_seat *worst_of(struct lineup *lineup, uint32_t entry)
 {
 	struct lineup_seat *worst = NULL;
@@ -228,7 +233,8 @@ static void mark_duplicates(struct lineup *lineup)
 		const struct lineup_seat *original = original_of(lineup, seat);
 
 		if (original != NULL && !seat->duplicate) {
-			/* Else its last claim would be a second vote. */
+			/* A new id makes the core forget the seat's last claim,
+			 * which would be a second vote. */
 			seat->id = new_id(lineup);
 			story(&lineup->story,
 			      "NTP server %s is the same as %s, %s port %u: "
@@ -254,7 +260,8 @@ static void set_target(struct lineup *lineup, struct lineup_seat *seat,
 
 	if (is_at(&seat->target, target->address, target->port))
 		return;
-	/* The core asks a silent id ever more rarely, and a new one at once. */
+	/* The core asks a silent id less and less often, but asks a new id at
+	 * once. */
 	if (seat->target.address[0] != '\0' ||
 	    seat->holds >= LINEUP_DEAD_MISSES)
 		seat->id = new_id(lineup);
@@ -295,7 +302,8 @@ static uint32_t seats_to_fill(const struct lineup *lineup)
 	return MIN(wanted, LINEUP_SEATS);
 }
 
-/* Names that have a seat come first, then the others in their order. */
+/* Marks the names beyond max_seats as spares. Names that have a seat are
+ * counted first, then the others in their order. */
 static void choose_spares(struct lineup *lineup, bool nts)
 {
 	uint32_t count = 0;
@@ -345,7 +353,8 @@ static bool is_same_name(const struct lineup_name *a,
 	       a->pool == b->pool && a->nts == b->nts;
 }
 
-/* new_of[i]: the index of entry i among the names; count where it is gone. */
+/* Sets new_of[i] to the index of entry i in `names`, or to `count` if its name
+ * is gone. */
 static void match_names(const struct lineup *lineup,
 			const struct lineup_name *names, uint32_t count,
 			uint32_t new_of[LINEUP_SEATS])
@@ -364,7 +373,7 @@ static void match_names(const struct lineup *lineup,
 	}
 }
 
-/* Seats beyond an entry's places go, the dead ones first. */
+/* Frees the seats that exceed their entry's `places`, dead seats first. */
 static void trim_seats(struct lineup *lineup)
 {
 	struct lineup_seat *seat;
@@ -535,9 +544,9 @@ static bool offers(const struct offer *offer, const char *address)
 	return false;
 }
 
-/* A free address; NULL: none. A seat whose own address is still offered takes
- * the next in the order of their texts, so that it tries all in turn however a
- * name server shuffles them. */
+/* Returns a free address, or NULL if there is none. If the seat's own address
+ * is still offered, returns the next one in alphabetical order. The seat then
+ * tries all addresses in turn, however a name server shuffles them. */
 static const char *choose(const struct lineup *lineup,
 			  const struct offer *offer, const char *own)
 {
@@ -561,8 +570,8 @@ static const char *choose(const struct lineup *lineup,
 }
 
 /* A member with an IPv4 and an IPv6 address would have two votes, so a pool
- * uses one family: that of its living members, else the other one for a change.
- */
+ * uses one family. That is the family of its living members. If all members are
+ * dead, the pool tries the other family. */
 static void keep_one_family(const struct lineup *lineup, uint32_t entry,
 			    struct offer *offer)
 {
@@ -582,7 +591,8 @@ static void keep_one_family(const struct lineup *lineup, uint32_t entry,
 		offer->count = kept;
 }
 
-/* A large pool shows only some members in each answer. */
+/* Returns true if the lookup lists all living members. A large pool lists only
+ * some members in each answer. */
 static bool offers_all_living(const struct lineup *lineup, uint32_t entry,
 			      const struct offer *offer)
 {
@@ -595,8 +605,8 @@ static bool offers_all_living(const struct lineup *lineup, uint32_t entry,
 	return true;
 }
 
-/* No free address is left for this dead seat. It stays, and counts, unless its
- * pool has become smaller. */
+/* Handles a dead seat for which no free address is left. The seat stays and
+ * counts as a vote, unless its pool has become smaller. */
 static void strand(struct lineup *lineup, struct lineup_seat *seat,
 		   const struct offer *offer)
 {
@@ -612,8 +622,9 @@ static void strand(struct lineup *lineup, struct lineup_seat *seat,
 	}
 }
 
-/* The newcomer may change the majority, so each other bad member gets one more
- * answer. */
+/* Moves the worst member of a pool to a new address. The new member may change
+ * the majority, so each other bad member gets one more answer before it is
+ * replaced. */
 static void replace_worst(struct lineup *lineup, uint32_t entry,
 			  const struct offer *offer)
 {
@@ -672,7 +683,8 @@ void lineup_resolved(struct lineup *lineup, uint32_t index,
 
 /* -- spares ---------------------------------------------------------------- */
 
-/* NULL: none. A seat with a lookup or a fetch under way must stay. */
+/* Returns a dead seat that a spare may take; NULL if there is none. A seat with
+ * a lookup or a fetch under way must stay. */
 static struct lineup_seat *find_failed(struct lineup *lineup)
 {
 	for (uint32_t i = 0; i < LINEUP_SEATS; i++) {
@@ -687,7 +699,8 @@ static struct lineup_seat *find_failed(struct lineup *lineup)
 	return NULL;
 }
 
-/* Moves spare_turn to the next spare. NULL: there is none. */
+/* Moves spare_turn to the next spare, and returns that entry; NULL if there is
+ * no spare. */
 static struct lineup_entry *next_spare(struct lineup *lineup)
 {
 	for (uint32_t i = 1; i <= lineup->entry_count; i++) {
@@ -711,7 +724,8 @@ static bool all_have_answered(const struct lineup *lineup)
 	return true;
 }
 
-/* The core asks a new server in a burst, so the pause doubles in an outage. */
+/* The core sends a burst to each new server. So during an outage, the pause
+ * between replacements doubles. */
 bool lineup_seat_spare(struct lineup *lineup, int64_t raw_ns)
 {
 	struct lineup_seat *seat = find_failed(lineup);
@@ -741,7 +755,8 @@ bool lineup_seat_spare(struct lineup *lineup, int64_t raw_ns)
 
 /* -- keys and answers ------------------------------------------------------ */
 
-/* The death of a server that has worked is looked into at once. */
+/* When a server that has answered becomes dead, its name is looked up again at
+ * once. */
 static void set_misses(struct lineup *lineup, struct lineup_seat *seat,
 		       uint32_t misses)
 {

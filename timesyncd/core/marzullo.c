@@ -1,4 +1,5 @@
-/* Majority intersection by counting who covers each end point. */
+/* Finds the majority's hull by counting the claims that cover each end
+ * point. */
 #include "timesyncd/core/marzullo.h"
 
 #include "common/check.h"

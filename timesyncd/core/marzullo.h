@@ -1,9 +1,10 @@
-/* Truechimers and falsetickers: what a majority of clocks agrees on.
+/* Finds what a majority of clocks agrees on, and so tells truechimers from
+ * falsetickers.
  *
- * Marzullo's and RFC 5905's intersection, in the form that stays true while
- * fewer than half of the claims are wrong: the hull of all points that a
- * majority of the claims covers. (The region of *most* overlap is narrower but
- * can be pulled off the truth by one liar who overlaps cleverly.)
+ * This is the intersection of Marzullo and RFC 5905, in the form that stays
+ * true while fewer than half of the claims are wrong. The result is the hull of
+ * all points that a majority of the claims covers. The region where the most
+ * claims overlap is narrower, but one liar can pull that region off the truth.
  */
 #ifndef RAFTFS_TIMESYNCD_CORE_MARZULLO_H
 #define RAFTFS_TIMESYNCD_CORE_MARZULLO_H
@@ -17,12 +18,15 @@
 
 struct selection {
 	struct interval interval;   /* empty when no majority agrees */
-	uint32_t truechimers;	    /* claims that meet it */
-	uint32_t falsetickers;	    /* claims that do not */
-	uint32_t truechimer_mask;   /* bit i: claims[i] meets it */
+	/* The number of claims that overlap `interval`. */
+	uint32_t truechimers;
+	uint32_t falsetickers;	    /* The number of the other claims. */
+	/* Bit i is set if claims[i] overlaps `interval`. */
+	uint32_t truechimer_mask;
 };
 
-/* Empty claims agree with nothing. count <= MARZULLO_CLAIMS_MAX; may be 0. */
+/* An empty claim agrees with nothing. count is from 0 to
+ * MARZULLO_CLAIMS_MAX. */
 struct selection marzullo_select(const struct interval *claims, uint32_t count);
 
 static inline bool selection_has(const struct selection *s, uint32_t i)

@@ -1,4 +1,5 @@
-/* The date of a mesh: where its timeline begins, and when it moves.
+/* The date of a mesh of standalone nodes: at which date its timeline begins,
+ * and when that date moves.
  *
  * Each request between nodes carries a ballot: the vote of the sender's host
  * clock, and what the sender knows of the date. The carrier (carrier.h) weighs
@@ -9,8 +10,8 @@
  *	MAJORITY  most hosts have agreed, or all were heard and are not tied
  *	WORD	  it stems from UTC, the command, or clocks that were set
  *
- * The rank rises until the date moves. All nodes learn it, so it outlives a
- * carrier. See "The date of a mesh" in docs/internals/CLOCK.md.
+ * The rank can only rise until the date moves. All nodes learn the rank, so it
+ * outlives a carrier. See "The date of a mesh" in docs/internals/CLOCK.md.
  */
 #ifndef RAFTFS_TIMESYNCD_CORE_MESHDATE_H
 #define RAFTFS_TIMESYNCD_CORE_MESHDATE_H
@@ -24,59 +25,76 @@
 #define MESHDATE_HOSTS_MAX 15
 /* The year 2200. Sums of later dates could overflow. */
 #define MESHDATE_MOST_NS (INT64_C(7258118400) * NS_PER_SEC)
-/* A command that no carrier has carried out by then is dropped. */
+/* A command of `raftfs clock set` is dropped if no carrier has carried it out
+ * within this time. */
 #define MESHDATE_COMMAND_NS (8 * NS_PER_SEC)
 
-/* Times are as of its sending. */
+/* One host's ballot. Its times are those of the moment at which it was sent. */
 struct meshdate_ballot {
 	enum evidence_worth worth;
-	int64_t date_ns;  /* of the host's clock */
-	int64_t slack_ns; /* a difference up to this is drift, and no evidence
-			   */
-	int64_t past_ns;  /* the saved date; 0: none */
-	bool saw_past; /* instead, the sender saw a confirmed timeline reach it
-			*/
+	int64_t date_ns;  /* The date by the host's clock. */
+	/* A difference from date_ns up to this is only drift, and no
+	 * evidence. */
+	int64_t slack_ns;
+	int64_t past_ns;  /* The host's saved date; 0 if it has none. */
+	/* past_ns is not a saved date: the sender saw a confirmed timeline
+	 * reach it. */
+	bool saw_past;
 
-	uint64_t epoch;	     /* 0: the sender has no bound */
-	int64_t timeline_ns; /* of that epoch */
-	uint64_t origin; /* the epoch in which its date began; 0: not known */
-	enum evidence_rank rank; /* of that date */
+	/* The sender's epoch; 0 if the sender has no bound. */
+	uint64_t epoch;
+	/* The sender's reading of that epoch's timeline. */
+	int64_t timeline_ns;
+	/* The epoch in which the timeline's date began; 0 if it is unknown. */
+	uint64_t origin;
+	enum evidence_rank rank; /* The rank of the timeline's date. */
 
-	bool commands; /* `raftfs clock set`, for `epoch` only */
+	/* The ballot carries `raftfs clock set`: move the date of `epoch`, and
+	 * of no other epoch, by command_by_ns. */
+	bool commands;
 	int64_t command_by_ns;
 };
 
 /* The facts of this host. */
 struct meshdate_host {
 	struct evidence_clock vote;
-	int64_t saved_ns; /* the saved date that this boot found; 0: none */
-	/* Or another cluster's time, which outranks the hosts' clocks too.
-	 * NULL: none. */
+	/* The saved date that this boot found; 0 if there was none. */
+	int64_t saved_ns;
+	/* UTC, or another cluster's time, which also outranks the hosts'
+	 * clocks. NULL if the host has neither. */
 	const struct interval *utc;
 };
 
 struct meshdate_report {
-	bool told;   /* a request has come */
-	bool is_old; /* without a ballot: the node runs an earlier release */
+	bool told;   /* A request of that host has arrived. */
+	/* The request had no ballot, so the node runs an earlier release. */
+	bool is_old;
 	struct meshdate_ballot ballot;
-	int64_t raw_ns; /* of its arrival */
+	int64_t raw_ns; /* Raw time at which the request arrived. */
 };
 
 struct meshdate {
-	uint32_t count, self; /* hosts, and the index of this one */
-	struct meshdate_report reports[MESHDATE_HOSTS_MAX]; /* with our own */
+	uint32_t count, self; /* The number of hosts, and this host's index. */
+	/* The last report of each host, this one included. */
+	struct meshdate_report reports[MESHDATE_HOSTS_MAX];
 	bool has_utc;
-	bool old_carrier; /* it weighs no ballots, so the rank says nothing */
+	/* The carrier runs an earlier release and weighs no ballots, so the
+	 * rank says nothing. */
+	bool old_carrier;
 
 	uint64_t origin;
 	enum evidence_rank rank;
-	uint64_t known_epoch; /* origin and rank are those of this epoch */
-	uint32_t moves;	      /* of the date, since the first one */
+	/* The epoch to which `origin` and `rank` belong. */
+	uint64_t known_epoch;
+	/* Counts the moves of the date. The first date does not count. */
+	uint32_t moves;
 	int64_t past_ns;
 
-	int64_t cast_ns; /* raw: this host's vote began */
+	int64_t cast_ns; /* Raw time at which this host's present vote began. */
 	uint32_t disruptions;
-	uint64_t command_epoch; /* 0: no command */
+	/* The epoch whose date this host's command moves; 0 if there is no
+	 * command. */
+	uint64_t command_epoch;
 	int64_t command_by_ns, command_until_ns;
 	bool has_news; /* the other nodes should get a ballot at once */
 };
@@ -94,31 +112,35 @@ void meshdate_look(struct meshdate *date, const struct meshdate_host *host,
 void meshdate_heard(struct meshdate *date, uint32_t index,
 		    const struct meshdate_ballot *ballot, int64_t raw_ns);
 
-/* In the next three, `heard` has a bit for each host that still answers. */
+/* In the next three functions, `heard` has a bit for each host that still
+ * answers. */
 
-/* True: the first request of such a host has not come yet. */
+/* Returns true if a host in `heard` has not sent its first request yet. */
 bool meshdate_awaits(const struct meshdate *date, uint32_t heard);
 
-/* The date for a timeline that continues no other. Without any evidence it is
- * wall_ns. */
+/* Returns the date for a timeline that continues no earlier one. Without any
+ * evidence, that is wall_ns. */
 int64_t meshdate_first_ns(const struct meshdate *date, uint32_t heard,
 			  int64_t raw_ns, int64_t wall_ns);
 
-/* For the carrier, whose epoch began at the date began_ns and reads now_ns. May
- * raise the date's rank. Returns the rank of evidence that moves the date to
- * *to_ns; NONE: it stays. */
+/* Weighs the ballots on the carrier, whose epoch began at the date began_ns and
+ * now reads now_ns. May raise the date's rank. If the date must move, sets
+ * *to_ns and returns the rank of the evidence for the move. Otherwise returns
+ * EVIDENCE_NONE. */
 enum evidence_rank meshdate_judge(struct meshdate *date, uint32_t heard,
 				  int64_t began_ns, int64_t now_ns,
 				  int64_t *to_ns);
 
-/* This node has begun `epoch`: from the old timeline, or at another date. */
+/* Call one of these two when this node has begun `epoch`: as a continuation of
+ * from_epoch, or at another date. */
 void meshdate_continued(struct meshdate *date, uint64_t from_epoch,
 			uint64_t epoch);
 void meshdate_moved(struct meshdate *date, uint64_t epoch,
 		    enum evidence_rank by);
 
-/* Asks the carrier to move the date of `epoch` by by_ns. Returns static text
- * that says why not; NULL: the next ballots carry the command. */
+/* Asks the carrier to move the date of `epoch` by by_ns. Returns NULL if the
+ * next ballots will carry the command, and otherwise static text that says why
+ * they will not. */
 const char *meshdate_command(struct meshdate *date, uint64_t epoch,
 			     int64_t by_ns);
 
@@ -128,7 +150,8 @@ meshdate_ballot(const struct meshdate *date)
 	return &date->reports[date->self].ballot;
 }
 
-/* True: late hosts may still change the date of this epoch. */
+/* Returns true if hosts that boot late may still change the date of this
+ * epoch. */
 static inline bool meshdate_is_open(const struct meshdate *date, uint64_t epoch)
 {
 	return date->known_epoch != epoch || date->rank == EVIDENCE_NONE;
