@@ -39,7 +39,7 @@ struct aim {
 	bool foreign;
 	/* The rate of `line` against the raw clock, without its slew. */
 	int64_t rate_ppb;
-	int64_t sigma_ns;    /* The likely error of `line`. */
+	int64_t sigma_ns; /* The likely error of `line`. */
 	/* Raw time of the newest measurement behind `line`. */
 	int64_t measured_ns;
 

@@ -42,7 +42,7 @@ uint32_t asking_draw(struct asking_candidate *candidates, uint32_t count,
 		     uint32_t *chosen, uint32_t places, struct prng *prng);
 
 struct asking_rules {
-	uint32_t places;       /* max_peers */
+	uint32_t places; /* max_peers */
 	/* The carrier's id; 0 if there is no carrier to ask. */
 	uint32_t leader;
 	/* The least time between requests, by peer index; above 0 only for a

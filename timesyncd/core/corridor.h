@@ -66,7 +66,7 @@ struct corridor {
 	int64_t offset_ns;
 	double drift_ppb;
 	double offset_sigma_ns, drift_sigma_ppb;
-	double width_ns;      /* The distance between the walls. */
+	double width_ns; /* The distance between the walls. */
 	/* The mean time in queues in one direction, estimated from the round
 	 * trips. */
 	double queue_ns;

@@ -55,7 +55,7 @@ struct ensemble_member {
 	uint32_t news_count; /* points that are newer than the fit */
 	/* jitter_ns, shortest_ns and the points' route_ns are 0 until there are
 	 * ENSEMBLE_POINTS_LEAST points. */
-	double jitter_ns;    /* The mean time in queues in one direction. */
+	double jitter_ns; /* The mean time in queues in one direction. */
 	/* The least route_ns of a route that has lasted, or is the current
 	 * one. */
 	int64_t shortest_ns;

@@ -24,7 +24,7 @@
 /* All zero at first. */
 struct fallback {
 	struct timesync_clock shown;
-	bool on;   /* This node shows its timeline in place of UTC. */
+	bool on; /* This node shows its timeline in place of UTC. */
 	/* UTC is lost: `on` is set, or this follower's sources have fallen
 	 * back. */
 	bool lost;

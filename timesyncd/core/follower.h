@@ -50,7 +50,7 @@ struct follower_offer {
 	/* The id of the epoch's carrier; 0 unless the sender is a node that
 	 * knows it. */
 	uint32_t carrier;
-	uint32_t site;	     /* the site's tag; 0 if there is no site */
+	uint32_t site; /* the site's tag; 0 if there is no site */
 	/* The sum of the half round trips from a node to the sender. */
 	int64_t distance_ns;
 	uint32_t above[FOLLOWER_ABOVE_MAX];
@@ -78,7 +78,7 @@ struct follower_candidate {
 	struct follower_offer offer;
 	enum follower_grade grade;
 	bool chosen;
-	bool probed;	 /* a probe is under way */
+	bool probed; /* a probe is under way */
 	/* The number of answers since it was last silent, up to
 	 * FIRST_PROBES. */
 	uint32_t heard;

@@ -43,7 +43,7 @@ struct guard_path {
 	/* The least round trip of the current window; INT64_MAX if it has none
 	 * yet. */
 	int64_t now_ns;
-	int64_t since_ns;  /* Our raw time at which the current window began. */
+	int64_t since_ns; /* Our raw time at which the current window began. */
 	uint32_t count;
 };
 

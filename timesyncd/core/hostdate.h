@@ -31,7 +31,7 @@ struct hostdate_record {
 	 * record. */
 	uint32_t boot;
 	enum evidence_worth worth;
-	int64_t booted_ns;  /* the wall clock minus CLOCK_BOOTTIME */
+	int64_t booted_ns; /* the wall clock minus CLOCK_BOOTTIME */
 	/* Raw time of the last step by somebody else; 0 if there was none. */
 	int64_t set_raw_ns;
 	/* While the steering moves the clock: the vote minus raw time. If it is

@@ -39,7 +39,7 @@ struct keyring {
 	/* The number of fetches since new keys last worked. */
 	uint32_t attempts;
 	int64_t attempted_ns, pause_ns;
-	bool fresh;	   /* the keys have not been seen to work yet */
+	bool fresh; /* the keys have not been seen to work yet */
 	/* A NAK has arrived since the last authentic answer. */
 	bool nak;
 	/* After that NAK, an exchange has ended without an authentic answer. */

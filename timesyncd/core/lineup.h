@@ -40,9 +40,9 @@
 #define LINEUP_ADDRESS_BYTES 46
 #define LINEUP_WHY_BYTES     256
 /* A seat is dead after this many exchanges in a row without a usable answer. */
-#define LINEUP_DEAD_MISSES   3
-#define LINEUP_SHUNNED_MAX   8
-#define LINEUP_STRIKES	     3
+#define LINEUP_DEAD_MISSES 3
+#define LINEUP_SHUNNED_MAX 8
+#define LINEUP_STRIKES	   3
 
 /* A member of a pool is slow if its error exceeds three times the median error
  * by this much. */
@@ -81,7 +81,7 @@ struct lineup_entry {
 	/* The time of the last lookup, and the pause before the next one. All
 	 * instants here are raw times. */
 	int64_t looked_ns, pause_ns;
-	const char *unresolved;	     /* why the last lookup failed, or NULL */
+	const char *unresolved; /* why the last lookup failed, or NULL */
 };
 
 struct lineup_seat {
@@ -123,7 +123,7 @@ struct lineup {
 	struct {
 		struct lineup_endpoint where;
 		int64_t until_ns;
-	/* A ring of the members that were replaced as wrong or slow. */
+		/* A ring of the members that were replaced as wrong or slow. */
 	} banned[LINEUP_SHUNNED_MAX];
 	uint32_t banned_count;
 	/* The rate by which claims age. The shell sets it. */

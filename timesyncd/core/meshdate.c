@@ -1,16 +1,16 @@
-/* Collects the ballots of a mesh, and puts them to the order of evidence. */
+/* Collects the ballots of a mesh, and weighs them by the order of evidence. */
 #include "timesyncd/core/meshdate.h"
 
 #include <stdlib.h>
 #include <sys/param.h>
 
-/* A mesh cannot slew. So the usual drift between its carrier and a host's clock
- * moves the date only when it has grown to EVIDENCE_FAR_NS. */
+/* The usual drift between the carrier and a host's clock. A mesh cannot slew,
+ * so such drift moves the date only when it has grown to EVIDENCE_FAR_NS. */
 #define DRIFT_PPB 200000
-/* The origin of a date that was taken over without its history. */
+/* The value of `origin` for a date that was taken over without its history. */
 #define ORIGIN_UNKNOWN 1
-/* An older command has waited for a stalled carrier, and may have been
- * replaced. */
+/* The carrier ignores an older command. That command has waited for a stalled
+ * carrier, and a later one may have replaced it. */
 #define COMMAND_AGE_NS (2 * NS_PER_SEC)
 /* Hosts that stop together have saved their dates within this time. */
 #define SAVED_APART_NS (3600 * NS_PER_SEC)
@@ -151,8 +151,9 @@ void meshdate_heard(struct meshdate *d, uint32_t index,
 	b->timeline_ns = clamp_ns(b->timeline_ns, MESHDATE_MOST_NS);
 	b->slack_ns = clamp_ns(b->slack_ns, EVIDENCE_FAR_NS);
 	b->past_ns = is_valid(b->past_ns) ? b->past_ns : 0;
-	/* The answers to our requests will tell of the sender's new epoch. A
-	 * sender that has lost its own may begin one, and needs our ballot. */
+	/* Send requests at once if the sender has a newer epoch, because the
+	 * answers will tell us about that epoch. Do so too if the sender has
+	 * lost its epoch: it may begin a new one, and then needs our ballot. */
 	d->has_news |= index != d->self && b->epoch != told_epoch &&
 		       (b->epoch > meshdate_ballot(d)->epoch || b->epoch == 0);
 }
@@ -185,13 +186,13 @@ const char *meshdate_command(struct meshdate *d, uint64_t epoch, int64_t by_ns)
 
 /* -- the count ------------------------------------------------------------- */
 
-/* The ballots as of one instant. */
+/* The votes of all ballots, converted to one instant. */
 struct tally {
 	struct evidence_clock clocks[MESHDATE_HOSTS_MAX];
 	struct evidence evidence;
 };
 
-/* NULL: the host is absent. */
+/* Returns the host's report; NULL if the host is absent. */
 static const struct meshdate_report *report_of(const struct meshdate *d,
 					       uint32_t heard, uint32_t index)
 {
@@ -200,7 +201,8 @@ static const struct meshdate_report *report_of(const struct meshdate *d,
 		       : NULL;
 }
 
-/* True: most of all hosts have saved a date that is far before saved_ns. */
+/* Returns true if a majority of all hosts has saved a date far before
+ * saved_ns. */
 static bool is_outvoted(const struct meshdate *d, uint32_t heard,
 			int64_t saved_ns)
 {
@@ -215,9 +217,11 @@ static bool is_outvoted(const struct meshdate *d, uint32_t heard,
 	return earlier > d->count / 2;
 }
 
-/* The latest past that is not outvoted. It may still be wrong. So unless some
- * host has seen a confirmed timeline, a clock that has passed its own saved
- * date counts as kept, and a majority of those lifts the floor. */
+/* Sets the evidence's past, below which the date must not be, to the latest
+ * saved date that is not outvoted. That date may still be wrong. So a booted
+ * clock that has passed its own saved date counts as kept, and a majority of
+ * those can overrule the past. This does not apply if some host has seen a
+ * confirmed timeline. */
 static void add_pasts(const struct meshdate *d, uint32_t heard, struct tally *t)
 {
 	bool was_confirmed = false;
@@ -272,7 +276,8 @@ int64_t meshdate_first_ns(const struct meshdate *d, uint32_t heard,
 	for (uint32_t i = 0; i < d->count; i++) {
 		const struct meshdate_report *r = report_of(d, heard, i);
 
-		/* There is no time left that a steered clock could repeat. */
+		/* A steered clock counts as kept here, because no timeline is
+		 * left that it could merely repeat. */
 		if (r != NULL)
 			t.clocks[i] = clock_at(
 				r->ballot.worth == EVIDENCE_STEERED
@@ -287,9 +292,9 @@ int64_t meshdate_first_ns(const struct meshdate *d, uint32_t heard,
 	return is_valid(guess_ns) ? guess_ns : wall_ns;
 }
 
-/* A vote counts by its distance from the timeline, which its sender has
- * measured. So a delayed request changes no vote. A node of an earlier release
- * only repeats the timeline. */
+/* Collects the votes for a running timeline. A vote counts by its distance from
+ * the timeline, as its sender measured it. So a delayed request changes no
+ * vote. A node of an earlier release counts as repeating the timeline. */
 static void tally_running(const struct meshdate *d, uint32_t heard,
 			  int64_t now_ns, bool with_slack, struct tally *t)
 {
@@ -319,8 +324,9 @@ static enum evidence_rank rank_needed(const struct meshdate *d)
 	return MAX(d->rank, EVIDENCE_HOST);
 }
 
-/* The nearest date that the verdict allows. A date far behind the floor moves
- * nothing, because a move would end the votes for it. */
+/* Returns the date nearest to now_ns that the verdict allows. Votes for a date
+ * far behind the floor (the earliest allowed date) move nothing, because a move
+ * would end those votes. */
 static int64_t allowed_ns(const struct meshdate *d,
 			  const struct evidence_verdict *v, int64_t now_ns)
 {
@@ -335,8 +341,9 @@ static int64_t allowed_ns(const struct meshdate *d,
 	return is_valid(to_ns) ? to_ns : now_ns;
 }
 
-/* An open date that no clock tells may stem from a saved date that late hosts
- * have outvoted. Returns how far that was ahead of the past, or 0. */
+/* If the date is open and no clock tells a date, the timeline may have begun at
+ * a saved date that late hosts have outvoted since. Returns how far that saved
+ * date is ahead of the accepted past; otherwise 0. */
 static int64_t excess_ns(const struct meshdate *d, uint32_t heard,
 			 const struct evidence_verdict *v, int64_t began_ns)
 {
@@ -353,7 +360,7 @@ static int64_t excess_ns(const struct meshdate *d, uint32_t heard,
 	return saved_ns - v->floor_ns;
 }
 
-/* The two middle clocks differ about the date. */
+/* Returns true if the two middle clocks are over EVIDENCE_FAR_NS apart. */
 static bool is_tied(const struct meshdate *d, uint32_t heard, int64_t now_ns)
 {
 	struct tally t;
@@ -365,7 +372,7 @@ static bool is_tied(const struct meshdate *d, uint32_t heard, int64_t now_ns)
 	return date.high_ns > units_add_sat(date.low_ns, EVIDENCE_FAR_NS);
 }
 
-/* Absent hosts can no longer outvote the timeline. */
+/* Returns true if absent hosts can no longer outvote the timeline. */
 static bool is_confirmed(const struct meshdate *d, uint32_t heard,
 			 const struct tally *t, enum evidence_rank rank,
 			 int64_t now_ns)
@@ -426,7 +433,8 @@ enum evidence_rank meshdate_judge(struct meshdate *d, uint32_t heard,
 			learn(d, d->known_epoch, d->origin, EVIDENCE_MAJORITY);
 		return EVIDENCE_NONE;
 	}
-	/* The move goes all the way, or the next one would soon follow. */
+	/* Move to the exact votes, without their slack. Otherwise the next move
+	 * would soon follow. */
 	tally_running(d, heard, now_ns, false, &t);
 	verdict = evidence_weigh(&t.evidence);
 	*to_ns = allowed_ns(d, &verdict, from_ns);

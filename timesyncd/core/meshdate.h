@@ -32,11 +32,11 @@
 /* One host's ballot. Its times are those of the moment at which it was sent. */
 struct meshdate_ballot {
 	enum evidence_worth worth;
-	int64_t date_ns;  /* The date by the host's clock. */
+	int64_t date_ns; /* The date by the host's clock. */
 	/* A difference from date_ns up to this is only drift, and no
 	 * evidence. */
 	int64_t slack_ns;
-	int64_t past_ns;  /* The host's saved date; 0 if it has none. */
+	int64_t past_ns; /* The host's saved date; 0 if it has none. */
 	/* past_ns is not a saved date: the sender saw a confirmed timeline
 	 * reach it. */
 	bool saw_past;
@@ -66,7 +66,7 @@ struct meshdate_host {
 };
 
 struct meshdate_report {
-	bool told;   /* A request of that host has arrived. */
+	bool told; /* A request of that host has arrived. */
 	/* The request had no ballot, so the node runs an earlier release. */
 	bool is_old;
 	struct meshdate_ballot ballot;

@@ -10,15 +10,18 @@
 #include "timesyncd/core/leap.h"
 #include "timesyncd/core/reference.h"
 
-#define UNIX_EPOCH_S INT64_C(2208988800) /* since 1900 */
+#define UNIX_EPOCH_S INT64_C(2208988800) /* seconds from 1900 to 1970 */
 #define ERA_S	     (INT64_C(1) << 32)
 #define KISS(a, b, c, d)                                                       \
 	((uint32_t)(a) << 24 | (uint32_t)(b) << 16 | (uint32_t)(c) << 8 | (d))
-/* log2 seconds; a forged kiss cannot silence a server for longer. */
+/* The longest interval that a kiss of death can demand, in log2 seconds. So a
+ * forged kiss cannot keep us from a server for longer. */
 #define POLL_MAX 10
-/* A cluster without a reference. chronyd and ntpd use the units 0 to 3. */
+/* The reference id of a cluster without a reference. chronyd and ntpd use only
+ * 127.127.1.0 to 127.127.1.3. */
 #define REFID_CLUSTER KISS(127, 127, 1, 10)
-/* The fraction of a reference stamp: this tag, and a code of excess_ns(). */
+/* The fraction of our reference stamp is this tag, with a code for excess_ns()
+ * in its low byte. */
 #define EXCESS_TAG	0x52465300u
 #define EXCESS_CODE_MAX 0xffu
 
@@ -101,7 +104,7 @@ void ntp_encode(const struct ntp_packet *packet, uint8_t data[NTP_BYTES])
 	put64(data + 40, packet->transmit);
 }
 
-/* Seconds and the nanoseconds after them, for instants before 1970 too. */
+/* Returns whole seconds, rounded down also for instants before 1970. */
 static int64_t floor_seconds(int64_t ns)
 {
 	int64_t s = ns / NS_PER_SEC;
@@ -129,7 +132,9 @@ int64_t ntp_unix_ns(uint64_t stamp)
 	       (int64_t)((rest * NS_PER_SEC + (UINT64_C(1) << 31)) >> 32);
 }
 
-/* A small floating-point number: from 1 us to 4026 s, in steps of an eighth. */
+/* Decodes the part of the bound that the root dispersion leaves out. The code
+ * is an 8-bit floating-point number: from 1 us to 4026 s, in steps of an
+ * eighth. */
 static int64_t excess_ns(uint32_t code)
 {
 	return (int64_t)(8 + code % 8) * 125 << code / 8;
@@ -158,8 +163,9 @@ static int64_t cluster_ns(const struct timesync_clock *clock, int64_t raw_ns)
 }
 
 /* Around a leap second the published line is smeared. Clients that were told of
- * the leap apply it themselves, so they get the middle of the proven interval.
- * This moves the line there. False: that interval holds both counts. */
+ * the leap apply it themselves, so they must get unsmeared time. This moves
+ * *clock to the middle of the proven interval. Returns false if that interval
+ * covers the times both before and after the leap. */
 static bool undo_smear(struct timesync_clock *clock, int64_t raw_ns)
 {
 	int64_t line_ns = cluster_ns(clock, raw_ns);
@@ -314,22 +320,23 @@ static enum ntp_verdict kiss(const struct ntp_packet *answer)
 		return NTP_TOO_OFTEN;
 	if (code == KISS('D', 'E', 'N', 'Y') || code == KISS('R', 'S', 'T', 'R'))
 		return NTP_UNWELCOME;
-	/* Servers without a source of their own send stratum 0 too. */
+	/* Servers that have no source also send stratum 0, with these codes. */
 	if (code == 0 || code == KISS('I', 'N', 'I', 'T') ||
 	    code == KISS('S', 'T', 'E', 'P'))
 		return NTP_UNSYNCHRONISED;
 	return NTP_KISSED;
 }
 
-/* A local clock that has measured nothing, and admits an error of a second.
- * Earlier releases serve their fall-back so too. */
+/* Returns true for the answer of a local clock that has measured nothing, and
+ * admits an error of a second. Earlier releases serve their fall-back in this
+ * form too. */
 static bool is_stand_in(const struct ntp_packet *answer)
 {
 	return answer->refid == NTP_REFID_LOCAL && answer->root_delay_ns == 0 &&
 	       answer->root_dispersion_ns >= NS_PER_SEC;
 }
 
-/* Rounded up; 4 s stand for more too. */
+/* Returns the server's precision, rounded up, but at most 4 s. */
 static int64_t precision_ns(const struct ntp_packet *answer)
 {
 	if (answer->precision >= 0)
@@ -340,8 +347,9 @@ static int64_t precision_ns(const struct ntp_packet *answer)
 	return (NS_PER_SEC >> -answer->precision) + 1;
 }
 
-/* Each stamp may be off by error_ns, so T2 becomes later and T3 earlier. The core
- * refuses a T2 after T3. It proves by T2 - T1 alone, so both move back then. */
+/* Each stamp may be off by error_ns, so T2 is made later and T3 earlier. The
+ * core refuses a T2 after T3. In that case T1 and T2 both move back by the same
+ * amount, which is safe because the proof uses only T2 - T1. */
 static void widen_stamps(struct timesync_exchange *exchange, int64_t error_ns)
 {
 	exchange->t2_ns += error_ns;

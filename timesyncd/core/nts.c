@@ -1,5 +1,6 @@
-/* Extension fields of RFC 7822: type, length with these four bytes, and a body
- * that is padded to four bytes. */
+/* Writes and reads the extension fields of RFC 7822. A field has a type and a
+ * length of two bytes each, and a body that is padded to a multiple of four
+ * bytes. The length counts the whole field. */
 #include "timesyncd/core/nts.h"
 
 #include "common/check.h"
@@ -10,7 +11,8 @@
 #define FIELD_PLACEHOLDER   0x0304
 #define FIELD_AUTHENTICATOR 0x0404
 #define FIELD_HEAD_BYTES    4
-/* Of a request: two lengths, the nonce, and the tag of an empty text. */
+/* The size of a request's authenticator: the field's head, two lengths, the
+ * nonce, and the tag of an empty text. */
 #define AUTHENTICATOR_BYTES                                                    \
 	(FIELD_HEAD_BYTES + 4 + NTS_NONCE_BYTES + NTS_TAG_BYTES)
 #define KISS_NAK 0x4e54534eu /* NTSN */
@@ -35,7 +37,7 @@ bool nts_add_cookie(struct nts_cookies *cookies, struct bytes cookie)
 
 /* -- requests -------------------------------------------------------------- */
 
-/* body NULL: zeros. */
+/* If `body` is NULL, the field is filled with zeros. */
 static void put_field(struct writer *w, uint16_t type, const uint8_t *body,
 		      size_t bytes)
 {
@@ -91,7 +93,7 @@ size_t nts_request(struct nts_session *session, const struct nts_cipher *cipher,
 
 /* -- answers --------------------------------------------------------------- */
 
-/* False: no whole field is left. */
+/* Returns false if no whole field is left. */
 static bool next_field(struct reader *r, uint16_t *type, struct bytes *body)
 {
 	size_t bytes;
@@ -105,7 +107,8 @@ static bool next_field(struct reader *r, uint16_t *type, struct bytes *body)
 	return !r->bad;
 }
 
-/* False: the authenticator does not fit the bytes before it. */
+/* Verifies the authenticator, and keeps the cookies inside it. Returns false if
+ * it does not authenticate `associated`, the bytes before it. */
 static bool open_cookies(struct nts_session *session,
 			 const struct nts_cipher *cipher,
 			 struct bytes associated, struct bytes authenticator)

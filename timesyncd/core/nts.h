@@ -4,7 +4,7 @@
  *	answer	header | unique id | authenticator, with new cookies inside
  *
  * Each cookie is sent once. A request carries a placeholder for each cookie
- * that was lost, so that one answer fills the store again.
+ * that was lost, so that one answer fills the list of cookies again.
  */
 #ifndef RAFTFS_TIMESYNCD_CORE_NTS_H
 #define RAFTFS_TIMESYNCD_CORE_NTS_H
@@ -20,7 +20,7 @@
 #define NTS_NONCE_BYTES	 16
 #define NTS_UNIQUE_BYTES 32
 #define NTS_COOKIES_MAX	 8
-#define NTS_COOKIE_BYTES 512 /* at most */
+#define NTS_COOKIE_BYTES 512 /* the largest cookie */
 /* No IPv6 path fragments a datagram of this size. */
 #define NTS_PACKET_BYTES 1232
 
@@ -43,12 +43,12 @@ struct nts_cookies {
 	} list[NTS_COOKIES_MAX]; /* the oldest first */
 };
 
-/* The result of one key establishment. All zeros: none. */
+/* The result of one key establishment. All zero if there is none. */
 struct nts_session {
 	uint8_t send_key[NTS_KEY_BYTES];
 	uint8_t receive_key[NTS_KEY_BYTES];
 	struct nts_cookies cookies;
-	bool awaits; /* an answer with this id: */
+	bool awaits; /* An answer with the id `unique` is awaited. */
 	uint8_t unique[NTS_UNIQUE_BYTES];
 };
 
@@ -58,25 +58,31 @@ struct nts_random {
 	uint8_t nonce[NTS_NONCE_BYTES];
 };
 
-/* Keep a cookie if there is room. False: it is empty or too long. */
+/* Keeps a cookie if there is room. Returns false if the cookie is empty or too
+ * long. */
 bool nts_add_cookie(struct nts_cookies *cookies, struct bytes cookie);
 
-/* Append the fields of a request to the NTP header in packet, and return the
- * whole length. 0: no cookie is left, and nothing may be sent. */
+/* Appends the fields of a request to the NTP header in `packet`, and returns
+ * the whole length. Returns 0 if no cookie is left; nothing may be sent
+ * then. */
 size_t nts_request(struct nts_session *session, const struct nts_cipher *cipher,
 		   const struct nts_random *random,
 		   uint8_t packet[NTS_PACKET_BYTES]);
 
 enum nts_verdict {
-	NTS_AUTHENTIC, /* once for each request; its cookies are kept */
-	NTS_FOREIGN,   /* no request is under way, or it answers another one */
-	NTS_PLAIN,     /* it has no fields of NTS */
-	NTS_NAK,       /* the server cannot use the cookie; not authenticated */
-	NTS_FORGED,    /* malformed, or the authenticator is missing or wrong */
+	/* Given at most once for each request. The answer's cookies are
+	 * kept. */
+	NTS_AUTHENTIC,
+	/* No request is under way, or the packet answers another request. */
+	NTS_FOREIGN,
+	NTS_PLAIN, /* the packet has no NTS fields */
+	/* The server cannot use the cookie. A NAK is not authenticated. */
+	NTS_NAK,
+	NTS_FORGED, /* malformed, or the authenticator is missing or wrong */
 };
 
-/* Only an AUTHENTIC answer changes the session, and only its header may be
- * used. */
+/* Checks an answer. Only with the verdict NTS_AUTHENTIC does the session
+ * change, and only then may the packet's header be used. */
 enum nts_verdict nts_answer(struct nts_session *session,
 			    const struct nts_cipher *cipher,
 			    struct bytes packet);

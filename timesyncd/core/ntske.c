@@ -46,7 +46,7 @@ void ntske_context(bool to_client, uint8_t context[NTSKE_CONTEXT_BYTES])
 	writer_u8(&w, to_client);
 }
 
-/* -1: the body is not one number. */
+/* Returns the body as a 16-bit number; -1 if it has another length. */
 static int number_of(struct bytes body)
 {
 	return body.bytes == 2 ? body.data[0] << 8 | body.data[1] : -1;
@@ -85,7 +85,7 @@ static bool take_host(char host[NTSKE_HOST_BYTES], struct bytes body)
 	return true;
 }
 
-/* Returns the fault; NULL: none. */
+/* Returns static text about the record's fault; NULL if the record is good. */
 static const char *take_record(struct ntske_response *response,
 			       enum record type, struct bytes body)
 {
@@ -98,7 +98,8 @@ static const char *take_record(struct ntske_response *response,
 		return number == PROTOCOL_NTPV4 ? NULL : no_ntp;
 	case RECORD_ERROR:
 		return error_text(number);
-	case RECORD_WARNING: /* none is defined, and unknown ones are errors */
+	/* No warning is defined, and an unknown warning is an error. */
+	case RECORD_WARNING:
 		return "the server sent an unknown warning";
 	case RECORD_AEAD:
 		return number == AEAD_AES_SIV ? NULL : no_aead;

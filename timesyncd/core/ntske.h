@@ -13,17 +13,18 @@
 #include "common/bytes.h"
 #include "timesyncd/core/nts.h"
 
-#define NTSKE_ALPN	     "\007ntske/1" /* with its length */
+#define NTSKE_ALPN	     "\007ntske/1" /* begins with its length */
 #define NTSKE_EXPORTER	     "EXPORTER-network-time-security"
 #define NTSKE_REQUEST_BYTES  16
 #define NTSKE_CONTEXT_BYTES  5
-#define NTSKE_RESPONSE_BYTES 65536 /* at most */
+#define NTSKE_RESPONSE_BYTES 65536 /* the largest response */
 #define NTSKE_HOST_BYTES     256
 
 struct ntske_response {
-	struct nts_cookies cookies;  /* at least one */
-	char host[NTSKE_HOST_BYTES]; /* name or address; "": the same host */
-	uint16_t port;		     /* 123 where none is named */
+	struct nts_cookies cookies; /* at least one */
+	/* The NTP server's name or address; empty if it is the same host. */
+	char host[NTSKE_HOST_BYTES];
+	uint16_t port; /* 123 if the server names no port */
 };
 
 void ntske_request(uint8_t request[NTSKE_REQUEST_BYTES]);
@@ -33,8 +34,9 @@ void ntske_context(bool to_client, uint8_t context[NTSKE_CONTEXT_BYTES]);
 
 enum ntske_verdict {
 	NTSKE_DONE,
-	NTSKE_INCOMPLETE, /* read more, and give all of it again */
-	NTSKE_FAILED,	  /* *why is static text */
+	/* Read more, and then pass all received bytes again. */
+	NTSKE_INCOMPLETE,
+	NTSKE_FAILED, /* *why is static text */
 };
 
 /* *response is valid only after DONE. */

@@ -5,9 +5,11 @@
 
 #include "timesyncd/core/state.h"
 
-/* A hand-over of the lead is over by then. */
+/* A majority's confirmation lasts this long. A planned change of leader takes
+ * less time. */
 #define CONFIRMED_NS NS_PER_SEC
-/* Epochs that are further apart are not joined: a wait would last as long. */
+/* Epochs that are further apart count as a disruption. An interval that covered
+ * both would make programs wait as long as that distance. */
 #define JUMP_NS NS_PER_SEC
 
 /* A mesh's carrier leads while a majority hears it, even if that majority
@@ -42,7 +44,8 @@ static int64_t fastest_ppb(const struct timesync_clock *c)
 	return (int64_t)c->drift_ppb + c->growth_ppb - c->high_inset_ppb;
 }
 
-/* `clock`, widened to contain `other` from raw_ns on. Both have a bound. */
+/* Returns `clock`, widened to contain `other` from raw_ns on. Both clocks must
+ * have a bound. */
 static struct timesync_clock hull(const struct timesync_clock *clock,
 				  const struct timesync_clock *other,
 				  int64_t raw_ns)
@@ -77,7 +80,8 @@ static void drop_ended(struct ordering *o, int64_t raw_ns)
 	o->earlier_count = kept;
 }
 
-/* The epoch of o->newest has ended, and `next` has a bound. */
+/* Moves o->newest, whose epoch has ended, to o->earlier, or counts a jump if
+ * `next` is far from it. `next` must have a bound. */
 static void retire_newest(struct ordering *o, const struct timesync_clock *next,
 			  int64_t raw_ns)
 {
@@ -101,7 +105,8 @@ static void retire_newest(struct ordering *o, const struct timesync_clock *next,
 		*last = hull(&old, last, raw_ns);
 }
 
-/* Until a new epoch is measured, the last sample of the old one runs out. */
+/* Until a new epoch is measured, the old epoch's last clock is shown until it
+ * expires. */
 static void show_without_bound(struct ordering *o,
 			       const struct timesync_clock *timeline,
 			       int64_t raw_ns)

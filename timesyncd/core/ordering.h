@@ -1,8 +1,9 @@
-/* The clock of rfsclock_timeline(): the timeline, made fit to order the events
- * of different hosts across a change of the epoch.
+/* The clock of rfsclock_timeline(). It is the timeline, widened so that it can
+ * order the events of different hosts even across a change of the epoch.
  *
- * Two readings are in order if both intervals contain one rising clock. Hosts
- * learn of a new epoch at different times, so two rules provide that clock:
+ * Two readings are in order if both intervals contain the same clock, and that
+ * clock never goes back. Hosts learn of a new epoch at different times, so two
+ * rules provide that clock:
  *
  *  - An interval also contains each epoch that this host showed within
  *    ORDERING_OVERLAP_NS.
@@ -18,21 +19,24 @@
 #include "timesyncd/core/timesync.h"
 
 #define ORDERING_OVERLAP_NS (10 * NS_PER_SEC)
-/* A sample ends this long after it was made. */
+/* A published clock expires this long after it was made. */
 #define ORDERING_LIFE_NS (4 * NS_PER_SEC)
 #define ORDERING_EPOCHS	 4
 
 /* All zero at first. */
 struct ordering {
 	struct timesync_clock shown;
-	struct timesync_clock newest; /* the last sample that had a bound */
-	/* The same of earlier epochs, oldest first. */
+	/* The last clock of the timeline that had a bound. */
+	struct timesync_clock newest;
+	/* The last clock with a bound of each earlier epoch, oldest first. */
 	struct timesync_clock earlier[ORDERING_EPOCHS];
 	uint32_t earlier_count;
-	uint32_t jumps; /* epochs that did not continue the one before */
+	/* Counts the epochs that did not continue the previous one. */
+	uint32_t jumps;
 };
 
-/* The clock of a timeline's instance; UNSYNCED if no majority confirms it. */
+/* Returns the clock of the core instance that keeps the timeline. The quality
+ * is UNSYNCED if no majority confirms that clock. */
 struct timesync_clock ordering_confirmed(const struct timesync *timeline);
 
 /* `timeline` is a result of ordering_confirmed(). Returns ordering->shown. */

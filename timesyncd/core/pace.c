@@ -5,7 +5,8 @@
 
 #include "timesyncd/core/refclock.h"
 
-/* The rate of a clock that keeps breaking stays unknown at any pace. */
+/* Returns the growth of the bound to plan for. For a clock that keeps breaking
+ * it is rho, because faster polling would not reveal that clock's rate. */
 static int64_t growth_ppb(const struct timesync *t)
 {
 	if (t->clock.growth_ppb == 0 ||
@@ -24,7 +25,8 @@ static int64_t wanted_ns(const struct timesync *t)
 		       : config->target_bound_ns;
 }
 
-/* By the least round trip, so that a passing queue does not decide it. */
+/* Returns true if target_bound needs an interval below PACE_WITNESS_NS. Uses
+ * the least round trip, so that a passing queue does not decide this. */
 static bool is_tight(const struct timesync *t, const struct peer *guide)
 {
 	return schedule_fast_ns(guard_path_floor_ns(&guide->path) / 2,
@@ -32,9 +34,9 @@ static bool is_tight(const struct timesync *t, const struct peer *guide)
 				t->config.target_bound_ns) < PACE_WITNESS_NS;
 }
 
-/* The interval starts from the bound that the last answer left, not from its
- * round trip. So a slow answer, which narrows nothing, is soon followed by a
- * request. */
+/* Returns the master's fast interval. It is computed from the bound after the
+ * last answer, not from that answer's round trip. So a slow answer, which
+ * narrows nothing, is soon followed by another request. */
 static int64_t fast_interval_ns(const struct timesync *t)
 {
 	return schedule_fast_ns(t->clock.part_delay_ns +
@@ -42,8 +44,9 @@ static int64_t fast_interval_ns(const struct timesync *t)
 				growth_ppb(t), wanted_ns(t));
 }
 
-/* A relay's own bound may be wide, but its line bends after each answer of its
- * references. So it is asked as often as the path to it alone calls for. */
+/* A relay's own bound may be wide, but its line changes after each answer of
+ * its references. So the relay is asked as often as the path to it alone
+ * requires. */
 static void pace_relay(struct timesync *t, struct peer *relay)
 {
 	t->steady_ns =
@@ -83,7 +86,8 @@ void pace_set(struct timesync *t, const struct peer *guide)
 	schedule_move(&t->peers[index].schedule, t->steady_ns);
 }
 
-/* A node that carries the timeline has no master, whichever it had before. */
+/* A node that carries the timeline has no master, even if t->pace still names
+ * one. */
 static bool is_master(const struct timesync *t, uint32_t id)
 {
 	return id == t->pace.master && !t->epoch.carried;
@@ -97,7 +101,8 @@ int64_t pace_interval_ns(const struct timesync *t, const struct peer *peer)
 		return MIN(PACE_REFCLOCK_NS, t->config.sync_interval_ns);
 	if (t->config.peer_poll_ns[peer - t->peers] > 0)
 		return t->config.peer_poll_ns[peer - t->peers];
-	/* A far master does not slow down the requests to a near reference. */
+	/* A reference's interval follows its own error, so that a far master
+	 * does not slow down the requests to a near reference. */
 	if (t->config.peer_gap_ns[peer - t->peers] > 0 && peer->claim.valid)
 		return schedule_steady_ns(
 			witness->delay_ns / 2 + witness->dispersion_ns,

@@ -1,4 +1,4 @@
-/* Lines about drift, wander and steps. */
+/* Writes the log lines about a peer's drift, wander, steps and path. */
 #include "timesyncd/core/patterns.h"
 
 #include <inttypes.h>
@@ -8,17 +8,20 @@
 #include "common/units.h"
 #include "timesyncd/core/guard.h"
 
-/* Over before it is told over: not a line at each crossing. */
+/* A drift ends only below this fraction of the threshold, so that not every
+ * crossing of the threshold is logged. */
 #define OVER 0.9
-/* Per square root of a second: crystals walk by 1 ppb or so. A walk beyond the
- * first is told, below the second it is over. */
+/* Wander per square root of a second; a crystal has about 1 ppb. Wander is
+ * reported above RESTLESS_PPB, and ends below QUIET_PPB. */
 #define RESTLESS_PPB 100.0
 #define QUIET_PPB    20.0
-/* A jump of a clock looks like a drift in one stretch between two exchanges. */
+/* A drift is reported after this many spans between exchanges in a row show it.
+ * In a single span, a jump of a clock looks like a drift. */
 #define STRETCHES      4
 #define STRETCH_NS     NS_PER_SEC
 #define STRETCH_MOST_S 600.0
-/* A delay is steady if FLOOR_COUNT of SAMPLE_COUNT exchanges share a floor. */
+/* A delay is steady if FLOOR_COUNT of SAMPLE_COUNT round trips are near the
+ * least one. */
 #define SAMPLE_COUNT 128
 #define FLOOR_COUNT  10
 
@@ -112,7 +115,7 @@ static void watch_wander(struct patterns *patterns, const struct filter *filter,
 	}
 }
 
-/* Steps while a drift is being learnt are no news. */
+/* Steps are not reported while the drift is still being learnt. */
 static void watch_steps(struct patterns *patterns, const struct filter *filter,
 			uint32_t id, const struct story *to)
 {
@@ -125,9 +128,10 @@ static void watch_steps(struct patterns *patterns, const struct filter *filter,
 	patterns->drift_known = filter->drift_known;
 }
 
-/* Jitter also puts a path in doubt, because TCP's minimum is the best of far
- * more packets. But jitter thins out towards that minimum, while an added delay
- * makes a sharp floor above it. */
+/* Returns true if the round trips show a steady extra delay. Jitter also puts a
+ * path in doubt, because TCP's minimum is the best of far more packets. But
+ * with jitter, round trips get rarer towards that minimum. With an added delay,
+ * many lie at one value above the minimum. */
 static bool has_raised_floor(struct patterns *patterns, bool doubtful,
 			     int64_t delay_ns, int64_t tcp_rtt_ns)
 {

@@ -1,12 +1,15 @@
-/* What a peer's drift does over time, told when it starts and when it ends.
+/* Watches a peer's drift and path, and reports when one of these patterns
+ * begins or ends:
  *
- *	drift	beyond drift_threshold
- *	wander	its rate walks faster than any crystal at an even temperature
- *	step	an exchange that no noise explains: its rate changed at once, or
- *		the way to it did
+ *	drift	the peer's drift is beyond drift_threshold
+ *	wander	its rate wanders faster than any crystal's at an even
+ *		temperature
+ *	step	no noise explains an exchange: the peer's rate, or the path
+ *		to it, changed at once
  *	doubt	time packets steadily take far longer than TCP (core/guard.h)
  *
- * Only tells, the log and `raftfs status`: nothing is decided by it.
+ * The reports go to the log and to `raftfs status`. No decision depends on
+ * them.
  */
 #ifndef RAFTFS_TIMESYNCD_CORE_PATTERNS_H
 #define RAFTFS_TIMESYNCD_CORE_PATTERNS_H
@@ -17,41 +20,51 @@
 #include "common/story.h"
 #include "timesyncd/core/filter.h"
 
-/* All zero: nothing seen yet. */
+/* All zero at the start. */
 struct patterns {
 	bool drifting, restless;
-	double drift_ppb;	     /* as last measured, while drifting */
-	struct exchange_sample mark; /* at_ns 0: none */
-	uint32_t beyond;  /* stretches in a row that proved it, up to `mark` */
-	int64_t since_ns; /* our raw: of the wander */
-	double worst_ppb; /* while it lasted */
+	/* While `drifting`: the last measured drift. */
+	double drift_ppb;
+	/* The sample at which the current span of measurement began. Its at_ns
+	 * is 0 if there is none. */
+	struct exchange_sample mark;
+	/* The number of spans in a row, up to `mark`, that proved a drift
+	 * beyond the threshold. */
+	uint32_t beyond;
+	int64_t since_ns; /* Our raw time at which the wander began. */
+	double worst_ppb; /* The largest wander since since_ns. */
 	uint64_t steps_told;
-	bool drift_known; /* before the exchange looked at */
+	/* The filter's drift_known before the latest exchange. */
+	bool drift_known;
 	bool doubting;
 	int64_t doubt_since_ns, slowest_ns;
-	/* A sample of round trips, which begins with a doubt. */
-	uint32_t sample_left; /* exchanges until its end */
-	uint32_t floor_count; /* of those near floor_ns */
+	/* When a doubt begins, a series of round trips is examined for a sharp
+	 * minimum, floor_ns. */
+	uint32_t sample_left; /* exchanges until the series ends */
+	uint32_t floor_count; /* round trips of the series near floor_ns */
 	int64_t floor_ns;
 };
 
-/* After each exchange with the peer of this id. */
+/* Call after each exchange with the peer `id`. */
 void patterns_watch(struct patterns *patterns, const struct filter *filter,
 		    double drift_limit_ppb, int64_t raw_ns, uint32_t id,
 		    const struct story *to);
 
-/* After each exchange, also one that dropped the filter's history. A drift
- * beyond rho does that again and again, so the filter never gets to know it. */
+/* Call after each exchange, even one that dropped the filter's history.
+ * Measures the drift from the proven intervals. A drift beyond rho drops the
+ * history again and again, so the filter never learns such a drift. */
 void patterns_watch_proofs(struct patterns *patterns,
 			   const struct filter *filter, double drift_limit_ppb,
 			   uint32_t id, const struct story *to);
 
-/* The drift to show: the filter's, unless only the proofs have measured it. */
+/* Returns the drift to show to users: the filter's, or the one from the proven
+ * intervals if the filter knows none. */
 double patterns_drift_ppb(const struct patterns *patterns,
 			  const struct filter *filter);
 
-/* After each exchange: whether the way is in doubt, its round trip, and the
- * least of TCP's. */
+/* Call after each exchange. `doubtful` says whether the path is in doubt,
+ * delay_ns is the exchange's round trip, and tcp_rtt_ns is TCP's least round
+ * trip. */
 void patterns_watch_path(struct patterns *patterns, bool doubtful,
 			 int64_t delay_ns, int64_t tcp_rtt_ns, int64_t raw_ns,
 			 uint32_t id, const struct story *to);

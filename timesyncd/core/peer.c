@@ -7,9 +7,9 @@
 #include "timesyncd/core/refclock.h"
 #include "timesyncd/core/reference.h"
 
-/* Published clocks older than this are history, not testimony. */
+/* A peer's published clock that is older than this (13 days) makes no claim. */
 #define CLOCK_AGE_MAX_NS (INT64_C(1) << 50)
-/* Contradictions this close together have one cause. */
+/* Contradictions within this time are taken to have the same cause. */
 #define SAME_CAUSE_NS (5 * NS_PER_SEC)
 
 void peer_init(struct peer *peer, uint32_t id, uint32_t history_size,
@@ -42,8 +42,8 @@ static bool is_usable(const struct timesync_clock *clock, int64_t raw_ns)
 	       raw_ns < clock->void_after_ns;
 }
 
-/* Values no honest clock has could overflow the sums below. The code that reads
- * a reference limits its bound. */
+/* Rejects values that no honest clock has, because they could overflow the sums
+ * below. A reference's bound is already limited by the code that reads it. */
 static bool is_in_range(const struct peer *peer, int64_t raw_ns)
 {
 	const struct timesync_clock *clock = &peer->clock;
@@ -58,8 +58,9 @@ static bool is_in_range(const struct peer *peer, int64_t raw_ns)
 	       clock->growth_ppb < PPB;
 }
 
-/* The peer's clock at T3 brought to T4: at most `elapsed` later, in which its
- * line moved by its drift and its bound grew. */
+/* Returns the interval for the offset of the peer's published clock at T4. T4
+ * is at most elapsed_ns after T3. In that time the line moves by its drift, and
+ * the bound grows. */
 static struct interval clock_at_t4(const struct timesync_clock *clock,
 				   int64_t t3_ns, int64_t elapsed_ns)
 {
@@ -72,8 +73,9 @@ static struct interval clock_at_t4(const struct timesync_clock *clock,
 	int64_t half_ns =
 		clock->bound_ns + units_scale_ppb(age_ns, clock->growth_ppb);
 
-	/* A carrier's clock is exact: nothing to round either. Else twice the
-	 * elapsed time covers that the peer's raw may run faster than ours. */
+	/* A carrier's clock is exact, and needs no margin. For other clocks,
+	 * twice the elapsed time allows for a peer's raw clock that runs faster
+	 * than ours. */
 	if (pace_ppb != 0)
 		half_ns += units_scale_ppb(2 * elapsed_ns, pace_ppb) + 3;
 	return (struct interval){ middle_ns - half_ns, middle_ns + half_ns };
@@ -143,10 +145,12 @@ static void note_tcp(struct peer *peer,
 				   0;
 }
 
-/* Whether an exchange that is no slower than usual may steer. In doubt it only
- * may where nothing better is known: what was measured before the doubt is
- * better until its own sigma has grown past it. A line through exchanges of
- * both sorts would show the delay as a drift. */
+/* Returns true if an exchange that is no slower than usual may move the
+ * estimate. An exchange that is far slower than TCP ("in doubt") may do so only
+ * if nothing better is known. The estimate from before the doubt is better
+ * until its sigma exceeds the doubt. The estimate restarts when the doubt
+ * begins or ends, because a line through both kinds of exchanges would show the
+ * delay as a drift. */
 static bool trusts_path(struct peer *peer, int64_t delay_ns, int64_t raw_ns)
 {
 	const struct corridor *corridor = &peer->filter.corridor;
@@ -160,12 +164,14 @@ static bool trusts_path(struct peer *peer, int64_t delay_ns, int64_t raw_ns)
 		return false;
 	if ((doubt_ns != 0) != (peer->doubt_ns != 0))
 		filter_estimate_anew(&peer->filter);
-	/* Of slow ones the least slow tell: more is a queue. */
+	/* Take the doubt from the fastest recent exchange. Any further delay is
+	 * a queue. */
 	peer->doubt_ns = doubt_ns != 0 && usual_ns != 0 ? usual_ns : doubt_ns;
 	return true;
 }
 
-/* The limits for one exchange with this peer, whatever its rate is now. */
+/* Returns the limits for one exchange with this peer. Their rho covers every
+ * rate that the peer's clock may have now. */
 static struct exchange_limits limits_for(const struct peer *peer,
 					 const struct exchange_limits *limits)
 {
@@ -191,7 +197,9 @@ static enum rfs_err measure_within(const struct exchange_limits *limits,
 	return err;
 }
 
-/* The measured rate does not apply to an exchange that contradicts it. */
+/* Computes the sample with the peer's measured rate. If the result contradicts
+ * the earlier samples, that rate no longer applies, and the widest rate is
+ * used. */
 static enum rfs_err measure(const struct peer *peer,
 			    const struct timesync_exchange *exchange,
 			    const struct exchange_limits *limits,
@@ -322,7 +330,8 @@ enum peer_verdict peer_take_served(struct peer *peer,
 
 bool peer_bears_witness(const struct peer *peer, uint64_t epoch, int64_t raw_ns)
 {
-	/* A peer that max_peers leaves out for now is heard less and less. */
+	/* The age matters for a peer that max_peers leaves out: it is not
+	 * asked, so it never becomes unreachable. */
 	return peer->claim.valid && peer->claim.epoch == epoch &&
 	       schedule_is_reachable(&peer->schedule) &&
 	       raw_ns - peer->heard_ns <= peer->schedule.patience_ns;

@@ -1,14 +1,16 @@
 /* One peer as the core sees it: its exchanges, its polls, and what it claims
  * about the timeline.
  *
- * An exchange yields two things. The difference of the two raw clocks goes to
- * the filter and outlives every leader. The claim - where the peer says the
- * epoch's timeline is, moved onto our raw clock - holds for that epoch:
+ * An exchange yields two things. The first is the difference of the two raw
+ * clocks. It goes to the filter, and stays valid when the leader changes. The
+ * second is the claim: where the peer says the epoch's timeline is, converted
+ * to our raw clock. A claim holds for one epoch:
  *
  *	cluster - ours = (peer's raw - ours) + (cluster - peer's raw)
  *
- * Both terms are proven intervals, so their sum is one; and since it speaks of
- * one pair of raw clocks, the reference's and ours, it ages by their rate.
+ * Both terms are proven intervals, so their sum is proven too. The claim
+ * relates the carrier's clock to our raw clock, so it ages by the rate between
+ * those two.
  */
 #ifndef RAFTFS_TIMESYNCD_CORE_PEER_H
 #define RAFTFS_TIMESYNCD_CORE_PEER_H
@@ -30,78 +32,114 @@
 struct peer_claim {
 	bool valid;
 	uint64_t epoch;
-	bool exact; /* made by the carrier of the epoch: no error of its own */
+	/* The peer carries the epoch, so its own clock has no error. */
+	bool exact;
 	struct bound_witness witness;
 };
 
 struct peer {
 	uint32_t id;
-	uint64_t boot; /* 0: never heard */
+	/* server_boot of the peer's last answer; 0 before the first answer. */
+	uint64_t boot;
 	struct filter filter;
 	struct guard_path path;
 	struct schedule schedule;
-	struct polling_server polling; /* in its place for a public server */
-	uint32_t misses; /* requests in a row that brought no claim */
-	int64_t missed_ns; /* ours: the first of them was sent */
-	struct timesync_clock clock; /* as of the last answer */
-	int64_t heard_raw_ns;	     /* peer's raw then (T3) */
-	int64_t heard_ns;	     /* ours then (T4); 0: never */
+	/* For a public server, this decides when to ask, in place of
+	 * `schedule`. */
+	struct polling_server polling;
+	/* The number of requests in a row that brought no claim. */
+	uint32_t misses;
+	/* Our raw time at which the first of those requests was sent. */
+	int64_t missed_ns;
+	/* The peer's published clock in its last answer. */
+	struct timesync_clock clock;
+	/* The peer's raw time of that answer (T3). */
+	int64_t heard_raw_ns;
+	/* Our raw time of that answer (T4); 0 if there was none. */
+	int64_t heard_ns;
 	struct peer_claim claim;
 	struct dispute_party party;
-	int64_t contradicted_ns; /* ours; 0: never */
-	struct relapse relapse;	 /* of its clock, as seen from here */
+	/* Our raw time at which an exchange last contradicted the earlier ones;
+	 * 0 if none has. */
+	int64_t contradicted_ns;
+	/* How often the peer's clock breaks, as seen from here. */
+	struct relapse relapse;
 	struct patterns patterns;
-	bool chosen; /* one of those asked at present (asking.h) */
-	int64_t asked_us_ns; /* ours, up to a second early; 0: never */
+	/* The peer is among those that are asked at present (asking.h). */
+	bool chosen;
+	/* Our raw time at which the peer last asked us, up to a second early; 0
+	 * if no request is noted. */
+	int64_t asked_us_ns;
 	bool truechimer;
-	int64_t outvoted_ns; /* ours: a reference last missed UTC; 0: it counts */
-	const char *why; /* static text: why it does not count */
-	const char *refusal; /* why its last answer was rejected; NULL: it was not */
-	const char *told_refusal; /* the last one in the log */
+	/* Our raw time at which this reference was last outvoted; 0 while it
+	 * counts. */
+	int64_t outvoted_ns;
+	/* Static text that says why the peer does not count. */
+	const char *why;
+	/* Why the peer's last answer was rejected; NULL if it was not. */
+	const char *refusal;
+	const char *told_refusal; /* The last refusal that was logged. */
 	uint64_t rejected, contradictions;
-	uint64_t refined; /* exchanges whose departure was told later */
-	uint64_t served; /* exchanges of its own that it told us of */
-	uint64_t withheld; /* taken, but too slow to steer by */
+	/* Counts the exchanges for which a better T3 arrived later. */
+	uint64_t refined;
+	/* Counts the exchanges that the peer began and then reported to us. */
+	uint64_t served;
+	/* Counts the exchanges that were accepted, but too slow to move the
+	 * estimate. */
+	uint64_t withheld;
 	int64_t delay_ns;   /* round trip of the last answer */
-	uint32_t stance;    /* server_hears of its last answer (standing.h) */
-	int64_t coarse_ns;  /* the part of it that is the server's precision */
-	int64_t tcp_rtt_ns; /* of TCP then; 0: not known */
-	int64_t doubt_ns;   /* of the estimate (guard.h) */
-	struct guard_doubt way; /* time packets alone are slow */
-	uint64_t doubted;   /* exchanges */
+	/* server_hears of the last answer, which holds the peer's stance on the
+	 * date (standing.h). */
+	uint32_t stance;
+	/* The part of delay_ns that is due to the server's precision. */
+	int64_t coarse_ns;
+	/* TCP's least round trip at the last answer; 0 if it is unknown. */
+	int64_t tcp_rtt_ns;
+	/* How far an attacker's delay may have moved the estimate (guard.h). */
+	int64_t doubt_ns;
+	/* Whether the path is in doubt, because time packets are far slower
+	 * than TCP. */
+	struct guard_doubt way;
+	/* Counts the exchanges that were far slower than TCP. */
+	uint64_t doubted;
 };
 
 void peer_init(struct peer *peer, uint32_t id, uint32_t history_size,
 	       int32_t drift_ppb, int64_t raw_ns);
 
-/* Our own raw clock broke: all that was measured against it is void. */
+/* Drops all measurements of the peer. Call it when our own raw clock broke. */
 void peer_forget(struct peer *peer);
 
 enum peer_verdict {
 	PEER_REFUSED,	   /* counted and dropped */
 	PEER_TAKEN,
-	PEER_RESTARTED,	   /* taken; the history before it was dropped */
-	PEER_CONTRADICTED, /* taken; it cannot be true together with the others,
-			    * which were dropped: held and met */
+	/* Taken. The peer has restarted or was disrupted, so earlier samples
+	 * were dropped. */
+	PEER_RESTARTED,
+	/* Taken, but it contradicts the earlier samples, which were dropped.
+	 * *held is their interval, and *met is that of the new sample. */
+	PEER_CONTRADICTED,
 };
 
-/* Take one answer, of an exchange begun at trust_since_ns or later. */
+/* Takes one answer. Refuses an exchange that began before trust_since_ns. */
 enum peer_verdict peer_take(struct peer *peer,
 			    const struct timesync_exchange *exchange,
 			    const struct exchange_limits *limits,
 			    int64_t trust_since_ns, int64_t raw_ns,
 			    struct interval *held, struct interval *met);
 
-/* The exchange taken last, with a later T3 of the same departure: it proves
- * more, narrows the claim, and steers better. REFUSED (any other exchange), TAKEN, CONTRADICTED. */
+/* Takes the last exchange again, with a later and more exact T3. That narrows
+ * the claim and improves the estimate. Returns PEER_REFUSED for any other
+ * exchange, and otherwise PEER_TAKEN or PEER_CONTRADICTED. */
 enum peer_verdict peer_refine(struct peer *peer,
 			      const struct timesync_exchange *exchange,
 			      const struct exchange_limits *limits,
 			      int64_t trust_since_ns, int64_t raw_ns,
 			      struct interval *held, struct interval *met);
 
-/* An exchange that the peer began, of the boot and since the disruption that are
- * known of it, not older than the newest taken: REFUSED, TAKEN, CONTRADICTED. */
+/* Takes an exchange that the peer began. Returns PEER_REFUSED if the peer has
+ * restarted or was disrupted since its last answer, or if the exchange is older
+ * than the newest sample. Otherwise returns PEER_TAKEN or PEER_CONTRADICTED. */
 enum peer_verdict peer_take_served(struct peer *peer,
 				   const struct timesync_exchange *exchange,
 				   const struct exchange_limits *limits,
@@ -109,19 +147,20 @@ enum peer_verdict peer_take_served(struct peer *peer,
 				   struct interval *held,
 				   struct interval *met);
 
-/* An exchange of the last few seconds was CONTRADICTED. */
+/* Returns true if an exchange of the last few seconds was PEER_CONTRADICTED. */
 bool peer_just_contradicted(const struct peer *peer, int64_t raw_ns);
 
-/* The claim speaks of this epoch and its maker still answers. */
+/* Returns true if the peer has a claim about this epoch, and still answers. */
 bool peer_bears_witness(const struct peer *peer, uint64_t epoch,
 			int64_t raw_ns);
 
-/* The peer's estimate of the timeline, on our raw clock. */
+/* Return the peer's estimate of the timeline as an offset from our raw clock,
+ * and that offset's drift. */
 int64_t peer_target_at(const struct peer *peer, int64_t raw_ns);
 double peer_target_drift_ppb(const struct peer *peer);
 
-/* One sigma of that estimate, as far as noise goes, and with the doubt about
- * the way. */
+/* Return one sigma of peer_target_at(). The first function counts only noise.
+ * The second adds the doubt about the path, doubt_ns. */
 double peer_target_sigma_ns(const struct peer *peer, int64_t raw_ns);
 double peer_target_doubt_ns(const struct peer *peer, int64_t raw_ns);
 

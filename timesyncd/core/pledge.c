@@ -1,5 +1,5 @@
-/* Makes pledges, moves those of other nodes to our raw clock, and counts them.
- */
+/* Makes pledges, converts those of other nodes to our raw clock, and finds the
+ * majority's interval. */
 #include "timesyncd/core/pledge.h"
 
 #include <sys/param.h>
@@ -8,12 +8,14 @@
 #include "timesyncd/core/state.h"
 #include "timesyncd/core/wallbound.h"
 
-/* The wall clock may leave its likely rate by this much, and widen nothing. */
+/* The two lines diverge from the wall clock's likely rate by this much. A wall
+ * clock that stays between them widens no interval. */
 #define SPREAD_PPB 250000
-/* The client counts WALLBOUND_LIFE_NS on a clock that may be 10 % slow. */
+/* How long a client may believe a segment. It counts WALLBOUND_LIFE_NS on a
+ * clock that may be 10 % slow. */
 #define BELIEVED_NS (WALLBOUND_LIFE_NS + WALLBOUND_LIFE_NS / 8)
-/* Times end in 2096. Lines beyond that say nothing, and sums do not overflow.
- */
+/* Valid times end in 2096. A line at plus or minus OPEN_NS sets no limit. These
+ * values keep sums from overflowing. */
 #define TIME_MAX_NS (4000000000 * NS_PER_SEC)
 #define OPEN_NS	    (5000000000 * NS_PER_SEC)
 #define TOLD_MAX_NS (6000000000 * NS_PER_SEC)
@@ -68,7 +70,8 @@ static uint32_t list_lasting(const struct pledges *pledges,
 	return count;
 }
 
-/* The largest value that `needed` values reach; -OPEN_NS: there are too few. */
+/* Returns the largest value that at least `needed` of the values reach;
+ * -OPEN_NS if there are fewer values. */
 static int64_t reached_by(const int64_t *values, uint32_t count,
 			  uint32_t needed)
 {
@@ -130,7 +133,8 @@ static int64_t floor_at(const struct pledges *pledges, int64_t raw_ns)
 {
 	int64_t floor_ns = pledges->floor_ns;
 
-	/* An earlier use would widen the intervals of all nodes by seconds. */
+	/* Use dropped_ns only once those pledges have ended. Before that, it
+	 * would widen the intervals of all nodes by seconds. */
 	if (raw_ns - PLEDGE_LIFE_NS >= pledges->started_raw_ns)
 		floor_ns = MAX(floor_ns, pledges->dropped_ns);
 	for (uint32_t i = 0; i < PLEDGE_KEPT; i++) {
@@ -160,8 +164,9 @@ static void meet(struct pledge *next, const struct pledge *old, int64_t raw_ns)
 			low_at(old, raw_ns) - high_at(next, raw_ns);
 }
 
-/* The time that most wall clocks have reached. Negative: no majority has spoken
- * since the end of the pledges that this node may have forgotten. */
+/* Returns the time that a majority of the wall clocks has reached. A restart
+ * may have forgotten pledges of this node. The result is negative until a
+ * majority has been heard after the end of those pledges. */
 static int64_t most_walls_ns(const struct pledges *pledges,
 			     const struct pledge *next,
 			     const struct timesync *timeline)
@@ -198,7 +203,8 @@ void pledge_renew(struct pledges *pledges, const struct timesync *timeline,
 	const int64_t most_ns = most_walls_ns(pledges, &next, timeline);
 
 	pledges->floor_ns = floor_at(pledges, raw_ns);
-	/* The floor never sinks, so one wrong clock must not raise it. */
+	/* The floor never falls, so one wall clock that is ahead must not raise
+	 * it. */
 	if (most_ns >= 0) {
 		next.offset.low_ns = MIN(wall_ns, most_ns) - raw_ns;
 		next.offset.high_ns = MAX(wall_ns, pledges->floor_ns) - raw_ns;
@@ -217,7 +223,8 @@ void pledge_renew(struct pledges *pledges, const struct timesync *timeline,
 
 /* -- exchanges ------------------------------------------------------------- */
 
-/* The image has these as i64, and then the two rates as i32; little-endian. */
+/* The image has these values as i64, and then the two rates as i32. All are
+ * little-endian. */
 enum {
 	TOLD_LOW,
 	TOLD_HIGH,

@@ -1,12 +1,15 @@
-/* One rising clock near the wall clocks of all nodes, without a leader (I25).
+/* Gives all nodes intervals near their wall clocks that are in order, without a
+ * leader: no node's interval ends before an earlier interval of any node began
+ * (I25).
  *
- * Each node pledges that a rising clock of its own stays between two lines for
- * PLEDGE_LIFE_NS. The lines begin at its wall clock, unless that would break an
- * earlier pledge. A host's interval covers the pledges of a majority. Two
- * majorities share a node, so any two readings are in order.
+ * Each node makes a "pledge": for PLEDGE_LIFE_NS, a rising clock of its own
+ * stays between a lower and an upper line. The lines begin at the node's wall
+ * clock, unless that would break an earlier pledge. A host's interval covers
+ * the pledges of a majority. Two majorities share a node, so any two readings
+ * are in order.
  *
- * `timeline` gives the list of nodes and the limits of their clocks. See
- * "The bound among nodes" in CLOCK.md.
+ * The argument `timeline` gives the list of nodes and the limits of their
+ * clocks. See "The bound among nodes" in CLOCK.md.
  */
 #ifndef RAFTFS_TIMESYNCD_CORE_PLEDGE_H
 #define RAFTFS_TIMESYNCD_CORE_PLEDGE_H
@@ -23,26 +26,36 @@
 
 /* Instants, offsets and rates refer to this host's raw clock. */
 struct pledge {
-	uint32_t node; /* of a pledge that was heard */
+	/* The id of the node that made the pledge; 0 in our own pledges. */
+	uint32_t node;
 	int64_t asof_ns, until_ns;
 	struct interval offset;
 	struct rate_range rate;
-	int64_t wall_offset_ns; /* of the node's wall clock; not pledged */
+	/* The offset of that node's wall clock. It is not part of the
+	 * guarantee. */
+	int64_t wall_offset_ns;
 };
 
-/* The rate of another node's raw clock. The timeline may not know it for a
- * minute after that node's start, because a carrier asks rarely. */
+/* Measures the rate of another node's raw clock. The timeline's instance may
+ * not know that rate for a minute after the node's start, because a carrier
+ * asks rarely. */
 struct pledge_gauge {
-	int64_t started_raw_ns; /* of that node */
+	/* That node's pledges.started_raw_ns. A change restarts the
+	 * measurement. */
+	int64_t started_raw_ns;
 	struct exchange_sample last;
 	struct rate_gauge rate;
 };
 
-/* All zero, and then pledge_restart(). */
+/* To initialise it, set all to zero and call pledge_restart(). */
 struct pledges {
 	int64_t started_raw_ns;
-	int64_t floor_ns;   /* some node's lower line has reached this time */
-	int64_t dropped_ns; /* lower lines from before a disruption end here */
+	/* The floor: the highest time that any node's lower line is known to
+	 * have reached. */
+	int64_t floor_ns;
+	/* The highest time that our lower lines from before a disruption can
+	 * reach. */
+	int64_t dropped_ns;
 	struct pledge own[PLEDGE_KEPT];
 	uint32_t newest;
 	struct pledge heard[TIMESYNC_PEERS_MAX];
@@ -57,19 +70,21 @@ void pledge_restart(struct pledges *pledges, int64_t raw_ns);
 void pledge_renew(struct pledges *pledges, const struct timesync *timeline,
 		  int64_t raw_ns, int64_t wall_ns, int64_t rate_ppb);
 
-/* Answers a question that had arrived by t2_ns. The answer leaves after t3_ns.
- * False: there is no pledge. */
+/* Writes the answer to a question that had arrived by t2_ns. The answer must
+ * leave after t3_ns. Returns false if this node has no valid pledge. */
 bool pledge_tell(const struct pledges *pledges, int64_t t2_ns, int64_t t3_ns,
 		 uint8_t image[PLEDGE_BYTES]);
 
-/* The question left after t1_ns, and the answer had arrived by t4_ns. A bad
- * image is dropped. Later releases may append to the image. */
+/* Takes the answer of `node`. The question left after t1_ns, and the answer had
+ * arrived by t4_ns. A malformed image is dropped. Later releases may append to
+ * the image. */
 void pledge_hear(struct pledges *pledges, const struct timesync *timeline,
 		 uint32_t node, int64_t t1_ns, int64_t t4_ns,
 		 struct bytes image);
 
-/* The interval as of raw_ns. It holds for as long as ClockBound's client
- * believes a segment. UNSYNCED: no majority has pledged that far. */
+/* Returns the clock whose interval covers a majority's pledges, from raw_ns on.
+ * It holds for as long as ClockBound's client believes a segment. Its quality
+ * is UNSYNCED if no majority has pledged for that long. */
 struct timesync_clock pledge_clock(const struct pledges *pledges,
 				   const struct timesync *timeline,
 				   int64_t raw_ns);

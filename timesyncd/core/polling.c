@@ -1,4 +1,5 @@
-/* Turns among the nodes, rounds, and the interval between them. */
+/* Decides which node asks the public servers, and computes the interval between
+ * rounds. */
 #include "timesyncd/core/polling.h"
 
 #include <math.h>
@@ -8,15 +9,19 @@
 #include "timesyncd/core/reference.h"
 #include "timesyncd/core/state.h"
 
-/* The interval is at most this part of the time since the first round. */
+/* The interval is at most the time since the first round, divided by this. */
 #define GROWTH_PARTS 8
-/* So many answers, of all servers together, fall into the filter's memory. */
+/* Rounds are timed so that this many answers, of all servers together, fall
+ * within ensemble_memory_s(). */
 #define MEMORY_ANSWERS 4.0
-/* On so quiet a path one answer does: more would gain only microseconds. */
+/* With so little jitter, one round within that time is enough. More would gain
+ * only microseconds. */
 #define QUIET_JITTER_NS 10000.0
-/* Rounds come up to this part later, so that hosts do not stay in step. */
+/* A round is delayed at random by up to the interval divided by this, so that
+ * hosts do not stay in step. */
 #define JITTER_PARTS 32
-/* A warning outlasts the timeouts of lost requests. */
+/* A warning is repeated for this time, which outlasts the timeouts of lost
+ * requests. */
 #define WARNING_NS (3 * NS_PER_SEC)
 
 bool polling_is_public_address(const uint8_t *address, size_t bytes)
@@ -56,7 +61,8 @@ static bool another_node_asks(const struct timesync *t)
 	return false;
 }
 
-/* A node that starts finds out first whether another one asks. */
+/* Returns true while a node that has just started still waits to hear whether
+ * another node asks. */
 static bool awaits_nodes(const struct timesync *t, int64_t raw_ns)
 {
 	if (raw_ns - t->trust_since_ns >= t->config.timeout_ns)
@@ -68,7 +74,8 @@ static bool awaits_nodes(const struct timesync *t, int64_t raw_ns)
 	return false;
 }
 
-/* Its last answers would age, and keep the node from following the other. */
+/* Stops asking, and drops the servers' last answers. They would age, and keep
+ * this node from following the node that asks. */
 static void rest(struct timesync *t)
 {
 	t->polling = (struct polling){.resting = true};
@@ -80,7 +87,8 @@ static void rest(struct timesync *t)
 		}
 }
 
-/* The nodes are asked as well: several of them may take over at once. */
+/* A node that takes over also asks the other nodes at once, because several of
+ * them may take over at the same time. */
 static void begin_asking(struct timesync *t, int64_t raw_ns)
 {
 	bool takes_over = t->polling.resting;
@@ -121,7 +129,7 @@ bool polling_warns(const struct timesync *t, int64_t raw_ns)
 	return raw_ns < t->polling.warns_until_ns;
 }
 
-/* The relay may be the one that is broken, so the extrapolation stays. */
+/* The relay itself may be the broken one, so our own last interval stays. */
 bool polling_warned_by(struct timesync *t, uint32_t id, int64_t raw_ns)
 {
 	struct peer *relay = state_peer(t, id);
@@ -180,7 +188,8 @@ static uint32_t nodes_heard(const struct timesync *t)
 	return count;
 }
 
-/* Without a majority every node asks, so each does it that much less often. */
+/* While the servers give no majority, every node asks them. The interval is
+ * then multiplied by the number of nodes. */
 static int64_t next_interval_ns(struct timesync *t, int64_t raw_ns)
 {
 	int64_t interval_ns = (raw_ns - t->polling.since_ns) / GROWTH_PARTS;
@@ -215,7 +224,8 @@ void polling_update(struct timesync *t, int64_t raw_ns)
 		rest(t);
 	else if (!polling->asking && !awaits_nodes(t, raw_ns))
 		begin_asking(t, raw_ns);
-	/* The last round has shown that the rate has changed. */
+	/* Shorten the interval at once if the last round has shown that our
+	 * rate has changed. */
 	if (polling->asking && t->utc.backed &&
 	    polling->interval_ns / 4 >
 		    MAX(wander_limit_ns(t), POLLING_LEAST_NS))
@@ -274,7 +284,8 @@ int64_t polling_due_ns(const struct timesync *t, uint32_t index)
 						       POLLING_MOST_NS));
 	if (peer->misses > 0 || server->urgent)
 		return sent_ns + least_ns;
-	/* Servers with one interval are asked together, also after a retry. */
+	/* Servers with the same interval are asked together, even after a
+	 * retry. */
 	if (poll_ns > 0)
 		round_ns = sent_ns + poll_ns -
 			   MAX(sent_ns - polling->since_ns, 0) % poll_ns;

@@ -1,25 +1,30 @@
-/* When public servers are asked, and by which node (RFC 8633, section 4).
+/* Decides when public servers are asked, and by which node (RFC 8633, section
+ * 4).
  *
- * Only one node asks them; the others rest and follow that node (utc.h).
+ * Only one node asks them. The other nodes "rest", and follow that node as
+ * their relay (utc.h). A relay is a SYNCED node with references of its own.
  *
- *	resting --no SYNCED node with references of its own agrees--> asking
- *	asking --such a node agrees, and has a lower id-------------> resting
- *	asking --such a node agrees, and ours give no majority------> resting
+ *	resting --no relay agrees with us---------------------------> asking
+ *	asking --a relay agrees, and has a lower id-----------------> resting
+ *	asking --a relay agrees, and our references have no majority-> resting
  *
- * The node asks all servers at once, in rounds, so that their intervals are
- * narrow at the same instant and a falseticker shows.
+ * The node asks all servers at once, in rounds. So their intervals are narrow
+ * at the same instant, and a falseticker shows.
  *
- *  - The start has requests after 0, 2, 4 ... 64 s; two retries come after 2 s.
- *    A server gets a new start at most once an hour.
- *  - Then rounds are 64 to 1024 s apart: as far as the wander of our clock, the
- *    noise of the path and the number of servers allow, and no further than a
- *    configured interval.
- *  - A server with peer_poll_ns has rounds of its own, exactly so far apart.
+ *  - A server's "start" is a burst of requests after 0, 2, 4 ... 64 s. Up to
+ *    two lost requests are repeated after 2 s. A server gets a new start at
+ *    most once an hour.
+ *  - Later rounds are 64 to 1024 s apart. The interval is as long as the
+ *    wander of our clock, the noise of the path and the number of servers
+ *    allow, but no longer than a configured interval.
+ *  - A server with peer_poll_ns has rounds of its own, at exactly that
+ *    interval.
  *  - A silent server gets two retries after 64 s, then ever fewer.
  *  - A kiss of death RATE doubles the interval, and ends the start.
  *
- * Resting nodes have their bounds from the asking node. When the servers prove
- * its bound wrong, it warns them, and they ask the servers themselves.
+ * Resting nodes get their bounds from the asking node. If the servers prove
+ * that node's bound wrong, it warns the resting nodes, which then ask the
+ * servers themselves.
  */
 #ifndef RAFTFS_TIMESYNCD_CORE_POLLING_H
 #define RAFTFS_TIMESYNCD_CORE_POLLING_H
@@ -40,44 +45,56 @@
 struct peer;
 struct timesync;
 
-/* One public server. All zero: its start is to come. */
+/* One public server. All zero before its initial burst (its start). */
 struct polling_server {
-	uint32_t start_count;  /* requests of the present start */
-	uint32_t silent_count; /* requests since it fell silent */
-	int64_t restarted_ns;  /* raw; 0: never */
-	int64_t kissed_ns;     /* least interval since a RATE; 0: none */
-	bool urgent;	       /* it does not wait for the next round */
+	/* The number of requests sent in the present start. */
+	uint32_t start_count;
+	/* The number of requests since the server fell silent. */
+	uint32_t silent_count;
+	/* Raw time at which the server last got a new start; 0 if it never
+	 * did. */
+	int64_t restarted_ns;
+	/* The least interval, after a kiss of death RATE; 0 if there was no
+	 * kiss. */
+	int64_t kissed_ns;
+	/* The next request does not wait for the next round. */
+	bool urgent;
 };
 
 /* All zero at the start. */
 struct polling {
 	bool asking;
-	bool resting;		/* neither: the other nodes are awaited */
-	int64_t since_ns;	/* raw: asking since */
-	int64_t round_ns;	/* raw: the last round began */
-	int64_t interval_ns;	/* from then to the next round */
-	int64_t warns_until_ns; /* raw */
+	/* Another node asks. If neither flag is set, this node still waits to
+	 * hear the other nodes. */
+	bool resting;
+	int64_t since_ns;    /* Raw time at which this node began to ask. */
+	int64_t round_ns;    /* Raw time at which the last round began. */
+	int64_t interval_ns; /* The time from round_ns to the next round. */
+	/* Raw time until which our requests warn the other nodes. */
+	int64_t warns_until_ns;
 };
 
-/* True unless the address is a loopback, link-local or private one (RFC 1918,
- * 4193, 6598). It has 4 or 16 bytes, in network order. */
+/* Returns true unless the address is a loopback, link-local or private one (RFC
+ * 1918, 4193, 6598). The address has 4 or 16 bytes, in network order. */
 bool polling_is_public_address(const uint8_t *address, size_t bytes);
 
 /* Before any request: decides whether this node asks, and begins rounds. */
 void polling_update(struct timesync *t, int64_t raw_ns);
 
-/* The references have proved the bound wrong. */
+/* Call when the references have proved our bound wrong. An asking node then
+ * warns the other nodes. */
 void polling_note_step(struct timesync *t, int64_t raw_ns);
 
-/* True: a request to a node carries the warning. */
+/* Returns true if requests to nodes must carry the warning that our bound was
+ * wrong. */
 bool polling_warns(const struct timesync *t, int64_t raw_ns);
 
-/* A request of the node with that id carried it. True: a TICK is due at once.
- */
+/* Call when a request of node `id` carried that warning. Returns true if a TICK
+ * is due at once. */
 bool polling_warned_by(struct timesync *t, uint32_t id, int64_t raw_ns);
 
-/* The raw instant of the next request to the public server at that index;
- * INT64_MAX while this node does not ask. */
+/* Returns the raw time of the next request to the public server
+ * t->peers[index]; INT64_MAX while this node does not ask. */
 int64_t polling_due_ns(const struct timesync *t, uint32_t index);
 
 /* The interval between the rounds of that server. */
@@ -85,7 +102,8 @@ int64_t polling_interval_ns(const struct timesync *t, const struct peer *peer);
 
 void polling_sent(struct peer *peer);
 
-/* The server's peer_gap_ns changes. A longer one is a kiss of death RATE. */
+/* Call when the server's peer_gap_ns changes. A longer gap means that the
+ * server sent a kiss of death RATE. */
 void polling_gap_changed(const struct timesync *t, struct peer *peer,
 			 int64_t old_ns, int64_t new_ns);
 

@@ -12,21 +12,22 @@
 #include "timesyncd/core/sigma.h"
 #include "timesyncd/core/vote.h"
 
-/* Two estimates further apart than this do not measure the same. */
+/* Two estimates that are more sigmas apart than this do not measure the same
+ * thing. */
 #define AGREE_SIGMAS 3.0
-/* Stamps are no better, whatever a fit says of itself. */
+/* The least sigma of an estimate. Stamps are no more exact, whatever a fit
+ * claims. */
 #define SIGMA_LEAST_NS 50.0
-/* A reference is typically off by this part of its proven error, through
- * unequal directions of the path and its own sources. No exchange shows that.
- */
+/* A reference is typically off by this fraction of its proven error, because of
+ * an asymmetric path and its own sources. No exchange shows that bias. */
 #define BIAS_OF_DISTANCE 0.1
-/* A round of public servers moves the estimate by up to so many sigmas of its
- * prediction. The line follows that within this part of the filter's memory. */
+/* A round of public servers moves the estimate by up to CALM_SIGMAS sigmas of
+ * its prediction. The line follows such a move slowly, within the fraction
+ * CALM_OF_MEMORY of ensemble_memory_s(). */
 #define CALM_SIGMAS    4.0
 #define CALM_OF_MEMORY 0.125
 
-/* A node that does not say is taken for one that measures the carrier itself.
- */
+/* A node that states no stratum is assumed to measure the carrier directly. */
 static uint32_t stratum_of(const struct peer *peer)
 {
 	if (reference_is_id(peer->id))
@@ -43,7 +44,8 @@ static bool is_better_guide(const struct peer *a, struct interval claim_a,
 	       claim_b.high_ns - claim_b.low_ns;
 }
 
-/* For a leader whose way here is in doubt: one that measures it itself. */
+/* Returns true if the peer can be the guide while our path to the leader is in
+ * doubt. The peer must measure the leader directly. */
 static bool may_stand_in(const struct peer *peer)
 {
 	return !peer->way.on && peer->clock.stratum == 2 &&
@@ -82,10 +84,11 @@ static struct estimate estimate_by(const struct peer *peer, int64_t raw_ns)
 	};
 }
 
-/* The same by another way round the loop: as of its last answer, for its line
- * bends every second, and from there with the guide's drift. What it says it
- * measured about as well as the guide was measured here: an error more. A doubt
- * about our way to the guide is none about its way there. */
+/* Returns the estimate through a peer other than the guide. The peer's line
+ * bends every second, so it is used only as of its last answer, and continued
+ * with the guide's drift. The peer's own measurement adds an error, which is
+ * assumed to be like that of our measurement of the guide. A doubt about our
+ * path to the guide does not apply to the peer's path. */
 static struct estimate estimate_beside(const struct peer *peer, int64_t raw_ns,
 				       const struct peer *guide)
 {
@@ -163,7 +166,8 @@ static struct estimate estimate_of_references(const struct timesync *t,
 			all[count++] = estimate_with_bias(&t->peers[i], raw_ns);
 	combined = publication_combine(all, count);
 	combined.sigma_ns = peer_target_doubt_ns(guide, raw_ns);
-	/* That estimate is smooth already. A slow slew would only add lag. */
+	/* The smoother's estimate has little noise, so slew to it fast. A slow
+	 * slew would only add lag. */
 	if (filter_is_smoothed(&guide->filter))
 		combined.sigma_ns = 0;
 	return combined;
@@ -174,8 +178,9 @@ static struct estimate estimate_around(const struct timesync *t, int64_t raw_ns,
 				       const struct peer *guide)
 {
 	struct estimate all[TIMESYNC_PEERS_MAX] = {estimate_by(guide, raw_ns)};
-	/* Beside the carrier those that measure it; else nobody further off
-	 * than the guide, who might follow us. */
+	/* If the guide is the carrier, use the peers that measure the carrier
+	 * directly. Otherwise use no peer of a higher stratum than the guide,
+	 * because that peer might follow us. */
 	uint32_t strata = stratum_of(guide) > 2 ? stratum_of(guide) : 2;
 	uint32_t count = 1;
 
@@ -270,7 +275,8 @@ static int64_t clip_into(int64_t v_ns, struct interval within)
 	return v_ns > within.high_ns ? within.high_ns : v_ns;
 }
 
-/* Once when the budget is spent, once when there is some again. */
+/* Logs once when the budget of max_correction is spent, and once when it has
+ * room again. */
 static void tell_budget(struct timesync *t, uint64_t held_back)
 {
 	bool spent = t->discipline.held_back != held_back;
@@ -294,8 +300,9 @@ static bool needs_ensemble(const struct timesync *t, uint32_t index)
 	       (t->config.peer_public[index] || ensemble_has_detour(member));
 }
 
-/* Fits the servers that agree, once in a round. Private servers have no common
- * rounds, so as many answers as there are members count as one. */
+/* Fits the ensemble of the servers that agree, once in a round. Private servers
+ * have no common rounds. For them, a round is as many answers as the ensemble
+ * has members. */
 static void fit_servers(struct timesync *t)
 {
 	struct ensemble_member *members[ENSEMBLE_MEMBERS];
@@ -329,9 +336,10 @@ static void fit_servers(struct timesync *t)
 			     AGREE_SIGMAS * guess->drift_sigma_ppb);
 }
 
-/* A fast slew after each round would be noise in the rate of every host. The
- * slew pauses when an answer is missing: other nodes take it for a part of the
- * rate, and would keep it through a holdover. */
+/* Makes the line follow a public server's small moves slowly. A fast slew after
+ * each round would be noise in the rate of every host. The slew pauses when an
+ * answer is missing: other nodes take the slew for a part of the rate, and
+ * would keep it through a holdover. */
 static void calm_line(struct timesync *t, const struct peer *guide)
 {
 	const struct ensemble_member *member = &guide->filter.member;
@@ -348,9 +356,10 @@ static void calm_line(struct timesync *t, const struct peer *guide)
 			guide->misses > 0 ? INFINITY : calm_s);
 }
 
-/* The interval that contains the clocks of the guide and of all sources as near
- * to UTC. Unlike the proven one, it leaves out their own bounds. A line outside
- * of it differs from all of them for certain, whoever delays packets. */
+/* Returns the interval that contains the clocks of the guide and of all
+ * agreeing sources that are at least as near to UTC. Unlike the proven
+ * interval, it leaves out the sources' own bounds. A line outside this interval
+ * certainly differs from all those clocks, even if somebody delays packets. */
 static struct interval span_of_sources(const struct timesync *t, int64_t raw_ns,
 				       const struct peer *guide)
 {
@@ -374,8 +383,9 @@ static struct interval span_of_sources(const struct timesync *t, int64_t raw_ns,
 	return span;
 }
 
-/* Bend the line towards what `guide` and those beside it estimate, but never
- * towards a value that is proven wrong. Without a guide, coast. */
+/* Bends the line towards the estimate of `guide` and the peers that agree, but
+ * never towards a value that is proven wrong. Without a guide, the line keeps
+ * its drift. */
 static void steer(struct timesync *t, int64_t raw_ns, const struct peer *guide)
 {
 	struct discipline *d = &t->discipline;
@@ -415,9 +425,10 @@ static void steer(struct timesync *t, int64_t raw_ns, const struct peer *guide)
 	bound_fill(&t->clock, &covered, t->rate);
 }
 
-/* Peers that answer, but cannot witness: their own clock broke as well. Were
- * they counted as against us, a majority whose clocks break together (a paused
- * host of virtual machines) would wait for one another for ever. */
+/* Counts the peers that answer, but have no claim because their own clocks
+ * broke too. They must not count against us. Otherwise a majority whose clocks
+ * break together, such as virtual machines on a paused host, would wait for one
+ * another for ever. */
 static uint32_t abstaining(const struct timesync *t)
 {
 	uint32_t count = 0;

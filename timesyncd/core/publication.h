@@ -1,12 +1,12 @@
-/* The clock that is published, and its quality: from the nodes that are
- * believed to a line with a bound.
+/* Computes the published clock from the peers that are believed: a line, its
+ * bound, and its quality.
  *
- * The line is bent towards the estimate of one witness, the guide, combined
- * with those of the others that agree. The carrier measured directly and the
- * same through another node that measures it close a loop: A-B and A-C-B. Their
- * errors are independent, so both together are better than either. The way
- * through a third node carries two errors and weighs less. These are
- * statistics: no bound rests on them.
+ * The line is bent towards the estimate of one peer, the guide, combined with
+ * the estimates of the other peers that agree. Node A can measure the carrier B
+ * directly (A-B), and through a third node that measures B (A-C-B). The errors
+ * of the two paths are independent, so their combination is better than either.
+ * The path through a third node has the errors of two measurements, and gets
+ * less weight. This is statistics only: no bound rests on it.
  */
 #ifndef RAFTFS_TIMESYNCD_CORE_PUBLICATION_H
 #define RAFTFS_TIMESYNCD_CORE_PUBLICATION_H
@@ -14,22 +14,30 @@
 #include "timesyncd/core/select.h"
 #include "timesyncd/core/state.h"
 
-/* The witness to follow, of those that agree (bits by index): the leader
- * (index; -1: none), unless its way is in doubt and another measures it; else
- * the one with fewest nodes between, so that estimates never follow each other
- * in a circle; of those the one that knows best. NULL: nobody. */
+/* Returns the guide, chosen from the peers whose bits are set in agreeing_mask;
+ * NULL if there is none. `leader` is the leader's index, or -1.
+ *
+ * The guide is the leader, unless the path to the leader is in doubt and
+ * another node measures the leader. Otherwise it is the peer with the least
+ * stratum, so that estimates never follow each other in a circle. Among equals,
+ * the narrowest claim wins.
+ */
 const struct peer *publication_guide(const struct timesync *t, int leader,
 				     const struct select_voice *voices,
 				     uint32_t agreeing_mask);
 
-/* UNSYNCED, or DISRUPTED while this node's clock is. why: static text. */
+/* Publishes a clock without a bound: DISRUPTED while this node's clock is
+ * disrupted, and otherwise UNSYNCED. `why` must be static text. */
 void publication_none(struct timesync *t, int64_t raw_ns, const char *why);
 
-/* The timeline is our own raw clock: no error by definition. */
+/* Publishes the carrier's clock. The timeline is our own raw clock, so it has
+ * no error by definition. */
 void publication_carried(struct timesync *t, int64_t raw_ns);
 
-/* By t->truth, steered towards what guide and those beside it estimate; without
- * one (NULL) the line coasts. sources: nodes that agree, this one included. */
+/* Publishes a clock whose bound comes from t->truth. The line is steered
+ * towards the estimate of `guide` and the peers that agree with it. If `guide`
+ * is NULL, the line keeps its drift. `sources` is the number of nodes that
+ * agree, this one included. */
 void publication_measured(struct timesync *t, int64_t raw_ns,
 			  const struct peer *guide, uint32_t sources,
 			  const char *why_not_synced);
@@ -40,9 +48,10 @@ struct estimate {
 	double sigma_ns; /* of offset_ns */
 };
 
-/* Weighted by what each is worth; count >= 1. estimates[0] is the guide's. One
- * that is further from it than the sigmas explain has another cause than noise
- * and is left out. For tests. */
+/* Returns the mean of count >= 1 estimates, weighted by their inverse
+ * variances. estimates[0] is the guide's. An estimate is left out if it is
+ * further from the guide's than the sigmas explain, because noise is then not
+ * the cause. Exported for tests. */
 struct estimate publication_combine(const struct estimate *estimates,
 				    uint32_t count);
 

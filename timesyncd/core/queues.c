@@ -7,14 +7,16 @@
 
 #include "common/check.h"
 
-/* The median of that distance, in means of an exponential queue. */
+/* The median of that distance, as a multiple of the mean of an exponential
+ * queue. */
 #define MEDIAN_BEND 0.67
-/* Fewer distances say too little of a queue. */
+/* Fewer distances say too little about a queue. */
 #define BENDS_LEAST 8u
-/* The logarithm of the ratio of two equal queues' medians has a sigma of about
- * 2.5 over the root of their number. This is four sigmas. */
+/* For two equal queues with n distances each, the logarithm of the ratio of
+ * their medians has a sigma of about 2.5 / sqrt(n). This value, divided by
+ * sqrt(n), is four sigmas. */
 #define BEYOND_CHANCE 10.0
-/* Below this, a median shows the noise of stamps. */
+/* A smaller median shows only the noise of the stamps. */
 #define QUEUE_LEAST_NS 500.0
 
 /* Hoare's selection. */
@@ -60,7 +62,8 @@ static int64_t bend_ns(const struct queues_point last[3])
 				    MIN(MAX(share, 0), 1)));
 }
 
-/* bends: how many there are with this point's. */
+/* `bends` is the number of distances so far, including the one that this point
+ * adds. */
 static void add_to(struct queues_way *way, struct queues_point point,
 		   bool is_new, uint32_t bends)
 {
@@ -92,7 +95,8 @@ void queues_add(struct queues *queues, uint32_t number,
 		return;
 	}
 
-	/* Half the threshold ends it, so that the estimate does not flap. */
+	/* `lopsided` ends only at half of the threshold, so that the estimate
+	 * does not flap. */
 	double times = exp(BEYOND_CHANCE / (queues->lopsided ? 2 : 1) /
 			   sqrt(MIN(bends, QUEUES_POINTS)));
 	double ratio = queues->upper.mean_ns / queues->lower.mean_ns;
@@ -100,9 +104,10 @@ void queues_add(struct queues *queues, uint32_t number,
 	queues->lopsided = ratio > times || 1 / ratio > times;
 }
 
-/* The exponential moves the normal distribution; the packet cuts it at z. Far
- * below 0 both the density and its integral vanish. Laplace's continued
- * fraction gives their ratio there. */
+/* The posterior is a truncated normal distribution: the exponential shifts the
+ * prior, and the packet cuts it off at z. For z far below 0, both the density
+ * and its integral vanish. Laplace's continued fraction gives their ratio
+ * there. */
 struct queues_posterior queues_posterior(double excess, double queue)
 {
 	const double z = excess - 1 / queue;

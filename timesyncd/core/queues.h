@@ -1,8 +1,9 @@
 /* The mean queue of each direction, measured without any fit.
  *
- * Round trips tell only the sum of the two. But over three points in a row a
- * clock is a straight line, so the middle point's distance from the line
- * through the other two is made of the queues of that direction alone.
+ * Round trips tell only the sum of both directions' queues. But over three
+ * successive points of one direction, a clock is nearly a straight line. So the
+ * middle point's distance from the line through the other two (its "bend")
+ * comes from that direction's queues alone.
  *
  * Statistics only. No bound rests on anything here.
  */
@@ -24,26 +25,33 @@ struct queues_way {
 	double mean_ns;
 };
 
-/* All zero: nothing is known. */
+/* All zero before the first point. */
 struct queues {
 	struct queues_way upper, lower;
-	uint32_t number; /* of the newest point */
-	bool lopsided;	 /* the two means differ beyond chance */
+	uint32_t number; /* The number of the newest point, from 1 on. */
+	/* The two directions' mean queues differ by more than chance
+	 * explains. */
+	bool lopsided;
 };
 
-/* The number-th point of each direction, from 1 on. The same number again
- * replaces them, and 1 forgets all before. */
+/* Adds a point for each direction. `number` counts the points from 1. The same
+ * number as last time replaces the last points, and the number 1 forgets all
+ * earlier points. */
 void queues_add(struct queues *queues, uint32_t number,
 		struct queues_point upper, struct queues_point lower);
 
-/* The middle one of 1 to QUEUES_POINTS values; the higher one of two. */
+/* Returns the median of 1 to QUEUES_POINTS values. For an even count, it is the
+ * higher of the two middle values. */
 int64_t queues_median(const int64_t *values, uint32_t count);
 
-/* A wall is expected at 0, with a normal error of 1. A packet comes `excess`
- * behind that, through an exponential queue with the mean `queue`. */
+/* What one packet tells about a wall of the corridor (corridor.h). All values
+ * are in sigmas of the wall's prior, which is normal with the mean 0. The
+ * packet comes `excess` after that mean, through an exponential queue with the
+ * mean `queue`. */
 struct queues_posterior {
 	double mean, variance; /* of the wall */
-	double score; /* logarithm of the packet's density, times the queue */
+	/* The logarithm of the product of the packet's density and `queue`. */
+	double score;
 };
 struct queues_posterior queues_posterior(double excess, double queue);
 

@@ -5,7 +5,8 @@
 
 #include "common/units.h"
 
-/* A mean is exact enough when it is no wider than this part of the growth. */
+/* A mean is exact enough when its range is no wider than growth_ppb divided by
+ * this. */
 #define EXACT_PARTS 128
 /* Temperature changes a rate within hours, so no mark is kept for longer. */
 #define MARK_LIFE_NS (7200 * NS_PER_SEC)
@@ -64,7 +65,7 @@ struct interval rate_age(struct interval v, int64_t age_ns,
 {
 	if (age_ns <= 0)
 		return v;
-	/* One more for what the division dropped. */
+	/* Each end gets 1 ns more, because the division rounds towards zero. */
 	return (struct interval){
 		units_add_sat(v.low_ns,
 			      units_scale_ppb(age_ns, range.low_ppb) - 1),
@@ -103,7 +104,8 @@ static int64_t width_ns(const struct rate_mark *mark)
 	return mark->proven.high_ns - mark->proven.low_ns;
 }
 
-/* A slow answer must not displace a better mean that it does not contradict. */
+/* Takes a new range for the mean. A wider range, as from a slow answer, does
+ * not replace a recent narrower one that it overlaps. */
 static void offer_mean(struct rate_gauge *gauge, int64_t raw_ns,
 		       struct rate_range mean, int64_t exact_ppb)
 {

@@ -1,8 +1,9 @@
 /* The rate of another clock against our raw clock: measured, and assumed.
  *
  * Two proven intervals for the difference of the clocks prove its mean rate
- * between them. The present rate is assumed to lie within a growth of that
- * mean. Before the second interval, only the limit of all oscillators is known.
+ * between them. The present rate is assumed to differ from that mean by at most
+ * growth_ppb. Before the second interval, only the limit of all oscillators is
+ * known.
  */
 #ifndef RAFTFS_TIMESYNCD_CORE_RATE_H
 #define RAFTFS_TIMESYNCD_CORE_RATE_H
@@ -12,11 +13,14 @@
 
 #include "common/interval.h"
 
-/* An oscillator is within 10 % of UTC: 1 / 0.9, and 1.1 / 0.9 for two. */
+/* An oscillator is within 10 % of UTC's rate. So the ratio of UTC to an
+ * oscillator is at most 1 / 0.9, and that of two oscillators at most 1.1 /
+ * 0.9. */
 #define RATE_UTC_MAX_PPB  INT64_C(115000000)
 #define RATE_PAIR_MAX_PPB (2 * RATE_UTC_MAX_PPB)
 
-/* The change of (other clock - our raw clock) in each second of ours. */
+/* A range for the change of (other clock - our raw clock) in each second of our
+ * raw clock. */
 struct rate_range {
 	int64_t low_ppb, high_ppb;
 };
@@ -47,40 +51,46 @@ struct rate_range rate_hull(struct rate_range a, struct rate_range b);
 /* Both ends are moved to within limit_ppb of zero. */
 struct rate_range rate_clip(struct rate_range range, int64_t limit_ppb);
 
-/* A third clock against ours, from the second against ours and the third
- * against the second. */
+/* Returns the rate of a third clock against ours. `second` is the rate of a
+ * second clock against ours, and `third` is that of the third clock against the
+ * second. */
 struct rate_range rate_chain(struct rate_range second, struct rate_range third);
 
-/* The present rate, given a mean one. Leases let an ordinary clock take any
- * rate within rho. The result covers those too, unless the growth is set below
- * rho or the mean proves that the clock is not ordinary. */
+/* Returns the range for the present rate: the measured `mean`, widened by
+ * growth_ppb. Leases allow an ordinary clock any rate within rho. So the result
+ * also covers those rates, unless growth_ppb is below rho, or the mean proves
+ * that the clock is not ordinary. */
 struct rate_range rate_allow(struct rate_range mean, int64_t growth_ppb,
 			     int64_t rho_ppb);
 
-/* The difference of the clocks age_ns later; unchanged if age_ns <= 0. */
+/* `v` contains the difference of two clocks. Returns the interval that contains
+ * it age_ns later; `v` itself if age_ns <= 0. */
 struct interval rate_age(struct interval v, int64_t age_ns,
 			 struct rate_range range);
 
 struct rate_mark {
-	int64_t at_ns; /* raw */
+	int64_t at_ns; /* raw time */
 	struct interval proven;
 };
 
-/* Measures a mean rate from one of two earlier intervals. They move on when the
- * measurement is exact enough, so the mean is a recent one. All zero: empty. */
+/* Measures a mean rate, between the newest proven interval and one of two
+ * earlier ones, the marks. The marks advance when the measurement is exact
+ * enough, so the mean is a recent one. All zero at the start. */
 struct rate_gauge {
-	bool marked; /* false: the next interval starts a new measurement */
+	bool marked; /* If false, the next interval starts a new measurement. */
 	struct rate_mark older, newer;
 	bool measured;
 	struct rate_range mean;
 	int64_t mean_at_ns;
 };
 
-/* An error far below growth_ppb is exact enough. */
+/* Adds a proven interval. The measurement counts as exact enough when its error
+ * is far below growth_ppb. */
 void rate_gauge_add(struct rate_gauge *gauge, int64_t raw_ns,
 		    struct interval proven, int64_t growth_ppb);
 
-/* Never beyond RATE_PAIR_MAX_PPB, and that wide without a measurement. */
+/* Returns the proven range for the mean rate. It never exceeds plus or minus
+ * RATE_PAIR_MAX_PPB, and is that wide without a measurement. */
 struct rate_range rate_gauge_mean(const struct rate_gauge *gauge);
 
 #endif

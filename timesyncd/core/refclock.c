@@ -1,4 +1,5 @@
-/* Means of readings, datagrams of the SOCK protocol, and their exchanges. */
+/* Averages readings, decodes datagrams of the SOCK protocol, and turns readings
+ * into exchanges. */
 #include "timesyncd/core/refclock.h"
 
 #include <stdlib.h>
@@ -16,11 +17,13 @@
 #define SOCK_MAGIC	  0x534f434b
 #define SOCK_LEAP_UNKNOWN 3
 
-/* A pulse is numbered while UTC is known this well, its own error included. */
+/* A pulse gets its whole seconds only if UTC's bound plus the pulse's own error
+ * is at most this. */
 #define PULSE_REACH_NS (400 * NS_PER_MS)
 
-/* The format of chrony's SOCK driver, in the host's byte order. It follows
- * a struct timeval, which has 64-bit fields, or 32-bit ones on some hosts. */
+/* The format of chrony's SOCK driver, in the host's byte order. In a datagram,
+ * this part follows a struct timeval, which has 64-bit fields, or 32-bit ones
+ * on some hosts. */
 struct sock_tail {
 	double offset_s;
 	int32_t pulse;
@@ -52,7 +55,7 @@ struct refclock_reading refclock_mean(const struct refclock_reading *readings,
 	return (struct refclock_reading){
 		.raw_ns = best->raw_ns + (int64_t)(raw_ns / used),
 		.offset_ns = best->offset_ns + (int64_t)(offset_ns / used),
-		/* Two more for what the divisions dropped. */
+		/* 2 ns more cover the rounding of the divisions. */
 		.error_ns = (int64_t)(error_ns / used) + 2,
 	};
 }
@@ -109,8 +112,8 @@ const char *refclock_decode(const void *data, size_t bytes,
 		return "its time is not between the years 2000 and 2100";
 	*sample = (struct refclock_sample){
 		.wall_ns = time[0] * NS_PER_SEC + time[1] * NS_PER_US,
-		/* chronyd reads the offset of a pulse with the other sign: as
-		 * the wall clock's place in its second. */
+		/* chronyd reads the offset of a pulse with the opposite sign:
+		 * as the fraction of a second that the wall clock shows. */
 		.offset_ns =
 			tail.pulse != 0 ? -(offset_ns % NS_PER_SEC) : offset_ns,
 		.pulse = tail.pulse != 0,

@@ -1,4 +1,4 @@
-/* The majority of the references. */
+/* Finds the majority of the references. */
 #include "timesyncd/core/reference.h"
 
 #include "common/check.h"
@@ -9,7 +9,8 @@ static uint32_t count_of(uint32_t mask)
 	return (uint32_t)__builtin_popcount(mask);
 }
 
-/* All three are bits by index. */
+/* Returns true if the agreeing references are a majority that may decide.
+ * agreeing, heard and all have one bit for each peer index. */
 static bool decides(uint32_t agreeing, uint32_t heard, uint32_t all,
 		    const struct reference_roll *roll)
 {
@@ -42,8 +43,9 @@ static int narrowest(const struct select_voice *voices, uint32_t count,
 	return chosen;
 }
 
-/* An absent reference may yet side with any of those heard. Without it, a liar
- * and one wide claim would decide. claims has room for all references. */
+/* Returns the majority's interval, allowing that each absent reference may
+ * agree with any heard one. Otherwise a liar and one wide claim would decide.
+ * `claims` must have room for all references. */
 static struct interval allow_for_absent(struct interval *claims, uint32_t heard,
 					 uint32_t absent)
 {
@@ -93,7 +95,8 @@ int reference_choose(struct select_voice *voices, const int64_t *gap_ns,
 	return chosen;
 }
 
-/* The reference is claim 0. */
+/* Selects among the reference and the heard nodes. The reference is claim 0 of
+ * the result. */
 static struct selection select_with_nodes(const struct select_voice *voices,
 					  const int64_t *gap_ns, uint32_t count,
 					  int reference)

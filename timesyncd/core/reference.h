@@ -1,18 +1,18 @@
 /* References outside the cluster, as peers of the core.
  *
- * UTC is a timeline of its own epoch, carried by nobody: each NTP server, and
- * the host's clock where something else keeps it, is a peer with a proven
- * interval for it.
+ * UTC is a timeline with an epoch of its own, which no node carries. Each NTP
+ * server is a peer with a proven interval for UTC. So is the host's clock, if
+ * another daemon keeps it.
  *
- * The interval of most references has the authority that the
- * leader's word has otherwise (core/select.h): the other nodes, and our own
- * extrapolation, only pass on what references said, so that they confirm or
- * widen it, but cannot outvote (core/utc.h).
+ * The interval of most references has the authority that the leader's claim has
+ * in other epochs (core/select.h). The other nodes, and our own extrapolation,
+ * only pass on what references said. So they can confirm or widen that
+ * interval, but cannot outvote it (core/utc.h).
  *
  * References count only if most of those that answer agree (RFC 5905, section
- * 11.2). Otherwise the nodes hold over among themselves. So it takes three
- * servers to outvote one liar.
- * A host's own clock is one reference, and checked against the other nodes'.
+ * 11.2). Otherwise the nodes are in holdover together. So it takes three
+ * servers to outvote one liar. A host's own clock is one reference, and is
+ * checked against the clocks of the other nodes.
  */
 #ifndef RAFTFS_TIMESYNCD_CORE_REFERENCE_H
 #define RAFTFS_TIMESYNCD_CORE_REFERENCE_H
@@ -23,10 +23,12 @@
 #include "common/units.h"
 #include "timesyncd/core/select.h"
 
-/* The epoch of UTC: above every term of Raft, not a number of the mesh's. */
+/* The epoch of UTC. It is above every term of Raft, and is no valid epoch of a
+ * mesh. */
 #define REFERENCE_EPOCH (UINT64_C(1) << 62)
 
-/* Ids beyond those of nodes: the host's clock, and server 1, 2, ... */
+/* The peer ids of references are above those of nodes: first the host's clock,
+ * then server 1, 2, ... */
 #define REFERENCE_SYSTEM_ID 2000000u
 #define REFERENCE_SERVER_ID(number) (2000000u + (number))
 
@@ -35,50 +37,63 @@ static inline int reference_is_id(uint32_t id)
 	return id >= REFERENCE_SYSTEM_ID;
 }
 
-/* The longest timeout, so it refuses no answer. */
+/* The limit for a round trip with utc_at_any_rtt. It equals the longest
+ * timeout, so no answer exceeds it. */
 #define REFERENCE_RTT_MAX_NS (60 * NS_PER_SEC)
 
 /* After so many requests in a row without a usable answer, a reference has no
  * vote. */
 #define REFERENCE_SILENT_MISSES 3u
 
-/* The state of the references besides their voices; bits by index. */
+/* The state of the references, apart from their claims. All fields but `least`
+ * have one bit for each peer index. */
 struct reference_roll {
-	/* Not heard, and not yet silent. They vote against a majority of which
-	 * none is trusted, so the fastest answer does not decide alone. */
+	/* References that are not heard, but do not count as silent yet. They
+	 * vote against a majority that has no trusted member, so the fastest
+	 * answer does not decide alone. */
 	uint32_t awaited;
-	uint32_t resting;  /* they always vote against: another node asks them, or
-			    * none has answered since they fell silent */
-	uint32_t lost;	   /* they answered once, and are silent now */
-	uint32_t trusted;  /* they agreed at the last judgement */
-	uint32_t outvoted; /* the silence of others gives them no majority */
-	uint32_t least;	   /* a number: a smaller majority does not decide */
+	/* References that always vote against. Either another node asks them,
+	 * or no reference has answered since they fell silent. */
+	uint32_t resting;
+	/* References that have answered before, and are silent now. */
+	uint32_t lost;
+	uint32_t trusted;  /* References that agreed at the last judgement. */
+	/* References that were outvoted. The silence of the others gives them
+	 * no majority. */
+	uint32_t outvoted;
+	uint32_t least;	   /* The least number of references that must agree. */
 };
 
-/* What a majority of the references says becomes the claim of the best of
- * them, whose index this is. -1: there is no such majority, and no reference
- * is heard any more. gap_ns: of struct timesync_config, not 0 for references. */
+/* Finds the interval on which a majority of the references agrees. That
+ * interval replaces the claim of the narrowest agreeing reference, whose index
+ * is returned. Without such a majority, returns -1 and marks all references as
+ * not heard. gap_ns is peer_gap_ns of struct timesync_config, which is above 0
+ * only for references. */
 int reference_choose(struct select_voice *voices, const int64_t *gap_ns,
 		     uint32_t count, const struct reference_roll *roll);
 
-/* The interval on which most of the nodes heard agree, if the reference at index
- * `chosen` (heard; it counts as one node) contradicts it; else empty. */
+/* Returns the interval on which most of the heard nodes agree, if the reference
+ * voices[chosen] contradicts that interval. Otherwise returns an empty
+ * interval. The reference must be heard, and counts as one node. */
 struct interval reference_opposition(const struct select_voice *voices,
 				     const int64_t *gap_ns, uint32_t count,
 				     int chosen);
 
-/* Whether this host's clock, the reference at index `host` (heard), is not to be
- * believed. The other nodes follow their own hosts' clocks, so each of them is
- * a voice as good as this: not when most of those heard agree on something else.
- * After a disruption of ours (disrupted) only when a majority of all nodes
- * agrees with it: it may be what we were wrong by. */
+/* Returns true if this host's clock, the reference voices[host], is not to be
+ * believed. That voice must be heard. The other nodes follow their own hosts'
+ * clocks, so their claims count as much as this clock. The clock is denied if
+ * most of the heard nodes agree on another time. If `disrupted` is set, the
+ * clock may be the cause of our disruption. It is then believed only if a
+ * majority of all nodes agrees with it. */
 bool reference_denies_host(const struct select_voice *voices,
 			   const int64_t *gap_ns, uint32_t count, int host,
 			   bool disrupted);
 
-/* No server is asked more often than this; public ones: core/polling.h. */
+/* No server is asked more often than this. core/polling.h has further limits
+ * for public servers. */
 #define REFERENCE_SERVER_GAP_NS (2 * NS_PER_SEC)
-/* The host's clock costs one system call. */
+/* The least time between two readings of the host's clock. A reading costs only
+ * one system call. */
 #define REFERENCE_SYSTEM_GAP_NS (NS_PER_SEC / 4)
 
 #endif

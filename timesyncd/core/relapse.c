@@ -1,10 +1,11 @@
-/* Counting breaks, and how long none must follow. */
+/* Counts a clock's breaks, and computes how long the clock must then run
+ * steadily. */
 #include "timesyncd/core/relapse.h"
 
 #include "common/units.h"
 
-/* A pause is seen by the host and by the peers, and once more when it comes in
- * the middle of measuring anew. */
+/* This many breaks are no habit yet. One pause can count three times: the host
+ * sees it, the peers see it, and it may interrupt the new measurement. */
 #define PARDONED    3
 #define DOUBLINGS   6
 #define QUIET_NS    (1500 * NS_PER_MS)

@@ -1,11 +1,14 @@
-/* A clock that breaks its promise once was paused, restored or restarted, and
- * is measured anew at once. One that does so again and again has a broken
- * oscillator: no measurement of it holds for longer than till the next. Then
- * nobody is asked in bursts for it, its lines are told no more, and it is not
- * believed before it has kept its promise for a while, twice as long with each
- * break up to a minute and a half. What lies two such times back is forgotten.
+/* Tells a clock that breaks once from one that breaks again and again. A clock
+ * "breaks" when it jumps or leaves the limits of its rate.
  *
- * Only delays trust, never grants any.
+ * A clock that breaks once was paused, restored or restarted, and is measured
+ * anew at once. A clock that keeps breaking (a "habit") has a bad oscillator,
+ * and no measurement of it lasts beyond the next break. Its breaks cause no
+ * bursts of requests and no more log lines. It is not believed until it has run
+ * steadily for a while. That time doubles with each break, up to a minute and a
+ * half. The breaks are forgotten after twice that limit.
+ *
+ * This mechanism only delays trust; it never grants any.
  */
 #ifndef RAFTFS_TIMESYNCD_CORE_RELAPSE_H
 #define RAFTFS_TIMESYNCD_CORE_RELAPSE_H
@@ -13,17 +16,19 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* All zero: never broke. */
+/* All zero if the clock never broke. */
 struct relapse {
-	uint32_t breaks; /* since it was forgotten last */
-	int64_t last_ns; /* raw: of the newest */
+	/* The number of breaks since they were last forgotten. */
+	uint32_t breaks;
+	int64_t last_ns; /* raw time of the last break */
 };
 
-/* It broke. True: with this one it has become a habit, which is worth a line.
- */
+/* Records a break. Returns true if this break has made it a habit, which is
+ * worth a log line. */
 bool relapse_note(struct relapse *relapse, int64_t raw_ns);
 
-/* It is a habit, and has not been kept up for long enough. */
+/* Returns true if the clock keeps breaking, and has not yet run steadily for
+ * long enough. */
 bool relapse_is_habit(const struct relapse *relapse, int64_t raw_ns);
 
 #endif

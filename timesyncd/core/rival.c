@@ -7,7 +7,7 @@
 #include "common/units.h"
 
 /* Time daemons act at least every 2048 s. A rival counts as gone when it has
- * missed three of its turns. */
+ * not acted for three of its intervals. */
 #define GAP_MAX_NS	(2400 * NS_PER_SEC)
 #define TURNS		3
 #define MEMORY_LEAST_NS (180 * NS_PER_SEC)
@@ -17,7 +17,8 @@ bool rival_is_active(const struct rival *rival, int64_t raw_ns)
 	return raw_ns < rival->until_ns;
 }
 
-/* The length of a turn that began at last_ns; 0 if that was no turn. */
+/* Returns the time since the rival acted at last_ns; 0 if it never did, or too
+ * long ago. */
 static int64_t turn_ns(int64_t last_ns, int64_t raw_ns)
 {
 	return last_ns != 0 && raw_ns - last_ns <= GAP_MAX_NS ? raw_ns - last_ns

@@ -7,11 +7,12 @@
 #include "common/check.h"
 
 /* Costs are negative logarithms of likelihoods. One late exchange costs less
- * than a cut, however late it is, and two cost more. */
+ * than a cut, however late it is. Two late exchanges can cost more. */
 #define LATE_COST 8.0
 #define CUT_COST  12.0
 
-/* The cheapest partition of the first round trips, and its last run. */
+/* The cheapest partition of the first n round trips: its cost, and the first
+ * index and the median of its last run. */
 struct partition {
 	double cost;
 	uint32_t first;
@@ -46,7 +47,7 @@ static double cost_of_run(const int64_t *trips_ns, uint32_t count,
 void routes_find(const int64_t *trips_ns, uint32_t count, double jitter_ns,
 		 int64_t *usual_ns)
 {
-	struct partition best[ROUTES_TRIPS + 1] = {0}; /* by their number */
+	struct partition best[ROUTES_TRIPS + 1] = {0}; /* indexed by n */
 	int64_t sorted_ns[ROUTES_TRIPS] = {0};
 
 	CHECK(count <= ROUTES_TRIPS);

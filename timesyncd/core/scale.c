@@ -1,5 +1,5 @@
-/* Adding a shift line to a clock, and widening its bound by what is uncertain.
- */
+/* Adds the shift to a clock, and widens the bound by what is uncertain about
+ * the shift. */
 #include "timesyncd/core/scale.h"
 
 #include <stdlib.h>
@@ -7,15 +7,17 @@
 
 #include "timesyncd/core/bound.h"
 
-/* Three segments, each cut to whole nanoseconds, in two lines that continue
- * each other; and the product of two rates. */
+/* Allowances for rounding. ROUNDING_NS covers two shift lines that continue
+ * each other, each with three segments that are cut to whole nanoseconds.
+ * ROUNDING_PPB covers the product of two rates. */
 #define ROUNDING_NS  8
 #define ROUNDING_PPB 2
-/* Half of the widest usable bound: 200 ppm gain this much in 40 minutes. */
+/* How far an old epoch that was shown for too long may be ahead of the next. It
+ * is half of the widest usable bound; 200 ppm gain this much in 40 minutes. */
 #define GAINED_MAX_NS (500 * NS_PER_MS)
 /* The clock page holds slopes below a half. */
 #define SLOPE_MAX_PPB (PPB / 100 * 49)
-/* Later times are no reading of any clock, and sums of them could overflow. */
+/* No clock reads a later time, and sums of later times could overflow. */
 #define TIME_MAX_NS (INT64_MAX / 8 * 7)
 
 static int64_t min_of(int64_t a, int64_t b)
@@ -90,7 +92,8 @@ bool scale_agreed(const struct shiftline_promise *promises, uint32_t count,
 
 /* --- one sample --- */
 
-/* The raw time in which the timeline advances by stamps_ns at most. */
+/* Returns a raw duration in which the timeline advances by at most
+ * stamps_ns. */
 static int64_t raw_for(const struct timesync_clock *timeline, int64_t stamps_ns)
 {
 	const int64_t fastest_ppb =
@@ -100,16 +103,18 @@ static int64_t raw_for(const struct timesync_clock *timeline, int64_t stamps_ns)
 	       units_scale_ppb(stamps_ns, min_of(fastest_ppb, PPB));
 }
 
-/* How far a rate is from the middle of the band that later orders keep to. */
+/* Returns how far rate_ppb is from the middle of the band, the range of rates
+ * to which later log entries must keep. */
 static int64_t off_band_ppb(const struct shiftline *line, int64_t rate_ppb)
 {
 	return llabs(rate_ppb -
 		     shiftline_band_ppb(line->rate_ppb[SHIFTLINE_BENDS]));
 }
 
-/* The rate of the shift while the sample lives differs from rate_ppb by the
- * result at most. A bend, or the end of the promise, that is far enough away
- * ends the sample instead: the page is rewritten before. */
+/* Returns how far the shift's rate may differ from rate_ppb while the published
+ * clock is valid. A bend of the shift, or the end of the shift promise, does
+ * not count if it is far enough ahead. Instead *life_ns makes the clock expire
+ * there, and the page is rewritten before that. */
 static int64_t rate_doubt_ppb(const struct timesync_clock *timeline,
 			      const struct shiftline_promise *held,
 			      struct interval stamp, int64_t rate_ppb,
@@ -140,7 +145,8 @@ static int64_t rate_doubt_ppb(const struct timesync_clock *timeline,
 	return doubt_ppb;
 }
 
-/* The timeline's sample as of raw_ns, at which it is `stamp`. */
+/* Returns the timeline's clock, restated as of raw_ns. `stamp` is its interval
+ * at that time. */
 static struct timesync_clock rebase(const struct timesync_clock *timeline,
 				    int64_t raw_ns, struct interval stamp)
 {
@@ -155,7 +161,8 @@ static struct timesync_clock rebase(const struct timesync_clock *timeline,
 	return clock;
 }
 
-/* False: the sum is no time, or too steep. */
+/* Adds the shift to *clock. Returns false if the sum is no valid time, or if
+ * its rate is too large for the page. */
 static bool add_shift(struct timesync_clock *clock,
 		      const struct shiftline_promise *held,
 		      struct interval stamp)
@@ -177,8 +184,8 @@ static bool add_shift(struct timesync_clock *clock,
 
 	if (time_ns <= 0 || time_ns > TIME_MAX_NS)
 		return false;
-	/* Since the promise ended, the true line may have gone the other way.
-	 */
+	/* Since the shift promise ended, the true shift may have bent away from
+	 * the line that we know. */
 	for (int i = 0; i <= SHIFTLINE_BENDS && unsure_ns > 0; i++)
 		if (i == SHIFTLINE_BENDS ||
 		    held->line.bend_ts_ns[i] > held->until_ts_ns)
@@ -207,10 +214,10 @@ static bool add_shift(struct timesync_clock *clock,
 	return llabs(clock->drift_ppb) + clock->growth_ppb < SLOPE_MAX_PPB;
 }
 
-/* The middle of the interval must not go back when a sample corrects the one
- * before it. The excess stays, counts in the bound, and is slewed away. An
- * epoch that this node showed for too long may be `gained_ns` beyond the next.
- */
+/* Keeps the middle of the interval from going back when a new clock corrects
+ * the previous one, whose interval is `was`. The excess stays in the line,
+ * counts in the bound, and is slewed away. An epoch that this node showed for
+ * too long may be up to gained_ns ahead of the next. */
 static void continue_from(struct timesync_clock *clock, struct interval was,
 			  int64_t gained_ns)
 {
@@ -277,7 +284,8 @@ static void show_shifted(struct scale *scale,
 		show_nothing(scale, timeline, raw_ns);
 }
 
-/* A mesh, UTC on a follower, or a leader of an earlier release. */
+/* Returns true if there is no shift to add: in a mesh, for UTC on a follower,
+ * or under a leader of an earlier release. */
 static bool is_plain(const struct shiftline_promise *promise)
 {
 	return promise->line.serial == 0 && promise->until_ts_ns == INT64_MAX;

@@ -1,17 +1,20 @@
-/* From the timeline of the stamps to cluster time: the clock that users read.
+/* Converts the timeline of the log's stamps to cluster time, the clock that
+ * users read.
  *
  *	cluster time = timeline + shift			common/shiftline.h
  *
  * The clock core measures the timeline, and raftd's leases read that. This file
- * adds the shift, for the clock page and every other face of the clock. The
- * shift adds nothing to the bound while its promise lasts; afterwards the bound
- * grows by the furthest rate of the line's band.
+ * adds the shift, for the clock page and all other outputs. A shift promise
+ * gives the shift's line, and the stamp up to which no log entry can change
+ * that line. Until that stamp, the shift adds nothing to the bound. Afterwards
+ * the bound also grows by the largest change of rate that an entry may have
+ * made (the line's band).
  *
- * A step of the shift begins a new epoch: the epoch shown is the timeline's
- * plus the number of steps. A node that has not heard of a step shows the epoch
- * before it, and its bound is true for that one. Steps count as disruptions
- * too, forward ones as well: a daemon that has just started cannot tell their
- * direction.
+ * A step of the shift begins a new epoch: the epoch that is shown is the
+ * timeline's epoch plus the number of steps. A node that has not heard of a
+ * step shows the previous epoch, and its bound is true for that epoch. Each
+ * step also counts as a disruption, even a step forward, because a daemon that
+ * has just started cannot tell a step's direction.
  */
 #ifndef RAFTFS_TIMESYNCD_CORE_SCALE_H
 #define RAFTFS_TIMESYNCD_CORE_SCALE_H
@@ -19,34 +22,40 @@
 #include "common/shiftline.h"
 #include "timesyncd/core/timesync.h"
 
-/* A sample stays valid for this long at least, so that a writer that is late
- * does not void the page. */
+/* A published clock stays valid for at least this time, so that the page does
+ * not expire if its writer is late. */
 #define SCALE_LIFE_NS (8 * NS_PER_SEC)
 
 /* All zero at first. */
 struct scale {
 	struct shiftline_promise held;
-	uint32_t held_disruptions; /* of the timeline, when it was learnt */
+	/* The timeline's disruption counter when `held` was learnt. */
+	uint32_t held_disruptions;
 	struct timesync_clock shown;
-	/* `shown` was made from a timeline with these, and that many steps. */
+	/* The timeline's epoch and disruption counter, and the shift's number
+	 * of steps, from which `shown` was made. */
 	uint64_t timeline_epoch;
 	uint32_t timeline_disruptions;
 	uint32_t steps;
-	bool waiting; /* the timeline has a bound, but its line is missing */
+	/* The timeline has a bound, but there is no shift promise for its
+	 * epoch. */
+	bool waiting;
 };
 
-/* Keep a promise if it is about this timeline and better than the one held.
- * True: cluster time must be shown again at once. */
+/* Keeps a shift promise if it is about this timeline and better than
+ * scale->held. Returns true if cluster time must be published again at once. */
 bool scale_learn(struct scale *scale, const struct timesync_clock *timeline,
 		 const struct shiftline_promise *promise);
 
-/* The promise that more than half of `count` sources support; false: none. So a
- * minority that lies cannot move a follower's time. */
+/* Sets *agreed to the shift promise that more than half of `count` sources
+ * support. Returns false if there is none. So a minority that lies cannot move
+ * a follower's time. */
 bool scale_agreed(const struct shiftline_promise *promises, uint32_t count,
 		  struct shiftline_promise *agreed);
 
-/* Cluster time as of raw_ns; the result is scale->shown. Until the line of a
- * new epoch is known, the sample of the epoch before it goes on in HOLDOVER. */
+/* Updates and returns scale->shown, cluster time as of raw_ns. Until the shift
+ * of a new epoch is known, the previous epoch's last clock continues in
+ * HOLDOVER. */
 const struct timesync_clock *scale_show(struct scale *scale,
 					const struct timesync_clock *timeline,
 					int64_t raw_ns);

@@ -1,7 +1,8 @@
 /* Polling intervals, reach and retries of one peer. */
 #include "timesyncd/core/schedule.h"
 
-/* A packet was lost; more than that in a row, and it is the peer or the way. */
+/* This many timeouts in a row may be lost packets. More mean that the peer or
+ * the path has failed. */
 #define RETRIES_AT_ONCE 2
 #define PATIENCE_NS	(3 * NS_PER_SEC)
 
@@ -44,7 +45,8 @@ void schedule_sent(struct schedule *schedule, int64_t raw_ns)
 	schedule->reach = (uint8_t)(schedule->reach << 1);
 }
 
-/* 5 % to either side, so that nodes started together do not stay in step. */
+/* Varies an interval by up to 5 % either way, so that nodes that started
+ * together do not stay in step. */
 static int64_t jittered(int64_t interval_ns, struct prng *prng)
 {
 	int64_t span_ns = interval_ns / 10;
@@ -59,7 +61,7 @@ void schedule_answered(struct schedule *schedule, int64_t raw_ns,
 	schedule->outstanding = false;
 	schedule->answered++;
 	schedule->reach |= 1;
-	/* It was away: what is known of it is old. */
+	/* The peer was unreachable, so our measurements of it are old. */
 	if (schedule->missed > RETRIES_AT_ONCE)
 		schedule_hurry(schedule, raw_ns);
 	schedule->missed = 0;
@@ -93,7 +95,8 @@ bool schedule_timed_out(struct schedule *schedule, int64_t raw_ns,
 		return false;
 	schedule->outstanding = false;
 	schedule->timeouts++;
-	/* Twice at once: a packet was lost. Then it is the peer. */
+	/* Retry twice at once, in case only a packet was lost. Then back
+	 * off. */
 	int64_t wait_ns = schedule->missed < RETRIES_AT_ONCE ? SCHEDULE_GAP_NS :
 						 SCHEDULE_FASTEST_NS
 							 << min_ns(schedule->missed, 10);

@@ -1,13 +1,16 @@
-/* When to ask whom: fast while it buys something, sync_interval when not.
+/* Decides when one peer is asked: often while that helps, and otherwise once in
+ * each sync_interval. There are four modes:
  *
- *	burst     SCHEDULE_BURST answers, SCHEDULE_GAP_NS apart: at start, in a
- *	          new epoch, after a contradiction or a disruption
- *	steady    each round as late as target_bound allows, doubling up to it
- *	          a round is one exchange, or a short burst of them: the fastest
- *	          of several tells more than one, at the same cost per minute
- *	fast      the time master, where a tight bound is wanted (pace.h)
- *	missing   after a timeout: soon again, then less often; a burst once it
- *	          answers again
+ *	burst     SCHEDULE_BURST exchanges, SCHEDULE_GAP_NS apart: at the start,
+ *	          in a new epoch, and after a contradiction or a disruption
+ *	steady    rounds, whose interval doubles up to the longest one that
+ *	          target_bound allows
+ *	fast      for the time master, where a tight bound is wanted (pace.h)
+ *	missing   after a timeout: a quick retry, then less and less often; a
+ *	          burst once the peer answers again
+ *
+ * A round is one exchange, or a short burst. The fastest of several exchanges
+ * tells more than a single one, at the same cost per minute.
  *
  * At most one request to a peer is under way at any time.
  */
@@ -26,31 +29,41 @@
 #define SCHEDULE_RETRY_MAX_NS (4 * NS_PER_SEC)
 
 struct schedule {
-	int64_t next_ns;     /* raw: when the next request is due */
-	int64_t interval_ns; /* last step of doubling towards the steady one */
-	int64_t patience_ns; /* silence that says nothing: four of the intervals
-			      * it was asked at, whatever hurry came since */
+	int64_t next_ns;     /* Raw time at which the next request is due. */
+	/* The present interval between rounds. It doubles up to the steady
+	 * one. */
+	int64_t interval_ns;
+	/* How long the peer's last answer counts. That is a little over four of
+	 * the intervals at which the peer was asked, even if a burst has begun
+	 * since. */
+	int64_t patience_ns;
 	int64_t sent_ns;
 	bool outstanding;
-	bool between_rounds; /* next_ns is neither a burst's nor a retry's */
+	/* next_ns is the start of a round, and not part of a burst or a
+	 * retry. */
+	bool between_rounds;
 	uint32_t burst_left;
-	uint32_t round; /* exchanges of a steady round; 0 and 1 are one */
-	uint32_t missed;	 /* in a row */
-	uint8_t reach;		 /* RFC 5905: newest poll in bit 0 */
+	/* The number of exchanges in a steady round; 0 means 1. */
+	uint32_t round;
+	uint32_t missed;	 /* timeouts in a row */
+	/* RFC 5905's reach register: a bit for each answered poll, the newest
+	 * in bit 0. */
+	uint8_t reach;
 	uint64_t asked, answered, timeouts;
 };
 
-/* Due at once, in a burst. */
+/* The first request is due at once, and begins a burst. */
 void schedule_init(struct schedule *schedule, int64_t raw_ns);
 
-/* Something is worth knowing at once: a burst, starting now. */
+/* Begins a burst now. */
 void schedule_hurry(struct schedule *schedule, int64_t raw_ns);
 
 bool schedule_is_due(const struct schedule *schedule, int64_t raw_ns);
 void schedule_sent(struct schedule *schedule, int64_t raw_ns);
 
-/* steady_ns: what target_bound needs, as schedule_steady_ns() says. `wanting`:
- * the answer did not bring what the burst is for, so it goes on. */
+/* Records an answer. steady_ns is the interval that target_bound needs, from
+ * schedule_steady_ns(). `wanting` means that the answer did not bring what is
+ * needed, so the next request follows soon. */
 void schedule_answered(struct schedule *schedule, int64_t raw_ns,
 		       int64_t steady_ns, bool wanting, struct prng *prng);
 
@@ -58,21 +71,24 @@ void schedule_answered(struct schedule *schedule, int64_t raw_ns,
  * stay as they are. */
 void schedule_move(struct schedule *schedule, int64_t interval_ns);
 
-/* False: nothing was under way (a late or repeated event). */
+/* Records a timeout. Returns false if no request was under way, so that the
+ * event is late or repeated. */
 bool schedule_timed_out(struct schedule *schedule, int64_t raw_ns,
 			struct prng *prng);
 
-/* One of the last three polls was answered. */
+/* Returns true if one of the last three polls was answered. */
 bool schedule_is_reachable(const struct schedule *schedule);
 
-/* The longest interval that keeps a bound of fixed_ns (round trip, precision)
- * growing by growth_ppb within target_bound_ns; where the round trip alone is
- * wider, the interval that adds a quarter of it. In
- * [SCHEDULE_FASTEST_NS or less, sync_interval_ns]. */
+/* Returns the longest interval in which a bound stays within target_bound_ns.
+ * The bound begins at fixed_ns (round trip and precision), and grows by
+ * growth_ppb. It may always grow by a quarter of fixed_ns, even beyond the
+ * target. The result is at least SCHEDULE_FASTEST_NS, but never more than
+ * sync_interval_ns. */
 int64_t schedule_steady_ns(int64_t fixed_ns, int64_t growth_ppb,
 			   int64_t target_bound_ns, int64_t sync_interval_ns);
 
-/* The same for the time master: at least SCHEDULE_GAP_NS, with no upper limit. */
+/* Like schedule_steady_ns(), for the time master. The result is at least
+ * SCHEDULE_GAP_NS, and has no upper limit. */
 int64_t schedule_fast_ns(int64_t fixed_ns, int64_t growth_ppb,
 			 int64_t target_bound_ns);
 

@@ -1,13 +1,15 @@
-/* The table of select.h, over Marzullo's majority intersection. */
+/* Implements the cases of select.h with Marzullo's majority intersection. */
 #include "timesyncd/core/select.h"
 
 #include "common/check.h"
 #include "timesyncd/core/marzullo.h"
 
-/* Voices that were heard, in one row for Marzullo: self first. */
+/* The claims that were heard, in one array for marzullo_select(). Our own claim
+ * is first. */
 struct bench {
 	struct interval claims[TIMESYNC_PEERS_MAX + 1];
-	int claim_of_peer[TIMESYNC_PEERS_MAX]; /* -1: not heard */
+	/* Each peer's index in `claims`; -1 if the peer is not heard. */
+	int claim_of_peer[TIMESYNC_PEERS_MAX];
 	int claim_of_self;
 	uint32_t count;
 };
@@ -43,7 +45,8 @@ static void decide(struct select_result *result, enum select_verdict verdict,
 	result->truth = truth;
 }
 
-/* What we hold cannot be true together with what they say. */
+/* Records that our own interval contradicts `met`, the interval of the
+ * others. */
 static void blame_self(struct select_result *result, const struct bench *bench,
 		       struct interval met)
 {
@@ -53,7 +56,6 @@ static void blame_self(struct select_result *result, const struct bench *bench,
 	result->met = met;
 }
 
-/* The leader was heard. */
 static void judge_with_leader(struct select_result *result,
 			      const struct bench *bench,
 			      const struct selection *selection,

@@ -1,13 +1,17 @@
-/* Who is believed: this node's own extrapolation, the leader, the other peers.
+/* Decides what is believed: our own last interval aged to now (the
+ * extrapolation), the leader's claim, or the claims of the other peers.
  *
- * The leader's testimony is authoritative (the timeline is its raw clock), the
- * others' are witnesses to it. Each is one voice, this node included:
+ * The leader's claim is authoritative, because the timeline is its raw clock.
+ * The other claims confirm or contradict it. Each node has one vote, this node
+ * included. The cases and their results:
  *
- *	leader with the majority, we too	the leader's interval, cut by ours
- *	majority (or just the leader) against us	our own clock broke
- *	majority against the leader		nobody knows: no bound
- *	leader not heard, majority with us	our interval, cut by the majority
- *	leader not heard, no majority		our own extrapolation
+ *  - The leader agrees with the majority and with us: the leader's interval,
+ *    intersected with ours.
+ *  - The majority, or just the leader, contradicts us: our own clock broke.
+ *  - The majority contradicts the leader: there is no bound.
+ *  - The leader is not heard, and a majority agrees with us: our interval,
+ *    intersected with the majority's.
+ *  - The leader is not heard, and there is no majority: our extrapolation.
  */
 #ifndef RAFTFS_TIMESYNCD_CORE_SELECT_H
 #define RAFTFS_TIMESYNCD_CORE_SELECT_H
@@ -20,13 +24,16 @@
 #include "timesyncd/core/timesync.h"
 
 struct select_voice {
-	struct interval claim; /* cluster minus our raw, now */
-	bool heard;	       /* false: has nothing to say; claim unused */
+	/* Contains cluster time minus our raw clock, now. */
+	struct interval claim;
+	/* If false, there is no claim, and `claim` is unused. */
+	bool heard;
 };
 
 enum select_verdict {
-	SELECT_NOTHING,	   /* nobody says anything, and we know nothing */
-	SELECT_AGREED,	   /* `truth` holds */
+	SELECT_NOTHING,	   /* there is no usable claim, not even our own */
+	/* `truth` is an interval on which the claims agree */
+	SELECT_AGREED,
 	SELECT_ALONE,	   /* our own extrapolation is all there is */
 	SELECT_SELF_BROKE, /* we are in the minority */
 	SELECT_LEADER_BROKE,
@@ -34,13 +41,18 @@ enum select_verdict {
 
 struct select_result {
 	enum select_verdict verdict;
-	struct interval truth;	   /* AGREED and ALONE */
-	struct interval held, met; /* SELF_BROKE: ours, and theirs beside it */
-	uint32_t agreeing_mask;	   /* peers (by index) that agree with truth */
-	uint32_t agreeing_count;   /* of them */
+	/* Valid with SELECT_AGREED and SELECT_ALONE. */
+	struct interval truth;
+	/* With SELECT_SELF_BROKE: our interval, and the one that contradicts
+	 * it. */
+	struct interval held, met;
+	/* Bit i is set if peer i agrees with `truth`. */
+	uint32_t agreeing_mask;
+	uint32_t agreeing_count;   /* the number of those peers */
 };
 
-/* leader_index: into peers, -1 when its testimony is not there. */
+/* leader_index is the leader's index in `peers`; -1 if there is no claim of the
+ * leader. */
 struct select_result select_judge(const struct select_voice *self,
 				  const struct select_voice *peers,
 				  uint32_t peer_count, int leader_index);

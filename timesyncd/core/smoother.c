@@ -3,7 +3,7 @@
 
 #include <math.h>
 
-/* Predictions are compared over about so many points. */
+/* The filters' predictions are compared over about this many points. */
 #define JUDGED_POINTS 128.0
 
 /* The gains are those of a least-squares line through `points` points. */

@@ -1,9 +1,10 @@
-/* An offset and a drift from two-sided noise, as a reference clock has it.
+/* Estimates an offset and a drift from symmetric noise, such as that of a
+ * reference clock.
  *
- * The corridor (corridor.h) looks for packets without a queue, which says
- * nothing here. Several alpha-beta filters run side by side, each with twice
- * the memory of the one before. The one that has predicted best gives the
- * estimate, so neither the noise nor the wander has to be known.
+ * The corridor (corridor.h) looks for packets that met no queue, which is
+ * useless for such noise. Several alpha-beta filters run side by side, each
+ * with twice the memory of the one before. The filter that has predicted best
+ * gives the estimate, so neither the noise nor the wander has to be known.
  *
  * Statistics only. No bound rests on anything here.
  */
@@ -14,14 +15,14 @@
 
 #define SMOOTHER_LINES 9
 
-/* All zero: no point yet. */
+/* All zero before the first point. */
 struct smoother {
 	uint64_t count;
-	int64_t at_ns;	 /* our raw: the newest point */
-	int64_t base_ns; /* its offset */
+	int64_t at_ns;	 /* our raw time of the newest point */
+	int64_t base_ns; /* the offset of the newest point */
 	uint32_t best;
 	struct smoother_line {
-		double offset_ns; /* from base_ns */
+		double offset_ns; /* relative to base_ns */
 		double drift_ppb;
 		double miss_ns2; /* mean square error of its predictions */
 	} lines[SMOOTHER_LINES];

@@ -1,4 +1,5 @@
-/* From the stances of the peers to the wait of the host's clock. */
+/* Weighs the stances of the peers, and derives how long the host's clock waits
+ * before it is corrected. */
 #include "timesyncd/core/standing.h"
 
 #include <stdlib.h>
@@ -6,17 +7,20 @@
 
 #include "timesyncd/core/state.h"
 
-/* A node's stance. Earlier releases know only LATER, and state no worth. */
+/* The bits of a node's stance. Earlier releases know only LATER, and state no
+ * worth. */
 #define LATER	    (1u << 15)
 #define EARLIER	    (1u << 16)
-#define WORTH_SHIFT 17	       /* three bits: the worth plus 1 */
-#define HOLDS_UTC   (1u << 20) /* and that agrees with the cluster's time */
-/* Towards followers. */
-#define GRADE_SHIFT 20 /* two bits */
+#define WORTH_SHIFT 17 /* three bits: the worth plus 1 */
+/* The node's last UTC agrees with the cluster's time. */
+#define HOLDS_UTC (1u << 20)
+/* The bits that are sent to followers. */
+#define GRADE_SHIFT 20 /* two bits: enum standing_grade */
 #define MOVED	    (1u << 22)
 #define UNSERVED    (1u << 23)
 
-/* No line leaves its extrapolation faster, unless an oscillator is odd. */
+/* A line drifts from its earlier course by at most this, unless an oscillator
+ * is bad. */
 #define APART_PPB 1000000
 
 static const struct aim_wait at_once = {0};
@@ -40,7 +44,7 @@ static bool is_own_time(const struct aim *aim)
 
 /* -- a node ---------------------------------------------------------------- */
 
-/* `own` is relative to the cluster's time. */
+/* own_ns is the host's clock minus the cluster's time. */
 static uint32_t stance_of(enum evidence_worth worth, int64_t own_ns)
 {
 	const uint32_t side = own_ns > EVIDENCE_SAME_NS	   ? LATER
@@ -70,13 +74,14 @@ static struct evidence_clock clock_of(uint32_t stance, int64_t time_ns)
 
 struct poll {
 	struct evidence_verdict verdict;
-	bool supported; /* some clock that has a date agrees */
-	bool lost;	/* some clock has none */
-	bool complete;	/* no node is absent */
+	/* Some clock that has a date agrees with the cluster's time. */
+	bool supported;
+	bool lost;     /* Some clock has lost its date. */
+	bool complete; /* no node is absent */
 };
 
-/* The peers that are asked stand for all; more are asked while one is silent.
- */
+/* Weighs the stances of this node and its peers. The peers that are asked count
+ * as the whole cluster; more are asked while one is silent. */
 static struct poll poll_nodes(const struct timesync *t, uint32_t stance,
 			      int64_t time_ns, int64_t past_ns)
 {
@@ -152,8 +157,8 @@ static struct aim_wait weigh_node(struct standing *s, const struct timesync *t,
 		return own.worth == EVIDENCE_SET ? for_peers : at_once;
 	if (own_ns < poll.verdict.floor_ns)
 		return for_peers;
-	/* With a reference, file time does not follow clocks that are so near.
-	 */
+	/* A near clock waits only for a limited time, because with a reference,
+	 * file time does not follow clocks that are so near. */
 	if (!interval_contains(poll.verdict.date, time_ns))
 		return (struct aim_wait){
 			is_near ? STANDING_PATIENCE_NS : AIM_FOR_EVER,
@@ -165,7 +170,7 @@ static struct aim_wait weigh_node(struct standing *s, const struct timesync *t,
 }
 
 /* A node that has lost its references tells the others whether its last UTC
- * backs their time. If not, its clock has no side to take. */
+ * backs the cluster's own time. If it does not, the node casts no vote. */
 static uint32_t stance_in_holdover(uint32_t stance, struct interval own_time,
 				   int64_t utc_ns)
 {
@@ -179,8 +184,8 @@ static uint32_t stance_in_holdover(uint32_t stance, struct interval own_time,
 
 /* -- a follower ------------------------------------------------------------ */
 
-/* The sources that agree on the time, and state `least` or more in these bits.
- */
+/* Counts the sources that agree on the time, and whose stance is at least
+ * `least` in the bits of `mask`. */
 static uint32_t count_sources(const struct timesync *t, uint32_t mask,
 			      uint32_t least)
 {
@@ -198,7 +203,7 @@ static bool most_sources(const struct timesync *t, uint32_t mask,
 	return 2 * count_sources(t, mask, least) > count_sources(t, 0, 0);
 }
 
-/* In holdover the last grade stays. */
+/* If no source agrees, as in holdover, the last grade stays. */
 static void grade_follower(struct standing *s, const struct timesync *t)
 {
 	const uint32_t count = count_sources(t, 0, 0);
@@ -239,8 +244,10 @@ static bool has_jumped(const struct timesync_clock *was,
 		       EVIDENCE_SAME_NS + units_scale_ppb(gap_ns, APART_PPB);
 }
 
-/* A cold start also makes a jump, but no step of the shift. A mesh has no
- * shift, so its nodes tell their followers, perhaps only in the next answer. */
+/* Returns true if the time has jumped by an order. A cold start also makes a
+ * jump, but without a step of the shift, so that jump is no order. A mesh has
+ * no shift, so its nodes send their followers the bit MOVED, perhaps only in
+ * the next answer. */
 static bool is_ordered(const struct standing *s, const struct aim *aim,
 		       const struct timesync *t,
 		       const struct standing_facts *facts)
@@ -256,7 +263,8 @@ static bool is_ordered(const struct standing *s, const struct aim *aim,
 	       facts->word != SHIFTLINE_WORD_NONE;
 }
 
-/* True: the time has moved by an order, and no absent host can undo that. */
+/* Returns true once, when an order has moved the time and no absent host can
+ * undo that. */
 static bool note_move(struct standing *s, struct aim *aim,
 		      const struct timesync *t,
 		      const struct standing_facts *facts)
@@ -292,7 +300,8 @@ static struct evidence_clock own_clock(const struct hostdate *date,
 	return own;
 }
 
-/* Without a time to compare with, only a lost date is news to the others. */
+/* Handles a host that has no time to compare its clock with. Its stance then
+ * says only whether the clock has lost its date. */
 static void lack_aim(struct standing *s, struct hostdate *date,
 		     const struct timesync *t, enum evidence_worth worth)
 {
@@ -317,14 +326,16 @@ void standing_update(struct standing *s, struct aim *aim, struct hostdate *date,
 	const int64_t time_ns = now.raw_ns + offset_ns;
 	struct evidence_clock own;
 
-	/* By now the steering has accepted or refused the last time. */
+	/* By now the steering has accepted or refused the time of the last
+	 * update. */
 	if (s->backed_ns != 0 && aim->kind != AIM_NONE &&
 	    (date->follows || !facts->steers))
 		hostdate_settle(date, s->backed_ns, false);
 	own = own_clock(date, facts);
 	s->backed_ns = 0;
 	aim->wait = at_once;
-	/* A follower takes a jump of its sources' UTC for a disruption too. */
+	/* On a follower, a jump of its sources' UTC also counts as a
+	 * disruption, but is no break of its raw clock. */
 	if (!t->config.follows || is_own_time(aim))
 		aim->breaks = t->disruptions;
 	if (aim->kind == AIM_NONE) {
@@ -336,8 +347,8 @@ void standing_update(struct standing *s, struct aim *aim, struct hostdate *date,
 	} else if (note_move(s, aim, t, facts)) {
 		s->confirmed = true;
 		date->follows = facts->steers;
-		/* Weaker evidence must not end a setting: more may follow it.
-		 */
+		/* Only the administrator's word ends the vote of a clock that
+		 * was set, because more clocks may be set soon. */
 		hostdate_settle(date, offset_ns,
 				facts->word != SHIFTLINE_WORD_NONE);
 		own = own_clock(date, facts);
@@ -362,7 +373,8 @@ void standing_update(struct standing *s, struct aim *aim, struct hostdate *date,
 		s->backed_ns = offset_ns;
 }
 
-/* NTP clients may get UTC while followers still get a fall-back far from it. */
+/* Returns true if NTP clients get about the same time as followers. NTP clients
+ * may get UTC while followers still get a fall-back that is far from it. */
 static bool is_served(const struct timesync_clock *shown,
 		      const struct timesync_clock *served, int64_t raw_ns)
 {

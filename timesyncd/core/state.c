@@ -3,8 +3,9 @@
 
 #include "timesyncd/core/reference.h"
 
-/* The nodes this one may ask, and itself. While one is silent these are all
- * nodes: those that answer may be the smaller side of a partition. */
+/* Counts this node and the nodes that it may ask. While a node is silent, all
+ * nodes count, because those that answer may be the smaller side of a
+ * partition. */
 static uint32_t voters(const struct timesync *t)
 {
 	uint32_t asked = t->peer_count < t->config.max_peers || t->chosen_silent

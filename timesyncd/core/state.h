@@ -1,5 +1,6 @@
-/* What the step works on: all that is known of the clock at one time. Internal to
- * timesyncd/core; hosts see struct timesync of timesync.h only. */
+/* The state of the clock core, on which timesync_step() works. It is internal
+ * to timesyncd/core; other code sees only the opaque struct timesync of
+ * timesync.h. */
 #ifndef RAFTFS_TIMESYNCD_CORE_STATE_H
 #define RAFTFS_TIMESYNCD_CORE_STATE_H
 
@@ -14,13 +15,17 @@
 #include "timesyncd/core/utc.h"
 
 struct epoch {
-	uint64_t number; /* 0: no timeline yet */
-	uint32_t leader; /* 0: none known */
-	bool leads;	 /* this node is the reference */
-	bool carried;	 /* by our raw clock: we lead, or led, this epoch */
+	uint64_t number; /* 0 if there is no timeline yet */
+	uint32_t leader; /* the carrier's id; 0 if it is unknown */
+	bool leads;	 /* This node is the leader now. */
+	/* Our raw clock carries the timeline: we lead this epoch, or have led
+	 * it. */
+	bool carried;
 	bool meshed;	 /* the leader is the carrier of a mesh */
-	bool broken;	 /* its carrier said so itself */
-	int64_t offset_ns; /* carried: cluster minus raw, exactly */
+	/* The carrier has reported that its own clock is disrupted. */
+	bool broken;
+	/* If `carried`: exactly the timeline minus our raw clock. */
+	int64_t offset_ns;
 };
 
 struct timesync {
@@ -35,79 +40,96 @@ struct timesync {
 	struct utc utc;
 	struct polling polling;
 
-	bool has_truth; /* of this epoch, by our own extrapolation */
+	/* `truth` holds our last proven interval for this epoch. Aged to now,
+	 * it is the extrapolation. */
+	bool has_truth;
 	struct bound_witness truth;
-	struct rate_range rate; /* by which it ages, and every claim */
+	/* The range of rates by which `truth` and every claim age. */
+	struct rate_range rate;
 	struct ageing ageing;
 	struct dispute dispute;
 
 	bool disrupted;
 	uint32_t disruptions;
 	struct relapse relapse;
-	int64_t trust_since_ns; /* exchanges begun earlier are void */
+	/* Exchanges that began before this raw time are refused. */
+	int64_t trust_since_ns;
 
-	int64_t majority_ns; /* when a majority last agreed, in this epoch */
+	/* Raw time at which a majority last agreed, in this epoch. */
+	int64_t majority_ns;
 	int64_t refresh_ns;
-	int denied; /* index of a host's clock that is not believed; -1: none */
-	int64_t choose_ns; /* raw: when whom to ask is chosen anew */
+	/* The peer index of this host's clock, if that is not believed;
+	 * otherwise -1. */
+	int denied;
+	/* Raw time at which the peers to ask are chosen anew. */
+	int64_t choose_ns;
 	uint32_t chosen_leader;
-	uint32_t chosen_silent; /* bits by index: did not answer then */
-	bool asks_all;		/* whatever max_peers says */
-	int64_t lacking_ns;	/* raw: in HOLDOVER since; 0: it is not */
-	int64_t steady_ns; /* between rounds with the master */
+	/* A bit for each peer index that was silent at the last choice. */
+	uint32_t chosen_silent;
+	/* All peers are asked, whatever max_peers says. */
+	bool asks_all;
+	/* Raw time since which the clock is in HOLDOVER; 0 if it is not. */
+	int64_t lacking_ns;
+	/* The interval between rounds with the time master. */
+	int64_t steady_ns;
 	struct {
-		uint32_t master; /* its id; 0: none yet */
-		bool fast;	 /* it is asked far more often than the others */
-		bool busy;	 /* as the host last said */
+		/* the time master's id; 0 if there is none yet */
+		uint32_t master;
+		/* The master is asked far more often than the others. */
+		bool fast;
+		bool busy;	 /* The value of the last TIMESYNC_EV_DEMAND. */
 		int64_t others_ns;
-	} pace; /* pace.h */
+	} pace; /* see pace.h */
 
 	struct timesync_clock clock;
 	const char *why;
 };
 
-/* What counts as a majority of the nodes this one may ask, itself included, and
- * how many nodes' agreement SYNCED takes. */
+/* state_majority() returns the size of a majority of this node and the nodes
+ * that it may ask. state_sources_needed() returns how many nodes must agree for
+ * SYNCED. */
 uint32_t state_majority(const struct timesync *t);
 uint32_t state_sources_needed(const struct timesync *t);
 
-/* This node, and the peers that agreed when the clock was last judged. */
+/* Counts this node and the peers that agreed when the clock was last judged. */
 uint32_t state_sources(const struct timesync *t);
 
-/* NULL: not listed. */
+/* Returns NULL if no peer has that id. */
 struct peer *state_peer(struct timesync *t, uint32_t id);
 
-/* What a broken clock shows, ours or the peer's, is told, and bursts are asked
- * for it, a few times only. */
+/* Returns false while our clock or the peer's keeps breaking. Further breaks
+ * then get no log line and no burst of requests. */
 bool state_is_news(const struct timesync *t, int64_t raw_ns,
 		   const struct peer *peer);
 
-/* In a mesh, the carrier's raw clock has just jumped against ours, and the clocks
- * of a majority have not. They count without a claim: a node withdraws its claim
- * when it sees that jump. */
+/* Returns true in a mesh if the carrier's raw clock has just jumped against
+ * ours, and the clocks of a majority have not. Those nodes count even without a
+ * claim, because a node withdraws its claim when it sees that jump. */
 bool state_suspects_carrier(const struct timesync *t, int64_t raw_ns);
 
-/* The peer is a reference, and counts for their majority. A silent one does so
- * until another has answered since. Otherwise, when all fall silent, the old
- * answer of the last would decide alone. */
+/* Returns true if the peer is a reference that counts for the references'
+ * majority. A silent reference counts until another one has answered after it
+ * fell silent. Otherwise, when all fall silent, the last one's old answer would
+ * decide alone. */
 bool state_has_vote(const struct timesync *t, const struct peer *peer);
 
-/* This is a node in the epoch of the references. A follower is none. */
+/* Returns true for a node in the epoch of UTC. Returns false for a follower. */
 bool state_keeps_utc(const struct timesync *t);
 
-/* The raw instant at which void_after ends the bound. */
+/* Returns the raw time at which the option void_after ends the bound. */
 int64_t state_void_at_ns(const struct timesync *t);
 
-/* Everybody but public servers is asked at once, in a burst. */
+/* Begins a burst of requests to all peers but public servers. */
 void state_hurry(struct timesync *t, int64_t raw_ns);
 
-/* A public server is asked as soon as polling.h allows it. */
+/* Makes a public server due as soon as the limits of polling.h allow. */
 void state_hurry_public(struct peer *peer, int64_t raw_ns);
 
-/* Both, for all peers. */
+/* Calls state_hurry(), and state_hurry_public() for each public server. */
 void state_hurry_all(struct timesync *t, int64_t raw_ns);
 
-/* The peer at that index is a node, and was a relay when it last answered. */
+/* Returns true if t->peers[index] is a node that was a relay at its last
+ * answer: SYNCED by references of its own. */
 bool state_is_relay(const struct timesync *t, uint32_t index);
 
 #endif

@@ -1,4 +1,5 @@
-/* From a difference to a rate, a step or a leap second. */
+/* Turns the difference between the host's clock and its aim into a rate, a step
+ * or a leap second. */
 #include "timesyncd/core/sysclock.h"
 
 #include <inttypes.h>
@@ -12,12 +13,13 @@
 #define LOOK_FAST_NS  (200 * NS_PER_MS)
 /* The next look comes within this time, even if a publication just misses it. */
 #define LOOK_LATEST_NS (2 * NS_PER_SEC)
-#define SLEW_SHARE    0.5 /* of the difference, per second */
+#define SLEW_SHARE    0.5 /* the fraction of the difference per second */
 #define FAST_SHARE    3.0
-/* The last milliseconds of a hurry go more slowly. */
+/* The last milliseconds of a fast slew take about this many seconds more. */
 #define SLEW_TAIL_S   4.0
 #define LEARN_SHARE   0.125
-/* Beyond this it was not the kernel's rounding but somebody's hand. */
+/* A larger error of the rate is not the kernel's rounding, but the work of
+ * another program. */
 #define BASE_MAX_PPB  100000.0
 #define TICK_PPB      100000
 #define TICK_USUAL    10000
@@ -54,7 +56,8 @@ static int64_t middle_ns(struct interval time)
 	return time.low_ns + (time.high_ns - time.low_ns) / 2;
 }
 
-/* No rate explains such a move, so somebody has set the clock. */
+/* Detects that somebody has set the clock: it has moved further than its rate
+ * explains. */
 static void note_jump(struct sysclock *s, int64_t raw_ns, int64_t wall_ns)
 {
 	const int64_t elapsed_ns = raw_ns - s->raw_ns;
@@ -86,7 +89,7 @@ static bool exceeds_max_change(const struct sysclock *s, int64_t change_ns)
 	       llabs(change_ns) > s->config.max_change_ns;
 }
 
-/* True: the aim has jumped by more than max_change. */
+/* Returns true if the aim has jumped by more than max_change. */
 static bool is_aim_wild(const struct sysclock *s, int64_t away_ns)
 {
 	return exceeds_max_change(s, away_ns) &&
@@ -110,7 +113,8 @@ static int64_t waits_until_ns(const struct sysclock *s, const struct aim *aim)
 	return units_add_sat(s->wrong_ns, aim->wait.ns);
 }
 
-/* Static text: why the host's clock may be right, and not the aim; or NULL. */
+/* Returns static text that says why the host's clock may be right and the aim
+ * wrong; NULL if the aim is certain. */
 static const char *doubt_of(const struct sysclock *s, const struct aim *aim)
 {
 	if (!evidence_is_date(aim->line.asof_ns + aim->line.offset_ns))
@@ -137,8 +141,9 @@ static void note_far(struct sysclock *s, const struct aim *aim, int64_t away_ns)
 		      (double)away_ns / -1e9, sysclock_remedy(s, aim, remedy));
 }
 
-/* Begun far away and ended near, so that what lies between is slewed in either
- * way, and no reading that was a little late starts it. */
+/* A hurry begins at SYSCLOCK_FAR_NS, but ends only at SYSCLOCK_NEAR_NS. So it
+ * removes nearly all of the difference, and a reading that was a little late
+ * does not begin one. */
 static bool is_hurry(const struct sysclock *s, int64_t away_ns)
 {
 	if (s->too_far || s->leaping)
@@ -188,7 +193,8 @@ void sysclock_init(struct sysclock *s, int64_t rate_ppb, struct story story,
 	*orders = plain_orders(s);
 }
 
-/* No aim: go on at its last rate, without the slew. */
+/* Without an aim, the clock continues at the aim's last rate, without a
+ * slew. */
 static struct sysclock_orders coast(struct sysclock *s)
 {
 	take_rate(s, (double)s->free_ppb);
@@ -197,7 +203,8 @@ static struct sysclock_orders coast(struct sysclock *s)
 	return plain_orders(s);
 }
 
-/* Follows the time of a known leap second. True: it is over now. */
+/* Updates s->leaping for a known leap second. Returns true if that leap second
+ * has just ended. */
 static bool pass_leap(struct sysclock *s, int64_t raw_ns)
 {
 	const bool known = s->leap != TIMESYNC_LEAP_NONE;
@@ -210,8 +217,9 @@ static bool pass_leap(struct sysclock *s, int64_t raw_ns)
 	return over;
 }
 
-/* The kernel leaps at its own midnight, so its clock must be right. The
- * announcement may end a moment before that midnight, and is then kept. */
+/* The kernel leaps at its own midnight, so it is told of a leap second only if
+ * its clock is right. The announcement may end a moment before that midnight,
+ * and is then kept. */
 static void note_leap(struct sysclock *s, const struct timesync_clock *clock,
 		      int64_t raw_ns, int64_t utc_ns, int64_t away_ns)
 {
@@ -229,21 +237,23 @@ static bool may_step(const struct sysclock *s)
 	       s->start.updates < s->config.step_limit;
 }
 
-/* A slew would need weeks for a jump beyond the default max_change. */
+/* Returns true if the clock itself has jumped beyond max_change, and so is
+ * stepped. With the default max_change, a slew would need weeks. */
 static bool needs_repair(const struct sysclock *s)
 {
 	return s->config.step_limit != 0 && exceeds_max_change(s, s->away_ns) &&
 	       !is_aim_wild(s, s->away_ns);
 }
 
-/* An unseen pause leaves the aim behind. So a clock that was set may be right
- * if it is ahead, until a new measurement tells. */
+/* An unnoticed pause of the machine leaves the aim behind. So a clock that was
+ * set ahead of the aim may be right, until a new measurement decides. */
 static bool may_follow_pause(const struct sysclock *s, const struct aim *aim)
 {
 	return s->away_ns < 0 && aim->measured_ns < s->start.set_ns;
 }
 
-/* True: the clock is to be stepped by away_ns. Counts the updates. */
+/* Returns true if the clock must be stepped by away_ns. Also counts the updates
+ * for step_limit. */
 static bool takes_step(struct sysclock *s, const struct aim *aim,
 		       int64_t away_ns)
 {
@@ -265,7 +275,7 @@ static bool takes_step(struct sysclock *s, const struct aim *aim,
 	return steps;
 }
 
-/* True seconds until the slew has removed the difference. */
+/* Returns the true seconds until the slew has removed the difference. */
 static double slew_s(const struct sysclock *s)
 {
 	const double free_ppb = (double)s->free_ppb;
@@ -277,7 +287,8 @@ static double slew_s(const struct sysclock *s)
 	       SLEW_TAIL_S;
 }
 
-/* Rounded up, because it is a promise. */
+/* Rounds up, because the user is told that the clock is right within this
+ * time. */
 static const char *say_span(double span_s, char text[32])
 {
 	if (span_s <= 120)
@@ -373,8 +384,9 @@ static void state_errors(struct sysclock *s, const struct aim *aim,
 		(likely_ns < error_ns ? likely_ns : error_ns) / 1000 + 1;
 }
 
-/* The first aim is used at once, because programs wait for the step. So is the
- * end of an aim, a jump, and news that makes the kernel's maxerror untrue. */
+/* Returns true if a look is due. The first aim is used at once, because
+ * programs wait for the step. A look is also due at once when the aim ends or
+ * jumps, and when the kernel's maxerror has become untrue. */
 static bool is_due(const struct sysclock *s, const struct aim *aim,
 		   int64_t raw_ns, int64_t wall_ns)
 {
@@ -470,8 +482,8 @@ int64_t sysclock_pace_ppb(const struct sysclock *s)
 
 void sysclock_kernel_rate(int64_t rate_ppb, int64_t *tick, int64_t *freq)
 {
-	/* Whole ticks only where the frequency alone does not reach: its range
-	 * is 500 ppm. */
+	/* Change the tick only for rates that come near the frequency's limit
+	 * of 500 ppm. */
 	int64_t ticks = 0;
 
 	if (llabs(rate_ppb) > 4 * TICK_PPB)

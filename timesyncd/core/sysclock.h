@@ -1,28 +1,35 @@
-/* Steering the host's clock (CLOCK_REALTIME) to its aim (aim.h).
+/* Steers the host's clock (CLOCK_REALTIME) to the time that it should show, the
+ * aim (aim.h).
  *
- * About once a second the difference is looked at, and the rate set to the
- * aim's own plus a slew that takes away half of the difference in a second, or
- * as much as max_slew allows. More than SYSCLOCK_FAR_NS, at the start or after
- * somebody set the clock, goes in a hurry, by hurry_ppb at most, down to
- * SYSCLOCK_NEAR_NS, with looks five times a second: a kernel that nobody
- * corrects any more goes on at its last rate. What the kernel's clock does at
- * frequency 0 (its tick is rounded) is learnt on the way.
+ * About once a second, the daemon "looks" at the difference between clock and
+ * aim. It sets the clock's rate to the aim's rate plus a slew. The slew removes
+ * half of the difference in a second, but is at most max_slew. The rate that
+ * the kernel's clock has at frequency 0 is learnt meanwhile, because the kernel
+ * rounds its tick.
  *
- * One rule holds for both kinds of time, like chrony's makestep and maxchange.
- * A difference beyond step_threshold is stepped in the first step_limit
- * updates, and slewed later. The first UTC and an order (standing.h) begin the
- * count anew. A difference beyond max_change is left alone if the aim has
- * jumped, and stepped if this host's clock has.
+ * A difference above SYSCLOCK_FAR_NS, as at the start or after somebody set the
+ * clock, begins a "hurry". The slew may then reach hurry_ppb, until the
+ * difference is down to SYSCLOCK_NEAR_NS. In a hurry there are five looks a
+ * second, because the kernel keeps its last rate until it gets a new one.
  *
- * The rule applies once the aim is certain: UTC while it is measured, and the
- * cluster's time after the aim's wait. Until then, a clock that is
+ * One rule holds for UTC and for the cluster's time, like chrony's makestep and
+ * maxchange. A difference beyond step_threshold is stepped in the first
+ * step_limit updates, and slewed later. The count of updates begins anew at the
+ * first UTC, and at a jump that all hosts must follow (standing.h). A
+ * difference beyond max_change is left alone if the aim has jumped, and stepped
+ * if this host's clock has jumped.
+ *
+ * The rule applies only once the aim is certain: UTC while it is measured, and
+ * the cluster's time after aim->wait. Until then, a clock that is over
  * SYSCLOCK_WRONG_NS off keeps its rate.
  *
  * The kernel makes an announced leap second at midnight. Cluster time spreads
- * it (leap.h), so the clock keeps its rate until that is over.
+ * that second over a longer time (leap.h), so the clock keeps its rate until
+ * that is over.
  *
- * maxerror is what is certain: the distance to the far end of the interval,
- * until the next look. Without a proof both errors are SYSCLOCK_UNKNOWN_US.
+ * maxerror is proven. It covers the distance to the far end of the interval,
+ * until the next look. Without a proof, maxerror and esterror are
+ * SYSCLOCK_UNKNOWN_US.
  */
 #ifndef RAFTFS_TIMESYNCD_CORE_SYSCLOCK_H
 #define RAFTFS_TIMESYNCD_CORE_SYSCLOCK_H
@@ -39,7 +46,7 @@
 #define SYSCLOCK_FAR_NS	       NS_PER_MS
 #define SYSCLOCK_NEAR_NS       (10 * NS_PER_US)
 #define SYSCLOCK_WRONG_NS      NS_PER_SEC
-/* The kernel's own value for a clock that nothing keeps. */
+/* The kernel's own maxerror for a clock that no daemon keeps. */
 #define SYSCLOCK_UNKNOWN_US 16000000
 /* Answers come in bursts. Those within this time count as one update. */
 #define SYSCLOCK_UPDATE_NS (8 * NS_PER_SEC)
@@ -47,90 +54,116 @@
 struct sysclock_config {
 	int64_t max_slew_ppb;
 	int64_t step_threshold_ns;
-	int64_t step_limit; /* negative: none */
-	int64_t hurry_ppb;  /* no slew is faster */
-	int64_t max_change_ns; /* 0: no limit */
+	int64_t step_limit; /* negative for no limit */
+	int64_t hurry_ppb;  /* the fastest slew */
+	int64_t max_change_ns; /* 0 for no limit */
 };
 
 struct sysclock {
 	struct sysclock_config config; /* the caller sets it, at any time */
-	int64_t rate_ppb; /* as last ordered, on top of base_ppb */
-	double base_ppb;  /* of the kernel's clock at frequency 0, learnt */
-	int64_t free_ppb; /* the last rate without a slew, while it was near */
+	/* The rate that was last given to the kernel. It adds to base_ppb. */
+	int64_t rate_ppb;
+	/* The learnt rate of the kernel's clock against raw time, at frequency
+	 * 0. */
+	double base_ppb;
+	/* The last rate_ppb without its slew, from a time when the clock
+	 * followed the aim. */
+	int64_t free_ppb;
 	bool looked;
-	int64_t raw_ns, wall_ns, away_ns; /* at the last look */
-	bool steering; /* what was ordered last had a slew in it */
-	bool wrong;    /* the clock is SYSCLOCK_WRONG_NS off */
-	int64_t wrong_ns; /* raw: since then */
-	bool too_far;  /* and keeps its rate */
-	bool told;     /* the log has its remedy */
-	bool hurry;    /* looks are wanted five times a second */
-	int64_t maxerror_us; /* as last ordered */
-	/* The part of the clock's lead that is its own fault, not the aim's. */
+	/* Raw time, the wall clock, and the aim minus the wall clock, all at
+	 * the last look. */
+	int64_t raw_ns, wall_ns, away_ns;
+	/* The last orders followed an aim, so their rate may contain a slew. */
+	bool steering;
+	bool wrong;    /* The clock is over SYSCLOCK_WRONG_NS from the aim. */
+	int64_t wrong_ns; /* Raw time since which the clock is `wrong`. */
+	/* The clock is `wrong`, but keeps its rate: the aim is uncertain, or
+	 * beyond max_change. */
+	bool too_far;
+	/* The log already says how the wrong clock will be corrected. */
+	bool told;
+	/* The difference is large, so five looks a second are wanted. */
+	bool hurry;
+	int64_t maxerror_us; /* the value last given to the kernel */
+	/* How far the clock is ahead because it has jumped itself, and not
+	 * because the aim has. */
 	int64_t own_ns;
-	int64_t astray_ns; /* raw: all is, until it is measured anew; 0: no */
-	uint32_t aim_orders, aim_breaks; /* as last seen */
+	/* Until the aim has a measurement from this raw time on, the whole
+	 * difference counts as the clock's own jump. 0 if that does not
+	 * apply. */
+	int64_t astray_ns;
+	/* aim->orders and aim->breaks at the last look. */
+	uint32_t aim_orders, aim_breaks;
 	struct sysclock_start {
 		int64_t updates;
-		int64_t updated_ns;  /* raw: measurement of the last update */
-		int64_t set_ns;	     /* raw: no older measurement steps it back */
+		/* aim->measured_ns at the last update that was counted. */
+		int64_t updated_ns;
+		/* Raw time at which somebody set the clock. No older
+		 * measurement may step the clock back. */
+		int64_t set_ns;
 		bool had_utc;
 	} start;
-	enum timesync_leap leap; /* that the kernel is to make */
-	int64_t midnight_raw_ns; /* of that leap second */
-	bool leaping;		 /* cluster time spreads it at present */
+	/* The leap second that the kernel must make. */
+	enum timesync_leap leap;
+	int64_t midnight_raw_ns; /* Raw time of that leap second's midnight. */
+	/* Cluster time is spreading that leap second now. */
+	bool leaping;
 	struct story story;
 };
 
 struct sysclock_orders {
-	bool set; /* false: nothing to do */
-	int64_t step_ns; /* to add to the clock first; 0: no step */
+	bool set; /* If false, there is nothing to do. */
+	int64_t step_ns; /* A step to add to the clock first; 0 for no step. */
 	enum timesync_leap leap;
 	int64_t rate_ppb; /* relative to the kernel's frequency 0 */
 	bool synchronised; /* STA_UNSYNC is to be cleared */
 	int64_t maxerror_us, esterror_us;
 };
 
-/* The first orders set rate_ppb, and withdraw the errors of an earlier run. */
+/* Fills *orders with the first orders for the kernel. They set rate_ppb, and
+ * withdraw the errors that an earlier run stated. */
 void sysclock_init(struct sysclock *sysclock, int64_t rate_ppb,
 		   struct story story, struct sysclock_orders *orders);
 
-/* After each publication, and while in a `hurry` a few times a second; wall_ns
- * was read at raw_ns, to within half_ns. */
+/* Computes the next orders. Call it after each publication, and a few times a
+ * second while sysclock->hurry is set. wall_ns was read within half_ns of the
+ * raw time raw_ns. */
 void sysclock_follow(struct sysclock *sysclock,
 		     const struct aim *aim, int64_t raw_ns,
 		     int64_t wall_ns, int64_t half_ns,
 		     struct sysclock_orders *orders);
 
-/* Somebody set the host's clock: look at it at once, and learn nothing from
- * what lies between. It may be right after a pause, so a step back needs a new
- * measurement. */
+/* Call when somebody has set the host's clock. The next look comes at once, and
+ * learns no rate from the time since the last one. The new time may be right,
+ * as after a pause of the machine, so a step back needs a new measurement. */
 void sysclock_was_set(struct sysclock *sysclock);
 
-/* The machine was suspended, so its clock may be wrong by any amount. */
+/* Call when the machine was suspended. Its clock may then be wrong by any
+ * amount. */
 void sysclock_was_stopped(struct sysclock *sysclock);
 
-/* The machine was restored from a snapshot, or migrated. Steps are allowed as
- * after a start. */
+/* Call when the machine was restored from a snapshot, or migrated. Steps are
+ * then allowed as after a start. */
 void sysclock_restart(struct sysclock *sysclock);
 
 #define SYSCLOCK_REMEDY_BYTES 200
 
-/* For the user: the fate of a clock that was far from this aim at the last look,
- * and how long that takes. Returns `text`, or a static one. */
+/* Returns a text for the user: how a clock that was far from the aim at the
+ * last look will be corrected, and how long that takes. The result is `text` or
+ * a static string. */
 const char *sysclock_remedy(const struct sysclock *sysclock,
 			    const struct aim *aim,
 			    char text[SYSCLOCK_REMEDY_BYTES]);
 
-/* The last orders before nobody gives any: no slew. */
+/* Gives the last orders before the steering ends. They remove the slew. */
 void sysclock_leave(struct sysclock *sysclock, struct sysclock_orders *orders);
 
-/* How fast the host's clock may run against raw, either way, until orders are
- * set again. */
+/* Returns how fast the host's clock may run against raw time, either way, until
+ * the next orders. */
 int64_t sysclock_pace_ppb(const struct sysclock *sysclock);
 
-/* A rate as the kernel takes it: ticks of 100 ppm beside 10000, and the rest in
- * 2^-16 ppm. */
+/* Convert between a rate and the fields of adjtimex(2). `tick` is normally
+ * 10000, and each unit adds 100 ppm. `freq` has the rest, in 2^-16 ppm. */
 void sysclock_kernel_rate(int64_t rate_ppb, int64_t *tick, int64_t *freq);
 int64_t sysclock_rate_ppb(int64_t tick, int64_t freq);
 

@@ -6,7 +6,8 @@
 #include "timesyncd/core/layers.h"
 #include "timesyncd/core/state.h"
 
-/* The main instance logs the faults of the sources already. */
+/* Returns the settings without a log, because the main instance already logs
+ * the faults of the sources. */
 static struct timesync_config silent(const struct timesync_config *config)
 {
 	struct timesync_config own = *config;
@@ -37,7 +38,8 @@ static bool has_same_sources(const struct timesync *a, const struct timesync *b)
 		      a->peer_count * sizeof(a->config.peers[0])) == 0;
 }
 
-/* The value that more than half of `count` have; else 0. */
+/* Returns the value that more than half of the `count` values have; 0 if there
+ * is none. */
 static uint64_t of_most(const uint64_t *values, uint32_t count)
 {
 	for (uint32_t i = 0; i < count; i++) {
@@ -51,8 +53,10 @@ static uint64_t of_most(const uint64_t *values, uint32_t count)
 	return 0;
 }
 
-/* Sources state only a timeline that a majority of the nodes confirms. So a
- * lower epoch is that of a new cluster, once no source has ours. */
+/* Returns true, with an event, if most sources state another epoch or carrier.
+ * Sources state only a timeline that a majority of the nodes confirms. So a
+ * lower epoch is that of a new cluster, and is adopted once no source agrees
+ * with ours. */
 static bool adopt_epoch(struct timesync *line, const struct follower *f,
 			struct timesync_event *event)
 {

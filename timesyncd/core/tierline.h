@@ -1,4 +1,4 @@
-/* The timeline on a follower, for ordering.h.
+/* Measures the timeline on a follower, which ordering.h needs.
  *
  * A follower's main instance of the clock core measures the clock that its
  * sources show, which may be UTC. This second instance measures their timeline.
@@ -9,17 +9,17 @@
 
 #include "timesyncd/core/follower.h"
 
-/* An instance with the settings of `first`, for timesync_free(). NULL: out of
- * memory. */
+/* Returns a new instance with the settings of `first`; NULL if memory runs out.
+ * Free it with timesync_free(). */
 struct timesync *tierline_new(const struct timesync *first, int64_t raw_ns);
 
 /* As timesync_configure(), with the settings of the main instance. */
 void tierline_configure(struct timesync *line,
 			const struct timesync_config *config);
 
-/* Call this after the main instance `first` has taken `event`; it adds to that
- * step's effects. `told` is the source's timeline if the event is an exchange,
- * else NULL. */
+/* Call after the main instance `first` has taken `event`; this adds to that
+ * step's effects. If the event is an exchange, `told` is the timeline that the
+ * source sent. Otherwise it is NULL. */
 void tierline_step(struct timesync *line, struct timesync *first,
 		   struct follower *follower,
 		   const struct timesync_event *event,

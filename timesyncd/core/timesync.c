@@ -1,9 +1,11 @@
-/* The step: facts in, one published clock and a list of whom to ask out.
+/* The core's step function. It takes an event, and gives the published clock
+ * and a list of peers to ask.
  *
- * Every event ends the same way: judge_clock() asks select.h whom to believe and
- * publishes; then whoever is due is asked.
+ * After an event, judge_clock() decides whom to believe (select.h), and
+ * publishes the clock. Then the peers that are due are asked.
  *
- * Quality, and the edges between (all in judge_clock() and forget_clock()):
+ * The clock's quality changes as follows (all in judge_clock() and
+ * forget_clock()):
  *
  *	UNSYNCED --witnesses--> HOLDOVER --enough of them--> SYNCED
  *	SYNCED --too few agree--> HOLDOVER --void_after--> UNSYNCED
@@ -87,8 +89,8 @@ static void swap_peers(struct timesync *t, uint32_t a, uint32_t b)
 	t->peers[b] = held;
 }
 
-/* The list of the configuration, in its order: who stays keeps all that is
- * known of it, who is new is asked at once. */
+/* Makes t->peers match the configuration's list, in its order. A peer that
+ * stays keeps its state, and a new peer is asked at once. */
 static void take_peers(struct timesync *t, const struct timesync_config *config)
 {
 	uint32_t kept = 0;
@@ -151,8 +153,8 @@ void timesync_free(struct timesync *timesync)
 
 /* -- events -------------------------------------------------------------- */
 
-/* The estimate was far off: a rate changed, or the way there did. What comes
- * next has to be learnt, and fast. */
+/* If an exchange was far from the estimate, a rate or the path has changed.
+ * Begin a burst, to learn the new state quickly. */
 static void heed_surprise(const struct timesync *t, struct peer *peer,
 			  int64_t raw_ns)
 {
@@ -163,9 +165,11 @@ static void heed_surprise(const struct timesync *t, struct peer *peer,
 		schedule_hurry(&peer->schedule, raw_ns);
 }
 
-/* One contradicting peer may have jumped; most of them at once did not. Who
- * does it all the time does not count. References alone prove nothing about our
- * raw clock: UTC itself may step. Public servers are asked too rarely to tell. */
+/* Returns true if most peers have just contradicted their own earlier answers.
+ * One peer's clock may have jumped, but if most seem to jump at once, ours has.
+ * A peer whose clock keeps breaking does not count. References alone prove
+ * nothing about our raw clock, because UTC itself may step. Public servers are
+ * asked too rarely to count. */
 static bool contradicted_by_most(const struct timesync *t, int64_t raw_ns)
 {
 	uint32_t count = 0, nodes = 0, asked = 0;
@@ -183,7 +187,8 @@ static bool contradicted_by_most(const struct timesync *t, int64_t raw_ns)
 	return nodes > 0 && asked > 1 && 2 * count > asked;
 }
 
-/* Another's clock broke, or the way to it. False: not to be told any more. */
+/* Records that a peer's clock broke, or the path to that peer. Returns false if
+ * such breaks are no longer to be logged. */
 static bool note_break(const struct timesync *t, int64_t raw_ns,
 		       struct peer *peer)
 {
@@ -233,8 +238,9 @@ static bool hears_reference(const struct timesync *t, int64_t raw_ns)
 	return false;
 }
 
-/* The first reference answers after an outage. The silent ones may be back as
- * well, so they are asked twice more before it decides alone. */
+/* Called when the first reference answers after an outage. The silent
+ * references may be back as well, so they are asked twice more before that one
+ * decides alone. */
 static void recall_silent(struct timesync *t, int64_t raw_ns)
 {
 	for (uint32_t i = 0; i < t->peer_count; i++) {
@@ -249,7 +255,8 @@ static void recall_silent(struct timesync *t, int64_t raw_ns)
 	}
 }
 
-/* Before a reference loses its vote, the others must show that they still
+/* Counts a request that brought no claim. Just before a reference would lose
+ * its vote, the other references are asked: they must show that they still
  * answer (state_has_vote()). */
 static void note_miss(struct timesync *t, int64_t raw_ns, struct peer *peer)
 {
@@ -341,7 +348,8 @@ static void on_reply(struct timesync *t, int64_t raw_ns,
 			  wanting, &t->prng);
 }
 
-/* True: the clock is to be judged at once, not with the reply that follows. */
+/* Returns true if the clock must be judged at once, and not with the reply that
+ * follows. */
 static bool on_refined(struct timesync *t, int64_t raw_ns,
 		       const struct timesync_exchange *exchange)
 {
@@ -406,8 +414,8 @@ static void on_epoch(struct timesync *t, const struct timesync_event *event)
 		begin_epoch(t, event->epoch.epoch);
 	t->epoch.leader = leader;
 	t->epoch.meshed = event->epoch.meshed;
-	/* A raftd that was restarted may name an older epoch for a while: the
-	 * one we know goes on, but nobody here leads it. */
+	/* A restarted raftd may name an older epoch for a while. The epoch that
+	 * we know then continues, but this node does not lead it. */
 	t->epoch.leads = event->epoch.self && event->epoch.epoch != 0 &&
 			 event->epoch.epoch == t->epoch.number;
 
@@ -417,7 +425,8 @@ static void on_epoch(struct timesync *t, const struct timesync_event *event)
 		t->epoch.offset_ns = event->epoch.anchor_ts_ns -
 				     event->epoch.anchor_raw_ns;
 		t->majority_ns = event->raw_ns;
-		/* An anchor set before our clock broke anchors nothing. */
+		/* An anchor that was set before our clock broke is not
+		 * valid. */
 		if (event->epoch.anchor_raw_ns >= t->trust_since_ns)
 			t->disrupted = false;
 	}

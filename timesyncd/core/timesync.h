@@ -1,16 +1,19 @@
-/* The cluster clock, sans I/O: exchanges go in, a published clock comes out.
+/* The cluster clock, without any I/O: exchanges go in, and a published clock
+ * comes out.
  *
  * The same object code runs in raftfs-timesyncd (driven by timesyncd/step.c)
- * and in the simulator (driven by tests/sim). It reads no clock, draws no
- * randomness but from its seed, and allocates only in timesync_new().
+ * and in the simulator (driven by tests/sim). It reads no clock, takes all
+ * randomness from its seed, and allocates only in timesync_new().
  *
- * Two outputs that never mix: the estimate (offset, drift) is as good as
- * statistics allow; the bound contains the epoch's timeline by proof, given
- * only that its rate stays within growth_ppb of the measured one (core/rate.h).
+ * There are two outputs, which are computed separately. The estimate (offset
+ * and drift) is as good as statistics allow. The bound is proven to contain the
+ * epoch's timeline, if only that timeline's rate stays within growth_ppb of the
+ * measured rate (core/rate.h).
  *
- * The timeline is carried by the Raft leader: epoch = its term, cluster time =
- * anchor_ts + (its raw - anchor_raw), its own error 0. Other nodes measure it.
- * Terms follow RFC 5905; the page model is that of shm/clockpage.h.
+ * The Raft leader carries the timeline, and its term is the epoch. The timeline
+ * is anchor_ts + (the leader's raw time - anchor_raw), so the leader's own
+ * error is 0. The other nodes measure the timeline. The vocabulary is that of
+ * RFC 5905, and shm/clockpage.h describes the published page.
  */
 #ifndef RAFTFS_TIMESYNCD_CORE_TIMESYNC_H
 #define RAFTFS_TIMESYNCD_CORE_TIMESYNC_H
@@ -23,7 +26,7 @@
 #include "common/story.h"
 #include "timesyncd/core/rate.h"
 
-/* Other nodes, and references outside the cluster. */
+/* The most peers: other nodes, plus references outside the cluster. */
 #define TIMESYNC_PEERS_MAX 20
 
 struct timesync;
@@ -31,9 +34,12 @@ struct timesync;
 /* Same values as enum clock_quality of shm/clockpage.h (asserted there). */
 enum timesync_quality {
 	TIMESYNC_UNSYNCED = 0,	/* no usable bound */
-	TIMESYNC_HOLDOVER = 1,	/* majority lost: bound holds, and grows */
+	/* The majority is lost. The bound still holds, and grows. */
+	TIMESYNC_HOLDOVER = 1,
 	TIMESYNC_SYNCED = 2,
-	TIMESYNC_DISRUPTED = 3, /* this node's own clock broke its promise */
+	/* This node's own raw clock has jumped, or left the limits of its
+	 * rate. */
+	TIMESYNC_DISRUPTED = 3,
 };
 
 /* A leap second at the end of this UTC day; the values are those of NTP. */
@@ -43,10 +49,11 @@ enum timesync_leap {
 	TIMESYNC_LEAP_DELETE = 2,
 };
 
-/* A clock as of one instant: what is published, and what a server tells in a
+/* A clock as of the raw time asof_ns. A node publishes it, and sends it in each
  * reply. For raw t >= asof_ns:
  *	cluster(t) = t + offset_ns + drift_ppb * (t - asof_ns) / 1e9
- *	|cluster(t) - true(t)| <= bound_ns + growth_ppb * (t - asof_ns) / 1e9 */
+ *	|cluster(t) - true(t)| <= bound_ns + growth_ppb * (t - asof_ns) / 1e9
+ */
 struct timesync_clock {
 	enum timesync_quality quality;
 	uint64_t epoch;
@@ -55,79 +62,108 @@ struct timesync_clock {
 	int64_t bound_ns;
 	int32_t drift_ppb;
 	uint32_t growth_ppb;
-	int64_t void_after_ns; /* raw instant from which it is UNSYNCED */
+	int64_t void_after_ns; /* Raw time from which the clock is UNSYNCED. */
 	uint32_t disruptions;
-	uint32_t stratum; /* 1: carries the timeline; 1 more for each node
-			   * between; 0: does not say */
+	/* 1 for the carrier of the timeline, and one more for each hop from it;
+	 * 0 if it is not stated. */
+	uint32_t stratum;
 	enum timesync_leap leap;
-	uint32_t steps_back; /* of UTC; readers see them as disruptions */
-	int64_t far_ns; /* stated by far sources; adds to the usable bound */
-	/* Only for NTP clients: the error by core/dispersion.h; 0: the bound. */
+	/* Counts the steps back of UTC. Readers see them as disruptions. */
+	uint32_t steps_back;
+	/* The error that far sources state. The largest usable bound rises by
+	 * this much. */
+	int64_t far_ns;
+	/* The error to tell NTP clients (core/dispersion.h); if it is 0, they
+	 * are told the bound. */
 	int64_t stated_ns;
 	/* The parts of bound_ns; they add up to it. */
 	int64_t part_delay_ns;	    /* half the round trip */
-	int64_t part_dispersion_ns; /* server's own bound, read precision */
-	int64_t part_drift_ns;	    /* growth x age */
-	int64_t part_unslewed_ns;   /* estimate not yet slewed to */
-	/* How far the two proven ends lie inside the line -+ its bound, at
-	 * asof_ns and more per second (core/bound.h). 0: they do not. */
+	/* The server's own bound, plus the precision of the stamps. */
+	int64_t part_dispersion_ns;
+	int64_t part_drift_ns;	    /* the growth since the measurement */
+	/* The distance of the line from the middle of the proven interval. */
+	int64_t part_unslewed_ns;
+	/* How far each proven end lies inside the interval that the bound
+	 * gives: by _ns at asof_ns, and growing by _ppb (core/bound.h). 0 means
+	 * that the end is at the bound. */
 	uint32_t low_inset_ns, high_inset_ns;
 	uint32_t low_inset_ppb, high_inset_ppb;
 };
 
-/* T1..T4 of one exchange. t1, t4 on our raw clock; t2, t3 on the server's raw
- * clock; server_clock is its published clock, as of t3 or before.
+/* The stamps T1..T4 of one exchange. t1 and t4 are on our raw clock, t2 and t3
+ * on the server's. server_clock is the server's published clock, as of t3 or
+ * before.
  *
- * For the bound to hold t1 may be early and t4 late, t2 late and t3 early, but
- * none of them the other way by more than config.precision_ns. */
+ * A departure stamp (t1, t3) may be early, and an arrival stamp (t2, t4) may be
+ * late. The bound holds only if no stamp errs in the other direction by more
+ * than config.precision_ns.
+ */
 struct timesync_exchange {
 	uint32_t peer;
 	int64_t t1_ns, t2_ns, t3_ns, t4_ns;
-	int64_t coarse_ns; /* t1 was moved back by this, for a server's precision */
+	/* How far t1 was moved back to allow for an NTP server's precision. */
+	int64_t coarse_ns;
 	struct timesync_clock server_clock;
-	bool foreign; /* that clock is another cluster's own time (layers.h) */
-	uint64_t server_boot; /* changes when its raw clock may have restarted */
-	uint32_t server_hears; /* core/carrier.h and core/standing.h */
-	/* The least round trip of TCP to the peer that the kernel saw of late,
-	 * and how long ago it last looked; 0: not known (core/guard.h). */
+	/* server_clock is another cluster's own time, not UTC (layers.h). */
+	bool foreign;
+	/* A number that changes when the server's raw clock may have
+	 * restarted. */
+	uint64_t server_boot;
+	/* Whom the server hears (core/carrier.h), and its stance on the date
+	 * (core/standing.h). */
+	uint32_t server_hears;
+	/* The least recent round trip of TCP to the peer, as the kernel saw it,
+	 * and the age of that value (core/guard.h). tcp_rtt_ns is 0 if it is
+	 * unknown. */
 	int64_t tcp_rtt_ns;
 	int64_t tcp_age_ns;
 };
 
 enum timesync_event_type {
-	TIMESYNC_EV_TICK,	/* deadline passed */
+	TIMESYNC_EV_TICK,	/* the deadline has passed */
 	TIMESYNC_EV_REPLY,	/* an authenticated answer to our request */
-	TIMESYNC_EV_REFINED,	/* the last REPLY's exchange, T3 later than
-				 * it was told: before the next REPLY */
-	TIMESYNC_EV_FOLLOW_UP,	/* the same right after that REPLY: published at
-				 * once */
-	TIMESYNC_EV_DEMAND,	/* busy_bound_ns applies, or no longer */
-	TIMESYNC_EV_SERVED,	/* an exchange of the peer's with us: T2, T3
-				 * on our raw clock, T1, T4 on its; before the
-				 * REPLY it came with */
+	/* The last REPLY's exchange again, with a later and more exact T3. It
+	 * comes just before the next REPLY. */
+	TIMESYNC_EV_REFINED,
+	/* Like REFINED, but right after its own REPLY. The result is published
+	 * at once. */
+	TIMESYNC_EV_FOLLOW_UP,
+	TIMESYNC_EV_DEMAND,	/* busy_bound_ns begins or ceases to apply. */
+	/* An exchange that the peer began: T2 and T3 are on our raw clock, T1
+	 * and T4 on the peer's. It comes just before the REPLY that reported
+	 * it. */
+	TIMESYNC_EV_SERVED,
 	TIMESYNC_EV_TIMEOUT,	/* no answer within config.timeout_ns */
 	TIMESYNC_EV_EPOCH,	/* the consensus page names a leader and epoch */
-	TIMESYNC_EV_DISRUPTION, /* suspend, VM pause, raw clock broke its promise */
-	TIMESYNC_EV_HURRY,	/* ask everybody now: what is known is old */
-	TIMESYNC_EV_ASK_ALL,	/* the mesh rule needs to hear all nodes, or
-				 * max_peers of them are enough again */
+	/* Our raw clock broke, as in a suspend or a pause of the machine. */
+	TIMESYNC_EV_DISRUPTION,
+	/* Ask all peers now, because their last answers are outdated. */
+	TIMESYNC_EV_HURRY,
+	/* A mesh begins or ceases to need answers of all nodes, whatever
+	 * max_peers says. */
+	TIMESYNC_EV_ASK_ALL,
 };
 
 struct timesync_event {
 	enum timesync_event_type type;
-	int64_t raw_ns; /* now */
-	const char *refusal; /* TIMEOUT: static text, if an answer came and was
-			      * rejected; else NULL */
+	int64_t raw_ns; /* the present raw time */
+	/* With TIMEOUT: static text that says why an answer was rejected; NULL
+	 * if no answer came. */
+	const char *refusal;
 	union {
 		struct timesync_exchange reply;
-		uint32_t peer; /* TIMEOUT */
-		bool all;      /* ASK_ALL */
-		bool busy;     /* DEMAND */
+		uint32_t peer; /* with TIMEOUT */
+		bool all;      /* with ASK_ALL */
+		bool busy;     /* with DEMAND */
 		struct {
-			uint32_t leader; /* 0: none known */
+			uint32_t leader; /* its id; 0 if it is unknown */
 			uint64_t epoch;
-			bool self; /* we are the reference; anchors count */
-			bool meshed; /* chosen by core/carrier.h */
+			/* This node is the leader. Only then are the anchors
+			 * used. */
+			bool self;
+			/* The leader is the carrier of a mesh
+			 * (core/carrier.h). */
+			bool meshed;
 			int64_t anchor_raw_ns;
 			int64_t anchor_ts_ns;
 		} epoch;
@@ -135,93 +171,121 @@ struct timesync_event {
 };
 
 struct timesync_effects {
-	uint32_t ask[TIMESYNC_PEERS_MAX]; /* send a request to each, now */
+	/* The ids of the peers to which a request must be sent now. */
+	uint32_t ask[TIMESYNC_PEERS_MAX];
 	uint32_t ask_count;
-	bool publish; /* clock changed: write the page */
+	bool publish; /* The clock has changed, so the page must be written. */
 	struct timesync_clock clock;
-	int64_t deadline_ns; /* always: next TICK, raw */
+	int64_t deadline_ns; /* Raw time of the next TICK; always set. */
 };
 
-/* The seven parameters asked for, then ours. All from raftfs.conf. */
+/* The settings, mostly from raftfs.conf, which raftfs.conf(5) explains. */
 struct timesync_config {
 	uint32_t self;
-	uint32_t peers[TIMESYNC_PEERS_MAX]; /* all other nodes */
+	/* The ids of all other nodes, and of the references. */
+	uint32_t peers[TIMESYNC_PEERS_MAX];
 	uint32_t peer_count;
-	bool follows; /* no node: the peers are its sources (core/follower.h) */
-	int64_t sync_interval_ns;  /* 60 s: the slow end */
-	uint32_t min_peers;	   /* 3 sources, self included, for SYNCED where
-				    * the cluster has that many */
-	uint32_t min_references;   /* that must agree; 0: any majority */
-	uint32_t max_peers;	   /* 5 asked per round at most, by distance
-				    * and spread (core/asking.h) */
-	int64_t timeout_ns;	   /* 1 s */
-	double drift_threshold;	   /* 0.1: milliseconds per second (100 ppm)
-				    * beyond which a drift is reported */
-	double adjustment_rate;	   /* 0.1 of the residual per second */
-	uint32_t history_size;	   /* 10 samples a peer */
-	uint32_t burst;		   /* exchanges in each round; 0 is one */
-	uint32_t max_rate_ppb;	   /* rho */
-	uint32_t growth_ppb;	   /* around the measured rate; 0: rho */
-	bool has_leases;	   /* the timeline's growth is at least rho */
+	/* This host is a follower, not a node. The peers are its sources
+	 * (core/follower.h). */
+	bool follows;
+	/* The longest polling interval; 60 s by default. */
+	int64_t sync_interval_ns;
+	/* How many nodes, this one included, must agree for SYNCED, if the
+	 * cluster has that many; 3 by default. */
+	uint32_t min_peers;
+	/* How many references must agree; 0 if any majority is enough. */
+	uint32_t min_references;
+	/* The most nodes that are asked (core/asking.h); 5 by default. */
+	uint32_t max_peers;
+	int64_t timeout_ns;	   /* the wait for an answer; 1 s by default */
+	/* A drift beyond this many milliseconds per second is reported; 0.1
+	 * (100 ppm) by default. */
+	double drift_threshold;
+	/* The fraction of the line's error that is corrected each second; 0.1
+	 * by default. */
+	double adjustment_rate;
+	/* The samples that are kept for each peer; 10 by default. */
+	uint32_t history_size;
+	uint32_t burst;		   /* The exchanges in each round; 0 means 1. */
+	/* rho: by how much the rates of two ordinary raw clocks may differ. */
+	uint32_t max_rate_ppb;
+	/* How far a rate may be from its measured mean; 0 means rho. */
+	uint32_t growth_ppb;
+	/* Leases rest on the timeline, so its bound grows by at least rho. */
+	bool has_leases;
 	uint32_t max_slew_ppb;
-	int64_t max_correction_ns; /* of all slews in an hour */
-	int64_t target_bound_ns;   /* poll as fast as this takes */
-	int64_t busy_bound_ns;	   /* the same while busy; 0: no other */
-	int64_t void_after_ns;	   /* holdover longer than this: UNSYNCED */
+	/* The limit for the sum of all slews in an hour. */
+	int64_t max_correction_ns;
+	/* Peers are polled as often as this bound needs. */
+	int64_t target_bound_ns;
+	/* A tighter target while the node is busy; 0 if there is none. */
+	int64_t busy_bound_ns;
+	/* After a holdover of this length, the clock is UNSYNCED. */
+	int64_t void_after_ns;
 	int64_t max_rtt_ns;	   /* slower answers are refused */
 	bool utc_never_void;	   /* void_after_ns does not apply to UTC */
-	bool utc_at_any_rtt;	   /* nor does max_rtt_ns */
-	int64_t precision_ns;	   /* of one raw reading, measured at start */
-	/* Remembered drift towards peers[i]; 0 when unknown. A guess for the
-	 * estimate only: no bound ever rests on it. */
+	bool utc_at_any_rtt;	   /* max_rtt_ns does not apply to UTC */
+	/* The precision of one reading of the raw clock, measured at the
+	 * start. */
+	int64_t precision_ns;
+	/* The remembered drift of peers[i] against us; 0 if it is unknown. It
+	 * is only a first guess for the estimate: no bound ever rests on it. */
 	int32_t peer_drift_ppb[TIMESYNC_PEERS_MAX];
-	/* Shortest time between two requests to peers[i]: not 0 for a reference
-	 * outside the cluster, which is asked whatever max_peers says. */
+	/* The shortest time between two requests to peers[i]. It is above 0
+	 * only for a reference outside the cluster, which is asked whatever
+	 * max_peers says. */
 	int64_t peer_gap_ns[TIMESYNC_PEERS_MAX];
-	/* The configured interval of a server; 0: automatic. */
+	/* The configured polling interval of a server; 0 for automatic. */
 	int64_t peer_poll_ns[TIMESYNC_PEERS_MAX];
-	/* The reference counts as somebody else's server: one node asks it for
-	 * all, every 64 s or less often (core/polling.h). */
+	/* peers[i] is a public server, which belongs to somebody else. One node
+	 * asks it for the whole cluster, every 64 s or less often
+	 * (core/polling.h). */
 	bool peer_public[TIMESYNC_PEERS_MAX];
-	int64_t public_interval_ns; /* their slow end; 0: the usual one */
+	/* The longest interval for public servers; 0 for the default. */
+	int64_t public_interval_ns;
 	uint64_t seed;
 	struct story story;
 };
 
-/* NULL: out of memory. Owned by the caller. Starts UNSYNCED. The first
- * effects, with whom to ask, come from the first step: a TICK at once. */
+/* Returns a new core, which is UNSYNCED and which the caller must free; NULL if
+ * memory runs out. Send it a TICK at once, to get the first effects and
+ * requests. */
 struct timesync *timesync_new(const struct timesync_config *config,
 			      int64_t raw_ns);
 void timesync_free(struct timesync *timesync);
 
-/* Other settings from the next step on, which should come at once; self must
- * be the same. Peers that are still listed keep what is known of them and their
- * requests under way, new ones (distinct ids) are asked, the others are
- * forgotten. The clock goes on as it is. */
+/* Changes the settings from the next step on; make that step at once.
+ * config->self must stay the same, and the peers' ids must be distinct. Peers
+ * that are still listed keep their measurements and their requests under way.
+ * New peers are asked, and unlisted ones are forgotten. The published clock
+ * continues. */
 void timesync_configure(struct timesync *timesync,
 			const struct timesync_config *config);
 
-/* Cannot fail: input that makes no sense is counted and dropped. */
+/* Handles one event. It cannot fail: invalid input is counted and dropped. */
 void timesync_step(struct timesync *timesync,
 		   const struct timesync_event *event,
 		   struct timesync_effects *effects);
 
-/* The peer has sent a request, so it is alive. unsynced: it has no bound for the
- * timeline. No step is needed. */
+/* Call when the peer has sent a request, which shows that it is alive.
+ * `unsynced` means that the peer has no bound for the timeline. No step needs
+ * to follow. */
 void timesync_asked_by(struct timesync *timesync, uint32_t peer, bool unsynced);
 
-/* Somebody has set the host's clock, so the sources are asked soon; public ones
- * within their limits. The next step does that. */
+/* Call when somebody has set the host's clock. The next step then asks all
+ * sources, but public servers only within their limits. */
 void timesync_recheck(struct timesync *timesync, int64_t raw_ns);
 
-/* The clock in force: what was last published. */
+/* Returns the clock that was last published. */
 const struct timesync_clock *timesync_clock(const struct timesync *timesync);
 
-/* Cluster time at raw_ns, as a sure interval; empty when not usable. */
+/* Returns an interval that certainly contains cluster time at raw_ns. Its
+ * middle is the estimate. It is empty if the clock is not usable then. */
 struct interval timesync_clock_at(const struct timesync_clock *clock,
 				  int64_t raw_ns);
 
-/* The same, as narrow as is proven: its middle is no estimate. */
+/* Like timesync_clock_at(), but as narrow as is proven. The middle of this
+ * interval is not the estimate. */
 struct interval timesync_clock_ends_at(const struct timesync_clock *clock,
 				       int64_t raw_ns);
 
@@ -231,38 +295,57 @@ struct timesync_peer_view {
 	bool reachable; /* one of the last three polls was answered */
 	uint8_t reach; /* RFC 5905: last eight polls, newest in bit 0 */
 	bool truechimer;
-	bool chosen; /* asked at present: one of max_peers */
-	bool shared; /* a public server, and another node asks for this one */
-	int64_t offset_ns; /* its time less what is published; 0 unless `claims` */
+	/* The peer is among the max_peers that are asked at present. */
+	bool chosen;
+	/* The peer is a public server that another node asks for this node. */
+	bool shared;
+	/* The peer's time minus our published time; 0 unless `claims` is
+	 * set. */
+	int64_t offset_ns;
 	int64_t delay_ns;
 	int64_t jitter_ns;
 	int32_t drift_ppb;
-	int64_t last_heard_ns; /* raw; 0: never */
+	int64_t last_heard_ns; /* raw time of the last answer; 0 if none */
 	uint64_t asked, answered, timeouts, rejected;
-	uint64_t refined;  /* departure told by the next answer */
-	uint64_t served;   /* its own exchanges with us that it told us of */
-	uint64_t withheld; /* too slow to steer by (core/guard.h) */
-	int64_t floor_ns; /* least delay of late; 0: none yet */
-	int64_t tcp_rtt_ns; /* of TCP; 0: not known, or too long ago */
-	int64_t doubt_ns; /* what the estimate may be off by if somebody delays
-			   * time packets alone; 0: TCP is as slow */
-	uint64_t doubted; /* exchanges far slower than TCP */
-	bool doubtful_path; /* several of them in a row */
+	/* Counts the exchanges for which a more exact T3 arrived later. */
+	uint64_t refined;
+	/* Counts the exchanges that the peer began and then reported to us. */
+	uint64_t served;
+	/* Counts the exchanges that were too slow to move the estimate
+	 * (core/guard.h). */
+	uint64_t withheld;
+	/* The least recent round trip; 0 if there is none yet. */
+	int64_t floor_ns;
+	/* TCP's least round trip; 0 if it is unknown or too old. */
+	int64_t tcp_rtt_ns;
+	/* How wrong the estimate may be if somebody delays only time packets; 0
+	 * if TCP is about as slow. */
+	int64_t doubt_ns;
+	uint64_t doubted; /* counts exchanges far slower than TCP */
+	/* Several exchanges in a row were far slower than TCP. */
+	bool doubtful_path;
 	bool drifting; /* drift_ppb is beyond drift_threshold */
-	uint64_t contradictions; /* answers that do not fit its earlier ones */
-	uint32_t points;   /* exchanges the estimate rests on */
-	int64_t span_ns;   /* from the oldest of them to the newest */
+	/* Counts the answers that did not fit the peer's earlier ones. */
+	uint64_t contradictions;
+	/* The number of exchanges on which the estimate rests. */
+	uint32_t points;
+	/* The time from the oldest of those exchanges to the newest. */
+	int64_t span_ns;
 	uint32_t skew_ppb; /* one sigma of drift_ppb */
 	bool claims;
-	struct interval claim; /* for cluster time, less what is published */
+	/* The peer's proven interval for cluster time, minus our published
+	 * time. */
+	struct interval claim;
 	bool falseticker;
-	const char *why; /* static text: why it does not count; "" if it does */
+	/* Static text that says why the peer does not count; "" if it does. */
+	const char *why;
 };
 uint32_t timesync_peers(const struct timesync *timesync,
 			struct timesync_peer_view views[TIMESYNC_PEERS_MAX]);
 
-/* The correction of the published clock in the last hour, at most
- * config.max_correction_ns, and how often more was called for. */
+/* spent_ns is the sum of the published clock's corrections in the last hour, at
+ * most config.max_correction_ns. held_back counts the slews that this limit has
+ * cut. */
 struct timesync_corrections {
 	int64_t spent_ns;
 	uint64_t held_back;
@@ -270,16 +353,18 @@ struct timesync_corrections {
 struct timesync_corrections
 timesync_corrections(const struct timesync *timesync, int64_t raw_ns);
 
-/* The next request to this peer should ask for a follow-up (core/pace.h). */
+/* Returns true if the next request to this peer should ask for a follow-up
+ * packet (core/pace.h). */
 bool timesync_wants_follow_up(const struct timesync *timesync, uint32_t peer);
 
-/* The rate of the epoch's time against our raw clock, as the bound assumes. */
+/* Returns the range that the bound assumes for the rate of the epoch's time
+ * against our raw clock. */
 struct rate_range timesync_rate(const struct timesync *timesync);
 
-/* Between rounds now; raw ns. */
+/* Returns the present interval between rounds with the time master. */
 int64_t timesync_poll_ns(const struct timesync *timesync);
 
-/* Why the quality is what it is; static text, never NULL. */
+/* Returns the reason for the clock's quality, as static text; never NULL. */
 const char *timesync_why(const struct timesync *timesync);
 
 #endif

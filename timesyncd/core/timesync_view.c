@@ -1,5 +1,5 @@
-/* What the core shows of itself: the clock in force, why, and each peer's row.
- */
+/* Read-only views of the core: the published clock, the reason for its quality,
+ * and a row for each peer. */
 #include "common/units.h"
 #include "timesyncd/core/judge.h"
 #include "timesyncd/core/state.h"
@@ -42,7 +42,7 @@ struct rate_range timesync_rate(const struct timesync *timesync)
 	return timesync->rate;
 }
 
-/* As of the last publication. */
+/* Fills in the peer's claim as of the last publication. */
 static void fill_claim(struct timesync_peer_view *view,
 		       const struct timesync *t, const struct peer *peer)
 {

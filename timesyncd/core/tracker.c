@@ -6,34 +6,42 @@
 
 #include "common/units.h"
 
-/* With shorter queues the noise of the stamps matters, which is two-sided. */
+/* With a shorter mean queue the tracker stays off, because the symmetric noise
+ * of the stamps then matters. */
 #define QUEUE_LEAST_NS 5000.0
 #define TRIPS_LEAST    48u
-/* The tracker beats the corridor if one direction alone queues this long. */
+/* The tracker is better than the corridor if one direction alone has a mean
+ * queue of this length. */
 #define ONE_WAY_LEAST_NS 50000.0
 /* Added to each weight, so that a model can return when the wander changes. */
 #define WEIGHT_FLOOR 0.0002
-/* The least delay may walk by this part of a queue between two points. */
+/* The least delay may wander by this fraction of a mean queue between two
+ * points. */
 #define DELAY_WALK 0.002
-/* A packet that is so much earlier than possible refutes a model. */
+/* A packet that comes this many sigmas earlier than a model allows refutes that
+ * model. */
 #define REFUTED_SIGMAS 8.0
-/* A least delay this far from the corridor's is that of a former route. */
+/* A least delay that is this many mean queues from the corridor's belongs to a
+ * former route. */
 #define ASTRAY_QUEUES 0.5
-/* A start is inaccurate, so that state must have lasted this long. */
+/* The tracker is inaccurate at its start, so one direction must have queued
+ * longer for this time before one_way is set. */
 #define ONE_WAY_NS (60 * NS_PER_SEC)
-/* So many slow round trips in a row are a longer route. */
+/* This many slow round trips in a row mean a longer route. */
 #define DETOUR_TRIPS 10u
-/* A queue that came and went is remembered for so many points. */
+/* A queue that came and went is remembered for this many points. */
 #define PASSING_POINTS 1024u
-/* The corridor itself is this far off at times, where one queue is the longer.
- */
+/* Where one direction queues longer, the corridor itself is at times this many
+ * mean queues off. */
 #define LOPSIDED_QUEUES 4.0
-/* A round trip within both of these of the least has met no queue. */
+/* A round trip has met no queue (is "clear") if it exceeds the least one by
+ * less than CLEAR_NS and less than CLEAR_QUEUES mean queues. */
 #define CLEAR_NS     25000.0
 #define CLEAR_QUEUES 0.1
 #define CLEAR_MOST   8u
 
-/* Per square root of a second. */
+/* The wander of the rate that each model assumes, per square root of a
+ * second. */
 static const double wanders_ppb[TRACKER_MODELS] = {1, 3, 10, 30, 100};
 
 static double square(double x)
@@ -47,8 +55,9 @@ static uint32_t trips_known(const struct corridor *corridor)
 						     : CORRIDOR_TRIPS;
 }
 
-/* The corridor's fit, with wide errors. Still wider ones would let the first
- * points move the estimate by a good part of a queue. */
+/* Returns a model that starts from the corridor's fit, with wide errors. Still
+ * wider errors would let the first points move the estimate by a large part of
+ * a queue. */
 static struct tracker_model model_from(const struct corridor *corridor,
 				       int64_t base_ns)
 {
@@ -96,8 +105,8 @@ static void predict(struct tracker_model *model, double age_s,
 	p[TRACKER_DELAY][TRACKER_DELAY] += square(DELAY_WALK * queue_ns);
 }
 
-/* Takes the newest point of a wall; turn is 1 for the upper, -1 for the lower.
- * False: it refutes the model. */
+/* Takes the newest point of a wall; `turn` is 1 for the upper wall and -1 for
+ * the lower one. Returns false if the point refutes the model. */
 static bool observe(struct tracker_model *model,
 		    const struct corridor_wall *wall, double turn,
 		    int64_t base_ns, double queue_ns)
@@ -134,7 +143,7 @@ static bool observe(struct tracker_model *model,
 	return true;
 }
 
-/* False: no model explains the point. */
+/* Returns false if no model explains the point. */
 static bool add_point(struct tracker *tracker, const struct corridor *corridor)
 {
 	struct tracker_bank *bank = &tracker->now;
@@ -186,8 +195,8 @@ static bool is_astray(const struct tracker *tracker,
 		       queues * corridor->queue_ns;
 }
 
-/* Of the newest round trips, those that are less than clear_ns above the least.
- */
+/* Counts those of the last `newest` round trips that are less than clear_ns
+ * above the least one. */
 static uint32_t clear_trips(const struct corridor *corridor, uint32_t newest,
 			    double clear_ns)
 {
@@ -206,8 +215,9 @@ static uint32_t clear_trips(const struct corridor *corridor, uint32_t newest,
 	return clear;
 }
 
-/* The corridor is more accurate as long as some round trips meet no queue. It
- * first collects all the points that history_size asks for. */
+/* Returns true if nearly every round trip meets a queue. Otherwise the corridor
+ * is more accurate. The corridor must first have all the points that
+ * history_size asks for. */
 static bool is_always_queued(const struct corridor *corridor)
 {
 	return trips_known(corridor) >= TRIPS_LEAST &&
@@ -218,11 +228,11 @@ static bool is_always_queued(const struct corridor *corridor)
 		       CLEAR_MOST;
 }
 
-/* The same for one direction. Where its queue lasts, few round trips are about
- * as short as the other direction alone would make them. Most are where a queue
- * comes and goes, and the corridor then keeps clear points through the next
- * long one. A longer route would pass for a move of the better wall, so it must
- * be ruled out too. */
+/* Returns true if one direction has a lasting queue. Few round trips are then
+ * as short as the other direction alone would make them. If most are that
+ * short, the queue comes and goes, and the corridor keeps enough clear points
+ * through the next long queue. A longer route must be ruled out too, because it
+ * would look like a move of the better wall. */
 static bool is_queued_one_way(struct tracker *tracker,
 			      const struct corridor *corridor)
 {

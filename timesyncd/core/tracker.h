@@ -1,5 +1,5 @@
-/* Follows a wandering clock through queues, where the corridor's straight
- * line (corridor.h) lags behind.
+/* Follows a wandering clock through queues, where the corridor's straight line
+ * (corridor.h) lags behind.
  *
  * A Kalman filter has the states offset, drift and least one-way delay. Each
  * direction of an exchange measures delay +- offset, plus an exponential queue.
@@ -7,10 +7,10 @@
  * continues with its mean and variance (assumed density filtering). Several
  * filters assume different wanders, and are weighted by how well they predict.
  *
- * It also serves where one direction has far longer queues (queues.h). The
- * middle between the corridor's walls has half of the worse wall's error. The
- * filter follows the better wall, and needs the other only for the delay, which
- * stays.
+ * The tracker is also used where one direction has far longer queues
+ * (queues.h). The middle between the corridor's walls has half of the worse
+ * wall's error. The filter follows the better wall, and needs the other wall
+ * only for the least delay, which is constant.
  *
  * Statistics only. No bound rests on anything here.
  */
@@ -28,33 +28,44 @@
 enum { TRACKER_OFFSET, TRACKER_DRIFT, TRACKER_DELAY, TRACKER_STATES };
 
 struct tracker_model {
-	double mean[TRACKER_STATES]; /* ns from base_ns, ppb, ns */
+	/* The offset in ns from base_ns, the drift in ppb, and the delay in
+	 * ns. */
+	double mean[TRACKER_STATES];
 	double covariance[TRACKER_STATES][TRACKER_STATES];
 	double weight;
 };
 
 struct tracker_bank {
-	int64_t at_ns; /* our raw */
+	int64_t at_ns; /* our raw time of the newest point */
 	struct tracker_model models[TRACKER_MODELS];
 };
 
-/* All zero: off. */
+/* All zero at first, which means that the tracker is off. */
 struct tracker {
-	bool on;	    /* its estimate replaces the corridor's */
-	bool one_way;	    /* it takes each direction's own queue */
-	uint32_t passing;   /* points for which queues count as passing */
-	int64_t two_way_ns; /* our raw: a point last spoke against one_way */
+	/* The tracker's estimate replaces the corridor's. */
+	bool on;
+	/* One direction has far longer queues, so each direction's own mean
+	 * queue is used. */
+	bool one_way;
+	/* For this many more points, queues count as temporary, which keeps
+	 * one_way off. */
+	uint32_t passing;
+	/* Our raw time of the last point that did not support one_way. */
+	int64_t two_way_ns;
 	struct queues queues;
 	int64_t base_ns;
 	struct tracker_bank now;
-	struct tracker_bank before; /* without the newest point */
+	/* The state before the newest point, which may still be replaced. */
+	struct tracker_bank before;
 };
 
 /* Call after each corridor_add(). The tracker is on while the corridor has
- * enough points and lasting or lopsided queues. */
+ * enough points, and either nearly all packets queue, or one direction queues
+ * far longer. */
 void tracker_follow(struct tracker *tracker, const struct corridor *corridor);
 
-/* Other minus ours; only while it is on. */
+/* Return the peer's clock minus ours, and its drift. Call them only while
+ * tracker->on is set. */
 int64_t tracker_offset_at(const struct tracker *tracker, int64_t raw_ns);
 double tracker_drift_ppb(const struct tracker *tracker);
 

@@ -1,13 +1,14 @@
-/* Points, and the rates that all of them allow. */
+/* Intersects the ranges of rates that the readings allow. */
 #include "timesyncd/core/tscline.h"
 
 #include "common/units.h"
 
-/* A rate from points closer than this is hardly worth having. */
+/* No rate is computed from points closer than this, because it would be too
+ * inexact. */
 #define BASELINE_MIN_NS NS_PER_SEC
 /* A reading interrupted for longer than this tells too little. */
 #define WIDTH_MAX_CYCLES 20000u
-/* For counters from 80 MHz on. */
+/* This shift is enough for counters of 80 MHz or more. */
 #define SHIFT_MAX 4u
 
 void tscline_reset(struct tscline *line)
@@ -29,7 +30,8 @@ static uint64_t rate_of(int64_t ns, uint64_t cycles)
 	return (uint64_t)(((unsigned __int128)(uint64_t)ns << 64) / cycles);
 }
 
-/* Leaves a quarter for the drift that is added to the rate later. */
+/* Returns the shift that makes a cycle shorter than a nanosecond. It leaves a
+ * quarter to spare, for the drift that is added to the rate later. */
 static uint32_t shift_for(int64_t ns, uint64_t cycles)
 {
 	uint32_t shift = 0;
@@ -63,11 +65,12 @@ bool tscline_add(struct tscline *line, const struct tscline_reading *reading)
 		line->shift = shift_for(elapsed_ns, least);
 	least <<= line->shift;
 	most <<= line->shift;
-	/* A counter that was always too slow has no line that could break. */
+	/* The counter is too slow for the shift. That is a change of the line
+	 * only if a line was known. */
 	if (shift_for(elapsed_ns - elapsed_ns / 8, least) > 0)
 		return !line->known || breaks(line, reading);
 
-	/* raw is cut to whole nanoseconds, both times. */
+	/* Both readings of raw time are cut to whole nanoseconds. */
 	uint64_t low = rate_of(elapsed_ns - 1, most);
 	uint64_t high = rate_of(elapsed_ns + 1, least) + 1;
 
@@ -93,7 +96,8 @@ enum rfs_err tscline_at(const struct tscline *line,
 		return RFS_ERR_BUSY;
 	width <<= line->shift;
 
-	/* raw was read up to `width` after base, and then cut. */
+	/* Raw time was read up to `width` cycles after base, and then cut to
+	 * whole nanoseconds. */
 	int64_t width_ns = 1 + (int64_t)((unsigned __int128)width *
 						 line->rate_high >>
 					 64);

@@ -1,13 +1,15 @@
-/* CLOCK_MONOTONIC_RAW as a line over the time stamp counter, from readings of
- * both, with a proven error.
+/* Describes CLOCK_MONOTONIC_RAW as a line over the time stamp counter (TSC),
+ * with a proven error.
  *
- * Where the kernel's clock is the TSC, raw is a linear function of it, of a
- * constant rate the kernel does not tell. A reading of raw between two of the
- * TSC pins a point of the line; two points far apart pin its rate: the longer
- * since the first, the better. All readings are true of one line, so the rates
- * they allow intersect; an empty intersection proves that it is another line
- * now (the kernel changed its clock, a machine was restored), and all that was
- * learnt before is dropped.
+ * Where the kernel's clock source is the TSC, raw time is a linear function of
+ * the counter, but the kernel does not tell its rate. A reading of raw time
+ * between two readings of the TSC gives a point of the line. Two points give
+ * the rate, the more exactly the further they are apart.
+ *
+ * All readings lie on one line, so the ranges of rates that they allow
+ * intersect. An empty intersection proves that the line has changed, for
+ * example because the kernel changed its clock or the machine was restored. All
+ * earlier readings are then dropped.
  */
 #ifndef RAFTFS_TIMESYNCD_CORE_TSCLINE_H
 #define RAFTFS_TIMESYNCD_CORE_TSCLINE_H
@@ -17,40 +19,45 @@
 
 #include "common/err.h"
 
-/* raw was read after `before` and not later than `after`. */
+/* raw_ns was read after the TSC showed `before`, and not later than it showed
+ * `after`. */
 struct tscline_reading {
 	uint64_t before, after;
 	int64_t raw_ns;
 };
 
-/* Rates are nanoseconds a cycle, in 2^-64. That needs more than one cycle in a
- * nanosecond, so the cycles of a slow counter are multiplied by 2^shift. */
+/* Rates are in units of 2^-64 ns per cycle. They fit only if a cycle is shorter
+ * than a nanosecond, so the cycles of a slow counter are multiplied by
+ * 2^shift. */
 struct tscline {
 	bool has_first;
 	struct tscline_reading first;
-	bool known; /* the rates below */
+	bool known; /* rate_low and rate_high are valid */
 	uint64_t rate_low, rate_high;
 	uint32_t shift;
-	uint32_t breaks; /* of the line, so far */
+	uint32_t breaks; /* how often the line has changed */
 };
 
-/* raw at `base` is within error_ns of raw_ns, and rises by rate, give or take
- * rate_error, a cycle. */
+/* At the counter value `base`, raw time is within error_ns of raw_ns. In each
+ * cycle it rises by `rate`, plus or minus rate_error. */
 struct tscline_point {
 	uint64_t base;
 	int64_t raw_ns;
 	int64_t error_ns;
 	uint64_t rate, rate_error;
-	uint32_t shift; /* base and rates count readings << shift */
+	/* base and the rates refer to the counter shifted left by this. */
+	uint32_t shift;
 };
 
 /* Forget everything but the count of breaks. */
 void tscline_reset(struct tscline *line);
 
-/* One more reading. False: the line broke; what was known is dropped. */
+/* Adds a reading. Returns false if the line has changed; the earlier readings
+ * were then dropped. */
 bool tscline_add(struct tscline *line, const struct tscline_reading *reading);
 
-/* The line at a reading just added. BUSY: the rate is not known yet. */
+/* Gives the line at a reading that was just added. Returns RFS_ERR_BUSY if the
+ * rate is not known yet, or if the reading was interrupted. */
 RFS_MUST_USE enum rfs_err tscline_at(const struct tscline *line,
 				     const struct tscline_reading *reading,
 				     struct tscline_point *point);

@@ -1,4 +1,5 @@
-/* The gap that a server allows, and the reason of its last rejection. */
+/* Keeps the least gap between requests to a server, and the reason why its last
+ * answer was rejected. */
 #include "timesyncd/core/upstream.h"
 
 #include <stdlib.h>

@@ -1,4 +1,5 @@
-/* Weighing references against nodes, counting leap votes, resuming the line. */
+/* Weighs references against nodes, counts the votes on leap seconds, and
+ * resumes the line after a step. */
 #include "timesyncd/core/utc.h"
 
 #include <string.h>
@@ -77,9 +78,10 @@ static bool can_ask_references(const struct timesync *t)
 	return false;
 }
 
-/* The majority's interval becomes the claim of the best relay, whose index this
- * is; -1: none. A relay that contradicts our extrapolation may be broken. It
- * counts only if this node cannot check it by references of its own. */
+/* Returns the index of the best relay, whose claim is replaced by the interval
+ * of most relays; -1 if they have no majority. A relay that contradicts our
+ * extrapolation may be broken. Such a relay counts only if this node cannot
+ * check it by references of its own. */
 static int choose_relay(const struct timesync *t,
 			const struct select_voice *self,
 			struct select_voice *voices)
@@ -103,10 +105,10 @@ static int choose_relay(const struct timesync *t,
 	return chosen;
 }
 
-/* Only a node that follows references of its own is a witness against ours. The
- * others repeat each other, and would keep a time that every reference has left
- * for ever. They count among those who answer, with a claim that meets nothing.
- */
+/* Finds the nodes that may contradict our references: only those that follow
+ * references of their own. The other nodes repeat each other, and would for
+ * ever keep a time that every reference has left. They still count as voters,
+ * with an empty claim. */
 static void find_witnesses(const struct timesync *t,
 			   const struct select_voice *voices,
 			   struct select_voice *witnesses)
@@ -124,7 +126,8 @@ static void find_witnesses(const struct timesync *t,
 	}
 }
 
-/* Nodes that were paused together cannot wait for each other's word. */
+/* Returns true if most nodes are disrupted. Nodes that were paused together
+ * must not wait for each other's confirmation. */
 static bool most_are_disrupted(const struct timesync *t)
 {
 	uint32_t nodes = 1, disrupted = 1;
@@ -143,11 +146,14 @@ static bool most_are_disrupted(const struct timesync *t)
 
 struct weighed {
 	struct utc_verdict verdict;
-	struct interval against; /* most nodes, where they contradict servers */
-	bool stepped;		 /* our extrapolation is contradicted */
+	/* The interval of most nodes if it contradicts our servers; otherwise
+	 * empty. */
+	struct interval against;
+	bool stepped; /* our extrapolation is contradicted */
 };
 
-/* Voices that contradict the references have no say in the selection. */
+/* Selects among the voices, leaving out those that contradict
+ * voices[reference]. */
 static struct select_result select_under(const struct timesync *t,
 					 const struct select_voice *self,
 					 const struct select_voice *voices,
@@ -192,7 +198,7 @@ static bool likely_agree(const struct timesync *t, int64_t raw_ns,
 				roll) >= 0;
 }
 
-/* Changes nothing but the voices. */
+/* Decides whom to believe. Changes only `voices`. */
 static struct weighed weigh(const struct timesync *t, int64_t raw_ns,
 			    struct select_voice *voices)
 {
@@ -240,8 +246,8 @@ static struct weighed weigh(const struct timesync *t, int64_t raw_ns,
 	return got;
 }
 
-/* Intervals widen with age, so that of a falseticker soon meets UTC again. It
- * stays outvoted until a later answer agrees. */
+/* Intervals widen with age, so a falseticker's interval soon overlaps UTC
+ * again. The falseticker stays outvoted until a later answer of it agrees. */
 static void note_outvoted(struct timesync *t, int64_t raw_ns,
 			  const struct select_voice *voices,
 			  struct weighed *got)
@@ -282,7 +288,8 @@ static bool has_vote(const struct timesync *t, uint32_t index, bool heard,
 	return heard && !is_reference(t, index);
 }
 
-/* The word of most of those voters. False: there is no such majority. */
+/* Sets *kind to the leap second that most of the voters `who` announce. Returns
+ * false if there is no majority. */
 static bool count_votes(const struct timesync *t,
 			const struct select_voice *voices, enum voters who,
 			enum timesync_leap *kind)
@@ -315,8 +322,9 @@ static bool has_references(const struct timesync *t)
 	return false;
 }
 
-/* Nodes of earlier releases never announce, so nodes cannot withdraw what this
- * node's own references announced. */
+/* Takes the vote on a leap second: of the references, or else of the relays, or
+ * else of all nodes. Nodes of earlier releases never announce one, so nodes
+ * cannot withdraw what this node's own references announced. */
 static void take_votes(struct timesync *t, const struct select_voice *voices,
 		       int64_t utc_ns)
 {
@@ -361,14 +369,16 @@ static void heed_leap(struct timesync *t, int64_t raw_ns,
 			return;
 		known.claim = got.truth;
 	}
-	/* First, or a daemon that stalled past midnight would disarm it. */
+	/* Open the window before the vote too. Otherwise a daemon that stalled
+	 * past midnight would take the leap second as withdrawn. */
 	open_window(t, raw_ns, middle_ns(known.claim));
 	take_votes(t, voices, raw_ns + middle_ns(known.claim));
 	open_window(t, raw_ns, middle_ns(known.claim));
 	if (leap_close(&t->utc.leap, raw_ns, &t->truth.truth)) {
 		story(&t->config.story, "the leap second is over");
 		t->ageing.gauge.marked = false;
-		/* A source that ignores the leap is no sign of a pause. */
+		/* A source that ignores the leap second is no sign of a pause,
+		 * so it must not open a dispute. */
 		for (uint32_t i = 0; i < t->peer_count; i++)
 			t->peers[i].party.agreed = false;
 		state_hurry_all(t, raw_ns);
@@ -377,16 +387,18 @@ static void heed_leap(struct timesync *t, int64_t raw_ns,
 
 /* -- the line -------------------------------------------------------------- */
 
-/* Note how far readers have come on the clock in force. False: it has no bound
- * now, so nobody reads its line. */
+/* Records in seen_ns the latest time that readers may have got from the
+ * published clock. Returns false if that clock has no bound now, so that nobody
+ * reads its line. */
 static bool note_seen(struct timesync *t, int64_t raw_ns)
 {
 	int64_t last_ns = t->clock.void_after_ns - 1;
 	struct interval at = timesync_clock_at(
 		&t->clock, raw_ns < last_ns ? raw_ns : last_ns);
 
-	/* A follower's last clock may be the fall-back of its sources. That
-	 * time is no floor for UTC: the change counts as a disruption. */
+	/* A follower's last clock may be the fall-back of its sources. UTC may
+	 * be earlier than that time, because the change counts as a
+	 * disruption. */
 	if (interval_is_empty(at) || t->clock.epoch != t->epoch.number)
 		return false;
 	if (middle_ns(at) > t->utc.seen_ns)
@@ -463,7 +475,8 @@ static void tell_step(struct timesync *t, int64_t raw_ns, struct interval truth)
 		      (double)by_ns / 1e9);
 }
 
-/* A reference whose rate was not known yet takes the step for a rate. */
+/* Restarts the measurement of the references' rates after a step. A reference
+ * whose rate was not known yet would mistake the step for a rate. */
 static void forget_rates(struct timesync *t)
 {
 	for (uint32_t i = 0; i < t->peer_count; i++) {
@@ -478,8 +491,8 @@ static void forget_rates(struct timesync *t)
 	}
 }
 
-/* The claims behind a step have aged by a rate that may have changed with it.
- */
+/* The claims that showed a step have aged by a rate that may have changed with
+ * the step. Age them again by t->rate, which now allows any rate. */
 static void widen_for_any_rate(const struct timesync *t, int64_t raw_ns,
 			       struct select_result *selected)
 {
@@ -537,7 +550,8 @@ struct utc_verdict utc_judge(struct timesync *t, int64_t raw_ns,
 
 	struct interval aim = leap_aim(&t->utc.leap, raw_ns, selected->truth);
 
-	/* Without news a line within its aim goes on, and keeps its rate. */
+	/* Without a majority of references or relays, a line within its aim
+	 * continues and keeps its rate. */
 	if (is_read ||
 	    (chosen < 0 && is_within(&t->discipline, raw_ns, aim) &&
 	     (state_keeps_utc(t) || selected->verdict == SELECT_ALONE)))
@@ -545,8 +559,9 @@ struct utc_verdict utc_judge(struct timesync *t, int64_t raw_ns,
 	else
 		resume_line(t, raw_ns, got.verdict.reference, aim);
 	discipline_aim(&t->discipline, aim);
-	/* Either the servers have stepped and most nodes have not asked since,
-	 * or they mislead this node alone. The bound covers both. */
+	/* Most nodes contradict our servers. Either the servers have stepped
+	 * and those nodes have not asked since, or the servers mislead this
+	 * node alone. The bound covers both cases. */
 	if (got.against.low_ns < selected->truth.low_ns)
 		selected->truth.low_ns = got.against.low_ns;
 	if (got.against.high_ns > selected->truth.high_ns)

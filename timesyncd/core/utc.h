@@ -1,16 +1,17 @@
-/* Following UTC, a timeline that can step: what judge.c does differently in the
- * epoch of the references.
+/* Follows UTC, a timeline that can step. This is what judge.c does differently
+ * in the epoch of the references.
  *
  * The clock is SYNCED while a majority of this node's references agrees. A node
- * without one follows the relays: nodes that are SYNCED by references of their
- * own. Nodes that only repeat each other are in HOLDOVER.
+ * without such a majority follows the relays: nodes that are SYNCED by
+ * references of their own. Nodes that only repeat each other are in HOLDOVER.
  *
  * A step of the references is no fault of this node's raw clock. The node drops
- * its extrapolation and believes them. The published line never steps while it
- * has a bound; it catches up (discipline.h), with the rest of the way in the
- * bound. Where that rest exceeds the usable second, the clock is UNSYNCED, and
- * its line resumes at UTC or at the latest time that a reader may have seen,
- * whichever is later:
+ * its extrapolation and believes the references. The published line never steps
+ * while it has a bound. It catches up (discipline.h), and the remaining
+ * distance counts in the bound. If that distance exceeds the usable bound of a
+ * second, the clock is UNSYNCED. The line then resumes at UTC, or at the latest
+ * time that a reader may have seen if that is later. When it resumes depends on
+ * the step:
  *
  *	forward, up to 2 s	at once
  *	forward, more		after UTC_CONFIRM_NS
@@ -29,7 +30,8 @@
 #include "timesyncd/core/relapse.h"
 #include "timesyncd/core/select.h"
 
-/* Two more answers of a server: one wild answer moves nothing. */
+/* A large step is believed only after this time, in which a server answers
+ * twice more. So one wild answer moves nothing. */
 #define UTC_CONFIRM_NS	    (5 * NS_PER_SEC)
 #define UTC_FORWARD_SURE_NS (2 * NS_PER_SEC)
 #define UTC_STANDSTILL_NS   (30 * NS_PER_SEC)
@@ -39,29 +41,42 @@ struct timesync;
 /* All zero at the start. */
 struct utc {
 	struct leap leap;
-	int64_t seen_ns; /* latest cluster time that had a bound; 0: none */
-	bool wild;	 /* a large step waits for confirmation */
+	/* The latest time that was published with a bound; 0 if there is
+	 * none. */
+	int64_t seen_ns;
+	bool wild; /* a large step waits for confirmation */
 	int64_t wild_since_ns;
-	bool backed;	   /* by references or relays, at the last judgement */
-	uint32_t relay;	   /* id of the relay that is followed; 0: none */
-	int64_t warned_ns; /* raw: a relay's warning last counted; 0: never */
-	struct relapse steps; /* only the first few are logged */
+	/* At the last judgement, a majority of references or of relays backed
+	 * the clock. */
+	bool backed;
+	/* The id of the relay that is followed; 0 if there is none. */
+	uint32_t relay;
+	/* Raw time at which a relay's warning was last accepted; 0 if none
+	 * was. */
+	int64_t warned_ns;
+	/* Counts the references' steps, so that only the first few are
+	 * logged. */
+	struct relapse steps;
 };
 
 struct utc_verdict {
-	struct select_result selected; /* never SELF_BROKE or LEADER_BROKE */
-	int reference; /* index of the voice of references or relays; -1: none
-			*/
-	int denied;    /* index of a host's clock that is not believed; -1 */
+	/* Its verdict is never SELECT_SELF_BROKE or SELECT_LEADER_BROKE. */
+	struct select_result selected;
+	/* The index of the voice that holds the majority's claim, of references
+	 * or of relays; -1 if there is none. */
+	int reference;
+	/* The index of this host's clock, if that is not believed; otherwise
+	 * -1. */
+	int denied;
 };
 
-/* In place of select_judge(). Changes the voices to what counts of them, and
- * prepares the discipline for the publication that follows. */
+/* Replaces select_judge() in the epoch of UTC. Changes `voices` to the claims
+ * that count, and prepares the discipline for the publication that follows. */
 struct utc_verdict utc_judge(struct timesync *t, int64_t raw_ns,
 			     struct select_voice *voices);
 
-/* After the publication: the leap, and the reason if a step keeps it UNSYNCED.
- */
+/* Call after the publication. Sets the clock's leap flag, and the reason if a
+ * step keeps the clock UNSYNCED. */
 void utc_published(struct timesync *t, int64_t raw_ns);
 
 #endif

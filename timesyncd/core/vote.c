@@ -1,5 +1,5 @@
-/* The table of vote.h: the sources vote first, our own interval comes second.
- */
+/* Implements the table of vote.h. The sources vote first, and the result is
+ * then compared with our own interval. */
 #include "timesyncd/core/vote.h"
 
 static struct select_result undecided(const struct select_voice *self,

@@ -1,8 +1,8 @@
-/* How a follower judges its sources (follower.h). It replaces the table of
- * select.h, because a follower's own interval is only an echo of its sources:
- * it must not give a liar a second vote.
+/* How a follower judges its sources (follower.h). This replaces the cases of
+ * select.h. A follower's own interval only repeats its sources, so it has no
+ * vote: it would give a liar a second one.
  *
- *	more than half of the sources agree	their interval, cut by ours
+ *	more than half of the sources agree	their interval, within ours
  *	they agree, and exclude ours		our own clock broke
  *	no such majority			our own extrapolation, if any
  *
@@ -22,8 +22,9 @@ struct select_result vote_judge(const struct timesync *t,
 				const struct select_voice *voices,
 				int leader_index);
 
-/* A follower is SYNCED only while a source that agrees is SYNCED itself. Always
- * true on a node. */
+/* Returns true if most of a follower's sources agree, and one of those is
+ * SYNCED itself. The follower is SYNCED only then. Always returns true on a
+ * node. */
 bool vote_is_backed(const struct timesync *t);
 
 /* The reason for HOLDOVER although a majority agrees; static text. */

@@ -18,13 +18,14 @@ static bool cover(const struct timesync_clock *clock,
 	int64_t drift_ppb = clock->growth_ppb + llabs(clock->drift_ppb) +
 			    host->pace_ppb + WALLBOUND_MARGIN_PPB;
 
-	/* The reader's age is on a clock that may be slewed 10 % slow. */
+	/* The reader measures the age on a clock that may be slewed to run 10 %
+	 * slow. */
 	drift_ppb += drift_ppb / 8;
 	if (interval_is_empty(early) || interval_is_empty(late) ||
 	    drift_ppb >= PPB)
 		return false;
 	bound->drift_ppb = (uint32_t)drift_ppb;
-	/* That clock also lags, by a tick or a little more. */
+	/* The reader's coarse clock also lags, by a tick or a little more. */
 	bound->bound_ns = MAX(host->wall_ns - early.low_ns,
 			      late.high_ns - host->wall_ns) +
 			  units_scale_ppb(2 * host->tick_ns, drift_ppb) + 1;
@@ -36,7 +37,8 @@ bool wallbound_make(const struct timesync_clock *utc,
 {
 	if (utc->epoch != REFERENCE_EPOCH || !cover(utc, host, bound))
 		return false;
-	/* The clock ends before a leap second that its bound does not cover. */
+	/* `utc` expires before a leap second that its bound does not cover, but
+	 * the client would still believe this bound. */
 	if (utc->leap != TIMESYNC_LEAP_NONE &&
 	    utc->void_after_ns - host->raw_ns < 2 * WALLBOUND_LIFE_NS)
 		bound->bound_ns += NS_PER_SEC;
