@@ -16,7 +16,7 @@
 
 #define WARM_MAX_NS (20 * NS_PER_SEC)
 
-/* The same directory or file, through both mounts. */
+/* Descriptors of the same directory or file, through both mounts. */
 struct both {
 	int here; /* the mount under test */
 	int there;
@@ -48,7 +48,8 @@ static inline pthread_t start_thread(void *(*run)(void *), void *arg)
 	return thread;
 }
 
-/* races.sh keeps the mounts on processor 0. */
+/* Binds this thread to one processor. races.sh keeps the mounts on processor
+ * 0. */
 static inline void stay_on(int processor)
 {
 	cpu_set_t set;
@@ -59,7 +60,8 @@ static inline void stay_on(int processor)
 	     "choose a processor");
 }
 
-/* The next file begins a block of inode numbers that no recall has touched. */
+/* Skips inode numbers, so that the next file is in a block of numbers that no
+ * recall has touched. */
 static inline void begin_block(const char *node, int dir)
 {
 	static struct raftfs *fs;
@@ -77,8 +79,9 @@ static inline void begin_block(const char *node, int dir)
 	}
 }
 
-/* Look at `path` below each of `fds` until the kernel knows them all at once,
- * or nine in ten if they are many. */
+/* Calls stat on `path` below each of `fds` until the kernel answers all of them
+ * from its cache. With 100 or more descriptors, about nine in ten are
+ * enough. */
 static inline void await_lent(const int *fds, int count, const char *path)
 {
 	const int64_t until_ns = clock_raw_ns() + WARM_MAX_NS;

@@ -1,18 +1,19 @@
-/* A scratch directory in memory for fuzz targets of what is read from files. */
+/* A scratch directory in memory, for fuzz targets that read files. */
 #ifndef RAFTFS_TESTS_FUZZ_SCRATCH_H
 #define RAFTFS_TESTS_FUZZ_SCRATCH_H
 
 #include <stddef.h>
 
-/* Made at the first call, removed with what is in it when the process ends;
- * log lines go nowhere from then on. Never NULL. */
+/* Returns the directory's path, never NULL. The first call makes the directory
+ * and turns logging off. The directory is removed with its content when the
+ * process ends. */
 const char *scratch_dir(void);
 
-/* Replace the file `name` in it. Returns its path, valid until the next call;
- * never NULL. */
+/* Replaces the file `name` in the directory. Returns its path, which is valid
+ * until the next call and never NULL. */
 const char *scratch_file(const char *name, const void *data, size_t bytes);
 
-/* Remove all files in it. */
+/* Removes all files in the directory. */
 void scratch_clear(void);
 
 #endif

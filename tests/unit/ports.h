@@ -12,8 +12,8 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-/* Below them are those of the system tests, above them those that the kernel
- * gives to outgoing connections. */
+/* The system tests use lower ports, and the kernel gives higher ones to
+ * outgoing connections. */
 #define PORTS_FIRST 27000u
 #define PORTS_LAST  32000u
 
@@ -45,7 +45,8 @@ static inline bool ports_is_free(uint16_t port, int type)
 	return is_free;
 }
 
-/* A port that no other test uses, for TCP and UDP. 0: none is left. */
+/* Returns a port that is free for TCP and UDP and that no other test uses, or 0
+ * if none is left. */
 static inline uint16_t ports_take(void)
 {
 	for (uint16_t port = PORTS_FIRST; port < PORTS_LAST; port++)

@@ -1,4 +1,4 @@
-/* What raftd allocates while it serves. */
+/* Checks that raftd does not allocate memory for each request. */
 #ifndef RAFTFS_TESTS_BENCH_RAFT_ALLOCATIONS_H
 #define RAFTFS_TESTS_BENCH_RAFT_ALLOCATIONS_H
 
@@ -6,10 +6,11 @@
 
 #include "tests/bench/raft/cluster.h"
 
-/* Calls of malloc and its like in all raftds, which run under the shim
- * tests/system/shim/allocations.c that counts into `dir`, for as many writes,
- * then for as many reads by way of a follower. Prints both counts; true when
- * neither grows with the number of operations. */
+/* Counts the calls of malloc and related functions in all raftds, first during
+ * writes and then during reads through a follower. The raftds must run under
+ * tests/system/shim/allocations.c, which writes its counts into `dir`. Prints
+ * both counts, and returns true if neither grows with the number of
+ * operations. */
 bool allocations_stay(const struct cluster *cluster, const char *dir);
 
 #endif

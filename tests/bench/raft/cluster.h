@@ -1,9 +1,9 @@
-/* Real raftfs-raftd processes on loopback, with their supervisor, timesyncd and
- * storaged played.
+/* Real raftfs-raftd processes on loopback. Their supervisor and timesyncd are
+ * simulated, and a "player" (player.h) stands in for storaged.
  *
- * The clock that is played is honest, as far as one host goes: all nodes share
- * one CLOCK_MONOTONIC_RAW, so the leader's timeline is known to every node
- * exactly; a thread publishes it on every node's clock page.
+ * The simulated clock is true: all nodes share one CLOCK_MONOTONIC_RAW, so
+ * every node knows the leader's timeline exactly. A thread publishes it on each
+ * node's clock page.
  */
 #ifndef RAFTFS_TESTS_BENCH_RAFT_CLUSTER_H
 #define RAFTFS_TESTS_BENCH_RAFT_CLUSTER_H
@@ -23,12 +23,12 @@ struct cluster_node {
 	char name[16];
 	char dir[256];
 	char config_path[300];
-	uint16_t client_port; /* the player's */
-	pid_t raftd;	      /* 0: not running */
+	uint16_t client_port; /* the TCP port of the node's player */
+	pid_t raftd;	      /* 0 if not running */
 	pid_t player;
 	int raftd_channel;
 	int player_channel;
-	void *cons; /* our mapping; NULL before the first start */
+	void *cons; /* our mapping of the consensus page; NULL before a start */
 	int clock_fd;
 	void *clock;
 	uint64_t generation;
@@ -38,24 +38,26 @@ struct cluster {
 	const char *raftd_path;
 	struct cluster_node node[CLUSTER_NODES_MAX];
 	uint32_t count;
-	int nice; /* of raftds; set before cluster_start(), else 0 */
+	int nice; /* nice value of the raftds; set it before cluster_start() */
 };
 
-/* Make keys, configuration and directories under dir (emptied first), start
- * players and raftds. `extra` goes into the raft section. Aborts when it cannot. */
+/* Empties dir, makes keys, configuration and directories there, and starts the
+ * players and raftds. `extra` is added to the raft section of the
+ * configuration. Aborts on failure. */
 void cluster_start(struct cluster *cluster, const char *dir,
 		   const char *raftd_path, uint32_t count, uint16_t base_port,
 		   const char *extra);
 void cluster_stop(struct cluster *cluster);
 
 void cluster_start_raftd(struct cluster *cluster, uint32_t i);
-void cluster_kill_raftd(struct cluster *cluster, uint32_t i); /* -9 */
-/* SIGTERM; returns the exit status as waitpid() gives it. */
+void cluster_kill_raftd(struct cluster *cluster, uint32_t i); /* SIGKILL */
+/* Sends SIGTERM, and returns the exit status as waitpid() gives it. */
 int cluster_term_raftd(struct cluster *cluster, uint32_t i);
 /* Replace `from` by `to` in a node's configuration. */
 void cluster_edit_config(struct cluster *cluster, uint32_t i, const char *from,
 			 const char *to);
-/* Ask the control socket; NULL: no answer. Free with
+/* Sends a request to the node's control socket. Returns NULL if there is no
+ * answer. Free the reply with
  * distributed_fs__control_reply__free_unpacked(). */
 DistributedFs__ControlReply *
 cluster_control(const struct cluster *cluster, uint32_t i,
@@ -64,20 +66,22 @@ DistributedFs__ControlReply *cluster_status(const struct cluster *cluster,
 					    uint32_t i);
 /* Lose a node's state machine: its player is killed and starts empty. */
 void cluster_wipe_player(struct cluster *cluster, uint32_t i);
-/* The two halves of that. */
+/* The two steps of cluster_wipe_player(). */
 void cluster_kill_player(struct cluster *cluster, uint32_t i);
 void cluster_start_player(struct cluster *cluster, uint32_t i);
-/* Both ends of a new link. */
+/* Makes a new socket pair, and hands its ends to the node's raftd and
+ * player. */
 void cluster_link(struct cluster *cluster, uint32_t i);
 
 bool cluster_sample(const struct cluster *cluster, uint32_t i,
 		    struct cons_sample *sample);
-/* The live node that leads the highest term, others following it; waits up to
- * timeout_ms. CLUSTER_NONE: nobody. */
+/* Waits up to timeout_ms for a live node that leads the highest term and that
+ * others follow. Returns its index, or CLUSTER_NONE. */
 uint32_t cluster_leader(const struct cluster *cluster, int timeout_ms);
 bool cluster_leader_is(const struct cluster *cluster, uint32_t i,
 		       int timeout_ms);
-/* Everyone alive has committed what the leader has. */
+/* Waits until every live node has committed what the leader has. Returns false
+ * after timeout_ms. */
 bool cluster_caught_up(const struct cluster *cluster, int timeout_ms);
 
 #endif

@@ -1,8 +1,8 @@
 /* Load from many sequential clients, each on a connection of its own, over one
  * of two protocols: the player's frames, or etcd's HTTP/JSON gateway.
  *
- * One thread drives them all, so that the load costs little beside what it
- * measures, and the same for both.
+ * One thread drives all clients, so that generating the load costs little, and
+ * costs the same for both protocols.
  */
 #ifndef RAFTFS_TESTS_BENCH_RAFT_DRIVER_H
 #define RAFTFS_TESTS_BENCH_RAFT_DRIVER_H
@@ -17,11 +17,11 @@
 enum driver_op { DRIVER_PUT, DRIVER_GET };
 
 struct driver_protocol {
-	/* Write one request; its length. */
+	/* Writes one request to `to`, and returns its length. */
 	size_t (*request)(char *to, enum driver_op op, uint64_t key,
 			  const uint8_t *value);
-	/* Bytes of the whole answer at `from`, 0 if more must come; *ok: it
-	 * was done. */
+	/* Returns the length of the answer at `from`, or 0 if it is not
+	 * complete yet. *ok says whether the operation succeeded. */
 	size_t (*response)(const char *from, size_t bytes, bool *ok);
 };
 
@@ -36,37 +36,43 @@ struct driver_result {
 	int64_t p99_ns;
 };
 
-/* `clients` of them, all to 127.0.0.1:port, for about `seconds`. */
+/* Runs `clients` clients against 127.0.0.1:port for about `seconds`. */
 void driver_run(const struct driver_protocol *protocol, uint16_t port,
 		unsigned int clients, enum driver_op op, double seconds,
 		struct driver_result *result);
 
-/* One operation on a connection of its own; -1 when it was refused or did not
- * finish in time, else its duration. Value bytes come into value (a get). */
+/* Runs one operation on a new connection. Returns its duration in nanoseconds,
+ * or -1 if it was refused or timed out. `value` is the value for a put; NULL
+ * gives a default. */
 int64_t driver_once(const struct driver_protocol *protocol, uint16_t port,
 		    enum driver_op op, uint64_t key, const uint8_t *value,
 		    int timeout_ms);
 
-/* Try to write at each of the ports at once, again and again, until the first
- * write that began now is acknowledged; -1 when timeout_ms passed. */
+/* Tries to write at all ports at once, again and again, until a write is
+ * acknowledged. Returns the time that this took, in nanoseconds, or -1 after
+ * timeout_ms. */
 int64_t driver_first_write(const struct driver_protocol *protocol,
 			   const uint16_t *ports, unsigned int port_count,
 			   int timeout_ms);
 
-/* Reads that are all asked at one moment, on connections made before. */
+/* A volley is a set of reads that are all sent at one instant. driver_aim()
+ * opens their connections beforehand. */
 struct driver_volley;
 struct driver_volley *driver_aim(uint16_t port, unsigned int count);
-/* Ask for so many keys, drawn from seed; how many are answered within soon_ns,
- * and within late_ns. Then the volley is spent and freed. */
+/* driver_fire() sends the reads, for keys drawn from `seed`, and frees the
+ * volley. It returns how many were answered within soon_ns, and how many within
+ * late_ns. */
 struct driver_hits {
 	unsigned int soon;
 	unsigned int late;
 };
 struct driver_hits driver_fire(struct driver_volley *volley, uint64_t seed,
 			       int64_t soon_ns, int64_t late_ns);
-void driver_unload(struct driver_volley *volley); /* not fired */
+/* Frees a volley that was not fired. */
+void driver_unload(struct driver_volley *volley);
 
-/* A player's digest of its map. False: no answer. */
+/* Gets a player's applied index and the checksum of its map. Returns false if
+ * there is no answer. */
 bool driver_digest(uint16_t port, uint64_t *applied, uint64_t *sum);
 
 #endif

@@ -1,28 +1,32 @@
-/* Figures of failures, and of their absence. */
+/* Measures the cluster during failures, and while it is idle. */
 #ifndef RAFTFS_TESTS_BENCH_RAFT_FAULTS_H
 #define RAFTFS_TESTS_BENCH_RAFT_FAULTS_H
 
 #include "tests/bench/raft/cluster.h"
 
-/* kill -9 of the leader's raftd, so many times: to the first write through the
- * others that began after it. kill.median_ms, kill.max_ms. */
+/* Kills the leader's raftd with SIGKILL, `rounds` times. Measures the time
+ * until the other nodes acknowledge a write that began after the kill:
+ * kill.median_ms and kill.max_ms. */
 void faults_run_kills(struct cluster *cluster, unsigned int rounds);
 
-/* The same by SIGSTOP: it says nothing any more, and nobody says that it is
- * dead. pause.* */
+/* Like faults_run_kills(), but with SIGSTOP: the leader falls silent, and
+ * nobody reports its death. The figures are pause.*. */
 void faults_run_pauses(struct cluster *cluster, unsigned int rounds);
 
-/* Reads of random keys that are all asked the moment a paused leader's
- * successor leads, while writes are under way: PREFIX.reads_5ms_percent are
- * answered within 5 ms (settled_5ms_percent: of the same asked of a leader long
- * in office), reads_100ms_percent within 100 (what is left waits for
- * a command in limbo), first_write_ms after which (median) it takes writes;
- * inherited: so often there were such commands. */
+/* Pauses the leader while writes are under way, and sends reads of random keys
+ * as soon as its successor leads. The figures, each after `prefix`:
+ *
+ *   reads_5ms_percent    reads that were answered within 5 ms
+ *   settled_5ms_percent  the same under a long-standing leader
+ *   reads_100ms_percent  within 100 ms; the rest wait for a command in limbo
+ *   first_write_ms       median time until the successor takes writes
+ *   inherited            rounds in which there were commands in limbo
+ */
 void faults_run_limbo(struct cluster *cluster, const char *prefix,
 		      unsigned int rounds);
 
-/* Nobody asks anything: idle.cpu_percent, idle.leader_cpu_percent,
- * idle.fsyncs_s. */
+/* Measures a cluster without clients: idle.cpu_percent, idle.leader_cpu_percent
+ * and idle.fsyncs_s. */
 void faults_run_idle(struct cluster *cluster);
 
 #endif

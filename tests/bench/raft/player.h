@@ -1,25 +1,29 @@
-/* storaged, played: a process that stands where storaged stands, with a map of
- * numbers to values for a state machine.
+/* The player: a process that stands in for storaged. Its state machine is a map
+ * from numbers to values.
  *
- * On one side the link to raftd (local.proto) and both pages, on the other TCP
- * clients that speak frames of LocalPropose: data is an operation, a key of 8
- * bytes, a value. It answers a put once its entry was applied here, a get by
- * the lease check of shm/conspage.h or after a LocalRead: as storaged does.
+ * It has the link to raftd (local.proto), the consensus page and the clock
+ * page. Its TCP clients send LocalPropose frames, whose data is an operation, a
+ * key of 8 bytes, and a value. Like storaged, it answers a put once it has
+ * applied the entry, and a get after the lease check of shm/conspage.h or after
+ * a LocalRead.
  */
 #ifndef RAFTFS_TESTS_BENCH_RAFT_PLAYER_H
 #define RAFTFS_TESTS_BENCH_RAFT_PLAYER_H
 
 #include <stdint.h>
 
-#define PLAYER_PUT    'P'
-#define PLAYER_GET    'G'
-#define PLAYER_DIGEST 'D' /* answer: index = applied, term = sum of the map */
+#define PLAYER_PUT 'P'
+#define PLAYER_GET 'G'
+/* In the answer, `index` is the applied index and `term` is the map's
+ * checksum. */
+#define PLAYER_DIGEST 'D'
 
 #define PLAYER_KEYS	   16384
 #define PLAYER_VALUE_BYTES 256
 
-/* Serve until channel_fd ends; never returns. channel_fd carries handouts:
- * HANDOUT_LINK, _CONS_READER, _CLOCK_READER. dir: for checkpoints. */
+/* Serves until channel_fd is closed, and never returns. channel_fd carries the
+ * descriptors HANDOUT_LINK, _CONS_READER and _CLOCK_READER. Checkpoints go into
+ * dir. */
 void player_run(const char *name, const char *dir, uint16_t port,
 		int channel_fd) __attribute__((noreturn));
 

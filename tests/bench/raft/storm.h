@@ -1,20 +1,25 @@
-/* Nothing fails, but the host makes everything late: the storm itself is the
- * caller's. */
+/* Measures a cluster in which nothing fails, but whose overloaded host delays
+ * everything. The caller must cause that overload. */
 #ifndef RAFTFS_TESTS_BENCH_RAFT_STORM_H
 #define RAFTFS_TESTS_BENCH_RAFT_STORM_H
 
 #include "tests/bench/raft/cluster.h"
 #include "tests/bench/raft/driver.h"
 
-/* One client that writes, and rests, for so long: storm.elections, by the term;
- * storm.silence_max_ms, the longest a follower heard nothing of a leader it
- * followed; storm.stall_max_ms, the longest turn of a raftd's loop;
- * storm.hurried_s, turns that needed its guard; storm.host_late_max_ms, how
- * late a core was with a thread of high real-time priority; storm.writes_s, and
- * storm.slowest_ms of them. */
+/* Runs one client that writes and rests in turns, for `seconds`. It prints:
+ *
+ *   storm.elections         the rise of the term
+ *   storm.silence_max_ms    longest time that a follower heard no leader
+ *   storm.stall_max_ms      longest turn of a raftd's loop
+ *   storm.hurried_s         turns a second that needed real-time priority
+ *   storm.host_late_max_ms  longest delay of a real-time thread
+ *   storm.writes_s          writes a second
+ *   storm.slowest_ms        the slowest write
+ */
 void storm_run(const struct cluster *cluster, unsigned int seconds);
 
-/* The same client on somebody else's cluster: the last two. */
+/* Runs the same client against another system, and prints only storm.writes_s
+ * and storm.slowest_ms. */
 void storm_write(const char *prefix, const struct driver_protocol *protocol,
 		 uint16_t port, unsigned int seconds);
 

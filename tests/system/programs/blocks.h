@@ -10,7 +10,7 @@
 
 #define BLOCK_INODES 1024
 
-/* Returns the log index, or 0. */
+/* Runs the call as a change. Returns its log index, or 0 if it failed. */
 static inline uint64_t blocks_commit(struct raftfs *fs, struct call *call)
 {
 	uint64_t index = 0;
@@ -22,8 +22,8 @@ static inline uint64_t blocks_commit(struct raftfs *fs, struct call *call)
 	return index;
 }
 
-/* Use up a block of numbers in three commits: a delegation of some empty
- * directory reserves them. */
+/* Uses up a block of inode numbers in three commits: it takes a delegation of
+ * an empty directory, reserves the numbers, and returns the delegation. */
 static inline bool blocks_skip(struct raftfs *fs, uint64_t empty_dir)
 {
 	struct call call;

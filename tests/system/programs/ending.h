@@ -1,5 +1,5 @@
-/* SIGTERM as "that is enough": the program ends its work in order. So a script
- * keeps clients busy for as long as its own steps take on this host. */
+/* Makes SIGTERM a request to finish in an orderly way. So a script can keep
+ * clients busy for as long as its own steps take on this host. */
 #ifndef RAFTFS_TESTS_SYSTEM_PROGRAMS_ENDING_H
 #define RAFTFS_TESTS_SYSTEM_PROGRAMS_ENDING_H
 
@@ -14,7 +14,7 @@ static inline void ending_take(int signal)
 	ending = 1;
 }
 
-/* System calls that are interrupted go on. */
+/* Installs the handler. Interrupted system calls are restarted. */
 static inline void ending_prepare(void)
 {
 	struct sigaction action;

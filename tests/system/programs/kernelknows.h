@@ -1,4 +1,5 @@
-/* Tells whether the kernel answers a stat without its FUSE mount. */
+/* Tells whether the kernel answers a stat from its cache, without asking the
+ * FUSE mount. */
 #ifndef RAFTFS_TESTS_SYSTEM_PROGRAMS_KERNELKNOWS_H
 #define RAFTFS_TESTS_SYSTEM_PROGRAMS_KERNELKNOWS_H
 
@@ -16,9 +17,10 @@ static inline long thread_switches(void)
 	return usage.ru_nvcsw + usage.ru_nivcsw;
 }
 
-/* A thread that waits for a FUSE request leaves the processor. The first stat
- * does not count: a read makes the kernel ask for the access time. An empty
- * path means `dir` itself, which may be any open file. */
+/* Returns true if stat causes no context switch; a thread that waits for a FUSE
+ * request always has one. The first stat does not count, because after a read
+ * the kernel asks for the access time. An empty path means `dir` itself, which
+ * may be any open file. */
 static inline bool kernel_knows(int dir, const char *path)
 {
 	const int flags = AT_SYMLINK_NOFOLLOW | AT_EMPTY_PATH;

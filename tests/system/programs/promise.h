@@ -1,5 +1,5 @@
-/* Promises of a mounted tree: named sentences, each tried in a folder of its
- * own. What a program of promises shares. */
+/* Shared by the programs that test the guarantees of a mounted tree. Each
+ * guarantee is named by a sentence, and is tested in a folder of its own. */
 #ifndef RAFTFS_TESTS_SYSTEM_PROGRAMS_PROMISE_H
 #define RAFTFS_TESTS_SYSTEM_PROGRAMS_PROMISE_H
 
@@ -13,13 +13,14 @@
 
 struct promise {
 	const char *sentence;
-	/* The working directory is an empty folder; there is the same one,
-	 * seen through another node. */
+	/* Runs in an empty working directory. `there` is the path of the same
+	 * directory through another node. */
 	bool (*holds)(const char *there);
 };
 
-/* Run them all below here, which there shows as well; 0: all held. Each says
- * "ok: " or "not ok: " and its sentence. */
+/* Tests each guarantee in a new folder below `here`. `there` is the same
+ * directory through another node. Prints "ok: " or "not ok: " with each
+ * sentence, and returns 0 if all held. */
 static inline int promises_keep(const struct promise *promises, size_t count,
 				const char *here, const char *there)
 {
@@ -53,7 +54,7 @@ static inline void promises_outwait_kernel(void)
 		usleep(1100000);
 }
 
-/* Wait for count children; true: all ended with 0. */
+/* Waits for `count` children. Returns true if all exited with status 0. */
 static inline bool promises_all_well(int count)
 {
 	bool well = true;

@@ -1,6 +1,7 @@
-/* The things that lookers.c changes and looks at. Each subject has a directory
- * of its own, and counts its changes there: change() stores the next number,
- * and look() reads it back by one kind of system call.
+/* The subjects that lookers.c changes through one mount and reads through
+ * another. Each subject has a directory of its own, and counts its changes
+ * there: change() stores the next number, and look() reads it back by one kind
+ * of system call.
  *
  * At first the directory has the files "f" and "d/f", both empty, "e/f" of one
  * byte, "count" of eight zero bytes, and the symbolic link "link" to "0".
@@ -40,11 +41,12 @@ struct view {
 struct subject {
 	const char *name;
 	bool (*change)(const struct view *view, long number);
-	/* The number modulo `period`, or -1 with errno. */
+	/* Returns the number modulo `period`, or -1 with errno set. */
 	long (*look)(const struct view *view);
 	long period;
-	const char *lent; /* the kernel must know this path before a change */
-	int count_flags;  /* with which "count" stays open, or CLOSED */
+	/* A path that must be in the kernel's cache before a change. */
+	const char *lent;
+	int count_flags; /* open flags for keeping "count" open, or CLOSED */
 };
 
 /* --- changes --- */
@@ -187,7 +189,8 @@ static long size_of(int dir, const char *path)
 	return fstatat(dir, path, &st, 0) == 0 ? st.st_size : -1;
 }
 
-/* 1 if the path is refused with this error, 0 if it is found. */
+/* Returns 1 if a stat of the path fails with this error, 0 if it succeeds, and
+ * -1 for another error. */
 static long fails_with(int dir, const char *path, int error)
 {
 	return size_of(dir, path) >= 0 ? 0 : errno == error ? 1 : -1;

@@ -1,11 +1,13 @@
-/* The clients' history, one line an operation: written by
- * tests/system/programs/history.c while it happens, read by the judge.
+/* The clients' history, with one line for each operation.
+ * tests/system/programs/history.c writes it during a test, and judge_history()
+ * checks it.
  *
  *	KIND OUTCOME CLIENT KEY STATE VERSION BEGIN_NS END_NS
  *
- * KIND is put, look (state and version) or read (state alone). STATE names a
- * write; 0: never written. VERSION is its place in the log; 0: not told.
- * Times are CLOCK_MONOTONIC_RAW of the machine that all clients share.
+ * KIND is put, look (state and version) or read (state alone). STATE identifies
+ * a write, and is 0 for a key that was never written. VERSION is that write's
+ * place in the log, or 0 if unknown. Times are CLOCK_MONOTONIC_RAW of the
+ * machine that all clients share.
  */
 #ifndef RAFTFS_TESTS_SYSTEM_RECORD_H
 #define RAFTFS_TESTS_SYSTEM_RECORD_H
@@ -23,7 +25,7 @@ enum record_kind { RECORD_PUT, RECORD_LOOK, RECORD_READ };
 enum record_outcome {
 	RECORD_DONE,
 	RECORD_UNKNOWN, /* a put that may or may not have happened */
-	RECORD_NOT,	/* it did not happen */
+	RECORD_NOT,	/* the operation did not happen */
 };
 
 struct record {
@@ -39,14 +41,14 @@ struct record {
 
 void record_write(FILE *to, const struct record *record);
 
-/* All lines of a file; *records is owned by the caller. INVALID names the line
- * on standard error. */
+/* Loads all lines of a file. The caller frees *records. For a malformed line it
+ * returns INVALID, and names the line on standard error. */
 RFS_MUST_USE enum rfs_err record_load(const char *path, struct record **records,
 				      size_t *count);
 
-/* Is it a history of linearizable registers in which nothing acknowledged was
- * lost and nothing happened that was said not to have? Returns the number of
- * faults, each of them told on standard output (the first ones), and then one
+/* Checks that the history is that of linearizable registers, that no
+ * acknowledged write was lost, and that no operation with RECORD_NOT took
+ * effect. Returns the number of faults. Prints the first faults, and then one
  * line of counts. */
 unsigned int judge_history(const struct record *records, size_t count);
 

@@ -1,5 +1,6 @@
-/* Lets a shim open its files and make its calls in the sandbox of a daemon. For
- * constructors: they run before the daemon reads RAFTFS_ALLOW. */
+/* Lets a shim open its files and make its calls in the sandbox of a daemon.
+ * Call these functions from constructors, which run before the daemon reads
+ * RAFTFS_ALLOW. */
 #ifndef RAFTFS_TESTS_SYSTEM_SHIM_ALLOW_H
 #define RAFTFS_TESTS_SYSTEM_SHIM_ALLOW_H
 
@@ -7,7 +8,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-/* more: as in RAFTFS_ALLOW; may be NULL. */
+/* Appends `more` to RAFTFS_ALLOW, in that variable's format. NULL does
+ * nothing. */
 static inline void allow(const char *more)
 {
 	const char *before = getenv("RAFTFS_ALLOW");
@@ -19,7 +21,8 @@ static inline void allow(const char *more)
 	setenv("RAFTFS_ALLOW", all, 1);
 }
 
-/* The directory of the file that this variable names, if it is set. */
+/* Allows the directory of the file that this environment variable names, if it
+ * is set. */
 static inline void allow_beside(const char *variable)
 {
 	const char *file = getenv(variable);

@@ -29,7 +29,8 @@ struct fake_server {
 	fake_answer *answer;
 	void *ctx;
 	_Atomic int connections;
-	_Atomic int current; /* fd, to cut it from outside */
+	/* fd of the present connection, so that a test can cut it */
+	_Atomic int current;
 	_Atomic bool stopping;
 };
 

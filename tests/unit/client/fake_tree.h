@@ -19,13 +19,14 @@
 struct tree_inode {
 	uint64_t parent;
 	char name[256];
-	uint32_t mode; /* 0: free */
+	uint32_t mode; /* 0 in a free slot */
 	uint8_t *data;
 	uint64_t size;
 	int64_t mtime_ns;
 };
 
-/* Data that a WRITE may name; its receipt is its number, from 1. */
+/* Data that was sent ahead, for a later WRITE to name. Its receipt is its
+ * number, counted from 1. */
 struct tree_stored {
 	uint8_t *data;
 	size_t bytes;
@@ -37,27 +38,35 @@ struct tree {
 	DistributedFs__DirEntry entry[TREE_INODES];
 	DistributedFs__DirEntry *entries[TREE_INODES];
 	_Atomic int writes;
-	_Atomic int pins; /* OPEN less RELEASE */
+	_Atomic int pins; /* number of OPENs minus RELEASEs */
 	_Atomic int setattrs;
 	_Atomic int requests;
-	/* Writes that may wait get no answer. The end of their wait makes the
-	 * client send them again. */
+	/* If set, writes with may_wait get no answer. When the client asks to
+	 * end their wait, the server hangs up, so the client sends them
+	 * again. */
 	_Atomic bool holds_streams;
 	_Atomic uint32_t held_count;
-	_Atomic uint32_t refuse_writes; /* err */
-	_Atomic uint32_t refuse_ranges; /* err; an older node: NOTSUP */
-	_Atomic int range_writes;	/* also those that were refused */
-	_Atomic int64_t stamp_ns;	/* of the latest of them */
-	_Atomic int holes;		/* writes that began after the end */
+	_Atomic uint32_t refuse_writes; /* the error for writes, or 0 */
+	/* The error for WRITE_RANGES, or 0. An older node answers NOTSUP. */
+	_Atomic uint32_t refuse_ranges;
+	/* WRITE_RANGES requests, also refused ones */
+	_Atomic int range_writes;
+	/* the mtime in the latest WRITE_RANGES */
+	_Atomic int64_t stamp_ns;
+	/* writes that began beyond the end of the file */
+	_Atomic int holes;
 	_Atomic uint64_t largest_write;
 	_Atomic bool crossed_window;
-	_Atomic bool hold_writes;    /* do not answer them yet */
-	_Atomic size_t record_bytes; /* appends should be multiples of it */
-	_Atomic int torn;	     /* those that were not */
+	_Atomic bool hold_writes; /* writes block while this is set */
+	/* If not 0, the length of each append should be a multiple of this. */
+	_Atomic size_t record_bytes;
+	_Atomic int torn; /* appends that were no such multiple */
 	struct tree_stored stored[TREE_STORED];
 	uint16_t stored_count;
-	_Atomic bool cannot_store; /* as older versions */
-	_Atomic int forget_stored; /* so often, when receipts are shown */
+	/* refuse data sent ahead, like an older node */
+	_Atomic bool cannot_store;
+	/* This many further writes with receipts get NOT_STORED. */
+	_Atomic int forget_stored;
 };
 
 static inline void tree_init(struct tree *tree)
@@ -257,7 +266,7 @@ static inline void tree_list(struct tree *tree,
 			     const DistributedFs__FileRequest *request,
 			     DistributedFs__FileReply *reply)
 {
-	/* Two at a time, so that callers have to come back. */
+	/* Two entries at a time, so that callers must ask again. */
 	for (uint64_t i = request->cookie + 1;
 	     i < TREE_INODES && reply->n_entries < 2; i++) {
 		DistributedFs__DirEntry *entry = &tree->entry[reply->n_entries];

@@ -1,4 +1,4 @@
-/* A temporary working directory for tests of handles of this host. */
+/* A temporary working directory, for tests that work with local files. */
 #ifndef RAFTFS_TESTS_UNIT_CLIENT_SCRATCH_H
 #define RAFTFS_TESTS_UNIT_CLIENT_SCRATCH_H
 

@@ -21,7 +21,8 @@ static inline void vmclock_put(off_t offset, uint32_t value)
 	      sizeof(value));
 }
 
-/* Returns the path of the device, which nobody watches yet. Its marker is 0. */
+/* Returns the path of the device, which nobody watches yet. Its disruption
+ * marker is 0. */
 static inline const char *make_vmclock(void)
 {
 	static char path[32];
@@ -37,7 +38,8 @@ static inline const char *make_vmclock(void)
 	return path;
 }
 
-/* No clock shows anything of it. */
+/* Simulates a migration. Only the device's marker changes; no clock shows the
+ * migration. */
 static inline void migrate(void)
 {
 	static uint32_t marker;

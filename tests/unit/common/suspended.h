@@ -11,11 +11,12 @@
 #include "common/units.h"
 
 static int64_t suspended_ns;
-/* A time daemon has made the steered clocks gain so much. */
+/* Seconds that a time daemon has added to CLOCK_MONOTONIC and
+ * CLOCK_BOOTTIME. */
 static time_t slewed_s;
 
-/* As a suspend of that length looks to processes: CLOCK_BOOTTIME and
- * CLOCK_REALTIME went on, the monotonic clocks stood still. */
+/* Simulates a suspend of this length: the monotonic clocks fall behind
+ * CLOCK_BOOTTIME and CLOCK_REALTIME. */
 static void suspend_for(int64_t ns)
 {
 	suspended_ns += ns;

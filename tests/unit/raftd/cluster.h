@@ -1,18 +1,21 @@
-/* A cluster of raft cores on pretended network, disks and clocks, for tests.
+/* A cluster of Raft cores with a simulated network, disks and clocks, for
+ * tests.
  *
- * Deterministic: one virtual time, one queue, fixed delays (1 ms a message,
- * 0.1 ms a disk write). Every decision a core tells is kept as a line
- * "NODE: text". Clocks: each node's page shows the timeline of the newest
- * leader it follows, within 0.1 ms.
+ * It is deterministic: one virtual time, one queue, and fixed delays of 1 ms
+ * for a message and 0.1 ms for a disk write. Every decision that a core reports
+ * is kept as a line "NODE: text". Each node's clock page shows the timeline of
+ * the newest leader that the node follows, within 0.1 ms.
  *
- * After every step, checked by CHECK():
- *	one leader a term; committed entries never change, stamps strictly rise;
- *	nobody may read by lease, not even a reader that outlives its raftd and
- *	has only its last view, while a command is committed that it would not
- *	see and that its limbo does not reach; no read is answered below the
- *	commands committed when it was asked; what the core holds as the
- *	membership at a snapshot, and as what the log said of leases, is what
- *	was committed there.
+ * After every step, CHECK() verifies:
+ * - A term has at most one leader.
+ * - Committed entries never change, and stamps strictly rise.
+ * - Nobody may read by lease while a command is committed that the reader would
+ *   not see and that is outside its limbo region. This includes a reader that
+ *   outlives its raftd and has only its last view.
+ * - No read is answered from before the commands that were committed when it
+ *   was asked.
+ * - The membership and lease settings that a core holds for a snapshot are
+ *   those that were committed at that index.
  */
 #ifndef RAFTFS_TESTS_UNIT_RAFTD_CLUSTER_H
 #define RAFTFS_TESTS_UNIT_RAFTD_CLUSTER_H
@@ -21,24 +24,29 @@
 
 #include "raftd/core/raft.h"
 
-#define CLUSTER_STEP_NS INT64_C(10000000) /* what cluster_settle() runs */
+/* The time for which cluster_settle() runs the cluster. */
+#define CLUSTER_STEP_NS INT64_C(10000000)
 
 struct cluster;
 
 struct cluster_options {
 	uint32_t node_count;
-	int64_t election_timeout_ns;	 /* 0: 100 ms; heartbeats take 20 */
-	int64_t election_timeout_max_ns; /* 0: the same */
+	/* 0 means 100 ms. Heartbeats are at least 20 ms apart. */
+	int64_t election_timeout_ns;
+	/* 0 means equal to election_timeout_ns. */
+	int64_t election_timeout_max_ns;
 	int64_t heartbeat_idle_ns;
-	int64_t lease_ns; /* as all their configurations say at first */
+	int64_t lease_ns; /* the initial configuration of all nodes */
 	uint64_t log_entries_max;
 	uint32_t inflight_entries_max;
 	bool unfounded; /* all disks are empty, as when a cluster begins */
-	uint32_t max_rate_ppb; /* rho; raw clocks really differ by almost it */
+	/* The assumed limit for the rates of raw clocks (rho). The simulated
+	 * clocks differ by almost that much. */
+	uint32_t max_rate_ppb;
 };
 
-/* Aborts when memory is out, as all of these do. Node 1 is the first whose
- * election timeout passes, then 2, and so on. */
+/* Like all functions here, this aborts if memory runs out. The election timeout
+ * of node 1 passes first, then that of node 2, and so on. */
 struct cluster *cluster_create(const struct cluster_options *options);
 void cluster_destroy(struct cluster *cluster);
 
@@ -49,55 +57,61 @@ void cluster_settle(struct cluster *cluster);
 void cluster_propose(struct cluster *cluster, uint32_t node, const char *text);
 void cluster_read(struct cluster *cluster, uint32_t node);
 void cluster_needed(struct cluster *cluster, uint32_t node);
-/* A line about what storaged sees on its consensus page. */
+/* Adds a line that says what storaged sees on the node's consensus page. */
 void cluster_page(struct cluster *cluster, uint32_t node);
 void cluster_peer_lost(struct cluster *cluster, uint32_t node, uint32_t peer);
-/* The supervisor of `peer` revokes its page and tells `node` that it died. */
+/* The supervisor of `peer` revokes the lease on its page, and tells `node` that
+ * `peer` has died. */
 void cluster_death(struct cluster *cluster, uint32_t node, uint32_t peer);
-/* Somebody with the key of `peer` says that it died leading a term. */
+/* Tells `node`, with the key of `peer`, that `peer` died as leader of term_led.
+ * The notice need not be true. */
 void cluster_notice(struct cluster *cluster, uint32_t node, uint32_t peer,
 		    uint64_t term_led);
-/* A measurement of all its peers. */
+/* Gives the node a measured round-trip time to each of its peers. */
 void cluster_rtt(struct cluster *cluster, uint32_t node,
 		 enum raft_rtt_from from, int64_t rtt_ns);
-/* What all clock pages say of their exchanges from now on. */
+/* Sets the round-trip time that all clock pages report from now on. */
 void cluster_exchange(struct cluster *cluster, int64_t rtt_ns);
-/* From now on each message takes so much longer, each page is so much wider. */
+/* From now on, cluster_slow() adds more_ns to the delay of each message, and
+ * cluster_blur() widens the interval on the node's clock page by more_ns. */
 void cluster_slow(struct cluster *cluster, int64_t more_ns);
 void cluster_blur(struct cluster *cluster, uint32_t node, int64_t more_ns);
-/* From now on each entry for that node fills its link for so long. The link
+/* From now on, each entry for the node occupies its link for entry_ns. The link
  * begins empty. */
 void cluster_thin(struct cluster *cluster, uint32_t node, int64_t entry_ns);
-/* It neither sends nor reads the fields of heartbeat.h and renewal.h, like a
- * release before. */
+/* Makes the node act like an earlier release, which neither sends nor reads the
+ * fields of heartbeat.h and renewal.h. */
 void cluster_earlier(struct cluster *cluster, uint32_t node);
-/* From now on an entry is durable there after so long. */
+/* From now on, the node's disk needs sync_ns to make an entry durable. */
 void cluster_disk(struct cluster *cluster, uint32_t node, int64_t sync_ns);
-/* Its clock page is wrong by so much, and does not know. */
+/* Makes the node's clock page wrong by wrong_ns, without a wider bound. */
 void cluster_wrong_clock(struct cluster *cluster, uint32_t node,
 			 int64_t wrong_ns);
-/* Its host says RAFT_UNFIT_* of itself. */
+/* The node's host reports these RAFT_UNFIT_* flags. */
 void cluster_host(struct cluster *cluster, uint32_t node, uint32_t unfit);
 void cluster_transfer(struct cluster *cluster, uint32_t node, uint32_t to);
 void cluster_force_transfer(struct cluster *cluster, uint32_t node,
 			    uint32_t to);
-/* Its operator has given the others up. */
+/* The node's operator has given up the other nodes (RAFT_EV_RESCUE). */
 void cluster_rescue(struct cluster *cluster, uint32_t node);
 void cluster_filling(struct cluster *cluster, uint32_t node, bool filling);
 void cluster_snapshot(struct cluster *cluster, uint32_t node);
-/* Its configuration now says so, also when it starts again. */
+/* Changes lease_ns in the node's configuration, also for later restarts. */
 void cluster_lease(struct cluster *cluster, uint32_t node, int64_t lease_ns);
-/* Ask a node to change the membership: its answer is its last proposal's. */
+/* Asks a node to change the membership. cluster_last_proposal() gives its
+ * answer. */
 void cluster_configure(struct cluster *cluster, uint32_t node,
 		       enum raft_change change, uint32_t member,
 		       uint32_t replaces);
-/* One more machine, the next by number, which is in no membership yet. */
+/* Adds a machine with the next number, which is not a member yet. */
 void cluster_join(struct cluster *cluster);
 void cluster_crash(struct cluster *cluster, uint32_t node);
-/* The disk of a crashed node lost its entries after that one. */
+/* The disk of a crashed node loses its entries after the index `after`. */
 void cluster_rot(struct cluster *cluster, uint32_t node, uint64_t after);
-/* Copy its disk; put that copy back while it is crashed. forks: a majority
- * forgets committed entries by that, so the checks above end. */
+/* cluster_image() copies the node's disk. cluster_restore() puts that copy back
+ * while the node is crashed. Set `forks` if a majority thereby forgets
+ * committed entries; that turns off the checks listed at the top of this
+ * file. */
 void cluster_image(struct cluster *cluster, uint32_t node);
 void cluster_restore(struct cluster *cluster, uint32_t node, bool forks);
 /* The disk of a crashed founder is empty now. */
@@ -107,32 +121,35 @@ void cluster_link(struct cluster *cluster, uint32_t from, uint32_t to, bool up);
 void cluster_isolate(struct cluster *cluster, uint32_t node, bool cut);
 void cluster_clock(struct cluster *cluster, uint32_t node, bool usable);
 void cluster_disrupt(struct cluster *cluster, uint32_t node);
-/* As it wakes, before its clock daemon has noticed. */
+/* The node wakes from a suspend of 1 s, which its clock daemon has not noticed
+ * yet. */
 void cluster_suspended(struct cluster *cluster, uint32_t node);
 /* Drop this share of all messages from now on, by a seeded choice. */
 void cluster_lossy(struct cluster *cluster, uint32_t percent, uint64_t seed);
 
 bool cluster_has(const struct cluster *cluster, uint32_t node);
-/* NULL while crashed. */
+/* Returns NULL while the node is crashed. */
 const struct raft *cluster_raft(const struct cluster *cluster, uint32_t node);
 struct raft_view cluster_view(const struct cluster *cluster, uint32_t node);
-/* Highest index anybody committed. */
+/* Returns the highest index that any node has committed. */
 uint64_t cluster_committed(const struct cluster *cluster);
 
-/* 0: none leads; the one in the highest term when several think so. */
+/* Returns the leader, or 0 if no node leads. If several nodes think that they
+ * lead, returns the one with the highest term. */
 uint32_t cluster_leader(const struct cluster *cluster);
 
-/* The last answer to a read or proposal of a node; id 0: none yet. */
+/* The node's last answer to a read or proposal; its id is 0 if there was none
+ * yet. */
 struct raft_read_done cluster_last_read(const struct cluster *cluster,
 					uint32_t node);
 struct raft_proposal_done cluster_last_proposal(const struct cluster *cluster,
 						uint32_t node);
-/* Messages sent so far, by all. */
+/* Counts of what all nodes have sent so far. */
 uint64_t cluster_messages(const struct cluster *cluster);
 uint64_t cluster_lazy_messages(const struct cluster *cluster);
 uint64_t cluster_entries_sent(const struct cluster *cluster);
 
-/* All lines told since the last call; owned by the caller (free()). */
+/* Returns all lines since the last call. The caller frees the result. */
 char *cluster_take_lines(struct cluster *cluster);
 
 #endif

@@ -1,5 +1,6 @@
 /* Random commands for a small file tree, and its answers as text, for tests of
- * what a command may change. Few names and inodes, so that commands meet. */
+ * what a command may change. There are few names and inodes, so that commands
+ * often concern the same ones. */
 #ifndef RAFTFS_TESTS_UNIT_STORAGED_DRAWN_H
 #define RAFTFS_TESTS_UNIT_STORAGED_DRAWN_H
 
@@ -21,15 +22,15 @@ extern const char *const drawn_privileges[DRAWN_PRIVILEGES];
 struct drawn {
 	struct testfs *fs;
 	struct prng prng;
-	uint64_t session; /* another one than the tree's, which commands may end
-			   */
+	/* A second session, besides that of `fs`, which commands may end. */
+	uint64_t session;
 };
 
-/* A sound command; whether it can be carried out is as it comes. Returns the
- * bytes of its image. */
+/* Draws a well-formed command, which may or may not succeed. Returns the length
+ * of its image. */
 size_t drawn_command(struct drawn *drawn, uint8_t image[DRAWN_IMAGE_BYTES]);
 
-/* What a client would be shown. */
+/* Writes the answer that a client would get to the query, as text. */
 void drawn_answer(struct kv *kv, const struct conflicts_query *q,
 		  char out[DRAWN_ANSWER_BYTES]);
 

@@ -1,9 +1,9 @@
 /* An ordered key-value store in memory, with transactions, for tests of the
  * storaged core.
  *
- * It is stricter than any real one: every view it hands out is a copy of its
- * own, freed at the next write, so that a view kept too long is seen by the
- * address sanitizer; and it can be told to fail.
+ * It is stricter than a real database. Every key or value that it returns is a
+ * separate copy, which the next write frees. So the address sanitizer finds a
+ * pointer that is kept too long. A test can also make it fail.
  */
 #ifndef RAFTFS_TESTS_UNIT_STORAGED_MEMKV_H
 #define RAFTFS_TESTS_UNIT_STORAGED_MEMKV_H
@@ -16,20 +16,23 @@
 struct memkv;
 
 struct memkv *memkv_new(void);
-/* A faster one for the simulator: views are no copies, and it cannot abort. */
+/* A faster form for the simulator. It returns no copies, and cannot abort a
+ * transaction. */
 struct memkv *memkv_new_plain(void);
 void memkv_free(struct memkv *memkv);
 
-/* One transaction at a time. memkv_abort() undoes every write since. */
+/* Only one transaction can be open at a time. memkv_abort() undoes every write
+ * since memkv_begin(). */
 void memkv_begin(struct memkv *memkv, struct kv *kv);
 void memkv_commit(struct memkv *memkv);
 void memkv_abort(struct memkv *memkv);
 
-/* The operation after the next `count` ones, and all later ones, give
- * RFS_ERR_IO, until the transaction ends. */
+/* After `count` more operations, every operation gives RFS_ERR_IO until the
+ * transaction ends. */
 void memkv_fail_after(struct memkv *memkv, size_t count);
 
-/* Operations since the last begin, and puts and dels among them. */
+/* The number of operations since the last memkv_begin(), and the number of puts
+ * and deletes among them. */
 size_t memkv_operations(const struct memkv *memkv);
 size_t memkv_writes(const struct memkv *memkv);
 

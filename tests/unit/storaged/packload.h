@@ -1,4 +1,4 @@
-/* One record of the packs, waiting for the disk: for tests. */
+/* A blocking read of one record from the packs, for tests. */
 #ifndef RAFTFS_TESTS_UNIT_STORAGED_PACKLOAD_H
 #define RAFTFS_TESTS_UNIT_STORAGED_PACKLOAD_H
 
@@ -6,7 +6,7 @@
 
 #include "storaged/store/packs.h"
 
-/* As packs_get(), never BUSY. */
+/* Like packs_get(), but waits for the disk instead of returning BUSY. */
 static inline enum rfs_err packs_load(struct packs *packs, uint64_t id,
 				      void *data, uint32_t size,
 				      uint32_t *bytes)

@@ -4,8 +4,9 @@
 
 #include "storaged/core/command.h"
 
-/* Ranges like the first, one for each `step` bytes. At most one more than a
- * command may have. Valid until the next call. */
+/* Returns a table of `count` ranges of the length of `first`, `step` bytes
+ * apart. `count` may exceed a command's limit by one. The table is valid until
+ * the next call. */
 static inline struct bytes ranges_spaced(struct command_range first,
 					 uint64_t step, size_t count)
 {

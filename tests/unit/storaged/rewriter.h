@@ -1,5 +1,5 @@
-/* A pretended leader for tests of compaction: a testfs, an agenda that hears of
- * every entry, and a clock. */
+/* A simulated leader for tests of compaction: a testfs, an agenda that is told
+ * of every entry, and a clock. */
 #ifndef RAFTFS_TESTS_UNIT_STORAGED_REWRITER_H
 #define RAFTFS_TESTS_UNIT_STORAGED_REWRITER_H
 
@@ -12,8 +12,8 @@ struct rewriter {
 	struct agenda *agenda;
 	uint32_t window_bytes;
 	int64_t now_ns;
-	struct waste_plan plan; /* the last one */
-	uint64_t steps;		/* of the agenda */
+	struct waste_plan plan; /* the latest plan */
+	uint64_t steps;		/* number of steps of the agenda */
 	uint64_t rewritten_bytes;
 };
 
@@ -31,17 +31,19 @@ void rewriter_free(struct rewriter *r);
 int rewriter_setup(void **state);
 int rewriter_teardown(void **state);
 
-/* The leader has crashed: its agenda knows nothing. */
+/* Simulates a crash of the leader, after which its agenda knows nothing. */
 void rewriter_restart(struct rewriter *r);
 
-/* Entries. Each must succeed, but for rewriter_apply(). */
+/* These functions apply entries. Except in rewriter_apply(), an error fails the
+ * test. */
 enum rfs_err rewriter_apply(struct rewriter *r, struct command *command);
-/* stored: as a chunk file, not in the entry. */
+/* With `stored`, the data becomes a chunk file; otherwise it goes into the
+ * entry. */
 void rewriter_set_content(struct rewriter *r, struct command *command,
 			  const void *data, size_t bytes, bool stored);
 uint64_t rewriter_create(struct rewriter *r, const char *name);
 void rewriter_unlink(struct rewriter *r, const char *name);
-/* As one chunk. data NULL: any bytes. */
+/* Writes the data as one chunk. If `data` is NULL, it writes zeros. */
 void rewriter_write(struct rewriter *r, uint64_t ino, uint64_t offset,
 		    const void *data, size_t bytes);
 void rewriter_truncate(struct rewriter *r, uint64_t ino, uint64_t size);
@@ -54,27 +56,30 @@ void rewriter_snapshot(struct rewriter *r, enum command_op op,
 
 struct meta rewriter_meta(struct rewriter *r);
 
-/* Of the present or the past (common/pastino.h). Returns the bytes read. */
+/* Reads a file of the present or the past (common/pastino.h). Returns the
+ * number of bytes read. */
 size_t rewriter_read(struct rewriter *r, uint64_t ino, void *data,
 		     size_t bytes);
 
-/* Fill r->plan for the first window with data from there on. False: none. */
+/* Fills r->plan for the first window with data at or after the offset. Returns
+ * false if there is no such window. */
 bool rewriter_look(struct rewriter *r, uint64_t ino, uint64_t offset);
 
-/* The same for the present extents of that window and COMMAND_COMPACT, whatever
- * moments there are. A leader of an older release plans a part of that. */
+/* Like rewriter_look(), but plans a COMMAND_COMPACT of the window's present
+ * extents, regardless of moments. A leader of an older release plans a part of
+ * that. */
 bool rewriter_look_at_present(struct rewriter *r, uint64_t ino,
 			      uint64_t offset);
 
-/* Copy what r->plan says, into the entry or a stored chunk. The caller frees.
- */
+/* Builds the command for r->plan, with the copy in a chunk file if `stored`,
+ * and otherwise in the entry. The caller frees the result. */
 struct rewrite *rewriter_prepare(struct rewriter *r, bool stored);
 
 /* Do what is due at r->now_ns. */
 void rewriter_work(struct rewriter *r);
-/* Let so much time pass, and work every second. */
+/* Lets `ns` pass, and calls rewriter_work() every second. */
 void rewriter_run(struct rewriter *r, int64_t ns);
-/* The same until nothing is left. */
+/* Like rewriter_run(), until no work is left. */
 void rewriter_settle(struct rewriter *r);
 
 #endif

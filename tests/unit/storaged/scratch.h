@@ -1,4 +1,4 @@
-/* A directory of its own for a test, gone afterwards. */
+/* A temporary directory for one test. */
 #ifndef RAFTFS_TESTS_UNIT_STORAGED_SCRATCH_H
 #define RAFTFS_TESTS_UNIT_STORAGED_SCRATCH_H
 
@@ -30,7 +30,7 @@ static inline void scratch_remove(const char *path)
 	nftw(path, scratch_remove_one, 16, FTW_DEPTH | FTW_PHYS);
 }
 
-/* Turn over one byte of the file. */
+/* Inverts all bits of one byte of the file. */
 static inline void scratch_flip(const char *path, off_t offset)
 {
 	int fd = open(path, O_RDWR | O_CLOEXEC);

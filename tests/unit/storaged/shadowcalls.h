@@ -1,6 +1,6 @@
 /* Puts tests/unit/storaged/shadowdisk.h between a test program and the kernel,
- * for the program's own code as for the shared libraries that it uses. To be
- * included by one file of the program. */
+ * both for the program's own code and for its shared libraries. Include it in
+ * only one file of the program. */
 #ifndef RAFTFS_TESTS_UNIT_STORAGED_SHADOWCALLS_H
 #define RAFTFS_TESTS_UNIT_STORAGED_SHADOWCALLS_H
 

@@ -12,15 +12,15 @@ struct statedir {
 	struct packs *packs;
 	struct snapshots *snapshots;
 	struct state *state;
-	uint64_t index; /* of the last entry given */
+	uint64_t index; /* log index of the last entry */
 	uint64_t session;
 	uint64_t seq;
-	struct machine_result result; /* the last one reported */
+	struct machine_result result; /* the last result that was reported */
 	uint32_t results;
 	uint64_t freed[16];
 	uint32_t freed_count;
-	uint64_t applied; /* last reported */
-	uint32_t busy; /* reports that a batch takes long */
+	uint64_t applied; /* the last applied index that was reported */
+	uint32_t busy; /* number of reports that a batch takes long */
 	uint32_t undone;
 };
 
@@ -28,24 +28,27 @@ struct statedir {
 int statedir_setup(void **state);
 int statedir_teardown(void **state);
 
-/* Open and close everything that is open on disk. */
+/* Opens the packs, the checkpoints and the state. statedir_close() closes
+ * them. */
 void statedir_open(struct statedir *d);
-/* The same, but the state may refuse; then d->state is NULL. */
+/* Like statedir_open(), but returns the error if the state cannot be opened;
+ * d->state is then NULL. */
 enum rfs_err statedir_try_open(struct statedir *d);
 void statedir_close(struct statedir *d, bool clean);
-/* Close it, and remove the environment: only the checkpoint is left. */
+/* Closes everything, and removes the LMDB environment, so that only the
+ * checkpoint is left. */
 void statedir_lose(struct statedir *d);
 
-/* The next entry; in a session and under the next seq where the op wants it.
- * Not committed. */
+/* Applies the command as the next entry, without committing the transaction. It
+ * sets the session and the next sequence number if the op needs them. */
 enum rfs_err statedir_apply(struct statedir *d, struct command *command);
-/* The same, committed; returns the command's own answer. */
+/* Like statedir_apply(), but also commits. Returns the command's own result. */
 enum rfs_err statedir_do(struct statedir *d, struct command *command);
 
-/* As snapshots_copy() of the committed state. */
+/* Calls snapshots_copy() for the committed state. */
 enum rfs_err statedir_copy(struct statedir *d, struct snapshot_meta *meta);
 
-/* A checkpoint, or a base, as the daemon makes it. */
+/* These make a checkpoint, or a base, in the same way as the daemon. */
 void statedir_checkpoint(struct statedir *d);
 void statedir_base(struct statedir *d, struct snapshot_meta *meta);
 

@@ -1,5 +1,5 @@
 /* The catalog of the object store, for tests of the core: its invariants, and
- * random orders that mostly fit its state. */
+ * random commands that mostly fit its state. */
 #ifndef RAFTFS_TESTS_UNIT_STORAGED_TESTCATALOG_H
 #define RAFTFS_TESTS_UNIT_STORAGED_TESTCATALOG_H
 
@@ -11,13 +11,13 @@
 /* Fails the test unless chunks, places, objects, sets and counts agree. */
 void testcatalog_check(struct kv *kv);
 
-/* Fill in an order of command->op, which is CATALOG or OBJECT. command->data
- * will point into `data`. */
+/* Fills in a random operation for command->op, which must be CATALOG or OBJECT.
+ * command->data will point into `data`. */
 void testcatalog_draw(struct kv *kv, struct prng *prng, struct command *command,
 		      uint8_t data[TESTCATALOG_DATA_BYTES]);
 
-/* The next order on the shortest way to OFF, with node 1 as the only member.
- * False: the store is off. */
+/* Fills in the next command on the shortest way to CATALOG_OFF, with node 1 as
+ * the only member. Returns false if the object store is off. */
 bool testcatalog_next_to_off(struct kv *kv, struct command *command);
 
 #endif

@@ -1,8 +1,9 @@
-/* A pretended host for tests of the storaged core: it makes log entries of
- * commands, applies each on two independent states, keeps the chunks, and
- * checks after each entry what must always hold between the two and the core.
+/* A simulated host for tests of the storaged core. It makes log entries of
+ * commands, applies each to two independent states, and keeps the chunks. After
+ * each entry it checks the invariants of the core, and that both states agree.
  *
- * Everything fails the running test on a broken promise. Single-threaded.
+ * Every function fails the running test if an invariant is broken. It is
+ * single-threaded.
  */
 #ifndef RAFTFS_TESTS_UNIT_STORAGED_TESTFS_H
 #define RAFTFS_TESTS_UNIT_STORAGED_TESTFS_H
@@ -17,53 +18,54 @@
 
 struct testfs_chunk {
 	uint64_t chunk;
-	uint8_t *data; /* NULL: freed */
+	uint8_t *data; /* NULL if the chunk was freed */
 	size_t bytes;
 };
 
 struct testfs {
 	struct memkv *memkv[2];
 	struct machine *store[2];
-	uint64_t index; /* of the last entry */
+	uint64_t index; /* log index of the last entry */
 	int64_t ts_ns;
 	uint64_t session;
-	uint64_t seq; /* last one used */
-	uint64_t grant_next, grant_end; /* chunk ids at hand */
+	uint64_t seq; /* the last sequence number that was used */
+	uint64_t grant_next, grant_end; /* the range of unused chunk ids */
 	struct testfs_chunk *chunks;
 	size_t chunk_count;
 	size_t chunk_capacity;
-	/* of the last apply */
+	/* The remaining fields describe the last entry that was applied. */
 	struct machine_result result;
 	size_t freed_count;
 	uint64_t changed[MACHINE_CHANGED_MAX];
 	size_t changed_count;
-	struct machine_effects effects; /* views into its image */
-	size_t writes; /* puts and dels it cost */
+	struct machine_effects effects; /* points into the entry's image */
+	size_t writes; /* number of puts and deletes */
 	size_t operations;
 };
 
-/* With an open session, and the log at its entry. */
+/* Returns a file system whose only entry has opened a session. */
 struct testfs *testfs_new(void);
 
-/* Checks everything once more. */
+/* Checks all invariants once more, and frees fs. */
 void testfs_free(struct testfs *fs);
 
 /* cmocka setup and teardown; *state is the testfs. */
 int testfs_setup(void **state);
 int testfs_teardown(void **state);
 
-/* The command as the next entry, under the next seq of the session if it takes
- * one and has none. fs->result is the answer, and its err is returned. */
+/* Applies the command as the next entry. If it needs a sequence number and has
+ * none, it gets the session's next one. The answer is in fs->result, and its
+ * err is returned. */
 enum rfs_err testfs_apply(struct testfs *fs, struct command *command);
 
-/* An entry that changes the members. */
+/* Applies an entry that changes the members. */
 void testfs_change_members(struct testfs *fs);
 
-/* An image as the next entry. */
+/* Applies an encoded command as the next entry. */
 enum rfs_err testfs_apply_image(struct testfs *fs, const void *image,
 				size_t bytes);
 
-/* Shorthands. Numbers of inodes; names are C strings. */
+/* Shorthands for commands. They take inode numbers, and names as C strings. */
 struct bytes testfs_text(const char *text);
 enum rfs_err testfs_make(struct testfs *fs, enum command_op op,
 			 uint64_t parent, const char *name, uint32_t mode,
@@ -85,15 +87,17 @@ enum rfs_err testfs_truncate(struct testfs *fs, uint64_t ino, uint64_t size);
 enum rfs_err testfs_open(struct testfs *fs, uint64_t ino);
 enum rfs_err testfs_release(struct testfs *fs, uint64_t ino);
 
-/* Data stored beforehand: as chunks of at most chunk_bytes each, ids from a
- * grant (made when needed).  testfs_pieces() fills command->pieces. */
+/* Saves the data as chunks of at most chunk_bytes each, and lists them in
+ * command->pieces. The chunk ids come from a grant, which is made when
+ * needed. */
 void testfs_pieces(struct testfs *fs, struct command *command,
 		   const void *data, size_t bytes, size_t chunk_bytes);
 
 void testfs_sha256(const void *data, size_t bytes,
 		   uint8_t hash[COMMAND_HASH_BYTES]);
 
-/* Reads, on the first state. Read verifies chunks; returns bytes read. */
+/* These read the first of the two states. testfs_read() verifies the chunks,
+ * and returns the number of bytes read. */
 enum rfs_err testfs_getattr(struct testfs *fs, uint64_t ino,
 			    struct inode *attr);
 enum rfs_err testfs_lookup(struct testfs *fs, uint64_t parent,
@@ -107,9 +111,10 @@ bool testfs_holds(const struct testfs *fs, uint64_t chunk);
 struct kv testfs_begin_read(struct testfs *fs);
 void testfs_end_read(struct testfs *fs);
 
-/* Everything that must hold of a state at rest: names, link counts, sizes,
- * extents, reference counts, totals; chunks kept are the chunks named; both
- * states are the same, byte for byte. */
+/* Checks everything that must hold between entries: names, link counts, sizes,
+ * extents, reference counts and totals. The chunks that are kept must be
+ * exactly those that the state names, and both states must be equal byte for
+ * byte. */
 void testfs_check(struct testfs *fs);
 
 #endif

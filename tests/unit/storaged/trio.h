@@ -1,8 +1,7 @@
-/* A cluster of whole storaged shells in one process and one loop, over a raftd
- * that is pretended: one log in memory, committed as soon as it is proposed to
- * the leader, unless a test says otherwise. Connections, disks, TLS and
- * clients are real.
- */
+/* A cluster of whole storaged shells in one process and one loop, over a
+ * simulated raftd. That has one log in memory, and commits an entry as soon as
+ * it is proposed to the leader, unless a test says otherwise. Connections,
+ * disks, TLS and clients are real. */
 #ifndef RAFTFS_TESTS_UNIT_STORAGED_TRIO_H
 #define RAFTFS_TESTS_UNIT_STORAGED_TRIO_H
 
@@ -25,10 +24,10 @@ struct trio_node {
 	char dir[64];
 	void *cons_page;
 	void *clock_page;
-	struct conn *link; /* the raftd end */
+	struct conn *link; /* raftd's end of the link to storaged */
 	bool attached;
-	bool filling; /* as it last said */
-	uint64_t next_index; /* to be sent to it */
+	bool filling; /* the value in storaged's last LocalFilling */
+	uint64_t next_index; /* the next log index to send to storaged */
 	uint64_t told_commit;
 	struct conn *client;
 };
@@ -39,7 +38,9 @@ struct trio {
 	struct trio_node nodes[TRIO_NODES_MAX];
 	uint32_t count;
 	uint32_t leader; /* node id */
-	const char *roles; /* told to who attaches; NULL: nothing is */
+	/* The membership that an attaching storaged is told, as for
+	 * trio_set_members(). If NULL, it is told none. */
+	const char *roles;
 	uint64_t members_index;
 	struct {
 		uint32_t kind;
@@ -47,77 +48,87 @@ struct trio {
 		size_t bytes;
 	} log[TRIO_ENTRIES_MAX + 1];
 	uint64_t last_index;
-	/* Faults to order. */
-	uint32_t lose_entries; /* so many proposals are accepted, and lost */
+	/* Faults that a test can switch on. */
+	/* This many further proposals are accepted and then lost. */
+	uint32_t lose_entries;
 	bool refuse_reads;
-	bool ports_blocked; /* as of the next trio_set_members(): storaged's */
-	bool relays_lost;   /* between the storageds, by way of raftd */
+	/* The next trio_set_members() announces wrong storage ports. */
+	bool ports_blocked;
+	/* Drop the messages that raftd relays between storageds. */
+	bool relays_lost;
 	uint32_t relays;
-	/* A command that the leader inherited and cannot settle; it is
-	 * committed when raftd was asked for so many more read points, which
-	 * are refused until then. */
+	/* A command that the leader has inherited, and does not know to be
+	 * committed. It is committed at the limbo_reads-th request for a read
+	 * point. Earlier requests are refused. */
 	struct {
 		uint8_t *data;
 		size_t bytes;
 	} limbo;
-	uint32_t reads_before; /* for a test that waits for another one */
+	/* A test's copy of `reads`, to wait for the next read. */
+	uint32_t reads_before;
 	uint32_t limbo_reads;
-	bool limbo_on_read; /* then storaged gets it, and no answer */
-	int64_t lease_left_ns; /* of leases given; 0: an hour */
-	uint32_t proposals; /* seen by the leader */
-	uint32_t reads;	    /* asked of any raftd */
+	/* A request for a read point gets no answer; storaged gets the command
+	 * in limbo instead. */
+	bool limbo_on_read;
+	int64_t lease_left_ns; /* duration of leases; 0 means an hour */
+	uint32_t proposals; /* proposals that the leader has seen */
+	uint32_t reads;	    /* requests for a read point, at any node */
 	/* The last answer a client got. */
 	DistributedFs__FileReply *reply;
-	bool is_pipelined; /* an answer may replace the one before */
+	bool is_pipelined; /* a new answer may replace an unread one */
 	uint64_t session;
 	uint64_t seq;
 	uint64_t next_id;
 };
 
-/* count nodes, all up, node 1 leading, a session open. */
+/* Returns a cluster of `count` running nodes, with node 1 as leader and a
+ * session open. */
 struct trio *trio_new(uint32_t count);
-/* For cmocka: the same, but node 3 has never run. */
+/* A cmocka setup: like trio_new(3), but node 3 has never run. */
 int trio_setup_unmet(void **state);
-/* Likewise, in a cluster that an earlier release has founded. */
+/* Like trio_setup_unmet(), in a cluster that an earlier release has founded. */
 int trio_setup_old(void **state);
 void trio_free(struct trio *trio);
 
 void trio_stop(struct trio *trio, uint32_t node);
 void trio_start(struct trio *trio, uint32_t node);
-/* With or without a lease for the leader. */
+/* Makes the node the leader, with or without a lease. */
 void trio_lead(struct trio *trio, uint32_t node, bool lease);
 
-/* Another membership, told to all; a letter for each node: v voter, l learner,
- * - none of them; while two sets rule b votes in the old one only, B in both.
- * roles is kept. */
+/* Tells all nodes a new membership. `roles` has a character for each node: 'v'
+ * for a voter, 'l' for a learner, and '-' for no member. During joint
+ * consensus, 'b' votes only in the old set, and 'B' in both. The string must
+ * stay valid. */
 void trio_set_members(struct trio *trio, const char *roles);
 
-/* An entry of the log that changes the members; storaged reads no more of it. */
+/* Appends an entry that changes the members. It has no content, because
+ * storaged reads only its kind. */
 void trio_log_members(struct trio *trio);
 
-/* Node 1 leads by an inherited lease, with this command in limbo (limbo_reads
- * is to be set by the test); its storaged gets it only by trio_send_limbo(), as
- * an entry of that term's log. */
+/* Makes node 1 lead by an inherited lease, with this command in limbo. The test
+ * must set limbo_reads. Node 1's storaged gets the command only from
+ * trio_send_limbo(), in a message of the given term. */
 void trio_inherit(struct trio *trio, const struct command *command);
 void trio_send_limbo(struct trio *trio, uint64_t term);
 
 /* Run the loop until done() says so; fails the test after 20 seconds. */
 void trio_until(struct trio *trio, bool (*done)(struct trio *trio));
-/* Each that is up to each other member, and to nobody else. */
+/* Returns true if each running node is connected to every other running member,
+ * and to nobody else. */
 bool trio_all_connected(struct trio *trio);
 bool trio_all_applied(struct trio *trio);
 
-/* Send a request to a node as its client, wait for the answer (trio->reply,
- * valid until the next) and return its err. Changes get session and the next
- * seq unless they have one. */
+/* Sends a request to a node as its client, waits for the answer, and returns
+ * its err. The answer is in trio->reply until the next request. A change
+ * without a session gets trio's session and the next sequence number. */
 enum rfs_err trio_ask(struct trio *trio, uint32_t node,
 		      DistributedFs__FileRequest *request);
-/* The same without waiting. */
+/* Like trio_ask(), without waiting. */
 void trio_send(struct trio *trio, uint32_t node,
 	       DistributedFs__FileRequest *request);
 enum rfs_err trio_put(struct trio *trio, uint32_t node, const char *name,
 		      const void *data, size_t bytes);
-/* The inode of a name in the root; 0 when there is none. */
+/* Returns the inode number of a name in the root, or 0 if the lookup fails. */
 uint64_t trio_find(struct trio *trio, uint32_t node, const char *name);
 enum rfs_err trio_read(struct trio *trio, uint32_t node, uint64_t ino,
 		       uint64_t offset, uint64_t length);

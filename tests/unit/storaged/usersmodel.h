@@ -1,9 +1,9 @@
-/* The state machine against the permission rules of Linux.
+/* Tests the state machine against the permission rules of Linux.
  *
  * Random commands by root and three users run on a small tree. A model that
- * knows nothing but those rules says what each must come to, and what mode,
- * owner and links each inode has afterwards. What storaged foresees before each
- * command must agree as well.
+ * knows nothing but those rules predicts the result of each command, and what
+ * mode, owner and links each inode has afterwards. The prediction of
+ * machine_foresee() must agree as well.
  */
 #ifndef RAFTFS_TESTS_UNIT_STORAGED_USERSMODEL_H
 #define RAFTFS_TESTS_UNIT_STORAGED_USERSMODEL_H
@@ -11,8 +11,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* The bytes choose the commands. Fails the running test, or aborts without one,
- * at the first difference. */
+/* The bytes choose the commands. At the first difference it fails the running
+ * test, or aborts if no test is running. */
 void usersmodel_run(const uint8_t *data, size_t bytes);
 
 #endif

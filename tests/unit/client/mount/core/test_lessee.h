@@ -10,8 +10,8 @@
 
 #include "client/mount/core/lessee.h"
 
-#define TEST_LEASE   70u /* its number */
-#define TEST_VERSION 10u /* of every inode */
+#define TEST_LEASE   70u /* the number of the granted lease */
+#define TEST_VERSION 10u /* the version of every inode */
 
 static struct lessee *lessee;
 static struct lessee_step step;
@@ -48,7 +48,8 @@ static inline enum lessee_kind next(void)
 	return step.kind;
 }
 
-/* A CHECK finds all its runs leased. */
+/* Completes the present step with this answer. A LESSEE_CHECK finds all its
+ * runs leased. */
 static inline void end_step(struct lessee_answer answer)
 {
 	static uint64_t stretches[2 * COMMAND_RUNS_MAX];
