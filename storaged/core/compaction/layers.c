@@ -64,7 +64,9 @@ struct look {
 	 * there is no such extent. */
 	struct chunkmap_extent last;
 	uint32_t joinable_count;
-	uint32_t own_count; /* items that end in the range */
+	/* The number of items that end in the range. They are the first items,
+	 * until the neighbours are sorted in. */
+	uint32_t own_count;
 	uint32_t item_count;
 	uint32_t run_count;
 	struct plan_sum total; /* sum of all runs */
