@@ -312,8 +312,7 @@ struct raft {
 	struct fitness_disk disk;
 	uint32_t campaigns; /* our candidacies since a leader was last known */
 	uint32_t votes; /* granted votes, one bit per member position */
-	/* This candidacy was asked for by the leader, so it overrides "I hear a
-	 * leader". */
+	/* The leader asked for this candidacy, which skipped the pre-vote. */
 	bool transferred;
 	/* This node has led, or has heard a leader, since raft_new(). */
 	bool met_leader;

@@ -417,8 +417,8 @@ struct raft_message {
 			/* A pre-vote; `term` is then the term that the sender
 			 * would begin. */
 			bool pre;
-			/* The leader asked for this election, so it may
-			 * override "I hear a leader". */
+			/* The leader asked for this election, so there was no
+			 * pre-vote. Voters do not read this flag. */
 			bool transfer;
 			/* The candidate's release waits for the voters'
 			 * promises before it commits (G8). */
@@ -909,10 +909,10 @@ struct raft_config {
 /* What the disk held at the start: the hard state, the snapshot and the
  * entries. The entries are in order and without a gap, and the first index is
  * at most snapshot.index + 1. They are copied, except those before the margin.
- * If the entry at snapshot.index has another term than the snapshot, the
- * entries from there on are skipped too. If the log on the disk does not lead
- * up to what is kept, the first step's effects reset it. All zero describes an
- * empty node that may vote. */
+ * If the entry at snapshot.index has another term than the snapshot, all
+ * entries are skipped. If the log on the disk does not lead up to what is kept,
+ * the first step's effects reset it. All zero describes an empty node that may
+ * vote. */
 struct raft_restart {
 	uint64_t term;
 	uint32_t voted_for;
