@@ -22,8 +22,8 @@ MUTANTS = {
                      'break_hold(a, hold); return false;',
                      'return true;'),
     'hold-limbo': ('storaged/core/coherence/conflicts.c',
-                   'case COMMAND_HOLD: /* After the commit, the holder can '
-                   'change files without an entry. */ limbo->everything = true;',
+                   'case COMMAND_HOLD: /* The holder can then change files '
+                   'without an entry. */ limbo->everything = true;',
                    'case COMMAND_HOLD:'),
     'hold-limbo-parts': ('storaged/core/coherence/conflicts.c',
                          'case COMMAND_BATCH: touch_parts(limbo, kv);',

@@ -421,8 +421,7 @@ static void touch_all_of(struct conflicts *limbo, struct kv *kv)
 	case COMMAND_HOLD_RESERVING:
 	case COMMAND_HOLD_LEASED:
 	case COMMAND_HOLD:
-		/* After the commit, the holder can change files without an
-		 * entry. */
+		/* The holder can then change files without an entry. */
 		limbo->everything = true;
 		return;
 	case COMMAND_HOLD_FILE:
