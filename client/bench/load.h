@@ -1,5 +1,5 @@
-/* Sequential clients of a cluster, each a thread: as many operations as they
- * get through in a given time, and how long each took. */
+/* A load generator. Each client is a thread that runs one operation after
+ * another for a given time. The result has their number and their latencies. */
 #ifndef RAFTFS_CLIENT_BENCH_LOAD_H
 #define RAFTFS_CLIENT_BENCH_LOAD_H
 
@@ -11,33 +11,37 @@
 
 enum load_op {
 	LOAD_PUT,   /* replace a small file in one step */
-	LOAD_LREAD, /* read it, linearizable */
-	LOAD_SREAD, /* read it, at most stale_ns old */
+	LOAD_LREAD, /* read that file, linearizably */
+	LOAD_SREAD, /* read that file; the data may be up to stale_ns old */
 };
 
 struct load {
 	const char *endpoints; /* as raftfs_open() takes it */
 	enum load_op op;
 	uint32_t clients;     /* 1 .. LOAD_CLIENTS_MAX */
-	uint32_t connections; /* 1 .. clients, that they share evenly */
+	/* 1 .. clients; the clients share the connections evenly */
+	uint32_t connections;
 	uint32_t value_bytes; /* 1 .. LOAD_VALUE_MAX_BYTES */
 	int64_t duration_ns;
 	int64_t stale_ns;
-	int64_t timeout_ns; /* of one operation */
+	int64_t timeout_ns; /* time limit of one operation */
 };
 
 struct load_result {
 	uint64_t done;
-	uint64_t errors; /* not counted as done, nor in the percentiles */
+	/* Failed operations. They count neither in `done` nor in the
+	 * percentiles. */
+	uint64_t errors;
 	double seconds;
-	int64_t p50_ns; /* 0 when nothing was done */
+	int64_t p50_ns; /* median latency; 0 if no operation succeeded */
 	int64_t p99_ns;
-	double client_cpu_s; /* of this process, user and system */
+	double client_cpu_s; /* user and system CPU time of this process */
 };
 
-/* Makes a directory with a file for each client, loads them, takes both away
- * again. Blocks. False, with the reason on standard error: it could not begin,
- * or bytes that were read are not those that were written. */
+/* Makes a directory with a file for each client, runs the load, and removes the
+ * files and the directory. Blocks. Returns false, with the reason on standard
+ * error, if it could not begin or if a read returned other bytes than were
+ * written. */
 bool load_run(const struct load *load, struct load_result *result);
 
 #endif

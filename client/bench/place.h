@@ -1,4 +1,4 @@
-/* A directory of its own for one run, and small files in it. */
+/* The private directory of one benchmark run, and the small files in it. */
 #ifndef RAFTFS_CLIENT_BENCH_PLACE_H
 #define RAFTFS_CLIENT_BENCH_PLACE_H
 
@@ -11,23 +11,24 @@
 #define PLACE_NAME_BYTES 16
 
 struct place {
-	char name[48]; /* in the root; nobody else's */
+	char name[48]; /* a unique name in the root directory */
 	uint64_t dir;
-	uint32_t count; /* of files made */
+	uint32_t count; /* number of files made */
 };
 
-/* False, with the reason on standard error. */
+/* Both return false on failure, with the reason on standard error. */
 bool place_make(struct place *place, struct raftfs *fs);
 bool place_add(struct place *place, struct raftfs *fs, const void *data,
 	       size_t bytes, uint64_t *ino);
-/* The name of file `index`, for a put over it. */
+/* Writes the name of file number `index`, so that a put can replace that
+ * file. */
 void place_name(uint32_t index, char name[PLACE_NAME_BYTES]);
-/* Take it all away, as well as it goes, in a conversation of its own. Close
- * those that wrote first: a put whose outcome nobody learnt can still make its
- * file again, until its session has ended. */
+/* Removes the files and the directory, as far as possible, over a new
+ * connection. First close the connections that wrote: until its session has
+ * ended, a put with an unknown outcome can still create its file again. */
 void place_remove(const struct place *place, const char *endpoints);
 
-/* Say on standard error what went wrong; false, to return. */
+/* Prints the error on standard error. Always returns false. */
 bool place_failed(const char *doing, enum rfs_err err);
 
 #endif

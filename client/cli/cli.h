@@ -14,14 +14,16 @@
 #include "common/err.h"
 
 struct cli {
-	const char *where; /* -s, -d or -c; NULL: the default */
-	const char *at;	   /* --at, for commands with the letter '@'; or NULL */
+	const char *where; /* the value of -s, -d or -c; NULL for the default */
+	/* --at, or NULL; for commands with '@' in their option letters. */
+	const char *at;
 	bool json;
-	bool is_dry;	  /* --dry-run, for commands with the letter '%' */
+	/* --dry-run; for commands with '%' in their option letters. */
+	bool is_dry;
 	bool watch;	  /* the output is repeated */
 	bool assumes_yes; /* --yes */
 	int64_t timeout_ns;
-	bool has_timeout;  /* by -t */
+	bool has_timeout;  /* -t was given */
 	struct raftfs *fs; /* after cli_open() */
 	struct raftfs_who who;
 };
@@ -47,28 +49,32 @@ cli_command command_put, command_get, command_cat, command_ls, command_stat,
 /* For --json. */
 void cli_use_json(struct cli *cli);
 
-/* Connect, once. CLI_OK, or the exit code after the reason was printed. */
+/* Connects, unless already connected. Returns CLI_OK, or the exit code after
+ * printing the reason. */
 RFS_MUST_USE int cli_open(struct cli *cli);
 
-/* Call it before each change. True: this is a dry run, so the change is printed
- * instead. The actions are "create", "replace", "change" and "remove". */
+/* Call before each change. In a dry run it prints the change and returns true,
+ * and the caller must skip the change. The actions are "create", "replace",
+ * "change" and "remove". */
 bool cli_skips(const struct cli *cli, const char *action, const char *name);
 
-/* Whether a request has run into its time limit; then status_if_no_quorum()
- * knows more. */
+/* Returns true if a request has reached its time limit. status_if_no_quorum()
+ * can then tell the user more. */
 bool cli_has_timed_out(void);
 
 /* "raftfs: PATH: text (reason)" on stderr; returns the exit code for err. The
  * reason is this thread's last raftfs_reason(). Any thread. */
 int cli_fail(const char *path, enum rfs_err err);
 
-#define CLI_UNSENT_BYTES 160u /* for the hosts of inquiry_warn_of_unsent() */
+/* Size of the list of hosts that inquiry_warn_of_unsent() writes. */
+#define CLI_UNSENT_BYTES 160u
 
 /* As cli_fail(), for a failed system call; errno is read. Returns CLI_FAILED.
  */
 int cli_fail_errno(const char *path);
 
-/* "raftfs: text" on stderr, then how to call it. Returns CLI_USAGE. */
+/* Prints "raftfs: text" and the command's usage on stderr. Returns
+ * CLI_USAGE. */
 int cli_usage(const char *command, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
 
@@ -78,13 +84,13 @@ static inline int cli_worst(int a, int b)
 	return a != CLI_OK ? a : b;
 }
 
-/* Takes one option of a command; false: its value is wrong. */
+/* Handles one option of a command. Returns false if its value is invalid. */
 typedef bool cli_take(void *ctx, int letter, const char *value);
 
-/* A command's own options: letters as for getopt(3), plus --json, --yes and
- * -h, and -R beside -r.
- * Calls `take` for each letter; false from it, or a wrong option, is a usage
- * error (said). Leaves the operands in *argc, *argv. */
+/* Parses a command's own options: `letters` as for getopt(3), plus --json,
+ * --yes, -h, and -R as a synonym of -r. Calls `take` for each letter. An
+ * unknown option, or false from `take`, prints a usage error. Leaves the
+ * operands in *argc and *argv. */
 RFS_MUST_USE int cli_options(struct cli *cli, int *argc, char ***argv,
 			     const char *letters, cli_take *take, void *ctx);
 
@@ -92,22 +98,22 @@ RFS_MUST_USE int cli_options(struct cli *cli, int *argc, char ***argv,
  */
 #define CLI_HELP 256
 
-/* The same with a table of long options for getopt_long(3), to which --json is
- * added as 'j'. '@' is --at, and the option named "help" prints the help. The
- * result is -1 then, which main() turns into CLI_OK. */
+/* Like cli_options(), with a table of long options for getopt_long(3), to which
+ * --json is added as 'j'. '@' stands for --at. The option named "help" prints
+ * the help and makes the result -1, which main() turns into CLI_OK. */
 RFS_MUST_USE int cli_long_options(struct cli *cli, const char *command,
 				  int *argc, char ***argv, const char *letters,
 				  const struct option *own, cli_take *take,
 				  void *ctx);
 
-/* For cli_options() of a command with one letter that takes no value: ctx is a
- * bool, set when it is given. */
+/* A cli_take for a command with a single option that has no value. ctx points
+ * to a bool, which is set if the option is given. */
 bool cli_flag(void *ctx, int letter, const char *value);
 
 /* Like cli_fail(), after an error of handle.h. */
 int cli_fail_handle(const char *path, enum rfs_err err);
 
-/* One object: the name under `key`, then every attribute. */
+/* Writes one JSON object: the name under `key`, then every attribute. */
 void cli_attr_json(struct json *json, const char *key, const char *name,
 		   const struct raftfs_attr *attr);
 

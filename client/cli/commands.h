@@ -4,7 +4,7 @@
 
 #include "client/cli/cli.h"
 
-/* NULL: there is no command of that name. */
+/* Returns NULL if there is no command of that name. */
 cli_command *commands_find(const char *name);
 
 #endif

@@ -1,4 +1,5 @@
-/* The list of all commands, and the answer to a word that is none. */
+/* The list of all commands, and suggestions for a word that is not a
+ * command. */
 #ifndef RAFTFS_CLIENT_CLI_OVERVIEW_H
 #define RAFTFS_CLIENT_CLI_OVERVIEW_H
 

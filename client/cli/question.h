@@ -7,12 +7,13 @@
 
 #include "client/cli/cli.h"
 
-/* The command runs in the foreground of the terminal that is its stdin and
- * stderr, without --yes and --dry-run. */
+/* Returns true if the command runs in the foreground of a terminal that is its
+ * stdin and stderr, and has neither --yes nor --dry-run. */
 bool question_is_possible(const struct cli *cli);
 
-/* Prints "raftfs: TEXT [y/N] " and reads a line. CLI_OK: the answer was yes, or
- * no question is possible. Otherwise CLI_FAILED, which is reported. */
+/* Prints "raftfs: TEXT [y/N] " and reads a line. Returns CLI_OK if the answer
+ * is yes, or if no question is possible. Otherwise it prints a message and
+ * returns CLI_FAILED. */
 RFS_MUST_USE int question_ask(const struct cli *cli, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
 

@@ -1,5 +1,5 @@
-/* Requests that any node takes. Each function returns an exit code, after it
- * has printed the reason; `what` begins that message. Free *reply with
+/* Requests that any node can answer. Each function returns an exit code, after
+ * it has printed the reason; `what` begins that message. Free *reply with
  * collect_free() after CLI_OK. */
 #ifndef RAFTFS_CLIENT_CLI_ADMIN_ASK_H
 #define RAFTFS_CLIENT_CLI_ADMIN_ASK_H
@@ -7,11 +7,13 @@
 #include "client/cli/cli.h"
 #include "health/collect.h"
 
-/* Like target_find(), but a remote client is told that it is no node. */
+/* Like target_find(), but fails with a message if the configuration is that of
+ * a remote client. */
 RFS_MUST_USE int ask_find_nodes(struct cli *cli, const char *what,
 				struct collect_nodes *nodes);
 
-/* One request to a storaged, repeated while it is busy. */
+/* Sends one request to a storaged, and repeats it while the storaged is
+ * busy. */
 RFS_MUST_USE int ask_storaged(struct cli *cli, const char *what,
 			      const DistributedFs__ControlRequest *request,
 			      DistributedFs__ControlReply **reply);

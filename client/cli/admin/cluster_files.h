@@ -8,36 +8,37 @@
 
 #include "common/config/config.h"
 
-/* Ports a node takes: base + PER_NODE * index + 1, 2, 3. */
+/* A node uses the ports base + CLUSTER_FILES_PORTS_PER_NODE * index + 1, 2 and
+ * 3. */
 #define CLUSTER_FILES_PORTS_PER_NODE 10u
 
-/* Make what is missing; keep what is there (a cluster found again keeps its
- * number of nodes). The last nodes are the witnesses. dir is absolute. Returns
- * an exit code, faults said. */
+/* Creates the missing files and keeps those that exist; an existing cluster
+ * keeps its number of nodes. The last witness_count nodes are witnesses. dir
+ * must be absolute. Prints any error, and returns an exit code. */
 RFS_MUST_USE int cluster_files_make(const char *dir, uint32_t nodes,
 				    uint32_t witness_count, uint16_t base_port);
 
-/* Make key and configuration of one more node, nK, that joins: its name, key
- * and ports are filled in, `node` has its id and role. K: the first that is
- * free, or the one that `name` says. members: whom it may ask. Faults said. */
+/* Creates the key and the configuration of a joining node nK. K comes from
+ * `name`, or is the first free number. The caller sets the id and the role in
+ * *node; this function fills in name, key and ports. `members` are the nodes
+ * that the new node may contact. Prints any error, and returns an exit code. */
 RFS_MUST_USE int cluster_files_add(const char *dir, const char *name,
 				   const struct config *any,
 				   const struct config_node *members,
 				   uint32_t member_count,
 				   struct config_node *node);
 
-/* Take a node's directory out of the way; its data is kept, as
- * NAME.removed-ID. */
+/* Renames a node's directory to NAME.removed-ID, which keeps its data. */
 RFS_MUST_USE int cluster_files_remove(const char *dir,
 				      const struct config_node *node);
 
-/* Before a node is started: if its cluster directory was copied or moved, write
- * the paths in its raftfs.conf anew; every other character stays as it is.
- * Returns an exit code, faults said. */
+/* Call before starting a node. If the cluster's directory was copied or moved,
+ * this corrects the paths in the node's raftfs.conf and changes nothing else
+ * there. Prints any error, and returns an exit code. */
 RFS_MUST_USE int cluster_files_follow(const struct config *config);
 
-/* Load the configurations, in order n1, n2, ...; CLI_OK, or said. configs has
- * room for CONFIG_NODES_MAX. */
+/* Loads the configurations of n1, n2, ... in that order. configs must have room
+ * for CONFIG_NODES_MAX. Prints any error, and returns an exit code. */
 RFS_MUST_USE int cluster_files_load(const char *dir, struct config *configs,
 				    size_t *count);
 

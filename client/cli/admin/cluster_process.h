@@ -13,37 +13,40 @@
 
 #include "common/config/config.h"
 
-/* The pid of the node's supervisor if it runs: its pid file is locked by it
- * and the process is a raftfs-supervisor; else 0. */
+/* Returns the pid of the node's supervisor, or 0 if it does not run. The
+ * process must hold the lock of the pid file and be a raftfs-supervisor. */
 pid_t cluster_process_find(const struct config *config);
 
-/* Fails, with the reason said, if cluster_process_find() may be wrong: the pid
- * file cannot be read, or another supervisor has locked data_dir. */
+/* Fails, with a message, if cluster_process_find() may be wrong: the pid file
+ * cannot be read, or another supervisor has locked data_dir. */
 int cluster_process_check(const struct config *config);
 
-/* The pid of "supervisor", or of the daemon raftfs-NAME, even if paused; else
- * 0. */
+/* Returns the pid of the daemon raftfs-NAME (name may be "supervisor"), even if
+ * it is paused; 0 if it does not run. */
 pid_t cluster_process_daemon(const struct config *config, const char *name);
 
 /* Start the supervisor, detached, output appended to DIR/nX/log. Returns its
- * pid, or -1 with the reason said. */
+ * pid, or -1 after printing the reason. */
 pid_t cluster_process_start(const struct config *config);
 
 /* Whether the supervisor runs, or a daemon that has outlived it uses data_dir.
  */
 bool cluster_process_any(const struct config *config);
 
-/* SIGTERM, wait at most limit_ns, then SIGKILL to what is left of the node.
- * True when it went by itself (or did not run). begin_stop() does not wait. */
+/* Sends SIGTERM, waits at most limit_ns, and then sends SIGKILL to the node's
+ * remaining processes. Returns true if no SIGKILL was needed.
+ * cluster_process_begin_stop() does not wait. */
 bool cluster_process_stop(const struct config *config, int64_t limit_ns);
 void cluster_process_begin_stop(const struct config *config);
 
-/* SIGKILL to one process. Its children get limit_ns to end, and then SIGKILL.
- * Returns 0 or an errno; ETIMEDOUT: a process hangs in the kernel. */
+/* Sends SIGKILL to one process. Its children get limit_ns to end, and then
+ * SIGKILL too. Returns 0 or an errno; ETIMEDOUT means that a process hangs in
+ * the kernel. */
 int cluster_process_kill(pid_t pid, int64_t limit_ns);
 
-/* SIGSTOP to the supervisor and then its children; *count processes got it.
- * False if one of them hangs in the kernel for limit_ns. */
+/* Sends SIGSTOP to the supervisor and then to its children, and sets *count to
+ * the number of these processes. Returns false if one of them hangs in the
+ * kernel for limit_ns. */
 bool cluster_process_pause(pid_t supervisor, int64_t limit_ns, int *count);
 
 /* SIGCONT to the children and then the supervisor. Returns how many got it. */
@@ -53,7 +56,7 @@ int cluster_process_resume(pid_t supervisor);
  * is in neither, the name alone, for a search in PATH. */
 void cluster_process_program(const char *name, char *path, size_t size);
 
-/* The path of DIR/nX/log. Static buffer, one thread. */
+/* Returns the path DIR/nX/log in a static buffer. Not thread-safe. */
 const char *cluster_process_log(const struct config *config);
 
 #endif

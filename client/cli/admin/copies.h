@@ -9,31 +9,33 @@
 #include "health/collect.h"
 
 /* Send the request, and show the progress on stderr until is_over() accepts a
- * report. Free *reply with collect_free() after CLI_OK. timeout_ns 0: no limit.
- */
+ * report. Free *reply with collect_free() after CLI_OK. A timeout_ns of 0 means
+ * no limit. */
 RFS_MUST_USE int
 copies_await(struct cli *cli, const char *what,
 	     DistributedFs__CopiesRequest request, int64_t timeout_ns,
 	     bool (*is_over)(const DistributedFs__CopiesReport *report),
 	     DistributedFs__ControlReply **reply);
 
-/* Print the paths of the files that `wanted` selects, one in a line; NULL: of
- * those in damaged objects. `count` may be NULL. */
+/* Prints the paths of the files that `wanted` selects, one on each line. If
+ * `wanted` is NULL, it prints the files that have data in damaged objects.
+ * `count` may be NULL. */
 RFS_MUST_USE int copies_list_files(struct cli *cli, const char *what,
 				   const DistributedFs__CopiesRequest *wanted,
 				   FILE *out, uint64_t *count);
 
 struct copies_removal {
-	const char *what; /* "members remove n1" */
+	const char *what; /* begins each message, such as "members remove n1" */
 	uint32_t id;
 	const char *name;
 	bool is_replaced;
-	bool is_unlinked; /* the leader has no link to it */
+	bool is_unlinked; /* the leader has no link to this node */
 	bool is_forced;
 	int64_t timeout_ns;
 };
 
-/* CLI_OK: the node may leave. *loses_data: only because it is forced. */
+/* Returns CLI_OK if the node may leave. Sets *loses_data if the removal loses
+ * data and is allowed only because it is forced. */
 RFS_MUST_USE int copies_check_removal(struct cli *cli,
 				      const struct copies_removal *removal,
 				      bool *loses_data);

@@ -6,9 +6,10 @@
 
 #define LOG_FORMAT_BYTES 2400 /* two names, each byte escaped */
 
-/* A command in words: 'create "a" in 1, mode 0644, owner 0:0'. The log does not
- * say whether it succeeded: that was decided when it was applied. Names are
- * quoted, bytes that are no printable ASCII as \xNN. Into text, returned. */
+/* Describes a command in `text`, and returns `text`: 'create "a" in 1, mode
+ * 0644, owner 0:0'. The log does not say whether the command succeeded, because
+ * that was decided when it was applied. Names are quoted; bytes that are not
+ * printable ASCII appear as \xNN. */
 const char *log_format_command(const struct command *command,
 			       char text[LOG_FORMAT_BYTES]);
 

@@ -20,7 +20,8 @@ struct processes {
 };
 
 struct process {
-	char state; /* 'X': there is none */
+	/* as in proc_pid_stat(5); 'X' if there is no such process */
+	char state;
 	pid_t parent;
 	pid_t session;
 };
@@ -28,17 +29,19 @@ struct process {
 struct process processes_read(pid_t pid);
 bool processes_is_program(pid_t pid, const char *program);
 
-/* These ignore pids below 2, and those beyond PROCESSES_MAX. A family is the
- * children, and then their parent. */
+/* These ignore pids below 2, and add nothing to a full set.
+ * processes_add_family() adds the children first, and then their parent. */
 void processes_add(struct processes *processes, pid_t pid);
 void processes_add_family(struct processes *processes, pid_t parent);
 void processes_add_session(struct processes *processes, pid_t session);
 
-/* In the order of the set. Returns how many got the signal. */
+/* Signals the processes in the order of the set. Returns how many got the
+ * signal. */
 int processes_signal(const struct processes *processes, int signal);
 
-/* Waits until all threads are in one of these states; false after limit_ns.
- * Removes each process that gets there, because its pid may be reused. */
+/* Waits until all threads of all processes are in one of `states`; returns
+ * false after limit_ns. A process that reaches such a state leaves the set,
+ * because its pid may be reused. */
 bool processes_wait(struct processes *processes, const char *states,
 		    int64_t limit_ns);
 

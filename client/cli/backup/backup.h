@@ -20,17 +20,18 @@ backup_set_head(const struct backup_set *set)
 	return &set->manifests[set->count - 1].head;
 }
 
-/* Open files and read the heads of their manifests. False: said.
- * backup_set_free() follows in either case. */
+/* Opens the files and reads the heads of their manifests. Prints the error and
+ * returns false on failure. Call backup_set_free() in either case. */
 bool backup_set_open(struct backup_set *set, char **paths, size_t count);
 void backup_set_free(struct backup_set *set);
 
-/* The same for one backup and those that it continues. They are found in its
- * directory by their checksums, whatever their names. */
+/* Like backup_set_open(), for one backup and the earlier backups that it
+ * continues. Those are found in its directory by their checksums, whatever
+ * their names. */
 bool backup_set_open_chain(struct backup_set *set, const char *path);
 
-/* The same for the files of a chain that is to give all that is left. Index
- * files fill its gaps. */
+/* Like backup_set_open(), for a damaged chain from which to recover as much as
+ * possible. Index files stand in for missing archives. */
 bool backup_set_open_damaged(struct backup_set *set, char **paths,
 			     size_t count);
 
@@ -39,73 +40,84 @@ bool backup_set_open_damaged(struct backup_set *set, char **paths,
 void backup_set_open_others(struct backup_set *others,
 			    const struct backup_set *chain);
 
-/* Report the damage that opening and loading have shown. False: there is none.
- */
+/* Reports the damage that was found while opening and loading. Returns false if
+ * there is none. */
 bool backup_set_say_damage(const struct backup_set *set);
 
-/* The backup in the same directory that this one continues, or NULL. The caller
- * frees the path. Of a lost one, only the index file is left. */
+/* Returns the path of the base, the backup in the same directory that this
+ * backup continues, or NULL. The caller frees the path. backup_find_lost_base()
+ * returns it only if the base's archive is gone and its index file is left. */
 char *backup_find_base(const char *path, const struct manifest_head *head);
 char *backup_find_lost_base(const char *path, const struct manifest_head *head);
 
-/* Load the inventory of the last backup, which needs its chain if it is
- * compact. No file data is read. False: said. */
+/* Loads the inventory of the last backup; a compact backup needs its whole
+ * chain for that. No file data is read. Prints the error and returns false on
+ * failure. */
 bool backup_set_load_inventory(struct backup_set *set);
 
-/* After that, once: give the names of the last backup to take. False: said, or
- * take refused. */
+/* Calls take for each name of the last backup. Call it once, after
+ * backup_set_load_inventory(). Returns false after printing an error, or if
+ * take returned false. */
 bool backup_set_walk(const struct backup_set *set, manifest_take *take,
 		     void *ctx);
 
-/* The first is a full backup, and each other one continues the one before it.
- * False: said, with the order they would have to be in. */
+/* Returns true if the first backup is full and each other backup continues the
+ * one before it. Otherwise it prints an error with the right order. */
 bool backup_set_is_chain(const struct backup_set *set);
 
-/* "index 1234 of 2026-12-18 15:04:05 UTC" into text, returned. */
+/* backup_when() writes "index 1234 of 2026-12-18 15:04:05 UTC" into text, and
+ * returns text. */
 #define BACKUP_WHEN_BYTES 80
 const char *backup_when(const struct manifest_head *head,
 			char text[BACKUP_WHEN_BYTES]);
 
 enum backup_form {
-	BACKUP_AS_BEFORE, /* a full backup is plain */
+	/* the form of the backup before; plain for a full backup */
+	BACKUP_AS_BEFORE,
 	BACKUP_COMPACT,
-	BACKUP_COMPACT_OR_FULL, /* full if `before` cannot be continued */
+	/* compact; a full backup if `before` cannot be continued */
+	BACKUP_COMPACT_OR_FULL,
 };
 
 struct backup_outcome {
-	uint64_t bytes;	 /* of the archive, as far as it was made */
-	bool lacks_room; /* the disk that it goes to is full */
-	uint64_t data_bytes, name_count; /* of the tree */
+	uint64_t bytes;	 /* size of the archive, as far as it was written */
+	bool lacks_room; /* the destination disk is full */
+	uint64_t data_bytes, name_count; /* totals of the saved tree */
 };
 
-/* Write a backup; a full one if `before` is empty. Returns the exit code. A
- * backup that lacks unreadable files fails, and is kept. */
+/* Writes a backup, which is a full one if `before` is empty. Returns the exit
+ * code. If some files could not be read, the code is a failure but the backup
+ * is kept. */
 int backup_make(struct cli *cli, const char *path,
 		const struct backup_set *before, enum backup_form form,
 		struct backup_outcome *outcome);
 
-/* The name that a backup of this cluster would have. It costs a checkpoint.
- * False: the error is reported. */
+/* Finds the cluster name that a backup of this cluster would record. That costs
+ * a checkpoint. Prints the error and returns false on failure. */
 bool backup_find_cluster(const struct cli *cli, char name[RAFTFS_CLUSTER_MAX]);
 
-/* Tell the cluster that a complete backup began at this time. A failure is only
- * reported: the backup is good all the same. */
+/* Tells the cluster that a complete backup began at began_ns. A failure is only
+ * printed, because the backup is still good. */
 void backup_note(struct cli *cli, int64_t began_ns);
 
-/* Read every byte. False: it is damaged or lacks files, which is reported. */
+/* Reads every byte of a backup. Prints the fault and returns false if the
+ * backup is damaged or lacks files. */
 bool backup_file_is_whole(char *path);
 
-/* The same, but damage that costs a restore nothing does not count. */
+/* Like backup_file_is_whole(), but ignores damage that loses no file in a
+ * restore. */
 bool backup_file_has_contents(char *path);
 
-/* Can its names and places be read? False: the damage is reported. */
+/* Returns true if the backup's index (its names and the places of their data)
+ * can be read. Otherwise it prints the damage. */
 bool backup_file_has_index(char *path);
 
-/* The head without its settings. False: the error is reported, and *head is
- * unchanged. */
+/* Reads the head of a backup's manifest, without the settings. On failure it
+ * prints the error, leaves *head unchanged and returns false. */
 bool backup_head_of(char *path, struct manifest_head *head);
 
-/* The place where the files before the first named one of a chain must be. */
+/* Where backup_verify() requires the earlier backups that the first named file
+ * continues: anywhere, in the same directory, or among the named files. */
 enum backup_bases {
 	BACKUP_BASES_ANYWHERE,
 	BACKUP_BASES_BESIDE,

@@ -1,10 +1,11 @@
-/* Backups that a schedule has set aside (STORAGE.md, B10 and B13).
+/* Backups that a schedule has set aside for a week, because they may have data
+ * that its other backups lack (STORAGE.md, B10 and B13).
  *
  *	incomplete-until-20270111T143000Z.tar	has files that later ones lack
  *	drill-until-20270111T143000Z.tar	is of another cluster
  *
- * They count for no retention, and a restore takes them only by name. The first
- * complete run after the time in the name removes them.
+ * The retention does not count them, and a restore uses them only if the user
+ * names them. The first complete run after the time in the name removes them.
  */
 #ifndef RAFTFS_CLIENT_CLI_BACKUP_BACKUP_ASIDE_H
 #define RAFTFS_CLIENT_CLI_BACKUP_BACKUP_ASIDE_H
@@ -26,7 +27,9 @@ struct backup_aside_file {
 	enum backup_aside_kind kind;
 	int64_t until_sec;
 	uint64_t bytes;
-	uint64_t follows_crc64; /* 0: it needs no base, or cannot be read */
+	/* CRC of the backup that this one continues; 0 if it needs no base or
+	 * cannot be read. */
+	uint64_t follows_crc64;
 };
 
 struct backup_aside {
@@ -36,11 +39,13 @@ struct backup_aside {
 
 enum backup_aside_kind backup_aside_kind_of(const char *path);
 
-/* It replaces what *aside has. The caller frees `files`. */
+/* Lists the set-aside backups of dir, replacing the content of *aside. The
+ * caller frees aside->files. */
 void backup_aside_read(struct backup_aside *aside, const char *dir);
 
-/* Rename a backup durably, so that it stays for a week. If that name is taken,
- * it gets a later second. False: the error is reported. */
+/* Sets a backup aside for a week, by a durable rename. If the new name exists,
+ * the time in the name is raised by seconds. Prints the error and returns false
+ * on failure. */
 bool backup_aside_put(const char *dir, const char *name,
 		      enum backup_aside_kind kind, int64_t now_sec,
 		      char new_name[BACKUP_ASIDE_NAME_BYTES]);

@@ -1,12 +1,12 @@
 /* Looks for scheduled backups in subdirectories. Before 0.18.0, a restored
- * cluster had to continue in one. */
+ * cluster had to continue its backups in a subdirectory. */
 #ifndef RAFTFS_CLIENT_CLI_BACKUP_BACKUP_BELOW_H
 #define RAFTFS_CLIENT_CLI_BACKUP_BACKUP_BELOW_H
 
 #include "client/cli/backup/backup_list.h"
 
-/* True: up to this time, a
- * subdirectory has a newer backup than the list, which is reported. */
+/* Returns true, and prints a message, if a subdirectory has a backup that is
+ * newer than those of the list and not later than until_ns. */
 bool backup_below_is_newer(const struct backup_list *list, int64_t until_ns);
 
 #endif

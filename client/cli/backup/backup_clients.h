@@ -6,8 +6,8 @@
 #include "client/cli/backup/manifest.h"
 #include "client/cli/cli.h"
 
-/* Ask the node of this view for its present clients. The caller frees
- * settings->clients. False: the error is reported. */
+/* Asks the node that serves this view for the current clients. The caller frees
+ * settings->clients. Prints the error and returns false on failure. */
 bool backup_clients_read(const struct cli *cli, struct raftfs *view,
 			 struct manifest_settings *settings);
 
@@ -15,9 +15,9 @@ bool backup_clients_read(const struct cli *cli, struct raftfs *view,
 void backup_clients_name(const char *what,
 			 const struct manifest_settings *settings);
 
-/* Add the clients to the cluster, and name them. A client that exists with
- * another key or other rights stays as it is. False: some are missing, and were
- * named. */
+/* Adds the clients to the cluster, and prints their names. A client that exists
+ * with another key or other rights stays as it is. Returns false if some
+ * clients could not be added; those are printed too. */
 bool backup_clients_restore(struct cli *cli,
 			    const struct manifest_settings *settings);
 

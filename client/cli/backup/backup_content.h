@@ -1,6 +1,6 @@
-/* Reads the contents of files from a chain of backups of either form, whose
- * inventory is loaded. One thread. A fault is a text for a message; NULL: none.
- */
+/* Reads the contents of files from a chain of plain or compact backups, whose
+ * inventory must be loaded. Not thread-safe. The map and read functions return
+ * NULL on success, or else the text of the fault for a message. */
 #ifndef RAFTFS_CLIENT_CLI_BACKUP_BACKUP_CONTENT_H
 #define RAFTFS_CLIENT_CLI_BACKUP_BACKUP_CONTENT_H
 
@@ -13,26 +13,29 @@ struct backup_content;
 struct backup_content *backup_content_new(const struct backup_set *set);
 void backup_content_free(struct backup_content *content);
 
-/* The file that holds a plain content, or that was read last for a compact one.
- */
+/* Returns the path of the archive that holds the current content. For a compact
+ * backup, that is the archive that was read last. */
 const char *backup_content_path(const struct backup_content *content);
 
-/* Give each stretch of the file's data to take, in order, with data NULL. */
+/* Calls take, in order, for each range of the file that is not a hole. Reads no
+ * data: take gets NULL as data. */
 const char *backup_content_map(struct backup_content *content,
 			       const struct manifest_entry *entry,
 			       tar_in_take *take, void *ctx);
 
-/* False: this range need not be read. It may be given to take all the same. */
+/* Returns false if this range need not be read. take may still be called for
+ * it. */
 typedef bool backup_content_wants(void *ctx, uint64_t offset, uint64_t bytes);
 
-/* Give the file's data to take, in order. It is sound only if no fault is
- * returned. wants may be NULL. */
+/* Passes the file's data to take, in order. The data can be trusted only if the
+ * function then returns NULL. wants may be NULL. */
 const char *backup_content_read(struct backup_content *content,
 				const struct manifest_entry *entry,
 				backup_content_wants *wants, tar_in_take *take,
 				void *ctx);
 
-/* Read a stored span into data. False: it does not have its hash. */
+/* Reads a span (a stored range of a chunk) into data. Returns false if the
+ * bytes do not match the span's hash. */
 bool backup_content_read_span(struct backup_in *in,
 			      const struct inventory_span *span, uint8_t *data);
 

@@ -11,10 +11,13 @@
 
 enum backup_damage {
 	BACKUP_DAMAGE_UNKNOWN,
-	BACKUP_DAMAGE_NONE,   /* this process has read it whole */
-	BACKUP_DAMAGE_MENDED, /* the same, and it had a mark */
+	/* this process has read the backup and found no damage */
+	BACKUP_DAMAGE_NONE,
+	BACKUP_DAMAGE_MENDED, /* as NONE, but the backup had a damage mark */
 	BACKUP_DAMAGE_FOUND,
-	BACKUP_DAMAGE_CHANGED, /* since its mark; it may have been put back */
+	/* The file changed after it was marked; a good copy may have replaced
+	 * it. */
+	BACKUP_DAMAGE_CHANGED,
 };
 
 enum backup_damage backup_damage_of(const char *path);
@@ -22,13 +25,15 @@ enum backup_damage backup_damage_of(const char *path);
 /* Record the result of reading a backup. A failure is only reported. */
 void backup_damage_note(const char *path, bool is_whole);
 
-/* The file was removed, or is new. */
+/* Forgets the damage of a file that was removed or newly written. */
 void backup_damage_forget(const char *path);
 
-/* Has this process noted a file below this real path? */
+/* Returns true if this process has recorded a result for a file below dir,
+ * which is a path from realpath(3). */
 bool backup_damage_has_notes(const char *dir);
 
-/* For a dry run: later notes change no mark. */
+/* For a dry run: after this call, backup_damage_note() neither creates nor
+ * removes marks. */
 void backup_damage_leave_marks(void);
 bool backup_damage_leaves_marks(void);
 

@@ -1,11 +1,11 @@
-/* The bytes of a backup: written so that an unfinished one is never taken for a
- * whole one, read with a proof that none was changed.
+/* Writes and reads the bytes of a backup. An unfinished backup is never
+ * mistaken for a whole one, and a checksum detects changed bytes.
  *
  * A backup is a tar archive. Its last 2048 bytes are the member "raftfs-end",
  * one block that says where the manifest begins and what CRC-64 all bytes
  * before this member have, and the two blocks of zeros that end a tar archive.
- * So the manifest of a large archive is found without reading the rest.
- * Readers turn to the copies of backup_index.h where this end is damaged.
+ * So the manifest of a large archive is found without reading the rest. Readers
+ * use the copies of the index (backup_index.h) if this end is damaged.
  *
  * The functions say on stderr what failed.
  */
@@ -27,28 +27,31 @@ void backup_say(const char *file, const char *name, const char *what);
 
 struct backup_out;
 
-/* "-" is stdout. A regular file must not exist, nor be written by another
- * backup. It is made as PATH.unfinished, which a signal or an error removes. A
- * pipe or a tape is written as it is, unless another user could have put it
- * there. NULL: said. */
+/* Opens the output; "-" is stdout. A regular file must not exist yet, and no
+ * other backup may be writing it. It is written as PATH.unfinished, which a
+ * signal or an error removes. An existing pipe or tape is written directly,
+ * unless another user could have put it there. Returns NULL on failure. */
 struct backup_out *backup_out_new(const char *path);
 
-/* False: it failed now or before; said once. */
+/* Returns false if this write or an earlier one failed. Only the first failure
+ * is printed. */
 bool backup_out_write(struct backup_out *out, const void *data, size_t bytes);
 
-/* It has failed because the disk or a quota is full. */
+/* Returns true if writing failed because the disk or a quota is full. */
 bool backup_out_lacks_room(const struct backup_out *out);
 
-/* Of all that was written so far. */
+/* The size and the CRC of all that was written so far. */
 uint64_t backup_out_bytes(const struct backup_out *out);
 uint64_t backup_out_crc64(struct backup_out *out);
 
-/* Take back all after the first `bytes`, which had this CRC. False: a pipe or a
- * tape cannot do that, or it failed (said). */
+/* Discards all output after the first `bytes` bytes, whose CRC is crc64.
+ * Returns false if the output is a pipe or a tape, or after printing an
+ * error. */
 bool backup_out_rewind(struct backup_out *out, uint64_t bytes, uint64_t crc64);
 
-/* The bytes from here to the next seal are the spare. The index file gets them
- * too, unless the backup is a stream. */
+/* Begins the spare, the second copy of the index in the archive, which ends
+ * with backup_out_seal_spare(). Its bytes also go to the index file, unless the
+ * backup is a stream. */
 void backup_out_begin_spare(struct backup_out *out);
 bool backup_out_seal_spare(struct backup_out *out, struct backup_end end);
 bool backup_out_seal_index_file(struct backup_out *out, struct backup_end end);
@@ -56,36 +59,41 @@ bool backup_out_seal_index_file(struct backup_out *out, struct backup_end end);
 /* The bytes that the archive and its index file need on a disk. */
 uint64_t backup_out_disk_bytes(const struct backup_out *out);
 
-/* Make it durable and give it its name. False: said, and nothing is left. */
+/* Syncs the backup and gives it its final name. On failure it removes the
+ * output and returns false. */
 bool backup_out_finish(struct backup_out *out);
 
-/* Remove what was written, unless it was finished; free. NULL is fine. */
+/* Frees `out`, which may be NULL. Removes the output unless it was finished. */
 void backup_out_free(struct backup_out *out);
 
 /* --- reading --- */
 
 struct backup_in;
 
-/* An index file stands for an archive that is missing. NULL: it cannot be read,
- * or no copy of its end is left; said. */
+/* Opens a backup. If the archive is missing, its index file is used instead.
+ * Returns NULL if the backup cannot be read, or if no copy of its end record is
+ * left. */
 struct backup_in *backup_in_open(const char *path);
-/* The same without an index, for the contents that a later manifest lists. The
- * file must begin as a backup, or be empty. Says nothing. */
+/* Opens a backup without its index, to read contents that the manifest of a
+ * later backup lists. The file must begin like a backup, or be empty. Prints no
+ * error. */
 struct backup_in *backup_in_open_bare(const char *path);
 void backup_in_close(struct backup_in *in);
 
-/* Is this a backup whose end has that CRC? Says nothing. */
+/* Returns true if path is a backup whose end record has this CRC. Prints no
+ * error. */
 bool backup_in_has_crc64(const char *path, uint64_t crc64);
 
 const struct backup_end *backup_in_end(const struct backup_in *in);
 const char *backup_in_path(const struct backup_in *in);
 
-/* Some bytes from this offset on, valid until the next call; 0 at the end, -1
- * after a fault (said). */
+/* Points *data to some bytes from this offset on, valid until the next call.
+ * Returns their number, 0 at the end, or -1 after an error. */
 ssize_t backup_in_read(struct backup_in *in, uint64_t offset,
 		       const void **data);
 
-/* Exactly these bytes. False: they cannot be read. */
+/* Copies exactly `bytes` bytes from this offset. Returns false if they cannot
+ * be read. */
 bool backup_in_copy(struct backup_in *in, uint64_t offset, void *data,
 		    size_t bytes);
 
@@ -97,34 +105,39 @@ enum backup_copy {
 	BACKUP_COPIES,
 };
 
-/* A stream of these bytes of the index, which does not disturb other reads. The
- * offset is that of the main copy. Ask for another copy only if the main one
- * has failed. NULL: there is no such copy. */
+/* Opens a stream on a range of one copy of the index; it does not disturb other
+ * reads. `offset` always refers to the main copy. Ask for another copy only if
+ * the main one has failed. Returns NULL if there is no such copy. */
 FILE *backup_in_stream(struct backup_in *in, enum backup_copy copy,
 		       uint64_t offset, uint64_t bytes);
 
-/* The CRC of these bytes of the main copy differs from the right one in the
- * bits of `difference`. True: one wrong bit explains that, and is corrected in
- * the next stream of the mended copy. Earlier releases wrote no other copy. */
+/* Tries to correct one wrong bit in a range of the main copy. `difference` is
+ * the XOR of the range's actual and expected CRC. Returns true if one bit
+ * explains it; the next stream of BACKUP_COPY_MENDED then has the correction.
+ * This is for backups of earlier releases, which have no other copy. */
 bool backup_in_mend(struct backup_in *in, uint64_t offset, uint64_t bytes,
 		    uint64_t difference);
 
-/* The damage to the archive's end or index that has shown so far, or NULL. */
+/* Describes the damage found so far in the archive's end record or index; NULL
+ * if there is none. */
 const char *backup_in_damage(const struct backup_in *in);
 
-/* Readers note that damage has cost a file. */
+/* Records that a file was lost because of damage in this backup. */
 void backup_in_note_loss(struct backup_in *in);
 bool backup_in_has_loss(const struct backup_in *in);
 
-/* Reads the index file. One that is absent is not damaged. */
+/* Reads the index file, and returns true if it is damaged. A missing index file
+ * is not damage. */
 bool backup_in_has_bad_index_file(const struct backup_in *in);
 
-/* backup_in_is_sound() will follow, so reads also sum what they skip. Those
- * bytes count as the progress of transfer, which may be NULL. */
+/* Call backup_in_sum_all() if backup_in_is_sound() will be called later. Reads
+ * then also add the bytes that they skip to the CRC. Those bytes count as
+ * progress in `transfer`, which may be NULL. */
 struct transfer;
 void backup_in_sum_all(struct backup_in *in, struct transfer *transfer);
 
-/* Is every byte as it was written? Reads what has not been read in order. */
+/* Returns true if the CRC of the whole archive is right. Reads the bytes that
+ * the CRC does not cover yet. */
 bool backup_in_is_sound(struct backup_in *in);
 
 #endif

@@ -9,7 +9,8 @@
  *	dropped=SEC NAME
  *
  * Earlier releases read and write only the first line. They would remove the
- * backups of the periods, so `keep` is at its maximum while there are any.
+ * hourly to yearly backups, so `keep` is written as its maximum while such
+ * periods are set.
  */
 #ifndef RAFTFS_CLIENT_CLI_BACKUP_BACKUP_LABEL_H
 #define RAFTFS_CLIENT_CLI_BACKUP_BACKUP_LABEL_H
@@ -21,39 +22,47 @@
 #define BACKUP_LABEL_NAME    "raftfs-backups"
 #define BACKUP_LABEL_FORMERS 3
 
-/* All times are wall times. What an earlier release has not written is 0. */
+/* A field that an earlier release did not write is 0. All times are wall
+ * times. */
 struct backup_label {
-	uint64_t lineage; /* of the cluster that owns the directory */
+	uint64_t lineage; /* lineage of the cluster that owns the directory */
 	bool allows_root_disk;
 	uint32_t keep;
 	uint32_t periods[SCHEDULE_KINDS];
-	bool is_aligned; /* the third line begins where this release puts it */
+	/* The third line begins at the offset where this release would write
+	 * it. */
+	bool is_aligned;
 	unsigned long first_own; /* the number of the owner's first backup */
-	int64_t taken_ns; /* when the owner got it from another cluster */
-	/* The lineages that lost it just then, the first one first. */
+	/* when the owner took the directory from another cluster */
+	int64_t taken_ns;
+	/* The lineages that have recently lost the directory and may still take
+	 * it back, the earliest first. */
 	uint64_t formers[BACKUP_LABEL_FORMERS];
 	unsigned long
-		former_ends[BACKUP_LABEL_FORMERS]; /* their last numbers */
+		/* The number of the last backup of each former owner. */
+		former_ends[BACKUP_LABEL_FORMERS];
 	size_t former_count;
-	int64_t seen_ns; /* the owner last had a quorum, as far as known here */
-	char host[HOST_NAME_MAX + 1];  /* of the owner's node, */
-	char run_dir[CONFIG_PATH_MAX]; /* and its sockets there */
-	/* The last backup that a full disk has cost before its promised time.
-	 */
+	/* The latest time at which the owner is known to have had a quorum. */
+	int64_t seen_ns;
+	char host[HOST_NAME_MAX + 1];  /* host of the owner's node */
+	char run_dir[CONFIG_PATH_MAX]; /* directory of that node's sockets */
+	/* The last backup that was removed early because the disk was full:
+	 * when it was removed, and its name. */
 	int64_t dropped_sec;
 	char dropped[BACKUP_RETENTION_NAME_BYTES];
 };
 
-/* As open(2). */
+/* Opens the label of dir. Flags and result are as for open(2). */
 int backup_label_open(const char *dir, int flags);
 
-/* False: the label is missing or damaged. */
+/* Both return false if the label is missing or damaged. */
 bool backup_label_read(int fd, struct backup_label *label);
 bool backup_label_find(const char *dir, struct backup_label *label);
 
-/* False: see errno. */
+/* Returns false and sets errno on failure. */
 bool backup_label_write(int fd, const struct backup_label *label);
-/* The same, but it leaves the settings, which others change without a lock. */
+/* Like backup_label_write(), but leaves the settings in the first two lines
+ * alone if it can, because other processes change them without a lock. */
 bool backup_label_write_owner(int fd, const struct backup_label *label);
 
 struct backup_retention

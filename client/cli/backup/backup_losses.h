@@ -5,18 +5,19 @@
 
 #include "client/cli/backup/backup.h"
 
-/* Begin with zeros. */
+/* A zeroed struct is empty. */
 struct backup_losses {
 	void *places;
 };
 
-/* `at` is that of a plain backup's entry, or of a compact one's span. */
+/* Records a damaged place. `at` is the field `at` of a manifest entry in a
+ * plain backup, or of a span in a compact backup. */
 void backup_losses_add(struct backup_losses *losses,
 		       const struct manifest_head *head, uint64_t at);
 void backup_losses_free(struct backup_losses *losses);
 
-/* Name each file that the last backup of an opened set cannot give. A compact
- * one needs its whole chain in the set. */
+/* Prints each file that cannot be restored from the last backup of an opened
+ * set. For a compact backup, the set must have the whole chain. */
 void backup_losses_name(const struct backup_losses *losses,
 			struct backup_set *set);
 

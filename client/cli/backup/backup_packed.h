@@ -5,11 +5,12 @@
 
 #include <stdbool.h>
 
-/* "compressed", "encrypted" or NULL. If the path does not exist, the answer is
- * about PATH.gz and the like. */
+/* Returns "compressed", "encrypted" or NULL. If the path does not exist, it
+ * looks for PATH.gz and similar names. */
 const char *backup_packed_state(const char *path);
 
-/* The same; if true, the cause and the command that helps are reported. */
+/* If the backup is compressed or encrypted, prints the command that unpacks it
+ * and returns true. */
 bool backup_packed_say(const char *path);
 
 #endif

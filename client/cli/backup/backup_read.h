@@ -16,11 +16,13 @@
 #include "client/cli/copy/transfer.h"
 
 struct backup_piece {
-	/* First piece of a name: */
+	/* True for the first piece of a name. Only that piece has the next four
+	 * fields. */
 	bool first;
 	struct manifest_entry entry;
 	uint64_t parent_ino;
-	struct raftfs_stretch *stretches; /* of data; NULL: no holes */
+	/* The ranges of the file that have data; NULL if it has no holes. */
+	struct raftfs_stretch *stretches;
 	size_t stretch_count;
 
 	/* Content, unless entry.from says that an earlier backup has it. For a
@@ -31,36 +33,40 @@ struct backup_piece {
 	bool hashed; /* entry.sha256 is set */
 	struct view_extent *extents;
 	size_t extent_count;
-	bool is_unchanged; /* the file, since the backup before */
+	bool is_unchanged; /* the file is the same as in the previous backup */
 
-	bool is_unreadable; /* no sound copy of this data can be had now */
-	char *reason;	    /* of that; NULL: another piece has failed */
-	bool is_retried;    /* the backup before could not read the file */
+	/* no undamaged copy of this data is available now */
+	bool is_unreadable;
+	/* Why the data is unreadable; NULL if the failure was in another
+	 * piece. */
+	char *reason;
+	bool is_retried;    /* the previous backup could not read the file */
 
-	bool last; /* of this name */
+	bool last; /* this is the last piece of its name */
 
-	/* The reader's own: */
+	/* The remaining fields are private to the reader. */
 	uint64_t ino;
 	bool has_xattrs;
 	bool is_kept; /* an earlier plain backup has the content */
-	struct manifest_entry before; /* the inode in the backup before */
+	struct manifest_entry before; /* the inode in the previous backup */
 };
 
 struct backup_read;
 
-/* transfer counts, and its status is set after a failure (said once). head is
- * that of the new backup, and map has the inventory of the one before. All are
- * borrowed. */
+/* Starts the reader. It counts its progress in `transfer`; after a failure it
+ * sets the status there and prints one message. head belongs to the new backup,
+ * and map has the inventory of the previous one. All arguments are borrowed. */
 struct backup_read *backup_read_new(struct transfer *transfer,
 				    struct raftfs *fs,
 				    const struct manifest_head *head,
 				    struct scratch *map);
 
-/* NULL: no more, or a failure. The caller frees it. */
+/* Returns the next piece, which the caller frees. Returns NULL at the end or
+ * after a failure. */
 struct backup_piece *backup_read_take(struct backup_read *read);
 void backup_piece_free(struct backup_piece *piece);
 
-/* Also before the last piece was taken. */
+/* May be called before the last piece was taken. */
 void backup_read_free(struct backup_read *read);
 
 #endif

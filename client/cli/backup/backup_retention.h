@@ -1,13 +1,13 @@
 /* Decides which scheduled backups are full ones, and which of them stay
  * (STORAGE.md, B7 and B11). Pure.
  *
- * The newest backups stay with their whole chains. Of each hour, day, week,
- * month and year of UTC the first backup stays, with the files that it needs.
- * So a backup is known to be a monthly one when it is made. It is then made a
- * full one, and later costs a single file.
+ * The newest backups stay with their whole chains. The first backup of each
+ * hour, day, week, month and year of UTC stays too, with the files that it
+ * needs. So it is known in advance that a backup will be a monthly one. That
+ * backup is made full, so that keeping it costs a single file.
  *
- * All arrays are in the order of the numbers. An incremental backup continues
- * the one before it.
+ * All arrays are sorted by the backups' numbers. An incremental backup
+ * continues the one before it.
  */
 #ifndef RAFTFS_CLIENT_CLI_BACKUP_BACKUP_RETENTION_H
 #define RAFTFS_CLIENT_CLI_BACKUP_BACKUP_RETENTION_H
@@ -20,11 +20,12 @@
 
 #define BACKUP_RETENTION_NAME_BYTES 80
 #define BACKUP_RETENTION_CHAIN_MAX  7u
-/* So long stay backups that may have what the later ones lack (B12, B13). */
+/* How long a backup is kept if it may have data that later backups lack: it is
+ * another cluster's, or an incomplete one needs it (B12, B13). */
 #define BACKUP_RETENTION_HELD_SEC (7 * 24 * 3600)
 
 struct backup_retention {
-	uint32_t newest; /* at least 1 */
+	uint32_t newest; /* how many of the newest backups stay; at least 1 */
 	/* How many periods of each kind keep a backup. A period without a sound
 	 * backup does not count. */
 	uint32_t periods[SCHEDULE_KINDS];
@@ -37,24 +38,30 @@ struct backup_retention {
 struct backup_retention_item {
 	unsigned long number;
 	int64_t made_sec;
-	uint64_t data_bytes; /* of the tree that it has saved */
-	uint64_t name_count; /* 0: neither size is known */
+	uint64_t data_bytes; /* size of the saved tree */
+	/* names in the saved tree; 0 if both totals are unknown */
+	uint64_t name_count;
 	bool is_full;
 	bool is_sound;	/* no file of its chain is known to be bad or missing */
-	bool is_absent; /* only a trace of its file is left */
-	int64_t held_until_sec; /* an incomplete backup needs it so long */
+	bool is_absent; /* the archive itself is missing or empty */
+	/* An incomplete backup that was set aside needs this backup until this
+	 * time. */
+	int64_t held_until_sec;
 	/* Set by backup_retention_choose(): */
 	bool stays;
-	bool is_relied_on; /* it must be read before any other is removed */
+	/* This backup must be verified before any other is removed. */
+	bool is_relied_on;
 };
 
 bool backup_retention_has_periods(const struct backup_retention *rules);
 
-/* Two chains are wanted, unless only the newest backup is. */
+/* Returns true if there are too few undamaged chains. Two are wanted, unless
+ * the rules keep only the newest backup. */
 bool backup_retention_lacks_chain(const struct backup_retention *rules,
 				  const struct backup_retention_item *items,
 				  size_t count);
-/* The directory is too young to need its second chain. */
+/* Returns true if the series began so recently that it needs no second chain
+ * yet. */
 bool backup_retention_is_young(const struct backup_retention *rules,
 			       const struct backup_retention_item *items,
 			       size_t count);
@@ -64,36 +71,40 @@ bool backup_retention_needs_full(const struct backup_retention *rules,
 				 const struct backup_retention_item *items,
 				 size_t count, int64_t now_sec);
 
-/* The backup that is made now, if the tree has not changed. */
+/* Predicts the item of a backup made at now_sec, assuming that the tree has not
+ * changed. */
 struct backup_retention_item
 backup_retention_next(const struct backup_retention *rules,
 		      const struct backup_retention_item *items, size_t count,
 		      int64_t now_sec);
 
-/* Returns the number of backups that do not stay. */
+/* Sets `stays` and `is_relied_on` in each item. Returns the number of backups
+ * that do not stay. */
 size_t backup_retention_choose(const struct backup_retention *rules,
 			       struct backup_retention_item *items,
 			       size_t count, int64_t now_sec);
 
-/* The newest sound backup that has more than twice the data or the names of the
- * last one. Returns count if there is none among the newest ones, or in the
- * last 31 days. */
+/* Returns the index of the newest undamaged backup that has more than twice the
+ * data or the names of the last backup. Only the rules->newest newest backups
+ * and those of the last 31 days count. Returns count if there is none. */
 size_t backup_retention_find_large(const struct backup_retention *rules,
 				   const struct backup_retention_item *items,
 				   size_t count, int64_t now_sec);
 
-/* Has the next backup lost more than half of an incomplete one, or of what that
- * had added to the last complete one? Only the sizes count. */
+/* Returns true if `next` lacks more than half of `incomplete`, or more than
+ * half of what `incomplete` had added to `complete`. Only the sizes are
+ * compared. */
 bool backup_retention_loses_much(struct backup_retention_item complete,
 				 struct backup_retention_item incomplete,
 				 struct backup_retention_item next);
 
-/* A full disk loses its backups in this order. */
+/* When the disk is full, backups are removed in this order. */
 enum backup_retention_rank {
 	BACKUP_RETENTION_ORDINARY,
 	BACKUP_RETENTION_INHERITED,
 	BACKUP_RETENTION_LARGE,
-	BACKUP_RETENTION_BASE, /* of an incomplete backup that was set aside */
+	/* An incomplete backup that was set aside needs this one. */
+	BACKUP_RETENTION_BASE,
 };
 
 enum backup_retention_rank
@@ -101,8 +112,9 @@ backup_retention_rank_of(const struct backup_retention *rules,
 			 const struct backup_retention_item *item,
 			 bool is_last_large, int64_t now_sec);
 
-/* The time of the run that will remove this backup, if one succeeds in each
- * interval. 0: that is too far ahead to tell. */
+/* Returns the time, in seconds, of the run that will remove items[index], if
+ * one run succeeds every every_sec. Returns 0 if that is too far ahead to
+ * tell. */
 int64_t backup_retention_expiry(const struct backup_retention *rules,
 				const struct backup_retention_item *items,
 				size_t count, size_t index, int64_t now_sec,

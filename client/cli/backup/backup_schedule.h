@@ -10,12 +10,14 @@
 #include "client/cli/cli.h"
 #include "client/cli/files/schedule.h"
 
-/* 0: the option was not given, so that setting stays. */
+/* A field is 0 if its option was not given; that setting then stays as it
+ * is. */
 struct backup_schedule_options {
 	int64_t every_ns;
 	uint32_t keep;
 	bool allows_root_disk;
-	bool has_period[SCHEDULE_KINDS]; /* then 0 is a count too */
+	/* The count in `periods` was given, even if it is 0. */
+	bool has_period[SCHEDULE_KINDS];
 	uint32_t periods[SCHEDULE_KINDS];
 };
 
@@ -27,18 +29,19 @@ enum backup_schedule_question {
 /* Each function returns an exit code. */
 int backup_schedule_ask(struct cli *cli,
 			enum backup_schedule_question question);
-/* For a command without DIR, such as "restore". It needs no cli_open(). If the
- * directory is not on this host, the reason is reported. */
+/* Finds the schedule's directory, for a command such as "restore" that was
+ * given no DIR. It needs no cli_open(). It fails with a message if the
+ * directory is not on this host. */
 int backup_schedule_find_directory(struct cli *cli, const char *command,
 				   char dir[SCHEDULES_DIR_MAX]);
-/* dir: also "off", or NULL for the present one. */
+/* dir may also be "off", or NULL to keep the present directory. */
 int backup_schedule_set(struct cli *cli, const char *dir,
 			const struct backup_schedule_options *options);
-/* if_due: do nothing unless this node has to make a backup now. */
+/* With if_due, it does nothing unless this node has to make a backup now. */
 int backup_schedule_run(struct cli *cli, bool if_due);
 
-/* Call it after backups were read. If they are those of this node's schedule,
- * the cluster learns their state. Without a cluster it does nothing. */
+/* Call after backups were read. If they belong to this node's schedule, it
+ * tells the cluster their state. Without a cluster it does nothing. */
 void backup_schedule_review(struct cli *cli);
 
 #endif

@@ -6,8 +6,8 @@
 
 #include "client/cli/cli.h"
 
-/* With a pattern, each backup that has a matching file gets a row. With NULL,
- * each version of each file gets one. Returns the exit code. */
+/* With a pattern, each backup that has a matching file gets a row. If pattern
+ * is NULL, each version of each file gets a row. Returns the exit code. */
 int backup_search(const struct cli *cli, char *const *paths, size_t count,
 		  const char *pattern);
 

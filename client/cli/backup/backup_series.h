@@ -7,8 +7,8 @@
  * such a name only when it is complete and was read back. Files with other
  * names are neither counted nor removed.
  *
- * A file gets the time in its name as its mtime. While it keeps that, it is
- * continued without being read again.
+ * A file gets the time in its name as its mtime. While that mtime is unchanged,
+ * the next backup continues the file without reading it again.
  */
 #ifndef RAFTFS_CLIENT_CLI_BACKUP_BACKUP_SERIES_H
 #define RAFTFS_CLIENT_CLI_BACKUP_BACKUP_SERIES_H
@@ -19,17 +19,19 @@
 struct backup_series_order {
 	char *dir;
 	struct backup_retention rules;
-	uint64_t spare_bytes; /* must be free before it begins: the root disk */
+	/* Room that must be free before a backup begins, to protect the root
+	 * disk. */
+	uint64_t spare_bytes;
 	int64_t now_ns;
 	int64_t taken_ns; /* when this cluster got the directory */
-	bool rereads;	  /* the chain, before it is continued */
+	bool rereads;	  /* verify the chain before continuing it */
 };
 
-/* Add a backup. If it is complete, remove those that have expired. A full disk
- * costs further chains, but never the last whole one. The caller has locked the
- * directory, and called cli_open(). Returns NULL, or a short static reason; the
- * details are on stderr. `dropped` gets the name of a backup that a full disk
- * has cost before its promised time, if there is one. */
+/* Adds a backup and, if it is complete, removes the expired ones. On a full
+ * disk it removes further chains, but never the last undamaged one. The caller
+ * has locked the directory and called cli_open(). Returns NULL on success, or a
+ * short static reason; the details are on stderr. If a backup was removed early
+ * for lack of room, `dropped` gets its name. */
 const char *backup_series_add(struct cli *cli,
 			      const struct backup_series_order *order,
 			      char dropped[BACKUP_RETENTION_NAME_BYTES]);
@@ -37,18 +39,22 @@ const char *backup_series_add(struct cli *cli,
 struct backup_series_health {
 	bool is_broken;	 /* the newest chain lacks a file, or has a damaged one
 			  */
-	bool is_proved;	 /* this process has read it whole, or mended it */
-	bool has_damage; /* any backup */
-	const char *warning; /* static; "": none */
+	/* This process has verified or repaired the newest chain. */
+	bool is_proved;
+	bool has_damage; /* at least one backup is damaged */
+	const char *warning; /* a static text; "" if there is no warning */
 	bool is_known;	     /* the directory could be read */
-	/* The last large backup, if they have shrunk by more than half, or an
-	 * incomplete one that was set aside: the one that expires first; or "".
-	 */
+	/* The name of a backup that has much data which the later ones lack, or
+	 * "". It is the last large backup before the tree shrank by more than
+	 * half, or an incomplete backup that was set aside, whichever expires
+	 * first. */
 	char large[BACKUP_RETENTION_NAME_BYTES];
-	int64_t large_expiry_ns; /* 0: too far ahead to tell */
+	/* When that backup expires; 0 if that is too far ahead to tell. */
+	int64_t large_expiry_ns;
 };
 
-/* Judge by the heads of the files, and by the recorded damage. */
+/* Judges the series by the manifest heads and the damage marks, without reading
+ * file data. */
 struct backup_series_health
 backup_series_judge(char *dir, const struct backup_retention *rules,
 		    int64_t now_ns, int64_t every_ns);

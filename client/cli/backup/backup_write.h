@@ -15,13 +15,14 @@ struct backup_write *backup_write_new(struct backup_out *out,
 				      struct scratch *map,
 				      struct transfer *transfer);
 
-/* Takes the entry of a first piece, and leaves zeros there. */
+/* Writes one piece. From the first piece of a name it takes over piece->entry,
+ * and zeroes that field. */
 bool backup_write_piece(struct backup_write *write, struct backup_piece *piece);
 
 /* Write the inventory and the manifest, and finish the file. */
 bool backup_write_finish(struct backup_write *write);
 
-/* NULL is fine. */
+/* `write` may be NULL. */
 void backup_write_free(struct backup_write *write);
 
 #endif

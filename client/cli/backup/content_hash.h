@@ -1,6 +1,6 @@
-/* The SHA-256 of a file's content, of which only data counts and no hole: where
- * data does not follow the data before it, its offset (u64, little-endian) is
- * hashed too. Without holes it is what sha256sum(1) says. */
+/* The SHA-256 of a file's content, without its holes. Where data does not
+ * directly follow the data before it, its offset (u64, little-endian) is hashed
+ * too. For a file without holes, the result equals that of sha256sum(1). */
 #ifndef RAFTFS_CLIENT_CLI_BACKUP_CONTENT_HASH_H
 #define RAFTFS_CLIENT_CLI_BACKUP_CONTENT_HASH_H
 
@@ -11,13 +11,14 @@
 
 struct content_hash {
 	void *digest;
-	uint64_t next; /* where data would follow */
+	uint64_t next; /* the file offset after the data added last */
 };
 
 void content_hash_begin(struct content_hash *hash);
 void content_hash_add(struct content_hash *hash, uint64_t offset,
 		      const void *data, size_t bytes);
-/* Ends it; must follow. */
+/* Writes the result and frees the digest. Call it after every
+ * content_hash_begin(). */
 void content_hash_end(struct content_hash *hash,
 		      uint8_t sha256[MANIFEST_HASH_BYTES]);
 

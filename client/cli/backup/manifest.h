@@ -17,8 +17,9 @@
  *
  * `from` is the log index of the backup that holds the content, and `at` where
  * that archive member begins: an incremental backup leaves out what an earlier
- * one has. A file that could not be read is from MANIFEST_NOT_SAVED. No backup
- * has that index, so earlier releases also restore the rest and name the file.
+ * one has. For a file that could not be read, `from` is MANIFEST_NOT_SAVED. No
+ * backup has that index, so earlier releases also restore the rest and report
+ * the missing file.
  *
  * The manifest of a compact backup has version 2, and only the first two lines.
  * Its names are in the inventory (inventory.h).
@@ -51,7 +52,8 @@ struct manifest_client {
 };
 
 struct manifest_settings {
-	bool are_known; /* earlier releases did not save them */
+	/* false in backups of earlier releases, which saved no settings */
+	bool are_known;
 	uint64_t snapshot_count;
 	int64_t window_ns;
 	int64_t step_ns;
@@ -59,8 +61,10 @@ struct manifest_settings {
 	size_t quota_count;
 	struct manifest_client *clients;
 	size_t client_count;
-	bool knows_plans; /* earlier releases did not save them */
-	/* The field `plans`: those of both schedules, as one packed message. */
+	/* false in backups of earlier releases, which saved no schedules */
+	bool knows_plans;
+	/* The field `plans`: the backup and snapshot schedules, as one packed
+	 * message. */
 	uint8_t plans[2 * SCHEDULES_PART_BYTES];
 	size_t plans_bytes;
 };
@@ -74,32 +78,37 @@ struct manifest_place {
 
 struct manifest_head {
 	char cluster[RAFTFS_CLUSTER_MAX];
-	uint64_t index;	  /* of the log */
+	uint64_t index;	  /* the log index at which the tree was saved */
 	int64_t ts_ns;	  /* cluster time of that entry */
-	int64_t stamp_ns; /* its stamp, which rises even if that time goes back
-			   */
-	uint64_t since; /* index of the backup that this one continues; 0: full
-			 */
+	/* That entry's stamp, which rises even if cluster time goes back. */
+	int64_t stamp_ns;
+	/* Log index of the backup that this one continues; 0 for a full
+	 * backup. */
+	uint64_t since;
 	struct manifest_settings settings;
 	bool is_compact;
-	uint64_t file_crc64; /* from the end of its file; not in the text */
-	bool is_damaged; /* its file, as far as reading the head has shown */
+	/* The archive's CRC, from its end record. It is not in the manifest's
+	 * text. */
+	uint64_t file_crc64;
+	bool is_damaged; /* reading the head has found damage in the archive */
 	/* The rest is 0 in backups of earlier releases. */
 	uint64_t follows_crc64; /* file_crc64 of the backup that it continues */
 	struct manifest_place inventory;
 	uint64_t tree_crc64; /* inventory_checksum() */
 	uint64_t name_count;
-	uint64_t data_bytes; /* of all files, shared or not */
+	/* size of all files; shared data counts for each file */
+	uint64_t data_bytes;
 	uint64_t unsaved_count;
 };
 
-/* After nodes went back to images, two backups may have one index. Only the
- * checksum tells them apart. */
+/* Returns true if `head` continues `base`. After nodes were reset to disk
+ * images, two backups may have the same log index, and only the checksum tells
+ * them apart. */
 bool manifest_follows(const struct manifest_head *head,
 		      const struct manifest_head *base);
 
-/* Nothing was committed since the backup before: contents `from` this index are
- * in that one. */
+/* Returns true if nothing was committed since the previous backup. Contents
+ * whose `from` is this index are then in the previous backup. */
 static inline bool manifest_is_unchanged(const struct manifest_head *head)
 {
 	return head->index == head->since;
@@ -114,9 +123,11 @@ struct manifest_xattr {
 /* One name. Strings and arrays are owned by the entry. */
 struct manifest_entry {
 	char *path; /* relative; the root is "." */
-	bool again; /* another name of an inode before; only attr.ino is set */
+	/* A further hard link to an earlier entry's inode; of attr, only ino is
+	 * set. */
+	bool again;
 	struct raftfs_attr attr;
-	char *target; /* symbolic links */
+	char *target; /* the target, if this is a symbolic link */
 	struct manifest_xattr *xattrs;
 	size_t xattr_count;
 	/* Regular files that are not empty: */
@@ -138,25 +149,27 @@ struct manifest {
 	size_t room;
 };
 
-/* Gets each name. It may keep the entry, if it leaves zeros there. False: stop.
- */
+/* Called for each name; returns false to stop. It may take over the entry's
+ * content, and must then zero *entry. */
 typedef bool manifest_take(void *ctx, struct manifest_entry *entry);
-/* One that appends to a struct manifest. */
+/* A manifest_take that appends the entry to a struct manifest. */
 bool manifest_add(void *manifest, struct manifest_entry *entry);
 
-/* Read manifest->head, and then the names unless take is NULL. manifest_free()
- * follows success. CORRUPT: not a manifest; VERSION: of a newer format; CLOSED:
- * take has stopped it. */
+/* Reads manifest->head, and then the names unless take is NULL. Call
+ * manifest_free() after success. Returns CORRUPT if the input is no manifest,
+ * VERSION if its format is newer, and CLOSED if take returned false. */
 RFS_MUST_USE enum rfs_err manifest_read(FILE *in, struct manifest *manifest,
 					manifest_take *take, void *ctx);
 
-/* The next line of names. */
+/* Reads the line of the next name, and passes its entry to take. */
 RFS_MUST_USE enum rfs_err manifest_read_name(FILE *in, bool is_root,
 					     manifest_take *take, void *ctx);
 
-/* One line without its end, which is changed. Free the entry in either case. */
+/* Parses one line without its newline, and modifies the line. Free the entry
+ * even after a failure. */
 bool manifest_parse_line(char *line, struct manifest_entry *entry);
-/* A restore relies on this: a path never leaves the target directory. */
+/* Checks an entry. A restore relies on this check, so that a path never leaves
+ * the target directory. */
 bool manifest_is_sane(const struct manifest_entry *entry);
 
 void manifest_free(struct manifest *manifest);

@@ -12,25 +12,27 @@
 
 struct ordered_pool;
 
-/* NULL: no memory or threads. */
+/* Returns NULL if memory or threads are lacking. */
 struct ordered_pool *ordered_pool_new(unsigned int threads, unsigned int room,
 				      void (*run)(void *ctx, void *job),
 				      void *ctx);
 
-/* Waits while there is no room. False: ordered_pool_stop() was called; the job
- * stays the caller's. */
+/* Adds a job, and waits while there is no room. Returns false after
+ * ordered_pool_stop(); the caller then keeps the job. */
 bool ordered_pool_give(struct ordered_pool *pool, void *job);
 
-/* Nothing more will be given. */
+/* Announces that no more jobs will be added. */
 void ordered_pool_end(struct ordered_pool *pool);
 
-/* The next job, once it has run. NULL: all were taken, and the end was told. */
+/* Waits until the next job has run, and returns it. Returns NULL when all jobs
+ * were taken and ordered_pool_end() was called. */
 void *ordered_pool_take(struct ordered_pool *pool);
 
-/* Turn the giver away; what was given can still be taken. */
+/* Makes ordered_pool_give() fail from now on. Jobs that were added can still be
+ * taken. */
 void ordered_pool_stop(struct ordered_pool *pool);
 
-/* After the last was taken. NULL is fine. */
+/* Call after the last job was taken. `pool` may be NULL. */
 void ordered_pool_free(struct ordered_pool *pool);
 
 #endif

@@ -13,27 +13,31 @@ struct restore_content_size {
 
 struct restore_content;
 
-/* One pass over the files of a loaded set. Without a maker it can only measure.
- * A set allows one pass of each kind. All arguments are borrowed. */
+/* Begins one pass over the files of a loaded set. If maker is NULL, the pass
+ * can only measure. A set allows one measuring pass and one writing pass. All
+ * arguments are borrowed. */
 struct restore_content *restore_content_new(const struct backup_set *set,
 					    struct maker *maker,
 					    struct transfer *transfer);
 void restore_content_free(struct restore_content *filling);
 
-/* Add the next names that are not seen to *size. Their data, as quotas count
- * it, is added to new_bytes of their directories. */
+/* Adds the tree's names that do not exist yet (`seen` is false) to *size. Also
+ * adds their data, as quotas count it, to new_bytes of their directories. */
 void restore_content_measure(struct restore_content *filling,
 			     const struct restore_tree *tree,
 			     struct restore_content_size *size);
 
-/* Do the disks have room? False: the lack is reported. */
+/* Returns true if the cluster's disks have room. Otherwise it prints an
+ * error. */
 bool restore_content_fits(struct cli *cli, struct restore_content_size size);
-/* The same for any other limit. */
+/* Returns true if `bytes` fit into free_bytes. Otherwise it prints an error
+ * with `where` and `advice`. */
 bool restore_content_has_room(uint64_t bytes, uint64_t free_bytes,
 			      const char *where, const char *advice);
 
-/* Make the files of tree->contents that were not seen, and wait for them. Their
- * directories exist. Damaged ones are named. */
+/* Creates the files of tree->contents that do not exist yet, and waits until
+ * they are written. Their directories must exist. Prints the names of damaged
+ * files. */
 void restore_content_make(struct restore_content *filling,
 			  const struct restore_tree *tree);
 

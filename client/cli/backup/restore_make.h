@@ -1,12 +1,15 @@
-/* Makes the names of a restore in the cluster: many at once, by ordinary client
- * operations, so that any version's backup can come into any other's cluster.
+/* Creates the files and directories of a restore in the cluster, many at once.
+ * It uses ordinary client operations, so a backup of any release can be
+ * restored into a cluster of any other.
  *
  * A file gets its name only with all its content, and no name is replaced. So
  * after an interruption only attributes can be missing from what is there. In a
- * shared directory, a file has its attributes too before it gets its name.
+ * shared directory (one that existed before and may be in use), a file has its
+ * attributes too before it gets its name.
  *
- * Failures are reported and counted in transfer.status. After one that a later
- * run may not meet (no quorum, no space, no node) nothing more is tried. */
+ * Failures are reported and counted in transfer.status. After a temporary
+ * failure (no quorum, no space, no node) the maker stops.
+ */
 #ifndef RAFTFS_CLIENT_CLI_BACKUP_RESTORE_MAKE_H
 #define RAFTFS_CLIENT_CLI_BACKUP_RESTORE_MAKE_H
 
@@ -18,47 +21,53 @@
 
 struct maker;
 
-/* NULL: no memory or threads (said). transfer counts; borrowed. */
+/* Prints an error and returns NULL if memory or threads are lacking. `transfer`
+ * is borrowed, and counts progress and failures. */
 struct maker *maker_new(struct transfer *transfer);
-/* Waits for what is under way. */
+/* Waits for the running tasks first. */
 void maker_free(struct maker *maker);
 
-/* Nothing more is tried. */
+/* Returns true if a temporary failure has stopped the maker. */
 bool maker_has_stopped(const struct maker *maker);
-/* Stop if a later run may not meet this error, which was said. */
+/* Stops the maker if err is a temporary failure. The caller has printed err. */
 void maker_note_error(struct maker *maker, enum rfs_err err);
 
-/* These return before it is done; maker_wait() waits for all of it. Parents and
- * first names must have been made. */
+/* The functions up to maker_wait() only queue a task; maker_wait() waits for
+ * all tasks. The node's parent must exist already, and for a hard link also the
+ * file's first name. */
 void maker_dir(struct maker *maker, struct restore_node *node);
-/* Set node->present_mode, or after a failure node->seen. Changes nothing. */
+/* Looks the name up in the cluster, and changes nothing there. Sets
+ * node->present_mode, or node->seen after a failure. */
 void maker_look(struct maker *maker, struct restore_node *node);
-/* Look for what an earlier run made of any other first name. If the name is
- * there, node->seen is set and the file gets its attributes. */
+/* Checks whether an earlier run has made this file; node is its first name. If
+ * the name exists, node->seen is set and the file gets its attributes. */
 void maker_find(struct maker *maker, struct restore_node *node);
 /* An empty file, symbolic link, device, FIFO or socket. */
 void maker_plain(struct maker *maker, struct restore_node *node);
 void maker_link(struct maker *maker, struct restore_node *node);
-/* A file of at most one window; takes data. */
+/* Creates a file whose content fits into one write window. Takes ownership of
+ * data. */
 void maker_small(struct maker *maker, struct restore_node *node, uint8_t *data,
 		 size_t bytes);
-/* Owner, mode, times and extended attributes of a directory, when everything is
- * in it. */
+/* Sets owner, mode, times and extended attributes of a directory. Call it after
+ * all its entries exist. */
 void maker_finish_dir(struct maker *maker, struct restore_node *node);
 void maker_wait(struct maker *maker);
 
-/* Any other file: begin, pieces in any order (each within one window; data is
- * taken), end. Only a sound one gets its name. Its directory must exist. */
+/* A larger file is made in steps: begin, pieces in any order, end. Each piece
+ * must lie within one write window, and the maker takes ownership of its data.
+ * The file gets its name only if it ends with `sound` true. Its directory must
+ * exist. */
 struct maker_file;
 struct maker_file *maker_file_begin(struct maker *maker,
 				    struct restore_node *node);
 void maker_file_piece(struct maker_file *file, uint64_t offset, uint8_t *data,
 		      size_t bytes);
-/* A piece that another file has; with from_ino 0, this one. It must be written.
- */
+/* A piece to share with another file, or with this file if copy.from_ino is 0.
+ * The source range must have been written already. */
 struct maker_share {
 	struct raftfs_copy copy;
-	int64_t exposed_ns; /* of that file */
+	int64_t exposed_ns; /* restore_node.exposed_ns of the source file */
 };
 void maker_file_share(struct maker_file *file, const struct maker_share *share);
 void maker_file_end(struct maker_file *file, bool sound);

@@ -10,55 +10,65 @@
 
 /* The user's options. */
 struct restore_order {
-	char **only; /* none: the whole tree */
+	char **only; /* the paths of --only; none for the whole tree */
 	size_t only_count;
-	const char *into; /* NULL: each name gets the place that it had */
+	/* --into; if NULL, each name is restored to its old path */
+	const char *into;
 	bool adds_missing;
-	const struct backup_list *backups; /* NULL: there was no choice */
+	/* The backups from which this one was chosen; NULL if there was no
+	 * choice. */
+	const struct backup_list *backups;
 };
 
-/* A path that was named, or a directory above one. */
+/* A path that the user named with --only, or a directory above such a path. */
 struct restore_path {
 	char *text; /* as in a manifest */
 	bool is_named;
-	bool is_found; /* it is named, and the backup has it */
+	bool is_found; /* the user named the path, and the backup has it */
 	bool is_dir;
 	uint64_t ino;
 	uint32_t uid;
 	uint32_t mode;
-	/* Stands for the found paths below it; 0: there are none. */
+	/* A checksum of the found paths below this directory; 0 if there are
+	 * none. */
 	uint64_t below_key;
 };
 
 struct restore_part {
 	const struct restore_order *order;
-	bool is_whole;		    /* with the settings of the cluster */
+	/* The whole tree is restored, with the settings of the cluster. */
+	bool is_whole;
 	struct restore_path *paths; /* sorted */
 	size_t path_count;
-	bool lacks_some; /* a named path, or the rest of a directory */
+	/* The backup lacks a named path, or has saved a directory that an
+	 * unfinished restore was filling. */
+	bool lacks_some;
 	/* The directory of the backup that order->into stands for. */
 	const struct restore_path *base;
 	/* The path that --into moves: a single file, or else the base. */
 	const struct restore_path *moved;
-	FILE *loose; /* lines of a manifest */
+	/* temporary file with the manifest lines of the loose files */
+	FILE *loose;
 	uint64_t loose_count;
 };
 
-/* All directories and hard links go into the last manifest of the set. Unless
- * the part is whole, only the quotas of directories remain of its settings.
- * Paths that the backup lacks are reported. False: it lacks all, or another
- * error was reported. restore_part_free() follows in either case. */
+/* Loads the names. All directories and hard links go into the last manifest of
+ * the set. Unless the whole tree is restored, that manifest keeps no settings
+ * but the quotas of directories. Prints the named paths that the backup lacks.
+ * Returns false if it lacks all of them, or after printing another error. Call
+ * restore_part_free() in either case. */
 RFS_MUST_USE bool restore_part_load(struct backup_set *set,
 				    const struct restore_order *order,
 				    struct restore_part *part);
 void restore_part_free(struct restore_part *part);
 
-/* NULL: this path of a manifest is neither named nor above a named one. */
+/* Looks up a path of a manifest. Returns NULL if it is neither named nor above
+ * a named path. */
 const struct restore_path *restore_part_find(const struct restore_part *part,
 					     const char *text);
 
-/* Read the next loose files, at most left_count. Free the batch in either case.
- */
+/* Reads the next batch of loose files, at most left_count. Free the batch even
+ * after an error. */
 RFS_MUST_USE enum rfs_err
 restore_part_read_batch(const struct restore_part *part, uint64_t left_count,
 			struct manifest *batch);

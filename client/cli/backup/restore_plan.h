@@ -2,9 +2,10 @@
  * them a restore makes. Planning changes nothing.
  *
  * A directory that exists is *shared*: it gets the names that it lacks, and
- * keeps its attributes. A directory that is missing in a shared one is a *top*,
- * and so is a named one that is empty. Each top is private until all below it
- * is done (restore_target.h). A whole restore has one top, and shares nothing.
+ * keeps its attributes. A *top* is a directory that the restore fills alone: it
+ * is missing in a shared directory, or the user has named it and it is empty.
+ * Each top is private until all below it is done (restore_target.h). A whole
+ * restore has one top, and shares nothing.
  *
  *	begin -> batch... -> fits_quotas -> enter -> keep_quotas -> end
  *
@@ -26,49 +27,60 @@ struct restore_plan {
 	struct manifest *manifest;
 	struct restore_tree *tree;
 
-	int status;	       /* of the names that were refused */
-	bool continues;	       /* an interrupted restore */
-	bool needs_filling;    /* false: only the tops lack their attributes */
+	/* exit code that results from the refused names */
+	int status;
+	bool continues;	       /* this run continues an interrupted restore */
+	/* if false, only the attributes of the tops are missing */
+	bool needs_filling;
 	bool has_shared_names; /* files go into shared directories */
-	bool lacks_mark;       /* a top cannot be continued */
-	uint64_t existing_count; /* wanted files whose names are taken */
+	/* A top could not be marked, so an interrupted restore cannot
+	 * continue. */
+	bool lacks_mark;
+	uint64_t existing_count; /* wanted files whose names already exist */
 
-	struct restore_node *base; /* stands for the root, or for --into */
+	/* the node that is restored to the root, or to --into */
+	struct restore_node *base;
 	struct restore_top *tops;
 	size_t top_count;
-	uint8_t *seen_bits; /* of the loose files */
+	/* restore_node.seen of each loose file, one bit each */
+	uint8_t *seen_bits;
 	uint64_t planned_count;
 };
 
-/* Give each directory its role, and mark the names of the tree that are not to
- * be made as seen. False: nothing can be restored, which is reported. */
+/* Gives each directory its role, and sets `seen` in the nodes that are not to
+ * be created. Prints an error and returns false if nothing can be restored. */
 RFS_MUST_USE bool restore_plan_begin(struct restore_plan *plan);
 void restore_plan_free(struct restore_plan *plan);
 
-/* The same for loose files, in their order, from this number on. A later pass
- * gets the same answers. */
+/* Plans a batch of loose files (restore_part.h) in the same way. Call it for
+ * the batches in order; `number` is the position of the batch's first file. A
+ * later pass gets the same answers. */
 void restore_plan_batch(struct restore_plan *plan,
 			const struct restore_tree *batch, uint64_t number);
 
-/* After all files were measured. False: the lack of room is reported. */
+/* Call after all files were measured. Prints an error and returns false if a
+ * quota has no room for them. */
 RFS_MUST_USE bool restore_plan_fits_quotas(struct restore_plan *plan);
 
-/* Make the tops, or make them private. False: nothing is left to do. */
+/* Creates the tops, or makes existing tops private. Returns false if nothing is
+ * left to do. */
 RFS_MUST_USE bool restore_plan_enter(struct restore_plan *plan);
 
-/* When all names are made: clear `ino` of each directory that is not to get its
- * saved quota. */
+/* Call after all names exist. Clears `ino` of each directory that must not get
+ * its saved quota. */
 void restore_plan_keep_quotas(struct restore_plan *plan);
 
-/* Give the tops their attributes. False: the failure is reported. */
+/* Gives the tops their attributes. Prints the error and returns false on
+ * failure. */
 RFS_MUST_USE bool restore_plan_end(struct restore_plan *plan);
 
-/* False: another user than root has made this directory of someone else, only
- * to reach a path. It stays that user's. */
+/* Returns true if the directory gets its saved owner. Returns false if a user
+ * other than root creates someone else's directory only to reach a path below
+ * it; that user then stays its owner. */
 bool restore_plan_gives_owner(const struct restore_plan *plan,
 			      const struct restore_node *dir);
 
-/* The place of a name in the cluster. The caller frees it. */
+/* Returns the node's path in the cluster, which the caller frees. */
 char *restore_plan_path(const struct restore_plan *plan,
 			const struct restore_node *node);
 

@@ -14,9 +14,11 @@ struct restore_move {
 	uint32_t caller_uid;
 };
 
-/* `into` is the place of the base. A top that would admit more users gets a
- * narrower mode in its entry. A shared directory is refused then. Each
- * change is reported; handle_take_cause() explains errors. */
+/* Checks that the move gives no further users access. `into` is the new place
+ * of the base directory. A top (restore_plan.h) that would admit more users
+ * gets a narrower mode in its entry; a shared directory that would do so is
+ * refused. Each change is printed. After an error, handle_take_cause() gives
+ * the reason. */
 RFS_MUST_USE enum rfs_err restore_reach_check(const struct restore_move *move,
 					      const struct place *into,
 					      bool is_top);

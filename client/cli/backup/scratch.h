@@ -28,12 +28,13 @@ struct scratch_record {
 
 struct scratch;
 
-/* NULL: the error is reported. */
+/* Prints the error and returns NULL on failure. */
 struct scratch *scratch_new(void);
 void scratch_free(struct scratch *scratch);
 bool scratch_has_failed(const struct scratch *scratch);
 
-/* A table's letter and a number. Such keys sort by their numbers. */
+/* Makes a key from a table's letter and a number. The keys of one table sort by
+ * their numbers. */
 struct scratch_key scratch_key_of(char table, uint64_t number);
 void scratch_key_add(struct scratch_key *key, const void *data, size_t bytes);
 void scratch_key_add_number(struct scratch_key *key, uint64_t number);
@@ -43,13 +44,15 @@ void scratch_put(struct scratch *scratch, const struct scratch_key *key,
 		 const void *value, size_t bytes);
 /* Fill in the value of record->key. */
 bool scratch_get(struct scratch *scratch, struct scratch_record *record);
-/* Go to the next larger key, if it begins with the same prefix_bytes. */
+/* Advances *record to the next larger key. Returns false if there is none that
+ * begins with the same prefix_bytes bytes. */
 bool scratch_next(struct scratch *scratch, struct scratch_record *record,
 		  size_t prefix_bytes);
 
-/* A temporary file in the same place. NULL: the error is reported. */
+/* Opens a temporary file in the same directory. Prints the error and returns
+ * NULL on failure. */
 FILE *scratch_open_file(void);
-/* Report an error of such a file. */
+/* Prints an errno that came from such a temporary file. */
 void scratch_say(int error);
 
 #endif

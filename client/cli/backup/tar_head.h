@@ -15,14 +15,15 @@
 struct tar_member {
 	const char *name; /* in the archive */
 	const struct manifest_entry *entry;
-	const char *link; /* the member that it is a hard link to, or NULL */
-	/* The data of a file with holes; NULL: it has none. */
+	/* for a hard link, the name of the linked member; else NULL */
+	const char *link;
+	/* The ranges that have data, if the file has holes; else NULL. */
 	const struct raftfs_stretch *stretches;
 	size_t stretch_count;
 };
 
-/* All that stands before the member's data, in whole blocks. The caller frees
- * it. NULL: out of memory. */
+/* Returns all headers that come before the member's data, in whole blocks, or
+ * NULL if memory is lacking. The caller frees them. */
 char *tar_head_format(const struct tar_member *member, size_t *bytes);
 
 /* Is the checksum of this header right, and written as we write it? */
@@ -31,7 +32,7 @@ bool tar_head_is_sound(const char block[TAR_BLOCK_BYTES]);
 /* The mtime field of a header, in seconds. */
 uint64_t tar_head_mtime(const char block[TAR_BLOCK_BYTES]);
 
-/* The zeros that fill the last block of so many bytes. */
+/* The number of zeros that fill the last block after `bytes` bytes of data. */
 static inline size_t tar_padding(uint64_t bytes)
 {
 	return (size_t)(-bytes % TAR_BLOCK_BYTES);

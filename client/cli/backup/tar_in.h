@@ -2,7 +2,8 @@
  *
  * The manifest says where each member begins, and the end of the file says
  * where the manifest does. No member is found by way of another, so damage to
- * one costs no other. */
+ * one member does not affect the others.
+ */
 #ifndef RAFTFS_CLIENT_CLI_BACKUP_TAR_IN_H
 #define RAFTFS_CLIENT_CLI_BACKUP_TAR_IN_H
 
@@ -11,28 +12,33 @@
 
 #define TAR_IN_DAMAGED "content damaged"
 
-/* Read the head of the manifest. False: said. */
+/* Reads the head of the manifest. Prints the error and returns false on
+ * failure. */
 bool tar_in_head(struct backup_in *in, struct manifest *manifest);
 
-/* Give the names of a plain backup to take. False: said, or take refused. */
+/* Calls take for each name of a plain backup. Returns false after printing an
+ * error, or if take returned false. */
 bool tar_in_names(struct backup_in *in, manifest_take *take, void *ctx);
 
-/* A stream of the inventory. NULL: no copy has its CRC. */
+/* Opens a stream on the inventory. Returns NULL if no copy has the right
+ * CRC. */
 FILE *tar_in_open(struct backup_in *in, const struct manifest_place *place);
 
-/* Takes the next bytes of a content, which lie within the file's size; what was
- * passed over is a hole. False: no more is wanted. */
+/* Receives the next bytes of a file, which lie within its size. A skipped range
+ * is a hole. Returns false to stop. */
 typedef bool tar_in_take(void *ctx, uint64_t offset, const void *data,
 			 size_t bytes);
 
-/* Give the content of entry, which this backup stores, to take (may be NULL).
- * Returns NULL if all of it was taken and has the hash of the manifest; else
- * what is wrong, for a message. Fastest in the order of entry->at. */
+/* Passes the content of entry, which must be in this archive, to take (may be
+ * NULL). Returns NULL if all of it was taken and matches the manifest's hash;
+ * otherwise the text of the fault. It is fastest if called in the order of
+ * entry->at. */
 const char *tar_in_content(struct backup_in *in,
 			   const struct manifest_entry *entry,
 			   tar_in_take *take, void *ctx);
 
-/* The same for the stretches of the content; take gets no data. */
+/* Like tar_in_content(), but take gets only the ranges that are not holes,
+ * without their data. */
 const char *tar_in_map(struct backup_in *in, const struct manifest_entry *entry,
 		       tar_in_take *take, void *ctx);
 

@@ -8,8 +8,9 @@
  *	raftfs-manifest	every name, its attributes, hashes of contents
  *	raftfs-end	where that begins, and the CRC of all before
  *
- * A function that returns false has said why, and so do all later ones
- * silently. */
+ * A function that returns false has printed the reason. All later calls then
+ * return false without a message.
+ */
 #ifndef RAFTFS_CLIENT_CLI_BACKUP_TAR_OUT_H
 #define RAFTFS_CLIENT_CLI_BACKUP_TAR_OUT_H
 
@@ -25,7 +26,7 @@
 
 struct tar_out;
 
-/* out is borrowed. NULL: said. */
+/* Borrows out. Prints the error and returns NULL on failure. */
 struct tar_out *tar_out_new(struct backup_out *out);
 void tar_out_free(struct tar_out *tar);
 
@@ -43,9 +44,10 @@ uint64_t tar_out_at(struct tar_out *tar);
 size_t tar_out_align(struct raftfs_stretch *stretches, size_t count,
 		     uint64_t size);
 
-/* The head of a member of the tree. With stretches (aligned) the file has
- * holes, and only those are stored. link: the first name of the same inode, or
- * NULL. Sockets are passed over: tar has none. */
+/* Writes the header of a member of the tree. For a file with holes, `stretches`
+ * are its data ranges after tar_out_align(), and only those are stored. `link`
+ * is the first name of the same inode, or NULL. Sockets are skipped, because
+ * tar cannot hold them. */
 bool tar_out_entry(struct tar_out *tar, const struct manifest_entry *entry,
 		   const struct raftfs_stretch *stretches, size_t count,
 		   const char *link);
@@ -55,13 +57,14 @@ bool tar_out_entry(struct tar_out *tar, const struct manifest_entry *entry,
 bool tar_out_data(struct tar_out *tar, uint64_t offset, const void *data,
 		  size_t bytes);
 
-/* Withdraw the member of this file, whose data is incomplete. A stream cannot
- * take it back: there the member is filled with zeros, and followed by a
- * dangling symbolic link of the same name, which replaces it on extraction. */
+/* Withdraw the member of this file, whose data is incomplete. In a stream that
+ * is impossible, so the member is filled with zeros, and followed by a dangling
+ * symbolic link of the same name, which replaces it on extraction. */
 bool tar_out_withdraw(struct tar_out *tar, const struct manifest_entry *entry);
 
-/* All copies of the index, from all that was written to the two files, and the
- * end. Sets head->inventory. The file is still to be finished. */
+/* Writes all copies of the index, and the end record. `records` has the
+ * inventory, and `names` the manifest's lines. Sets head->inventory. The caller
+ * must still call backup_out_finish(). */
 bool tar_out_end(struct tar_out *tar, struct manifest_head *head, FILE *records,
 		 FILE *names);
 

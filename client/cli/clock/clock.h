@@ -9,16 +9,20 @@
 
 /* Options of the command, wherever they stand. */
 struct clock_options {
-	int64_t bound_ns;   /* wait: 0: any */
-	int64_t timeout_ns; /* wait: -1: for ever */
-	bool host;	    /* wait: for the host's clock */
-	const char *svg;    /* plot: file; NULL: the terminal */
+	/* for wait: the largest accepted bound; 0 accepts any */
+	int64_t bound_ns;
+	int64_t timeout_ns; /* for wait: the time limit; -1 for no limit */
+	bool host;	    /* for wait: wait for the host's clock */
+	/* for plot: the output file; NULL for the terminal */
+	const char *svg;
 };
 
-/* NULL: timesyncd does not answer. */
+/* Returns the status of the node's timesyncd, or NULL if it has not
+ * answered. */
 const DistributedFs__TimesyncStatus *clock_of(const struct collect_node *node);
 
-/* The largest part of the bound: its name ("-": there is none) and size. */
+/* Returns the name of the largest part of the error bound, or "-" if there is
+ * none. Sets *part_ns to its size. */
 const char *clock_dominant(const DistributedFs__TimesyncStatus *clock,
 			   int64_t *part_ns);
 
@@ -40,9 +44,9 @@ void clock_show_selectdata(const struct collect_nodes *nodes);
 /* {"version": 1, "nodes": [...]}, as collect_all() found them. */
 void clock_print_json(const struct collect_nodes *nodes);
 
-/* Until every node is SYNCED within the bound. CLI_OK; CLI_FAILED: not within
- * the timeout (said, with what is missing); CLI_UNREACHABLE. With --json the
- * nodes' status in the end. */
+/* Waits until every node is SYNCED within the bound. Returns CLI_OK,
+ * CLI_UNREACHABLE, or CLI_FAILED after the timeout, with a message about what
+ * is missing. With --json it prints the nodes' status at the end. */
 int clock_wait(const struct cli *cli, struct collect_nodes *nodes,
 	       const struct clock_options *options);
 
@@ -52,8 +56,8 @@ int clock_set(struct cli *cli, const char *text);
  * take it for options. Returns it, or NULL. */
 const char *clock_set_take_ago(int *argc, char **argv);
 
-/* All nodes and followers, by the first of `nodes` that answers. CLI_FAILED:
- * one of them is not SYNCED. */
+/* Prints all nodes and followers, as reported by the first of `nodes` that
+ * answers. Returns CLI_FAILED if one of them is not SYNCED. */
 int clock_tree(const struct cli *cli, const struct collect_nodes *nodes);
 
 /* The history each timesyncd keeps: as text, as JSON, drawn. */

@@ -12,7 +12,7 @@
 #include "client/tree/walk.h"
 
 struct transfer {
-	struct walk_report report; /* first: transfer_of() */
+	struct walk_report report; /* must be first, for transfer_of() */
 	struct cli *cli;
 	const char *verb; /* "put" */
 	bool quiet;	  /* no summary */
@@ -25,7 +25,7 @@ struct transfer {
 
 	_Atomic uint64_t done_files;
 	_Atomic uint64_t done_bytes;
-	_Atomic int status; /* enum cli_exit, the first that is not OK */
+	_Atomic int status; /* enum cli_exit of the first failure, or CLI_OK */
 };
 
 void transfer_begin(struct transfer *transfer, struct cli *cli,
@@ -43,16 +43,17 @@ RFS_MUST_USE int transfer_print_tree(struct cli *cli,
 				     const struct walk_verb *verb, void *ctx,
 				     const struct listing_entry *top);
 
-/* Makes the directory item->to. A dry run leaves that closed, and the walk can
- * still descend. */
+/* Creates the directory item->to. In a dry run that handle stays closed, and
+ * the walk can still descend. */
 RFS_MUST_USE enum rfs_err transfer_make_dir(const struct transfer *transfer,
 					    struct walk_item *item,
 					    const struct raftfs_new *as);
 
-/* Call it now and then; ctx is the transfer. */
+/* Updates the progress line. Call it periodically; ctx is the transfer. */
 void transfer_show(void *ctx);
 
-/* Add to passed_bytes, and show that now and then. One thread only. */
+/* Adds to passed_bytes, and periodically updates the progress line. Not
+ * thread-safe. */
 void transfer_add_done(struct transfer *transfer, uint64_t bytes);
 
 /* Both erase the progress line. The totals go to stderr. */

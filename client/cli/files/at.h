@@ -4,8 +4,9 @@
 
 #include "client/cli/cli.h"
 
-/* From now on paths start at the root of this snapshot, or of the tree at this
- * time; the error of a time goes to stderr. Returns the exit code. */
+/* Makes later paths start at the root of this snapshot, or of the tree at this
+ * time. For a time, it prints the time's uncertainty on stderr. Returns the
+ * exit code. */
 RFS_MUST_USE int at_enter(struct cli *cli, const char *name_or_time);
 
 /* cli_open(), then at_enter() if --at was given. */

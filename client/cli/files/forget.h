@@ -1,4 +1,5 @@
-/* raftfs snapshot forget: the window loses its past at once. */
+/* raftfs snapshot forget: at once drops the earlier trees that the retention
+ * window keeps. */
 #ifndef RAFTFS_CLIENT_CLI_FILES_FORGET_H
 #define RAFTFS_CLIENT_CLI_FILES_FORGET_H
 

@@ -12,17 +12,19 @@
 #include "client/cli/cli.h"
 
 /* cli_open() for a command that changes something: it also checks the command's
- * paths of the cluster. One of NULL is skipped. Call it before at_enter(). */
+ * paths of the cluster. NULL entries in `paths` are skipped. Call it before
+ * at_enter(). */
 RFS_MUST_USE int host_paths_open(struct cli *cli, char *const *paths,
 				 int count);
 
 /* cli_open() for a command that also takes a path on a mount. The path need not
- * exist. Unless options or environment name a cluster, the mount's is opened.
- * A fast mount first sends its changes. A path that is not on a mount, or that
- * begins with "/./", is the cluster's. If the command changes the path, a
- * read-only mount is refused.
+ * exist. Unless options or environment name a cluster, the mount's cluster is
+ * opened. A fast mount first sends its changes. A path that is not on a mount,
+ * or that begins with "/./", is a path of the cluster. If the command changes
+ * the path, a read-only mount is refused.
  *
- * *path is the cluster's path from "/", without dots. The caller frees it. */
+ * *path is the cluster's path from "/", without dots. The caller frees it.
+ */
 RFS_MUST_USE int host_paths_resolve(struct cli *cli, const char *given,
 				    bool changes, char **path);
 

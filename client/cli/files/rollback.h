@@ -1,4 +1,5 @@
-/* Makes a file or a tree what it was at a moment, with ordinary changes.
+/* Restores a file or a tree to its state at a moment (a snapshot or another
+ * earlier tree), with ordinary changes.
  *
  * Files that have not changed are left alone. Each other file is made as a
  * draft, shares its data with the moment, and replaces the present one in one
@@ -19,23 +20,25 @@
  * names are only added: nothing is replaced or removed, and a directory that
  * exists keeps its attributes. Any thread may call the functions. */
 struct rollback_choice {
-	/* The sorted names to add to a directory of the source. The late ones
-	 * are files that appear only after all else below that directory. */
+	/* Lists, sorted, the names to add to a directory of the source. With
+	 * is_late it lists the files that must appear only after all else below
+	 * that directory. */
 	enum rfs_err (*list)(const void *ctx, uint64_t dir, bool is_late,
 			     struct listing *names);
-	/* The present inode of which an earlier file is to be another name; 0:
-	 * there is none. */
+	/* Returns the present inode to which the earlier file `ino` is to be
+	 * hard-linked, or 0 if there is none. */
 	uint64_t (*find_twin)(const void *ctx, uint64_t ino);
 	const void *ctx;
 };
 
 struct rollback_order {
-	struct handle source; /* an inode of the past */
-	const char *path;     /* in the present */
-	bool keeps_new;	      /* names that the moment lacks stay */
+	struct handle source; /* the file or directory in the earlier tree */
+	const char *path;     /* the destination in the present tree */
+	bool keeps_new;	      /* keep names that the earlier tree lacks */
 	bool must_be_new;     /* path must not exist */
 	struct rollback_undo undo;
-	const struct rollback_choice *choice; /* NULL: all of the source */
+	/* NULL restores the whole source */
+	const struct rollback_choice *choice;
 };
 
 /* On a terminal: counts what a restore of the whole tree would change, and

@@ -10,26 +10,30 @@
 #include "client/lib/dial.h"
 #include "client/tree/walk.h"
 
-/* No request of a restore gets this error. */
+/* The result for a file that must be skipped. No request of a restore gets this
+ * error from the cluster. */
 #define ROLLBACK_SKIPPED RFS_ERR_NOT_WHOLE
 
 /* A guard of zeros allows everything. */
 struct rollback_guard {
-	bool is_user;	   /* the node does not take the caller for root */
-	bool obeys_quotas; /* the caller cannot change them */
-	bool is_overdrawn; /* the quota of the user */
+	bool is_user;	   /* the node does not treat the caller as root */
+	bool obeys_quotas; /* the caller may not change quotas */
+	bool is_overdrawn; /* the caller's own quota is exceeded */
 	uint32_t uid;
 	struct dial_export export;
-	struct raftfs_attr top; /* in the undo point; ino 0: there is none */
+	/* The restored path in the undo point; ino is 0 if there is none. */
+	struct raftfs_attr top;
 };
 
-/* point: "" if there is none; then only the caller's rights are checked. */
+/* `point` names the undo point. If it is "", only the caller's rights are
+ * checked. */
 RFS_MUST_USE enum rfs_err rollback_guard_begin(struct rollback_guard *guard,
 					       struct raftfs *fs,
 					       const char *point,
 					       const char *path);
 
-/* Call before the walk changes or enters a directory. It takes item->own. */
+/* Call before the walk changes or enters a directory. It stores its own state
+ * in item->own. */
 RFS_MUST_USE enum rfs_err
 rollback_guard_enter(const struct rollback_guard *guard,
 		     struct walk_item *item);
@@ -39,13 +43,13 @@ RFS_MUST_USE enum rfs_err
 rollback_guard_leave(const struct rollback_guard *guard,
 		     struct walk_item *item);
 
-/* Could the caller make item->to again? */
+/* Checks that the caller would have the rights to create item->to again. */
 RFS_MUST_USE enum rfs_err
 rollback_guard_rights(const struct rollback_guard *guard,
 		      const struct walk_item *item);
 
-/* Has the undo point the file that has this name now? Call it just before the
- * change. */
+/* Checks that the undo point has the file that now has this name. Call it just
+ * before the change. */
 RFS_MUST_USE enum rfs_err
 rollback_guard_kept(const struct rollback_guard *guard,
 		    const struct walk_item *item);

@@ -1,28 +1,33 @@
 /* Gives a directory that is restored from a snapshot the quota that it had.
  *
- * A quota that the directory has now stays. The limits are set after its files,
- * which may exceed them. Any thread may call these functions.
+ * A quota that the directory has now stays. The limits are set after the files
+ * are restored, because the files may exceed them. Any thread may call these
+ * functions.
  */
 #ifndef RAFTFS_CLIENT_CLI_FILES_ROLLBACK_QUOTA_H
 #define RAFTFS_CLIENT_CLI_FILES_ROLLBACK_QUOTA_H
 
 #include "client/tree/handle.h"
 
-/* quota->ino 0: the file counts for none. */
+/* Reads the quota that the file counts for. quota->ino is 0 if there is
+ * none. */
 RFS_MUST_USE enum rfs_err rollback_quota_read(const struct handle *file,
 					      struct raftfs_quota *quota);
 
-/* Call before the files. due->ino is 0 if there is nothing to restore. */
+/* Call before the directory's files are restored. *due gets the quota to set
+ * later; due->ino is 0 if there is none. */
 RFS_MUST_USE enum rfs_err rollback_quota_begin(const struct handle *then,
 					       const struct handle *now,
 					       struct raftfs_quota *due);
 
-/* For an undo: remove a quota that the directory did not have then. The restore
- * may have set it, and the earlier files need not fit into it. */
+/* For an undo: remove a quota that the directory did not have at the undo
+ * point. The restore may have set it, and the earlier files need not fit into
+ * it. */
 RFS_MUST_USE enum rfs_err rollback_quota_undo(const struct handle *then,
 					      const struct handle *now);
 
-/* Call after them. A user who may not set quotas gets a message instead. */
+/* Call after the directory's files are restored, to set the quota. A user who
+ * may not set quotas gets a message instead. */
 RFS_MUST_USE enum rfs_err rollback_quota_end(struct raftfs *fs,
 					     const char *path,
 					     const struct raftfs_quota *due);

@@ -8,10 +8,15 @@
 struct rollback_undo {
 	const char *source; /* the undo point that is restored, or NULL */
 	_Atomic int64_t prolonged_raw_ns;
-	int64_t life_ns;  /* 0: keep nothing */
-	bool is_required; /* else a restore that cannot be undone only warns */
-	char point[UNDO_POINT_NAME_BYTES]; /* a result; "": there is none */
-	char *command;			   /* likewise; the caller frees it */
+	/* how long the new undo point is kept; 0 makes none */
+	int64_t life_ns;
+	/* if false, a restore that cannot be undone only warns */
+	bool is_required;
+	/* Result: the name of the new undo point, or "" if there is none. */
+	char point[UNDO_POINT_NAME_BYTES];
+	/* Result: the command that undoes the restore, or NULL. The caller
+	 * frees it. */
+	char *command;
 };
 
 /* Call before the first change, so that an interrupted restore has printed the
@@ -20,12 +25,12 @@ struct rollback_undo {
 RFS_MUST_USE int rollback_undo_begin(struct cli *cli, const char *path,
 				     bool exists, struct rollback_undo *undo);
 
-/* Call for each file, from any thread: neither undo point expires under the
- * restore. */
+/* Prolongs the source and the new undo point, so that neither expires during
+ * the restore. Call it for each file, from any thread. */
 void rollback_undo_keep(struct cli *cli, struct rollback_undo *undo);
 
-/* Call after the last change. Reports the undo points that have ended under the
- * restore, and forgets the command if it cannot work. */
+/* Call after the last change. Reports the undo points that have ended during
+ * the restore, and clears undo->command if it can no longer work. */
 void rollback_undo_end(struct cli *cli, struct rollback_undo *undo,
 		       bool is_complete);
 

@@ -9,38 +9,41 @@
 /* The reports of the nodes. They need no quorum, and may be out of date. */
 struct schedule_survey {
 	struct collect_nodes nodes;
-	struct usage_summary sum; /* its schedules are never NULL */
+	struct usage_summary sum; /* sum.schedules is never NULL */
 };
 
-/* Returns an exit code; `what` begins a message. A command that acts waits
- * for a slow node as long as -t says. After CLI_OK the caller
- * frees survey->nodes. */
+/* Returns an exit code; `what` begins a message. With `acts`, for a command
+ * that changes something, it waits for a slow node as long as -t says. After
+ * CLI_OK the caller frees survey->nodes. */
 RFS_MUST_USE int schedule_survey(struct cli *cli, const char *what, bool acts,
 				 struct schedule_survey *survey);
 
-/* Read the current value of one part; it is empty if it was never written.
- * Free it with schedule_free(). NULL: the error is reported. */
+/* Read the current value of one part; it is empty if it was never written. Free
+ * it with schedule_free(). Prints the error and returns NULL on failure. */
 DistributedFs__Schedules *schedule_read(struct cli *cli, const char *name);
 void schedule_free(DistributedFs__Schedules *part);
 
 /* Replace one part, except in a dry run. */
 RFS_MUST_USE enum rfs_err schedule_store(struct cli *cli, const char *name,
 					 const DistributedFs__Schedules *part);
-/* The same; it reports the error, and returns an exit code. */
+/* Like schedule_store(), but prints the error and returns an exit code. */
 int schedule_write(struct cli *cli, const char *name,
 		   const DistributedFs__Schedules *part);
 
-/* This cluster has just come from another one by a restore, a rescue or a
- * recovery. Record that, stop the schedule of backups that it has inherited,
- * and say how to continue it. Failures are only reported: the next scheduled
- * backup notices the same.
+/* Call when a restore, a rescue or a recovery has just made this cluster from
+ * another one. It records that, stops the inherited backup schedule, and tells
+ * the user how to continue it. Failures are only printed, because the next
+ * scheduled backup notices the change too.
  *
- * restored: the head's fields of the origin, and the plan that the restore has
- * set, if any. NULL: the cluster has kept its state, and so its plan. */
+ * `restored` has the fields that describe the origin, from the backup's head,
+ * and the plan that the restore has set, if any. It is NULL if the cluster has
+ * kept its state, and so its plan.
+ */
 void schedule_note_succession(struct cli *cli, const char *what,
 			      const DistributedFs__Schedules *restored);
 
-/* By a raftd that was asked itself. False: none answers. */
+/* Takes the cluster's lineage from a raftd that has answered itself, not
+ * through its shared page. Returns false if no raftd has answered. */
 bool schedule_find_lineage(const struct collect_nodes *nodes,
 			   uint64_t *lineage);
 
@@ -58,7 +61,8 @@ enum schedule_kind {
 #define SCHEDULE_SEC_MAX (INT64_MAX / 1000000000)
 
 const char *schedule_kind_name(enum schedule_kind kind);
-/* Of an operand such as "daily=7". SCHEDULE_KINDS: it names none. */
+/* Returns the kind of an operand such as "daily=7", or SCHEDULE_KINDS if it
+ * names none. */
 enum schedule_kind schedule_kind_of(const char *operand);
 int64_t schedule_period_start(enum schedule_kind kind, int64_t time_sec);
 /* The count of backups of this kind in a plan. */

@@ -1,7 +1,8 @@
 /* Scheduled snapshots: one for each hour, day, week, month and year of UTC.
  *
- * The name follows from the period, so of several nodes only one can create
- * it. It ends with a checksum, so no other name is taken for a scheduled one.
+ * A snapshot's name follows from its period, so only one of several nodes can
+ * create it. The name ends with a checksum, so that no other snapshot is
+ * mistaken for a scheduled one.
  */
 #ifndef RAFTFS_CLIENT_CLI_FILES_SNAPSHOT_SCHEDULE_H
 #define RAFTFS_CLIENT_CLI_FILES_SNAPSHOT_SCHEDULE_H
@@ -15,7 +16,7 @@
 void snapshot_schedule_name(enum schedule_kind kind, int64_t time_ns,
 			    char name[SNAPSHOT_SCHEDULE_NAME_BYTES]);
 
-/* Is it such a name? */
+/* Returns true if this is the name of a scheduled snapshot. */
 bool snapshot_schedule_owns(const char *name);
 
 /* snapshot schedule [KIND=COUNT... | off]; the operands end with NULL. Both

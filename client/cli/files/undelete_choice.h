@@ -1,9 +1,10 @@
 /* Decides which deleted names come back.
  *
- * By default these are the names of the last deletion: the name that went last,
- * and all before it up to a pause of UNDELETE_PAUSE_NS, or up to a shorter rest
- * that follows work (undelete_work.h). So a slow `rm -r` is one deletion, and
- * what a program removed before it stays deleted.
+ * By default these are the names of the last deletion: the name that was
+ * removed last, and all earlier ones back to a pause of UNDELETE_PAUSE_NS. A
+ * shorter pause counts too if a program was creating files before it
+ * (undelete_work.h). So a slow `rm -r` is one deletion, and what a program
+ * removed before it stays deleted.
  *
  * Programs make and remove some names all the time. Those neither begin nor
  * prolong a deletion, and come back as follows, unless the user names them:
@@ -19,29 +20,34 @@
 #include "client/cli/files/undelete_tree.h"
 #include "common/units.h"
 
-/* By default, a mount fails a call that has waited so long for the cluster. */
+/* A longer pause separates two deletions. By default, a mount fails a call that
+ * has waited this long for the cluster. */
 #define UNDELETE_PAUSE_NS (30 * NS_PER_SEC)
 
 struct undelete_choice {
-	/* 0: the last deletion. Else all that was deleted since this cluster
-	 * time. The caller sets it, and zeroes the rest. */
+	/* Chooses all that was deleted since this cluster time; 0 chooses the
+	 * last deletion. The caller sets this field, and zeroes the rest. */
 	int64_t since_ns;
 
-	uint64_t chosen_count;	/* also those that are back already */
-	uint64_t taken_count;	/* Another file has the name now. */
-	uint64_t earlier_count; /* They went before the deletion. */
-	int64_t earlier_ns;	/* The last of those went after this time. */
-	uint64_t tidied_count;	/* A working program seems to have removed them.
-				 */
-	int64_t tidied_ns;	/* The first of those went after this time. */
-	uint64_t others_count;	/* They belong to other users. */
+	/* chosen names, even if they are back already */
+	uint64_t chosen_count;
+	uint64_t taken_count;	/* names that another file has now */
+	/* names that were removed before the chosen deletion */
+	uint64_t earlier_count;
+	/* The last of those earlier names was removed after this time. */
+	int64_t earlier_ns;
+	/* Names that a working program seems to have removed. */
+	uint64_t tidied_count;
+	/* The first of those tidied names was removed after this time. */
+	int64_t tidied_ns;
+	uint64_t others_count;	/* names that belong to other users */
 	bool overlaps_work;	/* Files were made during the deletion. */
 	struct table sources;	/* chosen names, by their source inode */
 };
 
-/* Marks the names in the tree, which must have a target. An error is one of the
- * cluster. Call undelete_choice_free() in any case, before the tree is freed.
- */
+/* Marks the chosen names in the tree, whose `target` must be set. Errors come
+ * only from the cluster. Call undelete_choice_free() in any case, before the
+ * tree is freed. */
 RFS_MUST_USE enum rfs_err undelete_choice_make(struct undelete_choice *choice,
 					       struct undelete_tree *tree);
 void undelete_choice_free(struct undelete_choice *choice);

@@ -1,5 +1,5 @@
-/* The names on the way to a path and below it, each with what it leads to now
- * and with what was last deleted under it.
+/* The names on the way to a path and below it, each with the file that has the
+ * name now and the last file of that name that was deleted.
  *
  * Names are merged by path. So a directory that was deleted and made again has
  * the names of both. A rename is no deletion, except that a volume driver
@@ -13,16 +13,18 @@
 #include "common/table.h"
 
 struct undelete_name {
-	struct undelete_name *parent; /* NULL: the root */
+	struct undelete_name *parent; /* NULL for the root */
 	struct undelete_name *next;   /* in the list of all names */
 	char *name;
-	struct raftfs_attr now; /* ino 0: the name is free */
-	/* The last deleted version; attr.ino 0: there is none. Of its texts,
-	 * only `at` is set. */
+	/* the present file; ino is 0 if there is none */
+	struct raftfs_attr now;
+	/* The last deleted version; attr.ino is 0 if there is none. Of its text
+	 * fields, only `at` is set. */
 	struct version then;
 	struct undelete_name **children; /* sorted by name */
 	size_t child_count;
-	/* It is the path that was asked for, its journal, or below it. */
+	/* The name is the path that the user asked for, that file's database
+	 * journal, or below that path. */
 	bool is_inside;
 	bool was_moved;	 /* A file has left this name by a rename. */
 	bool is_store;	 /* The directory holds volumes. */
@@ -37,40 +39,48 @@ struct undelete_name {
 	struct table_link link;
 };
 
-/* The last change of a file that has or had a name inside. */
+/* The last change of a file that has or had a name with is_inside. */
 struct undelete_change {
 	const struct undelete_name *name;
-	uint64_t ino; /* its own number */
+	uint64_t ino; /* the file's own inode number */
 	int64_t ctime_ns, mtime_ns;
-	int64_t stamp_ns; /* of the last moment with it; INT64_MAX: it exists */
-	int64_t deleted_by_ns;		  /* 0: it was not deleted */
-	int64_t run_start_ns, run_end_ns; /* undelete_work.h sets these. */
+	/* Stamp of the last moment that shows the file; INT64_MAX if it still
+	 * exists. */
+	int64_t stamp_ns;
+	/* The file was deleted at this cluster time or earlier; 0 if it was not
+	 * deleted. */
+	int64_t deleted_by_ns;
+	/* First and last ctime of the run of changes that this one belongs to.
+	 * undelete_work.h sets them. */
+	int64_t run_start_ns, run_end_ns;
 };
 
 struct undelete_tree {
 	struct cli *cli;
 	struct undelete_name *root; /* the first in the list of all names */
 	struct undelete_name *last;
-	struct undelete_name *target; /* NULL: nothing is known of the path */
+	/* The path that the user asked for; NULL if nothing is known of it. */
+	struct undelete_name *target;
 	size_t name_count;
-	uint64_t closed_dir_count; /* inside; the user may not list them */
+	/* Directories below the path that the user may not list. */
+	uint64_t closed_dir_count;
 	struct undelete_change *changes;
 	size_t change_count, change_room;
-	enum rfs_err err; /* the first one of undelete_tree_find_beside() */
+	enum rfs_err err; /* the first error of undelete_tree_find_beside() */
 };
 
-/* path: as host_paths_resolve() gives it. Prints a failure, and returns the
+/* `path` is as host_paths_resolve() gives it. Prints a failure, and returns the
  * exit code. Call undelete_tree_free() in any case. */
 RFS_MUST_USE int undelete_tree_read(struct undelete_tree *tree, struct cli *cli,
 				    const char *path);
 void undelete_tree_free(struct undelete_tree *tree);
 
-/* NULL: the directory has no such name. */
+/* Returns NULL if the directory has no such name. */
 struct undelete_name *undelete_tree_find(const struct undelete_name *dir,
 					 const char *name);
 
-/* Looks for `name` in the last moment that shows `other`. False: that moment
- * lacks it, and *attr is of the nearest directory above. */
+/* Looks for `name` in the last moment that shows `other`. Returns false if that
+ * moment lacks it; *attr then describes the nearest directory above it. */
 bool undelete_tree_find_beside(struct undelete_tree *tree,
 			       const struct undelete_name *other,
 			       const struct undelete_name *name,
@@ -79,7 +89,8 @@ bool undelete_tree_find_beside(struct undelete_tree *tree,
 /* The caller frees the path. */
 char *undelete_tree_path(const struct undelete_name *name);
 
-/* Whether the present file is the deleted one, as an undelete has made it. */
+/* Returns true if the present file is a copy of the deleted one, as an undelete
+ * makes it. */
 bool undelete_tree_is_back(const struct undelete_name *name);
 
 #endif

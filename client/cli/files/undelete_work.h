@@ -1,23 +1,26 @@
-/* Tells the removals of a working program from a deletion.
+/* Distinguishes the removals that a program makes in its normal work from a
+ * user's deletion.
  *
  * `rm -r` only removes names. A working program also makes files, or renames
  * them into place; that is called work here. Writes to an existing file, such
- * as a log, are no work. Nor is it of any weight if a program keeps making
- * files while old names go, because a deletion may run beside a program.
+ * as a log, are no work. Work is also ignored if a program keeps making files
+ * while old names are removed, because a deletion may run at the same time as
+ * that program.
  */
 #ifndef RAFTFS_CLIENT_CLI_FILES_UNDELETE_WORK_H
 #define RAFTFS_CLIENT_CLI_FILES_UNDELETE_WORK_H
 
 #include "client/cli/files/undelete_tree.h"
 
-/* The names that went between one moment and the next. */
+/* The names that were removed between one moment and the next. */
 struct undelete_step {
 	struct undelete_name *const *names;
 	size_t count;
 	int64_t end_ns; /* the cluster time of its last removal, or later */
 };
 
-/* names: sorted by their stamps. The step has those with the first stamp. */
+/* Returns the step of the leading names that have the same stamp. `names` must
+ * be sorted by stamp. */
 struct undelete_step undelete_work_step(struct undelete_name *const *names,
 					size_t count);
 
@@ -27,8 +30,9 @@ void undelete_work_sort(struct undelete_tree *tree);
 enum undelete_work {
 	UNDELETE_WORK_NONE,
 	UNDELETE_WORK_GOES_ON,
-	UNDELETE_WORK_ENDED, /* The tree has rested before the later name went.
-			      */
+	/* There was work, and then a pause before the later name was
+	 * removed. */
+	UNDELETE_WORK_ENDED,
 };
 
 /* Was there work from the end of the step until the last moment of `later`? */

@@ -8,7 +8,7 @@ struct objects_wish {
 	char what[32]; /* "objects on", for messages */
 	bool waits;
 	bool is_forced;
-	int64_t limit_ns; /* of the wait; 0: none */
+	int64_t limit_ns; /* time limit of the wait; 0 for no limit */
 };
 
 typedef int objects_verb(struct cli *cli, const struct objects_wish *wish);

@@ -5,12 +5,13 @@
 
 #include "client/cli/setup/newhost.h"
 
-/* True: the node is on another host. Either the members say so to this host's
- * raftd, or the node answers at its address, and not from here. A copy of a
- * node that is down may be missed. Blocks for some seconds at most. */
+/* Returns true if the real node is on another host: either the members say so
+ * to this host's raftd, or another host answers at the node's address. A copy
+ * of a node that is down may be missed. Blocks for a few seconds at most. */
 bool clone_is_proved(const struct newhost *host);
 
-/* True: no raftd runs here that is linked to a member in both directions. */
+/* Returns true unless a raftd runs here that is linked to a member in both
+ * directions. */
 bool clone_is_possible(const struct newhost *host);
 
 #endif

@@ -6,18 +6,21 @@
 
 #define INIT_TEXT_BYTES 1024
 
-/* newhost_open() for --replace. A node is not changed, and host->is_configured
- * is then true: init_describe() and newhost_write() carry its description and
- * settings over. Any other host leaves now. */
+/* newhost_open() for --replace. If the host is a node, it is not changed yet,
+ * and host->is_configured is true; init_describe() and newhost_write() then
+ * carry its description and settings over. Any other host leaves its cluster
+ * now. */
 RFS_MUST_USE int init_open_used(struct cli *cli, struct newhost *host,
 				bool is_forced);
 
-/* Take that node out of its cluster, and set its data and key aside. Call it
- * after init_describe() and all other checks, before anything is written. */
+/* Take the node that --replace replaces out of its cluster, and set its data
+ * and key aside. Call it after init_describe() and all other checks, before
+ * anything is written. */
 RFS_MUST_USE int init_end_predecessor(struct cli *cli, struct newhost *host,
 				      bool is_forced);
 
-/* After that, or in its place: --force sets any other node's chunks aside. */
+/* With --force, sets aside the chunks that any other node has left in
+ * chunk_dir. Call it after init_end_predecessor(), or instead of it. */
 RFS_MUST_USE int init_clear_chunk_dir(const struct newhost *host);
 
 /* newhost_describe(), with this host's best address as the default. Also

@@ -14,22 +14,26 @@
 struct invite {
 	int64_t lifetime_ns;
 	char token[TOKEN_TEXT_BYTES];
-	char host[HOST_BYTES + 16];			/* the leader */
+	/* the leader's address */
+	char host[HOST_BYTES + 16];
 	char names[CONFIG_NODES_MAX * CONFIG_NAME_MAX]; /* voters: "n1,n2" */
 	uint32_t voter_count;
-	bool replaces; /* the host may have an earlier cluster's configuration
-			*/
+	/* Print the join command with --replace, because the host may have an
+	 * earlier cluster's configuration. */
+	bool replaces;
 };
 
-/* One request to the storaged of a node, repeated while it is busy. An exit
- * code; `what` begins a message. Free *reply with collect_free() after OK. */
+/* Sends one request to the storaged of a node, and repeats it while that is
+ * busy. Returns an exit code; `what` begins an error message. Free *reply with
+ * collect_free() after CLI_OK. */
 RFS_MUST_USE int invite_ask(struct cli *cli, const char *what,
 			    DistributedFs__ControlKind kind,
 			    DistributedFs__EnrollRequest *asked,
 			    DistributedFs__ControlReply **reply);
 
-/* Make a token with invite->lifetime_ns, and fill in the rest. `asked` names
- * the client, if it is for one. An exit code. */
+/* Makes a token that is valid for invite->lifetime_ns, and fills in the other
+ * fields. For a client's token, `asked` names the client. Returns an exit
+ * code. */
 RFS_MUST_USE int invite_make(struct cli *cli, const char *what,
 			     DistributedFs__EnrollRequest *asked,
 			     struct invite *invite);
@@ -37,22 +41,24 @@ RFS_MUST_USE int invite_make(struct cli *cli, const char *what,
 /* As cli_take, for --expires. */
 bool invite_take_lifetime(struct invite *invite, const char *value);
 
-/* Print the join command with `lead` above it; by --json or --quiet, less. */
+/* Prints the join command below the text `lead`. With --json it prints an
+ * object instead, and with is_quiet only the token. */
 void invite_print(const struct cli *cli, const struct invite *invite,
 		  bool is_quiet, const char *lead);
 
-/* The figure is that of docs/MOUNTING.md. */
+/* Keep the number of seconds equal to that in docs/MOUNTING.md. */
 #define INVITE_EXPLAIN_FAST                                                    \
 	"With -o fast, a power cut of the mounting host can lose its last 6 "  \
 	"s of\n"                                                               \
 	"changes that were not synced. Leave it out for NFS exports and "      \
 	"guests.\n"
 
-/* At the end of init and join: how many failures the cluster survives, and the
- * next command. An exit code. */
+/* Prints how many failures the cluster survives, and the next command, at the
+ * end of init and join. Returns an exit code. */
 RFS_MUST_USE int invite_print_next(struct cli *cli, const char *what);
 
-/* Wait until this host's node serves, with a majority; an exit code. */
+/* Waits until this host's node serves, with a majority. Returns an exit
+ * code. */
 RFS_MUST_USE int invite_await_cluster(struct cli *cli, const char *what);
 
 #endif

@@ -8,12 +8,13 @@
 #include "proto/token.h"
 
 struct join_call {
-	/* The question. */
+	/* The caller sets these. */
 	char host[HOST_BYTES];
 	uint16_t port;
 	struct token token;
 	const struct node_key *key;
-	int64_t timeout_ns; /* of each step; a few seconds at least */
+	/* time limit of each step; a few seconds at least */
+	int64_t timeout_ns;
 	/* After join_call_connect(). */
 	struct tls *tls;
 	struct link link;
@@ -21,14 +22,16 @@ struct join_call {
 	char own_address[HOST_BYTES]; /* this end of the connection */
 	/* After join_call_ask(). */
 	DistributedFs__JoinReply *reply;
-	const char *why; /* of an error; valid until the close */
+	/* the reason for an error; valid until join_call_close() */
+	const char *why;
 };
 
-/* Tries each address of the host; blocks. CLOSED: none answers. */
+/* Tries each address of the host; blocks. Returns CLOSED if none answers. */
 RFS_MUST_USE enum rfs_err join_call_connect(struct join_call *call);
 
-/* Signs and sends the request. OK: reply->config is from the token's cluster.
- * BUSY, NO_QUORUM, CLOSED: try again. Other errors are final refusals. */
+/* Signs and sends the request. After OK, reply->config is proved to come from
+ * the token's cluster. After BUSY, NO_QUORUM or CLOSED the caller may try
+ * again. Other errors are final refusals. */
 RFS_MUST_USE enum rfs_err join_call_ask(struct join_call *call,
 					DistributedFs__JoinRequest request);
 

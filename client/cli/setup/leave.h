@@ -14,17 +14,19 @@ struct leave_outcome {
 };
 
 /* Take the configured host out of its cluster. The host itself is unchanged.
- * is_forced: even if the cluster loses data by that, refuses, or is silent. */
+ * With is_forced it goes on even if the cluster would lose data, refuses, or
+ * does not answer. */
 RFS_MUST_USE int leave_begin(struct cli *cli, const struct newhost *host,
 			     bool is_forced, struct leave_outcome *outcome);
 
-/* Stop the host, and set its data and keys aside, but not its next key. The
- * configuration goes too; with is_replaced, it also stays for newhost_write().
- */
+/* Stops the host's service, and sets its data, keys and configuration aside,
+ * except for the key of newhost_next_key(). With host->is_replaced, the
+ * configuration also stays in place for newhost_write(). */
 RFS_MUST_USE int leave_finish(const struct newhost *host,
 			      const struct leave_outcome *outcome);
 
-/* The whole command, for a host that is open and may be unused. */
+/* Runs the whole `raftfs leave`, for a host after newhost_open(). The host need
+ * not be configured. */
 RFS_MUST_USE int leave_host(struct cli *cli, const struct newhost *host,
 			    bool is_forced);
 

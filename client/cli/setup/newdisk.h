@@ -5,9 +5,9 @@
 
 #include "client/cli/setup/newhost.h"
 
-/* By --data-dir, or else by the configuration. */
+/* The directories from the options, or else from the configuration. */
 const char *newdisk_data_dir(const struct newhost *host);
-const char *newdisk_chunk_dir(const struct newhost *host); /* "": none */
+const char *newdisk_chunk_dir(const struct newhost *host); /* "" if none */
 
 /* The configuration is that of a node, and this disk has that node's label. */
 bool newdisk_has_own_label(const struct newhost *host, const char *chunk_dir);
@@ -17,20 +17,24 @@ bool newdisk_has_own_label(const struct newhost *host, const char *chunk_dir);
  * point, unless --chunk-dir names it. Writes nothing. */
 RFS_MUST_USE int newdisk_check(const struct newhost *host);
 
-/* The host's node has left in data_dir only the files that it allocates in
- * advance. They are deleted, and not set aside. */
+/* Returns true if the host's node has left in data_dir only the files that it
+ * allocates in advance. Such files are deleted, and not set aside. */
 bool newdisk_is_blank(const struct newhost *host);
 
-/* Free space for data_dir, which need not exist. UINT64_MAX: not known. */
+/* Returns the free space for data_dir, which need not exist, or UINT64_MAX if
+ * it is unknown. */
 uint64_t newdisk_free_bytes(const struct newhost *host);
 
-/* The same, with the space of a blank node that is being replaced. */
+/* Like newdisk_free_bytes(), plus the space of a blank node that is being
+ * replaced. */
 uint64_t newdisk_room_bytes(const struct newhost *host);
 
-/* Free space for chunk_dir. 0: there is none, or it is on the same disk. */
+/* Returns the free space for chunk_dir, or 0 if there is no chunk_dir or if it
+ * is on the disk of data_dir. */
 uint64_t newdisk_chunk_free_bytes(const struct newhost *host);
 
-/* The default reserves of these disks if they copy on write; otherwise 0. */
+/* The default reserve of the disk of data_dir, and of chunk_dir, if that disk
+ * has a copy-on-write file system; otherwise 0. */
 uint64_t newdisk_reserve_bytes(const struct newhost *host);
 uint64_t newdisk_chunk_reserve_bytes(const struct newhost *host);
 

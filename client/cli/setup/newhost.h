@@ -26,41 +26,45 @@
 
 struct newhost {
 	const char *command; /* such as "init" */
-	/* By the options; empty or 0 where none was given. */
+	/* Set from the options; empty or 0 where none was given. */
 	struct config_node node;
 	const char *data_dir;
 	const char *chunk_dir;
 	bool has_two_roles;
-	bool has_role; /* node.role is by an option, or by the cluster */
+	bool has_role; /* an option or the cluster has set node.role */
 	bool founds;   /* the node is the first of a new cluster */
-	/* The key may be lost, and the options may differ from the
-	 * configuration. */
+	/* The host gives up its identity: its key may be lost, and the options
+	 * may differ from the configuration. */
 	bool gives_up_key;
-	bool is_replaced; /* a node of another cluster follows, on its disks */
+	/* A node of another cluster replaces this one, on the same disks. */
+	bool is_replaced;
 	/* The cluster will say whether a labelled chunk_dir is its own. */
 	bool may_keep_chunks;
 	/* By --force: the chunks of any node in chunk_dir may be set aside. */
 	bool clears_chunk_dir;
 
 	/* After newhost_open(). Unless is_configured, `config` has only the
-	 * path, the places and the user. */
+	 * path, the locations of files, and the user. */
 	struct config config;
 	bool is_configured;
-	/* Of a configured node. Its members.conf has later changes. */
+	/* The configured node's description, with the later changes from its
+	 * members.conf. */
 	struct config_node former;
-	bool has_changed_data_dir; /* config.data_dir is not that node's */
+	/* config.data_dir differs from that node's */
+	bool has_changed_data_dir;
 	struct node_key key;
 	bool is_key_saved;
 	bool is_key_new;
-	/* After newhost_next_key(): where `key` waits, else ""; and its
-	 * predecessor. */
+	/* After newhost_next_key(): the file in which the new `key` waits, and
+	 * the public key that it replaces. The path is "" otherwise. */
 	char next_key_file[CONFIG_PATH_MAX + 16];
 	uint8_t previous_key[KEY_PUBLIC_BYTES];
 	int lock_fd;
-	bool is_dir_new; /* that of the configuration */
+	/* this run has created the configuration's directory */
+	bool is_dir_new;
 };
 
-/* NULL: no memory. */
+/* Returns NULL if memory is lacking. */
 struct newhost *newhost_new(const char *command);
 void newhost_free(struct newhost *host);
 
@@ -78,45 +82,50 @@ void newhost_change_dirs(struct newhost *host);
 /* Has a node run in this directory? */
 bool newhost_has_data(const char *data_dir);
 
-/* No node has run in data_dir, or only one that no leader has reached. */
+/* Returns true if no node has run in data_dir, or only a node that no leader
+ * has reached. */
 bool newhost_is_empty(const struct newhost *host);
 
-/* The configured node runs, and has found that its log is gone. */
+/* Returns true if the configured node runs and has found that its log is
+ * gone. */
 bool newhost_has_lost_log(const struct newhost *host);
 
-/* Complete host->node for a new node. `address` is its default; "": none.
+/* Completes host->node for a new node. `address` is the default address, or "".
  * Refuses ports that others use, and the data of an earlier node unless that
- * node is being replaced. It then gives all that the options have left out; its
- * address only if the host still has it. */
+ * node is being replaced. A replaced node supplies all that the options have
+ * left out, but its address only if the host still has that address. */
 RFS_MUST_USE int newhost_describe(struct newhost *host, const char *address);
 
 RFS_MUST_USE int newhost_save_key(struct newhost *host);
-/* Take back newhost_save_key(), if the key is from this run. */
+/* Undoes newhost_save_key(), if this run has made the key. */
 void newhost_drop_key(struct newhost *host);
 
-/* Go on with another key, which newhost_save_key() puts beside key_file with
- * this ending. If an interrupted command has left one there, take that. */
+/* Switches to a new key, which newhost_save_key() stores under the name of
+ * key_file plus `ending`. If an interrupted command has left a key there, that
+ * key is used. */
 RFS_MUST_USE int newhost_next_key(struct newhost *host, const char *ending);
 bool newhost_has_next_key(const struct newhost *host, const char *ending);
-/* Take back newhost_next_key(). */
+/* Undoes newhost_next_key(), and loads the key of key_file again. */
 RFS_MUST_USE int newhost_present_key(struct newhost *host);
 /* Let the next key, if any, replace key_file, with that file's owner and mode.
  */
 RFS_MUST_USE int newhost_install_key(struct newhost *host);
 
-/* Put the next key into the node's own section, and change nothing else.
- * The first call makes a draft, so the second one needs no free space. */
+/* Write the next key into the node's own section of raftfs.conf, and change
+ * nothing else. The first function writes a draft of the file, so that the
+ * second needs no free space. */
 RFS_MUST_USE int newhost_draft_key_line(const struct newhost *host);
 RFS_MUST_USE int newhost_write_key_line(const struct newhost *host);
 
-/* Write this host's places and `text` as its configuration, and load it. A node
- * keeps the settings of its predecessor (config_share_merge()). A file
- * that was there is kept with the ending ".old"; that of a client with the same
- * name, key, directory and nodes stays in force. */
+/* Writes raftfs.conf from this host's file locations and `text`, and loads it.
+ * A node keeps the settings of its predecessor (config_share_merge()). An
+ * existing file is kept with the ending ".old". But a client's file stays in
+ * force if it has the same name, key, directory and nodes. */
 RFS_MUST_USE int newhost_write(struct newhost *host, const char *text,
 			       bool is_node);
 
-/* Would that succeed for a node? Changes nothing. */
+/* Checks that newhost_write() would accept `text` for a node. Changes
+ * nothing. */
 RFS_MUST_USE int newhost_check_text(struct newhost *host, const char *text);
 
 /* "raftfs: COMMAND: text" on stderr. Returns CLI_FAILED. */

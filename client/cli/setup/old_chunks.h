@@ -1,8 +1,8 @@
 /* The chunks that a host brings along when it joins (STORAGE.md D24).
  *
- * The host says whose they were, and the cluster decides whether they stay
- * (storaged/enroll/join_rules.c). The new node then proves each one by its
- * hash.
+ * The host says which node had the chunks, and the cluster decides whether they
+ * stay (storaged/enroll/join_rules.c). The new node then verifies each chunk by
+ * its hash.
  */
 #ifndef RAFTFS_CLIENT_CLI_SETUP_OLD_CHUNKS_H
 #define RAFTFS_CLIENT_CLI_SETUP_OLD_CHUNKS_H
@@ -14,13 +14,15 @@
 
 struct old_chunks {
 	char dir[CONFIG_PATH_MAX + 32];
-	/* For the request; `node` 0: there are none. It points to the rest. */
+	/* Goes into the join request, and points to the fields below.
+	 * origin.node is 0 if there are no old chunks. */
 	DistributedFs__OldChunks origin;
 	char cluster[CONFIG_NAME_MAX];
 	uint8_t keys[CONFIG_NODES_MAX][CONFIG_KEY_BYTES];
 };
 
-/* Looks where the described node will have its chunks. Writes nothing. */
+/* Looks for old chunks in the directory that the new node will use. Writes
+ * nothing. */
 void old_chunks_find(const struct newhost *host, struct old_chunks *old);
 
 /* Gives the chunks to the node of the new configuration, which must not run

@@ -4,19 +4,22 @@
 
 #include "common/os/helper.h"
 
-/* For its arguments: where it finds the configuration, and its end of the
- * socket. */
+/* For the program's arguments: the path of its configuration, and the
+ * descriptor of its end of the socket. */
 #define ONESHOT_CONFIG "/proc/self/fd/3"
 #define ONESHOT_SOCKET "4"
 
 struct oneshot {
 	const char *const *argv; /* the first is the name of the program */
-	const char *config;	 /* text */
-	const char *dir;	 /* it runs there; NULL: here */
-	const char *user;	 /* NULL or empty: this one */
+	const char *config;	 /* the text of the configuration */
+	/* working directory; NULL keeps the present one */
+	const char *dir;
+	/* the user to run as; NULL or "" keeps the caller */
+	const char *user;
 };
 
-/* False: the reason was printed. The socket is also its standard input. */
+/* Starts the program, with the socket also as its standard input. Prints the
+ * reason and returns false on failure. */
 RFS_MUST_USE bool oneshot_start(const struct oneshot *task,
 				struct helper *helper);
 

@@ -4,16 +4,19 @@
 
 #include "client/cli/setup/newhost.h"
 
-/* An exit code: are the daemons installed? */
+/* Checks that the daemons are installed. Returns an exit code. */
 RFS_MUST_USE int service_check(const struct newhost *host);
 
-/* Returns when the supervisor runs; an exit code. It may run already. */
+/* Starts the supervisor unless it runs already, and waits until it runs.
+ * Returns an exit code. */
 RFS_MUST_USE int service_start(const struct newhost *host);
 
-/* Returns when the node has ended; an exit code. It may have ended already. */
+/* Stops the node unless it has ended already, and waits for its end. Returns an
+ * exit code. */
 RFS_MUST_USE int service_stop_node(const struct newhost *host);
 
-/* The same, or for a client's follower; and it does not start at boot. */
+/* Stops the node, or a client's time follower, and keeps it from starting at
+ * boot. Returns an exit code. */
 RFS_MUST_USE int service_disable(const struct newhost *host);
 
 #endif
