@@ -5,8 +5,8 @@
 #include "client/cli/cli.h"
 #include "health/collect.h"
 
-/* From -s, -d, -c or the default. CLI_OK, or the exit code after the reason was
- * printed. */
+/* Finds the nodes that -s, -d, -c or the default names. Returns CLI_OK, or the
+ * exit code after printing the reason. */
 RFS_MUST_USE int target_find(const struct cli *cli,
 			     struct collect_nodes *nodes);
 
@@ -17,28 +17,30 @@ const char *target_missing_config(const struct cli *cli);
  * clock. */
 RFS_MUST_USE int target_find_clocks(const struct cli *cli,
 				    struct collect_nodes *nodes);
-/* False: the target is neither a follower nor a single host. */
+/* Returns false if the target is neither a time follower nor a single host. */
 bool target_find_lone_clock(const struct cli *cli, struct collect_nodes *nodes);
 
-/* None of these answers: tell a remote client what it lacks. Returns the exit
- * code. */
+/* Call when no timesyncd has answered. On a remote client it prints that a
+ * follower is needed. Returns the exit code. */
 int target_no_clock(const struct cli *cli);
 
 /* Find all daemons and ask them. CLI_OK, or the exit code after the reason was
  * printed. Free the result with collect_nodes_free(). */
 RFS_MUST_USE int target_collect(struct cli *cli, struct collect_nodes *nodes);
-/* The same by collect_cluster(). */
+/* Like target_collect(), but with collect_cluster(). */
 RFS_MUST_USE int target_collect_cluster(struct cli *cli,
 					struct collect_nodes *nodes);
-/* The same for a command that acts: it waits for the daemons of `needs`, a set
- * of enum collect_need, as long as -t says. */
+/* Like target_collect_cluster(), for a command that changes something. It waits
+ * for the daemons in `needs`, a set of enum collect_need, as long as -t
+ * says. */
 RFS_MUST_USE int target_await_cluster(struct cli *cli, unsigned int needs,
 				      struct collect_nodes *nodes);
-/* The same for a command that needs no cluster: a failure is not reported. */
+/* Like target_await_cluster(), for a command that also works without a cluster.
+ * A failure is not printed. */
 bool target_try_cluster(const struct cli *cli, unsigned int needs,
 			struct collect_nodes *nodes);
-/* Some member is a witness or has a chunk_dir, by the first storaged that
- * answers. A failure is not reported. */
+/* Returns true if a member is a witness or has a chunk_dir, according to the
+ * first storaged that answers. A failure is not printed. */
 bool target_has_special_disks(const struct cli *cli);
 
 #endif

@@ -16,24 +16,27 @@ struct usage_command {
 	const char *examples; /* lines for a shell, each ended by \n */
 };
 
-/* NULL: there is no such command. */
+/* Both return NULL if there is no such command. */
 const struct usage_command *usage_at(size_t index);
 const struct usage_command *usage_find(const char *name);
 
-/* Whether the command prints JSON with --json: its options explain that. */
+/* Returns true if the command prints JSON with --json, which its list of
+ * options shows. */
 bool usage_has_json(const struct usage_command *command);
 
 /* Writes "TERM: MEANING" of a command's option, such as "-w"; or "". */
 void usage_explain(const char *name, const char *option, char *text,
 		   size_t bytes);
 
-/* One command's synopsis, or with NULL that of the program. */
+/* Prints one command's synopsis, or the program's if name is NULL. */
 void usage_print(const char *name, FILE *out);
 
-/* The same on stdout, and then the command's options and examples. */
+/* Prints the synopsis on stdout, and then the command's options and
+ * examples. */
 void usage_help(const char *name);
 
-/* With --json: the row of one command, or with NULL all rows. */
+/* Prints one command's help as JSON, or that of all commands if name is
+ * NULL. */
 void usage_print_json(const char *name);
 
 #endif

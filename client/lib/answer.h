@@ -13,21 +13,24 @@
 #define ANSWER_DIRS_MAX 2u
 
 struct answer {
-	/* Of the log. A change: where it stands there. A look: the state that
-	 * answered, also when it answered with an error. 0: the node did not
-	 * say, or there was no answer. */
+	/* The log index of a change, or of the state from which a read was
+	 * answered, even with an error. 0 if the node did not say, or if there
+	 * was no answer. */
 	uint64_t index;
-	enum rfs_err err;	   /* as the node has sent it; else OK */
-	uint64_t previous_version; /* of a written file; 0: not known */
+	enum rfs_err err;	   /* the error that the node sent; else OK */
+	/* The version of a written file before the write; 0 if unknown. */
+	uint64_t previous_version;
 	/* All attributes are as of that index. */
 	bool has_attr;
-	DistributedFs__FileAttr attr; /* of the subject */
-	/* Of a change of names: the directories. */
+	/* of the file that the request is about */
+	DistributedFs__FileAttr attr;
+	/* After a change of names: the attributes of the changed
+	 * directories. */
 	DistributedFs__FileAttr dirs[ANSWER_DIRS_MAX];
 	size_t dir_count;
 };
 
-/* reply NULL: there was none. */
+/* reply is NULL if there was no answer. */
 void answer_take(struct answer *answer, const DistributedFs__FileReply *reply);
 
 #endif

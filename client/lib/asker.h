@@ -9,26 +9,32 @@
 
 #include "proto/files.pb-c.h"
 
-/* A change that waits for another host's delegation can give way: it ends with
- * TIMEDOUT, certainly without effect, and its asker repeats it later (M11). */
+/* A change that waits for another host's delegation can *give way*: it fails
+ * with TIMEDOUT, certainly without effect, and its asker repeats it later. So
+ * the wait occupies no worker, mutex or sequence number (M11). */
 struct holder_wait {
-	bool is_known; /* from an earlier attempt, so it gives way at once */
+	/* An earlier attempt has met the holder, so the change gives way at
+	 * once. */
+	bool is_known;
 	bool is_last;  /* a signal ends the wait; no attempt follows */
-	_Atomic bool is_met; /* the result: something has given way */
+	_Atomic bool is_met; /* result: a change has given way */
 };
 
-/* All zero: this process. */
+/* A zeroed struct stands for this process. */
 struct asker {
 	bool is_other;
 	uid_t uid;
 	gid_t gid;
-	pid_t thread;	 /* 0: none, or it cannot be seen */
-	bool has_groups; /* those of that thread */
-	bool owns_calls; /* no other program depends on their outcome */
-	struct holder_wait *wait; /* NULL: changes wait up to their limit */
+	/* the asking thread; 0 if none, or if it is not visible */
+	pid_t thread;
+	bool has_groups; /* the supplementary groups of `thread` apply */
+	/* No other program depends on the outcome of this asker's calls. */
+	bool owns_calls;
+	/* If NULL, changes never give way, and wait up to their time limit. */
+	struct holder_wait *wait;
 };
 
-/* Has something given way, and does another attempt follow? */
+/* Returns true if a change has given way and another attempt will follow. */
 static inline bool asker_will_repeat(const struct asker *asker)
 {
 	return asker->wait != NULL && asker->wait->is_met &&
@@ -37,23 +43,25 @@ static inline bool asker_will_repeat(const struct asker *asker)
 
 uid_t asker_uid(const struct asker *asker);
 
-/* Returns the number of its supplementary groups, or -1 if they are not known.
- * The caller frees *groups in any case. */
+/* Returns the number of the asker's supplementary groups, or -1 if they are not
+ * known. The caller frees *groups in any case. */
 int asker_groups(const struct asker *asker, gid_t **groups);
 
-/* Fill in the caller. Its groups are allocated; call_fini() frees them. */
+/* Puts the asker's identity into the request. The list of groups is allocated;
+ * call_fini() frees it. */
 void asker_name(const struct asker *asker, DistributedFs__FileRequest *request);
 
 #define ASKER_UMOUNT "/bin/umount"
 
-/* Is it a process that executes the file ASKER_UMOUNT? False
- * also if the process cannot be seen. */
+/* Returns true if the asker's process executes the file ASKER_UMOUNT. Returns
+ * false if the process is not visible. */
 bool asker_is_umount(const struct asker *asker);
 
-/* Does the request ask about the mount point, for ASKER_UMOUNT, the mount's own
- * program (the helper) or systemd's generator for fstab? They go on when it
+/* Returns true if the request is a stat or statfs of the mount point by a
+ * program that must not wait: ASKER_UMOUNT, the mount's own program (the
+ * helper), or systemd's fstab generator. These programs go on if the request
  * fails. A generator that waits stalls systemd, which then forgets all of
- * fstab. A process that cannot be seen waits like any other. */
+ * fstab. A process that is not visible waits like any other. */
 bool asker_cannot_wait(const struct asker *asker,
 		       const DistributedFs__FileRequest *request,
 		       uint64_t root);

@@ -15,7 +15,8 @@ struct change_set {
 	struct raftfs_attr want;
 	uint32_t set; /* as for raftfs_setattr(), without RAFTFS_SET_SIZE */
 	bool by_descriptor; /* the caller has the file open for writing */
-	uint64_t fence;	    /* as in call.h; only for change_setattr() */
+	/* as call.fence in core/call.h; only for change_setattr() */
+	uint64_t fence;
 };
 
 struct change_range {
@@ -39,16 +40,17 @@ RFS_MUST_USE enum rfs_err change_setattr(struct raftfs *fs, uint64_t ino,
 					 const struct change_set *set,
 					 struct raftfs_attr *attr);
 
-/* So many inodes are told in one step that they were read; each with ino and
- * version, u64 little-endian. Root only. An odd number of them may each have
- * the time of the read as well. */
+/* change_accessed() records that up to CHANGE_ACCESSED_MAX inodes were read.
+ * Each item is ino and version, as u64 little-endian. If the number of items is
+ * odd, all of them may also have the time of the read. Only root may call
+ * it. */
 #define CHANGE_ACCESSED_MAX 60u
 RFS_MUST_USE enum rfs_err change_accessed(struct raftfs *fs, const void *inodes,
 					  size_t bytes);
 
 /* OP_CREATE, OP_MKDIR, OP_MKNOD or OP_MAKE_UNNAMED (name: NULL) for a program
- * whose umask has taken the permissions `masked` from as->mode. In a directory
- * with a default ACL, that counts instead of the umask. */
+ * whose umask has removed the permissions `masked` from as->mode. If the
+ * directory has a default ACL, the ACL applies instead of the umask. */
 RFS_MUST_USE enum rfs_err change_make(struct raftfs *fs,
 				      DistributedFs__FileOp op, uint64_t parent,
 				      const char *name, uint32_t masked,
@@ -68,23 +70,34 @@ struct change_write {
 	uint64_t offset;
 	bool append;
 	struct bytes data;
-	struct bytes ranges; /* empty: all data goes to one place */
-	int64_t stamp_ns;    /* 0: none */
-	/* These attributes follow a plain write, in the same entry; they may
-	 * also stand alone. INVALID: the user is not root. */
+	struct bytes ranges; /* if empty, all data goes to one offset */
+	/* the mtime that the write gives the file; 0 if it names none */
+	int64_t stamp_ns;
+	/* Attributes to set after a plain write, in the same log entry. The
+	 * write may have no data. It fails with INVALID if the user is not
+	 * root. */
 	struct change_set set;
 
-	uint64_t session; /* these three: fence, saved and persists of call.h */
+	/* The next three fields become fence, saved and persists of struct
+	 * call. */
+	uint64_t session;
 	struct saved_call *saved;
 	bool persists;
 	bool is_retry;
-	bool is_accepted; /* within the room that a node has named (Q10) */
-	/* No program waits for it yet. If it fills a window, the node may hold
-	 * it for a group, until change_await_stream(). */
+	/* write(2) has accepted the data within the room that a node had named,
+	 * so no quota may refuse it (Q10). */
+	bool is_accepted;
+	/* No program waits for this write yet. If it fills a window, the node
+	 * may hold it back to commit it with others, until
+	 * change_await_stream(). */
 	bool streams;
-	bool is_followed; /* at once by the next write: any size may be held */
-	bool is_synced;	  /* as FileRequest.is_synced */
-	uint32_t width;	  /* the sender's most writes in flight; 0: not told */
+	/* The next write follows at once, so the node may hold back a write of
+	 * any size. */
+	bool is_followed;
+	bool is_synced;	  /* a program waits until the write is durable */
+	/* The most writes that the sender keeps in flight; 0 if it does not
+	 * say. */
+	uint32_t width;
 };
 
 static inline bool change_write_is_plain(const struct change_write *write)
@@ -101,8 +114,8 @@ struct raftfs_pending *change_write_begin(struct raftfs *fs,
 enum rfs_err change_write_end(struct raftfs *fs,
 			      struct raftfs_pending *pending);
 
-/* A stream needs so many writes in flight: the node's group of 64, and those
- * that keep the links busy while that group is committed. */
+/* A stream needs this many writes in flight: a group of 64 that the node
+ * commits together, and further writes that keep the links busy meanwhile. */
 #define CHANGE_STREAM_WIDTH 72u
 
 /* Tells the node that a program waits for the writes of this file that are in
@@ -115,11 +128,12 @@ bool change_write_has_ended(const struct raftfs_pending *pending);
 /* Lengthens the time limit. */
 void change_write_extend(struct raftfs_pending *pending, int64_t by_ns);
 
-/* Both halves. A large append is stored again if the cluster asks for that. */
+/* Begins the write and waits for its end. The data of a large append is stored
+ * again if the cluster asks for that. */
 RFS_MUST_USE enum rfs_err change_write_run(struct raftfs *fs,
 					   const struct change_write *write);
 
-/* False: it has failed before it was sent. */
+/* Returns false if the write failed before it was sent. */
 bool change_write_has_left(const struct raftfs_pending *pending);
 
 /* As channel_try_end(). raftfs_write_end() must follow in any case. */

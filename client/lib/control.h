@@ -1,4 +1,4 @@
-/* Ask a daemon's control socket: what is your state. */
+/* Sends requests, such as for the status, to a daemon's control socket. */
 #ifndef RAFTFS_CLIENT_LIB_CONTROL_H
 #define RAFTFS_CLIENT_LIB_CONTROL_H
 
@@ -12,10 +12,11 @@
 #include "proto/control.pb-c.h"
 #include "proto/frame.h"
 
-/* One request, one reply; blocks for at most limit_ns. CLOSED: nobody listens;
- * TIMEDOUT: no answer; INVALID, VERSION: not our protocol; or what the daemon
- * answered (*reply is set then too, for its reason). *reply is owned by the
- * caller, NULL without an answer. */
+/* Sends one request and receives its reply; blocks for at most limit_ns.
+ * Returns CLOSED if nobody listens, TIMEDOUT without an answer, and INVALID or
+ * VERSION if the peer speaks another protocol. Otherwise it returns the
+ * daemon's own result, and sets *reply even for an error, which has the reason.
+ * The caller owns *reply, which is NULL without an answer. */
 RFS_MUST_USE enum rfs_err
 control_ask(const char *run_dir, const char *socket,
 	    const DistributedFs__ControlRequest *request, int64_t limit_ns,
@@ -30,9 +31,9 @@ RFS_MUST_USE enum rfs_err control_receive(struct link *link,
 					  enum frame_type wanted,
 					  int64_t until_ns, struct bytes *body);
 
-/* The endpoint whose node leads by its own word: the nearest to every write,
- * and the one that reads by lease. endpoints->count: none says so. Blocks for
- * at most 50 ms for each that hangs. */
+/* Returns the index of the endpoint whose node says that it leads, or
+ * endpoints->count if none does. The leader has the shortest path for writes,
+ * and reads by its lease. Blocks for at most 50 ms for each node that hangs. */
 size_t control_leader(const struct endpoints *endpoints);
 
 #endif

@@ -1,19 +1,19 @@
-/* Between the public structs and the messages of proto/files.proto. */
+/* Converts between the public structs and the messages of proto/files.proto. */
 #ifndef RAFTFS_CLIENT_LIB_CONVERT_H
 #define RAFTFS_CLIENT_LIB_CONVERT_H
 
 #include "client/lib/raftfs.h"
 #include "client/lib/wire.h"
 
-/* from NULL gives zeros. */
+/* If `from` is NULL, *attr is zeroed. */
 void convert_stat(const DistributedFs__FileAttr *from,
 		  struct raftfs_attr *attr);
 
 /* The attributes that a request can set. */
 DistributedFs__FileAttr convert_wanted(const struct raftfs_attr *want);
 
-/* Names longer than RAFTFS_NAME_MAX, empty or with '/': NAMETOOLONG, INVALID.
- * field borrows name. */
+/* Makes `field` borrow name. Returns NAMETOOLONG if the name is longer than
+ * RAFTFS_NAME_MAX, and INVALID if it is empty or contains '/'. */
 RFS_MUST_USE enum rfs_err convert_name(const char *name,
 				       ProtobufCBinaryData *field);
 
@@ -21,7 +21,8 @@ RFS_MUST_USE enum rfs_err convert_name(const char *name,
 RFS_MUST_USE enum rfs_err convert_xattr_name(const char *name,
 					     ProtobufCBinaryData *field);
 
-/* Set at_ns and at_relative. False: the text is not a time (when.h). */
+/* Sets request->at_ns and at_relative. Returns false if the text is not a time
+ * (when.h). */
 bool convert_time(const char *text, DistributedFs__FileRequest *request);
 
 #endif

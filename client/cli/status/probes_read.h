@@ -21,26 +21,29 @@ struct probes_histogram {
 	uint64_t max_ns;
 	size_t bucket_count;
 	uint64_t in_bucket[PROBES_BUCKETS_MAX];
-	uint64_t end_ns[PROBES_BUCKETS_MAX]; /* the last bucket has no end */
+	/* The upper limit of each bucket; the last bucket has none. */
+	uint64_t end_ns[PROBES_BUCKETS_MAX];
 };
 
 /* Rows are sorted; histograms without a sample are left out. */
 struct probes_reading {
 	struct pins pins;
 	bool on;
-	bool only_smoothed; /* rtt_tcp is of a release before 0.17.0 */
+	/* The probe rtt_tcp is from a release before 0.17.0, and has only
+	 * smoothed times. */
+	bool only_smoothed;
 	size_t histogram_count;
 	struct probes_histogram histograms[PROBES_HISTOGRAMS_MAX];
 	size_t daemon_count;
 	struct traced_key daemon_names[TRACED_ROWS_MAX];
 	struct daemon_cost daemons[TRACED_ROWS_MAX];
-	size_t cost_count; /* 0: never switched on */
+	size_t cost_count; /* 0 if the probes were never switched on */
 	struct traced_key cost_names[TRACED_ROWS_MAX];
 	struct probe_cost costs[TRACED_ROWS_MAX];
 };
 
-/* A missing map has no rows. False: a map could not be read; the reason was
- * printed, and the other maps are in *reading. */
+/* A missing map has no rows. Returns false, after printing the reason, if a map
+ * could not be read; *reading then still has the other maps. */
 bool probes_read(const struct pins *pins, struct probes_reading *reading);
 
 #endif

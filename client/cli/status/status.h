@@ -7,8 +7,9 @@
 /* Ask every daemon of cli->where, print the verdict, return its exit code. */
 int status_show(struct cli *cli);
 
-/* After a request ran into its time limit: if that is for want of a quorum, say
- * so on stderr and return CLI_NO_QUORUM, else `status` as it is. */
+/* Call after a request has reached its time limit. If the cluster has no
+ * quorum, it says so on stderr and returns CLI_NO_QUORUM. Otherwise it returns
+ * `status`. */
 int status_if_no_quorum(struct cli *cli, int status);
 
 #endif

@@ -4,8 +4,8 @@
 
 #include "health/collect.h"
 
-/* nodes: from target_find(); no daemon needs to run. Returns CLI_FAILED if the
- * history of a node cannot be read, after the reason was printed. */
+/* `nodes` comes from target_find(); no daemon needs to run. Returns CLI_FAILED
+ * if the history of a node cannot be read, after the reason was printed. */
 int status_history_show(const struct collect_nodes *nodes, bool as_json);
 
 #endif

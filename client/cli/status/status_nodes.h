@@ -8,7 +8,8 @@
 /* Two tables on stdout; "-" stands for what is not known. */
 void status_nodes_print(const struct collect_nodes *nodes);
 
-/* The same as the arrays "nodes" and "links" of an open object, with null. */
+/* Writes both tables as the arrays "nodes" and "links" of an open JSON object.
+ * Unknown values are null. */
 void status_nodes_json(struct json *json, const struct collect_nodes *nodes);
 
 #endif

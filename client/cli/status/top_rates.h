@@ -1,8 +1,8 @@
 /* Turns two answers of a cluster into the rows of raftfs top.
  *
  * Daemons report totals since their start, so a rate is a difference. A daemon
- * that has restarted between the answers counts from zero. One that gave only
- * one of the answers has no rates.
+ * that has restarted between the answers counts from zero. A daemon that gave
+ * only one of the answers has no rates.
  */
 #ifndef RAFTFS_CLIENT_CLI_STATUS_TOP_RATES_H
 #define RAFTFS_CLIENT_CLI_STATUS_TOP_RATES_H

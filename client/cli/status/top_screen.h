@@ -9,16 +9,16 @@
 struct top_screen;
 
 /* Take over the terminal. Tables and title are borrowed until it is closed. The
- * key q and signals that end a program break the loop. NULL: stdin or stdout is
- * no terminal that can do this. */
+ * key q and signals that end a program break the loop. Returns NULL if stdin or
+ * stdout is not a suitable terminal. */
 struct top_screen *top_screen_open(struct ev_loop *loop,
 				   struct top_table tables[TOP_KINDS],
 				   const char *title);
 
-/* After the tables have changed. */
+/* Call after the tables have changed. */
 void top_screen_draw(struct top_screen *screen);
 
-/* Leave the terminal as it was found. May be NULL. */
+/* Restores the terminal's earlier state. `screen` may be NULL. */
 void top_screen_close(struct top_screen *screen);
 
 #endif

@@ -49,7 +49,7 @@ enum top_field {
 	TOP_FIELDS,
 };
 
-/* "" and NAN: not known. */
+/* An unknown text is "", and an unknown number is NAN. */
 struct top_row {
 	char text[TOP_TEXTS][TOP_TEXT_BYTES];
 	double number[TOP_FIELDS];
@@ -63,9 +63,9 @@ struct top_table {
 	size_t count;
 	size_t capacity;
 
-	/* TOP_LOAD: `rows` has the sums of those details that differ only in
-	 * hidden texts. */
-	unsigned int hidden; /* a bit for each field */
+	/* Only for TOP_LOAD. `details` has the single rows. Details that differ
+	 * only in hidden texts are summed into one of `rows`. */
+	unsigned int hidden; /* a bit for each hidden enum top_field */
 	struct top_row *details;
 	size_t detail_count;
 };
@@ -82,22 +82,26 @@ void top_table_init(struct top_table *table, enum top_kind kind);
 void top_table_fini(struct top_table *table);
 const char *top_table_name(const struct top_table *table);
 
-/* A row that knows only its node; valid until the next one is added. */
+/* Adds a row in which only the node is set. The pointer is valid until the next
+ * row is added. */
 struct top_row *top_table_add(struct top_table *table, const char *node);
-/* Bytes other than printable ASCII become '?': clients choose their names.
- * A path stays as it is, and is quoted for printing. */
+/* Bytes other than printable ASCII become '?', because clients choose their own
+ * names. A path stays as it is, and is quoted for printing. */
 void top_row_set(struct top_row *row, enum top_field field, const char *text);
 
 /* Call it after the last row is added. It sums and sorts them. */
 void top_table_finish(struct top_table *table);
 
-/* Show only these texts, such as "user,path" (false: there is no such column),
- * or the next one alone, and all after the last. Then sort again. */
+/* top_table_group_by() shows only the named text columns, such as "user,path",
+ * and returns false if one does not exist. top_table_group_next() cycles
+ * through each text column alone, and then all of them. Sort the table again
+ * afterwards. */
 bool top_table_group_by(struct top_table *table, const char *names);
 void top_table_group_next(struct top_table *table);
 
-/* Choose the column to sort by: by its title or JSON key (false: the table has
- * no such column), or the next to the left (-1) or right (1). */
+/* Choose the column to sort by. top_table_choose() takes its title or JSON key,
+ * and returns false if the table has no such column. top_table_choose_next()
+ * goes one column to the left (-1) or right (1). */
 bool top_table_choose(struct top_table *table, const char *name);
 void top_table_choose_next(struct top_table *table, int step);
 const char *top_table_chosen(const struct top_table *table);

@@ -17,7 +17,7 @@ struct grid {
 	size_t widths[GRID_COLUMNS_MAX];
 };
 
-/* heads: the names of the columns, each ended by a tab. */
+/* `heads` has the names of the columns, each followed by a tab. */
 void grid_init(struct grid *grid, const char *heads);
 
 /* The next cell. An empty text shows as "-", and a control character as "?". */
@@ -27,10 +27,11 @@ void grid_add_host(struct grid *grid, const char *via, const char *host,
 		   bool is_remote);
 void grid_add_process(struct grid *grid, const char *program, uint32_t pid);
 
-/* Prints it, and frees it. */
+/* Prints the table, and frees it. */
 void grid_finish(struct grid *grid);
 
-/* Its name on this host, or its number. Valid until the next call. */
+/* Returns the user's name on this host, or else the uid as text. Valid until
+ * the next call. */
 const char *grid_user(uint32_t uid);
 
 #endif

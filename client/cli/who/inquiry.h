@@ -4,32 +4,37 @@
 
 #include "client/cli/who/roster.h"
 
-/* Zero, but for roster.fs, ino and flags, at first. */
+/* The caller sets roster.fs, ino and flags, and zeroes the rest. */
 struct inquiry {
 	struct roster roster;
-	uint64_t ino; /* only this file; 0: all */
+	uint64_t ino; /* the only file to ask about; 0 for all files */
 	DistributedFs__HoldingsFlag flags;
 	DistributedFs__HoldingList *list;
-	uint64_t *called; /* sessions */
+	uint64_t *called; /* the sessions that got the roll call */
 	size_t called_count;
-	int64_t before_ts_ns; /* of the last entry before the call */
+	/* time of the last log entry before the roll call */
+	int64_t before_ts_ns;
 };
 
-/* Calls the mounts, waits a while for their answers, and reads both lists. */
+/* Sends a roll call to the mounts, waits a while for their answers, and reads
+ * the lists of sessions and of holdings. */
 RFS_MUST_USE enum rfs_err inquiry_run(struct inquiry *inquiry);
 void inquiry_fini(struct inquiry *inquiry);
 
-/* Afterwards: has this session failed to say what it holds now? */
+/* After inquiry_run(): returns true if this session has failed to report what
+ * it holds now. */
 bool inquiry_misses(const struct inquiry *inquiry,
 		    const DistributedFs__SessionInfo *info);
 
-/* Afterwards: if it has, says whether its client is slow or may be dead. */
+/* After inquiry_run(): if the session has failed to report, prints whether its
+ * client is slow or may be dead. */
 void inquiry_warn_of_miss(const struct inquiry *inquiry,
 			  const DistributedFs__SessionInfo *info);
 
-/* Warns that `what` may lack the changes of these hosts, a copy of
- * raftfs_reason() after a snapshot or a view. It calls them, which takes some
- * seconds. Without hosts it does nothing. */
+/* Warns that `what` may lack the unsent changes of `hosts`, which is a copy of
+ * raftfs_reason() after a snapshot or a view was made. It sends a roll call to
+ * the mounts of those hosts, which takes some seconds. If `hosts` is empty, it
+ * does nothing. */
 void inquiry_warn_of_unsent(struct raftfs *fs, const char *what,
 			    const char *hosts);
 

@@ -5,27 +5,29 @@
 #include "client/lib/session.h"
 #include "proto/holders.pb-c.h"
 
-/* Zero, but for fs, at first. */
+/* The caller sets fs, and zeroes the rest. */
 struct roster {
 	struct raftfs *fs;
-	DistributedFs__SessionList *list; /* ascending */
-	uint64_t call_index;		  /* of the last roll call */
+	DistributedFs__SessionList *list; /* sorted by session id */
+	uint64_t call_index;		  /* log index of the last roll call */
 };
 
-/* Reads the list anew. Its ages count up to the last entry of the log. */
+/* Reads the list again. The ages in it are measured up to the last entry of the
+ * log. */
 RFS_MUST_USE enum rfs_err roster_read(struct roster *roster);
 void roster_fini(struct roster *roster);
 
-/* NULL: there is none. Valid until the next read. */
+/* Returns NULL if the session is not listed. The result is valid until the next
+ * roster_read(). */
 const DistributedFs__SessionInfo *roster_session(const struct roster *roster,
 						 uint64_t session);
 
-/* Asks these sessions for a sign of life and for their notes. It makes an entry
- * also if there are none. */
+/* A roll call: asks these sessions for a sign of life, and for their notes
+ * about the files that they hold. It commits a log entry even if count is 0. */
 RFS_MUST_USE enum rfs_err roster_call(struct roster *roster,
 				      const uint64_t *sessions, size_t count);
 
-/* It has missed a renewal, or has ended. */
+/* Returns true if the session has missed a renewal, or has ended. */
 bool roster_is_silent(const DistributedFs__SessionInfo *info);
 
 /* "live", "silent", "expired" or "fenced". */

@@ -6,9 +6,11 @@
  *	          the wait is over: CANCELLING <---------- POLLING
  *
  * A command without an answer may leave a lock or a waiting request in the
- * cluster. The file is then in doubt, until the cluster has heard that this
- * program has nothing there (rule F20). The host keeps the list of doubts, and
- * also settles them periodically. No lock is asked for while it does.
+ * cluster. A failed request must leave nothing behind (F20). So the file is *in
+ * doubt* until the program has told the cluster that it has no lock there,
+ * which *settles* the doubt. The host, the code that does the I/O, keeps the
+ * list of doubts and also settles them periodically. No lock is requested
+ * meanwhile.
  */
 #ifndef RAFTFS_CLIENT_LIB_CORE_APPLOCK_H
 #define RAFTFS_CLIENT_LIB_CORE_APPLOCK_H
@@ -31,7 +33,8 @@ struct applock {
 	bool unlocks;
 	bool exclusive;
 	int64_t wait_ns;
-	int64_t timeout_ns; /* for an outage before the wait has begun */
+	/* time limit of an outage before the wait for the lock begins */
+	int64_t timeout_ns;
 
 	/* Effects. */
 	bool in_doubt; /* call applock_add_doubt() before the task */
@@ -52,13 +55,14 @@ struct applock {
 		APPLOCK_RELEASING,
 	} state;
 	uint64_t session;
-	uint64_t ticket; /* it waits in the cluster */
+	/* identifies the request while it waits in the cluster */
+	uint64_t ticket;
 	bool has_waited;
 	int64_t begun_ns;
 };
 
-/* The first step, or the one after a task. It sets and removes the file's
- * fence. now_ns is raw. */
+/* Runs the first step, or the step after a task, and returns the next task.
+ * Sets and removes the file's fence (fences.h). now_ns is raw time. */
 enum applock_need applock_step(struct applock *applock, struct fences *fences,
 			       int64_t now_ns);
 
@@ -73,11 +77,13 @@ struct applock_doubt {
 void applock_add_doubt(struct applock_doubt **doubts,
 		       const struct applock *applock);
 
-/* The operation that ends the first doubt. False: there is none. */
+/* Fills *call with the operation that settles the first doubt. Returns false if
+ * there is no doubt. */
 bool applock_next_doubt(const struct applock_doubt *doubts,
 			struct lockcall *call);
 
-/* The operation has run. An error: the doubt stays. */
+/* Call after that operation has run. If it returns an error, the doubt
+ * stays. */
 enum rfs_err applock_doubt_answered(struct applock_doubt **doubts,
 				    const struct lockcall *call);
 

@@ -23,7 +23,7 @@
 
 enum call_state {
 	CALL_WAITING = 0, /* to be sent, not before retry_ns */
-	CALL_SENDING,	  /* half of it is in the socket; at most one */
+	CALL_SENDING,	  /* partly in the socket; at most one call at a time */
 	CALL_SENT,
 	CALL_DONE,
 };
@@ -42,52 +42,69 @@ enum call_need {
 struct call {
 	/* Set by the caller. The memory of the request stays until DONE. */
 	DistributedFs__FileRequest request;
-	struct wire_sink *sink; /* NULL: data stays in reply */
+	struct wire_sink *sink; /* if NULL, read data stays in `reply` */
 	bool mutation;
-	bool first;	    /* it waits for no earlier change: lib/session.h */
-	bool is_for_status; /* no program sees its answer (F39) */
-	bool takes_busy;    /* BUSY ends it; the caller decides about a retry */
-	uint64_t fence;	    /* a mutation for this session alone; 0: for any */
-	int64_t deadline_ns; /* raw */
+	/* The call waits for no earlier change; see lib/session.h. */
+	bool first;
+	/* No program sees the answer, so even a stopped client may make the
+	 * call (F39). */
+	bool is_for_status;
+	/* BUSY ends the call; the caller decides about a retry */
+	bool takes_busy;
+	/* The only session in which this mutation may take effect; 0 for
+	 * any. */
+	uint64_t fence;
+	int64_t deadline_ns; /* on the raw clock */
 	bool is_patient;     /* the deadline moves with inflight.paused_ns */
-	/* Once in flight it outlasts its deadline, and stays in its session. */
+	/* Once in flight, the call outlasts its deadline and stays in its
+	 * session. */
 	bool persists;
-	/* Raw. From then on, an answer with awaits_holder ends it; 0: never. */
+	/* From this raw time on, an answer with awaits_holder ends the call, so
+	 * that it gives way (asker.h); 0 for never. */
 	int64_t gives_way_ns;
 	struct saved_call
 		*saved; /* gets the progress of a mutation; may be NULL */
 
 	/* The outcome. */
-	enum rfs_err err;   /* DONE: the result; before: the last answer */
-	bool maybe_done;    /* an attempt may have got through unanswered */
-	bool has_given_way; /* err is TIMEDOUT, and it never takes effect */
-	DistributedFs__FileReply *reply; /* with err OK; call_fini() frees */
-	int fd; /* that came with it, or -1; call_fini() closes */
+	/* the result once DONE; before that, the last answer */
+	enum rfs_err err;
+	bool maybe_done;    /* an unanswered attempt may have taken effect */
+	/* err is TIMEDOUT, and the call will never take effect. */
+	bool has_given_way;
+	/* Set if err is OK; call_fini() frees it. */
+	DistributedFs__FileReply *reply;
+	/* descriptor sent with the reply, or -1; call_fini() closes it */
+	int fd;
 	char reason[CALL_REASON_MAX];
 
-	/* exchange.c */
+	/* Private to exchange.c. */
 	enum call_need need;
-	uint64_t checked_in; /* the session for which its names are checked */
+	/* The session for which the call's names were checked against the
+	 * fences. */
+	uint64_t checked_in;
 	unsigned int names_checked;
 
-	/* session_lease.c */
+	/* Private to session_lease.c. */
 	int64_t asked_boot_ns;
 
-	/* inflight.c */
+	/* Private to inflight.c. */
 	enum call_state state;
 	bool is_probe;
-	bool is_withdrawn;  /* a probe goes in its place */
-	bool is_of_stream;  /* it began as a write that may wait */
+	bool is_withdrawn;  /* a probe is sent in place of the request */
+	/* it began as a write that the node may hold back */
+	bool is_of_stream;
 	bool expired;	    /* its time limit has ended it */
 	int64_t begun_ns;   /* when it was put in flight */
-	uint64_t after_seq; /* it must acknowledge this one; 0: any */
+	/* The call is not sent until it can acknowledge this seq; 0 if it need
+	 * not wait. */
+	uint64_t after_seq;
 	int64_t retry_ns;
 	int64_t backoff_ns;
 	struct call *prev, *next;
 
-	/* The host's. */
-	void *waiter;		   /* NULL: nobody waits for the call */
-	const struct asker *asker; /* for whom it waits; may be NULL */
+	/* Private to the host. */
+	void *waiter;		   /* NULL if no thread waits for the call */
+	const struct asker *asker; /* for whom the call is made; may be NULL */
 };
 
 #endif

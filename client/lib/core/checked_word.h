@@ -1,6 +1,6 @@
 /* A number with its checksum in one word, for memory that outlives a process.
- * One store changes both, so a crash cannot separate them. A word of zeros
- * counts as damaged. */
+ * One atomic write changes both, so a crash cannot separate them. A word of
+ * zeros counts as damaged. */
 #ifndef RAFTFS_CLIENT_LIB_CORE_CHECKED_WORD_H
 #define RAFTFS_CLIENT_LIB_CORE_CHECKED_WORD_H
 

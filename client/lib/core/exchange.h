@@ -28,26 +28,27 @@
 #include "client/lib/core/inflight.h"
 
 struct exchange_event {
-	enum rfs_err err; /* of SESSION, LOOKUP or ROOM */
-	uint64_t ino;	  /* of LOOKUP */
-	int64_t now_ns;	  /* raw */
+	enum rfs_err err; /* result of SESSION, LOOKUP or ROOM */
+	uint64_t ino;	  /* result of LOOKUP */
+	int64_t now_ns;	  /* on the raw clock */
 };
 
-/* Is it one change of names, attributes or content? */
+/* Returns true if the call is one change of names, attributes or content. */
 bool exchange_changes_tree(const struct call *call);
 
 /* Bind a mutation to the session of the locks on its file, unless it has a
  * fence. Call this when the program makes the change, before any wait. */
 void exchange_bind(const struct fences *fences, struct call *call);
 
-/* Apply the program's staleness and view to a read that may have them. */
+/* Lets a read be up to stale_ms old, or come from a backup view, if its
+ * operation allows that. */
 void exchange_allow_old(struct call *call, uint32_t stale_ms, uint64_t view);
 
 enum call_need exchange_step(struct inflight *inflight,
 			     const struct fences *fences, struct call *call,
 			     const struct exchange_event *event);
 
-/* Make a new call the lookup that `call` needs. */
+/* Turns the new call `lookup` into the lookup that `call` needs. */
 void exchange_name(const struct call *call, struct call *lookup);
 
 #endif

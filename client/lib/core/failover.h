@@ -29,24 +29,30 @@
 /* Zero at first. */
 struct failover {
 	_Atomic bool is_away; /* may be read without the host's lock */
-	bool has_tried_home;  /* set by the host; no search comes before */
+	/* Set by the host. No search begins before the client has tried its own
+	 * node. */
+	bool has_tried_home;
 	int64_t moved_ns;
 	int64_t hold_ns;
-	int64_t stay_ns;   /* a link that is open is not left before */
-	int64_t search_ns; /* not before */
+	int64_t stay_ns;   /* an open link is not left before this time */
+	int64_t search_ns; /* the earliest time of the next search */
 	int64_t search_pause_ns;
-	int64_t check_ns; /* the next check of its own node is due */
-	int64_t well_ns;  /* all checks have passed since; 0: not the last */
+	/* when the next check of the client's own node is due */
+	int64_t check_ns;
+	/* All checks have passed since this time; 0 if the last one failed. */
+	int64_t well_ns;
 };
 
-/* When to search for another node; INT64_MAX: there is no reason. */
+/* Returns when to search for another node, or INT64_MAX if there is no reason
+ * to. */
 int64_t failover_search_due_ns(const struct failover *failover,
 			       const struct inflight *inflight);
 /* No other node has proved to be well. */
 void failover_search_failed(struct failover *failover, int64_t now_ns);
 
 bool failover_is_check_due(const struct failover *failover, int64_t now_ns);
-/* The result of the previous check. True: return now. */
+/* Reports the result of the last check of the client's own node. Returns true
+ * if the client should go back to that node now. */
 bool failover_checked(struct failover *failover,
 		      const struct inflight *inflight, bool is_well,
 		      int64_t now_ns);
@@ -55,7 +61,7 @@ bool failover_checked(struct failover *failover,
 void failover_connected(struct failover *failover, bool is_away,
 			int64_t now_ns);
 
-/* Makes an initialized request the question whether a node is well. */
+/* Turns an initialized request into the question whether a node is well. */
 void failover_ask(DistributedFs__FileRequest *request);
 
 #endif

@@ -14,30 +14,33 @@
 #include "common/err.h"
 #include "common/table.h"
 
-#define FENCES_SHUT   UINT64_MAX /* in place of a session: no change passes */
+/* A value in place of a session, with which no change of the file passes. */
+#define FENCES_SHUT   UINT64_MAX
 #define FENCES_REASON "the locks of the file ended with their session"
 
-/* Zeroed: there are none. */
+/* A zeroed struct has no fences. */
 struct fences {
 	struct table files;  /* by inode number */
 	uint64_t latest;     /* the highest session so far */
-	size_t latest_count; /* fences of that one */
+	size_t latest_count; /* number of fences of that session */
 };
 
 void fences_fini(struct fences *fences);
 
-/* NOMEM, but not for a file that has a fence. */
+/* May return NOMEM, but never for a file that has a fence already. */
 RFS_MUST_USE enum rfs_err fences_set(struct fences *fences, uint64_t ino,
 				     uint64_t session);
 void fences_remove(struct fences *fences, uint64_t ino);
 
-/* A later session has got back the locks of the file, if it has a fence. */
+/* Call when a later session has got the file's locks back. Moves the file's
+ * fence, if it has one, to that session. */
 void fences_move(struct fences *fences, uint64_t ino, uint64_t session);
 
-/* The session; 0: the file has no fence. */
+/* Returns the session of the file's fence, or 0 if it has no fence. */
 uint64_t fences_get(const struct fences *fences, uint64_t ino);
 
-/* Has any file a fence of another session than this one, which is in use? */
+/* Returns true if any file has a fence of another session than `session`, the
+ * one in use. */
 bool fences_any_shut(const struct fences *fences, uint64_t session);
 
 #endif

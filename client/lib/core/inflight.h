@@ -11,17 +11,18 @@
  * such a call can end only by an answer or as RFS_ERR_UNKNOWN.
  *
  * A mutation that was given up may still take effect, until a later one has
- * acknowledged its seq. Lock commands and changes under a lock must not be
- * overtaken by it, so they wait for the calls that keep it unacknowledged
- * (F20).
+ * acknowledged its seq. It must not take effect after a later lock command or
+ * change under a lock. So these wait for the older calls that prevent that
+ * acknowledgement (F20).
  *
- * A change that waits for the holder of a delegation can give way, so that it
- * keeps neither a thread nor a seq. If an attempt may still arrive, a probe
- * first uses the seq up (M11).
+ * A change that waits for the holder of a delegation can *give way*: it fails
+ * without effect, so that it keeps neither a thread nor a seq. If an attempt
+ * may still arrive, a *probe* first uses the seq up; that is a request with the
+ * same seq that always fails (M11).
  *
- * Of several nodes one is asked at a time. When it stays silent, or only
- * refuses, another one is asked the same: after some seconds, and within a
- * third of the time limit of any call in flight. A silence lasts from the first
+ * The client uses one node at a time. When that node stays silent, or only
+ * refuses, the calls go to another node: after some seconds, and within a third
+ * of the time limit of any call in flight. A silence lasts from the first
  * request that was not answered, also when the caller has given that one up and
  * asked again. A node that calls itself sick counts as silent, whatever else it
  * answers. A silent node is avoided for a while.
@@ -36,9 +37,11 @@
 
 #define INFLIGHT_CALLS_MAX 128u
 #define INFLIGHT_BYTES_MAX (16u * 1024 * 1024)
-/* Writes that may wait count apart. Their senders have asked for the room. */
+/* A separate limit for writes that the node may hold back. Their senders have
+ * asked for this room. */
 #define INFLIGHT_STREAM_BYTES_MAX (80u * 1024 * 1024)
-/* A client that moves does not send so much data twice. */
+/* A write of this size is large: a client that moves to another node avoids
+ * sending it twice. */
 #define INFLIGHT_LARGE_BYTES (128u * 1024)
 #define INFLIGHT_NODES_MAX   9
 /* A holder that works returns its delegation within this time. */
@@ -55,8 +58,8 @@ struct inflight {
 	size_t stream_bytes;
 	size_t probe_count;
 	uint64_t next_id;
-	/* The highest log index of any answer, and of one to a mutation. They
-	 * may be read without the host's lock. */
+	/* The highest log index in any answer, and in any answer to a mutation.
+	 * Both may be read without the host's lock. */
 	_Atomic uint64_t known_index;
 	_Atomic uint64_t changed_index;
 
@@ -65,37 +68,51 @@ struct inflight {
 	_Atomic size_t node; /* may be read without the host's lock */
 	bool connected;
 	bool fails_over;    /* failover.h chooses the node */
-	bool is_node_sick;  /* by its last notice */
-	int64_t connect_ns; /* not before */
+	bool is_node_sick;  /* according to the node's last notice */
+	int64_t connect_ns; /* the earliest time of the next connection */
 	int64_t connect_backoff_ns;
-	int64_t shunned_ns;    /* the last inflight_shun() */
-	bool must_pause;       /* before the next connection */
-	int64_t held_until_ns; /* inflight_holds(); a lost link ends it */
-	int64_t refused_ns;    /* since when only refusals; 0: no */
-	int64_t silent_ns;   /* since when this node owes an answer; 0: none */
-	int64_t patience_ns; /* with a silent node, while there are others */
-	int64_t avoid_ns[INFLIGHT_NODES_MAX]; /* it was silent: not before */
+	int64_t shunned_ns;    /* time of the last inflight_shun() */
+	bool must_pause;       /* pause before the next connection */
+	/* Large writes are held back until this time (inflight_holds()), or
+	 * until the link is lost. */
+	int64_t held_until_ns;
+	/* Since when the node has only refused calls; 0 if it is not
+	 * refusing. */
+	int64_t refused_ns;
+	/* Since when the node owes an answer; 0 if it owes none. */
+	int64_t silent_ns;
+	/* How long a node may be silent before another one is tried. */
+	int64_t patience_ns;
+	/* A node that was silent is avoided until this time. */
+	int64_t avoid_ns[INFLIGHT_NODES_MAX];
 	/* The sum of inflight_slowed(); may be read without the host's lock. */
 	_Atomic int64_t slowed_ns;
-	/* The time for which the log has waited for a majority that catches up
-	 * (U-11). It stops growing once the program has set a time limit. Both
-	 * may be used without the host's lock. */
+	/* The total time for which the log has waited for a majority that lags
+	 * but catches up; that is no outage (U-11). It stops growing once the
+	 * program has set a time limit. Both fields may be used without the
+	 * host's lock. */
 	_Atomic int64_t paused_ns;
 	_Atomic bool has_chosen_limit;
 	size_t queued_bytes;
-	bool is_window_shut; /* the host's: the node takes none of them */
-	int64_t progress_ns; /* when the queue began, or last shrank */
-	int64_t partial_ns;  /* when an unfinished frame last grew; 0: none */
-	const char *stop_reason; /* of inflight_stop(); NULL: none */
+	/* Set by the host: the node's TCP window is closed, so it takes none of
+	 * the queued bytes. */
+	bool is_window_shut;
+	int64_t progress_ns; /* when the socket's queue began, or last shrank */
+	/* When a partly received frame last grew; 0 if there is none. */
+	int64_t partial_ns;
+	const char *stop_reason; /* from inflight_stop(); NULL before a stop */
 	bool is_cluster_lost;	 /* set by the host before inflight_stop() */
-	enum rfs_err stop_err;	 /* of barred calls; the host may change it */
+	/* The error of the calls that inflight_bars(). The host may change
+	 * it. */
+	enum rfs_err stop_err;
 };
 
 void inflight_init(struct inflight *inflight, size_t node_count, bool remote);
 
 /* --- calls --- */
 
-/* Is this a call that a stopped client does not make? It never finds room. */
+/* Returns true if the client has stopped and may not make this call. Such a
+ * call never finds room. */
 bool inflight_bars(const struct inflight *inflight, const struct call *call);
 
 bool inflight_has_room(const struct inflight *inflight,
@@ -104,55 +121,61 @@ bool inflight_has_room(const struct inflight *inflight,
 /* There must be room. A mutation needs a session, and takes its next seq. */
 void inflight_add(struct inflight *inflight, struct call *call, int64_t now_ns);
 
-/* Makes a new call ask for the outcome of a dead process's change, which is
- * IN_FLIGHT. The probe has that change's seq, and always fails by itself. So it
- * gets the first answer, or it uses the seq up. Mutations find no room until
- * all probes have ended, because they would acknowledge those answers. */
+/* Turns a new call into a probe for the outcome of a dead process's change,
+ * whose state is IN_FLIGHT. The probe has that change's seq, and always fails
+ * by itself. So it gets the answer of the original change, or else it uses the
+ * seq up. Mutations find no room until all probes have ended, because they
+ * would acknowledge those answers, which the cluster then forgets. */
 void inflight_add_probe(struct inflight *inflight, struct call *probe,
 			struct saved_call *saved, int64_t now_ns);
 
-/* A call that is DONE, each once; NULL: none. The host takes them all before it
- * lets the owner of a call see it. */
+/* Returns a call that is DONE, each only once, or NULL if there is none. The
+ * host takes all of them before it lets the owner of a call see it. */
 struct call *inflight_take_ended(struct inflight *inflight);
 
-/* End the calls whose time limit has come. True: one was half sent, and its
- * bytes may go away with it, so the host must drop the link. */
+/* Ends the calls that have reached their time limit. Returns true if one of
+ * them was partly sent. Its bytes may now be freed, so the host must drop the
+ * link. */
 bool inflight_expire(struct inflight *inflight, int64_t now_ns);
 
-/* The client makes no more calls, except those for the status and those that
- * end a session. Without its cluster it makes none. The others end
- * now, as stop_err or UNKNOWN. `reason` must stay. The result is that of
- * inflight_expire(). */
+/* Stops the client. From now on it makes only calls for the status and calls
+ * that end a session, and none at all if it has lost its cluster. All other
+ * calls end now, with stop_err or UNKNOWN. `reason` must stay valid. The result
+ * is as from inflight_expire(). */
 bool inflight_stop(struct inflight *inflight, const char *reason);
 
-/* When there is something to do though nothing arrives; until_ns at most. */
+/* Returns when the host has work to do even if nothing arrives; at most
+ * until_ns. */
 int64_t inflight_due_ns(const struct inflight *inflight, int64_t until_ns);
 
-/* Does a call that was just added bring that time forward? */
+/* Returns true if a call that was just added may make inflight_due_ns()
+ * earlier. */
 bool inflight_is_urgent(const struct call *call);
 
 /* --- sending --- */
 
-/* The next call to send, ready to be encoded; NULL: none. It becomes
- * inflight->sending. after: the call that was just sent, or NULL. */
+/* Returns the next call to send, ready to be encoded, or NULL. It becomes
+ * inflight->sending. `after` is the call that was just sent, or NULL. */
 struct call *inflight_next_send(struct inflight *inflight,
 				const struct call *after, int64_t now_ns);
 
 /* Replaces a copy of a withdrawn call's request by its probe. */
 void inflight_make_probe(DistributedFs__FileRequest *request);
 
-/* The link was offered the rest of that call. progressed: it took a further
- * part of a long request. whole: it has all of it. */
+/* The host has offered the rest of inflight->sending to the link. `progressed`:
+ * the link took a further part of a long request. `whole`: the link now has the
+ * whole request. */
 void inflight_wrote(struct inflight *inflight, bool progressed, bool whole,
 		    int64_t now_ns);
 
 /* --- receiving --- */
 
-/* The call that waits for this answer. NULL: it has ended, or is sent again. */
+/* Returns the call that waits for the answer with this id, or NULL if that call
+ * has ended or is being sent again. */
 struct call *inflight_find(const struct inflight *inflight, uint64_t id);
 
-/* call->reply has arrived. False: the call will be sent again, and the host
- * frees the reply. */
+/* call->reply has arrived. Returns false if the call will be sent again; the
+ * host then frees the reply. */
 bool inflight_answered(struct inflight *inflight, struct call *call,
 		       int64_t now_ns);
 
@@ -160,21 +183,22 @@ bool inflight_answered(struct inflight *inflight, struct call *call,
 void inflight_take_notice(struct inflight *inflight,
 			  const DistributedFs__FileReply *notice);
 
-/* Bytes have arrived. Call this after their answers. */
+/* Bytes have arrived. Call this after handling the answers in them. */
 void inflight_heard(struct inflight *inflight, int64_t now_ns);
 
-/* The node has made data wait so long for a slow link. The time limits of
- * reads and of the calls with data move by as much. */
+/* The node reports that data has waited waited_ns for a slow link. The time
+ * limits of reads and of calls with data are extended by that time. */
 void inflight_slowed(struct inflight *inflight, int64_t waited_ns);
 
-/* The sum of all times that count against no limit of such a call. A wait
- * outside the calls in flight moves its deadline by the growth of this. */
+/* Returns the total time so far that does not count against the limit of a call
+ * with this is_patient. A wait outside the calls in flight extends its deadline
+ * by the growth of this total. */
 int64_t inflight_excused_ns(const struct inflight *inflight, bool is_patient);
 
-/* So many bytes of an upload wait in the socket. If that is less than before,
- * the node is receiving, and all calls wait behind that. The time since the
- * last progress then counts neither as its silence nor against their limits.
- * So the pauses of a lossy link do not add up. */
+/* queued_bytes of an upload wait in the socket. If that is less than before,
+ * the node is receiving, and all calls wait behind the upload. The time since
+ * the last progress then counts neither as the node's silence nor against the
+ * calls' limits. So the pauses of a lossy link do not add up. */
 void inflight_note_queue(struct inflight *inflight, size_t queued_bytes,
 			 int64_t now_ns);
 
@@ -205,7 +229,7 @@ void inflight_connect_order(const struct inflight *inflight, int64_t now_ns,
 			    size_t order[INFLIGHT_NODES_MAX]);
 void inflight_connected(struct inflight *inflight, size_t node);
 
-/* The nodes are others now. `node` is the new number of the one in use. */
+/* The set of nodes has changed. `node` is the new index of the node in use. */
 void inflight_set_nodes(struct inflight *inflight, size_t node_count,
 			size_t node);
 
@@ -220,8 +244,9 @@ void inflight_link_lost(struct inflight *inflight, int64_t now_ns);
 bool inflight_must_leave(const struct inflight *inflight, int64_t now_ns);
 void inflight_leave(struct inflight *inflight, int64_t now_ns);
 
-/* The node is of another cluster or history. It has executed nothing of
- * `refused`, which may be NULL. The host then drops the link. */
+/* The node is of another cluster or history, and is avoided. It has not
+ * executed the call `refused`, which may be NULL. The host then drops the
+ * link. */
 void inflight_shun(struct inflight *inflight, struct call *refused,
 		   int64_t now_ns);
 
@@ -229,12 +254,13 @@ void inflight_shun(struct inflight *inflight, struct call *refused,
 bool inflight_may_move(const struct inflight *inflight, size_t node,
 		       int64_t now_ns);
 
-/* A program now waits for the writes of this file. True: the node may hold one
- * of them, and must be told. */
+/* A program now waits for the writes of this file. Returns true if the node may
+ * be holding one of them back, and must be told. */
 bool inflight_end_stream(struct inflight *inflight, uint64_t ino);
 
-/* Before a move, large writes and later ones of their files are not sent until
- * held_until_ns, unless their time limits are near. */
+/* Returns true if this call is held back. Before a move to another node, large
+ * writes and later writes of the same files are not sent until held_until_ns,
+ * unless their time limits are near. */
 bool inflight_holds(const struct inflight *inflight, const struct call *call,
 		    int64_t now_ns);
 

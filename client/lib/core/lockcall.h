@@ -22,40 +22,46 @@
 #include "common/units.h"
 
 /* A request that must not wait for a lock waits this long for the return of a
- * delegation. Then the file counts as locked: the holder may have any lock. */
+ * delegation. After that the file counts as locked, because the holder may have
+ * any lock. */
 #define LOCKCALL_RECALL_NS (3 * NS_PER_SEC)
 
 enum lockcall_op {
 	LOCKCALL_OPEN,
 	LOCKCALL_CONFIRM,
-	/* With `lock`. */
+	/* The next four operations use `lock`. */
 	LOCKCALL_TAKE,
-	LOCKCALL_WAIT, /* value: the ticket; 0: it was granted at once */
+	LOCKCALL_WAIT, /* `value` gets the ticket, or 0 if granted at once */
 	LOCKCALL_RELEASE,
-	LOCKCALL_TEST, /* value 1: in_way is set, if possible to another
-			* session's lock */
-	/* With the ticket of `lock`. value 1: it waited; else it is granted. */
+	/* `value` is 1 if a lock conflicts. in_way then has that lock, if
+	 * possible one of another session. */
+	LOCKCALL_TEST,
+	/* The next two operations use the ticket of `lock`. `value` is 1 if the
+	 * request was still waiting, and 0 if the lock was granted. */
 	LOCKCALL_POLL,
 	LOCKCALL_CANCEL,
-	/* Take the lock delegation. LOCKED: others have locks. */
+	/* Take the lock delegation. Fails with LOCKED if others have locks. */
 	LOCKCALL_BORROW,
-	/* Return it; `table` has the granted locks. */
+	/* Return the lock delegation; `table` has the granted locks. */
 	LOCKCALL_RETURN,
 	/* From now on the session has exactly the locks of `table`, and waits
 	 * for none. It must have had each of them. Earlier commands without an
-	 * answer can no longer take effect. NOENT: the file is gone. */
+	 * answer can no longer take effect. Fails with NOENT if the file is
+	 * gone. */
 	LOCKCALL_RESET,
-	/* RESET, and BORROW if nobody else has or wants a lock: value 1. */
+	/* RESET, and also BORROW if nobody else has or wants a lock; `value` is
+	 * then 1. */
 	LOCKCALL_RESET_BORROW,
-	/* RESET to nothing. */
+	/* RESET with no locks. */
 	LOCKCALL_CLEAR,
-	/* Before `session` is in use: it gets the locks in `table`, which the
-	 * session `expired` had. LOCKED: another client has taken one (F49). */
+	/* Gives `session`, before it is in use, the locks in `table`, which the
+	 * session `expired` had. Fails with LOCKED if another client has taken
+	 * one of them (F49). */
 	LOCKCALL_RECLAIM,
-	/* The same, but any lock of another client counts. The session gets
-	 * the delegation until its RESET. */
+	/* Like RECLAIM, but fails if another client has taken any lock on the
+	 * file. The session gets the lock delegation until its RESET. */
 	LOCKCALL_RECLAIM_UNTOUCHED,
-	/* value: the first four bytes of the file, in the host's order. */
+	/* `value` gets the first four bytes of the file, in host byte order. */
 	LOCKCALL_READ_MAGIC,
 };
 
@@ -74,20 +80,23 @@ struct lockcall {
 	uint64_t value;
 	struct lock in_way;
 
-	uint8_t *image; /* of the locks in a request, until lockcall_step() */
+	/* the locks encoded for a request; kept until lockcall_step() */
+	uint8_t *image;
 };
 
-/* Make a new call the next request. Errors: NOMEM; pass it to lockcall_step().
- */
+/* Fills a new call with the next request. The only error is NOMEM; pass it to
+ * lockcall_step(). */
 RFS_MUST_USE enum rfs_err lockcall_fill(struct lockcall *lockcall,
 					struct call *call);
 
-/* The host has carried out `next` with this result. call: NULL for OPEN and
- * CONFIRM. in_use: the session in use now. True: the operation has ended. */
+/* Reports that the host has carried out `next` with the result err. `call` is
+ * NULL for OPEN and CONFIRM. in_use is the session in use now. Returns true if
+ * the operation has ended. */
 bool lockcall_step(struct lockcall *lockcall, enum rfs_err err,
 		   const struct call *call, uint64_t in_use);
 
-/* Did the cluster not answer in time? Only after UNKNOWN may it have acted. */
+/* Returns true if err means that the cluster did not answer in time. Only after
+ * UNKNOWN may the request have taken effect. */
 bool lockcall_is_outage(enum rfs_err err);
 
 #endif

@@ -7,7 +7,8 @@
  *	   +-- refused ---+ +-----------------> UNKNOWN
  *
  * IN_FLIGHT is stored before the request leaves, and the outcome before the
- * cluster may forget its answer. Every single store leaves a true state.
+ * cluster may forget its answer. The record is correct after every single write
+ * to it.
  */
 #ifndef RAFTFS_CLIENT_LIB_CORE_SAVED_CALL_H
 #define RAFTFS_CLIENT_LIB_CORE_SAVED_CALL_H
@@ -19,15 +20,18 @@ enum saved_call_state {
 	SAVED_CALL_UNDONE = 0,
 	SAVED_CALL_IN_FLIGHT = 1,
 	SAVED_CALL_DONE = 2,
-	SAVED_CALL_UNKNOWN = 3, /* also: the record is damaged */
+	SAVED_CALL_UNKNOWN = 3, /* also if the record is damaged */
 };
 
 struct saved_call {
 	struct checked_word state;
-	struct checked_word session; /* these two count while IN_FLIGHT */
+	/* session and seq are valid while the state is IN_FLIGHT. */
+	struct checked_word session;
 	struct checked_word seq;
 	struct checked_word
-		ino; /* DONE: the change's subject; 0: it has none */
+		/* In the state DONE: the inode of the change; 0 if it has
+		 * none. */
+		ino;
 };
 
 static inline void saved_call_reset(struct saved_call *saved)
