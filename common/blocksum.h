@@ -5,10 +5,11 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define BLOCKSUM_BYTES 4096u /* of a block; a chunk's last one may be short */
+/* Size of a block; a chunk's last block may be shorter. */
+#define BLOCKSUM_BYTES 4096u
 
 /* CRC32C of the chunk's id, the block's number and the data, so that a block at
- * a wrong place is found out too. */
+ * a wrong place is detected too. */
 uint32_t blocksum(uint64_t chunk, uint32_t block, const void *data,
 		  size_t bytes);
 

@@ -1,8 +1,8 @@
 /* Bounds-checked reading and writing of little- and big-endian fields.
  *
- * Big-endian is for keys (sorts as numbers do); little-endian for records.
- * A reader or writer that ran out stays at "bad" and yields zeros, so a parser
- * checks once at its end.
+ * Big-endian is for keys (sorts as numbers do); little-endian for records. A
+ * reader or writer that has run out of bytes sets `bad` permanently, and a
+ * reader then yields zeros, so a parser checks once at its end.
  */
 #ifndef RAFTFS_COMMON_BYTES_H
 #define RAFTFS_COMMON_BYTES_H

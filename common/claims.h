@@ -11,33 +11,36 @@
 
 #define CLAIMS_PROGRAM_BYTES 16u
 #define CLAIMS_NO_UID	     UINT32_MAX
-#define CLAIMS_CLOCK_BYTES   4u /* now_sec, with which a note begins */
-/* A note that travels with a command, and one that answers a roll call. */
+#define CLAIMS_CLOCK_BYTES   4u /* size of now_sec, with which a note begins */
+/* The largest size of a note that travels with a command, and of one that
+ * answers a roll call. */
 #define CLAIMS_BRIEF_BYTES 1024u
 #define CLAIMS_FULL_BYTES  131072u
 
 struct claims_head {
 	uint32_t now_sec;  /* on the client's clock */
-	bool is_of_pin;	   /* else of locks */
-	uint64_t dir;	   /* 0: not known */
-	struct bytes name; /* up to 255 bytes; empty: not known */
+	bool is_of_pin;	   /* the note is about a pin, and not about locks */
+	uint64_t dir;	   /* the file's directory; 0 if unknown */
+	struct bytes name; /* up to 255 bytes; empty if unknown */
 };
 
 struct claim {
-	/* Without session and ticket. A pin has only the pid. */
+	/* Its session and ticket are not stored. For a pin, only the pid is
+	 * set. */
 	struct lock lock;
 	uint32_t uid;
-	uint32_t since_sec; /* on the client's clock; 0: not known */
+	uint32_t since_sec; /* on the client's clock; 0 if unknown */
 	bool waits;
-	bool is_next; /* it waits only for the command that carries the note */
+	/* The lock waits only for the command that carries this note. */
+	bool is_next;
 	char program[CLAIMS_PROGRAM_BYTES];
 };
 
 void claims_write_head(struct writer *w, const struct claims_head *head);
-/* False: it does not fit, and nothing was written. */
+/* Returns false, and writes nothing, if the claim does not fit. */
 bool claims_write(struct writer *w, const struct claim *claim);
 
-/* False: the note has ended, or is malformed. */
+/* Both return false if the note has ended, or is malformed. */
 RFS_MUST_USE bool claims_read_head(struct reader *r, struct claims_head *head);
 RFS_MUST_USE bool claims_read(struct reader *r, struct claim *claim);
 

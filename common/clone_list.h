@@ -1,8 +1,10 @@
 /* The data and the result of a CLONE, as request and as log command.
  *
  * The data is a row of items: u64 source, u64 directory, u8 length, name. Each
- * makes that name. If the source is an inode of the past (pastino.h), the name
- * gets a new inode that equals it. Otherwise it is a link to the source. */
+ * item creates that name in that directory. If the source is an inode of an
+ * earlier tree (pastino.h), the name gets a new inode that is a copy of it.
+ * Otherwise the name is a hard link to the source.
+ */
 #ifndef RAFTFS_COMMON_CLONE_LIST_H
 #define RAFTFS_COMMON_CLONE_LIST_H
 
@@ -16,12 +18,14 @@
 
 struct clone_list_item {
 	uint64_t source, dir;
-	struct bytes name; /* a view */
+	struct bytes name; /* borrowed */
 };
 
 struct clone_list_result {
 	uint64_t first_ino; /* item N has made the inode first_ino + N */
-	uint32_t count;	    /* at least 1; the caller sends the others again */
+	/* Items done, at least 1. The caller sends the remaining items
+	 * again. */
+	uint32_t count;
 	/* The last inode lacks its content and its extended attributes. */
 	bool is_last_bare;
 };
@@ -40,7 +44,7 @@ static inline void clone_list_put(struct writer *w,
 	writer_put(w, item->name.data, item->name.bytes);
 }
 
-/* False: no whole item is left. */
+/* Returns false if no whole item is left. */
 static inline bool clone_list_next(struct reader *r,
 				   struct clone_list_item *item)
 {

@@ -17,23 +17,24 @@
 
 struct guest;
 
-/* `config` is that of a node; it gets the members of data_dir. *known is set to
- * the members. NULL: this process cannot read the key, or has no memory. */
+/* `config` is a node's configuration; its members are updated from data_dir.
+ * *known is set to those members. Returns NULL if this process cannot read the
+ * key, or if memory is lacking. */
 struct guest *guest_new(struct config *config, struct known *known);
 void guest_free(struct guest *guest); /* may be NULL */
 
-/* Blocks until a node other than its own is well, as dial_nodes(). The caller
- * sets known and until_raw_ns. is_at_host: also leave out the node that the
- * last search has found. */
+/* Like dial_nodes(), blocks until a node other than the client's own is well.
+ * The caller sets dial->known and dial->until_raw_ns. With is_at_host, the node
+ * that the last search has found is left out too. */
 RFS_MUST_USE enum rfs_err guest_search(struct guest *guest, bool is_at_host,
 				       struct dial *dial);
 
-/* Asks its own node whether it is well, is of the mark's history, and has
- * reached this log index. True:
- * the previous question has had a yes. Never blocks. */
+/* Asks the client's own node whether it is well, has the mark's history, and
+ * has reached known_index. Never blocks: it returns true if the node has
+ * answered the previous question with yes. */
 bool guest_check_home(struct guest *guest, const char *socket,
 		      const struct belonging_mark *mark, uint64_t known_index);
-/* Takes back the last question. */
+/* Cancels the last question of guest_check_home(). */
 void guest_end_check(struct guest *guest);
 
 #endif

@@ -1,9 +1,10 @@
 /* The nodes that a remote client knows, and the places where it dials them.
  *
- * The node sections of its configuration count until a node has told the
- * members (proto/membership.h). After that a section only gives a second
+ * The node sections of its configuration apply until a node has sent the list
+ * of members (proto/membership.h). After that a section only gives a second
  * address for the member with its key: this host may reach it through a
- * forwarded port, or all nodes may have moved. A plain value without a lock.
+ * forwarded port, or all nodes may have moved. struct known is a plain value
+ * without a lock.
  */
 #ifndef RAFTFS_CLIENT_LIB_KNOWN_H
 #define RAFTFS_CLIENT_LIB_KNOWN_H
@@ -17,7 +18,8 @@
 struct known_target {
 	char host[HOST_BYTES];
 	uint16_t port;
-	const struct config_node *member; /* must answer there; NULL: any */
+	/* The member that must answer there; NULL accepts any. */
+	const struct config_node *member;
 };
 
 /* Further places to dial, as a person has named them. */
@@ -29,7 +31,7 @@ struct known_hosts {
 struct known {
 	char cluster_id[CONFIG_NAME_MAX];
 	char path[MEMBERSHIP_PATH_MAX];
-	struct membership written; /* the node sections */
+	struct membership written; /* from the configuration's node sections */
 	struct membership learned;
 	struct known_hosts hosts;
 };
@@ -38,21 +40,25 @@ struct known {
 void known_init(struct known *known, const struct config *config,
 		const char *dir);
 
-/* At least one. */
+/* Returns the learned members, or else the configured ones. There is at least
+ * one. */
 const struct membership *known_members(const struct known *known);
 
-/* Take the image that the member with this key has sent; NULL: any member.
- * False: it is no news, or not valid. */
+/* Takes a list of members that was sent by the member whose key is `teller`;
+ * with NULL, by any member. Returns false if the list has nothing new, or is
+ * invalid. */
 bool known_learn(struct known *known, struct bytes image,
 		 const uint8_t *teller);
 
 /* Write the learned members to the file, if this user may. Blocks. */
 void known_save(const struct known *known);
 
-/* "HOST[:PORT],...". False: one is malformed, or they are too many. */
+/* Parses "HOST[:PORT],...". Returns false if an item is malformed, or if there
+ * are too many. */
 bool known_parse_hosts(const char *text, struct known_hosts *hosts);
 
-/* Target N is member N; the others follow. They point into *known. */
+/* Lists the places to dial, and returns their number. Target N is member N;
+ * further addresses follow. The targets point into *known. */
 size_t known_targets(const struct known *known,
 		     struct known_target targets[KNOWN_TARGETS_MAX]);
 

@@ -1,8 +1,7 @@
-/* Chunks that a node lends to a mount beside it: a descriptor of the file that
- * holds a stretch of some file's content. It never changes, so it may be read
- * for as long as the file has the version that it was lent for. Each block is
- * verified as it is read.
- */
+/* Chunks that a node lends to a mount on the same host. The mount gets a
+ * descriptor of the chunk's file on disk, which holds a range of a user's file.
+ * A chunk never changes, so the mount may read it while the user's file keeps
+ * the version for which it was lent. Each block is verified as it is read. */
 #ifndef RAFTFS_CLIENT_LIB_LENT_H
 #define RAFTFS_CLIENT_LIB_LENT_H
 
@@ -15,11 +14,11 @@
 
 struct lent {
 	int fd;		      /* owned */
-	uint32_t data_offset; /* where the chunk begins in it */
+	uint32_t data_offset; /* where the chunk begins in fd */
 	uint64_t chunk;
 	uint32_t chunk_bytes;
-	uint32_t chunk_offset; /* of `start` */
-	uint64_t start;	       /* in the file */
+	uint32_t chunk_offset; /* offset of `start` in the chunk */
+	uint64_t start;	       /* [start, end) of the user's file */
 	uint64_t end;
 	uint32_t block_count;
 	uint32_t hole_count;
@@ -27,17 +26,17 @@ struct lent {
 	uint32_t block_sums[];
 };
 
-/* fd is taken over in any case. NULL: the message makes no sense, or there is
- * no memory. */
+/* Takes ownership of fd in any case. Returns NULL if the message is invalid, or
+ * if memory is lacking. */
 struct lent *lent_new(const DistributedFs__LentChunk *message, int fd);
 void lent_free(struct lent *lent); /* NULL is allowed */
 
 /* Room that lent_read() needs for so many bytes. */
 #define LENT_ROOM(bytes) ((bytes) + (size_t)2 * BLOCKSUM_BYTES)
 
-/* Bytes of the file from offset, all within start and end; *data points into
- * room. CORRUPT: they are damaged, the node has to find sound ones. IO: the
- * disk fails or hangs. */
+/* Reads bytes of the user's file from offset; they must lie between start and
+ * end. *data then points into room. Returns CORRUPT if they are damaged, so
+ * that the node has to find a good copy, and IO if the disk fails or hangs. */
 RFS_MUST_USE enum rfs_err lent_read(const struct lent *lent, uint64_t offset,
 				    size_t bytes, void *room,
 				    const void **data);

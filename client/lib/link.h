@@ -1,6 +1,6 @@
 /* One stream to one node: connect, send, receive, without ever waiting.
  *
- * Not thread-safe but for link_wait(), which touches only the descriptor: the
+ * Only link_wait() is thread-safe, because it touches only the descriptor. The
  * channel holds its lock around everything else.
  */
 #ifndef RAFTFS_CLIENT_LIB_LINK_H
@@ -15,22 +15,24 @@
 
 #define LINK_FDS_MAX 64u
 
-/* Memory from malloc(3). All zero: none yet. */
+/* Memory from malloc(3). A zeroed struct has no memory yet. */
 struct link_buffer {
 	uint8_t *data;
 	size_t capacity;
 };
 
 struct link {
-	int fd;		       /* -1: not connected */
-	struct ssl_st *ssl;    /* NULL: a unix socket */
-	uint32_t key_records;  /* sent with the present TLS key */
-	uint32_t delivered;    /* packets, at the last link_delivers() */
+	int fd;		       /* -1 while not connected */
+	struct ssl_st *ssl;    /* NULL for a unix socket */
+	uint32_t key_records;  /* records sent with the present TLS key */
+	/* delivered packets at the last link_delivers() */
+	uint32_t delivered;
 	bool is_uploading;     /* as link_set_uploading() has set it */
-	int fds[LINK_FDS_MAX]; /* received, of frames not yet taken */
+	/* Descriptors that came with frames not yet taken. */
+	int fds[LINK_FDS_MAX];
 	size_t fd_count;
-	int frame_fd;	 /* of the frame taken last; -1: none */
-	uint8_t *buffer; /* received, not yet taken */
+	int frame_fd;	 /* descriptor of the frame taken last, or -1 */
+	uint8_t *buffer; /* received bytes that were not yet taken */
 	size_t capacity;
 	size_t start;
 	size_t end;
@@ -43,37 +45,41 @@ void link_fini(struct link *link);
 RFS_MUST_USE enum rfs_err link_connect(struct link *link, const char *path);
 void link_close(struct link *link);
 
-/* Send from *offset of the parts on; *offset moves. BUSY: the socket took no
- * more; CLOSED: it broke. */
+/* Sends the parts from byte *offset on, and advances *offset. Returns BUSY if
+ * the socket takes no more, and CLOSED if it broke. */
 RFS_MUST_USE enum rfs_err link_send(struct link *link,
 				    const struct iovec *parts, size_t count,
 				    size_t *offset);
 
-/* Receive what is there. BUSY: nothing; CLOSED: end or error; NOMEM. */
+/* Receives what has arrived. Returns BUSY if nothing has, CLOSED at the end or
+ * after an error, or NOMEM. */
 RFS_MUST_USE enum rfs_err link_receive(struct link *link);
 
 /* Has link_receive() left input for which link_wait() would not wake? */
 bool link_has_input(const struct link *link);
 
-/* The next whole frame received: its type and body, valid until the next
- * link_receive(). BUSY: not there yet; VERSION, INVALID: not our protocol. */
+/* Takes the next whole frame. Its body is valid until the next link_receive().
+ * Returns BUSY if the frame has not arrived yet, and VERSION or INVALID if the
+ * peer speaks another protocol. */
 RFS_MUST_USE enum rfs_err link_frame(struct link *link, uint16_t *type,
 				     uint8_t **body, size_t *bytes);
 
-/* The frame taken last stays where it is, in a buffer that becomes *spare. The
- * link goes on with the former spare. False: no memory; nothing has changed. */
+/* Exchanges the link's buffer with *spare, so that the caller keeps the frame
+ * taken last without a copy. Returns false if memory is lacking; nothing has
+ * changed then. */
 RFS_MUST_USE bool link_trade(struct link *link, struct link_buffer *spare);
 
-/* The descriptor that came with the frame taken last, the caller's from now on;
- * -1: none. One that is not taken is closed. */
+/* Returns the descriptor that came with the frame taken last, or -1. The caller
+ * then owns it. A descriptor that is not taken is closed. */
 int link_take_fd(struct link *link);
 
 /* The bytes that were sent, and that the other host has not acknowledged. */
 size_t link_queued_bytes(const struct link *link);
 
-/* Has the other host reported packets since the last call? Those behind a lost
- * one count too, although they leave the queue later.
- * *is_window_shut: queued bytes wait for that host, and not for the link. */
+/* Returns true if the other host has acknowledged packets since the last call.
+ * Packets behind a lost one count too, although they leave the queue later.
+ * Sets *is_window_shut if the queued bytes wait for that host's TCP window, and
+ * not for the network. */
 bool link_delivers(struct link *link, bool *is_window_shut);
 
 /* During an upload the caller decides when a TCP link is dead, and a close

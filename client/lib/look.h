@@ -10,7 +10,8 @@
 RFS_MUST_USE bool look_ahead_begin(struct raftfs *fs, uint64_t dir,
 				   struct call *call);
 
-/* False: there is no page, as when another client holds the directory. */
+/* Returns false if there is no page, for example because another client holds
+ * the directory's delegation. */
 RFS_MUST_USE bool look_ahead_end(struct raftfs *fs, struct call *call,
 				 struct raftfs_page *page);
 

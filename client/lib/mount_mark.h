@@ -1,9 +1,10 @@
 /* Which mounts use a node or a client of this host. The mount table cannot
  * tell: its source is free text, and it lacks other namespaces.
  *
- * A mount holds a read lock on one byte of each of its nodes' run_dir, or of
- * its client's key_file. The offset is the mount's device number. The lock
- * needs no space and no running node, and it ends with the mount's processes.
+ * A mount's *mark* is a read lock on one byte of the run_dir of each of its
+ * nodes, or of its client's key_file. The offset is the mount's device number.
+ * The lock needs no space and no running node, and it ends with the mount's
+ * processes.
  */
 #ifndef RAFTFS_CLIENT_LIB_MOUNT_MARK_H
 #define RAFTFS_CLIENT_LIB_MOUNT_MARK_H
@@ -16,7 +17,7 @@
 #define MOUNT_MARK_ANY ((dev_t)0)
 
 /* `endpoints` are those of `where`. The marks last until exit or execve(2). A
- * place that cannot be opened or locked gets none. */
+ * file that cannot be opened or locked gets no mark. */
 void mount_mark_set(const struct endpoints *endpoints, const char *where,
 		    dev_t device);
 
@@ -30,7 +31,8 @@ bool mount_mark_is_left_behind(const struct config *config, dev_t device);
 void mount_mark_set_stopped(const char *where, dev_t device,
 			    enum request_repair repair);
 
-/* REQUEST_REPAIR_NONE: the mount has no such mark. */
+/* Returns the repair that the stopped mount needs, or REQUEST_REPAIR_NONE if it
+ * has no such mark. */
 enum request_repair mount_mark_find_stopped(const struct config *config,
 					    dev_t device);
 

@@ -1,10 +1,10 @@
 /* The control socket of a mount, for unmounts, remounts, suspends and upgrades.
  *
- * Linux tells a FUSE server of none, and umount(2) does not wait for it.
- * The socket is abstract, "raftfs-mount/MAJOR:MINOR/RANDOM", so every user has
- * one and nothing is left behind. The random part keeps other users from taking
- * the name; callers find it in /proc/net/unix. Each side trusts only root and
- * the user who mounted.
+ * Linux tells a FUSE server about none of these, and umount(2) does not wait
+ * for the server. The socket is abstract, "raftfs-mount/MAJOR:MINOR/RANDOM", so
+ * every user can create one and nothing is left behind. The random part keeps
+ * other users from taking the name; callers find it in /proc/net/unix. Each
+ * side trusts only root and the user who mounted.
  *
  * Each packet is a text. Later versions may add requests and settings.
  *
@@ -32,10 +32,10 @@
  * PID is the caller, and NAMESPACE the inode number of its mount namespace. If
  * ALL is 1, the request is only for mounts that run the path PROGRAM in that
  * namespace. When the mount executes PROGRAM, the connection closes without an
- * answer. The caller then asks for the outcome on a new one. A revival ends
- * likewise.
+ * answer. The caller then asks for the outcome on a new connection. A
+ * successful "revive" ends in the same way.
  *
- * When the file system is gone, the process sends every caller its last words
+ * When the file system is gone, the process sends every caller a final message
  * instead: "ended", or "failed " as above. The connection closes when the
  * process exits.
  */
@@ -66,7 +66,8 @@
 #define MOUNTCTL_CHECK	    "check"
 #define MOUNTCTL_SERVES	    "serves "
 #define MOUNTCTL_UNANSWERED "unanswered "
-/* The limit of its question, while no node of another cluster answers. */
+/* How long the mount waits for its cluster in "check", unless a node of another
+ * cluster answers. */
 #define MOUNTCTL_CHECK_NS INT64_C(3000000000)
 
 #define MOUNTCTL_VOLUME	     "volume "
@@ -80,18 +81,19 @@
 /* In the answer to an unknown request. */
 #define MOUNTCTL_TOO_OLD "the mount's process is too old for this"
 
-/* In the answer to a commit that has failed: the mount still tries. */
+/* Part of the answer to a failed commit if the mount keeps trying. */
 #define MOUNTCTL_WAITING "changes still wait for a node"
 
-/* Among the settings: the process of a mount in the foreground has died, and
- * its successor is not the child of whoever started it. */
+/* This word among the settings means that the process of a foreground mount has
+ * died, and that its successor is not a child of the program that started the
+ * mount. */
 #define MOUNTCTL_DETACHED "detached"
 
 /* --- the mount's process --- */
 
 struct mountctl_caller {
 	struct mountctl *ctl;
-	int fd; /* -1: a free place */
+	int fd; /* -1 if this slot is free */
 	pthread_t thread;
 	_Atomic bool gone;
 };
@@ -112,17 +114,17 @@ struct mountctl {
 	struct mountctl_caller callers[MOUNTCTL_CALLERS_MAX];
 };
 
-/* Make the socket for what was just mounted. -1: a failure, which is logged;
- * the mount works without the socket. */
+/* Creates the socket for a new mount. After a failure it logs the error and
+ * returns -1; the mount works without the socket. */
 int mountctl_listen(dev_t device);
 
-/* Not before fork(2). */
+/* Starts a thread, so call it after fork(2). */
 void mountctl_start(struct mountctl *ctl, int listen_fd, int fuse_fd);
 
 /* Take no more requests, and wait for those under way. */
 void mountctl_stop(struct mountctl *ctl);
 
-/* After mountctl_stop(): the last words, to all callers. */
+/* Sends the final message to all callers. Call it after mountctl_stop(). */
 void mountctl_tell_all(struct mountctl *ctl, const char *text);
 
 /* --- callers --- */
@@ -130,26 +132,28 @@ void mountctl_tell_all(struct mountctl *ctl, const char *text);
 struct mountctl_link {
 	int fd;
 	char settings[MOUNTCTL_TEXT_BYTES];
-	int64_t limit_ns; /* for an answer; follows the option timeout */
+	/* Time limit for an answer, derived from the mount option `timeout`. */
+	int64_t limit_ns;
 };
 
 enum mountctl_found {
 	MOUNTCTL_ANSWERS, /* close link->fd afterwards */
 	MOUNTCTL_SILENT,  /* the process is stopped or hangs */
-	/* It is dead, of a version without the socket, in another network
-	 * namespace, or does not trust this user. */
+	/* The process is dead, is of a release without the socket, is in
+	 * another network namespace, or does not trust this user. */
 	MOUNTCTL_ABSENT,
 };
 
 enum mountctl_found mountctl_connect(const struct mountinfo *info,
 				     struct mountctl_link *link);
 
-/* False: the process has died, or gave no answer within link->limit_ns. */
+/* Returns false if the process has died, or gave no answer within
+ * link->limit_ns. */
 bool mountctl_ask(const struct mountctl_link *link, const char *request,
 		  char reply[MOUNTCTL_TEXT_BYTES]);
 
-/* True: the mount has stopped, and `reason` says why. A process of an earlier
- * release does not tell. */
+/* Returns true if the mount has stopped; `reason` then says why. A process of
+ * an earlier release does not report a stop. */
 bool mountctl_has_stopped(const struct mountinfo *info,
 			  char reason[MOUNTCTL_TEXT_BYTES]);
 
@@ -158,14 +162,15 @@ bool mountctl_has_stopped(const struct mountinfo *info,
 void mountctl_await_saving(const struct mountctl_link *link,
 			   char reason[MOUNTCTL_TEXT_BYTES]);
 
-/* Send the request to the mounts of all users in this network namespace. It may
- * arrive twice. It waits limit_ns for processes that stand still, which get the
- * request when they continue, and MOUNTCTL_ANSWER_NS for the answer of each
- * other one. False: they cannot be listed. */
+/* mountctl_ask_all() sends the request to the mounts of all users in this
+ * network namespace; it may arrive twice. It waits limit_ns for suspended
+ * processes, which get the request when they continue, and MOUNTCTL_ANSWER_NS
+ * for the answer of each other process. Returns false if the mounts cannot be
+ * listed. */
 #define MOUNTCTL_ANSWER_NS INT64_C(30000000000)
 bool mountctl_ask_all(const char *request, int64_t limit_ns);
 
-/* Wait until the process has exited, at most so long. */
+/* Waits at most limit_ns until the process has exited. */
 void mountctl_await_exit(const struct mountctl_link *link, int64_t limit_ns);
 
 #endif

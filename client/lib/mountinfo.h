@@ -10,21 +10,22 @@
 struct mountinfo {
 	char path[PATH_MAX]; /* canonical */
 	char source[PATH_MAX];
-	bool is_whole;	    /* it is not a bind of a directory inside */
+	bool is_whole;	    /* false for a bind mount of a subdirectory */
 	dev_t device;	    /* the same for bind mounts, in all namespaces */
 	uid_t owner;	    /* the user who mounted */
 	char options[1024]; /* of this mount, then of its file system */
 };
 
-/* False: the topmost mount at this path is not of raftfs, or there is none. */
+/* Returns false if nothing is mounted at this path, or if the topmost mount
+ * there is not raftfs. */
 bool mountinfo_find(const char *path, struct mountinfo *info);
 
-/* Calls each() for one mount of every raftfs file system. False: the table
- * cannot be read. */
+/* Calls each() for one mount of every raftfs file system. Returns false if the
+ * mount table cannot be read. */
 bool mountinfo_each(void (*each)(void *ctx, const struct mountinfo *info),
 		    void *ctx);
 
-/* Is this option in a list with commas between? */
+/* Returns true if the comma-separated list has this option. */
 bool mountinfo_lists(const char *list, const char *option);
 
 #endif

@@ -9,13 +9,14 @@
 #define PAGES_KINDS (DISTRIBUTED_FS__PAGE_KIND__PAGE_COHERENCE + 1)
 
 struct pages {
-	int link;	      /* readable once that storaged has ended */
+	/* a socket; readable once that storaged has ended */
+	int link;
 	int fds[PAGES_KINDS]; /* by enum PageKind; [0] is not used */
 };
 
-/* All descriptors are the caller's, to be freed by pages_close(). Blocks for
- * some seconds at most. CLOSED: nobody listens, or no answer; PERM: for root
- * alone; BUSY: try again soon; OTHER_CLUSTER. */
+/* The caller owns all descriptors, and frees them with pages_close(). Blocks
+ * for a few seconds at most. Errors: CLOSED if nobody listens or answers; PERM
+ * if the caller is not root; BUSY to try again soon; OTHER_CLUSTER. */
 RFS_MUST_USE enum rfs_err pages_ask(const char *socket,
 				    const struct belonging_mark *mark,
 				    struct pages *pages);

@@ -1,5 +1,5 @@
-/* Keeps the writes of one file in flight together. They must not overlap. One
- * thread at a time. */
+/* Keeps the writes of one file in flight together. Their ranges must not
+ * overlap. Only one thread at a time may use a pipeline. */
 #ifndef RAFTFS_CLIENT_LIB_PIPELINE_H
 #define RAFTFS_CLIENT_LIB_PIPELINE_H
 
@@ -10,15 +10,21 @@ struct pipeline {
 	struct raftfs *fs;
 	struct raftfs_who who;
 	uint64_t ino;
-	bool copies; /* else the data must stay until pipeline_fini() */
+	/* Copy the data. If false, the data must stay valid until
+	 * pipeline_fini(). */
+	bool copies;
 
 	struct pipeline_slot {
 		struct raftfs_pending *pending;
 		void *copy;
 	} ring[CHANGE_STREAM_WIDTH];
 	uint64_t begun_count, ended_count;
-	uint64_t ask_at_count; /* for the room, when so many have begun */
-	uint32_t width;	     /* of a stream, for that room; 0: not asked yet */
+	/* Ask the node for its free room when begun_count reaches this
+	 * value. */
+	uint64_t ask_at_count;
+	/* The writes that a stream may keep in flight with that room; 0 before
+	 * the node was asked. */
+	uint32_t width;
 	int64_t left_raw_ns; /* when pipeline_write() last returned */
 };
 

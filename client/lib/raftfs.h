@@ -18,8 +18,8 @@
  * time that a write waits for a slow object store does not count. Nothing is
  * cached.
  *
- * A handle belongs to the cluster that has first answered it. After a restore, a
- * rescue or a recovery its calls fail with RFS_ERR_OTHER_CLUSTER for good,
+ * A handle belongs to the cluster that has first answered it. After a restore,
+ * a rescue or a recovery its calls fail with RFS_ERR_OTHER_CLUSTER permanently,
  * because its inode numbers would mean other files.
  *
  * Pointers passed in are borrowed for the call. Results are written only on
@@ -41,8 +41,8 @@ extern "C" {
 
 #define RAFTFS_ROOT_INO	    UINT64_C(1)
 #define RAFTFS_NAME_MAX	    255
-#define RAFTFS_WINDOW_BYTES (1024u * 1024u) /* most that one request carries   \
-					     */
+/* The most data that one request carries. */
+#define RAFTFS_WINDOW_BYTES (1024u * 1024u)
 #define RAFTFS_FILE_BYTES_MAX	(UINT64_C(1) << 50)
 #define RAFTFS_APPEND_BYTES_MAX (64u * RAFTFS_WINDOW_BYTES)
 #define RAFTFS_TIMEOUT_NS	INT64_C(30000000000)
@@ -66,15 +66,17 @@ RFS_MUST_USE enum rfs_err raftfs_open(const char *where, struct raftfs **fs);
 /* Close the session and free. No other call may be running. NULL is allowed. */
 void raftfs_close(struct raftfs *fs);
 
-/* Time limit of every later call; at least 1 ms. Unlike the default limit, it
- * also runs while a slow node that the majority needs catches up. */
+/* Sets the time limit of every later call; at least 1 ms. The default limit
+ * pauses while a slow node that the majority needs catches up. A limit that is
+ * set here does not pause. */
 void raftfs_set_timeout(struct raftfs *fs, int64_t timeout_ns);
 
 /* The largest age of data that later reads may return, up to 60 s; 0, the
- * default, means linearizable reads. With an age the node answers without
- * asking others while it knows that its state is not older. Then a later read
- * may return older data than an earlier one. Nodes ignore the age for a client
- * of "raftfs client add", because its removal must take effect at once. */
+ * default, means linearizable reads. With an age above 0, the node answers
+ * without asking others while it knows that its state is at most that old. A
+ * later read may return older data than an earlier one. Nodes ignore the age
+ * for a client of "raftfs client add", because its removal must take effect at
+ * once. */
 void raftfs_set_staleness(struct raftfs *fs, int64_t stale_ns);
 
 /* Connect now, trying each node once; CLOSED if none answers; DENIED or LIMIT
@@ -106,7 +108,7 @@ struct raftfs_attr {
 	uint64_t blocks;  /* of 512 bytes */
 	int64_t atime_ns; /* since the epoch */
 	int64_t mtime_ns;
-	int64_t ctime_ns; /* its order is commit order: raftfs(7) */
+	int64_t ctime_ns; /* rises in the order of commits; see raftfs(7) */
 	uint64_t version; /* Raft index of the last change */
 };
 
@@ -115,9 +117,10 @@ void raftfs_attr_stat(const struct raftfs_attr *attr, struct stat *st);
 struct raftfs_entry {
 	uint64_t ino;
 	uint32_t mode;	 /* type bits at least */
-	uint64_t cookie; /* continues after this entry */
+	/* pass it to raftfs_readdir() to continue after this entry */
+	uint64_t cookie;
 	const char *name;
-	struct raftfs_attr attr; /* zero unless asked for */
+	struct raftfs_attr attr; /* zero unless raftfs_readdir() got `plus` */
 };
 
 /* One page of a directory; owned by the caller, freed by
@@ -125,7 +128,7 @@ struct raftfs_entry {
 struct raftfs_page {
 	struct raftfs_entry *entries;
 	size_t count;
-	bool end;    /* nothing follows */
+	bool end;    /* this is the last page */
 	void *reply; /* what the names point into */
 };
 
@@ -146,7 +149,8 @@ struct raftfs_new {
 	struct raftfs_who who;
 	uint32_t mode;	/* permissions; the type too for mknod */
 	uint64_t rdev;	/* mknod of a device */
-	bool exclusive; /* create, put: EXIST if the name is there */
+	/* for create and put: fail with EXIST if the name exists */
+	bool exclusive;
 	bool dated;	/* use the times below, not the time of the commit */
 	int64_t atime_ns;
 	int64_t mtime_ns;
@@ -169,9 +173,10 @@ enum raftfs_set {
  * Root, and the user that the node runs as, may use any inode number. Other
  * users may use the numbers that this struct raftfs received: from a look-up or
  * a walk, from listing a directory that the user may search, or from creating
- * the file. Other numbers fail with STALE, and so may one after 262144 others
- * were used: look it up again. A file that this struct raftfs created can be
- * written during the session, whatever its mode is. */
+ * the file. Other numbers fail with STALE, and a valid number may do so after
+ * 262144 others were used; look the file up again then. A file that this struct
+ * raftfs created can be written during the session, whatever its mode is.
+ */
 
 RFS_MUST_USE enum rfs_err raftfs_lookup(struct raftfs *fs, uint64_t parent,
 					const char *name,
@@ -188,34 +193,38 @@ RFS_MUST_USE enum rfs_err raftfs_setattr(struct raftfs *fs,
 RFS_MUST_USE enum rfs_err raftfs_readlink(struct raftfs *fs, uint64_t ino,
 					  char **target);
 
-/* cookie 0: from the start. plus: entries carry attr. */
+/* Reads one page, from the start if cookie is 0. With `plus`, the entries have
+ * attributes. */
 RFS_MUST_USE enum rfs_err raftfs_readdir(struct raftfs *fs, uint64_t ino,
 					 uint64_t cookie, bool plus,
 					 struct raftfs_page *page);
 void raftfs_page_free(struct raftfs_page *page);
 
-/* *got is less than bytes only at the end of the file. More than one window
- * takes several requests at once, each linearizable by itself. */
+/* *got is less than bytes only at the end of the file. A read of more than
+ * RAFTFS_WINDOW_BYTES takes several requests at once, each linearizable by
+ * itself. */
 RFS_MUST_USE enum rfs_err raftfs_read(struct raftfs *fs, uint64_t ino,
 				      uint64_t offset, void *data, size_t bytes,
 				      size_t *got);
 
-/* Writes all bytes, or fails. More than one window takes several requests at
- * once; after an error any of them may have taken effect. */
+/* Writes all bytes, or fails. A write of more than RAFTFS_WINDOW_BYTES takes
+ * several requests at once; after an error any of them may have taken
+ * effect. */
 RFS_MUST_USE enum rfs_err raftfs_write(struct raftfs *fs, struct raftfs_who who,
 				       uint64_t ino, uint64_t offset,
 				       const void *data, size_t bytes);
 
-/* Append at the end that the file has at the commit. The data stays together,
- * up to RAFTFS_APPEND_BYTES_MAX. More than one window: PERM if this user is not
- * root. */
+/* Appends at the end that the file has when the change is committed. The data
+ * stays contiguous, up to RAFTFS_APPEND_BYTES_MAX. More than
+ * RAFTFS_WINDOW_BYTES fails with PERM unless the user is root. */
 RFS_MUST_USE enum rfs_err raftfs_append(struct raftfs *fs,
 					struct raftfs_who who, uint64_t ino,
 					const void *data, size_t bytes);
 
-/* Start a write without waiting. data (at most one window) must remain valid
- * until raftfs_write_end(), which must follow and returns the result. append:
- * offset is ignored. NULL: out of memory. */
+/* Starts a write without waiting. data (at most RAFTFS_WINDOW_BYTES) must
+ * remain valid until raftfs_write_end(), which must follow and returns the
+ * result. With `append`, offset is ignored. Returns NULL if memory is
+ * lacking. */
 struct raftfs_pending *raftfs_write_begin(struct raftfs *fs,
 					  struct raftfs_who who, uint64_t ino,
 					  uint64_t offset, bool append,
@@ -253,15 +262,16 @@ RFS_MUST_USE enum rfs_err raftfs_rename(struct raftfs *fs,
 					const char *name, uint64_t new_parent,
 					const char *new_name, uint32_t flags);
 
-/* Create or replace a whole file (at most one window) in one step: a reader
- * sees the old content or the new one. */
+/* Create or replace a whole file (at most RAFTFS_WINDOW_BYTES) in one step: a
+ * reader sees the old content or the new one. */
 RFS_MUST_USE enum rfs_err raftfs_put(struct raftfs *fs, uint64_t parent,
 				     const char *name, const void *data,
 				     size_t bytes, const struct raftfs_new *as,
 				     struct raftfs_attr *attr);
 
-/* Values are bytes. getxattr: RANGE if the value does not fit; with bytes 0,
- * *got is its size. listxattr: the same for names, each followed by NUL. */
+/* Values are bytes. raftfs_getxattr() fails with RANGE if the value does not
+ * fit; if `bytes` is 0, it only sets *got to the value's size.
+ * raftfs_listxattr() does the same for the names, each followed by NUL. */
 RFS_MUST_USE enum rfs_err raftfs_getxattr(struct raftfs *fs, uint64_t ino,
 					  const char *name, void *value,
 					  size_t bytes, size_t *got);
@@ -285,15 +295,16 @@ RFS_MUST_USE enum rfs_err raftfs_unpin(struct raftfs *fs, uint64_t ino);
 /* Lock a whole file or directory, against all programs in the cluster that lock
  * it with this function or with flock(2) on a mount. The lock ends with the
  * session; raftfs_session() shows that. Changes of the inode then fail with IO
- * until it is unlocked or locked again. LOCKED: another program still has the
- * lock after wait_ns; if that is 0, the answer can take 3 s when a mount does not
- * respond. A conversion that has to wait gives up the shared lock first. */
+ * until it is unlocked or locked again. Returns LOCKED if another program still
+ * has the lock after wait_ns. If wait_ns is 0, the answer can take 3 s when a
+ * mount does not respond. A conversion that has to wait gives up the shared
+ * lock first. */
 RFS_MUST_USE enum rfs_err raftfs_lock(struct raftfs *fs, uint64_t ino,
 				      bool exclusive, int64_t wait_ns);
 RFS_MUST_USE enum rfs_err raftfs_unlock(struct raftfs *fs, uint64_t ino);
 
-/* The id of the session, to which pins and locks belong; 0: there is none, or
- * it was not renewed in time and may have ended. */
+/* Returns the id of the session, to which pins and locks belong. Returns 0 if
+ * there is no session, or if it was not renewed in time and may have ended. */
 uint64_t raftfs_session(struct raftfs *fs);
 
 /* For programs that keep files open without pinning each one, such as a mount.
@@ -313,17 +324,18 @@ struct raftfs_keeper {
 
 /* Call this before any file is open, and after fork(2), because it starts a
  * thread. A session is opened within two seconds, or later in the background.
- * NOMEM. */
+ * The only error is NOMEM. */
 RFS_MUST_USE enum rfs_err raftfs_keep_files(struct raftfs *fs,
 					    const struct raftfs_keeper *keeper);
 
-/* Whether the cluster asks now. It does not without a session: then only a pin
- * keeps an inode. */
+/* Returns true if the cluster now asks the keeper about removed inodes. Without
+ * a session it does not ask, and only a pin keeps an inode. */
 bool raftfs_keeps_files(const struct raftfs *fs);
 
-/* A regular file without a name, for the directory parent, as O_TMPFILE makes
- * it: pinned once, gone with the pin or the session. raftfs_link() gives it a
- * name, unless as->exclusive. */
+/* Creates a regular file without a name for the directory `parent`, like
+ * O_TMPFILE. The file is pinned once, and is removed when the pin or the
+ * session ends. raftfs_link() can give it a name, unless as->exclusive was
+ * set. */
 RFS_MUST_USE enum rfs_err raftfs_make_unnamed(struct raftfs *fs,
 					      uint64_t parent,
 					      const struct raftfs_new *as,
@@ -337,20 +349,19 @@ struct raftfs_copy {
 	uint64_t bytes;
 };
 
-/* Let ino show at offset what from_ino has, up to its end, without copying
- * data: both files share it until either is written to. *copied may be less
- * than asked for if an error came after a part. INVALID: ranges of one file
- * overlap.
- */
+/* Clones a range of from_ino, at most up to its end, to `offset` of ino. No
+ * data is copied: both files share it until either is written to. *copied may
+ * be less than asked for if an error came after a part. Returns INVALID if two
+ * ranges of one file overlap. */
 RFS_MUST_USE enum rfs_err raftfs_copy_range(struct raftfs *fs,
 					    struct raftfs_who who,
 					    const struct raftfs_copy *copy,
 					    uint64_t *copied);
 
 /* flags: FALLOC_FL_KEEP_SIZE, _PUNCH_HOLE, _ZERO_RANGE, _COLLAPSE_RANGE and
- * _INSERT_RANGE of fallocate(2); the last two at any offset, not only of
- * blocks. FBIG: they would move more than 32768 extents, and a node runs a
- * release with that limit. */
+ * _INSERT_RANGE of fallocate(2); the last two work at any offset, not only at
+ * whole blocks. They fail with FBIG if they would move more than 32768 extents,
+ * and a node runs a release with that limit. */
 RFS_MUST_USE enum rfs_err raftfs_fallocate(struct raftfs *fs,
 					   struct raftfs_who who, uint64_t ino,
 					   uint64_t offset, uint64_t bytes,
@@ -359,8 +370,9 @@ RFS_MUST_USE enum rfs_err raftfs_fallocate(struct raftfs *fs,
 RFS_MUST_USE enum rfs_err raftfs_statfs(struct raftfs *fs,
 					struct raftfs_space *space);
 
-/* The same for an inode: if it counts for a quota, this is the space of the
- * quota. free_files: UINT64_MAX without a limit. */
+/* Like raftfs_statfs(), for an inode. If the inode counts for a quota, the
+ * result is the space of that quota. *free_files is UINT64_MAX if there is no
+ * limit. */
 RFS_MUST_USE enum rfs_err raftfs_statfs_at(struct raftfs *fs, uint64_t ino,
 					   struct raftfs_space *space,
 					   uint64_t *free_files);
@@ -368,11 +380,12 @@ RFS_MUST_USE enum rfs_err raftfs_statfs_at(struct raftfs *fs, uint64_t ino,
 /* File data of the whole cluster, by its place. */
 struct raftfs_objects {
 	uint64_t stored_bytes;	/* in the object store */
-	uint64_t cached_bytes;	/* of that, also on the node that answered */
+	/* The part of stored_bytes that is also on the node that answered. */
+	uint64_t cached_bytes;
 	uint64_t waiting_bytes; /* not uploaded yet */
 };
 
-/* NOTSUP: the cluster keeps no data in an object store. */
+/* Returns NOTSUP if the cluster keeps no data in an object store. */
 RFS_MUST_USE enum rfs_err raftfs_objects(struct raftfs *fs,
 					 struct raftfs_objects *objects);
 
@@ -381,8 +394,8 @@ RFS_MUST_USE enum rfs_err raftfs_objects(struct raftfs *fs,
 /* A point in the history of the cluster, valid on all its nodes. Store it
  * together with raftfs_watch_cluster(). */
 struct raftfs_position {
-	uint64_t index; /* of the log */
-	uint32_t part;	/* 1, 2, ... within that entry; 0: all of it */
+	uint64_t index; /* log index */
+	uint32_t part;	/* 1, 2, ... within that entry; 0 for the whole entry */
 };
 
 enum raftfs_change_kind {
@@ -397,18 +410,20 @@ enum raftfs_change_kind {
 
 /* The place of a file at the time of a change. */
 struct raftfs_place {
-	/* Relative to the watched directory; "": that directory itself. NULL:
-	 * outside of it, or hidden from this user. */
+	/* Relative to the watched directory; "" for that directory itself. NULL
+	 * if the file is outside of it, or hidden from this user. */
 	const char *path;
-	const uint64_t *dirs; /* for each name in path, its directory */
+	/* For each name in path, the inode of the directory that has the
+	 * name. */
+	const uint64_t *dirs;
 	size_t depth;
 };
 
 struct raftfs_change {
 	struct raftfs_position position;
 	int64_t ts_ns;	  /* cluster time */
-	/* raftfs_session() of its author. A remote client gets 0 for authors
-	 * with another key. */
+	/* raftfs_session() of the change's author. A remote client gets 0 for
+	 * authors with another key. */
 	uint64_t session;
 	enum raftfs_change_kind kind;
 	uint32_t mode;
@@ -424,33 +439,40 @@ struct raftfs_change {
 struct raftfs_watch;
 
 /* Watch the tree below dir; with a name, only that name in dir, which need not
- * exist. The watch gives each change after `since` (NULL: now) once, in the
- * order of the log, also if nodes fail. Users get the changes of the names
- * that they could list at the time. To mirror a tree, watch it before reading
- * it.
+ * exist. The watch gives each change after `since` (with NULL, from now on)
+ * once, in the order of the log, also if nodes fail. Users get the changes of
+ * the names that they could list at the time. To mirror a tree, watch it before
+ * reading it.
  *
- * FORGOTTEN: since is too old; RANGE: it is in the future; ACCESS; NOTDIR. */
+ * Errors: FORGOTTEN if `since` is too old; RANGE if it is in the future;
+ * ACCESS; NOTDIR.
+ */
 RFS_MUST_USE enum rfs_err raftfs_watch_open(struct raftfs *fs, uint64_t dir,
 					    const char *name,
 					    const struct raftfs_position *since,
 					    struct raftfs_watch **watch);
 
-/* The same for a stored position. cluster: raftfs_watch_cluster() of the watch
- * that gave it; with 0, or raftfs_watch_open(), any cluster accepts it.
+/* Like raftfs_watch_open(), for a stored position. `cluster` is
+ * raftfs_watch_cluster() of the watch that gave the position. If it is 0, any
+ * cluster accepts the position, as with raftfs_watch_open().
  *
- * FORGOTTEN also: this is another cluster, for example after a restore. */
+ * It also fails with FORGOTTEN if this is another cluster, for example after a
+ * restore.
+ */
 RFS_MUST_USE enum rfs_err
 raftfs_watch_resume(struct raftfs *fs, uint64_t dir, const char *name,
 		    uint64_t cluster, const struct raftfs_position *since,
 		    struct raftfs_watch **watch);
 void raftfs_watch_close(struct raftfs_watch *watch); /* NULL is allowed */
 
-/* The next change; its places are valid until the next call. Its kind is NONE
- * if the node has none after wait_ns (0 or more).
+/* Gets the next change, whose places are valid until the next call. Its kind is
+ * NONE if the node has no change after wait_ns (0 or more).
  *
- * FORGOTTEN: the caller was too slow, or another cluster answers now, and changes
- * are lost; NOENT: dir is removed, and all changes were given; LIMIT: the tree has
- * too many names. After other errors, call it again: nothing is lost. */
+ * FORGOTTEN means that changes are lost, because the caller was too slow or
+ * another cluster answers now. NOENT means that dir is removed, and that all
+ * changes were given. LIMIT means that the tree has too many names. After other
+ * errors, call it again: nothing is lost.
+ */
 RFS_MUST_USE enum rfs_err raftfs_watch_next(struct raftfs_watch *watch,
 					    int64_t wait_ns,
 					    struct raftfs_change *change);
@@ -465,17 +487,18 @@ uint64_t raftfs_watch_cluster(const struct raftfs_watch *watch);
 /* --- quotas --- */
 
 struct raftfs_quota {
-	uint64_t ino; /* of the directory; 0: it is the quota of user uid */
+	uint64_t ino; /* the directory; 0 for the quota of the user `uid` */
 	uint32_t uid;
 	bool counting;	    /* existing files are still being counted */
-	uint64_t bytes_max; /* 0: no limit */
+	uint64_t bytes_max; /* 0 for no limit */
 	uint64_t files_max;
 	uint64_t bytes; /* used */
 	uint64_t files;
 };
 
-/* Set the limits of a directory or user; both 0: remove the quota. PERM: not
- * root; NODATA: there is no quota to remove. */
+/* Sets the limits of a directory or user. If both limits are 0, it removes the
+ * quota. Errors: PERM if the caller is not root; NODATA if there is no quota to
+ * remove. */
 RFS_MUST_USE enum rfs_err raftfs_set_quota(struct raftfs *fs,
 					   const struct raftfs_quota *quota);
 
@@ -489,8 +512,8 @@ RFS_MUST_USE enum rfs_err raftfs_change_quota(struct raftfs *fs,
 					      const struct raftfs_quota *quota,
 					      unsigned keep);
 
-/* The quota that an inode counts for, if any. With ino 0: all quotas, or for
- * users other than root their own. The caller frees *quotas. */
+/* Gets the quota that an inode counts for, if any. With ino 0, root gets all
+ * quotas, and other users get their own. The caller frees *quotas. */
 RFS_MUST_USE enum rfs_err raftfs_quotas(struct raftfs *fs, uint64_t ino,
 					struct raftfs_quota **quotas,
 					size_t *count);
@@ -504,7 +527,8 @@ RFS_MUST_USE enum rfs_err raftfs_sync_point(struct raftfs *fs);
 
 /* The log index that a view shows. */
 struct raftfs_view {
-	uint64_t index; /* of the log: every entry up to it, and none after */
+	/* the view has every entry up to this log index, and no other */
+	uint64_t index;
 	int64_t ts_ns;	/* cluster time of that entry */
 	uint64_t inodes;
 	char cluster[RAFTFS_CLUSTER_MAX]; /* cluster { id } of raftfs.conf */
@@ -515,9 +539,11 @@ struct raftfs_view {
  *
  * fs must know only one socket. The view ends with the connection, after which
  * reads fail with STALE, and with raftfs_close(). The node makes a checkpoint
- * first, so set a time limit of minutes. PERM: neither root nor the user that
- * the node runs as; NOT_WHOLE: the node lacks data; ask another one, or later.
- * After OK, raftfs_reason() is as after raftfs_snapshot_create(). */
+ * first, so set a time limit of minutes. Errors: PERM if the caller is neither
+ * root nor the user that the node runs as; NOT_WHOLE if the node lacks data, so
+ * ask another node or try later. After OK, raftfs_reason() is as after
+ * raftfs_snapshot_create().
+ */
 RFS_MUST_USE enum rfs_err raftfs_view_open(struct raftfs *fs,
 					   struct raftfs_view *view);
 
@@ -532,67 +558,77 @@ RFS_MUST_USE enum rfs_err raftfs_map(struct raftfs *fs, uint64_t ino,
 				     struct raftfs_stretch **list,
 				     size_t *count);
 
-/* The first of them that ends after offset. Both 0: there is none. */
+/* Gets the first stretch that ends after offset. Its start and end are 0 if
+ * there is none. */
 RFS_MUST_USE enum rfs_err raftfs_next_data(struct raftfs *fs, uint64_t ino,
 					   uint64_t offset,
 					   struct raftfs_stretch *next);
 
-/* Bytes of extended attributes of an entry; 0: it has none. The page must have
- * been read with attributes. */
+/* Returns the size of the extended attributes of a page's entry, or 0 if it has
+ * none. The page must have been read with attributes. */
 uint32_t raftfs_page_xattr_bytes(const struct raftfs_page *page, size_t index);
 
 /* --- snapshots and earlier times ---
  *
- * An earlier tree has inode numbers of its own. All functions that read take
- * them, and raftfs_copy_range() as its source, with the permissions of that
- * time. Changes fail with ROFS, and reads with STALE once the snapshot is
- * removed or the time has left the window. */
+ * An earlier tree has inode numbers of its own. All functions that read accept
+ * these numbers, and raftfs_copy_range() accepts one as its source. The
+ * permissions of that time apply. Changes fail with ROFS, and reads with STALE
+ * once the snapshot is removed or the time has left the window.
+ */
 
 struct raftfs_snapshot {
 	uint64_t root;	/* inode of its top directory */
-	uint64_t index; /* it shows the log up to here */
-	int64_t ts_ns;	/* and up to this cluster time */
-	/* If it was found by a time; else 0, 0 and -1. */
-	int64_t at_ns;	   /* that time */
-	int64_t behind_ns; /* it lacks the changes of so long before at_ns */
-	/* How far cluster time may be from the node's system clock now, plus any
-	 * known offset of it at at_ns; -1: not known. */
+	uint64_t index; /* log index of the last entry in it */
+	int64_t ts_ns;	/* it has the changes up to this cluster time */
+	/* The next three fields are set if the tree was found by a time.
+	 * Otherwise they are 0, 0 and -1. */
+	int64_t at_ns;	   /* the time that was asked for */
+	/* The tree lacks the changes of this span before at_ns. */
+	int64_t behind_ns;
+	/* How far cluster time may be from the node's system clock now, plus
+	 * any known offset of it at at_ns; -1 if unknown. */
 	int64_t clock_error_ns;
-	char name[RAFTFS_NAME_MAX + 1]; /* "": it only belongs to the window */
+	/* "" for a tree that only the retention window keeps. */
+	char name[RAFTFS_NAME_MAX + 1];
 };
 
-/* Why a tree may not be that of the time on a true clock. */
+/* Why a tree may differ from the tree at that time on a correct clock. */
 enum raftfs_doubt {
 	RAFTFS_DOUBT_NONE = 0,
 	RAFTFS_DOUBT_SLEWING = 1,  /* cluster time is or was being corrected */
-	RAFTFS_DOUBT_SKIPPED = 2,  /* it stepped over that time */
-	RAFTFS_DOUBT_SET_BACK = 3, /* it passed that time, and was set back */
+	RAFTFS_DOUBT_SKIPPED = 2,  /* cluster time jumped over that time */
+	/* Cluster time passed that time, and was then set back. */
+	RAFTFS_DOUBT_SET_BACK = 3,
 	RAFTFS_DOUBT_STAMPS = 4,   /* an earlier release dated the tree */
 };
 
 /* A tree is exact if it has no doubt, and its behind_ns is 0. */
 struct raftfs_accuracy {
 	enum raftfs_doubt doubt; /* later releases may add values */
-	int64_t doubt_ns;	 /* size of that correction; STAMPS: a guess */
-	/* As clock_error_ns, but from the reference, or without one from the
-	 * median of the voters' wall clocks. */
+	/* Size of the clock's correction; with RAFTFS_DOUBT_STAMPS only a
+	 * guess. */
+	int64_t doubt_ns;
+	/* Like clock_error_ns, but the distance from the time reference.
+	 * Without a reference, the distance from the median of the voters' wall
+	 * clocks. */
 	int64_t reference_error_ns;
 };
 
 struct raftfs_history {
-	int64_t window_ns; /* 0: there is no window */
+	int64_t window_ns; /* the retention period; 0 if there is none */
 	int64_t step_ns;
-	int64_t oldest_ns; /* the earliest time in it */
+	int64_t oldest_ns; /* the earliest time in the window */
 	uint64_t snapshots;
 	uint64_t kept_bytes; /* data that only snapshots and the window need */
 };
 
-/* Keep the whole tree, with all that was acknowledged before the call. PERM: not
- * root; EXIST; FULL: there are 65536; INVALID: the name is a time, or begins
- * with '.' or '-'.
+/* Keep the whole tree, with all that was acknowledged before the call. Errors:
+ * PERM if the caller is not root; EXIST; FULL if there are 65536 snapshots;
+ * INVALID if the name is a time, or begins with '.' or '-'.
  *
  * A fast mount that is cut off or slow may not have sent all its changes. After
- * OK, raftfs_reason() names such hosts, and is empty if there are none. */
+ * OK, raftfs_reason() names such hosts, and is empty if there are none.
+ */
 RFS_MUST_USE enum rfs_err raftfs_snapshot_create(struct raftfs *fs,
 						 const char *name);
 RFS_MUST_USE enum rfs_err raftfs_snapshot_remove(struct raftfs *fs,
@@ -605,7 +641,7 @@ RFS_MUST_USE enum rfs_err raftfs_snapshots(struct raftfs *fs,
 					   size_t *count);
 
 /* A snapshot by its name, or the tree at a time in the window: RFC 3339, local
- * time without a zone, or "-5min". NOENT: raftfs_reason() says why. */
+ * time without a zone, or "-5min". After NOENT, raftfs_reason() says why. */
 RFS_MUST_USE enum rfs_err
 raftfs_snapshot_find(struct raftfs *fs, const char *name_or_time,
 		     struct raftfs_snapshot *snapshot);
@@ -614,8 +650,9 @@ raftfs_snapshot_find_accuracy(struct raftfs *fs, const char *name_or_time,
 			      struct raftfs_snapshot *snapshot,
 			      struct raftfs_accuracy *accuracy);
 
-/* From now on keep the tree of every step for so long; 0: not at all. PERM: not
- * root; RANGE: a step under 100 ms, or not 1 to 3000000 steps. */
+/* From now on the cluster keeps the tree of every step_ns for window_ns; a
+ * window of 0 keeps none. Errors: PERM if the caller is not root; RANGE if the
+ * step is under 100 ms, or if the window does not have 1 to 3000000 steps. */
 RFS_MUST_USE enum rfs_err raftfs_set_window(struct raftfs *fs,
 					    int64_t window_ns, int64_t step_ns);
 RFS_MUST_USE enum rfs_err raftfs_history(struct raftfs *fs,
@@ -626,8 +663,9 @@ RFS_MUST_USE enum rfs_err raftfs_history(struct raftfs *fs,
 /* The directory that later walks take as the root, such as a snapshot's. */
 void raftfs_set_root(struct raftfs *fs, uint64_t ino);
 
-/* Walk from the root; symbolic links inside the tree are followed, absolute
- * ones from the tree's root, the last one only if follow. */
+/* Resolves a path from the root. Symbolic links inside the tree are followed,
+ * absolute ones from the tree's root. A link in the last component is followed
+ * only if `follow` is true. */
 RFS_MUST_USE enum rfs_err raftfs_walk(struct raftfs *fs, const char *path,
 				      bool follow, struct raftfs_attr *attr);
 

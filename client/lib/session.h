@@ -1,11 +1,12 @@
-/* One conversation: a channel, its session, and the thread that renews it.
+/* A client's *conversation* with the cluster: a channel, its session, and the
+ * thread that renews the session.
  *
- * The session is opened by the first mutation. From then on a keeper thread
- * renews it at a third of its life, moves writes behind that nobody waits for,
- * and follows the leader when another node has become it. A session that
- * expired all the same is replaced; requests that never got through are sent
- * again under the new one, the others end UNKNOWN. The decisions are those of
- * core/exchange.h and core/session_lease.h.
+ * The first mutation opens the session. From then on a keeper thread renews it
+ * after a third of its life, drives background writes that no thread waits for,
+ * and follows a new leader. If the session expires anyway, it is replaced.
+ * Requests that never got through are sent again in the new session; the others
+ * end with UNKNOWN. core/exchange.h and core/session_lease.h make the
+ * decisions.
  */
 #ifndef RAFTFS_CLIENT_LIB_SESSION_H
 #define RAFTFS_CLIENT_LIB_SESSION_H
@@ -26,7 +27,7 @@
 /* For succession.h. It lies in memory that outlives the process, so its layout
  * is fixed. */
 struct succession {
-	_Atomic uint64_t session; /* the latest that was opened */
+	_Atomic uint64_t session; /* the session that was opened last */
 	uint64_t predecessor;	  /* only release 0.10 uses it */
 
 	/* These are valid only after succession_freeze(). */
@@ -36,40 +37,47 @@ struct succession {
 	uint64_t keeps_files;
 };
 
-/* A handle: the conversation, and the context of the calls that are made
- * through it. A copy is a handle too, and needs no end. So whoever has a
- * context of its own sets it in a copy, and passes that. */
+/* A handle: the shared conversation, plus the context of the calls that are
+ * made through this handle. A copy of the struct is a handle too, and need not
+ * be closed. So a caller with its own context sets it in a copy, and passes the
+ * copy. */
 struct raftfs {
 	struct conversation *shared;
 	struct asker asker;
-	int64_t limit_ns; /* of each call; 0: the program's time limit */
-	/* Gets the progress of changes of the tree, unless they have their own
-	 * record. May be NULL. */
+	/* Time limit of each call; 0 for the program's limit. */
+	int64_t limit_ns;
+	/* Records the progress of each change of the tree whose call has no
+	 * `saved` of its own. May be NULL. */
 	struct saved_call *saved;
-	struct answer *answer; /* gets that of each call; may be NULL */
-	bool may_wait;	       /* its reads get FileRequest.may_wait */
-	struct bytes note;     /* for its commands on locks and pins */
+	/* receives the answer of each call; may be NULL */
+	struct answer *answer;
+	bool may_wait;	       /* set FileRequest.may_wait in reads */
+	/* Sent with lock and pin commands; see common/claims.h. */
+	struct bytes note;
 };
 
-/* A session is open and not used yet. */
+/* A new session that is open, but not in use yet. */
 struct session_change {
 	uint64_t session;
-	uint64_t previous; /* 0: there is none, or it is not known */
-	bool keeps_all;	   /* the guard's result: no lock is lost */
+	uint64_t previous; /* the session before it; 0 if none or unknown */
+	bool keeps_all;	   /* set by the guard if no lock was lost */
 };
 
-/* A mount keeps changes back, and lends attributes to its kernel. Its rules
- * hold for all calls, also for those that the library makes by itself. */
+/* Callbacks of a mount, which keeps changes back and lends attributes to its
+ * kernel. They apply the mount's rules to all calls, even to those that the
+ * library makes by itself. */
 struct session_guard {
 	/* Before a call is first sent. An error ends the call. */
 	enum rfs_err (*before_call)(void *ctx, struct raftfs *fs,
 				    struct call *call);
 	void (*after_call)(void *ctx, const struct call *call);
-	/* This may call only session_version(), session_last_index() and
-	 * session_reclaim(). After its error, the new session is not used. */
+	/* Runs before a new session is used. It may call only
+	 * session_version(), session_last_index() and session_reclaim(). If it
+	 * fails, the new session is not used. */
 	enum rfs_err (*before_session)(void *ctx, struct raftfs *fs,
 				       struct session_change *change);
-	/* The cluster wants the notes of its files. This must not block. */
+	/* The cluster asks for notes about the files that the mount holds. This
+	 * function must not block. */
 	void (*roll_call)(void *ctx, uint64_t index);
 	void *ctx;
 };
@@ -81,35 +89,48 @@ struct conversation {
 	struct owner owner;
 	struct fences fences; /* under channel.lock */
 	pthread_mutex_t doubting;
-	struct applock_doubt *doubts; /* filelock.c's, under doubting */
+	/* private to filelock.c; guarded by `doubting` */
+	struct applock_doubt *doubts;
 	/* Called by the keeper thread while the session is fresh. May be NULL.
 	 */
 	void (*_Atomic end_doubts)(struct raftfs *fs);
 	_Atomic int64_t timeout_ns;
-	_Atomic uint32_t stale_ms; /* of reads; 0: linearizable */
-	_Atomic uint64_t view;	   /* reads are of it; 0: of now */
-	_Atomic uint64_t root;	   /* of paths; 0: RAFTFS_ROOT_INO */
+	/* Allowed age of read data; 0 for linearizable reads. */
+	_Atomic uint32_t stale_ms;
+	/* the backup view to read from; 0 for the present */
+	_Atomic uint64_t view;
+	/* where paths start; 0 for RAFTFS_ROOT_INO */
+	_Atomic uint64_t root;
 	pthread_mutex_t opening;   /* one OPEN_SESSION at a time */
 	bool keeper_started;	   /* under opening */
 	pthread_t keeper;
-	int stop_fd;		/* eventfd: keeper, stop */
-	uint32_t flags;		/* enum SessionFlag: of every session opened */
-	int64_t wanted_life_ns; /* of every session opened; 0: the cluster's */
-	/* Called by the keeper thread, twice a second. NULL: nothing to do. */
+	int stop_fd;		/* eventfd that stops the keeper thread */
+	uint32_t flags;		/* enum SessionFlag, for every new session */
+	/* The life that new sessions ask for; 0 for the cluster's default. */
+	int64_t wanted_life_ns;
+	/* Called by the keeper thread, twice a second. May be NULL. */
 	void (*_Atomic turn)(struct raftfs *fs);
-	struct keep *keep;	    /* keep.c's */
-	struct session_guard guard; /* set before any call; each may be NULL */
-	/* File time less the raw clock, by the last answer to a change. */
+	struct keep *keep;	    /* private to keep.c */
+	/* Set before any call. Each function may be NULL. */
+	struct session_guard guard;
+	/* File time minus raw time, according to the last answer to a
+	 * change. */
 	_Atomic int64_t file_offset_ns;
 	struct succession *succession; /* NULL, except in a mount */
-	struct call *opened; /* the opening, during guard.before_session */
+	/* The call that opened the new session, during
+	 * guard.before_session(). */
+	struct call *opened;
 	uint64_t abandoned;  /* a session that the guard has refused; or 0 */
-	/* As in FileRequest; set before any call. */
+	/* The next three are sent as the fields of FileRequest with these
+	 * names. Set them before any call. */
 	bool mounted;
 	bool kernel_checked;
 	bool is_auxiliary;
-	_Atomic bool shares_syncs; /* of its large writes; set at any time */
-	/* Of a mount, for raftfs sessions; borrowed. NULL: it is none. */
+	/* FileRequest.shares_syncs of large writes. It may be set at any
+	 * time. */
+	_Atomic bool shares_syncs;
+	/* Shown by `raftfs sessions`. Borrowed; NULL unless the client is a
+	 * mount. */
 	const char *mount_point;
 	const char *_Atomic mount_options;
 };
@@ -124,7 +145,8 @@ static inline struct raftfs session_within(const struct raftfs *fs,
 	return brief;
 }
 
-/* A handle whose last answer is in *answer; that is empty until then. */
+/* Returns a handle that stores each call's answer in *answer. *answer is empty
+ * until the first call. */
 static inline struct raftfs session_noting(const struct raftfs *fs,
 					   struct answer *answer)
 {
@@ -136,11 +158,12 @@ static inline struct raftfs session_noting(const struct raftfs *fs,
 }
 
 /* raftfs_open() for mounts and volume drivers. With the configuration of a node
- * they go on through another node while theirs is not well (guest.h). */
+ * these clients continue through another node while their own is not well
+ * (guest.h). */
 RFS_MUST_USE enum rfs_err open_with_failover(const char *where,
 					     struct raftfs **fs);
 
-/* Is it a guest of another node now? */
+/* Returns true if the client now uses another node than its own. */
 static inline bool session_is_away(const struct raftfs *fs)
 {
 	return fs->shared->channel.failover.is_away;
@@ -169,25 +192,27 @@ static inline int64_t session_life_ns(const struct raftfs *fs)
 	return fs->shared->channel.inflight.session.life_ns;
 }
 
-/* The time of files for a client without a node's pages. It is behind by the
- * duration of the last change, but not before that change. 0: not known. */
+/* Estimates the present file time, for a client that cannot read a node's
+ * shared pages. The result may lag by the duration of the last change, but is
+ * not earlier than that change. Returns 0 if the time is unknown. */
 int64_t session_file_ns(const struct raftfs *fs);
 
 /* Set this thread's raftfs_reason(). */
 void session_set_reason(const char *reason);
 
-/* The session in use; without one, open one before the deadline and start the
- * keeper thread in any case. 0: it could not be opened. */
+/* Returns the session in use. If there is none, it opens one, and returns 0 if
+ * that fails before the deadline. The keeper thread is started in any case. */
 uint64_t session_ensure(struct raftfs *fs, int64_t deadline_ns);
 
 /* The session in use, which is opened if there is none. */
 RFS_MUST_USE enum rfs_err session_open(struct raftfs *fs, uint64_t *session);
 
-/* The rights of a remote client, which a reload of the nodes can change. False:
- * it has no connection, so they are not known. */
+/* The rights of a remote client, which a reload of the nodes can change.
+ * Returns false if the client has no connection, so that they are unknown. */
 RFS_MUST_USE bool session_export(struct raftfs *fs, struct dial_export *export);
 
-/* Might the node take a caller for another user? */
+/* Returns true if the node may map a caller to another user, as with root
+ * squashing. */
 static inline bool session_squashes(struct raftfs *fs)
 {
 	struct dial_export export;
@@ -196,7 +221,7 @@ static inline bool session_squashes(struct raftfs *fs)
 	       !(session_export(fs, &export) && export.trusts_root);
 }
 
-/* 0: none. It may have expired unnoticed. */
+/* Returns the session in use, or 0. The session may have expired unnoticed. */
 uint64_t session_in_use(struct raftfs *fs);
 
 /* The highest log index of any answer so far. */
@@ -205,53 +230,60 @@ static inline uint64_t session_known_index(const struct raftfs *fs)
 	return fs->shared->channel.inflight.known_index;
 }
 
-/* The version of an inode, whatever changes wait in this client. */
+/* Gets the version of an inode from the cluster, without first sending the
+ * changes that this client keeps back. */
 RFS_MUST_USE enum rfs_err session_version(struct raftfs *fs, uint64_t ino,
 					  uint64_t *version);
 
-/* The log index of the last command of the session that has ended. If the
- * cluster has forgotten that, it is the last one that had an answer. */
+/* Gets the log index of the last command of the session that has ended. If the
+ * cluster has forgotten it, the result is the index of the last command that
+ * was answered. */
 RFS_MUST_USE enum rfs_err session_last_index(struct raftfs *fs,
 					     uint64_t *index);
 
-/* Runs LOCKCALL_RECLAIM or its like. An error: the outcome is not known. */
+/* Runs LOCKCALL_RECLAIM or LOCKCALL_RECLAIM_UNTOUCHED. An error means that the
+ * outcome is unknown. */
 RFS_MUST_USE enum rfs_err session_reclaim(struct raftfs *fs,
 					  struct lockcall *lockcall);
 
-/* The calls of core/fences.h from any thread; session 0 removes the fence. */
+/* Thread-safe forms of the calls of core/fences.h. A session of 0 removes the
+ * fence. */
 void session_move_fence(struct raftfs *fs, uint64_t ino, uint64_t session);
 uint64_t session_file_fence(struct raftfs *fs, uint64_t ino);
 RFS_MUST_USE enum rfs_err session_fence_file(struct raftfs *fs, uint64_t ino,
 					     uint64_t session);
 
-/* Is this still the session in use? It asks the cluster only if the session was
- * not renewed in time. NO_SESSION: it has ended. Other errors: nobody knows. */
+/* Checks that `session` is still in use. It asks the cluster only if the
+ * session was not renewed in time. Returns NO_SESSION if the session has ended.
+ * After other errors its state is unknown. */
 RFS_MUST_USE enum rfs_err session_confirm(struct raftfs *fs, uint64_t session);
 
-/* The same for the locks that a mount had in this session. A new session may
- * get them back, so one is opened if necessary. */
+/* Like session_confirm(), for the locks that a mount had in this session. A new
+ * session may get them back, so one is opened if necessary. */
 RFS_MUST_USE enum rfs_err session_confirm_locks(struct raftfs *fs,
 						uint64_t session);
 
-/* Is a later session in use, which lacks locks of this one? Never blocks. */
+/* Returns true if a later session is in use that lacks locks of this session.
+ * Never blocks. */
 bool session_is_superseded(struct raftfs *fs, uint64_t session);
 
-/* Renew it now. Errors as above. */
+/* Renews the session now. Errors are as for session_confirm(). */
 RFS_MUST_USE enum rfs_err session_renew(struct raftfs *fs, uint64_t session);
 
-/* The cluster does not end the session before this time of clock_boot_ns().
- * 0: it is not in use any more. Never blocks. */
+/* Returns the time of clock_boot_ns() before which the cluster does not end the
+ * session, or 0 if the session is no longer in use. Never blocks. */
 int64_t session_end_boot_ns(struct raftfs *fs, uint64_t session);
 
 /* Renews more often from now on, so that the lease outlasts a longer outage. */
 void session_renew_eagerly(struct raftfs *fs);
 
-/* Run a request that has no seq: of the session's own upkeep, or a read. The
- * deadline is the caller's. */
+/* Runs a request that has no seq: a read, or a request that maintains the
+ * session. The caller sets the deadline. */
 RFS_MUST_USE enum rfs_err session_run_plain(struct raftfs *fs,
 					    struct call *call);
 
-/* OP_NOTES. roll_call: the one whose answer is complete with this, or 0. */
+/* Sends OP_NOTES. roll_call is the log index of the roll call whose answer
+ * these notes complete, or 0. */
 RFS_MUST_USE enum rfs_err
 session_send_notes(struct raftfs *fs, struct bytes notes, uint64_t roll_call);
 
@@ -264,23 +296,27 @@ void session_prefer_leader(struct raftfs *fs);
 /* Time limit for a call that starts now. */
 int64_t session_limit_ns(const struct raftfs *fs);
 int64_t session_deadline_ns(const struct raftfs *fs);
-/* Gives a call that deadline. It moves while a majority catches up, unless the
- * program or session_within() has chosen the limit. */
+/* Gives a call the deadline of session_deadline_ns(). The deadline is extended
+ * while a lagging majority catches up, unless the program or session_within()
+ * has chosen the limit. */
 void session_limit_call(const struct raftfs *fs, struct call *call);
 
-/* How long nodes have made data wait for a slow object store, in all. Who waits
- * for calls with data adds the growth of this to its own time limit. */
+/* Returns the total time for which nodes have made data wait for a slow object
+ * store. Code that waits for calls with data adds the growth of this total to
+ * its own time limit. */
 int64_t session_slowed_ns(const struct raftfs *fs);
 
-/* Run one request to its end: session, sending, resending. request, sink and
- * mutation are filled in; deadline is set here. */
+/* Runs one request to its end: opens a session if needed, sends, and resends.
+ * The caller fills in call->request, sink and mutation; this function sets the
+ * deadline. */
 RFS_MUST_USE enum rfs_err session_run(struct raftfs *fs, struct call *call);
 
-/* The same in two halves. */
+/* session_run() in two halves. */
 RFS_MUST_USE enum rfs_err session_begin(struct raftfs *fs, struct call *call);
 RFS_MUST_USE enum rfs_err session_end(struct raftfs *fs, struct call *call);
 
-/* Stop the keeper, give the session back (best effort, bounded). */
+/* Stops the keeper thread, and tries for a limited time to close the
+ * session. */
 void session_close(struct raftfs *fs);
 
 #endif

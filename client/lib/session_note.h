@@ -1,5 +1,6 @@
-/* A local file in which the mount of a volume names its session (rule F40).
- * With it, a driver can end that session also if the mount is dead or hangs.
+/* A local file in which the mount of a volume names its session. With this
+ * *note*, a driver can end that session even if the mount is dead or hangs, so
+ * that no write of the mount takes effect after the unmount (F40).
  *
  *	mount:  writes the new session, reads the flag, then uses the session
  *	driver: sets the flag, reads the session, then ends it in the log
@@ -18,19 +19,21 @@
 
 /* --- the mount --- */
 
-/* `id` tells this mount from others at that place. The caller closes *fd. IO.
- */
+/* `id` distinguishes this mount from others at the same mount point. The caller
+ * closes *fd. The only error is IO. */
 RFS_MUST_USE enum rfs_err session_note_create(const char *mountpoint,
 					      uint64_t id, uint64_t session,
 					      struct belonging_mark mark,
 					      int *fd);
 
-/* For a later process. NOT_OWNER: a driver has revoked the note. IO. */
+/* Opens the note in a later process of the mount. Returns NOT_OWNER if a driver
+ * has revoked the note, or IO. */
 RFS_MUST_USE enum rfs_err session_note_open(const char *mountpoint, uint64_t id,
 					    int *fd);
 
-/* The earlier session must have ended. The mark tells in which cluster the
- * number means this session. Errors as above. */
+/* Records a new session; the earlier one must have ended. The mark names the
+ * cluster in which this session number is valid. Errors are as for
+ * session_note_open(). */
 RFS_MUST_USE enum rfs_err session_note_write(int fd, uint64_t session,
 					     struct belonging_mark mark);
 
@@ -40,7 +43,8 @@ RFS_MUST_USE enum rfs_err session_note_write(int fd, uint64_t session,
 uint64_t session_note_read(const char *mountpoint,
 			   struct belonging_mark reader);
 
-/* Forbids new sessions, and gives the last one, or 0. NOENT: no note. IO. */
+/* Forbids new sessions, and sets *session to the last one, or to 0. Returns
+ * NOENT if there is no note, or IO. */
 RFS_MUST_USE enum rfs_err session_note_revoke(const char *mountpoint,
 					      uint64_t *session,
 					      struct belonging_mark *mark);

@@ -1,8 +1,9 @@
 /* Lets another process continue a client's session: raftfs-mount uses it for
- * its upgrade and after a crash (rule P7, MOUNT.md).
+ * its upgrade and after a crash, so that each change still takes effect exactly
+ * once (P7 in MOUNT.md).
  *
  * After a crash, the successor first asks what became of the changes that were
- * in flight. Its own first command then acknowledges all those of the dead
+ * in flight. Its own first command then acknowledges all commands of the dead
  * process, so none of them can take effect later.
  */
 #ifndef RAFTFS_CLIENT_LIB_SUCCESSION_H
@@ -19,21 +20,25 @@ void succession_follow(struct raftfs *fs, struct succession *handed,
 void succession_freeze(struct raftfs *fs);
 void succession_thaw(struct raftfs *fs);
 
-/* Goes on in the session of a process that was frozen. */
+/* Continues the session of a process that called succession_freeze(). */
 void succession_adopt(struct raftfs *fs);
 
-/* Goes on in that of a process that died. False: its record is damaged, or that
- * process has kept none. Its session is then left to expire. */
+/* Continues the session of a process that died. Returns false if that process
+ * kept no record, or if the record is damaged. Its session is then left to
+ * expire. */
 bool succession_recover(struct raftfs *fs);
 
-/* Asks for the outcome of a change if it is IN_FLIGHT. Call it for each one
- * before any request is sent, and succession_outcome() before it is freed. */
+/* Asks for the outcome of a change whose state is IN_FLIGHT. Call it for each
+ * saved change before any request is sent. Call succession_outcome() before
+ * `saved` is freed. */
 void succession_ask(struct raftfs *fs, struct saved_call *saved);
 
-/* Waits for all answers to these questions. False: the time is over. */
+/* Waits for the answers to all succession_ask(). Returns false after
+ * limit_ns. */
 bool succession_await(struct raftfs *fs, int64_t limit_ns);
 
-/* Never IN_FLIGHT: without an answer so far, the outcome is UNKNOWN. */
+/* Returns the outcome, which is never IN_FLIGHT: without an answer so far, it
+ * is UNKNOWN. */
 enum saved_call_state succession_outcome(struct raftfs *fs,
 					 struct saved_call *saved);
 

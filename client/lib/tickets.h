@@ -1,11 +1,12 @@
-/* The tickets of a user who is not root: what libraftfs must send with a
- * request that names an inode by number (storaged/auth/ticketing.h). They come
- * with attributes and directory entries.
+/* The tickets of a user who is not root. A ticket proves that the user has
+ * reached an inode by a path, and libraftfs must send it with a request that
+ * names the inode by number (storaged/auth/ticketing.h). Tickets come with
+ * attributes and directory entries.
  *
- * Root on a node gets none, and then nothing here costs anything. Of more than
- * TICKETS_KEPT files, or directories, those used last are remembered; the node
- * answers STALE for a forgotten one, which has to be looked up again. Safe from
- * any thread.
+ * Root on a node gets no tickets, and this module then costs nothing. The
+ * TICKETS_KEPT most recently used files are remembered, and as many
+ * directories. For a forgotten inode the node answers STALE, and it has to be
+ * looked up again. Thread-safe.
  */
 #ifndef RAFTFS_CLIENT_LIB_TICKETS_H
 #define RAFTFS_CLIENT_LIB_TICKETS_H
@@ -32,13 +33,14 @@ struct tickets_copy {
 
 struct tickets {
 	pthread_mutex_t lock;
-	/* By inode number, the last used last. Apart, because a walk returns to
-	 * a directory after all files below. */
+	/* Keyed by inode number, with the most recently used last. Directories
+	 * have their own table, because a walk returns to a directory after all
+	 * files below it. */
 	struct table files;
 	struct table dirs;
-	uint64_t pinned;      /* a directory that is never forgotten; 0: none */
-	_Atomic size_t known; /* 0: never saw one */
-	struct tickets_copy *copy; /* NULL: none */
+	uint64_t pinned;      /* a directory that is never forgotten, or 0 */
+	_Atomic size_t known; /* 0 if no ticket was ever seen */
+	struct tickets_copy *copy; /* NULL if no copy is kept */
 };
 
 void tickets_init(struct tickets *tickets);
@@ -51,13 +53,14 @@ void tickets_attach(struct tickets *tickets, struct tickets_copy *copy);
 void tickets_learn(struct tickets *tickets,
 		   const DistributedFs__FileReply *reply);
 
-/* Never forget the ticket of this directory. ticket: 0 if none is known yet. */
+/* Keeps the ticket of this directory for ever. `ticket` is 0 if none is known
+ * yet. */
 void tickets_pin(struct tickets *tickets, uint64_t dir, uint64_t ticket);
 
-/* 0: there is none. */
+/* Returns the inode's ticket, or 0 if there is none. */
 uint64_t tickets_get(struct tickets *tickets, uint64_t ino);
 
-/* Put those of the inodes that the request names into it. */
+/* Adds to the request the tickets of the inodes that it names. */
 void tickets_show(struct tickets *tickets, DistributedFs__FileRequest *request);
 
 #endif

@@ -10,16 +10,17 @@
 #define TLSLINK_RECORD_BYTES (16u * 1024)
 
 /* Begin to connect to a numeric address. The caller frees the session and
- * closes its descriptor. NULL: errno says why. */
+ * closes its descriptor. Returns NULL and sets errno on failure. */
 SSL *tlslink_open(struct tls *tls, const char *address, uint16_t port);
 
-/* Continue the handshake; `key` is the one that the other end has proved.
- * DENIED: it has none. */
+/* Continues the handshake. `key` gets the public key that the peer has proved.
+ * Returns DENIED if the peer has no key. */
 RFS_MUST_USE enum rfs_err tlslink_shake_hands(SSL *ssl,
 					      uint8_t key[KEY_PUBLIC_BYTES]);
 
 /* As send(2) and recv(2). After EAGAIN the same bytes must be sent again.
- * tls_flush() must follow the last ones. Receiving needs room for a record. */
+ * tls_flush() must follow the last bytes sent. Receiving needs room for a
+ * record. */
 ssize_t tlslink_send(SSL *ssl, const void *data, size_t bytes,
 		     uint32_t *key_records);
 ssize_t tlslink_receive(SSL *ssl, uint8_t *room, size_t bytes);

@@ -10,19 +10,20 @@ struct undo_point {
 	const char *name;
 	int64_t time_ns, end_ns; /* cluster time */
 	uint64_t index;
-	struct snapshot_size size; /* by the node's last count */
+	struct snapshot_size size; /* from the node's last count */
 };
 
-/* Keep the present tree for so long.
- * FULL, RANGE, PERM: the limits of users, which raftfs_reason() names. */
+/* Keeps the present tree for life_ns. FULL, RANGE and PERM mean that a limit
+ * for users was reached, which raftfs_reason() names. */
 RFS_MUST_USE enum rfs_err undo_points_add(struct raftfs *fs, int64_t life_ns,
 					  char name[UNDO_POINT_NAME_BYTES]);
 
-/* Let it live at least so long from now. */
+/* Keeps the undo point for at least life_ns from now. */
 RFS_MUST_USE enum rfs_err
 undo_points_prolong(struct raftfs *fs, const char *name, int64_t life_ns);
 
-/* Calls `take` in the order of their ends, until it returns false. */
+/* Calls `take` for each undo point, the first to expire first, until `take`
+ * returns false. */
 RFS_MUST_USE enum rfs_err
 undo_points_list(struct raftfs *fs,
 		 bool (*take)(void *ctx, const struct undo_point *point),

@@ -11,10 +11,11 @@
 #include "client/lib/raftfs.h"
 #include "common/version_fate.h"
 
-/* A file, directory or link as one moment shows it. */
+/* A file, directory or link as it is in one moment (a kept earlier tree). */
 struct version {
-	/* attr.ino is a number of the past (common/pastino.h), except for a
-	 * current version that no moment shows yet. */
+	/* attr.ino is the inode's number in the earlier tree
+	 * (common/pastino.h), except for a current version that no moment shows
+	 * yet. */
 	struct raftfs_attr attr;
 	enum version_fate fate;
 	/* The text by which raftfs_snapshot_find() finds the moment. It is
@@ -31,7 +32,7 @@ struct version {
 	bool name_exists; /* The directory has this name again now. */
 	char *name;
 	/* The path of the directory at the moment, such as "/a/b", or "" for
-	 * the root. NULL: the node has not found it within its limits. */
+	 * the root. NULL if the node has not found it within its limits. */
 	char *dir_path;
 };
 
@@ -43,21 +44,23 @@ struct version_list {
 	uint64_t skipped_dirs;
 };
 
-/* What the absolute path has led to, oldest first. No symbolic link is
- * followed, and "." and ".." are INVALID. A directory is one version for as
- * long as it has the path. Of the moments that show a version, a snapshot is
- * preferred; otherwise, and for a directory, the last one is given. */
+/* Lists the versions that the absolute path has had, oldest first. No symbolic
+ * link is followed, and "." and ".." are INVALID. A directory is one version
+ * for as long as it has the path. Of the moments that show a version, a
+ * snapshot is preferred; otherwise, and for a directory, the last one is
+ * given. */
 RFS_MUST_USE enum rfs_err versions_of_path(struct raftfs *fs, const char *path,
 					   struct version_list *list);
 
-/* Each name that the directory has lost or given to another inode, with the
- * last moment that shows it. A name appears once for each loss, in no order.
- * dir: its number in the present, or at any moment. */
+/* Lists each name that the directory has lost or given to another inode, with
+ * the last moment that shows it. A name appears once for each loss, in no
+ * order. `dir` is the directory's inode number in the present, or in any
+ * moment. */
 RFS_MUST_USE enum rfs_err versions_lost_by(struct raftfs *fs, uint64_t dir,
 					   struct version_list *list);
 
-/* Of those only VERSION_DELETED, but also from all directories that are below
- * `dir` now. So a deleted tree appears once. */
+/* Like versions_lost_by(), but lists only VERSION_DELETED, and also from all
+ * directories that are below `dir` now. So a deleted tree appears once. */
 RFS_MUST_USE enum rfs_err versions_deleted_below(struct raftfs *fs,
 						 uint64_t dir,
 						 struct version_list *list);

@@ -1,4 +1,4 @@
-/* Views, for the programs of this tree. */
+/* Backup views (raftfs_view_open()), with extras for the programs of raftfs. */
 #ifndef RAFTFS_CLIENT_LIB_VIEW_H
 #define RAFTFS_CLIENT_LIB_VIEW_H
 
@@ -7,7 +7,8 @@
 enum view_need {
 	VIEW_NEEDS_ALL_DATA,
 	/* A node that lacks data reads it from its peers, which do not keep it
-	 * for the view. A node of an earlier release refuses all the same. */
+	 * for the view. A node of an earlier release refuses the view if it
+	 * lacks data. */
 	VIEW_NEEDS_NAMES,
 };
 
@@ -18,8 +19,9 @@ RFS_MUST_USE enum rfs_err view_open_stamped(struct raftfs *fs,
 					    struct raftfs_view *view,
 					    int64_t *stamp_ns);
 
-/* Like raftfs_read(), with or without a view. The node does not wait for a peer
- * or store that is away, and answers IO. One of an earlier release waits. */
+/* Like raftfs_read(), with or without a view. The node does not wait for an
+ * unreachable peer or object store, but answers IO. A node of an earlier
+ * release does wait. */
 RFS_MUST_USE enum rfs_err view_read_briefly(struct raftfs *fs, uint64_t ino,
 					    uint64_t offset, void *data,
 					    size_t bytes, size_t *got);
@@ -34,9 +36,10 @@ struct view_extent {
 	uint8_t chunk[VIEW_HASH_BYTES]; /* the SHA-256 of the whole chunk */
 };
 
-/* The extents of at most one window of a file in the open view, in order. The
- * rest of the range is holes. The caller frees *list, which begins as NULL,
- * also after an error. NOTSUP: the node runs an earlier release. */
+/* Gets the extents of a file in the open view, in order, for a range of at most
+ * RAFTFS_WINDOW_BYTES. The rest of the range is holes. *list must be NULL at
+ * first, and the caller frees it even after an error. Returns NOTSUP if the
+ * node runs an earlier release. */
 RFS_MUST_USE enum rfs_err view_extents(struct raftfs *fs, uint64_t ino,
 				       struct raftfs_stretch range,
 				       struct view_extent **list,

@@ -8,16 +8,17 @@
 #include "common/err.h"
 
 struct when {
-	bool relative; /* to now, which the caller knows */
-	int64_t ns;    /* since 1970; relative: 0 or less */
+	bool relative; /* ns is relative to the caller's present time */
+	int64_t ns;    /* since 1970; if relative, 0 or less */
 };
 
 #define WHEN_FORMS                                                             \
 	"a time that exists, such as 2026-11-22T14:03:05Z, "                   \
 	"'2026-11-22 14:03:05 +0100', 2026-11-22, -5min or now"
 
-/* Reads a time in a form of raftfs(7), VALUES. RFS_ERR_INVALID: it has another
- * form, the calendar has no such day, or it is not from 1970 to 2262. */
+/* Parses a time in a form of raftfs(7), VALUES. Returns RFS_ERR_INVALID if the
+ * text has another form, if the calendar has no such day, or if the year is not
+ * from 1970 to 2262. */
 RFS_MUST_USE enum rfs_err when_parse(const char *text, struct when *when);
 
 #endif

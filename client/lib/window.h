@@ -1,4 +1,5 @@
-/* Reading a part of one window of a file, with what a cache of it must know. */
+/* Reads a part of one window (RAFTFS_WINDOW_BYTES) of a file, together with the
+ * version and size that a cache needs. */
 #ifndef RAFTFS_CLIENT_LIB_WINDOW_H
 #define RAFTFS_CLIENT_LIB_WINDOW_H
 
@@ -11,23 +12,27 @@
 #include "client/lib/raftfs.h"
 
 struct window_answer {
-	struct lent *lent; /* the caller's; NULL: there is data */
+	/* A lent chunk, which the caller frees; NULL if `data` has the
+	 * bytes. */
+	struct lent *lent;
 	const void *data;
 	size_t got; /* less than asked only at the end of the file */
-	/* The file as it was when this was its content; 0: a node of an earlier
-	 * version did not say. */
+	/* The file's version and size when it had this content; 0 from a node
+	 * of an earlier release. */
 	uint64_t version;
 	uint64_t file_bytes;
 };
 
 enum window_flag {
-	WINDOW_LEND = 1 << 0,	 /* a chunk will do; one file descriptor each */
-	WINDOW_NO_WAIT = 1 << 1, /* BUSY instead of a wait for the store */
+	/* Accept a lent chunk instead of data. Each takes a file descriptor. */
+	WINDOW_LEND = 1 << 0,
+	/* Fail with BUSY instead of waiting for the object store. */
+	WINDOW_NO_WAIT = 1 << 1,
 	WINDOW_FIRST = 1 << 2,	 /* as `first` in struct call */
 };
 
-/* Memory for the data. With a spare, the data may be there afterwards, as in
- * struct wire_sink. */
+/* Memory for the data. If `spare` is set, the data may end up in that buffer
+ * instead; see struct wire_sink. */
 struct window_room {
 	void *data;
 	size_t bytes; /* at most RAFTFS_WINDOW_BYTES */

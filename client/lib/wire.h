@@ -24,8 +24,8 @@ void wire_encode(const DistributedFs__FileRequest *request,
 struct wire_sink {
 	void *data;
 	size_t bytes;
-	/* With a spare, large data is not copied: the link gives the buffer
-	 * that has it for the spare (link_trade). */
+	/* If this is set, large data is not copied. The link's buffer that has
+	 * the data is exchanged with the spare instead (link_trade()). */
 	struct link_buffer *spare;
 	const void *found; /* in `data` or `spare`, once the call has ended */
 	size_t got;
@@ -35,9 +35,9 @@ struct wire_sink {
 uint64_t wire_reply_id(const uint8_t *body, size_t bytes);
 
 /* Decode a reply. With a sink, the data stays in the body, where sink->found
- * and sink->got describe it; otherwise the message has it. NULL: not a reply,
- * or more data than the sink holds, or no memory. Freed by
- * distributed_fs__file_reply__free_unpacked(). */
+ * and sink->got describe it; otherwise the message has it. Returns NULL if the
+ * body is not a reply, if it has more data than the sink holds, or if memory is
+ * lacking. Free the result with distributed_fs__file_reply__free_unpacked(). */
 DistributedFs__FileReply *wire_decode(const uint8_t *body, size_t bytes,
 				      struct wire_sink *sink);
 

@@ -1,5 +1,5 @@
-/* Copies the content of a file between handles. Holes are neither read nor,
- * except to a stream, written. */
+/* Copies the content of a file between handles. Holes are not read, and are
+ * written only to a stream. */
 #ifndef RAFTFS_CLIENT_TREE_CONTENT_H
 #define RAFTFS_CLIENT_TREE_CONTENT_H
 
@@ -7,14 +7,15 @@
 
 #define CONTENT_PARTS_MAX 256u
 
-/* A source that is read once, in pieces, up to the end that it has then. */
+/* A source file that is read once, in pieces, until the reads reach its end. */
 struct content {
 	const struct handle *from;    /* borrowed */
 	_Atomic uint64_t *done_bytes; /* counts holes too; may be NULL */
-	uint64_t counted_bytes;	      /* its part of *done_bytes */
-	bool has_failed;	      /* the error was one of the source */
+	/* what this file has added to *done_bytes */
+	uint64_t counted_bytes;
+	bool has_failed;	      /* the error came from the source */
 
-	struct raftfs_stretch *map; /* of a file with holes */
+	struct raftfs_stretch *map; /* the data ranges of a file with holes */
 	size_t map_count, map_index;
 	bool has_holes;
 
@@ -30,9 +31,9 @@ void content_begin(struct content *content, const struct handle *from,
 		   _Atomic uint64_t *done_bytes);
 void content_end(struct content *content);
 
-/* Read the whole file if it has at most one window; *data is NULL if it is
- * larger, or has holes and `keeps_holes` is set. *data is valid until the next
- * call. content_copy_to() may follow in any case. */
+/* Reads the whole file if it has at most RAFTFS_WINDOW_BYTES. *data is NULL if
+ * the file is larger, or has holes and `keeps_holes` is set. *data is valid
+ * until the next call. content_copy_to() may follow in any case. */
 RFS_MUST_USE enum rfs_err content_peek(struct content *content,
 				       bool keeps_holes, const uint8_t **data,
 				       size_t *bytes);

@@ -4,7 +4,7 @@
  *		      -> draft_publish() -> draft_end()
  *
  * A regular file has no name until then, so nobody else can open it, and it
- * ends with a program that is killed. Other types, and files where that is not
+ * disappears if the program is killed. Other types, and files where that is not
  * possible, have a random name that begins with DRAFT_PREFIX. SIGINT, SIGTERM
  * and SIGHUP wait up to two seconds for draft_end(): check
  * interrupt_is_pending() between writes.
@@ -19,7 +19,7 @@
 struct draft {
 	struct handle file;
 	const struct handle *dir;	      /* borrowed until draft_end() */
-	char name[sizeof(DRAFT_PREFIX) + 16]; /* the temporary one, or "" */
+	char name[sizeof(DRAFT_PREFIX) + 16]; /* the temporary name, or "" */
 	bool delays_signals;
 };
 
@@ -35,8 +35,9 @@ RFS_MUST_USE enum rfs_err draft_begin_link(struct draft *draft,
 					   const struct handle *dir,
 					   const struct handle *file);
 
-/* Give it its name, in one step. A symbolic link of that name is replaced, not
- * followed. EXIST: the name is taken and `replaces` is false; ISDIR. */
+/* Gives the draft its name, atomically. A symbolic link of that name is
+ * replaced, not followed. Errors: EXIST if the name exists and `replaces` is
+ * false; ISDIR. */
 RFS_MUST_USE enum rfs_err draft_publish(struct draft *draft, const char *name,
 					bool replaces);
 

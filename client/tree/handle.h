@@ -14,18 +14,19 @@
 #include "client/lib/raftfs.h"
 
 struct handle {
-	const struct handle_ops *ops; /* NULL: not open */
+	const struct handle_ops *ops; /* NULL if not open */
 	struct raftfs_who who;
 	struct raftfs_attr attr;
-	struct raftfs *fs; /* NULL: a file of this host */
+	struct raftfs *fs; /* NULL for a file of this host */
 	bool is_pinned;
 	struct pipeline
-		*pipeline; /* if set, write() leaves its data in there */
+		/* If set, write() queues its data in this pipeline. */
+		*pipeline;
 	/* Only for a file of this host: */
 	int fd;
 	uint64_t dev;
-	bool is_stream; /* it is read or written in order; offsets are ignored
-			 */
+	/* The file is read or written in order; offsets are ignored. */
+	bool is_stream;
 };
 
 enum handle_use {
@@ -54,9 +55,9 @@ struct handle_ops {
 	enum rfs_err (*list)(const struct handle *dir, struct listing *listing);
 
 	/* Make and open a file of the type in as->mode. EXIST if the name is
-	 * taken. Without a name: a regular file that ends with its handle
-	 * unless link() names it, or NOTSUP. This host ignores owner and times.
-	 */
+	 * taken. With no name, it makes a regular file that disappears with its
+	 * handle unless link() names it, or fails with NOTSUP. On this host,
+	 * owner and times are ignored. */
 	enum rfs_err (*make)(const struct handle *dir, const char *name,
 			     const struct raftfs_new *as,
 			     const char *link_target, struct handle *file);
@@ -90,7 +91,8 @@ struct handle_ops {
 	/* Fail now if there is no room to give `file` the data of `from`. */
 	enum rfs_err (*reserve)(const struct handle *file,
 				const struct handle *from);
-	/* Make a stretch a hole. NOTSUP: write zeros instead. */
+	/* Makes a range a hole. After NOTSUP the caller writes zeros
+	 * instead. */
 	enum rfs_err (*punch)(const struct handle *file,
 			      struct raftfs_stretch stretch);
 	/* Report the errors that close(2) would; sync() is fsync(2). */
@@ -103,7 +105,7 @@ struct handle_ops {
 struct handle handle_of_inode(struct raftfs *fs, struct raftfs_who who,
 			      const struct raftfs_attr *attr);
 
-/* The directory at which a path starts. fs NULL: this host. */
+/* Opens the directory at which a path starts; on this host if fs is NULL. */
 RFS_MUST_USE enum rfs_err handle_open_start(struct raftfs *fs, bool is_absolute,
 					    struct handle *dir);
 
@@ -117,7 +119,7 @@ RFS_MUST_USE enum rfs_err handle_open_through(const struct handle *dir,
 					      const char *name,
 					      struct handle *file);
 
-/* A stream for a file of this host that was opened to look at it. */
+/* Opens a stream on a file of this host that was opened with HANDLE_LOOK. */
 RFS_MUST_USE enum rfs_err handle_reopen(const struct handle *file,
 					enum handle_use use,
 					struct handle *stream);
@@ -144,7 +146,8 @@ RFS_MUST_USE enum rfs_err handle_match_attr(struct handle *file,
 					    const struct raftfs_attr *want);
 
 /* Give `to` the extended attributes of `from`, and no others. With
- * `keeps_privileges` false, those that vouch for the content are left out. */
+ * `keeps_privileges` false, the attributes that vouch for the content, such as
+ * capabilities, are left out. */
 RFS_MUST_USE enum rfs_err handle_match_xattrs(const struct handle *from,
 					      const struct handle *to,
 					      bool keeps_privileges);
@@ -157,8 +160,8 @@ enum rfs_err handle_error_of_cluster(enum rfs_err err);
 enum rfs_err handle_refuse(enum rfs_err err, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
 
-/* Returns a text that stands for the error. NULL: raftfs_reason() now has what
- * is known beside it. */
+/* Returns a text to print instead of the error's own. If it returns NULL,
+ * raftfs_reason() has any further details. */
 const char *handle_take_cause(enum rfs_err err);
 
 #endif

@@ -1,6 +1,6 @@
 /* Delays the end of the program by SIGINT, SIGTERM or SIGHUP, so that threads
- * can leave their files in order. The signal ends it when the last delay ends.
- * Any thread; delays may overlap. */
+ * can leave their files in order. The signal ends the program when the last
+ * delay ends. Any thread; delays may overlap. */
 #ifndef RAFTFS_CLIENT_TREE_INTERRUPT_H
 #define RAFTFS_CLIENT_TREE_INTERRUPT_H
 
@@ -11,7 +11,8 @@ enum interrupt_delay {
 	INTERRUPT_TO_FINISH,   /* has no limit */
 };
 
-/* False: a signal has come. Do not start the work, and do not end the delay. */
+/* Returns false if a signal has come already. The caller must then neither
+ * start its work nor call interrupt_delay_end(). */
 bool interrupt_delay_begin(enum interrupt_delay delay);
 void interrupt_delay_end(enum interrupt_delay delay);
 

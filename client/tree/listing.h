@@ -9,7 +9,7 @@
 struct listing_entry {
 	char *name; /* owned by the listing */
 	struct raftfs_attr attr;
-	bool lacks_xattrs; /* false: it may have some */
+	bool lacks_xattrs; /* if false, the file may have extended attributes */
 };
 
 struct listing {
@@ -20,12 +20,13 @@ struct listing {
 	uint64_t cookie;
 };
 
-/* Every entry with its attributes; version 0: only inode and type are known,
- * because this user may not search the directory. Freed by listing_free(). */
+/* Reads every entry with its attributes. If attr.version is 0, only inode and
+ * type are known, because this user may not search the directory. Free the
+ * result with listing_free(). */
 RFS_MUST_USE enum rfs_err listing_read(struct raftfs *fs, uint64_t ino,
 				       struct listing *listing);
-/* Replace the entries by the next ones: the pages that reach count_min. Begin
- * with a listing of zeros. */
+/* Replaces the entries by the next pages of the directory, until there are at
+ * least count_min entries. Begin with a zeroed listing. */
 RFS_MUST_USE enum rfs_err listing_read_more(struct raftfs *fs, uint64_t ino,
 					    size_t count_min,
 					    struct listing *listing);

@@ -1,14 +1,15 @@
 /* Reads for commands that go through many files (STORAGE.md, E9j).
  *
- * A read waits until its time limit for a node or a store that has its data.
- * After one has waited in vain, the next reads of this process take only what
- * can be had at once. Any thread may call. */
+ * A read waits until its time limit for a node or an object store that has its
+ * data. After one read has waited in vain, the next reads of this process take
+ * only data that is available at once. Any thread may call.
+ */
 #ifndef RAFTFS_CLIENT_TREE_PATIENCE_H
 #define RAFTFS_CLIENT_TREE_PATIENCE_H
 
 #include "client/lib/raftfs.h"
 
-/* As raftfs_read(). IO also means that the data cannot be had at once;
+/* As raftfs_read(). IO also means that the data is not available at once;
  * raftfs_reason() says why. */
 RFS_MUST_USE enum rfs_err patience_read(struct raftfs *fs, uint64_t ino,
 					uint64_t offset, void *data,

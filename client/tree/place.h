@@ -17,17 +17,20 @@ enum place_link {
 };
 
 struct place {
-	/* Not open, and "", if the path ends with no name: "/", ".", "..", or a
-	 * link of /proc. */
+	/* The parent directory and the last name. `dir` is not open, and `name`
+	 * is "", if the path ends with no name: "/", ".", "..", or a link of
+	 * /proc. */
 	struct handle dir;
 	char name[RAFTFS_NAME_MAX + 1];
-	struct handle file; /* HANDLE_LOOK; not open if the name is free */
+	/* Opened with HANDLE_LOOK; not open if the name does not exist. */
+	struct handle file;
 	bool wants_dir;	    /* the path ends with a slash */
 };
 
-/* fs NULL: this host. Only the last name may be missing, and not as the target
- * of a link. ACCESS: a link is not followed. After an error place_close() is
- * allowed, but not needed. handle_take_cause() explains errors. */
+/* Resolves a path in the cluster, or on this host if fs is NULL. Only the last
+ * name may be missing, and not as the target of a link. Returns ACCESS for a
+ * link that is unsafe to follow. After an error place_close() is allowed, but
+ * not needed. handle_take_cause() explains errors. */
 RFS_MUST_USE enum rfs_err place_open(struct raftfs *fs, const char *path,
 				     enum place_link last, struct place *place);
 
@@ -47,13 +50,13 @@ RFS_MUST_USE enum rfs_err place_make_dir(const struct handle *parent,
 					 const struct raftfs_new *as,
 					 struct handle *dir, bool *is_new);
 
-/* As mv(1) and ln(1) decide: into `to` under from's own name if `to` is a
- * directory, else to `to` itself. */
+/* Finds the destination as mv(1) and ln(1) do: the last name of `from` inside
+ * `to` if `to` is a directory, and otherwise `to` itself. */
 RFS_MUST_USE enum rfs_err place_find(struct raftfs *fs, const char *from,
 				     const char *to, uint64_t *parent,
 				     char name[RAFTFS_NAME_MAX + 1]);
 
-/* NOENT, NOTDIR. */
+/* Fails with NOENT or NOTDIR unless path is a directory. */
 RFS_MUST_USE enum rfs_err place_must_be_dir(struct raftfs *fs,
 					    const char *path);
 

@@ -22,14 +22,16 @@ struct put_file_order {
 	const struct handle *from;
 	const struct handle *dir;
 	const char *name;
-	const struct handle *old; /* has the name now; else not open */
+	/* The file that has the name now; not open if there is none. */
+	const struct handle *old;
 	bool copies_times;
 	uint32_t umask;		      /* for a new file from a stream */
 	_Atomic uint64_t *done_bytes; /* counts up as bytes arrive */
-	bool source_failed;	      /* a result: which side the error is of */
+	/* Result: the error came from the source, not from the destination. */
+	bool source_failed;
 };
 
-/* The refusals of put_file_run() that need no attempt. */
+/* Makes those checks of put_file_run() that change nothing. */
 RFS_MUST_USE enum rfs_err put_file_check(const struct put_file_order *order);
 RFS_MUST_USE enum rfs_err put_file_run(struct put_file_order *order);
 
@@ -38,13 +40,15 @@ RFS_MUST_USE enum rfs_err put_file_run(struct put_file_order *order);
 uint32_t put_file_mode(const struct raftfs_attr *from,
 		       const struct raftfs_attr *copy);
 
-/* Set that mode, and perhaps the times, where they differ. */
+/* Sets the mode of put_file_mode(), and with copies_times the times, where they
+ * differ. */
 RFS_MUST_USE enum rfs_err put_file_attributes(struct handle *copy,
 					      const struct raftfs_attr *from,
 					      bool copies_times);
 
-/* Give `to` the content of `from` in place, without set-id bits. Signals wait
- * for the end. Lack of room is found before anything changes, if possible. */
+/* Give `to` the content of `from` in place, without set-id bits. Signals are
+ * delayed until the copy ends. Lack of room is found before anything changes,
+ * if possible. */
 RFS_MUST_USE enum rfs_err put_file_overwrite(const struct handle *from,
 					     struct handle *to);
 

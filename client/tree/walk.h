@@ -20,8 +20,8 @@
 /* One name. Its handles are closed when it is done. */
 struct walk_item {
 	struct pool_task task;
-	struct handle from; /* not open: the source lacks the name */
-	struct handle to;   /* not open: the target lacks it */
+	struct handle from; /* not open if the source lacks the name */
+	struct handle to;   /* not open if the target lacks the name */
 	/* The target's directory. An operand such as "/" has none, and no name.
 	 */
 	const struct handle *dir;
@@ -29,17 +29,18 @@ struct walk_item {
 	const char *from_path, *to_path; /* valid during a callback */
 	bool is_new;			 /* `to` is a directory just made */
 	bool source_failed;		 /* the error is about from_path */
-	bool lacks_xattrs; /* listing.h; of `from`, if there is one */
-	size_t depth;	   /* 0: an operand */
+	/* As in listing.h. It describes `from`, if there is one. */
+	bool lacks_xattrs;
+	size_t depth;	   /* 0 for an operand */
 	struct walk_item *parent;
 	void *own; /* the verb may set it; it is freed with the item */
 
-	/* The rest is the walk's. */
+	/* The remaining fields are private to the walk. */
 	struct walk_item *top;
 	struct handle own_dir;
 	struct listing from_names, to_names;
 	size_t from_next, to_next;
-	_Atomic size_t unfinished; /* itself, and its children */
+	_Atomic size_t unfinished; /* counts the item itself and its children */
 	bool has_descended;
 	char text[];
 };
@@ -48,9 +49,9 @@ struct walk;
 
 struct walk_verb {
 	unsigned int threads;
-	bool visits_extra; /* also the names that only the target has */
-	/* Not 0: list about so many names at a time. Only for one thread, and
-	 * one tree of the cluster. */
+	bool visits_extra; /* also visit names that only the target has */
+	/* If not 0, directories are listed in batches of about this many names.
+	 * Only for a walk with one thread, of one tree of the cluster. */
 	size_t batch_names;
 	enum rfs_err (*visit)(struct walk *walk, struct walk_item *item);
 	/* The rest may be NULL. choose() gives the sorted names of a source
@@ -64,7 +65,7 @@ struct walk_verb {
 	void (*listed)(struct walk *walk, const struct walk_item *dir,
 		       struct listing *names);
 	enum rfs_err (*leave)(struct walk *walk, struct walk_item *item);
-	/* False: do not report this error. */
+	/* Returns false if this error should not be reported. */
 	bool (*is_failure)(struct walk *walk, const struct walk_item *item,
 			   enum rfs_err err);
 };
@@ -83,12 +84,13 @@ struct walk {
 	struct walk_report *report;
 	void *ctx;
 	_Atomic bool is_stopped; /* set it to skip all that is left */
-	struct pool *pool;	 /* NULL: walk_wait() runs `waiting` */
+	/* If NULL, walk_wait() runs the tasks in `waiting` itself. */
+	struct pool *pool;
 	struct pool_task *waiting;
 	size_t operands;
 };
 
-/* False: no threads could be started, which was reported. */
+/* Reports an error and returns false if no threads could be started. */
 RFS_MUST_USE bool walk_begin(struct walk *walk, const struct walk_verb *verb,
 			     struct walk_report *report, void *ctx);
 
@@ -97,7 +99,7 @@ RFS_MUST_USE bool walk_begin(struct walk *walk, const struct walk_verb *verb,
 void walk_add(struct walk *walk, struct handle *from, const char *from_path,
 	      struct place *to, const char *to_path);
 
-/* A whole walk of the one tree at `top`, which is closed. */
+/* Walks the single tree at `top` from begin to end, and closes `top`. */
 void walk_tree(const struct walk_verb *verb, struct walk_report *report,
 	       void *ctx, struct handle top, const char *path);
 
@@ -107,8 +109,8 @@ RFS_MUST_USE enum rfs_err walk_descend(struct walk *walk,
 				       struct walk_item *item);
 
 /* A node remembers a limited number of the inodes that a user other than root
- * has reached (raftfs.h, "by inode"). After STALE this reaches item->to again.
- */
+ * has reached (raftfs.h, "by inode"). Call this after STALE, to look item->to
+ * up again. */
 RFS_MUST_USE enum rfs_err walk_reach_again(const struct walk_item *item);
 
 /* Removes the target's name; a leave() for removing trees. */

@@ -21,23 +21,25 @@
 
 struct chunk_label {
 	uint64_t owner;	 /* random; the same on all disks of one data_dir */
-	uint64_t disk;	 /* random; new at each acceptance */
+	/* random; renewed whenever the node accepts the disk */
+	uint64_t disk;
 	uint64_t serial; /* grows while chunks are written */
 	uint32_t node;
 	char cluster[CONFIG_NAME_MAX];
 	char name[CONFIG_NAME_MAX];
 };
 
-/* NOENT; CORRUPT; IO, with errno. Not logged. */
+/* Errors: NOENT, CORRUPT, or IO with errno set. They are not logged. */
 RFS_MUST_USE enum rfs_err chunk_label_load(const char *dir, const char *file,
 					   struct chunk_label *label);
 
-/* In place and durable, so only the first call needs room. NOSPC, IO, with
- * errno. Not logged. */
+/* Overwrites the label in place and syncs it, so only the first call needs free
+ * space. Errors: NOSPC or IO, with errno set. They are not logged. */
 RFS_MUST_USE enum rfs_err chunk_label_store(const char *dir, const char *file,
 					    const struct chunk_label *label);
 
-/* It has the cluster's name and the node's id of this configuration. */
+/* Returns true if the label has the cluster's name and the node's id of this
+ * configuration. */
 bool chunk_label_names(const struct chunk_label *label,
 		       const struct config *config);
 

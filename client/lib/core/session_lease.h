@@ -29,39 +29,45 @@ struct saved_session {
 };
 
 struct session_lease {
-	uint64_t id;	    /* 0: none */
-	uint64_t latest_id; /* it stays when the session has ended */
-	/* latest_id has all locks of the sessions from this one on (F49). */
+	uint64_t id;	    /* the session in use; 0 if there is none */
+	uint64_t latest_id; /* the last session, even after it has ended */
+	/* The session latest_id has got back all locks of the sessions from
+	 * this id on (F49). */
 	uint64_t inherits_from;
 	uint64_t next_seq;
-	uint64_t given_up_seq;	 /* the highest that may still take effect */
+	/* The highest seq that was given up and may still take effect. */
+	uint64_t given_up_seq;
 	_Atomic int64_t life_ns; /* may be read without the host's lock */
 	int64_t renewed_boot_ns;
-	int64_t beat_boot_ns;	     /* of the next renewal; 0: not aligned */
+	/* Time of the next aligned renewal; 0 if renewals are not aligned. */
+	int64_t beat_boot_ns;
 	_Atomic bool keeps_files;    /* may be read without the lock too */
-	bool is_eager;		     /* renews at an eighth of its life */
-	bool is_fenced;		     /* F47: no other session follows */
-	struct saved_session *saved; /* NULL: there is no copy */
+	bool is_eager;		     /* renew after an eighth of life_ns */
+	/* An administrator has fenced the client, so no other session follows
+	 * (F47). */
+	bool is_fenced;
+	struct saved_session *saved; /* NULL if no copy is kept */
 };
 
 void session_lease_init(struct session_lease *lease);
 
-/* The seq of a new mutation. The copy has it before this returns. */
+/* Returns the seq for a new mutation. The saved copy is updated before this
+ * returns. */
 uint64_t session_lease_take_seq(struct session_lease *lease);
 
-/* Writes the whole copy. */
+/* Writes all fields of the saved copy. */
 void session_lease_save(const struct session_lease *lease);
 
-/* Continues from the copy of a process that died. The lease counts as over
- * until the next renewal. False: the copy is damaged, and there is no session.
- */
+/* Continues from the saved copy of a process that died. The lease counts as
+ * over until the next renewal. Returns false if the copy is damaged; there is
+ * no session then. */
 bool session_lease_recover(struct session_lease *lease);
 
 /* Make a new call renew this session, or open one if `session` is 0. */
 void session_lease_ask(struct call *call, uint64_t session, int64_t boot_ns);
 
-/* Such a call has succeeded. A session that it has opened replaces the one in
- * use. */
+/* A call of session_lease_ask() has succeeded. If it has opened a session, that
+ * session replaces the one in use. */
 void session_lease_granted(struct session_lease *lease,
 			   const struct call *call);
 
@@ -72,25 +78,26 @@ void session_lease_granted(struct session_lease *lease,
 void session_lease_align(struct session_lease *lease, const struct call *call,
 			 int64_t boot_ns);
 
-/* The cluster does not end this session before that time. 0: it is not in use.
- */
+/* Returns the time before which the cluster does not end this session, or 0 if
+ * the session is not in use. */
 int64_t session_lease_end_ns(const struct session_lease *lease,
 			     uint64_t session);
 
-/* The session in use, if it cannot have ended; else 0. */
+/* Returns the session in use if it cannot have ended yet, and 0 otherwise. */
 uint64_t session_lease_valid(const struct session_lease *lease,
 			     int64_t boot_ns);
 
-/* Do the locks of this session hold in the latest one? */
+/* Returns true if the latest session still has the locks of `session`. */
 bool session_lease_continues(const struct session_lease *lease,
 			     uint64_t session);
 
-/* After a new session was granted: it has got back all locks of `previous`,
- * which is a copy of the lease from before that. */
+/* Records that a newly granted session has got back all locks of `previous`,
+ * which is a copy of the lease from before the grant. */
 void session_lease_inherit(struct session_lease *lease,
 			   const struct session_lease *previous);
 
-/* The session to renew now; 0: none. Ask after each session_lease_tick_ns(). */
+/* Returns the session to renew now, or 0. Call it after each pause of
+ * session_lease_tick_ns(). */
 uint64_t session_lease_due(const struct session_lease *lease, int64_t boot_ns);
 int64_t session_lease_tick_ns(const struct session_lease *lease,
 			      int64_t boot_ns);
