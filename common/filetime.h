@@ -4,7 +4,7 @@
  *	file time = stamp of the log entry + shift
  *
  * Stamps follow the leader's oscillator and never go back, because leases rest
- * on them. The shift keeps file time near the reference all the same. It is
+ * on them. The shift keeps file time near the reference. The shift is
  * replicated state. From the first filetime_steer() on, it follows a line that
  * clock pages can show ahead of time (common/shiftline.h). Before that it moves
  * towards a target, as in logs of earlier releases. See "Cluster time" in
@@ -23,32 +23,35 @@
 #define FILETIME_SLEW_PPB 500000
 /* File time steps forward if it is further behind (STEPT of RFC 5905). */
 #define FILETIME_STEP_NS (125 * NS_PER_MS)
-/* Further from the wall clock, file time counts as wrong. */
+/* File time counts as wrong if it is further than this from the wall clock. */
 #define FILETIME_WRONG_NS (30 * NS_PER_SEC)
 /* 2100-01-01. A later date for `raftfs clock set` is a typing error. */
 #define FILETIME_SET_MAX_NS (INT64_C(4102444800) * NS_PER_SEC)
-/* 146 years. The difference of two shifts cannot overflow. */
+/* 146 years, so that the difference of two shifts cannot overflow. */
 #define FILETIME_SHIFT_MAX_NS (INT64_MAX / 2)
 
-/* All zero: file time is the stamp. */
+/* In a zeroed struct, file time equals the stamp. */
 struct filetime {
 	int64_t shift_ns;
 	int64_t target_ns;
 	/* With a line (its serial is not 0), the target equals the shift. */
-	int64_t ts_ns; /* with a line: the stamp of shift_ns */
+	/* with a line: the stamp at which the shift is shift_ns */
+	int64_t ts_ns;
 	struct shiftline line;
 };
 
 enum filetime_move {
-	/* SHIFTLINE_LEAD_NS later, run at slew_ppb for amount_ns. */
+	/* Beginning SHIFTLINE_LEAD_NS later, the shift changes at slew_ppb for
+	 * the duration amount_ns. */
 	FILETIME_ANNOUNCE = 1,
-	/* The same at once: for clusters whose clock pages show a reference. */
+	/* Like ANNOUNCE, but beginning at once. For clusters whose clock pages
+	 * show a reference. */
 	FILETIME_BEND = 2,
 	/* The shift becomes amount_ns, unless it is larger already. */
 	FILETIME_STEP = 3,
-	FILETIME_STEP_BACK = 4, /* also if it is larger */
-	/* As BEND, but to rates of any band. It breaks the promises of the
-	 * line, so it counts as a step. */
+	FILETIME_STEP_BACK = 4, /* like STEP, even if the shift then falls */
+	/* Like BEND, but to rates of any band. It breaks the shift promises
+	 * that nodes have published, so it counts as a step. */
 	FILETIME_TURN = 5,
 };
 
@@ -56,14 +59,14 @@ enum filetime_move {
 
 struct filetime_order {
 	enum filetime_move move;
-	uint32_t serial; /* of the line that it changes */
+	uint32_t serial; /* serial of the line that the order changes */
 	int64_t amount_ns;
 	int32_t slew_ppb;
-	int32_t cruise_ppb; /* the rate afterwards */
+	int32_t cruise_ppb; /* the rate after the slew */
 };
 
-/* The same, after stamps rose by elapsed_ns. File time rises strictly with
- * them. */
+/* Returns `time` after stamps have risen by elapsed_ns. File time rises
+ * strictly with the stamps. */
 struct filetime filetime_advance(struct filetime time, int64_t elapsed_ns);
 
 /* As filetime_advance(), to the first stamp of a new epoch. */
@@ -73,15 +76,16 @@ struct filetime filetime_enter_epoch(struct filetime time, int64_t elapsed_ns);
  * step_back. */
 void filetime_aim(struct filetime *time, int64_t target_ns, bool step_back);
 
-/* Carry out an order; *time is as of stamp ts_ns. STALE: the order is for
- * another line. BUSY: the line has a bend within the lead, which must stay.
- * INVALID: the order leaves the band without a step. */
+/* Carries out an order; *time is as of stamp ts_ns. Returns STALE if the order
+ * is for another line. Returns BUSY if the line bends within the next
+ * SHIFTLINE_LEAD_NS, where it must not change. Returns INVALID if the order
+ * leaves the band of rates without a step. */
 RFS_MUST_USE enum rfs_err filetime_steer(struct filetime *time, int64_t ts_ns,
 					 const struct filetime_order *order);
 
 void filetime_order_encode(const struct filetime_order *order,
 			   uint8_t image[FILETIME_ORDER_BYTES]);
-/* INVALID: no order, or a value out of range. */
+/* Returns INVALID if the bytes are no order, or if a value is out of range. */
 RFS_MUST_USE enum rfs_err filetime_order_decode(struct bytes image,
 						struct filetime_order *order);
 

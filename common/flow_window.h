@@ -15,21 +15,23 @@
 #include <stdint.h>
 
 struct flow_window_limits {
-	uint64_t min_bytes; /* two transfers keep a link busy */
+	/* enough for two transfers, which keep a link busy */
+	uint64_t min_bytes;
 	uint64_t max_bytes;
 	int64_t delay_ns; /* well above the latency of the idle path */
 };
 
-/* To be read only. */
+/* Callers may only read the fields. */
 struct flow_window {
 	struct flow_window_limits limits;
 	uint64_t limit_bytes;
 	uint64_t flight_bytes;
-	uint64_t filled_bytes; /* in flight after the last begin */
-	int64_t moved_ns;      /* the last progress; 0: none yet */
+	uint64_t filled_bytes; /* flight_bytes after the last transfer began */
+	/* time of the last progress; 0 before the first */
+	int64_t moved_ns;
 	int64_t served_ns; /* the last arrival, or the end of an idle time */
-	int64_t newest_ns; /* the latest begin of a transfer that has arrived */
-	/* Decaying sums: the path was busy so long for so many bytes. */
+	int64_t newest_ns; /* When the newest of the arrived transfers began. */
+	/* Decaying sums: the path was busy for pace_ns to carry pace_bytes. */
 	int64_t pace_ns;
 	uint64_t pace_bytes;
 };
@@ -46,19 +48,20 @@ void flow_window_begin(struct flow_window *window, uint64_t bytes,
 		       int64_t now_ns);
 void flow_window_arrived(struct flow_window *window, uint64_t bytes,
 			 int64_t begun_ns, int64_t now_ns);
-/* It was refused or given up. The limit stays. */
+/* The transfer was refused or given up. limit_bytes does not change. */
 void flow_window_dropped(struct flow_window *window, uint64_t bytes);
 
 /* A part of some transfer has crossed the path. */
 void flow_window_moved(struct flow_window *window, int64_t now_ns);
 
-/* The time without progress, for a transfer in flight since begun_ns. Progress
- * of others counts, because it may wait behind them. That ends when one has
- * arrived that began more than delay_ns later. */
+/* Returns the time without progress for a transfer that is in flight since
+ * begun_ns. Progress of other transfers counts, because this one may wait
+ * behind them. It no longer counts once a transfer has arrived that began more
+ * than delay_ns after this one. */
 int64_t flow_window_silent_ns(const struct flow_window *window,
 			      int64_t begun_ns, int64_t now_ns);
 
-/* An estimate of the time for all bytes in flight and so many more. A path
+/* An estimate of the time for all bytes in flight and `bytes` more. A path
  * counts as fast until it is measured, and again after an idle minute. */
 int64_t flow_window_wait_ns(const struct flow_window *window, uint64_t bytes,
 			    int64_t now_ns);

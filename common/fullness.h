@@ -6,7 +6,7 @@
 
 #define FULLNESS_NOTICE_PERCENT 85
 
-/* A limit of 0 is none, and gives 0. */
+/* Returns 0 for a limit of 0, which means no limit. */
 static inline double fullness_percent(uint64_t used, uint64_t limit)
 {
 	return limit == 0 ? 0 : 100 * (double)used / (double)limit;

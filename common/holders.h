@@ -1,7 +1,7 @@
 /* The rule for storing file data: which members must have it (STORAGE.md F1,
  * N2, N6, N9). It admits each write, and it gives the figures of df. Pure.
  *
- * A set has a bit for each place in the list of members.
+ * Each set is a bit mask, with a bit for each position in the list of members.
  */
 #ifndef RAFTFS_COMMON_HOLDERS_H
 #define RAFTFS_COMMON_HOLDERS_H
@@ -13,14 +13,16 @@
 
 struct holders {
 	uint32_t voters;
-	uint32_t voters_before; /* while two sets rule jointly; otherwise 0 */
+	/* The old voters during joint consensus; otherwise 0. */
+	uint32_t voters_before;
 	uint32_t witnesses;
 	uint32_t excused; /* witnesses that count without a copy */
 	uint32_t joining; /* data nodes that vote once they have all data */
 };
 
-/* Copies on `set` are enough: it is a majority, in which each joining node may
- * take the place of a witness. The caller adds the excused witnesses. */
+/* Returns true if copies on the members in `set` are enough: they are a
+ * majority, in which each joining node may take the place of a witness. The
+ * caller adds the excused witnesses to `set`. */
 bool holders_suffice(const struct holders *holders, uint32_t set);
 
 struct holders_space {

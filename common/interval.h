@@ -1,4 +1,4 @@
-/* An interval of time that certainly contains the instant it speaks of. */
+/* An interval of time that certainly contains a given instant. */
 #ifndef RAFTFS_COMMON_INTERVAL_H
 #define RAFTFS_COMMON_INTERVAL_H
 

@@ -1,16 +1,18 @@
 /* Percentiles of many durations in little memory: a histogram whose buckets
- * grow by a quarter, so that an answer is at most 25 % high. */
+ * grow by a quarter, so that an answer is at most 25 % too high. */
 #ifndef RAFTFS_COMMON_LATENCY_H
 #define RAFTFS_COMMON_LATENCY_H
 
 #include <stdint.h>
 
-/* Nodes send the numbers of buckets to each other: the edges must stay. */
+/* Nodes send bucket numbers to each other, so the buckets' edges must not
+ * change. */
 #define LATENCY_BUCKETS 256
 
 struct latency {
-	uint64_t window; /* forget: when twice as many were added, all counts
-			  * are halved. 0: never */
+	/* When count reaches twice this value, all counts are halved, so that
+	 * old samples fade. 0 keeps all. */
+	uint64_t window;
 	uint64_t count;
 	uint64_t sum_ns;
 	uint64_t in_bucket[LATENCY_BUCKETS];
@@ -19,20 +21,20 @@ struct latency {
 /* A negative duration counts as 0. */
 void latency_add(struct latency *latency, int64_t duration_ns);
 
-/* The upper edge of the bucket below which `permille` of 1000 lie; 0 when
- * nothing was added. */
+/* Returns a percentile, given in thousandths, as the upper edge of its bucket;
+ * 0 if nothing was added. */
 int64_t latency_percentile_ns(const struct latency *latency,
 			      unsigned int permille);
 
-/* The same, but never for the single longest: one accident shows nothing. 0
- * when fewer than two were added. */
+/* Like latency_percentile_ns(), but ignores the single longest duration,
+ * because one outlier shows nothing. Returns 0 if fewer than two were added. */
 int64_t latency_high_ns(const struct latency *latency, unsigned int permille);
 
 /* How many were shorter than limit_ns; exact for a power of two. */
 uint64_t latency_count_below(const struct latency *latency, uint64_t limit_ns);
 
-/* Leave what was added since `earlier`, a copy of a histogram without window.
- */
+/* Keeps only what was added since `earlier`, which is a copy of this histogram.
+ * Its `window` must be 0. */
 void latency_subtract(struct latency *latency, const struct latency *earlier);
 
 #endif

@@ -15,10 +15,10 @@
 #include <stddef.h>
 #include <utlist.h>
 
-/* NULL: the list is empty. */
+/* Returns the last item, or NULL if the list is empty. */
 #define DL_LAST(list) ((list) != NULL ? (list)->prev : NULL)
 
-/* Remove the first item and return it. NULL: the list is empty. */
+/* Removes the first item and returns it, or NULL if the list is empty. */
 #define DL_SHIFT(list) DL_SHIFT2(list, prev, next)
 #define DL_SHIFT2(list, prev, next)                                            \
 	__extension__({                                                        \

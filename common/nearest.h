@@ -6,7 +6,8 @@
 
 struct nearest {
 	const char *typed;
-	const char *word; /* the first of the best; NULL: all were too far */
+	/* The first of the nearest words; NULL if all were too far. */
+	const char *word;
 	size_t edits;
 };
 

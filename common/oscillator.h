@@ -9,13 +9,13 @@
 
 #include <stdint.h>
 
-/* While one raw clock counts ns, every other one counts at least this... */
+/* While one raw clock counts ns, every other raw clock counts at least this. */
 static inline int64_t oscillator_least_ns(int64_t ns)
 {
 	return ns / 5 * 4;
 }
 
-/* ...and at most this. */
+/* While one raw clock counts ns, every other raw clock counts at most this. */
 static inline int64_t oscillator_most_ns(int64_t ns)
 {
 	return ns + (ns + 3) / 4;

@@ -1,4 +1,4 @@
-/* Inode numbers of the past.
+/* Inode numbers in *moments*: snapshots and other earlier trees.
  *
  *	bit 63 set | tag of a moment, 23 bits | the inode's own number, 40 bits
  *
@@ -22,7 +22,8 @@
 #define PASTINO_SNAPSHOTS (PASTINO_BIT | 2) /* /.raftfs/snapshots */
 #define PASTINO_AT	  (PASTINO_BIT | 3) /* /.raftfs/at */
 
-/* In place of an own number: the symbolic link from a time to the moment. */
+/* This value in place of the inode's own number names the symbolic link from a
+ * time to its moment. */
 #define PASTINO_LINK 0u
 
 static inline bool pastino_is(uint64_t ino)
@@ -45,7 +46,8 @@ static inline uint64_t pastino_tag(uint64_t ino)
 	return ino >> PASTINO_TAG_SHIFT & PASTINO_TAG_MAX;
 }
 
-/* A number of the present stays as it is. */
+/* Returns the inode's own number. A number of the present tree is returned
+ * unchanged. */
 static inline uint64_t pastino_own(uint64_t ino)
 {
 	return pastino_is(ino) ? ino & PASTINO_OWN_MAX : ino;

@@ -4,7 +4,8 @@
 
 #include <stddef.h>
 
-/* No path has more names. It ends a walk over parents that are out of date. */
+/* No path has more names than this. The limit ends a walk over parents that are
+ * out of date. */
 #define PATH_BUILD_DEPTH_MAX 2048u
 
 /* Puts a name, or a path without its first slash, before `path`. If the result

@@ -14,7 +14,7 @@ struct bucket {
 	int64_t filled_ns; /* when the tokens below were counted */
 	uint32_t tokens;
 	uint32_t capacity;
-	int64_t interval_ns; /* one token each */
+	int64_t interval_ns; /* time to gain one token */
 };
 
 void bucket_init(struct bucket *bucket, uint32_t capacity, uint32_t per_second,
@@ -28,18 +28,19 @@ bool bucket_take(struct bucket *bucket, int64_t now_ns);
 #define RATELIMIT_PER_S	  1u
 
 struct ratelimit_source {
-	const void *source; /* its address is its name; NULL: free */
+	/* identified by its address; NULL for a free slot */
+	const void *source;
 	struct bucket bucket;
-	int64_t last_ns;   /* the last message, said or not */
-	uint64_t left_out; /* since the last one that was said */
+	int64_t last_ns;   /* time of the last message, logged or not */
+	uint64_t left_out; /* messages left out since the last logged one */
 };
 
 struct ratelimit {
 	struct ratelimit_source sources[RATELIMIT_SOURCES];
 };
 
-/* May this message be said? If so, *left_out is the number of messages of the
- * same source that were not, since the last one that was. */
+/* Returns true if this message may be logged. *left_out is then the number of
+ * messages of the same source that were left out since the last logged one. */
 bool ratelimit_pass(struct ratelimit *limit, const void *source, int64_t now_ns,
 		    uint64_t *left_out);
 

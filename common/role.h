@@ -19,10 +19,10 @@ enum role {
 /* Static text; "unknown" for the role of a later release. */
 const char *role_name(uint32_t role);
 
-/* False: no role has this name. */
+/* Returns false if no role has this name. */
 bool role_parse(const char *name, enum role *role);
 
-/* Every majority of so many voters has a data node (N1). */
+/* Returns true if every majority of these voters has a data node (N1). */
 bool role_set_is_sound(uint32_t data_count, uint32_t witness_count);
 
 #endif

@@ -26,32 +26,36 @@
 #define SHIFTLINE_BYTES		52u
 #define SHIFTLINE_PROMISE_BYTES (16u + SHIFTLINE_BYTES)
 
-/* All zero: no shift. */
+/* A zeroed line has no shift. */
 struct shiftline {
-	uint32_t serial; /* of the change that made it; 0: none yet */
-	uint32_t steps;	 /* changes that did not continue the line */
+	/* counts the changes of the line; 0 before the first */
+	uint32_t serial;
+	uint32_t steps; /* changes that did not continue the line */
 	int64_t origin_ts_ns;
 	int64_t origin_ns;
 	int64_t bend_ts_ns[SHIFTLINE_BENDS];
 	int32_t rate_ppb[SHIFTLINE_BENDS + 1];
 };
 
-/* A line, and for how long it is certain. */
+/* A shift promise: a line, and the stamp up to which no log entry can change
+ * it. */
 struct shiftline_promise {
-	uint64_t epoch;	     /* of the stamps; 0: no promise */
-	int64_t until_ts_ns; /* INT64_MAX: for the whole epoch */
+	/* epoch of the stamps; 0 if there is no shift promise */
+	uint64_t epoch;
+	int64_t until_ts_ns; /* INT64_MAX for the whole epoch */
 	struct shiftline line;
 };
 
-/* The administrator's word on the date, as a mark in the line: an empty slew
- * whose rate differs from the last rate by this number. The mark changes no
- * value of the line, so every release applies it and passes it on. */
+/* A mark in the line that says that the administrator has set the date. It is a
+ * slew of no duration whose rate differs from the last rate by this number. The
+ * mark changes no value of the line, so every release applies it and passes it
+ * on. */
 enum shiftline_word {
 	SHIFTLINE_WORD_NONE = 0,
 	/* The date was set by the command, or on a majority of the hosts. The
 	 * next correction of the line removes this mark. */
 	SHIFTLINE_WORD_SET = 1,
-	/* The same, and the hosts' clocks do not show that date yet. */
+	/* Like SET, but the hosts' clocks do not show that date yet. */
 	SHIFTLINE_WORD_HELD = 2,
 };
 
@@ -78,13 +82,15 @@ static inline int64_t shiftline_band_ppb(int64_t ppb)
 	return (ppb + (ppb < 0 ? 1 - half : half - 1)) / (2 * half) * 2 * half;
 }
 
-/* SHIFTLINE_BYTES. shiftline_read() is false if the bytes are no line. */
+/* A line takes SHIFTLINE_BYTES. shiftline_read() returns false if the bytes are
+ * no valid line. */
 void shiftline_write(struct writer *w, const struct shiftline *line);
 bool shiftline_read(struct reader *r, struct shiftline *line);
 
 void shiftline_promise_encode(const struct shiftline_promise *promise,
 			      uint8_t image[SHIFTLINE_PROMISE_BYTES]);
-/* False: the bytes are no promise. Later releases may append to the image. */
+/* Returns false if the bytes are no shift promise. Later releases may append to
+ * the image. */
 bool shiftline_promise_decode(struct bytes image,
 			      struct shiftline_promise *promise);
 

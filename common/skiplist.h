@@ -14,19 +14,20 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define SKIPLIST_LEVELS                                                        \
-	10 /* each has a quarter of the items of the one below */
+/* Each level has a quarter of the items of the level below. */
+#define SKIPLIST_LEVELS 10
 
 struct skiplist_path {
 	void *before[SKIPLIST_LEVELS];
 };
 
-/* The head, zeroed. NULL: out of memory. */
+/* Returns the zeroed head, or NULL if memory is lacking. */
 void *skiplist_new(size_t head_bytes);
 
 /* Free all items but the head; release() gets each of them first. */
 void skiplist_clear(void *head, void (*release)(void *item));
-/* The same, and the head too, without release(). NULL is allowed. */
+/* Like skiplist_clear(), and then frees the head, for which release() is not
+ * called. `head` may be NULL. */
 void skiplist_free(void *head, void (*release)(void *item));
 
 /* An item's link to the next one on a level. Its number of levels lies between
@@ -36,14 +37,14 @@ static inline void **skiplist_link(const void *item, size_t level)
 	return (void **)((const uint64_t *)item - 1) - 1 - level;
 }
 
-/* NULL: the item is the last one. */
+/* Returns NULL after the last item. */
 static inline void *skiplist_next(const void *item)
 {
 	return *skiplist_link(item, 0);
 }
 
-/* The path to the first item that is not below the key. Returns that item, or
- * NULL. Inline, so that is_below() is no call. */
+/* Sets the path to the first item that is not below the key. Returns that item,
+ * or NULL. Inline, so that is_below() is inlined too. */
 static inline __attribute__((always_inline)) void *
 skiplist_search(void *head, const void *key,
 		bool (*is_below)(const void *item, const void *key),
@@ -61,13 +62,13 @@ skiplist_search(void *head, const void *key,
 	return next;
 }
 
-/* The path to the first item; and one step further, past the item it leads to.
- */
+/* skiplist_rewind() sets the path to the first item. skiplist_pass() moves it
+ * past the item that it leads to. */
 void skiplist_rewind(void *head, struct skiplist_path *path);
 void skiplist_pass(struct skiplist_path *path);
 
-/* A new item at the end of the path, not initialized. The low 18 bits of
- * `random` choose its levels. NULL: out of memory. */
+/* Inserts an uninitialized item at the place of the path. The low 18 bits of
+ * `random` choose its levels. Returns NULL if memory is lacking. */
 void *skiplist_insert(const struct skiplist_path *path, size_t item_bytes,
 		      uint64_t random);
 

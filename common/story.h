@@ -1,13 +1,14 @@
-/* The trace a core writes of what it decided; stories and logs read it.
+/* A core's trace of its decisions, for story tests and logs.
  *
- * A core calls story() with a finished sentence; where it goes is the host's
- * business: the daemon's log at debug level, a story test's buffer, nowhere.
+ * A core calls story() with a finished sentence. The host decides where it
+ * goes: to the daemon's log at debug level, to a story test's buffer, or
+ * nowhere.
  */
 #ifndef RAFTFS_COMMON_STORY_H
 #define RAFTFS_COMMON_STORY_H
 
 struct story {
-	void (*line)(void *ctx, const char *text); /* NULL: nobody listens */
+	void (*line)(void *ctx, const char *text); /* NULL discards the trace */
 	void *ctx;
 };
 

@@ -7,7 +7,7 @@
  * The table keeps its items in the order in which they were added, so no result
  * depends on a hash or an address. It has at least one bucket for each item,
  * and gives buckets back when most items have left. Only the first add can
- * fail: without memory for more buckets, the chains get longer.
+ * fail: without memory for more buckets, the buckets' lists get longer.
  *
  * Not thread-safe; functions that take a const table only read.
  */
@@ -35,14 +35,15 @@ struct table {
 /* Forget all items without touching them. The table is empty afterwards. */
 void table_fini(struct table *table);
 
-/* Keys that are numbers of our own making: inodes, chunks, users. False: out of
- * memory. NULL: no such item. */
+/* For keys that are numbers which users cannot choose freely: inodes, chunks,
+ * users. table_add() returns false if memory is lacking, and table_find()
+ * returns NULL if there is no such item. */
 RFS_MUST_USE bool table_add(struct table *table, void *item,
 			    struct table_link *link, const uint64_t *number);
 void *table_find(const struct table *table, uint64_t number);
 
-/* Any other key, without padding. If a user can choose it, the hash must be one
- * that he cannot predict: common/os/keyhash.h. */
+/* For any other key, which must have no padding. If a user can choose the key,
+ * the hash must be unpredictable: see common/os/keyhash.h. */
 RFS_MUST_USE bool table_add_key(struct table *table, void *item,
 				struct table_link *link, const void *key,
 				size_t key_bytes, uint64_t hash);
@@ -56,11 +57,12 @@ void table_move_last(struct table *table, void *item);
 
 size_t table_count(const struct table *table);
 
-/* The oldest item, and the one that was added after `item`. NULL: none. */
+/* Return the oldest item, and the item that was added after `item`, or NULL if
+ * there is none. */
 void *table_first(const struct table *table);
 void *table_next(const struct table *table, const void *item);
 
-/* Remove the oldest item and return it. NULL: the table is empty. */
+/* Removes the oldest item and returns it, or NULL if the table is empty. */
 void *table_shift(struct table *table);
 
 /* Oldest first. The body may remove and free `item`, but no other one. */

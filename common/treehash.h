@@ -1,7 +1,7 @@
-/* Hashes of what a file tree consists of: inodes, and names in directories. Who
- * marks what changes and who looks for the marks must agree on them: storaged,
- * its core, and the mounts of the node (shm/coherence.h). Not for disks.
- */
+/* Hashes of inodes, and of names in directories. storaged and its core mark
+ * changes by these hashes, and the node's mounts look the marks up
+ * (shm/coherence.h), so all must use the same functions. The hashes are never
+ * stored on disk. */
 #ifndef RAFTFS_COMMON_TREEHASH_H
 #define RAFTFS_COMMON_TREEHASH_H
 
@@ -16,7 +16,8 @@ static inline uint64_t treehash_inode(uint64_t ino)
 	return ino ^ (ino >> 31);
 }
 
-/* FNV-1a over the name, begun where the directory's number puts it. */
+/* FNV-1a over the name, with a start value derived from the directory's
+ * number. */
 static inline uint64_t treehash_name(uint64_t dir, const void *name,
 				     size_t bytes)
 {

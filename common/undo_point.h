@@ -14,8 +14,9 @@
 #define UNDO_POINT_NAME_BYTES 48
 
 /* Kept data counts for no quota, so all owners but root have these limits. */
-#define UNDO_POINT_LIFE_NS    (3600 * NS_PER_SEC)
-#define UNDO_POINT_AGE_MAX_NS (24 * UNDO_POINT_LIFE_NS) /* to be prolonged */
+#define UNDO_POINT_LIFE_NS (3600 * NS_PER_SEC)
+/* An undo point that is older than this cannot be prolonged. */
+#define UNDO_POINT_AGE_MAX_NS (24 * UNDO_POINT_LIFE_NS)
 #define UNDO_POINT_USER_MAX   64u
 
 static inline bool undo_point_is_name(const char *name)
@@ -24,7 +25,8 @@ static inline bool undo_point_is_name(const char *name)
 	       memcmp(name, UNDO_POINT_PREFIX, strlen(UNDO_POINT_PREFIX)) == 0;
 }
 
-/* Returns the length of the start that all names of this owner share. */
+/* Writes the name. Returns the length of the prefix that all names of this
+ * owner share. */
 size_t undo_point_name(uint64_t owner, uint64_t index,
 		       char name[UNDO_POINT_NAME_BYTES]);
 

@@ -27,7 +27,7 @@ static inline int64_t units_scale_ppb(int64_t a_ns, int64_t ppb)
 {
 	int64_t product;
 
-	/* A division of 128 bits is a slow call. */
+	/* Avoid a 128-bit division if possible, because it is slow. */
 	if (!__builtin_mul_overflow(a_ns, ppb, &product))
 		return product / PPB;
 	return (int64_t)((__int128)a_ns * ppb / PPB);
@@ -43,8 +43,8 @@ static inline int64_t units_add_sat(int64_t a_ns, int64_t b_ns)
 	return sum;
 }
 
-/* A time as the kernel tells it; what 64 bits cannot hold (before 1677, after
- * 2262) becomes the nearest that they can, as file systems do. */
+/* Converts a timespec to nanoseconds. A time that does not fit into 64 bits
+ * (before 1677, after 2262) is clamped, as file systems do. */
 static inline int64_t units_from_timespec(struct timespec time)
 {
 	int64_t ns;
@@ -54,7 +54,7 @@ static inline int64_t units_from_timespec(struct timespec time)
 	return units_add_sat(ns, time.tv_nsec);
 }
 
-/* Is that time in the range of ns, 1677 to 2262? */
+/* Returns true if the time fits into int64_t nanoseconds: 1677 to 2262. */
 static inline bool units_hold_timespec(struct timespec time)
 {
 	const int64_t ns = units_from_timespec(time);
@@ -70,8 +70,8 @@ static inline struct timespec units_to_timespec(int64_t ns)
 				 ns % NS_PER_SEC + (borrows ? NS_PER_SEC : 0)};
 }
 
-/* "250ms", "1.5s", "60" (seconds), "2min", "1h" -> ns.
- * RFS_ERR_INVALID: not a number, unknown unit, negative; RANGE: over 100 y. */
+/* "250ms", "1.5s", "60" (seconds), "2min", "1h" -> ns. Returns INVALID for a
+ * missing or negative number or an unknown unit, and RANGE above 100 years. */
 RFS_MUST_USE enum rfs_err units_parse_duration(const char *text, int64_t *ns);
 
 /* "4MiB", "64KiB", "10GB", "512" (bytes) -> bytes. Same errors. */

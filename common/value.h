@@ -24,8 +24,9 @@
 
 #define VALUE_TEXT_BYTES 24
 
-/* Reads digits of base 8 or 10, and nothing else. RFS_ERR_INVALID: there is
- * another character, or none; RFS_ERR_RANGE: the number exceeds 64 bits. */
+/* Reads digits of base 8 or 10, and nothing else. Returns RFS_ERR_INVALID if
+ * the text is empty or has another character, and RFS_ERR_RANGE if the number
+ * exceeds 64 bits. */
 RFS_MUST_USE enum rfs_err value_parse_digits(const char *text, int base,
 					     uint64_t *number);
 
@@ -51,9 +52,9 @@ bool value_refuse(const char *format, ...)
 const char *value_format_duration(int64_t ns, char text[VALUE_TEXT_BYTES]);
 const char *value_format_size(uint64_t bytes, char text[VALUE_TEXT_BYTES]);
 
-/* Writes the one spelling of a directory of the tree: each name after one
- * slash, without ".". The root is "". False: the path has a "..", or it is not
- * shorter than `bytes` - 1; then `path` is undefined. */
+/* Normalizes the path of a directory of the tree: each name after one slash,
+ * without ".". The root is "". Returns false, and leaves `path` undefined, if
+ * the path has a "..", or is not shorter than `bytes` - 1. */
 bool value_path(const char *text, char *path, size_t bytes);
 
 #endif

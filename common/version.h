@@ -17,7 +17,7 @@
 /* Nodes of this release and later ones may run together. */
 #define RAFTFS_OLDEST_PEER "0.15.1"
 
-/* The first releases tell no number: "". */
+/* The first releases report no number, so `release` may be "". */
 static inline bool version_is_before(const char *release, const char *other)
 {
 	return strverscmp(release, other) < 0;

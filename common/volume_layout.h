@@ -1,4 +1,4 @@
-/* The names of a store of volumes (SERVICES.md). The drivers make them, and
+/* The names in a directory of volumes (SERVICES.md). The drivers make them, and
  * storaged and a restore recognise volumes by them. */
 #ifndef RAFTFS_COMMON_VOLUME_LAYOUT_H
 #define RAFTFS_COMMON_VOLUME_LAYOUT_H

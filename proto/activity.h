@@ -10,14 +10,15 @@
  * functions add, until the next call. One thread only. */
 DistributedFs__Activity *activity_begin(void);
 
-/* A value for one of its histogram fields; it borrows `latency`. */
+/* Returns a value for a histogram field of that message. It borrows
+ * `latency`. */
 DistributedFs__Durations *activity_durations(const struct latency *latency);
 
-/* Add processor time and memory of the supervisor (NULL: not known) and of its
- * children. */
+/* Adds CPU time and memory of the supervisor and of its children. `supervisor`
+ * is NULL if its status is unknown. */
 void activity_add_processes(const DistributedFs__SupervisorStatus *supervisor);
 
-/* NULL: the reply, which may be NULL, does not have it. */
+/* Returns NULL if reply is NULL or does not have this process. */
 const DistributedFs__ProcessActivity *
 activity_process(const DistributedFs__ControlReply *reply, int32_t pid);
 

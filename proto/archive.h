@@ -1,12 +1,12 @@
 /* An archive: one checkpoint as it lies in the object store.
  *
- * Its content is the snapshot file of storaged, followed by each chunk that has
- * no place in an object in that state: id (u64), length (u32), data. The
- * content is cut into parts of ARCHIVE_PART_BYTES. The manifest is put last, so
- * an archive without one is not complete.
+ * Its content is the snapshot file of storaged, followed by each chunk that is
+ * not yet in an object according to that snapshot: id (u64), length (u32),
+ * data. The content is cut into parts of ARCHIVE_PART_BYTES. The manifest is
+ * put last, so an archive without one is not complete.
  *
- * The manifest ends with its own SHA-256 and holds that of the snapshot. The
- * snapshot holds that of each chunk. Numbers are little-endian.
+ * The manifest ends with its own SHA-256 and has the SHA-256 of the snapshot.
+ * The snapshot has the SHA-256 of each chunk. Numbers are little-endian.
  */
 #ifndef RAFTFS_PROTO_ARCHIVE_H
 #define RAFTFS_PROTO_ARCHIVE_H
@@ -29,26 +29,28 @@
 #define ARCHIVE_EXIT_DAMAGED 65
 
 struct archive {
-	uint64_t generation, id, salt; /* its name */
+	uint64_t generation, id, salt; /* together, the archive's name */
 	/* Of the last entry that the snapshot has applied. */
 	uint64_t index, term, epoch;
 	int64_t ts_ns;
-	int64_t wall_ns; /* of the leader, when it asked for the snapshot */
+	/* the leader's wall time when it asked for the snapshot */
+	int64_t wall_ns;
 	uint64_t state_bytes;
 	uint8_t state_sha256[ARCHIVE_HASH_BYTES];
 	uint64_t bytes; /* of the whole content */
 	uint64_t chunk_count;
 	uint64_t lost_count; /* chunks that are left out: no node had them */
 	char cluster_id[CONFIG_NAME_MAX];
-	char options[ARCHIVE_OPTIONS_BYTES]; /* the section "storage" */
+	/* The text of the section "storage" of raftfs.conf. */
+	char options[ARCHIVE_OPTIONS_BYTES];
 };
 
 void archive_encode(const struct archive *archive,
 		    uint8_t manifest[ARCHIVE_MANIFEST_BYTES]);
-/* CORRUPT; VERSION: a later release wrote it. */
+/* Returns CORRUPT, or VERSION if a later release wrote the manifest. */
 RFS_MUST_USE enum rfs_err archive_decode(struct bytes manifest,
 					 struct archive *archive);
-/* The same for the next bytes of a stream. */
+/* Like archive_decode(), for the next bytes of a stream. */
 RFS_MUST_USE enum rfs_err archive_read(FILE *in, struct archive *archive);
 
 /* These use only the name of the archive. */

@@ -10,14 +10,16 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Parse; NULL when it is not such a message, or memory is out. The bytes are
- * not needed afterwards. Free with arena_free(). Threads: any. */
+/* Parses a message. Returns NULL if the body is not such a message, or if
+ * memory is lacking. The body is not needed afterwards. Free the result with
+ * arena_free(). Thread-safe. */
 void *arena_unpack(const ProtobufCMessageDescriptor *descriptor,
 		   const uint8_t *body, size_t bytes);
 
-/* The same for a body that lies in a block; block may be NULL. The data of a
- * `bytes` field that is most of a large message is not copied: the message
- * holds the block, and nobody else may write to it from now on. */
+/* arena_unpack_in() is like arena_unpack(), for a body that lies in a block;
+ * block may be NULL. The data of a `bytes` field that is most of a large
+ * message is not copied: the message holds the block, and nobody else may write
+ * to it from now on. */
 #define ARENA_IN_PLACE_BYTES (256u * 1024)
 void *arena_unpack_in(void *block, const ProtobufCMessageDescriptor *descriptor,
 		      const uint8_t *body, size_t bytes);

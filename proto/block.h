@@ -1,6 +1,6 @@
-/* Blocks of memory, kept for the next who needs one as large: messages, buffers
- * and OpenSSL in one process share them. Once it has seen its usual traffic,
- * nothing is allocated any more.
+/* A cache of memory blocks, which are reused for later requests of the same
+ * size. Messages, buffers and OpenSSL in one process share it. Once the process
+ * has seen its usual traffic, nothing is allocated any more.
  *
  * Under AddressSanitizer nothing is kept, so that use after free shows.
  */
@@ -9,24 +9,26 @@
 
 #include <stddef.h>
 
-/* Of each size, blocks of so many bytes together are kept. */
+/* For each size, free blocks are kept up to this total. */
 #define BLOCK_KEEP_BYTES (4u * 1024 * 1024)
 
-/* For at least so many bytes, aligned for anything; *capacity: how many they
- * are. NULL: memory is out. Threads: any. */
+/* Returns a block of at least `bytes`, aligned for any type, and sets *capacity
+ * to its real size. Returns NULL if memory is lacking. Thread-safe. */
 void *block_take(size_t bytes, size_t *capacity);
 
-/* Of a block that was taken. */
+/* Returns the real size of a block from block_take(). */
 size_t block_capacity(const void *bytes);
 
-/* The block needs one more block_give() before it is free. Threads: any. */
+/* Adds a reference: the block needs one more block_give() before it is free.
+ * Thread-safe. */
 void block_hold(void *bytes);
 
-/* May be NULL. Threads: any. */
+/* Drops a reference. `bytes` may be NULL. Thread-safe. */
 void block_give(void *bytes);
 
-/* For a daemon, at its start: larger blocks go back to the kernel. The heap
- * would keep each queue of a burst, in all the sizes that it grew through. */
+/* Makes large blocks go back to the kernel when they are freed. A daemon calls
+ * it at its start. Otherwise the heap would keep each queue of a burst, in all
+ * the sizes that it grew through. */
 void block_return_large(void);
 
 #endif

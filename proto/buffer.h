@@ -21,10 +21,12 @@ void buffer_commit(struct buffer *b, size_t bytes);
 void buffer_consume(struct buffer *b, size_t bytes);
 void buffer_fini(struct buffer *b);
 
-/* The buffer's block (proto/block.h), if consuming so many bytes will give it
- * back: a caller that holds it then keeps these bytes. Else NULL. */
+/* Returns the buffer's block (proto/block.h) if consuming `bytes` bytes will
+ * release it, and otherwise NULL. A caller can keep these bytes by holding the
+ * block. */
 void *buffer_spent_block(const struct buffer *b, size_t bytes);
-/* The same once so many more bytes have come; NULL also if they need a move. */
+/* Like buffer_spent_block(), for the time when more_bytes further bytes have
+ * arrived. Also returns NULL if those would not fit without moving the data. */
 void *buffer_final_block(const struct buffer *b, size_t more_bytes);
 
 static inline size_t buffer_bytes(const struct buffer *b)

@@ -37,70 +37,77 @@ struct conn_events {
 	 * NULL. */
 	void (*opened)(struct conn *conn, void *ctx);
 	void (*frame)(struct conn *conn, void *ctx, const struct frame *frame);
-	/* The queue fell below half of its limit after conn_send() had said
-	 * FULL. May be NULL. */
+	/* Called when the queue has fallen below half of its limit, after
+	 * conn_send() had returned FULL. May be NULL. */
 	void (*drained)(struct conn *conn, void *ctx);
-	/* The last callback; conn is freed when it returns. CLOSED: by peer or
-	 * reset; DENIED: wrong key; VERSION, INVALID: bad frame; TIMEDOUT:
-	 * connect or handshake took too long; IO. Not called after
-	 * conn_close(). */
+	/* The last callback; conn is freed when it returns. It is not called
+	 * after conn_close(). `why` is CLOSED if the peer closed or reset the
+	 * connection, DENIED for a wrong key, VERSION or INVALID for a bad
+	 * frame, TIMEDOUT if connecting or the handshake took too long, or
+	 * IO. */
 	void (*closed)(struct conn *conn, void *ctx, enum rfs_err why);
-	/* The first bytes of a frame are here, the rest is not: may the frame
-	 * be kept in memory? `frame` has the length of the whole body;
-	 * `arrived_bytes` of it can be read, CONN_BEGUN_BYTES or more unless
-	 * the body is shorter. False: the body is dropped as it arrives, and
-	 * `frame` is not called. Asked once for a frame. NULL: any may. With
-	 * conn_refuse_fds() only. */
+	/* Called once for a frame of which only the first bytes have arrived,
+	 * to ask whether it may be kept in memory. `frame` has the length of
+	 * the whole body. arrived_bytes of the body can be read: at least
+	 * CONN_BEGUN_BYTES, unless the body is shorter. If it returns false,
+	 * the body is dropped as it arrives, and frame() is not called. If it
+	 * is NULL, all frames are kept. Use it only together with
+	 * conn_refuse_fds(). */
 	bool (*begun)(struct conn *conn, void *ctx, const struct frame *frame,
 		      uint32_t arrived_bytes);
-	/* More of a large frame is here, but not all. The body stays at this
-	 * place in frame->block, which may be held. It must call no conn_...()
-	 * of this connection. May be NULL. */
+	/* Called when more of a large frame has arrived, but not all. The body
+	 * stays at this place in frame->block, which the callback may hold. It
+	 * must call no conn_...() of this connection. May be NULL. */
 	void (*grown)(void *ctx, const struct frame *frame,
 		      uint32_t arrived_bytes);
-	/* The connection keeps so many bytes more in memory, or less: frames
-	 * that have begun, counted whole, and what waits to be sent. Called
-	 * from any conn_...() too; it must call none itself. The changes add up
-	 * to 0 when the connection ends. May be NULL. */
+	/* Reports a change of the memory that the connection uses: frames that
+	 * have begun to arrive, counted whole, and data that waits to be sent.
+	 * Any conn_...() may call it, and it must call none of them. The
+	 * changes add up to 0 when the connection ends. May be NULL. */
 	void (*held)(struct conn *conn, void *ctx, int64_t change_bytes);
 };
 
 struct tls; /* proto/tls.h */
 
-/* Take over a connected unix stream socket (owned from here on, closed even on
- * NULL). queue_max_bytes bounds what waits to be sent. NULL: out of memory. */
+/* Takes ownership of a connected unix stream socket. queue_max_bytes limits the
+ * data that waits to be sent. If memory is lacking, it closes fd and returns
+ * NULL. */
 struct conn *conn_adopt(struct ev_loop *loop, int fd, size_t queue_max_bytes,
 			const struct conn_events *events, void *ctx);
 
-/* Connect to numeric address:port and expect exactly peer_key there. Returns
- * at once; opened or closed follows. NULL: bad address or out of memory. */
+/* Connect to numeric address:port and expect exactly peer_key there. Returns at
+ * once; opened or closed follows. Returns NULL for a bad address, or if memory
+ * is lacking. */
 struct conn *conn_dial_tls(struct ev_loop *loop, struct tls *tls,
 			   const char *address, uint16_t port,
 			   const uint8_t peer_key[KEY_PUBLIC_BYTES],
 			   size_t queue_max_bytes,
 			   const struct conn_events *events, void *ctx);
 
-/* Serve an accepted TCP socket (owned from here on). Who it is comes out of
- * the handshake: `allowed` decides by key before `opened` (its false gives
- * DENIED; NULL: any key is); conn_peer_key() tells afterwards. */
+/* Takes ownership of an accepted TCP socket. After the handshake, and before
+ * opened(), allowed() decides by the peer's key. If it returns false, the
+ * connection closes with DENIED. If `allowed` is NULL, any key is accepted.
+ * conn_peer_key() returns the key afterwards. */
 struct conn *conn_accept_tls(struct ev_loop *loop, struct tls *tls, int fd,
 			     bool (*allowed)(void *ctx,
 					     const uint8_t *peer_key),
 			     size_t queue_max_bytes,
 			     const struct conn_events *events, void *ctx);
 
-/* Give the connection to another owner; also from inside `frame`. The former
- * owner must have no `held`. */
+/* Gives the connection to another owner. It may be called from inside frame().
+ * The former owner must have no held() callback. */
 void conn_hand_over(struct conn *conn, size_t queue_max_bytes,
 		    const struct conn_events *events, void *ctx);
 
 /* Valid once opened, TLS only. */
 const uint8_t *conn_peer_key(const struct conn *conn);
 
-/* Queue one message. OK: it will be sent unless the connection breaks. FULL:
- * nothing was queued, wait for drained. CLOSED: already broken. fd (unix only,
- * -1: none) is duplicated. message may be NULL for an empty body. Never calls
- * back. Frames are written in batches at the end of the loop iteration. */
+/* Queues one message, which is then sent unless the connection breaks. Returns
+ * FULL if nothing was queued, so wait for drained(), and CLOSED if the
+ * connection is broken already. fd is duplicated and sent along; it is -1 for
+ * none, and only works on a unix socket. message may be NULL for an empty body.
+ * Never calls back. Frames are written in batches at the end of the loop
+ * iteration. */
 RFS_MUST_USE enum rfs_err conn_send(struct conn *conn, enum frame_type type,
 				    const ProtobufCMessage *message, int fd);
 
@@ -112,8 +119,9 @@ RFS_MUST_USE enum rfs_err conn_send_lent(struct conn *conn,
 					 const ProtobufCMessage *message,
 					 const struct loan *loan);
 
-/* The same for what nobody waits for: it leaves with the next message that is
- * sent, at the latest CONN_LAZY_MS later. The order of all of them is kept. */
+/* conn_send_lazily() is for a message that nobody waits for. It leaves with the
+ * next other message, or after CONN_LAZY_MS at the latest. The order of all
+ * messages is kept. */
 #define CONN_LAZY_MS 2
 RFS_MUST_USE enum rfs_err conn_send_lazily(struct conn *conn,
 					   enum frame_type type,
@@ -122,66 +130,69 @@ RFS_MUST_USE enum rfs_err conn_send_lazily(struct conn *conn,
 /* From now on, the kernel holds at most about 256 KiB that it has not sent. */
 void conn_limit_unsent(struct conn *conn);
 
-/* From now on, other frames overtake those with a loan that have not begun to
- * leave. Loans must not be empty. It has no effect on a unix socket. */
+/* From now on, frames with a loan that have not begun to leave are overtaken by
+ * other frames. Loans must not be empty. It has no effect on a unix socket. */
 void conn_defer_loans(struct conn *conn);
 
-/* Says whether data is now passed on as it arrives. BBR at times takes the
- * pauses for a thin link, and then sends nothing for up to 200 ms. On a LAN,
- * Reno replaces it meanwhile; that choice needs no privilege. */
+/* Tells the connection whether it now relays data as that arrives. BBR at times
+ * mistakes the pauses for a slow link, and then sends nothing for up to 200 ms.
+ * So on a LAN, Reno replaces BBR while data is relayed; choosing Reno needs no
+ * privilege. */
 void conn_set_relaying(struct conn *conn, bool relays);
 
 /* Connections of higher priority send first at the end of a turn: EV_MINPRI
  * (the default) to EV_MAXPRI. Only for a new connection. */
 void conn_set_priority(struct conn *conn, int priority);
 
-/* Larger frames than this that come in are INVALID from here on. At most, and
- * at first, FRAME_BODY_BYTES_MAX. */
+/* From now on, an incoming frame with a larger body is INVALID. The default and
+ * the maximum is FRAME_BODY_BYTES_MAX. */
 void conn_limit_frames(struct conn *conn, uint32_t body_bytes_max);
 
 /* Close every descriptor that comes; a frame that claims one is INVALID. */
 void conn_refuse_fds(struct conn *conn);
 
-/* TLS only: a new sending key after so many records, TLS_RECORDS_PER_KEY at
- * first.
- */
+/* For TLS: renew the sending key after records_max records. The default is
+ * TLS_RECORDS_PER_KEY. */
 void conn_limit_key(struct conn *conn, uint32_t records_max);
 
-/* Deliver no frames and read nothing until it is resumed; sending goes on. One
- * that is being delivered is finished. Once open. */
+/* conn_pause() stops reading and delivering frames until conn_resume(); sending
+ * goes on. A frame that is being delivered is finished. The connection must be
+ * open. */
 void conn_pause(struct conn *conn);
 void conn_resume(struct conn *conn);
 
 size_t conn_queued_bytes(const struct conn *conn);
-/* The same, with the bytes that the other host has not acknowledged. */
+/* conn_queued_bytes(), plus the bytes that the other host has not
+ * acknowledged. */
 size_t conn_undelivered_bytes(const struct conn *conn);
 
-/* Bytes sent and received so far: a count that stands still while there is
- * something to send or to receive means that the peer does nothing. */
+/* Returns the bytes sent and received so far. If this count stands still while
+ * there is something to send or to receive, the peer does nothing. */
 uint64_t conn_moved_bytes(const struct conn *conn);
-/* Add the same, by direction, to two sums. */
+/* Adds the bytes sent and received so far to two sums. */
 void conn_add_traffic(const struct conn *conn, uint64_t *sent_bytes,
 		      uint64_t *received_bytes);
 
-/* Notices bulk data on a TCP connection, in one direction. True: 8 KiB or more
- * have crossed since *mark was set, and it is set again. Sent bytes count when
- * the peer's kernel has acknowledged them, and only while as many still wait.
- * *mark begins at 0. */
+/* Detect bulk data on a TCP connection, each in one direction. They return
+ * true, and set *mark again, if 8 KiB or more have crossed since *mark was set.
+ * *mark begins at 0. Sent bytes count when the peer's kernel has acknowledged
+ * them, and only while at least 8 KiB still wait. */
 bool conn_has_delivered(const struct conn *conn, uint64_t *mark);
 bool conn_has_received(const struct conn *conn, uint64_t *mark);
 
-/* A part of a frame of more than 64 KiB is here. */
+/* Returns true if a frame of more than 64 KiB has partly arrived. */
 bool conn_is_amid_large_frame(const struct conn *conn);
 
-/* The descriptor that came with the frame being delivered; owned by the
- * caller then; -1 when none came. Untaken ones are closed. */
+/* Returns the descriptor that came with the frame being delivered, or -1. The
+ * caller then owns it. A descriptor that is not taken is closed. */
 int conn_take_fd(struct conn *conn);
 
-/* Stop for good and free; no callback. What is queued is tried once more,
- * without waiting. Safe inside a callback of the same conn. */
+/* Closes and frees the connection, without a callback. It tries once more to
+ * send what is queued, without waiting. Safe inside a callback of the same
+ * conn. */
 void conn_close(struct conn *conn);
 
-/* The socket, for SO_* options and TCP_INFO; stays the conn's. */
+/* Returns the socket, for SO_* options and TCP_INFO. The conn still owns it. */
 int conn_fd(const struct conn *conn);
 
 /* Parse a frame's body; NULL when it is not such a message (an input error,
@@ -191,9 +202,10 @@ ProtobufCMessage *frame_unpack(const struct frame *frame,
 			       const ProtobufCMessageDescriptor *descriptor);
 void frame_free(void *message); /* may be NULL */
 
-/* Listening sockets with an accept callback; fd in the callback is non-blocking
- * and owned by it. Unix: path is replaced if stale, created with mode. NULL:
- * logged with the address or path. */
+/* Listening sockets. The callback accepted() gets a non-blocking descriptor,
+ * and owns it. A unix socket is created with `mode`, and replaces a stale one
+ * at `path`. After a failure, the functions log it with the address or path,
+ * and return NULL. */
 struct listener;
 struct listener *listener_tcp(struct ev_loop *loop, const char *address,
 			      uint16_t port,

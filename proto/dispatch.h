@@ -37,8 +37,9 @@ struct dispatch {
 	 .keeps = true}
 #define DISPATCH_END {.take = NULL}
 
-/* Unpack the frame and call the function for its type. NOENT: the table has no
- * such type; INVALID: the body is not such a message, or memory is out. */
+/* Unpacks the frame and calls the function for its type. Returns NOENT if the
+ * table has no such type, and INVALID if the body is not such a message or
+ * memory is lacking. */
 RFS_MUST_USE enum rfs_err dispatch_frame(const struct dispatch *table,
 					 void *ctx, const struct frame *frame);
 

@@ -13,12 +13,14 @@ struct field {
 	const uint8_t *start;
 	uint32_t number;
 	uint32_t type;
-	uint64_t value; /* varint; WIRE_BYTES: the payload's length */
+	/* a varint's value; for WIRE_BYTES the payload's length */
+	uint64_t value;
 	const uint8_t *payload;
 	const uint8_t *end;
 };
 
-/* The field that begins at `at`. False: it is malformed or passes `end`. */
+/* Reads the field that begins at `at`. Returns false if it is malformed or goes
+ * beyond `end`. */
 bool field_read(const uint8_t *at, const uint8_t *end, struct field *field);
 
 #endif

@@ -30,8 +30,9 @@ enum file_op_trait {
 	/* It changes `ino` or `target_ino`, so their cached attributes are old
 	 * afterwards. */
 	FILE_OP_CHANGES_INODE = 1 << 2,
-	/* It takes its turn in the node's fair queue. It must not wait for
-	 * another request, as a lock does for one that is returned. */
+	/* It takes its turn in the node's fair queue, which shares changes
+	 * among users. Such an op must not wait for another request, as a lock
+	 * does when it waits for the return of a delegation. */
 	FILE_OP_QUEUED = 1 << 3,
 
 	/* A remote client may send it (rule X1). It must name inodes by `ino`

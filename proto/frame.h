@@ -18,8 +18,8 @@
 #define FRAME_VERSION	     1u
 #define FRAME_WITH_FD	     0x8000u /* or-ed into version: a descriptor came */
 
-/* Every type of every protocol, so that a message on the wrong socket is seen
- * for what it is. Blocks of 100 per .proto file. */
+/* Every type of every protocol, so that a message on the wrong socket is
+ * recognized. Blocks of 100 per .proto file. */
 enum frame_type {
 	/* peer.proto: raftd to raftd */
 	FRAME_PEER_HELLO = 100,
@@ -67,9 +67,9 @@ enum frame_type {
 	/* files.proto: clients to storaged */
 	FRAME_FILES_REQUEST = 400,
 	FRAME_FILES_REPLY,
-	FRAME_FILES_HELLO = 420, /* of a remote client: its program */
+	FRAME_FILES_HELLO = 420, /* from a remote client; names its program */
 	FRAME_FILES_WELCOME,
-	FRAME_FILES_GUEST_HELLO, /* of a client on another node; the same */
+	FRAME_FILES_GUEST_HELLO, /* the same from a client on another node */
 	/* membership.proto: storaged to timesyncd */
 	FRAME_ROLL = 422,
 	/* enroll.proto: a host that joins to storaged */
@@ -98,7 +98,8 @@ struct frame_head {
 void frame_head_encode(const struct frame_head *head,
 		       uint8_t image[FRAME_HEAD_BYTES]);
 
-/* VERSION: another protocol version; INVALID: body larger than allowed. */
+/* Returns VERSION for another protocol version, and INVALID if the body is
+ * larger than allowed. */
 RFS_MUST_USE enum rfs_err
 frame_head_decode(const uint8_t image[FRAME_HEAD_BYTES],
 		  struct frame_head *head);

@@ -18,9 +18,9 @@
 
 #define HANDOUT_FD 3
 
-/* In brackets: who receives it, and when. What hangs on a sibling that starts
- * later (raftd's first LINK, timesyncd's first CONS_READER) comes after START.
- */
+/* The brackets say who receives the handout, and when. A handout that depends
+ * on a sibling which starts later (raftd's first LINK, timesyncd's first
+ * CONS_READER) comes after START. */
 enum handout_kind {
 	HANDOUT_CONFIG = 1,	/* [all, first] raftfs.conf, validated, read-only */
 	HANDOUT_CLOCK_WRITER,	/* [timesyncd, start] unsealed: map, then seal */
@@ -55,12 +55,14 @@ struct handout {
 	uint64_t generation; /* page generation, or reload count */
 };
 
-/* Send one; fd is borrowed, -1 for none. BUSY: queue full; CLOSED: child gone. */
+/* Sends one handout. fd is borrowed, or -1 for none. Returns BUSY if the queue
+ * is full, and CLOSED if the child is gone. */
 RFS_MUST_USE enum rfs_err handout_send(int channel_fd,
 				       const struct handout *handout, int fd);
 
-/* Receive one. *fd is owned by the caller, -1 if none came. BUSY: none waiting
- * (when the channel is non-blocking); CLOSED: supervisor gone; INVALID. */
+/* Receives one handout. The caller owns *fd, which is -1 if no descriptor came.
+ * Errors: BUSY if nothing waits on a non-blocking channel; CLOSED if the
+ * supervisor is gone; INVALID. */
 RFS_MUST_USE enum rfs_err handout_receive(int channel_fd,
 					  struct handout *handout, int *fd);
 

@@ -1,8 +1,10 @@
 /* The renewals of a node's key, each signed by the key that it replaced.
  *
  * A node that was off during the renewals knows only an earlier key. The
- * history in a hello leads it from there to the present one (CONSENSUS.md
- * R-16). The history holds no secret, and lies beside key_file. */
+ * history in a hello lets that node follow the renewals from there to the
+ * present key (CONSENSUS.md R-16). The history holds no secret, and lies beside
+ * key_file.
+ */
 #ifndef RAFTFS_PROTO_KEY_HISTORY_H
 #define RAFTFS_PROTO_KEY_HISTORY_H
 
@@ -29,19 +31,20 @@ struct key_history {
 /* A file that cannot be read gives an empty history. */
 void key_history_load(const char *key_file, struct key_history *history);
 
-/* Durably. 0, or -1 with errno. */
+/* Saves the history durably. Returns 0, or -1 with errno. */
 RFS_MUST_USE int key_history_save(const char *key_file,
 				  const struct key_history *history);
 
-/* A repeat adds nothing. A full history drops its oldest renewal. */
+/* Adds a renewal, unless it is a repetition. A full history drops its oldest
+ * renewal. */
 void key_history_add(struct key_history *history, const struct node_key *from,
 		     const uint8_t to[KEY_PUBLIC_BYTES]);
 
 /* The image borrows from the history. */
 struct bytes key_history_image(const struct key_history *history);
 
-/* True: the keys are equal, or signed renewals lead from `known` to `present`.
- * The image may come from anybody. */
+/* Returns true if the keys are equal, or if signed renewals lead from `known`
+ * to `present`. The image may come from anybody. */
 bool key_history_leads(struct bytes image,
 		       const uint8_t known[KEY_PUBLIC_BYTES],
 		       const uint8_t present[KEY_PUBLIC_BYTES]);

@@ -1,10 +1,10 @@
 /* Sums of requests by client, user, program and path, in bounded memory.
  *
  * A source is one program of one user on one client. If a source has too many
- * paths, the light ones are added to their directories, the deepest first. So a
- * busy file keeps its row, and a walk over a million files becomes the row of
- * their tree. With too many sources, the lightest joins one without a name. No
- * request is lost in either case.
+ * paths, the paths with little load are added to their directories, the deepest
+ * first. So a busy file keeps its row, and a walk over a million files becomes
+ * the row of their tree. With too many sources, the source with the least load
+ * is merged into a source without a name. No request is lost in either case.
  *
  * Not thread-safe. A zeroed table is empty.
  */
@@ -17,12 +17,12 @@
 #include "proto/load.pb-c.h"
 
 #define LOAD_SOURCES_MAX 64u
-#define LOAD_ROWS_MAX	 192u /* of a message */
+#define LOAD_ROWS_MAX	 192u /* rows in one message */
 #define LOAD_NAME_BYTES	 64u
 #define LOAD_PATH_BYTES	 256u
 
 #define LOAD_NO_USER UINT32_MAX
-#define LOAD_OTHERS  "(others)" /* the program of that source */
+#define LOAD_OTHERS  "(others)" /* the program name of the merged source */
 
 struct load_table {
 	struct load_source *sources[LOAD_SOURCES_MAX];

@@ -9,7 +9,8 @@
 void member_describe(const struct config_node *node,
 		     DistributedFs__Member *out);
 
-/* INVALID: a field is too long. config_node_fault() checks the values. */
+/* Returns INVALID if a field is too long. config_node_fault() checks the
+ * values. */
 RFS_MUST_USE enum rfs_err member_parse(const DistributedFs__Member *in,
 				       uint32_t id, struct config_node *node);
 

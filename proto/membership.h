@@ -1,8 +1,8 @@
 /* The members as remote clients and followers of the clock learn them.
  *
- * A node tells only a committed membership that contains this node. It travels
- * and is stored as an image: a Membership of membership.proto, then a checksum
- * over it and the cluster's id. Any thread.
+ * A node reports only a committed membership that contains this node. It
+ * travels and is stored as an image: a Membership of membership.proto, then a
+ * checksum over it and the cluster's id. Any thread.
  */
 #ifndef RAFTFS_PROTO_MEMBERSHIP_H
 #define RAFTFS_PROTO_MEMBERSHIP_H
@@ -14,11 +14,12 @@
 #define MEMBERSHIP_PATH_MAX  (CONFIG_PATH_MAX + 48)
 
 struct membership {
-	uint64_t index; /* of the log entry; 0: the founders */
-	/* A cluster that was made anew with the old id and keys counts from 0
-	 * again, but has another number here. 0: not known. */
+	uint64_t index; /* log index of the membership; 0 for the founders */
+	/* Tells clusters with the same id and keys apart, because a cluster
+	 * that was founded again counts its indexes from 0. It is 0 if
+	 * unknown. */
 	uint64_t cluster;
-	uint32_t count; /* 0: nothing is known */
+	uint32_t count; /* 0 if no members are known */
 	struct config_node nodes[CONFIG_NODES_MAX];
 };
 
@@ -30,7 +31,8 @@ struct membership_image {
 void membership_encode(const struct membership *membership,
 		       const char *cluster_id, struct membership_image *image);
 
-/* False: the image is damaged, or of a cluster with another id. */
+/* Returns false if the image is damaged, or belongs to a cluster with another
+ * id. */
 bool membership_decode(struct bytes image, const char *cluster_id,
 		       struct membership *membership);
 
@@ -38,7 +40,7 @@ bool membership_decode(struct bytes image, const char *cluster_id,
 bool membership_replaces(uint64_t index, uint64_t cluster,
 			 const struct membership *known);
 
-/* NULL: no member has this key. */
+/* Returns NULL if no member has this key. */
 const struct config_node *membership_find(const struct membership *membership,
 					  const uint8_t key[CONFIG_KEY_BYTES]);
 
@@ -54,12 +56,13 @@ void membership_path(const struct config *config, const char *dir,
 void membership_load(const char *path, const char *cluster_id,
 		     struct membership *membership);
 
-/* False: there is no file, and the node sections describe these founders. */
+/* Returns false if no file exists and none is needed, because the learned
+ * members are the founders that the node sections describe. */
 bool membership_needs_file(const char *path, const struct membership *learned,
 			   const struct membership *sections);
 
-/* Replaces the file atomically, unless it is as new already. Writers must take
- * turns. Blocks. False with errno. */
+/* Replaces the file atomically, unless it is up to date already. Writers must
+ * take turns. Blocks. Returns false and sets errno on failure. */
 bool membership_save(const char *path, const char *cluster_id,
 		     const struct membership *membership);
 

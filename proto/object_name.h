@@ -18,17 +18,18 @@
 #define OBJECT_NAME_DATA	"data/"
 #define OBJECT_NAME_CHECKPOINTS "checkpoints/"
 
-/* "GENERATION/" and one of the three above. */
+/* Writes "GENERATION/" and `what`, which is one of the three names above. */
 void object_name_in(char name[OBJECT_NAME_BYTES], uint64_t generation,
 		    const char *what);
 /* The name of a checkpoint ends with a slash. */
 void object_name_of(char name[OBJECT_NAME_BYTES], uint64_t generation,
 		    bool is_checkpoint, uint64_t id, uint64_t salt);
-/* Of a data object, or of a checkpoint or one of its parts. False: it is
- * neither. */
+/* Parses the name of a data object, of a checkpoint, or of one of its parts.
+ * Returns false for any other name. */
 bool object_name_parse(const char *name, uint64_t *id, uint64_t *salt);
 
-/* ObjectsStatus.fault of a node whose store answers, but lacks the identity. */
+/* ObjectsStatus.fault of a node whose object store answers, but lacks the
+ * identity. */
 #define OBJECT_NAME_NO_IDENTITY                                                \
 	"this cluster's objects are not below objects.bucket and "             \
 	"objects.prefix"

@@ -1,6 +1,6 @@
-/* The bytes that a connection has yet to send. Small ones are copied; large
- * data may stay in its block (proto/block.h), which is held until it has left.
- */
+/* The bytes that a connection has yet to send. Small messages are copied. Large
+ * data may stay in its block (proto/block.h) as a *loan*; the block is held
+ * until the data is sent. */
 #ifndef RAFTFS_PROTO_OUTQUEUE_H
 #define RAFTFS_PROTO_OUTQUEUE_H
 
@@ -16,7 +16,7 @@
 /* All zero is an empty queue. */
 struct outqueue {
 	struct buffer copied;
-	uint64_t copied_sent; /* position of the front of `copied` */
+	uint64_t copied_sent; /* bytes of `copied` that were sent so far */
 	struct outqueue_loan *loans;
 	size_t lent_bytes;
 	struct outqueue_deferred *deferred; /* only while there are loans */
@@ -30,22 +30,22 @@ struct loan {
 	struct bytes data;
 };
 
-/* Append a frame; message may be NULL if it has no body. loan may be NULL.
- * False: memory is out, and nothing was appended. */
+/* Appends a frame. message is NULL for an empty body, and loan may be NULL.
+ * Returns false, and appends nothing, if memory is lacking. */
 bool outqueue_add(struct outqueue *queue, const struct frame_head *head,
 		  const ProtobufCMessage *message, const struct loan *loan);
 
-/* The same for a frame that others may overtake: it is appended when no loan is
- * queued any more. Its own loan must not be empty. */
+/* Like outqueue_add(), for a frame that others may overtake: it is appended
+ * when no loan is queued any more. Its own loan must not be empty. */
 bool outqueue_defer(struct outqueue *queue, const struct frame_head *head,
 		    const ProtobufCMessage *message, const struct loan *loan);
 
 size_t outqueue_bytes(const struct outqueue *queue);
 
-/* The next bytes that lie together, valid until the queue changes. Of a queue
- * that is not empty. */
+/* Returns the next contiguous bytes, valid until the queue changes. The queue
+ * must not be empty. */
 struct bytes outqueue_front(const struct outqueue *queue);
-/* At most the length of the front. */
+/* `bytes` must not exceed the length of outqueue_front(). */
 void outqueue_consume(struct outqueue *queue, size_t bytes);
 
 void outqueue_fini(struct outqueue *queue);

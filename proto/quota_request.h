@@ -1,8 +1,9 @@
 /* The fields of OP_SET_QUOTA.
  *
- * A request that keeps a limit names its subject in other fields. A node of an
- * earlier release then sees a quota for root and refuses it with INVALID.
- * Otherwise it would ignore the flags and erase that limit.
+ * A request that keeps one limit unchanged puts its directory or user into
+ * other fields than usual. A node of an earlier release then sees a quota for
+ * root and refuses it with INVALID. Otherwise it would ignore the flags and
+ * erase that limit.
  */
 #ifndef RAFTFS_PROTO_QUOTA_REQUEST_H
 #define RAFTFS_PROTO_QUOTA_REQUEST_H
@@ -16,9 +17,9 @@
 #define QUOTA_REQUEST_KEEP_FILES (1u << 1)
 
 struct quota_request {
-	uint64_t ino; /* of the directory; 0: the quota is for uid */
+	uint64_t ino; /* the directory; 0 for the quota of the user `uid` */
 	uint32_t uid;
-	uint64_t bytes_max, files_max; /* 0: no limit */
+	uint64_t bytes_max, files_max; /* 0 for no limit */
 	bool keeps_bytes, keeps_files;
 };
 

@@ -9,8 +9,9 @@
 #define REFUSALS_CODE_OTHER    "other"
 #define REFUSALS_CODE_VERSION  "version"
 #define REFUSALS_CODE_LOST_LOG "lost_log"
-#define REFUSALS_CODE_CLONE    "clone"	  /* this node is a copy of a member */
-#define REFUSALS_CODE_GIVEN_UP "given_up" /* as by a rescue of the peer */
+#define REFUSALS_CODE_CLONE    "clone" /* this node is a copy of a member */
+/* The peer has given this node up, as in a rescue. */
+#define REFUSALS_CODE_GIVEN_UP "given_up"
 #define REFUSALS_CODE_OWN_KEY  "own_key"  /* the peer expects another key */
 #define REFUSALS_CODE_PEER_KEY "peer_key" /* the peer has an unknown key */
 
@@ -28,7 +29,8 @@
 	"from "                                                                \
 	"disk images; mount or connect again"
 
-/* The roll call that precedes a connection's first such refusal. */
+/* The value of the roll call that a node sends before the first such refusal on
+ * a connection. */
 #define REFUSALS_ROLL_CALL UINT64_MAX
 
 #endif

@@ -33,19 +33,21 @@ struct reports;
 typedef enum rfs_err reports_ask(struct link *link,
 				 const DistributedFs__PeerControl *question);
 
-/* NULL: out of memory. */
+/* Returns NULL if memory is lacking. */
 struct reports *reports_new(struct ev_loop *ev, reports_ask *ask);
-/* May be NULL. The control server is freed before. */
+/* `reports` may be NULL. Free the control server first. */
 void reports_free(struct reports *reports);
 
-/* While answering CONTROL_CLUSTER. OK: the answer comes later. FULL: too many
- * ask at once. The peers get `detailed` and `load` of the request. */
+/* Call it while answering CONTROL_CLUSTER. After OK, the answer is sent later.
+ * Returns FULL if too many ask at once. The peers get `detailed` and `load` of
+ * the request. */
 RFS_MUST_USE enum rfs_err
 reports_gather(struct reports *reports, const struct links *links,
 	       struct control_server *server,
 	       const DistributedFs__ControlRequest *asked);
 
-/* A peer's answer; false: to a question of somebody else. */
+/* Takes a peer's answer. Returns false if it answers a question of another
+ * module. */
 bool reports_take(struct reports *reports, uint32_t node,
 		  const DistributedFs__PeerControlDone *done);
 /* The link to that node broke. */
@@ -53,7 +55,8 @@ void reports_lost(struct reports *reports, uint32_t node);
 
 /* HANDOUT_STATUS came; fd is borrowed. */
 void reports_set_supervisor(struct reports *reports, int fd);
-/* As of now; valid until the next call of either. NULL: it has said nothing. */
+/* Returns the supervisor's present status, or NULL if it has sent none. Valid
+ * until the next call of this function or of reports_set_supervisor(). */
 DistributedFs__SupervisorStatus *reports_supervisor(struct reports *reports);
 
 #endif

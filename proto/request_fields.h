@@ -16,8 +16,8 @@
  * and a leader may stand still for 3 s without noticing it (GRACE_GAP_NS). */
 #define REQUEST_SESSION_MIN_MS 6000u
 
-/* OP_OPEN_SESSION: the wanted life; 0: the node's session_timeout. Nodes up to
- * 0.9 ignore it. The reply says what the session has got. */
+/* OP_OPEN_SESSION: the wanted life, or 0 for the node's session_timeout. Nodes
+ * up to 0.9 ignore it. The reply has the life that the session got. */
 static inline void request_set_session_ms(DistributedFs__FileRequest *request,
 					  uint64_t life_ms)
 {
@@ -70,7 +70,7 @@ request_lock_ticket(const DistributedFs__FileRequest *request)
 	return request->cookie;
 }
 
-/* OP_PAGE: a PageKind, if the client is sound. */
+/* OP_PAGE: a PageKind. A faulty client may send any number. */
 static inline void request_set_page_kind(DistributedFs__FileRequest *request,
 					 uint64_t kind)
 {
@@ -83,7 +83,8 @@ request_page_kind(const DistributedFs__FileRequest *request)
 	return request->cookie;
 }
 
-/* OP_BATCH: the number of commands that its delegation has had before. */
+/* OP_BATCH: the number of commands that the delegation has sent before this
+ * batch. */
 static inline void request_set_parts_before(DistributedFs__FileRequest *request,
 					    uint64_t parts_before)
 {
@@ -98,7 +99,8 @@ request_parts_before(const DistributedFs__FileRequest *request)
 
 /* OP_RESERVE: what a delegation needs of one quota. */
 struct request_need {
-	uint64_t quota; /* its number, or with flag 1 a uid */
+	/* the quota's number; if the request has flag 1, a uid */
+	uint64_t quota;
 	uint64_t bytes;
 	uint64_t files;
 };
@@ -123,7 +125,7 @@ request_need(const DistributedFs__FileRequest *request)
 
 /* OP_SET_WINDOW. */
 struct request_window {
-	int64_t window_ns; /* 0: no window */
+	int64_t window_ns; /* 0 for no window */
 	int64_t step_ns;
 };
 
@@ -170,17 +172,18 @@ request_watch(const DistributedFs__FileRequest *request)
 
 /* The data of REPORT_STOPS: a host name and paths, each ended by NUL. */
 #define REQUEST_STOPS_PATHS_MAX	 8u
-#define REQUEST_STOPS_TEXT_BYTES 384u /* of each, at most */
+#define REQUEST_STOPS_TEXT_BYTES 384u /* the most bytes of each text */
 
 /* In the reason of a stop, these words begin a sentence about saved files. */
 #define REQUEST_STOPS_UNSENT "; its unsent files "
 
-/* Its flags: what replaces a mount that has stopped as a whole. */
+/* The flags of REPORT_STOPS: how to repair a mount that has stopped as a
+ * whole. */
 enum request_repair {
 	REQUEST_REPAIR_NONE = 0, /* the mount serves */
 	REQUEST_REPAIR_BY_HAND = 1,
 	REQUEST_REPAIR_UNIT = 2,    /* systemd has mounted it */
-	REQUEST_REPAIR_VOLUME = 3,  /* the driver of a volume has */
+	REQUEST_REPAIR_VOLUME = 3,  /* a volume driver has mounted it */
 	REQUEST_REPAIR_REMOUNT = 4, /* earlier releases show it as BY_HAND */
 };
 

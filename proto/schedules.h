@@ -27,7 +27,7 @@
 
 /* This cluster may continue the directory, if a user says so. */
 #define SCHEDULES_OTHER_CLUSTER "it has the backups of another cluster"
-/* It may not. */
+/* This cluster may not continue the directory. */
 #define SCHEDULES_IN_USE "another cluster still makes its backups there"
 #define SCHEDULES_UNRELATED                                                    \
 	SCHEDULES_OTHER_CLUSTER ", which is no predecessor of this one"
@@ -39,11 +39,11 @@
 	"its file raftfs-backups is damaged; schedule the backups again"
 #define SCHEDULES_ROOT_DISK "it is on the root disk; is its own disk mounted?"
 #define SCHEDULES_ON_RAFTFS "it is on a raftfs mount"
-/* A reader of the backups has found this. */
+/* A command that read the backups has found damage. */
 #define SCHEDULES_DAMAGED "a file of the newest chain is damaged or missing"
 #define SCHEDULES_INCOMPLETE                                                   \
 	"some files cannot be read; the others are in incomplete.tar"
-/* The start of several values. */
+/* Several values begin with this text. */
 #define SCHEDULES_DISK_FULL "the disk is full"
 #define SCHEDULES_ROOT_FULL                                                    \
 	"a full backup would leave less than a tenth of the root disk free"

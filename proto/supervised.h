@@ -23,12 +23,13 @@ struct supervised_events {
 	/* A configuration that may replace the one in force. Its log.level
 	 * applies already. */
 	void (*reloaded)(void *ctx, const struct config *fresh);
-	/* A page or a link. The descriptor is closed afterwards, unless true is
-	 * returned: it is taken over. May be NULL. */
+	/* Called for a page or a link. If it returns true, it has taken
+	 * ownership of fd; otherwise fd is closed. May be NULL. */
 	bool (*handed)(void *ctx, const struct handout *handout, int fd);
-	/* The last of several that arrived together was given. May be NULL. */
+	/* Called after the last of several handouts that arrived together. May
+	 * be NULL. */
 	void (*handed_all)(void *ctx);
-	/* The supervisor is gone (logged): stop. */
+	/* The supervisor is gone, which was logged. The daemon must stop. */
 	void (*left)(void *ctx);
 };
 
@@ -39,7 +40,8 @@ struct supervised {
 	struct {
 		struct handout handout;
 		int fd;
-	} early[SUPERVISED_EARLY_MAX]; /* before START */
+		/* The handouts that came before START. */
+	} early[SUPERVISED_EARLY_MAX];
 	unsigned int early_count;
 	uint64_t config_generation; /* of the last reload */
 	ev_io channel;
@@ -57,8 +59,8 @@ RFS_MUST_USE enum rfs_err supervised_start(struct supervised *supervised,
 					   struct node_key *key);
 
 /* Block until the supervisor has handed over the first batch. Sets the log's
- * node and level. *config is filled and stays borrowed: the daemon keeps there
- * what is in force. Errors are logged. */
+ * node and level. *config is filled and stays borrowed: the daemon keeps the
+ * configuration in force there. Errors are logged. */
 RFS_MUST_USE enum rfs_err supervised_begin(struct supervised *supervised,
 					   struct config *config);
 
@@ -67,8 +69,9 @@ void supervised_attend(struct supervised *supervised,
 void supervised_watch(struct supervised *supervised, struct ev_loop *loop);
 void supervised_unwatch(struct supervised *supervised, struct ev_loop *loop);
 
-/* A service calls this from `reloaded`. fault: why the configuration is not in
- * force; NULL: it is. Without the call, a waiting --reload asks again. */
+/* A service calls this from reloaded(). `fault` says why the new configuration
+ * is not in force, or is NULL if it is. Without this call, a waiting --reload
+ * asks again. */
 void supervised_tell_applied(const struct supervised *supervised,
 			     const char *fault);
 

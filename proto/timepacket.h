@@ -1,6 +1,6 @@
 /* The datagram of an exchange: a fixed header, one message of time_sync.proto,
- * padding, and a MAC over all of it. Every kind has the same size, so nobody
- * gains by making a node answer.
+ * padding, and a MAC over all of it. Every kind has the same size, so a node's
+ * answers cannot amplify an attack.
  *
  *	HELLO    who are you?    -> WELCOME    this is my boot id
  *	REQUEST  what time is it? -> REPLY     T2, T3, my clock
@@ -9,8 +9,8 @@
  *	SHIFT_ASK                -> SHIFT      common/shiftline.h
  *	PLEDGE_ASK               -> PLEDGE     timesyncd/core/pledge.h
  *
- * A FOLLOW_UP is sent once, and only for a fresh, authentic REQUEST that asks for
- * it. A sender without the key cannot cause one.
+ * A FOLLOW_UP is sent once, and only for a fresh, authentic REQUEST that asks
+ * for it. A sender without the key cannot cause one.
  *
  * The key of each direction comes from the two nodes' shared secret, the
  * cluster's id, and the ids and boot ids as the header names them (a HELLO has
@@ -50,15 +50,16 @@ enum timepacket_kind {
 #define TIMEPACKET_NONCE_AT 56u
 
 struct timepacket_head {
-	uint8_t kind;	     /*  5; magic is at 0, version at 4 */
-	uint16_t body_bytes; /*  6 */
-	uint32_t from;	     /*  8: node ids */
-	uint32_t to;	     /* 12 */
-	uint8_t from_boot[TIMEPACKET_BOOT_BYTES]; /* 16 */
-	uint8_t to_boot[TIMEPACKET_BOOT_BYTES];	  /* 32: zeros: not known */
-	uint64_t counter;			  /* 48: of the sender's boot */
-	uint64_t nonce;				  /* 56 */
-	/* 64: eight zero bytes, then the body */
+	uint8_t kind;	     /* at offset 5; magic is at 0, version at 4 */
+	uint16_t body_bytes; /* at 6 */
+	uint32_t from;	     /* at 8; the sender's node id */
+	uint32_t to;	     /* at 12; the receiver's node id */
+	uint8_t from_boot[TIMEPACKET_BOOT_BYTES]; /* at 16 */
+	uint8_t to_boot[TIMEPACKET_BOOT_BYTES];	  /* at 32; zeros if unknown */
+	/* at 48; counts the packets of the sender's boot */
+	uint64_t counter;
+	uint64_t nonce;				  /* at 56 */
+	/* At 64 come eight zero bytes, and then the body. */
 };
 
 void timepacket_head_encode(const struct timepacket_head *head,
@@ -70,7 +71,8 @@ RFS_MUST_USE enum rfs_err
 timepacket_head_read(const uint8_t packet[TIMEPACKET_BODY_AT],
 		     struct timepacket_head *head);
 
-/* INVALID: not of this magic, kind or size; VERSION: another version. */
+/* Returns INVALID for a wrong magic, kind or size, and VERSION for another
+ * version. */
 RFS_MUST_USE enum rfs_err
 timepacket_head_decode(const uint8_t *packet, size_t bytes,
 		       struct timepacket_head *head);

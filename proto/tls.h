@@ -16,15 +16,17 @@
  * effect once OpenSSL has allocated, so call it before confine_files(). */
 void tls_pool_memory(void);
 
-/* TLS for this node: certificate around its key, made in memory. One per
- * process; NULL when OpenSSL refuses (logged). */
+/* Sets up TLS for this node, with a certificate for its key that is made in
+ * memory. Use one for each process. Logs an error and returns NULL if OpenSSL
+ * fails. */
 struct tls *tls_new(const struct node_key *key);
-/* The same for a library: OpenSSL keeps the program's memory functions. */
+/* Like tls_new(), for a library: OpenSSL keeps the program's memory
+ * functions. */
 struct tls *tls_new_in_library(const struct node_key *key);
 void tls_free(struct tls *tls);
 
-/* A session on socket fd (borrowed); NULL: out of memory. It raises no SIGPIPE.
- */
+/* Make a session on the borrowed socket fd, or return NULL if memory is
+ * lacking. The session raises no SIGPIPE. */
 SSL *tls_client_session(struct tls *tls, int fd);
 SSL *tls_server_session(struct tls *tls, int fd);
 
@@ -32,20 +34,21 @@ SSL *tls_server_session(struct tls *tls, int fd);
  * tls_flush(). TCP then makes fewer, larger packets. It may be called again.
  * Without memory it does nothing. */
 void tls_gather_output(SSL *ssl);
-/* BUSY: the socket is full. CLOSED: it is broken. */
+/* Returns BUSY if the socket is full, and CLOSED if it is broken. */
 RFS_MUST_USE enum rfs_err tls_flush(SSL *ssl);
 size_t tls_unflushed_bytes(const SSL *ssl);
 
-/* After the handshake: the peer's key. DENIED: none, or not Ed25519. */
+/* Gets the peer's key after the handshake. Returns DENIED if the peer has no
+ * Ed25519 key. */
 RFS_MUST_USE enum rfs_err tls_peer_key(SSL *ssl, uint8_t key[KEY_PUBLIC_BYTES]);
 
 /* Records protected by one key at most. RFC 8446, section 5.5 allows 2^24.5
  * full records with AES-GCM. */
 #define TLS_RECORDS_PER_KEY (1u << 23)
 
-/* Call it after each record written; *count is of those with the present key.
- * From records_max on, a new sending key follows as soon as the socket has room
- * for it. Each side renews its own. */
+/* Call it after each written record. *count counts the records with the present
+ * key. From records_max on, the sending key is renewed as soon as the socket
+ * has room for that. Each side renews its own sending key. */
 void tls_record_written(SSL *ssl, uint32_t *count, uint32_t records_max);
 
 /* Log and clear OpenSSL's error queue at debug level. */

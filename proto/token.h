@@ -28,7 +28,8 @@ struct token {
 
 void token_format(const struct token *token, char text[TOKEN_TEXT_BYTES]);
 
-/* White space around the token is ignored. Returns the fault; NULL: none. */
+/* White space around the token is ignored. Returns the fault, or NULL on
+ * success. */
 const char *token_parse(struct bytes text, struct token *token);
 
 /* Wipe both keys with keys_wipe(). */
@@ -41,8 +42,8 @@ void token_pin(const uint8_t cluster_key[KEY_PUBLIC_BYTES],
 /* The text that the invitation's key and the cluster's key sign. */
 struct token_meeting {
 	uint8_t pin[TOKEN_PIN_BYTES];
-	uint8_t host[KEY_PUBLIC_BYTES]; /* that joins */
-	uint8_t node[KEY_PUBLIC_BYTES]; /* that answers */
+	uint8_t host[KEY_PUBLIC_BYTES]; /* TLS key of the host that joins */
+	uint8_t node[KEY_PUBLIC_BYTES]; /* TLS key of the node that answers */
 };
 
 #endif

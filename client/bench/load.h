@@ -18,7 +18,7 @@ enum load_op {
 struct load {
 	const char *endpoints; /* as raftfs_open() takes it */
 	enum load_op op;
-	uint32_t clients;     /* 1 .. LOAD_CLIENTS_MAX */
+	uint32_t clients; /* 1 .. LOAD_CLIENTS_MAX */
 	/* 1 .. clients; the clients share the connections evenly */
 	uint32_t connections;
 	uint32_t value_bytes; /* 1 .. LOAD_VALUE_MAX_BYTES */

@@ -17,7 +17,7 @@ struct answer {
 	 * answered, even with an error. 0 if the node did not say, or if there
 	 * was no answer. */
 	uint64_t index;
-	enum rfs_err err;	   /* the error that the node sent; else OK */
+	enum rfs_err err; /* the error that the node sent; else OK */
 	/* The version of a written file before the write; 0 if unknown. */
 	uint64_t previous_version;
 	/* All attributes are as of that index. */

@@ -16,7 +16,7 @@ struct holder_wait {
 	/* An earlier attempt has met the holder, so the change gives way at
 	 * once. */
 	bool is_known;
-	bool is_last;  /* a signal ends the wait; no attempt follows */
+	bool is_last;	     /* a signal ends the wait; no attempt follows */
 	_Atomic bool is_met; /* result: a change has given way */
 };
 

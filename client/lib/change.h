@@ -94,7 +94,7 @@ struct change_write {
 	/* The next write follows at once, so the node may hold back a write of
 	 * any size. */
 	bool is_followed;
-	bool is_synced;	  /* a program waits until the write is durable */
+	bool is_synced; /* a program waits until the write is durable */
 	/* The most writes that the sender keeps in flight; 0 if it does not
 	 * say. */
 	uint32_t width;

@@ -29,8 +29,8 @@ struct dial_export {
 struct dial {
 	/* Inputs, set by the caller. */
 	struct tls *tls;
-	struct known known;	      /* its members are the endpoints */
-	struct belonging_mark mark;   /* no node of another cluster is taken */
+	struct known known;	    /* its members are the endpoints */
+	struct belonging_mark mark; /* no node of another cluster is taken */
 	/* these are taken only if no other answers */
 	bool avoid[CONFIG_NODES_MAX];
 	/* A guest (guest.h) takes only a node that is well and is not in

@@ -16,15 +16,15 @@
 /* The exit statuses of raftfs-mount --volume, for drivers. */
 enum owner_status {
 	OWNER_SERVES = 0,
-	OWNER_FAILED = 1,    /* the output says why */
-	OWNER_QUIET = 200,   /* stopped, and no change is under way */
+	OWNER_FAILED = 1,  /* the output says why */
+	OWNER_QUIET = 200, /* stopped, and no change is under way */
 	/* Stopped, but a change can still arrive until the mount's session
 	 * ends. */
 	OWNER_STOPPED = 201,
 	/* The mount runs release 0.10. If asked to stop, it has only
 	 * committed. */
 	OWNER_TOO_OLD = 202,
-	OWNER_ABSENT = 203,  /* no process has the mount's control socket */
+	OWNER_ABSENT = 203, /* no process has the mount's control socket */
 };
 
 struct owner {

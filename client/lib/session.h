@@ -51,7 +51,7 @@ struct raftfs {
 	struct saved_call *saved;
 	/* receives the answer of each call; may be NULL */
 	struct answer *answer;
-	bool may_wait;	       /* set FileRequest.may_wait in reads */
+	bool may_wait; /* set FileRequest.may_wait in reads */
 	/* Sent with lock and pin commands; see common/claims.h. */
 	struct bytes note;
 };
@@ -101,16 +101,16 @@ struct conversation {
 	_Atomic uint64_t view;
 	/* where paths start; 0 for RAFTFS_ROOT_INO */
 	_Atomic uint64_t root;
-	pthread_mutex_t opening;   /* one OPEN_SESSION at a time */
-	bool keeper_started;	   /* under opening */
+	pthread_mutex_t opening; /* one OPEN_SESSION at a time */
+	bool keeper_started;	 /* under opening */
 	pthread_t keeper;
-	int stop_fd;		/* eventfd that stops the keeper thread */
-	uint32_t flags;		/* enum SessionFlag, for every new session */
+	int stop_fd;	/* eventfd that stops the keeper thread */
+	uint32_t flags; /* enum SessionFlag, for every new session */
 	/* The life that new sessions ask for; 0 for the cluster's default. */
 	int64_t wanted_life_ns;
 	/* Called by the keeper thread, twice a second. May be NULL. */
 	void (*_Atomic turn)(struct raftfs *fs);
-	struct keep *keep;	    /* private to keep.c */
+	struct keep *keep; /* private to keep.c */
 	/* Set before any call. Each function may be NULL. */
 	struct session_guard guard;
 	/* File time minus raw time, according to the last answer to a
@@ -120,7 +120,7 @@ struct conversation {
 	/* The call that opened the new session, during
 	 * guard.before_session(). */
 	struct call *opened;
-	uint64_t abandoned;  /* a session that the guard has refused; or 0 */
+	uint64_t abandoned; /* a session that the guard has refused; or 0 */
 	/* The next three are sent as the fields of FileRequest with these
 	 * names. Set them before any call. */
 	bool mounted;

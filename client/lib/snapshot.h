@@ -14,7 +14,7 @@ struct snapshot_list {
 	struct raftfs_snapshot *snapshots;
 	struct snapshot_size *sizes;
 	size_t count;
-	bool is_counting;   /* the node has not finished counting in time */
+	bool is_counting; /* the node has not finished counting in time */
 	/* Cluster time at which the sizes were counted; 0 if there are no
 	 * sizes. */
 	int64_t counted_ns;

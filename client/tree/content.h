@@ -13,7 +13,7 @@ struct content {
 	_Atomic uint64_t *done_bytes; /* counts holes too; may be NULL */
 	/* what this file has added to *done_bytes */
 	uint64_t counted_bytes;
-	bool has_failed;	      /* the error came from the source */
+	bool has_failed; /* the error came from the source */
 
 	struct raftfs_stretch *map; /* the data ranges of a file with holes */
 	size_t map_count, map_index;

@@ -24,7 +24,7 @@ struct place {
 	char name[RAFTFS_NAME_MAX + 1];
 	/* Opened with HANDLE_LOOK; not open if the name does not exist. */
 	struct handle file;
-	bool wants_dir;	    /* the path ends with a slash */
+	bool wants_dir; /* the path ends with a slash */
 };
 
 /* Resolves a path in the cluster, or on this host if fs is NULL. Only the last

@@ -31,7 +31,7 @@ struct walk_item {
 	bool source_failed;		 /* the error is about from_path */
 	/* As in listing.h. It describes `from`, if there is one. */
 	bool lacks_xattrs;
-	size_t depth;	   /* 0 for an operand */
+	size_t depth; /* 0 for an operand */
 	struct walk_item *parent;
 	void *own; /* the verb may set it; it is freed with the item */
 

@@ -20,7 +20,7 @@
 #define CHUNK_LABEL_MOVING "recovered"
 
 struct chunk_label {
-	uint64_t owner;	 /* random; the same on all disks of one data_dir */
+	uint64_t owner; /* random; the same on all disks of one data_dir */
 	/* random; renewed whenever the node accepts the disk */
 	uint64_t disk;
 	uint64_t serial; /* grows while chunks are written */

@@ -4,10 +4,11 @@
  * nodes but for `self`, the directories and the key file. Every error names
  * file, line, option and reason; nothing is applied unless all of it is right.
  *
- * Its node sections are the members a cluster starts with, and whom a node that
- * joins one may ask. Once the members were changed, members.conf in data_dir,
- * which raftd writes, stands for them: config_overlay(). Their addresses remain
- * the second choice: supervisor/endpoint.h, links_set_fallbacks().
+ * The node sections are the members with which a cluster starts, and the nodes
+ * that a joining node may contact. Once the members have changed, raftd writes
+ * members.conf in data_dir, which overrides the sections (config_overlay()).
+ * The sections' addresses remain as fallbacks; see supervisor/endpoint.h and
+ * links_set_fallbacks().
  */
 #ifndef RAFTFS_COMMON_CONFIG_CONFIG_H
 #define RAFTFS_COMMON_CONFIG_CONFIG_H
@@ -27,7 +28,8 @@
 #define CONFIG_KEY_BYTES 32
 #define CONFIG_SERVERS_MAX 8
 #define CONFIG_CLIENTS_MAX 128
-/* In data_dir: the node may begin its cluster although `founded` is set. */
+/* A file in data_dir that lets the node begin its cluster although `founded` is
+ * set. */
 #define CONFIG_FIRST_START "first-start"
 
 /* The ports of a node whose section leaves them out. */
@@ -38,15 +40,16 @@
 /* node "n1" { id = 1  address = "n1.example"  key = "..." } */
 struct config_node {
 	char name[CONFIG_NAME_MAX];
-	uint32_t id; /* 1.. unique */
+	uint32_t id; /* unique; from 1 */
 	char address[HOST_BYTES]; /* see host_canonical() */
 	uint16_t raft_port;    /* TCP, and UDP for death notices */
 	uint16_t storage_port; /* TCP */
 	uint16_t time_port;    /* UDP */
 	uint8_t key[CONFIG_KEY_BYTES]; /* Ed25519 public key */
 	enum role role;
-	/* Of a witness: writes need no copy from it (STORAGE.md N6). Only the
-	 * log has this, and no file. */
+	/* Only for a witness: it counts for a write's majority without storing
+	 * a copy (STORAGE.md N6). This flag is only in the log, and in no
+	 * configuration file. */
 	bool is_excused;
 };
 
@@ -72,28 +75,31 @@ struct config_client {
 	enum config_squash squash;
 	uint32_t anon_uid;
 	uint32_t anon_gid;
-	/* Limits; 0: the limit of one user in the storage section. */
+	/* Limits of this client. With 0, the per-user limit of the storage
+	 * section applies. */
 	uint64_t connections;
 	uint64_t flight;
 	uint64_t sessions;
 	uint64_t open_files;
-	/* A relay serves time there; "" and 0: this client is no relay. */
+	/* Where this client serves time as a relay; "" and 0 if it is no
+	 * relay. */
 	char address[HOST_BYTES];
 	uint16_t time_port;
 };
 
 /* The clock that cluster time follows. */
 enum config_reference {
-	CONFIG_REFERENCE_CLUSTER, /* nothing outside: one node's raw clock */
-	CONFIG_REFERENCE_SYSTEM,  /* this host's clock, kept by others */
-	CONFIG_REFERENCE_NTP,	  /* `servers` */
+	CONFIG_REFERENCE_CLUSTER, /* no external source; one node's raw clock */
+	/* this host's clock, which another program keeps */
+	CONFIG_REFERENCE_SYSTEM,
+	CONFIG_REFERENCE_NTP,	  /* the NTP servers in `servers` */
 };
 
 struct config_server {
 	char address[HOST_BYTES]; /* see host_canonical() */
 	uint16_t port;		       /* 123, or 4460 for NTS, if not given */
 	bool numeric, pool, nts;
-	int64_t poll_ns; /* between two requests; 0: automatic */
+	int64_t poll_ns; /* time between two requests; 0 for automatic */
 };
 
 /* servers = "192.0.2.1 [2001:db8::1]:123 pool://pool.example nts://a.example" */
@@ -102,7 +108,7 @@ struct config_servers {
 	struct config_server list[CONFIG_SERVERS_MAX];
 };
 
-/* How much one user may have, and all users together; 0: no limit. */
+/* A limit for one user, and for all users together; 0 for no limit. */
 struct config_limit {
 	uint64_t per_user;
 	uint64_t total;
@@ -114,11 +120,14 @@ struct config {
 	/* this node */
 	char self[CONFIG_NAME_MAX];
 	uint32_t self_index; /* into nodes[] */
-	bool join; /* a cluster that exists takes this node in; until then it
-		    * is nobody's member, and nodes[] whom it may ask */
-	bool founded; /* an empty data_dir is a lost disk: CONFIG_FIRST_START */
+	/* The node waits for an existing cluster to add it. Until then it is no
+	 * member, and nodes[] are the nodes that it may contact. */
+	bool join;
+	/* An empty data_dir means a lost disk, so the node does not start
+	 * without CONFIG_FIRST_START. */
+	bool founded;
 	char data_dir[CONFIG_PATH_MAX]; /* /var/lib/raftfs */
-	char chunk_dir[CONFIG_PATH_MAX]; /* empty: inside data_dir */
+	char chunk_dir[CONFIG_PATH_MAX]; /* if empty, chunks are in data_dir */
 	char run_dir[CONFIG_PATH_MAX];	/* /run/raftfs: sockets, pid file */
 	char key_file[CONFIG_PATH_MAX]; /* this node's secret key */
 
@@ -129,15 +138,18 @@ struct config {
 
 	struct config_client clients[CONFIG_CLIENTS_MAX];
 	uint32_t client_count;
-	bool is_client; /* `self` is one of them: config_load_any() only */
+	/* `self` names a client section. Only config_load_any() allows that. */
+	bool is_client;
 
 	struct {
 		int64_t sync_interval_ns;
 		uint32_t min_peers;
 		uint32_t max_peers;
-		/* These three apply to servers only if a file sets them. */
+		/* Whether a file sets the three options above. Only then do
+		 * they apply to NTP servers. */
 		bool sync_interval_set, min_peers_set, max_peers_set;
-		/* Likewise for bounds to UTC, and for the host's clock. */
+		/* Whether a file sets these options. Only then do they apply to
+		 * bounds to UTC, and to the host's clock. */
 		bool timeout_set, void_after_set, max_rtt_set, max_slew_set;
 		int64_t timeout_ns;
 		double drift_threshold;
@@ -147,29 +159,31 @@ struct config {
 		double max_rate_ppm;
 		double bound_growth_ppm; /* see config_bound_growth_ppm() */
 		double max_slew_ppm;
-		int64_t max_correction_ns; /* of all slews in an hour */
+		/* limit for the sum of all slews in an hour */
+		int64_t max_correction_ns;
 		int64_t target_bound_ns;
 		int64_t busy_bound_ns;
 		int64_t void_after_ns;
 		int64_t max_rtt_ns;
 		enum config_reference reference;
 		struct config_servers servers;
-		char servers_dir[CONFIG_PATH_MAX]; /* empty: none */
+		char servers_dir[CONFIG_PATH_MAX]; /* empty if not used */
 		char refclocks[CONFIG_PATH_MAX];
-		char nts_ca[CONFIG_PATH_MAX]; /* empty: the system's */
+		/* If empty, the system's certificates are used. */
+		char nts_ca[CONFIG_PATH_MAX];
 		bool nts_bootstrap;
-		uint16_t serve_ntp; /* UDP port; 0: off */
+		uint16_t serve_ntp; /* UDP port; 0 for off */
 		bool serve_local;
 		bool discipline_system_clock;
 		int64_t step_threshold_ns;
-		int32_t step_limit; /* -1: no limit */
-		int64_t max_change_ns; /* 0: no limit */
+		int32_t step_limit; /* -1 for no limit */
+		int64_t max_change_ns; /* 0 for no limit */
 		bool follow_wall_clock;
-		char vmclock[CONFIG_PATH_MAX];	  /* empty: off */
-		char clockbound[CONFIG_PATH_MAX]; /* empty: off */
+		char vmclock[CONFIG_PATH_MAX];	  /* empty for off */
+		char clockbound[CONFIG_PATH_MAX]; /* empty for off */
 		uint32_t clockbound_version;
 		bool clockbound_cluster;
-		char site[CONFIG_NAME_MAX]; /* of this host; "": none */
+		char site[CONFIG_NAME_MAX]; /* the site of this host, or "" */
 	} time_sync;
 
 	struct {
@@ -177,55 +191,77 @@ struct config {
 		int64_t election_timeout_max_ns;
 		int64_t heartbeat_min_ns;
 		int64_t heartbeat_idle_ns;
-		int64_t lease_ns; /* what this node sets D to when it
-				   * leads; 0: off */
+		/* The duration of leases that this node sets when it leads; 0
+		 * turns leases off. */
+		int64_t lease_ns;
 		char readers[256]; /* see config_readers() */
 		uint64_t segment_bytes;
-		uint64_t snapshot_after_bytes;	 /* of log since the last one */
+		/* Take a snapshot after this much log since the last
+		 * snapshot. */
+		uint64_t snapshot_after_bytes;
 		uint64_t snapshot_after_entries;
-		int64_t scrub_interval_ns; /* of the log; 0: never */
-		uint64_t log_bytes_max; /* in memory; 0: config_log_bytes() */
+		/* between scrubs of the log; 0 for never */
+		int64_t scrub_interval_ns;
+		/* Limit of the log in memory; 0 for the default of
+		 * config_log_bytes(). */
+		uint64_t log_bytes_max;
 	} raft;
 
 	struct {
-		uint64_t inline_max_bytes; /* <= 256 KiB ride in the log */
-		uint64_t chunk_bytes;	   /* 1 MiB windows */
+		/* Writes up to this size travel in the log; at most 256 KiB. */
+		uint64_t inline_max_bytes;
+		/* size of a chunk; 1 MiB by default */
+		uint64_t chunk_bytes;
 		uint64_t map_bytes;	   /* LMDB address space */
-		uint64_t journal_bytes;	   /* of the latest changes */
-		uint64_t watch_bytes;	   /* of names in watched trees */
-		uint64_t reserve_bytes;	   /* free disk below this: NOSPC */
-		bool reserve_set; /* false: see common/os/cow.h */
-		int64_t scrub_interval_ns; /* 0: only on request */
-		uint64_t scrub_rate_bytes; /* a second */
+		/* Memory for the latest changes, from which watches
+		 * continue. */
+		uint64_t journal_bytes;
+		/* Memory for the names in watched trees. */
+		uint64_t watch_bytes;
+		/* With less free disk space, writes fail with NOSPC. */
+		uint64_t reserve_bytes;
+		/* A file sets the reserve. If not, its default depends on the
+		 * disk (common/os/cow.h). */
+		bool reserve_set;
+		int64_t scrub_interval_ns; /* 0 for only on request */
+		uint64_t scrub_rate_bytes; /* bytes per second */
 		int64_t session_timeout_ns;
-		struct config_limit clients;	/* of a node */
-		struct config_limit flight;	/* bytes, of a node */
-		struct config_limit sessions;	/* of the cluster */
-		struct config_limit open_files; /* of the cluster */
+		struct config_limit clients;	/* connections to one node */
+		/* Bytes of requests in progress and unread answers on one
+		 * node. */
+		struct config_limit flight;
+		struct config_limit sessions;	/* in the whole cluster */
+		struct config_limit open_files; /* in the whole cluster */
 	} storage;
 
-	/* File data in an S3 store: docs/OBJECTS.md. */
+	/* File data in an S3 object store: docs/OBJECTS.md. */
 	struct config_objects {
-		char endpoint[CONFIG_PATH_MAX]; /* a URL; empty: no store */
+		/* A URL; empty if there is no object store. */
+		char endpoint[CONFIG_PATH_MAX];
 		char bucket[64];
 		char prefix[128];
 		char region[64];
-		char ca[CONFIG_PATH_MAX]; /* empty: the system's */
+		/* if empty, the system's certificates */
+		char ca[CONFIG_PATH_MAX];
 		char credentials[CONFIG_PATH_MAX];
-		char encryption_key[CONFIG_PATH_MAX]; /* a file; empty: none */
+		/* The path of the key file; empty for no encryption. */
+		char encryption_key[CONFIG_PATH_MAX];
 		uint64_t cache_bytes;
 		int64_t checkpoint_interval_ns;
-		int64_t scrub_interval_ns; /* 0: only on request */
+		int64_t scrub_interval_ns; /* 0 for only on request */
 		uint64_t scrub_bytes_per_sec;
 	} objects;
 
-	/* The gRPC server. PEM files; client_ca: who may connect. */
+	/* The gRPC server. certificate, key and client_ca are PEM files. */
 	struct config_grpc {
 		char address[HOST_BYTES];
-		uint16_t port; /* TCP; 0: off */
-		char certificate[CONFIG_PATH_MAX]; /* empty: one of its own */
+		uint16_t port; /* TCP; 0 for off */
+		/* If empty, the node makes its own certificate. */
+		char certificate[CONFIG_PATH_MAX];
 		char key[CONFIG_PATH_MAX];
-		char client_ca[CONFIG_PATH_MAX]; /* empty: everybody */
+		/* The authorities that sign client certificates. If empty,
+		 * everybody may connect. */
+		char client_ca[CONFIG_PATH_MAX];
 	} grpc;
 
 	/* raftfs-monitor: fault history, and HTTP. */
@@ -233,16 +269,21 @@ struct config {
 		bool enabled;
 		char address[HOST_BYTES];
 		uint16_t port;	     /* see config_metrics_port() */
-		int64_t interval_ns; /* between surveys while nobody asks */
+		/* Time between surveys of the daemons while nobody asks. */
+		int64_t interval_ns;
 	} metrics;
 
 	struct {
-		char user[CONFIG_NAME_MAX]; /* children's; empty: as started */
+		/* The user of the daemons. If empty, they run as the
+		 * supervisor's user. */
+		char user[CONFIG_NAME_MAX];
 		bool cgroups;
 		bool bpf;
 		int64_t watchdog_ns;
 		int64_t stop_timeout_ns;
-		uint32_t restarts_max;	    /* N in T, then held */
+		/* After this many restarts within restarts_window_ns, a daemon
+		 * is held. */
+		uint32_t restarts_max;
 		int64_t restarts_window_ns;
 	} supervisor;
 
@@ -251,7 +292,8 @@ struct config {
 	/* SHA-256 over what all nodes must agree on: cluster id, lease,
 	 * max_rate, chunk sizes. Peers' handshakes compare it. */
 	uint8_t digest[32];
-	/* And over nodes[], on which nodes agree that start a cluster. */
+	/* SHA-256 over nodes[]. The nodes that found a cluster must agree on
+	 * it. */
 	uint8_t nodes_digest[32];
 };
 
@@ -259,17 +301,18 @@ struct config {
 struct config_errors {
 	void (*line)(void *ctx, const char *text);
 	void *ctx;
-	/* About a value that is taken all the same. May be NULL. */
+	/* Reports a doubtful value that is still accepted. May be NULL. */
 	void (*warning)(void *ctx, const char *text);
 };
 extern const struct config_errors config_errors_log;   /* into the log */
 extern const struct config_errors config_errors_print; /* to stderr */
 extern const struct config_errors config_errors_check; /* warnings, too */
 
-/* Read and check. On RFS_ERR_OK *config is filled, defaults included. INVALID:
- * every fault found has been given to errors. IO: unreadable, said there too.
- * fd variant: the same from an open descriptor (rewound first, not closed),
- * `path` only for messages. Thread-safe; errors must not load a file. */
+/* Reads and checks a configuration. On RFS_ERR_OK *config is filled, with
+ * defaults. Returns INVALID after passing every fault to `errors`, or IO if the
+ * file is unreadable, which is passed there too. config_load_fd() reads an open
+ * descriptor, which it rewinds and does not close; `path` is then only for
+ * messages. Thread-safe, but the callbacks of `errors` must not load a file. */
 RFS_MUST_USE enum rfs_err config_load(const char *path,
 				      const struct config_errors *errors,
 				      struct config *config);
@@ -279,7 +322,8 @@ RFS_MUST_USE enum rfs_err config_load_fd(int fd, const char *path,
 
 /* Like config_load_fd(), for what the supervisor hands to a daemon. Its nodes
  * may be those of members.conf, so `join` and raft.readers may refer to nodes
- * that have left. Errors are logged; the supervisor has told the warnings. */
+ * that have left. Errors are logged; the supervisor has already printed the
+ * warnings. */
 RFS_MUST_USE enum rfs_err config_load_handed(int fd, struct config *config);
 
 /* Like config_load(), but `self` may also name a client section. */
@@ -287,7 +331,8 @@ RFS_MUST_USE enum rfs_err config_load_any(const char *path,
 					  const struct config_errors *errors,
 					  struct config *config);
 
-/* The keys of contrib/raftfs.conf are numbers below 256. */
+/* Returns true for the sample keys of contrib/raftfs.conf, which are numbers
+ * below 256. */
 bool config_key_is_sample(const uint8_t key[CONFIG_KEY_BYTES]);
 
 /* NULL when there is none. */
@@ -310,30 +355,32 @@ uint64_t config_log_bytes(const struct config *config);
 /* time_sync.bound_growth_ppm; if that is 0, max_rate_ppm. */
 double config_bound_growth_ppm(const struct config *config);
 
-/* timesyncd needs TCP and certificates: a server has NTS, or nts_ca is set. */
+/* Returns true if timesyncd needs TCP and certificates: a server uses NTS, or
+ * nts_ca is set. */
 bool config_uses_nts(const struct config *config);
 
 /* By id; NULL when there is none. */
 const struct config_node *config_node(const struct config *config,
 				      uint32_t id);
 
-/* The options that a reload cannot change (self, directories, cluster): NULL if
- * b may replace a by reload, else the name of the first option that differs and
- * needs a restart. Static storage. Nodes come and go: they never block. */
+/* Returns NULL if a reload may replace a by b. Otherwise it returns the static
+ * name of the first option that differs and needs a restart, such as self, a
+ * directory or the cluster. A change of the nodes never needs a restart. */
 const char *config_reload_blocker(const struct config *a,
 				  const struct config *b);
 
 /* The effective configuration as text, parsable again; into stream `out`
  * (a FILE *). Secrets are not in it. */
 void config_print(const struct config *config, void *out_file);
-/* The same for scripts: durations in nanoseconds, sizes in bytes. */
+/* Like config_print(), for scripts: durations in nanoseconds, sizes in
+ * bytes. */
 void config_print_plain(const struct config *config, void *out_file);
-/* The same for daemons. It leaves out a default that would count as set, so
- * the text reads back to an equal struct. */
+/* Like config_print(), for daemons. It leaves out a default that would count as
+ * set, so the text reads back to an equal struct. */
 void config_print_exact(const struct config *config, void *out_file);
 
-/* Told for each option that differs, with both values as text. shared: all
- * nodes must have the same. */
+/* option() is called for each option that differs, with both values as text.
+ * `shared` is true if all nodes must have the same value. */
 struct config_diff {
 	void (*option)(void *ctx, const char *name, const char *a,
 		       const char *b, bool shared);
@@ -342,8 +389,9 @@ struct config_diff {
 void config_compare(const struct config *a, const struct config *b,
 		    const struct config_diff *diff);
 
-/* The nodes that may read by a lease of the leader. False: raft.readers names a
- * node that this configuration does not know, too many, or none. */
+/* The nodes that may get a reader lease from the leader. config_readers()
+ * returns false if raft.readers names an unknown node or too many nodes, or is
+ * empty. */
 struct config_readers {
 	bool all;
 	uint32_t ids[CONFIG_NODES_MAX];
@@ -361,8 +409,8 @@ struct config_members {
 	uint32_t count;
 };
 
-/* NOENT: there is no such file. INVALID: every fault was given to errors. IO:
- * unreadable, said there. Thread-safe. */
+/* Returns NOENT if there is no such file, and INVALID or IO as config_load()
+ * does. Thread-safe. */
 RFS_MUST_USE enum rfs_err
 config_load_members(const char *path, const struct config_errors *errors,
 		    struct config_members *members);
@@ -371,16 +419,18 @@ config_load_members(const char *path, const struct config_errors *errors,
 enum config_standing {
 	CONFIG_STANDING_NONE, /* there is no members.conf */
 	CONFIG_STANDING_MEMBER,
-	CONFIG_STANDING_REMOVED, /* it is not among them any more */
+	CONFIG_STANDING_REMOVED, /* members.conf no longer lists this node */
 };
 
-/* Let these nodes stand for those of raftfs.conf. This node's own section
- * stays when it is not among them: it still must listen somewhere. */
+/* Replaces the nodes of raftfs.conf by these members. This node's own section
+ * stays even if it is not among them, because the node must still listen
+ * somewhere. */
 enum config_standing config_set_members(struct config *config,
 					const struct config_members *members);
 
-/* Both, from data_dir. *standing is written only on RFS_ERR_OK, and otherwise
- * config is as it was. Errors as above, but NOENT is none. */
+/* Loads members.conf from data_dir, and applies it with config_set_members(). A
+ * missing file is no error. After an error, neither *config nor *standing has
+ * changed. */
 RFS_MUST_USE enum rfs_err config_overlay(struct config *config,
 					 const struct config_errors *errors,
 					 enum config_standing *standing);
@@ -389,8 +439,8 @@ RFS_MUST_USE enum rfs_err config_overlay(struct config *config,
 void config_print_members(const struct config_node *nodes, uint32_t count,
 			  void *out_file);
 
-/* The fault in one node's description: "address: must be ...";
- * NULL: nothing. Static storage. */
+/* Returns the fault in one node's description, such as "address: must be ...",
+ * or NULL. Static storage. */
 const char *config_node_fault(const struct config_node *node);
 
 /* A node's endpoint is its address and its three ports. */
@@ -399,8 +449,9 @@ bool config_same_endpoint(const struct config_node *a,
 void config_copy_endpoint(struct config_node *to,
 			  const struct config_node *from);
 
-/* The reason why two nodes cannot be in one cluster: "id", "name", "key" or the
- * port of b that a has already; NULL: nothing. Static. */
+/* Returns why two nodes cannot be in one cluster: "id", "name", "key", or the
+ * port option of b that a already uses. Returns NULL if they can. Static
+ * storage. */
 const char *config_node_clash(const struct config_node *a,
 			      const struct config_node *b);
 

@@ -7,7 +7,8 @@
 
 struct config_given {
 	struct config values; /* with defaults */
-	/* By the index in the schema; false in sections with a title. */
+	/* Whether the part sets each option, by its index in the schema. Always
+	 * false for options of node and client sections. */
 	bool is_set[CONFIG_OPTIONS_MAX];
 };
 
@@ -17,7 +18,7 @@ enum config_part {
 	CONFIG_PART_CONF_D, /* only conf.d beside that file */
 };
 
-/* False: the faults were printed. */
+/* Prints the faults and returns false on failure. */
 RFS_MUST_USE bool config_given_read(enum config_part part, const char *from,
 				    struct config_given *given);
 

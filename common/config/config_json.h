@@ -1,4 +1,4 @@
-/* A configuration for programs. */
+/* Prints a configuration as JSON. */
 #ifndef RAFTFS_COMMON_CONFIG_CONFIG_JSON_H
 #define RAFTFS_COMMON_CONFIG_CONFIG_JSON_H
 

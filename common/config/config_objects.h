@@ -4,15 +4,15 @@
 
 #include "common/config/config.h"
 
-/* Both bring the option into its one spelling, and return the fault or NULL.
- * The endpoint then has no slash at its end. The prefix has none at its start,
- * and one at its end unless it is empty. */
+/* Both normalize the option, and return its fault or NULL. The endpoint then
+ * has no trailing slash. The prefix has no leading slash, and has a trailing
+ * slash unless it is empty. */
 const char *config_objects_settle_endpoint(struct config_objects *objects);
 const char *config_objects_settle_prefix(struct config_objects *objects);
 
-/* The name needs no encoding in a URL, and no server takes it for another: it
- * has only letters, digits and "._-/", and no part is empty, "." or "..". It
- * may be empty, or end with a slash. */
+/* Returns true if the name needs no encoding in a URL, and no server can
+ * mistake it for another name: it has only letters, digits and "._-/", and no
+ * part is empty, "." or "..". It may be empty, or end with a slash. */
 bool config_objects_is_name(const char *text);
 
 #endif

@@ -24,8 +24,8 @@ enum config_refclock_kind {
 struct config_refclock {
 	enum config_refclock_kind kind;
 	char path[CONFIG_REFCLOCK_PATH_BYTES];
-	int64_t error_ns;  /* the most by which it differs from true time */
-	int64_t offset_ns; /* added to its time */
+	int64_t error_ns;  /* the clock's largest difference from true time */
+	int64_t offset_ns; /* added to the clock's time */
 	bool tai;	   /* it counts TAI, not UTC */
 };
 
@@ -34,7 +34,8 @@ struct config_refclocks {
 	struct config_refclock list[CONFIG_REFCLOCKS_MAX];
 };
 
-/* False: `reason` says why the text is refused, and *refclocks is unchanged. */
+/* Returns false if the text is refused. `reason` then says why, and *refclocks
+ * is unchanged. */
 bool config_refclocks_parse(const char *text,
 			    struct config_refclocks *refclocks,
 			    char reason[CONFIG_REFCLOCKS_REASON_BYTES]);

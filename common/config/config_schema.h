@@ -1,8 +1,7 @@
-/* Every option of raftfs.conf, once: name, kind, range, default, home in
+/* Every option of raftfs.conf, once: name, kind, range, default, place in
  * struct config. Scanning, checking, printing, the digest and the reload rules
- * all walk this one table, so that an option cannot be known to one of them
- * and not to another. Only config*.c include this.
- */
+ * all walk this one table, so that an option cannot be known to one of them and
+ * not to another. Only config*.c include this. */
 #ifndef RAFTFS_COMMON_CONFIG_CONFIG_SCHEMA_H
 #define RAFTFS_COMMON_CONFIG_CONFIG_SCHEMA_H
 
@@ -41,13 +40,14 @@ enum option_flags {
 	OPTION_SECONDS = 8, /* a duration that needs no unit */
 	OPTION_ANY = 16,    /* an address that may be 0.0.0.0 or :: */
 	OPTION_EMPTY = 256, /* an address that may be "" */
-	/* With its default, it is left out of node sections and their digest,
-	 * which releases without this option read too. */
+	/* While the option has its default, it is left out of node sections and
+	 * of their digest, because releases without this option read them
+	 * too. */
 	OPTION_RARE = 512,
 };
 
 struct option {
-	const char *section; /* "": top level */
+	const char *section; /* "" for the top level */
 	const char *name;
 	enum option_kind kind;
 	unsigned int flags;
@@ -55,7 +55,7 @@ struct option {
 	size_t bytes;
 	double min; /* ns, bytes or plain, as the kind says */
 	double max;
-	const char *fallback; /* text of the default; NULL: zero */
+	const char *fallback; /* text of the default; NULL for zero */
 };
 
 /* In the order of printing: top level first, then section by section. */
@@ -81,8 +81,8 @@ bool option_is_left_out(const struct option *option, const void *base);
 #define OPTION_REASON_MAX 160
 #define OPTION_VALUE_MAX  (CONFIG_PATH_MAX + 8)
 
-/* Parse text into the option's place under base (a struct config, or one
- * struct config_node). False: `reason` says why, and nothing was written. */
+/* Parse text into the option's place under base (a struct config, or one struct
+ * config_node). On failure it writes only `reason`, and returns false. */
 bool option_parse(const struct option *option, const char *text, void *base,
 		  char reason[OPTION_REASON_MAX]);
 
@@ -90,17 +90,19 @@ bool option_parse(const struct option *option, const char *text, void *base,
 void option_format(const struct option *option, const void *base,
 		   char text[OPTION_VALUE_MAX]);
 
-/* The same for people: in the largest unit that is exact, "60s", and with the
- * fewest digits, "0.1". Digests and scripts need option_format(). */
+/* Like option_format(), for people: in the largest unit that is exact, "60s",
+ * and with the fewest digits, "0.1". Digests and scripts need
+ * option_format(). */
 void option_show(const struct option *option, const void *base,
 		 char text[OPTION_VALUE_MAX]);
 
 /* Whether text can be a node's name: 1 to 31 letters, digits, . _ and -. */
 bool option_is_title(const char *text);
 
-/* Whether nodes a and b, which may be the same one, contradict each other in
- * b's option: an id, name or key twice; a port of one address twice (raft and
- * storage listen on TCP; time, and raft for death notices, on UDP). */
+/* Returns true if b's value of `option` clashes with node a, which may be b
+ * itself. That is the same id, name or key, or the same port at one address.
+ * raft and storage listen on TCP; time listens on UDP, and so does raft for
+ * death notices. */
 bool option_clashes(const struct config_node *a, const struct config_node *b,
 		    const char *option);
 

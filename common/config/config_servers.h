@@ -24,7 +24,7 @@
 #define CONFIG_POLL_MOST_NS	  (1024 * NS_PER_SEC)
 
 /* Cuts the next server with its options from *rest, as strtok_r() does. Blanks
- * and commas separate servers. NULL: no server is left. */
+ * and commas separate servers. Returns NULL if no server is left. */
 const char *config_servers_next_word(char **rest);
 
 /* As option_parse() and option_format(). */
@@ -33,7 +33,7 @@ bool config_servers_parse(const char *text, struct config_servers *place,
 void config_servers_format(const struct config_servers *servers,
 			   char text[CONFIG_SERVERS_TEXT_BYTES]);
 
-/* Some servers have NTS, and others do not. */
+/* Returns true if some servers use NTS and others do not. */
 bool config_servers_are_mixed(const struct config_servers *servers);
 
 #endif

@@ -7,7 +7,7 @@
 #include "common/config/config.h"
 
 /* Print the sections for a host that joins: all options that concern the
- * cluster and differ from their defaults. Places, users and listening ports of
+ * cluster and differ from their defaults. Paths, users and listening ports of
  * this host are left out, and so are the options outside of sections. */
 void config_share_print(const struct config *config, FILE *out);
 
@@ -27,10 +27,10 @@ enum config_carry {
 	CONFIG_CARRY_ALL,
 };
 
-/* Print `text`, a node's new configuration, with the options that the file
- * `path` sets. The top level and cluster.id are always those of `text`. What
- * conf.d beside `path` sets stays in force there, and is left out. False: the
- * faults were printed. */
+/* Print `text`, a node's new configuration, merged with the options that the
+ * file `path` sets. The top level and cluster.id are always those of `text`.
+ * What conf.d beside `path` sets stays in force there, and is left out. Prints
+ * the faults and returns false on failure. */
 RFS_MUST_USE bool config_share_merge(const char *text, const char *path,
 				     enum config_carry carry, FILE *out);
 
@@ -40,8 +40,8 @@ bool config_share_is_name(const char *text);
 /* A client with defaults for all but its name, which must fit. */
 void config_share_new_client(struct config_client *client, const char *name);
 
-/* Set one option of a client section from its text. Returns the fault, valid
- * until the next call; NULL: none. */
+/* Set one option of a client section from its text. Returns NULL, or the fault,
+ * which is valid until the next call. */
 const char *config_share_set(struct config_client *client, const char *option,
 			     const char *text);
 

@@ -1,10 +1,11 @@
 /* The text of raftfs.conf before libconfuse reads it.
  *
- * libconfuse takes some files that are wrong (a section that is never closed,
+ * libconfuse accepts some files that are wrong (a section that is never closed,
  * an unknown character), and its errors do not say enough. So the form is
- * checked first, and every fault names its line. The text is also changed to
- * one that libconfuse understands: it may have a byte-order mark, no-break
- * spaces, typographic quotes, and a space between a number and its unit.
+ * checked first, and every fault names its line. The text is also rewritten so
+ * that libconfuse understands it, because the original may have a byte-order
+ * mark, no-break spaces, typographic quotes, and a space between a number and
+ * its unit.
  *
  *	file    = { [ name "." ] option | section }
  *	section = name [ title ] "{" { option } "}"
@@ -23,12 +24,14 @@
 
 struct config_place {
 	int file; /* index into config_source.files */
-	int line; /* 0: the file as a whole, or not set */
+	int line; /* 0 for the file as a whole, or if not set */
 };
 
 struct config_section {
-	char name[CONFIG_NAME_MAX]; /* or its title, if it has one */
-	struct config_place place;  /* of several: the latest */
+	/* the section's name, or its title if it has one */
+	char name[CONFIG_NAME_MAX];
+	/* if the section occurs several times, the last */
+	struct config_place place;
 };
 
 /* The instances of one section with a title. */
@@ -37,7 +40,8 @@ struct config_titled {
 	int count;
 };
 
-/* All files of one configuration, and where they say what. */
+/* All files of one configuration, and where each section and option is in
+ * them. */
 struct config_source {
 	const struct config_errors *errors;
 	bool bad; /* a fault was given to errors */
@@ -46,28 +50,31 @@ struct config_source {
 	int file_count;
 	struct config_titled nodes;
 	struct config_titled clients;
-	struct config_section sections[CONFIG_SECTIONS_MAX]; /* the others */
+	/* The sections without a title. */
+	struct config_section sections[CONFIG_SECTIONS_MAX];
 	int section_count;
 	/* The places of all options: by instance, and by index in the schema.
 	 */
 	struct config_place set[CONFIG_CLIENTS_MAX][CONFIG_OPTIONS_MAX];
 };
 
-/* The new file's index; -1 and bad when there are too many. */
+/* Adds a file and returns its index. With too many files it sets source->bad
+ * and returns -1. */
 int config_source_add(struct config_source *source, const char *path);
 
 /* Check one file's text, NUL-terminated, and make it fit for libconfuse. */
 void config_text_check(struct config_source *source, int file, char *text);
 
-/* NULL: that section has no title. */
+/* Returns the instances of a section, or NULL if that section takes no
+ * title. */
 struct config_titled *config_source_titled(struct config_source *source,
 					   const char *section);
 
-/* The index of an instance; -1: none has that title. */
+/* Returns the index of the instance with this title, or -1. */
 int config_titled_find(const struct config_titled *titled, const char *title);
 
-/* The place where an option was set; line 0: nowhere. instance: -1 outside of
- * sections with a title. */
+/* Returns the place where an option was set; its line is 0 if the option was
+ * not set. `instance` is -1 outside of sections with a title. */
 struct config_place *config_source_option(struct config_source *source,
 					  const struct option *option,
 					  int instance);
@@ -77,14 +84,15 @@ void config_fault(struct config_source *source, struct config_place place,
 		  const char *where, const char *format, ...)
 	__attribute__((format(printf, 4, 5)));
 
-/* The same of an option: at its line, or where its section begins when it was
- * not set. */
+/* Like config_fault(), for an option. The place is the option's line, or the
+ * start of its section if it was not set. */
 void config_option_fault(struct config_source *source,
 			 const struct option *option, int instance,
 			 const char *format, ...)
 	__attribute__((format(printf, 4, 5)));
 
-/* The same for a value that is taken, but may not be what was meant. */
+/* Like config_option_fault(), but only warns about a value that is accepted and
+ * may not be what was meant. */
 void config_option_warning(struct config_source *source,
 			   const struct option *option, int instance,
 			   const char *format, ...)

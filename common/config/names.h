@@ -27,22 +27,24 @@
 #include "common/config/config.h"
 #include "common/os/resolver.h"
 
-#define NAMES_ADDRESSES_MAX 8 /* of one name; further ones are left out */
+/* Addresses kept for one name; further ones are dropped. */
+#define NAMES_ADDRESSES_MAX 8
 #define NAMES_ADDRESS_BYTES RESOLVER_ADDRESS_BYTES
 
-/* The address for the next attempt. `address` holds the last one, or "". It
- * stays, unless it has failed or the name has lost it. False: no address is
- * known, and `address` is "". */
+/* Picks the address for the next attempt. `address` holds the last one, or "".
+ * That address is kept, unless it has failed or no longer belongs to the name.
+ * Returns false, with `address` "", if no address is known. */
 bool names_pick(const char *host, bool failed,
 		char address[NAMES_ADDRESS_BYTES]);
 
 /* The i-th known address; NULL after the last. Valid until the next event. */
 const char *names_address(const char *host, uint32_t i);
 
-/* Why the last lookup failed: "no such name". NULL: it did not fail. */
+/* Returns why the last lookup failed, such as "no such name", or NULL if it did
+ * not fail. */
 const char *names_fault(const char *host);
 
-/* No lookup of the name has ended yet. */
+/* Returns true while no lookup of the name has ended yet. */
 bool names_is_pending(const char *host);
 
 /* Have the name looked up, at most once a second. */
@@ -68,12 +70,14 @@ void names_stop(void);
 void names_ask_missing(const struct config *config);
 void names_await(const struct config *config);
 
-/* address "": every address. True: names_listen(host) has changed. */
+/* Sets the result of names_listen(host); "" means every address. Returns true
+ * if that result has changed. */
 bool names_set_listen(const char *host, const char *address);
 
-/* Counts the changes of the table; 0: it is empty. */
+/* Counts the changes of the table; 0 while the table is empty. */
 uint64_t names_generation(void);
-/* A descriptor with a copy of the table, the caller's to close. -1: logged. */
+/* Returns a descriptor with a copy of the table, which the caller closes. Logs
+ * an error and returns -1 on failure. */
 int names_export(void);
 /* Replace the table by that copy. fd is borrowed. Errors are logged. */
 void names_import(int fd);

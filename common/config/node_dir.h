@@ -20,8 +20,8 @@
 /* Is this entry of data_dir a part of the node's present data? */
 bool node_dir_is_data(int dir_fd, const char *name);
 
-/* The node has founded its cluster alone, and data_dir no longer has its log.
- */
+/* Returns true if the node has founded its cluster alone, and data_dir no
+ * longer has its log. */
 bool node_dir_lacks_log(const struct config *config);
 
 /* Do others use `dir` too? Then `example` is the name of one of their files.
@@ -34,11 +34,11 @@ bool node_dir_is_shared(const struct config *config, const char *dir,
 bool node_dir_has_foreign(const char *chunk_dir, char example[NAME_MAX + 1]);
 
 /* As process_make_dir(), but every user may pass through the parents that it
- * makes. The daemons' user has to. */
+ * makes. The daemons' user needs that. */
 RFS_MUST_USE enum rfs_err node_dir_make(const char *dir);
 
-/* The lineage of the log in data_dir, also while its node runs. 0: none is
- * known. */
+/* Returns the lineage of the log in data_dir, or 0 if none is known. It also
+ * works while the node runs. */
 uint64_t node_dir_lineage(const char *data_dir);
 
 #endif

@@ -5,7 +5,8 @@
 #include <stdbool.h>
 
 /* Print the usage for -h or --help, or the version for -V or --version, to
- * standard output. True: one of them was an argument; exit with 0. */
+ * standard output. Returns true if it printed either; the caller then exits
+ * with 0. */
 bool about_print(int argc, char **argv, const char *program, const char *usage);
 
 #endif

@@ -4,8 +4,9 @@
 
 #include <stdint.h>
 
-/* Steady clocks are comparable while this number stays: within one boot and one
- * time namespace. 0: unknown. Reads /proc, so call it before any sandbox. */
+/* Returns a number that identifies this boot and time namespace, or 0 if
+ * unknown. Readings of steady clocks are comparable while it stays the same. It
+ * reads /proc, so call it before any sandbox. */
 uint32_t boot_hash(void);
 
 #endif

@@ -5,8 +5,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* CLOCK_MONOTONIC_RAW: nobody steers it; every duration is on it. It stands
- * still while the machine is suspended. */
+/* CLOCK_MONOTONIC_RAW, which nothing steers. All durations are measured on it.
+ * It stands still while the machine is suspended. */
 int64_t clock_raw_ns(void);
 
 /* CLOCK_REALTIME: for humans. */
@@ -18,7 +18,7 @@ int64_t clock_wall_ns(void);
 int64_t clock_boot_ns(void);
 
 /* CLOCK_BOOTTIME (raw, if absent) plus vmclock_leap_ns(). Time daemons slew it
- * by up to 10 %, like all timers of the kernel: no lease may count on it. */
+ * by up to 10 %, like all timers of the kernel: so no lease may rely on it. */
 int64_t clock_slewed_boot_ns(void);
 
 /* CLOCK_MONOTONIC: only for protocols that prescribe it. */
@@ -27,18 +27,19 @@ int64_t clock_monotonic_ns(void);
 /* The CPU time that this process has used. */
 int64_t clock_process_ns(void);
 
-/* Suspends shorter than this, all together, may be missed by the functions
- * below: the clocks are read one after another. */
+/* The functions below may miss suspends that are shorter than this in total,
+ * because they read two clocks one after the other. */
 #define CLOCK_SLEEP_UNSEEN_NS 200000
 
 /* For how long the machine has been suspended since it booted: CLOCK_BOOTTIME
  * less CLOCK_MONOTONIC, which are steered alike, so only a suspend changes the
- * difference. Another time namespace has another constant in it. 0: this
- * machine cannot tell; never returned otherwise.
+ * difference. Each time namespace adds its own constant. The result is 0 only
+ * if this machine cannot tell.
  *
- * To judge a raw duration, read the raw clock first and ask
- * clock_slept_since() afterwards: then the answer covers the whole duration,
- * also when the machine is suspended between the two calls. */
+ * To judge a raw duration, read the raw clock first and ask clock_slept_since()
+ * afterwards: then the answer covers the whole duration, also when the machine
+ * is suspended between the two calls.
+ */
 int64_t clock_slept_ns(void);
 
 /* Was the machine suspended since clock_slept_ns() returned slept_ns? False for

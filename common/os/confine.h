@@ -1,10 +1,10 @@
 /* A running daemon gives up files that it never opens and system calls that it
  * never makes. An attacker who controls it can use only the rest.
  *
- * Neither can be taken back. If the kernel lacks Landlock or seccomp, or in a
- * sanitizer's build, one line says so and the daemon continues. RAFTFS_ALLOW
- * adds paths and calls: see raftfs-supervisor(8). Both first let OpenSSL read
- * its configuration.
+ * Neither restriction can be undone. If the kernel lacks Landlock or seccomp,
+ * or in a sanitizer's build, one line says so and the daemon continues.
+ * RAFTFS_ALLOW adds paths and calls: see raftfs-supervisor(8). confine_files()
+ * and confine_calls() first let OpenSSL read its configuration.
  */
 #ifndef RAFTFS_COMMON_OS_CONFINE_H
 #define RAFTFS_COMMON_OS_CONFINE_H
@@ -26,17 +26,20 @@ struct confine_path {
  *
  *   paths  ended by a NULL path
  *
- * By Landlock, hence for this thread and those it starts later: call it before
- * there are others. Needs no_new_privs (process_harden()). */
+ * Landlock applies this to the calling thread and to the threads that it starts
+ * later, so call it before there are other threads. Needs no_new_privs
+ * (process_harden()).
+ */
 void confine_files(const struct confine_path *paths);
 
 /* The paths of the certificates that the host trusts, for confine_files(). */
 #define CONFINE_AUTHORITIES 6
 void confine_authorities(struct confine_path paths[CONFINE_AUTHORITIES]);
 
-/* In a list of calls, instead of "socket": no stream sockets. */
+/* In a list of calls, instead of "socket": allows no stream sockets. */
 #define CONFINE_DATAGRAMS "socket for datagrams"
-/* The same with TCP: no unix stream sockets. */
+/* Like CONFINE_DATAGRAMS, but allows TCP too. Unix stream sockets stay
+ * forbidden. */
 #define CONFINE_INTERNET "socket for datagrams and TCP"
 
 /* From now on, in every thread, only these system calls. Any other fails with
@@ -48,13 +51,15 @@ void confine_authorities(struct confine_path paths[CONFINE_AUTHORITIES]);
  *   calls  families of syscalls.h ("@stat") and single calls, ended by NULL;
  *          those of syscalls_basic are added
  *
- * By seccomp. Needs no_new_privs. */
+ * It uses seccomp. Needs no_new_privs.
+ */
 void confine_calls(const char *const *calls);
 
-/* For a process of root that starts mounts, in place of the two above: Landlock
- * forbids mounting, and a mount inherits each limit and keeps it when it runs a
- * later release. So this takes only capabilities and system calls for which no
- * mount has a use. Those fail with EPERM. Call it before there are threads. */
+/* For a root process that starts mounts, instead of confine_files() and
+ * confine_calls(). Landlock forbids mounting, and a mount inherits each
+ * restriction and keeps it even when it runs a later release. So this removes
+ * only the capabilities and system calls that no mount can need. Those calls
+ * fail with EPERM. Call it before there are threads. */
 void confine_mounter(void);
 
 /* The limits in force, for the status: "35 system calls; files by landlock 7".

@@ -12,7 +12,8 @@ struct statfs;
 
 /* Zero at first. */
 struct cow_disk {
-	uint64_t largest_bytes; /* 0: it writes in place */
+	/* The largest size seen of the disk; 0 if it does not copy on write. */
+	uint64_t largest_bytes;
 	uint64_t reserve_bytes; /* 1 % of the disk, at most 8 GiB; or 0 */
 };
 

@@ -6,8 +6,8 @@
 
 #include "common/err.h"
 
-/* Judges errno. NOSPC: the disk or a quota is full, and a later attempt may
- * succeed. IO: anything else. */
+/* Classifies errno. Returns NOSPC if the disk or a quota is full, so that a
+ * later attempt may succeed, and IO for anything else. */
 static inline enum rfs_err diskerr(void)
 {
 	return rfs_err_from_errno(errno) == RFS_ERR_NOSPC ? RFS_ERR_NOSPC :

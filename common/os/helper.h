@@ -1,9 +1,10 @@
 /* A child process that serves its parent over a socket, and ends with it.
  *
- * Daemons have one for work that their sandbox forbids: a reload may name files
- * and hosts anywhere, and a sandbox cannot be widened later. A daemon starts it
- * before it confines itself or starts threads. Both are the same program, so
- * structures travel as they are. The helper must not trust a request.
+ * Daemons have such a helper for work that their sandbox forbids: a reload may
+ * name files and hosts anywhere, and a sandbox cannot be widened later. A
+ * daemon starts it before it confines itself or starts threads. Parent and
+ * helper are the same program, so they send structures as raw bytes. The helper
+ * must not trust a request.
  */
 #ifndef RAFTFS_COMMON_OS_HELPER_H
 #define RAFTFS_COMMON_OS_HELPER_H
@@ -18,17 +19,19 @@ struct helper {
 	int fd; /* in each of the two processes, its end of the socket */
 };
 
-/* The helper exits with the result of serve(ctx). name: for ps(1), up to 15
- * characters. type: as for socketpair(2). False: errno says why. */
+/* Starts the helper, which exits with the result of serve(ctx). `name` is for
+ * ps(1), and has up to 15 characters. `type` is as for socketpair(2). Returns
+ * false and sets errno on failure. */
 RFS_MUST_USE bool helper_start(struct helper *helper, const char *name,
 			       int type, int (*serve)(const void *ctx),
 			       const void *ctx);
 
-/* Closes the socket unless fd is -1, and waits. Returns the exit code; -1: it
- * was killed. */
+/* Closes the socket unless fd is -1, and waits for the helper. Returns its exit
+ * code, or -1 if it was killed. */
 int helper_end(struct helper *helper);
 
-/* In both processes, for SOCK_STREAM. They block. False: the other is gone. */
+/* For SOCK_STREAM, in either process. Both block, and return false if the other
+ * process is gone. */
 RFS_MUST_USE bool helper_send(const struct helper *helper, const void *data,
 			      size_t bytes);
 RFS_MUST_USE bool helper_receive(const struct helper *helper, void *data,

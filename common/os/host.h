@@ -11,22 +11,25 @@
 /* The text is an IPv4 or IPv6 address. */
 bool host_is_numeric(const char *text);
 
-/* The canonical address is one of loopback. False for names. */
+/* Returns true if this canonical address is a loopback address; false for
+ * names. */
 bool host_is_loopback(const char *address);
 
 /* The text is an address of fe80::/10, without a zone. */
 bool host_needs_zone(const char *text);
 
-/* Listeners at two hosts of this machine may be in each other's way: the hosts
- * are the same, or one is a name, which may stand for every address. */
+/* Returns true if listeners at these two hosts of this machine may conflict:
+ * the hosts are the same, or one is a name, which may stand for every
+ * address. */
 bool host_may_overlap(const char *a, const char *b);
 
-/* The one spelling of a host: an address as inet_ntop() prints it, a name in
- * lower case. False: the text is neither. */
+/* Normalizes a host: an address as inet_ntop() prints it, a name in lower case.
+ * Returns false if the text is neither. */
 bool host_canonical(const char *text, char host[HOST_BYTES]);
 
 /* "HOST", "HOST:PORT", "[IPV6]", "[IPV6]:PORT" or a bare IPv6 address. *port
- * stays as it is if the text has none. Returns the fault; NULL: none. */
+ * stays as it is if the text has none. Returns the fault, or NULL on
+ * success. */
 const char *host_split(const char *text, char host[HOST_BYTES], uint16_t *port);
 
 #endif

@@ -5,7 +5,7 @@
  *
  * A supervised program has two streams. Standard error is its own, under its
  * own name, and never blocks. Standard output is that of the unit, which has a
- * far larger buffer. It takes the lines that the own stream refuses.
+ * far larger buffer. Lines go there when standard error is full.
  */
 #ifndef RAFTFS_COMMON_OS_JOURNAL_H
 #define RAFTFS_COMMON_OS_JOURNAL_H
@@ -16,7 +16,8 @@
  * open a stream. */
 #define JOURNAL_OWN_VARIABLE "RAFTFS_JOURNAL_STREAM"
 
-/* Finds out whether standard error is the journal. Before threads start. */
+/* Finds out whether standard error is the journal. Call it before threads
+ * start. */
 void journal_detect(void);
 
 bool journal_is_stderr(void);

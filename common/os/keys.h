@@ -1,7 +1,8 @@
 /* Node identity: one Ed25519 key pair per node (libsodium).
  *
  * The secret lives in a file of mode 0400; public keys are 32 bytes, base64 in
- * raftfs.conf. No CA and no dates: a cluster whose clock is broken must talk.
+ * raftfs.conf. There is no CA and no expiry date, because nodes must be able to
+ * talk even when their clocks are wrong.
  */
 #ifndef RAFTFS_COMMON_OS_KEYS_H
 #define RAFTFS_COMMON_OS_KEYS_H
@@ -16,7 +17,8 @@
 #define KEY_TEXT_BYTES	 48 /* base64 of a public key, and a NUL */
 #define KEY_SIGNATURE_BYTES 64
 
-/* A new key has one of these endings until the cluster has taken it. */
+/* A new key's file name has one of these endings until the cluster has accepted
+ * the key. */
 #define KEY_ENDING_JOIN "next"
 #define KEY_ENDING_REKEY "rekey"
 
@@ -38,7 +40,8 @@ RFS_MUST_USE enum rfs_err keys_save(const char *path,
 /* NOENT, CORRUPT, or DENIED when others than the owner may read it; each is
  * logged with the path and what to do. */
 RFS_MUST_USE enum rfs_err keys_load(const char *path, struct node_key *key);
-/* The same, and DENIED, logged, when its public key is not `expected`. */
+/* Like keys_load(), but also logs and returns DENIED if the public key is not
+ * `expected`. */
 RFS_MUST_USE enum rfs_err
 keys_load_own(const char *path, const uint8_t expected[KEY_PUBLIC_BYTES],
 	      struct node_key *key);
@@ -49,7 +52,8 @@ void keys_public_text(const uint8_t public_key[KEY_PUBLIC_BYTES],
 RFS_MUST_USE enum rfs_err
 keys_public_parse(const char *text, uint8_t public_key[KEY_PUBLIC_BYTES]);
 
-/* Ed25519 over a message; verify returns DENIED when it does not fit. */
+/* Ed25519 over a message. keys_verify() returns DENIED if the signature is
+ * wrong. */
 void keys_sign(const struct node_key *key, const void *message, size_t bytes,
 	       uint8_t signature[KEY_SIGNATURE_BYTES]);
 RFS_MUST_USE enum rfs_err
@@ -57,7 +61,8 @@ keys_verify(const uint8_t public_key[KEY_PUBLIC_BYTES], const void *message,
 	    size_t bytes, const uint8_t signature[KEY_SIGNATURE_BYTES]);
 
 /* The secret two nodes share without a message: X25519 of the two identities.
- * INVALID: the peer's key is not a point. Wipe after deriving keys from it. */
+ * Returns INVALID if the peer's key is not a point of the curve. Wipe the
+ * secret after deriving keys from it. */
 RFS_MUST_USE enum rfs_err
 keys_shared_secret(const struct node_key *key,
 		   const uint8_t peer_public[KEY_PUBLIC_BYTES],

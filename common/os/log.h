@@ -1,12 +1,12 @@
 /* Log lines: "2026-01-02T03:04:05.678Z raftfs-raftd[n1] warn: text".
  *
  * To stderr, one write(2) a line, so that lines of several processes do not
- * mix; or to syslog. The journal gets only the priority and the text. Never call
- * from a hot path: a full pipe blocks. A place in the code that repeats itself
- * is limited (common/ratelimit.h), and the lines that were left out are counted
- * in the log; LOG_LEVEL_DEBUG is not limited.
+ * mix; or to syslog. The journal gets only the priority and the text. Never
+ * call from a hot path: a full pipe blocks. Messages from one place in the code
+ * are rate-limited (common/ratelimit.h), and the lines that were left out are
+ * counted in the log; LOG_LEVEL_DEBUG is not limited.
  *
- * A sound start or stop logs no warning and no error.
+ * A normal start or stop logs no warning and no error.
  */
 #ifndef RAFTFS_COMMON_OS_LOG_H
 #define RAFTFS_COMMON_OS_LOG_H

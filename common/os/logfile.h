@@ -12,8 +12,8 @@
 /* At start: note the path of standard error, if that is a regular file. */
 void logfile_remember(void);
 
-/* If the log was renamed or removed, continue at the noted path. True: standard
- * error is another file now. An error is logged to the old file. */
+/* If the log was renamed or removed, continue at the noted path. Returns true
+ * if standard error is another file now. An error is logged to the old file. */
 bool logfile_reopen(void);
 
 /* Make fd, which is borrowed, standard error. Standard output follows if it was

@@ -23,19 +23,20 @@ struct mounts {
 
 /* The texts are valid until mounts_close(). */
 struct mounts_entry {
-	dev_t device; /* a mount and its binds have the same */
+	dev_t device; /* the same for a mount and its bind mounts */
 	const char *root, *path, *flags;
 	const char *type, *source, *options;
 };
 
-/* False: errno says why. The table is then empty, and need not be closed. */
+/* Returns false and sets errno on failure. The table is then empty, and need
+ * not be closed. */
 bool mounts_open(struct mounts *mounts, const char *file);
 
 /* False at the end. The last entry for a path is its topmost mount. */
 bool mounts_next(struct mounts *mounts, struct mounts_entry *entry);
 
-/* True once for each device of the table, for work on a file system that has
- * binds. */
+/* Returns true only the first time for each device, so that a file system with
+ * bind mounts is handled once. */
 bool mounts_is_new_device(struct mounts *mounts,
 			  const struct mounts_entry *entry);
 

@@ -6,7 +6,8 @@
 #ifndef RAFTFS_COMMON_OS_POOL_H
 #define RAFTFS_COMMON_OS_POOL_H
 
-/* Part of every task. It is the pool's from pool_add() until run() gets it. */
+/* Embedded in every task. The pool owns it from pool_add() until run() gets
+ * it. */
 struct pool_task {
 	struct pool_task *prev, *next;
 };
@@ -15,16 +16,17 @@ struct pool;
 
 typedef void pool_run(void *ctx, struct pool_task *task);
 
-/* run() is called by `threads` threads at once. NULL: no memory or threads. */
+/* run() is called by `threads` threads at once. Returns NULL if memory or
+ * threads are lacking. */
 struct pool *pool_new(unsigned int threads, pool_run *run, void *ctx);
 /* The same, and each thread calls prepare() first. */
 struct pool *pool_new_prepared(unsigned int threads, void (*prepare)(void),
 			       pool_run *run, void *ctx);
 
-/* The task is the next to begin. So a tree is walked deep before it is walked
- * wide, which keeps few tasks waiting. Any thread, also from inside run(). */
+/* Puts the task at the front of the queue. So a tree is walked depth first,
+ * which keeps few tasks waiting. Any thread, also from inside run(). */
 void pool_add(struct pool *pool, struct pool_task *task);
-/* The same, but the task begins after all that wait. */
+/* Like pool_add(), but puts the task at the end of the queue. */
 void pool_append(struct pool *pool, struct pool_task *task);
 
 /* Forget the tasks that have not begun. */

@@ -1,7 +1,7 @@
 /* Static probe points (USDT) of provider "raftfs", for bpftrace and the like.
  *
  * A point is one nop until somebody attaches; arguments are integers and must
- * be at hand anyway. Without <sys/sdt.h> at build time there are none.
+ * be cheap to provide. Without <sys/sdt.h> at build time there are none.
  */
 #ifndef RAFTFS_COMMON_OS_PROBE_H
 #define RAFTFS_COMMON_OS_PROBE_H

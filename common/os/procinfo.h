@@ -8,7 +8,8 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-/* Processor time of all its threads; -1: there is no such process. */
+/* Returns the CPU time of all threads of the process, or -1 if it does not
+ * exist. */
 int64_t procinfo_cpu_ns(pid_t pid);
 
 /* Whether one of its threads runs or waits for a processor, also in a cgroup
@@ -16,10 +17,11 @@ int64_t procinfo_cpu_ns(pid_t pid);
  */
 bool procinfo_is_busy(pid_t pid);
 
-/* 0: not known. */
+/* Returns 0 if unknown. */
 uint64_t procinfo_resident_bytes(pid_t pid);
 
-/* The name that the process gives itself: any bytes. "": not known. */
+/* Gets the name that the process gives itself, which may have any bytes; "" if
+ * unknown. */
 void procinfo_name(pid_t pid, char *name, size_t size);
 
 #endif

@@ -12,15 +12,17 @@
 
 #define REFUSALS_CALLS 512 /* calls are numbered below this */
 
-/* Install the handler. False (logged): the filter must not raise SIGSYS. */
+/* Installs the handler. After a failure it logs an error and returns false; the
+ * filter must then not raise SIGSYS. */
 bool refusals_catch(void);
 
 /* If calls were refused, send their names to the supervisor as "X_REFUSED=a b".
  * Call it with each heartbeat, because a message may be lost. */
 void refusals_tell(void);
 
-/* For a helper process that the supervisor does not know: it gets its refused
- * calls, and its parent adds them to its own. */
+/* For a helper process that the supervisor does not know. The helper collects
+ * its refused calls with refusals_get(), and its parent merges them with
+ * refusals_add(). */
 struct refusals {
 	bool call[REFUSALS_CALLS + 1];
 };

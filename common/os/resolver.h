@@ -25,14 +25,14 @@ struct resolver_answer {
 	char addresses[RESOLVER_ADDRESSES_MAX][RESOLVER_ADDRESS_BYTES];
 };
 
-/* Opens nothing before the first lookup. NULL: out of memory. */
+/* Opens nothing before the first lookup. Returns NULL if memory is lacking. */
 struct resolver *resolver_new(struct ev_loop *loop);
-/* Lookups under way end without a call. May be NULL. */
+/* Pending lookups end without a call of `done`. `resolver` may be NULL. */
 void resolver_free(struct resolver *resolver);
 
 /* `done` is called once, from the loop and never from within this call; the
- * lookup is gone by then. A numeric host is its own answer. NULL: out of
- * memory. */
+ * lookup is gone by then. A numeric host is its own answer. Returns NULL if
+ * memory is lacking. */
 struct resolver_lookup *
 resolver_lookup(struct resolver *resolver, const char *host,
 		void (*done)(void *ctx, const struct resolver_answer *answer),

@@ -19,12 +19,13 @@
 
 #define SECTORS_BYTES 4096
 
-/* As pread(2). EIO: the sector at the offset is unreadable. The descriptor has
- * no read-ahead after an error. */
+/* As pread(2). EIO means that the sector at the offset is unreadable. The
+ * descriptor has no read-ahead after an error. */
 ssize_t sectors_pread(int fd, void *data, size_t bytes, off_t offset);
 
 /* Reads up to the end of the range or of the file. Unreadable sectors give
- * bytes of 0xff, and are added to *bad_count. -1: another error; see errno. */
+ * bytes of 0xff, and are added to *bad_count. After another error it returns -1
+ * and sets errno. */
 ssize_t sectors_read_remains(int fd, void *data, size_t bytes, off_t offset,
 			     uint32_t *bad_count);
 
@@ -33,11 +34,12 @@ ssize_t sectors_read_remains(int fd, void *data, size_t bytes, off_t offset,
 ssize_t sectors_pwrite(int fd, const void *data, size_t bytes, off_t offset);
 int sectors_ftruncate(int fd, off_t bytes);
 
-/* The places where reads of this process have met EIO. Each counts once, unless
- * 1024 others were met before it is read again. */
+/* Returns the number of sectors at which reads of this process have met EIO.
+ * Each sector counts once, unless 1024 others were met before it is read
+ * again. */
 uint64_t sectors_bad_count(void);
 
-/* Count a sector that was read by other means. */
+/* Counts an unreadable sector that was found by other means. */
 void sectors_note_bad(int fd, off_t offset);
 
 /* The next reads come from the disk, except for dirty and mapped pages. */

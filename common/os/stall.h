@@ -1,5 +1,5 @@
-/* How long a loop stays away from its descriptors: the time between two polls
- * in which everybody else waits. */
+/* Measures the stalls of an event loop: the time between two polls, during
+ * which all its descriptors wait. */
 #ifndef RAFTFS_COMMON_OS_STALL_H
 #define RAFTFS_COMMON_OS_STALL_H
 
@@ -10,17 +10,17 @@
 #define STALL_LONG_NS INT64_C(50000000)
 
 struct stall {
-	int64_t max_ns;	     /* since stall_start() */
-	uint64_t long_count; /* those over STALL_LONG_NS */
+	int64_t max_ns;	     /* the longest stall since stall_start() */
+	uint64_t long_count; /* number of stalls over STALL_LONG_NS */
 
-	/* its own */
+	/* Private. */
 	struct ev_check awake;
 	struct ev_prepare asleep;
 	int64_t awake_raw_ns;
 };
 
-/* Before the watchers it is to measure; the first to hear that the loop is
- * awake, the last before it sleeps. */
+/* Call before starting the watchers that are to be measured. Its own watchers
+ * run first after the loop wakes, and last before the loop sleeps. */
 void stall_start(struct stall *stall, struct ev_loop *loop);
 void stall_stop(struct stall *stall, struct ev_loop *loop);
 

@@ -5,7 +5,7 @@
 #define RAFTFS_COMMON_OS_SYSCALLS_H
 
 /* The calls of a family such as "@stat", on all architectures, ended by NULL.
- * NULL: there is no such family. */
+ * Returns NULL if there is no such family. */
 const char *const *syscalls_family(const char *name);
 
 /* The families that every process has, ended by NULL. The C library uses them

@@ -1,9 +1,10 @@
 /* The time stamp counter, where it may be used as a clock at all.
  *
- * Two conditions, both necessary: the processor promises that it runs at one
- * rate on all cores, whatever they do (invariant TSC), and the kernel, which
- * watches it, uses it as its own clock. Then CLOCK_MONOTONIC_RAW is a linear
- * function of it, and a reading of one is a reading of the other.
+ * Two conditions, both necessary: the processor guarantees that the counter
+ * runs at one rate on all cores, whatever they do (invariant TSC). And the
+ * kernel, which watches the counter, uses it as its own clock.
+ * CLOCK_MONOTONIC_RAW is then a linear function of the counter, so either can
+ * be computed from the other.
  */
 #ifndef RAFTFS_COMMON_OS_TSC_H
 #define RAFTFS_COMMON_OS_TSC_H
@@ -12,7 +13,7 @@
 #include <stdint.h>
 
 #if defined(__x86_64__)
-/* Not before anything that comes before it in the program, loads included. */
+/* Reads the counter only after all earlier instructions, including loads. */
 static inline __attribute__((always_inline)) uint64_t tsc_read(void)
 {
 	uint32_t low, high, processor;
@@ -30,14 +31,16 @@ static inline uint64_t tsc_read(void)
 }
 #endif
 
-/* By cpuid, and this process may read it (PR_SET_TSC). */
+/* Returns true if cpuid reports an invariant TSC, and this process may read it
+ * (PR_SET_TSC). */
 bool tsc_is_invariant(void);
 
-/* A descriptor of what the kernel's clock is now, the caller's to close; -1
- * where there is none to ask. */
+/* Opens the file that names the kernel's present clock source. The caller
+ * closes the descriptor. Returns -1 if there is no such file. */
 int tsc_open_clocksource(void);
 
-/* The kernel's clock is the TSC. One read(2). */
+/* Returns true if the kernel's clock source is the TSC. It costs one
+ * read(2). */
 bool tsc_is_clocksource(int fd);
 
 #endif

@@ -1,4 +1,5 @@
-/* Notices that this virtual machine was migrated or restored (rule I7b).
+/* Notices that this virtual machine was migrated or restored, which must end
+ * its leases (rule I7b).
  *
  * The hypervisor changes the disruption marker of the VMClock device
  * (linux/vmclock-abi.h) at such an event. An unknown time has passed then, and
@@ -31,16 +32,18 @@ void vmclock_watch_beside(const char *file);
 /* Makes that link in run_dir, or removes it if no device is mapped. */
 void vmclock_link(const char *run_dir);
 
-/* For a device that appears late. A process without a sandbox repeats its last
- * vmclock_watch(), at most once a second. A confined one adopts the descriptor,
- * which is borrowed, of another process's vmclock_open(). That makes the link
- * too; -1: no device. */
+/* For a device that appears late. vmclock_retry() repeats the last
+ * vmclock_watch(), at most once a second, in a process without a sandbox. A
+ * confined process instead calls vmclock_adopt() with a borrowed descriptor
+ * from another process's vmclock_open(). vmclock_open() also makes the link,
+ * and returns -1 if there is no device. */
 void vmclock_retry(void);
 int vmclock_open(const char *path, const char *run_dir);
 void vmclock_adopt(int fd);
 
-/* The reason of the last failure, with the path. "": it did not, or this
- * machine has no such device and the path is the default. */
+/* Returns the reason of the last failure, with the path. Returns "" if nothing
+ * has failed, or if the path is the default and this machine has no such
+ * device. */
 const char *vmclock_fault(void);
 
 /* Only for the function below. */
@@ -53,7 +56,7 @@ static inline bool vmclock_is_watched(void)
 	       NULL;
 }
 
-/* Returns the disruption marker plus one. 0: no device is mapped. */
+/* Returns the disruption marker plus one, or 0 if no device is mapped. */
 uint64_t vmclock_marker(void);
 
 /* True if the marker differs from one that vmclock_marker() returned, also in

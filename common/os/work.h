@@ -1,8 +1,8 @@
 /* Worker threads for what would hold up the loop: disk syncs, hashing, reads.
  *
- * The loop submits an item; a worker calls run(); the loop calls done(). An
- * item is the caller's, embedded in what it is about, and must stay put until
- * done() is called.
+ * The loop submits an item; a worker calls run(); the loop calls done(). The
+ * caller owns the item, usually embeds it in its own object, and must not move
+ * or free it until done() is called.
  */
 #ifndef RAFTFS_COMMON_OS_WORK_H
 #define RAFTFS_COMMON_OS_WORK_H
@@ -14,18 +14,20 @@
 struct work_pool;
 
 struct work {
-	void (*run)(struct work *work);	 /* on a worker; may block */
-	void (*done)(struct work *work); /* on the loop, in order of ending */
-	struct pool_task task;		 /* these three are the pool's */
+	void (*run)(struct work *work); /* on a worker; may block */
+	/* on the loop, in the order of completion */
+	void (*done)(struct work *work);
+	/* The remaining fields are private to the pool. */
+	struct pool_task task;
 	struct work *prev, *next;
 };
 
-/* NULL: no threads or memory (logged). */
+/* Logs an error and returns NULL if threads or memory are lacking. */
 struct work_pool *work_pool_new(struct ev_loop *loop, unsigned int threads);
 
-/* Finish what is running and queued, done() included, and end the threads.
- * From then on work_submit() does everything at once, on the caller. NULL is
- * fine, here and below. */
+/* Finish what is running and queued, done() included, and end the threads. From
+ * then on work_submit() does everything at once, on the caller. `pool` may be
+ * NULL, here and below. */
 void work_pool_drain(struct work_pool *pool);
 
 /* Drains first. */
@@ -35,8 +37,9 @@ void work_pool_free(struct work_pool *pool);
  * is queued is not begun. */
 void work_pool_abandon(struct work_pool *pool);
 
-/* New work goes to `other`, for a pool whose threads hang. NULL ends that.
- * Drain `other` after this pool. From the loop's thread only. */
+/* Sends new work to `other`, because the threads of `pool` hang. An `other` of
+ * NULL ends the diversion. Drain `other` after `pool`. Call it only from the
+ * loop's thread. */
 void work_pool_divert(struct work_pool *pool, struct work_pool *other);
 
 /* From the loop's thread only. */

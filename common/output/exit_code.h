@@ -3,8 +3,8 @@
 #define RAFTFS_COMMON_OUTPUT_EXIT_CODE_H
 
 enum cli_exit {
-	CLI_OK = 0,	/* done; status: healthy */
-	CLI_FAILED = 1, /* not done; status: degraded */
+	CLI_OK = 0,	/* done; for `raftfs status`, healthy */
+	CLI_FAILED = 1, /* not done; for `raftfs status`, degraded */
 	CLI_USAGE = 2,
 	CLI_NO_QUORUM = 3, /* no leader, or no majority */
 	CLI_UNREACHABLE = 4,

@@ -2,8 +2,9 @@
 #ifndef RAFTFS_COMMON_OUTPUT_HINT_H
 #define RAFTFS_COMMON_OUTPUT_HINT_H
 
-/* Print text in which "raftfs " stands for this program, as the user can call
- * it: by its path if it is not found in PATH. argv0 is borrowed for ever. */
+/* hint_print() prints a text, and replaces "raftfs " by the way in which the
+ * user can call this program: by its path if it is not found in PATH. argv0 is
+ * borrowed for ever. */
 void hint_set_program(const char *argv0);
 void hint_print(const char *text);
 const char *hint_program(void);

@@ -16,11 +16,12 @@ struct json {
 
 void json_init(struct json *json, FILE *out);
 
-/* key: NULL inside an array and at the top. bracket: '{' or '['. */
+/* `key` is NULL inside an array and at the top level. `bracket` is '{' or
+ * '['. */
 void json_open(struct json *json, const char *key, char bracket);
 void json_close(struct json *json, char bracket); /* '}' or ']' */
 
-/* text may be NULL: null. Bytes that are not UTF-8 become U+FFFD, and then a
+/* A text of NULL gives null. Bytes that are not UTF-8 become U+FFFD, and then a
  * second member, KEY_hex, has all bytes. So give each file name a key. */
 void json_text(struct json *json, const char *key, const char *text);
 void json_int(struct json *json, const char *key, int64_t value);

@@ -6,7 +6,7 @@
 
 #include "common/output/json.h"
 
-/* Field names are the keys; bytes are hexadecimal text. message may be NULL:
+/* Field names are the keys; bytes are hexadecimal text. A message of NULL gives
  * null. Oneofs are not handled (none are used). */
 void json_message(struct json *json, const char *key,
 		  const ProtobufCMessage *message);

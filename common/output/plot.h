@@ -8,8 +8,8 @@
 
 #define PLOT_TITLE_BYTES 96
 
-/* One curve. ago_s falls from the first point to the last; NaN in value: a
- * gap. Both arrays are the caller's. */
+/* One curve. ago_s falls from the first point to the last. A value of NaN
+ * leaves a gap. The caller owns both arrays. */
 struct plot_curve {
 	char title[PLOT_TITLE_BYTES];
 	const char *unit;
@@ -21,7 +21,7 @@ struct plot_curve {
 /* Some 16 lines of text; a curve without a value says so. */
 void plot_text(FILE *out, const struct plot_curve *curve);
 
-/* A document with one panel a curve, one under the other. */
+/* Writes an SVG document with one panel for each curve, one below the other. */
 void plot_svg(FILE *out, const struct plot_curve *curves, size_t count);
 
 #endif

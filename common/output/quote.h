@@ -7,7 +7,7 @@
 
 /* The name as a shell word. A name that needs no quoting is copied as it is.
  * Characters that the LC_CTYPE locale cannot print become escapes in $'...'.
- * Owned by the caller; NULL: out of memory. */
+ * The caller frees the result, which is NULL if memory is lacking. */
 char *quote_name(const char *name);
 
 /* Write the name to out: quoted when out is a terminal, else as by

@@ -29,7 +29,7 @@ struct result_field {
 
 /* A text of NULL is null in JSON, and empty in a sentence. */
 struct result_field result_text(const char *key, const char *text);
-/* The same, but a terminal gets it quoted for the shell. */
+/* Like result_text(), but on a terminal the path is quoted for the shell. */
 struct result_field result_path(const char *key, const char *path);
 struct result_field result_int(const char *key, int64_t value);
 struct result_field result_uint(const char *key, uint64_t value);
@@ -45,7 +45,7 @@ void result_use_json(void);
 	result_print_fields(kind, sentence,                                    \
 			    (const struct result_field[]){__VA_ARGS__})
 
-/* The last field has no key. */
+/* `fields` ends with a field whose key is NULL. */
 void result_print_fields(const char *kind, const char *sentence,
 			 const struct result_field *fields);
 

@@ -28,12 +28,12 @@ enum backup_list_state {
 
 struct backup_list_item {
 	char *path;
-	const char *name;     /* points to the last component of path */
+	const char *name; /* points to the last component of path */
 	/* The number in the name that a schedule gave the file; 0 for other
 	 * names. */
 	unsigned long number;
-	int64_t named_sec;    /* the time in that name */
-	bool is_touched;      /* the file's mtime differs from named_sec */
+	int64_t named_sec; /* the time in that name */
+	bool is_touched;   /* the file's mtime differs from named_sec */
 	bool is_full;
 	uint64_t bytes;
 	enum backup_list_state state;
@@ -51,7 +51,7 @@ struct backup_list {
 	/* The mtime of the newest compressed backup that is not among the
 	 * items. */
 	int64_t packed_ns;
-	char *incomplete;  /* the path of BACKUP_LIST_INCOMPLETE, or NULL */
+	char *incomplete; /* the path of BACKUP_LIST_INCOMPLETE, or NULL */
 	/* the paths given to backup_list_read(); borrowed */
 	char *const *operands;
 	size_t operand_count;

@@ -41,7 +41,7 @@ struct backup_owner_facts {
 };
 
 enum backup_owner_verdict {
-	BACKUP_OWNER_FREE,	/* the directory has no label and no backups */
+	BACKUP_OWNER_FREE, /* the directory has no label and no backups */
 	/* This cluster has recently lost the directory, and gets it back. */
 	BACKUP_OWNER_RETURNS,
 	/* The cluster may take the directory, but only by a user's command. */

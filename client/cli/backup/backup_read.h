@@ -40,7 +40,7 @@ struct backup_piece {
 	/* Why the data is unreadable; NULL if the failure was in another
 	 * piece. */
 	char *reason;
-	bool is_retried;    /* the previous backup could not read the file */
+	bool is_retried; /* the previous backup could not read the file */
 
 	bool last; /* this is the last piece of its name */
 

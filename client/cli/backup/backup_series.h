@@ -37,11 +37,11 @@ const char *backup_series_add(struct cli *cli,
 			      char dropped[BACKUP_RETENTION_NAME_BYTES]);
 
 struct backup_series_health {
-	bool is_broken;	 /* the newest chain lacks a file, or has a damaged one
-			  */
+	bool is_broken; /* the newest chain lacks a file, or has a damaged one
+			 */
 	/* This process has verified or repaired the newest chain. */
 	bool is_proved;
-	bool has_damage; /* at least one backup is damaged */
+	bool has_damage;     /* at least one backup is damaged */
 	const char *warning; /* a static text; "" if there is no warning */
 	bool is_known;	     /* the directory could be read */
 	/* The name of a backup that has much data which the later ones lack, or

@@ -67,7 +67,7 @@ struct inventory_span {
 	uint32_t bytes;
 	/* position of the span's file in the chain or in the restore */
 	uint64_t file;
-	uint64_t at;   /* offset in that file */
+	uint64_t at; /* offset in that file */
 	/* hash of the bytes; only in a stored span */
 	uint8_t sha256[MANIFEST_HASH_BYTES];
 };

@@ -78,8 +78,8 @@ struct manifest_place {
 
 struct manifest_head {
 	char cluster[RAFTFS_CLUSTER_MAX];
-	uint64_t index;	  /* the log index at which the tree was saved */
-	int64_t ts_ns;	  /* cluster time of that entry */
+	uint64_t index; /* the log index at which the tree was saved */
+	int64_t ts_ns;	/* cluster time of that entry */
 	/* That entry's stamp, which rises even if cluster time goes back. */
 	int64_t stamp_ns;
 	/* Log index of the backup that this one continues; 0 for a full

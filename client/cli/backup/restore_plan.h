@@ -29,7 +29,7 @@ struct restore_plan {
 
 	/* exit code that results from the refused names */
 	int status;
-	bool continues;	       /* this run continues an interrupted restore */
+	bool continues; /* this run continues an interrupted restore */
 	/* if false, only the attributes of the tops are missing */
 	bool needs_filling;
 	bool has_shared_names; /* files go into shared directories */

@@ -31,7 +31,7 @@ struct undelete_choice {
 
 	/* chosen names, even if they are back already */
 	uint64_t chosen_count;
-	uint64_t taken_count;	/* names that another file has now */
+	uint64_t taken_count; /* names that another file has now */
 	/* names that were removed before the chosen deletion */
 	uint64_t earlier_count;
 	/* The last of those earlier names was removed after this time. */
@@ -40,9 +40,9 @@ struct undelete_choice {
 	uint64_t tidied_count;
 	/* The first of those tidied names was removed after this time. */
 	int64_t tidied_ns;
-	uint64_t others_count;	/* names that belong to other users */
-	bool overlaps_work;	/* Files were made during the deletion. */
-	struct table sources;	/* chosen names, by their source inode */
+	uint64_t others_count; /* names that belong to other users */
+	bool overlaps_work;    /* Files were made during the deletion. */
+	struct table sources;  /* chosen names, by their source inode */
 };
 
 /* Marks the chosen names in the tree, whose `target` must be set. Errors come

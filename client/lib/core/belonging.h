@@ -44,7 +44,7 @@ struct belonging {
 	struct belonging_saved *saved; /* may be NULL */
 	/* when the doubt began; 0 without doubt */
 	int64_t doubt_ns;
-	int64_t refused_ns;	       /* when a foreign node last answered */
+	int64_t refused_ns; /* when a foreign node last answered */
 	bool is_lost;
 };
 

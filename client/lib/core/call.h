@@ -68,7 +68,7 @@ struct call {
 	/* The outcome. */
 	/* the result once DONE; before that, the last answer */
 	enum rfs_err err;
-	bool maybe_done;    /* an unanswered attempt may have taken effect */
+	bool maybe_done; /* an unanswered attempt may have taken effect */
 	/* err is TIMEDOUT, and the call will never take effect. */
 	bool has_given_way;
 	/* Set if err is OK; call_fini() frees it. */
@@ -90,11 +90,11 @@ struct call {
 	/* Private to inflight.c. */
 	enum call_state state;
 	bool is_probe;
-	bool is_withdrawn;  /* a probe is sent in place of the request */
+	bool is_withdrawn; /* a probe is sent in place of the request */
 	/* it began as a write that the node may hold back */
 	bool is_of_stream;
-	bool expired;	    /* its time limit has ended it */
-	int64_t begun_ns;   /* when it was put in flight */
+	bool expired;	  /* its time limit has ended it */
+	int64_t begun_ns; /* when it was put in flight */
 	/* The call is not sent until it can acknowledge this seq; 0 if it need
 	 * not wait. */
 	uint64_t after_seq;

@@ -71,8 +71,8 @@ struct inflight {
 	bool is_node_sick;  /* according to the node's last notice */
 	int64_t connect_ns; /* the earliest time of the next connection */
 	int64_t connect_backoff_ns;
-	int64_t shunned_ns;    /* time of the last inflight_shun() */
-	bool must_pause;       /* pause before the next connection */
+	int64_t shunned_ns; /* time of the last inflight_shun() */
+	bool must_pause;    /* pause before the next connection */
 	/* Large writes are held back until this time (inflight_holds()), or
 	 * until the link is lost. */
 	int64_t held_until_ns;

@@ -17,7 +17,7 @@
 /* This struct lies in memory that outlives the process, so its layout is
  * fixed. */
 struct ownership {
-	_Atomic uint64_t token;	  /* 0 if the mount owns no directory */
+	_Atomic uint64_t token; /* 0 if the mount owns no directory */
 	/* see session_note.h; 0 if there is no note */
 	_Atomic uint64_t note_id;
 	/* The last session that may have carried changes. */
@@ -25,7 +25,7 @@ struct ownership {
 	_Atomic uint8_t is_stopped;
 	/* Since the stop, no change of this mount can take effect. */
 	_Atomic uint8_t is_quiet;
-	uint8_t unused;		 /* releases up to 0.16.0 set it */
+	uint8_t unused; /* releases up to 0.16.0 set it */
 	/* The cluster was replaced, so no remount ends the stop (M10). */
 	uint8_t is_cluster_lost;
 	uint8_t spare[4];

@@ -41,8 +41,8 @@ struct session_lease {
 	int64_t renewed_boot_ns;
 	/* Time of the next aligned renewal; 0 if renewals are not aligned. */
 	int64_t beat_boot_ns;
-	_Atomic bool keeps_files;    /* may be read without the lock too */
-	bool is_eager;		     /* renew after an eighth of life_ns */
+	_Atomic bool keeps_files; /* may be read without the lock too */
+	bool is_eager;		  /* renew after an eighth of life_ns */
 	/* An administrator has fenced the client, so no other session follows
 	 * (F47). */
 	bool is_fenced;
