@@ -27,7 +27,7 @@ struct flow_window {
 	uint64_t limit_bytes;
 	uint64_t flight_bytes;
 	uint64_t filled_bytes; /* flight_bytes after the last transfer began */
-	/* time of the last progress; 0 before the first */
+	/* Time of the last progress; 0 before the first. */
 	int64_t moved_ns;
 	int64_t served_ns; /* the last arrival, or the end of an idle time */
 	int64_t newest_ns; /* When the newest of the arrived transfers began. */

@@ -36,7 +36,7 @@ struct lock {
 	uint64_t owner;	  /* unique within the session */
 	uint64_t first;	  /* first byte */
 	uint64_t last;	  /* last byte, included */
-	/* identifies a waiting request; 0 for a granted lock */
+	/* Identifies a waiting request; 0 for a granted lock. */
 	uint64_t ticket;
 	uint32_t pid; /* for F_GETLK */
 	enum lock_kind kind;

@@ -28,7 +28,7 @@ bool bucket_take(struct bucket *bucket, int64_t now_ns);
 #define RATELIMIT_PER_S	  1u
 
 struct ratelimit_source {
-	/* identified by its address; NULL for a free slot */
+	/* Identified by its address; NULL for a free slot. */
 	const void *source;
 	struct bucket bucket;
 	int64_t last_ns;   /* time of the last message, logged or not */

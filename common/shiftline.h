@@ -28,7 +28,7 @@
 
 /* A zeroed line has no shift. */
 struct shiftline {
-	/* counts the changes of the line; 0 before the first */
+	/* Counts the changes of the line; 0 before the first. */
 	uint32_t serial;
 	uint32_t steps; /* changes that did not continue the line */
 	int64_t origin_ts_ns;

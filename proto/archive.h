@@ -33,7 +33,7 @@ struct archive {
 	/* Of the last entry that the snapshot has applied. */
 	uint64_t index, term, epoch;
 	int64_t ts_ns;
-	/* the leader's wall time when it asked for the snapshot */
+	/* The leader's wall time when it asked for the snapshot. */
 	int64_t wall_ns;
 	uint64_t state_bytes;
 	uint8_t state_sha256[ARCHIVE_HASH_BYTES];

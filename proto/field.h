@@ -13,7 +13,7 @@ struct field {
 	const uint8_t *start;
 	uint32_t number;
 	uint32_t type;
-	/* a varint's value; for WIRE_BYTES the payload's length */
+	/* A varint's value; for WIRE_BYTES the payload's length. */
 	uint64_t value;
 	const uint8_t *payload;
 	const uint8_t *end;

@@ -99,7 +99,7 @@ request_parts_before(const DistributedFs__FileRequest *request)
 
 /* OP_RESERVE: what a delegation needs of one quota. */
 struct request_need {
-	/* the quota's number; if the request has flag 1, a uid */
+	/* The quota's number; if the request has flag 1, a uid. */
 	uint64_t quota;
 	uint64_t bytes;
 	uint64_t files;

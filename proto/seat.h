@@ -50,7 +50,7 @@ struct seat {
 
 /* The open connections to and from the peer. */
 struct seat_links {
-	/* the dialled connection to the holder is open */
+	/* The dialled connection to the holder is open. */
 	bool out;
 	const struct seat_claim *in; /* of the accepted connection, or NULL */
 	const char *dialled_address;

@@ -56,7 +56,7 @@ struct timepacket_head {
 	uint32_t to;	     /* at 12; the receiver's node id */
 	uint8_t from_boot[TIMEPACKET_BOOT_BYTES]; /* at 16 */
 	uint8_t to_boot[TIMEPACKET_BOOT_BYTES];	  /* at 32; zeros if unknown */
-	/* at 48; counts the packets of the sender's boot */
+	/* At 48; counts the packets of the sender's boot. */
 	uint64_t counter;
 	uint64_t nonce;				  /* at 56 */
 	/* At 64 come eight zero bytes, and then the body. */

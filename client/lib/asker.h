@@ -25,7 +25,7 @@ struct asker {
 	bool is_other;
 	uid_t uid;
 	gid_t gid;
-	/* the asking thread; 0 if none, or if it is not visible */
+	/* The asking thread; 0 if none, or if it is not visible. */
 	pid_t thread;
 	bool has_groups; /* the supplementary groups of `thread` apply */
 	/* No other program depends on the outcome of this asker's calls. */

@@ -71,7 +71,7 @@ struct change_write {
 	bool append;
 	struct bytes data;
 	struct bytes ranges; /* if empty, all data goes to one offset */
-	/* the mtime that the write gives the file; 0 if it names none */
+	/* The mtime that the write gives the file; 0 if it names none. */
 	int64_t stamp_ns;
 	/* Attributes to set after a plain write, in the same log entry. The
 	 * write may have no data. It fails with INVALID if the user is not

@@ -25,7 +25,7 @@ struct link {
 	int fd;		      /* -1 while not connected */
 	struct ssl_st *ssl;   /* NULL for a unix socket */
 	uint32_t key_records; /* records sent with the present TLS key */
-	/* delivered packets at the last link_delivers() */
+	/* Delivered packets at the last link_delivers(). */
 	uint32_t delivered;
 	bool is_uploading; /* as link_set_uploading() has set it */
 	/* Descriptors that came with frames not yet taken. */

@@ -9,7 +9,7 @@
 #define PAGES_KINDS (DISTRIBUTED_FS__PAGE_KIND__PAGE_COHERENCE + 1)
 
 struct pages {
-	/* a socket; readable once that storaged has ended */
+	/* A socket; readable once that storaged has ended. */
 	int link;
 	int fds[PAGES_KINDS]; /* by enum PageKind; [0] is not used */
 };

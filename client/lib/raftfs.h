@@ -117,7 +117,7 @@ void raftfs_attr_stat(const struct raftfs_attr *attr, struct stat *st);
 struct raftfs_entry {
 	uint64_t ino;
 	uint32_t mode;	 /* type bits at least */
-	/* pass it to raftfs_readdir() to continue after this entry */
+	/* Pass it to raftfs_readdir() to continue after this entry. */
 	uint64_t cookie;
 	const char *name;
 	struct raftfs_attr attr; /* zero unless raftfs_readdir() got `plus` */
@@ -149,7 +149,7 @@ struct raftfs_new {
 	struct raftfs_who who;
 	uint32_t mode;	/* permissions; the type too for mknod */
 	uint64_t rdev;	/* mknod of a device */
-	/* for create and put: fail with EXIST if the name exists */
+	/* For create and put: fail with EXIST if the name exists. */
 	bool exclusive;
 	bool dated;	/* use the times below, not the time of the commit */
 	int64_t atime_ns;
@@ -527,7 +527,7 @@ RFS_MUST_USE enum rfs_err raftfs_sync_point(struct raftfs *fs);
 
 /* The log index that a view shows. */
 struct raftfs_view {
-	/* the view has every entry up to this log index, and no other */
+	/* The view has every entry up to this log index, and no other. */
 	uint64_t index;
 	int64_t ts_ns;	/* cluster time of that entry */
 	uint64_t inodes;

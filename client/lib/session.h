@@ -89,7 +89,7 @@ struct conversation {
 	struct owner owner;
 	struct fences fences; /* under channel.lock */
 	pthread_mutex_t doubting;
-	/* private to filelock.c; guarded by `doubting` */
+	/* Private to filelock.c; guarded by `doubting`. */
 	struct applock_doubt *doubts;
 	/* Called by the keeper thread while the session is fresh. May be NULL.
 	 */
@@ -97,9 +97,9 @@ struct conversation {
 	_Atomic int64_t timeout_ns;
 	/* Allowed age of read data; 0 for linearizable reads. */
 	_Atomic uint32_t stale_ms;
-	/* the backup view to read from; 0 for the present */
+	/* The backup view to read from; 0 for the present. */
 	_Atomic uint64_t view;
-	/* where paths start; 0 for RAFTFS_ROOT_INO */
+	/* Where paths start; 0 for RAFTFS_ROOT_INO. */
 	_Atomic uint64_t root;
 	pthread_mutex_t opening; /* one OPEN_SESSION at a time */
 	bool keeper_started;	 /* under opening */

@@ -19,9 +19,8 @@ struct handle {
 	struct raftfs_attr attr;
 	struct raftfs *fs; /* NULL for a file of this host */
 	bool is_pinned;
-	struct pipeline
-		/* If set, write() queues its data in this pipeline. */
-		*pipeline;
+	/* If set, write() queues its data in this pipeline. */
+	struct pipeline *pipeline;
 	/* Only for a file of this host: */
 	int fd;
 	uint64_t dev;

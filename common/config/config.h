@@ -90,7 +90,7 @@ struct config_client {
 /* The clock that cluster time follows. */
 enum config_reference {
 	CONFIG_REFERENCE_CLUSTER, /* no external source; one node's raw clock */
-	/* this host's clock, which another program keeps */
+	/* This host's clock, which another program keeps. */
 	CONFIG_REFERENCE_SYSTEM,
 	CONFIG_REFERENCE_NTP,	  /* the NTP servers in `servers` */
 };
@@ -159,7 +159,7 @@ struct config {
 		double max_rate_ppm;
 		double bound_growth_ppm; /* see config_bound_growth_ppm() */
 		double max_slew_ppm;
-		/* limit for the sum of all slews in an hour */
+		/* Limit for the sum of all slews in an hour. */
 		int64_t max_correction_ns;
 		int64_t target_bound_ns;
 		int64_t busy_bound_ns;
@@ -200,7 +200,7 @@ struct config {
 		 * snapshot. */
 		uint64_t snapshot_after_bytes;
 		uint64_t snapshot_after_entries;
-		/* between scrubs of the log; 0 for never */
+		/* Between scrubs of the log; 0 for never. */
 		int64_t scrub_interval_ns;
 		/* Limit of the log in memory; 0 for the default of
 		 * config_log_bytes(). */
@@ -210,7 +210,7 @@ struct config {
 	struct {
 		/* Writes up to this size travel in the log; at most 256 KiB. */
 		uint64_t inline_max_bytes;
-		/* size of a chunk; 1 MiB by default */
+		/* Size of a chunk; 1 MiB by default. */
 		uint64_t chunk_bytes;
 		uint64_t map_bytes;	   /* LMDB address space */
 		/* Memory for the latest changes, from which watches
@@ -241,7 +241,7 @@ struct config {
 		char bucket[64];
 		char prefix[128];
 		char region[64];
-		/* if empty, the system's certificates */
+		/* If empty, the system's certificates. */
 		char ca[CONFIG_PATH_MAX];
 		char credentials[CONFIG_PATH_MAX];
 		/* The path of the key file; empty for no encryption. */

@@ -28,9 +28,9 @@ struct config_place {
 };
 
 struct config_section {
-	/* the section's name, or its title if it has one */
+	/* The section's name, or its title if it has one. */
 	char name[CONFIG_NAME_MAX];
-	/* if the section occurs several times, the last */
+	/* If the section occurs several times, the last. */
 	struct config_place place;
 };
 

@@ -15,7 +15,7 @@ struct work_pool;
 
 struct work {
 	void (*run)(struct work *work); /* on a worker; may block */
-	/* on the loop, in the order of completion */
+	/* On the loop, in the order of completion. */
 	void (*done)(struct work *work);
 	/* The remaining fields are private to the pool. */
 	struct pool_task task;

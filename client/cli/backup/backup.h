@@ -72,7 +72,7 @@ const char *backup_when(const struct manifest_head *head,
 			char text[BACKUP_WHEN_BYTES]);
 
 enum backup_form {
-	/* the form of the backup before; plain for a full backup */
+	/* The form of the backup before; plain for a full backup. */
 	BACKUP_AS_BEFORE,
 	BACKUP_COMPACT,
 	/* compact; a full backup if `before` cannot be continued */

@@ -11,7 +11,7 @@
 
 enum backup_damage {
 	BACKUP_DAMAGE_UNKNOWN,
-	/* this process has read the backup and found no damage */
+	/* This process has read the backup and found no damage. */
 	BACKUP_DAMAGE_NONE,
 	BACKUP_DAMAGE_MENDED, /* as NONE, but the backup had a damage mark */
 	BACKUP_DAMAGE_FOUND,

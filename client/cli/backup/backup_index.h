@@ -23,7 +23,7 @@
 /* The content of the last member. */
 struct backup_end {
 	uint64_t manifest_at; /* offset of the manifest's tar header */
-	/* size of the archive before the last member */
+	/* Size of the archive before the last member. */
 	uint64_t bytes;
 	uint64_t crc64;		 /* CRC of those bytes */
 	uint64_t manifest_crc64; /* CRC of the manifest's text alone */

@@ -33,14 +33,13 @@ struct backup_label {
 	 * it. */
 	bool is_aligned;
 	unsigned long first_own; /* the number of the owner's first backup */
-	/* when the owner took the directory from another cluster */
+	/* When the owner took the directory from another cluster. */
 	int64_t taken_ns;
 	/* The lineages that have recently lost the directory and may still take
 	 * it back, the earliest first. */
 	uint64_t formers[BACKUP_LABEL_FORMERS];
-	unsigned long
-		/* The number of the last backup of each former owner. */
-		former_ends[BACKUP_LABEL_FORMERS];
+	/* The number of the last backup of each former owner. */
+	unsigned long former_ends[BACKUP_LABEL_FORMERS];
 	size_t former_count;
 	/* The latest time at which the owner is known to have had a quorum. */
 	int64_t seen_ns;

@@ -52,13 +52,13 @@ struct backup_list {
 	 * items. */
 	int64_t packed_ns;
 	char *incomplete; /* the path of BACKUP_LIST_INCOMPLETE, or NULL */
-	/* the paths given to backup_list_read(); borrowed */
+	/* The paths given to backup_list_read(); borrowed. */
 	char *const *operands;
 	size_t operand_count;
 };
 
 enum backup_list_scope {
-	/* all, except those for which backup_list_is_apart() is true */
+	/* All, except those for which backup_list_is_apart() is true. */
 	BACKUP_LIST_ALL,
 	BACKUP_LIST_SCHEDULED,
 	BACKUP_LIST_WITH_INCOMPLETE,

@@ -17,7 +17,7 @@
 
 /* What the owner's node answers, if the label names a node on this host. */
 enum backup_owner_answer {
-	/* the node is elsewhere or gone, or has no quorum */
+	/* The node is elsewhere or gone, or has no quorum. */
 	BACKUP_OWNER_SILENT,
 	BACKUP_OWNER_USES,
 	/* The owner's schedule no longer uses this directory. */

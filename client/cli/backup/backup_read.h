@@ -35,7 +35,7 @@ struct backup_piece {
 	size_t extent_count;
 	bool is_unchanged; /* the file is the same as in the previous backup */
 
-	/* no undamaged copy of this data is available now */
+	/* No undamaged copy of this data is available now. */
 	bool is_unreadable;
 	/* Why the data is unreadable; NULL if the failure was in another
 	 * piece. */

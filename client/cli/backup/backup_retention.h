@@ -39,7 +39,7 @@ struct backup_retention_item {
 	unsigned long number;
 	int64_t made_sec;
 	uint64_t data_bytes; /* size of the saved tree */
-	/* names in the saved tree; 0 if both totals are unknown */
+	/* Names in the saved tree; 0 if both totals are unknown. */
 	uint64_t name_count;
 	bool is_full;
 	bool is_sound;	/* no file of its chain is known to be bad or missing */

@@ -68,7 +68,7 @@ struct inventory_span {
 	/* position of the span's file in the chain or in the restore */
 	uint64_t file;
 	uint64_t at; /* offset in that file */
-	/* hash of the bytes; only in a stored span */
+	/* Hash of the bytes; only in a stored span. */
 	uint8_t sha256[MANIFEST_HASH_BYTES];
 };
 

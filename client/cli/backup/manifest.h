@@ -52,7 +52,7 @@ struct manifest_client {
 };
 
 struct manifest_settings {
-	/* false in backups of earlier releases, which saved no settings */
+	/* False in backups of earlier releases, which saved no settings. */
 	bool are_known;
 	uint64_t snapshot_count;
 	int64_t window_ns;
@@ -61,7 +61,7 @@ struct manifest_settings {
 	size_t quota_count;
 	struct manifest_client *clients;
 	size_t client_count;
-	/* false in backups of earlier releases, which saved no schedules */
+	/* False in backups of earlier releases, which saved no schedules. */
 	bool knows_plans;
 	/* The field `plans`: the backup and snapshot schedules, as one packed
 	 * message. */
@@ -96,7 +96,7 @@ struct manifest_head {
 	struct manifest_place inventory;
 	uint64_t tree_crc64; /* inventory_checksum() */
 	uint64_t name_count;
-	/* size of all files; shared data counts for each file */
+	/* Size of all files; shared data counts for each file. */
 	uint64_t data_bytes;
 	uint64_t unsaved_count;
 };

@@ -27,10 +27,10 @@ struct restore_plan {
 	struct manifest *manifest;
 	struct restore_tree *tree;
 
-	/* exit code that results from the refused names */
+	/* Exit code that results from the refused names. */
 	int status;
 	bool continues; /* this run continues an interrupted restore */
-	/* if false, only the attributes of the tops are missing */
+	/* If false, only the attributes of the tops are missing. */
 	bool needs_filling;
 	bool has_shared_names; /* files go into shared directories */
 	/* A top could not be marked, so an interrupted restore cannot
@@ -38,7 +38,7 @@ struct restore_plan {
 	bool lacks_mark;
 	uint64_t existing_count; /* wanted files whose names already exist */
 
-	/* the node that is restored to the root, or to --into */
+	/* The node that is restored to the root, or to --into. */
 	struct restore_node *base;
 	struct restore_top *tops;
 	size_t top_count;

@@ -31,10 +31,9 @@ struct restore_target {
 	/* The directory's inode number in the backup; 0 in a restore of the
 	 * whole tree. */
 	uint64_t only_ino;
-	uint64_t
-		/* A checksum of the named paths below the directory; 0 if all
-		 * its names are restored. */
-		paths_key;
+	/* A checksum of the named paths below the directory; 0 if all its names
+	 * are restored. */
+	uint64_t paths_key;
 	enum restore_stage found; /* the stage that an earlier run has left */
 	/* False if this user may not set the mark. An interrupted restore then
 	 * cannot continue. */

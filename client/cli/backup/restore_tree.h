@@ -35,7 +35,7 @@ struct restore_node {
 	uint32_t present_uid;
 	/* Only for directories: */
 	enum restore_role role;
-	/* if false, only the named paths below it are restored */
+	/* If false, only the named paths below it are restored. */
 	bool wants_all;
 	bool is_continued;  /* an earlier run has made some names in it */
 	uint64_t new_bytes; /* size of the files that will be created in it */

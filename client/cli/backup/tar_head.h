@@ -15,7 +15,7 @@
 struct tar_member {
 	const char *name; /* in the archive */
 	const struct manifest_entry *entry;
-	/* for a hard link, the name of the linked member; else NULL */
+	/* For a hard link, the name of the linked member; else NULL. */
 	const char *link;
 	/* The ranges that have data, if the file has holes; else NULL. */
 	const struct raftfs_stretch *stretches;

@@ -9,11 +9,11 @@
 
 /* Options of the command, wherever they stand. */
 struct clock_options {
-	/* for wait: the largest accepted bound; 0 accepts any */
+	/* For wait: the largest accepted bound; 0 accepts any. */
 	int64_t bound_ns;
 	int64_t timeout_ns; /* for wait: the time limit; -1 for no limit */
 	bool host;	    /* for wait: wait for the host's clock */
-	/* for plot: the output file; NULL for the terminal */
+	/* For plot: the output file; NULL for the terminal. */
 	const char *svg;
 };
 

@@ -8,9 +8,9 @@
 struct rollback_undo {
 	const char *source; /* the undo point that is restored, or NULL */
 	_Atomic int64_t prolonged_raw_ns;
-	/* how long the new undo point is kept; 0 makes none */
+	/* How long the new undo point is kept; 0 makes none. */
 	int64_t life_ns;
-	/* if false, a restore that cannot be undone only warns */
+	/* If false, a restore that cannot be undone only warns. */
 	bool is_required;
 	/* Result: the name of the new undo point, or "" if there is none. */
 	char point[UNDO_POINT_NAME_BYTES];

@@ -29,10 +29,10 @@ struct undelete_choice {
 	 * last deletion. The caller sets this field, and zeroes the rest. */
 	int64_t since_ns;
 
-	/* chosen names, even if they are back already */
+	/* Chosen names, even if they are back already. */
 	uint64_t chosen_count;
 	uint64_t taken_count; /* names that another file has now */
-	/* names that were removed before the chosen deletion */
+	/* Names that were removed before the chosen deletion. */
 	uint64_t earlier_count;
 	/* The last of those earlier names was removed after this time. */
 	int64_t earlier_ns;

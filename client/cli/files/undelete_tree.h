@@ -16,7 +16,7 @@ struct undelete_name {
 	struct undelete_name *parent; /* NULL for the root */
 	struct undelete_name *next;   /* in the list of all names */
 	char *name;
-	/* the present file; ino is 0 if there is none */
+	/* The present file; ino is 0 if there is none. */
 	struct raftfs_attr now;
 	/* The last deleted version; attr.ino is 0 if there is none. Of its text
 	 * fields, only `at` is set. */

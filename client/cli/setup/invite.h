@@ -14,7 +14,7 @@
 struct invite {
 	int64_t lifetime_ns;
 	char token[TOKEN_TEXT_BYTES];
-	/* the leader's address */
+	/* The leader's address. */
 	char host[HOST_BYTES + 16];
 	char names[CONFIG_NODES_MAX * CONFIG_NAME_MAX]; /* voters: "n1,n2" */
 	uint32_t voter_count;

@@ -13,7 +13,7 @@ struct join_call {
 	uint16_t port;
 	struct token token;
 	const struct node_key *key;
-	/* time limit of each step; a few seconds at least */
+	/* Time limit of each step; a few seconds at least. */
 	int64_t timeout_ns;
 	/* After join_call_connect(). */
 	struct tls *tls;
@@ -22,7 +22,7 @@ struct join_call {
 	char own_address[HOST_BYTES]; /* this end of the connection */
 	/* After join_call_ask(). */
 	DistributedFs__JoinReply *reply;
-	/* the reason for an error; valid until join_call_close() */
+	/* The reason for an error; valid until join_call_close(). */
 	const char *why;
 };
 

@@ -60,7 +60,7 @@ struct newhost {
 	char next_key_file[CONFIG_PATH_MAX + 16];
 	uint8_t previous_key[KEY_PUBLIC_BYTES];
 	int lock_fd;
-	/* this run has created the configuration's directory */
+	/* This run has created the configuration's directory. */
 	bool is_dir_new;
 };
 

@@ -14,7 +14,7 @@ struct oneshot {
 	const char *config;	 /* the text of the configuration */
 	/* working directory; NULL keeps the present one */
 	const char *dir;
-	/* the user to run as; NULL or "" keeps the caller */
+	/* The user to run as; NULL or "" keeps the caller. */
 	const char *user;
 };
 

@@ -12,7 +12,7 @@ struct inquiry {
 	DistributedFs__HoldingList *list;
 	uint64_t *called; /* the sessions that got the roll call */
 	size_t called_count;
-	/* time of the last log entry before the roll call */
+	/* Stamp of the last log entry before the roll call. */
 	int64_t before_ts_ns;
 };
 

@@ -33,7 +33,7 @@ struct applock {
 	bool unlocks;
 	bool exclusive;
 	int64_t wait_ns;
-	/* time limit of an outage before the wait for the lock begins */
+	/* Time limit of an outage before the wait for the lock begins. */
 	int64_t timeout_ns;
 
 	/* Effects. */
@@ -55,7 +55,7 @@ struct applock {
 		APPLOCK_RELEASING,
 	} state;
 	uint64_t session;
-	/* identifies the request while it waits in the cluster */
+	/* Identifies the request while it waits in the cluster. */
 	uint64_t ticket;
 	bool has_waited;
 	int64_t begun_ns;

@@ -42,7 +42,7 @@ _Static_assert(sizeof(struct belonging_saved) == 72, "the layout is fixed");
 struct belonging {
 	struct belonging_mark mark;
 	struct belonging_saved *saved; /* may be NULL */
-	/* when the doubt began; 0 without doubt */
+	/* When the doubt began; 0 without doubt. */
 	int64_t doubt_ns;
 	int64_t refused_ns; /* when a foreign node last answered */
 	bool is_lost;

@@ -66,14 +66,14 @@ struct call {
 		*saved; /* gets the progress of a mutation; may be NULL */
 
 	/* The outcome. */
-	/* the result once DONE; before that, the last answer */
+	/* The result once DONE; before that, the last answer. */
 	enum rfs_err err;
 	bool maybe_done; /* an unanswered attempt may have taken effect */
 	/* err is TIMEDOUT, and the call will never take effect. */
 	bool has_given_way;
 	/* Set if err is OK; call_fini() frees it. */
 	DistributedFs__FileReply *reply;
-	/* descriptor sent with the reply, or -1; call_fini() closes it */
+	/* Descriptor sent with the reply, or -1; call_fini() closes it. */
 	int fd;
 	char reason[CALL_REASON_MAX];
 
@@ -91,7 +91,7 @@ struct call {
 	enum call_state state;
 	bool is_probe;
 	bool is_withdrawn; /* a probe is sent in place of the request */
-	/* it began as a write that the node may hold back */
+	/* It began as a write that the node may hold back. */
 	bool is_of_stream;
 	bool expired;	  /* its time limit has ended it */
 	int64_t begun_ns; /* when it was put in flight */

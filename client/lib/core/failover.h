@@ -37,7 +37,7 @@ struct failover {
 	int64_t stay_ns;   /* an open link is not left before this time */
 	int64_t search_ns; /* the earliest time of the next search */
 	int64_t search_pause_ns;
-	/* when the next check of the client's own node is due */
+	/* When the next check of the client's own node is due. */
 	int64_t check_ns;
 	/* All checks have passed since this time; 0 if the last one failed. */
 	int64_t well_ns;

@@ -80,7 +80,7 @@ struct lockcall {
 	uint64_t value;
 	struct lock in_way;
 
-	/* the locks encoded for a request; kept until lockcall_step() */
+	/* The locks encoded for a request; kept until lockcall_step(). */
 	uint8_t *image;
 };
 

@@ -28,10 +28,8 @@ struct saved_call {
 	/* session and seq are valid while the state is IN_FLIGHT. */
 	struct checked_word session;
 	struct checked_word seq;
-	struct checked_word
-		/* In the state DONE: the inode of the change; 0 if it has
-		 * none. */
-		ino;
+	/* In the state DONE: the inode of the change; 0 if it has none. */
+	struct checked_word ino;
 };
 
 static inline void saved_call_reset(struct saved_call *saved)
