@@ -1,6 +1,7 @@
-/* What Linux knows about the thread behind a request, and FUSE does not say.
- * Each call reads /proc. The thread must be waiting for the reply. The result
- * is false if it cannot be seen from here. */
+/* Facts about the thread that sent a FUSE request, which Linux knows but FUSE
+ * does not pass on. Each function reads /proc. The thread must still be waiting
+ * for the reply. Unless stated otherwise, a function returns false if the mount
+ * cannot see the thread. */
 #ifndef RAFTFS_CLIENT_MOUNT_BASE_CALLER_H
 #define RAFTFS_CLIENT_MOUNT_BASE_CALLER_H
 
@@ -8,67 +9,75 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-/* Is it in a call that makes, removes or renames a path with this last name?
- * open(2) does not count. It needs the permission to trace the thread. */
+/* Returns true if the thread is in a system call that creates, removes or
+ * renames a path whose last component is `name`. open(2) does not count. The
+ * mount needs the permission to trace the thread. */
 bool caller_changes_name(pid_t thread, const char *name);
 
-/* Is it in chmod(2), chown(2), utimensat(2), setxattr(2) or the like, with a
- * path? It needs the same permission. */
+/* Returns true if the thread is in chmod(2), chown(2), utimensat(2),
+ * setxattr(2) or a similar call, with a path. Needs the permission to trace the
+ * thread. */
 bool caller_sets_by_path(pid_t thread);
 
-/* Is it in rename(2)? It needs the same permission. */
+/* Returns true if the thread is in rename(2). Needs the permission to trace the
+ * thread. */
 bool caller_renames(pid_t thread);
 
 enum caller_naming {
-	CALLER_RUNS, /* Linux does not show its call */
+	CALLER_RUNS, /* the thread is running, so Linux shows no call */
 	CALLER_NAMES_NOTHING,
-	CALLER_NAMES_ONE, /* makes or removes a name */
+	CALLER_NAMES_ONE, /* the call creates or removes a name */
 	CALLER_RENAMES,
 };
 
-/* For a thread whose request may have ended. It does not wait. */
+/* Returns what the thread's present system call does to names. The thread's
+ * request may have ended already. This function does not wait. */
 enum caller_naming caller_naming(pid_t thread);
 
-/* Is it in open(2) or the like? The same permission again. False also for a
- * program of another architecture, whose calls have other numbers. */
+/* Returns true if the thread is in open(2) or a similar call. Needs the
+ * permission to trace the thread. Returns false for a program of another
+ * architecture, whose system calls have other numbers. */
 bool caller_opens(pid_t thread);
 
-/* The length of the write(2), writev(2) or the like that it is in; 0: not
- * known. The same permission again. */
+/* Returns the total length of the write(2), writev(2) or similar call that the
+ * thread is in; 0 if unknown. Needs the permission to trace the thread. */
 uint64_t caller_write_bytes(pid_t thread);
 
-/* Has it got a signal that ends its process? */
+/* Returns true if the thread has received a signal that ends its process. */
 bool caller_is_killed(pid_t thread);
 
-/* Has it got a fatal signal, or SIGINT, SIGTERM, SIGHUP or SIGQUIT for a
- * handler? True also if the thread cannot be seen. */
+/* Returns true if the thread has received a fatal signal, or a SIGINT, SIGTERM,
+ * SIGHUP or SIGQUIT that it will handle. Also returns true if the mount cannot
+ * see the thread. */
 bool caller_is_asked_to_end(pid_t thread);
 
-/* Does it have CAP_DAC_OVERRIDE? */
+/* Returns true if the thread has CAP_DAC_OVERRIDE. */
 bool caller_overrides_modes(pid_t thread);
 
 /* --- these need no waiting thread --- */
 
-/* The process of a thread; 0: not known. Only the first call for a thread that
- * is not the main one is slow. */
+/* Returns the process of a thread; 0 if unknown. Only the first call for a
+ * thread other than the main thread is slow. */
 pid_t caller_process(pid_t thread);
 
-/* False: the process has ended, though its parent may not have noticed. */
+/* Returns false if the process has ended, even if it is still a zombie. */
 bool caller_is_alive(pid_t process);
 
-/* Its effective user; -1: not known. */
+/* Returns the effective user of the process; -1 if unknown. */
 uid_t caller_user(pid_t process);
 
-/* 0: it has none that can be seen. */
+/* Returns 0 if the process has no parent that the mount can see. */
 pid_t caller_parent(pid_t process);
 
-/* Is it flock(1)? */
+/* Returns true if the process runs flock(1). */
 bool caller_is_flock(pid_t process);
 
-/* Has it the name of a kubelet, or of k3s or MicroK8s, which contain one? */
+/* Returns true if the thread's program is named like a kubelet, or like k3s or
+ * MicroK8s, which contain a kubelet. */
 bool caller_is_kubelet(pid_t thread);
 
-/* Has it a descriptor of this file? No file system is asked. */
+/* Returns true if the process has a descriptor of this file. The check sends no
+ * request to any file system. */
 bool caller_has_open(pid_t process, dev_t device, ino_t ino);
 
 /* A coarse clock that all processes of this host share. Never 0. */

@@ -9,8 +9,9 @@
 #include "common/os/clock.h"
 #include "common/units.h"
 
-/* One wait, which may end early. False: the time had come already. The kernel
- * cannot wait by the raw clock, so the monotonic one measures what is left. */
+/* Waits once, and may return before until_raw_ns. Returns false, without
+ * waiting, if that time has already come. The kernel cannot wait by the raw
+ * clock, so the monotonic clock measures the remaining time. */
 static inline bool condwait_until(pthread_cond_t *cond, pthread_mutex_t *lock,
 				  int64_t until_raw_ns)
 {

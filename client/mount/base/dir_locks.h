@@ -1,8 +1,10 @@
-/* The kernel's locks on directories, as far as requests show them.
+/* Infers from unanswered requests which directory locks the kernel holds.
  *
- * To move a directory at a lookup, Linux needs the lock of all renames and that
- * of the old parent. It does not wait for them, and gives ESTALE. Their holders
- * wait for this mount, often for a commit or a recall. So the mount waits.
+ * When a lookup finds a directory under a new parent, Linux must move its
+ * dentry. That needs the file system's rename mutex and the lock of the old
+ * parent. If either is busy, Linux does not wait but gives ESTALE. The holders
+ * of those locks are waiting for this mount, often for a commit or a recall. So
+ * the mount delays its reply to the lookup.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_BASE_DIR_LOCKS_H
 #define RAFTFS_CLIENT_MOUNT_BASE_DIR_LOCKS_H
@@ -10,8 +12,9 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-/* Waits until no other thread seems to have these locks, for two seconds at
- * most. A call that begins afterwards can still take them first. */
+/* Waits for at most two seconds, until no thread but `thread` seems to hold the
+ * rename mutex or the lock of old_parent. A system call that begins afterwards
+ * can still take those locks first. */
 void dir_locks_outwait(uint64_t old_parent, pid_t thread);
 
 #endif

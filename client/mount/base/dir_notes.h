@@ -1,10 +1,11 @@
-/* Values of any length that the next process needs about directories and their
- * listings (MOUNT.md).
+/* Notes: values of any length about directories and their listings, which the
+ * mount's next process needs after a crash or an upgrade (MOUNT.md).
  *
- * A note is a chain of records in the shared state. It is whole or absent,
- * wherever the process dies. A note that finds no room is absent too, so its
- * owner must work without it. Release 0.10.0 leaves notes as they are: after a
- * fall-back to it, a note may be old, and its owner may be gone.
+ * A note is a linked list of records in the shared state. Whenever the process
+ * dies, a note is either complete or absent. A note that finds no room is
+ * absent too, so its owner must work without it. Release 0.10.0 does not update
+ * notes, so after a fall-back to that release a note may be out of date, and
+ * its owner may be gone.
  *
  * Thread-safe, but one thread at a time uses a note.
  */
@@ -14,14 +15,15 @@
 #include "client/mount/base/mountstate.h"
 #include "common/bytes.h"
 
-/* These numbers are stored. The owner is an inode number, or for a listing a
- * handle. */
+/* These numbers are stored, so they must not change. A note's owner is an inode
+ * number, or for DIR_NOTES_LISTING the handle of the open directory. */
 enum dir_notes_kind {
-	DIR_NOTES_NAME, /* the first four: struct inodes_dir */
+	/* The first four kinds save members of struct inodes_dir. */
+	DIR_NOTES_NAME,
 	DIR_NOTES_LEFT,
 	DIR_NOTES_PROXY,
 	DIR_NOTES_REMOVED,
-	DIR_NOTES_LISTING, /* ops/dir.c */
+	DIR_NOTES_LISTING, /* the state of a listing (ops/dir.c) */
 };
 
 #define DIR_NOTES_INODE_KINDS DIR_NOTES_LISTING
@@ -31,15 +33,17 @@ void dir_notes_set(struct mountstate_note **note, enum dir_notes_kind kind,
 		   uint64_t owner, struct bytes value);
 void dir_notes_drop(struct mountstate_note **note);
 
-/* A copy of the value's note->bytes bytes, and a NUL behind them. The caller
- * frees it. NULL: out of memory. */
+/* Returns a copy of the note's value (note->bytes bytes), followed by a NUL.
+ * The caller frees it. Returns NULL if memory runs out. */
 void *dir_notes_value(const struct mountstate_note *note);
 
-/* True: the owner exists, and has the note now. */
+/* Offers a note to its owner. Returns true if the owner exists and has taken
+ * the note. */
 typedef bool dir_notes_adopt(void *ctx, struct mountstate_note *note);
 
-/* In the next process, before any other call: offers each note, and frees all
- * records that nobody takes. adopt() must not set or drop notes. */
+/* A process that takes over the mount calls this before the other functions
+ * here. It offers each note to adopt(), and frees the notes that nobody takes.
+ * adopt() must not set or drop notes. */
 void dir_notes_resume(dir_notes_adopt *adopt, void *ctx);
 
 #endif

@@ -10,11 +10,13 @@
 struct fuse_session;
 struct requests_writer;
 
-/* libfuse before 3.17 has no operation for O_TMPFILE. There, the request
- * arrives as one to create this name, which no file can have. */
+/* libfuse before 3.17 has no operation for O_TMPFILE. With those versions, the
+ * mount turns such a request into a CREATE of this name, which no file can
+ * have. */
 #define FUSE_COMPAT_UNNAMED "/"
 
-/* fd: /dev/fuse, after the mount. False: out of memory. */
+/* `fd` is the descriptor of /dev/fuse, which must be mounted already. Returns
+ * false if memory runs out. */
 bool fuse_compat_install(struct fuse_session *session, int fd);
 
 /* Make the kernel drop the attributes of an inode, and none of its pages. It
@@ -23,16 +25,19 @@ int fuse_compat_drop_attributes(struct fuse_session *session, uint64_t ino,
 				const struct requests_writer *writer);
 
 /* The next three functions can wait until a FUSE worker has answered a request.
- * So no worker may call them, which is checked. Nor may a thread that workers
- * wait for without a limit (M8). */
+ * To avoid a deadlock, no worker may call them; a CHECK enforces that. A thread
+ * for which workers wait without a time limit must not call them either
+ * (M8). */
 
-/* Make the kernel drop attributes and pages. It waits for requests.
- * bytes 0: up to the end. */
+/* Makes the kernel drop the attributes and a range of pages. If `bytes` is 0,
+ * the range extends to the end of the file. The kernel waits for unanswered
+ * requests on those pages. */
 void fuse_compat_drop_pages(struct fuse_session *session, uint64_t ino,
 			    uint64_t offset, uint64_t bytes);
 
-/* Raise the kernel's size of a file, if it is smaller; size is not 0. It waits
- * for requests, and leaves an empty last page. */
+/* Raises the file size that the kernel knows to `size`, which must not be 0. A
+ * larger size stays. The call can wait for unanswered requests, and leaves an
+ * empty last page in the kernel's cache. */
 void fuse_compat_raise_size(struct fuse_session *session, uint64_t ino,
 			    uint64_t size);
 
@@ -43,19 +48,23 @@ void fuse_compat_drop_name(struct fuse_session *session, uint64_t dir,
 /* Does the kernel have a request that no worker has read yet? */
 bool fuse_compat_has_unread(struct fuse_session *session);
 
-/* Before the unmount closes the session's descriptor. Other threads still run,
- * and must not write to a file that gets its number. */
+/* Call before the unmount closes the session's descriptor. Other threads still
+ * run, and must not write notifications to another file that reuses the
+ * descriptor's number. */
 void fuse_compat_end_notifications(void);
 
-/* A notification can wait in the kernel for a request, and no signal ends that
- * wait. So neither execve(2) nor a core dump may begin during one. */
+/* Returns true if a notification is under way. A notification can wait in the
+ * kernel for the reply to a request, and no signal ends that wait. So neither
+ * execve(2) nor a core dump may begin meanwhile. */
 bool fuse_compat_is_notifying(void);
 
-/* True: none is under way, and none begins until fuse_compat_thaw(). */
+/* Returns false if a notification is under way. After true, no notification
+ * begins until fuse_compat_thaw(). */
 bool fuse_compat_freeze(void);
 void fuse_compat_thaw(void);
 
-/* For a signal handler. No further one begins. True: none is under way. */
+/* Prevents all further notifications; safe in a signal handler. Returns true if
+ * no notification is under way. */
 bool fuse_compat_forbid_notifications(void);
 
 #endif

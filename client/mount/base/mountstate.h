@@ -2,8 +2,9 @@
  *
  * It is a sparse file in memory, which the mount shares with its watcher. The
  * process may die at any instruction, so every change leaves a valid state: a
- * record counts from the store of its first word, and ends when that word is
- * cleared. A record is written before the kernel gets the reply that needs it.
+ * record is valid from the moment that its first word is written until that
+ * word is cleared. A record is written before the kernel gets the reply that
+ * needs it.
  *
  * All later releases must read this layout. They may use spare bytes, in which
  * 0 means "not known", and append arrays. Any other change needs a new version.
@@ -28,8 +29,9 @@
 /* This environment variable names the descriptor of the file. */
 #define MOUNTSTATE_VARIABLE "RAFTFS_MOUNT_STATE"
 #define MOUNTSTATE_VERSION  1u
-/* The same layout after a revival. Releases before 0.23.0 must refuse it,
- * because they know no old descriptions. */
+/* The version after a remount has revived a stopped mount. The layout is the
+ * same. Releases before 0.23.0 must refuse this state, because they would serve
+ * the files that were open before the revival. */
 #define MOUNTSTATE_VERSION_REVIVED 2u
 
 #define MOUNTSTATE_REQUESTS_MAX	   (1u << 16)
@@ -51,15 +53,17 @@
 /* A request that the kernel has handed out: requests.h. */
 struct mountstate_request {
 	_Atomic uint64_t is_used;
-	/* This thread is reading the request, or writing its reply; 0: none. */
+	/* The thread that is reading the request or writing its reply; 0 if
+	 * there is none. */
 	_Atomic int32_t thread;
-	uint32_t crash_count; /* that it has lived through */
-	uint8_t bytes[496];   /* its beginning */
+	uint32_t crash_count; /* crashes while the request was unanswered */
+	uint8_t bytes[496];   /* the beginning of the request */
 };
 
-/* More about the request with the same index. */
+/* Extends the mountstate_request that has the same array index. */
 struct mountstate_progress {
-	struct saved_call call; /* of the change that it asks for */
+	/* Whether the request's change was sent, and its outcome. */
+	struct saved_call call;
 	/* The index of the buffer that has the rest of a long request. */
 	struct checked_word body;
 };
@@ -68,11 +72,14 @@ struct mountstate_progress {
 struct mountstate_change {
 	_Atomic uint64_t serial;
 	struct mountstate_change *prev,
-		*next; /* valid in the present process only */
+		*next; /* list links; valid in this process only */
 
-	/* The checksum covers the serial, this part, and the data. */
+	/* The checksum covers `serial`, the fields from `list` to `bytes`, and
+	 * the data. */
 	uint64_t list;
-	uint64_t request; /* the id of the one that it completes; 0: none */
+	/* The id of the FUSE request that this change completes; 0 if there is
+	 * none. */
+	uint64_t request;
 	uint64_t ino;
 	uint8_t head[MOUNTSTATE_CHANGE_HEAD_BYTES];
 	uint32_t segment;
@@ -80,12 +87,16 @@ struct mountstate_change {
 	uint32_t bytes;
 	uint32_t checksum;
 
-	/* The owner of the list may change these. */
-	struct checked_word fence; /* the only session for it; 0: any */
-	/* The serial of the first change of its command; 0: it was never sent.
-	 */
+	/* The checksum does not cover the remaining fields, so the owner of the
+	 * list may change them. */
+	/* The only session in which the change may be sent; 0 if any session
+	 * will do. */
+	struct checked_word fence;
+	/* The serial of the first change in the command that carried this
+	 * change; 0 if this change was never sent. */
 	struct checked_word sent_with;
-	struct saved_call call; /* of the command whose first change it is */
+	/* The progress of the command that begins with this change. */
+	struct saved_call call;
 };
 
 /* An open file description: opens.h. */
@@ -93,41 +104,52 @@ struct mountstate_open {
 	_Atomic uint64_t handle;
 	void *object; /* valid in the present process only */
 	uint64_t ino;
-	uint64_t opened_by;	/* the id of that request */
-	uint64_t told_by;	/* the last request that reported a failure */
-	uint64_t told_by_fsync; /* these two: only of release 0.10.0 */
+	uint64_t opened_by;	/* the id of the request that opened it */
+	/* The id of the last request whose reply reported a failure. */
+	uint64_t told_by;
+	/* Only release 0.10.0 uses told_by_fsync and told_by_close. */
+	uint64_t told_by_fsync;
 	uint64_t told_by_close;
-	_Atomic uint64_t loss_count; /* struct loss_cursor */
-	uint32_t flags;		     /* of open(2) */
+	/* A copy of this field of struct loss_cursor. */
+	_Atomic uint64_t loss_count;
+	uint32_t flags;		     /* the flags of open(2) */
 	uint8_t is_dir;
-	_Atomic uint8_t inherits_loss; /* these two: struct loss_cursor */
+	/* inherits_loss and `stop` are copies of those fields of struct
+	 * loss_cursor. */
+	_Atomic uint8_t inherits_loss;
 	_Atomic uint8_t stop;
-	uint8_t is_direct; /* it has direct_io, also without O_DIRECT */
+	/* The description uses FUSE's direct_io, with or without O_DIRECT. */
+	uint8_t is_direct;
 	union {
-		/* The object for which the note of a listing was written.
-		 * Release 0.10.0 changes only the object, which voids the note.
-		 */
+		/* For a directory: the value of `object` when the note of its
+		 * listing was written (dir_notes.h). Release 0.10.0 updates
+		 * only `object`, so a difference means that the note is out of
+		 * date. */
 		void *noted_object;
-		int32_t opener; /* of a file: the process */
+		int32_t opener; /* for a file: the process that opened it */
 	};
 };
 
 /* An inode that is open: file/files.h. */
 struct mountstate_file {
 	_Atomic uint64_t ino;
-	_Atomic uint64_t failure_count; /* these three: only of 0.10.0 */
+	/* Only release 0.10.0 uses this field and the next two. */
+	_Atomic uint64_t failure_count;
 	uint32_t last_failure;
 	uint8_t is_failure_seen;
-	_Atomic uint8_t is_dirty; /* it has data that the cluster may lack */
+	/* The file has written data that the cluster may lack. */
+	_Atomic uint8_t is_dirty;
 	uint8_t is_pinned;
 	_Atomic uint8_t is_nameless;
-	struct checked_word change_count; /* saved_changes.h */
+	/* The number of the file's saved changes (saved_changes.h). */
+	struct checked_word change_count;
 };
 
 /* A file in the table of locks: lock/saved_locks.h. */
 struct mountstate_lockfile {
 	_Atomic uint64_t ino;
-	_Atomic uint64_t generation; /* of the lock records that count */
+	/* Only the file's lock records with this generation are valid. */
+	_Atomic uint64_t generation;
 	uint64_t session;
 	uint8_t mode;
 	uint8_t is_unwritten;
@@ -138,7 +160,9 @@ struct mountstate_lock {
 	_Atomic uint64_t ino;
 	struct mountstate_lock *next; /* valid in the present process only */
 	uint64_t generation;
-	uint64_t handle; /* through which its owner asked last */
+	/* The open file through which the lock's owner made its last lock
+	 * request. */
+	uint64_t handle;
 	uint64_t owner;
 	uint64_t first;
 	uint64_t last;
@@ -148,56 +172,74 @@ struct mountstate_lock {
 	uint8_t spare[2];
 };
 
-/* More about the lock with the same index, for people. */
+/* Extends the mountstate_lock that has the same array index. These fields are
+ * only shown to users. */
 struct mountstate_locker {
-	uint32_t generation; /* low bits of the lock's; else it is not known */
+	/* The low bits of the lock's generation. If they differ, the other
+	 * fields are not valid. */
+	uint32_t generation;
 	uint32_t uid;
-	uint32_t since_sec; /* caller_now_sec(); 0: not known */
+	/* When the lock was taken, by caller_now_sec(); 0 if unknown. */
+	uint32_t since_sec;
 };
 
-/* In is_dir: the mount has removed the directory under a delegation. */
+/* A value of mountstate_inode.is_dir: the mount has removed the directory under
+ * a delegation. */
 #define MOUNTSTATE_REMOVED_DIR 2u
 
 /* An inode that the kernel has: cache/inodes.h. */
 struct mountstate_inode {
 	_Atomic uint64_t ino;
-	uint64_t lookups; /* after a crash, perhaps more than the kernel's */
-	uint16_t untold;  /* only of release 0.10.0 */
+	/* The kernel's lookup count. After a crash this value may be too
+	 * high. */
+	uint64_t lookups;
+	uint16_t untold;  /* used only by release 0.10.0 */
 	uint8_t is_dir;
-	uint8_t parent_high; /* bits 32 to 39 */
+	uint8_t parent_high; /* bits 32 to 39 of the parent's inode number */
 	uint32_t parent_low;
 };
 
 /* A part of a note: dir_notes.h. */
 struct mountstate_note {
 	_Atomic uint64_t owner;
-	uint32_t next;	/* its index + 1; 0: none */
-	uint32_t bytes; /* of this part and all later ones */
+	uint32_t next;	/* index of the next part plus 1; 0 in the last part */
+	uint32_t bytes; /* the length of this part and all later parts */
 	uint8_t kind;
 	uint8_t is_first;
 	uint8_t is_adopted; /* valid in the present process only */
 	uint8_t part[45];
 };
 
-/* An inode that a revival has found open or removed: old_opens.h. */
+/* An inode that was open or removed when a remount revived the stopped mount
+ * (old_opens.h). */
 struct mountstate_generation {
 	_Atomic uint64_t ino;
-	uint64_t last_earlier_handle; /* the last one of earlier generations */
+	/* Handles up to this number belong to earlier generations of the
+	 * inode. */
+	uint64_t last_earlier_handle;
 	uint32_t generation;
-	uint32_t old_count; /* of descriptions that have this generation */
+	/* The number of descriptions from before the revival that have this
+	 * generation and are still open. */
+	uint32_t old_count;
 	uint8_t is_removed_dir;
 	uint8_t spare[7];
 };
 
 /* How far the saving of unsent files has come: file/unsent.h. */
 struct mountstate_unsent {
-	_Atomic int32_t eno; /* of the last attempt; 0: none has failed */
+	/* The errno of the last attempt; 0 if no attempt has failed. */
+	_Atomic int32_t eno;
 	_Atomic uint8_t is_saved;
-	_Atomic uint8_t has_dir; /* else `dir` is only the place that failed */
-	_Atomic uint8_t lacks_changes; /* they were damaged, or found no room */
+	/* `dir` has been created. If 0, `dir` only names the place where that
+	 * failed. */
+	_Atomic uint8_t has_dir;
+	/* Some changes are missing, because their copies were damaged or found
+	 * no room. */
+	_Atomic uint8_t lacks_changes;
 	uint8_t spare;
 	char dir[256];
-	/* These two are file times: saved_changes.h. */
+	/* The file time of the cluster's latest answer, and of the last contact
+	 * before the unsent changes (saved_changes.h). */
 	_Atomic int64_t heard_ns;
 	_Atomic int64_t contact_ns;
 };
@@ -220,52 +262,72 @@ struct mountstate_head {
 	uint32_t version;
 	/* A record found no room, so no other process can continue. */
 	_Atomic uint32_t is_incomplete;
-	_Atomic uint32_t used[16]; /* by kind: later records were never taken */
+	/* For each enum mountstate_kind: the records from this index on were
+	 * never used. */
+	_Atomic uint32_t used[16];
 
 	/* The last process has committed everything, and saved its session. */
 	_Atomic uint32_t is_handed_over;
 	_Atomic int32_t server_pid;
 	_Atomic int32_t watcher_pid;
-	_Atomic int32_t echo_thread; /* inotify/event_replay.h; 0: none */
-	/* Inherited descriptors; -1: there is none. */
+	/* The thread that replays events for inotify (inotify/event_replay.h);
+	 * 0 if there is none. */
+	_Atomic int32_t echo_thread;
+	/* Descriptors that the next process inherits; -1 for one that does not
+	 * exist. */
 	int32_t fuse_fd;
 	int32_t control_fd;
 	int32_t abort_fd;
 	uint8_t is_foreground;
-	uint8_t has_restarted; /* the pid is not the first one any more */
+	/* The mount no longer runs under its original process id. */
+	uint8_t has_restarted;
 	uint8_t is_anonymous;
-	uint8_t is_upgrading; /* a new program starts, and has not taken over */
-	int64_t crash_raw_ns[MOUNTSTATE_CRASHES_MAX]; /* the latest first */
+	/* A new program is starting, and has not taken over yet. */
+	uint8_t is_upgrading;
+	/* The raw times of recent crashes, the latest first. */
+	int64_t crash_raw_ns[MOUNTSTATE_CRASHES_MAX];
 
 	uint64_t device;
 	uint64_t root_ino;
 	_Atomic uint64_t mount_flags;
-	_Atomic uint64_t serial; /* of handles and generations */
+	/* The counter from which handles and generations are numbered. */
+	_Atomic uint64_t serial;
 	struct succession session;
-	uint64_t watch_index; /* these two: how far -o inotify has come */
+	/* watch_index and watch_part are the position in the node's journal up
+	 * to which -o inotify has replayed events. */
+	uint64_t watch_index;
 	uint32_t watch_part;
 
-	_Atomic uint32_t init_bytes; /* of the kernel's INIT; 0: none came */
+	/* The length of the kernel's INIT request in `init`; 0 before it has
+	 * come. */
+	_Atomic uint32_t init_bytes;
 	uint8_t init[256];
-	char source[PATH_MAX]; /* for raftfs_open() */
+	char source[PATH_MAX]; /* the argument for raftfs_open() */
 	char mountpoint[PATH_MAX];
 	char program[PATH_MAX];
-	char settings[2048]; /* client/lib/mountctl.h */
-	char failure[256];   /* of the last hand-over; "": none */
+	/* The mount's settings, as client/lib/mountctl.h reports them. */
+	char settings[2048];
+	/* Why the last hand-over to a new program failed; empty if none
+	 * failed. */
+	char failure[256];
 	uint32_t argument_count;
-	char arguments[32764]; /* each ended by NUL */
+	/* The command line; each argument ends with a NUL. */
+	char arguments[32764];
 
-	/* The watcher's descriptor of the program before the last upgrade;
-	 * 0: none. */
+	/* The watcher's descriptor of the program file that ran before the last
+	 * upgrade; 0 if there is none. */
 	int32_t fallback_fd;
-	uint32_t is_fallback_lossy; /* that program saves no changes */
+	/* The program of fallback_fd does not save uncommitted changes. */
+	uint32_t is_fallback_lossy;
 	int64_t upgraded_raw_ns;
 	struct ownership ownership;
 
 	struct saved_session saved_session;
 
-	/* delegation/saved_outbox.h */
-	struct checked_word delegation; /* its number; 0: there is none */
+	/* The progress of the directory delegation
+	 * (delegation/saved_outbox.h). */
+	/* The delegation's number; 0 if there is no delegation. */
+	struct checked_word delegation;
 	struct checked_word parts_done;
 	struct checked_word outbox_count;
 
@@ -274,9 +336,12 @@ struct mountstate_head {
 
 	struct belonging_saved belonging;
 
-	/* revival.h: the next process ends the stop. */
+	/* A remount is reviving the stopped mount, and the next process must
+	 * complete that (revival.h). */
 	_Atomic uint64_t is_reviving;
-	uint64_t last_old_handle; /* old_opens.h; 0: there was no revival */
+	/* Handles up to this number were opened before the last revival
+	 * (old_opens.h); 0 if there was no revival. */
+	uint64_t last_old_handle;
 
 	struct mountstate_unsent unsent;
 };
@@ -302,7 +367,8 @@ struct mountstate {
 	uint8_t segments[MOUNTSTATE_SEGMENTS][MOUNTSTATE_SEGMENT_BYTES];
 	uint8_t bodies[MOUNTSTATE_BODIES][MOUNTSTATE_BODY_BYTES];
 	struct mountstate_note notes[MOUNTSTATE_NOTES_MAX];
-	/* The kernel's size of the inode with the same index. */
+	/* The file size that the kernel knows, for the entry of `inodes` with
+	 * the same index. */
 	uint64_t sizes[MOUNTSTATE_SIZES_MAX];
 	struct loss_writers loss_writers;
 	struct holders holders;
@@ -313,12 +379,14 @@ struct mountstate {
 /* NULL until one of the next two functions has succeeded. */
 extern struct mountstate *mountstate;
 
-/* Makes an empty state, and names it in the environment. If a limit forbids
- * such a file, the state is private and incomplete. NOMEM. */
+/* Creates an empty state, and puts its descriptor into the environment. If a
+ * resource limit forbids such a file, the state is in private memory and marked
+ * as incomplete. Returns NOMEM on failure. */
 RFS_MUST_USE enum rfs_err mountstate_create(void);
 
-/* Maps the state that the environment names. NOENT: it names none; NOTSUP: the
- * state is of a later version; INVALID: it is no state; NOMEM. */
+/* Maps the state whose descriptor is in the environment. Returns NOENT if the
+ * variable is not set, NOTSUP if the state has a later version, INVALID if the
+ * file is not a mount's state, or NOMEM. */
 RFS_MUST_USE enum rfs_err mountstate_attach(void);
 
 /* For tests: the next call of mountstate_attach() acts as in a new process. */
@@ -327,21 +395,23 @@ void mountstate_detach(void);
 /* Finds the records that are free. Only the process that serves calls it. */
 void mountstate_resume(void);
 
-/* A record that is all zero; set its first word last. NULL: there is no state,
- * or no room. Thread-safe, as is the next function. */
+/* Allocates a record that is all zero. The caller must set its first word last.
+ * Returns NULL if there is no state or no room. This function and
+ * mountstate_give() are thread-safe. */
 void *mountstate_take(enum mountstate_kind kind);
-/* NULL is allowed. */
+/* Frees a record. `record` may be NULL. */
 void mountstate_give(enum mountstate_kind kind, void *record);
 
-/* The next record in use after this one, or with NULL the first. NULL: there is
- * no other. */
+/* Returns the next record in use after `after`, or the first one if `after` is
+ * NULL. Returns NULL at the end. */
 void *mountstate_next(enum mountstate_kind kind, const void *after);
 
 #define mountstate_for_each(kind, record)                                      \
 	for ((record) = mountstate_next(kind, NULL); (record) != NULL;         \
 	     (record) = mountstate_next(kind, record))
 
-/* The command line. The caller frees the array; NULL: out of memory. */
+/* Save and return the command line. The caller frees the array from
+ * mountstate_arguments(), which is NULL if memory runs out. */
 void mountstate_set_arguments(int argc, char **argv);
 char **mountstate_arguments(void);
 

@@ -1,5 +1,6 @@
-/* The descriptions that were open when a remount revived a stopped mount (rule
- * M12, MOUNT.md). They fail until they are closed.
+/* The "old" open file descriptions: those that were open when a remount revived
+ * a stopped mount. All calls on them fail until they are closed (rule M12,
+ * MOUNT.md).
  *
  * A handle shows that a request comes from such a description. But the kernel
  * shares a file's pages among all descriptions, writes dirty ones through any
@@ -8,7 +9,7 @@
  * opens, and fails all calls on the first one by itself.
  *
  * The file keeps its generation if its old descriptions are closed before that
- * lookup. Its file handles and bind mounts then go on.
+ * lookup. Its file handles and bind mounts then stay valid.
  *
  * The records are in the shared state. Thread-safe.
  */
@@ -19,24 +20,29 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* In each later process, after mountstate_resume(). keeps_names: the kernel may
- * reach an inode by a path without a lookup. */
+/* Each process that takes over the mount calls this after mountstate_resume().
+ * keeps_names says that the kernel caches names, and so may reach an inode by a
+ * path without a lookup. */
 void old_opens_resume(bool keeps_names);
 
-/* False: old_opens_take_all() might find no room. */
+/* Returns false if old_opens_take_all() might run out of records. */
 bool old_opens_have_room(void);
 
-/* Makes all descriptions old, and frees their records of opens.h. Call it
- * before any request is read. A later process may repeat it. */
+/* Marks all open descriptions as old, and frees their records in opens.h. Call
+ * it before any request is read. After a crash, the next process may call it
+ * again. */
 void old_opens_take_all(void);
 
-/* The errno with which the request in these bytes must fail, or 0. */
+/* `bytes` is a request as read from /dev/fuse. Returns the errno with which it
+ * must fail, or 0 if it may be served. */
 int old_opens_refusal(const void *bytes, size_t count);
 
-/* Call it after a request was refused, because that may have been a release. */
+/* Call after a request was refused. If that request was a RELEASE, this counts
+ * the old description as closed. */
 void old_opens_refused(const void *bytes, size_t count);
 
-/* For a reply that gives the kernel this inode. */
+/* Returns the generation to put into a reply that gives the kernel this
+ * inode. */
 uint32_t old_opens_generation(uint64_t ino);
 
 #endif

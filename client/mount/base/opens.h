@@ -8,15 +8,16 @@
 
 #include "client/mount/base/mountstate.h"
 
-/* Of `open`, object, ino, flags, opener, opened_by and is_dir count. 0: there
- * is no room. */
+/* Adds a record, and returns its handle; 0 if there is no room. Only the fields
+ * object, ino, flags, opener, opened_by and is_dir of *open are used. */
 uint64_t opens_add(const struct mountstate_open *open);
 void opens_remove(uint64_t handle);
 
 /* No handle so far is above this number, and all later ones are. */
 uint64_t opens_last_handle(void);
 
-/* NULL: it is closed. Only a repeated release can name such a handle. */
+/* Returns NULL if the handle is closed. That happens only when a RELEASE is
+ * repeated after a restart. */
 struct mountstate_open *opens_find(uint64_t handle);
 
 static inline void *opens_object(uint64_t handle)
@@ -26,15 +27,17 @@ static inline void *opens_object(uint64_t handle)
 	return record != NULL ? record->object : NULL;
 }
 
-/* For a file that another thread may close. False: it is closed. */
+/* Gets the inode and the opening process of a handle, even if another thread
+ * may be closing it. Returns false if the handle is closed. */
 bool opens_describe(uint64_t handle, uint64_t *ino, int32_t *opener);
 
 /* Calls visit() for each description. None is removed meanwhile. */
 void opens_visit(void (*visit)(void *ctx, struct mountstate_open *open),
 		 void *ctx);
 
-/* After requests_resume(): takes back what the kernel got no reply for. The
- * caller then makes an object for each record. */
+/* Call after requests_resume(). Removes the records of opens to which the
+ * kernel got no reply. The caller then makes an object for each remaining
+ * record. */
 void opens_resume(void);
 
 #endif

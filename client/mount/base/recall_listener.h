@@ -7,27 +7,32 @@
 #include "client/mount/base/worker_thread.h"
 #include "client/mount/core/recall.h"
 
-/* The thread calls these without any lock. They must not wait. */
+/* A module that holds one kind of delegation or lease. The listener's thread
+ * calls these functions without any lock, and they must not block. */
 struct recall_holder {
 	/* May the session have something that can be recalled? */
 	bool (*listens)(void *ctx);
-	/* For a notice that has an object. The node would repeat it at once, so
-	 * the kind rests for the returned time, or until its next wake. */
+	/* Called for a notice that recalls something. The node would repeat the
+	 * notice at once, so this kind of recall is left out of the poll for
+	 * the returned time in ns, or until recall_listener_wake() is called
+	 * for it. */
 	int64_t (*heard)(void *ctx, const struct recall_notice *notice);
 	void *ctx;
 };
 
 struct recall_listener {
 	struct raftfs *fs;
-	/* Each module sets its own, before the first wake of any. */
+	/* Each module sets its own entry, before any module calls
+	 * recall_listener_wake(). */
 	struct recall_holder holders[RECALL_KINDS];
 	struct worker_thread thread;
 	_Atomic bool is_woken[RECALL_KINDS];
 
-	/* The thread's own. */
+	/* Only the listener's thread uses the remaining fields. */
 	int64_t rests_until_raw_ns[RECALL_KINDS];
 	struct recall_polls polls;
-	struct channel_group group; /* their calls, by the same index */
+	/* The call of each poll, at the same index as in `polls`. */
+	struct channel_group group;
 };
 
 void recall_listener_init(struct recall_listener *listener, struct raftfs *fs);
@@ -38,7 +43,7 @@ void recall_listener_init(struct recall_listener *listener, struct raftfs *fs);
 void recall_listener_wake(struct recall_listener *listener,
 			  enum recall_kind kind);
 
-/* No holder is called afterwards. */
+/* After this returns, no function of `holders` is called any more. */
 void recall_listener_stop(struct recall_listener *listener);
 
 #endif

@@ -20,21 +20,24 @@
 #include "client/lib/asker.h"
 #include "common/err.h"
 
-/* It interrupts a thread that waits for a request. The process must have a
- * handler for it, without SA_RESTART. */
+/* This signal interrupts a thread that waits for a request. The process must
+ * have a handler for it, without SA_RESTART. */
 #define REQUESTS_WAKE_SIGNAL SIGURG
 
-/* As read(2). It waits during a pause, and gives repeated requests first.
- * libfuse passes only the caller from a header to its operation. So the header
- * gets a tag for requests_find() in place of the pid. */
+/* Replaces read(2) on /dev/fuse. Blocks during a pause, and returns requests
+ * that must be repeated before new ones. libfuse passes an operation the
+ * caller's pid but not the request's id. So this function replaces the pid in
+ * the header by a tag for requests_find(). */
 ssize_t requests_read(int fd, void *buffer, size_t room);
 
 /* The context of a request; valid until the reply. */
 struct request_info {
 	uint64_t id;
 	struct asker caller;
-	struct saved_call *saved; /* the progress of its change */
-	const char *long_data;	  /* of a WRITE; NULL: libfuse has the data */
+	/* The progress of the change that the request asks for. */
+	struct saved_call *saved;
+	/* The data of a long WRITE; NULL if the data is in libfuse's buffer. */
+	const char *long_data;
 };
 
 /* Only requests that get a reply have a tag. */
@@ -48,31 +51,34 @@ bool requests_is_worker(void);
 struct fuse_in_header;
 size_t requests_list(struct fuse_in_header *heads, size_t room);
 
-/* The id of the request that has this record. */
+/* Returns the id of the request whose request_info.saved is `call`. */
 uint64_t requests_id_of(const struct saved_call *call);
 
-/* In place of writev(2). parts[0] is the header. */
+/* A function that replaces writev(2) for a reply. parts[0] is the reply's
+ * header. */
 struct requests_writer {
 	ssize_t (*write)(void *ctx, int fd, struct iovec *parts, int count);
 	void *ctx;
 };
 
-/* The reply to this request is written by that writer; NULL: by writev(2). */
+/* Makes `writer` write the reply to request `id`. If `writer` is NULL,
+ * writev(2) is used. */
 void requests_reply_through(uint64_t id, const struct requests_writer *writer);
 
-/* It sees each request just before the reply is written, in the thread that
- * replies. `request` is unaligned, and has the header and the fixed arguments.
- * NULL ends that. */
+/* An observer is called for each request just before its reply is written, in
+ * the replying thread. `request` is unaligned, and has the header and the fixed
+ * arguments. requests_observe(NULL) removes the observer. */
 typedef void requests_observer(const void *request, bool is_change,
 			       const struct iovec *reply, int count);
 void requests_observe(requests_observer *observer);
 
-/* As writev(2) of a reply. It ends the record of its request. */
+/* Writes a reply like writev(2), and frees the record of its request. */
 ssize_t requests_reply(int fd, struct iovec *parts, int count);
 
-/* The request has given way to another host's delegation (M11). It gets no
- * reply now, and is read again later; at once if its program is asked to end.
- * The caller of this function then frees libfuse's record without a reply. */
+/* Postpones a request that waits for another host's delegation, so that it
+ * keeps no worker busy (M11). The request gets no reply now, and
+ * requests_read() returns it again later, or at once if its program is asked to
+ * end. The caller must then free libfuse's record without a reply. */
 void requests_set_aside(uint64_t id, bool is_interrupted);
 
 /* --- a pause, for a hand-over --- */
@@ -83,11 +89,13 @@ void requests_pause(int64_t until_raw_ns);
 /* During a pause: read one more request, if the kernel has one. */
 void requests_admit_one(void);
 
-/* During a pause: is no thread reading, and are only such requests unanswered
- * that may wait for long, and can be repeated? Call it until it is so. */
+/* During a pause: returns true if no thread is reading, and all unanswered
+ * requests are of the kinds that may wait for long and can be repeated. Call it
+ * repeatedly until it returns true. */
 bool requests_are_quiet(void);
 
-/* Let the pause last until requests_pause(). False: it has ended already. */
+/* Makes the pause last until the next requests_pause(). Returns false if the
+ * pause has already ended. */
 RFS_MUST_USE bool requests_seal(void);
 
 /* --- in the next process --- */
@@ -100,21 +108,25 @@ struct requests_resumed {
 	unsigned int failed;
 };
 
-/* Deals with the requests that the last process has left. fs goes on in that
- * process's session, and is asked for the outcomes of changes. NULL: it does
- * not, and changes fail with EIO. */
+/* Deals with the requests that the previous process left unanswered. `fs`
+ * continues that process's session, and is used to ask for the outcomes of
+ * changes. If the session could not be continued, `fs` is NULL, and those
+ * changes fail with EIO. */
 struct raftfs;
 struct requests_resumed requests_resume(int fd, bool has_crashed,
 					struct raftfs *fs);
 
-/* After that: did the kernel get no reply to this request from that process? */
+/* After requests_resume(): returns true if the previous process did not reply
+ * to this request. */
 bool requests_was_unanswered(uint64_t id);
 
-/* Before any thread reads: the progress of a request that will be repeated, or
- * NULL. */
+/* Returns the progress of a request that will be repeated; NULL if request `id`
+ * will not be. Call it before any thread reads requests. */
 struct saved_call *requests_find_left(uint64_t id);
 
-/* Refuse the changes of this thread of a dead process while it exists (W3). */
+/* Refuses all changes from this thread of a dead mount process, as long as the
+ * thread exists. The thread was replaying events for inotify, which must never
+ * change a file (W3). */
 void requests_distrust(pid_t process, pid_t thread);
 
 #endif

@@ -1,9 +1,10 @@
-/* Copies of the changes that programs have an answer for and the cluster may
- * lack: cached writes, and the outbox (rule P3, MOUNT.md).
+/* Copies of the changes that were acknowledged to programs, but that the
+ * cluster may lack: cached writes, and the outbox (rule P3, MOUNT.md).
  *
  * They lie in the shared state, each with a checksum, so the next process can
- * send them. Each belongs to a list. Its owner keeps the list's count in the
- * shared state too, which shows the next process whether a copy is missing.
+ * send them. Each copy belongs to a list. The list's owner keeps the list's
+ * count in the shared state too, which shows the next process whether a copy is
+ * missing.
  *
  * Thread-safe, but one thread at a time uses a list and its changes.
  */
@@ -20,29 +21,34 @@
 
 struct saved_changes_list {
 	uint64_t id;
-	struct checked_word *count; /* set to 0 before the first change */
+	/* The number of changes in the list. The owner sets it to 0 before it
+	 * adds the first change. */
+	struct checked_word *count;
 };
 
 struct saved_changes_new {
 	struct bytes
-		head; /* the owner's; at most MOUNTSTATE_CHANGE_HEAD_BYTES */
+		/* the owner's header; at most MOUNTSTATE_CHANGE_HEAD_BYTES */
+		head;
 	struct bytes data;
 	uint64_t fence;
 
-	/* The change completes this request, which must not happen again after
-	 * a crash. NULL: it completes none. */
-	struct saved_call *request; /* as in struct request_info */
-	uint64_t ino; /* the subject, for the reply to that request */
+	/* The FUSE request that this change completes, and that must therefore
+	 * not be executed again after a crash; NULL if there is none. */
+	struct saved_call *request; /* from request_info.saved */
+	uint64_t ino; /* the inode that the reply to `request` describes */
 };
 
-/* Between these two, a thread returns memory that is no longer used. */
+/* Start and stop a thread that returns unused memory of the copies to the
+ * kernel. */
 void saved_changes_start(void);
 void saved_changes_stop(void);
 
-/* False: a change may find no room. Wait until others have been dropped. */
+/* Returns false if saved_changes_add() may fail. The caller should then wait
+ * until other changes have been dropped. */
 bool saved_changes_have_room(void);
 
-/* NULL: there is no room. */
+/* Returns NULL if there is no room for the copy. */
 struct mountstate_change *
 saved_changes_add(struct saved_changes_list list,
 		  const struct saved_changes_new *change);
@@ -54,45 +60,53 @@ bool saved_changes_exist(void);
 
 /* --- the last contact before the saved changes (P8) --- */
 
-/* An answer shows that the cluster's file time has reached this value. It
- * counts only for changes that begin later. is_present: the value is the time
- * of the answer, so it replaces a later one from before a step of the date. */
+/* Records that an answer has shown the cluster's file time to be at least
+ * file_ns. The value applies only to changes that begin later. With is_present,
+ * file_ns is the time of the answer itself; it then also replaces a higher
+ * value from before the date was stepped back. */
 void saved_changes_hear(int64_t file_ns, bool is_present);
 
-/* The cluster has taken a delegated change with this time. */
+/* Records that the cluster has committed a delegated change with this file
+ * time. */
 void saved_changes_confirm(int64_t file_ns);
 
-/* A change that the mount may have missed has a later ctime. 0: not known. */
+/* Returns the file time of the last contact with the cluster; 0 if unknown. Any
+ * change by others that the mount may have missed has a later ctime. */
 int64_t saved_changes_contact_ns(void);
 
 /* --- when nothing can be sent any more (P8) --- */
 
-/* From the stop of the mount on, or from this call on, a dropped change only
- * leaves its list. It stays for file/unsent.h, also in later processes. */
+/* After this call, or once the mount has stopped, saved_changes_drop() only
+ * takes a change out of its list. The copy stays, also in later processes, so
+ * that file/unsent.h can save it to a local directory. */
 void saved_changes_keep(void);
 bool saved_changes_are_kept(void);
 
-/* On a stopped mount: keeps pages of a mapping. The change's head is the
- * offset, and zeros behind it. */
+/* On a stopped mount, keeps dirty pages of a mapping as a change. The head of
+ * that change is the offset, padded with zeros. */
 void saved_changes_keep_pages(uint64_t ino, uint64_t offset, struct bytes data);
 
-/* Only while changes are kept: all of them, oldest first. They stay valid. The
+/* Sets *changes to an array of all changes, oldest first, and returns their
+ * number. Call it only if saved_changes_are_kept(). The changes stay valid; the
  * caller frees the array. */
 size_t saved_changes_list_all(struct mountstate_change ***changes);
 
 /* --- in the next process --- */
 
-/* After requests_resume(). It drops the changes that are damaged. A hand-over
- * leaves none that count, except those that a stopped mount keeps. */
+/* Call after requests_resume(). Drops damaged changes. After an orderly
+ * hand-over no change remains to be sent, but those that a stopped mount keeps
+ * stay. */
 void saved_changes_resume(bool has_crashed);
 
-/* Gives the changes of a list, oldest first, linked as by common/list.h, and
- * sets its count. False: a change or the count is damaged, or release 0.10 has
- * left no count; all changes are dropped. */
+/* Sets *changes to the changes of a list, oldest first and linked as by
+ * common/list.h, and sets the list's count. Returns false, and drops all
+ * changes of the list, if a change or the count is damaged, or if release 0.10
+ * has left no count. */
 RFS_MUST_USE bool saved_changes_take(struct saved_changes_list list,
 				     struct mountstate_change **changes);
 
-/* Drops the lists that nobody has taken. Returns how many remain to be sent. */
+/* Drops the lists that nobody has taken. Returns the number of changes that
+ * remain to be sent. */
 size_t saved_changes_end_resume(void);
 
 #endif

@@ -17,23 +17,25 @@
 #include "client/lib/raftfs.h"
 
 /* Make the directory the root of the mount and of this connection. The path is
- * walked once, as the user of the process. NOTDIR, or an error of
+ * walked once, as the user of the process. Returns NOTDIR, or an error of
  * raftfs_walk(). */
 RFS_MUST_USE enum rfs_err subdir_enter(struct raftfs *fs, const char *path);
 
-/* The same for the root that an earlier process has found. */
+/* Like subdir_enter(), for the root that an earlier process of the mount has
+ * found. */
 void subdir_resume(struct raftfs *fs, uint64_t ino);
 
-/* Note the root's path as the user gave it: from the cluster's root, or else
- * from that of the connection. */
+/* Records the root's path as the user gave it. With is_whole, the path begins
+ * at the cluster's root; otherwise at the connection's root. */
 void subdir_set_path(const char *path, bool is_whole);
-/* Writes it, from the cluster's root. */
+/* Writes the path from the cluster's root to the mount's root into `path`. */
 void subdir_path(struct raftfs *fs, char *path, size_t bytes);
 
-/* Let a further connection address the root. */
+/* Lets the connection `to` use the mount's root, which `from` has reached. */
 void subdir_share(struct raftfs *from, struct raftfs *to);
 
-/* RAFTFS_ROOT_INO without the option. */
+/* Returns the inode number of the mount's root; RAFTFS_ROOT_INO without -o
+ * subdir. */
 uint64_t subdir_root(void);
 
 /* The kernel's node id for an inode. */

@@ -1,8 +1,9 @@
 /* A background thread of the mount that calls one function when it is woken, or
  * after the time that the function has returned.
  *
- * The first wake starts it, so that it is not lost when the mount forks into
- * the background. Its lock is a leaf: any other lock may be held for a wake.
+ * The thread starts only at the first wake, so that it is not lost when the
+ * mount forks into the background. No other lock is taken under its lock, so
+ * the caller of a wake may hold any lock.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_BASE_WORKER_THREAD_H
 #define RAFTFS_CLIENT_MOUNT_BASE_WORKER_THREAD_H
@@ -11,13 +12,14 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Do what is due. Returns after how long to come back; -1: when woken. */
+/* Does the work that is due. Returns the time in ns until the next call, or -1
+ * to sleep until the next wake. */
 typedef int64_t worker_thread_turn(void *ctx);
 
 struct worker_thread {
 	worker_thread_turn *turn;
 	void *ctx;
-	pthread_mutex_t lock; /* the rest */
+	pthread_mutex_t lock; /* protects the fields below */
 	pthread_cond_t changed;
 	bool started;
 	bool woken;
@@ -28,10 +30,12 @@ struct worker_thread {
 void worker_thread_init(struct worker_thread *worker, worker_thread_turn *turn,
 			void *ctx);
 
-/* Have a turn soon. Any thread. False: the thread cannot start, or stops. */
+/* Makes the thread call its function soon. Any thread may call this. Returns
+ * false if the thread cannot start, or is stopping. */
 bool worker_thread_wake(struct worker_thread *worker);
 
-/* Wait for the end of the turn it is in; there will be no other. */
+/* Waits until a running call of the function has returned. No further call
+ * follows. */
 void worker_thread_stop(struct worker_thread *worker);
 
 #endif

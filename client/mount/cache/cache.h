@@ -2,13 +2,13 @@
  * that is certainly still right (rules M1 and M2, shm/coherence.h). On a remote
  * mount the lease proves that (K14).
  *
- * Kept are attributes, names, absent names, listings, link targets, and
- * extended attributes. Every call answers what the cluster would answer at this
- * moment: when that is not certain, it asks. Nothing has to be dropped after a
- * change: the changed thing gets a mark in the coherence page, and the old
- * answer does not count any more.
+ * The cache keeps attributes, names, absent names, listings, link targets, and
+ * extended attributes. Every call returns what the cluster would answer at this
+ * moment, and asks the node if that is not certain. Nothing has to be dropped
+ * after a change: the node marks the changed inode or name in the coherence
+ * page, which makes the cached reply invalid.
  *
- * Data that waits in an open file (files.h) is not looked at. Thread-safe.
+ * The cache ignores unsent data of open files (files.h). Thread-safe.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_CACHE_CACHE_H
 #define RAFTFS_CLIENT_MOUNT_CACHE_CACHE_H
@@ -23,19 +23,21 @@
 
 #define CACHE_BYTES_DEFAULT (64u * 1024 * 1024)
 
-/* An answer rests on an object that must not have changed since a log index. */
+/* A condition for reusing a cached reply: this inode or name must not have
+ * changed since the log index. */
 struct cache_rest {
 	uint64_t ino;  /* the inode, or the directory of the name */
-	uint64_t hash; /* common/treehash.h */
+	uint64_t hash; /* of the inode or name, by common/treehash.h */
 	uint64_t index;
 };
 
-/* In place of the node's pages, for a remote mount. */
+/* Decides whether cached replies are valid on a remote mount, which cannot read
+ * the node's shared pages. */
 struct cache_judge {
 	bool (*proves)(void *ctx, const struct cache_rest *rests, size_t count);
 	void *proves_ctx;
-	/* Would the node surely allow the asker this, as in access(2)?
-	 */
+	/* Returns true if the node would certainly grant the caller of `fs` the
+	 * access `wanted`, which is a mode of access(2). */
 	bool (*allows)(void *ctx, struct raftfs *fs,
 		       const struct raftfs_attr *attr, bool has_acl,
 		       int wanted);
@@ -43,55 +45,63 @@ struct cache_judge {
 };
 
 struct cache {
-	struct cache_judge judge; /* zero: the pages decide */
-	/* Set by a delegation, for cache_is_behind(); else NULL. */
+	/* All zero on a node, where the shared pages decide. */
+	struct cache_judge judge;
+	/* Implements cache_is_behind(). NULL if the mount takes no directory
+	 * delegations. */
 	bool (*is_behind)(void *ctx, uint64_t ino);
 	void *behind_ctx;
 	struct raftfs *fs;
-	struct cachestore *store; /* NULL: nothing is kept */
+	struct cachestore *store; /* NULL if nothing is cached */
 	size_t bytes_max;
 	struct nodepages pages;
-	_Atomic uint64_t changes; /* made through this mount */
+	_Atomic uint64_t changes; /* counts changes through this mount */
 };
 
-/* bytes_max 0: every call asks. So does each when memory is short. */
+/* If bytes_max is 0, or memory runs out, nothing is cached and every call asks
+ * the node. */
 void cache_init(struct cache *cache, struct raftfs *fs, size_t bytes_max);
 void cache_start(struct cache *cache); /* as nodepages_start() */
 void cache_fini(struct cache *cache);
 
 struct cache_counts {
-	uint64_t hits;	 /* answers given without a question to the node */
-	uint64_t misses; /* questions */
-	size_t bytes;	 /* of memory in use */
+	uint64_t hits;	 /* calls answered without asking the node */
+	uint64_t misses; /* calls that asked the node */
+	size_t bytes;	 /* memory in use */
 	size_t bytes_max;
 };
 struct cache_counts cache_count(struct cache *cache);
 
-/* Does the cluster lack changes of this inode that a program has made here?
- * Then no answer about it may be given again. */
+/* Returns true if the inode has delegated changes that the cluster lacks. No
+ * cached reply about the inode may be used then. */
 static inline bool cache_is_behind(const struct cache *cache, uint64_t ino)
 {
 	return cache->is_behind != NULL &&
 	       cache->is_behind(cache->behind_ctx, ino);
 }
 
-/* As the calls of raftfs.h. */
+/* These work like the functions of raftfs.h with the same names. */
 RFS_MUST_USE enum rfs_err cache_lookup(struct cache *cache, struct raftfs *fs,
 				       uint64_t parent, const char *name,
 				       struct raftfs_attr *attr);
 RFS_MUST_USE enum rfs_err cache_getattr(struct cache *cache, struct raftfs *fs,
 					uint64_t ino, struct raftfs_attr *attr);
-/* cache_lookup() without a question. False: absent, or not known. */
+/* Like cache_lookup(), but never asks the node. Returns false if the name does
+ * not exist, or is not cached. */
 RFS_MUST_USE bool cache_known(struct cache *cache, struct raftfs *fs,
 			      uint64_t parent, const char *name,
 			      struct raftfs_attr *attr);
-/* The same for the name alone; *ino 0: it is absent. */
+/* Gets only the inode number of a name, without asking the node. Returns false
+ * if the name is not cached. Sets *ino to 0 if the name is known not to
+ * exist. */
 RFS_MUST_USE bool cache_known_name(struct cache *cache, uint64_t parent,
 				   const char *name, uint64_t *ino);
-/* Without a question: does the judge allow it? *version: of the inode. */
+/* Returns true if cache->judge allows the access `wanted` by the cached
+ * attributes, and sets *version to the inode's version. Never asks the node. */
 RFS_MUST_USE bool cache_allows(struct cache *cache, struct raftfs *fs,
 			       uint64_t ino, int wanted, uint64_t *version);
-/* Without a question: may every user search this directory? */
+/* Returns true if the cache shows that every user may search this directory.
+ * Never asks the node. */
 RFS_MUST_USE bool cache_is_public(struct cache *cache, uint64_t dir);
 RFS_MUST_USE enum rfs_err cache_readlink(struct cache *cache, struct raftfs *fs,
 					 uint64_t ino, char **target);
@@ -104,10 +114,11 @@ RFS_MUST_USE enum rfs_err cache_listxattr(struct cache *cache,
 					  char *names, size_t bytes,
 					  size_t *got);
 
-/* A listing as the caller put it, to be freed by him; NULL: not known. */
+/* Returns a copy of the listing that was given to cache_keep_listing(); the
+ * caller frees it. Returns NULL if no valid listing is cached. */
 void *cache_listing(struct cache *cache, struct raftfs *fs, uint64_t dir,
 		    size_t *bytes);
-/* index: of the answer that began the listing. */
+/* `index` is the log index of the first reply of the listing. */
 void cache_keep_listing(struct cache *cache, uint64_t dir, uint64_t index,
 			const void *listing, size_t bytes);
 
@@ -115,7 +126,7 @@ void cache_keep_listing(struct cache *cache, uint64_t dir, uint64_t index,
 void cache_keep_page(struct cache *cache, uint64_t dir,
 		     const struct raftfs_page *page);
 
-/* Something was changed through this mount; cache_changed() includes this. */
+/* Counts a change through this mount. cache_changed() calls this itself. */
 static inline void cache_count_change(struct cache *cache)
 {
 	cache->changes++;
@@ -123,13 +134,14 @@ static inline void cache_count_change(struct cache *cache)
 
 /* Keep the attributes in the answer to a change through this mount. */
 void cache_changed(struct cache *cache, const struct answer *answer);
-/* The same, and the name means that inode now; or it is gone. */
+/* Like cache_changed(). cache_named() also records that the name now refers to
+ * the answer's inode, and cache_unnamed() that the name is gone. */
 void cache_named(struct cache *cache, const struct answer *answer, uint64_t dir,
 		 const char *name);
 void cache_unnamed(struct cache *cache, const struct answer *answer,
 		   uint64_t dir, const char *name);
-/* The change was a rename of this name to another one, and put nothing in
- * its place. */
+/* Records that a rename has moved this name away, and has put nothing in its
+ * place. */
 void cache_moved_from(struct cache *cache, const struct answer *answer,
 		      uint64_t dir, const char *name);
 

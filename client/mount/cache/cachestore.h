@@ -2,8 +2,8 @@
  * with the log index of the state that gave it. cache.h decides whether one is
  * still valid.
  *
- * Thread-safe; the store is divided, so that threads seldom meet at one lock.
- * When a part is full, the values used least recently go.
+ * Thread-safe; the table is divided into parts with their own locks, so that
+ * threads seldom contend. A full part evicts its least recently used values.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_CACHE_CACHESTORE_H
 #define RAFTFS_CLIENT_MOUNT_CACHE_CACHESTORE_H
@@ -19,29 +19,33 @@
 struct cachestore;
 
 struct cachestore_key {
-	uint32_t kind; /* the caller's */
+	uint32_t kind; /* the caller defines the kinds */
 	uint32_t name_bytes;
 	uint64_t ino;
-	const void *name; /* borrowed; NULL with 0 bytes */
-	uint64_t hash; /* of ino, well spread; used here only without a name */
+	const void *name; /* borrowed; NULL if name_bytes is 0 */
+	/* A well-spread hash of `ino`. It is used only for keys without a
+	 * name. */
+	uint64_t hash;
 };
 
-/* At most so many bytes, with what it takes to manage them. NULL: out of
- * memory. */
+/* The table takes at most bytes_max of memory, including its overhead. Returns
+ * NULL if memory runs out. */
 struct cachestore *cachestore_new(size_t bytes_max);
 void cachestore_free(struct cachestore *store); /* may be NULL */
 
-/* Keep a copy of the value, unless one of a later index is there. A value
- * larger than half of a part, which is a sixteenth of all, is not kept. */
+/* Keeps a copy of the value, unless the key already has a value with a later
+ * log index. A value above half of one part's capacity (1/32 of bytes_max) is
+ * not kept. */
 void cachestore_put(struct cachestore *store, const struct cachestore_key *key,
 		    uint64_t index, const void *value, size_t bytes);
 
-/* False: not there, or of another size. */
+/* Returns false if the key has no value, or if the value's length is not
+ * `bytes`. */
 bool cachestore_get(struct cachestore *store, const struct cachestore_key *key,
 		    uint64_t *index, void *value, size_t bytes);
 
-/* A copy of a value of any size, to be freed by the caller. NULL: not there, or
- * out of memory. *bytes may be 0. */
+/* Returns a copy of a value of any length, including 0. The caller frees it.
+ * Returns NULL if the key has no value, or if memory runs out. */
 void *cachestore_copy(struct cachestore *store,
 		      const struct cachestore_key *key, uint64_t *index,
 		      size_t *bytes);

@@ -2,9 +2,10 @@
  * (client/lib/lent.h). With them, later reads need only know that the file has
  * not changed.
  *
- * One that nobody has read for a while is given back: its file takes space
- * after the cluster has deleted it. Only the sweeper closes descriptors,
- * because the last close(2) of a deleted file waits for the disk.
+ * A descriptor that nobody has read for a while is closed, because an open
+ * chunk file keeps its disk space after the cluster has deleted it. Only the
+ * sweeper thread closes descriptors, because the last close(2) of a deleted
+ * file waits for the disk.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_CACHE_CHUNK_FDS_H
 #define RAFTFS_CLIENT_MOUNT_CACHE_CHUNK_FDS_H
@@ -21,21 +22,25 @@
 
 struct chunk_fd {
 	uint64_t ino;
-	uint64_t version; /* of the file, for which it counts */
+	uint64_t version; /* the file version for which `lent` is valid */
 	uint64_t file_bytes;
 	struct lent *lent;
 	int64_t used_raw_ns;
-	unsigned int users;    /* the table is one */
-	struct chunk_fd *next; /* of those to close */
+	/* Reference count. The table holds one reference. */
+	unsigned int users;
+	struct chunk_fd *next; /* in the list of descriptors to close */
 };
 
 /* Thread-safe. */
 struct chunk_fds {
 	pthread_mutex_t lock;
-	struct chunk_fd *place[CHUNK_FDS_MAX]; /* by file and window */
+	/* A hash table, indexed by the file and the offset's window. */
+	struct chunk_fd *place[CHUNK_FDS_MAX];
 	size_t count;
 	struct chunk_fd *unused;
-	_Atomic size_t unused_count; /* with those that are being closed */
+	/* The length of the list `unused`, plus the descriptors that are being
+	 * closed. */
+	_Atomic size_t unused_count;
 	struct worker_thread sweeper;
 };
 
@@ -43,24 +48,26 @@ void chunk_fds_init(struct chunk_fds *chunk_fds);
 /* No request may be under way. */
 void chunk_fds_fini(struct chunk_fds *chunk_fds);
 
-/* The loan that holds these bytes of the file, as far as it has any. The caller
- * finds out whether it is of the file's version now. NULL: none. To be ended by
- * chunk_fds_end(). */
+/* Returns the descriptor that covers this range of the file, as far as the
+ * range is before the file's end; NULL if there is none. The caller must check
+ * that its version is still the file's, and release it with chunk_fds_end(). */
 struct chunk_fd *chunk_fds_find(struct chunk_fds *chunk_fds, uint64_t ino,
 				uint64_t offset, size_t bytes);
 
-/* False: the sweeper is far behind, so ask for no further descriptor. */
+/* Returns false if too many descriptors wait to be closed. The caller must then
+ * ask the node for no further one. */
 bool chunk_fds_have_room(const struct chunk_fds *chunk_fds);
 
-/* Keep what came with a read at offset; answer->lent is taken over. Also to be
- * ended. NULL: out of memory. */
+/* Adds the descriptor that came with the answer to a read at `offset`, and
+ * takes over answer->lent. Release the result with chunk_fds_end(). Returns
+ * NULL if memory runs out. */
 struct chunk_fd *chunk_fds_add(struct chunk_fds *chunk_fds, uint64_t ino,
 			       uint64_t offset,
 			       const struct window_answer *answer);
 
 void chunk_fds_end(struct chunk_fds *chunk_fds, struct chunk_fd *chunk_fd);
 
-/* How many of these bytes the file has. */
+/* Returns how many bytes of this range are before the end of the file. */
 size_t chunk_fd_bytes(const struct chunk_fd *chunk_fd, uint64_t offset,
 		      size_t bytes);
 

@@ -115,7 +115,8 @@ bool deleg_core_is_urgent(const struct deleg_core *core)
 	       core->wanted > core->committed;
 }
 
-/* At most half of the time that is promised; the rest is for the cluster. */
+/* Collecting changes takes at most half of commit_ns. The other half is left
+ * for the cluster to commit them. */
 int64_t deleg_core_gather_ns(const struct deleg_core *core)
 {
 	return MIN(core->commit_ns / 2, GATHER_NS);
@@ -154,7 +155,8 @@ void deleg_core_resume(struct deleg_core *core,
 	core->number = progress.number;
 	core->done = progress.done;
 	core->outbox = *outbox;
-	core->may_end = true; /* the dead process may have sent the end */
+	/* The dead process may have returned the delegation already. */
+	core->may_end = true;
 	core->change++;
 	core->effects |= DELEG_CORE_FLUSH | DELEG_CORE_SAVE;
 }
@@ -177,7 +179,8 @@ bool deleg_core_waits_for_room(const struct deleg_core *core)
 	       !deleg_tree_is_broken(core->tree);
 }
 
-/* An end is short unless it waits for room, so then every change counts. */
+/* While the delegation is ENDING, a reader simply waits for all changes,
+ * because that state is short. The exception is a wait for free disk space. */
 uint64_t deleg_core_change_of(struct deleg_core *core, uint64_t ino)
 {
 	uint64_t change;
@@ -228,7 +231,8 @@ uint64_t deleg_core_barrier_begin(struct deleg_core *core,
 				  const DistributedFs__FileRequest *request,
 				  bool mutation)
 {
-	/* An access time counts only for the version that was read. */
+	/* An update of the access time need not wait for all changes, because
+	 * it applies only to the version of the file that was read. */
 	const bool needs_all =
 		request->op != OP(ACCESSED) &&
 		(mutation || request->ino == 0 || request->op == OP(STATFS));

@@ -1,6 +1,7 @@
-/* The mount's side of a directory delegation: its states, its lease, and the
- * changes that the cluster does not have yet. The rules are H1 to H24 of
- * MOUNT.md; storaged/core/session/delegations.h is the cluster's side.
+/* The mount's side of a directory delegation (a session's exclusive right to
+ * some directories and their files): its states, its lease, and the changes
+ * that the cluster does not have yet. The rules are H1 to H24 of MOUNT.md;
+ * storaged/core/session/delegations.h is the cluster's side.
  *
  *	             a burst of changes
  *	NONE --------------------------------> ACTIVE
@@ -9,16 +10,19 @@
  *	  |  all changes committed, or lost      v the way of a change
  *	  +----------------------------------- ENDING
  *
- * Programs are answered from the tree only while the delegation is ACTIVE.
- * It stays ENDING while the cluster is away, and also after the cluster has
- * broken it: the changes then go in late batches (H12). If the cluster refuses
- * a change, the core is lost for good, and the mount stops (F50).
+ * The "tree" is the mount's copy of the delegated directories. Programs are
+ * answered from the tree only while the delegation is ACTIVE. The state stays
+ * ENDING while the cluster is unreachable. It also stays ENDING after the
+ * cluster has broken the delegation; the remaining changes are then sent in
+ * batches that are marked as late (H12). If the cluster refuses a change, all
+ * unsent changes are lost, and the mount stops (F50).
  *
- * Pure; one thread at a time. client/mount/delegation and the simulator drive
- * it. After each step the driver carries out deleg_core_take_effects(), before
- * it answers a program or sends a request. The other steps are in
- * deleg_core_ops.h (programs), deleg_core_acquire.h, deleg_core_flush.h and
- * deleg_core_store.h (the cluster).
+ * The core does no I/O, and only one thread at a time may use it. Its driver is
+ * client/mount/delegation, or the simulator. After each step the driver carries
+ * out deleg_core_take_effects(), before it answers a program or sends a
+ * request. The other steps are in deleg_core_ops.h (programs),
+ * deleg_core_acquire.h, deleg_core_flush.h and deleg_core_store.h (the
+ * cluster).
  */
 #ifndef RAFTFS_CLIENT_MOUNT_CORE_DELEG_CORE_H
 #define RAFTFS_CLIENT_MOUNT_CORE_DELEG_CORE_H
@@ -33,16 +37,20 @@
 #include "client/mount/core/recall.h"
 #include "proto/files.pb-c.h"
 
-/* Read the clock first and the count afterwards, so that no suspend is missed.
- * For a program, read them after its request has come. */
+/* The present time. Read the clock first and the suspend count afterwards, so
+ * that no suspend is missed. When serving a program, read both after its
+ * request has arrived. */
 struct deleg_core_now {
 	int64_t raw_ns;
-	uint64_t suspend_count; /* the raw clock stands still in a suspend */
+	/* How often the host has suspended. The raw clock stands still in a
+	 * suspend, so it cannot show one. */
+	uint64_t suspend_count;
 };
 
-/* The cluster keeps the delegation at least this long (H8). */
+/* A period during which the cluster certainly keeps the delegation (H8). */
 struct deleg_core_lease {
-	/* Before the last request that succeeded. */
+	/* The period begins just before the last successful request was first
+	 * sent. */
 	struct deleg_core_now start;
 	int64_t whole_ns;
 };
@@ -54,66 +62,90 @@ enum deleg_core_state {
 };
 
 enum deleg_core_effect {
-	DELEG_CORE_WAKE = 1 << 0,   /* programs that wait must try again */
+	DELEG_CORE_WAKE = 1 << 0,   /* waiting programs must try again */
 	DELEG_CORE_FLUSH = 1 << 1,  /* call deleg_core_flush_next() soon */
 	DELEG_CORE_LISTEN = 1 << 2, /* deleg_core_listens() has become true */
 	DELEG_CORE_STORE = 1 << 3,  /* call deleg_core_store_next() soon */
-	DELEG_CORE_SAVE = 1 << 4,   /* deleg_core_progress() has changed */
-	DELEG_CORE_LEASE_OVER = 1 << 5, /* the rest is for the log */
-	DELEG_CORE_LOST = 1 << 6,    /* stop the mount, because of loss_err */
-	DELEG_CORE_NO_ROOM = 1 << 7, /* accepted data waits for free space */
+	/* Save deleg_core_progress(), which has changed. */
+	DELEG_CORE_SAVE = 1 << 4,
+	/* The lease has run out. The driver only logs this. */
+	DELEG_CORE_LEASE_OVER = 1 << 5,
+	/* Changes are lost: stop the mount. loss_err has the cause. */
+	DELEG_CORE_LOST = 1 << 6,
+	/* Accepted data has begun to wait for free disk space. */
+	DELEG_CORE_NO_ROOM = 1 << 7,
 };
 
-/* A delegation that the cluster may keep, and that is not in use here. */
+/* A delegation that the cluster may still have on record, but that this mount
+ * no longer uses and must return. */
 struct deleg_core_return {
-	uint64_t number; /* 0: none */
+	uint64_t number; /* the delegation's number; 0 if there is none */
 	uint64_t done;
 };
 
 struct deleg_core {
 	int64_t commit_ns;
-	bool is_remote; /* its node applies storaged/request/remote_holds.h */
-	/* Gets each inode that a delegated change changes. May be NULL. */
+	/* The mount is a remote client, so its node applies the limits of
+	 * storaged/request/remote_holds.h. */
+	bool is_remote;
+	/* Called for each inode that a delegated change modifies. May be
+	 * NULL. */
 	void (*changed)(void *ctx, uint64_t ino);
 	void *changed_ctx;
-	/* Keeps a copy of each delegated change (H14). ino is its subject.
-	 * False: there is no room. May be NULL. */
+	/* Saves a copy of a delegated change, so that the change survives a
+	 * crash of the process (H14). `ino` is the inode that the reply
+	 * describes. Returns false if there is no room for the copy. May be
+	 * NULL. */
 	bool (*save)(void *ctx, const struct outcopy *copy, void *request,
 		     uint64_t ino);
 	void *save_ctx;
-	/* Do open files have data from before this time? May be NULL. */
+	/* Returns true if the write cache has unsent data that was written
+	 * before raw_ns. May be NULL. */
 	bool (*has_cached)(void *ctx, int64_t raw_ns);
 	void *has_cached_ctx;
-	/* Until when writes to the file may have been under way outside;
-	 * INT64_MAX: they still may be (H4). May be NULL. */
+	/* Returns the last raw time at which a write to the file may have been
+	 * under way outside the delegation, or INT64_MAX if a write still may
+	 * be. The tree cannot know the attributes of such a file (H4). May be
+	 * NULL. */
 	int64_t (*bypassed_raw_ns)(void *ctx, uint64_t ino);
 	void *bypassed_ctx;
 	unsigned int effects;
 
 	enum deleg_core_state state;
-	uint64_t number; /* of the delegation */
+	uint64_t number; /* identifies the present delegation; 0 if none */
 	struct deleg_core_lease lease;
 	struct deleg_tree *tree;
 	uint64_t next_ino;
 	uint64_t end_ino;
-	int64_t ts_ns; /* of the last change */
+	int64_t ts_ns; /* the file time given to the last delegated change */
 	int64_t taken_raw_ns;
 	int64_t used_raw_ns;
-	uint64_t dir_count; /* directories that it has acquired or made */
-	bool holds_trees;   /* these two: as in FileReply */
+	/* The number of directories that this delegation has acquired or
+	 * made. */
+	uint64_t dir_count;
+	/* holds_trees and long_batches are features that the cluster has
+	 * announced in the FileReply of a grant. */
+	bool holds_trees;
 	bool long_batches;
-	bool is_ahead; /* the cluster may keep directories that the tree lacks
-			*/
+	/* The delegation took directories ahead of their use, so it may cover
+	 * directories that are not in the tree. */
+	bool is_ahead;
 	bool is_recalled;
-	bool is_missed; /* a program has made a change while it was ENDING */
+	/* A program has made a change while the delegation was ENDING. */
+	bool is_missed;
 	bool stopping;
 
-	/* Changes are numbered through all delegations. */
+	/* The changes that the cluster does not have yet. Each change has a
+	 * number, and the numbers continue from one delegation to the next. */
 	struct outbox outbox;
-	uint64_t change;    /* the last one made here */
-	uint64_t committed; /* the last one that is in the cluster */
-	uint64_t wanted;    /* to be sent now, up to this one */
-	uint64_t done;	    /* parts committed under this delegation */
+	uint64_t change;    /* number of the last change made in the tree */
+	uint64_t committed; /* number of the last change the cluster has */
+	/* Somebody waits for the changes up to this number, so they are sent at
+	 * once. */
+	uint64_t wanted;
+	/* The number of parts (commands in batches) that the cluster has
+	 * committed under this delegation. */
+	uint64_t done;
 
 	struct deleg_core_flight {
 		enum {
@@ -127,27 +159,50 @@ struct deleg_core {
 		bool is_late;
 		uint64_t number;
 	} flight;
-	bool is_repeating;		 /* the last batch had no answer */
-	struct deleg_core_now first_try; /* of that batch */
+	/* The next batch repeats parts that were sent before without an
+	 * answer. */
+	bool is_repeating;
+	/* When the present batch was sent for the first time. */
+	struct deleg_core_now first_try;
 	int64_t retry_raw_ns;
-	uint64_t sent;	    /* the cluster may have so many parts */
-	size_t slice_bytes; /* the limit for a request on this link */
-	size_t batch_bytes; /* the room of a batch, with long_batches */
+	/* The number of parts sent under this delegation. The cluster may have
+	 * all of them. */
+	uint64_t sent;
+	/* The most data in one request, adapted to the speed of the link. */
+	size_t slice_bytes;
+	/* The capacity of a batch, if long_batches is set. */
+	size_t batch_bytes;
 	bool is_log_full;   /* the last batch got NOSPC */
-	bool is_late;	    /* the cluster has broken the delegation */
-	bool may_end;	    /* cached data needs no late batch (H13) */
+	/* The cluster has broken the delegation, so batches are sent as late
+	 * ones. */
+	bool is_late;
+	/* The delegation may end without first asking the cluster, by a late
+	 * batch, whether the write cache's data may still be sent (H13). */
+	bool may_end;
 
-	/* For deleg_core_store.h. It outlasts delegations. */
+	/* The state of deleg_core_store.h, which sends large writes as chunks
+	 * (delegated stores). It is kept from one delegation to the next. */
 	struct deleg_core_stream {
 		uint64_t unsynced_bytes; /* written since the last fsync */
-		uint64_t synced_bytes;	 /* by the last fsync that had any */
-		size_t inline_bytes_max; /* less data stays in its batch */
-		bool is_preferred;	 /* FileReply.prefers_stores */
-		size_t window_bytes; /* of a store; 0: the node takes none */
+		/* Bytes covered by the last fsync that had any data. */
+		uint64_t synced_bytes;
+		/* Writes up to this length travel inside their batch. */
+		size_t inline_bytes_max;
+		/* The node has asked for delegated stores also for small writes
+		 * (FileReply.prefers_stores). */
+		bool is_preferred;
+		/* The most data in one delegated store; 0 if the node accepts
+		 * no delegated stores. */
+		size_t window_bytes;
 		int64_t room_until_raw_ns;
-		uint64_t room_bytes, link_bytes; /* limits of the backlog */
-		uint64_t full_number; /* the last delegation without room */
-		enum rfs_err err;     /* of the latest store that has ended */
+		/* Limits for the data in uncommitted delegated stores, derived
+		 * from the free disk space and from the speed of the link. */
+		uint64_t room_bytes, link_bytes;
+		/* The number of the last delegation for which
+		 * DELEG_CORE_NO_ROOM was reported. */
+		uint64_t full_number;
+		/* The result of the delegated store that ended last. */
+		enum rfs_err err;
 		uint32_t sent_count;
 		int64_t retry_raw_ns;
 		struct deleg_core_group {
@@ -157,28 +212,41 @@ struct deleg_core {
 		} group;
 	} stream;
 
-	/* Acquiring excludes changes, as a writer-preferring rwlock does. */
-	unsigned int outside_count;  /* changes that the cluster is making */
-	unsigned int acquirer_count; /* waiting or at work */
+	/* Acquiring a directory and making changes exclude each other, as with
+	 * a rwlock that prefers writers. The acquirer is the writer. */
+	/* The number of changes under way outside the delegation. */
+	unsigned int outside_count;
+	/* The number of acquires that are waiting or running. */
+	unsigned int acquirer_count;
 	bool is_acquiring;
 	int64_t not_before_raw_ns;
 	struct recall_pause pause;
-	int64_t handed_raw_ns; /* when a recall that disturbed no work was over
-				*/
+	/* When a delegation last ended by a recall that interrupted no work. */
+	int64_t handed_raw_ns;
 	struct deleg_walk walk;
 	struct burst_runs threads, dirs;
-	int64_t commit_cost_ns; /* of one change outside; 0: not known */
+	/* The estimated duration of one change outside a delegation; 0 if
+	 * unknown. */
+	int64_t commit_cost_ns;
 
 	struct deleg_core_return to_return;
-	uint64_t given_up; /* the last one that has ended by a refusal */
-	uint64_t returned; /* no delegation up to this number may begin here */
-	bool has_stray;	   /* the cluster may keep an unknown delegation */
+	/* The number of the last delegation that ended because the cluster
+	 * refused a request. */
+	uint64_t given_up;
+	/* The highest delegation number that a recall has named. The mount must
+	 * not begin to use a delegation with this or a lower number. */
+	uint64_t returned;
+	/* The cluster may have a delegation of this mount on record that the
+	 * mount cannot return now. The mount listens for its recall. */
+	bool has_stray;
 
-	enum rfs_err loss_err; /* not OK: changes are lost */
+	/* Why changes were lost; RFS_ERR_OK if none were. */
+	enum rfs_err loss_err;
 	uint64_t lost_changes;
 };
 
-/* A change waits for at most commit_ns, if the cluster answers. */
+/* commit_ns is the longest time that a change stays uncommitted, provided that
+ * the cluster answers. */
 void deleg_core_init(struct deleg_core *core, int64_t commit_ns);
 
 /* Returns bits of enum deleg_core_effect, and clears them. */
@@ -186,17 +254,18 @@ RFS_MUST_USE unsigned int deleg_core_take_effects(struct deleg_core *core);
 
 /* --- states --- */
 
-/* For the core's own files: take one arrow of the drawing above. There is a
- * tree in every state but NONE, except after deleg_core_resume(). */
+/* Only for the files deleg_core*.c: makes one transition of the diagram at the
+ * top of this file. There is a tree in every state but NONE, except after
+ * deleg_core_resume(). */
 void deleg_core_move(struct deleg_core *core, enum deleg_core_state state);
 
 /* Is the lease of the present delegation still running? */
 bool deleg_core_has_lease(const struct deleg_core *core,
 			  struct deleg_core_now now);
 
-/* May a program be answered from the tree now? Every use of the tree for a
- * program asks this first. A delegation whose lease is over begins to end here.
- */
+/* Returns true if a program may be answered from the tree now. Call it before
+ * every use of the tree for a program. If the lease is over, this call begins
+ * to end the delegation. */
 bool deleg_core_is_active(struct deleg_core *core, struct deleg_core_now now);
 
 /* A program that was told to wait tries again at DELEG_CORE_WAKE, or at this
@@ -207,72 +276,85 @@ int64_t deleg_core_wait_until_raw_ns(const struct deleg_core *core);
 /* Stop using the tree, flush, and return the delegation. */
 void deleg_core_begin_end(struct deleg_core *core);
 
-/* The same, for good. From now on a batch without an answer is lost. */
+/* Like deleg_core_begin_end(), and no further delegation begins. From now on a
+ * batch that gets no answer is not repeated, so its changes are lost. */
 void deleg_core_stop(struct deleg_core *core);
 
-/* May writes to the file have been under way outside since then? */
+/* Returns true if a write to the file may have been under way outside the
+ * delegation at or after since_raw_ns. */
 bool deleg_core_is_bypassed(const struct deleg_core *core, uint64_t ino,
 			    int64_t since_raw_ns);
 
-/* The unsent changes are lost, or at least so many. */
+/* Records that change_count changes are lost because of `err`, and stops the
+ * core. */
 void deleg_core_lose(struct deleg_core *core, enum rfs_err err,
 		     uint64_t change_count);
 
-/* Does somebody wait for the changes? If not, they are gathered for so long. */
+/* deleg_core_is_urgent() returns true if somebody waits for the unsent changes.
+ * Otherwise changes are collected for deleg_core_gather_ns() before they are
+ * sent. */
 bool deleg_core_is_urgent(const struct deleg_core *core);
 int64_t deleg_core_gather_ns(const struct deleg_core *core);
 
 /* Is nothing left to send, and nothing in flight? */
 bool deleg_core_is_idle(const struct deleg_core *core);
 
-/* For deleg_core_acquire.c and deleg_core_flush.c: have an unused delegation
- * returned, or else listen for its recall. Number 0: it is not known. */
+/* Only for deleg_core_acquire.c and deleg_core_flush.c: schedules the return of
+ * a delegation that the mount does not use. If its number is unknown (0), or
+ * another return is pending, the mount listens for its recall instead. */
 void deleg_core_return_unused(struct deleg_core *core, uint64_t number);
 
 /* --- a crash (H14) --- */
 
-/* The next process needs this, and the copies of all parts from `done` on. In
- * state NONE it needs no copy. */
+/* Returns what the next process needs after a crash, besides the saved copies
+ * of all parts from `done` on. In state NONE no copies are needed. */
 struct deleg_core_return deleg_core_progress(const struct deleg_core *core);
 
 /* Continues a dead process's delegation, only to send its changes and return
- * it. The core takes *outbox, which outbox_restore() has filled. Together they
- * count as one change. */
+ * it. The core takes *outbox, which outbox_restore() has filled. All restored
+ * changes together get one change number. */
 void deleg_core_resume(struct deleg_core *core,
 		       struct deleg_core_return progress,
 		       const struct outbox *outbox);
 
 /* --- the order of delegated changes and other requests (H3, H7) --- */
 
-/* Are all changes up to this one in the cluster, or lost? */
+/* Returns true if all changes up to number `change` are committed or lost. */
 bool deleg_core_is_settled(const struct deleg_core *core, uint64_t change);
 
-/* Do changes wait for room, and does the tree tell which inodes they concern?
- * Some requests then pass them: deleg_core_full.h. */
+/* Returns true if the unsent changes wait for free disk space, and the tree can
+ * still tell which inodes they concern. Some requests may then overtake those
+ * changes (deleg_core_full.h). */
 bool deleg_core_waits_for_room(const struct deleg_core *core);
 
-/* The last change that the cluster needs to answer about this inode. */
+/* Returns the number of the last change that the cluster must have before it
+ * can answer correctly about this inode. */
 uint64_t deleg_core_change_of(struct deleg_core *core, uint64_t ino);
 
 /* Does the cluster lack changes of this inode? */
 bool deleg_core_is_behind(struct deleg_core *core, uint64_t ino);
 
-/* Have all changes so far sent. Returns the last; wait until it is settled. */
+/* Asks that all changes so far be sent at once. Returns the number of the last
+ * change; the caller waits until deleg_core_is_settled() is true for it. */
 uint64_t deleg_core_sync(struct deleg_core *core);
 
-/* Every request that is not the core's own passes a barrier. Returns a change;
- * wait until it is settled, or the time is over. */
+/* The barrier keeps a request from overtaking delegated changes that it depends
+ * on. Call this before every request that is not the core's own. Returns a
+ * change number; wait until that change is settled or the time limit is over,
+ * and then call deleg_core_barrier_end(). */
 uint64_t deleg_core_barrier_begin(struct deleg_core *core,
 				  const DistributedFs__FileRequest *request,
 				  bool mutation);
 
-/* The request must not be sent after an error. TIMEDOUT; HOLD_LOST: changes are
- * lost, and the cluster's state is older than programs know it. */
+/* Returns RFS_ERR_OK if the request may be sent. Returns TIMEDOUT if the change
+ * is not settled yet. Returns HOLD_LOST if changes are lost, so that the
+ * cluster's state is older than what programs have seen. */
 RFS_MUST_USE enum rfs_err deleg_core_barrier_end(const struct deleg_core *core,
 						 uint64_t change);
 
-/* After the barrier: lets the node answer a read of held inodes at once (H16).
- * known_index: the highest log index in any answer so far. */
+/* Call after deleg_core_barrier_end(). Marks the request so that the node may
+ * skip its read barrier if the read concerns only delegated inodes (H16).
+ * known_index is the highest log index in any answer so far. */
 void deleg_core_mark_read(const struct deleg_core *core,
 			  struct deleg_core_now now, uint64_t known_index,
 			  DistributedFs__FileRequest *request);

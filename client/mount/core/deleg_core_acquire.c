@@ -14,25 +14,32 @@
 
 #define RECENT_NS      (10 * NS_PER_SEC)
 #define REFUSED_NS     (30 * NS_PER_SEC)
-#define QUOTA_NS       (2 * NS_PER_SEC) /* its state changes sooner */
+/* The pause after a refusal by a quota is short, because a quota's state
+ * changes often. */
+#define QUOTA_NS       (2 * NS_PER_SEC)
 #define LEASED_NS      (10 * NS_PER_MS)
 #define CHANGES_ENOUGH 2u
 #define NUMBERS	       4096u /* inode numbers requested at a time */
 
-#define SHARED_NS    (100 * NS_PER_MS) /* doubles, up to REFUSED_NS */
+/* The first pause if another mount uses the directory. Each further refusal
+ * doubles it, up to REFUSED_NS. */
+#define SHARED_NS    (100 * NS_PER_MS)
 #define REFUSALS_MAX 9u
 
-/* A remote client gets no directory for about so long after a recall (X9). */
+/* After a recall, the node grants a remote client no directory for about this
+ * time (X9). */
 #define HANDED_NS (400 * NS_PER_MS)
 
-/* To list so many names costs about as much as one commit. The limit of a
- * directory doubles whenever its changes have paid for that. */
+/* Listing this many names costs about as much as one commit. The mount accepts
+ * a directory with twice as many names whenever the commits of its recent
+ * changes have cost as much as a listing. */
 #define NAMES_PER_CHANGE 256u
 #define NAMES_MAX	 (8 * DELEGATIONS_DIR_MAX)
 
 /* --- when it pays --- */
 
-/* The cluster must know all earlier changes. */
+/* Nothing is acquired while a delegation ends, because the cluster must first
+ * have all its changes. */
 static bool may_acquire(const struct deleg_core *core)
 {
 	return core->state != DELEG_CORE_ENDING;
@@ -46,7 +53,8 @@ static bool is_delegated(struct deleg_core *core, uint64_t dir)
 	       deleg_tree_place(core->tree, dir, &change) == DELEG_TREE_HERE;
 }
 
-/* A program that makes or rewrites one file causes several such changes. */
+/* Returns true for a change that is counted only once for each inode, because a
+ * program that creates or rewrites one file makes several such changes. */
 static bool counts_once(const struct deleg_core_visit *visit)
 {
 	const struct command *command = visit->command;
@@ -57,7 +65,8 @@ static bool counts_once(const struct deleg_core_visit *visit)
 		command->ino == visit->path.dirs[0]);
 }
 
-/* A program that copies into an old directory may begin with this. */
+/* Returns true if the change sets the directory's own modification time. A
+ * program that copies into an existing directory may begin with that. */
 static bool dates_directory(const struct deleg_core_visit *visit)
 {
 	const struct command *command = visit->command;
@@ -67,7 +76,8 @@ static bool dates_directory(const struct deleg_core_visit *visit)
 	       (command->set_mask & COMMAND_SET_MTIME);
 }
 
-/* chmod -R changes a directory, opens it, and changes its first name. */
+/* Recognises the pattern of chmod -R, which changes a directory, opens it, and
+ * then changes its first entry. */
 static bool follows_directory(const struct deleg_core_visit *visit)
 {
 	const uint64_t dir = visit->path.dirs[0];
@@ -76,7 +86,8 @@ static bool follows_directory(const struct deleg_core_visit *visit)
 	       visit->command->ino != dir;
 }
 
-/* True: the directory has had enough changes. */
+/* Counts the change. Returns true if the directory has had enough recent
+ * changes to be worth acquiring. */
 static bool warm(const struct deleg_core_visit *visit, int64_t now_ns)
 {
 	struct deleg_core_heat *heat = visit->heat;
@@ -113,8 +124,9 @@ bool deleg_core_acquire_is_upkeep(const struct deleg_core_visit *visit)
 	       (op == COMMAND_SETATTR && !visit->is_open);
 }
 
-/* cp -al walks its source. With its target, the scope would have their common
- * ancestor. */
+/* Returns true if the visited directory gets a new hard link. Such a visit does
+ * not count for the walk: cp -al walks its source, and counting its target too
+ * would widen the walk's scope to their common ancestor. */
 static bool gets_link(const struct deleg_core_visit *visit)
 {
 	return visit->command->op == COMMAND_LINK &&
@@ -151,7 +163,8 @@ bool deleg_core_acquire_pays(struct deleg_core *core, struct deleg_core_now now,
 	const bool is_warm = warm(visit, now.raw_ns) ||
 			     dates_directory(visit) || dir_changes > 0;
 
-	/* The changes under an earlier delegation have paid too. */
+	/* Changes made under an earlier delegation also count towards the limit
+	 * of names. */
 	heat->changes = MAX(heat->changes, dir_changes);
 	goal->names_max = names_paid(heat);
 	goal->skips_numbers = deleg_core_acquire_is_upkeep(visit);
@@ -180,8 +193,9 @@ static int64_t cool_ns(struct deleg_core_heat *heat,
 	case DELEG_CORE_COUNTING:
 	case DELEG_CORE_QUOTA_FULL:
 		return QUOTA_NS;
-	case DELEG_CORE_SHARED: /* the other mount may only have taken it ahead
-				 */
+	/* Retry soon: the other mount may have taken the directory ahead
+	 * without using it. */
+	case DELEG_CORE_SHARED:
 		if (heat->refusals == REFUSALS_MAX)
 			return REFUSED_NS;
 		return SHARED_NS << heat->refusals++;
@@ -235,7 +249,8 @@ static enum deleg_core_stage stage_if_not_held(struct deleg_core_goal goal)
 	return goal.only_asks ? DELEG_CORE_NEEDLESS : DELEG_CORE_GRANTING;
 }
 
-/* Another thread may have adopted the file, and may be writing to it. */
+/* A file is not adopted twice: another thread may have adopted it meanwhile,
+ * and may be writing to it. */
 static enum deleg_core_stage first_stage(struct deleg_core *core,
 					 struct deleg_core_goal goal)
 {
@@ -248,7 +263,8 @@ static enum deleg_core_stage first_stage(struct deleg_core *core,
 		return is_active && !deleg_tree_is_adopted(core->tree, goal.ino)
 			       ? DELEG_CORE_ASKING
 			       : DELEG_CORE_NEEDLESS;
-	/* It was removed here, which the cluster may not know yet. */
+	/* The directory was removed in the tree, and the cluster may not know
+	 * that yet. */
 	if (is_active &&
 	    deleg_tree_place(core->tree, goal.ino, &change) == DELEG_TREE_AWAY)
 		return DELEG_CORE_NEEDLESS;
@@ -275,7 +291,8 @@ static void request_numbers(uint64_t number,
 	request->length = NUMBERS;
 }
 
-/* A change that the cluster is making could be missing in the list of names. */
+/* The acquire waits until no change is under way outside the delegation,
+ * because the listing could miss that change. */
 enum deleg_core_acquire_step
 deleg_core_acquire_next(struct deleg_core *core, struct deleg_core_now now,
 			struct deleg_core_acquire *acquire,
@@ -338,7 +355,8 @@ static void keep_terms(struct deleg_core_acquire *acquire,
 	acquire->terms_bytes = terms.len;
 }
 
-/* A file without extended attributes needs no terms. */
+/* Handles the answer of the stage ASKING. A file without extended attributes
+ * can be adopted even if the reply has no terms. */
 static void told(struct deleg_core_acquire *acquire,
 		 const struct deleg_core_answer *answer)
 {
@@ -357,7 +375,9 @@ static void told(struct deleg_core_acquire *acquire,
 		acquire->err = RFS_ERR_NOTSUP;
 }
 
-/* Each request gets some files of the directory; cookie 0: that was all. */
+/* Handles the answer of the stage GRANTING. Each request adds some of the
+ * directory's files to the delegation. A cookie of 0 in the reply means that
+ * all files are covered. */
 static void granted(struct deleg_core_acquire *acquire,
 		    const struct deleg_core_answer *answer)
 {
@@ -380,7 +400,8 @@ static void granted(struct deleg_core_acquire *acquire,
 		list_names(acquire);
 }
 
-/* Of NOTSUP. A node that refuses without an entry names no log index. */
+/* Returns the obstacle behind the error NOTSUP. raft_index is 0 if the node has
+ * refused the request without making a log entry. */
 static enum deleg_core_obstacle
 unsupported(const DistributedFs__FileReply *reply)
 {
@@ -441,8 +462,9 @@ void deleg_core_acquire_heard(struct deleg_core_acquire *acquire,
 	list_names(acquire);
 }
 
-/* A listing lacks extended attributes. Version 0 marks what it does not show
- * completely. */
+/* A listing has no extended attributes. Sets the version to 0 in entries that
+ * the listing does not describe completely, so that their files are not
+ * adopted. */
 static void mark_incomplete(const struct raftfs_page *page)
 {
 	const DistributedFs__FileReply *reply = page->reply;
@@ -501,7 +523,8 @@ static bool begin_delegation(struct deleg_core *core, struct deleg_core_now now,
 	return true;
 }
 
-/* Only writes go on during an acquire (H4). */
+/* Writes are the only changes that go on during an acquire. A file that was
+ * written meanwhile is not adopted, because `attr` may be out of date (H4). */
 static void adopt(struct deleg_core *core,
 		  const struct deleg_core_acquire *acquire,
 		  const struct raftfs_attr *attr, struct bytes terms)
@@ -511,8 +534,8 @@ static void adopt(struct deleg_core *core,
 		deleg_tree_adopt(core->tree, attr, terms);
 }
 
-/* By another name, the tree may have a file with changes that the list lacks.
- */
+/* A file that the tree already has under another name is not adopted from the
+ * listing, because the listing may lack its delegated changes. */
 static void add_name(struct deleg_core *core,
 		     const struct deleg_core_acquire *acquire,
 		     const struct raftfs_entry *entry)
@@ -567,7 +590,8 @@ deleg_core_acquire_end(struct deleg_core *core, struct deleg_core_now now,
 	if (acquire->is_new) {
 		is_good = is_good &&
 			  begin_delegation(core, now, acquire, session);
-		/* A grant without an answer may have made a delegation, too. */
+		/* A request for a grant that got no answer may also have
+		 * created a delegation. */
 		if (!is_good &&
 		    (acquire->number != 0 || acquire->err == RFS_ERR_UNKNOWN))
 			deleg_core_return_unused(core, acquire->number);
@@ -581,7 +605,8 @@ deleg_core_acquire_end(struct deleg_core *core, struct deleg_core_now now,
 			       : DELEG_CORE_NOT_NOW;
 	if (is_good)
 		return DELEG_CORE_HELD;
-	/* A recall says nothing against this directory. */
+	/* If the delegation has ended meanwhile, as by a recall, the failure is
+	 * not a refusal of this directory. */
 	return !acquire->is_new && core->state != DELEG_CORE_ACTIVE
 		       ? DELEG_CORE_NOT_NOW
 		       : DELEG_CORE_REFUSED;
@@ -606,8 +631,9 @@ void deleg_core_acquire_numbers_heard(struct deleg_core *core,
 		deleg_core_begin_end(core);
 		return;
 	}
-	/* The answers of two threads come in any order. Once a remote client
-	 * has used a number, the cluster refuses lower ones (X8). */
+	/* Two threads may have asked, and their answers come in any order.
+	 * Ignore the lower range: once a remote client has used an inode
+	 * number, the cluster refuses lower ones (X8). */
 	if (reply->value < core->end_ino)
 		return;
 	core->next_ino = reply->value;

@@ -1,7 +1,9 @@
-/* Acquiring the delegation of a directory: when it pays, and its steps. The
- * cluster grants it, gives inode numbers to a new delegation, and lists the
- * names. A directory that was taken ahead needs no grant (H15). The adoption of
- * a file takes the same steps, because it too must exclude changes (H4).
+/* Acquiring the delegation of a directory: when that is worthwhile, and its
+ * steps. The cluster grants the directory, gives inode numbers to a new
+ * delegation, and lists the directory's names. A directory that an earlier
+ * grant has included ("taken ahead") needs no grant of its own (H15). Adopting
+ * a file, which copies an older file's attributes into the tree, takes the same
+ * steps, because no change may run meanwhile either (H4).
  *
  *	begin -> next -+- WAIT ------------------+-> next ...
  *	               +- SEND -> heard ---------+
@@ -16,22 +18,32 @@
 
 #define DELEG_CORE_PAGES_MAX 256u
 
-/* Recent changes of one directory. The driver keeps it; zero at first. */
+/* Counts the recent changes of one directory. The driver keeps one for each
+ * directory, initially all zero. */
 struct deleg_core_heat {
 	int64_t since_raw_ns;
 	int64_t not_before_raw_ns;
-	uint64_t last_ino; /* of a change that counts once for each inode */
+	/* The inode of the last write or similar change. A series of such
+	 * changes to one inode counts only once. */
+	uint64_t last_ino;
 	uint32_t changes;
-	uint32_t refused_names; /* it has more than these; 0: not known */
+	/* The directory was refused for having more names than this; 0 if it
+	 * was not. */
+	uint32_t refused_names;
 	uint8_t refusals;
 };
 
 struct deleg_core_goal {
 	uint64_t ino;
 	bool is_file;
-	bool only_asks;	    /* it is wanted only if it was taken ahead */
-	bool skips_numbers; /* until a change makes an inode */
-	uint32_t levels;    /* these two: struct command_reach */
+	/* Acquire the inode only if the delegation covers it already; ask for
+	 * no grant. */
+	bool only_asks;
+	/* Ask for no inode numbers until a change creates an inode. */
+	bool skips_numbers;
+	/* `levels` and names_max limit what the grant covers, as in struct
+	 * command_reach. */
+	uint32_t levels;
 	uint32_t names_max;
 };
 
@@ -39,59 +51,73 @@ struct deleg_core_goal {
 struct deleg_core_visit {
 	const struct command *command;
 	struct deleg_path path;
-	int32_t thread; /* as in struct deleg_core_change */
-	bool is_open;	/* the command's inode */
+	int32_t thread; /* the program's thread; 0 if unknown */
+	bool is_open;	/* the command's inode is open */
 	struct deleg_core_heat *heat;
 };
 
-/* A change as those of rm and chmod, which make no files. */
+/* Returns true for a removal, or a change of attributes of a file that is not
+ * open. Programs such as rm and chmod make these, and create no files. */
 bool deleg_core_acquire_is_upkeep(const struct deleg_core_visit *visit);
 
-/* For DELEG_CORE_CHOOSE and DELEG_CORE_ACQUIRE: fills in *goal. True: it is
- * better to acquire that than to make the change outside. */
+/* Call after the steps DELEG_CORE_CHOOSE and DELEG_CORE_ACQUIRE. Fills in
+ * *goal. Returns true if acquiring *goal is better than making the change
+ * outside the delegation. */
 bool deleg_core_acquire_pays(struct deleg_core *core, struct deleg_core_now now,
 			     const struct deleg_core_visit *visit,
 			     struct deleg_core_goal *goal);
 
 /* Why changes that could be delegated are synchronous. */
 enum deleg_core_obstacle {
-	DELEG_CORE_NO_OBSTACLE = 0, /* none that lasts, such as an outage */
-	DELEG_CORE_NOT_OFFERED,	    /* to this client, or by this node */
+	/* No lasting obstacle. An outage, for example, does not count. */
+	DELEG_CORE_NO_OBSTACLE = 0,
+	/* The node offers no delegations, or none to this client. */
+	DELEG_CORE_NOT_OFFERED,
 	DELEG_CORE_TOO_MANY_NAMES,
 	DELEG_CORE_COUNTING,
 	DELEG_CORE_FOREIGN_FILE,
 	DELEG_CORE_SHARED,
-	DELEG_CORE_LEASED, /* for a moment: other mounts are returning leases */
+	/* Other mounts are returning their leases, which takes only a
+	 * moment. */
+	DELEG_CORE_LEASED,
 	DELEG_CORE_DISK_FULL,
 	DELEG_CORE_QUOTA_FULL,
-	DELEG_CORE_READ_ONLY, /* these three: only of a remote client */
+	/* This obstacle and the next two occur only on a remote client. */
+	DELEG_CORE_READ_ONLY,
 	DELEG_CORE_NO_ACCESS,
 	DELEG_CORE_TOO_MANY_MOUNTS,
 	DELEG_CORE_OBSTACLES,
 };
 
-/* For a directory that was refused, or whose quota has no room to reserve. */
+/* Sets the time before which the directory is not requested again. Call it if
+ * the directory was refused, or if its quota has no room to reserve. */
 void deleg_core_acquire_cool(struct deleg_core_heat *heat,
 			     struct deleg_core_now now,
 			     enum deleg_core_obstacle obstacle);
 
 enum deleg_core_acquire_step {
-	DELEG_CORE_ACQUIRE_WAIT = 0, /* for DELEG_CORE_WAKE */
-	DELEG_CORE_ACQUIRE_SEND,     /* a mutation that passes no barrier */
-	DELEG_CORE_ACQUIRE_ASK,	     /* a read that passes the barrier */
-	DELEG_CORE_ACQUIRE_READ,     /* a page of goal.ino after cookie */
+	DELEG_CORE_ACQUIRE_WAIT = 0, /* wait for DELEG_CORE_WAKE */
+	/* Send the request as a mutation, without
+	 * deleg_core_barrier_begin(). */
+	DELEG_CORE_ACQUIRE_SEND,
+	/* Send the request as a read, after deleg_core_barrier_begin(). */
+	DELEG_CORE_ACQUIRE_ASK,
+	/* Read one page of the listing of goal.ino, after `cookie`. */
+	DELEG_CORE_ACQUIRE_READ,
 	DELEG_CORE_ACQUIRE_END,
 };
 
 /* The stages come in this order. An error ends the acquire in its stage. */
 enum deleg_core_stage {
 	DELEG_CORE_QUEUED = 0,
-	DELEG_CORE_ASKING, /* does the delegation have it already? */
+	/* Asking whether the delegation covers the inode already. */
+	DELEG_CORE_ASKING,
 	DELEG_CORE_GRANTING,
 	DELEG_CORE_NUMBERING, /* only for a new delegation */
 	DELEG_CORE_LISTING,   /* only if the directory has names */
 	DELEG_CORE_COMPLETE,
-	DELEG_CORE_NEEDLESS, /* in place of the remaining stages */
+	/* Nothing is left to acquire; the remaining stages are skipped. */
+	DELEG_CORE_NEEDLESS,
 };
 
 struct deleg_core_acquire {
@@ -99,18 +125,23 @@ struct deleg_core_acquire {
 	uint64_t cookie;
 	enum deleg_core_stage stage;
 	enum rfs_err err;
-	enum deleg_core_obstacle obstacle; /* behind err */
-	bool is_new; /* else it joins the present delegation */
+	enum deleg_core_obstacle obstacle; /* the cause of `err` */
+	/* The acquire begins a new delegation. If false, it extends the present
+	 * one. */
+	bool is_new;
 	bool holds_trees;
 	bool long_batches;
 	uint64_t number;  /* of the delegation */
-	uint64_t session; /* in which it was granted */
+	uint64_t session; /* the session that got the grant */
 	uint64_t first_ino;
 	struct deleg_core_lease lease;
 	struct raftfs_attr attr;
-	uint8_t *terms; /* until deleg_core_acquire_end() */
+	/* The inode's terms (storaged/core/session/hold_terms.h).
+	 * deleg_core_acquire_end() frees them. */
+	uint8_t *terms;
 	size_t terms_bytes;
-	/* The driver frees them after deleg_core_acquire_end(). */
+	/* The pages of the listing. The driver frees them after
+	 * deleg_core_acquire_end(). */
 	struct raftfs_page pages[DELEG_CORE_PAGES_MAX];
 	size_t page_count;
 };
@@ -120,43 +151,47 @@ void deleg_core_acquire_begin(struct deleg_core *core,
 			      struct deleg_core_acquire *acquire,
 			      struct deleg_core_goal goal);
 
-/* SEND and ASK fill *request, which was initialized. */
+/* Returns the driver's next step. For SEND and ASK it fills in *request, which
+ * the caller has initialized. */
 enum deleg_core_acquire_step
 deleg_core_acquire_next(struct deleg_core *core, struct deleg_core_now now,
 			struct deleg_core_acquire *acquire,
 			DistributedFs__FileRequest *request);
 
-/* reply may be NULL after an error. The rest counts only with RFS_ERR_OK. */
+/* The result of a SEND or ASK step. `reply` may be NULL after an error. The
+ * fields after it are valid only if `err` is RFS_ERR_OK. */
 struct deleg_core_answer {
 	enum rfs_err err;
 	const DistributedFs__FileReply *reply;
-	struct raftfs_attr attr; /* of the reply */
-	uint64_t session;	 /* of the request */
-	int64_t session_ns;	 /* its timeout */
+	struct raftfs_attr attr; /* the attributes in the reply */
+	uint64_t session;	 /* the session that sent the request */
+	int64_t session_ns;	 /* that session's timeout */
 };
 void deleg_core_acquire_heard(struct deleg_core_acquire *acquire,
 			      const struct deleg_core_answer *answer);
 
-/* With RFS_ERR_OK, *page passes to acquire->pages. Its reply is needed only
- * during the call. */
+/* Reports the result of a READ step. If `err` is RFS_ERR_OK, acquire->pages
+ * takes over *page. page->reply must be valid only during this call. */
 void deleg_core_acquire_read(struct deleg_core_acquire *acquire,
 			     enum rfs_err err, const struct raftfs_page *page);
 
 enum deleg_core_acquired {
 	DELEG_CORE_HELD = 0,
-	DELEG_CORE_NOT_NOW, /* a delegation ends */
+	DELEG_CORE_NOT_NOW, /* not acquired, e.g. as a delegation is ending */
 	DELEG_CORE_SOON,    /* try again in a moment */
 	DELEG_CORE_REFUSED,
 };
 
-/* session: the one in use if it is certainly alive and its node goes on, else
- * 0. */
+/* Ends the acquire, and adds its result to the tree. `session` is the present
+ * session. Pass 0 if that session may have ended, or if its node is
+ * stopping. */
 enum deleg_core_acquired
 deleg_core_acquire_end(struct deleg_core *core, struct deleg_core_now now,
 		       struct deleg_core_acquire *acquire, uint64_t session);
 
-/* More inode numbers, after DELEG_CORE_NUMBERS (deleg_core_ops.h). Without them
- * the delegation ends. The request is as that of DELEG_CORE_ACQUIRE_SEND. */
+/* Fills in a request for more inode numbers, after the step DELEG_CORE_NUMBERS
+ * (deleg_core_ops.h). Send it as for DELEG_CORE_ACQUIRE_SEND. If the request
+ * fails, the delegation ends. */
 void deleg_core_acquire_numbers(const struct deleg_core *core,
 				DistributedFs__FileRequest *request);
 void deleg_core_acquire_numbers_heard(struct deleg_core *core,

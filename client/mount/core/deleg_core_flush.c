@@ -10,7 +10,9 @@
 
 #define AGE_MIN_NS  (5 * NS_PER_SEC)
 #define AGE_MAX_NS  (30 * NS_PER_SEC)
-#define AGE_COMMITS 150 /* a new delegation costs a tree copy about ten */
+/* A delegation lasts for at least the time of this many commits, because
+ * beginning a new one costs a program such as cp -r about ten commits. */
+#define AGE_COMMITS 150
 #define WALK_DIRS   8u
 
 #define TREE_BYTES_MAX ((size_t)256 * 1024 * 1024)
@@ -22,14 +24,15 @@
 
 /* --- what is due --- */
 
-/* The rest of the lease is the time for an election, or for a slow disk. */
+/* The lease is renewed after a third of its time. The other two thirds allow
+ * for an election or a slow disk. */
 static int64_t renewal_raw_ns(const struct deleg_core *core)
 {
 	return core->lease.start.raw_ns + core->lease.whole_ns / 3;
 }
 
-/* An empty outbox is checked as often, so that a change need not wake anybody.
- */
+/* Returns when the unsent changes must leave. An empty outbox is checked at the
+ * same interval, so that a new change need not wake the sending thread. */
 static int64_t changes_due_raw_ns(const struct deleg_core *core, int64_t now_ns)
 {
 	const int64_t since_ns = outbox_since(&core->outbox);
@@ -51,7 +54,8 @@ static int64_t age_max_ns(const struct deleg_core *core)
 	return MIN(MAX(age_ns, AGE_MIN_NS), AGE_MAX_NS);
 }
 
-/* A new delegation would then only list the same directories again. */
+/* Returns true if all delegated directories are still in a burst of changes.
+ * Ending the delegation would then only make the mount list them again. */
 static bool has_only_busy_dirs(const struct deleg_core *core, int64_t now_ns)
 {
 	uint64_t busy_count = 0, change;
@@ -66,7 +70,9 @@ static bool has_only_busy_dirs(const struct deleg_core *core, int64_t now_ns)
 	return !core->is_ahead && busy_count == core->dir_count;
 }
 
-/* The end returns all directories. Bursts take theirs again (H19). */
+/* Returns true if the delegation should end, as when it is too large or too
+ * old. That returns all its directories; programs that are still in a burst of
+ * changes acquire theirs again (H19). */
 static bool is_spent(const struct deleg_core *core, int64_t now_ns)
 {
 	return core->stopping ||
@@ -90,8 +96,9 @@ static bool send_return(struct deleg_core *core,
 	return true;
 }
 
-/* Cached data of open files is unsent too. An empty late batch asks whether it
- * may still be sent (H13). */
+/* Returns true if the delegation may have lapsed while the write cache has data
+ * from before the end of the lease. An empty late batch then asks the cluster
+ * whether that data may still be sent (H13). */
 static bool must_ask(const struct deleg_core *core, struct deleg_core_now now)
 {
 	const struct deleg_core_lease *lease = &core->lease;
@@ -108,10 +115,14 @@ bool deleg_core_flush_bars(struct deleg_core *core, struct deleg_core_now now)
 	       core->state == DELEG_CORE_ENDING && must_ask(core, now);
 }
 
-/* Parts are sent again until there is an answer: the cluster knows what it has
- * had. Any attempt may be the one that counted, so the lease begins with the
- * first. NULL: the delegation only ends, or its lease is renewed. The end goes
- * alone, because the cluster forgets its count of parts there. */
+/* Fills in the request for a batch. Parts are repeated until there is an
+ * answer; the cluster skips those that it already has. Any attempt may be the
+ * one that took effect, so the renewed lease counts from the first attempt.
+ *
+ * If `batch` is NULL, the request only ends the delegation or renews its lease.
+ * The end is never sent together with parts, because the cluster forgets its
+ * count of parts at the end.
+ */
 static bool send_batch(struct deleg_core *core, struct deleg_core_now now,
 		       const struct outbatch *batch,
 		       DistributedFs__FileRequest *request)
@@ -161,7 +172,9 @@ static bool sleep_until(int64_t raw_ns, int64_t *due_raw_ns)
 static bool is_worth_repeating(enum rfs_err err);
 static void give_up(struct deleg_core *core, enum rfs_err err, bool loses_data);
 
-/* Accepted data waits for an outage or a full disk to pass. */
+/* Handles the failure of a delegated store that the next part needs. After an
+ * outage or a full disk it is repeated, because programs were told that the
+ * write succeeded. Any other error loses the unsent changes. */
 static void judge_first_store(struct deleg_core *core)
 {
 	struct outstore *store = core->outbox.stores;
@@ -177,8 +190,10 @@ static void judge_first_store(struct deleg_core *core)
 	give_up(core, store->err, false);
 }
 
-/* A batch behind parts with an unknown outcome may renew nothing. While stores
- * fail, an ending delegation must lapse, or it would keep all others out. */
+/* While the next part waits for its delegated store, renews the lease by empty
+ * batches, with two exceptions. An empty batch may not renew the lease if
+ * earlier parts have an unknown outcome. And an ending delegation whose
+ * delegated stores fail must lapse, or it would keep all other clients out. */
 static bool await_store(struct deleg_core *core, struct deleg_core_now now,
 			DistributedFs__FileRequest *request,
 			int64_t *due_raw_ns)
@@ -243,8 +258,8 @@ bool deleg_core_flush_next(struct deleg_core *core, struct deleg_core_now now,
 
 /* --- answers --- */
 
-/* NOSPC comes from a leader whose log is full. After a part that has failed,
- * the repetition gets HOLD_LOST. */
+/* NOSPC comes from a leader whose log is full. If the error came from a failed
+ * part instead, the repeated batch gets HOLD_LOST. */
 static bool is_worth_repeating(enum rfs_err err)
 {
 	switch (err) {
@@ -263,8 +278,8 @@ static bool is_worth_repeating(enum rfs_err err)
 	}
 }
 
-/* Change numbers go on, so that nobody waits for one of an earlier delegation.
- */
+/* The numbering of changes is not reset, and all changes count as committed. So
+ * no thread keeps waiting for a change of this delegation. */
 static void end(struct deleg_core *core)
 {
 	deleg_tree_free(core->tree);
@@ -284,7 +299,9 @@ static void pause_for(struct deleg_core *core, int64_t now_ns, int64_t pause_ns)
 	deleg_core_begin_end(core);
 }
 
-/* Hosts that take turns with whole jobs need no pause between them. */
+/* At the end of a delegation, cancels the pause that follows a recall if the
+ * delegation did enough work and the recall interrupted none. Hosts that take
+ * turns with whole jobs need no pause. */
 static void judge_end(struct deleg_core *core, int64_t now_ns)
 {
 	const bool has_paid =
@@ -315,7 +332,8 @@ static void commit_parts(struct deleg_core *core, uint32_t parts)
 	}
 }
 
-/* Parts that the cluster has had before renew nothing there. */
+/* Handles a successful batch. Parts that the cluster already had do not renew
+ * the delegation there, so the lease counts from the first attempt. */
 static void batch_arrived(struct deleg_core *core,
 			  const struct deleg_core_flight *flight)
 {
@@ -327,7 +345,8 @@ static void batch_arrived(struct deleg_core *core,
 		end(core);
 }
 
-/* All other calls wait behind a batch, so a slow link gets short ones. */
+/* Adapts the size of a request to the link. All other calls of the mount wait
+ * behind a batch, so batches on a slow link are short. */
 static void fit_slice(struct deleg_core *core, size_t bytes, int64_t took_ns)
 {
 	if (took_ns < SLICE_NS / 2)
@@ -339,8 +358,9 @@ static void fit_slice(struct deleg_core *core, size_t bytes, int64_t took_ns)
 			    SLICE_BYTES_MIN);
 }
 
-/* The commits of all other clients wait behind a batch. So it is long only as
- * far as the cluster is quick. A small batch mostly shows the latency. */
+/* Sizes batches so that the cluster commits one in LONG_BATCH_NS, because the
+ * commits of all other clients wait behind it. The time of a small batch is
+ * mostly latency, so a small batch never lowers the size. */
 static void fit_batches(struct deleg_core *core, size_t bytes, int64_t took_ns)
 {
 	const uint64_t fitting =
@@ -356,8 +376,8 @@ static void fit_batches(struct deleg_core *core, size_t bytes, int64_t took_ns)
 		core->slice_bytes = COMMAND_BATCH_MAX_BYTES;
 }
 
-/* The cluster keeps a delegation whose batch has failed until it is returned.
- */
+/* Ends the delegation after a refusal. The mount must still return it, because
+ * the cluster keeps a delegation whose batch has failed. */
 static void give_up(struct deleg_core *core, enum rfs_err err, bool loses_data)
 {
 	if (!outbox_is_empty(&core->outbox) || loses_data)
@@ -383,7 +403,8 @@ static void batch_refused(struct deleg_core *core, struct deleg_core_now now,
 	}
 	if (flight->is_late && reply != NULL && parts > 0) {
 		commit_parts(core, (uint32_t)MIN(reply->value, parts));
-		/* The refusal is for a later part than these. */
+		/* All parts of this request are committed; the refusal concerns
+		 * a later part. */
 		if (reply->value >= parts)
 			return;
 	}
@@ -423,7 +444,9 @@ void deleg_core_flush_heard(struct deleg_core *core, struct deleg_core_now now,
 
 	if (is_void)
 		outbox_void_stores(&core->outbox);
-	/* A mount that ends gives up only if the cluster does not answer. */
+	/* A mount that is stopping repeats no request, except when the
+	 * delegated stores must be sent again, or the cluster has answered
+	 * NO_SESSION. */
 	if (is_void || (is_worth_repeating(err) &&
 			(!core->stopping || says_no_session(reply)))) {
 		core->is_repeating |= flight.kind == DELEG_CORE_SENT_BATCH;
@@ -441,8 +464,9 @@ void deleg_core_flush_heard(struct deleg_core *core, struct deleg_core_now now,
 	}
 	if (flight.ends)
 		judge_end(core, now.raw_ns);
-	/* Without the delegation, the cluster can refuse what it has no room
-	 * for. */
+	/* A value in the reply means that a disk is full. End the delegation,
+	 * so that the cluster itself can refuse the changes for which it has no
+	 * room. */
 	if (reply->value != 0)
 		pause_for(core, now.raw_ns, core->pause.max_ns);
 	core->stream.is_preferred = reply->prefers_stores;
@@ -458,7 +482,9 @@ bool deleg_core_listens(const struct deleg_core *core)
 	       (core->state == DELEG_CORE_ACTIVE || core->has_stray);
 }
 
-/* Was the inode only taken ahead? Then nobody contends for the rest. */
+/* Returns true if the recalled inode was only taken ahead, and was never used
+ * here. The other client then does not compete for this mount's directories, so
+ * no pause is needed. */
 static bool is_unused(struct deleg_core *core, uint64_t ino)
 {
 	uint64_t change;
@@ -475,7 +501,8 @@ void deleg_core_recalled(struct deleg_core *core, struct deleg_core_now now,
 
 	core->returned = MAX(core->returned, number);
 	core->is_recalled |= core->number == number;
-	/* An earlier delegation, or one that is still being acquired. */
+	/* The recall is for an earlier delegation, or for one that is still
+	 * being acquired. */
 	if (core->number != number)
 		deleg_core_return_unused(core, number);
 	else if (is_unused(core, notice->wanted))

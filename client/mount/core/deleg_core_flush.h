@@ -2,25 +2,29 @@
  * wanted, renewals of the lease, and the return of the delegation
  * (deleg_core.h).
  *
- * One request is in flight at a time. It is a mutation that passes no barrier.
+ * One request is in flight at a time. The driver sends it as a mutation,
+ * without deleg_core_barrier_begin().
  */
 #ifndef RAFTFS_CLIENT_MOUNT_CORE_DELEG_CORE_FLUSH_H
 #define RAFTFS_CLIENT_MOUNT_CORE_DELEG_CORE_FLUSH_H
 
 #include "client/mount/core/deleg_core.h"
 
-/* True: send *request, which was initialized; its data stays until
- * deleg_core_flush_heard(). False: call again at *due_raw_ns (INT64_MAX:
- * never), or at DELEG_CORE_FLUSH. */
+/* Fills in *request, which the caller has initialized, and returns true if
+ * there is something to send. The request's data stays valid until
+ * deleg_core_flush_heard(). After false, call again at the effect
+ * DELEG_CORE_FLUSH, or at *due_raw_ns unless that is INT64_MAX. */
 bool deleg_core_flush_next(struct deleg_core *core, struct deleg_core_now now,
 			   DistributedFs__FileRequest *request,
 			   int64_t *due_raw_ns);
 
-/* Must changes at the node wait, although no delegated change does? They must
- * until the cluster has said that cached data may still be sent (H13). */
+/* Returns true if changes outside the delegation must wait, even though the
+ * outbox is empty. After a delegation has lapsed, they wait until the cluster
+ * has confirmed that the write cache's data may still be sent (H13). */
 bool deleg_core_flush_bars(struct deleg_core *core, struct deleg_core_now now);
 
-/* The result of that request; reply may be NULL after an error. */
+/* Reports the result of the request from deleg_core_flush_next(). `reply` may
+ * be NULL after an error. */
 void deleg_core_flush_heard(struct deleg_core *core, struct deleg_core_now now,
 			    enum rfs_err err,
 			    const DistributedFs__FileReply *reply);
@@ -28,7 +32,7 @@ void deleg_core_flush_heard(struct deleg_core *core, struct deleg_core_now now,
 /* Must a poll for recalls be open (recall.h)? */
 bool deleg_core_listens(const struct deleg_core *core);
 
-/* The poll has named a delegation. */
+/* Call when the poll for recalls has brought the recall of a delegation. */
 void deleg_core_recalled(struct deleg_core *core, struct deleg_core_now now,
 			 const struct recall_notice *notice);
 

@@ -16,7 +16,9 @@ static enum deleg_core_full_step pass_if(bool passes)
 	return passes ? DELEG_CORE_FULL_PASS : DELEG_CORE_FULL_WAIT;
 }
 
-/* The inode may have unsent changes under another name, or in its own names. */
+/* A removal may overtake only if neither its name nor its inode has unsent
+ * changes. The inode may have been changed through another name, or be a
+ * directory with changed entries. */
 static enum deleg_core_full_step
 judge_removal(struct deleg_core *core,
 	      const DistributedFs__FileRequest *request, uint64_t removed_ino)
@@ -43,7 +45,8 @@ deleg_core_full_judge(struct deleg_core *core,
 	case OP(UNLINK):
 	case OP(RMDIR):
 		return judge_removal(core, request, removed_ino);
-	/* The kernel locks the directory meanwhile, also against removals. */
+	/* These must not wait, because the kernel would keep the directory
+	 * locked, and that blocks removals too. */
 	case OP(CREATE):
 	case OP(MKDIR):
 	case OP(MKNOD):

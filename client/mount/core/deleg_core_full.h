@@ -1,19 +1,23 @@
-/* Requests that need not wait behind changes that wait for room (H24). The
- * cluster gets room only by removals, so the wait would have no exit here. */
+/* Decides which requests may overtake delegated changes that wait for free disk
+ * space (H24). Only removals free space, so if they waited too, this mount
+ * could never end the wait. */
 #ifndef RAFTFS_CLIENT_MOUNT_CORE_DELEG_CORE_FULL_H
 #define RAFTFS_CLIENT_MOUNT_CORE_DELEG_CORE_FULL_H
 
 #include "client/mount/core/deleg_core.h"
 
 enum deleg_core_full_step {
-	DELEG_CORE_FULL_WAIT = 0, /* the barrier holds as usual */
+	DELEG_CORE_FULL_WAIT = 0, /* wait at the barrier as usual */
 	DELEG_CORE_FULL_PASS,
-	DELEG_CORE_FULL_REFUSE,	 /* with NOSPC */
-	DELEG_CORE_FULL_LOOK_UP, /* ask again, with the inode of its name */
+	DELEG_CORE_FULL_REFUSE,	 /* fail the request with NOSPC */
+	/* Look up the request's name in the cluster, and call again with its
+	 * inode. */
+	DELEG_CORE_FULL_LOOK_UP,
 };
 
-/* For a request at the barrier; ask again at each DELEG_CORE_WAKE. removed_ino
- * is the cluster's answer to DELEG_CORE_FULL_LOOK_UP, or else 0. */
+/* Decides about a request that waits at the barrier. Call it again at each
+ * DELEG_CORE_WAKE. removed_ino is 0, except after DELEG_CORE_FULL_LOOK_UP: then
+ * it is the inode that the lookup found. */
 enum deleg_core_full_step
 deleg_core_full_judge(struct deleg_core *core,
 		      const DistributedFs__FileRequest *request, bool mutation,

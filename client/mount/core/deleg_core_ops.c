@@ -12,9 +12,12 @@
 #include "storaged/core/op_table.h"
 
 #define WAITING_BYTES_MAX (16u * 1024 * 1024)
-/* A remote mount has a limited time to send this much after a recall. */
+/* Lower on a remote mount, which has only a limited time to send its unsent
+ * changes after a recall. */
 #define REMOTE_WAITING_BYTES_MAX (4u * 1024 * 1024)
-/* Each has a copy, however small it is. Half as many are sent at once. */
+/* The number of unsent changes is limited too, because even the smallest one
+ * takes a saved copy. Sending starts at once when half of this limit is
+ * reached. */
 #define WAITING_CHANGES_MAX 65536u
 
 bool deleg_core_has(struct deleg_core *core, struct deleg_core_now now,
@@ -51,7 +54,8 @@ bool deleg_core_shows(struct deleg_core *core, struct deleg_core_now now,
 
 /* --- delegated changes --- */
 
-/* Never the same twice, so that the order of changes shows. */
+/* Returns the file time for a change. No two changes get the same time, so that
+ * their times show their order. */
 static int64_t next_ts_ns(struct deleg_core *core,
 			  const struct deleg_core_change *change)
 {
@@ -67,7 +71,9 @@ static int64_t next_ts_ns(struct deleg_core *core,
 
 struct performance {
 	struct deleg_core *core;
-	struct outchange *out; /* the tree numbers it before it calls back */
+	/* The change for the outbox. deleg_tree_do() sets its number before it
+	 * calls on_changed(). */
+	struct outchange *out;
 	const struct deleg_core_change *asked;
 };
 
@@ -104,7 +110,9 @@ static struct outrights rights_of(struct deleg_core *core, uint64_t ino)
 		.mode = inode.mode, .gid = inode.gid, .traits = inode.traits};
 }
 
-/* A change that fails here did not happen, but the tree may be wrong. */
+/* Makes the change in the tree, and adds it to the outbox. After an error the
+ * change never reaches the cluster. The tree may then be wrong, in which case
+ * the delegation ends. */
 static enum deleg_core_step perform(struct deleg_core *core,
 				    struct deleg_core_now now,
 				    const struct command *command,
@@ -167,7 +175,9 @@ static bool lacks_room(struct deleg_core *core, struct deleg_core_now now)
 		core->change - core->committed > WAITING_CHANGES_MAX);
 }
 
-/* Only a lock of the delegation's session stops the mount if it is lost. */
+/* Returns true if the change may wait in the outbox. A change under a lock of
+ * another session may not, because losing that lock would not stop the
+ * mount. */
 static bool may_wait(const struct deleg_core *core,
 		     const struct deleg_core_change *change)
 {
@@ -211,7 +221,8 @@ void deleg_core_reserve(const struct deleg_core_change *change,
 							.files = lack->files});
 }
 
-/* A reservation ends with its delegation, also one whose answer was lost. */
+/* A reservation ends with its delegation, so one whose answer was lost needs no
+ * cleanup. */
 void deleg_core_reserve_heard(struct deleg_core *core,
 			      struct deleg_core_change *change,
 			      enum rfs_err err,
@@ -226,7 +237,9 @@ void deleg_core_reserve_heard(struct deleg_core *core,
 		deleg_core_begin_end(core);
 }
 
-/* Only deleg_core_acquire_pays() learns the directory of a file. */
+/* Counts the change towards the bursts of its thread and its directory. The
+ * directory of a changed file is not known here, so deleg_core_acquire_pays()
+ * counts such a change for the directory. */
 static void note_attempt(struct deleg_core *core, struct deleg_core_now now,
 			 struct deleg_core_change *change)
 {
@@ -255,7 +268,8 @@ static bool adopts(struct deleg_core *core, struct deleg_core_change *change)
 	return change->has_adopted;
 }
 
-/* Once for each change. */
+/* Returns true if the driver should get DELEG_CORE_CHOOSE, which happens at
+ * most once for each change. */
 static bool offers(struct deleg_core_change *change)
 {
 	const bool is_first = !change->was_offered && !change->was_refused;
@@ -308,7 +322,8 @@ enum deleg_core_step deleg_core_change(struct deleg_core *core,
 			       : perform(core, now, change->command, change);
 	if (verdict == DELEG_TREE_WANTS && !change->was_refused)
 		return DELEG_CORE_ACQUIRE;
-	/* Something of it is delegated, so the tree would miss the change. */
+	/* The change touches delegated inodes, but is made outside. The tree
+	 * would miss it, so the delegation must end. */
 	if (verdict != DELEG_TREE_LEAVE)
 		deleg_core_begin_end(core);
 	if (verdict == DELEG_TREE_LEAVE && offers(change))
@@ -316,8 +331,9 @@ enum deleg_core_step deleg_core_change(struct deleg_core *core,
 	return go_outside(core, now, change->command);
 }
 
-/* An allocation reserves no disk space. For a large one, the node checks that
- * there is some. */
+/* Returns true if the write or allocation is small enough for a batch. An
+ * allocation reserves no disk space, but a large one goes to the node, which
+ * checks that there is enough space. */
 static bool is_small(const struct deleg_core *core,
 		     const struct command *command)
 {
@@ -327,7 +343,8 @@ static bool is_small(const struct deleg_core *core,
 	       command->length <= DELEG_TREE_FILE_BYTES_MAX;
 }
 
-/* The same change, for a file whose size is known. */
+/* Returns the command that has the same effect on a file of `size` bytes: an
+ * allocation becomes a change of the size, and an append gets its offset. */
 static struct command at_size(const struct command *asked, uint64_t size)
 {
 	struct command command = *asked;
@@ -352,8 +369,10 @@ static struct command at_size(const struct command *asked, uint64_t size)
 	return command;
 }
 
-/* A store takes more syncs in turn than a batch. So it pays only for programs
- * that write much and do not wait for it. An append must stay one change. */
+/* Returns true if the write should become a delegated store, whose data is sent
+ * as a chunk before its batch. That takes more successive syncs than a batch
+ * alone, so it helps only programs that write much between their fsyncs. A
+ * large append is excluded, because an append must stay one change. */
 static bool wants_store(const struct deleg_core *core,
 			const struct deleg_core_change *change,
 			const struct command *write, uint64_t size)
@@ -368,8 +387,9 @@ static bool wants_store(const struct deleg_core *core,
 		is_small(core, write));
 }
 
-/* Each piece fits a command and a window. Only the last one completes the
- * request, so the whole write is repeated after a crash (P1). */
+/* Divides a write so that each piece fits into one command and one aligned
+ * window of window_bytes. Only the last piece marks the FUSE request as done,
+ * so a crash in between makes the next process repeat the whole write (P1). */
 static enum deleg_core_step perform_in_pieces(struct deleg_core *core,
 					      struct deleg_core_now now,
 					      struct command piece,
@@ -397,7 +417,7 @@ static enum deleg_core_step perform_in_pieces(struct deleg_core *core,
 	return perform(core, now, &piece, change);
 }
 
-/* False: the write goes outside. */
+/* Returns false if the write must bypass the delegation. */
 static bool admit_write(struct deleg_core *core, const struct command *command,
 			struct deleg_core_change *change)
 {
@@ -417,7 +437,7 @@ static bool admit_write(struct deleg_core *core, const struct command *command,
 	       DELEG_TREE_DO;
 }
 
-/* The tree knows the file. */
+/* Tries a write to a file whose attributes the tree has. */
 static enum deleg_core_step write_known(struct deleg_core *core,
 					struct deleg_core_now now,
 					struct deleg_core_change *change)
@@ -427,7 +447,8 @@ static enum deleg_core_step write_known(struct deleg_core *core,
 
 	deleg_tree_getattr(core->tree, asked->ino, &attr);
 	const struct command command = at_size(asked, attr.size);
-	/* The data of an allocation must fit the quotas too. */
+	/* The quotas must also have room for the data that will fill an
+	 * allocation. */
 	const struct command filling = {.op = COMMAND_WRITE,
 					.ino = asked->ino,
 					.data.bytes = asked->length};
@@ -523,7 +544,8 @@ bool deleg_core_read_begin(struct deleg_core *core, struct deleg_core_now now,
 	if (!deleg_core_is_active(core, now) ||
 	    !deleg_core_is_behind(core, read->ino))
 		return false;
-	/* The write cache serves a program that reads its large file back. */
+	/* A program reads back the large file that it is writing. The write
+	 * cache can serve that, so leave the file to it. */
 	if (deleg_tree_is_streamed(core->tree, read->ino))
 		deleg_tree_send_away(core->tree, read->ino);
 	read->number = core->number;
@@ -541,8 +563,9 @@ bool deleg_core_read_end(struct deleg_core *core, struct deleg_core_now now,
 			       read->bytes, &read->bytes) == RFS_ERR_OK;
 }
 
-/* The name is not delegated, but its inode may be, with changes that the
- * cluster's answer lacks. */
+/* Continues a lookup in a directory that is not delegated. The inode that it
+ * finds may still be delegated, and have changes that the cluster's answer
+ * lacks. */
 static enum deleg_core_lookup_step
 look_outside(const struct deleg_core *core, struct deleg_core_lookup *lookup)
 {
@@ -567,8 +590,9 @@ static enum deleg_core_lookup_step look_here(struct deleg_core *core,
 	return DELEG_CORE_LOOKUP_ATTR;
 }
 
-/* The name is known here, the inode is in the cluster. Both answers count if
- * the delegation lasted meanwhile. */
+/* The tree has supplied the name's inode, and the cluster has supplied its
+ * attributes. The two answers fit together only if the same delegation is still
+ * active. */
 static enum deleg_core_lookup_step attr_heard(struct deleg_core *core,
 					      struct deleg_core_now now,
 					      struct deleg_core_lookup *lookup)
@@ -579,7 +603,10 @@ static enum deleg_core_lookup_step attr_heard(struct deleg_core *core,
 	return DELEG_CORE_LOOKUP_DONE;
 }
 
-/* Changes that the answer lacks may also have been committed since. */
+/* Handles the cluster's answer about a name. The attributes are read again if
+ * the inode has unsent changes. They are also read again if any change was
+ * committed since the lookup began, because the answer may be older than that
+ * commit. */
 static enum deleg_core_lookup_step name_heard(struct deleg_core *core,
 					      struct deleg_core_now now,
 					      struct deleg_core_lookup *lookup)

@@ -14,10 +14,16 @@
 enum deleg_core_step {
 	DELEG_CORE_DONE = 0, /* err and attr are the answer */
 	DELEG_CORE_OUTSIDE,
-	DELEG_CORE_WAIT,    /* see deleg_core_wait_until_raw_ns() */
-	DELEG_CORE_ACQUIRE, /* acquire the directory of `wanted`; try again */
-	DELEG_CORE_ADOPT,   /* the same for file `wanted` */
-	DELEG_CORE_CHOOSE,  /* the same if deleg_core_acquire_pays() */
+	/* Wait until DELEG_CORE_WAKE or deleg_core_wait_until_raw_ns(); then
+	 * try again. */
+	DELEG_CORE_WAIT,
+	/* Acquire the directory `wanted`, or the directory of that file; then
+	 * try again. */
+	DELEG_CORE_ACQUIRE,
+	DELEG_CORE_ADOPT,   /* adopt the file `wanted`; try again */
+	/* Acquire the change's directory if deleg_core_acquire_pays(); then try
+	 * again. */
+	DELEG_CORE_CHOOSE,
 	DELEG_CORE_NUMBERS, /* deleg_core_acquire_numbers(), then try again */
 	DELEG_CORE_RESERVE, /* deleg_core_reserve(), then try again */
 	DELEG_CORE_ROOM,    /* deleg_core_store_room(), then try again */
@@ -25,35 +31,51 @@ enum deleg_core_step {
 
 /* The sender of a change. */
 struct deleg_origin {
-	uint64_t fence;	    /* the session of its locks; 0: it relies on none */
-	bool is_background; /* it has a page locked, so it acquires nothing */
-	void *request;	    /* for core.save */
+	/* The session of the locks that the change relies on; 0 if it relies on
+	 * no lock. */
+	uint64_t fence;
+	/* The kernel is writing back a locked page, so the change must not wait
+	 * for an acquire. */
+	bool is_background;
+	void *request;	    /* passed to the callback core->save */
 };
 
 struct deleg_core_change {
-	const struct command *command; /* valid, without session and seq */
-	int64_t file_ns;	       /* file time; 0: not known */
-	int64_t wall_ns;	       /* counts only without file time */
+	/* A valid command, whose session and seq are not set. */
+	const struct command *command;
+	int64_t file_ns;	       /* the present file time; 0 if unknown */
+	int64_t wall_ns;	       /* wall clock; used if file_ns is 0 */
 	struct deleg_origin origin;
-	int32_t thread;	  /* of the program; 0: not known */
-	bool cannot_save; /* core.save has no room */
-	bool was_refused; /* an acquire has failed: acquire no more for it */
-	struct raftfs_attr *attr; /* gets the subject; may be NULL */
+	int32_t thread;	  /* the program's thread; 0 if unknown */
+	bool cannot_save; /* core->save has no room for a copy */
+	/* An acquire for this change has failed, so no further one is tried. */
+	bool was_refused;
+	/* Receives the attributes of the inode that was changed or created. May
+	 * be NULL. */
+	struct raftfs_attr *attr;
 
 	enum rfs_err err;
 	uint64_t wanted;
-	bool has_adopted;	 /* or has tried to */
-	bool is_counted;	 /* towards a burst */
-	bool was_offered;	 /* CHOOSE */
-	struct reservation lack; /* RESERVE: for delegation `number` */
+	bool has_adopted;	 /* DELEG_CORE_ADOPT was returned once */
+	/* The change has been counted towards a burst. */
+	bool is_counted;
+	bool was_offered;	 /* DELEG_CORE_CHOOSE was returned once */
+	/* After DELEG_CORE_RESERVE: the room in a quota that delegation
+	 * `number` must reserve. */
+	struct reservation lack;
 	uint64_t number;
-	bool is_unreserved; /* that has failed: the cluster decides */
+	/* The reservation has failed, so the change goes to the cluster, which
+	 * checks the quota itself. */
+	bool is_unreserved;
 	bool has_asked_room;
-	size_t window_bytes; /* as in struct outchange */
+	/* The most data in one delegated store of this write; 0 if the data
+	 * travels in its batch. */
+	size_t window_bytes;
 };
 
-/* A change of names or attributes. After OUTSIDE, nothing is acquired until
- * deleg_core_leave(). */
+/* Tries a change of names or attributes, and returns the driver's next step.
+ * After DELEG_CORE_OUTSIDE, the driver has the cluster make the change and then
+ * calls deleg_core_leave(). No acquire starts in between. */
 enum deleg_core_step deleg_core_change(struct deleg_core *core,
 				       struct deleg_core_now now,
 				       struct deleg_core_change *change);
@@ -63,15 +85,18 @@ static inline bool deleg_core_is_write(const struct command *command)
 	return command->op == COMMAND_WRITE || command->op == COMMAND_FALLOCATE;
 }
 
-/* One of those. After OUTSIDE there is nothing to leave, but the file must
- * count as bypassed before the next step. With COMMAND_APPEND, it goes to the
- * end of the file in the tree. */
+/* Like deleg_core_change(), for a WRITE or FALLOCATE. After DELEG_CORE_OUTSIDE,
+ * do not call deleg_core_leave(). Instead, core->bypassed_raw_ns must report
+ * the write before the core is called again. With COMMAND_APPEND, the data goes
+ * to the end that the file has in the tree. */
 enum deleg_core_step deleg_core_write(struct deleg_core *core,
 				      struct deleg_core_now now,
 				      struct deleg_core_change *change);
 
-/* Room in a quota (H10), after DELEG_CORE_RESERVE. *request was initialized; it
- * is a mutation that passes no barrier. reply counts only with RFS_ERR_OK. */
+/* After DELEG_CORE_RESERVE: fills in the initialized *request, which reserves
+ * room in a quota, so that the quota cannot refuse the change later (H10). Send
+ * it as a mutation, without deleg_core_barrier_begin(). `reply` is used only if
+ * `err` is RFS_ERR_OK. */
 void deleg_core_reserve(const struct deleg_core_change *change,
 			DistributedFs__FileRequest *request);
 void deleg_core_reserve_heard(struct deleg_core *core,
@@ -79,44 +104,51 @@ void deleg_core_reserve_heard(struct deleg_core *core,
 			      enum rfs_err err,
 			      const DistributedFs__FileReply *reply);
 
-/* A change outside has ended. */
+/* Call when a change for which deleg_core_change() returned DELEG_CORE_OUTSIDE
+ * has ended. */
 void deleg_core_leave(struct deleg_core *core);
 
-/* The cluster is going to do something to the inode that the tree cannot. A
- * file must then count as bypassed. */
+/* Call before the cluster changes the inode in a way that the tree cannot
+ * follow. For a directory, this ends the delegation. For a file,
+ * core->bypassed_raw_ns must report the change from now on. */
 void deleg_core_send_away(struct deleg_core *core, struct deleg_core_now now,
 			  uint64_t ino);
 
 /* --- reads --- */
 
-/* Is the inode delegated, with its content here? Then core->tree may be read
- * for it in this step. */
+/* Returns true if the inode is delegated and the tree has its content. The
+ * caller may then read the inode from core->tree during this step. */
 bool deleg_core_has(struct deleg_core *core, struct deleg_core_now now,
 		    uint64_t ino);
 
-/* The same for its attributes, also the extended ones. */
+/* Like deleg_core_has(), but the tree need only have the inode's attributes,
+ * including the extended ones. */
 bool deleg_core_knows(struct deleg_core *core, struct deleg_core_now now,
 		      uint64_t ino);
 
-/* For reads of attributes: also a directory whose changes wait for room. Paths
- * lead through it, so the tree answers even without a lease (H24). */
+/* Like deleg_core_knows(), but only for reading attributes. Also returns true
+ * for a directory whose changes wait for free disk space, even after the end of
+ * the lease, because paths lead through that directory (H24). */
 bool deleg_core_shows(struct deleg_core *core, struct deleg_core_now now,
 		      uint64_t ino);
 
-/* False: the cluster has to answer. */
+/* Gets the attributes from the tree. Returns false if the caller must ask the
+ * cluster. */
 bool deleg_core_getattr(struct deleg_core *core, struct deleg_core_now now,
 			uint64_t ino, struct raftfs_attr *attr);
 
-/* A read of an adopted file need not wait for the file's changes (H4). After
- * a beginning, read the range from the cluster without a barrier. The end lays
- * the changes over that answer. False, from either: make an ordinary read. */
+/* A read of an adopted file (one whose old content only the cluster has) need
+ * not wait until the file's changes are committed (H4). Call
+ * deleg_core_read_begin(), and read the range from the cluster without the
+ * barrier. deleg_core_read_end() then copies the delegated writes over that
+ * data. If either function returns false, make an ordinary read. */
 struct deleg_core_read {
 	uint64_t ino;
 	uint64_t offset;
 	void *data;
-	size_t bytes; /* asked for, then found */
+	size_t bytes; /* in: the length to read; out: the length found */
 
-	uint64_t number; /* these two are private */
+	uint64_t number; /* `number` and `adoption` are private */
 	uint64_t adoption;
 };
 bool deleg_core_read_begin(struct deleg_core *core, struct deleg_core_now now,
@@ -126,11 +158,17 @@ bool deleg_core_read_end(struct deleg_core *core, struct deleg_core_now now,
 
 enum deleg_core_lookup_step {
 	DELEG_CORE_LOOKUP_DONE = 0, /* err and attr are the answer */
-	DELEG_CORE_LOOKUP_PLAIN, /* the cluster's answer needs no correction */
-	DELEG_CORE_LOOKUP_NAME, /* get err and attr of the name from the cluster
-				 */
-	DELEG_CORE_LOOKUP_ATTR, /* the same of inode ino */
-	DELEG_CORE_LOOKUP_AGAIN, /* the cluster's attr of ino is the answer */
+	/* Ask the cluster, and use its answer unchanged. */
+	DELEG_CORE_LOOKUP_PLAIN,
+	/* Look up the name in the cluster, and put the result into `err` and
+	 * `attr`. */
+	DELEG_CORE_LOOKUP_NAME,
+	/* Get the attributes of `ino` from the cluster, and put the result into
+	 * `err` and `attr`. */
+	DELEG_CORE_LOOKUP_ATTR,
+	/* Get the attributes of `ino` from the cluster again, and use them as
+	 * the answer. */
+	DELEG_CORE_LOOKUP_AGAIN,
 };
 
 /* Set dir and name, and zero the rest. */
@@ -142,12 +180,13 @@ struct deleg_core_lookup {
 	struct raftfs_attr attr;
 
 	enum deleg_core_lookup_step
-		step; /* the last; these three are private */
+		step; /* the last step; private from here on */
 	uint64_t number;
 	uint64_t committed;
 };
 
-/* Call again after NAME and ATTR. */
+/* Returns the next step of a lookup. Call it again after the steps
+ * DELEG_CORE_LOOKUP_NAME and DELEG_CORE_LOOKUP_ATTR. */
 enum deleg_core_lookup_step deleg_core_lookup(struct deleg_core *core,
 					      struct deleg_core_now now,
 					      struct deleg_core_lookup *lookup);

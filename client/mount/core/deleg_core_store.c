@@ -1,25 +1,32 @@
-/* Divides the stores into groups, and fits their amount to the link. */
+/* Divides delegated stores into groups that share a sync, and adapts the amount
+ * of data in flight to the link. */
 #include "client/mount/core/deleg_core_store.h"
 
 #include <sys/param.h>
 
 #include "common/units.h"
 
-/* Batches wait behind a store, and a delegation lapses without them. So stores
- * are as short as a batch until the link has shown that it is fast. */
+/* Batches wait on the link behind a delegated store, and a delegation lapses if
+ * no batch arrives. So a delegated store is no longer than a batch until the
+ * link has proved to be fast. */
 #define SHORT_WINDOW_BYTES ((uint64_t)COMMAND_INLINE_MAX_BYTES)
 
-#define SPARING_INLINE_BYTES KIB /* beside a slow witness (N10) */
+/* The longest write inside a batch while a slow witness limits the traffic of
+ * the log (N10). */
+#define SPARING_INLINE_BYTES KIB
 
-/* A recall or an fsync waits about this long for the backlog. */
+/* Uncommitted delegated stores (the backlog) are limited to what the cluster
+ * takes in this time, because a recall or an fsync waits for them. */
 #define BACKLOG_NS	  (2 * NS_PER_SEC)
 #define BACKLOG_BYTES_MIN (2 * SHORT_WINDOW_BYTES)
 #define BACKLOG_BYTES_MAX (64 * MIB)
-/* One group travels, one is synced, and one is committed. */
+/* The backlog has room for three groups: one is being sent, one synced, and one
+ * committed. */
 #define GROUPS	 3u
 #define AGAIN_NS (250 * NS_PER_MS)
 
-/* As for the write cache: client/mount/file/headroom.h. */
+/* The backlog may take an eighth of the free space above the margin, as the
+ * write cache may (client/mount/file/headroom.h). */
 #define ROOM_MARGIN_BYTES (32 * MIB)
 #define ROOM_SHARES	  8u
 #define ROOM_VALID_NS	  (100 * NS_PER_MS)
@@ -79,7 +86,8 @@ static struct outstore *first_unsent(struct outstore *store)
 	return store;
 }
 
-/* Each refused attempt leaves a copy on the nodes that have room. */
+/* After NOSPC only one delegated store is sent at a time, because each refused
+ * attempt leaves a copy on the nodes that still have room. */
 static uint32_t sent_count_max(const struct deleg_core_stream *stream)
 {
 	return stream->err == RFS_ERR_NOSPC ? 1 : DELEG_CORE_STORES_MAX;
@@ -93,8 +101,9 @@ static bool fills_group(const struct deleg_core_stream *stream,
 		       backlog_bytes_max(stream) / GROUPS;
 }
 
-/* The node syncs a group at its last store. So the latest store stays here
- * until another one follows, or until its group is due. */
+/* Returns when the delegated store may be sent. The node syncs a group when it
+ * gets the request that is marked as the group's last. So the newest delegated
+ * store is held back until another one follows, or until its group is due. */
 static int64_t send_raw_ns(const struct deleg_core *core,
 			   const struct outstore *store, bool is_latest)
 {
@@ -145,7 +154,9 @@ struct outstore *deleg_core_store_next(struct deleg_core *core,
 	return store;
 }
 
-/* A quick answer to little data shows only the latency. */
+/* Estimates how much data the cluster takes in BACKLOG_NS. An answer within
+ * that time never lowers the estimate, because with little data it shows only
+ * the latency. */
 static void fit_backlog(struct deleg_core_stream *stream,
 			const struct outstore *store, int64_t now_ns)
 {
@@ -185,7 +196,8 @@ void deleg_core_store_heard(struct deleg_core *core, struct deleg_core_now now,
 		stream->full_number = core->number;
 		core->effects |= DELEG_CORE_NO_ROOM;
 	}
-	/* Without the delegation, programs hear of the cause themselves. */
+	/* End the delegation, so that later writes go to the cluster and
+	 * programs get the error themselves. */
 	deleg_core_begin_end(core);
 	store->err = err;
 	stream->retry_raw_ns = now.raw_ns + AGAIN_NS;

@@ -1,39 +1,45 @@
-/* Large data of delegated writes goes to the nodes as one stream of chunks,
- * ahead of the batches that name them (H17 and H18, MOUNT.md).
+/* Sends the data of large delegated writes to the nodes as one stream of
+ * chunks, before the batches that refer to them. The upload of one chunk is
+ * called a delegated store (H17 and H18, MOUNT.md).
  *
- * Many stores are in flight at a time. They change no file, so they need no
- * order, no session and no barrier, and may be repeated.
+ * Many delegated stores are in flight at a time. They change no file, so they
+ * need no order, no session and no barrier, and may be repeated.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_CORE_DELEG_CORE_STORE_H
 #define RAFTFS_CLIENT_MOUNT_CORE_DELEG_CORE_STORE_H
 
 #include "client/mount/core/deleg_core.h"
 
-#define DELEG_CORE_STORES_MAX 72u /* in flight */
+/* The most delegated stores in flight at a time. */
+#define DELEG_CORE_STORES_MAX 72u
 
-/* The answer to OP_ROOM, after the step DELEG_CORE_ROOM. NULL: there is none.
- */
+/* Reports the node's answer to OP_ROOM, after the step DELEG_CORE_ROOM. `reply`
+ * is NULL if the request failed. */
 void deleg_core_store_room(struct deleg_core *core, struct deleg_core_now now,
 			   const DistributedFs__FileReply *reply);
 
-/* The most data of the next store. 0: the node takes none. */
+/* Returns the most data that the next delegated store may have; 0 if the node
+ * accepts none. */
 size_t deleg_core_store_window_bytes(const struct deleg_core *core);
 
-/* Writes up to this length stay in their batch. */
+/* Returns the length up to which a write travels inside its batch. */
 size_t deleg_core_store_inline_bytes(const struct deleg_core *core);
 
-/* Must programs wait, because enough data is on its way? */
+/* Returns true if writers must wait, because the uncommitted delegated stores
+ * have reached their limit. */
 bool deleg_core_store_is_full(const struct deleg_core *core);
 
-/* Fills in *request, which was initialized. Its data stays until
- * deleg_core_store_heard(). NULL: call again at *due_raw_ns (INT64_MAX: never),
- * or at DELEG_CORE_STORE. */
+/* Returns the next delegated store to send, and fills in *request, which the
+ * caller has initialized. The request's data stays valid until
+ * deleg_core_store_heard(). After NULL, call again at the effect
+ * DELEG_CORE_STORE, or at *due_raw_ns unless that is INT64_MAX. */
 struct outstore *deleg_core_store_next(struct deleg_core *core,
 				       struct deleg_core_now now,
 				       DistributedFs__FileRequest *request,
 				       int64_t *due_raw_ns);
 
-/* The result of that request; reply counts only with RFS_ERR_OK. */
+/* Reports the result of a request from deleg_core_store_next(). `reply` is used
+ * only if `err` is RFS_ERR_OK. */
 void deleg_core_store_heard(struct deleg_core *core, struct deleg_core_now now,
 			    struct outstore *store, enum rfs_err err,
 			    const DistributedFs__FileReply *reply);
