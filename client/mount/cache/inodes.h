@@ -7,7 +7,8 @@
  * entry whenever the kernel has it or a reply with it is under way, and the
  * kernel's inode cache limits the table. The root always has an entry.
  *
- * Thread-safe. The table is divided, so that threads seldom meet at one lock.
+ * Thread-safe. The table is divided into parts with their own locks, so that
+ * threads seldom contend.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_CACHE_INODES_H
 #define RAFTFS_CLIENT_MOUNT_CACHE_INODES_H
@@ -26,42 +27,78 @@
 
 #define INODES_PARTS 64u
 
-/* In place of a parent that is not known, and is not the true one any more. */
+/* A value for inodes_entry.parent: the parent under which the kernel has the
+ * directory is unknown, but the directory has certainly moved away from it. */
 #define INODES_FORMER_PARENT PASTINO_OWN_MAX
 
-/* Of a regular file: page_cache.h. */
+/* What the kernel has cached of a regular file. page_cache.h maintains these
+ * fields. */
 struct inodes_pages {
-	uint64_t version; /* no page in the kernel is older */
-	uint64_t opener;  /* the description whose open drops them; 0: none */
+	/* No page in the kernel is older than this version of the file. */
+	uint64_t version;
+	/* The description whose open makes the kernel drop its pages, or 0.
+	 * opened_version is the file's version at that open. */
+	uint64_t opener;
 	uint64_t opened_version;
 	uint64_t
-		due_version; /* page_cache_may_drop() put the drop off for it */
-	uint64_t told_version; /* these three: of the latest reply */
+		/* file version at the last page_cache_may_drop() */
+		due_version;
+	/* The version, size and mtime in the latest reply with attributes. */
+	uint64_t told_version;
 	uint64_t told_size;
 	int64_t told_mtime_ns;
-	uint64_t size;	       /* that the kernel has */
-	uint64_t earlier_size; /* the same, as an earlier process knew it */
-	uint64_t cut_version;  /* with which that size last became smaller */
-	int64_t append_until_raw_ns; /* an announced append is under way */
-	int64_t turn_until_raw_ns;   /* new readers wait for it */
-	int64_t read_until_raw_ns;   /* a read(2) may be under way */
-	int64_t asked_until_raw_ns;  /* a GETATTR has no reply yet */
-	int64_t cut_until_raw_ns; /* a reply with a smaller size is under way */
-	uint32_t refused_pages;	  /* that the kernel may now read one by one */
-	pid_t appender;		  /* 0: unknown */
-	pid_t reader;		  /* 0: unknown, or several */
-	uint32_t told_access;	  /* a hash of mode and owners; 0: no reply */
-	uint32_t raises;	  /* of the size, whose jobs have not ended */
-	uint32_t appends;	  /* that have ended */
-	uint32_t tail_reads;	  /* READs that reached the size */
-	uint32_t dropped_tail_reads; /* those whose pages are gone */
-	uint32_t failed_writes;	     /* buffered ones */
+	uint64_t size;	       /* the file size that the kernel knows */
+	/* The kernel's file size as an earlier process of the mount saved
+	 * it. */
+	uint64_t earlier_size;
+	/* The file version at which the size last became smaller. */
+	uint64_t cut_version;
+	/* Until this time, a buffered append that the kernel has announced
+	 * counts as under way. */
+	int64_t append_until_raw_ns;
+	/* Until this time, new readers wait for that append. */
+	int64_t turn_until_raw_ns;
+	/* Until this time, a read(2) may be under way. */
+	int64_t read_until_raw_ns;
+	/* Until this time, a GETATTR by descriptor counts as unanswered; 0
+	 * after its reply. */
+	int64_t asked_until_raw_ns;
+	/* Until this time, a reply with a smaller size counts as under way. */
+	int64_t cut_until_raw_ns;
+	/* After a refused read-ahead: how many pages the kernel may still read
+	 * one by one. */
+	uint32_t refused_pages;
+	/* the thread of the announced append; 0 if unknown */
+	pid_t appender;
+	/* the reading thread; 0 if unknown or several */
+	pid_t reader;
+	/* A hash of the mode, uid and gid in the latest reply; 0 before the
+	 * first reply. */
+	uint32_t told_access;
+	/* The number of running jobs that raise the kernel's size. */
+	uint32_t raises;
+	/* counts the buffered appends that have ended */
+	uint32_t appends;
+	/* Counts the READs that fetched the page at the end of the file. */
+	uint32_t tail_reads;
+	/* The value of tail_reads at the last drop of all pages. */
+	uint32_t dropped_tail_reads;
+	/* Counts failed buffered writes. dropped_failed_writes is its value at
+	 * the last drop of all pages. */
+	uint32_t failed_writes;
 	uint32_t dropped_failed_writes;
-	bool unnoticed;	  /* the kernel cannot tell that told_version is new */
-	bool was_ignored; /* a drop overtakes the latest reply */
-	bool has_new_access; /* the kernel may lack told_access */
-	bool is_inherited;   /* the kernel has pages and a size from an earlier
-				process */
+	/* The kernel cannot tell from the replies that told_version is a new
+	 * version, so it would keep its old pages. */
+	bool unnoticed;
+	/* The kernel ignores the latest reply, because a drop of pages
+	 * overtakes it. */
+	bool was_ignored;
+	/* The mode or owner has changed, and the kernel may still have the old
+	 * values. */
+	bool has_new_access;
+	/* The kernel got its pages and size from an earlier process of the
+	 * mount. */
+	bool is_inherited;
 	bool is_appended;    /* a buffered append is likely to come */
 };
 
@@ -70,41 +107,69 @@ struct inodes_place {
 	char name[];
 };
 
-/* Of a directory. */
+/* What the mount remembers about a directory. */
 struct inodes_dir {
-	struct raftfs_attr *removed; /* its last attributes, owned: orphans.h */
+	/* If the directory was removed: its last attributes (orphans.h), which
+	 * this entry owns. Otherwise NULL. */
+	struct raftfs_attr *removed;
 	struct deleg_core_heat heat;
-	pid_t opener; /* these three: delegation/deleg_acquire.c */
+	/* The thread that opened the directory last (0 after its close), with
+	 * the handle and time of that open (delegation/deleg_acquire.c). */
+	pid_t opener;
 	uint64_t opener_handle;
 	int64_t opened_raw_ns;
-	int64_t listed_raw_ns; /* its entries were lent: ops/dir.c */
-	uint64_t absent_tick;  /* these two: lease/lend.c */
+	/* When the first page of the listing was last given to the kernel with
+	 * timeouts (ops/dir.c). */
+	int64_t listed_raw_ns;
+	/* The first few absent names after a change of the directory are not
+	 * lent to the kernel. absent_tick is the lessee's tick when that change
+	 * was noticed, and absent_left counts down those names
+	 * (lease/lend.c). */
+	uint64_t absent_tick;
 	uint8_t absent_left;
-	int64_t name_until_raw_ns; /* its name is lent: lease/lend.c */
-	bool has_proxy;		   /* these three: ops/dentries.h */
-	char *name;		   /* in parent, owned; NULL: not known */
+	/* Until this time the kernel may have the directory's own name cached
+	 * (lease/lend.c). */
+	int64_t name_until_raw_ns;
+	/* The kernel was given a second node id for this directory
+	 * (ops/dentries.h). */
+	bool has_proxy;
+	/* The directory's name in its parent, owned by this entry; NULL if
+	 * unknown. */
+	char *name;
 	struct inodes_place
-		*left;	  /* owned; the kernel may still have it there */
-	bool is_unplaced; /* an earlier process has not saved its parent */
-	pid_t renamer;	  /* this thread's rename has looked it up since */
+		/* former place that the kernel may still have; owned */
+		*left;
+	/* The parent is unknown, because an earlier process of the mount did
+	 * not save it. */
+	bool is_unplaced;
+	/* While is_unplaced: the thread whose rename(2) has looked the
+	 * directory up last; 0 if the last lookup was for another call. */
+	pid_t renamer;
 	struct mountstate_note *notes[DIR_NOTES_INODE_KINDS];
 };
 
-/* A new entry is zero, but for the first six members. */
+/* In a new entry, all members after is_dir are zero. */
 struct inodes_entry {
 	struct table_link in_table;
 	uint64_t ino;
 	uint64_t lookups;
-	struct mountstate_inode *saved; /* NULL: there is no shared state */
-	uint64_t parent; /* the directory in which the kernel got it last */
+	/* The entry's record in the shared state; NULL if there is no shared
+	 * state. */
+	struct mountstate_inode *saved;
+	/* The directory in which the kernel last found the inode. */
+	uint64_t parent;
 	bool is_dir;
-	uint32_t read_place; /* these three: atime.h */
+	/* The latest read that sets an access time (atime.h): its index in
+	 * atime.waiting, the file's version then, and its file time. */
+	uint32_t read_place;
 	uint64_t read_version;
 	int64_t read_ns;
-	char *file_name; /* unless is_dir: in parent, owned; NULL: not known */
+	/* Not for directories: the inode's name in `parent`, owned by this
+	 * entry; NULL if unknown. */
+	char *file_name;
 	struct lessee_seen seen;
 	union {
-		struct inodes_pages pages; /* unless is_dir */
+		struct inodes_pages pages; /* valid unless is_dir */
 		struct inodes_dir dir;
 	};
 };
@@ -114,49 +179,57 @@ struct inodes {
 		_Alignas(64) pthread_mutex_t lock;
 		struct table entries;
 	} parts[INODES_PARTS];
-	struct inodes_entry root; /* of the mount: subdir.h */
+	struct inodes_entry root; /* the mount's root (subdir.h) */
 };
 
 void inodes_init(struct inodes *inodes);
 void inodes_fini(struct inodes *inodes);
-/* Fills the empty table from the shared state. False: out of memory. */
+/* Fills the empty table from the shared state. Returns false if memory runs
+ * out. */
 RFS_MUST_USE bool inodes_resume(struct inodes *inodes);
-/* Afterwards, as dir_notes_adopt. */
+/* After inodes_resume(): gives a saved note to its directory. Returns true if
+ * the directory has taken it, as a dir_notes_adopt function does. */
 bool inodes_adopt(struct inodes *inodes, struct mountstate_note *note);
 
-/* Call before a reply that gives the kernel this inode, by a name in `parent`,
- * or with 0 by a file handle. False: out of memory. */
+/* Raises the inode's lookup count. Call it before a reply that gives the kernel
+ * this inode. `parent` is the directory of the name, or 0 if the inode was
+ * reached by a file handle. Returns false if memory runs out. */
 RFS_MUST_USE bool inodes_count(struct inodes *inodes, uint64_t ino, bool is_dir,
 			       uint64_t parent);
-/* For a FORGET, and with 1 for a reply that the kernel did not take. */
+/* Lowers the lookup count, for a FORGET. Also call it with lookups = 1 if the
+ * kernel did not take a reply. */
 void inodes_forget(struct inodes *inodes, uint64_t ino, uint64_t lookups);
 
-/* The entry, locked; NULL: the kernel does not have the inode. Until the
- * unlock, do not block and do not lock another entry. */
+/* Returns the inode's entry, locked; NULL if the kernel does not have the
+ * inode. Until inodes_unlock(), do not block and do not lock another entry. */
 struct inodes_entry *inodes_lock(struct inodes *inodes, uint64_t ino);
-/* The same, but NULL unless it is of that kind. */
+/* Like inodes_lock(), but return NULL if the inode is of the other kind. */
 struct inodes_entry *inodes_lock_dir(struct inodes *inodes, uint64_t ino);
 struct inodes_entry *inodes_lock_file(struct inodes *inodes, uint64_t ino);
 void inodes_unlock(struct inodes *inodes, struct inodes_entry *entry);
 
-/* Call it after a change of that member of a locked directory. The unlock saves
- * an entry's parent and size. */
+/* Copies the member of entry->dir that `kind` names into the shared state. Call
+ * it after changing that member, with the entry locked. inodes_unlock() itself
+ * saves the parent and the size. */
 void inodes_save_dir(struct inodes_entry *entry, enum dir_notes_kind kind);
 
-/* The path below the mount's root by which the kernel got the inode last, as
- * common/path_build.h writes it. False: a name is not known, so it is that of
- * an ancestor. A restart of the mount forgets the names of files. */
+/* Writes the path below the mount's root by which the kernel last found the
+ * inode, in the form of common/path_build.h. Returns false if a name is
+ * unknown; `path` is then the path of an ancestor. A restart of the mount
+ * forgets the names of files. */
 bool inodes_path(struct inodes *inodes, uint64_t ino, char *path, size_t size);
 
-/* The mount has removed this directory under a delegation. If that change is
- * lost, a revival must give the directory a new inode (base/old_opens.h). */
+/* Records that the mount has removed this directory under a delegation. If that
+ * change is lost, a remount that revives the stopped mount must give the
+ * directory a new inode (base/old_opens.h). */
 void inodes_note_removed(struct inodes *inodes, uint64_t ino);
 
 bool inodes_has(struct inodes *inodes, uint64_t ino);
 /* Does the kernel have an inode in this directory? It searches the whole table.
  */
 bool inodes_has_child(struct inodes *inodes, uint64_t dir);
-/* All inodes, the root first. The caller frees *inos. */
+/* Sets *inos to an array of all inode numbers, the root first, and returns
+ * their count. The caller frees *inos. */
 size_t inodes_list(struct inodes *inodes, uint64_t **inos);
 /* The number of entries, without the root. */
 size_t inodes_total(struct inodes *inodes);

@@ -1,9 +1,9 @@
 /* The shared pages of this mount's node. They tell whether a cached reply is
  * still valid (rules M1 and M2, shm/coherence.h).
  *
- * A thread of its own asks the node for the pages, and again when one of them
- * was replaced or storaged has ended. Meanwhile, and with a node that hands out
- * no pages, nothing may be given again.
+ * A dedicated thread asks the node for the pages. It asks again when a page was
+ * replaced or storaged has ended. No cached reply may be used while the mount
+ * has no pages.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_CACHE_NODEPAGES_H
 #define RAFTFS_CLIENT_MOUNT_CACHE_NODEPAGES_H
@@ -25,25 +25,29 @@ struct nodepages_set {
 	const struct coherence_page *coherence;
 };
 
-/* Readers lock one stripe, that of their processor; who
- * replaces the pages locks all of them. The last one is for nodepages_wait(),
- * which holds it long. */
+/* One part of a striped lock. A reader locks the stripe of its processor, and a
+ * thread that replaces the pages locks all stripes. The last stripe is reserved
+ * for nodepages_wait(), which holds it for a long time. */
 struct nodepages_stripe {
 	pthread_mutex_t lock;
-	struct nodepages_set set; /* all NULL: none */
-	uint64_t given;		  /* answers given again, */
-	uint64_t asked;		  /* and questions that had to be asked */
+	struct nodepages_set set; /* all NULL if there are no pages */
+	uint64_t given;		  /* counts answers from the cache */
+	uint64_t asked;		  /* counts requests sent to the node */
 } __attribute__((aligned(64)));
 
 struct nodepages {
 	struct nodepages_stripe stripes[NODEPAGES_STRIPES + 1];
-	/* Mutexes are not fair: without this one, nodepages_wait() would take
-	 * its stripe again before nodepages_use() wakes up. */
+	/* Held while the pages are replaced. Mutexes are not fair: without this
+	 * one, nodepages_wait() would lock its stripe again before
+	 * nodepages_use() wakes up. */
 	pthread_mutex_t replacing;
 	struct raftfs *fs;
 	_Atomic int64_t
-		renew_raw_ns; /* the next question that renews a lease */
-	_Atomic bool wanted;  /* a reader found the pages out of use */
+		/* when the node may next be asked to renew its lease */
+		renew_raw_ns;
+	/* A reader has found the pages out of date, so the thread must fetch
+	 * new ones. */
+	_Atomic bool wanted;
 	_Atomic bool stopping;
 	bool started;
 	int wake_fd;
@@ -52,46 +56,51 @@ struct nodepages {
 
 void nodepages_init(struct nodepages *pages, struct raftfs *fs);
 
-/* Start the thread: not before fork(2). Without it nothing may be given again
- * (logged). */
+/* Starts the thread, so call it only after fork(2). If the thread cannot start,
+ * that is logged, and no cached reply is ever used. */
 void nodepages_start(struct nodepages *pages);
 void nodepages_fini(struct nodepages *pages);
 
-/* Replace the pages; what was there is unmapped. The thread does this; tests do
- * it without one. */
+/* Replaces the pages, and unmaps the old ones. The module's thread calls this;
+ * tests call it directly. */
 void nodepages_use(struct nodepages *pages, const struct nodepages_set *set);
 
-/* After the request came and before the answer is chosen. True: until
- * nodepages_end(), nodepages_same() tells what is as it was. False: ask the
- * node; there is nothing to end. */
+/* Call this after a request has arrived, and before its answer is chosen. After
+ * true, nodepages_same() may be used until nodepages_end(). After false, ask
+ * the node, and do not call nodepages_end(). */
 bool nodepages_begin(struct nodepages *pages, struct nodepages_stripe **stripe);
 
-/* hash: of common/treehash.h. since: log index of the
- * state that gave the answer. */
+/* Returns true if the inode or name with this hash (common/treehash.h) has not
+ * changed after log index `since`, the index of the cached reply. */
 static inline bool nodepages_same(const struct nodepages_stripe *stripe,
 				  uint64_t hash, uint64_t since)
 {
 	return coherence_same(stripe->set.coherence, hash, since);
 }
 
-/* For the thread that tells the kernel of changes: no lease is needed.
- * Is there a mark after this index, or may one be missing? */
+/* Returns true if the inode or name may have changed after log index `since`.
+ * This is for the thread that invalidates the kernel's pages, so it works even
+ * if the node has no read lease. */
 bool nodepages_is_marked(struct nodepages *pages, uint64_t hash,
 			 uint64_t since);
-/* Wait until more entries are marked than at *turns, or for timeout_ns. False:
- * there are none, or no pages. For one thread. */
+/* Waits up to timeout_ns until the node has marked further entries in the
+ * coherence page. *turns keeps the page's counter between calls. Returns false
+ * if nothing new was marked, or if there are no pages. Only one thread may call
+ * this. */
 bool nodepages_wait(struct nodepages *pages, uint32_t *turns,
 		    int64_t timeout_ns);
-/* All entries up to here are marked; 0: no pages. */
+/* Returns the log index up to which the coherence page shows all changes; 0 if
+ * there are no pages. */
 uint64_t nodepages_complete(struct nodepages *pages);
 
-/* File time, surely not earlier; 0: not known. */
+/* Returns a file time that is certainly not before the present one; 0 if
+ * unknown. */
 int64_t nodepages_file_ns(struct nodepages *pages);
 
-/* given: the answer was given again. */
+/* `given` says whether the request was answered from the cache. */
 void nodepages_end(struct nodepages_stripe *stripe, bool given);
 
-/* Count an answer or a question that the pages did not decide. */
+/* Counts a cache hit (`given`) or miss that was decided without the pages. */
 void nodepages_note(struct nodepages *pages, bool given);
 
 struct nodepages_counts {

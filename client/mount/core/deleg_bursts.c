@@ -13,7 +13,9 @@
 
 #define CREDIT_COMMITS 20
 #define CREDIT_MIN_NS  (50 * NS_PER_MS)
-#define PAUSE_MAX_NS   NS_PER_SEC /* besides the commits of the change */
+/* A longer pause between changes ends a run. The time of two commits is added
+ * for the change itself. */
+#define PAUSE_MAX_NS   NS_PER_SEC
 #define COST_MAX_NS    (500 * NS_PER_MS)
 
 static bool lasts(const struct burst_run *run, uint64_t key, int64_t now_ns)
@@ -126,7 +128,8 @@ uint32_t deleg_bursts_changes(const struct burst_runs *runs, uint64_t key,
 	return 0;
 }
 
-/* A commit that has waited for an election or a lock moves it only a little. */
+/* A moving average. Samples are capped, so that a commit that waited for an
+ * election or a lock changes the estimate only a little. */
 int64_t deleg_bursts_cost_ns(int64_t commit_cost_ns, int64_t took_ns)
 {
 	took_ns = MIN(took_ns, COST_MAX_NS);

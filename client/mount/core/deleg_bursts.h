@@ -1,18 +1,20 @@
-/* Recognises bursts of changes, for which alone a mount takes a delegation
- * (H19 of MOUNT.md).
+/* Recognises bursts of changes. A mount takes a directory delegation only
+ * during a burst (H19 of MOUNT.md).
  *
  * A run is a series of changes by one thread, or in one directory. Each change
  * extends it by the time of 20 commits, so a run ends when commits take less
  * than a twentieth of a program's time. A run becomes a burst after 50 ms, if
  * it has changed five files or made 24 changes. 64 changes are always a burst.
  *
- * tar and rsync need up to six commits for a file. They show themselves sooner,
- * because they set modification times: two such files or directories are
- * enough. A save dates at most one file, its backup.
+ * tar and rsync need up to six commits for a file. They are recognised sooner,
+ * because they set modification times: doing so for two files or directories is
+ * enough. An editor that saves a file sets at most one such time, that of its
+ * backup.
  *
- * A name that the run has made and removed again is no file, so a save with
- * temporary and backup files stays below the limits. Writes that continue a
- * file do not count at all, because the write cache serves them as well.
+ * A name that the run has made and removed again does not count as a file, so a
+ * save with temporary and backup files stays below the limits. Writes that
+ * continue a file do not count at all, because the write cache serves them as
+ * well.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_CORE_DELEG_BURSTS_H
 #define RAFTFS_CLIENT_MOUNT_CORE_DELEG_BURSTS_H
@@ -20,14 +22,16 @@
 #include "storaged/core/command.h"
 
 #define DELEG_BURST_FILES   5u
-#define DELEG_BURST_CERTAIN 64u /* changes */
+#define DELEG_BURST_CERTAIN 64u /* this many changes are always a burst */
 #define DELEG_BURST_RUNS    32u
 
 struct burst_run {
-	uint64_t key; /* the thread or directory */
+	uint64_t key; /* the thread id, or the directory's inode number */
 	int64_t since_raw_ns;
-	int64_t until_raw_ns; /* it ends then, without another change */
-	uint64_t last_ino; /* of the latest change; 0 if that was of a name */
+	/* The run ends at this time unless another change extends it. */
+	int64_t until_raw_ns;
+	/* The inode of the latest change; 0 if that changed a name. */
+	uint64_t last_ino;
 	uint32_t changes;
 	bool is_burst;
 	struct burst_run_files {
@@ -36,21 +40,25 @@ struct burst_run {
 	} names, inodes, dated;
 };
 
-/* Zero at first. A new run replaces the one that ends first. */
+/* The recent runs, initially all zero. A new run replaces the run that ends
+ * first. */
 struct burst_runs {
 	struct burst_run runs[DELEG_BURST_RUNS];
 };
 
-/* Call it once for each change. A commit takes commit_cost_ns; 0: not known. */
+/* Counts a change; call it once for each change. commit_cost_ns is the
+ * estimated duration of a commit, or 0 if unknown. */
 void deleg_bursts_note(struct burst_runs *runs, uint64_t key,
 		       const struct command *command, int64_t commit_cost_ns,
 		       int64_t now_ns);
 
-/* The number of changes in the key's burst; 0: it is in none. */
+/* Returns the number of changes in the present burst of `key`; 0 if `key` is
+ * not in a burst. */
 uint32_t deleg_bursts_changes(const struct burst_runs *runs, uint64_t key,
 			      int64_t now_ns);
 
-/* The next estimate of commit_cost_ns, after a commit that took so long. */
+/* Returns the new estimate of commit_cost_ns after a commit that took
+ * took_ns. */
 int64_t deleg_bursts_cost_ns(int64_t commit_cost_ns, int64_t took_ns);
 
 #endif

@@ -5,7 +5,9 @@
 
 #include "storaged/core/session/reservations.h"
 
-#define HOLD 0u /* the store has the records of one delegation */
+/* The delegation's number in the keys. Any constant will do, because the table
+ * has the records of only one delegation. */
+#define HOLD 0u
 
 struct reservation_price
 deleg_room_price(const struct deleg_room *room,
@@ -21,7 +23,8 @@ deleg_room_price(const struct deleg_room *room,
 	for (size_t i = 0; i < all.count; i++) {
 		struct reservation amount = all.amounts[i];
 
-		/* A new owner pays for all that the inode has. */
+		/* After a chown, the new owner's quota is charged for all of
+		 * the inode's data. */
 		if (amount.files > 0)
 			amount.bytes += change->unseen_bytes;
 		if (amount.kind == QUOTA_USAGE_DIR || room->has_user_quotas)

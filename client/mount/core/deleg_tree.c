@@ -1,5 +1,5 @@
-/* The delegated tree as records of storaged/core, plus four kinds of its own.
- */
+/* Keeps the delegated tree as records of storaged/core, plus four kinds of
+ * records that only the mount has. */
 #include "client/mount/core/deleg_tree.h"
 
 #include <stdlib.h>
@@ -16,11 +16,13 @@
 #include "storaged/core/session/hold_terms.h"
 #include "storaged/core/tree/xattr.h"
 
-/* Of the host: KV_HOST_PREFIX. */
-#define KEY_AWAY    ((enum key_kind)0xf1) /* inode -> the last change of it */
+/* These kinds of keys are in the range that storaged/core leaves to its caller
+ * (KV_HOST_PREFIX). */
+#define KEY_AWAY    ((enum key_kind)0xf1) /* inode -> its last change */
 #define KEY_DATA    ((enum key_kind)0xf2) /* chunk -> inode, data */
 #define KEY_ADOPTED ((enum key_kind)0xf3) /* inode -> struct adopted */
-#define KEY_CUT	    ((enum key_kind)0xf4) /* inode: it has lost data */
+/* The inode was overwritten or truncated in this copy. */
+#define KEY_CUT	    ((enum key_kind)0xf4)
 
 #define SEAMS_MAX 4u
 #define GONE_MAX  4096u
@@ -33,27 +35,37 @@ struct deleg_tree {
 	struct deleg_room room;
 	uint64_t changes;
 	size_t data_bytes;
-	size_t gone;	   /* records of inodes that exist no more */
-	uint64_t link_era; /* from 1; deleg_tree_disown_linked() ends one */
+	size_t gone;	   /* counts the KEY_AWAY records of removed inodes */
+	/* Starts at 1, and rises with each deleg_tree_disown_linked(). */
+	uint64_t link_era;
 	uint64_t adoption_count;
 };
 
 struct adopted {
 	uint64_t number;
-	/* At the adoption; older pages of the kernel are old. */
+	/* The file's version at the adoption. The kernel's pages of earlier
+	 * versions are out of date. */
 	uint64_t version;
-	uint64_t link_era; /* 0: it had one name */
-	/* The least size since then. Below it, a hole here means old content.
-	 */
+	/* The tree's link_era at the adoption; 0 if the file had only one
+	 * name. */
+	uint64_t link_era;
+	/* The smallest size that the file has had since the adoption. Below
+	 * this offset, a hole in the copy stands for old content that the
+	 * cluster has. */
 	uint64_t old_bytes;
-	/* Below and above that. The inode's record counts only the extents
-	 * here. */
+	/* The allocated bytes below and above the offset old_bytes. The inode's
+	 * record counts only the extents in the copy. */
 	uint64_t old_allocated_bytes;
 	uint64_t new_allocated_bytes;
-	uint64_t peak_bytes; /* with dead extents, the cluster has no more */
-	uint64_t writable_bytes; /* more is left to the write cache */
+	/* An upper bound for the bytes that the cluster counts for the file,
+	 * including dead extents. */
+	uint64_t peak_bytes;
+	/* How much more may be written under the delegation. Further data goes
+	 * to the write cache. */
+	uint64_t writable_bytes;
 	uint32_t seam_count;
-	bool is_streamed; /* its extents are here, but not their data */
+	/* The copy has the file's extents, but not their data. */
+	bool is_streamed;
 };
 
 struct deleg_tree *deleg_tree_new(uint64_t changes)
@@ -169,7 +181,8 @@ uint64_t deleg_tree_last_change(struct deleg_tree *tree, uint64_t ino)
 								: 0;
 }
 
-/* A program that has a removed file open continues with it in the cluster. */
+/* Records a change of the inode. A removed file becomes AWAY, so that a program
+ * that still has it open goes on using it in the cluster. */
 static void note_changed(struct deleg_tree *tree, uint64_t ino)
 {
 	uint64_t since;
@@ -214,7 +227,8 @@ static void drop_data(struct deleg_tree *tree, uint64_t chunk)
 	kv_del(&tree->kv, key_number(&key, KEY_DATA, chunk));
 }
 
-/* The oldest data goes first, and its file with it. */
+/* Drops the oldest data until the rest fits. The files of that data become
+ * AWAY. */
 static void make_room(struct deleg_tree *tree)
 {
 	struct bytes found, value;
@@ -254,7 +268,8 @@ static void keep_data(struct deleg_tree *tree, uint64_t ino,
 	make_room(tree);
 }
 
-/* The cluster may have changed the file since these extents were written. */
+/* Removes the file's extents from the copy, because the cluster may have
+ * changed the file since they were written. */
 static void drop_extents(struct deleg_tree *tree, struct inode *inode)
 {
 	const struct command empty = {.op = COMMAND_SETATTR,
@@ -372,8 +387,8 @@ void deleg_tree_disown_linked(struct deleg_tree *tree)
 	tree->link_era++;
 }
 
-/* Programs look at a file after they have given it a name, and at its other
- * names after they have removed one. */
+/* A link, rename or unlink also adopts its file, because programs look at a
+ * file after giving it a name, and at its other names after removing one. */
 uint64_t deleg_tree_to_adopt(struct deleg_tree *tree,
 			     const struct command *command)
 {
@@ -393,8 +408,8 @@ uint64_t deleg_tree_to_adopt(struct deleg_tree *tree,
 	return command->op != COMMAND_UNLINK || inode.nlink > 1 ? place.ino : 0;
 }
 
-/* From where on the command replaces data; UINT64_MAX: it changes no content.
- */
+/* Returns the offset from which the command replaces data; UINT64_MAX if it
+ * changes no content. */
 static uint64_t cut_offset(const struct command *command)
 {
 	if (command->op == COMMAND_WRITE)
@@ -408,7 +423,8 @@ static bool empties(const struct command *command)
 	return command->op == COMMAND_SETATTR && cut_offset(command) == 0;
 }
 
-/* st_blocks would be unknown after a change among old holes. */
+/* A change within the old content of a sparse file is not possible here,
+ * because st_blocks would be unknown afterwards. */
 static bool can_change_adopted(struct deleg_tree *tree,
 			       const struct command *command)
 {
@@ -423,7 +439,8 @@ static bool can_change_adopted(struct deleg_tree *tree,
 	       cut_offset(command) >= adopted.old_bytes || empties(command);
 }
 
-/* The part of new_allocated_bytes in the range that the command replaces. */
+/* Returns how many of the file's new_allocated_bytes lie in the range that the
+ * command replaces. */
 static uint64_t new_bytes_under(struct deleg_tree *tree,
 				const struct command *command)
 {
@@ -444,7 +461,8 @@ static uint64_t new_bytes_under(struct deleg_tree *tree,
 	return bytes;
 }
 
-/* After a change of the inode, if it is adopted. */
+/* Updates the record of an adopted inode after a change. Does nothing for other
+ * inodes. */
 static void follow_adopted(struct deleg_tree *tree,
 			   const struct command *command,
 			   const struct inode *inode, uint64_t replaced_bytes)
@@ -483,8 +501,12 @@ static struct inode inode_of(const struct raftfs_attr *attr)
 		.atime_ns = attr->atime_ns,
 		.mtime_ns = attr->mtime_ns,
 		.ctime_ns = attr->ctime_ns,
-		.version = 0,	      /* the number of its last change here */
-		.parent = INODE_ROOT, /* deleg_tree_judge() sees to it */
+		/* In the copy, the version is the number of the inode's last
+		 * change. */
+		.version = 0,
+		/* A placeholder. deleg_tree_judge() refuses moves that need the
+		 * true parent. */
+		.parent = INODE_ROOT,
 		.map = attr->ino,
 	};
 }
@@ -500,7 +522,8 @@ void deleg_tree_add_dir(struct deleg_tree *tree, const struct raftfs_attr *dir,
 	inode_save(&tree->kv, &inode);
 }
 
-/* A file may have a name in another delegated directory. */
+/* The copy may have the file already, through a name in another delegated
+ * directory. */
 static void add_file(struct deleg_tree *tree, const struct inode *inode)
 {
 	struct key key;
@@ -548,7 +571,8 @@ static struct bytes text(const char *name)
 	return (struct bytes){(const uint8_t *)name, strlen(name)};
 }
 
-/* A directory that the name means, and that is not delegated; 0: none. */
+/* Returns the inode of the name if it is a directory that is not delegated;
+ * otherwise 0. */
 static uint64_t unheld_dir(struct deleg_tree *tree, uint64_t dir,
 			   struct bytes name)
 {
@@ -572,8 +596,8 @@ static bool has_subdirectories(struct deleg_tree *tree, uint64_t dir,
 	       inode.nlink > 2;
 }
 
-/* The parents of a delegated directory are not known here, so a move might make
- * a loop. */
+/* The copy does not know the ancestors of a delegated directory. So it cannot
+ * exclude that moving a directory with subdirectories makes a loop. */
 static bool may_loop(struct deleg_tree *tree, const struct command *command)
 {
 	return command->ino != command->target &&
@@ -599,7 +623,8 @@ static bool crosses_border(struct deleg_tree *tree,
 	       quota_of(tree, command->ino) != quota_of(tree, command->target);
 }
 
-/* Both directories, and directories that get or lose a name. */
+/* Judges a change of names. Its one or two parent directories must be
+ * delegated, and so must a directory that it moves, removes or replaces. */
 static enum deleg_tree_verdict judge_names(struct deleg_tree *tree,
 					   const struct command *command,
 					   uint64_t *dir)
@@ -623,7 +648,8 @@ static enum deleg_tree_verdict judge_names(struct deleg_tree *tree,
 						  : DELEG_TREE_DO;
 }
 
-/* Its count of names here may include one that was removed outside. */
+/* Returns true if the file may have no name left, because its link count in the
+ * copy may include a name that was removed outside the delegation. */
 static bool may_be_nameless(struct deleg_tree *tree, uint64_t ino)
 {
 	uint64_t change;
@@ -671,9 +697,10 @@ enum deleg_tree_verdict deleg_tree_judge(struct deleg_tree *tree,
 
 /* --- quotas --- */
 
-/* The extents of an adopted file are not known. A file that has
- * lost data here may keep dead extents in the cluster for a while (struct
- * inode_remap), which count for its new owner. */
+/* Returns an upper bound for the file's bytes that only the cluster counts; a
+ * chown charges them to the new owner. The copy lacks the old extents of an
+ * adopted file. And a file that was overwritten or truncated may keep dead
+ * extents in the cluster for a while (struct inode_remap). */
 static uint64_t unseen_bytes(struct deleg_tree *tree, uint64_t ino)
 {
 	struct adopted adopted;
@@ -688,7 +715,8 @@ static uint64_t unseen_bytes(struct deleg_tree *tree, uint64_t ino)
 		       : 0;
 }
 
-/* Before the change: note a file that it overwrites or truncates. */
+/* Call before a change. Records that the change overwrites or truncates the
+ * file, for unseen_bytes(). */
 static void note_cut(struct deleg_tree *tree, const struct command *command)
 {
 	struct inode inode;
@@ -725,7 +753,8 @@ void deleg_tree_add_room(struct deleg_tree *tree,
 	deleg_room_add(&tree->room, lack, value);
 }
 
-/* The copy has no records of quotas, so the rules leave this number out. */
+/* Gives a new inode the quota of its directory. local_apply() does not do that,
+ * because the copy has no records of quotas. */
 static void inherit_quota(struct deleg_tree *tree, uint64_t dir,
 			  struct inode *inode)
 {
@@ -779,7 +808,8 @@ static void attr_of(struct deleg_tree *tree, const struct inode *inode,
 {
 	struct adopted data;
 
-	/* Numbers of changes are no log indexes, so the version is 0. */
+	/* A file that is not adopted gets version 0, because the copy's change
+	 * numbers are not log indexes. */
 	if (!find_adopted(tree, inode->ino, &data))
 		data = (struct adopted){.new_allocated_bytes =
 						inode->allocated_bytes};
@@ -885,7 +915,8 @@ enum rfs_err deleg_tree_readlink(struct deleg_tree *tree, uint64_t ino,
 struct reading {
 	struct deleg_tree *tree;
 	uint8_t *to;
-	uint64_t old_bytes; /* so many are there already */
+	/* Up to this length, `to` already holds the cluster's old content. */
+	uint64_t old_bytes;
 	size_t got;
 };
 
@@ -954,7 +985,7 @@ enum rfs_err deleg_tree_getxattr(struct deleg_tree *tree, uint64_t ino,
 struct xattr_names {
 	char *names;
 	size_t room_bytes;
-	size_t bytes; /* also of those that do not fit */
+	size_t bytes; /* the length of all names, even if they do not fit */
 };
 
 static bool list_xattr(void *ctx, struct bytes name)

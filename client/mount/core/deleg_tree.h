@@ -1,15 +1,17 @@
-/* The part of the tree that this mount holds
- * (storaged/core/session/delegations.h), as it is with everything that programs
- * did here, sent or not.
+/* The mount's copy of the directories that are delegated to it
+ * (storaged/core/session/delegations.h). The copy includes all changes that
+ * programs have made through this mount, whether sent or not.
  *
- * It is a small state of storaged/core: delegated directories with all their
- * names, and the files in them. A change is carried out by the rules that the
- * cluster will apply later (storaged/core/local_apply.h). One thread at a time.
+ * The copy is a small instance of storaged's state, with the delegated
+ * directories, all their names, and the files in them. A change is made by the
+ * same code that the cluster will run later (storaged/core/local_apply.h). One
+ * thread at a time.
  *
- * Files that were there before, and large ones, have their content in the
- * cluster alone: they are away. Here are their type and number of names. Such a
- * file can be adopted (H4): then all its attributes are here, and it changes
- * here. Only a read of its old content needs the cluster, until it is emptied.
+ * Only the cluster has the content of large files, and of files that existed
+ * before the delegation. Such a file is AWAY: the copy has only its type and
+ * link count. An AWAY file can be adopted (H4). The copy then has all its
+ * attributes, and the file can be changed in the copy. Only reading its old
+ * content still needs the cluster, until the file is emptied.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_CORE_DELEG_TREE_H
 #define RAFTFS_CLIENT_MOUNT_CORE_DELEG_TREE_H
@@ -22,19 +24,22 @@
 #include "storaged/core/command.h"
 #include "storaged/core/record/reservation.h"
 
-/* Larger files are away, and so are the oldest ones when all have so much. */
+/* The copy keeps no content of a file above the first limit. When all content
+ * together exceeds the second limit, the files with the oldest data become
+ * AWAY. */
 #define DELEG_TREE_FILE_BYTES_MAX (512u * 1024)
 #define DELEG_TREE_DATA_BYTES_MAX (32u * 1024 * 1024)
 
 struct deleg_tree;
 
-/* Changes are numbered from after `changes` on. NULL: out of memory. */
+/* The first change gets the number changes + 1. Returns NULL if memory runs
+ * out. */
 struct deleg_tree *deleg_tree_new(uint64_t changes);
 void deleg_tree_free(struct deleg_tree *tree);
 size_t deleg_tree_bytes(const struct deleg_tree *tree);
 
-/* A directory that is delegated from now on, then each of its names. terms:
- * storaged/core/session/hold_terms.h. */
+/* Add a newly delegated directory, and then each of its names.
+ * storaged/core/session/hold_terms.h describes `terms`. */
 void deleg_tree_add_dir(struct deleg_tree *tree, const struct raftfs_attr *dir,
 			struct bytes terms);
 void deleg_tree_add_name(struct deleg_tree *tree, uint64_t dir,
@@ -46,72 +51,83 @@ enum deleg_tree_place {
 	DELEG_TREE_AWAY,
 };
 
-/* AWAY: the cluster knows the inode as it is once it has had all changes up to
- * *change. */
+/* Returns where the inode's state is. For DELEG_TREE_AWAY, the cluster has the
+ * inode's present state once it has all changes up to number *change. */
 enum deleg_tree_place deleg_tree_place(struct deleg_tree *tree, uint64_t ino,
 				       uint64_t *change);
 
-/* No later change here concerns the inode; 0: none does. */
+/* Returns an upper bound for the number of the last change that concerns the
+ * inode; 0 if no change does. */
 uint64_t deleg_tree_last_change(struct deleg_tree *tree, uint64_t ino);
 
-/* From now on the inode is AWAY: the cluster is going to change it otherwise.
- */
+/* Makes the inode AWAY, and ends its adoption. Call it before the cluster
+ * changes the inode outside the delegation. */
 void deleg_tree_send_away(struct deleg_tree *tree, uint64_t ino);
 
-/* The inode is AWAY, and these are its attributes and terms in the cluster
- * after all its changes. deleg_tree_send_away() ends the adoption. */
+/* Adopts an inode that is AWAY. `attr` and `terms` must be the cluster's values
+ * after all changes of the inode. deleg_tree_send_away() ends the adoption. */
 void deleg_tree_adopt(struct deleg_tree *tree, const struct raftfs_attr *attr,
 		      struct bytes terms);
 bool deleg_tree_is_adopted(struct deleg_tree *tree, uint64_t ino);
-/* Each adoption has a number of its own; 0: the file is not adopted. */
+/* Returns the unique number of the file's present adoption; 0 if the file is
+ * not adopted. */
 uint64_t deleg_tree_adoption(struct deleg_tree *tree, uint64_t ino);
 
-/* Before deleg_tree_judge() of a write at the end of a file: lets a file that
- * was HERE grow beyond its limit. It then counts as adopted, but cannot be read
- * here. is_seam: the write begins a chunk within a window. A file with several
+/* Call before deleg_tree_judge() for a write at the end of a file. Lets a file
+ * that is HERE grow beyond DELEG_TREE_FILE_BYTES_MAX. Such a "streamed" file
+ * counts as adopted, but cannot be read from the copy. is_seam says that the
+ * write begins a new chunk in the middle of a window. A file with too many
  * seams is left to the write cache, which joins its writes. */
 void deleg_tree_stream(struct deleg_tree *tree, const struct command *write,
 		       bool is_seam);
 bool deleg_tree_is_streamed(struct deleg_tree *tree, uint64_t ino);
 
-/* Was this file last changed or removed here? */
+/* Returns true if the file's latest change, or its removal, was made in this
+ * copy. */
 bool deleg_tree_has_changed(struct deleg_tree *tree, uint64_t ino);
 
-/* A name outside the tree is going to change. Any file that was adopted with
- * several names may have it, so their adoptions end. */
+/* Call before a name outside the copy is removed or replaced. That name may
+ * belong to any file that had several names when it was adopted, so the
+ * adoptions of all such files end. */
 void deleg_tree_disown_linked(struct deleg_tree *tree);
 
-/* The file that should be adopted before this command; 0: none. */
+/* Returns the file that should be adopted before this command; 0 if there is
+ * none. */
 uint64_t deleg_tree_to_adopt(struct deleg_tree *tree,
 			     const struct command *command);
 
 /* The decision about a command. */
 enum deleg_tree_verdict {
 	DELEG_TREE_LEAVE =
-		0, /* nothing of it is delegated, or what it changes is away */
-	DELEG_TREE_DO,	   /* deleg_tree_do() can */
-	DELEG_TREE_WANTS,  /* can, with directory *dir, or that of file *dir */
+		/* Leave it to the cluster: its inodes are OUTSIDE or AWAY. */
+		0,
+	DELEG_TREE_DO,	   /* deleg_tree_do() can make the change */
+	/* First acquire *dir, or its directory if *dir is a file. */
+	DELEG_TREE_WANTS,
 	DELEG_TREE_CANNOT, /* the delegation must end first */
 };
 enum deleg_tree_verdict deleg_tree_judge(struct deleg_tree *tree,
 					 const struct command *command,
 					 uint64_t *dir);
 
-/* Before deleg_tree_do(). True: the delegation must reserve *lack in a quota
- * first. The value of the cluster's answer goes to deleg_tree_add_room(). */
+/* Call before deleg_tree_do(). Returns true if the delegation must first
+ * reserve *lack in a quota. Pass the value in the cluster's answer to
+ * deleg_tree_add_room(). */
 bool deleg_tree_lacks_room(struct deleg_tree *tree,
 			   const struct command *command,
 			   struct reservation *lack);
 void deleg_tree_add_room(struct deleg_tree *tree,
 			 const struct reservation *lack, uint64_t value);
 
-/* Carry it out, as change number *change, one more than the last. An error: it
- * is refused, nothing changed. attr: of the subject; may be NULL. */
+/* deleg_tree_do() makes this change in the copy, and sets *change to its
+ * number, which is one more than the last. If the change is refused, it returns
+ * the error and changes nothing. Unless it is NULL, `attr` receives the
+ * attributes of the changed or new inode. */
 struct deleg_tree_change {
 	const struct command *command;
-	uint64_t new_ino; /* if it makes an inode */
+	uint64_t new_ino; /* the number for an inode that it creates */
 	int64_t ts_ns;
-	/* For each inode that it changes. May be NULL. */
+	/* Called for each inode that the command changes. May be NULL. */
 	void (*changed)(void *ctx, uint64_t ino);
 	void *ctx;
 };
@@ -120,34 +136,40 @@ RFS_MUST_USE enum rfs_err deleg_tree_do(struct deleg_tree *tree,
 					struct raftfs_attr *attr,
 					uint64_t *change);
 
-/* For the functions of storaged/core that only read. */
+/* Returns the copy's records, for those functions of storaged/core that only
+ * read. */
 struct kv *deleg_tree_records(struct deleg_tree *tree);
 
-/* The copy could not be read or written: it is of no use any more. */
+/* Returns true if reading or writing the copy has failed, so that it must not
+ * be used any more. */
 bool deleg_tree_is_broken(const struct deleg_tree *tree);
 
-/* All changes are in the cluster. */
+/* Call when all changes are committed, so that records of removed inodes can be
+ * freed. */
 void deleg_tree_settled(struct deleg_tree *tree);
 
 /* --- looking --- */
 
-/* dir is delegated. mode: the type bits. NOENT. */
+/* `dir` must be delegated. Returns NOENT if it does not have the name. */
 RFS_MUST_USE enum rfs_err deleg_tree_lookup(struct deleg_tree *tree,
 					    uint64_t dir, const char *name,
 					    uint64_t *ino);
 
-/* The inode is HERE or adopted. */
+/* The inode must be HERE or adopted. */
 void deleg_tree_getattr(struct deleg_tree *tree, uint64_t ino,
 			struct raftfs_attr *attr);
-/* The rest is for inodes that are HERE. As raftfs_readlink(). */
+/* Like raftfs_readlink(). This function and those below need an inode that is
+ * HERE, unless they say otherwise. */
 RFS_MUST_USE enum rfs_err deleg_tree_readlink(struct deleg_tree *tree,
 					      uint64_t ino, char **target);
-/* As raftfs_read(). Also of an adopted file, if `data` has this range as the
- * cluster had it at any time since the adoption. */
+/* Like raftfs_read(). It also works for an adopted file. `data` must then
+ * already hold this range as the cluster had it at some time since the
+ * adoption. */
 RFS_MUST_USE enum rfs_err deleg_tree_read(struct deleg_tree *tree, uint64_t ino,
 					  uint64_t offset, void *data,
 					  size_t bytes, size_t *got);
-/* As raftfs_getxattr() and raftfs_listxattr(); also of adopted files. */
+/* Like raftfs_getxattr() and raftfs_listxattr(). They also work for adopted
+ * files. */
 RFS_MUST_USE enum rfs_err deleg_tree_getxattr(struct deleg_tree *tree,
 					      uint64_t ino, const char *name,
 					      void *value, size_t bytes,
@@ -155,7 +177,8 @@ RFS_MUST_USE enum rfs_err deleg_tree_getxattr(struct deleg_tree *tree,
 RFS_MUST_USE enum rfs_err deleg_tree_listxattr(struct deleg_tree *tree,
 					       uint64_t ino, char *names,
 					       size_t bytes, size_t *got);
-/* Every name, with its inode and type. */
+/* Calls each() for every name in the directory, with its inode number and
+ * type. */
 RFS_MUST_USE enum rfs_err
 deleg_tree_list(struct deleg_tree *tree, uint64_t dir,
 		void (*each)(void *ctx, const struct raftfs_entry *entry),

@@ -7,7 +7,8 @@
 #include "common/crc32c.h"
 #include "storaged/core/op_table.h"
 
-#define GAP_NS	      (2 * NS_PER_SEC) /* without a new file: other work begins */
+/* A walk ends after this time without a change of a further file. */
+#define GAP_NS	      (2 * NS_PER_SEC)
 #define SHARED_MIN_NS (2 * NS_PER_SEC)
 #define SHARED_MAX_NS (60 * NS_PER_SEC)
 
@@ -17,7 +18,8 @@ void deleg_walk_init(struct deleg_walk *walk)
 		.pause = {.min_ns = SHARED_MIN_NS, .max_ns = SHARED_MAX_NS}};
 }
 
-/* 1 for the first directory of the path; 0: it is not there. */
+/* Returns the position of `dir` in the path, counted from 1; 0 if it is not in
+ * the path. */
 static uint32_t level_of(const struct deleg_path *path, uint64_t dir)
 {
 	for (uint32_t i = 0; i < path->count; i++)
@@ -46,7 +48,8 @@ static void go_up(struct deleg_path *path, uint32_t levels)
 		path->count * sizeof(*path->dirs));
 }
 
-/* False: the change does not go on with this walk. */
+/* Moves walk->common up until it is an ancestor of the path too. Returns false
+ * if the change does not continue this walk. */
 static bool meet(struct deleg_walk *walk, const struct deleg_path *path,
 		 int64_t now_ns)
 {
@@ -77,9 +80,10 @@ static bool is_walk(const struct deleg_walk *walk)
 	       walk->dated_dir == walk->common.dirs[0];
 }
 
-/* A removal has only a name, and a link names its file. Other changes of names
- * count as no file: a program that saves one makes several, and also writes to
- * it. Returns 0 for those. */
+/* Returns a key for the file that the command changes. A removal has only a
+ * name, so the name is hashed. Returns 0 for creations and renames: a program
+ * that saves one file makes several of those, and its write counts the file
+ * anyway. */
 static uint64_t file_of(const struct command *command)
 {
 	if (command->op == COMMAND_UNLINK || command->op == COMMAND_RMDIR)
@@ -119,7 +123,8 @@ static uint32_t visit(struct deleg_walk *walk, const struct deleg_path *path,
 
 	if (scope_level(walk, path) > 0)
 		return scope_level(walk, path);
-	/* A new tree begins, which says nothing about its neighbours. */
+	/* A new directory begins a new tree, which does not suggest that its
+	 * neighbours will be changed. */
 	if (step == DELEG_WALK_MAKES_DIR) {
 		if (!walk->follows_links || walk->process != path->process)
 			walk->seen_count = 0;

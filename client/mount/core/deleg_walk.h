@@ -1,15 +1,16 @@
-/* Notices that a program walks a tree, and says how much of it the delegation
- * should take ahead (H15). A wrong guess costs another client a recall, and a
- * long wait if this host fails. So a few changes are no walk, wherever they
- * are.
+/* Notices that a program walks a tree, and says how much of that tree the
+ * delegation should take before the program gets there (H15). A wrong guess
+ * costs another client a recall, and a long wait if this host fails. So a few
+ * changes never count as a walk, wherever they are.
  *
  * A walk changes DELEG_WALK_FILES files and three directories without a pause.
  * Its scope is the subtree of their nearest common ancestor. That ancestor
  * moves up only if one process goes from a directory to the next, and the files
  * are then counted anew. rsync gives the top directory its modification time,
- * and runs ahead of its files; below such a directory, no files are needed.
+ * and changes directories long before their files. Below a directory whose time
+ * was set first, a walk therefore needs no changed files.
  *
- * A program such as rm -r shows itself sooner, because it keeps directories
+ * A program such as rm -r is recognised sooner, because it keeps directories
  * open. One change is enough if it has the directory and its parent open, and
  * two are if it has only the directory open.
  *
@@ -29,24 +30,35 @@
 struct deleg_path {
 	uint64_t dirs[DELEG_PATH_MAX];
 	uint32_t count;
-	uint32_t descended; /* the program has so many of them open */
-	int32_t process;    /* of the program */
+	uint32_t descended; /* how many of `dirs` the program has open */
+	int32_t process;    /* the program's process id */
 };
 
 struct deleg_walk {
-	struct deleg_path scope; /* empty: there is no walk */
-	uint64_t seen[3];	 /* directories towards the next scope */
+	/* The path of the subtree that is being walked; empty if there is no
+	 * walk. */
+	struct deleg_path scope;
+	/* The directories visited so far that count towards the next scope. */
+	uint64_t seen[3];
 	uint32_t seen_count;
-	struct deleg_path common; /* their ancestors */
-	int32_t process;	  /* of the latest visit */
-	uint64_t dated_dir;	  /* the walk began by dating it; 0: no */
-	bool follows_links;	  /* `seen` has only sources of links */
+	/* The path of the nearest common ancestor of the directories in
+	 * `seen`. */
+	struct deleg_path common;
+	int32_t process;	  /* the process of the latest visit */
+	/* The directory whose modification time was set at the start of the
+	 * walk; 0 if there is none. */
+	uint64_t dated_dir;
+	/* `seen` has only directories whose files got hard links elsewhere. */
+	bool follows_links;
 
-	uint64_t files[DELEG_WALK_FILES]; /* a ring of the latest ones */
-	uint64_t file_count;		  /* since `common` has changed */
-	int64_t changed_raw_ns;		  /* when that count rose last */
+	/* a ring of the latest changed files */
+	uint64_t files[DELEG_WALK_FILES];
+	/* files changed since `common` last changed */
+	uint64_t file_count;
+	int64_t changed_raw_ns;		  /* when file_count last rose */
 
-	/* Another client works below these, so none becomes a scope. */
+	/* The path of the last scope in which another client worked too. None
+	 * of these directories becomes a scope before shared_until_raw_ns. */
 	struct deleg_path shared;
 	int64_t shared_until_raw_ns;
 	struct recall_pause pause;
@@ -62,21 +74,25 @@ enum deleg_walk_step {
 	DELEG_WALK_CHANGES = 0,
 	DELEG_WALK_REPEATS, /* the directory has just had another change */
 	DELEG_WALK_MAKES_DIR,
-	DELEG_WALK_DATES_DIR,  /* it gets a given modification time */
-	DELEG_WALK_LINKS_FROM, /* one of its files gets a name elsewhere */
+	DELEG_WALK_DATES_DIR,  /* the directory's mtime is set */
+	DELEG_WALK_LINKS_FROM, /* one of its files gets a link elsewhere */
 };
 
-/* A change needs path->dirs[0], which is not delegated. Returns the levels of
- * struct command_reach; 0: the change is no part of a walk. */
+/* Call for a change in path->dirs[0] if that directory is not delegated.
+ * Returns how much to take, as command_reach.levels: 1 for the directory's
+ * subtree, 2 for its parent's, and so on. Returns 0 if the change is not part
+ * of a walk. */
 uint32_t deleg_walk_visit(struct deleg_walk *walk,
 			  const struct deleg_path *path,
 			  enum deleg_walk_step step, int64_t now_ns);
 
-/* After a visit: only the files are missing for a walk. Its directory is then
- * worth a delegation at the first change, but the neighbours are not. */
+/* Call after deleg_walk_visit(). Returns true if enough directories for a walk
+ * were visited, but too few files were changed. The visited directory is then
+ * worth acquiring at its first change, but its neighbours are not. */
 bool deleg_walk_may_begin(const struct deleg_walk *walk);
 
-/* The delegation has ended. is_contested: another client has disturbed it. */
+/* Call when the delegation has ended. is_contested says that another client's
+ * recall has interrupted the work. */
 void deleg_walk_end(struct deleg_walk *walk, bool is_contested, int64_t now_ns);
 
 #endif

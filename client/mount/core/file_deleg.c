@@ -16,7 +16,7 @@ static struct file_deleg_file *find(struct file_deleg *deleg, uint64_t ino)
 	return NULL;
 }
 
-/* NULL: the table is full. */
+/* Returns NULL if the table is full. */
 static struct file_deleg_file *find_or_add(struct file_deleg *deleg,
 					   uint64_t ino)
 {
@@ -34,7 +34,8 @@ static struct file_deleg_file *find_or_add(struct file_deleg *deleg,
 	return file;
 }
 
-/* A file stays known beyond its pause, so that the next one can be longer. */
+/* A file's record is kept for a while after its pause, so that the next pause
+ * can be longer. */
 static void forget_paused(struct file_deleg *deleg, int64_t now_ns)
 {
 	for (size_t i = deleg->count; i-- > 0;)
@@ -62,7 +63,8 @@ enum file_deleg_step file_deleg_look(struct file_deleg *deleg, uint64_t ino,
 
 	if (file != NULL && file->state == FILE_DELEG_HELD) {
 		file->used_ns = now_ns;
-		/* Early, so that it still holds at the end of this look. */
+		/* Confirm early, so that the delegation is still valid when
+		 * this read ends. */
 		return file->until_ns - now_ns < LEASES_MARGIN_NS
 			       ? FILE_DELEG_CONFIRM
 			       : FILE_DELEG_SHOW;
@@ -101,7 +103,9 @@ void file_deleg_taken(struct file_deleg *deleg, uint64_t ino, int64_t began_ns,
 		begin_pause(file, began_ns);
 }
 
-/* A recall of another file starts the time of the break for all. */
+/* A recall of any file starts the time after which the cluster breaks all file
+ * delegations of the session. So only a reply without a recall extends this
+ * one. */
 void file_deleg_confirmed(struct file_deleg *deleg, uint64_t ino,
 			  int64_t began_ns, enum rfs_err err,
 			  const DistributedFs__FileReply *reply)
@@ -146,8 +150,8 @@ bool file_deleg_listens(const struct file_deleg *deleg)
 	       has_state(deleg, FILE_DELEG_RETURNING);
 }
 
-/* A return must not overtake its take, so file_deleg_taken() begins that one.
- */
+/* A return must not overtake the request for the delegation. So for a file in
+ * state TAKING, file_deleg_taken() begins the return later. */
 static void recall_file(struct file_deleg_file *file)
 {
 	file->is_contended = true;
@@ -187,7 +191,8 @@ bool file_deleg_next_return(struct file_deleg *deleg, int64_t now_ns,
 	return next->count > 0 || next->ends;
 }
 
-/* After a failure the cluster breaks what it still has, at its first recall. */
+/* A failed return is not repeated. The cluster breaks the remaining delegations
+ * after their first recall. */
 void file_deleg_returned(struct file_deleg *deleg,
 			 const struct file_deleg_return *sent, enum rfs_err err,
 			 int64_t now_ns)

@@ -11,9 +11,12 @@
  *	   |              v
  *	   +----------- PAUSED
  *
- * A delegation holds no changes back, so its loss loses no data.
+ * A "look" is a program's read or stat of a file with uncommitted data. That
+ * data is committed with or without the delegation, so losing a file delegation
+ * loses no data.
  *
- * Pure; one thread at a time. Times are of a clock that includes suspend.
+ * No I/O; one thread at a time. Times are of a clock that keeps running in a
+ * suspend.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_CORE_FILE_DELEG_H
 #define RAFTFS_CLIENT_MOUNT_CORE_FILE_DELEG_H
@@ -26,8 +29,9 @@
 #define FILE_DELEG_IDLE_NS   (2 * NS_PER_SEC)
 /* A contended file is taken again after at most this time. */
 #define FILE_DELEG_PAUSE_NS NS_PER_SEC
-/* No file is taken for this time after the cluster said that it has no such
- * delegations, or after a return that may still take effect. */
+/* No delegation is requested for this time after the cluster has answered that
+ * it does not support file delegations, or after a failed return that may still
+ * take effect. */
 #define FILE_DELEG_REST_NS (10 * NS_PER_SEC)
 
 enum file_deleg_state {
@@ -41,10 +45,14 @@ struct file_deleg_file {
 	uint64_t ino;
 	enum file_deleg_state state;
 	bool is_contended;
-	uint64_t version; /* all later changes are this mount's */
+	/* The file's version at the grant. Only this mount has made later
+	 * changes. */
+	uint64_t version;
 	int64_t taken_ns;
 	int64_t used_ns;
-	int64_t until_ns; /* HELD: it cannot break before; PAUSED: the end */
+	/* In state HELD: the cluster cannot break the delegation before this
+	 * time. In state PAUSED: the end of the pause. */
+	int64_t until_ns;
 	struct recall_pause pause;
 };
 
@@ -57,43 +65,49 @@ struct file_deleg {
 };
 
 enum file_deleg_step {
-	FILE_DELEG_COMMIT,  /* commit the file's data, and read the cluster */
-	FILE_DELEG_SHOW,    /* lay the data over the cluster's state */
+	/* Commit the file's data, and then read from the cluster. */
+	FILE_DELEG_COMMIT,
+	/* Read from the cluster, and copy the uncommitted data over the
+	 * result. */
+	FILE_DELEG_SHOW,
 	FILE_DELEG_TAKE,    /* send OP_HOLD_FILE; then file_deleg_taken() */
 	FILE_DELEG_CONFIRM, /* send OP_LEASES; then file_deleg_confirmed() */
 };
 
-/* A program reads a file that has uncommitted data. */
+/* Returns what to do when a program reads a file that has uncommitted data. */
 enum file_deleg_step file_deleg_look(struct file_deleg *deleg, uint64_t ino,
 				     int64_t now_ns);
 
-/* Both take the result of a request that began at began_ns. reply counts only
- * with RFS_ERR_OK. */
+/* Report the result of the step TAKE or CONFIRM, whose request was sent at
+ * began_ns. `reply` is used only if `err` is RFS_ERR_OK. */
 void file_deleg_taken(struct file_deleg *deleg, uint64_t ino, int64_t began_ns,
 		      enum rfs_err err, const DistributedFs__FileReply *reply);
 void file_deleg_confirmed(struct file_deleg *deleg, uint64_t ino,
 			  int64_t began_ns, enum rfs_err err,
 			  const DistributedFs__FileReply *reply);
 
-/* Ask this after the data was copied, and before a program gets it. Then a
- * later return commits that data first. *version: as in struct file_deleg_file.
- */
+/* Returns true if the delegation is still valid, and sets *version to the
+ * file's version at the grant. Call it after copying the uncommitted data, and
+ * before giving that data to a program. This order ensures that a later return
+ * commits the data first. */
 RFS_MUST_USE bool file_deleg_holds(struct file_deleg *deleg, uint64_t ino,
 				   int64_t now_ns, uint64_t *version);
 
-/* May the cluster have a delegation? Then poll for its recall. */
+/* Returns true if the cluster may have a file delegation of this session on
+ * record. The mount must then poll for recalls. */
 bool file_deleg_listens(const struct file_deleg *deleg);
 
-/* Another session wants this file; 0: all files. */
+/* Reports that another session wants the file, or all files if `ino` is 0. */
 void file_deleg_recall(struct file_deleg *deleg, uint64_t ino);
 
 struct file_deleg_return {
 	uint64_t inos[FILE_DELEG_FILES_MAX];
 	size_t count;
-	bool ends; /* COMMAND_HOLD_END */
+	bool ends; /* return all delegations, by COMMAND_HOLD_END */
 };
 
-/* True: commit the data of these files, send OP_LEASE_RETURN, and call
+/* Returns true if the delegations in *next must be returned. The caller then
+ * commits the data of those files, sends OP_LEASE_RETURN, and calls
  * file_deleg_returned(). Call it about once a second, and after a recall. */
 RFS_MUST_USE bool file_deleg_next_return(struct file_deleg *deleg,
 					 int64_t now_ns,

@@ -6,7 +6,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define FRONTIER_DIRS_MAX 2048u /* then the older half is forgotten */
+/* When this limit is reached, the older half is forgotten. */
+#define FRONTIER_DIRS_MAX 2048u
 
 /* Zero at first. */
 struct frontier {
@@ -18,17 +19,19 @@ struct frontier {
 
 enum frontier_guess {
 	FRONTIER_LISTS,	  /* a program lists one directory */
-	FRONTIER_WALKS,	  /* it descends into a tree */
-	FRONTIER_CHANGES, /* it changes files between its listings */
+	FRONTIER_WALKS,	  /* a program descends into a tree */
+	FRONTIER_CHANGES, /* a program changes files between its listings */
 };
 
-/* A program lists `dir`. changes: the mount's count of its own changes. */
+/* Call when a program lists `dir`. Returns a guess of what the program is
+ * doing. `changes` is the number of changes made through this mount so far. */
 enum frontier_guess frontier_enter(struct frontier *frontier, uint64_t dir,
 				   uint64_t changes, int64_t now_ns);
 
 void frontier_add(struct frontier *frontier, uint64_t dir);
 
-/* Removes the latest, because walks go depth first. 0: there is none. */
+/* Removes and returns the directory that was added last, because walks go depth
+ * first. Returns 0 if there is none. */
 uint64_t frontier_take(struct frontier *frontier);
 
 #endif

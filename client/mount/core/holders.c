@@ -78,7 +78,9 @@ void holders_move(struct holders *holders, uint64_t session)
 			holders->list[i].session = session;
 }
 
-/* The opener answers for its children, its mappings and its loop devices. */
+/* Returns true if the holder's locks apply to the write. The locks of the
+ * process that opened the description count too, which covers its children, its
+ * mappings and its loop devices. */
 static bool concerns(const struct holder *holder,
 		     const struct holders_write *write)
 {

@@ -9,12 +9,13 @@
 #include "common/treehash.h"
 #include "storaged/core/record/inode.h"
 
-/* A timeout begins when the caller gets the processor, so a name stays
- * recorded, and is dropped if it changes, for so long after it should have
- * expired. */
+/* The kernel starts a timeout only when the calling thread runs again, which
+ * may be late. So a name stays recorded for this time after it should have
+ * expired, and is still dropped if it changes. */
 #define GRACE_NS LEASES_TIMEOUT_NS
 
-/* No name of the cluster has this inode. */
+/* An inode number that no name in the cluster has, so that a comparison always
+ * finds a difference. */
 #define NO_INO UINT64_MAX
 
 /* --- records --- */
@@ -71,8 +72,9 @@ static void expire(struct lent_names *lent, int64_t now_raw_ns)
 		remove_name(lent, name);
 }
 
-/* A directory whose last name went with an own change stays until its gate is
- * open. Each change looks at two. */
+/* The record of a directory without names stays while a change keeps its gate
+ * shut. Each later change examines two records, and frees those that are no
+ * longer needed. */
 static void sweep(struct lent_names *lent, int64_t now_raw_ns)
 {
 	for (int i = 0; i < 2 && table_count(&lent->dirs) > 0; i++) {
@@ -139,7 +141,7 @@ static struct lent_name *add_name(struct lent_names *lent, struct lent_dir *dir,
 	return name;
 }
 
-/* NULL: out of memory. */
+/* Records the name, and returns its directory; NULL if memory runs out. */
 static struct lent_dir *record(struct lent_names *lent, struct lent_place place,
 			       uint64_t ino, int64_t until_raw_ns)
 {
@@ -171,7 +173,8 @@ static bool is_guarded(const struct lent_names *lent,
 	       lessee_has_kept(lent->lessee, dir->ino, dir->tick, now.lease_ns);
 }
 
-/* After a reset the kernel may have names that the cluster never had. */
+/* After lessee_reset(), an unchanged version proves nothing, because the kernel
+ * may have names that the cluster never had. */
 static bool is_in_doubt(const struct lent_names *lent,
 			const struct lent_dir *dir, uint64_t version,
 			struct lent_now now)
@@ -239,8 +242,9 @@ bool lent_names_note(struct lent_names *lent, const struct lent_lookup *lookup,
 	if (name != NULL && name->ino == lookup->ino &&
 	    name->until_raw_ns >= until_raw_ns)
 		return true;
-	/* A later look has overtaken this one (M9). The kernel may end up with
-	 * either answer, so a round must drop the name in any case. */
+	/* A later lookup with another result has overtaken this one, as lookups
+	 * run in parallel (M9). The kernel may end up with either answer, so a
+	 * round must drop the name in any case. */
 	const bool is_overtaken = name != NULL && name->ino != lookup->ino &&
 				  name->dir->tick > lookup->tick;
 	struct lent_dir *dir = record(
@@ -253,7 +257,8 @@ bool lent_names_note(struct lent_names *lent, const struct lent_lookup *lookup,
 
 /* --- the gate (K10, K11) --- */
 
-/* A thread that asks again has taken its last reply. */
+/* If the thread that made the change sends a new request, the kernel has
+ * processed the reply to that change, and the gate opens. */
 static bool is_shut(struct lent_dir *dir, int32_t caller, struct lent_now now)
 {
 	if (dir->shut_until_raw_ns <= now.raw_ns ||
@@ -312,7 +317,8 @@ bool lent_names_wait_anew(const struct lent_names *lent,
 	return true;
 }
 
-/* A later change has had the lock, so the earlier one is over. */
+/* If a later change has begun, it has had the directory's lock. The change that
+ * the waiter waited for is then over. */
 int64_t lent_names_pass_raw_ns(const struct lent_names *lent,
 			       const struct lent_dir *dir,
 			       const struct lent_waiter *waiter,
@@ -342,7 +348,8 @@ void lent_names_dropped(struct lent_names *lent, uint64_t dir, const char *name,
 		remove_name(lent, found);
 }
 
-/* A name that came during the round was not compared. */
+/* A name that was recorded during the round was not compared, so the directory
+ * stays in doubt then. */
 void lent_names_checked(struct lent_names *lent, struct lent_dir *dir,
 			const struct lessee_look *look, uint64_t numbers)
 {

@@ -10,7 +10,8 @@
 #include "common/treehash.h"
 
 #define SETTLE_NS (10 * NS_PER_MS)
-/* After a recall, the command that caused it is sent again within 100 ms. */
+/* After a recall, the block is not requested for this time, because the other
+ * session repeats its command within 100 ms. */
 #define TURN_NS (150 * NS_PER_MS)
 
 struct lessee *lessee_new(bool singly)
@@ -107,7 +108,9 @@ static uint64_t own_index(const struct lessee *lessee, uint64_t hash)
 	return MAX(slot_of(lessee, hash)->index, lessee->floor_index);
 }
 
-/* A thread that asks again has taken its last reply. */
+/* Returns true if the kernel certainly has this version of the attributes (K8):
+ * SETTLE_NS have passed since a GETATTR gave it, or the thread of that GETATTR
+ * has asked again. */
 static bool is_settled(const struct lessee_look *look, struct lessee_seen *seen)
 {
 	if (look->version == seen->told_version) {
@@ -127,8 +130,9 @@ static bool is_settled(const struct lessee_look *look, struct lessee_seen *seen)
 bool lessee_see(struct lessee *lessee, const struct lessee_look *look,
 		struct lessee_seen *seen)
 {
-	/* The kernel checks the permissions of a file that was just made here.
-	 * Many such files are removed before anybody looks again. */
+	/* The kernel sends a GETATTR to check the permissions of a file that
+	 * this mount has just created. That is no reason for a lease, because
+	 * many such files are removed before anybody looks again. */
 	const bool is_made = !seen->is_known && look->is_getattr &&
 			     look->version == lessee->newest_index;
 
@@ -210,7 +214,8 @@ void lessee_hurry(struct lessee *lessee, const struct lessee_look *look)
 
 /* --- lending (K3) --- */
 
-/* NULL unless the inode is leased, and the lease was confirmed in time. */
+/* Returns the inode's block if the inode is leased, and the lease was confirmed
+ * recently enough. Otherwise returns NULL. */
 static struct lessee_block *trusted_block(const struct lessee *lessee,
 					  uint64_t ino, int64_t now_ns)
 {

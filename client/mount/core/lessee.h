@@ -1,6 +1,7 @@
 /* The mount's side of a lease (storaged/core/session/leases.h): which inodes it
- * has, what it may lend to the kernel, and what it asks of the cluster next.
- * The rules K2 to K5, K8 and K12 are in MOUNT.md.
+ * has, what it may "lend" (let the kernel cache, by a timeout in a reply), and
+ * what it asks of the cluster next. The rules K2 to K5, K8 and K12 are in
+ * MOUNT.md.
  *
  *	wanted -> asked -> leased -> lent      each is a bit for each inode
  *	       ASK      CHECK     a reply
@@ -8,11 +9,13 @@
  * RETURN clears all four, for the block of the inode that is recalled, and for
  * others that a writer waits for.
  *
- * The tick orders events. It advances with each grant, return and own change. A
- * *look* is the tick from before a read began: its answer is still right if the
- * inode has been leased since then, and was not changed here.
+ * The tick is a counter that orders events. It advances with each grant, each
+ * return, and each change through this mount (an "own change"). A "look" is a
+ * read of attributes, with the tick from before the read began. Its answer is
+ * still right if the inode has been leased since that tick, and has had no own
+ * change.
  *
- * Pure: client/mount/lease and the simulator drive it. Times are of a clock
+ * No I/O: client/mount/lease and the simulator drive it. Times are of a clock
  * that counts suspends.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_CORE_LESSEE_H
@@ -28,71 +31,93 @@
 
 #define LESSEE_BLOCK	  LEASES_BLOCK
 #define LESSEE_WORDS	  (LESSEE_BLOCK / 64)
-#define LESSEE_BLOCKS_MAX 16384u /* then the lease ends, and begins anew */
+/* At this many blocks, the mount ends the lease and takes a new one. */
+#define LESSEE_BLOCKS_MAX 16384u
 #define LESSEE_SLOTS	  16384u
 
-/* A reply is written so soon after lessee_lend(), or lends nothing (K7). */
+/* A reply must be written within this time after lessee_lend(). A later reply
+ * gets timeouts of 0 (K7). */
 #define LESSEE_REPLY_NS (LEASES_MARGIN_NS / 5)
-/* An inode is quiet if no other session has changed it for so long (K2). */
+/* In a block that was recalled, an inode is requested again only if no other
+ * session has changed it for this time (K2). */
 #define LESSEE_QUIET_NS NS_PER_SEC
 
 struct lessee_block {
 	struct table_link in_table;
 	uint64_t number;
 	uint64_t wanted[LESSEE_WORDS];
-	uint64_t asked[LESSEE_WORDS]; /* the cluster may count them as leased */
+	/* Inodes that were requested, so the cluster may count them as
+	 * leased. */
+	uint64_t asked[LESSEE_WORDS];
 	uint64_t leased[LESSEE_WORDS];
 	uint64_t lent[LESSEE_WORDS];
 	uint64_t granted_tick;
 	uint64_t returned_tick;
 
-	/* Of the latest recall. recalled_ino 0: there was none. */
+	/* The block's latest recall: the wanted inode (0 if there was no
+	 * recall), the log index of the return (UINT64_MAX until it is known),
+	 * and the time. */
 	uint64_t recalled_ino;
 	uint64_t returned_index;
 	int64_t recalled_ns;
-	/* lessee_hurry() has asked again before the change came; and how often
-	 * that has happened in a row. */
+	/* turn_is_missed says that lessee_hurry() has requested the recalled
+	 * inode again before the other session could make its change.
+	 * missed_turns counts how often that has happened in a row. */
 	bool turn_is_missed;
 	unsigned int missed_turns;
 };
 
-/* Changes of the inodes and names that share a hash (common/treehash.h). */
+/* Tracks the changes of all inodes and names whose hash (common/treehash.h)
+ * maps to this slot. */
 struct lessee_slot {
-	uint32_t changing; /* these three: of own changes */
-	uint64_t tick;	   /* when the last one ended */
-	uint64_t index;	   /* of the log; none is later */
-	/* No other session has changed such an inode since, while it is leased.
-	 */
+	uint32_t changing; /* the number of this mount's changes under way */
+	uint64_t tick;	   /* the tick at which the last such change ended */
+	uint64_t index;	   /* no such change has a later log index */
+	/* No other session has changed a leased inode of this slot after this
+	 * log index. */
 	uint64_t since_index;
 };
 
-/* The host keeps one for each inode that the kernel has. Zero at first. */
+/* The driver keeps one for each inode that the kernel has, initially all
+ * zero. */
 struct lessee_seen {
 	bool is_known;
 	bool is_mapped;
-	uint64_t version;   /* of the latest look */
-	int64_t foreign_ns; /* when it showed a change of another session */
+	uint64_t version;   /* the version in the latest read */
+	/* When a read last showed a change by another session; 0 if none
+	 * has. */
+	int64_t foreign_ns;
 	uint64_t told_version;
 	int64_t told_ns;     /* when the kernel got told_version */
-	int32_t told_caller; /* by a GETATTR of this thread; -1: it has taken it
-			      */
+	/* The thread whose GETATTR got told_version; -1 once that thread has
+	 * certainly processed the reply. */
+	int32_t told_caller;
 	int64_t lent_ns;
-	int32_t lent_caller; /* of all replies that may be under way; 0: several
-			      */
+	/* The thread that got all lending replies that may still be under way;
+	 * 0 if there are several threads. */
+	int32_t lent_caller;
 };
 
 enum lessee_kind {
 	LESSEE_WAIT,
-	LESSEE_ASK,    /* OP_LEASE of the runs */
-	LESSEE_CHECK,  /* OP_LEASES of the runs */
-	LESSEE_RETURN, /* take back what is lent of the runs; OP_LEASE_RETURN */
-	LESSEE_END,    /* take back all that is lent; the same with HOLD_END */
+	LESSEE_ASK,    /* send OP_LEASE for the step's runs */
+	LESSEE_CHECK,  /* send OP_LEASES for the step's runs */
+	/* Make the kernel drop what was lent of the step's runs; then send
+	 * OP_LEASE_RETURN. */
+	LESSEE_RETURN,
+	/* Make the kernel drop all that was lent; then send OP_LEASE_RETURN
+	 * with HOLD_END. */
+	LESSEE_END,
 };
 
 struct lessee_step {
 	enum lessee_kind kind;
-	int64_t until_ns;      /* WAIT; INT64_MAX: until something happens */
-	uint64_t recalled_ino; /* RETURN; 0: the inodes are not in use */
+	/* For LESSEE_WAIT: when to call again; INT64_MAX to wait for an
+	 * event. */
+	int64_t until_ns;
+	/* For LESSEE_RETURN: the recalled inode; 0 if the inodes are returned
+	 * because the mount is idle. */
+	uint64_t recalled_ino;
 	size_t run_count;
 	struct hold_run runs[COMMAND_RUNS_MAX];
 	int64_t began_ns;
@@ -100,39 +125,53 @@ struct lessee_step {
 };
 
 struct lessee {
-	bool singly; /* a remote client needs a ticket for each inode */
+	/* Request single inodes and not whole blocks, because a remote client
+	 * needs a ticket for each inode. */
+	bool singly;
 	struct table blocks;
 	uint64_t tick;
 	uint64_t reset_tick;
 	bool may_have;	 /* the cluster may have a lease of this session */
-	uint64_t number; /* of that lease; 0: not known */
+	uint64_t number; /* identifies that lease; 0 if unknown */
 	bool must_end;
 	bool must_check;
 	uint64_t recalled_ino;
-	uint64_t awaited[LEASES_AWAITED_MAX]; /* as told with that recall */
+	/* Further inodes that writers wait for, as reported with the recall. */
+	uint64_t awaited[LEASES_AWAITED_MAX];
 	size_t awaited_count;
 	bool wants, hurries;
-	int64_t passed_ns;    /* of lessee_want_passed() */
-	int64_t confirmed_ns; /* start of the last read that showed no recall */
+	/* look->now_ns of the last path that lessee_want_passed() accepted. */
+	int64_t passed_ns;
+	/* When the last read began that showed no recall. */
+	int64_t confirmed_ns;
 	int64_t checked_ns, asked_ns, used_ns, resting_until_ns;
-	int64_t held_until_ns; /* programs work under a directory delegation */
-	uint32_t want_count;   /* looks that the next ASK would have saved */
+	/* Until this time, programs count as working under a directory
+	 * delegation. */
+	int64_t held_until_ns;
+	/* The number of reads since the last ASK that a lease would have
+	 * saved. */
+	uint32_t want_count;
 	bool wants_block;
-	bool is_idle; /* all that is not open has been returned */
+	bool is_idle; /* all inodes but the open ones have been returned */
 
-	/* The runs of the last ASK wait for their CHECK until the changes of
-	 * names that began before its answer have ended. */
+	/* The runs of the last ASK. Their CHECK waits until all changes of
+	 * names that began before the ASK's answer have ended. naming[] counts
+	 * the changes of names under way in each phase, and each such answer
+	 * flips `phase`. */
 	size_t granted_count;
 	struct hold_run granted[COMMAND_RUNS_MAX];
 	uint32_t naming[2];
 	unsigned int phase;
 
-	uint64_t newest_index; /* of an own change */
-	uint64_t floor_index;  /* own changes of anything are not later */
+	/* The highest log index of a change through this mount. */
+	uint64_t newest_index;
+	/* Up to this log index, this mount may have changed any inode or
+	 * name. */
+	uint64_t floor_index;
 	struct lessee_slot slots[LESSEE_SLOTS];
 };
 
-/* NULL: out of memory. */
+/* Returns NULL if memory runs out. */
 struct lessee *lessee_new(bool singly);
 void lessee_free(struct lessee *lessee); /* may be NULL */
 
@@ -142,61 +181,73 @@ void lessee_free(struct lessee *lessee); /* may be NULL */
 struct lessee_look {
 	uint64_t tick;
 	uint64_t ino;
-	uint64_t version; /* 0: the inode is held by this session */
-	bool is_getattr;  /* the kernel certainly takes the values */
-	int32_t caller;	  /* the thread that asks; 0: not known */
+	/* 0 if the inode is under this session's delegation */
+	uint64_t version;
+	/* The reply is to a GETATTR, so the kernel certainly takes the
+	 * values. */
+	bool is_getattr;
+	int32_t caller;	  /* the requesting thread; 0 if unknown */
 	int64_t now_ns;
 };
 
-/* Note the look, and ask for the inode if that is worthwhile. False: the kernel
- * may still have older values, so nothing may be lent (K8). */
+/* Records a read of attributes, and marks the inode as wanted if a lease is
+ * worthwhile. Returns false if the reply must have no timeout, because the
+ * kernel may still have older attributes (K8). */
 bool lessee_see(struct lessee *lessee, const struct lessee_look *look,
 		struct lessee_seen *seen);
 
-/* A program waits for this inode. It is asked for at once, unless the change
- * that recalled it has not had its turn. The turn doubles each time that it is
- * missed: otherwise a few mounts could keep a writer out in turns. */
+/* Requests the inode at once, because a program waits for its lease. If the
+ * inode was recalled, the other session first gets some time for its change.
+ * That time doubles whenever it was too short; otherwise a few mounts could
+ * take turns and keep a writer out. */
 void lessee_hurry(struct lessee *lessee, const struct lessee_look *look);
 
-/* A listing has shown the inode. False: it is leased, or not worth asking for.
- */
+/* Marks an inode from a listing as wanted. Returns false if it is leased
+ * already, or not worth requesting. */
 bool lessee_want_listed(struct lessee *lessee, const struct lessee_look *look,
 			const struct lessee_seen *seen);
-/* The paths of many listed inodes lead through this directory. It is asked for
- * even if it has just changed, but only for one path in a second. All
- * directories of that path have the same look->now_ns. */
+/* Marks a directory as wanted, because the paths of many listed inodes lead
+ * through it. The directory is requested even if it has just changed, but only
+ * for one path each second. Pass the same look->now_ns for all directories of
+ * one path. */
 void lessee_want_passed(struct lessee *lessee, const struct lessee_look *look);
-/* A program waits for all that is wanted. */
+/* Requests all wanted inodes at once, because a program waits for them. */
 void lessee_hurry_wanted(struct lessee *lessee);
 
-/* New inodes from this number on will be in use soon. */
+/* Reports that new inodes from this number on will be used soon, so that their
+ * block is leased early. */
 void lessee_expect(struct lessee *lessee, uint64_t ino, int64_t now_ns);
 
-/* For how long no other session can change the inode, if it has been leased
- * since `tick`. 0: it has not. */
+/* Returns for how long no other session can change the inode. Returns 0 unless
+ * the inode has been leased since `tick`. */
 int64_t lessee_left_ns(const struct lessee *lessee, uint64_t ino, uint64_t tick,
 		       int64_t now_ns);
-/* It was leased at `tick`. Is it still, without a break? */
+/* For an inode that was leased at `tick`: returns true if it has been leased
+ * without interruption since. */
 bool lessee_has_kept(const struct lessee *lessee, uint64_t ino, uint64_t tick,
 		     int64_t now_ns);
-/* Has no own change of the object been under way since `tick`? */
+/* Returns true if this mount has had no change of the inode or name with this
+ * hash under way since `tick`. */
 bool lessee_is_unchanged(const struct lessee *lessee, uint64_t hash,
 			 uint64_t tick);
 
-/* The timeout for a reply with these attributes (K3). If it is not 0, they
- * count as lent. */
+/* Returns the timeout for a reply with these attributes. It is 0 unless the
+ * inode has been leased since before the read (K3). Otherwise the attributes
+ * now count as lent. */
 int64_t lessee_lend(struct lessee *lessee, const struct lessee_look *look);
 
-/* A reply to this look lends the attributes. */
+/* Records that the reply to this read lends the attributes to the kernel. */
 void lessee_note_lent(const struct lessee_look *look, struct lessee_seen *seen);
 
-/* Has the kernel taken every reply that lent them, when `caller` changes the
- * inode? Then it notes that change by itself. */
+/* Call when thread `caller` changes the inode. Returns true if the kernel has
+ * processed every reply that lent the attributes. The kernel then notices the
+ * change by itself. */
 bool lessee_is_taken(const struct lessee_seen *seen, int32_t caller,
 		     int64_t now_ns);
 
-/* Is an answer from the state at `index` still right? It is about an object
- * with this hash, which changes only together with the inode (K14). */
+/* Returns true if the lease proves that a cached answer from log index `index`
+ * is still right (K14). The answer is about the inode or name with this hash,
+ * which can change only together with inode `ino`. */
 bool lessee_proves(struct lessee *lessee, uint64_t ino, uint64_t hash,
 		   uint64_t index, int64_t now_ns);
 
@@ -205,47 +256,54 @@ size_t lessee_leased_blocks(const struct lessee *lessee);
 
 /* --- taking back (K5) --- */
 
-/* The first inode of the run that is lent; 0: none. */
+/* Returns the first inode of the run that is lent; 0 if there is none. */
 uint64_t lessee_first_lent(const struct lessee *lessee, struct hold_run run);
 void lessee_taken_back(struct lessee *lessee, uint64_t ino);
-/* At this time all timeouts are over. Later, taking back could only void a
- * reply with new values. */
+/* Returns the time at which all lent attributes have expired. After that,
+ * dropping attributes could only make the kernel ignore a reply with new
+ * values. */
 int64_t lessee_lapse_ns(const struct lessee *lessee);
-/* The inodes of the next block that has lent ones. False: none has. */
+/* Sets *run to the inode numbers of the next block that has lent inodes.
+ * Returns false if no block has any. */
 bool lessee_lent_block(struct lessee *lessee, struct hold_run *run);
 
 /* --- own changes (K12) --- */
 
-/* Call for each inode and name that the change concerns. Take the inodes back
- * before it is sent. */
+/* Call for each inode and name that a change through this mount concerns. Make
+ * the kernel drop the attributes of those inodes before the change is sent. */
 void lessee_change_begin(struct lessee *lessee, uint64_t hash);
-/* index: of its entry; 0: not known, or it has none. */
+/* `index` is the log index of the change; 0 if that is unknown, or if the
+ * change made no entry. */
 void lessee_change_end(struct lessee *lessee, uint64_t hash, uint64_t index);
-/* Changes of any inode have entered the log up to this index. */
+/* Reports that this mount may have changed any inode in the log entries up to
+ * `index`. */
 void lessee_changed_all(struct lessee *lessee, uint64_t index);
 
-/* Around a change that concerns what a name means, from before its lookup. The
- * first returns the argument of the second. */
+/* Call these around a change of names, beginning before its names are looked
+ * up. Pass the result of the first function to the second. */
 unsigned int lessee_naming_begin(struct lessee *lessee);
 void lessee_naming_end(struct lessee *lessee, unsigned int phase);
 
-/* Nothing is certain any more: an own change may take effect later, or a change
- * that programs have seen is lost. The lease ends, and begins anew. */
+/* Ends the lease, so that a new one is taken. Call it when the mount cannot
+ * trust what it has lent: a change with an unknown outcome may take effect
+ * later, or a change that programs have seen is lost. */
 void lessee_reset(struct lessee *lessee);
 
 /* --- steps: lessee_steps.c --- */
 
-/* The inodes that are open. They stay leased unless they are wanted themselves,
- * so that their pages are dropped before they change. */
+/* The inodes that are open. They stay leased unless another session wants
+ * exactly them, so that a recall lets the mount drop their pages before they
+ * change. */
 struct lessee_open {
 	const uint64_t *inos;
 	size_t count;
 };
 
-/* The poll has reported a recall. */
+/* Call when the poll for recalls has reported a recall of the lease. */
 void lessee_heard(struct lessee *lessee);
 
-/* When the next step is due. INT64_MAX: not before something happens. */
+/* Returns when the next step is due; INT64_MAX if only a new event can make one
+ * due. */
 int64_t lessee_due_ns(const struct lessee *lessee);
 
 /* Begin the next step. One is under way at a time. Commands must be fenced
@@ -256,7 +314,8 @@ void lessee_next(struct lessee *lessee, int64_t now_ns, struct lessee_open open,
 struct lessee_answer {
 	enum rfs_err err;
 	uint64_t index;
-	/* Of a CHECK, as in files.proto. */
+	/* The remaining fields are the answer to a CHECK; files.proto describes
+	 * them. */
 	uint64_t number;
 	bool recalled;
 	uint64_t wanted;
@@ -267,7 +326,8 @@ struct lessee_answer {
 	const uint64_t *versions;
 };
 
-/* The cluster grants this session no lease. */
+/* Returns true if the error means that the cluster grants this session no
+ * lease. */
 static inline bool lessee_is_refusal(enum rfs_err err)
 {
 	return err == RFS_ERR_NOTSUP;

@@ -4,7 +4,8 @@
 
 #include "client/mount/core/lessee.h"
 
-/* NULL: nothing in it was wanted yet. */
+/* Returns the block of the inode; NULL if no inode of that block was wanted
+ * yet. */
 static inline struct lessee_block *lessee_block_of(const struct lessee *lessee,
 						   uint64_t ino)
 {

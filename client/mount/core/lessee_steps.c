@@ -11,15 +11,21 @@
 #define ASK_NS	   (50 * NS_PER_MS)
 #define IDLE_NS	   (10 * NS_PER_SEC)
 #define RETRY_NS   (100 * NS_PER_MS)
-#define REFUSED_NS (5 * NS_PER_SEC) /* the cluster grants no leases */
+/* The pause after the cluster has refused to grant leases. */
+#define REFUSED_NS (5 * NS_PER_SEC)
 
-/* Under a directory delegation, an ASK every ASK_NS would be most commits. */
+/* Under a directory delegation, an ASK every ASK_NS would cause most of the
+ * mount's commits. So the mount waits for HELD_ASK_NS, or until HELD_WANTS
+ * reads wanted a lease. */
 #define HELD_ASK_NS NS_PER_SEC
 #define HELD_WANTS  1024u
 
-#define MISSED_TURNS_MAX 3u /* the longest turn is 1.2 s */
+/* Limits the doubling of the time that a writer gets after a recall, to 1.2
+ * s. */
+#define MISSED_TURNS_MAX 3u
 
-/* So that any block fits into what is left of a step. */
+/* A step takes no further block beyond these limits, so that the runs of any
+ * block still fit into its command. */
 #define STEP_BLOCKS (COMMAND_NUMBERS_MAX / LESSEE_BLOCK)
 #define STEP_RUNS   (COMMAND_RUNS_MAX - LESSEE_BLOCK)
 
@@ -81,8 +87,8 @@ int64_t lessee_due_ns(const struct lessee *lessee)
 
 /* --- beginning a step --- */
 
-/* A remote client's root has another number in the cluster, so it stands alone.
- */
+/* The root always gets a run of its own, because a remote client's root has
+ * another inode number in the cluster. */
 static void add_runs(struct lessee_step *step, const struct lessee_block *block,
 		     const uint64_t *bits, bool singly)
 {
@@ -146,7 +152,8 @@ static void begin_check(struct lessee *lessee, struct lessee_step *step)
 	lessee->granted_count = 0;
 }
 
-/* All but the open files. From here on none of it is lent. */
+/* Adds the block's inodes to a return, except for open files that were not
+ * recalled. From now on the returned inodes are not lent. */
 static void give_up(struct lessee *lessee, struct lessee_block *block,
 		    struct lessee_open open, struct lessee_step *step)
 {
@@ -189,7 +196,8 @@ static void note_recall(struct lessee_block *block, uint64_t ino,
 	block->returned_index = UINT64_MAX;
 }
 
-/* Each of these blocks would cost the writer another recall. */
+/* Also returns the other blocks that the writer waits for, because each would
+ * cost it another recall. */
 static void give_up_awaited(struct lessee *lessee, struct lessee_open open,
 			    struct lessee_step *step)
 {
@@ -343,7 +351,8 @@ static void returned(struct lessee *lessee, const struct lessee_step *step,
 	lessee->must_check = true;
 }
 
-/* A change that was given up during the step may overtake its command. */
+/* A reset during this step makes another END necessary, because a change with
+ * an unknown outcome may take effect after this step's command. */
 static void ended(struct lessee *lessee, const struct lessee_step *step)
 {
 	struct lessee_block *block;

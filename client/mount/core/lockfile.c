@@ -1,10 +1,10 @@
 /* Taking and releasing the locks of one file, here or in the cluster.
  *
- * A round is cut into stages at each task of the host. then() puts a stage on
- * the plan, which is a stack. Each stage gets the result of the one before it,
- * or of the call that this one has asked for. A stage asks for one task at
- * most, and returns right after that. Within a section, later stages stand
- * first.
+ * A round is cut into stages wherever the driver has to carry out a task.
+ * then() puts a stage on the plan, which is a stack. Each stage gets the result
+ * of the previous stage, or of the call that the previous stage has asked for.
+ * A stage asks for one task at most, and returns right after that. Within each
+ * section of this file, the stages are defined in reverse order of execution.
  */
 #include "client/mount/core/lockfile.h"
 
@@ -14,11 +14,16 @@
 #include "client/mount/core/walindex.h"
 #include "common/check.h"
 
-#define KEEP_NS	     (100 * NS_PER_MS) /* a delegation without locks */
-#define KEEP_HELD_NS NS_PER_SEC	       /* one with locks, after a release */
-#define REMEMBER_NS  NS_PER_SEC /* then a use counts as the first again */
-#define CONTENDED_NS NS_PER_SEC /* none after others wanted the file */
-#define LOOK_NS	     NS_PER_SEC /* in case an event was missed */
+/* How long an idle delegation without locks is kept. */
+#define KEEP_NS	     (100 * NS_PER_MS)
+/* How long an idle delegation with locks is kept after a release. */
+#define KEEP_HELD_NS NS_PER_SEC
+/* After this time without a use, the file's next use counts as its first. */
+#define REMEMBER_NS  NS_PER_SEC
+/* No delegation is requested for this time after others wanted the file. */
+#define CONTENDED_NS NS_PER_SEC
+/* The interval of retries, in case an event was missed. */
+#define LOOK_NS	     NS_PER_SEC
 #define RETRY_MIN_NS (2 * NS_PER_MS)
 #define RETRY_MAX_NS (250 * NS_PER_MS)
 
@@ -27,8 +32,9 @@
 #define QEMU_WRITE_BYTE 101u
 #define QEMU_LAST_BYTE	104u
 
-/* A request with both bits has been answered with EINTR. */
-#define WAITS	  1u /* a signal may end it */
+/* Bits of lockfile_request.signal_state. A request with both bits has been
+ * answered with EINTR. */
+#define WAITS	  1u /* the request waits, so a signal may end it */
 #define SIGNALLED 2u
 #define ABANDONED (WAITS | SIGNALLED)
 
@@ -105,8 +111,10 @@ static void write_out(struct lockfile *file)
 	file->unwritten = false;
 }
 
-/* The owner is about to lose exclusive locks in this range. The next owner on
- * this mount shares the pages, so under a delegation they can wait (F21). */
+/* Call before the owner loses its exclusive locks in this range. Data written
+ * under them must be committed before another mount gets the lock (F21). Under
+ * a delegation that can wait, because the next owner is on this mount and
+ * shares the pages. */
 static void before_yielding(struct lockfile *file, const struct lock *range)
 {
 	if (!has_exclusive(file, range))
@@ -117,7 +125,8 @@ static void before_yielding(struct lockfile *file, const struct lock *range)
 		write_out(file);
 }
 
-/* After each change of the file's state, before a program hears of it. */
+/* Updates held_in and the fence. Call it after each change of the file's state,
+ * before a program gets its answer. */
 static void publish(struct lockfile *file)
 {
 	const bool has_locks = file->table.count > 0;
@@ -133,7 +142,8 @@ static void publish(struct lockfile *file)
 
 /* --- calls --- */
 
-/* Waiting requests have nothing to lose, and ask again in the next session. */
+/* Handles the end of the session. Waiting requests have no lock to lose, so
+ * they simply ask again in the next session. */
 static void lapse(struct lockfile *file)
 {
 	forget_tickets(file);
@@ -142,7 +152,8 @@ static void lapse(struct lockfile *file)
 	file->in_doubt = true;
 }
 
-/* Mapped changes meet the fence now, and are dropped. */
+/* Marks the locks as lost. Unsent changes of mappings are written out now, so
+ * that the fence refuses and drops them. */
 static void lose_locks(struct lockfile *file)
 {
 	file->in_doubt = false;
@@ -163,7 +174,7 @@ static enum rfs_err heard(struct lockfile *file, enum rfs_err err)
 	return err;
 }
 
-/* lock: NULL if the operation has none. */
+/* `lock` is NULL if the operation concerns no particular lock. */
 static enum rfs_err ask(struct lockfile *file, enum lockcall_op op,
 			const struct lock *lock, stage *answered)
 {
@@ -190,8 +201,9 @@ static enum rfs_err ask_about(struct lockfile *file, enum lockcall_op op,
 
 /* --- doubts --- */
 
-/* The cluster may have granted this lock. If it is shared, the exclusive locks
- * of its owner in that range may be shared by now. */
+/* Puts the file in doubt, because the cluster may have granted this lock. If
+ * the lock is shared, that would have downgraded the owner's exclusive locks in
+ * its range, so the table downgrades them too. */
 static void doubt_about(struct lockfile *file, const struct lock *lock)
 {
 	const struct lock *held;
@@ -241,9 +253,10 @@ static enum rfs_err opened(struct lockfile *file, enum rfs_err err)
 	return err;
 }
 
-/* A new session is in use. With the locks, it stays in doubt: programs may have
- * released some meanwhile. After an error, a later session may still get them,
- * unless the mount has stopped. */
+/* Continues after a new session was opened. If that session got the locks back,
+ * the file stays in doubt, because programs may have released some meanwhile.
+ * After an error, a later session may still get the locks, unless the mount has
+ * stopped. */
 static enum rfs_err reopened(struct lockfile *file, enum rfs_err err)
 {
 	if (err != RFS_ERR_OK && err != RFS_ERR_NOT_OWNER)
@@ -266,7 +279,8 @@ static enum rfs_err confirmed(struct lockfile *file, enum rfs_err err)
 				: end_doubt(file, err);
 }
 
-/* `ready` gets OK if the cluster can be asked and the table can be trusted. */
+/* Plans the stage `ready`, which gets RFS_ERR_OK if the cluster can be asked
+ * and the table can be trusted. */
 static enum rfs_err get_ready(struct lockfile *file, stage *ready)
 {
 	then(file, ready);
@@ -281,7 +295,8 @@ static enum rfs_err get_ready(struct lockfile *file, stage *ready)
 
 /* --- the delegation --- */
 
-/* After a command that takes or returns it. */
+/* Call after a command that takes or returns the delegation. If its outcome is
+ * unknown, the mount must not rely on the delegation. */
 static void doubt_delegation(struct lockfile *file, enum rfs_err err)
 {
 	if (err != RFS_ERR_UNKNOWN)
@@ -290,7 +305,8 @@ static void doubt_delegation(struct lockfile *file, enum rfs_err err)
 	file->mode = LOCKFILE_CLUSTER;
 }
 
-/* A refusal is no error: the lock is then asked for in the cluster. */
+/* A refused delegation is not an error, because the lock is then requested from
+ * the cluster. */
 static enum rfs_err borrowed(struct lockfile *file, enum rfs_err err)
 {
 	const bool is_first = file->call.op == LOCKCALL_BORROW;
@@ -321,7 +337,7 @@ static enum rfs_err try_to_borrow(struct lockfile *file)
 static enum rfs_err returned(struct lockfile *file, enum rfs_err err)
 {
 	doubt_delegation(file, err);
-	/* INVALID: the delegation has ended with the file. */
+	/* INVALID means that the file is gone, and the delegation with it. */
 	if (err == RFS_ERR_OK ||
 	    (err == RFS_ERR_INVALID && file->table.count == 0)) {
 		file->mode = LOCKFILE_CLUSTER;
@@ -348,7 +364,8 @@ static enum rfs_err give_back(struct lockfile *file)
 	return RFS_ERR_OK;
 }
 
-/* When to return the delegation if no request comes; INT64_MAX: never. */
+/* Returns when the delegation is to be returned if no request comes; INT64_MAX
+ * if it is to be kept. */
 static int64_t idle_raw_ns(const struct lockfile *file)
 {
 	int64_t keep_ns = file->use_count > 1 ? KEEP_NS : 0;
@@ -365,7 +382,7 @@ static enum rfs_err return_if_wanted(struct lockfile *file, enum rfs_err err)
 {
 	const bool is_idle = file->now_ns >= idle_raw_ns(file);
 
-	/* This attempt may fail. */
+	/* Set the time of a retry, because this return may fail. */
 	if (is_idle)
 		file->return_raw_ns = file->now_ns + LOOK_NS;
 	if (err == RFS_ERR_OK && file->mode == LOCKFILE_BORROWED &&
@@ -376,8 +393,9 @@ static enum rfs_err return_if_wanted(struct lockfile *file, enum rfs_err err)
 
 /* --- releasing; `lock` is always that of file->request --- */
 
-/* The cluster has changed locks of this owner. That may have taken away one
- * which it had granted to another thread, and which the table lacks so far. */
+/* Call after the cluster has changed locks of this owner. The change may have
+ * removed a lock that the cluster had just granted to a waiting thread of the
+ * same owner, and that the table still lacks. The file is then in doubt. */
 static void mind_tickets(struct lockfile *file, const struct lock *changed)
 {
 	const struct lockfile_request *r;
@@ -390,7 +408,8 @@ static void mind_tickets(struct lockfile *file, const struct lock *changed)
 			file->in_doubt = true;
 }
 
-/* If the cluster does not hear it now, it does when the doubt ends. */
+/* A failed release puts the file in doubt. The cluster then learns of the
+ * release when the mount sends its table. */
 static enum rfs_err released_there(struct lockfile *file, enum rfs_err err)
 {
 	if (err == RFS_ERR_OK)
@@ -473,7 +492,8 @@ static enum walindex_kind index_kind(const struct lockfile *file)
 	return walindex_kind_of(&file->request->lock);
 }
 
-/* After LOCKCALL_READ_MAGIC. A file that cannot be read is no index. */
+/* Judges the result of LOCKCALL_READ_MAGIC: returns NO_LOCKS if the file is an
+ * index of this kind. A file that cannot be read does not count as an index. */
 static enum rfs_err refuse_index(struct lockfile *file, enum walindex_kind kind,
 				 enum rfs_err err)
 {
@@ -490,7 +510,8 @@ static enum rfs_err refuse_index(struct lockfile *file, enum walindex_kind kind,
 	return RFS_ERR_NO_LOCKS;
 }
 
-/* After LOCKCALL_TEST. */
+/* After LOCKCALL_TEST: returns true if another session has a lock that is
+ * typical for this kind of index. */
 static bool may_be_foreign_index(const struct lockfile *file,
 				 enum walindex_kind kind)
 {
@@ -527,14 +548,16 @@ static enum rfs_err refuse_again(struct lockfile *file, enum rfs_err err)
 	return file->request->err;
 }
 
-/* The request stays refused, whatever the stages after this call return. */
+/* Makes `err` the request's result, whatever the stages that are planned after
+ * this call return. */
 static void keep_refusal(struct lockfile *file, enum rfs_err err)
 {
 	file->request->err = err;
 	then(file, refuse_again);
 }
 
-/* LOCKED also for an abandoned request, which the next round ends. */
+/* Returns LOCKED also for a request that a signal has ended. The next round
+ * removes that request. */
 static enum rfs_err take_here(struct lockfile *file)
 {
 	const struct lock *lock = &file->request->lock;
@@ -563,8 +586,8 @@ static enum rfs_err read_after_grant(struct lockfile *file, enum rfs_err err)
 	return take_or_undo(file, refuse_index(file, WALINDEX_LMDB, err));
 }
 
-/* A new lock file of LMDB has no magic number until its first lock is shared.
- */
+/* The magic number is read again after the grant, because a new LMDB lock file
+ * has none until its creator makes its lock shared. */
 static enum rfs_err accept_grant(struct lockfile *file)
 {
 	file->request->ticket = 0;
@@ -627,7 +650,8 @@ static enum rfs_err tested_index(struct lockfile *file, enum rfs_err err)
 	return ask(file, LOCKCALL_READ_MAGIC, NULL, read_index);
 }
 
-/* With is_byte_0_foreign, take() has read the file's first bytes already. */
+/* If is_byte_0_foreign is set, no test is needed, because take() has already
+ * read the magic number. */
 static bool must_test_index(const struct lockfile *file)
 {
 	return index_kind(file) == WALINDEX_SQLITE ||
@@ -670,8 +694,9 @@ static enum rfs_err write_if_shared(struct lockfile *file, enum rfs_err err)
 	return err;
 }
 
-/* Only an owner that has ranges and waits for another can be part of a circle.
- * The cluster finds circles, because it sees the waits of all mounts. */
+/* Returns the delegation before a wait that may deadlock, because only the
+ * cluster sees the waits of all mounts and can find cycles. Only an owner that
+ * has range locks and waits for another lock can be part of a cycle. */
 static enum rfs_err avoid_deadlock(struct lockfile *file, enum rfs_err err)
 {
 	const struct lockfile_request *request = file->request;
@@ -732,7 +757,8 @@ static enum rfs_err tested(struct lockfile *file, enum rfs_err err)
 	return err;
 }
 
-/* The mount's own table first: it has the processes of this host. */
+/* Tests the mount's own table first, because it has the process ids of this
+ * host. */
 static enum rfs_err test(struct lockfile *file, enum rfs_err err)
 {
 	struct lockfile_request *request = file->request;
@@ -752,7 +778,8 @@ static enum rfs_err test(struct lockfile *file, enum rfs_err err)
 
 /* --- one attempt of a request --- */
 
-/* The holder of the delegation is silent, and may have any lock. */
+/* Ends a request as if the file were locked, because the mount with the lock
+ * delegation does not answer and may have any lock. */
 static void assume_locked(struct lockfile_request *request)
 {
 	request->err = RFS_ERR_LOCKED;
@@ -763,7 +790,8 @@ static void assume_locked(struct lockfile_request *request)
 	request->lock = (struct lock){.last = LOCKTABLE_END, .exclusive = true};
 }
 
-/* A request that has begun to wait does so through outages and new sessions. */
+/* A request that has begun to wait for a lock keeps waiting through outages and
+ * new sessions. */
 static bool has_ended(struct lockfile_request *request, int64_t now_ns)
 {
 	const enum rfs_err err = request->err;
@@ -976,8 +1004,9 @@ const struct lockfile *lockfile_successor(const struct lockfile *file,
 	return copy;
 }
 
-/* The cluster may have requests whose tickets are forgotten. A delegation may
- * cover a release, so it is returned when it is idle (F31). */
+/* The file begins in doubt, because the cluster may have queued requests whose
+ * tickets the old process has lost. A lock may have been released under the
+ * delegation, so the delegation is returned when it is idle (F31). */
 void lockfile_resume(struct lockfile *file)
 {
 	file->in_doubt = file->mode == LOCKFILE_CLUSTER && file->session != 0;
@@ -990,7 +1019,9 @@ void lockfile_resume(struct lockfile *file)
 	file->need = LOCKFILE_NEEDS_NOTHING;
 }
 
-/* No event tells of a returned delegation, or of the end of an outage. */
+/* Returns the time until a request is tried again. Polling is needed because no
+ * event announces that another mount has returned its delegation, or that an
+ * outage has ended. */
 static int64_t pause_ns(const struct lockfile *file,
 			const struct lockfile_request *request, int64_t now_ns)
 {
@@ -1001,8 +1032,9 @@ static int64_t pause_ns(const struct lockfile *file,
 		   RETRY_MAX_NS);
 }
 
-/* A file whose idle delegation was returned is remembered, to notice its next
- * use. So is one in which LMDB may ask for its second lock. */
+/* Returns when the file's record may be freed. It is kept for a while after an
+ * idle delegation was returned, to recognise the file's next use. It is also
+ * kept while LMDB may ask for its second lock. */
 static int64_t forget_raw_ns(const struct lockfile *file)
 {
 	const bool is_kept =

@@ -13,16 +13,17 @@
  * returned soon after a release: at once after the file's first use, and after
  * a short pause if programs use it again (rule F31).
  *
- * The table here never has more than the cluster has granted. A command without
- * an answer may leave more in the cluster. The file is then in doubt, and takes
- * no lock until the cluster has got the table (rule F20).
+ * The mount's table never has a lock that the cluster has not granted. But a
+ * command without an answer may leave further locks in the cluster. The file is
+ * then "in doubt", and gets no new lock until the mount has sent its table to
+ * the cluster (rule F20).
  *
  * When the session ends, the next one may get the locks back (rule F49). The
- * host asks for that before it uses the new session, and then sets `heir`.
+ * driver asks for that before it uses the new session, and then sets `heir`.
  * Otherwise the locks are lost. They stay in the table, and keep the file
  * fenced (client/lib/core/fences.h), until their programs give them up.
  *
- * The host (client/mount/lock/locks.c, or the simulator) begins a round, and
+ * The driver (client/mount/lock/locks.c, or the simulator) begins a round, and
  * then calls lockfile_step() and carries out its task until there is none. A
  * file has one round at a time. Times are of the raw clock.
  */
@@ -34,14 +35,20 @@
 enum lockfile_op { LOCKFILE_TAKE, LOCKFILE_RELEASE, LOCKFILE_TEST };
 
 struct lockfile_request {
-	/* Set by the host; the rest is zero. */
+	/* The driver sets the fields up to timeout_ns, and zeroes the rest. */
 	enum lockfile_op op;
-	struct lock lock; /* TEST: afterwards the lock in the way, if found */
-	bool blocks;	  /* TAKE: it waits for the lock */
-	bool sends_first; /* RELEASE: the mount has unsent changes (F51) */
-	bool has_ranges;  /* its owner may have ranges, in any file */
+	/* The requested lock. After a TEST with `found`: the conflicting
+	 * lock. */
+	struct lock lock;
+	bool blocks;	  /* for TAKE: wait until the lock is free */
+	/* For RELEASE: the mount has unsent changes, which must be committed
+	 * before the lock is released (F51). */
+	bool sends_first;
+	/* The lock's owner may have byte-range locks on any file. */
+	bool has_ranges;
 	int64_t begun_raw_ns;
-	int64_t timeout_ns; /* for an outage before it has begun to wait */
+	/* How long the request survives an outage, unless has_waited is set. */
+	int64_t timeout_ns;
 
 	/* The result. */
 	bool ended;
@@ -50,31 +57,40 @@ struct lockfile_request {
 
 	struct lockfile_request *prev, *next;
 	_Atomic unsigned int signal_state;
-	uint64_t ticket;     /* it waits in the cluster */
-	int64_t lent_raw_ns; /* since when it waits for a recall; or 0 */
-	bool has_waited;     /* it blocks, and no time limit counts any more */
+	/* The request's place in the cluster's queue; 0 if it is not queued
+	 * there. */
+	uint64_t ticket;
+	/* When the request began to wait for another mount to return its lock
+	 * delegation; 0 if it has not. */
+	int64_t lent_raw_ns;
+	/* The blocking request has found the lock taken, so no time limit
+	 * applies any more. */
+	bool has_waited;
 };
 
 enum lockfile_need {
 	LOCKFILE_NEEDS_NOTHING = 0,
 	/* Run file->call. */
 	LOCKFILE_NEEDS_CALL,
-	/* Bring all that was written to the file, also through mappings, into
-	 * the cluster. */
+	/* Commit all data that was written to the file, also through
+	 * mappings. */
 	LOCKFILE_NEEDS_WRITE,
 	/* Set the file's fence to file->fence; 0 removes it. */
 	LOCKFILE_NEEDS_FENCE,
-	/* file->request has ended and is the host's again. Answer it if
-	 * lockfile_claim() allows that. */
+	/* file->request has ended, and belongs to the driver again. Answer it
+	 * if lockfile_claim() returns true. */
 	LOCKFILE_NEEDS_ANSWER,
 	/* Answer file->request with EINTR. It ends later. */
 	LOCKFILE_NEEDS_INTERRUPT,
 };
 
-/* Events for the log; the host clears them. */
+/* Bits of lockfile.notes: events that the driver logs and then clears. */
 enum {
-	LOCKFILE_NOTE_NOT_RETURNED = 2,	 /* see return_err */
-	LOCKFILE_NOTE_FOREIGN_INDEX = 4, /* of SQLite */
+	/* Returning the delegation has failed with return_err. */
+	LOCKFILE_NOTE_NOT_RETURNED = 2,
+	/* Another client uses the SQLite index, or with the next bit the LMDB
+	 * lock file (walindex.h). */
+	LOCKFILE_NOTE_FOREIGN_INDEX = 4,
 	LOCKFILE_NOTE_FOREIGN_LMDB = 8,
 };
 
@@ -82,7 +98,8 @@ enum {
 enum lockfile_mode {
 	LOCKFILE_CLUSTER = 0,
 	LOCKFILE_BORROWED = 1,
-	/* A mount up to 0.16.0 has granted the locks without the cluster. */
+	/* Left by a release up to 0.16.0, which granted the locks without the
+	 * cluster. */
 	LOCKFILE_UNGRANTED = 2,
 };
 
@@ -90,13 +107,18 @@ enum lockfile_mode {
 
 struct lockfile {
 	uint64_t ino;
-	struct lockfile_request *requests; /* oldest first; the host appends */
+	/* Oldest first. The driver appends new requests. */
+	struct lockfile_request *requests;
 	_Atomic bool recalled;		   /* any thread may set it */
-	_Atomic uint64_t held_in; /* the session of the locks; 0: none */
-	_Atomic uint64_t heir;	  /* the last session that got them back */
+	/* The session that has the file's locks; 0 if there are no locks. */
+	_Atomic uint64_t held_in;
+	/* The last new session that got the locks back after a session had
+	 * ended. */
+	_Atomic uint64_t heir;
 
-	/* Effects. */
-	struct lockfile_request *request; /* being served; may be NULL */
+	/* Outputs for the driver. */
+	/* the request being served, or NULL */
+	struct lockfile_request *request;
 	struct lockcall call;
 	uint64_t fence;
 	unsigned int notes;
@@ -106,18 +128,27 @@ struct lockfile {
 	uint64_t session;
 	struct locktable table; /* granted locks only */
 	bool in_doubt;
-	bool has_lapsed; /* its session has ended, and no other is in use yet */
+	/* The locks' session has ended, and no new session is in use yet. */
+	bool has_lapsed;
 	bool lost;
-	bool unwritten; /* a mapping may have changes from a former lock */
-	bool warned;	/* of a foreign index */
-	/* Another client has had byte 0, or may have, since this mount last got
-	 * it (walindex.h). */
+	/* A mapping may have unsent changes that were made under a lock that
+	 * has since been released. */
+	bool unwritten;
+	bool warned;	/* another client's use of the index was logged */
+	/* Another client has, or may have, locked byte 0 since this mount last
+	 * locked it. LMDB uses that byte (walindex.h). */
 	bool is_byte_0_foreign;
-	enum rfs_err outage; /* no call is tried until the next round */
+	/* The error of an outage in this round, or RFS_ERR_OK. After such an
+	 * error, no call is tried until the next round. */
+	enum rfs_err outage;
 	int64_t used_raw_ns;
-	int64_t borrow_raw_ns; /* not before */
-	int64_t return_raw_ns; /* not before, unless it is recalled */
-	bool has_released;     /* under this delegation */
+	/* The lock delegation is not requested before this time. */
+	int64_t borrow_raw_ns;
+	/* The lock delegation is not returned before this time, unless it is
+	 * recalled. */
+	int64_t return_raw_ns;
+	/* A lock was released under the present delegation. */
+	bool has_released;
 	uint64_t use_count;    /* how often the last lock was released */
 
 	/* The round in progress. */
@@ -128,61 +159,73 @@ struct lockfile {
 	enum rfs_err result;
 	int64_t now_ns;
 	struct lockfile_request *upcoming;
-	bool was_recalled; /* when the round began */
-	bool freed;	   /* there is room now: earlier requests may go on */
+	bool was_recalled; /* the value of `recalled` when the round began */
+	/* A lock was released or made shared, so earlier requests may succeed
+	 * now. */
+	bool freed;
 };
 
 void lockfile_init(struct lockfile *file, uint64_t ino);
 
-/* The host removes the fence. */
+/* The driver must remove the file's fence itself. */
 void lockfile_fini(struct lockfile *file);
 
-/* The session that has the locks, also if the file has not noticed its heir. */
+/* Returns the session that has the locks. That is `heir` if a new session has
+ * got them back, even before a round has noticed that. */
 uint64_t lockfile_session(const struct lockfile *file);
 
-/* The call that gets these locks back after the end of their session. */
+/* Returns the kind of call that gets these locks back after their session has
+ * ended. */
 enum lockcall_op lockfile_reclaim_op(const struct locktable *table,
 				     bool is_unwritten);
 
-/* Is a call due that may change locks in the cluster? Save the state first. */
+/* Returns true if the call that is due may change locks in the cluster. The
+ * driver must then save the file's state before it makes the call. */
 bool lockfile_call_changes(const struct lockfile *file);
 
-/* At any moment, the state that another process may go on from. It claims no
- * more than the cluster has, whatever becomes of waiting requests and of the
- * call under way. Returns the file, or *copy after filling it. The caller
- * zeroes *copy before, and calls lockfile_fini() for it. */
+/* Returns a state from which the next process could continue after a crash.
+ * That state has no lock that the cluster may lack, whatever becomes of waiting
+ * requests and of the call under way. The result is `file` itself, or `copy`
+ * after filling it. The caller zeroes *copy before, and calls lockfile_fini()
+ * for it afterwards. */
 const struct lockfile *lockfile_successor(const struct lockfile *file,
 					  struct lockfile *copy);
 
-/* In that process, when table, session, mode and `unwritten` are set. The host
- * sets the fence, and makes a round soon. */
+/* Continues from a saved state in the next process. Set `table`, `session`,
+ * `mode` and `unwritten` first. Afterwards the driver sets the fence, and runs
+ * a round soon. */
 void lockfile_resume(struct lockfile *file);
 
 /* A round notices the end of the session, ends a doubt, returns a delegation
  * that is recalled or idle, and then tries each request once. */
 void lockfile_begin_round(struct lockfile *file);
 
-/* Can this request do without a call and a write? valid_session: as
+/* Returns true if the request can be served without a call to the cluster and
+ * without committing data. valid_session is the result of
  * session_lease_valid(). */
 bool lockfile_is_quick(const struct lockfile *file,
 		       const struct lockfile_request *request,
 		       uint64_t valid_session);
 
-/* A round for one such request, which is in no list and gets no ANSWER. Unless
- * it has ended afterwards, the host appends it. */
+/* Begins a round for one request for which lockfile_is_quick() is true. The
+ * request is not in file->requests, and no LOCKFILE_NEEDS_ANSWER comes for it.
+ * If it has not ended after the round, the driver appends it to that list. */
 void lockfile_begin_quick(struct lockfile *file,
 			  struct lockfile_request *request);
 
 enum lockfile_need lockfile_step(struct lockfile *file, int64_t now_ns);
 
-/* A signal has reached the program; any thread may say so. True: answer EINTR
- * now, and make a round. An abandoned request leaves nothing behind. */
+/* Reports that a signal has reached the waiting program; any thread may call
+ * this. After true, answer the request with EINTR now, and run a round, which
+ * removes all traces of the request. */
 bool lockfile_signal(struct lockfile_request *request);
 
-/* From here on no signal ends the request. False: one has. */
+/* Prevents signals from ending the request from now on. Returns false if a
+ * signal has ended it already. */
 bool lockfile_claim(struct lockfile_request *request);
 
-/* When the next round is due though nothing happens; INT64_MAX: never. */
+/* Returns when the next round is due if no event comes first; INT64_MAX if none
+ * is. */
 int64_t lockfile_due_raw_ns(const struct lockfile *file, int64_t now_ns);
 
 /* Can the file be forgotten? */

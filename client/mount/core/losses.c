@@ -159,7 +159,8 @@ static struct loss_record as_reported(struct loss_record record)
 
 /* --- writers --- */
 
-/* The next writer of the inode, or of LOSSES_ANY, from *index on; or NULL. */
+/* Returns the inode's next writer from *index on; NULL if there is none.
+ * LOSSES_ANY matches all inodes. */
 static struct loss_writer *next_writer(const struct losses *losses,
 				       uint64_t ino, size_t *index)
 {
@@ -173,7 +174,7 @@ static struct loss_writer *next_writer(const struct losses *losses,
 	return NULL;
 }
 
-/* False: there is no room. */
+/* Returns false if there is no room. */
 static bool add_writer(struct losses *losses, uint64_t ino, int32_t process)
 {
 	if (losses->writers == NULL)
@@ -277,7 +278,8 @@ struct loss_cursor losses_open(const struct losses *losses, uint64_t ino,
 	};
 }
 
-/* True: the process was the last writer that had not been told. */
+/* Records that the process gets the error. Returns true if it was the last
+ * writer that did not know of the loss. */
 static bool tell_writer(struct losses *losses, uint64_t ino,
 			enum loss_call call, int32_t process)
 {

@@ -1,5 +1,6 @@
-/* Which files have lost writes that programs had an answer for, and which
- * open file descriptions that stops (rule F11 of STORAGE.md).
+/* Records which files have lost writes that were acknowledged to programs, and
+ * decides which open file descriptions are "stopped": all their calls fail
+ * (rule F11 of STORAGE.md).
  *
  * A description is stopped until it is closed if
  *  - it was open at a loss of its inode, or
@@ -14,7 +15,7 @@
  * that range counts as having an unreported loss. So a call may fail without
  * need, but no loss is forgotten.
  *
- * Pure; one thread at a time. All zero is the empty state.
+ * No I/O; one thread at a time. All zero is the empty state.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_CORE_LOSSES_H
 #define RAFTFS_CLIENT_MOUNT_CORE_LOSSES_H
@@ -26,78 +27,98 @@
 #include "common/err.h"
 
 #define LOSSES_RECORDS_MAX 16384u
-#define LOSSES_WRITERS_MAX 4096u /* further ones count as LOSSES_ANYBODY */
-/* In place of an inode: the whole mount. It reports every loss once, as
- * syncfs(2) does, and is never stopped. */
+#define LOSSES_WRITERS_MAX 4096u /* Further writers count as LOSSES_ANYBODY. */
+/* An inode number that stands for the whole mount. A cursor for it reports
+ * every loss once, as syncfs(2) does, and is never stopped. */
 #define LOSSES_ANY 0u
-/* In place of a process id: it is not known. */
+/* A process id that stands for an unknown process. */
 #define LOSSES_ANYBODY 0
-/* An idle writer holds a file back for this long. PostgreSQL syncs its files
- * every 300 s by default. */
+/* For this time after a loss, a writer that has had no error yet also makes the
+ * new descriptions of other processes fail. PostgreSQL syncs its files every
+ * 300 s by default. */
 #define LOSSES_HOLD_BACK_SEC 900u
 
 struct loss {
 	uint64_t ino;
-	const int32_t *writers; /* processes */
+	const int32_t *writers; /* the processes whose writes are lost */
 	size_t writer_count;
 	enum rfs_err cause;
 };
 
 struct loss_record {
 	uint64_t ino;
-	uint64_t number; /* of its latest loss, from 1; 0: none */
+	/* The number of the file's latest loss, counted from 1 in the mount; 0
+	 * if it has had none. */
+	uint64_t number;
 	uint32_t age_sec;
 	enum rfs_err err;   /* DQUOT, NOSPC or HOLD_LOST */
-	bool is_unreported; /* by fsync; the other flags imply this one */
-	bool is_unheard;    /* not even close has failed */
-	bool lacks_data;    /* a writer may not know that */
+	/* No fsync has reported the loss. The three flags below imply this
+	 * one. */
+	bool is_unreported;
+	bool is_unheard;    /* No call has reported the loss, not even close. */
+	/* A writer may not know yet that its data is missing. */
+	bool lacks_data;
 	bool has_unknown_writer;
 };
 
 /* Processes that have lost writes, and have had no error since. The layout is
- * part of base/mountstate.h, and is valid after each single store. */
+ * part of base/mountstate.h, and is valid after each single write to memory. */
 struct loss_writers {
-	_Atomic uint64_t used; /* later entries are free */
+	_Atomic uint64_t used; /* entries from this index on are free */
 	struct loss_writer {
-		_Atomic uint64_t ino; /* 0: free */
+		_Atomic uint64_t ino; /* 0 if this entry is free */
 		int32_t process;
 		uint32_t holds_back;
 	} list[LOSSES_WRITERS_MAX];
 };
 
 struct losses {
-	_Atomic uint64_t count; /* any thread may read it */
+	/* The number of losses so far. Any thread may read it. */
+	_Atomic uint64_t count;
 
 	struct loss_record *records; /* sorted by inode; NULL before a loss */
 	size_t record_count;
 	struct {
 		uint64_t first_ino, last_ino;
-		uint64_t number; /* 0: there is no range */
+		/* The value of `count` when the range was last extended; 0 if
+		 * there is no range. */
+		uint64_t number;
 	} range;
 
-	struct loss_writers *writers; /* owned unless there is a copy */
-	struct losses_copy *copy;     /* losses_copy.h; NULL: none */
+	/* Owned by this struct, unless `copy` is set. */
+	struct loss_writers *writers;
+	/* The copy in the shared state (losses_copy.h); NULL if there is
+	 * none. */
+	struct losses_copy *copy;
 };
 
 /* The state of one open file description. */
 struct loss_cursor {
 	uint64_t ino;
-	uint64_t count;	   /* of losses that `stop` takes into account */
-	enum rfs_err stop; /* not OK: every call fails with it */
-	bool inherits;	   /* an earlier loss was unreported at the open */
+	/* The value of losses.count when `stop` was last updated. */
+	uint64_t count;
+	/* The error with which every call fails; RFS_ERR_OK if the description
+	 * is not stopped. */
+	enum rfs_err stop;
+	/* An earlier loss was unreported at the open, so the next fsync
+	 * fails. */
+	bool inherits;
 };
 
-/* Calls differ in what their error proves. */
+/* The kind of call that gets an error. The kinds differ in how certainly the
+ * program learns of the error. */
 enum loss_call {
 	LOSS_BACKGROUND, /* no program gets the result */
-	LOSS_CLOSE,	 /* exit(2), execve(2) and dup2(2) discard it */
-	LOSS_USE,	 /* read, write, seek and their like */
+	/* exit(2), execve(2) and dup2(2) discard the error of a close. */
+	LOSS_CLOSE,
+	LOSS_USE,	 /* read, write, seek and similar calls */
 	LOSS_SYNC,
 };
 
 void losses_fini(struct losses *losses);
 
-/* Loads the copy into empty losses, and keeps both arguments current. */
+/* Loads *copy into the empty *losses. From then on *copy and *writers are kept
+ * up to date. */
 void losses_attach(struct losses *losses, struct losses_copy *copy,
 		   struct loss_writers *writers);
 
@@ -109,31 +130,35 @@ struct loss_record losses_get(const struct losses *losses, uint64_t ino);
 struct loss_cursor losses_open(const struct losses *losses, uint64_t ino,
 			       int32_t process);
 
-/* The error that this call of the process gets, or OK. */
+/* Returns the error that this call of the process must get, or RFS_ERR_OK. */
 enum rfs_err losses_check(struct losses *losses, struct loss_cursor *cursor,
 			  enum loss_call call, int32_t process);
 
 /* --- names --- */
 
-/* The error for a change of names that relies on the file's content. */
+/* Returns the error for a change of names, such as a rename, that relies on the
+ * file's content; RFS_ERR_OK if it may go ahead. */
 RFS_MUST_USE enum rfs_err losses_rely_on(const struct losses *losses,
 					 uint64_t ino);
 
 /* --- the end of a loss --- */
 
-/* The file was emptied or is gone, so it no longer lacks the lost writes. */
+/* Call when the file was emptied or removed, so that the lost writes no longer
+ * matter. */
 void losses_emptied(struct losses *losses, uint64_t ino);
 
-/* For unmount: reports to LOSSES_ANY. Returns how many files have lost writes
- * unheard. */
+/* For an unmount: returns the number of files whose loss no call has reported,
+ * and clears their is_unheard. */
 unsigned int losses_take_files(struct losses *losses);
 
-/* Forgets the writers of the inode, or of LOSSES_ANY, that have ended. */
+/* Forgets the inode's writers whose processes have ended. With LOSSES_ANY it
+ * does so for all inodes. */
 void losses_reap(struct losses *losses, uint64_t ino,
 		 bool (*is_alive)(int32_t process));
 
-/* Time has passed, and each open description has had a check since the latest
- * loss. Forgets the reported losses that stop no description. */
+/* Adds `seconds` to the age of each loss, and forgets the reported losses that
+ * stop no description. Each open description must have had a losses_check()
+ * since the latest loss. */
 void losses_age(struct losses *losses, uint32_t seconds,
 		bool (*stops_any)(void *ctx, uint64_t ino), void *ctx);
 

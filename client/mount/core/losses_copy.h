@@ -1,6 +1,6 @@
-/* A copy of struct losses in memory that outlives the process
- * (rule P3, MOUNT.md). It is valid after each single store. Its layout is
- * part of base/mountstate.h. */
+/* A copy of struct losses in memory that outlives the process (rule P3,
+ * MOUNT.md). It is valid after each single write to memory. Its layout is part
+ * of base/mountstate.h. */
 #ifndef RAFTFS_CLIENT_MOUNT_CORE_LOSSES_COPY_H
 #define RAFTFS_CLIENT_MOUNT_CORE_LOSSES_COPY_H
 
@@ -8,7 +8,7 @@
 
 struct losses_image {
 	uint64_t count;
-	uint64_t unused; /* releases before 0.16 read it */
+	uint64_t unused; /* kept because releases before 0.16 read it */
 	uint64_t range_first_ino;
 	uint64_t range_last_ino;
 	uint64_t range_number;
@@ -16,7 +16,7 @@ struct losses_image {
 	struct {
 		uint64_t ino;
 		uint64_t number;
-		/* Release 0.10.0 reads these four as one flag. */
+		/* Release 0.10.0 reads the next four bytes as one flag. */
 		uint8_t is_unreported;
 		uint8_t is_unheard;
 		uint8_t has_unknown_writer;
@@ -27,7 +27,9 @@ struct losses_image {
 
 /* All zero is the empty state. */
 struct losses_copy {
-	_Atomic uint64_t image_index; /* the other one is being written */
+	/* The index of the valid image. Updates write the other image, and then
+	 * switch. */
+	_Atomic uint64_t image_index;
 	struct losses_image images[2];
 
 	/* Releases before 0.16 list the inodes with delegated changes here. */

@@ -1,4 +1,4 @@
-/* The operations of a key-value store on a skip list. */
+/* The operations of a key-value table, on a skip list. */
 #include "client/mount/core/memtable.h"
 
 #include <endian.h>
@@ -22,7 +22,8 @@ struct memtable {
 	void *list;
 	struct record *cursor;
 	struct record
-		*recent[RECENT]; /* by a hash of the key; saves searches */
+		/* recently read records, by their key's hash */
+		*recent[RECENT];
 	struct prng prng;
 	size_t bytes;
 };
@@ -52,7 +53,7 @@ static bool is_below(const void *record, const void *key)
 	return compare(record, *(const struct bytes *)key) < 0;
 }
 
-/* The first record that is not before key. */
+/* Returns the first record whose key is not below `key`. */
 static struct record *find(struct memtable *store, struct bytes key,
 			   struct skiplist_path *path)
 {
@@ -108,7 +109,8 @@ static struct record *add(struct memtable *store, struct bytes key,
 	return record;
 }
 
-/* The new value may be a view of the old one, and the key of another record. */
+/* `value` may point into the record's old value, and `key` may point into
+ * another record. */
 static enum rfs_err put(void *txn, struct bytes key, struct bytes value)
 {
 	struct memtable *store = txn;

@@ -1,6 +1,6 @@
-/* An ordered key-value store in memory: what storaged/core works on in the
- * mount's own copy of the tree (deleg_tree.h). One thread at a time.
- */
+/* An ordered key-value table in memory. It holds the records of the mount's
+ * copy of the delegated tree (deleg_tree.h), for the code of storaged/core. One
+ * thread at a time. */
 #ifndef RAFTFS_CLIENT_MOUNT_CORE_MEMTABLE_H
 #define RAFTFS_CLIENT_MOUNT_CORE_MEMTABLE_H
 
@@ -10,10 +10,11 @@
 
 struct memtable;
 
-struct memtable *memtable_new(void); /* NULL: out of memory */
+struct memtable *memtable_new(void); /* NULL if memory runs out */
 void memtable_free(struct memtable *store);
 
-/* The store as the core uses it. Views are good until the next put or del. */
+/* Returns the table's interface for storaged/core. The keys and values that it
+ * gives stay valid until the next put or del. */
 struct kv memtable_open(struct memtable *store);
 
 size_t memtable_bytes(const struct memtable *store);

@@ -1,4 +1,4 @@
-/* Encoding held changes into batches, and merging consecutive writes. */
+/* Encodes delegated changes into batches, and merges consecutive writes. */
 #include "client/mount/core/outbox.h"
 
 #include <openssl/sha.h>
@@ -11,7 +11,8 @@
 #include "storaged/core/batch.h"
 #include "storaged/core/op_table.h"
 
-#define WRITE_HEAD_BYTES 256u /* more than a write's image adds to its data */
+/* An upper bound for what the encoding of a write adds to its data. */
+#define WRITE_HEAD_BYTES 256u
 
 bool outbox_init(struct outbox *outbox, uint64_t session)
 {
@@ -154,10 +155,11 @@ static enum rfs_err put(struct outbox *outbox, const struct outchange *change)
 	return RFS_ERR_OK;
 }
 
-/* --- stores --- */
+/* --- delegated stores --- */
 
-/* The store takes the buffer of the latest write. Its part has its final length
- * already, and gets the chunk's id and hash from the receipt. */
+/* Turns the latest write into a delegated store, which takes over its buffer.
+ * The part is encoded with its final length now; outbox_stored() fills in the
+ * chunk's id and hash later. */
 static enum rfs_err put_store(struct outbox *outbox, struct outchange change)
 {
 	struct outwrite *write = &outbox->write;
@@ -244,7 +246,8 @@ void outbox_void_stores(struct outbox *outbox)
 			store->state = OUTSTORE_UNSENT;
 }
 
-/* So much of the first batch may be sent. */
+/* Returns how many bytes of the first batch may be sent: those before the first
+ * part whose delegated store is not durable. */
 static size_t ready_bytes(const struct outbox *outbox)
 {
 	const struct outstore *store = outbox->stores;
@@ -328,7 +331,7 @@ static enum rfs_err add_write(struct outbox *outbox,
 		write->offset = command->offset;
 		write->since_raw_ns = change->raw_ns;
 	}
-	/* An open write is not counted in next_part yet. */
+	/* The latest write will become part number next_part. */
 	if (!save(outbox->next_part, change, encode(outbox, change)))
 		return RFS_ERR_NOMEM;
 	memcpy(write->data + write->bytes, command->data.data,
@@ -363,8 +366,9 @@ static bool sets_only(const struct command *command, uint32_t mask)
 	       command->set_mask != 0 && (command->set_mask & ~mask) == 0;
 }
 
-/* Programs that copy a file give it times, and then an owner or a mode. Neither
- * affects the other. True: *both can replace the last part. */
+/* Programs that copy a file set its times, and then its owner or mode. The two
+ * changes are independent, so they can be merged. Returns true if *both can
+ * replace the last part. */
 static bool follows_times(struct outbox *outbox, const struct outchange *change,
 			  struct command *both)
 {
@@ -418,7 +422,8 @@ static enum rfs_err replace_last(struct outbox *outbox, struct outchange change,
 
 /* --- adding --- */
 
-/* If the latest write grew, it would leave the rest of its batch empty. */
+/* Returns true if the latest write fits into the last batch now, but would not
+ * with more_bytes. Letting it grow would leave the rest of that batch empty. */
 static bool fills_batch(const struct outbox *outbox, size_t more_bytes)
 {
 	const struct outbatch *batch = DL_LAST(outbox->batches);
@@ -433,7 +438,8 @@ static enum rfs_err add_to_window(struct outbox *outbox,
 	const struct outwrite *write = &outbox->write;
 	const enum rfs_err err = add_write(outbox, change);
 
-	/* Without memory the write stays open, and the change is still in. */
+	/* If memory runs out, the write stays open; the change has been added
+	 * anyway. */
 	if (err == RFS_ERR_OK &&
 	    (write->offset + write->bytes) % change->window_bytes == 0)
 		(void)put_write(outbox);
@@ -470,7 +476,8 @@ bool outbox_restore(struct outbox *outbox, const struct outcopy *copy)
 		.command = &command,
 		.new_ino = copy->head.new_ino,
 		.ts_ns = copy->head.ts_ns,
-		/* A longer part shows that the cluster takes stores. */
+		/* A part above the inline limit can only have been a delegated
+		 * store, so the cluster accepts those. */
 		.window_bytes = COMMAND_CHUNK_MAX_BYTES,
 		.inline_bytes_max = COMMAND_INLINE_MAX_BYTES,
 	};

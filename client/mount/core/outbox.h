@@ -1,9 +1,11 @@
-/* Changes that programs have the answer to and the cluster does not know yet:
- * in order, several in one entry of the log (storaged/core/batch.h).
+/* The queue of delegated changes that were acknowledged to programs, but that
+ * the cluster does not have yet. Each change becomes a "part" of a batch, and
+ * each batch becomes one log entry (storaged/core/batch.h). The order is kept.
  *
- * Writes that follow one another in a file become one. So do a file's new times
- * and the chmod or chown after them. The data of a large write may travel
- * apart, as a store; its part then names the chunk. One thread at a time.
+ * Consecutive writes to a file are merged into one part. So are a change of a
+ * file's times and a chmod or chown that follows it. The data of a large write
+ * may travel separately, as a delegated store; its part then names the chunk.
+ * One thread at a time.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_CORE_OUTBOX_H
 #define RAFTFS_CLIENT_MOUNT_CORE_OUTBOX_H
@@ -14,7 +16,8 @@
 
 #include "storaged/core/command.h"
 
-/* Writes are merged up to this size. A larger one needs long batches. */
+/* Writes are merged up to this size. A larger write needs the cluster's feature
+ * long_batches. */
 #define OUTBOX_WRITE_BYTES_MAX (128u * 1024)
 
 /* One entry of the log. */
@@ -23,26 +26,34 @@ struct outbatch {
 	uint8_t *data;
 	size_t bytes;
 	size_t room_bytes;
-	size_t last_at; /* where its last part begins, until it is closed */
+	/* The offset of the last part in `data`; valid until the batch is
+	 * closed. */
+	size_t last_at;
 	uint32_t parts;
-	bool closed;	      /* it is being sent: no more comes in */
-	bool has_xattrs;      /* COMMAND_HOLD_XATTRS */
-	int64_t since_raw_ns; /* when its first one was made */
-	uint64_t changes[COMMAND_PARTS_MAX]; /* the last one in each part */
+	/* the batch is being sent, and takes no more parts */
+	bool closed;
+	bool has_xattrs;      /* the batch needs COMMAND_HOLD_XATTRS */
+	int64_t since_raw_ns; /* when its first change was made */
+	/* For each part, the number of the last change in it. */
+	uint64_t changes[COMMAND_PARTS_MAX];
 };
 
-/* The data of one part. It stays until that part is committed. */
+/* A delegated store: the data of one part, which is sent separately. It is kept
+ * until that part is committed. */
 struct outstore {
 	struct outstore *prev, *next;
 	enum { OUTSTORE_UNSENT = 0, OUTSTORE_SENT, OUTSTORE_DURABLE } state;
-	struct outbatch *batch; /* NULL: the outbox has ended */
-	size_t at;		/* of its part */
+	/* The batch of its part; NULL after outbox_fini(). */
+	struct outbatch *batch;
+	size_t at;		/* the offset of its part in the batch */
 	uint8_t *data;
 	size_t bytes;
-	size_t backlog_bytes; /* of all stores, when this one was added */
+	/* The data of all delegated stores in the outbox when this one was
+	 * added, including its own. */
+	size_t backlog_bytes;
 	int64_t since_raw_ns;
 	bool ends_group;
-	enum rfs_err err; /* of the last attempt */
+	enum rfs_err err; /* the result of the last attempt */
 };
 
 /* The first parts of a batch. */
@@ -51,9 +62,9 @@ struct outslice {
 	size_t bytes;
 };
 
-/* The rights of a new inode, with all that it has inherited. */
+/* The permissions of a new inode, including those that it has inherited. */
 struct outrights {
-	uint32_t mode; /* with the type; 0: not known */
+	uint32_t mode; /* includes the file type; 0 if unknown */
 	uint32_t gid;
 	uint32_t traits; /* INODE_HAS_* */
 	uint32_t spare;
@@ -63,27 +74,32 @@ struct outrights {
 struct outcopy {
 	/* Its layout is part of the shared state. */
 	struct outcopy_head {
-		uint64_t part; /* counted from 0; merged changes share one */
+		/* The number of the change's part in the delegation, from 0.
+		 * Merged changes have the same number. */
+		uint64_t part;
 		uint64_t new_ino;
 		int64_t ts_ns;
 		struct outrights rights;
 	} head;
-	struct bytes image; /* of the command */
+	struct bytes image; /* the encoded command */
 };
 
 struct outbox {
-	size_t batch_bytes;	  /* the room of new batches */
-	uint64_t session;	  /* whose commands they are */
-	struct outbatch *batches; /* oldest first; the last one takes more */
+	size_t batch_bytes;	  /* the capacity of new batches */
+	/* the session that is named in the commands */
+	uint64_t session;
+	/* Oldest first. New parts go into the last batch. */
+	struct outbatch *batches;
 	size_t bytes;
 	struct outstore *stores; /* oldest first */
 	size_t store_bytes;
 	uint64_t next_part;
-	uint8_t *image; /* memory for the work */
-	/* The latest write, which may grow. */
+	uint8_t *image; /* a scratch buffer for encoding commands */
+	/* The latest write. It is in no batch yet, so that following writes can
+	 * be merged into it. */
 	struct outwrite {
 		uint8_t *data;
-		size_t bytes; /* 0: there is none */
+		size_t bytes; /* 0 if there is no such write */
 		uint64_t ino;
 		uint32_t flags;
 		struct command_user user; /* without groups */
@@ -96,83 +112,96 @@ struct outbox {
 };
 
 struct outchange {
-	const struct command *command; /* without session and seq */
+	const struct command *command; /* its session and seq are not set */
 	uint64_t new_ino;
-	struct outrights rights; /* of that inode */
+	struct outrights rights; /* the permissions of new_ino */
 	int64_t ts_ns;
 	uint64_t change;
 	int64_t raw_ns;
-	/* Not 0: the write may grow up to a multiple of this, and is a store if
-	 * it gets longer than inline_bytes_max. */
+	/* If window_bytes is not 0, the write may be merged with others up to
+	 * the next file offset that is a multiple of window_bytes. The merged
+	 * write becomes a delegated store if it is longer than
+	 * inline_bytes_max. */
 	size_t window_bytes;
 	size_t inline_bytes_max;
-	/* Gets the copy first. False: there is no room. May be NULL. */
+	/* Called with a copy of the change before the change is added. Returns
+	 * false if there is no room for the copy. May be NULL. */
 	bool (*save)(void *ctx, const struct outcopy *copy);
 	void *save_ctx;
 };
 
-/* False: out of memory. */
+/* Returns false if memory runs out. */
 bool outbox_init(struct outbox *outbox, uint64_t session);
 void outbox_fini(struct outbox *outbox);
 
-/* NOMEM: it is not in. */
+/* Returns NOMEM if the change could not be added. */
 RFS_MUST_USE enum rfs_err outbox_add(struct outbox *outbox,
 				     const struct outchange *change);
 
-/* Adds a copy as the same part as before, with change number 0. Set next_part
- * before the first. False: it does not follow the last one, or out of memory.
- */
+/* Adds a saved copy after a crash. It gets the same part number as before, and
+ * change number 0. Set next_part before the first call. Returns false if the
+ * copy does not follow the previous one, or if memory runs out. */
 RFS_MUST_USE bool outbox_restore(struct outbox *outbox,
 				 const struct outcopy *copy);
 
-/* Does this write begin where the latest one ends, which may still grow? */
+/* Returns true if this write directly continues outbox->write, so that the two
+ * can be merged. */
 bool outbox_continues(const struct outbox *outbox,
 		      const struct command *command);
 
-/* Does a change make, remove or move this name, make its directory, or change
- * the permissions there? Reads all parts. */
+/* Returns true if an unsent change creates, removes or moves this name, creates
+ * `dir`, or changes the permissions of `dir`. This decodes all parts. */
 bool outbox_affects_name(const struct outbox *outbox, uint64_t dir,
 			 struct bytes name);
 
 bool outbox_is_empty(const struct outbox *outbox);
 
-/* How many changes wait; writes that became one count once. */
+/* Returns the number of unsent changes. Merged changes count as one. */
 uint64_t outbox_count(const struct outbox *outbox);
 
-/* Is there a batch that takes no more? */
+/* Returns true if there is a batch that takes no more parts. */
 bool outbox_has_full(const struct outbox *outbox);
 
-/* Was a batch given by outbox_next(), and not yet called sent? */
+/* Returns true if outbox_next() has returned a batch that outbox_sent() has not
+ * completely removed yet. */
 bool outbox_has_begun(const struct outbox *outbox);
 
-/* When the oldest change was made; 0: there is none. */
+/* Returns the raw time at which the oldest change was made; 0 if the outbox is
+ * empty. */
 int64_t outbox_since(const struct outbox *outbox);
 
-/* The latest write grows no more. False: out of memory. */
+/* Puts the latest write into a batch, so that nothing more is merged into it.
+ * Returns false if memory runs out. */
 RFS_MUST_USE bool outbox_end_write(struct outbox *outbox);
 
-/* The first batch, if it is full or if all is to be sent. It takes no more
- * parts. NULL: nothing to send, or the first part waits for its store. Behind
- * stores, the latest write stays open, to fill its window. */
+/* Returns the first batch if it is full, or if `all` is set. That batch takes
+ * no more parts. Returns NULL if there is nothing to send, or if the first part
+ * waits for its delegated store. While there are delegated stores, the latest
+ * write stays open, so that it can fill its window. */
 const struct outbatch *outbox_next(struct outbox *outbox, bool all);
 
-/* As many parts of that batch as fit into both limits, but at least one. They
- * end before the first store that is not durable. */
+/* Returns as many parts of the first batch as fit into both limits, but at
+ * least one. The slice ends before the first part whose delegated store is not
+ * durable. */
 struct outslice outbox_slice(const struct outbox *outbox,
 			     struct outslice limit);
 
-/* Removes parts of the first batch. Returns the last change in them. */
+/* Removes this many committed parts from the first batch. Returns the number of
+ * the last change in them. */
 uint64_t outbox_sent(struct outbox *outbox, uint32_t parts);
 
-/* A store is no longer in flight. False: its outbox has ended; it is freed. */
+/* Call when the request of a delegated store has ended. If the outbox was freed
+ * meanwhile, frees *store and returns false. */
 RFS_MUST_USE bool outbox_take_back(struct outstore *store);
 
-/* Puts the node's receipt into the store's part. CORRUPT: it is malformed. */
+/* Copies the chunk's id and hash from the node's receipt into the part of the
+ * delegated store. Returns CORRUPT if the receipt is malformed. */
 RFS_MUST_USE enum rfs_err outbox_stored(struct outbox *outbox,
 					struct outstore *store,
 					struct bytes receipt);
 
-/* The receipts are void, so all data must be stored again. */
+/* Marks all durable delegated stores as unsent, because the cluster no longer
+ * accepts their receipts. */
 void outbox_void_stores(struct outbox *outbox);
 
 #endif

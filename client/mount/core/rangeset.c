@@ -52,7 +52,8 @@ uint64_t rangeset_run_start(const struct rangeset *set, size_t index)
 
 /* --- adding --- */
 
-/* Put `added` unset places where those from `first` to before `end` are. */
+/* Replaces the entries from index `first` to end - 1 by `added` uninitialized
+ * entries. */
 static void replace(struct rangeset *set, size_t first, size_t end,
 		    size_t added)
 {
@@ -76,8 +77,9 @@ static bool make_place(struct rangeset *set)
 	return true;
 }
 
-/* A range that grows gets twice its size. A sequential writer that enters a
- * window gets all of it, and so needs no second copy. */
+/* A growing range doubles its buffer. A sequential writer that enters a new
+ * window gets a buffer for the whole window at once, so that its data is not
+ * copied again. */
 static bool make_room(const struct rangeset *set, struct range *range,
 		      size_t bytes)
 {
@@ -156,7 +158,8 @@ bool rangeset_overlap(const struct rangeset *a, const struct rangeset *b)
 	return false;
 }
 
-/* Gives the part before `end` of the range at *index, and moves on. */
+/* Sets *part to the piece of the range at *index that lies between `offset` and
+ * `end`, and advances *index. Returns false if there is no further piece. */
 static bool next_part(const struct rangeset *set, size_t *index,
 		      uint64_t offset, uint64_t end, struct range *part)
 {
@@ -195,7 +198,8 @@ void rangeset_lay_over(const struct rangeset *set, uint64_t offset,
 
 /* --- batches --- */
 
-/* The table follows the data in one allocation. */
+/* Copies the data of all ranges into one allocation, followed by their
+ * table. */
 static bool gather(struct rangeset_batch *batch)
 {
 	const size_t table_bytes = batch->set.count * COMMAND_RANGE_BYTES;

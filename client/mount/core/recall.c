@@ -4,7 +4,8 @@
 #include <sys/param.h>
 
 #define RETRY_NS (100 * NS_PER_MS)
-/* The node repeats a recall at once while the return is under way. */
+/* The pause after the same recall has come twice. The node repeats a recall at
+ * once while the return is under way. */
 #define REPEATED_NS (10 * NS_PER_MS)
 
 void recall_request(const struct recall *recall,
@@ -39,7 +40,8 @@ int64_t recall_heard(struct recall *recall, enum rfs_err err,
 		notice->recalled = reply->locks_lent;
 		recall->index = reply->raft_index;
 	}
-	/* A lease keeps its number, and its listener waits for each return. */
+	/* A lease needs no pause. It keeps its number through recalls, and its
+	 * listener itself waits for each return. */
 	if (recall->kind == RECALL_LEASE)
 		return 0;
 	recall->recalled = notice->recalled ? notice->object : 0;
@@ -66,8 +68,9 @@ void recall_polls_init(struct recall_polls *all)
 		all->kinds[kind].kind = (enum recall_kind)kind;
 }
 
-/* A poll that replaces others keeps their kinds. So it is replaced three times
- * at most, however often the wanted kinds change. */
+/* A new poll also asks for the kinds of the polls that it replaces. So there
+ * are at most three replacements in a row, however often the wanted kinds
+ * change. */
 int recall_polls_next(struct recall_polls *all, unsigned int wanted,
 		      DistributedFs__FileRequest *request)
 {
@@ -90,8 +93,8 @@ int recall_polls_next(struct recall_polls *all, unsigned int wanted,
 	return (int)(poll - all->polls);
 }
 
-/* The answer to a replaced poll does not count: the later poll gets the same.
- */
+/* The answer to a replaced poll is ignored, because the newer poll gets the
+ * same answer. */
 enum recall_kind recall_polls_ended(struct recall_polls *all, int index,
 				    const struct call *call, int64_t now_ns,
 				    struct recall_notice *notice)

@@ -1,12 +1,12 @@
 /* The holder's side of a recall, for all kinds of delegation and leases.
  *
- * A session that has a delegation keeps one poll open (OP_RECALLS). Its
- * node answers when another session wants the delegation, or with nothing after
- * a second. It repeats the recall at each poll until the delegation is
- * returned. The holder flushes, returns the delegation, and takes none for a
- * pause.
+ * A session that has a delegation keeps one poll open (OP_RECALLS). Its node
+ * answers when another session wants the delegation, or with nothing after a
+ * second. It repeats the recall at each poll until the delegation is returned.
+ * The holder flushes, returns the delegation, and pauses before it takes a new
+ * one.
  *
- * Pure: recall_listener.h drives it, and the simulator drives single kinds.
+ * No I/O: recall_listener.h drives it, and the simulator drives single kinds.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_CORE_RECALL_H
 #define RAFTFS_CLIENT_MOUNT_CORE_RECALL_H
@@ -26,35 +26,41 @@ enum recall_kind { RECALL_LOCKS = 0, RECALL_HOLDS, RECALL_LEASE, RECALL_FILES };
 #define RECALL_KINDS 4u
 
 struct recall_notice {
-	/* The inode of a lock table, or the number of a delegation. 0: no news.
-	 */
+	/* For locks, the file's inode number; otherwise the number of the
+	 * delegation or lease. 0 if the poll has brought nothing. */
 	uint64_t object;
-	/* False, for locks only: a lock of the inode may have been granted. */
+	/* True for a recall. False occurs only for locks, and means that a
+	 * waiting lock of the file may have been granted. */
 	bool recalled;
-	uint64_t wanted; /* of a file delegation: the file; 0: all */
+	/* For file delegations: the recalled file; 0 if all files are
+	 * recalled. */
+	uint64_t wanted;
 };
 
 /* Zero at first, except for the kind. */
 struct recall {
 	enum recall_kind kind;
-	uint64_t index;	   /* of the log; lock events up to it are known */
-	uint64_t recalled; /* the object, if the last poll recalled one */
+	uint64_t index;	   /* Lock events up to this log index are known. */
+	/* The object that the last poll recalled; 0 if it recalled none. */
+	uint64_t recalled;
 };
 
-/* Make an initialized request a poll for this kind alone. It has no sequence
- * number. */
+/* Turns an initialized request into a poll for this one kind. A poll has no
+ * sequence number. */
 void recall_request(const struct recall *recall,
 		    DistributedFs__FileRequest *request);
 
-/* Take the result of a poll; reply counts only with RFS_ERR_OK. Returns how
- * long to wait before the next poll, after acting on *notice. */
+/* Reports the result of a poll, and fills in *notice. `reply` is used only if
+ * `err` is RFS_ERR_OK. Returns how long to wait before the next poll, after
+ * acting on *notice. */
 int64_t recall_heard(struct recall *recall, enum rfs_err err,
 		     const DistributedFs__FileReply *reply,
 		     struct recall_notice *notice);
 
 /* --- all kinds together; a set of kinds has a bit for each --- */
 
-/* Polls that were replaced stay open until their answer. */
+/* A poll that a newer one has replaced stays open until it is answered, so
+ * several can be open. */
 #define RECALL_POLLS_MAX (2 * RECALL_KINDS)
 
 struct recall_polls {
@@ -62,19 +68,23 @@ struct recall_polls {
 	int64_t paused_until_ns[RECALL_KINDS];
 	struct recall_poll {
 		bool is_open;
-		unsigned int kinds; /* 0: it was replaced */
+		/* The kinds that the poll asks for; 0 if a newer poll has
+		 * replaced it. */
+		unsigned int kinds;
 	} polls[RECALL_POLLS_MAX];
 };
 
 void recall_polls_init(struct recall_polls *all);
 
-/* If no open poll asks for one of the wanted kinds: makes the initialized
- * request a poll, and returns its index. Else -1. Call it until then. */
+/* If a wanted kind is not covered by an open poll, turns the initialized
+ * request into a new poll, and returns the poll's index. Otherwise returns -1.
+ * Call it until it returns -1. */
 int recall_polls_next(struct recall_polls *all, unsigned int wanted,
 		      DistributedFs__FileRequest *request);
 
-/* Takes the result of that poll. Returns the kind of *notice. A kind must not
- * be wanted before its paused_until_ns. */
+/* Reports the result of the poll with this index. Fills in *notice, and returns
+ * its kind. The caller must not want a kind again before its
+ * paused_until_ns. */
 enum recall_kind recall_polls_ended(struct recall_polls *all, int index,
 				    const struct call *call, int64_t now_ns,
 				    struct recall_notice *notice);
@@ -84,11 +94,12 @@ enum recall_kind recall_polls_ended(struct recall_polls *all, int index,
 struct recall_pause {
 	int64_t min_ns;
 	int64_t max_ns;
-	int64_t last_ns; /* 0 at first */
+	int64_t last_ns; /* the previous pause; 0 at first */
 };
 
-/* A delegation is recalled after held_ns. Returns for how long to take none.
- * The pause doubles while delegations last no longer than its maximum. */
+/* Call when a delegation is recalled, held_ns after it was taken. Returns how
+ * long to wait before taking a new one. The pause doubles each time, but
+ * returns to min_ns if the delegation lasted longer than max_ns. */
 int64_t recall_pause_ns(struct recall_pause *pause, int64_t held_ns);
 
 #endif

@@ -1,9 +1,10 @@
-/* Sorts the errors of a write-back into passing and final ones. */
+/* Sorts the errors of a write-back into temporary and final ones. */
 #include "client/mount/core/resend.h"
 
 #include "client/lib/core/lockcall.h"
 
-/* These say nothing about the data, and that the command did not happen. */
+/* Returns true for a temporary error, which is not caused by the data
+ * itself. */
 static bool is_passing(enum rfs_err err)
 {
 	return lockcall_is_outage(err) || err == RFS_ERR_BUSY ||
@@ -11,7 +12,8 @@ static bool is_passing(enum rfs_err err)
 	       err == RFS_ERR_NOMEM;
 }
 
-/* Each part of the command would meet these too. */
+/* Returns true for an error that concerns the whole file, so that dividing the
+ * command would not help. */
 static bool concerns_file(enum rfs_err err)
 {
 	return err == RFS_ERR_IO || err == RFS_ERR_HOLD_LOST ||
@@ -28,11 +30,13 @@ enum resend_verdict resend_judge(struct resend_attempt attempt)
 		return RESEND_AGAIN;
 	if (attempt.is_divisible && !concerns_file(attempt.err))
 		return RESEND_DIVIDED;
-	/* For a simple command, this is the node's limit for its clients. */
+	/* For a command that cannot be divided, LIMIT comes from the node's
+	 * limit on requests, which is temporary. */
 	return attempt.err == RFS_ERR_LIMIT ? RESEND_AGAIN : RESEND_LOST;
 }
 
-/* IO comes from a node's disk, or from a fence in the mount. */
+/* The error IO comes either from a node's disk, or from the mount itself after
+ * a lock was lost. Only the first is a refusal. */
 bool resend_is_refusal(enum rfs_err err, enum rfs_err node_err)
 {
 	if (err == RFS_ERR_IO)

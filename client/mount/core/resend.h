@@ -1,5 +1,5 @@
 /* Decides whether cached data is sent again or is lost (rules Q8 and Q9,
- * MOUNT.md). Pure. */
+ * MOUNT.md). No I/O. */
 #ifndef RAFTFS_CLIENT_MOUNT_CORE_RESEND_H
 #define RAFTFS_CLIENT_MOUNT_CORE_RESEND_H
 
@@ -18,29 +18,34 @@ struct resend_attempt {
 enum resend_verdict {
 	RESEND_DONE,
 	RESEND_AGAIN,
-	RESEND_DIVIDED, /* send each part by itself */
+	RESEND_DIVIDED, /* divide the command, and send each part alone */
 	RESEND_LOST,
 };
 
 enum resend_verdict resend_judge(struct resend_attempt attempt);
 
-/* For RESEND_LOST. True: the cluster has refused the data, which stops only
- * its file. Otherwise an outage has caused the loss, which stops a mount with
- * -o commit (F50). node_err is the error in the node's last answer, or OK. */
+/* Call after RESEND_LOST. Returns true if the cluster has refused the data,
+ * which stops only its file. Otherwise an outage has caused the loss, which
+ * stops the whole mount with -o commit (F50). node_err is the error in the
+ * node's last answer, or RFS_ERR_OK. */
 bool resend_is_refusal(enum rfs_err err, enum rfs_err node_err);
 
-/* May data with this fence be sent in this session? Fence 0 allows all. */
+/* Returns true if data with this fence may be sent in `session`. A fence is the
+ * only session in which the data may be sent; 0 allows any session. */
 bool resend_allows(uint64_t fence, uint64_t session);
 
-/* A file with cached data, when its mount has opened a new session and has not
- * used it yet. All three are log indexes. */
+/* Describes a file with cached data, after the mount has opened a new session
+ * and before it uses that session. All three fields are log indexes. */
 struct resend_file {
 	uint64_t version;
-	uint64_t known_index; /* the mount's latest when it accepted the data */
-	uint64_t last_index;  /* of the last command of the ended session */
+	/* The latest index that the mount knew when it accepted the data. */
+	uint64_t known_index;
+	/* The index of the ended session's last command. */
+	uint64_t last_index;
 };
 
-/* True: another client has changed the file since. Fence the data. */
+/* Returns true if another client has changed the file after both indexes. The
+ * cached data must then not be sent in the new session. */
 bool resend_is_overtaken(struct resend_file file);
 
 #endif

@@ -6,8 +6,9 @@
 #define SQLITE_FIRST_BYTE 120u
 
 static const struct {
-	uint64_t open_byte; /* each connection has a lock on it */
-	uint32_t magic;	    /* in the byte order of its host */
+	uint64_t open_byte; /* each open connection locks this byte */
+	/* the first four bytes, in the writer's byte order */
+	uint32_t magic;
 } kinds[] = {
 	[WALINDEX_SQLITE] = {128, 3007000},
 	[WALINDEX_LMDB] = {0, 0xbeefc0de},

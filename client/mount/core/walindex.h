@@ -1,4 +1,5 @@
-/* Keeping a database whose processes share a mapped index to one mount.
+/* Restricts a database whose processes share a mapped index file to one mount
+ * at a time.
  *
  * Two kernels each have a copy of the mapped pages, and one overwrites the
  * other's commits. So a mount refuses a lock of the index while another client
@@ -23,7 +24,8 @@
 
 enum walindex_kind { WALINDEX_NONE = 0, WALINDEX_SQLITE, WALINDEX_LMDB };
 
-/* The program that takes such a lock in its index. */
+/* Returns the kind of database that takes such a lock on its index;
+ * WALINDEX_NONE if no database does. */
 enum walindex_kind walindex_kind_of(const struct lock *lock);
 
 /* A lock that conflicts with that of any open connection. */
