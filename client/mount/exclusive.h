@@ -10,9 +10,12 @@
 struct exclusive {
 	struct mount *mount;
 	struct worker_thread thread;
-	/* The session of a take before the mount. It carries no change. */
+	/* The session in which the root was taken before mount(2). No change is
+	 * sent in it. */
 	uint64_t first_session;
-	bool is_confirmed; /* the session that this process began with */
+	/* The cluster has confirmed the ownership for this process's
+	 * session. */
+	bool is_confirmed;
 };
 
 /* Every process calls this once it knows the root, before it has a session. */
@@ -23,19 +26,20 @@ void exclusive_init(struct exclusive *exclusive, struct mount *mount);
  * returns an exit status. */
 int exclusive_take(struct exclusive *exclusive, const char *dir);
 
-/* The same for a stopped mount, through a connection of the caller's own. The
- * mount gets a new token, which its next session must confirm. LOCKED: another
- * owner lives. */
+/* Like exclusive_take(), for a stopped mount, through a separate connection
+ * `fs`. The mount gets a new token, which its next session must confirm.
+ * Returns LOCKED if another owner is alive. */
 RFS_MUST_USE enum rfs_err exclusive_take_again(struct raftfs *fs);
 
-/* Not before fork(2). */
+/* Starts the thread, so call it only after fork(2). */
 void exclusive_start(struct exclusive *exclusive);
 
-/* For the request MOUNTCTL_VOLUME, without that word. */
+/* Answers the control request MOUNTCTL_VOLUME. `verb` is the text after that
+ * word. */
 void exclusive_answer(struct exclusive *exclusive, const char *verb,
 		      char reply[MOUNTCTL_TEXT_BYTES]);
 
-/* Also for a struct that is all zero. */
+/* Also works on a struct that is all zero. */
 void exclusive_fini(struct exclusive *exclusive);
 
 #endif

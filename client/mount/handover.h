@@ -26,33 +26,36 @@ struct handover {
 	struct mount *mount;
 	struct inotify_thread *notify;
 	pthread_t main_thread;
-	pthread_mutex_t lock; /* one hand-over at a time */
+	pthread_mutex_t lock; /* allows one hand-over at a time */
 	_Atomic bool is_cancelled;
 
-	/* The main thread takes this, and posts `failed` if it returns. */
+	/* The program to execute. The main thread takes this pointer, and posts
+	 * `failed` if the execution fails. */
 	struct handover_target *_Atomic target;
 	sem_t failed;
 };
 
-/* By the main thread. */
+/* The main thread must call this. */
 void handover_init(struct handover *handover, struct mount *mount,
 		   struct inotify_thread *notify);
 
-/* For the request MOUNTCTL_UPGRADE, without that word. It returns only if the
- * mount stays in this program. */
+/* Answers the control request MOUNTCTL_UPGRADE; `arguments` is the text after
+ * that word. Returns only if the mount stays in this program. */
 void handover_answer(struct handover *handover, const char *arguments,
 		     char reply[MOUNTCTL_TEXT_BYTES]);
 
 /* Hands a stopped mount over to its own program, which ends the stop
- * (revival.h). It returns only after a failure, which `reply` gets. */
+ * (revival.h). It returns only after a failure, and describes that failure in
+ * `reply`. */
 void handover_revive(struct handover *handover,
 		     char reply[MOUNTCTL_TEXT_BYTES]);
 
-/* The main thread calls this after REQUESTS_WAKE_SIGNAL. It must be the one to
- * execute, because its end would look like a crash to the watcher. */
+/* The main thread calls this after REQUESTS_WAKE_SIGNAL. Only the main thread
+ * may call execve(2): from another thread, that call ends the main thread,
+ * which would look like a crash to the watcher. */
 void handover_execute_if_asked(struct handover *handover);
 
-/* The mount ends, and the main thread executes nothing any more. */
+/* Call when the mount ends. The main thread executes no program afterwards. */
 void handover_cancel(struct handover *handover);
 
 #endif

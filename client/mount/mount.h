@@ -1,12 +1,12 @@
 /* raftfs-mount: the file tree as a FUSE file system.
  *
  * Inode numbers are those of the cluster. The kernel asks for names and
- * attributes at every look, and gets them from the cache (cache.h) or from the
- * cluster; with -o lease it keeps them (lease/leases.h). The pages of files are
- * cached by the kernel alone, and that is checked at every read: the kernel
- * asks for the attributes and drops its pages when mtime or size moved; where
- * that is not enough, the version decides (page_cache.h). Writes may wait in an
- * open file (write_cache.h) until anything looks at it.
+ * attributes at every access, and gets them from the cache (cache.h) or from
+ * the cluster; with -o lease it keeps them (lease/leases.h). Only the kernel
+ * caches the pages of files. Before every read it asks for the attributes, and
+ * drops its pages if mtime or size has changed. Where that is not enough, the
+ * mount drops them by the file's version (page_cache.h). Written data may stay
+ * in the mount's write cache for a short time (write_cache.h).
  */
 #ifndef RAFTFS_CLIENT_MOUNT_MOUNT_H
 #define RAFTFS_CLIENT_MOUNT_MOUNT_H
@@ -53,7 +53,7 @@ struct mount {
 	struct leases leases;
 	struct suspend suspend;
 	struct locks locks;
-	struct fuse_session *session; /* for what the kernel is told unasked */
+	struct fuse_session *session; /* for notifications to the kernel */
 	struct orphans orphans;
 	struct page_cache pages;
 	struct chunk_fds chunk_fds;
@@ -62,22 +62,30 @@ struct mount {
 	struct stop_reports stop_reports;
 	struct roll_call roll_call;
 	struct atime atime;
-	struct worker_thread committer; /* for a node that stops: commit.h */
-	double attr_timeout_s;		/* 0: ask every time */
-	bool sync_dio;			/* no FUSE_CAP_ASYNC_DIO */
-	bool remote;			/* remotemount.h */
-	bool anonymous; /* all users are squashed: the kernel checks nothing */
+	/* Commits everything when the node is about to stop (commit.h). */
+	struct worker_thread committer;
+	/* If 0, the kernel asks for attributes every time. */
+	double attr_timeout_s;
+	bool sync_dio;			/* do not use FUSE_CAP_ASYNC_DIO */
+	/* The mount is a remote client (remotemount.h). */
+	bool remote;
+	/* The export squashes all users, so the kernel checks no
+	 * permissions. */
+	bool anonymous;
 };
 
-/* Every operation; the mount is fuse_req_userdata(). */
+/* All FUSE operations. They get the struct mount from fuse_req_userdata(). */
 extern const struct fuse_lowlevel_ops mount_ops;
 
 /* FUSE's init and destroy; userdata is the mount. */
 void mount_init(void *userdata, struct fuse_conn_info *conn);
 void mount_destroy(void *userdata);
 
-/* Makes all calls to the node keep rules H7, K12 and Q9. The first two concern
- * only -o commit and -o lease. */
+/* Installs hooks for all calls to the node. Before a new session is used,
+ * cached data is checked against the changes of others (Q9). With
+ * delegates_or_lends, for -o commit and -o lease, a call also waits for earlier
+ * delegated changes (H7), and takes back lent attributes that it changes
+ * (K12). */
 void mount_guard_calls(struct mount *mount, bool delegates_or_lends);
 
 static inline struct mount *mount_of(fuse_req_t req)
@@ -85,20 +93,22 @@ static inline struct mount *mount_of(fuse_req_t req)
 	return fuse_req_userdata(req);
 }
 
-/* Use it in place of fuse_req_ctx(), whose pid is no thread's. */
+/* Use this in place of fuse_req_ctx(), whose pid is only a tag
+ * (base/requests.h). */
 static inline const struct request_info *mount_request(fuse_req_t req)
 {
 	return requests_find(fuse_req_ctx(req)->pid);
 }
 
-/* A handle that asks for the request's caller. It outlasts the reply. */
+/* Returns a libraftfs handle that makes calls on behalf of the request's
+ * caller. It stays valid after the reply. */
 static inline struct raftfs mount_fs(fuse_req_t req)
 {
 	return (struct raftfs){.shared = mount_of(req)->fs->shared,
 			       .asker = mount_request(req)->caller};
 }
 
-/* For whom the request is. */
+/* Returns the user and group of the request's caller. */
 static inline struct raftfs_who mount_who(fuse_req_t req)
 {
 	const struct asker *caller = &mount_request(req)->caller;
@@ -106,45 +116,48 @@ static inline struct raftfs_who mount_who(fuse_req_t req)
 	return (struct raftfs_who){caller->uid, caller->gid};
 }
 
-/* True: the request has given way to another host's delegation, and will come
- * again (M11). `req` is gone then. */
+/* Returns true if the request must wait for another host's delegation, and was
+ * set aside to be served again later (M11). `req` has been freed then. */
 bool mount_set_aside(fuse_req_t req, enum rfs_err err);
 
-/* Answer with err's errno (0 too); what is not an everyday error is logged. A
- * request that has given way is set aside, or gets EINTR after a signal. */
+/* Replies with the errno for `err`, or with 0, and logs unusual errors. A
+ * request that must wait for another host's delegation is set aside instead, or
+ * gets EINTR after a signal. */
 void mount_reply(fuse_req_t req, const char *what, uint64_t ino,
 		 enum rfs_err err);
 
-/* The error of a request through a stopped description (F11), or OK. fi may be
- * NULL. A request that waits must ask afterwards: the wait can end in a loss.
- */
+/* Returns the error for a request through a description that a loss of data has
+ * stopped (F11); otherwise RFS_ERR_OK. `fi` may be NULL. A request that waits
+ * must call this afterwards, because the wait can end in a loss. */
 RFS_MUST_USE enum rfs_err mount_check(fuse_req_t req,
 				      const struct fuse_file_info *fi,
 				      enum loss_call call);
 
-/* The same for a request that reads the file. It also fails if a lock of the
- * file is lost (F19), because the data may then be the next holder's. */
+/* Like mount_check(), for a request that reads the file. It also fails if a
+ * lock of the file is lost (F19), because the data may then come from the next
+ * lock holder. */
 RFS_MUST_USE enum rfs_err mount_check_read(fuse_req_t req, struct raftfs *fs,
 					   uint64_t ino,
 					   const struct fuse_file_info *fi);
 
-/* From the delegation, the cache or the cluster; data that waits in an open
- * file does not count. STALE: the inode is gone. */
+/* Gets attributes from the delegation, the cache or the cluster. They ignore
+ * uncommitted data in the write cache. Returns STALE if the inode is gone. */
 RFS_MUST_USE enum rfs_err mount_getattr(struct mount *mount, struct raftfs *fs,
 					uint64_t ino, struct raftfs_attr *attr);
 
-/* The same with the data that waits in an open file (Q2). False: commit that
- * data first; *attr is undefined. */
+/* Like mount_getattr(), but the attributes include the data in the write cache
+ * (Q2). After false, *attr is undefined, and the caller must commit that data
+ * first. */
 RFS_MUST_USE bool mount_overlay(struct mount *mount, struct raftfs *fs,
 				uint64_t ino, struct raftfs_attr *attr);
 
-/* Adds to *attr the data that waits in an open file: by the overlay, or by a
- * commit. *attr is valid only after RFS_ERR_OK. */
+/* Updates *attr for the data in the write cache, either by mount_overlay() or
+ * by committing that data. *attr is valid only after RFS_ERR_OK. */
 RFS_MUST_USE enum rfs_err mount_fresh(struct mount *mount, struct raftfs *fs,
 				      struct raftfs_attr *attr);
 
-/* Operations by file: names.c, attr.c, lockops.c, data.c, ranges.c, dir.c,
- * xattr.c. */
+/* The FUSE operations, grouped by their file in ops/: names.c, attr.c,
+ * lockops.c, data.c, ranges.c, dir.c, xattr.c. */
 void names_lookup(fuse_req_t req, fuse_ino_t parent, const char *name);
 void names_mknod(fuse_req_t req, fuse_ino_t parent, const char *name,
 		 mode_t mode, dev_t rdev);
@@ -168,7 +181,7 @@ void attr_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *st, int bits,
 void attr_forget(fuse_req_t req, fuse_ino_t ino, uint64_t lookups);
 void attr_forget_multi(fuse_req_t req, size_t count,
 		       struct fuse_forget_data *forgotten);
-/* lentdirs.drop, with the mount as ctx. */
+/* Makes the kernel drop the inode's attributes. `ctx` is the mount. */
 void attr_drop(void *ctx, uint64_t ino);
 void attr_statfs(fuse_req_t req, fuse_ino_t ino);
 
@@ -182,14 +195,17 @@ void lockops_flock(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi,
 
 /* Sets up mount->pages. */
 void data_init(struct mount *mount);
-/* files.forget_pages, with the mount as ctx. */
+/* Implements files.forget_pages. `ctx` is the mount. */
 void data_forget_pages(void *ctx, uint64_t ino);
-/* deleg.lost: the same for all open files, and for all that is lent. */
+/* Makes the kernel drop the pages of all open files, and all that is lent.
+ * `ctx` is the mount. */
 void data_forget_open(void *ctx);
-/* These two make the object of a record that an earlier process has left. */
+/* These two rebuild the object of an open file or directory from the record
+ * that an earlier process has left. */
 void data_resume(struct mount *mount, struct mountstate_open *record);
 void dir_resume(struct mountstate_open *record);
-/* Afterwards, as dir_notes_adopt, for the note of a listing. */
+/* After dir_resume(): gives the saved note of a listing to its open directory,
+ * as a dir_notes_adopt function does. */
 bool dir_adopt(struct mountstate_note *note);
 void data_create(fuse_req_t req, fuse_ino_t parent, const char *name,
 		 mode_t mode, struct fuse_file_info *fi);
@@ -222,7 +238,8 @@ void dir_release(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi);
 void dir_fsync(fuse_req_t req, fuse_ino_t ino, int datasync,
 	       struct fuse_file_info *fi);
 
-/* access(2) and chdir(2); the kernel asks only an anonymous mount. */
+/* Serves access(2) and chdir(2). The kernel sends this request only if
+ * mount->anonymous is set. */
 void remotemount_access(fuse_req_t req, fuse_ino_t ino, int mask);
 
 void xattr_set(fuse_req_t req, fuse_ino_t ino, const char *name,

@@ -12,10 +12,11 @@
 
 struct resume {
 	struct mount *mount;
-	bool is_restart;  /* this process was the watcher */
-	bool has_crashed; /* else the last one has handed over */
-	bool is_revival;  /* this process has ended a stop */
-	bool has_session; /* that of the last process goes on */
+	bool is_restart;  /* this process was the watcher until now */
+	/* If false, the previous process has handed over in good order. */
+	bool has_crashed;
+	bool is_revival;  /* this process has revived a stopped mount */
+	bool has_session; /* the previous process's session continues */
 
 	/* For the log. */
 	struct requests_resumed requests;
@@ -24,11 +25,11 @@ struct resume {
 	size_t saved_changes;
 };
 
-/* False: the shared state belongs to another process. */
+/* Returns false if the shared state belongs to another process. */
 RFS_MUST_USE bool resume_begin(struct resume *resume, struct mount *mount);
 
-/* Until it has succeeded, a hand-over can go back to the old program. False:
- * out of memory. */
+/* Until this has succeeded, an upgrade can still go back to the old program.
+ * Returns false if memory runs out. */
 RFS_MUST_USE bool resume_restore(struct resume *resume);
 
 /* Requests may be served when it returns. */

@@ -12,7 +12,7 @@ struct serving {
 	struct options *options;
 	struct mount mount;
 	struct inotify_thread notify;
-	struct resume resume; /* zero in the first process */
+	struct resume resume; /* all zero in the mount's first process */
 	struct exclusive exclusive;
 	struct stopped stopped;
 	struct handover handover;
@@ -23,8 +23,8 @@ struct serving {
 	int loop_result;
 };
 
-/* Rule K13. False, with a warning: a suspend could leave old attributes in the
- * kernel. */
+/* Returns true if the kernel may cache names and attributes. Logs a warning and
+ * returns false if a suspend could leave old attributes in the kernel (K13). */
 bool serving_may_lend(const struct options *options);
 
 /* Blocks the signals that only the main thread may take, in serving_run(). New
@@ -35,7 +35,8 @@ void serving_block_signals(void);
  * mounted, and the process is in the background. Returns the exit status. */
 int serving_run(struct serving *serving);
 
-/* Lists the options for raftfs sessions. Call it before the first session. */
+/* Makes the mount's options appear in `raftfs sessions`. Call it before the
+ * first session. */
 void serving_show_options(struct mount *mount, const struct options *options);
 
 #endif

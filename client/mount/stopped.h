@@ -17,15 +17,17 @@
 
 struct stopped {
 	struct mount *mount;
-	struct worker_thread thread; /* only it changes the rest */
+	/* only this thread changes the fields below */
+	struct worker_thread thread;
 	_Atomic bool has_dropped_caches;
 	_Atomic bool has_ended_sessions;
 };
 
-/* Not before fork(2). It acts at once if the mount has stopped already. */
+/* Call only after fork(2). It takes the steps at once if the mount has stopped
+ * already. */
 void stopped_watch(struct stopped *stopped, struct mount *mount);
 
-/* After the unmount. */
+/* Call after the unmount. */
 void stopped_fini(struct stopped *stopped);
 
 /* Answers MOUNTCTL_STATE. */
@@ -36,8 +38,9 @@ void stopped_answer(const struct stopped *stopped,
 void stopped_check(const struct stopped *stopped,
 		   char reply[MOUNTCTL_TEXT_BYTES]);
 
-/* Saves the changes that can no longer be sent, and says where. Makes the
- * answer to a commit a failure, if the mount has stopped. */
+/* Saves the changes that can no longer be sent. `reply` is the answer to a
+ * commit request: if the mount has stopped, it becomes a failure that says
+ * where the changes were saved. */
 void stopped_amend(const struct stopped *stopped,
 		   char reply[MOUNTCTL_TEXT_BYTES]);
 

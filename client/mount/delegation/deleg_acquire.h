@@ -8,45 +8,50 @@
 #include "client/mount/core/deleg_core_ops.h"
 #include "client/mount/delegation/deleg_state.h"
 
-/* Under the lock: the step DELEG_CORE_CHOOSE or DELEG_CORE_ACQUIRE. True: take
- * *goal. False: try the change again without it. */
+/* Handles the step DELEG_CORE_CHOOSE or DELEG_CORE_ACQUIRE; call it with
+ * deleg->lock held. Returns true if the caller should acquire *goal. After
+ * false, try the change again without acquiring. */
 bool deleg_acquire_choose(struct deleg_state *deleg, pid_t thread,
 			  struct deleg_core_change *change,
 			  enum deleg_core_step step,
 			  struct deleg_core_goal *goal);
 
-/* Without the lock. False: it is not delegated. Waits for changes under way
- * outside, for the cluster, and for leases of other clients. */
+/* Acquires the goal, and returns false if it is not delegated afterwards. Call
+ * it without deleg->lock. It waits for changes that are under way outside the
+ * delegation, for the cluster, and for leases of other clients. */
 bool deleg_acquire_take(struct deleg_state *deleg, struct raftfs *fs,
 			struct deleg_core_goal goal);
 
-/* Without the lock: the step DELEG_CORE_ADOPT. */
+/* Handles the step DELEG_CORE_ADOPT. Call it without deleg->lock. */
 void deleg_acquire_file(struct deleg_state *deleg, struct raftfs *fs,
 			uint64_t ino);
 
-/* Without the lock: a program opens or closes the directory (deleg_walk.h). */
+/* Report that a program opens or closes a directory, which helps to recognise a
+ * walk (deleg_walk.h). Call them without deleg->lock. */
 void deleg_acquire_opened(struct deleg_state *deleg, struct raftfs *fs,
 			  uint64_t dir, uint64_t handle);
 void deleg_acquire_closed(struct deleg_state *deleg, uint64_t dir,
 			  uint64_t handle);
 
-/* Without the lock: a program looks at a directory, or is about to open it. If
- * it is changing a tree, the names are read once, for its listing and for its
- * changes. Both do nothing for other inodes. Not during a change. */
+/* Report that a program looks at a directory, or is about to open it. If that
+ * program is changing a tree, the directory is acquired now, so that one
+ * listing serves both the program and the delegation. Both functions do nothing
+ * for other inodes. Call them without deleg->lock, and not during a change. */
 void deleg_acquire_met(struct deleg_state *deleg, struct raftfs *fs,
 		       uint64_t ino);
 void deleg_acquire_named(struct deleg_state *deleg, struct raftfs *fs,
 			 uint64_t dir, const char *name);
 
-/* Without the lock: more inode numbers, or the end of the delegation. */
+/* Gets more inode numbers, or ends the delegation if that fails. Call it
+ * without deleg->lock. */
 void deleg_acquire_numbers(struct deleg_state *deleg, struct raftfs *fs);
 
-/* Without the lock: the step DELEG_CORE_RESERVE. */
+/* Handles the step DELEG_CORE_RESERVE. Call it without deleg->lock. */
 void deleg_acquire_room(struct deleg_state *deleg, struct raftfs *fs,
 			struct deleg_core_change *change);
 
-/* Under the lock. Logs why -o commit has no effect on the inode, each reason
- * once in the life of the mount. MOUNT.md lists the reasons. */
+/* Call with deleg->lock held. Logs why -o commit has no effect on the inode,
+ * each reason once in the life of the mount. MOUNT.md lists the reasons. */
 void deleg_acquire_log_obstacle(struct deleg_state *deleg,
 				enum deleg_core_obstacle obstacle,
 				uint64_t ino);

@@ -26,21 +26,26 @@ struct deleg_state {
 	struct files *files;
 	struct inodes *inodes;
 	struct atime *atime; /* may be NULL */
-	bool is_enabled;     /* else commits are synchronous */
+	bool is_enabled;     /* if false, all commits are synchronous */
 	struct flush_item flush;
-	struct worker_thread storer, collector; /* deleg_store.h */
+	/* The threads that send delegated stores, and that collect their
+	 * answers (deleg_store.h). */
+	struct worker_thread storer, collector;
 	struct recall_listener *listener;
 
-	pthread_mutex_t lock; /* the rest */
+	pthread_mutex_t lock; /* protects the fields below */
 	pthread_cond_t changed;
 	struct deleg_core core;
 	struct saved_outbox saved;
-	struct deleg_store *stores; /* in flight, oldest first */
+	/* The delegated stores in flight, oldest first. */
+	struct deleg_store *stores;
 	int64_t slept_ns;   /* clock_slept_ns() after the last suspend */
-	uint64_t vm_marker; /* vmclock_marker(), likewise */
+	uint64_t vm_marker; /* vmclock_marker() after the last suspend */
 	uint64_t suspend_count;
-	pid_t walker; /* the thread that last changed a tree as it descended */
-	unsigned int told_obstacles; /* a bit each: deleg_acquire.h */
+	/* The thread that last made a change while descending into a tree. */
+	pid_t walker;
+	/* One bit for each enum deleg_core_obstacle that has been logged. */
+	unsigned int told_obstacles;
 };
 
 void deleg_state_init(struct deleg_state *deleg, struct cache *cache,
@@ -51,17 +56,20 @@ static inline void deleg_state_lock(struct deleg_state *deleg)
 	pthread_mutex_lock(&deleg->lock);
 }
 
-/* Under the lock: the time for the next step. */
+/* Returns the time to pass to the core's next step. Call it with the lock
+ * held. */
 struct deleg_core_now deleg_state_now(struct deleg_state *deleg);
 
-/* The next two carry out the effects of the steps first. */
+/* This function and deleg_state_wait() first carry out the core's pending
+ * effects. */
 void deleg_state_unlock(struct deleg_state *deleg);
 
-/* One wait for DELEG_CORE_WAKE, which may end early. False: the time had come.
- */
+/* Waits once for DELEG_CORE_WAKE, and may return early. Returns false if
+ * until_raw_ns had already come. */
 bool deleg_state_wait(struct deleg_state *deleg, int64_t until_raw_ns);
 
-/* Make a call for a request that the core fills in. It passes no barrier. */
+/* Initializes a call for a request that the core fills in. Such a call does not
+ * wait for delegated changes. */
 void deleg_state_call_init(struct call *call);
 
 #endif

@@ -1,4 +1,5 @@
-/* Carries out the stores of core/deleg_core_store.h. */
+/* Sends the delegated stores (large delegated writes that become chunks) that
+ * core/deleg_core_store.h asks for. */
 #ifndef RAFTFS_CLIENT_MOUNT_DELEGATION_DELEG_STORE_H
 #define RAFTFS_CLIENT_MOUNT_DELEGATION_DELEG_STORE_H
 
@@ -6,10 +7,10 @@
 
 void deleg_store_init(struct deleg_state *deleg);
 
-/* Without the lock, when the core is idle. */
+/* Call without deleg->lock, when the core is idle. */
 void deleg_store_stop(struct deleg_state *deleg);
 
-/* Without the lock: the step DELEG_CORE_ROOM. */
+/* Handles the step DELEG_CORE_ROOM. Call it without deleg->lock. */
 void deleg_store_ask_room(struct deleg_state *deleg, const struct raftfs *fs);
 
 #endif

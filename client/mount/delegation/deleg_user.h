@@ -1,7 +1,8 @@
-/* The user that a program counts as under the delegation of a remote mount.
+/* Determines the user whose permissions apply to a delegated change on a remote
+ * mount.
  *
  * On a node, the kernel's check of permissions is the only one. The node of a
- * remote mount checks too, with the user that the export makes of the caller
+ * remote mount checks too, with the user to which the export maps the caller
  * (storaged/core/auth/export.h). Under a delegation the mount makes that check
  * itself, by the same code, so that programs get the same answers (H2).
  *
@@ -15,19 +16,21 @@
 
 struct deleg_user {
 	struct command command;
-	/* The caller frees them, also if it gets `asked` back. */
+	/* The caller frees this, even if deleg_user_command() returns
+	 * `asked`. */
 	uint8_t *groups;
 };
 
-/* The command as the node would make it: `asked` itself, or room->command. If
- * the copy lacks what its permissions depend on, the change will go outside. */
+/* Returns the command with the user that the node would give it: either `asked`
+ * itself, or room->command. If the mount's copy lacks something that the
+ * permission check needs, the change will be made outside the delegation. */
 const struct command *deleg_user_command(struct deleg_state *deleg,
 					 struct raftfs *fs,
 					 const struct command *asked,
 					 struct deleg_user *room);
 
-/* May the caller do this (permissions.h) to an inode that deleg_core_knows()?
- */
+/* Returns true if the caller has the access `wanted` (permissions.h) to the
+ * inode. deleg_core_knows() must be true for the inode. */
 bool deleg_user_may(struct deleg_state *deleg, struct raftfs *fs, uint64_t ino,
 		    uint32_t wanted);
 

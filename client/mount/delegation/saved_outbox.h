@@ -12,12 +12,13 @@ struct saved_outbox {
 	struct mountstate_change *copies; /* oldest first */
 };
 
-/* Saves the changes of a new core from now on. After a crash, the core first
- * gets the dead process's delegation. It is lost if a copy is damaged. */
+/* Makes a new core save its changes from now on. After a crash, the core first
+ * takes over the dead process's delegation. Its changes are lost if a saved
+ * copy is damaged. */
 void saved_outbox_attach(struct saved_outbox *saved, struct deleg_core *core,
 			 bool has_crashed);
 
-/* The effect DELEG_CORE_SAVE. */
+/* Carries out the effect DELEG_CORE_SAVE. */
 void saved_outbox_update(struct saved_outbox *saved,
 			 const struct deleg_core *core);
 

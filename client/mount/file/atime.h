@@ -1,9 +1,10 @@
 /* Access times of what programs read through this mount.
  *
- * As with relatime, a time is set only if it is not after the last change, or a
- * day old. The cluster is told after a second, many inodes in one step. If a
- * file has changed meanwhile its access time stays, so that it looks unread.
- * This mount shows the new time at once, from the inode table.
+ * As with relatime, an access time is updated only if it is not later than the
+ * file's last change, or is a day old. The updates are sent after a second, for
+ * many inodes in one command. If a file has changed meanwhile its access time
+ * stays, so that it looks unread. This mount shows the new time at once, from
+ * the inode table.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_FILE_ATIME_H
 #define RAFTFS_CLIENT_MOUNT_FILE_ATIME_H
@@ -16,13 +17,15 @@
 #include "client/mount/cache/inodes.h"
 #include "client/mount/file/files.h"
 
-/* While so many inodes wait for the cluster, reads of others set no time. */
+/* While this many inodes wait to be sent, reads of other inodes set no access
+ * time. */
 #define ATIME_WAITING_MAX (1u << 20)
 
 enum atime_rule {
 	ATIME_RELATIVE = 0, /* relatime */
-	ATIME_FILES,	    /* the same, but not of directories: nodiratime */
-	ATIME_ALWAYS,	    /* strictatime: at the first read after each open */
+	ATIME_FILES,	    /* nodiratime: as relatime, but only for files */
+	/* strictatime: update at the first read after each open. */
+	ATIME_ALWAYS,
 	ATIME_FILES_ALWAYS, /* strictatime,nodiratime */
 	ATIME_NEVER,	    /* noatime */
 };
@@ -30,19 +33,24 @@ enum atime_rule {
 struct atime_inode {
 	uint64_t ino;
 	uint64_t version;
-	int64_t read_ns; /* file time */
+	int64_t read_ns; /* the file time of the read */
 };
 
 struct atime {
 	struct raftfs *fs;
-	struct nodepages *node; /* for the time */
+	struct nodepages *node; /* the source of the file time */
 	struct inodes *inodes;
-	/* True: the cluster would ignore a time of this file. May be NULL. */
+	/* Returns true if the file has delegated changes, so that the cluster
+	 * would ignore its access time. May be NULL. */
 	bool (*has_changed)(void *ctx, uint64_t ino);
 	void *ctx;
 	_Atomic enum atime_rule rule; /* a remount changes it */
-	pthread_mutex_t lock; /* the next three; taken after an entry's lock */
-	struct atime_inode *waiting; /* these outlive a FORGET */
+	/* Protects the next three fields. Take it after the lock of an inode's
+	 * entry. */
+	pthread_mutex_t lock;
+	/* The unsent access times. They stay even if the kernel forgets the
+	 * inode. */
+	struct atime_inode *waiting;
 	uint32_t count;
 	uint32_t room;
 	/* When the cluster last refused, or did not answer. */
@@ -53,17 +61,19 @@ struct atime {
 
 void atime_init(struct atime *atime, struct cache *cache, struct files *files);
 
-/* A program has read this. Any thread. */
+/* Records that a program has read the inode. Any thread may call this. */
 void atime_note(struct atime *atime, const struct raftfs_attr *attr);
 
-/* Put the time of such a read into *attr, unless that has a later one. */
+/* Puts the time of the mount's latest read into *attr, unless *attr has a later
+ * access time. */
 void atime_show(struct atime *atime, struct raftfs_attr *attr);
 
-/* Tell the rest, and stop. */
+/* Sends the remaining access times, and stops. */
 void atime_stop(struct atime *atime);
 
-/* A delegated change has outdated the file's read. has_changed would forget
- * that when the delegation ends. */
+/* Drops the file's unsent access time, because a delegated change came after
+ * the read. has_changed() is not enough, because it forgets that change when
+ * the delegation ends. */
 void atime_cancel(struct atime *atime, uint64_t ino);
 
 #endif

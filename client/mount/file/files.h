@@ -1,5 +1,5 @@
-/* The inodes that are open through this mount: their descriptions, what waits
- * to be written, and whether their last name has gone. */
+/* The inodes that are open through this mount: their descriptions, their unsent
+ * data, and whether their last name has gone. */
 #ifndef RAFTFS_CLIENT_MOUNT_FILE_FILES_H
 #define RAFTFS_CLIENT_MOUNT_FILE_FILES_H
 
@@ -16,17 +16,17 @@
 #include "common/table.h"
 
 /* Written data waits this long at most before it is sent, as raftfs-mount(8)
- * promises. */
+ * guarantees. */
 #define FILES_DELAY_NS INT64_C(500000000)
 
-#define FILES_WRITERS_MAX 64u /* further ones count as LOSSES_ANYBODY */
+#define FILES_WRITERS_MAX 64u /* Further writers count as LOSSES_ANYBODY. */
 
 #define FILES_BYPASS_SLOTS 256u
 
-/* The processes that have written since the file was last clean. */
+/* The processes that have written since the file last had no unsent data. */
 struct file_writers {
-	pthread_mutex_t lock;	   /* for changes of the list */
-	_Atomic unsigned int busy; /* writes under way */
+	pthread_mutex_t lock;	   /* held for changes of `list` */
+	_Atomic unsigned int busy; /* the number of writes under way */
 	_Atomic unsigned int count;
 	_Atomic pid_t list[FILES_WRITERS_MAX];
 };
@@ -34,33 +34,46 @@ struct file_writers {
 /* One open inode; all its descriptions share it. */
 struct file {
 	uint64_t ino;
-	unsigned int opens; /* under files.lock, as are the next two */
-	unsigned int users; /* looking at it without an open description */
-	bool is_bypassed;   /* files_bypass(); under files.lock too */
+	/* The number of open descriptions. files.lock protects this field and
+	 * the next two. */
+	unsigned int opens;
+	/* The number of threads that use the file without an open
+	 * description. */
+	unsigned int users;
+	bool is_bypassed;   /* files_bypass() was called */
 	_Atomic unsigned int readers;	 /* descriptions that can read */
-	_Atomic unsigned int read_backs; /* of uncommitted data */
-	_Atomic uint64_t opener; /* the latest: its uid << 32, and process */
-	_Atomic uint32_t pinned_sec; /* caller_now_sec(); 0: it has no pin */
+	/* Counts the reads that found uncommitted data. */
+	_Atomic unsigned int read_backs;
+	/* The latest opener: its uid in the high 32 bits, and its process id in
+	 * the low ones. */
+	_Atomic uint64_t opener;
+	/* When the file was pinned, by caller_now_sec(); 0 if it has no pin. */
+	_Atomic uint32_t pinned_sec;
 	struct table_link in_table;
 	struct flush_item flush;
 	struct write_cache cache;
 	struct headroom headroom;
 	struct files *files;
 	struct file_writers writers;
-	pthread_mutex_t lock; /* the rest */
-	bool pinned;	      /* it has no name any more */
+	pthread_mutex_t lock; /* protects the field below */
+	/* The cluster keeps the file for this session, although it has no name
+	 * any more. */
+	bool pinned;
 };
 
 /* One open file description (open(2)): the object of a handle (opens.h). */
 struct handle {
 	struct file *file;
-	uint64_t number; /* 1, 2, ... in this mount */
-	/* Of the file when this description read it; for access times. */
+	/* Identifies the description in this mount; counted from 1. */
+	uint64_t number;
+	/* The file's version when this description last read it; used for
+	 * access times. */
 	_Atomic uint64_t read_version;
 	_Atomic bool
-		is_read; /* by read(2); else its READs may be for a mapping */
-	bool direct;	 /* opened with direct_io */
-	bool writable;	 /* only then close(2) tells of failed writes */
+		is_read; /* used by read(2); else READs may be for a mapping */
+	bool direct;	 /* opened with FUSE's direct_io */
+	/* close(2) reports failed writes only if this is set */
+	bool writable;
 	bool readable;	 /* counted in file.readers */
 };
 
@@ -69,77 +82,86 @@ struct files {
 	pthread_mutex_t lock;
 	struct table by_ino;
 	_Atomic unsigned int count;
-	uint64_t handles_made; /* under lock, as is the next */
-	/* When a bypassed file last left the table, by its number. */
+	uint64_t handles_made; /* `lock` protects this field and the next. */
+	/* When a file with is_bypassed last left the table, indexed by ino %
+	 * FILES_BYPASS_SLOTS. */
 	int64_t bypassed_raw_ns[FILES_BYPASS_SLOTS];
 
-	bool stops_mount; /* a loss by an outage does: -o commit (F50) */
+	/* With -o commit: data that is lost in an outage stops the whole mount
+	 * (F50). */
+	bool stops_mount;
 	struct stops stops;
-	/* How often a program has stopped waiting for its data, and how many of
-	 * those a later commit has covered (F33). */
+	/* left_count is how often a program has stopped waiting for its data to
+	 * be committed. left_committed is the value of left_count that a later
+	 * commit has covered (F33). */
 	_Atomic uint64_t left_count, left_committed;
-	struct flush_queue flushes; /* of the whole mount */
+	struct flush_queue flushes; /* the queue of the whole mount */
 
-	/* Make the kernel drop the pages it holds of an inode: they show data
-	 * that was never written. Called without locks; may wait for reads and
-	 * writes of that inode. NULL: there is no kernel (tests). */
+	/* Makes the kernel drop its pages of an inode, because they show data
+	 * that was lost. It is called without locks, and may wait for reads and
+	 * writes of that inode. NULL in tests, which have no kernel. */
 	void (*forget_pages)(void *ctx, uint64_t ino);
 	void *forget_ctx;
 };
 
 void files_init(struct files *files, struct inodes *inodes);
-/* After files_drain_all(), and when no file is open. */
+/* Call after files_drain_all(), when no file is open. */
 void files_fini(struct files *files);
 
-/* One more description of ino. If it is the first, the kernel has seen changes
- * up to seen_index, 0 if that is not known. NULL: out of memory. */
+/* Opens one more description of `ino`. For the first description, seen_index is
+ * the log index up to which the kernel has seen the file's changes, or 0 if
+ * unknown. Returns NULL if memory runs out. */
 struct handle *files_open(struct files *files, struct raftfs *fs, uint64_t ino,
 			  uint64_t seen_index);
 
-/* One description less. After the last: what waits is written, the pin is given
- * back, the file is gone. After a time-out it stays until it is clean. */
+/* Closes a description. After the last one, the unsent data is committed, the
+ * pin is released, and the struct file is freed. If that commit times out, the
+ * struct stays until its data is committed. */
 void files_close(struct files *files, struct raftfs *fs, struct handle *handle);
 
-/* The same by a handle of opens.h, which ends too. */
+/* Like files_close(), for a handle of opens.h, which is removed too. */
 void files_close_handle(struct files *files, struct raftfs *fs,
 			uint64_t number);
 
 /* Takes the inodes and their data over from the shared state. The caller opens
- * their descriptions, and then calls files_end_resume(). Returns in how many
- * files data is lost. */
+ * their descriptions, and then calls files_end_resume(). Returns the number of
+ * files that have lost data. */
 unsigned int files_resume(struct files *files, struct raftfs *fs);
 void files_end_resume(struct files *files);
 
-/* May the kernel have more of an append to any file? */
+/* Returns true if, for some file, the kernel may still have further parts of an
+ * appending write(2). */
 bool files_have_open_record(struct files *files);
 
-/* Before so many bytes are added to the file: commits cached data if memory or
- * room is short, and sets write->through if this write must not wait. TIMEDOUT.
- */
+/* Call before `bytes` are written to the file. Commits cached data if memory,
+ * disk space or quota is short, and sets write->through if this write must not
+ * be cached. May return TIMEDOUT. */
 RFS_MUST_USE enum rfs_err files_make_room(struct files *files,
 					  struct raftfs *fs,
 					  struct handle *handle, uint64_t bytes,
 					  struct write_cache_write *write);
 
-/* As write_cache_write(); what waits is written back after FILES_DELAY_NS. */
+/* Like write_cache_write(). Cached data is sent after FILES_DELAY_NS. */
 RFS_MUST_USE enum rfs_err files_write(struct files *files, struct raftfs *fs,
 				      struct handle *handle, pid_t process,
 				      const struct write_cache_write *write);
 
-/* Pages that this process has changed in a mapping could not be taken. */
+/* Records a loss: pages that this process has changed in a mapping could not be
+ * accepted. */
 void files_lose_mapped(struct handle *handle, pid_t process, enum rfs_err err);
 
-/* write_cache_drain(), if ino is open. */
+/* Calls write_cache_drain() if `ino` is open. */
 RFS_MUST_USE enum rfs_err files_drain(struct files *files, struct raftfs *fs,
 				      uint64_t ino);
 
-/* The same before a look at the cluster, which a loss does not concern.
- * TIMEDOUT: the cluster's state lacks data, so no program may see it. */
+/* Like files_drain(), before a read from the cluster; a loss of data is not an
+ * error here. After TIMEDOUT the cluster's state lacks data, so no program may
+ * see it. */
 RFS_MUST_USE enum rfs_err files_show(struct files *files, struct raftfs *fs,
 				     uint64_t ino);
 
-/* Has a program gone on although its data was not committed, after a time-out,
- * a kill, or a crash of the mount? */
+/* Returns true if a program has gone on although its data is not committed yet.
+ * That happens after a time-out, a kill, or a crash of the mount. */
 bool files_have_left_writes(const struct files *files);
 
 /* May this process have written some of the file's cached data? */
@@ -148,86 +170,100 @@ bool files_is_writer(struct handle *handle, pid_t process);
 /* Does the file's data wait for another host's delegation (M11)? */
 bool files_is_held_up(struct files *files, uint64_t ino);
 
-/* Commits such data. False: it still waits. */
+/* Commits the data for which files_have_left_writes() is true. Returns false if
+ * it is still uncommitted. */
 RFS_MUST_USE bool files_commit_left(struct files *files, struct raftfs *fs);
 
-/* Before a new session is used (Q9). */
+/* Call before a new session is used. Keeps cached data from being sent in that
+ * session if another client has changed its file meanwhile (Q9). */
 enum rfs_err files_fence_overtaken(struct files *files, struct raftfs *fs);
 
-/* The new session has some locks of the previous one. The data of the file goes
- * on in it, unless a lost lock may have guarded that data. is_locked: the file
- * has locks that were kept. */
+/* Call when a new session has got back some locks of the previous one. The
+ * file's cached data may then be sent in the new session, unless a lost lock
+ * may have guarded that data. is_locked says that the file itself has locks
+ * that were kept. */
 void files_move_fence(struct files *files, const struct session_change *change,
 		      uint64_t ino, bool is_locked);
 
-/* Does data wait that was written before this time? */
+/* Returns true if any file has uncommitted data that was written before
+ * raw_ns. */
 bool files_have_older(struct files *files, int64_t raw_ns);
 
-/* Commits the data of all files but open records. TIMEDOUT. */
+/* Commits the data of all files, except appends that may still have further
+ * parts. May return TIMEDOUT. */
 RFS_MUST_USE enum rfs_err files_sync(struct files *files, struct raftfs *fs);
 
-/* False: all that was written to ino through this mount is in the cluster. */
+/* If this returns false, all data written to `ino` through this mount has left
+ * the write cache. */
 bool files_is_open(struct files *files, uint64_t ino);
 
 /* From now on, changes of the open file bypass a directory delegation. */
 void files_bypass(struct files *files, uint64_t ino);
 
-/* No such change was under way after this time. INT64_MAX: one still may be. */
+/* Returns the last time at which a change of the file may have been under way
+ * outside the delegation; INT64_MAX if one still may be. */
 int64_t files_bypassed_raw_ns(struct files *files, uint64_t ino);
 
 /* Is ino open for reading? */
 bool files_has_reader(struct files *files, uint64_t ino);
 
-/* write_cache_announce(), if ino is open. */
+/* Calls write_cache_announce() if `ino` is open. */
 void files_announce(struct files *files, uint64_t ino, pid_t thread);
 
-/* Does data wait in ino? */
+/* Returns true if `ino` has uncommitted data. */
 bool files_has_dirty(struct files *files, uint64_t ino);
 
-/* False: no data waits in any file. */
+/* Returns false only if no file has uncommitted data. */
 bool files_may_have_dirty(struct files *files);
 
-/* Counts a read of ino if data waits in it. True: data waits, and this is not
- * the first such read. Many programs call fstat(2) once before they close a
- * file, and a delegation would only cost them a commit. */
+/* Counts a read of `ino` if it has uncommitted data. Returns true from the
+ * second such read on, when a file delegation is worthwhile. Many programs call
+ * fstat(2) once before they close a file, and a delegation would only cost them
+ * a commit. */
 bool files_is_read_back(struct files *files, uint64_t ino);
 
-/* The calls of write_cache.h, if ino is open. */
+/* These three call the write_cache.h function of the same name, if `ino` is
+ * open. */
 void files_send_stamps(struct files *files, struct raftfs *fs, uint64_t ino);
 RFS_MUST_USE bool files_view(struct files *files, struct raftfs *fs,
 			     uint64_t ino, struct write_cache_view *view);
 uint64_t files_progress(struct files *files, uint64_t ino);
 
-/* If data waits in ino, write it and set attributes in one step. *done false:
- * they still have to be set, after files_drain(). */
+/* If `ino` has cached data, tries to commit it and set the attributes in one
+ * command. If *done is false afterwards, the caller must call files_drain() and
+ * set the attributes itself. */
 enum rfs_err files_set(struct files *files, struct raftfs *fs, uint64_t ino,
 		       const struct change_set *set, struct raftfs_attr *attr,
 		       bool *done);
 
-/* If ino is open here, keep it alive without a name. */
+/* If `ino` is open through this mount, makes the cluster keep it even without a
+ * name. */
 RFS_MUST_USE enum rfs_err files_pin(struct files *files, struct raftfs *fs,
 				    uint64_t ino);
 
-/* Whether the open file is known to have no name. The pin comes later than the
- * removal, and stays after a link. */
+/* Set and get whether the open file is known to have no name. The pin cannot
+ * tell that, because it comes later than the removal, and stays after a new
+ * link. */
 void files_set_nameless(struct files *files, uint64_t ino, bool is_nameless);
 bool files_is_nameless(struct files *files, uint64_t ino);
 
-/* ino is open here, and pinned already. */
+/* Records that the open file `ino` already has a pin in the cluster. */
 void files_are_pinned(struct files *files, uint64_t ino);
 
-/* The pins of a session that has ended are gone. */
+/* Records that the file's pin is gone, because its session has ended. */
 void files_forget_pin(struct files *files, uint64_t ino);
 
-/* When it was pinned, by caller_now_sec(); 0: it is not. */
+/* Returns when the file was pinned, by caller_now_sec(); 0 if it is not
+ * pinned. */
 uint32_t files_pinned_sec(struct files *files, uint64_t ino);
 
-/* The numbers of all open inodes, to be freed by the caller. Returns how many;
- * none when out of memory. */
+/* Sets *inos to the numbers of all open inodes, and returns their count. The
+ * caller frees *inos. Returns 0 if memory runs out. */
 size_t files_list(struct files *files, uint64_t **inos);
 
-/* Open inodes, and up to which log index the kernel has seen their changes; to
- * be freed by the caller. Returns how many; none when out of memory. */
+/* An open inode, and the log index up to which the kernel has seen its changes.
+ * files_seen() sets *seen to an array of all of them, which the caller frees,
+ * and returns their count; 0 if memory runs out. */
 struct files_seen {
 	uint64_t ino;
 	uint64_t index;
@@ -237,19 +273,20 @@ size_t files_seen(struct files *files, struct files_seen **seen);
 /* Has the kernel seen the changes of an open inode up to this index? */
 bool files_has_seen(struct files *files, uint64_t ino, uint64_t index);
 
-/* The latest change of an open inode is at this index. True: the kernel has not
- * seen it; from here on it counts as seen. */
+/* `index` is the log index of the latest change of an open inode. Returns true
+ * if the kernel has not seen that change. From now on it counts as seen. */
 bool files_saw(struct files *files, uint64_t ino, uint64_t index);
 
-/* Write everything that waits anywhere; the mount continues. *lost: in how many
- * files data is lost that neither a program nor this call has reported; NULL
- * leaves that for later. False: the cluster does not answer, and data may still
- * wait. */
+/* Commits the cached data of all files; the mount continues. Unless `lost` is
+ * NULL, *lost gets the number of files whose loss neither a program nor an
+ * earlier call has been told of. Returns false if the cluster does not answer,
+ * so that data may still be uncommitted. */
 bool files_commit(struct files *files, struct raftfs *fs, unsigned int *lost);
 
-/* The mount ends: write everything that waits anywhere. When the cluster does
- * not answer, only the first file waits for the whole time limit. Returns in
- * how many files data is lost that no program was told of (logged). */
+/* Commits the cached data of all files when the mount ends. If the cluster does
+ * not answer, only the first file waits for the whole time limit. Returns the
+ * number of files whose loss no program was told of; those losses are
+ * logged. */
 unsigned int files_drain_all(struct files *files, struct raftfs *fs);
 
 #endif

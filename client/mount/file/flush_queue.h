@@ -1,14 +1,14 @@
-/* The mount's write-back: one queue of everything that programs have an answer
- * for and the cluster lacks, each with the time when it is due.
+/* The mount's write-back: one queue of everything that was acknowledged to
+ * programs but is not in the cluster yet. Each item has a time when it is due.
  *
- * An owner keeps its data, and queues an item. When that is due, the queue
- * takes it out and calls the owner's function, which sends, waits, and queues
- * it again if something is left.
+ * An owner keeps its data, and queues an item. When the item is due, the queue
+ * removes it and calls the owner's function. That function sends the data,
+ * waits for the answer, and queues the item again if data is left.
  *
  * Each kind is flushed by a thread of its own, because a flush can wait for
- * long: file data waits for this mount's held changes (H3), and for holds of
- * other mounts. With one thread, a delegation could be neither renewed nor
- * returned meanwhile, and its changes would be lost.
+ * long: file data waits for this mount's delegated changes (H3), and for
+ * delegations of other mounts. With one thread, a delegation could be neither
+ * renewed nor returned meanwhile, and its changes would be lost.
  *
  * Thread-safe. Any lock may be held for a call, except for flush_queue_stop().
  */
@@ -19,7 +19,7 @@
 
 #include "client/mount/base/worker_thread.h"
 
-/* At most so many items are flushed together. */
+/* The most items that are flushed together. */
 #define FLUSH_QUEUE_ROUND_MAX 256u
 
 enum flush_kind {
@@ -43,14 +43,16 @@ struct flush_item {
 typedef void flush_run(void *ctx, const uint64_t *keys, size_t count);
 
 struct flush_queue {
-	pthread_mutex_t lock; /* items, and each awake_raw_ns */
+	pthread_mutex_t lock; /* protects `items` and each awake_raw_ns */
 	struct flush_item *items;
 	struct flush_worker {
 		struct flush_queue *queue;
 		enum flush_kind kind;
 		flush_run *run;
 		void *ctx;
-		int64_t awake_raw_ns; /* it needs no wake for later items */
+		/* The thread wakes by itself at this time, so items that are
+		 * due later need not wake it. */
+		int64_t awake_raw_ns;
 		struct worker_thread thread;
 	} workers[FLUSH_KINDS];
 };
@@ -61,18 +63,20 @@ void flush_queue_init(struct flush_queue *queue);
 void flush_queue_serve(struct flush_queue *queue, enum flush_kind kind,
 		       flush_run *run, void *ctx);
 
-/* Start the kind's thread before its first item does. False: it cannot run. */
+/* Starts the kind's thread now, and not only at its first item. Returns false
+ * if the thread cannot start. */
 bool flush_queue_start(struct flush_queue *queue, enum flush_kind kind);
 
-/* Have the item flushed at this time at the latest; 0: now, INT64_MAX: never.
- */
+/* Schedules the item's flush for due_raw_ns at the latest. 0 means now, and
+ * INT64_MAX means never. */
 void flush_queue_add(struct flush_queue *queue, struct flush_item *item,
 		     int64_t due_raw_ns);
 
 /* Call before the item is freed. It need not be queued. */
 void flush_queue_remove(struct flush_queue *queue, struct flush_item *item);
 
-/* Wait for the flush of this kind that is under way; there will be no other. */
+/* Waits until a running flush of this kind has ended. No further flush of this
+ * kind follows. */
 void flush_queue_stop(struct flush_queue *queue, enum flush_kind kind);
 
 #endif

@@ -21,26 +21,30 @@
 struct invalidate {
 	struct cache *cache;
 	struct files *files;
-	/* As deleg_getattr(). May be NULL. */
+	/* Works like deleg_getattr(). May be NULL. */
 	bool (*get_delegated)(void *ctx, uint64_t ino,
 			      struct raftfs_attr *attr);
 	void *ctx;
-	bool polls; /* there is no page: ask about each file, once a second */
+	/* There is no coherence page, so the thread asks the node about each
+	 * open file once a second. */
+	bool polls;
 	struct overlay *overlay; /* may be NULL */
 	struct page_cache *pages;
 	struct fuse_session *session;
-	bool looks_again; /* a drop was put off */
+	/* A drop was postponed, so the thread must check again soon. */
+	bool looks_again;
 	pthread_t thread;
 	bool started;
 	_Atomic bool stopping;
 };
 
-/* Not before fork(2). Does nothing for a cache of size 0, unless it polls. */
+/* Starts the thread, so call it only after fork(2). Does nothing if the cache
+ * has size 0, unless `polls` is set. */
 void invalidate_start(struct invalidate *invalidate, struct cache *cache,
 		      struct files *files);
 void invalidate_stop(struct invalidate *invalidate);
 
-/* One look at all open files; the thread does this, and tests. */
+/* Checks all open files once. The thread calls this, and so do tests. */
 void invalidate_look(struct invalidate *invalidate);
 
 #endif

@@ -1,8 +1,9 @@
 /* Inodes that lose their last name while they are open here, and operations on
  * an inode that was replaced since the kernel found it by name.
  *
- * No open is told to the cluster. It asks this mount about each inode without a
- * name, a second after the name went, and takes it apart unless it is pinned:
+ * The mount does not tell the cluster about opens. Instead, a second after an
+ * inode has lost its last name, the cluster asks the mount about it, and frees
+ * the inode unless the mount has pinned it. A removal and an open may race:
  *
  *	removal: the name goes, then the inode is pinned if it is open
  *	open:	 enter it as open, then look whether it has a name
@@ -29,34 +30,37 @@ struct orphans {
 	struct raftfs *fs;
 };
 
-/* From now on removed files that are open stay. Starts a thread. */
+/* Starts the thread that keeps removed files alive while they are open. */
 RFS_MUST_USE enum rfs_err orphans_start(struct orphans *orphans,
 					struct files *files,
 					struct inodes *inodes,
 					struct raftfs *fs);
 
-/* The last process has left no session: pin its removed files in the new one.
- */
+/* Pins the open removed files again in a new session, after a restart that
+ * could not continue the old session. */
 void orphans_pin_again(struct orphans *orphans);
 
-/* The inode is in the table of open files, and *attr was read after it was
- * entered there: see to it that it stays. STALE: it is gone. */
+/* Makes sure that the cluster keeps an inode that is being opened. The inode
+ * must be in the table of open files, and *attr must have been read after it
+ * was entered there. Returns STALE if the inode is gone. */
 RFS_MUST_USE enum rfs_err orphans_keep(struct orphans *orphans,
 				       struct raftfs *fs,
 				       const struct raftfs_attr *attr);
 
-/* True: it is a removed directory, and *attr has its last attributes. */
+/* Returns true if `ino` is a removed directory, and sets *attr to its last
+ * attributes. */
 RFS_MUST_USE bool orphans_is_removed_dir(struct orphans *orphans, uint64_t ino,
 					 struct raftfs_attr *attr);
 
-/* A directory that was removed, which the kernel asks about all the same: a
- * program is in it. *err becomes OK, with the last attributes. */
+/* If *err says that the inode is gone, and it is a removed directory, sets *err
+ * to RFS_ERR_OK and *attr to its last attributes. The kernel asks about such a
+ * directory while a program is still in it. */
 void orphans_excuse(struct orphans *orphans, uint64_t ino, enum rfs_err *err,
 		    struct raftfs_attr *attr);
 
-/* For an operation on an inode that the kernel has just found by name: where
- * that is gone, the kernel must look the name up again, which it does on
- * ESTALE. ENOENT would reach the program, though the name exists. */
+/* Turns NOENT into STALE, for an operation on an inode that the kernel has just
+ * found by name. ESTALE makes the kernel look the name up again. ENOENT would
+ * reach the program, although the name may now lead to another inode. */
 static inline enum rfs_err orphans_look_again(enum rfs_err err)
 {
 	return err == RFS_ERR_NOENT ? RFS_ERR_STALE : err;

@@ -1,12 +1,13 @@
-/* Answers reads of a file with uncommitted data, and commits nothing for them
+/* Answers reads of a file with uncommitted data, without committing that data
  * (rules Q2 and Q5, MOUNT.md):
  *
  *	1. overlay_begin() copies what the write cache has
  *	2. the caller reads the cluster's state
  *	3. overlay_is_right(); then the caller lays the copy over that state
  *
- * In this order, data that is committed meanwhile is in both. If step 1 or 3
- * says no, the caller commits the file's data and reads the cluster alone.
+ * In this order, data that is committed meanwhile is never missed. If step 1 or
+ * 3 returns false, the caller commits the file's data and reads the cluster
+ * alone.
  *
  * This module drives core/file_deleg.h. Thread-safe.
  */
@@ -22,32 +23,36 @@ struct overlay {
 	struct files *files;
 	struct recall_listener *listener;
 	struct worker_thread returner;
-	_Atomic bool is_in_use; /* a delegation was asked for */
+	_Atomic bool is_in_use; /* a file delegation has been requested */
 	pthread_mutex_t lock;
 	struct file_deleg deleg;
 };
 
 void overlay_init(struct overlay *overlay, struct raftfs *fs,
 		  struct files *files, struct recall_listener *listener);
-/* Returns the delegations that an earlier process had in this session. */
+/* Gives the file delegations back to the cluster that an earlier process had in
+ * this session. */
 void overlay_resume(struct overlay *overlay);
-/* The end of the session returns the delegations. */
+/* Gives no delegation back, because the end of the session does that. */
 void overlay_stop(struct overlay *overlay);
 
-/* The caller sets view->offset and view->bytes, and zeroes the rest. It may
- * wait for the cluster. After true, call write_cache_view_fini(). */
+/* Step 1. The caller sets view->offset and view->bytes, and zeroes the rest.
+ * This function may wait for the cluster. After true, call
+ * write_cache_view_fini(). */
 RFS_MUST_USE bool overlay_begin(struct overlay *overlay, struct raftfs *fs,
 				uint64_t ino, struct write_cache_view *view);
 RFS_MUST_USE bool overlay_is_right(struct overlay *overlay, uint64_t ino);
 
-/* Steps 1 to 3 for attributes; get() is step 2. False: *attr is undefined. */
+/* overlay_getattr() takes all three steps for attributes, with get() as step 2.
+ * If it returns false, *attr is undefined. */
 typedef enum rfs_err overlay_get(void *ctx, struct raftfs *fs, uint64_t ino,
 				 struct raftfs_attr *attr);
 RFS_MUST_USE bool overlay_getattr(struct overlay *overlay, struct raftfs *fs,
 				  uint64_t ino, overlay_get *get, void *ctx,
 				  struct raftfs_attr *attr);
 
-/* True: so far, only this mount has changed the file after *version. */
+/* Returns true if the file is delegated to this mount, and sets *version to the
+ * version after which only this mount has changed it. */
 RFS_MUST_USE bool overlay_is_alone(struct overlay *overlay, uint64_t ino,
 				   uint64_t *version);
 

@@ -1,4 +1,5 @@
-/* The end of a record, one appending write(2), among the requests of FUSE.
+/* Finds where a "record", the data of one appending write(2), ends among the
+ * WRITE requests of FUSE.
  *
  * No request says that it is the last of its write(2). The rule follows from
  * three things that the kernel does (fs/fuse/file.c):
@@ -11,22 +12,23 @@
  *     attribute security.capability. Until the next announcement, requests
  *     belong to the same record, whatever their shape.
  *
- * With direct_io the kernel announces nothing, and a request is also full at
- * as many segments as a window has pages. So the mount reads the length of the
+ * With direct_io the kernel announces nothing, and a request is also full at as
+ * many segments as a window has pages. So the mount reads the length of the
  * call in /proc (caller.h), and counts. If it cannot, only a request of a whole
  * window leaves its record open.
  *
- * A record whose last request has a shape of 2 stays open until the kernel
- * shows its end by 1 or 3, or until its own thread looks at the file. If the
- * program does nothing more with the file, FUSE never shows the end, and the
- * record ends after a time.
+ * A record whose last request has one of the shapes in point 2 stays open until
+ * the kernel shows its end as in point 1 or 3, or until its own thread looks at
+ * the file. If the program does nothing more with the file, FUSE never shows
+ * the end, and the record ends after a timeout.
  *
- * That time is the kernel's, so the mount's own delays must not use it up. It
- * begins at the reply. Its second half begins when the mount notices the end of
- * the first, so a mount that was stopped reads the waiting request in time.
+ * The timeout is meant for the kernel, so the mount's own delays must not use
+ * it up. It begins at the reply. Its second half begins only when the mount
+ * notices the end of the first half, so a mount whose process was paused still
+ * reads the waiting request in time.
  *
- * Threads outside the mount's pid namespace all have the id 0. A look by
- * thread 0 therefore ends no record.
+ * Threads outside the mount's pid namespace all have the id 0. A look by thread
+ * 0 therefore ends no record.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_FILE_RECORD_H
 #define RAFTFS_CLIENT_MOUNT_FILE_RECORD_H
@@ -36,72 +38,79 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-/* After a first page, and after a full request. The second is longer because
- * few records end there, and a busy host takes long to fill the next request.
- */
+/* How long a record stays open after a partly written first page, and after a
+ * full request. The second time is longer because few records end there, and a
+ * busy host takes long to fill the next request. */
 #define RECORD_WAIT_NS	    INT64_C(500000000)
 #define RECORD_WAIT_FULL_NS INT64_C(2000000000)
-/* While the mount serves an append. It outlasts an election or a dead host's
- * delegation, and limits the wait of other programs in an outage. */
+/* How long a record stays open while the mount serves one of its requests. This
+ * outlasts an election or a dead host's delegation, and limits the wait of
+ * other programs in an outage. */
 #define RECORD_WAIT_SERVED_NS INT64_C(15000000000)
 
-/* The values are bits in the shared state: write_batch.h. */
+/* These values are stored as bits in the shared state (write_batch.h). */
 enum record_kind {
 	RECORD_BUFFERED = 0,
-	RECORD_DIRECT = 1,	/* of a call whose length is not known */
-	RECORD_DIRECT_MORE = 4, /* its call has more data */
+	RECORD_DIRECT = 1,	/* direct_io, in a write(2) of unknown length */
+	RECORD_DIRECT_MORE = 4, /* direct_io, and the write(2) has more data */
 	RECORD_DIRECT_LAST = 8,
 };
 
-/* A shorter request with direct_io is the last of its call. */
+/* With direct_io, a request shorter than this is the last one of its
+ * write(2). */
 size_t record_full_bytes_min(void);
 
 /* One WRITE request of an append. */
 struct record_part {
 	pid_t thread;
-	uint64_t offset; /* where the kernel expects it */
+	uint64_t offset; /* the offset that the kernel expects */
 	size_t bytes;
 	enum record_kind kind;
 };
 
-/* The latest call with direct_io. It outlasts a record that is divided. */
+/* The latest write(2) with direct_io. It is still tracked if its record has to
+ * be divided. */
 struct record_call {
-	pid_t thread;	/* 0: this process has seen none */
-	uint64_t bytes; /* 0: it has ended */
+	pid_t thread;	/* 0 if this process has seen no such call */
+	uint64_t bytes; /* the length of the call; 0 after its end */
 	uint64_t start;
 	uint64_t next_offset;
 };
 
-/* The latest record of a file. All zero: none yet. Not thread-safe. */
+/* The latest record of a file; all zero before the first. Not thread-safe. */
 struct record {
-	uint64_t number; /* 1, 2, ... */
+	uint64_t number; /* counts the file's records from 1 */
 	pid_t thread;
 	uint64_t start;
 	uint64_t end;
-	int64_t open_until_raw_ns; /* 0: it has ended */
-	int64_t wait_ns;	   /* for the next part */
+	int64_t open_until_raw_ns; /* 0 if the record has ended */
+	int64_t wait_ns;	   /* how long to wait for the next part */
 	bool is_in_first_half;
 	bool is_served;
-	bool announced; /* and no other write(2) was since */
+	/* The kernel has announced this record's write(2) (point 3 above). */
+	bool announced;
 
 	bool next_announced;
 	pid_t next_thread;
 	struct record_call call;
 };
 
-/* The kind of a part with direct_io, whose call has call_bytes. Call it once
- * for each such part, whether or not the part is taken. */
+/* Returns the kind of a part with direct_io; call_bytes is the length of its
+ * write(2). Call it once for each such part, whether or not the part is
+ * accepted. */
 enum record_kind record_classify(struct record *record,
 				 const struct record_part *part,
 				 uint64_t call_bytes);
 
-/* Does the kernel divide a write(2) behind a request of this shape? */
+/* Returns true if the kernel may send more of the same write(2) after a request
+ * of this shape. */
 bool record_may_go_on(const struct record_part *part);
 
 bool record_goes_on(const struct record *record,
 		    const struct record_part *part);
 
-/* The part was taken: into the record if goes_on, or else as a new one. */
+/* Adds an accepted part: to the present record if goes_on is set, and otherwise
+ * as the start of a new record. */
 void record_add(struct record *record, const struct record_part *part,
 		bool goes_on, int64_t now_raw_ns);
 
@@ -110,13 +119,14 @@ void record_serve(struct record *record, bool begins, int64_t now_raw_ns);
 
 void record_announce(struct record *record, pid_t thread);
 
-/* The thread has sent a request for this file that is no part of a write(2). */
+/* Reports that the thread has sent a request for this file that is not part of
+ * a write(2). That ends the thread's record. */
 void record_look(struct record *record, pid_t thread);
 
 void record_end(struct record *record);
 
-/* More may come, so the record must not be sent yet. Ask again at
- * open_until_raw_ns. */
+/* Returns true if more parts may come, so that the record must not be sent yet.
+ * Ask again at open_until_raw_ns. */
 bool record_is_open(struct record *record, int64_t now_raw_ns);
 
 #endif

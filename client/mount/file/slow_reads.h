@@ -1,9 +1,10 @@
 /* Keeps reads that wait for the object store from using up the FUSE workers.
  *
- * At most half of the workers may wait for a read. A further one asks the node
- * only for data that is on its disk. If the data is elsewhere, the request goes
- * into a queue with threads of its own. A queued read holds no thread, no call
- * of libraftfs and no memory of the node. The kernel limits their number.
+ * At most half of the workers may wait for a read. Any further worker asks the
+ * node only for data that is on the node's disk. If the data is elsewhere, the
+ * request goes into a queue with threads of its own. A queued read holds no
+ * thread, no call of libraftfs and no memory of the node. The kernel limits the
+ * number of queued reads.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_FILE_SLOW_READS_H
 #define RAFTFS_CLIENT_MOUNT_FILE_SLOW_READS_H
@@ -15,7 +16,7 @@
 #include "common/os/pool.h"
 
 struct slow_reads {
-	atomic_uint waiting_count; /* of workers */
+	atomic_uint waiting_count; /* workers that wait for a read */
 	atomic_bool is_stopping;   /* queued reads should fail at once */
 	pthread_mutex_t lock;
 	struct pool *pool; /* NULL until the first read is queued */
@@ -26,12 +27,13 @@ void slow_reads_init(struct slow_reads *reads);
 /* Runs the reads that are left, and ends the threads. */
 void slow_reads_stop(struct slow_reads *reads);
 
-/* True: this worker may wait for data, and calls slow_reads_leave() then. */
+/* Returns true if this worker may wait for data. It must then call
+ * slow_reads_leave() afterwards. */
 bool slow_reads_enter(struct slow_reads *reads);
 void slow_reads_leave(struct slow_reads *reads);
 
-/* run() serves the read; its ctx is `reads`, and it is the same in all calls.
- * False: there is no memory for the threads. */
+/* Queues a read, which run() will serve with `reads` as its ctx. All calls must
+ * pass the same run(). Returns false if there is no memory for the threads. */
 bool slow_reads_queue(struct slow_reads *reads, pool_run *run,
 		      struct pool_task *task);
 

@@ -1,7 +1,8 @@
 /* Tells the node that the mount has stopped, or which files a loss has stopped,
- * for `raftfs status`. A thread repeats the report while it holds, because the
- * node keeps it only with the connection. A node before 0.16.0 shows a stopped
- * mount as a stopped file, and a still earlier one refuses the report. */
+ * for `raftfs status`. A thread repeats the report as long as it is true,
+ * because the node forgets it when the connection closes. A node before 0.16.0
+ * shows a stopped mount as a stopped file, and a still earlier one refuses the
+ * report. */
 #ifndef RAFTFS_CLIENT_MOUNT_FILE_STOP_REPORTS_H
 #define RAFTFS_CLIENT_MOUNT_FILE_STOP_REPORTS_H
 
@@ -12,9 +13,9 @@ struct stop_reports {
 	struct raftfs *fs;
 	struct files *files;
 	struct worker_thread
-		thread; /* wake it at a stop; the rest is its own */
+		thread; /* wake it at a stop; only it uses `named` */
 	struct stop_reports_file {
-		uint64_t ino; /* 0: none */
+		uint64_t ino; /* 0 if this entry is unused */
 		char path[REQUEST_STOPS_TEXT_BYTES];
 	} named[REQUEST_STOPS_PATHS_MAX];
 };
@@ -22,7 +23,7 @@ struct stop_reports {
 void stop_reports_init(struct stop_reports *reports, struct raftfs *fs,
 		       struct files *files);
 
-/* How a user gets the stopped mount back. */
+/* Returns what a user must do to get the stopped mount working again. */
 enum request_repair stop_reports_repair(void);
 
 /* Call it once, when the whole mount has stopped by a fault. */

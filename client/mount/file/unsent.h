@@ -2,7 +2,8 @@
  * (rule P8, MOUNT.md). raftfs-mount(8) describes that directory.
  *
  * The changes and the outcome are in the shared state. So a later process
- * finishes a saving, and does not repeat it. Thread-safe.
+ * completes an interrupted attempt, and does not repeat a finished one.
+ * Thread-safe.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_FILE_UNSENT_H
 #define RAFTFS_CLIENT_MOUNT_FILE_UNSENT_H
@@ -14,20 +15,23 @@
 #define UNSENT_TEXT_BYTES 1024u
 
 /* Does nothing unless the mount has stopped or given its data up. Blocks for
- * the local disk, and up to 27 s for the cluster. False: some files are still
- * only in memory, and a later call tries again. */
+ * the local disk, and up to 27 s for the cluster. Returns false if some files
+ * are still only in memory; a later call then tries again. */
 bool unsent_save(struct raftfs *fs, struct files *files);
 
 bool unsent_has_failed(void);
 
-/* After a failure: has the disk changed, so that an attempt may get further? */
+/* After a failed attempt: returns true if the local disk's state has changed,
+ * so that a new attempt may get further. */
 bool unsent_may_retry(void);
 
-/* Has the stopped mount changes, and has no attempt to save them ended? */
+/* Returns true if the stopped mount has unsent changes, and no attempt to save
+ * them has ended yet. */
 bool unsent_is_pending(void);
 
-/* The outcome so far, to follow the reason of a stop. It begins with
- * REQUEST_STOPS_UNSENT, or is "" if nothing is unsent. Never blocks. */
+/* Writes a text about the outcome so far, to be appended to the reason of a
+ * stop. The text begins with REQUEST_STOPS_UNSENT, or is empty if nothing is
+ * unsent. Never blocks. */
 void unsent_describe(char text[UNSENT_TEXT_BYTES]);
 
 #endif

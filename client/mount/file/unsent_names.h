@@ -1,4 +1,5 @@
-/* Finds the name of an inode, for a saving or a report. Thread-safe. */
+/* Finds the name of an inode, to save its unsent changes or to report it.
+ * Thread-safe. */
 #ifndef RAFTFS_CLIENT_MOUNT_FILE_UNSENT_NAMES_H
 #define RAFTFS_CLIENT_MOUNT_FILE_UNSENT_NAMES_H
 
@@ -6,8 +7,8 @@
 
 #include "client/mount/cache/inodes.h"
 
-/* Returns the directory in which the kernel got the inode last, or 0. `name` is
- * "" if it is not known. */
+/* Returns the directory in which the kernel last found the inode, or 0 if
+ * unknown. `name` receives the inode's name there, or "" if unknown. */
 uint64_t unsent_names_find(struct inodes *inodes, uint64_t ino,
 			   char name[NAME_MAX + 1]);
 
@@ -17,7 +18,8 @@ enum rfs_err unsent_names_list(struct raftfs *fs, uint64_t dir,
 					     const char *name),
 			       void *ctx);
 
-/* Leaves `name` as it is if the directory's listing lacks the inode. */
+/* Searches the listing of `dir` for the inode's name. Leaves `name` unchanged
+ * if the inode is not there. */
 enum rfs_err unsent_names_search(struct raftfs *fs, uint64_t dir, uint64_t ino,
 				 char name[NAME_MAX + 1]);
 

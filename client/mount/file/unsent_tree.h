@@ -1,11 +1,12 @@
 /* The tree that results from the saved changes of a stopped mount: the inodes
  * that they concern, and the directories above them.
  *
- * The changes name new inodes. An *old* inode is one that the cluster has; its
- * name comes from the changes, the inode table, or the cluster. It may have
- * more names than are known. So its data counts as removed only with proof, and
- * else gets the made-up name "inode-NUMBER". Without memory the process ends,
- * which loses no data. One thread at a time.
+ * A new inode has its name in the changes. An "old" inode is one that the
+ * cluster already has; its name comes from the changes, the inode table, or the
+ * cluster. It may have more names than are known. So it counts as removed only
+ * if that is proven; if no name is known, it is saved under the made-up name
+ * "inode-NUMBER". If memory runs out, the process ends, which loses no data.
+ * One thread at a time.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_FILE_UNSENT_TREE_H
 #define RAFTFS_CLIENT_MOUNT_FILE_UNSENT_TREE_H
@@ -16,17 +17,18 @@
 #include "client/mount/file/files.h"
 #include "storaged/core/command.h"
 
-#define UNSENT_MADE_UP_NAME "inode-%" PRIu64 /* in the root */
+/* such a name is in the tree's root */
+#define UNSENT_MADE_UP_NAME "inode-%" PRIu64
 #define UNSENT_ACCESS_ACL   "system.posix_acl_access"
 #define UNSENT_DEFAULT_ACL  "system.posix_acl_default"
 
-/* A change of one inode. Its views lie in the shared state. */
+/* One change of an inode. `name` and `data` point into the shared state. */
 struct unsent_step {
 	struct unsent_step *prev, *next;
 	enum {
 		UNSENT_WRITE,
-		UNSENT_APPEND, /* the offset is the kernel's guess */
-		UNSENT_RESIZE, /* to the offset */
+		UNSENT_APPEND, /* `offset` is only the kernel's guess */
+		UNSENT_RESIZE, /* `offset` is the new size */
 		UNSENT_SET_XATTR,
 		UNSENT_REMOVE_XATTR,
 	} kind;
@@ -35,47 +37,64 @@ struct unsent_step {
 };
 
 struct unsent_name {
-	struct unsent_name *prev, *next; /* of the same inode */
+	struct unsent_name *prev, *next; /* in the list of the inode's names */
 	struct table_link in_table;
 	struct unsent_inode *dir, *inode;
 	bool is_made_up;
-	uint64_t dir_ino; /* these two are the key */
+	uint64_t dir_ino; /* dir_ino and `text` together are the table's key */
 	char text[];
 };
 
 struct unsent_inode {
 	struct table_link in_table;
 	uint64_t ino;
-	struct unsent_name *names; /* NULL: the root, or it is removed */
+	/* NULL for the root, and for a removed inode. */
+	struct unsent_name *names;
 	struct unsent_step *steps; /* oldest first */
-	struct bytes target;	   /* of a symbolic link */
-	struct raftfs_attr attr;   /* as programs saw it, as far as known */
-	uint32_t set_mask;	   /* COMMAND_SET_*: unsent attributes */
+	struct bytes target;	   /* the target of a symbolic link */
+	/* The attributes that programs saw, as far as they are known. */
+	struct raftfs_attr attr;
+	/* COMMAND_SET_* bits of the attributes that have unsent changes. */
+	uint32_t set_mask;
 	bool is_new;
-	bool lacks_acl; /* it has inherited an ACL that is not known */
-	/* Before the steps: inherited, or the cluster's. Empty: none. Owned. */
+	bool lacks_acl; /* the inode has inherited an ACL that is unknown */
+	/* The ACLs before the steps, either inherited or read from the cluster;
+	 * empty if there is none. This struct owns the data. */
 	struct bytes access_acl, default_acl;
-	bool has_saved; /* a directory with a new inode or unsent data below */
+	/* This directory has a new inode or unsent data somewhere below it. */
+	bool has_saved;
 
-	/* The rest is for old inodes. */
+	/* The remaining fields are only for inodes that the cluster already
+	 * has. */
 	bool is_placed;
-	bool has_new_name;	/* by an unsent link or rename */
-	bool is_sought;		/* in the cluster's directories */
-	uint32_t removed_count; /* of the names found there */
-	char *old_path; /* before the unsent renames; owned; NULL: not known */
+	bool has_new_name;	/* an unsent link or rename gave it a name */
+	/* Its names are searched for in the cluster's directories. */
+	bool is_sought;
+	/* How many of the names found there the unsent changes have removed. */
+	uint32_t removed_count;
+	/* Its path before the unsent renames, owned by this struct; NULL if
+	 * unknown. */
+	char *old_path;
 	bool has_data;	/* its content has unsent changes */
-	uint64_t kept_bytes; /* of the cluster's content; UINT64_MAX: all */
-	bool is_found;	     /* the next member is valid */
+	/* How much of the cluster's content survives the unsent truncations;
+	 * UINT64_MAX if all of it does. */
+	uint64_t kept_bytes;
+	bool is_found;	     /* in_cluster is valid */
 	struct raftfs_attr in_cluster;
-	int64_t contact_ns;   /* a later ctime may be from another client */
-	uint64_t known_index; /* at the first change, if known: core/resend.h */
+	/* A ctime after this file time may come from another client. */
+	int64_t contact_ns;
+	/* The latest log index that the mount knew at its first unsent change
+	 * of the file, if that is known (core/resend.h). */
+	uint64_t known_index;
 };
 
 struct unsent_tree {
 	struct raftfs *fs;
 	struct files *files;
-	int64_t ask_until_raw_ns; /* the cluster gets no later question */
-	bool has_timed_out;	  /* an answer is missing for that reason */
+	/* No request goes to the cluster after this time. */
+	int64_t ask_until_raw_ns;
+	/* An answer is missing because that time had passed. */
+	bool has_timed_out;
 	struct table inodes, names;
 	struct unsent_inode *root;
 	struct table touched; /* the names that the changes mention */
@@ -86,27 +105,30 @@ struct unsent_tree {
 	FILE *record_file;
 };
 
-/* ask_ns limits all questions to the cluster together. */
+/* All requests to the cluster together may take at most ask_ns. */
 void unsent_tree_build(struct unsent_tree *tree, struct raftfs *fs,
 		       struct files *files, int64_t ask_ns);
 void unsent_tree_fini(struct unsent_tree *tree);
 
-/* "./DIR/NAME", or "." for NULL. The caller frees it. */
+/* Returns the path as "./DIR/NAME", or "." if `name` is NULL. The caller frees
+ * it. */
 char *unsent_tree_path(const struct unsent_name *name);
 
 bool unsent_tree_root_has(struct unsent_tree *tree, const char *text);
 
-/* The number of names in its path. */
+/* Returns the number of components in the inode's path. */
 size_t unsent_tree_depth(const struct unsent_inode *inode);
 
 /* Prints text as one word of a POSIX shell. */
 void unsent_tree_quote(FILE *out, const char *text);
 
-/* False: another client may have changed the old inode unnoticed. */
+/* Returns false if another client may have changed the inode without this
+ * mount's knowledge. */
 bool unsent_tree_is_untouched(const struct unsent_inode *inode);
 
-/* Reads at most a window of an old file. False: no node answers in time, or
- * another client may have changed the file since this mount wrote to it. */
+/* Reads at most one window of a file from the cluster. Returns false if no node
+ * answers in time, or if another client may have changed the file since this
+ * mount wrote to it. */
 bool unsent_tree_read(struct unsent_tree *tree,
 		      const struct unsent_inode *inode, uint64_t offset,
 		      void *data, size_t bytes);

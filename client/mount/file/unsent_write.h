@@ -4,13 +4,14 @@
 
 #include "client/mount/file/unsent_tree.h"
 
-/* `fd` is a private directory, which is empty or has an earlier attempt.
- * Returns the first errno, after it has written and synced all that it could.
- */
+/* `fd` is a private directory, which is empty or has the files of an earlier
+ * attempt. After an error, it still writes and syncs all that it can. Returns
+ * 0, or the first errno. */
 int unsent_write(const struct unsent_tree *tree, int fd);
 
-/* After its success: completes partial files from the cluster as far as it can,
- * and gives the directories their attributes. Returns an errno. */
+/* Call after unsent_write() has succeeded. Completes partly saved files with
+ * data from the cluster as far as possible, and sets the attributes of the
+ * directories. Returns 0 or an errno. */
 int unsent_write_finish(struct unsent_tree *tree, int fd);
 
 #endif

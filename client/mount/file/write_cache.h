@@ -4,13 +4,14 @@
  *	write ----> dirty ranges --+-- seal --> write_queue.h
  *	append ---> a list --------+
  *
- * Only one of the two holds data at a time. A full window is sent at once, and
- * so are the first two full commands of scattered writes. Other data waits for
- * a drain, for the write-back, or for a limit. Each write is also a saved
- * change until its command has ended, so it survives a crash.
+ * Only one of the two holds data at a time. To "seal" data is to make a command
+ * of it. A full window is sent at once, and so are the first two full commands
+ * of scattered writes. Other data waits for a drain, for the write-back, or for
+ * a limit. Each write is also a saved change until its command has ended, so it
+ * survives a crash.
  *
- * The data that one write(2) appends (a record) stays together, so that
- * nothing of another node comes between; record.h finds its end.
+ * The data that one write(2) appends (a record) stays together, so that nothing
+ * of another node comes between; record.h finds its end.
  *
  * TIMEDOUT always means that the data stays, and will be sent. Data that is
  * lost is reported to `lost`.
@@ -24,8 +25,8 @@
 #include "client/mount/file/record.h"
 #include "client/mount/file/write_queue.h"
 
-/* Writers wait while a file has more ranges or bytes that are not sent, or all
- * files together have more bytes that are not committed (Q7). */
+/* Writers wait while a file's unsent data exceeds the first two limits, or
+ * while the uncommitted data of all files exceeds the third (Q7). */
 #define WRITE_CACHE_FILE_BYTES	(UINT64_C(16) << 20)
 #define WRITE_CACHE_FILE_RANGES 8192u
 #define WRITE_CACHE_MOUNT_BYTES (UINT64_C(256) << 20)
@@ -35,101 +36,121 @@ struct write_cache {
 	uint64_t ino;
 	struct mountstate_file *saved;
 
-	/* Called under the lock, while the data still counts as dirty. It must
-	 * not block. May be NULL. is_refusal: as resend_is_refusal(). */
+	/* Called when data is lost, under the lock and while the data still
+	 * counts as dirty. It must not block. is_refusal is the result of
+	 * resend_is_refusal(). May be NULL. */
 	void (*lost)(void *ctx, uint64_t ino, enum rfs_err err,
 		     bool is_refusal);
 	void *lost_ctx;
 
-	struct write_queue queue; /* its lock protects the rest too */
+	/* queue.lock also protects the fields below */
+	struct write_queue queue;
 
 	/* The changes that are in no command yet, oldest first. */
 	struct mountstate_change *unsealed;
-	struct rangeset dirty; /* their data, unless they are appends */
-	uint32_t early_count;  /* commands that left it before any limit */
+	/* the merged data of `unsealed`, except for appends */
+	struct rangeset dirty;
+	/* Counts the commands of scattered writes that were sent early, before
+	 * a limit required it. */
+	uint32_t early_count;
 	uint64_t appended_bytes;
-	int64_t since_raw_ns; /* when the oldest was written */
-	int64_t stamp_ns;     /* of the latest write */
+	int64_t since_raw_ns; /* when the oldest unsealed change was written */
+	int64_t stamp_ns;     /* the file time of the latest write */
 
 	struct record record;
-	struct mountstate_change *record_start; /* NULL: it is sealed */
+	/* The first change of the latest record; NULL once it is sealed. */
+	struct mountstate_change *record_start;
 
-	uint64_t progress; /* counts commands that ended, and sealed appends */
+	/* Rises whenever a command ends or appends are sealed. */
+	uint64_t progress;
 	_Atomic uint64_t loss_count;
-	enum rfs_err loss_err; /* of the latest */
+	enum rfs_err loss_err; /* the cause of the latest loss */
 
-	/* Changes of the file up to this log index are in the kernel's pages,
-	 * or came before it read any. */
+	/* The kernel's pages reflect all changes of the file up to this log
+	 * index. */
 	_Atomic uint64_t seen_index;
 };
 
 struct write_cache_write {
 	struct raftfs_who who;
-	pid_t thread;	 /* that calls write(2) */
-	uint64_t offset; /* append: where the kernel expects it */
+	pid_t thread;	 /* the thread that calls write(2) */
+	uint64_t offset; /* for an append: the offset that the kernel expects */
 	bool append;
 	enum record_kind kind;
-	bool is_mapped; /* pages of a mapping: no program would hear an error */
-	bool lacks_room; /* for these pages, so a quota may refuse them */
+	/* The data comes from a mapping, so no program would get an error. */
+	bool is_mapped;
+	/* There may be no room for these mapped pages, so a quota may refuse
+	 * them. */
+	bool lacks_room;
 
-	/* Answer with the cluster's result. Only the beginning of a record
-	 * waits for its rest, and only while it fits into room_bytes. */
+	/* Write through: answer only with the cluster's result. The exception
+	 * is the beginning of an append, which is cached until its rest comes,
+	 * as long as it fits into room_bytes. */
 	bool through;
-	bool is_synced; /* through, because the program asks for durability */
+	/* `through` is set because the program asks for durability. */
+	bool is_synced;
 	uint64_t room_bytes;
-	int64_t stamp_ns; /* now, in file time */
+	int64_t stamp_ns; /* the present file time */
 	const void *data;
-	size_t bytes; /* append or through: at most RAFTFS_WINDOW_BYTES */
+	/* With `append` or `through`, at most RAFTFS_WINDOW_BYTES. */
+	size_t bytes;
 
-	/* Of the writer's locks, or 0. The write fails if it is not committed
-	 * in this session, because another node may have the locks by then. */
+	/* The session of the writer's locks, or 0 if it has none. The write
+	 * fails unless it is committed in this session, because another client
+	 * may have the locks afterwards. */
 	uint64_t session;
-	struct saved_call *request; /* as in struct saved_changes_new */
+	/* The FUSE request that this write completes, as in struct
+	 * saved_changes_new. */
+	struct saved_call *request;
 };
 
-/* saved: a new record, or one that the last process has left. */
+/* `saved` is a new record of the shared state, or one that the previous process
+ * has left. */
 void write_cache_init(struct write_cache *cache, struct raftfs *fs,
 		      uint64_t ino, struct mountstate_file *saved);
 
-/* Nothing may be left in it. */
+/* The cache must have no uncommitted data. */
 void write_cache_fini(struct write_cache *cache);
 
-/* Takes the data of the last process over, before any request is sent. False:
- * its copy is damaged, so it is lost. */
+/* Takes over the data that the previous process has saved. Call it before any
+ * request is sent. Returns false if the saved copy is damaged, so that the data
+ * is lost. */
 bool write_cache_resume(struct write_cache *cache);
 
 /* --- writing --- */
 
-/* The caller has seen saved_changes_have_room(). After an error the write is
- * not taken. FBIG: it ends beyond the largest file. */
+/* Accepts a write. saved_changes_have_room() must have returned true before.
+ * After an error the write is not accepted. Returns FBIG if it ends beyond the
+ * largest file size. */
 RFS_MUST_USE enum rfs_err
 write_cache_write(struct write_cache *cache, struct raftfs *fs,
 		  const struct write_cache_write *write);
 
-/* As record_classify(). */
+/* Calls record_classify() for the file's record. */
 enum record_kind write_cache_classify(struct write_cache *cache,
 				      const struct write_cache_write *write,
 				      uint64_t call_bytes);
 
-/* It is an append, and the kernel may have more of the same write(2). */
+/* Returns true if the write is an append, and the kernel may have more parts of
+ * the same write(2). */
 bool write_cache_may_go_on(const struct write_cache_write *write);
 
-/* As record_announce(). */
+/* Calls record_announce() for the file's record. */
 void write_cache_announce(struct write_cache *cache, pid_t thread);
 
 /* Call it before and after all work on a WRITE of an append. That work may wait
  * for the node, and the record stays open meanwhile. */
 void write_cache_serve_append(struct write_cache *cache, bool begins);
 
-/* Ends an open record, and seals the data that waits as a synced write. The
- * kernel must hold the inode's lock. */
+/* Ends an open record, and turns the cached data into a command that is marked
+ * as a synced write. The kernel must hold the inode's lock. */
 void write_cache_begin_sync(struct write_cache *cache);
 
-/* May the kernel have more of an append that waits? */
+/* Returns true if the kernel may have more parts of a cached append. */
 bool write_cache_has_open_record(struct write_cache *cache);
 
-/* The bytes that all caches have taken so far, and those of them that are
- * committed or lost. */
+/* Totals over all files: taken_bytes were accepted so far, and ended_bytes of
+ * them are committed or lost. */
 struct write_cache_totals {
 	uint64_t ended_bytes;
 	uint64_t taken_bytes;
@@ -138,19 +159,22 @@ struct write_cache_totals write_cache_totals(void);
 
 /* --- committing --- */
 
-/* When the oldest byte was written that is not committed; 0: there is none. */
+/* Returns the raw time at which the oldest uncommitted byte was written; 0 if
+ * there is none. */
 int64_t write_cache_since(struct write_cache *cache);
 
-/* When the write-back is due: delay_ns after write_cache_since(), but not
- * before the end of a record that waits alone. 0: nothing waits. */
+/* Returns when the write-back is due: delay_ns after write_cache_since(). If an
+ * open record is the only cached data, it is not due before that record ends.
+ * Returns 0 if nothing is cached. */
 int64_t write_cache_due_raw_ns(struct write_cache *cache, int64_t delay_ns);
 
-/* Seals the data that waits, except an open record and ranges younger than
- * age_ns, which a stream is still filling; then write_queue_send(). */
+/* Turns the cached data into commands, and returns the result of
+ * write_queue_send(). It leaves out an open record, and ranges younger than
+ * age_ns that a stream is still filling. */
 bool write_cache_push(struct write_cache *cache, struct raftfs *fs,
 		      int64_t age_ns);
 
-/* Waits for all that is sealed, as write_queue_await(). */
+/* Waits for all commands made so far, like write_queue_await(). */
 enum rfs_err write_cache_settle(struct write_cache *cache, struct raftfs *fs,
 				enum write_queue_goal goal, int64_t limit_ns);
 
@@ -159,22 +183,24 @@ enum rfs_err write_cache_settle(struct write_cache *cache, struct raftfs *fs,
 RFS_MUST_USE enum rfs_err write_cache_drain(struct write_cache *cache,
 					    struct raftfs *fs);
 
-/* The mount ends: all data that waits is lost. */
+/* Gives up all uncommitted data as lost, because the mount ends. */
 void write_cache_abandon(struct write_cache *cache);
 
-/* Data that relies on locks of the previous session may go in this new one. */
+/* Allows data that relies on locks of the previous session to be sent in the
+ * new `session`. */
 void write_cache_move_fence(struct write_cache *cache, uint64_t session);
 
-/* For a new session (Q9): if another client has changed the file, its data gets
- * a fence. The arguments are those of struct resend_file. */
+/* Call before a new session is used. If another client has changed the file
+ * meanwhile, its cached data is kept from being sent in that session (Q9). The
+ * arguments are as in struct resend_file. */
 void write_cache_fence_overtaken(struct write_cache *cache, uint64_t version,
 				 uint64_t last_index);
 
 /* --- attributes --- */
 
-/* Commit a single dirty range together with attributes that are set now, in
- * one step. *done false: they still have to be set, after write_cache_drain().
- */
+/* If the cache has a single dirty range, commits it and sets the attributes in
+ * one command. If *done is false afterwards, the caller must call
+ * write_cache_drain() and set the attributes itself. */
 RFS_MUST_USE enum rfs_err write_cache_set(struct write_cache *cache,
 					  struct raftfs *fs,
 					  const struct change_set *set,
@@ -182,25 +208,30 @@ RFS_MUST_USE enum rfs_err write_cache_set(struct write_cache *cache,
 
 /* --- showing (overlay.h) --- */
 
-/* Commands carry the stamp of their latest write from now on. Waits for those
- * in flight. No view is given before this call. */
+/* From now on, each command carries the file time of its latest write, so that
+ * the commit does not change times that programs have seen (Q4). Waits for the
+ * commands in flight. write_cache_view() fails before this call. */
 void write_cache_send_stamps(struct write_cache *cache, struct raftfs *fs);
 
-/* The data that the cluster may lack (overlay.h). */
+/* A snapshot of the file's data that the cluster may lack (overlay.h). */
 struct write_cache_view {
-	uint64_t offset; /* the caller asks for these bytes of the file */
+	/* The caller sets `offset` and `bytes` to the range that it wants. */
+	uint64_t offset;
 	size_t bytes;
-	struct rangeset data;	    /* a copy of those that are dirty */
-	struct raftfs_stretch next; /* the first dirty one after offset */
-	uint64_t end;		    /* of the last range */
-	uint64_t appended_bytes;    /* they follow the cluster's end */
+	struct rangeset data;	    /* a copy of the dirty data in that range */
+	struct raftfs_stretch next; /* the first dirty range after `offset` */
+	uint64_t end;		    /* the end of the last dirty range */
+	/* The length of the cached appends, which follow the cluster's end of
+	 * the file. */
+	uint64_t appended_bytes;
 	uint64_t dirty_bytes;
 	int64_t stamp_ns;
 	uint64_t progress;
 };
 
-/* False: the data must be committed first. Only the size of appends can be
- * shown, so a view of bytes fails for them. */
+/* Fills in *view. Returns false if the data must be committed first. Of appends
+ * only the length can be shown, so with appends it fails unless view->bytes is
+ * 0. */
 RFS_MUST_USE bool write_cache_view(struct write_cache *cache, struct raftfs *fs,
 				   struct write_cache_view *view);
 void write_cache_view_fini(struct write_cache_view *view);

@@ -14,22 +14,26 @@
 
 #include "client/mount/lease/lend.h"
 
-/* attr NULL: the mount ends, and the request must fail. */
+/* Answers a request that has waited. If `attr` is NULL, the mount is ending,
+ * and the request must fail. */
 typedef void gate_answer(void *request, const struct raftfs_attr *attr);
 
 void gate_init(struct leases *leases);
-/* After leases_stop(): fail the waiting requests. */
+/* Fails the waiting requests. Call it after leases_stop(). */
 void gate_stop(struct leases *leases);
-/* After the unmount, which ends the drops that wait. */
+/* Call after the unmount, which ends any drop of a name that still waits in the
+ * kernel. */
 void gate_fini(struct leases *leases);
 
-/* For a GETATTR of the thread `caller`. False: the gate is shut; answer() gets
- * the request later, and must lend nothing. */
+/* Returns true if a directory's GETATTR from thread `caller` may be answered
+ * now. Otherwise the request waits, and answer() gets it later; that reply must
+ * have no timeout. */
 RFS_MUST_USE bool gate_pass(const struct lend *lend,
 			    const struct raftfs_attr *attr, pid_t caller,
 			    gate_answer *answer, void *request);
 
-/* An own change has ended: requests may pass. Under the lock. */
+/* Call with leases->lock held when a change through this mount has ended, so
+ * that waiting requests may pass. */
 void gate_wake(struct leases *leases);
 
 #endif

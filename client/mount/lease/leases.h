@@ -36,39 +36,45 @@ struct leases_deps {
 	struct cache *cache;
 	struct deleg_state *deleg;
 	struct fuse_session *session;
-	bool has_gate; /* the kernel checks permissions: default_permissions */
+	/* The kernel checks permissions (default_permissions), and so asks for
+	 * each directory's attributes on a path. Names can be lent only
+	 * then. */
+	bool has_gate;
 };
 
 struct leases {
 	bool is_enabled;
 	struct leases_deps deps;
 	struct worker_thread thread;
-	struct lessee_step *step; /* the thread's */
+	struct lessee_step *step; /* used only by `thread` */
 	struct worker_thread gatekeeper;
 
-	pthread_mutex_t lock; /* the rest */
+	pthread_mutex_t lock; /* protects the fields below */
 	pthread_cond_t stepped;
 	struct lessee *lessee;
 	struct frontier frontier;
 	struct lent_names names;
-	int64_t due_ns; /* the thread comes back by then */
+	int64_t due_ns; /* `thread` wakes by itself at this time */
 	bool is_stepping;
-	bool has_heard; /* a recall, and has not woken the listener since */
+	/* A recall has come, and the listener has not been woken since. */
+	bool has_heard;
 	unsigned int pauses;
-	int64_t slept_ns;   /* clock_slept_ns() before anything was lent */
-	uint64_t vm_marker; /* vmclock_marker(), likewise */
+	/* clock_slept_ns() from before all that is lent now */
+	int64_t slept_ns;
+	uint64_t vm_marker; /* vmclock_marker() at the same moment */
 	bool is_stopping;
 	bool has_warned;
-	uint64_t dropping_ino; /* the thread drops its pages */
-	bool is_refilled;      /* a READ of it has passed meanwhile */
+	uint64_t dropping_ino; /* The inode whose pages `thread` is dropping. */
+	/* A READ of dropping_ino was served during that drop. */
+	bool is_refilled;
 	struct gate_waiter *waiters;
 	struct pool *rounds;
 };
 
-/* Before the first request. False: out of memory. */
+/* Call before the first request. Returns false if memory runs out. */
 RFS_MUST_USE bool leases_init(struct leases *leases,
 			      const struct leases_deps *deps);
-/* No worker runs any more, and the kernel still has the mount. */
+/* Call after the FUSE workers have ended, but before the unmount. */
 void leases_stop(struct leases *leases);
 /* After the unmount: give the lease back, and free everything. */
 void leases_fini(struct leases *leases);
@@ -79,27 +85,30 @@ void leases_fini(struct leases *leases);
 void leases_pause(struct leases *leases);
 void leases_resume(struct leases *leases);
 
-/* Drop all attributes if the host was suspended since the last call. True: some
- * were lent. */
+/* Drops all lent attributes if the host was suspended since the last call.
+ * Returns true if any were lent. */
 bool leases_drop_if_slept(struct leases *leases);
 
-/* Programs have seen changes that are lost. */
+/* Ends the lease and takes a new one. Call it when changes that programs have
+ * seen are lost. */
 void leases_reset(struct leases *leases);
 
 /* Before a READ for a mapping: wait a moment until the file is leased, so that
  * the pages are dropped before it changes. */
 void leases_await(struct leases *leases, struct raftfs *fs, uint64_t ino);
 
-/* These three need the lock. lessee_want_listed(): */
+/* The next three functions need leases->lock. This one calls
+ * lessee_want_listed() for the inode. */
 bool leases_want(struct leases *leases, uint64_t ino);
-/* lessee_want_passed(), for this directory and those above it. */
+/* Calls lessee_want_passed() for this directory and its ancestors. */
 void leases_want_path(struct leases *leases, uint64_t dir);
-/* Asks at once for all that is wanted, and gives the lock up while it waits. */
+/* Requests all wanted inodes at once, and waits up to limit_ns. Releases the
+ * lock while it waits. */
 void leases_await_wanted(struct leases *leases, int64_t limit_ns);
 
 struct leases_counts {
-	size_t blocks; /* that have a leased inode */
-	size_t names;  /* that the kernel may still have */
+	size_t blocks; /* blocks that have a leased inode */
+	size_t names;  /* lent names that the kernel may still have */
 };
 
 struct leases_counts leases_count(struct leases *leases);
@@ -119,8 +128,9 @@ static inline void leases_lock(struct leases *leases)
 /* Also wakes the thread if a step has become due. */
 void leases_unlock(struct leases *leases);
 
-/* Under the lock, which is given up meanwhile. Make the kernel drop what is
- * lent of the run (K5). The caller keeps these inodes from being lent again. */
+/* Makes the kernel drop the lent attributes of the inodes in the run (K5). Call
+ * it with the lock held; it releases the lock meanwhile. The caller must keep
+ * these inodes from being lent again. */
 void leases_take_back(struct leases *leases, struct hold_run run);
 
 #endif

@@ -1,16 +1,18 @@
-/* Writes the note of a file (common/claims.h): finds its name, and the names of
- * the processes. Thread-safe. */
+/* Writes the note that tells the cluster which processes lock or keep a file
+ * (common/claims.h). It finds the file's name, and the names of those
+ * processes. Thread-safe. */
 #ifndef RAFTFS_CLIENT_MOUNT_LOCK_FILE_NOTE_H
 #define RAFTFS_CLIENT_MOUNT_LOCK_FILE_NOTE_H
 
 #include "client/mount/cache/inodes.h"
 #include "common/claims.h"
 
-#define FILE_NOTE_BRIEF_CLAIMS 16u /* in the note of a command */
+/* The most claims in a note that travels with a command. */
+#define FILE_NOTE_BRIEF_CLAIMS 16u
 
 struct file_claim {
-	struct claim claim; /* without the program */
-	uint64_t handle;    /* of its description; 0: not known */
+	struct claim claim; /* the program's name is not filled in yet */
+	uint64_t handle;    /* the claim's open description; 0 if unknown */
 };
 
 struct file_note {
@@ -19,8 +21,9 @@ struct file_note {
 	struct file_claim *claims;
 	size_t count;
 	size_t count_max;
-	/* A description outlives the process that has opened it. So many more
-	 * searches through all processes may look for an heir. */
+	/* A description can outlive the process that opened it. This many more
+	 * searches through all processes may be made to find one that has
+	 * inherited it. */
 	unsigned int searches_left;
 };
 

@@ -23,17 +23,19 @@
 #include "client/mount/lock/file_note.h"
 #include "common/table.h"
 
-/* Brings all that was written to the file, also through mappings, into the
- * cluster. It waits for WRITE requests, so no FUSE worker may call it. */
+/* write() commits all data that was written to the file, also through mappings.
+ * It waits for WRITE requests, so no FUSE worker may call it. */
 struct locks_writer {
 	void (*write)(void *ctx, uint64_t ino);
-	/* Must it be called before any release (F51)? Without the mutex. */
+	/* Returns true if write() must be called before any lock is released,
+	 * because the mount has unsent changes (F51). Called without the
+	 * mutex. */
 	bool (*has_unsent)(void *ctx);
 	void *ctx;
 };
 
-/* Follows the owners of exclusive locks, as in core/holders.h. They are called
- * under the mutex. */
+/* Callbacks that track the processes with exclusive locks, as in
+ * core/holders.h. They are called under the mutex. */
 struct locks_holders {
 	struct holder *(*add)(void *ctx, const struct lock *lock,
 			      uint64_t handle, uint64_t session);
@@ -52,16 +54,20 @@ struct locks {
 	 * FUSE requests. */
 	void (*reply_granted)(fuse_req_t req, uint64_t ino);
 
-	pthread_mutex_t lock;	/* the rest; not held in calls */
+	/* Protects the fields below. It is not held during calls to the
+	 * node. */
+	pthread_mutex_t lock;
 	struct table entries;	/* by inode number */
-	_Atomic size_t count;	/* files with an entry */
-	pthread_cond_t changed; /* the first entry, a new session, the end */
-	pthread_cond_t served;	/* a close, a recall, the end of a thread */
-	unsigned int threads;	/* of files */
+	_Atomic size_t count;	/* the number of files in `entries` */
+	/* Signalled at the first entry, at a new session, and at the stop. */
+	pthread_cond_t changed;
+	/* Signalled after a close, a recall, or the end of a file's thread. */
+	pthread_cond_t served;
+	unsigned int threads;	/* the number of threads that serve a file */
 	bool started;
 	bool stopping;
 	pthread_t sweeper;
-	int64_t sweep_raw_ns; /* when it looks at the entries next */
+	int64_t sweep_raw_ns; /* when the sweeper next examines the entries */
 	struct recall_listener *listener;
 };
 
@@ -71,63 +77,75 @@ void locks_init(struct locks *locks, struct raftfs *fs,
 /* Ends the threads; requests that still wait are interrupted. */
 void locks_stop(struct locks *locks);
 
-/* For a hand-over. True: no lock changes until locks_thaw(), only requests that
- * wait are unanswered, and the shared state is complete. */
+/* Freezes the locks for a hand-over. After true, no lock changes until
+ * locks_thaw(), the only unanswered requests are those that wait for a lock,
+ * and the shared state is complete. */
 RFS_MUST_USE bool locks_freeze(struct locks *locks);
 void locks_thaw(struct locks *locks);
 
 /* Takes the locks over from the shared state, before the first request. Those
- * of another session than the one in use are lost. Returns for how many files
- * programs have locks. */
+ * of another session than the one in use are lost. Returns the number of files
+ * on which programs have locks. */
 unsigned int locks_resume(struct locks *locks, bool has_crashed);
 
-/* Before a new session is used: asks the cluster for the locks of a file. With
- * OK, *outcome says whether it has got them. It changes nothing here. */
+/* locks_reclaim_file() asks the cluster to give a file's locks to a new
+ * session, before that session is used. After RFS_ERR_OK, *outcome has the
+ * result. The mount's own table changes only in locks_settle(). */
 enum locks_outcome {
-	LOCKS_NONE, /* the previous session had none */
+	LOCKS_NONE, /* the previous session had no lock on the file */
 	LOCKS_KEPT,
 	LOCKS_LOST,
-	LOCKS_PAGES_LOST, /* only mapped changes relied on a former lock */
+	/* The file had no lock, but unsent changes of a mapping relied on a
+	 * former one, and are lost. */
+	LOCKS_PAGES_LOST,
 };
 RFS_MUST_USE enum rfs_err
 locks_reclaim_file(struct locks *locks, struct raftfs *fs,
 		   const struct session_change *change, uint64_t ino,
 		   enum locks_outcome *outcome);
 
-/* The new session will be used: the file follows that outcome. */
+/* Applies the outcome of locks_reclaim_file() to the file, once it is certain
+ * that the new session will be used. */
 void locks_settle(struct locks *locks, uint64_t session, uint64_t ino,
 		  enum locks_outcome outcome);
 
-/* The mount has stopped. Programs that wait for a lock get EIO soon. */
+/* Call when the mount has stopped. Programs that wait for a lock then get EIO
+ * soon. */
 void locks_fail_waits(struct locks *locks);
 
-/* The session of the locks that programs here have on this file; 0: none. */
+/* Returns the session of the locks that this mount's programs have on the file;
+ * 0 if they have none. */
 uint64_t locks_session(struct locks *locks, uint64_t ino);
 
-/* After an error, the file's data must not be used. IO: a lock of it is lost.
- * Others: the cluster does not answer. */
+/* Checks that the file's locks are still valid. Returns IO if a lock is lost,
+ * or another error if the cluster does not answer. After any error, the file's
+ * data must not be used. */
 RFS_MUST_USE enum rfs_err locks_confirm(struct locks *locks, struct raftfs *fs,
 					uint64_t ino);
 
 /* Is a lock of this file lost, as far as the mount knows? It never waits. */
 bool locks_have_ended(struct locks *locks, uint64_t ino);
 
-/* A program closes its descriptor: its ranges are free, as POSIX says. With
- * is_last: the open file ends, and its locks by flock(2) and F_OFD_SETLK. */
+/* Call when a program closes a descriptor. That releases the process's
+ * byte-range locks, as POSIX says. With is_last, the open file description
+ * ends, and its locks by flock(2) and F_OFD_SETLK are released too. */
 void locks_close(struct locks *locks, uint64_t ino,
 		 const struct fuse_file_info *fi, bool is_last);
 
-/* The files with locks or requests. The caller frees *inos. */
+/* Sets *inos to the files that have locks or requests, and returns their count.
+ * The caller frees *inos. */
 size_t locks_list(struct locks *locks, uint64_t **inos);
 
-/* Fills in the claims of note->ino. False: they are changing just now. */
+/* Fills in the claims of the file note->ino. Returns false if its locks are
+ * changing just now. */
 RFS_MUST_USE bool locks_claims(struct locks *locks, struct file_note *note);
 
-/* A note with this checksum is about to be sent. False: it was the last one. */
+/* Call before a note with the checksum `sum` is sent. Returns false if the
+ * file's previous note had the same checksum. */
 bool locks_note_is_new(struct locks *locks, uint64_t ino, uint32_t sum);
 
-/* A FUSE request, which is answered now or later. Of `asked`, op, lock and
- * blocks count. handle: of the open file. */
+/* Serves a FUSE lock request, which is answered now or later. Only the fields
+ * op, lock and blocks of *asked are used. `handle` is that of the open file. */
 void locks_ask(struct locks *locks, fuse_req_t req, uint64_t ino,
 	       uint64_t handle, const struct lockfile_request *asked);
 

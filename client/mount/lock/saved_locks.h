@@ -9,19 +9,19 @@
 #include "client/mount/base/mountstate.h"
 #include "client/mount/core/lockfile.h"
 
-/* All zero: nothing is saved. */
+/* All zero if nothing is saved. */
 struct saved_locks {
 	struct mountstate_lockfile *file;
 	struct mountstate_lock *locks;
 };
 
 struct saved_owner {
-	uint64_t handle; /* the open file with which its locks end */
-	uint32_t uid;	 /* these two: as in struct claim */
+	uint64_t handle; /* the open file whose close ends the owner's locks */
+	uint32_t uid;	 /* `uid` and since_sec are as in struct claim */
 	uint32_t since_sec;
 };
 
-/* NULL: the lock is being released. */
+/* Returns the owner of a lock; NULL if the lock is being released. */
 typedef const struct saved_owner *saved_locks_owner(void *ctx,
 						    const struct lock *lock);
 
@@ -29,18 +29,20 @@ void saved_locks_write(struct saved_locks *saved, const struct lockfile *file,
 		       saved_locks_owner *owner_of, void *ctx);
 void saved_locks_drop(struct saved_locks *saved);
 
-/* The locks that were written last. The caller frees the table. */
+/* Fills *table with the locks that were saved last. The caller frees the
+ * table. */
 void saved_locks_read(const struct saved_locks *saved, struct locktable *table);
 
-/* This session has got them back. */
+/* Records that the new `session` has got the locks back. */
 void saved_locks_move(struct saved_locks *saved, uint64_t session);
 
-/* In the next process, with saved->file set. True: the record counts, belongs
- * to `saved` now, and *lock is its lock. Otherwise the record is given back. */
+/* Offers a lock record to `saved` after a restart; saved->file must be set. If
+ * the record is valid, `saved` takes it, *lock receives its lock, and the
+ * result is true. Otherwise the record is freed. */
 bool saved_locks_adopt(struct saved_locks *saved,
 		       struct mountstate_lock *record, struct lock *lock);
 
-/* Of an adopted record. */
+/* Returns the owner in a record that saved_locks_adopt() has taken. */
 struct saved_owner saved_locks_owner_of(const struct mountstate_lock *record);
 
 #endif

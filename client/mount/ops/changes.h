@@ -12,15 +12,17 @@
 #include "client/lib/change.h"
 #include "client/mount/mount.h"
 
-/* A directory delegation treats a change in one of these ways. */
+/* How a directory delegation treats a kind of change. */
 enum change_route {
-	CHANGE_NAMES,	   /* makes it if it can */
-	CHANGE_ATTRIBUTES, /* likewise; also extended ones */
-	CHANGE_WRITE,	   /* makes it if it is small */
-	CHANGE_NODE_ONLY,  /* gives the inode up */
+	CHANGE_NAMES,	   /* made under the delegation if possible */
+	CHANGE_ATTRIBUTES, /* the same, for plain or extended attributes */
+	CHANGE_WRITE,	   /* made under the delegation if it is small */
+	/* The node makes it, and the mount's copy gives the inode up. */
+	CHANGE_NODE_ONLY,
 };
 
-/* The reply after a success. */
+/* The reply after a success. The comments name the fields of struct change that
+ * it uses. */
 enum change_reply {
 	CHANGE_REPLY_EMPTY,
 	CHANGE_REPLY_ENTRY,  /* attr */
@@ -39,38 +41,53 @@ struct change_kind {
 	enum change_reply reply;
 	/* Optional. Runs first; an error ends the change. */
 	enum rfs_err (*prepare)(struct change *change);
-	/* Makes the change if no delegation has made it. fs records its
-	 * progress and its answer. */
+	/* Has the node make the change, if it was not made under a delegation.
+	 * `fs` records the call's progress and its answer. */
 	enum rfs_err (*at_node)(struct change *change, struct raftfs *fs);
-	/* Optional. Gets every outcome, and returns the program's. */
+	/* Optional. Runs after every outcome, and returns the result that the
+	 * program gets. */
 	enum rfs_err (*finish)(struct change *change, enum rfs_err err);
 };
 
 struct change {
 	/* Set by the operation. */
 	const struct change_kind *kind;
-	struct command command; /* its names come from changes_text() */
+	struct command command; /* make its names with changes_text() */
 	struct fuse_file_info *fi;
 	struct fuse_file_info *from_fi; /* the source of a copy */
-	void *ctx;			/* for the kind's steps */
+	void *ctx;			/* for the functions of `kind` */
 
 	/* Set by changes_serve() before the first step. */
 	fuse_req_t req;
 	struct mount *mount;
-	struct raftfs *fs; /* asks for the caller */
+	struct raftfs *fs; /* makes calls on behalf of the caller */
 	struct raftfs_who who;
-	struct mountstate_open *open; /* the description that it goes through */
-	pid_t process;	/* of a change through a description; 0: not known */
-	uint64_t fence; /* the session of the locks that it relies on; or 0 */
-	uint64_t unnamed_ino;	  /* an open file whose name it takes; or 0 */
-	uint64_t removed_dir;	  /* a directory whose name it takes; or 0 */
-	struct saved_call *saved; /* its progress, for a crash; may be NULL */
+	/* The open description through which the change is made. */
+	struct mountstate_open *open;
+	/* For a change through a description: the calling process; 0 if
+	 * unknown. */
+	pid_t process;
+	/* The session of the locks that the change relies on; 0 if it relies on
+	 * none. */
+	uint64_t fence;
+	/* An open file whose name the change removes or replaces; 0 if there is
+	 * none. */
+	uint64_t unnamed_ino;
+	/* A directory that the change removes or replaces; 0 if there is
+	 * none. */
+	uint64_t removed_dir;
+	/* The change's progress, saved for a crash. May be NULL. */
+	struct saved_call *saved;
 
 	/* Results of the steps. */
-	struct answer answer;	 /* to the last call of at_node; else empty */
+	/* The answer to the last call that at_node() made; empty if it made
+	 * none. */
+	struct answer answer;
 	bool is_at_node;	 /* at_node has run */
-	bool has_found;		 /* the entry was looked up, and not made now */
-	struct raftfs_attr attr; /* of the inode that was changed or named */
+	/* The name existed already, so it was looked up and not created. */
+	bool has_found;
+	/* The attributes of the inode that was changed or got the name. */
+	struct raftfs_attr attr;
 	double attr_timeout_s;
 	uint64_t bytes;
 	bool ends_direct_write; /* see reply_direct_write() */
@@ -85,14 +102,17 @@ RFS_MUST_USE enum rfs_err changes_repeat(struct change *change);
 RFS_MUST_USE enum rfs_err changes_run_within(const struct change *outer,
 					     struct change *change);
 
-/* Sets change->fence. IO, STALE: a lock that the change relies on is lost. */
+/* Sets change->fence. Returns IO or STALE if a lock that the change relies on
+ * is lost. */
 RFS_MUST_USE enum rfs_err changes_find_fence(struct change *change);
 
-/* Returns the error of a stopped description (F11), or else err. */
+/* Returns the error of the change's description if a loss of data has stopped
+ * it (F11); otherwise returns `err`. */
 RFS_MUST_USE enum rfs_err changes_unless_stopped(const struct change *change,
 						 enum rfs_err err);
 
-/* A string as a field of a command, and back. The string is borrowed. */
+/* These two convert a C string to a field of a command, and back. The string is
+ * borrowed. */
 static inline struct bytes changes_text(const char *text)
 {
 	return (struct bytes){(const uint8_t *)text, strlen(text)};
@@ -103,16 +123,17 @@ static inline const char *changes_string(struct bytes text)
 	return (const char *)text.data;
 }
 
-/* A command that makes an inode for the request's caller, with the caller's
- * umask applied. name: NULL for COMMAND_MAKE_UNNAMED. */
+/* Returns a command that creates an inode for the request's caller, with the
+ * caller's umask applied. `name` is NULL for COMMAND_MAKE_UNNAMED. */
 struct command changes_make_command(fuse_req_t req, enum command_op op,
 				    uint64_t parent, const char *name,
 				    uint32_t mode);
-/* The at_node step of such a command. */
+/* The change_kind.at_node function for a command from
+ * changes_make_command(). */
 RFS_MUST_USE enum rfs_err changes_make_at_node(struct change *change,
 					       struct raftfs *fs);
 
-/* A COMMAND_SETATTR, and back. */
+/* These two convert a struct change_set to a COMMAND_SETATTR, and back. */
 struct command changes_set_command(uint64_t ino, const struct change_set *set);
 struct change_set changes_set_of(const struct change *change);
 

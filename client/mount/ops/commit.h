@@ -6,28 +6,30 @@
 #include "client/mount/mount.h"
 #include "client/lib/mountctl.h"
 
-/* From now on, commit everything when the node says that it stops. Not before
- * fork(2). */
+/* From now on, commit everything when the node says that it stops. Call it only
+ * after fork(2). */
 void commit_when_node_stops(struct mount *mount);
 
-/* Commit what programs have done so far, open files included (F51). TIMEDOUT;
- * HOLD_LOST. */
+/* Commits all that programs have done so far, including the data of open files
+ * (F51). Returns TIMEDOUT, or HOLD_LOST if changes are lost. */
 RFS_MUST_USE enum rfs_err commit_unsent(struct mount *mount, struct raftfs *fs);
 
-/* The same with -o commit; otherwise nothing. */
+/* Calls commit_unsent() on a mount with -o commit, and does nothing
+ * otherwise. */
 RFS_MUST_USE enum rfs_err commit_before_unlock(struct mount *mount,
 					       struct raftfs *fs);
 
-/* The same for the sleep hook. It gives up after a silence of the cluster. */
+/* Like commit_before_unlock(), for the sleep hook. It gives up if the cluster
+ * stays silent for some seconds. */
 void commit_before_sleep(struct mount *mount);
 
 /* Commit what programs have done so far, and end the delegation; the mount
- * continues. The reply is that of the control socket. It also names earlier
- * losses that no program has heard of, once. */
+ * continues. `reply` receives the answer for the control socket. That answer
+ * also names, once, the earlier losses that no program was told of. */
 void commit_now(struct mount *mount, char reply[MOUNTCTL_TEXT_BYTES]);
 
-/* The same when no more requests come. What cannot be committed is lost, and
- * logged. */
+/* Like commit_now(), when the mount serves no more requests. What cannot be
+ * committed is lost, and logged. */
 void commit_last(struct mount *mount, char reply[MOUNTCTL_TEXT_BYTES]);
 
 #endif

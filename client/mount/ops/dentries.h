@@ -2,11 +2,11 @@
  * take as they are. MOUNT.md, "Names in the kernel", has the kernel's side.
  *
  * rename(2) cannot find a directory that the kernel has below another parent.
- * So it gets a proxy: a second node id for that directory. The kernel renames
- * the proxy, and drops it at the next lookup, which gives the real node id.
- * Nothing is lent with a proxy. mkdir(2), rmdir(2) and their kind get one too:
- * they have locked the new parent, so a rename that waits for it would make
- * each of their tries fail.
+ * So its lookup gets a proxy: a second node id for that directory. The kernel
+ * renames the proxy, and drops it at the next lookup, which gives the real node
+ * id. Nothing is lent with a proxy. mkdir(2), rmdir(2) and similar calls get a
+ * proxy too. They have locked the new parent, so a rename that waits for that
+ * lock would make each of their attempts to move the directory fail.
  *
  * Other calls make the kernel move the directory. That fails if a lock is busy,
  * so the reply waits for its holder (base/dir_locks.h). After a failure the
@@ -18,7 +18,7 @@
 
 #include "client/mount/mount.h"
 
-/* Returns the inode that a node id means, which may be a proxy. */
+/* Returns the inode number for a node id, which may be a proxy. */
 uint64_t dentries_ino(fuse_ino_t node_id);
 
 /* Looks a name up, and sends no reply. */
@@ -27,14 +27,15 @@ RFS_MUST_USE enum rfs_err dentries_find(struct mount *mount, struct raftfs *fs,
 					struct raftfs_attr *attr);
 
 /* Call it before the reply to a lookup that found *attr. It may wait for four
- * seconds. True: the lookup needs a proxy, and is answered. */
+ * seconds. Returns true if the lookup needed a proxy, and has been answered. */
 bool dentries_prepare(fuse_req_t req, uint64_t parent, const char *name,
 		      const struct raftfs_attr *attr);
 
-/* True: the lookup is in a proxy, and is answered. */
+/* Returns true if `parent` is a proxy; the lookup has then been answered. */
 bool dentries_leave_proxy(fuse_req_t req, fuse_ino_t parent);
 
-/* Records the name that a reply gives to an inode. It must be counted. */
+/* Records the name that a reply gives to an inode. inodes_count() must have
+ * been called for the inode. */
 void dentries_note_name(struct mount *mount, uint64_t ino, const char *name);
 
 /* Records where the kernel moves an inode. Call it before the reply to the

@@ -6,7 +6,8 @@
  * The mount then also reads the directories that the walk has passed but not
  * entered, so that one log entry leases the inodes of many.
  *
- * All this is only a guess: K3 and K14 decide what may be used. Thread-safe.
+ * All this is only a guess. The kernel and the cache still keep only answers
+ * that the lease covers (K3, K14). Thread-safe.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_OPS_DIR_AHEAD_H
 #define RAFTFS_CLIENT_MOUNT_OPS_DIR_AHEAD_H
@@ -16,14 +17,14 @@
 /* The next part of a directory that the kernel will get. */
 struct dir_ahead_part {
 	uint64_t dir;
-	const struct raftfs_entry *entries; /* only ino and mode count */
+	const struct raftfs_entry *entries; /* only `ino` and `mode` are used */
 	size_t count;
 	/* Puts the whole listing of another directory into the cache. */
 	void (*keep)(struct mount *mount, uint64_t dir,
 		     const struct raftfs_page *page);
 };
 
-/* Blocks, but not for long. */
+/* Requests the lease of the entries' inodes, and waits a short time for it. */
 void dir_ahead(struct mount *mount, struct raftfs *fs,
 	       const struct dir_ahead_part *part);
 

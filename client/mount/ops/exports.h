@@ -13,7 +13,8 @@
 
 #include "client/mount/mount.h"
 
-/* True: the name is "." or "..", and the request is answered. */
+/* Returns true if the name is "." or ".."; the request has then been
+ * answered. */
 bool exports_lookup(fuse_req_t req, fuse_ino_t ino, const char *name);
 
 #endif

@@ -15,13 +15,13 @@
 
 #include "client/mount/mount.h"
 
-/* Call it for each change of names or attributes, before the reply. True: the
- * request has got ESTALE. */
+/* Call it for each change of names or attributes, before the reply. Returns
+ * true if it has answered the request with ESTALE. */
 bool holder_waits_restart(fuse_req_t req, const struct command *command,
 			  bool changes_names, enum rfs_err err);
 
-/* Call it at the start of a GETATTR without a description. True: the request is
- * set aside, or has its reply. */
+/* Call it at the start of a GETATTR without a description. Returns true if it
+ * has set the request aside, or has answered it. */
 bool holder_waits_stop_walk(fuse_req_t req);
 
 #endif

@@ -11,8 +11,8 @@
 #include "client/mount/delegation/deleg.h"
 #include "client/mount/lock/locks.h"
 
-/* As session_guard.before_session. NOT_OWNER: the mount has stopped. After any
- * other error, a later session can succeed. */
+/* Implements the hook session_guard.before_session. Returns NOT_OWNER if the
+ * mount has stopped. After any other error, a later session can succeed. */
 RFS_MUST_USE enum rfs_err next_session_prepare(struct locks *locks,
 					       struct deleg_state *deleg,
 					       struct raftfs *fs,

@@ -1,8 +1,7 @@
 /* Every reply that gives the kernel an inode or its attributes goes through
- * here. It is counted (inodes.h), checked against the kernel's pages
- * (page_cache.h), and shows access times that the cluster does not know yet
- * (atime.h).
- */
+ * here. These functions raise the lookup count (inodes.h), check the reply
+ * against the kernel's pages (page_cache.h), and add access times that the
+ * cluster does not know yet (atime.h). */
 #ifndef RAFTFS_CLIENT_MOUNT_OPS_REPLY_H
 #define RAFTFS_CLIENT_MOUNT_OPS_REPLY_H
 
@@ -12,7 +11,7 @@
 void reply_entry(fuse_req_t req, uint64_t parent,
 		 const struct raftfs_attr *attr);
 
-/* For a LOOKUP under a lease. name->attr NULL: the name is absent. */
+/* For a LOOKUP under a lease. name->attr is NULL if the name does not exist. */
 void reply_lent_entry(fuse_req_t req, struct lend *lend,
 		      const struct lend_entry *name);
 
@@ -22,18 +21,19 @@ RFS_MUST_USE bool reply_prepare_lent(struct mount *mount, struct raftfs *fs,
 				     const struct lend_entry *name,
 				     struct fuse_entry_param *entry);
 
-/* For READDIRPLUS and CREATE; the kernel may keep *entry for timeout_s. True:
- * it is counted; call inodes_forget() if the kernel does not get it. False: out
- * of memory. */
+/* Fills in *entry for READDIRPLUS or CREATE; the kernel may keep it for
+ * timeout_s. After true the inode's lookup count is raised, so call
+ * inodes_forget() if the kernel does not get the entry. Returns false if memory
+ * runs out. */
 RFS_MUST_USE bool reply_prepare_entry(struct mount *mount, struct raftfs *fs,
 				      uint64_t parent,
 				      const struct raftfs_attr *attr,
 				      double timeout_s,
 				      struct fuse_entry_param *entry);
 
-/* fi: of the request. The kernel names a description when it is going to use
- * the pages or the size of the file; then the reply waits until old pages are
- * gone. */
+/* `fi` is that of the request. The kernel passes one when it is going to use
+ * the pages or the size of the file. The reply then waits until old pages are
+ * dropped. */
 void reply_getattr(fuse_req_t req, const struct raftfs_attr *attr,
 		   double timeout_s, const struct fuse_file_info *fi);
 void reply_setattr(fuse_req_t req, const struct raftfs_attr *attr,

@@ -5,11 +5,13 @@
 
 #include <stdbool.h>
 
-/* The parent exits with 0. The child logs to syslog, also for libfuse, and each
- * line names the mount point, which is borrowed. False: there is no child. */
+/* Forks, and the parent exits with 0. The child logs to syslog, also for
+ * libfuse, and each line names the mount point, which is borrowed. Returns
+ * false if the fork fails. */
 bool background_enter(const char *mountpoint);
 
-/* Only the part about the log, for a process that is in the background. */
+/* Sets up logging as background_enter() does, for a process that is already in
+ * the background. */
 void background_log(const char *mountpoint);
 
 #endif

@@ -2,7 +2,9 @@
  * immutable, so that not even root creates files in it.
  *
  * It acts on the working directory, because no path leads to a directory that a
- * mount covers. "off" leaves a flag that an administrator has set. */
+ * mount covers. "off" does not remove an immutable flag that an administrator
+ * has set.
+ */
 #ifndef RAFTFS_CLIENT_MOUNT_SETUP_GUARD_H
 #define RAFTFS_CLIENT_MOUNT_SETUP_GUARD_H
 

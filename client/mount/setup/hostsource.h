@@ -13,20 +13,23 @@
 #include "client/lib/raftfs.h"
 
 struct hostsource {
-	struct known_hosts hosts; /* none: the source has another form */
-	char dir[PATH_MAX];	  /* in the cluster; "" for its root */
+	struct known_hosts hosts; /* Empty if the source has another form. */
+	/* The directory in the cluster; "" for its root. */
+	char dir[PATH_MAX];
 };
 
-/* False also if a file has that name, or the first of a list of sockets. */
+/* Returns true if the text has the form HOSTS:/DIR. Returns false if a local
+ * file has that name, or if the text is a list that begins with a socket. */
 bool hostsource_is(const char *text);
 
 bool hostsource_parse(const char *text, struct hostsource *source);
 
-/* False: this host has no configuration or no key. */
+/* Returns false if this host has no configuration or no key. */
 bool hostsource_has_joined(const char *config_path);
 
-/* source->dir as seen from the root of fs, which is connected; "" for that
- * root. NULL: it is outside this client's directory. */
+/* Returns source->dir relative to the root of `fs`, which must be connected; ""
+ * for that root itself. Returns NULL if source->dir is outside this client's
+ * directory. */
 const char *hostsource_subdir(const struct hostsource *source,
 			      struct raftfs *fs);
 

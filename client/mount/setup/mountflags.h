@@ -1,7 +1,8 @@
 /* The options that mount(8) has for every file system, as flags of mount(2).
  *
- * libfuse refuses some of them, and each version others. So all are read here,
- * and libfuse gets only those that every version takes. */
+ * libfuse refuses some of them, and which ones depends on its version. So all
+ * are parsed here, and libfuse gets only those that every version takes.
+ */
 #ifndef RAFTFS_CLIENT_MOUNT_SETUP_MOUNTFLAGS_H
 #define RAFTFS_CLIENT_MOUNT_SETUP_MOUNTFLAGS_H
 
@@ -13,7 +14,8 @@
 #define MOUNTFLAGS_DEFAULT    ((unsigned long)(MS_NOSUID | MS_NODEV))
 #define MOUNTFLAGS_TEXT_BYTES 64u
 
-/* Apply one option to *flags; the last one counts. False: it is not generic. */
+/* Applies one option to *flags; a later option overrides an earlier one.
+ * Returns false if it is not one of mount(8)'s generic options. */
 bool mountflags_take(unsigned long *flags, const char *option);
 
 /* Does the option choose a flag of the mount? "remount" does not. */
@@ -25,12 +27,12 @@ unsigned long mountflags_changed(unsigned long shown, unsigned long wanted);
 /* The flags of a list of options, as mountinfo.h gives it. */
 unsigned long mountflags_shown(const char *options);
 
-/* "-oro,nosuid,...". */
+/* Writes the flags as an argument for libfuse, such as "-oro,nosuid". */
 void mountflags_for_libfuse(unsigned long flags,
 			    char text[MOUNTFLAGS_TEXT_BYTES]);
 
-/* After libfuse has mounted: set the flags that it was not given. False:
- * nosymfollow is among them and could not be set; errno says why. */
+/* After libfuse has mounted, sets the flags that libfuse was not given. Returns
+ * false, with errno set, if nosymfollow is among them and could not be set. */
 bool mountflags_complete(unsigned long flags, const char *mountpoint);
 
 enum atime_rule mountflags_access_rule(unsigned long flags);

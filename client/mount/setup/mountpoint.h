@@ -8,30 +8,33 @@
 
 /* A mount that the new one replaces: it has stopped, or its cluster is gone. */
 struct mountpoint_old {
-	dev_t device; /* 0: there is none */
+	dev_t device; /* 0 if there is no such mount */
 	char why[768];
 };
 
-/* Makes options->mountpoint canonical. Returns an exit code, and says why. */
+/* Makes options->mountpoint canonical. Returns an exit code, and prints the
+ * reason of a failure. */
 RFS_MUST_USE int mountpoint_find(struct options *options);
 
-/* False: raftfs is mounted there, which is said, and the program ends with
- * *status. That is a success if the mount is the wanted one, and works. `fs` is
- * the new mount's. An old mount stays for now, and keeps programs from the
- * directory below it. */
+/* Returns false, and prints why, if raftfs is mounted there already. The
+ * program must then exit with *status, which is a success if that mount is the
+ * wanted one and works. `fs` is the new mount's connection. A mount that is to
+ * be replaced is described in *old. It stays for now, so that programs cannot
+ * reach the directory below it. */
 RFS_MUST_USE bool mountpoint_is_free(const struct options *options,
 				     struct raftfs *fs,
 				     struct mountpoint_old *old, int *status);
 
 /* Just before mount(2): removes the old mount, and checks again, because
- * another command may have mounted meanwhile. Such commands are kept out until
- * the caller closes *lock_fd, which it also does after false. That may be -1.
- */
+ * another command may have mounted meanwhile. Other mount commands wait until
+ * the caller closes *lock_fd. The caller must close it also after false, unless
+ * it is -1. */
 RFS_MUST_USE bool mountpoint_take(const struct options *options,
 				  struct raftfs *fs, struct mountpoint_old *old,
 				  int *lock_fd, int *status);
 
-/* Sends no request to the mount. 0: not known. */
+/* Returns the device of the mount at `path`, without sending that mount a
+ * request; 0 if unknown. */
 dev_t mountpoint_device(const char *path);
 
 #endif

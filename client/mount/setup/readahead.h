@@ -1,9 +1,8 @@
 /* The size of the kernel's read-ahead in the mounted tree.
  *
- * For a FUSE file system that is 128 KiB at first: one request at a time. Root
- * can have more through sysfs, but not before the kernel and the mount have
- * exchanged their first messages, which would set it back. Without it, reading
- * is slower and otherwise the same.
+ * A FUSE file system starts with 128 KiB, which is one request at a time. Root
+ * can raise that through sysfs, but only after FUSE's INIT exchange, which
+ * would reset it. If raising it fails, reading is only slower.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_SETUP_READAHEAD_H
 #define RAFTFS_CLIENT_MOUNT_SETUP_READAHEAD_H
@@ -15,14 +14,15 @@
 #define READAHEAD_KIB 4096u
 
 struct readahead {
-	uint32_t major; /* device of the mounted tree; 0:0: not known */
+	uint32_t major; /* The device of the mount; 0:0 if unknown. */
 	uint32_t minor;
 	atomic_flag raised;
 };
 
 void readahead_init(struct readahead *readahead, dev_t device);
 
-/* When a program opens a file; does something the first time only. */
+/* Call when a program opens a file. Only the first call raises the
+ * read-ahead. */
 void readahead_raise(struct readahead *readahead);
 
 #endif

@@ -8,9 +8,10 @@
 /* argv[0] is "--sleep". Returns the exit status. */
 int sleep_hook_main(int argc, char **argv);
 
-/* Why this process may be suspended without a call of the hook. NULL: the host
- * cannot suspend, or the hook would be called. has_socket: that of mountctl.h.
- */
+/* Returns the reason why this process could be suspended without a call of the
+ * hook. Returns NULL if the host cannot suspend, or if the hook would be
+ * called. has_socket says that the mount has its control socket
+ * (mountctl.h). */
 const char *sleep_hook_why_missed(bool has_socket);
 
 #endif

@@ -8,7 +8,8 @@
 
 #define UPGRADE_NAMESPACE "/proc/self/ns/mnt"
 
-/* The path of this process's program. False: /proc is missing. */
+/* Gets the path of this process's program. Returns false if /proc is
+ * missing. */
 bool upgrade_own_program(char path[PATH_MAX]);
 
 /* argv[0] is "--upgrade". Returns the exit status. */
