@@ -66,7 +66,7 @@ struct mount {
 	struct worker_thread committer;
 	/* If 0, the kernel asks for attributes every time. */
 	double attr_timeout_s;
-	bool sync_dio;			/* do not use FUSE_CAP_ASYNC_DIO */
+	bool sync_dio; /* do not use FUSE_CAP_ASYNC_DIO */
 	/* The mount is a remote client (remotemount.h). */
 	bool remote;
 	/* The export squashes all users, so the kernel checks no

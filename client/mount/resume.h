@@ -12,7 +12,7 @@
 
 struct resume {
 	struct mount *mount;
-	bool is_restart;  /* this process was the watcher until now */
+	bool is_restart; /* this process was the watcher until now */
 	/* If false, the previous process has handed over in good order. */
 	bool has_crashed;
 	bool is_revival;  /* this process has revived a stopped mount */

@@ -104,7 +104,7 @@ struct mountstate_open {
 	_Atomic uint64_t handle;
 	void *object; /* valid in the present process only */
 	uint64_t ino;
-	uint64_t opened_by;	/* the id of the request that opened it */
+	uint64_t opened_by; /* the id of the request that opened it */
 	/* The id of the last request whose reply reported a failure. */
 	uint64_t told_by;
 	/* Only release 0.10.0 uses told_by_fsync and told_by_close. */
@@ -112,7 +112,7 @@ struct mountstate_open {
 	uint64_t told_by_close;
 	/* A copy of this field of struct loss_cursor. */
 	_Atomic uint64_t loss_count;
-	uint32_t flags;		     /* the flags of open(2) */
+	uint32_t flags; /* the flags of open(2) */
 	uint8_t is_dir;
 	/* inherits_loss and `stop` are copies of those fields of struct
 	 * loss_cursor. */
@@ -193,7 +193,7 @@ struct mountstate_inode {
 	/* The kernel's lookup count. After a crash this value may be too
 	 * high. */
 	uint64_t lookups;
-	uint16_t untold;  /* used only by release 0.10.0 */
+	uint16_t untold; /* used only by release 0.10.0 */
 	uint8_t is_dir;
 	uint8_t parent_high; /* bits 32 to 39 of the parent's inode number */
 	uint32_t parent_low;

@@ -47,7 +47,7 @@ struct inodes_pages {
 	uint64_t told_version;
 	uint64_t told_size;
 	int64_t told_mtime_ns;
-	uint64_t size;	       /* the file size that the kernel knows */
+	uint64_t size; /* the file size that the kernel knows */
 	/* The kernel's file size as an earlier process of the mount saved
 	 * it. */
 	uint64_t earlier_size;
@@ -99,7 +99,7 @@ struct inodes_pages {
 	/* The kernel got its pages and size from an earlier process of the
 	 * mount. */
 	bool is_inherited;
-	bool is_appended;    /* a buffered append is likely to come */
+	bool is_appended; /* a buffered append is likely to come */
 };
 
 struct inodes_place {

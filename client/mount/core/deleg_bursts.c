@@ -15,8 +15,8 @@
 #define CREDIT_MIN_NS  (50 * NS_PER_MS)
 /* A longer pause between changes ends a run. The time of two commits is added
  * for the change itself. */
-#define PAUSE_MAX_NS   NS_PER_SEC
-#define COST_MAX_NS    (500 * NS_PER_MS)
+#define PAUSE_MAX_NS NS_PER_SEC
+#define COST_MAX_NS  (500 * NS_PER_MS)
 
 static bool lasts(const struct burst_run *run, uint64_t key, int64_t now_ns)
 {

@@ -172,7 +172,7 @@ struct deleg_core {
 	size_t slice_bytes;
 	/* The capacity of a batch, if long_batches is set. */
 	size_t batch_bytes;
-	bool is_log_full;   /* the last batch got NOSPC */
+	bool is_log_full; /* the last batch got NOSPC */
 	/* The cluster has broken the delegation, so batches are sent as late
 	 * ones. */
 	bool is_late;

@@ -12,8 +12,8 @@
 #include "storaged/core/session/delegations.h"
 #include "storaged/core/session/reservations.h"
 
-#define RECENT_NS      (10 * NS_PER_SEC)
-#define REFUSED_NS     (30 * NS_PER_SEC)
+#define RECENT_NS  (10 * NS_PER_SEC)
+#define REFUSED_NS (30 * NS_PER_SEC)
 /* The pause after a refusal by a quota is short, because a quota's state
  * changes often. */
 #define QUOTA_NS       (2 * NS_PER_SEC)

@@ -8,8 +8,8 @@
 #include "proto/request_fields.h"
 #include "storaged/core/session/delegations.h"
 
-#define AGE_MIN_NS  (5 * NS_PER_SEC)
-#define AGE_MAX_NS  (30 * NS_PER_SEC)
+#define AGE_MIN_NS (5 * NS_PER_SEC)
+#define AGE_MAX_NS (30 * NS_PER_SEC)
 /* A delegation lasts for at least the time of this many commits, because
  * beginning a new one costs a program such as cp -r about ten commits. */
 #define AGE_COMMITS 150

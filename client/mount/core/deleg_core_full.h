@@ -9,7 +9,7 @@
 enum deleg_core_full_step {
 	DELEG_CORE_FULL_WAIT = 0, /* wait at the barrier as usual */
 	DELEG_CORE_FULL_PASS,
-	DELEG_CORE_FULL_REFUSE,	 /* fail the request with NOSPC */
+	DELEG_CORE_FULL_REFUSE, /* fail the request with NOSPC */
 	/* Look up the request's name in the cluster, and call again with its
 	 * inode. */
 	DELEG_CORE_FULL_LOOK_UP,

@@ -20,7 +20,7 @@ enum deleg_core_step {
 	/* Acquire the directory `wanted`, or the directory of that file; then
 	 * try again. */
 	DELEG_CORE_ACQUIRE,
-	DELEG_CORE_ADOPT,   /* adopt the file `wanted`; try again */
+	DELEG_CORE_ADOPT, /* adopt the file `wanted`; try again */
 	/* Acquire the change's directory if deleg_core_acquire_pays(); then try
 	 * again. */
 	DELEG_CORE_CHOOSE,
@@ -37,14 +37,14 @@ struct deleg_origin {
 	/* The kernel is writing back a locked page, so the change must not wait
 	 * for an acquire. */
 	bool is_background;
-	void *request;	    /* passed to the callback core->save */
+	void *request; /* passed to the callback core->save */
 };
 
 struct deleg_core_change {
 	/* A valid command, whose session and seq are not set. */
 	const struct command *command;
-	int64_t file_ns;	       /* the present file time; 0 if unknown */
-	int64_t wall_ns;	       /* wall clock; used if file_ns is 0 */
+	int64_t file_ns; /* the present file time; 0 if unknown */
+	int64_t wall_ns; /* wall clock; used if file_ns is 0 */
 	struct deleg_origin origin;
 	int32_t thread;	  /* the program's thread; 0 if unknown */
 	bool cannot_save; /* core->save has no room for a copy */
@@ -56,10 +56,10 @@ struct deleg_core_change {
 
 	enum rfs_err err;
 	uint64_t wanted;
-	bool has_adopted;	 /* DELEG_CORE_ADOPT was returned once */
+	bool has_adopted; /* DELEG_CORE_ADOPT was returned once */
 	/* The change has been counted towards a burst. */
 	bool is_counted;
-	bool was_offered;	 /* DELEG_CORE_CHOOSE was returned once */
+	bool was_offered; /* DELEG_CORE_CHOOSE was returned once */
 	/* After DELEG_CORE_RESERVE: the room in a quota that delegation
 	 * `number` must reserve. */
 	struct reservation lack;

@@ -22,7 +22,7 @@
 #define KEY_DATA    ((enum key_kind)0xf2) /* chunk -> inode, data */
 #define KEY_ADOPTED ((enum key_kind)0xf3) /* inode -> struct adopted */
 /* The inode was overwritten or truncated in this copy. */
-#define KEY_CUT	    ((enum key_kind)0xf4)
+#define KEY_CUT ((enum key_kind)0xf4)
 
 #define SEAMS_MAX 4u
 #define GONE_MAX  4096u
@@ -35,7 +35,7 @@ struct deleg_tree {
 	struct deleg_room room;
 	uint64_t changes;
 	size_t data_bytes;
-	size_t gone;	   /* counts the KEY_AWAY records of removed inodes */
+	size_t gone; /* counts the KEY_AWAY records of removed inodes */
 	/* Starts at 1, and rises with each deleg_tree_disown_linked(). */
 	uint64_t link_era;
 	uint64_t adoption_count;

@@ -100,8 +100,8 @@ uint64_t deleg_tree_to_adopt(struct deleg_tree *tree,
 enum deleg_tree_verdict {
 	DELEG_TREE_LEAVE =
 		/* Leave it to the cluster: its inodes are OUTSIDE or AWAY. */
-		0,
-	DELEG_TREE_DO,	   /* deleg_tree_do() can make the change */
+	0,
+	DELEG_TREE_DO, /* deleg_tree_do() can make the change */
 	/* First acquire *dir, or its directory if *dir is a file. */
 	DELEG_TREE_WANTS,
 	DELEG_TREE_CANNOT, /* the delegation must end first */

@@ -44,7 +44,7 @@ struct deleg_walk {
 	/* The path of the nearest common ancestor of the directories in
 	 * `seen`. */
 	struct deleg_path common;
-	int32_t process;	  /* the process of the latest visit */
+	int32_t process; /* the process of the latest visit */
 	/* The directory whose modification time was set at the start of the
 	 * walk; 0 if there is none. */
 	uint64_t dated_dir;
@@ -55,7 +55,7 @@ struct deleg_walk {
 	uint64_t files[DELEG_WALK_FILES];
 	/* files changed since `common` last changed */
 	uint64_t file_count;
-	int64_t changed_raw_ns;		  /* when file_count last rose */
+	int64_t changed_raw_ns; /* when file_count last rose */
 
 	/* The path of the last scope in which another client worked too. None
 	 * of these directories becomes a scope before shared_until_raw_ns. */

@@ -23,7 +23,7 @@
 /* The most entries of one process for flock(2) locks, which other processes can
  * inherit. */
 #define HOLDERS_SHARED_MAX 4u
-#define HOLDERS_STOPPED UINT64_MAX
+#define HOLDERS_STOPPED	   UINT64_MAX
 
 struct holder {
 	/* The session of the locks; 0 if this entry is free. */

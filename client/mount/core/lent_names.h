@@ -56,7 +56,7 @@ struct lent_dir {
 	 * unknown. */
 	uint64_t tick;
 	uint64_t version;
-	bool was_leased;       /* the directory was leased at that tick */
+	bool was_leased; /* the directory was leased at that tick */
 	/* The value of lent_names.numbers when a name that may be wrong was
 	 * last recorded. */
 	uint64_t doubt_number;
@@ -65,7 +65,7 @@ struct lent_dir {
 	 * INT64_MAX until its reply is written; 0 if there is no such
 	 * change. */
 	int64_t shut_until_raw_ns;
-	int32_t changer;	/* the thread that makes that change */
+	int32_t changer; /* the thread that makes that change */
 	/* The value of lent_names.numbers when that change shut the gate. */
 	uint64_t change_number;
 	/* Counts the changes that have begun. change_number cannot do that,

@@ -29,8 +29,8 @@
 #include "common/units.h"
 #include "storaged/core/session/leases.h"
 
-#define LESSEE_BLOCK	  LEASES_BLOCK
-#define LESSEE_WORDS	  (LESSEE_BLOCK / 64)
+#define LESSEE_BLOCK LEASES_BLOCK
+#define LESSEE_WORDS (LESSEE_BLOCK / 64)
 /* At this many blocks, the mount ends the lease and takes a new one. */
 #define LESSEE_BLOCKS_MAX 16384u
 #define LESSEE_SLOTS	  16384u
@@ -83,12 +83,12 @@ struct lessee_slot {
 struct lessee_seen {
 	bool is_known;
 	bool is_mapped;
-	uint64_t version;   /* the version in the latest read */
+	uint64_t version; /* the version in the latest read */
 	/* When a read last showed a change by another session; 0 if none
 	 * has. */
 	int64_t foreign_ns;
 	uint64_t told_version;
-	int64_t told_ns;     /* when the kernel got told_version */
+	int64_t told_ns; /* when the kernel got told_version */
 	/* The thread whose GETATTR got told_version; -1 once that thread has
 	 * certainly processed the reply. */
 	int32_t told_caller;
@@ -100,8 +100,8 @@ struct lessee_seen {
 
 enum lessee_kind {
 	LESSEE_WAIT,
-	LESSEE_ASK,    /* send OP_LEASE for the step's runs */
-	LESSEE_CHECK,  /* send OP_LEASES for the step's runs */
+	LESSEE_ASK,   /* send OP_LEASE for the step's runs */
+	LESSEE_CHECK, /* send OP_LEASES for the step's runs */
 	/* Make the kernel drop what was lent of the step's runs; then send
 	 * OP_LEASE_RETURN. */
 	LESSEE_RETURN,
@@ -186,7 +186,7 @@ struct lessee_look {
 	/* The reply is to a GETATTR, so the kernel certainly takes the
 	 * values. */
 	bool is_getattr;
-	int32_t caller;	  /* the requesting thread; 0 if unknown */
+	int32_t caller; /* the requesting thread; 0 if unknown */
 	int64_t now_ns;
 };
 

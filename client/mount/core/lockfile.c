@@ -15,11 +15,11 @@
 #include "common/check.h"
 
 /* How long an idle delegation without locks is kept. */
-#define KEEP_NS	     (100 * NS_PER_MS)
+#define KEEP_NS (100 * NS_PER_MS)
 /* How long an idle delegation with locks is kept after a release. */
 #define KEEP_HELD_NS NS_PER_SEC
 /* After this time without a use, the file's next use counts as its first. */
-#define REMEMBER_NS  NS_PER_SEC
+#define REMEMBER_NS NS_PER_SEC
 /* No delegation is requested for this time after others wanted the file. */
 #define CONTENDED_NS NS_PER_SEC
 /* The interval of retries, in case an event was missed. */

@@ -40,7 +40,7 @@ struct lockfile_request {
 	/* The requested lock. After a TEST with `found`: the conflicting
 	 * lock. */
 	struct lock lock;
-	bool blocks;	  /* for TAKE: wait until the lock is free */
+	bool blocks; /* for TAKE: wait until the lock is free */
 	/* For RELEASE: the mount has unsent changes, which must be committed
 	 * before the lock is released (F51). */
 	bool sends_first;
@@ -109,7 +109,7 @@ struct lockfile {
 	uint64_t ino;
 	/* Oldest first. The driver appends new requests. */
 	struct lockfile_request *requests;
-	_Atomic bool recalled;		   /* any thread may set it */
+	_Atomic bool recalled; /* any thread may set it */
 	/* The session that has the file's locks; 0 if there are no locks. */
 	_Atomic uint64_t held_in;
 	/* The last new session that got the locks back after a session had
@@ -134,7 +134,7 @@ struct lockfile {
 	/* A mapping may have unsent changes that were made under a lock that
 	 * has since been released. */
 	bool unwritten;
-	bool warned;	/* another client's use of the index was logged */
+	bool warned; /* another client's use of the index was logged */
 	/* Another client has, or may have, locked byte 0 since this mount last
 	 * locked it. LMDB uses that byte (walindex.h). */
 	bool is_byte_0_foreign;
@@ -149,7 +149,7 @@ struct lockfile {
 	int64_t return_raw_ns;
 	/* A lock was released under the present delegation. */
 	bool has_released;
-	uint64_t use_count;    /* how often the last lock was released */
+	uint64_t use_count; /* how often the last lock was released */
 
 	/* The round in progress. */
 	enum rfs_err (*plan[LOCKFILE_PLAN_MAX])(struct lockfile *file,

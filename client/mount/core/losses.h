@@ -27,7 +27,8 @@
 #include "common/err.h"
 
 #define LOSSES_RECORDS_MAX 16384u
-#define LOSSES_WRITERS_MAX 4096u /* Further writers count as LOSSES_ANYBODY. */
+#define LOSSES_WRITERS_MAX 4096u /* Further writers count as LOSSES_ANYBODY.   \
+				  */
 /* An inode number that stands for the whole mount. A cursor for it reports
  * every loss once, as syncfs(2) does, and is never stopped. */
 #define LOSSES_ANY 0u
@@ -51,11 +52,11 @@ struct loss_record {
 	 * if it has had none. */
 	uint64_t number;
 	uint32_t age_sec;
-	enum rfs_err err;   /* DQUOT, NOSPC or HOLD_LOST */
+	enum rfs_err err; /* DQUOT, NOSPC or HOLD_LOST */
 	/* No fsync has reported the loss. The three flags below imply this
 	 * one. */
 	bool is_unreported;
-	bool is_unheard;    /* No call has reported the loss, not even close. */
+	bool is_unheard; /* No call has reported the loss, not even close. */
 	/* A writer may not know yet that its data is missing. */
 	bool lacks_data;
 	bool has_unknown_writer;
@@ -111,7 +112,7 @@ enum loss_call {
 	LOSS_BACKGROUND, /* no program gets the result */
 	/* exit(2), execve(2) and dup2(2) discard the error of a close. */
 	LOSS_CLOSE,
-	LOSS_USE,	 /* read, write, seek and similar calls */
+	LOSS_USE, /* read, write, seek and similar calls */
 	LOSS_SYNC,
 };
 

@@ -45,7 +45,7 @@ struct outstore {
 	enum { OUTSTORE_UNSENT = 0, OUTSTORE_SENT, OUTSTORE_DURABLE } state;
 	/* The batch of its part; NULL after outbox_fini(). */
 	struct outbatch *batch;
-	size_t at;		/* the offset of its part in the batch */
+	size_t at; /* the offset of its part in the batch */
 	uint8_t *data;
 	size_t bytes;
 	/* The data of all delegated stores in the outbox when this one was
@@ -85,7 +85,7 @@ struct outcopy {
 };
 
 struct outbox {
-	size_t batch_bytes;	  /* the capacity of new batches */
+	size_t batch_bytes; /* the capacity of new batches */
 	/* the session that is named in the commands */
 	uint64_t session;
 	/* Oldest first. New parts go into the last batch. */

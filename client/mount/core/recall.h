@@ -40,7 +40,7 @@ struct recall_notice {
 /* Zero at first, except for the kind. */
 struct recall {
 	enum recall_kind kind;
-	uint64_t index;	   /* Lock events up to this log index are known. */
+	uint64_t index; /* Lock events up to this log index are known. */
 	/* The object that the last poll recalled; 0 if it recalled none. */
 	uint64_t recalled;
 };

@@ -40,8 +40,8 @@ struct file {
 	/* The number of threads that use the file without an open
 	 * description. */
 	unsigned int users;
-	bool is_bypassed;   /* files_bypass() was called */
-	_Atomic unsigned int readers;	 /* descriptions that can read */
+	bool is_bypassed;	      /* files_bypass() was called */
+	_Atomic unsigned int readers; /* descriptions that can read */
 	/* Counts the reads that found uncommitted data. */
 	_Atomic unsigned int read_backs;
 	/* The latest opener: its uid in the high 32 bits, and its process id in
@@ -74,7 +74,7 @@ struct handle {
 	bool direct;	 /* opened with FUSE's direct_io */
 	/* close(2) reports failed writes only if this is set */
 	bool writable;
-	bool readable;	 /* counted in file.readers */
+	bool readable; /* counted in file.readers */
 };
 
 struct files {

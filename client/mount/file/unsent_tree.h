@@ -67,7 +67,7 @@ struct unsent_inode {
 	/* The remaining fields are only for inodes that the cluster already
 	 * has. */
 	bool is_placed;
-	bool has_new_name;	/* an unsent link or rename gave it a name */
+	bool has_new_name; /* an unsent link or rename gave it a name */
 	/* Its names are searched for in the cluster's directories. */
 	bool is_sought;
 	/* How many of the names found there the unsent changes have removed. */
@@ -75,11 +75,11 @@ struct unsent_inode {
 	/* Its path before the unsent renames, owned by this struct; NULL if
 	 * unknown. */
 	char *old_path;
-	bool has_data;	/* its content has unsent changes */
+	bool has_data; /* its content has unsent changes */
 	/* How much of the cluster's content survives the unsent truncations;
 	 * UINT64_MAX if all of it does. */
 	uint64_t kept_bytes;
-	bool is_found;	     /* in_cluster is valid */
+	bool is_found; /* in_cluster is valid */
 	struct raftfs_attr in_cluster;
 	/* A ctime after this file time may come from another client. */
 	int64_t contact_ns;

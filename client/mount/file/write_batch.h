@@ -78,7 +78,7 @@ struct write_batch {
 	struct change_write write;
 	/* NULL if this process has not sent the batch. */
 	struct raftfs_pending *pending;
-	struct answer answer;		/* the answer to the last attempt */
+	struct answer answer; /* the answer to the last attempt */
 
 	/* The rest belongs to write_queue.c. */
 	struct write_batch *prev, *next;
@@ -88,7 +88,7 @@ struct write_batch {
 	 * stream. */
 	bool may_be_held;
 	int64_t stamp_ns;
-	int64_t since_raw_ns;		   /* when its first byte was written */
+	int64_t since_raw_ns; /* when its first byte was written */
 	/* When to send the batch again; 0 if no attempt has failed. */
 	int64_t retry_raw_ns;
 	struct write_batch_result *result; /* may be NULL */

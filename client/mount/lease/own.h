@@ -20,7 +20,7 @@ void own_after_command(struct leases *leases, const struct call *call);
  * changed names refer. All fields are private. */
 struct own {
 	struct leases *leases;
-	uint64_t ino;		     /* the changed inode; 0 if there is none */
+	uint64_t ino; /* the changed inode; 0 if there is none */
 	/* The changed names; `dir` is 0 in an unused entry. A rename uses
 	 * both. */
 	struct lent_place places[2];

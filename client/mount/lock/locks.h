@@ -57,13 +57,13 @@ struct locks {
 	/* Protects the fields below. It is not held during calls to the
 	 * node. */
 	pthread_mutex_t lock;
-	struct table entries;	/* by inode number */
-	_Atomic size_t count;	/* the number of files in `entries` */
+	struct table entries; /* by inode number */
+	_Atomic size_t count; /* the number of files in `entries` */
 	/* Signalled at the first entry, at a new session, and at the stop. */
 	pthread_cond_t changed;
 	/* Signalled after a close, a recall, or the end of a file's thread. */
 	pthread_cond_t served;
-	unsigned int threads;	/* the number of threads that serve a file */
+	unsigned int threads; /* the number of threads that serve a file */
 	bool started;
 	bool stopping;
 	pthread_t sweeper;

@@ -83,7 +83,7 @@ struct change {
 	/* The answer to the last call that at_node() made; empty if it made
 	 * none. */
 	struct answer answer;
-	bool is_at_node;	 /* at_node has run */
+	bool is_at_node; /* at_node has run */
 	/* The name existed already, so it was looked up and not created. */
 	bool has_found;
 	/* The attributes of the inode that was changed or got the name. */

@@ -48,7 +48,7 @@ struct options {
 	int64_t timeout_ns;
 	/* timeout=0 was given; timeout_ns has the default then. */
 	bool is_timeout_zero;
-	int64_t session_ns;   /* 0 to use the cluster's session_timeout */
+	int64_t session_ns; /* 0 to use the cluster's session_timeout */
 	uint64_t cache_bytes;
 	int64_t commit_ns;
 	double attr_timeout_s;
