@@ -17,7 +17,7 @@
 
 struct stopped {
 	struct mount *mount;
-	/* only this thread changes the fields below */
+	/* Only this thread changes the fields below. */
 	struct worker_thread thread;
 	_Atomic bool has_dropped_caches;
 	_Atomic bool has_ended_sessions;

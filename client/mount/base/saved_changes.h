@@ -27,9 +27,8 @@ struct saved_changes_list {
 };
 
 struct saved_changes_new {
-	struct bytes
-		/* the owner's header; at most MOUNTSTATE_CHANGE_HEAD_BYTES */
-		head;
+	/* The owner's header; at most MOUNTSTATE_CHANGE_HEAD_BYTES. */
+	struct bytes head;
 	struct bytes data;
 	uint64_t fence;
 

@@ -40,9 +40,8 @@ struct inodes_pages {
 	 * opened_version is the file's version at that open. */
 	uint64_t opener;
 	uint64_t opened_version;
-	uint64_t
-		/* file version at the last page_cache_may_drop() */
-		due_version;
+	/* File version at the last page_cache_may_drop(). */
+	uint64_t due_version;
 	/* The version, size and mtime in the latest reply with attributes. */
 	uint64_t told_version;
 	uint64_t told_size;
@@ -68,16 +67,16 @@ struct inodes_pages {
 	/* After a refused read-ahead: how many pages the kernel may still read
 	 * one by one. */
 	uint32_t refused_pages;
-	/* the thread of the announced append; 0 if unknown */
+	/* The thread of the announced append; 0 if unknown. */
 	pid_t appender;
-	/* the reading thread; 0 if unknown or several */
+	/* The reading thread; 0 if unknown or several. */
 	pid_t reader;
 	/* A hash of the mode, uid and gid in the latest reply; 0 before the
 	 * first reply. */
 	uint32_t told_access;
 	/* The number of running jobs that raise the kernel's size. */
 	uint32_t raises;
-	/* counts the buffered appends that have ended */
+	/* Counts the buffered appends that have ended. */
 	uint32_t appends;
 	/* Counts the READs that fetched the page at the end of the file. */
 	uint32_t tail_reads;
@@ -136,9 +135,9 @@ struct inodes_dir {
 	/* The directory's name in its parent, owned by this entry; NULL if
 	 * unknown. */
 	char *name;
-	struct inodes_place
-		/* former place that the kernel may still have; owned */
-		*left;
+	/* An earlier place at which the kernel may still have the directory.
+	 * This entry owns it. */
+	struct inodes_place *left;
 	/* The parent is unknown, because an earlier process of the mount did
 	 * not save it. */
 	bool is_unplaced;

@@ -42,9 +42,8 @@ struct nodepages {
 	 * nodepages_use() wakes up. */
 	pthread_mutex_t replacing;
 	struct raftfs *fs;
-	_Atomic int64_t
-		/* when the node may next be asked to renew its lease */
-		renew_raw_ns;
+	/* When the node may next be asked to renew its lease. */
+	_Atomic int64_t renew_raw_ns;
 	/* A reader has found the pages out of date, so the thread must fetch
 	 * new ones. */
 	_Atomic bool wanted;

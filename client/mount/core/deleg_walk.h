@@ -51,9 +51,9 @@ struct deleg_walk {
 	/* `seen` has only directories whose files got hard links elsewhere. */
 	bool follows_links;
 
-	/* a ring of the latest changed files */
+	/* A ring of the latest changed files. */
 	uint64_t files[DELEG_WALK_FILES];
-	/* files changed since `common` last changed */
+	/* Files changed since `common` last changed. */
 	uint64_t file_count;
 	int64_t changed_raw_ns; /* when file_count last rose */
 

@@ -117,7 +117,7 @@ struct lockfile {
 	_Atomic uint64_t heir;
 
 	/* Outputs for the driver. */
-	/* the request being served, or NULL */
+	/* The request being served, or NULL. */
 	struct lockfile_request *request;
 	struct lockcall call;
 	uint64_t fence;

@@ -27,8 +27,8 @@
 #include "common/err.h"
 
 #define LOSSES_RECORDS_MAX 16384u
-#define LOSSES_WRITERS_MAX 4096u /* Further writers count as LOSSES_ANYBODY.   \
-				  */
+/* Further writers count as LOSSES_ANYBODY. */
+#define LOSSES_WRITERS_MAX 4096u
 /* An inode number that stands for the whole mount. A cursor for it reports
  * every loss once, as syncfs(2) does, and is never stopped. */
 #define LOSSES_ANY 0u

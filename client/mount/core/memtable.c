@@ -21,9 +21,8 @@ struct record {
 struct memtable {
 	void *list;
 	struct record *cursor;
-	struct record
-		/* recently read records, by their key's hash */
-		*recent[RECENT];
+	/* Recently read records, by their key's hash. */
+	struct record *recent[RECENT];
 	struct prng prng;
 	size_t bytes;
 };

@@ -30,7 +30,7 @@ struct outbatch {
 	 * closed. */
 	size_t last_at;
 	uint32_t parts;
-	/* the batch is being sent, and takes no more parts */
+	/* The batch is being sent, and takes no more parts. */
 	bool closed;
 	bool has_xattrs;      /* the batch needs COMMAND_HOLD_XATTRS */
 	int64_t since_raw_ns; /* when its first change was made */
@@ -86,7 +86,7 @@ struct outcopy {
 
 struct outbox {
 	size_t batch_bytes; /* the capacity of new batches */
-	/* the session that is named in the commands */
+	/* The session that is named in the commands. */
 	uint64_t session;
 	/* Oldest first. New parts go into the last batch. */
 	struct outbatch *batches;

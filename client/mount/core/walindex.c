@@ -7,7 +7,7 @@
 
 static const struct {
 	uint64_t open_byte; /* each open connection locks this byte */
-	/* the first four bytes, in the writer's byte order */
+	/* The first four bytes, in the writer's byte order. */
 	uint32_t magic;
 } kinds[] = {
 	[WALINDEX_SQLITE] = {128, 3007000},

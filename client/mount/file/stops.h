@@ -63,7 +63,7 @@ struct stops {
 	pthread_mutex_t lock;
 	struct losses losses;
 	struct stops_lineage lineages[STOPS_LINEAGES];
-	/* the inodes that the last sweep has listed */
+	/* The inodes that the last sweep has listed. */
 	struct stops_inos listed;
 };
 

@@ -17,7 +17,7 @@
 #include "client/mount/file/files.h"
 #include "storaged/core/command.h"
 
-/* such a name is in the tree's root */
+/* A file whose name is unknown gets this name, in the tree's root. */
 #define UNSENT_MADE_UP_NAME "inode-%" PRIu64
 #define UNSENT_ACCESS_ACL   "system.posix_acl_access"
 #define UNSENT_DEFAULT_ACL  "system.posix_acl_default"

@@ -18,7 +18,7 @@ enum saved_write_kind {
 
 /* Bits of saved_write.flags. They are stored too, and must not change. */
 enum saved_write_flag {
-	/* the mask for an enum record_kind */
+	/* The mask for an enum record_kind. */
 	SAVED_WRITE_RECORD_KIND = 1 | 4 | 8,
 	SAVED_WRITE_NO_ROOM = 2, /* write_cache_write.lacks_room was set */
 };
@@ -71,7 +71,7 @@ struct write_batch_result {
 struct write_batch {
 	struct mountstate_change *changes; /* oldest first */
 	uint64_t saved_bytes;		   /* the data in `changes` */
-	/* the merged data of writes at offsets */
+	/* The merged data of writes at offsets. */
 	struct rangeset_batch ranges;
 	/* The data of several appends, concatenated. */
 	uint8_t *appended;

@@ -48,7 +48,7 @@ struct write_cache {
 
 	/* The changes that are in no command yet, oldest first. */
 	struct mountstate_change *unsealed;
-	/* the merged data of `unsealed`, except for appends */
+	/* The merged data of `unsealed`, except for appends. */
 	struct rangeset dirty;
 	/* Counts the commands of scattered writes that were sent early, before
 	 * a limit required it. */

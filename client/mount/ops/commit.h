@@ -19,7 +19,7 @@ RFS_MUST_USE enum rfs_err commit_unsent(struct mount *mount, struct raftfs *fs);
 RFS_MUST_USE enum rfs_err commit_before_unlock(struct mount *mount,
 					       struct raftfs *fs);
 
-/* Like commit_before_unlock(), for the sleep hook. It gives up if the cluster
+/* Like commit_unsent(), for the sleep hook. It gives up if the cluster
  * stays silent for some seconds. */
 void commit_before_sleep(struct mount *mount);
 
