@@ -214,7 +214,7 @@ static inline struct command_need command_need(const struct command *command)
 
 /* The length and the step of the window in a SET_WINDOW. */
 struct command_window {
-	int64_t window_ns; /* 0: no window */
+	int64_t window_ns; /* 0 turns the window off */
 	int64_t step_ns;
 };
 

@@ -1,13 +1,13 @@
-/* Machines that come and go, while everything else goes wrong.
+/* Changes the cluster's members while the other faults go on.
  *
- * An operator adds, removes, replaces and promotes nodes, now and then on a node
- * that does not lead. A machine may be lost for good first; then the operator
- * insists until another one has its place. Removed machines stay up and must
- * disturb nobody. As operators should, this one takes no healthy machine away
- * while another is lost or damaged.
+ * An operator adds, removes, replaces and promotes nodes, now and then on a
+ * node that does not lead. A machine may be lost for good first; then the
+ * operator insists until another machine has replaced it. Removed machines stay
+ * up and must disturb nobody. As operators should, this one takes no healthy
+ * machine away while another is lost or damaged.
  *
- * What the membership is, and what a quorum of it, is worked out here from the
- * facts alone, not by the core's arithmetic.
+ * This file computes memberships and quorums from the recorded entries
+ * (facts.h), independently of the core's code.
  */
 #ifndef RAFTFS_TESTS_SIM_CHANGES_H
 #define RAFTFS_TESTS_SIM_CHANGES_H
@@ -17,10 +17,11 @@
 void changes_init(struct world *world);
 void changes_end(struct world *world);
 
-/* Events: the operator's next idea; its request reaches a raftd. */
+/* Event handlers: the operator chooses its next change; the operator's request
+ * reaches a raftd. */
 void changes_next(struct world *world, struct event *event);
 void changes_request(struct world *world, struct event *event);
-/* Was this answer to one of its requests? */
+/* Returns true if this answer belongs to a request of the operator. */
 bool changes_answered(struct world *world, struct node *node,
 		      const struct raft_proposal_done *done);
 
@@ -31,48 +32,56 @@ void changes_ask(struct world *world, enum raft_change change, uint32_t id,
 		 uint32_t replaces);
 /* Whether the last request may still be answered. */
 bool changes_is_asking(struct world *world);
-/* The id of a running machine for a new node. 0: there is no room. */
+/* Returns the id of a running machine for a new node, or 0 if the world has no
+ * room for another machine. */
 uint32_t changes_machine(struct world *world);
-/* No member is lost or has a damaged log. */
+/* Returns true if no member is lost or has a damaged log. */
 bool changes_is_healthy(const struct world *world);
 
-/* The membership that a log ending in `last` (NULL: empty) goes by; count 0:
- * none, as a machine that was added later began with. */
+/* Returns the membership that holds for a log whose last entry is `last`; NULL
+ * means an empty log. The count is 0 for a machine that was added later and has
+ * not learnt a membership yet. */
 struct raft_membership changes_by(const struct world *world,
 				  const struct node *node,
 				  const struct fact *last);
-/* The same of a node's own log. */
+/* Returns the membership that holds for the node's own log. */
 struct raft_membership changes_held(const struct world *world,
 				    const struct node *node);
-/* The newest that is committed. */
+/* Returns the newest committed membership. */
 struct raft_membership changes_committed(const struct world *world);
 bool changes_is_member(const struct world *world, const struct node *node);
-/* A member whose machine is there. */
+/* Returns true for a member whose machine is not lost. */
 bool changes_takes_part(const struct world *world, const struct node *node);
 
 /* Do these nodes (1 << index) form a quorum? */
 bool changes_is_quorum(const struct raft_membership *membership,
 		       uint32_t nodes);
 
-/* Would a quorum be left, now and after what is under way, without these? */
+/* Returns true if a quorum remains without these nodes, both now and after the
+ * changes that are under way. */
 bool changes_can_spare(const struct world *world, uint32_t nodes);
-/* Lost or damaged. */
+/* Returns a bit for each node that is lost, or whose disk is lost or
+ * damaged. */
 uint32_t changes_ailing(const struct world *world);
 
-/* Rules of changing, after a step's effects on the log. */
+/* Check the rules for membership changes. Call it after a step's effects have
+ * reached the log. */
 void changes_check(struct world *world, struct node *node);
 
-/* A node grants a vote, or stands. */
+/* Call it when a node grants a vote or becomes a candidate. The node must be in
+ * a membership. */
 void changes_check_vote(struct world *world, const struct node *node);
 
-/* Does the core say the same of a log index, for a snapshot taken there? */
+/* Check the membership that the core reports for a snapshot at this log
+ * index. */
 void changes_check_at(struct world *world, struct node *node, uint64_t index,
 		      const struct raft_membership *membership);
 
-/* Does it know of any membership there? */
+/* Returns true if the node's core knows a membership at this log index. */
 bool changes_known_at(const struct node *node, uint64_t index);
 
-/* Last phase: nothing is under way, and nothing more will be. */
+/* For the last phase: returns true if no change is under way or still to
+ * come. */
 bool changes_settled(const struct world *world);
 
 #endif

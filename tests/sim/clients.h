@@ -11,7 +11,8 @@
 
 #include "tests/sim/node.h"
 
-#define CLIENTS_COUNT 6 /* the other slots are probes of the last phase */
+/* Further client slots (NODE_CLIENTS) are for the probes of the last phase. */
+#define CLIENTS_COUNT 6
 
 /* Start them; they go on until clients_stop(). */
 void clients_init(struct world *world);
@@ -24,7 +25,7 @@ int64_t clients_delay(struct world *world);
 void clients_probe(struct world *world);
 bool clients_probes_done(const struct world *world);
 
-/* Events, by kind. */
+/* Event handlers, one for each kind of event. */
 void clients_next(struct world *world, struct event *event);
 void clients_reply(struct world *world, struct event *event);
 void clients_timeout(struct world *world, struct event *event);

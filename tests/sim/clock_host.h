@@ -5,7 +5,7 @@
 #include "tests/sim/node.h"
 
 void clock_host_start(struct world *world, struct node *node);
-/* There are more machines now: ask them too. */
+/* Call it when machines were added, so that timesyncd asks them too. */
 void clock_host_reload(struct world *world, struct node *node);
 void clock_host_stop(struct node *node);
 
@@ -13,12 +13,12 @@ void clock_host_stop(struct node *node);
  * looks, up to 20 ms later; until then the pages are as they were. */
 void clock_host_woken(struct world *world, struct node *node, int64_t raw_ns);
 
-/* The raw clock broke its promise by jump_ns; noticed at once, by the page's
- * readers too when no timesyncd runs. */
+/* The raw clock jumps by jump_ns. That is noticed at once; if no timesyncd
+ * runs, the page's readers notice it. */
 void clock_host_disrupt(struct world *world, struct node *node,
 			int64_t jump_ns);
 
-/* Events, by kind. */
+/* Event handlers, one for each kind of event. */
 void clock_host_tick(struct world *world, struct event *event);
 void clock_host_epoch(struct world *world, struct event *event);
 void clock_host_look(struct world *world, struct event *event);

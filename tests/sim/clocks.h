@@ -1,11 +1,11 @@
 /* The clocks of one node: an oscillator nobody sees, the raw clock on top of
  * it, and a wall clock that may be wrong by seconds.
  *
- * The oscillator runs within the rate rule and is never disturbed; the raw
- * clock is the oscillator plus a constant that a reboot, suspend or jump
- * changes. The node knows how long it was suspended (slept_ns). A timeline
- * anchored to a node's clock goes on by its oscillator, whatever became of the
- * node: that is the truth bounds are compared with.
+ * The oscillator keeps within the assumed rate error, rho, and is never
+ * disturbed; the raw clock is the oscillator plus a constant that a reboot,
+ * suspend or jump changes. The node knows how long it was suspended (slept_ns).
+ * A timeline follows its carrier's oscillator, even after that node has
+ * stopped. Bounds are compared with this true timeline.
  */
 #ifndef RAFTFS_TESTS_SIM_CLOCKS_H
 #define RAFTFS_TESTS_SIM_CLOCKS_H
@@ -13,24 +13,27 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* The worst oscillator, and the fastest slew. */
+/* The largest rate error of an oscillator, and the fastest slew: 10 %. */
 #define CLOCKS_ODD_PPB 100000000
 
 struct world;
 
 struct sim_clock {
-	int64_t true_ns;       /* start of the current stretch of even rate */
-	int64_t oscillator_ns; /* reading then */
-	int64_t rate_ppb;      /* from true time */
-	int64_t centre_ppb;    /* 0 for an ordinary oscillator */
-	int64_t limit_ppb;     /* |rate_ppb - centre_ppb| stays within */
-	int64_t slew_ppb;      /* of the kernel's other clocks, against raw */
+	int64_t true_ns;       /* The true time of the last change of rate. */
+	int64_t oscillator_ns; /* the oscillator's reading at true_ns */
+	int64_t rate_ppb;      /* rate error against true time */
+	/* The rate around which rate_ppb wanders; 0 for an ordinary
+	 * oscillator. */
+	int64_t centre_ppb;
+	int64_t limit_ppb; /* the limit of |rate_ppb - centre_ppb| */
+	/* The rate of the kernel's other clocks against the raw clock. */
+	int64_t slew_ppb;
 	int64_t raw_ahead_ns;  /* raw - oscillator */
 	int64_t wall_ahead_ns; /* wall - true */
-	int64_t slept_ns;      /* suspended since it booted */
+	int64_t slept_ns;      /* time in suspend since the boot */
 };
 
-/* Random rate within the rule, epoch and wall offset. */
+/* Draw a rate within rho, a first reading, and an offset of the wall clock. */
 void clocks_init(struct world *world, struct sim_clock *clock);
 
 int64_t clocks_oscillator(const struct sim_clock *clock, int64_t true_ns);
@@ -40,7 +43,7 @@ int64_t clocks_wall(const struct sim_clock *clock, int64_t true_ns);
 /* CLOCK_MONOTONIC at that reading of the raw clock. */
 int64_t clocks_slewed(const struct sim_clock *clock, int64_t raw_ns);
 
-/* The raw time that a timer of the kernel takes. */
+/* Returns the raw time that passes during a kernel timer of timeout_ns. */
 int64_t clocks_timer_ns(const struct sim_clock *clock, int64_t timeout_ns);
 
 /* The first instant, not before now, at which the raw clock shows raw_ns or

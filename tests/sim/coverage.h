@@ -2,8 +2,8 @@
  * nothing about it.
  *
  * Rows are counted per seed and summed by main.c, which fails a large set of
- * seeds when an essential row stayed at nothing. What a core did is told from
- * its effects and views, never from its inside.
+ * seeds when an essential row stayed at 0. The counts come from a core's
+ * effects and views, never from its private state.
  */
 #ifndef RAFTFS_TESTS_SIM_COVERAGE_H
 #define RAFTFS_TESTS_SIM_COVERAGE_H
@@ -173,7 +173,8 @@ struct coverage_before {
 
 struct coverage_before coverage_before(const struct node *node);
 
-/* After a step: the host's view and effects are what came out of it. */
+/* Count a step. The host's view and effects must still be that step's
+ * results. */
 void coverage_step(struct world *world, struct node *node,
 		   const struct raft_event *event,
 		   const struct coverage_before *before);

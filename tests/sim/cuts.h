@@ -1,10 +1,11 @@
-/* Shapes of partitions. Nodes by index; sides as bits, 1 << index. */
+/* Shapes of partitions. Nodes are given by index, and a side is a set of bits,
+ * 1 << index. */
 #ifndef RAFTFS_TESTS_SIM_CUTS_H
 #define RAFTFS_TESTS_SIM_CUTS_H
 
 #include "tests/sim/world.h"
 
-/* One node hears nobody, is heard by nobody, or both. */
+/* With `in`, the node hears nobody. With `out`, nobody hears it. */
 void cuts_one(struct world *world, uint32_t alone, bool in, bool out,
 	      int64_t duration_ns);
 

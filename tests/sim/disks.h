@@ -3,9 +3,9 @@
  *
  * What was queued but not flushed is lost at a crash, except for a random
  * prefix (torn tail): a truncation that was not flushed may be undone too.
- * After the end of the process alone, or a failed sync, the page cache shows more
- * than the disk holds. raftd reads that at its next start, and writes it again; a
- * power cut before loses it.
+ * After the end of the process alone, or a failed sync, the page cache shows
+ * more than the disk holds. raftd reads that at its next start, and writes it
+ * again. A power cut before that loses the cached part.
  */
 #ifndef RAFTFS_TESTS_SIM_DISKS_H
 #define RAFTFS_TESTS_SIM_DISKS_H
@@ -16,8 +16,8 @@ struct world;
 
 struct disk_write {
 	bool truncate;
-	uint64_t from;		 /* truncate: drop entries >= from */
-	const struct fact *fact; /* else: append */
+	uint64_t from;		 /* if truncate: drop entries >= from */
+	const struct fact *fact; /* otherwise: the entry to append */
 };
 
 struct disk {
@@ -26,21 +26,32 @@ struct disk {
 	uint64_t supported_term;
 	struct raft_floor floor;
 	struct raft_snapshot_meta snapshot;
-	bool snapshot_knows; /* who was a member there; a joiner's may not */
-	struct factlog log;	 /* durable */
-	struct factlog cached;	 /* what a start would read; while raftd is down */
-	uint64_t cached_boot;	 /* of the machine, whose cache it is */
+	/* True if the snapshot has a membership. That of a node that joins may
+	 * have none. */
+	bool snapshot_knows;
+	struct factlog log;	 /* the durable log */
+	/* What a start would read from the page cache. Used while raftd is
+	 * down. */
+	struct factlog cached;
+	/* The boot of the machine whose page cache has `cached`. */
+	uint64_t cached_boot;
 	struct factlog platter;	 /* what a power cut leaves, if only_cached */
 	bool only_cached;	 /* part of the log is not on the disk */
-	struct factlog promised; /* while there is a floor: as it was */
-	uint64_t damaged_from;	 /* bad record, not noticed yet; 0: none */
-	bool misdirects;	 /* the next flush does (rot.h) */
-	bool fails;		 /* the next flush does, which is final */
-	int64_t full_until_ns;	 /* true time */
+	/* While there is a floor: the log as it was before the damage. */
+	struct factlog promised;
+	/* The index of a bad record that raftd has not noticed yet, or 0. */
+	uint64_t damaged_from;
+	/* True if the next flush writes to a wrong place (rot.h). */
+	bool misdirects;
+	/* True if the next flush fails; raftd then exits. */
+	bool fails;
+	int64_t full_until_ns;	 /* true time until which the disk is full */
 	struct disk_write *queue;
 	uint64_t queue_count, queue_capacity;
-	uint64_t flushing; /* writes a running flush covers; 0: none */
-	int64_t slow_ns;   /* extra per flush, while the disk is slow */
+	/* The number of queued writes that the running flush covers; 0 if no
+	 * flush runs. */
+	uint64_t flushing;
+	int64_t slow_ns;   /* added to each flush while the disk is slow */
 };
 
 void disks_init(struct disk *disk);
@@ -51,14 +62,15 @@ void disks_truncate(struct disk *disk, uint64_t from);
 void disks_reset(struct disk *disk, const struct raft_snapshot_meta *meta,
 		 const struct fact *base);
 
-/* Entries up to here may go (asynchronously in truth; at once here). */
+/* Drop the entries up to `to`. The real raftd does that asynchronously; here it
+ * happens at once. */
 void disks_compact(struct disk *disk, uint64_t to);
 
-/* Start a flush when there is something to write and none is running; then
- * *after_ns says how long it takes. */
+/* Start a flush if there is something to write and no flush is running. Returns
+ * true if it did; *after_ns is then the flush's duration. */
 bool disks_start_flush(struct world *world, struct disk *disk,
 		       int64_t *after_ns);
-/* It finished: the writes it covered are durable. */
+/* End the running flush: the writes that it covered are durable. */
 void disks_finish_flush(struct disk *disk);
 
 /* The last durable entry that no queued truncation will take back. */
@@ -67,10 +79,11 @@ uint64_t disks_settled(const struct disk *disk);
 /* How long a write of the hard state takes. */
 int64_t disks_hard_state_ns(struct world *world, const struct disk *disk);
 
-/* Power or process lost: a random prefix of the queue survives, and a longer one
- * in the page cache of that boot of the machine. */
+/* The process or the power is lost. A random prefix of the queue reaches the
+ * disk. A longer prefix stays in the page cache until the machine reboots. */
 void disks_crash(struct world *world, uint32_t node, struct disk *disk);
-/* raftd reads its log. What may not be on the disk it writes again. */
+/* raftd reads its log at a start, and writes again what may be only in the page
+ * cache. */
 void disks_open(struct world *world, uint32_t node, struct disk *disk);
 
 #endif

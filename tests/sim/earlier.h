@@ -23,7 +23,9 @@ static inline void earlier_send(struct raft_message *m)
 static inline void earlier_receive(struct raft_message *m)
 {
 	if (m->type == RAFT_MSG_VOTE)
-		m->vote.promises = true; /* that release lacks G10 */
+		/* That release votes without waiting for its promise to end
+		 * (G10), as if every candidate knew promises. */
+		m->vote.promises = true;
 	else
 		earlier_send(m);
 }

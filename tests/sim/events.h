@@ -5,7 +5,8 @@
 struct world;
 struct event;
 
-/* Serve it, keep it for later (process paused) or drop it (process dead). */
+/* Serve the event. If its process is paused, keep it for later; if the process
+ * is dead, drop it. */
 void events_serve(struct world *world, struct event *event);
 
 #endif

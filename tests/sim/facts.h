@@ -1,7 +1,8 @@
-/* Every log entry ever made, once: the same (index, term) is the same fact.
+/* Every log entry ever made, kept once as a "fact". The same (index, term) is
+ * the same fact.
  *
- * A node's log is a row of pointers to facts, so that Log Matching is a
- * comparison of pointers: a fact also names the one before it.
+ * A node's log is an array of pointers to facts, and each fact names the one
+ * before it. So Log Matching is a comparison of pointers.
  */
 #ifndef RAFTFS_TESTS_SIM_FACTS_H
 #define RAFTFS_TESTS_SIM_FACTS_H
@@ -11,7 +12,9 @@
 
 #include "raftd/core/raft.h"
 
-#define FACT_BYTES 208 /* the most in Raft scenarios: a membership */
+/* The most data that an entry has in the Raft scenarios; a membership is the
+ * largest. */
+#define FACT_BYTES 208
 
 struct world;
 
@@ -21,11 +24,12 @@ struct fact {
 	struct raft_stamp stamp;
 	enum raft_entry_kind kind;
 	uint32_t bytes;
-	const struct fact *previous; /* NULL: index 1 */
-	/* The newest of their kinds up to here, or NULL. */
+	const struct fact *previous; /* NULL for the entry at index 1 */
+	/* The newest entry of each kind up to and including this one, or NULL:
+	 * a membership, a lease setting, and a term's first entry. */
 	const struct fact *config;
 	const struct fact *lease;
-	const struct fact *first; /* of a term */
+	const struct fact *first;
 	uint8_t data[];
 };
 
@@ -34,25 +38,28 @@ struct facts {
 	uint64_t count, capacity;
 
 	const struct fact **committed; /* by index, from 1 */
-	uint64_t *commit_term;	       /* of the leader that committed it */
+	/* For each index, the term of the leader that committed it. */
+	uint64_t *commit_term;
 	uint64_t committed_last, committed_capacity;
 };
 
 void facts_init(struct world *world);
 
-/* The fact for an entry a node holds after `previous` (NULL: none); reports
- * a violation when another node holds something else at that index, term. */
+/* Returns the fact for an entry that a node has after `previous`, which is NULL
+ * for the first entry. Reports a violation if another node has a different
+ * entry with that index and term. */
 const struct fact *facts_intern(struct world *world, uint32_t node,
 				const struct raft_entry *entry,
 				const struct fact *previous);
 
-/* NULL: never seen. */
+/* Returns NULL if no node has had such an entry. */
 const struct fact *facts_find(const struct world *world, uint64_t index,
 			      uint64_t term);
 
 struct raft_entry facts_entry(const struct fact *fact);
 
-/* Append to the one committed log; the caller has checked it may. */
+/* Append the fact to the cluster's committed log. The caller has checked that
+ * this is allowed. */
 void facts_commit(struct world *world, const struct fact *fact,
 		  uint64_t leader_term);
 const struct fact *facts_committed(const struct world *world, uint64_t index);
@@ -67,12 +74,13 @@ struct factlog {
 
 void factlog_reset(struct factlog *log, const struct fact *base);
 void factlog_append(struct factlog *log, const struct fact *fact);
-/* to holds what from does, until either changes. */
+/* Make `to` an independent copy of `from`. */
 void factlog_copy(struct factlog *to, const struct factlog *from);
 void factlog_truncate(struct factlog *log, uint64_t from);
 void factlog_compact(struct factlog *log, uint64_t to);
 uint64_t factlog_last(const struct factlog *log);
-/* base counts as held; NULL outside. */
+/* Returns the fact at this index, which may be log->base; NULL outside the
+ * log. */
 const struct fact *factlog_at(const struct factlog *log, uint64_t index);
 
 #endif

@@ -7,25 +7,27 @@
 /* Choose which kinds of fault this seed sees; start striking. */
 void faults_init(struct world *world);
 
-/* Draw no fault for so long: one that was aimed needs the time. */
+/* Draw no random fault for this long, so that an aimed fault has time to
+ * work. */
 void faults_rest(struct world *world, int64_t duration_ns);
 bool faults_are_resting(const struct world *world);
 
 /* End of the fault phase: undo everything, restart everybody. */
 void faults_end(struct world *world);
 
-/* Touchy moments: just after a message left, just after something was
- * committed. May crash the node's raftd. */
+/* The following functions are called at critical moments, and may crash the
+ * node's raftd. This one is called just after a message has left. */
 void faults_after_send(struct world *world, struct node *node,
 		       const struct raft_message *message);
-/* It leads, and nobody but its voters knows. */
+/* The node has just won an election, and has told nobody yet. */
 void faults_after_win(struct world *world, struct node *node);
-/* It put a membership into its log, and has sent it to nobody yet. */
+/* The node has put a membership or a lease setting into its log, and has sent
+ * it to nobody yet. */
 void faults_after_change(struct world *world, struct node *node);
 void faults_after_setting(struct world *world, struct node *node);
 void faults_after_commit(struct world *world, struct node *node);
 
-/* Events, by kind. */
+/* Event handlers, one for each kind of event. */
 void faults_strike(struct world *world, struct event *event);
 void faults_heal(struct world *world, struct event *event);
 void faults_suspend_end(struct world *world, struct event *event);

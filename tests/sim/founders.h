@@ -2,8 +2,8 @@
  *
  * The machine comes back with an empty data directory and its old id, as when a
  * disk was not mounted. As long as no other founder may vote, it begins anew.
- * After that it has to stay out (raftd/core/founding.h), and an operator may
- * replace it.
+ * Once another founder may vote, it has to stay out (raftd/core/founding.h),
+ * and an operator may replace it.
  *
  * For the checks, entries of a lost disk still count as held, as with a damaged
  * disk: its node must neither block nor win an election by having lost them. At
@@ -17,7 +17,7 @@
 /* Start the founders, some of them late. */
 void founders_start(struct world *world);
 
-/* May this one lose its disk now? */
+/* Returns true if this founder may lose its disk now. */
 bool founders_can_spare_disk(const struct world *world,
 			     const struct node *node);
 
@@ -26,7 +26,7 @@ bool founders_can_spare_disk(const struct world *world,
 void founders_lose_disk(struct world *world, struct node *node,
 			int64_t after_ns);
 
-/* After a step, its hard state being durable. */
+/* Call it after a step, once the step's hard state is durable. */
 void founders_check(struct world *world, struct node *node);
 
 #endif

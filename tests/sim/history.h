@@ -1,16 +1,17 @@
-/* Is what the clients saw linearizable? Exact, and checked while it happens.
+/* Checks that what the clients saw is linearizable. The check is exact, and
+ * runs while the operations happen.
  *
  * Per key, the writes that took effect have a known order: their position in
- * the log. Put each write at (its position) and each read just after the
- * write whose state it returned. With the write order given, a history is
- * linearizable if and only if no operation that ended before another began
- * has the greater place: sorting by place (reads of one state by time) is
- * then a legal order that respects real time, and any other order would
- * contradict what some read returned or the log.
+ * the log. Give each operation a place: a write has its position, and a read
+ * comes just after the write whose state it returned. With the write order
+ * given, a history is linearizable if and only if no operation that ended
+ * before another began has the greater place. Sorting by place (reads of one
+ * state by time) is then a legal order that respects real time, and any other
+ * order would contradict what some read returned or the log.
  *
  * So an operation remembers, when it begins, the greatest place any finished
- * operation on its key had (the floor); when it ends, its own place must not
- * be below. A write whose outcome nobody learnt never ends, and may take
+ * operation on its key had (the floor). When it ends, its own place must not be
+ * below the floor. A write whose outcome nobody learnt never ends, and may take
  * effect at any later time. history_test.c compares this with an exhaustive
  * search.
  */
@@ -24,7 +25,9 @@ struct history;
 /* One operation under way; the caller keeps it. */
 struct history_op {
 	uint32_t key;
-	uint64_t floor; /* position; 0: nothing finished yet */
+	/* The greatest position of an operation that had ended when this one
+	 * began; 0 if none had. */
+	uint64_t floor;
 };
 
 /* Keys are 0 .. key_count - 1. Never NULL. */
@@ -39,9 +42,10 @@ void history_committed(struct history *history, uint32_t key, uint64_t position,
 /* An operation begins; call in order of time. */
 struct history_op history_op_begin(const struct history *history, uint32_t key);
 
-/* It ended: a write that left the key in `state`, or a read that returned it
- * (0: never written). NULL when all is well, else static text saying why the
- * history is not linearizable. */
+/* Call these when an operation has ended: a write that left the key in `state`,
+ * or a read that returned `state`. State 0 means that the key was never
+ * written. They return NULL if all is well, or else static text that says why
+ * the history is not linearizable. */
 const char *history_write_done(struct history *history,
 			       const struct history_op *op, uint64_t state);
 const char *history_read_done(struct history *history,

@@ -5,7 +5,8 @@
 #include "raftd/core/raft.h"
 #include "tests/sim/world.h"
 
-/* A line of the story: how is "send" or "recv", node_id who does it. */
+/* Add a line to the story. `how` is "send" or "recv", and node_id is the node
+ * that does it. */
 void narrate_message(struct world *world, const char *how, uint32_t node_id,
 		     const struct raft_message *m);
 

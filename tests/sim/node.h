@@ -2,9 +2,9 @@
  *
  * Wired as the daemons are: raftd and timesyncd each drive their core, write
  * their page and talk to peers; storaged holds the state machine, reads both
- * pages and talks to raftd. A process can crash, pause and restart by itself;
- * a machine can reboot. Events for a paused process wait and are served, old
- * as they are, when it goes on; events for a dead one are lost.
+ * pages and talks to raftd. A process can crash, pause and restart by itself; a
+ * machine can reboot. Events for a paused process wait, and are served when it
+ * continues, however old they are. Events for a dead process are lost.
  */
 #ifndef RAFTFS_TESTS_SIM_NODE_H
 #define RAFTFS_TESTS_SIM_NODE_H
@@ -54,12 +54,17 @@ struct raft_host {
 	struct raft *raft;
 	struct raft_view view;
 	struct raft_effects effects;
-	bool carrying;			 /* decided, not carried out yet */
-	const struct fact *decided_last; /* where its log ended before */
-	/* All nodes' oscillators at that instant: rates change meanwhile. */
+	/* True while a step is decided, but its effects are not carried out
+	 * yet. */
+	bool carrying;
+	/* The last entry of the log before that step. */
+	const struct fact *decided_last;
+	/* All nodes' oscillators at the instant of the decision. They are saved
+	 * because rates may change before the effects are carried out. */
 	int64_t decided_oscillator_ns[SIM_NODES_MAX];
 	int64_t decided_at_ns, decided_raw_ns;
-	int64_t decided_raw_ahead_ns; /* of its own clock */
+	/* clock.raw_ahead_ns of this node at the decision. */
+	int64_t decided_raw_ahead_ns;
 	bool stall; /* fault: pause between the next decision and sending */
 	bool hard_in_flight;
 	uint64_t hard_term_before;
@@ -69,11 +74,13 @@ struct raft_host {
 	struct raft_founding hard_founding_before;
 	struct factlog log; /* what the core holds in memory */
 	uint64_t commit_index;
-	uint64_t early_told, early_term; /* what storaged was told of */
+	/* The last view.early_index that storaged was told, and its term. */
+	uint64_t early_told, early_term;
 	int64_t deadline_raw_ns;
 	uint64_t tick_number; /* only the newest posted tick counts */
-	int64_t tick_at_ns;   /* true; INT64_MAX: none posted */
-	uint32_t idle_ticks;  /* in a row without time passing */
+	/* The true time of that tick; INT64_MAX if none is posted. */
+	int64_t tick_at_ns;
+	uint32_t idle_ticks;  /* ticks in a row without time passing */
 	int64_t idle_at_ns;
 	struct gathered {
 		uint64_t token;
@@ -83,30 +90,37 @@ struct raft_host {
 	uint32_t gathered_count;
 	struct {
 		uint64_t token;
-		uint64_t committed; /* last command, when it was asked */
+		/* The last committed command when the read was asked for. */
+		uint64_t committed;
 	} reads[64];
 	uint32_t read_next;
 	uint64_t c1_waits_seen, given_up_seen, c1_waited_term;
-	uint64_t won_term; /* the last it led */
-	int64_t renewal_asked_raw_ns,
-		renewal_until_raw_ns; /* before this step */
-	uint64_t met_term; /* first in which it knew a leader; 0: none yet */
-	uint64_t backlog_first; /* its disk has the entries from here on */
+	uint64_t won_term; /* the last term in which it led */
+	/* The view's values before this step. */
+	int64_t renewal_asked_raw_ns, renewal_until_raw_ns;
+	/* The first term in which the node knew a leader; 0 before that. */
+	uint64_t met_term;
+	/* The first entry that the node's disk still has. */
+	uint64_t backlog_first;
 	struct raft_entry recalled[NODE_RECALLED_MAX];
-	bool streaming[SIM_NODES_MAX]; /* a snapshot to that node */
+	/* True while a snapshot is being sent to that node. */
+	bool streaming[SIM_NODES_MAX];
 };
 
 struct clock_host {
 	struct layers layers;
-	struct timesync *timesync; /* the timeline; NULL: not running */
+	/* The core for the timeline; NULL while timesyncd is down. */
+	struct timesync *timesync;
 	uint64_t boot; /* changes when the raw clock may have restarted */
-	uint32_t disruptions_base; /* page counter outlives the process */
-	int64_t slept_ns;	   /* suspends that it noticed */
+	/* Added to the core's count of disruptions, because the page's counter
+	 * outlives the process. */
+	uint32_t disruptions_base;
+	int64_t slept_ns;	   /* time in suspend that it has noticed */
 	int64_t deadline_raw_ns;
 	uint64_t tick_number;
 	int64_t tick_at_ns;
 	struct {
-		uint64_t number; /* 0: none outstanding */
+		uint64_t number; /* 0 if no request is outstanding */
 		int64_t t1_ns;
 	} asked[SIM_NODES_MAX];
 	uint64_t asked_count;
@@ -119,21 +133,30 @@ struct time_host {
 	struct raft_memo memo;
 	uint64_t memo_boot;
 	int64_t memo_at_ns;
-	uint64_t newest_epoch; /* that it could ever bound */
-	uint64_t lost_epoch;   /* it could bound that one, and cannot now */
-	uint64_t question;     /* not answered yet; 0: none */
+	/* The newest epoch that the node could ever bound. */
+	uint64_t newest_epoch;
+	/* An epoch that the node could bound before a restart, and cannot bound
+	 * now; or 0. */
+	uint64_t lost_epoch;
+	/* The node's question for the leader's time that has no answer yet, or
+	 * 0. */
+	uint64_t question;
+	/* When the node asked `question`, and when it asked the last question
+	 * that a leader answered. */
 	struct time_asked {
 		int64_t at_ns;
 		uint32_t disruptions;
 		int64_t slept_ns;
-	} asked, timed; /* that question; the last one that a leader answered */
+	} asked, timed;
 	uint64_t timed_epoch;
-	int64_t timed_ns; /* until the answer came */
-	/* Of the votes for this node since then: the most that a voter's bound
-	 * was above all timelines, and the longest time that an answer took. */
+	int64_t timed_ns; /* how long the answer to `timed` took */
+	/* These cover the votes for this node since that answer: the most that
+	 * a voter's bound was above all timelines, and the longest time that a
+	 * voter's answer took. */
 	int64_t voter_lead_ns;
 	int64_t vote_ns;
-	bool has_fast_voter; /* even its lower bound was above them */
+	/* True if even a voter's lower bound was above all timelines. */
+	bool has_fast_voter;
 };
 
 enum request_state {
@@ -145,8 +168,8 @@ enum request_state {
 };
 
 struct host_request {
-	uint32_t client; /* slot */
-	uint64_t token;	 /* of this attempt; unique */
+	uint32_t client; /* the client's slot */
+	uint64_t token;	 /* unique for each attempt */
 	struct register_op op;
 	enum request_state state;
 	uint64_t index, term;
@@ -156,7 +179,7 @@ struct host_request {
 struct early_set {
 	uint64_t term;
 	uint64_t after;
-	const struct fact *last; /* NULL: none came since the start */
+	const struct fact *last; /* NULL if none came since the start */
 };
 
 struct storage_host {
@@ -164,44 +187,54 @@ struct storage_host {
 	struct host_request requests[NODE_CLIENTS]; /* by client slot */
 	struct early_set early;
 	struct stored_snapshot {
-		struct raft_snapshot_meta meta; /* index 0: none */
+		/* meta.index is 0 in an unused slot */
+		struct raft_snapshot_meta meta;
 		struct bytes image;		/* owned */
 	} snapshots[NODE_SNAPSHOTS];		/* durable; newest first */
 };
 
 struct node {
-	struct conspage shared_cons; /* these two: pages.h */
+	/* This and shared_clock are the pages of pages.h. */
+	struct conspage shared_cons;
 	struct clockpage shared_clock;
 	struct world *world;
 	uint32_t index;
 	uint32_t id; /* index + 1 */
 	struct process procs[PROC_COUNT];
 	struct sim_clock clock;
-	bool lost;		    /* the machine, for good */
-	int64_t suspended_until_ns; /* machine stopped; nothing can start */
-	int64_t lease_file_ns;	    /* raft.lease, as its file says now */
+	bool lost;		    /* the machine is lost for good */
+	/* Until then the machine is suspended, and no process can start. */
+	int64_t suspended_until_ns;
+	/* The value of raft.lease in the node's configuration file. */
+	int64_t lease_file_ns;
 	bool is_earlier;	    /* its raftd acts as in earlier.h */
-	int64_t promised_until_ns;  /* by its last raftd, in true time */
+	/* The true time until which the promise of its previous raftd lasts. */
+	int64_t promised_until_ns;
 	bool clockless;		    /* its timesyncd never starts */
 	struct disk disk;
-	struct raft_founding founding; /* on that disk */
-	bool disk_lost;		       /* and not founded since (founders.h) */
-	bool was_put_back; /* its log, to an image (daemon/images.h) */
-	bool told_out;	   /* shut out, after its last step */
-	struct disk gone;  /* what the lost one held */
+	struct raft_founding founding; /* stored on `disk` */
+	/* True if the node has lost its disk, and has not been founded again
+	 * (founders.h). */
+	bool disk_lost;
+	/* True if its log was put back to an image (daemon/images.h). */
+	bool was_put_back;
+	bool told_out;	   /* view.shut_out after its last step */
+	struct disk gone;  /* what the lost disk held */
 	struct consensus_page page;
 	struct timesync_clock clock_page;
-	int64_t clock_page_slept_ns; /* suspends that the page accounts for */
+	/* The time in suspend that the clock page accounts for. */
+	int64_t clock_page_slept_ns;
 	struct raft_host host;
 	struct clock_host timing;
 	struct time_host time;
 	struct storage_host storage;
 };
 
-/* The nodes it begins with, not started yet. */
+/* Add the nodes with which the cluster begins, without starting them. */
 void node_add_all(struct world *world);
 
-/* One more machine, not started yet: its clock runs, its disk is empty. */
+/* Add one more machine, without starting it. Its clock runs, and its disk is
+ * empty. */
 struct node *node_add(struct world *world);
 
 int64_t node_raw(const struct world *world, const struct node *node);
@@ -230,7 +263,8 @@ void node_heal_all(struct world *world);
 /* Defer an event for a paused process. */
 void node_defer(struct process *process, const struct event *event);
 
-/* Post an event to a process of a node, void when that process restarts. */
+/* Post an event to a process of a node. The event is dropped if that process
+ * restarts first. */
 void node_post(struct world *world, uint32_t index, enum proc proc,
 	       int64_t after_ns, struct event event);
 

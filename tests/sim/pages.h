@@ -21,7 +21,7 @@ void pages_revoke(struct node *node);
 void pages_write_consensus(struct node *node);
 void pages_write_clock(struct node *node);
 
-/* lease_check() as a process of this node gets it now. */
+/* Returns what lease_check() gives a process of this node now. */
 bool pages_check_lease(struct world *world, struct node *node,
 		       struct lease_point *point);
 

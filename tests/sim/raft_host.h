@@ -1,4 +1,4 @@
-/* raftd around its core: what raftd/loop.c does, over pretended devices. */
+/* raftd around its core: what raftd/loop.c does, on simulated devices. */
 #ifndef RAFTFS_TESTS_SIM_RAFT_HOST_H
 #define RAFTFS_TESTS_SIM_RAFT_HOST_H
 
@@ -7,13 +7,15 @@
 /* Read the disk, make a core. */
 void raft_host_start(struct world *world, struct node *node);
 
-/* The process died: the core is gone, the disk keeps what it keeps. */
+/* The process has died: free the core, and drop what the disk had not made
+ * durable. */
 void raft_host_stop(struct world *world, struct node *node);
 
-/* Go on after a pause: first what was decided and not carried out yet. */
+/* Continue after a pause. First carry out a step that was decided before the
+ * pause. */
 void raft_host_resume(struct world *world, struct node *node);
 
-/* Events, by kind. */
+/* Event handlers, one for each kind of event. */
 void raft_host_tick(struct world *world, struct event *event);
 void raft_host_message(struct world *world, struct event *event);
 void raft_host_disk(struct world *world, struct event *event);
@@ -31,7 +33,7 @@ void raft_host_note_snapshot(struct world *world, struct node *node,
 			     const struct raft_snapshot_meta *meta,
 			     bool installed);
 
-/* One step by an event that somebody else made. */
+/* Run one step of the core for an event that the caller has made. */
 void raft_host_event(struct world *world, struct node *node,
 		     struct raft_event *event);
 

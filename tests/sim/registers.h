@@ -27,8 +27,9 @@ enum register_kind {
 
 /* The data of a write. */
 struct register_write {
-	uint32_t identity; /* of the client; a small number for its session */
-	uint32_t sequence; /* from 1, one outstanding for each identity */
+	uint32_t identity; /* a small number for the client's session */
+	/* Counts from 1. Each identity has one write under way at a time. */
+	uint32_t sequence;
 	uint32_t key;
 	uint32_t appends;
 };
@@ -42,8 +43,10 @@ struct register_op {
 };
 
 struct register_answer {
-	uint64_t state; /* 0: never written; of OPEN_SESSION: the session */
-	uint64_t ino;	/* 0: none */
+	/* The file's state, or 0 if it was never written. For OPEN_SESSION, the
+	 * session. */
+	uint64_t state;
+	uint64_t ino; /* 0 if the answer names no inode */
 };
 
 static inline bool registers_is_read(enum register_kind kind)
@@ -53,20 +56,22 @@ static inline bool registers_is_read(enum register_kind kind)
 
 const char *registers_kind_name(enum register_kind kind);
 
-/* The command of an operation that is no read; returns its length. */
+/* Encode the command of an operation that is no read. Returns its length. */
 uint32_t registers_encode(const struct register_op *op,
 			  uint8_t image[FACT_BYTES]);
 
-/* False: the command writes no file. */
+/* Returns false if the command writes no file. */
 bool registers_decode(struct bytes image, struct register_write *write);
 
-/* The state of a file that the entry at this index left so long. */
+/* Returns the state of a file that the entry at this index has left with this
+ * size. */
 uint64_t registers_state(uint64_t index, uint64_t size_bytes);
 
 /* The answer to a command that succeeded. */
 struct register_answer registers_result(const struct machine_result *result);
 
-/* A read, as the conflict set is asked about it, and its answer. */
+/* The first describes a read for the conflict set. The second answers the read
+ * from kv. */
 struct conflicts_query registers_query(const struct register_op *op);
 struct register_answer registers_read(struct kv *kv,
 				      const struct register_op *op);

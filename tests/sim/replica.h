@@ -1,5 +1,5 @@
-/* One node's state in the Raft scenarios: the real storaged/core on a
- * key-value store in memory. All zero is an empty state. */
+/* One node's state in the Raft scenarios: the real storaged/core on a key-value
+ * table in memory. A zeroed replica is an empty state. */
 #ifndef RAFTFS_TESTS_SIM_REPLICA_H
 #define RAFTFS_TESTS_SIM_REPLICA_H
 
@@ -10,9 +10,9 @@
 struct fact;
 
 struct replica {
-	struct memkv *memkv; /* NULL: not used yet */
+	struct memkv *memkv; /* NULL before the first use */
 	uint64_t applied;
-	uint64_t digest; /* of the results of all entries, in order */
+	uint64_t digest; /* a hash of all entries' results, in order */
 };
 
 /* Apply the entry at replica->applied + 1. After an error the state is void.

@@ -2,32 +2,38 @@
  * wrong place.
  *
  * Nothing notices before raftd reads its log again. Then the log ends before
- * the first bad record, and what the node had promised is its floor
- * (raftd/core/repair.h); disk.promised remembers it for the checks. At most a
- * minority of nodes is damaged at a time: with more, what was committed may be
- * nowhere, and the cluster rightly waits for ever.
+ * the first bad record, and the last entry that the node had made durable
+ * becomes its floor (raftd/core/repair.h); disk.promised remembers it for the
+ * checks. At most a minority of nodes is damaged at a time: with more, what was
+ * committed may be nowhere, and the cluster rightly waits for ever.
  *
- * Not here, because assumed away (ARCHITECTURE.md): a write that was synced and
- * is not there, with a disk that says it never was.
+ * One fault is not simulated, because raftfs assumes that it does not happen
+ * (ARCHITECTURE.md): a synced write that vanishes without a trace.
  */
 #ifndef RAFTFS_TESTS_SIM_ROT_H
 #define RAFTFS_TESTS_SIM_ROT_H
 
 #include "tests/sim/node.h"
 
-/* A durable entry goes bad, if there is one and the damage is bearable. */
+/* Returns true if the log is damaged and not repaired yet, or its next flush
+ * will damage it. */
 bool rot_is_damaged(const struct disk *disk);
 
+/* Make a durable entry go bad, if there is one and the cluster can spare the
+ * node. */
 void rot_strike(struct world *world, struct node *node);
 
-/* The next flush overwrites an entry it should not, under the same terms. */
+/* Make the next flush overwrite a wrong entry, if the cluster can spare the
+ * node. rot_flushed() does the damage after that flush. */
 void rot_misdirect(struct world *world, struct node *node);
 void rot_flushed(struct world *world, struct node *node);
 
-/* raftd opens its log: what was bad is cut off, and the floor noted. */
+/* Call it when raftd opens its log. It cuts the log before the bad entry, and
+ * notes the floor. */
 void rot_open(struct world *world, struct node *node);
 
-/* The hard state is durable: a floor it no longer has is reached. */
+/* Call it when the hard state is durable. If that has no floor any more, the
+ * log counts as repaired. */
 void rot_mended(struct world *world, struct node *node);
 
 #endif

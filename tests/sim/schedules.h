@@ -1,4 +1,5 @@
-/* Fault schedules with a purpose: what chance alone would take years to find.
+/* Scripted sequences of faults, for cases that random faults would take years
+ * to find. A phase ends when its event has happened, or after a time limit.
  *
  * figure-8   the paper's figure 8, again and again, in a cluster that sends one
  *	      entry at a time: a leader A is cut off with entries nobody has; B
@@ -16,8 +17,6 @@
  *	      was not durable is given twice.
  *
  *	      calm -> split, leader dies -> vote given, voter dies -> calm
- *
- * Phases end when what they wait for has happened, or after a while.
  */
 #ifndef RAFTFS_TESTS_SIM_SCHEDULES_H
 #define RAFTFS_TESTS_SIM_SCHEDULES_H
@@ -26,14 +25,16 @@
 
 bool schedules_apply(const struct world *world);
 
-/* Change the profile to one in which the schedule can bite; start it. */
+/* The first changes the profile so that the schedule can have its effect. The
+ * second starts the schedule. */
 void schedules_profile(struct world *world);
 void schedules_init(struct world *world);
 
-/* Event. */
+/* The handler of EVENT_SCHEDULE. */
 void schedules_look(struct world *world, struct event *event);
 
-/* A node has just won, committed for the first time, sent. */
+/* Call these when a node has won an election, has committed for the first time
+ * as leader, or has sent a message. */
 void schedules_after_win(struct world *world, struct node *node);
 void schedules_after_commit(struct world *world, struct node *node);
 void schedules_after_send(struct world *world, struct node *node,

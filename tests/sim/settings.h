@@ -1,11 +1,11 @@
-/* The lease setting: operators who change it at any time, on one node or on
- * all, and what must hold of it (I8, I9).
+/* Operators change the lease setting at any time, on one node or on all. An
+ * entry's lease duration is that of the newest setting in the log (I8), and a
+ * snapshot carries that setting (I9).
  *
- *  setting	what a core goes by at its commit index, and hands out with a
- *		snapshot, is what the entries before it say: told here by the
- *		facts, from the last one back
- *  one-setting	a leader makes one when an entry of its term is committed, and
- *		the setting before
+ *  setting      the setting that a core uses at its commit index, or gives to
+ *               a snapshot, equals what the recorded entries say (facts.h)
+ *  one-setting  a leader writes a setting only after an entry of its term and
+ *               the previous setting are committed
  */
 #ifndef RAFTFS_TESTS_SIM_SETTINGS_H
 #define RAFTFS_TESTS_SIM_SETTINGS_H
@@ -15,22 +15,24 @@
 
 void settings_init(struct world *world);
 void settings_next(struct world *world, struct event *event);
-/* What the file of a node that is added says. */
+/* Returns the lease duration for the configuration file of a new node. */
 int64_t settings_file_ns(const struct world *world);
-/* The longest that any file ever said. */
+/* Returns the longest lease duration that any node's file ever had. */
 int64_t settings_longest_ns(const struct world *world);
 
-/* EVENT_RAFT_LEASE: it takes the new value from its file. */
+/* EVENT_RAFT_LEASE: raftd takes the new value from its file. */
 void settings_reload(struct world *world, struct event *event);
 
-/* What the log up to a fact (NULL: none) says of leases. */
+/* Returns the lease setting that holds after this fact. NULL means an empty
+ * log. */
 struct raft_window settings_window(const struct fact *fact);
 
-/* Before a log is cut. */
+/* Call it before a node's log is truncated. */
 void settings_truncated(struct world *world, const struct node *node,
 			uint64_t from);
 
-/* After each step; and at a snapshot the core is asked about. */
+/* Call the first after each step. The second checks the setting that the core
+ * reports for a snapshot. */
 void settings_check(struct world *world, struct node *node);
 void settings_check_at(struct world *world, struct node *node, uint64_t index,
 		       const struct raft_window *window);

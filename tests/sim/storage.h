@@ -7,20 +7,21 @@
 #include "tests/sim/node.h"
 
 struct storage_reply {
-	bool ok; /* false: no answer here; ask another node */
+	/* False if this node has no answer; the client then asks another. */
+	bool ok;
 	struct register_answer answer;
 };
 
 void storage_start(struct world *world, struct node *node);
 
-/* Its disk is lost. */
+/* The node's disk is lost. */
 void storage_wipe(struct node *node);
 
 /* The durable snapshot at that index, or NULL. */
 const struct stored_snapshot *storage_snapshot(const struct node *node,
 					       uint64_t index);
 
-/* Events, by kind. */
+/* Event handlers, one for each kind of event. */
 void storage_request(struct world *world, struct event *event);
 void storage_committed(struct world *world, struct event *event);
 void storage_proposed(struct world *world, struct event *event);

@@ -11,10 +11,10 @@
  *  cold-start     only a quorum that has met no leader since it started can
  *		   move time by its wall clocks
  *
- * A timeline that is still read after a later one began may gain rho on that
- * one. The first two checks begin anew where a timeline was opened too early
- * with the vote of a node that had lost its reckoning: by a reboot, or with its
- * disk.
+ * A timeline that is still read after a later one began may run ahead of the
+ * later one, at a rate of up to rho. The first two checks begin anew where a
+ * timeline was opened too early with the vote of a node that had lost its
+ * reckoning: by a reboot, or with its disk.
  */
 #ifndef RAFTFS_TESTS_SIM_TIMELINE_H
 #define RAFTFS_TESTS_SIM_TIMELINE_H
@@ -23,20 +23,22 @@
 
 void timeline_init(struct world *world);
 
-/* raftd starts: the file that it kept. It has made a step, and keeps the file.
- */
+/* Call the first when raftd starts; it gives raftd the reckoning from its file.
+ * Call the second after each step; it updates that file. */
 void timeline_start(struct node *node, struct raft_restart *restart);
 void timeline_step(struct world *world, struct node *node);
 
 void timeline_send(struct world *world, struct node *node,
 		   const struct raft_message *message);
-/* Before the step that this message causes: a vote may open a timeline. */
+/* Call it before the step that this message causes, because a vote may open a
+ * timeline. */
 void timeline_receive(const struct world *world, struct node *node,
 		      const struct raft_message *message);
 
-/* The node's view shows a new timeline. cold: its voters may all be cold. */
+/* The node's view shows a new timeline. `cold` is true if this may be a cold
+ * start, where no voter can bound the old timeline. */
 void timeline_open(struct world *world, struct node *node, bool cold);
-/* The node's clock page is usable, and says this now. */
+/* Check a reading of the node's clock page. The page must be usable. */
 void timeline_read(struct world *world, struct node *node,
 		   struct interval told);
 /* A raw clock leaps ahead. */

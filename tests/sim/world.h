@@ -35,26 +35,34 @@
 #include "raftd/core/raft.h"
 #include "tests/sim/coverage.h"
 
-#define SIM_NODES_MAX 14 /* machines, removed and lost ones included */
+/* the most machines, including removed and lost ones */
+#define SIM_NODES_MAX 14
 
 enum sim_scenario {
 	SCENARIO_MIXED = 0,  /* every kind of fault, a random choice per seed */
-	SCENARIO_CALM,	     /* none */
-	SCENARIO_IDLE,	     /* none, and clients that ask now and then */
+	SCENARIO_CALM,	     /* no faults */
+	SCENARIO_IDLE,	     /* no faults, and clients ask only rarely */
 	SCENARIO_CRASHES,    /* crashes, reboots, slow disks */
 	SCENARIO_PARTITIONS, /* network only */
 	SCENARIO_CLOCKS,     /* pauses, disruptions, clock packets lost */
-	SCENARIO_DISKS,	     /* rot, wrong places, full, failing, and crashes */
+	/* Rot, misdirected writes, full and failing disks, and crashes. */
+	SCENARIO_DISKS,
 	SCENARIO_CHANGES,    /* nodes come and go, amid crashes and cuts */
 	SCENARIO_HOSTILE,    /* streams that lose, double and reorder */
-	SCENARIO_BEYOND_RHO, /* one clock breaks the rate rule: log must hold */
-	SCENARIO_FIGURE_8,   /* a schedule, see schedules.h */
-	SCENARIO_FORGET,     /* another */
-	SCENARIO_FOUNDERS,   /* start late, lose their disks, and crash */
+	/* One clock's rate is off by more than rho; the log must stay
+	 * correct. */
+	SCENARIO_BEYOND_RHO,
+	SCENARIO_FIGURE_8,   /* scripted: see schedules.h */
+	SCENARIO_FORGET,     /* scripted: see schedules.h */
+	/* Founders start late, lose their disks, and crash. */
+	SCENARIO_FOUNDERS,
 	SCENARIO_TIMELINE,   /* a quiet log; clock daemons and nodes restart */
 	SCENARIO_LINKS,	     /* see bad_links.h */
-	SCENARIO_RATES,	     /* odd clocks amid cuts, pauses and crashes */
-	SCENARIO_FILES,	     /* these run the real storaged: daemon/port.h */
+	/* Clocks that are up to 10 % off, amid cuts, pauses and crashes. */
+	SCENARIO_RATES,
+	/* This and all later scenarios run the real storaged
+	 * (daemon/port.h). */
+	SCENARIO_FILES,
 	SCENARIO_LOCKS,
 	SCENARIO_DELEGATIONS,
 	SCENARIO_LEASES,
@@ -82,14 +90,15 @@ struct sim_result {
 
 struct sim_options {
 	uint64_t seed;
-	uint32_t node_count; /* that it begins with: 3, 5 or 7 */
-	int64_t duration_ns; /* of the fault phase, true time */
+	uint32_t node_count; /* nodes at the start: 3, 5 or 7 */
+	int64_t duration_ns; /* length of the fault phase, in true time */
 	enum sim_scenario scenario;
 	const char *skip;    /* names of checks left out, or NULL */
 	const char *record;  /* file for the trace (record.h), or NULL */
 	bool decays_objects; /* see daemon/objectstore.h */
 	bool has_roles;	     /* see daemon/node_roles.h */
-	bool live;	     /* print the story as it happens */
+	/* Print the story, the log of the run, as it happens. */
+	bool live;
 	bool tracing;	     /* keep the story for the report */
 	uint32_t tail;	     /* story lines a report shows */
 };
@@ -114,14 +123,17 @@ enum event_kind {
 	EVENT_RAFT_READ,	   /* a: token, b: is patient */
 	EVENT_RAFT_TRANSFER,	   /* a: peer id */
 	EVENT_RAFT_CONFIGURE,	   /* a: change, b: node id, c: replaced id */
-	EVENT_RAFT_LEASE,	   /* its file was read again */
-	EVENT_RAFT_RTT,		   /* a: peer id, b: ns, c: from */
+	EVENT_RAFT_LEASE,	   /* raftd has read its configuration again */
+	/* a: peer id, b: round trip in ns, c: enum raft_rtt_from */
+	EVENT_RAFT_RTT,
 	EVENT_RAFT_SNAPSHOT_TAKEN, /* a: index */
 	EVENT_RAFT_SNAPSHOT_INSTALLED, /* a: index */
 	EVENT_RAFT_RECALLED,	       /* payload: struct raft_recall */
 	EVENT_RAFT_SNAPSHOT_FAILED,    /* a: peer id */
 	EVENT_STORE_COMMITTED,	       /* a: index */
-	EVENT_STORE_PROPOSED, /* a: token, b: index, c: term; 0: refused */
+	/* a: token, b: index, c: term; b and c are 0 if the proposal is
+	 * refused */
+	EVENT_STORE_PROPOSED,
 	EVENT_STORE_EARLY,    /* payload: early_set */
 	EVENT_STORE_READ,     /* a: token, b: index or 0, c: limbo_term */
 	EVENT_STORE_REQUEST,  /* payload: request of a client */
@@ -131,9 +143,10 @@ enum event_kind {
 	EVENT_CLOCK_REQUEST, /* payload: packet */
 	EVENT_CLOCK_REPLY,   /* payload: packet */
 	EVENT_CLOCK_TIMEOUT, /* a: peer id, b: request number */
-	EVENT_CLOCK_REFERENCE, /* its answer; a: T1, b: T2 and T3 */
+	/* the external reference answers; a: T1, b: T2 and T3 */
+	EVENT_CLOCK_REFERENCE,
 	EVENT_CLOCK_WANDER,
-	EVENT_CLOCK_LOOK, /* for a suspend */
+	EVENT_CLOCK_LOOK, /* timesyncd looks for a suspend */
 	EVENT_CLIENT_NEXT,    /* node: client */
 	EVENT_CLIENT_REPLY,   /* node: client, a: token, payload: reply */
 	EVENT_CLIENT_TIMEOUT, /* node: client, a: token */
@@ -143,7 +156,7 @@ enum event_kind {
 	EVENT_CHANGE,
 	EVENT_SETTING,
 	EVENT_HEAL,	   /* a: partition number */
-	EVENT_SUSPEND_END, /* a: raw reading it began at */
+	EVENT_SUSPEND_END, /* a: raw time when the suspend began */
 	EVENT_SCHEDULE,
 	EVENT_TASK, /* daemon/task.h */
 	EVENT_COUNT
@@ -153,10 +166,10 @@ struct event {
 	int64_t at_ns;
 	uint64_t order;
 	enum event_kind kind;
-	uint32_t node; /* index, from 0; or client */
+	uint32_t node; /* index of a node, from 0, or of a client */
 	uint32_t incarnation;
 	uint64_t a, b, c;
-	void *payload; /* one malloc'ed block, the event's */
+	void *payload; /* one malloc'ed block, owned by the event */
 };
 
 struct node;
@@ -175,16 +188,20 @@ struct daemons;
 struct world_profile {
 	uint32_t rho_ppb;
 	bool odd_clocks; /* oscillators and slews of up to 10 % */
-	bool worst_clocks; /* all nodes are so fast, and all clients so slow */
-	int64_t lease_ns; /* as the files say, and the longest they ever did */
+	/* True if all nodes' clocks are 10 % fast, and all clients' 10 %
+	 * slow. */
+	bool worst_clocks;
+	/* The lease duration in the configuration files, and the longest that
+	 * they ever had. */
+	int64_t lease_ns;
 	int64_t lease_longest_ns;
 	int64_t election_min_ns, election_max_ns, heartbeat_ns;
 	int64_t delay_ns;  /* typical one-way network delay */
 	int64_t jitter_ns; /* mean of the exponential part */
 	int64_t disk_ns;   /* typical flush */
 	double packet_loss, packet_twice;
-	double stream_reset; /* chance per message */
-	double snipe;	     /* chance of a crash at a touchy moment */
+	double stream_reset; /* chance of a reset per message */
+	double snipe;	     /* chance of a crash at a critical moment */
 	uint64_t snapshot_every;
 	uint64_t log_entries_max;
 	uint32_t inflight_entries;
@@ -201,7 +218,9 @@ struct world {
 	struct prng prng;
 	uint64_t digest;
 	bool faults_on;
-	bool clock_rule_broken; /* beyond rho: staleness is expected */
+	/* True if a clock is off by more than rho, so that stale reads are
+	 * expected. */
+	bool clock_rule_broken;
 
 	struct event *heap;
 	uint64_t heap_count, heap_capacity, posted;
@@ -217,10 +236,11 @@ struct world {
 	struct schedule *schedule;
 	struct changes *changes;
 	struct timeline_checks *timeline;
-	struct daemons *daemons; /* NULL: storage.c stands for storaged */
-	int64_t reference_ahead_ns; /* the external one has stepped by so much */
+	struct daemons *daemons; /* NULL if storage.c replaces storaged */
+	/* The sum of the external reference's steps. */
+	int64_t reference_ahead_ns;
 
-	FILE *record; /* NULL: no trace is kept */
+	FILE *record; /* NULL if no trace is kept */
 	char (*lines)[256]; /* ring of story lines */
 	uint64_t line_count;
 };
@@ -238,8 +258,9 @@ void world_run_until(struct world *world, int64_t until_ns);
 /* Free what an event that will not be served carries. */
 void world_drop(struct event *event);
 
-/* Chance, all from the seed. One draw per statement: the order in which C
- * evaluates arguments differs between compilers, and a seed must not. */
+/* Random draws, all from the seed. Make only one draw per statement. Compilers
+ * evaluate arguments in different orders, and a seed must give the same run
+ * with each. */
 bool world_chance(struct world *world, double probability);
 int64_t world_between(struct world *world, int64_t low, int64_t high);
 int64_t world_exponential(struct world *world, int64_t mean);

@@ -36,7 +36,7 @@ struct quota_usage {
 	/* the quota's number; for a user's quota, the uid */
 	uint64_t number;
 	uint64_t ino;	    /* the directory of a directory quota */
-	uint64_t bytes_max; /* 0: no limit */
+	uint64_t bytes_max; /* the limits; 0 means no limit */
 	uint64_t files_max;
 	uint64_t bytes; /* the bytes and the inodes in use */
 	uint64_t files;

@@ -23,25 +23,34 @@
 #define CACHE_HISTORY_FILES 6u
 
 struct cache_write {
-	/* Set by the mount; the rest is zero. */
+	/* The mount sets the first group of fields, and zeroes the rest. */
 	uint32_t mount, file;
 	bool is_append;
 	uint32_t cell;
-	uint64_t lock_session; /* 0: the writer has no lock */
-	uint64_t known_index;  /* client/mount/core/resend.h */
+	/* The session of the writer's lock; 0 if the writer has no lock. */
+	uint64_t lock_session;
+	/* The latest log index that the mount knew when it accepted the write
+	 * (client/mount/core/resend.h). */
+	uint64_t known_index;
 
 	struct cache_write *prev, *next;
 	uint32_t number;
-	uint64_t accepted_index;  /* the end of the log at that time */
-	uint64_t committed_index; /* 0: not yet */
-	uint64_t barred_session;  /* this one and later ones; 0: none */
-	bool is_unknown;	  /* an attempt has ended so, for a cause */
-	bool is_refused;	  /* by a node's disk */
+	/* The end of the log when the mount accepted the write. */
+	uint64_t accepted_index;
+	uint64_t committed_index; /* 0 until the write is committed */
+	/* The write must not be committed in this session or a later one,
+	 * because another client has changed the file. 0 if there is no such
+	 * limit. */
+	uint64_t barred_session;
+	/* True if an attempt has ended with an unknown outcome, for a valid
+	 * reason. */
+	bool is_unknown;
+	bool is_refused; /* a node's disk has refused it */
 	bool may_be_overtaken;
 	bool has_ended;
 };
 
-/* All zero at first, but for truth. */
+/* Zero it at first, except for `truth`. */
 struct cache_history {
 	struct cache_truth *truth;
 	uint64_t inos[CACHE_HISTORY_FILES];
@@ -52,23 +61,26 @@ struct cache_history {
 	struct cache_session *sessions; /* newest first */
 };
 
-/* After each entry of the log. */
+/* Call it after each entry of the log. */
 void cache_history_applied(struct cache_history *history,
 			   const struct machine_result *result);
 
-/* *write stays until the end of the run. */
+/* *write must stay valid until the end of the run. */
 void cache_history_accepted(struct cache_history *history,
 			    struct cache_write *write);
 
-/* A command or a probe for this write is sent, or is DONE. */
+/* Call it when a command or a probe for this write is sent, and when the call
+ * is DONE. */
 void cache_history_watch(struct cache_history *history,
 			 struct cache_write *write, const struct call *call);
 
-/* The mount has read the version of a file, after this session has ended. */
+/* Call it when the mount has read a file's version after the end of its session
+ * `ended`. */
 void cache_history_compared(struct cache_history *history, uint32_t mount,
 			    uint32_t file, uint64_t ended);
 
-/* The mount begins to use a session. ended: the one before, or 0. */
+/* Call it when the mount begins to use a session. `ended` is its previous
+ * session, or 0. */
 void cache_history_opened(struct cache_history *history, uint32_t mount,
 			  uint64_t ended, uint64_t session);
 

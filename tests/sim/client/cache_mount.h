@@ -22,8 +22,10 @@
 
 struct cache_group {
 	struct cache_truth truth;
-	bool stalls; /* mounts and their listeners stop at critical moments */
-	int64_t file_ns; /* the latest time of a file, as the cluster's clock */
+	/* True if mounts and their listeners are paused at critical moments. */
+	bool stalls;
+	/* The latest time of any file. It stands in for the cluster's clock. */
+	int64_t file_ns;
 };
 
 struct cache_file {
@@ -33,12 +35,15 @@ struct cache_file {
 	struct rangeset_batch sent;
 	DistributedFs__FileAttr sent_times;
 	int64_t stamp_ns;
-	/* Of the program's writes. */
+	/* How many writes the program has made, and how many of them are sent
+	 * and committed. */
 	uint64_t write_count, sent_count, committed_count;
 	struct cache_waiter *waiters;
 
-	uint64_t session;     /* that took the delegation last */
-	uint64_t own_version; /* these two: after its last take or write */
+	uint64_t session; /* the last session that took the delegation */
+	/* The file's version and ctime after the mount's last write or its last
+	 * taking of the delegation. */
+	uint64_t own_version;
 	int64_t own_ctime_ns;
 	struct cache_seen {
 		uint64_t version; /* of the delegation */
@@ -60,13 +65,14 @@ struct cache_mount {
 	struct cache_file *file;
 	void (*done)(void *ctx, enum rfs_err err);
 	void *ctx;
-	int64_t began_ns; /* of a take or a confirmation */
+	/* When the mount began to take or confirm a delegation. */
+	int64_t began_ns;
 	DistributedFs__FileReply taken;
 	DistributedFs__FileAttr taken_attr;
 	struct rangeset view;
 	struct cache_read read;
 
-	/* The listener. */
+	/* The state of the thread that listens for recalls. */
 	bool is_listening;
 	struct recall recall;
 	struct file_deleg_return returning;
@@ -80,11 +86,13 @@ void cache_mount_kill(struct cache_mount *mount);
 /* The invariant `stale-overlay`. */
 void cache_mount_check(struct cache_mount *mount);
 
-/* Write cells of the mount's stripe, counted from its beginning. */
+/* Write `count` cells of the mount's stripe; `first` counts from the stripe's
+ * beginning. */
 void cache_mount_write(struct cache_mount *mount, uint32_t file, uint32_t first,
 		       uint32_t count);
 
-/* Read a whole file into mount->read, or fsync it. Both report to the truth. */
+/* Read a whole file into mount->read, or fsync it. Both report their result to
+ * cache_truth.h. */
 void cache_mount_read(struct cache_mount *mount, uint32_t file,
 		      void (*done)(void *ctx, enum rfs_err err), void *ctx);
 void cache_mount_sync(struct cache_mount *mount, uint32_t file,

@@ -13,11 +13,13 @@
 
 struct cache_queue;
 
-/* Its program writes mostly to the file of the same number. Never NULL. */
+/* Make a mount whose program writes mostly to the file `number`. Never returns
+ * NULL. */
 struct cache_queue *cache_queue_new(struct cache_history *history,
 				    uint32_t number);
 
-/* After the history is closed. False: writes still wait; call it again. */
+/* Call it after history->is_closed is set. Returns false if writes still wait;
+ * call it again then. */
 bool cache_queue_unmount(struct cache_queue *queue);
 
 #endif

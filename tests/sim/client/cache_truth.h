@@ -17,7 +17,7 @@
 #include "tests/sim/daemon/port.h"
 
 #define CACHE_FILES	   3u
-#define CACHE_MOUNTS_MAX   16u /* in a whole run */
+#define CACHE_MOUNTS_MAX   16u /* the most mounts in a whole run */
 #define CACHE_STRIPE_CELLS 8u
 #define CACHE_CELLS	   (CACHE_MOUNTS_MAX * CACHE_STRIPE_CELLS)
 /* A full stripe is too large to go inline. */
@@ -25,18 +25,22 @@
 #define CACHE_FILE_BYTES (CACHE_CELLS * CACHE_CELL_BYTES)
 
 struct cache_truth_file {
-	uint64_t ino;	 /* 0: not made yet */
-	uint64_t holder; /* the session with its delegation; 0: none */
-	uint64_t loser;	 /* the last holder, if it was broken */
+	uint64_t ino;	 /* 0 until the file is made */
+	uint64_t holder; /* the session with its delegation, or 0 */
+	/* The last holder if its delegation was broken, otherwise 0. */
+	uint64_t loser;
 	uint32_t break_count;
 	struct cache_cell {
 		uint32_t written;
-		uint32_t shown; /* since the last break */
+		/* The highest number that a read has shown since the last break
+		 * of the delegation. */
+		uint32_t shown;
 		uint32_t durable;
 	} cells[CACHE_CELLS];
 };
 
-/* Its state machine applies each entry when the first node does. */
+/* The truth has a state machine of its own, which applies each entry when the
+ * first node does. */
 struct cache_truth {
 	struct world *world;
 	struct cache_truth_file files[CACHE_FILES];
@@ -46,10 +50,11 @@ struct cache_truth {
 
 	uint64_t index;
 	struct machine *machine;
-	struct kv kv; /* always open */
+	struct kv kv; /* a transaction that is always open */
 };
 
-/* Before any entry is applied. *truth is zero but for applied and ctx. */
+/* Call it before any entry is applied. *truth must be zero except for `applied`
+ * and `ctx`. */
 void cache_truth_start(struct cache_truth *truth, struct world *world);
 
 /* Fills in CACHE_CELL_BYTES for the next write to this cell. */
@@ -61,7 +66,7 @@ void cache_truth_synced(struct cache_truth_file *file, uint32_t stripe);
 /* A read of a whole file, by the mount that writes this stripe. */
 struct cache_read {
 	uint32_t stripe;
-	struct cache_truth_file before; /* when it began */
+	struct cache_truth_file before; /* the truth at the read's start */
 	bool is_overlaid;
 	uint8_t data[CACHE_FILE_BYTES]; /* zero beyond the end */
 };

@@ -1,4 +1,4 @@
-/* The rows of tests/sim/coverage.h for mounts that hold directories. */
+/* The rows of tests/sim/coverage.h for mounts with directory delegations. */
 #ifndef RAFTFS_TESTS_SIM_CLIENT_DELEG_COUNTERS_H
 #define RAFTFS_TESTS_SIM_CLIENT_DELEG_COUNTERS_H
 

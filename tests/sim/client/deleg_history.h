@@ -16,16 +16,17 @@
  * durable: a change that the cluster acknowledged, or that another client saw,
  * took effect.
  *
- * prefix: after a held change is lost, no later change of its mount takes
+ * prefix: after a delegated change is lost, no later change of its mount takes
  * effect (H3, F50).
  *
  * synced: after any change is lost, no fsync or unmount of its mount succeeds.
  *
- * overtaken: another client's change in a directory of a hold, once it is
- * acknowledged, and the unsent rest of that hold never both take effect (H13).
+ * overtaken: if another client's change in a delegated directory is
+ * acknowledged and takes effect, the delegation's unsent changes never do
+ * (H13).
  *
  * needless-stop: a late batch is refused only if another client has changed a
- * directory of its hold, or something in it (H12).
+ * directory of its delegation, or something in it (H12).
  */
 #ifndef RAFTFS_TESTS_SIM_CLIENT_DELEG_HISTORY_H
 #define RAFTFS_TESTS_SIM_CLIENT_DELEG_HISTORY_H
@@ -36,56 +37,66 @@
 #define DELEG_DIRS	  4u
 #define DELEG_OBJECTS_MAX 600u
 #define DELEG_CHANGES_MAX 1500u
-#define DELEG_APPENDS_MAX 24u /* to one object */
+#define DELEG_APPENDS_MAX 24u /* the most appends to one object */
 
 enum deleg_kind {
-	DELEG_MAKE = 0, /* its number becomes the owner */
-	DELEG_CHOWN,	/* its number becomes the group */
-	DELEG_APPEND,	/* of its number */
+	DELEG_MAKE = 0, /* the change's number becomes the owner */
+	DELEG_CHOWN,	/* the change's number becomes the group */
+	DELEG_APPEND,	/* appends the change's number */
 	DELEG_MOVE,
 	DELEG_REMOVE,
 	DELEG_KINDS,
 };
 
-/* A file or directory with a name that no other has. */
+/* A file or directory. No two objects have the same name. */
 struct deleg_object {
 	char name[8];
 	char new_name[8];
 	uint64_t dir;
 	uint64_t new_dir;
 	bool is_dir;
-	/* The only kind of change that follows; once, except for appends.
-	 * MAKE: several clients compete for the name. */
+	/* The only kind of change that the object gets after its creation. That
+	 * change happens once, except for appends. MAKE means that several
+	 * clients compete to create the name. */
 	enum deleg_kind destiny;
-	uint32_t later_count; /* of those changes */
+	uint32_t later_count; /* number of those later changes */
 	struct deleg_change *changes;
 };
 
-/* The place of a held change. Merged writes have the same. */
+/* A delegated change's delegation, and the number of its part there. Writes
+ * that were merged share one part. */
 struct deleg_part {
 	uint64_t hold;
 	uint64_t index;
 };
 
 struct deleg_change {
-	struct deleg_change *prev, *next; /* of its object */
+	struct deleg_change *prev, *next; /* list of the object's changes */
 	uint32_t number;		  /* from 1 */
 	enum deleg_kind kind;
 	const char *client;
-	uint64_t begun, ended; /* UINT64_MAX: not yet, as the next two */
-	uint64_t known;	       /* acknowledged or seen */
-	uint64_t committed;    /* the same, and it cannot be lost */
-	uint64_t missed;       /* when the last read began that missed it */
+	/* These and the next two are times of the history's clock; UINT64_MAX
+	 * until the event happens. */
+	uint64_t begun, ended;
+	uint64_t known; /* when it was first acknowledged or seen */
+	/* When it was first acknowledged by the cluster, or seen by another
+	 * client. From then on it must not be lost. */
+	uint64_t committed;
+	/* The start of the last read that missed the change. */
+	uint64_t missed;
 	const char *missed_by;
 	enum rfs_err err; /* UNKNOWN until it has ended */
 	bool was_held;
 	const struct deleg_object *object;
-	struct deleg_part part; /* if it was held */
+	struct deleg_part part; /* valid if was_held */
 	bool is_late;
-	bool is_cached;	 /* in an open file; `part` has only the hold */
-	uint64_t offset; /* of an append, in the final read */
+	/* True if the data waits in an open file's cache. Only part.hold is set
+	 * then. */
+	bool is_cached;
+	uint64_t offset; /* Where the final read found this append. */
 	/* Another client's change that was acknowledged while this one was
-	 * unsent. Cached data was unsent if it lies behind known_bytes. */
+	 * unsent. Cached data counts as unsent if it lies at or beyond
+	 * known_bytes, the file's size in the cluster at that time. */
 	const struct deleg_change *rival;
 	uint64_t known_bytes;
 	enum { DELEG_UNSURE = 0, DELEG_PRESENT, DELEG_ABSENT } fate;
@@ -110,9 +121,10 @@ struct deleg_sync {
 struct deleg_stop {
 	struct deleg_stop *prev, *next;
 	const char *client;
-	uint64_t since; /* the hold had not lapsed then */
+	uint64_t since; /* A time at which the delegation had not lapsed yet. */
 	uint64_t when;
-	uint64_t dirs[DELEG_DIRS]; /* of the hold; the rest is 0 */
+	/* The delegation's directories; unused elements are 0. */
+	uint64_t dirs[DELEG_DIRS];
 };
 
 struct deleg_history {
@@ -132,7 +144,8 @@ static inline uint64_t deleg_history_now(struct deleg_history *history)
 	return ++history->clock;
 }
 
-/* client: its name, always at the same address. There must be room. */
+/* `client` is the client's name. It is compared by address, so always pass the
+ * same pointer. The history must have room for another change. */
 struct deleg_change *deleg_history_begin(struct deleg_history *history,
 					 struct deleg_object *object,
 					 enum deleg_kind kind,
@@ -151,17 +164,18 @@ void deleg_history_arrived(struct deleg_history *history,
 void deleg_history_took(struct deleg_history *history, uint64_t hold,
 			uint64_t dir);
 
-/* Had this hold a directory of the change before the change began? */
+/* Returns true if the delegation had taken a directory of the change before the
+ * change began. */
 bool deleg_history_meets(const struct deleg_history *history, uint64_t hold,
 			 const struct deleg_change *change);
 
-/* `rival` is acknowledged, and the cluster lacks this part and all later ones.
- */
+/* Record that `rival` was acknowledged while the cluster lacked the part
+ * `first` and all later ones. */
 void deleg_history_overtaken(struct deleg_history *history,
 			     struct deleg_part first,
 			     const struct deleg_change *rival);
 
-/* `when` is set here. */
+/* This function sets stop.when. */
 void deleg_history_stopped(struct deleg_history *history,
 			   struct deleg_stop stop);
 
@@ -173,7 +187,7 @@ struct deleg_read {
 	bool is_final; /* no change can take effect any more */
 };
 
-/* attr NULL: there is no such name. */
+/* attr is NULL if the read found no such name. */
 void deleg_history_saw_name(struct deleg_history *history,
 			    const struct deleg_read *read,
 			    const struct raftfs_attr *attr);
@@ -186,7 +200,7 @@ void deleg_history_saw_data(struct deleg_history *history,
 void deleg_history_synced(struct deleg_history *history, const char *client,
 			  uint64_t begun);
 
-/* After the final read of each object. */
+/* Call it after the final read of every object. */
 void deleg_history_check(struct deleg_history *history);
 
 #endif

@@ -7,20 +7,23 @@
 #include "tests/sim/client/deleg_mount.h"
 #include "tests/sim/client/deleg_quotas.h"
 
-/* The caller sets the first group and zeroes the rest. */
+/* The caller sets the first group of fields and zeroes the rest. */
 struct deleg_program {
-	struct deleg_op op; /* first: its callback finds the program by it */
+	/* This must be first: the op's callback casts it to the program. */
+	struct deleg_op op;
 	struct deleg_history *history;
 	const struct deleg_quotas *quotas;
 	struct deleg_mount *mount;
 	const uint64_t *dirs; /* DELEG_DIRS inodes */
-	uint64_t home;	      /* one of them */
-	double stray_chance;  /* of going to another one */
+	uint64_t home;	      /* the directory that it uses most */
+	double stray_chance;  /* chance of using another directory */
 	double sync_chance;
 	int64_t think_ns;
-	void (*crash_soon)(void *ctx); /* a good moment to kill the mount */
+	/* Called at a good moment to kill the mount. */
+	void (*crash_soon)(void *ctx);
 	void *crash_ctx;
-	bool must_stop; /* after a last fsync that succeeds */
+	/* Set it to end the program after a last fsync that succeeds. */
+	bool must_stop;
 	bool skips_last_sync;
 
 	bool stopped;
@@ -32,10 +35,12 @@ struct deleg_program {
 
 void deleg_program_start(struct deleg_program *program);
 
-/* Instead: read each object for the last time, and stop. */
+/* An alternative to deleg_program_start(): read each object for the last time,
+ * and stop. */
 void deleg_program_audit(struct deleg_program *program);
 
-/* After it has stopped: unmount its mount, and stop again. */
+/* Call it after the program has stopped. The program unmounts its mount, and
+ * stops again. */
 void deleg_program_unmount(struct deleg_program *program);
 
 #endif

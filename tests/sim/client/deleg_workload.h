@@ -3,8 +3,8 @@
  * unmounted, and new ones take their place.
  *
  * deleg_mount.h and deleg_history.h list the invariants. hold-left is also
- * checked here: once all is quiet, a recall of all holds needs to break none,
- * and none remains.
+ * checked here: once all is quiet, a recall of all delegations must end them
+ * all without a break.
  */
 #ifndef RAFTFS_TESTS_SIM_CLIENT_DELEG_WORKLOAD_H
 #define RAFTFS_TESTS_SIM_CLIENT_DELEG_WORKLOAD_H

@@ -2,9 +2,9 @@
  * client/mount/core/lessee.h and lent_names.h as client/mount/lease does. Where
  * the mount blocks a thread, these functions take a callback.
  *
- *	lease_mount.c  the steps of the lease, and reads with a remote's cache
+ *	lease_mount.c  the steps of the lease, and a remote mount's cached reads
  *	lease_lend.c   GETATTR and LOOKUP, with the gate
- *	lease_own.c    changes, some of them under a hold
+ *	lease_own.c    changes, some of them under a delegation
  *
  * The invariant `stale-cache`: each answer that lessee_proves() would accept is
  * the present one.
@@ -21,15 +21,19 @@
 
 struct lease_group {
 	struct lease_truth truth;
-	struct lease_mount *mounts; /* also dead ones: their kernels live */
-	struct port *port;	    /* spared, for timers of kernels */
-	bool stalls;		    /* mounts stop at critical moments */
-	bool holds;		    /* they take holds */
+	/* This includes dead mounts, because their kernels keep what they have
+	 * cached. */
+	struct lease_mount *mounts;
+	/* A process that faults spare; it runs the kernels' timers. */
+	struct port *port;
+	bool stalls; /* mounts pause at critical moments */
+	bool holds;  /* mounts also take directory delegations */
 };
 
-/* An answer of the cluster that a remote mount keeps. index 0: none. */
+/* An answer of the cluster that a remote mount keeps. `index` is 0 if there is
+ * no such answer. */
 struct lease_known {
-	struct lease_attr attr; /* of a name only ino counts */
+	struct lease_attr attr; /* for a name, only attr.ino is used */
 	uint64_t index;
 };
 
@@ -51,20 +55,24 @@ struct lease_mount {
 	struct lent_names names;
 	struct table entries;
 	struct lease_known known_names[LEASE_PLACES];
-	uint64_t open_ino;	/* 0: no file is open */
-	int64_t pause_until_ns; /* of its programs, in true time */
+	uint64_t open_ino; /* the open file, or 0 */
+	/* The true time until which the mount's programs pause. */
+	int64_t pause_until_ns;
 
 	struct lessee_step step;
 	uint8_t runs[COMMAND_RUNS_MAX * COMMAND_RUN_BYTES];
 	enum rfs_err session_err;
 	uint64_t step_timer;
-	int64_t due_ns; /* of that timer */
+	int64_t due_ns; /* when step_timer fires */
 	bool is_stepping;
 	struct recall recall;
 	bool is_polling;
-	uint64_t deleg_core_session; /* that asked for a hold last */
+	/* The last session that asked for a directory delegation. */
+	uint64_t deleg_core_session;
 
-	struct lease_request *waiters; /* at gates */
+	/* Requests that wait at a gate, until the kernel has dropped a
+	 * directory's changed names. */
+	struct lease_request *waiters;
 	uint64_t gate_timer;
 	struct lease_round *rounds[LEASE_DIRS];
 };
@@ -72,7 +80,7 @@ struct lease_mount {
 struct lease_mount *lease_mount_new(struct lease_group *group,
 				    struct library *library);
 void lease_mount_kill(struct lease_mount *mount);
-/* The invariants of its kernel and its cache. */
+/* Check the invariants of the mount's kernel and of its cache. */
 void lease_mount_check(struct lease_mount *mount);
 
 /* --- requests of the kernel --- */
@@ -80,7 +88,9 @@ void lease_mount_check(struct lease_mount *mount);
 /* A read of the cluster or of the cache. */
 struct lease_read {
 	struct lease_mount *mount;
-	uint32_t place; /* LEASE_NO_PLACE: the attributes of ino */
+	/* The name to look up, or LEASE_NO_PLACE to get the attributes of
+	 * `ino`. */
+	uint32_t place;
 	uint64_t ino;
 	void (*done)(void *ctx); /* may be called at once */
 	void *ctx;
@@ -89,11 +99,14 @@ struct lease_read {
 	struct lease_attr attr;
 };
 
-/* The caller sets the first group and zeroes the rest. */
+/* The caller sets the first group of fields and zeroes the rest. */
 struct lease_request {
-	struct lease_read read; /* mount, and for a look place and ino */
+	/* Set read.mount; for lease_lend_look() also read.place and
+	 * read.ino. */
+	struct lease_read read;
 	int32_t thread;
-	void (*done)(void *ctx); /* the kernel has taken the reply */
+	/* Called when the kernel has taken the reply. */
+	void (*done)(void *ctx);
 	void *ctx;
 
 	struct lease_request *prev, *next;
@@ -110,19 +123,20 @@ void lease_lend_look(struct lease_request *request);
 
 struct lease_command {
 	DistributedFs__FileOp op;
-	uint32_t places[2]; /* two are a rename */
-	uint64_t ino;	    /* that is changed or linked; 0: none */
-	uint64_t source;    /* of a copy */
+	uint32_t places[2]; /* only a rename uses the second */
+	uint64_t ino;	    /* the inode that is changed or linked, or 0 */
+	uint64_t source;    /* the source inode of a copy */
 	bool exchanges;
 };
 
-/* The kernel has the locks of the directories. done() gets the result when the
- * kernel has taken the reply. */
+/* The kernel must hold the locks of the directories. done() gets the result
+ * when the kernel has taken the reply. */
 void lease_own_change(struct lease_mount *mount,
 		      const struct lease_command *command, int32_t thread,
 		      void (*done)(void *ctx, enum rfs_err err), void *ctx);
 
-/* An own change has ended, or the kernel has released a directory's lock. */
+/* Call it when a change through this mount has ended, or the kernel has
+ * released a directory's lock. */
 void lease_lend_wake(struct lease_mount *mount);
 
 /* --- for the three files --- */
@@ -134,10 +148,10 @@ struct lent_place lease_mount_place(const struct lease_mount *mount,
 uint64_t lease_mount_name_hash(const struct lease_mount *mount, uint32_t place);
 void lease_mount_read(struct lease_read *read);
 void lease_mount_take_back(struct lease_mount *mount, struct hold_run run);
-/* After anything that may make a step due. */
+/* Call it after anything that may make a step of the lease due. */
 void lease_mount_wake(struct lease_mount *mount);
-/* Call in the mount's process, after a thread's wake-up. Before that the mount
- * may stop or be cut off. */
+/* Run `call` in the mount's process, after the delay of a thread's wake-up. The
+ * mount may be paused or cut off meanwhile. */
 void lease_mount_later(struct lease_mount *mount, void (*call)(void *ctx),
 		       void *ctx);
 

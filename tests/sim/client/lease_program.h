@@ -9,7 +9,7 @@
 
 #include "tests/sim/client/lease_mount.h"
 
-/* The caller sets the first group and zeroes the rest. */
+/* The caller sets the first group of fields and zeroes the rest. */
 struct lease_program {
 	struct lease_mount *mount;
 	int32_t thread;
@@ -20,12 +20,12 @@ struct lease_program {
 	uint64_t since; /* the log index at the start of the call */
 	uint32_t place;
 	struct lease_attr found;
-	uint64_t file; /* the last regular one that it found */
+	uint64_t file; /* the last regular file that it found */
 	struct lease_request request;
 	struct lease_command command;
 };
 
-/* It runs until its mount is dead. */
+/* The program runs until its mount is dead. */
 void lease_program_start(struct lease_program *program);
 
 #endif

@@ -15,10 +15,11 @@
 #include "tests/sim/daemon/port.h"
 
 #define LEASE_DIRS   3u
-#define LEASE_NAMES  3u /* in each */
+#define LEASE_NAMES  3u /* names in each directory */
 #define LEASE_PLACES (LEASE_DIRS * LEASE_NAMES)
 
-/* The values of a name or of a version. Before the first, it was 0. */
+/* The values that a name's inode or an inode's version has had, by log index.
+ * Before the first change, the value was 0. */
 struct lease_history {
 	struct lease_change {
 		uint64_t index;
@@ -29,40 +30,46 @@ struct lease_history {
 
 struct lease_truth {
 	struct world *world;
-	uint64_t index;		   /* no node has applied more */
-	uint64_t dirs[LEASE_DIRS]; /* 0: not made yet */
-	/* Called after each entry that changes the tree or makes a hold. */
+	/* the highest index that any node has applied */
+	uint64_t index;
+	uint64_t dirs[LEASE_DIRS]; /* 0 until the directory is made */
+	/* Called after each entry that changes the tree or makes a delegation
+	 * or lease. */
 	void (*changed)(void *ctx);
 	void *ctx;
 
 	struct memkv *memkv;
 	struct machine *machine;
-	struct kv kv; /* always open */
+	struct kv kv; /* a transaction that is always open */
 	struct table inodes;
 	struct lease_inode *living;
 	struct lease_history names[LEASE_PLACES];
 	struct command command; /* of the entry that is being applied */
 	struct lease_wait *waits;
-	uint64_t recall_index; /* of the oldest recall; 0: none */
-	int64_t recall_ns;     /* true time of that entry; 0: unknown */
+	/* The log index of the oldest pending recall; 0 if there is none. */
+	uint64_t recall_index;
+	int64_t recall_ns; /* true time of that entry; 0 if unknown */
 };
 
-/* Before any entry is applied. *truth is zero but for changed and ctx. */
+/* Call it before any entry is applied. *truth must be zero except for `changed`
+ * and `ctx`. */
 void lease_truth_start(struct lease_truth *truth, struct world *world);
 
-/* Of a directory in its parent, and of a place in directory place /
- * LEASE_NAMES.
- */
+/* Return the name of a directory in its parent, and the name of a place. A
+ * place is in the directory place / LEASE_NAMES. */
 const char *lease_truth_dir_name(uint32_t dir);
 const char *lease_truth_name(uint32_t place);
 
-/* Was that so at any log index from `since` on? ino 0: the name is absent. */
+/* Return true if the inode had this version, or the place named this inode, at
+ * any log index from `since` on. For a place, ino 0 means that the name was
+ * absent. */
 bool lease_truth_had_version(const struct lease_truth *truth, uint64_t ino,
 			     uint64_t version, uint64_t since);
 bool lease_truth_had_name(const struct lease_truth *truth, uint32_t place,
 			  uint64_t ino, uint64_t since);
 
-/* Does another session than this one have an exclusive hold of the inode? */
+/* Returns true if a session other than `session` has a delegation of the
+ * inode. */
 bool lease_truth_is_held(struct lease_truth *truth, uint64_t ino,
 			 uint64_t session);
 

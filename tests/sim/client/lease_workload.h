@@ -1,7 +1,7 @@
 /* Mounts with -o lease, on nodes and remote, beside a plain client that writes
  * and sets quotas. lease_truth.h, lease_kernel.h, lease_mount.h and
- * lease_program.h have invariants, and this file two:
- *	writer-waits	in a cluster without faults and holds, a change ends in
+ * lease_program.h list their invariants. This workload adds two:
+ *	writer-waits	without node faults and delegations, a change ends in
  *			bounded time, though mounts stop, die or are cut off
  *	lease-left	no lease outlasts its session for long
  */

@@ -1,8 +1,9 @@
 /* libraftfs in a simulated process: the cores of client/lib/core on a port.
  *
  * This is the counterpart of channel.c, session.c, locks.c and filelock.c in
- * client/lib. Where those block a thread, these functions take a callback. It
- * always comes from the world's queue, after the delay of a thread's wake-up.
+ * client/lib. Where those block a thread, these functions take a callback. The
+ * callback always comes from the world's queue, after the delay of a thread's
+ * wake-up.
  */
 #ifndef RAFTFS_TESTS_SIM_CLIENT_LIBRARY_H
 #define RAFTFS_TESTS_SIM_CLIENT_LIBRARY_H
@@ -15,15 +16,15 @@
 #include "tests/sim/daemon/port.h"
 
 struct library_options {
-	const char *name;    /* must stay */
-	bool spared;	     /* as in port_options */
-	bool remote;	     /* the same */
+	const char *name;    /* borrowed for the library's life */
+	bool spared;	     /* faults spare it: see port_options */
+	bool remote;	     /* a remote client: see port_options */
 	int64_t timeout_ns;  /* raftfs_set_timeout() */
 	uint32_t stale_ms;   /* raftfs_set_staleness() */
-	uint64_t session_ms; /* -o session; 0: not given */
+	uint64_t session_ms; /* as -o session; 0 if not given */
 	uint32_t first_node;
-	/* It is a mount on that node. It fails over in the scenario of that
-	 * name. */
+	/* True for a mount on first_node. It moves to other nodes only in the
+	 * scenario `failover`. */
 	bool one_node;
 	/* The chance that a node refuses a change with BUSY, as it does when
 	 * the user has too much in flight. */
@@ -36,12 +37,16 @@ struct library_options {
 	/* As raftfs_keep_files(): the keeper replaces a session that has ended.
 	 */
 	bool keeps_session;
-	struct ownership *ownership; /* of the root; may be NULL */
-	bool keeps_files; /* its answers then outlast its sessions (F34) */
-	/* As raftfs.before_session; library_adopt() ends it. May be NULL. */
+	/* The ownership of the root directory (F39); may be NULL. */
+	struct ownership *ownership;
+	/* True if the cluster keeps its answers after a session has expired
+	 * (F34). */
+	bool keeps_files;
+	/* As raftfs.before_session. The callback's work ends with
+	 * library_adopt(). May be NULL. */
 	void (*before_session)(void *ctx);
-	/* For invariants: a call with a saved_call is sent, or is DONE. May be
-	 * NULL. */
+	/* For invariants: called when a call with a saved_call is sent, and
+	 * when it is DONE. May be NULL. */
 	void (*watch)(void *ctx, const struct call *call);
 	/* Called after each new session. May be NULL. */
 	void (*opened)(void *ctx, uint64_t session);
@@ -54,33 +59,46 @@ struct library {
 	struct world *world;
 	struct port *port;
 	struct library_options options;
-	struct inflight inflight; /* .session is the lease */
-	int64_t granted_ns;	  /* true time of its last renewal */
+	struct inflight inflight; /* inflight.session is the session's lease. */
+	int64_t granted_ns;	  /* true time of that lease's last renewal */
 	struct fences fences;
 	struct tickets tickets;
 	struct applock_doubt *doubts;
 
 	struct failover failover;
-	struct port_conn *asked[SIM_NODES_MAX]; /* whether they are well */
-	uint32_t well_nodes;			/* a bit for each yes */
-	int64_t search_until_ns;		/* 0: it does not search */
-	uint32_t node;				/* of conn */
+	/* Connections on which a failover asks each node whether it is well. */
+	struct port_conn *asked[SIM_NODES_MAX];
+	/* a bit for each node that said yes */
+	uint32_t well_nodes;
+	/* When the search for another node ends; 0 if there is no search. */
+	int64_t search_until_ns;
+	/* the node that `conn` leads to */
+	uint32_t node;
 	struct port_conn *conn;
 	uint64_t timer;
-	int64_t unreachable_ns;	       /* connections fail until then */
-	struct library_task *openers;  /* the first one opens the session */
-	struct library_task *settlers; /* the first one ends the doubts */
+	int64_t unreachable_ns; /* connections fail until then */
+	/* Tasks that wait for a session. The first of them opens it. */
+	struct library_task *openers;
+	/* Tasks that wait until doubtful locks are resolved. The first of them
+	 * does that. */
+	struct library_task *settlers;
 	enum rfs_err keeper_err;
 	bool closed;
-	struct call opening; /* answered, during before_session() */
-	bool keeps_all;	     /* before_session() has got all locks back */
-	uint64_t abandoned;  /* before_session() has refused this session */
+	/* The answered call that opened a session, while before_session()
+	 * runs. */
+	struct call opening;
+	/* True if before_session() has got all locks back. */
+	bool keeps_all;
+	/* A session that before_session() has refused, and that must still be
+	 * closed; or 0. */
+	uint64_t abandoned;
 
 	struct saved_session saved;
 	uint32_t crash_count;
 };
 
-/* A process that runs as root. Never NULL. port_kill() ends it. */
+/* Make a process that runs as root. Never returns NULL. port_kill() ends the
+ * process. */
 struct library *library_new(struct world *world,
 			    const struct library_options *options);
 
@@ -96,8 +114,8 @@ void library_crash(struct library *library);
 void library_after(struct library *library, int64_t after_ns,
 		   void (*call)(void *ctx), void *ctx);
 
-/* succession_ask(), right after the crash. When done() is called, the change is
- * no longer IN_FLIGHT. */
+/* As succession_ask(): find out after a crash whether a saved change happened.
+ * When done() is called, the change is no longer IN_FLIGHT. */
 void library_probe(struct library *library, struct saved_call *saved,
 		   void (*done)(void *ctx), void *ctx);
 
@@ -106,7 +124,8 @@ void library_probe(struct library *library, struct saved_call *saved,
 void library_repeat(struct call *call,
 		    void (*done)(void *ctx, struct call *call), void *ctx);
 
-/* The result of before_session(). With OK the new session is used. */
+/* Report the result of before_session(). With OK, the library uses the new
+ * session. */
 void library_adopt(struct library *library, enum rfs_err err);
 
 /* session_reclaim(), during before_session(). */
@@ -121,11 +140,12 @@ uint64_t library_session(const struct library *library);
 void library_open(struct library *library, int64_t deadline_ns,
 		  enum rfs_err *err, void (*done)(void *ctx), void *ctx);
 
-/* A call for library_run(); never NULL. Fill in request, mutation and fence. */
+/* Returns a call for library_run(), never NULL. The caller fills in request,
+ * mutation and fence. */
 struct call *library_call(struct library *library, DistributedFs__FileOp op);
 
-/* session_run(). A deadline that is set stays. The call is freed when done()
- * returns; its outcome is call->err. */
+/* As session_run(). A deadline that the caller has set is kept. The call is
+ * freed when done() returns; its outcome is call->err. */
 void library_run(struct call *call, void (*done)(void *ctx, struct call *call),
 		 void *ctx);
 

@@ -30,7 +30,7 @@
 
 #include "tests/sim/client/library.h"
 
-/* Files that are locked as a whole come first. */
+/* Indexes of the files. The first LOCK_WHOLE_FILES are locked as a whole. */
 enum {
 	LOCK_WHOLE_FILES = 2,
 	LOCK_RANGE_FILE = 2,
@@ -39,7 +39,8 @@ enum {
 	LOCK_FILES
 };
 
-/* The bytes that ranges cover. Whole files use the first. */
+/* The number of bytes that range locks can cover. A lock of a whole file counts
+ * as byte 0. */
 #define LOCK_BYTES 2u
 
 #define LOCK_CHANGES_MAX  8192u
@@ -50,21 +51,27 @@ struct lock_claim {
 	struct lock_claim *prev, *next;
 	const struct library *library;
 	uint32_t file;
-	uint64_t session; /* of the grant; a mount may have a later one */
-	uint64_t version; /* changes with the rest */
+	/* The session in which the locks were granted. A mount may have a later
+	 * session by now. */
+	uint64_t session;
+	uint64_t version; /* A new serial number whenever the claim changes. */
 	bool has[LOCK_BYTES];
-	bool is_taken[LOCK_BYTES];  /* by another program, since the grant */
-	uint64_t grant[LOCK_BYTES]; /* exclusive: its number; else 0 */
+	/* True if another program has had a conflicting lock since the
+	 * grant. */
+	bool is_taken[LOCK_BYTES];
+	/* The serial number of the grant of an exclusive lock; otherwise 0. */
+	uint64_t grant[LOCK_BYTES];
 };
 
 struct lock_change {
 	uint32_t file;
 	uint32_t byte;
-	uint64_t grant; /* 0: not under a lock */
+	/* The grant of the lock under which it was made; 0 without a lock. */
+	uint64_t grant;
 	bool appends;
 	bool reported;
 	enum rfs_err err;
-	uint64_t index; /* of the log, with OK */
+	uint64_t index; /* its log index, if err is OK */
 	bool seen;
 };
 
@@ -73,7 +80,9 @@ struct lock_checks {
 	uint64_t inos[LOCK_FILES];
 	struct lock_claim *claims;
 	const struct library *first_asker[LOCK_FILES];
-	bool is_contended[LOCK_FILES]; /* it is not the only one */
+	/* True if another process than first_asker has asked for a lock of the
+	 * file. */
+	bool is_contended[LOCK_FILES];
 	bool stalls; /* programs freeze, suspend or cut off their process */
 	uint64_t serial;
 	struct lock_change changes[LOCK_CHANGES_MAX];
@@ -86,16 +95,17 @@ struct lock_checks {
 void lock_checks_granted(struct lock_checks *checks, struct lock_claim *claim,
 			 const struct lock *lock, uint64_t session);
 
-/* It is about to ask for this lock, which replaces exclusive ones if it is
- * shared. may_yield: the request may give up what the program has. */
+/* Call it before the program asks for this lock. A shared lock replaces
+ * exclusive ones. may_yield is true if the request may release the program's
+ * present locks. */
 void lock_checks_asks(struct lock_checks *checks, struct lock_claim *claim,
 		      const struct lock *lock, bool may_yield);
 
-/* It is about to release everything, or has been killed. */
+/* Call it before the program releases all its locks, and when it is killed. */
 void lock_checks_dropped(struct lock_checks *checks, struct lock_claim *claim);
 
-/* The version of another program's claim that conflicts with this lock now; 0:
- * there is none. */
+/* Returns the version of another program's claim that conflicts with this lock
+ * now, or 0. */
 uint64_t lock_checks_in_way(const struct lock_checks *checks,
 			    const struct lock_claim *claim,
 			    const struct lock *lock);
@@ -105,7 +115,8 @@ void lock_checks_survived(const struct lock_checks *checks,
 			  const struct lock_claim *claim);
 
 /* The mount has asked for the locks of this file in its next session.
- * has_stray_heir: a dead process of the mount has asked before. */
+ * has_stray_heir is true if a crashed process of the mount has asked before, in
+ * another session. */
 void lock_checks_reclaimed(struct lock_checks *checks,
 			   const struct library *library, uint32_t file,
 			   const struct lockcall *call, bool has_stray_heir);
@@ -113,13 +124,12 @@ void lock_checks_reclaimed(struct lock_checks *checks,
 /* Check `two holders` and `taken-lock`. */
 void lock_checks_holders(const struct lock_checks *checks);
 
-/* A new change, by its number. */
+/* Record a new change, and return its number. */
 uint32_t lock_checks_change(struct lock_checks *checks,
 			    const struct lock_change *change);
 
-/* A call that appends so many numbers of changes, which must stay until it
- * ends.
- */
+/* Returns a call that appends `count` numbers of changes. `numbers` must stay
+ * valid until the call ends. */
 struct call *lock_checks_append(const struct lock_checks *checks,
 				struct library *library, uint32_t *numbers,
 				size_t count);
@@ -128,21 +138,23 @@ struct call *lock_checks_append(const struct lock_checks *checks,
 void lock_checks_reported(struct lock_checks *checks, uint32_t number,
 			  const struct call *call);
 
-/* The whole content of a file, after all calls have ended. */
+/* Check the whole content of a file, after all calls have ended. */
 void lock_checks_content(struct lock_checks *checks, uint32_t file,
 			 const ProtobufCBinaryData *content);
 
 void lock_checks_opened(struct lock_checks *checks, uint64_t session);
 
-/* The session that the library uses, if the cluster has ended it; else 0. */
+/* Returns the library's session if the cluster has ended it, otherwise 0. */
 uint64_t lock_checks_ended_session(const struct lock_checks *checks,
 				   const struct library *library);
 
-/* The process has no lock, request or doubt on this file. */
+/* Check `left behind`. Call it when the process has no lock, request or doubt
+ * on this file. */
 void lock_checks_forgotten(const struct lock_checks *checks,
 			   const struct library *library, uint32_t file);
 
-/* All processes have ended, longer ago than the session timeout. */
+/* Call it when all processes have ended, longer ago than the session
+ * timeout. */
 void lock_checks_finish(const struct lock_checks *checks);
 
 #endif

@@ -4,7 +4,7 @@
  * Programs write through mappings: their changes wait here, as dirty pages do
  * in the kernel, until the core asks for them to be written.
  *
- * It gets its locks back in each new session, as
+ * The mount gets its locks back in each new session, as
  * client/mount/ops/next_session.c does. A mount with -o commit also has unsent
  * changes of LOCK_GUARDED_FILE.
  */
@@ -17,21 +17,26 @@
 struct lock_mount;
 
 struct lock_mount_request {
-	struct lockfile_request base; /* first: the core's lists link these */
+	/* This must be first, because the core's lists link these. */
+	struct lockfile_request base;
 	uint32_t file;
-	/* Called once. request is NULL for EINTR, and is gone afterwards.
-	 * session: that of the file's locks. It must not call this module. */
+	/* Called once, with the session of the file's locks. `request` is NULL
+	 * for EINTR, and is invalid after the call. The callback must not call
+	 * this module. */
 	void (*answer)(void *ctx, const struct lockfile_request *request,
 		       uint64_t session);
 	void *ctx;
 };
 
 struct lock_mount_events {
-	/* The next process has the locks. */
+	/* The mount has crashed, and its next process has taken over the
+	 * locks. */
 	void (*crashed)(void *ctx);
-	/* Before `session` is used. lost_files has a bit for each file. */
+	/* Called before the mount uses the new `session`. lost_files has a bit
+	 * for each file whose locks are lost. */
 	void (*moved)(void *ctx, uint64_t session, uint32_t lost_files);
-	/* It has lost a lock with unsent changes. Kill the process. */
+	/* The mount has lost a lock while it had unsent changes. The callback
+	 * must kill the process. */
 	void (*stopped)(void *ctx);
 };
 
@@ -55,8 +60,8 @@ void lock_mount_signal(struct lock_mount *mount,
 void lock_mount_write(struct lock_mount *mount, uint32_t change);
 bool lock_mount_has_dirty(const struct lock_mount *mount, uint32_t file);
 
-/* Accept this change of LOCK_GUARDED_FILE, and send it later. False: the caller
- * must send it. */
+/* Accept this change of LOCK_GUARDED_FILE, and send it later. Returns false if
+ * the caller must send it instead. */
 bool lock_mount_defer(struct lock_mount *mount, uint32_t change,
 		      uint64_t fence);
 bool lock_mount_has_unsent(const struct lock_mount *mount);
@@ -67,7 +72,7 @@ void lock_mount_reclaim(struct lock_mount *mount);
 /* A call has failed because a lock is lost. Check `needless-loss`. */
 void lock_mount_fenced(const struct lock_mount *mount);
 
-/* Does it keep anything about the file? */
+/* Returns true if the mount keeps any state about the file. */
 bool lock_mount_knows(const struct lock_mount *mount, uint32_t file);
 
 #endif

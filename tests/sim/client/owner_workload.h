@@ -1,5 +1,7 @@
-/* Mounts that compete for one directory and change it, and drivers that release
- * them (F39, F40). A second state machine follows the log. Invariants:
+/* Mounts compete for one directory and change it, and volume drivers release
+ * the mounts. An earlier owner, or a released mount, must not change the
+ * directory any more (F39, F40). A second state machine follows the log.
+ * Invariants:
  *	old-owner	only the mount of the last take changes the directory
  *	false-stop	that mount is never refused its token
  *	late-write	no change of a mount takes effect after its release

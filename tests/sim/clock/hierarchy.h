@@ -1,10 +1,10 @@
 /* Three nodes with relays and leaves below them, in three sites. Each host runs
  * the product's clock core, and each follower also core/follower.h with the
- * whole list of nodes and relays. It learns round trips only from its own
- * packets.
+ * whole list of nodes and relays. A follower learns round trips only from its
+ * own packets.
  *
- * Hosts have indexes: nodes, then relays, then leaves. Index i is in site i
- * % 3.
+ * Hosts have indexes: nodes, then relays, then leaves. The host with index i is
+ * in site i % 3.
  */
 #ifndef RAFTFS_TESTS_SIM_CLOCK_HIERARCHY_H
 #define RAFTFS_TESTS_SIM_CLOCK_HIERARCHY_H
@@ -19,7 +19,7 @@
 struct hierarchy_plan {
 	uint32_t relays, leaves;
 	int64_t sync_interval_ns, target_bound_ns;
-	bool unnamed_sites; /* no host says where it is */
+	bool unnamed_sites; /* no host is told its site */
 	uint64_t seed;
 };
 
@@ -29,16 +29,18 @@ struct hierarchy_host {
 	bool cut_from_nodes;
 	int64_t lie_ns;		 /* added to the time that it tells */
 	uint64_t lie_epochs;	 /* added to the epoch that it tells */
-	enum timesync_leap leap; /* that it announces */
-	struct sim_clock clock;	 /* raw_ahead_ns: a jump that nobody reports */
+	enum timesync_leap leap; /* the leap second that it announces */
+	/* A change of clock.raw_ahead_ns is a jump that nobody reports. */
+	struct sim_clock clock;
 
 	struct timesync *timesync;
 	struct follower *follower; /* NULL on a node */
 	uint64_t packets, asked_by_leaves;
 	uint64_t tick;
-	uint64_t
-		*pending; /* by server index: number of the request under way */
-	bool *waiting;	  /* by asker index: it gets the next nudge */
+	/* For each server's index, the number of the request under way. */
+	uint64_t *pending;
+	/* For each asker's index, true if that host gets the next nudge. */
+	bool *waiting;
 	struct follower_offer told;
 };
 
@@ -56,12 +58,13 @@ struct hierarchy {
 	struct {
 		uint64_t number;
 		uint32_t carrier;
-		int64_t offset_ns; /* cluster minus the carrier's oscillator */
+		/* The epoch's time minus the carrier's oscillator. */
+		int64_t offset_ns;
 	} epochs[HIERARCHY_EPOCHS_MAX];
 	uint32_t epoch_count;
-	/* Ten times a second every living follower is held against the truth of
-	 * the epoch that it names. Errors and bounds count while `measuring`.
-	 */
+	/* Ten times a second every living follower is compared with the true
+	 * time of the epoch that it names. Errors and bounds count while
+	 * `measuring`. */
 	struct measure *measure;
 	bool measuring;
 };
@@ -76,8 +79,8 @@ void hierarchy_run(struct hierarchy *h, int64_t for_ns);
 /* A host that was dead runs again. */
 void hierarchy_wake(struct hierarchy *h, uint32_t index);
 
-/* This node carries a new epoch, which begins ahead_ns after the last timeline.
- */
+/* Begin a new epoch with this node as its carrier. The new timeline starts
+ * ahead_ns ahead of the previous one. */
 void hierarchy_elect(struct hierarchy *h, uint32_t node, uint64_t epoch,
 		     int64_t ahead_ns);
 

@@ -10,17 +10,17 @@ struct node;
 
 bool links_loses(struct sim *sim);
 
-/* One packet's way from one node (index) to another. */
+/* Draws the delay of one packet between two nodes, given by index. */
 int64_t links_delay_ns(struct sim *sim, uint32_t from, uint32_t to);
 
-/* TCP's least round trip between two nodes, as the kernel would tell it; 0: it
- * does not. */
+/* Returns TCP's smallest round trip between two nodes, as the kernel would
+ * report it; 0 if the scenario reports none. */
 int64_t links_tcp_rtt_ns(const struct sim *sim, uint32_t a, uint32_t b);
 
-/* Whom a node may ask: everybody. */
+/* Set the peers that a node may ask: all others. */
 void links_choose_peers(struct sim *sim, struct node *node);
 
-/* One way between a node and a server of the pool. */
+/* Draws the one-way delay between a node and a server of the pool. */
 int64_t links_pool_delay_ns(struct sim *sim);
 
 #endif

@@ -14,11 +14,14 @@ struct measure {
 	uint64_t checks, violations;
 	double bound_sum_us;
 	uint64_t bound_count;
-	double packets_per_s; /* of one node, sent */
+	double packets_per_s; /* packets that one node sends */
 	double requests_per_s;
-	double pool_per_h; /* to the busiest server, the start included */
+	/* Requests per hour to the busiest server, including those at the
+	 * start. */
+	double pool_per_h;
 	uint32_t runs;
-	double recover_s;  /* the slowest; -1: not measured yet */
+	/* The slowest recovery from a fault; -1 if none was measured yet. */
+	double recover_s;
 	double usable_s;   /* until every node's bound was below 1 ms */
 	uint64_t unusable; /* readings without an interval, after warm_s */
 };

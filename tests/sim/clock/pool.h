@@ -22,33 +22,41 @@ struct pool_server {
 	int64_t ahead_ns;
 	bool silent;
 	uint32_t asked;
-	int64_t answered_ns; /* true time; 0: never */
+	int64_t answered_ns; /* true time of its last answer, or 0 */
 };
 
-/* All zero: good servers. */
+/* A zeroed pool has good servers. */
 struct pool {
 	struct pool_server servers[POOL_MAX];
 	int64_t leapt_ns; /* what leap seconds have added to UTC */
 	enum timesync_leap leap;
-	int8_t precision;  /* log2 of a tick in seconds; 0: no ticks */
-	int64_t limit_ns;  /* earlier requests get RATE */
-	int64_t detour_ns; /* added to the way of each request */
-	int64_t gone_ns; /* true time: all are silent since; 0: they are not */
+	/* The servers' clock tick, as log2 of seconds; 0 for clocks without
+	 * ticks. */
+	int8_t precision;
+	/* A request that comes sooner than this after an answer gets the kiss
+	 * code RATE; 0 for no limit. */
+	int64_t limit_ns;
+	int64_t detour_ns; /* added to the delay of each request */
+	/* The true time since which all servers are silent; 0 if they are
+	 * not. */
+	int64_t gone_ns;
 };
 
 int64_t pool_utc_ns(const struct sim *sim, int64_t true_ns);
 
-/* Counts a request that reaches the server with that id at true_ns. False: it
- * sends no answer. */
+/* Counts a request that reaches the server with that id at true_ns. Returns
+ * false if the server sends no answer. */
 bool pool_answer(struct sim *sim, uint32_t id, uint64_t nonce, int64_t true_ns,
 		 struct ntp_packet *answer);
 
 uint32_t pool_most_asked(const struct pool *pool);
 
-/* Every node must have noticed by now that no server answers. */
+/* Returns true if every node must have noticed by now that no server
+ * answers. */
 bool pool_is_long_gone(const struct sim *sim);
 
-/* Scripts. They are also called for second 0, before the nodes start. */
+/* Scripts for scenario.each_second. They are also called for second 0, before
+ * the nodes start. */
 void pool_calm(struct sim *sim, uint32_t second);
 void pool_turns(struct sim *sim, uint32_t second);
 void pool_bad(struct sim *sim, uint32_t second);

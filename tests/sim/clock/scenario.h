@@ -8,54 +8,71 @@
 
 struct sim;
 
-/* Comparisons: figures are measured from warm_s on, over all nodes that do not
- * carry the timeline. */
+/* Figures are measured from warm_s on, over all nodes that do not carry the
+ * timeline. */
 struct scenario {
 	const char *name;
 	const char *about;
 	uint32_t nodes;
-	uint32_t relays; /* not 0: the world of hierarchy.h, of `nodes` hosts */
+	/* If not 0, the scenario runs in hierarchy.h, with `nodes` hosts in
+	 * all. */
+	uint32_t relays;
 	uint32_t seconds;
 	uint32_t warm_s;
-	/* network: one way */
+	/* The network. Delays are one-way. */
 	double delay_us;
-	double jitter_us; /* mean of an exponential */
-	/* more of each on the way from a lower-numbered node to a higher one */
+	double jitter_us; /* mean of an exponential extra delay */
+	/* Additional delay and jitter from a lower-numbered node to a higher
+	 * one. */
 	double down_delay_us, down_jitter_us;
-	double seal_us;	  /* from T3 to the departure that a follow-up tells */
+	/* The time from T3 to the packet's true departure, which a follow-up
+	 * reports. */
+	double seal_us;
 	double loss;
-	double burst_us; /* mean queue on ways from node 1 while it lasts */
+	/* The mean queueing delay of packets from node 1 during a burst. */
+	double burst_us;
 	double burst_s, calm_s;
-	double attack_us; /* added on the way from node 1 to 2 while it lasts */
-	bool probes; /* the kernel tells TCP's round trips, which nobody delays */
-	bool regions; /* three: 0.1, 30 and 80 ms */
+	/* Added to the delay from node 1 to node 2 while sim.attacked is
+	 * set. */
+	double attack_us;
+	/* True if the kernel reports TCP's round trips, which no attack
+	 * delays. */
+	bool probes;
+	bool regions; /* Three regions, with delays of 0.1, 30 and 80 ms. */
 	/* oscillators */
-	double wander_ppb;   /* sigma of a step each second */
-	bool leader_wanders; /* else node 1's rate is true */
-	double start_ppm;    /* rates at first: within +- this */
+	/* The standard deviation of the rate's random step in each second. */
+	double wander_ppb;
+	/* If false, node 1's oscillator has the true rate. */
+	bool leader_wanders;
+	double start_ppm;    /* initial rates are within +- this */
 	/* core settings */
 	double sync_interval_s;
 	double target_bound_us;
-	double busy_bound_us; /* not 0: all nodes are busy */
+	double busy_bound_us; /* if not 0, all nodes are busy */
 	uint32_t burst;
 	uint32_t max_rate_ppm;
-	uint32_t growth_ppm; /* 0: max_rate_ppm */
+	uint32_t growth_ppm; /* 0 means max_rate_ppm */
 	bool storm;	     /* storm.h */
-	uint32_t own_servers; /* so many of the pool are not public */
-	bool ruled;	     /* nobody elects: the mesh rule */
+	uint32_t own_servers; /* so many servers of the pool are private */
+	/* True if there are no elections, and the mesh rule chooses the carrier
+	 * (core/carrier.h). */
+	bool ruled;
 	bool utc;	     /* the timeline is a server's (server.h) */
 	uint32_t pool;	     /* so many public servers give UTC (pool.h) */
 	double pool_delay_us, pool_jitter_us;
-	int64_t pool_start_s; /* UTC at first; 0: an ordinary day */
-	bool pairwise;	     /* error: from one another, not from the truth */
+	int64_t pool_start_s; /* UTC at the start; 0 for an ordinary day */
+	/* True if errors are measured between the nodes, not against the
+	 * truth. */
+	bool pairwise;
 	double recovered_us; /* |error| that counts as recovered */
 	void (*each_second)(struct sim *sim, uint32_t second);
-	/* What it must reach, mean of a few seeds; 0: nothing asked. */
+	/* Limits that the mean of a few seeds must keep; 0 means no limit. */
 	struct {
 		double rms_us, max_us, bound_mean_us, recover_s, usable_s;
 		double packets_per_s; /* of one node */
 		double pool_per_h; /* requests of all nodes to one server */
-		bool always_bound; /* from warm_s on */
+		/* True if every reading from warm_s on must have a bound. */
+		bool always_bound;
 	} target;
 };
 

@@ -9,7 +9,8 @@
 /* UTC at true time 0: two minutes before 2024. */
 #define SERVER_START_NS ((INT64_C(1704067200) - 120) * NS_PER_SEC)
 
-/* Make an answer of node 1 the server's; leave those of other nodes alone. */
+/* Turn an answer of node 1 into an answer of the NTP server. Answers of other
+ * nodes stay as they are. */
 void server_answer(const struct sim *sim, struct sim_event *reply);
 
 /* Scripts: an announced leap second at the end of 2023; a step each minute. */

@@ -1,9 +1,10 @@
 /* Clusters of clock cores on simulated oscillators and networks; no Raft.
  *
  * One seed, one queue, true time in ns. Each node runs the real timesync core;
- * leaders are named by the scenario, or by the mesh rule (core/carrier.h). Oscillators are those of tests/sim; a
- * timeline goes on by its carrier's oscillator, whatever becomes of the node,
- * and that is the truth every published interval is held against.
+ * leaders are named by the scenario, or by the mesh rule (core/carrier.h).
+ * Oscillators are those of tests/sim; a timeline follows its carrier's
+ * oscillator, even after that node has stopped. Every published interval is
+ * compared with this true timeline.
  */
 #ifndef RAFTFS_TESTS_SIM_CLOCK_SIM_H
 #define RAFTFS_TESTS_SIM_CLOCK_SIM_H
@@ -26,10 +27,11 @@
 
 /* One request of a node and what came of it. */
 struct pending {
-	uint64_t number; /* 0: none under way */
+	uint64_t number; /* 0 if no request is under way */
 	int64_t t1_ns;
-	/* The last exchange with its answer's true departure, until the core is
-	 * told of that; else answered is 0. */
+	/* The number of the last answered request, and that exchange with the
+	 * answer's true departure time. `answered` is 0 once the core has been
+	 * told of that time. */
 	uint64_t answered;
 	struct timesync_exchange last;
 };
@@ -39,8 +41,10 @@ struct node {
 	uint32_t index;
 	uint32_t region;
 	struct sim_clock clock;
-	double rate_ppb; /* the walk; clock.rate_ppb is its nearest integer */
-	struct timesync *timesync; /* NULL: stopped */
+	/* The rate of the random walk; clock.rate_ppb is this value,
+	 * rounded. */
+	double rate_ppb;
+	struct timesync *timesync; /* NULL while the node is stopped */
 	struct timesync_config config;
 	struct upstream upstreams[POOL_MAX];
 	bool unrouted; /* it reaches no server of the pool */
@@ -49,13 +53,16 @@ struct node {
 	uint32_t peers[TIMESYNC_PEERS_MAX];
 	uint32_t peer_count;
 	struct pending pending[TIMESYNC_PEERS_MAX];
-	/* The fastest exchange with each peer since it was last told of one;
-	 * peer 0: none. */
+	/* For each peer, the fastest exchange since that peer was last told of
+	 * one. Its field `peer` is 0 if there is none. */
 	struct timesync_exchange asked[TIMESYNC_PEERS_MAX];
-	uint32_t disruptions_base; /* never repeats across restarts */
-	struct carrier carrier; /* where nobody elects */
+	/* Added to the core's count of disruptions, so that the count never
+	 * repeats after a restart. */
+	uint32_t disruptions_base;
+	struct carrier carrier; /* used only if scenario.ruled */
 	bool lies;
-	bool two_faced; /* to nodes of odd index the opposite */
+	/* True if it tells the opposite lie to nodes with an odd index. */
+	bool two_faced;
 	bool cut;
 	uint64_t packets; /* sent: requests and replies */
 	uint64_t requests;
@@ -70,31 +77,35 @@ enum sim_event_kind {
 	SIM_NTP, /* an answer of the pool */
 	SIM_TIMEOUT,
 	SIM_TOLD,
-	SIM_LOOK, /* at the mesh */
+	SIM_LOOK, /* a node applies the mesh rule */
 };
 
 struct sim_event {
 	int64_t at_ns;
 	uint64_t order;
 	enum sim_event_kind kind;
-	uint32_t node; /* index: where it happens */
-	uint32_t from; /* index: the other end */
+	uint32_t node; /* index of the node where it happens */
+	uint32_t from; /* index of the other end */
 	uint64_t number;
-	bool follow_up;	     /* REQUEST: one is wanted */
+	bool follow_up;	     /* REQUEST: a follow-up is wanted */
 	bool warns;	     /* REQUEST: see polling.h */
-	int64_t departed_ns; /* REPLY: the sender's raw then */
-	uint64_t boot; /* TICK, TIMEOUT, LOOK: of one life of the core */
+	/* REPLY: the sender's raw time at the departure. */
+	int64_t departed_ns;
+	/* TICK, TIMEOUT, LOOK: the run of the core that the event belongs
+	 * to. */
+	uint64_t boot;
 	struct timesync_exchange exchange;
 	struct ntp_packet ntp;
-	struct timesync_exchange told; /* answerer's own with the asker; peer
-					* 0: none */
+	/* The answering node's own exchange with the asker. Its field `peer` is
+	 * 0 if there is none. */
+	struct timesync_exchange told;
 };
 
 /* Cluster time of an epoch: the carrier's oscillator and a constant. */
 struct epoch_truth {
 	uint64_t number;
 	uint32_t carrier;
-	int64_t offset_ns; /* cluster minus oscillator */
+	int64_t offset_ns; /* the epoch's time minus the oscillator */
 };
 
 struct burst {
@@ -112,15 +123,17 @@ struct sim {
 	uint64_t numbers;
 	struct node *nodes;
 	uint32_t count;
-	uint64_t epoch; /* the newest; 0: none yet */
+	uint64_t epoch; /* the newest epoch; 0 before the first */
 	struct epoch_truth epochs[SIM_EPOCHS_MAX]; /* oldest first */
 	uint32_t epoch_count;
 	struct pool pool;
 	struct storm storm;
 	bool attacked; /* the way from node 1 to 2 takes longer */
-	struct burst bursts[4][4]; /* of the first nodes' links */
-	int64_t fault_ns; /* the end of the last disturbance, perhaps to come;
-			   * 0: there was none */
+	/* Queueing bursts on the links between the first four nodes. */
+	struct burst bursts[4][4];
+	/* The true time at which the last disturbance ends, which may be in the
+	 * future; 0 if there was none. */
+	int64_t fault_ns;
 	bool tracing;
 };
 
@@ -146,14 +159,16 @@ void sim_jump(struct sim *sim, uint32_t index, int64_t by_ns);
 /* A sudden change of rate. */
 void sim_rate_step(struct sim *sim, uint32_t index, double by_ppb);
 
-/* The newest epoch's carrier, index; count: there is none yet. */
+/* Returns the index of the newest epoch's carrier, or sim->count if there is no
+ * epoch yet. */
 uint32_t sim_carrier(const struct sim *sim);
 
-/* What a node publishes now, against the truth of the epoch it names. */
+/* What a node publishes now, compared with the true time of the epoch it
+ * names. */
 struct sim_reading {
 	bool usable;  /* there is an interval */
 	bool holds;   /* the truth is inside */
-	bool current; /* of the newest epoch */
+	bool current; /* it names the newest epoch */
 	enum timesync_quality quality;
 	int64_t time_ns;  /* the estimate */
 	int64_t error_ns; /* estimate minus truth */

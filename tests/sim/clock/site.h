@@ -24,14 +24,14 @@
 /* Host i has the address 10.0.0.(i + 1). */
 #define SITE_SERVER_ADDRESS "10.0.0.100"
 
-/* A host's options of the same names. */
+/* The options with these names in the host's configuration file. */
 struct site_policy {
 	bool steers;
 	bool serve_local;
 	int64_t step_threshold_ns;
 	int64_t step_limit;
 	int64_t max_change_ns;
-	/* These are not set if they are 0. */
+	/* If one of these is 0, the file does not set it. */
 	int64_t max_slew_ppm;
 	int64_t void_after_ns;
 	int64_t bound_growth_ppm;
@@ -42,40 +42,46 @@ struct site_host {
 	uint32_t index;
 	struct site_policy policy;
 	int64_t oscillator_ppb;
-	bool boots_synchronised; /* by another daemon */
+	/* True if another daemon has synchronised the kernel's clock at the
+	 * boot. */
+	bool boots_synchronised;
 	struct node_key key;
 
 	uint64_t boot_count;
 	int64_t raw_ns, boot_ns, wall_ns; /* its clocks */
 	struct timex kernel;
-	int64_t rate_ppb;   /* of the kernel's tick and frequency */
-	int64_t step_count; /* by the daemon, since the boot */
+	/* The rate that the kernel's tick and frequency settings add. */
+	int64_t rate_ppb;
+	int64_t step_count; /* steps by the daemon since the boot */
 	bool lacks_power;   /* no write reaches the disk */
 
-	struct daemon *daemon; /* NULL: the host is down */
+	struct daemon *daemon; /* NULL while the host is down */
 	struct ev_loop *loop;
-	struct site_node *node; /* NULL: it has never run Raft */
+	struct site_node *node; /* NULL if the host has never run Raft */
 };
 
-/* The caller fills in the first group and the hosts' options. */
+/* The caller fills in the first group of fields and the hosts' options. */
 struct site {
 	struct prng prng;
 	int64_t utc_ns;
 	uint32_t node_count;
 	bool is_mesh;	 /* the nodes run timesyncd alone */
 	bool has_server; /* the nodes have a reference */
-	bool silent;	 /* it does not answer */
+	bool silent;	 /* the NTP server does not answer */
 	int64_t server_ahead_ns;
-	int64_t uplink_ns;   /* round trip to it */
-	int target_bound_ms; /* of all hosts; a wide one makes the run quick */
-	bool tracing;	     /* print the hosts' logs */
-	/* A daemon has stepped its host's clock; a file was dated. */
+	int64_t uplink_ns; /* round trip to the NTP server */
+	/* The target bound of all hosts. A wide bound makes the run quick. */
+	int target_bound_ms;
+	bool tracing; /* print the hosts' logs */
+	/* Called when a daemon has stepped its host's clock, and when a file
+	 * has got a date. */
 	void (*stepped)(struct site_host *host, int64_t by_ns);
 	void (*dated)(int64_t file_ns);
 
 	int64_t began_ns;
 	char dir[32];
-	uint64_t dated_index; /* of the newest entry that any node applied */
+	/* The index of the newest entry that any node has applied. */
+	uint64_t dated_index;
 	struct site_host hosts[SITE_HOSTS];
 };
 
@@ -93,13 +99,15 @@ void site_restart(struct site_host *host);
 void site_shut_down(struct site_host *host);
 void site_cut_power(struct site_host *host);
 
-/* The host is down, and has last run a release that saved no date. */
+/* Delete the host's saved date, as if it had last run a release that saved
+ * none. The host must be down. */
 void site_forget_date(const struct site_host *host);
 
 /* As `date -s` does. */
 void site_set_clock(struct site_host *host, int64_t off_ns);
 
-/* As `raftfs clock set` does on this node. False: it is refused. */
+/* As `raftfs clock set` does on this node. Returns false if the date is
+ * refused. */
 bool site_set_date(struct site_host *host, int64_t off_ns);
 
 /* Advances to the next event, or to until_ns (UTC) if that is earlier. */
@@ -113,7 +121,7 @@ struct clock_sample site_page(const struct site_host *host);
 /* The host's answer to an NTP client. */
 struct ntp_packet site_serve(struct site_host *host);
 
-/* Asks the leader to date a file. False: there is no leader. */
+/* Asks the leader to date a file. Returns false if there is no leader. */
 bool site_write_file(struct site *site);
 
 void site_trace(const struct site *site, const char *format, ...)

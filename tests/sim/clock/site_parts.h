@@ -15,9 +15,9 @@ void site_kernel_pass(struct site_host *host, int64_t by_ns);
 
 /* -- site_loop.c -- */
 
-/* For free(). */
+/* The caller frees the loop with free(). */
 struct ev_loop *site_loop_new(void);
-/* Raw time of the next timer; INT64_MAX: there is none. */
+/* Returns the raw time of the next timer, or INT64_MAX if there is none. */
 int64_t site_loop_due_ns(const struct ev_loop *loop);
 void site_loop_run_timers(struct site_host *host);
 /* Calls the watcher of this descriptor, if there is one. */
@@ -27,7 +27,7 @@ void site_loop_readable(struct site_host *host, int fd);
 
 void site_net_reset(void);
 void site_net_unplug(const struct site_host *host);
-/* UTC at the next arrival; INT64_MAX: no datagram is under way. */
+/* Returns UTC at the next arrival, or INT64_MAX if no datagram is under way. */
 int64_t site_net_due_ns(void);
 void site_net_deliver(struct site *site);
 

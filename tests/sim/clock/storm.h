@@ -3,7 +3,8 @@
  * overlap. The last STORM_CALM_S have only the oscillators and the wrong
  * source.
  *
- * A node may miss the truth only between a pause and the answer that shows it.
+ * A node's interval may miss the true time only between a pause and the first
+ * answer that reveals the pause. Such a node is called blind.
  */
 #ifndef RAFTFS_TESTS_SIM_CLOCK_STORM_H
 #define RAFTFS_TESTS_SIM_CLOCK_STORM_H
@@ -16,12 +17,16 @@
 struct sim;
 
 struct storm {
-	uint32_t blind;	    /* bits by index: paused, and no answer since */
-	uint32_t paused_s;  /* the last second in which a node was blind */
-	int64_t shown_ns;   /* true time: a server first showed the pause; 0 */
-	uint32_t started_s; /* the last start of a node */
+	uint32_t blind;	   /* a bit for each blind node's index */
+	uint32_t paused_s; /* the last second in which a node was blind */
+	/* The true time at which a server's answer first revealed the last
+	 * pause; 0 before that. */
+	int64_t shown_ns;
+	uint32_t started_s; /* the second in which a node last started */
 	uint32_t outage_until_s;
-	uint32_t unsynced_s; /* at the end of the calm, summed over nodes */
+	/* Seconds without SYNCED in the last part of the calm, summed over all
+	 * nodes. */
+	uint32_t unsynced_s;
 };
 
 /* The script. With second 0 it draws the oscillators. */
@@ -32,7 +37,8 @@ void storm_answered(struct sim *sim, uint32_t index, uint32_t id);
 
 bool storm_is_blind(const struct sim *sim, uint32_t index);
 
-/* The nodes were not SYNCED for most of the calm's end. */
+/* Returns true if the nodes were not SYNCED for over a third of the calm's last
+ * part. */
 bool storm_keeps_down(const struct sim *sim);
 
 #endif

@@ -1,7 +1,7 @@
 /* Unreadable sectors on the disks of storaged, as Linux shows them: a read
- * stops before one and then fails, and so does a write to a part of one.
- * Writing it whole, or cutting it off, repairs it. Other readers see garbage
- * there. */
+ * stops before a bad sector and then fails, and a write to a part of that
+ * sector fails too. Writing the whole sector, or truncating it away, repairs
+ * it. Other readers see garbage there. */
 #ifndef RAFTFS_TESTS_SIM_DAEMON_BADSECTORS_H
 #define RAFTFS_TESTS_SIM_DAEMON_BADSECTORS_H
 
@@ -11,7 +11,8 @@
 /* fd is borrowed, and open to read and write. offset lies in the file. */
 void badsectors_add(int fd, off_t offset);
 
-/* True: errno is EIO. */
+/* Returns true, with errno EIO, if the write covers only a part of a bad
+ * sector. */
 bool badsectors_refuse_write(int fd, size_t bytes, off_t offset);
 
 #endif

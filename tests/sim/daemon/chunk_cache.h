@@ -11,17 +11,19 @@
 #include "storaged/store/chunks.h"
 
 struct chunk_cache {
-	struct table ids; /* all that were ever put */
+	struct table ids; /* every chunk id that was ever put */
 };
 
-/* Files have come or gone, and not by storaged. */
+/* Call it when chunk files may have appeared or vanished other than by a put or
+ * delete. */
 void chunk_cache_forget(struct chunk_cache *cache);
 
 /* Stores a chunk from outside of storaged. */
 void chunk_cache_plant(struct chunk_cache *cache, struct chunks *chunks,
 		       struct chunk_put *put);
 
-/* Call for each chunk file of `chunks`, the store on that disk. */
+/* Run `call` for each chunk file in `chunks`, which must be on the cache's
+ * disk. */
 void chunk_cache_each(struct chunk_cache *cache, struct chunks *chunks,
 		      void (*call)(void *ctx, uint64_t id), void *ctx);
 

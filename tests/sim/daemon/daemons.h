@@ -27,43 +27,55 @@ struct read_back;
 struct storaged;
 
 struct daemon {
-	struct task *task;	   /* of storaged; NULL: it is down */
-	struct storaged *storaged; /* the same */
-	struct raftd_side *raftd;  /* NULL: it is down */
+	struct task *task;	   /* storaged's task; NULL while it is down */
+	struct storaged *storaged; /* NULL while storaged is down */
+	struct raftd_side *raftd;  /* NULL while raftd is down */
 	struct volume volume;
 	struct second_disk second_disk;
-	int64_t port_blocked_until_ns; /* the storage port, both ways */
-	int64_t link_slow_until_ns;    /* between raftd and storaged */
-	int64_t thin_bytes_per_sec; /* of each stream with a peer; 0: no limit
-				     */
-	uint64_t thin_bytes;	    /* bulk data sent to it at that rate */
-	uint64_t put_bytes; /* of chunks that it has sent or passed on */
-	bool garbles_all;   /* of those */
+	/* Until then, the storage port is blocked in both directions. */
+	int64_t port_blocked_until_ns;
+	/* Until then, the link between raftd and storaged is slow. */
+	int64_t link_slow_until_ns;
+	/* The rate of each stream between this node and a peer; 0 for no
+	 * limit. */
+	int64_t thin_bytes_per_sec;
+	/* bulk data sent to the node at that rate */
+	uint64_t thin_bytes;
+	/* Bytes of chunks that the node has sent or passed on. */
+	uint64_t put_bytes;
+	/* True if the node damages every chunk that it sends or passes on. */
+	bool garbles_all;
 	uint32_t had_roles; /* a bit for each role that it was ever given */
-	const struct read_back *question; /* the last one of this storaged */
+	/* The last request of this storaged that other nodes read chunks back
+	 * (N3), or NULL. */
+	const struct read_back *question;
 };
 
 struct daemons {
-	/* Without `self` and the directories. The nodes that may join stand
-	 * behind node_count. */
+	/* The configuration of all nodes, without `self` and the directories.
+	 * Nodes that may join are listed after the first node_count. */
 	struct config config;
 	struct daemon nodes[SIM_NODES_MAX];
 	struct mishaps *mishaps;
 	struct phases *phases;
-	struct port *ports; /* all that ever were */
-	/* The only node whose storaged loses data. NULL: Raft logs may instead.
-	 * Both together would be damage on a majority. */
+	struct port *ports; /* all ports, including dead ones */
+	/* The only node whose storaged may lose data. If it is NULL, Raft logs
+	 * may lose data instead. Both together would be damage on a
+	 * majority. */
 	struct node *unlucky;
-	int64_t garbling_until_ns; /* chunks between nodes may be damaged */
+	/* Until then, chunks may be damaged on their way between nodes. */
+	int64_t garbling_until_ns;
 	void (*applied)(void *ctx, const struct machine_entry *entry);
 	void *applied_ctx;
-	/* A witness asks about chunks, or takes the answers. */
+	/* Called when a witness asks other nodes about chunks, and when it
+	 * takes their answers. */
 	void (*reads_back)(void *ctx, const struct node *node,
 			   const struct read_back *read_back);
 	void *reads_back_ctx;
-	bool was_removal_refused; /* because of roles */
+	/* True if a member's removal was refused because of roles. */
+	bool was_removal_refused;
 	/* For versions.c. */
-	bool has_command; /* a node has applied one */
+	bool has_command; /* some node has applied a command */
 	int64_t found_again_ns;
 };
 
@@ -75,7 +87,7 @@ static inline struct daemon *daemon_of(const struct node *node)
 /* Draw the configuration and make the disks; no process has started yet. */
 void daemons_init(struct world *world);
 
-/* node.c has started or stopped a process. */
+/* Call these when node.c has started or stopped a process. */
 void daemons_start(struct node *node, enum proc proc);
 void daemons_stop(struct node *node, enum proc proc);
 

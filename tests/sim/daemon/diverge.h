@@ -1,6 +1,7 @@
-/* Makes one node apply entries wrongly (E6), in the scenario `diverge`. The
- * node writes a stray record with a right checksum. No client can see that
- * record, so the invariants of `files` apply unchanged.
+/* Makes one node apply entries wrongly, in the scenario `diverge`. A node whose
+ * state differs from a majority's must rebuild it (E6). The node writes a stray
+ * record with a right checksum. No client can see that record, so the
+ * invariants of `files` apply unchanged.
  *
  *	false-rebuild  no node gives up its state unless some state is wrong;
  *	               this holds in all scenarios

@@ -15,9 +15,9 @@ struct ev_loop *evloop_new(struct task *task);
 
 struct task *evloop_task(const struct ev_loop *loop);
 
-/* One iteration, from the return of poll() to its next call. *next_raw_ns: when
- * there is more to do; INT64_MAX: not without input. False: ev_break() was
- * called. */
+/* Run one iteration, from the return of poll() to its next call. *next_raw_ns
+ * gets the time of the next work, or INT64_MAX if only input can cause work.
+ * Returns false if ev_break() was called. */
 bool evloop_iterate(struct ev_loop *loop, int64_t *next_raw_ns);
 
 #endif

@@ -1,7 +1,8 @@
-/* Puts the disk of one node back to an earlier image (E7), in the scenario
- * `images`: raftd's directory, storaged's, or both. The node may have led, and
- * its image may be older than every snapshot. The other nodes hold all that it
- * forgets, so the invariants of `files` apply unchanged: nothing is lost.
+/* Puts the disk of one node back to an earlier image, so that the leader must
+ * send it entries again (E7). This is the scenario `images`: raftd's directory,
+ * storaged's, or both. The node may have led, and its image may be older than
+ * every snapshot. The other nodes hold all that it forgets, so the invariants
+ * of `files` apply unchanged: nothing is lost.
  *
  *	went-back       a leader reports only nodes that were put back
  *	contradiction   no log and no state is given up
@@ -16,7 +17,7 @@
 
 extern const struct workload images_workload;
 
-/* After each step of a core, in all scenarios. */
+/* Call it after each step of a Raft core, in all scenarios. */
 void images_check_step(struct world *world, const struct node *node);
 
 #endif

@@ -13,7 +13,7 @@ void mishaps_init(struct world *world);
  * just after that: before its loop hears of the result. */
 void mishaps_at_job(struct node *node, void (*run)(struct work *work));
 
-/* Undo those that last. Damage to a disk stays. */
+/* End the faults that are still in effect. Damage to a disk stays. */
 void mishaps_end(struct world *world);
 
 #endif

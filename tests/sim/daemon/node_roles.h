@@ -36,7 +36,8 @@ struct node_roles node_roles_at(const struct world *world, uint64_t index);
 struct node_roles node_roles_now(const struct world *world);
 
 /* As prepare() in raftd/configure.c. The change then points into `member`.
- * False: it is refused. A refused joiner asks as a data node next time. */
+ * Returns false if the change is refused. A refused joiner asks as a data node
+ * next time. */
 bool node_roles_prepare(struct node *node, struct raft_configure *change,
 			struct raft_member *member);
 
@@ -47,8 +48,9 @@ uint32_t node_roles_look(struct node *node);
 void node_roles_check(const struct node *node,
 		      const struct raft_membership *membership);
 
-/* Could answers still let this node drop chunks? A question is void after a
- * restart of its storaged, and after a change of the members. */
+/* Returns true if answers to this node's last question could still let it drop
+ * chunks. A question is void after a restart of its storaged, and after a
+ * change of the members. */
 bool node_roles_awaits_answers(const struct node *node);
 
 #endif

@@ -1,12 +1,13 @@
 /* An object store in the place of storaged/bucket/bucket.h.
  *
- * While faults are on it is slow, is away for some seconds, and fails requests
+ * While faults are on, it is slow, is away for some seconds, and fails requests
  * that took effect or will do so a little later. At times it is at its quota.
  * With --decay-objects, some new objects vanish, have wrong bytes, or fail for
  * good while the others work.
  *
  *  object-immutable  no name is put twice with different content
- *  object-repeat     O10: a PUT is repeated only while the store is proven
+ *  object-repeat     O10: a PUT is repeated only with settings that are proven
+ *                    to reach the right bucket
  */
 #ifndef RAFTFS_TESTS_SIM_DAEMON_OBJECTSTORE_H
 #define RAFTFS_TESTS_SIM_DAEMON_OBJECTSTORE_H
@@ -30,7 +31,7 @@ bool objectstore_refused_after(uint64_t checkpoint_id);
  * for each node's index. */
 void objectstore_mislead(uint32_t nodes);
 
-/* Call before each deletion that takes effect. */
+/* Register `call`, which runs before each deletion that takes effect. */
 void objectstore_on_delete(void (*call)(void *ctx, const char *name),
 			   void *ctx);
 

@@ -4,10 +4,11 @@
 
 #include "tests/sim/world.h"
 
-/* Narrow the profile that was drawn to what the file layer is made for. */
+/* Limit the drawn profile to the conditions that the file layer is designed
+ * for. */
 void phases_profile(struct world *world);
 
-/* Start the nodes, which exist, and run the seed to its end. */
+/* Start the nodes, which must exist already, and run the seed to its end. */
 void phases_run(struct world *world);
 
 /* Let the workloads inspect the disks after the present event. */

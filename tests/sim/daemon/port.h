@@ -11,8 +11,8 @@
  * callbacks come from the world's queue, never from inside a port_...() call,
  * and any port_...() call is allowed in them. Inside a callback,
  * clock_raw_ns(), clock_boot_ns() and clock_slept_ns() read the port's clock,
- * and log lines go to the story. Chance must come from world_chance() and its
- * siblings.
+ * and log lines go to the story, the log of the run. Chance must come from
+ * world_chance() and its siblings.
  *
  * Nodes are named by index, from 0 to world->node_count - 1. As in the whole
  * simulator, nothing needs to be freed at the end.
@@ -36,8 +36,8 @@
  * NULL. */
 struct workload {
 	const char *name;
-	/* Make ports. The nodes are starting; no leader is elected yet. Returns
-	 * the ctx of the other hooks. */
+	/* Make the workload's ports. The nodes are starting; no leader is
+	 * elected yet. Returns the ctx of the other hooks. */
 	void *(*start)(struct world *world);
 	/* The faults have ended: complete what was begun, release what is
 	 * held, and begin nothing but final probes. */
@@ -45,7 +45,8 @@ struct workload {
 	/* Polled after calm(). `liveness` is violated unless it becomes true.
 	 */
 	bool (*done)(struct world *world, void *ctx);
-	/* Polled in the same way after that, for faults with known results. */
+	/* Polled like done(), once done() holds. It plays faults whose results
+	 * are known, and returns true at their end. */
 	bool (*drill)(struct world *world, void *ctx);
 	/* Check the final state with the functions under "nodes" below. */
 	void (*finish)(struct world *world, void *ctx);
@@ -54,9 +55,9 @@ struct workload {
 	void (*inspect)(struct world *world, void *ctx);
 };
 
-/* The configuration of all nodes; it is drawn from the seed. Clients need
- * storage.session_timeout_ns (5 to 20 s) and storage.inline_max_bytes (at most
- * 1 KiB): larger writes are uploaded as chunks, in windows of 64 KiB. */
+/* Returns the configuration of all nodes; it is drawn from the seed. Clients
+ * need storage.session_timeout_ns (5 to 20 s) and storage.inline_max_bytes (at
+ * most 1 KiB): larger writes are uploaded as chunks, in windows of 64 KiB. */
 const struct config *port_config(const struct world *world);
 
 /* --- client processes --- */
@@ -81,22 +82,23 @@ struct port *port_new(struct world *world, const struct port_options *options);
  * follows. The port stays valid for the functions that only read. */
 void port_kill(struct port *port);
 
-/* Its clock gains so much from now on, which may be beyond rho. */
+/* From now on, the port's clock runs fast by rate_ppb, which may exceed rho. */
 void port_set_rate(struct port *port, int64_t rate_ppb);
 
-/* Call before each suspend, as a sleep hook of its host. Unlike the other
- * callbacks it comes from inside port_suspend(). */
+/* Register `call` to run before each suspend, like a sleep hook of the host.
+ * Unlike the other callbacks, it comes from inside port_suspend(). */
 void port_before_suspend(struct port *port, void (*call)(void *ctx), void *ctx);
 
 /* CLOCK_MONOTONIC_RAW, which a suspend stops, and clock_boot_ns(). */
 int64_t port_raw_ns(const struct port *port);
 int64_t port_boot_ns(const struct port *port);
 
-/* The raw time that a timeout takes in the port's kernel, which is slewed. */
+/* Returns the raw time that passes during a timeout of the port's kernel, whose
+ * clock is slewed. */
 int64_t port_timer_ns(const struct port *port, int64_t timeout_ns);
 
-/* Call once, when port_raw_ns() has advanced by after_ns (>= 0). Returns a
- * number for port_cancel(), never 0. */
+/* Run `call` once, when port_raw_ns() has advanced by after_ns (>= 0). Returns
+ * a number for port_cancel(), never 0. */
 uint64_t port_after(struct port *port, int64_t after_ns,
 		    void (*call)(void *ctx), void *ctx);
 
@@ -107,15 +109,17 @@ void port_cancel(struct port *port, uint64_t timer);
  * for up to several session timeouts. A workload may add its own at a critical
  * moment, while world->faults_on. Durations are true time.
  *
- * freeze   as SIGSTOP: callbacks wait, and the clocks continue
- * suspend  the same, but port_raw_ns() stands still
- * cut_off  frames wait in both directions, and new connections are refused;
- *          an old connection may break on one side long before the other */
+ *   freeze   as SIGSTOP: callbacks wait, and the clocks continue
+ *   suspend  callbacks wait, and port_raw_ns() stands still
+ *   cut_off  frames wait in both directions, and new connections are refused;
+ *            an old connection may break on one side long before the other
+ */
 void port_freeze(struct port *port, int64_t duration_ns);
 void port_suspend(struct port *port, int64_t duration_ns);
 void port_cut_off(struct port *port, int64_t duration_ns);
 
-/* Frozen or suspended. For invariants only: a real client cannot know it. */
+/* Returns true if the port is frozen or suspended. For invariants only: a real
+ * client cannot know it. */
 bool port_is_frozen(const struct port *port);
 
 /* --- connections --- */
@@ -125,15 +129,16 @@ struct port_events {
 	 * that came with it is closed. */
 	void (*reply)(void *ctx, struct port_conn *conn,
 		      const DistributedFs__FileReply *reply);
-	/* The last callback; conn is freed when it returns. refused: storaged
-	 * never accepted the connection, so it has seen no request. Otherwise
-	 * any request may have arrived. Not called after port_close(). */
+	/* The last callback; conn is freed when it returns. If `refused` is
+	 * true, storaged never accepted the connection, so it has seen no
+	 * request. Otherwise any request may have arrived. Not called after
+	 * port_close(). */
 	void (*closed)(void *ctx, struct port_conn *conn, bool refused);
 };
 
 /* Connect to files.sock of any node, or as a remote client to its storage port.
  * Never NULL: a failure is reported by closed(). Requests may be sent at once.
- * events is borrowed for its life. */
+ * `events` is borrowed for the connection's life. */
 struct port_conn *port_connect(struct port *port, uint32_t node,
 			       const struct port_events *events, void *ctx);
 
@@ -151,33 +156,36 @@ void port_close(struct port_conn *conn);
  * changes it. The phases after the faults concern these nodes alone. */
 uint32_t port_members(const struct world *world);
 
-/* Its storaged runs; it may be paused. */
+/* Returns true if the node's storaged runs, even if it is paused. */
 bool port_node_is_up(const struct world *world, uint32_t node);
 
-/* It is up and has applied every committed entry. */
+/* Returns true if the node is up and has applied every committed entry. */
 bool port_node_is_caught_up(const struct world *world, uint32_t node);
 
-/* Read the applied state of a node; false: it is not up. End the read before
- * the callback or hook returns. One read of a node at a time. */
+/* Begin to read a node's applied state. Returns false if the node is not up.
+ * End the read before the callback or hook returns. A node allows one read at a
+ * time. */
 bool port_node_begin_read(struct world *world, uint32_t node, struct kv *kv);
 void port_node_end_read(struct world *world, uint32_t node, struct kv *kv);
 
-/* Call whenever a node has applied an entry. One hook for each world. */
+/* Register `call` to run whenever a node has applied an entry. A world has only
+ * one such hook. */
 struct machine_entry;
 void port_node_on_apply(struct world *world,
 			void (*call)(void *ctx,
 				     const struct machine_entry *entry),
 			void *ctx);
 
-/* The index of the newest checkpoint on its disk; 0: none. Also if it is down.
- */
+/* Returns the index of the newest checkpoint on the node's disk, or 0. The node
+ * may be down. */
 uint64_t port_node_checkpoint(struct world *world, uint32_t node);
-/* Chunks that were freed up to here may go without one (D17). */
+/* While a full disk blocks checkpoints, a node may delete freed chunks without
+ * a checkpoint (D17). Returns the log index up to which that applied. */
 uint64_t port_node_blocked_index(const struct world *world, uint32_t node);
 
-/* Call for each chunk of a node, by ascending id. packed: it came in a log
- * entry and is in a pack; such chunks are listed only while the node is up. The
- * others are durable files. */
+/* Run `call` for each chunk of a node, by ascending id. `packed` is true if the
+ * chunk came in a log entry and is in a pack; such chunks are listed only while
+ * the node is up. The others are durable files. */
 void port_node_chunks(struct world *world, uint32_t node,
 		      void (*call)(void *ctx, uint64_t id, bool packed),
 		      void *ctx);
@@ -189,15 +197,16 @@ RFS_MUST_USE enum rfs_err port_node_read_chunk(struct world *world,
 					       void *data, uint32_t size,
 					       uint32_t *bytes);
 
-/* Where a node that is up has the record of a packed chunk. The caller closes
- * record->fd. False: it has none. */
+/* Find the record of a packed chunk on a node that is up. The caller closes
+ * record->fd. Returns false if the node has no such record. */
 struct packs_record;
 bool port_node_find_record(struct world *world, uint32_t node, uint64_t id,
 			   struct packs_record *record);
 
-/* The true time at which the node last lost its disk or had a chunk damaged on
- * it; 0: never. The scenario does that to one node of a seed, at any time. Any
- * node may also hold a wrong copy of a chunk that was garbled on its way. */
+/* Returns the true time at which the node last lost its disk or had a chunk
+ * damaged, or 0 if that never happened. The scenario does that to one node of a
+ * seed, at any time. Any node may also hold a wrong copy of a chunk that was
+ * garbled on its way. */
 int64_t port_node_damaged_ns(const struct world *world, uint32_t node);
 
 #endif

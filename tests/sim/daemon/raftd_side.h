@@ -10,7 +10,8 @@
 
 struct raftd_side;
 
-/* After raft_host_start(), and when the process has died. */
+/* Call the first after raft_host_start(), and the second when the process has
+ * died. */
 struct raftd_side *raftd_side_new(struct node *node);
 void raftd_side_end(struct raftd_side *side);
 
@@ -23,7 +24,7 @@ void raftd_side_tell(struct node *node);
 /* The core wants the node with index `to` to have its snapshot. */
 void raftd_side_send_snapshot(struct node *node, uint32_t to);
 
-/* Of a raftd that runs. */
+/* The node's raftd must be running. */
 struct lag_facts raftd_side_lag_facts(const struct node *node);
 
 /* Ask storaged for a checkpoint, as the log's scrubber may at any time. */

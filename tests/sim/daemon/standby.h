@@ -5,15 +5,16 @@
  * attributes, which cannot bypass a witness. At a random moment at which
  * health_check() says "healthy", a random node loses power.
  *
- *	healthy-error     no client with the default time limit gets an error
- *	healthy-pause     a write is answered soon after that failure
- *	false-alarm       without a thin link, status stays healthy under the
- * load never-healthy     status becomes healthy after the load pause-told the
- * pause that status names is near the true one slow-third        a slow data
- * node slows no writer witness-lag       N10: a witness never needs long to
- * catch up witness-data      N10: writers of file data keep their speed beside
- * it witness-hopeless  N11: a witness on a far thinner link counts as away, and
- *	                  slows no writer
+ *   healthy-error     no client with the default time limit gets an error
+ *   healthy-pause     a write is answered soon after that failure
+ *   false-alarm       without a thin link, status stays healthy under the load
+ *   never-healthy     status becomes healthy after the load
+ *   pause-told        the pause that status names is near the true one
+ *   slow-third        a slow data node slows no writer
+ *   witness-lag       N10: a witness never needs long to catch up
+ *   witness-data      N10: a slow witness does not slow writers of file data
+ *   witness-hopeless  N11: a witness on a far thinner link counts as away, and
+ *                     slows no writer
  */
 #ifndef RAFTFS_TESTS_SIM_DAEMON_STANDBY_H
 #define RAFTFS_TESTS_SIM_DAEMON_STANDBY_H

@@ -13,13 +13,14 @@
 
 struct task {
 	struct world *world;
-	struct node *node;	 /* NULL: a client */
+	struct node *node;	 /* NULL for a client */
 	struct process *process; /* says whether it is paused */
 	const struct sim_clock *clock;
 	char name[32];
 	struct ev_loop *loop;
 	bool dead;
-	int64_t cut_until_ns; /* of a client: the network, in true time */
+	/* The true time until which a client is cut off from the network. */
+	int64_t cut_until_ns;
 	int64_t wake_ns; /* true time of its next iteration, or INT64_MAX */
 	uint64_t wake_number;
 	/* Called after an iteration in which ev_break() was called. */
@@ -34,27 +35,28 @@ struct task *task_new(struct world *world, struct node *node,
 /* The task whose code runs, or NULL. */
 struct task *task_current(void);
 
-/* Make `task` the current one. Returns the one before, to be entered again. */
+/* Make `task` the current one. Returns the previous task, which the caller
+ * enters again afterwards. */
 struct task *task_enter(struct task *task);
 
 int64_t task_raw_ns(const struct task *task);
 
-/* False: dead or paused. */
+/* Returns false if the task is dead or paused. */
 bool task_runs(const struct task *task);
 
 /* Let its loop make an iteration soon. */
 void task_wake(struct task *task);
 
-/* Call as that task, after_ns of true time from now. The call waits while the
- * task is paused, and is dropped when it is dead. */
+/* Run `call` in that task, after_ns of true time from now. The call waits while
+ * the task is paused, and is dropped when it is dead. */
 void task_post(struct task *task, int64_t after_ns, void (*call)(void *ctx),
 	       void *ctx);
 
-/* The same for a call that belongs to no process. */
+/* As task_post(), for a call that belongs to no process. */
 void task_post_outside(struct world *world, int64_t after_ns,
 		       void (*call)(void *ctx), void *ctx);
 
-/* EVENT_TASK. */
+/* The handler of EVENT_TASK. */
 void task_serve(struct world *world, struct event *event);
 
 #endif

@@ -7,7 +7,7 @@
  *	thin-waste    the fetches keep 0.8 of the bytes that they cause (E15)
  *	thin-peer     the others write and fetch without waiting for it (E15)
  *
- * Then the link is well again, and that node is the first peer of a chain.
+ * Then the link is well again, and that node is the first peer of a peer chain.
  *
  *	chain-once    all nodes get an upload, and none sends it twice (F44)
  *	chain-around  an upload succeeds though that node is paused, or is full

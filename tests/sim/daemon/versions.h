@@ -18,7 +18,8 @@ bool versions_began_old(const struct world *world);
 /* Does a node still keep the cluster at the oldest version? */
 bool versions_has_old_node(const struct world *world);
 
-/* Before the founders start; for each entry that a node applies; at the end. */
+/* Call the first before the founders start, the second for each entry that a
+ * node applies, and the third at the end. */
 void versions_init(struct world *world);
 void versions_applied(struct node *node, const struct machine_entry *entry);
 void versions_finish(struct world *world);

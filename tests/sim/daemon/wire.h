@@ -18,7 +18,8 @@ void wire_pair(struct task *a, struct task *b, int *a_fd, int *b_fd);
  * port. If nobody listens there, the stream ends at once. */
 int wire_connect(struct task *client, uint32_t node, uint32_t uid, bool remote);
 
-/* Did the other side accept this connection? Also after it was closed. */
+/* Returns true if the other side has accepted this connection. It may be closed
+ * by now. */
 bool wire_was_accepted(int fd);
 
 /* EV_READ and EV_WRITE, as poll() would say now. */
@@ -28,7 +29,7 @@ int wire_poll(int fd);
 void wire_close_all(struct task *task);
 
 /* The node has lost power. What it has under way is lost, and its peers learn
- * of it only some seconds later. After wire_close_all(). */
+ * of it only some seconds later. Call this after wire_close_all(). */
 void wire_cut_power(struct world *world, const struct node *node);
 
 /* Reset one connection between two machines, at one end first. */

@@ -19,7 +19,7 @@ struct fsaims;
 
 struct fsaims *fsaims_new(struct world *world, struct fsorder *order);
 
-/* One of its clients still waits for an answer. */
+/* Returns true if a client of these faults still waits for an answer. */
 bool fsaims_is_busy(const struct fsaims *aims);
 
 #endif

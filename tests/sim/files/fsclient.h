@@ -17,10 +17,11 @@
 struct fsclient;
 
 struct fsclient_plan {
-	uint32_t node;	 /* of the first attempt */
-	bool stays;	 /* all attempts go there */
+	uint32_t node;	 /* the node of the first attempt */
+	bool stays;	 /* all attempts go to that node */
 	bool is_patient; /* waits until storaged itself gives up */
-	/* succeeded: it has an answer, and that is no error. */
+	/* `succeeded` is true if the operation got an answer that is no
+	 * error. */
 	void (*done)(void *ctx, const struct fs_op *op, bool succeeded);
 	void *ctx;
 };
@@ -31,14 +32,15 @@ struct fsclient *fsclient_new(struct world *world, struct fsorder *order,
 struct port *fsclient_port(const struct fsclient *client);
 bool fsclient_is_busy(const struct fsclient *client);
 
-/* The node of its last attempt. */
+/* Returns the node of the client's last attempt. */
 uint32_t fsclient_node(const struct fsclient *client);
 
 /* The error of the last reply to its operation; OK if there was no reply. */
 enum rfs_err fsclient_error(const struct fsclient *client);
 
-/* Begin an operation; op NULL: only open a new session. The client must not be
- * busy. plan->done may be NULL, and is never called from inside. */
+/* Begin an operation. If op is NULL, only open a new session. The client must
+ * not be busy. plan->done may be NULL, and is never called before this function
+ * returns. */
 void fsclient_call(struct fsclient *client, const struct fs_op *op,
 		   const struct fsclient_plan *plan);
 

@@ -1,6 +1,6 @@
 /* The silent faults of the scenario `copies`. They strike chunks in use on any
  * node, while world->faults_on and once more at the end of that time. No client
- * reads afterwards, so only the scrub can find the last ones.
+ * reads afterwards, so only the scrub can find the last faults.
  *
  *  decay    a chunk file is damaged or vanishes, or a record of a pack
  *  scatter  each copy of a chunk loses other blocks, so that none is whole
@@ -29,7 +29,8 @@ void fsdecay_set_leaving(struct fsdecay *decay, uint32_t nodes);
 bool fsdecay_can_spare(struct fsdecay *decay, const struct node *node,
 		       const struct fschunk *chunk);
 
-/* Damage some chunks on all other nodes than this one, which has them whole. */
+/* Damage some chunks on all other nodes, so that `node` has their last whole
+ * copies. */
 void fsdecay_leave_last_copies(struct fsdecay *decay, const struct node *node);
 
 #endif

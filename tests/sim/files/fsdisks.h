@@ -19,8 +19,8 @@ struct fsdisks *fsdisks_new(struct world *world, struct fsorder *order);
 /* Ends the random faults. */
 void fsdisks_calm(struct fsdisks *disks);
 
-/* Poll this once all data nodes have all chunks. True: the last fault is over.
- */
+/* Poll this once all data nodes have all chunks. Returns true when the last
+ * fault is over. */
 bool fsdisks_advance(struct fsdisks *disks);
 
 #endif

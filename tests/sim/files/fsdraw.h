@@ -24,7 +24,7 @@ struct fs_op fsdraw_put(struct world *world, const struct fs_tree *tree,
 
 struct fs_op fsdraw_read(struct world *world, const struct fs_tree *tree);
 
-/* A read whose answer this change, which has succeeded, has altered. */
+/* Draws a read that shows the effect of this successful change. */
 struct fs_op fsdraw_read_after(struct world *world, const struct fs_op *change);
 
 #endif

@@ -6,7 +6,8 @@
 #include "tests/sim/files/fsclient.h"
 
 struct fsdrill_step {
-	const char *name;	/* of its invariant; NULL ends the list */
+	/* The name of the step's invariant; NULL ends the list. */
+	const char *name;
 	void (*act)(void *ctx); /* may be NULL */
 	bool (*is_done)(void *ctx);
 };
@@ -17,27 +18,29 @@ struct fsdrill {
 	struct fsclient *client;
 	uint32_t nodes; /* a bit for each member that the client may ask */
 	uint32_t step;
-	int64_t begun_ns;     /* of the step; 0: it has not begun */
-	bool has_succeeded;   /* the last operation of this step */
-	struct fs_op write;   /* the last one */
-	uint64_t write_index; /* committed before it */
+	int64_t begun_ns; /* When the step began; 0 if it has not begun. */
+	/* True if the step's last operation has succeeded. */
+	bool has_succeeded;
+	struct fs_op write;   /* the last write */
+	uint64_t write_index; /* the commit index before that write */
 	int64_t write_ns;
 };
 
 void fsdrill_init(struct fsdrill *drill, struct fsorder *order,
 		  const char *name);
 
-/* Poll this. True: all steps are done. */
+/* Poll this. Returns true when all steps are done. */
 bool fsdrill_advance(struct fsdrill *drill, const struct fsdrill_step *steps,
 		     void *ctx);
 
 /* Begins an operation on any of the nodes; the client must not be busy. */
 void fsdrill_call(struct fsdrill *drill, const struct fs_op *op);
 
-/* Writes large data until one write has succeeded. */
+/* Poll this. It writes large data, and returns true once a write has
+ * succeeded. */
 bool fsdrill_has_written(struct fsdrill *drill);
 
-/* Begins to read that write. */
+/* Begins to read the data of drill->write. */
 void fsdrill_read(struct fsdrill *drill);
 
 #endif

@@ -18,7 +18,7 @@ struct fskeeper *fskeeper_new(struct fsorder *order);
  * chunks. */
 void fskeeper_advance(struct fskeeper *keeper);
 
-/* The bucket and the node are back. */
+/* Returns true when the bucket and the node are back. */
 bool fskeeper_is_done(const struct fskeeper *keeper);
 
 #endif

@@ -21,10 +21,11 @@ struct fsmembers;
 struct fsmembers *fsmembers_new(struct world *world, struct fsorder *order,
 				struct fsdecay *decay);
 
-/* A change is under way. It is completed after the faults. */
+/* Returns true while a change of the members is under way. A change is
+ * completed even after the faults have ended. */
 bool fsmembers_is_busy(const struct fsmembers *members);
 
-/* Any member but `except`, which may be NULL. */
+/* Draws any member but `except`, which may be NULL. */
 struct node *fsmembers_draw(struct world *world, const struct node *except);
 
 void fsmembers_switch_off(struct node *node);

@@ -14,10 +14,11 @@
 #include "common/err.h"
 
 #define FS_ROOT	     UINT64_C(1)
-#define FS_NAMES     4 /* in each directory: "a", "b", ... */
-#define FS_SNAPSHOTS 2 /* named in the same way */
+#define FS_NAMES     4 /* names in each directory: "a", "b", ... */
+#define FS_SNAPSHOTS 2 /* snapshots, also named "a", "b", ... */
 
-#define FS_EXCLUSIVE (1u << 0) /* CREATE, PUT; RENAME: does not replace */
+/* CREATE, PUT, RENAME: fail if the name exists. */
+#define FS_EXCLUSIVE (1u << 0)
 #define FS_EXCHANGE  (1u << 1) /* RENAME */
 #define FS_APPEND    (1u << 0) /* WRITE */
 
@@ -63,7 +64,7 @@ struct fs_answer {
 	enum rfs_err err;
 	uint64_t ino;
 	bool is_dir;
-	uint32_t nlink; /* these two: of a file */
+	uint32_t nlink; /* nlink and size_bytes are only for files */
 	uint64_t size_bytes;
 	uint64_t copied;
 	struct bytes data;
@@ -73,14 +74,16 @@ struct fs_answer {
 struct fs_inode {
 	uint64_t ino;
 	bool is_dir;
-	uint32_t nlink;		  /* names that it has */
-	uint64_t names[FS_NAMES]; /* of a directory; 0: no such name */
+	uint32_t nlink; /* names that it has */
+	/* A directory's inode for each name; 0 if the name does not exist. */
+	uint64_t names[FS_NAMES];
 	struct bytes content;
 };
 
 struct fs_tree {
 	struct fs_snapshot {
-		const struct fs_tree *tree; /* NULL: none of this name */
+		/* NULL if no snapshot has this name */
+		const struct fs_tree *tree;
 		uint64_t tag;
 	} snapshots[FS_SNAPSHOTS];
 	uint32_t count;
@@ -99,7 +102,7 @@ static inline bool fsmodel_changes_content(enum fs_kind kind)
 
 const struct fs_tree *fsmodel_empty(void);
 
-/* NULL: no such inode. */
+/* Returns NULL if there is no such inode. */
 const struct fs_inode *fsmodel_find(const struct fs_tree *tree, uint64_t ino);
 
 /* Returns the tree after a change. The file system chooses the number of a new

@@ -1,11 +1,12 @@
-/* The scenario `objects`: an operator who turns the store on and off, and the
- * invariants of the store.
+/* The scenario `objects`: an operator who turns the object store on and off,
+ * and the object store's invariants.
  *
- *  object-kept  O1 to O3: the store has the bytes of each chunk in use at the
- *               place that the log records, until it is emptied
- *  object-early O4: no object is deleted that a kept checkpoint needs, unless
- *               the store is being emptied. E9: or a later checkpoint was
- *               refused, and no chunk of the object is in use
+ *  object-kept  O1 to O3: until it is emptied, the object store has the bytes
+ *               of each chunk in use, at the place that the log records
+ *  object-early O4: no object is deleted that a kept checkpoint needs. The
+ *               exceptions: the object store is being emptied; or a later
+ *               checkpoint was refused, and no chunk of the object is in use
+ *               (E9)
  *  object-evidence
  *               no node evicts a chunk in use that never had a sound object
  *  object-detour
@@ -20,7 +21,8 @@
 
 void fsobjects_start(struct world *world, struct fsorder *order);
 
-/* After the faults the operator turns the store off. Is it? */
+/* After the faults, the operator turns the object store off. Returns true once
+ * it is off. */
 bool fsobjects_are_off(struct fsorder *order);
 
 #endif

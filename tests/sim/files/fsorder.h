@@ -1,9 +1,10 @@
 /* Checks that all file operations together are linearizable, while they happen.
  *
- * The committed log proposes the order of the changes: a replica of its own
- * applies it and tells at which entry a request took effect. The model then
- * carries out what the client asked for, not what the log holds. So a wrong
- * proposal cannot hide a fault; it can only make a correct answer look wrong.
+ * The committed log proposes the order of the changes: this module's own
+ * replica applies the log, and tells at which entry a request took effect. The
+ * model then carries out what the client asked for, not what the log holds. So
+ * a wrong proposal cannot hide a fault; it can only make a correct answer look
+ * wrong.
  *
  * Each change makes a version of the tree. An operation notes, when it begins,
  * the newest version that any finished operation has seen. A read must match a
@@ -32,11 +33,13 @@ struct fsorder;
 /* One operation of a client, through all its attempts. */
 struct fs_call {
 	struct fs_op op;
-	uint64_t session, seq; /* of a change */
-	uint32_t floor;	       /* version */
+	uint64_t session, seq; /* used only for a change */
+	/* The oldest version of the tree that the operation may see. */
+	uint32_t floor;
 	bool refused;
-	uint64_t index;	  /* of the entry where it took effect; 0: none yet */
-	uint32_t version; /* that it made there */
+	/* The entry in which it took effect; 0 if there is none yet. */
+	uint64_t index;
+	uint32_t version; /* the version of the tree that it made */
 	struct fs_answer expected;
 };
 
@@ -54,7 +57,8 @@ struct world *fsorder_world(const struct fsorder *order);
 /* The chunks, after the last committed entry. */
 struct fschunks *fsorder_chunks(struct fsorder *order);
 
-/* Before the first attempt. The call is valid for the rest of the run. */
+/* Call it before the first attempt. The call is valid for the rest of the
+ * run. */
 struct fs_call *fsorder_begin(struct fsorder *order, const struct fs_op *op,
 			      uint64_t session, uint64_t seq);
 

@@ -22,7 +22,8 @@ struct fsoutage;
 
 struct fsoutage *fsoutage_new(struct fsorder *order);
 
-/* Poll this once all data nodes have all chunks. True: the outage is over. */
+/* Poll this once all data nodes have all chunks. Returns true when the outage
+ * is over. */
 bool fsoutage_advance(struct fsoutage *outage);
 
 #endif

@@ -14,11 +14,11 @@
 
 #include "tests/sim/files/fsmembers.h"
 
-/* `members` is NULL unless that operator runs too. */
+/* `members` is NULL unless the operator of fsmembers.h runs too. */
 void fsroles_start(struct world *world, struct fsorder *order,
 		   const struct fsmembers *members);
 
-/* After the last inspection. */
+/* Call it after the last inspection. */
 void fsroles_finish(struct world *world, struct fschunks *chunks);
 
 #endif

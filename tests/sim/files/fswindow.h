@@ -19,10 +19,11 @@ struct fswindow;
 
 struct fswindow *fswindow_new(struct fsorder *order);
 
-/* Sets a window of either kind, or none. */
+/* Draws an operation that sets an administrator's window, the default window,
+ * or no window. */
 struct fs_op fswindow_draw(struct world *world);
 
-/* Poll this after the faults. True: the drill is over. */
+/* Poll this after the faults. Returns true when the drill is over. */
 bool fswindow_advance(struct fswindow *window);
 
 #endif

@@ -1,43 +1,51 @@
-/* A second, small Raft with leases, to judge what the first one did.
+/* A second, small model of Raft with leases, which judges what the real one
+ * did.
  *
- * Written from the paper and the lease rules alone: it shares no line with
- * raftd/core, sees only a trace (trace.h), and has what no node has: true
- * time, and all nodes at once. So its rules are short, and stronger:
+ * It is written from the paper and the lease rules alone, and shares no line
+ * with raftd/core. It sees only a trace (trace.h), but has what no node has:
+ * true time, and all nodes at once. So its rules are short, and stronger. D is
+ * an entry's lease duration. P and K are the conditions of I10 and I11 in
+ * CONSENSUS.md.
  *
- *  two-votes		one vote per term, through every crash
- *  vote-behind		for a log that is not behind the voter's, nor
- *			behind what it had promised before a damage
- *  two-leaders		one leader per term
- *  no-majority		which a majority voted for; of both sets, if joint
- *  one-change		the set of voters changes by committed, joint steps
- *  incomplete-leader	and holds all that was committed in earlier terms
- *  not-its-entry	only its leader makes entries of a term
- *  log-matching	same index and term: same entry, same entry before
- *  forgets		a disk loses nothing that it held durably
- *  promise		no acknowledgement, no vote, beyond what disks hold
- *  commit-term		a leader commits first an entry of its own term
- *  commit-majority	that a majority of disks holds
- *  commit-differs	all nodes commit the same entries
- *  stamp		stamps rise; those of a term follow its leader's clock
- *  hand-over		a new timeline is not behind what it knew of the old
- *  G2			no commit while an older entry is younger than its own
- *			D, but for a lease given up or dead with P and K
- *  setting		which says of the entries before it no less than that
- *  late-leader		nobody leads in a term that P said nobody can have led
- *  G7			a renewal needs a commit in its term, and a majority
- *  G8			G2 holds for renewals too
- *  G3			no lease read without an entry or renewal younger than D
- *  G4			nor with an unsettled command of another term after it
- *  I10			nor once the lease was given up
- *  lease-stale		nor beside a newer commit
- *  L1			no read by a reader lease without a committed entry or
- *			renewal that is younger than its own D
- *  L2			nor beside a committed command that was not received
- *  L5			nor once a later term's leader has committed
- *  read-stale		a read point covers what was committed when asked
- *  exactly-once	no command takes effect twice
- *  history		clients' operations are linearizable
- *  nonsense		a line that says nothing, or cannot be
+ *  two-votes          a node votes once in a term, through every crash
+ *  vote-behind        a candidate's log is not behind the voter's, nor behind
+ *                     what the voter had acknowledged before a damage
+ *  two-leaders        a term has one leader
+ *  no-majority        a majority has voted for the leader; of both sets, if
+ *                     the membership is joint
+ *  one-change         the set of voters changes by committed, joint steps
+ *  incomplete-leader  a leader has all that was committed in earlier terms
+ *  not-its-entry      only a term's leader makes entries of that term
+ *  log-matching       the same index and term mean the same entry, and the
+ *                     same entry before it
+ *  forgets            a disk loses nothing that it held durably
+ *  promise            no acknowledgement or vote goes beyond what disks hold
+ *  commit-term        a leader first commits an entry of its own term
+ *  commit-majority    a committed entry is on a majority of disks
+ *  commit-differs     all nodes commit the same entries
+ *  stamp              stamps rise; those of a term follow its leader's clock
+ *  hand-over          a new timeline is not behind what its leader knew of the
+ *                     old one
+ *  G2                 a leader commits nothing while an entry of an earlier
+ *                     term is younger than its D, unless that lease was given
+ *                     up or has died, with P and K
+ *  setting            a setting's PAST is at least the D of each earlier entry
+ *                     that is still younger than its D
+ *  late-leader        nobody leads in a term that P has ruled out
+ *  G7                 a renewal needs a commit in its term, and a majority
+ *  G8                 G2 holds for renewals too
+ *  G3                 a lease read needs an entry or renewal younger than D
+ *  G4                 no lease read passes an undecided command of another term
+ *  I10                no lease read follows once the lease was given up
+ *  lease-stale        no lease read misses a newer commit
+ *  L1                 a read by a reader lease needs a committed entry or
+ *                     renewal that is younger than its own D
+ *  L2                 such a reader has received every committed command
+ *  L5                 no such read follows a commit by a later term's leader
+ *  read-stale         a read point covers what was committed when it was asked
+ *  exactly-once       no command takes effect twice
+ *  history            clients' operations are linearizable
+ *  nonsense           each line is well formed and possible
  */
 #ifndef RAFTFS_TESTS_SIM_REPLAY_MODEL_H
 #define RAFTFS_TESTS_SIM_REPLAY_MODEL_H
@@ -50,8 +58,9 @@ struct model;
 struct model *model_new(void);
 void model_free(struct model *model);
 
-/* The next line of the trace; changed by parsing. NULL, or which rule was
- * broken and how, valid until the next call. Nothing may follow that. */
+/* Judge the next line of the trace; parsing changes the line. Returns NULL, or
+ * text that says which rule was broken and how. The text is valid until the
+ * next call. Pass no further line after a broken rule. */
 const char *model_line(struct model *model, char *line);
 
 /* How often each thing was judged, for people. */

@@ -8,10 +8,10 @@
 #include "tests/sim/replay/model.h"
 #include "tests/sim/replay/trace.h"
 
-#define NODES_MAX      32 /* ids from 1; bits of a word */
+#define NODES_MAX      32 /* ids begin at 1; a set of nodes fits a word */
 #define IDENTITIES_MAX 1024
 #define KEYS_MAX       64
-#define OPERATIONS_MAX 256 /* under way at once */
+#define OPERATIONS_MAX 256 /* operations under way at once */
 #define POINTS_MAX     1024
 #define RENEWALS_MAX   256
 
@@ -25,18 +25,23 @@ enum kind {
 	KIND_OTHER,
 };
 
-/* One entry, whoever holds it: (index, term) names it. */
+/* One log entry, shared by all nodes that have it. (index, term) identifies
+ * it. */
 struct entry {
-	uint64_t index, term; /* term 0: free slot of the table */
+	uint64_t index, term; /* term is 0 in a free slot of the table */
 	uint64_t previous_term;
 	uint64_t epoch;
 	int64_t ts_ns;
 	int64_t made_ns; /* true time */
 	enum kind kind;
 	uint32_t key, identity, sequence;
-	uint32_t voters, before; /* config; bits by id */
-	int64_t past_ns; /* setting */
-	int64_t lease_ns; /* D: what the log up to here says, itself included */
+	/* For KIND_CONFIG: the new voters, and in a joint membership the old
+	 * ones. Each has a bit for each id. */
+	uint32_t voters, before;
+	int64_t past_ns; /* For KIND_SETTING: PAST, as in trace.h. */
+	/* D, the lease duration that the log sets up to and including this
+	 * entry. */
+	int64_t lease_ns;
 };
 
 /* A leader's request for promises. */
@@ -45,20 +50,25 @@ struct renewal {
 	int64_t name;
 	int64_t made_ns; /* true time */
 	int64_t lease_ns;
-	uint32_t nodes; /* that have promised; bits by id */
+	uint32_t nodes; /* a bit for each id that has promised */
 };
 
 struct term {
-	struct renewal renewed; /* the last that a quorum has answered */
+	/* The last renewal that a quorum has answered. */
+	struct renewal renewed;
 	uint32_t leader;
-	bool dead;	       /* that leader's raftd died since */
-	bool settled;	       /* G2 is behind it */
-	uint64_t skipped_from; /* it did not wait for the lease of that term,
-				* so nobody leads in between; 0: none */
+	bool dead;	       /* the leader's raftd has died since */
+	/* True once the leader has committed, and so has ended its wait for
+	 * earlier leases (G2). */
+	bool settled;
+	/* The term whose lease this leader did not wait for, or 0. No term in
+	 * between may have a leader. */
+	uint64_t skipped_from;
 	uint64_t inherited;    /* last entry of the leader's log when elected */
 	bool anchored;
 	int64_t anchor_raw_ns, anchor_ts_ns;
-	uint32_t votes[NODES_MAX]; /* bits of voters, by candidate */
+	/* for each candidate, a bit for each voter */
+	uint32_t votes[NODES_MAX];
 	struct {
 		bool stood;
 		uint64_t last, last_term;
@@ -69,18 +79,21 @@ struct node {
 	bool up;
 	uint64_t hard_term;
 	uint32_t hard_vote;
-	uint64_t voted_term; /* the last it was heard to vote in, */
-	uint32_t voted_for;  /* and for whom */
-	uint64_t leads;	     /* term; 0: does not */
+	uint64_t voted_term; /* the term of its last known vote */
+	uint32_t voted_for;  /* the candidate of that vote */
+	uint64_t leads;	     /* the term in which it leads, or 0 */
 	uint64_t *log;	     /* terms by index */
 	uint64_t last, capacity;
-	uint64_t durable;  /* of its log */
+	uint64_t durable;  /* its log is durable up to here */
 	uint64_t snapshot; /* its state is durable up to here */
-	uint64_t config;   /* newest such entry of its log; 0: none */
+	/* The index of the newest membership in its log, or 0. */
+	uint64_t config;
 	uint64_t commit;
-	uint64_t *promised;	/* terms, as its log was before the damage */
-	uint64_t promised_last; /* 0: not damaged */
-	bool wiped;		/* and not founded since */
+	/* The terms of its log before the damage, by index. */
+	uint64_t *promised;
+	uint64_t promised_last; /* last index of `promised`; 0 if undamaged */
+	/* True if it has lost its disk, and has not been founded again. */
+	bool wiped;
 };
 
 struct operation {
@@ -88,11 +101,13 @@ struct operation {
 	bool put;
 	uint64_t id;
 	uint32_t key;
-	uint64_t floor; /* greatest place of an operation that had ended */
+	/* The greatest place of an operation that had ended when this one
+	 * began. */
+	uint64_t floor;
 };
 
 struct place {
-	uint64_t state; /* 0: free slot */
+	uint64_t state; /* 0 in a free slot */
 	uint64_t index;
 	uint32_t key;
 };
@@ -112,8 +127,8 @@ struct model {
 	int64_t now_ns;
 
 	uint32_t node_count;
-	int64_t lease_ns; /* D before the first setting */
-	int64_t longest_ns; /* the longest D of any entry */
+	int64_t lease_ns; /* lease duration before the first setting */
+	int64_t longest_ns; /* longest lease duration of any entry */
 	int64_t rho_ppb;
 	int64_t odd_ppb;
 	bool clocks_trusted;
@@ -126,7 +141,8 @@ struct model {
 	uint64_t entry_count, entry_capacity;
 
 	uint64_t *committed;	/* terms by index */
-	uint64_t *committed_by; /* terms of the leaders that counted */
+	/* For each index, the term of the leader that committed it. */
+	uint64_t *committed_by;
 	uint64_t committed_last, committed_capacity;
 	uint64_t command_last; /* newest committed command */
 	uint64_t key_last[KEYS_MAX];
@@ -150,7 +166,7 @@ struct model {
 uint64_t line_u64(struct line *line, uint32_t at);
 int64_t line_i64(struct line *line, uint32_t at);
 
-/* The verdict; only the first counts. */
+/* Record that a rule is broken. Only the first call counts. */
 void broken(struct model *model, const char *rule, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
 
@@ -159,7 +175,8 @@ struct term *term_of(struct model *model, uint64_t term);
 /* log.c */
 const struct entry *entry_find(const struct model *model, uint64_t index,
 			       uint64_t term);
-/* Term of that entry in a node's log; 0: it has none. */
+/* Returns the term of the entry at this index of a node's log, or 0 if there is
+ * none. */
 uint64_t log_term(const struct node *node, uint64_t index);
 void on_start(struct model *model, struct line *line);
 void on_append(struct model *model, struct line *line);
@@ -176,15 +193,17 @@ void on_commit(struct model *model, struct line *line);
 
 /* configs.c */
 struct config {
-	uint64_t index; /* 0: the first, of the cluster's line */
+	/* 0 for the first membership, which the trace's `cluster` line
+	 * gives. */
+	uint64_t index;
 	uint32_t voters, before;
 };
 struct config config_of(const struct model *model, const struct node *node);
 void config_refresh(const struct model *model, struct node *node);
 void config_new(struct model *model, const struct node *node,
 		const struct entry *entry);
-/* Do these nodes (bits by id) decide, by the configuration that this node's log
- * holds? */
+/* Returns true if `nodes`, with a bit for each id, are a quorum of the
+ * membership in this node's log. */
 bool is_quorum(const struct model *model, const struct node *node,
 	       uint32_t nodes);
 
