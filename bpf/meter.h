@@ -10,12 +10,13 @@
 
 #define METER_PROGRAMS_MAX 8
 
-/* Zero at first. Descriptors stay open until the process ends. */
+/* Initialize a meter with zeros. Its descriptors stay open until the process
+ * ends. */
 struct meter {
 	int programs[METER_PROGRAMS_MAX];
 	unsigned int program_count;
 	struct probe_cost
-		before; /* what they had counted when they were added */
+		before; /* the programs' counts when they were added */
 };
 
 /* Add all programs of an object, or the program of a pinned link if it exists.
@@ -24,7 +25,7 @@ void meter_add_object(struct meter *meter, const struct bpf_object *object);
 void meter_add_link(struct meter *meter, const struct pins *pins,
 		    const char *name);
 
-/* Sets events and run_ns; the rest is zero. */
+/* Returns the counts in events and run_ns. All other fields are zero. */
 struct probe_cost meter_read(const struct meter *meter);
 
 #endif

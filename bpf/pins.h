@@ -17,38 +17,44 @@
 
 #define PINS_BPFFS    "/sys/fs/bpf"
 #define PINS_ROOT     PINS_BPFFS "/raftfs-v1"
-#define PINS_LINK     "probes" /* in run_dir: to the directory below PINS_ROOT */
+/* A link in run_dir that points to the node's directory below PINS_ROOT. */
+#define PINS_LINK     "probes"
 #define PINS_PATH_MAX 1024
 
 struct pins {
-	char name[256]; /* of the directory */
+	char name[256]; /* the name of the node's directory in PINS_ROOT */
 };
 
-/* The path of one pin, or with "" of the directory. Returns path. */
+/* Writes the path of the pin `name` into `path`, and returns `path`. The name
+ * "" gives the node's directory. */
 const char *pins_path(const struct pins *pins, const char *name,
 		      char path[PINS_PATH_MAX]);
 
-/* Make PINS_ROOT, and mount bpffs if necessary. Logged: NOTSUP, DENIED, IO. */
+/* Makes PINS_ROOT, and mounts bpffs if necessary. Errors are logged: NOTSUP,
+ * DENIED, IO. */
 RFS_MUST_USE enum rfs_err pins_make_root(void);
 
 /* Make an empty directory for the node in that cgroup. Also removes the pins of
- * cgroups that are gone. Errors as above. */
+ * cgroups that are gone. Errors are those of pins_make_root(). */
 RFS_MUST_USE enum rfs_err pins_create(const char *cgroup, const char *cluster,
 				      const char *node, struct pins *pins);
 
-/* From the cgroup to its pins, and back. False: there are none. */
+/* pins_find() finds the pins of a cgroup, and pins_cgroup() the cgroup of the
+ * pins. Both return false if they find nothing. */
 bool pins_find(const char *cgroup, struct pins *pins);
 bool pins_cgroup(const struct pins *pins, char cgroup[PINS_PATH_MAX]);
 
-/* A descriptor of the directory, or of a pinned object. -1: see errno. */
+/* Open the node's directory, or the pinned object `name`. Both return a
+ * descriptor, or -1 with errno set. */
 int pins_open(const struct pins *pins);
 int pins_get(const struct pins *pins, const char *name);
 
-/* Fill the bpf_map_info or bpf_link_info of such an object. False: see errno.
- */
+/* Fills `info`, a bpf_map_info or bpf_link_info, for a descriptor from
+ * pins_get(). Returns false with errno set on failure. */
 bool pins_describe(int fd, void *info, size_t bytes);
 
-/* Whether a tracer (bpf/tracer.h) runs: it locks the directory. */
+/* Returns true if a tracer (bpf/tracer.h) runs. A tracer holds a lock on the
+ * node's directory. */
 bool pins_are_traced(const struct pins *pins);
 
 /* Remove all pins of the node in that cgroup, and its directory. */

@@ -1,8 +1,9 @@
 /* Keeps the probe raft_phases attached to the USDT points of raftd and
  * storaged.
  *
- * It attaches to processes, not to files: other nodes that run the same program
- * pay nothing, and an upgrade may replace the file.
+ * The probe is attached to processes, not to program files. Therefore it does
+ * not slow other nodes that run the same program, and an upgrade may replace
+ * the file.
  */
 #ifndef RAFTFS_BPF_POINTS_H
 #define RAFTFS_BPF_POINTS_H
@@ -12,10 +13,10 @@
 #include <sys/types.h>
 
 #define POINTS_DAEMONS 2
-#define POINTS_MAX     5 /* of one daemon */
+#define POINTS_MAX     5 /* USDT points in one daemon */
 
 struct points_process {
-	pid_t pid; /* 0: not attached */
+	pid_t pid; /* 0 while the probe is not attached */
 	struct bpf_link *links[POINTS_MAX];
 };
 
@@ -25,11 +26,13 @@ struct points {
 };
 
 /* Attach to the processes that are now in the node's cgroup. Returns the number
- * of daemons left out: they do not run, or their program lacks the points. */
+ * of daemons that are left out, because they do not run or their program lacks
+ * the USDT points. */
 unsigned int points_follow(struct points *points, const char *cgroup);
 void points_detach(struct points *points);
 
-/* Measure what one attached point costs its process. -1: see errno. */
+/* Measures the time that a process loses each time it passes an attached USDT
+ * point. Returns -1 with errno set on failure. */
 int64_t points_trap_ns(const struct points *points);
 
 #endif

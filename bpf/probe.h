@@ -6,7 +6,7 @@
 
 #define PROBE_PEERS_MAX	   64
 #define PROBE_BUCKETS	   24
-#define PROBE_NAME_BYTES   32 /* CONFIG_NAME_MAX */
+#define PROBE_NAME_BYTES   32 /* equal to CONFIG_NAME_MAX */
 
 enum probe_daemon {
 	DAEMON_TIMESYNCD = 1,
@@ -14,10 +14,10 @@ enum probe_daemon {
 	DAEMON_STORAGED = 3,
 };
 
-/* One row a daemon and peer. */
+/* The key of a map that has one row for each daemon and peer. */
 struct peer_key {
 	enum probe_daemon daemon;
-	char peer[PROBE_NAME_BYTES]; /* its name in raftfs.conf */
+	char peer[PROBE_NAME_BYTES]; /* the peer's name in raftfs.conf */
 };
 
 _Static_assert(sizeof(struct peer_key) == 36, "as bpftool shows it");

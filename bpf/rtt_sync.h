@@ -1,5 +1,5 @@
-/* Round trips of time exchanges, kernel to kernel: what the program and its
- * readers share. */
+/* Types that the probe rtt_sync shares with its readers. The probe measures the
+ * round trips of time exchanges from kernel to kernel. */
 #ifndef RAFTFS_BPF_RTT_SYNC_H
 #define RAFTFS_BPF_RTT_SYNC_H
 
@@ -28,11 +28,12 @@ struct sync_packet {
 	__u64 nonce;
 };
 
-/* One row a peer. Requests we sent, and what came back; requests we served,
- * and how long this host kept them (interrupt, scheduling and daemon). */
+/* One row for each peer. The rtt_ fields describe the requests that this node
+ * sent. The residence_ fields describe the requests that it served: how long
+ * each stayed on this host (interrupt, scheduling and daemon). */
 struct sync_stats {
 	__u64 requests;
-	__u64 replies; /* each is counted when the next one arrives */
+	__u64 replies; /* a reply is counted when the next reply arrives */
 	__u64 rtt_sum_ns;
 	__u64 rtt_min_ns;
 	__u64 rtt_max_ns;
@@ -41,15 +42,15 @@ struct sync_stats {
 	__u64 residence_sum_ns;
 	__u64 residence_max_ns;
 	__u64 residence_last_ns;
-	/* rtt_log2_ns[i]: how many were in [2^i, 2^(i+1)) ns */
+	/* Element i counts the round trips in [2^i, 2^(i+1)) ns. */
 	__u64 rtt_log2_ns[SYNC_BUCKETS];
 };
 
-/* A packet whose answer has not passed yet. */
+/* The key of a request whose reply the probe has not seen yet. */
 struct pending_key {
 	__u64 nonce;
-	__u32 peer;	/* node id */
-	__u32 incoming; /* 0: our request; 1: theirs */
+	__u32 peer;	/* the peer's node id */
+	__u32 incoming; /* 1 if the peer sent the request, 0 if this node did */
 };
 
 _Static_assert(sizeof(struct sync_stats) == 80 + 8 * SYNC_BUCKETS,

@@ -1,11 +1,12 @@
-/* Round trips of TCP connections to peers: what the program and its readers
- * share. Keys and values are laid out to be read with bpftool. */
+/* Types that the probe rtt_tcp shares with its readers. The probe measures the
+ * round trips of TCP connections to peers. Keys and values are laid out to be
+ * read with bpftool. */
 #ifndef RAFTFS_BPF_RTT_TCP_H
 #define RAFTFS_BPF_RTT_TCP_H
 
 #include "bpf/probe.h"
 
-#define RTT_TCP_ADDRESSES_MAX 8 /* of one peer */
+#define RTT_TCP_ADDRESSES_MAX 8 /* addresses of one peer */
 
 /* The addresses on which peers listen, filled by the loader. Only connections
  * that this node dials are counted, so that each is counted once in the
@@ -16,10 +17,10 @@ struct endpoint_key {
 	__u16 reserved;	  /* zero */
 };
 
-/* The peer with that address. */
+/* The value for an endpoint_key: the peer that listens on the address. */
 struct endpoint {
 	struct peer_key peer;
-	__u32 path_row; /* of bpf/path_rtt.h */
+	__u32 path_row; /* the peer's row in the map of bpf/path_rtt.h */
 };
 
 struct rtt_stats {
@@ -28,7 +29,8 @@ struct rtt_stats {
 	__u64 min_us;
 	__u64 max_us;
 	__u64 last_us;
-	/* log2_us[i]: how many were in [2^i, 2^(i+1)) us; 0 counts under 2 */
+	/* Element i counts the round trips in [2^i, 2^(i+1)) us. Element 0
+	 * counts all below 2 us. */
 	__u64 log2_us[PROBE_BUCKETS];
 };
 

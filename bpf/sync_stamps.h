@@ -1,32 +1,42 @@
-/* Finds the stamps in the messages of proto/time_sync.proto. For the probe
- * rtt_sync, which cannot call a protobuf library, and for its test. */
+/* Finds the timestamps in the messages of proto/time_sync.proto. The probe
+ * rtt_sync needs this because it cannot call a protobuf library. The probe's
+ * test uses it too. */
 #ifndef RAFTFS_BPF_SYNC_STAMPS_H
 #define RAFTFS_BPF_SYNC_STAMPS_H
 
 #include <linux/types.h>
 
-/* Fields come in the order of their numbers; so many are needed. */
+/* Fields are encoded in the order of their numbers. The probe must parse at
+ * most this many fields to find all timestamps. */
 #define SYNC_FIELDS	 18
 #define SYNC_FIELD_BYTES 12 /* a tag of two bytes and the longest varint */
 
-/* 0: not in the message. */
+/* A field is 0 if the message does not contain it. */
 struct sync_stamps {
-	/* Of a reply, on the peer's raw clock: */
-	__u64 received_ns; /* by its kernel, if that makes stamps */
-	__u64 sealed_ns;   /* by its daemon, before the MAC and sendmsg(2) */
+	/* The next four come from a reply. Times are on the peer's raw
+	 * clock. */
+	/* When the peer received the request, by its kernel's timestamp if the
+	 * kernel makes timestamps. */
+	__u64 received_ns;
+	/* When the peer's daemon finished the reply, before the MAC and
+	 * sendmsg(2). */
+	__u64 sealed_ns;
 	__u64 previous_nonce;
-	__u64 previous_sent_ns; /* by its kernel, of the reply to that nonce */
-	/* Of a request: */
+	/* When the peer's kernel sent the reply to previous_nonce. */
+	__u64 previous_sent_ns;
+	/* The next two come from a request. */
 	__u64 last_nonce;
-	__u64 last_elapsed_ns; /* between this kernel's stamps of that exchange
-				*/
+	/* T4 - T1 of the exchange last_nonce, by this host's kernel
+	 * timestamps. */
+	__u64 last_elapsed_ns;
 };
 
 struct sync_field {
 	__u8 bytes[SYNC_FIELD_BYTES];
 };
 
-/* Take one field. Returns its length; 0: its type is not known. */
+/* Parses one protobuf field into *stamps. Returns the field's length in bytes,
+ * or 0 if its wire type is unknown. */
 static inline __u32 sync_stamps_take(struct sync_stamps *stamps,
 				     const struct sync_field *field)
 {

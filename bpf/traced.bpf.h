@@ -16,7 +16,8 @@
 		__type(value, value_type);                                     \
 	} name SEC(".maps")
 
-/* The row of that key; a missing one starts as *zero. NULL: the map is full. */
+/* Returns the row of `key`. A missing row is created as a copy of *zero.
+ * Returns NULL if the map is full. */
 static __always_inline void *row_of(void *map, const void *key,
 				    const void *zero)
 {

@@ -6,7 +6,8 @@
 #include "bpf/probe.h"
 
 #define TRACED_ROWS_MAX 16
-/* An entry among the pins. The tracer ends when it is removed. */
+/* The name of an entry in the node's directory of pins. The tracer exits when
+ * this entry is removed. */
 #define TRACED_SWITCH "tracing"
 
 /* The key of all three maps: a daemon, a phase or a probe. */
@@ -14,10 +15,11 @@ struct traced_key {
 	char name[16];
 };
 
-/* Map sync_cost: all threads of a daemon. Bytes include IP headers. */
+/* A row of the map sync_cost: the sums over all threads of a daemon. Bytes
+ * include IP headers. */
 struct daemon_cost {
 	__u64 cpu_ns;
-	__u64 cpu_wait_ns; /* runnable, but not running */
+	__u64 cpu_wait_ns; /* time spent runnable, but not running */
 	__u64 wakeups;
 	__u64 sent_packets;
 	__u64 sent_bytes;
@@ -47,7 +49,7 @@ static inline __u64 phase_bucket_end_ns(__u32 bucket)
 	return end_ns;
 }
 
-/* Map raft_phases. */
+/* A row of the map raft_phases. */
 struct phase_stats {
 	__u64 count;
 	__u64 sum_ns;
@@ -56,13 +58,15 @@ struct phase_stats {
 	struct phase_buckets histogram;
 };
 
-/* Map probe_cost, written by the tracer. */
+/* A row of the map probe_cost, which the tracer writes. */
 struct probe_cost {
-	__u64 elapsed_ns; /* since the probes were switched on */
+	__u64 elapsed_ns; /* time since the probes were switched on */
 	__u64 events;
-	__u64 run_ns;  /* in the probe's programs, by the kernel's count */
-	__u64 trap_ns; /* in the traps of USDT points: an estimate */
-	__u64 missing_daemons; /* that the probe is not attached to now */
+	/* Time spent in the probe's programs, as the kernel counts it. */
+	__u64 run_ns;
+	__u64 trap_ns; /* estimated time spent in the traps of USDT points */
+	/* The number of daemons to which the probe is not attached now. */
+	__u64 missing_daemons;
 };
 
 #endif

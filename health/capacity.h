@@ -6,18 +6,23 @@
 
 #define CAPACITY_OUTLOOK_BYTES 96
 
-/* The node's reserve counts as used, so writes end at 100. */
+/* Returns the used share of the disk in percent. The node's reserve counts as
+ * used, so writes fail at 100. */
 double capacity_percent(const DistributedFs__DiskSupply *supply);
 
-/* The room on the disk that has the least share left. */
+/* Returns the free bytes on the node's disk that has the smallest free
+ * share. */
 uint64_t capacity_fullest_bytes(const DistributedFs__StorageStatus *storage);
 
-/* The file data that the node can still take: with chunk_dir, on that disk. */
+/* Returns the bytes of file data that the node can still take. If the node has
+ * a chunk_dir, this is the room on the disk of chunk_dir. */
 uint64_t capacity_available_bytes(const DistributedFs__StorageStatus *storage);
 
-/* Its chunk_dir is in use, and on another file system than data_dir. */
+/* Returns true if the node uses a chunk_dir that is on another file system than
+ * data_dir. */
 bool capacity_has_two_disks(const DistributedFs__StorageStatus *storage);
-/* Of these two, data_dir has the smaller share left. */
+/* Returns true if the disk of data_dir has a smaller free share than the disk
+ * of chunk_dir. */
 bool capacity_data_dir_is_short(const DistributedFs__ChunkDiskStatus *disks);
 
 struct capacity_need {
@@ -26,15 +31,18 @@ struct capacity_need {
 };
 
 /* Can the node take the file data that it lacks? `whole` is the status of a
- * node that has all data. False: *need tells the disk that is too small. */
+ * node that has all data. If the result is false, *need describes the disk that
+ * is too small. */
 bool capacity_takes_all(const DistributedFs__StorageStatus *storage,
 			const DistributedFs__StorageStatus *whole,
 			struct capacity_need *need);
 
-/* Until bytes or inodes run out. INFINITY: neither grows. NAN: not known. */
+/* Returns the days until bytes or inodes run out: INFINITY if the use of
+ * neither grows, NAN if the growth is not known. */
 double capacity_days_left(const DistributedFs__StorageStatus *storage);
 
-/* The same in words, with the time that was observed. Returns text. */
+/* Writes the result of capacity_days_left() in words, with the length of the
+ * observed period. Returns `text`. */
 const char *capacity_outlook(const DistributedFs__StorageStatus *storage,
 			     char text[CAPACITY_OUTLOOK_BYTES]);
 

@@ -7,16 +7,20 @@
 
 struct catch_up {
 	int64_t ns;
-	int64_t stalled_ns;  /* it has made no progress for so long */
-	bool is_of_storaged; /* applying takes longer than receiving */
-	const DistributedFs__RaftPeer *peer; /* the leader's view; or NULL */
+	int64_t stalled_ns;  /* for how long the node has made no progress */
+	/* storaged's delay in applying exceeds raftd's in receiving */
+	bool is_of_storaged;
+	/* The leader's view of the node; NULL if the leader does not list
+	 * it. */
+	const DistributedFs__RaftPeer *peer;
 };
 
 struct catch_up catch_up_of(const DistributedFs__RaftStatus *leader,
 			    const struct collect_node *node);
 
-/* For how long the worst failure of one voter would pause writes, beyond an
- * election. -1: there is no leader, or too few voters answer to survive one. */
+/* Returns the longest time for which the failure of one voter would pause
+ * writes, in addition to an election. Returns -1 if there is no leader, or if
+ * too few voters answer for the cluster to survive a failure. */
 int64_t catch_up_pause_ns(const DistributedFs__RaftStatus *leader,
 			  const struct collect_nodes *nodes);
 

@@ -23,7 +23,8 @@ bool checks_own_clone(struct findings *found);
 /* checks_disks.c: the disk and the data on it. */
 checks_of_node checks_lost_log, checks_disk, checks_storage, checks_disk_errors;
 checks_of_node checks_disk_room;
-/* In a cluster without witnesses, no majority has a chunk_dir that works. */
+/* Returns true if the cluster has no witness, and no majority of its nodes has
+ * a working chunk_dir. */
 bool checks_too_few_chunk_disks(const struct findings *found);
 void checks_advise_lost_log(const struct findings *found,
 			    struct verdict_fault *fault, const char *name);
@@ -31,7 +32,7 @@ void checks_advise_lost_log(const struct findings *found,
 /* checks_progress.c: applying entries, answering reads, and going back. */
 checks_of_node checks_progress, checks_going_back;
 
-/* checks_agreement.c: whether its state is that of the others. */
+/* checks_agreement.c: whether the node's state equals that of the others. */
 checks_of_node checks_agreement;
 
 /* checks_copies.c: the evidence that file data is sound. */

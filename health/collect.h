@@ -10,10 +10,13 @@
 #include "common/config/config.h"
 #include "proto/control.pb-c.h"
 
-/* One request, one reply; waits at most two seconds. CLOSED: nobody listens;
- * DENIED: this user may not connect; TIMEDOUT: no answer; INVALID: not our
- * protocol; or what the daemon answered (reply is set then too, for its
- * reason). *reply is owned by the caller, NULL without an answer. */
+/* Sends one request and waits at most two seconds for the reply. The caller
+ * owns *reply, which is NULL if no reply came. If the daemon answers with an
+ * error, that error is returned and *reply has the reason.
+ *
+ * Other errors: CLOSED if nobody listens, DENIED if this user may not connect,
+ * TIMEDOUT without an answer, INVALID if the peer speaks another protocol.
+ */
 RFS_MUST_USE enum rfs_err
 collect_one(const char *run_dir, const char *socket,
 	    const DistributedFs__ControlRequest *request,
@@ -24,36 +27,42 @@ void collect_free(DistributedFs__ControlReply *reply);
 struct collect_node {
 	char name[CONFIG_NAME_MAX]; /* "" when only a socket is known */
 	char run_dir[CONFIG_PATH_MAX];
-	DistributedFs__ControlReply *supervisor; /* NULL: no answer */
+	/* Each of these four replies is NULL if the daemon did not answer. */
+	DistributedFs__ControlReply *supervisor;
 	DistributedFs__ControlReply *timesync;
 	DistributedFs__ControlReply *raft;
 	DistributedFs__ControlReply *storage;
-	enum rfs_err supervisor_err; /* CLOSED: not there; TIMEDOUT: silent */
+	/* CLOSED if no supervisor listens; TIMEDOUT if it did not answer. */
+	enum rfs_err supervisor_err;
 	bool is_silent; /* a daemon that listens has not answered in time */
-	bool lacks_log; /* its supervisor would refuse to start for that */
-	int64_t timesync_wall_ns; /* wall clock when it answered */
+	/* the supervisor would refuse to start: the log is missing */
+	bool lacks_log;
+	int64_t timesync_wall_ns; /* wall clock when timesyncd answered */
 
-	/* Not asked itself: collect_cluster() had it from the only node that
-	 * was. Then timesync has only quality and bound, and raft may be
-	 * from_page.
-	 */
+	/* True if this node was not asked directly: collect_cluster() got its
+	 * status from the only node that was asked. In that case `timesync` has
+	 * only quality and bound, and `raft` may have only the few fields of
+	 * the consensus page (from_page). */
 	bool reported;
-	enum rfs_err raft_err; /* these two only when reported: as NodeReport */
+	/* These two errors are set only if `reported`. They mean the same as in
+	 * the message NodeReport. */
+	enum rfs_err raft_err;
 	enum rfs_err storage_err;
 };
 
 struct collect_nodes {
 	struct collect_node node[CONFIG_NODES_MAX];
 	size_t count;
-	uint32_t cluster_size; /* by the configuration; 0: not known */
+	uint32_t cluster_size; /* nodes in the configuration; 0 if unknown */
 	struct config_node members[CONFIG_NODES_MAX];
-	int64_t wall_ns; /* this host's clock when they were asked */
+	int64_t wall_ns; /* this host's wall clock when the nodes were asked */
 	bool detailed;	 /* ask for clients and processes too */
-	DistributedFs__LoadQuestion *load; /* with `detailed`; may be NULL */
+	/* Sent with the requests if `detailed` is set. May be NULL. */
+	DistributedFs__LoadQuestion *load;
 };
 
 /* Add a node by its run directory, or the one that a configuration is for.
- * `nodes` must have room. name: "" if it is not known. */
+ * `nodes` must have room. `name` is "" if it is not known. */
 void collect_add_node(struct collect_nodes *nodes, const char *name,
 		      const char *run_dir);
 void collect_add_config(struct collect_nodes *nodes,
@@ -62,8 +71,9 @@ void collect_add_config(struct collect_nodes *nodes,
 /* Ask all four daemons of every node, all at once. False when nothing answered
  * at all. */
 bool collect_all(struct collect_nodes *nodes);
-/* The same. If there is only one node to ask, what it learns from the others is
- * added as further nodes; those whose version reports nothing are left out. */
+/* Like collect_all(). If there is only one node to ask, its reports about the
+ * other nodes are added as further nodes. Nodes whose version reports nothing
+ * are left out. */
 bool collect_cluster(struct collect_nodes *nodes);
 
 enum collect_need {
@@ -72,33 +82,36 @@ enum collect_need {
 	COLLECT_STORAGED = 4,
 };
 
-/* The two above wait less than two seconds, because a status must name a daemon
- * that hangs. These are for a command that acts on the answers. They ask again,
- * for limit_ns at most, until one node has answered by all daemons in `needs`.
- * They do not wait for a daemon that nothing is going to start. */
+/* collect_all() and collect_cluster() wait less than two seconds, because a
+ * status must name a daemon that hangs. The next two functions are for a
+ * command that acts on the answers. They ask again, for at most limit_ns, until
+ * all daemons in `needs` have answered on one node. They do not wait for a
+ * daemon that nothing is going to start. */
 bool collect_all_within(struct collect_nodes *nodes, unsigned int needs,
 			int64_t limit_ns);
 bool collect_cluster_within(struct collect_nodes *nodes, unsigned int needs,
 			    int64_t limit_ns);
-/* True: the supervisor in run_dir has not given this daemon up, so a failed
- * connection is worth another try. Blocks for limit_ns at most. */
+/* Returns true if the supervisor in run_dir still tries to run this daemon, so
+ * that a failed connection is worth another try. Blocks for at most
+ * limit_ns. */
 bool collect_is_coming(const char *run_dir, const char *daemon,
 		       int64_t limit_ns);
 
-/* A step of collect_cluster(). On a full link, or that of a witness, a question
- * or its answer may be late. A raftd that is still heard there counts as
- * working. */
+/* A step of collect_cluster(). A question or its answer may be late on a
+ * congested link, or on the link of a witness. This step counts a late raftd as
+ * working if another raftd still hears from it. */
 void collect_allow_for_thin_links(struct collect_nodes *nodes);
-/* Only the first node was asked itself. */
+/* Returns true if only the first node was asked directly. */
 bool collect_is_alone(const struct collect_nodes *nodes);
-/* NULL: not among them. */
+/* Returns NULL if no node has this name. */
 const struct collect_node *collect_named(const struct collect_nodes *nodes,
 					 const char *name);
-/* A reported node's daemon is ready, and answers if it can be asked. */
+/* For a reported node: returns true if the daemon is ready, and no question to
+ * it has timed out. */
 bool collect_works(const struct collect_node *node, const char *daemon);
 void collect_nodes_free(struct collect_nodes *nodes);
 
-/* The status of each daemon of a node. NULL: not known. */
+/* These return the status of one daemon of a node, or NULL if it is unknown. */
 const DistributedFs__SupervisorStatus *
 collect_supervisor(const struct collect_node *node);
 const DistributedFs__TimesyncStatus *
@@ -106,18 +119,20 @@ collect_clock(const struct collect_node *node);
 const DistributedFs__RaftStatus *collect_raft(const struct collect_node *node);
 const DistributedFs__StorageStatus *
 collect_storage(const struct collect_node *node);
-/* A daemon as its supervisor sees it. NULL: not known. */
+/* Returns the supervisor's view of a daemon, or NULL if it is unknown. */
 const DistributedFs__ChildStatus *collect_child(const struct collect_node *node,
 						const char *daemon);
-/* The link of "raftd" or "storaged" to another node. NULL: not known. */
+/* Returns the link of "raftd" or "storaged" to the node `peer`, or NULL if it
+ * is unknown. */
 const DistributedFs__LinkStatus *collect_link(const struct collect_node *node,
 					      const char *daemon,
 					      const char *peer);
-/* Memory of a process, by a daemon that can see it. 0: not known. */
+/* Returns the resident memory of a process, as reported by a daemon that can
+ * see the process. Returns 0 if it is unknown. */
 uint64_t collect_resident_bytes(const struct collect_node *node, int32_t pid);
-/* In the direction away from the node that tells of it. */
+/* Returns true if the link works from the reporting node to the peer. */
 bool collect_link_works(const DistributedFs__LinkStatus *link);
-/* By any daemon of the node. */
+/* Returns true if any daemon of the node has answered. */
 bool collect_has_answered(const struct collect_node *node);
 bool collect_disk_is_full(const struct collect_node *node);
 

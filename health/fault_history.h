@@ -14,27 +14,31 @@
 #include "health/verdict.h"
 
 #define FAULT_HISTORY_FILE "faults.history"
-#define FAULT_HISTORY_MAX  256 /* then the oldest that has ended is dropped */
+/* Beyond this number of episodes, the oldest ended episode is dropped. */
+#define FAULT_HISTORY_MAX  256
 
 struct fault_history;
 
 struct fault_episode {
 	int64_t began_wall_ns;
-	int64_t ended_wall_ns; /* 0: it lasts */
-	char code[32]; /* a later version may have written an unknown one */
+	int64_t ended_wall_ns; /* 0 while the fault lasts */
+	/* The fault's code. A later version may have written an unknown
+	 * code. */
+	char code[32];
 	char node[CONFIG_NAME_MAX];
 	char part[VERDICT_PART_MAX];
-	char fault[368]; /* the text when it began */
+	char fault[368]; /* the fault's text when it began */
 };
 
 /* For the recorder: open or create the files (mode 0640) and load what they
  * hold. Call it as the daemons' user and before confine_files(); afterwards
  * only pwrite(2) is needed. A file that cannot be used is logged and left out.
- * NULL: out of memory. */
+ * Returns NULL if out of memory. */
 struct fault_history *fault_history_open(const char *run_dir,
 					 const char *data_dir);
 
-/* For others: a copy of what is recorded now. NULL: errno says why. */
+/* For processes other than the recorder: returns a copy of the recorded
+ * history, or NULL with errno set. */
 struct fault_history *fault_history_read(const char *run_dir);
 
 void fault_history_free(struct fault_history *history); /* may be NULL */
@@ -44,8 +48,8 @@ void fault_history_free(struct fault_history *history); /* may be NULL */
 void fault_history_record(struct fault_history *history,
 			  const struct verdict *verdict, int64_t wall_ns);
 
-/* The i-th episode, oldest first; NULL after the last. Valid until the next
- * record. */
+/* Returns the i-th episode, oldest first, or NULL after the last. The episode
+ * is valid until the next fault_history_record(). */
 const struct fault_episode *
 fault_history_at(const struct fault_history *history, size_t i);
 

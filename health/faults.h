@@ -12,7 +12,9 @@
 enum fault_severity {
 	FAULT_NOTICE,	/* shown, but the cluster counts as healthy */
 	FAULT_WARNING,	/* the cluster is degraded */
-	FAULT_CRITICAL, /* no service here, or none known; cannot be muted */
+	/* The node gives no service, or is not known to give any. Such a fault
+	 * cannot be muted. */
+	FAULT_CRITICAL,
 };
 
 enum fault_code {
@@ -83,9 +85,10 @@ enum fault_code {
 };
 
 struct fault_kind {
-	const char *name; /* "DISK_FULL" */
+	const char *name; /* for example "DISK_FULL" */
 	enum fault_severity severity;
-	const char *effect; /* a fault may state a more exact one */
+	/* the default text; a fault may give a more exact one */
+	const char *effect;
 };
 
 const struct fault_kind *faults_kind(enum fault_code code);
@@ -93,7 +96,8 @@ const struct fault_kind *faults_kind(enum fault_code code);
 /* "notice", "warning" or "critical". */
 const char *faults_severity_name(enum fault_code code);
 
-/* By name, in upper or lower case. False: there is no such code. */
+/* Finds a code by its name, in upper or lower case. Returns false if there is
+ * no such code. */
 bool faults_find(const char *name, enum fault_code *code);
 
 #endif

@@ -8,24 +8,29 @@
 struct findings {
 	const struct collect_nodes *nodes;
 	const char *target;
-	char raftfs[CONFIG_PATH_MAX + 16]; /* "raftfs -d run", for advice */
+	/* The command with which advice begins, for example "raftfs -d run". */
+	char raftfs[CONFIG_PATH_MAX + 16];
 	struct verdict *verdict;
-	uint32_t size;	/* of the cluster: its voters */
-	uint32_t alive; /* those known to take part in consensus */
-	uint32_t away;	/* of those: witnesses that are too far behind */
-	const DistributedFs__RaftStatus *newest; /* by its members; or NULL */
+	uint32_t size;	/* the number of voters in the cluster */
+	uint32_t alive; /* voters that are known to take part in consensus */
+	uint32_t away;	/* witnesses among `alive` that are too far behind */
+	/* The status with the newest list of members, or NULL. */
+	const DistributedFs__RaftStatus *newest;
 	const DistributedFs__RaftStatus *leader;
 	const char *leader_name;
-	bool degraded; /* by a fault that is neither a notice nor muted */
+	/* True if there is a fault that is neither a notice nor muted. */
+	bool degraded;
 	struct verdict_fault overflow;
 };
 
-/* Add a fault of that node ("": of the cluster); the caller writes its texts.
- * Never NULL: a fault that does not fit is only counted. */
+/* Adds a fault of `node`, or of the cluster if `node` is "". The caller writes
+ * the fault's texts. Never returns NULL: a fault that does not fit into the
+ * verdict is only counted. */
 struct verdict_fault *findings_add(struct findings *found, enum fault_code code,
 				   const char *node);
 
-/* Name the first paths of file_count files in a fault. */
+/* Lists `paths` in a fault. They are the first path_count of the file_count
+ * files that the fault affects. */
 void findings_name_files(struct verdict_fault *fault, char *const *paths,
 			 size_t path_count, uint64_t file_count);
 
@@ -34,10 +39,12 @@ bool findings_is_member(const struct findings *found, const char *node);
 
 bool findings_is_witness(const struct findings *found, const char *node);
 
-/* A witness for which no write waits: its link and disk may be slow. */
+/* Returns true if the node is a witness for which no write waits. The link and
+ * the disk of such a witness may be slow. */
 bool findings_is_standby(const struct findings *found, const char *node);
 
-/* Its disk has no log: it waits for the other founders, or has lost one. */
+/* Returns true if the node's disk has no log: the node waits for the other
+ * founders, or has lost its log. */
 bool findings_has_no_log(const DistributedFs__RaftStatus *raft);
 
 /* Format into an array; a text that is too long is cut. */

@@ -1,7 +1,7 @@
 /* Checks the health of a cluster: each fault, its effect, and the next step.
  *
- * Pure: from what the daemons said to a verdict, so that every case can be
- * tested without a cluster.
+ * The check is a pure function from the daemons' answers to a verdict, so that
+ * every case can be tested without a cluster.
  */
 #ifndef RAFTFS_HEALTH_HEALTH_H
 #define RAFTFS_HEALTH_HEALTH_H
@@ -9,9 +9,9 @@
 #include "health/collect.h"
 #include "health/verdict.h"
 
-/* target: how the person named the cluster, e.g. "-d run", "" for the
- * default; it is put into the commands to run next. If no daemon has answered,
- * the verdict says why, with CLI_UNREACHABLE. */
+/* `target` holds the options with which the user named the cluster, such as "-d
+ * run", or "" for the default. It is inserted into the advised commands. If no
+ * daemon has answered, the verdict says why, with CLI_UNREACHABLE. */
 void health_check(const struct collect_nodes *nodes, const char *target,
 		  struct verdict *verdict);
 
@@ -22,8 +22,9 @@ void health_check_bare_host(const char *path, struct verdict *verdict);
 void health_add_own_mount(struct verdict *verdict,
 			  const DistributedFs__StoppedFiles *mount);
 
-/* The freshest view of who leads: the raftd that says so itself, else what
- * the others say at the highest term. NULL: nobody. */
+/* Returns the freshest status that names the leader: that of the raftd that
+ * says it leads, or else that of the raftd with the highest term. Returns NULL
+ * if no raftd knows a leader. */
 const DistributedFs__RaftStatus *
 health_leader(const struct collect_nodes *nodes, const char **name);
 

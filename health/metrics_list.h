@@ -9,25 +9,25 @@
  */
 enum metrics_source {
 	METRICS_SUPERVISOR,
-	METRICS_CHILD, /* daemon= */
+	METRICS_CHILD, /* adds the label daemon= */
 	METRICS_CLOCK,
-	METRICS_CLOCK_PEER, /* peer= */
+	METRICS_CLOCK_PEER, /* adds peer= */
 	METRICS_RAFT,
-	METRICS_RAFT_PEER, /* peer= */
+	METRICS_RAFT_PEER, /* adds peer= */
 	METRICS_STORAGE,
 	METRICS_COPIES,
 	METRICS_SCRUB,
 	METRICS_DISK_SPACE,
 	METRICS_DISK_INODES,
 	METRICS_TREE,
-	METRICS_QUOTA_GROUP, /* kind= */
-	METRICS_QUOTA,	     /* kind= id= */
+	METRICS_QUOTA_GROUP, /* adds kind= */
+	METRICS_QUOTA,	     /* adds kind= and id= */
 	METRICS_OBJECTS,     /* only while the object store is not off */
 	METRICS_CLOCK_ACTIVITY,
 	METRICS_RAFT_ACTIVITY,
 	METRICS_STORAGE_ACTIVITY,
-	METRICS_RAFT_LINK,    /* peer= */
-	METRICS_STORAGE_LINK, /* peer= */
+	METRICS_RAFT_LINK,    /* adds peer= */
+	METRICS_STORAGE_LINK, /* adds peer= */
 };
 
 /* A field in nanoseconds (_ns) is shown in seconds, one in parts per billion
@@ -35,13 +35,14 @@ enum metrics_source {
  * metrics_text_head(). */
 struct metrics_row {
 	enum metrics_source source;
-	const char *field; /* of the message in control.proto */
-	const char *name;  /* "raftfs_" comes before it */
-	const char *label; /* one more, as KEY="VALUE"; or NULL */
+	/* a field of the source's message in control.proto */
+	const char *field;
+	const char *name;  /* the metric's name without the prefix "raftfs_" */
+	const char *label; /* a further label, as KEY="VALUE"; or NULL */
 	const char *help;
 };
 
-/* Rows of one name lie together; their help is the first one's. */
+/* Rows with the same name are adjacent, and share the first row's help text. */
 extern const struct metrics_row metrics_rows[];
 extern const size_t metrics_row_count;
 

@@ -7,16 +7,17 @@
 
 #include "common/latency.h"
 
-/* HELP and TYPE. A name that ends in _total is a counter, one that ends in
- * _duration_seconds a histogram, any other a gauge. */
+/* Prints the lines HELP and TYPE. A name that ends in _total is a counter, one
+ * that ends in _duration_seconds a histogram, any other a gauge. */
 void metrics_text_head(FILE *out, const char *name, const char *help);
 
-/* `NAME{node="NODE"`: the caller adds labels, the brace and the value. */
+/* Prints `NAME{node="NODE"`. The caller adds labels, the closing brace and the
+ * value. */
 void metrics_text_begin(FILE *out, const char *name, const char *node);
-/* `,KEY="VALUE"`, with the escapes that the value needs. */
+/* Prints `,KEY="VALUE"`, with the escapes that the value needs. */
 void metrics_text_label(FILE *out, const char *key, const char *value);
 
-/* Buckets, sum and count. */
+/* Prints the buckets, the sum and the count of a histogram. */
 void metrics_text_histogram(FILE *out, const char *name, const char *node,
 			    const struct latency *latency);
 

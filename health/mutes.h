@@ -7,16 +7,17 @@
 #include "health/collect.h"
 #include "health/faults.h"
 
-/* The i-th mute, also one that has ended, by the storaged with the newest
- * state. NULL after the last. */
+/* Returns the i-th mute that the storaged with the newest state reports, or
+ * NULL after the last. Mutes that have ended are included. */
 const DistributedFs__Mute *mutes_at(const struct collect_nodes *nodes,
 				    size_t i);
 
-/* By the clock of this host when the nodes were asked. */
+/* Compares the mute's end with this host's clock at the time when the nodes
+ * were asked. */
 bool mutes_has_ended(const struct collect_nodes *nodes,
 		     const DistributedFs__Mute *mute);
 
-/* Is this fault of that node muted now? A critical one never is. */
+/* Is this fault of `node` muted now? A critical fault is never muted. */
 bool mutes_cover(const struct collect_nodes *nodes, enum fault_code code,
 		 const char *node);
 

@@ -11,18 +11,19 @@
 
 #include "health/findings.h"
 
-/* Another node speaks of the node `name`. Nothing is added without a leader,
- * because no member can be replaced then. */
+/* Adds advice for the node `name`, about which another node has reported. Adds
+ * nothing without a leader, because replacing a member needs a leader. */
 void recovery_advise_peer(const struct findings *found,
 			  struct verdict_fault *fault, const char *name);
 
-/* The host that was asked has no log, so it cannot know how many other nodes
- * are left. name: NULL if the host has no configuration either. */
+/* Adds advice for the case that the asked host has no log, and therefore cannot
+ * know how many other nodes are left. `name` is NULL if the host has no
+ * configuration either. */
 void recovery_advise_empty_host(struct verdict_fault *fault, const char *name);
 
-/* Has a peer gone on in another cluster, without the node that was asked? Then
- * this replaces the advice: to start or rescue old nodes would split the files.
- */
+/* Returns true if a peer has continued in another cluster, without the node
+ * that was asked. In that case the fault's advice is replaced, because starting
+ * or rescuing old nodes would create two diverging copies of the files. */
 bool recovery_advise_if_given_up(const struct findings *found,
 				 struct verdict_fault *fault);
 

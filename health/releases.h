@@ -6,13 +6,14 @@
 
 #define RELEASES_TEXT_MAX 384
 
-/* text: "0.3.0", or when they differ "0.3.0 on n1 n2, earlier on n3"; "" when
- * no node says. True when they differ. */
+/* Writes a text such as "0.3.0", or "0.3.0 on n1 n2, earlier on n3" if the
+ * versions differ, or "" if no node reports a version. Returns true if the
+ * versions differ. */
 bool releases_text(const struct collect_nodes *nodes,
 		   char text[RELEASES_TEXT_MAX]);
 
-/* The status with the highest version of the cluster. NULL: no node tells it.
- */
+/* Returns the status with the highest cluster version, or NULL if no node
+ * reports a cluster version. */
 const DistributedFs__StorageStatus *
 releases_newest(const struct collect_nodes *nodes);
 

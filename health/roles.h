@@ -9,19 +9,25 @@
 #define ROLES_NAMES_BYTES (CONFIG_NODES_MAX * (CONFIG_NAME_MAX + 24))
 #define ROLES_TEXT_BYTES  (3 * ROLES_NAMES_BYTES + 256)
 
-/* By the newest state. NULL: all members have the default role, it is no
- * member, or no storaged has answered. */
+/* Returns the role of the node `name` in the newest state. Returns NULL if all
+ * members have the default role, if the node is not a member, or if no storaged
+ * has answered. */
 const DistributedFs__MemberRole *roles_member(const struct collect_nodes *nodes,
 					      const char *name);
 enum role roles_of(const struct collect_nodes *nodes, const char *name);
-/* Some member has this role, and not all have the default. */
+/* Returns true if some member has this role. Returns false for every role while
+ * all members have the default role. */
 bool roles_include(const struct collect_nodes *nodes, enum role role);
-/* The name of a witness that is excused (STORAGE.md N6), or NULL. */
+/* Returns the name of an excused witness, or NULL. An administrator may excuse
+ * a witness; it then counts as a holder of data without having a copy
+ * (STORAGE.md N6). */
 const char *roles_excused(const struct collect_nodes *nodes);
 
-/* Its chunk_dir is missing or has failed (STORAGE.md D23). */
+/* Returns true if the node's chunk_dir is missing or has failed. Such a node
+ * has no large chunks, and refuses new ones (STORAGE.md D23). */
 bool roles_lacks_chunk_disk(const DistributedFs__StorageStatus *storage);
-/* Its storaged answers, and lacks none of the data that it must keep. */
+/* Returns true if the node's storaged answers, and has all the data that its
+ * role must keep. */
 bool roles_has_caught_up(const struct collect_nodes *nodes, const char *name);
 /* The name of a node that keeps all data and has caught up, or NULL. */
 const char *roles_whole_keeper(const struct collect_nodes *nodes);
@@ -32,22 +38,24 @@ struct holders_space roles_space(const struct collect_nodes *nodes);
 /* All zero in a cluster without a witness. */
 struct roles_witnesses {
 	uint32_t count;
-	char names[ROLES_NAMES_BYTES]; /* "n4, n5" */
+	char names[ROLES_NAMES_BYTES]; /* for example "n4, n5" */
 	/* The data nodes with room are no majority, so writes wait for a
 	 * witness (STORAGE.md N2). */
 	bool are_needed;
-	bool block_writes; /* needed, and too many of them are full */
-	char outage[ROLES_NAMES_BYTES]; /* why: "n2 is away" */
+	bool block_writes; /* are_needed, and too many witnesses are full */
+	/* Why the witnesses are needed, for example "n2 is away". */
+	char outage[ROLES_NAMES_BYTES];
 	bool are_excused;
 	bool knows_room;
-	uint64_t held_bytes;	  /* the most on one witness */
-	uint64_t available_bytes; /* the least */
+	uint64_t held_bytes;	  /* the most data that one witness holds */
+	uint64_t available_bytes; /* the least room that one witness has */
 	/* Why fewer than two data nodes have all data: "n2 is away"; or "". */
 	char one_copy[ROLES_NAMES_BYTES];
-	const char *one_copy_effect; /* static; NULL without one_copy */
+	const char *one_copy_effect; /* a static text; NULL if one_copy is "" */
 	/* Why a running majority refuses data: "n1 is full"; or "". */
 	char stopped[ROLES_NAMES_BYTES];
-	bool takes_small_writes; /* they need no chunk_dir */
+	/* Small writes still work, because they need no chunk_dir. */
+	bool takes_small_writes;
 };
 
 void roles_find_witnesses(const struct collect_nodes *nodes,

@@ -9,19 +9,23 @@ struct usage_summary {
 	uint64_t used_bytes;   /* file data, counted once */
 	uint64_t client_count; /* connections to the nodes that answered */
 	int64_t now_ns;	       /* file time; without a leader, wall time */
-	int64_t backup_age_ns; /* -1: no backup is known */
-	/* How far back the window reaches; -1: there is none. */
+	int64_t backup_age_ns; /* age of the last backup; -1 if none is known */
+	/* How far into the past the retention window reaches; -1 if there is no
+	 * window. */
 	int64_t window_reach_ns;
-	/* Of the newest state; borrowed from the nodes. NULL: not known. */
+	/* The schedules in the newest state, borrowed from the nodes' answers;
+	 * NULL if they are unknown. */
 	const DistributedFs__Schedules *schedules;
 };
 
 struct usage_summary usage_summary_of(const struct collect_nodes *nodes);
 
-/* The shortest period of which snapshots are kept; 0: none are scheduled. */
+/* Returns the shortest period of the scheduled snapshots, or 0 if no snapshots
+ * are scheduled. */
 int64_t usage_summary_snapshot_period_ns(const DistributedFs__Schedules *plan);
 
-/* The warning for a run that has a large_backup, into text; returned. */
+/* Writes the warning that run->large_backup will expire, although newer backups
+ * may lack its data. Returns `text`. */
 #define USAGE_SUMMARY_SHRUNK_BYTES 288
 const char *usage_summary_shrunk(const DistributedFs__Schedules *run,
 				 char text[USAGE_SUMMARY_SHRUNK_BYTES]);

@@ -21,36 +21,43 @@
 /* Code, node and part identify a fault; its text may change while it lasts. */
 struct verdict_fault {
 	enum fault_code code;
-	char node[CONFIG_NAME_MAX];  /* "": the cluster; of a link: its far end
-				      */
-	char part[VERDICT_PART_MAX]; /* "raftd", a link: "n1 raftd"; or "" */
+	/* The node with the fault, or "" for the cluster. For a link, the node
+	 * at its far end. */
+	char node[CONFIG_NAME_MAX];
+	/* The daemon, such as "raftd"; for a link "n1 raftd"; or "". */
+	char part[VERDICT_PART_MAX];
 	bool muted;
 	char fault[VERDICT_TEXT_MAX];
-	char files[2 * VERDICT_TEXT_MAX]; /* as words of a shell; or "" */
-	const char *effect;		  /* static */
+	/* The affected files, quoted as words for a shell; or "". */
+	char files[2 * VERDICT_TEXT_MAX];
+	const char *effect;		  /* a static text */
 	char next[2 * VERDICT_TEXT_MAX + CONFIG_PATH_MAX];
 };
 
 struct verdict {
 	enum cli_exit exit; /* CLI_OK healthy, CLI_FAILED degraded, ... */
-	char line[2 * VERDICT_TEXT_MAX]; /* the one line */
+	char line[2 * VERDICT_TEXT_MAX]; /* the summary line of the status */
 	bool knows_tolerance;
-	uint32_t failures_tolerated; /* so many more voters may fail */
-	int64_t failure_pause_ns;    /* catch_up_pause_ns() */
-	bool knows_usage; /* the next four: see also usage_summary.h */
+	uint32_t failures_tolerated; /* how many more voters may fail */
+	int64_t failure_pause_ns;    /* the result of catch_up_pause_ns() */
+	/* The next four fields are valid. usage_summary.h describes them. */
+	bool knows_usage;
 	uint64_t used_bytes;
 	uint64_t client_count;
 	int64_t backup_age_ns;
 	int64_t window_reach_ns;
 	bool knows_room;
 	char fullest[CONFIG_NAME_MAX]; /* the data node with the least room */
-	uint64_t available_bytes;      /* there, or for a remote client */
+	/* The room on `fullest`, or the room that a remote client is told. */
+	uint64_t available_bytes;
 	struct roles_witnesses witnesses;
-	/* An upgrade is under way: which node runs which version. Else "". */
+	/* During an upgrade, which node runs which version; otherwise "". */
 	char versions[RELEASES_TEXT_MAX];
-	uint32_t cluster_version;		/* 0: no node tells it */
-	char version_awaits[RELEASES_TEXT_MAX]; /* as in StorageStatus */
-	struct verdict_fault faults[VERDICT_FAULTS_MAX]; /* causes first */
+	uint32_t cluster_version;		/* 0 if no node reports it */
+	/* The members that hold back the next cluster version, as text. */
+	char version_awaits[RELEASES_TEXT_MAX];
+	/* Causes come before their consequences. */
+	struct verdict_fault faults[VERDICT_FAULTS_MAX];
 	size_t fault_count;
 	size_t faults_dropped;
 };
@@ -63,7 +70,8 @@ void verdict_hide_paths(char *text);
 /* Print the line and the faults that are not muted to stdout. */
 void verdict_print(const struct verdict *verdict);
 
-/* No daemon has answered: print the line and the first fault to stderr. */
+/* For the case that no daemon has answered: prints the summary line and the
+ * first fault to stderr. */
 void verdict_print_unreachable(const struct verdict *verdict);
 
 /* Write the document of `raftfs status --json`, as one line. */

@@ -1,7 +1,7 @@
 /* The clock page: cluster time, shared with every process of the node.
  *
- * timesyncd is the only writer; any number of processes read, without locks
- * and without ever delaying the writer (seqlock: odd seq = update under way).
+ * timesyncd is the only writer; any number of processes read, without locks and
+ * without ever delaying the writer (seqlock: odd seq = update under way).
  *
  * Model (RFC 5905 terms).  For a local CLOCK_MONOTONIC_RAW reading t >= asof:
  *
@@ -11,7 +11,7 @@
  * where true(t) is the timeline of `epoch`, carried by the raw clock of the
  * Raft leader of that term. Sign: offset_ns > 0 means the cluster is ahead of
  * this node's raw clock. From void_after_ns on, and while quality is UNSYNCED
- * or DISRUPTED, there is no bound. Nor is there one when the machine was
+ * or DISRUPTED, there is no bound. There is also no bound if the machine was
  * suspended since slept_ns: raw stood still meanwhile. The same holds after a
  * migration, when VMClock's marker is no longer vm_marker. Layout:
  * raftfs-clockpage(5).
@@ -29,8 +29,8 @@
 
 #define CLOCKPAGE_MAGIC     0x52465343u /* "RFSC" */
 #define CLOCKPAGE_VERSION   2u
-/* disruptions: what one generation of the page counted, above that the
- * generation. */
+/* The field `disruptions` holds a count in this many low bits, and the page's
+ * generation in the bits above them. */
 #define CLOCKPAGE_DISRUPTIONS_BITS 12
 #define CLOCKPAGE_RETRY_MAX 64
 
@@ -38,7 +38,8 @@ enum clock_quality {
 	CLOCK_UNSYNCED = 0,  /* no majority of truechimers yet: no bound */
 	CLOCK_HOLDOVER = 1,  /* majority lost: bound still holds, and grows */
 	CLOCK_SYNCED = 2,
-	CLOCK_DISRUPTED = 3, /* this node's own clock broke its promise */
+	/* this node's raw clock broke its assumed limits */
+	CLOCK_DISRUPTED = 3,
 };
 
 /* The same line and bound as functions of the time stamp counter, for x86 whose
@@ -50,7 +51,8 @@ enum clock_quality {
  *	          pairing, of its rate and of rounding
  *	raw     = raw_ns + age * raw_mult / 2^64 +- error_ns
  *
- * life 0: there is no such line; read raw instead. */
+ * If life is 0, this struct is not valid; read the raw clock instead.
+ */
 struct clock_tsc {
 	uint64_t base;
 	uint64_t life;
@@ -60,16 +62,23 @@ struct clock_tsc {
 	uint64_t growth;
 	int64_t raw_ns;
 	uint64_t raw_mult;
-	int64_t error_ns; /* at the end of life; part of half_ns and growth */
-	uint64_t shift;	  /* c is the counter << shift; 0 from 1.25 GHz on */
+	/* The error of `raw` at the end of life. half_ns and growth already
+	 * include it. */
+	int64_t error_ns;
+	/* The reading c is the counter << shift. The shift is 0 for counters of
+	 * 1.25 GHz and more. */
+	uint64_t shift;
 };
 
-/* The tie to UTC. For a raw reading t taken after the page was read, and age =
- * t - asof_ns below life_ms, whatever the quality of cluster(t) is:
+/* The relation of cluster time to UTC. For a raw reading t taken after the page
+ * was read, and age = t - asof_ns below life_ms, whatever the quality of
+ * cluster(t) is:
  *
  *	|cluster(t) + offset_ns - UTC(t)| <= bound_ns + growth_ppb * age / 1e9
  *
- * All zero: no bound to UTC. Writers before 0.9.0 leave it so. */
+ * If all fields are zero, there is no bound to UTC. Writers before 0.9.0 leave
+ * them zero.
+ */
 struct clock_utc {
 	int64_t offset_ns;
 	uint32_t bound_ns;
@@ -80,9 +89,10 @@ struct clock_utc {
 
 #define CLOCKPAGE_UTC_EPOCH (UINT64_C(1) << 62)
 
-/* A second clock of the same model. In the file it is that of
- * rfsclock_timeline(). On the daemons' page it repeats the file's cluster time.
- * Writers before 0.12.0 leave it zero, which is UNSYNCED. */
+/* A second clock of the same model. In the page's file it is the clock of
+ * rfsclock_timeline(). On the daemons' page it is a copy of the cluster time
+ * that the file shows. Writers before 0.12.0 leave it zero, which means
+ * UNSYNCED. */
 struct clock_second {
 	enum clock_quality quality;
 	uint32_t disruptions;
@@ -104,17 +114,22 @@ enum clock_steering {
 
 /* The vote of the host's clock on the date (common/evidence.h). */
 struct clock_date {
-	uint32_t worth; /* enum evidence_worth; 0: not known */
-	/* The vote minus raw, where the steering has moved the clock away from
-	 * it; 0: the vote is the wall clock. */
+	uint32_t worth; /* enum evidence_worth; 0 if unknown */
+	/* The date for which the host votes, minus raw time. It is set only if
+	 * steering has moved the wall clock away from that date; 0 means that
+	 * the vote is the wall clock. */
 	int64_t offset_ns;
-	int64_t set_raw_ns; /* when somebody last set it; 0: not in this boot */
+	/* Raw time at which somebody last set the wall clock; 0 if nobody has
+	 * in this boot. */
+	int64_t set_raw_ns;
 };
 
 /* A copy of the published clock, for readers. */
 struct clock_sample {
 	enum clock_quality quality;
-	uint32_t disruptions; /* counts; a change voids whatever relied on it */
+	/* A counter. When it changes, everything that relied on earlier
+	 * readings is void. */
+	uint32_t disruptions;
 	uint64_t epoch;
 	int64_t asof_ns;
 	int64_t offset_ns;
@@ -123,30 +138,36 @@ struct clock_sample {
 	uint32_t growth_ppb;
 	int64_t void_after_ns;
 	int64_t wall_offset_ns; /* wall - raw at asof, for humans */
-	int64_t slept_ns; /* clock_slept_ns() up to which the sample accounts for
-			   * suspends; 0: unknown */
-	uint64_t vm_marker; /* vmclock_marker(), likewise for migrations */
+	/* The value of clock_slept_ns() up to which the sample accounts for
+	 * suspends; 0 if unknown. */
+	int64_t slept_ns;
+	/* The value of vmclock_marker() up to which the sample accounts for
+	 * migrations of the virtual machine. */
+	uint64_t vm_marker;
 	int64_t part_delay_ns;
 	int64_t part_dispersion_ns;
 	int64_t part_drift_ns;
 	int64_t part_unslewed_ns;
-	/* How far the proven ends lie inside the line -+ its bound, at asof and
-	 * more per second. Writers before 0.4.0 leave 0, which is true too. */
+	/* The proven interval may be narrower than cluster(t) -+ bound. These
+	 * say by how much each end lies further inside: _ns at asof_ns, and
+	 * _ppb for the growth since then. Writers before 0.4.0 leave 0, which
+	 * is also correct. */
 	uint32_t low_inset_ns, high_inset_ns;
 	uint32_t low_inset_ppb, high_inset_ppb;
 	struct clock_tsc tsc;
 	struct clock_utc utc;
 	struct clock_second second;
-	/* The last known rate of UTC against raw; no proof. 0: unknown. */
+	/* The last known rate of UTC against the raw clock. It is an estimate
+	 * without proof; 0 if unknown. */
 	int32_t learnt_ppb;
 	enum clock_steering host;
 	struct clock_date date;
-	bool has_rival; /* another program keeps the host's clock too */
+	bool has_rival; /* another program also steers the host's clock */
 };
 
-/* The mapped page. It never grows: a new field needs a new CLOCKPAGE_VERSION,
- * unless it takes reserved bytes and 0 is a true value for it.
- */
+/* The mapped page. Its size never changes: a new field needs a new
+ * CLOCKPAGE_VERSION, unless it takes reserved bytes and 0 is a true value for
+ * it. */
 struct clockpage {
 	struct page_head head;
 	/* offset 64: all that a reading of the interval needs */
@@ -254,7 +275,8 @@ void clockpage_write(struct clockpage *page, const struct clock_sample *sample);
 struct interval clock_sample_at(const struct clock_sample *sample,
 				int64_t raw_ns);
 
-/* The same, as narrow as is proven. Its middle is no estimate, and may go back. */
+/* Like clock_sample_at(), but as narrow as is proven. The middle of this
+ * interval is not an estimate of the time, and may go back. */
 struct interval clock_sample_ends_at(const struct clock_sample *sample,
 				     int64_t raw_ns);
 
@@ -265,7 +287,8 @@ struct clock_sample clock_sample_second(const struct clock_sample *sample);
 void clock_sample_set_utc(struct clock_sample *sample,
 			  const struct clock_sample *utc);
 
-/* UTC at raw_ns, which was read after the page; empty without a bound. */
+/* Returns the interval of UTC at raw_ns, which must have been read after the
+ * page. The interval is empty if there is no bound to UTC. */
 struct interval clock_sample_utc_at(const struct clock_sample *sample,
 				    int64_t raw_ns);
 

@@ -11,10 +11,11 @@
 #include <fcntl.h>
 #include <stdbool.h>
 
-/* The byte that is locked: the first of seq. */
+/* The offset of the locked byte: the first byte of clockpage.seq. */
 #define CLOCKUSE_AT 64
 
-/* A reader that gets no lock still has a true bound, only a wider one. */
+/* Takes the readers' lock. A failure is ignored: the reader's bound is then
+ * still correct, but may be wider. */
 static inline void clockuse_mark(int fd)
 {
 	struct flock lock = {

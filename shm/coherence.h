@@ -1,25 +1,26 @@
 /* The coherence page: which parts of the file tree have changed since an answer
- * was given. With it a mount can give the answer again without a question.
+ * was given. With this page a mount can repeat a cached answer without asking
+ * storaged.
  *
  * storaged is the only writer. The page is a table of marks. Every inode, and
  * every name in a directory, has one mark, found by its hash
  * (common/treehash.h). The mark holds the log index of the latest entry that
- * may change the inode or the name. A change of an inode is one of its
- * attributes, data, extended attributes or, for a directory, of its names.
+ * may change the inode or the name. An inode changes when its attributes, data
+ * or extended attributes change; a directory also when its names change.
  *
- * Several things share a mark. So a thing may look changed although another one
- * was: that costs a question and never gives a wrong answer. Unlike a log of
- * changes, the table cannot overtake a reader, and a check costs the same
+ * Several inodes and names share one mark. So an unchanged inode may look
+ * changed, which costs a request but never gives a wrong answer. Unlike a log
+ * of changes, the table cannot overtake a reader, and a check costs the same
  * however much was written.
  *
- * Rule M1 (MOUNT.md): an answer that a state at log index `a` gave is
- * still right if, looked at in this order,
+ * Rule M1 (MOUNT.md): an answer that a state at log index `a` gave is still
+ * right if these hold, checked in this order:
  *	this node may answer by a lease, for which a reader must cover all
  *	entries up to `r` in the log of term `t` (shm/lease.h)
  *	the marks are of that term, and complete up to `r`
  *	every mark that the answer rests on is <= a
- * Rule M2: the look begins after the request came, and ends before the answer
- * is chosen. The answer linearizes at that look.
+ * Rule M2: these checks begin after the request came, and end before the answer
+ * is chosen. The answer linearizes at the checks.
  *
  * A new storaged makes a new page. The old one stays as it was: it does not
  * follow the log any more, so it proves nothing once an entry was received.
@@ -44,12 +45,15 @@
 struct coherence_page {
 	struct page_head head;
 	/* offset 64 */
-	_Atomic uint64_t complete; /* entries up to here are in the marks, */
-	_Atomic uint64_t begin;	   /* but for those up to here */
-	_Atomic uint64_t term;	   /* whose log they belong to */
-	_Atomic uint32_t turns;	   /* a futex: moves after `complete` */
-	/* File time as of a stamp, under a seqlock. All 0: it is cluster time.
-	 */
+	/* The marks cover the log entries after `begin`, up to this index. */
+	_Atomic uint64_t complete;
+	_Atomic uint64_t begin;	   /* Entries up to this index have no marks. */
+	/* the term of the log that the marks describe */
+	_Atomic uint64_t term;
+	/* a futex; incremented after `complete` is set */
+	_Atomic uint32_t turns;
+	/* The shift of file time as of the stamp time_asof_ts_ns, under a
+	 * seqlock. If all fields are 0, file time equals cluster time. */
 	_Atomic uint32_t time_seq;
 	_Atomic int64_t time_asof_ts_ns;
 	_Atomic int64_t time_shift_ns;
@@ -65,21 +69,24 @@ _Static_assert(sizeof(struct coherence_page) == 4096 + 8 * COHERENCE_MARKS,
 
 /* --- the writer; one thread --- */
 
-/* A new page, which covers nothing; sealed, so that *fd may be given to
- * readers. Both are the caller's. IO (logged). */
+/* Makes a new page, which covers no entries. The page is sealed, so that *fd
+ * may be given to readers. The caller owns *fd and *page. Fails with IO
+ * (logged). */
 RFS_MUST_USE enum rfs_err coherence_create(int *fd,
 					   struct coherence_page **page);
 
-/* An entry up to this index may change what has this hash. */
+/* Records that an entry up to `index` may change the inode or name with this
+ * hash. */
 void coherence_mark(struct coherence_page *page, uint64_t hash, uint64_t index);
 
-/* The marks of all entries up to index, in the log of term, are there. A
- * smaller index than before: later entries are void. Wakes coherence_wait(). */
+/* Declares that all entries up to `index` in the log of `term` are marked. If
+ * `index` is smaller than before, the later entries are void. Wakes
+ * coherence_wait(). */
 void coherence_complete(struct coherence_page *page, uint64_t term,
 			uint64_t index);
 
-/* There are no marks for entries up to index: answers of states before it
- * cannot be given again. */
+/* Declares that entries up to `index` have no marks. Answers from states before
+ * `index` can then not be repeated. */
 void coherence_begin(struct coherence_page *page, uint64_t index);
 
 /* File time is `time` as of this stamp. */
@@ -93,20 +100,22 @@ RFS_MUST_USE enum rfs_err coherence_map(int fd,
 					const struct coherence_page **page);
 void coherence_unmap(const struct coherence_page *page); /* may be NULL */
 
-/* Are the marks of all entries up to index there, in the log of this term? */
+/* Returns true if all entries up to `index`, in the log of `term`, are
+ * marked. */
 bool coherence_covers(const struct coherence_page *page, uint64_t term,
 		      uint64_t index);
 
-/* Is what this mark stands for the same as in a state at log index `since`?
- * After coherence_covers(). */
+/* Returns true if the inode or name with this hash has not changed since log
+ * index `since`. Call coherence_covers() first. */
 bool coherence_same(const struct coherence_page *page, uint64_t hash,
 		    uint64_t since);
 
-/* File time at this cluster time; 0: the writer is changing it. */
+/* Returns the file time at this cluster time, or 0 while the writer is changing
+ * the time fields. */
 int64_t coherence_file_ns(const struct coherence_page *page,
 			  int64_t cluster_ns);
 
-/* Wait until `turns` is not this number any more, or for timeout_ns. */
+/* Waits until page->turns differs from `turns`, but at most timeout_ns. */
 void coherence_wait(const struct coherence_page *page, uint32_t turns,
 		    int64_t timeout_ns);
 

@@ -18,13 +18,15 @@ struct jobs {
 
 	const struct csi_driver *driver;
 	struct h2_method routes[JOBS_METHODS_MAX];
-	const struct rpc_method *methods[JOBS_METHODS_MAX]; /* of each route */
+	/* Element i is the method of routes[i]. */
+	const struct rpc_method *methods[JOBS_METHODS_MAX];
 	struct work_pool *pools[RPC_LANES];
 	size_t running_count[RPC_LANES];
-	struct rpc_job *all; /* in the order of arrival */
+	struct rpc_job *all; /* all jobs, in the order of their arrival */
 };
 
-/* The threads last as long as the process. NOMEM (logged). */
+/* Starts threads that last as long as the process. Fails with NOMEM
+ * (logged). */
 RFS_MUST_USE enum rfs_err jobs_init(struct jobs *jobs, struct ev_loop *loop,
 				    const struct csi_driver *driver);
 

@@ -16,24 +16,29 @@
 struct kubelet {
 	const char *dir;
 	struct sockaddr_un address;
-	struct listener *listener; /* NULL: this driver has no socket there */
-	struct stat socket;	   /* of the listener */
+	/* NULL while this driver has no socket in dir */
+	struct listener *listener;
+	struct stat socket;	   /* stat(2) of the listener's socket file */
 	bool has_other_driver;
-	unsigned int pause_looks; /* after a failure */
+	/* Checks of the registry that are still to be skipped after a
+	 * failure. */
+	unsigned int pause_looks;
 };
 
 /* The owner sets each `dir`, and the fields before `callers`. */
 struct kubelets {
 	struct kubelet all[KUBELETS_MAX];
 	size_t count;
-	void (*took_over)(void *ctx); /* from another driver */
+	/* Called when this driver has taken over the socket of another
+	 * driver. */
+	void (*took_over)(void *ctx);
 	void *ctx;
 
 	struct callers *callers;
 	ev_timer timer;
 };
 
-/* False: a directory is relative, or too long for the path of a socket. */
+/* Returns false if a directory is relative, or too long for a socket's path. */
 RFS_MUST_USE bool kubelets_name_sockets(struct kubelets *kubelets,
 					const char *driver);
 

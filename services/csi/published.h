@@ -1,8 +1,9 @@
-/* The request that has published a volume at a path, for a later repair.
+/* Saves the request that has published a volume at a path, for a later repair.
  *
- * It is an extended attribute of the path's parent. So it outlives the driver,
- * and unlike a file it cannot keep a kubelet from removing that directory. Any
- * thread, but one at a time for a path. */
+ * The request is kept in an extended attribute of the path's parent directory.
+ * There it outlives the driver, and unlike a file it cannot keep a kubelet from
+ * removing that directory. Any thread, but one at a time for a path.
+ */
 #ifndef RAFTFS_SERVICES_CSI_PUBLISHED_H
 #define RAFTFS_SERVICES_CSI_PUBLISHED_H
 
@@ -11,7 +12,8 @@
 /* Secrets are left out. A failure is logged. */
 void published_save(const Csi__Publish *request);
 
-/* NULL: there is none. Free it with arena_free(). */
+/* Returns the saved request, or NULL if there is none. Free the request with
+ * arena_free(). */
 Csi__Publish *published_load(const char *target);
 
 void published_remove(const char *target);

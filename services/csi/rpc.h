@@ -12,20 +12,23 @@
 #define RPC_REQUIRED_MAX 3
 #define RPC_FEATURES_MAX 16
 
-/* It does not change while the driver runs. */
+/* The driver's settings. They do not change while the driver runs. */
 struct csi_driver {
 	const char *node_id;
-	bool labels_node; /* as a place for the helpers of the controller */
+	/* The driver reports a topology label, which marks this host as a place
+	 * where the controller's helpers can run. */
+	bool labels_node;
 	struct volume_host host;
 	struct volume_store *store;
 };
 
 struct rpc {
 	const struct csi_driver *driver;
-	void *request;		 /* has the method's type */
-	ProtobufCMessage *reply; /* in an arena; NULL: the call is refused */
+	void *request;		 /* the decoded message, of rpc_method.type */
+	ProtobufCMessage *reply; /* in an arena; NULL if the call is refused */
 	enum code code;
-	/* In place of an answer: the call arrives again, for this method. */
+	/* A method may set this instead of answering. The call is then queued
+	 * again, and the method `sequel` runs it. */
 	const struct rpc_method *sequel;
 	char reason[VOLUME_REASON_BYTES];
 };
@@ -41,7 +44,9 @@ enum rpc_lane {
 	RPC_LANE_NONE,
 	RPC_LANE_MOUNT,
 	RPC_LANE_CLUSTER,
-	RPC_LANE_CUT, /* also the cluster, but programs are frozen meanwhile */
+	/* Waits for the cluster to take a snapshot, while programs are
+	 * frozen. */
+	RPC_LANE_CUT,
 	RPC_LANE_COPY,
 	RPC_LANES,
 };
@@ -51,8 +56,9 @@ struct rpc_method {
 	void (*run)(struct rpc *rpc);
 	const ProtobufCMessageDescriptor *type;
 	enum rpc_lane lane;
-	/* A change is logged. Its first required field names its subject, and
-	 * the changes of one subject run in the order of their arrival. */
+	/* True if the method changes something. Such a call is logged. Its
+	 * first required field names its subject, and the changes of one
+	 * subject run in the order of their arrival. */
 	bool is_change;
 	/* run() is not called if one of these fields is missing or empty. */
 	const char *required[RPC_REQUIRED_MAX];
@@ -65,18 +71,20 @@ extern const struct rpc_method node_methods[];
 /* The reply is copied. */
 void rpc_reply(struct rpc *rpc, const ProtobufCMessage *reply);
 
-/* Replies with a service's capabilities, by their numbers; 0 ends them. */
+/* Replies with a service's capabilities. `numbers` lists them, and ends with
+ * 0. */
 void rpc_reply_features(struct rpc *rpc, const uint32_t *numbers);
 
-/* Returns false, so that a check can end with it. */
+/* Refuses the call. Always returns false, so that a check can end with `return
+ * rpc_refuse(...)`. */
 bool rpc_refuse(struct rpc *rpc, enum code code, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
 
-/* Takes a result of the volume code. False: it is an error, and the call is
- * refused with its code and volume_reason(). */
+/* Returns true if `err`, a result of the volume code, is OK. Otherwise refuses
+ * the call with the matching code and volume_reason(), and returns false. */
 RFS_MUST_USE bool rpc_check(struct rpc *rpc, enum rfs_err err);
 
-/* The same, but a success gets an empty reply. */
+/* Like rpc_check(), but sends an empty reply if `err` is OK. */
 void rpc_finish(struct rpc *rpc, enum rfs_err err);
 
 /* Sets the condition of a volume that has given these figures. */

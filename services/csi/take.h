@@ -14,7 +14,7 @@
 /* A capability in the terms of a mount. */
 struct volume_use {
 	bool is_read_only;
-	bool is_exclusive;	/* only one workload of this host may have it */
+	bool is_exclusive;	/* only one workload of this host may use it */
 	bool has_one_writer;	/* only one host may write */
 	bool has_other_readers; /* other hosts may read meanwhile */
 	char options[VOLUME_OPTIONS_BYTES];
@@ -26,18 +26,20 @@ RFS_MUST_USE bool take_capabilities(struct rpc *rpc,
 				    Csi__Capability *const *list, size_t count,
 				    enum code unsupported);
 
-/* A kubelet passes only the first access mode of a claim. This gives the value
- * of CONTEXT_MODES for capabilities that were taken; "": none is needed. */
+/* A kubelet passes only the first access mode of a claim, so the volume's
+ * context carries the others. This writes the value of CONTEXT_MODES for
+ * capabilities that take_capabilities() has accepted, or "" if the context
+ * needs no such value. */
 void take_claim_modes(Csi__Capability *const *list, size_t count,
 		      char text[CONTEXT_MODES_BYTES]);
 
-/* For a mount. A mode that CONTEXT_MODES lists allows all that the list does.
- */
+/* Fills *use for a mount. If CONTEXT_MODES lists the capability's access mode,
+ * the mount may do all that any mode of that list allows. */
 RFS_MUST_USE bool take_use(struct rpc *rpc, const Csi__Capability *capability,
 			   Csi__Pair *const *context, size_t count,
 			   struct volume_use *use);
 
-/* NULL: the context lacks this key. */
+/* Returns NULL if the context lacks this key. */
 Csi__Pair *take_context_pair(Csi__Pair *const *context, size_t count,
 			     const char *key);
 
@@ -49,8 +51,8 @@ RFS_MUST_USE bool take_range(struct rpc *rpc, const Csi__Range *range,
 RFS_MUST_USE bool take_parameters(struct rpc *rpc, Csi__Pair *const *pairs,
 				  size_t count, struct volume_spec *spec);
 
-/* As volume_locate() does. If the context has a path, it is that
- * directory, and the id means nothing. */
+/* Finds the volume with volume_locate(). If the context has CONTEXT_PATH, the
+ * volume is that directory instead, and `id` is ignored. */
 RFS_MUST_USE bool take_volume(struct rpc *rpc, const char *id,
 			      Csi__Pair *const *context, size_t count,
 			      struct volume *volume);

@@ -16,7 +16,8 @@
 
 #define ATTACH_RUN_DIR	 "/run/raftfs-docker"
 #define ATTACH_STATE_DIR "/var/lib/raftfs-docker"
-#define ATTACH_CLAIMED	 ATTACH_STATE_DIR "/claimed" /* a namefile.h */
+/* The volumes that this host may have claimed, in the format of namefile.h. */
+#define ATTACH_CLAIMED	 ATTACH_STATE_DIR "/claimed"
 
 struct attach {
 	struct volume_host host;
@@ -37,15 +38,16 @@ RFS_MUST_USE enum rfs_err attach_add_user(const struct attach *attach,
 					  const char *id, const char *user);
 RFS_MUST_USE enum rfs_err attach_remove_user(const char *id, const char *user);
 
-/* Forgets all users unless a process has the volume bound somewhere. An engine
- * that crashes does not tell that its containers have ended. */
+/* Forgets all users unless a process has the volume bound somewhere. This is
+ * needed because a container engine that crashes does not report that its
+ * containers have ended. */
 void attach_forget_dead_users(const char *id);
 
 /* Unmounts the volume, unless it has users. */
 RFS_MUST_USE enum rfs_err attach_unmount(const struct attach *attach,
 					 const char *id);
 
-/* The same, and then releases the claim. */
+/* Like attach_unmount(), and then releases the claim. */
 RFS_MUST_USE enum rfs_err attach_release(const struct attach *attach,
 					 struct volume_store *store,
 					 const char *id);

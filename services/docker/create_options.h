@@ -6,8 +6,9 @@
 
 #include "services/volume/core/volume.h"
 
-/* Makes a request of an object of strings, which may be null or NULL. *spec
- * borrows its strings from the arguments. INVALID: volume_reason() says why. */
+/* Fills *spec from `options`, a JSON object of strings, which may also be JSON
+ * null or NULL. *spec borrows its strings from the arguments. After INVALID,
+ * volume_reason() says why. */
 RFS_MUST_USE enum rfs_err create_options_parse(const char *name,
 					       json_t *options,
 					       struct volume_spec *spec);

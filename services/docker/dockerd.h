@@ -1,8 +1,10 @@
-/* Requests of the plugin to this host's dockerd, for two things that it omits.
+/* Requests of the plugin to this host's dockerd. They make up for two things
+ * that dockerd does not do.
  *
- * It loads a plugin only for a request about volumes, and until then Swarm
- * places no task that needs one. And it applies no restart policy to a
- * container whose start has failed. */
+ * First, dockerd loads a plugin only for a request about volumes, and until
+ * then Swarm places no task that needs a volume. Second, dockerd applies no
+ * restart policy to a container whose start has failed.
+ */
 #ifndef RAFTFS_SERVICES_DOCKER_DOCKERD_H
 #define RAFTFS_SERVICES_DOCKER_DOCKERD_H
 
@@ -10,15 +12,18 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* It begins the error of a mount that an outage has failed. dockerd stores that
- * error with the container, so later releases must know this text. */
+/* The start of the error text of a mount that failed because of an outage.
+ * dockerd saves that text with the container, so later releases must recognize
+ * it. */
 #define DOCKERD_OUTAGE "raftfs is not available yet"
 
-/* Differs for each start of dockerd. 0: none runs; then make no request,
- * because systemd would start one for it. */
+/* Returns a number that differs for each start of dockerd, or 0 if no dockerd
+ * runs. Make no request after 0, because systemd would start dockerd for the
+ * request. */
 int64_t dockerd_instance(void);
 
-/* These two block, and dockerd calls the plugin meanwhile. False: repeat it. */
+/* These two block, and dockerd calls the plugin meanwhile. They return false if
+ * the call must be repeated. */
 bool dockerd_load_plugin(void);
 bool dockerd_start_stranded(void);
 

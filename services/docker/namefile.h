@@ -9,10 +9,11 @@
 
 #include "common/err.h"
 
-/* A missing file is an empty list. The caller owns *names. CORRUPT; IO. */
+/* A missing file is an empty list. The caller owns *names. Errors: CORRUPT,
+ * IO. */
 RFS_MUST_USE enum rfs_err namefile_read(const char *path, json_t **names);
 
-/* Returns the first index of a name in such an array, or -1. */
+/* Returns the first index of `name` in an array from namefile_read(), or -1. */
 long namefile_index(const json_t *names, const char *name);
 
 enum namefile_change {

@@ -11,12 +11,14 @@ struct plugin;
 
 struct plugin_config {
 	struct volume_store_config store; /* its strings are borrowed */
-	int64_t wait_ns; /* a change waits so long for the cluster or a copy */
+	/* How long a change waits for the cluster or for the copy of a
+	 * volume. */
+	int64_t wait_ns;
 };
 
 /* Needs neither a cluster nor its configuration. The plugin and its threads
- * last until the process ends, which it may do at any moment. Call it once, and
- * block signals first. */
+ * last until the process ends, and the process may end at any moment. Call it
+ * once, and block signals first. */
 RFS_MUST_USE enum rfs_err plugin_start(const struct plugin_config *config,
 				       struct plugin **plugin);
 

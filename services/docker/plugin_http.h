@@ -7,7 +7,8 @@
 
 struct MHD_Daemon;
 
-/* `listener` is a listening socket. NULL: out of memory or threads. */
+/* `listener` is a listening socket. Returns NULL if out of memory or
+ * threads. */
 struct MHD_Daemon *plugin_http_start(struct plugin *plugin, int listener);
 
 /* Accepts no more connections, and waits up to limit_ns for the open ones. The

@@ -1,8 +1,8 @@
 /* One client's connection: a socket, TLS, and the HTTP/2 of h2.h, on libev.
  *
- * Non-blocking throughout. A client that does not finish its handshake, does
- * not read what it asked for, or asks nothing for long is shown out; while it
- * does not read, nothing more is read from it.
+ * No call blocks. The connection is closed if the client does not finish its
+ * handshake, does not read its replies, or sends no request for a long time.
+ * While a client does not read, the server reads nothing more from that client.
  *
  * A client on a unix socket has no TLS, and may be idle for ever.
  */
@@ -16,7 +16,8 @@
 #include "services/grpc/h2.h"
 
 #define CALLER_HANDSHAKE_NS (5 * INT64_C(1000000000))
-#define CALLER_STALL_NS	    (10 * INT64_C(1000000000)) /* to read what is sent */
+/* The time within which a client must read what is sent to it. */
+#define CALLER_STALL_NS	    (10 * INT64_C(1000000000))
 #define CALLER_IDLE_NS	    (300 * INT64_C(1000000000))
 
 struct caller;
@@ -24,27 +25,32 @@ struct caller;
 /* The owner of the connections. */
 struct caller_host {
 	void *ctx;
-	/* The last word of it: freed when this returns. why: NULL when it was
-	 * in order, else for the log; static. */
+	/* Called when the connection has ended. The caller is freed when gone()
+	 * returns. `why` is a static text for the log, or NULL after an orderly
+	 * end. */
 	void (*gone)(void *ctx, struct caller *caller, const char *why);
 };
 
-/* fd is owned from here on, closed even on NULL: out of memory. Without a
- * context, the connection has no TLS. */
+/* Takes over `fd`. If out of memory, closes `fd` and returns NULL. If `context`
+ * is NULL, the connection has no TLS. */
 struct caller *caller_new(struct ev_loop *loop, SSL_CTX *context, int fd,
 			  const struct h2_service *service,
 			  const struct caller_host *host);
 
-/* Without another word, and without gone(). */
+/* Closes the connection at once, sends nothing more, and does not call
+ * gone(). */
 void caller_free(struct caller *caller);
 
-/* Let calls that were taken end, take no more, close. */
+/* Accepts no more calls, and closes the connection when the accepted calls have
+ * ended. */
 void caller_leave(struct caller *caller);
 
-bool caller_is_known(const struct caller *caller); /* its handshake is done */
-int64_t caller_active_ns(const struct caller *caller); /* raw; last heard of */
+/* Returns true once the client's handshake is done. */
+bool caller_is_known(const struct caller *caller);
+/* Returns the raw time at which the client last sent something. */
+int64_t caller_active_ns(const struct caller *caller);
 
-/* Its place in a list of the owner (common/list.h). */
+/* A caller's element in a list that the owner keeps (common/list.h). */
 struct caller_link {
 	struct caller_link *prev, *next;
 	struct caller *caller;

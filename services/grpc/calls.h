@@ -1,5 +1,5 @@
 /* The files and system calls of the two processes of raftfs-grpc. Each function
- * gives up all others: see common/os/confine.h. */
+ * forbids all other files and calls: see common/os/confine.h. */
 #ifndef RAFTFS_SERVICES_GRPC_CALLS_H
 #define RAFTFS_SERVICES_GRPC_CALLS_H
 
@@ -7,7 +7,7 @@
 
 #include "common/config/config.h"
 
-/* alone: no supervisor has started it. */
+/* `alone` is true if no supervisor has started the process. */
 void calls_confine_server(const struct config *config, bool alone);
 void calls_confine_keeper(void);
 

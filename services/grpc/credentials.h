@@ -8,11 +8,14 @@
 
 #include "common/config/config.h"
 
-/* A context for accepting, from grpc.certificate and grpc.key, or from a
- * certificate of the node's own where there are none (selfcert.h). With
- * grpc.client_ca only clients with a certificate it vouches for get in.
- * *context is the caller's to SSL_CTX_free(). DENIED: others may read the key;
- * NOENT, INVALID, IO. All are logged with the file and what is wrong. */
+/* Makes a TLS server context from grpc.certificate and grpc.key. If these are
+ * not set, it uses the node's self-signed certificate (selfcert.h). With
+ * grpc.client_ca, only clients with a certificate of that CA can connect. The
+ * caller frees *context with SSL_CTX_free().
+ *
+ * Errors: DENIED if other users may read the key; NOENT, INVALID, IO. All are
+ * logged with the file and the reason.
+ */
 RFS_MUST_USE enum rfs_err credentials_load(const struct config *config,
 					   SSL_CTX **context);
 
@@ -20,7 +23,8 @@ RFS_MUST_USE enum rfs_err credentials_load(const struct config *config,
  * Faults are logged. It makes no certificate of the node's own. */
 bool credentials_check(const struct config *config);
 
-/* The certificates in force, PEM, onto stdout. Errors as above. */
+/* Prints the certificates in use to stdout, as PEM. Errors are those of
+ * credentials_load(). */
 RFS_MUST_USE enum rfs_err credentials_print(const struct config *config);
 
 /* credentials_load() in two steps, for two processes: the first reads the files

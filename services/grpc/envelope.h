@@ -13,7 +13,7 @@
 #define ENVELOPE_HEAD_BYTES 5u
 
 struct envelope {
-	size_t bytes; /* so far, head included */
+	size_t bytes; /* bytes received so far, including the head */
 	uint8_t *image;
 	size_t image_bytes;
 };
@@ -22,24 +22,26 @@ enum envelope_fault {
 	ENVELOPE_FINE,
 	ENVELOPE_TOO_LARGE,
 	ENVELOPE_COMPRESSED,
-	ENVELOPE_BAD_FLAG, /* neither 0 nor 1 */
+	ENVELOPE_BAD_FLAG, /* the byte `compressed` is neither 0 nor 1 */
 	ENVELOPE_SECOND,   /* more than one message */
-	ENVELOPE_CUT,	   /* the stream ended inside it, or before */
+	/* the stream ended before the message was complete */
+	ENVELOPE_CUT,
 };
 
 /* The envelope borrows `image`. Its size limits head and message together. */
 void envelope_init(struct envelope *envelope, uint8_t *image,
 		   size_t image_bytes);
 
-/* More of it. After a fault the envelope is of no use. */
+/* Appends received bytes. After a fault, the envelope must not be used. */
 enum envelope_fault envelope_add(struct envelope *envelope, const uint8_t *data,
 				 size_t bytes);
 
-/* Nothing more comes. On ENVELOPE_FINE *body is in the envelope. */
+/* Call this at the end of the stream. After ENVELOPE_FINE, *body points into
+ * the envelope's image. */
 enum envelope_fault envelope_end(const struct envelope *envelope,
 				 const uint8_t **body, size_t *body_bytes);
 
-/* The head before a message that is sent, not compressed. */
+/* Writes the head that precedes an uncompressed outgoing message. */
 void envelope_head(size_t body_bytes, uint8_t head[ENVELOPE_HEAD_BYTES]);
 
 #endif

@@ -10,8 +10,9 @@
 #define EXPIRY_WARN_DAYS 30
 
 /* Log each configured certificate of the context that is not valid now, or
- * expires within EXPIRY_WARN_DAYS. False: clients cannot connect, because a
- * certificate of the server's chain is not valid, or none of client_ca is. */
+ * expires within EXPIRY_WARN_DAYS. Returns false if clients cannot connect: one
+ * of the certificates that the server presents is not valid, or client_ca has
+ * no valid certificate. */
 bool expiry_check(SSL_CTX *context, const struct config *config);
 
 #endif

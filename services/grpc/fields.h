@@ -8,15 +8,17 @@
 
 #include "common/err.h"
 
-/* grpc-timeout: one to eight digits and one of H M S m u n. INVALID. */
+/* Parses grpc-timeout: one to eight digits and one of H M S m u n. Returns
+ * INVALID for any other text. */
 RFS_MUST_USE enum rfs_err fields_timeout(const char *value,
 					 int64_t *timeout_ns);
 
-/* content-type: gRPC carrying protobuf. */
+/* Returns true if the content-type is that of gRPC with protobuf. */
 bool fields_is_grpc(const char *content_type);
 
-/* grpc-message: text percent-encoded into encoded[size], cut at a whole
- * character of the encoding where there is no room. Returns its length. */
+/* Percent-encodes `text` for grpc-message into encoded[size]. If the result
+ * does not fit, it is cut, but never inside an escape. Returns the length of
+ * the result. */
 size_t fields_percent(const char *text, char *encoded, size_t size);
 
 #endif

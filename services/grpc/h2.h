@@ -2,9 +2,9 @@
  * passed in. No socket, no TLS, no loop; caller.c has those.
  *
  * Unary calls only. Every call ends: by the answer of its method, by a refusal,
- * by its grpc-timeout or its service's limit, or with its stream. What a client
- * may make us keep is bounded: H2_CALLS_MAX calls of one envelope each, and
- * nothing of what it says beyond the fields that count.
+ * by its grpc-timeout or its service's limit, or with its stream. The memory
+ * for one client is bounded: H2_CALLS_MAX calls with one envelope each. Header
+ * fields that the server does not need are not kept.
  */
 #ifndef RAFTFS_SERVICES_GRPC_H2_H
 #define RAFTFS_SERVICES_GRPC_H2_H
@@ -17,8 +17,9 @@
 #include "services/grpc/code.h"
 #include "common/err.h"
 
-#define H2_CALLS_MAX	    100u /* at once; more are refused as REFUSED_STREAM */
-#define H2_FIELDS_BYTES_MAX 8192u /* of header fields in one request */
+/* The most concurrent calls. Further calls are refused with REFUSED_STREAM. */
+#define H2_CALLS_MAX	    100u
+#define H2_FIELDS_BYTES_MAX 8192u /* the most bytes of a request's header */
 
 /* The limits of a service that unknown clients can reach. */
 #define H2_REQUEST_BYTES_MAX 1024u
@@ -29,12 +30,13 @@ struct h2_call;
 
 struct h2_method {
 	const char *path; /* "/package.Service/Method" */
-	/* Answer now, or h2_call_park(). request is borrowed. */
+	/* Must answer the call, or park it with h2_call_park(). `request` is
+	 * borrowed. */
 	void (*handle)(struct h2_call *call, void *ctx, const uint8_t *request,
 		       size_t bytes);
 };
 
-/* Outlives every connection that was given it. */
+/* A service must outlive every connection that uses it. */
 struct h2_service {
 	const struct h2_method *methods;
 	size_t method_count;
@@ -48,55 +50,66 @@ struct h2_service {
 
 struct h2_host {
 	void *ctx;
-	int64_t (*raw_ns)(void *ctx); /* now */
-	int64_t (*rtt_ns)(void *ctx); /* to the client; 0: not measured */
+	int64_t (*raw_ns)(void *ctx); /* returns the present raw time */
+	/* Returns the round-trip time to the client; 0 if it is not
+	 * measured. */
+	int64_t (*rtt_ns)(void *ctx);
 	/* A parked call was answered: h2_send() has something. */
 	void (*wants_send)(void *ctx);
 };
 
-/* NULL: out of memory. Both are borrowed until h2_free(). */
+/* Returns NULL if out of memory. Both arguments are borrowed until
+ * h2_free(). */
 struct h2 *h2_new(const struct h2_service *service, const struct h2_host *host);
-void h2_free(struct h2 *h2); /* may be NULL; calls that are parked are freed */
+/* Also frees the parked calls. `h2` may be NULL. */
+void h2_free(struct h2 *h2);
 
-/* Take bytes from the client. CLOSED: it broke the protocol; h2_send() may
- * still have the frame that tells it so, and then the connection is over. */
+/* Takes bytes from the client. Returns CLOSED if the client broke the protocol.
+ * h2_send() may then still give the frame that reports the error; after that
+ * frame the connection is over. */
 RFS_MUST_USE enum rfs_err h2_receive(struct h2 *h2, const uint8_t *data,
 				     size_t bytes);
 
-/* Fill buffer with what is to be sent; 0: nothing now. */
+/* Fills `buffer` with bytes to send. Returns their number, which may be 0. */
 size_t h2_send(struct h2 *h2, uint8_t *buffer, size_t size);
 
-/* The time at which the next call is refused; INT64_MAX: there is none. */
+/* Returns the raw time at which the next call times out, or INT64_MAX if there
+ * is no call. */
 int64_t h2_deadline_ns(const struct h2 *h2);
-void h2_tick(struct h2 *h2); /* refuse those that are due */
+void h2_tick(struct h2 *h2); /* refuses the calls that have timed out */
 
-/* Say goodbye: first announce it, so that calls under way to us still arrive;
- * a round trip later take no more. Calls that were taken are answered. */
+/* Graceful shutdown, in two steps. h2_announce_goaway() warns the client, but
+ * still accepts the calls that are on their way. h2_goaway(), a round trip
+ * later, accepts no more calls. Accepted calls are answered. */
 void h2_announce_goaway(struct h2 *h2);
 void h2_goaway(struct h2 *h2);
 
-uint32_t h2_calls(const struct h2 *h2); /* that have not ended */
-bool h2_over(const struct h2 *h2);	/* nothing more will come or go */
+/* Returns the number of calls that have not ended. */
+uint32_t h2_calls(const struct h2 *h2);
+/* Returns true if nothing more will be received or sent. */
+bool h2_over(const struct h2 *h2);
 
 /* ---- for methods ---- */
 
-int64_t h2_call_received_ns(const struct h2_call *call); /* whole, on raw */
+/* Returns the raw time at which the call's request was complete. */
+int64_t h2_call_received_ns(const struct h2_call *call);
 int64_t h2_call_rtt_ns(const struct h2_call *call);
 const struct h2_method *h2_call_method(const struct h2_call *call);
 
-/* Each call gets one of these two, once; after it the call is gone for its
- * method. reply is packed at once. */
+/* A method ends each call with exactly one of these two, and must not use the
+ * call afterwards. `reply` is packed at once. */
 void h2_call_reply(struct h2_call *call, const ProtobufCMessage *reply);
 void h2_call_refuse(struct h2_call *call, enum code code, const char *format,
 		    ...) __attribute__((format(printf, 3, 4)));
 
-/* Wait in `list` (NULL at first) until the owner of the list takes it out with
- * h2_call_resume(); it also leaves by itself when it ends before. */
+/* Puts the call into `list` (initially NULL), where it waits for
+ * h2_call_resume(). A call that ends earlier removes itself from the list. */
 void h2_call_park(struct h2_call *call, struct h2_call **list,
 		  void (*resume)(struct h2_call *call, void *ctx,
 				 const void *answer));
 
-/* Take the first call out of the list and let it answer. False: none there. */
+/* Removes the first call from the list, and runs its resume() with `answer`.
+ * Returns false if the list is empty. */
 bool h2_call_resume(struct h2_call **list, const void *answer);
 
 #endif

@@ -12,11 +12,12 @@
 
 #include "common/config/config.h"
 
-/* Fork it, before the server is confined. IO (logged). */
+/* Forks the keeper. Call this before the server is confined. Fails with IO
+ * (logged). */
 RFS_MUST_USE enum rfs_err keeper_start(const struct config *config);
 
-/* These block until the keeper answers. Errors are logged. Without a keeper no
- * reload can work, so the process exits if it is gone. */
+/* The next two block until the keeper answers. Errors are logged. Without a
+ * keeper no reload can work, so the process exits if it is gone. */
 
 /* config_load() of the file that the first configuration came from. */
 RFS_MUST_USE enum rfs_err keeper_load_config(struct config *config);

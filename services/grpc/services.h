@@ -1,7 +1,8 @@
 /* The methods of the gRPC server.
  *
- * It reads what any program of the host may read: the file view of the clock
- * page, and what the daemons tell on their control sockets. It changes nothing.
+ * The server reads what any program of the host may read: the file view of the
+ * clock page, and what the daemons tell on their control sockets. It changes
+ * nothing.
  */
 #ifndef RAFTFS_SERVICES_GRPC_SERVICES_H
 #define RAFTFS_SERVICES_GRPC_SERVICES_H
@@ -13,22 +14,23 @@
 #include "shm/rfsclock.h"
 
 struct services {
-	uint32_t node; /* our id */
+	uint32_t node; /* this node's id */
 	char clock_path[CONFIG_PATH_MAX + 16];
-	struct rfsclock *clock; /* NULL: not there yet */
+	struct rfsclock *clock; /* NULL until the clock page exists */
 	struct inquiry *raftd;
 	struct inquiry *timesyncd;
 	uint64_t answered;
 };
 
-/* NOMEM. A clock page that is not there is looked for at each call. */
+/* Fails with NOMEM. If the clock page does not exist yet, each later gRPC call
+ * looks for it again. */
 RFS_MUST_USE enum rfs_err services_init(struct services *services,
 					struct ev_loop *loop,
 					const struct config *config);
 void services_fini(struct services *services);
 
-/* The clock as it is now. False: it has no bound, *status is still filled in,
- * with quality UNSYNCED when there is no page at all. */
+/* Fills *status with the present state of the clock, and returns false if the
+ * clock has no bound. Without a clock page, the quality is UNSYNCED. */
 bool services_clock(struct services *services, struct rfsclock_status *status);
 
 /* ---- the methods; ctx is the struct services ---- */
@@ -41,7 +43,7 @@ void gettime_handle(struct h2_call *call, void *ctx, const uint8_t *request,
 void getstatus_handle(struct h2_call *call, void *ctx, const uint8_t *request,
 		      size_t bytes);
 
-/* grpc.health.v1.Health: whether the above can answer. */
+/* grpc.health.v1.Health: whether the two services above can answer. */
 void health_handle(struct h2_call *call, void *ctx, const uint8_t *request,
 		   size_t bytes);
 

@@ -2,7 +2,7 @@
 #ifndef RAFTFS_SERVICES_MONITOR_CALLS_H
 #define RAFTFS_SERVICES_MONITOR_CALLS_H
 
-/* Give up all others: see confine_calls(). */
+/* Forbids all other system calls: see confine_calls(). */
 void calls_confine_monitor(void);
 
 #endif

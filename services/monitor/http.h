@@ -1,7 +1,7 @@
 /* A read-only HTTP server of a few documents: libmicrohttpd in a libev loop.
  *
- * A document is fixed, or written from the owner's state. A written one is kept
- * until that state changes, so more requests cause no more work.
+ * A document is fixed, or written from the owner's state. A written document is
+ * cached until that state changes, so more requests cause no more work.
  */
 #ifndef RAFTFS_SERVICES_MONITOR_HTTP_H
 #define RAFTFS_SERVICES_MONITOR_HTTP_H
@@ -13,10 +13,11 @@
 #include "services/monitor/site.h"
 #include "common/units.h"
 
-#define HTTP_CONNECTIONS_MAX 64u /* further ones wait to be accepted */
+#define HTTP_CONNECTIONS_MAX 64u /* further connections wait to be accepted */
 #define HTTP_IDLE_S	     5u
 #define HTTP_REQUEST_BYTES   32768u
-/* For a request and its answer together, however the bytes trickle. */
+/* The time limit for a request and its answer together, even if bytes keep
+ * arriving slowly. */
 #define HTTP_DEADLINE_NS (10 * NS_PER_SEC)
 /* While all connections are in use, the oldest is closed at this age. */
 #define HTTP_CROWDED_NS NS_PER_SEC
@@ -24,24 +25,27 @@
 struct http_document {
 	const char *path;
 	const char *type;
-	const char *text; /* NULL: write() makes it */
+	/* the fixed content; NULL if write() makes the content */
+	const char *text;
 	void (*write)(FILE *out);
 };
 
 struct http_content {
 	const struct http_document *documents;
 	size_t count;
-	/* Called for each request of a written document. False: the state is
-	 * too old, and the request waits for http_refreshed(). */
+	/* Called for each request for a document that write() makes. Returns
+	 * false if the state is too old; the request then waits for
+	 * http_refreshed(). */
 	bool (*prepare)(void);
 };
 
 struct http;
 
-/* content stays borrowed. NULL with errno; nothing is logged. */
+/* `content` stays borrowed. On failure, returns NULL with errno set, and logs
+ * nothing. */
 struct http *http_new(struct ev_loop *loop, const struct site *site,
 		      const struct http_content *content);
-/* Closes all connections. May be NULL. */
+/* Closes all connections. `http` may be NULL. */
 void http_free(struct http *http);
 
 /* The state has changed: answer the waiting requests from it. */

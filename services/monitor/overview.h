@@ -8,7 +8,7 @@
 #include "services/monitor/survey.h"
 #include "services/monitor/trend.h"
 
-/* history may be NULL: the page keeps the one it has. */
+/* If `history` is NULL, the web page keeps the history that it already has. */
 void overview_print(const struct config *config, const struct survey *survey,
 		    const struct trend *trend,
 		    const struct fault_history *history, FILE *out);

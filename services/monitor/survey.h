@@ -9,13 +9,14 @@
 struct survey {
 	struct collect_nodes nodes; /* this node is the first */
 	struct verdict verdict;
-	int64_t raw_ns; /* when it began */
+	int64_t raw_ns; /* when the survey began */
 };
 
-/* Drop the last answers, and copy from the configuration whom to ask. */
+/* Drops the last answers, and takes the nodes to ask from the configuration. */
 void survey_aim(struct survey *survey, const struct config *config);
 
-/* Ask and judge. Blocks for two seconds if a daemon hangs. */
+/* Asks the daemons, and computes the verdict. Blocks for two seconds if a
+ * daemon hangs. */
 void survey_refresh(struct survey *survey);
 
 /* The series of `raftfs metrics`, and those of the verdict. */

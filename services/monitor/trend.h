@@ -8,20 +8,23 @@
 #include "common/units.h"
 
 #define TREND_POINTS  400u
-#define TREND_STEP_NS (1500 * NS_PER_MS) /* between points, at least */
+/* The least time between two points. */
+#define TREND_STEP_NS (1500 * NS_PER_MS)
 
 enum trend_kind {
-	TREND_OFFSET, /* its cluster time minus this node's */
-	TREND_BOUND,  /* of its clock, as it reports itself */
-	TREND_RTT,    /* of time packets from this node */
-	TREND_READS,  /* counters of its storaged, from here on */
+	TREND_OFFSET, /* the node's cluster time minus that of this node */
+	/* the bound of the node's clock, as the node reports it */
+	TREND_BOUND,
+	TREND_RTT,    /* round trip of time packets from this node */
+	TREND_READS,  /* this and the rest: counters of the node's storaged */
 	TREND_WRITES,
 	TREND_READ_BYTES,
 	TREND_WRITTEN_BYTES,
 	TREND_KINDS
 };
 
-/* Of the requests to all nodes since the point before. */
+/* Percentiles of the latency of all nodes' requests since the previous
+ * point. */
 enum trend_latency {
 	TREND_READ_P50,
 	TREND_READ_P99,
@@ -31,11 +34,11 @@ enum trend_latency {
 };
 
 struct trend_node {
-	char name[CONFIG_NAME_MAX]; /* "": free */
-	uint64_t seen;		    /* trend.count at its last point */
+	char name[CONFIG_NAME_MAX]; /* "" if this slot is free */
+	uint64_t seen;		    /* trend.count at the node's last point */
 	int64_t values[TREND_POINTS][TREND_KINDS];
-	/* Its storaged at the last point. */
-	uint64_t instance; /* 0: it did not answer */
+	/* The rest describes the node's storaged at the last point. */
+	uint64_t instance; /* 0 if storaged did not answer */
 	struct latency reads, writes;
 };
 
@@ -47,14 +50,15 @@ struct trend {
 	struct trend_node nodes[CONFIG_NODES_MAX];
 };
 
-/* Add a point, unless the last one is too recent. The first of `nodes` is this
- * node. A new node replaces the one that was not seen for the longest time. */
+/* Add a point, unless the last point is too recent. The first of `nodes` is
+ * this node. A new node replaces the one that was not seen for the longest
+ * time. */
 void trend_add(struct trend *trend, const struct collect_nodes *nodes,
 	       int64_t raw_ns);
 
-/* The members "age_ms": [...], "latency": {KIND: [...]} and "nodes": {NAME:
- * {KIND: [...]}} of an open object. The oldest point is first; an unknown value
- * is null. */
+/* Writes the members "age_ms": [...], "latency": {KIND: [...]} and "nodes":
+ * {NAME: {KIND: [...]}} into an open JSON object. The oldest point is first; an
+ * unknown value is null. */
 void trend_print(const struct trend *trend, int64_t raw_ns, struct json *json);
 
 #endif

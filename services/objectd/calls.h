@@ -2,10 +2,11 @@
 #ifndef RAFTFS_SERVICES_OBJECTD_CALLS_H
 #define RAFTFS_SERVICES_OBJECTD_CALLS_H
 
-/* After its threads have started. */
+/* Restricts the system calls. Call it after the threads have started. */
 void calls_confine_objectd(void);
 
-/* Before threads start. run_dir: for its socket; NULL: it has none. */
+/* These restrict the files; call them before threads start. run_dir is the
+ * directory of objectd's socket, or NULL if objectd has no socket there. */
 void calls_confine_objectd_files(const char *run_dir);
 void calls_confine_secrets_reader(void);
 

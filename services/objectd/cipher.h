@@ -1,11 +1,13 @@
-/* The stored form of an encrypted object. It is a row of blocks, each
+/* The stored form of an encrypted object. It is a sequence of blocks of the
+ * form
  *
  *	nonce (24 bytes) | up to CIPHER_BLOCK_BYTES, encrypted | tag (16 bytes)
  *
- * by XChaCha20-Poly1305. Only the last block may be shorter. Nonces are random.
- * The additional data is the block's number (8 bytes, little-endian) and the
- * object's name below the prefix, so a block is valid in one place only. The
- * object's length is not authenticated: a reader knows how much it needs.
+ * The cipher is XChaCha20-Poly1305. Only the last block may be shorter. Nonces
+ * are random. The additional data is the block's number (8 bytes,
+ * little-endian) and the object's name below the prefix, so a block is valid in
+ * one place only. The object's length is not authenticated: a reader knows how
+ * much it needs.
  *
  * Any thread.
  */
@@ -17,7 +19,8 @@
 
 #define CIPHER_KEY_BYTES    32u
 #define CIPHER_BLOCK_BYTES  16384u
-#define CIPHER_STORED_BYTES (CIPHER_BLOCK_BYTES + 40u) /* of a whole block */
+/* The stored size of a full block. */
+#define CIPHER_STORED_BYTES (CIPHER_BLOCK_BYTES + 40u)
 #define CIPHER_NAME_MAX	    1024u
 
 size_t cipher_stored_bytes(size_t plain_bytes);
@@ -27,7 +30,8 @@ void cipher_seal(const uint8_t key[CIPHER_KEY_BYTES], const char *name,
 		 struct bytes plain, uint8_t *stored);
 
 /* Decrypt the blocks from first_block on. `plain` has room for stored.bytes.
- * False: wrong key, name or place, or damage. */
+ * Returns false if key, name or first_block is wrong, or if the data is
+ * damaged. */
 RFS_MUST_USE bool cipher_open(const uint8_t key[CIPHER_KEY_BYTES],
 			      const char *name, uint64_t first_block,
 			      struct bytes stored, uint8_t *plain,

@@ -5,7 +5,7 @@
 #include "common/bytes.h"
 
 #define DOCUMENT_NAMES_MAX  1000
-#define DOCUMENT_TEXT_BYTES 1025 /* S3's longest name, and its end */
+#define DOCUMENT_TEXT_BYTES 1025 /* S3's longest name, and a NUL */
 #define DOCUMENT_WORD_BYTES 64
 
 enum document_kind {
@@ -16,23 +16,26 @@ enum document_kind {
 
 struct document {
 	enum document_kind kind;
-	char code[DOCUMENT_WORD_BYTES];	  /* of an error */
-	char region[DOCUMENT_WORD_BYTES]; /* the bucket's, if an error tells */
+	char code[DOCUMENT_WORD_BYTES];	  /* an error's code */
+	/* The bucket's region, if an error names it. */
+	char region[DOCUMENT_WORD_BYTES];
 	/* One line of ASCII: an error's message, or the first text of an OTHER
 	 * document, such as a proxy's page. It may quote credentials. */
 	char message[DOCUMENT_TEXT_BYTES];
 	char **names;
 	size_t name_count;
 	bool is_truncated;
-	char token[DOCUMENT_TEXT_BYTES]; /* of the next page */
+	/* continuation token for the next page */
+	char token[DOCUMENT_TEXT_BYTES];
 };
 
-/* *document is all zero, or was parsed before. */
+/* *document must be all zero, or the result of an earlier call. */
 void document_parse(struct document *document, struct bytes text);
-/* It is all zero afterwards. */
+/* Frees what the document holds, and sets it to all zero. */
 void document_clear(struct document *document);
 
-/* Copy a server's word if it is fit for a log line; else the word is empty. */
+/* Copies `text`, a word from a server, into `word` if it is safe to put into a
+ * log line. Otherwise makes `word` empty. */
 void document_take_word(char word[DOCUMENT_WORD_BYTES], const char *text);
 
 #endif

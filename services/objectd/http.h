@@ -11,8 +11,9 @@
 struct http;
 
 struct http_transfer {
-	CURL *easy; /* the caller's, with all options but the URL */
-	/* Once, from the loop. Then the transfer is the caller's again. */
+	CURL *easy; /* owned by the caller, who sets all options but the URL */
+	/* Called once, from the loop. Afterwards the caller owns the transfer
+	 * again. */
 	void (*done)(struct http_transfer *transfer, CURLcode result);
 	char error[CURL_ERROR_SIZE]; /* may explain the result */
 
@@ -21,11 +22,11 @@ struct http_transfer {
 	struct curl_slist *addresses;
 };
 
-/* It lasts as long as the process. */
+/* The client lasts as long as the process. */
 struct http *http_client_new(struct ev_loop *loop);
 
-/* Later transfers trust only these certificates, and open no CA file. pem is
- * taken over; NULL: they use their own options again. */
+/* Later transfers trust only these certificates, and open no CA file. Takes
+ * over `pem`. If `pem` is NULL, transfers use their own options again. */
 void http_trust(struct http *http, char *pem);
 
 /* The URL begins with "http://" or "https://" and has no user. */

@@ -8,18 +8,18 @@
 #include "proto/objects.pb-c.h"
 
 struct job {
-	/* The owner's. */
+	/* These three fields are for the owner's use. */
 	struct job *prev, *next;
 	void *owner;
 	int64_t since_raw_ns;
 
-	/* Valid when done. The data of a GET lies in `block`. */
+	/* Valid once done() is called. The data of a GET lies in `block`. */
 	DistributedFs__ObjectReply reply;
 	void *block;
 
 	/* Private, but op, name and is_trial may be read. */
 	struct s3_request request;
-	bool is_trial; /* then the request is not sent */
+	bool is_trial; /* the job runs a trial (trial.h) instead of `request` */
 	struct trial *trial;
 	uint64_t offset;
 	size_t bytes;
@@ -40,7 +40,7 @@ struct job *job_new(const DistributedFs__ObjectRequest *asked, int fd);
 void job_perform(struct job *job, struct s3 *s3, struct work_pool *workers,
 		 void (*done)(struct job *job));
 
-/* Both are for a job that does not run. */
+/* Call these two only for a job that is not running. */
 void job_fail(struct job *job, enum rfs_err err, const char *reason);
 void job_free(struct job *job);
 

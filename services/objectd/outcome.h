@@ -13,14 +13,16 @@ enum outcome {
 	OUTCOME_NEXT_PAGE, /* an empty page: go on with document.token */
 };
 
-/* The body that arrives is the object's content. */
+/* Returns true if the arriving body is the object's content. */
 bool outcome_is_content(const struct s3_request *request);
 
-/* It is the range that was asked for, and not the whole object. */
+/* Returns true if the answer has the requested range, and not the whole
+ * object. */
 bool outcome_is_range(const struct s3_request *request);
 
-/* Sets err and reason, and the skew if the store has refused our time. Needs
- * the status and the document, and the transfer's handle for its headers. */
+/* Sets request->err and request->reason. Also sets s3->skew_ns if the object
+ * store has refused this host's time. The request's status and document must be
+ * set, and its transfer's handle must still hold the headers. */
 enum outcome outcome_judge(struct s3_request *request, CURLcode result);
 
 #endif

@@ -1,4 +1,4 @@
-/* The store, and one request to it: s3.h carries it out. */
+/* The object store, and one request to it. s3.h carries out the request. */
 #ifndef RAFTFS_SERVICES_OBJECTD_REQUEST_H
 #define RAFTFS_SERVICES_OBJECTD_REQUEST_H
 
@@ -16,40 +16,48 @@ struct s3 {
 	/* Both may change between turns of the loop. */
 	struct config_objects config;
 	struct secrets secrets;
-	int64_t skew_ns; /* the store's clock minus ours, once it has refused */
+	/* The object store's clock minus this host's. It is 0 until the object
+	 * store refuses a request because of its time. */
+	int64_t skew_ns;
 	/* Totals of object data, also of requests that have not ended. */
 	uint64_t received_bytes, sent_bytes;
 };
 
 enum s3_op { S3_GET, S3_PUT, S3_DELETE, S3_LIST };
 
-/* All zero but for the first part. Everything is borrowed until done. */
+/* The caller sets the fields before the results, and zeroes the rest. All
+ * pointers are borrowed until done() is called. */
 struct s3_request {
 	enum s3_op op;
-	const char *name;  /* below the prefix; LIST: the start of the names */
-	const char *after; /* LIST */
-	uint64_t offset;   /* GET */
-	size_t bytes;	   /* GET: at most; PUT */
-	uint8_t *data;	   /* GET: room; PUT: the content */
-	uint8_t md5[16];   /* PUT: s3_digest() */
-	bool is_encrypted; /* PUT: is noted with the object; GET: was */
+	/* The object's name below the prefix. For LIST, the start of the wanted
+	 * names. */
+	const char *name;
+	const char *after; /* LIST: only names that sort after this name */
+	uint64_t offset;   /* GET: the first byte to read */
+	size_t bytes;	   /* GET: the most bytes to read; PUT: the size */
+	uint8_t *data;	   /* GET: the buffer to fill; PUT: the content */
+	uint8_t md5[16];   /* PUT: set by s3_digest() */
+	/* PUT: marks the object as encrypted. GET: a result; the object has
+	 * that mark. */
+	bool is_encrypted;
 	void (*done)(struct s3_request *request);
 
 	/* results */
 	enum rfs_err err;
 	char reason[S3_REASON_BYTES];
-	long status;	   /* of HTTP; 0: none */
+	long status;	   /* the HTTP status; 0 if there was no answer */
 	size_t got_bytes;  /* GET: fewer than `bytes` if the object ends */
 	bool is_range;	   /* GET: the answer is not the whole object */
-	bool is_versioned; /* PUT: the bucket keeps what is deleted */
+	bool is_versioned; /* PUT: the bucket keeps deleted objects */
 	struct document document; /* LIST: the names are below the prefix */
 
 	/* private */
 	struct s3 *s3;
 	struct http_transfer transfer;
 	struct curl_slist *headers;
-	uint64_t moved_bytes; /* of the object, in this attempt */
-	uint8_t *text;	      /* any other body */
+	/* bytes of the object transferred in this attempt */
+	uint64_t moved_bytes;
+	uint8_t *text;	      /* a body that is not the object's content */
 	size_t text_bytes;
 	unsigned int attempts;
 	int64_t since_raw_ns;

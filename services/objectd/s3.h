@@ -1,11 +1,12 @@
-/* Requests to S3: signed, repeated while that may help, and judged. The errors
- * are those of storaged/bucket/bucket.h. */
+/* Signs and sends requests to S3, repeats them while a retry may help, and
+ * interprets the answers. The errors are those of storaged/bucket/bucket.h. */
 #ifndef RAFTFS_SERVICES_OBJECTD_S3_H
 #define RAFTFS_SERVICES_OBJECTD_S3_H
 
 #include "services/objectd/request.h"
 
-/* Before a PUT. Slow; any thread. */
+/* Computes request->md5. Call it before a PUT. It is slow; any thread may call
+ * it. */
 void s3_digest(struct s3_request *request);
 
 /* done is called once, from the loop. Call document_clear() afterwards. */

@@ -1,12 +1,13 @@
 /* The helper process (common/os/helper.h) that reads the files of the section
- * objects. The process that talks to the store opens none of them. It gets only
- * parsed credentials, a parsed key and certificates, whatever path it names. */
+ * objects. The process that talks to the object store opens none of them. It
+ * gets only parsed credentials, a parsed key and certificates, whatever path it
+ * names. */
 #ifndef RAFTFS_SERVICES_OBJECTD_SECRETS_READER_H
 #define RAFTFS_SERVICES_OBJECTD_SECRETS_READER_H
 
 #include "services/objectd/secrets.h"
 
-/* False: logged. */
+/* On failure, logs the reason and returns false. */
 RFS_MUST_USE bool secrets_reader_start(void);
 
 /* As secrets_load(). *authorities becomes the PEM text of objects.ca, which the

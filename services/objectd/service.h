@@ -1,21 +1,22 @@
-/* objects.proto for those who connect: queues, limits and replies. One for each
- * process; it lasts as long as that. */
+/* Serves objects.proto to connected clients: queues, limits and replies. A
+ * process has one service, which lasts as long as the process. */
 #ifndef RAFTFS_SERVICES_OBJECTD_SERVICE_H
 #define RAFTFS_SERVICES_OBJECTD_SERVICE_H
 
 #include "services/objectd/s3.h"
 
-/* Starts threads. False: logged. */
+/* Starts threads. On failure, logs the reason and returns false. */
 RFS_MUST_USE bool service_open(struct ev_loop *loop);
 /* Ends the threads; calls under way get no reply. */
 void service_stop(void);
 
-/* Read the section's files, by secrets_reader.h. False (logged): the earlier
- * section stays in force; without one, calls fail with the reason. */
+/* Reads the files of the section `objects` through secrets_reader.h. On
+ * failure, logs the reason and returns false. The earlier section then stays in
+ * force; if there is no earlier section, calls fail with the reason. */
 bool service_configure(const struct config_objects *config);
 
-/* Serve a connected socket, which is taken over. is_only: the loop ends when it
- * closes. */
+/* Takes over a connected socket and serves it. If is_only is set, the loop ends
+ * when this socket closes. */
 void service_adopt(int fd, bool is_only);
 
 /* Fails the calls that have waited for too long. Call it each second. */

@@ -1,7 +1,8 @@
 /* AWS Signature Version 4 for another time than this host's.
  *
- * libcurl signs all other requests. It would take the time from a header, but
- * version 7.88 then sends that header twice, which spoils the signature. */
+ * libcurl signs all other requests. libcurl can take the time from a header,
+ * but version 7.88 then sends that header twice, which spoils the signature.
+ */
 #ifndef RAFTFS_SERVICES_OBJECTD_SIGN_H
 #define RAFTFS_SERVICES_OBJECTD_SIGN_H
 

@@ -1,5 +1,5 @@
 /* Tries each request that raftfs needs on a probe object: for --check, and for
- * storaged before it turns the store on. */
+ * storaged before it turns the object store on. */
 #ifndef RAFTFS_SERVICES_OBJECTD_TRIAL_H
 #define RAFTFS_SERVICES_OBJECTD_TRIAL_H
 
@@ -10,8 +10,8 @@
 
 struct trial;
 
-/* fault: the first step that failed, and why; NULL: none. Both arguments last
- * as long as the trial. */
+/* `fault` says which step failed first, and why; it is NULL if no step failed.
+ * `report` and `fault` last as long as the trial. */
 typedef void trial_done(void *ctx, DistributedFs__TrialReport *report,
 			const char *fault);
 

@@ -13,12 +13,13 @@ struct child {
 	int (*run)(void *ctx); /* returns the exit status */
 	void *ctx;
 	int64_t limit_ns;
-	bool goes_on;	  /* it is not killed at the limit */
-	bool leaves;	  /* it leaves the driver's cgroups: host.h */
+	bool goes_on;	  /* the child is not killed at limit_ns */
+	bool leaves;	  /* the child leaves the driver's cgroups (host.h) */
 	char output[512]; /* a result: the start of its stdout and stderr */
 };
 
-/* Returns the exit status, or CHILD_LATE. Without a child: an errno. */
+/* Returns the child's exit status, or CHILD_LATE if it has not ended within
+ * limit_ns. Returns an errno value if no child could be started. */
 int child_run(struct child *child);
 
 /* A `run` that executes the argument vector `ctx`. */

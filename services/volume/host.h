@@ -1,16 +1,18 @@
 /* The mounts of volumes on this host: the node's half of a volume driver.
  *
- * The state is the kernel's mount table, and a file beside each mount point
- * (client/lib/session_note.h), so it outlives the driver. So do the
- * processes of a mount: they leave the driver's session and cgroups, for the
- * cgroup "raftfs-volumes" at the top of each hierarchy. If $RAFTFS_CGROUP_OF is
- * a process id, that cgroup is made below the cgroups of that process instead.
+ * All state is in the kernel's mount table, and in a file beside each mount
+ * point (client/lib/session_note.h), so the state outlives the driver. The
+ * processes of a mount outlive the driver too: they leave the driver's session
+ * and cgroups, for the cgroup "raftfs-volumes" at the top of each hierarchy. If
+ * $RAFTFS_CGROUP_OF is a process id, that cgroup is made below the cgroups of
+ * that process instead.
  *
  * Any thread may call any function, but only one at a time for one path, except
  * volume_host_check(). Each may be repeated, and has a time limit also if a
  * mount hangs. Paths are absolute. The functions wait for their own children,
  * so the caller must not: no SIG_IGN for SIGCHLD, and no default loop of libev.
- * volume_reason() has the text of each error. IO: a system call failed.
+ * volume_reason() has the text of each error. IO means that a system call
+ * failed.
  */
 #ifndef RAFTFS_SERVICES_VOLUME_HOST_H
 #define RAFTFS_SERVICES_VOLUME_HOST_H
@@ -21,7 +23,8 @@ struct volume_host {
 	/* The driver's name, such as "raftfs-csi". It marks its mounts. */
 	const char *driver;
 	const char *source; /* as in volume_store_config */
-	/* NULL: the raftfs-mount beside this program, or else that in $PATH. */
+	/* The mount program. NULL selects the raftfs-mount beside this program,
+	 * or else the one in $PATH. */
 	const char *program;
 };
 
@@ -38,8 +41,8 @@ RFS_MUST_USE enum rfs_err volume_host_mount(const struct volume_host *host,
 					    const char *path);
 
 /* Makes the mount at `path` the owner of its volume, unless it is read-only. It
- * waits for the session of a dead owner. BUSY: another mount is the owner, or
- * there is no answer; NOENT: no volume is mounted there. */
+ * waits until the session of a dead owner has ended. BUSY: another mount is the
+ * owner, or there is no answer; NOENT: no volume is mounted there. */
 RFS_MUST_USE enum rfs_err volume_host_own(const struct volume_host *host,
 					  const char *path);
 
@@ -63,11 +66,12 @@ RFS_MUST_USE enum rfs_err volume_host_unbind(const struct volume_host *host,
 RFS_MUST_USE enum rfs_err volume_host_unmount(const struct volume_host *host,
 					      const char *path);
 
-/* Checks a mount or bind within a few seconds, and gives its figures.
+/* Checks a mount or bind within a few seconds, and fills *usage.
  *
- * NOENT: no volume is mounted there. The volume is unhealthy with CLOSED: the
- * mount is dead or stopped; TIMEDOUT: it does not answer; STALE: its directory
- * was deleted; IO. */
+ * Returns NOENT if no volume is mounted there. The other errors mean that the
+ * volume is unhealthy: CLOSED if the mount is dead or stopped, TIMEDOUT if it
+ * does not answer, STALE if its directory was deleted, or IO.
+ */
 RFS_MUST_USE enum rfs_err volume_host_check(const struct volume_host *host,
 					    const char *path,
 					    struct volume_usage *usage);
@@ -75,13 +79,14 @@ RFS_MUST_USE enum rfs_err volume_host_check(const struct volume_host *host,
 /* Whether the mount table has a mount of this driver there, live or not. */
 bool volume_host_is_mounted(const struct volume_host *host, const char *path);
 
-/* Whether the mount at `path` has a bind. One whose last name is that of `path`
- * does not count, because mount propagation makes such copies. */
+/* Whether the mount at `path` has a bind. A bind with the same last path
+ * component as `path` does not count, because mount propagation makes such
+ * copies. */
 bool volume_host_is_bound(const struct volume_host *host, const char *path);
 
-/* Asks each mount of this driver to run host->program. Failures are logged.
- * Call it at the start, in a thread: each mount that hangs takes some seconds.
- */
+/* Asks each mount of this driver to restart itself as host->program. Failures
+ * are logged. Call it at the start, in a thread: each mount that hangs takes
+ * some seconds. */
 void volume_host_upgrade(const struct volume_host *host);
 
 #endif

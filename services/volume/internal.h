@@ -1,4 +1,5 @@
-/* The parts of a store, for the files that implement store.h.
+/* The layout of the volumes' directories, and the internal functions for the
+ * files that implement store.h.
  *
  *	ROOT/ID/{record,claims/,data/}		a volume
  *	ROOT/.snapshots/ID/...			a snapshot, in the same form
@@ -23,7 +24,8 @@
 #define STORE_COPIERS 4
 #define STORE_THREADS (STORE_COPIERS + 3)
 
-/* It never changes, so a copy with another handle is the same store. */
+/* These fields never change. A copy of the struct with another handle `fs`
+ * therefore refers to the same volumes. */
 struct volume_store {
 	struct raftfs *fs;
 	char root[VOLUME_PATH_BYTES / 2];
@@ -41,9 +43,11 @@ struct store_work {
 	char *source; /* owned; may be NULL */
 	pthread_mutex_t successor_lock;
 	struct volume_store
-		*successor; /* owned; NULL: the cluster is the same */
+		/* Serves the cluster that has replaced this one. Owned; NULL
+		 * while the cluster is the same. */
+		*successor;
 
-	pthread_mutex_t lock; /* for the rest */
+	pthread_mutex_t lock; /* protects the fields below */
 	pthread_cond_t changed;
 	uint64_t discard_count;
 	struct copy_job *jobs; /* in the order of arrival */
@@ -53,8 +57,9 @@ struct store_work {
 
 void layout_token(char token[STORE_TOKEN_CHARS + 1]);
 
-/* Opens a directory of the root; "" is the root. Without `makes`, a missing one
- * is OK, and 0. */
+/* Opens the directory `name` in the volumes' root, or the root itself if `name`
+ * is "". If the directory is missing and `makes` is false, returns OK with *ino
+ * 0. */
 RFS_MUST_USE enum rfs_err layout_open(struct volume_store *store,
 				      const char *name, bool makes,
 				      uint64_t *ino);
@@ -62,7 +67,8 @@ const char *layout_parent(enum volume_kind kind);
 const char *layout_noun(enum volume_kind kind);
 
 /* A record is a file, with a copy in an extended attribute. Unlike file data,
- * that is never evicted to the object store. Records of 0.10 have no copy. */
+ * the attribute is never evicted to the object store. Records of 0.10 have no
+ * copy. */
 RFS_MUST_USE enum rfs_err
 layout_write_record(struct volume_store *store, uint64_t dir,
 		    const struct volume_record *record);
@@ -70,25 +76,29 @@ RFS_MUST_USE enum rfs_err layout_read_record(struct volume_store *store,
 					     uint64_t dir,
 					     struct volume_record *record);
 
-/* Whether root has a record there that can only be read from its file. */
+/* Returns true if `dir` has a record that is owned by root and lacks the copy
+ * in the extended attribute. */
 bool layout_has_plain_record(struct volume_store *store, uint64_t dir);
 
 /* Moves a name to the trash, and wakes the reaper. OK also if it is gone. */
 RFS_MUST_USE enum rfs_err layout_discard(struct volume_store *store,
 					 uint64_t dir, const char *name);
 
-/* Returns the MOMENT in a name of .work. NULL: the name is malformed, or `id`
- * is not NULL and the work is for something else. */
+/* Returns the MOMENT part of a name in .work. Returns NULL if the name is
+ * malformed, or if `id` is not NULL and the name belongs to another kind or
+ * id. */
 const char *layout_work_moment(const char *name, enum volume_kind kind,
 			       const char *id);
 
-/* The name of the tree's snapshot for a MOMENT of the .work directory `work`.
- */
+/* Writes the name of the cluster's snapshot that holds a MOMENT. `work` is the
+ * inode of the directory .work. */
 void layout_moment_name(uint64_t work, const char *moment,
 			char name[STORE_NAME_BYTES]);
 
-/* The same for the cut of a snapshot in the directory `snapshots`. The name
- * ends with TOKEN-ID; if both are "", it is the common prefix. */
+/* Like layout_moment_name(), for the cut of a snapshot (volume_record.cut).
+ * `snapshots` is the inode of .snapshots. The name ends with TOKEN-ID. If
+ * `token` and `id` are both "", the result is the common prefix of all such
+ * names. */
 void layout_cut_name(uint64_t snapshots, const char *token, const char *id,
 		     char name[STORE_NAME_BYTES]);
 
@@ -97,16 +107,18 @@ void layout_wait(struct volume_store *store, int64_t wait_ns);
 
 /* --- attempt.c --- */
 
-/* One attempt in .work. The caller sets the first three fields, of `volume` at
- * least the id. */
+/* One attempt to build a volume or snapshot in .work. The caller sets the first
+ * three fields; in `volume`, at least the id. */
 struct attempt {
 	enum volume_kind kind;
 	struct volume volume;
-	struct volume_spec owner; /* without its strings */
+	/* a copy of the request, without its strings */
+	struct volume_spec owner;
 	char name[STORE_NAME_BYTES];
 	uint64_t work, dir, data;
-	uint64_t from; /* 0: it is no copy */
-	/* The cluster's snapshot, if this is the copy of a published cut. */
+	uint64_t from; /* the directory to copy; 0 if nothing is copied */
+	/* The name of the cluster's snapshot, if this attempt copies the data
+	 * of a published cut (volume_record.cut). */
 	char cut_name[STORE_NAME_BYTES];
 };
 
@@ -115,9 +127,10 @@ RFS_MUST_USE enum rfs_err attempt_prepare(struct volume_store *store,
 					  const struct volume_spec *spec,
 					  struct attempt *attempt);
 
-/* The same for the copy of the published cut attempt->volume. EXIST: no copy is
- * needed any more, or `yields` is set and there is another attempt. CORRUPT:
- * the moment is lost. */
+/* Like attempt_prepare(), for copying the data of the published cut
+ * attempt->volume. Returns EXIST if no copy is needed any more, or if `yields`
+ * is set and another attempt exists. Returns CORRUPT if the cut's moment is
+ * lost. */
 RFS_MUST_USE enum rfs_err attempt_resume(struct volume_store *store,
 					 bool yields, struct attempt *attempt);
 
@@ -125,13 +138,15 @@ RFS_MUST_USE enum rfs_err attempt_resume(struct volume_store *store,
 RFS_MUST_USE enum rfs_err attempt_publish(struct volume_store *store,
 					  const struct attempt *attempt);
 
-/* After a failure or a copy, with its result. It keeps volume_reason(). */
+/* Cleans up after a failure or a finished copy; `err` is the result. It does
+ * not change volume_reason(). */
 void attempt_clean_up(struct volume_store *store, const struct attempt *attempt,
 		      enum rfs_err err);
 
 /* --- copier.c --- */
 
-/* Threads: STORE_COPIERS of the first, and one of the second. */
+/* Thread functions. STORE_COPIERS threads run copier_run(), and one thread runs
+ * copier_keep_alive(). */
 void *copier_run(void *store);
 void *copier_keep_alive(void *store);
 
@@ -150,12 +165,12 @@ RFS_MUST_USE enum rfs_err copier_await(struct volume_store *store,
 				       struct volume *volume, int64_t wait_ns,
 				       bool *is_running);
 
-/* After the threads have ended. */
+/* Call it after the threads have ended. */
 void copier_free(struct volume_store *store);
 
 /* --- users.c --- */
 
-/* NOTEMPTY: the volume with this directory is mounted. */
+/* Returns NOTEMPTY if the volume whose directory is `home` is mounted. */
 RFS_MUST_USE enum rfs_err users_need_none(struct volume_store *store,
 					  uint64_t home);
 
@@ -184,7 +199,8 @@ void source_snapshot_drop_unused(struct volume_store *store, uint64_t work);
 
 /* --- store.c --- */
 
-/* Says which right is missing, if that is the error. Returns the error. */
+/* If `err` means that this host lacks a right, names that right in
+ * volume_reason(). Returns `err`. */
 enum rfs_err store_explain(const struct volume_store *store, enum rfs_err err);
 
 /* Discards all attempts for this id. */
@@ -198,7 +214,7 @@ RFS_MUST_USE enum rfs_err store_find_cut(struct volume_store *store,
 					 const char *id, const char *token,
 					 struct volume *snapshot);
 
-/* Ends the deletion of a volume that has lost its data already. */
+/* Finishes an interrupted deletion, if the volume's data is already gone. */
 void store_clear_remains(struct volume_store *store, enum volume_kind kind,
 			 const char *id);
 

@@ -6,8 +6,9 @@
 
 #define VOLUME_PARAMETERS "files, uid, gid, mode"
 
-/* Sets the field of `spec` that `key` names. NOENT: it is none of
- * VOLUME_PARAMETERS; INVALID: value_expected() has the form of the value. */
+/* Sets the field of `spec` that `key` names. Returns NOENT if `key` is not one
+ * of VOLUME_PARAMETERS. Returns INVALID for a bad value; value_expected() then
+ * describes the right form. */
 RFS_MUST_USE enum rfs_err volume_parameter_parse(const char *key,
 						 const char *text,
 						 struct volume_spec *spec);

@@ -14,11 +14,13 @@ const char *volume_reason(void);
 enum rfs_err volume_fail(enum rfs_err err, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
 
-/* The same after a call of libraftfs; its reason is appended. */
+/* Like volume_fail(), after a call of libraftfs. Appends the library's
+ * reason. */
 enum rfs_err volume_fail_cluster(enum rfs_err err, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
 
-/* The same after a system call; returns IO, and appends the text of errno. */
+/* Like volume_fail(), after a system call. Appends the text of errno, and
+ * returns IO. */
 enum rfs_err volume_fail_errno(const char *format, ...)
 	__attribute__((format(printf, 1, 2)));
 

@@ -26,9 +26,11 @@ struct volume_store;
 
 struct volume_store_config {
 	const char *source; /* `where` of raftfs_open(); may be NULL */
-	const char *root;   /* NULL: VOLUME_ROOT. The first volume makes it */
-	/* Unfinished work of a driver that is silent for so long is removed.
-	 * 0: one minute. */
+	/* The directory of all volumes; NULL means VOLUME_ROOT. It is made with
+	 * the first volume. */
+	const char *root;
+	/* The unfinished work of a driver is removed when that driver has been
+	 * silent for this time. 0 means one minute. */
 	int64_t abandoned_ns;
 };
 
@@ -41,20 +43,21 @@ volume_store_open(const struct volume_store_config *config,
 /* Stops the threads. No other call may be running. NULL is allowed. */
 void volume_store_close(struct volume_store *store);
 
-/* The store for the next operation. `first` is the result of
- * volume_store_open(). After its cluster was replaced, all calls of a store
- * fail, and this opens one for the new cluster. Each stays valid until `first`
- * is closed. */
+/* Returns the volume_store to use for the next operation. `first` is the result
+ * of volume_store_open(). If the cluster was replaced, all calls on the old
+ * volume_store fail, and this function opens another for the new cluster. Each
+ * result stays valid until `first` is closed. */
 struct volume_store *volume_store_current(struct volume_store *first);
 
-/* The same store; each of its requests has this time limit. */
+/* volume_store_brief() returns a handle for the same volumes, on which each
+ * request has the time limit VOLUME_BRIEF_NS. */
 #define VOLUME_BRIEF_NS (3 * NS_PER_SEC)
 struct volume_store *volume_store_brief(struct volume_store *store);
 
-/* False: this host is a remote client. */
+/* Returns false if this host is a remote client. */
 bool volume_store_is_on_node(const struct volume_store *store);
 
-/* Does the cluster answer within this time? */
+/* Returns OK if the cluster answers within limit_ns. */
 RFS_MUST_USE enum rfs_err volume_store_probe(struct volume_store *store,
 					     int64_t limit_ns);
 
@@ -63,21 +66,23 @@ RFS_MUST_USE enum rfs_err volume_store_space(struct volume_store *store,
 					     uint64_t *total_bytes,
 					     uint64_t *free_bytes);
 
-/* Makes a volume or snapshot, or gives the one that has this name.
+/* Makes a volume or snapshot, or returns the existing one that has this name.
  *
  * A copy shows its source at one moment, record.created_ns, which has passed
  * when the call returns. If copying takes longer than wait_ns, it goes on in
  * the background and is_ready is false: repeat the call.
  *
- * A snapshot exists from then on, and its moment is final. A volume is seen
- * only by volume_delete() until it is ready. After an error, or with another
- * driver, it begins again with a later moment. It first waits up to wait_ns for
- * a source that is not ready.
+ * A snapshot exists as soon as the call returns, and its moment is final. A
+ * volume that is not ready is visible only to volume_delete(). After an error,
+ * or with another driver, the volume's copy begins again with a later moment.
+ * If the source is not ready, the call first waits up to wait_ns for the
+ * source.
  *
  * EXIST: the name has a volume that does not satisfy `spec`; NOENT: the source
  * or the existing directory is missing; RANGE: the source is larger than the
- * volume; FULL: the cluster has too many snapshots; CORRUPT: the snapshot
- * has lost its moment. */
+ * volume; FULL: the cluster has too many snapshots; CORRUPT: the snapshot has
+ * lost its moment.
+ */
 RFS_MUST_USE enum rfs_err volume_create(struct volume_store *store,
 					const struct volume_spec *spec,
 					int64_t wait_ns, struct volume *volume);
@@ -87,8 +92,8 @@ RFS_MUST_USE enum rfs_err volume_find(struct volume_store *store,
 				      enum volume_kind kind, const char *id,
 				      struct volume *volume);
 
-/* The same for a volume, but its record may stay empty. So a volume of 0.10 is
- * found without the object store. */
+/* Like volume_find() for a volume, but volume->record may stay empty. This
+ * finds a volume of 0.10 without reading its record from the object store. */
 RFS_MUST_USE enum rfs_err volume_locate(struct volume_store *store,
 					const char *id, struct volume *volume);
 
@@ -121,8 +126,8 @@ RFS_MUST_USE enum rfs_err volume_list(struct volume_store *store,
 RFS_MUST_USE enum rfs_err volume_delete(struct volume_store *store,
 					enum volume_kind kind, const char *id);
 
-/* Raises the quota to at least `bytes`. A volume without a limit stays so.
- * INVALID: it stands for an existing directory. */
+/* Raises the quota to at least `bytes`. A volume without a limit stays
+ * unlimited. Returns INVALID if the volume is an existing directory. */
 RFS_MUST_USE enum rfs_err volume_expand(struct volume_store *store,
 					const char *id, uint64_t bytes,
 					struct volume *volume);
@@ -137,9 +142,9 @@ RFS_MUST_USE enum rfs_err volume_measure(struct volume_store *store,
 					 const struct volume *volume,
 					 struct volume_usage *usage);
 
-/* A claim keeps volume_delete() from a volume until it is released. It is for
- * callers that do not know the users on other hosts, as Docker. `host` is a
- * valid id. Releasing what is not claimed is OK. */
+/* While a volume has a claim, volume_delete() refuses it. Claims are for
+ * callers that do not know the users on other hosts, such as Docker. `host`
+ * must be a valid id. Releasing a volume that is not claimed is OK. */
 RFS_MUST_USE enum rfs_err volume_claim(struct volume_store *store,
 				       const char *id, const char *host);
 RFS_MUST_USE enum rfs_err volume_release(struct volume_store *store,

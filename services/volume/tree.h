@@ -11,16 +11,16 @@
 
 #define TREE_ROOT_USER ((struct raftfs_who){.uid = 0, .gid = 0})
 
-/* `dir` 0 is empty. After an error there is nothing to free. */
+/* If `dir` is 0, the list is empty. After an error there is nothing to free. */
 RFS_MUST_USE enum rfs_err tree_list(struct raftfs *fs, uint64_t dir,
 				    struct listing *list);
 
-/* NOTDIR also for a link to a directory. */
+/* Returns NOTDIR also for a symbolic link to a directory. */
 RFS_MUST_USE enum rfs_err tree_open_dir(struct raftfs *fs, uint64_t parent,
 					const char *name, bool makes,
 					uint32_t mode, uint64_t *ino);
 
-/* The same for each name of a path. */
+/* Like tree_open_dir(), for each component of `path` in turn. */
 RFS_MUST_USE enum rfs_err tree_open_path(struct raftfs *fs, uint64_t top,
 					 const char *path, bool makes,
 					 uint64_t *ino);

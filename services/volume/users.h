@@ -1,8 +1,9 @@
-/* Keeps volume_delete() from the volumes that are mounted.
+/* Prevents volume_delete() from deleting a mounted volume.
  *
  * A driver records the session of each of its mounts in the volume. The record
- * counts while that session lives. So it outlasts the driver, and ends by
- * itself with an unmount or with the host. Any thread. */
+ * counts while that session lives. The record therefore outlasts the driver,
+ * and ends by itself at an unmount or when the host dies. Any thread.
+ */
 #ifndef RAFTFS_SERVICES_VOLUME_USERS_H
 #define RAFTFS_SERVICES_VOLUME_USERS_H
 
@@ -11,7 +12,7 @@
 struct users_host {
 	struct volume_store *store;
 	const char *driver; /* as in volume_host */
-	const char *name;   /* for people */
+	const char *name;   /* the host's name in messages */
 };
 
 /* Records this host's mounts of the volume. NOENT: its deletion has begun.
@@ -19,8 +20,9 @@ struct users_host {
 RFS_MUST_USE enum rfs_err users_add(const struct users_host *host,
 				    const struct volume *volume);
 
-/* Records all mounts of the driver, and their later sessions. current_of() is
- * volume_store_current(), which lies above this file. Never returns. */
+/* Records all mounts of the driver, and their later sessions. Pass
+ * volume_store_current() as current_of; calling it directly would make a cycle
+ * between the files. Never returns. */
 void users_follow(
 	const struct users_host *first,
 	struct volume_store *(*current_of)(struct volume_store *first));

@@ -24,27 +24,30 @@ enum volume_kind {
 
 /* The part of a volume or snapshot that never changes. */
 struct volume_record {
-	/* It is a copy of this one; "": it began empty. */
+	/* The volume or snapshot from which it was copied; "" if it began
+	 * empty. */
 	char source_id[VOLUME_ID_BYTES];
 	enum volume_kind source_kind;
-	/* The existing directory that it stands for; "": it has its own. */
+	/* The existing directory that serves as the volume; "" if the volume
+	 * has its own directory. */
 	char existing[VOLUME_PATH_BYTES];
 	char options[VOLUME_OPTIONS_BYTES]; /* for the mount */
 	int64_t created_ns;		    /* since the epoch */
-	/* A snapshot: the limits of a volume that is made from it. */
+	/* Only for a snapshot: the quota of a volume that is made from it. */
 	uint64_t bytes, files;
-	/* Not "": this snapshot has no data yet. The token names the snapshot
-	 * of the cluster that has its moment. */
+	/* If not "", this snapshot is a "cut": its moment is fixed, but its
+	 * data is not copied yet. The token names the cluster's snapshot that
+	 * holds that moment. */
 	char cut[VOLUME_TOKEN_BYTES];
 };
 
 struct volume {
 	char id[VOLUME_ID_BYTES];
 	struct volume_record record;
-	/* False: its data is still being copied, and it cannot be used. */
+	/* False while the data is still being copied, and cannot be used. */
 	bool is_ready;
-	/* A volume: its present quota. A snapshot: that of its source. 0: no
-	 * limit. */
+	/* The present quota of a volume, or the quota of a snapshot's source. 0
+	 * means no limit. */
 	uint64_t bytes, files;
 	/* The directory to mount. */
 	char path[VOLUME_PATH_BYTES];
@@ -56,18 +59,21 @@ struct volume {
 struct volume_spec {
 	enum volume_kind kind;
 	const char *name; /* any text of 1 to 128 bytes */
-	/* The quota. With 0, a copy has that of its source, and another volume
-	 * has bytes_most. */
+	/* The quota. If it is 0, a copy gets the quota of its source, and any
+	 * other volume gets bytes_most. */
 	uint64_t bytes, files;
 	uint64_t bytes_most; /* a larger volume does not satisfy the request */
-	/* Of the top directory. The default is that of the source, or else
-	 * root and 0755. */
+	/* Owner and mode of the top directory. The default is that of the
+	 * source, or else root and 0755. */
 	bool has_uid, has_gid, has_mode;
 	uint32_t uid, gid, mode;
 	const char *source_id;
 	enum volume_kind source_kind;
-	const char *existing; /* excludes a quota, an owner and a source */
-	const char *options;  /* only stored; see options.h */
+	/* An existing directory to use as the volume. It cannot be combined
+	 * with a quota, an owner or a source. */
+	const char *existing;
+	/* mount options (options.h); only recorded here */
+	const char *options;
 };
 
 /* An id is one name of a directory: a letter or digit, then letters, digits and
@@ -75,27 +81,30 @@ struct volume_spec {
 bool volume_id_is_valid(const char *id);
 
 /* A name that is a valid id without '+' is its own id. Any other name gets its
- * harmless characters, '+' and a hash. False: the name is empty or too long. */
+ * harmless characters, '+' and a hash. Returns false if the name is empty or
+ * too long. */
 bool volume_id_of_name(const char *name, char id[VOLUME_ID_BYTES]);
 
-/* Whether the directory `path` shows no records of the volumes below `root`.
- * Both have the spelling of value_path(). */
+/* Returns true if a mount of the directory `path` would expose none of the
+ * records of the volumes below `root`. Both paths must be in the form that
+ * value_path() gives. */
 bool volume_path_is_safe(const char *root, const char *path);
 
 /* Returns NULL, or why the request is invalid whatever the cluster has. */
 const char *volume_spec_fault(const struct volume_spec *spec);
 
-/* Returns NULL if `volume` satisfies the request, or else what differs.
- * spec->existing has the spelling of value_path(). */
+/* Returns NULL if `volume` satisfies the request, or else a text that says what
+ * differs. spec->existing must be in the form that value_path() gives. */
 const char *volume_spec_conflict(const struct volume_spec *spec,
 				 const struct volume *volume);
 
-/* Lines of key=value. Returns the length. A record with a cut has format 2,
- * because drivers of 0.10 would take its snapshot for a deleted one. */
+/* Writes the record as lines of key=value, and returns the length. A record
+ * with a cut has format 2, because drivers of 0.10 would take its snapshot for
+ * a deleted one. */
 size_t volume_record_format(const struct volume_record *record,
 			    char text[VOLUME_RECORD_BYTES]);
 
-/* Unknown keys are skipped. CORRUPT; VERSION: a later format. */
+/* Unknown keys are skipped. Errors: CORRUPT, or VERSION for a later format. */
 RFS_MUST_USE enum rfs_err volume_record_parse(const char *text, size_t bytes,
 					      struct volume_record *record);
 
