@@ -4,8 +4,8 @@
  * raftd is the only writer of the body (seqlock as in shm/clockpage.h). The
  * supervisor writes one field of the head, `revoked`, once it has reaped raftd.
  *
- * Lease check (CONSENSUS.md G3, L4): read this page, then the clock page,
- * both BEFORE reading any state:
+ * Lease check (CONSENSUS.md G3, L4): read this page, then the clock page, both
+ * BEFORE reading any state:
  *	lease_valid && !revoked && !superseded
  *	&& raw now < lease_until_raw_ns
  *	&& clock page's disruptions == lease_disruptions
@@ -13,15 +13,15 @@
  *	&& (applied >= conspage_read_index()
  *	    || no command in (applied, conspage_read_index()] can change the
  *	       answer)
- * The leader and, by a reader lease, the other nodes follow the same check; only
- * the read index differs. Commands behind it may be committed elsewhere before
- * this node knows. They are the same for as long as the page shows this term.
- * raftd sends them to storaged as soon as it has them (LocalCommitted in
- * proto/local.proto). A reader that does not have all of them, of exactly this
- * term, waits until they are applied.
- * A pause between check and answer is harmless: the read linearizes at the
- * check. A pause before the check fails it. A suspend stops the raw clock, so
- * by that clock an expired lease still looks valid. lease_slept_ns shows the
+ * The leader and, by a reader lease, the other nodes follow the same check;
+ * only the read index differs. Commands up to the read index may be committed
+ * elsewhere before this node knows. These commands do not change for as long as
+ * the page shows this term. raftd sends them to storaged as soon as it has them
+ * (LocalCommitted in proto/local.proto). A reader that does not have all of
+ * them, of exactly this term, waits until they are applied. A pause between
+ * check and answer is harmless: the read linearizes at the check. A pause
+ * before the check makes the check fail. A suspend stops the raw clock, so by
+ * that clock an expired lease still looks valid. lease_slept_ns shows the
  * suspend to readers at once, before any daemon has noticed it.
  */
 #ifndef RAFTFS_SHM_CONSPAGE_H
@@ -39,7 +39,8 @@
 #define CONSPAGE_VERSION   3u
 #define CONSPAGE_RETRY_MAX 64
 
-/* Older readers take any hint for the first one, and only poll faster. */
+/* Older readers treat any nonzero hint as CONSPAGE_HINT_CLIENTS. That is
+ * harmless: they only poll faster. */
 #define CONSPAGE_HINT_CLIENTS	  1u
 #define CONSPAGE_HINT_CATCHING_UP 2u
 
@@ -54,29 +55,38 @@ struct cons_sample {
 	uint64_t term;
 	uint32_t node;
 	enum conspage_role role;
-	uint32_t leader; /* node id; 0: unknown */
+	uint32_t leader; /* the leader's node id; 0 if unknown */
 	bool lease_valid;
 	uint32_t lease_disruptions;
 	int64_t lease_until_raw_ns;
-	int64_t lease_slept_ns; /* clock_slept_ns() when it was computed */
+	/* clock_slept_ns() when the lease was computed */
+	int64_t lease_slept_ns;
 	uint64_t commit_index;
-	uint64_t last_index; /* received: on a leader the end of its log, else the
-			      * last entry known to agree with the leader's */
-	uint64_t limbo_index; /* 0: nothing in limbo; else above commit_index */
-	int64_t lease_ns; /* how long leases last: D at commit_index */
-	uint64_t epoch; /* timeline in force; 0: none yet */
-	/* Leader only: the epoch's first instant on its raw clock and on the
-	 * cluster's. From these its own timesyncd publishes the timeline. */
+	/* On a leader, the end of its log. On other nodes, the last entry that
+	 * is known to agree with the leader's log. */
+	uint64_t last_index;
+	/* The last inherited entry that a new leader cannot yet call committed
+	 * or lost. It is above commit_index, or 0 if there is no such entry. */
+	uint64_t limbo_index;
+	int64_t lease_ns; /* the duration of leases in force at commit_index */
+	uint64_t epoch; /* the timeline in force; 0 before the first one */
+	/* Leader only: the first instant of the epoch, on the leader's raw
+	 * clock and on the timeline. The leader's timesyncd publishes the
+	 * timeline from this pair. */
 	int64_t epoch_raw_ns;
 	int64_t epoch_ts_ns;
-	/* Leader only: wall clocks have moved the epoch's start ahead by this
-	 * much, at a cold start. */
+	/* Leader only: the time by which wall clocks moved the epoch's start
+	 * ahead at a cold start. */
 	int64_t epoch_guessed_ns;
-	uint64_t incarnation; /* of this raftd: changes at every start */
-	bool has_clients; /* of late; timesyncd then polls faster */
-	uint32_t budget_bytes_per_sec; /* struct raft_budget; below 2^31 */
+	uint64_t incarnation; /* identifies this run of raftd */
+	/* Clients were active recently, so timesyncd polls faster. */
+	bool has_clients;
+	/* The log bytes that this node may add each second so that a witness
+	 * keeps up (struct raft_budget). Below 2^31; 0 means no limit. */
+	uint32_t budget_bytes_per_sec;
 	bool budget_slows_writers;
-	bool catching_up; /* commits wait for a majority that makes progress */
+	/* Commits wait for a majority that is behind, but makes progress. */
+	bool catching_up;
 };
 
 struct conspage {
@@ -101,7 +111,8 @@ struct conspage {
 	_Atomic int64_t lease_ns;
 	_Atomic int64_t lease_slept_ns;
 	_Atomic uint32_t hints; /* CONSPAGE_HINT_* */
-	_Atomic uint32_t budget; /* twice the rate, plus 1 if it slows writers */
+	/* 2 * budget_bytes_per_sec + budget_slows_writers */
+	_Atomic uint32_t budget;
 	_Atomic int64_t epoch_guessed_ns;
 } __attribute__((aligned(64)));
 
@@ -114,8 +125,8 @@ _Static_assert(offsetof(struct conspage, limbo_index) == 152, "layout v3");
 _Static_assert(offsetof(struct conspage, lease_ns) == 160, "layout v3");
 _Static_assert(offsetof(struct conspage, lease_slept_ns) == 168, "layout v3");
 
-/* As clockpage_read(); also RFS_ERR_STALE when the page is revoked or
- * superseded: its writer is gone, nothing in it may be relied on. */
+/* Like clockpage_read(). Also returns RFS_ERR_STALE if the page is revoked or
+ * superseded: its writer is gone, and nothing in the page may be relied on. */
 RFS_MUST_USE enum rfs_err conspage_read(const struct conspage *page,
 					struct cons_sample *sample);
 
@@ -136,7 +147,8 @@ static inline uint64_t conspage_read_index(const struct cons_sample *sample)
 /* Writer process only; one thread; never fails. */
 void conspage_write(struct conspage *page, const struct cons_sample *sample);
 
-/* Supervisor only, after waitpid() returned raftd: no thread of it can run. */
+/* Supervisor only. Call it after waitpid() has returned raftd's pid, when no
+ * thread of raftd can run any more. */
 void conspage_revoke(struct conspage *page);
 
 #endif

@@ -34,46 +34,52 @@ struct page_head {
 };
 _Static_assert(sizeof(struct page_head) == 64, "one cache line");
 
-/* Create a page of PAGE_BYTES, head filled in, the rest zero, its size fixed
- * for ever but its contents not sealed yet.
+/* Creates a page of PAGE_BYTES, with the head filled in and the rest zero. The
+ * size is fixed for ever, but the contents are not sealed yet.
  *
- * On RFS_ERR_OK *fd is the caller's to close, and *map a writable mapping the
- * caller's to page_unmap(); it stays writable after page_seal(). IO (logged). */
+ * After RFS_ERR_OK, the caller must close *fd and page_unmap() *map. The
+ * mapping is writable, and stays writable after page_seal(). Fails with IO
+ * (logged).
+ */
 RFS_MUST_USE enum rfs_err page_create(const char *name, uint32_t magic,
 				      uint32_t version, uint64_t generation,
 				      int *fd, void **map);
 
-/* Writable mapping of a page not sealed yet; fd is borrowed. VERSION: not this
- * kind of page, another layout or another size. DENIED: sealed already. */
+/* Makes a writable mapping of a page that is not sealed yet. `fd` is borrowed.
+ * Returns VERSION for another kind of page, layout or size, and DENIED if the
+ * page is sealed. */
 RFS_MUST_USE enum rfs_err page_map_writer(int fd, uint32_t magic,
 					  uint32_t version, void **map);
 
-/* No writable mapping and no write() from here on, by anyone; mappings that
- * exist stay as they are. OK also when it was sealed before. IO (logged). */
+/* Forbids new writable mappings and write(2), for all processes. Existing
+ * mappings stay as they are. Returns OK also if the page was sealed before.
+ * Fails with IO (logged). */
 RFS_MUST_USE enum rfs_err page_seal(int fd);
 bool page_is_sealed(int fd);
 
-/* Map read-only; fd is borrowed. VERSION: not this kind of page, another
- * layout or another size. Also maps the file view of a page. */
+/* Maps a page, or the file view of a page, read-only. `fd` is borrowed. Returns
+ * VERSION for another kind of page, layout or size. */
 RFS_MUST_USE enum rfs_err page_map_reader(int fd, uint32_t magic,
 					  uint32_t version, const void **map);
 
-/* The file view: a page under a name, mode 0644, for programs that were not
- * handed the memfd. Replaces path atomically, then marks what was there
- * superseded; *map is a writable mapping, the caller's to page_unmap().
- * IO (logged). */
+/* Creates the file view: a page in a named file with mode 0644, for programs
+ * that were not given the memfd. Replaces `path` atomically, and then marks the
+ * old file's page as superseded. *map is a writable mapping, which the caller
+ * must page_unmap(). Fails with IO (logged). */
 RFS_MUST_USE enum rfs_err page_create_file(const char *path, uint32_t magic,
 					   uint32_t version,
 					   uint64_t generation, void **map);
 
-/* A newer generation exists. Any holder of a writable mapping. */
+/* Marks the page as replaced by a newer generation. Any holder of a writable
+ * mapping may call this. */
 void page_supersede(void *map);
 bool page_is_superseded(const void *map);
 
 /* map may be NULL. */
 void page_unmap(const void *map);
 
-/* The same for a page of another size, a multiple of PAGE_BYTES. */
+/* Like page_create(), page_map_reader() and page_unmap(), for a page of another
+ * size. `bytes` must be a multiple of PAGE_BYTES. */
 RFS_MUST_USE enum rfs_err page_create_sized(const char *name, uint32_t magic,
 					    uint32_t version,
 					    uint64_t generation, size_t bytes,

@@ -32,43 +32,51 @@ enum rfsclock_quality {
 struct rfsclock_interval {
 	int64_t earliest_ns;
 	int64_t latest_ns;
-	uint64_t epoch;	  /* of the timeline; times of two epochs do not compare
-			   * exactly */
+	/* The epoch of the timeline. Times of two different epochs do not
+	 * compare exactly. */
+	uint64_t epoch;
 	uint32_t quality; /* enum rfsclock_quality */
-	uint32_t disruptions; /* a change voids what relied on older readings */
+	/* A counter. When it changes, everything that relied on older readings
+	 * is void. */
+	uint32_t disruptions;
 };
 
 /* The published clock, and the parts of its bound; nanoseconds. */
 struct rfsclock_status {
 	struct rfsclock_interval now;
 	int64_t raw_ns; /* CLOCK_MONOTONIC_RAW of `now` */
-	int64_t age_ns; /* of the published sample */
+	int64_t age_ns; /* time since the sample was published */
 	int64_t offset_ns; /* cluster minus raw */
-	int64_t bound_ns;  /* half the interval when it was published... */
-	uint32_t growth_ppb; /* ...and its growth since then */
+	int64_t bound_ns;  /* half the interval's width at publication */
+	uint32_t growth_ppb; /* the rate at which the bound grows since then */
 	int32_t drift_ppb;
 	int64_t part_delay_ns;
 	int64_t part_dispersion_ns;
 	int64_t part_drift_ns;
 	int64_t part_unslewed_ns;
-	uint64_t generation; /* of the page: one per start of timesyncd */
-	int64_t tsc_error_ns; /* part of the interval from reading the TSC;
-			       * -1: readings are by CLOCK_MONOTONIC_RAW */
+	/* The page's generation, which changes with each start of timesyncd. */
+	uint64_t generation;
+	/* The part of the interval that comes from reading the TSC; -1 if
+	 * readings use CLOCK_MONOTONIC_RAW. */
+	int64_t tsc_error_ns;
 };
 
-/* path: <run_dir>/clock.page of the node. ENOENT: no timesyncd has run yet;
- * EPROTO: not a clock page of this version; EACCES; ENOMEM. */
+/* `path` is <run_dir>/clock.page of the node. Errors: ENOENT if no timesyncd
+ * has run yet; EPROTO if the file is not a clock page of this version; EACCES;
+ * ENOMEM. */
 int rfsclock_open(const char *path, struct rfsclock **clock);
 void rfsclock_close(struct rfsclock *clock); /* may be NULL */
 
-/* EAGAIN: the writer stopped during an update and no earlier sample is known;
- * *now is as for UNSYNCED. The path is opened again, at most ten times a
- * second, while the page is replaced or has not been written for 3 s. */
+/* Reads the present cluster time. Returns EAGAIN if the writer stopped during
+ * an update and no earlier sample is known; *now is then as for UNSYNCED. The
+ * path is opened again, at most ten times a second, while the page is replaced
+ * or has not been written for 3 s. */
 int rfsclock_now(struct rfsclock *clock, struct rfsclock_interval *now);
 
-/* Whether rfsclock_now() may read the processor's time stamp counter. It does
- * so by default, if this process may and timesyncd publishes the parameters.
- * ENOTSUP: this process may not. */
+/* Sets whether rfsclock_now() may read the processor's time stamp counter. By
+ * default it does, if this process is allowed to and timesyncd publishes the
+ * parameters. Returns ENOTSUP if this process is not allowed to read the
+ * counter. */
 int rfsclock_use_tsc(struct rfsclock *clock, bool use);
 
 /* Whether ts is certainly past, or certainly not reached yet. Both are false if
@@ -81,15 +89,16 @@ bool rfsclock_before(struct rfsclock *clock, int64_t ts_ns); /* now < ts */
 int rfsclock_wait_until_past(struct rfsclock *clock, int64_t ts_ns,
 			     int64_t timeout_ns);
 
-/* EAGAIN as rfsclock_now(). */
+/* Returns EAGAIN in the same case as rfsclock_now(). */
 int rfsclock_status(struct rfsclock *clock, struct rfsclock_status *status);
 
 /* As rfsclock_now(), but slower, and with both ends as narrow as is proven. The
  * middle of this interval is no estimate of the time, and may go back. */
 int rfsclock_ends(struct rfsclock *clock, struct rfsclock_interval *now);
 
-/* As rfsclock_now(), but slower, and the interval contains UTC. It is UNSYNCED
- * without an external reference, and while cluster time goes on without it. */
+/* As rfsclock_now(), but slower, and the interval contains UTC. The quality is
+ * UNSYNCED if there is no external reference, and while cluster time does not
+ * follow the reference. */
 int rfsclock_utc(struct rfsclock *clock, struct rfsclock_interval *now);
 
 /* As rfsclock_now(), but slower, and the interval contains the cluster's

@@ -33,7 +33,7 @@ static inline void seqlock_write_end(_Atomic uint32_t *seq, uint32_t odd)
 	atomic_store_explicit(seq, odd + 1, memory_order_release);
 }
 
-/* False: a write is under way. */
+/* Returns false if a write is under way. */
 static inline bool seqlock_read_begin(const _Atomic uint32_t *seq,
 				      uint32_t *before)
 {
@@ -41,7 +41,7 @@ static inline bool seqlock_read_begin(const _Atomic uint32_t *seq,
 	return (*before & 1) == 0;
 }
 
-/* False: the fields read since seqlock_read_begin() may be torn. */
+/* Returns false if the fields read since seqlock_read_begin() may be torn. */
 static inline bool seqlock_read_end(const _Atomic uint32_t *seq,
 				    uint32_t before)
 {

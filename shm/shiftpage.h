@@ -1,7 +1,8 @@
 /* The shift page: what this node's storaged knows of the shift between stamps
  * and cluster time. storaged writes it and timesyncd reads it (seqlock as in
- * shm/clockpage.h). A promise stays true when its writer dies.
- */
+ * shm/clockpage.h). The page holds a shift promise: the shift's line, and the
+ * stamp up to which no entry can change that line. A shift promise stays true
+ * when its writer dies. */
 #ifndef RAFTFS_SHM_SHIFTPAGE_H
 #define RAFTFS_SHM_SHIFTPAGE_H
 
@@ -32,7 +33,7 @@ _Static_assert(offsetof(struct shiftpage, line) == 88, "layout v1");
 void shiftpage_write(struct shiftpage *page,
 		     const struct shiftline_promise *promise);
 
-/* False: the page is being written, or holds no promise yet. */
+/* Returns false if the page is being written, or holds no shift promise yet. */
 bool shiftpage_read(const struct shiftpage *page,
 		    struct shiftline_promise *promise);
 
@@ -47,7 +48,8 @@ static inline int64_t shiftpage_read_past(const struct shiftpage *page)
 	return atomic_load_explicit(&page->past_ns, memory_order_relaxed);
 }
 
-/* A line in shared memory, under the caller's seqlock. */
+/* Copy a shift line to and from shared memory. The caller handles the
+ * seqlock. */
 void shiftpage_put_line(_Atomic uint64_t words[SHIFTLINE_WORDS],
 			const struct shiftline *line);
 void shiftpage_get_line(const _Atomic uint64_t words[SHIFTLINE_WORDS],

@@ -4,10 +4,11 @@
 
 #include "common/config/config.h"
 
-/* Give up the files that it does not need. Call it before threads start. */
+/* Forbids the files that storaged does not need. Call it before threads
+ * start. */
 void calls_confine_files(const struct config *config);
 
-/* From now on the kernel refuses all other calls. */
+/* Makes the kernel refuse all system calls that storaged does not need. */
 void calls_confine(void);
 
 #endif

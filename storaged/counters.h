@@ -8,7 +8,9 @@ struct counters {
 	uint64_t reads_by_lease;
 	uint64_t reads_by_raftd;
 	uint64_t writes;
-	uint64_t writes_diverted, writes_slowed; /* for a witness (N10) */
+	/* Writes whose data was kept out of the log, and writes that were
+	 * delayed, so that a witness keeps up with the log (N10). */
+	uint64_t writes_diverted, writes_slowed;
 	uint64_t chunks_fetched;
 	uint64_t chunks_bad;
 	uint64_t hashes_corrected;

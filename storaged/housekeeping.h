@@ -23,14 +23,14 @@ struct housekeeping_deps {
 	struct read_barrier *read_barrier;
 	struct chunk_gc *chunk_gc;
 	struct chunk_ids *chunk_ids;
-	bool *disk_full; /* written here alone */
+	bool *disk_full; /* only this module writes the flag */
 };
 
 struct housekeeping_events {
-	/* The state has all that was acknowledged before this start, or before
-	 * the last housekeeping_restart(). */
+	/* Called when the state has all that was acknowledged before this
+	 * start, or before the last housekeeping_restart(). */
 	void (*caught_up)(void *ctx);
-	/* Once a second, for the tasks of other modules. */
+	/* Called once a second, for the tasks of other modules. */
 	void (*tick)(void *ctx, bool leads);
 };
 
@@ -39,7 +39,8 @@ struct housekeeping *housekeeping_new(const struct housekeeping_deps *deps,
 				      void *ctx);
 void housekeeping_free(struct housekeeping *housekeeping);
 
-/* The state was replaced: catch up, sweep and backfill once more. */
+/* Call it when the state was replaced. The node then catches up, sweeps and
+ * backfills once more. */
 void housekeeping_restart(struct housekeeping *housekeeping);
 
 #endif

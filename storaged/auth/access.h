@@ -1,10 +1,11 @@
 /* Identifies local users, and decides what users other than root may read.
  *
  * Root may act as any user: the mount does so after the kernel has checked the
- * caller. So may the user that storaged runs as, who can read its files anyway.
- * Other users act as themselves. Whether they may change something is decided
- * when the entry is applied (core/auth/permissions.h); access_change() only
- * refuses hopeless changes early.
+ * caller. The user that storaged runs as has the same right, because that user
+ * can read storaged's files anyway. Other users act as themselves. Whether they
+ * may change something is decided when the entry is applied
+ * (core/auth/permissions.h); access_change() only refuses hopeless changes
+ * early.
  */
 #ifndef RAFTFS_STORAGED_AUTH_ACCESS_H
 #define RAFTFS_STORAGED_AUTH_ACCESS_H
@@ -17,57 +18,65 @@
 #include "storaged/core/command.h"
 #include "storaged/core/record/kv.h"
 
-/* The peer of a connected unix socket; uid 0, and no groups, also for the user
- * this process runs as. Of more than COMMAND_GROUPS_MAX groups those with the
- * lowest numbers count. DENIED: the kernel does not say. */
+/* Identifies the peer of a connected unix socket. The user that this process
+ * runs as gets uid 0 and no groups, like root. If the peer has more than
+ * COMMAND_GROUPS_MAX groups, only those with the lowest numbers count. Returns
+ * DENIED if the kernel does not identify the peer. */
 RFS_MUST_USE enum rfs_err access_identify(int fd, struct command_user *who);
 void access_forget(struct command_user *who);
 
-/* Whether the user is in the group of the daemons, which may add clients. */
+/* Returns true if the user is in the daemons' group, whose members may add
+ * clients. */
 bool access_is_operator(const struct command_user *who);
 
-/* The user for whom `who` asks: a root mount names its caller in requests for
- * the past. The groups are borrowed. */
+/* Returns the user on whose behalf `who` asks. A mount that runs as root names
+ * its caller in requests for the past. The result's groups are borrowed. */
 struct command_user access_reader(const struct command_user *who,
 				  const DistributedFs__FileRequest *request);
 
-/* Whether a private moment lets the user read this (past_access.h): OK, ACCESS,
- * or NODATA for a hidden attribute. request->ino is the inode's own number. */
+/* Checks a read of a private moment (past_access.h). Returns OK, ACCESS, or
+ * NODATA for an attribute that is hidden from the user. request->ino must be
+ * the inode's own number. */
 struct past;
 RFS_MUST_USE enum rfs_err
 access_read_past(struct past *past, const struct command_user *who,
 		 const DistributedFs__FileRequest *request);
 
-/* Kernels need the ACLs of the past for their checks, whoever asks. */
+/* Returns true if `name` is the extended attribute of a POSIX ACL. Any user may
+ * read those in the past, because kernels need them for permission checks. */
 bool access_is_acl(struct bytes name);
 
-/* Whether the user may read this, by this state: OK, ACCESS; NODATA: the
- * attribute is hidden from the user. OK also if it does not exist: the
- * operation itself reports that. */
+/* Checks by the state `kv` whether the user may make this read. Returns OK,
+ * ACCESS, or NODATA for an attribute that is hidden from the user. Returns OK
+ * also if the target does not exist; the operation itself reports that. */
 RFS_MUST_USE enum rfs_err
 access_read(struct kv *kv, const struct command_user *who,
 	    const DistributedFs__FileRequest *request);
 
-/* Whether a change may succeed. DENIED: the uid or session of another user;
- * NO_SESSION; ACCESS, PERM: as machine_foresee(). */
+/* Returns OK if a change may succeed. Errors: DENIED if it names the uid or
+ * session of another user; NO_SESSION; ACCESS and PERM as from
+ * machine_foresee(). */
 RFS_MUST_USE enum rfs_err access_change(struct kv *kv,
 					const struct command_user *who,
 					const char *label,
 					const struct command *command);
 
-/* OK; NO_SESSION; NOT_OWNER: it is fenced; DENIED: it has another label. */
+/* Returns OK if the session has this label. Errors: NO_SESSION; NOT_OWNER if
+ * the session is fenced; DENIED if it has another label. */
 RFS_MUST_USE enum rfs_err access_owns_session(struct kv *kv, const char *label,
 					      uint64_t session);
 
-/* The same for a command, which may ask for an answer of an expired session. */
+/* Like access_owns_session(), but also accepts an expired session with this
+ * label, because a command may ask for an answer of an expired session. */
 RFS_MUST_USE enum rfs_err
 access_may_name_session(struct kv *kv, const char *label, uint64_t session);
 
-/* May an inode of its type have the attribute that command sets? For root, too,
- * and true for an inode that this state does not know. */
+/* Returns true if the inode's type allows the attribute that `command` sets, or
+ * if this state does not know the inode. The check also applies to root. */
 bool access_type_fits(struct kv *kv, const struct command *command);
 
-/* The label of a session that who opens; access_change() reads it back. */
+/* The label of a session that `who` opens. access_change() compares it
+ * later. */
 #define ACCESS_LABEL_BYTES COMMAND_LABEL_MAX
 void access_label(const struct command_user *who,
 		  char label[ACCESS_LABEL_BYTES]);

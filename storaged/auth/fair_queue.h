@@ -1,6 +1,7 @@
-/* A fair queue for changes. While several users change something, only so many
- * changes of one user are under way at a time, and the others wait in order. So
- * a change waits behind a few of each user, however many one user sends. */
+/* A fair queue for changes. While several users change something, at most
+ * FAIR_QUEUE_PER_USER changes of one user are under way at a time, and the rest
+ * wait in order. A change therefore waits behind only a few changes of each
+ * user, however many one user sends. */
 #ifndef RAFTFS_STORAGED_AUTH_FAIR_QUEUE_H
 #define RAFTFS_STORAGED_AUTH_FAIR_QUEUE_H
 
@@ -12,25 +13,28 @@
 struct fair_queue;
 struct fair_queue_user;
 
-/* Part of what waits. Zero: it takes no turn. */
+/* A change's place in the queue, embedded in the caller's struct. It is all
+ * zero if the change does not pass through the queue. */
 struct turn {
 	struct turn *prev, *next;
 	struct fair_queue_user *user;
 	bool started;
 };
 
-/* NULL: out of memory. `start` may end the turn before it returns. */
+/* Returns NULL if out of memory. start() may end the turn before it returns. */
 struct fair_queue *fair_queue_new(void (*start)(struct turn *turn));
 void fair_queue_free(struct fair_queue *queue); /* may be NULL */
 
-/* Start it now, or when others of this user have ended. Root never waits. */
+/* Starts the turn now, or when other turns of this user have ended. Root never
+ * waits. */
 void fair_queue_take(struct fair_queue *queue, struct turn *turn, uint32_t uid,
 		     int64_t now_ns);
-/* It has ended, or never began. */
+/* Call this when the turn's change has ended, or will never begin. */
 void fair_queue_end(struct fair_queue *queue, struct turn *turn,
 		    int64_t now_ns);
 
-/* Take out one that waits, whose turn will not come; NULL: there is none. */
+/* Removes one waiting turn without starting it. Returns that turn, or NULL if
+ * no turn waits. */
 struct turn *fair_queue_drop(struct fair_queue *queue);
 
 #endif

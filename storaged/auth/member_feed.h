@@ -1,11 +1,11 @@
-/* Keeps the members that this node tells to hosts that are no nodes
- * (proto/membership.h), and tells timesyncd of them and of the clients that
- * have joined (timesyncd/tiers/rollfeed.h).
+/* Keeps the list of members that this node gives to hosts that are not nodes
+ * (proto/membership.h), and tells timesyncd of these members and of the clients
+ * that have joined (timesyncd/tiers/rollfeed.h).
  *
  * raftd reports a membership before it is committed, and takes it back before
- * it sends other entries in its place. So one whose entry is applied is
- * committed. A node that catches up passes memberships of the past; it tells
- * none that lacks this node.
+ * it sends other entries in its place. So a reported membership is committed
+ * once its entry is applied. A node that catches up passes through old
+ * memberships; it gives out none that lacks this node.
  */
 #ifndef RAFTFS_STORAGED_AUTH_MEMBER_FEED_H
 #define RAFTFS_STORAGED_AUTH_MEMBER_FEED_H
@@ -24,24 +24,29 @@ struct member_feed_deps {
 
 struct member_feed {
 	struct member_feed_deps deps;
-	struct membership reported; /* by raftd */
-	bool waits;		    /* it is not in the image yet */
+	/* the last membership that raftd reported */
+	struct membership reported;
+	bool waits;		    /* `reported` is not in `image` yet */
 	uint64_t cluster;
-	struct membership_image image; /* no bytes: nothing to tell */
-	struct conn *timesyncd;	       /* NULL: no link */
+	/* The encoded, committed membership; empty if there is none to give
+	 * out. */
+	struct membership_image image;
+	struct conn *timesyncd;	       /* NULL while there is no link */
 };
 
 void member_feed_report(struct member_feed *feed,
 			const struct members *members);
 
-/* Call it after member_feed_report(), and when entries were applied. True: the
- * image has changed. */
+/* Call it after member_feed_report(), and when entries were applied. Returns
+ * true if feed->image has changed. */
 bool member_feed_look(struct member_feed *feed);
 
-/* The same; it also looks for the cluster's number in the state. */
+/* Like member_feed_look(); it also looks for the cluster's number in the
+ * state. */
 bool member_feed_tick(struct member_feed *feed);
 
-/* Takes the descriptor of HANDOUT_ROLL, in place of the link before. */
+/* Takes over the descriptor of HANDOUT_ROLL as the link to timesyncd, and
+ * replaces any earlier link. */
 void member_feed_set_link(struct member_feed *feed, int fd);
 void member_feed_fini(struct member_feed *feed);
 

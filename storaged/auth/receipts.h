@@ -1,7 +1,7 @@
-/* Receipts for data that a client stored before it names it in a WRITE
- * (WRITE_STORE in files.proto). A mount also puts it into a batch. It says
- * what a command says of a piece; the state checks it like any other command.
- */
+/* Receipts for data that a client has stored as a chunk (WRITE_STORE in
+ * files.proto), and will name in a later WRITE. A mount also puts receipts into
+ * a batch. A receipt has the same fields as a piece of a command, and the state
+ * checks them as it does for any other command. */
 #ifndef RAFTFS_STORAGED_AUTH_RECEIPTS_H
 #define RAFTFS_STORAGED_AUTH_RECEIPTS_H
 
@@ -15,8 +15,9 @@
 void receipt_encode(const struct command_piece *piece,
 		    uint8_t image[RECEIPT_BYTES]);
 
-/* All receipts of one WRITE as the command's pieces. INVALID: not receipts, or
- * none; FBIG: more than COMMAND_PIECES_MAX. */
+/* Decodes all receipts of one WRITE into the command's pieces. Returns INVALID
+ * if the data is empty or is not a list of receipts, and FBIG for more than
+ * COMMAND_PIECES_MAX receipts. */
 RFS_MUST_USE enum rfs_err receipts_decode(const void *data, size_t bytes,
 					  struct command *command);
 

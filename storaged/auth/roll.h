@@ -2,7 +2,8 @@
  *
  * This module appends the clients that have joined (core/auth/client_record.h)
  * to config->clients of this process, so all other modules know one kind of
- * client. A section of raftfs.conf goes before a client with its name or key.
+ * client. A section of raftfs.conf takes precedence over a joined client with
+ * the same name or key.
  */
 #ifndef RAFTFS_STORAGED_AUTH_ROLL_H
 #define RAFTFS_STORAGED_AUTH_ROLL_H
@@ -12,8 +13,10 @@
 #include "proto/enroll.pb-c.h"
 #include "storaged/core/auth/client_record.h"
 
-/* For reads of held inodes, a node trusts a roll of this age (H16). A removal
- * is answered only after that time, with a margin for clock rates (J6). */
+/* An enrolled client's read of delegated inodes may skip the read barrier only
+ * within ROLL_TRUST_NS of the last barrier (H16). Therefore the removal of a
+ * client is answered only after ROLL_REMOVAL_NS, which adds a margin for clock
+ * rates (J6). */
 #define ROLL_TRUST_NS	(250 * NS_PER_MS)
 #define ROLL_REMOVAL_NS (ROLL_TRUST_NS * 5 / 4)
 
@@ -22,28 +25,31 @@ struct state;
 struct roll {
 	struct config *config;
 	struct state *state;
-	/* config->clients begins with so many sections of raftfs.conf. */
+	/* The number of entries at the start of config->clients that come from
+	 * raftfs.conf. */
 	uint32_t section_count;
 	bool is_outdated;
 };
 
-/* The configuration has only its sections: at the start, and after a reload.
- * Both pointers are borrowed. */
+/* Call it at the start and after a reload, when config->clients has only the
+ * sections of raftfs.conf. Both pointers are borrowed. */
 void roll_init(struct roll *roll, struct config *config, struct state *state);
 
-/* Read the state again if is_outdated is set. True: it was read. */
+/* Reads the clients from the state again if is_outdated is set. Returns true if
+ * it has read them. */
 bool roll_follow(struct roll *roll);
 
-/* The section of raftfs.conf with this name. NULL: there is none. */
+/* Returns the section of raftfs.conf with this name, or NULL. */
 const struct config_client *roll_section(const struct roll *roll,
 					 const char *name);
 
-/* A client with these rights, and no key. Returns the fault; NULL: none. */
+/* Fills *client with this name and these rights, and no key. Returns NULL, or a
+ * text that says what is wrong. */
 const char *roll_parse(const char *name,
 		       const DistributedFs__ClientRights *rights,
 		       struct config_client *client);
 
-/* False: this release cannot read its rights. */
+/* Returns false if this release cannot read the client's rights. */
 RFS_MUST_USE bool roll_decode(const struct client_record *record,
 			      struct config_client *client);
 

@@ -4,17 +4,18 @@
  * With the attributes of an inode a user gets a *ticket*: the inode and the
  * uid, signed with the secret of the cluster. libraftfs keeps it and sends it
  * with every request that names the inode, to any node, so tickets outlive
- * connections and nodes. A ticket ends with the inode, not with the search
- * permission: so does an open file descriptor.
+ * connections and nodes. Like an open file descriptor, a ticket stays valid
+ * while the inode exists, even if the user loses the search permission.
  *
- * A client that knows no tickets is believed for what it looked up through this
- * connection, as long as TICKETING_KEPT others do not push it out.
+ * A client that does not know tickets may address the inodes that it looked up
+ * through this connection. The node remembers up to TICKETING_KEPT of those
+ * inodes.
  *
  * The creator of a file also gets a ticket to write to it in the same session,
  * whatever its mode, as through the descriptor of creat(2).
  *
- * Root, and inode 1, need no ticket. As long as a node of the cluster runs a
- * version without tickets, nobody does.
+ * Root, and inode 1, need no ticket. While any node of the cluster runs a
+ * version without tickets, nobody needs a ticket.
  */
 #ifndef RAFTFS_STORAGED_AUTH_TICKETING_H
 #define RAFTFS_STORAGED_AUTH_TICKETING_H
@@ -35,35 +36,40 @@ struct ticketing_deps {
 	struct submit *submit;
 };
 
-/* NULL: no memory. */
+/* Returns NULL if out of memory. */
 struct ticketing *ticketing_new(const struct ticketing_deps *deps);
 void ticketing_free(struct ticketing *ticketing);
 
-/* Does this node know the secret? If there is none, it has one made. */
+/* Returns true if this node knows the cluster's secret. If the cluster has no
+ * secret yet, this call requests one. */
 bool ticketing_can_sign(struct ticketing *ticketing);
-/* The same, but it has none made. */
+/* Like ticketing_can_sign(), but never requests a secret. */
 bool ticketing_has_secret(struct ticketing *ticketing);
-/* The key that tokens pin; wipe it. False: as ticketing_can_sign(). */
+/* Derives the cluster's key, which join tokens pin. The caller must wipe *key
+ * after use. Returns false if ticketing_can_sign() does. */
 struct node_key;
 bool ticketing_cluster_key(struct ticketing *ticketing, struct node_key *key);
-/* Never 0. Only once the secret is known. */
+/* Returns the signature of `text`, which is never 0. Call it only when the
+ * secret is known. */
 uint64_t ticketing_sign(const struct ticketing *ticketing, const uint8_t *text,
 			size_t bytes);
 
-/* The inodes that one connection reached; made by the first ticketing_show(),
- * free() it. */
+/* The inodes that one connection has looked up. The first ticketing_show()
+ * allocates this struct, and the caller must free() it. */
 struct reached {
 	uint64_t ino[TICKETING_KEPT];
 };
 
-/* May who address what the request names? OK; STALE: look it up first; BUSY:
- * this node does not know the secret yet. */
+/* Returns OK if `who` may address the inodes that the request names. Returns
+ * STALE if the client must look an inode up first, and BUSY if this node does
+ * not know the secret yet. */
 RFS_MUST_USE enum rfs_err
 ticketing_check(struct ticketing *ticketing, const struct command_user *who,
 		const struct reached *reached,
 		const DistributedFs__FileRequest *asked);
 
-/* Who is shown these attributes, in answer to `asked`: put the ticket there. */
+/* Puts the ticket for `who` into attributes that are about to be sent to that
+ * user. */
 void ticketing_show(struct ticketing *ticketing, const struct command_user *who,
 		    struct reached **reached, DistributedFs__FileAttr *attr);
 
@@ -72,7 +78,8 @@ uint64_t ticketing_list(struct ticketing *ticketing,
 			const struct command_user *who,
 			struct reached **reached, uint64_t ino);
 
-/* The ticket to write to an inode in that session, and whether it is one. */
+/* ticketing_writer() returns the ticket to write to an inode in `session`.
+ * ticketing_is_writer() returns true if the request carries such a ticket. */
 uint64_t ticketing_writer(const struct ticketing *ticketing,
 			  const struct command_user *who, uint64_t ino,
 			  uint64_t session);

@@ -1,10 +1,10 @@
 /* Counts how much of this node each user takes, and all users together.
  *
- * Counting only; what is refused is decided in admission.h. A user is a uid.
- * Root, which is also the user that storaged runs as, has no limit of its own,
- * and the last eighth of each total is for it alone. So the mounts of a node
- * and its operators go on while other users are at their limits. No other user
- * has more than half of a total.
+ * This module only counts; admission.h decides what is refused. A user is a
+ * uid. Root, which is also the user that storaged runs as, has no limit of its
+ * own, and the last eighth of each total is reserved for root. So the mounts of
+ * a node and its operators go on while other users are at their limits. No
+ * other user has more than half of a total.
  */
 #ifndef RAFTFS_STORAGED_AUTH_USER_LIMITS_H
 #define RAFTFS_STORAGED_AUTH_USER_LIMITS_H
@@ -18,54 +18,63 @@
 enum share_kind {
 	SHARE_CLIENTS, /* connections to this node */
 	SHARE_FLIGHT,  /* bytes of requests and answers in this node's memory */
-	SHARE_SESSIONS, /* in the whole cluster */
+	SHARE_SESSIONS, /* sessions in the whole cluster */
 	SHARE_FILES,	/* inodes that those sessions hold open */
 	SHARE_KINDS,
 };
 
 struct user_limits;
-struct share; /* of one user, or of all */
+struct share; /* the counts of one user, or of all users */
 
 /* Limits are read from config at each decision, so a reload changes them.
- * clients_max is a further limit of all connections. NULL: out of memory. */
+ * clients_max is a further limit of all connections. Returns NULL if out of
+ * memory. */
 struct user_limits *user_limits_new(const struct config *config,
 				    uint64_t clients_max);
 void user_limits_free(struct user_limits *limits); /* NULL is fine */
 
-/* The user's share, until user_limits_free(): a user who leaves and comes back
- * finds the counts that it left behind. */
+/* Returns the user's share, which is valid until user_limits_free(). A user who
+ * leaves and comes back gets the same share, with its old counts. */
 struct share *share_of(struct user_limits *limits, uint32_t uid);
 
-/* The same for a remote client, which counts as one user who is not root. */
+/* Like share_of(), for a remote client, which counts as one user who is not
+ * root. */
 struct share *share_of_client(struct user_limits *limits, const char *name);
 
-/* The most that this user may have, unless it is root; 0: no limit. */
+/* Returns the most that this user may have, or 0 if there is no limit. The
+ * limit does not apply to root. */
 uint64_t share_limit(const struct share *share, enum share_kind kind);
 
 /* The usage of all users together. Only for reading, and for share_set(). */
 struct share *share_of_all(struct user_limits *limits);
 
-/* May the user have so much more of this kind? */
+/* Returns true if the user's count of this kind may grow by `more`. */
 bool share_allows(const struct share *share, enum share_kind kind,
 		  uint64_t more);
 
-/* Count it, whether it is allowed or not. Never below 0. */
+/* Adds `change` to the count, even beyond the limit. The count never falls
+ * below 0. */
 void share_add(struct share *share, enum share_kind kind, int64_t change);
 
 uint64_t share_count(const struct share *share, enum share_kind kind);
 
-/* Sessions and open files are counted from the state: also those that a user
- * had before, or has through other nodes. From then on share_add() counts what
- * this node hears of. It does not hear of everything that ends, so a count that
- * is too high is worth being made again, but not at each request. */
+/* The counts of sessions and open files come from the state, so they include
+ * those that a user had earlier or has through other nodes. share_set() records
+ * such a count, and share_add() then follows the changes that this node hears
+ * of. The node does not hear of everything that ends, so a count can become too
+ * high.
+ *
+ * share_is_counted() returns true after the first share_set(). share_is_due()
+ * returns true if the last count is old enough to be repeated.
+ */
 bool share_is_counted(const struct share *share, enum share_kind kind);
 bool share_is_due(const struct share *share, enum share_kind kind,
 		  int64_t now_raw_ns);
 void share_set(struct share *share, enum share_kind kind, uint64_t count,
 	       int64_t now_raw_ns);
 
-/* Count a refusal of so much more, and say which limit it was, whose, and what
- * to do. */
+/* share_refuse() counts the refusal of a request for `more`. It writes a reason
+ * that says which limit was reached, whose limit it is, and what to do. */
 #define SHARE_REASON_BYTES 160
 void share_refuse(struct share *share, enum share_kind kind, uint64_t more,
 		  char reason[SHARE_REASON_BYTES]);

@@ -3,7 +3,7 @@
  * failed fails again without a request (suspects.h).
  *
  * A window (common/flow_window.h) paces the requests that no program waits for.
- * So on a slow link a reader shares it with only a few seconds of other data.
+ * So a reader shares a slow link with only a few seconds of other data.
  */
 #ifndef RAFTFS_STORAGED_BUCKET_DOWNLOAD_H
 #define RAFTFS_STORAGED_BUCKET_DOWNLOAD_H
@@ -16,53 +16,67 @@ struct download {
 	uint64_t chunk;
 	uint32_t bytes;
 	const uint8_t *sha256;
-	bool has_reader;	    /* a program waits for it */
-	bool is_check;		    /* the bytes are only compared */
-	struct catalog_place place; /* object 0: it has none */
+	bool has_reader;	    /* a program waits for the chunk */
+	/* the data is only compared with its hash */
+	bool is_check;
+	/* Where the chunk lies in the object store; place.object is 0 if it has
+	 * no place there. */
+	struct catalog_place place;
 	struct catalog_object object;
-	/* As bucket_done. The data is not verified. */
+	/* Called like bucket_done. The data is not verified yet. */
 	void (*done)(struct download *download, enum rfs_err err,
 		     struct loan got);
 
-	/* The module's. */
+	/* The rest is private to download.c. */
 	struct download *prev, *next;
-	struct download_lane *lane; /* NULL: it does not wait for the window */
-	enum rfs_err remembered;    /* not OK: no request was sent */
-	struct failed_read request; /* err OK: it brought the bytes */
+	/* NULL if the download does not wait for the window. */
+	struct download_lane *lane;
+	/* The error of a recent read of this chunk, if no request was sent
+	 * because of that error; otherwise OK. */
+	enum rfs_err remembered;
+	/* The request that covered the chunk; its err is OK if it brought the
+	 * data. */
+	struct failed_read request;
 };
 
-/* NULL: no memory. deps is borrowed. */
+/* Returns NULL if out of memory. `deps` is borrowed. */
 struct downloads *downloads_new(const struct objects_deps *deps);
-/* Before submit_stop(): nothing is requested or reported afterwards. Both take
- * NULL. */
+/* Call it before submit_stop(). Nothing is requested or reported afterwards.
+ * This function and downloads_free() accept NULL. */
 void downloads_stop(struct downloads *downloads);
 void downloads_free(struct downloads *downloads); /* after bucket_stop() */
 
-/* Look for the place of download->chunk in the state. True: it has one, and
- * another one than *download had. */
+/* Looks up the place of download->chunk in the state. If the chunk lies in
+ * another object than *download says, updates *download and returns true. */
 bool download_locate(struct downloads *downloads, struct download *download);
 
-/* It stays put until done(), which is never called from inside. */
+/* *download must stay valid until done(), which is never called from inside
+ * this function. */
 void download_start(struct downloads *downloads, struct download *download);
 
-/* A program waits for it from now on. It need not have been started. */
+/* Notes that a program now waits for this download, which need not have been
+ * started yet. */
 void download_hurry(struct downloads *downloads, struct download *download);
 
-/* It ended with this error: call it inside done(), or later with CORRUPT for a
- * wrong hash. True: the object is damaged. False: the failure may pass, or this
- * may be the wrong store. */
+/* Reports that a download ended with `err`. Call it inside done(), or later
+ * with CORRUPT for a wrong hash. Returns true if the object is damaged. Returns
+ * false if the failure may be temporary, or if this node may be using the wrong
+ * object store. */
 bool download_blame(struct downloads *downloads,
 		    const struct download *download, enum rfs_err err);
-/* Its data had the right hash. True: a damaged object is back. */
+/* Reports that the downloaded data had the right hash. Returns true if the
+ * object had counted as damaged until now. */
 bool download_confirm(struct downloads *downloads,
 		      const struct download *download);
 
-/* Says for people why the store does not deliver this chunk. False: the chunk
- * is not in the store, or its object has not failed. */
+/* Writes a message that says why the object store does not deliver this chunk.
+ * Returns false if the chunk is not in the object store, or if its object has
+ * not failed. */
 bool download_explain(struct downloads *downloads, uint64_t chunk, char *text,
 		      size_t size);
 
-/* The store seems to be away: its probe and the last request have failed. */
+/* Returns true if the object store seems to be away: its probe and the last
+ * request have both failed. */
 bool downloads_are_failing(const struct downloads *downloads);
 
 #endif

@@ -1,10 +1,11 @@
 /* The evidence for an eviction: some node has just read the chunk back from its
  * object, with the right hash (STORAGE.md E4b).
  *
- * Stores charge for downloads, so the nodes share these reads. An object's salt
- * selects the member that reads for all, which also spreads the load. A node
- * reads by itself if that member is late, or answers with an error, as releases
- * before 0.17.0 do. No question is passed on.
+ * Object stores charge for downloads, so the nodes share these reads. An
+ * object's salt selects the member that reads for all, which also spreads the
+ * load. A node reads by itself if that member is late, or answers with an
+ * error, as releases before 0.17.0 do. A node never passes a peer's question on
+ * to a third node.
  */
 #ifndef RAFTFS_STORAGED_BUCKET_EVIDENCE_H
 #define RAFTFS_STORAGED_BUCKET_EVIDENCE_H
@@ -14,14 +15,15 @@
 
 struct evidence;
 
-/* NULL: no memory. All are borrowed. */
+/* Returns NULL if out of memory. All arguments are borrowed. */
 struct evidence *evidence_new(const struct objects_deps *deps,
 			      struct downloads *downloads,
 			      struct cluster *cluster);
-/* After cluster_stop_asking(), bucket_stop() and the workers. */
+/* Call it after cluster_stop_asking() and bucket_stop(), and after the workers
+ * have ended. */
 void evidence_free(struct evidence *evidence);
 
-/* At least once a second. It does not read the state. */
+/* Call it at least once a second. It does not read the state. */
 void evidence_tick(struct evidence *evidence);
 
 /* True if the chunk was read from its present place in the last 30 s. Otherwise
@@ -36,7 +38,9 @@ bool evidence_is_awaited(const struct evidence *evidence);
  *	question  chunk, generation, object, salt; offset, bytes (u32); SHA-256
  *	answer	  the nanoseconds for which the evidence still holds
  *
- * The question is complete, so that this node's state may be behind. */
+ * The question has all that the read needs, so this node can answer even if its
+ * state is behind.
+ */
 void evidence_serve(struct evidence *evidence, struct bytes question,
 		    cluster_get_done *done, void *ctx);
 

@@ -7,9 +7,10 @@
 
 #define HOST_ID_FILE "/etc/machine-id"
 
-/* It stays over a reboot. It differs in a copy of the directory, at another
- * path, and with another content of host_file, which may be absent. Never 0.
- * It is stored in the catalog, so the calculation is for ever. */
+/* Returns the node's home, which is never 0. The number survives a reboot. It
+ * differs for a copy of the directory, for another path, and for another
+ * content of host_file, which may be absent. The catalog stores the number, so
+ * its calculation must never change. */
 uint64_t host_id_of(const char *data_dir, const char *host_file);
 
 #endif

@@ -18,17 +18,21 @@ struct specimen {
 	uint32_t offset, bytes;
 
 	struct catalog_object object;
-	struct query_chunk chunk;   /* of a data object */
-	uint64_t failed_checkpoint; /* the last ids that were no proof */
+	/* the chunk to verify, if `object` is a data object */
+	struct query_chunk chunk;
+	/* The ids of the last checkpoint and the last data object that could
+	 * not be verified. */
+	uint64_t failed_checkpoint;
 	uint64_t failed_data;
 };
 
-/* Chooses the next one: each checkpoint in turn, then one more data object.
- * False: none was found this time. */
+/* Chooses the next specimen: each checkpoint in turn, and then one more data
+ * object. Returns false if this call found no specimen. */
 bool specimen_choose(struct specimen *specimen, struct kv *kv,
 		     uint64_t generation);
 
-/* True if these are the expected bytes. Pass none if the read has failed. */
+/* Returns true if `got` has the expected bytes. Pass an empty `got` if the read
+ * has failed. */
 bool specimen_judge(struct specimen *specimen, struct bytes got);
 
 #endif

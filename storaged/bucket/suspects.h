@@ -20,44 +20,51 @@ struct suspects;
 
 struct failed_read {
 	enum rfs_err err;   /* as in bucket.h; CORRUPT also for a wrong hash */
-	const char *reason; /* borrowed for the call; NULL: a wrong hash */
+	const char *reason; /* borrowed for the call; NULL for a wrong hash */
 	uint64_t offset;
 	uint32_t bytes;
 	bool has_hash; /* the bytes are one chunk, with this hash */
 	uint8_t sha256[HASH_BYTES];
 };
 
-/* NULL: no memory. deps is borrowed. */
+/* Returns NULL if out of memory. `deps` is borrowed. */
 struct suspects *suspects_new(const struct objects_deps *deps);
-/* Before submit_stop(): nothing is requested or reported afterwards. Both take
- * NULL. Free it after bucket_stop(). */
+/* Call suspects_stop() before submit_stop(); nothing is requested or reported
+ * afterwards. Call suspects_free() after bucket_stop(). Both accept NULL. */
 void suspects_stop(struct suspects *suspects);
 void suspects_free(struct suspects *suspects);
 
 /* None of the calls below reads the state. A chunk is named by its offset in
  * the object. */
 
-/* The chunk could not be read. The read may have covered its neighbours too. */
+/* Reports that the chunk could not be read. The read may have covered the
+ * chunk's neighbours too. */
 void suspects_add(struct suspects *suspects,
 		  const struct catalog_object *object, uint64_t offset,
 		  const struct failed_read *read);
-/* The chunk was read, with the right hash. True: a damaged object is back. */
+/* Reports that the chunk was read with the right hash. Returns true if the
+ * object had counted as damaged until now. */
 bool suspects_clear(struct suspects *suspects, uint64_t id, uint64_t offset);
 
-/* OK: send a request for this chunk. Otherwise the error that it had a short
- * while ago. For a waiting reader that while is 2 s, and else 30 s. */
+/* Returns OK if a request for this chunk should be sent. Otherwise returns the
+ * error of a recent read of the chunk. An error counts for 2 s if has_reader is
+ * set, and else for 30 s. */
 enum rfs_err suspects_admit(struct suspects *suspects,
 			    const struct catalog_object *object,
 			    uint64_t offset, bool has_reader);
 
-/* The object has failed, and has not worked since. */
+/* Returns true if a read of the object has failed, and none has worked
+ * since. */
 bool suspects_has(const struct suspects *suspects, uint64_t id);
-/* It has failed lastingly, by this node's reads or by the log. */
+/* Returns true if the object fails lastingly, according to this node's reads or
+ * to the log. */
 bool suspects_is_damaged(const struct suspects *suspects, uint64_t id);
 
-/* The reason of its last failure, for people; NULL unless suspects_has(). */
+/* Returns a message with the reason of the object's last failure, or NULL
+ * unless suspects_has(). */
 const char *suspects_reason(const struct suspects *suspects, uint64_t id);
-/* The same for the damaged object that failed last; "" if there was none. */
+/* Returns that message for the damaged object that failed last, or "" if no
+ * object was damaged. */
 const char *suspects_damage_reason(const struct suspects *suspects);
 
 #endif

@@ -7,7 +7,7 @@
 #include "storaged/bucket/download.h"
 
 struct verifier {
-	/* Set by the caller; the rest is zero at first. */
+	/* The caller sets the first four fields, and zeroes the rest. */
 	const struct objects_deps *deps;
 	struct downloads *downloads;
 	/* Never called from inside the functions below. */
@@ -15,17 +15,19 @@ struct verifier {
 	void *ctx;
 
 	struct verify_job *jobs;
-	uint32_t count; /* of chunks under way */
+	uint32_t count; /* chunks that are being verified */
 };
 
-/* Copies the chunk, bytes, hash, place and object of `what`. */
+/* Begins to verify a chunk at a given place. Copies the fields chunk, bytes,
+ * sha256, place and object of `what`. */
 void verify_place(struct verifier *verifier, const struct download *what);
 
-/* Returns the bytes of the chunk. 0: it is free, or has no place in the store,
- * and done() is not called. */
+/* Begins to verify a chunk, and returns its size in bytes. Returns 0, and never
+ * calls done(), if the chunk is freed or has no place in the object store. */
 uint32_t verify_start(struct verifier *verifier, struct kv *kv, uint64_t chunk);
 
-/* After downloads_stop(), bucket_stop() and the workers. */
+/* Call it after downloads_stop() and bucket_stop(), and after the workers have
+ * ended. */
 void verify_fini(struct verifier *verifier);
 
 #endif

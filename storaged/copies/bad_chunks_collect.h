@@ -26,33 +26,36 @@ struct bad_chunks_collect_deps {
 	const struct store_probe *store_probe;
 };
 
-/* NULL: no memory. Free it after cluster_stop_asking(); it may be NULL. */
+/* Returns NULL if out of memory. Call bad_chunks_collect_free(), which accepts
+ * NULL, after cluster_stop_asking(). */
 struct bad_chunks_collect *
 bad_chunks_collect_new(const struct bad_chunks_collect_deps *deps);
 void bad_chunks_collect_free(struct bad_chunks_collect *collect);
 
-/* Once a second. */
+/* Call it once a second. */
 void bad_chunks_collect_tick(struct bad_chunks_collect *collect);
 
 /* Ask the members now, unless that was done a moment ago. */
 void bad_chunks_collect_refresh(struct bad_chunks_collect *collect);
 
 /* From now on, a member is behind until it has applied all entries that this
- * node has applied now. A report is not current before each has had a second
- * for that. */
+ * node has applied now. A report is not current until each member has had a
+ * second to apply them. */
 void bad_chunks_collect_set_goal(struct bad_chunks_collect *collect);
 
-/* chunk_scrub_verify() on all members but `except`, which may be 0. Each counts
- * as working until it has answered. */
+/* Runs chunk_scrub_verify() on all members but `except`, which may be 0. Each
+ * member counts as working until it has answered. */
 void bad_chunks_collect_verify(struct bad_chunks_collect *collect,
 			       DistributedFs__VerifyDepth depth,
 			       uint32_t except);
 
-/* This node, or one that has a link to it and does not leave requests open. */
+/* Returns true for this node, and for a connected peer that has not left a
+ * request unanswered for long. */
 bool bad_chunks_collect_answers(const struct bad_chunks_collect *collect,
 				uint32_t node);
 
-/* This node, or one that has answered within the last second. */
+/* Returns true for this node, and for a peer that has answered within the last
+ * second. */
 bool bad_chunks_collect_is_fresh(const struct bad_chunks_collect *collect,
 				 uint32_t node);
 
@@ -64,13 +67,15 @@ bool bad_chunks_collect_is_witness(const struct bad_chunks_collect *collect,
 const struct copy_count *
 bad_chunks_collect_copies(struct bad_chunks_collect *collect, struct kv *kv);
 
-/* For the status of this node, valid until the next call. with_ids: for a peer.
- * The fields about files are left to the caller. */
+/* Returns the part for this node's status, valid until the next call. with_ids
+ * adds the chunk ids, which a peer needs. The caller fills in the fields about
+ * files. */
 DistributedFs__CopiesStatus *
 bad_chunks_collect_status(struct bad_chunks_collect *collect, struct kv *kv,
 			  bool with_ids);
 
-/* Reports the last answer of each member; valid as above. */
+/* Reports the last answer of each member. The report is valid until the next
+ * call. */
 void bad_chunks_collect_report(struct bad_chunks_collect *collect,
 			       DistributedFs__CopiesReport *report);
 

@@ -6,8 +6,8 @@
  * both outlive the process.
  *
  * Each large chunk is also hashed by one node soon after it was written,
- * because until then only the writing node has computed its hash (E5). That
- * waits for a pause of the writers, or until about 1,000 chunks are due.
+ * because until then only the writing node has computed its hash (E5). This
+ * check waits for a pause of the writers, or until about 1,000 chunks are due.
  */
 #ifndef RAFTFS_STORAGED_COPIES_CHUNK_SCRUB_H
 #define RAFTFS_STORAGED_COPIES_CHUNK_SCRUB_H
@@ -31,23 +31,27 @@ struct chunk_scrub_deps {
 	struct counters *counters;
 };
 
-/* Loads the file. NULL: no memory. */
+/* Loads the file `scrub`. Returns NULL if out of memory. */
 struct chunk_scrub *chunk_scrub_new(const struct chunk_scrub_deps *deps);
-/* Begin nothing more. Free it after the workers. Both take NULL. */
+/* After chunk_scrub_stop(), no new work begins. Call chunk_scrub_free() after
+ * the workers have ended. Both accept NULL. */
 void chunk_scrub_stop(struct chunk_scrub *scrub);
 void chunk_scrub_free(struct chunk_scrub *scrub);
 
-/* Once a second. */
+/* Call it once a second. */
 void chunk_scrub_tick(struct chunk_scrub *scrub);
 
-/* The state has all that was committed when it was opened. */
+/* Call it when the state has all that was committed when the state was
+ * opened. */
 void chunk_scrub_caught_up(struct chunk_scrub *scrub);
-/* The state was replaced: the pass goes on when it has caught up. */
+/* Call it when the state was replaced. The pass goes on when the new state has
+ * caught up. */
 void chunk_scrub_restart(struct chunk_scrub *scrub);
-/* Earlier passes have used a wrong state. */
+/* Starts the pass from the beginning, because earlier passes have used a wrong
+ * state. */
 void chunk_scrub_begin_again(struct chunk_scrub *scrub);
 
-/* An entry has named this large chunk. */
+/* Call it when an applied entry has named this large chunk. */
 void chunk_scrub_named(struct chunk_scrub *scrub, uint64_t chunk);
 
 /* Catch up with the log, try all repairs again, and read as `depth` says.
@@ -56,8 +60,8 @@ void chunk_scrub_verify(struct chunk_scrub *scrub,
 			DistributedFs__VerifyDepth depth);
 bool chunk_scrub_is_working(const struct chunk_scrub *scrub);
 
-/* As far as this node knows, it has a sound copy of each chunk that it needs
- * and that the bad-chunk list does not name. */
+/* Returns true if the bad-chunk list names every needed chunk of which this
+ * node lacks a sound copy, as far as the node knows. */
 bool chunk_scrub_is_complete(const struct chunk_scrub *scrub);
 
 void chunk_scrub_status(const struct chunk_scrub *scrub,

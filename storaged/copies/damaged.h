@@ -2,8 +2,8 @@
  *
  * Files have no record of their parents, so this walks the tree, and then each
  * snapshot. The walk runs in short slices, and only while there are such chunks
- * and somebody asks. It reads no single state: a file that is renamed meanwhile
- * may be missed until the next walk.
+ * and somebody asks. The walk does not see one consistent state, so a file that
+ * is renamed meanwhile may be missed until the next walk.
  */
 #ifndef RAFTFS_STORAGED_COPIES_DAMAGED_H
 #define RAFTFS_STORAGED_COPIES_DAMAGED_H
@@ -17,30 +17,32 @@ struct state;
 
 /* Which chunks are looked for. kv is the present state. */
 struct damaged_rule {
-	/* Called before each slice. False: no chunk counts. */
+	/* Called before each slice of the walk. Returns false if there is no
+	 * chunk to look for. */
 	bool (*has_any)(void *ctx, struct kv *kv);
 	bool (*counts)(void *ctx, struct kv *kv, uint64_t chunk,
 		       bool in_snapshot);
 	void *ctx;
 };
 
-/* Chunks in damaged objects; in snapshots, those that the tree does not have.
- */
+/* Selects the chunks in damaged objects. In snapshots, it selects only those
+ * that the present tree does not use. */
 extern const struct damaged_rule damaged_in_objects;
 
-/* NULL: no memory. */
+/* Returns NULL if out of memory. */
 struct damaged *damaged_new(const struct runtime *rt, struct state *state,
 			    const struct damaged_rule *rule);
 void damaged_free(struct damaged *damaged); /* may be NULL */
 
-/* The rule means other chunks now: end the walk. Its reader gets STALE. */
+/* Ends the walk, because the rule now selects other chunks. A client that reads
+ * the walk's results gets STALE. */
 void damaged_forget(struct damaged *damaged);
 
 /* The next two may begin a walk. Their results are valid until the loop runs
  * again. */
 
-/* The number of files and the first paths, for a status. A new walk begins when
- * cause_count changes, which is the number of such chunks or objects. */
+/* The number of files and the first paths, for a status. cause_count is the
+ * number of damaged chunks or objects; a new walk begins when it changes. */
 struct damaged_summary {
 	uint64_t file_count;
 	char **paths;
@@ -49,7 +51,8 @@ struct damaged_summary {
 struct damaged_summary damaged_report(struct damaged *damaged,
 				      uint64_t cause_count);
 
-/* Answers CONTROL_DAMAGED. STALE: another walk has begun since. */
+/* Answers CONTROL_DAMAGED. Returns STALE if another walk has begun since the
+ * client's last request. */
 RFS_MUST_USE enum rfs_err
 damaged_answer(struct damaged *damaged,
 	       const DistributedFs__ControlRequest *request,

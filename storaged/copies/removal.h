@@ -1,22 +1,23 @@
 /* The evidence that `raftfs members remove` needs (STORAGE.md E4).
  *
- * If the node answers, all others read their copies back and repair them while
- * it is still there. If it does not, their bad-chunk lists decide. The caller
- * begins once, and then asks until the verdict is not COPY_COUNT_WAIT.
+ * If the leaving node answers, all other nodes read their copies back and
+ * repair them while that node is still there. Otherwise their bad-chunk lists
+ * decide. The caller calls removal_begin() once, and then removal_judge() until
+ * the verdict is not COPY_COUNT_WAIT.
  */
 #ifndef RAFTFS_STORAGED_COPIES_REMOVAL_H
 #define RAFTFS_STORAGED_COPIES_REMOVAL_H
 
 #include "storaged/copies/bad_chunks_collect.h"
 
-/* is_replaced: a new node takes its place, and votes only when it has all data.
- * Then no copy needs to be read back. */
+/* is_replaced says that a new node takes the place of the leaving node, and
+ * votes only when it has all data. In that case no copy needs to be read
+ * back. */
 void removal_begin(struct bad_chunks_collect *collect, uint32_t leaving,
 		   bool is_replaced);
 
-/* is_unlinked: the leader has no link to the node, as after the loss of its
- * log.
- */
+/* is_unlinked says that the leader has no link to the leaving node, as happens
+ * after that node has lost its log. */
 struct copy_count_removal removal_judge(struct bad_chunks_collect *collect,
 					struct kv *kv, uint32_t leaving,
 					bool is_replaced, bool is_unlinked);

@@ -21,13 +21,13 @@
 #define SCRUB_FILE_MAX_BYTES                                                   \
 	(128 + ID_SPANS_MAX_BYTES + BAD_CHUNKS_MAX * sizeof(uint64_t))
 
-/* Returns the length; 0: there is no memory. */
+/* Returns the image's length, or 0 if out of memory. */
 size_t scrub_file_encode(const struct pass *pass,
 			 const struct bad_chunks *bad_chunks,
 			 uint8_t image[SCRUB_FILE_MAX_BYTES]);
 
-/* Adds to the bad-chunk list. False: the image is damaged, and nothing is
- * changed. */
+/* Fills *pass, and adds the image's chunks to the bad-chunk list. If the image
+ * is damaged, returns false and changes nothing. */
 bool scrub_file_decode(const uint8_t *image, size_t bytes, struct pass *pass,
 		       struct bad_chunks *bad_chunks);
 

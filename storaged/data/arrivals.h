@@ -1,8 +1,8 @@
 /* Takes the chunks that peers send (peer/put_lane.h), and stores them.
  *
- * Each slice goes on to the next node of its chain at once, even if this disk
- * is slow or full. The answers of the later nodes return the same way, each
- * with its own hash (STORAGE.md F43).
+ * Each slice goes on to the next node of its peer chain at once, even if this
+ * disk is slow or full. The answers of the later nodes return the same way,
+ * each with its own hash (STORAGE.md F43).
  */
 #ifndef RAFTFS_STORAGED_DATA_ARRIVALS_H
 #define RAFTFS_STORAGED_DATA_ARRIVALS_H
@@ -23,9 +23,10 @@ struct arrivals_deps {
 	struct spread *spread;
 };
 
-/* NULL: out of memory. */
+/* Returns NULL if out of memory. */
 struct arrivals *arrivals_new(const struct arrivals_deps *deps);
-/* Once no answer of a worker or a peer can come. Takes NULL. */
+/* Call it when no answer of a worker or a peer can come any more. It accepts
+ * NULL. */
 void arrivals_free(struct arrivals *arrivals);
 
 /* The message is from frame_unpack(), and borrowed for the call. */

@@ -7,9 +7,9 @@
  *	    '--bad_chunks_clear(): the copy was replaced, or is not needed
  *
  * Reads and the scrub note chunks, and backfill.h fetches them. The bad-chunk
- * list holds BAD_CHUNKS_MAX chunks. Of more it keeps only spans of ids, and is
- * incomplete until the scrub has read those again.
- * No call does I/O or reads the state.
+ * list holds BAD_CHUNKS_MAX chunks. For further chunks it keeps only spans of
+ * ids, and is incomplete until the scrub has read those spans again. No call
+ * does I/O or reads the state.
  */
 #ifndef RAFTFS_STORAGED_DATA_BAD_CHUNKS_H
 #define RAFTFS_STORAGED_DATA_BAD_CHUNKS_H
@@ -19,15 +19,18 @@
 
 #define BAD_CHUNKS_MAX 8192u
 
-/* All zero: it is empty. */
+/* A zeroed struct is an empty list. */
 struct bad_chunks {
-	/* Or NULL. While its disk is out, no large chunk is added or lost. */
+	/* The chunk files; may be NULL. While their disk is out, no large chunk
+	 * is added to the list or counted as lost. */
 	const struct chunks *chunks;
 	struct table entries;
 	size_t untried_count;
 	uint64_t changes;	   /* counts the changes of the lists */
-	struct id_spans overflow;  /* has the chunks that did not fit */
-	struct id_spans rereading; /* the scrub has taken these from there */
+	struct id_spans overflow;  /* spans with the chunks that did not fit */
+	/* Spans that the scrub has taken from `overflow`, and is reading
+	 * again. */
+	struct id_spans rereading;
 	/* The state has not caught up. It may name chunks that all nodes have
 	 * deleted since, so none counts as lost. */
 	bool is_behind;
@@ -38,15 +41,17 @@ struct bad_chunks {
 void bad_chunks_fini(struct bad_chunks *bad_chunks);
 
 void bad_chunks_note(struct bad_chunks *bad_chunks, uint64_t chunk);
-/* Note the chunk, and delay the next attempt. is_lost: every member has
- * answered, and their copies together do not make the chunk. */
+/* Note the chunk, and delay the next attempt. is_lost says that every member
+ * has answered, and that the chunk cannot be rebuilt even from all their copies
+ * together. */
 void bad_chunks_failed(struct bad_chunks *bad_chunks, uint64_t chunk,
 		       bool is_lost);
 void bad_chunks_clear(struct bad_chunks *bad_chunks, uint64_t chunk);
 void bad_chunks_retry_all(struct bad_chunks *bad_chunks);
 
-/* The disk of this chunk is out, so the copy may be sound. The node is not
- * whole meanwhile, and looks for all chunks when the disk is back. */
+/* Returns true if the disk of this chunk is out, so that the copy may still be
+ * sound. Meanwhile the node does not count as having all data. It checks all
+ * chunks when the disk is back. */
 bool bad_chunks_is_out(const struct bad_chunks *bad_chunks, uint64_t chunk);
 
 bool bad_chunks_is_complete(const struct bad_chunks *bad_chunks);

@@ -22,7 +22,7 @@ struct chunk_poll_facts {
 	uint8_t is_durable[CHUNK_POLL_CHUNKS_MAX];
 };
 
-/* It must stay until the cluster is stopped. */
+/* The struct must stay valid until the cluster module is stopped. */
 struct chunk_poll {
 	const struct runtime *rt;
 	struct state *state;
@@ -35,9 +35,11 @@ struct chunk_poll {
 
 	/* The rest is zero at first. */
 	bool is_stuck; /* the disk is full, and the state lags by seconds */
-	uint32_t open_count;	/* of answers */
-	uint64_t peers_index;	/* the highest that one has applied */
-	uint64_t awaited_index; /* that, some seconds ago */
+	uint32_t open_count;	/* answers that have not come yet */
+	uint64_t peers_index;	/* the highest index that a peer has applied */
+	/* The value of peers_index at awaited_raw_ns. The node is stuck if it
+	 * does not reach this index within some seconds. */
+	uint64_t awaited_index;
 	int64_t awaited_raw_ns;
 	size_t chunk_count;
 	uint64_t chunks[CHUNK_POLL_CHUNKS_MAX];
@@ -48,15 +50,17 @@ struct chunk_poll {
 	} answers[CONFIG_NODES_MAX];
 };
 
-/* Once a second: updates is_stuck, and asks about unwritten data. */
+/* Call it once a second. It updates is_stuck, and asks the peers about data
+ * that this node could not write. */
 void chunk_poll_tick(struct chunk_poll *poll, bool disk_full);
 
-/* Asks about these chunks, and acts on the answers. False: an earlier
+/* Asks about these chunks, and acts on the answers. Returns false if an earlier
  * question is still open. */
 bool chunk_poll_ask(struct chunk_poll *poll, const uint64_t *chunks,
 		    size_t count);
 
-/* For a peer. Syncs the packs if that makes more of the chunks durable. */
+/* Answers a peer's question. Syncs the packs if that makes more of the chunks
+ * durable. */
 void chunk_poll_answer(const struct chunk_poll *poll, const uint64_t *chunks,
 		       size_t count, struct chunk_poll_facts *facts);
 

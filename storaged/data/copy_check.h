@@ -20,31 +20,35 @@ struct copy_check_deps {
 	struct work_pool *pool;
 	struct packs *packs;
 	struct chunks *chunks;
-	void (*done)(void *ctx); /* a batch has ended */
+	void (*done)(void *ctx); /* called when a batch has ended */
 	void *ctx;
 };
 
 enum copy_check_result {
 	COPY_CHECK_UNKNOWN,
 	COPY_CHECK_MATCHES,
-	COPY_CHECK_WRONG, /* another content, or it cannot be read */
+	COPY_CHECK_WRONG, /* the copy has other content, or cannot be read */
 };
 
-/* NULL: no memory. Free it after the workers; it may be NULL. */
+/* Returns NULL if out of memory. Call copy_check_free(), which accepts NULL,
+ * after the workers have ended. */
 struct copy_check *copy_check_new(const struct copy_check_deps *deps);
 void copy_check_free(struct copy_check *check);
 
-/* For a chunk that is on this disk. Ask in the order of the batch. */
+/* Returns what is known about a chunk that is on this disk. Ask about chunks in
+ * the order in which they were added to the batch. */
 enum copy_check_result copy_check_find(struct copy_check *check, uint64_t chunk,
 				       const uint8_t sha256[HASH_BYTES]);
 
-/* After COPY_CHECK_WRONG: the file has a sound head with another hash. It is
- * from another history, and no sign of a failing disk. */
+/* Call it after COPY_CHECK_WRONG. Returns true if the file has a sound head
+ * with another hash. Such a file is from another history of the cluster, and is
+ * no sign of a failing disk. */
 bool copy_check_was_foreign(const struct copy_check *check);
 
-/* Forgets the last batch. False: it is still under way; add nothing. */
+/* Forgets the last batch. Returns false if that batch is still under way; add
+ * nothing then. */
 bool copy_check_reset(struct copy_check *check);
-/* False: the batch is full now. */
+/* Adds a chunk to the batch. Returns false if the batch is full now. */
 bool copy_check_add(struct copy_check *check, uint64_t chunk,
 		    const uint8_t sha256[HASH_BYTES]);
 void copy_check_start(struct copy_check *check);

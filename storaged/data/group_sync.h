@@ -12,9 +12,10 @@ struct group_sync_deps {
 	struct staging *staging;
 };
 
-/* Asks all members. done gets a bit for each piece that a command may name. It
- * is never called from inside, and at the latest after STORAGED_PATIENCE_NS.
- * deps is borrowed and the result is valid until then. */
+/* Asks all members to sync the pieces. done() gets a bit for each piece that a
+ * command may now name. done() is called within STORAGED_PATIENCE_NS, but never
+ * from inside this call. `deps` is borrowed, and the result is valid, until
+ * done() is called. */
 struct group_sync *group_sync_start(const struct group_sync_deps *deps,
 				    const struct command_piece *pieces,
 				    uint32_t count, staging_synced *done,

@@ -1,6 +1,7 @@
 /* Makes the heads of new chunks on workers: their hashes and block sums. Where
  * that is quicker, the chunks of streams are hashed several at once
- * (store/hash_lanes.h). Chunks wait for announced ones while they come fast. */
+ * (store/hash_lanes.h). While chunks arrive fast, hashing waits for the further
+ * chunks that are announced. */
 #ifndef RAFTFS_STORAGED_DATA_HEADS_H
 #define RAFTFS_STORAGED_DATA_HEADS_H
 
@@ -12,19 +13,22 @@
 struct head {
 	uint64_t chunk;
 	struct bytes data;
-	bool may_wait;	  /* for the end of an earlier job */
-	bool is_followed; /* and then also for the next chunk */
+	/* Hashing may wait for an earlier job to end, to form a group. */
+	bool may_wait;
+	/* Another chunk is announced; hashing may also wait for that chunk. */
+	bool is_followed;
 	void (*done)(struct head *head);
 	/* results */
 	uint8_t sha256[HASH_BYTES];
 	uint8_t image[CHUNKFILE_HEAD_BYTES];
 	size_t image_bytes;
-	struct head *prev, *next; /* the queue's */
+	struct head *prev, *next; /* private to heads.c */
 };
 
 struct heads {
 	struct ev_loop *loop;
-	struct ev_timer gap; /* runs after a chunk that is followed */
+	/* Limits the wait for the next chunk after a chunk with is_followed. */
+	struct ev_timer gap;
 	struct work_pool *pool;
 	struct head *waiting;
 	uint32_t waiting_count;
@@ -34,10 +38,11 @@ struct heads {
 void heads_init(struct heads *heads, struct ev_loop *loop,
 		struct work_pool *pool);
 
-/* No chunk waits for another one any longer. Call this before the end. */
+/* Stops waiting for further chunks. Call this before shutdown. */
 void heads_hurry(struct heads *heads);
 
-/* head and its data stay until done(), which comes from the loop. */
+/* *head and its data must stay valid until done(), which is called from the
+ * loop. */
 void heads_make(struct heads *heads, struct head *head);
 
 #endif

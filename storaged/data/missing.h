@@ -19,12 +19,13 @@ struct missing_deps {
 	struct backfill *backfill;
 };
 
-/* NULL: out of memory. */
+/* Returns NULL if out of memory. */
 struct missing *missing_new(const struct missing_deps *deps);
 void missing_free(struct missing *missing); /* may be NULL */
 
-/* The last count, or the one under way if that is higher. May begin a new one
- * in the read transaction kv; a small tree is counted at once. */
+/* Returns the result of the last count, or of the running count if that is
+ * higher. May begin a new count in the read transaction `kv`; a small tree is
+ * counted at once. */
 uint64_t missing_files(struct missing *missing, struct kv *kv);
 
 #endif

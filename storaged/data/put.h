@@ -5,10 +5,12 @@
 #include "storaged/store/chunks.h"
 
 struct put {
-	struct chunk_put chunk; /* results in here when done() is called */
-	bool staged; /* OK then only says that it is written: staging.h */
+	struct chunk_put chunk; /* has the results when done() is called */
+	/* The chunk is only staged (staging.h). The result OK then means
+	 * written, but not synced. */
+	bool staged;
 	void (*done)(struct put *put);
-	struct put *prev, *next; /* the queue's */
+	struct put *prev, *next; /* private to the queue */
 };
 
 #endif

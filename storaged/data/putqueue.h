@@ -1,4 +1,5 @@
-/* Makes chunks durable on this disk. All that wait are synced as one group. */
+/* Makes chunks durable on this disk. All waiting chunks are synced as one
+ * group. */
 #ifndef RAFTFS_STORAGED_DATA_PUTQUEUE_H
 #define RAFTFS_STORAGED_DATA_PUTQUEUE_H
 
@@ -18,12 +19,12 @@ struct putqueue_deps {
 struct putqueue *putqueue_new(const struct putqueue_deps *deps);
 void putqueue_free(struct putqueue *queue);
 
-/* put, and the data it names, stay put until done(), which comes from the
- * loop, never from inside this call. */
+/* *put and its data must stay valid until done(), which is called from the loop
+ * and never from inside this call. */
 void putqueue_add(struct putqueue *queue, struct put *put);
 
-/* The disk of chunk_dir has ended no write for seconds. It may hang, or only
- * spin up, so its chunks still count. */
+/* Returns true if the disk of chunk_dir has finished no write for some seconds.
+ * The disk may hang, or may only be spinning up, so its chunks still count. */
 bool putqueue_is_stalled(const struct putqueue *queue);
 
 #endif

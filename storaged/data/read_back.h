@@ -20,7 +20,7 @@
 
 #define READ_BACK_CHUNKS_MAX 1024u
 
-/* It must stay until the cluster is stopped. */
+/* The struct must stay valid until the cluster module is stopped. */
 struct read_back {
 	const struct runtime *rt;
 	const struct members *members;
@@ -32,27 +32,33 @@ struct read_back {
 	uint64_t bytes;
 	struct read_back_item {
 		uint64_t chunk;
-		uint64_t tag; /* of its hash: ids can recur (E10) */
+		/* The start of the chunk's hash. The id is not enough, because
+		 * ids can recur (E10). */
+		uint64_t tag;
 		bool is_confirmed;
 	} items[READ_BACK_CHUNKS_MAX];
 	uint64_t members_index;
 	int64_t asked_raw_ns;
-	uint32_t unasked; /* a bit for each place among the members */
-	uint32_t node;	  /* the one that is being asked */
+	/* The members that are not asked yet, with a bit for each place in the
+	 * list of members. */
+	uint32_t unasked;
+	uint32_t node;	  /* the id of the node that is being asked */
 	uint32_t first_node;
 };
 
-/* There are two or more voting data nodes, and all are connected. */
+/* Returns true if there are two or more voting data nodes, and all are
+ * connected. */
 bool read_back_is_possible(const struct read_back *read_back);
 
-/* Not while it is open. False: the question is full now. */
+/* Adds a chunk to the question. Must not be called while is_open is set.
+ * Returns false if the question is full now. */
 bool read_back_add(struct read_back *read_back, uint64_t chunk,
 		   const struct query_chunk *record);
 void read_back_ask(struct read_back *read_back);
 
-/* Not while it is open. Returns the number of items, which are valid until the
- * next read_back_add(). Old answers, and those of other members, confirm
- * nothing. */
+/* Must not be called while is_open is set. Returns the number of items, which
+ * are valid until the next read_back_add(). Answers that are too old, or from
+ * before a change of members, confirm nothing. */
 uint32_t read_back_take(struct read_back *read_back);
 
 struct read_back_server {

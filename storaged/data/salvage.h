@@ -26,8 +26,9 @@ struct salvage_deps {
 	bool has_stopped; /* set before submit_stop() */
 };
 
-/* OK: data is the chunk and sha256 its hash, both borrowed for the call. NOENT:
- * all members answered, and the chunk is lost. CLOSED: it may not be. */
+/* With OK, `data` is the chunk and `sha256` its hash, both borrowed for the
+ * call. NOENT means that all members answered, and the chunk is lost. CLOSED
+ * means that the chunk may still exist somewhere. */
 typedef void salvage_done(void *ctx, enum rfs_err err, const uint8_t *data,
 			  const uint8_t *sha256);
 
@@ -37,7 +38,8 @@ void salvage_start(const struct salvage_deps *deps, uint64_t chunk,
 		   salvage_done *done, void *ctx);
 
 /* Read this node's image of a chunk (rawcopy.h), whatever is left of it. The
- * image is borrowed for the call. NOENT, NOMEM. done is as above. */
+ * image is borrowed for the call. Errors: NOENT, NOMEM. done() is called once,
+ * perhaps from inside the call. */
 typedef void salvage_image_done(void *ctx, enum rfs_err err, const void *image,
 				size_t bytes);
 void salvage_read_image(const struct salvage_deps *deps, uint64_t chunk,

@@ -16,27 +16,30 @@ struct kv;
 struct snapshot_sizes;
 struct state;
 
-/* NULL: out of memory. */
+/* Returns NULL if out of memory. */
 struct snapshot_sizes *snapshot_sizes_new(struct ev_loop *loop,
 					  struct state *state);
 void snapshot_sizes_free(struct snapshot_sizes *sizes); /* may be NULL */
 
-/* Adds the last result to an answer of OP_SNAPSHOTS or OP_UNDO_POINTS. If it is
- * from before this log index, another count follows. */
+/* Adds the last result to an answer of OP_SNAPSHOTS or OP_UNDO_POINTS. If the
+ * result is from before from_index, a new count follows. */
 void snapshot_sizes_fill(struct snapshot_sizes *sizes, uint64_t from_index,
 			 DistributedFs__FileReply *reply);
 
-/* Once a second. */
+/* Call it once a second. */
 void snapshot_sizes_tick(struct snapshot_sizes *sizes);
 
-/* Zeros if the window is not the default window. */
+/* The space that the retention window takes. All fields are zero if the window
+ * is not the default window. */
 struct snapshot_sizes_window {
-	uint64_t bytes; /* that only this window keeps; in doubt, too few */
+	/* Data that only the window keeps. In doubt, the figure is too low. */
+	uint64_t bytes;
 	/* Data that was deleted or overwritten since the last count. It belongs
 	 * to the window, or to a snapshot. */
 	uint64_t uncounted_bytes;
-	uint64_t partial_bytes; /* of `bytes`, in chunks that others use too */
-	uint64_t inline_bytes;	/* in data_dir, by the last count */
+	/* The part of `bytes` that lies in chunks that others use too. */
+	uint64_t partial_bytes;
+	uint64_t inline_bytes;	/* inline data in data_dir, by the last count */
 };
 
 /* Brings the last count up to date with the totals of this state. */

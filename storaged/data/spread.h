@@ -1,9 +1,10 @@
-/* Brings the chunks of this node's uploads to its peers: along a chain, or
+/* Brings the chunks of this node's uploads to its peers: along a peer chain, or
  * directly (core/copies/chain.h).
  *
- * The chain has one window (common/flow_window.h), which a chunk leaves when it
- * has arrived at the last node. So that copy does not fall behind. Direct
- * copies have a window for each peer, so a slow peer delays no other.
+ * The peer chain has one window (common/flow_window.h), which a chunk leaves
+ * when it has arrived at the last node. This keeps the last node from falling
+ * behind. Direct copies have a window for each peer, so a slow peer delays no
+ * other.
  */
 #ifndef RAFTFS_STORAGED_DATA_SPREAD_H
 #define RAFTFS_STORAGED_DATA_SPREAD_H
@@ -20,49 +21,53 @@ struct spread_order {
 	struct loan data;
 	const uint8_t *sha256;
 	bool may_chain;
-	/* A copy that still waits then ends with CLOSED. The time may change.
-	 */
+	/* A copy that is still waiting at this raw time ends with CLOSED. The
+	 * owner may change the time. */
 	const int64_t *until_raw_ns;
-	/* Once for each node, from the loop; as PUT_ANSWERED. */
+	/* Called from the loop, once for each node. The arguments are as for
+	 * PUT_ANSWERED. */
 	void (*answered)(void *ctx, uint32_t node, enum rfs_err err,
 			 const uint8_t *sha256);
 	void *ctx;
 };
 
-/* NULL: out of memory. */
+/* Returns NULL if out of memory. */
 struct spread *spread_new(const struct runtime *rt,
 			  const struct members *members,
 			  struct cluster *cluster);
-/* After cluster_stop_asking(). Waiting copies end with CLOSED. */
+/* Call it after cluster_stop_asking(). Waiting copies end with CLOSED. */
 void spread_free(struct spread *spread);
 
-/* False: that peer is not connected, or too much waits for it. */
+/* Returns false if the peer is not connected, or if too much data waits for
+ * it. */
 bool spread_accepts(struct spread *spread, uint32_t node);
 
 /* The peers may be in any order. Chunks leave in the order of these calls. */
 void spread_put(struct spread *spread, const struct spread_order *order,
 		const struct chain_route *peers);
 
-/* If the chain has room, sends the bytes that are here of a chunk that is still
- * arriving. spread_put() of the same memory sends the rest. Without that call,
- * the peers drop the data. */
+/* If the peer chain has room, sends the first arrived_bytes of a chunk that is
+ * still arriving. spread_put() with the same memory sends the rest. Without
+ * that call, the peers drop the data. */
 void spread_preview(struct spread *spread, const struct loan *data,
 		    size_t arrived_bytes);
 
-/* When data for that peer has last made progress; 0: never, or it is not
- * connected. */
+/* Returns when data for this peer last made progress. Returns 0 if it never
+ * has, or if the peer is not connected. */
 int64_t spread_moved_ns(struct spread *spread, uint32_t node);
 
-/* False: that peer is not connected, or has left its chunks unanswered for
- * seconds. */
+/* Returns false if the peer is not connected, or has left its chunks unanswered
+ * for some seconds. */
 bool spread_keeps_up(struct spread *spread, uint32_t node);
 
-/* A chunk of another uploader arrives at this node. */
+/* Reports that a chunk of another uploader arrives at this node. */
 void spread_note_rival(struct spread *spread, uint32_t bytes);
 
-/* The sum of the chunks that all nodes of their chain have stored. */
+/* Returns the total size of the chunks that all nodes of their peer chain have
+ * stored. */
 uint64_t spread_chained_bytes(const struct spread *spread);
-/* The first peer in the ring that passes chunks on at the pace; 0: none. */
+/* Returns the first peer in the ring that has proved to pass chunks on fast
+ * enough, or 0 if there is none. */
 uint32_t spread_proven_peer(struct spread *spread);
 
 #endif

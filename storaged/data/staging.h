@@ -12,7 +12,7 @@
 #include "storaged/core/command.h"
 #include "storaged/data/put.h"
 
-#define STAGING_SYNC_MAX 64u /* pieces */
+#define STAGING_SYNC_MAX 64u /* pieces in one staging_sync() */
 #define STAGING_STALL_NS (3 * NS_PER_SEC)
 
 struct staging;
@@ -28,9 +28,11 @@ struct staging_deps {
 };
 
 struct staging *staging_new(const struct staging_deps *deps);
-/* From now on nothing waits for further chunks. Both take NULL. */
+/* After staging_stop(), nothing waits for further chunks. It and staging_free()
+ * accept NULL. */
 void staging_stop(struct staging *staging);
-void staging_free(struct staging *staging); /* once the workers are drained */
+/* Call it when the workers have finished all work. */
+void staging_free(struct staging *staging);
 
 /* For putqueue_add(). */
 void staging_add(struct staging *staging, struct put *put);
@@ -38,12 +40,12 @@ void staging_add(struct staging *staging, struct put *put);
 /* As putqueue_is_stalled(), for staged chunks only. */
 bool staging_is_stalled(const struct staging *staging);
 
-/* Bit i of `durable`: piece i is durable here, with its hash. */
+/* Bit i of `durable` is set if piece i is durable here, with the right hash. */
 typedef void staging_synced(void *ctx, uint64_t durable);
 
-/* With is_for_peer, it waits up to a second for pieces that are still on their
- * way. A piece of this node's own uploads is here, or never comes. pieces is
- * copied. done may be called from inside. */
+/* Makes these pieces durable. With is_for_peer, it waits up to a second for
+ * pieces that are still on their way. A piece of this node's own uploads is
+ * here, or never comes. pieces is copied. done may be called from inside. */
 void staging_sync(struct staging *staging, const struct command_piece *pieces,
 		  uint32_t count, bool is_for_peer, staging_synced *done,
 		  void *ctx);

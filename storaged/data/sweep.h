@@ -4,9 +4,9 @@
  * leave such garbage.
  *
  * A sweep looks at all chunks, so it begins at once only if that pays: the disk
- * is full, has few chunks, or has 1/32 more than the state names. Otherwise it
- * waits for an hour, and until the last sweep is a week old. It has the ids of
- * one pack or of a few directories in memory.
+ * is full, has few chunks, or has 1/32 more than the state names. Otherwise the
+ * sweep waits at least an hour, and until the last sweep is a week old. It
+ * keeps only the ids of one pack or of a few directories in memory.
  *
  * A node that is stuck on a full disk sweeps again and again, and lets its
  * peers judge (chunk_poll.h).
@@ -30,16 +30,17 @@ struct sweep_deps {
 	const bool *disk_full;
 };
 
-/* NULL: no memory. Free it after the workers and the barrier have stopped; it
- * may be NULL. */
+/* Returns NULL if out of memory. Call sweep_free(), which accepts NULL, after
+ * the workers and the read barrier have stopped. */
 struct sweep *sweep_new(const struct sweep_deps *deps);
 void sweep_free(struct sweep *sweep);
 
-/* True: the state has all that was committed when it was opened or restored.
- * Before that it knows too little, and nothing is judged. */
+/* is_caught_up says that the state has all that was committed when it was
+ * opened or restored. Before that, the state knows too little, and no chunk is
+ * judged to be garbage. */
 void sweep_set_caught_up(struct sweep *sweep, bool is_caught_up);
 
-/* Once a second. */
+/* Call it once a second. */
 void sweep_tick(struct sweep *sweep);
 
 /* The chunks that sweeps have listed since the start. */

@@ -5,8 +5,8 @@
 #include "storaged/auth/roll.h"
 #include "storaged/runtime.h"
 
-/* The sections of raftfs.conf, then the clients of the state by name. *reply
- * points to static memory until the next call. */
+/* Lists the clients of raftfs.conf, and then the clients of the state by name.
+ * *reply points into static memory, which is valid until the next call. */
 RFS_MUST_USE enum rfs_err client_list_fill(const struct runtime *rt,
 					   const struct roll *roll,
 					   struct kv *kv,

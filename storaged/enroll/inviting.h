@@ -1,7 +1,8 @@
 /* The requests of "raftfs invite" and "raftfs client" on the control socket.
  *
- * Each passes the read barrier, so it sees all earlier changes, and is answered
- * once this node has applied its command. BUSY: ask again in a moment.
+ * Each request passes the read barrier, so it sees all earlier changes, and is
+ * answered once this node has applied its command. The answer BUSY means: ask
+ * again in a moment.
  */
 #ifndef RAFTFS_STORAGED_ENROLL_INVITING_H
 #define RAFTFS_STORAGED_ENROLL_INVITING_H
@@ -22,7 +23,7 @@ struct inviting {
 
 bool inviting_takes(DistributedFs__ControlKind kind);
 
-/* From within control_answer: holds the question, and answers it in time. */
+/* Call it from control_answer. It holds the request, and answers it later. */
 void inviting_answer(struct inviting *inviting, struct control_server *server,
 		     const DistributedFs__ControlRequest *request);
 

@@ -29,13 +29,14 @@ struct joins_deps {
 	struct bad_chunks_collect *collect;
 };
 
-/* NULL: no memory. */
+/* Returns NULL if out of memory. */
 struct joins *joins_new(const struct joins_deps *deps);
-/* The other joins end when the barrier and submit stop. Both take NULL. */
+/* Ends the joins that are answered or wait for raftd. The others end when the
+ * read barrier and submit stop. It and joins_free() accept NULL. */
 void joins_stop(struct joins *joins);
 void joins_free(struct joins *joins);
 
-/* As links_kind.take_client, for FRAME_JOIN_REQUEST. */
+/* The handler for links_kind.take_client, for FRAME_JOIN_REQUEST. */
 bool joins_take(struct joins *joins, struct conn *conn,
 		const struct frame *frame);
 

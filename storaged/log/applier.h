@@ -1,8 +1,9 @@
 /* Applies committed entries to the state, in batches.
  *
- * All that comes in one turn of the loop is one batch. One that grows long ends
- * earlier, and the loop handles its other events before the next. Many batches
- * are one transaction; until it is committed their entries stay in memory.
+ * All entries that come in one turn of the loop form one batch. A batch that
+ * grows long ends earlier, and the loop handles its other events before the
+ * next batch. Many batches share one transaction of the state. Their entries
+ * stay in memory until that transaction is committed.
  */
 #ifndef RAFTFS_STORAGED_LOG_APPLIER_H
 #define RAFTFS_STORAGED_LOG_APPLIER_H
@@ -21,36 +22,38 @@ struct applier_deps {
 	struct state *state;
 	struct unapplied *unapplied;
 	const bool *restoring;
-	/* The applied state ends with the last entry of a second of log time.
-	 * All nodes that keep up report the same entries. */
+	/* Called when the applied state ends with the last entry of a second of
+	 * log time. All nodes that keep up report the same entries. */
 	void (*second_ended)(void *ctx);
 	void *ctx;
 };
 
-/* NULL: out of memory. */
+/* Returns NULL if out of memory. */
 struct applier *applier_new(const struct applier_deps *deps);
 void applier_free(struct applier *applier); /* may be NULL */
 
-/* Take the next entries; owned from here on. The state's events (state.h)
- * report the results. True: a new term began, and earlier entries that were not
- * committed are void. */
+/* Takes the next entries, and owns `committed` from now on. The state's events
+ * (state.h) report the results. Returns true if a new term began; earlier
+ * entries that were not committed are then void. */
 bool applier_take(struct applier *applier,
 		  DistributedFs__LocalCommitted *committed);
 
-/* Commit what is applied, so that a copy of the state has it. */
+/* Commits the state's transaction, so that a copy of the state has all applied
+ * entries. */
 void applier_commit(struct applier *applier);
 
-/* The same, and drop what is not applied: raftd sends it again over
- * the next link. */
+/* Like applier_commit(), and drops the entries that are not applied. raftd
+ * sends them again over the next link. */
 void applier_forget(struct applier *applier);
 
-/* raftd last said the log is committed up to here. */
+/* Returns the commit index that raftd has last reported. */
 uint64_t applier_commit_index(const struct applier *applier);
 
 /* How long it took to apply each entry. */
 const struct latency *applier_latency(const struct applier *applier);
 
-/* Of all committed commands that have arrived since the start. */
+/* Returns the total size of the committed commands that have arrived since the
+ * start. */
 uint64_t applier_log_bytes(const struct applier *applier);
 
 #endif

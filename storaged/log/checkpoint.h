@@ -33,17 +33,20 @@ struct checkpoint_deps {
 };
 
 struct checkpoint_events {
-	/* Commit what is applied, so that the checkpoint has it. */
+	/* Must commit the state's transaction, so that the checkpoint has all
+	 * applied entries. */
 	void (*commit)(void *ctx);
 
-	/* This checkpoint is on disk, and the log before it may go. */
+	/* Called when this checkpoint is on disk. The log before it may be
+	 * deleted. */
 	void (*durable)(void *ctx, const struct snapshot_meta *meta,
 			bool base_follows);
 
-	/* This base is on disk. It is a checkpoint too. */
+	/* Called when this base is on disk. A base is also a checkpoint. */
 	void (*based)(void *ctx, const struct snapshot_meta *base);
 
-	/* Chunks that were freed up to this entry may go. */
+	/* Called when the chunks that were freed up to this entry may be
+	 * deleted. */
 	void (*released)(void *ctx, uint64_t index);
 };
 
@@ -52,65 +55,68 @@ struct checkpoint *checkpoint_new(const struct checkpoint_deps *deps,
 				  void *ctx);
 void checkpoint_free(struct checkpoint *checkpoint);
 
-/* Gives up a base that is being made, and begins nothing more. NULL is fine. */
+/* Gives up a base that is being made, and begins nothing more. Accepts NULL. */
 void checkpoint_stop(struct checkpoint *checkpoint);
 
-/* Gives up that base too, and calls back when no worker uses the state, perhaps
- * at once. Set `restoring` first. */
+/* Gives up a base that is being made, and runs call() when no worker uses the
+ * state, perhaps at once. Set `restoring` first. */
 void checkpoint_when_idle(struct checkpoint *checkpoint,
 			  void (*call)(void *ctx), void *ctx);
 
-/* Once a second: begins a base that is due, and repeats what could not begin.
- */
+/* Call it once a second. It begins a base that is due, and retries work that
+ * could not begin. */
 void checkpoint_tick(struct checkpoint *checkpoint, bool disk_full);
 
-/* Make one soon; one more after the one that is running. */
+/* Requests a checkpoint soon. If a checkpoint is running, another follows
+ * it. */
 void checkpoint_want(struct checkpoint *checkpoint);
 bool checkpoint_is_running(const struct checkpoint *checkpoint);
 
-/* The base, if it is at this index or later. Else NULL, and one is made. After
- * a failure, only another call makes another attempt. */
+/* Returns the base if it is at `index` or later. Otherwise returns NULL, and
+ * has a new base made. After a failure, the next attempt needs another call. */
 const struct snapshot_meta *checkpoint_want_base(struct checkpoint *checkpoint,
 						 uint64_t index);
 
-/* The same for a reader of file data: no chunk that the base names has been
- * released. Call it at least each second, and hold the chunks at once.
- * BUSY: it is being made. NOT_WHOLE: it cannot begin now. IO, NOSPC: the last
- * attempt has failed. */
+/* Like checkpoint_want_base(), for a reader of file data: no chunk that the
+ * base names has been released for deletion. Call it at least once a second,
+ * and hold the chunks at once after OK. Errors: BUSY while the base is being
+ * made; NOT_WHOLE if it cannot begin now; IO or NOSPC if the last attempt has
+ * failed. */
 RFS_MUST_USE enum rfs_err
 checkpoint_base_with_chunks(struct checkpoint *checkpoint, uint64_t index,
 			    struct snapshot_meta *base);
 
 /* For a reader that cannot get a base: copy the present state into memory. It
  * needs no room on a disk. `done` gets the environment to close, or NULL, and
- * must hold its chunks at once. BUSY: another copy runs. NOT_WHOLE: the state
- * is older than index, or cannot be committed. NOMEM, IO. */
+ * must hold its chunks at once. Errors: BUSY if another copy runs; NOT_WHOLE if
+ * the state is older than `index`, or cannot be committed; NOMEM; IO. */
 typedef void checkpoint_copied(void *ctx, struct lmdbkv *env, uint64_t index);
 RFS_MUST_USE enum rfs_err
 checkpoint_copy_to_memory(struct checkpoint *checkpoint, uint64_t index,
 			  checkpoint_copied *done, void *ctx);
 
-/* The base or its changes are damaged: replace them. */
+/* Replaces the base and its changes. Call it when one of them is damaged. */
 void checkpoint_replace(struct checkpoint *checkpoint);
 
 /* The error of the last checkpoint or base, until one succeeds. */
 enum rfs_err checkpoint_fault(const struct checkpoint *checkpoint);
 
-/* A damaged checkpoint is about to be replaced. */
+/* Returns true if a damaged checkpoint is about to be replaced. */
 bool checkpoint_is_repairing(const struct checkpoint *checkpoint);
 
-/* Only sync the packs, so that those which were emptied go. It counts as
- * running meanwhile. Nothing happens if one runs. */
+/* Only syncs the packs, so that emptied packs can be deleted. Meanwhile
+ * checkpoint_is_running() is true. Does nothing if a checkpoint is running. */
 void checkpoint_sync_packs(struct checkpoint *checkpoint);
 
-/* How many of those have succeeded. */
+/* Returns how many syncs of checkpoint_sync_packs() have succeeded. */
 uint64_t checkpoint_pack_syncs(const struct checkpoint *checkpoint);
 
-/* The newest durable one; index 0: none. */
+/* Returns the newest durable checkpoint. Its index is 0 if there is none. */
 const struct snapshot_meta *
 checkpoint_newest(const struct checkpoint *checkpoint);
 
-/* Raw time of the last one's end; 0: none since we started. */
+/* Returns the raw time at which the last checkpoint ended, or 0 if none has
+ * ended since the start. */
 int64_t checkpoint_last_raw_ns(const struct checkpoint *checkpoint);
 
 #endif

@@ -21,11 +21,12 @@ struct rebuild {
 	const struct runtime *rt;
 	const char *data_dir; /* DIR is its folder "storaged" */
 	bool is_under_way;
-	char reason[160]; /* of the last rebuild; "": there was none */
+	char reason[160]; /* why the last rebuild began; "" if there was none */
 	int64_t began_wall_ns;
 };
 
-/* Reads what the files say about the last rebuild; after rebuild_resume(). */
+/* Reads what the files say about the last rebuild. Call it after
+ * rebuild_resume(). */
 void rebuild_init(struct rebuild *rebuild, const struct runtime *rt,
 		  const char *data_dir);
 
@@ -34,10 +35,12 @@ void rebuild_init(struct rebuild *rebuild, const struct runtime *rt,
 void rebuild_begin(struct rebuild *rebuild, const char *reason);
 
 /* Sets the state aside if rebuild_begin() was called. Call it before the state
- * is opened. After a crash the next call continues. IO, NOSPC (logged). */
+ * is opened. After a crash the next call continues. Errors are logged: IO,
+ * NOSPC. */
 RFS_MUST_USE enum rfs_err rebuild_resume(const char *dir);
 
-/* The state has caught up: deletes the checkpoints that were set aside. */
+/* Call it when the state has caught up. It deletes the checkpoints that were
+ * set aside. */
 void rebuild_end(struct rebuild *rebuild);
 
 #endif

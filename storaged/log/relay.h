@@ -2,8 +2,9 @@
  * storaged's own port is blocked there or here (relay.proto). serve_relay.h
  * answers them.
  *
- * Slower than a connection of our own, and it shares raftd's links: so few
- * chunks at a time, and only what somebody waits to read.
+ * This way is slower than storaged's own connections, and shares raftd's links.
+ * Therefore it carries few chunks at a time, and only chunks that a reader
+ * waits for.
  */
 #ifndef RAFTFS_STORAGED_LOG_RELAY_H
 #define RAFTFS_STORAGED_LOG_RELAY_H
@@ -25,18 +26,21 @@ struct relay_deps {
 	struct raftd_link *raftd_link;
 };
 
-/* NULL: out of memory. */
+/* Returns NULL if out of memory. */
 struct relay *relay_new(const struct relay_deps *deps);
-/* Open questions end with CLOSED, and so do later ones. Both take NULL. */
+/* Open and later questions end with CLOSED. This function and relay_free()
+ * accept NULL. */
 void relay_stop(struct relay *relay);
 void relay_free(struct relay *relay); /* after relay_stop() */
 
-/* As cluster_get(). FULL: enough are under way; ask again later. */
+/* Like cluster_get(). Returns FULL if too many questions are under way; ask
+ * again later. */
 RFS_MUST_USE enum rfs_err relay_get(struct relay *relay, uint32_t node,
 				    uint64_t chunk, uint32_t bytes,
 				    cluster_get_done *done, void *ctx);
 
-/* The window of all gets. It sees progress only in whole chunks. */
+/* Returns the flow window that all relay_get() calls share. The window sees
+ * progress only in whole chunks. */
 const struct flow_window *relay_window(const struct relay *relay);
 
 /* As cluster_forward(). */
@@ -45,7 +49,7 @@ RFS_MUST_USE enum rfs_err relay_forward(struct relay *relay, uint32_t node,
 					raftd_link_proposed *proposed,
 					void *ctx);
 
-/* An answer came over the link to raftd. */
+/* Takes an answer that came over the link to raftd. */
 void relay_answered(struct relay *relay, const DistributedFs__Relay *answer);
 
 #endif

@@ -23,15 +23,16 @@ struct restore_deps {
 	struct raftd_link *raftd_link;
 	struct checkpoint *checkpoint;
 	struct state_scrub *state_scrub;
-	bool *restoring; /* written here alone */
-	/* The state has skipped entries: requests that waited for them must
-	 * ask again. `changed` has the chunks that are new or differ. */
+	bool *restoring; /* only this module writes the flag */
+	/* Called when the state has skipped entries. Requests that waited for
+	 * them must ask again. `changed` has the chunks that are new or
+	 * differ. */
 	void (*restored)(void *ctx, const struct id_spans *changed);
 	void *ctx;
 };
 
-/* As raftd_link_events.restore; ends with raftd_link_restored(). BUSY there:
- * another restore is under way. */
+/* The handler for raftd_link_events.restore. It ends by calling
+ * raftd_link_restored(), with BUSY if another restore is under way. */
 void restore_start(const struct restore_deps *deps,
 		   const struct snapshot_meta *meta, int fd);
 

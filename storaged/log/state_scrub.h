@@ -6,8 +6,9 @@
  * time. When it finds damage, or LMDB crashes on it, the daemon restarts and
  * rebuilds the state.
  *
- * That needs a sound checkpoint, whose base may be months old. So a scan also
- * reads the checkpoint once a day, and a damaged one is replaced (D10).
+ * A rebuild needs a sound checkpoint, whose base may be months old. So a scan
+ * also reads the checkpoint once a day, and a damaged checkpoint is replaced
+ * (D10).
  */
 #ifndef RAFTFS_STORAGED_LOG_STATE_SCRUB_H
 #define RAFTFS_STORAGED_LOG_STATE_SCRUB_H
@@ -29,27 +30,27 @@ struct state_scrub_deps {
 	const bool *restoring;
 };
 
-/* NULL: out of memory. */
+/* Returns NULL if out of memory. */
 struct state_scrub *state_scrub_new(const struct state_scrub_deps *deps);
 void state_scrub_free(struct state_scrub *scrub);
 
-/* Once a second: scan if it is time to. */
+/* Call it once a second. It begins a scan that is due. */
 void state_scrub_tick(struct state_scrub *scrub);
 
 /* Scan state, checkpoint and log now. state_scrub_is_working() is true until
- * that and a repair have ended. */
+ * the scan and any repair have ended. */
 void state_scrub_hurry(struct state_scrub *scrub);
 bool state_scrub_is_working(const struct state_scrub *scrub);
 
 /* End a scan that is under way, before the state is replaced or closed. Waits
- * some milliseconds for the worker. NULL is fine. */
+ * some milliseconds for the worker. Accepts NULL. */
 void state_scrub_stop(struct state_scrub *scrub);
 
-/* The same, but the scan begins anew with the next tick. */
+/* Like state_scrub_stop(), but the scan begins anew with the next tick. */
 void state_scrub_restart(struct state_scrub *scrub);
 
-/* Scans that found the state sound, one at the start included, and how long
- * ago the last of them ended. */
+/* These return the number of scans that found the state sound, including a scan
+ * at the start, and the time since the last such scan ended. */
 uint64_t state_scrub_count(const struct state_scrub *scrub);
 int64_t state_scrub_age_ns(const struct state_scrub *scrub);
 

@@ -8,7 +8,7 @@
 
 #include "common/bytes.h"
 
-/* A point as of entry `index`; it is borrowed. */
+/* Sends the point as of entry `index`. `point` is borrowed. */
 typedef void timetell_send(void *ctx, uint64_t index, struct bytes point);
 
 /* The owner fills in the first two groups and zeroes the rest. */
@@ -22,13 +22,15 @@ struct timetell {
 	uint64_t told_index;
 };
 
-/* Entries were applied: tell the present state, if enough of them were. */
+/* Call it when entries were applied. It sends a point if enough entries were
+ * applied since the last point. */
 void timetell_applied(struct timetell *tell);
 
-/* Tell the present state. */
+/* Sends the point of the present state. */
 void timetell_present(struct timetell *tell);
 
-/* The log of a raftd that has just started begins after the checkpoint. */
+/* Sends the point of the last checkpoint. A raftd that has just started needs
+ * it, because its log begins after the checkpoint. */
 void timetell_checkpoint(struct timetell *tell);
 
 #endif

@@ -17,37 +17,41 @@
 
 struct unapplied;
 
-struct unapplied *unapplied_new(struct state *state); /* NULL: no memory */
+/* Returns NULL if out of memory. */
+struct unapplied *unapplied_new(struct state *state);
 void unapplied_free(struct unapplied *unapplied);     /* may be NULL */
 
-/* The entry after the last one, as raftd's log has it in this term. Its data is
- * borrowed until the entry is applied or cut off. */
+/* Adds the next entry of raftd's log in this term. The entry's data is borrowed
+ * until the entry is applied or cut off. */
 void unapplied_take(struct unapplied *unapplied, uint64_t term,
 		    const DistributedFs__LogEntry *entry);
 
-/* Another term began: entries after `last` are void. */
+/* Call it when a new term has begun. It drops the entries after `last`. */
 void unapplied_cut(struct unapplied *unapplied, uint64_t term, uint64_t last);
 
-/* The state has applied entries up to here. */
+/* Reports that the state has applied the entries up to `index`. */
 void unapplied_applied(struct unapplied *unapplied, uint64_t index);
 
-/* The link broke, or a snapshot replaced the state: entries come again from the
- * state's last one on. May be NULL. */
+/* Call it when the link broke, or a snapshot replaced the state. raftd then
+ * sends the entries after the state's last entry again. Accepts NULL. */
 void unapplied_forget(struct unapplied *unapplied);
 
-/* The last entry that is here, and whose term's log it belongs to. */
+/* Returns the index of the last received entry, and sets *term to the term of
+ * the log that it belongs to. */
 uint64_t unapplied_last(const struct unapplied *unapplied, uint64_t *term);
 
-/* The commands of entries after this index, in log order. */
+/* Calls each() for the command of every entry after index `after`, in log
+ * order. */
 void unapplied_each(const struct unapplied *unapplied, uint64_t after,
 		    void (*each)(void *ctx, struct bytes command), void *ctx);
 
-/* Are all entries after the state's last one up to index here, as they are in
- * the log of this term? */
+/* Returns true if all unapplied entries up to `index` are here, as they are in
+ * the log of `term`. */
 bool unapplied_reaches(const struct unapplied *unapplied, uint64_t term,
 		       uint64_t index);
 
-/* May one of them change the answer? True also when they are not all here. */
+/* Returns true if an unapplied entry up to `index` may change the answer to
+ * `query`, or if some of those entries are not here. */
 bool unapplied_may_change(struct unapplied *unapplied, uint64_t term,
 			  uint64_t index, const struct conflicts_query *query);
 
