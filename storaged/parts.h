@@ -6,11 +6,13 @@
 
 #include "storaged/storaged.h"
 
-/* s->rt is set and the disk is open. False: out of memory, or a socket could
- * not be made (logged). Call parts_free() in both cases. */
+/* s->rt must be set, and the disk must be open. Returns false if out of memory,
+ * or if a socket could not be made (logged). Call parts_free() after success
+ * and after failure. */
 bool parts_make(struct storaged *s);
 
-/* Also for a struct whose modules were not all made. The disk stays open. */
+/* Frees the modules, also if only some of them were made. The disk stays
+ * open. */
 void parts_free(struct storaged *s);
 
 #endif

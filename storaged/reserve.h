@@ -14,20 +14,25 @@ struct reserve {
 	const struct disks_entry *disk;
 	uint64_t free_bytes;   /* as disk_free_bytes() */
 	uint64_t option_bytes; /* storage.reserve, as it applies to this disk */
-	uint64_t bytes;	       /* the same, or more for a base (D9) */
-	uint64_t extra_bytes;  /* the part that is due to copy on write (D25) */
-	uint64_t room_bytes;   /* free beyond the reserve */
+	/* The reserve in force: option_bytes, or more if a base needs more room
+	 * (D9). */
+	uint64_t bytes;
+	/* The part of the reserve that is added because the disk copies on
+	 * write (D25). */
+	uint64_t extra_bytes;
+	uint64_t room_bytes;   /* free space beyond the reserve */
 };
 
 struct reserve reserve_on(const struct state *state,
 			  const struct config *config,
 			  const struct disks_entry *disk);
 
-/* On the disk that is nearest to its reserve, or furthest into it. */
+/* Returns the figures of the disk that is nearest to its reserve, or furthest
+ * into it. */
 struct reserve reserve_on_fullest(const struct state *state,
 				  const struct config *config);
 
-/* The same among the disks of data_dir. */
+/* Like reserve_on_fullest(), among the disks of data_dir only. */
 struct reserve reserve_in_data_dir(const struct state *state,
 				   const struct config *config);
 

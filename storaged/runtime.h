@@ -21,24 +21,26 @@
 #include "shm/clockpage.h"
 #include "shm/conspage.h"
 
-/* An attempt to do something gives up after this. */
+/* The general time limit of storaged for an attempt at anything. */
 #define STORAGED_PATIENCE_NS (12 * INT64_C(1000000000))
 
 struct runtime {
 	struct ev_loop *loop;
 	const struct config *config; /* a reload changes it in place */
-	/* The supervisor replaces a page at any time, so these say where the
-	 * current one is named. That name may be NULL. */
+	/* The supervisor replaces a page at any time, so these point to the
+	 * variables that hold the current pages. Those variables may be
+	 * NULL. */
 	const struct conspage *const *cons;
 	const struct clockpage *const *clock;
-	const uint64_t *lineage; /* of the cluster, as clients are told it */
+	/* the cluster's lineage, as clients are told it */
+	const uint64_t *lineage;
 	const bool *failed;	 /* runtime_fail() was called */
 	void (*on_fail)(void *ctx, enum rfs_err why);
 	void *ctx;
 };
 
-/* The state cannot go on. The loop stops, and the supervisor restarts storaged.
- * The next start rebuilds the state. */
+/* Call it when the state cannot be used any more. The loop stops, and the
+ * supervisor restarts storaged. The next start rebuilds the state. */
 static inline void runtime_fail(const struct runtime *rt, enum rfs_err why)
 {
 	rt->on_fail(rt->ctx, why);
@@ -49,7 +51,8 @@ static inline uint32_t runtime_self(const struct runtime *rt)
 	return config_self(rt->config)->id;
 }
 
-/* False: there is no such page, or its writer is gone. */
+/* These return false if the page does not exist, or cannot be read because its
+ * writer is gone. */
 static inline bool runtime_read_cons(const struct runtime *rt,
 				     struct cons_sample *sample)
 {
@@ -62,7 +65,8 @@ static inline bool runtime_read_clock(const struct runtime *rt,
 	return *rt->clock && clockpage_read(*rt->clock, sample) == RFS_ERR_OK;
 }
 
-/* The leader by the consensus page; 0: not known. term may be NULL. */
+/* Returns the leader's id from the consensus page, or 0 if it is unknown.
+ * `term` may be NULL. */
 static inline uint32_t runtime_leader(const struct runtime *rt, uint64_t *term)
 {
 	struct cons_sample cons;
@@ -74,7 +78,7 @@ static inline uint32_t runtime_leader(const struct runtime *rt, uint64_t *term)
 	return cons.leader;
 }
 
-/* Commits are late, but the majority makes progress (U-11). */
+/* Returns true if commits are late, but the majority makes progress (U-11). */
 static inline bool runtime_is_catching_up(const struct runtime *rt)
 {
 	struct cons_sample cons;
@@ -82,8 +86,8 @@ static inline bool runtime_is_catching_up(const struct runtime *rt)
 	return runtime_read_cons(rt, &cons) && cons.catching_up;
 }
 
-/* The stamp that this leader would give an entry now; on other nodes, that of
- * the last entry. */
+/* On the leader, returns the stamp that an entry would get now. On other nodes,
+ * returns last_ts_ns, the stamp of the last entry. */
 static inline int64_t runtime_log_now_ns(const struct runtime *rt,
 					 int64_t last_ts_ns)
 {

@@ -12,7 +12,7 @@ struct serve_relay_deps {
 	const struct readchunk_deps *readchunk;
 };
 
-/* NULL: out of memory. */
+/* Returns NULL if out of memory. */
 struct serve_relay *serve_relay_new(const struct serve_relay_deps *deps);
 void serve_relay_free(struct serve_relay *server); /* may be NULL */
 

@@ -61,8 +61,9 @@ struct storaged {
 	/* Handed out by the supervisor, replaced at any time; may be NULL. */
 	const struct conspage *cons;
 	const struct clockpage *clock;
-	struct shiftpage *shift; /* ours to write */
-	/* Their descriptors, for mounts; 0: none. */
+	struct shiftpage *shift; /* this process is the page's writer */
+	/* The descriptors of `cons` and `clock`, for mounts; 0 without the
+	 * page. */
 	int cons_fd;
 	int clock_fd;
 
@@ -74,11 +75,11 @@ struct storaged {
 	bool disk_full; /* free space below the reserve: see housekeeping.h */
 	bool restoring; /* the state is being replaced: no copy, scan or
 			 * proposal may begin */
-	bool failed;	/* the state cannot go on: leave, not cleanly */
+	bool failed;	/* the state is unusable; exit without a clean mark */
 
 	struct work_pool *pool;
-	/* For log and state. With chunk_dir it is another pool, so that they
-	 * never wait for that disk. */
+	/* Workers for log and state. With chunk_dir this is a separate pool, so
+	 * that log and state never wait for the disk of chunk_dir. */
 	struct work_pool *state_pool;
 	struct chunk_disk *chunk_disk;
 	struct packs *packs;
@@ -87,7 +88,7 @@ struct storaged {
 	struct state *state;
 
 	/* The modules, in the order in which they are made. A module without
-	 * state is only its dependencies. */
+	 * state is represented by its struct of dependencies. */
 	struct unapplied *unapplied;
 	struct applier *applier;
 	struct raftd_link *raftd_link;
@@ -133,7 +134,8 @@ struct storaged {
 	struct joins *joins;
 
 	/* The object store. */
-	uint64_t home; /* storaged/bucket/host_id.h */
+	/* identifies where this node's data lies (bucket/host_id.h) */
+	uint64_t home;
 	struct objects_deps objects;
 	struct backlog_wait backlog_wait;
 	struct uploader *uploader;

@@ -6,9 +6,10 @@
 #include "storaged/request/request.h"
 
 #define CHANGELIST_MAX	 1024u
-#define CHANGELIST_BYTES (128u * 1024u) /* the last change may exceed it */
+/* The size limit of a list. The last change may go beyond it. */
+#define CHANGELIST_BYTES (128u * 1024u)
 
-/* All zero: empty. */
+/* A zeroed struct is an empty list. */
 struct changelist {
 	DistributedFs__FileChange *changes[CHANGELIST_MAX];
 	size_t count;
@@ -27,7 +28,8 @@ void changelist_add(struct changelist *list,
 		    const struct journal_filter_path *path,
 		    const struct journal_filter_path *to);
 
-/* Ends the request. position: where the client continues. */
+/* Sends the list as the answer, and ends the request. The client continues at
+ * `position`. */
 void changelist_reply(struct changelist *list, struct request *request,
 		      uint64_t position);
 

@@ -1,10 +1,9 @@
-/* Breaks the leases of mounts that do not answer a recall (rule K6,
- * MOUNT.md).
+/* Breaks the leases of mounts that do not answer a recall (rule K6, MOUNT.md).
  *
  * Every node counts LEASES_BREAK_NS on its raw clock from the moment when it
  * has applied a recall, so a new leader need not begin again. The leader
- * proposes the break. Log time will not do, because a stamp precedes its
- * commit.
+ * proposes the break. Log time cannot be used for this, because an entry gets
+ * its stamp before it is committed.
  */
 #ifndef RAFTFS_STORAGED_NOTIFY_LEASE_TIMER_H
 #define RAFTFS_STORAGED_NOTIFY_LEASE_TIMER_H
@@ -21,12 +20,13 @@ struct lease_timer_deps {
 	struct counters *counters;
 };
 
-/* NULL: out of memory. */
+/* Returns NULL if out of memory. */
 struct lease_timer *lease_timer_new(const struct lease_timer_deps *deps);
 void lease_timer_free(
-	struct lease_timer *timer); /* after submit; may be NULL */
+	struct lease_timer *timer); /* after submit_stop(); may be NULL */
 
-/* The state may have a recall: one was applied, or came with a checkpoint. */
+/* Call it when the state may have a new recall: a recall was applied, or came
+ * with a checkpoint. */
 void lease_timer_wake(struct lease_timer *timer);
 
 #endif

@@ -1,11 +1,11 @@
 /* Tells clients that a lock which they wait for may have been granted, or that
  * a delegation or a lease is recalled.
  *
- * A client keeps one question open (OP_RECALLS); before 0.13, one for each kind
- * (OP_LOCK_EVENTS). It is answered with a recall, with the first file whose
- * locks changed after the log index that the client names, or with nothing
- * after a second. The latest events are remembered, so nothing is missed
- * between two questions.
+ * A client keeps one question open (OP_RECALLS); clients before 0.13 keep one
+ * question for each kind of event (OP_LOCK_EVENTS). The question is answered
+ * with a recall, with the first file whose locks changed after the log index
+ * that the client names, or with nothing after a second. The latest events are
+ * remembered, so nothing is missed between two questions.
  */
 #ifndef RAFTFS_STORAGED_NOTIFY_LOCKWATCH_H
 #define RAFTFS_STORAGED_NOTIFY_LOCKWATCH_H
@@ -22,18 +22,20 @@ struct lockwatch_deps {
 	struct state *state;
 };
 
-/* NULL: out of memory. */
+/* Returns NULL if out of memory. */
 struct lockwatch *lockwatch_new(const struct lockwatch_deps *deps);
 
-/* Open questions fail. Start no more afterwards. Both take NULL. */
+/* Fails the open questions; start no question afterwards. It and
+ * lockwatch_free() accept NULL. */
 void lockwatch_stop(struct lockwatch *watch);
-void lockwatch_free(struct lockwatch *watch); /* after the stop */
+/* Call it after lockwatch_stop(). */
+void lockwatch_free(struct lockwatch *watch);
 
-/* Locks of this file changed with the entry at index, which is applied; 0:
- * holds were recalled. */
+/* Reports that the applied entry at `index` has changed the locks of the file
+ * `ino`. If `ino` is 0, the entry has recalled delegations. */
 void lockwatch_event(struct lockwatch *watch, uint64_t ino, uint64_t index);
 
-/* Answers either question, now or later. */
+/* Answers OP_RECALLS or OP_LOCK_EVENTS, now or later. */
 void lockwatch_start(struct lockwatch *watch, struct request *request);
 
 /* Answers OP_LOCKS from the state in kv. */

@@ -1,5 +1,6 @@
 /* The shared pages that let mounts on this node answer from their caches: the
- * coherence page, written here, and the two that the supervisor handed out.
+ * coherence page, written here, and the consensus and clock pages, which the
+ * supervisor handed out.
  *
  * The loop's thread only.
  */
@@ -18,28 +19,30 @@ struct mountpages_deps {
 	const struct runtime *rt;
 	struct state *state;
 	struct unapplied *unapplied;
-	const int *cons_fd; /* of the handed-out pages; 0: none */
+	/* The descriptors of the consensus page and the clock page; 0 while
+	 * there is no such page. */
+	const int *cons_fd;
 	const int *clock_fd;
 };
 
-/* NULL: out of memory, or the page could not be made (logged). */
+/* Returns NULL if out of memory, or if the page could not be made (logged). */
 struct mountpages *mountpages_new(const struct mountpages_deps *deps);
 void mountpages_free(struct mountpages *pages); /* may be NULL */
 
-/* As state_events.changes. */
+/* The handler for state_events.changes. */
 void mountpages_changes(struct mountpages *pages,
 			const struct machine_effects *effects, uint64_t index);
 
-/* Entries were received, voided or applied: bring the page up to date. Does
- * nothing inside a batch. */
+/* Brings the coherence page up to date. Call it when entries were received,
+ * voided or applied. It does nothing inside a batch. */
 void mountpages_follow(struct mountpages *pages);
 
-/* The state was replaced by a snapshot. */
+/* Call it when a snapshot has replaced the state. */
 void mountpages_restored(struct mountpages *pages);
 
-/* Answer OP_PAGE. PERM to all but root and the user that storaged runs as: a
- * cached answer is not judged by permissions again. BUSY: there is no such page
- * at this moment. */
+/* Answers OP_PAGE. Only root and the user that storaged runs as get a page,
+ * because permissions are not checked again for a cached answer. Other users
+ * get PERM. The answer is BUSY if the page does not exist at this moment. */
 void mountpages_answer(struct mountpages *pages, struct request *request);
 
 #endif

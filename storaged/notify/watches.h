@@ -2,11 +2,10 @@
  *
  * A request names a position, and is answered with the changes after it, or
  * with none after a second at most. The node keeps nothing for a watcher
- * between requests, so a slow one costs no memory and any node can continue.
- * A position of another cluster is refused (W4), and so is one that a remote
- * client got while its export had another root (X11).
- * The index of names (core/journal/nameindex.h) is freed a minute after the
- * last request.
+ * between requests, so a slow watcher costs no memory and any node can
+ * continue. A position of another cluster is refused (W4), and so is a position
+ * that a remote client got while its export had another root (X11). The index
+ * of names (core/journal/nameindex.h) is freed a minute after the last request.
  */
 #ifndef RAFTFS_STORAGED_NOTIFY_WATCHES_H
 #define RAFTFS_STORAGED_NOTIFY_WATCHES_H
@@ -14,7 +13,8 @@
 #include "storaged/runtime.h"
 #include "storaged/request/request.h"
 
-/* Requests of one remote client that wait at a node; more get LIMIT. */
+/* The most requests of one remote client that may wait at a node. Further
+ * requests get LIMIT. */
 #define WATCHES_PER_CLIENT 256u
 
 struct watches;
@@ -26,15 +26,15 @@ struct watches_deps {
 	struct ticketing *ticketing;
 };
 
-/* NULL: out of memory. */
+/* Returns NULL if out of memory. */
 struct watches *watches_new(const struct watches_deps *deps);
 
-/* Requests that wait fail. NULL may be given. */
+/* Fails the waiting requests. Accepts NULL. */
 void watches_free(struct watches *watches);
 
 void watches_start(struct watches *watches, struct request *request);
 
-/* Entries were applied. */
+/* Call it when entries were applied. */
 void watches_wake(struct watches *watches);
 
 #endif

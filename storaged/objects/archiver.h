@@ -4,8 +4,8 @@
  *	idle -> local checkpoint -> BEGIN -> parts -> manifest -> STORE -> idle
  *
  * A PUT that is not confirmed is repeated under its name, with growing pauses.
- * After another failure it orders ABANDON, and begins again later. It needs
- * memory for one part.
+ * After any other failure, the archiver proposes ABANDON and begins again
+ * later. It needs memory for only one part.
  */
 #ifndef RAFTFS_STORAGED_OBJECTS_ARCHIVER_H
 #define RAFTFS_STORAGED_OBJECTS_ARCHIVER_H
@@ -23,30 +23,32 @@ struct archiver_deps {
 	const struct readchunk_deps *readchunk;
 };
 
-/* NULL: no memory. */
+/* Returns NULL if out of memory. */
 struct archiver *archiver_new(const struct archiver_deps *deps);
-/* Begin no further step. Free it when the requests to the other modules have
- * ended. Both take NULL. */
+/* After archiver_stop(), no further step begins. Call archiver_free() when the
+ * archiver's requests to other modules have ended. Both accept NULL. */
 void archiver_stop(struct archiver *archiver);
 void archiver_free(struct archiver *archiver);
 
-/* Once a second. */
+/* Call it once a second. */
 void archiver_tick(struct archiver *archiver);
 
 /* Store the present state before the interval ends, if this node leads. */
 void archiver_want(struct archiver *archiver);
 
-/* Of the newest stored checkpoint of the present generation; -1: there is none.
- * A follower that has applied no entry since its start gives too low an age. */
+/* Returns the age of the newest stored checkpoint of the present generation, or
+ * -1 if there is none. A follower that has applied no entry since its start
+ * gives too low an age. */
 int64_t archiver_age_ns(const struct archiver *archiver);
 
-/* True if the horizon has passed that checkpoint, so that it may lack the data
- * of files that were changed or removed since. */
+/* Returns true if the horizon has passed the newest stored checkpoint. The
+ * bucket may then lack the data of files that were changed or removed since
+ * that checkpoint. */
 bool archiver_is_passed(const struct archiver *archiver,
 			const struct catalog *catalog);
 
-/* When the store last refused a checkpoint; 0 unless it counts as full by
- * upload_stall_is_full(). */
+/* Returns when the object store last refused a checkpoint. Returns 0 unless the
+ * object store counts as full by upload_stall_is_full(). */
 int64_t archiver_full_raw_ns(const struct archiver *archiver);
 
 #endif

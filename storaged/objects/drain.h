@@ -14,13 +14,16 @@ struct drain {
 	struct checkpoint *checkpoint;
 	struct chunk_scrub *scrub;
 
-	uint64_t verified_mode_index; /* for which the scrub was asked */
-	uint64_t walk; /* after which a sync has begun; 0: none has */
+	/* The catalog's mode_index for which a scrub was requested. */
+	uint64_t verified_mode_index;
+	/* The number of the backfill walk after which a sync of the packs has
+	 * begun; 0 if no sync has begun. */
+	uint64_t walk;
 	uint64_t syncs_before;
 	bool is_telling;
 };
 
-/* Once a second. */
+/* Call it once a second. */
 void drain_tick(struct drain *drain);
 
 #endif

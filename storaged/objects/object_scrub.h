@@ -13,20 +13,23 @@
 #include "storaged/core/copies/pass.h"
 
 struct object_scrub {
-	/* Set by the caller; the rest is zero at first. */
+	/* The caller sets the first two fields, and zeroes the rest. */
 	const struct objects_deps *deps;
 	struct downloads *downloads;
 
 	bool has_stopped;
 	uint64_t
-		mode_index; /* of the catalog that `pass` belongs to; 0: none */
-	struct pass pass;   /* its cursor is the last object that is done */
-	uint64_t last_object; /* later ones are left to the next pass */
+		/* The catalog's mode_index that `pass` belongs to, or 0. */
+		mode_index;
+	struct pass pass;   /* its cursor is the last finished object */
+	uint64_t last_object; /* objects after this id wait for the next pass */
 	struct verifier verifier;
 	struct ev_timer turn;
-	uint64_t reading; /* the object after the cursor; 0: none is read */
+	/* The object after the cursor, which is being read; 0 if no object is
+	 * being read. */
+	uint64_t reading;
 	uint64_t reading_bytes;
-	bool has_failed; /* a chunk of it has */
+	bool has_failed; /* a chunk of the object `reading` has failed */
 
 	bool is_hurry_wanted;
 	bool must_save;
@@ -38,17 +41,19 @@ struct object_scrub {
 };
 
 void object_scrub_init(struct object_scrub *scrub);
-/* Before submit_stop(), and after the workers. Both take one that is zero. */
+/* Call object_scrub_stop() before submit_stop(), and object_scrub_fini() after
+ * the workers have ended. Both accept a zeroed struct. */
 void object_scrub_stop(struct object_scrub *scrub);
 void object_scrub_fini(struct object_scrub *scrub);
 
-/* Once a second. */
+/* Call it once a second. */
 void object_scrub_tick(struct object_scrub *scrub);
 
 /* Begin a pass without a rate limit, if this node leads. */
 void object_scrub_hurry(struct object_scrub *scrub);
 
-/* The leader's pass; on a follower, as the log last told it. */
+/* Reports the leader's pass. A follower reports the progress that the log last
+ * recorded. */
 void object_scrub_status(const struct object_scrub *scrub,
 			 const struct catalog *catalog,
 			 DistributedFs__ScrubPass *status);

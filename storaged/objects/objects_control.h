@@ -14,15 +14,16 @@ struct objects_control {
 	bool has_stopped; /* the control server is gone, with its questions */
 };
 
-/* From within control_answer: holds the question, and answers it once this node
- * has applied the order. BUSY: ask again. ON with is_forced begins to fill a
- * bucket that has lost all objects. */
+/* Call it from control_answer. It holds the request, and answers when this node
+ * has applied the order. The answer BUSY means: ask again. The order ON with
+ * is_forced begins to refill a bucket that has lost all objects. */
 void objects_control_answer(struct objects_control *control,
 			    struct control_server *server,
 			    DistributedFs__ObjectsOrder order, bool is_forced);
 
-/* chunk_bytes: of the state. Static memory, until the next call. NULL: there is
- * nothing to say. */
+/* chunk_bytes is the total size of the chunks in the state. The result lies in
+ * static memory until the next call. Returns NULL if there is nothing to
+ * report. */
 DistributedFs__ObjectsStatus *
 objects_control_status(const struct objects_control *control,
 		       uint64_t chunk_bytes);

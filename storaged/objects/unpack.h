@@ -6,10 +6,13 @@
 
 #include "common/err.h"
 
-/* Make the folder "storaged" in the current directory. `in` gives the manifest
- * and then the content (proto/archive.h). OK: every sum is right, and all is
- * durable. CORRUPT: the input is damaged or ends early. EXIST: the folder was
- * there. VERSION, IO, NOSPC. These are logged, but for CORRUPT. Blocks. */
+/* Makes the folder "storaged" in the current directory. `in` gives the manifest
+ * and then the content (proto/archive.h). Blocks. Returns OK if every checksum
+ * is right and all data is durable.
+ *
+ * Errors: CORRUPT if the input is damaged or ends early; EXIST if the folder
+ * already exists; VERSION, IO, NOSPC. All but CORRUPT are logged.
+ */
 RFS_MUST_USE enum rfs_err unpack_archive(FILE *in);
 
 #endif

@@ -5,7 +5,7 @@
 #include "storaged/core/objects/catalog.h"
 
 struct upload_batch {
-	uint32_t room; /* bytes, set by the caller */
+	uint32_t room; /* the batch's size limit in bytes; set by the caller */
 	uint32_t bytes;
 	uint32_t count;
 	bool is_full;
@@ -14,7 +14,7 @@ struct upload_batch {
 		struct command_piece chunk;
 		uint32_t offset;
 		bool is_loaded;
-		bool is_wrong; /* it was read, with another hash */
+		bool is_wrong; /* the chunk was read, but had the wrong hash */
 	} pieces[CATALOG_CHUNKS_MAX];
 };
 
@@ -28,7 +28,8 @@ void upload_batch_add_waiting(struct upload_batch *batch, struct kv *kv,
 void upload_batch_add_objects(struct upload_batch *batch, struct kv *kv,
 			      enum catalog_set set, uint64_t *cursor);
 
-/* The entries of OBJECT_OP_STORE for the loaded pieces. Returns their bytes. */
+/* Writes the entries of OBJECT_OP_STORE for the loaded pieces. Returns the
+ * number of bytes written. */
 size_t upload_batch_entries(const struct upload_batch *batch, uint8_t *entries);
 
 #endif

@@ -1,6 +1,5 @@
-/* One object on its way into the store: the steps of uploader.h after the
- * choice.
- */
+/* The upload of one object to the object store: the steps of uploader.h after
+ * the chunks are chosen. */
 #ifndef RAFTFS_STORAGED_OBJECTS_UPLOAD_JOB_H
 #define RAFTFS_STORAGED_OBJECTS_UPLOAD_JOB_H
 
@@ -10,17 +9,18 @@
 #include "storaged/objects/upload_batch.h"
 #include "storaged/bucket/store_probe.h"
 
-#define UPLOAD_JOB_READS 4u /* at a time */
+#define UPLOAD_JOB_READS 4u /* concurrent reads of chunks */
 
 struct upload_job {
-	struct work work; /* first: a work is its job */
+	struct work work; /* must be first: callbacks cast it to the job */
 	/* Set by the owner. */
 	const struct objects_deps *deps;
 	const struct readchunk_deps *readchunk;
 	const bool *has_stopped;
-	struct upload_stall_backoff *backoff; /* jobs may share it */
-	/* is_whole: all chunks of the batch are stored. Never called from
-	 * inside upload_job_start(). */
+	/* several jobs may share one backoff */
+	struct upload_stall_backoff *backoff;
+	/* is_whole says that all chunks of the batch are stored. Never called
+	 * from inside upload_job_start(). */
 	void (*done)(struct upload_job *job, bool is_whole);
 	void *ctx;
 	struct upload_batch batch;
@@ -29,22 +29,23 @@ struct upload_job {
 
 	bool is_under_way;
 	bool awaits_id;
-	bool is_paused; /* before a PUT */
-	uint64_t id;	/* 0: none yet */
+	bool is_paused; /* the job waits before its next PUT */
+	uint64_t id;	/* the object's id; 0 until it has one */
 	uint64_t salt;
 	struct bucket_body
-		body; /* kept for the next object; the owner frees it */
-	uint32_t compared_bytes; /* of the object, after its upload */
+		body; /* Reused for the next object; the owner frees it. */
+	/* bytes read back and compared after the upload */
+	uint32_t compared_bytes;
 	uint32_t next_piece;
 	uint32_t loaded_count;
-	bool is_reading; /* inside the loop that starts reads */
+	bool is_reading; /* true while the loop that starts reads is running */
 	struct upload_job_read {
 		struct upload_job *job;
-		struct upload_batch_piece *piece; /* NULL: free */
+		struct upload_batch_piece *piece; /* NULL if the slot is free */
 	} reads[UPLOAD_JOB_READS];
 };
 
-/* The batch is not empty. False: no memory. */
+/* The batch must not be empty. Returns false if out of memory. */
 RFS_MUST_USE bool upload_job_start(struct upload_job *job);
 
 /* Call it regularly: it continues or ends a paused job. */

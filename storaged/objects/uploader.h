@@ -2,10 +2,11 @@
  *
  *	choose -> read -> check the hashes -> BEGIN -> PUT -> STORE
  *
- * It takes the chunks that wait, and those of damaged and mostly dead objects.
- * A chunk that no node can supply is left out, and is tried again later. An
- * object that is open and not under way here is abandoned. A PUT that is not
- * confirmed is repeated under its name, with growing pauses.
+ * The uploader takes the chunks that wait for upload, and the chunks of damaged
+ * and mostly dead objects. A chunk that no node can supply is left out, and is
+ * tried again later. An object that the log has begun, but that this node is
+ * not uploading, is abandoned. A PUT that is not confirmed is repeated under
+ * its name, with growing pauses.
  *
  * Three new objects share a window (common/flow_window.h). On a slow link they
  * are smaller, so that they free the disks sooner and a failure loses less.
@@ -18,14 +19,15 @@
 
 struct uploader;
 
-/* Both are borrowed. NULL: no memory. */
+/* Both arguments are borrowed. Returns NULL if out of memory. */
 struct uploader *uploader_new(const struct objects_deps *deps,
 			      const struct readchunk_deps *readchunk);
-/* Begin no further step. Free it once nothing can call back. Both take NULL. */
+/* After uploader_stop(), no further step begins. Call uploader_free() when no
+ * callback can come any more. Both accept NULL. */
 void uploader_stop(struct uploader *uploader);
 void uploader_free(struct uploader *uploader);
 
-/* Once a second. */
+/* Call it once a second. */
 void uploader_tick(struct uploader *uploader);
 
 #endif

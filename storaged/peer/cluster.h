@@ -1,5 +1,5 @@
 /* Questions to the other nodes' storaged, over the links of proto/links.h.
- * Their questions to this node are serve_peers.h's.
+ * serve_peers.h answers their questions to this node.
  *
  * The members (members.h) are the peers; they change at run time.
  *
@@ -33,7 +33,7 @@ struct cluster_deps {
 };
 
 struct cluster_events {
-	/* One more peer can be asked from now on. */
+	/* Called when a further peer has connected, and can be asked. */
 	void (*connected)(void *ctx);
 	/* Frames from peers, as in struct links_kind. */
 	bool (*take_client)(void *ctx, struct conn *conn,
@@ -44,10 +44,12 @@ struct cluster_events {
 };
 
 /* Listens on this node's storage port and begins to dial the nodes of the
- * configuration. NULL: cannot listen, out of memory (logged). */
+ * configuration. Returns NULL if it cannot listen or is out of memory
+ * (logged). */
 struct cluster *cluster_new(const struct cluster_deps *deps,
 			    const struct cluster_events *events, void *ctx);
-/* Open questions end with CLOSED, and so do later ones. Both take NULL. */
+/* Open and later questions end with CLOSED. This function and cluster_free()
+ * accept NULL. */
 void cluster_stop_asking(struct cluster *cluster);
 void cluster_free(struct cluster *cluster);
 
@@ -58,16 +60,19 @@ void cluster_set_members(struct cluster *cluster,
 			 const struct members *members);
 
 /* The cluster's version (log/version.h), as far as this node has applied the
- * log. Pass a read barrier before a lower version decides anything. */
+ * log. The result may be out of date, so pass a read barrier before you decide
+ * anything because the version is too low. */
 uint32_t cluster_version(const struct cluster *cluster);
 
-/* The newest format that this peer applies. 0: it is not connected. */
+/* Returns the newest command format that this peer can apply, or 0 if the peer
+ * is not connected. */
 uint32_t cluster_peer_format(const struct cluster *cluster, uint32_t node);
 
 /* May questions be sent to that node now? */
 bool cluster_is_connected(const struct cluster *cluster, uint32_t node);
 
-/* Both are valid until the next event. NULL: that node is not connected. */
+/* The results of these two are valid until the next event. Both return NULL if
+ * the node is not connected. */
 struct put_lane *cluster_puts(const struct cluster *cluster, uint32_t node);
 const struct flow_window *cluster_gets(const struct cluster *cluster,
 				       uint32_t node);
@@ -78,78 +83,86 @@ const struct links *cluster_links(const struct cluster *cluster);
 enum rfs_err cluster_ask_status(struct link *link,
 				const DistributedFs__PeerControl *question);
 
-/* For people: which nodes' storage ports do not answer, "n2 (10.0.0.2 port
- * 7102)"; "" when all do. */
+/* Writes a text that names the nodes whose storage ports do not answer, such as
+ * "n2 (10.0.0.2 port 7102)". The text is "" if all answer. */
 void cluster_tell_silent(const struct cluster *cluster, char *text,
 			 size_t size);
 
-/* The connected peers, as a set of members.h. */
+/* Returns the connected peers, with a bit for each place in the list of
+ * members. */
 uint32_t cluster_connected(const struct cluster *cluster);
 
-/* In all of these: OK means the question was sent and the callback will be
- * called, once, from the loop; err CLOSED there: no answer came. CLOSED, FULL:
- * nothing was sent and nothing will be called. */
+/* The functions below return OK if the question was sent. The callback is then
+ * called once, from the loop, with CLOSED if no answer came. If a function
+ * returns CLOSED or FULL, nothing was sent and the callback is not called. */
 
-/* Have that node's raftd append a command; as raftd_link_propose(). numbered:
- * the command has a seq, and an OK may come some milliseconds late. */
+/* Has the raftd of `node` append a command, like raftd_link_propose().
+ * `numbered` says that the command has a seq; an OK may then come some
+ * milliseconds late. */
 typedef void cluster_forwarded(void *ctx, enum rfs_err err, uint64_t index,
 			       uint64_t term);
 RFS_MUST_USE enum rfs_err
 cluster_forward(struct cluster *cluster, uint32_t node, struct bytes command,
 		bool numbered, cluster_forwarded *proposed, void *ctx);
 
-/* Have it send a chunk; data is not verified here, and borrowed for the call.
- * NOENT: it has none. CORRUPT: it has a damaged one. A get is sent at once;
- * its expected bytes count in the window. */
+/* cluster_get() asks `node` for a chunk. `data` is not verified here, and is
+ * borrowed for the callback. NOENT means that the node has no copy, and CORRUPT
+ * that its copy is damaged. A get is sent at once; its expected bytes count in
+ * the flow window. */
 typedef void cluster_get_done(void *ctx, enum rfs_err err, const void *data,
 			      size_t bytes);
 RFS_MUST_USE enum rfs_err cluster_get(struct cluster *cluster, uint32_t node,
 				      uint64_t chunk, uint32_t bytes,
 				      cluster_get_done *done, void *ctx);
 
-/* The same for the image of its copy (store/rawcopy.h), also a damaged one. */
+/* Like cluster_get(), for the raw image of the node's copy (store/rawcopy.h),
+ * even if the copy is damaged. */
 RFS_MUST_USE enum rfs_err cluster_get_image(struct cluster *cluster,
 					    uint32_t node, uint64_t chunk,
 					    uint32_t bytes,
 					    cluster_get_done *done, void *ctx);
 
-/* The same for a range of an object, which that node reads from the store. With
- * an error, data is the store's reason; without one, the store was not asked.
- */
+/* Like cluster_get(), for a range of an object, which `node` reads from the
+ * object store. After an error, `data` is the object store's reason. An error
+ * without a reason means that the object store was not asked. */
 RFS_MUST_USE enum rfs_err cluster_get_object(struct cluster *cluster,
 					     uint32_t node, const char *name,
 					     uint64_t offset, uint32_t bytes,
 					     cluster_get_done *done, void *ctx);
 
-/* The same for a question of bucket/evidence.h. It takes no room in the window,
- * and has no time limit. */
+/* Like cluster_get(), for a question of bucket/evidence.h. It takes no room in
+ * the window, and has no time limit. */
 RFS_MUST_USE enum rfs_err
 cluster_get_evidence(struct cluster *cluster, uint32_t node, struct bytes asked,
 		     cluster_get_done *done, void *ctx);
 
-/* The same for a question of data/read_back.h. */
+/* Like cluster_get_evidence(), for a question of data/read_back.h. */
 RFS_MUST_USE enum rfs_err
 cluster_get_read_back(struct cluster *cluster, uint32_t node,
 		      struct bytes asked, cluster_get_done *done, void *ctx);
 
-/* Have it send its status, which is borrowed for the call; NULL: none came. */
+/* cluster_report() asks `node` for its status. `status` is borrowed for the
+ * callback, and is NULL if no status came. */
 typedef void cluster_report_done(void *ctx,
 				 const DistributedFs__StorageStatus *status);
 RFS_MUST_USE enum rfs_err cluster_report(struct cluster *cluster, uint32_t node,
 					 cluster_report_done *done, void *ctx);
-/* The same, with a request that says what else the status shall have. */
+/* Like cluster_report(), with a request that says what else the status must
+ * contain. */
 RFS_MUST_USE enum rfs_err
 cluster_ask_report(struct cluster *cluster, uint32_t node,
 		   const DistributedFs__ControlRequest *request,
 		   cluster_report_done *done, void *ctx);
 
-/* The same for a status that has only the digests of its state. */
+/* Like cluster_report(), for a status that has only the digests of the node's
+ * state. */
 RFS_MUST_USE enum rfs_err cluster_ask_digests(struct cluster *cluster,
 					      uint32_t node,
 					      cluster_report_done *done,
 					      void *ctx);
 
-/* As staging_sync(), on a peer. A lost connection gives no bits. */
+/* cluster_sync() runs staging_sync() on a peer. If the connection is lost,
+ * `durable` is 0. */
 #define CLUSTER_SYNC_MAX 64u
 struct command_piece;
 typedef void cluster_synced(void *ctx, uint64_t durable);

@@ -6,13 +6,13 @@
 
 #include "common/table.h"
 
-/* Zero-initialised is empty. Ids rise and are never used twice. */
+/* A zeroed struct is empty. Ids rise and are never used twice. */
 struct pending {
 	uint64_t last_id;
 	struct table items;
 };
 
-/* Part of each item, always at the same offset. */
+/* Each item embeds this struct. Its offset must be the same in all items. */
 struct pending_link {
 	struct table_link link;
 	uint64_t id;
@@ -24,13 +24,13 @@ uint64_t pending_add(struct pending *pending, void *item,
 
 /* NULL when that id is not (or no longer) here. */
 void *pending_find(const struct pending *pending, uint64_t id);
-/* The same, and take it out. */
+/* Like pending_find(), and removes the item. */
 void *pending_take(struct pending *pending, uint64_t id);
 
-/* Take out the oldest one; NULL when none is left. */
+/* Removes and returns the oldest item, or returns NULL if no item is left. */
 void *pending_take_any(struct pending *pending);
 
-/* Only when empty. */
+/* Call it only when no item is left. */
 void pending_fini(struct pending *pending);
 
 #endif

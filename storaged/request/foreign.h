@@ -10,7 +10,7 @@
 #include "storaged/request/request.h"
 
 struct foreign {
-	/* Set before the first call. */
+	/* The owner sets these three before the first call. */
 	struct state *state;
 	struct read_barrier *read_barrier;
 	void (*admitted)(struct request *request);
@@ -18,15 +18,16 @@ struct foreign {
 	struct landmarks landmarks;
 };
 
-/* At the start, and after the state has skipped entries. */
+/* Call it at the start, and after the state has skipped entries. */
 void foreign_follow_state(struct foreign *foreign);
 
-/* An entry is applied. This comes before any answer that depends on it. */
+/* Call it for each applied entry, before any answer that depends on the entry
+ * is sent. */
 void foreign_follow_result(struct foreign *foreign,
 			   const struct machine_result *result, uint64_t index,
 			   uint64_t term);
 
-/* True: it replaces another lineage, as after a rescue. */
+/* Returns true if `lineage` replaces another lineage, as after a rescue. */
 bool foreign_set_lineage(struct foreign *foreign, uint64_t lineage);
 
 /* Refuses all further requests of this connection. */

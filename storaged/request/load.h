@@ -19,7 +19,7 @@
 
 struct load;
 
-/* NULL: out of memory. */
+/* Returns NULL if out of memory. */
 struct load *load_new(struct ev_loop *loop, struct state *state,
 		      struct paths *paths);
 void load_free(struct load *load); /* may be NULL */
@@ -31,16 +31,18 @@ void load_count(struct load *load, const struct request *request,
 
 /* The next two read the state, so no read may be open. */
 
-/* Takes OP_REPORT_LOAD, and does not answer. BUSY: the path of the mount's root
- * is not known yet. INVALID. */
+/* Takes OP_REPORT_LOAD; the caller sends the answer. Errors: BUSY if the path
+ * of the mount's root is not known yet; INVALID. */
 RFS_MUST_USE enum rfs_err load_take_report(struct load *load,
 					   const struct request *request);
 
-/* The load since this watcher's last question; valid until the loop runs. */
+/* Returns the load since this watcher's last question. The result is valid
+ * until the loop runs again. */
 DistributedFs__Load *load_answer(struct load *load,
 				 const DistributedFs__LoadQuestion *question);
 
-/* For how long mounts should report; 0: nobody watches. */
+/* Returns for how long mounts should report their load, or 0 if nobody
+ * watches. */
 uint32_t load_wanted_ms(const struct load *load);
 
 #endif

@@ -31,7 +31,7 @@ struct metered {
 	uint64_t bytes;
 };
 
-struct meters *meters_new(void);	 /* NULL: out of memory */
+struct meters *meters_new(void);	 /* Returns NULL if out of memory. */
 void meters_free(struct meters *meters); /* may be NULL */
 
 /* The meter of the process behind a unix socket, or of a remote client. Never
@@ -39,7 +39,8 @@ void meters_free(struct meters *meters); /* may be NULL */
 struct meter *meter_open_local(struct meters *meters, int fd);
 struct meter *meter_open_remote(struct meters *meters, const char *name);
 void meter_close(struct meter *meter); /* may be NULL */
-/* The connection is no client of its own. Returns its meter from now on. */
+/* Closes the meter of a connection that must not be listed as a separate
+ * client. Returns the shared meter that the connection uses from now on. */
 struct meter *meter_withdraw(struct meter *meter);
 
 void meter_begin(struct metered *metered, struct meter *meter,

@@ -1,11 +1,11 @@
-/* Recalls of delegations: of holds (core/session/delegations.h), and of lock
- * tables (core/session/locks.h).
+/* Recalls of delegations: of directories ("holds", core/session/delegations.h),
+ * and of lock tables (core/session/locks.h).
  *
  * A command of another session marks the delegation as recalled when it is
- * applied. A read has no entry, so this module proposes one for it (rule H1,
- * MOUNT.md). Either gets BUSY, and the client's library sends it again.
- * The holder's poll (notify/lockwatch.h) names the delegation until it is
- * returned.
+ * applied. A read has no entry, so this module proposes a recall for it (rule
+ * H1, MOUNT.md). In both cases the request gets BUSY, and the client's library
+ * sends it again. The holder's poll (notify/lockwatch.h) names the delegation
+ * until it is returned.
  */
 #ifndef RAFTFS_STORAGED_REQUEST_RECALLS_H
 #define RAFTFS_STORAGED_REQUEST_RECALLS_H
@@ -22,16 +22,19 @@ struct recalls_deps {
 	struct submit *submit;
 };
 
-/* NULL: out of memory. */
+/* Returns NULL if out of memory. */
 struct recalls *recalls_new(const struct recalls_deps *deps);
-void recalls_free(struct recalls *recalls); /* after submit; may be NULL */
+/* Call it after submit_stop(). Accepts NULL. */
+void recalls_free(struct recalls *recalls);
 
-/* Does another session hold any of this? Then it is being recalled. kv: the
- * state as it is now; its cursor moves. */
+/* Returns true if another session has a delegation of anything that `ask`
+ * names, and makes sure that this delegation is recalled. `kv` must be the
+ * present state; the call moves its cursor. */
 RFS_MUST_USE bool recalls_in_way(struct recalls *recalls, struct kv *kv,
 				 const struct delegations_ask *ask);
 
-/* Is there a hold that began up to this index? Then all are being recalled. */
+/* Returns true if a delegation exists that began at or before `index`. In that
+ * case all delegations are recalled. */
 RFS_MUST_USE bool recalls_older(struct recalls *recalls, struct kv *kv,
 				uint64_t index);
 

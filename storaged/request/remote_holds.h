@@ -1,5 +1,5 @@
-/* Limits how much the holds of a remote client can delay others (rule X9,
- * STORAGE.md).
+/* Limits how much the directory delegations (holds) of a remote client can
+ * delay others (rule X9, STORAGE.md).
  *
  * The state machine lets a recalled hold live as long as its holder sends
  * batches, and grants the next one at once. That suits a mount on a node, which
@@ -14,8 +14,9 @@
  *	           that waited are repeated in that time
  *
  * Hosts may take turns with whole jobs. So a hold that has done much, and ends
- * within PAUSE_NS of its recall, is forgotten at once. A client has WAIVERS of
- * these, and gains one in WAIVER_NS; a waiting request soon uses them up.
+ * within PAUSE_NS of its recall, is forgotten at once. A client has at most
+ * WAIVERS such exemptions in stock, and gains one in each WAIVER_NS. A request
+ * that keeps waiting soon uses them up.
  *
  * Every node counts from its own apply of the recall, so a client gains no time
  * by changing nodes. A client is known by the label of its sessions.
@@ -30,11 +31,13 @@
 #include "storaged/request/remote_batch.h"
 #include "storaged/runtime.h"
 
-#define REMOTE_HOLDS_MAX	 32u /* of one client at a time */
+/* holds that one client may have at a time */
+#define REMOTE_HOLDS_MAX	 32u
 #define REMOTE_HOLDS_NUMBERS_MAX 4096u
 #define REMOTE_HOLDS_RETURN_NS	 (30 * NS_PER_SEC)
-/* For a hold that guards. The lookup before a change is a read with a limit of
- * 30 s, and after this time DELEGATIONS_SILENCE_NS can still pass. */
+/* The return time for a hold that guards (others' changes wait after its
+ * lapse). It is shorter because the lookup before a change is a read with a
+ * limit of 30 s, and DELEGATIONS_SILENCE_NS can still pass after this time. */
 #define REMOTE_HOLDS_GUARD_RETURN_NS (15 * NS_PER_SEC)
 #define REMOTE_HOLDS_RETURN_BYTES    (UINT64_C(8) << 20)
 #define REMOTE_HOLDS_PAUSE_NS	     (250 * NS_PER_MS)
@@ -51,25 +54,26 @@ struct remote_holds_deps {
 	int64_t (*now_raw_ns)(void);
 };
 
-/* NULL: out of memory. */
+/* Returns NULL if out of memory. */
 struct remote_holds *remote_holds_new(const struct remote_holds_deps *deps);
 void remote_holds_free(struct remote_holds *holds); /* may be NULL */
 
-/* An entry that may have recalled a hold is applied. */
+/* Call it after applying an entry that may have recalled a hold. */
 void remote_holds_recalled(struct remote_holds *holds);
 
-/* May the client of this section and label add a directory, numbers or a
- * reservation to a hold?
- * HELD: one of its holds is recalled, or just was; LIMIT: it has too many, or
- * wants too many numbers; BUSY: it asks too often. */
+/* Returns OK if the client of this section and label may add a directory, inode
+ * numbers or a reservation to a hold. Errors: HELD if one of its holds is
+ * recalled, or just was; LIMIT if it has too many holds, or wants too many
+ * numbers; BUSY if it asks too often. */
 RFS_MUST_USE enum rfs_err remote_holds_may_grow(struct remote_holds *holds,
 						struct kv *kv, size_t section,
 						const char *label,
 						const struct command *command);
 
-/* May this batch go into the log? HOLD_LOST: its hold is overdue. The hold is
- * recalled if the disk is full, or if a directory has left the export. A late
- * batch is refused in these cases, with NOSPC and HOLD_LOST. */
+/* Returns OK if this batch may go into the log, and HOLD_LOST if its hold is
+ * overdue. If the disk is full, or a directory has left the export, the hold is
+ * recalled. A late batch is refused in these two cases, with NOSPC and
+ * HOLD_LOST respectively. */
 RFS_MUST_USE enum rfs_err
 remote_holds_may_send(struct remote_holds *holds, struct kv *kv,
 		      const struct command *batch,

@@ -7,7 +7,7 @@
  * limit it was, whose, and what to do.
  *
  * Bytes count from the first one of a request until its answer has left. While
- * the answer is being made, as many are counted as it may have.
+ * the answer is being made, its largest possible size is counted.
  */
 #ifndef RAFTFS_STORAGED_SERVER_ADMISSION_H
 #define RAFTFS_STORAGED_SERVER_ADMISSION_H
@@ -25,26 +25,29 @@ struct admission_deps {
 	struct user_limits *user_limits;
 };
 
-/* How many connections there may be at all: half of the descriptors that this
- * process may have. The others are for peers, disk and heartbeat. */
+/* Returns the limit for all client connections together: half of the
+ * descriptors that this process may have. The others are for peers, disk and
+ * heartbeat. */
 uint64_t admission_clients_max(void);
 
-/* Count a new connection. False: it is one too many; the peer was told so in a
- * notice, and the descriptor is still the caller's. */
+/* Counts a new connection. Returns false if it exceeds a limit. The peer has
+ * then been sent a notice, and the caller still owns the descriptor. */
 bool admission_client(struct share *share, int fd);
-/* The same, but the caller tells the peer. */
+/* Like admission_client(), but the caller sends `reason` to the peer. */
 bool admission_connection(struct share *share, char reason[SHARE_REASON_BYTES]);
 
-/* As conn_events.begun. The refused request is answered. */
+/* The handler for conn_events.begun. Returns false if the request does not fit
+ * into the user's share of memory; the request has then been answered. */
 bool admission_frame(struct client *client, const struct frame *frame,
 		     uint32_t arrived_bytes);
 
-/* Count a whole request until it is answered. False: it was refused, and
- * answered. */
+/* Counts a complete request until it is answered. Returns false if the request
+ * was refused and answered. */
 bool admission_request(const struct admission_deps *deps,
 		       struct request *request);
 
-/* The change was applied: sessions and files may have been closed. */
+/* Call it when a change was applied, because the change may have closed
+ * sessions and files. */
 void admission_result(struct client *client,
 		      const struct machine_result *result);
 

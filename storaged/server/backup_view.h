@@ -44,36 +44,37 @@ struct views_deps {
 	const bool *restoring;
 };
 
-/* NULL: out of memory. */
+/* Returns NULL if out of memory. */
 struct views *views_new(const struct views_deps *deps);
-/* After read_barrier_stop(): requests for a view end with CLOSED. NULL is fine.
- */
+/* Call it after read_barrier_stop(). Requests for a view end with CLOSED.
+ * Accepts NULL. */
 void views_stop(struct views *views);
-/* No request may be under way. NULL is fine. */
+/* No request may be under way. Accepts NULL. */
 void views_free(struct views *views);
 
 /* Set status->backup to static memory, if a view is open. */
 void views_report(const struct views *views,
 		  DistributedFs__StorageStatus *status);
 
-/* Answer OP_OPEN_VIEW. Refused: PERM to all but root and the user that storaged
- * runs as; NOTSUP on a witness; NOT_WHOLE while this node lacks data, unless
- * VIEW_PARTIAL is set. Replaces the client's view. */
+/* Answers OP_OPEN_VIEW, and replaces the client's earlier view. Refusals: PERM
+ * for all but root and the user that storaged runs as; NOTSUP on a witness;
+ * NOT_WHOLE while this node lacks data, unless VIEW_PARTIAL is set. */
 void backup_view_open(struct views *views, struct request *request);
 
-/* The view that a request names, in *view; NULL when it names none. STALE: it
- * is not open on this connection. *reason then says so. */
+/* Sets *view to the view that the request names, or to NULL if it names none.
+ * Returns STALE, and sets *reason, if that view is not open on this
+ * connection. */
 RFS_MUST_USE enum rfs_err backup_view_find(const struct request *request,
 					   struct backup_view **view,
 					   const char **reason);
 
-/* The request's view no longer keeps deleted data. */
+/* Returns true if the request's view no longer keeps deleted data. */
 bool backup_view_has_let_go(const struct request *request);
 
-/* The client's connection is closed. */
+/* Call it when the client's connection is closed. It ends the client's view. */
 void backup_view_drop(struct client *client);
 
-/* Keep the view until backup_view_release(). NULL is fine. */
+/* Keep the view until backup_view_release(). Accepts NULL. */
 struct backup_view *backup_view_hold(struct backup_view *view);
 void backup_view_release(struct backup_view *view);
 
@@ -84,7 +85,8 @@ RFS_MUST_USE enum rfs_err backup_view_begin_read(struct state *state,
 void backup_view_end_read(struct state *state, struct backup_view *view,
 			  struct kv *kv);
 
-/* The log index that answers from there stand at. */
+/* Returns the log index of the view, or that of the present state if `view` is
+ * NULL. */
 uint64_t backup_view_index(const struct state *state,
 			   const struct backup_view *view);
 

@@ -29,20 +29,21 @@ struct compactor_deps {
 };
 
 struct compactor *compactor_new(const struct compactor_deps *deps);
-/* Begin nothing more. Both take NULL. */
+/* After compactor_stop(), no new work begins. It and compactor_free() accept
+ * NULL. */
 void compactor_stop(struct compactor *compactor);
-/* Once no answer of a worker, a peer or the log can come. Saves the agenda,
- * and blocks for that. */
+/* Call it when no answer of a worker, a peer or the log can come any more. It
+ * saves the agenda, and blocks for that. */
 void compactor_free(struct compactor *compactor);
 
-/* As state_events.changes. */
+/* The handler for state_events.changes. */
 void compactor_changes(struct compactor *compactor,
 		       const struct machine_effects *effects, uint64_t index);
 
-/* Every second. */
+/* Call it once a second. */
 void compactor_tick(struct compactor *compactor);
 
-/* This node leads, and has places to look at. */
+/* Returns true if this node leads, and its agenda has places to check. */
 bool compactor_has_work(const struct compactor *compactor);
 
 #endif

@@ -19,7 +19,7 @@ void crowding_init(struct streams *streams);
  * data. */
 void crowding_note_read(struct client *client, uint32_t bytes);
 
-/* A request with so much data has arrived. */
+/* Call it when a request with `bytes` of data has arrived. */
 void crowding_note_write(const struct crowding_deps *deps,
 			 struct client *client, uint32_t bytes);
 

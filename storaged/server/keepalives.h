@@ -22,14 +22,14 @@ struct keepalives_deps {
 	submit_done *done; /* gets each request as its ctx */
 };
 
-/* NULL: out of memory. */
+/* Returns NULL if out of memory. */
 struct keepalives *keepalives_new(const struct keepalives_deps *deps);
-/* Submits what waits. Call it before submit_stop(). */
+/* Submits the waiting keep-alives. Call it before submit_stop(). */
 void keepalives_flush(struct keepalives *keepalives);
 void keepalives_free(struct keepalives *keepalives);
 
-/* Takes a request whose command is checked and permitted. False: it is no
- * keep-alive or must not wait, and the caller submits it. */
+/* Takes a request whose command is checked and permitted. Returns false if the
+ * command is not a keep-alive or must not wait; the caller then submits it. */
 bool keepalives_take(struct keepalives *keepalives, struct request *request);
 
 #endif

@@ -6,7 +6,8 @@
 #include "storaged/core/record/kv.h"
 #include "storaged/request/request.h"
 
-/* OK: the request is answered. index: of the log, where the state stands. */
+/* After OK, the request is answered. `index` is the log index of the state
+ * `kv`. */
 RFS_MUST_USE enum rfs_err lease_reads_answer(struct request *request,
 					     struct kv *kv, uint64_t index);
 

@@ -27,9 +27,10 @@ struct mutation_deps {
 	struct counters *counters;
 };
 
-/* NULL: out of memory. */
+/* Returns NULL if out of memory. */
 struct mutations *mutations_new(const struct mutation_deps *deps);
-/* Submits the commands that wait here, before submit_stop(). Takes NULL. */
+/* Submits the commands that wait here. Call it before submit_stop(). Accepts
+ * NULL. */
 void mutations_stop(struct mutations *mutations);
 void mutations_free(struct mutations *mutations); /* may be NULL */
 

@@ -6,8 +6,8 @@
 #include "storaged/request/recalls.h"
 #include "storaged/request/request.h"
 
-/* It ends the request, unless it returns an error. BUSY: a delegation of one of
- * the directories is being recalled. */
+/* Ends the request, unless it returns an error. Returns BUSY if a delegation of
+ * one of the directories is being recalled. */
 RFS_MUST_USE enum rfs_err past_versions_answer(struct request *request,
 					       struct kv *kv,
 					       struct recalls *recalls);

@@ -12,17 +12,19 @@ struct quotas_deps {
 	struct submit *submit;
 };
 
-/* Answer OP_SET_QUOTA. PERM for all but root; NOTSUP until every node of the
- * cluster was met and applies the command. */
+/* Answers OP_SET_QUOTA. All users but root get PERM. The answer is NOTSUP until
+ * every node of the cluster is known to apply the command. */
 void quotas_set(const struct quotas_deps *deps, struct request *request);
 
-/* Answer OP_QUOTAS from this state; on an error nothing was answered. Users
- * other than root are shown their own quota, and those of directories they
- * name.
+/* Answers OP_QUOTAS from this state. If it returns an error, it has sent no
+ * answer. Users other than root are shown their own quota, and those of
+ * directories they name.
  *
- * A remote client is shown the quota of the user who asks, the one that its
- * root counts for, as if the root had it, and those in its export. A list of
- * all leaves out the directories that the user cannot list (STORAGE.md X12). */
+ * A remote client is shown the quota of the user who asks, and the quotas
+ * inside its export. It is also shown the quota that applies to the export's
+ * root, as if that root had the quota itself. A list of all quotas leaves out
+ * the directories that the user cannot list (STORAGE.md X12).
+ */
 RFS_MUST_USE enum rfs_err quotas_list(struct request *request, struct kv *kv);
 
 /* Reduce what STATFS shows of an inode to what its quota leaves. */

@@ -22,8 +22,8 @@ struct read_deps {
 	struct snapshot_dirs_deps *snapshot_dirs;
 };
 
-/* Carry the request through to its answer, which may be sent from inside. deps
- * is borrowed until then. */
+/* Carries out the request and answers it, perhaps from inside this call. `deps`
+ * is borrowed until the answer is sent. */
 void read_start(struct read_deps *deps, struct request *request);
 
 #endif

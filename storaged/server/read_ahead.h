@@ -10,12 +10,12 @@
 #define READ_AHEAD_STREAMS 16u
 
 struct read_stream {
-	uint64_t ino; /* 0: a free one */
+	uint64_t ino; /* 0 if this slot is free */
 	uint64_t start;
 	uint64_t read_end;
-	uint64_t asked_end; /* chunks were requested up to here */
-	uint64_t goal;	    /* and should be up to here */
-	uint64_t used;	    /* read_ahead.uses at that time */
+	uint64_t asked_end; /* chunks were requested up to this file offset */
+	uint64_t goal;	    /* chunks should be requested up to this offset */
+	uint64_t used;	    /* read_ahead.uses at the stream's last read */
 };
 
 /* Set the first two members; the others begin as zeros. */
@@ -26,15 +26,18 @@ struct read_ahead {
 	struct read_stream streams[READ_AHEAD_STREAMS];
 };
 
-/* This read needs a chunk from elsewhere: watch for those that follow it. */
+/* Call it when a read needs a chunk that is not on this disk. The module then
+ * watches for reads that continue this read. */
 void read_ahead_missed(struct read_ahead *ahead, uint64_t ino, uint64_t offset,
 		       uint64_t end);
 
-/* For each read. NULL: there is nothing to fetch ahead of it. */
+/* Call it for each read. Returns the stream for read_ahead_fetch(), or NULL if
+ * there is nothing to fetch ahead of this read. */
 struct read_stream *read_ahead_follow(struct read_ahead *ahead, uint64_t ino,
 				      uint64_t offset, uint64_t end);
 
-/* kv shows the file as `ino`, at least up to stream->goal. */
+/* Requests the stream's chunks up to stream->goal. `ino` is the file's number
+ * in `kv`, which must show the file at least up to that offset. */
 void read_ahead_fetch(struct read_ahead *ahead, struct read_stream *stream,
 		      struct kv *kv, uint64_t ino);
 

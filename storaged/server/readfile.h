@@ -1,6 +1,6 @@
-/* The bytes of a file: what the state maps, from this disk, or from a peer or
- * the object store where this disk lacks them. Everything is verified as it is
- * read. */
+/* Reads the bytes of a file. The state says in which chunks they lie. The
+ * chunks come from this disk, or else from a peer or the object store.
+ * Everything is verified as it is read. */
 #ifndef RAFTFS_STORAGED_SERVER_READFILE_H
 #define RAFTFS_STORAGED_SERVER_READFILE_H
 
@@ -13,7 +13,7 @@
 #include "storaged/store/chunkfile.h"
 
 #define READFILE_MAX_BYTES (1024u * 1024u)
-#define READFILE_HOLES_MAX 512u /* in a loan */
+#define READFILE_HOLES_MAX 512u /* the most holes in a struct readfile_loan */
 
 struct readfile;
 
@@ -28,65 +28,77 @@ struct readfile_deps {
 	struct counters *counters;
 };
 
-/* NULL: out of memory. */
+/* Returns NULL if out of memory. */
 struct readfile *readfile_new(const struct readfile_deps *deps);
-/* After the workers and fetch: reads that are left end with CLOSED. May be
- * NULL. */
+/* Call it after the workers and fetch have ended. Remaining reads end with
+ * CLOSED. Accepts NULL. */
 void readfile_free(struct readfile *readfile);
 
-/* All that was asked for, in a chunk of this node. */
+/* An open chunk file of this node that contains the whole requested range. The
+ * reader gets this instead of the data. */
 struct readfile_loan {
 	int fd;
 	struct chunkfile file;
-	uint64_t start; /* bytes of the file that it holds, and maybe more than
-			 */
-	uint64_t end;	/* was asked for */
-	uint32_t chunk_offset; /* of start */
-	/* Pairs of an offset after start and a length. The chunk has the bytes
-	 * between them end to end, as compaction leaves them. */
+	/* The range of the file that the chunk holds, from `start` to `end`. It
+	 * may be larger than the requested range. */
+	uint64_t start;
+	uint64_t end;
+	/* the offset in the chunk that matches `start` */
+	uint32_t chunk_offset;
+	/* The holes in that range, each as an offset from `start` and a length.
+	 * The chunk holds only the bytes between the holes, without gaps, as
+	 * compaction leaves them. */
 	uint32_t holes[2 * READFILE_HOLES_MAX];
 	uint32_t hole_count;
 };
 
 struct readfile_answer {
-	const struct readfile_loan *loan; /* NULL: there is data */
+	/* NULL if the answer is in `data` instead. */
+	const struct readfile_loan *loan;
 	const uint8_t *data;
-	void *block;	       /* that data lies in, to be held; may be NULL */
-	uint32_t bytes;	       /* less than asked only at the end of the file */
-	struct inode inode;    /* of the version that the data is from */
-	uint64_t failed_chunk; /* could not be fetched; 0: none */
+	/* The block in which `data` lies, which the callee may hold; or
+	 * NULL. */
+	void *block;
+	/* less than requested only at the end of the file */
+	uint32_t bytes;
+	struct inode inode;    /* the inode of the version that was read */
+	uint64_t failed_chunk; /* the chunk that could not be fetched, or 0 */
 };
 
 /* The answer is borrowed for the call; after an error only failed_chunk is
- * valid. IO: no node has a sound copy of a part. NO_QUORUM: the store, or nodes
- * that may have one, could not be reached for two seconds. */
+ * valid. IO means that no node has a sound copy of some part. NO_QUORUM means
+ * that the object store, or nodes that may have a copy, could not be reached
+ * for two seconds. */
 typedef void readfile_done(void *ctx, enum rfs_err err,
 			   const struct readfile_answer *answer);
 
 struct backup_view;
 
 struct readfile_question {
-	struct backup_view *view; /* NULL: of the state as it is now */
+	struct backup_view *view; /* NULL reads the present state */
 	uint64_t ino;
 	uint64_t offset;
 	uint64_t length; /* cut to READFILE_MAX_BYTES */
-	bool lend;	 /* a loan will do */
-	bool lend_holes; /* also one with holes */
-	bool no_wait;	 /* BUSY instead of a wait for the object store */
-	bool is_brief;	 /* no wait for a peer or store that is away */
+	bool lend;	 /* the answer may be a struct readfile_loan */
+	bool lend_holes; /* that loan may also have holes */
+	/* Fail with BUSY instead of waiting for the object store. */
+	bool no_wait;
+	/* Do not wait for a peer or an object store that is away. */
+	bool is_brief;
 	/* Called twice a second, with the ctx of `done`, while the data crosses
 	 * a slow link. May be NULL. */
 	void (*slowed)(void *ctx);
 };
 
-/* The read barrier was passed before. done may be called from inside. */
+/* The caller must have passed the read barrier. done() may be called from
+ * inside this call. */
 void readfile_start(struct readfile *readfile,
 		    const struct readfile_question *question,
 		    readfile_done *done, void *ctx);
 
-/* The bytes of these extents end to end, at most READFILE_MAX_BYTES; the answer
- * has no inode. One attempt: IO also if a chunk was deleted meanwhile. done may
- * be called from inside. */
+/* Reads these extents and concatenates them, at most READFILE_MAX_BYTES. The
+ * answer has no inode. There is only one attempt, so the result is also IO if a
+ * chunk was deleted meanwhile. done() may be called from inside this call. */
 void readfile_gather(struct readfile *readfile,
 		     const struct query_extent *extents, uint32_t count,
 		     readfile_done *done, void *ctx);

@@ -38,26 +38,27 @@ struct serve_deps {
 	struct foreign *foreign;
 };
 
-/* NULL: logged. */
+/* On failure, logs the reason and returns NULL. */
 struct serve *serve_new(const struct serve_deps *deps);
 
 /* Closes all connections, and accepts no new ones. */
 void serve_stop(struct serve *serve);
 
-/* After serve_stop(), when no other module calls it any more. */
+/* Call it after serve_stop(), when no other module uses `serve` any more. */
 void serve_free(struct serve *serve);
 
-/* This node's raftd is gone: clients that wait for an answer are hung up on.
- * Their library asks another node at once if it knows one, else this one
- * again, under the same ids. Not from inside a client's request. */
+/* Call it when this node's raftd is gone. It disconnects the clients that wait
+ * for an answer. Their library repeats the requests at once with the same ids:
+ * on another node if it knows one, or else on this node. Do not call it while a
+ * client's request is being handled. */
 void serve_hang_up(struct serve *serve);
 
-/* The node is going to stop. Mounts that keep changes back are told to send
- * them; all clients are served as before. Call it repeatedly. Returns how
- * many mounts are not done yet. */
+/* Call it when the node is going to stop. Mounts that keep changes back are
+ * told to send them; all clients are served as before. Call it repeatedly.
+ * Returns how many mounts are not done yet. */
 uint32_t serve_announce_stop(struct serve *serve);
 
-/* As links_kind.take_client. */
+/* The handler for links_kind.take_client. */
 bool serve_remote(struct serve *serve, struct conn *conn,
 		  const struct frame *frame);
 
@@ -67,7 +68,8 @@ void serve_reloaded(struct serve *serve);
 /* Send *deps.members, which has changed, to the clients that dial them. */
 void serve_tell_members(struct serve *serve);
 
-/* After a rescue: the clients so far belong to the cluster before it. */
+/* Call it after a rescue. The clients that are connected belong to the old
+ * cluster, and are refused from now on. */
 void serve_disown_clients(struct serve *serve);
 
 /* For struct foreign: go on with a request of this cluster's client. */

@@ -30,7 +30,7 @@ struct sickness_deps {
 /* Zero at first, except for deps. It must outlive the pool's threads. */
 struct sickness {
 	struct sickness_deps deps;
-	int64_t probe_raw_ns; /* start of the probe under way; 0: none */
+	int64_t probe_raw_ns; /* when the running probe began, or 0 */
 };
 
 /* Begins a read of the disk, unless one is under way. Call it while clients
@@ -42,7 +42,8 @@ void sickness_await_disk(struct sickness *sickness, void (*done)(void *ctx),
 			 void *ctx);
 
 bool sickness_is_present(const struct sickness *sickness);
-/* The same for the last of the three causes. */
+/* Returns true if the node is sick because a read of its disk does not
+ * return. */
 bool sickness_is_of_disk(const struct sickness *sickness);
 
 #endif

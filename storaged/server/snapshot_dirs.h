@@ -6,10 +6,9 @@
  *	/.raftfs/at/TIME		the root of a moment in the window
  *
  * The kernel allows a directory one name only, so a moment has one path. All
- * other times that it stands for are symbolic links to that. After cluster time
- * was set back, the time of a moment may stand for another one; its path is
- * then
- * /.raftfs/at/moment-TAG.
+ * other times that select this moment are symbolic links to that path. After
+ * cluster time was set back, a moment's own time may select another moment. The
+ * first moment's path is then /.raftfs/at/moment-TAG.
  *
  * A remote client has them in the root of its export. They lead to that
  * directory, and only at the moments of remote_sees_moment().
@@ -24,7 +23,8 @@
 #include "storaged/runtime.h"
 #include "storaged/request/request.h"
 
-/* And a tag: the name of a moment whose time now stands for another one. */
+/* This prefix and a tag name a moment whose own time now selects another
+ * moment. */
 #define SNAPSHOT_DIRS_BY_TAG "moment-"
 
 struct snapshot_dirs_deps {
@@ -40,15 +40,15 @@ struct snapshot_dirs_deps {
 /* Is it a look-up of /.raftfs? */
 bool snapshot_dirs_is_entrance(const struct request *request);
 
-/* Its answer where no such name is stored. NOENT: there is no past. */
+/* Gives the inode of /.raftfs, for the case that no such name is stored.
+ * Returns NOENT if the cluster has no snapshot and no window. */
 RFS_MUST_USE enum rfs_err snapshot_dirs_enter(struct kv *kv, struct inode *top);
 
-/* Is it one of these directories or links? */
+/* Returns true if `ino` is one of the directories or links described above. */
 bool snapshot_dirs_have(uint64_t ino);
 
-/* Answer a read of one of them, OP_SNAPSHOTS or OP_FIND_MOMENT, after the read
- * barrier.
- */
+/* Answers a read of such an inode, OP_SNAPSHOTS or OP_FIND_MOMENT. Call it
+ * after the read barrier. */
 void snapshot_dirs_answer(struct snapshot_dirs_deps *deps,
 			  struct request *request);
 

@@ -28,18 +28,19 @@ struct space_deps {
 
 /* The file data that this node can take until it counts as full, and the size
  * of its disk for chunks. With the object store on, all file data counts as
- * used, and a PiB as free while the store takes data; but not in ROLE_KEEP_ALL.
- * The data of the default window counts as free.
- */
+ * used, and a PiB counts as free while the object store takes data. That does
+ * not apply to a node of ROLE_KEEP_ALL. The data of the default window counts
+ * as free. */
 struct holders_space space_of_node(const struct space_deps *deps,
 				   struct kv *kv);
 
 bool space_is_witness(const struct space_deps *deps);
 
-/* The size of this node's disk for chunks; 0: it is out. */
+/* Returns the size of this node's disk for chunks, or 0 if that disk is out. */
 uint64_t space_chunk_disk_bytes(const struct space_deps *deps);
 
-/* The object store has the data, and this node only a cache of it. */
+/* Returns true if the object store has the data, and this node keeps only a
+ * cache of it. */
 bool space_is_cache(const struct space_deps *deps, struct kv *kv);
 
 /* The bytes on this disk that only the default window keeps. Inline chunks
@@ -47,29 +48,31 @@ bool space_is_cache(const struct space_deps *deps, struct kv *kv);
 uint64_t space_window_bytes(const struct space_deps *deps, struct kv *kv,
 			    const struct disks_entry *disk);
 
-/* What can be written before the next data node is full: without the object
- * store, and before the default window has given way. */
+/* Returns how much can be written before the next data node is full. The figure
+ * ignores the object store, and the space that shortening the default window
+ * would free. */
 uint64_t space_least_room_bytes(const struct space_deps *deps);
 
 /* The figures of df: the data that a writer can store now, through any node. */
 struct holders_space space_now(const struct space_deps *deps, struct kv *kv);
 
-/* Is there room now for the data that a FALLOCATE is made for? It reserves
- * nothing, so this is asked once, before the command, of a fresh state.
- * DQUOT; NOSPC. Other commands, and other errors: OK. */
+/* Checks whether there is room now for the range of a FALLOCATE. That command
+ * reserves nothing, so the check is made once before it, on a fresh state.
+ * Returns DQUOT or NOSPC if room is lacking. Returns OK for other commands, and
+ * after other errors. */
 RFS_MUST_USE enum rfs_err space_for(const struct space_deps *deps,
 				    const struct command *command);
 
-/* File data may travel in the log, where no node can refuse it: this disk and a
- * majority have room. */
+/* Returns true if file data may travel in the log. No node can refuse such
+ * data, so this disk and a majority must have room. */
 bool space_admits_logged(const struct space_deps *deps);
 
-/* So little room is left that a mount's unsent changes may wait for it (H18).
- */
+/* Returns true if so little room is left that a mount's unsent changes may have
+ * to wait for room (H18). */
 bool space_is_scarce(const struct space_deps *deps);
 
-/* The command adds metadata, and that would take the room of the next base
- * (D9). */
+/* Returns true if the command adds metadata that would take the room for the
+ * next base (D9). */
 bool space_refuses_metadata(const struct space_deps *deps,
 			    const struct command *command);
 

@@ -12,7 +12,8 @@
 struct strangers {
 	const struct runtime *rt;
 	struct read_barrier *read_barrier;
-	/* The roll is current. True: the connection has a new owner. */
+	/* Called when the roll is up to date. Returns true if it has given the
+	 * connection a new owner. */
 	bool (*decide)(void *ctx, struct conn *conn, const struct frame *hello);
 	void *ctx;
 	uint32_t count;

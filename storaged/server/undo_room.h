@@ -22,34 +22,40 @@ struct undo_room {
 	bool is_submitting;
 	uint64_t session;
 	struct moment oldest;
-	const char *cause;    /* of its removal */
-	uint64_t lack_bytes;  /* of the last refused fallocate */
-	uint64_t roomy_index; /* applied when this disk last had room */
-	/* Each of these states lasts until the given time. */
-	int64_t refusing_raw_ns;  /* a writer has found no room */
-	int64_t pausing_raw_ns;	  /* no upload is tried */
-	int64_t freeing_raw_ns;	  /* enough space is on its way */
-	int64_t sparing_raw_ns;	  /* that space can spare the next point */
-	int64_t hoping_raw_ns;	  /* writers wait */
-	int64_t extending_raw_ns; /* space on its way prolongs their wait */
-	int64_t points_raw_ns;	/* the space of an undo point may still come */
+	const char *cause;    /* why `oldest` is being removed */
+	/* the bytes that the last refused fallocate lacked */
+	uint64_t lack_bytes;
+	/* The applied log index when this disk last had room. */
+	uint64_t roomy_index;
+	/* Each field below is the raw time until which its condition holds. */
+	int64_t refusing_raw_ns;  /* a writer has recently found no room */
+	int64_t pausing_raw_ns;	  /* writers try no upload */
+	int64_t freeing_raw_ns;	  /* enough space is being freed */
+	/* While space is being freed, the next undo point is spared. */
+	int64_t sparing_raw_ns;
+	int64_t hoping_raw_ns;	  /* writers wait for room instead of failing */
+	/* Space that is being freed extends hoping_raw_ns. */
+	int64_t extending_raw_ns;
+	/* Removing an undo point may still free space. */
+	int64_t points_raw_ns;
 	int64_t emptied_raw_ns; /* the default window was just emptied */
 };
 
-/* A change has found no room. True: undo points or the default window may
- * free some, so the writer must try again. command may be NULL. */
+/* Call it when a change has found no room. Returns true if removing undo points
+ * or shortening the default window may free room; the writer must then try
+ * again. `command` may be NULL. */
 bool undo_room_make(struct undo_room *room, const struct command *command);
 
-/* True: the writer must try again, without an upload. Each failed upload would
- * leave garbage on the disks that have room. */
+/* Returns true if the writer must try again later, and must not upload now.
+ * Each failed upload would leave garbage on the disks that have room. */
 bool undo_room_delays_data(struct undo_room *room);
 
-/* True: the command asks for an undo point beyond its owner's limit. Another
- * one gives way, and the client must try again. */
+/* Returns true if the command asks for an undo point beyond its owner's limit.
+ * An earlier undo point is then removed, and the client must try again. */
 bool undo_room_delays_point(struct undo_room *room,
 			    const struct command *command);
 
-/* Once a second. */
+/* Call it once a second. */
 void undo_room_tick(struct undo_room *room);
 
 #endif

@@ -27,9 +27,10 @@ RFS_MUST_USE enum rfs_err who_find_names(struct request *request,
 void who_name_session(struct kv *kv, const struct members *members,
 		      uint64_t session, char text[WHO_TEXT_BYTES]);
 
-/* Names the mounts whose changes this state may lack (H23), and logs that for
- * `what`. `known` is the session of one of them, or 0. Without any, the text is
- * empty. */
+/* Writes the names of the mounts whose unsent changes this state may lack,
+ * because their delegations have lapsed (H23). Also logs those names with the
+ * subject `what`. `known` is the session of one such mount, or 0. The text is
+ * empty if there is no such mount. */
 void who_name_unsent(struct kv *kv, const struct members *members,
 		     uint64_t known, const char *what,
 		     char text[WHO_TEXT_BYTES]);

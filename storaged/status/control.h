@@ -62,23 +62,26 @@ struct control_deps {
 	struct control_data data;
 	struct control_clients clients;
 	struct control_peers peers;
-	struct control_server *server; /* the one that calls control_reply() */
+	/* the server that calls control_reply() */
+	struct control_server *server;
 };
 
-/* As control_answer; ctx is the struct control_deps. The reply points to static
- * memory. NOTSUP: an unknown kind of request. */
+/* The handler of type control_answer; `ctx` is the struct control_deps. The
+ * reply points to static memory. Returns NOTSUP for an unknown kind of
+ * request. */
 enum rfs_err control_reply(void *ctx,
 			   const DistributedFs__ControlRequest *request,
 			   DistributedFs__ControlReply *reply);
 
 /* For another node: this storaged's status, and what the supervisor and the
- * pages say of the other daemons here. Valid until the next call of either. */
+ * pages say of the other daemons here. The reply is valid until the next call
+ * of this function or of control_reply(). */
 void control_report(
 	struct control_deps *deps,
 	const DistributedFs__ControlRequest *asked /* may be NULL */,
 	DistributedFs__ControlReply *reply);
 
-/* The same with nothing but the digests of the state. */
+/* Like control_report(), with nothing but the digests of the state. */
 void control_report_digests(struct control_deps *deps,
 			    DistributedFs__ControlReply *reply);
 

@@ -18,7 +18,7 @@ struct copies_control_deps {
 	const struct counters *counters;
 };
 
-/* NULL: no memory. */
+/* Returns NULL if out of memory. */
 struct copies_control *
 copies_control_new(const struct copies_control_deps *deps);
 void copies_control_free(struct copies_control *control); /* may be NULL */
@@ -31,11 +31,12 @@ copies_control_answer(struct copies_control *control,
 		      const DistributedFs__ControlRequest *request,
 		      DistributedFs__ControlReply *reply);
 
-/* The next status has the bad-chunk lists of the peers as they are now. */
+/* Asks the peers for their bad-chunk lists, so that the next status is
+ * current. */
 void copies_control_refresh(struct copies_control *control);
 
-/* of_peer: the request of a peer's collect, which is carried out first; or
- * NULL. NULL: the state cannot be read. */
+/* `of_peer` is NULL, or the request of a peer's bad_chunks_collect, which is
+ * carried out first. Returns NULL if the state cannot be read. */
 DistributedFs__CopiesStatus *
 copies_control_status(struct copies_control *control,
 		      const DistributedFs__CopiesRequest *of_peer);

@@ -2,8 +2,8 @@
  *
  * All that is on the disk counts, also the files of other programs. Cached data
  * of the object store gives way to new data, so it counts as free unless the
- * store is away. The samples of core/usage/growth.h never count it. They are
- * kept in the file "growth".
+ * object store is away. The samples of core/usage/growth.h never include cached
+ * data. The samples are kept in the file "growth".
  */
 #ifndef RAFTFS_STORAGED_STATUS_DISK_USAGE_H
 #define RAFTFS_STORAGED_STATUS_DISK_USAGE_H
@@ -27,12 +27,12 @@ struct disk_usage_deps {
 	int dir_fd;
 };
 
-/* NULL: no memory. */
+/* Returns NULL if out of memory. */
 struct disk_usage *disk_usage_new(const struct disk_usage_deps *deps);
 void disk_usage_free(
 	struct disk_usage *usage); /* after the workers; may be NULL */
 
-/* Once a second. */
+/* Call it once a second. */
 void disk_usage_tick(struct disk_usage *usage);
 
 /* Sets disk_space and disk_inodes, if they are known. They are valid until the

@@ -1,8 +1,10 @@
 /* The state of this node's raftd and timesyncd as their pages show it, for
- * other nodes: storaged can tell them when raftd's own links are blocked.
+ * other nodes: storaged can report this state even when raftd's own links are
+ * blocked.
  *
- * Both return memory that is valid until the next call. NULL: there is no
- * such page, or its writer is gone. */
+ * Both return memory that is valid until the next call. They return NULL if
+ * there is no such page, or if its writer is gone.
+ */
 #ifndef RAFTFS_STORAGED_STATUS_PAGESTATUS_H
 #define RAFTFS_STORAGED_STATUS_PAGESTATUS_H
 
@@ -10,10 +12,12 @@
 #include "storaged/peer/members.h"
 #include "storaged/runtime.h"
 
-/* With from_page set: control.proto says which fields it has. */
+/* The result has from_page set. control.proto says which fields are filled in
+ * that case. */
 DistributedFs__RaftStatus *pagestatus_raft(const struct runtime *rt,
 					   const struct members *members);
-/* Only the node, and the qualities and bounds that its programs read. */
+/* The result has only the node, and the qualities and bounds that the node's
+ * programs read. */
 DistributedFs__TimesyncStatus *pagestatus_clock(const struct runtime *rt);
 
 #endif

@@ -28,39 +28,45 @@
 struct bundle_slot {
 	uint64_t offset;
 	uint64_t bytes;
-	bool is_shared; /* false: the file is no bundle, and this is all of it
-			 */
+	/* false if the file is not a bundle; the slot is then all of it */
+	bool is_shared;
 };
 
 /* In a mixed bundle, the chunk may end before its slot. */
 struct bundle_slot bundle_slot_of(uint64_t id, uint64_t file_bytes);
 bool bundle_is_mixed(uint64_t file_bytes);
 
-/* The slot without such an end, unless the head is damaged. Blocks. */
+/* Like bundle_slot_of(), but cuts the slot to the chunk's real length, unless
+ * the chunk's head is damaged. Blocks. */
 struct bundle_slot bundle_used_slot(int fd, uint64_t id, uint64_t file_bytes);
 
 /* Describes the chunks of a bundle that is being filled. */
 struct bundle_plan {
 	bool is_wide, is_mixed;
-	uint64_t first_id, last_id; /* the lowest and the highest */
+	uint64_t first_id, last_id; /* the lowest and the highest chunk id */
 	uint32_t last_bytes;
 };
 
-/* Begins with this chunk. Release 0.13 cannot read wide bundles. */
+/* Returns the plan for a bundle that begins with this chunk. Release 0.13
+ * cannot read wide bundles. */
 struct bundle_plan bundle_plan_for(uint64_t id, uint32_t bytes,
 				   bool may_be_wide);
 
-/* False: the chunk needs another bundle, and the plan is unchanged. */
+/* Returns false, and leaves the plan unchanged, if the chunk needs another
+ * bundle. */
 bool bundle_plan_add(struct bundle_plan *plan, uint64_t id, uint32_t bytes);
 
-/* So many different chunks fill all slots from that of first_id on. */
+/* Returns true if `count` different chunks fill all slots from that of first_id
+ * to the last. */
 bool bundle_plan_is_full(const struct bundle_plan *plan, uint32_t count);
 
-/* The file's size with these chunks, and with all that may still join them. */
+/* These return the file's size with the present chunks, and its size with all
+ * chunks that may still join them. */
 uint64_t bundle_file_bytes(const struct bundle_plan *plan);
 uint64_t bundle_file_bytes_max(const struct bundle_plan *plan);
 
-/* Gives the blocks of a shared slot back. Blocks. False: see errno. */
+/* Frees the disk blocks of a slot in a bundle. May block. Returns false with
+ * errno set on failure. */
 bool bundle_free_slot(int fd, struct bundle_slot slot);
 
 #endif

@@ -17,7 +17,7 @@ struct changeset {
 	uint8_t *records;
 	size_t bytes;
 	size_t room_bytes;
-	int64_t grown_bytes; /* by so much a base of the state has grown */
+	int64_t grown_bytes; /* by how much these changes enlarge a base */
 	uint64_t dead_bytes; /* stored records that a new base would not need */
 	bool is_incomplete;  /* memory ran out */
 };
@@ -32,7 +32,8 @@ void changeset_outdate(struct changeset *set, struct bytes key,
 /* Empties the set, and frees its memory. */
 void changeset_clear(struct changeset *set);
 
-/* Makes these changes in a write transaction. CORRUPT: they are malformed. */
+/* Applies the changes in `records` to a write transaction. Returns CORRUPT if
+ * they are malformed. */
 RFS_MUST_USE enum rfs_err changeset_apply(struct bytes records, struct kv *kv);
 
 #endif

@@ -9,9 +9,9 @@
 
 #include "storaged/core/copies/id_spans.h"
 
-/* Adds the chunks of the new state that the old one lacks, or has with another
- * hash. After an error it adds all ids. The paths are LMDB files that nobody
- * writes meanwhile. Blocks; any thread. */
+/* Adds to *ids the chunks of the new state that the old state lacks, or has
+ * with another hash. After an error it adds all ids. The paths are LMDB files
+ * that nobody writes meanwhile. Blocks; any thread. */
 void chunk_diff_find(const char *old_path, const char *new_path,
 		     struct id_spans *ids);
 

@@ -18,14 +18,16 @@
 struct chunk_names {
 	int top_fd; /* borrowed */
 	_Atomic uint64_t failed_syncs;
-	pthread_mutex_t lock; /* for the rest; never held during a sync */
+	/* protects the fields below; never held in a sync */
+	pthread_mutex_t lock;
 	uint64_t removed_count;
-	/* Directories whose own names this process has made durable: one that
-	 * is found may stem from a process that died before it could. */
+	/* A bit for each directory whose own name this process has made
+	 * durable. An existing directory is not enough: it may come from a
+	 * process that died before its sync. */
 	uint8_t durable_dirs[CHUNK_DIRS / 8];
 };
 
-/* names is zeroed. */
+/* *names must be zeroed. */
 void chunk_names_init(struct chunk_names *names, int top_fd);
 
 /* The number of the directory that holds id. */

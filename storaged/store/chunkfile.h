@@ -1,4 +1,5 @@
-/* The format of one chunk file: who it is, what it must be, then the data.
+/* The format of one chunk file: a head with the id and the checksums, and then
+ * the data.
  *
  *	offset 0     head, little-endian: magic, version, id, bytes, blocks,
  *	             SHA-256 of the data, CRC32C of the head and the table
@@ -30,13 +31,14 @@ struct chunkfile {
 	uint32_t bytes;
 	uint8_t sha256[HASH_BYTES];
 	uint32_t block_crc[CHUNKFILE_BLOCKS_MAX];
-	uint32_t data_offset; /* in the open file; only chunks.h sets it */
+	/* The data's offset in the open file. Only chunks.c sets it. */
+	uint32_t data_offset;
 };
 
 /* Fill *file from data; bytes in 1..CHUNKFILE_DATA_MAX. */
 void chunkfile_describe(struct chunkfile *file, uint64_t id, const void *data,
 			uint32_t bytes);
-/* The same without the SHA-256. */
+/* Like chunkfile_describe(), but does not compute the SHA-256. */
 void chunkfile_sum(struct chunkfile *file, uint64_t id, const void *data,
 		   uint32_t bytes);
 
@@ -47,7 +49,7 @@ size_t chunkfile_encode(const struct chunkfile *file,
 /* The id that a head claims, unchecked. */
 uint64_t chunkfile_id(const uint8_t head[CHUNKFILE_HEAD_BYTES]);
 
-/* CORRUPT: not a sound head, or that of another chunk. */
+/* Returns CORRUPT if the head is damaged, or belongs to another chunk. */
 RFS_MUST_USE enum rfs_err
 chunkfile_decode(const uint8_t head[CHUNKFILE_HEAD_BYTES], uint64_t id,
 		 struct chunkfile *file);
@@ -59,8 +61,9 @@ RFS_MUST_USE enum rfs_err chunkfile_check(const struct chunkfile *file,
 					  size_t bytes);
 
 /* Fill *file from a head that was made elsewhere, with or without its zeros.
- * The SHA-256 is taken from the head, not computed. CORRUPT: the head is not
- * sound, or id, length or the sum of a block are not those of this data. */
+ * The SHA-256 is taken from the head, not computed. Returns CORRUPT if the head
+ * is not sound, or id, length or the sum of a block are not those of this
+ * data. */
 RFS_MUST_USE enum rfs_err chunkfile_adopt(struct chunkfile *file,
 					  struct bytes head, uint64_t id,
 					  const void *data, uint32_t bytes);

@@ -1,16 +1,16 @@
-/* The chunk store: large immutable chunks, one name each.
+/* The chunk files: large immutable chunks, each under its own name.
  *
  * Chunks are named by an id that is never used twice and whose content never
  * changes (STORAGE.md F2), so a file is either whole under its name or not
- * there: it is written aside, synced, renamed, and its directory synced.
- * The chunks of a stream share their file and those syncs (bundle.h).
+ * there: it is written aside, synced, renamed, and its directory synced. The
+ * chunks of a stream share their file and those syncs (bundle.h).
  *
  *	DIR/tmp/              being written; emptied at open
  *	DIR/tmp/blank.N       a bundle's first name; read at open (D20)
  *	DIR/HH/LLL/ID.chunk   256 consecutive ids share a directory
  *
- * Every call blocks and may be made from any thread, several at once; the
- * loop leaves them to its workers.
+ * Every call blocks and may be made from any thread, several at once; the loop
+ * leaves them to its workers.
  */
 #ifndef RAFTFS_STORAGED_STORE_CHUNKS_H
 #define RAFTFS_STORAGED_STORE_CHUNKS_H
@@ -25,16 +25,18 @@
 
 struct chunks;
 
-/* dir is made if absent; NULL: the store is out for good. IO, NOSPC, NOMEM
- * (logged). */
+/* Makes `dir` if it is absent. If `dir` is NULL, the chunk files are
+ * permanently out (see chunks_set_out()). Errors are logged: IO, NOSPC,
+ * NOMEM. */
 RFS_MUST_USE enum rfs_err chunks_open(const char *dir, struct chunks **chunks);
 void chunks_close(struct chunks *chunks);
 
-/* A store that is out begins no access to its disk: it has no chunk, and a put
- * fails with IO. These three calls do not block. */
+/* While the chunk files are out, no access to their disk begins: no chunk is
+ * found, and a put fails with IO. These three calls do not block. */
 void chunks_set_out(struct chunks *chunks, bool is_out);
 bool chunks_are_out(const struct chunks *chunks);
-/* Grows with each chunk that is put or staged, and with each failed read. */
+/* Returns a counter that grows with each chunk that is put or staged, and with
+ * each failed read. */
 uint64_t chunks_uses(const struct chunks *chunks);
 
 struct chunk_put {
@@ -44,27 +46,31 @@ struct chunk_put {
 	/* Optional, borrowed: the head that was made for this data. It saves
 	 * the SHA-256 if chunkfile_adopt() accepts it, else it is ignored. */
 	struct bytes head;
-	bool uncached; /* no reader is expected soon: keep it out of the cache
-			*/
-	bool replaces; /* a file that is here is bad, however it reads now */
-	/* The writer owns the id, so another content here is from a lost
-	 * history. It gives way if `head` confirms the data. */
+	bool uncached; /* no reader is expected soon: bypass the page cache */
+	/* Replace an existing file even if it reads correctly now, because it
+	 * is known to be bad. */
+	bool replaces;
+	/* The writer owns the id, so other content under this id is from a lost
+	 * history. That content is replaced if `head` confirms the new data. */
 	bool supersedes;
-	bool may_be_wide; /* the bundle that chunks_stage() opens for it */
+	/* The bundle that chunks_stage() opens for this chunk may be wide. */
+	bool may_be_wide;
 	/* results */
-	enum rfs_err err; /* OK: durable. EXIST: another content holds this
-			   * id. IO, NOSPC. */
-	uint8_t sha256[HASH_BYTES]; /* of what was stored */
+	/* OK if the chunk is durable; EXIST if other content has this id; IO;
+	 * NOSPC. */
+	enum rfs_err err;
+	uint8_t sha256[HASH_BYTES]; /* the hash of the stored data */
 };
 
 /* Make a batch durable together. A chunk that is here already with equal
- * content is OK. A damaged one is replaced, unless its head has another
+ * content is OK. A damaged chunk is replaced, unless its head has another
  * hash. */
 void chunks_put(struct chunks *chunks, struct chunk_put *const *puts,
 		uint32_t count);
 
-/* A bundle is also synced after so many chunks, once in a full group. A program
- * may wait for the seal, and a virtual disk caches all data until a flush. */
+/* A bundle is also synced early after this many chunks, which happens once in a
+ * full group. That shortens the seal, for which a program may wait: a virtual
+ * disk caches all data until a flush. */
 #define CHUNKS_UNSYNCED_MAX 36u
 
 /* As chunks_put(), but OK only says that the chunk is written. *bundle begins
@@ -81,38 +87,45 @@ void chunks_seal(struct chunks *chunks, struct chunk_bundle *bundle);
 /* A blank is an empty file with a durable name. A bundle in a blank needs no
  * sync of a directory, because chunks_open() would name its chunks again.
  *
- * This call makes the names of such bundles durable, and then new blanks if few
- * are left. One call at a time. */
+ * chunks_renew_blanks() makes the names of such bundles durable, and then new
+ * blanks if few are left. One call at a time.
+ */
 void chunks_renew_blanks(struct chunks *chunks);
 bool chunks_lack_blanks(const struct chunks *chunks); /* does not block */
 
 /* Makes the names of these chunks durable. A put that is under way, or was cut
- * short by a crash, has synced only the data of a name. IO (logged). */
+ * short by a crash, may have synced only the chunk's data, and not its name.
+ * Fails with IO (logged). */
 RFS_MUST_USE enum rfs_err chunks_sync_names(struct chunks *chunks,
 					    const uint64_t *ids, size_t count);
 
-/* bytes from offset (both inside the chunk) into data, verified block by
- * block; sha256, when given, is what the chunk must be. NOENT: not here.
- * CORRUPT: here, but not what it must be (or offset, bytes outside it). IO.
- * After an error, data may hold anything. */
+/* Reads `bytes` from `offset` of a chunk into `data`, and verifies each block.
+ * If `sha256` is not NULL, the chunk must have that hash. After an error,
+ * `data` may hold anything.
+ *
+ * Errors: NOENT if the chunk is not here; CORRUPT if it is damaged or has
+ * another hash, or if the range is outside it; IO.
+ */
 RFS_MUST_USE enum rfs_err chunks_read(struct chunks *chunks, uint64_t id,
 				      const uint8_t *sha256, uint32_t offset,
 				      uint32_t bytes, void *data);
 
-/* The file of a chunk, for a reader that checks the blocks itself by *file;
- * *fd is the caller's. The data may turn to zeros when the chunk is deleted.
- * NOENT, CORRUPT, IO. */
+/* Opens the file of a chunk, for a reader that checks the blocks itself against
+ * *file. The caller closes *fd. The data may turn to zeros when the chunk is
+ * deleted. Errors: NOENT, CORRUPT, IO. */
 RFS_MUST_USE enum rfs_err chunks_lend(struct chunks *chunks, uint64_t id,
 				      const uint8_t sha256[HASH_BYTES],
 				      struct chunkfile *file, int *fd);
 
-/* As chunks_read(), from such a file: for several reads of one chunk. */
+/* Like chunks_read(), from a file of chunks_lend(). Use it for several reads of
+ * one chunk. */
 RFS_MUST_USE enum rfs_err chunks_read_lent(struct chunks *chunks, int fd,
 					   const struct chunkfile *file,
 					   uint32_t offset, uint32_t bytes,
 					   void *data);
 
-/* Length and hash, from a sound head. NOENT, CORRUPT, IO. */
+/* Reads a chunk's length and hash from its verified head. Errors: NOENT,
+ * CORRUPT, IO. */
 RFS_MUST_USE enum rfs_err chunks_stat(struct chunks *chunks, uint64_t id,
 				      uint32_t *bytes,
 				      uint8_t sha256[HASH_BYTES]);
@@ -121,29 +134,32 @@ RFS_MUST_USE enum rfs_err chunks_stat(struct chunks *chunks, uint64_t id,
 int chunks_open_raw(const struct chunks *chunks, uint64_t id,
 		    struct bundle_slot *slot);
 
-/* The last put of this id became durable with this hash. Only recent puts of
- * this process are known, and the file may be gone since. Does not block. */
+/* Returns true if the last put of this id became durable with this hash. Only
+ * recent puts of this process are known, and the file may be gone since. Does
+ * not block. */
 bool chunks_was_put(const struct chunks *chunks, uint64_t id,
 		    const uint8_t sha256[HASH_BYTES]);
 
-/* There is a file of that name; says nothing about its content. */
+/* Returns true if the chunk has a file. It does not check the content. */
 bool chunks_has(struct chunks *chunks, uint64_t id);
 
-/* The length of that file or slot, without reading its data; 0: there is none.
- */
+/* Returns the length of the chunk's file or slot without reading its data, or 0
+ * if the chunk is not here. */
 uint64_t chunks_file_bytes(struct chunks *chunks, uint64_t id);
 
-/* Forget a chunk; nothing happens when it is not here. Not synced: an undone
- * delete leaves garbage, never harm. */
+/* Deletes a chunk, if it is here. The deletion is not synced: if a crash undoes
+ * it, that only leaves garbage. */
 void chunks_delete(struct chunks *chunks, uint64_t id);
 
-/* Call for every chunk here, in no order; false ends the walk. */
+/* Runs call() for every chunk here, in no order. The walk ends when call()
+ * returns false. */
 void chunks_each(struct chunks *chunks,
 		 bool (*call)(void *ctx, uint64_t id, uint64_t file_bytes),
 		 void *ctx);
 
-/* Call for the chunks of some directories: a few thousand. Begin with 0, and go
- * on with the result until that is 0. One such walk at a time. */
+/* Runs call() for the chunks of some directories, a few thousand chunks in all.
+ * Begin with `from` 0, and repeat with the result until the result is 0. Only
+ * one such walk may run at a time. */
 uint32_t chunks_walk(struct chunks *chunks, uint32_t from,
 		     void (*call)(void *ctx, uint64_t id), void *ctx);
 
@@ -152,7 +168,8 @@ uint32_t chunks_walk(struct chunks *chunks, uint32_t from,
 uint64_t chunks_bytes(const struct chunks *chunks);
 void chunks_set_bytes(struct chunks *chunks, uint64_t bytes);
 
-/* The directory, for disk_free_bytes(). Stays the store's. -1: it is out. */
+/* Returns the directory's descriptor for disk_free_bytes(), or -1 if the disk
+ * is out. The caller must not close it. */
 int chunks_dir_fd(const struct chunks *chunks);
 
 #endif

@@ -8,8 +8,9 @@
  * Each commit appends a frame without a sync. A checkpoint syncs the frames and
  * moves the note. So its cost follows the change, and it needs no free space.
  *
- * If the frames do not lead to the state, there is a gap. Only a new base is a
- * checkpoint then. The files stay as they are until it exists (D7).
+ * If the frames do not lead to the state, there is a gap. In that case only a
+ * new base can be a checkpoint, and the files stay as they are until that base
+ * exists (D7).
  *
  * The loop's thread only, except deltas_sync_run().
  */
@@ -24,26 +25,26 @@
 
 struct deltas;
 
-/* snapshots is borrowed. NULL: out of memory. */
+/* `snapshots` is borrowed. Returns NULL if out of memory. */
 struct deltas *deltas_new(struct snapshots *snapshots);
 void deltas_free(struct deltas *deltas); /* may be NULL */
 
 /* Finds base and checkpoint, and the frame at which the state in env stands. If
  * an earlier release wrote that state, its difference from the base becomes the
  * first frames. Call it whenever the state or the files were replaced. Blocks.
- * IO, NOSPC, NOMEM (logged); CORRUPT: the state is damaged. */
+ * Errors: IO, NOSPC, NOMEM (logged); CORRUPT if the state is damaged. */
 RFS_MUST_USE enum rfs_err deltas_follow(struct deltas *deltas,
 					struct lmdbkv *env);
 
-/* Writes the frame of a transaction that is about to be committed. It counts
- * only after deltas_committed(). IO, NOSPC, NOMEM. */
+/* Writes the frame of a transaction that is about to be committed. The frame
+ * counts only after deltas_committed(). Errors: IO, NOSPC, NOMEM. */
 RFS_MUST_USE enum rfs_err deltas_append(struct deltas *deltas,
 					const struct changeset *set,
 					uint64_t index, struct totals totals);
 void deltas_committed(struct deltas *deltas);
 
-/* Allocates so much behind the last frame, as far as the disk has it. A split
- * does the same for its file. */
+/* Allocates `bytes` after the last frame, as far as the disk has room.
+ * deltas_split() allocates the same amount in its new file. */
 void deltas_keep_room(struct deltas *deltas, uint64_t bytes);
 
 /* A checkpoint of the committed state in three steps; one at a time. */
@@ -55,18 +56,20 @@ struct deltas_sync {
 	struct changefile_mark from;
 	struct changefile_note note;
 	unsigned int copy;
-	/* After begin: BUSY, or CORRUPT for a damaged state. */
+	/* The result. After deltas_sync_begin() it is BUSY, or CORRUPT if the
+	 * state is damaged. */
 	enum rfs_err err;
 };
 
 /* Later frames go into a new file, so that a base of the committed state can
  * replace all earlier ones. Unless there is a gap, deltas_sync_begin() must
- * follow at once. IO, NOSPC: nothing has changed. */
+ * follow at once. After an error (IO, NOSPC), nothing has changed. */
 RFS_MUST_USE enum rfs_err deltas_split(struct deltas *deltas);
 
-/* There must be no gap. env has no write transaction. begin changes nothing,
- * and its result holds until the next split, checkpoint or restore. run blocks,
- * on any thread; skip it if the packs could not be synced (D1). end returns the
+/* There must be no gap, and `env` must have no write transaction.
+ * deltas_sync_begin() changes nothing; *sync stays valid until the next split,
+ * checkpoint or restore. deltas_sync_run() blocks, and may run on any thread.
+ * Skip it if the packs could not be synced (D1). deltas_sync_end() returns the
  * outcome. */
 void deltas_sync_begin(struct deltas *deltas, struct lmdbkv *env,
 		       struct deltas_sync *sync);
@@ -74,20 +77,22 @@ void deltas_sync_run(struct deltas_sync *sync);
 RFS_MUST_USE enum rfs_err deltas_sync_end(struct deltas *deltas,
 					  const struct deltas_sync *sync);
 
-/* The base of the last split is published. */
+/* Call it when the base of the last split is published. */
 void deltas_rebased(struct deltas *deltas, const struct snapshot_meta *base);
 
 bool deltas_have_gap(const struct deltas *deltas);
 
-/* Index 0: there is none. A checkpoint has no hash, and its bytes are about
- * those of a base at its index. */
+/* These return the base and the last checkpoint, with index 0 if there is none.
+ * A checkpoint has no hash, and its `bytes` estimate the size of a base at its
+ * index. */
 const struct snapshot_meta *deltas_base(const struct deltas *deltas);
 const struct snapshot_meta *deltas_checkpoint(const struct deltas *deltas);
 
-/* The meta record of that checkpoint; empty if it is not known. */
+/* Returns the meta record of the last checkpoint; empty if it is not known. */
 struct bytes deltas_checkpoint_meta(const struct deltas *deltas);
 
-/* The committed state. */
+/* Returns the mark after the last frame, which describes the committed
+ * state. */
 const struct changefile_mark *deltas_tail(const struct deltas *deltas);
 
 #endif

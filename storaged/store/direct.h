@@ -15,13 +15,13 @@
 #include "common/err.h"
 
 #define DIRECT_ALIGN_BYTES 4096u
-/* A direct write waits for the disk alone. Small files gain more from a batch
- * in the page cache. */
+/* The smallest size for a direct write. Each direct write waits for the disk by
+ * itself, so small files gain more from a batch in the page cache. */
 #define DIRECT_MIN_BYTES (512u * 1024)
 #define DIRECT_MAX_BYTES (2u * 1024 * 1024)
 #define DIRECT_KEPT	 2
 
-/* Staging buffers that are not in use. All zero: none yet. */
+/* Staging buffers that are not in use. A zeroed struct has no buffers. */
 struct direct {
 	uint8_t *_Atomic kept[DIRECT_KEPT];
 };
@@ -29,8 +29,9 @@ struct direct {
 void direct_fini(struct direct *direct);
 
 /* Write head and then body from an aligned offset. The file still needs its
- * sync. NOTSUP: the length, the file system or the memory does not allow it;
- * write the same in the ordinary way. IO, NOSPC. Not logged. */
+ * sync. Returns NOTSUP if the length, the file system or the memory does not
+ * allow a direct write; use an ordinary write then. Other errors: IO, NOSPC.
+ * Nothing is logged. */
 RFS_MUST_USE enum rfs_err direct_write(struct direct *direct, int fd,
 				       struct bytes head, struct bytes body,
 				       uint64_t offset);

@@ -1,6 +1,6 @@
-/* The file systems to which a node writes. An operator may mount another one on
- * any folder of data_dir, or set chunk_dir. The node is full if one of them is.
- */
+/* The file systems to which a node writes. An operator may mount another file
+ * system on any folder of data_dir, or set chunk_dir. The node is full if one
+ * of them is. */
 #ifndef RAFTFS_STORAGED_STORE_DISKS_H
 #define RAFTFS_STORAGED_STORE_DISKS_H
 
@@ -15,7 +15,8 @@ struct disks {
 	uint32_t count;
 	struct disks_entry {
 		int fd;		 /* for the questions of disk.h about space */
-		const char *dir; /* below data_dir; NULL: it is chunk_dir */
+		/* its folder in data_dir; NULL for chunk_dir */
+		const char *dir;
 		struct cow_disk cow;
 	} list[DISKS_MAX];
 };
@@ -25,18 +26,18 @@ struct disks {
 void disks_find(struct disks *disks, const char *dir, int dir_fd);
 void disks_close(struct disks *disks);
 
-/* The fd stays borrowed. -1: that disk does not count. Nor does it if data_dir
- * has the same file system. */
+/* Sets the descriptor of chunk_dir, which stays borrowed. The disk does not
+ * count if `fd` is -1, or if data_dir is on the same file system. */
 void disks_set_chunk_dir(struct disks *disks, int fd);
 
-/* Once a second: follows the sizes of the file systems. */
+/* Call it once a second. It updates the sizes of the file systems. */
 void disks_measure(struct disks *disks);
 
-/* The one for large data. */
+/* Returns the disk that holds the large chunks. */
 const struct disks_entry *disks_of_chunks(const struct disks *disks);
 
-/* A file system of data_dir copies on write, and has no block left. Nothing
- * can be written there, not even the log. */
+/* Returns true if a file system of data_dir copies on write, and has no block
+ * left. Nothing can be written there, not even the log. */
 bool disks_lack_blocks(const struct disks *disks);
 
 #endif

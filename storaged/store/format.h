@@ -3,7 +3,8 @@
  * It gives the cluster's version (log/version.h). A node that cannot apply a
  * command stops there.
  *
- * A record of the host (KV_HOST_PREFIX), in the transaction of the entry.
+ * The format is kept in a record of the host (KV_HOST_PREFIX), which is written
+ * in the same transaction as the entry.
  */
 #ifndef RAFTFS_STORAGED_STORE_FORMAT_H
 #define RAFTFS_STORAGED_STORE_FORMAT_H
@@ -19,10 +20,11 @@
 /* A new cluster has at least this version. Later formats only add speed. */
 #define FORMAT_FOUNDING 27u
 
-/* 0: none is recorded. */
+/* Returns 0 if no format is recorded. */
 uint32_t format_load(struct kv *kv);
 
-/* An entry with this command is applied. *newest as format_load() gave it. */
+/* Records the format of a command that is being applied, if it is newer than
+ * *newest. Initialize *newest with format_load(). */
 void format_note(struct kv *kv, struct bytes command, uint32_t *newest);
 
 #endif

@@ -14,17 +14,19 @@
 /* Any thread. Cannot fail: a broken OpenSSL is a CHECK. */
 void hash_bytes(const void *data, size_t bytes, uint8_t hash[HASH_BYTES]);
 
-/* The data has this hash. Any thread. The process remembers the CRC32C of data
- * that has matched recently, so a repeated check costs only that sum. */
+/* Returns true if the data has this hash. Any thread. The process remembers the
+ * CRC32C of data that has matched recently, so a repeated check costs only that
+ * sum. */
 bool hash_matches(const void *data, size_t bytes,
 		  const uint8_t hash[HASH_BYTES]);
 
-/* The whole of an open file, from its start; the file position is not moved.
- * Blocks. *bytes: how much was hashed. IO (logged). Any thread. */
+/* Hashes a whole open file from its start, without moving the file position,
+ * and sets *bytes to the length hashed. Blocks; any thread. Fails with IO
+ * (logged). */
 RFS_MUST_USE enum rfs_err hash_file(int fd, uint64_t *bytes,
 				    uint8_t hash[HASH_BYTES]);
 
-/* The same, but BUSY once *stop is set. stop may be NULL. */
+/* Like hash_file(), but returns BUSY once *stop is set. `stop` may be NULL. */
 RFS_MUST_USE enum rfs_err hash_file_until(int fd, const atomic_bool *stop,
 					  uint64_t *bytes,
 					  uint8_t hash[HASH_BYTES]);

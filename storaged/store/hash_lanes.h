@@ -10,11 +10,13 @@
 #define HASH_LANES	 8u
 #define HASH_BLOCK_BYTES 64u
 
-/* 1 to HASH_LANES messages. The time depends only on the longest. */
+/* Hashes 1 to HASH_LANES messages. The time depends only on the longest
+ * message. */
 void hash_lanes(const struct bytes *messages, uint32_t count,
 		uint8_t (*hashes)[HASH_BYTES]);
 
-/* From this count on it beats hash_bytes(); above HASH_LANES: never. The first
+/* Returns the least number of messages for which hash_lanes() is faster than
+ * hash_bytes(). A result above HASH_LANES means that it never is. The first
  * call measures both for about a millisecond. */
 uint32_t hash_lanes_count_min(void);
 
