@@ -15,16 +15,17 @@ extern const struct checkpoint_events wiring_checkpoint;
 extern const struct cluster_events wiring_cluster;
 extern const struct housekeeping_events wiring_housekeeping;
 
-/* As runtime.on_fail. */
+/* The handler for runtime.on_fail. */
 void wiring_fail(void *ctx, enum rfs_err why);
 
-/* As restore_deps.restored. */
+/* The handler for restore_deps.restored. */
 void wiring_restored(void *ctx, const struct id_spans *changed);
 
-/* Tell all that depend on the remote clients, if the roll has changed. */
+/* If the roll of remote clients has changed, tells all modules that depend on
+ * it. */
 void wiring_follow_clients(struct storaged *s);
 
-/* As applier_deps.second_ended. */
+/* The handler for applier_deps.second_ended. */
 void wiring_second_ended(void *ctx);
 
 #endif

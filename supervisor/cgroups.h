@@ -1,10 +1,11 @@
-/* One cgroup2 directory per child: <own>/raftfs/<self>/<child>, own being the
- * supervisor's cgroup, which is the mount's root unless an init system gave it
- * another.
+/* One cgroup2 directory for each child: <own>/raftfs/<self>/<child>. <own> is
+ * the supervisor's cgroup, which is the root of the cgroup mount unless an init
+ * system gave the supervisor another.
  *
- * They are where per-daemon accounting and the network probes attach, and how
- * a stuck child is killed with all it started. Without cgroup2, or the right
- * to it, everything works but these; one line says so.
+ * The cgroups serve for the accounting of each daemon, for attaching the
+ * network probes, and for killing a stuck child with all its descendants.
+ * Without cgroup2, or without the right to use it, everything else works, and
+ * one log line says so.
  */
 #ifndef RAFTFS_SUPERVISOR_CGROUPS_H
 #define RAFTFS_SUPERVISOR_CGROUPS_H
@@ -12,18 +13,19 @@
 #include "supervisor/core/order.h"
 
 struct cgroups {
-	char path[1024];	/* of the node's directory; "": none */
-	int lock_fd;		/* of that directory, flocked: it is ours */
-	int fd[ORDER_CHILDREN]; /* of the children's directories; -1: none */
-	char warning[256];	/* why there are none; "" */
+	char path[1024];	/* the node's directory; "" without cgroups */
+	int lock_fd;		/* that directory, locked with flock(2) */
+	int fd[ORDER_CHILDREN]; /* the children's directories, or -1 */
+	char warning[256];	/* why there are no cgroups, or "" */
 };
 
-/* Never fails; what is missing is in warning, logged. names: the children's
- * directories. */
+/* Makes the cgroups. It never fails: a problem is logged and noted in
+ * groups->warning. `names` are the names of the children's directories. */
 void cgroups_open(struct cgroups *groups, const char *self,
 		  const char *const names[ORDER_CHILDREN]);
 
-/* SIGKILL to everything in the child's directory; nothing without one. */
+/* Sends SIGKILL to all processes in the child's cgroup. Does nothing if the
+ * child has no cgroup. */
 void cgroups_kill(const struct cgroups *groups, enum order_child which);
 
 /* Remove the directories; the children must be gone. */

@@ -7,8 +7,9 @@
 /* Give one event to the child's state machine, and carry out its effects. */
 void children_step(struct child *child, enum supervise_event event);
 
-/* Look at the children whose heartbeat is late, and tell when an unstable child
- * has become stable. At each pulse, and before a SUPERVISE_EV_TICK. */
+/* Checks the children whose heartbeat is late, and reports when an unstable
+ * child has become stable. Call it at each pulse, and before a
+ * SUPERVISE_EV_TICK. */
 void children_look(struct supervisor *supervisor);
 
 /* While the node stops: stop the next child in order. Ends the loop when none
@@ -21,15 +22,16 @@ int64_t children_running_ns(struct supervisor *supervisor);
 /* Take the limits for restarts and stops from the configuration in force. */
 void children_set_policy(struct supervisor *supervisor);
 
-/* Send READY=1 to the init system, once. A boot waits for it, so a node that is
- * slow or cannot start sends it too. */
+/* Send READY=1 to the init system, once. The host's boot waits for this
+ * message, so a node sends it even if it is slow or cannot start. */
 void children_end_start(struct supervisor *supervisor);
 
 /* Send the children's states to the init system; log a change of health. */
 void children_tell_health(struct supervisor *supervisor);
 
-/* Make this the configuration in force and hand it to the children. If it moves
- * this node, they are restarted instead. IO: logged, nothing changed. */
+/* Puts `fresh` in force and hands it to the children. If it changes this node's
+ * address or ports, the children are restarted instead. After IO (logged),
+ * nothing has changed. */
 RFS_MUST_USE enum rfs_err children_configure(struct supervisor *supervisor,
 					     const struct config *fresh);
 

@@ -10,11 +10,13 @@
 
 #include "supervisor/supervisor.h"
 
-/* Notes each crash as a failure of that child, which has died with its
- * supervisor. To be called once, before the child starts. */
+/* Records each crash of an earlier supervisor as a failure of this child,
+ * because the child died with that supervisor. Call it once, before the child
+ * starts. */
 void crashes_recall(struct child *child);
 
-/* The crashes so far do not count for later supervisors. */
+/* Forgets the crashes so far, so that they do not count for later
+ * supervisors. */
 void crashes_forget(void);
 
 #endif

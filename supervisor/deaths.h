@@ -7,9 +7,10 @@
 #include "common/config/config.h"
 #include "common/os/keys.h"
 
-/* One signed datagram (proto/death.h) to each peer's raft_port. To be called
- * after waitpid() returned raftd and its page was revoked. A hint: what cannot
- * be sent is logged and not repeated. Never blocks. */
+/* Sends one signed datagram (proto/death.h) to each peer's raft_port. Call it
+ * after waitpid() has returned raftd's pid, and raftd's page was revoked. The
+ * notice is only a hint, so a failed send is logged and not repeated. Never
+ * blocks. */
 void deaths_tell(const struct config *config, const struct node_key *key,
 		 uint64_t incarnation, uint64_t term_led);
 

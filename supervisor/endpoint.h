@@ -17,29 +17,34 @@
 
 struct endpoint_choices {
 	const struct config_node *logged;
-	const struct config_node *in_use; /* NULL: the daemons do not run */
+	/* NULL while the daemons do not run */
+	const struct config_node *in_use;
 	const struct config_node *written;
 };
 
-/* One of the choices. If none can be bound: in_use, or else logged. Without
- * in_use it may block for 2 s, until killed daemons have closed their ports. */
+/* Returns one of the choices. If none can be bound, returns `in_use`, or else
+ * `logged`. Without in_use it may block for 2 s, until killed daemons have
+ * closed their ports. */
 const struct config_node *
 endpoint_choose(const struct endpoint_choices *choices);
 
-/* Give this node that endpoint in config. If a peer has it there, the peers
- * have moved too, and get their endpoints from `written`, which is raftfs.conf.
- * False: two nodes would still share a port; config is unchanged. */
+/* Gives this node `endpoint` in *config. If a peer has the same endpoint in
+ * *config, the peers have moved too, and get their endpoints from `written`,
+ * which is raftfs.conf. Returns false, and leaves *config unchanged, if two
+ * nodes would still share a port. */
 bool endpoint_apply(struct config *config, const struct config_node *endpoint,
 		    const struct config *written);
 
-/* The message for that case; %s is the path of raftfs.conf. */
+/* The message for a failure of endpoint_apply(); %s is the path of
+ * raftfs.conf. */
 #define ENDPOINT_CLASH                                                         \
 	"%s: " CONFIG_MEMBERS_FILE " has another node at the new address of "  \
 	"this one; add that node's section with its present address"
 
 #define ENDPOINT_TEXT_BYTES (HOST_BYTES + 32)
 
-/* "10.0.0.1 ports 7101, 7102, 7103". Returns text. */
+/* Writes a text such as "10.0.0.1 ports 7101, 7102, 7103", and returns
+ * `text`. */
 const char *endpoint_text(const struct config_node *node,
 			  char text[ENDPOINT_TEXT_BYTES]);
 

@@ -18,11 +18,11 @@ struct exits_errors {
 };
 
 /* Reads the errors that wait on a child's channel (log_copy_errors()). Never
- * blocks. False: no more will come. */
+ * blocks. Returns false if no more errors can come. */
 bool exits_read_errors(struct exits_errors *errors, int channel_fd);
 
-/* Joins the errors of the last ten seconds; "" without any. The older one is
- * cut to fit. */
+/* Joins the errors of the last ten seconds into `text`, which is "" if there
+ * are none. The older error is cut to fit. */
 void exits_recent_errors(const struct exits_errors *errors,
 			 char text[EXITS_ERROR_BYTES]);
 
@@ -31,7 +31,8 @@ void exits_recent_errors(const struct exits_errors *errors,
 void exits_watch_memory(void);
 
 /* Writes a text such as "exit 74 (its disk failed)" or "signal 9 (Killed), out
- * of memory". cause: why the supervisor has sent a signal; NULL: it has not. */
+ * of memory". `cause` says why the supervisor sent a signal, and is NULL if it
+ * sent none. */
 void exits_describe(const siginfo_t *info, const char *cause,
 		    char text[EXITS_TEXT_BYTES]);
 

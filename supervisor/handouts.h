@@ -4,34 +4,38 @@
 
 #include "supervisor/supervisor.h"
 
-/* To a child just started: make new what its start makes new, hand it its
- * first batch, ending in HANDOUT_START, then the siblings their share of what
- * is new. IO (logged): a page could not be made; the child should not go on. */
+/* Call it for a child that has just started. It makes the pages and links that
+ * the child's start renews. It sends the child its first batch of handouts,
+ * which ends with HANDOUT_START. Then it sends the new pages and links to the
+ * other children that use them. Returns IO (logged) if a page could not be
+ * made; the child should then not go on. */
 RFS_MUST_USE enum rfs_err handouts_start(struct supervisor *supervisor,
 					 enum order_child which);
 
-/* TCP's round trips, to timesyncd, once the probes count. */
+/* Sends timesyncd the map of TCP round trips, if the probes run. */
 void handouts_paths(struct supervisor *supervisor);
 
-/* This node's state, to the daemons that report it to other nodes. Errors are
- * logged. */
+/* Sends this node's state to the daemons that report it to other nodes. Errors
+ * are logged. */
 void handouts_status(struct supervisor *supervisor);
 
-/* The configuration again, to all who run or to one. */
+/* Send the configuration again, to all running children or to one child. */
 void handouts_config(struct supervisor *supervisor);
 void handouts_config_to(struct child *child);
 
-/* Our standard error, to all who run. */
+/* Sends the supervisor's standard error to all running children. */
 void handouts_log(struct supervisor *supervisor);
 
-/* The VMClock device, once it exists: the sandboxes of those who run hide it.
- */
+/* Sends the VMClock device, once it exists. Running children cannot open it
+ * themselves, because their sandboxes hide it. */
 void handouts_vmclock(struct supervisor *supervisor);
 
-/* Put the effective configuration into a new sealed memfd. -1: logged. */
+/* Put the effective configuration into a new sealed memfd. On failure, logs the
+ * reason and returns -1. */
 int handouts_make_config(const struct config *config);
 
-/* The addresses of host names, unless the child has the present ones. */
+/* Sends the addresses of host names, unless the child already has the present
+ * addresses. */
 void handouts_names(struct child *child);
 
 #endif

@@ -10,7 +10,8 @@
 #include <stdbool.h>
 #include <sys/types.h>
 
-/* The numbers are sent, also by a supervisor of an earlier release. */
+/* These numbers are sent between processes, also by supervisors of earlier
+ * releases, so they must not change. */
 enum hangup_outcome {
 	HANGUP_REFUSED,
 	HANGUP_APPLIED,
@@ -20,15 +21,17 @@ enum hangup_outcome {
 	HANGUP_METRICS_FAILED,
 };
 
-/* Block SIGHUP, and return a descriptor that receives it. -1: logged. */
+/* Block SIGHUP, and return a descriptor that receives it. On failure, logs the
+ * reason and returns -1. */
 int hangup_open(void);
 
-/* False: no signal is pending. *asker is 0 if the sender wants no answer. */
+/* Returns false if no signal is pending. *asker is 0 if the sender wants no
+ * answer. */
 bool hangup_receive(int fd, pid_t *asker);
 void hangup_answer(pid_t asker, enum hangup_outcome outcome);
 
-/* The other end: wait for the answer of that supervisor, at most a minute.
- * False: the reason was printed. */
+/* The sender's side: sends SIGHUP to `supervisor`, and waits at most a minute
+ * for the answer. On failure, prints the reason and returns false. */
 bool hangup_ask(pid_t supervisor);
 
 #endif

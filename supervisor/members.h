@@ -1,4 +1,4 @@
-/* The members as raftd has written them, laid over the node sections of
+/* Applies members.conf, which raftd writes, on top of the node sections of
  * raftfs.conf. */
 #ifndef RAFTFS_SUPERVISOR_MEMBERS_H
 #define RAFTFS_SUPERVISOR_MEMBERS_H
@@ -7,19 +7,23 @@
 
 #include "supervisor/supervisor.h"
 
-/* Lay members.conf over config and note what it says of this node. A file that
- * cannot be used is told and left alone: raftd goes by its log, and writes a
- * new one. This node gets the endpoint that endpoint_choose() finds; in_use is
- * the present one, NULL before the daemons start: then this also waits for the
- * addresses of host names (names_await()). */
+/* Applies members.conf to *config, and notes what the file says about this
+ * node. An unusable file is logged and left alone, because raftd follows its
+ * log and writes a new file.
+ *
+ * This node gets the endpoint that endpoint_choose() finds. `in_use` is the
+ * present endpoint, or NULL before the daemons start. With NULL, the call also
+ * waits for the addresses of host names (names_await()).
+ */
 void members_overlay(struct supervisor *supervisor, struct config *config,
 		     const struct config_node *in_use);
 
-/* Call it regularly: the host may have got or lost an address. */
+/* Call it regularly, because the host may have gained or lost an address. */
 void members_check_endpoint(struct supervisor *supervisor);
 
-/* raftd wrote members.conf as of this log entry. Children are handed what
- * follows from it, unless it is no news. */
+/* Call it when raftd has written members.conf as of the log entry `index`.
+ * Unless that index is already known, the children get the resulting
+ * configuration. */
 void members_changed(struct supervisor *supervisor, uint64_t index);
 
 /* A reload may not change the founders once the cluster has started. A joining
@@ -27,8 +31,9 @@ void members_changed(struct supervisor *supervisor, uint64_t index);
 bool members_may_reload(const struct supervisor *supervisor,
 			const struct config *fresh);
 
-/* False: `fresh` has a new address or port in this node's section, and the node
- * would not listen there: the log says otherwise, or it cannot be bound. */
+/* Returns false if `fresh` has a new address or port in this node's section,
+ * but the node would not listen there. That happens if the log has another
+ * endpoint, or if the new endpoint cannot be bound. */
 bool members_would_listen(const struct supervisor *supervisor,
 			  const struct config *fresh);
 

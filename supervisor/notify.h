@@ -1,7 +1,7 @@
 /* The socket on which children speak the readiness protocol of sd_notify(3).
  *
- * Every datagram carries the kernel's word on who sent it; only a child's own
- * process is listened to.
+ * The kernel attaches the sender's credentials to each datagram. Only datagrams
+ * from a child's own process are accepted.
  */
 #ifndef RAFTFS_SUPERVISOR_NOTIFY_H
 #define RAFTFS_SUPERVISOR_NOTIFY_H
@@ -17,29 +17,37 @@
 #define NOTIFY_STATUS_MAX 160
 
 struct notify {
-	pid_t pid; /* of the sender, in our namespace */
+	pid_t pid; /* the sender's pid, in the supervisor's namespace */
 	bool ready;
 	bool stopping;
 	bool watchdog;
-	uint64_t members_index;	 /* "X_MEMBERS=7": raftd wrote members.conf as
-				  * of this log entry; 0: nothing said */
-	char lookup[HOST_BYTES]; /* "X_LOOKUP=": a host name; "": none */
-	/* "X_CONFIG=3": it has dealt with that generation; 0: nothing said. */
+	/* From "X_MEMBERS=7": raftd wrote members.conf as of this log entry. 0
+	 * if absent. */
+	uint64_t members_index;
+	/* From "X_LOOKUP=": a host name to look up. "" if absent. */
+	char lookup[HOST_BYTES];
+	/* From "X_CONFIG=3": the child has handled this generation of the
+	 * configuration. 0 if absent. */
 	uint64_t config_generation;
-	char config_fault[NOTIFY_STATUS_MAX]; /* "X_FAULT="; "": it applies */
+	/* From "X_FAULT=": why the child cannot apply that configuration. "" if
+	 * it has applied it. */
+	char config_fault[NOTIFY_STATUS_MAX];
 	bool has_status;
 	char status[NOTIFY_STATUS_MAX];	 /* printable, one line */
-	char refused[NOTIFY_STATUS_MAX]; /* "X_REFUSED=": system calls that its
-					  * sandbox refused; "": nothing said */
+	/* From "X_REFUSED=": the system calls that the child's sandbox refused.
+	 * "" if absent. */
+	char refused[NOTIFY_STATUS_MAX];
 };
 
-/* A non-blocking socket bound to path, for user (may be ""). -1: logged. */
+/* Returns a non-blocking socket that is bound to `path`, for `user` (may be
+ * ""). On failure, logs the reason and returns -1. */
 int notify_listen(const char *path, const char *user);
 
-/* BUSY: none waiting. INVALID: one was dropped (no credentials, too long). */
+/* Returns BUSY if no datagram waits. Returns INVALID if a datagram was dropped,
+ * because it had no credentials or was too long. */
 RFS_MUST_USE enum rfs_err notify_receive(int fd, struct notify *notify);
 
-/* The text of one datagram; for notify_receive() and tests. */
+/* Parses the text of one datagram, for notify_receive() and tests. */
 void notify_parse(char *text, struct notify *notify);
 
 #endif

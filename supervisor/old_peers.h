@@ -7,8 +7,9 @@
 #include "common/os/keys.h"
 
 /* Unless this release has run on data_dir, asks each member for its release.
- * False: the node must not start (logged). It writes no file, and waits 2 s for
- * a silent member. Call it before the data directory is locked. */
+ * Returns false if the node must not start (logged). It writes no file, and
+ * waits 2 s for a silent member. Call it before the data directory is
+ * locked. */
 bool old_peers_allow_start(const struct config *config,
 			   const struct node_key *key);
 

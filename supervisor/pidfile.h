@@ -7,14 +7,14 @@
 #include "common/err.h"
 
 /* Take the lock and write our pid. *fd holds the lock until it is closed (by
- * the kernel too: a killed supervisor leaves no stale lock). BUSY: another
- * one runs, logged with its pid; IO (logged). */
+ * the kernel too: a killed supervisor leaves no stale lock). Errors are logged:
+ * BUSY if another supervisor runs (with its pid); IO. */
 RFS_MUST_USE enum rfs_err pidfile_take(const char *path, int *fd);
 
-/* Whether a supervisor runs that has taken it. */
+/* Returns true if a running supervisor holds the lock. */
 bool pidfile_is_held(const char *path);
 
-/* Remove the file and let go. */
+/* Removes the file and releases the lock. */
 void pidfile_drop(const char *path, int fd);
 
 #endif

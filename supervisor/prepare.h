@@ -7,11 +7,13 @@
 #include "common/config/config.h"
 
 /* Make run_dir and data_dir. As root, give them and the key to supervisor.user.
- * A directory that others use keeps its owner and mode. False: logged. */
+ * A directory that others use keeps its owner and mode. On failure, logs the
+ * reason and returns false. */
 bool prepare_files(const struct config *config);
 
-/* As root, check the node and do all that a supervisor cannot do which runs as
- * `user`. Sets supervisor.user. False: logged. */
+/* Run as root. Checks the node, and does all that a supervisor running as
+ * `user` cannot do. Sets supervisor.user. On failure, logs the reason and
+ * returns false. */
 bool prepare_for(struct config *config, const char *user);
 
 /* Give root's files of the section `objects` to supervisor.user. Part of

@@ -5,17 +5,19 @@
 
 #include "supervisor/supervisor.h"
 
-/* Run `raftfs-bpf -c CONFIG -g CGROUP`, CGROUP being the node's directory with
- * one directory per child, all of them filled by now. It loads, attaches, pins
- * and exits; when it is absent or refuses, one line says so. */
+/* Runs `raftfs-bpf -c CONFIG -g CGROUP`. CGROUP is the node's cgroup directory,
+ * and each child must already be in its subdirectory. raftfs-bpf loads,
+ * attaches and pins the probes, and exits. If it is absent or fails, one log
+ * line says so. */
 void probes_start(struct supervisor *supervisor);
 
 /* The peers or their addresses have changed: load the probes again. */
 void probes_follow_peers(struct supervisor *supervisor);
 
-/* At an orderly stop: take the pins away by `raftfs-bpf -c CONFIG -u`, when
- * they were ever asked for. Blocks until it is done, PROBES_UNLOAD_MS at most.
- * (When the supervisor dies they stay and go on counting.) */
+/* Call probes_stop() at an orderly stop. If the probes were ever started, it
+ * removes their pins with `raftfs-bpf -c CONFIG -u`, and blocks for at most
+ * PROBES_UNLOAD_MS. If the supervisor dies instead, the probes stay and go on
+ * counting. */
 #define PROBES_UNLOAD_MS 2000
 void probes_stop(struct supervisor *supervisor);
 

@@ -1,4 +1,4 @@
-/* Starting a program: what a child inherits, listed once, and nothing else. */
+/* Starts a program. The child inherits only what this header lists. */
 #ifndef RAFTFS_SUPERVISOR_SPAWN_H
 #define RAFTFS_SUPERVISOR_SPAWN_H
 
@@ -9,32 +9,42 @@
 #include "common/err.h"
 
 struct spawn {
-	const char *path;	 /* of the program */
+	const char *path;	 /* the program's path */
 	const char *const *argv; /* NULL-terminated */
-	const char *user;	 /* to become before exec; "": as we are */
-	/* 0: ours; below it root's to give, and with it the right to real-time
-	 * priority 1. Its threads inherit it */
+	/* The user to become before exec; "" keeps the present user. */
+	const char *user;
+	/* The child's nice value, which its threads inherit; 0 keeps the
+	 * supervisor's. Only root can set a negative value, which also brings
+	 * the right to real-time priority 1. */
 	int nice;
-	uint64_t capabilities;	 /* all it keeps, unless root: 1 << CAP_... */
-	const char *notify_path; /* its NOTIFY_SOCKET; NULL: none */
-	int64_t watchdog_ns;	 /* its WATCHDOG_USEC; 0: none */
-	int channel_fd; /* becomes descriptor 3 (HANDOUT_FD); -1: none */
-	int cgroup_fd;	/* directory to be born in; -1: ours */
-	/* In the journal, its lines have the name argv[0]. The caller then
-	 * takes its exit with streams_take_exit(). */
+	/* The only capabilities that a child other than root keeps, as bits 1
+	 * << CAP_... */
+	uint64_t capabilities;
+	const char *notify_path; /* the child's NOTIFY_SOCKET, or NULL */
+	int64_t watchdog_ns;	 /* sets the child's WATCHDOG_USEC, unless 0 */
+	int channel_fd; /* becomes descriptor 3 (HANDOUT_FD), unless -1 */
+	/* The cgroup directory in which the child starts; -1 keeps the
+	 * supervisor's cgroup. */
+	int cgroup_fd;
+	/* The child's lines in the journal get the name argv[0]. The caller
+	 * must then take the child's exit with streams_take_exit(). */
 	bool has_own_name;
 };
 
-/* clone3 and exec. Besides channel_fd the child has stdin from /dev/null, our
- * stdout and stderr; default signals; our environment with the two variables
- * above; and it is sent SIGTERM when we die. *pidfd is the caller's. An exec
- * that fails is logged by the child, which exits with 127. Errors: IO
- * (logged). */
+/* Starts the child with clone3 and exec. Besides channel_fd, the child has
+ * stdin from /dev/null, and the supervisor's stdout and stderr. It has default
+ * signal handling, and the supervisor's environment plus NOTIFY_SOCKET and
+ * WATCHDOG_USEC. It gets SIGTERM when the supervisor dies.
+ *
+ * The caller owns *pidfd. If exec fails, the child logs that and exits with
+ * 127. Errors: IO (logged).
+ */
 RFS_MUST_USE enum rfs_err spawn_child(const struct spawn *spawn, pid_t *pid,
 				      int *pidfd);
 
-/* The path of a program of ours: beside this one, or where it was installed.
- * NOENT when it is in neither place; path then names the first. */
+/* Finds a program of raftfs, beside the running program or in the installation
+ * directory. Returns NOENT if it is in neither place; `path` then names the
+ * first place. */
 RFS_MUST_USE enum rfs_err spawn_find(const char *program, char *path,
 				     size_t size);
 

@@ -11,13 +11,14 @@
 #include <stdbool.h>
 
 /* Connects to the socket that standard error is connected to. Never blocks, and
- * neither does the stream. -1: logged. */
+ * neither does the stream. On failure, logs the reason and returns -1. */
 int streams_open(const char *program);
 
 /* Takes over the supervisor's copy of a child's stream. */
 void streams_keep(pid_t pid, int fd);
 
-/* Replaces waitid(2), for any child. False: the child still runs. */
+/* Use this instead of waitid(2) for every child. Returns false if the child
+ * still runs. */
 bool streams_take_exit(int pidfd, siginfo_t *info);
 
 /* Reaps the children whose streams journald has read. To be called often. */

@@ -24,39 +24,52 @@ struct child {
 	struct supervisor *supervisor;
 	enum order_child which;
 	struct supervise life;
-	pid_t pid;			/* 0: no process */
-	int pidfd;			/* -1 */
-	int channel_fd;			/* our end of the handout channel; -1 */
-	ev_io exited;			/* on pidfd */
-	char status[NOTIFY_STATUS_MAX]; /* its own STATUS= line */
-	char refused[NOTIFY_STATUS_MAX]; /* system calls, of this process */
-	ev_io erred;			/* on channel_fd */
-	struct exits_errors errors;	/* of this process */
-	const char *signalled_for;	/* why it was aborted or killed; NULL */
-	bool is_spared;			/* the watchdog waits for it, as logged */
-	bool is_unstable;		/* as last told */
-	/* Of the last exit that the supervisor has not asked for; "": none. */
+	pid_t pid;			/* 0 while there is no process */
+	int pidfd;			/* -1 while there is no process */
+	/* The supervisor's end of the handout channel, or -1. */
+	int channel_fd;
+	ev_io exited;			/* watches pidfd */
+	char status[NOTIFY_STATUS_MAX]; /* the child's own STATUS= line */
+	/* The system calls that the sandbox has refused to the present
+	 * process. */
+	char refused[NOTIFY_STATUS_MAX];
+	/* watches channel_fd for logged errors */
+	ev_io erred;
+	struct exits_errors errors;	/* logged by the present process */
+	/* Why the supervisor aborted or killed the process, or NULL. */
+	const char *signalled_for;
+	/* The log already says that the watchdog waits for this silent but busy
+	 * child. */
+	bool is_spared;
+	bool is_unstable;		/* as last reported */
+	/* These two describe the last exit that the supervisor had not asked
+	 * for; "" if there was none. */
 	char last_exit[EXITS_TEXT_BYTES];
 	char last_error[EXITS_ERROR_BYTES];
-	int64_t started_raw_ns;		/* of this process */
-	uint64_t names_generation;	/* that it has received */
+	int64_t started_raw_ns;		/* when the present process started */
+	/* The generation of host names' addresses that the child has
+	 * received. */
+	uint64_t names_generation;
 };
 
 struct supervisor {
 	struct ev_loop *loop;
-	struct config config;  /* in force */
+	struct config config;  /* the configuration in force */
 	struct config written; /* raftfs.conf alone, without members.conf */
 	struct node_key key; /* signs death notices */
 	int config_fd;	     /* sealed memfd of the effective configuration */
 	uint64_t config_generation;
-	enum config_standing standing; /* what members.conf says of us */
-	uint64_t members_index;	       /* of the one in force; 0: not known */
+	/* what members.conf says about this node */
+	enum config_standing standing;
+	/* The log index of the members.conf in force; 0 if unknown. */
+	uint64_t members_index;
 	char members_warning[160];
 	struct config_node logged; /* this node as members.conf has it */
 	char endpoint_advice[ENDPOINT_ADVICE_BYTES]; /* as last logged */
-	char address_warning[112]; /* this host lacks the address in use; "" */
+	/* The warning that this host lacks the address in use, or "". */
+	char address_warning[112];
 	ev_timer endpoint_check;
-	char reload_warning[512]; /* why the last reload was refused; "" */
+	char reload_warning[512]; /* why the last reload was refused, or "" */
 	struct supervise_policy policy;
 	struct child children[ORDER_CHILDREN];
 	struct page_slot clock;
@@ -69,41 +82,45 @@ struct supervisor {
 	char notify_path[CONFIG_PATH_MAX + 16];
 	bool stopping;
 	bool said_ready;	  /* READY=1 went to the init system */
-	enum order_health health; /* as last told */
+	enum order_health health; /* as last reported */
 	int64_t started_ns;
 
 	struct running running; /* the clock for the children's time limits */
 	ev_timer pulse;		/* reads `running` every RUNNING_PULSE_NS */
-	ev_timer deadline; /* the earliest of the children's */
+	ev_timer deadline; /* fires at the earliest deadline of a child */
 	ev_timer start_limit; /* runs until said_ready */
 	ev_io notified;
 	bool handed_vmclock;
-	ev_timer alive; /* WATCHDOG=1 to the init system */
+	ev_timer alive; /* sends WATCHDOG=1 to the init system */
 	ev_signal terminated;
 	ev_signal interrupted;
 	int hangup_fd;
-	ev_io reload; /* on hangup_fd */
-	ev_signal child_died; /* as process 1 only: strangers to reap */
+	ev_io reload; /* watches hangup_fd */
+	/* Only if the supervisor is process 1: reaps orphaned processes. */
+	ev_signal child_died;
 
 	/* The short-lived probe loader. */
 	ev_io probes_exited;
-	bool probes_asked; /* it was started: there may be pins */
-	bool probes_stale; /* the peers changed while it ran */
-	pid_t probes_pid;  /* 0: not running */
+	bool probes_asked; /* the loader was started, so pins may exist */
+	bool probes_stale; /* the peers changed while the loader ran */
+	pid_t probes_pid;  /* 0 while the loader does not run */
 	int probes_pidfd;
 	char probes_warning[160];
-	int paths_fd; /* TCP's round trips, for timesyncd; -1: no probe */
+	/* The map of TCP round trips for timesyncd; -1 without the probe. */
+	int paths_fd;
 };
 
-extern const char *const supervisor_names[ORDER_CHILDREN]; /* "raftd" */
+/* The children's names, such as "raftd". */
+extern const char *const supervisor_names[ORDER_CHILDREN];
 
 /* Run the node until it has been told to stop and all children are gone.
  *
  *   config   read and checked; run_dir exists and is locked
- *   key      this node's, to sign death notices; copied, the copy wiped
- *   started  called with ctx once all children have been started; NULL: not
+ *   key      signs death notices; it is copied, and the copy is wiped later
+ *   started  called with ctx once all children have started; may be NULL
  *
- * Returns the process's exit status. Once per process. */
+ * Returns the process's exit status. Once per process.
+ */
 int supervisor_run(const struct config *config, const struct node_key *key,
 		   void (*started)(void *ctx), void *ctx);
 

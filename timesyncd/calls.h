@@ -4,13 +4,14 @@
 
 #include "common/config/config.h"
 
-/* Have all others refused, and all files outside data_dir/timesyncd. Call it
- * when the page and the control socket in run_dir are made. adjtimex(2) stays
- * if the configuration needs it. */
+/* Forbids all other system calls, and all files outside data_dir/timesyncd.
+ * Call it when the page and the control socket in run_dir are made. adjtimex(2)
+ * stays if the configuration needs it. */
 void calls_confine_timesyncd(const struct config *config);
 
-/* The same for a follower, which has no supervisor: it reads the directory of
- * its configuration at a reload, and may wait by poll(2). */
+/* Like calls_confine_timesyncd(), for a follower, which has no supervisor. A
+ * follower also reads the directory of its configuration at a reload, and may
+ * wait by poll(2). */
 void calls_confine_follower(const struct config *config);
 
 #endif

@@ -40,82 +40,97 @@ struct daemon {
 	struct layers layers;
 	/* The layer that has all sources: UTC, or else the timeline. */
 	struct timesync *timesync;
-	/* layers.timeline, or on a follower that of core/tierline.h. */
+	/* Points to layers.timeline; on a follower, to the timeline of
+	 * core/tierline.h. */
 	struct timesync *timeline;
 	struct ordering ordering;
 	struct peers *peers;
 	struct tiers *tiers;
-	int roll_fd; /* HANDOUT_ROLL, until there is `tiers`; 0: none */
-	struct config *followed; /* NULL: this host is a node (standalone.c) */
+	/* The descriptor of HANDOUT_ROLL, kept until `tiers` exists; or 0. */
+	int roll_fd;
+	/* A follower's whole configuration (standalone.c); NULL if this host is
+	 * a node. */
+	struct config *followed;
 	struct references *references;
-	struct ntpserve *ntpserve; /* NULL: off */
+	struct ntpserve *ntpserve; /* NULL if the NTP server is off */
 	struct publish publish;
 	struct clockbound clockbound;
 	struct pledging pledging;
 	struct shown shown;
 	struct watch watch;
 	struct demand demand;
-	struct paths paths; /* TCP's round trips, where the probes count */
-	struct stamps last; /* cross-reading, by the second timer */
-	struct timesync_clock after_suspend; /* host_clock() */
-	struct timesync_clock served;	     /* to followers, or by NTP */
+	struct paths paths; /* TCP's round trips, if the probes run */
+	/* The last cross-reading of the clocks, taken by the timer `second`. */
+	struct stamps last;
+	/* The clock that host_clock() returns right after a suspend. */
+	struct timesync_clock after_suspend;
+	/* The clock that is served to followers and NTP clients. */
+	struct timesync_clock served;
 	struct control_server *control;
-	struct history history; /* of what was published */
+	struct history history; /* the history of the published clock */
 	struct latency exchange_rtt;
 	char drift_path[CONFIG_PATH_MAX + 32];
 	char rate_path[CONFIG_PATH_MAX + 32];
 	char epoch_path[CONFIG_PATH_MAX + 32];
 	struct datefile datefile;
-	int64_t polled_ns; /* raw: all nodes were last asked for their stance */
-	int64_t started_ns; /* raw */
+	/* Raw time at which all nodes were last asked for their stance. */
+	int64_t polled_ns;
+	int64_t started_ns; /* raw time of the start */
 	int64_t drift_saved_ns;
-	enum timesync_quality quality; /* as last told the supervisor */
+	enum timesync_quality quality; /* as last reported to the supervisor */
 	bool ready;
-	bool paths_told; /* that there are none */
+	bool paths_told; /* the check for missing TCP round trips was made */
 
-	bool meshed; /* no raftd: carrier.h decides */
+	bool meshed; /* there is no raftd, so carrier.h chooses the carrier */
 	struct carrier carrier;
-	uint64_t epoch_saved; /* as in the epoch file */
+	uint64_t epoch_saved; /* the number in the epoch file */
 	struct boundlog boundlog;
 	struct complaints complaints;
-	struct steer steer; /* of this host's clock */
+	struct steer steer; /* steers this host's clock */
 
-	bool alone; /* without a supervisor */
+	bool alone; /* the process runs without a supervisor */
 	struct supervised supervised;
-	ev_timer tick;	 /* the core's deadline */
-	ev_timer look;	 /* at the consensus page */
-	ev_io breaks;	 /* stamps_open_breaks() */
-	ev_timer second; /* disruptions, heartbeat, drift file */
-	ev_check wake; /* has a signal asked to stop? */
+	ev_timer tick;	 /* fires at the core's deadline */
+	ev_timer look;	 /* polls the consensus page */
+	ev_io breaks;	 /* watches stamps_open_breaks() */
+	/* Once a second: checks for disruptions, sends the heartbeat, and saves
+	 * the drift file. */
+	ev_timer second;
+	ev_check wake; /* checks whether a signal has asked to stop */
 };
 
-/* settings of the core from a configuration; keeps precision_ns, seed, story
- * and remembered drifts as they are. */
+/* Fills the core's settings from a configuration. It leaves precision_ns, seed,
+ * story and the remembered drifts unchanged. */
 void daemon_settings(struct timesync_config *settings,
 		     const struct config *config);
 
-/* Without a supervisor: read the configuration; publish as a file only, once it
- * is sure that no other timesyncd runs by this configuration (whose page it
- * would be): after the sockets are bound. Both log failures. */
+/* For a run without a supervisor. standalone_init() reads the configuration.
+ * standalone_publish() creates the clock page, as a file only. Call it after
+ * the sockets are bound, which proves that no other timesyncd runs with this
+ * configuration and owns that file. Both log failures. */
 RFS_MUST_USE enum rfs_err standalone_init(struct daemon *daemon,
 					  const char *config_path);
 RFS_MUST_USE enum rfs_err standalone_publish(struct daemon *daemon);
-/* False, and logged: this is a simulator without them. */
+/* Returns false, and logs that, if the process runs in a simulator that has no
+ * unix sockets. */
 bool standalone_has_unix_sockets(void);
 /* Reloads the configuration if SIGHUP has come, and applies the members that a
  * follower has learned. */
 void standalone_look(struct daemon *daemon);
 
-/* Takes CONTROL_SET_DATE. Returns static text that says why not, or NULL. */
+/* Handles CONTROL_SET_DATE. Returns NULL, or a static text that says why the
+ * date cannot be set. */
 const char *standalone_set_date(struct daemon *daemon, uint64_t epoch,
 				int64_t by_ns);
 
-/* Run until SIGTERM or the channel ends; exit code of the process. The first
- * batch of handouts has been taken: config, publish, watch are set. */
+/* Runs until SIGTERM, or until the supervisor's channel ends, and returns the
+ * process's exit code. The first batch of handouts must have been taken, so
+ * that `config`, `publish` and `watch` are set. */
 int daemon_run(struct daemon *daemon, const struct node_key *key);
 
 /* The parts of daemon_run() before and after its loop, which a simulator runs
- * itself. False: logged. daemon_close() is due in any case. */
+ * itself. On failure, daemon_open() logs the reason and returns false. Call
+ * daemon_close() in any case. */
 bool daemon_open(struct daemon *daemon, const struct node_key *key);
 void daemon_close(struct daemon *daemon);
 

@@ -1,4 +1,5 @@
-/* As whom this node serves NTP: stratum, reference id, precision. */
+/* The identity with which this node serves NTP: stratum, reference id,
+ * precision. */
 #ifndef RAFTFS_TIMESYNCD_IDENTITY_H
 #define RAFTFS_TIMESYNCD_IDENTITY_H
 

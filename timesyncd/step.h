@@ -19,11 +19,12 @@ void step_publish(struct daemon *daemon);
  * that RAFTFS_TIME_OFF names exists. The end of a pause counts as a start. */
 void step_switch_steering(struct daemon *daemon);
 
-/* Read the date file of this directory; before the steering begins. */
+/* Reads the date file in `dir`. Call it before steering begins. */
 void step_open_date(struct daemon *daemon, const char *dir);
 
-/* Instead of a run of the daemon: raise the host's clock to the saved date, if
- * its start would. Only daemon->config is needed. A failure is only logged. */
+/* Runs instead of the daemon: steps the host's clock forward to the saved date,
+ * if a start of the daemon would do that. Only daemon->config is needed. A
+ * failure is only logged. */
 void step_raise_only(struct daemon *daemon);
 
 /* Call once a second: looks for another time daemon, saves the date, and asks
@@ -36,8 +37,9 @@ void step_steer(struct daemon *daemon);
 /* This host's ballot in a mesh, as of now; borrowed until the next step. */
 const struct meshdate_ballot *step_ballot(struct daemon *daemon);
 
-/* Each steps the core if it finds news: in the host's clocks (a suspend), on
- * the consensus page, or of the time master where there is no raftd. */
+/* Each of these steps the core if it finds a change. The first looks for a
+ * suspend in the host's clocks, the second reads the consensus page, and the
+ * third checks the time master in a mesh without raftd. */
 void step_poll_clocks(struct daemon *daemon);
 void step_poll_consensus(struct daemon *daemon);
 void step_poll_mesh(struct daemon *daemon);

@@ -14,7 +14,8 @@
 struct journalfile;
 
 /* Fills an empty journal up to the applied index of the state. dir_fd and
- * journal are borrowed. A file ends after file_bytes. NULL: out of memory. */
+ * journal are borrowed. A new file begins after file_bytes. Returns NULL if out
+ * of memory. */
 struct journalfile *journalfile_open(int dir_fd, uint64_t file_bytes,
 				     struct journal *journal, uint64_t applied);
 void journalfile_close(struct journalfile *file);
@@ -23,7 +24,7 @@ void journalfile_close(struct journalfile *file);
  * restart does not apply them again. */
 void journalfile_save(struct journalfile *file, uint64_t applied);
 
-/* Gives the blocks and inodes of a closed journal back. */
+/* Removes the files of a closed journal, to free their blocks and inodes. */
 void journalfile_remove(int dir_fd);
 
 #endif

@@ -24,23 +24,27 @@
 
 struct lmdbcheck;
 
-/* Choose the newest version of the file. If the file is being written, take a
- * pin (lmdbkv.h) without a commit in between, and keep it for the whole check.
- * NOENT: no file. Logged: NOTSUP: LMDB does not know the file as one of its
- * own; CORRUPT, IO, NOMEM. */
+/* Opens the newest version in the file. If the file is being written, take a
+ * pin (lmdbkv.h) without a commit in between, and keep the pin for the whole
+ * check.
+ *
+ * Returns NOENT if there is no file. Other errors are logged: NOTSUP if LMDB
+ * does not recognize the file; CORRUPT, IO, NOMEM.
+ */
 RFS_MUST_USE enum rfs_err lmdbcheck_open(const char *path,
 					 struct lmdbcheck **check);
 
-/* go_on is called now and then; false ends the check with BUSY. VERSION:
- * records without checksums (migrate.h). CORRUPT (logged). */
+/* go_on() is called now and then. If it returns false, the check ends with
+ * BUSY. Other errors: VERSION for records without checksums (migrate.h);
+ * CORRUPT (logged). */
 RFS_MUST_USE enum rfs_err lmdbcheck_run(struct lmdbcheck *check,
 					bool (*go_on)(void *ctx), void *ctx);
 
-/* NULL is fine. */
+/* Accepts NULL. */
 void lmdbcheck_close(struct lmdbcheck *check);
 
-/* All three, for a file that nobody writes. BUSY: *stop was set; stop may be
- * NULL. */
+/* Opens, runs and closes a check, for a file that nobody writes. Returns BUSY
+ * once *stop is set. `stop` may be NULL. */
 RFS_MUST_USE enum rfs_err lmdbcheck_file(const char *path,
 					 const atomic_bool *stop);
 
@@ -49,8 +53,8 @@ RFS_MUST_USE enum rfs_err lmdbcheck_file(const char *path,
  */
 bool lmdbcheck_unless_stopped(void *stop);
 
-/* False for two keys that a cursor has found in different pages of the map,
- * because no page is smaller than 4 KiB. */
+/* Returns true if two addresses lie in the same 4 KiB of the map. Keys in
+ * different LMDB pages never do, because no page is smaller than 4 KiB. */
 static inline bool lmdbcheck_are_near(const void *a, const void *b)
 {
 	return (uintptr_t)a / 4096 == (uintptr_t)b / 4096;

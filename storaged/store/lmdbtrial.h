@@ -13,11 +13,15 @@
 
 #include "common/err.h"
 
-/* The copy of a large file is made at spare_path if the disk has room, and is
- * removed afterwards. Any other copy is in memory. OK: the file is sound.
- * VERSION: its records have no checksums (migrate.h). NOENT: there is no file.
- * Logged: CORRUPT: it is damaged, or LMDB does not know its format; any other
- * error: it could not be tried. */
+/* Tries a copy of the file at `path`. The copy of a large file is made at
+ * spare_path if the disk has room, and is removed afterwards. Any other copy is
+ * made in memory.
+ *
+ * Returns OK if the file is sound, VERSION if its records have no checksums
+ * (migrate.h), and NOENT if there is no file. Other errors are logged. CORRUPT
+ * means that the file is damaged, or that LMDB does not know its format. Any
+ * other error means that the file could not be tried.
+ */
 RFS_MUST_USE enum rfs_err lmdbtrial_file(const char *path,
 					 const char *spare_path);
 

@@ -15,8 +15,8 @@
 struct pack_place {
 	uint64_t id;
 	uint32_t pack;
-	uint32_t offset; /* of the record's head */
-	uint32_t bytes;	 /* of its data; 0: an empty slot */
+	uint32_t offset; /* offset of the record's head in the pack */
+	uint32_t bytes;	 /* length of the record's data; 0 in an empty slot */
 };
 
 /* Open addressing with linear probing, at most 3/4 full. */
@@ -28,7 +28,7 @@ struct packindex {
 
 void packindex_fini(struct packindex *index);
 
-/* Insert or replace. NOMEM. */
+/* Inserts or replaces a place. Fails with NOMEM. */
 RFS_MUST_USE enum rfs_err packindex_set(struct packindex *index,
 					const struct pack_place *place);
 

@@ -8,13 +8,14 @@
 
 /* Without a stored note, all ids are unproven and the rest is zero. */
 struct packnote {
-	/* The node has each chunk with another id that it needs, as long as the
-	 * object store keeps the mode that it got at this index, and the node
-	 * its role. The role is in the upper two bits. */
+	/* The node has every chunk that it needs, except perhaps those with an
+	 * id in `unproven`. That holds while the object store's mode and the
+	 * node's role stay the same. store_mode_index has the log index at
+	 * which that mode was set, and the role in its upper two bits. */
 	struct id_spans unproven;
 	uint64_t store_mode_index;
 	uint64_t chunk_file_bytes; /* as chunks_bytes() */
-	int64_t swept_wall_ns;	   /* the end of the last sweep */
+	int64_t swept_wall_ns;	   /* when the last sweep ended */
 };
 
 #endif

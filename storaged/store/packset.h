@@ -1,4 +1,4 @@
-/* The packs of a pack store, and which record is where. Only for packs.c.
+/* The list of all packs, and which record is where. Only for packs.c.
  *
  * A pack has its index either in memory or in a file:
  *
@@ -7,8 +7,8 @@
  *	             <----------------------------------------
  *	              the file is damaged
  *
- * After a crash several packs may have a live record of one id. That of the
- * newest pack counts. The loop's thread only; a call may read an index.
+ * After a crash several packs may have a live record of one id. The record in
+ * the newest pack counts. The loop's thread only; a call may read an index.
  */
 #ifndef RAFTFS_STORAGED_STORE_PACKSET_H
 #define RAFTFS_STORAGED_STORE_PACKSET_H
@@ -16,18 +16,20 @@
 #include "storaged/store/indexfile.h"
 
 struct pack {
-	struct id_span ids;	 /* no record has an id outside */
-	struct indexfile *index; /* NULL: the table is in use */
+	/* all ids of the pack's records lie in this span */
+	struct id_span ids;
+	struct indexfile *index; /* NULL while `table` is the index */
 	struct packindex table;
 	struct pack_counts live;
 	bool is_unreadable; /* the index is damaged, and the scan has failed */
 
 	uint32_t number;
-	int fd; /* -1: closed for now */
+	int fd; /* -1 while the file is closed */
 	uint64_t used_ticks;
 	uint64_t file_bytes;
-	uint64_t hole_bytes;	/* of those; earlier releases made holes */
-	uint64_t durable_bytes; /* a sync proved so many */
+	/* Holes within file_bytes, which earlier releases made. */
+	uint64_t hole_bytes;
+	uint64_t durable_bytes; /* the length that a sync has made durable */
 	/* Found at open, with records behind durable_bytes: a sync of an
 	 * earlier process may have failed on them. */
 	bool found;
@@ -35,12 +37,17 @@ struct pack {
 	/* A sync failed: what the disk holds is unknown. Its records are copied
 	 * to another pack, as by compaction. */
 	bool failed;
-	/* This sync makes the records durable that have replaced some here. */
+	/* The number of the sync that makes the records durable which have
+	 * replaced records of this pack. */
 	uint64_t needed_sync;
-	uint32_t damaged_records; /* the last compaction left them here */
-	bool is_padded; /* it was the spare, and has blocks behind its end */
-	/* A pack emptied by compaction goes once its copies are durable:
-	 * EMPTIED, DOOMED by the next sync that begins, removed at its end. */
+	/* damaged records that the last compaction left here */
+	uint32_t damaged_records;
+	/* The pack was the spare file, and has allocated blocks after its
+	 * end. */
+	bool is_padded;
+	/* A pack that compaction has emptied is removed once the copies are
+	 * durable. It is first EMPTIED, becomes DOOMED when the next sync
+	 * begins, and is removed when that sync ends. */
 	enum { PACK_KEPT, PACK_EMPTIED, PACK_DOOMED } fate;
 };
 
@@ -51,21 +58,22 @@ struct packset {
 	size_t open_files;
 	uint64_t ticks;
 	uint64_t syncs_begun;
-	uint64_t rescans;	/* of packs whose index was damaged */
+	uint64_t rescans;	/* scans of packs whose index was damaged */
 	struct id_spans doubts; /* as packs_take_doubts() */
 	struct indexfile_cache *cache;
-	/* Only these packs may have an id of the window; the newest is first.
-	 * Most lookups are near the one before, and so skip all other packs. */
+	/* `candidates` lists, newest first, the only packs that may have an id
+	 * in `window`. Most lookups are near the previous one, and so skip all
+	 * other packs. */
 	struct id_span window;
 	struct pack **candidates;
 	size_t candidate_count;
 };
 
-/* Takes dir_fd. NULL: no memory. */
+/* Takes over dir_fd. Returns NULL if out of memory. */
 struct packset *packset_new(int dir_fd);
 void packset_free(struct packset *set); /* may be NULL */
 
-/* An empty pack at the end of the list. NULL: no memory. */
+/* Adds an empty pack at the end of the list. Returns NULL if out of memory. */
 struct pack *packset_append(struct packset *set, uint32_t number);
 void packset_remove(struct packset *set, struct pack *pack);
 
@@ -75,7 +83,7 @@ struct pack *packset_last(const struct packset *set);
 
 bool pack_is_durable(const struct pack *pack);
 
-/* Sets pack->fd, and may close that of another pack. Logged. */
+/* Sets pack->fd, and may close the file of another pack. Errors are logged. */
 RFS_MUST_USE enum rfs_err packset_open(struct packset *set, struct pack *pack,
 				       bool create);
 
@@ -89,21 +97,23 @@ RFS_MUST_USE enum rfs_err packset_load(struct packset *set, struct pack *pack);
 /* The place of the live record; all zero if there is none. */
 struct pack_place packset_find(struct packset *set, uint64_t id);
 
-/* A new record in the last pack replaces all others of its id. NOMEM. */
+/* Adds a new record of the last pack, which replaces all other records of its
+ * id. Fails with NOMEM. */
 RFS_MUST_USE enum rfs_err packset_add(struct packset *set,
 				      const struct pack_place *place);
 
-/* Deletes the records of this id; or only those that the record in the pack
- * `number` replaces. */
+/* packset_delete() deletes all records of this id. packset_delete_older()
+ * deletes only those in packs before the pack `number`. */
 void packset_delete(struct packset *set, uint64_t id);
 void packset_delete_older(struct packset *set, uint64_t id, uint32_t number);
 
 /* The places of pack->live.records records, in no order. The caller frees them.
- * NULL: no memory, or the pack is unreadable. */
+ * Returns NULL if out of memory, or if the pack is unreadable. */
 struct pack_place *packset_places(struct packset *set, struct pack *pack);
 
-/* indexfile_write() has written these places. Some may be deleted by now.
- * False: the pack keeps the index that it has. */
+/* Switches the pack to the index file that indexfile_write() has written from
+ * these places. Some of them may be deleted by now. Returns false if the pack
+ * keeps its present index. */
 bool packset_use_file(struct packset *set, struct pack *pack,
 		      const struct pack_place *places, uint32_t count);
 

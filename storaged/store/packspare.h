@@ -1,4 +1,4 @@
-/* The room that the pack store keeps for one compaction (STORAGE.md D16).
+/* The room that the packs keep for one compaction (STORAGE.md D16).
  *
  *	DIR/spare	an empty file with allocated blocks
  *
@@ -11,13 +11,14 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Its allocated bytes; 0: there is none. */
+/* Returns the bytes allocated to the spare, or 0 if there is no spare. */
 uint64_t packspare_bytes(int dir_fd);
 
-/* Makes it, and allocates as many of these bytes as the disk has. */
+/* Makes the spare, and allocates `bytes` to it, as far as the disk has room. */
 void packspare_keep(int dir_fd, uint64_t bytes);
 
-/* Turns it into the empty pack of this number. False: nothing has changed. */
+/* Turns the spare into the empty pack of this number. On failure, returns false
+ * and changes nothing. */
 bool packspare_take(int dir_fd, uint32_t number);
 
 #endif

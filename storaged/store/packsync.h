@@ -1,4 +1,4 @@
-/* One sync of the pack store: its tasks, and the mark that it leaves.
+/* One sync of the packs: its tasks, and the mark that it leaves.
  *
  *	DIR/synced	the last pack that was synced and its length then:
  *			it and all packs before it are durable up to there
@@ -14,7 +14,7 @@
  *	zeros, u32 CRC32C of all before
  *
  * Releases that keep no indexes read and write only the line. So a mark without
- * the rest shows that indexes and note may be out of date.
+ * the binary part shows that indexes and note may be out of date.
  */
 #ifndef RAFTFS_STORAGED_STORE_PACKSYNC_H
 #define RAFTFS_STORAGED_STORE_PACKSYNC_H
@@ -31,16 +31,17 @@ struct packsync_mark {
 	uint32_t number;
 	uint64_t bytes;
 	bool has_rest;
-	bool is_damaged; /* it proves no pack and no id */
+	bool is_damaged; /* the mark proves nothing about packs or ids */
 	uint64_t total_bytes;
 	struct packnote note;
 };
 
-/* False: there is none, or a damaged one of an earlier release; *mark is all
- * zero then. */
+/* Returns false, with *mark all zero, if there is no mark, or only a damaged
+ * mark of an earlier release. */
 RFS_MUST_USE bool packsync_load(int dir_fd, struct packsync_mark *mark);
 
-/* Durable. Only the first mark needs room. IO, NOSPC (not logged). */
+/* Writes the mark durably. Only the first mark needs free space. Errors are not
+ * logged: IO, NOSPC. */
 RFS_MUST_USE enum rfs_err packsync_store(int dir_fd,
 					 const struct packsync_mark *mark);
 
@@ -48,25 +49,29 @@ RFS_MUST_USE enum rfs_err packsync_store(int dir_fd,
 void packsync_name(uint32_t number, char name[32]);
 
 struct packsync_file {
-	int fd; /* its own; -1: opened by the worker */
+	int fd; /* owned; -1 if the worker opens the file */
 	uint32_t number;
-	uint64_t from;	  /* durable up to here */
+	uint64_t from;	  /* the pack is already durable up to this offset */
 	uint64_t to;	  /* the pack's length when the sync began */
-	bool again;	  /* write the records in between once more first, */
-	uint64_t records; /* of which there should be so many */
-	/* The result. BUSY: not tried; OK: durable up to `to`. */
+	/* write the records from `from` to `to` again first */
+	bool again;
+	uint64_t records; /* the expected number of those records */
+	/* The result: OK if the pack is durable up to `to`; BUSY if the sync
+	 * was not tried. */
 	enum rfs_err err;
 };
 
 /* Writes the index of one pack, or its deletions. Both hide dead records, so
- * they wait until the records that replace those are durable (D14). */
+ * they are written only when the records that replace the dead ones are durable
+ * (D14). */
 struct packsync_task {
 	uint32_t number;
-	struct indexfile_deletions *deletions; /* NULL: the index */
+	/* NULL to write the whole index */
+	struct indexfile_deletions *deletions;
 	uint64_t pack_bytes;
-	struct pack_place *places; /* of the live records */
+	struct pack_place *places; /* the places of the live records */
 	uint32_t count;
-	enum rfs_err err; /* BUSY: not tried */
+	enum rfs_err err; /* BUSY if the task was not tried */
 };
 
 struct packs_sync {
@@ -75,14 +80,15 @@ struct packs_sync {
 	size_t count;
 	struct packsync_task *tasks;
 	size_t task_count;
-	bool frees_blocks; /* of removed packs, by syncfs(2) */
+	bool frees_blocks; /* call syncfs(2) to free removed packs' blocks */
 	bool partial;	   /* the records of a failed sync are not covered */
-	struct packsync_mark mark; /* to be left when all goes well */
-	enum rfs_err dir_err;	   /* of the directory; BUSY: not tried */
+	struct packsync_mark mark; /* written if the whole sync succeeds */
+	/* The result of syncing the directory; BUSY if that was not tried. */
+	enum rfs_err dir_err;
 };
 
-/* NULL: out of memory. files and tasks have room for count; dir_fd is
- * copied. */
+/* `files` and `tasks` get room for `count` elements. dir_fd is duplicated.
+ * Returns NULL if out of memory. */
 struct packs_sync *packsync_new(int dir_fd, size_t count);
 void packsync_free(struct packs_sync *sync);
 

@@ -17,7 +17,8 @@ struct rawcopy_reader {
 	const struct packs *packs;
 
 	uint8_t *buffer;
-	/* The part of a pack that is in the buffer; pack 0: none. */
+	/* The part of a pack that is in the buffer. `pack` is 0 if the buffer
+	 * holds no pack. */
 	uint32_t pack;
 	uint64_t offset;
 	size_t bytes;
@@ -28,9 +29,9 @@ struct rawcopy_reader {
 void rawcopy_reader_fini(struct rawcopy_reader *reader);
 
 /* place is that of packs_locate(), and is ignored for a large chunk. *image is
- * valid until the next call, and may be short. OK; CORRUPT: the disk refused
- * some blocks, which are zeros in *image; NOENT; NOMEM: there is no memory or
- * no descriptor, so nothing is known. */
+ * valid until the next call, and may be short. Errors: CORRUPT if the disk
+ * refused some blocks, which are zeros in *image; NOENT; NOMEM if memory or
+ * descriptors are lacking, which says nothing about the copy. */
 RFS_MUST_USE enum rfs_err rawcopy_read(struct rawcopy_reader *reader,
 				       uint64_t chunk,
 				       const struct pack_place *place,
@@ -39,8 +40,8 @@ RFS_MUST_USE enum rfs_err rawcopy_read(struct rawcopy_reader *reader,
 /* The data in an image, without the head. */
 struct bytes rawcopy_data(uint64_t chunk, struct bytes image);
 
-/* The image is whole by its own checksums, and was written for a chunk with
- * this length and hash. Its data is not hashed. */
+/* Returns true if the image is whole by its own checksums, and was written for
+ * a chunk with this length and hash. Its data is not hashed. */
 bool rawcopy_is_intact(uint64_t chunk, uint32_t bytes,
 		       const uint8_t sha256[HASH_BYTES], struct bytes image);
 
@@ -52,7 +53,8 @@ RFS_MUST_USE enum rfs_err rawcopy_verify(struct rawcopy_reader *reader,
 					 uint32_t bytes,
 					 const uint8_t sha256[HASH_BYTES]);
 
-/* The chunk belongs on a disk that is out, so nothing is known of its copy. */
+/* Returns true if the chunk belongs on a disk that is out, so nothing is known
+ * of its copy. */
 bool rawcopy_is_out(const struct chunks *chunks, uint64_t chunk);
 
 #endif

@@ -1,12 +1,12 @@
-/* Snapshots: whole states as files that carry their own proof.
+/* Snapshots: whole states as files whose names contain their hash.
  *
  *	DIR/<index>.<term>.<epoch>.<ts>.<SHA-256>.snap		all in hex
  *
  * A snapshot is a compacted copy of the environment. It appears under its name
  * only when it is durable and a scan found every record of it sound, and no
- * byte of it is believed before its hash was checked. Only the newest is kept: it
- * is the base of the change files beside it (deltas.h).
- * One of an older version gets its checksums when it is restored.
+ * byte of it is believed before its hash was checked. Only the newest is kept:
+ * it is the base of the change files beside it (deltas.h). A snapshot of an
+ * older version gets its checksums when it is restored.
  *
  * Calls block; the loop leaves them to a worker, one at a time.
  */
@@ -21,7 +21,7 @@
 #include "storaged/store/lmdbkv.h"
 
 struct snapshot_meta {
-	uint64_t index; /* 0: none */
+	uint64_t index; /* 0 if there is no snapshot */
 	uint64_t term;
 	uint64_t epoch;
 	int64_t ts_ns;
@@ -42,9 +42,9 @@ int snapshots_dir_fd(const struct snapshots *snapshots);
 RFS_MUST_USE enum rfs_err snapshots_describe(struct lmdbkv *env,
 					     struct snapshot_meta *meta);
 
-/* Copy the pinned state aside and describe it; not under its name yet.
- * IO, NOSPC; CORRUPT: the copy is damaged, and so is the state. Logged.
- * BUSY: *stop was set; stop may be NULL. */
+/* Copies the pinned state to a temporary name, and fills *meta. Errors are
+ * logged: IO, NOSPC; CORRUPT if the copy, and therefore the state, is damaged.
+ * Returns BUSY once *stop is set. `stop` may be NULL. */
 RFS_MUST_USE enum rfs_err snapshots_copy(struct snapshots *snapshots,
 					 const struct lmdbkv_pin *pin,
 					 const atomic_bool *stop,
@@ -58,18 +58,20 @@ RFS_MUST_USE enum rfs_err snapshots_publish(struct snapshots *snapshots,
 /* Remove all snapshots and changes. */
 void snapshots_remove_all(struct snapshots *snapshots);
 
-/* Take in a file that came from elsewhere: copied, verified against meta,
- * published in place of all snapshots and changes.
- * CORRUPT: not what meta says. fd is borrowed. */
+/* Copies a snapshot that came from elsewhere, verifies it against `meta`, and
+ * publishes it in place of all snapshots and changes. Returns CORRUPT if it
+ * does not match `meta`. `fd` is borrowed. */
 RFS_MUST_USE enum rfs_err snapshots_receive(struct snapshots *snapshots, int fd,
 					    const struct snapshot_meta *meta);
 
-/* The newest snapshot by its file name; its content is not read. NOENT: there is
- * none, and *meta is all zero; IO (logged). */
+/* Describes the newest snapshot by its file name, without reading its content.
+ * Returns NOENT, with *meta all zero, if there is no snapshot. Other error: IO
+ * (logged). */
 RFS_MUST_USE enum rfs_err snapshots_newest(struct snapshots *snapshots,
 					   struct snapshot_meta *meta);
 
-/* A descriptor on that snapshot, read-only, the caller's. NOENT, IO. */
+/* Opens the snapshot's file read-only. The caller closes *fd. Errors: NOENT,
+ * IO. */
 RFS_MUST_USE enum rfs_err
 snapshots_open_file(struct snapshots *snapshots,
 		    const struct snapshot_meta *meta, int *fd);
@@ -86,14 +88,15 @@ RFS_MUST_USE enum rfs_err snapshots_verify(struct snapshots *snapshots,
 					   const struct snapshot_meta *meta,
 					   const atomic_bool *stop);
 
-/* Both: for one that may have been damaged since it was made. */
+/* snapshots_verify() and then snapshots_open_env(), for a snapshot that may
+ * have been damaged since it was made. */
 RFS_MUST_USE enum rfs_err
 snapshots_open_checked(struct snapshots *snapshots,
 		       const struct snapshot_meta *meta, struct lmdbkv **env);
 
-/* Copy the newest snapshot whose content proves sound to path (replacing it),
- * passing over damaged ones. NOENT: there is none. IO, NOSPC, NOMEM: a sound one
- * could not be copied. Logged. */
+/* Copies the newest sound snapshot to `path`, and replaces any file there.
+ * Damaged snapshots are skipped. Returns NOENT if no snapshot is sound, and IO,
+ * NOSPC or NOMEM if a sound snapshot could not be copied. Errors are logged. */
 RFS_MUST_USE enum rfs_err snapshots_restore(struct snapshots *snapshots,
 					    const char *path,
 					    struct snapshot_meta *meta);

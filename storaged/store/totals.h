@@ -1,12 +1,12 @@
 /* Checksums that LMDB lacks: one on each record of the state, and one over all
  * of them.
  *
- * A record's CRC32C covers its key and value and is stored behind the value.
- * It shows a damaged record, not one that is missing, there twice, or an older
- * version of itself, as a lost write leaves it. For these there are the totals:
- * how many records there are, and a sum over all of their checksums that does
- * not depend on their order. They change with each record and are stored in
- * the same transaction, under the last key there can be.
+ * A record's CRC32C covers its key and value and is stored behind the value. It
+ * reveals a damaged record. It does not reveal a record that is missing,
+ * duplicated, or outdated by a lost write. The totals reveal those: how many
+ * records there are, and a sum over all of their checksums that does not depend
+ * on their order. They change with each record and are stored in the same
+ * transaction, under the last key there can be.
  *
  * Pure functions; any thread.
  */
@@ -18,7 +18,7 @@
 
 #include "common/bytes.h"
 
-#define TOTALS_CRC_BYTES   4u /* behind each value */
+#define TOTALS_CRC_BYTES   4u /* stored after each value */
 #define TOTALS_IMAGE_BYTES 20u
 
 /* The key of the totals; above all keys of the core (KV_HOST_PREFIX). */
@@ -38,15 +38,17 @@ static inline bool totals_equal(struct totals a, struct totals b)
 /* The checksum of a record. */
 uint32_t totals_crc(struct bytes key, struct bytes value);
 
-/* Split what is stored into value and checksum and compare. False: damaged. */
+/* Splits a stored record into value and checksum, and verifies the checksum.
+ * Returns false if the record is damaged. */
 bool totals_check(struct bytes key, struct bytes stored, struct bytes *value,
 		  uint32_t *crc);
 
-/* Count a record of that checksum in, or out again. */
+/* Add a record with this checksum to the totals, or remove it. */
 void totals_add(struct totals *totals, uint32_t crc);
 void totals_remove(struct totals *totals, uint32_t crc);
 
-/* The value under TOTALS_KEY. False: of another version. */
+/* Encode and decode the value under TOTALS_KEY. totals_decode() returns false
+ * for a value of another version. */
 void totals_encode(const struct totals *totals,
 		   uint8_t image[TOTALS_IMAGE_BYTES]);
 bool totals_decode(struct bytes value, struct totals *totals);

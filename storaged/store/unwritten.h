@@ -15,19 +15,20 @@ struct unwritten {
 	struct table_link link;
 	uint64_t id;
 	uint64_t since_tick;
-	uint32_t bytes;	 /* of its data */
-	uint8_t image[]; /* packrecord.h */
+	uint32_t bytes;	 /* length of the record's data */
+	uint8_t image[]; /* the record in the format of packrecord.h */
 };
 
 /* Copies the data. The table must not have the id. */
 void unwritten_add(struct table *table, uint64_t id, struct bytes data,
 		   uint64_t tick);
 
-/* False: the table does not have it. */
+/* Returns false if the table does not have the id. */
 bool unwritten_remove(struct table *table, uint64_t id);
 void unwritten_fini(struct table *table);
 
-/* The lowest and the highest id. Of an empty table, UINT64_MAX and 0. */
+/* Returns the lowest and the highest id; for an empty table, UINT64_MAX and
+ * 0. */
 struct id_span unwritten_span(const struct table *table);
 
 #endif

@@ -1,13 +1,14 @@
-/* An ordered store in memory in front of a slower one.
+/* An ordered write-back cache in memory, in front of a slower key-value table.
  *
  * A transaction of the state reads and replaces the same few records again and
  * again: sessions, answers, the files that clients write to. Here they are read
  * once, and written once, in order, when the transaction ends. A record that
- * came and went in between is never written. The memory also knows where the
- * store below has no keys, so that a search for nothing is cheap as well.
+ * came and went in between is never written. The cache also remembers key
+ * ranges that are empty in the table below, so that a search for an absent key
+ * is cheap too.
  *
  * Records that were read stay valid after the flush, because nobody else writes
- * to the store below. They are kept in memory if they are few, as with files
+ * to the table below. They are kept in memory if they are few, as with files
  * that are replaced again and again. One thread. When a transaction needs more
  * than WRITEBACK_BYTES, it is written in parts.
  */
@@ -23,22 +24,25 @@
 
 struct writeback;
 
-/* below: how to reach the store behind, in a transaction that can write. It and
- * its txn must be the same store for as long as this lives. NOMEM. */
+/* `below` and `txn` give access to the table below, in a transaction that can
+ * write. They must refer to the same table for as long as the cache lives.
+ * Fails with NOMEM. */
 RFS_MUST_USE enum rfs_err writeback_new(const struct kv_ops *below, void *txn,
 					size_t limit_bytes,
 					struct writeback **out);
 void writeback_free(struct writeback *w);
 
-/* kv_ops on a struct writeback. The second set only reads, and keeps nothing of
- * it: a listing must not displace what the writer needs. */
+/* kv_ops on a struct writeback. writeback_read_ops only reads, and caches
+ * nothing, because a listing must not displace what the writer needs. */
 extern const struct kv_ops writeback_ops;
 extern const struct kv_ops writeback_read_ops;
 
-/* Write all changes to the store below. After an error: forget. */
+/* Writes all changes to the table below. After an error, call
+ * writeback_forget(). */
 RFS_MUST_USE enum rfs_err writeback_flush(struct writeback *w);
 
-/* Drop everything, changes too: the store below was reset or has failed. */
+/* Drops everything, including changes. Call it when the table below was reset
+ * or has failed. */
 void writeback_forget(struct writeback *w);
 
 #endif

@@ -14,15 +14,17 @@ struct dating_deps {
 	struct submit *submit;
 };
 
-/* NULL: out of memory. */
+/* Returns NULL if out of memory. */
 struct dating *dating_new(const struct dating_deps *deps);
 void dating_free(struct dating *dating); /* may be NULL */
 
-/* True: this command makes a moment and must wait until done is called. */
+/* Returns true if `command` makes a moment, and one of those two commands must
+ * come first. The caller must then wait until done() is called. */
 bool dating_before(struct dating *dating, const struct command *command,
 		   submit_done *done, void *ctx);
 
-/* For moments that exist already. Call on the leader, about once a second. */
+/* Proposes those commands for moments that already exist. Call it on the
+ * leader, about once a second. */
 void dating_tick(struct dating *dating);
 
 #endif

@@ -8,12 +8,15 @@
 
 #include "storaged/runtime.h"
 
-/* Bounds for the present; -1: not known. */
+/* Bounds on the present error of cluster time. A bound is -1 if it is
+ * unknown. */
 struct leadertime_errors {
-	int64_t reference_ns; /* or from the voters' wall clocks */
-	int64_t system_ns;    /* from this node's system clock */
-	/* reference_ns, if a clock confirms a wrong time. Else
-	 * 0: a wide bound may only mean a slow answer. */
+	/* The distance from the reference clock, or else from the voters' wall
+	 * clocks. */
+	int64_t reference_ns;
+	int64_t system_ns;    /* the distance from this node's system clock */
+	/* Equal to reference_ns if a clock confirms that the time is wrong.
+	 * Otherwise 0, because a wide bound may only mean a slow answer. */
 	int64_t wrong_ns;
 };
 
@@ -27,12 +30,14 @@ struct leadertime_deps {
 	struct wallclocks *wallclocks;
 };
 
-/* NULL: out of memory. Free it after the cluster, which calls back. */
+/* Returns NULL if out of memory. Free the result after the cluster module,
+ * which calls back. */
 struct leadertime *leadertime_new(const struct leadertime_deps *deps);
 void leadertime_free(struct leadertime *time); /* may be NULL */
 
-/* True: the leader is being asked, and resume() is called within a second.
- * False: leadertime_errors() is as good as it gets. */
+/* Returns true if the leader is being asked; resume() is then called within a
+ * second. Returns false if leadertime_errors() cannot be improved by
+ * waiting. */
 bool leadertime_await(struct leadertime *time, struct request *request,
 		      void (*resume)(struct request *request));
 

@@ -13,20 +13,24 @@
 
 #include "common/units.h"
 
-/* A remote client leaves a node that is silent for 667 ms during a renewal. */
+/* These waits must stay well below 667 ms. A remote client leaves a node that
+ * is silent for that long during a renewal. */
 #define PACER_LONG_NS  (275 * NS_PER_MS)
 #define PACER_SHORT_NS (75 * NS_PER_MS)
 
-/* Zero-initialised: no session was heard yet. */
+/* A zeroed struct means that no session was heard yet. */
 struct pacer {
-	uint64_t session; /* one of those with the shortest life */
+	uint64_t session; /* the pacer: a session with the shortest life */
 	int64_t life_ns;
-	int64_t until_raw_ns;	     /* it is replaced if it stays silent */
-	int64_t others_until_raw_ns; /* no other session is expected later */
+	/* The pacer is replaced if it stays silent until this time. */
+	int64_t until_raw_ns;
+	/* No other session's keep-alive is expected after this time. */
+	int64_t others_until_raw_ns;
 };
 
-/* Notes a keep-alive of a session that was last renewed age_ns ago. Returns 0
- * if the session is alone on this node, or has no time to spare. */
+/* Notes a keep-alive of a session that was last renewed age_ns ago. Returns how
+ * long the keep-alive may wait: 0 if the session is alone on this node, or has
+ * no time to spare. */
 int64_t pacer_wait_ns(struct pacer *pacer, uint64_t session, int64_t life_ns,
 		      int64_t age_ns, int64_t raw_ns);
 

@@ -25,24 +25,26 @@ struct wallclocks_deps {
 	const bool *restoring;
 };
 
-/* NULL: out of memory. Free it after the cluster and submit, which call back.
- */
+/* Returns NULL if out of memory. Free the result after the modules cluster and
+ * submit, which call back. */
 struct wallclocks *wallclocks_new(const struct wallclocks_deps *deps);
 void wallclocks_free(struct wallclocks *clocks); /* may be NULL */
 
 /* Call at least once a second. */
 void wallclocks_tick(struct wallclocks *clocks);
 
-/* The entry of this index has changed the shift, or begun an epoch. clocks may
- * be NULL. */
+/* Call it when the entry at `index` has changed the shift, or begun an epoch.
+ * clocks may be NULL. */
 void wallclocks_shifted(struct wallclocks *clocks, uint64_t index);
 
-/* UTC by this node's clock page. Empty: there is no reference, or no bound. */
+/* Returns UTC by this node's clock page. The interval is empty if there is no
+ * reference, or no bound. */
 struct interval wallclocks_reference(const struct runtime *rt);
 
 /* `raftfs clock set`, on any node: step file time by by_ns from the time that
- * clock pages show in this epoch. After OK, done is called. STALE: this node
- * does not show that epoch. EXIST: it has UTC. RANGE: see wallsteer_set(). */
+ * clock pages show in this epoch. After OK, done is called. Errors: STALE if
+ * this node does not show that epoch; EXIST if the node has UTC from a
+ * reference; RANGE if wallsteer_set() refuses the step. */
 RFS_MUST_USE enum rfs_err wallclocks_set_date(struct wallclocks *clocks,
 					      uint64_t epoch, int64_t by_ns,
 					      submit_done *done, void *ctx);

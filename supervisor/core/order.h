@@ -1,6 +1,5 @@
-/* Who starts and stops when, and what one child's start means for the others.
- * Pure.
- */
+/* The order in which children start and stop, and what the start of one child
+ * means for the others. Pure. */
 #ifndef RAFTFS_SUPERVISOR_CORE_ORDER_H
 #define RAFTFS_SUPERVISOR_CORE_ORDER_H
 
@@ -8,20 +7,20 @@
 
 #include "supervisor/core/supervise.h"
 
-/* In the order of starting: time, then agreement, then files; then what only
- * looks at them, where it is wanted. */
+/* The children in the order of starting: time, then consensus, then files. Last
+ * come the optional services that only observe the others. */
 enum order_child {
 	ORDER_TIMESYNCD,
 	ORDER_RAFTD,
-	ORDER_OBJECTD, /* where it is wanted */
+	ORDER_OBJECTD, /* only if the configuration asks for it */
 	ORDER_STORAGED,
 	ORDER_GRPC,
 	ORDER_MONITOR,
 	ORDER_CHILDREN
 };
 
-/* Whether a node is a node without it: no more than a line of status comes of
- * its failure. */
+/* Returns true if the node works without this child. The failure of such a
+ * child only adds a line to the status. */
 bool order_is_optional(enum order_child child);
 
 /* What children share through the supervisor. */
@@ -36,29 +35,36 @@ enum order_thing {
 enum order_role {
 	ORDER_NONE,
 	ORDER_READER,
-	ORDER_WRITER, /* its start makes a new one: seals bind the old */
-	ORDER_END,    /* one end of a link: its start makes a new one */
+	/* Each start of the writer makes a new page, because the old page is
+	 * sealed. */
+	ORDER_WRITER,
+	/* Holds one end of a link. Each start of such a child makes a new
+	 * link. */
+	ORDER_END,
 };
 
 enum order_role order_role(enum order_child child, enum order_thing thing);
 
-/* Whether the start of child makes a new thing, for all who have a role. */
+/* Returns true if the start of `child` makes a new `thing`, which then goes to
+ * all children that have a role for it. */
 bool order_renews(enum order_child child, enum order_thing thing);
 
-/* The child to stop now: the last in the order of starting that is not down,
- * and only that one; ORDER_CHILDREN when all are down. No other child waits for
+/* Returns the one child to stop now: the last in the order of starting that is
+ * not down. Returns ORDER_CHILDREN when all are down. No other child waits for
  * the monitor to end. */
 enum order_child
 order_stop_next(const enum supervise_state states[ORDER_CHILDREN]);
 
 enum order_health {
 	ORDER_ALL_READY,
-	ORDER_COMING_UP, /* some start, or wait to be restarted */
-	ORDER_DEGRADED,	 /* some are held: the node serves what is left */
+	ORDER_COMING_UP, /* some children start, or wait for a restart */
+	/* Some children are held after too many crashes. The others go on
+	 * serving. */
+	ORDER_DEGRADED,
 	ORDER_STOPPED,
 };
 
-/* Of the children that are not optional. */
+/* Considers only the children that are not optional. */
 enum order_health
 order_health(const enum supervise_state states[ORDER_CHILDREN]);
 

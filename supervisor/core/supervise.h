@@ -1,4 +1,5 @@
-/* What becomes of one child: start, ready, crash, back off, hold, stop. Pure.
+/* The state machine of one child: start, ready, crash, back off, hold, stop.
+ * Pure.
  *
  * Facts go in as events with the time they were seen (local, monotonic); what
  * the shell must do comes back as a set of effects.
@@ -14,12 +15,13 @@
 
 #define SUPERVISE_RESTARTS_MAX 64
 
-/* Limits for a silent child that is busy, in multiples of watchdog_ns: of the
- * processor time that it uses, and of its whole silence. */
+/* Limits for a busy child that sends no heartbeat, in multiples of watchdog_ns.
+ * The first limits the processor time that the child uses while it is silent,
+ * and the second the length of its silence. */
 #define SUPERVISE_BUSY_CPU_FACTOR     3
 #define SUPERVISE_BUSY_SILENCE_FACTOR 12
 
-/* So many failures within so long a time make a child unstable. */
+/* This many failures within this window make a child unstable. */
 #define SUPERVISE_UNSTABLE_FAILURES  3
 #define SUPERVISE_UNSTABLE_WINDOW_NS (900 * NS_PER_SEC)
 
@@ -41,11 +43,12 @@ enum supervise_event {
 	SUPERVISE_EV_EXIT, /* reaped, or could not be started at all */
 	SUPERVISE_EV_TICK, /* supervise_deadline_ns() may have passed */
 	SUPERVISE_EV_STOP,
-	SUPERVISE_EV_RESUME, /* an operator asks: try what is held again */
+	SUPERVISE_EV_RESUME, /* an operator asks to start a held child again */
 	SUPERVISE_EVENTS
 };
 
-/* Effects, or-ed. SPAWN that fails is answered by SUPERVISE_EV_EXIT. */
+/* Effects, as bits. If a SUPERVISE_DO_SPAWN fails, the shell must report
+ * SUPERVISE_EV_EXIT. */
 enum supervise_effect {
 	SUPERVISE_DO_SPAWN = 1,
 	SUPERVISE_DO_TERM = 2,
@@ -54,17 +57,25 @@ enum supervise_effect {
 };
 
 struct supervise_policy {
-	int64_t settled_ns;	  /* ready for longer: restart at once */
-	int64_t backoff_first_ns; /* doubles with each early death... */
-	int64_t backoff_max_ns;	  /* ...up to this */
-	uint32_t restarts_max;	  /* in restarts_window_ns, then held */
+	/* A child that dies after being ready for longer than this is restarted
+	 * at once. */
+	int64_t settled_ns;
+	/* The delay before a restart after the first early death. It doubles
+	 * with each further early death. */
+	int64_t backoff_first_ns;
+	int64_t backoff_max_ns;	  /* the upper limit of that delay */
+	/* After this many restarts within restarts_window_ns, the child is
+	 * held. */
+	uint32_t restarts_max;
 	int64_t restarts_window_ns;
-	int64_t watchdog_ns;	 /* between heartbeats; 0: none expected */
-	int64_t stop_timeout_ns; /* TERM or ABRT to KILL */
+	/* The longest allowed time between heartbeats; 0 if no heartbeats are
+	 * expected. */
+	int64_t watchdog_ns;
+	int64_t stop_timeout_ns; /* time from SIGTERM or SIGABRT to SIGKILL */
 	bool stopping;		 /* the node stops: nothing is restarted */
 };
 
-/* The evidence against a child that has sent no heartbeat. */
+/* Why a child that sends no heartbeat is judged to be stuck. */
 enum supervise_silence {
 	SUPERVISE_BLOCKED, /* it sleeps, is stopped, or waits for a disk */
 	SUPERVISE_SPINNING,
@@ -75,20 +86,27 @@ struct supervise {
 	const struct supervise_policy *policy; /* borrowed; may change */
 	enum supervise_state state;
 	struct prng prng;
-	int64_t deadline_ns; /* INT64_MAX: none */
-	int64_t ready_ns;	/* of this run; INT64_MIN: not yet */
-	uint32_t early_deaths;	/* in a row */
+	int64_t deadline_ns; /* INT64_MAX if there is no deadline */
+	/* When this run became ready; INT64_MIN before that. */
+	int64_t ready_ns;
+	uint32_t early_deaths;	/* consecutive early deaths */
 	uint32_t restart_count; /* since supervise_init() */
-	int64_t restarts_ns[SUPERVISE_RESTARTS_MAX]; /* ring of the latest */
+	/* A ring with the times of the latest restarts. */
+	int64_t restarts_ns[SUPERVISE_RESTARTS_MAX];
 
-	int64_t beat_ns;       /* the latest heartbeat */
-	int64_t looked_ns;     /* the latest heartbeat or look */
-	int64_t silent_cpu_ns; /* at the first look of this silence; -1: none */
+	int64_t beat_ns;       /* time of the latest heartbeat */
+	/* time of the latest heartbeat or supervise_look() */
+	int64_t looked_ns;
+	/* The child's processor time at the first supervise_look() of this
+	 * silence; -1 before that. */
+	int64_t silent_cpu_ns;
 	enum supervise_silence silence;
 
 	uint32_t failure_count; /* since the last RESUME */
-	int64_t failures_ns[SUPERVISE_RESTARTS_MAX]; /* ring of the latest */
-	uint32_t series_count; /* the failures in the window before the latest */
+	/* A ring with the times of the latest failures. */
+	int64_t failures_ns[SUPERVISE_RESTARTS_MAX];
+	/* The failures in the window that ends with the latest failure. */
+	uint32_t series_count;
 	int64_t unstable_until_ns;
 };
 
@@ -104,13 +122,15 @@ unsigned int supervise_step(struct supervise *child, enum supervise_event event,
  * pulse (running.h), and before each SUPERVISE_EV_TICK. */
 bool supervise_is_late(const struct supervise *child, int64_t mono_ns);
 
-/* The watchdog does not count the time in which a late child is busy, up to the
- * two limits above. is_busy: a thread runs or waits for a processor. cpu_ns:
- * the processor time of the process; -1 if it is not known. */
+/* Reports the activity of a child whose heartbeat is late. The watchdog does
+ * not count the time in which the child is busy, up to the limits
+ * SUPERVISE_BUSY_*. is_busy says that a thread runs or waits for a processor.
+ * cpu_ns is the processor time of the process, or -1 if it is unknown. */
 void supervise_look(struct supervise *child, bool is_busy, int64_t cpu_ns,
 		    int64_t mono_ns);
 
-/* The child has ended without having been asked to. Before its EXIT. */
+/* Records that the child has ended without being asked to. Call it before its
+ * SUPERVISE_EV_EXIT. */
 void supervise_note_failure(struct supervise *child, int64_t mono_ns);
 
 /* The number of recent failures of an unstable child; 0 for any other. A child
@@ -118,10 +138,10 @@ void supervise_note_failure(struct supervise *child, int64_t mono_ns);
  * failures went on, and at least for restarts_window_ns. */
 uint32_t supervise_unstable(const struct supervise *child, int64_t mono_ns);
 
-/* When the next SUPERVISE_EV_TICK is due; INT64_MAX: never. */
+/* Returns when the next SUPERVISE_EV_TICK is due, or INT64_MAX if none is. */
 int64_t supervise_deadline_ns(const struct supervise *child);
 
-/* "down", "starting", ...: static. */
+/* Returns a static text such as "down" or "starting". */
 const char *supervise_state_name(enum supervise_state state);
 
 /* Whether a process exists in this state. */

@@ -8,11 +8,12 @@
 
 #include "common/err.h"
 
-/* Call it before the key is loaded: the child has a copy of all memory. It ends
- * with this process. IO: logged. */
+/* Starts the child. Call it before the key is loaded, because the child gets a
+ * copy of all memory. The child ends with this process. Fails with IO
+ * (logged). */
 RFS_MUST_USE enum rfs_err lookups_start(void);
 
-/* Take the child's answers from this loop on. */
+/* Makes `loop` receive the child's answers from now on. */
 void lookups_watch(struct ev_loop *loop);
 
 #endif

@@ -27,37 +27,41 @@ void packet_request(uint8_t packet[TIMEPACKET_BYTES],
 		    bool follow_up, bool warns,
 		    const struct meshdate_ballot *ballot);
 
-/* Likewise a follow-up: the kernel's T3 of the reply with head's nonce. */
+/* Like packet_request(), for a follow-up. It carries the kernel's T3 of the
+ * reply that had head's nonce. */
 void packet_follow_up(uint8_t packet[TIMEPACKET_BYTES],
 		      struct timepacket_head *head, int64_t t3_ns);
 
-/* Likewise a HELLO or WELCOME: no body. */
+/* Like packet_request(), for a HELLO or WELCOME, which has no body. */
 void packet_bare(uint8_t packet[TIMEPACKET_BYTES],
 		 struct timepacket_head *head);
 
-/* Likewise a reply. With has_utc, cluster_ns and rtt_ns are not sent. */
+/* The content of a reply, for packet_reply(). If has_utc is set, cluster_ns and
+ * rtt_ns are not sent. */
 struct packet_answer {
 	int64_t t2_ns;
 	int64_t t3_ns;
-	int64_t cluster_ns; /* 0: unsynced */
-	int64_t rtt_ns;	    /* towards the asker; 0: never measured */
+	int64_t cluster_ns; /* 0 if the server is not synchronised */
+	int64_t rtt_ns;	    /* round trip to the asker; 0 if never measured */
 	struct timesync_clock clock;
 	bool has_utc;
 	struct timesync_clock utc; /* only 16 bits of its disruptions arrive */
-	uint32_t hears; /* core/carrier.h */
-	/* T3 by the kernel of the answer to previous_nonce; 0: not known */
+	uint32_t hears; /* the nodes that the server hears (core/carrier.h) */
+	/* The kernel's T3 of the reply to previous_nonce; 0 if it is
+	 * unknown. */
 	uint64_t previous_nonce;
 	int64_t previous_t3_ns;
-	/* A question of the server's to the asker: T1 and T4; nonce 0: none */
+	/* An exchange that the server began with the asker: its nonce (0 if
+	 * there is none), T1, and the time to T4. */
 	uint64_t asked_nonce;
 	int64_t asked_t1_ns;
-	uint32_t asked_elapsed_ns; /* to T4 */
+	uint32_t asked_elapsed_ns; /* T4 - T1 */
 };
 void packet_reply(uint8_t packet[TIMEPACKET_BYTES],
 		  struct timepacket_head *head,
 		  const struct packet_answer *answer);
 
-/* INVALID: no such message in the body. */
+/* These return INVALID if the body does not hold the expected message. */
 RFS_MUST_USE enum rfs_err packet_parse_request(const uint8_t *packet,
 					       const struct timepacket_head *head,
 					       struct packet_flags *flags);

@@ -1,11 +1,12 @@
-/* Instants on the raw clock: reading them, and translating the kernel's.
+/* Reads the raw clock, and converts the kernel's packet timestamps to raw time.
  *
- * The kernel stamps packets on the wall clock. A cross-reading (raw, wall, raw)
- * taken right after the packet was read turns such a stamp into "the packet
- * had arrived by this raw instant" (never early) or "it had not left before"
- * (never late), off by at most the reading itself and 0.1 % of the packet's age
- * (the wall clock may be slewed). When the wall clock was stepped since the
- * last cross-reading, no kernel stamp is believed until the next one.
+ * The kernel stamps packets with the wall clock. A cross-reading (raw, wall,
+ * raw) is taken right after the packet was read. It converts an arrival stamp
+ * to a raw instant that is never too early, and a departure stamp to a raw
+ * instant that is never too late. The error is at most the duration of the
+ * cross-reading, plus 0.1 % of the packet's age, because the wall clock may be
+ * slewed. If the wall clock was stepped since the last cross-reading, no kernel
+ * stamp is trusted until the next cross-reading.
  */
 #ifndef RAFTFS_TIMESYNCD_NET_STAMPS_H
 #define RAFTFS_TIMESYNCD_NET_STAMPS_H
@@ -25,18 +26,21 @@ struct stamps {
 
 void stamps_read(struct stamps *now);
 
-/* False: the stamp cannot be believed; *raw_ns is `now`'s own reading then.
- * last is an earlier cross-reading, not older than a few seconds. */
+/* Converts the kernel's arrival stamp to *raw_ns. If the stamp cannot be
+ * trusted, returns false and sets *raw_ns to the raw time of `now`. `last` is
+ * an earlier cross-reading, at most a few seconds old. */
 bool stamps_arrival(const struct stamps *last, const struct stamps *now,
 		    int64_t wall_stamp_ns, int64_t *raw_ns);
 
-/* The same for a departure: the packet had not left before *raw_ns. False (and
- * *raw_ns untouched): the stamp cannot be believed. */
+/* Like stamps_arrival(), for a departure: the packet had not left before
+ * *raw_ns. If the stamp cannot be trusted, returns false and leaves *raw_ns
+ * unchanged. */
 bool stamps_departure(const struct stamps *last, const struct stamps *now,
 		      int64_t wall_stamp_ns, int64_t *raw_ns);
 
-/* This process has set the wall clock's rate against raw, shortly before raw_ns.
- * The 0.1 % count from that rate. Stamps across a larger change are not used. */
+/* Reports that this process has set the wall clock's rate against the raw
+ * clock, shortly before raw_ns. The allowed slew of 0.1 % is then measured from
+ * that rate. Stamps from across a larger change of rate are not used. */
 void stamps_note_rate(int64_t rate_ppb, int64_t raw_ns);
 
 /* The change of the clocks between two cross-readings. */
@@ -53,19 +57,22 @@ enum stamps_finding stamps_compare(const struct stamps *last,
  * cross-readings. This process's own corrections count too. */
 bool stamps_wall_jumped(const struct stamps *last, const struct stamps *now);
 
-/* Returns the raw instant at which the wall clock showed wall_ns, shortly before
- * `now`, and its error in *error_ns. The wall clock has not jumped since `last`. */
+/* Returns the raw instant at which the wall clock showed wall_ns, shortly
+ * before `now`, and its error in *error_ns. The wall clock must not have jumped
+ * since `last`. */
 int64_t stamps_raw_of(const struct stamps *last, const struct stamps *now,
 		      int64_t wall_ns, int64_t *error_ns);
 
 /* After STAMPS_WALL_SLEWED: use no kernel stamps for a second. */
 void stamps_note_slew(const struct stamps *now);
 
-/* A descriptor that becomes readable after a suspend or a step of the wall clock,
- * until the next read(2) of 8 bytes. -1: the kernel gives none. */
+/* Returns a descriptor that becomes readable after a suspend or a step of the
+ * wall clock, until the next read(2) of 8 bytes. Returns -1 if the kernel
+ * offers no such descriptor. */
 int stamps_open_breaks(void);
 
-/* How finely raw can be read here: what one reading costs, at least 1. */
+/* Returns the precision of the raw clock on this host: the duration of one
+ * reading, at least 1 ns. */
 int64_t stamps_precision_ns(void);
 
 #endif

@@ -13,36 +13,43 @@
 #include "common/config/names.h"
 
 struct udp_datagram {
-	uint8_t data[1280]; /* NTS has the longest */
+	uint8_t data[1280]; /* NTS packets are the longest */
 	size_t bytes;
 	struct sockaddr_storage from;
 	socklen_t from_bytes;
-	/* Our address to which it went, IPv4 mapped; zero unless the socket
-	 * was opened by a name, or serves all addresses. */
+	/* The local address to which the datagram was sent; IPv4 is mapped into
+	 * IPv6. It is zero unless the socket was opened by a name, or serves
+	 * all addresses. */
 	struct in6_addr to;
-	uint32_t interface;    /* its index, if `to` is known */
-	int64_t wall_stamp_ns; /* by the kernel, on arrival or departure; 0:
-				* none */
-	bool departed;	       /* it is one of ours, on its way back with its
-				* stamp */
+	uint32_t interface;    /* the interface's index, if `to` is known */
+	/* The kernel's timestamp of the arrival or departure, or 0. */
+	int64_t wall_stamp_ns;
+	/* This process sent the datagram, and the kernel has returned it with
+	 * its departure stamp. */
+	bool departed;
 };
 
-/* Close-on-exec and non-blocking, nothing else. -1: logged. */
+/* Makes a plain socket that is close-on-exec and non-blocking. On failure, logs
+ * the reason and returns -1. */
 int udp_socket(int family);
 
-/* Bound, non-blocking, never fragmenting, stamped by the kernel if it can
- * (*kernel_stamps). A name means names_listen(). -1: logged. */
+/* Makes a bound, non-blocking socket that never fragments. *kernel_stamps says
+ * whether the kernel stamps its packets. If `address` is a host name,
+ * names_listen() chooses the address. On failure, logs the reason and returns
+ * -1. */
 int udp_open(const char *address, uint16_t port, bool *kernel_stamps);
 
-/* The same for all IPv6 addresses, beside a socket for all of IPv4. -1: this
- * host has no IPv6, or the reason is logged. */
+/* Like udp_open(), for all IPv6 addresses, in addition to a socket for all IPv4
+ * addresses. Returns -1 if this host has no IPv6, or after a logged failure. */
 int udp_open_six(uint16_t port);
 
-/* BUSY: none waiting. IO: counted by the caller; try again later. */
+/* Returns BUSY if no datagram waits. After IO, the caller counts the error and
+ * tries again later. */
 RFS_MUST_USE enum rfs_err udp_receive(int fd, struct udp_datagram *datagram);
 
-/* Lost like any datagram when the kernel has no room: false. stamped: the
- * kernel is asked for the instant it leaves, see udp_departure(). */
+/* Returns false if the kernel has no room; the datagram is then lost like any
+ * other. With `stamped`, the kernel reports when the datagram leaves: see
+ * udp_departure(). */
 bool udp_send(int fd, const void *data, size_t bytes,
 	      const struct sockaddr_storage *to, socklen_t to_bytes,
 	      bool stamped);
@@ -52,17 +59,20 @@ bool udp_send(int fd, const void *data, size_t bytes,
 bool udp_answer(int fd, const void *data, size_t bytes,
 		const struct udp_datagram *question);
 
-/* A datagram that was sent stamped, back with its stamp: the last `bytes` of
- * data are what was sent, headers of the kernel's before it. BUSY: none. */
+/* Receives a datagram that was sent with `stamped`, together with its departure
+ * stamp. datagram->data has the kernel's headers first, and the sent bytes at
+ * its end. Returns BUSY if no such datagram waits. */
 RFS_MUST_USE enum rfs_err udp_departure(int fd, struct udp_datagram *datagram);
 
 /* As address_parse(), but the text may end with a zone: % and the name or index
- * of an interface. A name's index may change, so call it for each use. False
- * with errno: EINVAL, or ENODEV if there is no such interface now. */
+ * of an interface. A name's index may change, so call it for each use. On
+ * failure, returns false with errno EINVAL, or ENODEV if there is no such
+ * interface now. */
 bool udp_parse_zoned(const char *text, uint16_t port,
 		     struct sockaddr_storage *where, socklen_t *bytes);
 
-/* The same address and port, and the same zone if both have one. */
+/* Returns true if address and port are equal, and also the zone if both have a
+ * zone. */
 bool udp_same_address(const struct sockaddr_storage *a,
 		      const struct sockaddr_storage *b);
 
@@ -73,11 +83,12 @@ struct udp_peer {
 	bool has_name;
 	char picked[NAMES_ADDRESS_BYTES];
 	struct sockaddr_storage address;
-	socklen_t address_bytes; /* 0: the name has no address yet */
+	socklen_t address_bytes; /* 0 while the name has no address */
 };
 
 void udp_peer_set(struct udp_peer *peer, const char *host, uint16_t port);
-/* Call it before each question, and with `failed` when one got no answer. */
+/* Updates the address of a peer that has a host name. Call it before each
+ * question, and with `failed` when a question got no answer. */
 void udp_peer_follow(struct udp_peer *peer, bool failed);
 /* A peer with a name listens on all its addresses, and its kernel chooses the
  * source of a packet. So only a numeric peer must send from its address. */

@@ -4,8 +4,8 @@
  *	UNIX_TIME BOUND_S GROWTH_S_PER_S
  *
  * At UNIX_TIME + t the steered clock is off by at most BOUND + GROWTH * t,
- * until the next line. The steered clock is cluster time, or, where the host's
- * clock is steered to it, that one. "inf" says that there is no bound.
+ * until the next line. The steered clock is the host's clock if timesyncd
+ * steers it, and otherwise cluster time. "inf" says that there is no bound.
  */
 #ifndef RAFTFS_TIMESYNCD_OUTPUT_BOUNDLOG_H
 #define RAFTFS_TIMESYNCD_OUTPUT_BOUNDLOG_H
@@ -18,21 +18,22 @@
 #include "timesyncd/core/timesync.h"
 
 struct boundlog {
-	int fd; /* meant only if open */
+	int fd; /* valid only if `open` is set */
 	bool open;
-	bool of_wall; /* the host's clock is the steered one */
-	int64_t wall_rate_ppb; /* its rate against raw */
+	bool of_wall; /* the log describes the host's clock */
+	int64_t wall_rate_ppb; /* that clock's rate against the raw clock */
 };
 
-/* All zero is a log that is not open: adding does nothing. */
+/* A zeroed struct is a log that is not open; boundlog_add() then does
+ * nothing. */
 RFS_MUST_USE enum rfs_err boundlog_open(struct boundlog *log,
 					const char *path);
 void boundlog_close(struct boundlog *log);
 
 void boundlog_add(struct boundlog *log, const struct timesync_clock *clock);
 
-/* One line into text; as of raw_ns, within half_ns of which the host's clock
- * said wall_ns. */
+/* Formats the line for the instant raw_ns. The host's clock showed wall_ns
+ * within half_ns of that instant. */
 void boundlog_line(const struct boundlog *log,
 		   const struct timesync_clock *clock, int64_t raw_ns,
 		   int64_t wall_ns, int64_t half_ns, char *text, size_t size);

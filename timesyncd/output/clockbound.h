@@ -21,45 +21,50 @@ struct clockbound_host {
 	const struct timesync_clock *(*clock)(void *ctx);
 	/* The rate at which this daemon slews the wall clock, either way. */
 	int64_t (*pace_ppb)(void *ctx);
-	/* Not NULL: the bound is about this clock, not UTC (core/pledge.h). */
+	/* If this is not NULL, the bound refers to the clock that it returns,
+	 * and not to UTC (core/pledge.h). */
 	struct timesync_clock (*pledged)(void *ctx, int64_t raw_ns);
 };
 
-/* All zero: off. */
+/* A zeroed struct means that ClockBound is off. */
 struct clockbound {
-	struct clockbound_segment *segment; /* NULL: nothing is written */
+	struct clockbound_segment *segment; /* NULL if nothing is written */
 	struct clockbound_host host;
 	struct ev_loop *loop;
 	const char *path;
 	uint16_t version;
-	int fd; /* holds the lock */
+	int fd; /* holds the lock on the file */
 	ev_timer refresh;
 	ev_io breaks;
-	struct stamps last;    /* the wall clock's rate is measured from here */
-	int64_t pace_ppb;      /* as measured; -1: not yet */
+	/* The cross-reading from which the wall clock's rate is measured. */
+	struct stamps last;
+	/* that measured rate; -1 before the first result */
+	int64_t pace_ppb;
 	int64_t ordered_ppb;   /* host.pace_ppb() at the last write */
-	int64_t narrow_raw_ns; /* the last bound under 1 s, or the start */
+	/* When the bound was last under 1 s, or else the time of the start. */
+	int64_t narrow_raw_ns;
 	bool other_epoch;      /* cluster time has a bound, but is not UTC */
 	char fault[400];
 };
 
-/* Call it before the sandbox is set up. `path` is borrowed; "": off. A failure
- * is logged and kept for clockbound_fault(). */
+/* Call it before the sandbox is set up. `path` is borrowed; "" turns ClockBound
+ * off. A failure is logged and kept for clockbound_fault(). */
 void clockbound_open(struct clockbound *clockbound, struct ev_loop *loop,
 		     const char *path, uint16_t version,
 		     const struct clockbound_host *host);
 
-/* Leaves the status "unknown" behind. */
+/* Leaves the segment with the status "unknown". */
 void clockbound_close(struct clockbound *clockbound);
 
 /* Call it when the clock or the slew has changed. */
 void clockbound_update(struct clockbound *clockbound);
 
-/* Call it before this daemon steps the wall clock, or sets the rate that
- * host.pace_ppb() already tells. */
+/* Call it before this daemon steps the wall clock, or sets a new rate.
+ * host.pace_ppb() must already return the new rate. */
 void clockbound_foresee(struct clockbound *clockbound, int64_t step_ns);
 
-/* The reason that clients get no bound from a good clock. "": there is none. */
+/* Returns why clients get no bound although the clock is good, or "" if there
+ * is no such fault. */
 const char *clockbound_fault(struct clockbound *clockbound);
 
 #endif

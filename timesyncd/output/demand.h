@@ -16,9 +16,9 @@
 /* A node stays busy for this long after the last sign of load. */
 #define DEMAND_HOLD_NS (2 * NS_PER_SEC)
 
-/* All zero: no page is open, and the node is not busy. */
+/* A zeroed struct has no open page, and is not busy. */
 struct demand {
-	int page_fd; /* meant only if open */
+	int page_fd; /* valid only if `open` is set */
 	bool open;
 	bool busy;
 	bool has_readers;
@@ -27,11 +27,13 @@ struct demand {
 	int64_t until_ns;
 };
 
-/* Without the page file no program can read the clock, so that is no error. */
+/* A missing page file is not an error, because no program can read the clock
+ * without it. */
 void demand_open(struct demand *demand, const char *run_dir);
 void demand_close(struct demand *demand);
 
-/* Call several times a second; page may be NULL. True: demand->busy changed. */
+/* Call several times a second; page may be NULL. Returns true if demand->busy
+ * has changed. */
 bool demand_poll(struct demand *demand, const struct conspage *page,
 		 int64_t raw_ns);
 

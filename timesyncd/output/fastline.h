@@ -1,10 +1,11 @@
 /* The published clock as a line over the time stamp counter, for readers that
  * need not call anything: struct clock_tsc of shm/clockpage.h.
  *
- * There is one only while the kernel's clock is the invariant TSC, looked at
- * once a second, and raw has been a line over it ever since (core/tscline.h).
- * Each publication pairs the two anew; a line lives a few seconds, so that
- * readers of a dead timesyncd go back to raw by themselves.
+ * The line exists only while the kernel's clock source is the invariant TSC,
+ * which is checked once a second. The raw clock must also have been a linear
+ * function of the TSC ever since (core/tscline.h). Each publication takes a new
+ * pair of readings of TSC and raw clock. A line is valid for a few seconds, so
+ * that readers return to the raw clock by themselves if timesyncd dies.
  */
 #ifndef RAFTFS_TIMESYNCD_OUTPUT_FASTLINE_H
 #define RAFTFS_TIMESYNCD_OUTPUT_FASTLINE_H
@@ -17,8 +18,9 @@
 
 struct fastline {
 	bool invariant;
-	bool is_clocksource; /* when last looked at */
-	int clocksource_fd;  /* -1: none */
+	/* the TSC was the clock source at the last check */
+	bool is_clocksource;
+	int clocksource_fd;  /* -1 if the file is not open */
 	int64_t looked_ns;
 	struct tscline line;
 };
@@ -30,8 +32,8 @@ void fastline_fini(struct fastline *fast);
 /* Pair raw and TSC, and add the line to a sample about to be published. */
 void fastline_add(struct fastline *fast, struct clock_sample *sample);
 
-/* The arithmetic of it: the sample's clock along the line through `point`. No
- * line when the sample has no bound at that point. */
+/* The arithmetic of fastline_add(): expresses the sample's clock along the line
+ * through `point`. The sample gets no line if it has no bound at that point. */
 void fastline_project(const struct tscline_point *point,
 		      struct clock_sample *sample);
 

@@ -2,8 +2,8 @@
  *
  * Questions of clients (mode 3) are answered, nothing else is; an answer is
  * never longer than its question. Each address may ask a few times a second,
- * all together a few thousand: beyond that there is silence. No state is kept
- * per client but its share.
+ * and all addresses together a few thousand times. Further questions get no
+ * answer. The only state for each client is its rate limit.
  */
 #ifndef RAFTFS_TIMESYNCD_OUTPUT_NTPSERVE_H
 #define RAFTFS_TIMESYNCD_OUTPUT_NTPSERVE_H
@@ -18,7 +18,8 @@ struct ntpserve;
 
 struct ntpserve_host {
 	void *ctx;
-	/* The clock to serve, and as whom; borrowed until the next call. */
+	/* These give the clock to serve, which is borrowed until the next call,
+	 * and the server's NTP identity. */
 	const struct timesync_clock *(*clock)(void *ctx);
 	void (*identify)(void *ctx, struct ntp_identity *identity);
 };
@@ -28,7 +29,7 @@ struct ntpserve_counters {
 	uint64_t refused_rate, refused_other;
 };
 
-/* Binds address and port. NULL: logged. */
+/* Binds address and port. On failure, logs the reason and returns NULL. */
 struct ntpserve *ntpserve_new(struct ev_loop *loop, const char *address,
 			      uint16_t port, const struct ntpserve_host *host);
 void ntpserve_free(struct ntpserve *serve); /* may be NULL */

@@ -21,20 +21,27 @@ struct shown {
 	/* The caller sets these; see struct standing_facts. */
 	bool abstains, steers;
 	struct timesync_clock utc;    /* for shown_utc_clock() */
-	const struct shiftpage *page; /* NULL: none handed out yet */
-	bool plain;		      /* no storaged tells a shift: a mesh */
-	bool weighed;		      /* its carrier weighs the hosts' clocks */
-	bool open;		      /* a mesh's date may still be outvoted */
-	bool by_word;		      /* it stems from the word, or UTC */
-	uint32_t moves;		      /* of that date; each is a disruption */
-	int64_t ask_raw_ns;	      /* the leader is not asked before this */
+	const struct shiftpage *page; /* NULL until the page is handed out */
+	/* this is a mesh, so no storaged supplies a shift */
+	bool plain;
+	/* the mesh's carrier weighs the hosts' clocks */
+	bool weighed;
+	/* the mesh's date may still be outvoted */
+	bool open;
+	/* The mesh's date comes from the administrator (`raftfs clock set`) or
+	 * from UTC. */
+	bool by_word;
+	/* How often the mesh's date has moved. Each move is a disruption. */
+	uint32_t moves;
+	/* the leader is not asked before this time */
+	int64_t ask_raw_ns;
 };
 
-/* Look at another page from now on; fd is borrowed. VERSION, IO. */
+/* Switches to another shift page. `fd` is borrowed. Errors: VERSION, IO. */
 RFS_MUST_USE enum rfs_err shown_take_page(struct shown *shown, int fd);
 void shown_fini(struct shown *shown);
 
-/* Read the shift page. True: shown_update() is due. */
+/* Reads the shift page. Returns true if shown_update() must be called. */
 bool shown_look(struct shown *shown, const struct timesync_clock *timeline);
 
 /* Cluster time as of now; borrowed until the next call. */
@@ -47,14 +54,16 @@ shown_clock(const struct shown *shown)
 	return &shown->fallback.shown;
 }
 
-/* True: cluster time should be UTC, but has fallen back to the timeline. */
+/* Returns true if cluster time should be UTC, but has fallen back to the
+ * timeline. */
 static inline bool shown_lacks_utc(const struct shown *shown)
 {
 	return shown->fallback.lost;
 }
 
-/* As shown_clock(), but aim_utc() while shown_lacks_utc(). For faces that
- * cannot state an epoch, and so claim UTC: ClockBound and the bound log. */
+/* As shown_clock(), but aim_utc() while shown_lacks_utc(). This is for outputs
+ * that cannot state an epoch, and so claim UTC: ClockBound and the bound
+ * log. */
 static inline const struct timesync_clock *
 shown_utc_clock(const struct shown *shown)
 {
@@ -64,11 +73,12 @@ shown_utc_clock(const struct shown *shown)
 /* The reason for the quality of shown_clock(); static text. */
 const char *shown_why(const struct shown *shown, const struct layers *layers);
 
-/* The promise that goes with fallback_served(). */
+/* Returns the shift promise that belongs to the clock of fallback_served(). */
 const struct shiftline_promise *
 shown_served_promise(const struct shown *shown, const struct layers *layers);
 
-/* Call once a second. True: ask the leader for its promise now. */
+/* Call it once a second. Returns true if the leader should be asked for its
+ * shift promise now. */
 bool shown_wants_promise(struct shown *shown,
 			 const struct timesync_clock *timeline, int64_t raw_ns);
 

@@ -2,7 +2,7 @@
  * the kernel's TAI offset. Every change is a call of clock_adjtime(2).
  *
  * Another time daemon is noticed when the kernel's frequency, tick or loop is
- * not as this one left it, or by its steps. Steering goes on meanwhile.
+ * not as this daemon left it, or by its steps. Steering goes on meanwhile.
  */
 #ifndef RAFTFS_TIMESYNCD_OUTPUT_STEER_H
 #define RAFTFS_TIMESYNCD_OUTPUT_STEER_H
@@ -16,44 +16,50 @@
 #include "timesyncd/net/stamps.h"
 #include "timesyncd/store/leaplist.h"
 
-/* All zero: the option is off. */
+/* A zeroed struct means that the option is off. */
 struct steer {
 	bool on;
-	const char *refusal; /* static text: why it is not on; or NULL */
+	const char *refusal; /* why steering is off, as static text; or NULL */
 	struct sysclock sysclock;
-	struct timex kernel; /* as the last call found or left it */
+	/* the kernel's clock state after the last adjust() */
+	struct timex kernel;
 	struct rival rival;
 	struct leaplist tai;
-	int64_t tai_due_raw_ns;	 /* the list is read again then */
+	int64_t tai_due_raw_ns;	 /* when the list `tai` is read again */
 	const char *tai_trouble; /* static text, as last logged; or NULL */
 	char fault[384];	 /* for steer_status() */
-	/* As clock_adjtime(CLOCK_REALTIME, timex); tests put another here. */
+	/* Works like clock_adjtime(CLOCK_REALTIME, timex). Tests replace it. */
 	int (*adjust)(struct timex *kernel);
 	/* Called before steer_follow() changes the clock. May be NULL. */
 	void (*foresee)(void *ctx, int64_t step_ns);
 	void *foresee_ctx;
 };
 
-/* Find out whether this process may: if not, one line says so, and nothing is
- * ever done. Sets the rate that aim has learnt. adjust NULL: the kernel's. */
+/* Checks whether this process may steer the clock. If not, it logs one line,
+ * and the clock is never changed. Otherwise it sets the rate that `aim` has
+ * learnt. If `adjust` is NULL, the kernel's call is used. */
 void steer_init(struct steer *steer, const struct aim *aim, struct story story,
 		int (*adjust)(struct timex *kernel));
 
-/* Steps the clock forward before it has an aim. False: the kernel refuses. */
+/* Steps the clock forward before there is a time to follow (core/aim.h).
+ * Returns false if the kernel refuses. */
 bool steer_raise(struct steer *steer, int64_t by_ns);
 
-/* Steps a clock that has no aim, on behalf of the administrator. */
+/* Steps the clock on behalf of the administrator, while there is no time to
+ * follow (core/aim.h). */
 void steer_set(struct steer *steer, int64_t by_ns);
 
-/* After each publication. Tells stamps.h the clock's rate. Returns the step
- * that it has made, or 0. */
+/* Call it after each publication. It steers the clock towards `aim`, and tells
+ * stamps.h the clock's rate. Returns the step that it has made, or 0. */
 int64_t steer_follow(struct steer *steer, const struct sysclock_config *config,
 		     const struct aim *aim);
 
-/* Somebody else set the clock: steer_follow() looks at it at once. */
+/* Reports that somebody else has set the clock, so that the next steer_follow()
+ * checks the clock at once. */
 void steer_was_set(struct steer *steer);
 
-/* The clock was stepped by by_ns shortly before `now`, perhaps by a rival. */
+/* Reports that the clock was stepped by by_ns shortly before `now`, perhaps by
+ * another time daemon. */
 void steer_note_step(struct steer *steer, const struct aim *aim,
 		     const struct stamps *now, int64_t by_ns);
 

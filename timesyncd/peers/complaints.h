@@ -1,5 +1,6 @@
-/* Why the clock is not synchronised, said in the log where nobody can ask
- * (standalone): after 10 s, and again after twice as long, up to an hour. */
+/* Logs why the clock is not synchronised, for a standalone daemon that nobody
+ * can ask. The first line comes after 10 s. The pause between lines then
+ * doubles, up to an hour. */
 #ifndef RAFTFS_TIMESYNCD_PEERS_COMPLAINTS_H
 #define RAFTFS_TIMESYNCD_PEERS_COMPLAINTS_H
 
@@ -10,12 +11,14 @@
 #include "timesyncd/peers/peers.h"
 
 struct complaints {
-	int64_t since_ns; /* raw: since when it is as it is; 0: it is SYNCED */
-	int64_t after_ns; /* how long that is at the next line */
+	/* Raw time since which the clock has had `quality`; 0 while it is
+	 * SYNCED. */
+	int64_t since_ns;
+	int64_t after_ns; /* the next line is due this long after since_ns */
 	enum timesync_quality quality;
 };
 
-/* About once a second. */
+/* Call it about once a second. */
 void complaints_look(struct complaints *complaints, int64_t raw_ns,
 		     const struct timesync *timesync,
 		     const struct peers_counters *counters,

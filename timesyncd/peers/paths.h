@@ -1,6 +1,6 @@
-/* TCP's round trips to the other nodes, as the kernel sees them and a probe
- * tells (bpf/path_rtt.h): a mapping, read without a system call. Without a probe
- * there is none, and nothing is known. */
+/* TCP's round trips to the other nodes, as a BPF probe reports them
+ * (bpf/path_rtt.h). They are read from a mapping, without a system call.
+ * Without the probe, no round trip is known. */
 #ifndef RAFTFS_TIMESYNCD_PEERS_PATHS_H
 #define RAFTFS_TIMESYNCD_PEERS_PATHS_H
 
@@ -9,21 +9,24 @@
 #include "bpf/path_rtt.h"
 
 struct paths {
-	const struct path_rtt *rows; /* PATH_RTT_ROWS; NULL: no probe */
-	/* Our CLOCK_BOOTTIME less the probe's, which is in no time namespace. */
+	/* PATH_RTT_ROWS rows; NULL without the probe */
+	const struct path_rtt *rows;
+	/* This process's CLOCK_BOOTTIME minus the probe's. They can differ,
+	 * because the probe is outside any time namespace. */
 	int64_t boot_lead_ns;
 };
 
 /* It reads /proc, so call it before the sandbox closes. */
 void paths_init(struct paths *paths);
 
-/* Map it in place of the one before; fd is borrowed. What cannot be mapped is
- * logged and done without. */
+/* Maps the probe's table in place of any earlier mapping. `fd` is borrowed. If
+ * mapping fails, that is logged and the daemon goes on without the table. */
 void paths_take(struct paths *paths, int fd);
 void paths_fini(struct paths *paths);
 
-/* The least round trip to the node of all rows that are not too old to be of
- * use (core/guard.h), and that row's age; *rtt_ns 0: not known. */
+/* Gives the least round trip to `node` among the rows that are recent enough
+ * (core/guard.h), and the age of that row. *rtt_ns is 0 if no round trip is
+ * known. */
 void paths_least(const struct paths *paths, uint32_t node, int64_t *rtt_ns,
 		 int64_t *age_ns);
 

@@ -1,9 +1,9 @@
 /* The other nodes' timesyncd, over one UDP socket: asking, answering, and who
  * may do either (proto/timepacket.h, timesyncd/net/auth.h).
  *
- * Strangers, forged and repeated packets are counted and met with silence. A
- * peer's boot id is learnt from a WELCOME to a nonce of ours, so an old packet
- * can neither pass for a new boot nor reset a replay window.
+ * Packets of strangers, and forged or repeated packets, are counted and not
+ * answered. A peer's boot id is learnt from a WELCOME to a nonce of ours, so an
+ * old packet can neither pass for a new boot nor reset a replay window.
  */
 #ifndef RAFTFS_TIMESYNCD_PEERS_PEERS_H
 #define RAFTFS_TIMESYNCD_PEERS_PEERS_H
@@ -27,39 +27,46 @@ struct peers_host {
 	void *ctx;
 	/* The clock to tell others; borrowed until the next call. */
 	const struct timesync_clock *(*clock)(void *ctx);
-	/* The same for UTC (core/layers.h). NULL: there is no reference. */
+	/* Like clock(), for UTC (core/layers.h). Gives NULL if there is no
+	 * reference. */
 	const struct timesync_clock *(*utc)(void *ctx);
 	/* The nodes that this node hears, for the answer (core/carrier.h). */
 	uint32_t (*hears)(void *ctx);
-	/* A request of this node is being answered. May be NULL. */
+	/* Called when a request of `peer` is being answered. May be NULL. */
 	void (*asked_by)(void *ctx, uint32_t peer, bool unsynced);
-	/* Whether the next request carries a warning, and the arrival of one
-	 * (core/polling.h). May be NULL. */
+	/* warns() says whether the next request carries a warning. warned_by()
+	 * reports that a warning has arrived (core/polling.h). Both may be
+	 * NULL. */
 	bool (*warns)(void *ctx);
 	void (*warned_by)(void *ctx, uint32_t peer);
-	/* In a mesh, the ballot for the next request, and the arrival of a
-	 * request with one or with NULL (core/meshdate.h). May be NULL. */
+	/* In a mesh, ballot() gives the ballot for the next request. voted()
+	 * reports each arriving request, with its ballot or NULL
+	 * (core/meshdate.h). Both may be NULL. */
 	const struct meshdate_ballot *(*ballot)(void *ctx);
 	void (*voted)(void *ctx, uint32_t peer,
 		      const struct meshdate_ballot *ballot, int64_t raw_ns);
-	/* An exchange is complete; borrowed for the call. */
+	/* Reports a complete exchange, which is borrowed for the call. */
 	void (*replied)(void *ctx, const struct timesync_exchange *exchange);
-	/* The exchange before, with a later T3: that of the kernel, which came
-	 * with the answer that is reported next. May be NULL. */
+	/* Reports the previous exchange again, with the kernel's T3, which is
+	 * later. That T3 came with the answer that is reported next. May be
+	 * NULL. */
 	void (*refined)(void *ctx, const struct timesync_exchange *exchange);
-	/* Whether the next request to this peer asks for a follow-up. May be
-	 * NULL: never. */
+	/* Whether the next request to this peer asks for a follow-up. If this
+	 * is NULL, no request does. */
 	bool (*wants_follow_up)(void *ctx, uint32_t peer);
-	/* The exchange just reported, with the kernel's T3 from a follow-up. At
-	 * most one of this and `refined` comes for an exchange. */
+	/* Reports the last exchange again, with the kernel's T3 from a
+	 * follow-up. At most one of this and `refined` comes for an
+	 * exchange. */
 	void (*followed_up)(void *ctx,
 			    const struct timesync_exchange *exchange);
-	/* The promise to tell, and the answer to peers_ask_shift(). May be NULL
-	 * where nobody asks. */
+	/* promise() gives the shift promise to send to peers. promised() takes
+	 * the answer to peers_ask_shift(). Both may be NULL where nobody
+	 * asks. */
 	const struct shiftline_promise *(*promise)(void *ctx);
 	void (*promised)(void *ctx, const struct shiftline_promise *promise);
-	/* An exchange that the peer began and we served: T1 and T4 are its,
-	 * before the answer that it told it with is reported. May be NULL. */
+	/* Reports an exchange that the peer began and this node served. T1 and
+	 * T4 are on the peer's clock. They came with an answer of the peer,
+	 * which is reported after this call. May be NULL. */
 	void (*served)(void *ctx, const struct timesync_exchange *exchange);
 	/* No answer to peers_ask() within the timeout. */
 	void (*timed_out)(void *ctx, uint32_t peer);
@@ -67,23 +74,25 @@ struct peers_host {
 
 struct peers_counters {
 	uint64_t packets_in, packets_out;
-	uint64_t refused_mac;	 /* the MAC does not fit */
-	uint64_t refused_replay; /* seen before, or an answer nobody awaits */
+	uint64_t refused_mac;	 /* the MAC is wrong */
+	/* a repeated packet, or an unexpected answer */
+	uint64_t refused_replay;
 	uint64_t refused_rate;
-	uint64_t refused_other; /* strangers, nonsense, other versions */
+	/* strangers, malformed packets, other versions */
+	uint64_t refused_other;
 };
 
-/* Binds the node's time_port. NULL: logged. config and key are borrowed for
- * the call only. */
+/* Binds the node's time_port. On failure, logs the reason and returns NULL.
+ * config and key are borrowed for the call only. */
 struct peers *peers_open(struct ev_loop *loop, const struct config *config,
 			 const struct node_key *key,
 			 const struct peers_host *host);
 void peers_close(struct peers *peers);
 
-/* Another list of nodes: who is still in it keeps its boot id and a request
- * under way, who is not is a stranger from now on, and of its request under way
- * nothing more is heard. This node's own address stays as it was bound. Errors,
- * logged, with nothing changed: INVALID, NOMEM. */
+/* Switches to another list of nodes. A node that stays keeps its boot id and
+ * any request under way. A node that leaves is a stranger from now on, and its
+ * request under way gets no callback. This node's own address stays as it was
+ * bound. After an error (INVALID or NOMEM, logged), nothing has changed. */
 RFS_MUST_USE enum rfs_err peers_configure(struct peers *peers,
 					  const struct config *config,
 					  const struct node_key *key);
@@ -92,16 +101,19 @@ RFS_MUST_USE enum rfs_err peers_configure(struct peers *peers,
 void peers_ask(struct peers *peers, uint32_t peer, int64_t timeout_ns);
 
 /* The UTC that came with the exchange that is being reported for this peer.
- * NULL: the answer had one clock only, or the peer is no node. */
+ * Returns NULL if the answer had only one clock, or if the peer is not a
+ * node. */
 const struct timesync_clock *peers_utc_of(struct peers *peers, uint32_t peer);
 
-/* Nothing is sent to a peer that has not answered yet. There is no timeout. */
+/* Asks a peer for its shift promise. Nothing is sent to a peer that has not
+ * answered yet. There is no timeout. */
 void peers_ask_shift(struct peers *peers, uint32_t peer);
 
 /* Without a pledger, questions for a pledge get no answer (pledging.h). */
 struct peers_pledger {
 	void *ctx;
-	/* Returns the size of the body; 0: there is no answer. */
+	/* Writes the answer's body and returns its size, or 0 to send no
+	 * answer. */
 	uint16_t (*tell)(void *ctx, int64_t t2_ns, uint8_t *body);
 	void (*hear)(void *ctx, uint32_t peer, int64_t t1_ns, int64_t t4_ns,
 		     struct bytes body);
@@ -109,16 +121,19 @@ struct peers_pledger {
 void peers_set_pledger(struct peers *peers,
 		       const struct peers_pledger *pledger);
 
-/* Asks all nodes. Answers to earlier questions no longer count. */
+/* Asks all nodes for their pledges. Answers to earlier questions no longer
+ * count. */
 void peers_ask_pledges(struct peers *peers);
 
 /* A second protocol on the same socket, with the same stamps (tiers.h). */
 struct peers_guest {
 	void *ctx;
-	/* False: the datagram is not the guest's. */
+	/* Returns false if the datagram does not belong to the guest's
+	 * protocol. */
 	bool (*arrived)(void *ctx, const struct udp_datagram *datagram,
 			int64_t raw_ns);
-	/* Any datagram that was sent stamped; it had not left before raw_ns. */
+	/* Called for every datagram that was sent stamped. The datagram had not
+	 * left before raw_ns. */
 	void (*departed)(void *ctx, const struct udp_datagram *datagram,
 			 int64_t raw_ns);
 };

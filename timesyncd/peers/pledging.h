@@ -12,14 +12,15 @@
 /* The pointers are borrowed while the loop runs. */
 struct pledging_host {
 	void *ctx;
-	/* The timeline's clock; it counts a suspend that has just ended. */
+	/* Returns the timeline's clock, which already accounts for a suspend
+	 * that has just ended. */
 	const struct timesync_clock *(*clock)(void *ctx);
 	const struct timesync *timeline;
 	const struct aim *aim;
 	struct peers *peers;
 };
 
-/* All zero: off. */
+/* A zeroed struct means that pledging is off. */
 struct pledging {
 	struct pledging_host host;
 	struct pledges pledges;
@@ -30,8 +31,8 @@ struct pledging {
 void pledging_start(struct pledging *pledging, struct ev_loop *loop,
 		    const struct pledging_host *host);
 
-/* As pledge_clock(); DISRUPTED while the timeline is, and UNSYNCED while off.
- */
+/* Like pledge_clock(). The result is DISRUPTED while the timeline is disrupted,
+ * and UNSYNCED while pledging is off. */
 struct timesync_clock pledging_clock(struct pledging *pledging, int64_t raw_ns);
 
 #endif

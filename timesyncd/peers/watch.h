@@ -9,8 +9,8 @@
 #include "timesyncd/core/timesync.h"
 
 struct watch {
-	const struct conspage *page; /* NULL: none handed out yet */
-	bool told;		     /* what follows was told to the core */
+	const struct conspage *page; /* NULL until the page is handed out */
+	bool told;		     /* the core knows the next three fields */
 	uint32_t leader;
 	uint64_t epoch;
 	bool self;
@@ -18,20 +18,24 @@ struct watch {
 	uint32_t same_count; /* polls in a row that found no change */
 };
 
-/* Look at another page from now on; fd is borrowed. VERSION, IO. */
+/* Switches to another consensus page. `fd` is borrowed. Errors: VERSION, IO. */
 RFS_MUST_USE enum rfs_err watch_page(struct watch *watch, int fd);
 void watch_fini(struct watch *watch);
 
-/* Something changed: *event is for the core (raw_ns excepted).
+/* Reads the page. If leader, epoch or this node's role has changed, returns
+ * true and fills *event for the core, except for its raw_ns.
  *
- * This node is the reference only while the page's lease_disruptions equals
- * `disruptions`, the counter we publish: an anchor is good only on the raw
- * clock it was set on, and raftd shows so that it has seen the latest break.
- * A page that is revoked or superseded means: nobody here leads. */
+ * This node carries the timeline only while the page's lease_disruptions equals
+ * `disruptions`, the counter that timesyncd publishes. An anchor is valid only
+ * on the undisrupted raw clock on which it was set, and equal counters show
+ * that raftd has seen the latest disruption. A revoked or superseded page means
+ * that no leader is known here.
+ */
 bool watch_poll(struct watch *watch, uint32_t disruptions,
 		struct timesync_event *event);
 
-/* A leader is known, and nothing was committed during the last polls. */
+/* Returns true if a leader is known, and nothing was committed during the last
+ * polls. */
 bool watch_is_calm(const struct watch *watch);
 
 #endif

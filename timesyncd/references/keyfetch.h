@@ -17,12 +17,13 @@
 
 #define KEYFETCH_TIMEOUT_S 15
 
-struct keyfetch_trust; /* the authorities */
+struct keyfetch_trust; /* the trusted certificate authorities */
 struct keyfetch;
 
-/* ca: a PEM file, a directory of hashed names, or "" for the system's
- * authorities. A file is read again when it has changed. One that cannot be
- * read is logged, and is the reason of each failure. NULL: out of memory. */
+/* `ca` is a PEM file, a directory of hashed names, or "" for the system's
+ * authorities. A file is read again when it has changed. A file that cannot be
+ * read is logged, and is given as the reason of each failed fetch. Returns NULL
+ * if out of memory. */
 struct keyfetch_trust *keyfetch_trust_new(const char *ca);
 void keyfetch_trust_free(struct keyfetch_trust *trust); /* may be NULL */
 
@@ -30,7 +31,9 @@ void keyfetch_trust_free(struct keyfetch_trust *trust); /* may be NULL */
 enum keyfetch_clock {
 	KEYFETCH_CLUSTER_TIME,
 	KEYFETCH_WALL_CLOCK,
-	KEYFETCH_NO_CLOCK, /* the dates become those of struct keyring_keys */
+	/* The dates are not checked here, but are passed on in struct
+	 * keyring_keys. */
+	KEYFETCH_NO_CLOCK,
 };
 
 struct keyfetch_order {
@@ -39,19 +42,20 @@ struct keyfetch_order {
 	enum keyfetch_clock clock;
 	int64_t unix_ns;
 	uint32_t attempt; /* chooses among the addresses of the NTP host */
-	/* Called once, from the loop; the fetch is gone by then. Either keys or
-	 * why is NULL. target: where the keys are used. */
+	/* Called once, from the loop, after the fetch was freed. Exactly one of
+	 * `keys` and `why` is NULL. `target` is the NTP server for which the
+	 * keys are valid. */
 	void (*done)(void *ctx, const struct keyring_keys *keys,
 		     const struct lineup_endpoint *target, const char *why);
 	void *ctx;
 };
 
-/* The order is copied. NULL: out of memory. */
+/* The order is copied. Returns NULL if out of memory. */
 struct keyfetch *keyfetch_begin(struct ev_loop *loop,
 				struct keyfetch_trust *trust,
 				struct resolver *resolver,
 				const struct keyfetch_order *order);
-/* `done` will not be called. May be NULL. */
+/* done() will not be called. `fetch` may be NULL. */
 void keyfetch_cancel(struct keyfetch *fetch);
 
 #endif

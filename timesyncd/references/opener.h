@@ -16,16 +16,18 @@
 enum opener_item {
 	OPENER_VMCLOCK,
 	OPENER_SERVERS,	 /* a file from server_files_collect() */
-	OPENER_REFCLOCK, /* plus its index: the device, or the bound socket */
+	/* Add a reference clock's index to get its device or bound socket. */
+	OPENER_REFCLOCK,
 	OPENER_ITEMS = OPENER_REFCLOCK + CONFIG_REFCLOCKS_MAX,
 };
 
 /* Starts the helper if the configuration needs it. Call it before the sandbox
- * closes. alone: no supervisor hands over a late VMClock device. */
+ * closes. `alone` says that there is no supervisor to hand over a VMClock
+ * device that appears late. */
 void opener_start(const struct config *config, bool alone);
 
 /* Returns a descriptor that the caller owns, or -1 with errno set. Without a
- * helper, it opens the item itself. With one it never waits: errno is
+ * helper, it opens the item itself. With a helper it never waits: errno is
  * EINPROGRESS, and a later call returns the result. */
 int opener_open(const struct config *config, uint32_t item);
 

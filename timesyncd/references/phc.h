@@ -14,19 +14,22 @@ enum phc_method {
 	PHC_METHODS,
 };
 
-/* All zero, except fd, at the start. */
+/* Set `fd`, and zero the rest. */
 struct phc {
 	int fd;
-	enum phc_method method; /* of the last reading */
-	int64_t cost_ns;	/* of one sample, the last time; 0: unknown */
+	enum phc_method method; /* the method of the last reading */
+	/* time for one sample in the last reading; 0 if unknown */
+	int64_t cost_ns;
 };
 
-/* Takes up to 25 samples within about a millisecond, and gives their mean. Its
- * error is only that of reading. Returns 0, or an errno:
+/* Takes up to 25 samples within about a millisecond, and gives their mean. The
+ * mean's error covers only the reading, and not the clock's own error. Returns
+ * 0, or an errno:
  *
  *	ENOTTY	the file is no PTP clock
  *	ERANGE	the clock is not set
- *	EAGAIN	the wall clock was set during the reading */
+ *	EAGAIN	the wall clock was set during the reading
+ */
 int phc_read(struct phc *phc, struct refclock_reading *reading);
 
 /* Returns the name of the ioctl. */

@@ -19,13 +19,14 @@
 struct refclocks;
 
 /* Opens the devices and binds the sockets, so call it before the sandbox is set
- * up. NULL: out of memory. `host` is copied; config is borrowed. */
+ * up. Returns NULL if out of memory. `host` is copied; config is borrowed. */
 struct refclocks *refclocks_new(struct ev_loop *loop,
 				const struct config *config,
 				const struct references_host *host);
 void refclocks_free(struct refclocks *refclocks); /* may be NULL */
 
-/* Opens the clocks that were missing or are replaced. True: one is new. */
+/* Opens the clocks that were missing or have been replaced. Returns true if it
+ * has opened a new clock. */
 bool refclocks_look(struct refclocks *refclocks);
 
 /* Appends the clocks to the core's peers. */
@@ -35,7 +36,8 @@ void refclocks_settings(const struct refclocks *refclocks,
 /* As references_ask(). A socket answers with the next sample that arrives. */
 void refclocks_ask(struct refclocks *refclocks, uint32_t id);
 
-/* As references_rank(): stratum 0, and the kind of clock as its id. */
+/* Like references_rank(). The stratum is 0, and *refid names the kind of
+ * clock. */
 bool refclocks_rank(const struct refclocks *refclocks, uint32_t id,
 		    uint8_t *stratum, uint32_t *refid);
 

@@ -3,8 +3,8 @@
  * kernel's maxerror.
  *
  * An answer must come from the server's address and carry the 64 random bits of
- * the question. With NTS nothing of it is used unless it is authentic, not even a
- * kiss of death. Servers are believed by majority only.
+ * the question. With NTS, nothing in an answer is used unless the answer is
+ * authentic, not even a kiss of death. Servers are believed by majority only.
  */
 #ifndef RAFTFS_TIMESYNCD_REFERENCES_REFERENCES_H
 #define RAFTFS_TIMESYNCD_REFERENCES_REFERENCES_H
@@ -22,22 +22,24 @@
 
 struct references;
 
-/* NULL: logged. config is borrowed for the references' life. No function of the
- * host is called before the loop runs or references_ask() is called. */
+/* On failure, logs the reason and returns NULL. config is borrowed for the
+ * references' life. No function of the host is called before the loop runs or
+ * references_ask() is called. */
 struct references *references_new(struct ev_loop *loop,
 				  const struct config *config,
 				  const struct references_host *host);
 void references_free(struct references *references); /* may be NULL */
 
-/* The configuration has changed; references_settings() must follow. Servers that
- * stay keep their ids, keys and requests under way. */
+/* Call it when the configuration has changed, and then call
+ * references_settings(). Servers that stay keep their ids, keys and requests
+ * under way. */
 void references_configure(struct references *references);
 
 /* Call it once a second. It finds devices and servers that have appeared. */
 void references_look(struct references *references);
 
-/* Make the references among the core's peers those of today, with the gaps that
- * they allow. */
+/* Replaces the references among the peers in *settings by the present
+ * references, with the least gap between requests that each allows. */
 void references_settings(const struct references *references,
 			 struct timesync_config *settings);
 
@@ -46,18 +48,20 @@ void references_settings(const struct references *references,
 void references_ask(struct references *references, uint32_t id,
 		    int64_t timeout_ns);
 
-/* The last stratum and id that the reference reported. False: never heard, or not
- * a server. */
+/* Gives the last stratum and refid that the reference reported. Returns false
+ * if it has never answered, or is not a server. */
 bool references_rank(const struct references *references, uint32_t id,
 		     uint8_t *stratum, uint32_t *refid);
 
 uint32_t references_rows(const struct references *references,
 			 struct references_row rows[REFERENCES_ROWS_MAX]);
 
-/* The rate of UTC against raw, as a first guess for servers that are new. */
+/* Sets the rate of UTC against the raw clock, as a first guess for new
+ * servers. */
 void references_expect_rate(struct references *references, int32_t rate_ppb);
 
-/* The rate by which answers age when the members of a pool are compared. */
+/* Sets the range of rates by which earlier answers are projected to the
+ * present, when the members of a pool are compared. */
 void references_age_by(struct references *references, struct rate_range range);
 
 #endif

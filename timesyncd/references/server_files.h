@@ -13,11 +13,12 @@
 #define SERVER_FILES_BYTES 4096
 
 /* Returns a file in memory with the words of those lines, in the order of the
- * files' names. A missing directory counts as empty. -1: errno says why. */
+ * files' names. A missing directory counts as empty. Returns -1 with errno set
+ * on failure. */
 int server_files_collect(const char *dir);
 
-/* Appends the servers in such words to the list, each once. Logs the words that
- * are wrong or find no room. */
+/* Appends the servers in a text from server_files_collect() to the list, each
+ * once. Logs the words that are wrong or find no room. */
 void server_files_append(const char *words, struct config_servers *servers);
 
 #endif

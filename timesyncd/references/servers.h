@@ -1,6 +1,6 @@
 /* The lookups and key establishments that the lineup of NTP servers calls for
- * (core/lineup.h). Numeric addresses without NTS need none: then nothing is
- * opened, and no timer runs.
+ * (core/lineup.h). Numeric addresses without NTS need neither; in that case
+ * nothing is opened, and no timer runs.
  *
  * A certificate's dates are compared with cluster time while that has a bound,
  * and else with the wall clock. With nts_bootstrap the server's own time takes
@@ -21,28 +21,30 @@ struct servers;
 
 struct servers_host {
 	void *ctx;
-	/* Seats may have other ids, addresses or keys. Only from the loop. */
+	/* Reports that seats of the lineup may have other ids, addresses or
+	 * keys. Called only from the loop. */
 	void (*changed)(void *ctx);
 	const struct timesync_clock *(*clock)(void *ctx);
 };
 
 /* Call it before the sandbox closes. config is borrowed for the servers' life.
- * NULL: out of memory. */
+ * Returns NULL if out of memory. */
 struct servers *servers_new(struct ev_loop *loop, const struct config *config,
 			    const struct servers_host *host);
 void servers_free(struct servers *servers); /* may be NULL */
 
-/* The configuration has changed. `changed` is not called for this. */
+/* Call it when the configuration has changed. It does not call changed(). */
 void servers_configure(struct servers *servers);
 
 /* Follows time_sync.servers_dir, and replaces a dead server by a spare. */
 void servers_look(struct servers *servers);
 
-/* True: time_sync.servers_dir is unreadable or empty, and *row says so. */
+/* If time_sync.servers_dir is unreadable or empty, writes a row that says so
+ * and returns true. */
 bool servers_dir_row(const struct servers *servers, struct references_row *row);
 
-/* Begin what is due. Call it after each change of the lineup; a timer does the
- * rest. */
+/* Begins the lookups and key establishments that are due. Call it after each
+ * change of the lineup; a timer does the rest. */
 void servers_tend(struct servers *servers);
 
 struct lineup *servers_lineup(struct servers *servers);

@@ -16,15 +16,17 @@
 struct datefile {
 	char path[CONFIG_PATH_MAX + 32];
 	struct hostdate_record held; /* as last read or written */
-	int64_t written_ns;	     /* raw; 0: not by this process */
-	bool failing;		     /* and that is logged */
+	/* raw time of this process's last write, or 0 */
+	int64_t written_ns;
+	/* writes are failing, and that was logged */
+	bool failing;
 };
 
 /* Reads the file of this directory into file->held, which is all zero if there
  * is none, or if it is not a date file (logged). */
 void datefile_open(struct datefile *file, const char *dir);
 
-/* Writes the record if it has news, or if the file is every_ns old. */
+/* Writes the record if it has changed, or if the file is every_ns old. */
 void datefile_keep(struct datefile *file, const struct hostdate *date,
 		   int64_t every_ns);
 

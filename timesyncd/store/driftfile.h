@@ -1,6 +1,6 @@
-/* The drift file: what each peer's clock gained on ours per second, kept
- * across restarts. A guess for the estimate; no bound rests on it, so a wrong
- * or missing file costs accuracy for a minute and nothing else.
+/* The drift file: what each peer's clock gained on ours per second, kept across
+ * restarts. The values only seed the estimate. No bound rests on them, so a
+ * wrong or missing file costs accuracy for a minute and nothing else.
  *
  *	raftfs-drift 1
  *	NODE PPB		one line per peer
@@ -19,8 +19,9 @@ struct driftfile_row {
 	int32_t drift_ppb;
 };
 
-/* Rows read, at most `capacity`; 0 when there is no file or it is not one
- * (logged). Drifts beyond limit_ppb are left out. */
+/* Returns the number of rows read, at most `capacity`. Returns 0 if there is no
+ * file, or if it is not a drift file (logged). Drifts beyond limit_ppb are left
+ * out. */
 uint32_t driftfile_load(const char *path, int32_t limit_ppb,
 			struct driftfile_row *rows, uint32_t capacity);
 

@@ -1,6 +1,7 @@
-/* The highest epoch of the mesh that was in force on this node, kept across restarts,
- * so that it never begins a timeline under a number that was another's
- * (core/carrier.h). Durable before the number is used.
+/* The highest epoch of the mesh that was in force on this node, kept across
+ * restarts, so that the node never begins a timeline under the number of
+ * another timeline (core/carrier.h). The file is durable before its number is
+ * used.
  *
  *	raftfs-epoch 1
  *	NUMBER
@@ -12,7 +13,7 @@
 
 #include "common/err.h"
 
-/* 0: there is no file, or it is not one (logged). */
+/* Returns 0 if there is no file, or if it is not an epoch file (logged). */
 uint64_t epochfile_load(const char *path);
 
 /* Replace the file, atomically and durably. IO (logged). */

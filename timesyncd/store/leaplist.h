@@ -12,16 +12,18 @@
 #define LEAPLIST_ROWS_MAX 64
 
 struct leaplist {
-	uint32_t count;	   /* 0: no list */
-	int64_t expires_s; /* Unix time; 0: not stated, or the file is cut short
-			    */
+	uint32_t count;	   /* 0 if no list is loaded */
+	/* The list's expiry as Unix time; 0 if the file states none, or is cut
+	 * short. */
+	int64_t expires_s;
 	struct {
 		int64_t since_s; /* Unix time, ascending */
-		int32_t tai_s;	 /* TAI minus UTC from then on */
+		int32_t tai_s;	 /* TAI minus UTC from since_s on */
 	} rows[LEAPLIST_ROWS_MAX];
 };
 
-/* False: the file is missing or damaged, and *list is unchanged. */
+/* Returns false, and leaves *list unchanged, if the file is missing or
+ * damaged. */
 bool leaplist_load(const char *path, struct leaplist *list);
 
 /* Returns TAI minus UTC when a clock on TAI shows tai_s. *leap is the leap

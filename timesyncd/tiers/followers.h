@@ -1,8 +1,8 @@
 /* The server's side of tierpacket.h: a node or relay answers followers.
  *
  * Every key of the configuration is admitted, and many hosts may share one. A
- * request without a valid cookie leaves no state. The first one with a cookie
- * opens a session, which holds the replay window, the rate limit and the
+ * request without a valid cookie leaves no state. The first request with a
+ * cookie opens a session, which holds the replay window, the rate limit and the
  * follower's description of itself. A session ends after three of the
  * follower's polls without a request.
  */
@@ -15,7 +15,8 @@
 #include "timesyncd/tiers/tierpacket.h"
 #include "timesyncd/net/udp.h"
 
-/* When the table is full, the key with most sessions gives one up. */
+/* The most sessions. When the table is full, the key with the most sessions
+ * loses a session. */
 #define FOLLOWERS_MAX 4096u
 /* A cookie opens a session for this long. No session ends sooner, so a replayed
  * request cannot open it again. */
@@ -28,14 +29,19 @@ struct followers_host {
 	/* The clock to tell others; borrowed until the next call. */
 	const struct timesync_clock *(*clock)(void *ctx);
 	const struct shiftline_promise *(*promise)(void *ctx);
-	/* As `clock`, for core/tierline.h; may be NULL. */
+	/* Like clock(), for the timeline (core/tierline.h). May be NULL. */
 	const struct timesync_clock *(*timeline)(void *ctx);
-	uint32_t (*stance)(void *ctx); /* core/standing.h; may be NULL */
-	const bool *lacks_utc; /* that clock is a fall-back; NULL: never */
+	/* Returns this host's stance on the date (core/standing.h). May be
+	 * NULL. */
+	uint32_t (*stance)(void *ctx);
+	/* Points to true while clock() has fallen back from UTC. NULL if that
+	 * never happens. */
+	const bool *lacks_utc;
 	struct follower_offer (*offer)(void *ctx);
 	/* This host's row of the tree; its texts are borrowed. */
 	void (*describe)(void *ctx, DistributedFs__TimeHost *host);
-	/* stamped: followers_departed() is wanted for it. */
+	/* If `stamped` is set, the host must call followers_departed() for this
+	 * packet. */
 	void (*send)(void *ctx, const uint8_t *packet, size_t bytes,
 		     const struct sockaddr_storage *to, socklen_t to_bytes,
 		     bool stamped);
@@ -47,7 +53,7 @@ struct followers_counters {
 	uint64_t refused_key, refused_mac, refused_replay, refused_rate;
 };
 
-/* NULL: out of memory. key is borrowed for the object's life. */
+/* Returns NULL if out of memory. `key` is borrowed for the object's life. */
 struct followers *followers_new(const struct node_key *key,
 				const struct followers_host *host);
 void followers_free(struct followers *followers);
@@ -56,25 +62,27 @@ void followers_free(struct followers *followers);
 void followers_configure(struct followers *followers,
 			 const struct config *config, int64_t raw_ns);
 
-/* Answers name this membership from now on. A node also serves its image, which
- * is borrowed until the next call; a relay has none. */
+/* Answers name this membership from now on. A node also serves the membership's
+ * image, which is borrowed until the next call. A relay has no image. */
 void followers_set_members(struct followers *followers,
 			   const struct membership *members,
 			   struct bytes image);
 
-/* An ASK or a LIST that arrived at arrival_ns (raw). */
+/* Handles an ASK or a LIST that arrived at the raw time arrival_ns. */
 void followers_take(struct followers *followers,
 		    const struct timepacket_head *head,
 		    const struct udp_datagram *datagram, int64_t arrival_ns);
 
-/* The kernel's stamp of an ANSWER; the next ANSWER of its session tells it. */
+/* Takes the kernel's departure stamp of an ANSWER. The session's next ANSWER
+ * carries that stamp. */
 void followers_departed(struct followers *followers,
 			const struct timepacket_head *head, int64_t raw_ns);
 
-/* The offer has changed: tells each follower once until it asks again. */
+/* Call it when the offer has changed. Each follower gets at most one NUDGE
+ * until it asks again. */
 void followers_nudge(struct followers *followers);
 
-/* About once a second. */
+/* Ends silent sessions. Call it about once a second. */
 void followers_expire(struct followers *followers, int64_t raw_ns);
 
 struct followers_counters followers_counters(const struct followers *followers);

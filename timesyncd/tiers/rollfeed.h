@@ -1,7 +1,6 @@
 /* A node's storaged tells its timesyncd the members and the clients that have
  * joined: a Roll of proto/membership.proto, whole, on each new link and at each
- * change. The last one holds while storaged is away.
- */
+ * change. The last Roll stays valid while storaged is away. */
 #ifndef RAFTFS_TIMESYNCD_TIERS_ROLLFEED_H
 #define RAFTFS_TIMESYNCD_TIERS_ROLLFEED_H
 
@@ -11,17 +10,17 @@
 
 struct rollfeed {
 	struct conn *link;
-	DistributedFs__Roll *roll; /* NULL: none has come */
+	DistributedFs__Roll *roll; /* NULL until the first Roll comes */
 	void (*changed)(void *ctx);
 	void *ctx;
 };
 
-/* Takes the descriptor of HANDOUT_ROLL, in place of the link before. */
+/* Takes over the descriptor of HANDOUT_ROLL, and replaces any earlier link. */
 void rollfeed_set_link(struct rollfeed *feed, struct ev_loop *loop, int fd);
 void rollfeed_fini(struct rollfeed *feed);
 
-/* Appends the clients, with name and key alone, unless a section has the key.
- */
+/* Appends the roll's clients to *config, with only name and key. A client is
+ * skipped if a section already has its key. */
 void rollfeed_add_clients(const struct rollfeed *feed, struct config *config);
 
 #endif

@@ -15,21 +15,28 @@
 #include "timesyncd/net/udp.h"
 
 #define SOURCES_FIRST_RELAY_ID 1000001u
-#define SOURCES_SELF_ID	       1999999u /* of a follower, for its clock core */
+/* The id that a follower's clock core uses for the follower itself. */
+#define SOURCES_SELF_ID	       1999999u
 
 struct sources;
 
 struct source {
 	uint32_t id;
-	uint32_t tag; /* of its name */
+	uint32_t tag; /* tierpacket_tag() of the source's name */
 	bool is_relay, is_self;
 	char name[CONFIG_NAME_MAX];
 	char address[HOST_BYTES];
 	uint16_t port;
-	const char *refusal; /* static text; NULL: none since its last answer */
-	struct shiftline_promise promise; /* of that answer; epoch 0: none */
-	bool lacks_utc;			  /* that answer had a fall-back */
-	/* Of the exchange that `refined` or `heard` reports. */
+	/* Why the source refused, as static text; NULL if it has not refused
+	 * since its last answer. */
+	const char *refusal;
+	/* The shift promise of the last answer. Its epoch is 0 if there is
+	 * none. */
+	struct shiftline_promise promise;
+	/* the last answer's clock had fallen back from UTC */
+	bool lacks_utc;
+	/* The source's timeline in the exchange that refined() or heard()
+	 * reports. */
 	struct timesync_clock timeline;
 };
 
@@ -40,7 +47,8 @@ struct sources_host {
 	void (*send)(void *ctx, const uint8_t *packet, size_t bytes,
 		     const struct sockaddr_storage *to, socklen_t to_bytes,
 		     bool stamped);
-	/* The exchange before, with the kernel's T3; `heard` follows. */
+	/* Reports the previous exchange again, with the kernel's T3. heard()
+	 * follows. */
 	void (*refined)(void *ctx, const struct timesync_exchange *exchange);
 	/* exchange is NULL for a probe. */
 	void (*heard)(void *ctx, uint32_t id,
@@ -48,51 +56,57 @@ struct sources_host {
 		      const struct timesync_exchange *exchange);
 	void (*missed)(void *ctx, uint32_t id, bool probe);
 	void (*nudged)(void *ctx, uint32_t id);
-	/* A HOSTS packet, which the callee frees; NULL: no answer. */
+	/* Gets the HOSTS packet for sources_list(), or NULL if no answer came.
+	 * The callee frees `body`. */
 	void (*listed)(void *ctx, uint32_t id, DistributedFs__TierBody *body);
-	/* An answer names this membership; `heard` follows. */
+	/* Reports the membership that an answer names. heard() follows. */
 	void (*hinted)(void *ctx, uint32_t id, uint64_t index,
 		       uint64_t cluster);
-	/* A HOSTS packet, borrowed; NULL: no answer. */
+	/* Gets the HOSTS packet for sources_fetch(), or NULL if no answer came.
+	 * `body` is borrowed. */
 	void (*fetched)(void *ctx, uint32_t id,
 			const DistributedFs__TierBody *body);
 };
 
-/* NULL: out of memory. key is borrowed for the object's life. */
+/* Returns NULL if out of memory. `key` is borrowed for the object's life. */
 struct sources *sources_new(struct ev_loop *loop, const struct node_key *key,
 			    const struct sources_host *host);
 void sources_free(struct sources *sources);
 
-/* Links that stay keep their requests. Those of the others get no callback. */
+/* Links that stay keep their requests. The requests of removed links get no
+ * callback. */
 void sources_configure(struct sources *sources, const struct config *config);
 
-/* Until the next sources_configure(): this source has another address, too.
- * They take turns while it is silent. */
+/* Gives a source a second address, until the next sources_configure(). While
+ * the source is silent, its two addresses are tried in turn. */
 void sources_set_second(struct sources *sources, uint32_t id,
 			const char address[HOST_BYTES], uint16_t port);
 
-/* By index, or by id. NULL: there is none. Valid until sources_configure(). */
+/* Find a source by index or by id, or return NULL. The result is valid until
+ * sources_configure(). */
 const struct source *sources_at(const struct sources *sources, uint32_t index);
 const struct source *sources_find(const struct sources *sources, uint32_t id);
 
-/* One exchange, or one probe, which leaves no state at the server. Exactly one
- * of heard and missed follows, unless the next call for this id comes first. */
+/* Begins one exchange, or one probe, which leaves no state at the server.
+ * Exactly one of heard and missed follows, unless the next call for this id
+ * comes first. */
 void sources_ask(struct sources *sources, uint32_t id, bool probe,
 		 int64_t timeout_ns);
 
-/* One page of the source's followers; `listed` follows. */
+/* Asks for one page of the source's followers; listed() follows. */
 void sources_list(struct sources *sources, uint32_t id, uint32_t place,
 		  int64_t timeout_ns);
 
-/* The members' image from byte `place` on; `fetched` follows. */
+/* Asks for the members' image from byte `place` on; fetched() follows. */
 void sources_fetch(struct sources *sources, uint32_t id, uint32_t place,
 		   int64_t timeout_ns);
 
-/* Any packet but an ASK or a LIST. False: it was not awaited, or is forged. */
+/* Handles any packet but an ASK or a LIST. Returns false if the packet was not
+ * expected, or is forged. */
 bool sources_take(struct sources *sources, const struct timepacket_head *head,
 		  const struct udp_datagram *datagram, int64_t arrival_ns);
 
-/* The kernel's stamp of an ASK. */
+/* Takes the kernel's departure stamp of an ASK. */
 void sources_departed(struct sources *sources,
 		      const struct timepacket_head *head, int64_t raw_ns);
 

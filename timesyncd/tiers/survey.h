@@ -13,12 +13,13 @@
 
 struct survey;
 
-/* NULL: out of memory. sources is borrowed for the object's life. */
+/* Returns NULL if out of memory. `sources` is borrowed for the object's
+ * life. */
 struct survey *survey_new(struct sources *sources);
 void survey_free(struct survey *survey);
 
 /* Holds the question that `server` is answering. Questions that come during a
- * survey share its result. BUSY: too many wait; NOMEM. */
+ * survey share its result. Errors: BUSY if too many questions wait; NOMEM. */
 RFS_MUST_USE enum rfs_err survey_begin(struct survey *survey,
 				       struct control_server *server);
 

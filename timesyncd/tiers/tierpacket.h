@@ -12,8 +12,9 @@
  * at its address, so a replayed packet cannot aim more than its own size at a
  * third party. A REFUSAL is a hint for the log and decides nothing.
  *
- * In the header the follower is tierpacket_key_tag() of its key, and the server
- * tierpacket_tag() of its name. A request has the cookie in to_boot.
+ * The header identifies the follower by tierpacket_key_tag() of its key, and
+ * the server by tierpacket_tag() of its name. A request has the cookie in
+ * to_boot.
  */
 #ifndef RAFTFS_TIMESYNCD_TIERS_TIERPACKET_H
 #define RAFTFS_TIMESYNCD_TIERS_TIERPACKET_H
@@ -27,7 +28,8 @@
 #include "timesyncd/core/follower.h"
 #include "timesyncd/net/packet.h"
 
-/* With the kernel's headers a departure stamp must fit struct udp_datagram. */
+/* A packet must fit into struct udp_datagram together with the kernel's
+ * headers, which come with a departure stamp. */
 #define TIERPACKET_BYTES	 448u
 #define TIERPACKET_REFUSAL_BYTES TIMEPACKET_BODY_AT
 #define TIERPACKET_BODY_MAX                                                    \
@@ -44,7 +46,7 @@ enum tierpacket_kind {
 	TIERPACKET_HOSTS = 15,
 };
 
-/* In the counter of a REFUSAL. */
+/* The reason of a REFUSAL, which is sent in the header's field `counter`. */
 enum tierpacket_refusal {
 	TIERPACKET_UNKNOWN_KEY = 1,
 	TIERPACKET_WRONG_MAC = 2,
@@ -56,7 +58,8 @@ enum tierpacket_refusal {
 uint32_t tierpacket_tag(const char *cluster_id, const char *name);
 uint32_t tierpacket_key_tag(const uint8_t key[KEY_PUBLIC_BYTES]);
 
-/* False: the datagram is none of the kinds above, or has another size. */
+/* Parses the header. Returns false if the datagram is not of an enum
+ * tierpacket_kind, or has the wrong size. */
 bool tierpacket_head(const uint8_t *packet, size_t bytes,
 		     struct timepacket_head *head);
 
@@ -68,7 +71,8 @@ bool tierpacket_is_authentic(const uint8_t packet[TIERPACKET_BYTES],
 			     const struct auth *auth,
 			     const struct timepacket_head *head);
 
-/* NULL: not a TierBody. The caller frees it; NULL may be freed. */
+/* Returns NULL if the body is not a TierBody. The caller frees the result with
+ * tierpacket_free(), which accepts NULL. */
 DistributedFs__TierBody *tierpacket_open(const uint8_t packet[TIERPACKET_BYTES],
 					 const struct timepacket_head *head);
 void tierpacket_free(DistributedFs__TierBody *body);
@@ -76,7 +80,8 @@ void tierpacket_free(DistributedFs__TierBody *body);
 /* *message points into *offer afterwards. */
 void tierpacket_put_offer(DistributedFs__TierOffer *message,
 			  struct follower_offer *offer);
-/* False: the body has no offer, or one with impossible values. */
+/* Returns false if the body has no offer, or an offer with impossible
+ * values. */
 bool tierpacket_get_offer(const DistributedFs__TierBody *body,
 			  struct follower_offer *offer);
 
@@ -88,18 +93,21 @@ bool tierpacket_get_reply(const DistributedFs__TierBody *body,
 			  struct packet_answer *answer);
 
 /* Adds the server's timeline to a complete ANSWER, if there is room. `answer`
- * is that of tierpacket_put_reply(); scratch must be another. */
+ * must be the same as for tierpacket_put_reply(), but `scratch` must be a
+ * different buffer. */
 void tierpacket_put_timeline(DistributedFs__TierBody *body,
 			     const struct packet_answer *answer,
 			     const struct timesync_clock *timeline,
 			     uint32_t carrier,
 			     uint8_t scratch[TIMEPACKET_BYTES]);
-/* UNSYNCED if the answer has only UTC, as from a release before 0.12.0. */
+/* The result is UNSYNCED if the answer has only UTC, as from a release before
+ * 0.12.0. */
 struct timesync_clock
 tierpacket_get_timeline(const DistributedFs__TierBody *body,
 			const struct packet_answer *answer);
 
-/* "192.0.2.1:7103" or "[2001:db8::1]:7103"; returns text. */
+/* tierpacket_address_text() writes a text such as "192.0.2.1:7103" or
+ * "[2001:db8::1]:7103", and returns `text`. */
 struct sockaddr_storage;
 char *tierpacket_address_text(const struct sockaddr_storage *address,
 			      char text[TIERPACKET_ADDRESS_MAX]);

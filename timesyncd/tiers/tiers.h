@@ -21,51 +21,59 @@ struct tiers_host {
 	const struct node_key *key;
 	struct peers *peers;
 	struct timesync *timesync;
-	struct timesync *timeline; /* on a follower: core/tierline.h */
+	/* on a follower, the core of core/tierline.h */
+	struct timesync *timeline;
 	uint64_t seed;
 	/* Exchanges with sources are reported like those with peers. */
 	struct peers_host exchanges;
-	/* The clock that users read; gets exchanges.ctx. */
+	/* Returns the clock that users read. It is called with
+	 * exchanges.ctx. */
 	const struct timesync_clock *(*shown)(void *ctx);
-	/* The clock of `timeline` to tell followers; gets exchanges.ctx. */
+	/* Returns the clock of `timeline` for followers. It is called with
+	 * exchanges.ctx. */
 	const struct timesync_clock *(*served_timeline)(void *ctx);
-	/* Borrowed. Followers are told `lost`; sources set `sources_lost`. */
+	/* Borrowed. Its field `lost` is sent to followers, and the answers of
+	 * sources set its field `sources_lost`. */
 	struct fallback *fallback;
-	/* Step the core by a TICK; gets exchanges.ctx. */
+	/* Steps the core with a TICK. It is called with exchanges.ctx. */
 	void (*tick)(void *ctx);
 };
 
-/* NULL: out of memory, logged. tiers_configure() must follow. */
+/* Returns NULL if out of memory (logged). Call tiers_configure() next. */
 struct tiers *tiers_new(const struct tiers_host *host);
 void tiers_free(struct tiers *tiers);
 
-/* At the start and at each reload, before `settings` go to the core: on a
- * follower it enters the present sources there. config is the whole file, and
- * is borrowed until the next call. */
+/* Call it at the start and at each reload, before `settings` go to the core. On
+ * a follower, it enters the present sources into *settings. config is the whole
+ * file, and is borrowed until the next call. */
 void tiers_configure(struct tiers *tiers, const struct config *config,
 		     struct timesync_config *settings);
 
-/* On a follower, after the core has taken `event`: tierline_step(). */
+/* On a follower, call it after the core has taken `event`. It runs
+ * tierline_step(). */
 void tiers_step_timeline(struct tiers *tiers,
 			 const struct timesync_event *event,
 			 struct timesync_effects *effects);
 
-/* True: this follower has learned members, and needs tiers_configure(). */
+/* Returns true if this follower has learned new members, and needs
+ * tiers_configure(). */
 bool tiers_has_learned(const struct tiers *tiers);
 
 /* Takes the descriptor of HANDOUT_ROLL. */
 void tiers_set_roll_link(struct tiers *tiers, int fd);
 
-/* After each step of the core. True: step it by *event. */
+/* Call it after each step of the core. If it returns true, step the core again
+ * with *event. */
 bool tiers_stepped(struct tiers *tiers, struct timesync_event *event);
 
-/* After each publication: followers learn of a new epoch or shift at once. */
+/* Call it after each publication, so that followers learn of a new epoch or
+ * shift at once. */
 void tiers_shown(struct tiers *tiers);
 
 /* Like peers_ask(), for a source of this follower. */
 void tiers_ask(struct tiers *tiers, uint32_t id, int64_t timeout_ns);
 
-/* Once a second. */
+/* Call it once a second. */
 void tiers_second(struct tiers *tiers);
 
 /* Adds role, tier and counters, and on a follower names and all candidates.
