@@ -15,8 +15,8 @@
 
 #include "common/err.h"
 
-#define PINS_BPFFS    "/sys/fs/bpf"
-#define PINS_ROOT     PINS_BPFFS "/raftfs-v1"
+#define PINS_BPFFS "/sys/fs/bpf"
+#define PINS_ROOT  PINS_BPFFS "/raftfs-v1"
 /* A link in run_dir that points to the node's directory below PINS_ROOT. */
 #define PINS_LINK     "probes"
 #define PINS_PATH_MAX 1024

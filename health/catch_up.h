@@ -7,7 +7,7 @@
 
 struct catch_up {
 	int64_t ns;
-	int64_t stalled_ns;  /* for how long the node has made no progress */
+	int64_t stalled_ns; /* for how long the node has made no progress */
 	/* storaged's delay in applying exceeds raftd's in receiving */
 	bool is_of_storaged;
 	/* The leader's view of the node; NULL if the leader does not list

@@ -15,7 +15,7 @@
 
 #define FAULT_HISTORY_FILE "faults.history"
 /* Beyond this number of episodes, the oldest ended episode is dropped. */
-#define FAULT_HISTORY_MAX  256
+#define FAULT_HISTORY_MAX 256
 
 struct fault_history;
 

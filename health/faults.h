@@ -10,8 +10,8 @@
 #include <stdbool.h>
 
 enum fault_severity {
-	FAULT_NOTICE,	/* shown, but the cluster counts as healthy */
-	FAULT_WARNING,	/* the cluster is degraded */
+	FAULT_NOTICE,  /* shown, but the cluster counts as healthy */
+	FAULT_WARNING, /* the cluster is degraded */
 	/* The node gives no service, or is not known to give any. Such a fault
 	 * cannot be muted. */
 	FAULT_CRITICAL,

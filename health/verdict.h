@@ -30,7 +30,7 @@ struct verdict_fault {
 	char fault[VERDICT_TEXT_MAX];
 	/* The affected files, quoted as words for a shell; or "". */
 	char files[2 * VERDICT_TEXT_MAX];
-	const char *effect;		  /* a static text */
+	const char *effect; /* a static text */
 	char next[2 * VERDICT_TEXT_MAX + CONFIG_PATH_MAX];
 };
 
@@ -53,7 +53,7 @@ struct verdict {
 	struct roles_witnesses witnesses;
 	/* During an upgrade, which node runs which version; otherwise "". */
 	char versions[RELEASES_TEXT_MAX];
-	uint32_t cluster_version;		/* 0 if no node reports it */
+	uint32_t cluster_version; /* 0 if no node reports it */
 	/* The members that hold back the next cluster version, as text. */
 	char version_awaits[RELEASES_TEXT_MAX];
 	/* Causes come before their consequences. */

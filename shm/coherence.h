@@ -47,7 +47,7 @@ struct coherence_page {
 	/* offset 64 */
 	/* The marks cover the log entries after `begin`, up to this index. */
 	_Atomic uint64_t complete;
-	_Atomic uint64_t begin;	   /* Entries up to this index have no marks. */
+	_Atomic uint64_t begin; /* Entries up to this index have no marks. */
 	/* the term of the log that the marks describe */
 	_Atomic uint64_t term;
 	/* a futex; incremented after `complete` is set */

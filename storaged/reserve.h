@@ -20,7 +20,7 @@ struct reserve {
 	/* The part of the reserve that is added because the disk copies on
 	 * write (D25). */
 	uint64_t extra_bytes;
-	uint64_t room_bytes;   /* free space beyond the reserve */
+	uint64_t room_bytes; /* free space beyond the reserve */
 };
 
 struct reserve reserve_on(const struct state *state,

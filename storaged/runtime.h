@@ -34,7 +34,7 @@ struct runtime {
 	const struct clockpage *const *clock;
 	/* the cluster's lineage, as clients are told it */
 	const uint64_t *lineage;
-	const bool *failed;	 /* runtime_fail() was called */
+	const bool *failed; /* runtime_fail() was called */
 	void (*on_fail)(void *ctx, enum rfs_err why);
 	void *ctx;
 };

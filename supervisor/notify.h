@@ -33,7 +33,7 @@ struct notify {
 	 * it has applied it. */
 	char config_fault[NOTIFY_STATUS_MAX];
 	bool has_status;
-	char status[NOTIFY_STATUS_MAX];	 /* printable, one line */
+	char status[NOTIFY_STATUS_MAX]; /* printable, one line */
 	/* From "X_REFUSED=": the system calls that the child's sandbox refused.
 	 * "" if absent. */
 	char refused[NOTIFY_STATUS_MAX];

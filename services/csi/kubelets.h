@@ -18,7 +18,7 @@ struct kubelet {
 	struct sockaddr_un address;
 	/* NULL while this driver has no socket in dir */
 	struct listener *listener;
-	struct stat socket;	   /* stat(2) of the listener's socket file */
+	struct stat socket; /* stat(2) of the listener's socket file */
 	bool has_other_driver;
 	/* Checks of the registry that are still to be skipped after a
 	 * failure. */

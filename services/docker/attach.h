@@ -17,7 +17,7 @@
 #define ATTACH_RUN_DIR	 "/run/raftfs-docker"
 #define ATTACH_STATE_DIR "/var/lib/raftfs-docker"
 /* The volumes that this host may have claimed, in the format of namefile.h. */
-#define ATTACH_CLAIMED	 ATTACH_STATE_DIR "/claimed"
+#define ATTACH_CLAIMED ATTACH_STATE_DIR "/claimed"
 
 struct attach {
 	struct volume_host host;

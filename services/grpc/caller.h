@@ -17,8 +17,8 @@
 
 #define CALLER_HANDSHAKE_NS (5 * INT64_C(1000000000))
 /* The time within which a client must read what is sent to it. */
-#define CALLER_STALL_NS	    (10 * INT64_C(1000000000))
-#define CALLER_IDLE_NS	    (300 * INT64_C(1000000000))
+#define CALLER_STALL_NS (10 * INT64_C(1000000000))
+#define CALLER_IDLE_NS	(300 * INT64_C(1000000000))
 
 struct caller;
 

@@ -7,7 +7,7 @@
 #include "common/output/json.h"
 #include "common/units.h"
 
-#define TREND_POINTS  400u
+#define TREND_POINTS 400u
 /* The least time between two points. */
 #define TREND_STEP_NS (1500 * NS_PER_MS)
 
@@ -15,8 +15,8 @@ enum trend_kind {
 	TREND_OFFSET, /* the node's cluster time minus that of this node */
 	/* the bound of the node's clock, as the node reports it */
 	TREND_BOUND,
-	TREND_RTT,    /* round trip of time packets from this node */
-	TREND_READS,  /* this and the rest: counters of the node's storaged */
+	TREND_RTT,   /* round trip of time packets from this node */
+	TREND_READS, /* this and the rest: counters of the node's storaged */
 	TREND_WRITES,
 	TREND_READ_BYTES,
 	TREND_WRITTEN_BYTES,

@@ -17,8 +17,8 @@
 #include "common/bytes.h"
 #include "common/err.h"
 
-#define CIPHER_KEY_BYTES    32u
-#define CIPHER_BLOCK_BYTES  16384u
+#define CIPHER_KEY_BYTES   32u
+#define CIPHER_BLOCK_BYTES 16384u
 /* The stored size of a full block. */
 #define CIPHER_STORED_BYTES (CIPHER_BLOCK_BYTES + 40u)
 #define CIPHER_NAME_MAX	    1024u

@@ -16,7 +16,7 @@ enum document_kind {
 
 struct document {
 	enum document_kind kind;
-	char code[DOCUMENT_WORD_BYTES];	  /* an error's code */
+	char code[DOCUMENT_WORD_BYTES]; /* an error's code */
 	/* The bucket's region, if an error names it. */
 	char region[DOCUMENT_WORD_BYTES];
 	/* One line of ASCII: an error's message, or the first text of an OTHER

@@ -57,7 +57,7 @@ struct s3_request {
 	struct curl_slist *headers;
 	/* bytes of the object transferred in this attempt */
 	uint64_t moved_bytes;
-	uint8_t *text;	      /* a body that is not the object's content */
+	uint8_t *text; /* a body that is not the object's content */
 	size_t text_bytes;
 	unsigned int attempts;
 	int64_t since_raw_ns;

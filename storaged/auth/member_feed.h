@@ -26,12 +26,12 @@ struct member_feed {
 	struct member_feed_deps deps;
 	/* the last membership that raftd reported */
 	struct membership reported;
-	bool waits;		    /* `reported` is not in `image` yet */
+	bool waits; /* `reported` is not in `image` yet */
 	uint64_t cluster;
 	/* The encoded, committed membership; empty if there is none to give
 	 * out. */
 	struct membership_image image;
-	struct conn *timesyncd;	       /* NULL while there is no link */
+	struct conn *timesyncd; /* NULL while there is no link */
 };
 
 void member_feed_report(struct member_feed *feed,

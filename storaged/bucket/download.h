@@ -16,7 +16,7 @@ struct download {
 	uint64_t chunk;
 	uint32_t bytes;
 	const uint8_t *sha256;
-	bool has_reader;	    /* a program waits for the chunk */
+	bool has_reader; /* a program waits for the chunk */
 	/* the data is only compared with its hash */
 	bool is_check;
 	/* Where the chunk lies in the object store; place.object is 0 if it has

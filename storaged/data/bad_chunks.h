@@ -26,8 +26,8 @@ struct bad_chunks {
 	const struct chunks *chunks;
 	struct table entries;
 	size_t untried_count;
-	uint64_t changes;	   /* counts the changes of the lists */
-	struct id_spans overflow;  /* spans with the chunks that did not fit */
+	uint64_t changes;	  /* counts the changes of the lists */
+	struct id_spans overflow; /* spans with the chunks that did not fit */
 	/* Spans that the scrub has taken from `overflow`, and is reading
 	 * again. */
 	struct id_spans rereading;

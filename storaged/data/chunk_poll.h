@@ -35,8 +35,8 @@ struct chunk_poll {
 
 	/* The rest is zero at first. */
 	bool is_stuck; /* the disk is full, and the state lags by seconds */
-	uint32_t open_count;	/* answers that have not come yet */
-	uint64_t peers_index;	/* the highest index that a peer has applied */
+	uint32_t open_count;  /* answers that have not come yet */
+	uint64_t peers_index; /* the highest index that a peer has applied */
 	/* The value of peers_index at awaited_raw_ns. The node is stuck if it
 	 * does not reach this index within some seconds. */
 	uint64_t awaited_index;

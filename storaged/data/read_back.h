@@ -42,7 +42,7 @@ struct read_back {
 	/* The members that are not asked yet, with a bit for each place in the
 	 * list of members. */
 	uint32_t unasked;
-	uint32_t node;	  /* the id of the node that is being asked */
+	uint32_t node; /* the id of the node that is being asked */
 	uint32_t first_node;
 };
 

@@ -39,7 +39,7 @@ struct snapshot_sizes_window {
 	uint64_t uncounted_bytes;
 	/* The part of `bytes` that lies in chunks that others use too. */
 	uint64_t partial_bytes;
-	uint64_t inline_bytes;	/* inline data in data_dir, by the last count */
+	uint64_t inline_bytes; /* inline data in data_dir, by the last count */
 };
 
 /* Brings the last count up to date with the totals of this state. */

@@ -22,8 +22,8 @@ struct join_case {
 	const uint8_t *previous_key;
 	bool replaces;
 	bool is_forced;
-	bool has_role;	    /* If false, node.role is taken from `leaving`. */
-	bool is_detached;   /* no node on the host is linked to a member */
+	bool has_role;	  /* If false, node.role is taken from `leaving`. */
+	bool is_detached; /* no node on the host is linked to a member */
 	/* Of the data of the host's earlier node, only old_chunks are left. */
 	bool has_lost_data;
 	bool has_other_history; /* the host's log is of another lineage */

@@ -19,7 +19,7 @@ struct unapplied;
 
 /* Returns NULL if out of memory. */
 struct unapplied *unapplied_new(struct state *state);
-void unapplied_free(struct unapplied *unapplied);     /* may be NULL */
+void unapplied_free(struct unapplied *unapplied); /* may be NULL */
 
 /* Adds the next entry of raftd's log in this term. The entry's data is borrowed
  * until the entry is applied or cut off. */

@@ -5,7 +5,7 @@
 #include "storaged/core/journal/journal_filter.h"
 #include "storaged/request/request.h"
 
-#define CHANGELIST_MAX	 1024u
+#define CHANGELIST_MAX 1024u
 /* The size limit of a list. The last change may go beyond it. */
 #define CHANGELIST_BYTES (128u * 1024u)
 

@@ -21,7 +21,7 @@ struct object_scrub {
 	uint64_t
 		/* The catalog's mode_index that `pass` belongs to, or 0. */
 		mode_index;
-	struct pass pass;   /* its cursor is the last finished object */
+	struct pass pass;     /* its cursor is the last finished object */
 	uint64_t last_object; /* objects after this id wait for the next pass */
 	struct verifier verifier;
 	struct ev_timer turn;

@@ -35,8 +35,8 @@ struct put_chunk {
 enum put_news_kind {
 	/* the result; comes once for each node of the route */
 	PUT_ANSWERED = 0,
-	PUT_ARRIVED = 1,  /* the node has the whole chunk in memory */
-	PUT_SLOW = 2,	  /* the hop to the node is slow */
+	PUT_ARRIVED = 1, /* the node has the whole chunk in memory */
+	PUT_SLOW = 2,	 /* the hop to the node is slow */
 };
 
 struct put_news {

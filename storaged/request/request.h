@@ -45,7 +45,7 @@ struct client {
 	/* Whether the client belongs to this cluster. A foreign client stays
 	 * foreign. */
 	enum landmarks_verdict verdict;
-	uint32_t unsure_count;		   /* requests that wait in foreign.c */
+	uint32_t unsure_count; /* requests that wait in foreign.c */
 	struct fair_queue *fair_queue;
 	struct ticketing *ticketing;
 	struct streams *streams;
@@ -71,7 +71,7 @@ struct client {
 	struct load *load;
 	void (*count_load)(struct load *load, const struct request *request,
 			   const DistributedFs__FileReply *reply);
-	struct share *share;  /* the usage counts of the client's user */
+	struct share *share; /* the usage counts of the client's user */
 	/* buffered bytes, as conn_events.held counts them */
 	uint64_t held_bytes;
 	/* conn_moved_bytes() at moved_raw_ns, when the client was last seen to
@@ -80,11 +80,11 @@ struct client {
 	int64_t moved_raw_ns;
 	/* conn_moved_bytes() at the last serve_ask_for_load(). */
 	uint64_t asked_at_bytes;
-	bool is_uploading;	 /* a request has arrived in part */
+	bool is_uploading; /* a request has arrived in part */
 	/* The session that the latest partly arrived request names. It is not
 	 * checked yet. */
 	uint64_t upload_session;
-	uint64_t upload_bytes;	/* bytes received until upload_raw_ns */
+	uint64_t upload_bytes; /* bytes received until upload_raw_ns */
 	/* When an upload last made progress; 0 if that was long ago. */
 	int64_t upload_raw_ns;
 	int64_t renewed_raw_ns; /* when the node last renewed upload_session */
@@ -125,7 +125,7 @@ struct request {
 	/* Small data becomes a chunk instead of going into the log, so that a
 	 * witness keeps up with the log (N10). */
 	bool spares_witness;
-	struct streamed *streamed;  /* server/write_groups.h; or NULL */
+	struct streamed *streamed; /* server/write_groups.h; or NULL */
 	/* When the command first had to wait; 0 if it never had to. */
 	int64_t waits_since_raw_ns;
 	/* When the upload and the commit began, as measurements for

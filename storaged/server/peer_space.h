@@ -45,7 +45,7 @@ struct peer_space {
 		/* size of the disk for chunks; 0 if unknown */
 		uint64_t disk_bytes;
 		bool has_chunk_dir;
-	/* indexed by the place in the list of members */
+		/* indexed by the place in the list of members */
 	} reports[CONFIG_NODES_MAX];
 };
 

@@ -22,18 +22,18 @@ struct undo_room {
 	bool is_submitting;
 	uint64_t session;
 	struct moment oldest;
-	const char *cause;    /* why `oldest` is being removed */
+	const char *cause; /* why `oldest` is being removed */
 	/* the bytes that the last refused fallocate lacked */
 	uint64_t lack_bytes;
 	/* The applied log index when this disk last had room. */
 	uint64_t roomy_index;
 	/* Each field below is the raw time until which its condition holds. */
-	int64_t refusing_raw_ns;  /* a writer has recently found no room */
-	int64_t pausing_raw_ns;	  /* writers try no upload */
-	int64_t freeing_raw_ns;	  /* enough space is being freed */
+	int64_t refusing_raw_ns; /* a writer has recently found no room */
+	int64_t pausing_raw_ns;	 /* writers try no upload */
+	int64_t freeing_raw_ns;	 /* enough space is being freed */
 	/* While space is being freed, the next undo point is spared. */
 	int64_t sparing_raw_ns;
-	int64_t hoping_raw_ns;	  /* writers wait for room instead of failing */
+	int64_t hoping_raw_ns; /* writers wait for room instead of failing */
 	/* Space that is being freed extends hoping_raw_ns. */
 	int64_t extending_raw_ns;
 	/* Removing an undo point may still free space. */

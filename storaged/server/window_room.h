@@ -27,7 +27,7 @@ struct window_room {
 	/* the submitted command came from thinning_command() */
 	bool has_chosen;
 	struct thinning thinning;
-	int64_t busy_ns;       /* the time that this thinning has taken */
+	int64_t busy_ns; /* the time that this thinning has taken */
 	/* The applied log index when thinning last ended with
 	 * THINNING_SPARED. */
 	uint64_t spared_index;

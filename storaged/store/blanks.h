@@ -25,7 +25,7 @@ enum blank_state {
 
 struct blank {
 	_Atomic enum blank_state state;
-	uint64_t named;	       /* if sealed, the id of one of its chunks */
+	uint64_t named; /* if sealed, the id of one of its chunks */
 	/* chunk_names.failed_syncs before the blank's chunks got names. */
 	uint64_t failed_syncs;
 	char name[16];

@@ -14,7 +14,7 @@
 struct disks {
 	uint32_t count;
 	struct disks_entry {
-		int fd;		 /* for the questions of disk.h about space */
+		int fd; /* for the questions of disk.h about space */
 		/* its folder in data_dir; NULL for chunk_dir */
 		const char *dir;
 		struct cow_disk cow;

@@ -51,8 +51,8 @@ void packsync_name(uint32_t number, char name[32]);
 struct packsync_file {
 	int fd; /* owned; -1 if the worker opens the file */
 	uint32_t number;
-	uint64_t from;	  /* the pack is already durable up to this offset */
-	uint64_t to;	  /* the pack's length when the sync began */
+	uint64_t from; /* the pack is already durable up to this offset */
+	uint64_t to;   /* the pack's length when the sync began */
 	/* write the records from `from` to `to` again first */
 	bool again;
 	uint64_t records; /* the expected number of those records */

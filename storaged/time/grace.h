@@ -18,7 +18,7 @@
 
 /* A zeroed struct is the initial state. */
 struct grace {
-	int64_t seen_raw_ns;  /* time of the last grace_tick() */
+	int64_t seen_raw_ns; /* time of the last grace_tick() */
 	/* Since when this node has led without a gap; 0 if it does not lead. */
 	int64_t since_raw_ns;
 };

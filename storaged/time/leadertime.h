@@ -14,7 +14,7 @@ struct leadertime_errors {
 	/* The distance from the reference clock, or else from the voters' wall
 	 * clocks. */
 	int64_t reference_ns;
-	int64_t system_ns;    /* the distance from this node's system clock */
+	int64_t system_ns; /* the distance from this node's system clock */
 	/* Equal to reference_ns if a clock confirms that the time is wrong.
 	 * Otherwise 0, because a wide bound may only mean a slow answer. */
 	int64_t wrong_ns;

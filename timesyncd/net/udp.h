@@ -21,7 +21,7 @@ struct udp_datagram {
 	 * IPv6. It is zero unless the socket was opened by a name, or serves
 	 * all addresses. */
 	struct in6_addr to;
-	uint32_t interface;    /* the interface's index, if `to` is known */
+	uint32_t interface; /* the interface's index, if `to` is known */
 	/* The kernel's timestamp of the arrival or departure, or 0. */
 	int64_t wall_stamp_ns;
 	/* This process sent the datagram, and the kernel has returned it with

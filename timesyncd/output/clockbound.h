@@ -40,10 +40,10 @@ struct clockbound {
 	struct stamps last;
 	/* that measured rate; -1 before the first result */
 	int64_t pace_ppb;
-	int64_t ordered_ppb;   /* host.pace_ppb() at the last write */
+	int64_t ordered_ppb; /* host.pace_ppb() at the last write */
 	/* When the bound was last under 1 s, or else the time of the start. */
 	int64_t narrow_raw_ns;
-	bool other_epoch;      /* cluster time has a bound, but is not UTC */
+	bool other_epoch; /* cluster time has a bound, but is not UTC */
 	char fault[400];
 };
 

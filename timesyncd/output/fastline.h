@@ -20,7 +20,7 @@ struct fastline {
 	bool invariant;
 	/* the TSC was the clock source at the last check */
 	bool is_clocksource;
-	int clocksource_fd;  /* -1 if the file is not open */
+	int clocksource_fd; /* -1 if the file is not open */
 	int64_t looked_ns;
 	struct tscline line;
 };

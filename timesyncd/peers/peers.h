@@ -74,7 +74,7 @@ struct peers_host {
 
 struct peers_counters {
 	uint64_t packets_in, packets_out;
-	uint64_t refused_mac;	 /* the MAC is wrong */
+	uint64_t refused_mac; /* the MAC is wrong */
 	/* a repeated packet, or an unexpected answer */
 	uint64_t refused_replay;
 	uint64_t refused_rate;

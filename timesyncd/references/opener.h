@@ -15,7 +15,7 @@
 
 enum opener_item {
 	OPENER_VMCLOCK,
-	OPENER_SERVERS,	 /* a file from server_files_collect() */
+	OPENER_SERVERS, /* a file from server_files_collect() */
 	/* Add a reference clock's index to get its device or bound socket. */
 	OPENER_REFCLOCK,
 	OPENER_ITEMS = OPENER_REFCLOCK + CONFIG_REFCLOCKS_MAX,

@@ -12,7 +12,7 @@
 #define LEAPLIST_ROWS_MAX 64
 
 struct leaplist {
-	uint32_t count;	   /* 0 if no list is loaded */
+	uint32_t count; /* 0 if no list is loaded */
 	/* The list's expiry as Unix time; 0 if the file states none, or is cut
 	 * short. */
 	int64_t expires_s;

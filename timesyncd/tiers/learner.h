@@ -27,7 +27,7 @@ struct learner {
 	int64_t pause_ns;
 	/* selects the next node to ask after a relay's hint */
 	uint32_t turn;
-	uint32_t asked;	       /* the id of the node being asked, or 0 */
+	uint32_t asked; /* the id of the node being asked, or 0 */
 	struct membership_image image;
 };
 

@@ -16,7 +16,7 @@
 
 #define SOURCES_FIRST_RELAY_ID 1000001u
 /* The id that a follower's clock core uses for the follower itself. */
-#define SOURCES_SELF_ID	       1999999u
+#define SOURCES_SELF_ID 1999999u
 
 struct sources;
 
