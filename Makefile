@@ -187,7 +187,7 @@ $B/tests/unit/storaged/data/chunk_disk_test: LIBS += -Wl,--wrap=chunk_label_stor
 $B/tests/unit/storaged/data/chunk_ids_test: LIBS += -Wl,--wrap=clock_raw_ns,--wrap=submit_command
 $B/tests/unit/storaged/time/wallclocks_test: LIBS += -Wl,--wrap=clock_raw_ns
 # This one runs the work of threads by itself.
-$B/tests/unit/storaged/store/powercut_test: LIBS += -Wl,--wrap=work_submit
+$B/tests/unit/storaged/disk/powercut_test: LIBS += -Wl,--wrap=work_submit
 
 # Load programs for benchmarks and system tests: one file, one program.
 LOAD_BIN := $(patsubst %.c,$B/%,$(filter-out $(GRPC_OFF),\

@@ -5,7 +5,7 @@
 
 #include "common/config/config.h"
 #include "raftd/core/raft.h"
-#include "raftd/store/backlog.h"
+#include "raftd/disk/backlog.h"
 
 struct compaction {
 	/* Raw time at which storaged was last asked for a checkpoint; 0 if no

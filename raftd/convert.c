@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "common/check.h"
-#include "raftd/store/wal.h"
+#include "raftd/disk/wal.h"
 
 void convert_entry(const struct raft_entry *entry, DistributedFs__LogEntry *out)
 {

@@ -13,7 +13,7 @@
 #include "common/config/config.h"
 #include "common/os/directory.h"
 #include "common/os/log.h"
-#include "raftd/store/snapfile.h"
+#include "raftd/disk/snapfile.h"
 
 #define PATH_BYTES (CONFIG_PATH_MAX + 64)
 #define NOTE_BYTES 80

@@ -13,7 +13,7 @@
 #ifndef RAFTFS_RAFTD_DROPPED_H
 #define RAFTFS_RAFTD_DROPPED_H
 
-#include "raftd/store/hardstate.h"
+#include "raftd/disk/hardstate.h"
 
 struct dropped {
 	/* The last entry that may be lost; 0 if there is no note. */

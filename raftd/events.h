@@ -5,7 +5,7 @@
 
 #include "raftd/storage.h"
 #include "raftd/peers.h"
-#include "raftd/store/scrub.h"
+#include "raftd/disk/scrub.h"
 #include "raftd/transfer.h"
 
 extern const struct peers_events events_of_peers;

@@ -11,7 +11,7 @@
 #include "common/os/clock.h"
 #include "common/os/log.h"
 #include "common/units.h"
-#include "raftd/store/wal_recall.h"
+#include "raftd/disk/wal_recall.h"
 
 #define IDLE_NS (10 * NS_PER_SEC)
 

@@ -4,7 +4,7 @@
 #ifndef RAFTFS_RAFTD_LOGREADS_H
 #define RAFTFS_RAFTD_LOGREADS_H
 
-#include "raftd/store/backlog.h"
+#include "raftd/disk/backlog.h"
 
 struct logreads;
 

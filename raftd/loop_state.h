@@ -23,9 +23,9 @@
 #include "raftd/peers.h"
 #include "raftd/questions.h"
 #include "raftd/logreads.h"
-#include "raftd/store/disk.h"
-#include "raftd/store/hardstate_writer.h"
-#include "raftd/store/scrub.h"
+#include "raftd/disk/disk.h"
+#include "raftd/disk/hardstate_writer.h"
+#include "raftd/disk/scrub.h"
 #include "raftd/transfer.h"
 
 #define LOOP_POSTED_MAX 128

@@ -10,8 +10,8 @@
 #include "common/os/log.h"
 #include "proto/archive.h"
 #include "raftd/roster.h"
-#include "raftd/store/hardstate.h"
-#include "raftd/store/snapfile.h"
+#include "raftd/disk/hardstate.h"
+#include "raftd/disk/snapfile.h"
 
 #define DIR "./raftd"
 

@@ -16,7 +16,7 @@
 #include "raftd/compaction.h"
 #include "raftd/loop_state.h"
 #include "raftd/step.h"
-#include "raftd/store/mend.h"
+#include "raftd/disk/mend.h"
 
 #define INFLIGHT_ENTRIES_MAX 2048
 #define INFLIGHT_BYTES_MAX   (8 * MIB)

@@ -2,8 +2,8 @@
 #ifndef RAFTFS_RAFTD_RESTART_H
 #define RAFTFS_RAFTD_RESTART_H
 
-#include "raftd/store/disk.h"
-#include "raftd/store/snapfile.h"
+#include "raftd/disk/disk.h"
+#include "raftd/disk/snapfile.h"
 
 struct loop;
 

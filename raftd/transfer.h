@@ -28,7 +28,7 @@
 #include "local.pb-c.h"
 #include "raftd/storage.h"
 #include "raftd/peers.h"
-#include "raftd/store/snapfile.h"
+#include "raftd/disk/snapfile.h"
 
 #define TRANSFER_CHUNK_BYTES (256u * 1024)
 #define TRANSFER_STALL_NS    (10 * NS_PER_SEC)

@@ -11,7 +11,7 @@
 #include "proto/buffer.h"
 #include "raftd/storage.h"
 #include "raftd/peers.h"
-#include "raftd/store/snapfile.h"
+#include "raftd/disk/snapfile.h"
 
 #define TRANSFER_PATH_BYTES 400
 #define TRANSFER_IN_FLIGHT  16 /* chunks, at most */

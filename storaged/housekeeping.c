@@ -29,9 +29,9 @@
 #include "storaged/peer/cluster.h"
 #include "storaged/peer/members.h"
 #include "storaged/reserve.h"
-#include "storaged/store/disk.h"
-#include "storaged/store/packs.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/disk.h"
+#include "storaged/disk/packs.h"
+#include "storaged/disk/state.h"
 #include "storaged/time/grace.h"
 
 #define SECOND		   1.0

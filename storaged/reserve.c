@@ -3,8 +3,8 @@
 
 #include <sys/param.h>
 
-#include "storaged/store/disk.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/disk.h"
+#include "storaged/disk/state.h"
 
 struct reserve reserve_on(const struct state *state,
 			  const struct config *config,

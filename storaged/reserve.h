@@ -6,7 +6,7 @@
 #include <stdint.h>
 
 #include "common/config/config.h"
-#include "storaged/store/disks.h"
+#include "storaged/disk/disks.h"
 
 struct state;
 

@@ -21,7 +21,7 @@
 #include "storaged/data/readchunk.h"
 #include "storaged/data/salvage.h"
 #include "storaged/data/staging.h"
-#include "storaged/store/hash.h"
+#include "storaged/disk/hash.h"
 
 /* The context of a handler. */
 struct call {

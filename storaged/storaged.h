@@ -48,10 +48,10 @@
 #include "storaged/server/space.h"
 #include "storaged/server/undo_room.h"
 #include "storaged/status/control.h"
-#include "storaged/store/chunks.h"
-#include "storaged/store/packs.h"
-#include "storaged/store/snapshot.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/chunks.h"
+#include "storaged/disk/packs.h"
+#include "storaged/disk/snapshot.h"
+#include "storaged/disk/state.h"
 
 struct storaged {
 	struct ev_loop *loop;

@@ -11,7 +11,7 @@
 #include "common/os/confine.h"
 #include "common/os/resolver.h"
 #include "timesyncd/references/opener.h"
-#include "timesyncd/store/leaplist.h"
+#include "timesyncd/disk/leaplist.h"
 
 #define CALLS                                                                  \
 	"@epoll", "@receive", "@send", "@read", "@write", "@seek", "@open",    \

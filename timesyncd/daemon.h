@@ -28,7 +28,7 @@
 #include "timesyncd/output/shown.h"
 #include "timesyncd/net/stamps.h"
 #include "timesyncd/output/steer.h"
-#include "timesyncd/store/datefile.h"
+#include "timesyncd/disk/datefile.h"
 #include "timesyncd/tiers/tiers.h"
 #include "timesyncd/peers/watch.h"
 

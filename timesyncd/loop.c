@@ -24,8 +24,8 @@
 #include "timesyncd/core/tierline.h"
 #include "timesyncd/daemon.h"
 #include "timesyncd/net/lookups.h"
-#include "timesyncd/store/driftfile.h"
-#include "timesyncd/store/epochfile.h"
+#include "timesyncd/disk/driftfile.h"
+#include "timesyncd/disk/epochfile.h"
 #include "timesyncd/identity.h"
 #include "timesyncd/step.h"
 

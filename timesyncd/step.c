@@ -15,7 +15,7 @@
 #include "common/os/vmclock.h"
 #include "timesyncd/core/kernelclock.h"
 #include "timesyncd/core/reference.h"
-#include "timesyncd/store/epochfile.h"
+#include "timesyncd/disk/epochfile.h"
 
 /* The date is saved this often; a host that is not raised needs it less. */
 #define SAVE_STEERED_NS (60 * NS_PER_SEC)

@@ -1,7 +1,7 @@
 /* The label that ties a chunk_dir to a node (STORAGE.md D22).
  *
  *	chunk_dir/label			 whose disk this is, and how recent
- *	chunk_dir/chunks/		 storaged/store/chunks.h
+ *	chunk_dir/chunks/		 storaged/disk/chunks.h
  *	chunk_dir/accept-disk		 the administrator lets the node take it
  *	data_dir/storaged/chunk_label	 the label as the node last wrote it
  *	data_dir/storaged/recovered/	 chunks that must move to chunk_dir

@@ -6,7 +6,7 @@
 #include "proto/membership.pb-c.h"
 #include "storaged/auth/roll.h"
 #include "storaged/auth/ticketing.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/state.h"
 
 /* The replacement of a lost node may have its name, key or address. */
 static bool is_superseded(const struct members *members,

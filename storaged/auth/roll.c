@@ -6,7 +6,7 @@
 
 #include "common/config/config_share.h"
 #include "common/os/log.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/state.h"
 
 _Static_assert(COMMAND_CLIENT_NAME_MAX + 1 == CONFIG_NAME_MAX &&
 		       COMMAND_KEY_BYTES == CONFIG_KEY_BYTES,

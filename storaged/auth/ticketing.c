@@ -11,7 +11,7 @@
 #include "storaged/core/record/inode.h"
 #include "storaged/core/auth/secret.h"
 #include "storaged/log/submit.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/state.h"
 
 _Static_assert(COMMAND_SECRET_BYTES == crypto_shorthash_KEYBYTES, "one size");
 

@@ -14,7 +14,7 @@
 #include "proto/object_name.h"
 #include "storaged/bucket/store_route.h"
 #include "storaged/counters.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/state.h"
 
 #define GAP_MAX_BYTES (32 * KIB) /* read in vain, to save a request */
 /* Chunks that are read ahead together come here as the peers deny them. */

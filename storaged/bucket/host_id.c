@@ -10,7 +10,7 @@
 #include <sys/stat.h>
 
 #include "common/bytes.h"
-#include "storaged/store/hash.h"
+#include "storaged/disk/hash.h"
 
 #define HOST_ID_BYTES 32u
 

@@ -5,7 +5,7 @@
 
 #include "proto/archive.h"
 #include "storaged/core/record/chunkmap.h"
-#include "storaged/store/hash.h"
+#include "storaged/disk/hash.h"
 
 #define LOOKS_MAX 256u /* records at a time */
 

@@ -14,7 +14,7 @@
 #include "proto/object_name.h"
 #include "storaged/bucket/specimen.h"
 #include "storaged/peer/members.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/state.h"
 
 #define IDENTITY_BYTES 17u
 #define GOOD_NS	       (10 * NS_PER_SEC) /* between probes that succeed */

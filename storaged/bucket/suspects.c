@@ -15,7 +15,7 @@
 #include "proto/object_name.h"
 #include "storaged/bucket/store_route.h"
 #include "storaged/core/objects/commands.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/state.h"
 
 #define SUSPECTS_MAX 4096u /* then the oldest one is forgotten */
 #define EXAMINED_MAX 16u   /* at a time */

@@ -14,7 +14,7 @@
 #define RAFTFS_STORAGED_BUCKET_SUSPECTS_H
 
 #include "storaged/bucket/store_probe.h"
-#include "storaged/store/hash.h"
+#include "storaged/disk/hash.h"
 
 struct suspects;
 

@@ -13,7 +13,7 @@
 #include "storaged/log/raftd_link.h"
 #include "storaged/log/rebuild.h"
 #include "storaged/peer/cluster.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/state.h"
 
 #define NAMES_BYTES (CONFIG_NODES_MAX * (CONFIG_NAME_MAX + 2))
 /* A node that lacks a state may be the only one that could confirm this one. */

@@ -16,8 +16,8 @@
 #include "storaged/log/state_scrub.h"
 #include "storaged/peer/cluster.h"
 #include "storaged/peer/members.h"
-#include "storaged/store/chunks.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/chunks.h"
+#include "storaged/disk/state.h"
 
 #define DEPTH(name) DISTRIBUTED_FS__VERIFY_DEPTH__VERIFY_##name
 

@@ -25,9 +25,9 @@
 #include "storaged/data/chunk_disk.h"
 #include "storaged/log/read_barrier.h"
 #include "storaged/peer/members.h"
-#include "storaged/store/disk.h"
-#include "storaged/store/rawcopy.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/disk.h"
+#include "storaged/disk/rawcopy.h"
+#include "storaged/disk/state.h"
 
 #define DEPTH(name) DISTRIBUTED_FS__VERIFY_DEPTH__VERIFY_##name
 

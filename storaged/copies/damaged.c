@@ -14,7 +14,7 @@
 #include "storaged/core/objects/catalog.h"
 #include "storaged/core/query.h"
 #include "storaged/core/snapshot/past.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/state.h"
 
 #define SLICE_NS       (2 * NS_PER_MS)
 #define PAUSE_SEC      0.01

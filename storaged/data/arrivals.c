@@ -15,7 +15,7 @@
 #include "storaged/data/spread.h"
 #include "storaged/peer/cluster.h"
 #include "storaged/peer/put_lane.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/state.h"
 
 #define SWEEP_SEC 1.0
 

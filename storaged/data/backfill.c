@@ -27,8 +27,8 @@
 #include "storaged/data/cache.h"
 #include "storaged/data/copy_check.h"
 #include "storaged/peer/members.h"
-#include "storaged/store/chunks.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/chunks.h"
+#include "storaged/disk/state.h"
 
 #define TURN_SEC	  0.05
 #define IDLE_SEC	  1.0  /* less than NAMED_WAIT_NS */

@@ -5,7 +5,7 @@
 
 #include "common/os/clock.h"
 #include "common/units.h"
-#include "storaged/store/rawcopy.h"
+#include "storaged/disk/rawcopy.h"
 
 #define RETRY_NS	(2 * NS_PER_SEC)
 #define RETRY_DOUBLINGS 7u

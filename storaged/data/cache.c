@@ -15,10 +15,10 @@
 #include "storaged/counters.h"
 #include "storaged/data/read_back.h"
 #include "storaged/reserve.h"
-#include "storaged/store/chunks.h"
-#include "storaged/store/disk.h"
-#include "storaged/store/packs.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/chunks.h"
+#include "storaged/disk/disk.h"
+#include "storaged/disk/packs.h"
+#include "storaged/disk/state.h"
 
 #define TURN_SEC 0.02
 #define SLICE	 1024u /* chunks that one step of a turn looks at */

@@ -15,8 +15,8 @@
 #include "common/config/chunk_label.h"
 #include "common/os/directory.h"
 #include "common/os/log.h"
-#include "storaged/store/disk.h"
-#include "storaged/store/packsync.h"
+#include "storaged/disk/disk.h"
+#include "storaged/disk/packsync.h"
 
 #define STAMP_TICKS  5u /* between two labels, while the disk is written */
 #define HUNG_TICKS   30u

@@ -15,8 +15,8 @@
 #include "common/config/config.h"
 #include "common/os/work.h"
 #include "proto/control.pb-c.h"
-#include "storaged/store/chunks.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/chunks.h"
+#include "storaged/disk/state.h"
 
 struct chunk_disk;
 

@@ -12,10 +12,10 @@
 #include "common/os/work.h"
 #include "storaged/core/query.h"
 #include "storaged/core/record/meta.h"
-#include "storaged/store/chunks.h"
-#include "storaged/store/lmdbkv.h"
-#include "storaged/store/packs.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/chunks.h"
+#include "storaged/disk/lmdbkv.h"
+#include "storaged/disk/packs.h"
+#include "storaged/disk/state.h"
 
 struct freed_chunk {
 	uint64_t chunk;

@@ -11,7 +11,7 @@
 #include "storaged/data/bad_chunks.h"
 #include "storaged/data/chunk_gc.h"
 #include "storaged/log/checkpoint.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/state.h"
 
 #define STUCK_NS (5 * NS_PER_SEC)
 

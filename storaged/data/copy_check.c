@@ -8,7 +8,7 @@
 #include "common/os/work.h"
 #include "common/units.h"
 #include "storaged/core/machine.h"
-#include "storaged/store/rawcopy.h"
+#include "storaged/disk/rawcopy.h"
 
 #define BATCH_BYTES (8 * MIB) /* of records */
 

@@ -10,7 +10,7 @@
 #ifndef RAFTFS_STORAGED_DATA_COPY_CHECK_H
 #define RAFTFS_STORAGED_DATA_COPY_CHECK_H
 
-#include "storaged/store/hash.h"
+#include "storaged/disk/hash.h"
 
 #define COPY_CHECK_BATCH_MAX 256u
 

@@ -49,10 +49,10 @@
 #include "storaged/bucket/download.h"
 #include "storaged/peer/members.h"
 #include "storaged/log/relay.h"
-#include "storaged/store/chunks.h"
-#include "storaged/store/packs.h"
-#include "storaged/store/rawcopy.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/chunks.h"
+#include "storaged/disk/packs.h"
+#include "storaged/disk/rawcopy.h"
+#include "storaged/disk/state.h"
 
 #define SILENCE_SEC  1.0 /* then somebody else is asked as well */
 #define SILENCES_MAX 5u	 /* with nobody left to be asked */

@@ -12,7 +12,7 @@
 
 #include "common/err.h"
 #include "storaged/runtime.h"
-#include "storaged/store/hash.h"
+#include "storaged/disk/hash.h"
 
 #define FETCH_ACTIVE_MAX 256u
 

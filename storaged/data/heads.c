@@ -6,7 +6,7 @@
 
 #include "common/check.h"
 #include "common/list.h"
-#include "storaged/store/hash_lanes.h"
+#include "storaged/disk/hash_lanes.h"
 
 /* A slower stream leaves the processor enough time for single hashes. */
 #define FAST_BYTES_PER_SEC 16e6

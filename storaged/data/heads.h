@@ -1,6 +1,6 @@
 /* Makes the heads of new chunks on workers: their hashes and block sums. Where
  * that is quicker, the chunks of streams are hashed several at once
- * (store/hash_lanes.h). While chunks arrive fast, hashing waits for the further
+ * (disk/hash_lanes.h). While chunks arrive fast, hashing waits for the further
  * chunks that are announced. */
 #ifndef RAFTFS_STORAGED_DATA_HEADS_H
 #define RAFTFS_STORAGED_DATA_HEADS_H
@@ -8,7 +8,7 @@
 #include <ev.h>
 
 #include "common/os/work.h"
-#include "storaged/store/chunkfile.h"
+#include "storaged/disk/chunkfile.h"
 
 struct head {
 	uint64_t chunk;

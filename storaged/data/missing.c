@@ -7,7 +7,7 @@
 #include "common/units.h"
 #include "storaged/data/backfill.h"
 #include "storaged/core/record/chunkmap.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/state.h"
 
 #define SLICE_NS  (2 * NS_PER_MS)
 #define PAUSE_SEC 0.04

@@ -2,7 +2,7 @@
 #ifndef RAFTFS_STORAGED_DATA_PUT_H
 #define RAFTFS_STORAGED_DATA_PUT_H
 
-#include "storaged/store/chunks.h"
+#include "storaged/disk/chunks.h"
 
 struct put {
 	struct chunk_put chunk; /* has the results when done() is called */

@@ -11,8 +11,8 @@
 #include "storaged/core/machine.h"
 #include "storaged/data/bad_chunks.h"
 #include "storaged/log/checkpoint.h"
-#include "storaged/store/rawcopy.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/rawcopy.h"
+#include "storaged/disk/state.h"
 
 #define ITEM_BYTES	 16u
 #define READ_MAX_BYTES	 (32 * MIB) /* for one question */

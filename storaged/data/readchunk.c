@@ -10,8 +10,8 @@
 #include "storaged/core/command.h"
 #include "storaged/core/machine.h"
 #include "storaged/data/fetch.h"
-#include "storaged/store/chunks.h"
-#include "storaged/store/packs.h"
+#include "storaged/disk/chunks.h"
+#include "storaged/disk/packs.h"
 
 struct reading {
 	struct work work; /* first: a work is its reading */

@@ -18,7 +18,7 @@
 #include "storaged/log/submit.h"
 #include "storaged/peer/cluster.h"
 #include "storaged/peer/members.h"
-#include "storaged/store/rawcopy.h"
+#include "storaged/disk/rawcopy.h"
 
 #define SILENCE_NS (5 * NS_PER_SEC)
 #define LOOK_SEC   1.0

@@ -12,7 +12,7 @@
 
 #include "common/bytes.h"
 #include "storaged/runtime.h"
-#include "storaged/store/hash.h"
+#include "storaged/disk/hash.h"
 
 struct salvage_deps {
 	const struct runtime *rt;

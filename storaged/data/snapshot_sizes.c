@@ -9,7 +9,7 @@
 #include "common/units.h"
 #include "storaged/core/snapshot/history.h"
 #include "storaged/core/snapshot/unshared.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/state.h"
 
 #define SLICE_NS   NS_PER_MS
 #define PAUSE_SEC  0.002

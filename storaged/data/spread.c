@@ -11,7 +11,7 @@
 #include "common/os/log.h"
 #include "common/units.h"
 #include "proto/block.h"
-#include "storaged/store/hash.h"
+#include "storaged/disk/hash.h"
 
 #define TURN_SEC	  0.1
 #define WAITING_MAX_BYTES (96 * MIB) /* for one peer; more than a stream */

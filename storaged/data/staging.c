@@ -12,7 +12,7 @@
 #include "common/units.h"
 #include "storaged/data/cache.h"
 #include "storaged/data/chunk_gc.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/state.h"
 
 #define JOBS_MAX 3u /* the head, the body and the tail of one write */
 #define TURN_SEC 0.1

@@ -2,7 +2,7 @@
  * durable together (STORAGE.md D19).
  *
  * A staged chunk has no name: no reader finds it, and a restart loses it. Its
- * bundle (store/bundle.h) is sealed when it is full, when the uploader asks, or
+ * bundle (disk/bundle.h) is sealed when it is full, when the uploader asks, or
  * when no chunk has come for some seconds.
  */
 #ifndef RAFTFS_STORAGED_DATA_STAGING_H

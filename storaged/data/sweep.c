@@ -14,8 +14,8 @@
 #include "storaged/data/chunk_gc.h"
 #include "storaged/data/chunk_poll.h"
 #include "storaged/log/read_barrier.h"
-#include "storaged/store/chunks.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/chunks.h"
+#include "storaged/disk/state.h"
 
 #define SLICE	      1024u
 #define SLICE_NS      (5 * NS_PER_MS)

@@ -17,7 +17,7 @@
 #include "storaged/log/submit.h"
 #include "storaged/peer/members.h"
 #include "storaged/log/read_barrier.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/state.h"
 
 #define CONTROL(name) DISTRIBUTED_FS__CONTROL_KIND__CONTROL_##name
 

@@ -23,8 +23,8 @@
 #include "storaged/log/submit.h"
 #include "storaged/log/read_barrier.h"
 #include "storaged/data/snapshot_sizes.h"
-#include "storaged/store/format.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/format.h"
+#include "storaged/disk/state.h"
 
 #define JOINS_MAX   16u
 #define QUEUE_BYTES (256u * 1024)

@@ -13,7 +13,7 @@
 #include "common/units.h"
 #include "proto/conn.h"
 #include "storaged/log/unapplied.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/state.h"
 
 #define BATCH_ENTRIES 512 /* a batch ends at this many entries ... */
 #define BATCH_NS      (10 * NS_PER_MS) /* ... or once it has taken this long */

@@ -12,11 +12,11 @@
 #include "common/os/clock.h"
 #include "common/os/log.h"
 #include "common/units.h"
-#include "storaged/store/deltas.h"
-#include "storaged/store/disk.h"
-#include "storaged/store/lmdbcheck.h"
-#include "storaged/store/packs.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/deltas.h"
+#include "storaged/disk/disk.h"
+#include "storaged/disk/lmdbcheck.h"
+#include "storaged/disk/packs.h"
+#include "storaged/disk/state.h"
 
 #define DEAD_LEAST_SHARE 16 /* of raft.snapshot_after, for a small state */
 #define READER_NS	 (3 * NS_PER_SEC) /* a reader asks again within this time */

@@ -1,4 +1,4 @@
-/* Makes checkpoints and bases (storaged/store/deltas.h).
+/* Makes checkpoints and bases (storaged/disk/deltas.h).
  *
  *	checkpoint   loop    commit the state
  *	             worker  sync the packs, then the changes; write the note
@@ -19,7 +19,7 @@
 
 #include "common/os/work.h"
 #include "storaged/runtime.h"
-#include "storaged/store/snapshot.h"
+#include "storaged/disk/snapshot.h"
 
 struct checkpoint;
 

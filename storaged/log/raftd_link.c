@@ -16,8 +16,8 @@
 #include "storaged/log/applier.h"
 #include "storaged/core/command.h"
 #include "storaged/peer/pending.h"
-#include "storaged/store/deltas.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/deltas.h"
+#include "storaged/disk/state.h"
 #include "storaged/log/timetell.h"
 
 #define QUEUE_BYTES	(64 * MIB)

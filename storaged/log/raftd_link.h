@@ -17,7 +17,7 @@
 #include "relay.pb-c.h"
 #include "storaged/peer/members.h"
 #include "storaged/runtime.h"
-#include "storaged/store/snapshot.h"
+#include "storaged/disk/snapshot.h"
 
 struct raftd_link;
 

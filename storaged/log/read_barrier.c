@@ -12,7 +12,7 @@
 #include "storaged/counters.h"
 #include "storaged/log/raftd_link.h"
 #include "storaged/log/unapplied.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/state.h"
 
 #define TURN_SEC 0.02
 #define LATE_NS	 (20 * NS_PER_MS)

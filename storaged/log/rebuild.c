@@ -11,7 +11,7 @@
 
 #include "common/os/log.h"
 #include "common/units.h"
-#include "storaged/store/disk.h"
+#include "storaged/disk/disk.h"
 
 #define MARK_NAME   "rebuild"
 #define REASON_NAME "wrong.reason"

@@ -14,10 +14,10 @@
 #include "storaged/log/checkpoint.h"
 #include "storaged/log/raftd_link.h"
 #include "storaged/log/state_scrub.h"
-#include "storaged/store/deltas.h"
-#include "storaged/store/disk.h"
-#include "storaged/store/packs.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/deltas.h"
+#include "storaged/disk/disk.h"
+#include "storaged/disk/packs.h"
+#include "storaged/disk/state.h"
 
 struct restore {
 	struct work work; /* first: a work is its restore */

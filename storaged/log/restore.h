@@ -11,7 +11,7 @@
 
 #include "storaged/core/copies/id_spans.h"
 #include "storaged/runtime.h"
-#include "storaged/store/snapshot.h"
+#include "storaged/disk/snapshot.h"
 
 struct restore_deps {
 	const struct runtime *rt;

@@ -14,10 +14,10 @@
 #include "common/units.h"
 #include "storaged/log/checkpoint.h"
 #include "storaged/log/raftd_link.h"
-#include "storaged/store/deltas.h"
-#include "storaged/store/lmdbcheck.h"
-#include "storaged/store/replay.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/deltas.h"
+#include "storaged/disk/lmdbcheck.h"
+#include "storaged/disk/replay.h"
+#include "storaged/disk/state.h"
 
 #define REST_LEAST_NS	    (10 * NS_PER_SEC) /* between two scans, */
 #define REST_TIMES	    100 /* or so many times what one took */

@@ -25,8 +25,8 @@
 #include "storaged/peer/cluster.h"
 #include "storaged/log/raftd_link.h"
 #include "storaged/log/relay.h"
-#include "storaged/store/state.h"
-#include "storaged/store/format.h"
+#include "storaged/disk/state.h"
+#include "storaged/disk/format.h"
 
 #define TURN_SEC	0.02
 #define ASKED_MAX_NS	(3 * NS_PER_SEC)

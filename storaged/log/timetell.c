@@ -3,8 +3,8 @@
 
 #include "common/os/work.h"
 #include "storaged/core/record/meta.h"
-#include "storaged/store/deltas.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/deltas.h"
+#include "storaged/disk/state.h"
 
 #define EVERY_ENTRIES 64u
 

@@ -13,7 +13,7 @@
 
 #include "peer.pb-c.h"
 #include "storaged/core/coherence/conflicts.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/state.h"
 
 struct unapplied;
 

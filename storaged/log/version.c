@@ -7,8 +7,8 @@
 #include "common/version.h"
 #include "storaged/log/read_barrier.h"
 #include "storaged/peer/cluster.h"
-#include "storaged/store/state.h"
-#include "storaged/store/format.h"
+#include "storaged/disk/state.h"
+#include "storaged/disk/format.h"
 
 #define NEWEST_SINCE "0.25.0" /* the first release with COMMAND_VERSION */
 

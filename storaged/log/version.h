@@ -1,6 +1,6 @@
 /* The cluster's version: the format of log commands that nodes may propose.
  *
- * It is the newest format in the log (store/format.h), so it never falls. The
+ * It is the newest format in the log (disk/format.h), so it never falls. The
  * leader raises it by one entry when all members apply a newer format. In a new
  * cluster that entry is the first command, and waits for no member.
  * docs/internals/COMPATIBILITY.md has the reasons.

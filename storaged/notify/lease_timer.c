@@ -11,7 +11,7 @@
 #include "storaged/core/session/leases.h"
 #include "storaged/core/session/sessions_store.h"
 #include "storaged/log/submit.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/state.h"
 
 #define TICK_SEC 0.025
 #define NOTES	 96u /* they span LEASES_BREAK_NS, also if ticks are slewed */

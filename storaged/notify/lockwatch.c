@@ -9,7 +9,7 @@
 #include "storaged/core/session/leases.h"
 #include "storaged/core/session/locks.h"
 #include "storaged/core/session/profiles.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/state.h"
 
 #define EVENTS	   256u
 #define ANSWER_SEC 1.0

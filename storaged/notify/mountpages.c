@@ -11,7 +11,7 @@
 #include "storaged/core/query.h"
 #include "storaged/log/unapplied.h"
 #include "storaged/request/request.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/state.h"
 
 struct mountpages {
 	struct mountpages_deps deps;

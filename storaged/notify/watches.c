@@ -15,7 +15,7 @@
 #include "storaged/log/read_barrier.h"
 #include "storaged/request/remote.h"
 #include "storaged/auth/ticketing.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/state.h"
 
 #define SOON_SEC     0.002 /* changes of this time share an answer */
 #define TICK_SEC     0.1

@@ -22,10 +22,10 @@
 #include "storaged/data/readchunk.h"
 #include "storaged/log/checkpoint.h"
 #include "storaged/log/submit.h"
-#include "storaged/store/chunkfile.h"
-#include "storaged/store/disk.h"
+#include "storaged/disk/chunkfile.h"
+#include "storaged/disk/disk.h"
 #include "storaged/peer/members.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/state.h"
 
 /* A chunk that begins in one part may end in the next. */
 #define BODY_BYTES                                                             \

@@ -6,7 +6,7 @@
 #include "storaged/data/backfill.h"
 #include "storaged/log/checkpoint.h"
 #include "storaged/log/submit.h"
-#include "storaged/store/packs.h"
+#include "storaged/disk/packs.h"
 
 static void on_told(void *ctx, enum rfs_err err,
 		    const struct machine_result *result)

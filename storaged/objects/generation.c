@@ -12,7 +12,7 @@
 #include "storaged/log/read_barrier.h"
 #include "storaged/objects/archiver.h"
 #include "storaged/peer/members.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/state.h"
 
 /* --- this node --- */
 

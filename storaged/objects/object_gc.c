@@ -7,7 +7,7 @@
 #include "storaged/counters.h"
 #include "storaged/log/submit.h"
 #include "storaged/peer/members.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/state.h"
 
 #define LOOKS_MAX 256u /* records at a time */
 

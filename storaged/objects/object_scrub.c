@@ -6,7 +6,7 @@
 #include "storaged/copies/pass_status.h"
 #include "storaged/core/objects/commands.h"
 #include "storaged/log/submit.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/state.h"
 
 #define LOOKS_MAX 256u /* records at a time */
 #define SAVE_NS	  (10 * NS_PER_SEC)

@@ -19,7 +19,7 @@
 #include "storaged/data/cache.h"
 #include "storaged/peer/members.h"
 #include "storaged/log/read_barrier.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/state.h"
 
 #define ORDER(name) DISTRIBUTED_FS__OBJECTS_ORDER__OBJECTS_##name
 #define INTERRUPTED "not all lost objects are listed yet; run: raftfs scrub"

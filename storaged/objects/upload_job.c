@@ -12,7 +12,7 @@
 #include "storaged/counters.h"
 #include "storaged/data/fetch.h"
 #include "storaged/log/submit.h"
-#include "storaged/store/hash.h"
+#include "storaged/disk/hash.h"
 
 static void finish(struct upload_job *job, bool is_stored)
 {

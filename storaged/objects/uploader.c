@@ -11,7 +11,7 @@
 #include "storaged/core/objects/commands.h"
 #include "storaged/core/query.h"
 #include "storaged/objects/upload_job.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/state.h"
 
 #define SHIPMENTS 4u /* the last one rewrites */
 #define TURN_SEC  0.05

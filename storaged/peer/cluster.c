@@ -18,8 +18,8 @@
 #include "storaged/peer/members.h"
 #include "storaged/peer/pending.h"
 #include "storaged/peer/put_lane.h"
-#include "storaged/store/format.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/format.h"
+#include "storaged/disk/state.h"
 
 #define QUEUE_BYTES    (64 * MIB)
 #define LOOK_SEC       0.1

@@ -115,7 +115,7 @@ RFS_MUST_USE enum rfs_err cluster_get(struct cluster *cluster, uint32_t node,
 				      uint64_t chunk, uint32_t bytes,
 				      cluster_get_done *done, void *ctx);
 
-/* Like cluster_get(), for the raw image of the node's copy (store/rawcopy.h),
+/* Like cluster_get(), for the raw image of the node's copy (disk/rawcopy.h),
  * even if the copy is damaged. */
 RFS_MUST_USE enum rfs_err cluster_get_image(struct cluster *cluster,
 					    uint32_t node, uint64_t chunk,

@@ -10,7 +10,7 @@
 #include "common/os/clock.h"
 #include "common/units.h"
 #include "storaged/peer/pending.h"
-#include "storaged/store/hash.h"
+#include "storaged/disk/hash.h"
 
 #define LOOK_SEC       (CHAIN_LOOK_MS / 1000.)
 #define SILENCE_MAX_NS (60 * NS_PER_SEC)

@@ -6,7 +6,7 @@
 #include "proto/refusals.h"
 #include "storaged/core/query.h"
 #include "storaged/log/read_barrier.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/state.h"
 
 void foreign_follow_state(struct foreign *foreign)
 {

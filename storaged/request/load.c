@@ -13,7 +13,7 @@
 #include "common/table.h"
 #include "common/units.h"
 #include "proto/load_table.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/state.h"
 
 #define OP(name) DISTRIBUTED_FS__FILE_OP__OP_##name
 

@@ -11,7 +11,7 @@
 #include "common/table.h"
 #include "common/units.h"
 #include "storaged/core/record/dirent.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/state.h"
 
 #define SLICE_NS   NS_PER_MS
 #define PAUSE_SEC  0.004

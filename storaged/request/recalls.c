@@ -6,7 +6,7 @@
 #include "common/os/clock.h"
 #include "common/units.h"
 #include "storaged/log/submit.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/state.h"
 
 #define AGAIN_NS NS_PER_SEC
 

@@ -24,7 +24,7 @@
 #include "storaged/request/remote_batch.h"
 #include "storaged/request/remote_holds.h"
 #include "storaged/core/session/delegations.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/state.h"
 
 #define OP(name)	     DISTRIBUTED_FS__FILE_OP__OP_##name
 #define SIGNED_RECEIPT_BYTES (RECEIPT_BYTES + sizeof(uint64_t))

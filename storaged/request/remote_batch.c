@@ -9,7 +9,7 @@
 #include "storaged/core/op_table.h"
 #include "storaged/core/session/delegations.h"
 #include "storaged/core/session/lapsed.h"
-#include "storaged/store/hash.h"
+#include "storaged/disk/hash.h"
 
 /* The check of one batch. */
 struct taking {

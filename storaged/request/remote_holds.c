@@ -14,8 +14,8 @@
 #include "storaged/core/query.h"
 #include "storaged/core/session/hold_records.h"
 #include "storaged/request/recalls.h"
-#include "storaged/store/hash.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/hash.h"
+#include "storaged/disk/state.h"
 
 #define LOOK_SEC 0.05
 

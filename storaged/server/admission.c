@@ -11,7 +11,7 @@
 #include "storaged/notify/changelist.h"
 #include "storaged/core/session/usage.h"
 #include "storaged/server/readfile.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/state.h"
 
 #define CLIENTS_LEAST	 8u
 #define REQUEST_BYTES	 4096u /* what is kept about any request */

@@ -25,9 +25,9 @@
 #include "storaged/data/chunk_gc.h"
 #include "storaged/request/request.h"
 #include "storaged/server/who.h"
-#include "storaged/store/deltas.h"
-#include "storaged/store/snapshot.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/deltas.h"
+#include "storaged/disk/snapshot.h"
+#include "storaged/disk/state.h"
 
 #define LOOK_SEC     0.02 /* for the checkpoint */
 #define IDLE_MAX     250u /* looks at a checkpoint that does not begin */

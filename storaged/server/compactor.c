@@ -23,8 +23,8 @@
 #include "storaged/peer/members.h"
 #include "storaged/reserve.h"
 #include "storaged/server/readfile.h"
-#include "storaged/store/disk.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/disk.h"
+#include "storaged/disk/state.h"
 
 #define SLICE_NS      (2 * NS_PER_MS)  /* of looking, */
 #define SLICE_REST_NS (18 * NS_PER_MS) /* then a rest */

@@ -8,7 +8,7 @@
 #include "storaged/core/command_fields.h"
 #include "storaged/core/query.h"
 #include "storaged/core/session/sessions_store.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/state.h"
 #include "storaged/time/pacer.h"
 
 /* A mount pauses longer than this between two lists of orphans. */

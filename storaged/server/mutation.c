@@ -25,7 +25,7 @@
 #include "storaged/core/session/hold_terms.h"
 #include "storaged/core/session/owners.h"
 #include "storaged/core/auth/permissions.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/state.h"
 #include "storaged/time/dating.h"
 #include "storaged/log/read_barrier.h"
 #include "storaged/data/chunk_ids.h"
@@ -43,7 +43,7 @@
 #include "storaged/time/grace.h"
 #include "storaged/core/copies/log_budget.h"
 #include "storaged/core/copies/log_limit.h"
-#include "storaged/store/hash_lanes.h"
+#include "storaged/disk/hash_lanes.h"
 
 #define TRIES_MAX 5
 #define STORE	  ((uint32_t)DISTRIBUTED_FS__WRITE_FLAG__WRITE_STORE)

@@ -35,7 +35,7 @@
 #include "storaged/server/space.h"
 #include "storaged/server/backup_view.h"
 #include "storaged/server/who.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/state.h"
 
 /* Counting a larger directory would hold up the other requests. */
 #define COUNTED_NAMES_MAX 32768u

@@ -25,9 +25,9 @@
 #include "storaged/data/cache.h"
 #include "storaged/server/backup_view.h"
 #include "storaged/server/read_ahead.h"
-#include "storaged/store/chunks.h"
-#include "storaged/store/packs.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/chunks.h"
+#include "storaged/disk/packs.h"
+#include "storaged/disk/state.h"
 
 #define LENT_MIN_BYTES (64u * 1024)
 

@@ -10,7 +10,7 @@
 #include "common/err.h"
 #include "storaged/core/query.h"
 #include "storaged/runtime.h"
-#include "storaged/store/chunkfile.h"
+#include "storaged/disk/chunkfile.h"
 
 #define READFILE_MAX_BYTES (1024u * 1024u)
 #define READFILE_HOLES_MAX 512u /* the most holes in a struct readfile_loan */

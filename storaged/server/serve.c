@@ -34,7 +34,7 @@
 #include "storaged/server/router.h"
 #include "storaged/server/sickness.h"
 #include "storaged/server/strangers.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/state.h"
 
 #define REQUESTS_MAX 1024u /* of one client at a time */
 #define SOCKET_MODE  0666

@@ -11,8 +11,8 @@
 #include "common/units.h"
 #include "storaged/log/read_barrier.h"
 #include "storaged/log/submit.h"
-#include "storaged/store/direct.h"
-#include "storaged/store/disk.h"
+#include "storaged/disk/direct.h"
+#include "storaged/disk/disk.h"
 
 /* A little less than two ticks of serve.c. */
 #define SICK_NS (950 * NS_PER_MS)

@@ -19,7 +19,7 @@
 #include "storaged/core/snapshot/timetravel.h"
 #include "storaged/data/snapshot_sizes.h"
 #include "storaged/server/window_room.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/state.h"
 #include "storaged/time/leadertime.h"
 #include "storaged/log/submit.h"
 

@@ -12,9 +12,9 @@
 #include "storaged/peer/members.h"
 #include "storaged/reserve.h"
 #include "storaged/data/snapshot_sizes.h"
-#include "storaged/store/chunks.h"
-#include "storaged/store/disk.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/chunks.h"
+#include "storaged/disk/disk.h"
+#include "storaged/disk/state.h"
 
 #define SCARCE_BYTES	  (UINT64_C(64) << 20) /* the stores of one mount */
 #define EXTENTS_MAX	  4096u		       /* looked at for one request */

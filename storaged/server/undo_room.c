@@ -13,8 +13,8 @@
 #include "storaged/data/chunk_gc.h"
 #include "storaged/log/submit.h"
 #include "storaged/data/snapshot_sizes.h"
-#include "storaged/store/chunks.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/chunks.h"
+#include "storaged/disk/state.h"
 
 #define REFUSING_NS (2 * NS_PER_SEC)
 #define PAUSING_NS  NS_PER_SEC

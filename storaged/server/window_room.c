@@ -9,10 +9,10 @@
 #include "storaged/data/chunk_gc.h"
 #include "storaged/log/submit.h"
 #include "storaged/data/snapshot_sizes.h"
-#include "storaged/store/disk.h"
-#include "storaged/store/packs.h"
+#include "storaged/disk/disk.h"
+#include "storaged/disk/packs.h"
 #include "storaged/reserve.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/state.h"
 
 /* The window's data may take a fifth of the disk for chunks. Its records may
  * take a hundredth of data_dir's disk: the state's file never shrinks. */

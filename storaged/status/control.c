@@ -43,10 +43,10 @@
 #include "storaged/status/schedulestatus.h"
 #include "storaged/status/tree_usage.h"
 #include "storaged/data/snapshot_sizes.h"
-#include "storaged/store/chunks.h"
-#include "storaged/store/disk.h"
-#include "storaged/store/packs.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/chunks.h"
+#include "storaged/disk/disk.h"
+#include "storaged/disk/packs.h"
+#include "storaged/disk/state.h"
 #include "storaged/time/wallclocks.h"
 
 /* The reply points to these until the next one. */

@@ -11,7 +11,7 @@
 #include "storaged/counters.h"
 #include "storaged/log/state_scrub.h"
 #include "storaged/objects/object_scrub.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/state.h"
 
 #define DEPTH(name) DISTRIBUTED_FS__VERIFY_DEPTH__VERIFY_##name
 

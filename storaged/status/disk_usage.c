@@ -13,9 +13,9 @@
 #include "storaged/data/cache.h"
 #include "storaged/reserve.h"
 #include "storaged/server/space.h"
-#include "storaged/store/disk.h"
-#include "storaged/store/packs.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/disk.h"
+#include "storaged/disk/packs.h"
+#include "storaged/disk/state.h"
 
 #define FILE_NAME    "growth"
 #define CRC_BYTES    4u /* after the image */

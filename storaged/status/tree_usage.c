@@ -8,7 +8,7 @@
 #include "storaged/core/snapshot/history.h"
 #include "storaged/core/snapshot/timetravel.h"
 #include "storaged/core/usage/quota_scan.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/state.h"
 
 struct group_report {
 	DistributedFs__QuotaGroup message;

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 
 #include "storaged/core/record/meta.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/state.h"
 
 struct dating {
 	struct dating_deps deps;

@@ -7,7 +7,7 @@
 #include "common/list.h"
 #include "common/os/clock.h"
 #include "storaged/peer/cluster.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/state.h"
 #include "storaged/time/wallclocks.h"
 
 #define FRESH_NS     NS_PER_SEC

@@ -14,7 +14,7 @@
 #include "storaged/core/time/wallsteer.h"
 #include "storaged/log/submit.h"
 #include "storaged/peer/members.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/state.h"
 
 #define ROUND_EVERY_NS (16 * NS_PER_SEC)
 /* After an election or an order the gap begins with this, and doubles. */

@@ -18,8 +18,8 @@
 #include "common/check.h"
 #include "common/os/clock.h"
 #include "common/units.h"
-#include "storaged/store/hash.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/hash.h"
+#include "storaged/disk/state.h"
 
 #define FILES_PER_DIR 1000u
 #define DATA_BYTES    64u

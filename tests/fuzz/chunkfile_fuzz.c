@@ -8,7 +8,7 @@
 
 #include "common/bytes.h"
 #include "common/crc32c.h"
-#include "storaged/store/chunkfile.h"
+#include "storaged/disk/chunkfile.h"
 
 #define FIXED_BYTES 64u
 

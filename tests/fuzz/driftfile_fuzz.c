@@ -5,7 +5,7 @@
 #include <stdlib.h>
 
 #include "tests/fuzz/scratch.h"
-#include "timesyncd/store/driftfile.h"
+#include "timesyncd/disk/driftfile.h"
 
 #define LIMIT_PPB 500000
 #define ROWS	  4u

@@ -7,7 +7,7 @@
 
 #include "proto/file_op.h"
 #include "storaged/request/convert.h"
-#include "storaged/store/hash.h"
+#include "storaged/disk/hash.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes);
 

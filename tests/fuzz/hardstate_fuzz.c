@@ -8,7 +8,7 @@
 
 #include "common/bytes.h"
 #include "common/crc32c.h"
-#include "raftd/store/hardstate.h"
+#include "raftd/disk/hardstate.h"
 #include "tests/fuzz/scratch.h"
 
 #define PAGE	     4096u

@@ -8,7 +8,7 @@
 
 #include "common/bytes.h"
 #include "common/crc32c.h"
-#include "storaged/store/packs.h"
+#include "storaged/disk/packs.h"
 #include "tests/fuzz/scratch.h"
 #include "tests/unit/storaged/packload.h"
 

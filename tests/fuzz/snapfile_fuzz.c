@@ -7,7 +7,7 @@
 
 #include "common/bytes.h"
 #include "common/crc32c.h"
-#include "raftd/store/snapfile.h"
+#include "raftd/disk/snapfile.h"
 #include "tests/fuzz/scratch.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes);

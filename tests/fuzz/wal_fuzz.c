@@ -11,8 +11,8 @@
 
 #include "common/bytes.h"
 #include "common/os/log.h"
-#include "raftd/store/wal.h"
-#include "raftd/store/wal_state.h"
+#include "raftd/disk/wal.h"
+#include "raftd/disk/wal_state.h"
 
 int LLVMFuzzerInitialize(int *argc, char ***argv);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes);

@@ -3,9 +3,9 @@
 LOG = 'raftd/core/log.c'
 DUE = 'raftd/compaction.c'
 LAGGING = 'raftd/core/lagging.c'
-BACKLOG = 'raftd/store/backlog.c'
-RECALL = 'raftd/store/wal_recall.c'
-NOTE = 'raftd/store/snapfile.c'
+BACKLOG = 'raftd/disk/backlog.c'
+RECALL = 'raftd/disk/wal_recall.c'
+NOTE = 'raftd/disk/snapfile.c'
 
 MUTANTS = {
     'log-block-in-use': (LOG, 'MAX(block->start, log->head) < end', 'block->start >= log->head && block->start < end'),
@@ -27,7 +27,7 @@ MUTANTS = {
     'catchup-claim-ignored': (BACKLOG, '|| claims_oldest(backlog, &backlog->policy.catching_up)', ''),
     'catchup-restart-unseen': ('raftd/core/replicate.c', 'if (raft->config.recalls) send', 'if (false) send'),
     'reuse-only-unneeded': (BACKLOG, '(backlog->cannot_create || !is', '(!is'),
-    'reuse-uncovered': ('raftd/store/wal.c', 'wal->last_index > compact_to)', 'compact_to == 0)'),
+    'reuse-uncovered': ('raftd/disk/wal.c', 'wal->last_index > compact_to)', 'compact_to == 0)'),
     'reuse-bad-copy-last': (NOTE, '(first ^ i)', '(first * 0 + i)'),
 }
 

@@ -1,6 +1,6 @@
 """D19, D20: staged chunks count only after their sync, and then survive a power cut."""
 
-CHUNKS = 'storaged/store/chunks.c'
+CHUNKS = 'storaged/disk/chunks.c'
 
 BY_TEST = {
     'd19-data-is-not-synced': (CHUNKS, 'fdatasync(bundle->aside.fd) == 0', 'true'),
@@ -9,7 +9,7 @@ BY_TEST = {
     'd19-failed-sync-is-forgotten': (CHUNKS, 'bundle->unsynced_count = 0;',
                                      'bundle->unsynced_count = bundle->has_failed = 0;'),
     'd19-deletion-is-damage': (CHUNKS, '&& !chunks_has(chunks, id)', '&& false'),
-    'd20-blanks-are-not-synced': ('storaged/store/blanks.c', 'fsync(blanks->dir_fd) == 0', 'true'),
+    'd20-blanks-are-not-synced': ('storaged/disk/blanks.c', 'fsync(blanks->dir_fd) == 0', 'true'),
     'd20-blank-goes-early': (CHUNKS, '(void)chunk_names_sync(&chunks->names, blank->named);', '(void)0;'),
     'd20-failed-sync-counts': (CHUNKS, 'blank->failed_syncs == chunks->names.failed_syncs', 'true'),
     'd20-nothing-is-recovered': (CHUNKS, 'ids[i] = id;', 'ids[i] = 0;'),
@@ -22,4 +22,4 @@ BY_SIMULATOR = {
 }
 
 MUTANTS = {**BY_TEST, **BY_SIMULATOR}
-ASKED = {name: 'storaged/store/bundle_test' if name in BY_TEST else ['--scenario', 'files'] for name in MUTANTS}
+ASKED = {name: 'storaged/disk/bundle_test' if name in BY_TEST else ['--scenario', 'files'] for name in MUTANTS}

@@ -13,10 +13,10 @@ MUTANTS = {
                               'return parent->ino == side->inode.ino ? '
                               'RFS_ERR_INVALID : RFS_ERR_OK;',
                               'return RFS_ERR_OK;'),
-    'long-entry-beats': ('storaged/store/lmdbkv.c', 'env->busy(env->busy_ctx);', ';'),
+    'long-entry-beats': ('storaged/disk/lmdbkv.c', 'env->busy(env->busy_ctx);', ';'),
 }
 
 ASKED = {name: 'storaged/core/tree/rename_test' for name in MUTANTS}
 ASKED['batch-by-time'] = 'storaged/log/applier_test'
 ASKED['rename-loop-of-parent'] = 'storaged/core/model_test'
-ASKED['long-entry-beats'] = 'storaged/store/state_test'
+ASKED['long-entry-beats'] = 'storaged/disk/state_test'

@@ -1,7 +1,7 @@
 """Rules of checkpoints that hold only changed records."""
 
-DELTAS = 'storaged/store/deltas.c'
-FILE = 'storaged/store/changefile.c'
+DELTAS = 'storaged/disk/deltas.c'
+FILE = 'storaged/disk/changefile.c'
 CHECKPOINT = 'storaged/log/checkpoint.c'
 
 MUTANTS = {
@@ -14,8 +14,8 @@ MUTANTS = {
     'deltas-note-is-not-synced': (FILE, 'fdatasync(fd) != 0', 'false'),
     'deltas-without-packs': (CHECKPOINT, 'sync->packs_err == RFS_ERR_OK &&', ''),
     'deltas-frame-is-not-verified': (FILE, 'crc != frame_crc(head, frame->records)', 'crc == 0'),
-    'deltas-delete-is-not-recorded': ('storaged/store/lmdbkv.c', 'changeset_delete(t->env->changed, key)', '(void)0'),
-    'deltas-difference-keeps-records': ('storaged/store/migrate.c', 'changeset_delete(set, base->key)', '(void)0'),
+    'deltas-delete-is-not-recorded': ('storaged/disk/lmdbkv.c', 'changeset_delete(t->env->changed, key)', '(void)0'),
+    'deltas-difference-keeps-records': ('storaged/disk/migrate.c', 'changeset_delete(set, base->key)', '(void)0'),
     'deltas-old-meta-is-noted': (DELTAS, '|| !has_other_meta(note)', '|| true'),
     'deltas-reader-lacks-chunks': (CHECKPOINT, 'MAX(index, cp->released_index)', 'index'),
     'd18-one-answer-is-enough': ('storaged/data/chunk_poll.c',
@@ -25,12 +25,12 @@ MUTANTS = {
         'storaged/data/chunk_gc.c', '&& was_issued(kv, chunk)', '&& (was_issued(kv, chunk) | 1)'),
 }
 
-ASKED = {name: 'storaged/store/powercut_test' for name in MUTANTS}
+ASKED = {name: 'storaged/disk/powercut_test' for name in MUTANTS}
 ASKED.update({
-    'deltas-frame-is-not-verified': 'storaged/store/deltas_test',
-    'deltas-delete-is-not-recorded': 'storaged/store/deltas_test',
-    'deltas-difference-keeps-records': 'storaged/store/deltas_test',
-    'deltas-old-meta-is-noted': 'storaged/store/deltas_test',
+    'deltas-frame-is-not-verified': 'storaged/disk/deltas_test',
+    'deltas-delete-is-not-recorded': 'storaged/disk/deltas_test',
+    'deltas-difference-keeps-records': 'storaged/disk/deltas_test',
+    'deltas-old-meta-is-noted': 'storaged/disk/deltas_test',
     'deltas-reader-lacks-chunks': 'storaged/log/checkpoint_test',
     'd18-one-answer-is-enough': 'storaged/data/chunk_poll_test',
     'd18-later-chunk-is-freed': 'storaged/data/chunk_poll_test',

@@ -15,9 +15,9 @@ BY_SIMULATOR = {
 BY_TEST = {
     'e10-record-by-id': (COPY_CHECK, '? record_matches(&reader, item)', '? record_matches(&reader, item) || true'),
     'e10-archive-by-id': ('storaged/data/readchunk.c', 'if (sha256 != NULL)', 'if (false)'),
-    'e10-base-by-id': ('storaged/store/chunk_diff.c', 'memcmp(old.sha256, record->sha256, sizeof(old.sha256)) != 0',
+    'e10-base-by-id': ('storaged/disk/chunk_diff.c', 'memcmp(old.sha256, record->sha256, sizeof(old.sha256)) != 0',
                        'old.state != record->state'),
-    'e10-old-file-stays': ('storaged/store/chunks.c', 'put->supersedes &&', 'false &&'),
+    'e10-old-file-stays': ('storaged/disk/chunks.c', 'put->supersedes &&', 'false &&'),
 }
 
 MUTANTS = {**BY_SIMULATOR, **BY_TEST}

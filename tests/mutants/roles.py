@@ -40,7 +40,7 @@ MUTANTS = {
     'd23-misses-hang': (CHUNK_DISK, '++disk->probe_ticks == HUNG_TICKS', 'false'),
     'd23-keeps-workers': (CHUNK_DISK, 'work_pool_divert(chunk_pool, state_pool);', ''),
     'd23-keeps-garbage': ('storaged/data/sweep.c', 'sweep->was_out && !chunks_are_out(deps->chunks)', 'false'),
-    'd23-takes-chunks': ('storaged/store/chunks.c', 'is_out ? RFS_ERR_IO : RFS_ERR_NOMEM',
+    'd23-takes-chunks': ('storaged/disk/chunks.c', 'is_out ? RFS_ERR_IO : RFS_ERR_NOMEM',
                          'is_out ? RFS_ERR_OK : RFS_ERR_NOMEM'),
     'd23-waits-for-disk': ('common/os/work.c', 'pool->detour = other;', ''),
 }

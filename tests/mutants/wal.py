@@ -2,13 +2,13 @@
 
 MUTANTS = {
     # Records that only the page cache has are written again before they count.
-    'cached-records': ('raftd/store/wal_resume.c',
+    'cached-records': ('raftd/disk/wal_resume.c',
                        'if (err == RFS_ERR_OK && reading->end.offset > from)',
                        'if (false)'),
-    'cached-header': ('raftd/store/wal_resume.c',
+    'cached-header': ('raftd/disk/wal_resume.c',
                       'if (image->header_fault == NULL)', 'if (false)'),
     # A batch that a full disk refused, if only at the sync, is written again.
-    'refused-batch': ('raftd/store/wal.c',
+    'refused-batch': ('raftd/disk/wal.c',
                       'if (err == RFS_ERR_OK) wal->sealed_bytes = 0; '
                       'else wal->at -= wal->sealed_bytes;',
                       'wal->sealed_bytes = 0;'),

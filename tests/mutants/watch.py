@@ -4,7 +4,7 @@ JOURNAL = {
     'watch-gap': ('storaged/core/journal/journal.c',
                   'index > journal->index || position', 'position'),
     'watch-twice': ('storaged/core/journal/journal.c', 'journal->end = end;', ''),
-    'watch-damage': ('storaged/store/journalfile.c',
+    'watch-damage': ('storaged/disk/journalfile.c',
                      'block->crc == crc_of(block);', 'true;'),
 }
 SIGHT = {

@@ -14,7 +14,7 @@ longer found in the source (--find looks for that alone), has failed. White
 space in the patterns stands for any white space.
 
 Rules of other parts stand in tests/mutants/*.py, one table for each part.
-There a test is named with its folder: 'storaged/store/packs_test'.
+There a test is named with its folder: 'storaged/disk/packs_test'.
 
 Each kill is recorded in $B/mutants/killed, with a hash of the mutated source and
 of its test. A run without arguments leaves out the mutants whose record is
@@ -251,12 +251,12 @@ MUTANTS = {
     'repair-not-heard': ('raftd/core/repair.c',
                          'progress->match_index = '
                          'reply->append_reply.lost_after;', ''),
-    'repair-cut-first': ('raftd/store/mend.c',
+    'repair-cut-first': ('raftd/disk/mend.c',
                          'err = hardstate_write(file, state); '
                          'if (err == RFS_ERR_OK) err = wal_mend(wal);',
                          'err = wal_mend(wal); if (err == RFS_ERR_OK) '
                          'err = hardstate_write(file, state);'),
-    'torn-tail': ('raftd/store/wal_open.c',
+    'torn-tail': ('raftd/disk/wal_open.c',
                   'if (reading->end.offset < wal->marked)',
                   'if (reading->end.offset < WAL_DATA_OFFSET)'),
     # The clock's bound.

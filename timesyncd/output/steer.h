@@ -14,7 +14,7 @@
 #include "timesyncd/core/rival.h"
 #include "timesyncd/core/sysclock.h"
 #include "timesyncd/net/stamps.h"
-#include "timesyncd/store/leaplist.h"
+#include "timesyncd/disk/leaplist.h"
 
 /* A zeroed struct means that the option is off. */
 struct steer {

@@ -16,7 +16,7 @@
 #include "common/config/config_refclocks.h"
 #include "common/os/log.h"
 #include "common/units.h"
-#include "timesyncd/store/leaplist.h"
+#include "timesyncd/disk/leaplist.h"
 #include "timesyncd/references/opener.h"
 #include "timesyncd/references/phc.h"
 #include "timesyncd/net/stamps.h"

@@ -20,7 +20,7 @@
 #include "proto/conn.h"
 #include "proto/handout.h"
 #include "raftd/core/raft.h"
-#include "raftd/store/snapfile.h"
+#include "raftd/disk/snapfile.h"
 #include "shm/clockpage.h"
 #include "shm/conspage.h"
 

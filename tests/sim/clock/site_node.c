@@ -12,7 +12,7 @@
 #include "storaged/log/submit.h"
 #include "storaged/peer/cluster.h"
 #include "storaged/peer/members.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/state.h"
 #include "storaged/time/wallclocks.h"
 #include "tests/sim/clock/site_parts.h"
 #include "tests/unit/storaged/memkv.h"

@@ -8,7 +8,7 @@
 #define RAFTFS_TESTS_SIM_DAEMON_CHUNK_CACHE_H
 
 #include "common/table.h"
-#include "storaged/store/chunks.h"
+#include "storaged/disk/chunks.h"
 
 struct chunk_cache {
 	struct table ids; /* every chunk id that was ever put */

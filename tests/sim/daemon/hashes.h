@@ -9,7 +9,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "storaged/store/hash.h"
+#include "storaged/disk/hash.h"
 
 #define HASHES_MARK_BYTES 16
 

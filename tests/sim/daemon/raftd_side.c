@@ -14,7 +14,7 @@
 #include "raftd/condition.h"
 #include "raftd/relay.h"
 #include "raftd/storage.h"
-#include "storaged/store/hash.h"
+#include "storaged/disk/hash.h"
 #include "tests/sim/changes.h"
 #include "tests/sim/daemon/daemons.h"
 #include "tests/sim/daemon/node_roles.h"

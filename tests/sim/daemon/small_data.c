@@ -11,7 +11,7 @@
 
 #include "storaged/core/objects/catalog.h"
 #include "storaged/storaged.h"
-#include "storaged/store/deltas.h"
+#include "storaged/disk/deltas.h"
 #include "tests/sim/daemon/daemons.h"
 #include "tests/sim/daemon/port.h"
 #include "tests/sim/daemon/replace.h"

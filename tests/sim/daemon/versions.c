@@ -4,7 +4,7 @@
 #include "storaged/log/raftd_link.h"
 #include "storaged/peer/cluster.h"
 #include "storaged/storaged.h"
-#include "storaged/store/format.h"
+#include "storaged/disk/format.h"
 #include "tests/sim/daemon/daemons.h"
 #include "tests/sim/daemon/port.h"
 #include "tests/sim/daemon/replace.h"

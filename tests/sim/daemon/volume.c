@@ -1,4 +1,4 @@
-/* The system calls of storaged/store that tell of the disk, or can fail. */
+/* The system calls of storaged/disk that tell of the disk, or can fail. */
 #include "tests/sim/daemon/volume.h"
 
 #include <errno.h>
@@ -16,7 +16,7 @@
 
 #include "common/check.h"
 #include "common/config/chunk_label.h"
-#include "storaged/store/chunkfile.h"
+#include "storaged/disk/chunkfile.h"
 #include "tests/sim/daemon/badsectors.h"
 #include "tests/sim/daemon/daemons.h"
 #include "tests/sim/daemon/replace.h"

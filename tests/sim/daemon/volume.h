@@ -1,16 +1,16 @@
 /* The disk of one storaged: a scratch directory, preferably in memory, beneath
- * the product's storaged/store and LMDB.
+ * the product's storaged/disk and LMDB.
  *
  * A sync only notes the length of its file. A power cut shortens each file to a
  * random length from there on, and brings deleted chunks back. A disk that
  * disappears and returns has the same effect. Other changes of directories are
- * durable at once; storaged/store/powercut_test.c judges those.
+ * durable at once; storaged/disk/powercut_test.c judges those.
  */
 #ifndef RAFTFS_TESTS_SIM_DAEMON_VOLUME_H
 #define RAFTFS_TESTS_SIM_DAEMON_VOLUME_H
 
 #include "common/table.h"
-#include "storaged/store/bundle.h"
+#include "storaged/disk/bundle.h"
 #include "tests/sim/daemon/chunk_cache.h"
 #include "tests/sim/node.h"
 

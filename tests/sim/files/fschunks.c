@@ -16,7 +16,7 @@
 #include "storaged/core/query.h"
 #include "storaged/core/record/chunkmap.h"
 #include "storaged/core/snapshot/past.h"
-#include "storaged/store/chunkfile.h"
+#include "storaged/disk/chunkfile.h"
 #include "tests/sim/changes.h"
 #include "tests/sim/daemon/daemons.h"
 #include "tests/sim/daemon/hashes.h"

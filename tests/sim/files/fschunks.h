@@ -22,7 +22,7 @@
 #define RAFTFS_TESTS_SIM_FILES_FSCHUNKS_H
 
 #include "storaged/core/machine.h"
-#include "storaged/store/hash.h"
+#include "storaged/disk/hash.h"
 #include "tests/sim/files/fsmodel.h"
 #include "tests/sim/world.h"
 

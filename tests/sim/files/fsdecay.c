@@ -8,8 +8,8 @@
 #include <unistd.h>
 
 #include "common/check.h"
-#include "storaged/store/chunks.h"
-#include "storaged/store/packs.h"
+#include "storaged/disk/chunks.h"
+#include "storaged/disk/packs.h"
 #include "tests/sim/daemon/daemons.h"
 #include "tests/sim/daemon/hashes.h"
 #include "tests/sim/files/fsclient.h"

@@ -9,8 +9,8 @@
 
 #include "common/check.h"
 #include "storaged/data/read_back.h"
-#include "storaged/store/packs.h"
-#include "storaged/store/packsync.h"
+#include "storaged/disk/packs.h"
+#include "storaged/disk/packsync.h"
 #include "tests/sim/changes.h"
 #include "tests/sim/daemon/daemons.h"
 #include "tests/sim/daemon/node_roles.h"
@@ -19,7 +19,7 @@
 
 #define CHANGE_GAP_NS	(3 * NS_PER_SEC)
 #define OUTAGE_GAP_NS	(25 * NS_PER_SEC)
-#define NOTE_ROLE_SHIFT 62 /* see storaged/store/packnote.h */
+#define NOTE_ROLE_SHIFT 62 /* see storaged/disk/packnote.h */
 
 struct fsroles {
 	struct world *world;

@@ -1,4 +1,4 @@
-# Finds chunks in a node's files, also in bundles (storaged/store/bundle.h).
+# Finds chunks in a node's files, also in bundles (storaged/disk/bundle.h).
 # shellcheck shell=bash
 
 chunk_slots() { # directory; prints "path offset bytes" for each, in the order of ids

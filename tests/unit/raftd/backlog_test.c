@@ -17,8 +17,8 @@
 
 #include "common/prng.h"
 #include "common/units.h"
-#include "raftd/store/disk.h"
-#include "raftd/store/wal_recall.h"
+#include "raftd/disk/disk.h"
+#include "raftd/disk/wal_recall.h"
 
 #define SEGMENT	    WAL_SEGMENT_BYTES_MIN
 #define BODY_BYTES  (100 * KIB)

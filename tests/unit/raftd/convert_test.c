@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "raftd/convert.h"
-#include "raftd/store/wal.h"
+#include "raftd/disk/wal.h"
 
 static struct convert_out out;
 static struct raft_entry entries[RAFT_ENTRIES_MAX];

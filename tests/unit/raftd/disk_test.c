@@ -15,7 +15,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include "raftd/store/disk.h"
+#include "raftd/disk/disk.h"
 
 #define SEGMENT WAL_SEGMENT_BYTES_MIN
 

@@ -14,7 +14,7 @@
 
 #include "common/bytes.h"
 #include "common/crc32c.h"
-#include "raftd/store/hardstate.h"
+#include "raftd/disk/hardstate.h"
 
 static char path[96];
 

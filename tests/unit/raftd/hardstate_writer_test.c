@@ -14,7 +14,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include "raftd/store/hardstate_writer.h"
+#include "raftd/disk/hardstate_writer.h"
 
 #define ROUNDS 50
 

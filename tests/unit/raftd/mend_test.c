@@ -11,7 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "raftd/store/mend.h"
+#include "raftd/disk/mend.h"
 
 struct fixture {
 	char dir[64];

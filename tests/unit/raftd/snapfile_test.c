@@ -13,8 +13,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "raftd/store/hardstate.h"
-#include "raftd/store/snapfile.h"
+#include "raftd/disk/hardstate.h"
+#include "raftd/disk/snapfile.h"
 
 static char dir[] = "/tmp/raftfs-snap-XXXXXX";
 static char path[64];

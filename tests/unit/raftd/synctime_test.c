@@ -5,7 +5,7 @@
 #include <stdint.h>
 #include <cmocka.h>
 
-#include "raftd/store/synctime.h"
+#include "raftd/disk/synctime.h"
 
 static void sync_between(struct synctime *time, int64_t from_ns, int64_t to_ns)
 {

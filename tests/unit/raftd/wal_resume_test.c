@@ -19,7 +19,7 @@
 
 #include "common/check.h"
 #include "common/prng.h"
-#include "raftd/store/wal.h"
+#include "raftd/disk/wal.h"
 
 #define SEGMENT	      WAL_SEGMENT_BYTES_MIN
 #define SECTOR	      512u

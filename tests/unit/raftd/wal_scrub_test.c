@@ -12,7 +12,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "raftd/store/wal_scrub.h"
+#include "raftd/disk/wal_scrub.h"
 
 #define ENTRIES 40
 #define BODY	700

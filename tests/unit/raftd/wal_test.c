@@ -13,7 +13,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "raftd/store/wal.h"
+#include "raftd/disk/wal.h"
 
 #define SEGMENT WAL_SEGMENT_BYTES_MIN
 #define BODY	1000

@@ -4,7 +4,7 @@
 
 #include <unistd.h>
 
-#include "storaged/store/packs.h"
+#include "storaged/disk/packs.h"
 
 /* Like packs_get(), but waits for the disk instead of returning BUSY. */
 static inline enum rfs_err packs_load(struct packs *packs, uint64_t id,

@@ -8,8 +8,8 @@
 
 #include "common/units.h"
 #include "storaged/core/query.h"
-#include "storaged/store/deltas.h"
-#include "storaged/store/hash.h"
+#include "storaged/disk/deltas.h"
+#include "storaged/disk/hash.h"
 
 static void on_result(void *ctx, const struct machine_result *result,
 		      uint64_t index, uint64_t term)

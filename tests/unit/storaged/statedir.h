@@ -2,9 +2,9 @@
 #ifndef RAFTFS_TESTS_UNIT_STORAGED_STATEDIR_H
 #define RAFTFS_TESTS_UNIT_STORAGED_STATEDIR_H
 
-#include "storaged/store/packs.h"
-#include "storaged/store/snapshot.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/packs.h"
+#include "storaged/disk/snapshot.h"
+#include "storaged/disk/state.h"
 #include "tests/unit/storaged/scratch.h"
 
 struct statedir {

@@ -16,9 +16,9 @@
 #include "storaged/log/applier.h"
 #include "storaged/log/checkpoint.h"
 #include "storaged/peer/cluster.h"
-#include "storaged/store/chunk_diff.h"
-#include "storaged/store/chunks.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/chunk_diff.h"
+#include "storaged/disk/chunks.h"
+#include "storaged/disk/state.h"
 #include "tests/unit/storaged/trio.h"
 
 #define OLD_FILES 40u

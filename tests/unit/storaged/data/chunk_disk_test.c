@@ -10,7 +10,7 @@
 
 #include "common/config/chunk_label.h"
 #include "storaged/data/chunk_disk.h"
-#include "storaged/store/packsync.h"
+#include "storaged/disk/packsync.h"
 #include "tests/unit/storaged/scratch.h"
 
 static char root[64];

@@ -8,7 +8,7 @@
 
 #include "storaged/data/backfill.h"
 #include "storaged/log/checkpoint.h"
-#include "storaged/store/packs.h"
+#include "storaged/disk/packs.h"
 #include "tests/unit/storaged/trio.h"
 
 static struct storaged *asker;

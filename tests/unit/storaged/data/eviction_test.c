@@ -16,8 +16,8 @@
 #include "storaged/core/objects/commands.h"
 #include "storaged/counters.h"
 #include "storaged/data/cache.h"
-#include "storaged/store/chunks.h"
-#include "storaged/store/disk.h"
+#include "storaged/disk/chunks.h"
+#include "storaged/disk/disk.h"
 #include "tests/sim/daemon/replace.h"
 #include "tests/unit/storaged/statedir.h"
 

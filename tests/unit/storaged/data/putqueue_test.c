@@ -13,7 +13,7 @@
 #include "storaged/data/copy_check.h"
 #include "storaged/data/putqueue.h"
 #include "storaged/data/staging.h"
-#include "storaged/store/packs.h"
+#include "storaged/disk/packs.h"
 #include "tests/sim/daemon/replace.h"
 #include "tests/unit/storaged/statedir.h"
 

@@ -9,7 +9,7 @@
 
 #include <string.h>
 
-#include "storaged/store/hash.h"
+#include "storaged/disk/hash.h"
 #include "tests/unit/storaged/trio.h"
 
 #define BYTES 700000

@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #include "common/units.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/state.h"
 #include "tests/unit/storaged/trio.h"
 
 #define FILES 100

@@ -10,9 +10,9 @@
 #include <unistd.h>
 
 #include "storaged/log/checkpoint.h"
-#include "storaged/store/deltas.h"
-#include "storaged/store/packs.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/deltas.h"
+#include "storaged/disk/packs.h"
+#include "storaged/disk/state.h"
 #include "tests/unit/storaged/trio.h"
 
 static struct {

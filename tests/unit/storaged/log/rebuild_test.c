@@ -9,7 +9,7 @@
 #include <sys/stat.h>
 
 #include "storaged/log/rebuild.h"
-#include "storaged/store/disk.h"
+#include "storaged/disk/disk.h"
 #include "tests/unit/storaged/scratch.h"
 
 static void on_fail(void *ctx, enum rfs_err why)

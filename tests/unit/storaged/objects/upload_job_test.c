@@ -13,7 +13,7 @@
 #include "storaged/core/objects/commands.h"
 #include "storaged/counters.h"
 #include "storaged/objects/upload_job.h"
-#include "storaged/store/hash.h"
+#include "storaged/disk/hash.h"
 #include "tests/sim/daemon/replace.h"
 
 static const uint8_t content[] = "data";

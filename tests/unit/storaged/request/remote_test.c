@@ -23,7 +23,7 @@
 #include "storaged/core/session/lapsed.h"
 #include "storaged/notify/watches.h"
 #include "storaged/server/serve.h"
-#include "storaged/store/hash.h"
+#include "storaged/disk/hash.h"
 #include "tests/unit/storaged/ranges.h"
 #include "tests/unit/storaged/trio.h"
 

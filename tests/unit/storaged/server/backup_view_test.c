@@ -17,7 +17,7 @@
 #include "storaged/data/cache.h"
 #include "storaged/log/checkpoint.h"
 #include "storaged/data/chunk_gc.h"
-#include "storaged/store/packs.h"
+#include "storaged/disk/packs.h"
 #include "tests/unit/storaged/trio.h"
 
 #define LARGE 300000

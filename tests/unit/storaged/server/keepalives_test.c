@@ -8,7 +8,7 @@
 #include "proto/request_fields.h"
 #include "storaged/core/session/orphan_acks.h"
 #include "storaged/core/session/sessions_store.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/state.h"
 #include "tests/unit/storaged/trio.h"
 
 #define OP(name)   DISTRIBUTED_FS__FILE_OP__OP_##name

@@ -8,7 +8,7 @@
 
 #include "common/evidence.h"
 #include "common/os/clock.h"
-#include "storaged/store/state.h"
+#include "storaged/disk/state.h"
 #include "storaged/time/wallclocks.h"
 #include "tests/unit/storaged/trio.h"
 

@@ -16,7 +16,7 @@
 #include "timesyncd/core/exchange.h"
 #include "timesyncd/core/refclock.h"
 #include "timesyncd/core/reference.h"
-#include "timesyncd/store/leaplist.h"
+#include "timesyncd/disk/leaplist.h"
 #include "timesyncd/net/stamps.h"
 
 #define NOW_S  INT64_C(1800000000)

@@ -5,7 +5,7 @@
 
 #include <cmocka.h>
 
-#include "storaged/store/journalfile.h"
+#include "storaged/disk/journalfile.h"
 #include "tests/unit/storaged/scratch.h"
 
 struct node {

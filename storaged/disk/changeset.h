@@ -1,0 +1,39 @@
+/* The records that one transaction of the state has changed, as bytes:
+ *
+ *	key length u16, value length u32 (all ones: deleted), key, value
+ *
+ * No I/O. One thread at a time.
+ */
+#ifndef RAFTFS_STORAGED_DISK_CHANGESET_H
+#define RAFTFS_STORAGED_DISK_CHANGESET_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "storaged/core/record/kv.h"
+
+/* All zero is an empty set. */
+struct changeset {
+	uint8_t *records;
+	size_t bytes;
+	size_t room_bytes;
+	int64_t grown_bytes; /* by how much these changes enlarge a base */
+	uint64_t dead_bytes; /* stored records that a new base would not need */
+	bool is_incomplete;  /* memory ran out */
+};
+
+void changeset_put(struct changeset *set, struct bytes key, struct bytes value);
+void changeset_delete(struct changeset *set, struct bytes key);
+
+/* Counts the old record that a put or a delete replaces. */
+void changeset_outdate(struct changeset *set, struct bytes key,
+		       struct bytes value);
+
+/* Empties the set, and frees its memory. */
+void changeset_clear(struct changeset *set);
+
+/* Applies the changes in `records` to a write transaction. Returns CORRUPT if
+ * they are malformed. */
+RFS_MUST_USE enum rfs_err changeset_apply(struct bytes records, struct kv *kv);
+
+#endif

@@ -1,0 +1,175 @@
+/* The chunk files: large immutable chunks, each under its own name.
+ *
+ * Chunks are named by an id that is never used twice and whose content never
+ * changes (STORAGE.md F2), so a file is either whole under its name or not
+ * there: it is written aside, synced, renamed, and its directory synced. The
+ * chunks of a stream share their file and those syncs (bundle.h).
+ *
+ *	DIR/tmp/              being written; emptied at open
+ *	DIR/tmp/blank.N       a bundle's first name; read at open (D20)
+ *	DIR/HH/LLL/ID.chunk   256 consecutive ids share a directory
+ *
+ * Every call blocks and may be made from any thread, several at once; the loop
+ * leaves them to its workers.
+ */
+#ifndef RAFTFS_STORAGED_DISK_CHUNKS_H
+#define RAFTFS_STORAGED_DISK_CHUNKS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "common/err.h"
+#include "storaged/disk/bundle.h"
+#include "storaged/disk/chunkfile.h"
+
+struct chunks;
+
+/* Makes `dir` if it is absent. If `dir` is NULL, the chunk files are
+ * permanently out (see chunks_set_out()). Errors are logged: IO, NOSPC,
+ * NOMEM. */
+RFS_MUST_USE enum rfs_err chunks_open(const char *dir, struct chunks **chunks);
+void chunks_close(struct chunks *chunks);
+
+/* While the chunk files are out, no access to their disk begins: no chunk is
+ * found, and a put fails with IO. These three calls do not block. */
+void chunks_set_out(struct chunks *chunks, bool is_out);
+bool chunks_are_out(const struct chunks *chunks);
+/* Returns a counter that grows with each chunk that is put or staged, and with
+ * each failed read. */
+uint64_t chunks_uses(const struct chunks *chunks);
+
+struct chunk_put {
+	uint64_t id;
+	const void *data; /* borrowed until chunks_put() returns */
+	uint32_t bytes;	  /* 1..CHUNKFILE_DATA_MAX */
+	/* Optional, borrowed: the head that was made for this data. It saves
+	 * the SHA-256 if chunkfile_adopt() accepts it, else it is ignored. */
+	struct bytes head;
+	bool uncached; /* no reader is expected soon: bypass the page cache */
+	/* Replace an existing file even if it reads correctly now, because it
+	 * is known to be bad. */
+	bool replaces;
+	/* The writer owns the id, so other content under this id is from a lost
+	 * history. That content is replaced if `head` confirms the new data. */
+	bool supersedes;
+	/* The bundle that chunks_stage() opens for this chunk may be wide. */
+	bool may_be_wide;
+	/* results */
+	/* OK if the chunk is durable; EXIST if other content has this id; IO;
+	 * NOSPC. */
+	enum rfs_err err;
+	uint8_t sha256[HASH_BYTES]; /* the hash of the stored data */
+};
+
+/* Make a batch durable together. A chunk that is here already with equal
+ * content is OK. A damaged chunk is replaced, unless its head has another
+ * hash. */
+void chunks_put(struct chunks *chunks, struct chunk_put *const *puts,
+		uint32_t count);
+
+/* A bundle is also synced early after this many chunks, which happens once in a
+ * full group. That shortens the seal, for which a program may wait: a virtual
+ * disk caches all data until a flush. */
+#define CHUNKS_UNSYNCED_MAX 36u
+
+/* As chunks_put(), but OK only says that the chunk is written. *bundle begins
+ * as NULL, and is for one thread at a time. A chunk that does not fit
+ * (bundle_plan_add()) gets its own file and its own syncs. */
+struct chunk_bundle;
+void chunks_stage(struct chunks *chunks, struct chunk_bundle **bundle,
+		  struct chunk_put *put);
+
+/* Makes the staged chunks durable and names them; chunks_was_put() has the
+ * results. Frees the bundle, which may be NULL. */
+void chunks_seal(struct chunks *chunks, struct chunk_bundle *bundle);
+
+/* A blank is an empty file with a durable name. A bundle in a blank needs no
+ * sync of a directory, because chunks_open() would name its chunks again.
+ *
+ * chunks_renew_blanks() makes the names of such bundles durable, and then new
+ * blanks if few are left. One call at a time.
+ */
+void chunks_renew_blanks(struct chunks *chunks);
+bool chunks_lack_blanks(const struct chunks *chunks); /* does not block */
+
+/* Makes the names of these chunks durable. A put that is under way, or was cut
+ * short by a crash, may have synced only the chunk's data, and not its name.
+ * Fails with IO (logged). */
+RFS_MUST_USE enum rfs_err chunks_sync_names(struct chunks *chunks,
+					    const uint64_t *ids, size_t count);
+
+/* Reads `bytes` from `offset` of a chunk into `data`, and verifies each block.
+ * If `sha256` is not NULL, the chunk must have that hash. After an error,
+ * `data` may hold anything.
+ *
+ * Errors: NOENT if the chunk is not here; CORRUPT if it is damaged or has
+ * another hash, or if the range is outside it; IO.
+ */
+RFS_MUST_USE enum rfs_err chunks_read(struct chunks *chunks, uint64_t id,
+				      const uint8_t *sha256, uint32_t offset,
+				      uint32_t bytes, void *data);
+
+/* Opens the file of a chunk, for a reader that checks the blocks itself against
+ * *file. The caller closes *fd. The data may turn to zeros when the chunk is
+ * deleted. Errors: NOENT, CORRUPT, IO. */
+RFS_MUST_USE enum rfs_err chunks_lend(struct chunks *chunks, uint64_t id,
+				      const uint8_t sha256[HASH_BYTES],
+				      struct chunkfile *file, int *fd);
+
+/* Like chunks_read(), from a file of chunks_lend(). Use it for several reads of
+ * one chunk. */
+RFS_MUST_USE enum rfs_err chunks_read_lent(struct chunks *chunks, int fd,
+					   const struct chunkfile *file,
+					   uint32_t offset, uint32_t bytes,
+					   void *data);
+
+/* Reads a chunk's length and hash from its verified head. Errors: NOENT,
+ * CORRUPT, IO. */
+RFS_MUST_USE enum rfs_err chunks_stat(struct chunks *chunks, uint64_t id,
+				      uint32_t *bytes,
+				      uint8_t sha256[HASH_BYTES]);
+
+/* For rawcopy.h: a descriptor as disk_open_uncached() returns it. */
+int chunks_open_raw(const struct chunks *chunks, uint64_t id,
+		    struct bundle_slot *slot);
+
+/* Returns true if the last put of this id became durable with this hash. Only
+ * recent puts of this process are known, and the file may be gone since. Does
+ * not block. */
+bool chunks_was_put(const struct chunks *chunks, uint64_t id,
+		    const uint8_t sha256[HASH_BYTES]);
+
+/* Returns true if the chunk has a file. It does not check the content. */
+bool chunks_has(struct chunks *chunks, uint64_t id);
+
+/* Returns the length of the chunk's file or slot without reading its data, or 0
+ * if the chunk is not here. */
+uint64_t chunks_file_bytes(struct chunks *chunks, uint64_t id);
+
+/* Deletes a chunk, if it is here. The deletion is not synced: if a crash undoes
+ * it, that only leaves garbage. */
+void chunks_delete(struct chunks *chunks, uint64_t id);
+
+/* Runs call() for every chunk here, in no order. The walk ends when call()
+ * returns false. */
+void chunks_each(struct chunks *chunks,
+		 bool (*call)(void *ctx, uint64_t id, uint64_t file_bytes),
+		 void *ctx);
+
+/* Runs call() for the chunks of some directories, a few thousand chunks in all.
+ * Begin with `from` 0, and repeat with the result until the result is 0. Only
+ * one such walk may run at a time. */
+uint32_t chunks_walk(struct chunks *chunks, uint32_t from,
+		     void (*call)(void *ctx, uint64_t id), void *ctx);
+
+/* The length of all files, as it was set or as the last walk has counted it,
+ * with the changes since. These two calls do not block. */
+uint64_t chunks_bytes(const struct chunks *chunks);
+void chunks_set_bytes(struct chunks *chunks, uint64_t bytes);
+
+/* Returns the directory's descriptor for disk_free_bytes(), or -1 if the disk
+ * is out. The caller must not close it. */
+int chunks_dir_fd(const struct chunks *chunks);
+
+#endif

@@ -1,0 +1,63 @@
+/* Checks all records of an LMDB file with a cursor.
+ *
+ * The keys must rise, a search must find them, each record must fit its
+ * checksum, and all together must fit the totals (totals.h). So a check finds a
+ * flipped bit in anything that a read uses, and a page that a lost write left
+ * old. It does not see what only writes use, such as the list of free pages.
+ *
+ * LMDB trusts what it maps, so damage or a bad sector may end the process. Use
+ * lmdbtrial.h where the next start would check the same file again.
+ *
+ * A check maps the file by itself, and only while it runs. So its pages can
+ * leave the page cache afterwards, and the next check reads them from the disk.
+ *
+ * Blocks; any thread.
+ */
+#ifndef RAFTFS_STORAGED_DISK_LMDBCHECK_H
+#define RAFTFS_STORAGED_DISK_LMDBCHECK_H
+
+#include <stdatomic.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "common/err.h"
+
+struct lmdbcheck;
+
+/* Opens the newest version in the file. If the file is being written, take a
+ * pin (lmdbkv.h) without a commit in between, and keep the pin for the whole
+ * check.
+ *
+ * Returns NOENT if there is no file. Other errors are logged: NOTSUP if LMDB
+ * does not recognize the file; CORRUPT, IO, NOMEM.
+ */
+RFS_MUST_USE enum rfs_err lmdbcheck_open(const char *path,
+					 struct lmdbcheck **check);
+
+/* go_on() is called now and then. If it returns false, the check ends with
+ * BUSY. Other errors: VERSION for records without checksums (migrate.h);
+ * CORRUPT (logged). */
+RFS_MUST_USE enum rfs_err lmdbcheck_run(struct lmdbcheck *check,
+					bool (*go_on)(void *ctx), void *ctx);
+
+/* Accepts NULL. */
+void lmdbcheck_close(struct lmdbcheck *check);
+
+/* Opens, runs and closes a check, for a file that nobody writes. Returns BUSY
+ * once *stop is set. `stop` may be NULL. */
+RFS_MUST_USE enum rfs_err lmdbcheck_file(const char *path,
+					 const atomic_bool *stop);
+
+/* A go_on that says true until the atomic_bool at stop is set. stop may be
+ * NULL.
+ */
+bool lmdbcheck_unless_stopped(void *stop);
+
+/* Returns true if two addresses lie in the same 4 KiB of the map. Keys in
+ * different LMDB pages never do, because no page is smaller than 4 KiB. */
+static inline bool lmdbcheck_are_near(const void *a, const void *b)
+{
+	return (uintptr_t)a / 4096 == (uintptr_t)b / 4096;
+}
+
+#endif

@@ -1,0 +1,120 @@
+/* The list of all packs, and which record is where. Only for packs.c.
+ *
+ * A pack has its index either in memory or in a file:
+ *
+ *	              sealed and durable: packset_use_file()
+ *	packindex.h  ---------------------------------------->  indexfile.h
+ *	             <----------------------------------------
+ *	              the file is damaged
+ *
+ * After a crash several packs may have a live record of one id. The record in
+ * the newest pack counts. The loop's thread only; a call may read an index.
+ */
+#ifndef RAFTFS_STORAGED_DISK_PACKSET_H
+#define RAFTFS_STORAGED_DISK_PACKSET_H
+
+#include "storaged/disk/indexfile.h"
+
+struct pack {
+	/* all ids of the pack's records lie in this span */
+	struct id_span ids;
+	struct indexfile *index; /* NULL while `table` is the index */
+	struct packindex table;
+	struct pack_counts live;
+	bool is_unreadable; /* the index is damaged, and the scan has failed */
+
+	uint32_t number;
+	int fd; /* -1 while the file is closed */
+	uint64_t used_ticks;
+	uint64_t file_bytes;
+	/* Holes within file_bytes, which earlier releases made. */
+	uint64_t hole_bytes;
+	uint64_t durable_bytes; /* the length that a sync has made durable */
+	/* Found at open, with records behind durable_bytes: a sync of an
+	 * earlier process may have failed on them. */
+	bool found;
+	uint64_t found_records;
+	/* A sync failed: what the disk holds is unknown. Its records are copied
+	 * to another pack, as by compaction. */
+	bool failed;
+	/* The number of the sync that makes the records durable which have
+	 * replaced records of this pack. */
+	uint64_t needed_sync;
+	/* damaged records that the last compaction left here */
+	uint32_t damaged_records;
+	/* The pack was the spare file, and has allocated blocks after its
+	 * end. */
+	bool is_padded;
+	/* A pack that compaction has emptied is removed once the copies are
+	 * durable. It is first EMPTIED, becomes DOOMED when the next sync
+	 * begins, and is removed when that sync ends. */
+	enum { PACK_KEPT, PACK_EMPTIED, PACK_DOOMED } fate;
+};
+
+struct packset {
+	int dir_fd;
+	struct pack **list; /* ascending by number */
+	size_t count, capacity;
+	size_t open_files;
+	uint64_t ticks;
+	uint64_t syncs_begun;
+	uint64_t rescans;	/* scans of packs whose index was damaged */
+	struct id_spans doubts; /* as packs_take_doubts() */
+	struct indexfile_cache *cache;
+	/* `candidates` lists, newest first, the only packs that may have an id
+	 * in `window`. Most lookups are near the previous one, and so skip all
+	 * other packs. */
+	struct id_span window;
+	struct pack **candidates;
+	size_t candidate_count;
+};
+
+/* Takes over dir_fd. Returns NULL if out of memory. */
+struct packset *packset_new(int dir_fd);
+void packset_free(struct packset *set); /* may be NULL */
+
+/* Adds an empty pack at the end of the list. Returns NULL if out of memory. */
+struct pack *packset_append(struct packset *set, uint32_t number);
+void packset_remove(struct packset *set, struct pack *pack);
+
+/* The first pack with at least this number, and the last of all; or NULL. */
+struct pack *packset_from(const struct packset *set, uint32_t number);
+struct pack *packset_last(const struct packset *set);
+
+bool pack_is_durable(const struct pack *pack);
+
+/* Sets pack->fd, and may close the file of another pack. Errors are logged. */
+RFS_MUST_USE enum rfs_err packset_open(struct packset *set, struct pack *pack,
+				       bool create);
+
+/* Sets file_bytes, hole_bytes and is_padded from the file. IO (logged). */
+RFS_MUST_USE enum rfs_err packset_measure(const struct packset *set,
+					  struct pack *pack);
+
+/* Opens the index of the last pack, or else scans the pack. IO, NOMEM. */
+RFS_MUST_USE enum rfs_err packset_load(struct packset *set, struct pack *pack);
+
+/* The place of the live record; all zero if there is none. */
+struct pack_place packset_find(struct packset *set, uint64_t id);
+
+/* Adds a new record of the last pack, which replaces all other records of its
+ * id. Fails with NOMEM. */
+RFS_MUST_USE enum rfs_err packset_add(struct packset *set,
+				      const struct pack_place *place);
+
+/* packset_delete() deletes all records of this id. packset_delete_older()
+ * deletes only those in packs before the pack `number`. */
+void packset_delete(struct packset *set, uint64_t id);
+void packset_delete_older(struct packset *set, uint64_t id, uint32_t number);
+
+/* The places of pack->live.records records, in no order. The caller frees them.
+ * Returns NULL if out of memory, or if the pack is unreadable. */
+struct pack_place *packset_places(struct packset *set, struct pack *pack);
+
+/* Switches the pack to the index file that indexfile_write() has written from
+ * these places. Some of them may be deleted by now. Returns false if the pack
+ * keeps its present index. */
+bool packset_use_file(struct packset *set, struct pack *pack,
+		      const struct pack_place *places, uint32_t count);
+
+#endif
