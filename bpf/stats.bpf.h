@@ -1,4 +1,5 @@
-/* Adding one sample to a row of struct rtt_stats, from inside the kernel. */
+/* Adds one sample, in microseconds, to a struct rtt_stats. For the BPF
+ * programs, which run inside the kernel. */
 #ifndef RAFTFS_BPF_STATS_BPF_H
 #define RAFTFS_BPF_STATS_BPF_H
 

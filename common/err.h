@@ -1,9 +1,9 @@
-/* The one error type: wire code, errno and text of each error in one list.
+/* The only error type of raftfs. One list gives each error its code on the
+ * wire, its errno and its text.
  *
- * Two families must never be mixed up: "it did not happen" may be retried
- * freely; RFS_ERR_UNKNOWN means "it may have happened", and may be retried
- * only under the same request id.
- */
+ * Keep two kinds of failure apart. If an error says that the operation did not
+ * happen, the caller may retry it freely. RFS_ERR_UNKNOWN says that the
+ * operation may have happened, so a retry must use the same request id. */
 #ifndef RAFTFS_COMMON_ERR_H
 #define RAFTFS_COMMON_ERR_H
 
@@ -13,7 +13,7 @@
 extern "C" {
 #endif
 
-/* Wire codes are for ever: append, never renumber.
+/* The codes are sent to other programs: add new ones, but never change one.
  *      name         code errno         text                                 */
 #define RFS_ERR_MAP(X)                                                         \
 	X(OK, 0, 0, "success")                                                 \
@@ -75,7 +75,7 @@ enum rfs_err {
 
 #define RFS_MUST_USE __attribute__((warn_unused_result))
 
-/* Static storage, never NULL; an unknown code gives "unknown error". */
+/* Returns a static text, never NULL; "unknown error" for an unknown code. */
 const char *rfs_err_text(enum rfs_err err);
 
 /* The short name, "NOT_LEADER"; for logs and JSON. Never NULL. */
@@ -84,7 +84,7 @@ const char *rfs_err_name(enum rfs_err err);
 /* The errno a POSIX caller should see; EIO for an unknown code. */
 int rfs_err_errno(enum rfs_err err);
 
-/* The nearest error for an errno that a system call left; IO by default. */
+/* Returns the error that best matches an errno; RFS_ERR_IO if none does. */
 enum rfs_err rfs_err_from_errno(int eno);
 
 #ifdef __cplusplus

@@ -1,5 +1,5 @@
-/* A seeded generator for cores and simulator: xoshiro256**, seeded by
- * splitmix64. Not for secrets. */
+/* Repeatable pseudo-random numbers for the cores and the simulator:
+ * xoshiro256**, seeded by splitmix64. Do not use them for secrets. */
 #ifndef RAFTFS_COMMON_PRNG_H
 #define RAFTFS_COMMON_PRNG_H
 

@@ -1,4 +1,5 @@
-/* Settings of the cluster that are extended attributes of its root. */
+/* Cluster settings that are stored as extended attributes of the root
+ * directory. These are the prefixes of their names. */
 #ifndef RAFTFS_COMMON_ROOT_SETTINGS_H
 #define RAFTFS_COMMON_ROOT_SETTINGS_H
 

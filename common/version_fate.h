@@ -1,5 +1,6 @@
-/* How a version of a file has ended: what the next snapshot or step of the
- * window shows in its place. The numbers are sent to clients. */
+/* How a past version of a file has ended. The value describes what the next
+ * snapshot, or the next step of the window of history, has at the same path.
+ * The numbers are sent to clients. */
 #ifndef RAFTFS_COMMON_VERSION_FATE_H
 #define RAFTFS_COMMON_VERSION_FATE_H
 

@@ -1,4 +1,4 @@
-/* The status of daemons as Prometheus reads it. */
+/* Prints the status of the daemons as metrics for Prometheus. */
 #ifndef RAFTFS_HEALTH_METRICS_H
 #define RAFTFS_HEALTH_METRICS_H
 
@@ -6,11 +6,12 @@
 
 #include "health/collect.h"
 
-/* All series of what the nodes answered, in the text format 0.0.4. A daemon
- * that did not answer is 0 in raftfs_up and missing in the rest. */
+/* Prints all series from the nodes' answers, in the text format 0.0.4. A daemon
+ * that did not answer has the value 0 in raftfs_up, and is missing from the
+ * other series. */
 void metrics_print(const struct collect_nodes *nodes, FILE *out);
 
-/* Only the series of the clock, for a host that runs nothing but timesyncd. */
+/* Prints only the clock's series, for a host that runs only timesyncd. */
 void metrics_print_clock(const struct collect_node *node, FILE *out);
 
 #endif

@@ -1,11 +1,14 @@
 /* How mutes of faults are stored: as extended attributes of the root directory.
  *
- * So they are replicated and durable, and ordinary users cannot change them.
- * storaged reports them from its own state (StorageStatus.mutes), also without
- * a quorum.
+ * A mute is an administrator's order not to report a fault. As an attribute it
+ * is replicated and durable, and ordinary users cannot change it. storaged
+ * reports the mutes from its own state (StorageStatus.mutes), even without a
+ * quorum.
  *
- *	name	MUTE_PREFIX, the code, and for one node only: "." and its name
- *	value	the end in wall time, ns, 64 bits little-endian; 0: no end
+ *	name	MUTE_PREFIX and the fault's code. If the mute is only for one
+ *		node, "." and the node's name follow.
+ *	value	The wall time in ns at which the mute ends, as 64 bits
+ *		little-endian; 0 if it never ends.
  */
 #ifndef RAFTFS_PROTO_MUTE_H
 #define RAFTFS_PROTO_MUTE_H

@@ -1,5 +1,5 @@
-/* The questions of other nodes' storaged: forwarded commands, chunks to store,
- * chunks to send. */
+/* Answers the requests of the other nodes' storaged: forwarded commands, chunks
+ * that this node must store, and chunks that it must send. */
 #ifndef RAFTFS_STORAGED_SERVE_PEERS_H
 #define RAFTFS_STORAGED_SERVE_PEERS_H
 
@@ -23,8 +23,9 @@ struct serve_peers_deps {
 	struct read_back_server read_back;
 };
 
-/* For struct cluster_events: judge the first frame of a connection, and answer
- * a question of an accepted peer. */
+/* Callbacks for struct cluster_events. serve_peers_hello() checks the first
+ * frame of a connection. serve_peers_frame() answers a request of a peer that
+ * was accepted. */
 struct link *serve_peers_hello(const struct serve_peers_deps *deps,
 			       struct inbound *in, const struct frame *frame);
 void serve_peers_frame(const struct serve_peers_deps *deps, struct inbound *in,

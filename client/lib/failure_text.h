@@ -7,8 +7,10 @@
 
 #include "common/err.h"
 
-/* A node also answers NO_QUORUM if it cannot reach a peer's disk or the object
- * store, because all clients then try again. Its reason says which. */
+/* Returns the text to show for `err`. `reason` is the explanation that came
+ * with the error, and some reasons change the text. For example, a node also
+ * answers NO_QUORUM if it cannot reach a peer's disk or the object store,
+ * because all clients retry after that error. */
 static inline const char *failure_text(enum rfs_err err, const char *reason)
 {
 	const bool is_about_data = strstr(reason, "the data ") == reason ||
@@ -27,7 +29,8 @@ static inline const char *failure_text(enum rfs_err err, const char *reason)
 		       : rfs_err_text(err);
 }
 
-/* A reason that is empty, or repeats the text, is not worth showing. */
+/* Returns true if the reason is worth showing beside the text: it is not empty,
+ * and does not repeat the text. */
 static inline bool failure_reason_adds(const char *text, const char *reason)
 {
 	return reason[0] != '\0' && strcmp(reason, text) != 0;

@@ -1,11 +1,11 @@
-/* Running an operation of core/lockcall.h on the calling thread. */
+/* Runs a lock operation (core/lockcall.h) on the calling thread. */
 #ifndef RAFTFS_CLIENT_LIB_LOCKS_H
 #define RAFTFS_CLIENT_LIB_LOCKS_H
 
 #include "client/lib/core/lockcall.h"
 #include "client/lib/raftfs.h"
 
-/* Blocks until it has ended. The result is in the operation. */
+/* Blocks until the operation has ended. The result is in *lockcall. */
 void locks_run(struct raftfs *fs, struct lockcall *lockcall);
 
 #endif

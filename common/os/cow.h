@@ -14,7 +14,9 @@ struct statfs;
 struct cow_disk {
 	/* The largest size seen of the disk; 0 if it does not copy on write. */
 	uint64_t largest_bytes;
-	uint64_t reserve_bytes; /* 1 % of the disk, at most 8 GiB; or 0 */
+	/* 1 % of largest_bytes, but at most a quarter of the present size, and
+	 * at most COW_RESERVE_MAX_BYTES. */
+	uint64_t reserve_bytes;
 };
 
 /* Call it again from time to time: the size may change. */

@@ -1,25 +1,26 @@
 /* Keeps control characters out of messages. An argument or a file name could
- * otherwise command the reader's terminal, or forge a line of a log.
+ * otherwise send commands to the reader's terminal, or forge a line of a log.
  *
- * The controls of ASCII and Unicode become \ooo, as in printf(1). Other bytes
- * stay.
- */
+ * The control characters of ASCII and Unicode become octal escapes (\ooo), as
+ * in printf(1). Other bytes are unchanged. */
 #ifndef RAFTFS_COMMON_OS_ESCAPE_H
 #define RAFTFS_COMMON_OS_ESCAPE_H
 
 #include <stddef.h>
 
-/* Copies the text as one line: newlines and tabs are escaped too. The copy is
- * cut to fit into `bytes` with its NUL. Returns how much of the text it has
- * taken, which is at least one character if `bytes` is 9 or more. Safe in a
- * signal handler. */
+/* Copies `text` to `line`, and escapes newlines and tabs too. The copy is cut
+ * so that it fits into `bytes` with its NUL. Returns the number of bytes of
+ * `text` that were consumed; that is at least one character if `bytes` is 9 or
+ * more. Safe in a signal handler. */
 size_t escape_line(const char *text, char *line, size_t bytes);
 
-/* Replaces stderr by a stream that escapes all but newlines and tabs, and
- * writes to descriptor 2; fileno(stderr) is -1 then. Each main() calls this
- * first. Without memory, stderr stays as it is. A progress line needs its
- * control characters, so it uses dprintf(3). Where descriptor 2 is the journal,
- * the stream and the log also give each line a priority (journal.h). */
+/* Replaces stderr by a stream that escapes all control characters except
+ * newlines and tabs, and writes to descriptor 2. Afterwards fileno(stderr) is
+ * -1. Each main() calls this first. If memory is short, stderr is not replaced.
+ *
+ * A progress line needs its control characters, so it is printed with
+ * dprintf(3). If descriptor 2 is systemd's journal, this stream and the log
+ * also give each line a priority (journal.h). */
 void escape_stderr(void);
 
 #endif

@@ -1,7 +1,7 @@
-/* The hash for keys of a table (common/table.h) that users choose, such as
- * names: SipHash-2-4 under a secret of this process. Nobody outside can find
- * keys that share a bucket. Never store or send a result. Any thread.
- */
+/* The hash function for table keys (common/table.h) that users choose, such as
+ * names. It is SipHash-2-4 with a secret of this process, so no user can find
+ * keys that collide. A result is valid only in this process: never store or
+ * send it. Any thread may call it. */
 #ifndef RAFTFS_COMMON_OS_KEYHASH_H
 #define RAFTFS_COMMON_OS_KEYHASH_H
 

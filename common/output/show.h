@@ -9,22 +9,23 @@
 #define SHOW_MODE_BYTES 11
 #define SHOW_SIZE_BYTES 24
 #define SHOW_SPAN_BYTES 32
-/* The part of show_time() up to the seconds. */
+/* The length of the text of show_time() up to and including the seconds. */
 #define SHOW_SECONDS_LENGTH 19
 
 /* "regular file", "directory", ... */
 const char *show_type(uint32_t mode);
 
-/* "2026-01-02 03:04:05.678901234 +0100" into text, returned. */
+/* Writes a time like "2026-01-02 03:04:05.678901234 +0100"; returns text. */
 const char *show_time(int64_t ns, char text[SHOW_TIME_BYTES]);
 
 /* An age or uptime, rounded down: "45 s", "12 min", "3 h", "20 d". */
 const char *show_span(int64_t ns, char text[SHOW_SPAN_BYTES]);
 
-/* The number, or if `human` as by ls -h, rounded up: "999", "1.1K", "24M". */
+/* Writes the plain number. With `human`, it is rounded up as by ls -h: "999",
+ * "1.1K", "24M". Returns text. */
 const char *show_size(uint64_t bytes, bool human, char text[SHOW_SIZE_BYTES]);
 
-/* "drwxr-xr-x" into text, returned. */
+/* Writes a mode like "drwxr-xr-x"; returns text. */
 const char *show_mode(uint32_t mode, char text[SHOW_MODE_BYTES]);
 
 #endif

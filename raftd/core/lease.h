@@ -21,7 +21,7 @@
  * leases of all earlier entries with the same or a shorter D are then over too.
  * setting.c chooses which entries to check.
  *
- * The margins of 2 rho are for nodes before 0.12.0, which use all of D.
+ * The margins of 2 rho are an extra reserve; I19 holds without them.
  */
 #ifndef RAFTFS_RAFTD_CORE_LEASE_H
 #define RAFTFS_RAFTD_CORE_LEASE_H

@@ -1,4 +1,5 @@
-/* Quorum arithmetic over one set of voters, or two. */
+/* Computes quorums over one set of voters, or over both sets while the
+ * membership changes (joint consensus). */
 #include "raftd/core/members.h"
 
 #include <stdio.h>
@@ -59,7 +60,7 @@ bool members_is_alone(const struct members *members, uint32_t id)
 	       (members->voters | members->before) == 1u << at;
 }
 
-/* More than half of one set. */
+/* Returns true if `bits` contains more than half of the members in `set`. */
 static bool is_majority(uint32_t set, uint32_t bits)
 {
 	return 2 * count_bits(set & bits) > count_bits(set);

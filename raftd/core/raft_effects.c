@@ -1,4 +1,5 @@
-/* The effects that every part of the core may have: a message, a commit. */
+/* Two effects that any part of the core may cause: sending a message, and
+ * advancing the commit index. */
 #include "raftd/core/internal.h"
 
 #include <string.h>

@@ -1,4 +1,5 @@
-/* Timelines: opening one, stamping on it, and the record that converts them. */
+/* Opens a leader's timeline and makes stamps on it. Also encodes the hand-over
+ * record, which converts times between two timelines. */
 #include "raftd/core/timestamp.h"
 
 #include "common/bytes.h"

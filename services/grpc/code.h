@@ -1,4 +1,4 @@
-/* The outcomes a gRPC call can have: numbers are gRPC's. */
+/* The status codes of a gRPC call. gRPC defines the numbers. */
 #ifndef RAFTFS_SERVICES_GRPC_CODE_H
 #define RAFTFS_SERVICES_GRPC_CODE_H
 

@@ -1,9 +1,9 @@
-/* /metrics for a host that runs only timesyncd, and so has no supervisor. */
+/* Serves /metrics on a host that runs only timesyncd, without a supervisor. */
 #ifndef RAFTFS_SERVICES_MONITOR_EXPORTER_H
 #define RAFTFS_SERVICES_MONITOR_EXPORTER_H
 
-/* Serves until a signal ends the process. Returns an exit status if it does not
- * start; the reason is logged. */
+/* Serves until a signal ends the process. If the server cannot start, logs the
+ * reason and returns an exit status. */
 int exporter_run(const char *config_path);
 
 #endif

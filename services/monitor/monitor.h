@@ -2,8 +2,9 @@
 #ifndef RAFTFS_SERVICES_MONITOR_MONITOR_H
 #define RAFTFS_SERVICES_MONITOR_MONITOR_H
 
-/* Run as a child of the supervisor until it says stop; returns the exit status.
- * A survey may still run on its thread: end the process with _exit(). */
+/* Runs as a child of the supervisor until the supervisor orders a stop, and
+ * returns the exit status. A survey may still be running on its thread, so the
+ * caller must end the process with _exit(). */
 int monitor_run(void);
 
 #endif

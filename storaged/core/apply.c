@@ -1,4 +1,4 @@
-/* The steps that all commands share while they are applied. */
+/* Helper functions that the state machine uses to apply any command. */
 #include "storaged/core/apply.h"
 
 #include <stdlib.h>

@@ -1,10 +1,10 @@
 /* The cluster's version: the format of log commands that nodes may propose.
  *
- * It is the newest format in the log (disk/format.h), so it never falls. The
- * leader raises it by one entry when all members apply a newer format. In a new
- * cluster that entry is the first command, and waits for no member.
- * docs/internals/COMPATIBILITY.md has the reasons.
- */
+ * The version is the newest format in the log (disk/format.h), so it never
+ * falls. When all members can apply a newer format, the leader raises the
+ * version by proposing one entry of that format. In a new cluster that entry is
+ * the first command, and the leader does not wait for absent members.
+ * docs/internals/COMPATIBILITY.md has the reasons. */
 #ifndef RAFTFS_STORAGED_LOG_VERSION_H
 #define RAFTFS_STORAGED_LOG_VERSION_H
 
@@ -19,7 +19,7 @@ struct version {
 	struct submit *submit;
 	struct read_barrier *read_barrier;
 
-	/* Zero at first. */
+	/* The fields below are private, and zero at first. */
 	bool awaits_barrier;
 	struct submit_once raising;
 };

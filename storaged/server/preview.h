@@ -1,6 +1,7 @@
-/* Finds the data of a large write in a request that is still arriving, so that
- * it can go on to the peers meanwhile (upload_preview()). No node stores it
- * before the whole request has passed the usual checks. */
+/* Finds the data of a large write in a request that is still arriving. This
+ * node can then pass the data on to its peers while the rest arrives
+ * (upload_preview()). No node stores the data before the whole request has
+ * passed the usual checks. */
 #ifndef RAFTFS_STORAGED_SERVER_PREVIEW_H
 #define RAFTFS_STORAGED_SERVER_PREVIEW_H
 

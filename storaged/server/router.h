@@ -17,7 +17,7 @@ struct router_deps {
 	const struct space_deps *space;
 };
 
-/* The request is answered, perhaps from inside. */
+/* Starts the request. The answer may be sent before this function returns. */
 void router_start(const struct router_deps *deps, struct request *request);
 
 #endif

@@ -1,5 +1,5 @@
-/* Commands about the sessions of others, whose sender needs no session:
- * OP_CALL_SESSIONS and OP_FENCE. */
+/* Serves OP_CALL_SESSIONS and OP_FENCE. These requests concern the sessions of
+ * other clients, so their sender needs no session of its own. */
 #ifndef RAFTFS_STORAGED_SERVER_SESSION_ORDERS_H
 #define RAFTFS_STORAGED_SERVER_SESSION_ORDERS_H
 
@@ -9,7 +9,7 @@ struct session_orders_deps {
 	struct submit *submit;
 };
 
-/* The request is answered, perhaps from inside. */
+/* Starts the request. The answer may be sent before this function returns. */
 void session_orders_start(const struct session_orders_deps *deps,
 			  struct request *request);
 

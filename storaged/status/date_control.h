@@ -5,8 +5,8 @@
 #include "proto/control_server.h"
 #include "storaged/time/wallclocks.h"
 
-/* Call it while `server` is answering. The reply comes when this node has
- * applied the step. */
+/* Call it from the handler in which `server` delivers the request. The reply is
+ * sent when this node has applied the step of the date. */
 enum rfs_err date_control_answer(struct wallclocks *clocks,
 				 struct control_server *server,
 				 const DistributedFs__ControlRequest *request);

@@ -4,9 +4,10 @@
 
 #include "tests/sim/world.h"
 
-/* Build a cluster, let faults strike for options->duration_ns, heal it, and
- * see it recover. Does not return after a violation (see world_violate());
- * result->finished and result->digest are set otherwise. */
+/* Builds a cluster, injects faults for options->duration_ns, ends the faults,
+ * and checks that the cluster recovers. After a violation it does not return
+ * (see world_violate()). Otherwise it sets result->finished and
+ * result->digest. */
 void run_seed(const struct sim_options *options, struct sim_result *result);
 
 #endif

@@ -1,4 +1,5 @@
-/* Keeps the best proven interval, and ages it as RFC 5905 does. */
+/* Keeps the best proven interval for the offset of UTC, and widens it as time
+ * passes, like the dispersion of RFC 5905. */
 #include "timesyncd/core/dispersion.h"
 
 #include <sys/param.h>

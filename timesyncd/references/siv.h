@@ -1,5 +1,6 @@
-/* AEAD_AES_SIV_CMAC_256 for core/nts.h, by Nettle. The AES-SIV of OpenSSL 3.0
- * fails on an empty plain text, which every NTS request has. */
+/* The cipher AEAD_AES_SIV_CMAC_256 for core/nts.h. It uses Nettle, because the
+ * AES-SIV of OpenSSL 3.0 fails on an empty plaintext, which every NTS request
+ * has. */
 #ifndef RAFTFS_TIMESYNCD_REFERENCES_SIV_H
 #define RAFTFS_TIMESYNCD_REFERENCES_SIV_H
 

@@ -1,4 +1,4 @@
-/* The restore of a chain of backups that is open and loaded. */
+/* Restores a chain of backups. The caller has opened and loaded the set. */
 #ifndef RAFTFS_CLIENT_CLI_BACKUP_RESTORE_H
 #define RAFTFS_CLIENT_CLI_BACKUP_RESTORE_H
 

@@ -1,4 +1,5 @@
-/* objects recover: rebuilds a cluster of one node from the bucket alone. */
+/* `raftfs objects recover`: rebuilds a cluster of one node from the bucket
+ * alone. */
 #ifndef RAFTFS_CLIENT_CLI_SETUP_RECOVER_H
 #define RAFTFS_CLIENT_CLI_SETUP_RECOVER_H
 

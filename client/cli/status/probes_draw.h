@@ -5,11 +5,11 @@
 #include "common/output/json.h"
 #include "client/cli/status/probes_read.h"
 
-/* Histograms, and tables of rates. */
+/* Prints histograms, and tables of rates. */
 void probes_draw(FILE *out, const char *node,
 		 const struct probes_reading *reading);
 
-/* One object with totals, as an element of an array. */
+/* Prints one JSON object with the totals, as an element of an array. */
 void probes_draw_json(struct json *json, const char *node,
 		      const struct probes_reading *reading);
 

@@ -1,4 +1,5 @@
-/* A stack of directories, which a pause between listings empties. */
+/* Keeps the directories in a stack. The stack is emptied when no directory was
+ * listed for PAUSE_NS. */
 #include "client/mount/core/frontier.h"
 
 #include <stdbool.h>

@@ -1,5 +1,5 @@
-/* raftfs-mount --volume use|own|stop MOUNTPOINT: passes a request of a volume
- * driver to the mount. The driver limits the time. */
+/* `raftfs-mount --volume use|own|stop MOUNTPOINT`: passes a request of a volume
+ * driver to the mount. The command has no timeout; the driver sets one. */
 #ifndef RAFTFS_CLIENT_MOUNT_SETUP_VOLUMECTL_H
 #define RAFTFS_CLIENT_MOUNT_SETUP_VOLUMECTL_H
 

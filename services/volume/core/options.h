@@ -6,9 +6,10 @@
 
 #include "services/volume/core/volume.h"
 
-/* Checks options with commas between them; NULL and "" are allowed. Options
- * that choose another directory or cluster are refused. If the result is false,
- * `why` names the option and lists the allowed ones. */
+/* Returns true if all options in this comma-separated list are allowed; the
+ * list may be NULL or "". Options that choose another directory or cluster are
+ * refused. After a refusal, `why` names the option and lists the allowed
+ * ones. */
 bool volume_options_check(const char *options, char why[VOLUME_OPTIONS_BYTES]);
 
 #endif

@@ -1,4 +1,4 @@
-/* Encoding the records of clients. */
+/* Encodes, loads and saves the records of remote clients. */
 #include "storaged/core/auth/client_record.h"
 
 #include <string.h>

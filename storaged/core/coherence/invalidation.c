@@ -1,5 +1,5 @@
-/* Change indexes from two sources: the effects of an applied entry, and the
- * conflict set of a received one. */
+/* Sets the marks from two sources: the effects of an applied entry, and the
+ * conflict set of entries that are received but not yet applied. */
 #include "storaged/core/coherence/invalidation.h"
 
 #include "common/treehash.h"

@@ -2,9 +2,9 @@
  * E2).
  *
  * Each block is taken from a copy in which it has the right checksum. Without
- * checksums the versions of a block are tried in turn, the most frequent one
- * first. Only the hash of the whole chunk decides. Pure.
- */
+ * checksums, the different versions of a block are tried in turn. If two or
+ * more copies agree on a version, such a version is tried first. Only the hash
+ * of the whole chunk decides. Pure. */
 #ifndef RAFTFS_STORAGED_CORE_COPIES_ASSEMBLE_H
 #define RAFTFS_STORAGED_CORE_COPIES_ASSEMBLE_H
 

@@ -12,7 +12,7 @@ static void remove_span(struct id_spans *spans, uint32_t at)
 		(spans->count - at) * sizeof(spans->list[0]));
 }
 
-/* The number of ids between this span and the next. */
+/* Returns the number of ids between this span and the next one in the array. */
 static uint64_t gap_after(const struct id_span *span)
 {
 	return span[1].first > span->last ? span[1].first - span->last - 1 : 0;

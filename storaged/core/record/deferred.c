@@ -60,7 +60,8 @@ bool deferred_choose(struct kv *kv, const struct meta *meta, uint64_t index,
 	uint64_t first =
 		index % (meta->bounded ? DEFERRED_KINDS : DEFERRED_REMAP);
 
-	/* The first item from this kind on, else the first of all. */
+	/* Take the first item of the kind `first` or of a later kind. If there
+	 * is none, the second round takes the first item of any kind. */
 	for (int i = 0; i < 2; i++, first = 0) {
 		if (kv_seek(kv, item(&key, (enum deferred_kind)first, 0),
 			    &found, value) != RFS_ERR_OK ||

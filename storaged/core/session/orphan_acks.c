@@ -1,6 +1,7 @@
-/* The records of acknowledged orphans. Each tracking session has two: one by
- * session, and one by acknowledged index, which finds the slowest session at
- * once. */
+/* Records up to which log index each tracking session has acknowledged the
+ * orphans. Each such session has two records. The key of one is the session.
+ * The key of the other begins with the acknowledged index, so one seek finds
+ * the slowest session. */
 #include "storaged/core/session/orphan_acks.h"
 
 #include "storaged/core/command_fields.h"

@@ -1,4 +1,4 @@
-/* The records of profiles. */
+/* Encodes, loads and saves the profiles of sessions. */
 #include "storaged/core/session/profiles.h"
 
 #include <sys/param.h>

@@ -4,17 +4,25 @@
 
 #include "storaged/core/apply.h"
 
-/* A path of PATH_MAX (4096) bytes names at most this many levels. The limit
- * bounds what one entry costs: a rename has to look for the moved directory
- * among the parents of its new place. */
+/* A path of PATH_MAX (4096) bytes has at most this many levels. A rename must
+ * look for the moved directory among the ancestors of its new place. This limit
+ * bounds the cost of that search for one log entry. */
 #define RENAME_LEVELS_MAX 2048u
 
-/* COMMAND_RENAME. NOENT; NOTDIR; EXIST: NOREPLACE; INVALID: a directory into
- * itself or below; ISDIR, NOTDIR: one is a directory and the other is not;
- * NOTEMPTY: would replace a directory that has names; NAMETOOLONG: a directory
- * with subdirectories would be more than RENAME_LEVELS_MAX levels below the
- * root, and its old place is not near in the tree either (only if the command
- * is depth_limited). Two names of one inode: OK, nothing done. */
+/* Applies COMMAND_RENAME. If both names lead to the same inode, it returns OK
+ * and changes nothing. The errors are:
+ *
+ *   NOENT          a name or directory that the rename needs does not exist
+ *   EXIST          the new name exists, and the command has NOREPLACE
+ *   INVALID        a directory would move into itself or below itself
+ *   ISDIR          a directory would be replaced by another kind of file
+ *   NOTDIR         the reverse, or a parent is not a directory
+ *   NOTEMPTY       the directory that would be replaced has entries
+ *   NAMETOOLONG    a directory with subdirectories would move to more than
+ *                  RENAME_LEVELS_MAX levels below the root, and its old parent
+ *                  is not within that many levels above or below the new one;
+ *                  only if the command is depth_limited
+ */
 enum rfs_err rename_apply(struct apply *a);
 
 #endif

@@ -1,5 +1,6 @@
-/* The rows of tests/sim/coverage.h for the write cache. The scenario `cache`
- * demands all up to CACHE_KILLED; mixed seeds demand none. */
+/* The rows of tests/sim/coverage.h for the write cache. Runs of the scenario
+ * `cache` must reach each event up to CACHE_KILLED. Runs of mixed scenarios
+ * need not reach any. */
 #ifndef RAFTFS_TESTS_SIM_CLIENT_CACHE_COUNTERS_H
 #define RAFTFS_TESTS_SIM_CLIENT_CACHE_COUNTERS_H
 

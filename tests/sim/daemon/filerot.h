@@ -1,6 +1,6 @@
-/* Damages every kind of file of one storaged, in the scenario `sectors`: by a
- * wrong bit or an unreadable sector, often in the head. The invariants of
- *`files` apply, and these:
+/* Damages every kind of file of one storaged, in the scenario `sectors`. The
+ * damage is a wrong bit or an unreadable sector, often in the file's header.
+ * The invariants of the scenario `files` apply, and also these:
  *
  *	sector-start   no damage keeps storaged from starting (E12)
  *	state-kept     no start gives up a sound state for less than its

@@ -1,8 +1,9 @@
-/* A storaged that computes a wrong SHA-256, as with a fault of its memory (E5).
+/* Makes a storaged compute a wrong SHA-256, as after a fault of its memory. The
+ * copies must correct such a hash (STORAGE.md E5).
  *
- * The fault strikes data that begins with a mark, and only the first time that
- * any storaged hashes it. That is the node which a client has sent it to.
- */
+ * The fault strikes only data that begins with a mark, and only the first time
+ * that any storaged hashes that data. So it strikes the node that received the
+ * data from the client. */
 #ifndef RAFTFS_TESTS_SIM_DAEMON_HASHES_H
 #define RAFTFS_TESTS_SIM_DAEMON_HASHES_H
 
@@ -16,7 +17,7 @@
 /* Overwrite the start of data with the mark. */
 void hashes_mark(uint8_t data[HASHES_MARK_BYTES]);
 
-/* If this is a wrong hash, make it the true one and return true. */
+/* If sha256 is one of the wrong hashes, corrects it and returns true. */
 bool hashes_correct(uint8_t sha256[HASH_BYTES]);
 
 #endif

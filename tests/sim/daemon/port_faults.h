@@ -4,7 +4,7 @@
 
 #include "tests/sim/daemon/port.h"
 
-/* A random living port that is not spared, or NULL. */
+/* Returns a random living port that faults may strike, or NULL. */
 struct port *port_faults_victim(struct world *world);
 
 /* Thaw, wake and reconnect all ports. */

@@ -4,7 +4,7 @@
 
 #include "tests/sim/world.h"
 
-/* As start() and done() of a workload. */
+/* These work like start() and done() of a struct workload. */
 void *probe_start(struct world *world);
 bool probe_is_done(struct world *world, void *ctx);
 

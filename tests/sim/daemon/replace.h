@@ -5,10 +5,10 @@
 #ifndef RAFTFS_TESTS_SIM_DAEMON_REPLACE_H
 #define RAFTFS_TESTS_SIM_DAEMON_REPLACE_H
 
-/* Declare `by` with the type of `name`. Calls of `name` reach it. */
+/* Declares `by` with the type of `name`. Calls of `name` then go to `by`. */
 #define REPLACE(name, by) __typeof__(name) by __asm__("__wrap_" #name)
 
-/* Declare `as` as the function that was replaced. */
+/* Declares `as` as a name for the original function `name`. */
 #define ORIGINAL(name, as) __typeof__(name) as __asm__("__real_" #name)
 
 #endif
