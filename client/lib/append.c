@@ -1,4 +1,4 @@
-/* Stores the pieces of a large append, several at once. */
+/* Sends the pieces of a large append as deposits, several at once. */
 #include "client/lib/append.h"
 
 #include <sys/param.h>
@@ -8,9 +8,9 @@
 #define WIDTH 8u /* on their way at once */
 
 /* After an error the call has ended. */
-static enum rfs_err store_begin(struct raftfs *fs, struct call *call,
-				const struct change_write *write,
-				struct bytes data, bool is_followed)
+static enum rfs_err deposit_begin(struct raftfs *fs, struct call *call,
+				  const struct change_write *write,
+				  struct bytes data, bool is_followed)
 {
 	call_init(call, DISTRIBUTED_FS__FILE_OP__OP_WRITE);
 	call->request.ino = write->ino;
@@ -26,8 +26,8 @@ static enum rfs_err store_begin(struct raftfs *fs, struct call *call,
 	return err;
 }
 
-static enum rfs_err store_end(struct raftfs *fs, struct call *call,
-			      struct writer *receipts)
+static enum rfs_err deposit_end(struct raftfs *fs, struct call *call,
+				struct writer *receipts)
 {
 	enum rfs_err err = session_end(fs, call);
 
@@ -44,18 +44,18 @@ static enum rfs_err store_end(struct raftfs *fs, struct call *call,
 
 /* An empty piece asks whether the node can do it. A retry sends one piece at a
  * time, because several may need too long on a slow link. */
-enum rfs_err append_store(struct raftfs *fs, const struct change_write *write,
-			  struct writer *receipts)
+enum rfs_err append_deposit(struct raftfs *fs, const struct change_write *write,
+			    struct writer *receipts)
 {
 	const size_t width = write->is_retry ? 1 : WIDTH;
 	struct bytes left = write->data;
 	size_t begun = 0, ended = 0;
 	struct call ring[WIDTH];
 	enum rfs_err err =
-		store_begin(fs, &ring[0], write, (struct bytes){0}, false);
+		deposit_begin(fs, &ring[0], write, (struct bytes){0}, false);
 
 	if (err == RFS_ERR_OK)
-		err = store_end(fs, &ring[0], receipts);
+		err = deposit_end(fs, &ring[0], receipts);
 	for (;;) {
 		if (err == RFS_ERR_OK && left.bytes > 0 &&
 		    begun - ended < width) {
@@ -63,16 +63,16 @@ enum rfs_err append_store(struct raftfs *fs, const struct change_write *write,
 				left.data,
 				MIN(left.bytes, RAFTFS_WINDOW_BYTES)};
 
-			err = store_begin(fs, &ring[begun % WIDTH], write,
-					  piece,
-					  piece.bytes < left.bytes &&
-						  (begun + 1) % width != 0);
+			err = deposit_begin(fs, &ring[begun % WIDTH], write,
+					    piece,
+					    piece.bytes < left.bytes &&
+						    (begun + 1) % width != 0);
 			begun += err == RFS_ERR_OK;
 			left = (struct bytes){left.data + piece.bytes,
 					      left.bytes - piece.bytes};
 		} else if (ended < begun) {
-			const enum rfs_err one =
-				store_end(fs, &ring[ended++ % WIDTH], receipts);
+			const enum rfs_err one = deposit_end(
+				fs, &ring[ended++ % WIDTH], receipts);
 
 			err = err != RFS_ERR_OK ? err : one;
 		} else {

@@ -128,8 +128,8 @@ bool change_write_has_ended(const struct raftfs_pending *pending);
 /* Lengthens the time limit. */
 void change_write_extend(struct raftfs_pending *pending, int64_t by_ns);
 
-/* Begins the write and waits for its end. The data of a large append is stored
- * again if the cluster asks for that. */
+/* Begins the write and waits for its end. The deposits of a large append are
+ * sent again if the cluster asks for that. */
 RFS_MUST_USE enum rfs_err change_write_run(struct raftfs *fs,
 					   const struct change_write *write);
 

@@ -9,8 +9,8 @@
 #include "client/lib/session.h"
 #include "common/units.h"
 
-#define WIDTH	    8u
-#define STORE_TRIES 5u
+#define WIDTH	      8u
+#define DEPOSIT_TRIES 5u
 
 struct raftfs_pending {
 	struct raftfs *fs; /* without a context: another thread may end it */
@@ -166,15 +166,15 @@ static void add_attributes(struct raftfs_pending *pending,
 }
 
 /* The request then has the receipts in place of the data, and no stamp. */
-static enum rfs_err store_first(struct raftfs *fs,
-				struct raftfs_pending *pending,
-				const struct change_write *write)
+static enum rfs_err deposit_first(struct raftfs *fs,
+				  struct raftfs_pending *pending,
+				  const struct change_write *write)
 {
 	DistributedFs__FileRequest *request = &pending->call.request;
 	struct writer w;
 
 	writer_init(&w, pending->receipts, APPEND_RECEIPTS_BYTES);
-	const enum rfs_err err = append_store(fs, write, &w);
+	const enum rfs_err err = append_deposit(fs, write, &w);
 
 	request->op = DISTRIBUTED_FS__FILE_OP__OP_WRITE;
 	request->flags |= DISTRIBUTED_FS__WRITE_FLAG__WRITE_STORED;
@@ -201,7 +201,7 @@ struct raftfs_pending *change_write_begin(struct raftfs *fs,
 		add_attributes(pending, &write->set);
 	if (is_large)
 		pending->call.err = write->data.bytes <= RAFTFS_APPEND_BYTES_MAX
-					    ? store_first(fs, pending, write)
+					    ? deposit_first(fs, pending, write)
 					    : RFS_ERR_FBIG;
 	if (pending->call.err == RFS_ERR_OK &&
 	    session_begin(fs, &pending->call) == RFS_ERR_OK)
@@ -282,7 +282,8 @@ enum rfs_err change_write_run(struct raftfs *fs,
 {
 	enum rfs_err err = RFS_ERR_NOT_STORED;
 
-	for (size_t i = 0; i < STORE_TRIES && err == RFS_ERR_NOT_STORED; i++) {
+	for (size_t i = 0; i < DEPOSIT_TRIES && err == RFS_ERR_NOT_STORED;
+	     i++) {
 		struct raftfs_pending *pending = change_write_begin(fs, write);
 
 		err = pending != NULL ? change_write_end(fs, pending)

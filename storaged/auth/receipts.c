@@ -1,4 +1,4 @@
-/* Encodes a stored piece as a receipt, and decodes receipts into a command. */
+/* Encodes a deposit as a receipt, and decodes receipts into a command. */
 #include "storaged/auth/receipts.h"
 
 #include <string.h>

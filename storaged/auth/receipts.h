@@ -1,7 +1,7 @@
-/* Receipts for data that a client has stored as a chunk (WRITE_STORE in
- * files.proto), and will name in a later WRITE. A mount also puts receipts into
- * a batch. A receipt has the same fields as a piece of a command, and the state
- * checks them as it does for any other command. */
+/* Receipts for deposits. A deposit is data that a client has sent as a chunk
+ * (WRITE_STORE in files.proto), and will name in a later WRITE. A mount also
+ * puts receipts into a batch. A receipt has the same fields as a piece of a
+ * command, and the state checks them as it does for any other command. */
 #ifndef RAFTFS_STORAGED_AUTH_RECEIPTS_H
 #define RAFTFS_STORAGED_AUTH_RECEIPTS_H
 

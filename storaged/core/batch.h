@@ -22,7 +22,7 @@
  *
  * With COMMAND_HOLD_STORED, a part whose chunk id has become void gives
  * NOT_STORED. The earlier parts stay applied, and the delegation continues. The
- * client stores the data again.
+ * client sends the deposit again.
  *
  * A batch without parts renews the holder's lease (delegations.h).
  */

@@ -25,12 +25,12 @@ static bool find_data(const struct frame *frame, struct field *data)
 
 static uint64_t offset_of(const DistributedFs__FileRequest *request)
 {
-	const bool only_stores =
+	const bool is_deposit =
 		request->op == DISTRIBUTED_FS__FILE_OP__OP_WRITE &&
 		request->flags & DISTRIBUTED_FS__WRITE_FLAG__WRITE_STORE;
 
-	return only_stores || request->ranges.len > 0 ? UPLOAD_WHOLE
-						      : request->offset;
+	return is_deposit || request->ranges.len > 0 ? UPLOAD_WHOLE
+						     : request->offset;
 }
 
 void preview_request(struct uploads *uploads, const struct frame *frame,

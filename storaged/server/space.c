@@ -16,7 +16,7 @@
 #include "storaged/disk/disk.h"
 #include "storaged/disk/state.h"
 
-#define SCARCE_BYTES	  (UINT64_C(64) << 20) /* the stores of one mount */
+#define SCARCE_BYTES	  (UINT64_C(64) << 20) /* one mount's deposits */
 #define EXTENTS_MAX	  4096u		       /* looked at for one request */
 #define STORE_FREE_BYTES  (UINT64_C(1) << 50)  /* S3 does not tell */
 #define DATA_PER_METADATA 1024u /* bytes of large files, at least */

@@ -141,7 +141,7 @@ static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
 
 /* --- writes --- */
 
-/* A PUT or a store may have no inode. Their numbers count down, to meet none.
+/* A PUT or a deposit may have no inode. Their numbers count down, to meet none.
  */
 static uint64_t file_of(const struct request *request)
 {

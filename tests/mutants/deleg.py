@@ -135,18 +135,18 @@ MUTANTS = {
                            '!save(outbox->next_part, change, encode(outbox, change))', 'false'),
     'deleg-copy-count': (CORE + 'deleg_core.c', 'core->done = progress.done;', ''),
     # H17: a part waits for its data, and outlasts a void chunk.
-    'deleg-store-overtaken': (CORE + 'outbox.c', '? store->at', '? store->batch->bytes'),
-    'deleg-store-void-fails': (BATCH, '&& (command->flags & COMMAND_HOLD_STORED)', '&& false'),
-    'deleg-store-void-lost': (FLUSH, 'err == RFS_ERR_NOT_STORED &&', 'false &&'),
-    'deleg-store-unsigned': ('storaged/request/remote_batch.c', 'return RFS_ERR_NOT_STORED;', '(void)0;'),
-    'deleg-store-read': (CORE + 'deleg_core_ops.c', 'deleg_tree_is_streamed(core->tree, read->ino)', 'false'),
-    # H18: stores are bounded, and wait for room.
-    'deleg-store-unbounded': (CORE + 'deleg_core_ops.c', 'deleg_core_store_is_full(core) ||', ''),
-    'deleg-store-full-lost': (FLUSH, 'is_worth_repeating(store->err) &&', 'false &&'),
-    'deleg-store-no-reserve': (CORE + 'deleg_core_store.c', 'request->accepted = true;', ''),
-    'deleg-store-long': (CORE + 'deleg_core_store.c', 'stream->link_bytes >= 2 * stream->window_bytes', 'true'),
-    'deleg-store-lapses': (FLUSH, 'core->stream.err == RFS_ERR_OK &&', 'false &&'),
-    'deleg-store-loss-silent': (FLUSH, 'give_up(core, store->err, false);', ''),
+    'deleg-deposit-overtaken': (CORE + 'outbox.c', '? deposit->at', '? deposit->batch->bytes'),
+    'deleg-deposit-void-fails': (BATCH, '&& (command->flags & COMMAND_HOLD_STORED)', '&& false'),
+    'deleg-deposit-void-lost': (FLUSH, 'err == RFS_ERR_NOT_STORED &&', 'false &&'),
+    'deleg-deposit-unsigned': ('storaged/request/remote_batch.c', 'return RFS_ERR_NOT_STORED;', '(void)0;'),
+    'deleg-deposit-read': (CORE + 'deleg_core_ops.c', 'deleg_tree_is_streamed(core->tree, read->ino)', 'false'),
+    # H18: deposits are bounded, and wait for room.
+    'deleg-deposit-unbounded': (CORE + 'deleg_core_ops.c', 'deleg_core_deposit_is_full(core) ||', ''),
+    'deleg-deposit-full-lost': (FLUSH, 'is_worth_repeating(deposit->err) &&', 'false &&'),
+    'deleg-deposit-no-reserve': (CORE + 'deleg_core_deposit.c', 'request->accepted = true;', ''),
+    'deleg-deposit-long': (CORE + 'deleg_core_deposit.c', 'stream->link_bytes >= 2 * stream->window_bytes', 'true'),
+    'deleg-deposit-lapses': (FLUSH, 'core->stream.err == RFS_ERR_OK &&', 'false &&'),
+    'deleg-deposit-loss-silent': (FLUSH, 'give_up(core, deposit->err, false);', ''),
     # No hold is left behind.
     'deleg-deaf': (CORE + 'deleg_core_acquire.c',
                    'DELEG_CORE_FLUSH | DELEG_CORE_LISTEN;', 'DELEG_CORE_FLUSH;'),
@@ -184,8 +184,8 @@ ASKED['deleg-numbers-fall'] = 'client/mount/core/deleg_core_test'
 ASKED['deleg-quick-late'] = 'client/mount/core/deleg_core_test'
 # Simulated files are small, and simulated clients are honest.
 for rule in 'read', 'unbounded', 'full-lost', 'no-reserve', 'long', 'lapses', 'loss-silent':
-    ASKED[f'deleg-store-{rule}'] = 'client/mount/core/deleg_core_test'
-ASKED['deleg-store-unsigned'] = 'storaged/request/remote_test'
+    ASKED[f'deleg-deposit-{rule}'] = 'client/mount/core/deleg_core_test'
+ASKED['deleg-deposit-unsigned'] = 'storaged/request/remote_test'
 
 # H24: only requests that no waiting change concerns pass a wait for room.
 FULL = CORE + 'deleg_core_full.c'

@@ -1,4 +1,4 @@
-"""Appends through a mount: where they end, and data stored beforehand."""
+"""Appends through a mount: where they end, and their deposits."""
 
 MUTANTS = {
     'stored-grants-kept': ('storaged/server/mutation.c',

@@ -171,7 +171,7 @@ bool deleg_core_is_settled(const struct deleg_core *core, uint64_t change)
 bool deleg_core_waits_for_room(const struct deleg_core *core)
 {
 	const bool is_refused =
-		core->is_log_full || (core->outbox.stores != NULL &&
+		core->is_log_full || (core->outbox.deposits != NULL &&
 				      core->stream.err == RFS_ERR_NOSPC);
 
 	return is_refused && core->state == DELEG_CORE_ENDING &&

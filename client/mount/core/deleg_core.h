@@ -21,7 +21,7 @@
  * client/mount/delegation, or the simulator. After each step the driver carries
  * out deleg_core_take_effects(), before it answers a program or sends a
  * request. The other steps are in deleg_core_ops.h (programs),
- * deleg_core_acquire.h, deleg_core_flush.h and deleg_core_store.h (the
+ * deleg_core_acquire.h, deleg_core_flush.h and deleg_core_deposit.h (the
  * cluster).
  */
 #ifndef RAFTFS_CLIENT_MOUNT_CORE_DELEG_CORE_H
@@ -62,10 +62,10 @@ enum deleg_core_state {
 };
 
 enum deleg_core_effect {
-	DELEG_CORE_WAKE = 1 << 0,   /* waiting programs must try again */
-	DELEG_CORE_FLUSH = 1 << 1,  /* call deleg_core_flush_next() soon */
-	DELEG_CORE_LISTEN = 1 << 2, /* deleg_core_listens() has become true */
-	DELEG_CORE_STORE = 1 << 3,  /* call deleg_core_store_next() soon */
+	DELEG_CORE_WAKE = 1 << 0,    /* waiting programs must try again */
+	DELEG_CORE_FLUSH = 1 << 1,   /* call deleg_core_flush_next() soon */
+	DELEG_CORE_LISTEN = 1 << 2,  /* deleg_core_listens() has become true */
+	DELEG_CORE_DEPOSIT = 1 << 3, /* call deleg_core_deposit_next() soon */
 	/* Save deleg_core_progress(), which has changed. */
 	DELEG_CORE_SAVE = 1 << 4,
 	/* The lease has run out. The driver only logs this. */
@@ -180,28 +180,28 @@ struct deleg_core {
 	 * batch, whether the write cache's data may still be sent (H13). */
 	bool may_end;
 
-	/* The state of deleg_core_store.h, which sends large writes as chunks
-	 * (delegated stores). It is kept from one delegation to the next. */
+	/* The state of deleg_core_deposit.h, which sends large writes as chunks
+	 * (deposits). It is kept from one delegation to the next. */
 	struct deleg_core_stream {
 		uint64_t unsynced_bytes; /* written since the last fsync */
 		/* Bytes covered by the last fsync that had any data. */
 		uint64_t synced_bytes;
 		/* Writes up to this length travel inside their batch. */
 		size_t inline_bytes_max;
-		/* The node has asked for delegated stores also for small writes
+		/* The node has asked for deposits also for small writes
 		 * (FileReply.prefers_stores). */
 		bool is_preferred;
-		/* The most data in one delegated store; 0 if the node accepts
-		 * no delegated stores. */
+		/* The most data in one deposit; 0 if the node accepts no
+		 * deposits. */
 		size_t window_bytes;
 		int64_t room_until_raw_ns;
-		/* Limits for the data in uncommitted delegated stores, derived
-		 * from the free disk space and from the speed of the link. */
+		/* Limits for the data in uncommitted deposits, derived from the
+		 * free disk space and from the speed of the link. */
 		uint64_t room_bytes, link_bytes;
 		/* The number of the last delegation for which
 		 * DELEG_CORE_NO_ROOM was reported. */
 		uint64_t full_number;
-		/* The result of the delegated store that ended last. */
+		/* The result of the deposit that ended last. */
 		enum rfs_err err;
 		uint32_t sent_count;
 		int64_t retry_raw_ns;

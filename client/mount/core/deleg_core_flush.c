@@ -152,7 +152,7 @@ static bool send_batch(struct deleg_core *core, struct deleg_core_now now,
 		return true;
 	if (batch->has_xattrs)
 		request->flags |= COMMAND_HOLD_XATTRS;
-	if (core->outbox.stores != NULL)
+	if (core->outbox.deposits != NULL)
 		request->flags |= COMMAND_HOLD_STORED;
 	flight->slice = outbox_slice(
 		&core->outbox,
@@ -172,31 +172,31 @@ static bool sleep_until(int64_t raw_ns, int64_t *due_raw_ns)
 static bool is_worth_repeating(enum rfs_err err);
 static void give_up(struct deleg_core *core, enum rfs_err err, bool loses_data);
 
-/* Handles the failure of a delegated store that the next part needs. After an
- * outage or a full disk it is repeated, because programs were told that the
- * write succeeded. Any other error loses the unsent changes. */
-static void judge_first_store(struct deleg_core *core)
+/* Handles the failure of a deposit that the next part needs. After an outage or
+ * a full disk it is repeated, because programs were told that the write
+ * succeeded. Any other error loses the unsent changes. */
+static void judge_first_deposit(struct deleg_core *core)
 {
-	struct outstore *store = core->outbox.stores;
+	struct deposit *deposit = core->outbox.deposits;
 
-	if (store->err == RFS_ERR_OK || store->batch != core->outbox.batches ||
-	    store->at > 0)
+	if (deposit->err == RFS_ERR_OK ||
+	    deposit->batch != core->outbox.batches || deposit->at > 0)
 		return;
-	if (is_worth_repeating(store->err) && !core->stopping) {
-		store->err = RFS_ERR_OK;
+	if (is_worth_repeating(deposit->err) && !core->stopping) {
+		deposit->err = RFS_ERR_OK;
 		return;
 	}
 	core->effects |= DELEG_CORE_WAKE;
-	give_up(core, store->err, false);
+	give_up(core, deposit->err, false);
 }
 
-/* While the next part waits for its delegated store, renews the lease by empty
- * batches, with two exceptions. An empty batch may not renew the lease if
- * earlier parts have an unknown outcome. And an ending delegation whose
- * delegated stores fail must lapse, or it would keep all other clients out. */
-static bool await_store(struct deleg_core *core, struct deleg_core_now now,
-			DistributedFs__FileRequest *request,
-			int64_t *due_raw_ns)
+/* While the next part waits for its deposit, renews the lease by empty batches,
+ * with two exceptions. An empty batch may not renew the lease if earlier parts
+ * have an unknown outcome. And an ending delegation whose deposits fail must
+ * lapse, or it would keep all other clients out. */
+static bool await_deposit(struct deleg_core *core, struct deleg_core_now now,
+			  DistributedFs__FileRequest *request,
+			  int64_t *due_raw_ns)
 {
 	const bool lasts = core->state == DELEG_CORE_ACTIVE ||
 			   (core->stream.err == RFS_ERR_OK && !core->is_late);
@@ -212,12 +212,12 @@ static const struct outbatch *next_batch(struct deleg_core *core,
 					 int64_t now_ns)
 {
 	struct outbox *outbox = &core->outbox;
-	const bool has_stored = outbox->stores != NULL &&
-				outbox->stores->state == OUTSTORE_DURABLE;
+	const bool has_durable = outbox->deposits != NULL &&
+				 outbox->deposits->state == DEPOSIT_DURABLE;
 
 	if (deleg_core_is_urgent(core) && !outbox_end_write(outbox))
 		return NULL;
-	return outbox_next(outbox, has_stored || must_send_all(core, now_ns));
+	return outbox_next(outbox, has_durable || must_send_all(core, now_ns));
 }
 
 bool deleg_core_flush_next(struct deleg_core *core, struct deleg_core_now now,
@@ -229,8 +229,8 @@ bool deleg_core_flush_next(struct deleg_core *core, struct deleg_core_now now,
 	CHECK(core->flight.kind == DELEG_CORE_SENT_NOTHING);
 	if (now.raw_ns < core->retry_raw_ns)
 		return sleep_until(core->retry_raw_ns, due_raw_ns);
-	if (outbox->stores != NULL)
-		judge_first_store(core);
+	if (outbox->deposits != NULL)
+		judge_first_deposit(core);
 	if (core->to_return.number != 0)
 		return send_return(core, request);
 	if (core->state == DELEG_CORE_NONE)
@@ -240,13 +240,13 @@ bool deleg_core_flush_next(struct deleg_core *core, struct deleg_core_now now,
 	const bool ending = core->state == DELEG_CORE_ENDING;
 	const struct outbatch *batch = next_batch(core, now.raw_ns);
 
-	if (outbox->stores != NULL)
-		core->effects |= DELEG_CORE_STORE;
+	if (outbox->deposits != NULL)
+		core->effects |= DELEG_CORE_DEPOSIT;
 	if (batch != NULL || (ending && outbox_is_empty(outbox)))
 		return send_batch(core, now, batch, request);
-	if (outbox->stores != NULL &&
+	if (outbox->deposits != NULL &&
 	    (outbox_has_begun(outbox) || must_send_all(core, now.raw_ns)))
-		return await_store(core, now, request, due_raw_ns);
+		return await_deposit(core, now, request, due_raw_ns);
 	if (ending || outbox_has_begun(outbox)) /* out of memory */
 		return sleep_until(now.raw_ns + AGAIN_NS, due_raw_ns);
 	if (now.raw_ns >= renewal_raw_ns(core))
@@ -440,13 +440,12 @@ void deleg_core_flush_heard(struct deleg_core *core, struct deleg_core_now now,
 		fit_slice(core, flight.slice.bytes,
 			  now.raw_ns - flight.since_raw_ns);
 	const bool is_void =
-		err == RFS_ERR_NOT_STORED && core->outbox.stores != NULL;
+		err == RFS_ERR_NOT_STORED && core->outbox.deposits != NULL;
 
 	if (is_void)
-		outbox_void_stores(&core->outbox);
-	/* A mount that is stopping repeats no request, except when the
-	 * delegated stores must be sent again, or the cluster has answered
-	 * NO_SESSION. */
+		outbox_void_deposits(&core->outbox);
+	/* A mount that is stopping repeats no request, except when the deposits
+	 * must be sent again, or the cluster has answered NO_SESSION. */
 	if (is_void || (is_worth_repeating(err) &&
 			(!core->stopping || says_no_session(reply)))) {
 		core->is_repeating |= flight.kind == DELEG_CORE_SENT_BATCH;

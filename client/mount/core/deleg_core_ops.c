@@ -5,7 +5,7 @@
 #include <sys/param.h>
 #include <sys/stat.h>
 
-#include "client/mount/core/deleg_core_store.h"
+#include "client/mount/core/deleg_core_deposit.h"
 #include "common/check.h"
 #include "common/filetime.h"
 #include "proto/request_fields.h"
@@ -125,7 +125,7 @@ static enum deleg_core_step perform(struct deleg_core *core,
 		.ts_ns = next_ts_ns(core, change),
 		.raw_ns = now.raw_ns,
 		.window_bytes = change->window_bytes,
-		.inline_bytes_max = deleg_core_store_inline_bytes(core),
+		.inline_bytes_max = deleg_core_deposit_inline_bytes(core),
 		.save = save_copy,
 	};
 	struct performance performance = {core, &out, change};
@@ -137,7 +137,7 @@ static enum deleg_core_step perform(struct deleg_core *core,
 		.ctx = &performance,
 	};
 	const bool was_full = outbox_has_full(&core->outbox);
-	const size_t store_bytes = core->outbox.store_bytes;
+	const size_t deposit_bytes = core->outbox.deposit_bytes;
 
 	out.save_ctx = &performance;
 	core->used_raw_ns = now.raw_ns;
@@ -154,8 +154,8 @@ static enum deleg_core_step perform(struct deleg_core *core,
 	} else if (deleg_tree_is_broken(core->tree)) {
 		deleg_core_begin_end(core);
 	}
-	if (core->outbox.store_bytes > store_bytes)
-		core->effects |= DELEG_CORE_STORE;
+	if (core->outbox.deposit_bytes > deposit_bytes)
+		core->effects |= DELEG_CORE_DEPOSIT;
 	if (!was_full && outbox_has_full(&core->outbox))
 		core->effects |= DELEG_CORE_FLUSH;
 	if (core->change - MAX(core->committed, core->wanted) >
@@ -171,7 +171,7 @@ static bool lacks_room(struct deleg_core *core, struct deleg_core_now now)
 
 	return deleg_core_is_active(core, now) &&
 	       (core->outbox.bytes > bytes_max ||
-		deleg_core_store_is_full(core) ||
+		deleg_core_deposit_is_full(core) ||
 		core->change - core->committed > WAITING_CHANGES_MAX);
 }
 
@@ -369,17 +369,17 @@ static struct command at_size(const struct command *asked, uint64_t size)
 	return command;
 }
 
-/* Returns true if the write should become a delegated store, whose data is sent
- * as a chunk before its batch. That takes more successive syncs than a batch
- * alone, so it helps only programs that write much between their fsyncs. A
- * large append is excluded, because an append must stay one change. */
-static bool wants_store(const struct deleg_core *core,
-			const struct deleg_core_change *change,
-			const struct command *write, uint64_t size)
+/* Returns true if the write should become a deposit, whose data is sent as a
+ * chunk before its batch. That takes more successive syncs than a batch alone,
+ * so it helps only programs that write much between their fsyncs. A large
+ * append is excluded, because an append must stay one change. */
+static bool wants_deposit(const struct deleg_core *core,
+			  const struct deleg_core_change *change,
+			  const struct command *write, uint64_t size)
 {
 	return write->op == COMMAND_WRITE && write->offset >= size &&
 	       write->offset + write->data.bytes >
-		       deleg_core_store_inline_bytes(core) &&
+		       deleg_core_deposit_inline_bytes(core) &&
 	       MAX(core->stream.unsynced_bytes, core->stream.synced_bytes) >
 		       (uint64_t)COMMAND_CHUNK_MAX_BYTES &&
 	       core->long_batches && !change->origin.is_background &&
@@ -452,14 +452,16 @@ static enum deleg_core_step write_known(struct deleg_core *core,
 	const struct command filling = {.op = COMMAND_WRITE,
 					.ino = asked->ino,
 					.data.bytes = asked->length};
-	const bool stores = wants_store(core, change, &command, attr.size);
+	const bool is_deposit =
+		wants_deposit(core, change, &command, attr.size);
 
-	if (stores && !change->has_asked_room &&
+	if (is_deposit && !change->has_asked_room &&
 	    now.raw_ns >= core->stream.room_until_raw_ns) {
 		change->has_asked_room = true;
 		return DELEG_CORE_ROOM;
 	}
-	change->window_bytes = stores ? deleg_core_store_window_bytes(core) : 0;
+	change->window_bytes =
+		is_deposit ? deleg_core_deposit_window_bytes(core) : 0;
 	if (admit_write(core, &command, change)) {
 		if (!lacks_reservation(core,
 				       asked->op == COMMAND_WRITE ? &command

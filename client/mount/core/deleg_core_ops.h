@@ -26,7 +26,7 @@ enum deleg_core_step {
 	DELEG_CORE_CHOOSE,
 	DELEG_CORE_NUMBERS, /* deleg_core_acquire_numbers(), then try again */
 	DELEG_CORE_RESERVE, /* deleg_core_reserve(), then try again */
-	DELEG_CORE_ROOM,    /* deleg_core_store_room(), then try again */
+	DELEG_CORE_ROOM,    /* deleg_core_deposit_room(), then try again */
 };
 
 /* The sender of a change. */
@@ -68,8 +68,8 @@ struct deleg_core_change {
 	 * checks the quota itself. */
 	bool is_unreserved;
 	bool has_asked_room;
-	/* The most data in one delegated store of this write; 0 if the data
-	 * travels in its batch. */
+	/* The most data in one deposit of this write; 0 if the data travels in
+	 * its batch. */
 	size_t window_bytes;
 };
 

@@ -34,28 +34,28 @@ static void discard(struct outbatch *batch)
 	free(batch);
 }
 
-static void free_store(struct outstore *store)
+static void free_deposit(struct deposit *deposit)
 {
-	free(store->data);
-	free(store);
+	free(deposit->data);
+	free(deposit);
 }
 
-static void drop_first_store(struct outbox *outbox)
+static void drop_first_deposit(struct outbox *outbox)
 {
-	struct outstore *store = DL_SHIFT(outbox->stores);
+	struct deposit *deposit = DL_SHIFT(outbox->deposits);
 
-	outbox->store_bytes -= store->bytes;
-	store->batch = NULL;
-	if (store->state != OUTSTORE_SENT)
-		free_store(store);
+	outbox->deposit_bytes -= deposit->bytes;
+	deposit->batch = NULL;
+	if (deposit->state != DEPOSIT_SENT)
+		free_deposit(deposit);
 }
 
 void outbox_fini(struct outbox *outbox)
 {
 	struct outbatch *batch;
 
-	while (outbox->stores != NULL)
-		drop_first_store(outbox);
+	while (outbox->deposits != NULL)
+		drop_first_deposit(outbox);
 	while ((batch = DL_SHIFT(outbox->batches)) != NULL)
 		discard(batch);
 	free(outbox->image);
@@ -155,15 +155,15 @@ static enum rfs_err put(struct outbox *outbox, const struct outchange *change)
 	return RFS_ERR_OK;
 }
 
-/* --- delegated stores --- */
+/* --- deposits --- */
 
-/* Turns the latest write into a delegated store, which takes over its buffer.
- * The part is encoded with its final length now; outbox_stored() fills in the
- * chunk's id and hash later. */
-static enum rfs_err put_store(struct outbox *outbox, struct outchange change)
+/* Turns the latest write into a deposit, which takes over its buffer. The part
+ * is encoded with its final length now; outbox_deposited() fills in the chunk's
+ * id and hash later. */
+static enum rfs_err put_deposit(struct outbox *outbox, struct outchange change)
 {
 	struct outwrite *write = &outbox->write;
-	struct outstore *store = malloc(sizeof(*store));
+	struct deposit *deposit = malloc(sizeof(*deposit));
 	uint8_t *next = malloc(COMMAND_CHUNK_MAX_BYTES);
 	struct command command = *change.command;
 
@@ -171,9 +171,9 @@ static enum rfs_err put_store(struct outbox *outbox, struct outchange change)
 	command.pieces[command.piece_count++] = (struct command_piece){
 		.chunk = 1, .bytes = (uint32_t)write->bytes};
 	change.command = &command;
-	if (store == NULL || next == NULL ||
+	if (deposit == NULL || next == NULL ||
 	    put(outbox, &change) != RFS_ERR_OK) {
-		free(store);
+		free(deposit);
 		free(next);
 		return RFS_ERR_NOMEM;
 	}
@@ -181,37 +181,38 @@ static enum rfs_err put_store(struct outbox *outbox, struct outchange change)
 
 	if (shrunk != NULL)
 		write->data = shrunk;
-	outbox->store_bytes += write->bytes;
-	*store = (struct outstore){
+	outbox->deposit_bytes += write->bytes;
+	*deposit = (struct deposit){
 		.batch = DL_LAST(outbox->batches),
 		.data = write->data,
 		.bytes = write->bytes,
-		.backlog_bytes = outbox->store_bytes,
+		.backlog_bytes = outbox->deposit_bytes,
 		.since_raw_ns = write->since_raw_ns,
 	};
-	CHECK(store->batch != NULL);
-	store->at = store->batch->last_at;
-	DL_APPEND(outbox->stores, store);
+	CHECK(deposit->batch != NULL);
+	deposit->at = deposit->batch->last_at;
+	DL_APPEND(outbox->deposits, deposit);
 	write->data = next;
 	write->bytes = 0;
 	return RFS_ERR_OK;
 }
 
-bool outbox_take_back(struct outstore *store)
+bool outbox_take_back(struct deposit *deposit)
 {
-	if (store->batch == NULL) {
-		free_store(store);
+	if (deposit->batch == NULL) {
+		free_deposit(deposit);
 		return false;
 	}
-	store->state = OUTSTORE_UNSENT;
+	deposit->state = DEPOSIT_UNSENT;
 	return true;
 }
 
-enum rfs_err outbox_stored(struct outbox *outbox, struct outstore *store,
-			   struct bytes receipt)
+enum rfs_err outbox_deposited(struct outbox *outbox, struct deposit *deposit,
+			      struct bytes receipt)
 {
-	const struct bytes parts = {store->batch->data, store->batch->bytes};
-	size_t end = store->at;
+	const struct bytes parts = {deposit->batch->data,
+				    deposit->batch->bytes};
+	size_t end = deposit->at;
 	struct batch_part part;
 	struct command command;
 	struct reader r;
@@ -222,7 +223,7 @@ enum rfs_err outbox_stored(struct outbox *outbox, struct outstore *store,
 		      RFS_ERR_OK);
 	reader_init(&r, receipt.data, receipt.bytes);
 	command.pieces[0].chunk = reader_u64le(&r);
-	if (reader_u32le(&r) != store->bytes ||
+	if (reader_u32le(&r) != deposit->bytes ||
 	    reader_left(&r) < COMMAND_HASH_BYTES ||
 	    command_check(&command) != RFS_ERR_OK)
 		return RFS_ERR_CORRUPT;
@@ -230,32 +231,32 @@ enum rfs_err outbox_stored(struct outbox *outbox, struct outstore *store,
 	       COMMAND_HASH_BYTES);
 	part.signature = reader_left(&r) > 0 ? reader_u64le(&r) : 0;
 	part.image = encode(outbox, &(struct outchange){.command = &command});
-	writer_init(&w, store->batch->data + store->at, end - store->at);
+	writer_init(&w, deposit->batch->data + deposit->at, end - deposit->at);
 	batch_put(&w, &part);
-	CHECK(!w.bad && writer_bytes(&w) == end - store->at);
-	store->state = OUTSTORE_DURABLE;
+	CHECK(!w.bad && writer_bytes(&w) == end - deposit->at);
+	deposit->state = DEPOSIT_DURABLE;
 	return RFS_ERR_OK;
 }
 
-void outbox_void_stores(struct outbox *outbox)
+void outbox_void_deposits(struct outbox *outbox)
 {
-	struct outstore *store;
+	struct deposit *deposit;
 
-	DL_FOREACH (outbox->stores, store)
-		if (store->state == OUTSTORE_DURABLE)
-			store->state = OUTSTORE_UNSENT;
+	DL_FOREACH (outbox->deposits, deposit)
+		if (deposit->state == DEPOSIT_DURABLE)
+			deposit->state = DEPOSIT_UNSENT;
 }
 
 /* Returns how many bytes of the first batch may be sent: those before the first
- * part whose delegated store is not durable. */
+ * part whose deposit is not durable. */
 static size_t ready_bytes(const struct outbox *outbox)
 {
-	const struct outstore *store = outbox->stores;
+	const struct deposit *deposit = outbox->deposits;
 
-	while (store != NULL && store->state == OUTSTORE_DURABLE)
-		store = store->next;
-	return store != NULL && store->batch == outbox->batches
-		       ? store->at
+	while (deposit != NULL && deposit->state == DEPOSIT_DURABLE)
+		deposit = deposit->next;
+	return deposit != NULL && deposit->batch == outbox->batches
+		       ? deposit->at
 		       : outbox->batches->bytes;
 }
 
@@ -282,7 +283,7 @@ static enum rfs_err put_write(struct outbox *outbox)
 	if (write->bytes == 0)
 		return RFS_ERR_OK;
 	if (write->bytes > write->inline_bytes_max)
-		return put_store(outbox, change);
+		return put_deposit(outbox, change);
 	SHA256(write->data, write->bytes, command.sha256);
 	enum rfs_err err = put(outbox, &change);
 
@@ -476,8 +477,8 @@ bool outbox_restore(struct outbox *outbox, const struct outcopy *copy)
 		.command = &command,
 		.new_ino = copy->head.new_ino,
 		.ts_ns = copy->head.ts_ns,
-		/* A part above the inline limit can only have been a delegated
-		 * store, so the cluster accepts those. */
+		/* A part above the inline limit can only have been a deposit,
+		 * so the cluster accepts those. */
 		.window_bytes = COMMAND_CHUNK_MAX_BYTES,
 		.inline_bytes_max = COMMAND_INLINE_MAX_BYTES,
 	};
@@ -565,7 +566,7 @@ int64_t outbox_since(const struct outbox *outbox)
 
 const struct outbatch *outbox_next(struct outbox *outbox, bool all)
 {
-	if (all && outbox->stores == NULL && !outbox_end_write(outbox))
+	if (all && outbox->deposits == NULL && !outbox_end_write(outbox))
 		return NULL;
 	if (outbox->batches == NULL || ready_bytes(outbox) == 0 ||
 	    (!all && !outbox_has_full(outbox) && !outbox_has_begun(outbox)))
@@ -597,12 +598,13 @@ uint64_t outbox_sent(struct outbox *outbox, uint32_t parts)
 	const size_t bytes =
 		outbox_slice(outbox, (struct outslice){parts, SIZE_MAX}).bytes;
 
-	while (outbox->stores != NULL && outbox->stores->batch == batch &&
-	       outbox->stores->at < bytes)
-		drop_first_store(outbox);
-	for (struct outstore *store = outbox->stores;
-	     store != NULL && store->batch == batch; store = store->next)
-		store->at -= bytes;
+	while (outbox->deposits != NULL && outbox->deposits->batch == batch &&
+	       outbox->deposits->at < bytes)
+		drop_first_deposit(outbox);
+	for (struct deposit *deposit = outbox->deposits;
+	     deposit != NULL && deposit->batch == batch;
+	     deposit = deposit->next)
+		deposit->at -= bytes;
 	outbox->bytes -= bytes;
 	batch->bytes -= bytes;
 	batch->parts -= parts;

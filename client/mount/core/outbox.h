@@ -4,8 +4,8 @@
  *
  * Consecutive writes to a file are merged into one part. So are a change of a
  * file's times and a chmod or chown that follows it. The data of a large write
- * may travel separately, as a delegated store; its part then names the chunk.
- * One thread at a time.
+ * may travel separately, as a deposit; its part then names the chunk. One
+ * thread at a time.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_CORE_OUTBOX_H
 #define RAFTFS_CLIENT_MOUNT_CORE_OUTBOX_H
@@ -38,18 +38,18 @@ struct outbatch {
 	uint64_t changes[COMMAND_PARTS_MAX];
 };
 
-/* A delegated store: the data of one part, which is sent separately. It is kept
- * until that part is committed. */
-struct outstore {
-	struct outstore *prev, *next;
-	enum { OUTSTORE_UNSENT = 0, OUTSTORE_SENT, OUTSTORE_DURABLE } state;
+/* A deposit: the data of one part, which is sent separately. It is kept until
+ * that part is committed. */
+struct deposit {
+	struct deposit *prev, *next;
+	enum { DEPOSIT_UNSENT = 0, DEPOSIT_SENT, DEPOSIT_DURABLE } state;
 	/* The batch of its part; NULL after outbox_fini(). */
 	struct outbatch *batch;
 	size_t at; /* the offset of its part in the batch */
 	uint8_t *data;
 	size_t bytes;
-	/* The data of all delegated stores in the outbox when this one was
-	 * added, including its own. */
+	/* The data of all deposits in the outbox when this one was added,
+	 * including its own. */
 	size_t backlog_bytes;
 	int64_t since_raw_ns;
 	bool ends_group;
@@ -91,8 +91,8 @@ struct outbox {
 	/* Oldest first. New parts go into the last batch. */
 	struct outbatch *batches;
 	size_t bytes;
-	struct outstore *stores; /* oldest first */
-	size_t store_bytes;
+	struct deposit *deposits; /* oldest first */
+	size_t deposit_bytes;
 	uint64_t next_part;
 	uint8_t *image; /* a scratch buffer for encoding commands */
 	/* The latest write. It is in no batch yet, so that following writes can
@@ -120,8 +120,7 @@ struct outchange {
 	int64_t raw_ns;
 	/* If window_bytes is not 0, the write may be merged with others up to
 	 * the next file offset that is a multiple of window_bytes. The merged
-	 * write becomes a delegated store if it is longer than
-	 * inline_bytes_max. */
+	 * write becomes a deposit if it is longer than inline_bytes_max. */
 	size_t window_bytes;
 	size_t inline_bytes_max;
 	/* Called with a copy of the change before the change is added. Returns
@@ -176,12 +175,12 @@ RFS_MUST_USE bool outbox_end_write(struct outbox *outbox);
 
 /* Returns the first batch if it is full, or if `all` is set. That batch takes
  * no more parts. Returns NULL if there is nothing to send, or if the first part
- * waits for its delegated store. While there are delegated stores, the latest
- * write stays open, so that it can fill its window. */
+ * waits for its deposit. While there are deposits, the latest write stays open,
+ * so that it can fill its window. */
 const struct outbatch *outbox_next(struct outbox *outbox, bool all);
 
 /* Returns as many parts of the first batch as fit into both limits, but at
- * least one. The slice ends before the first part whose delegated store is not
+ * least one. The slice ends before the first part whose deposit is not
  * durable. */
 struct outslice outbox_slice(const struct outbox *outbox,
 			     struct outslice limit);
@@ -190,18 +189,18 @@ struct outslice outbox_slice(const struct outbox *outbox,
  * the last change in them. */
 uint64_t outbox_sent(struct outbox *outbox, uint32_t parts);
 
-/* Call when the request of a delegated store has ended. If the outbox was freed
- * meanwhile, frees *store and returns false. */
-RFS_MUST_USE bool outbox_take_back(struct outstore *store);
+/* Call when the request of a deposit has ended. If the outbox was freed
+ * meanwhile, frees *deposit and returns false. */
+RFS_MUST_USE bool outbox_take_back(struct deposit *deposit);
 
 /* Copies the chunk's id and hash from the node's receipt into the part of the
- * delegated store. Returns CORRUPT if the receipt is malformed. */
-RFS_MUST_USE enum rfs_err outbox_stored(struct outbox *outbox,
-					struct outstore *store,
-					struct bytes receipt);
+ * deposit. Returns CORRUPT if the receipt is malformed. */
+RFS_MUST_USE enum rfs_err outbox_deposited(struct outbox *outbox,
+					   struct deposit *deposit,
+					   struct bytes receipt);
 
-/* Marks all durable delegated stores as unsent, because the cluster no longer
- * accepts their receipts. */
-void outbox_void_stores(struct outbox *outbox);
+/* Marks all durable deposits as unsent, because the cluster no longer accepts
+ * their receipts. */
+void outbox_void_deposits(struct outbox *outbox);
 
 #endif

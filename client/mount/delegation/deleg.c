@@ -12,7 +12,7 @@
 #include "client/mount/core/deleg_core_full.h"
 #include "client/mount/core/deleg_core_ops.h"
 #include "client/mount/delegation/deleg_acquire.h"
-#include "client/mount/delegation/deleg_store.h"
+#include "client/mount/delegation/deleg_deposit.h"
 #include "client/mount/delegation/deleg_user.h"
 #include "client/mount/file/orphans.h"
 #include "client/mount/base/hard.h"
@@ -280,7 +280,7 @@ static void stop_sending(struct deleg_state *deleg)
 		(void)deleg_state_wait(deleg, INT64_MAX);
 	deleg_state_unlock(deleg);
 	flush_queue_stop(&deleg->files->flushes, FLUSH_HELD);
-	deleg_store_stop(deleg);
+	deleg_deposit_stop(deleg);
 }
 
 /* --- beginning and end --- */
@@ -293,7 +293,7 @@ void deleg_init(struct deleg_state *deleg, struct cache *cache,
 	if (!deleg->is_enabled)
 		return;
 	flush_queue_serve(&files->flushes, FLUSH_HELD, flush, deleg);
-	deleg_store_init(deleg);
+	deleg_deposit_init(deleg);
 	deleg->listener = listener;
 	listener->holders[RECALL_HOLDS] =
 		(struct recall_holder){listens, on_recall, deleg};
@@ -483,7 +483,7 @@ static bool run_change(struct deleg_state *deleg, struct raftfs *fs,
 		else if (step == DELEG_CORE_RESERVE)
 			deleg_acquire_room(deleg, fs, change);
 		else if (step == DELEG_CORE_ROOM)
-			deleg_store_ask_room(deleg, fs);
+			deleg_deposit_ask_room(deleg, fs);
 		else if (step == DELEG_CORE_ADOPT)
 			deleg_acquire_file(deleg, fs, change->wanted);
 		else

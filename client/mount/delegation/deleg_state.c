@@ -102,8 +102,8 @@ static void carry_out(struct deleg_state *deleg)
 		saved_outbox_update(&deleg->saved, &deleg->core);
 	if (effects & DELEG_CORE_FLUSH)
 		flush_queue_add(&deleg->files->flushes, &deleg->flush, 0);
-	if (effects & DELEG_CORE_STORE)
-		(void)worker_thread_wake(&deleg->storer);
+	if (effects & DELEG_CORE_DEPOSIT)
+		(void)worker_thread_wake(&deleg->depositor);
 	if (effects & DELEG_CORE_LISTEN)
 		recall_listener_wake(deleg->listener, RECALL_HOLDS);
 	if (effects & DELEG_CORE_WAKE)

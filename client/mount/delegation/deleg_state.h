@@ -28,17 +28,17 @@ struct deleg_state {
 	struct atime *atime; /* may be NULL */
 	bool is_enabled;     /* if false, all commits are synchronous */
 	struct flush_item flush;
-	/* The threads that send delegated stores, and that collect their
-	 * answers (deleg_store.h). */
-	struct worker_thread storer, collector;
+	/* The threads that send deposits, and that collect their answers
+	 * (deleg_deposit.h). */
+	struct worker_thread depositor, collector;
 	struct recall_listener *listener;
 
 	pthread_mutex_t lock; /* protects the fields below */
 	pthread_cond_t changed;
 	struct deleg_core core;
 	struct saved_outbox saved;
-	/* The delegated stores in flight, oldest first. */
-	struct deleg_store *stores;
+	/* The deposits in flight, oldest first. */
+	struct deleg_deposit *deposits;
 	int64_t slept_ns;   /* clock_slept_ns() after the last suspend */
 	uint64_t vm_marker; /* vmclock_marker() after the last suspend */
 	uint64_t suspend_count;

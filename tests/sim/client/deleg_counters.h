@@ -12,7 +12,7 @@
 	X(STRAY_HOLDS_RECALLED, "recalls of a hold not in use", false)         \
 	X(HOLD_LEASES_OVER, "leases of holds that ran out", true)              \
 	X(BATCHES_REPEATED, "batches repeated by a holder", true)              \
-	X(PARTS_STORED, "held writes stored as chunks", false)                 \
+	X(DEPOSITS, "held writes stored as chunks", false)                     \
 	X(RECEIPTS_VOID, "batches with a void chunk", false)                   \
 	X(LATE_BATCHES, "late batches applied", false)                         \
 	X(OUTBOXES_RESTORED, "outboxes rebuilt from their copies", false)      \

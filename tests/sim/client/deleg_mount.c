@@ -8,7 +8,7 @@
 
 #include "client/lib/convert.h"
 #include "client/mount/core/deleg_core_flush.h"
-#include "client/mount/core/deleg_core_store.h"
+#include "client/mount/core/deleg_core_deposit.h"
 #include "client/mount/core/resend.h"
 #include "common/check.h"
 #include "common/os/clock.h"
@@ -384,7 +384,7 @@ static bool maybe_restart(struct deleg_mount *mount)
 /* --- effects, as deleg.c --- */
 
 static void flush(void *ctx);
-static void send_stores(void *ctx);
+static void send_deposits(void *ctx);
 static void poll_for_recalls(void *ctx);
 
 static void wake_waiters(struct deleg_mount *mount)
@@ -418,9 +418,9 @@ static void carry_out(struct deleg_mount *mount)
 		port_cancel(mount->library->port, mount->flush_timer);
 		mount->flush_timer = soon(mount, flush, mount);
 	}
-	if (effects & DELEG_CORE_STORE) {
-		port_cancel(mount->library->port, mount->store_timer);
-		mount->store_timer = soon(mount, send_stores, mount);
+	if (effects & DELEG_CORE_DEPOSIT) {
+		port_cancel(mount->library->port, mount->deposit_timer);
+		mount->deposit_timer = soon(mount, send_deposits, mount);
 	}
 	if ((effects & DELEG_CORE_LISTEN) && !mount->is_polling) {
 		mount->is_polling = true;
@@ -493,52 +493,52 @@ static struct call *deleg_core_call(struct deleg_mount *mount)
 	return call;
 }
 
-/* --- stores, as deleg_store.c --- */
+/* --- deposits, as deleg_deposit.c --- */
 
-struct sent_store {
+struct sent_deposit {
 	struct deleg_mount *mount;
-	struct outstore *store;
+	struct deposit *deposit;
 };
 
 /* Few ranges of ids end while a receipt waits. So some receipts get an id that
  * no range has. */
-static void on_stored(void *ctx, struct call *call)
+static void on_deposited(void *ctx, struct call *call)
 {
-	struct sent_store *sent = ctx;
+	struct sent_deposit *sent = ctx;
 	struct deleg_mount *mount = sent->mount;
 
 	if (call->err == RFS_ERR_OK) {
-		world_cover(world_of(mount), COVER_PARTS_STORED);
+		world_cover(world_of(mount), COVER_DEPOSITS);
 		if (mount->group->stalls && world_chance(world_of(mount), 0.2))
 			call->reply->data.data[6] ^= 1;
 	}
-	deleg_core_store_heard(&mount->core, now_of(mount), sent->store,
-			       call->err, call->reply);
+	deleg_core_deposit_heard(&mount->core, now_of(mount), sent->deposit,
+				 call->err, call->reply);
 	free(sent);
 	carry_out(mount);
 }
 
-static void send_stores(void *ctx)
+static void send_deposits(void *ctx)
 {
 	DistributedFs__FileRequest request = DISTRIBUTED_FS__FILE_REQUEST__INIT;
 	struct deleg_mount *mount = ctx;
-	struct outstore *store;
+	struct deposit *deposit;
 	int64_t due_ns;
 
 	if (mount->is_stopped)
 		return;
-	while ((store = deleg_core_store_next(&mount->core, now_of(mount),
-					      &request, &due_ns)) != NULL) {
+	while ((deposit = deleg_core_deposit_next(&mount->core, now_of(mount),
+						  &request, &due_ns)) != NULL) {
 		struct call *call = library_call(mount->library, OP(NONE));
-		struct sent_store *sent = malloc(sizeof(*sent));
+		struct sent_deposit *sent = malloc(sizeof(*sent));
 
 		CHECK(sent != NULL);
-		*sent = (struct sent_store){mount, store};
+		*sent = (struct sent_deposit){mount, deposit};
 		call->request = request;
-		library_run(call, on_stored, sent);
+		library_run(call, on_deposited, sent);
 		maybe_stall(mount, 0.015);
 	}
-	mount->store_timer = at_time(mount, due_ns, send_stores, mount);
+	mount->deposit_timer = at_time(mount, due_ns, send_deposits, mount);
 }
 
 static void check_receipts(struct deleg_mount *mount, ProtobufCBinaryData data)
@@ -553,7 +553,7 @@ static void check_receipts(struct deleg_mount *mount, ProtobufCBinaryData data)
 				   &command) == RFS_ERR_OK &&
 		    command.piece_count > 0 &&
 		    memcmp(command.pieces[0].sha256, none, sizeof(none)) == 0)
-			world_violate(world_of(mount), 0, "stored-part",
+			world_violate(world_of(mount), 0, "deposit",
 				      "%s sends a write before its data",
 				      name_of(mount));
 }
@@ -1013,8 +1013,8 @@ static void on_room(void *ctx, struct call *call)
 {
 	struct deleg_op *op = ctx;
 
-	deleg_core_store_room(&op->mount->core, now_of(op->mount),
-			      call->err == RFS_ERR_OK ? call->reply : NULL);
+	deleg_core_deposit_room(&op->mount->core, now_of(op->mount),
+				call->err == RFS_ERR_OK ? call->reply : NULL);
 	try_change(op);
 }
 

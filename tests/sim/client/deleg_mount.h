@@ -14,7 +14,7 @@
  *			misses no change that the cluster makes (H2)
  *	early-loss	no delegation is lost during its lease (H8)
  * and each batch:
- *	stored-part	it names only chunks that have a receipt (H17)
+ *	deposit	it names only chunks that have a receipt (H17)
  * and each stop:
  *	live-loss	the lost delegation did not guard, or its session has
  *			ended (H20)
@@ -140,7 +140,7 @@ struct deleg_mount {
 	bool has_filled;
 	bool is_stopped;
 	uint64_t suspend_count;
-	uint64_t flush_timer, store_timer;
+	uint64_t flush_timer, deposit_timer;
 	bool is_flushing;
 	bool is_polling;
 };

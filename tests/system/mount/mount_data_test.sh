@@ -116,11 +116,11 @@ export DISK_A=$W/n2/data DISK_B=$W/n3/data SMALL=size=800m LARGE=size=8g
 promises=full
 if in_mode commit; then
 	promises=full-fast
-	# After a large file, a mount sends the next one as stores.
-	mount_tree "$W/n1/run/files.sock" "$W/storing" && mkdir "$W/storing/top" && burst "$W/storing/top" &&
-		cp "$W/zeros" "$W/storing/top"
-	here=$W/storing/top there=$W/m2/top check written stores-without-room $promises
-	resize 8g && wait_until 60 for_each has_room 2 3 && umount "$W/storing"
+	# After a large file, a mount sends the next one as deposits.
+	mount_tree "$W/n1/run/files.sock" "$W/depositing" && mkdir "$W/depositing/top" && burst "$W/depositing/top" &&
+		cp "$W/zeros" "$W/depositing/top"
+	here=$W/depositing/top there=$W/m2/top check written deposits-without-room $promises
+	resize 8g && wait_until 60 for_each has_room 2 3 && umount "$W/depositing"
 fi
 check written without-room $promises
 says_full() { status_of "$1" | grep -qE '"disk_full": *true'; }

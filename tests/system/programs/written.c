@@ -378,7 +378,7 @@ static bool next_write_fails_itself(const char *there)
 	return false;
 }
 
-/* The nodes refuse a store for a while. Leaves the disks full. */
+/* The nodes refuse a deposit for a while. Leaves the disks full. */
 static bool arrives_with_room(int folder, const char *there, off_t size)
 {
 	return sleep(2) == 0 && resize_disks("LARGE") && fsync(folder) == 0 &&
@@ -386,7 +386,7 @@ static bool arrives_with_room(int folder, const char *there, off_t size)
 }
 
 /* close(2) waits for the write cache, and reports its loss. It does not wait
- * for a store, which is never refused for good (H18). */
+ * for a deposit, which is never refused for good (H18). */
 static bool loss_stops_one_file(const char *there)
 {
 	static char block[600000];

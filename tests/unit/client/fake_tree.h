@@ -64,7 +64,7 @@ struct tree {
 	struct tree_stored stored[TREE_STORED];
 	uint16_t stored_count;
 	/* refuse data sent ahead, like an older node */
-	_Atomic bool cannot_store;
+	_Atomic bool cannot_deposit;
 	/* This many further writes with receipts get NOT_STORED. */
 	_Atomic int forget_stored;
 };
@@ -124,15 +124,15 @@ static inline void tree_attr(struct tree *tree, uint64_t ino,
 	reply->attr = &tree->attr;
 }
 
-static inline void tree_store(struct tree *tree,
-			      const DistributedFs__FileRequest *request,
-			      DistributedFs__FileReply *reply)
+static inline void tree_deposit(struct tree *tree,
+				const DistributedFs__FileRequest *request,
+				DistributedFs__FileReply *reply)
 {
 	struct tree_stored *stored = &tree->stored[tree->stored_count];
 
-	if (tree->cannot_store)
+	if (tree->cannot_deposit)
 		reply->err = RFS_ERR_INVALID;
-	if (tree->cannot_store || request->data.len == 0)
+	if (tree->cannot_deposit || request->data.len == 0)
 		return;
 	stored->bytes = request->data.len;
 	stored->data = malloc(stored->bytes);
@@ -336,7 +336,7 @@ tree_answer(void *ctx, const DistributedFs__FileRequest *request,
 		break;
 	case DISTRIBUTED_FS__FILE_OP__OP_WRITE:
 		if (request->flags & DISTRIBUTED_FS__WRITE_FLAG__WRITE_STORE)
-			tree_store(tree, request, reply);
+			tree_deposit(tree, request, reply);
 		else if (request->flags &
 			 DISTRIBUTED_FS__WRITE_FLAG__WRITE_STORED)
 			tree_append_stored(tree, request, reply);
@@ -365,7 +365,7 @@ tree_answer(void *ctx, const DistributedFs__FileRequest *request,
 	case DISTRIBUTED_FS__FILE_OP__OP_SETATTR:
 		if (request->flags &
 		    DISTRIBUTED_FS__SETATTR_FLAG__SET_AFTER_WRITE) {
-			if (tree->cannot_store) {
+			if (tree->cannot_deposit) {
 				reply->err = RFS_ERR_INVALID;
 				break;
 			}

@@ -1,5 +1,5 @@
-/* Appends whose data was stored beforehand, in several requests; synced
- * writes; commands that depend on the cluster's version. */
+/* Appends whose data was sent as deposits, in several requests; synced writes;
+ * commands that depend on the cluster's version. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -42,7 +42,7 @@ static DistributedFs__FileRequest write_of(uint64_t ino, uint32_t flags,
 	return request;
 }
 
-static enum rfs_err store(struct trio *trio, const void *data, size_t bytes)
+static enum rfs_err deposit(struct trio *trio, const void *data, size_t bytes)
 {
 	DistributedFs__FileRequest request = write_of(
 		0, DISTRIBUTED_FS__WRITE_FLAG__WRITE_STORE, data, bytes);
@@ -50,9 +50,9 @@ static enum rfs_err store(struct trio *trio, const void *data, size_t bytes)
 	return trio_ask(trio, 1, &request);
 }
 
-static enum rfs_err append_stored(struct trio *trio, uint32_t node,
-				  uint64_t ino, const void *receipts,
-				  size_t bytes)
+static enum rfs_err append_deposits(struct trio *trio, uint32_t node,
+				    uint64_t ino, const void *receipts,
+				    size_t bytes)
 {
 	DistributedFs__FileRequest request =
 		write_of(ino,
@@ -64,13 +64,13 @@ static enum rfs_err append_stored(struct trio *trio, uint32_t node,
 }
 
 /* Two pieces, of 'a' and of 'b'; their receipts. */
-static void store_two(struct trio *trio, uint8_t receipts[2 * RECEIPT_BYTES])
+static void deposit_two(struct trio *trio, uint8_t receipts[2 * RECEIPT_BYTES])
 {
 	uint8_t *piece = malloc(PIECE_BYTES);
 
 	for (int i = 0; i < 2; i++) {
 		memset(piece, 'a' + i, PIECE_BYTES);
-		assert_int_equal(store(trio, piece, PIECE_BYTES), RFS_ERR_OK);
+		assert_int_equal(deposit(trio, piece, PIECE_BYTES), RFS_ERR_OK);
 		assert_int_equal(trio->reply->data.len, RECEIPT_BYTES);
 		memcpy(receipts + i * RECEIPT_BYTES, trio->reply->data.data,
 		       RECEIPT_BYTES);
@@ -78,7 +78,7 @@ static void store_two(struct trio *trio, uint8_t receipts[2 * RECEIPT_BYTES])
 	free(piece);
 }
 
-static void stored_pieces_are_appended_in_one_step(void **state)
+static void deposits_are_appended_in_one_step(void **state)
 {
 	uint8_t receipts[2 * RECEIPT_BYTES];
 	struct trio *trio = *state;
@@ -86,12 +86,12 @@ static void stored_pieces_are_appended_in_one_step(void **state)
 	assert_int_equal(trio_put(trio, 1, "f", "123", 3), RFS_ERR_OK);
 	const uint64_t ino = trio->reply->attr->ino;
 
-	store_two(trio, receipts);
+	deposit_two(trio, receipts);
 	const uint64_t before = trio->last_index;
 
 	/* Any node takes the receipts of another. */
 	assert_int_equal(
-		append_stored(trio, 2, ino, receipts, sizeof(receipts)),
+		append_deposits(trio, 2, ino, receipts, sizeof(receipts)),
 		RFS_ERR_OK);
 	assert_int_equal(trio->last_index, before + 1);
 	assert_int_equal(trio->reply->attr->size, 3 + 2 * PIECE_BYTES);
@@ -110,14 +110,14 @@ static void receipts_are_void_once_the_members_have_changed(void **state)
 	assert_int_equal(trio_put(trio, 1, "f", "123", 3), RFS_ERR_OK);
 	const uint64_t ino = trio->reply->attr->ino;
 
-	store_two(trio, receipts);
+	deposit_two(trio, receipts);
 	trio_log_members(trio);
 	assert_int_equal(
-		append_stored(trio, 1, ino, receipts, sizeof(receipts)),
+		append_deposits(trio, 1, ino, receipts, sizeof(receipts)),
 		RFS_ERR_NOT_STORED);
-	store_two(trio, receipts);
+	deposit_two(trio, receipts);
 	assert_int_equal(
-		append_stored(trio, 1, ino, receipts, sizeof(receipts)),
+		append_deposits(trio, 1, ino, receipts, sizeof(receipts)),
 		RFS_ERR_OK);
 	assert_int_equal(trio->reply->attr->size, 3 + 2 * PIECE_BYTES);
 }
@@ -131,23 +131,23 @@ static void what_is_no_receipt_is_refused(void **state)
 	const uint64_t ino = trio->reply->attr->ino;
 	const uint64_t before = trio->last_index;
 
-	assert_int_equal(append_stored(trio, 1, ino, receipts, 0),
+	assert_int_equal(append_deposits(trio, 1, ino, receipts, 0),
 			 RFS_ERR_INVALID);
-	assert_int_equal(append_stored(trio, 1, ino, receipts, 7),
+	assert_int_equal(append_deposits(trio, 1, ino, receipts, 7),
 			 RFS_ERR_INVALID);
-	assert_int_equal(append_stored(trio, 1, ino, receipts, RECEIPT_BYTES),
+	assert_int_equal(append_deposits(trio, 1, ino, receipts, RECEIPT_BYTES),
 			 RFS_ERR_INVALID);
 	assert_int_equal(
-		append_stored(trio, 1, ino, receipts, sizeof(receipts)),
+		append_deposits(trio, 1, ino, receipts, sizeof(receipts)),
 		RFS_ERR_FBIG);
 	assert_int_equal(trio->last_index, before);
 }
 
-static void an_empty_piece_asks_whether_the_node_can_store(void **state)
+static void an_empty_piece_asks_whether_the_node_takes_deposits(void **state)
 {
 	struct trio *trio = *state;
 
-	assert_int_equal(store(trio, "", 0), RFS_ERR_OK);
+	assert_int_equal(deposit(trio, "", 0), RFS_ERR_OK);
 	assert_int_equal(trio->reply->data.len, 0);
 }
 
@@ -287,14 +287,14 @@ int main(void)
 {
 #define OF_THREE(test) cmocka_unit_test_setup_teardown(test, three, end)
 	const struct CMUnitTest tests[] = {
-		OF_THREE(stored_pieces_are_appended_in_one_step),
+		OF_THREE(deposits_are_appended_in_one_step),
 		OF_THREE(receipts_are_void_once_the_members_have_changed),
 		OF_THREE(a_synced_write_is_one_entry_with_its_data),
 		cmocka_unit_test_setup_teardown(
 			an_older_cluster_stores_a_synced_write_as_chunks,
 			trio_setup_old, end),
 		OF_THREE(what_is_no_receipt_is_refused),
-		OF_THREE(an_empty_piece_asks_whether_the_node_can_store),
+		OF_THREE(an_empty_piece_asks_whether_the_node_takes_deposits),
 		cmocka_unit_test_teardown(
 			a_new_cluster_has_all_features_while_a_node_is_away,
 			end),

@@ -14,7 +14,7 @@
 #include "client/mount/core/deleg_core_flush.h"
 #include "client/mount/core/deleg_core_full.h"
 #include "client/mount/core/deleg_core_ops.h"
-#include "client/mount/core/deleg_core_store.h"
+#include "client/mount/core/deleg_core_deposit.h"
 #include "storaged/core/batch.h"
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -78,7 +78,7 @@ static int tear_down(void **state)
 {
 	struct scene *scene = *state;
 
-	if (scene->core.outbox.stores != NULL) /* the test has failed */
+	if (scene->core.outbox.deposits != NULL) /* the test has failed */
 		outbox_fini(&scene->core.outbox);
 	deleg_core_stop(&scene->core);
 	while (sends(scene))
@@ -778,7 +778,7 @@ static void an_unmount_outlasts_the_end_of_the_session(void **state)
 	hear(scene, RFS_ERR_OK);
 }
 
-/* --- stores --- */
+/* --- deposits --- */
 
 static void begin_copy(struct scene *scene, uint64_t free_bytes)
 {
@@ -798,7 +798,7 @@ static void begin_copy(struct scene *scene, uint64_t free_bytes)
 	scene->core.stream.link_bytes = 4 * MIB;
 	scene->reply.free_bytes = free_bytes;
 	scene->reply.stored_part_bytes = MIB;
-	deleg_core_store_room(&scene->core, scene->now, &scene->reply);
+	deleg_core_deposit_room(&scene->core, scene->now, &scene->reply);
 }
 
 static enum deleg_core_step write_window(struct scene *scene, uint64_t number)
@@ -813,19 +813,19 @@ static enum deleg_core_step write_window(struct scene *scene, uint64_t number)
 	return deleg_core_write(&scene->core, scene->now, &change);
 }
 
-static void answer_store(struct scene *scene, enum rfs_err err)
+static void answer_deposit(struct scene *scene, enum rfs_err err)
 {
 	static uint8_t receipt[44] = {[0] = 9, [10] = MIB >> 16};
 
 	scene->now.raw_ns += 300 * NS_PER_MS;
-	struct outstore *store = deleg_core_store_next(
+	struct deposit *deposit = deleg_core_deposit_next(
 		&scene->core, scene->now, &scene->request, &scene->due_raw_ns);
 
-	assert_non_null(store);
+	assert_non_null(deposit);
 	assert_int_equal(scene->request.data.len, MIB);
 	scene->reply.data = (ProtobufCBinaryData){sizeof(receipt), receipt};
-	deleg_core_store_heard(&scene->core, scene->now, store, err,
-			       &scene->reply);
+	deleg_core_deposit_heard(&scene->core, scene->now, deposit, err,
+				 &scene->reply);
 }
 
 static void later_changes_wait_for_data_and_for_a_full_disk(void **state)
@@ -835,14 +835,14 @@ static void later_changes_wait_for_data_and_for_a_full_disk(void **state)
 	begin_copy(scene, 1024 * MIB);
 	assert_int_equal(write_window(scene, 0), DELEG_CORE_DONE);
 	assert_int_equal(make_dir(scene), DELEG_CORE_DONE);
-	answer_store(scene, RFS_ERR_NOSPC);
+	answer_deposit(scene, RFS_ERR_NOSPC);
 	assert_true(scene->request.accepted);
 	assert_true(scene->core.effects & DELEG_CORE_NO_ROOM);
 	assert_false(sends(scene));
-	answer_store(scene, RFS_ERR_OK);
+	answer_deposit(scene, RFS_ERR_OK);
 	assert_true(sends(scene));
 	hear(scene, RFS_ERR_NOT_STORED);
-	answer_store(scene, RFS_ERR_OK);
+	answer_deposit(scene, RFS_ERR_OK);
 	assert_true(sends(scene));
 	hear(scene, RFS_ERR_OK);
 	assert_int_equal(scene->core.done, 3);
@@ -866,9 +866,9 @@ static enum deleg_core_full_step judge(struct scene *scene,
 	assert_int_equal(judge(scene, OP(op), __VA_ARGS__),                    \
 			 DELEG_CORE_FULL_##step)
 
-static void send_the_store(struct scene *scene)
+static void send_the_deposit(struct scene *scene)
 {
-	answer_store(scene, RFS_ERR_OK);
+	answer_deposit(scene, RFS_ERR_OK);
 	assert_false(deleg_core_waits_for_room(&scene->core));
 	assert_true(sends(scene));
 	hear(scene, RFS_ERR_OK);
@@ -884,7 +884,7 @@ static void unrelated_requests_pass_a_wait_for_room(void **state)
 	assert_int_equal(write_window(scene, 0), DELEG_CORE_DONE);
 	assert_int_equal(make_dir(scene), DELEG_CORE_DONE);
 	ASSERT_STEP(WAIT, UNLINK, DIR, "old", old);
-	answer_store(scene, RFS_ERR_NOSPC);
+	answer_deposit(scene, RFS_ERR_NOSPC);
 	ASSERT_STEP(PASS, GETATTR, old, "", 0);
 	ASSERT_STEP(WAIT, GETATTR, FIRST_INO, "", 0);
 	ASSERT_STEP(WAIT, SETATTR, old, "", 0);
@@ -902,7 +902,7 @@ static void unrelated_requests_pass_a_wait_for_room(void **state)
 	assert_int_equal(attr.nlink, 3);
 	assert_false(
 		deleg_core_getattr(&scene->core, scene->now, FIRST_INO, &attr));
-	send_the_store(scene);
+	send_the_deposit(scene);
 }
 
 static void no_removal_passes_a_chmod_of_its_directory(void **state)
@@ -917,10 +917,10 @@ static void no_removal_passes_a_chmod_of_its_directory(void **state)
 	assert_int_equal(write_window(scene, 0), DELEG_CORE_DONE);
 	assert_int_equal(deleg_core_change(&scene->core, scene->now, &change),
 			 DELEG_CORE_DONE);
-	answer_store(scene, RFS_ERR_NOSPC);
+	answer_deposit(scene, RFS_ERR_NOSPC);
 	ASSERT_STEP(REFUSE, UNLINK, DIR, "old", 50);
 	ASSERT_STEP(WAIT, LOOKUP, DIR, "old", 0);
-	send_the_store(scene);
+	send_the_deposit(scene);
 }
 
 static void a_full_log_is_a_wait_for_room_too(void **state)
@@ -936,38 +936,38 @@ static void a_full_log_is_a_wait_for_room_too(void **state)
 	scene->now.raw_ns += NS_PER_SEC;
 }
 
-static void full_disks_get_one_store_at_a_time(void **state)
+static void full_disks_get_one_deposit_at_a_time(void **state)
 {
 	struct scene *scene = *state;
 
 	begin_copy(scene, 1024 * MIB);
 	for (uint64_t i = 0; i < 3; i++)
 		assert_int_equal(write_window(scene, i), DELEG_CORE_DONE);
-	answer_store(scene, RFS_ERR_NOSPC);
+	answer_deposit(scene, RFS_ERR_NOSPC);
 	scene->now.raw_ns += NS_PER_SEC;
-	struct outstore *store = deleg_core_store_next(
+	struct deposit *deposit = deleg_core_deposit_next(
 		&scene->core, scene->now, &scene->request, &scene->due_raw_ns);
 
-	assert_non_null(store);
+	assert_non_null(deposit);
 	assert_false(scene->request.may_wait);
-	assert_null(deleg_core_store_next(&scene->core, scene->now,
-					  &scene->request, &scene->due_raw_ns));
-	deleg_core_store_heard(&scene->core, scene->now, store, RFS_ERR_NOSPC,
-			       NULL);
+	assert_null(deleg_core_deposit_next(
+		&scene->core, scene->now, &scene->request, &scene->due_raw_ns));
+	deleg_core_deposit_heard(&scene->core, scene->now, deposit,
+				 RFS_ERR_NOSPC, NULL);
 }
 
-static void an_unknown_link_gets_short_and_few_stores(void **state)
+static void an_unknown_link_gets_short_and_few_deposits(void **state)
 {
 	struct scene *scene = *state;
 
 	begin_copy(scene, 1024 * MIB);
 	scene->core.stream.link_bytes = 0;
 	assert_int_equal(write_window(scene, 0), DELEG_CORE_DONE);
-	assert_int_equal(scene->core.outbox.stores->bytes, 256 * KIB);
+	assert_int_equal(scene->core.outbox.deposits->bytes, 256 * KIB);
 	assert_int_equal(write_window(scene, 1), DELEG_CORE_WAIT);
 }
 
-static void an_ending_delegation_is_renewed_unless_stores_fail(void **state)
+static void an_ending_delegation_is_renewed_unless_deposits_fail(void **state)
 {
 	struct scene *scene = *state;
 
@@ -978,7 +978,7 @@ static void an_ending_delegation_is_renewed_unless_stores_fail(void **state)
 	assert_true(sends(scene));
 	assert_int_equal(scene->request.flags, 0);
 	hear(scene, RFS_ERR_OK);
-	answer_store(scene, RFS_ERR_NO_QUORUM);
+	answer_deposit(scene, RFS_ERR_NO_QUORUM);
 	scene->now.raw_ns += 4 * NS_PER_SEC;
 	assert_false(sends(scene));
 }
@@ -1006,7 +1006,7 @@ static void refused_data_stops_the_mount(void **state)
 	assert_false(deleg_core_read_begin(
 		&scene->core, scene->now,
 		&(struct deleg_core_read){.ino = FIRST_INO}));
-	answer_store(scene, RFS_ERR_ROFS);
+	answer_deposit(scene, RFS_ERR_ROFS);
 	assert_returns(scene, 1);
 	hear(scene, RFS_ERR_OK);
 	assert_int_equal(scene->core.loss_err, RFS_ERR_ROFS);
@@ -1054,9 +1054,9 @@ int main(void)
 		TEST(unrelated_requests_pass_a_wait_for_room),
 		TEST(no_removal_passes_a_chmod_of_its_directory),
 		TEST(a_full_log_is_a_wait_for_room_too),
-		TEST(full_disks_get_one_store_at_a_time),
-		TEST(an_unknown_link_gets_short_and_few_stores),
-		TEST(an_ending_delegation_is_renewed_unless_stores_fail),
+		TEST(full_disks_get_one_deposit_at_a_time),
+		TEST(an_unknown_link_gets_short_and_few_deposits),
+		TEST(an_ending_delegation_is_renewed_unless_deposits_fail),
 		TEST(only_a_sync_of_little_data_ends_the_stream),
 		TEST(refused_data_stops_the_mount),
 		TEST(little_room_leaves_large_data_to_the_write_cache),

@@ -170,7 +170,7 @@ static void an_older_cluster_gets_the_data_first(void **state)
 	struct scene *s = *state;
 	struct handle *file = open_file(s);
 
-	s->tree.cannot_store = true;
+	s->tree.cannot_deposit = true;
 	put(s, file, "abc");
 	assert_false(set_mode(s, RFS_ERR_OK));
 	assert_int_equal(s->tree.setattrs, 0);

@@ -350,7 +350,7 @@ static void also_when_the_node_is_older_and_they_are_divided(void **state)
 {
 	struct scene *scene = *state;
 
-	scene->tree.cannot_store = true;
+	scene->tree.cannot_deposit = true;
 	append_large_records(scene);
 	assert_int_equal(scene->tree.stored_count, 0);
 }

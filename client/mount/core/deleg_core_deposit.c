@@ -1,22 +1,22 @@
-/* Divides delegated stores into groups that share a sync, and adapts the amount
- * of data in flight to the link. */
-#include "client/mount/core/deleg_core_store.h"
+/* Divides deposits into groups that share a sync, and adapts the amount of data
+ * in flight to the link. */
+#include "client/mount/core/deleg_core_deposit.h"
 
 #include <sys/param.h>
 
 #include "common/units.h"
 
-/* Batches wait on the link behind a delegated store, and a delegation lapses if
- * no batch arrives. So a delegated store is no longer than a batch until the
- * link has proved to be fast. */
+/* Batches wait on the link behind a deposit, and a delegation lapses if no
+ * batch arrives. So a deposit is no longer than a batch until the link has
+ * proved to be fast. */
 #define SHORT_WINDOW_BYTES ((uint64_t)COMMAND_INLINE_MAX_BYTES)
 
 /* The longest write inside a batch while a slow witness limits the traffic of
  * the log (N10). */
 #define SPARING_INLINE_BYTES KIB
 
-/* Uncommitted delegated stores (the backlog) are limited to what the cluster
- * takes in this time, because a recall or an fsync waits for them. */
+/* Uncommitted deposits (the backlog) are limited to what the cluster takes in
+ * this time, because a recall or an fsync waits for them. */
 #define BACKLOG_NS	  (2 * NS_PER_SEC)
 #define BACKLOG_BYTES_MIN (2 * SHORT_WINDOW_BYTES)
 #define BACKLOG_BYTES_MAX (64 * MIB)
@@ -32,8 +32,8 @@
 #define ROOM_VALID_NS	  (100 * NS_PER_MS)
 #define REFUSAL_VALID_NS  (5 * NS_PER_SEC)
 
-void deleg_core_store_room(struct deleg_core *core, struct deleg_core_now now,
-			   const DistributedFs__FileReply *reply)
+void deleg_core_deposit_room(struct deleg_core *core, struct deleg_core_now now,
+			     const DistributedFs__FileReply *reply)
 {
 	struct deleg_core_stream *stream = &core->stream;
 
@@ -56,7 +56,7 @@ static uint64_t backlog_bytes_max(const struct deleg_core_stream *stream)
 	return MAX(bytes, BACKLOG_BYTES_MIN);
 }
 
-size_t deleg_core_store_window_bytes(const struct deleg_core *core)
+size_t deleg_core_deposit_window_bytes(const struct deleg_core *core)
 {
 	const struct deleg_core_stream *stream = &core->stream;
 
@@ -65,7 +65,7 @@ size_t deleg_core_store_window_bytes(const struct deleg_core *core)
 		       : MIN(stream->window_bytes, SHORT_WINDOW_BYTES);
 }
 
-size_t deleg_core_store_inline_bytes(const struct deleg_core *core)
+size_t deleg_core_deposit_inline_bytes(const struct deleg_core *core)
 {
 	const struct deleg_core_stream *stream = &core->stream;
 
@@ -74,120 +74,121 @@ size_t deleg_core_store_inline_bytes(const struct deleg_core *core)
 		       : stream->inline_bytes_max;
 }
 
-bool deleg_core_store_is_full(const struct deleg_core *core)
+bool deleg_core_deposit_is_full(const struct deleg_core *core)
 {
-	return core->outbox.store_bytes >= backlog_bytes_max(&core->stream);
+	return core->outbox.deposit_bytes >= backlog_bytes_max(&core->stream);
 }
 
-static struct outstore *first_unsent(struct outstore *store)
+static struct deposit *first_unsent(struct deposit *deposit)
 {
-	while (store != NULL && store->state != OUTSTORE_UNSENT)
-		store = store->next;
-	return store;
+	while (deposit != NULL && deposit->state != DEPOSIT_UNSENT)
+		deposit = deposit->next;
+	return deposit;
 }
 
-/* After NOSPC only one delegated store is sent at a time, because each refused
- * attempt leaves a copy on the nodes that still have room. */
+/* After NOSPC only one deposit is sent at a time, because each refused attempt
+ * leaves a copy on the nodes that still have room. */
 static uint32_t sent_count_max(const struct deleg_core_stream *stream)
 {
-	return stream->err == RFS_ERR_NOSPC ? 1 : DELEG_CORE_STORES_MAX;
+	return stream->err == RFS_ERR_NOSPC ? 1 : DELEG_CORE_DEPOSITS_MAX;
 }
 
 static bool fills_group(const struct deleg_core_stream *stream,
-			const struct outstore *store)
+			const struct deposit *deposit)
 {
 	return stream->group.count + 1 >= sent_count_max(stream) / GROUPS ||
-	       stream->group.bytes + store->bytes >=
+	       stream->group.bytes + deposit->bytes >=
 		       backlog_bytes_max(stream) / GROUPS;
 }
 
-/* Returns when the delegated store may be sent. The node syncs a group when it
- * gets the request that is marked as the group's last. So the newest delegated
- * store is held back until another one follows, or until its group is due. */
+/* Returns when the deposit may be sent. The node syncs a group when it gets the
+ * request that is marked as the group's last. So the newest deposit is held
+ * back until another one follows, or until its group is due. */
 static int64_t send_raw_ns(const struct deleg_core *core,
-			   const struct outstore *store, bool is_latest)
+			   const struct deposit *deposit, bool is_latest)
 {
 	const struct deleg_core_stream *stream = &core->stream;
 
-	if (!is_latest || fills_group(stream, store) ||
+	if (!is_latest || fills_group(stream, deposit) ||
 	    deleg_core_is_urgent(core))
 		return stream->retry_raw_ns;
 	return MAX(stream->retry_raw_ns,
 		   stream->group.since_raw_ns + deleg_core_gather_ns(core));
 }
 
-struct outstore *deleg_core_store_next(struct deleg_core *core,
-				       struct deleg_core_now now,
-				       DistributedFs__FileRequest *request,
-				       int64_t *due_raw_ns)
+struct deposit *deleg_core_deposit_next(struct deleg_core *core,
+					struct deleg_core_now now,
+					DistributedFs__FileRequest *request,
+					int64_t *due_raw_ns)
 {
 	struct deleg_core_stream *stream = &core->stream;
-	struct outstore *store = first_unsent(core->outbox.stores);
+	struct deposit *deposit = first_unsent(core->outbox.deposits);
 
 	*due_raw_ns = INT64_MAX;
-	if (store == NULL || stream->sent_count >= sent_count_max(stream))
+	if (deposit == NULL || stream->sent_count >= sent_count_max(stream))
 		return NULL;
-	const bool is_latest = first_unsent(store->next) == NULL;
+	const bool is_latest = first_unsent(deposit->next) == NULL;
 
 	if (stream->group.count == 0)
-		stream->group.since_raw_ns = store->since_raw_ns;
-	*due_raw_ns = send_raw_ns(core, store, is_latest);
+		stream->group.since_raw_ns = deposit->since_raw_ns;
+	*due_raw_ns = send_raw_ns(core, deposit, is_latest);
 	if (now.raw_ns < *due_raw_ns)
 		return NULL;
-	store->state = OUTSTORE_SENT;
-	store->err = RFS_ERR_OK;
-	store->ends_group = is_latest || fills_group(stream, store);
+	deposit->state = DEPOSIT_SENT;
+	deposit->err = RFS_ERR_OK;
+	deposit->ends_group = is_latest || fills_group(stream, deposit);
 	request->op = DISTRIBUTED_FS__FILE_OP__OP_WRITE;
 	request->flags = DISTRIBUTED_FS__WRITE_FLAG__WRITE_STORE;
-	request->data = (ProtobufCBinaryData){store->bytes, store->data};
+	request->data = (ProtobufCBinaryData){deposit->bytes, deposit->data};
 	request->cookie = stream->group.number;
 	request->accepted = true;
 	request->shares_syncs = true;
-	request->may_wait = !store->ends_group;
-	request->stream_width = DELEG_CORE_STORES_MAX;
+	request->may_wait = !deposit->ends_group;
+	request->stream_width = DELEG_CORE_DEPOSITS_MAX;
 	stream->sent_count++;
 	stream->group.count++;
-	stream->group.bytes += store->bytes;
-	if (store->ends_group)
+	stream->group.bytes += deposit->bytes;
+	if (deposit->ends_group)
 		stream->group = (struct deleg_core_group){
 			.number = stream->group.number + 1};
-	return store;
+	return deposit;
 }
 
 /* Estimates how much data the cluster takes in BACKLOG_NS. An answer within
  * that time never lowers the estimate, because with little data it shows only
  * the latency. */
 static void fit_backlog(struct deleg_core_stream *stream,
-			const struct outstore *store, int64_t now_ns)
+			const struct deposit *deposit, int64_t now_ns)
 {
-	const int64_t took_ns = MAX(now_ns - store->since_raw_ns, 1);
-	const uint64_t bytes =
-		store->backlog_bytes * (uint64_t)BACKLOG_NS / (uint64_t)took_ns;
+	const int64_t took_ns = MAX(now_ns - deposit->since_raw_ns, 1);
+	const uint64_t bytes = deposit->backlog_bytes * (uint64_t)BACKLOG_NS /
+			       (uint64_t)took_ns;
 
 	if (took_ns > BACKLOG_NS || bytes > stream->link_bytes)
 		stream->link_bytes = MIN(bytes, BACKLOG_BYTES_MAX);
 }
 
-void deleg_core_store_heard(struct deleg_core *core, struct deleg_core_now now,
-			    struct outstore *store, enum rfs_err err,
-			    const DistributedFs__FileReply *reply)
+void deleg_core_deposit_heard(struct deleg_core *core,
+			      struct deleg_core_now now,
+			      struct deposit *deposit, enum rfs_err err,
+			      const DistributedFs__FileReply *reply)
 {
 	struct deleg_core_stream *stream = &core->stream;
 
 	if (stream->sent_count-- >= sent_count_max(stream))
-		core->effects |= DELEG_CORE_STORE;
+		core->effects |= DELEG_CORE_DEPOSIT;
 	stream->err = err;
-	if (!outbox_take_back(store))
+	if (!outbox_take_back(deposit))
 		return;
 	if (err == RFS_ERR_OK)
-		err = outbox_stored(
-			&core->outbox, store,
+		err = outbox_deposited(
+			&core->outbox, deposit,
 			(struct bytes){reply->data.data, reply->data.len});
-	if (err != RFS_ERR_OK || store->ends_group || store->next == NULL ||
-	    store->next->state != OUTSTORE_SENT)
+	if (err != RFS_ERR_OK || deposit->ends_group || deposit->next == NULL ||
+	    deposit->next->state != DEPOSIT_SENT)
 		core->effects |= DELEG_CORE_FLUSH;
 	if (err == RFS_ERR_OK) {
-		fit_backlog(stream, store, now.raw_ns);
+		fit_backlog(stream, deposit, now.raw_ns);
 		return;
 	}
 	if (err == RFS_ERR_NOSPC)
@@ -199,6 +200,6 @@ void deleg_core_store_heard(struct deleg_core *core, struct deleg_core_now now,
 	/* End the delegation, so that later writes go to the cluster and
 	 * programs get the error themselves. */
 	deleg_core_begin_end(core);
-	store->err = err;
+	deposit->err = err;
 	stream->retry_raw_ns = now.raw_ns + AGAIN_NS;
 }
