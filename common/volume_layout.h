@@ -1,5 +1,5 @@
-/* The names in a directory of volumes (SERVICES.md). The drivers make them, and
- * storaged and a restore recognise volumes by them. */
+/* The names in a pool, which is a directory of volumes (SERVICES.md). The
+ * drivers make them, and storaged and a restore recognise volumes by them. */
 #ifndef RAFTFS_COMMON_VOLUME_LAYOUT_H
 #define RAFTFS_COMMON_VOLUME_LAYOUT_H
 
@@ -8,16 +8,16 @@
 #define VOLUME_DOCKER_ROOT "/docker-volumes"
 
 /* In a root. */
-#define STORE_SNAPSHOTS ".snapshots"
-#define STORE_WORK	".work"
-#define STORE_TRASH	".trash"
+#define POOL_SNAPSHOTS ".snapshots"
+#define POOL_WORK      ".work"
+#define POOL_TRASH     ".trash"
 
 /* In a volume. */
-#define STORE_RECORD "record"
-#define STORE_CLAIMS "claims"
-#define STORE_DATA   "data"
+#define POOL_RECORD "record"
+#define POOL_CLAIMS "claims"
+#define POOL_DATA   "data"
 
 /* Extended attributes of a volume, one for each mount. */
-#define STORE_MOUNT_PREFIX "trusted.volume.mount."
+#define POOL_MOUNT_PREFIX "trusted.volume.mount."
 
 #endif

@@ -1,8 +1,8 @@
 /* A table of frame types, with the message that each carries and its handler.
  *
  *	static const struct dispatch handlers[] = {
- *		DISPATCH(FRAME_STORE_FORWARD, store_forward, on_forward),
- *		DISPATCH_KEEP(FRAME_STORE_CHUNK_PUT, chunk_put, on_chunk_put),
+ *		DISPATCH(FRAME_STORAGE_FORWARD, storage_forward, on_forward),
+ *		DISPATCH_KEEP(FRAME_STORAGE_CHUNK_PUT, chunk_put, on_chunk_put),
  *		DISPATCH_END,
  *	};
  *

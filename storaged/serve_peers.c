@@ -43,7 +43,7 @@ static void reply(struct inbound *in, enum frame_type type,
 
 static const char *refusal(const struct serve_peers_deps *deps,
 			   struct conn *conn,
-			   const DistributedFs__StoreHello *hello)
+			   const DistributedFs__StorageHello *hello)
 {
 	const struct member *member = members_find(deps->members, hello->node);
 
@@ -62,10 +62,10 @@ static const char *refusal(const struct serve_peers_deps *deps,
 
 static struct link *judge_hello(const struct serve_peers_deps *deps,
 				struct inbound *in,
-				const DistributedFs__StoreHello *hello)
+				const DistributedFs__StorageHello *hello)
 {
-	DistributedFs__StoreHelloReply answer =
-		DISTRIBUTED_FS__STORE_HELLO_REPLY__INIT;
+	DistributedFs__StorageHelloReply answer =
+		DISTRIBUTED_FS__STORAGE_HELLO_REPLY__INIT;
 	const char *why = refusal(deps, in->conn, hello);
 	struct link *link = links_find(in->links, hello->node);
 	char taken[LINK_REFUSED_MAX];
@@ -87,7 +87,7 @@ static struct link *judge_hello(const struct serve_peers_deps *deps,
 		answer.err = RFS_ERR_DENIED;
 		answer.reason = (char *)why;
 	}
-	reply(in, FRAME_STORE_HELLO_REPLY, &answer.base);
+	reply(in, FRAME_STORAGE_HELLO_REPLY, &answer.base);
 	if (!why)
 		return link;
 	/* A refusal says nothing about a peer that is connected. */
@@ -102,11 +102,11 @@ struct link *serve_peers_hello(const struct serve_peers_deps *deps,
 			       struct inbound *in, const struct frame *frame)
 {
 	struct link *link = NULL;
-	DistributedFs__StoreHello *hello = NULL;
+	DistributedFs__StorageHello *hello = NULL;
 
-	if (frame->type == FRAME_STORE_HELLO)
-		hello = (DistributedFs__StoreHello *)frame_unpack(
-			frame, &distributed_fs__store_hello__descriptor);
+	if (frame->type == FRAME_STORAGE_HELLO)
+		hello = (DistributedFs__StorageHello *)frame_unpack(
+			frame, &distributed_fs__storage_hello__descriptor);
 	if (hello)
 		link = judge_hello(deps, in, hello);
 	frame_free(hello);
@@ -125,8 +125,8 @@ static void forward_done(void *ctx, enum rfs_err err, uint64_t index,
 			 uint64_t term)
 {
 	struct forward *forward = ctx;
-	DistributedFs__StoreForwardDone done =
-		DISTRIBUTED_FS__STORE_FORWARD_DONE__INIT;
+	DistributedFs__StorageForwardDone done =
+		DISTRIBUTED_FS__STORAGE_FORWARD_DONE__INIT;
 
 	done.id = forward->id;
 	done.err = err;
@@ -136,9 +136,9 @@ static void forward_done(void *ctx, enum rfs_err err, uint64_t index,
 	 * If the answer is lost, it asks again after a while. */
 	if (err == RFS_ERR_OK && forward->numbered)
 		(void)!inbound_send_lazily(
-			forward->in, FRAME_STORE_FORWARD_DONE, &done.base);
+			forward->in, FRAME_STORAGE_FORWARD_DONE, &done.base);
 	else
-		reply(forward->in, FRAME_STORE_FORWARD_DONE, &done.base);
+		reply(forward->in, FRAME_STORAGE_FORWARD_DONE, &done.base);
 	inbound_release(forward->in, 0);
 	free(forward);
 }
@@ -147,7 +147,7 @@ static void on_forward(void *ctx, void *message)
 {
 	const struct call *call = ctx;
 	struct inbound *in = call->in;
-	const DistributedFs__StoreForward *asked = message;
+	const DistributedFs__StorageForward *asked = message;
 	struct forward *forward = malloc(sizeof(*forward));
 
 	CHECK(forward != NULL);
@@ -188,11 +188,11 @@ static void chunk_read(void *ctx, enum rfs_err err, const uint8_t *data,
 	done.err = err;
 	done.data.data = (uint8_t *)data;
 	done.data.len = bytes;
-	if (inbound_send(sending->in, FRAME_STORE_CHUNK_GET_DONE, &done.base) ==
-	    RFS_ERR_FULL) {
+	if (inbound_send(sending->in, FRAME_STORAGE_CHUNK_GET_DONE,
+			 &done.base) == RFS_ERR_FULL) {
 		done.err = RFS_ERR_CLOSED;
 		done.data.len = 0;
-		reply(sending->in, FRAME_STORE_CHUNK_GET_DONE, &done.base);
+		reply(sending->in, FRAME_STORAGE_CHUNK_GET_DONE, &done.base);
 	}
 	inbound_release(sending->in, 0);
 	free(sending);
@@ -257,7 +257,7 @@ static void chunks_synced(void *ctx, uint64_t durable)
 
 	done.id = sending->id;
 	done.durable = durable;
-	reply(sending->in, FRAME_STORE_CHUNK_SYNC_DONE, &done.base);
+	reply(sending->in, FRAME_STORAGE_CHUNK_SYNC_DONE, &done.base);
 	inbound_release(sending->in, 0);
 	free(sending);
 }
@@ -304,17 +304,17 @@ static void on_control(void *ctx, void *message)
 		control_report(call->deps->control, asked->request, &answer);
 	done.id = asked->id;
 	done.reply = &answer;
-	reply(in, FRAME_STORE_CONTROL_DONE, &done.base);
+	reply(in, FRAME_STORAGE_CONTROL_DONE, &done.base);
 }
 
 /* --- the table --- */
 
 static const struct dispatch handlers[] = {
-	DISPATCH(FRAME_STORE_FORWARD, store_forward, on_forward),
-	DISPATCH(FRAME_STORE_CHUNK_PUT, chunk_put, on_chunk_put),
-	DISPATCH(FRAME_STORE_CHUNK_GET, chunk_get, on_chunk_get),
-	DISPATCH(FRAME_STORE_CHUNK_SYNC, chunk_sync, on_chunk_sync),
-	DISPATCH(FRAME_STORE_CONTROL, peer_control, on_control),
+	DISPATCH(FRAME_STORAGE_FORWARD, storage_forward, on_forward),
+	DISPATCH(FRAME_STORAGE_CHUNK_PUT, chunk_put, on_chunk_put),
+	DISPATCH(FRAME_STORAGE_CHUNK_GET, chunk_get, on_chunk_get),
+	DISPATCH(FRAME_STORAGE_CHUNK_SYNC, chunk_sync, on_chunk_sync),
+	DISPATCH(FRAME_STORAGE_CONTROL, peer_control, on_control),
 	DISPATCH_END,
 };
 

@@ -111,7 +111,7 @@ static bool is_state_of_cluster(const char *name)
 {
 	return has_prefix(name, MUTE_PREFIX) ||
 	       has_prefix(name, SCHEDULES_PREFIX) ||
-	       has_prefix(name, STORE_MOUNT_PREFIX);
+	       has_prefix(name, POOL_MOUNT_PREFIX);
 }
 
 /* An equal value is not set again: a user may not set a security label. */

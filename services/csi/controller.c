@@ -88,7 +88,7 @@ static void add_condition(const struct rpc *rpc, const struct volume *volume,
 
 	m->reply.status = &m->status;
 	m->status.condition = &m->condition;
-	if (volume_measure(rpc_store(rpc), volume, &usage) == RFS_ERR_OK) {
+	if (volume_measure(rpc_pool(rpc), volume, &usage) == RFS_ERR_OK) {
 		rpc_judge_usage(&usage, &m->condition);
 	} else {
 		m->condition.is_abnormal = true;
@@ -169,7 +169,7 @@ static void create_volume(struct rpc *rpc)
 	struct volume volume;
 
 	if (!take_spec(rpc, &spec) ||
-	    !rpc_check(rpc, volume_create(rpc_store(rpc), &spec, COPY_WAIT_NS,
+	    !rpc_check(rpc, volume_create(rpc_pool(rpc), &spec, COPY_WAIT_NS,
 					  &volume)))
 		return;
 	if (!volume.is_ready) {
@@ -192,7 +192,7 @@ static void delete_volume(struct rpc *rpc)
 {
 	const Csi__VolumeId *request = rpc->request;
 
-	rpc_finish(rpc, volume_delete(rpc_store(rpc), VOLUME_KIND_VOLUME,
+	rpc_finish(rpc, volume_delete(rpc_pool(rpc), VOLUME_KIND_VOLUME,
 				      request->volume_id));
 }
 
@@ -202,7 +202,7 @@ static void get_volume(struct rpc *rpc)
 	struct volume_message message;
 	struct volume volume;
 
-	if (!rpc_check(rpc, volume_find(rpc_store(rpc), VOLUME_KIND_VOLUME,
+	if (!rpc_check(rpc, volume_find(rpc_pool(rpc), VOLUME_KIND_VOLUME,
 					request->volume_id, &volume)))
 		return;
 	describe_volume(&volume, &message);
@@ -229,7 +229,7 @@ static void expand_volume(struct rpc *rpc)
 			   "capacity_range names no size");
 		return;
 	}
-	if (!rpc_check(rpc, volume_expand(rpc_store(rpc), request->volume_id,
+	if (!rpc_check(rpc, volume_expand(rpc_pool(rpc), request->volume_id,
 					  bytes, &volume)))
 		return;
 	if (spec.bytes_most != 0 && volume.bytes > spec.bytes_most)
@@ -280,8 +280,8 @@ static void get_capacity(struct rpc *rpc)
 			return;
 		}
 	}
-	if (rpc_check(rpc, volume_store_space(rpc_store(rpc), &total_bytes,
-					      &free_bytes)))
+	if (rpc_check(rpc, volume_pool_space(rpc_pool(rpc), &total_bytes,
+					     &free_bytes)))
 		reply_size(rpc, free_bytes);
 }
 
@@ -300,7 +300,7 @@ static void create_snapshot(struct rpc *rpc)
 
 	if (!take_parameters(rpc, request->parameters, request->n_parameters,
 			     &spec) ||
-	    !rpc_check(rpc, volume_create(rpc_store(rpc), &spec, 0, &snapshot)))
+	    !rpc_check(rpc, volume_create(rpc_pool(rpc), &spec, 0, &snapshot)))
 		return;
 	describe_snapshot(&snapshot, &message);
 	rpc_reply(rpc, &message.reply.base);
@@ -310,7 +310,7 @@ static void delete_snapshot(struct rpc *rpc)
 {
 	const Csi__SnapshotId *request = rpc->request;
 
-	rpc_finish(rpc, volume_delete(rpc_store(rpc), VOLUME_KIND_SNAPSHOT,
+	rpc_finish(rpc, volume_delete(rpc_pool(rpc), VOLUME_KIND_SNAPSHOT,
 				      request->snapshot_id));
 }
 
@@ -346,7 +346,7 @@ static bool read_page(struct rpc *rpc, enum volume_kind kind,
 			rpc, CODE_ABORTED,
 			"starting_token is not from this driver: list "
 			"from the start");
-	if (!rpc_check(rpc, volume_list(rpc_store(rpc), &query, &page->volumes,
+	if (!rpc_check(rpc, volume_list(rpc_pool(rpc), &query, &page->volumes,
 					&page->count, &has_more)))
 		return false;
 	if (has_more)
@@ -413,7 +413,7 @@ static void list_one_snapshot(struct rpc *rpc, const Csi__List *request)
 	struct volume snapshot;
 	struct volume_page page = {.volumes = &snapshot};
 	const enum rfs_err err =
-		volume_find(rpc_store(rpc), VOLUME_KIND_SNAPSHOT,
+		volume_find(rpc_pool(rpc), VOLUME_KIND_SNAPSHOT,
 			    request->snapshot_id, &snapshot);
 
 	if (err == RFS_ERR_OK &&

@@ -40,8 +40,7 @@ static void probe(struct rpc *rpc)
 	Csi__Readiness reply = CSI__READINESS__INIT;
 	Csi__Flag ready = CSI__FLAG__INIT;
 
-	ready.value =
-		volume_store_probe(rpc_store(rpc), PROBE_NS) == RFS_ERR_OK;
+	ready.value = volume_pool_probe(rpc_pool(rpc), PROBE_NS) == RFS_ERR_OK;
 	if (!ready.value)
 		log_warn("not ready: %s", volume_reason());
 	reply.ready = &ready;

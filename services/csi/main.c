@@ -38,7 +38,7 @@ static const char usage[] =
 struct csi_server {
 	const char *endpoint;
 	char host_name[HOST_NAME_MAX + 1];
-	struct volume_store_config config;
+	struct volume_pool_config config;
 	struct csi_driver driver;
 	struct jobs jobs;
 	struct callers *callers;
@@ -148,9 +148,9 @@ static void *tend_mounts(void *ctx)
 	const struct csi_driver *driver = ctx;
 
 	volume_host_upgrade(&driver->host);
-	users_follow(&(struct users_host){driver->store, driver->host.driver,
+	users_follow(&(struct users_host){driver->pool, driver->host.driver,
 					  driver->node_id},
-		     volume_store_current);
+		     volume_pool_current);
 	return NULL;
 }
 
@@ -185,12 +185,12 @@ static bool start(struct csi_server *server, struct ev_loop *loop)
 
 	watch_signal(server, loop, &server->stops[0], SIGTERM);
 	watch_signal(server, loop, &server->stops[1], SIGINT);
-	if (volume_store_open(&server->config, &driver->store) != RFS_ERR_OK) {
+	if (volume_pool_open(&server->config, &driver->pool) != RFS_ERR_OK) {
 		log_error("%s", volume_reason());
 		return false;
 	}
 	driver->labels_node = server->kubelets.count > 0 &&
-			      volume_store_is_on_node(driver->store);
+			      volume_pool_is_on_node(driver->pool);
 	if (jobs_init(&server->jobs, loop, driver) != RFS_ERR_OK)
 		return false;
 	server->callers = callers_new(loop, &server->jobs.service);

@@ -59,7 +59,7 @@ static bool mount_volume(struct rpc *rpc, const struct volume *volume,
 {
 	const struct volume_host *host = &rpc->driver->host;
 	const bool is_new = !volume_host_is_mounted(host, path);
-	const struct users_host user = {rpc_store(rpc), host->driver,
+	const struct users_host user = {rpc_pool(rpc), host->driver,
 					rpc->driver->node_id};
 
 	if (!rpc_check(rpc, volume_host_mount(host, volume, options, path)))

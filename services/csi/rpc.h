@@ -19,7 +19,7 @@ struct csi_driver {
 	 * where the controller's helpers can run. */
 	bool labels_node;
 	struct volume_host host;
-	struct volume_store *store;
+	struct volume_pool *pool;
 };
 
 struct rpc {
@@ -33,9 +33,9 @@ struct rpc {
 	char reason[VOLUME_REASON_BYTES];
 };
 
-static inline struct volume_store *rpc_store(const struct rpc *rpc)
+static inline struct volume_pool *rpc_pool(const struct rpc *rpc)
 {
-	return volume_store_current(rpc->driver->store);
+	return volume_pool_current(rpc->driver->pool);
 }
 
 /* The slowest thing that a method waits for. Each lane has its own threads, so

@@ -229,11 +229,11 @@ bool take_parameters(struct rpc *rpc, Csi__Pair *const *pairs, size_t count,
 bool take_volume(struct rpc *rpc, const char *id, Csi__Pair *const *context,
 		 size_t count, struct volume *volume)
 {
-	struct volume_store *store = rpc_store(rpc);
+	struct volume_pool *pool = rpc_pool(rpc);
 	const Csi__Pair *path = take_context_pair(context, count, CONTEXT_PATH);
 
 	if (path != NULL)
 		return rpc_check(
-			rpc, volume_find_directory(store, path->value, volume));
-	return rpc_check(rpc, volume_locate(store, id, volume));
+			rpc, volume_find_directory(pool, path->value, volume));
+	return rpc_check(rpc, volume_locate(pool, id, volume));
 }

@@ -60,7 +60,7 @@ static const char *users_path(const char *id, char path[VOLUME_PATH_BYTES])
 }
 
 enum rfs_err attach_add_user(const struct attach *attach,
-			     struct volume_store *store, const char *id,
+			     struct volume_pool *pool, const char *id,
 			     const char *user)
 {
 	char path[VOLUME_PATH_BYTES];
@@ -68,8 +68,8 @@ enum rfs_err attach_add_user(const struct attach *attach,
 	enum rfs_err err =
 		namefile_change(ATTACH_CLAIMED, NAMEFILE_ADD_IF_MISSING, id);
 
-	if (err || (err = volume_claim(store, id, attach->claimant)) ||
-	    (err = volume_find(store, VOLUME_KIND_VOLUME, id, &volume)) ||
+	if (err || (err = volume_claim(pool, id, attach->claimant)) ||
+	    (err = volume_find(pool, VOLUME_KIND_VOLUME, id, &volume)) ||
 	    (err = volume_host_mount(&attach->host, &volume,
 				     volume.record.options,
 				     attach_path(id, path))))
@@ -148,12 +148,12 @@ enum rfs_err attach_unmount(const struct attach *attach, const char *id)
 }
 
 enum rfs_err attach_release(const struct attach *attach,
-			    struct volume_store *store, const char *id)
+			    struct volume_pool *pool, const char *id)
 {
 	enum rfs_err err = attach_unmount(attach, id);
 
 	if (err || has_users(id) ||
-	    (err = volume_release(store, id, attach->claimant)))
+	    (err = volume_release(pool, id, attach->claimant)))
 		return err;
 	return namefile_change(ATTACH_CLAIMED, NAMEFILE_REMOVE_ONE, id);
 }

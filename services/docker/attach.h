@@ -8,7 +8,7 @@
  * and end with the mounts at a reboot.
  *
  * Any thread, but one at a time for a volume. Ids are valid. Errors are those
- * of store.h and host.h, and set volume_reason(). */
+ * of pool.h and host.h, and set volume_reason(). */
 #ifndef RAFTFS_SERVICES_DOCKER_ATTACH_H
 #define RAFTFS_SERVICES_DOCKER_ATTACH_H
 
@@ -34,7 +34,7 @@ const char *attach_path(const char *id, char path[VOLUME_PATH_BYTES]);
 /* Users are counted, because `docker cp` mounts and unmounts with the id of a
  * container that goes on running. */
 RFS_MUST_USE enum rfs_err attach_add_user(const struct attach *attach,
-					  struct volume_store *store,
+					  struct volume_pool *pool,
 					  const char *id, const char *user);
 RFS_MUST_USE enum rfs_err attach_remove_user(const char *id, const char *user);
 
@@ -49,7 +49,7 @@ RFS_MUST_USE enum rfs_err attach_unmount(const struct attach *attach,
 
 /* Like attach_unmount(), and then releases the claim. */
 RFS_MUST_USE enum rfs_err attach_release(const struct attach *attach,
-					 struct volume_store *store,
+					 struct volume_pool *pool,
 					 const char *id);
 
 #endif

@@ -41,10 +41,10 @@ static bool take_option(int letter, const char *text,
 
 	switch (letter) {
 	case 's':
-		config->store.source = text;
+		config->pool.source = text;
 		return true;
 	case 'r':
-		config->store.root = text;
+		config->pool.root = text;
 		return (text[0] == '/' &&
 			value_path(text, root, sizeof(root))) ||
 		       value_refuse("an absolute path without \"..\"");
@@ -127,7 +127,7 @@ static int serve(const struct plugin_config *config)
 	struct MHD_Daemon *server = plugin_http_start(plugin, listener);
 
 	if (server != NULL) {
-		log_notice("serving the volumes in %s", config->store.root);
+		log_notice("serving the volumes in %s", config->pool.root);
 		sigwait(&stops, &number);
 		plugin_http_drain(server, DRAIN_NS);
 	} else {
@@ -141,7 +141,7 @@ static int serve(const struct plugin_config *config)
 
 int main(int argc, char **argv)
 {
-	struct plugin_config config = {.store.root = ROOT,
+	struct plugin_config config = {.pool.root = ROOT,
 				       .wait_ns = 30 * NS_PER_SEC};
 	int lock;
 

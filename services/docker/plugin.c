@@ -47,12 +47,12 @@ struct volume_lock {
 struct plugin {
 	struct plugin_config config;
 	struct attach attach;
-	struct volume_store *_Atomic store; /* NULL until it is configured */
-	struct volume_store *first_store;   /* under the lock */
+	struct volume_pool *_Atomic pool; /* NULL until it is configured */
+	struct volume_pool *first_pool;	  /* under the lock */
 	atomic_bool is_cluster_away;
 	atomic_int rounds_left;
 
-	pthread_mutex_t lock; /* for opening the store, and for the rest */
+	pthread_mutex_t lock; /* for opening the pool, and for the rest */
 	pthread_cond_t unlocked;
 	struct volume_lock *locks;
 };
@@ -114,20 +114,20 @@ static bool uses_sample(const char *source)
 	return is_sample;
 }
 
-static enum rfs_err open_store(struct plugin *plugin)
+static enum rfs_err open_pool(struct plugin *plugin)
 {
 	enum rfs_err err = RFS_ERR_OK;
 
 	pthread_mutex_lock(&plugin->lock);
-	struct volume_store *store = plugin->first_store;
+	struct volume_pool *pool = plugin->first_pool;
 
-	if (store == NULL && uses_sample(plugin->config.store.source))
+	if (pool == NULL && uses_sample(plugin->config.pool.source))
 		err = volume_fail(RFS_ERR_INVALID,
 				  RAFTFS_CONF " is only the sample");
-	else if (store == NULL)
-		err = volume_store_open(&plugin->config.store, &store);
-	plugin->first_store = store;
-	plugin->store = store != NULL ? volume_store_current(store) : NULL;
+	else if (pool == NULL)
+		err = volume_pool_open(&plugin->config.pool, &pool);
+	plugin->first_pool = pool;
+	plugin->pool = pool != NULL ? volume_pool_current(pool) : NULL;
 	pthread_mutex_unlock(&plugin->lock);
 	if (err != RFS_ERR_OK)
 		return volume_fail(RFS_ERR_INVALID,
@@ -141,13 +141,13 @@ static enum rfs_err open_store(struct plugin *plugin)
  */
 static enum rfs_err reach_cluster(struct plugin *plugin, int64_t limit_ns)
 {
-	enum rfs_err err = open_store(plugin);
+	enum rfs_err err = open_pool(plugin);
 
 	if (err != RFS_ERR_OK)
 		return err;
-	err = volume_store_probe(plugin->store, limit_ns);
-	if (err == RFS_ERR_OTHER_CLUSTER && open_store(plugin) == RFS_ERR_OK)
-		err = volume_store_probe(plugin->store, limit_ns);
+	err = volume_pool_probe(plugin->pool, limit_ns);
+	if (err == RFS_ERR_OTHER_CLUSTER && open_pool(plugin) == RFS_ERR_OK)
+		err = volume_pool_probe(plugin->pool, limit_ns);
 	plugin->is_cluster_away = err != RFS_ERR_OK;
 	return err ? volume_fail(err, "%s; see `raftfs status`",
 				 volume_reason())
@@ -170,7 +170,7 @@ static enum rfs_err await_cluster(struct plugin *plugin)
 static enum rfs_err find_volume(struct plugin *plugin, const char *id,
 				struct volume *volume)
 {
-	const enum rfs_err err = volume_find(volume_store_brief(plugin->store),
+	const enum rfs_err err = volume_find(volume_pool_brief(plugin->pool),
 					     VOLUME_KIND_VOLUME, id, volume);
 
 	if (err == RFS_ERR_OK || err == RFS_ERR_NOENT)
@@ -208,7 +208,7 @@ static json_t *fetch_names(struct plugin *plugin)
 	size_t count;
 
 	if (!cluster_answers(plugin) ||
-	    volume_list(volume_store_brief(plugin->store), &all, &list, &count,
+	    volume_list(volume_pool_brief(plugin->pool), &all, &list, &count,
 			&has_more))
 		return NULL;
 	json_t *names = json_array();
@@ -254,13 +254,13 @@ static void describe_status(struct plugin *plugin, const struct volume *volume,
 		json_object_set_new(status, "files",
 				    json_integer((json_int_t)volume->files));
 	if ((volume->bytes != 0 || volume->files != 0) &&
-	    !volume_measure(volume_store_brief(plugin->store), volume, &usage))
+	    !volume_measure(volume_pool_brief(plugin->pool), volume, &usage))
 		json_object_update_new(status,
 				       json_pack("{s:I, s:I}", "used_bytes",
 						 (json_int_t)usage.used_bytes,
 						 "used_files",
 						 (json_int_t)usage.used_files));
-	if (!volume_claims(volume_store_brief(plugin->store), volume->id, hosts,
+	if (!volume_claims(volume_pool_brief(plugin->pool), volume->id, hosts,
 			   sizeof(hosts)))
 		set_text(status, "hosts", hosts);
 }
@@ -341,7 +341,7 @@ static enum rfs_err serve_create(struct plugin *plugin,
 		request->id, json_object_get(request->body, "Opts"), &spec);
 
 	if (err || (err = await_cluster(plugin)) ||
-	    (err = volume_create(plugin->store, &spec, plugin->config.wait_ns,
+	    (err = volume_create(plugin->pool, &spec, plugin->config.wait_ns,
 				 &volume)))
 		return err;
 	if (!volume.is_ready)
@@ -362,9 +362,9 @@ static enum rfs_err serve_remove(struct plugin *plugin,
 		return err;
 	lock_volume(plugin, request->id, &lock);
 	attach_forget_dead_users(request->id);
-	err = attach_release(&plugin->attach, plugin->store, request->id);
+	err = attach_release(&plugin->attach, plugin->pool, request->id);
 	if (err == RFS_ERR_OK)
-		err = volume_delete(plugin->store, VOLUME_KIND_VOLUME,
+		err = volume_delete(plugin->pool, VOLUME_KIND_VOLUME,
 				    request->id);
 	if (err == RFS_ERR_OK)
 		warn_of(namefile_change(KNOWN, NAMEFILE_REMOVE_ONE,
@@ -404,7 +404,7 @@ static enum rfs_err serve_mount(struct plugin *plugin,
 	if (err != RFS_ERR_OK)
 		return refuse_for_outage(plugin, err);
 	lock_volume(plugin, request->id, &lock);
-	err = attach_add_user(&plugin->attach, plugin->store, request->id,
+	err = attach_add_user(&plugin->attach, plugin->pool, request->id,
 			      user_of(request));
 	unlock_volume(plugin, &lock);
 	if (is_outage(err))
@@ -417,9 +417,9 @@ static enum rfs_err serve_mount(struct plugin *plugin,
 static enum rfs_err serve_unmount(struct plugin *plugin,
 				  const struct plugin_request *request)
 {
-	struct volume_store *store = cluster_answers(plugin)
-					     ? volume_store_brief(plugin->store)
-					     : NULL;
+	struct volume_pool *pool = cluster_answers(plugin)
+					   ? volume_pool_brief(plugin->pool)
+					   : NULL;
 	struct volume_lock lock;
 
 	lock_volume(plugin, request->id, &lock);
@@ -427,8 +427,8 @@ static enum rfs_err serve_unmount(struct plugin *plugin,
 
 	if (err == RFS_ERR_OK)
 		err = attach_unmount(&plugin->attach, request->id);
-	if (err == RFS_ERR_OK && store != NULL)
-		warn_of(attach_release(&plugin->attach, store, request->id));
+	if (err == RFS_ERR_OK && pool != NULL)
+		warn_of(attach_release(&plugin->attach, pool, request->id));
 	unlock_volume(plugin, &lock);
 	return err;
 }
@@ -498,7 +498,7 @@ static void release_unused(struct plugin *plugin)
 			break;
 		lock_volume(plugin, id, &lock);
 		err = attach_release(&plugin->attach,
-				     volume_store_brief(plugin->store), id);
+				     volume_pool_brief(plugin->pool), id);
 		unlock_volume(plugin, &lock);
 		warn_of(err);
 	}
@@ -511,9 +511,9 @@ static void *run_sweeps(void *ctx)
 	struct plugin *plugin = ctx;
 	int64_t refresh_raw_ns = 0;
 
-	warn_of(open_store(plugin));
+	warn_of(open_pool(plugin));
 	for (;; sleep(SWEEP_S)) {
-		if (plugin->store == NULL ||
+		if (plugin->pool == NULL ||
 		    (plugin->is_cluster_away &&
 		     reach_cluster(plugin, QUESTION_NS) != RFS_ERR_OK))
 			continue;
@@ -537,7 +537,7 @@ static void *assist_dockerd(void *ctx)
 	for (;; sleep(ROUND_S)) {
 		const int64_t instance = dockerd_instance();
 
-		if (instance == 0 || open_store(plugin) != RFS_ERR_OK)
+		if (instance == 0 || open_pool(plugin) != RFS_ERR_OK)
 			continue;
 		if (instance != loaded_by && dockerd_load_plugin()) {
 			loaded_by = instance;
@@ -572,8 +572,7 @@ enum rfs_err plugin_start(const struct plugin_config *config,
 		.lock = PTHREAD_MUTEX_INITIALIZER,
 		.unlocked = PTHREAD_COND_INITIALIZER,
 	};
-	const enum rfs_err err =
-		attach_init(&only.attach, config->store.source);
+	const enum rfs_err err = attach_init(&only.attach, config->pool.source);
 
 	if (err != RFS_ERR_OK)
 		return err;

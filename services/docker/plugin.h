@@ -5,12 +5,12 @@
 
 #include <jansson.h>
 
-#include "services/volume/store.h"
+#include "services/volume/pool.h"
 
 struct plugin;
 
 struct plugin_config {
-	struct volume_store_config store; /* its strings are borrowed */
+	struct volume_pool_config pool; /* its strings are borrowed */
 	/* How long a change waits for the cluster or for the copy of a
 	 * volume. */
 	int64_t wait_ns;

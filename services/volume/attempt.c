@@ -13,17 +13,17 @@
 
 #include "client/lib/session.h"
 #include "services/volume/internal.h"
-#include "services/volume/store.h"
+#include "services/volume/pool.h"
 #include "common/os/clock.h"
 #include "common/pastino.h"
 
-static enum rfs_err name_cut(struct volume_store *store,
+static enum rfs_err name_cut(struct volume_pool *pool,
 			     const struct volume *snapshot,
-			     char name[STORE_NAME_BYTES])
+			     char name[POOL_NAME_BYTES])
 {
 	uint64_t snapshots;
 	const enum rfs_err err =
-		layout_open(store, STORE_SNAPSHOTS, true, &snapshots);
+		layout_open(pool, POOL_SNAPSHOTS, true, &snapshots);
 
 	if (err == RFS_ERR_OK)
 		layout_cut_name(snapshots, snapshot->record.cut, snapshot->id,
@@ -35,37 +35,37 @@ static enum rfs_err name_cut(struct volume_store *store,
  * remote client cannot do that; check_source() then sees that it is still
  * there.
  */
-static enum rfs_err freeze_source(struct volume_store *store,
+static enum rfs_err freeze_source(struct volume_pool *pool,
 				  struct attempt *attempt, const char *moment,
 				  const struct volume *source)
 {
 	struct raftfs_snapshot snapshot;
-	char name[STORE_NAME_BYTES];
+	char name[POOL_NAME_BYTES];
 	enum rfs_err err = RFS_ERR_OK;
 
 	attempt->from = source->ino;
-	if (session_is_remote(store->fs) &&
+	if (session_is_remote(pool->fs) &&
 	    attempt->volume.record.source_kind == VOLUME_KIND_SNAPSHOT)
 		return RFS_ERR_OK;
 	if (attempt->kind == VOLUME_KIND_SNAPSHOT) {
 		memcpy(attempt->volume.record.cut, moment, VOLUME_TOKEN_BYTES);
-		err = name_cut(store, &attempt->volume, name);
+		err = name_cut(pool, &attempt->volume, name);
 	} else {
 		layout_moment_name(attempt->work, moment, name);
 	}
 	if (err != RFS_ERR_OK)
 		return err;
-	err = raftfs_snapshot_create(store->fs, name);
+	err = raftfs_snapshot_create(pool->fs, name);
 	if (err == RFS_ERR_FULL)
 		return volume_fail(
 			err, "the cluster has too many snapshots: wait for "
 			     "earlier copies, or see `raftfs snapshot list`");
 	if (err == RFS_ERR_OK || err == RFS_ERR_EXIST)
-		err = raftfs_snapshot_find(store->fs, name, &snapshot);
+		err = raftfs_snapshot_find(pool->fs, name, &snapshot);
 	if (err != RFS_ERR_OK)
 		return volume_fail_cluster(err, "cannot freeze its source");
 	attempt->volume.record.created_ns = snapshot.ts_ns;
-	return tree_open_path(store->fs, snapshot.root, source->path, false,
+	return tree_open_path(pool->fs, snapshot.root, source->path, false,
 			      &attempt->from);
 }
 
@@ -88,7 +88,7 @@ static enum rfs_err choose_limits(const struct volume_spec *spec,
 	return RFS_ERR_OK;
 }
 
-static enum rfs_err describe_attempt(struct volume_store *store,
+static enum rfs_err describe_attempt(struct volume_pool *pool,
 				     const struct volume_spec *spec,
 				     struct attempt *attempt,
 				     struct volume *source)
@@ -100,12 +100,12 @@ static enum rfs_err describe_attempt(struct volume_store *store,
 	snprintf(record->options, sizeof(record->options), "%s",
 		 spec->options ? spec->options : "");
 	if (spec->existing != NULL) {
-		err = volume_find_directory(store, spec->existing, source);
+		err = volume_find_directory(pool, spec->existing, source);
 		memcpy(record->existing, source->path, sizeof(source->path));
 		return err;
 	}
 	if (spec->source_id != NULL) {
-		err = volume_find(store, spec->source_kind, spec->source_id,
+		err = volume_find(pool, spec->source_kind, spec->source_id,
 				  source);
 		memcpy(record->source_id, source->id, sizeof(source->id));
 		record->source_kind = spec->source_kind;
@@ -120,12 +120,12 @@ static enum rfs_err describe_attempt(struct volume_store *store,
 /* Checks that root owns the attempt, because another user's record could be
  * neither used nor deleted. Removes the group and the ACL that its files would
  * inherit. */
-static enum rfs_err isolate_attempt(struct volume_store *store,
+static enum rfs_err isolate_attempt(struct volume_pool *pool,
 				    const struct attempt *attempt)
 {
 	struct raftfs_attr attr;
 	enum rfs_err err = raftfs_setattr(
-		store->fs, TREE_ROOT_USER, attempt->dir,
+		pool->fs, TREE_ROOT_USER, attempt->dir,
 		&(struct raftfs_attr){.mode = 0700}, RAFTFS_SET_MODE, &attr);
 
 	if (err == RFS_ERR_OK && attr.uid != 0)
@@ -133,85 +133,84 @@ static enum rfs_err isolate_attempt(struct volume_store *store,
 			RFS_ERR_ACCESS,
 			"the cluster does not take this driver for root");
 	if (err == RFS_ERR_OK)
-		err = raftfs_removexattr(store->fs, TREE_ROOT_USER,
-					 attempt->dir,
+		err = raftfs_removexattr(pool->fs, TREE_ROOT_USER, attempt->dir,
 					 "system.posix_acl_default");
 	if (err && err != RFS_ERR_NODATA)
 		return volume_fail_cluster(err, "cannot prepare its directory");
 	return RFS_ERR_OK;
 }
 
-static enum rfs_err fill_attempt(struct volume_store *store,
+static enum rfs_err fill_attempt(struct volume_pool *pool,
 				 struct attempt *attempt)
 {
 	const struct volume *volume = &attempt->volume;
 	uint64_t claims;
 	enum rfs_err err =
-		layout_write_record(store, attempt->dir, &volume->record);
+		layout_write_record(pool, attempt->dir, &volume->record);
 
 	if (err != RFS_ERR_OK)
 		return err;
-	err = tree_open_dir(store->fs, attempt->dir, STORE_CLAIMS, true, 0700,
+	err = tree_open_dir(pool->fs, attempt->dir, POOL_CLAIMS, true, 0700,
 			    &claims);
 	if (err != RFS_ERR_OK || volume->record.existing[0] != '\0' ||
 	    volume->record.cut[0] != '\0')
 		return err;
-	err = tree_open_dir(store->fs, attempt->dir, STORE_DATA, true, 0755,
+	err = tree_open_dir(pool->fs, attempt->dir, POOL_DATA, true, 0755,
 			    &attempt->data);
 	if (err != RFS_ERR_OK || attempt->kind == VOLUME_KIND_SNAPSHOT ||
 	    (volume->bytes == 0 && volume->files == 0))
 		return err;
 	err = raftfs_set_quota(
-		store->fs, &(struct raftfs_quota){.ino = attempt->data,
-						  .bytes_max = volume->bytes,
-						  .files_max = volume->files});
+		pool->fs, &(struct raftfs_quota){.ino = attempt->data,
+						 .bytes_max = volume->bytes,
+						 .files_max = volume->files});
 	return err ? volume_fail_cluster(err, "cannot set its quota") : err;
 }
 
-static enum rfs_err open_attempt(struct volume_store *store, const char *moment,
+static enum rfs_err open_attempt(struct volume_pool *pool, const char *moment,
 				 struct attempt *attempt)
 {
 	char token[VOLUME_TOKEN_BYTES];
 	uint64_t trash;
 	/* The trash is made now, because a full cluster must allow deleting. */
-	enum rfs_err err = layout_open(store, STORE_TRASH, true, &trash);
+	enum rfs_err err = layout_open(pool, POOL_TRASH, true, &trash);
 
-	if (err || (err = layout_open(store, STORE_WORK, true, &attempt->work)))
+	if (err || (err = layout_open(pool, POOL_WORK, true, &attempt->work)))
 		return err;
 	layout_token(token);
 	snprintf(attempt->name, sizeof(attempt->name), "%s-%s.%s.%s",
 		 layout_noun(attempt->kind), attempt->volume.id, moment, token);
-	err = tree_open_dir(store->fs, attempt->work, attempt->name, true, 0700,
+	err = tree_open_dir(pool->fs, attempt->work, attempt->name, true, 0700,
 			    &attempt->dir);
-	return err ? err : isolate_attempt(store, attempt);
+	return err ? err : isolate_attempt(pool, attempt);
 }
 
-enum rfs_err attempt_prepare(struct volume_store *store,
+enum rfs_err attempt_prepare(struct volume_pool *pool,
 			     const struct volume_spec *spec,
 			     struct attempt *attempt)
 {
 	char moment[VOLUME_TOKEN_BYTES];
 	struct volume source = {.ino = 0};
-	enum rfs_err err = describe_attempt(store, spec, attempt, &source);
+	enum rfs_err err = describe_attempt(pool, spec, attempt, &source);
 
 	layout_token(moment);
 	if (err == RFS_ERR_OK)
-		err = open_attempt(store, moment, attempt);
+		err = open_attempt(pool, moment, attempt);
 	if (err == RFS_ERR_OK && spec->source_id != NULL)
-		err = freeze_source(store, attempt, moment, &source);
-	return err ? err : fill_attempt(store, attempt);
+		err = freeze_source(pool, attempt, moment, &source);
+	return err ? err : fill_attempt(pool, attempt);
 }
 
 /* --- the data of a snapshot --- */
 
-static bool has_attempt(struct volume_store *store, const char *id)
+static bool has_attempt(struct volume_pool *pool, const char *id)
 {
 	struct listing names;
 	bool is_found = false;
 	uint64_t work;
 
-	if (layout_open(store, STORE_WORK, false, &work) ||
-	    tree_list(store->fs, work, &names))
+	if (layout_open(pool, POOL_WORK, false, &work) ||
+	    tree_list(pool->fs, work, &names))
 		return false;
 	for (size_t i = 0; i < names.count; i++)
 		is_found |=
@@ -222,69 +221,68 @@ static bool has_attempt(struct volume_store *store, const char *id)
 }
 
 /* The source is looked up at the moment, because it may be deleted by now. */
-static enum rfs_err open_cut(struct volume_store *store,
-			     struct attempt *attempt)
+static enum rfs_err open_cut(struct volume_pool *pool, struct attempt *attempt)
 {
 	struct raftfs_snapshot cut;
 	struct volume_record source;
 	uint64_t home;
-	enum rfs_err err = name_cut(store, &attempt->volume, attempt->cut_name);
+	enum rfs_err err = name_cut(pool, &attempt->volume, attempt->cut_name);
 
 	if (err != RFS_ERR_OK)
 		return err;
-	err = raftfs_snapshot_find(store->fs, attempt->cut_name, &cut);
-	if (err == RFS_ERR_NOENT && !session_is_remote(store->fs))
+	err = raftfs_snapshot_find(pool->fs, attempt->cut_name, &cut);
+	if (err == RFS_ERR_NOENT && !session_is_remote(pool->fs))
 		return volume_fail(RFS_ERR_CORRUPT,
 				   "its moment is lost, because the cluster "
 				   "has no snapshot %s: delete it",
 				   attempt->cut_name);
 	if (err != RFS_ERR_OK)
 		return volume_fail_cluster(err, "cannot find its moment");
-	if ((err = tree_open_path(store->fs, cut.root, store->root, false,
+	if ((err = tree_open_path(pool->fs, cut.root, pool->root, false,
 				  &home)) ||
-	    (err = tree_open_dir(store->fs, home,
+	    (err = tree_open_dir(pool->fs, home,
 				 attempt->volume.record.source_id, false, 0,
 				 &home)))
 		return err;
-	err = tree_open_dir(store->fs, home, STORE_DATA, false, 0,
+	err = tree_open_dir(pool->fs, home, POOL_DATA, false, 0,
 			    &attempt->from);
 	if (err != RFS_ERR_NOENT ||
-	    (err = layout_read_record(store, home, &source)))
+	    (err = layout_read_record(pool, home, &source)))
 		return err;
 	if (source.existing[0] == '\0')
 		return volume_fail(RFS_ERR_CORRUPT,
 				   "its source has no data: delete it");
-	return tree_open_path(store->fs, cut.root, source.existing, false,
+	return tree_open_path(pool->fs, cut.root, source.existing, false,
 			      &attempt->from);
 }
 
 /* The cut is checked after the attempt exists, and a deletion marks the cut
  * before it cancels the attempts. So no copy replaces a later snapshot. */
-enum rfs_err attempt_resume(struct volume_store *store, bool yields,
+enum rfs_err attempt_resume(struct volume_pool *pool, bool yields,
 			    struct attempt *attempt)
 {
 	struct volume *volume = &attempt->volume, found;
 	char token[VOLUME_TOKEN_BYTES];
 
-	if (yields && has_attempt(store, volume->id))
+	if (yields && has_attempt(pool, volume->id))
 		return RFS_ERR_EXIST;
 	memcpy(token, volume->record.cut, sizeof(token));
-	enum rfs_err err = open_cut(store, attempt);
+	enum rfs_err err = open_cut(pool, attempt);
 
 	if (err == RFS_ERR_OK)
-		err = open_attempt(store, token, attempt);
+		err = open_attempt(pool, token, attempt);
 	const enum rfs_err wanted =
-		store_find_cut(store, volume->id, token, &found);
+		pool_find_cut(pool, volume->id, token, &found);
 
 	if (wanted != RFS_ERR_OK)
 		return wanted == RFS_ERR_NOENT ? RFS_ERR_EXIST : wanted;
 	volume->record.cut[0] = '\0';
-	return err ? err : fill_attempt(store, attempt);
+	return err ? err : fill_attempt(pool, attempt);
 }
 
 /* --- publishing --- */
 
-static enum rfs_err set_owner(struct volume_store *store,
+static enum rfs_err set_owner(struct volume_pool *pool,
 			      const struct attempt *attempt)
 {
 	const struct volume_spec *owner = &attempt->owner;
@@ -295,14 +293,14 @@ static enum rfs_err set_owner(struct volume_store *store,
 		.uid = owner->uid, .gid = owner->gid, .mode = owner->mode};
 	struct raftfs_attr now;
 	const enum rfs_err err =
-		set ? raftfs_setattr(store->fs, TREE_ROOT_USER, attempt->data,
+		set ? raftfs_setattr(pool->fs, TREE_ROOT_USER, attempt->data,
 				     &want, set, &now)
 		    : RFS_ERR_OK;
 
 	return err ? volume_fail_cluster(err, "cannot set its owner") : err;
 }
 
-static enum rfs_err check_source(struct volume_store *store,
+static enum rfs_err check_source(struct volume_pool *pool,
 				 const struct attempt *attempt)
 {
 	struct volume source;
@@ -310,7 +308,7 @@ static enum rfs_err check_source(struct volume_store *store,
 	if (attempt->from == 0 || pastino_is(attempt->from))
 		return RFS_ERR_OK;
 	const enum rfs_err err =
-		volume_find(store, VOLUME_KIND_SNAPSHOT,
+		volume_find(pool, VOLUME_KIND_SNAPSHOT,
 			    attempt->volume.record.source_id, &source);
 
 	if (err == RFS_ERR_OK && source.ino != attempt->from)
@@ -319,17 +317,17 @@ static enum rfs_err check_source(struct volume_store *store,
 }
 
 /* A plain rename replaces only an empty directory. */
-enum rfs_err attempt_publish(struct volume_store *store,
+enum rfs_err attempt_publish(struct volume_pool *pool,
 			     const struct attempt *attempt)
 {
 	uint64_t parent;
-	enum rfs_err err = set_owner(store, attempt);
+	enum rfs_err err = set_owner(pool, attempt);
 
-	if (err || (err = check_source(store, attempt)) ||
-	    (err = layout_open(store, layout_parent(attempt->kind), true,
+	if (err || (err = check_source(pool, attempt)) ||
+	    (err = layout_open(pool, layout_parent(attempt->kind), true,
 			       &parent)))
 		return err;
-	err = raftfs_rename(store->fs, TREE_ROOT_USER, attempt->work,
+	err = raftfs_rename(pool->fs, TREE_ROOT_USER, attempt->work,
 			    attempt->name, parent, attempt->volume.id,
 			    attempt->cut_name[0] != '\0' ? RENAME_EXCHANGE : 0);
 	if (err == RFS_ERR_NOTEMPTY || err == RFS_ERR_NOTDIR)
@@ -340,7 +338,7 @@ enum rfs_err attempt_publish(struct volume_store *store,
 }
 
 /* After a success, other attempts are useless, and would keep their moment. */
-void attempt_clean_up(struct volume_store *store, const struct attempt *attempt,
+void attempt_clean_up(struct volume_pool *pool, const struct attempt *attempt,
 		      enum rfs_err err)
 {
 	char reason[VOLUME_REASON_BYTES];
@@ -349,13 +347,13 @@ void attempt_clean_up(struct volume_store *store, const struct attempt *attempt,
 		return;
 	snprintf(reason, sizeof(reason), "%s", volume_reason());
 	if (err != RFS_ERR_OK)
-		(void)!layout_discard(store, attempt->work, attempt->name);
+		(void)!layout_discard(pool, attempt->work, attempt->name);
 	else
-		(void)!store_cancel_work(store, attempt->kind,
-					 attempt->volume.id);
+		(void)!pool_cancel_work(pool, attempt->kind,
+					attempt->volume.id);
 	if (err == RFS_ERR_OK && attempt->cut_name[0] != '\0')
-		(void)!raftfs_snapshot_remove(store->fs, attempt->cut_name);
+		(void)!raftfs_snapshot_remove(pool->fs, attempt->cut_name);
 	else if (attempt->volume.record.source_id[0] != '\0')
-		source_snapshot_drop_unused(store, attempt->work);
+		source_snapshot_drop_unused(pool, attempt->work);
 	volume_fail(err, "%s", reason);
 }

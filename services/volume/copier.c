@@ -24,7 +24,7 @@ enum copy_stage {
 	COPY_FAILED,
 };
 
-/* All but is_stopped is under store->work->lock. */
+/* All but is_stopped is under pool->work->lock. */
 struct copy_job {
 	struct copy_job *prev, *next;
 	struct volume volume;
@@ -44,10 +44,10 @@ static bool is_of_cut(const struct copy_job *job)
 	return job->volume.record.cut[0] != '\0';
 }
 
-static struct copy_job *find_job(const struct volume_store *store,
+static struct copy_job *find_job(const struct volume_pool *pool,
 				 const struct volume *volume)
 {
-	struct copy_job *job = store->work->jobs;
+	struct copy_job *job = pool->work->jobs;
 
 	while (job != NULL &&
 	       (strcmp(job->volume.id, volume->id) != 0 ||
@@ -56,21 +56,21 @@ static struct copy_job *find_job(const struct volume_store *store,
 	return job;
 }
 
-static void remove_job(struct volume_store *store, struct copy_job *job)
+static void remove_job(struct volume_pool *pool, struct copy_job *job)
 {
-	DL_DELETE(store->work->jobs, job);
+	DL_DELETE(pool->work->jobs, job);
 	free(job);
 }
 
 /* --- callers --- */
 
-static enum rfs_err add_job(struct volume_store *store,
+static enum rfs_err add_job(struct volume_pool *pool,
 			    const struct attempt *attempt, bool yields)
 {
 	enum rfs_err err = RFS_ERR_OK;
 
-	pthread_mutex_lock(&store->work->lock);
-	struct copy_job *job = find_job(store, &attempt->volume);
+	pthread_mutex_lock(&pool->work->lock);
+	struct copy_job *job = find_job(pool, &attempt->volume);
 
 	if (job != NULL) {
 		job->yields &= yields;
@@ -81,78 +81,78 @@ static enum rfs_err add_job(struct volume_store *store,
 					 .attempt = *attempt,
 					 .yields = yields,
 					 .touched_raw_ns = clock_raw_ns()};
-		DL_APPEND(store->work->jobs, job);
-		pthread_cond_broadcast(&store->work->changed);
+		DL_APPEND(pool->work->jobs, job);
+		pthread_cond_broadcast(&pool->work->changed);
 	} else {
 		err = volume_fail(RFS_ERR_NOMEM, "out of memory");
 	}
-	pthread_mutex_unlock(&store->work->lock);
+	pthread_mutex_unlock(&pool->work->lock);
 	return err;
 }
 
-enum rfs_err copier_add_volume(struct volume_store *store,
+enum rfs_err copier_add_volume(struct volume_pool *pool,
 			       const struct attempt *attempt)
 {
-	return add_job(store, attempt, false);
+	return add_job(pool, attempt, false);
 }
 
 /* Without memory, the reaper finds the cut later. */
-void copier_add_cut(struct volume_store *store, const struct volume *snapshot,
+void copier_add_cut(struct volume_pool *pool, const struct volume *snapshot,
 		    bool yields)
 {
-	(void)add_job(store, &(struct attempt){.volume = *snapshot}, yields);
+	(void)add_job(pool, &(struct attempt){.volume = *snapshot}, yields);
 }
 
-enum rfs_err copier_await(struct volume_store *store, struct volume *volume,
+enum rfs_err copier_await(struct volume_pool *pool, struct volume *volume,
 			  int64_t wait_ns, bool *is_running)
 {
 	const int64_t end_raw_ns = units_add_sat(clock_raw_ns(), wait_ns);
 	enum rfs_err err = RFS_ERR_OK;
 	struct copy_job *job;
 
-	pthread_mutex_lock(&store->work->lock);
-	while ((job = find_job(store, volume)) != NULL &&
+	pthread_mutex_lock(&pool->work->lock);
+	while ((job = find_job(pool, volume)) != NULL &&
 	       job->stage != COPY_FAILED && clock_raw_ns() < end_raw_ns)
-		layout_wait(store, 50 * NS_PER_MS);
+		layout_wait(pool, 50 * NS_PER_MS);
 	*is_running = job != NULL && job->stage != COPY_FAILED;
 	if (*is_running) {
 		*volume = job->volume;
 	} else if (job != NULL) {
 		err = volume_fail(job->err, "%s", job->reason);
 		if (!is_of_cut(job))
-			remove_job(store, job);
+			remove_job(pool, job);
 	}
-	pthread_mutex_unlock(&store->work->lock);
+	pthread_mutex_unlock(&pool->work->lock);
 	return err;
 }
 
-void copier_free(struct volume_store *store)
+void copier_free(struct volume_pool *pool)
 {
-	while (store->work->jobs != NULL)
-		remove_job(store, store->work->jobs);
+	while (pool->work->jobs != NULL)
+		remove_job(pool, pool->work->jobs);
 }
 
 /* --- copying --- */
 
-static bool is_discarded(struct volume_store *store,
+static bool is_discarded(struct volume_pool *pool,
 			 const struct attempt *attempt)
 {
 	struct raftfs_attr attr;
 
-	return raftfs_lookup(store->fs, attempt->work, attempt->name, &attr) ==
+	return raftfs_lookup(pool->fs, attempt->work, attempt->name, &attr) ==
 	       RFS_ERR_NOENT;
 }
 
-static enum rfs_err copy_and_publish(struct volume_store *store,
+static enum rfs_err copy_and_publish(struct volume_pool *pool,
 				     const struct attempt *attempt,
 				     const atomic_bool *is_stopped)
 {
 	const enum rfs_err err =
-		tree_copy(store->fs, attempt->from, attempt->data, is_stopped);
+		tree_copy(pool->fs, attempt->from, attempt->data, is_stopped);
 
 	if (err == RFS_ERR_OK)
-		return attempt_publish(store, attempt);
-	if (is_discarded(store, attempt))
+		return attempt_publish(pool, attempt);
+	if (is_discarded(pool, attempt))
 		return volume_fail(RFS_ERR_BUSY, "it was deleted meanwhile");
 	return volume_fail(err == RFS_ERR_DQUOT && attempt->volume.bytes &&
 					   attempt->kind == VOLUME_KIND_VOLUME
@@ -161,8 +161,8 @@ static enum rfs_err copy_and_publish(struct volume_store *store,
 			   "cannot copy its source: %s", volume_reason());
 }
 
-/* The caller does not have store->work->lock. */
-static enum rfs_err run_job(struct volume_store *store, struct copy_job *job,
+/* The caller does not have pool->work->lock. */
+static enum rfs_err run_job(struct volume_pool *pool, struct copy_job *job,
 			    bool yields)
 {
 	struct attempt attempt = {.kind = VOLUME_KIND_SNAPSHOT,
@@ -170,112 +170,112 @@ static enum rfs_err run_job(struct volume_store *store, struct copy_job *job,
 	enum rfs_err err = RFS_ERR_OK;
 
 	if (is_of_cut(job)) {
-		err = attempt_resume(store, yields, &attempt);
-		pthread_mutex_lock(&store->work->lock);
+		err = attempt_resume(pool, yields, &attempt);
+		pthread_mutex_lock(&pool->work->lock);
 		job->attempt = attempt;
-		job->is_stopped = store->work->is_stopped;
+		job->is_stopped = pool->work->is_stopped;
 		job->touched_raw_ns = clock_raw_ns();
-		pthread_mutex_unlock(&store->work->lock);
+		pthread_mutex_unlock(&pool->work->lock);
 	}
 	if (err == RFS_ERR_OK)
-		err = copy_and_publish(store, &job->attempt, &job->is_stopped);
-	if (err == RFS_ERR_OK || !store->work->is_stopped)
-		attempt_clean_up(store, &job->attempt, err);
+		err = copy_and_publish(pool, &job->attempt, &job->is_stopped);
+	if (err == RFS_ERR_OK || !pool->work->is_stopped)
+		attempt_clean_up(pool, &job->attempt, err);
 	return err == RFS_ERR_EXIST && is_of_cut(job) ? RFS_ERR_OK : err;
 }
 
-static void note_failure(const struct volume_store *store, struct copy_job *job,
+static void note_failure(const struct volume_pool *pool, struct copy_job *job,
 			 enum rfs_err err)
 {
-	const int64_t most_ns = 5 * store->abandoned_ns;
+	const int64_t most_ns = 5 * pool->abandoned_ns;
 
 	job->stage = COPY_FAILED;
 	job->err = err;
 	snprintf(job->reason, sizeof(job->reason), "%s", volume_reason());
 	job->pause_ns =
-		MIN(2 * job->pause_ns + store->abandoned_ns / 30, most_ns);
+		MIN(2 * job->pause_ns + pool->abandoned_ns / 30, most_ns);
 	job->due_raw_ns =
 		clock_raw_ns() + (is_of_cut(job) ? job->pause_ns : 2 * most_ns);
-	if (is_of_cut(job) && err != RFS_ERR_BUSY && !store->work->is_stopped)
+	if (is_of_cut(job) && err != RFS_ERR_BUSY && !pool->work->is_stopped)
 		log_warn("the snapshot \"%s\" is not ready, and its copy will "
 			 "be repeated: %s",
 			 job->volume.id, job->reason);
 }
 
 /* It also forgets the errors that nobody has fetched in time. */
-static struct copy_job *next_job(struct volume_store *store)
+static struct copy_job *next_job(struct volume_pool *pool)
 {
 	const int64_t now_raw_ns = clock_raw_ns();
 	struct copy_job *job, *next;
 
-	DL_FOREACH_SAFE (store->work->jobs, job, next) {
+	DL_FOREACH_SAFE (pool->work->jobs, job, next) {
 		if (job->stage == COPY_RUNNING || now_raw_ns < job->due_raw_ns)
 			continue;
 		if (job->stage == COPY_QUEUED || is_of_cut(job))
 			return job;
-		remove_job(store, job);
+		remove_job(pool, job);
 	}
 	return NULL;
 }
 
-static void wait_for_work(struct volume_store *store)
+static void wait_for_work(struct volume_pool *pool)
 {
-	if (store->work->jobs == NULL)
-		pthread_cond_wait(&store->work->changed, &store->work->lock);
+	if (pool->work->jobs == NULL)
+		pthread_cond_wait(&pool->work->changed, &pool->work->lock);
 	else
-		layout_wait(store, store->abandoned_ns / 60);
+		layout_wait(pool, pool->abandoned_ns / 60);
 }
 
 void *copier_run(void *ctx)
 {
-	struct volume_store *store = ctx;
+	struct volume_pool *pool = ctx;
 
-	pthread_mutex_lock(&store->work->lock);
-	while (!store->work->is_stopped) {
-		struct copy_job *job = next_job(store);
+	pthread_mutex_lock(&pool->work->lock);
+	while (!pool->work->is_stopped) {
+		struct copy_job *job = next_job(pool);
 
 		if (job == NULL) {
-			wait_for_work(store);
+			wait_for_work(pool);
 			continue;
 		}
 		const bool yields = job->yields;
 
 		job->stage = COPY_RUNNING;
-		pthread_mutex_unlock(&store->work->lock);
-		const enum rfs_err err = run_job(store, job, yields);
+		pthread_mutex_unlock(&pool->work->lock);
+		const enum rfs_err err = run_job(pool, job, yields);
 
-		pthread_mutex_lock(&store->work->lock);
+		pthread_mutex_lock(&pool->work->lock);
 		job->attempt.dir = 0;
 		if (err != RFS_ERR_OK)
-			note_failure(store, job, err);
+			note_failure(pool, job, err);
 		else if (yields && !job->yields)
 			job->stage =
 				COPY_QUEUED; /* A caller waits for it now. */
 		else
-			remove_job(store, job);
-		pthread_cond_broadcast(&store->work->changed);
+			remove_job(pool, job);
+		pthread_cond_broadcast(&pool->work->changed);
 	}
-	pthread_mutex_unlock(&store->work->lock);
+	pthread_mutex_unlock(&pool->work->lock);
 	return NULL;
 }
 
 /* --- signs of life --- */
 
-/* It gives store->work->lock up meanwhile, so the job may end. */
-static void touch_attempt(struct volume_store *store, struct copy_job *job)
+/* It gives pool->work->lock up meanwhile, so the job may end. */
+static void touch_attempt(struct volume_pool *pool, struct copy_job *job)
 {
 	const struct attempt attempt = job->attempt;
 	struct raftfs_attr attr = {.ino = 0};
 
 	job->touched_raw_ns = clock_raw_ns();
-	pthread_mutex_unlock(&store->work->lock);
-	const bool is_gone = is_discarded(store, &attempt);
+	pthread_mutex_unlock(&pool->work->lock);
+	const bool is_gone = is_discarded(pool, &attempt);
 
 	if (!is_gone)
-		(void)!raftfs_setattr(store->fs, TREE_ROOT_USER, attempt.dir,
+		(void)!raftfs_setattr(pool->fs, TREE_ROOT_USER, attempt.dir,
 				      &attr, RAFTFS_SET_MTIME_NOW, &attr);
-	pthread_mutex_lock(&store->work->lock);
-	for (job = store->work->jobs; job != NULL && is_gone; job = job->next)
+	pthread_mutex_lock(&pool->work->lock);
+	for (job = pool->work->jobs; job != NULL && is_gone; job = job->next)
 		if (job->attempt.dir == attempt.dir)
 			job->is_stopped = true;
 }
@@ -283,25 +283,25 @@ static void touch_attempt(struct volume_store *store, struct copy_job *job)
 /* Shows the reapers that the work goes on, and stops it if it was discarded. */
 void *copier_keep_alive(void *ctx)
 {
-	struct volume_store *store = ctx;
+	struct volume_pool *pool = ctx;
 	struct copy_job *job;
 
-	pthread_mutex_lock(&store->work->lock);
-	while (!store->work->is_stopped) {
+	pthread_mutex_lock(&pool->work->lock);
+	while (!pool->work->is_stopped) {
 		const int64_t old_raw_ns =
-			clock_raw_ns() - store->abandoned_ns / 6;
+			clock_raw_ns() - pool->abandoned_ns / 6;
 
-		job = store->work->jobs;
+		job = pool->work->jobs;
 		while (job && (job->attempt.dir == 0 ||
 			       job->touched_raw_ns > old_raw_ns))
 			job = job->next;
 		if (job != NULL)
-			touch_attempt(store, job);
+			touch_attempt(pool, job);
 		else
-			wait_for_work(store);
+			wait_for_work(pool);
 	}
-	for (job = store->work->jobs; job != NULL; job = job->next)
+	for (job = pool->work->jobs; job != NULL; job = job->next)
 		job->is_stopped = true;
-	pthread_mutex_unlock(&store->work->lock);
+	pthread_mutex_unlock(&pool->work->lock);
 	return NULL;
 }

@@ -17,12 +17,12 @@
 #ifndef RAFTFS_SERVICES_VOLUME_HOST_H
 #define RAFTFS_SERVICES_VOLUME_HOST_H
 
-#include "services/volume/store.h"
+#include "services/volume/pool.h"
 
 struct volume_host {
 	/* The driver's name, such as "raftfs-csi". It marks its mounts. */
 	const char *driver;
-	const char *source; /* as in volume_store_config */
+	const char *source; /* as in volume_pool_config */
 	/* The mount program. NULL selects the raftfs-mount beside this program,
 	 * or else the one in $PATH. */
 	const char *program;

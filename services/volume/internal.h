@@ -1,5 +1,5 @@
 /* The layout of the volumes' directories, and the internal functions for the
- * files that implement store.h.
+ * files that implement pool.h.
  *
  *	ROOT/ID/{record,claims/,data/}		a volume
  *	ROOT/.snapshots/ID/...			a snapshot, in the same form
@@ -18,31 +18,31 @@
 #include "services/volume/tree.h"
 
 /* MOMENT and ATTEMPT are random tokens. */
-#define STORE_TOKEN_CHARS (VOLUME_TOKEN_BYTES - 1)
-#define STORE_NAME_BYTES  (RAFTFS_NAME_MAX + 1)
+#define POOL_TOKEN_CHARS (VOLUME_TOKEN_BYTES - 1)
+#define POOL_NAME_BYTES	 (RAFTFS_NAME_MAX + 1)
 
-#define STORE_COPIERS 4
-#define STORE_THREADS (STORE_COPIERS + 3)
+#define POOL_COPIERS 4
+#define POOL_THREADS (POOL_COPIERS + 3)
 
 /* These fields never change. A copy of the struct with another handle `fs`
  * therefore refers to the same volumes. */
-struct volume_store {
+struct volume_pool {
 	struct raftfs *fs;
 	char root[VOLUME_PATH_BYTES / 2];
 	int64_t abandoned_ns;
-	struct store_work *work;
+	struct pool_work *work;
 };
 
-struct store_work {
-	struct volume_store store, brief;
+struct pool_work {
+	struct volume_pool pool, brief;
 	struct raftfs brief_fs;
 	pthread_mutex_t expand_lock;
-	pthread_t threads[STORE_THREADS];
+	pthread_t threads[POOL_THREADS];
 	size_t thread_count;
 	atomic_bool is_stopped;
 	char *source; /* owned; may be NULL */
 	pthread_mutex_t successor_lock;
-	struct volume_store
+	struct volume_pool
 		/* Serves the cluster that has replaced this one. Owned; NULL
 		 * while the cluster is the same. */
 		*successor;
@@ -55,12 +55,12 @@ struct store_work {
 
 /* --- layout.c --- */
 
-void layout_token(char token[STORE_TOKEN_CHARS + 1]);
+void layout_token(char token[POOL_TOKEN_CHARS + 1]);
 
 /* Opens the directory `name` in the volumes' root, or the root itself if `name`
  * is "". If the directory is missing and `makes` is false, returns OK with *ino
  * 0. */
-RFS_MUST_USE enum rfs_err layout_open(struct volume_store *store,
+RFS_MUST_USE enum rfs_err layout_open(struct volume_pool *pool,
 				      const char *name, bool makes,
 				      uint64_t *ino);
 const char *layout_parent(enum volume_kind kind);
@@ -70,19 +70,19 @@ const char *layout_noun(enum volume_kind kind);
  * the attribute is never evicted to the object store. Records of 0.10 have no
  * copy. */
 RFS_MUST_USE enum rfs_err
-layout_write_record(struct volume_store *store, uint64_t dir,
+layout_write_record(struct volume_pool *pool, uint64_t dir,
 		    const struct volume_record *record);
-RFS_MUST_USE enum rfs_err layout_read_record(struct volume_store *store,
+RFS_MUST_USE enum rfs_err layout_read_record(struct volume_pool *pool,
 					     uint64_t dir,
 					     struct volume_record *record);
 
 /* Returns true if `dir` has a record that is owned by root and lacks the copy
  * in the extended attribute. */
-bool layout_has_plain_record(struct volume_store *store, uint64_t dir);
+bool layout_has_plain_record(struct volume_pool *pool, uint64_t dir);
 
 /* Moves a name to the trash, and wakes the reaper. OK also if it is gone. */
-RFS_MUST_USE enum rfs_err layout_discard(struct volume_store *store,
-					 uint64_t dir, const char *name);
+RFS_MUST_USE enum rfs_err layout_discard(struct volume_pool *pool, uint64_t dir,
+					 const char *name);
 
 /* Returns the MOMENT part of a name in .work. Returns NULL if the name is
  * malformed, or if `id` is not NULL and the name belongs to another kind or
@@ -93,17 +93,17 @@ const char *layout_work_moment(const char *name, enum volume_kind kind,
 /* Writes the name of the cluster's snapshot that holds a MOMENT. `work` is the
  * inode of the directory .work. */
 void layout_moment_name(uint64_t work, const char *moment,
-			char name[STORE_NAME_BYTES]);
+			char name[POOL_NAME_BYTES]);
 
 /* Like layout_moment_name(), for the cut of a snapshot (volume_record.cut).
  * `snapshots` is the inode of .snapshots. The name ends with TOKEN-ID. If
  * `token` and `id` are both "", the result is the common prefix of all such
  * names. */
 void layout_cut_name(uint64_t snapshots, const char *token, const char *id,
-		     char name[STORE_NAME_BYTES]);
+		     char name[POOL_NAME_BYTES]);
 
-/* Waits for store->work->changed; the caller has store->work->lock. */
-void layout_wait(struct volume_store *store, int64_t wait_ns);
+/* Waits for pool->work->changed; the caller has pool->work->lock. */
+void layout_wait(struct volume_pool *pool, int64_t wait_ns);
 
 /* --- attempt.c --- */
 
@@ -114,16 +114,16 @@ struct attempt {
 	struct volume volume;
 	/* a copy of the request, without its strings */
 	struct volume_spec owner;
-	char name[STORE_NAME_BYTES];
+	char name[POOL_NAME_BYTES];
 	uint64_t work, dir, data;
 	uint64_t from; /* the directory to copy; 0 if nothing is copied */
 	/* The name of the cluster's snapshot, if this attempt copies the data
 	 * of a published cut (volume_record.cut). */
-	char cut_name[STORE_NAME_BYTES];
+	char cut_name[POOL_NAME_BYTES];
 };
 
 /* Makes all but the content of `data`. A snapshot gets only its cut. */
-RFS_MUST_USE enum rfs_err attempt_prepare(struct volume_store *store,
+RFS_MUST_USE enum rfs_err attempt_prepare(struct volume_pool *pool,
 					  const struct volume_spec *spec,
 					  struct attempt *attempt);
 
@@ -131,91 +131,91 @@ RFS_MUST_USE enum rfs_err attempt_prepare(struct volume_store *store,
  * attempt->volume. Returns EXIST if no copy is needed any more, or if `yields`
  * is set and another attempt exists. Returns CORRUPT if the cut's moment is
  * lost. */
-RFS_MUST_USE enum rfs_err attempt_resume(struct volume_store *store,
-					 bool yields, struct attempt *attempt);
+RFS_MUST_USE enum rfs_err attempt_resume(struct volume_pool *pool, bool yields,
+					 struct attempt *attempt);
 
 /* EXIST: the name is taken; BUSY: the attempt was discarded. */
-RFS_MUST_USE enum rfs_err attempt_publish(struct volume_store *store,
+RFS_MUST_USE enum rfs_err attempt_publish(struct volume_pool *pool,
 					  const struct attempt *attempt);
 
 /* Cleans up after a failure or a finished copy; `err` is the result. It does
  * not change volume_reason(). */
-void attempt_clean_up(struct volume_store *store, const struct attempt *attempt,
+void attempt_clean_up(struct volume_pool *pool, const struct attempt *attempt,
 		      enum rfs_err err);
 
 /* --- copier.c --- */
 
-/* Thread functions. STORE_COPIERS threads run copier_run(), and one thread runs
+/* Thread functions. POOL_COPIERS threads run copier_run(), and one thread runs
  * copier_keep_alive(). */
-void *copier_run(void *store);
-void *copier_keep_alive(void *store);
+void *copier_run(void *pool);
+void *copier_keep_alive(void *pool);
 
 /* Queues the copy of a prepared volume. BUSY: it is queued already. */
-RFS_MUST_USE enum rfs_err copier_add_volume(struct volume_store *store,
+RFS_MUST_USE enum rfs_err copier_add_volume(struct volume_pool *pool,
 					    const struct attempt *attempt);
 
 /* Queues the copy of a published cut, unless it is queued. The copy is repeated
  * until it succeeds. `yields`: as in attempt_resume(). */
-void copier_add_cut(struct volume_store *store, const struct volume *snapshot,
+void copier_add_cut(struct volume_pool *pool, const struct volume *snapshot,
 		    bool yields);
 
 /* Waits for the copy of *volume, if there is one, and returns its error. If the
  * copy outlasts wait_ns, this sets *is_running and *volume. */
-RFS_MUST_USE enum rfs_err copier_await(struct volume_store *store,
+RFS_MUST_USE enum rfs_err copier_await(struct volume_pool *pool,
 				       struct volume *volume, int64_t wait_ns,
 				       bool *is_running);
 
 /* Call it after the threads have ended. */
-void copier_free(struct volume_store *store);
+void copier_free(struct volume_pool *pool);
 
 /* --- users.c --- */
 
 /* Returns NOTEMPTY if the volume whose directory is `home` is mounted. */
-RFS_MUST_USE enum rfs_err users_need_none(struct volume_store *store,
+RFS_MUST_USE enum rfs_err users_need_none(struct volume_pool *pool,
 					  uint64_t home);
 
 /* --- reaper.c --- */
 
 /* Two threads, so that a large tree in the trash delays no other work. */
-void *reaper_tend_work(void *store);
-void *reaper_empty_trash(void *store);
+void *reaper_tend_work(void *pool);
+void *reaper_empty_trash(void *pool);
 
 /* --- source_snapshot.c --- */
 
 /* Visits the snapshots with this prefix that no attempt uses. `token` is the
  * rest of the name. */
-void source_snapshot_visit_unused(struct volume_store *store, uint64_t work,
+void source_snapshot_visit_unused(struct volume_pool *pool, uint64_t work,
 				  const char *prefix,
-				  void (*visit)(struct volume_store *store,
+				  void (*visit)(struct volume_pool *pool,
 						const char *name,
 						const char *token));
 
 /* A visitor that removes the snapshot. */
-void source_snapshot_drop(struct volume_store *store, const char *name,
+void source_snapshot_drop(struct volume_pool *pool, const char *name,
 			  const char *token);
 
 /* Removes the snapshots of the tree that no unfinished work needs. */
-void source_snapshot_drop_unused(struct volume_store *store, uint64_t work);
+void source_snapshot_drop_unused(struct volume_pool *pool, uint64_t work);
 
-/* --- store.c --- */
+/* --- pool.c --- */
 
 /* If `err` means that this host lacks a right, names that right in
  * volume_reason(). Returns `err`. */
-enum rfs_err store_explain(const struct volume_store *store, enum rfs_err err);
+enum rfs_err pool_explain(const struct volume_pool *pool, enum rfs_err err);
 
 /* Discards all attempts for this id. */
-RFS_MUST_USE enum rfs_err store_cancel_work(struct volume_store *store,
-					    enum volume_kind kind,
-					    const char *id);
+RFS_MUST_USE enum rfs_err pool_cancel_work(struct volume_pool *pool,
+					   enum volume_kind kind,
+					   const char *id);
 
 /* Finds the snapshot that waits for a copy of this cut. NOENT: there is none.
  */
-RFS_MUST_USE enum rfs_err store_find_cut(struct volume_store *store,
-					 const char *id, const char *token,
-					 struct volume *snapshot);
+RFS_MUST_USE enum rfs_err pool_find_cut(struct volume_pool *pool,
+					const char *id, const char *token,
+					struct volume *snapshot);
 
 /* Finishes an interrupted deletion, if the volume's data is already gone. */
-void store_clear_remains(struct volume_store *store, enum volume_kind kind,
-			 const char *id);
+void pool_clear_remains(struct volume_pool *pool, enum volume_kind kind,
+			const char *id);
 
 #endif

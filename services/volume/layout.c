@@ -1,4 +1,4 @@
-/* The directories and names below the root of a store. */
+/* The directories and names below the root of a pool. */
 #include <inttypes.h>
 #include <sodium.h>
 #include <stdio.h>
@@ -10,34 +10,34 @@
 
 #define RECORD_XATTR "trusted.volume.record"
 
-void layout_token(char token[STORE_TOKEN_CHARS + 1])
+void layout_token(char token[POOL_TOKEN_CHARS + 1])
 {
 	uint64_t number;
 
 	randombytes_buf(&number, sizeof(number));
-	snprintf(token, STORE_TOKEN_CHARS + 1, "%016" PRIx64, number);
+	snprintf(token, POOL_TOKEN_CHARS + 1, "%016" PRIx64, number);
 }
 
-enum rfs_err layout_open(struct volume_store *store, const char *name,
-			 bool makes, uint64_t *ino)
+enum rfs_err layout_open(struct volume_pool *pool, const char *name, bool makes,
+			 uint64_t *ino)
 {
-	enum rfs_err err = tree_open_path(store->fs, RAFTFS_ROOT_INO,
-					  store->root, makes, ino);
+	enum rfs_err err = tree_open_path(pool->fs, RAFTFS_ROOT_INO, pool->root,
+					  makes, ino);
 
 	if (err == RFS_ERR_OK && name[0] != '\0')
-		err = tree_open_dir(store->fs, *ino, name, makes, 0700, ino);
+		err = tree_open_dir(pool->fs, *ino, name, makes, 0700, ino);
 	if (err == RFS_ERR_NOENT && !makes) {
 		*ino = 0;
 		return RFS_ERR_OK;
 	}
 	return err ? volume_fail(err, "cannot use %s for volumes: %s",
-				 store->root, volume_reason())
+				 pool->root, volume_reason())
 		   : err;
 }
 
 const char *layout_parent(enum volume_kind kind)
 {
-	return kind == VOLUME_KIND_SNAPSHOT ? STORE_SNAPSHOTS : "";
+	return kind == VOLUME_KIND_SNAPSHOT ? POOL_SNAPSHOTS : "";
 }
 
 const char *layout_noun(enum volume_kind kind)
@@ -45,30 +45,30 @@ const char *layout_noun(enum volume_kind kind)
 	return kind == VOLUME_KIND_SNAPSHOT ? "snapshot" : "volume";
 }
 
-enum rfs_err layout_write_record(struct volume_store *store, uint64_t dir,
+enum rfs_err layout_write_record(struct volume_pool *pool, uint64_t dir,
 				 const struct volume_record *record)
 {
 	char text[VOLUME_RECORD_BYTES];
 	const size_t bytes = volume_record_format(record, text);
 	struct raftfs_attr attr;
 	enum rfs_err err =
-		raftfs_put(store->fs, dir, STORE_RECORD, text, bytes,
+		raftfs_put(pool->fs, dir, POOL_RECORD, text, bytes,
 			   &(struct raftfs_new){.mode = 0600}, &attr);
 
 	if (err == RFS_ERR_OK)
-		err = raftfs_setxattr(store->fs, TREE_ROOT_USER, attr.ino,
+		err = raftfs_setxattr(pool->fs, TREE_ROOT_USER, attr.ino,
 				      RECORD_XATTR, text, bytes, 0);
 	return err ? volume_fail_cluster(err, "cannot write its record") : err;
 }
 
-bool layout_has_plain_record(struct volume_store *store, uint64_t dir)
+bool layout_has_plain_record(struct volume_pool *pool, uint64_t dir)
 {
 	struct raftfs_attr attr;
 	size_t bytes;
 
-	return !raftfs_lookup(store->fs, dir, STORE_RECORD, &attr) &&
+	return !raftfs_lookup(pool->fs, dir, POOL_RECORD, &attr) &&
 	       S_ISREG(attr.mode) && attr.uid == 0 &&
-	       raftfs_getxattr(store->fs, attr.ino, RECORD_XATTR, NULL, 0,
+	       raftfs_getxattr(pool->fs, attr.ino, RECORD_XATTR, NULL, 0,
 			       &bytes) == RFS_ERR_NODATA;
 }
 
@@ -83,16 +83,16 @@ static enum rfs_err read_text(struct raftfs *fs, const struct raftfs_attr *file,
 	return raftfs_read(fs, file->ino, 0, text, VOLUME_RECORD_BYTES, got);
 }
 
-enum rfs_err layout_read_record(struct volume_store *store, uint64_t dir,
+enum rfs_err layout_read_record(struct volume_pool *pool, uint64_t dir,
 				struct volume_record *record)
 {
 	char text[VOLUME_RECORD_BYTES];
 	struct raftfs_attr attr;
 	size_t got = 0;
-	enum rfs_err err = raftfs_lookup(store->fs, dir, STORE_RECORD, &attr);
+	enum rfs_err err = raftfs_lookup(pool->fs, dir, POOL_RECORD, &attr);
 
 	if (err == RFS_ERR_OK && S_ISREG(attr.mode) && attr.uid == 0)
-		err = read_text(store->fs, &attr, text, &got);
+		err = read_text(pool->fs, &attr, text, &got);
 	if (err != RFS_ERR_OK)
 		return volume_fail_cluster(err == RFS_ERR_STALE ? RFS_ERR_NOENT
 								: err,
@@ -103,33 +103,33 @@ enum rfs_err layout_read_record(struct volume_store *store, uint64_t dir,
 		   : err;
 }
 
-enum rfs_err layout_discard(struct volume_store *store, uint64_t dir,
+enum rfs_err layout_discard(struct volume_pool *pool, uint64_t dir,
 			    const char *name)
 {
-	char token[STORE_TOKEN_CHARS + 1];
+	char token[POOL_TOKEN_CHARS + 1];
 	uint64_t trash;
-	enum rfs_err err = layout_open(store, STORE_TRASH, true, &trash);
+	enum rfs_err err = layout_open(pool, POOL_TRASH, true, &trash);
 
 	if (err != RFS_ERR_OK)
 		return err;
 	layout_token(token);
-	err = raftfs_rename(store->fs, TREE_ROOT_USER, dir, name, trash, token,
+	err = raftfs_rename(pool->fs, TREE_ROOT_USER, dir, name, trash, token,
 			    0);
 	if (err && err != RFS_ERR_NOENT && err != RFS_ERR_STALE)
 		return volume_fail_cluster(err, "cannot move %s to the trash",
 					   name);
-	pthread_mutex_lock(&store->work->lock);
-	store->work->discard_count++;
-	pthread_cond_broadcast(&store->work->changed);
-	pthread_mutex_unlock(&store->work->lock);
+	pthread_mutex_lock(&pool->work->lock);
+	pool->work->discard_count++;
+	pthread_cond_broadcast(&pool->work->changed);
+	pthread_mutex_unlock(&pool->work->lock);
 	return RFS_ERR_OK;
 }
 
 const char *layout_work_moment(const char *name, enum volume_kind kind,
 			       const char *id)
 {
-	const size_t tail = (size_t)2 * (1 + STORE_TOKEN_CHARS);
-	char head[STORE_NAME_BYTES];
+	const size_t tail = (size_t)2 * (1 + POOL_TOKEN_CHARS);
+	char head[POOL_NAME_BYTES];
 
 	if (strlen(name) <= tail)
 		return NULL;
@@ -143,20 +143,20 @@ const char *layout_work_moment(const char *name, enum volume_kind kind,
 }
 
 void layout_moment_name(uint64_t work, const char *moment,
-			char name[STORE_NAME_BYTES])
+			char name[POOL_NAME_BYTES])
 {
-	snprintf(name, STORE_NAME_BYTES, "volume-copy-%" PRIu64 "-%.*s", work,
-		 STORE_TOKEN_CHARS, moment);
+	snprintf(name, POOL_NAME_BYTES, "volume-copy-%" PRIu64 "-%.*s", work,
+		 POOL_TOKEN_CHARS, moment);
 }
 
 void layout_cut_name(uint64_t snapshots, const char *token, const char *id,
-		     char name[STORE_NAME_BYTES])
+		     char name[POOL_NAME_BYTES])
 {
-	snprintf(name, STORE_NAME_BYTES, "volume-cut-%" PRIu64 "-%s%s%s",
+	snprintf(name, POOL_NAME_BYTES, "volume-cut-%" PRIu64 "-%s%s%s",
 		 snapshots, token, id[0] != '\0' ? "-" : "", id);
 }
 
-void layout_wait(struct volume_store *store, int64_t wait_ns)
+void layout_wait(struct volume_pool *pool, int64_t wait_ns)
 {
 	struct timespec until;
 
@@ -164,6 +164,6 @@ void layout_wait(struct volume_store *store, int64_t wait_ns)
 	wait_ns += until.tv_nsec;
 	until.tv_sec += wait_ns / NS_PER_SEC;
 	until.tv_nsec = wait_ns % NS_PER_SEC;
-	pthread_cond_clockwait(&store->work->changed, &store->work->lock,
+	pthread_cond_clockwait(&pool->work->changed, &pool->work->lock,
 			       CLOCK_MONOTONIC, &until);
 }

@@ -1,5 +1,5 @@
 /* The threads that remove deleted volumes, and take over from dead drivers.
- * volume_store_close() waits for them also in an outage, so requests are brief.
+ * volume_pool_close() waits for them also in an outage, so requests are brief.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -7,7 +7,7 @@
 #include "services/volume/internal.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
-#include "services/volume/store.h"
+#include "services/volume/pool.h"
 
 /* Unfinished work as it was last seen. Its driver changes it regularly, so no
  * clocks of different hosts are compared. */
@@ -21,21 +21,20 @@ struct sightings {
 	size_t count;
 };
 
-static void discard_abandoned(struct volume_store *store, uint64_t work,
+static void discard_abandoned(struct volume_pool *pool, uint64_t work,
 			      struct sightings *before)
 {
 	struct listing names;
 	struct raftfs_attr attr;
 
-	if (tree_list(store->fs, work, &names) != RFS_ERR_OK)
+	if (tree_list(pool->fs, work, &names) != RFS_ERR_OK)
 		return;
 	struct sightings now = {calloc(names.count + 1, sizeof(*now.list)), 0};
 
 	for (size_t i = 0; i < names.count && now.list != NULL; i++) {
 		const int64_t asked_raw_ns = clock_raw_ns();
 
-		if (raftfs_lookup(store->fs, work, names.entries[i].name,
-				  &attr))
+		if (raftfs_lookup(pool->fs, work, names.entries[i].name, &attr))
 			continue;
 		struct sighting seen = {attr.ino, attr.version, clock_raw_ns()};
 
@@ -44,8 +43,8 @@ static void discard_abandoned(struct volume_store *store, uint64_t work,
 			    before->list[k].version == seen.version)
 				seen = before->list[k];
 		now.list[now.count++] = seen;
-		if (asked_raw_ns - seen.since_raw_ns > store->abandoned_ns &&
-		    layout_discard(store, work, names.entries[i].name) ==
+		if (asked_raw_ns - seen.since_raw_ns > pool->abandoned_ns &&
+		    layout_discard(pool, work, names.entries[i].name) ==
 			    RFS_ERR_OK)
 			log_notice("removing the abandoned work %s",
 				   names.entries[i].name);
@@ -56,78 +55,77 @@ static void discard_abandoned(struct volume_store *store, uint64_t work,
 }
 
 /* A cut moves from .work to .snapshots, so it is looked for in that order. */
-static void adopt_cut(struct volume_store *store, const char *name,
+static void adopt_cut(struct volume_pool *pool, const char *name,
 		      const char *token)
 {
 	struct volume snapshot;
 
-	if (strlen(token) <= STORE_TOKEN_CHARS)
+	if (strlen(token) <= POOL_TOKEN_CHARS)
 		return;
-	const enum rfs_err err = store_find_cut(
-		store, token + STORE_TOKEN_CHARS + 1, token, &snapshot);
+	const enum rfs_err err = pool_find_cut(
+		pool, token + POOL_TOKEN_CHARS + 1, token, &snapshot);
 
 	if (err == RFS_ERR_OK)
-		copier_add_cut(store, &snapshot, true);
+		copier_add_cut(pool, &snapshot, true);
 	else if (err == RFS_ERR_NOENT)
-		source_snapshot_drop(store, name, token);
+		source_snapshot_drop(pool, name, token);
 }
 
-static void adopt_cuts(struct volume_store *store, uint64_t work)
+static void adopt_cuts(struct volume_pool *pool, uint64_t work)
 {
-	char prefix[STORE_NAME_BYTES];
+	char prefix[POOL_NAME_BYTES];
 	uint64_t snapshots;
 
-	if (layout_open(store, STORE_SNAPSHOTS, false, &snapshots) ||
-	    !snapshots)
+	if (layout_open(pool, POOL_SNAPSHOTS, false, &snapshots) || !snapshots)
 		return;
 	layout_cut_name(snapshots, "", "", prefix);
-	source_snapshot_visit_unused(store, work, prefix, adopt_cut);
+	source_snapshot_visit_unused(pool, work, prefix, adopt_cut);
 }
 
-static void empty_trash(struct volume_store *store)
+static void empty_trash(struct volume_pool *pool)
 {
 	struct listing names;
 	uint64_t trash;
 
-	if (store->work->is_stopped ||
-	    layout_open(store, STORE_TRASH, false, &trash) ||
-	    tree_list(store->fs, trash, &names))
+	if (pool->work->is_stopped ||
+	    layout_open(pool, POOL_TRASH, false, &trash) ||
+	    tree_list(pool->fs, trash, &names))
 		return;
-	for (size_t i = 0; i < names.count && !store->work->is_stopped; i++)
-		if (tree_remove(store->fs, trash, names.entries[i].name,
-				&store->work->is_stopped) != RFS_ERR_OK)
+	for (size_t i = 0; i < names.count && !pool->work->is_stopped; i++)
+		if (tree_remove(pool->fs, trash, names.entries[i].name,
+				&pool->work->is_stopped) != RFS_ERR_OK)
 			log_info("%s in the trash is left for later: %s",
 				 names.entries[i].name, volume_reason());
 	listing_free(&names);
 }
 
 /* Ends early if something was discarded since the last call. */
-static void rest(struct volume_store *store, uint64_t *discard_count)
+static void rest(struct volume_pool *pool, uint64_t *discard_count)
 {
-	const int64_t end_raw_ns = clock_raw_ns() + store->abandoned_ns / 2;
+	const int64_t end_raw_ns = clock_raw_ns() + pool->abandoned_ns / 2;
 	int64_t left_ns;
 
-	pthread_mutex_lock(&store->work->lock);
-	while (*discard_count == store->work->discard_count &&
-	       !store->work->is_stopped &&
+	pthread_mutex_lock(&pool->work->lock);
+	while (*discard_count == pool->work->discard_count &&
+	       !pool->work->is_stopped &&
 	       (left_ns = end_raw_ns - clock_raw_ns()) > 0)
-		layout_wait(store, left_ns);
-	*discard_count = store->work->discard_count;
-	pthread_mutex_unlock(&store->work->lock);
+		layout_wait(pool, left_ns);
+	*discard_count = pool->work->discard_count;
+	pthread_mutex_unlock(&pool->work->lock);
 }
 
 void *reaper_tend_work(void *ctx)
 {
-	struct volume_store *store = volume_store_brief(ctx);
+	struct volume_pool *pool = volume_pool_brief(ctx);
 	struct sightings sightings = {.count = 0};
 	uint64_t work, discard_count = 0;
 
-	for (; !store->work->is_stopped; rest(store, &discard_count)) {
-		if (layout_open(store, STORE_WORK, false, &work) || !work)
+	for (; !pool->work->is_stopped; rest(pool, &discard_count)) {
+		if (layout_open(pool, POOL_WORK, false, &work) || !work)
 			continue;
-		discard_abandoned(store, work, &sightings);
-		source_snapshot_drop_unused(store, work);
-		adopt_cuts(store, work);
+		discard_abandoned(pool, work, &sightings);
+		source_snapshot_drop_unused(pool, work);
+		adopt_cuts(pool, work);
 	}
 	free(sightings.list);
 	return NULL;
@@ -135,10 +133,10 @@ void *reaper_tend_work(void *ctx)
 
 void *reaper_empty_trash(void *ctx)
 {
-	struct volume_store *store = volume_store_brief(ctx);
+	struct volume_pool *pool = volume_pool_brief(ctx);
 	uint64_t discard_count = 0;
 
-	for (; !store->work->is_stopped; rest(store, &discard_count))
-		empty_trash(store);
+	for (; !pool->work->is_stopped; rest(pool, &discard_count))
+		empty_trash(pool);
 	return NULL;
 }

@@ -6,7 +6,7 @@
 
 #define VOLUME_REASON_BYTES 1024
 
-/* Says what this thread's last failed call of store.h or host.h failed on, and
+/* Says what this thread's last failed call of pool.h or host.h failed on, and
  * why. Never NULL. */
 const char *volume_reason(void);
 

@@ -13,16 +13,16 @@ static bool is_needed(const struct listing *work, const char *moment)
 		const char *its = layout_work_moment(work->entries[i].name,
 						     VOLUME_KIND_VOLUME, NULL);
 
-		if (its && strncmp(its, moment, STORE_TOKEN_CHARS) == 0)
+		if (its && strncmp(its, moment, POOL_TOKEN_CHARS) == 0)
 			return true;
 	}
 	return false;
 }
 
-void source_snapshot_drop(struct volume_store *store, const char *name,
+void source_snapshot_drop(struct volume_pool *pool, const char *name,
 			  const char *token)
 {
-	const enum rfs_err err = raftfs_snapshot_remove(store->fs, name);
+	const enum rfs_err err = raftfs_snapshot_remove(pool->fs, name);
 
 	(void)token;
 	if (err != RFS_ERR_OK && err != RFS_ERR_NOENT)
@@ -31,9 +31,9 @@ void source_snapshot_drop(struct volume_store *store, const char *name,
 }
 
 /* Work is made before its snapshot, so the snapshots are listed first. */
-void source_snapshot_visit_unused(struct volume_store *store, uint64_t work,
+void source_snapshot_visit_unused(struct volume_pool *pool, uint64_t work,
 				  const char *prefix,
-				  void (*visit)(struct volume_store *store,
+				  void (*visit)(struct volume_pool *pool,
 						const char *name,
 						const char *token))
 {
@@ -42,23 +42,23 @@ void source_snapshot_visit_unused(struct volume_store *store, uint64_t work,
 	struct listing names;
 	size_t count = 0;
 
-	if (session_is_remote(store->fs) ||
-	    raftfs_snapshots(store->fs, &list, &count) != RFS_ERR_OK)
+	if (session_is_remote(pool->fs) ||
+	    raftfs_snapshots(pool->fs, &list, &count) != RFS_ERR_OK)
 		return;
-	if (tree_list(store->fs, work, &names) != RFS_ERR_OK)
+	if (tree_list(pool->fs, work, &names) != RFS_ERR_OK)
 		count = 0;
-	for (size_t i = 0; i < count && !store->work->is_stopped; i++)
+	for (size_t i = 0; i < count && !pool->work->is_stopped; i++)
 		if (strncmp(list[i].name, prefix, bytes) == 0 &&
 		    !is_needed(&names, list[i].name + bytes))
-			visit(store, list[i].name, list[i].name + bytes);
+			visit(pool, list[i].name, list[i].name + bytes);
 	listing_free(&names);
 	free(list);
 }
 
-void source_snapshot_drop_unused(struct volume_store *store, uint64_t work)
+void source_snapshot_drop_unused(struct volume_pool *pool, uint64_t work)
 {
-	char prefix[STORE_NAME_BYTES];
+	char prefix[POOL_NAME_BYTES];
 
 	layout_moment_name(work, "", prefix);
-	source_snapshot_visit_unused(store, work, prefix, source_snapshot_drop);
+	source_snapshot_visit_unused(pool, work, prefix, source_snapshot_drop);
 }

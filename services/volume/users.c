@@ -21,7 +21,7 @@
 /* The name also has the session's stamp, because a restored cluster uses the
  * numbers again. NO_SESSION: it has ended. */
 static enum rfs_err name_session(struct raftfs *fs, uint64_t session,
-				 char name[STORE_NAME_BYTES])
+				 char name[POOL_NAME_BYTES])
 {
 	struct call call;
 
@@ -32,8 +32,8 @@ static enum rfs_err name_session(struct raftfs *fs, uint64_t session,
 	if (err == RFS_ERR_OK && call.reply->value == 0)
 		err = RFS_ERR_NO_SESSION;
 	if (err == RFS_ERR_OK)
-		snprintf(name, STORE_NAME_BYTES,
-			 STORE_MOUNT_PREFIX "%" PRIu64 ".%" PRIu64, session,
+		snprintf(name, POOL_NAME_BYTES,
+			 POOL_MOUNT_PREFIX "%" PRIu64 ".%" PRIu64, session,
 			 call.reply->value);
 	call_fini(&call);
 	return err;
@@ -43,9 +43,9 @@ static enum rfs_err name_session(struct raftfs *fs, uint64_t session,
 static enum rfs_err check_user(struct raftfs *fs, uint64_t home,
 			       const char *name, char host[HOST_BYTES])
 {
-	char living[STORE_NAME_BYTES];
+	char living[POOL_NAME_BYTES];
 	enum rfs_err err = name_session(
-		fs, strtoull(name + strlen(STORE_MOUNT_PREFIX), NULL, 10),
+		fs, strtoull(name + strlen(POOL_MOUNT_PREFIX), NULL, 10),
 		living);
 	size_t got;
 
@@ -57,17 +57,17 @@ static enum rfs_err check_user(struct raftfs *fs, uint64_t home,
 	return err == RFS_ERR_NODATA ? RFS_ERR_OK : err;
 }
 
-enum rfs_err users_need_none(struct volume_store *store, uint64_t home)
+enum rfs_err users_need_none(struct volume_pool *pool, uint64_t home)
 {
 	char names[2 * XATTR_LIST_MAX], host[HOST_BYTES] = "";
 	size_t got = 0;
 	enum rfs_err err =
-		raftfs_listxattr(store->fs, home, names, sizeof(names), &got);
+		raftfs_listxattr(pool->fs, home, names, sizeof(names), &got);
 
 	for (size_t at = 0; !err && at < got; at += strlen(names + at) + 1)
-		if (strncmp(names + at, STORE_MOUNT_PREFIX,
-			    strlen(STORE_MOUNT_PREFIX)) == 0)
-			err = check_user(store->fs, home, names + at, host);
+		if (strncmp(names + at, POOL_MOUNT_PREFIX,
+			    strlen(POOL_MOUNT_PREFIX)) == 0)
+			err = check_user(pool->fs, home, names + at, host);
 	if (host[0] != '\0')
 		return volume_fail(
 			RFS_ERR_NOTEMPTY,
@@ -83,30 +83,30 @@ enum rfs_err users_need_none(struct volume_store *store, uint64_t home)
 static enum rfs_err record_mount(const struct users_host *host,
 				 const char *path, uint64_t session)
 {
-	struct volume_store *store = host->store;
-	const size_t root_bytes = strlen(store->root);
-	char id[VOLUME_ID_BYTES], name[STORE_NAME_BYTES];
+	struct volume_pool *pool = host->pool;
+	const size_t root_bytes = strlen(pool->root);
+	char id[VOLUME_ID_BYTES], name[POOL_NAME_BYTES];
 	uint64_t home, claims;
 	size_t got;
 
-	if (strncmp(path, store->root, root_bytes) != 0 ||
+	if (strncmp(path, pool->root, root_bytes) != 0 ||
 	    path[root_bytes] != '/')
 		return RFS_ERR_OK;
 	path += root_bytes + 1;
 	snprintf(id, sizeof(id), "%.*s", (int)strcspn(path, "/"), path);
-	enum rfs_err err = name_session(store->fs, session, name);
+	enum rfs_err err = name_session(pool->fs, session, name);
 
-	if (err || (err = layout_open(store, id, false, &home)) || home == 0)
+	if (err || (err = layout_open(pool, id, false, &home)) || home == 0)
 		return err ? err : RFS_ERR_NOENT;
-	err = raftfs_getxattr(store->fs, home, name, NULL, 0, &got);
+	err = raftfs_getxattr(pool->fs, home, name, NULL, 0, &got);
 	if (err == RFS_ERR_NODATA) {
-		(void)!users_need_none(store, home); /* removes old records */
-		err = raftfs_setxattr(store->fs, TREE_ROOT_USER, home, name,
+		(void)!users_need_none(pool, home); /* removes old records */
+		err = raftfs_setxattr(pool->fs, TREE_ROOT_USER, home, name,
 				      host->name,
 				      strnlen(host->name, HOST_BYTES - 1), 0);
 	}
 	return err ? err
-		   : tree_open_dir(store->fs, home, STORE_CLAIMS, false, 0,
+		   : tree_open_dir(pool->fs, home, POOL_CLAIMS, false, 0,
 				   &claims);
 }
 
@@ -124,8 +124,8 @@ static const char *next_mount(const struct users_host *host,
 		    line.source[bytes] == ':' &&
 		    (*session = session_note_read(
 			     line.path,
-			     channel_mark(
-				     &host->store->fs->shared->channel))) != 0)
+			     channel_mark(&host->pool->fs->shared->channel))) !=
+			    0)
 			return line.source + bytes + 1;
 	return NULL;
 }
@@ -148,8 +148,8 @@ enum rfs_err users_add(const struct users_host *host,
 	return volume_fail(
 		err,
 		"the deletion of volume \"%s\" has begun: delete it again, or "
-		"keep it with `raftfs mkdir %s/%s/" STORE_CLAIMS "`",
-		volume->id, host->store->root, volume->id);
+		"keep it with `raftfs mkdir %s/%s/" POOL_CLAIMS "`",
+		volume->id, host->pool->root, volume->id);
 }
 
 struct recorded {
@@ -165,23 +165,22 @@ static bool is_recorded(const struct recorded *recorded, uint64_t session)
 	return false;
 }
 
-void users_follow(
-	const struct users_host *first,
-	struct volume_store *(*current_of)(struct volume_store *first))
+void users_follow(const struct users_host *first,
+		  struct volume_pool *(*current_of)(struct volume_pool *first))
 {
 	struct users_host current = *first;
 	const struct users_host *host = &current;
 
 	for (struct recorded before = {.count = 0};; sleep(FOLLOW_SECONDS)) {
-		struct volume_store *store = current_of(first->store);
+		struct volume_pool *pool = current_of(first->pool);
 		struct recorded now = {.count = 0};
 		struct mounts mounts;
 		const char *path;
 		uint64_t session;
 
-		if (store != current.store)
+		if (pool != current.pool)
 			before.count = 0;
-		current.store = store;
+		current.pool = pool;
 		mounts_open(&mounts, MOUNTS_OWN);
 		while ((path = next_mount(host, &mounts, &session)) != NULL) {
 			const enum rfs_err err =

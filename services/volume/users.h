@@ -10,7 +10,7 @@
 #include "services/volume/host.h"
 
 struct users_host {
-	struct volume_store *store;
+	struct volume_pool *pool;
 	const char *driver; /* as in volume_host */
 	const char *name;   /* the host's name in messages */
 };
@@ -21,10 +21,9 @@ RFS_MUST_USE enum rfs_err users_add(const struct users_host *host,
 				    const struct volume *volume);
 
 /* Records all mounts of the driver, and their later sessions. Pass
- * volume_store_current() as current_of; calling it directly would make a cycle
+ * volume_pool_current() as current_of; calling it directly would make a cycle
  * between the files. Never returns. */
-void users_follow(
-	const struct users_host *first,
-	struct volume_store *(*current_of)(struct volume_store *first));
+void users_follow(const struct users_host *first,
+		  struct volume_pool *(*current_of)(struct volume_pool *first));
 
 #endif

@@ -63,7 +63,7 @@ void apply_renamed(struct apply *a, uint64_t dir, struct bytes name)
 
 	CHECK(effects->name_count < MACHINE_NAMES_MAX);
 	effects->names[effects->name_count++] =
-		(struct store_name){.dir = dir, .name = name};
+		(struct effect_name){.dir = dir, .name = name};
 }
 
 void apply_answer(struct apply *a, const struct inode *inode)

@@ -52,27 +52,27 @@ struct machine {
 	struct machine_reshape reshaped[MACHINE_RESHAPED_MAX];
 };
 
-enum rfs_err machine_new(struct machine **store)
+enum rfs_err machine_new(struct machine **machine)
 {
 	struct machine *made = calloc(1, sizeof(*made));
 
 	if (!made)
 		return RFS_ERR_NOMEM;
-	*store = made;
+	*machine = made;
 	return RFS_ERR_OK;
 }
 
-void machine_free(struct machine *store)
+void machine_free(struct machine *machine)
 {
-	if (!store)
+	if (!machine)
 		return;
-	free(store->freed.chunks);
-	free(store);
+	free(machine->freed.chunks);
+	free(machine);
 }
 
-void machine_set_journal(struct machine *store, struct journal *journal)
+void machine_set_journal(struct machine *machine, struct journal *journal)
 {
-	store->journal = journal;
+	machine->journal = journal;
 }
 
 static enum rfs_err run_noop(struct apply *a)
@@ -410,31 +410,31 @@ enum rfs_err machine_foresee(struct kv *kv, const struct command *command)
 
 /* ---- applying -------------------------------------------------------- */
 
-enum rfs_err machine_apply(struct machine *store, struct kv *kv,
+enum rfs_err machine_apply(struct machine *machine, struct kv *kv,
 			   const struct machine_entry *entry,
 			   struct machine_result *result,
 			   struct machine_effects *effects)
 {
 	struct apply a = {
 		.kv = kv,
-		.command = &store->command,
+		.command = &machine->command,
 		.index = entry->index,
 		.ts_ns = entry->ts_ns,
 		.result = result,
 		.effects = effects,
-		.freed = &store->freed,
-		.journal = store->journal,
+		.freed = &machine->freed,
+		.journal = machine->journal,
 		.part = entry->part,
 		.part_at = entry->part_at,
-		.part_command = &store->part,
+		.part_command = &machine->part,
 		.run = run_as_is,
-		.clone = &store->clone,
+		.clone = &machine->clone,
 	};
 	enum rfs_err err;
 
 	memset(result, 0, sizeof(*result));
 	memset(effects, 0, sizeof(*effects));
-	store->freed.count = 0;
+	machine->freed.count = 0;
 	err = meta_load(kv, &a.meta);
 	if (err)
 		return err;
@@ -445,16 +445,16 @@ enum rfs_err machine_apply(struct machine *store, struct kv *kv,
 	err = check_next(&a.meta, entry);
 	if (err)
 		return err;
-	err = entry_decode(entry, &store->command);
+	err = entry_decode(entry, &machine->command);
 	if (err == RFS_ERR_VERSION)
 		return err;
 
 	result->raft_index = entry->index;
 	result->ts_ns = entry->ts_ns;
-	effects->reshaped = store->reshaped;
+	effects->reshaped = machine->reshaped;
 	effects->command = entry->command;
-	apply_entry(&a, entry, err, &store->undo);
-	effects->freed = store->freed.chunks;
-	effects->freed_count = store->freed.count;
+	apply_entry(&a, entry, err, &machine->undo);
+	effects->freed = machine->freed.chunks;
+	effects->freed_count = machine->freed.count;
 	return kv->failed;
 }

@@ -199,7 +199,7 @@ struct machine_effects {
 
 	/* For caches: names that were created or removed, or name another inode
 	 * now. They point into the entry. */
-	struct store_name {
+	struct effect_name {
 		uint64_t dir;
 		struct bytes name;
 	} names[MACHINE_NAMES_MAX];
@@ -209,12 +209,12 @@ struct machine_effects {
 struct machine;
 
 /* The caller owns the machine. May return NOMEM. */
-RFS_MUST_USE enum rfs_err machine_new(struct machine **store);
-void machine_free(struct machine *store); /* NULL may be given */
+RFS_MUST_USE enum rfs_err machine_new(struct machine **machine);
+void machine_free(struct machine *machine); /* NULL may be given */
 
 /* From now on machine_apply() records changes in this journal; it is borrowed.
  */
-void machine_set_journal(struct machine *store, struct journal *journal);
+void machine_set_journal(struct machine *machine, struct journal *journal);
 
 /* Apply the entry inside a write transaction that nobody else uses.
  *
@@ -245,7 +245,7 @@ void machine_set_journal(struct machine *store, struct journal *journal);
  * Any other error has its POSIX meaning, and is recorded as the answer to this
  * seq.
  */
-RFS_MUST_USE enum rfs_err machine_apply(struct machine *store, struct kv *kv,
+RFS_MUST_USE enum rfs_err machine_apply(struct machine *machine, struct kv *kv,
 					const struct machine_entry *entry,
 					struct machine_result *result,
 					struct machine_effects *effects);

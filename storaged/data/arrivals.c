@@ -58,10 +58,11 @@ static void reply(struct inbound *in, uint64_t id, uint64_t mark,
 		done.sha256.len = HASH_BYTES;
 	}
 	if (news->kind == PUT_ARRIVED)
-		(void)!inbound_send_lazily(in, FRAME_STORE_CHUNK_PUT_DONE,
+		(void)!inbound_send_lazily(in, FRAME_STORAGE_CHUNK_PUT_DONE,
 					   &done.base);
 	else
-		(void)!inbound_send(in, FRAME_STORE_CHUNK_PUT_DONE, &done.base);
+		(void)!inbound_send(in, FRAME_STORAGE_CHUNK_PUT_DONE,
+				    &done.base);
 }
 
 static void tell(const struct arrival *arrival, struct put_news news)

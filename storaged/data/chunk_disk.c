@@ -149,7 +149,7 @@ static bool stop_at_first(void *found, uint64_t id, uint64_t file_bytes)
 	return false;
 }
 
-/* A store that cannot be opened may have some. */
+/* A folder that cannot be opened counts as having chunks. */
 static bool has_chunks(const char *dir)
 {
 	char path[PATH_BYTES];

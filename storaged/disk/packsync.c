@@ -1,4 +1,4 @@
-/* The part of a pack store's sync that runs on a worker. */
+/* The part of the packs' sync that runs on a worker. */
 #include "storaged/disk/packsync.h"
 
 #include <errno.h>

@@ -72,7 +72,7 @@ struct state {
 	struct changeset changed; /* by the open transaction */
 	bool was_scanned;
 	bool has_bad_checkpoint;
-	struct machine *store;
+	struct machine *machine;
 	struct journal *journal; /* both NULL: none is kept */
 	struct journalfile *journalfile;
 	uint64_t applied;
@@ -359,7 +359,7 @@ enum rfs_err state_open(const char *dir, uint64_t map_bytes,
 	if (err == RFS_ERR_OK && !state->deltas)
 		err = RFS_ERR_NOMEM;
 	if (err == RFS_ERR_OK)
-		err = machine_new(&state->store);
+		err = machine_new(&state->machine);
 	if (err == RFS_ERR_OK)
 		err = open_or_start_over(state);
 	if (err != RFS_ERR_OK) {
@@ -377,7 +377,7 @@ enum rfs_err state_keep_journal(struct state *state, uint64_t bytes)
 	if (state->journal)
 		state->journalfile = journalfile_open(
 			state->dir_fd, bytes, state->journal, state->applied);
-	machine_set_journal(state->store, state->journal);
+	machine_set_journal(state->machine, state->journal);
 	return state->journalfile ? RFS_ERR_OK : RFS_ERR_NOMEM;
 }
 
@@ -457,7 +457,7 @@ void state_close(struct state *state, bool clean)
 			 rfs_err_text(err));
 	lmdbkv_close(state->env);
 	deltas_free(state->deltas);
-	machine_free(state->store);
+	machine_free(state->machine);
 	journalfile_close(state->journalfile);
 	journal_free(state->journal);
 	disks_close(&state->disks);
@@ -591,8 +591,8 @@ static enum rfs_err apply_part(struct state *state,
 			       struct machine_effects *effects)
 {
 	struct machine_result result;
-	enum rfs_err err =
-		machine_apply(state->store, &state->txn, entry, &result, effects);
+	enum rfs_err err = machine_apply(state->machine, &state->txn, entry,
+					 &result, effects);
 
 	if (err != RFS_ERR_OK || effects->replayed)
 		return err;

@@ -35,11 +35,11 @@ struct record {
 	uint32_t value_bytes;
 	uint32_t value_room;
 	bool is_there;
-	bool is_stored; /* the store below has the key */
+	bool is_stored; /* the kv below has the key */
 	bool is_guess;	/* ... or not: it was put without a look */
 	bool is_dirty;	/* ... but not as it is here */
 	bool is_buried; /* in graves */
-	/* The store below has no key between this one and the next here. */
+	/* The kv below has no key between this one and the next here. */
 	bool gap_known;
 	uint8_t key[];
 };
@@ -181,7 +181,7 @@ static struct record *insert(struct writeback *w, const struct probe *name,
 	return record;
 }
 
-/* The record that the path leads to. The store below has no such key. */
+/* The record that the path leads to. The kv below has no such key. */
 static void take_out(struct writeback *w, const struct skiplist_path *path)
 {
 	struct record *before = path->before[0];
@@ -218,7 +218,7 @@ static enum rfs_err set_value(struct writeback *w, struct record *record,
 	return RFS_ERR_OK;
 }
 
-/* ---- learning what the store below has ------------------------------- */
+/* ---- learning what the kv below has ------------------------------- */
 
 static enum rfs_err add_stored(struct writeback *w, const struct probe *name,
 			       struct bytes value)
@@ -235,8 +235,8 @@ static enum rfs_err add_stored(struct writeback *w, const struct probe *name,
 	return set_value(w, record, value);
 }
 
-/* The store below was asked for the first key from `from` on, where `record`
- * lies or ends, and gave *found. Now the gap behind the record is known. */
+/* The kv below was asked for the first key from `from` on, where `record` lies
+ * or ends, and gave *found. Now the gap behind the record is known. */
 static enum rfs_err learn_gap(struct writeback *w, struct record *record,
 			      enum rfs_err err, struct bytes found,
 			      struct bytes value)
@@ -258,7 +258,7 @@ static enum rfs_err learn_gap(struct writeback *w, struct record *record,
 }
 
 /* The record of a key, there or not. One that is about to be replaced needs no
- * look at the store below. */
+ * look at the kv below. */
 static enum rfs_err reach(struct writeback *w, struct bytes key, bool replaces,
 			  struct record **out)
 {
@@ -294,7 +294,7 @@ static enum rfs_err reach(struct writeback *w, struct bytes key, bool replaces,
 	return set_value(w, *out, value);
 }
 
-/* ---- writing to the store below -------------------------------------- */
+/* ---- writing to the kv below -------------------------------------- */
 
 /* Carry out the deletions that wait. */
 static enum rfs_err dig(struct writeback *w)

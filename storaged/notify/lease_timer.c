@@ -9,7 +9,7 @@
 #include "common/os/log.h"
 #include "storaged/core/command_fields.h"
 #include "storaged/core/session/leases.h"
-#include "storaged/core/session/sessions_store.h"
+#include "storaged/core/session/session_record.h"
 #include "storaged/log/submit.h"
 #include "storaged/disk/state.h"
 

@@ -211,13 +211,13 @@ static void send_hello(struct link *link)
 {
 	const struct cluster *cluster = link->ctx;
 	const struct cluster_deps *deps = &cluster->deps;
-	DistributedFs__StoreHello hello = DISTRIBUTED_FS__STORE_HELLO__INIT;
+	DistributedFs__StorageHello hello = DISTRIBUTED_FS__STORAGE_HELLO__INIT;
 
 	hello.node = runtime_self(deps->rt);
 	hello.incarnation = links_incarnation(link->links);
 	hello.config_digest.data = (uint8_t *)deps->rt->config->digest;
 	hello.config_digest.len = sizeof(deps->rt->config->digest);
-	if (conn_send(link->out, FRAME_STORE_HELLO, &hello.base, -1) !=
+	if (conn_send(link->out, FRAME_STORAGE_HELLO, &hello.base, -1) !=
 	    RFS_ERR_OK)
 		log_warn("storaged %s: hello not sent", link->node.name);
 }
@@ -226,7 +226,7 @@ static void on_hello_reply(void *ctx, void *message)
 {
 	struct peer *peer = ctx;
 	const struct cluster *cluster = peer->link.ctx;
-	const DistributedFs__StoreHelloReply *reply = message;
+	const DistributedFs__StorageHelloReply *reply = message;
 
 	if (peer->link.ready)
 		return;
@@ -257,7 +257,7 @@ static void on_hello_reply(void *ctx, void *message)
 static void on_forward_done(void *ctx, void *message)
 {
 	struct peer *peer = ctx;
-	const DistributedFs__StoreForwardDone *done = message;
+	const DistributedFs__StorageForwardDone *done = message;
 	struct question *question = take_question(peer, done->id, done->err);
 
 	if (question && question->proposed)
@@ -314,12 +314,15 @@ static void on_control_done(void *ctx, void *message)
 }
 
 static const struct dispatch handlers[] = {
-	DISPATCH(FRAME_STORE_FORWARD_DONE, store_forward_done, on_forward_done),
-	DISPATCH(FRAME_STORE_CHUNK_PUT_DONE, chunk_put_done, on_put_done),
-	DISPATCH(FRAME_STORE_CHUNK_GET_DONE, chunk_get_done, on_get_done),
-	DISPATCH(FRAME_STORE_CHUNK_SYNC_DONE, chunk_sync_done, on_sync_done),
-	DISPATCH(FRAME_STORE_HELLO_REPLY, store_hello_reply, on_hello_reply),
-	DISPATCH(FRAME_STORE_CONTROL_DONE, peer_control_done, on_control_done),
+	DISPATCH(FRAME_STORAGE_FORWARD_DONE, storage_forward_done,
+		 on_forward_done),
+	DISPATCH(FRAME_STORAGE_CHUNK_PUT_DONE, chunk_put_done, on_put_done),
+	DISPATCH(FRAME_STORAGE_CHUNK_GET_DONE, chunk_get_done, on_get_done),
+	DISPATCH(FRAME_STORAGE_CHUNK_SYNC_DONE, chunk_sync_done, on_sync_done),
+	DISPATCH(FRAME_STORAGE_HELLO_REPLY, storage_hello_reply,
+		 on_hello_reply),
+	DISPATCH(FRAME_STORAGE_CONTROL_DONE, peer_control_done,
+		 on_control_done),
 	DISPATCH_END,
 };
 
@@ -502,7 +505,7 @@ const struct links *cluster_links(const struct cluster *cluster)
 enum rfs_err cluster_ask_status(struct link *link,
 				const DistributedFs__PeerControl *question)
 {
-	return conn_send(link->out, FRAME_STORE_CONTROL, &question->base, -1);
+	return conn_send(link->out, FRAME_STORAGE_CONTROL, &question->base, -1);
 }
 
 void cluster_tell_silent(const struct cluster *cluster, char *text, size_t size)
@@ -525,14 +528,14 @@ enum rfs_err cluster_forward(struct cluster *cluster, uint32_t node,
 			     struct bytes command, bool numbered,
 			     cluster_forwarded *proposed, void *ctx)
 {
-	DistributedFs__StoreForward forward =
-		DISTRIBUTED_FS__STORE_FORWARD__INIT;
+	DistributedFs__StorageForward forward =
+		DISTRIBUTED_FS__STORAGE_FORWARD__INIT;
 	const struct question question = {.proposed = proposed, .ctx = ctx};
 
 	forward.command.data = (uint8_t *)command.data;
 	forward.command.len = command.bytes;
 	forward.numbered = numbered;
-	return ask(cluster, node, FRAME_STORE_FORWARD, &forward.base,
+	return ask(cluster, node, FRAME_STORAGE_FORWARD, &forward.base,
 		   &forward.id, &question);
 }
 
@@ -544,7 +547,7 @@ enum rfs_err cluster_get(struct cluster *cluster, uint32_t node, uint64_t chunk,
 		.get_done = done, .ctx = ctx, .bytes = bytes};
 
 	get.chunk = chunk;
-	return ask(cluster, node, FRAME_STORE_CHUNK_GET, &get.base, &get.id,
+	return ask(cluster, node, FRAME_STORAGE_CHUNK_GET, &get.base, &get.id,
 		   &question);
 }
 
@@ -558,7 +561,7 @@ enum rfs_err cluster_get_image(struct cluster *cluster, uint32_t node,
 
 	get.chunk = chunk;
 	get.image = true;
-	return ask(cluster, node, FRAME_STORE_CHUNK_GET, &get.base, &get.id,
+	return ask(cluster, node, FRAME_STORAGE_CHUNK_GET, &get.base, &get.id,
 		   &question);
 }
 
@@ -574,7 +577,7 @@ enum rfs_err cluster_get_object(struct cluster *cluster, uint32_t node,
 	get.object = (char *)name;
 	get.object_offset = offset;
 	get.object_bytes = bytes;
-	return ask(cluster, node, FRAME_STORE_CHUNK_GET, &get.base, &get.id,
+	return ask(cluster, node, FRAME_STORAGE_CHUNK_GET, &get.base, &get.id,
 		   &question);
 }
 
@@ -588,7 +591,7 @@ enum rfs_err cluster_get_evidence(struct cluster *cluster, uint32_t node,
 
 	get.evidence.data = (uint8_t *)asked.data;
 	get.evidence.len = asked.bytes;
-	return ask(cluster, node, FRAME_STORE_CHUNK_GET, &get.base, &get.id,
+	return ask(cluster, node, FRAME_STORAGE_CHUNK_GET, &get.base, &get.id,
 		   &question);
 }
 
@@ -602,7 +605,7 @@ enum rfs_err cluster_get_read_back(struct cluster *cluster, uint32_t node,
 
 	get.read_back.data = (uint8_t *)asked.data;
 	get.read_back.len = asked.bytes;
-	return ask(cluster, node, FRAME_STORE_CHUNK_GET, &get.base, &get.id,
+	return ask(cluster, node, FRAME_STORAGE_CHUNK_GET, &get.base, &get.id,
 		   &question);
 }
 
@@ -624,8 +627,8 @@ enum rfs_err cluster_sync(struct cluster *cluster, uint32_t node,
 	sync.n_chunks = count;
 	sync.hashes.data = (uint8_t *)hashes;
 	sync.hashes.len = (size_t)count * HASH_BYTES;
-	return ask(cluster, node, FRAME_STORE_CHUNK_SYNC, &sync.base, &sync.id,
-		   &question);
+	return ask(cluster, node, FRAME_STORAGE_CHUNK_SYNC, &sync.base,
+		   &sync.id, &question);
 }
 
 enum rfs_err cluster_report(struct cluster *cluster, uint32_t node,
@@ -642,7 +645,7 @@ enum rfs_err cluster_ask_report(struct cluster *cluster, uint32_t node,
 	const struct question question = {.report_done = done, .ctx = ctx};
 
 	control.request = (DistributedFs__ControlRequest *)request;
-	return ask(cluster, node, FRAME_STORE_CONTROL, &control.base,
+	return ask(cluster, node, FRAME_STORAGE_CONTROL, &control.base,
 		   &control.id, &question);
 }
 
@@ -653,6 +656,6 @@ enum rfs_err cluster_ask_digests(struct cluster *cluster, uint32_t node,
 	const struct question question = {.report_done = done, .ctx = ctx};
 
 	control.only_digests = true;
-	return ask(cluster, node, FRAME_STORE_CONTROL, &control.base,
+	return ask(cluster, node, FRAME_STORAGE_CONTROL, &control.base,
 		   &control.id, &question);
 }

@@ -51,7 +51,7 @@ static void send_marked(struct put_lane *lane, DistributedFs__ChunkPut *message,
 	message->mark = lane->hop.sent;
 	message->pace = lane->hop.pace_bytes_per_sec;
 	lane->has_gap = lane->has_gap ||
-			conn_send_lent(lane->conn, FRAME_STORE_CHUNK_PUT,
+			conn_send_lent(lane->conn, FRAME_STORAGE_CHUNK_PUT,
 				       &message->base, loan) != RFS_ERR_OK;
 }
 

@@ -7,7 +7,7 @@
 #include "common/os/clock.h"
 #include "storaged/core/command_fields.h"
 #include "storaged/core/query.h"
-#include "storaged/core/session/sessions_store.h"
+#include "storaged/core/session/session_record.h"
 #include "storaged/disk/state.h"
 #include "storaged/time/pacer.h"
 

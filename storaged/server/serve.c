@@ -21,7 +21,7 @@
 #include "proto/address.h"
 #include "proto/field.h"
 #include "proto/sockets.h"
-#include "storaged/core/session/sessions_store.h"
+#include "storaged/core/session/session_record.h"
 #include "storaged/server/admission.h"
 #include "storaged/core/query.h"
 #include "storaged/log/submit.h"

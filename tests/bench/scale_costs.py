@@ -105,7 +105,7 @@ class Jobs:
         rig.await_whole()
         rig.node.stop()
         counters = {"device": rig.disk.written_bytes(), "bases": rig.made_bytes(".snap"),
-                    "changes": rig.made_bytes(".changes"), "state": length_of(rig.store, "state.mdb"),
+                    "changes": rig.made_bytes(".changes"), "state": length_of(rig.storaged, "state.mdb"),
                     "data": rig.data_bytes(), "inodes": rig.disk.inode_count(),
                     "checkpoints": rig.logged_count("checkpoint at ")}
         rig.node.start()
@@ -166,10 +166,11 @@ class Jobs:
         rig.import_files(f"tree{self.size}", count, FILE_BYTES)
         self.add("growth: files a second", count / (time.monotonic() - start_s))
         rig.await_rest(FREED_S)
-        self.add("each file: bytes of state", length_of(rig.store, "state.mdb") / self.file_count())
-        self.add("each file: bytes of kept bases and changes", length_of(rig.store / "snapshots") / self.file_count())
+        self.add("each file: bytes of state", length_of(rig.storaged, "state.mdb") / self.file_count())
+        self.add("each file: bytes of kept bases and changes",
+                 length_of(rig.storaged / "snapshots") / self.file_count())
         self.add("each file: bytes of base", self.make_base() / self.file_count())
-        self.add("MiB on disk beside data and log", (space_of(rig.store) - rig.data_bytes()) / MIB)
+        self.add("MiB on disk beside data and log", (space_of(rig.storaged) - rig.data_bytes()) / MIB)
         self.add("inodes", rig.disk.inode_count())
 
     def image(self) -> None:

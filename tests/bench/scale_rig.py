@@ -165,7 +165,7 @@ class Rig:
         self.programs = programs
         self.nodes = [Node(programs, directory / name) for name in ("n1", "n2", "n3")]
         self.leader, _, self.node = self.nodes
-        self.store = self.node.data / "storaged"
+        self.storaged = self.node.data / "storaged"
         self.disk = Disk(directory / "disk", self.node.data, disk_bytes)
         self.mount = directory / "mnt"
         self.peak_memory_bytes = self.peak_log_bytes = 0
@@ -185,7 +185,7 @@ class Rig:
         with self.sampling:
             self.peak_memory_bytes = max(self.peak_memory_bytes, *(node.anonymous_bytes() for node in self.nodes))
             self.peak_log_bytes = max(self.peak_log_bytes, space_of(self.node.data / "raftd"))
-            for path, status in files_below(self.store / "snapshots"):
+            for path, status in files_below(self.storaged / "snapshots"):
                 self.lengths[path] = max(self.lengths.get(path, 0), status.st_size)
 
     def keep_sampling(self) -> None:
@@ -203,7 +203,7 @@ class Rig:
         return (self.node.dir / "log").read_text().count(text)
 
     def data_bytes(self) -> int:
-        return space_of(self.store / "chunks") + space_of(self.store / "packs")
+        return space_of(self.storaged / "chunks") + space_of(self.storaged / "packs")
 
     def drop_cache(self) -> None:
         with self.sampling:
@@ -239,7 +239,7 @@ class Rig:
             if not backup.stdout or not backup.stdout.read(1):
                 raise RuntimeError("the backup did not begin")
             backup.kill()
-        return max((self.store / "snapshots").glob("*.snap")).stat().st_size
+        return max((self.storaged / "snapshots").glob("*.snap")).stat().st_size
 
     def import_files(self, name: str, count: int, file_bytes: int) -> None:
         self.leader.import_files(self.mount / name, count, file_bytes)

@@ -1,6 +1,6 @@
 /* Fuzz target: any bytes as a pack file, heads with right sums or without. The
- * store opens whatever is there, gives out only what proves sound, and can be
- * written on and compacted. libFuzzer's entry point. */
+ * packs open with whatever is there, give out only what proves sound, and can
+ * be written on and compacted. libFuzzer's entry point. */
 #include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>
@@ -44,7 +44,7 @@ static void seal(uint8_t *image, size_t bytes)
 	}
 }
 
-/* Everything a store is asked for. */
+/* Everything that the packs are asked for. */
 static void use(struct packs *packs)
 {
 	static uint8_t record[PACKS_RECORD_MAX];

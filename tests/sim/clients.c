@@ -118,7 +118,7 @@ static void attempt(struct world *world, uint32_t slot)
 		    registers_kind_name(request->op.kind), client->asked.key,
 		    client->attempts);
 	world_post(world, clients_delay(world),
-		   (struct event){.kind = EVENT_STORE_REQUEST,
+		   (struct event){.kind = EVENT_STORAGE_REQUEST,
 				  .node = index,
 				  .payload = request});
 	world_post(world, world_between(world, 30, 300) * NS_PER_MS,

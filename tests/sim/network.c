@@ -244,7 +244,7 @@ void network_send_snapshot(struct world *world, uint32_t from, uint32_t to,
 	memcpy(body->image, image.data, image.bytes);
 	world_cover(world, COVER_SNAPSHOTS_SENT);
 	world_post(world, after,
-		   (struct event){.kind = EVENT_STORE_SNAPSHOT,
+		   (struct event){.kind = EVENT_STORAGE_SNAPSHOT,
 				  .node = to,
 				  .payload = body});
 }

@@ -91,7 +91,7 @@ void network_send_raft(struct world *world, uint32_t from, uint32_t to,
  * held instead; the caller then no longer owns the payload. */
 bool network_arrives(struct world *world, struct event *event);
 
-/* Stream a snapshot; arrives as EVENT_STORE_SNAPSHOT. */
+/* Stream a snapshot; arrives as EVENT_STORAGE_SNAPSHOT. */
 void network_send_snapshot(struct world *world, uint32_t from, uint32_t to,
 			   const struct raft_snapshot_meta *meta,
 			   struct bytes image);

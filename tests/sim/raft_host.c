@@ -237,7 +237,7 @@ static void tell_early(struct world *world, struct node *node)
 	if (world_chance(world, 0.3))
 		after_ns += world_exponential(world, 20 * NS_PER_MS);
 	node_post(world, node->index, PROC_STORAGED, after_ns,
-		  (struct event){.kind = EVENT_STORE_EARLY, .payload = set});
+		  (struct event){.kind = EVENT_STORAGE_EARLY, .payload = set});
 }
 
 static void publish(struct world *world, struct node *node)
@@ -433,7 +433,7 @@ static void tell_storage(struct world *world, struct node *node,
 	if (effects->commit_index > host->commit_index) {
 		host->commit_index = effects->commit_index;
 		node_post(world, node->index, PROC_STORAGED, NODE_IPC_NS,
-			  (struct event){.kind = EVENT_STORE_COMMITTED,
+			  (struct event){.kind = EVENT_STORAGE_COMMITTED,
 					 .a = effects->commit_index});
 	}
 	for (uint32_t i = 0; i < effects->proposal_count; i++) {
@@ -443,7 +443,7 @@ static void tell_storage(struct world *world, struct node *node,
 		if (changes_answered(world, node, done))
 			continue;
 		node_post(world, node->index, PROC_STORAGED, NODE_IPC_NS,
-			  (struct event){.kind = EVENT_STORE_PROPOSED,
+			  (struct event){.kind = EVENT_STORAGE_PROPOSED,
 					 .a = done->id,
 					 .b = ok ? done->index : 0,
 					 .c = ok ? done->term : 0});
@@ -457,7 +457,7 @@ static void tell_storage(struct world *world, struct node *node,
 			       " %s", done->id, done->index,
 			       done->by_lease ? "lease" : "quorum");
 		node_post(world, node->index, PROC_STORAGED, NODE_IPC_NS,
-			  (struct event){.kind = EVENT_STORE_READ,
+			  (struct event){.kind = EVENT_STORAGE_READ,
 					 .a = done->id,
 					 .b = done->err == RFS_ERR_OK
 						      ? done->index
@@ -757,7 +757,7 @@ static void refuse_gathered(struct world *world, struct node *node)
 
 	for (uint32_t i = 0; i < host->gathered_count; i++)
 		node_post(world, node->index, PROC_STORAGED, NODE_IPC_NS,
-			  (struct event){.kind = EVENT_STORE_PROPOSED,
+			  (struct event){.kind = EVENT_STORAGE_PROPOSED,
 					 .a = host->gathered[i].token});
 	world_cover(world, COVER_FULL_REFUSALS);
 	host->gathered_count = 0;

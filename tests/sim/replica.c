@@ -22,14 +22,14 @@ static uint64_t mix(uint64_t a, uint64_t b)
 	return x ^ (x >> 29);
 }
 
-/* A store has only scratch memory, so one serves all nodes. */
-static struct machine *the_store(void)
+/* A machine has only scratch memory, so one serves all nodes. */
+static struct machine *the_machine(void)
 {
-	static struct machine *store;
+	static struct machine *machine;
 
-	if (!store)
-		CHECK(machine_new(&store) == RFS_ERR_OK);
-	return store;
+	if (!machine)
+		CHECK(machine_new(&machine) == RFS_ERR_OK);
+	return machine;
 }
 
 static void begin(struct replica *replica, struct kv *kv)
@@ -68,7 +68,7 @@ enum rfs_err replica_apply(struct replica *replica, const struct fact *fact,
 	begin(replica, &kv);
 
 	enum rfs_err err =
-		machine_apply(the_store(), &kv, &entry, result, effects);
+		machine_apply(the_machine(), &kv, &entry, result, effects);
 
 	memkv_commit(replica->memkv);
 	if (err != RFS_ERR_OK)

@@ -23,7 +23,7 @@ void storage_start(struct world *world, struct node *node)
 	if (world_chance(world, 0.5))
 		replica_load(&storage->replica, storage->snapshots[0].image);
 	node_post(world, node->index, PROC_STORAGED, NODE_IPC_NS,
-		  (struct event){.kind = EVENT_STORE_COMMITTED,
+		  (struct event){.kind = EVENT_STORAGE_COMMITTED,
 				 .a = node->host.commit_index});
 }
 

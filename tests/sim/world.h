@@ -114,30 +114,30 @@ enum proc {
 
 enum event_kind {
 	EVENT_RAFT_TICK = 0,
-	EVENT_RAFT_MESSAGE,	   /* payload: flight */
-	EVENT_RAFT_DISK,	   /* a flush of the log finished */
-	EVENT_RAFT_PEER_LOST,	   /* a: peer id */
-	EVENT_RAFT_DEATH,	/* a: peer id, b: term it led */
-	EVENT_RAFT_PROPOSE,	   /* payload: proposal from storaged */
-	EVENT_RAFT_FLUSH,	   /* hand the gathered proposals to the core */
-	EVENT_RAFT_READ,	   /* a: token, b: is patient */
-	EVENT_RAFT_TRANSFER,	   /* a: peer id */
-	EVENT_RAFT_CONFIGURE,	   /* a: change, b: node id, c: replaced id */
-	EVENT_RAFT_LEASE,	   /* raftd has read its configuration again */
+	EVENT_RAFT_MESSAGE,   /* payload: flight */
+	EVENT_RAFT_DISK,      /* a flush of the log finished */
+	EVENT_RAFT_PEER_LOST, /* a: peer id */
+	EVENT_RAFT_DEATH,     /* a: peer id, b: term it led */
+	EVENT_RAFT_PROPOSE,   /* payload: proposal from storaged */
+	EVENT_RAFT_FLUSH,     /* hand the gathered proposals to the core */
+	EVENT_RAFT_READ,      /* a: token, b: is patient */
+	EVENT_RAFT_TRANSFER,  /* a: peer id */
+	EVENT_RAFT_CONFIGURE, /* a: change, b: node id, c: replaced id */
+	EVENT_RAFT_LEASE,     /* raftd has read its configuration again */
 	/* a: peer id, b: round trip in ns, c: enum raft_rtt_from */
 	EVENT_RAFT_RTT,
-	EVENT_RAFT_SNAPSHOT_TAKEN, /* a: index */
+	EVENT_RAFT_SNAPSHOT_TAKEN,     /* a: index */
 	EVENT_RAFT_SNAPSHOT_INSTALLED, /* a: index */
 	EVENT_RAFT_RECALLED,	       /* payload: struct raft_recall */
 	EVENT_RAFT_SNAPSHOT_FAILED,    /* a: peer id */
-	EVENT_STORE_COMMITTED,	       /* a: index */
+	EVENT_STORAGE_COMMITTED,       /* a: index */
 	/* a: token, b: index, c: term; b and c are 0 if the proposal is
 	 * refused */
-	EVENT_STORE_PROPOSED,
-	EVENT_STORE_EARLY,    /* payload: early_set */
-	EVENT_STORE_READ,     /* a: token, b: index or 0, c: limbo_term */
-	EVENT_STORE_REQUEST,  /* payload: request of a client */
-	EVENT_STORE_SNAPSHOT, /* payload: streamed snapshot body */
+	EVENT_STORAGE_PROPOSED,
+	EVENT_STORAGE_EARLY,	/* payload: early_set */
+	EVENT_STORAGE_READ,	/* a: token, b: index or 0, c: limbo_term */
+	EVENT_STORAGE_REQUEST,	/* payload: request of a client */
+	EVENT_STORAGE_SNAPSHOT, /* payload: streamed snapshot body */
 	EVENT_CLOCK_TICK,
 	EVENT_CLOCK_EPOCH,   /* look at the consensus page */
 	EVENT_CLOCK_REQUEST, /* payload: packet */
@@ -146,7 +146,7 @@ enum event_kind {
 	/* the external reference answers; a: T1, b: T2 and T3 */
 	EVENT_CLOCK_REFERENCE,
 	EVENT_CLOCK_WANDER,
-	EVENT_CLOCK_LOOK, /* timesyncd looks for a suspend */
+	EVENT_CLOCK_LOOK,     /* timesyncd looks for a suspend */
 	EVENT_CLIENT_NEXT,    /* node: client */
 	EVENT_CLIENT_REPLY,   /* node: client, a: token, payload: reply */
 	EVENT_CLIENT_TIMEOUT, /* node: client, a: token */

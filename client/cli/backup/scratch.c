@@ -26,14 +26,14 @@
 #define LEAST_FREE_BYTES (64u << 20)
 #define MEMORY_SHARE	 8u
 
-struct store {
+struct spool {
 	int fd;
 	bool is_in_memory;
 };
 
 struct scratch {
 	pthread_mutex_t lock;
-	struct store store;
+	struct spool spool;
 	MDB_env *env;
 	MDB_txn *txn; /* NULL: between two batches */
 	MDB_cursor *cursor;
@@ -68,53 +68,53 @@ static bool fits_into_memory(off_t bytes)
 		       (uint64_t)host.totalram * host.mem_unit / MEMORY_SHARE;
 }
 
-static int move_to_memory(struct store *store, off_t bytes)
+static int move_to_memory(struct spool *spool, off_t bytes)
 {
 	const int fd = memfd_create("scratch", MFD_CLOEXEC);
-	const off_t position = lseek(store->fd, 0, SEEK_CUR);
+	const off_t position = lseek(spool->fd, 0, SEEK_CUR);
 
 	if (fd < 0)
 		return ENOSPC;
 	for (off_t at = 0; at < bytes;)
-		if (sendfile(fd, store->fd, &at, (size_t)(bytes - at)) <= 0) {
+		if (sendfile(fd, spool->fd, &at, (size_t)(bytes - at)) <= 0) {
 			close(fd);
 			return ENOSPC;
 		}
-	if (store->fd >= 0) {
+	if (spool->fd >= 0) {
 		lseek(fd, position, SEEK_SET);
-		close(store->fd);
+		close(spool->fd);
 	}
-	*store = (struct store){fd, true};
+	*spool = (struct spool){fd, true};
 	return 0;
 }
 
 /* Call it before a write. A file that is too large for memory may use the rest
  * of its disk. */
-static int make_room(struct store *store)
+static int make_room(struct spool *spool)
 {
 	struct statvfs disk;
 	struct stat file;
 
-	if (!store->is_in_memory &&
-	    (fstatvfs(store->fd, &disk) != 0 || disk.f_blocks == 0 ||
+	if (!spool->is_in_memory &&
+	    (fstatvfs(spool->fd, &disk) != 0 || disk.f_blocks == 0 ||
 	     (uint64_t)disk.f_bavail * disk.f_frsize >= LEAST_FREE_BYTES))
 		return 0;
-	if (fstat(store->fd, &file) != 0)
+	if (fstat(spool->fd, &file) != 0)
 		return errno;
 	if (!fits_into_memory(file.st_size))
-		return store->is_in_memory ? ENOSPC : 0;
-	return store->is_in_memory ? 0 : move_to_memory(store, file.st_size);
+		return spool->is_in_memory ? ENOSPC : 0;
+	return spool->is_in_memory ? 0 : move_to_memory(spool, file.st_size);
 }
 
-static int open_store(struct store *store)
+static int open_spool(struct spool *spool)
 {
 	char path[PATH_MAX];
 
 	snprintf(path, sizeof(path), "%s/raftfs.XXXXXX", directory());
-	*store = (struct store){.fd = mkostemp(path, O_CLOEXEC)};
-	if (store->fd < 0)
+	*spool = (struct spool){.fd = mkostemp(path, O_CLOEXEC)};
+	if (spool->fd < 0)
 		return errno == ENOSPC || errno == EDQUOT || errno == EROFS
-			       ? move_to_memory(store, 0)
+			       ? move_to_memory(spool, 0)
 			       : errno;
 	unlink(path);
 	return 0;
@@ -124,13 +124,13 @@ static int open_store(struct store *store)
 
 static ssize_t read_stream(void *cookie, char *data, size_t bytes)
 {
-	return read(((struct store *)cookie)->fd, data, bytes);
+	return read(((struct spool *)cookie)->fd, data, bytes);
 }
 
 static ssize_t write_stream(void *cookie, const char *data, size_t bytes)
 {
-	struct store *store = cookie;
-	const int error = make_room(store);
+	struct spool *spool = cookie;
+	const int error = make_room(spool);
 	size_t done = 0;
 	ssize_t part;
 
@@ -139,20 +139,20 @@ static ssize_t write_stream(void *cookie, const char *data, size_t bytes)
 		return 0;
 	}
 	while (done < bytes &&
-	       (part = write(store->fd, data + done, bytes - done)) > 0)
+	       (part = write(spool->fd, data + done, bytes - done)) > 0)
 		done += (size_t)part;
 	return (ssize_t)done;
 }
 
 static int seek_stream(void *cookie, off64_t *offset, int whence)
 {
-	*offset = lseek(((struct store *)cookie)->fd, *offset, whence);
+	*offset = lseek(((struct spool *)cookie)->fd, *offset, whence);
 	return *offset < 0 ? -1 : 0;
 }
 
 static int close_stream(void *cookie)
 {
-	const int result = close(((struct store *)cookie)->fd);
+	const int result = close(((struct spool *)cookie)->fd);
 
 	free(cookie);
 	return result;
@@ -162,17 +162,17 @@ FILE *scratch_open_file(void)
 {
 	const cookie_io_functions_t calls = {read_stream, write_stream,
 					     seek_stream, close_stream};
-	struct store *store = malloc(sizeof(*store));
+	struct spool *spool = malloc(sizeof(*spool));
 
-	CHECK(store != NULL);
-	const int error = open_store(store);
+	CHECK(spool != NULL);
+	const int error = open_spool(spool);
 
 	if (error != 0) {
 		scratch_say(error);
-		free(store);
+		free(spool);
 		return NULL;
 	}
-	FILE *file = fopencookie(store, "w+", calls);
+	FILE *file = fopencookie(spool, "w+", calls);
 
 	CHECK(file != NULL);
 	return file;
@@ -191,16 +191,16 @@ static bool succeeds(struct scratch *scratch, int error)
 /* Between two batches. The environment follows its file into memory. */
 static int open_with_room(struct scratch *scratch)
 {
-	const bool was_in_memory = scratch->store.is_in_memory;
-	const int error = make_room(&scratch->store);
+	const bool was_in_memory = scratch->spool.is_in_memory;
+	const int error = make_room(&scratch->spool);
 	char path[32];
 
 	if (error != 0 || (scratch->env != NULL &&
-			   scratch->store.is_in_memory == was_in_memory))
+			   scratch->spool.is_in_memory == was_in_memory))
 		return error;
 	mdb_env_close(scratch->env);
 	CHECK(mdb_env_create(&scratch->env) == 0);
-	snprintf(path, sizeof(path), "/proc/self/fd/%d", scratch->store.fd);
+	snprintf(path, sizeof(path), "/proc/self/fd/%d", scratch->spool.fd);
 	return mdb_env_open(
 		scratch->env, path,
 		MDB_NOSUBDIR | MDB_NOLOCK | MDB_NOSYNC | MDB_NORDAHEAD, 0600);
@@ -212,7 +212,7 @@ struct scratch *scratch_new(void)
 
 	CHECK(scratch != NULL);
 	pthread_mutex_init(&scratch->lock, NULL);
-	if (succeeds(scratch, open_store(&scratch->store)) &&
+	if (succeeds(scratch, open_spool(&scratch->spool)) &&
 	    succeeds(scratch, open_with_room(scratch)))
 		return scratch;
 	scratch_free(scratch);
@@ -226,8 +226,8 @@ void scratch_free(struct scratch *scratch)
 	if (scratch->txn != NULL)
 		mdb_txn_abort(scratch->txn);
 	mdb_env_close(scratch->env);
-	if (scratch->store.fd >= 0)
-		close(scratch->store.fd);
+	if (scratch->spool.fd >= 0)
+		close(scratch->spool.fd);
 	pthread_mutex_destroy(&scratch->lock);
 	free(scratch);
 }

@@ -472,14 +472,14 @@ static bool holds_claims(const struct walk_item *item)
 	struct raftfs_attr root;
 
 	if (item->depth == 0 || !handle_is_open(&item->from) ||
-	    strcmp(item->name, STORE_CLAIMS) != 0 ||
+	    strcmp(item->name, POOL_CLAIMS) != 0 ||
 	    !S_ISDIR(item->from.attr.mode))
 		return false;
 	const uint64_t volume = item->parent->from.attr.ino;
 
-	return is_owned_by_root(fs, volume, STORE_RECORD) &&
+	return is_owned_by_root(fs, volume, POOL_RECORD) &&
 	       raftfs_lookup(fs, volume, "..", &root) == RFS_ERR_OK &&
-	       is_owned_by_root(fs, root.ino, STORE_WORK);
+	       is_owned_by_root(fs, root.ino, POOL_WORK);
 }
 
 /* --- the walk --- */

@@ -308,7 +308,7 @@ static void judge(struct chooser *c, struct undelete_name *name)
 		/* A driver lists a volume as soon as it has its record. */
 		name->is_late = name->parent != NULL &&
 				name->parent->is_volume &&
-				strcmp(name->name, STORE_RECORD) == 0;
+				strcmp(name->name, POOL_RECORD) == 0;
 	}
 }
 

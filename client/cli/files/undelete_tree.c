@@ -181,22 +181,21 @@ static bool has_name_of_root(struct raftfs *fs, const struct undelete_name *dir,
 static void recognize_volumes(struct raftfs *fs, struct undelete_name *dir,
 			      const struct sightings *all)
 {
-	const bool is_in_store = dir->parent != NULL && dir->parent->is_store;
+	const bool is_in_pool = dir->parent != NULL && dir->parent->is_pool;
 
-	dir->is_store =
-		(is_in_store && strcmp(dir->name, STORE_SNAPSHOTS) == 0) ||
-		has_name_of_root(fs, dir, all, STORE_WORK, S_IFDIR);
-	dir->is_volume = is_in_store &&
-			 has_name_of_root(fs, dir, all, STORE_RECORD, S_IFREG);
+	dir->is_pool = (is_in_pool && strcmp(dir->name, POOL_SNAPSHOTS) == 0) ||
+		       has_name_of_root(fs, dir, all, POOL_WORK, S_IFDIR);
+	dir->is_volume = is_in_pool &&
+			 has_name_of_root(fs, dir, all, POOL_RECORD, S_IFREG);
 }
 
 /* The names in these directories say what drivers are doing now. */
 static bool is_state_of_driver(const struct undelete_name *dir)
 {
 	if (dir->parent->is_volume)
-		return strcmp(dir->name, STORE_CLAIMS) == 0;
-	return dir->parent->is_store && (strcmp(dir->name, STORE_WORK) == 0 ||
-					 strcmp(dir->name, STORE_TRASH) == 0);
+		return strcmp(dir->name, POOL_CLAIMS) == 0;
+	return dir->parent->is_pool && (strcmp(dir->name, POOL_WORK) == 0 ||
+					strcmp(dir->name, POOL_TRASH) == 0);
 }
 
 static void freeze_discarded_data(struct sightings *all)
@@ -205,7 +204,7 @@ static void freeze_discarded_data(struct sightings *all)
 		struct sighting *one = &all->list[i];
 
 		if (one->version.fate != VERSION_MOVED ||
-		    strcmp(one->version.name, STORE_DATA) != 0)
+		    strcmp(one->version.name, POOL_DATA) != 0)
 			continue;
 		one->version.fate = VERSION_DELETED;
 		one->version.inode_exists = false;

@@ -27,7 +27,7 @@ struct undelete_name {
 	 * journal, or below that path. */
 	bool is_inside;
 	bool was_moved;	 /* A file has left this name by a rename. */
-	bool is_store;	 /* The directory holds volumes. */
+	bool is_pool;	 /* The directory holds volumes. */
 	bool is_volume;	 /* The directory has the record of a volume. */
 	bool is_foreign; /* Another user has made the directory again. */
 

@@ -32,23 +32,23 @@ void cache_init(struct cache *cache, struct raftfs *fs, size_t bytes_max)
 {
 	cache->fs = fs;
 	cache->bytes_max = bytes_max;
-	cache->store = bytes_max > 0 ? cachestore_new(bytes_max) : NULL;
+	cache->table = bytes_max > 0 ? cachetable_new(bytes_max) : NULL;
 	nodepages_init(&cache->pages, fs);
-	if (bytes_max > 0 && cache->store == NULL)
+	if (bytes_max > 0 && cache->table == NULL)
 		log_warn("out of memory: the mount keeps no answers");
 }
 
 void cache_start(struct cache *cache)
 {
-	if (cache->store != NULL && cache->judge.proves == NULL)
+	if (cache->table != NULL && cache->judge.proves == NULL)
 		nodepages_start(&cache->pages);
 }
 
 void cache_fini(struct cache *cache)
 {
 	nodepages_fini(&cache->pages);
-	cachestore_free(cache->store);
-	cache->store = NULL;
+	cachetable_free(cache->table);
+	cache->table = NULL;
 }
 
 struct cache_counts cache_count(struct cache *cache)
@@ -58,7 +58,7 @@ struct cache_counts cache_count(struct cache *cache)
 	return (struct cache_counts){
 		.hits = counts.given,
 		.misses = counts.asked,
-		.bytes = cache->store != NULL ? cachestore_bytes(cache->store)
+		.bytes = cache->table != NULL ? cachetable_bytes(cache->table)
 					      : 0,
 		.bytes_max = cache->bytes_max,
 	};
@@ -66,18 +66,18 @@ struct cache_counts cache_count(struct cache *cache)
 
 /* --- keys and proofs --- */
 
-static struct cachestore_key key_of_inode(enum kind kind, uint64_t ino)
+static struct cachetable_key key_of_inode(enum kind kind, uint64_t ino)
 {
-	return (struct cachestore_key){
+	return (struct cachetable_key){
 		.kind = kind, .ino = ino, .hash = treehash_inode(ino)};
 }
 
-static struct cachestore_key key_of_name(enum kind kind, uint64_t ino,
+static struct cachetable_key key_of_name(enum kind kind, uint64_t ino,
 					 const char *name)
 {
 	size_t bytes = strlen(name);
 
-	return (struct cachestore_key){.kind = kind,
+	return (struct cachetable_key){.kind = kind,
 				       .ino = ino,
 				       .name = name,
 				       .name_bytes = (uint32_t)bytes,
@@ -108,7 +108,7 @@ static bool still_right(struct cache *cache, const struct cache_rest *rests,
 
 static bool keeps(const struct cache *cache, uint64_t index)
 {
-	return cache->store != NULL && index > 0;
+	return cache->table != NULL && index > 0;
 }
 
 static struct known_attr known_of(const DistributedFs__FileAttr *from)
@@ -124,21 +124,21 @@ static struct known_attr known_of(const DistributedFs__FileAttr *from)
  * program that fills a new directory asks nothing before each create. */
 static void keep_empty(struct cache *cache, uint64_t index, uint64_t dir)
 {
-	const struct cachestore_key key = key_of_inode(KIND_EMPTY, dir);
+	const struct cachetable_key key = key_of_inode(KIND_EMPTY, dir);
 	const uint64_t absent = 0;
 
-	cachestore_put(cache->store, &key, index, &absent, sizeof(absent));
+	cachetable_put(cache->table, &key, index, &absent, sizeof(absent));
 }
 
 /* An inode without a name may end without a mark. */
 static void keep_attr(struct cache *cache, uint64_t index,
 		      const DistributedFs__FileAttr *from)
 {
-	const struct cachestore_key key = key_of_inode(KIND_ATTR, from->ino);
+	const struct cachetable_key key = key_of_inode(KIND_ATTR, from->ino);
 	const struct known_attr known = known_of(from);
 
 	if (keeps(cache, index) && from->nlink > 0)
-		cachestore_put(cache->store, &key, index, &known,
+		cachetable_put(cache->table, &key, index, &known,
 			       sizeof(known));
 	if (keeps(cache, index) && S_ISDIR(from->mode) && from->size == 0)
 		keep_empty(cache, index, from->ino);
@@ -149,34 +149,34 @@ static void keep_name(struct cache *cache, uint64_t index, uint64_t dir,
 {
 	if (!keeps(cache, index))
 		return;
-	const struct cachestore_key key = key_of_name(KIND_NAME, dir, name);
+	const struct cachetable_key key = key_of_name(KIND_NAME, dir, name);
 
-	cachestore_put(cache->store, &key, index, &ino, sizeof(ino));
+	cachetable_put(cache->table, &key, index, &ino, sizeof(ino));
 }
 
 static bool find_attr(struct cache *cache, uint64_t ino,
 		      struct known_attr *known, struct cache_rest *rest)
 {
-	const struct cachestore_key key = key_of_inode(KIND_ATTR, ino);
+	const struct cachetable_key key = key_of_inode(KIND_ATTR, ino);
 
 	rest->ino = ino;
 	rest->hash = key.hash;
-	return cachestore_get(cache->store, &key, &rest->index, known,
+	return cachetable_get(cache->table, &key, &rest->index, known,
 			      sizeof(*known));
 }
 
-static bool find_name(struct cache *cache, const struct cachestore_key *key,
+static bool find_name(struct cache *cache, const struct cachetable_key *key,
 		      uint64_t *ino, uint64_t *index)
 {
-	const struct cachestore_key empty = key_of_inode(KIND_EMPTY, key->ino);
+	const struct cachetable_key empty = key_of_inode(KIND_EMPTY, key->ino);
 	const char *name = key->name;
 
-	if (cachestore_get(cache->store, key, index, ino, sizeof(*ino)))
+	if (cachetable_get(cache->table, key, index, ino, sizeof(*ino)))
 		return true;
 	/* The node has other answers for these names, which are not stored. */
 	return key->name_bytes <= RAFTFS_NAME_MAX && strcmp(name, ".") != 0 &&
 	       strcmp(name, "..") != 0 && strcmp(name, PASTINO_TOP_NAME) != 0 &&
-	       cachestore_get(cache->store, &empty, index, ino, sizeof(*ino));
+	       cachetable_get(cache->table, &empty, index, ino, sizeof(*ino));
 }
 
 /* --- names and attributes --- */
@@ -186,7 +186,7 @@ static bool attr_known(struct cache *cache, uint64_t ino,
 {
 	struct cache_rest rest;
 
-	if (cache->store == NULL || cache_is_behind(cache, ino))
+	if (cache->table == NULL || cache_is_behind(cache, ino))
 		return false;
 	if (!find_attr(cache, ino, known, &rest)) {
 		nodepages_note(&cache->pages, false);
@@ -229,10 +229,10 @@ bool cache_is_public(struct cache *cache, uint64_t dir)
 bool cache_known_name(struct cache *cache, uint64_t parent, const char *name,
 		      uint64_t *ino)
 {
-	const struct cachestore_key key = key_of_name(KIND_NAME, parent, name);
+	const struct cachetable_key key = key_of_name(KIND_NAME, parent, name);
 	struct cache_rest rest = {.ino = parent, .hash = key.hash};
 
-	return cache->store != NULL && !cache_is_behind(cache, parent) &&
+	return cache->table != NULL && !cache_is_behind(cache, parent) &&
 	       find_name(cache, &key, ino, &rest.index) &&
 	       still_right(cache, &rest, 1);
 }
@@ -241,7 +241,7 @@ static bool lookup_known(struct cache *cache, struct raftfs *fs,
 			 uint64_t parent, const char *name,
 			 struct raftfs_attr *attr, enum rfs_err *err)
 {
-	const struct cachestore_key key = key_of_name(KIND_NAME, parent, name);
+	const struct cachetable_key key = key_of_name(KIND_NAME, parent, name);
 	struct cache_rest rests[2] = {{.ino = parent, .hash = key.hash}};
 	struct known_attr known;
 	uint64_t ino;
@@ -267,7 +267,7 @@ enum rfs_err cache_lookup(struct cache *cache, struct raftfs *fs,
 {
 	enum rfs_err err;
 
-	if (cache->store != NULL && !cache_is_behind(cache, parent) &&
+	if (cache->table != NULL && !cache_is_behind(cache, parent) &&
 	    lookup_known(cache, fs, parent, name, attr, &err))
 		return err;
 	struct answer answer;
@@ -317,7 +317,7 @@ bool cache_known(struct cache *cache, struct raftfs *fs, uint64_t parent,
 {
 	enum rfs_err err;
 
-	return cache->store != NULL &&
+	return cache->table != NULL &&
 	       lookup_known(cache, fs, parent, name, attr, &err) &&
 	       err == RFS_ERR_OK;
 }
@@ -327,16 +327,16 @@ bool cache_known(struct cache *cache, struct raftfs *fs, uint64_t parent,
 /* A copy of what is kept under the key if it is right; NULL: ask. Attributes
  * that are right as well prove that the inode has a name: see keep_attr(). */
 static void *value_known(struct cache *cache, struct raftfs *fs,
-			 const struct cachestore_key *key, size_t *bytes)
+			 const struct cachetable_key *key, size_t *bytes)
 {
 	struct cache_rest rests[2] = {
 		{.ino = key->ino, .hash = treehash_inode(key->ino)}};
 	struct known_attr known;
 
-	if (cache->store == NULL || cache_is_behind(cache, key->ino))
+	if (cache->table == NULL || cache_is_behind(cache, key->ino))
 		return NULL;
 	void *value =
-		cachestore_copy(cache->store, key, &rests[0].index, bytes);
+		cachetable_copy(cache->table, key, &rests[0].index, bytes);
 
 	if (value == NULL || !find_attr(cache, key->ino, &known, &rests[1])) {
 		nodepages_note(&cache->pages, false);
@@ -349,18 +349,18 @@ static void *value_known(struct cache *cache, struct raftfs *fs,
 	return NULL;
 }
 
-static void keep_value(struct cache *cache, const struct cachestore_key *key,
+static void keep_value(struct cache *cache, const struct cachetable_key *key,
 		       uint64_t index, const void *value, size_t bytes)
 {
 
 	if (keeps(cache, index))
-		cachestore_put(cache->store, key, index, value, bytes);
+		cachetable_put(cache->table, key, index, value, bytes);
 }
 
 enum rfs_err cache_readlink(struct cache *cache, struct raftfs *fs,
 			    uint64_t ino, char **target)
 {
-	const struct cachestore_key key = key_of_inode(KIND_TARGET, ino);
+	const struct cachetable_key key = key_of_inode(KIND_TARGET, ino);
 	size_t bytes;
 
 	*target = value_known(cache, fs, &key, &bytes);
@@ -429,7 +429,7 @@ enum rfs_err cache_getxattr(struct cache *cache, struct raftfs *fs,
 			    uint64_t ino, const char *name, void *value,
 			    size_t bytes, size_t *got)
 {
-	const struct cachestore_key key = key_of_name(KIND_XATTR, ino, name);
+	const struct cachetable_key key = key_of_name(KIND_XATTR, ino, name);
 	size_t kept_bytes;
 	enum rfs_err err = may_have_xattr(cache, fs, ino, name);
 
@@ -455,7 +455,7 @@ enum rfs_err cache_listxattr(struct cache *cache, struct raftfs *fs,
 			     uint64_t ino, char *names, size_t bytes,
 			     size_t *got)
 {
-	const struct cachestore_key key = key_of_inode(KIND_XATTRS, ino);
+	const struct cachetable_key key = key_of_inode(KIND_XATTRS, ino);
 	struct known_attr known;
 	size_t kept_bytes;
 
@@ -483,7 +483,7 @@ enum rfs_err cache_listxattr(struct cache *cache, struct raftfs *fs,
 void *cache_listing(struct cache *cache, struct raftfs *fs, uint64_t dir,
 		    size_t *bytes)
 {
-	const struct cachestore_key key = key_of_inode(KIND_LISTING, dir);
+	const struct cachetable_key key = key_of_inode(KIND_LISTING, dir);
 
 	return value_known(cache, fs, &key, bytes);
 }
@@ -491,7 +491,7 @@ void *cache_listing(struct cache *cache, struct raftfs *fs, uint64_t dir,
 void cache_keep_listing(struct cache *cache, uint64_t dir, uint64_t index,
 			const void *listing, size_t bytes)
 {
-	const struct cachestore_key key = key_of_inode(KIND_LISTING, dir);
+	const struct cachetable_key key = key_of_inode(KIND_LISTING, dir);
 
 	keep_value(cache, &key, index, listing, bytes);
 }

@@ -18,7 +18,7 @@
 #include <stdint.h>
 
 #include "client/lib/session.h"
-#include "client/mount/cache/cachestore.h"
+#include "client/mount/cache/cachetable.h"
 #include "client/mount/cache/nodepages.h"
 
 #define CACHE_BYTES_DEFAULT (64u * 1024 * 1024)
@@ -52,7 +52,7 @@ struct cache {
 	bool (*is_behind)(void *ctx, uint64_t ino);
 	void *behind_ctx;
 	struct raftfs *fs;
-	struct cachestore *store; /* NULL if nothing is cached */
+	struct cachetable *table; /* NULL if nothing is cached */
 	size_t bytes_max;
 	struct nodepages pages;
 	_Atomic uint64_t changes; /* counts changes through this mount */

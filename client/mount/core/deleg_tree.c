@@ -29,7 +29,7 @@
 #define ANY	  ((struct bytes){(const uint8_t *)"?", 1})
 
 struct deleg_tree {
-	struct memtable *store;
+	struct memtable *table;
 	struct kv kv;
 	struct freed freed;
 	struct deleg_room room;
@@ -74,12 +74,12 @@ struct deleg_tree *deleg_tree_new(uint64_t changes)
 
 	if (tree == NULL)
 		return NULL;
-	tree->store = memtable_new();
-	if (tree->store == NULL) {
+	tree->table = memtable_new();
+	if (tree->table == NULL) {
 		free(tree);
 		return NULL;
 	}
-	tree->kv = memtable_open(tree->store);
+	tree->kv = memtable_open(tree->table);
 	tree->room.kv = &tree->kv;
 	tree->changes = changes;
 	tree->link_era = 1;
@@ -90,14 +90,14 @@ void deleg_tree_free(struct deleg_tree *tree)
 {
 	if (tree == NULL)
 		return;
-	memtable_free(tree->store);
+	memtable_free(tree->table);
 	free(tree->freed.chunks);
 	free(tree);
 }
 
 size_t deleg_tree_bytes(const struct deleg_tree *tree)
 {
-	return memtable_bytes(tree->store);
+	return memtable_bytes(tree->table);
 }
 
 struct kv *deleg_tree_records(struct deleg_tree *tree)

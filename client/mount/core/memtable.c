@@ -53,10 +53,10 @@ static bool is_below(const void *record, const void *key)
 }
 
 /* Returns the first record whose key is not below `key`. */
-static struct record *find(struct memtable *store, struct bytes key,
+static struct record *find(struct memtable *table, struct bytes key,
 			   struct skiplist_path *path)
 {
-	return skiplist_search(store->list, &key, is_below, path);
+	return skiplist_search(table->list, &key, is_below, path);
 }
 
 static bool is_found(const struct record *record, struct bytes key)
@@ -75,9 +75,9 @@ static struct bytes value_of(const struct record *record)
 	return (struct bytes){record->value, record->value_bytes};
 }
 
-static struct record **recent_of(struct memtable *store, struct bytes key)
+static struct record **recent_of(struct memtable *table, struct bytes key)
 {
-	return &store->recent[treehash_name(0, key.data, key.bytes) % RECENT];
+	return &table->recent[treehash_name(0, key.data, key.bytes) % RECENT];
 }
 
 static enum rfs_err get(void *txn, struct bytes key, struct bytes *value)
@@ -94,17 +94,17 @@ static enum rfs_err get(void *txn, struct bytes key, struct bytes *value)
 	return RFS_ERR_OK;
 }
 
-static struct record *add(struct memtable *store, struct bytes key,
+static struct record *add(struct memtable *table, struct bytes key,
 			  const struct skiplist_path *path)
 {
 	struct record *record = skiplist_insert(
-		path, sizeof(*record) + key.bytes, prng_next(&store->prng));
+		path, sizeof(*record) + key.bytes, prng_next(&table->prng));
 
 	if (record == NULL)
 		return NULL;
 	*record = (struct record){.key_bytes = (uint16_t)key.bytes};
 	memcpy(record->key, key.data, key.bytes);
-	store->bytes += cost(record);
+	table->bytes += cost(record);
 	return record;
 }
 
@@ -112,15 +112,15 @@ static struct record *add(struct memtable *store, struct bytes key,
  * another record. */
 static enum rfs_err put(void *txn, struct bytes key, struct bytes value)
 {
-	struct memtable *store = txn;
+	struct memtable *table = txn;
 	struct skiplist_path path;
-	struct record *recent = *recent_of(store, key);
+	struct record *recent = *recent_of(table, key);
 	struct record *record =
-		is_found(recent, key) ? recent : find(store, key, &path);
+		is_found(recent, key) ? recent : find(table, key, &path);
 	uint8_t *copy = malloc(value.bytes + 1);
 
 	if (copy != NULL && !is_found(record, key))
-		record = add(store, key, &path);
+		record = add(table, key, &path);
 	if (copy == NULL || record == NULL) {
 		free(copy);
 		return RFS_ERR_NOMEM;
@@ -128,8 +128,8 @@ static enum rfs_err put(void *txn, struct bytes key, struct bytes value)
 	if (value.bytes > 0)
 		memcpy(copy, value.data, value.bytes);
 	free(record->value);
-	store->bytes += value.bytes;
-	store->bytes -= record->value_bytes;
+	table->bytes += value.bytes;
+	table->bytes -= record->value_bytes;
 	record->value = copy;
 	record->value_bytes = (uint32_t)value.bytes;
 	return RFS_ERR_OK;
@@ -142,23 +142,23 @@ static void release(void *record)
 
 static enum rfs_err del(void *txn, struct bytes key)
 {
-	struct memtable *store = txn;
+	struct memtable *table = txn;
 	struct skiplist_path path;
-	struct record *record = find(store, key, &path);
+	struct record *record = find(table, key, &path);
 
 	if (!is_found(record, key))
 		return RFS_ERR_NOENT;
-	*recent_of(store, key) = NULL;
-	store->bytes -= cost(record);
+	*recent_of(table, key) = NULL;
+	table->bytes -= cost(record);
 	release(record);
 	skiplist_remove(&path);
 	return RFS_ERR_OK;
 }
 
-static enum rfs_err give(struct memtable *store, struct bytes *found,
+static enum rfs_err give(struct memtable *table, struct bytes *found,
 			 struct bytes *value)
 {
-	struct record *record = store->cursor;
+	struct record *record = table->cursor;
 
 	if (record == NULL)
 		return RFS_ERR_NOENT;
@@ -170,20 +170,20 @@ static enum rfs_err give(struct memtable *store, struct bytes *found,
 static enum rfs_err seek(void *txn, struct bytes key, struct bytes *found,
 			 struct bytes *value)
 {
-	struct memtable *store = txn;
+	struct memtable *table = txn;
 	struct skiplist_path path;
 
-	store->cursor = find(store, key, &path);
-	return give(store, found, value);
+	table->cursor = find(table, key, &path);
+	return give(table, found, value);
 }
 
 static enum rfs_err next(void *txn, struct bytes *found, struct bytes *value)
 {
-	struct memtable *store = txn;
+	struct memtable *table = txn;
 
-	if (store->cursor != NULL)
-		store->cursor = skiplist_next(store->cursor);
-	return give(store, found, value);
+	if (table->cursor != NULL)
+		table->cursor = skiplist_next(table->cursor);
+	return give(table, found, value);
 }
 
 static const struct kv_ops ops = {
@@ -194,34 +194,34 @@ static const struct kv_ops ops = {
 	.next = next,
 };
 
-struct kv memtable_open(struct memtable *store)
+struct kv memtable_open(struct memtable *table)
 {
-	return (struct kv){.ops = &ops, .txn = store};
+	return (struct kv){.ops = &ops, .txn = table};
 }
 
 struct memtable *memtable_new(void)
 {
-	struct memtable *store = calloc(1, sizeof(*store));
+	struct memtable *table = calloc(1, sizeof(*table));
 
-	if (store == NULL)
+	if (table == NULL)
 		return NULL;
-	prng_seed(&store->prng, 1);
-	store->list = skiplist_new(0);
-	if (store->list != NULL)
-		return store;
-	free(store);
+	prng_seed(&table->prng, 1);
+	table->list = skiplist_new(0);
+	if (table->list != NULL)
+		return table;
+	free(table);
 	return NULL;
 }
 
-void memtable_free(struct memtable *store)
+void memtable_free(struct memtable *table)
 {
-	if (store == NULL)
+	if (table == NULL)
 		return;
-	skiplist_free(store->list, release);
-	free(store);
+	skiplist_free(table->list, release);
+	free(table);
 }
 
-size_t memtable_bytes(const struct memtable *store)
+size_t memtable_bytes(const struct memtable *table)
 {
-	return store->bytes;
+	return table->bytes;
 }

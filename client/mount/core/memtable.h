@@ -11,12 +11,12 @@
 struct memtable;
 
 struct memtable *memtable_new(void); /* NULL if memory runs out */
-void memtable_free(struct memtable *store);
+void memtable_free(struct memtable *table);
 
 /* Returns the table's interface for storaged/core. The keys and values that it
  * gives stay valid until the next put or del. */
-struct kv memtable_open(struct memtable *store);
+struct kv memtable_open(struct memtable *table);
 
-size_t memtable_bytes(const struct memtable *store);
+size_t memtable_bytes(const struct memtable *table);
 
 #endif

@@ -139,7 +139,7 @@ void invalidate_start(struct invalidate *invalidate, struct cache *cache,
 {
 	invalidate->cache = cache;
 	invalidate->files = files;
-	if (cache->store == NULL && !invalidate->polls)
+	if (cache->table == NULL && !invalidate->polls)
 		return;
 	invalidate->started =
 		pthread_create(&invalidate->thread, NULL, run, invalidate) == 0;

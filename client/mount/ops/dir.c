@@ -457,7 +457,7 @@ static bool take_held(struct mount *mount, struct raftfs *fs, uint64_t ino,
 static bool is_worth_attributes(const struct mount *mount,
 				const struct dir *dir)
 {
-	return mount->cache.store != NULL &&
+	return mount->cache.table != NULL &&
 	       dir->count < mount->cache.bytes_max / KNOWN_BYTES / 2;
 }
 

@@ -13,7 +13,7 @@ void invalidation_applied(struct invalidation *marks,
 		marks->mark(marks->ctx, treehash_inode(effects->changed[i]),
 			    marks->index);
 	for (size_t i = 0; i < effects->name_count; i++) {
-		const struct store_name *name = &effects->names[i];
+		const struct effect_name *name = &effects->names[i];
 
 		marks->mark(marks->ctx,
 			    treehash_name(name->dir, name->name.data,

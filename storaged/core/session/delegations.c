@@ -11,7 +11,7 @@
 #include "storaged/core/record/reservation.h"
 #include "storaged/core/session/guards.h"
 #include "storaged/core/session/leases.h"
-#include "storaged/core/session/sessions_store.h"
+#include "storaged/core/session/session_record.h"
 
 /* Stored as the holder of a fenced session's delegations. No real session has
  * this number. */

@@ -8,7 +8,7 @@
 #ifndef RAFTFS_STORAGED_CORE_SESSION_EXPIRED_H
 #define RAFTFS_STORAGED_CORE_SESSION_EXPIRED_H
 
-#include "storaged/core/session/sessions_store.h"
+#include "storaged/core/session/session_record.h"
 
 /* Beyond this number, the session that expired first is forgotten. */
 #define EXPIRED_MAX 1024u

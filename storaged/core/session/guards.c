@@ -3,7 +3,7 @@
 
 #include "storaged/core/op_table.h"
 #include "storaged/core/record/keys.h"
-#include "storaged/core/session/sessions_store.h"
+#include "storaged/core/session/session_record.h"
 
 /* A waiter's record is a KEY_CHANGER record, so that it is removed with the
  * delegation. In place of an inode number, its key has the session plus

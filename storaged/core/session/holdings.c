@@ -9,7 +9,7 @@
 #include "storaged/core/session/locks.h"
 #include "storaged/core/session/notes.h"
 #include "storaged/core/session/owners.h"
-#include "storaged/core/session/sessions_store.h"
+#include "storaged/core/session/session_record.h"
 
 #define WAITERS_SHOWN_MAX 1024u /* for one delegation */
 

@@ -8,7 +8,7 @@
 #include "storaged/core/op_table.h"
 #include "storaged/core/record/dirent.h"
 #include "storaged/core/record/keys.h"
-#include "storaged/core/session/sessions_store.h"
+#include "storaged/core/session/session_record.h"
 
 /* The fixed part of a record. One more byte follows if is_whole is set. */
 #define LAPSED_BYTES (28u + COMMAND_LABEL_MAX)

@@ -6,7 +6,7 @@
 
 #include "storaged/core/command_fields.h"
 #include "storaged/core/record/keys.h"
-#include "storaged/core/session/sessions_store.h"
+#include "storaged/core/session/session_record.h"
 
 static void save(struct kv *kv, uint64_t session, uint64_t index)
 {

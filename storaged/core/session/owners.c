@@ -3,7 +3,7 @@
 
 #include "common/check.h"
 #include "storaged/core/record/keys.h"
-#include "storaged/core/session/sessions_store.h"
+#include "storaged/core/session/session_record.h"
 
 enum rfs_err owners_load(struct kv *kv, uint64_t dir,
 			 struct owner_record *owner)

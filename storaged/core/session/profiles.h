@@ -10,7 +10,7 @@
 #ifndef RAFTFS_STORAGED_CORE_SESSION_PROFILES_H
 #define RAFTFS_STORAGED_CORE_SESSION_PROFILES_H
 
-#include "storaged/core/session/sessions_store.h"
+#include "storaged/core/session/session_record.h"
 
 struct profile {
 	uint64_t session;

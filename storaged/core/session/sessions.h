@@ -12,7 +12,7 @@
 
 #include "storaged/core/apply.h"
 #include "storaged/core/query.h"
-#include "storaged/core/session/sessions_store.h"
+#include "storaged/core/session/session_record.h"
 
 #define SESSIONS_PRUNE 32u
 

@@ -35,14 +35,14 @@ static bool take_root(struct quota_scan *scan, struct kv *kv,
 		if (scan->roots[i] == root->ino)
 			return true;
 	if (scan->root_count == QUOTA_SCAN_ROOTS ||
-	    !has_driver_dir(kv, root->ino, STORE_WORK))
+	    !has_driver_dir(kv, root->ino, POOL_WORK))
 		return false;
 	const uint32_t subdir_count = root->nlink - 2;
 
 	scan->roots[scan->root_count++] = root->ino;
 	scan->volume_count += subdir_count - 1 -
-			      has_driver_dir(kv, root->ino, STORE_TRASH) -
-			      has_driver_dir(kv, root->ino, STORE_SNAPSHOTS);
+			      has_driver_dir(kv, root->ino, POOL_TRASH) -
+			      has_driver_dir(kv, root->ino, POOL_SNAPSHOTS);
 	return true;
 }
 
@@ -54,7 +54,7 @@ static enum quota_scan_kind classify(struct quota_scan *scan, struct kv *kv,
 	if (quota->kind == QUOTA_USAGE_USER)
 		return QUOTA_SCAN_USER;
 	if (find(kv, quota->ino, "..", &volume) &&
-	    find(kv, volume.ino, STORE_DATA, &data) && data.ino == quota->ino &&
+	    find(kv, volume.ino, POOL_DATA, &data) && data.ino == quota->ino &&
 	    find(kv, volume.ino, "..", &root) && take_root(scan, kv, &root))
 		return QUOTA_SCAN_VOLUME;
 	return QUOTA_SCAN_DIRECTORY;

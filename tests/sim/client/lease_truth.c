@@ -10,7 +10,7 @@
 #include "storaged/core/session/delegations.h"
 #include "storaged/core/session/hold_records.h"
 #include "storaged/core/session/leases.h"
-#include "storaged/core/session/sessions_store.h"
+#include "storaged/core/session/session_record.h"
 #include "tests/sim/clocks.h"
 #include "tests/unit/storaged/memkv.h"
 

@@ -1,4 +1,4 @@
-/* Sits between storaged and its chunk store. */
+/* Sits between storaged and its chunk files. */
 #include "tests/sim/daemon/chunk_cache.h"
 
 #include <stdlib.h>
@@ -14,9 +14,9 @@ struct cached {
 	uint64_t open_count; /* when is_here was read */
 };
 
-static uint64_t open_count; /* of any store, also by the checks */
+static uint64_t open_count; /* of chunks_open(), also by the checks */
 
-REPLACE(chunks_open, open_chunk_store);
+REPLACE(chunks_open, open_and_count);
 REPLACE(chunks_put, put_chunks);
 REPLACE(chunks_stage, stage_chunk);
 REPLACE(chunks_seal, seal_chunks);
@@ -57,7 +57,7 @@ static bool is_here(struct cached *cached, struct chunks *chunks)
 }
 
 /* Opening names the chunks that a crash has left in blanks. */
-enum rfs_err open_chunk_store(const char *dir, struct chunks **out)
+enum rfs_err open_and_count(const char *dir, struct chunks **out)
 {
 	open_count++;
 	return real_chunks_open(dir, out);

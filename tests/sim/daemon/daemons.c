@@ -210,8 +210,9 @@ static void start_storaged(struct node *node)
 	task_enter(before);
 }
 
-/* As at the death of a process, nothing is written: the stores only release
- * their files and LMDB's locks. The memory of the other modules is left. */
+/* As at the death of a process, nothing is written: the state and the chunks
+ * only release their files and LMDB's locks. The memory of the other modules is
+ * left. */
 static void release_files(struct storaged *s)
 {
 	state_close(s->state, false);

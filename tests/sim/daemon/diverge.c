@@ -35,13 +35,13 @@ static struct {
 REPLACE(machine_apply, apply_wrongly);
 ORIGINAL(machine_apply, apply_rightly);
 
-enum rfs_err apply_wrongly(struct machine *store, struct kv *kv,
+enum rfs_err apply_wrongly(struct machine *machine, struct kv *kv,
 			   const struct machine_entry *entry,
 			   struct machine_result *result,
 			   struct machine_effects *effects)
 {
 	const enum rfs_err err =
-		apply_rightly(store, kv, entry, result, effects);
+		apply_rightly(machine, kv, entry, result, effects);
 	const struct task *task = task_current();
 
 	if (diverge.is_calm && task && task->node &&

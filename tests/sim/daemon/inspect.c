@@ -117,7 +117,7 @@ enum rfs_err apply_and_tell(struct state *state,
 	return err;
 }
 
-/* A node that is down has its store opened for the moment. That removes only
+/* A node that is down has its chunks opened for the moment. That removes only
  * the leftovers that its next start would remove. */
 uint64_t port_node_checkpoint(struct world *world, uint32_t node)
 {
@@ -137,17 +137,17 @@ uint64_t port_node_checkpoint(struct world *world, uint32_t node)
 	return index;
 }
 
-struct store_view {
+struct chunks_view {
 	struct chunks *chunks; /* NULL: the disk is empty */
 	bool is_borrowed, was_out;
 };
 
 /* A disk that is out still has its chunks. */
-static struct store_view open_chunks(const struct world *world, uint32_t node)
+static struct chunks_view open_chunks(const struct world *world, uint32_t node)
 {
 	struct daemon *daemon = &world->daemons->nodes[node];
-	struct store_view view = {.is_borrowed = daemon->storaged &&
-						 daemon->second_disk.is_open};
+	struct chunks_view view = {.is_borrowed = daemon->storaged &&
+						  daemon->second_disk.is_open};
 
 	if (view.is_borrowed) {
 		view.chunks = daemon->storaged->chunks;
@@ -159,7 +159,7 @@ static struct store_view open_chunks(const struct world *world, uint32_t node)
 	return view;
 }
 
-static void close_chunks(struct store_view view)
+static void close_chunks(struct chunks_view view)
 {
 	if (view.is_borrowed)
 		chunks_set_out(view.chunks, view.was_out);
@@ -192,7 +192,7 @@ void port_node_chunks(struct world *world, uint32_t node,
 {
 	const struct storaged *s = storaged_at(world, node);
 	struct task *before = task_enter(NULL);
-	const struct store_view view = open_chunks(world, node);
+	const struct chunks_view view = open_chunks(world, node);
 	struct chunks *chunks = view.chunks;
 	struct ids ids = {.count = 0};
 
@@ -215,7 +215,7 @@ static enum rfs_err read_file(const struct world *world, uint32_t node,
 			      uint64_t id, void *data, uint32_t size,
 			      uint32_t *bytes)
 {
-	const struct store_view view = open_chunks(world, node);
+	const struct chunks_view view = open_chunks(world, node);
 	struct chunks *chunks = view.chunks;
 	uint8_t sha256[HASH_BYTES];
 	enum rfs_err err =

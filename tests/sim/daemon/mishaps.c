@@ -216,16 +216,16 @@ enum rfs_err send_garbled(struct conn *conn, enum frame_type type,
 {
 	const ProtobufCBinaryData *data = NULL;
 
-	if (type == FRAME_STORE_CHUNK_PUT)
+	if (type == FRAME_STORAGE_CHUNK_PUT)
 		data = &((const DistributedFs__ChunkPut *)message)->data;
-	else if (type == FRAME_STORE_CHUNK_GET_DONE)
+	else if (type == FRAME_STORAGE_CHUNK_GET_DONE)
 		data = &((const DistributedFs__ChunkGetDone *)message)->data;
 	if (!data)
 		return send_frame(conn, type, message, fd);
 	struct world *world = task_current()->world;
 	const uint8_t flip = garbles(world, data);
 
-	if (type == FRAME_STORE_CHUNK_GET_DONE)
+	if (type == FRAME_STORAGE_CHUNK_GET_DONE)
 		world_cover(world, COVER_CHUNKS_FETCHED);
 	if (!flip)
 		return send_frame(conn, type, message, fd);
@@ -261,7 +261,7 @@ enum rfs_err lend_garbled(struct conn *conn, enum frame_type type,
 {
 	struct world *world = task_current()->world;
 	const struct daemon *sender =
-		type == FRAME_STORE_CHUNK_PUT
+		type == FRAME_STORAGE_CHUNK_PUT
 			? count_slice((const DistributedFs__ChunkPut *)message)
 			: NULL;
 

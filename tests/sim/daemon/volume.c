@@ -594,7 +594,7 @@ ssize_t read_without_waiting(int fd, const struct iovec *parts, int count,
 	return -1;
 }
 
-/* The checks open stores too, and always have room. */
+/* The checks open chunks and packs too, and always have room. */
 int report_space(int fd, struct statvfs *space)
 {
 	const struct volume *volume = own_volume();

@@ -18,9 +18,9 @@ for i in 1 2 3; do head -c 2500000 /dev/urandom >"$W/src/big$i"; done
 rfs 1 put -r "$W/src" /tree >/dev/null
 ok "small and large files go in" $?
 victim=$(($(await_leader 1) % 3 + 1))
-store=$W/n$victim/data/storaged
+node_dir=$W/n$victim/data/storaged
 damage() {
-	python3 - <(chunk_slots "$store" && find "$store" -name '*.pack' -printf '%p 0 %s\n') <<-'EOF'
+	python3 - <(chunk_slots "$node_dir" && find "$node_dir" -name '*.pack' -printf '%p 0 %s\n') <<-'EOF'
 		import pathlib, random, sys
 		random.seed(1)
 		flips = 0

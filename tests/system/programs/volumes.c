@@ -48,7 +48,7 @@ static enum volume_kind kind_of(const char *key)
 				       : VOLUME_KIND_VOLUME;
 }
 
-static enum rfs_err create(struct volume_store *store, const char *name,
+static enum rfs_err create(struct volume_pool *pool, const char *name,
 			   struct volume *volume)
 {
 	struct volume_spec spec = {
@@ -60,18 +60,18 @@ static enum rfs_err create(struct volume_store *store, const char *name,
 		.existing = text_of("path"),
 	};
 	const int64_t wait_ns = (int64_t)number_of("wait_s", 300) * NS_PER_SEC;
-	enum rfs_err err = volume_create(store, &spec, wait_ns, volume);
+	enum rfs_err err = volume_create(pool, &spec, wait_ns, volume);
 	char numbered[VOLUME_ID_BYTES];
 
 	spec.name = numbered;
 	for (uint64_t i = 1; i < number_of("count", 1) && !err; i++) {
 		snprintf(numbered, sizeof(numbered), "%s%" PRIu64, name, i);
-		err = volume_create(store, &spec, wait_ns, volume);
+		err = volume_create(pool, &spec, wait_ns, volume);
 	}
 	return err;
 }
 
-static enum rfs_err list(struct volume_store *store, const char *after)
+static enum rfs_err list(struct volume_pool *pool, const char *after)
 {
 	const struct volume_query query = {
 		kind_of("kind"), after, text_of("from"), number_of("most", 0)};
@@ -79,7 +79,7 @@ static enum rfs_err list(struct volume_store *store, const char *after)
 	bool has_more = false;
 	size_t count = 0;
 	const enum rfs_err err =
-		volume_list(store, &query, &all, &count, &has_more);
+		volume_list(pool, &query, &all, &count, &has_more);
 
 	for (size_t i = 0; i < count; i++)
 		printf("%s ", all[i].id);
@@ -114,44 +114,43 @@ static enum rfs_err use_host(const char *verb, const char *path,
 	return err;
 }
 
-static enum rfs_err run(struct volume_store *store, const char *verb,
+static enum rfs_err run(struct volume_pool *pool, const char *verb,
 			const char *name, struct volume *volume)
 {
 	enum rfs_err err = RFS_ERR_OK;
 
 	if (strcmp(verb, "create") == 0)
-		return create(store, name, volume);
+		return create(pool, name, volume);
 	if (strcmp(verb, "list") == 0)
-		return list(store, name);
+		return list(pool, name);
 	if (strcmp(verb, "delete") == 0)
-		return volume_delete(store, kind_of("kind"), name);
+		return volume_delete(pool, kind_of("kind"), name);
 	if (strcmp(verb, "expand") == 0)
-		return volume_expand(store, name, number_of("bytes", 0),
-				     volume);
+		return volume_expand(pool, name, number_of("bytes", 0), volume);
 	if (strcmp(verb, "claim") == 0)
-		return volume_claim(store, name, text_of("host"));
+		return volume_claim(pool, name, text_of("host"));
 	if (strcmp(verb, "release") == 0)
-		return volume_release(store, name, text_of("host"));
+		return volume_release(pool, name, text_of("host"));
 	if (strcmp(verb, "find") == 0)
-		return volume_find(store, kind_of("kind"), name, volume);
+		return volume_find(pool, kind_of("kind"), name, volume);
 	if (strcmp(verb, "locate") == 0)
-		return volume_locate(store, name, volume);
+		return volume_locate(pool, name, volume);
 	if (strcmp(verb, "mount") == 0)
-		err = volume_locate(store, name, volume);
+		err = volume_locate(pool, name, volume);
 	if (err || (err = use_host(verb, name, volume)) || !text_of("user"))
 		return err;
-	return users_add(&(struct users_host){store, "test", text_of("user")},
+	return users_add(&(struct users_host){pool, "test", text_of("user")},
 			 volume);
 }
 
-static enum rfs_err renew(struct volume_store *first)
+static enum rfs_err renew(struct volume_pool *first)
 {
 	struct volume volume;
 
-	while (volume_store_probe(first, NS_PER_SEC) != RFS_ERR_OTHER_CLUSTER)
+	while (volume_pool_probe(first, NS_PER_SEC) != RFS_ERR_OTHER_CLUSTER)
 		usleep(100000);
 	const enum rfs_err err =
-		run(volume_store_current(first), "create", "after", &volume);
+		run(volume_pool_current(first), "create", "after", &volume);
 
 	printf("%s\n", err ? volume_reason() : "renewed");
 	return err;
@@ -159,21 +158,21 @@ static enum rfs_err renew(struct volume_store *first)
 
 int main(int argc, char **argv)
 {
-	struct volume_store *store = NULL;
+	struct volume_pool *pool = NULL;
 	struct volume volume = {.ino = 0};
 
 	if (argc < 3)
 		return 2;
 	settings = argv + 3;
 	log_init("volumes", NULL);
-	const struct volume_store_config config = {
+	const struct volume_pool_config config = {
 		.root = text_of("root"),
 		.abandoned_ns =
 			(int64_t)number_of("abandoned_s", 0) * NS_PER_SEC,
 	};
-	enum rfs_err err = volume_store_open(&config, &store);
+	enum rfs_err err = volume_pool_open(&config, &pool);
 
-	if (err || (err = run(store, argv[1], argv[2], &volume)))
+	if (err || (err = run(pool, argv[1], argv[2], &volume)))
 		printf("%s: %s\n", rfs_err_name(err), volume_reason());
 	else if (volume.id[0] != '\0')
 		printf("%s ready=%d bytes=%" PRIu64 " ino=%" PRIu64
@@ -185,13 +184,13 @@ int main(int argc, char **argv)
 		raise(SIGKILL);
 	if (is_set("then", "stay"))
 		pause();
-	if (is_set("then", "follow") && store != NULL)
-		users_follow(&(struct users_host){store, "test", "here"},
-			     volume_store_current);
-	if (is_set("then", "renew") && store != NULL)
-		err = renew(store);
+	if (is_set("then", "follow") && pool != NULL)
+		users_follow(&(struct users_host){pool, "test", "here"},
+			     volume_pool_current);
+	if (is_set("then", "renew") && pool != NULL)
+		err = renew(pool);
 	if (is_set("then", "rest"))
 		sleep(1);
-	volume_store_close(store);
+	volume_pool_close(pool);
 	return err != RFS_ERR_OK;
 }

@@ -47,11 +47,11 @@ static void on_removed(struct link *link)
 
 static void send_hello(struct link *link)
 {
-	DistributedFs__StoreHello hello = DISTRIBUTED_FS__STORE_HELLO__INIT;
+	DistributedFs__StorageHello hello = DISTRIBUTED_FS__STORAGE_HELLO__INIT;
 
 	hello.incarnation = links_incarnation(link->links);
 	assert_int_equal(
-		conn_send(link->out, FRAME_STORE_HELLO, &hello.base, -1),
+		conn_send(link->out, FRAME_STORAGE_HELLO, &hello.base, -1),
 		RFS_ERR_OK);
 }
 
@@ -63,8 +63,8 @@ static void on_answer(struct link *link, const struct frame *frame)
 		side->answers++;
 		return;
 	}
-	DistributedFs__StoreHelloReply *reply = (void *)frame_unpack(
-		frame, &distributed_fs__store_hello_reply__descriptor);
+	DistributedFs__StorageHelloReply *reply = (void *)frame_unpack(
+		frame, &distributed_fs__storage_hello_reply__descriptor);
 
 	side->called_clone += strstr(reply->reason, "is a clone") != NULL;
 	if (reply->reason[0] == '\0')
@@ -87,14 +87,14 @@ static void on_lost(struct link *link, bool dialled)
 static struct link *on_hello(struct inbound *in, const struct frame *frame)
 {
 	struct side *side = in->ctx;
-	DistributedFs__StoreHelloReply reply =
-		DISTRIBUTED_FS__STORE_HELLO_REPLY__INIT;
-	DistributedFs__StoreHello *hello = (void *)frame_unpack(
-		frame, &distributed_fs__store_hello__descriptor);
+	DistributedFs__StorageHelloReply reply =
+		DISTRIBUTED_FS__STORAGE_HELLO_REPLY__INIT;
+	DistributedFs__StorageHello *hello = (void *)frame_unpack(
+		frame, &distributed_fs__storage_hello__descriptor);
 	struct link *link = links_at(side->links, 0);
 	char why[LINK_REFUSED_MAX];
 
-	assert_int_equal(frame->type, FRAME_STORE_HELLO);
+	assert_int_equal(frame->type, FRAME_STORAGE_HELLO);
 	reply.reason = (char *)side->refusal;
 	if (link == NULL)
 		reply.reason = (char *)"no peer";
@@ -103,8 +103,9 @@ static struct link *on_hello(struct inbound *in, const struct frame *frame)
 		reply.reason = why;
 	frame_free(hello);
 	reply.incarnation = links_incarnation(in->links);
-	assert_int_equal(inbound_send(in, FRAME_STORE_HELLO_REPLY, &reply.base),
-			 RFS_ERR_OK);
+	assert_int_equal(
+		inbound_send(in, FRAME_STORAGE_HELLO_REPLY, &reply.base),
+		RFS_ERR_OK);
 	return reply.reason ? NULL : link;
 }
 

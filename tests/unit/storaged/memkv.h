@@ -1,4 +1,4 @@
-/* An ordered key-value store in memory, with transactions, for tests of the
+/* An ordered key-value table in memory, with transactions, for tests of the
  * storaged core.
  *
  * It is stricter than a real database. Every key or value that it returns is a

@@ -987,7 +987,7 @@ struct mixed *mixed_new(uint64_t seed, struct mixed_counts *counts)
 	/* On one state only: a node with watchers must decide as the others. */
 	m->journal = journal_new(JOURNAL_BYTES);
 	assert_non_null(m->journal);
-	machine_set_journal(m->fs->store[0], m->journal);
+	machine_set_journal(m->fs->machine[0], m->journal);
 	m->file = m->locked = m->marked = INODE_ROOT;
 	prng_seed(&m->prng, seed);
 	for (size_t i = 0; i < COUNT(choices); i++)

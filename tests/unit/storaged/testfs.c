@@ -146,8 +146,8 @@ next_part:
 		struct kv kv;
 
 		memkv_begin(fs->memkv[i], &kv);
-		assert_int_equal(machine_apply(fs->store[i], &kv, &entry,
-					     &results[i], &effects[i]),
+		assert_int_equal(machine_apply(fs->machine[i], &kv, &entry,
+					       &results[i], &effects[i]),
 				 RFS_ERR_OK);
 		fs->writes = memkv_writes(fs->memkv[i]);
 		fs->operations = memkv_operations(fs->memkv[i]);
@@ -203,7 +203,7 @@ struct testfs *testfs_new(void)
 	fs->ts_ns = 1000;
 	for (int i = 0; i < 2; i++) {
 		fs->memkv[i] = memkv_new();
-		assert_int_equal(machine_new(&fs->store[i]), RFS_ERR_OK);
+		assert_int_equal(machine_new(&fs->machine[i]), RFS_ERR_OK);
 	}
 	assert_int_equal(testfs_apply(fs, &open), RFS_ERR_OK);
 	fs->session = fs->result.value;
@@ -215,7 +215,7 @@ void testfs_free(struct testfs *fs)
 	testfs_check(fs);
 	for (int i = 0; i < 2; i++) {
 		memkv_free(fs->memkv[i]);
-		machine_free(fs->store[i]);
+		machine_free(fs->machine[i]);
 	}
 	for (size_t i = 0; i < fs->chunk_count; i++)
 		free(fs->chunks[i].data);

@@ -24,7 +24,7 @@ struct testfs_chunk {
 
 struct testfs {
 	struct memkv *memkv[2];
-	struct machine *store[2];
+	struct machine *machine[2];
 	uint64_t index; /* log index of the last entry */
 	int64_t ts_ns;
 	uint64_t session;

@@ -1,5 +1,5 @@
 /* No entry does much, whatever its command finds (F26). Work is counted in
- * operations of the store. Each case runs under a snapshot and two quotas, and
+ * key-value operations. Each case runs under a snapshot and two quotas, and
  * goes on until nothing is left for later entries. */
 #include <setjmp.h>
 #include <stdarg.h>

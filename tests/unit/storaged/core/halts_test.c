@@ -27,7 +27,7 @@
 #define READ_BYTES  16384u
 #define SEEN_SLOTS  8191u
 
-/* The store in memory is many times slower under AddressSanitizer. */
+/* The state in memory is many times slower under AddressSanitizer. */
 #ifdef __SANITIZE_ADDRESS__
 #define DEFAULT_SEEDS 2u
 #else

@@ -48,7 +48,7 @@ static enum rfs_err apply_raw(struct testfs *fs,
 	enum rfs_err err;
 
 	memkv_begin(fs->memkv[0], &kv);
-	err = machine_apply(fs->store[0], &kv, entry, result, effects);
+	err = machine_apply(fs->machine[0], &kv, entry, result, effects);
 	if (err)
 		memkv_abort(fs->memkv[0]);
 	else
@@ -303,7 +303,7 @@ static void fail_at_every_operation(struct testfs *fs, struct command *command)
 	for (;; operation++) {
 		memkv_begin(fs->memkv[0], &kv);
 		memkv_fail_after(fs->memkv[0], operation);
-		err = machine_apply(fs->store[0], &kv, &entry, &result,
+		err = machine_apply(fs->machine[0], &kv, &entry, &result,
 				    &effects);
 		memkv_abort(fs->memkv[0]);
 		if (err == RFS_ERR_OK)
@@ -363,7 +363,7 @@ static void spoil(struct testfs *fs, char kind, struct command *command)
 			break;
 	}
 	assert_int_equal(
-		machine_apply(fs->store[0], &kv, &entry, &result, &effects),
+		machine_apply(fs->machine[0], &kv, &entry, &result, &effects),
 		RFS_ERR_CORRUPT);
 	memkv_abort(fs->memkv[0]);
 }

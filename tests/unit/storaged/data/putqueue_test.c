@@ -123,7 +123,8 @@ static void on_checked(void *ctx)
 	(void)ctx;
 }
 
-/* To one store, the file of another is like that of an unfinished put. */
+/* To one struct chunks, the file of another is like that of an unfinished
+ * put. */
 static void a_file_that_came_after_its_check_is_not_wrong(void **state)
 {
 	struct chunk_put put = {.id = 7, .data = "x", .bytes = 1};

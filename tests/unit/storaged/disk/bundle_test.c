@@ -23,14 +23,14 @@ static struct chunks *chunks;
 static uint8_t data[BUNDLE_NARROW_SLOTS][BYTES], got[BYTES];
 static struct chunk_put staged[BUNDLE_NARROW_SLOTS];
 
-static void open_store(uint64_t seed)
+static void open_chunks(uint64_t seed)
 {
 	scratch_make(dir);
 	assert_int_equal(chunks_open(dir, &chunks), RFS_ERR_OK);
 	shadowdisk_begin(dir, seed);
 }
 
-static void close_store(void)
+static void close_chunks(void)
 {
 	chunks_close(chunks);
 	shadowdisk_end();
@@ -56,9 +56,9 @@ static bool counts(uint32_t i)
 	return chunks_was_put(chunks, staged[i].id, staged[i].sha256);
 }
 
-static enum rfs_err read_from(struct chunks *store, uint32_t i)
+static enum rfs_err read_from(struct chunks *opened, uint32_t i)
 {
-	const enum rfs_err err = chunks_read(store, staged[i].id,
+	const enum rfs_err err = chunks_read(opened, staged[i].id,
 					     staged[i].sha256, 0, BYTES, got);
 
 	if (err == RFS_ERR_OK)
@@ -69,7 +69,7 @@ static enum rfs_err read_from(struct chunks *store, uint32_t i)
 static void a_full_bundle_needs_two_syncs(void **state)
 {
 	(void)state;
-	open_store(0);
+	open_chunks(0);
 	chunks_seal(chunks,
 		    stage(BUNDLE_WIDE_SLOTS, 1)); /* makes the directories */
 	shadowdisk_fail_sync(2, EIO);
@@ -80,21 +80,21 @@ static void a_full_bundle_needs_two_syncs(void **state)
 	assert_false(shadowdisk_has_failed());
 	for (uint32_t i = 0; i < BUNDLE_NARROW_SLOTS; i++)
 		assert_true(counts(i) && read_from(chunks, i) == RFS_ERR_OK);
-	close_store();
+	close_chunks();
 }
 
 /* A chunk that counts survives, and any other is whole or absent. */
 static void check_power_cut(void)
 {
-	struct chunks *store;
+	struct chunks *opened;
 
 	scratch_make(after_cut);
 	shadowdisk_cut(after_cut);
-	assert_int_equal(chunks_open(after_cut, &store), RFS_ERR_OK);
+	assert_int_equal(chunks_open(after_cut, &opened), RFS_ERR_OK);
 	for (uint32_t i = 0; i < 2; i++)
-		if (counts(i) || chunks_has(store, staged[i].id))
-			assert_int_equal(read_from(store, i), RFS_ERR_OK);
-	chunks_close(store);
+		if (counts(i) || chunks_has(opened, staged[i].id))
+			assert_int_equal(read_from(opened, i), RFS_ERR_OK);
+	chunks_close(opened);
 	scratch_remove(after_cut);
 }
 
@@ -106,14 +106,14 @@ static void any_sync_may_fail_or_lose_its_power(void **state)
 	for (unsigned int seed = 0; seed < 15; seed++) {
 		const unsigned int sound = seed % (syncs + 1);
 
-		open_store(seed);
+		open_chunks(seed);
 		shadowdisk_at_sync(sound, check_power_cut);
 		shadowdisk_fail_sync(sound, EIO);
 		chunks_seal(chunks, stage(FIRST, 2));
 		assert_int_equal(counts(1), sound == syncs);
 		assert_int_equal(chunks_has(chunks, FIRST), sound == syncs);
 		check_power_cut();
-		close_store();
+		close_chunks();
 	}
 }
 
@@ -121,7 +121,7 @@ static void a_bundle_in_a_blank_needs_one_sync(void **state)
 {
 	(void)state;
 	for (unsigned int seed = 0; seed < 12; seed++) {
-		open_store(seed);
+		open_chunks(seed);
 		chunks_renew_blanks(chunks);
 		shadowdisk_at_sync(0, check_power_cut);
 		shadowdisk_fail_sync(1 + seed % 4, EIO);
@@ -130,7 +130,7 @@ static void a_bundle_in_a_blank_needs_one_sync(void **state)
 		check_power_cut();
 		chunks_renew_blanks(chunks); /* syncs three directories */
 		check_power_cut();
-		close_store();
+		close_chunks();
 	}
 }
 
@@ -139,7 +139,7 @@ static void a_start_names_no_deleted_chunk_of_a_blank(void **state)
 	struct chunks *next;
 
 	(void)state;
-	open_store(0);
+	open_chunks(0);
 	chunks_renew_blanks(chunks);
 	chunks_seal(chunks, stage(FIRST, 2));
 	chunks_delete(chunks, FIRST);
@@ -147,7 +147,7 @@ static void a_start_names_no_deleted_chunk_of_a_blank(void **state)
 	assert_int_equal(read_from(next, 0), RFS_ERR_NOENT);
 	assert_int_equal(read_from(next, 1), RFS_ERR_OK);
 	chunks_close(next);
-	close_store();
+	close_chunks();
 }
 
 static void a_chunk_leaves_its_bundle_alone(void **state)
@@ -158,7 +158,7 @@ static void a_chunk_leaves_its_bundle_alone(void **state)
 	int fd;
 
 	(void)state;
-	open_store(0);
+	open_chunks(0);
 	chunks_seal(chunks, stage(FIRST, 5));
 	assert_int_equal(
 		chunks_lend(chunks, FIRST + 1, staged[1].sha256, &file, &fd),
@@ -178,7 +178,7 @@ static void a_chunk_leaves_its_bundle_alone(void **state)
 	assert_int_equal(chunks_bytes(chunks),
 			 4 * (CHUNKFILE_HEAD_BYTES + BYTES));
 	close(fd);
-	close_store();
+	close_chunks();
 }
 
 static void the_scrub_gets_the_image_of_one_slot(void **state)
@@ -186,7 +186,7 @@ static void the_scrub_gets_the_image_of_one_slot(void **state)
 	struct bytes image;
 
 	(void)state;
-	open_store(0);
+	open_chunks(0);
 	struct rawcopy_reader reader = {.chunks = chunks};
 
 	chunks_seal(chunks, stage(FIRST, 3));
@@ -196,7 +196,7 @@ static void the_scrub_gets_the_image_of_one_slot(void **state)
 	assert_true(
 		rawcopy_is_intact(FIRST + 1, BYTES, staged[1].sha256, image));
 	rawcopy_reader_fini(&reader);
-	close_store();
+	close_chunks();
 }
 
 static void only_the_last_chunk_of_a_wide_bundle_is_short(void **state)
@@ -217,9 +217,9 @@ static void only_the_last_chunk_of_a_wide_bundle_is_short(void **state)
 	assert_true(bundle_is_mixed(bundle_file_bytes(&plan)));
 }
 
-static void assert_intact(struct chunks *store, const struct chunk_put *put)
+static void assert_intact(struct chunks *opened, const struct chunk_put *put)
 {
-	struct rawcopy_reader reader = {.chunks = store};
+	struct rawcopy_reader reader = {.chunks = opened};
 	struct bytes image;
 
 	assert_int_equal(rawcopy_read(&reader, put->id, NULL, &image),
@@ -249,11 +249,11 @@ static void a_stream_and_its_end_are_durable_after_two_syncs(void **state)
 		{.id = 2, .data = full, .bytes = BYTES},
 	};
 	struct chunk_bundle *bundle = NULL;
-	struct chunks *store;
+	struct chunks *opened;
 
 	(void)state;
 	memset(full, 7, FULL);
-	open_store(0);
+	open_chunks(0);
 	chunks_seal(chunks, stage(FIRST, 1)); /* makes the directories */
 	shadowdisk_fail_sync(2, EIO);
 	chunks_stage(chunks, &bundle, &puts[0]);
@@ -263,10 +263,10 @@ static void a_stream_and_its_end_are_durable_after_two_syncs(void **state)
 
 	scratch_make(after_cut);
 	shadowdisk_cut(after_cut);
-	assert_int_equal(chunks_open(after_cut, &store), RFS_ERR_OK);
-	assert_intact(store, &puts[0]);
-	assert_intact(store, &puts[1]);
-	chunks_close(store);
+	assert_int_equal(chunks_open(after_cut, &opened), RFS_ERR_OK);
+	assert_intact(opened, &puts[0]);
+	assert_intact(opened, &puts[1]);
+	chunks_close(opened);
 	scratch_remove(after_cut);
 
 	/* The file's size then gives the lengths, without a read. */
@@ -275,7 +275,7 @@ static void a_stream_and_its_end_are_durable_after_two_syncs(void **state)
 	assert_intact(chunks, &puts[1]);
 	assert_int_equal(chunks_bytes(chunks),
 			 2 * (CHUNKFILE_HEAD_BYTES + BYTES));
-	close_store();
+	close_chunks();
 }
 
 static void chunks_of_any_lengths_share_one_sync(void **state)
@@ -286,10 +286,10 @@ static void chunks_of_any_lengths_share_one_sync(void **state)
 		{.id = 2, .data = full, .bytes = 2 * BYTES},
 	};
 	struct chunk_bundle *bundle = NULL;
-	struct chunks *store;
+	struct chunks *opened;
 
 	(void)state;
-	open_store(0);
+	open_chunks(0);
 	chunks_renew_blanks(chunks);
 	shadowdisk_fail_sync(1, EIO);
 	chunks_stage(chunks, &bundle, &puts[0]);
@@ -299,22 +299,22 @@ static void chunks_of_any_lengths_share_one_sync(void **state)
 
 	scratch_make(after_cut);
 	shadowdisk_cut(after_cut);
-	assert_int_equal(chunks_open(after_cut, &store), RFS_ERR_OK);
-	assert_intact(store, &puts[0]);
-	assert_intact(store, &puts[1]);
-	chunks_close(store);
+	assert_int_equal(chunks_open(after_cut, &opened), RFS_ERR_OK);
+	assert_intact(opened, &puts[0]);
+	assert_intact(opened, &puts[1]);
+	chunks_close(opened);
 	scratch_remove(after_cut);
 
 	chunks_delete(chunks, puts[1].id);
 	assert_intact(chunks, &puts[0]);
 	assert_int_equal(chunks_bytes(chunks), CHUNKFILE_HEAD_BYTES + BYTES);
-	close_store();
+	close_chunks();
 }
 
 static void no_chunk_counts_after_an_early_sync_has_failed(void **state)
 {
 	(void)state;
-	open_store(0);
+	open_chunks(0);
 	shadowdisk_fail_sync(0, EIO);
 	struct chunk_bundle *bundle = stage(FIRST, 2);
 
@@ -323,7 +323,7 @@ static void no_chunk_counts_after_an_early_sync_has_failed(void **state)
 	assert_true(shadowdisk_has_failed());
 	chunks_seal(chunks, bundle);
 	assert_false(counts(0) || chunks_has(chunks, FIRST));
-	close_store();
+	close_chunks();
 }
 
 int main(void)

@@ -1,4 +1,4 @@
-/* The chunk store: whole and verified, or not there. */
+/* Chunk files: whole and verified, or not there. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -25,7 +25,7 @@ struct fixture {
 	atomic_bool is_done;
 };
 
-static int open_store(void **state)
+static int open_chunks(void **state)
 {
 	struct fixture *f = calloc(1, sizeof(*f));
 
@@ -37,7 +37,7 @@ static int open_store(void **state)
 	return 0;
 }
 
-static int close_store(void **state)
+static int close_chunks(void **state)
 {
 	struct fixture *f = *state;
 
@@ -341,22 +341,22 @@ static void no_put_fails_because_its_directory_is_pruned(void **state)
 
 int main(void)
 {
-#define STORE_TEST(name)                                                       \
-	cmocka_unit_test_setup_teardown(name, open_store, close_store)
+#define TEST(name)                                                             \
+	cmocka_unit_test_setup_teardown(name, open_chunks, close_chunks)
 	const struct CMUnitTest tests[] = {
-		STORE_TEST(any_stretch_of_a_chunk_can_be_read),
-		STORE_TEST(a_batch_over_many_directories_is_stored),
-		STORE_TEST(a_flip_anywhere_is_seen_and_only_where_it_is),
-		STORE_TEST(another_hash_than_expected_is_corrupt),
-		STORE_TEST(a_chunk_under_another_chunks_name_is_corrupt),
-		STORE_TEST(the_same_again_is_fine_and_other_content_is_refused),
-		STORE_TEST(putting_again_heals_a_damaged_chunk),
-		STORE_TEST(other_content_does_not_replace_the_sound_blocks),
-		STORE_TEST(a_head_is_believed_only_for_its_own_data),
-		STORE_TEST(a_walk_meets_every_chunk_and_no_leftover),
-		STORE_TEST(a_directory_goes_with_its_last_chunk),
-		STORE_TEST(a_walk_removes_empty_directories),
-		STORE_TEST(no_put_fails_because_its_directory_is_pruned),
+		TEST(any_stretch_of_a_chunk_can_be_read),
+		TEST(a_batch_over_many_directories_is_stored),
+		TEST(a_flip_anywhere_is_seen_and_only_where_it_is),
+		TEST(another_hash_than_expected_is_corrupt),
+		TEST(a_chunk_under_another_chunks_name_is_corrupt),
+		TEST(the_same_again_is_fine_and_other_content_is_refused),
+		TEST(putting_again_heals_a_damaged_chunk),
+		TEST(other_content_does_not_replace_the_sound_blocks),
+		TEST(a_head_is_believed_only_for_its_own_data),
+		TEST(a_walk_meets_every_chunk_and_no_leftover),
+		TEST(a_directory_goes_with_its_last_chunk),
+		TEST(a_walk_removes_empty_directories),
+		TEST(no_put_fails_because_its_directory_is_pruned),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

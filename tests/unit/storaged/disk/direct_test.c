@@ -42,7 +42,7 @@ ssize_t pwrite(int fd, const void *data, size_t bytes, off_t offset)
 	return write(fd, data, bytes);
 }
 
-static int open_store(void **state)
+static int open_chunks(void **state)
 {
 	(void)state;
 	memset(&f, 0, sizeof(f));
@@ -59,7 +59,7 @@ static int open_store(void **state)
 	return 0;
 }
 
-static int close_store(void **state)
+static int close_chunks(void **state)
 {
 	(void)state;
 	chunks_close(f.chunks);
@@ -132,13 +132,13 @@ static void a_failed_direct_write_stores_nothing(void **state)
 
 int main(void)
 {
-#define STORE_TEST(name)                                                       \
-	cmocka_unit_test_setup_teardown(name, open_store, close_store)
+#define TEST(name)                                                             \
+	cmocka_unit_test_setup_teardown(name, open_chunks, close_chunks)
 	const struct CMUnitTest tests[] = {
-		STORE_TEST(a_large_copy_for_others_is_one_direct_write),
-		STORE_TEST(own_small_and_unaligned_chunks_are_cached),
-		STORE_TEST(a_refused_or_short_direct_write_goes_to_the_cache),
-		STORE_TEST(a_failed_direct_write_stores_nothing),
+		TEST(a_large_copy_for_others_is_one_direct_write),
+		TEST(own_small_and_unaligned_chunks_are_cached),
+		TEST(a_refused_or_short_direct_write_goes_to_the_cache),
+		TEST(a_failed_direct_write_stores_nothing),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

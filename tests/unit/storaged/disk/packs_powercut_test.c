@@ -89,7 +89,7 @@ static void make_dir(char dir[64])
 		scratch_make(dir);
 }
 
-/* With 2 MiB, the store keeps a spare and writes no index. */
+/* With 2 MiB, the packs keep a spare and write no index. */
 static void set_free(fsblkcnt_t mib)
 {
 	w.free_mib = mib;

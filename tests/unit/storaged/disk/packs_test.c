@@ -1,4 +1,4 @@
-/* The pack store: what was put comes back whole or not at all. */
+/* Packs: what was put comes back whole or not at all. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -26,7 +26,7 @@ static void fill(uint8_t *data, size_t bytes, unsigned seed)
 		data[i] = (uint8_t)(seed * 131 + i * 7 + (i >> 8));
 }
 
-static int open_store(void **state)
+static int open_packs(void **state)
 {
 	struct fixture *f = calloc(1, sizeof(*f));
 
@@ -36,7 +36,7 @@ static int open_store(void **state)
 	return 0;
 }
 
-static int close_store(void **state)
+static int close_packs(void **state)
 {
 	struct fixture *f = *state;
 
@@ -544,35 +544,33 @@ static void ids_in_any_order_are_found(void **state)
 
 int main(void)
 {
-#define STORE_TEST(name)                                                       \
-	cmocka_unit_test_setup_teardown(name, open_store, close_store)
+#define TEST(name)                                                             \
+	cmocka_unit_test_setup_teardown(name, open_packs, close_packs)
 	const struct CMUnitTest tests[] = {
-		STORE_TEST(a_record_comes_back_after_reopening),
-		STORE_TEST(records_that_are_written_later_are_read_at_once),
-		STORE_TEST(a_record_that_was_found_is_read_though_it_goes),
-		STORE_TEST(
-			what_is_not_in_memory_is_said_to_be_busy_or_is_right),
-		STORE_TEST(a_flipped_byte_is_corrupt_and_a_new_put_heals_it),
-		STORE_TEST(a_torn_tail_costs_only_the_torn_record),
-		STORE_TEST(a_damaged_head_hides_only_its_own_record),
-		STORE_TEST(putting_the_same_again_writes_nothing),
-		STORE_TEST(compaction_keeps_the_living_and_gives_space_back),
-		STORE_TEST(packs_that_are_a_third_dead_are_compacted),
-		STORE_TEST(the_pack_that_is_appended_to_is_compacted_too),
-		STORE_TEST(a_compacted_pack_stays_until_a_later_sync),
-		STORE_TEST(a_dead_pack_goes_in_one_step),
-		STORE_TEST(small_dead_records_are_passed_quickly),
-		STORE_TEST(a_record_is_moved_again_after_a_failed_write),
-		STORE_TEST(a_walk_in_slices_meets_every_record_once),
-		STORE_TEST(
-			a_start_takes_records_and_deletions_from_the_indexes),
-		STORE_TEST(a_damaged_or_missing_index_loses_nothing),
-		STORE_TEST(no_index_outlives_the_run_of_an_earlier_release),
-		STORE_TEST(a_damaged_mark_costs_no_index),
-		STORE_TEST(a_damaged_record_stays_until_it_is_replaced),
-		STORE_TEST(a_pack_that_vanishes_puts_all_ids_in_doubt),
-		STORE_TEST(a_torn_copy_in_a_later_pack_replaces_nothing),
-		STORE_TEST(ids_in_any_order_are_found),
+		TEST(a_record_comes_back_after_reopening),
+		TEST(records_that_are_written_later_are_read_at_once),
+		TEST(a_record_that_was_found_is_read_though_it_goes),
+		TEST(what_is_not_in_memory_is_said_to_be_busy_or_is_right),
+		TEST(a_flipped_byte_is_corrupt_and_a_new_put_heals_it),
+		TEST(a_torn_tail_costs_only_the_torn_record),
+		TEST(a_damaged_head_hides_only_its_own_record),
+		TEST(putting_the_same_again_writes_nothing),
+		TEST(compaction_keeps_the_living_and_gives_space_back),
+		TEST(packs_that_are_a_third_dead_are_compacted),
+		TEST(the_pack_that_is_appended_to_is_compacted_too),
+		TEST(a_compacted_pack_stays_until_a_later_sync),
+		TEST(a_dead_pack_goes_in_one_step),
+		TEST(small_dead_records_are_passed_quickly),
+		TEST(a_record_is_moved_again_after_a_failed_write),
+		TEST(a_walk_in_slices_meets_every_record_once),
+		TEST(a_start_takes_records_and_deletions_from_the_indexes),
+		TEST(a_damaged_or_missing_index_loses_nothing),
+		TEST(no_index_outlives_the_run_of_an_earlier_release),
+		TEST(a_damaged_mark_costs_no_index),
+		TEST(a_damaged_record_stays_until_it_is_replaced),
+		TEST(a_pack_that_vanishes_puts_all_ids_in_doubt),
+		TEST(a_torn_copy_in_a_later_pack_replaces_nothing),
+		TEST(ids_in_any_order_are_found),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

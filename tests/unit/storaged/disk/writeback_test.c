@@ -1,4 +1,4 @@
-/* The memory in front of LMDB against a plain ordered store. */
+/* The memory in front of LMDB against a plain ordered table. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -18,8 +18,8 @@
 
 /* `plain` gets each operation at once, `below` through the memory. */
 struct pair {
-	struct memkv *plain_store;
-	struct memkv *below_store;
+	struct memkv *plain_memkv;
+	struct memkv *below_memkv;
 	struct kv plain;
 	struct kv below;
 	struct kv front;
@@ -35,8 +35,8 @@ static struct bytes text(const char *s)
 
 static void begin(struct pair *p)
 {
-	memkv_begin(p->plain_store, &p->plain);
-	memkv_begin(p->below_store, &p->below);
+	memkv_begin(p->plain_memkv, &p->plain);
+	memkv_begin(p->below_memkv, &p->below);
 	p->front = (struct kv){.ops = &writeback_ops, .txn = p->memory};
 	p->reader = (struct kv){.ops = &writeback_read_ops, .txn = p->memory};
 }
@@ -45,14 +45,14 @@ static int open_pair(void **state)
 {
 	static struct pair pair;
 
-	pair = (struct pair){.plain_store = memkv_new(),
-			     .below_store = memkv_new()};
+	pair = (struct pair){.plain_memkv = memkv_new(),
+			     .below_memkv = memkv_new()};
 	prng_seed(&pair.prng, 11);
-	memkv_begin(pair.below_store, &pair.below);
+	memkv_begin(pair.below_memkv, &pair.below);
 	assert_int_equal(writeback_new(pair.below.ops, pair.below.txn, SMALL,
 				       &pair.memory),
 			 RFS_ERR_OK);
-	memkv_abort(pair.below_store);
+	memkv_abort(pair.below_memkv);
 	begin(&pair);
 	*state = &pair;
 	return 0;
@@ -63,8 +63,8 @@ static int close_pair(void **state)
 	struct pair *p = *state;
 
 	writeback_free(p->memory);
-	memkv_free(p->plain_store);
-	memkv_free(p->below_store);
+	memkv_free(p->plain_memkv);
+	memkv_free(p->below_memkv);
 	return 0;
 }
 
@@ -135,15 +135,15 @@ static void end(struct pair *p)
 {
 	if (prng_below(&p->prng, 4) == 0) {
 		writeback_forget(p->memory);
-		memkv_abort(p->plain_store);
-		memkv_abort(p->below_store);
+		memkv_abort(p->plain_memkv);
+		memkv_abort(p->below_memkv);
 	} else {
 		assert_int_equal(writeback_flush(p->memory), RFS_ERR_OK);
 		check_walk(p, &p->below, text("a"), UINT64_MAX);
-		assert_int_equal(memkv_count(p->below_store),
-				 memkv_count(p->plain_store));
-		memkv_commit(p->plain_store);
-		memkv_commit(p->below_store);
+		assert_int_equal(memkv_count(p->below_memkv),
+				 memkv_count(p->plain_memkv));
+		memkv_commit(p->plain_memkv);
+		memkv_commit(p->below_memkv);
 	}
 	begin(p);
 }
@@ -195,7 +195,7 @@ static void a_record_that_came_and_went_is_never_written(void **state)
 	for (int i = 0; i < 100; i++)
 		kv_put(&p->front, text("same"), text("value"));
 	assert_int_equal(writeback_flush(p->memory), RFS_ERR_OK);
-	assert_int_equal(memkv_writes(p->below_store), 1);
+	assert_int_equal(memkv_writes(p->below_memkv), 1);
 }
 
 static void what_is_known_is_not_looked_up_again(void **state)
@@ -209,7 +209,7 @@ static void what_is_known_is_not_looked_up_again(void **state)
 	assert_int_equal(writeback_flush(p->memory), RFS_ERR_OK);
 	assert_int_equal(kv_seek(&p->front, text("b"), &found, &value),
 			 RFS_ERR_OK);
-	size_t operations = memkv_operations(p->below_store);
+	size_t operations = memkv_operations(p->below_memkv);
 
 	for (int i = 0; i < 100; i++) {
 		snprintf(name, sizeof(name), "k%d", i);
@@ -219,7 +219,7 @@ static void what_is_known_is_not_looked_up_again(void **state)
 		assert_int_equal(kv_seek(&p->front, text("b"), &found, &value),
 				 RFS_ERR_OK);
 	}
-	assert_int_equal(memkv_operations(p->below_store), operations);
+	assert_int_equal(memkv_operations(p->below_memkv), operations);
 }
 
 /* If the misses stayed, they would fill the memory, and cause a flush. */
@@ -236,10 +236,10 @@ static void seeks_in_one_gap_leave_few_records(void **state)
 				 RFS_ERR_OK);
 		assert_same(found, text("z"));
 	}
-	const size_t operations = memkv_operations(p->below_store);
+	const size_t operations = memkv_operations(p->below_memkv);
 
 	kv_put(&p->front, text("z"), text("2"));
-	assert_int_equal(memkv_operations(p->below_store), operations);
+	assert_int_equal(memkv_operations(p->below_memkv), operations);
 }
 
 static void a_store_that_fails_ends_the_transaction(void **state)
@@ -248,7 +248,7 @@ static void a_store_that_fails_ends_the_transaction(void **state)
 	struct bytes value;
 
 	kv_put(&p->front, text("a"), text("1"));
-	memkv_fail_after(p->below_store, 0);
+	memkv_fail_after(p->below_memkv, 0);
 	assert_int_equal(writeback_flush(p->memory), RFS_ERR_IO);
 	writeback_forget(p->memory);
 	assert_int_equal(kv_get(&p->front, text("a"), &value), RFS_ERR_IO);

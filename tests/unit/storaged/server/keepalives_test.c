@@ -7,7 +7,7 @@
 
 #include "proto/request_fields.h"
 #include "storaged/core/session/orphan_acks.h"
-#include "storaged/core/session/sessions_store.h"
+#include "storaged/core/session/session_record.h"
 #include "storaged/disk/state.h"
 #include "tests/unit/storaged/trio.h"
 

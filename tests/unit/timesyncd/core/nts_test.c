@@ -68,7 +68,7 @@ static void long_cookies_get_fewer_placeholders(void **state)
 			 48 + 36 + 2 * (4 + NTS_COOKIE_BYTES) + 40);
 }
 
-static void an_answer_counts_once_and_fills_the_store(void **state)
+static void an_answer_counts_once_and_refills_the_cookies(void **state)
 {
 	(void)state;
 	ntsserver_session(&session, 3, 100);
@@ -133,7 +133,7 @@ int main(void)
 		cmocka_unit_test(a_request_has_id_cookie_placeholders_and_tag),
 		cmocka_unit_test(each_cookie_is_sent_once_and_then_nothing),
 		cmocka_unit_test(long_cookies_get_fewer_placeholders),
-		cmocka_unit_test(an_answer_counts_once_and_fills_the_store),
+		cmocka_unit_test(an_answer_counts_once_and_refills_the_cookies),
 		cmocka_unit_test(no_changed_or_shortened_answer_is_authentic),
 		cmocka_unit_test(
 			cookies_behind_the_authenticator_are_not_taken),

@@ -530,9 +530,9 @@ static void it_disturbs_no_reader_holder_or_watcher(void **state)
 	conflicts_free(limbo);
 	assert_int_equal(touched, 0);
 
-	machine_set_journal(r->fs->store[0], journal);
+	machine_set_journal(r->fs->machine[0], journal);
 	finish(r, rewrite, 1000);
-	machine_set_journal(r->fs->store[0], NULL);
+	machine_set_journal(r->fs->machine[0], NULL);
 	assert_false(r->fs->effects.holds_recalled);
 	assert_null(journal_at(journal, journal_seek(journal, 0)));
 	journal_free(journal);

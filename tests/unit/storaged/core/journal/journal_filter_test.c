@@ -39,7 +39,7 @@ static void begin_journal(struct world *w)
 {
 	w->journal = journal_new(MIB);
 	journal_align(w->journal, w->fs->index);
-	machine_set_journal(w->fs->store[0], w->journal);
+	machine_set_journal(w->fs->machine[0], w->journal);
 }
 
 static bool allows(const struct world *w, uint64_t dir, uint32_t bits)

@@ -1,5 +1,5 @@
 /* The cache's storage: for each part one hash table, in the order of use. */
-#include "client/mount/cache/cachestore.h"
+#include "client/mount/cache/cachetable.h"
 
 #include <pthread.h>
 #include <stdlib.h>
@@ -15,7 +15,7 @@
 struct packed {
 	uint64_t ino;
 	uint32_t kind;
-	char name[CACHESTORE_NAME_MAX];
+	char name[CACHETABLE_NAME_MAX];
 };
 
 struct place {
@@ -39,45 +39,45 @@ struct part {
 	size_t bytes;
 } __attribute__((aligned(64)));
 
-struct cachestore {
+struct cachetable {
 	size_t part_bytes_max;
 	struct part parts[PARTS];
 };
 
-struct cachestore *cachestore_new(size_t bytes_max)
+struct cachetable *cachetable_new(size_t bytes_max)
 {
-	struct cachestore *store = aligned_alloc(64, sizeof(struct cachestore));
+	struct cachetable *table = aligned_alloc(64, sizeof(struct cachetable));
 
-	if (store == NULL)
+	if (table == NULL)
 		return NULL;
-	memset(store, 0, sizeof(*store));
-	store->part_bytes_max = bytes_max / PARTS;
+	memset(table, 0, sizeof(*table));
+	table->part_bytes_max = bytes_max / PARTS;
 	for (size_t i = 0; i < PARTS; i++)
-		pthread_mutex_init(&store->parts[i].lock, NULL);
-	return store;
+		pthread_mutex_init(&table->parts[i].lock, NULL);
+	return table;
 }
 
-void cachestore_free(struct cachestore *store)
+void cachetable_free(struct cachetable *table)
 {
 	struct item *item;
 
-	if (store == NULL)
+	if (table == NULL)
 		return;
 	for (size_t i = 0; i < PARTS; i++) {
-		table_for_each (&store->parts[i].items, item)
+		table_for_each (&table->parts[i].items, item)
 			free(item);
-		table_fini(&store->parts[i].items);
+		table_fini(&table->parts[i].items);
 	}
-	free(store);
+	free(table);
 }
 
 /* The top four bits of the hash choose the part, the low ones the bucket. Users
  * choose names, and could find many with one key->hash. False: the name is too
  * long to be kept. */
-static bool locate(struct cachestore *store, const struct cachestore_key *key,
+static bool locate(struct cachetable *table, const struct cachetable_key *key,
 		   struct place *place)
 {
-	if (key->name_bytes > CACHESTORE_NAME_MAX)
+	if (key->name_bytes > CACHETABLE_NAME_MAX)
 		return false;
 	place->key.ino = key->ino;
 	place->key.kind = key->kind;
@@ -87,7 +87,7 @@ static bool locate(struct cachestore *store, const struct cachestore_key *key,
 		memcpy(place->key.name, key->name, key->name_bytes);
 		place->hash = keyhash(&place->key, place->key_bytes);
 	}
-	place->part = &store->parts[place->hash >> 60];
+	place->part = &table->parts[place->hash >> 60];
 	return true;
 }
 
@@ -126,7 +126,7 @@ static struct item *make(const struct place *place, uint64_t index,
 }
 
 /* Under the part's lock. False: the item stays the caller's. */
-static bool keep(struct cachestore *store, const struct place *place,
+static bool keep(struct cachetable *table, const struct place *place,
 		 struct item *item)
 {
 	const size_t wanted = cost(item->key_bytes, item->value_bytes);
@@ -137,7 +137,7 @@ static bool keep(struct cachestore *store, const struct place *place,
 		return false;
 	if (known != NULL)
 		drop(part, known);
-	while (part->bytes + wanted > store->part_bytes_max)
+	while (part->bytes + wanted > table->part_bytes_max)
 		drop(part, table_first(&part->items));
 	if (!table_add_key(&part->items, item, &item->in_table, item->data,
 			   item->key_bytes, place->hash))
@@ -146,20 +146,20 @@ static bool keep(struct cachestore *store, const struct place *place,
 	return true;
 }
 
-void cachestore_put(struct cachestore *store, const struct cachestore_key *key,
+void cachetable_put(struct cachetable *table, const struct cachetable_key *key,
 		    uint64_t index, const void *value, size_t bytes)
 {
 	struct place place;
 
-	if (!locate(store, key, &place) || bytes > UINT32_MAX ||
-	    cost(place.key_bytes, bytes) > store->part_bytes_max / 2)
+	if (!locate(table, key, &place) || bytes > UINT32_MAX ||
+	    cost(place.key_bytes, bytes) > table->part_bytes_max / 2)
 		return;
 	struct item *item = make(&place, index, value, bytes);
 
 	if (item == NULL)
 		return;
 	pthread_mutex_lock(&place.part->lock);
-	const bool kept = keep(store, &place, item);
+	const bool kept = keep(table, &place, item);
 
 	pthread_mutex_unlock(&place.part->lock);
 	if (!kept)
@@ -176,12 +176,12 @@ static struct item *use(const struct place *place)
 	return item;
 }
 
-bool cachestore_get(struct cachestore *store, const struct cachestore_key *key,
+bool cachetable_get(struct cachetable *table, const struct cachetable_key *key,
 		    uint64_t *index, void *value, size_t bytes)
 {
 	struct place place;
 
-	if (!locate(store, key, &place))
+	if (!locate(table, key, &place))
 		return false;
 	pthread_mutex_lock(&place.part->lock);
 	const struct item *item = use(&place);
@@ -195,14 +195,14 @@ bool cachestore_get(struct cachestore *store, const struct cachestore_key *key,
 	return found;
 }
 
-void *cachestore_copy(struct cachestore *store,
-		      const struct cachestore_key *key, uint64_t *index,
+void *cachetable_copy(struct cachetable *table,
+		      const struct cachetable_key *key, uint64_t *index,
 		      size_t *bytes)
 {
 	struct place place;
 	void *copy = NULL;
 
-	if (!locate(store, key, &place))
+	if (!locate(table, key, &place))
 		return NULL;
 	pthread_mutex_lock(&place.part->lock);
 	const struct item *item = use(&place);
@@ -218,11 +218,11 @@ void *cachestore_copy(struct cachestore *store,
 	return copy;
 }
 
-void cachestore_drop(struct cachestore *store, const struct cachestore_key *key)
+void cachetable_drop(struct cachetable *table, const struct cachetable_key *key)
 {
 	struct place place;
 
-	if (!locate(store, key, &place))
+	if (!locate(table, key, &place))
 		return;
 	pthread_mutex_lock(&place.part->lock);
 	struct item *item = find(&place);
@@ -232,14 +232,14 @@ void cachestore_drop(struct cachestore *store, const struct cachestore_key *key)
 	pthread_mutex_unlock(&place.part->lock);
 }
 
-size_t cachestore_bytes(struct cachestore *store)
+size_t cachetable_bytes(struct cachetable *table)
 {
 	size_t bytes = 0;
 
 	for (size_t i = 0; i < PARTS; i++) {
-		pthread_mutex_lock(&store->parts[i].lock);
-		bytes += store->parts[i].bytes;
-		pthread_mutex_unlock(&store->parts[i].lock);
+		pthread_mutex_lock(&table->parts[i].lock);
+		bytes += table->parts[i].bytes;
+		pthread_mutex_unlock(&table->parts[i].lock);
 	}
 	return bytes;
 }

@@ -1,4 +1,5 @@
-/* The volumes of a cluster: the controller's half of a volume driver.
+/* The controller's half of a volume driver. A pool is the set of volumes below
+ * one root directory of a cluster.
  *
  * Any thread may call any function, and any number of drivers on any hosts may
  * use one root. Calls block, for the time limit of libraftfs at each request.
@@ -14,17 +15,17 @@
  *	NOSPC, DQUOT	the cluster, or a quota above the root, is full
  *	BUSY, TIMEDOUT, UNKNOWN, NO_QUORUM, CLOSED	try again later
  */
-#ifndef RAFTFS_SERVICES_VOLUME_STORE_H
-#define RAFTFS_SERVICES_VOLUME_STORE_H
+#ifndef RAFTFS_SERVICES_VOLUME_POOL_H
+#define RAFTFS_SERVICES_VOLUME_POOL_H
 
 #include "common/units.h"
 #include "common/volume_layout.h"
 #include "services/volume/core/volume.h"
 #include "services/volume/reason.h"
 
-struct volume_store;
+struct volume_pool;
 
-struct volume_store_config {
+struct volume_pool_config {
 	const char *source; /* `where` of raftfs_open(); may be NULL */
 	/* The directory of all volumes; NULL means VOLUME_ROOT. It is made with
 	 * the first volume. */
@@ -37,34 +38,34 @@ struct volume_store_config {
 /* Needs no answer of the cluster. Starts threads for copies and for the trash,
  * so block signals first. The strings are copied. */
 RFS_MUST_USE enum rfs_err
-volume_store_open(const struct volume_store_config *config,
-		  struct volume_store **store);
+volume_pool_open(const struct volume_pool_config *config,
+		 struct volume_pool **pool);
 
 /* Stops the threads. No other call may be running. NULL is allowed. */
-void volume_store_close(struct volume_store *store);
+void volume_pool_close(struct volume_pool *pool);
 
-/* Returns the volume_store to use for the next operation. `first` is the result
- * of volume_store_open(). If the cluster was replaced, all calls on the old
- * volume_store fail, and this function opens another for the new cluster. Each
+/* Returns the volume_pool to use for the next operation. `first` is the result
+ * of volume_pool_open(). If the cluster was replaced, all calls on the old
+ * volume_pool fail, and this function opens another for the new cluster. Each
  * result stays valid until `first` is closed. */
-struct volume_store *volume_store_current(struct volume_store *first);
+struct volume_pool *volume_pool_current(struct volume_pool *first);
 
-/* volume_store_brief() returns a handle for the same volumes, on which each
+/* volume_pool_brief() returns a handle for the same volumes, on which each
  * request has the time limit VOLUME_BRIEF_NS. */
 #define VOLUME_BRIEF_NS (3 * NS_PER_SEC)
-struct volume_store *volume_store_brief(struct volume_store *store);
+struct volume_pool *volume_pool_brief(struct volume_pool *pool);
 
 /* Returns false if this host is a remote client. */
-bool volume_store_is_on_node(const struct volume_store *store);
+bool volume_pool_is_on_node(const struct volume_pool *pool);
 
 /* Returns OK if the cluster answers within limit_ns. */
-RFS_MUST_USE enum rfs_err volume_store_probe(struct volume_store *store,
-					     int64_t limit_ns);
+RFS_MUST_USE enum rfs_err volume_pool_probe(struct volume_pool *pool,
+					    int64_t limit_ns);
 
 /* The cluster's size and free space, or those of a quota above the root. */
-RFS_MUST_USE enum rfs_err volume_store_space(struct volume_store *store,
-					     uint64_t *total_bytes,
-					     uint64_t *free_bytes);
+RFS_MUST_USE enum rfs_err volume_pool_space(struct volume_pool *pool,
+					    uint64_t *total_bytes,
+					    uint64_t *free_bytes);
 
 /* Makes a volume or snapshot, or returns the existing one that has this name.
  *
@@ -83,25 +84,25 @@ RFS_MUST_USE enum rfs_err volume_store_space(struct volume_store *store,
  * volume; FULL: the cluster has too many snapshots; CORRUPT: the snapshot has
  * lost its moment.
  */
-RFS_MUST_USE enum rfs_err volume_create(struct volume_store *store,
+RFS_MUST_USE enum rfs_err volume_create(struct volume_pool *pool,
 					const struct volume_spec *spec,
 					int64_t wait_ns, struct volume *volume);
 
 /* If the existing directory of a volume is missing, its ino is 0. */
-RFS_MUST_USE enum rfs_err volume_find(struct volume_store *store,
+RFS_MUST_USE enum rfs_err volume_find(struct volume_pool *pool,
 				      enum volume_kind kind, const char *id,
 				      struct volume *volume);
 
 /* Like volume_find() for a volume, but volume->record may stay empty. This
  * finds a volume of 0.10 without reading its record from the object store. */
-RFS_MUST_USE enum rfs_err volume_locate(struct volume_store *store,
+RFS_MUST_USE enum rfs_err volume_locate(struct volume_pool *pool,
 					const char *id, struct volume *volume);
 
 /* Describes any directory as a static volume without a record; its id is "".
  * The path must not come from a volume id. INVALID: it is relative, has "..",
  * leads through a symbolic link or into the past, or would show the records of
  * volumes. */
-RFS_MUST_USE enum rfs_err volume_find_directory(struct volume_store *store,
+RFS_MUST_USE enum rfs_err volume_find_directory(struct volume_pool *pool,
 						const char *path,
 						struct volume *volume);
 
@@ -115,7 +116,7 @@ struct volume_query {
 	size_t most;
 };
 
-RFS_MUST_USE enum rfs_err volume_list(struct volume_store *store,
+RFS_MUST_USE enum rfs_err volume_list(struct volume_pool *pool,
 				      const struct volume_query *query,
 				      struct volume **list, size_t *count,
 				      bool *has_more);
@@ -123,12 +124,12 @@ RFS_MUST_USE enum rfs_err volume_list(struct volume_store *store,
 /* Takes a few commits; the data is removed in the background. An unfinished
  * copy is cancelled, and an existing directory stays. OK also if there is no
  * such volume. NOTEMPTY: a host has claimed it, or mounted it (users.h). */
-RFS_MUST_USE enum rfs_err volume_delete(struct volume_store *store,
+RFS_MUST_USE enum rfs_err volume_delete(struct volume_pool *pool,
 					enum volume_kind kind, const char *id);
 
 /* Raises the quota to at least `bytes`. A volume without a limit stays
  * unlimited. Returns INVALID if the volume is an existing directory. */
-RFS_MUST_USE enum rfs_err volume_expand(struct volume_store *store,
+RFS_MUST_USE enum rfs_err volume_expand(struct volume_pool *pool,
 					const char *id, uint64_t bytes,
 					struct volume *volume);
 
@@ -138,20 +139,20 @@ struct volume_usage {
 	uint64_t total_files, used_files, free_files;
 };
 
-RFS_MUST_USE enum rfs_err volume_measure(struct volume_store *store,
+RFS_MUST_USE enum rfs_err volume_measure(struct volume_pool *pool,
 					 const struct volume *volume,
 					 struct volume_usage *usage);
 
 /* While a volume has a claim, volume_delete() refuses it. Claims are for
  * callers that do not know the users on other hosts, such as Docker. `host`
  * must be a valid id. Releasing a volume that is not claimed is OK. */
-RFS_MUST_USE enum rfs_err volume_claim(struct volume_store *store,
-				       const char *id, const char *host);
-RFS_MUST_USE enum rfs_err volume_release(struct volume_store *store,
+RFS_MUST_USE enum rfs_err volume_claim(struct volume_pool *pool, const char *id,
+				       const char *host);
+RFS_MUST_USE enum rfs_err volume_release(struct volume_pool *pool,
 					 const char *id, const char *host);
 
 /* The hosts with claims, with ", " between them; cut to fit. */
-RFS_MUST_USE enum rfs_err volume_claims(struct volume_store *store,
+RFS_MUST_USE enum rfs_err volume_claims(struct volume_pool *pool,
 					const char *id, char *hosts,
 					size_t bytes);
 

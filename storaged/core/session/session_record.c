@@ -1,5 +1,5 @@
 /* Encodes, loads and saves the record of a session. */
-#include "storaged/core/session/sessions_store.h"
+#include "storaged/core/session/session_record.h"
 
 #include <string.h>
 

@@ -1,7 +1,7 @@
 /* The record of a session. It is separate from sessions.h, because modules that
  * sessions.c calls need it too. */
-#ifndef RAFTFS_STORAGED_CORE_SESSION_SESSIONS_STORE_H
-#define RAFTFS_STORAGED_CORE_SESSION_SESSIONS_STORE_H
+#ifndef RAFTFS_STORAGED_CORE_SESSION_SESSION_RECORD_H
+#define RAFTFS_STORAGED_CORE_SESSION_SESSION_RECORD_H
 
 #include "storaged/core/apply.h"
 

@@ -5,8 +5,8 @@
  * Thread-safe; the table is divided into parts with their own locks, so that
  * threads seldom contend. A full part evicts its least recently used values.
  */
-#ifndef RAFTFS_CLIENT_MOUNT_CACHE_CACHESTORE_H
-#define RAFTFS_CLIENT_MOUNT_CACHE_CACHESTORE_H
+#ifndef RAFTFS_CLIENT_MOUNT_CACHE_CACHETABLE_H
+#define RAFTFS_CLIENT_MOUNT_CACHE_CACHETABLE_H
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -14,11 +14,11 @@
 
 #include "common/err.h"
 
-#define CACHESTORE_NAME_MAX 255u /* a value with a longer name is not kept */
+#define CACHETABLE_NAME_MAX 255u /* a value with a longer name is not kept */
 
-struct cachestore;
+struct cachetable;
 
-struct cachestore_key {
+struct cachetable_key {
 	uint32_t kind; /* the caller defines the kinds */
 	uint32_t name_bytes;
 	uint64_t ino;
@@ -30,29 +30,29 @@ struct cachestore_key {
 
 /* The table takes at most bytes_max of memory, including its overhead. Returns
  * NULL if memory runs out. */
-struct cachestore *cachestore_new(size_t bytes_max);
-void cachestore_free(struct cachestore *store); /* may be NULL */
+struct cachetable *cachetable_new(size_t bytes_max);
+void cachetable_free(struct cachetable *table); /* may be NULL */
 
 /* Keeps a copy of the value, unless the key already has a value with a later
  * log index. A value above half of one part's capacity (1/32 of bytes_max) is
  * not kept. */
-void cachestore_put(struct cachestore *store, const struct cachestore_key *key,
+void cachetable_put(struct cachetable *table, const struct cachetable_key *key,
 		    uint64_t index, const void *value, size_t bytes);
 
 /* Returns false if the key has no value, or if the value's length is not
  * `bytes`. */
-bool cachestore_get(struct cachestore *store, const struct cachestore_key *key,
+bool cachetable_get(struct cachetable *table, const struct cachetable_key *key,
 		    uint64_t *index, void *value, size_t bytes);
 
 /* Returns a copy of a value of any length, including 0. The caller frees it.
  * Returns NULL if the key has no value, or if memory runs out. */
-void *cachestore_copy(struct cachestore *store,
-		      const struct cachestore_key *key, uint64_t *index,
+void *cachetable_copy(struct cachetable *table,
+		      const struct cachetable_key *key, uint64_t *index,
 		      size_t *bytes);
 
-void cachestore_drop(struct cachestore *store,
-		     const struct cachestore_key *key);
+void cachetable_drop(struct cachetable *table,
+		     const struct cachetable_key *key);
 
-size_t cachestore_bytes(struct cachestore *store);
+size_t cachetable_bytes(struct cachetable *table);
 
 #endif
