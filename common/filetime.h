@@ -50,7 +50,7 @@ enum filetime_move {
 	/* The shift becomes amount_ns, unless it is larger already. */
 	FILETIME_STEP = 3,
 	FILETIME_STEP_BACK = 4, /* like STEP, even if the shift then falls */
-	/* Like BEND, but to rates of any band. It breaks the shift promises
+	/* Like BEND, but to rates of any band. It breaks the shift guarantees
 	 * that nodes have published, so it counts as a step. */
 	FILETIME_TURN = 5,
 };

@@ -84,24 +84,25 @@ bool shiftline_read(struct reader *r, struct shiftline *line)
 	       line->bend_ts_ns[0] <= line->bend_ts_ns[1];
 }
 
-void shiftline_promise_encode(const struct shiftline_promise *promise,
-			      uint8_t image[SHIFTLINE_PROMISE_BYTES])
+void shiftline_guarantee_encode(const struct shiftline_guarantee *guarantee,
+				uint8_t image[SHIFTLINE_GUARANTEE_BYTES])
 {
 	struct writer w;
 
-	writer_init(&w, image, SHIFTLINE_PROMISE_BYTES);
-	writer_u64le(&w, promise->epoch);
-	writer_u64le(&w, (uint64_t)promise->until_ts_ns);
-	shiftline_write(&w, &promise->line);
+	writer_init(&w, image, SHIFTLINE_GUARANTEE_BYTES);
+	writer_u64le(&w, guarantee->epoch);
+	writer_u64le(&w, (uint64_t)guarantee->until_ts_ns);
+	shiftline_write(&w, &guarantee->line);
 }
 
-bool shiftline_promise_decode(struct bytes image,
-			      struct shiftline_promise *promise)
+bool shiftline_guarantee_decode(struct bytes image,
+				struct shiftline_guarantee *guarantee)
 {
 	struct reader r;
 
 	reader_init(&r, image.data, image.bytes);
-	promise->epoch = reader_u64le(&r);
-	promise->until_ts_ns = (int64_t)reader_u64le(&r);
-	return shiftline_read(&r, &promise->line) && promise->until_ts_ns >= 0;
+	guarantee->epoch = reader_u64le(&r);
+	guarantee->until_ts_ns = (int64_t)reader_u64le(&r);
+	return shiftline_read(&r, &guarantee->line) &&
+	       guarantee->until_ts_ns >= 0;
 }

@@ -22,9 +22,9 @@
 #define SHIFTLINE_RATE_MAX_PPB 500000 /* from the middle of its band */
 #define SHIFTLINE_STEEPEST_PPB 250000000
 
-#define SHIFTLINE_BENDS		2
-#define SHIFTLINE_BYTES		52u
-#define SHIFTLINE_PROMISE_BYTES (16u + SHIFTLINE_BYTES)
+#define SHIFTLINE_BENDS		  2
+#define SHIFTLINE_BYTES		  52u
+#define SHIFTLINE_GUARANTEE_BYTES (16u + SHIFTLINE_BYTES)
 
 /* A zeroed line has no shift. */
 struct shiftline {
@@ -37,10 +37,10 @@ struct shiftline {
 	int32_t rate_ppb[SHIFTLINE_BENDS + 1];
 };
 
-/* A shift promise: a line, and the stamp up to which no log entry can change
+/* A shift guarantee: a line, and the stamp up to which no log entry can change
  * it. */
-struct shiftline_promise {
-	/* epoch of the stamps; 0 if there is no shift promise */
+struct shiftline_guarantee {
+	/* epoch of the stamps; 0 if there is no shift guarantee */
 	uint64_t epoch;
 	int64_t until_ts_ns; /* INT64_MAX for the whole epoch */
 	struct shiftline line;
@@ -87,11 +87,11 @@ static inline int64_t shiftline_band_ppb(int64_t ppb)
 void shiftline_write(struct writer *w, const struct shiftline *line);
 bool shiftline_read(struct reader *r, struct shiftline *line);
 
-void shiftline_promise_encode(const struct shiftline_promise *promise,
-			      uint8_t image[SHIFTLINE_PROMISE_BYTES]);
-/* Returns false if the bytes are no shift promise. Later releases may append to
- * the image. */
-bool shiftline_promise_decode(struct bytes image,
-			      struct shiftline_promise *promise);
+void shiftline_guarantee_encode(const struct shiftline_guarantee *guarantee,
+				uint8_t image[SHIFTLINE_GUARANTEE_BYTES]);
+/* Returns false if the bytes are no shift guarantee. Later releases may append
+ * to the image. */
+bool shiftline_guarantee_decode(struct bytes image,
+				struct shiftline_guarantee *guarantee);
 
 #endif

@@ -41,7 +41,7 @@ enum timepacket_kind {
 	TIMEPACKET_REPLY = 4,
 	TIMEPACKET_FOLLOW_UP = 5,
 	TIMEPACKET_SHIFT_ASK = 7,
-	TIMEPACKET_SHIFT = 8, /* body: shiftline_promise_encode() */
+	TIMEPACKET_SHIFT = 8, /* body: shiftline_guarantee_encode() */
 	TIMEPACKET_PLEDGE_ASK = 16,
 	TIMEPACKET_PLEDGE = 17, /* body: pledge_tell() */
 };

@@ -299,7 +299,7 @@ static void note_founding(struct changes *changes, const struct raft_view *view)
 	roster->lineage = roster->unfounded ? 0 : view->founding.lineage;
 	if (phase == RAFT_ALONE)
 		roster->shown.count = 0; /* it is of the cluster before */
-	/* Empty, and not for damage, which remembers what it promised. */
+	/* Empty, and not for damage, which remembers what it acknowledged. */
 	roster->fresh = phase == RAFT_FRESH || view->shut_out ||
 			(changes->config->join && view->last_index == 0 &&
 			 view->floor.index == 0);

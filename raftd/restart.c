@@ -1,6 +1,6 @@
-/* Starts from log, hard state and the note of the newest snapshot. They are written
- * separately; if they do not agree, this node has lost something that it promised, and
- * does not start.
+/* Starts from log, hard state and the note of the newest snapshot. They are
+ * written separately; if they do not agree, this node has lost something that
+ * it acknowledged, and does not start.
  */
 #include "raftd/restart.h"
 
@@ -44,10 +44,10 @@ static bool is_empty(const struct restart *restart)
 	       restart->log.base.index == 0;
 }
 
-/* Has this node ever promised anything? An empty log alone does not tell: a
+/* Has this node ever acknowledged anything? An empty log alone does not tell: a
  * founder may have voted, and a founded node may have no entries yet. */
-static bool promised_nothing(const struct loop *loop,
-			     const struct restart *restart)
+static bool acked_nothing(const struct loop *loop,
+			  const struct restart *restart)
 {
 	const struct hardstate *state = &loop->hardstate;
 
@@ -201,7 +201,7 @@ static void fill_config(const struct loop *loop, struct raft_config *raft)
 static struct raft_founding founding_of(const struct loop *loop,
 					const struct restart *restart)
 {
-	if (promised_nothing(loop, restart))
+	if (acked_nothing(loop, restart))
 		return (struct raft_founding){ .phase = RAFT_FRESH };
 	return loop->hardstate.founding;
 }

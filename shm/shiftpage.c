@@ -26,25 +26,25 @@ void shiftpage_get_line(const _Atomic uint64_t words[SHIFTLINE_WORDS],
 }
 
 void shiftpage_write(struct shiftpage *page,
-		     const struct shiftline_promise *promise)
+		     const struct shiftline_guarantee *guarantee)
 {
 	uint32_t odd = seqlock_write_begin(&page->seq);
 
-	SEQLOCK_PUT(page->epoch, promise->epoch);
-	SEQLOCK_PUT(page->until_ts_ns, promise->until_ts_ns);
-	shiftpage_put_line(page->line, &promise->line);
+	SEQLOCK_PUT(page->epoch, guarantee->epoch);
+	SEQLOCK_PUT(page->until_ts_ns, guarantee->until_ts_ns);
+	shiftpage_put_line(page->line, &guarantee->line);
 	seqlock_write_end(&page->seq, odd);
 }
 
 bool shiftpage_read(const struct shiftpage *page,
-		    struct shiftline_promise *promise)
+		    struct shiftline_guarantee *guarantee)
 {
 	uint32_t before;
 
 	if (!seqlock_read_begin(&page->seq, &before))
 		return false;
-	promise->epoch = SEQLOCK_GET(page->epoch);
-	promise->until_ts_ns = SEQLOCK_GET(page->until_ts_ns);
-	shiftpage_get_line(page->line, &promise->line);
-	return seqlock_read_end(&page->seq, before) && promise->epoch != 0;
+	guarantee->epoch = SEQLOCK_GET(page->epoch);
+	guarantee->until_ts_ns = SEQLOCK_GET(page->until_ts_ns);
+	shiftpage_get_line(page->line, &guarantee->line);
+	return seqlock_read_end(&page->seq, before) && guarantee->epoch != 0;
 }

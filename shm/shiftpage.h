@@ -1,7 +1,7 @@
 /* The shift page: what this node's storaged knows of the shift between stamps
  * and cluster time. storaged writes it and timesyncd reads it (seqlock as in
- * shm/clockpage.h). The page holds a shift promise: the shift's line, and the
- * stamp up to which no entry can change that line. A shift promise stays true
+ * shm/clockpage.h). The page holds a shift guarantee: the shift's line, and the
+ * stamp up to which no entry can change that line. A shift guarantee stays true
  * when its writer dies. */
 #ifndef RAFTFS_SHM_SHIFTPAGE_H
 #define RAFTFS_SHM_SHIFTPAGE_H
@@ -31,11 +31,12 @@ _Static_assert(offsetof(struct shiftpage, line) == 88, "layout v1");
 
 /* Writer process only; one thread. */
 void shiftpage_write(struct shiftpage *page,
-		     const struct shiftline_promise *promise);
+		     const struct shiftline_guarantee *guarantee);
 
-/* Returns false if the page is being written, or holds no shift promise yet. */
+/* Returns false if the page is being written, or holds no shift guarantee
+ * yet. */
 bool shiftpage_read(const struct shiftpage *page,
-		    struct shiftline_promise *promise);
+		    struct shiftline_guarantee *guarantee);
 
 /* The date that the log has reached: past_ns of common/evidence.h. */
 static inline void shiftpage_write_past(struct shiftpage *page, int64_t past_ns)

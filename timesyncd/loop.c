@@ -91,11 +91,11 @@ static const struct timesync_clock *host_served_timeline(void *ctx)
 	return awake(daemon, &daemon->served);
 }
 
-static const struct shiftline_promise *host_served_promise(void *ctx)
+static const struct shiftline_guarantee *host_served_guarantee(void *ctx)
 {
 	struct daemon *daemon = ctx;
 
-	return shown_served_promise(&daemon->shown, &daemon->layers);
+	return shown_served_guarantee(&daemon->shown, &daemon->layers);
 }
 
 static const struct timesync_clock *host_shown_utc(void *ctx)
@@ -126,19 +126,20 @@ static const struct timesync_clock *host_shown(void *ctx)
 	return awake(daemon, shown_clock(&daemon->shown));
 }
 
-static const struct shiftline_promise *host_promise(void *ctx)
+static const struct shiftline_guarantee *host_guarantee(void *ctx)
 {
 	struct daemon *daemon = ctx;
 
 	return &daemon->shown.scale.held;
 }
 
-static void host_promised(void *ctx, const struct shiftline_promise *promise)
+static void host_guaranteed(void *ctx,
+			    const struct shiftline_guarantee *guarantee)
 {
 	struct daemon *daemon = ctx;
 
 	if (scale_learn(&daemon->shown.scale,
-			timesync_clock(daemon->layers.timeline), promise))
+			timesync_clock(daemon->layers.timeline), guarantee))
 		step_publish(daemon);
 }
 
@@ -435,9 +436,9 @@ static void on_second(struct ev_loop *loop, ev_timer *timer, int events)
 	refusals_tell();
 	history_add(&daemon->history, clock_raw_ns(), clock_wall_ns(),
 		    daemon->timesync, shown_clock(&daemon->shown));
-	if (shown_wants_promise(&daemon->shown,
-				timesync_clock(daemon->layers.timeline),
-				clock_raw_ns()))
+	if (shown_wants_guarantee(&daemon->shown,
+				  timesync_clock(daemon->layers.timeline),
+				  clock_raw_ns()))
 		peers_ask_shift(daemon->peers, daemon->watch.leader);
 	look_for_paths(daemon);
 	tiers_second(daemon->tiers);
@@ -641,7 +642,7 @@ static enum rfs_err open_tiers(struct daemon *daemon,
 
 	host.exchanges.clock = host_served_clock;
 	host.exchanges.hears = host_tells_followers;
-	host.exchanges.promise = host_served_promise;
+	host.exchanges.guarantee = host_served_guarantee;
 	daemon->tiers = tiers_new(&host);
 	if (daemon->tiers == NULL)
 		return RFS_ERR_NOMEM;
@@ -695,8 +696,8 @@ static enum rfs_err open_all(struct daemon *daemon)
 		.wants_follow_up = host_wants_follow_up,
 		.followed_up = host_followed_up,
 		.served = host_served,
-		.promise = host_promise,
-		.promised = host_promised,
+		.guarantee = host_guarantee,
+		.guaranteed = host_guaranteed,
 		.timed_out = host_timed_out,
 	};
 	char path[CONFIG_PATH_MAX + 32];

@@ -155,9 +155,9 @@ void serving_block_signals(void)
 
 bool serving_may_lend(const struct options *options)
 {
-	const char *promise = getenv("RAFTFS_NOSUSPEND");
+	const char *setting = getenv("RAFTFS_NOSUSPEND");
 
-	if (options->nosuspend || (promise != NULL && *promise != '\0'))
+	if (options->nosuspend || (setting != NULL && *setting != '\0'))
 		return true;
 	const char *why =
 		sleep_hook_why_missed(mountstate->head.control_fd >= 0);

@@ -33,7 +33,8 @@ void repair_start(struct raft *raft, const struct raft_floor *floor)
 	CHECK(floor->term <= raft->term);
 	raft->floor = *floor;
 	if (repair_is_active(raft))
-		raft_story(raft, "lost entries  promised up to %llu of term %llu",
+		raft_story(raft,
+			   "lost entries  acknowledged up to %llu of term %llu",
 			   (unsigned long long)floor->index,
 			   (unsigned long long)floor->term);
 }
@@ -52,7 +53,7 @@ void repair_advance(struct raft *raft)
 	CHECK(raft->role == RAFT_FOLLOWER);
 	if (!repair_is_done(raft))
 		return;
-	raft_story(raft, "holds again what it promised  entry %llu",
+	raft_story(raft, "holds again what it acknowledged  entry %llu",
 		   (unsigned long long)raft->durable_index);
 	raft->floor = (struct raft_floor){ 0 };
 	raft->hard_state_changed = true;

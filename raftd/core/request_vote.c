@@ -50,7 +50,7 @@ static const char *vote_refusal(const struct raft *raft,
 	if (!vote_is_up_to_date(raft, m))
 		return "log is behind";
 	if (!repair_allows_vote(raft, m->vote.last_index, m->vote.last_term))
-		return "behind what was promised";
+		return "behind what was acknowledged";
 	if (m->vote.pre && configure_is_removed(raft, m->from))
 		return "no member any more";
 	if (!renewal_allows_vote(raft, m))

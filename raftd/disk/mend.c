@@ -21,7 +21,7 @@ enum rfs_err mend_log(struct wal *wal, const struct wal_log *log,
 	if (err != RFS_ERR_OK)
 		return err;
 	if (log->floor.index == 0)
-		return RFS_ERR_OK; /* nothing was ever promised */
+		return RFS_ERR_OK; /* nothing was ever acknowledged */
 	log_warn("log: entries from %" PRIu64 " to %" PRIu64 " of term %" PRIu64
 		 " are lost here; the other nodes have to send them, and until "
 		 "then this one neither stands for election nor votes for a "

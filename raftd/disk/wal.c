@@ -69,7 +69,7 @@ static void follow(struct wal *wal, const uint8_t *head)
 	case WAL_ENTRY:
 		CHECK(last.index == wal->last_index + 1);
 		wal->last_index = last.index;
-		wal->promised = wal_later(wal->promised, last);
+		wal->latest = wal_later(wal->latest, last);
 		break;
 	case WAL_TRUNCATE:
 		CHECK(last.index <= wal->last_index + 1);
@@ -77,7 +77,7 @@ static void follow(struct wal *wal, const uint8_t *head)
 		break;
 	case WAL_RESET:
 		wal->last_index = last.index;
-		wal->promised = wal_later(wal->promised, last);
+		wal->latest = wal_later(wal->latest, last);
 		for (size_t i = 0; i < wal->segment_count; i++)
 			wal->segments[i].last_index = 0;
 		break;
@@ -131,7 +131,7 @@ static enum rfs_err write_mark(struct wal *wal)
 	const struct wal_mark_image mark = {
 		.count = ++wal->mark_count,
 		.durable = wal->durable,
-		.promised = wal->durable_promised,
+		.latest = wal->durable_latest,
 	};
 	uint8_t image[WAL_MARK_BYTES];
 
@@ -171,7 +171,7 @@ enum rfs_err wal_sync(struct wal *wal)
 		return failed(wal, "syncing");
 	PROBE1(sync_done, wal->last_index);
 	wal->durable = wal->at;
-	wal->durable_promised = wal->promised;
+	wal->durable_latest = wal->latest;
 	return RFS_ERR_OK;
 }
 
@@ -183,7 +183,7 @@ static struct wal_header next_header(const struct wal *wal)
 		.prev_end = wal->at,
 		.prev_chain = wal->chain,
 		.last_index = wal->last_index,
-		.promised = wal->promised,
+		.latest = wal->latest,
 	};
 }
 
@@ -203,7 +203,7 @@ static void begin_segment(struct wal *wal, const struct wal_header *header,
 			  uint32_t chain)
 {
 	wal->at = wal->durable = wal->marked = WAL_DATA_OFFSET;
-	wal->durable_promised = wal->promised;
+	wal->durable_latest = wal->latest;
 	wal->mark_count = 0;
 	wal->chain = chain;
 	wal->batch = 1;

@@ -40,8 +40,8 @@ void wal_header_encode(const struct wal_header *header,
 	writer_u64le(&w, header->seq);
 	writer_u64le(&w, header->prev_end);
 	writer_u64le(&w, header->last_index);
-	writer_u64le(&w, header->promised.index);
-	writer_u64le(&w, header->promised.term);
+	writer_u64le(&w, header->latest.index);
+	writer_u64le(&w, header->latest.term);
 	writer_u32le(&w, header->prev_chain);
 	*sum = crc32c(0, image, writer_bytes(&w));
 	writer_u32le(&w, *sum);
@@ -71,8 +71,8 @@ enum rfs_err wal_header_decode(const uint8_t image[WAL_HEADER_BYTES],
 	header->seq = reader_u64le(&r);
 	header->prev_end = reader_u64le(&r);
 	header->last_index = reader_u64le(&r);
-	header->promised.index = reader_u64le(&r);
-	header->promised.term = reader_u64le(&r);
+	header->latest.index = reader_u64le(&r);
+	header->latest.term = reader_u64le(&r);
 	header->prev_chain = reader_u32le(&r);
 	*sum = crc32c(0, image, (size_t)(r.at - image));
 	if (reader_u32le(&r) == *sum)
@@ -100,8 +100,8 @@ void wal_mark_encode(uint64_t log_id, uint64_t seq,
 	writer_u64le(&w, seq);
 	writer_u64le(&w, mark->count);
 	writer_u64le(&w, mark->durable);
-	writer_u64le(&w, mark->promised.index);
-	writer_u64le(&w, mark->promised.term);
+	writer_u64le(&w, mark->latest.index);
+	writer_u64le(&w, mark->latest.term);
 	writer_u32le(&w, crc32c(0, image, writer_bytes(&w)));
 	CHECK(!w.bad);
 }
@@ -120,8 +120,8 @@ enum rfs_err wal_mark_decode(const uint8_t image[WAL_MARK_BYTES],
 		return RFS_ERR_CORRUPT;
 	mark->count = reader_u64le(&r);
 	mark->durable = reader_u64le(&r);
-	mark->promised.index = reader_u64le(&r);
-	mark->promised.term = reader_u64le(&r);
+	mark->latest.index = reader_u64le(&r);
+	mark->latest.term = reader_u64le(&r);
 	sum = crc32c(0, image, (size_t)(r.at - image));
 	return reader_u32le(&r) == sum && wal_mark_slot(mark->count) == slot ?
 		       RFS_ERR_OK :

@@ -49,14 +49,14 @@ struct wal_header {
 	uint32_t prev_chain; /* the running sum at that end */
 	uint64_t last_index; /* the log's last index when this segment began */
 	/* The latest entry ever written before this segment began. */
-	struct raft_floor promised;
+	struct raft_floor latest;
 };
 
 struct wal_mark_image {
 	uint64_t count;
 	uint64_t durable; /* the offset up to which the segment is synced */
 	/* The latest entry ever written before that offset. */
-	struct raft_floor promised;
+	struct raft_floor latest;
 };
 
 /* The place of a record. */

@@ -51,7 +51,7 @@ static enum rfs_err write_marks(struct wal *wal)
 		const struct wal_mark_image mark = {
 			.count = ++wal->mark_count,
 			.durable = wal->end.offset,
-			.promised = wal->promised,
+			.latest = wal->latest,
 		};
 		uint8_t image[WAL_MARK_BYTES];
 		enum rfs_err err;
@@ -90,7 +90,7 @@ static enum rfs_err cut_segment(struct wal *wal)
 		return err;
 	wal->segments[end->segment].end = 0;
 	wal->at = wal->durable = wal->marked = end->offset;
-	wal->durable_promised = wal->promised;
+	wal->durable_latest = wal->latest;
 	wal->chain = end->chain;
 	wal->batch = end->batch + 1;
 	wal->sync_count += 2;
@@ -106,7 +106,7 @@ static enum rfs_err start_over(struct wal *wal)
 		.log_id = wal->log_id,
 		.seq = wal->segments[old_count - 1].seq + 1,
 		.last_index = wal->last_index,
-		.promised = wal->promised,
+		.latest = wal->latest,
 	};
 	enum rfs_err err = RFS_ERR_OK;
 

@@ -66,7 +66,7 @@ static const char *enter_segment(struct wal_reading *reading, size_t i)
 		reading->log->first_index = header->last_index + 1;
 	else
 		end_before(wal, i);
-	wal->promised = wal_later(wal->promised, header->promised);
+	wal->latest = wal_later(wal->latest, header->latest);
 	go_on(reading,
 	      &(struct wal_end){
 		      .segment = i,
@@ -114,7 +114,7 @@ static enum rfs_err apply_entry(struct wal_reading *reading,
 	if (entry.index != reading->last_index + 1)
 		return RFS_ERR_CORRUPT;
 	reading->last_index = entry.index;
-	reading->wal->promised = wal_later(reading->wal->promised, at);
+	reading->wal->latest = wal_later(reading->wal->latest, at);
 	return add_entry(reading, &entry);
 }
 
@@ -141,8 +141,8 @@ static void apply_reset(struct wal_reading *reading,
 	reading->log->entry_count = 0;
 	reading->log->first_index = at->index + 1;
 	reading->last_index = at->index;
-	wal->promised = wal_later(wal->promised,
-				  (struct raft_floor){ at->index, at->term });
+	wal->latest = wal_later(wal->latest,
+				(struct raft_floor){at->index, at->term});
 	for (size_t i = 0; i < wal->segment_count; i++)
 		wal->segments[i].last_index = 0;
 }
@@ -216,9 +216,9 @@ static const char *judge_end(struct wal_reading *reading)
 
 	wal->mark_count = mark.count;
 	wal->marked = mark.count > 0 ? mark.durable : WAL_DATA_OFFSET;
-	wal->durable_promised = mark.count > 0 ?
-					mark.promised :
-					wal->segments[last].header.promised;
+	wal->durable_latest = mark.count > 0
+				      ? mark.latest
+				      : wal->segments[last].header.latest;
 	if (err == RFS_ERR_CORRUPT)
 		return "neither mark is readable";
 	if (reading->end.offset < wal->marked)
@@ -265,8 +265,7 @@ static bool skip_covered(struct wal_reading *reading)
 	image = &reading->images[at.segment];
 	if (image->header_fault == NULL) {
 		wal->segments[at.segment].header = image->header;
-		wal->promised = wal_later(wal->promised,
-					  image->header.promised);
+		wal->latest = wal_later(wal->latest, image->header.latest);
 	}
 	go_on(reading, &at, last_index);
 	wal->segments[at.segment].span.restarts = true;
@@ -284,7 +283,7 @@ static void report(const struct wal_reading *reading, const char *fault)
 		  end->offset, fault);
 }
 
-/* Something durable is gone: how much was promised? Nothing is touched. */
+/* Something durable is gone: how much was acknowledged? Nothing is touched. */
 static enum rfs_err find_floor(struct wal_reading *reading)
 {
 	struct wal *wal = reading->wal;
@@ -303,7 +302,7 @@ static enum rfs_err find_floor(struct wal_reading *reading)
 		log->first_index = reading->last_index + 1;
 	}
 	log->damaged = true;
-	log->floor = wal->promised = floor;
+	log->floor = wal->latest = floor;
 	wal->damaged = true;
 	wal->end = reading->end;
 	return RFS_ERR_OK;
@@ -394,7 +393,7 @@ static enum rfs_err resume_wrap(struct wal *wal, const struct wal_known *known)
 	    !has_own_mark(fd, header.log_id, header.seq + 1)) {
 		header.seq++;
 		header.last_index = covered.index;
-		header.promised = wal_later(header.promised, covered);
+		header.latest = wal_later(header.latest, covered);
 		err = wal_renumber(wal, fd, &header, &chain);
 	}
 	if (err != RFS_ERR_OK)

@@ -55,7 +55,7 @@ struct wal {
 	uint64_t segment_bytes; /* the size of new segments */
 	uint64_t last_index;
 	/* The latest entry ever written, by term and then index. */
-	struct raft_floor promised;
+	struct raft_floor latest;
 
 	struct wal_segment *segments; /* oldest first; the last is active */
 	size_t segment_count;
@@ -64,7 +64,7 @@ struct wal {
 	uint64_t active_bytes;
 	uint64_t at;	  /* end of what was written */
 	uint64_t durable; /* end of what was synced */
-	struct raft_floor durable_promised;
+	struct raft_floor durable_latest;
 	uint64_t marked; /* the offset in the newest mark */
 	uint64_t mark_count;
 	uint64_t sync_count;

@@ -2,10 +2,11 @@
  * verified alone.
  *
  * The floor must not be lower than what this node ever told anybody to be
- * durable. Each header says what was promised when its segment began, the marks
- * of the last segment how far it had come there, and any head behind the damage
- * what came later still. What none of them shows was written after the last
- * mark and lies at the very end: a torn tail as far as anybody can tell.
+ * durable. Each header says which entry was the latest when its segment began,
+ * the marks of the last segment how far it had come there, and any head behind
+ * the damage what came later still. What none of them shows was written after
+ * the last mark and lies at the very end: a torn tail as far as anybody can
+ * tell.
  */
 #include "raftd/disk/wal_read.h"
 
@@ -152,15 +153,15 @@ enum rfs_err wal_survey_floor(const struct wal_reading *reading,
 		  has_more_than_header(last)))
 		return RFS_ERR_CORRUPT;
 
-	*floor = wal_later(reading->known->floor, mark.promised);
-	*floor = wal_later(*floor, reading->wal->promised);
+	*floor = wal_later(reading->known->floor, mark.latest);
+	*floor = wal_later(*floor, reading->wal->latest);
 	for (size_t i = reading->end.segment; i <= last_segment(reading); i++) {
 		const struct wal_image *image = &reading->images[i];
 		uint64_t offset = first_unread(reading, i);
 		struct wal_record head;
 
 		if (image->header_fault == NULL)
-			*floor = wal_later(*floor, image->header.promised);
+			*floor = wal_later(*floor, image->header.latest);
 		while (next_head(reading, i, &offset, &head)) {
 			if (head.type != WAL_TRUNCATE && head.at.index > 0)
 				*floor = wal_later(*floor,

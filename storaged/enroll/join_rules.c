@@ -328,7 +328,7 @@ static enum rfs_err place_member(struct join_case *join,
 	if (!join->is_node)
 		return refuse(join, RFS_ERR_EXIST,
 			      "this host has the key of the node %s", name);
-	/* A voter has run before, and what it promised is on its disk. */
+	/* A voter has run before, and what it acknowledged is on its disk. */
 	if (member->voter && (!join->is_configured || join->previous_key))
 		return refuse(join, RFS_ERR_EXIST,
 			      "this host has the key of the voter %s, but not "

@@ -238,7 +238,7 @@ static int64_t file_ns(const struct present *now)
 	return units_add_sat(now->ts_ns, now->time.shift_ns);
 }
 
-/* --- promising --- */
+/* --- the shift guarantee --- */
 
 /* The stamp up to which the state holds every order of its epoch. Only the
  * leader makes orders, so there it is the present, unless one is on its way. */
@@ -274,9 +274,10 @@ static int64_t past_ns(const struct wallclocks *clocks,
 }
 
 /* Without a line, clock pages show the stamps. */
-static void promise(struct wallclocks *clocks, const struct query_state *state)
+static void give_guarantee(struct wallclocks *clocks,
+			   const struct query_state *state)
 {
-	struct shiftline_promise promise = {
+	struct shiftline_guarantee guarantee = {
 		.epoch = state->epoch,
 		.until_ts_ns = units_add_sat(known_until_ns(clocks, state),
 					     SHIFTLINE_LEAD_NS),
@@ -285,7 +286,7 @@ static void promise(struct wallclocks *clocks, const struct query_state *state)
 
 	if (!*clocks->deps.shift)
 		return;
-	shiftpage_write(*clocks->deps.shift, &promise);
+	shiftpage_write(*clocks->deps.shift, &guarantee);
 	shiftpage_write_past(*clocks->deps.shift, past_ns(clocks, state));
 }
 
@@ -595,7 +596,7 @@ void wallclocks_tick(struct wallclocks *clocks)
 
 	if (!read_state(deps, &state))
 		return;
-	promise(clocks, &state);
+	give_guarantee(clocks, &state);
 	note_pace(clocks, &state);
 	const DistributedFs__DateVote vote = read_vote(clocks, &state);
 

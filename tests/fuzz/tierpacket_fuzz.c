@@ -15,7 +15,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes)
 {
 	uint8_t packet[TIERPACKET_BYTES] = {0};
 	struct timepacket_head head;
-	struct shiftline_promise promise;
+	struct shiftline_guarantee guarantee;
 	struct follower_offer offer;
 	struct packet_answer answer;
 	DistributedFs__TierBody *body;
@@ -33,9 +33,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes)
 		CHECK(offer.above_count <= FOLLOWER_ABOVE_MAX &&
 		      offer.distance_ns >= 0);
 	(void)tierpacket_get_reply(body, &answer);
-	(void)shiftline_promise_decode(
+	(void)shiftline_guarantee_decode(
 		(struct bytes){body->promise.data, body->promise.len},
-		&promise);
+		&guarantee);
 	tierpacket_free(body);
 	return 0;
 }

@@ -95,13 +95,13 @@ static void show_shift(struct bytes body)
 	struct timesync_clock timeline = {.quality = TIMESYNC_SYNCED,
 					  .offset_ns = INT64_C(1) << 60,
 					  .void_after_ns = INT64_MAX};
-	struct shiftline_promise promise;
+	struct shiftline_guarantee guarantee;
 	struct scale scale = {.steps = 0};
 
-	if (!shiftline_promise_decode(body, &promise))
+	if (!shiftline_guarantee_decode(body, &guarantee))
 		return;
-	timeline.epoch = promise.epoch;
-	if (scale_learn(&scale, &timeline, &promise))
+	timeline.epoch = guarantee.epoch;
+	if (scale_learn(&scale, &timeline, &guarantee))
 		(void)scale_show(&scale, &timeline, 1);
 }
 

@@ -104,8 +104,8 @@ static bool disk_held(const struct disk *disk, const struct fact *fact)
 {
 	return disk->snapshot.index >= fact->index ||
 	       factlog_at(&disk->log, fact->index) == fact ||
-	       (disk->promised.count > 0 &&
-		factlog_at(&disk->promised, fact->index) == fact);
+	       (disk->acked.count > 0 &&
+		factlog_at(&disk->acked, fact->index) == fact);
 }
 
 /* A lost disk counts: its node elects nobody without the entry. */
@@ -340,7 +340,7 @@ void checks_step(struct world *world, struct node *node)
 
 	if (view->term != node->disk.term ||
 	    view->voted_for != node->disk.voted_for)
-		world_violate(world, node->id, "promises",
+		world_violate(world, node->id, "acks",
 			      "acts in term %" PRIu64 " vote %u; its disk says "
 			      "term %" PRIu64 " vote %u",
 			      view->term, view->voted_for, node->disk.term,
@@ -373,7 +373,7 @@ static void check_ack(struct world *world, struct node *node, uint64_t match)
 	if (match == 0 || match <= node->disk.snapshot.index)
 		return;
 	if (!held || held != factlog_at(&node->host.log, match))
-		world_violate(world, node->id, "promises",
+		world_violate(world, node->id, "acks",
 			      "acknowledges entry %" PRIu64
 			      ", durable up to %" PRIu64,
 			      match, factlog_last(&node->disk.log));
@@ -399,7 +399,7 @@ void checks_send(struct world *world, struct node *node,
 		changes_check_vote(world, node);
 	if (message->term > disk->term ||
 	    (vote && (message->term != disk->term || disk->voted_for != vote)))
-		world_violate(world, node->id, "promises",
+		world_violate(world, node->id, "acks",
 			      "message of term %" PRIu64
 			      " voting %u; its disk says term %" PRIu64
 			      " vote %u",

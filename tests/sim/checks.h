@@ -9,25 +9,29 @@
  *                        with the same results, and end with the same records
  *    exactly-once        a write takes effect once, however often it is logged
  *  5 committed-durable   a committed entry is on a quorum of disks, and is
- * never truncated. The nodes that lose it are never a quorum. A damaged disk
- * counts up to its floor 6 commit-rule         a leader commits by counting
- * only entries of its term; no node knows of a commit before a leader has made
- * it 7 stamps-rise         stamps strictly rise along every log (I4) 8 promises
- * no message claims what the disk does not hold 9 hard-state          a term
- * never goes back; a node votes once in each term 10 clock-bound         a
- * usable clock page contains the true timeline (I2) 11 anchor              a
- * timeline stays fixed while its leader leads (I1) hand-over           the
- * record in a term's first entry contains the old timeline (I3); timeline.h
- * checks the new timeline 12 lease-exclusive     while a lease lets a node
- * read, the node knows of every committed command 13 read-point          a read
- * point covers all that was committed before the read was asked for 14
- * linearizability     the whole client history is linearizable (history.h) 15
- * mirror              the core's log and view are what its effects said 16
- * liveness            within bounded time after the faults, there are a leader,
- * a write, reads on every node, and equal logs membership          a core uses
- * the newest membership in its log joint               a membership follows
- * another only by an allowed step one-change          a change begins only
- * after the previous change and an entry of the leader's term are committed
+ *                        never truncated. The nodes that lose it are never a
+ *                        quorum. A damaged disk counts up to its floor
+ *  6 commit-rule         a leader commits by counting only entries of its term;
+ *                        no node knows of a commit before a leader has made it
+ *  7 stamps-rise         stamps strictly rise along every log (I4)
+ *  8 acks                no message claims what the disk does not hold
+ *  9 hard-state          a term never goes back; a node votes once in each term
+ * 10 clock-bound         a usable clock page contains the true timeline (I2)
+ * 11 anchor              a timeline stays fixed while its leader leads (I1)
+ *    hand-over           the record in a term's first entry contains the old
+ *                        timeline (I3); timeline.h checks the new timeline
+ * 12 lease-exclusive     while a lease lets a node read, the node knows of
+ *                        every committed command
+ * 13 read-point          a read point covers all that was committed before the
+ *                        read was asked for
+ * 14 linearizability     the whole client history is linearizable (history.h)
+ * 15 mirror              the core's log and view are what its effects said
+ * 16 liveness            within bounded time after the faults, there are a
+ *                        leader, a write, reads on every node, and equal logs
+ *    membership          a core uses the newest membership in its log
+ *    joint               a membership follows another only by an allowed step
+ *    one-change          a change begins only after the previous change and an
+ *                        entry of the leader's term are committed
  *    joiner              a node that is in no membership yet does not vote
  * 17 busy-loop           a core does not tick without end
  *    addressing          no message goes to a node that does not exist

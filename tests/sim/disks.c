@@ -141,7 +141,7 @@ static void lose_cache(struct world *world, uint32_t node, struct disk *disk)
 	uint64_t last = factlog_last(&disk->log);
 
 	if (factlog_at(&disk->log, last) != factlog_at(&disk->platter, last))
-		world_violate(world, node, "promises",
+		world_violate(world, node, "acks",
 			      "a power cut took entry %llu, which it had "
 			      "vouched for",
 			      (unsigned long long)last);

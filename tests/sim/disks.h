@@ -38,7 +38,7 @@ struct disk {
 	struct factlog platter;	 /* what a power cut leaves, if only_cached */
 	bool only_cached;	 /* part of the log is not on the disk */
 	/* While there is a floor: the log as it was before the damage. */
-	struct factlog promised;
+	struct factlog acked;
 	/* The index of a bad record that raftd has not noticed yet, or 0. */
 	uint64_t damaged_from;
 	/* True if the next flush writes to a wrong place (rot.h). */

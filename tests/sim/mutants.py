@@ -363,7 +363,7 @@ ASKED = {
     'detector-accident': 'detector_test',
     **dict.fromkeys((
         'vote-forgotten vote-not-durable').split(),
-        ['--scenario', 'forget', '--skip', 'promises,hard-state']),
+        ['--scenario', 'forget', '--skip', 'acks,hard-state']),
     'commit-old-term': ['--scenario', 'figure-8', '--skip', 'commit-rule'],
     **dict.fromkeys((
         'repair-votes repair-stands repair-done-early').split(),

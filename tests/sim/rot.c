@@ -80,12 +80,12 @@ void rot_open(struct world *world, struct node *node)
 	    from > factlog_last(&disk->log))
 		return;
 	CHECK(last);
-	factlog_copy(&disk->promised, &disk->log);
+	factlog_copy(&disk->acked, &disk->log);
 	disk->floor = (struct raft_floor){last->index, last->term};
 	factlog_truncate(&disk->log, from);
 	world_cover(world, COVER_DAMAGE_FOUND);
 	world_trace(world, node->id,
-		    "disk: log cut at %" PRIu64 ", promised to %" PRIu64
+		    "disk: log cut at %" PRIu64 ", acknowledged to %" PRIu64
 		    " of term %" PRIu64,
 		    from, last->index, last->term);
 	record(world, node->id, "damaged");
@@ -95,9 +95,9 @@ void rot_mended(struct world *world, struct node *node)
 {
 	struct disk *disk = &node->disk;
 
-	if (disk->floor.index != 0 || disk->promised.count == 0)
+	if (disk->floor.index != 0 || disk->acked.count == 0)
 		return;
-	factlog_reset(&disk->promised, NULL);
+	factlog_reset(&disk->acked, NULL);
 	world_cover(world, COVER_DAMAGE_MENDED);
 	record(world, node->id, "mended");
 }

@@ -3,7 +3,7 @@
  *
  * Nothing notices before raftd reads its log again. Then the log ends before
  * the first bad record, and the last entry that the node had made durable
- * becomes its floor (raftd/core/repair.h); disk.promised remembers it for the
+ * becomes its floor (raftd/core/repair.h); disk.acked remembers it for the
  * checks. At most a minority of nodes is damaged at a time: with more, what was
  * committed may be nowhere, and the cluster rightly waits for ever.
  *

@@ -36,51 +36,52 @@ static int64_t middle_ns(struct interval a)
 }
 
 bool scale_learn(struct scale *scale, const struct timesync_clock *timeline,
-		 const struct shiftline_promise *promise)
+		 const struct shiftline_guarantee *guarantee)
 {
-	struct shiftline_promise *held = &scale->held;
+	struct shiftline_guarantee *held = &scale->held;
 
-	if (promise->epoch == 0 || promise->epoch != timeline->epoch)
+	if (guarantee->epoch == 0 || guarantee->epoch != timeline->epoch)
 		return false;
 	/* After a disruption, the same number may be another cluster's epoch.
 	 */
-	if (held->epoch != promise->epoch ||
-	    held->line.serial < promise->line.serial ||
+	if (held->epoch != guarantee->epoch ||
+	    held->line.serial < guarantee->line.serial ||
 	    scale->held_disruptions != timeline->disruptions) {
-		*held = *promise;
+		*held = *guarantee;
 		scale->held_disruptions = timeline->disruptions;
 		return true;
 	}
-	if (held->line.serial == promise->line.serial)
+	if (held->line.serial == guarantee->line.serial)
 		held->until_ts_ns =
-			max_of(held->until_ts_ns, promise->until_ts_ns);
+			max_of(held->until_ts_ns, guarantee->until_ts_ns);
 	return false;
 }
 
-static bool same_line(const struct shiftline_promise *a,
-		      const struct shiftline_promise *b)
+static bool same_line(const struct shiftline_guarantee *a,
+		      const struct shiftline_guarantee *b)
 {
-	uint8_t images[2][SHIFTLINE_PROMISE_BYTES];
-	struct shiftline_promise other = *b;
+	uint8_t images[2][SHIFTLINE_GUARANTEE_BYTES];
+	struct shiftline_guarantee other = *b;
 
 	other.until_ts_ns = a->until_ts_ns;
-	shiftline_promise_encode(a, images[0]);
-	shiftline_promise_encode(&other, images[1]);
+	shiftline_guarantee_encode(a, images[0]);
+	shiftline_guarantee_encode(&other, images[1]);
 	return memcmp(images[0], images[1], sizeof(images[0])) == 0;
 }
 
-bool scale_agreed(const struct shiftline_promise *promises, uint32_t count,
-		  struct shiftline_promise *agreed)
+bool scale_agreed(const struct shiftline_guarantee *guarantees, uint32_t count,
+		  struct shiftline_guarantee *agreed)
 {
-	const struct shiftline_promise *best = NULL;
+	const struct shiftline_guarantee *best = NULL;
 
 	for (uint32_t i = 0; i < count; i++) {
-		const struct shiftline_promise *own = &promises[i];
+		const struct shiftline_guarantee *own = &guarantees[i];
 		uint32_t support = 0;
 
 		for (uint32_t k = 0; k < count; k++)
-			support += same_line(own, &promises[k]) &&
-				   promises[k].until_ts_ns >= own->until_ts_ns;
+			support +=
+				same_line(own, &guarantees[k]) &&
+				guarantees[k].until_ts_ns >= own->until_ts_ns;
 		if (2 * support > count &&
 		    (best == NULL || own->until_ts_ns > best->until_ts_ns))
 			best = own;
@@ -112,11 +113,11 @@ static int64_t off_band_ppb(const struct shiftline *line, int64_t rate_ppb)
 }
 
 /* Returns how far the shift's rate may differ from rate_ppb while the published
- * clock is valid. A bend of the shift, or the end of the shift promise, does
+ * clock is valid. A bend of the shift, or the end of the shift guarantee, does
  * not count if it is far enough ahead. Instead *life_ns makes the clock expire
  * there, and the page is rewritten before that. */
 static int64_t rate_doubt_ppb(const struct timesync_clock *timeline,
-			      const struct shiftline_promise *held,
+			      const struct shiftline_guarantee *held,
 			      struct interval stamp, int64_t rate_ppb,
 			      int64_t *life_ns)
 {
@@ -164,7 +165,7 @@ static struct timesync_clock rebase(const struct timesync_clock *timeline,
 /* Adds the shift to *clock. Returns false if the sum is no valid time, or if
  * its rate is too large for the page. */
 static bool add_shift(struct timesync_clock *clock,
-		      const struct shiftline_promise *held,
+		      const struct shiftline_guarantee *held,
 		      struct interval stamp)
 {
 	const int64_t ts_ns = middle_ns(stamp);
@@ -184,8 +185,8 @@ static bool add_shift(struct timesync_clock *clock,
 
 	if (time_ns <= 0 || time_ns > TIME_MAX_NS)
 		return false;
-	/* Since the shift promise ended, the true shift may have bent away from
-	 * the line that we know. */
+	/* Since the shift guarantee ended, the true shift may have bent away
+	 * from the line that we know. */
 	for (int i = 0; i <= SHIFTLINE_BENDS && unsure_ns > 0; i++)
 		if (i == SHIFTLINE_BENDS ||
 		    held->line.bend_ts_ns[i] > held->until_ts_ns)
@@ -286,9 +287,10 @@ static void show_shifted(struct scale *scale,
 
 /* Returns true if there is no shift to add: in a mesh, for UTC on a follower,
  * or under a leader of an earlier release. */
-static bool is_plain(const struct shiftline_promise *promise)
+static bool is_plain(const struct shiftline_guarantee *guarantee)
 {
-	return promise->line.serial == 0 && promise->until_ts_ns == INT64_MAX;
+	return guarantee->line.serial == 0 &&
+	       guarantee->until_ts_ns == INT64_MAX;
 }
 
 static bool may_hold_over(const struct scale *scale,

@@ -4,7 +4,7 @@
  *	cluster time = timeline + shift			common/shiftline.h
  *
  * The clock core measures the timeline, and raftd's leases read that. This file
- * adds the shift, for the clock page and all other outputs. A shift promise
+ * adds the shift, for the clock page and all other outputs. A shift guarantee
  * gives the shift's line, and the stamp up to which no log entry can change
  * that line. Until that stamp, the shift adds nothing to the bound. Afterwards
  * the bound also grows by the largest change of rate that an entry may have
@@ -28,7 +28,7 @@
 
 /* All zero at first. */
 struct scale {
-	struct shiftline_promise held;
+	struct shiftline_guarantee held;
 	/* The timeline's disruption counter when `held` was learnt. */
 	uint32_t held_disruptions;
 	struct timesync_clock shown;
@@ -37,21 +37,21 @@ struct scale {
 	uint64_t timeline_epoch;
 	uint32_t timeline_disruptions;
 	uint32_t steps;
-	/* The timeline has a bound, but there is no shift promise for its
+	/* The timeline has a bound, but there is no shift guarantee for its
 	 * epoch. */
 	bool waiting;
 };
 
-/* Keeps a shift promise if it is about this timeline and better than
+/* Keeps a shift guarantee if it is about this timeline and better than
  * scale->held. Returns true if cluster time must be published again at once. */
 bool scale_learn(struct scale *scale, const struct timesync_clock *timeline,
-		 const struct shiftline_promise *promise);
+		 const struct shiftline_guarantee *guarantee);
 
-/* Sets *agreed to the shift promise that more than half of `count` sources
+/* Sets *agreed to the shift guarantee that more than half of `count` sources
  * support. Returns false if there is none. So a minority that lies cannot move
  * a follower's time. */
-bool scale_agreed(const struct shiftline_promise *promises, uint32_t count,
-		  struct shiftline_promise *agreed);
+bool scale_agreed(const struct shiftline_guarantee *guarantees, uint32_t count,
+		  struct shiftline_guarantee *agreed);
 
 /* Updates and returns scale->shown, cluster time as of raw_ns. Until the shift
  * of a new epoch is known, the previous epoch's last clock continues in

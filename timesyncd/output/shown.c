@@ -1,11 +1,11 @@
-/* Promises in, cluster time out. */
+/* Shift guarantees in, cluster time out. */
 #include "timesyncd/output/shown.h"
 
 #include "common/os/clock.h"
 #include "common/os/log.h"
 #include "timesyncd/core/reference.h"
 
-/* A promise is renewed when less is left: two packets every 48 s. The rest is
+/* A guarantee is renewed when less is left: two packets every 48 s. The rest is
  * for the tiers of followers below this node. */
 #define RENEW_BELOW_NS (80 * NS_PER_SEC)
 #define ASK_GAP_NS     (4 * NS_PER_SEC)
@@ -31,13 +31,13 @@ void shown_fini(struct shown *shown)
 
 bool shown_look(struct shown *shown, const struct timesync_clock *timeline)
 {
-	struct shiftline_promise promise = {.epoch = timeline->epoch,
-					    .until_ts_ns = INT64_MAX};
+	struct shiftline_guarantee guarantee = {.epoch = timeline->epoch,
+						.until_ts_ns = INT64_MAX};
 
 	if (!shown->plain &&
-	    (shown->page == NULL || !shiftpage_read(shown->page, &promise)))
+	    (shown->page == NULL || !shiftpage_read(shown->page, &guarantee)))
 		return false;
-	return scale_learn(&shown->scale, timeline, &promise);
+	return scale_learn(&shown->scale, timeline, &guarantee);
 }
 
 /* The line may move only while nobody reads it, or at the start of an epoch. */
@@ -152,20 +152,21 @@ const char *shown_why(const struct shown *shown, const struct layers *layers)
 	return timesync_why(layers->timeline);
 }
 
-const struct shiftline_promise *
-shown_served_promise(const struct shown *shown, const struct layers *layers)
+const struct shiftline_guarantee *
+shown_served_guarantee(const struct shown *shown, const struct layers *layers)
 {
-	static const struct shiftline_promise no_shift = {
+	static const struct shiftline_guarantee no_shift = {
 		.epoch = REFERENCE_EPOCH, .until_ts_ns = INT64_MAX};
 
 	return shows_utc_layer(shown, layers) ? &no_shift : &shown->scale.held;
 }
 
 /* The first second without a line is left to this node's own storaged. */
-bool shown_wants_promise(struct shown *shown,
-			 const struct timesync_clock *timeline, int64_t raw_ns)
+bool shown_wants_guarantee(struct shown *shown,
+			   const struct timesync_clock *timeline,
+			   int64_t raw_ns)
 {
-	const struct shiftline_promise *held = &shown->scale.held;
+	const struct shiftline_guarantee *held = &shown->scale.held;
 	const struct interval stamp = timesync_clock_at(timeline, raw_ns);
 
 	if (interval_is_empty(stamp) ||

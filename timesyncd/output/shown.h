@@ -73,13 +73,15 @@ shown_utc_clock(const struct shown *shown)
 /* The reason for the quality of shown_clock(); static text. */
 const char *shown_why(const struct shown *shown, const struct layers *layers);
 
-/* Returns the shift promise that belongs to the clock of fallback_served(). */
-const struct shiftline_promise *
-shown_served_promise(const struct shown *shown, const struct layers *layers);
+/* Returns the shift guarantee that belongs to the clock of
+ * fallback_served(). */
+const struct shiftline_guarantee *
+shown_served_guarantee(const struct shown *shown, const struct layers *layers);
 
 /* Call it once a second. Returns true if the leader should be asked for its
- * shift promise now. */
-bool shown_wants_promise(struct shown *shown,
-			 const struct timesync_clock *timeline, int64_t raw_ns);
+ * shift guarantee now. */
+bool shown_wants_guarantee(struct shown *shown,
+			   const struct timesync_clock *timeline,
+			   int64_t raw_ns);
 
 #endif

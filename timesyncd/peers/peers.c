@@ -640,15 +640,15 @@ static void on_shift_ask(struct peer_link *link,
 	uint8_t packet[TIMEPACKET_BYTES] = {0};
 	struct timepacket_head head;
 
-	if (host->promise == NULL || !knows(link, ask) ||
+	if (host->guarantee == NULL || !knows(link, ask) ||
 	    !is_for_this_boot(link->peers, ask) ||
 	    !replay_accept(&link->replay, ask->counter))
 		return;
 	head = head_for(link, TIMEPACKET_SHIFT, link->boot, ask->nonce);
-	head.body_bytes = SHIFTLINE_PROMISE_BYTES;
+	head.body_bytes = SHIFTLINE_GUARANTEE_BYTES;
 	timepacket_head_encode(&head, packet);
-	shiftline_promise_encode(host->promise(host->ctx),
-				 packet + TIMEPACKET_BODY_AT);
+	shiftline_guarantee_encode(host->guarantee(host->ctx),
+				   packet + TIMEPACKET_BODY_AT);
 	auth_seal(&link->auth, &head, packet);
 	transmit(link, &head, packet, false);
 }
@@ -659,11 +659,11 @@ static void on_shift(struct peer_link *link, const struct timepacket_head *head,
 	const struct bytes body = {packet + TIMEPACKET_BODY_AT,
 				   head->body_bytes};
 	struct peers *peers = link->peers;
-	struct shiftline_promise promise;
+	struct shiftline_guarantee guarantee;
 
 	link->shift_nonce = 0;
-	if (shiftline_promise_decode(body, &promise))
-		peers->host.promised(peers->host.ctx, &promise);
+	if (shiftline_guarantee_decode(body, &guarantee))
+		peers->host.guaranteed(peers->host.ctx, &guarantee);
 	else
 		peers->counters.refused_other++;
 }

@@ -59,11 +59,12 @@ struct peers_host {
 	 * exchange. */
 	void (*followed_up)(void *ctx,
 			    const struct timesync_exchange *exchange);
-	/* promise() gives the shift promise to send to peers. promised() takes
-	 * the answer to peers_ask_shift(). Both may be NULL where nobody
+	/* guarantee() gives the shift guarantee to send to peers. guaranteed()
+	 * takes the answer to peers_ask_shift(). Both may be NULL where nobody
 	 * asks. */
-	const struct shiftline_promise *(*promise)(void *ctx);
-	void (*promised)(void *ctx, const struct shiftline_promise *promise);
+	const struct shiftline_guarantee *(*guarantee)(void *ctx);
+	void (*guaranteed)(void *ctx,
+			   const struct shiftline_guarantee *guarantee);
 	/* Reports an exchange that the peer began and this node served. T1 and
 	 * T4 are on the peer's clock. They came with an answer of the peer,
 	 * which is reported after this call. May be NULL. */
@@ -105,7 +106,7 @@ void peers_ask(struct peers *peers, uint32_t peer, int64_t timeout_ns);
  * node. */
 const struct timesync_clock *peers_utc_of(struct peers *peers, uint32_t peer);
 
-/* Asks a peer for its shift promise. Nothing is sent to a peer that has not
+/* Asks a peer for its shift guarantee. Nothing is sent to a peer that has not
  * answered yet. There is no timeout. */
 void peers_ask_shift(struct peers *peers, uint32_t peer);
 

@@ -321,7 +321,7 @@ static void send_answer(struct followers *f, const struct request *request,
 	DistributedFs__TierBody body = DISTRIBUTED_FS__TIER_BODY__INIT;
 	struct follower_offer offer = f->host.offer(f->host.ctx);
 	DistributedFs__TierOffer message;
-	uint8_t scratch[TIMEPACKET_BYTES], promise[SHIFTLINE_PROMISE_BYTES];
+	uint8_t scratch[TIMEPACKET_BYTES], guarantee[SHIFTLINE_GUARANTEE_BYTES];
 	uint8_t longer[TIMEPACKET_BYTES];
 	struct packet_answer answer = {
 		.t2_ns = request->arrival_ns,
@@ -334,8 +334,8 @@ static void send_answer(struct followers *f, const struct request *request,
 		answer.hears = f->host.stance(f->host.ctx);
 	tierpacket_put_offer(&message, &offer);
 	body.offer = &message;
-	shiftline_promise_encode(f->host.promise(f->host.ctx), promise);
-	body.promise = (ProtobufCBinaryData){sizeof(promise), promise};
+	shiftline_guarantee_encode(f->host.guarantee(f->host.ctx), guarantee);
+	body.promise = (ProtobufCBinaryData){sizeof(guarantee), guarantee};
 	session->nonce = request->head->nonce;
 	session->departed_ns = 0;
 	session->nudged = false;

@@ -28,7 +28,7 @@ struct followers_host {
 	void *ctx;
 	/* The clock to tell others; borrowed until the next call. */
 	const struct timesync_clock *(*clock)(void *ctx);
-	const struct shiftline_promise *(*promise)(void *ctx);
+	const struct shiftline_guarantee *(*guarantee)(void *ctx);
 	/* Like clock(), for the timeline (core/tierline.h). May be NULL. */
 	const struct timesync_clock *(*timeline)(void *ctx);
 	/* Returns this host's stance on the date (core/standing.h). May be

@@ -338,10 +338,10 @@ static bool on_answer(struct link *link, const struct timepacket_head *head,
 	link->nudged = false;
 	link->source.refusal = NULL;
 	link->source.lacks_utc = body->lacks_utc;
-	if (!shiftline_promise_decode(
+	if (!shiftline_guarantee_decode(
 		    (struct bytes){body->promise.data, body->promise.len},
-		    &link->source.promise))
-		link->source.promise = (struct shiftline_promise){0};
+		    &link->source.guarantee))
+		link->source.guarantee = (struct shiftline_guarantee){0};
 	if (body->has_members)
 		host->hinted(host->ctx, exchange.peer, body->members_index,
 			     body->members_cluster);
@@ -468,7 +468,7 @@ static struct link *link_for(struct sources *s, const struct config *config,
 	if (link == NULL)
 		return NULL;
 	source->id = link->source.id;
-	source->promise = link->source.promise;
+	source->guarantee = link->source.guarantee;
 	source->lacks_utc = link->source.lacks_utc;
 	source->timeline = link->source.timeline;
 	link->source = *source;

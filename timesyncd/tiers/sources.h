@@ -30,9 +30,9 @@ struct source {
 	/* Why the source refused, as static text; NULL if it has not refused
 	 * since its last answer. */
 	const char *refusal;
-	/* The shift promise of the last answer. Its epoch is 0 if there is
+	/* The shift guarantee of the last answer. Its epoch is 0 if there is
 	 * none. */
-	struct shiftline_promise promise;
+	struct shiftline_guarantee guarantee;
 	/* the last answer's clock had fallen back from UTC */
 	bool lacks_utc;
 	/* The source's timeline in the exchange that refined() or heard()

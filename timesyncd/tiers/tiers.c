@@ -64,11 +64,11 @@ static const struct timesync_clock *own_clock(void *ctx)
 	return tiers->host.exchanges.clock(tiers->host.exchanges.ctx);
 }
 
-static const struct shiftline_promise *own_promise(void *ctx)
+static const struct shiftline_guarantee *own_guarantee(void *ctx)
 {
 	const struct tiers *tiers = ctx;
 
-	return tiers->host.exchanges.promise(tiers->host.exchanges.ctx);
+	return tiers->host.exchanges.guarantee(tiers->host.exchanges.ctx);
 }
 
 static uint32_t own_stance(void *ctx)
@@ -204,7 +204,7 @@ static void on_refined(void *ctx, const struct timesync_exchange *exchange)
 static void learn_shift(struct tiers *tiers)
 {
 	const struct peers_host *to = &tiers->host.exchanges;
-	struct shiftline_promise promises[TIMESYNC_PEERS_MAX], agreed;
+	struct shiftline_guarantee guarantees[TIMESYNC_PEERS_MAX], agreed;
 	uint32_t count = 0, lacking = 0;
 
 	for (uint32_t i = 0; i < tiers->follower.count; i++) {
@@ -213,13 +213,13 @@ static void learn_shift(struct tiers *tiers)
 
 		if (!c->chosen)
 			continue;
-		promises[count++] =
-			sources_find(tiers->sources, c->id)->promise;
+		guarantees[count++] =
+			sources_find(tiers->sources, c->id)->guarantee;
 		lacking += sources_find(tiers->sources, c->id)->lacks_utc;
 	}
 	tiers->host.fallback->sources_lost = 2 * lacking > count;
-	if (count > 0 && scale_agreed(promises, count, &agreed))
-		to->promised(to->ctx, &agreed);
+	if (count > 0 && scale_agreed(guarantees, count, &agreed))
+		to->guaranteed(to->ctx, &agreed);
 }
 
 static void on_heard(void *ctx, uint32_t id, const struct follower_offer *offer,
@@ -307,8 +307,8 @@ void tiers_shown(struct tiers *tiers)
 	const struct timesync_clock *clock = own_clock(tiers);
 	const struct news news = {
 		.epoch = clock->epoch,
-		.shift_epoch = own_promise(tiers)->epoch,
-		.shift_serial = own_promise(tiers)->line.serial,
+		.shift_epoch = own_guarantee(tiers)->epoch,
+		.shift_serial = own_guarantee(tiers)->line.serial,
 		.line_epoch = timeline.epoch,
 		.line_quality = timeline.quality,
 		.tier = own_offer(tiers).tier,
@@ -559,7 +559,7 @@ void tiers_configure(struct tiers *tiers, const struct config *file,
 	const struct followers_host host = {
 		.ctx = tiers,
 		.clock = own_clock,
-		.promise = own_promise,
+		.guarantee = own_guarantee,
 		.timeline = own_timeline,
 		.stance = own_stance,
 		.lacks_utc = &tiers->host.fallback->lost,

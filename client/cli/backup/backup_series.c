@@ -385,19 +385,20 @@ static bool remove_rank(struct series *series, struct clearing *clearing,
 	       remove_chains(series, clearing, rank, 0, clearing->kept);
 }
 
-/* promised: the incomplete backups whose time is not over; else all others. */
+/* With `unexpired`, removes the incomplete backups whose time is not over.
+ * Without it, removes all other files that were set aside. */
 static bool remove_aside(struct series *series, struct clearing *clearing,
-			 bool promised)
+			 bool unexpired)
 {
 	for (size_t i = 0;
 	     i < series->aside.count && clearing->missing_bytes > 0; i++) {
 		struct backup_aside_file *file = &series->aside.files[i];
 
 		if (file->bytes == 0 ||
-		    promised != (file->kind == BACKUP_ASIDE_INCOMPLETE &&
-				 now_sec_of(series) < file->until_sec))
+		    unexpired != (file->kind == BACKUP_ASIDE_INCOMPLETE &&
+				  now_sec_of(series) < file->until_sec))
 			continue;
-		if (promised)
+		if (unexpired)
 			say_dropped(series, file->name);
 		if (!remove_file(series, file->name))
 			return false;

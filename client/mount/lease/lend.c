@@ -31,8 +31,7 @@ static ssize_t write_by_deadline(void *ctx, int fd, struct iovec *parts,
 	return deadline_write(fd, parts, count, lend->kind, lend->deadline_ns);
 }
 
-static double promise(struct lend *lend, int64_t timeout_ns,
-		      struct lent_now now)
+static double lend_s(struct lend *lend, int64_t timeout_ns, struct lent_now now)
 {
 	if (timeout_ns > 0 && lend->deadline_ns == 0) {
 		lend->deadline_ns = now.lease_ns + LESSEE_REPLY_NS;
@@ -93,7 +92,7 @@ double lend_attr(struct lend *lend, const struct raftfs_attr *attr)
 	const int64_t timeout_ns = lend_attributes(lend, attr, lendable, now);
 
 	leases_unlock(leases);
-	return promise(lend, timeout_ns, now);
+	return lend_s(lend, timeout_ns, now);
 }
 
 /* Without a gate the kernel seldom asks about a directory, so want it here. */
@@ -196,8 +195,8 @@ struct lend_timeouts lend_entry(struct lend *lend,
 		attr != NULL ? lend_attributes(lend, attr, lendable, now) : 0;
 
 	leases_unlock(leases);
-	return (struct lend_timeouts){.attr_s = promise(lend, attr_ns, now),
-				      .name_s = promise(lend, name_ns, now)};
+	return (struct lend_timeouts){.attr_s = lend_s(lend, attr_ns, now),
+				      .name_s = lend_s(lend, name_ns, now)};
 }
 
 /* The name is safe, because the kernel has the directory's lock. A drop can
@@ -227,8 +226,8 @@ struct lend_timeouts lend_made(struct lend *lend, const struct lend_made *made)
 			   now.lease_ns) > 0)
 		name_ns = lend_name(lend, &entry, now);
 	return (struct lend_timeouts){
-		.attr_s = promise(lend, MIN(attr_ns, MADE_NS), now),
-		.name_s = promise(lend, MIN(name_ns, NS_PER_SEC - 1), now),
+		.attr_s = lend_s(lend, MIN(attr_ns, MADE_NS), now),
+		.name_s = lend_s(lend, MIN(name_ns, NS_PER_SEC - 1), now),
 	};
 }
 

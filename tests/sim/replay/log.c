@@ -152,19 +152,20 @@ void on_start(struct model *model, struct line *line)
 	config_refresh(model, node);
 }
 
-/* Its own checksums told it. What it promised stands until it holds as much. */
+/* Its own checksums told it. What it acknowledged stands until it holds as
+ * much. */
 void on_damaged(struct model *model, struct line *line)
 {
 	struct node *node = &model->nodes[line->node];
 
-	if (node->up || node->promised_last)
+	if (node->up || node->acked_last)
 		broken(model, "nonsense", "damaged while it runs, or twice");
-	free(node->promised);
-	node->promised = calloc(node->durable + 1, sizeof(uint64_t));
-	CHECK(node->promised);
+	free(node->acked);
+	node->acked = calloc(node->durable + 1, sizeof(uint64_t));
+	CHECK(node->acked);
 	for (uint64_t i = 1; i <= node->durable; i++)
-		node->promised[i] = node->log[i];
-	node->promised_last = node->durable;
+		node->acked[i] = node->log[i];
+	node->acked_last = node->durable;
 	node->durable = 0;
 }
 
@@ -176,17 +177,16 @@ void on_mended(struct model *model, struct line *line)
 	uint64_t term = held == 0     ? 0
 			: by_snapshot ? model->committed[held]
 				      : log_term(node, held);
-	uint64_t promised_term =
-		node->promised_last ? node->promised[node->promised_last] : 0;
+	uint64_t acked_term =
+		node->acked_last ? node->acked[node->acked_last] : 0;
 
-	if (term < promised_term ||
-	    (term == promised_term && held < node->promised_last))
-		broken(model, "promise",
-		       "mended at %llu of term %llu; promised to %llu of term "
+	if (term < acked_term ||
+	    (term == acked_term && held < node->acked_last))
+		broken(model, "acks",
+		       "mended at %llu of term %llu; acked to %llu of term "
 		       "%llu",
-		       U(held), U(term), U(node->promised_last),
-		       U(promised_term));
-	node->promised_last = 0;
+		       U(held), U(term), U(node->acked_last), U(acked_term));
+	node->acked_last = 0;
 }
 
 /* Like damage to the whole log, and what it voted is gone too. */
@@ -196,14 +196,14 @@ void on_wiped(struct model *model, struct line *line)
 	uint64_t held = node->durable > node->snapshot ? node->durable :
 							 node->snapshot;
 
-	if (node->up || node->promised_last)
+	if (node->up || node->acked_last)
 		broken(model, "nonsense", "wiped while it runs, or damaged");
-	free(node->promised);
-	node->promised = calloc(held + 1, sizeof(uint64_t));
-	CHECK(node->promised);
+	free(node->acked);
+	node->acked = calloc(held + 1, sizeof(uint64_t));
+	CHECK(node->acked);
 	for (uint64_t i = 1; i <= held; i++)
-		node->promised[i] = log_term(node, i);
-	node->promised_last = held;
+		node->acked[i] = log_term(node, i);
+	node->acked_last = held;
 	node->wiped = true;
 	node->last = node->durable = node->snapshot = node->commit = 0;
 	node->hard_term = node->voted_term = 0;
@@ -215,10 +215,10 @@ void on_founded(struct model *model, struct line *line)
 {
 	struct node *node = &model->nodes[line->node];
 
-	if (node->promised_last)
-		broken(model, "promise",
+	if (node->acked_last)
+		broken(model, "acks",
 		       "founded, and its lost disk held entries to %llu",
-		       U(node->promised_last));
+		       U(node->acked_last));
 	node->wiped = false;
 }
 
@@ -373,7 +373,7 @@ void on_ack(struct model *model, struct line *line)
 	uint64_t index = line_u64(line, 0);
 
 	if (index > node->durable && index > node->snapshot)
-		broken(model, "promise",
+		broken(model, "acks",
 		       "acknowledges %llu, durable to %llu, snapshot %llu",
 		       U(index), U(node->durable), U(node->snapshot));
 }
@@ -382,7 +382,7 @@ static bool holds(const struct node *node, uint64_t index, uint64_t term)
 {
 	return node->snapshot >= index ||
 	       (node->durable >= index && log_term(node, index) == term) ||
-	       (node->promised_last >= index && node->promised[index] == term);
+	       (node->acked_last >= index && node->acked[index] == term);
 }
 
 static uint64_t *grown(uint64_t *terms, uint64_t count)

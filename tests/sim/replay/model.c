@@ -68,7 +68,7 @@ void model_free(struct model *model)
 {
 	for (uint32_t i = 0; i < NODES_MAX; i++) {
 		free(model->nodes[i].log);
-		free(model->nodes[i].promised);
+		free(model->nodes[i].acked);
 	}
 	free(model->terms);
 	free(model->entries);

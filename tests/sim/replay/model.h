@@ -19,7 +19,7 @@
  *  log-matching       the same index and term mean the same entry, and the
  *                     same entry before it
  *  forgets            a disk loses nothing that it held durably
- *  promise            no acknowledgement or vote goes beyond what disks hold
+ *  acks               no acknowledgement or vote goes beyond what disks hold
  *  commit-term        a leader first commits an entry of its own term
  *  commit-majority    a committed entry is on a majority of disks
  *  commit-differs     all nodes commit the same entries

@@ -119,22 +119,22 @@ static void sees_false_votes_and_leaders(void **state)
 {
 	(void)state;
 	forged(7, NULL, "no-majority");
-	forged(6, NULL, "promise");
-	forged(28, "210 3 hard 1 2", "promise");
+	forged(6, NULL, "acks");
+	forged(28, "210 3 hard 1 2", "acks");
 	inserted(8, "two-votes", "20 2 hard 1 3");
 	inserted(9, "two-leaders", "30 2 lead 1");
 	/* Node 3 asked node 2 with an empty log. */
 	inserted(26, "vote-behind", "160 3 hard 2 3", "160 3 stand 2 0 0",
 		 "170 2 hard 2 3", "170 2 vote 2 3");
-	forged(27, "200 2 stand 2 3 2", "promise");
+	forged(27, "200 2 stand 2 3 2", "acks");
 	/* Its log was damaged, and it votes as if there had been none; it
 	 * stands, or says too early that it is mended. */
 	inserted(26, "vote-behind", "151 2 stop", "152 2 damaged",
 		 "153 2 start 1 1 0 0", "160 3 hard 2 3", "160 3 stand 2 0 0",
 		 "170 2 hard 2 3", "170 2 vote 2 3");
-	inserted(26, "promise", "151 2 stop", "152 2 damaged",
+	inserted(26, "acks", "151 2 stop", "152 2 damaged",
 		 "153 2 start 1 1 0 0", "160 2 hard 2 2", "160 2 stand 2 0 0");
-	inserted(26, "promise", "151 2 stop", "152 2 damaged",
+	inserted(26, "acks", "151 2 stop", "152 2 damaged",
 		 "153 2 start 1 1 0 0 1 1", "160 2 mended");
 }
 
@@ -142,11 +142,11 @@ static void sees_false_votes_and_leaders(void **state)
 static void sees_votes_without_a_disk(void **state)
 {
 	(void)state;
-	inserted(26, "promise", "151 2 stop", "152 2 wiped",
-		 "153 2 start 0 0 0 0", "160 1 hard 2 1", "160 1 stand 2 2 1",
-		 "170 2 hard 2 1", "170 2 vote 2 1");
-	inserted(26, "promise", "151 2 stop", "152 2 wiped",
-		 "153 2 start 0 0 0 0", "160 2 founded");
+	inserted(26, "acks", "151 2 stop", "152 2 wiped", "153 2 start 0 0 0 0",
+		 "160 1 hard 2 1", "160 1 stand 2 2 1", "170 2 hard 2 1",
+		 "170 2 vote 2 1");
+	inserted(26, "acks", "151 2 stop", "152 2 wiped", "153 2 start 0 0 0 0",
+		 "160 2 founded");
 	inserted(26, "nonsense", "151 2 wiped");
 }
 
@@ -172,7 +172,7 @@ static void sees_logs_that_do_not_match(void **state)
 static void sees_commits_that_may_not_be(void **state)
 {
 	(void)state;
-	forged(15, "70 2 durable 1", "promise");
+	forged(15, "70 2 durable 1", "acks");
 	inserted(12, "commit-majority", "55 1 commit 2");
 	inserted(15, "commit-majority", "65 1 commit 2");
 	skip_from = 17; /* so that entry 2 is not committed yet */

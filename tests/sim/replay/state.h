@@ -90,8 +90,8 @@ struct node {
 	uint64_t config;
 	uint64_t commit;
 	/* The terms of its log before the damage, by index. */
-	uint64_t *promised;
-	uint64_t promised_last; /* last index of `promised`; 0 if undamaged */
+	uint64_t *acked;
+	uint64_t acked_last; /* last index of `acked`; 0 if undamaged */
 	/* True if it has lost its disk, and has not been founded again. */
 	bool wiped;
 };

@@ -40,7 +40,7 @@ static void vote(struct model *model, uint32_t voter, uint64_t term,
 
 	model->counts.votes++;
 	if (node->wiped)
-		broken(model, "promise", "votes without the disk it lost");
+		broken(model, "acks", "votes without the disk it lost");
 	if (term < node->voted_term ||
 	    (term == node->voted_term && candidate != node->voted_for))
 		broken(model, "two-votes",
@@ -48,7 +48,7 @@ static void vote(struct model *model, uint32_t voter, uint64_t term,
 		       candidate, U(term), node->voted_for,
 		       U(node->voted_term));
 	if (term != node->hard_term || candidate != node->hard_vote)
-		broken(model, "promise",
+		broken(model, "acks",
 		       "votes for %u in term %llu, its disk says %u, %llu",
 		       candidate, U(term), node->hard_vote, U(node->hard_term));
 	node->voted_term = term;
@@ -62,14 +62,14 @@ void on_stand(struct model *model, struct line *line)
 	struct term *term = term_of(model, number);
 	const struct node *node = &model->nodes[line->node];
 
-	if (node->promised_last)
-		broken(model, "promise", "stands with a damaged log");
+	if (node->acked_last)
+		broken(model, "acks", "stands with a damaged log");
 	term->stood[line->node].stood = true;
 	term->stood[line->node].last = line_u64(line, 1);
 	term->stood[line->node].last_term = line_u64(line, 2);
 	if (node->last != line_u64(line, 1) ||
 	    log_term(node, node->last) != line_u64(line, 2))
-		broken(model, "promise",
+		broken(model, "acks",
 		       "stands for a log to %llu, which ends at %llu",
 		       U(line_u64(line, 1)), U(node->last));
 	vote(model, line->node, number, line->node);
@@ -106,9 +106,9 @@ void on_vote(struct model *model, struct line *line)
 	}
 	not_behind(model, term, candidate, node->last,
 		   log_term(node, node->last));
-	if (node->promised_last)
-		not_behind(model, term, candidate, node->promised_last,
-			   node->promised[node->promised_last]);
+	if (node->acked_last)
+		not_behind(model, term, candidate, node->acked_last,
+			   node->acked[node->acked_last]);
 	vote(model, line->node, number, (uint32_t)candidate);
 }
 

@@ -174,7 +174,7 @@ start "$victim"
 wait_until 20 shown "$from" 'hardstate.*copy 0'
 ok "one bad copy of term and vote is survived" $?
 wait_until 20 all_lost
-ok "and what was promised is still known" $?
+ok "and what was acknowledged is still known" $?
 crash "$victim"
 flip "$state" 24
 flip "$state" $((4096 + 24))

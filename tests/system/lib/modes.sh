@@ -24,7 +24,7 @@
 #	                                 the helpers of mount(8) find its process only there
 #	kill_with_watcher PID            kill a mount for good, as the death of its host does
 #	outwait_kernel                   with attr_timeout, wait until the kernel asks again;
-#	                                 promise.h has the same for programs
+#	                                 property.h has the same for programs
 
 export MOUNT_MODE=${MOUNT_MODE:-default}
 export RAFTFS_NOSUSPEND=1 # -o lease must work without an installed sleep hook

@@ -225,7 +225,7 @@ for n in "${left[1]}" "${left[2]}"; do
 	ok "members.conf of n$n is as it should be again" $?
 done
 
-# A voter that lost its disk has forgotten what it promised: under its old id
+# A voter that lost its disk has forgotten what it acknowledged: under its old id
 # it stays out, and says what to do.
 stop "${left[2]}"
 mv "$W/n${left[2]}/node.key" "$W/n${left[2]}/key.line" "$W"

@@ -14,7 +14,7 @@ not_promised commit "a hold joins them" "create, write, chmod, utimens and close
 not_promised attr_timeout "an open file shows changes late" "also while it stays open" \
 	"no read finds less"
 
-check() { # written|reread FOLDER [PROMISES]; $here, $there: other mounts
+check() { # written|reread FOLDER [PROPERTIES]; $here, $there: other mounts
 	local status
 	mkdir "${here:-$W/m1}/$2"
 	timeout 200 "$B/tests/system/programs/$1" "${here:-$W/m1}/$2" "${there:-$W/m2}/$2" \
@@ -113,16 +113,16 @@ ok "damage on the node of the mount reaches no reader" $?
 # A disk no larger than the reserve stays full, whatever its node deletes.
 resize() { mount -o "remount,size=$1" "$W/n2/data" && mount -o "remount,size=$1" "$W/n3/data"; }
 export DISK_A=$W/n2/data DISK_B=$W/n3/data SMALL=size=800m LARGE=size=8g
-promises=full
+properties=full
 if in_mode commit; then
-	promises=full-fast
+	properties=full-fast
 	# After a large file, a mount sends the next one as deposits.
 	mount_tree "$W/n1/run/files.sock" "$W/depositing" && mkdir "$W/depositing/top" && burst "$W/depositing/top" &&
 		cp "$W/zeros" "$W/depositing/top"
-	here=$W/depositing/top there=$W/m2/top check written deposits-without-room $promises
+	here=$W/depositing/top there=$W/m2/top check written deposits-without-room $properties
 	resize 8g && wait_until 60 for_each has_room 2 3 && umount "$W/depositing"
 fi
-check written without-room $promises
+check written without-room $properties
 says_full() { status_of "$1" | grep -qE '"disk_full": *true'; }
 wait_until 60 says_full 2 && wait_until 60 says_full 3
 ok "two of three disks are full" $?

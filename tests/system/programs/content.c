@@ -3,7 +3,7 @@
  *	content HERE THERE
  *
  * HERE is a folder of a mount, THERE the same one through another node. Prints
- * one line a promise; exit 0 if all held.
+ * one line a property; exit 0 if all held.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -13,7 +13,7 @@
 #include <sys/file.h>
 #include <sys/mman.h>
 
-#include "tests/system/programs/promise.h"
+#include "tests/system/programs/property.h"
 
 static int at(const char *folder, const char *name, int flags)
 {
@@ -147,7 +147,7 @@ static bool appends(const char *there)
 				_exit(1);
 		_exit(0);
 	}
-	if (!promises_all_well(4))
+	if (!all_exit_well(4))
 		return false;
 	fd = open("log", O_RDONLY | O_CLOEXEC);
 	while (read(fd, record, 40) == 40) {
@@ -236,7 +236,7 @@ static bool locks(const char *there)
 
 		_exit(!refused);
 	}
-	return promises_all_well(1) && close(fd) == 0;
+	return all_exit_well(1) && close(fd) == 0;
 }
 
 static bool copies_inside(const char *there)
@@ -251,7 +251,7 @@ static bool copies_inside(const char *there)
 	       reads(to, 0, "hello") && close(from) == 0 && close(to) == 0;
 }
 
-static const struct promise promises[] = {
+static const struct property properties[] = {
 	{"a file without a name is there until it is closed",
 	 open_without_name},
 	{"also when its last two names go at once", both_links_at_once},
@@ -270,6 +270,7 @@ int main(int argc, char **argv)
 {
 	if (argc != 3)
 		return 2;
-	return promises_keep(promises, sizeof(promises) / sizeof(promises[0]),
-			     argv[1], argv[2]);
+	return properties_check(properties,
+				sizeof(properties) / sizeof(properties[0]),
+				argv[1], argv[2]);
 }

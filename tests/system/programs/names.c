@@ -3,7 +3,7 @@
  *	names HERE THERE
  *
  * HERE is a folder of a mount, THERE the same one through another node. Prints
- * one line a promise; exit 0 if all held. Needs root, to be somebody else.
+ * one line a property; exit 0 if all held. Needs root, to be somebody else.
  */
 #include <dirent.h>
 #include <errno.h>
@@ -14,7 +14,7 @@
 #include <sys/un.h>
 #include <sys/xattr.h>
 
-#include "tests/system/programs/promise.h"
+#include "tests/system/programs/property.h"
 
 #define NOBODY 65534
 
@@ -207,7 +207,7 @@ static bool storm(const char *there)
 		}
 		_exit(0);
 	}
-	if (!promises_all_well(4))
+	if (!all_exit_well(4))
 		return false;
 	for (int i = 0; i < 4; i++) {
 		char a[16];
@@ -277,7 +277,7 @@ static bool setuid_goes(const char *there)
 		fd = open("f", O_WRONLY | O_CLOEXEC);
 		_exit(write(fd, "y", 1) != 1);
 	}
-	if (!promises_all_well(1) || look("f").st_mode & 06000)
+	if (!all_exit_well(1) || look("f").st_mode & 06000)
 		return false;
 	return chmod("f", 06777) == 0 && chown("f", 1, 1) == 0 &&
 	       !(look("f").st_mode & 06000);
@@ -344,10 +344,10 @@ static bool nobody_slips_in(const char *there)
 		slipped += got == 'y' && look(name).st_uid == 0;
 	}
 	close(pair[0]);
-	return promises_all_well(1) && slipped == 0;
+	return all_exit_well(1) && slipped == 0;
 }
 
-static const struct promise promises[] = {
+static const struct property properties[] = {
 	{"touch sets each time to now, or leaves it", touch_sets_times},
 	{"emptying an empty file moves its times", emptying_moves_times},
 	{"ctime rises with each change of names", ctime_follows},
@@ -368,6 +368,7 @@ int main(int argc, char **argv)
 {
 	if (argc != 3)
 		return 2;
-	return promises_keep(promises, sizeof(promises) / sizeof(promises[0]),
-			     argv[1], argv[2]);
+	return properties_check(properties,
+				sizeof(properties) / sizeof(properties[0]),
+				argv[1], argv[2]);
 }

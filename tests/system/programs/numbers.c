@@ -30,9 +30,9 @@ static void must(enum rfs_err err, const char *doing)
 	exit(2);
 }
 
-static int say(bool held, const char *promise)
+static int say(bool held, const char *property)
 {
-	printf("%s: %s\n", held ? "ok" : "not ok", promise);
+	printf("%s: %s\n", held ? "ok" : "not ok", property);
 	fflush(stdout);
 	return !held;
 }

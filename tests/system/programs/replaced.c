@@ -34,7 +34,7 @@ struct tally {
 	_Atomic long failed[LOOKS];
 };
 
-static const char *const promises[LOOKS] = {
+static const char *const properties[LOOKS] = {
 	[OPENS] = "a replaced file can be opened at any time, and is whole",
 	[STATS] = "its attributes can be read at any time",
 	[FOLLOWS] = "a replaced link can be read at any time",
@@ -151,7 +151,7 @@ static void look_on(struct tally *tally, enum look what)
 		if (look(what))
 			continue;
 		if (tally->failed[what]++ < SHOWN)
-			printf("# %s: %s\n", promises[what], strerror(errno));
+			printf("# %s: %s\n", properties[what], strerror(errno));
 		fflush(stdout);
 	}
 }
@@ -192,7 +192,8 @@ static int report(const struct tally *tally)
 		bool well = tally->failed[what] == 0 && tally->done[what] > 0;
 
 		printf("%s: %s (%ld of %ld failed)\n", well ? "ok" : "not ok",
-		       promises[what], tally->failed[what], tally->done[what]);
+		       properties[what], tally->failed[what],
+		       tally->done[what]);
 		bad += !well;
 	}
 	return bad != 0;

@@ -5,8 +5,8 @@
  *				through another node
  *
  * Each change sets the modification time back and leaves the size as it was, so
- * that only the version of the file tells. Prints one line a promise; exit 0 if
- * all held.
+ * that only the version of the file tells. Prints one line a property; exit 0
+ * if all held.
  */
 #include <fcntl.h>
 #include <stdint.h>
@@ -14,7 +14,7 @@
 #include <string.h>
 #include <sys/mman.h>
 
-#include "tests/system/programs/promise.h"
+#include "tests/system/programs/property.h"
 
 #define BYTES	    (300u * 1024)
 #define GENERATIONS 300u
@@ -133,7 +133,7 @@ static bool replaced(const char *there)
 	    !fill(there, "new", 'b') || !keeps("new", 'b') ||
 	    rename(from, to) != 0)
 		return false;
-	promises_outwait_kernel();
+	outwait_kernel();
 	return keeps("f", 'b');
 }
 
@@ -203,10 +203,10 @@ static bool never_older(const char *there)
 		       numbers[0] >= least && numbers[2047] >= least &&
 		       close(fd) == 0;
 	}
-	return promises_all_well(1) && well;
+	return all_exit_well(1) && well;
 }
 
-static const struct promise promises[] = {
+static const struct property properties[] = {
 	{"a file that was read shows what another node wrote since",
 	 overwritten},
 	{"also while it stays open", read_while_open},
@@ -222,6 +222,7 @@ int main(int argc, char **argv)
 {
 	if (argc != 3)
 		return 2;
-	return promises_keep(promises, sizeof(promises) / sizeof(promises[0]),
-			     argv[1], argv[2]);
+	return properties_check(properties,
+				sizeof(properties) / sizeof(properties[0]),
+				argv[1], argv[2]);
 }

@@ -157,9 +157,9 @@ static bool unlinks_remove_nothing(struct raftfs *fs, uint64_t tmp,
 	return removed == 0;
 }
 
-static void say(bool held, const char *promise)
+static void say(bool held, const char *property)
 {
-	printf("%s: %s\n", held ? "ok" : "not ok", promise);
+	printf("%s: %s\n", held ? "ok" : "not ok", property);
 }
 
 int main(int argc, char **argv)

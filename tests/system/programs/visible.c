@@ -26,7 +26,7 @@
 #include "common/os/clock.h"
 #include "common/prng.h"
 #include "common/units.h"
-#include "tests/system/programs/promise.h"
+#include "tests/system/programs/property.h"
 
 #define FILES	   4
 #define MOUNTS_MAX 9
@@ -231,7 +231,7 @@ int main(int argc, char **argv)
 		int m = (int)(++number % mounts);
 		const char *what = change(lookers[m].dir, &prng, number);
 
-		promises_outwait_kernel();
+		outwait_kernel();
 		look_everywhere();
 		/* Nothing changes now, so a later look is no older. */
 		truth.dir = lookers[m].dir;

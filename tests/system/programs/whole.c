@@ -3,7 +3,7 @@
  *	whole HERE THERE
  *
  * HERE is a folder of a mount, THERE the same one through another node; the
- * environment names the cluster for libraftfs. Prints one line a promise; exit
+ * environment names the cluster for libraftfs. Prints one line a property; exit
  * 0 if all held.
  */
 #include <dirent.h>
@@ -15,7 +15,7 @@
 #include <sys/sysmacros.h>
 
 #include "client/lib/raftfs.h"
-#include "tests/system/programs/promise.h"
+#include "tests/system/programs/property.h"
 
 #define MIB ((off_t)1 << 20)
 
@@ -184,7 +184,7 @@ static bool removed(const char *there)
 		sleep(5);
 		_exit(!is_void());
 	}
-	return promises_all_well(2);
+	return all_exit_well(2);
 }
 
 static bool accessed(const char *there)
@@ -229,7 +229,7 @@ static bool far_times(const char *there)
 	       st.st_mtim.tv_sec == -9000000000 && st.st_mtim.tv_nsec == 5;
 }
 
-static const struct promise promises[] = {
+static const struct property properties[] = {
 	{"a file made without a name gets one, and stays as long as it is open",
 	 unnamed},
 	{"holes and data are found", holes},
@@ -247,6 +247,7 @@ int main(int argc, char **argv)
 		fprintf(stderr, "usage: whole HERE THERE\n");
 		return 2;
 	}
-	return promises_keep(promises, sizeof(promises) / sizeof(promises[0]),
-			     argv[1], argv[2]);
+	return properties_check(properties,
+				sizeof(properties) / sizeof(properties[0]),
+				argv[1], argv[2]);
 }

@@ -1,5 +1,4 @@
-/* Checks the promises of a mount about written data that the cluster does not
- * have yet.
+/* Checks how a mount treats written data that the cluster does not have yet.
  *
  *	written HERE THERE		HERE is a folder of a mount, THERE the
  *					same one through another node
@@ -9,7 +8,7 @@
  *	written HERE THERE full		while most disks are full
  *	written HERE THERE full-fast	the same for a mount with commit=
  *
- * Prints one line a promise; exit 0 if all held.
+ * Prints one line a property; exit 0 if all held.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -24,7 +23,7 @@
 #include <sys/syscall.h>
 #include <sys/uio.h>
 
-#include "tests/system/programs/promise.h"
+#include "tests/system/programs/property.h"
 
 #define RECORDS 12
 #define LOOKS	1200 /* of 50 ms, before something counts as never seen */
@@ -140,11 +139,11 @@ static bool appends_stay_whole(const char *there, size_t bytes, int count)
 	looker = fork();
 	while (looker == 0)
 		(void)size_at(".", "log");
-	bool well = promises_all_well(2);
+	bool well = all_exit_well(2);
 
 	kill(looker, SIGKILL);
 	waitpid(looker, NULL, 0);
-	promises_outwait_kernel();
+	outwait_kernel();
 	return well && are_whole(bytes, 2 * count);
 }
 
@@ -285,7 +284,7 @@ static bool append_drops_set_id(const char *there)
 	if (fork() == 0)
 		_exit(setuid(65534) != 0 ||
 		      write(fd, page, sizeof(page)) != sizeof(page));
-	if (!promises_all_well(1) || fstat(fd, &here) != 0 || close(fd) != 0)
+	if (!all_exit_well(1) || fstat(fd, &here) != 0 || close(fd) != 0)
 		return false;
 	fd = at(there, "f", O_RDONLY);
 	return fstat(fd, &other) == 0 && (here.st_mode & 07777) == 0777 &&
@@ -346,8 +345,8 @@ static bool each_is_told(const char *there)
 		return false;
 	if (fork() == 0)
 		_exit(0);
-	if (!promises_all_well(1) || !syncs(one, ENOSPC) ||
-	    !syncs(one, ENOSPC) || !syncs(other, ENOSPC))
+	if (!all_exit_well(1) || !syncs(one, ENOSPC) || !syncs(one, ENOSPC) ||
+	    !syncs(other, ENOSPC))
 		return false;
 	/* Not shown as written, either. */
 	return pread(one, &first, 1, 0) == -1 && size_at(".", "f") == 0 &&
@@ -404,7 +403,7 @@ static bool loss_stops_one_file(const char *there)
 	       unlink("f") == 0;
 }
 
-static const struct promise promises_of_records[] = {
+static const struct property properties_of_records[] = {
 	{"small records that two nodes append stay whole", small_records},
 	{"so do records of several MiB", large_records},
 	{"and records of many segments", scattered_records},
@@ -412,7 +411,7 @@ static const struct promise promises_of_records[] = {
 	{"also if fcntl has set O_APPEND", buffered_records},
 };
 
-static const struct promise promises[] = {
+static const struct property properties[] = {
 	{"a line is seen on another node while its file stays open",
 	 seen_while_open},
 	{"also while its program goes on writing", seen_while_writing},
@@ -426,7 +425,7 @@ static const struct promise promises[] = {
 	{"a write beyond the largest file is refused at once", too_large},
 };
 
-static const struct promise promises_of_sync_dio[] = {
+static const struct property properties_of_sync_dio[] = {
 	{"with sync_dio, large O_DIRECT appends with O_DSYNC stay whole",
 	 durable_records},
 	{"with sync_dio, O_DSYNC writes are committed when they complete",
@@ -435,12 +434,12 @@ static const struct promise promises_of_sync_dio[] = {
 	 direct_append_drops_set_id},
 };
 
-static const struct promise promises_when_full[] = {
+static const struct property properties_when_full[] = {
 	{"each descriptor fails after data was lost", each_is_told},
 	{"after that, write itself fails", next_write_fails_itself},
 };
 
-static const struct promise promises_when_full_and_fast[] = {
+static const struct property properties_when_full_and_fast[] = {
 	{"write or close fails, or the data waits for room; the mount goes on",
 	 loss_stops_one_file},
 };
@@ -450,27 +449,28 @@ static const struct promise promises_when_full_and_fast[] = {
 int main(int argc, char **argv)
 {
 	if (argc == 3)
-		return promises_keep(promises, COUNT(promises), argv[1],
-				     argv[2]);
+		return properties_check(properties, COUNT(properties), argv[1],
+					argv[2]);
 	if (argc == 4 && strcmp(argv[3], "records") == 0)
-		return promises_keep(promises_of_records,
-				     COUNT(promises_of_records), argv[1],
-				     argv[2]);
+		return properties_check(properties_of_records,
+					COUNT(properties_of_records), argv[1],
+					argv[2]);
 	if (argc == 4 && strcmp(argv[3], "segments") == 0)
-		return promises_keep(promises_of_records +
-					     COUNT(promises_of_records) - 2,
-				     2, argv[1], argv[2]);
+		return properties_check(properties_of_records +
+						COUNT(properties_of_records) -
+						2,
+					2, argv[1], argv[2]);
 	if (argc == 4 && strcmp(argv[3], "sync_dio") == 0)
-		return promises_keep(promises_of_sync_dio,
-				     COUNT(promises_of_sync_dio), argv[1],
-				     argv[2]);
+		return properties_check(properties_of_sync_dio,
+					COUNT(properties_of_sync_dio), argv[1],
+					argv[2]);
 	if (argc == 4 && strcmp(argv[3], "full") == 0)
-		return promises_keep(promises_when_full,
-				     COUNT(promises_when_full), argv[1],
-				     argv[2]);
+		return properties_check(properties_when_full,
+					COUNT(properties_when_full), argv[1],
+					argv[2]);
 	if (argc == 4 && strcmp(argv[3], "full-fast") == 0)
-		return promises_keep(promises_when_full_and_fast,
-				     COUNT(promises_when_full_and_fast),
-				     argv[1], argv[2]);
+		return properties_check(properties_when_full_and_fast,
+					COUNT(properties_when_full_and_fast),
+					argv[1], argv[2]);
 	return 2;
 }

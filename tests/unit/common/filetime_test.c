@@ -58,7 +58,7 @@ static void a_jump_of_the_stamps_does_not_count_twice(void **state)
 }
 
 /* I15: an order leaves the line as it was until its lead has passed. */
-static void a_line_rises_strictly_and_keeps_its_promise(void **state)
+static void a_line_rises_strictly_and_keeps_its_guarantee(void **state)
 {
 	struct filetime time = {0};
 	int64_t ts_ns = 0, last_ns = 0;
@@ -89,11 +89,11 @@ static void a_line_rises_strictly_and_keeps_its_promise(void **state)
 			last_ns = ts_ns + time.shift_ns;
 		}
 		const int64_t end_ns = ts_ns + SHIFTLINE_LEAD_NS;
-		const int64_t promised_ns = shiftline_at(&time.line, end_ns);
+		const int64_t guaranteed_ns = shiftline_at(&time.line, end_ns);
 
 		taken += filetime_steer(&time, ts_ns, &order) == RFS_ERR_OK;
 		assert_true(llabs(shiftline_at(&time.line, end_ns) -
-				  promised_ns) <= 4);
+				  guaranteed_ns) <= 4);
 	}
 	assert_true(taken > 1000);
 }
@@ -123,7 +123,7 @@ int main(void)
 		cmocka_unit_test(it_rises_strictly_whatever_the_targets),
 		cmocka_unit_test(a_slew_ends_at_the_target),
 		cmocka_unit_test(a_jump_of_the_stamps_does_not_count_twice),
-		cmocka_unit_test(a_line_rises_strictly_and_keeps_its_promise),
+		cmocka_unit_test(a_line_rises_strictly_and_keeps_its_guarantee),
 		cmocka_unit_test(an_order_counts_once_and_bad_ones_are_refused),
 	};
 

@@ -124,7 +124,7 @@ static void who_is_new_is_told_how_to_get_in(void **state)
 	assert_non_null(strstr(got.why, "raftfs members add"));
 }
 
-/* A new node has promised nothing; a voter cannot have. */
+/* A new node has acknowledged nothing; a voter cannot have. */
 static void a_voter_without_a_log_is_never_let_in_again(void **state)
 {
 	const struct roster far = { .fresh = true };

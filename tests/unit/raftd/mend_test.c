@@ -111,7 +111,7 @@ static void a_mended_log_goes_on_and_the_floor_stays(void **state)
 	assert_int_equal(f->state.floor.term, 2);
 }
 
-/* It dies while it cuts: what was promised is known already. */
+/* It dies while it cuts: what was acknowledged is known already. */
 static void the_floor_is_durable_before_the_log_is_cut(void **state)
 {
 	struct fixture *f = *state;

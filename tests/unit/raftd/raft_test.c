@@ -679,7 +679,7 @@ static void one_life_with_mishaps(uint64_t seed)
 	cluster_destroy(cluster);
 }
 
-static void mishaps_never_break_a_promise(void **state)
+static void mishaps_never_undo_an_ack(void **state)
 {
 	const char *seeds = getenv("RAFTFS_RAFT_SEEDS");
 	const char *first = getenv("RAFTFS_RAFT_SEED");
@@ -1023,7 +1023,7 @@ static enum raft_standing joiner_told(struct raft_membership *told)
 	return view.standing;
 }
 
-static void a_joiner_promises_nothing_before_it_is_a_member(void **state)
+static void a_joiner_acks_nothing_before_it_is_a_member(void **state)
 {
 	struct raft_membership told = {
 		.index = 1,
@@ -1042,7 +1042,7 @@ static void a_joiner_promises_nothing_before_it_is_a_member(void **state)
 	assert_int_equal(joiner_told(&told), RAFT_LEAVING);
 }
 
-/* It would vote again with nothing it ever promised in mind. */
+/* It would vote again with nothing it ever acknowledged in mind. */
 static void who_forgot_that_it_voted_is_no_voter_again(void **state)
 {
 	struct raft_membership told = {
@@ -1126,12 +1126,11 @@ int main(void)
 		cmocka_unit_test(what_is_under_way_stays_within_the_window),
 		cmocka_unit_test(a_large_command_travels_alone),
 		cmocka_unit_test(lost_messages_only_delay),
-		cmocka_unit_test(mishaps_never_break_a_promise),
+		cmocka_unit_test(mishaps_never_undo_an_ack),
 		cmocka_unit_test(who_is_removed_stands_while_only_it_knows),
 		cmocka_unit_test(a_change_is_made_or_refused_for_a_reason),
 		cmocka_unit_test(who_is_out_for_good_gets_no_pre_vote),
-		cmocka_unit_test(
-			a_joiner_promises_nothing_before_it_is_a_member),
+		cmocka_unit_test(a_joiner_acks_nothing_before_it_is_a_member),
 		cmocka_unit_test(who_forgot_that_it_voted_is_no_voter_again),
 		cmocka_unit_test(a_learner_of_an_idle_cluster_is_promoted),
 		cmocka_unit_test(a_vote_tells_whom_its_voter_supported_before),

@@ -322,13 +322,13 @@ static void what_followed_a_torn_record_never_returns(void **state)
 	assert_int_equal(f->log.entries[0].term, 9);
 }
 
-/* Entries up to `last` came back, and what was promised is known. */
+/* Entries up to `last` came back, and what was acknowledged is known. */
 static void assert_lost_after(const struct fixture *f, uint64_t last,
-			      uint64_t promised)
+			      uint64_t acknowledged)
 {
 	assert_int_equal(f->log.first_index + f->log.entry_count - 1, last);
 	assert_true(f->log.damaged);
-	assert_int_equal(f->log.floor.index, promised);
+	assert_int_equal(f->log.floor.index, acknowledged);
 	assert_int_equal(f->log.floor.term, 3);
 }
 
@@ -457,7 +457,7 @@ static void a_bad_first_header_costs_all(void **state)
 	assert_mends(f, 0);
 }
 
-static void a_bad_header_of_an_empty_log_promised_nothing(void **state)
+static void a_bad_header_of_an_empty_log_loses_nothing(void **state)
 {
 	struct fixture *f = *state;
 
@@ -524,8 +524,8 @@ static void a_missing_segment_costs_the_later_ones(void **state)
 	assert_mends(f, 2);
 }
 
-/* What was promised does not go back with a truncation. */
-static void the_floor_is_the_latest_promise(void **state)
+/* What was acknowledged does not go back with a truncation. */
+static void the_floor_is_the_latest_entry_written(void **state)
 {
 	struct fixture *f = *state;
 
@@ -808,12 +808,12 @@ int main(void)
 		TEST(one_bad_mark_is_survived_two_are_not),
 		TEST(damage_in_an_old_segment_costs_the_later_ones),
 		TEST(a_bad_first_header_costs_all),
-		TEST(a_bad_header_of_an_empty_log_promised_nothing),
+		TEST(a_bad_header_of_an_empty_log_loses_nothing),
 		TEST(no_good_header_and_no_id_is_refused),
 		TEST(the_log_of_another_hard_state_is_refused),
 		TEST(a_bad_later_header_costs_its_segment),
 		TEST(a_missing_segment_costs_the_later_ones),
-		TEST(the_floor_is_the_latest_promise),
+		TEST(the_floor_is_the_latest_entry_written),
 		TEST(damage_that_a_snapshot_covers_costs_nothing),
 		TEST(a_bad_header_that_a_snapshot_covers_costs_nothing),
 		TEST(a_record_in_a_wrong_place_is_damage),

@@ -1,4 +1,4 @@
-/* The promise that a storaged gives its timesyncd, and its own vote. */
+/* The guarantee that a storaged gives its timesyncd, and its own vote. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -32,7 +32,7 @@ static int64_t known_ns(struct trio *trio, uint32_t node, uint64_t unapplied)
 {
 	struct trio_node *own = &trio->nodes[node - 1];
 	struct shiftpage page = {.seq = 0};
-	struct shiftline_promise promise;
+	struct shiftline_guarantee guarantee;
 	struct cons_sample cons;
 
 	assert_int_equal(conspage_read(own->cons_page, &cons), RFS_ERR_OK);
@@ -45,9 +45,9 @@ static int64_t known_ns(struct trio *trio, uint32_t node, uint64_t unapplied)
 	own->s.shift = &page;
 	wallclocks_tick(own->s.wallclocks);
 	own->s.shift = NULL;
-	assert_true(shiftpage_read(&page, &promise));
-	assert_int_equal(promise.epoch, 1);
-	return promise.until_ts_ns - SHIFTLINE_LEAD_NS;
+	assert_true(shiftpage_read(&page, &guarantee));
+	assert_int_equal(guarantee.epoch, 1);
+	return guarantee.until_ts_ns - SHIFTLINE_LEAD_NS;
 }
 
 /* I15: an entry that is not applied yet may be an order. */

@@ -62,16 +62,16 @@ static enum rfs_err steer(struct world *w, struct filetime_order order)
 	return filetime_steer(&w->time, stamp_ns(w), &order);
 }
 
-static struct shiftline_promise promise(const struct world *w)
+static struct shiftline_guarantee guarantee(const struct world *w)
 {
-	return (struct shiftline_promise){
+	return (struct shiftline_guarantee){
 		w->epoch, stamp_ns(w) + SHIFTLINE_LEAD_NS, w->time.line};
 }
 
 static void hear(struct world *w)
 {
 	const struct timesync_clock clock = timeline(w);
-	const struct shiftline_promise told = promise(w);
+	const struct shiftline_guarantee told = guarantee(w);
 
 	(void)scale_learn(&w->scale, &clock, &told);
 }
@@ -172,7 +172,7 @@ static void the_bound_holds_and_time_rises_whatever_is_missed(void **state)
 	assert_true(widened > 1000);
 }
 
-static void a_promised_line_adds_nothing_to_the_bound(void **state)
+static void a_guaranteed_line_adds_nothing_to_the_bound(void **state)
 {
 	struct world w = new_world(1);
 
@@ -222,7 +222,7 @@ static void a_step_is_a_new_epoch_and_a_disruption(void **state)
 static void an_epoch_without_a_line_is_not_shown(void **state)
 {
 	struct world w = new_world(1);
-	const struct shiftline_promise old = promise(&w);
+	const struct shiftline_guarantee old = guarantee(&w);
 
 	(void)state;
 	assert_int_equal(show(&w).quality, TIMESYNC_UNSYNCED);
@@ -265,9 +265,9 @@ static void an_epoch_that_is_behind_does_not_set_the_page_back(void **state)
 static void a_minority_of_sources_changes_neither_line_nor_end(void **state)
 {
 	struct world w = new_world(1);
-	struct shiftline_promise told[3] = {promise(&w), promise(&w),
-					    promise(&w)};
-	struct shiftline_promise agreed;
+	struct shiftline_guarantee told[3] = {guarantee(&w), guarantee(&w),
+					      guarantee(&w)};
+	struct shiftline_guarantee agreed;
 
 	(void)state;
 	told[0].until_ts_ns = INT64_MAX;
@@ -289,8 +289,8 @@ static void any_line_from_the_network_is_harmless(void **state)
 	(void)state;
 	for (int i = 0; i < 5000; i++) {
 		const struct timesync_clock clock = timeline(&w);
-		struct shiftline_promise told = {.epoch = w.epoch};
-		uint8_t image[SHIFTLINE_PROMISE_BYTES];
+		struct shiftline_guarantee told = {.epoch = w.epoch};
+		uint8_t image[SHIFTLINE_GUARANTEE_BYTES];
 
 		told.until_ts_ns = values[between(&w, 0, 4)];
 		told.line = (struct shiftline){
@@ -301,8 +301,8 @@ static void any_line_from_the_network_is_harmless(void **state)
 			{values[between(&w, 0, 4)], values[between(&w, 0, 4)]},
 			{any_rate(&w), any_rate(&w), any_rate(&w)},
 		};
-		shiftline_promise_encode(&told, image);
-		if (!shiftline_promise_decode(
+		shiftline_guarantee_encode(&told, image);
+		if (!shiftline_guarantee_decode(
 			    (struct bytes){image, sizeof(image)}, &told))
 			continue;
 		taken += scale_learn(&w.scale, &clock, &told);
@@ -316,7 +316,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(
 			the_bound_holds_and_time_rises_whatever_is_missed),
-		cmocka_unit_test(a_promised_line_adds_nothing_to_the_bound),
+		cmocka_unit_test(a_guaranteed_line_adds_nothing_to_the_bound),
 		cmocka_unit_test(a_step_is_a_new_epoch_and_a_disruption),
 		cmocka_unit_test(an_epoch_without_a_line_is_not_shown),
 		cmocka_unit_test(

@@ -38,12 +38,12 @@ static const struct timesync_clock *host_clock(void *ctx)
 	return &clock;
 }
 
-static const struct shiftline_promise *host_promise(void *ctx)
+static const struct shiftline_guarantee *host_guarantee(void *ctx)
 {
-	static const struct shiftline_promise promise = {.epoch = 7};
+	static const struct shiftline_guarantee guarantee = {.epoch = 7};
 
 	(void)ctx;
-	return &promise;
+	return &guarantee;
 }
 
 /* The largest that there is. */
@@ -79,7 +79,7 @@ static void host_send(void *ctx, const uint8_t *packet, size_t bytes,
 static int begin(void **state)
 {
 	const struct followers_host host = {.clock = host_clock,
-					    .promise = host_promise,
+					    .guarantee = host_guarantee,
 					    .offer = host_offer,
 					    .describe = host_describe,
 					    .send = host_send};

@@ -84,7 +84,7 @@ static void a_reply_in_time_keeps_its_timeout(void **state)
 	assert_memory_equal(&attr, &lent_attr, sizeof(attr));
 }
 
-static void a_late_message_loses_only_its_promise(void **state)
+static void a_late_message_loses_only_its_timeouts(void **state)
 {
 	struct fuse_notify_inval_inode_out drop = {.ino = 5, .off = -1};
 	struct fuse_entry_out entry = lent_entry;
@@ -189,7 +189,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(a_stopped_process_sends_no_timeout),
 		TEST(a_reply_in_time_keeps_its_timeout),
-		TEST(a_late_message_loses_only_its_promise),
+		TEST(a_late_message_loses_only_its_timeouts),
 		TEST(a_late_listing_loses_all_timeouts),
 	};
 

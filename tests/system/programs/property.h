@@ -1,7 +1,7 @@
-/* Shared by the programs that test the guarantees of a mounted tree. Each
- * guarantee is named by a sentence, and is tested in a folder of its own. */
-#ifndef RAFTFS_TESTS_SYSTEM_PROGRAMS_PROMISE_H
-#define RAFTFS_TESTS_SYSTEM_PROGRAMS_PROMISE_H
+/* Shared by the programs that test the properties of a mounted tree. Each
+ * property is named by a sentence, and is tested in a folder of its own. */
+#ifndef RAFTFS_TESTS_SYSTEM_PROGRAMS_PROPERTY_H
+#define RAFTFS_TESTS_SYSTEM_PROGRAMS_PROPERTY_H
 
 #include <stdbool.h>
 #include <stdio.h>
@@ -11,18 +11,19 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-struct promise {
+struct property {
 	const char *sentence;
 	/* Runs in an empty working directory. `there` is the path of the same
 	 * directory through another node. */
 	bool (*holds)(const char *there);
 };
 
-/* Tests each guarantee in a new folder below `here`. `there` is the same
+/* Tests each property in a new folder below `here`. `there` is the same
  * directory through another node. Prints "ok: " or "not ok: " with each
  * sentence, and returns 0 if all held. */
-static inline int promises_keep(const struct promise *promises, size_t count,
-				const char *here, const char *there)
+static inline int properties_check(const struct property *properties,
+				   size_t count, const char *here,
+				   const char *there)
 {
 	int broken = 0;
 
@@ -32,13 +33,13 @@ static inline int promises_keep(const struct promise *promises, size_t count,
 		bool held;
 
 		snprintf(folder, sizeof(folder), "%s/%s", here,
-			 promises[i].sentence);
+			 properties[i].sentence);
 		snprintf(same, sizeof(same), "%s/%s", there,
-			 promises[i].sentence);
+			 properties[i].sentence);
 		held = mkdir(folder, 0755) == 0 && chdir(folder) == 0 &&
-		       promises[i].holds(same);
+		       properties[i].holds(same);
 		printf("%s: %s\n", held ? "ok" : "not ok",
-		       promises[i].sentence);
+		       properties[i].sentence);
 		fflush(stdout);
 		broken += !held;
 	}
@@ -46,7 +47,7 @@ static inline int promises_keep(const struct promise *promises, size_t count,
 }
 
 /* With attr_timeout (modes.sh), wait until the kernel asks the mount again. */
-static inline void promises_outwait_kernel(void)
+static inline void outwait_kernel(void)
 {
 	const char *mode = getenv("MOUNT_MODE");
 
@@ -55,7 +56,7 @@ static inline void promises_outwait_kernel(void)
 }
 
 /* Waits for `count` children. Returns true if all exited with status 0. */
-static inline bool promises_all_well(int count)
+static inline bool all_exit_well(int count)
 {
 	bool well = true;
 	int status;
