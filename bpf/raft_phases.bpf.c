@@ -10,7 +10,7 @@
  * Maps    raft_phases (pinned).
  * Scope   one sample for entries that were appended or applied together.
  * Cost    a trap at each point, in these two processes only.
- * Loss    one event completes at most CHAIN_MAX appends, the newest ones.
+ * Loss    one event completes at most WALK_MAX appends, the newest ones.
  */
 #include "bpf/traced.bpf.h"
 
@@ -19,8 +19,8 @@
 
 #include <bpf/usdt.bpf.h>
 
-#define APPENDS	  8192
-#define CHAIN_MAX 128
+#define APPENDS	 8192
+#define WALK_MAX 128
 
 enum phase { APPEND, SYNC, REPLICATE, COMMIT, APPLY, PHASES };
 
@@ -100,7 +100,7 @@ static __always_inline int complete(enum phase phase, __u32 who, __u64 index,
 	if (!mark)
 		return 0;
 	counted_ns = *mark;
-	for (int i = 0; i < CHAIN_MAX; i++) {
+	for (int i = 0; i < WALK_MAX; i++) {
 		const struct append *append = slot_of(index);
 
 		if (!append || append->last_index != index ||

@@ -1,4 +1,4 @@
-/* A message lies in a chain of parts, and begins where the first one's bytes
+/* A message lies in a list of parts, and begins where the first one's bytes
  * do. */
 #include "proto/arena.h"
 

@@ -97,9 +97,9 @@ static void seal(struct wal *wal, uint8_t *records, size_t bytes)
 			.offset = wal->at + at,
 		};
 
-		wal->chain = wal_record_seal(wal->chain, &place, wal->batch,
-					     at + length == bytes,
-					     records + at, length);
+		wal->sum = wal_record_seal(wal->sum, &place, wal->batch,
+					   at + length == bytes, records + at,
+					   length);
 		follow(wal, records + at);
 		at += length;
 	}
@@ -181,7 +181,7 @@ static struct wal_header next_header(const struct wal *wal)
 		.log_id = wal->log_id,
 		.seq = wal->segments[wal->segment_count - 1].seq + 1,
 		.prev_end = wal->at,
-		.prev_chain = wal->chain,
+		.prev_sum = wal->sum,
 		.last_index = wal->last_index,
 		.latest = wal->latest,
 	};
@@ -200,12 +200,12 @@ static enum rfs_err rotate(struct wal *wal)
 
 /* wal->fd has this header now, and no record. */
 static void begin_segment(struct wal *wal, const struct wal_header *header,
-			  uint32_t chain)
+			  uint32_t sum)
 {
 	wal->at = wal->durable = wal->marked = WAL_DATA_OFFSET;
 	wal->durable_latest = wal->latest;
 	wal->mark_count = 0;
-	wal->chain = chain;
+	wal->sum = sum;
 	wal->batch = 1;
 	wal->segments[wal->segment_count++] = (struct wal_segment){
 		.seq = header->seq,
@@ -234,7 +234,7 @@ enum rfs_err wal_activate_spare(struct wal *wal,
 	int fd = wal->spare_fd;
 	struct wal_segment *grown;
 	enum rfs_err err;
-	uint32_t chain;
+	uint32_t sum;
 
 	grown = reallocarray(wal->segments, wal->segment_count + 1,
 			     sizeof(*grown));
@@ -243,7 +243,7 @@ enum rfs_err wal_activate_spare(struct wal *wal,
 	wal->segments = grown;
 
 	wal_segment_name(header->seq, name);
-	wal_header_encode(header, image, &chain);
+	wal_header_encode(header, image, &sum);
 	err = name_spare(wal, name);
 	if (err == RFS_ERR_OK)
 		err = wal_pwrite(fd, image, sizeof(image), 0);
@@ -259,7 +259,7 @@ enum rfs_err wal_activate_spare(struct wal *wal,
 			&wal->segments[wal->segment_count - 1];
 
 		old->end = wal->at;
-		old->end_chain = wal->chain;
+		old->end_sum = wal->sum;
 	}
 	if (wal->fd >= 0)
 		close(wal->fd);
@@ -267,7 +267,7 @@ enum rfs_err wal_activate_spare(struct wal *wal,
 	wal->spare_fd = -1;
 	wal->spare_named = false;
 	wal->active_bytes = wal->segment_bytes;
-	begin_segment(wal, header, chain);
+	begin_segment(wal, header, sum);
 	return RFS_ERR_OK;
 }
 
@@ -283,13 +283,13 @@ enum rfs_err wal_erase(int fd, bool header)
 }
 
 enum rfs_err wal_renumber(const struct wal *wal, int fd,
-			  const struct wal_header *header, uint32_t *chain)
+			  const struct wal_header *header, uint32_t *sum)
 {
 	uint8_t image[WAL_HEADER_BYTES];
 	enum rfs_err err =
 		fsync(wal->dir_fd) == 0 ? wal_erase(fd, false) : diskerr();
 
-	wal_header_encode(header, image, chain);
+	wal_header_encode(header, image, sum);
 	if (err == RFS_ERR_OK)
 		err = wal_pwrite(fd, image, sizeof(image), 0);
 	if (err == RFS_ERR_OK && fdatasync(fd) != 0)
@@ -300,13 +300,13 @@ enum rfs_err wal_renumber(const struct wal *wal, int fd,
 static enum rfs_err finish_wrap(struct wal *wal)
 {
 	const struct wal_header header = next_header(wal);
-	uint32_t chain;
+	uint32_t sum;
 
-	if (wal_renumber(wal, wal->fd, &header, &chain) != RFS_ERR_OK)
+	if (wal_renumber(wal, wal->fd, &header, &sum) != RFS_ERR_OK)
 		return failed(wal, "reusing");
 	wal->wrapping = false;
 	wal->segment_count = 0;
-	begin_segment(wal, &header, chain);
+	begin_segment(wal, &header, sum);
 	return RFS_ERR_OK;
 }
 
@@ -345,7 +345,7 @@ struct wal_extent wal_extent_of(const struct wal *wal, size_t i)
 		.header = segment->header,
 		.log_id = wal->log_id,
 		.end = live ? wal->durable : segment->end,
-		.end_chain = live ? wal->chain : segment->end_chain,
+		.end_sum = live ? wal->sum : segment->end_sum,
 		.live = live,
 		.span = segment->span,
 	};

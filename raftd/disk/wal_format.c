@@ -42,7 +42,7 @@ void wal_header_encode(const struct wal_header *header,
 	writer_u64le(&w, header->last_index);
 	writer_u64le(&w, header->latest.index);
 	writer_u64le(&w, header->latest.term);
-	writer_u32le(&w, header->prev_chain);
+	writer_u32le(&w, header->prev_sum);
 	*sum = crc32c(0, image, writer_bytes(&w));
 	writer_u32le(&w, *sum);
 	CHECK(!w.bad);
@@ -73,7 +73,7 @@ enum rfs_err wal_header_decode(const uint8_t image[WAL_HEADER_BYTES],
 	header->last_index = reader_u64le(&r);
 	header->latest.index = reader_u64le(&r);
 	header->latest.term = reader_u64le(&r);
-	header->prev_chain = reader_u32le(&r);
+	header->prev_sum = reader_u32le(&r);
 	*sum = crc32c(0, image, (size_t)(r.at - image));
 	if (reader_u32le(&r) == *sum)
 		return version == WAL_VERSION ? RFS_ERR_OK : RFS_ERR_VERSION;
@@ -180,10 +180,10 @@ void wal_encode_reset(const struct raft_snapshot_meta *meta, uint8_t *to)
 	encode(to, WAL_RESET, 0, meta, NULL, 0);
 }
 
-uint32_t wal_record_chain(uint32_t chain, const uint8_t *record, size_t bytes)
+uint32_t wal_record_sum(uint32_t sum, const uint8_t *record, size_t bytes)
 {
-	chain = crc32c(chain, record + 4, HEAD_BATCH - 4);
-	return crc32c(chain, record + HEAD_INDEX, bytes - HEAD_INDEX);
+	sum = crc32c(sum, record + 4, HEAD_BATCH - 4);
+	return crc32c(sum, record + HEAD_INDEX, bytes - HEAD_INDEX);
 }
 
 static uint32_t place_sum(const struct wal_place *place, const uint8_t *head)
@@ -202,20 +202,20 @@ static uint32_t place_sum(const struct wal_place *place, const uint8_t *head)
 		      WAL_RECORD_HEAD_BYTES - HEAD_INDEX);
 }
 
-uint32_t wal_record_seal(uint32_t chain, const struct wal_place *place,
+uint32_t wal_record_seal(uint32_t sum, const struct wal_place *place,
 			 unsigned int batch, bool batch_ends, uint8_t *record,
 			 size_t bytes)
 {
 	struct writer w;
 
-	chain = wal_record_chain(chain, record, bytes);
+	sum = wal_record_sum(sum, record, bytes);
 	writer_init(&w, record, 4);
-	writer_u32le(&w, chain);
+	writer_u32le(&w, sum);
 	writer_init(&w, record + HEAD_BATCH, HEAD_INDEX - HEAD_BATCH);
 	writer_u16le(&w, (uint16_t)(batch % WAL_BATCHES |
 				    (batch_ends ? BATCH_ENDS : 0)));
 	writer_u32le(&w, place_sum(place, record));
-	return chain;
+	return sum;
 }
 
 bool wal_record_head(const uint8_t *at, uint64_t bytes,
@@ -223,19 +223,19 @@ bool wal_record_head(const uint8_t *at, uint64_t bytes,
 {
 	struct reader r;
 	unsigned int type, batch;
-	uint32_t sum;
+	uint32_t stored;
 
 	/* Most of what is looked at is zeros. */
 	if (bytes < WAL_RECORD_HEAD_BYTES || at[8] < WAL_ENTRY ||
 	    at[8] > WAL_RESET)
 		return false;
 	reader_init(&r, at, WAL_RECORD_HEAD_BYTES);
-	head->chain = reader_u32le(&r);
+	head->sum = reader_u32le(&r);
 	head->body_bytes = reader_u32le(&r);
 	type = reader_u8(&r);
 	head->kind = reader_u8(&r);
 	batch = reader_u16le(&r);
-	sum = reader_u32le(&r);
+	stored = reader_u32le(&r);
 	head->at.index = reader_u64le(&r);
 	head->at.term = reader_u64le(&r);
 	head->at.stamp.epoch = reader_u64le(&r);
@@ -245,5 +245,5 @@ bool wal_record_head(const uint8_t *at, uint64_t bytes,
 	head->batch_ends = (batch & BATCH_ENDS) != 0;
 	return head->body_bytes <= WAL_BODY_BYTES_MAX &&
 	       wal_record_bytes(head->body_bytes) <= bytes &&
-	       place_sum(place, at) == sum;
+	       place_sum(place, at) == stored;
 }

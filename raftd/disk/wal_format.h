@@ -1,7 +1,7 @@
 /* The layout of the log on disk, raftfs-wal(5): headers, marks and records,
  * encoded and decoded without I/O.
  *
- * A record has two checksums. The running sum (`chain`) continues that of the
+ * A record has two checksums. The running sum (`sum`) continues that of the
  * previous record, and covers all content. So nothing can be missing or changed
  * in a row of good records. The place sum covers the head, the log's id, the
  * segment and the offset. It verifies a head by itself, so the heads after
@@ -46,7 +46,7 @@ struct wal_header {
 	/* The offset at which the previous segment ended; 0 if there is
 	 * none. */
 	uint64_t prev_end;
-	uint32_t prev_chain; /* the running sum at that end */
+	uint32_t prev_sum;   /* the running sum at that end */
 	uint64_t last_index; /* the log's last index when this segment began */
 	/* The latest entry ever written before this segment began. */
 	struct raft_floor latest;
@@ -70,7 +70,7 @@ struct wal_place {
  * numbers rise by one, so a later batch proves that an earlier one was
  * durable. */
 struct wal_record {
-	uint32_t chain;
+	uint32_t sum;
 	uint32_t body_bytes;
 	enum wal_record_type type;
 	unsigned int kind;
@@ -116,13 +116,12 @@ void wal_encode_entry(const struct raft_entry *entry, uint8_t *to);
 void wal_encode_truncate(uint64_t from_index, uint8_t *to);
 void wal_encode_reset(const struct raft_snapshot_meta *meta, uint8_t *to);
 
-/* Returns the running sum of a whole record, given the running sum `chain` of
- * the previous record. */
-uint32_t wal_record_chain(uint32_t chain, const uint8_t *record,
-			  size_t bytes);
+/* Returns the running sum of a whole record, given the running sum `sum` of the
+ * previous record. */
+uint32_t wal_record_sum(uint32_t sum, const uint8_t *record, size_t bytes);
 /* Sets the batch and both checksums of a whole record. Returns the new running
  * sum. */
-uint32_t wal_record_seal(uint32_t chain, const struct wal_place *place,
+uint32_t wal_record_seal(uint32_t sum, const struct wal_place *place,
 			 unsigned int batch, bool batch_ends, uint8_t *record,
 			 size_t bytes);
 /* Decodes the head at `at`. Returns false unless the head is valid for this

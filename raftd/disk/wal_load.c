@@ -155,7 +155,7 @@ static enum rfs_err judge_header(struct wal_reading *reading,
 		image->header_fault = "the file is too short";
 	else
 		err = wal_header_decode(image->data, &image->header,
-					&image->chain);
+					&image->sum);
 	if (err == RFS_ERR_VERSION) {
 		log_error("wal: %s/%s was written by another version",
 			  wal->dir, image->name);

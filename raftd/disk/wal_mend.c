@@ -91,7 +91,7 @@ static enum rfs_err cut_segment(struct wal *wal)
 	wal->segments[end->segment].end = 0;
 	wal->at = wal->durable = wal->marked = end->offset;
 	wal->durable_latest = wal->latest;
-	wal->chain = end->chain;
+	wal->sum = end->sum;
 	wal->batch = end->batch + 1;
 	wal->sync_count += 2;
 	return fdatasync(wal->fd) == 0 ? RFS_ERR_OK : diskerr();

@@ -44,7 +44,7 @@ static void go_on(struct wal_reading *reading, const struct wal_end *end,
 static void end_before(struct wal *wal, size_t i)
 {
 	wal->segments[i - 1].end = wal->segments[i].header.prev_end;
-	wal->segments[i - 1].end_chain = wal->segments[i].header.prev_chain;
+	wal->segments[i - 1].end_sum = wal->segments[i].header.prev_sum;
 }
 
 /* Go on with the next segment. What is wrong, or NULL. */
@@ -60,7 +60,7 @@ static const char *enter_segment(struct wal_reading *reading, size_t i)
 		return image->header_fault;
 	wal->segments[i].header = *header;
 	if (i > 0 && (header->prev_end != reading->end.offset ||
-		      header->prev_chain != reading->end.chain))
+		      header->prev_sum != reading->end.sum))
 		return "a durable record has a wrong checksum";
 	if (i == 0)
 		reading->log->first_index = header->last_index + 1;
@@ -71,7 +71,7 @@ static const char *enter_segment(struct wal_reading *reading, size_t i)
 	      &(struct wal_end){
 		      .segment = i,
 		      .offset = WAL_DATA_OFFSET,
-		      .chain = image->chain,
+		      .sum = image->sum,
 		      .batch_ends = true,
 	      },
 	      header->last_index);
@@ -191,7 +191,7 @@ static enum rfs_err read_records(struct wal_reading *reading)
 				     &head))
 			return RFS_ERR_OK;
 		bytes = wal_record_bytes(head.body_bytes);
-		if (wal_record_chain(end->chain, at, bytes) != head.chain)
+		if (wal_record_sum(end->sum, at, bytes) != head.sum)
 			return RFS_ERR_OK;
 		err = apply(reading, &head, at + WAL_RECORD_HEAD_BYTES);
 		if (err == RFS_ERR_CORRUPT)
@@ -199,7 +199,7 @@ static enum rfs_err read_records(struct wal_reading *reading)
 		if (err != RFS_ERR_OK)
 			return err;
 		end->offset += bytes;
-		end->chain = head.chain;
+		end->sum = head.sum;
 		end->batch = head.batch;
 		end->batch_ends = head.batch_ends;
 	}
@@ -377,7 +377,7 @@ static enum rfs_err resume_wrap(struct wal *wal, const struct wal_known *known)
 	char name[WAL_NAME_BYTES];
 	struct wal_header header;
 	enum rfs_err err = RFS_ERR_OK;
-	uint32_t chain;
+	uint32_t sum;
 
 	if (wal->segment_count != 1 || covered.index == 0)
 		return RFS_ERR_OK;
@@ -386,15 +386,16 @@ static enum rfs_err resume_wrap(struct wal *wal, const struct wal_known *known)
 
 	if (fd < 0)
 		return RFS_ERR_OK; /* wal_load() reports it */
-	if (sectors_pread(fd, image, sizeof(image), 0) == (ssize_t)sizeof(image) &&
-	    wal_header_decode(image, &header, &chain) == RFS_ERR_OK &&
+	if (sectors_pread(fd, image, sizeof(image), 0) ==
+		    (ssize_t)sizeof(image) &&
+	    wal_header_decode(image, &header, &sum) == RFS_ERR_OK &&
 	    header.log_id == known->log_id &&
 	    header.seq + 1 == wal->segments[0].seq &&
 	    !has_own_mark(fd, header.log_id, header.seq + 1)) {
 		header.seq++;
 		header.last_index = covered.index;
 		header.latest = wal_later(header.latest, covered);
-		err = wal_renumber(wal, fd, &header, &chain);
+		err = wal_renumber(wal, fd, &header, &sum);
 	}
 	if (err != RFS_ERR_OK)
 		log_errno("wal: reusing %s/%s", wal->dir, name);

@@ -17,7 +17,7 @@ struct wal_image {
 	/* why the header is bad; NULL if it is good */
 	const char *header_fault;
 	struct wal_header header;
-	uint32_t chain; /* the header's checksum */
+	uint32_t sum; /* the header's checksum */
 };
 
 struct wal_reading {

@@ -100,7 +100,7 @@ static void begin_scan(struct wal_recall *recall, int fd,
 	recall->scanned = (struct wal_cursor){.offset = WAL_DATA_OFFSET};
 	if (sectors_pread(fd, image, sizeof(image), 0) !=
 		    (ssize_t)sizeof(image) ||
-	    wal_header_decode(image, &header, &recall->scanned.chain) !=
+	    wal_header_decode(image, &header, &recall->scanned.sum) !=
 		    RFS_ERR_OK) {
 		recall->scanned.lost = true;
 		return;

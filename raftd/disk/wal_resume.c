@@ -75,7 +75,7 @@ enum rfs_err wal_resume(struct wal_reading *reading)
 	}
 	wal->active_bytes = image->bytes;
 	wal->at = end->offset;
-	wal->chain = end->chain;
+	wal->sum = end->sum;
 	/* A batch whose end was cut off goes on with new records: see was_durable(). */
 	wal->batch = end->batch_ends ? end->batch + 1 : end->batch;
 	err = write_unproven_again(reading);

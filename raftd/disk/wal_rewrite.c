@@ -50,7 +50,7 @@ enum rfs_err wal_rewrite_header(const char *dir,
 {
 	uint8_t page[WAL_PAGE_BYTES] = { 0 };
 	enum rfs_err err;
-	uint32_t chain;
+	uint32_t sum;
 	int fd;
 
 	if (extent->header.log_id == 0)
@@ -58,15 +58,15 @@ enum rfs_err wal_rewrite_header(const char *dir,
 	fd = open_segment(dir, extent);
 	if (fd < 0)
 		return RFS_ERR_CORRUPT;
-	wal_header_encode(&extent->header, page, &chain);
+	wal_header_encode(&extent->header, page, &sum);
 	err = write_back(dir, extent, fd, page, sizeof(page), 0);
 	close(fd);
 	return err;
 }
 
-/* Does what stands at `offset` on the disk continue that chain? */
+/* Does what stands at `offset` on the disk continue that running sum? */
 static bool continues(int fd, const struct wal_extent *extent, uint64_t offset,
-		      uint32_t chain)
+		      uint32_t sum)
 {
 	const struct wal_place place = {
 		.log_id = extent->log_id,
@@ -80,7 +80,7 @@ static bool continues(int fd, const struct wal_extent *extent, uint64_t offset,
 	size_t bytes;
 
 	if (offset == extent->end)
-		return chain == extent->end_chain;
+		return sum == extent->end_sum;
 	if (sectors_pread(fd, image, sizeof(image), (off_t)offset) !=
 		    (ssize_t)sizeof(image) ||
 	    !wal_record_head(image, extent->end - offset, &place, &head))
@@ -89,7 +89,7 @@ static bool continues(int fd, const struct wal_extent *extent, uint64_t offset,
 	record = malloc(bytes);
 	if (record != NULL &&
 	    sectors_pread(fd, record, bytes, (off_t)offset) == (ssize_t)bytes)
-		fits = wal_record_chain(chain, record, bytes) == head.chain;
+		fits = wal_record_sum(sum, record, bytes) == head.sum;
 	free(record);
 	return fits;
 }
@@ -108,7 +108,7 @@ static size_t seal_until_it_fits(int fd, const struct wal_extent *extent,
 				 const struct wal_cursor *cursor,
 				 uint8_t *records, size_t bytes)
 {
-	uint32_t chain = cursor->chain;
+	uint32_t sum = cursor->sum;
 
 	for (size_t at = 0; at < bytes;) {
 		const struct wal_place place = {
@@ -120,10 +120,10 @@ static size_t seal_until_it_fits(int fd, const struct wal_extent *extent,
 
 		if (place.offset + length > extent->end)
 			return 0;
-		chain = wal_record_seal(chain, &place, cursor->batch, true,
-					records + at, length);
+		sum = wal_record_seal(sum, &place, cursor->batch, true,
+				      records + at, length);
 		at += length;
-		if (continues(fd, extent, cursor->offset + at, chain))
+		if (continues(fd, extent, cursor->offset + at, sum))
 			return at;
 	}
 	return 0;

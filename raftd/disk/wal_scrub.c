@@ -104,10 +104,10 @@ static enum rfs_err scrub_header(const char *dir, int fd,
 	struct window window = { 0 };
 	const char *fault = NULL;
 	enum rfs_err err;
-	uint32_t chain;
+	uint32_t sum;
 
 	err = read_window(fd, 0, WAL_DATA_OFFSET, WAL_DATA_OFFSET, &window);
-	wal_header_encode(&extent->header, image, &chain);
+	wal_header_encode(&extent->header, image, &sum);
 	if (err == RFS_ERR_CORRUPT ||
 	    (err == RFS_ERR_OK && window.bytes < WAL_DATA_OFFSET))
 		fault = "it cannot be read";
@@ -123,7 +123,7 @@ static enum rfs_err scrub_header(const char *dir, int fd,
 		return found(dir, extent, 0, fault);
 	*cursor = (struct wal_cursor){
 		.offset = WAL_DATA_OFFSET,
-		.chain = chain,
+		.sum = sum,
 		.last_index = extent->header.last_index,
 		.lost = extent->header.log_id == 0,
 	};
@@ -139,7 +139,7 @@ static void pass(struct wal_cursor *cursor, const struct wal_record *head,
 
 	cursor->lost = false;
 	cursor->offset += wal_record_bytes(head->body_bytes);
-	cursor->chain = head->chain;
+	cursor->sum = head->sum;
 	cursor->batch = head->batch;
 	cursor->last_index = head->type == WAL_TRUNCATE ? head->at.index - 1 :
 							  head->at.index;
@@ -168,8 +168,7 @@ static enum rfs_err judge(const struct wal_extent *extent,
 	bytes = wal_record_bytes(head->body_bytes);
 	if (bytes > left)
 		return RFS_ERR_RANGE;
-	if (cursor->lost ||
-	    wal_record_chain(cursor->chain, at, bytes) == head->chain)
+	if (cursor->lost || wal_record_sum(cursor->sum, at, bytes) == head->sum)
 		return RFS_ERR_OK;
 	return RFS_ERR_CORRUPT;
 }

@@ -21,7 +21,7 @@
 struct wal_cursor {
 	/* Offset of the next record; 0 if the header and marks come next. */
 	uint64_t offset;
-	uint32_t chain;
+	uint32_t sum;
 	uint64_t last_index; /* the log's last index at that offset */
 	unsigned int batch;
 	/* The record at `offset` is given up, so the next good head must be

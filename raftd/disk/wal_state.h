@@ -23,7 +23,7 @@ struct wal_segment {
 	/* The offset at which the records end; 0 while the segment is
 	 * active. */
 	uint64_t end;
-	uint32_t end_chain;
+	uint32_t end_sum;
 	struct wal_span span;
 };
 
@@ -33,8 +33,8 @@ struct wal_extent {
 	struct wal_header header; /* its log_id is 0 if it is not known */
 	uint64_t log_id;
 	uint64_t end;
-	uint32_t end_chain; /* the running checksum at `end` */
-	bool live;	    /* this is the active segment, which may grow */
+	uint32_t end_sum; /* the running checksum at `end` */
+	bool live;	  /* this is the active segment, which may grow */
 	struct wal_span span;
 };
 
@@ -43,7 +43,7 @@ struct wal_extent {
 struct wal_end {
 	size_t segment; /* position in wal->segments */
 	uint64_t offset;
-	uint32_t chain;
+	uint32_t sum;
 	unsigned int batch; /* of the last record */
 	bool batch_ends;
 };
@@ -68,7 +68,7 @@ struct wal {
 	uint64_t marked; /* the offset in the newest mark */
 	uint64_t mark_count;
 	uint64_t sync_count;
-	uint32_t chain;	    /* sum of the last record, or of the header */
+	uint32_t sum;	    /* sum of the last record, or of the header */
 	unsigned int batch; /* the number of the next batch */
 
 	int spare_fd; /* -1 if there is no spare */
@@ -95,11 +95,11 @@ void wal_span_follow(struct wal_span *span, enum wal_record_type type,
  * NOSPC. */
 RFS_MUST_USE enum rfs_err wal_erase(int fd, bool header);
 
-/* Empties a file that wal_wrap() has renamed, and writes its new header. *chain
+/* Empties a file that wal_wrap() has renamed, and writes its new header. *sum
  * gets the header's checksum. Errors are IO and NOSPC, and leave errno set. */
 RFS_MUST_USE enum rfs_err wal_renumber(const struct wal *wal, int fd,
 				       const struct wal_header *header,
-				       uint32_t *chain);
+				       uint32_t *sum);
 
 /* Returns the extent of segment i, as of the last sync. */
 struct wal_extent wal_extent_of(const struct wal *wal, size_t i);

@@ -194,7 +194,7 @@ static bool resume_in(const struct wal_reading *reading, size_t segment,
 	*at = (struct wal_end){
 		.segment = segment,
 		.offset = offset + wal_record_bytes(head.body_bytes),
-		.chain = head.chain,
+		.sum = head.sum,
 		.batch = head.batch,
 		.batch_ends = head.batch_ends,
 	};
@@ -213,7 +213,7 @@ bool wal_survey_resume(const struct wal_reading *reading, struct wal_end *at,
 			*at = (struct wal_end){
 				.segment = i,
 				.offset = WAL_DATA_OFFSET,
-				.chain = image->chain,
+				.sum = image->sum,
 				.batch_ends = true,
 			};
 			*last_index = image->header.last_index;

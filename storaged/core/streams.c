@@ -97,13 +97,13 @@ static bool is_better_at_follower(const struct stream *stream,
 				  uint32_t follower_count)
 {
 	const uint64_t log_bytes = totals.log_bytes - stream->before.log_bytes;
-	const uint64_t chained_bytes =
-		totals.chained_bytes - stream->before.chained_bytes;
+	const uint64_t cascaded_bytes =
+		totals.cascaded_bytes - stream->before.cascaded_bytes;
 
 	return stream->written_bytes >= SAMPLE_MIN_BYTES &&
 	       log_bytes * follower_count >=
 		       stream->written_bytes / 1000 * LOG_PERMILLE &&
-	       chained_bytes >= stream->written_bytes / 4 * 3;
+	       cascaded_bytes >= stream->written_bytes / 4 * 3;
 }
 
 bool streams_write(struct stream *stream, uint32_t bytes,

@@ -6,7 +6,7 @@
  * client/lib/core/balance.h acts on that.
  *
  * At the leader, a writer competes with the log. It is sent to a follower once
- * the peer chain has shown that the followers keep up with it (F46).
+ * the cascade has shown that the followers keep up with it (F46).
  *
  * Times are of the raw clock.
  */
@@ -19,8 +19,8 @@
 /* Counters of a node, which only grow. */
 struct streams_totals {
 	uint64_t log_bytes;
-	/* Bytes that all nodes of a peer chain have stored. */
-	uint64_t chained_bytes;
+	/* Bytes that all nodes of a cascade have stored. */
+	uint64_t cascaded_bytes;
 };
 
 /* One for each connection. Zero at first. */

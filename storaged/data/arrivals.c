@@ -175,7 +175,7 @@ static void open_onward(struct arrival *arrival,
 			const DistributedFs__ChunkPut *first)
 {
 	struct arrivals *arrivals = arrival->arrivals;
-	struct chain_route route = {.count = (uint32_t)first->n_onward};
+	struct cascade_route route = {.count = (uint32_t)first->n_onward};
 	struct put_lane *lane =
 		cluster_puts(arrivals->deps.cluster, first->onward[0]);
 
@@ -235,7 +235,7 @@ static struct arrival *begin(struct arrivals *arrivals, struct inbound *in,
 	const size_t bytes = first->mark ? first->chunk_bytes : first->data.len;
 
 	if (bytes < first->data.len || bytes > COMMAND_CHUNK_MAX_BYTES ||
-	    first->n_onward >= CHAIN_NODES_MAX) {
+	    first->n_onward >= CASCADE_NODES_MAX) {
 		reply(in, first->id, 0,
 		      &(struct put_news){.err = RFS_ERR_INVALID});
 		return NULL;

@@ -1,8 +1,8 @@
 /* Takes the chunks that peers send (peer/put_lane.h), and stores them.
  *
- * Each slice goes on to the next node of its peer chain at once, even if this
- * disk is slow or full. The answers of the later nodes return the same way,
- * each with its own hash (STORAGE.md F43).
+ * Each slice goes on to the next node of its cascade at once, even if this disk
+ * is slow or full. The answers of the later nodes return the same way, each
+ * with its own hash (STORAGE.md F43).
  */
 #ifndef RAFTFS_STORAGED_DATA_ARRIVALS_H
 #define RAFTFS_STORAGED_DATA_ARRIVALS_H

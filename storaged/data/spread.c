@@ -34,7 +34,7 @@ struct queue {
 struct receiver {
 	struct receiver *next;
 	uint32_t node;
-	struct chain_peer standing;
+	struct cascade_peer standing;
 	struct queue direct;
 	uint64_t waiting_bytes; /* in either queue */
 	uint64_t owed_bytes;	/* sent, and not answered */
@@ -48,7 +48,7 @@ struct parcel {
 	struct spread *spread;
 	struct queue *queue; /* NULL: a preview */
 	struct spread_order order;
-	struct chain_route route;
+	struct cascade_route route;
 	struct pass *pass; /* NULL: not open */
 	size_t sent_bytes;
 	int64_t opened_raw_ns;
@@ -62,9 +62,10 @@ struct spread {
 	const struct runtime *rt;
 	const struct members *members;
 	struct cluster *cluster;
-	struct chain chain;
-	struct queue chained;
-	uint64_t chained_bytes; /* that all nodes of their routes have stored */
+	struct cascade cascade;
+	struct queue cascaded;
+	uint64_t
+		cascaded_bytes; /* that all nodes of their routes have stored */
 	struct receiver *receivers;
 	struct parcel *previews;
 	uint32_t preview_count;
@@ -125,7 +126,7 @@ static void answer(struct parcel *parcel, uint32_t place, enum rfs_err err,
 	parcel->is_lost |= err != RFS_ERR_OK;
 	if (parcel->unanswered == 0 && !parcel->is_lost &&
 	    parcel->route.count > 1)
-		parcel->spread->chained_bytes += parcel->order.chunk.bytes;
+		parcel->spread->cascaded_bytes += parcel->order.chunk.bytes;
 	receiver->owed_bytes -= parcel->order.chunk.bytes;
 	if (err != RFS_ERR_CLOSED)
 		receiver->awaited_raw_ns = clock_raw_ns();
@@ -137,10 +138,10 @@ static void set_aside(struct parcel *parcel, uint32_t place)
 {
 	struct receiver *receiver = receiver_at(parcel, place);
 
-	if (!chain_is_aside(&receiver->standing, clock_raw_ns()))
-		log_debug("chain: node %u gets its copies directly",
+	if (!cascade_is_aside(&receiver->standing, clock_raw_ns()))
+		log_debug("cascade: node %u gets its copies directly",
 			  receiver->node);
-	chain_set_aside(&receiver->standing, clock_raw_ns());
+	cascade_set_aside(&receiver->standing, clock_raw_ns());
 	if (place > 0)
 		answer(parcel, place, RFS_ERR_CLOSED, NULL);
 }
@@ -162,10 +163,10 @@ static void take_news(struct parcel *parcel, uint32_t place,
 	} else if (news->kind == PUT_ANSWERED) {
 		answer(parcel, place, news->err, news->sha256);
 	} else {
-		chain_measure(&parcel->spread->chain, news->carried_bytes,
-			      now_ns - parcel->opened_raw_ns, now_ns);
+		cascade_measure(&parcel->spread->cascade, news->carried_bytes,
+				now_ns - parcel->opened_raw_ns, now_ns);
 		if (parcel->route.count > 1 && !parcel->is_lost)
-			chain_credit(&receiver_at(parcel, place)->standing);
+			cascade_credit(&receiver_at(parcel, place)->standing);
 		leave_window(parcel, place, false);
 	}
 }
@@ -177,12 +178,13 @@ static void spoil_preview(struct parcel *parcel, const struct put_news *news)
 	if (news->is_last)
 		parcel->pass = NULL;
 	if (news->kind == PUT_SLOW)
-		chain_set_aside(
+		cascade_set_aside(
 			&receiver_of(parcel->spread, news->node)->standing,
 			clock_raw_ns());
 }
 
-/* A slow first node keeps its copy, but not its room in the chain's window. */
+/* A slow first node keeps its copy, but not its room in the cascade's
+ * window. */
 static void on_news(void *ctx, const struct put_news *news)
 {
 	struct parcel *parcel = ctx;
@@ -196,7 +198,7 @@ static void on_news(void *ctx, const struct put_news *news)
 		    !(parcel->unanswered >> i & 1))
 			continue;
 		if (news->kind == PUT_SLOW &&
-		    parcel->queue == &parcel->spread->chained)
+		    parcel->queue == &parcel->spread->cascaded)
 			leave_window(parcel, i, true);
 		take_news(parcel, i, news);
 	}
@@ -210,13 +212,13 @@ static void on_news(void *ctx, const struct put_news *news)
 static bool open_pass(struct parcel *parcel)
 {
 	struct spread *spread = parcel->spread;
-	struct chain_route *route = &parcel->route;
+	struct cascade_route *route = &parcel->route;
 
 	parcel->opened_raw_ns = parcel->sent_raw_ns = clock_raw_ns();
 	if (route->count > 1)
-		chain_order(&spread->chain, runtime_self(spread->rt),
-			    runtime_leader(spread->rt, NULL), route,
-			    parcel->opened_raw_ns);
+		cascade_order(&spread->cascade, runtime_self(spread->rt),
+			      runtime_leader(spread->rt, NULL), route,
+			      parcel->opened_raw_ns);
 	struct put_lane *lane = cluster_puts(spread->cluster, route->nodes[0]);
 
 	if (!lane)
@@ -231,8 +233,8 @@ static void send_slices(struct parcel *parcel, size_t ready_bytes)
 {
 	const struct bytes all = parcel->order.data.data;
 	const size_t slice_bytes =
-		parcel->order.may_chain
-			? chain_slice_bytes(&parcel->spread->chain)
+		parcel->order.may_cascade
+			? cascade_slice_bytes(&parcel->spread->cascade)
 			: all.bytes;
 	struct loan slice = {.block = parcel->order.data.block};
 
@@ -287,7 +289,7 @@ static void end_waiting(struct queue *queue, bool sends)
 /* Chunk ids rise, so a chunk that is sent again overtakes the later ones. */
 static void enqueue(struct spread *spread, struct queue *queue,
 		    const struct spread_order *order,
-		    const struct chain_route *route)
+		    const struct cascade_route *route)
 {
 	struct parcel *parcel = malloc(sizeof(*parcel));
 	struct parcel *before = queue->waiting ? queue->waiting->prev : NULL;
@@ -306,7 +308,7 @@ static void enqueue_direct(struct spread *spread,
 			   const struct spread_order *order, uint32_t node)
 {
 	enqueue(spread, &receiver_of(spread, node)->direct, order,
-		&(struct chain_route){{node}, 1});
+		&(struct cascade_route){{node}, 1});
 }
 
 static bool has_slow_disk(const struct receiver *receiver)
@@ -314,24 +316,24 @@ static bool has_slow_disk(const struct receiver *receiver)
 	return receiver->owed_bytes >= PUT_LANE_OWED_BYTES;
 }
 
-static bool fits_chain(struct spread *spread, uint32_t node)
+static bool fits_cascade(struct spread *spread, uint32_t node)
 {
 	const struct put_lane *lane = cluster_puts(spread->cluster, node);
 	const struct receiver *receiver = receiver_of(spread, node);
 
 	return lane && !has_slow_disk(receiver) &&
-	       !chain_is_aside(&receiver->standing, clock_raw_ns());
+	       !cascade_is_aside(&receiver->standing, clock_raw_ns());
 }
 
-static struct chain_route fitting_peers(struct spread *spread)
+static struct cascade_route fitting_peers(struct spread *spread)
 {
 	const struct links *links = cluster_links(spread->cluster);
-	struct chain_route route = {.count = 0};
+	struct cascade_route route = {.count = 0};
 	const struct link *link;
 
-	for (uint32_t i = 0; i < CHAIN_NODES_MAX && (link = links_at(links, i));
-	     i++)
-		if (fits_chain(spread, link->node.id) &&
+	for (uint32_t i = 0;
+	     i < CASCADE_NODES_MAX && (link = links_at(links, i)); i++)
+		if (fits_cascade(spread, link->node.id) &&
 		    !members_is_witness(spread->members, link->node.id))
 			route.nodes[route.count++] = link->node.id;
 	return route;
@@ -339,12 +341,12 @@ static struct chain_route fitting_peers(struct spread *spread)
 
 /* Takes the nodes out of the route that need a direct copy. False: all do. */
 static bool divert(struct spread *spread, const struct spread_order *order,
-		   struct chain_route *route)
+		   struct cascade_route *route)
 {
 	uint32_t count = 0;
 
 	for (uint32_t i = 0; i < route->count; i++) {
-		if (fits_chain(spread, route->nodes[i]))
+		if (fits_cascade(spread, route->nodes[i]))
 			route->nodes[count++] = route->nodes[i];
 		else
 			enqueue_direct(spread, order, route->nodes[i]);
@@ -375,21 +377,21 @@ static void send_direct(struct spread *spread)
 			continue;
 }
 
-/* Routes are chosen late, because a peer may soon be back in the chain. */
+/* Routes are chosen late, because a peer may soon be back in the cascade. */
 static bool needs_route(struct spread *spread)
 {
 	const struct receiver *receiver;
 
 	LL_FOREACH (spread->receivers, receiver)
 		if (!receiver->direct.waiting ||
-		    fits_chain(spread, receiver->node))
+		    fits_cascade(spread, receiver->node))
 			return true;
 	return false;
 }
 
-static void send_chained(struct spread *spread)
+static void send_cascaded(struct spread *spread)
 {
-	struct queue *queue = &spread->chained;
+	struct queue *queue = &spread->cascaded;
 	struct parcel *parcel;
 	bool has_room = true;
 
@@ -417,15 +419,15 @@ static struct parcel *find_preview(const struct spread *spread,
 	return parcel;
 }
 
-/* NULL: the chain is busy, or there is none. */
+/* NULL: the cascade is busy, or there is none. */
 static struct parcel *begin_preview(struct spread *spread,
 				    const struct loan *data)
 {
-	const struct chain_route route = fitting_peers(spread);
+	const struct cascade_route route = fitting_peers(spread);
 
 	if (route.count == 0 || spread->preview_count == PREVIEWS_MAX ||
-	    spread->chained.waiting ||
-	    !flow_window_has_room(&spread->chained.window))
+	    spread->cascaded.waiting ||
+	    !flow_window_has_room(&spread->cascaded.window))
 		return NULL;
 	struct parcel *parcel = malloc(sizeof(*parcel));
 
@@ -435,7 +437,7 @@ static struct parcel *begin_preview(struct spread *spread,
 		.order = {.chunk.bytes = (uint32_t)data->data.bytes,
 			  .chunk.is_arriving = true,
 			  .data = *data,
-			  .may_chain = true},
+			  .may_cascade = true},
 		.route = route,
 	};
 	parcel->is_lost = !open_pass(parcel);
@@ -473,19 +475,19 @@ static void cancel_previews_before(struct spread *spread, int64_t sent_raw_ns)
 /* Takes the nodes that the order's preview serves out of *peers. */
 static void complete_preview(struct spread *spread,
 			     const struct spread_order *order,
-			     struct chain_route *peers)
+			     struct cascade_route *peers)
 {
 	struct parcel *parcel = find_preview(spread, order->data.data);
 
 	if (!parcel)
 		return;
-	if (parcel->is_lost || !chain_route_remove(peers, &parcel->route)) {
+	if (parcel->is_lost || !cascade_route_remove(peers, &parcel->route)) {
 		cancel_preview(spread, parcel);
 		return;
 	}
 	unlist_preview(spread, parcel);
 	parcel->order = *order;
-	parcel->queue = &spread->chained;
+	parcel->queue = &spread->cascaded;
 	send_rest(parcel);
 }
 
@@ -495,7 +497,7 @@ void spread_preview(struct spread *spread, const struct loan *data,
 	struct parcel *parcel = find_preview(spread, data->data);
 
 	CHECK(arrived_bytes < data->data.bytes);
-	if (!parcel && arrived_bytes >= chain_slice_bytes(&spread->chain) &&
+	if (!parcel && arrived_bytes >= cascade_slice_bytes(&spread->cascade) &&
 	    arrived_bytes <= data->data.bytes / 2)
 		parcel = begin_preview(spread, data);
 	if (parcel && !parcel->is_lost)
@@ -516,10 +518,10 @@ static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
 
 		if (lane)
 			put_lane_set_pace(lane,
-					  spread->chain.pace_bytes_per_sec);
+					  spread->cascade.pace_bytes_per_sec);
 	}
 	send_direct(spread);
-	send_chained(spread);
+	send_cascaded(spread);
 	cancel_previews_before(spread, clock_raw_ns() - PREVIEW_IDLE_NS);
 	bool waits = spread->previews != NULL;
 
@@ -538,16 +540,16 @@ bool spread_accepts(struct spread *spread, uint32_t node)
 }
 
 void spread_put(struct spread *spread, const struct spread_order *order,
-		const struct chain_route *peers)
+		const struct cascade_route *peers)
 {
-	struct chain_route route = *peers;
+	struct cascade_route route = *peers;
 
 	complete_preview(spread, order, &route);
 	for (uint32_t i = 0; i < route.count; i++)
 		receiver_of(spread, route.nodes[i])->waiting_bytes +=
 			order->chunk.bytes;
-	if (order->may_chain && route.count > 1)
-		enqueue(spread, &spread->chained, order, &route);
+	if (order->may_cascade && route.count > 1)
+		enqueue(spread, &spread->cascaded, order, &route);
 	else
 		for (uint32_t i = 0; i < route.count; i++)
 			enqueue_direct(spread, order, route.nodes[i]);
@@ -579,22 +581,22 @@ bool spread_keeps_up(struct spread *spread, uint32_t node)
 
 void spread_note_rival(struct spread *spread, uint32_t bytes)
 {
-	if (spread->chained.window.flight_bytes > 0)
-		chain_note_rival(&spread->chain, bytes, clock_raw_ns());
+	if (spread->cascaded.window.flight_bytes > 0)
+		cascade_note_rival(&spread->cascade, bytes, clock_raw_ns());
 }
 
-uint64_t spread_chained_bytes(const struct spread *spread)
+uint64_t spread_cascaded_bytes(const struct spread *spread)
 {
-	return spread->chained_bytes;
+	return spread->cascaded_bytes;
 }
 
 uint32_t spread_proven_peer(struct spread *spread)
 {
-	struct chain_route route = fitting_peers(spread);
+	struct cascade_route route = fitting_peers(spread);
 
-	chain_sort(runtime_self(spread->rt), &route);
+	cascade_sort(runtime_self(spread->rt), &route);
 	for (uint32_t i = 0; i + 1 < route.count; i++)
-		if (chain_is_proven(
+		if (cascade_is_proven(
 			    &receiver_of(spread, route.nodes[i])->standing))
 			return route.nodes[i];
 	return 0;
@@ -611,7 +613,7 @@ struct spread *spread_new(const struct runtime *rt,
 	spread->rt = rt;
 	spread->members = members;
 	spread->cluster = cluster;
-	flow_window_init(&spread->chained.window, &window_limits);
+	flow_window_init(&spread->cascaded.window, &window_limits);
 	ev_init(&spread->turn, on_turn);
 	spread->turn.data = spread;
 	return spread;
@@ -622,8 +624,8 @@ void spread_free(struct spread *spread)
 	struct receiver *receiver;
 
 	cancel_previews_before(spread, INT64_MAX);
-	while (spread->chained.waiting)
-		end_waiting(&spread->chained, false);
+	while (spread->cascaded.waiting)
+		end_waiting(&spread->cascaded, false);
 	while ((receiver = spread->receivers)) {
 		while (receiver->direct.waiting)
 			end_waiting(&receiver->direct, false);

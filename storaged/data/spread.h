@@ -1,8 +1,8 @@
-/* Brings the chunks of this node's uploads to its peers: along a peer chain, or
- * directly (core/copies/chain.h).
+/* Brings the chunks of this node's uploads to its peers: along a cascade, or
+ * directly (core/copies/cascade.h).
  *
- * The peer chain has one window (common/flow_window.h), which a chunk leaves
- * when it has arrived at the last node. This keeps the last node from falling
+ * The cascade has one window (common/flow_window.h), which a chunk leaves when
+ * it has arrived at the last node. This keeps the last node from falling
  * behind. Direct copies have a window for each peer, so a slow peer delays no
  * other.
  */
@@ -20,7 +20,7 @@ struct spread_order {
 	struct put_chunk chunk;
 	struct loan data;
 	const uint8_t *sha256;
-	bool may_chain;
+	bool may_cascade;
 	/* A copy that is still waiting at this raw time ends with CLOSED. The
 	 * owner may change the time. */
 	const int64_t *until_raw_ns;
@@ -44,9 +44,9 @@ bool spread_accepts(struct spread *spread, uint32_t node);
 
 /* The peers may be in any order. Chunks leave in the order of these calls. */
 void spread_put(struct spread *spread, const struct spread_order *order,
-		const struct chain_route *peers);
+		const struct cascade_route *peers);
 
-/* If the peer chain has room, sends the first arrived_bytes of a chunk that is
+/* If the cascade has room, sends the first arrived_bytes of a chunk that is
  * still arriving. spread_put() with the same memory sends the rest. Without
  * that call, the peers drop the data. */
 void spread_preview(struct spread *spread, const struct loan *data,
@@ -63,9 +63,9 @@ bool spread_keeps_up(struct spread *spread, uint32_t node);
 /* Reports that a chunk of another uploader arrives at this node. */
 void spread_note_rival(struct spread *spread, uint32_t bytes);
 
-/* Returns the total size of the chunks that all nodes of their peer chain have
+/* Returns the total size of the chunks that all nodes of their cascade have
  * stored. */
-uint64_t spread_chained_bytes(const struct spread *spread);
+uint64_t spread_cascaded_bytes(const struct spread *spread);
 /* Returns the first peer in the ring that has proved to pass chunks on fast
  * enough, or 0 if there is none. */
 uint32_t spread_proven_peer(struct spread *spread);

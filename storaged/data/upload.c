@@ -80,7 +80,7 @@ struct upload {
 	int64_t until_raw_ns;	/* lent to spread_put() */
 	uint32_t outstanding;	/* answers that will still come */
 	uint32_t piece_count;
-	size_t direct_bytes; /* its size; 0: it may use the chain */
+	size_t direct_bytes; /* its size; 0: it may use the cascade */
 	void *block;	     /* holds the data of all pieces */
 	struct piece pieces[];
 };
@@ -263,7 +263,8 @@ static void on_peer(void *ctx, uint32_t node, enum rfs_err err,
 	maybe_free(upload);
 }
 
-static void send_to_peers(struct piece *piece, const struct chain_route *peers)
+static void send_to_peers(struct piece *piece,
+			  const struct cascade_route *peers)
 {
 	struct upload *upload = piece->upload;
 	const struct spread_order order = {
@@ -275,7 +276,7 @@ static void send_to_peers(struct piece *piece, const struct chain_route *peers)
 			  .head = {piece->head.image, piece->head.image_bytes}},
 		.data = {upload->block, {piece->data, piece->bytes}},
 		.sha256 = piece->head.sha256,
-		.may_chain = upload->direct_bytes == 0,
+		.may_cascade = upload->direct_bytes == 0,
 		.until_raw_ns = &upload->until_raw_ns,
 		.answered = on_peer,
 		.ctx = piece,
@@ -385,7 +386,7 @@ static void send_copies(struct piece *piece)
 	const uint32_t self = runtime_self(deps->rt);
 	struct copy *own =
 		members_find(deps->members, self) ? copy_of(piece, self) : NULL;
-	struct chain_route peers = {.count = 0};
+	struct cascade_route peers = {.count = 0};
 
 	if (members_witnesses(deps->members) != 0)
 		call_witnesses(piece);
@@ -408,7 +409,7 @@ static void send_copies(struct piece *piece)
 			continue;
 		copy->send_count++;
 		copy->state = COPY_SENT;
-		CHECK(peers.count < CHAIN_NODES_MAX);
+		CHECK(peers.count < CASCADE_NODES_MAX);
 		peers.nodes[peers.count++] = node;
 	}
 	if (peers.count > 0)
@@ -602,7 +603,7 @@ struct upload *upload_start(struct uploads *uploads, uint64_t offset,
 
 	upload->uploads = uploads;
 	upload->deps = &uploads->deps;
-	if (!chain_is_worthwhile(bytes, uploads->direct_bytes))
+	if (!cascade_is_worthwhile(bytes, uploads->direct_bytes))
 		upload->direct_bytes = bytes;
 	uploads->direct_bytes += upload->direct_bytes;
 	DL_APPEND(uploads->under_way, upload);
@@ -630,7 +631,7 @@ void upload_preview(struct uploads *uploads, uint64_t offset,
 					   : window - offset % window;
 
 	if (data->data.bytes <= piece_bytes &&
-	    chain_is_worthwhile(data->data.bytes, 0) &&
+	    cascade_is_worthwhile(data->data.bytes, 0) &&
 	    !cache_slows_writers(uploads->deps.cache))
 		spread_preview(uploads->spread, data, arrived_bytes);
 }

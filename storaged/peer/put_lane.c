@@ -12,17 +12,17 @@
 #include "storaged/peer/pending.h"
 #include "storaged/disk/hash.h"
 
-#define LOOK_SEC       (CHAIN_LOOK_MS / 1000.)
+#define LOOK_SEC       (CASCADE_LOOK_MS / 1000.)
 #define SILENCE_MAX_NS (60 * NS_PER_SEC)
 
-_Static_assert(CHAIN_NODES_MAX == CONFIG_NODES_MAX - 1, "all peers");
+_Static_assert(CASCADE_NODES_MAX == CONFIG_NODES_MAX - 1, "all peers");
 
 struct pass {
 	struct pending_link link;
 	struct pass *prev, *next;
 	struct put_lane *lane;
 	const struct put_chunk *chunk;
-	struct chain_route route;
+	struct cascade_route route;
 	uint32_t unanswered; /* a bit for each place in the route */
 	uint32_t sent_bytes;
 	uint64_t received_before; /* of the hop */
@@ -38,7 +38,7 @@ struct put_lane {
 	struct pending ids;
 	struct pass *passes;
 	struct ev_timer look; /* runs while there are passes */
-	struct chain_hop hop;
+	struct cascade_hop hop;
 	uint64_t delivered_mark;
 	int64_t moved_raw_ns;
 	int64_t heard_raw_ns;
@@ -98,7 +98,7 @@ static void judge_peer(struct put_lane *lane)
 	struct pass *pass;
 
 	send_empty(lane, 0);
-	if (!chain_hop_is_slow(&lane->hop))
+	if (!cascade_hop_is_slow(&lane->hop))
 		return;
 	DL_FOREACH (lane->passes, pass)
 		tell(pass, 0, (struct put_news){.kind = PUT_SLOW});
@@ -148,7 +148,7 @@ void put_lane_take(struct put_lane *lane,
 }
 
 struct pass *put_lane_open(struct put_lane *lane, const struct put_chunk *chunk,
-			   const struct chain_route *route,
+			   const struct cascade_route *route,
 			   put_news_taker *take, void *ctx)
 {
 	CHECK(route->count > 0 && route->nodes[0] == lane->link->node.id);

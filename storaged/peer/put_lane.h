@@ -1,9 +1,9 @@
-/* Sends chunks to one peer, for that peer and for the nodes behind it in a peer
- * chain. The other end is storaged/data/arrivals.h.
+/* Sends chunks to one peer, for that peer and for the nodes behind it in a
+ * cascade. The other end is storaged/data/arrivals.h.
  *
  * A pass is the transfer of one chunk on this lane. It is sent in slices, which
  * alternate with the slices of other passes. The lane watches its peer
- * (core/copies/chain.h). If the peer is slow or gone, the nodes behind it get
+ * (core/copies/cascade.h). If the peer is slow or gone, the nodes behind it get
  * the answer CLOSED (STORAGE.md F44).
  */
 #ifndef RAFTFS_STORAGED_PEER_PUT_LANE_H
@@ -12,7 +12,7 @@
 #include "proto/links.h"
 #include "proto/outqueue.h"
 #include "proto/storage.pb-c.h"
-#include "storaged/core/copies/chain.h"
+#include "storaged/core/copies/cascade.h"
 
 /* The most data that an uploader leaves unanswered at one peer. */
 #define PUT_LANE_OWED_BYTES (UINT64_C(48) << 20)
@@ -74,7 +74,7 @@ int64_t put_lane_moved_ns(const struct put_lane *lane);
  * slice is sent; before that, only its fields `bytes` and is_arriving are read.
  * Returns NULL if the lane's queue is full. */
 struct pass *put_lane_open(struct put_lane *lane, const struct put_chunk *chunk,
-			   const struct chain_route *route,
+			   const struct cascade_route *route,
 			   put_news_taker *take, void *ctx);
 /* Sends the next bytes of the chunk. It calls no callback. */
 void put_lane_send(struct pass *pass, const struct loan *slice);

@@ -41,14 +41,14 @@ void crowding_note_write(const struct crowding_deps *deps,
 			 struct client *client, uint32_t bytes)
 {
 	if (client->remote == NULL || client->conn == NULL ||
-	    !chain_is_worthwhile(bytes, 0) ||
+	    !cascade_is_worthwhile(bytes, 0) ||
 	    runtime_leader(deps->rt, NULL) != runtime_self(deps->rt))
 		return;
 	DistributedFs__FileReply notice = DISTRIBUTED_FS__FILE_REPLY__INIT;
 	struct spread *spread = uploads_spread(deps->uploads);
 	const struct streams_totals totals = {
 		.log_bytes = applier_log_bytes(deps->applier),
-		.chained_bytes = spread_chained_bytes(spread),
+		.cascaded_bytes = spread_cascaded_bytes(spread),
 	};
 
 	if (streams_write(&client->stream, bytes, totals,

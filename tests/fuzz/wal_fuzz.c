@@ -39,7 +39,7 @@ int LLVMFuzzerInitialize(int *argc, char ***argv)
 }
 
 /* Make the sums right, as far as the lengths make sense. */
-static void seal(uint8_t *records, size_t bytes, uint32_t chain)
+static void seal(uint8_t *records, size_t bytes, uint32_t sum)
 {
 	size_t at = 0;
 
@@ -56,8 +56,8 @@ static void seal(uint8_t *records, size_t bytes, uint32_t chain)
 		length = wal_record_bytes(reader_u32le(&r) % 4096);
 		if (length > bytes - at)
 			return;
-		chain = wal_record_seal(chain, &place, records[at + 10],
-					true, records + at, length);
+		sum = wal_record_seal(sum, &place, records[at + 10], true,
+				      records + at, length);
 		at += length;
 	}
 }
@@ -67,16 +67,16 @@ static void write_segment(const uint8_t *data, size_t bytes)
 {
 	static uint8_t segment[WAL_DATA_OFFSET + 65536];
 	struct wal_header header = { .log_id = 5, .seq = 1 };
-	uint32_t chain;
+	uint32_t sum;
 	int fd;
 
 	if (bytes > 65536)
 		bytes = 65536;
 	memset(segment, 0, sizeof(segment));
-	wal_header_encode(&header, segment, &chain);
+	wal_header_encode(&header, segment, &sum);
 	memcpy(segment + WAL_DATA_OFFSET, data + 1, bytes - 1);
 	if (data[0] & 1)
-		seal(segment + WAL_DATA_OFFSET, bytes - 1, chain);
+		seal(segment + WAL_DATA_OFFSET, bytes - 1, sum);
 	fd = open(path, O_WRONLY | O_CREAT | O_TRUNC, 0600);
 	if (fd < 0 || write(fd, segment, sizeof(segment)) != sizeof(segment))
 		abort();

@@ -1,4 +1,4 @@
-/* Stores a value in a chain of records. The first record is written last, and
+/* Stores a value in a list of records. The first record is written last, and
  * freed first. */
 #include "client/mount/base/dir_notes.h"
 

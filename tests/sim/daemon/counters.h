@@ -6,8 +6,8 @@
 	X(FOUNDED_APART, "clusters founded with an absent node", false)        \
 	X(FOUNDED_OLD, "clusters founded by an earlier release", false)        \
 	X(CHUNKS_PUT, "chunks sent to peers", true)                            \
-	X(CHUNKS_CHAINED, "chunks that a peer had to pass on", true)           \
-	X(PEERS_ASIDE, "reports of a bad hop in a chain", true)                \
+	X(CHUNKS_CASCADED, "chunks that a peer had to pass on", true)          \
+	X(PEERS_ASIDE, "reports of a bad hop in a cascade", true)              \
 	X(CHUNKS_FETCHED, "chunks that peers asked for", true)                 \
 	X(CHUNKS_GARBLED, "chunks garbled between nodes", false)               \
 	X(CHUNKS_ROTTEN, "chunks that went bad on a disk", false)              \

@@ -250,7 +250,7 @@ static const struct daemon *count_slice(const DistributedFs__ChunkPut *slice)
 	if (slice->chunk != 0)
 		world_cover(task->world, COVER_CHUNKS_PUT);
 	if (slice->n_onward > 0)
-		world_cover(task->world, COVER_CHUNKS_CHAINED);
+		world_cover(task->world, COVER_CHUNKS_CASCADED);
 	return daemon;
 }
 

@@ -182,7 +182,7 @@ static void put_before(struct thin *thin, const char *name)
 
 	begin_put(thin, (thin->node->index + count - 1) % count, name, MIB,
 		  &thin->large);
-	expect_ok(thin->world, &thin->large, AWAY_NS, "chain-around");
+	expect_ok(thin->world, &thin->large, AWAY_NS, "cascade-around");
 }
 
 static void expect_sent_once(struct world *world)
@@ -196,12 +196,12 @@ static void expect_sent_once(struct world *world)
 		most_bytes = MAX(most_bytes, bytes);
 	}
 	if (most_bytes != MIB || all_bytes != (world->node_count - 1) * MIB)
-		world_violate(world, 0, "chain-once",
+		world_violate(world, 0, "cascade-once",
 			      "the nodes have sent %ju bytes, one of them %ju",
 			      (uintmax_t)all_bytes, (uintmax_t)most_bytes);
 }
 
-static void use_chain(struct thin *thin)
+static void use_cascade(struct thin *thin)
 {
 	struct world *world = thin->world;
 	struct daemon *daemon = daemon_of(thin->node);
@@ -209,7 +209,7 @@ static void use_chain(struct thin *thin)
 	daemon->thin_bytes_per_sec = 0;
 	put_before(thin, "granted"); /* the peers learn of its chunk ids */
 	rest(world);
-	put_before(thin, "chained");
+	put_before(thin, "cascaded");
 	world_run_until(world, world->now_ns + NS_PER_SEC);
 	expect_sent_once(world);
 
@@ -234,7 +234,7 @@ static void run_script(struct world *world, void *ctx)
 	upload(thin);
 	repair(thin);
 	work_beside(thin);
-	use_chain(thin);
+	use_cascade(thin);
 }
 
 static void *start(struct world *world)

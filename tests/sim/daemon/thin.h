@@ -7,11 +7,11 @@
  *	thin-waste    the fetches keep 0.8 of the bytes that they cause (E15)
  *	thin-peer     the others write and fetch without waiting for it (E15)
  *
- * Then the link is well again, and that node is the first peer of a peer chain.
+ * Then the link is well again, and that node is the first peer of a cascade.
  *
- *	chain-once    all nodes get an upload, and none sends it twice (F44)
- *	chain-around  an upload succeeds though that node is paused, or is full
- *	              and garbles what it passes on (F43, F44)
+ *	cascade-once    all nodes get an upload, and none sends it twice (F44)
+ *	cascade-around  an upload succeeds though that node is paused, or is
+ *	                full and garbles what it passes on (F43, F44)
  */
 #ifndef RAFTFS_TESTS_SIM_DAEMON_THIN_H
 #define RAFTFS_TESTS_SIM_DAEMON_THIN_H

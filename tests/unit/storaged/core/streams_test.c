@@ -80,14 +80,14 @@ static void one_of_two_claims_gets_a_free_place(void **state)
 }
 
 /* The totals grow by so much with each MiB. */
-static bool is_sent_away(uint64_t log_bytes, uint64_t chained_bytes,
+static bool is_sent_away(uint64_t log_bytes, uint64_t cascaded_bytes,
 			 int64_t pause_ms)
 {
 	struct stream stream = {.prev = NULL};
 
 	for (uint32_t i = 1000; i < 1200; i++) {
 		const struct streams_totals totals = {i * log_bytes,
-						      i * chained_bytes};
+						      i * cascaded_bytes};
 
 		if (streams_write(&stream, MIB, totals, 4,
 				  i * pause_ms * NS_PER_MS))
@@ -96,7 +96,7 @@ static bool is_sent_away(uint64_t log_bytes, uint64_t chained_bytes,
 	return false;
 }
 
-static void a_writer_leaves_a_busy_log_if_the_chain_keeps_up(void **state)
+static void a_writer_leaves_a_busy_log_if_the_cascade_keeps_up(void **state)
 {
 	(void)state;
 	assert_true(is_sent_away(4 * KIB, MIB, 100));
@@ -116,7 +116,7 @@ int main(void)
 		cmocka_unit_test_setup(one_of_two_claims_gets_a_free_place,
 				       reset),
 		cmocka_unit_test(
-			a_writer_leaves_a_busy_log_if_the_chain_keeps_up),
+			a_writer_leaves_a_busy_log_if_the_cascade_keeps_up),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

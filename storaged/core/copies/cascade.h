@@ -2,34 +2,34 @@
  * (STORAGE.md F43, F44). Pure: the caller passes the time of one monotonic
  * clock.
  *
- * In a peer chain, each node passes the chunk on to the next. The peer chain
- * follows the ring of node ids. Each node then sends to one peer and receives
- * from one, however many nodes upload. If no other node uploads, the uploader
- * puts the leader last instead, because that node's link also sends the log.
+ * In a cascade, each node passes the chunk on to the next. The cascade follows
+ * the ring of node ids. Each node then sends to one peer and receives from one,
+ * however many nodes upload. If no other node uploads, the uploader puts the
+ * leader last instead, because that node's link also sends the log.
  *
  * The uploader measures the pace: the best recent rate of a first hop. A hop
  * that stays far below the pace is slow. Its receiver is set aside for a while,
  * and gets its copies directly.
  *
  * A slow first peer looks like a slow link of the uploader. So now and then one
- * chunk, the probe, begins at the second peer. A probe disturbs the peer chain,
- * so probes become rare until the pace drops.
+ * chunk, the probe, begins at the second peer. A probe disturbs the cascade, so
+ * probes become rare until the pace drops.
  */
-#ifndef RAFTFS_STORAGED_CORE_COPIES_CHAIN_H
-#define RAFTFS_STORAGED_CORE_COPIES_CHAIN_H
+#ifndef RAFTFS_STORAGED_CORE_COPIES_CASCADE_H
+#define RAFTFS_STORAGED_CORE_COPIES_CASCADE_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
-#define CHAIN_NODES_MAX 8u
+#define CASCADE_NODES_MAX 8u
 
-struct chain_route {
-	uint32_t nodes[CHAIN_NODES_MAX];
+struct cascade_route {
+	uint32_t nodes[CASCADE_NODES_MAX];
 	uint32_t count;
 };
 
 /* The uploader's state. This struct and the next two are initially all zero. */
-struct chain {
+struct cascade {
 	uint64_t pace_bytes_per_sec; /* 0 if not measured yet */
 	/* after this time a lower rate replaces the pace */
 	int64_t pace_until_ns;
@@ -42,16 +42,16 @@ struct chain {
 };
 
 /* What the uploader has learned about one peer. */
-struct chain_peer {
+struct cascade_peer {
 	int64_t aside_until_ns;
 	int64_t aside_ns;
-	/* Chunks that the peer got through a peer chain since it was last set
+	/* Chunks that the peer got through a cascade since it was last set
 	 * aside. */
 	uint64_t credit_count;
 };
 
 /* The sender's state of one hop. All positions are counts of bytes. */
-struct chain_hop {
+struct cascade_hop {
 	uint64_t sent, received; /* the caller advances both */
 	uint64_t pace_bytes_per_sec;
 	/* The value of `received` at the last check, and the value that it
@@ -64,43 +64,44 @@ struct chain_hop {
 
 /* Removes the nodes of `part` from the route. Returns false, and changes
  * nothing, if one of them is not in the route. */
-bool chain_route_remove(struct chain_route *route,
-			const struct chain_route *part);
+bool cascade_route_remove(struct cascade_route *route,
+			  const struct cascade_route *part);
 
-/* Returns true if an upload of `bytes` should use a peer chain. direct_bytes is
+/* Returns true if an upload of `bytes` should use a cascade. direct_bytes is
  * the size of the other uploads that are being sent directly. */
-bool chain_is_worthwhile(uint64_t bytes, uint64_t direct_bytes);
+bool cascade_is_worthwhile(uint64_t bytes, uint64_t direct_bytes);
 
 /* Call this when a chunk of another uploader arrives while this node is
  * uploading too. */
-void chain_note_rival(struct chain *chain, uint64_t bytes, int64_t now_ns);
+void cascade_note_rival(struct cascade *cascade, uint64_t bytes,
+			int64_t now_ns);
 
 /* Sorts the peers of `self` along the ring. */
-void chain_sort(uint32_t self, struct chain_route *route);
+void cascade_sort(uint32_t self, struct cascade_route *route);
 
 /* Sorts two or more peers of `self` into the order for the next chunk. `leader`
  * is the leader's node id, or 0 if unknown. */
-void chain_order(struct chain *chain, uint32_t self, uint32_t leader,
-		 struct chain_route *route, int64_t now_ns);
+void cascade_order(struct cascade *cascade, uint32_t self, uint32_t leader,
+		   struct cascade_route *route, int64_t now_ns);
 
 /* Updates the pace: a first hop has carried `bytes` in the took_ns between the
  * start of a chunk and its arrival. */
-void chain_measure(struct chain *chain, uint64_t bytes, int64_t took_ns,
-		   int64_t now_ns);
+void cascade_measure(struct cascade *cascade, uint64_t bytes, int64_t took_ns,
+		     int64_t now_ns);
 
 /* Returns the size of the slices in which a node passes a chunk on. */
-uint64_t chain_slice_bytes(const struct chain *chain);
+uint64_t cascade_slice_bytes(const struct cascade *cascade);
 
-void chain_set_aside(struct chain_peer *peer, int64_t now_ns);
-/* Notes that a chunk has reached the peer through a peer chain. */
-void chain_credit(struct chain_peer *peer);
-/* Returns true if several chunks have reached the peer through a peer chain
- * since it was last set aside. */
-bool chain_is_proven(const struct chain_peer *peer);
-bool chain_is_aside(const struct chain_peer *peer, int64_t now_ns);
+void cascade_set_aside(struct cascade_peer *peer, int64_t now_ns);
+/* Notes that a chunk has reached the peer through a cascade. */
+void cascade_credit(struct cascade_peer *peer);
+/* Returns true if several chunks have reached the peer through a cascade since
+ * it was last set aside. */
+bool cascade_is_proven(const struct cascade_peer *peer);
+bool cascade_is_aside(const struct cascade_peer *peer, int64_t now_ns);
 
-/* Call chain_hop_is_slow() every CHAIN_LOOK_MS while the hop is in use. */
-#define CHAIN_LOOK_MS 100
-bool chain_hop_is_slow(struct chain_hop *hop);
+/* Call cascade_hop_is_slow() every CASCADE_LOOK_MS while the hop is in use. */
+#define CASCADE_LOOK_MS 100
+bool cascade_hop_is_slow(struct cascade_hop *hop);
 
 #endif

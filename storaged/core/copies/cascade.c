@@ -1,5 +1,5 @@
-/* The order of a peer chain, its pace, and the test for a slow hop. */
-#include "storaged/core/copies/chain.h"
+/* The order of a cascade, its pace, and the test for a slow hop. */
+#include "storaged/core/copies/cascade.h"
 
 #include <sys/param.h>
 
@@ -34,10 +34,10 @@
 #define SLOW_PERCENT	    40
 #define FLOOR_BYTES_PER_SEC (384 * KIB)
 
-bool chain_route_remove(struct chain_route *route,
-			const struct chain_route *part)
+bool cascade_route_remove(struct cascade_route *route,
+			  const struct cascade_route *part)
 {
-	struct chain_route rest = {.count = 0};
+	struct cascade_route rest = {.count = 0};
 
 	for (uint32_t i = 0; i < route->count; i++) {
 		bool stays = true;
@@ -53,19 +53,19 @@ bool chain_route_remove(struct chain_route *route,
 	return true;
 }
 
-bool chain_is_worthwhile(uint64_t bytes, uint64_t direct_bytes)
+bool cascade_is_worthwhile(uint64_t bytes, uint64_t direct_bytes)
 {
 	return bytes + direct_bytes > DIRECT_MAX_BYTES;
 }
 
-void chain_note_rival(struct chain *chain, uint64_t bytes, int64_t now_ns)
+void cascade_note_rival(struct cascade *cascade, uint64_t bytes, int64_t now_ns)
 {
-	if (chain_is_worthwhile(bytes, 0))
-		chain->rivals_until_ns = now_ns + RIVALS_NS;
+	if (cascade_is_worthwhile(bytes, 0))
+		cascade->rivals_until_ns = now_ns + RIVALS_NS;
 }
 
 /* The unsigned difference is the distance along the ring. */
-void chain_sort(uint32_t self, struct chain_route *route)
+void cascade_sort(uint32_t self, struct cascade_route *route)
 {
 	for (uint32_t i = 1; i < route->count; i++) {
 		const uint32_t node = route->nodes[i];
@@ -78,56 +78,58 @@ void chain_sort(uint32_t self, struct chain_route *route)
 	}
 }
 
-static void put_last(uint32_t node, struct chain_route *route)
+static void put_last(uint32_t node, struct cascade_route *route)
 {
-	if (chain_route_remove(route, &(struct chain_route){{node}, 1}))
+	if (cascade_route_remove(route, &(struct cascade_route){{node}, 1}))
 		route->nodes[route->count++] = node;
 }
 
-void chain_order(struct chain *chain, uint32_t self, uint32_t leader,
-		 struct chain_route *route, int64_t now_ns)
+void cascade_order(struct cascade *cascade, uint32_t self, uint32_t leader,
+		   struct cascade_route *route, int64_t now_ns)
 {
 	CHECK(route->count >= 2);
-	chain_sort(self, route);
-	if (now_ns >= chain->rivals_until_ns)
+	cascade_sort(self, route);
+	if (now_ns >= cascade->rivals_until_ns)
 		put_last(leader, route);
-	chain->probe_gap -= chain->probe_gap > 0;
-	if (chain->probe_gap > 0 || now_ns < chain->probe_ns)
+	cascade->probe_gap -= cascade->probe_gap > 0;
+	if (cascade->probe_gap > 0 || now_ns < cascade->probe_ns)
 		return;
-	chain->probe_gap = PROBE_GAP_CHUNKS;
-	chain->pause_ns = MIN(MAX(4 * chain->pause_ns, PROBE_NS), PROBE_MAX_NS);
-	chain->probe_ns = now_ns + chain->pause_ns;
+	cascade->probe_gap = PROBE_GAP_CHUNKS;
+	cascade->pause_ns =
+		MIN(MAX(4 * cascade->pause_ns, PROBE_NS), PROBE_MAX_NS);
+	cascade->probe_ns = now_ns + cascade->pause_ns;
 	put_last(route->nodes[0], route);
 }
 
-void chain_measure(struct chain *chain, uint64_t bytes, int64_t took_ns,
-		   int64_t now_ns)
+void cascade_measure(struct cascade *cascade, uint64_t bytes, int64_t took_ns,
+		     int64_t now_ns)
 {
 	if (bytes < SAMPLE_MIN_BYTES || took_ns <= 0)
 		return;
 	const uint64_t rate = bytes * NS_PER_SEC / (uint64_t)took_ns;
 
-	if (rate < chain->pace_bytes_per_sec && now_ns < chain->pace_until_ns)
+	if (rate < cascade->pace_bytes_per_sec &&
+	    now_ns < cascade->pace_until_ns)
 		return;
-	if (rate < chain->pace_bytes_per_sec / 2)
-		chain->probe_ns = chain->pause_ns = 0;
-	chain->pace_bytes_per_sec = rate;
-	chain->pace_until_ns = now_ns + PACE_LIFE_NS;
+	if (rate < cascade->pace_bytes_per_sec / 2)
+		cascade->probe_ns = cascade->pause_ns = 0;
+	cascade->pace_bytes_per_sec = rate;
+	cascade->pace_until_ns = now_ns + PACE_LIFE_NS;
 }
 
-uint64_t chain_slice_bytes(const struct chain *chain)
+uint64_t cascade_slice_bytes(const struct cascade *cascade)
 {
-	const uint64_t bytes = chain->pace_bytes_per_sec / 1000 * SLICE_MS;
+	const uint64_t bytes = cascade->pace_bytes_per_sec / 1000 * SLICE_MS;
 
 	return MAX(bytes - bytes % SLICE_MIN_BYTES, SLICE_MIN_BYTES);
 }
 
 /* A peer that fails again within a few chunks is set aside for twice as
  * long. */
-void chain_set_aside(struct chain_peer *peer, int64_t now_ns)
+void cascade_set_aside(struct cascade_peer *peer, int64_t now_ns)
 {
 	peer->credit_count = 0;
-	if (chain_is_aside(peer, now_ns)) {
+	if (cascade_is_aside(peer, now_ns)) {
 		peer->aside_until_ns =
 			MAX(peer->aside_until_ns, now_ns + ASIDE_MIN_NS);
 		return;
@@ -137,18 +139,18 @@ void chain_set_aside(struct chain_peer *peer, int64_t now_ns)
 	peer->aside_until_ns = now_ns + peer->aside_ns;
 }
 
-void chain_credit(struct chain_peer *peer)
+void cascade_credit(struct cascade_peer *peer)
 {
 	peer->credit_count++;
 	peer->aside_ns -= peer->aside_ns / 8;
 }
 
-bool chain_is_proven(const struct chain_peer *peer)
+bool cascade_is_proven(const struct cascade_peer *peer)
 {
 	return peer->credit_count >= PROVEN_CHUNKS;
 }
 
-bool chain_is_aside(const struct chain_peer *peer, int64_t now_ns)
+bool cascade_is_aside(const struct cascade_peer *peer, int64_t now_ns)
 {
 	return now_ns < peer->aside_until_ns;
 }
@@ -156,7 +158,7 @@ bool chain_is_aside(const struct chain_peer *peer, int64_t now_ns)
 /* Between two checks, a hop must deliver all outstanding bytes, or SLOW_PERCENT
  * of the pace. Misses are counted in checks, not in time, because this node may
  * have been paused. */
-bool chain_hop_is_slow(struct chain_hop *hop)
+bool cascade_hop_is_slow(struct cascade_hop *hop)
 {
 	const uint64_t rate = MAX(hop->pace_bytes_per_sec / 100 * SLOW_PERCENT,
 				  FLOOR_BYTES_PER_SEC);
@@ -169,6 +171,7 @@ bool chain_hop_is_slow(struct chain_hop *hop)
 	else
 		hop->miss_count++;
 	hop->start = hop->received;
-	hop->goal = MIN(hop->sent, hop->received + rate / 1000 * CHAIN_LOOK_MS);
+	hop->goal =
+		MIN(hop->sent, hop->received + rate / 1000 * CASCADE_LOOK_MS);
 	return hop->miss_count >= MISSES_MAX;
 }

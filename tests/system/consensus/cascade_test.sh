@@ -80,7 +80,7 @@ thin 4 2mbit || exit 2
 wait_until 60 passes_on_early
 ok "the nodes pass a request on while it arrives" $?
 
-# n2 is in the middle of n1's chain.
+# n2 is in the middle of n1's cascade.
 survives() { # name fault...
 	local pid
 	begin_count
@@ -95,7 +95,7 @@ survives paused pause 2 storaged
 ok "a write goes around a paused node" $?
 resume 2
 wait_until 60 sends_once rfs 1
-ok "that node returns into the chain" $?
+ok "that node returns into the cascade" $?
 survives killed crash 2
 ok "a write goes around a dead node" $?
 start 2
