@@ -133,8 +133,7 @@ static const struct shiftline_guarantee *host_guarantee(void *ctx)
 	return &daemon->shown.scale.held;
 }
 
-static void host_guaranteed(void *ctx,
-			    const struct shiftline_guarantee *guarantee)
+static void host_learn(void *ctx, const struct shiftline_guarantee *guarantee)
 {
 	struct daemon *daemon = ctx;
 
@@ -697,7 +696,7 @@ static enum rfs_err open_all(struct daemon *daemon)
 		.followed_up = host_followed_up,
 		.served = host_served,
 		.guarantee = host_guarantee,
-		.guaranteed = host_guaranteed,
+		.learn = host_learn,
 		.timed_out = host_timed_out,
 	};
 	char path[CONFIG_PATH_MAX + 32];

@@ -9,8 +9,8 @@
 #include "client/lib/session.h"
 #include "common/units.h"
 
-#define WIDTH	      8u
-#define DEPOSIT_TRIES 5u
+#define WIDTH	     8u
+#define APPEND_TRIES 5u
 
 struct raftfs_pending {
 	struct raftfs *fs; /* without a context: another thread may end it */
@@ -282,8 +282,7 @@ enum rfs_err change_write_run(struct raftfs *fs,
 {
 	enum rfs_err err = RFS_ERR_NOT_STORED;
 
-	for (size_t i = 0; i < DEPOSIT_TRIES && err == RFS_ERR_NOT_STORED;
-	     i++) {
+	for (size_t i = 0; i < APPEND_TRIES && err == RFS_ERR_NOT_STORED; i++) {
 		struct raftfs_pending *pending = change_write_begin(fs, write);
 
 		err = pending != NULL ? change_write_end(fs, pending)

@@ -33,8 +33,7 @@ void repair_start(struct raft *raft, const struct raft_floor *floor)
 	CHECK(floor->term <= raft->term);
 	raft->floor = *floor;
 	if (repair_is_active(raft))
-		raft_story(raft,
-			   "lost entries  acknowledged up to %llu of term %llu",
+		raft_story(raft, "lost entries  acked up to %llu of term %llu",
 			   (unsigned long long)floor->index,
 			   (unsigned long long)floor->term);
 }

@@ -274,8 +274,7 @@ static int64_t past_ns(const struct wallclocks *clocks,
 }
 
 /* Without a line, clock pages show the stamps. */
-static void give_guarantee(struct wallclocks *clocks,
-			   const struct query_state *state)
+static void publish(struct wallclocks *clocks, const struct query_state *state)
 {
 	struct shiftline_guarantee guarantee = {
 		.epoch = state->epoch,
@@ -596,7 +595,7 @@ void wallclocks_tick(struct wallclocks *clocks)
 
 	if (!read_state(deps, &state))
 		return;
-	give_guarantee(clocks, &state);
+	publish(clocks, &state);
 	note_pace(clocks, &state);
 	const DistributedFs__DateVote vote = read_vote(clocks, &state);
 

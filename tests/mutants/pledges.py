@@ -16,7 +16,7 @@ SIMULATED = {
     'pledge-one-clock': (PLEDGE, 'MIN(wall_ns, most_ns)', 'wall_ns'),
     'pledge-way-there': (PLEDGE, 'told[TOLD_HIGH] - t1_ns', 'told[TOLD_HIGH] - t4_ns'),
     'pledge-way-back': (PLEDGE, 'low_at(heard, t4_ns)', 'low_at(heard, t1_ns)'),
-    'pledge-raw-rate': (PLEDGE, 'rate_compose(raw_rate, rate)', 'rate'),
+    'pledge-raw-rate': (PLEDGE, 'rate_join(raw_rate, rate)', 'rate'),
 }
 WRITTEN = {
     'pledge-own-step': (WALLBOUND, 'llabs(host->step_ns)', '0'),

@@ -94,10 +94,10 @@ static struct rate_range rate_by_node(const struct timesync *t,
 	const struct timesync_clock *clock = &peer->clock;
 	int64_t spare_ppb = MAX(clock->growth_ppb - growth_ppb(t), 0);
 
-	return allow(t, rate_compose(filter_mean_rate(&peer->filter),
-				     (struct rate_range){
-					     clock->drift_ppb - spare_ppb,
-					     clock->drift_ppb + spare_ppb}));
+	return allow(t, rate_join(filter_mean_rate(&peer->filter),
+				  (struct rate_range){
+					  clock->drift_ppb - spare_ppb,
+					  clock->drift_ppb + spare_ppb}));
 }
 
 /* Takes the references' vote on the rate; returns false without a majority. A

@@ -333,7 +333,7 @@ void pledge_hear(struct pledges *pledges, const struct timesync *timeline,
 		.until_ns = t1_ns + life_ns -
 			    units_scale_ppb(life_ns, raw_rate.high_ppb),
 		.offset.high_ns = told[TOLD_HIGH] - t1_ns,
-		.rate = rate_compose(raw_rate, rate),
+		.rate = rate_join(raw_rate, rate),
 		.wall_offset_ns = told[TOLD_WALL] - t1_ns,
 	};
 	/* The upper line counts from T1, and the lower one from T4. */

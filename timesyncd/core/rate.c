@@ -36,18 +36,17 @@ struct rate_range rate_clip(struct rate_range range, int64_t limit_ppb)
 }
 
 /* (1 + a)(1 + b) - 1 */
-static int64_t compose_ppb(int64_t a_ppb, int64_t b_ppb)
+static int64_t join_ppb(int64_t a_ppb, int64_t b_ppb)
 {
 	return a_ppb + b_ppb + a_ppb * b_ppb / PPB;
 }
 
-struct rate_range rate_compose(struct rate_range second,
-			       struct rate_range third)
+struct rate_range rate_join(struct rate_range second, struct rate_range third)
 {
 	third = rate_clip(third, PPB);
-	return (struct rate_range){
-		compose_ppb(second.low_ppb, third.low_ppb) - 1,
-		compose_ppb(second.high_ppb, third.high_ppb) + 1};
+	return (struct rate_range){join_ppb(second.low_ppb, third.low_ppb) - 1,
+				   join_ppb(second.high_ppb, third.high_ppb) +
+					   1};
 }
 
 struct rate_range rate_allow(struct rate_range mean, int64_t growth_ppb,

@@ -54,8 +54,7 @@ struct rate_range rate_clip(struct rate_range range, int64_t limit_ppb);
 /* Returns the rate of a third clock against ours. `second` is the rate of a
  * second clock against ours, and `third` is that of the third clock against the
  * second. */
-struct rate_range rate_compose(struct rate_range second,
-			       struct rate_range third);
+struct rate_range rate_join(struct rate_range second, struct rate_range third);
 
 /* Returns the range for the present rate: the measured `mean`, widened by
  * growth_ppb. Leases allow an ordinary clock any rate within rho. So the result

@@ -663,7 +663,7 @@ static void on_shift(struct peer_link *link, const struct timepacket_head *head,
 
 	link->shift_nonce = 0;
 	if (shiftline_guarantee_decode(body, &guarantee))
-		peers->host.guaranteed(peers->host.ctx, &guarantee);
+		peers->host.learn(peers->host.ctx, &guarantee);
 	else
 		peers->counters.refused_other++;
 }

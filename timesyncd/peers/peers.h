@@ -59,12 +59,11 @@ struct peers_host {
 	 * exchange. */
 	void (*followed_up)(void *ctx,
 			    const struct timesync_exchange *exchange);
-	/* guarantee() gives the shift guarantee to send to peers. guaranteed()
-	 * takes the answer to peers_ask_shift(). Both may be NULL where nobody
+	/* guarantee() gives the shift guarantee to send to peers. learn() takes
+	 * the answer to peers_ask_shift(). Both may be NULL where nobody
 	 * asks. */
 	const struct shiftline_guarantee *(*guarantee)(void *ctx);
-	void (*guaranteed)(void *ctx,
-			   const struct shiftline_guarantee *guarantee);
+	void (*learn)(void *ctx, const struct shiftline_guarantee *guarantee);
 	/* Reports an exchange that the peer began and this node served. T1 and
 	 * T4 are on the peer's clock. They came with an answer of the peer,
 	 * which is reported after this call. May be NULL. */

@@ -219,7 +219,7 @@ static void learn_shift(struct tiers *tiers)
 	}
 	tiers->host.fallback->sources_lost = 2 * lacking > count;
 	if (count > 0 && scale_agreed(guarantees, count, &agreed))
-		to->guaranteed(to->ctx, &agreed);
+		to->learn(to->ctx, &agreed);
 }
 
 static void on_heard(void *ctx, uint32_t id, const struct follower_offer *offer,
