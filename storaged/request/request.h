@@ -7,6 +7,7 @@
 #include "proto/files.pb-c.h"
 #include "storaged/auth/access.h"
 #include "storaged/core/command.h"
+#include "storaged/core/copies/write_way.h"
 #include "storaged/core/session/landmarks.h"
 #include "storaged/core/streams.h"
 #include "storaged/request/meters.h"
@@ -122,9 +123,7 @@ struct request {
 	uint32_t tries;
 	/* The data was staged before, but its sync failed. */
 	bool sync_failed;
-	/* Small data becomes a chunk instead of going into the log, so that a
-	 * witness keeps up with the log (N10). */
-	bool spares_witness;
+	enum write_way way; /* how the data of a write travels */
 	struct streamed *streamed; /* server/write_groups.h; or NULL */
 	/* When the command first had to wait; 0 if it never had to. */
 	int64_t waits_since_raw_ns;

@@ -45,9 +45,9 @@
 #include "storaged/core/copies/log_limit.h"
 #include "storaged/disk/hash_lanes.h"
 
-#define TRIES_MAX 5
-#define STORE	  ((uint32_t)DISTRIBUTED_FS__WRITE_FLAG__WRITE_STORE)
-#define STORED	  ((uint32_t)DISTRIBUTED_FS__WRITE_FLAG__WRITE_STORED)
+#define TRIES_MAX      5
+#define DEPOSITS       ((uint32_t)DISTRIBUTED_FS__WRITE_FLAG__WRITE_STORE)
+#define NAMES_DEPOSITS ((uint32_t)DISTRIBUTED_FS__WRITE_FLAG__WRITE_STORED)
 
 /* A command that has to wait keeps its stored data and its user's turn for so
  * long. Then the client is told to send it again. */
@@ -68,7 +68,7 @@ struct mutations {
 	struct submit_once admitting; /* COMMAND_ADMIT_REMOVALS */
 };
 
-static void place_content(struct request *request);
+static void write_again(struct request *request, bool spares_witness);
 static submit_done on_submitted;
 static upload_done on_uploaded;
 
@@ -412,7 +412,7 @@ static void on_submitted(void *ctx, enum rfs_err err,
 	}
 	if (result->err == RFS_ERR_NOT_STORED)
 		chunk_ids_forget(deps_of(request)->chunk_ids);
-	if (result->err == RFS_ERR_BUSY && has_flag(request, STORED)) {
+	if (result->err == RFS_ERR_BUSY && has_flag(request, NAMES_DEPOSITS)) {
 		chunk_ids_forget(deps_of(request)->chunk_ids);
 		fail(request, RFS_ERR_NOT_STORED, NULL);
 		return;
@@ -420,7 +420,7 @@ static void on_submitted(void *ctx, enum rfs_err err,
 	if (result->err == RFS_ERR_BUSY && request->command->piece_count > 0 &&
 	    ++request->tries < TRIES_MAX) {
 		chunk_ids_forget(deps_of(request)->chunk_ids);
-		place_content(request);
+		write_again(request, request->way == WRITE_WAY_DIVERTED);
 		return;
 	}
 	deps_of(request)->counters->writes += result->err == RFS_ERR_OK;
@@ -552,22 +552,7 @@ static bool on_slowed(void *ctx)
 	return true;
 }
 
-static void upload_data(struct request *request, uint64_t offset)
-{
-	const DistributedFs__FileRequest *asked = request->message;
-	const struct upload_mode mode = {
-		.stages = request->streamed != NULL,
-		.is_followed = has_flag(request, STORE) && asked->may_wait,
-		.is_accepted = asked->accepted,
-		.is_repeated = request->sync_failed,
-	};
-	struct upload *upload = upload_start(deps_of(request)->uploads, offset,
-					     asked->data.data, asked->data.len,
-					     arena_held_block(asked), mode,
-					     on_uploaded, request);
-
-	upload_on_slowed(upload, on_slowed);
-}
+/* --- the data of a write --- */
 
 static void reply_receipt(struct request *request)
 {
@@ -582,11 +567,12 @@ static void reply_receipt(struct request *request)
 	request_reply(request, &reply);
 }
 
+/* The command now carries its data, or names the chunks that have it. */
 static void submit_content(struct request *request)
 {
 	if (request->streamed)
 		write_groups_staged(groups_of(request), request);
-	else if (has_flag(request, STORE))
+	else if (request->way == WRITE_WAY_DEPOSIT)
 		reply_receipt(request);
 	else
 		submit(request);
@@ -601,7 +587,7 @@ static void on_streamed(struct request *request, enum rfs_err err)
 	waste_pieces(request);
 	request->sync_failed = true;
 	if (err == RFS_ERR_NOT_STORED)
-		place_content(request);
+		write_again(request, request->way == WRITE_WAY_DIVERTED);
 	else
 		fail(request, err, NULL);
 }
@@ -618,89 +604,173 @@ static void on_uploaded(void *ctx, enum rfs_err err,
 		return;
 	}
 	waste_pieces(request);
-	if (err == RFS_ERR_NOSPC && request->spares_witness) {
-		request->spares_witness = false; /* the log may have room */
-		place_content(request);
-	} else {
+	if (err == RFS_ERR_NOSPC && request->way == WRITE_WAY_DIVERTED)
+		write_again(request, false); /* the log may have room */
+	else
 		fail_upload(request, err);
-	}
 }
 
-static bool is_small(const struct request *request)
+static void upload_data(struct request *request)
 {
-	return request->message->data.len <=
-	       MIN(deps_of(request)->rt->config->storage.inline_max_bytes,
-		   COMMAND_INLINE_MAX_BYTES);
-}
-
-/* Small data is part of the entry, unless this disk has no room for it or a
- * witness no time: then it is stored on a majority first, like large data. */
-static void place_content(struct request *request)
-{
-	const struct mutation_deps *deps = deps_of(request);
+	const DistributedFs__FileRequest *asked = request->message;
+	const bool is_deposit = request->way == WRITE_WAY_DEPOSIT;
 	struct command *command = request->command;
+	const bool is_whole = is_deposit || command->ranges.bytes > 0;
+	const struct upload_mode mode = {
+		.stages = request->streamed != NULL,
+		.is_followed = is_deposit && asked->may_wait,
+		.is_accepted = asked->accepted,
+		.is_repeated = request->sync_failed,
+	};
+
+	command->data = (struct bytes){0};
+	upload_on_slowed(upload_start(deps_of(request)->uploads,
+				      is_whole ? UPLOAD_WHOLE : command->offset,
+				      asked->data.data, asked->data.len,
+				      arena_held_block(asked), mode,
+				      on_uploaded, request),
+			 on_slowed);
+}
+
+static void hash_slices(struct request *request)
+{
+	struct mutations *mutations = request->owner;
+	struct command *command = request->command;
+	const size_t hash_count = command_slice_count(command->data.bytes);
+
+	log_limit_begin(&mutations->log_limit, command->data.bytes);
+	request->slice_hashes = calloc(hash_count, HASH_BYTES);
+	CHECK(request->slice_hashes != NULL);
+	hash_lanes_slices(command->data.data, command->data.bytes,
+			  COMMAND_SLICE_BYTES, request->slice_hashes);
+	command->slice_hashes =
+		(struct bytes){(const uint8_t *)request->slice_hashes,
+			       hash_count * HASH_BYTES};
+}
+
+/* Sends the data on request->way. */
+static void send_data(struct request *request)
+{
 	const ProtobufCBinaryData *data = &request->message->data;
+	struct command *command = request->command;
 
 	command->piece_count = 0;
-	if (data->len == 0) {
-		submit_content(request);
+	if (request->way != WRITE_WAY_INLINE &&
+	    request->way != WRITE_WAY_SLICES) {
+		upload_data(request);
 		return;
 	}
-	if (has_flag(request, STORE)) {
-		upload_data(request, UPLOAD_WHOLE);
-		return;
-	}
-	if (is_small(request) && !request->spares_witness &&
-	    !lacks_room(deps)) {
-		command->data.data = data->data;
-		command->data.bytes = data->len;
+	command->data = (struct bytes){data->data, data->len};
+	if (request->way == WRITE_WAY_SLICES)
+		hash_slices(request);
+	else if (data->len > 0)
 		hash_bytes(data->data, data->len, command->sha256);
-		submit_content(request);
-		return;
-	}
-	command->data = (struct bytes){0};
-	upload_data(request,
-		    command->ranges.bytes > 0 ? UPLOAD_WHOLE : command->offset);
+	submit_content(request);
 }
 
-/* --- data stored before the command that names it --- */
-
-/* The command only holds the piece; it is never proposed. */
-static void store_piece(struct request *request)
+/* A chunk bypasses the witness only while the connected data nodes are a
+ * majority. Otherwise the witness needs the data on any way (N10). */
+static uint64_t witness_bytes(const struct request *request)
 {
-	request->command = malloc(sizeof(*request->command));
-	CHECK(request->command != NULL);
-	*request->command = (struct command){.op = COMMAND_WRITE,
-					     .ino = request->message->ino};
-	if (request->message->is_synced || request->message->shares_syncs)
-		write_groups_add(groups_of(request), request);
-	place_content(request);
+	const struct mutation_deps *deps = deps_of(request);
+	const struct members *members = deps->members;
+
+	return members_decide(
+		       members,
+		       members_data_voters(members) &
+			       (cluster_connected(deps->cluster) |
+				members_bit(members, runtime_self(deps->rt))))
+		       ? log_budget_inline_bytes(budget_of(request))
+		       : UINT64_MAX;
 }
 
-/* Root is believed that they are stored; remote clients have signed receipts.
- */
+static struct write_facts facts_of(const struct request *request)
+{
+	const struct mutations *mutations = request->owner;
+	const struct mutation_deps *deps = &mutations->deps;
+	const DistributedFs__FileRequest *asked = request->message;
+	const bool is_deposit = has_flag(request, DEPOSITS);
+
+	return (struct write_facts){
+		.bytes = asked->data.len,
+		.is_deposit = is_deposit,
+		.is_synced = asked->is_synced,
+		.in_stream = is_deposit
+				     ? asked->is_synced || asked->shares_syncs
+				     : write_groups_is_stream(mutations->groups,
+							      request),
+		.inline_max_bytes = deps->rt->config->storage.inline_max_bytes,
+		.witness_bytes = witness_bytes(request),
+		.log_bytes = log_limit_room_bytes(&mutations->log_limit),
+		.has_room = !lacks_room(deps),
+		.has_witness = members_witnesses(deps->members) != 0,
+		.knows_slices = cluster_version(deps->cluster) >=
+					COMMAND_VERSION_SLICES &&
+				op_has_version(request->command->op,
+					       COMMAND_VERSION_SLICES),
+	};
+}
+
+/* A write of a stream joins the stream's group on any way, so that it overtakes
+ * no earlier write. */
+static void write_content(struct request *request)
+{
+	const struct write_facts facts = facts_of(request);
+
+	request->way = write_way_choose(&facts);
+	if (request->way == WRITE_WAY_DIVERTED)
+		deps_of(request)->counters->writes_diverted++;
+	if (request->way == WRITE_WAY_STAGED && !facts.in_stream)
+		request->upload_since_raw_ns = clock_raw_ns();
+	if (facts.in_stream || request->way == WRITE_WAY_STAGED ||
+	    request->way == WRITE_WAY_DIVERTED)
+		write_groups_add(groups_of(request), request);
+	send_data(request);
+}
+
+/* Sends the data again after its chunks were refused or lost. The write joins
+ * no new group, and takes no slices. */
+static void write_again(struct request *request, bool spares_witness)
+{
+	struct write_facts facts = facts_of(request);
+
+	facts.is_synced = false;
+	facts.in_stream = request->streamed != NULL;
+	facts.witness_bytes = spares_witness ? 0 : UINT64_MAX;
+	request->way = write_way_choose(&facts);
+	send_data(request);
+}
+
+/* Root is trusted to name only chunks that are stored. Remote clients have
+ * signed receipts for theirs. */
 static bool may_name_chunks(const struct request *request)
 {
 	return request->who.uid == 0 || request->client->remote;
 }
 
-/* An empty one asks whether this node can do it. */
-static void store(struct request *request)
+/* An empty deposit asks whether this node takes deposits. A deposit's command
+ * only holds the piece; it is never proposed. */
+static void deposit(struct request *request)
 {
 	const ProtobufCBinaryData *data = &request->message->data;
 	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
 
-	if (!may_name_chunks(request))
+	if (!may_name_chunks(request)) {
 		fail(request, RFS_ERR_PERM, NULL);
-	else if (data->len > COMMAND_CHUNK_MAX_BYTES)
+	} else if (data->len > COMMAND_CHUNK_MAX_BYTES) {
 		fail(request, RFS_ERR_FBIG, NULL);
-	else if (data->len == 0)
+	} else if (data->len == 0) {
 		request_reply(request, &reply);
-	else
-		store_piece(request);
+	} else {
+		request->command = malloc(sizeof(*request->command));
+		CHECK(request->command != NULL);
+		*request->command = (struct command){
+			.op = COMMAND_WRITE, .ino = request->message->ino};
+		write_content(request);
+	}
 }
 
-static void name_stored(struct request *request)
+static void name_deposits(struct request *request)
 {
 	const ProtobufCBinaryData *data = &request->message->data;
 	enum rfs_err err = !may_name_chunks(request)
@@ -714,73 +784,7 @@ static void name_stored(struct request *request)
 		submit(request);
 }
 
-/* False: the data must be stored as chunks. With inline_max = 0 the
- * administrator keeps file data out of the log. So does a witness, which would
- * have to receive it. */
-static bool put_into_log(struct request *request)
-{
-	struct mutations *mutations = request->owner;
-	const struct mutation_deps *deps = &mutations->deps;
-	const ProtobufCBinaryData *data = &request->message->data;
-	const size_t hash_count = command_slice_count(data->len);
-	struct command *command = request->command;
-
-	if (cluster_version(deps->cluster) < COMMAND_VERSION_SLICES ||
-	    !op_has_version(command->op, COMMAND_VERSION_SLICES) ||
-	    deps->rt->config->storage.inline_max_bytes == 0 ||
-	    members_witnesses(deps->members) != 0 || lacks_room(deps) ||
-	    !log_limit_take(&mutations->log_limit, data->len))
-		return false;
-	request->slice_hashes = calloc(hash_count, HASH_BYTES);
-	CHECK(request->slice_hashes != NULL);
-	hash_lanes_slices(data->data, data->len, COMMAND_SLICE_BYTES,
-			  request->slice_hashes);
-	command->piece_count = 0;
-	command->data = (struct bytes){data->data, data->len};
-	command->slice_hashes =
-		(struct bytes){(const uint8_t *)request->slice_hashes,
-			       hash_count * HASH_BYTES};
-	return true;
-}
-
-/* N10: a chunk bypasses the witness only while the data nodes are a majority.
- */
-static bool should_spare_witness(const struct request *request)
-{
-	const struct mutation_deps *deps = deps_of(request);
-
-	return is_small(request) &&
-	       request->message->data.len >
-		       log_budget_inline_bytes(budget_of(request)) &&
-	       members_decide(deps->members,
-			      members_data_voters(deps->members) &
-				      (cluster_connected(deps->cluster) |
-				       members_bit(deps->members,
-						   runtime_self(deps->rt))));
-}
-
-/* A synced write takes one sync in the log, or else two in a group. */
-static void write_content(struct request *request)
-{
-	const DistributedFs__FileRequest *asked = request->message;
-	const struct config *config = deps_of(request)->rt->config;
-
-	request->spares_witness = should_spare_witness(request);
-	deps_of(request)->counters->writes_diverted += request->spares_witness;
-	if (request->spares_witness ||
-	    write_groups_is_stream(groups_of(request), request)) {
-		write_groups_add(groups_of(request), request);
-	} else if (asked->is_synced &&
-		   asked->data.len > config->storage.inline_max_bytes) {
-		if (put_into_log(request)) {
-			submit(request);
-			return;
-		}
-		request->upload_since_raw_ns = clock_raw_ns();
-		write_groups_add(groups_of(request), request);
-	}
-	place_content(request);
-}
+/* --- the start of a change --- */
 
 /* False: the cluster's version has no such command. */
 static bool fit_version(const struct request *request)
@@ -807,8 +811,8 @@ static void perform(struct request *request)
 		fail(request, RFS_ERR_NOTSUP,
 		     "the cluster's version is too old for this; see: raftfs "
 		     "status");
-	else if (has_flag(request, STORED))
-		name_stored(request);
+	else if (has_flag(request, NAMES_DEPOSITS))
+		name_deposits(request);
 	else if (convert_has_content(request->message))
 		write_content(request);
 	else
@@ -990,8 +994,8 @@ static enum rfs_err make_command(struct request *request)
 		DistributedFs__FileRequest plain = *asked;
 
 		/* The command is the same whichever way its data comes. */
-		if (has_flag(request, STORED))
-			plain.flags &= ~STORED;
+		if (has_flag(request, NAMES_DEPOSITS))
+			plain.flags &= ~NAMES_DEPOSITS;
 		enum rfs_err err = convert_command(&plain, command);
 
 		if (drops_privileges(request))
@@ -1131,13 +1135,13 @@ void mutation_start(struct mutations *mutations, struct request *request)
 	}
 	if (request->message->data.len > 0 &&
 	    convert_has_content(request->message) &&
-	    !has_flag(request, STORED) &&
+	    !has_flag(request, NAMES_DEPOSITS) &&
 	    undo_room_delays_data(mutations->deps.undo_room)) {
 		defer_for_room(request);
 		return;
 	}
-	if (has_flag(request, STORE)) {
-		store(request);
+	if (has_flag(request, DEPOSITS)) {
+		deposit(request);
 		return;
 	}
 	request->command = malloc(sizeof(*request->command));

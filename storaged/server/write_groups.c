@@ -141,8 +141,8 @@ static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
 
 /* --- writes --- */
 
-/* A PUT or a deposit may have no inode. Their numbers count down, to meet none.
- */
+/* Returns the number that identifies the write's file. A PUT or a deposit may
+ * have no inode; its number counts down from the top, so it equals no inode. */
 static uint64_t file_of(const struct request *request)
 {
 	if (request->command->op == COMMAND_PUT)

@@ -3,10 +3,10 @@
 MUTANTS = {
     'stored-grants-kept': ('storaged/server/mutation.c',
                            'if (result->err == RFS_ERR_BUSY && '
-                           'has_flag(request, STORED)) { '
+                           'has_flag(request, NAMES_DEPOSITS)) { '
                            'chunk_ids_forget(deps_of(request)->chunk_ids);',
                            'if (result->err == RFS_ERR_BUSY && '
-                           'has_flag(request, STORED)) {'),
+                           'has_flag(request, NAMES_DEPOSITS)) {'),
     'stored-unchecked': ('storaged/auth/receipts.c',
                          'return command_check(command);',
                          'return RFS_ERR_OK;'),

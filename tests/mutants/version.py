@@ -9,7 +9,7 @@ MUTANTS = {
     'version-absent-agrees': (VERSION, 'MIN(format, known)', 'known ? MIN(format, known) : format'),
     'version-old-agrees': (VERSION, 'MIN(format, known)', 'known ? format : 0'),
     'version-never-rises': (VERSION, 'MIN(format, known)', 'MIN(FORMAT_OLDEST, known)'),
-    'version-slices-early': (MUTATION, 'cluster_version(deps->cluster) < COMMAND_VERSION_SLICES', 'false'),
+    'version-slices-early': (MUTATION, 'cluster_version(deps->cluster) >= COMMAND_VERSION_SLICES', 'true'),
     'version-empty-is-new': (VERSION,
                              'read_barrier_pass(version->read_barrier, NULL, 0, on_fresh, version);',
                              'on_fresh(version, RFS_ERR_OK);'),

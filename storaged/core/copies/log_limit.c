@@ -49,13 +49,17 @@ static void raise_to(struct log_limit *limit, uint64_t bytes,
 		MAX(limit->bytes, MIN(bytes, GROWTH_MAX * measured_bytes));
 }
 
-bool log_limit_take(struct log_limit *limit, uint64_t bytes)
+uint64_t log_limit_room_bytes(const struct log_limit *limit)
 {
-	if (bytes > limit->bytes ||
-	    limit->flying_bytes + bytes > FLYING_LIMITS * limit->bytes)
-		return false;
+	const uint64_t all_bytes = FLYING_LIMITS * limit->bytes;
+
+	return MIN(limit->bytes,
+		   all_bytes - MIN(all_bytes, limit->flying_bytes));
+}
+
+void log_limit_begin(struct log_limit *limit, uint64_t bytes)
+{
 	limit->flying_bytes += bytes;
-	return true;
 }
 
 /* A single late entry proves little: a checkpoint may have delayed it. */

@@ -11,8 +11,8 @@
 #include <stdint.h>
 
 struct log_limit {
-	uint64_t bytes;
-	uint64_t flying_bytes;
+	uint64_t bytes;	       /* the limit for the data of one write */
+	uint64_t flying_bytes; /* data of the writes that have not ended */
 	int64_t commit_ns; /* duration of the latest commit of a short entry */
 	/* Rises with each late entry, and falls with each entry in time. */
 	uint32_t lateness;
@@ -20,9 +20,11 @@ struct log_limit {
 
 struct log_limit log_limit_initial(void);
 
-/* Returns true if a write of this size should go into the log. The caller must
- * then call log_limit_end(). */
-bool log_limit_take(struct log_limit *limit, uint64_t bytes);
+/* Returns the size of the largest write that should go into the log now. */
+uint64_t log_limit_room_bytes(const struct log_limit *limit);
+
+/* Report that a write of this size enters the log, and that it has ended. */
+void log_limit_begin(struct log_limit *limit, uint64_t bytes);
 void log_limit_end(struct log_limit *limit, uint64_t bytes, int64_t took_ns);
 
 /* Reports how long the commit of a short entry took. */

@@ -17,7 +17,8 @@ static unsigned int logged_percent(struct log_limit *limit, int64_t sync_ms,
 	unsigned int count = 0;
 
 	for (int i = 0; i < 100; i++) {
-		if (log_limit_take(limit, MIB)) {
+		if (log_limit_room_bytes(limit) >= MIB) {
+			log_limit_begin(limit, MIB);
 			log_limit_end(limit, MIB, sync_ns + 3 * link_ns);
 			count++;
 		} else {
@@ -45,9 +46,10 @@ static void many_writers_do_not_flood_the_log(void **state)
 	struct log_limit limit = log_limit_initial();
 
 	(void)state;
-	assert_true(log_limit_take(&limit, limit.bytes));
-	assert_true(log_limit_take(&limit, limit.bytes));
-	assert_false(log_limit_take(&limit, limit.bytes));
+	log_limit_begin(&limit, limit.bytes);
+	assert_int_equal(log_limit_room_bytes(&limit), limit.bytes);
+	log_limit_begin(&limit, limit.bytes);
+	assert_int_equal(log_limit_room_bytes(&limit), 0);
 }
 
 int main(void)
