@@ -1,8 +1,9 @@
 /* The file data_dir/raftd/time: what raftd knows of cluster time, for its next
  * start (struct raft_memo).
  *
- * It is written in place and never synced: a newer memo only makes the next
- * timeline more exact, and a missing or damaged file is ignored.
+ * It is written in place, and synced only after a step of the wall clock.
+ * Otherwise a newer memo only makes the next timeline more exact. A missing or
+ * damaged file is ignored.
  *
  *	u32 magic, u32 version, u32 hash of the boot, u32 trust, u32 carried,
  *	u64 epoch, i64 steady, i64 low, i64 high, i64 age, i64 wall lead,
