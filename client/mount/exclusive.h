@@ -1,5 +1,6 @@
-/* -o exclusive, and the requests of volume drivers (rules F39 and F40,
- * SERVICES.md). client/lib/owner.h guards the sessions, and stopped.h acts
+/* -o exclusive, which makes a mount the only owner of its root directory, and
+ * the requests of volume drivers (rules F39 and F40, SERVICES.md).
+ * client/lib/owner.h confirms the ownership in each session, and stopped.h acts
  * once the mount has stopped. */
 #ifndef RAFTFS_CLIENT_MOUNT_EXCLUSIVE_H
 #define RAFTFS_CLIENT_MOUNT_EXCLUSIVE_H
@@ -10,36 +11,39 @@
 struct exclusive {
 	struct mount *mount;
 	struct worker_thread thread;
-	/* The session in which the root was taken before mount(2). No change is
-	 * sent in it. */
+	/* The session in which the mount became the owner of its root, before
+	 * mount(2); 0 once it has ended. No change is sent in this session. */
 	uint64_t first_session;
 	/* The cluster has confirmed the ownership for this process's
 	 * session. */
 	bool is_confirmed;
 };
 
-/* Every process calls this once it knows the root, before it has a session. */
+/* Each process of the mount calls this once it knows the root directory, and
+ * before it has a session. */
 void exclusive_init(struct exclusive *exclusive, struct mount *mount);
 
-/* Makes a new mount the owner of its root, and starts no thread. It waits until
- * the session of another owner has ended or is renewed. Prints what fails, and
- * returns an exit status. */
+/* Makes a new mount the owner of its root, and starts no thread. If the root
+ * has another owner, this waits until that owner's session ends, or fails when
+ * that session is renewed. Prints any error, and returns an exit status. */
 int exclusive_take(struct exclusive *exclusive, const char *dir);
 
 /* Like exclusive_take(), for a stopped mount, through a separate connection
- * `fs`. The mount gets a new token, which its next session must confirm.
- * Returns LOCKED if another owner is alive. */
+ * `fs`. The mount gets a new token of ownership, which its next session must
+ * confirm. Returns LOCKED if another owner is alive. */
 RFS_MUST_USE enum rfs_err exclusive_take_again(struct raftfs *fs);
 
-/* Starts the thread, so call it only after fork(2). */
+/* Starts the thread that confirms the ownership for the mount's session, so
+ * call it only after fork(2). */
 void exclusive_start(struct exclusive *exclusive);
 
-/* Answers the control request MOUNTCTL_VOLUME. `verb` is the text after that
- * word. */
+/* Answers a volume driver's control request. `verb` is the request's text after
+ * its first word, MOUNTCTL_VOLUME. */
 void exclusive_answer(struct exclusive *exclusive, const char *verb,
 		      char reply[MOUNTCTL_TEXT_BYTES]);
 
-/* Also works on a struct that is all zero. */
+/* Stops the thread, and ends first_session. Also works on a struct that is all
+ * zero. */
 void exclusive_fini(struct exclusive *exclusive);
 
 #endif

@@ -13,11 +13,11 @@
 uint64_t opens_add(const struct mountstate_open *open);
 void opens_remove(uint64_t handle);
 
-/* No handle so far is above this number, and all later ones are. */
+/* Returns the newest handle so far. All later handles are greater. */
 uint64_t opens_last_handle(void);
 
-/* Returns NULL if the handle is closed. That happens only when a RELEASE is
- * repeated after a restart. */
+/* Returns the handle's record, or NULL if the handle is closed. A closed handle
+ * occurs only when a RELEASE is repeated after a restart. */
 struct mountstate_open *opens_find(uint64_t handle);
 
 static inline void *opens_object(uint64_t handle)
@@ -31,13 +31,14 @@ static inline void *opens_object(uint64_t handle)
  * may be closing it. Returns false if the handle is closed. */
 bool opens_describe(uint64_t handle, uint64_t *ino, int32_t *opener);
 
-/* Calls visit() for each description. None is removed meanwhile. */
+/* Calls visit() for each open file description. No description is removed until
+ * this function returns. */
 void opens_visit(void (*visit)(void *ctx, struct mountstate_open *open),
 		 void *ctx);
 
 /* Call after requests_resume(). Removes the records of opens to which the
- * kernel got no reply. The caller then makes an object for each remaining
- * record. */
+ * kernel got no reply. The caller then sets `object` in each remaining record.
+ */
 void opens_resume(void);
 
 #endif

@@ -1,5 +1,7 @@
-/* The thread that polls for recalls of all kinds (core/recall.h). It only
- * passes them on, so a slow return holds up no other kind. */
+/* The thread that polls the node for recalls: requests that this mount return a
+ * delegation or lease (core/recall.h). The thread only passes each recall to
+ * the module concerned, so a slow return does not delay recalls of other kinds.
+ */
 #ifndef RAFTFS_CLIENT_MOUNT_BASE_RECALL_LISTENER_H
 #define RAFTFS_CLIENT_MOUNT_BASE_RECALL_LISTENER_H
 
@@ -10,20 +12,20 @@
 /* A module that holds one kind of delegation or lease. The listener's thread
  * calls these functions without any lock, and they must not block. */
 struct recall_holder {
-	/* May the session have something that can be recalled? */
+	/* Returns true while the session may have a delegation or lease of this
+	 * kind, so that the listener must poll for it. */
 	bool (*listens)(void *ctx);
-	/* Called for a notice that recalls something. The node would repeat the
-	 * notice at once, so this kind of recall is left out of the poll for
-	 * the returned time in ns, or until recall_listener_wake() is called
-	 * for it. */
+	/* Called for each recall. Returns a pause in ns. The listener does not
+	 * poll for this kind during the pause, because the node would repeat
+	 * the recall at once. recall_listener_wake() ends the pause early. */
 	int64_t (*heard)(void *ctx, const struct recall_notice *notice);
 	void *ctx;
 };
 
 struct recall_listener {
 	struct raftfs *fs;
-	/* Each module sets its own entry, before any module calls
-	 * recall_listener_wake(). */
+	/* The callbacks for each kind of recall. Each module sets its own
+	 * entry, before any module calls recall_listener_wake(). */
 	struct recall_holder holders[RECALL_KINDS];
 	struct worker_thread thread;
 	_Atomic bool is_woken[RECALL_KINDS];
@@ -31,15 +33,17 @@ struct recall_listener {
 	/* Only the listener's thread uses the remaining fields. */
 	int64_t rests_until_raw_ns[RECALL_KINDS];
 	struct recall_polls polls;
-	/* The call of each poll, at the same index as in `polls`. */
+	/* The requests that carry the polls. A poll has the same index here as
+	 * in `polls`. */
 	struct channel_group group;
 };
 
 void recall_listener_init(struct recall_listener *listener, struct raftfs *fs);
 
-/* Call when listens() has become true, or a recall is answered. It takes the
- * channel's lock. The first call starts the thread, so it must come after
- * fork(2). */
+/* Makes the thread poll for this kind of recall again. Call it when the
+ * holder's listens() has become true, or when the holder has answered a recall.
+ * It takes the channel's lock. The first call starts the thread, so it must
+ * come after fork(2). */
 void recall_listener_wake(struct recall_listener *listener,
 			  enum recall_kind kind);
 

@@ -2,9 +2,10 @@
  * and P2, MOUNT.md).
  *
  * The kernel hands each request out once, and its program waits until some
- * process replies. So the kernel copies each request straight into the shared
- * state, and the next process repeats it. A record of its progress keeps a
- * change from happening twice.
+ * process replies. So each request is read straight into the shared state,
+ * which is memory that outlives this process. After a crash or an upgrade, the
+ * mount's next process repeats the request. A record of the request's progress
+ * keeps a change from happening twice.
  *
  * Thread-safe.
  */
@@ -24,30 +25,33 @@
  * have a handler for it, without SA_RESTART. */
 #define REQUESTS_WAKE_SIGNAL SIGURG
 
-/* Replaces read(2) on /dev/fuse. Blocks during a pause, and returns requests
- * that must be repeated before new ones. libfuse passes an operation the
- * caller's pid but not the request's id. So this function replaces the pid in
- * the header by a tag for requests_find(). */
+/* Replaces read(2) on /dev/fuse. Blocks while requests_pause() is in effect.
+ * Requests that must be repeated are returned before new ones. libfuse passes
+ * an operation the caller's pid but not the request's id. So this function
+ * replaces the pid in the header by a tag for requests_find(). */
 ssize_t requests_read(int fd, void *buffer, size_t room);
 
 /* The context of a request; valid until the reply. */
 struct request_info {
 	uint64_t id;
 	struct asker caller;
-	/* The progress of the change that the request asks for. */
+	/* How far the change that the request asks for has got. This survives a
+	 * crash, so that the change is not made twice. */
 	struct saved_call *saved;
 	/* The data of a long WRITE; NULL if the data is in libfuse's buffer. */
 	const char *long_data;
 };
 
-/* Only requests that get a reply have a tag. */
+/* Returns the request with this tag, which requests_read() has put in place of
+ * the caller's pid. Only requests that get a reply have a tag. */
 const struct request_info *requests_find(pid_t tag);
 
-/* Does this thread read requests? */
+/* Returns true if the calling thread is one of those that read FUSE requests.
+ */
 bool requests_is_worker(void);
 
-/* Copies the headers of unanswered requests, but not of reads and of waits for
- * a lock. Returns their number, at most `room`. */
+/* Copies the headers of unanswered requests, except for READ and SETLKW, into
+ * `heads`. Returns their number, at most `room`. */
 struct fuse_in_header;
 size_t requests_list(struct fuse_in_header *heads, size_t room);
 
@@ -78,20 +82,22 @@ ssize_t requests_reply(int fd, struct iovec *parts, int count);
 /* Postpones a request that waits for another host's delegation, so that it
  * keeps no worker busy (M11). The request gets no reply now, and
  * requests_read() returns it again later, or at once if its program is asked to
- * end. The caller must then free libfuse's record without a reply. */
+ * end. After this call, the caller must free libfuse's fuse_req_t without a
+ * reply. */
 void requests_set_aside(uint64_t id, bool is_interrupted);
 
-/* --- a pause, for a hand-over --- */
+/* --- a pause, to hand the mount over to a new process --- */
 
-/* Read no requests until that time; 0 ends the pause. */
+/* Stops reading requests from the kernel until this raw time. 0 ends the pause.
+ */
 void requests_pause(int64_t until_raw_ns);
 
 /* During a pause: read one more request, if the kernel has one. */
 void requests_admit_one(void);
 
-/* During a pause: returns true if no thread is reading, and all unanswered
- * requests are of the kinds that may wait for long and can be repeated. Call it
- * repeatedly until it returns true. */
+/* During a pause: returns true if no thread is reading, and the only unanswered
+ * requests are those that the next process can repeat: READ, SETLKW, and
+ * requests that were set aside. Call it repeatedly until it returns true. */
 bool requests_are_quiet(void);
 
 /* Makes the pause last until the next requests_pause(). Returns false if the
@@ -100,7 +106,8 @@ RFS_MUST_USE bool requests_seal(void);
 
 /* --- in the next process --- */
 
-/* Can a thread of this dead process still take or answer a request? */
+/* Returns true if a thread of this dying mount process still exists, and so may
+ * still read or answer a request. */
 bool requests_are_touched_by(pid_t process);
 
 struct requests_resumed {
@@ -108,10 +115,10 @@ struct requests_resumed {
 	unsigned int failed;
 };
 
-/* Deals with the requests that the previous process left unanswered. `fs`
- * continues that process's session, and is used to ask for the outcomes of
- * changes. If the session could not be continued, `fs` is NULL, and those
- * changes fail with EIO. */
+/* Repeats or fails each request that the mount's previous process left
+ * unanswered. `fs` continues that process's session, and is used to ask for the
+ * outcomes of changes. If the session could not be continued, `fs` is NULL, and
+ * those changes fail with EIO. */
 struct raftfs;
 struct requests_resumed requests_resume(int fd, bool has_crashed,
 					struct raftfs *fs);
@@ -125,8 +132,8 @@ bool requests_was_unanswered(uint64_t id);
 struct saved_call *requests_find_left(uint64_t id);
 
 /* Refuses all changes from this thread of a dead mount process, as long as the
- * thread exists. The thread was replaying events for inotify, which must never
- * change a file (W3). */
+ * thread exists. The thread was imitating other hosts' changes by system calls,
+ * to raise inotify events. Those calls must never really change a file (W3). */
 void requests_distrust(pid_t process, pid_t thread);
 
 #endif

@@ -1,5 +1,6 @@
 /* Copies of the changes that were acknowledged to programs, but that the
- * cluster may lack: cached writes, and the outbox (rule P3, MOUNT.md).
+ * cluster may lack: cached writes, and the outbox of changes made under a
+ * directory delegation (rule P3, MOUNT.md).
  *
  * They lie in the shared state, each with a checksum, so the next process can
  * send them. Each copy belongs to a list. The list's owner keeps the list's
@@ -14,7 +15,8 @@
 #include "client/mount/base/mountstate.h"
 #include "common/bytes.h"
 
-/* The id of the outbox's list. That of a file's list is its inode number. */
+/* The id of the list of changes made under a directory delegation (the outbox).
+ * The list of a file's cached writes has the file's inode number as its id. */
 #define SAVED_CHANGES_OUTBOX 0u
 
 #define SAVED_CHANGES_DATA_BYTES_MAX (1024u * 1024)
@@ -27,7 +29,8 @@ struct saved_changes_list {
 };
 
 struct saved_changes_new {
-	/* The owner's header; at most MOUNTSTATE_CHANGE_HEAD_BYTES. */
+	/* A header whose format the list's owner defines; at most
+	 * MOUNTSTATE_CHANGE_HEAD_BYTES. */
 	struct bytes head;
 	struct bytes data;
 	uint64_t fence;
@@ -43,11 +46,13 @@ struct saved_changes_new {
 void saved_changes_start(void);
 void saved_changes_stop(void);
 
-/* Returns false if saved_changes_add() may fail. The caller should then wait
- * until other changes have been dropped. */
+/* Returns true if there is room for further changes. After false,
+ * saved_changes_add() may fail, and the caller should wait until other changes
+ * have been dropped. */
 bool saved_changes_have_room(void);
 
-/* Returns NULL if there is no room for the copy. */
+/* Saves a copy of the change, and returns that copy; NULL if there is no room.
+ */
 struct mountstate_change *
 saved_changes_add(struct saved_changes_list list,
 		  const struct saved_changes_new *change);
@@ -57,12 +62,14 @@ struct bytes saved_changes_data(const struct mountstate_change *change);
 
 bool saved_changes_exist(void);
 
-/* --- the last contact before the saved changes (P8) --- */
+/* --- the last contact with the cluster before the saved changes (P8) --- */
 
-/* Records that an answer has shown the cluster's file time to be at least
- * file_ns. The value applies only to changes that begin later. With is_present,
- * file_ns is the time of the answer itself; it then also replaces a higher
- * value from before the date was stepped back. */
+/* Records that an answer has shown the cluster's file time (its clock for
+ * timestamps of files) to be at least file_ns. The value becomes the last
+ * contact when a change is next saved while no other saved change exists.
+ * is_present says that file_ns is the time of the answer itself. file_ns then
+ * also replaces a value that is over a second higher, because the date was
+ * stepped back. */
 void saved_changes_hear(int64_t file_ns, bool is_present);
 
 /* Records that the cluster has committed a delegated change with this file
@@ -70,7 +77,7 @@ void saved_changes_hear(int64_t file_ns, bool is_present);
 void saved_changes_confirm(int64_t file_ns);
 
 /* Returns the file time of the last contact with the cluster; 0 if unknown. Any
- * change by others that the mount may have missed has a later ctime. */
+ * change by another client that the mount may have missed has a later ctime. */
 int64_t saved_changes_contact_ns(void);
 
 /* --- when nothing can be sent any more (P8) --- */
@@ -81,8 +88,8 @@ int64_t saved_changes_contact_ns(void);
 void saved_changes_keep(void);
 bool saved_changes_are_kept(void);
 
-/* On a stopped mount, keeps dirty pages of a mapping as a change. The head of
- * that change is the offset, padded with zeros. */
+/* On a stopped mount, keeps dirty pages of a mapping as a saved change. The
+ * `head` of that change is the file offset, padded with zeros. */
 void saved_changes_keep_pages(uint64_t ino, uint64_t offset, struct bytes data);
 
 /* Sets *changes to an array of all changes, oldest first, and returns their
@@ -92,20 +99,20 @@ size_t saved_changes_list_all(struct mountstate_change ***changes);
 
 /* --- in the next process --- */
 
-/* Call after requests_resume(). Drops damaged changes. After an orderly
- * hand-over no change remains to be sent, but those that a stopped mount keeps
- * stay. */
+/* Loads the changes that the previous process has left, and drops damaged ones.
+ * Call it after requests_resume(). After an orderly hand-over no change remains
+ * to be sent, but those that a stopped mount keeps stay. */
 void saved_changes_resume(bool has_crashed);
 
 /* Sets *changes to the changes of a list, oldest first and linked as by
  * common/list.h, and sets the list's count. Returns false, and drops all
- * changes of the list, if a change or the count is damaged, or if release 0.10
- * has left no count. */
+ * changes of the list, if a change or the count is damaged. The same happens if
+ * the previous process was of release 0.10, which saves no count. */
 RFS_MUST_USE bool saved_changes_take(struct saved_changes_list list,
 				     struct mountstate_change **changes);
 
-/* Drops the lists that nobody has taken. Returns the number of changes that
- * remain to be sent. */
+/* Drops the changes of each list for which saved_changes_take() was not called.
+ * Returns the number of changes that remain to be sent. */
 size_t saved_changes_end_resume(void);
 
 #endif

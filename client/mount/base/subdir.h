@@ -16,13 +16,13 @@
 
 #include "client/lib/raftfs.h"
 
-/* Make the directory the root of the mount and of this connection. The path is
- * walked once, as the user of the process. Returns NOTDIR, or an error of
- * raftfs_walk(). */
+/* Makes the directory at `path` the root of the mount and of this connection.
+ * The path is walked once, as the user of the process. Returns NOTDIR, or an
+ * error of raftfs_walk(). */
 RFS_MUST_USE enum rfs_err subdir_enter(struct raftfs *fs, const char *path);
 
-/* Like subdir_enter(), for the root that an earlier process of the mount has
- * found. */
+/* Makes `ino` the root of the mount and of this connection. An earlier process
+ * of the mount has found that directory by subdir_enter(). */
 void subdir_resume(struct raftfs *fs, uint64_t ino);
 
 /* Records the root's path as the user gave it. With is_whole, the path begins
@@ -31,7 +31,8 @@ void subdir_set_path(const char *path, bool is_whole);
 /* Writes the path from the cluster's root to the mount's root into `path`. */
 void subdir_path(struct raftfs *fs, char *path, size_t bytes);
 
-/* Lets the connection `to` use the mount's root, which `from` has reached. */
+/* Gives the connection `to` the mount's root, with the access to it that the
+ * connection `from` already has. */
 void subdir_share(struct raftfs *from, struct raftfs *to);
 
 /* Returns the inode number of the mount's root; RAFTFS_ROOT_INO without -o
@@ -41,7 +42,8 @@ uint64_t subdir_root(void);
 /* The kernel's node id for an inode. */
 uint64_t subdir_node_id(uint64_t ino);
 
-/* Replace the root's node id in a request that was read from /dev/fuse. */
+/* If a request from /dev/fuse names the root by the kernel's node id 1,
+ * replaces that id by the root's inode number in the cluster. */
 void subdir_translate_request(void *request, size_t bytes);
 
 #endif

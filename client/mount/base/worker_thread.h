@@ -2,8 +2,8 @@
  * after the time that the function has returned.
  *
  * The thread starts only at the first wake, so that it is not lost when the
- * mount forks into the background. No other lock is taken under its lock, so
- * the caller of a wake may hold any lock.
+ * mount forks into the background. No other lock is taken under
+ * worker_thread.lock, so the caller of worker_thread_wake() may hold any lock.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_BASE_WORKER_THREAD_H
 #define RAFTFS_CLIENT_MOUNT_BASE_WORKER_THREAD_H

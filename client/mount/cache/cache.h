@@ -1,6 +1,7 @@
 /* The mount's cache of the cluster's replies. It repeats a reply only while
- * that is certainly still right (rules M1 and M2, shm/coherence.h). On a remote
- * mount the lease proves that (K14).
+ * that is certainly still right (rules M1 and M2, shm/coherence.h). A remote
+ * mount, which does not run on a node, proves that by its lease on the inode
+ * (K14).
  *
  * The cache keeps attributes, names, absent names, listings, link targets, and
  * extended attributes. Every call returns what the cluster would answer at this
@@ -24,7 +25,7 @@
 #define CACHE_BYTES_DEFAULT (64u * 1024 * 1024)
 
 /* A condition for reusing a cached reply: this inode or name must not have
- * changed since the log index. */
+ * changed after log index `index`. */
 struct cache_rest {
 	uint64_t ino;  /* the inode, or the directory of the name */
 	uint64_t hash; /* of the inode or name, by common/treehash.h */
@@ -45,10 +46,11 @@ struct cache_judge {
 };
 
 struct cache {
-	/* All zero on a node, where the shared pages decide. */
+	/* All zero if the mount runs on a node. The node's shared pages then
+	 * show whether a cached reply is valid. */
 	struct cache_judge judge;
-	/* Implements cache_is_behind(). NULL if the mount takes no directory
-	 * delegations. */
+	/* Returns true if the inode has delegated changes that the cluster
+	 * lacks. NULL if the mount takes no directory delegations. */
 	bool (*is_behind)(void *ctx, uint64_t ino);
 	void *behind_ctx;
 	struct raftfs *fs;
@@ -61,7 +63,9 @@ struct cache {
 /* If bytes_max is 0, or memory runs out, nothing is cached and every call asks
  * the node. */
 void cache_init(struct cache *cache, struct raftfs *fs, size_t bytes_max);
-void cache_start(struct cache *cache); /* as nodepages_start() */
+/* Starts the thread that fetches the node's shared pages, so call it only after
+ * fork(2). */
+void cache_start(struct cache *cache);
 void cache_fini(struct cache *cache);
 
 struct cache_counts {
@@ -80,7 +84,8 @@ static inline bool cache_is_behind(const struct cache *cache, uint64_t ino)
 	       cache->is_behind(cache->behind_ctx, ino);
 }
 
-/* These work like the functions of raftfs.h with the same names. */
+/* These work like raftfs_lookup() and raftfs_getattr(), but answer from the
+ * cache if they can. */
 RFS_MUST_USE enum rfs_err cache_lookup(struct cache *cache, struct raftfs *fs,
 				       uint64_t parent, const char *name,
 				       struct raftfs_attr *attr);
@@ -96,8 +101,9 @@ RFS_MUST_USE bool cache_known(struct cache *cache, struct raftfs *fs,
  * exist. */
 RFS_MUST_USE bool cache_known_name(struct cache *cache, uint64_t parent,
 				   const char *name, uint64_t *ino);
-/* Returns true if cache->judge allows the access `wanted` by the cached
- * attributes, and sets *version to the inode's version. Never asks the node. */
+/* Returns true if the inode's attributes are cached, and cache->judge (if set)
+ * allows the caller the access `wanted`, a mode of access(2). Also sets
+ * *version to the inode's version. Never asks the node. */
 RFS_MUST_USE bool cache_allows(struct cache *cache, struct raftfs *fs,
 			       uint64_t ino, int wanted, uint64_t *version);
 /* Returns true if the cache shows that every user may search this directory.
@@ -118,11 +124,13 @@ RFS_MUST_USE enum rfs_err cache_listxattr(struct cache *cache,
  * caller frees it. Returns NULL if no valid listing is cached. */
 void *cache_listing(struct cache *cache, struct raftfs *fs, uint64_t dir,
 		    size_t *bytes);
-/* `index` is the log index of the first reply of the listing. */
+/* Caches a copy of the listing of `dir`. `index` is the log index in the first
+ * of the replies from which the listing was built. */
 void cache_keep_listing(struct cache *cache, uint64_t dir, uint64_t index,
 			const void *listing, size_t bytes);
 
-/* Keep names and attributes of a page that was asked for with attributes. */
+/* Caches the names and attributes in one page of the listing of `dir`. The page
+ * must have been requested with attributes. */
 void cache_keep_page(struct cache *cache, uint64_t dir,
 		     const struct raftfs_page *page);
 
@@ -132,7 +140,8 @@ static inline void cache_count_change(struct cache *cache)
 	cache->changes++;
 }
 
-/* Keep the attributes in the answer to a change through this mount. */
+/* Caches the attributes in the cluster's answer to a change through this mount.
+ */
 void cache_changed(struct cache *cache, const struct answer *answer);
 /* Like cache_changed(). cache_named() also records that the name now refers to
  * the answer's inode, and cache_unnamed() that the name is gone. */

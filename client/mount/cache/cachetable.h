@@ -1,6 +1,6 @@
 /* The cache's storage, in bounded memory: values by (kind, inode, name), each
- * with the log index of the state that gave it. cache.h decides whether one is
- * still valid.
+ * with the log index of the state that gave it. cache.h decides whether a value
+ * is still valid.
  *
  * Thread-safe; the table is divided into parts with their own locks, so that
  * threads seldom contend. A full part evicts its least recently used values.
@@ -34,13 +34,12 @@ struct cachetable *cachetable_new(size_t bytes_max);
 void cachetable_free(struct cachetable *table); /* may be NULL */
 
 /* Keeps a copy of the value, unless the key already has a value with a later
- * log index. A value above half of one part's capacity (1/32 of bytes_max) is
- * not kept. */
+ * log index. A value larger than 1/32 of the table's bytes_max is not kept. */
 void cachetable_put(struct cachetable *table, const struct cachetable_key *key,
 		    uint64_t index, const void *value, size_t bytes);
 
-/* Returns false if the key has no value, or if the value's length is not
- * `bytes`. */
+/* Copies the key's value to `value`, and its log index to *index. Returns false
+ * if the key has no value, or if the value's length is not `bytes`. */
 bool cachetable_get(struct cachetable *table, const struct cachetable_key *key,
 		    uint64_t *index, void *value, size_t bytes);
 

@@ -1,6 +1,6 @@
-/* The chunk descriptors that the node has passed to this mount
- * (client/lib/lent.h). With them, later reads need only know that the file has
- * not changed.
+/* File descriptors of chunk files, which the node has passed to this mount
+ * (client/lib/lent.h). Later reads take their data straight from such a
+ * descriptor, once they know that the file has not changed.
  *
  * A descriptor that nobody has read for a while is closed, because an open
  * chunk file keeps its disk space after the cluster has deleted it. Only the
@@ -31,10 +31,11 @@ struct chunk_fd {
 	struct chunk_fd *next; /* in the list of descriptors to close */
 };
 
-/* Thread-safe. */
+/* The table of the mount's chunk descriptors. Thread-safe. */
 struct chunk_fds {
 	pthread_mutex_t lock;
-	/* A hash table, indexed by the file and the offset's window. */
+	/* A hash table, indexed by the inode number and by the file offset
+	 * divided by RAFTFS_WINDOW_BYTES. */
 	struct chunk_fd *place[CHUNK_FDS_MAX];
 	size_t count;
 	struct chunk_fd *unused;
@@ -45,7 +46,7 @@ struct chunk_fds {
 };
 
 void chunk_fds_init(struct chunk_fds *chunk_fds);
-/* No request may be under way. */
+/* Closes all descriptors. No read may be using the table any more. */
 void chunk_fds_fini(struct chunk_fds *chunk_fds);
 
 /* Returns the descriptor that covers this range of the file, as far as the
@@ -54,8 +55,8 @@ void chunk_fds_fini(struct chunk_fds *chunk_fds);
 struct chunk_fd *chunk_fds_find(struct chunk_fds *chunk_fds, uint64_t ino,
 				uint64_t offset, size_t bytes);
 
-/* Returns false if too many descriptors wait to be closed. The caller must then
- * ask the node for no further one. */
+/* Returns true if the caller may ask the node for a further descriptor. Returns
+ * false while too many descriptors wait to be closed. */
 bool chunk_fds_have_room(const struct chunk_fds *chunk_fds);
 
 /* Adds the descriptor that came with the answer to a read at `offset`, and

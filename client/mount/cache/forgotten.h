@@ -11,7 +11,8 @@
 /* The most names kept. Beyond that, the oldest name is dropped. */
 #define FORGOTTEN_MAX (1u << 18)
 
-/* `name` is NULL if it is not known. */
+/* Remembers the name and parent directory of an inode that the kernel has
+ * forgotten. `name` is NULL if it is not known. */
 void forgotten_add(uint64_t ino, uint64_t parent, const char *name);
 
 /* Copies the inode's name, and returns its parent. Returns 0, and leaves `name`

@@ -36,8 +36,9 @@
 struct inodes_pages {
 	/* No page in the kernel is older than this version of the file. */
 	uint64_t version;
-	/* The description whose open makes the kernel drop its pages, or 0.
-	 * opened_version is the file's version at that open. */
+	/* The number of the open file description whose open makes the kernel
+	 * drop the file's pages; 0 if there is none. opened_version is the
+	 * file's version at that open. */
 	uint64_t opener;
 	uint64_t opened_version;
 	/* File version at the last page_cache_may_drop(). */
@@ -52,29 +53,33 @@ struct inodes_pages {
 	uint64_t earlier_size;
 	/* The file version at which the size last became smaller. */
 	uint64_t cut_version;
-	/* Until this time, a buffered append that the kernel has announced
-	 * counts as under way. */
+	/* The kernel announces a buffered append before it sends the WRITE.
+	 * Until this time, the latest announced append counts as under way. */
 	int64_t append_until_raw_ns;
-	/* Until this time, new readers wait for that append. */
+	/* Until this time, new readers wait for the announced append; 0 if they
+	 * need not wait. */
 	int64_t turn_until_raw_ns;
 	/* Until this time, a read(2) may be under way. */
 	int64_t read_until_raw_ns;
-	/* Until this time, a GETATTR by descriptor counts as unanswered; 0
-	 * after its reply. */
+	/* Until this time, a GETATTR for an open descriptor, as before read(2),
+	 * counts as unanswered; 0 after its reply. */
 	int64_t asked_until_raw_ns;
-	/* Until this time, a reply with a smaller size counts as under way. */
+	/* Until this time, the kernel may still be processing a reply that
+	 * lowers the file's size. */
 	int64_t cut_until_raw_ns;
-	/* After a refused read-ahead: how many pages the kernel may still read
-	 * one by one. */
+	/* How many pages the kernel may still read one by one, after the mount
+	 * has failed a read-ahead that reached beyond the file's end. */
 	uint32_t refused_pages;
-	/* The thread of the announced append; 0 if unknown. */
+	/* The thread that makes the latest announced append; 0 if unknown. */
 	pid_t appender;
-	/* The reading thread; 0 if unknown or several. */
+	/* The thread whose read(2) may be under way; 0 if unknown, or if there
+	 * are several. */
 	pid_t reader;
 	/* A hash of the mode, uid and gid in the latest reply; 0 before the
 	 * first reply. */
 	uint32_t told_access;
-	/* The number of running jobs that raise the kernel's size. */
+	/* The number of running jobs of page_cache.c that raise the file size
+	 * which the kernel knows. */
 	uint32_t raises;
 	/* Counts the buffered appends that have ended. */
 	uint32_t appends;
@@ -86,11 +91,12 @@ struct inodes_pages {
 	 * the last drop of all pages. */
 	uint32_t failed_writes;
 	uint32_t dropped_failed_writes;
-	/* The kernel cannot tell from the replies that told_version is a new
-	 * version, so it would keep its old pages. */
+	/* True if the kernel cannot tell from the replies that told_version is
+	 * a new version, so it would keep its old pages. */
 	bool unnoticed;
-	/* The kernel ignores the latest reply, because a drop of pages
-	 * overtakes it. */
+	/* True if the kernel will ignore the latest reply with attributes,
+	 * because the mount drops the file's pages before it sends that reply.
+	 */
 	bool was_ignored;
 	/* The mode or owner has changed, and the kernel may still have the old
 	 * values. */
@@ -117,13 +123,14 @@ struct inodes_dir {
 	pid_t opener;
 	uint64_t opener_handle;
 	int64_t opened_raw_ns;
-	/* When the first page of the listing was last given to the kernel with
-	 * timeouts (ops/dir.c). */
+	/* When the kernel last got the first page of this directory's listing
+	 * with permission to cache its entries (ops/dir.c). */
 	int64_t listed_raw_ns;
-	/* The first few absent names after a change of the directory are not
-	 * lent to the kernel. absent_tick is the lessee's tick when that change
-	 * was noticed, and absent_left counts down those names
-	 * (lease/lend.c). */
+	/* After a change of the directory, the kernel may not cache the first
+	 * few failed lookups, because those names are probably about to be
+	 * created. absent_tick is the value of lessee.tick when the change was
+	 * noticed. absent_left is the number of failed lookups that remain
+	 * uncached (lease/lend.c). */
 	uint64_t absent_tick;
 	uint8_t absent_left;
 	/* Until this time the kernel may have the directory's own name cached
@@ -135,8 +142,8 @@ struct inodes_dir {
 	/* The directory's name in its parent, owned by this entry; NULL if
 	 * unknown. */
 	char *name;
-	/* An earlier place at which the kernel may still have the directory.
-	 * This entry owns it. */
+	/* An earlier parent and name under which the kernel may still have the
+	 * directory; NULL if there is none. This entry owns the struct. */
 	struct inodes_place *left;
 	/* The parent is unknown, because an earlier process of the mount did
 	 * not save it. */
@@ -147,7 +154,8 @@ struct inodes_dir {
 	struct mountstate_note *notes[DIR_NOTES_INODE_KINDS];
 };
 
-/* In a new entry, all members after is_dir are zero. */
+/* An inode that the kernel has. In a new entry, all members after is_dir are
+ * zero. */
 struct inodes_entry {
 	struct table_link in_table;
 	uint64_t ino;
@@ -158,8 +166,10 @@ struct inodes_entry {
 	/* The directory in which the kernel last found the inode. */
 	uint64_t parent;
 	bool is_dir;
-	/* The latest read that sets an access time (atime.h): its index in
-	 * atime.waiting, the file's version then, and its file time. */
+	/* These three describe the latest read that sets an access time
+	 * (atime.h). read_place is its index in the array atime.waiting,
+	 * read_version the file's version at the read, and read_ns the new
+	 * access time. */
 	uint32_t read_place;
 	uint64_t read_version;
 	int64_t read_ns;
@@ -186,8 +196,9 @@ void inodes_fini(struct inodes *inodes);
 /* Fills the empty table from the shared state. Returns false if memory runs
  * out. */
 RFS_MUST_USE bool inodes_resume(struct inodes *inodes);
-/* After inodes_resume(): gives a saved note to its directory. Returns true if
- * the directory has taken it, as a dir_notes_adopt function does. */
+/* After inodes_resume(): restores a note, which is a member of struct
+ * inodes_dir that the previous process has saved. Returns true if the
+ * directory's entry now owns the note. */
 bool inodes_adopt(struct inodes *inodes, struct mountstate_note *note);
 
 /* Raises the inode's lookup count. Call it before a reply that gives the kernel
@@ -202,7 +213,8 @@ void inodes_forget(struct inodes *inodes, uint64_t ino, uint64_t lookups);
 /* Returns the inode's entry, locked; NULL if the kernel does not have the
  * inode. Until inodes_unlock(), do not block and do not lock another entry. */
 struct inodes_entry *inodes_lock(struct inodes *inodes, uint64_t ino);
-/* Like inodes_lock(), but return NULL if the inode is of the other kind. */
+/* These work like inodes_lock(). The first returns NULL unless the inode is a
+ * directory, and the second returns NULL if it is one. */
 struct inodes_entry *inodes_lock_dir(struct inodes *inodes, uint64_t ino);
 struct inodes_entry *inodes_lock_file(struct inodes *inodes, uint64_t ino);
 void inodes_unlock(struct inodes *inodes, struct inodes_entry *entry);
@@ -219,13 +231,14 @@ void inodes_save_dir(struct inodes_entry *entry, enum dir_notes_kind kind);
 bool inodes_path(struct inodes *inodes, uint64_t ino, char *path, size_t size);
 
 /* Records that the mount has removed this directory under a delegation. If that
- * change is lost, a remount that revives the stopped mount must give the
- * directory a new inode (base/old_opens.h). */
+ * removal is lost, the directory exists again. A remount that revives the
+ * stopped mount must then give the directory a new inode in the kernel
+ * (base/old_opens.h). */
 void inodes_note_removed(struct inodes *inodes, uint64_t ino);
 
 bool inodes_has(struct inodes *inodes, uint64_t ino);
-/* Does the kernel have an inode in this directory? It searches the whole table.
- */
+/* Returns true if some inode of the kernel has `dir` as its parent. This
+ * searches the whole table. */
 bool inodes_has_child(struct inodes *inodes, uint64_t dir);
 /* Sets *inos to an array of all inode numbers, the root first, and returns
  * their count. The caller frees *inos. */

@@ -1,5 +1,5 @@
-/* The shared pages of this mount's node. They tell whether a cached reply is
- * still valid (rules M1 and M2, shm/coherence.h).
+/* The pages of shared memory that this mount's node publishes. They tell
+ * whether a cached reply is still valid (rules M1 and M2, shm/coherence.h).
  *
  * A dedicated thread asks the node for the pages. It asks again when a page was
  * replaced or storaged has ended. No cached reply may be used while the mount
@@ -37,9 +37,9 @@ struct nodepages_stripe {
 
 struct nodepages {
 	struct nodepages_stripe stripes[NODEPAGES_STRIPES + 1];
-	/* Held while the pages are replaced. Mutexes are not fair: without this
-	 * one, nodepages_wait() would lock its stripe again before
-	 * nodepages_use() wakes up. */
+	/* Held while the pages are replaced. Mutexes are not fair: without
+	 * `replacing`, nodepages_wait() would lock its stripe again before
+	 * nodepages_use() gets that stripe. */
 	pthread_mutex_t replacing;
 	struct raftfs *fs;
 	/* When the node may next be asked to renew its lease. */
@@ -64,9 +64,11 @@ void nodepages_fini(struct nodepages *pages);
  * tests call it directly. */
 void nodepages_use(struct nodepages *pages, const struct nodepages_set *set);
 
-/* Call this after a request has arrived, and before its answer is chosen. After
- * true, nodepages_same() may be used until nodepages_end(). After false, ask
- * the node, and do not call nodepages_end(). */
+/* Returns true if the node's pages are up to date, so that they can judge
+ * cached replies. *stripe is then locked, and nodepages_same() may be used
+ * until nodepages_end(). After false, ask the node, and do not call
+ * nodepages_end(). Call this after a request has arrived, and before its answer
+ * is chosen. */
 bool nodepages_begin(struct nodepages *pages, struct nodepages_stripe **stripe);
 
 /* Returns true if the inode or name with this hash (common/treehash.h) has not
@@ -82,21 +84,22 @@ static inline bool nodepages_same(const struct nodepages_stripe *stripe,
  * if the node has no read lease. */
 bool nodepages_is_marked(struct nodepages *pages, uint64_t hash,
 			 uint64_t since);
-/* Waits up to timeout_ns until the node has marked further entries in the
- * coherence page. *turns keeps the page's counter between calls. Returns false
- * if nothing new was marked, or if there are no pages. Only one thread may call
- * this. */
+/* Waits up to timeout_ns until the node has marked further changes in the
+ * coherence page. *turns is the page's counter of updates as the last call saw
+ * it. Returns false if nothing new was marked, or if there are no pages. Only
+ * one thread may call this. */
 bool nodepages_wait(struct nodepages *pages, uint32_t *turns,
 		    int64_t timeout_ns);
 /* Returns the log index up to which the coherence page shows all changes; 0 if
  * there are no pages. */
 uint64_t nodepages_complete(struct nodepages *pages);
 
-/* Returns a file time that is certainly not before the present one; 0 if
- * unknown. */
+/* Returns an upper bound for the present file time, which is the cluster's
+ * clock for timestamps of files; 0 if unknown. */
 int64_t nodepages_file_ns(struct nodepages *pages);
 
-/* `given` says whether the request was answered from the cache. */
+/* Unlocks the stripe that nodepages_begin() has locked. `given` says whether
+ * the request was answered from the cache. */
 void nodepages_end(struct nodepages_stripe *stripe, bool given);
 
 /* Counts a cache hit (`given`) or miss that was decided without the pages. */

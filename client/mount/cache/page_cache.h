@@ -35,12 +35,14 @@
 
 typedef void page_cache_done(void *ctx);
 
-/* The longest time that a FUSE worker waits for the dropper thread, and that
- * the dropper waits for an announced append. Both waits can depend on a READ
- * that waits for a commit. */
+/* The longest time that a FUSE worker waits for the thread that drops the
+ * kernel's pages. That thread in turn waits at most this long for an append
+ * that is under way. Both waits can depend on a READ that waits for a commit.
+ */
 #define PAGE_CACHE_WAIT_NS NS_PER_SEC
-/* The time allowed from the start of a write(2) until the kernel's announcement
- * of it reaches the mount. */
+/* The time allowed from the start of a buffered write(2) until its first
+ * request reaches the mount. That request, a GETXATTR, "announces" the write.
+ */
 #define PAGE_CACHE_ANNOUNCE_NS (2 * NS_PER_MS)
 /* The time allowed from a reply until the waiting program has run. */
 #define PAGE_CACHE_RUN_NS (50 * NS_PER_MS)
@@ -50,8 +52,9 @@ struct page_cache_range {
 	uint64_t bytes; /* 0 means up to the end of the file */
 };
 
-/* Notifications to the kernel. Both functions wait for locked pages. They also
- * make the kernel ignore the attributes in replies to earlier requests. */
+/* The notifications that make the kernel drop pages of a file, or raise its
+ * size. Both functions wait for locked pages. They also make the kernel ignore
+ * the attributes in replies to earlier requests. */
 struct page_cache_kernel {
 	void (*drop)(void *ctx, uint64_t ino, struct page_cache_range range);
 	void (*raise_size)(void *ctx, uint64_t ino, uint64_t size);
@@ -68,16 +71,17 @@ struct page_cache {
 	int64_t run_ns;
 	pthread_mutex_t lock;
 	pthread_cond_t job_ended;
-	/* Jobs for the dropper, protected by `lock`. There is at most one for
-	 * each request and each change of an open file. */
+	/* The jobs that wait for the thread `dropper`, protected by `lock`.
+	 * There is at most one job for each request and each change of an open
+	 * file. */
 	struct page_cache_job *waiting;
 	struct worker_thread dropper;
 };
 
 void page_cache_init(struct page_cache *pages, struct inodes *inodes,
 		     const struct page_cache_kernel *kernel);
-/* Starts the dropper early, before the process may run out of threads. Call it
- * only after fork(2). */
+/* Starts the thread that drops pages now, before the process may run out of
+ * threads. Call it only after fork(2). */
 void page_cache_start(struct page_cache *pages);
 /* Call after the unmount. Waiting and later jobs end without dropping pages. */
 void page_cache_stop(struct page_cache *pages);
@@ -89,9 +93,9 @@ enum page_cache_state {
 	/* The pages are old. Call page_cache_refresh() before a read may go
 	 * on. */
 	PAGE_CACHE_OLD,
-	/* The pages are old, but do not drop them: the kernel needs the size in
-	 * this reply, and ignores a reply that a drop overtakes. The new size
-	 * makes the kernel drop the pages itself. */
+	/* The pages are old, but the caller must not drop them. The kernel
+	 * needs the size in this reply, and would ignore the reply after a
+	 * drop. The new size makes the kernel drop the pages itself. */
 	PAGE_CACHE_RESIZED,
 	/* The reply would raise the size that the kernel knows. If a program
 	 * can read the file, call page_cache_refresh() before the reply.
@@ -113,7 +117,8 @@ enum page_cache_request {
 	PAGE_CACHE_BY_DESCRIPTOR,
 };
 
-/* Call at a GETATTR by descriptor, before the mount fetches the attributes. */
+/* Records that the kernel waits for the file's attributes. Call it at a GETATTR
+ * for an open descriptor, before the mount fetches the attributes. */
 void page_cache_expect_reply(struct page_cache *pages, uint64_t ino);
 
 /* Call before each reply with attributes. Records them, and returns the state
@@ -122,19 +127,20 @@ enum page_cache_state page_cache_tell(struct page_cache *pages, pid_t thread,
 				      const struct raftfs_attr *attr,
 				      enum page_cache_request request);
 
-/* For a file that only this mount has changed after `version`. If the kernel's
- * pages are current, replaces the modification time in *attr by the one that
- * the kernel knows, so that it keeps them. Returns false if the pages may be
- * older than `version`; refresh them before the reply then. */
+/* Lets the kernel keep its pages of a file that only this mount has changed
+ * after `version`. If those pages are current, replaces the modification time
+ * in *attr by the time that the kernel knows. Returns false if the pages may be
+ * older than `version`; the caller must then refresh them before the reply. */
 bool page_cache_keep(struct page_cache *pages, uint64_t version,
 		     struct raftfs_attr *attr);
 
-/* Records that the kernel gets this size by a reply or by O_TRUNC, and not from
- * the dropper. */
+/* Records that the kernel gets the size in *attr by a reply or by O_TRUNC, so
+ * that this module need not send it by a notification. */
 void page_cache_resize(struct page_cache *pages,
 		       const struct raftfs_attr *attr);
 
-/* For an OPEN with O_APPEND and without direct_io. */
+/* Records that buffered appends are likely to come. Call it for an OPEN with
+ * O_APPEND and without direct_io. */
 void page_cache_expect_append(struct page_cache *pages, uint64_t ino);
 
 /* Call at an OPEN; `version` is the file's present version. Returns true if the
@@ -158,9 +164,9 @@ struct page_cache_short_read {
 };
 
 /* Call for a READ into the kernel's pages that has reached the end of the file.
- * Returns false if the READ must fail instead, because a short reply could
- * leave zeros behind the end (M7). Such a READ is read-ahead, so no program
- * gets the error. */
+ * Returns true if the READ may get a short reply. Returns false if it must
+ * fail, because the kernel would show zeros between the file's end and its own
+ * larger size (M7). Such a READ is read-ahead, so no program gets the error. */
 bool page_cache_may_end(struct page_cache *pages,
 			const struct page_cache_short_read *read);
 
@@ -173,9 +179,10 @@ bool page_cache_is_shorter(struct page_cache *pages,
 bool page_cache_is_shrinking(struct page_cache *pages,
 			     const struct raftfs_attr *attr);
 
-/* Decides about a drop that no request waits for (invalidate.h). The file has
- * `version` now, and the last such drop was for log index seen_index. Returns
- * false if the caller should not drop yet, but ask again in a moment.
+/* Returns true if the thread of invalidate.h should now drop the pages of a
+ * file that has changed elsewhere. After false, it asks again in a moment. The
+ * file has `version` now, and that thread's last drop was for log index
+ * seen_index.
  *
  * The kernel ignores a reply to GETATTR that a drop overtakes, so that read(2)
  * would end at the old size. A program is most likely to read right after a
@@ -206,9 +213,9 @@ page_cache_goal_of(const struct raftfs_attr *attr)
 bool page_cache_refresh(struct page_cache *pages, struct page_cache_goal goal,
 			page_cache_done *done, void *ctx);
 
-/* Like page_cache_refresh() without done(), but only if the kernel's size is
- * smaller than the file's. This serves sendfile(2), mappings and other readers
- * that do not ask for the size. */
+/* Schedules a refresh of the kernel's pages and size, but only if the kernel's
+ * size is smaller than the file's. Does not wait. This serves sendfile(2),
+ * mappings and other readers that do not ask for the size. */
 void page_cache_follow_size(struct page_cache *pages,
 			    const struct raftfs_attr *attr);
 
@@ -216,12 +223,16 @@ void page_cache_follow_size(struct page_cache *pages,
  * lost. Does not wait. */
 void page_cache_discard(struct page_cache *pages, uint64_t ino);
 
-/* The next three functions wait for the dropper, up to PAGE_CACHE_WAIT_NS. */
+/* Brings the kernel's cache to the goal, and waits for that up to
+ * PAGE_CACHE_WAIT_NS. page_cache_announce() and page_cache_wrote() may block
+ * too, while pages are dropped. */
 
 void page_cache_await(struct page_cache *pages, struct page_cache_goal goal);
 
-/* Call when the kernel announces a buffered write(2), before it has touched any
- * page (record.h). is_alone says that no other host can write the file now. */
+/* Call when the kernel announces a buffered write(2) by a GETXATTR, before it
+ * has touched any page (record.h). Before an append, this drops the file's
+ * pages if the kernel has cached the last one. is_alone says that no other host
+ * can write the file now. */
 void page_cache_announce(struct page_cache *pages, pid_t thread, uint64_t ino,
 			 bool is_alone);
 
@@ -235,14 +246,14 @@ struct page_cache_write {
 	bool has_reader; /* the file is open for reading */
 };
 
-/* Call for a buffered WRITE, once a READ would find its data, and before its
- * reply. */
+/* Records a buffered WRITE, and drops the pages that an append may have made
+ * wrong. Call it once a READ would find the data, and before the reply. */
 void page_cache_wrote(struct page_cache *pages,
 		      const struct page_cache_write *write);
 
 /* Like page_cache_wrote(), for the last part of a write with direct_io, which
- * touches no page. Calls done(ctx) when the reply may be sent, as
- * page_cache_refresh() does. */
+ * touches no page. Calls done(ctx) when the reply may be sent, either at once
+ * or from another thread. Returns false if memory runs out. */
 bool page_cache_wrote_direct(struct page_cache *pages,
 			     const struct page_cache_write *write,
 			     page_cache_done *done, void *ctx);

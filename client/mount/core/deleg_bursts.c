@@ -13,8 +13,8 @@
 
 #define CREDIT_COMMITS 20
 #define CREDIT_MIN_NS  (50 * NS_PER_MS)
-/* A longer pause between changes ends a run. The time of two commits is added
- * for the change itself. */
+/* A longer pause between two changes ends their run (struct burst_run). The
+ * duration of two commits is added to this limit, for the change itself. */
 #define PAUSE_MAX_NS NS_PER_SEC
 #define COST_MAX_NS  (500 * NS_PER_MS)
 
@@ -39,7 +39,7 @@ static struct burst_run *find_or_begin(struct burst_runs *runs, uint64_t key,
 	return oldest;
 }
 
-/* Returns false if the set did not have the hash. */
+/* Removes the hash from the set. Returns false if the set did not have it. */
 static bool remove_file(struct burst_run_files *files, uint32_t hash)
 {
 	for (uint32_t i = 0; i < files->count; i++) {
@@ -128,8 +128,8 @@ uint32_t deleg_bursts_changes(const struct burst_runs *runs, uint64_t key,
 	return 0;
 }
 
-/* A moving average. Samples are capped, so that a commit that waited for an
- * election or a lock changes the estimate only a little. */
+/* The estimate is a moving average. Samples are capped, so that a commit that
+ * waited for an election or a lock changes the estimate only a little. */
 int64_t deleg_bursts_cost_ns(int64_t commit_cost_ns, int64_t took_ns)
 {
 	took_ns = MIN(took_ns, COST_MAX_NS);

@@ -2,9 +2,10 @@
  * during a burst (H19 of MOUNT.md).
  *
  * A run is a series of changes by one thread, or in one directory. Each change
- * extends it by the time of 20 commits, so a run ends when commits take less
- * than a twentieth of a program's time. A run becomes a burst after 50 ms, if
- * it has changed five files or made 24 changes. 64 changes are always a burst.
+ * extends the run by the duration of 20 commits. So a run ends when the program
+ * spends less than a twentieth of its time waiting for commits. A run becomes a
+ * burst after 50 ms, if it has changed five files or made 24 changes. 64
+ * changes are always a burst.
  *
  * tar and rsync need up to six commits for a file. They are recognised sooner,
  * because they set modification times: doing so for two files or directories is
@@ -30,7 +31,7 @@ struct burst_run {
 	int64_t since_raw_ns;
 	/* The run ends at this time unless another change extends it. */
 	int64_t until_raw_ns;
-	/* The inode of the latest change; 0 if that changed a name. */
+	/* The inode of the latest change; 0 if that was a change of names. */
 	uint64_t last_ino;
 	uint32_t changes;
 	bool is_burst;
@@ -40,14 +41,15 @@ struct burst_run {
 	} names, inodes, dated;
 };
 
-/* The recent runs, initially all zero. A new run replaces the run that ends
- * first. */
+/* The recent runs, initially all zero. A new run takes the entry with the
+ * earliest until_raw_ns. */
 struct burst_runs {
 	struct burst_run runs[DELEG_BURST_RUNS];
 };
 
-/* Counts a change; call it once for each change. commit_cost_ns is the
- * estimated duration of a commit, or 0 if unknown. */
+/* Counts a change in the run of `key`, which is a thread or a directory. Call
+ * it once for each change. commit_cost_ns is the estimated duration of a
+ * commit, or 0 if unknown. */
 void deleg_bursts_note(struct burst_runs *runs, uint64_t key,
 		       const struct command *command, int64_t commit_cost_ns,
 		       int64_t now_ns);

@@ -1,4 +1,5 @@
-/* The states of a delegation, and its barrier for other requests. */
+/* The states of a directory delegation, and the barrier that keeps other
+ * requests from overtaking its changes. */
 #include "client/mount/core/deleg_core.h"
 
 #include <sys/param.h>
@@ -9,7 +10,9 @@
 #define PAUSE_MIN_NS (100 * NS_PER_MS)
 #define PAUSE_MAX_NS (10 * NS_PER_SEC)
 
-#define GATHER_NS	 (200 * NS_PER_MS) /* a batch leaves within 250 ms */
+/* The longest time for which changes are collected. It leaves a margin, so that
+ * a batch is sent within 250 ms. */
+#define GATHER_NS	 (200 * NS_PER_MS)
 #define INLINE_BYTES_MAX (64 * KIB)
 
 #define OP(name) DISTRIBUTED_FS__FILE_OP__OP_##name
@@ -115,8 +118,9 @@ bool deleg_core_is_urgent(const struct deleg_core *core)
 	       core->wanted > core->committed;
 }
 
-/* Collecting changes takes at most half of commit_ns. The other half is left
- * for the cluster to commit them. */
+/* Changes are collected for at most half of commit_ns, the longest time that a
+ * change may stay uncommitted. The other half is left for the cluster to commit
+ * them. */
 int64_t deleg_core_gather_ns(const struct deleg_core *core)
 {
 	return MIN(core->commit_ns / 2, GATHER_NS);
@@ -180,7 +184,9 @@ bool deleg_core_waits_for_room(const struct deleg_core *core)
 }
 
 /* While the delegation is ENDING, a reader simply waits for all changes,
- * because that state is short. The exception is a wait for free disk space. */
+ * because that state is short. But ENDING can last long if the changes wait for
+ * free disk space. A reader then waits only for the changes of its own inode.
+ */
 uint64_t deleg_core_change_of(struct deleg_core *core, uint64_t ino)
 {
 	uint64_t change;

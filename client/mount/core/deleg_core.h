@@ -42,8 +42,8 @@
  * request has arrived. */
 struct deleg_core_now {
 	int64_t raw_ns;
-	/* How often the host has suspended. The raw clock stands still in a
-	 * suspend, so it cannot show one. */
+	/* How often the host has been suspended. raw_ns cannot show a suspend,
+	 * because the raw clock stands still meanwhile. */
 	uint64_t suspend_count;
 };
 
@@ -66,13 +66,15 @@ enum deleg_core_effect {
 	DELEG_CORE_FLUSH = 1 << 1,   /* call deleg_core_flush_next() soon */
 	DELEG_CORE_LISTEN = 1 << 2,  /* deleg_core_listens() has become true */
 	DELEG_CORE_DEPOSIT = 1 << 3, /* call deleg_core_deposit_next() soon */
-	/* Save deleg_core_progress(), which has changed. */
+	/* The result of deleg_core_progress() has changed; save it in case of a
+	 * crash. */
 	DELEG_CORE_SAVE = 1 << 4,
 	/* The lease has run out. The driver only logs this. */
 	DELEG_CORE_LEASE_OVER = 1 << 5,
 	/* Changes are lost: stop the mount. loss_err has the cause. */
 	DELEG_CORE_LOST = 1 << 6,
-	/* Accepted data has begun to wait for free disk space. */
+	/* Writes that programs were told had succeeded have begun to wait for
+	 * free disk space. */
 	DELEG_CORE_NO_ROOM = 1 << 7,
 };
 
@@ -85,8 +87,8 @@ struct deleg_core_return {
 
 struct deleg_core {
 	int64_t commit_ns;
-	/* The mount is a remote client, so its node applies the limits of
-	 * storaged/request/remote_holds.h. */
+	/* True if the mount is a remote client. Its node then limits how long a
+	 * recalled delegation may last (storaged/request/remote_holds.h). */
 	bool is_remote;
 	/* Called for each inode that a delegated change modifies. May be
 	 * NULL. */
@@ -123,15 +125,19 @@ struct deleg_core {
 	/* The number of directories that this delegation has acquired or
 	 * made. */
 	uint64_t dir_count;
-	/* holds_trees and long_batches are features that the cluster has
-	 * announced in the FileReply of a grant. */
+	/* Features that the cluster has announced when it granted a directory.
+	 * With holds_trees, it can grant whole subtrees, and takes changes of
+	 * extended attributes in batches. With long_batches, it takes batches
+	 * of up to COMMAND_BATCH_MAX_BYTES. */
 	bool holds_trees;
 	bool long_batches;
-	/* The delegation took directories ahead of their use, so it may cover
-	 * directories that are not in the tree. */
+	/* True if the delegation has taken whole subtrees before programs
+	 * changed them. It may then cover directories that `tree` does not
+	 * have. */
 	bool is_ahead;
 	bool is_recalled;
-	/* A program has made a change while the delegation was ENDING. */
+	/* True if a program has made a change while the delegation was ENDING,
+	 * so that the end has interrupted its work. */
 	bool is_missed;
 	bool stopping;
 
@@ -159,25 +165,28 @@ struct deleg_core {
 		bool is_late;
 		uint64_t number;
 	} flight;
-	/* The next batch repeats parts that were sent before without an
-	 * answer. */
+	/* True if the next batch repeats commands that were sent before without
+	 * an answer. */
 	bool is_repeating;
 	/* When the present batch was sent for the first time. */
 	struct deleg_core_now first_try;
 	int64_t retry_raw_ns;
-	/* The number of parts sent under this delegation. The cluster may have
-	 * all of them. */
+	/* The number of parts (commands in batches) sent under this delegation,
+	 * with or without an answer. The cluster may have all of them. */
 	uint64_t sent;
-	/* The most data in one request, adapted to the speed of the link. */
+	/* The most bytes of a batch that one request carries; adapted to the
+	 * speed of the link. */
 	size_t slice_bytes;
 	/* The capacity of a batch, if long_batches is set. */
 	size_t batch_bytes;
 	bool is_log_full; /* the last batch got NOSPC */
-	/* The cluster has broken the delegation, so batches are sent as late
-	 * ones. */
+	/* True once the cluster has broken the delegation. The remaining
+	 * batches are then marked as late, and the cluster applies them only if
+	 * no other session has changed the delegated inodes. */
 	bool is_late;
-	/* The delegation may end without first asking the cluster, by a late
-	 * batch, whether the write cache's data may still be sent (H13). */
+	/* True if the mount may end the delegation at once. If false and the
+	 * lease is over, the mount first asks the cluster whether older data in
+	 * the write cache may still be sent (H13). */
 	bool may_end;
 
 	/* The state of deleg_core_deposit.h, which sends large writes as chunks
@@ -186,7 +195,8 @@ struct deleg_core {
 		uint64_t unsynced_bytes; /* written since the last fsync */
 		/* Bytes covered by the last fsync that had any data. */
 		uint64_t synced_bytes;
-		/* Writes up to this length travel inside their batch. */
+		/* Writes up to this length are sent inside their batch, and
+		 * never as a deposit. */
 		size_t inline_bytes_max;
 		/* The node has asked for deposits also for small writes
 		 * (FileReply.prefers_stores). */
@@ -198,8 +208,8 @@ struct deleg_core {
 		/* Limits for the data in uncommitted deposits, derived from the
 		 * free disk space and from the speed of the link. */
 		uint64_t room_bytes, link_bytes;
-		/* The number of the last delegation for which
-		 * DELEG_CORE_NO_ROOM was reported. */
+		/* The number of the last delegation for which the effect
+		 * DELEG_CORE_NO_ROOM has reported a full disk. */
 		uint64_t full_number;
 		/* The result of the deposit that ended last. */
 		enum rfs_err err;
@@ -212,16 +222,19 @@ struct deleg_core {
 		} group;
 	} stream;
 
-	/* Acquiring a directory and making changes exclude each other, as with
-	 * a rwlock that prefers writers. The acquirer is the writer. */
+	/* The next fields make acquiring a directory and making changes exclude
+	 * each other. They work like a rwlock that prefers writers, where the
+	 * thread that acquires is the writer. */
 	/* The number of changes under way outside the delegation. */
 	unsigned int outside_count;
-	/* The number of acquires that are waiting or running. */
+	/* The number of threads that acquire a directory or file, or wait to do
+	 * so. */
 	unsigned int acquirer_count;
 	bool is_acquiring;
 	int64_t not_before_raw_ns;
 	struct recall_pause pause;
-	/* When a delegation last ended by a recall that interrupted no work. */
+	/* When a delegation last ended by a recall that interrupted no
+	 * program's work. */
 	int64_t handed_raw_ns;
 	struct deleg_walk walk;
 	struct burst_runs threads, dirs;
@@ -236,8 +249,9 @@ struct deleg_core {
 	/* The highest delegation number that a recall has named. The mount must
 	 * not begin to use a delegation with this or a lower number. */
 	uint64_t returned;
-	/* The cluster may have a delegation of this mount on record that the
-	 * mount cannot return now. The mount listens for its recall. */
+	/* True if the cluster may have a delegation of this mount on record
+	 * that the mount cannot return now, as when its number is unknown. The
+	 * mount then polls for the recall of that delegation. */
 	bool has_stray;
 
 	/* Why changes were lost; RFS_ERR_OK if none were. */
@@ -254,8 +268,8 @@ RFS_MUST_USE unsigned int deleg_core_take_effects(struct deleg_core *core);
 
 /* --- states --- */
 
-/* Only for the files deleg_core*.c: makes one transition of the diagram at the
- * top of this file. There is a tree in every state but NONE, except after
+/* Only for the files deleg_core*.c: moves to the next state in the cycle NONE,
+ * ACTIVE, ENDING. core->tree is set in every state but NONE, except after
  * deleg_core_resume(). */
 void deleg_core_move(struct deleg_core *core, enum deleg_core_state state);
 
@@ -263,17 +277,17 @@ void deleg_core_move(struct deleg_core *core, enum deleg_core_state state);
 bool deleg_core_has_lease(const struct deleg_core *core,
 			  struct deleg_core_now now);
 
-/* Returns true if a program may be answered from the tree now. Call it before
- * every use of the tree for a program. If the lease is over, this call begins
- * to end the delegation. */
+/* Returns true if a program may be answered from the tree (the mount's copy of
+ * the delegated directories) now. Call it before every use of the tree for a
+ * program. If the lease is over, this call begins to end the delegation. */
 bool deleg_core_is_active(struct deleg_core *core, struct deleg_core_now now);
 
-/* A program that was told to wait tries again at DELEG_CORE_WAKE, or at this
- * time.
- */
+/* Returns the raw time at which a waiting program must try again, if the effect
+ * DELEG_CORE_WAKE has not woken it before. */
 int64_t deleg_core_wait_until_raw_ns(const struct deleg_core *core);
 
-/* Stop using the tree, flush, and return the delegation. */
+/* Begins to end an ACTIVE delegation: programs are no longer answered from the
+ * tree, the unsent changes are sent, and the delegation is returned. */
 void deleg_core_begin_end(struct deleg_core *core);
 
 /* Like deleg_core_begin_end(), and no further delegation begins. From now on a
@@ -306,8 +320,9 @@ void deleg_core_return_unused(struct deleg_core *core, uint64_t number);
 
 /* --- a crash (H14) --- */
 
-/* Returns what the next process needs after a crash, besides the saved copies
- * of all parts from `done` on. In state NONE no copies are needed. */
+/* Returns the delegation's number, and how many of its commands the cluster has
+ * committed. After a crash, the next process needs these values, and the saved
+ * copies of all later commands. In state NONE it needs no copies. */
 struct deleg_core_return deleg_core_progress(const struct deleg_core *core);
 
 /* Continues a dead process's delegation, only to send its changes and return
@@ -352,9 +367,10 @@ uint64_t deleg_core_barrier_begin(struct deleg_core *core,
 RFS_MUST_USE enum rfs_err deleg_core_barrier_end(const struct deleg_core *core,
 						 uint64_t change);
 
-/* Call after deleg_core_barrier_end(). Marks the request so that the node may
- * skip its read barrier if the read concerns only delegated inodes (H16).
- * known_index is the highest log index in any answer so far. */
+/* Call after deleg_core_barrier_end(). Marks a read request with the
+ * delegation's number while the lease runs. If the read concerns only delegated
+ * inodes, the node then need not first catch up with all committed log entries
+ * (H16). known_index is the highest log index in any answer so far. */
 void deleg_core_mark_read(const struct deleg_core *core,
 			  struct deleg_core_now now, uint64_t known_index,
 			  DistributedFs__FileRequest *request);

@@ -14,15 +14,16 @@
 
 #define RECENT_NS  (10 * NS_PER_SEC)
 #define REFUSED_NS (30 * NS_PER_SEC)
-/* The pause after a refusal by a quota is short, because a quota's state
- * changes often. */
+/* How long a directory is not requested again after a quota has prevented its
+ * delegation. This is short, because a quota's state changes often. */
 #define QUOTA_NS       (2 * NS_PER_SEC)
 #define LEASED_NS      (10 * NS_PER_MS)
 #define CHANGES_ENOUGH 2u
 #define NUMBERS	       4096u /* inode numbers requested at a time */
 
-/* The first pause if another mount uses the directory. Each further refusal
- * doubles it, up to REFUSED_NS. */
+/* How long a directory is not requested again after it was refused because
+ * another mount uses it. Each further refusal doubles the pause, up to
+ * REFUSED_NS. */
 #define SHARED_NS    (100 * NS_PER_MS)
 #define REFUSALS_MAX 9u
 
@@ -30,13 +31,14 @@
  * time (X9). */
 #define HANDED_NS (400 * NS_PER_MS)
 
-/* Listing this many names costs about as much as one commit. The mount accepts
- * a directory with twice as many names whenever the commits of its recent
- * changes have cost as much as a listing. */
+/* Listing this many names costs about as much as one commit. The mount requests
+ * only directories up to a limit of names. That limit doubles whenever the
+ * commits of the directory's recent changes have cost as much as listing that
+ * many names. */
 #define NAMES_PER_CHANGE 256u
 #define NAMES_MAX	 (8 * DELEGATIONS_DIR_MAX)
 
-/* --- when it pays --- */
+/* --- when acquiring is worthwhile --- */
 
 /* Nothing is acquired while a delegation ends, because the cluster must first
  * have all its changes. */
@@ -53,8 +55,9 @@ static bool is_delegated(struct deleg_core *core, uint64_t dir)
 	       deleg_tree_place(core->tree, dir, &change) == DELEG_TREE_HERE;
 }
 
-/* Returns true for a change that is counted only once for each inode, because a
- * program that creates or rewrites one file makes several such changes. */
+/* Returns true for a kind of change, such as a write, that counts only once for
+ * each inode when the activity in a directory is measured. A program that
+ * creates or rewrites one file makes several such changes. */
 static bool counts_once(const struct deleg_core_visit *visit)
 {
 	const struct command *command = visit->command;
@@ -124,9 +127,10 @@ bool deleg_core_acquire_is_upkeep(const struct deleg_core_visit *visit)
 	       (op == COMMAND_SETATTR && !visit->is_open);
 }
 
-/* Returns true if the visited directory gets a new hard link. Such a visit does
- * not count for the walk: cp -al walks its source, and counting its target too
- * would widen the walk's scope to their common ancestor. */
+/* Returns true if the visited directory gets a new hard link. Such a change is
+ * ignored in guessing which subtree a program walks. cp -al walks only its
+ * source. If its target counted too, the mount would acquire the common
+ * ancestor of both. */
 static bool gets_link(const struct deleg_core_visit *visit)
 {
 	return visit->command->op == COMMAND_LINK &&
@@ -163,8 +167,8 @@ bool deleg_core_acquire_pays(struct deleg_core *core, struct deleg_core_now now,
 	const bool is_warm = warm(visit, now.raw_ns) ||
 			     dates_directory(visit) || dir_changes > 0;
 
-	/* Changes made under an earlier delegation also count towards the limit
-	 * of names. */
+	/* heat->changes decides how large a directory is worth listing. Changes
+	 * made under an earlier delegation count too. */
 	heat->changes = MAX(heat->changes, dir_changes);
 	goal->names_max = names_paid(heat);
 	goal->skips_numbers = deleg_core_acquire_is_upkeep(visit);
@@ -193,8 +197,8 @@ static int64_t cool_ns(struct deleg_core_heat *heat,
 	case DELEG_CORE_COUNTING:
 	case DELEG_CORE_QUOTA_FULL:
 		return QUOTA_NS;
-	/* Retry soon: the other mount may have taken the directory ahead
-	 * without using it. */
+	/* Retry soon: the other mount may have taken the directory only as part
+	 * of a subtree, without using it. */
 	case DELEG_CORE_SHARED:
 		if (heat->refusals == REFUSALS_MAX)
 			return REFUSED_NS;
@@ -249,8 +253,9 @@ static enum deleg_core_stage stage_if_not_held(struct deleg_core_goal goal)
 	return goal.only_asks ? DELEG_CORE_NEEDLESS : DELEG_CORE_GRANTING;
 }
 
-/* A file is not adopted twice: another thread may have adopted it meanwhile,
- * and may be writing to it. */
+/* Returns the stage at which an acquire begins. A file whose attributes the
+ * tree already has (an adopted file) is not adopted again: another thread may
+ * have just adopted it, and may be writing to it. */
 static enum deleg_core_stage first_stage(struct deleg_core *core,
 					 struct deleg_core_goal goal)
 {
@@ -272,7 +277,8 @@ static enum deleg_core_stage first_stage(struct deleg_core *core,
 					   : stage_if_not_held(goal);
 }
 
-/* The lease counts from before the first request. */
+/* Starts an acquire that has waited in the queue. The lease counts from now,
+ * which is before the first request. */
 static void start(struct deleg_core *core, struct deleg_core_now now,
 		  struct deleg_core_acquire *acquire)
 {
@@ -355,8 +361,10 @@ static void keep_terms(struct deleg_core_acquire *acquire,
 	acquire->terms_bytes = terms.len;
 }
 
-/* Handles the answer of the stage ASKING. A file without extended attributes
- * can be adopted even if the reply has no terms. */
+/* Handles the answer of the stage ASKING. The reply has "terms" (the inode's
+ * quota and extended attributes) if the delegation covers the inode. A file
+ * without extended attributes can be copied into the tree even without terms.
+ */
 static void told(struct deleg_core_acquire *acquire,
 		 const struct deleg_core_answer *answer)
 {
@@ -463,8 +471,8 @@ void deleg_core_acquire_heard(struct deleg_core_acquire *acquire,
 }
 
 /* A listing has no extended attributes. Sets the version to 0 in entries that
- * the listing does not describe completely, so that their files are not
- * adopted. */
+ * the listing does not describe completely, so that their attributes are not
+ * copied into the tree. */
 static void mark_incomplete(const struct raftfs_page *page)
 {
 	const DistributedFs__FileReply *reply = page->reply;
@@ -523,8 +531,9 @@ static bool begin_delegation(struct deleg_core *core, struct deleg_core_now now,
 	return true;
 }
 
-/* Writes are the only changes that go on during an acquire. A file that was
- * written meanwhile is not adopted, because `attr` may be out of date (H4). */
+/* Copies a file's attributes into the tree, unless the file was written outside
+ * the delegation since the acquire began. `attr` may then be out of date (H4).
+ * Writes are the only changes that go on during an acquire. */
 static void adopt(struct deleg_core *core,
 		  const struct deleg_core_acquire *acquire,
 		  const struct raftfs_attr *attr, struct bytes terms)
@@ -534,8 +543,9 @@ static void adopt(struct deleg_core *core,
 		deleg_tree_adopt(core->tree, attr, terms);
 }
 
-/* A file that the tree already has under another name is not adopted from the
- * listing, because the listing may lack its delegated changes. */
+/* Adds a name from the listing to the tree, and its file's attributes too. If
+ * the tree already has the file under another name, it keeps its own
+ * attributes, because the listing may lack delegated changes. */
 static void add_name(struct deleg_core *core,
 		     const struct deleg_core_acquire *acquire,
 		     const struct raftfs_entry *entry)
@@ -605,8 +615,8 @@ deleg_core_acquire_end(struct deleg_core *core, struct deleg_core_now now,
 			       : DELEG_CORE_NOT_NOW;
 	if (is_good)
 		return DELEG_CORE_HELD;
-	/* If the delegation has ended meanwhile, as by a recall, the failure is
-	 * not a refusal of this directory. */
+	/* If the delegation has ended meanwhile, for example by a recall, the
+	 * failure is not a refusal of this directory. */
 	return !acquire->is_new && core->state != DELEG_CORE_ACTIVE
 		       ? DELEG_CORE_NOT_NOW
 		       : DELEG_CORE_REFUSED;
@@ -631,9 +641,9 @@ void deleg_core_acquire_numbers_heard(struct deleg_core *core,
 		deleg_core_begin_end(core);
 		return;
 	}
-	/* Two threads may have asked, and their answers come in any order.
-	 * Ignore the lower range: once a remote client has used an inode
-	 * number, the cluster refuses lower ones (X8). */
+	/* Two threads may have asked for inode numbers, and their answers come
+	 * in any order. Ignore the lower range: once a remote client has used
+	 * an inode number, the cluster refuses lower ones (X8). */
 	if (reply->value < core->end_ino)
 		return;
 	core->next_ino = reply->value;

@@ -39,10 +39,12 @@ struct deleg_core_goal {
 	/* Acquire the inode only if the delegation covers it already; ask for
 	 * no grant. */
 	bool only_asks;
-	/* Ask for no inode numbers until a change creates an inode. */
+	/* Request no inode numbers with a new delegation. They are requested
+	 * when a change first creates an inode. */
 	bool skips_numbers;
-	/* `levels` and names_max limit what the grant covers, as in struct
-	 * command_reach. */
+	/* `levels` is how much to request: 0 for only the directory, 1 for its
+	 * subtree, 2 for its parent's subtree, and so on. names_max is the most
+	 * names that the directory may have. */
 	uint32_t levels;
 	uint32_t names_max;
 };
@@ -60,14 +62,15 @@ struct deleg_core_visit {
  * open. Programs such as rm and chmod make these, and create no files. */
 bool deleg_core_acquire_is_upkeep(const struct deleg_core_visit *visit);
 
-/* Call after the steps DELEG_CORE_CHOOSE and DELEG_CORE_ACQUIRE. Fills in
- * *goal. Returns true if acquiring *goal is better than making the change
- * outside the delegation. */
+/* Returns true if acquiring *goal, which this function fills in, is better than
+ * making the change outside the delegation. Call it when deleg_core_change() or
+ * deleg_core_write() has returned DELEG_CORE_CHOOSE or DELEG_CORE_ACQUIRE. */
 bool deleg_core_acquire_pays(struct deleg_core *core, struct deleg_core_now now,
 			     const struct deleg_core_visit *visit,
 			     struct deleg_core_goal *goal);
 
-/* Why changes that could be delegated are synchronous. */
+/* Why a directory is not delegated, so that each change in it must wait for its
+ * commit. */
 enum deleg_core_obstacle {
 	/* No lasting obstacle. An outage, for example, does not count. */
 	DELEG_CORE_NO_OBSTACLE = 0,
@@ -77,8 +80,8 @@ enum deleg_core_obstacle {
 	DELEG_CORE_COUNTING,
 	DELEG_CORE_FOREIGN_FILE,
 	DELEG_CORE_SHARED,
-	/* Other mounts are returning their leases, which takes only a
-	 * moment. */
+	/* Other mounts have leases on the directory's inodes, and are returning
+	 * them. That takes only a moment. */
 	DELEG_CORE_LEASED,
 	DELEG_CORE_DISK_FULL,
 	DELEG_CORE_QUOTA_FULL,
@@ -97,8 +100,8 @@ void deleg_core_acquire_cool(struct deleg_core_heat *heat,
 
 enum deleg_core_acquire_step {
 	DELEG_CORE_ACQUIRE_WAIT = 0, /* wait for DELEG_CORE_WAKE */
-	/* Send the request as a mutation, without
-	 * deleg_core_barrier_begin(). */
+	/* Send the request as a mutation. It must not wait for delegated
+	 * changes, so do not call deleg_core_barrier_begin(). */
 	DELEG_CORE_ACQUIRE_SEND,
 	/* Send the request as a read, after deleg_core_barrier_begin(). */
 	DELEG_CORE_ACQUIRE_ASK,
@@ -107,7 +110,8 @@ enum deleg_core_acquire_step {
 	DELEG_CORE_ACQUIRE_END,
 };
 
-/* The stages come in this order. An error ends the acquire in its stage. */
+/* The stages of an acquire, in their order. After an error, `stage` keeps its
+ * value. */
 enum deleg_core_stage {
 	DELEG_CORE_QUEUED = 0,
 	/* Asking whether the delegation covers the inode already. */
@@ -136,8 +140,9 @@ struct deleg_core_acquire {
 	uint64_t first_ino;
 	struct deleg_core_lease lease;
 	struct raftfs_attr attr;
-	/* The inode's terms (storaged/core/session/hold_terms.h).
-	 * deleg_core_acquire_end() frees them. */
+	/* The inode's quota and extended attributes, encoded as in
+	 * storaged/core/session/hold_terms.h. deleg_core_acquire_end() frees
+	 * them. */
 	uint8_t *terms;
 	size_t terms_bytes;
 	/* The pages of the listing. The driver frees them after
@@ -146,7 +151,8 @@ struct deleg_core_acquire {
 	size_t page_count;
 };
 
-/* New changes wait from now until deleg_core_acquire_end(). */
+/* Begins to acquire `goal`. New changes of names and attributes wait from now
+ * until deleg_core_acquire_end(). */
 void deleg_core_acquire_begin(struct deleg_core *core,
 			      struct deleg_core_acquire *acquire,
 			      struct deleg_core_goal goal);
@@ -171,14 +177,16 @@ void deleg_core_acquire_heard(struct deleg_core_acquire *acquire,
 			      const struct deleg_core_answer *answer);
 
 /* Reports the result of a READ step. If `err` is RFS_ERR_OK, acquire->pages
- * takes over *page. page->reply must be valid only during this call. */
+ * takes over *page. page->reply need only be valid during this call. */
 void deleg_core_acquire_read(struct deleg_core_acquire *acquire,
 			     enum rfs_err err, const struct raftfs_page *page);
 
 enum deleg_core_acquired {
 	DELEG_CORE_HELD = 0,
-	DELEG_CORE_NOT_NOW, /* not acquired, e.g. as a delegation is ending */
-	DELEG_CORE_SOON,    /* try again in a moment */
+	/* Not acquired, but not refused either; for example, the delegation is
+	 * ending. */
+	DELEG_CORE_NOT_NOW,
+	DELEG_CORE_SOON, /* try again in a moment */
 	DELEG_CORE_REFUSED,
 };
 
@@ -190,8 +198,8 @@ deleg_core_acquire_end(struct deleg_core *core, struct deleg_core_now now,
 		       struct deleg_core_acquire *acquire, uint64_t session);
 
 /* Fills in a request for more inode numbers, after the step DELEG_CORE_NUMBERS
- * (deleg_core_ops.h). Send it as for DELEG_CORE_ACQUIRE_SEND. If the request
- * fails, the delegation ends. */
+ * (deleg_core_ops.h). Send it as a mutation, without
+ * deleg_core_barrier_begin(). If the request fails, the delegation ends. */
 void deleg_core_acquire_numbers(const struct deleg_core *core,
 				DistributedFs__FileRequest *request);
 void deleg_core_acquire_numbers_heard(struct deleg_core *core,

@@ -1,32 +1,35 @@
-/* Divides deposits into groups that share a sync, and adapts the amount of data
- * in flight to the link. */
+/* Divides deposits (data that is sent before the batch that names it) into
+ * groups that share one sync of the disk, and adapts the amount of data in
+ * flight to the link. */
 #include "client/mount/core/deleg_core_deposit.h"
 
 #include <sys/param.h>
 
 #include "common/units.h"
 
-/* Batches wait on the link behind a deposit, and a delegation lapses if no
- * batch arrives. So a deposit is no longer than a batch until the link has
- * proved to be fast. */
+/* The most data in one deposit until the link has proved to be fast. Batches
+ * wait on the link behind a deposit, and the cluster breaks a delegation if no
+ * batch arrives for too long. */
 #define SHORT_WINDOW_BYTES ((uint64_t)COMMAND_INLINE_MAX_BYTES)
 
-/* The longest write inside a batch while a slow witness limits the traffic of
- * the log (N10). */
+/* The longest write that is sent inside its batch while a witness node cannot
+ * keep up with the data in the log (N10). Longer writes may become deposits. */
 #define SPARING_INLINE_BYTES KIB
 
-/* Uncommitted deposits (the backlog) are limited to what the cluster takes in
- * this time, because a recall or an fsync waits for them. */
+/* The "backlog", which is the data in uncommitted deposits, is limited to what
+ * the cluster accepts in this time. A recall or an fsync must wait for the
+ * whole backlog. */
 #define BACKLOG_NS	  (2 * NS_PER_SEC)
 #define BACKLOG_BYTES_MIN (2 * SHORT_WINDOW_BYTES)
 #define BACKLOG_BYTES_MAX (64 * MIB)
-/* The backlog has room for three groups: one is being sent, one synced, and one
- * committed. */
+/* Deposits are sent in groups that share one sync of the disk. The backlog has
+ * room for three groups: one is being sent, one synced, and one committed. */
 #define GROUPS	 3u
 #define AGAIN_NS (250 * NS_PER_MS)
 
-/* The backlog may take an eighth of the free space above the margin, as the
- * write cache may (client/mount/file/headroom.h). */
+/* Uncommitted deposits may fill an eighth of the free disk space that exceeds
+ * ROOM_MARGIN_BYTES. The write cache has the same rule
+ * (client/mount/file/headroom.h). */
 #define ROOM_MARGIN_BYTES (32 * MIB)
 #define ROOM_SHARES	  8u
 #define ROOM_VALID_NS	  (100 * NS_PER_MS)
@@ -86,8 +89,9 @@ static struct deposit *first_unsent(struct deposit *deposit)
 	return deposit;
 }
 
-/* After NOSPC only one deposit is sent at a time, because each refused attempt
- * leaves a copy on the nodes that still have room. */
+/* Returns the most deposits that may be in flight. After NOSPC only one deposit
+ * is sent at a time, because each refused attempt leaves a copy on the nodes
+ * that still have room. */
 static uint32_t sent_count_max(const struct deleg_core_stream *stream)
 {
 	return stream->err == RFS_ERR_NOSPC ? 1 : DELEG_CORE_DEPOSITS_MAX;
@@ -101,9 +105,10 @@ static bool fills_group(const struct deleg_core_stream *stream,
 		       backlog_bytes_max(stream) / GROUPS;
 }
 
-/* Returns when the deposit may be sent. The node syncs a group when it gets the
- * request that is marked as the group's last. So the newest deposit is held
- * back until another one follows, or until its group is due. */
+/* Returns when the deposit may be sent. The node syncs a group of deposits when
+ * it gets the request that is marked as the group's last. Whether the newest
+ * deposit is the last is not known yet. So that deposit is held back until
+ * another one follows, or until its group must be sent. */
 static int64_t send_raw_ns(const struct deleg_core *core,
 			   const struct deposit *deposit, bool is_latest)
 {
@@ -154,9 +159,9 @@ struct deposit *deleg_core_deposit_next(struct deleg_core *core,
 	return deposit;
 }
 
-/* Estimates how much data the cluster takes in BACKLOG_NS. An answer within
- * that time never lowers the estimate, because with little data it shows only
- * the latency. */
+/* Updates stream->link_bytes, the estimate of how much data the cluster accepts
+ * in BACKLOG_NS. An answer within that time never lowers the estimate: if
+ * little data was in flight, the time shows only the latency. */
 static void fit_backlog(struct deleg_core_stream *stream,
 			const struct deposit *deposit, int64_t now_ns)
 {

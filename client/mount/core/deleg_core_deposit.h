@@ -13,8 +13,9 @@
 /* The most deposits in flight at a time. */
 #define DELEG_CORE_DEPOSITS_MAX 72u
 
-/* Reports the node's answer to OP_ROOM, after the step DELEG_CORE_ROOM. `reply`
- * is NULL if the request failed. */
+/* Reports the node's answer to OP_ROOM, which asks for the free space and the
+ * largest deposit. The driver sends that request at the step DELEG_CORE_ROOM.
+ * `reply` is NULL if the request failed. */
 void deleg_core_deposit_room(struct deleg_core *core, struct deleg_core_now now,
 			     const DistributedFs__FileReply *reply);
 
@@ -22,7 +23,8 @@ void deleg_core_deposit_room(struct deleg_core *core, struct deleg_core_now now,
  * none. */
 size_t deleg_core_deposit_window_bytes(const struct deleg_core *core);
 
-/* Returns the length up to which a write travels inside its batch. */
+/* Returns the length up to which a write is sent inside its batch, and never as
+ * a deposit. */
 size_t deleg_core_deposit_inline_bytes(const struct deleg_core *core);
 
 /* Returns true if writers must wait, because the uncommitted deposits have

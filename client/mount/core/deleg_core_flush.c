@@ -1,4 +1,5 @@
-/* When the core sends which batch, and what follows from the answer. */
+/* Decides when each batch of delegated changes is sent, and handles the
+ * cluster's answer. */
 #include "client/mount/core/deleg_core_flush.h"
 
 #include <sys/param.h>
@@ -10,8 +11,9 @@
 
 #define AGE_MIN_NS (5 * NS_PER_SEC)
 #define AGE_MAX_NS (30 * NS_PER_SEC)
-/* A delegation lasts for at least the time of this many commits, because
- * beginning a new one costs a program such as cp -r about ten commits. */
+/* A delegation is not ended for its age before the duration of this many
+ * commits has passed (within the limits above). Beginning a new delegation
+ * costs a program such as cp -r about ten commits. */
 #define AGE_COMMITS 150
 #define WALK_DIRS   8u
 
@@ -31,8 +33,9 @@ static int64_t renewal_raw_ns(const struct deleg_core *core)
 	return core->lease.start.raw_ns + core->lease.whole_ns / 3;
 }
 
-/* Returns when the unsent changes must leave. An empty outbox is checked at the
- * same interval, so that a new change need not wake the sending thread. */
+/* Returns when the unsent changes must be sent. If there are none, returns the
+ * time for a change made now, so that a new change need not wake the sending
+ * thread. */
 static int64_t changes_due_raw_ns(const struct deleg_core *core, int64_t now_ns)
 {
 	const int64_t since_ns = outbox_since(&core->outbox);
@@ -71,8 +74,8 @@ static bool has_only_busy_dirs(const struct deleg_core *core, int64_t now_ns)
 }
 
 /* Returns true if the delegation should end, as when it is too large or too
- * old. That returns all its directories; programs that are still in a burst of
- * changes acquire theirs again (H19). */
+ * old. Ending it gives all its directories back; programs that are still in a
+ * burst of changes acquire theirs again (H19). */
 static bool is_spent(const struct deleg_core *core, int64_t now_ns)
 {
 	return core->stopping ||
@@ -96,9 +99,10 @@ static bool send_return(struct deleg_core *core,
 	return true;
 }
 
-/* Returns true if the delegation may have lapsed while the write cache has data
- * from before the end of the lease. An empty late batch then asks the cluster
- * whether that data may still be sent (H13). */
+/* Returns true if the mount must ask the cluster whether the write cache's data
+ * may still be sent (H13). That is so if the cluster may have broken the
+ * delegation, and the cache has data from before the end of the lease. The
+ * question is an empty batch with COMMAND_HOLD_LATE. */
 static bool must_ask(const struct deleg_core *core, struct deleg_core_now now)
 {
 	const struct deleg_core_lease *lease = &core->lease;
@@ -115,9 +119,10 @@ bool deleg_core_flush_bars(struct deleg_core *core, struct deleg_core_now now)
 	       core->state == DELEG_CORE_ENDING && must_ask(core, now);
 }
 
-/* Fills in the request for a batch. Parts are repeated until there is an
- * answer; the cluster skips those that it already has. Any attempt may be the
- * one that took effect, so the renewed lease counts from the first attempt.
+/* Fills in the request for a batch. Its parts (commands) are repeated until
+ * there is an answer; the cluster skips those that it already has. Any attempt
+ * may be the one that took effect, so the renewed lease counts from the first
+ * attempt.
  *
  * If `batch` is NULL, the request only ends the delegation or renews its lease.
  * The end is never sent together with parts, because the cluster forgets its
@@ -172,9 +177,9 @@ static bool sleep_until(int64_t raw_ns, int64_t *due_raw_ns)
 static bool is_worth_repeating(enum rfs_err err);
 static void give_up(struct deleg_core *core, enum rfs_err err, bool loses_data);
 
-/* Handles the failure of a deposit that the next part needs. After an outage or
- * a full disk it is repeated, because programs were told that the write
- * succeeded. Any other error loses the unsent changes. */
+/* Handles the failure of a deposit whose data the next command to send needs.
+ * After an outage or a full disk the deposit is repeated, because programs were
+ * told that the write succeeded. Any other error loses the unsent changes. */
 static void judge_first_deposit(struct deleg_core *core)
 {
 	struct deposit *deposit = core->outbox.deposits;
@@ -190,10 +195,11 @@ static void judge_first_deposit(struct deleg_core *core)
 	give_up(core, deposit->err, false);
 }
 
-/* While the next part waits for its deposit, renews the lease by empty batches,
- * with two exceptions. An empty batch may not renew the lease if earlier parts
- * have an unknown outcome. And an ending delegation whose deposits fail must
- * lapse, or it would keep all other clients out. */
+/* While the next command waits for its deposit, renews the lease by empty
+ * batches. There are two exceptions. While earlier commands have an unknown
+ * outcome, an empty batch might not renew the lease. And an ENDING delegation
+ * whose deposits fail is left to expire, because it would otherwise keep all
+ * other clients out. */
 static bool await_deposit(struct deleg_core *core, struct deleg_core_now now,
 			  DistributedFs__FileRequest *request,
 			  int64_t *due_raw_ns)
@@ -247,7 +253,8 @@ bool deleg_core_flush_next(struct deleg_core *core, struct deleg_core_now now,
 	if (outbox->deposits != NULL &&
 	    (outbox_has_begun(outbox) || must_send_all(core, now.raw_ns)))
 		return await_deposit(core, now, request, due_raw_ns);
-	if (ending || outbox_has_begun(outbox)) /* out of memory */
+	/* If this condition holds, memory has run out; try again soon. */
+	if (ending || outbox_has_begun(outbox))
 		return sleep_until(now.raw_ns + AGAIN_NS, due_raw_ns);
 	if (now.raw_ns >= renewal_raw_ns(core))
 		return send_batch(core, now, NULL, request);
@@ -258,8 +265,10 @@ bool deleg_core_flush_next(struct deleg_core *core, struct deleg_core_now now,
 
 /* --- answers --- */
 
-/* NOSPC comes from a leader whose log is full. If the error came from a failed
- * part instead, the repeated batch gets HOLD_LOST. */
+/* Returns true if a request that has failed with this error should be sent
+ * again. NOSPC usually comes from a leader whose log is full. If a command of
+ * the batch has failed with such an error instead, the repeated batch gets
+ * HOLD_LOST. */
 static bool is_worth_repeating(enum rfs_err err)
 {
 	switch (err) {
@@ -278,8 +287,9 @@ static bool is_worth_repeating(enum rfs_err err)
 	}
 }
 
-/* The numbering of changes is not reset, and all changes count as committed. So
- * no thread keeps waiting for a change of this delegation. */
+/* Frees the delegation's state. The numbering of changes is not reset, and all
+ * changes count as committed. So no thread keeps waiting for a change of this
+ * delegation. */
 static void end(struct deleg_core *core)
 {
 	deleg_tree_free(core->tree);
@@ -307,7 +317,8 @@ static void judge_end(struct deleg_core *core, int64_t now_ns)
 	const bool has_paid =
 		core->done >= DELEGATIONS_PARTS_PAID && !core->is_missed;
 
-	/* A walk that is still under way goes on in the next delegation. */
+	/* If a program is still walking a tree, the next delegation goes on
+	 * taking that tree. Otherwise forget the walk. */
 	if (core->is_recalled || core->dir_count < WALK_DIRS)
 		deleg_walk_end(&core->walk, core->is_recalled && !has_paid,
 			       now_ns);
@@ -332,8 +343,9 @@ static void commit_parts(struct deleg_core *core, uint32_t parts)
 	}
 }
 
-/* Handles a successful batch. Parts that the cluster already had do not renew
- * the delegation there, so the lease counts from the first attempt. */
+/* Handles a successful batch. The renewed lease counts from the first attempt
+ * to send the batch, because a repetition of commands that the cluster already
+ * has does not renew the delegation. */
 static void batch_arrived(struct deleg_core *core,
 			  const struct deleg_core_flight *flight)
 {
@@ -376,8 +388,9 @@ static void fit_batches(struct deleg_core *core, size_t bytes, int64_t took_ns)
 		core->slice_bytes = COMMAND_BATCH_MAX_BYTES;
 }
 
-/* Ends the delegation after a refusal. The mount must still return it, because
- * the cluster keeps a delegation whose batch has failed. */
+/* Ends the delegation after the cluster has refused a request; unsent changes
+ * are lost. The mount must still return it, because the cluster keeps a
+ * delegation whose batch has failed. */
 static void give_up(struct deleg_core *core, enum rfs_err err, bool loses_data)
 {
 	if (!outbox_is_empty(&core->outbox) || loses_data)
@@ -481,9 +494,9 @@ bool deleg_core_listens(const struct deleg_core *core)
 	       (core->state == DELEG_CORE_ACTIVE || core->has_stray);
 }
 
-/* Returns true if the recalled inode was only taken ahead, and was never used
- * here. The other client then does not compete for this mount's directories, so
- * no pause is needed. */
+/* Returns true if the delegation covers the recalled inode only as part of a
+ * subtree, and this mount has never used the inode. The other client then does
+ * not compete for this mount's directories, so no pause is needed. */
 static bool is_unused(struct deleg_core *core, uint64_t ino)
 {
 	uint64_t change;

@@ -1,6 +1,6 @@
-/* The core's batches to the cluster: delegated changes when they are due or
- * wanted, renewals of the lease, and the return of the delegation
- * (deleg_core.h).
+/* Decides what the delegation's core sends to the cluster: batches of delegated
+ * changes when they are due or awaited, renewals of the lease, and the return
+ * of the delegation (deleg_core.h).
  *
  * One request is in flight at a time. The driver sends it as a mutation,
  * without deleg_core_barrier_begin().
@@ -19,8 +19,9 @@ bool deleg_core_flush_next(struct deleg_core *core, struct deleg_core_now now,
 			   int64_t *due_raw_ns);
 
 /* Returns true if changes outside the delegation must wait, even though the
- * outbox is empty. After a delegation has lapsed, they wait until the cluster
- * has confirmed that the write cache's data may still be sent (H13). */
+ * outbox is empty. Once the cluster may have broken the delegation, those
+ * changes wait until the cluster has confirmed that the write cache's data may
+ * still be sent (H13). */
 bool deleg_core_flush_bars(struct deleg_core *core, struct deleg_core_now now);
 
 /* Reports the result of the request from deleg_core_flush_next(). `reply` may
@@ -29,7 +30,8 @@ void deleg_core_flush_heard(struct deleg_core *core, struct deleg_core_now now,
 			    enum rfs_err err,
 			    const DistributedFs__FileReply *reply);
 
-/* Must a poll for recalls be open (recall.h)? */
+/* Returns true while the mount must poll for the recall of a directory
+ * delegation (recall.h). */
 bool deleg_core_listens(const struct deleg_core *core);
 
 /* Call when the poll for recalls has brought the recall of a delegation. */

@@ -1,4 +1,5 @@
-/* Compares a request with the changes that wait for room. */
+/* Decides whether a request may overtake delegated changes that wait for free
+ * disk space. */
 #include "client/mount/core/deleg_core_full.h"
 
 #define OP(name) DISTRIBUTED_FS__FILE_OP__OP_##name
@@ -16,9 +17,9 @@ static enum deleg_core_full_step pass_if(bool passes)
 	return passes ? DELEG_CORE_FULL_PASS : DELEG_CORE_FULL_WAIT;
 }
 
-/* A removal may overtake only if neither its name nor its inode has unsent
- * changes. The inode may have been changed through another name, or be a
- * directory with changed entries. */
+/* A removal may overtake the waiting changes only if neither its name nor its
+ * inode has unsent changes. The inode may have been changed through another
+ * name, or be a directory with changed entries. */
 static enum deleg_core_full_step
 judge_removal(struct deleg_core *core,
 	      const DistributedFs__FileRequest *request, uint64_t removed_ino)
@@ -45,8 +46,8 @@ deleg_core_full_judge(struct deleg_core *core,
 	case OP(UNLINK):
 	case OP(RMDIR):
 		return judge_removal(core, request, removed_ino);
-	/* These must not wait, because the kernel would keep the directory
-	 * locked, and that blocks removals too. */
+	/* These fail at once. If they waited, the kernel would keep the
+	 * directory locked, which blocks the removals that could free space. */
 	case OP(CREATE):
 	case OP(MKDIR):
 	case OP(MKNOD):

@@ -7,7 +7,8 @@
 #include "client/mount/core/deleg_core.h"
 
 enum deleg_core_full_step {
-	DELEG_CORE_FULL_WAIT = 0, /* wait at the barrier as usual */
+	/* Wait for the delegated changes, as usual. */
+	DELEG_CORE_FULL_WAIT = 0,
 	DELEG_CORE_FULL_PASS,
 	DELEG_CORE_FULL_REFUSE, /* fail the request with NOSPC */
 	/* Look up the request's name in the cluster, and call again with its
@@ -15,9 +16,10 @@ enum deleg_core_full_step {
 	DELEG_CORE_FULL_LOOK_UP,
 };
 
-/* Decides about a request that waits at the barrier. Call it again at each
- * DELEG_CORE_WAKE. removed_ino is 0, except after DELEG_CORE_FULL_LOOK_UP: then
- * it is the inode that the lookup found. */
+/* Returns what to do with a request that waits for delegated changes after
+ * deleg_core_barrier_begin(). Call it again at each DELEG_CORE_WAKE.
+ * removed_ino is 0, except after DELEG_CORE_FULL_LOOK_UP: then it is the inode
+ * that the lookup found. */
 enum deleg_core_full_step
 deleg_core_full_judge(struct deleg_core *core,
 		      const DistributedFs__FileRequest *request, bool mutation,

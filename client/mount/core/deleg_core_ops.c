@@ -1,5 +1,5 @@
-/* Which operations the core answers from its tree, and which the cluster must.
- */
+/* Decides which operations are served from the mount's copy of the delegated
+ * directories (the tree), and which need the cluster. */
 #include "client/mount/core/deleg_core_ops.h"
 
 #include <sys/param.h>
@@ -12,12 +12,12 @@
 #include "storaged/core/op_table.h"
 
 #define WAITING_BYTES_MAX (16u * 1024 * 1024)
-/* Lower on a remote mount, which has only a limited time to send its unsent
- * changes after a recall. */
+/* The most bytes of unsent changes on a remote mount. This limit is lower,
+ * because such a mount has only a limited time to send them after a recall. */
 #define REMOTE_WAITING_BYTES_MAX (4u * 1024 * 1024)
-/* The number of unsent changes is limited too, because even the smallest one
- * takes a saved copy. Sending starts at once when half of this limit is
- * reached. */
+/* The most unsent changes. Their number is limited because even the smallest
+ * change needs a record in the shared state. Sending starts at once when half
+ * of this limit is reached. */
 #define WAITING_CHANGES_MAX 65536u
 
 bool deleg_core_has(struct deleg_core *core, struct deleg_core_now now,
@@ -175,9 +175,9 @@ static bool lacks_room(struct deleg_core *core, struct deleg_core_now now)
 		core->change - core->committed > WAITING_CHANGES_MAX);
 }
 
-/* Returns true if the change may wait in the outbox. A change under a lock of
- * another session may not, because losing that lock would not stop the
- * mount. */
+/* Returns true if the change may wait in the outbox. A change that relies on a
+ * lock may wait only if the lock and the delegation belong to the same session.
+ * Only the loss of that session stops the mount. */
 static bool may_wait(const struct deleg_core *core,
 		     const struct deleg_core_change *change)
 {
@@ -221,8 +221,8 @@ void deleg_core_reserve(const struct deleg_core_change *change,
 							.files = lack->files});
 }
 
-/* A reservation ends with its delegation, so one whose answer was lost needs no
- * cleanup. */
+/* If the answer was lost, the cluster may have reserved room in the quota. That
+ * needs no cleanup, because a reservation ends with its delegation. */
 void deleg_core_reserve_heard(struct deleg_core *core,
 			      struct deleg_core_change *change,
 			      enum rfs_err err,
@@ -237,9 +237,9 @@ void deleg_core_reserve_heard(struct deleg_core *core,
 		deleg_core_begin_end(core);
 }
 
-/* Counts the change towards the bursts of its thread and its directory. The
- * directory of a changed file is not known here, so deleg_core_acquire_pays()
- * counts such a change for the directory. */
+/* Counts the change for its thread and its directory, to recognise bursts of
+ * changes. The directory of a changed file is not known here, so
+ * deleg_core_acquire_pays() counts such a change for the directory. */
 static void note_attempt(struct deleg_core *core, struct deleg_core_now now,
 			 struct deleg_core_change *change)
 {
@@ -268,8 +268,8 @@ static bool adopts(struct deleg_core *core, struct deleg_core_change *change)
 	return change->has_adopted;
 }
 
-/* Returns true if the driver should get DELEG_CORE_CHOOSE, which happens at
- * most once for each change. */
+/* Returns true if the driver should get DELEG_CORE_CHOOSE, the offer to acquire
+ * the change's directory. That happens at most once for each change. */
 static bool offers(struct deleg_core_change *change)
 {
 	const bool is_first = !change->was_offered && !change->was_refused;
@@ -322,8 +322,8 @@ enum deleg_core_step deleg_core_change(struct deleg_core *core,
 			       : perform(core, now, change->command, change);
 	if (verdict == DELEG_TREE_WANTS && !change->was_refused)
 		return DELEG_CORE_ACQUIRE;
-	/* The change touches delegated inodes, but is made outside. The tree
-	 * would miss it, so the delegation must end. */
+	/* The change touches delegated inodes, but the cluster will make it
+	 * directly. The tree would miss it, so the delegation must end. */
 	if (verdict != DELEG_TREE_LEAVE)
 		deleg_core_begin_end(core);
 	if (verdict == DELEG_TREE_LEAVE && offers(change))
@@ -417,7 +417,8 @@ static enum deleg_core_step perform_in_pieces(struct deleg_core *core,
 	return perform(core, now, &piece, change);
 }
 
-/* Returns false if the write must bypass the delegation. */
+/* Returns true if the write can be made in the tree; false if it must bypass
+ * the delegation. */
 static bool admit_write(struct deleg_core *core, const struct command *command,
 			struct deleg_core_change *change)
 {
@@ -447,8 +448,8 @@ static enum deleg_core_step write_known(struct deleg_core *core,
 
 	deleg_tree_getattr(core->tree, asked->ino, &attr);
 	const struct command command = at_size(asked, attr.size);
-	/* The quotas must also have room for the data that will fill an
-	 * allocation. */
+	/* The quotas must also have room for the data that will later fill the
+	 * range of a FALLOCATE. */
 	const struct command filling = {.op = COMMAND_WRITE,
 					.ino = asked->ino,
 					.data.bytes = asked->length};
@@ -505,7 +506,7 @@ enum deleg_core_step deleg_core_write(struct deleg_core *core,
 	return step;
 }
 
-/* --- changes outside --- */
+/* --- changes outside the delegation --- */
 
 void deleg_core_leave(struct deleg_core *core)
 {
@@ -546,8 +547,9 @@ bool deleg_core_read_begin(struct deleg_core *core, struct deleg_core_now now,
 	if (!deleg_core_is_active(core, now) ||
 	    !deleg_core_is_behind(core, read->ino))
 		return false;
-	/* A program reads back the large file that it is writing. The write
-	 * cache can serve that, so leave the file to it. */
+	/* A program reads back the large file that it is writing. The tree
+	 * lacks that file's data, but the write cache can serve such reads. So
+	 * later writes to the file bypass the delegation. */
 	if (deleg_tree_is_streamed(core->tree, read->ino))
 		deleg_tree_send_away(core->tree, read->ino);
 	read->number = core->number;

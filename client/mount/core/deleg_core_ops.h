@@ -1,4 +1,4 @@
-/* Operations of programs on a mount that may hold directories (deleg_core.h).
+/* Operations of programs on a mount with directory delegations (deleg_core.h).
  *
  * A change takes one of two ways:
  *	delegated  carried out in the tree, answered, put into the outbox
@@ -17,16 +17,23 @@ enum deleg_core_step {
 	/* Wait until DELEG_CORE_WAKE or deleg_core_wait_until_raw_ns(); then
 	 * try again. */
 	DELEG_CORE_WAIT,
-	/* Acquire the directory `wanted`, or the directory of that file; then
-	 * try again. */
+	/* Acquire the directory change->wanted. If that inode is a file,
+	 * acquire its directory. Then try again. */
 	DELEG_CORE_ACQUIRE,
-	DELEG_CORE_ADOPT, /* adopt the file `wanted`; try again */
+	/* Copy the attributes of the file change->wanted into the tree ("adopt"
+	 * it); then try again. */
+	DELEG_CORE_ADOPT,
 	/* Acquire the change's directory if deleg_core_acquire_pays(); then try
 	 * again. */
 	DELEG_CORE_CHOOSE,
-	DELEG_CORE_NUMBERS, /* deleg_core_acquire_numbers(), then try again */
-	DELEG_CORE_RESERVE, /* deleg_core_reserve(), then try again */
-	DELEG_CORE_ROOM,    /* deleg_core_deposit_room(), then try again */
+	/* Get more inode numbers by deleg_core_acquire_numbers(); then try
+	 * again. */
+	DELEG_CORE_NUMBERS,
+	/* Reserve room in a quota by deleg_core_reserve(); then try again. */
+	DELEG_CORE_RESERVE,
+	/* Ask the node for its free space, and call deleg_core_deposit_room();
+	 * then try again. */
+	DELEG_CORE_ROOM,
 };
 
 /* The sender of a change. */
@@ -34,8 +41,8 @@ struct deleg_origin {
 	/* The session of the locks that the change relies on; 0 if it relies on
 	 * no lock. */
 	uint64_t fence;
-	/* The kernel is writing back a locked page, so the change must not wait
-	 * for an acquire. */
+	/* True if the kernel is writing back a locked page. The change then
+	 * must not wait until a directory is acquired. */
 	bool is_background;
 	void *request; /* passed to the callback core->save */
 };
@@ -48,7 +55,8 @@ struct deleg_core_change {
 	struct deleg_origin origin;
 	int32_t thread;	  /* the program's thread; 0 if unknown */
 	bool cannot_save; /* core->save has no room for a copy */
-	/* An acquire for this change has failed, so no further one is tried. */
+	/* True if acquiring a directory for this change has failed. That is not
+	 * tried again. */
 	bool was_refused;
 	/* Receives the attributes of the inode that was changed or created. May
 	 * be NULL. */
@@ -57,7 +65,8 @@ struct deleg_core_change {
 	enum rfs_err err;
 	uint64_t wanted;
 	bool has_adopted; /* DELEG_CORE_ADOPT was returned once */
-	/* The change has been counted towards a burst. */
+	/* True once the change has been counted to recognise bursts of changes.
+	 * A retry must not count it again. */
 	bool is_counted;
 	bool was_offered; /* DELEG_CORE_CHOOSE was returned once */
 	/* After DELEG_CORE_RESERVE: the room in a quota that delegation
@@ -68,14 +77,15 @@ struct deleg_core_change {
 	 * checks the quota itself. */
 	bool is_unreserved;
 	bool has_asked_room;
-	/* The most data in one deposit of this write; 0 if the data travels in
-	 * its batch. */
+	/* The most data of this write in one deposit (a chunk that is sent
+	 * before its batch); 0 if the data is sent inside the batch. */
 	size_t window_bytes;
 };
 
 /* Tries a change of names or attributes, and returns the driver's next step.
  * After DELEG_CORE_OUTSIDE, the driver has the cluster make the change and then
- * calls deleg_core_leave(). No acquire starts in between. */
+ * calls deleg_core_leave(). No directory is acquired between these two calls.
+ */
 enum deleg_core_step deleg_core_change(struct deleg_core *core,
 				       struct deleg_core_now now,
 				       struct deleg_core_change *change);
@@ -86,9 +96,10 @@ static inline bool deleg_core_is_write(const struct command *command)
 }
 
 /* Like deleg_core_change(), for a WRITE or FALLOCATE. After DELEG_CORE_OUTSIDE,
- * do not call deleg_core_leave(). Instead, core->bypassed_raw_ns must report
- * the write before the core is called again. With COMMAND_APPEND, the data goes
- * to the end that the file has in the tree. */
+ * do not call deleg_core_leave(). Instead, before the core is called again, the
+ * callback core->bypassed_raw_ns must show that a write to the file is under
+ * way. With COMMAND_APPEND, the data goes to the end that the file has in the
+ * tree. */
 enum deleg_core_step deleg_core_write(struct deleg_core *core,
 				      struct deleg_core_now now,
 				      struct deleg_core_change *change);
@@ -109,15 +120,17 @@ void deleg_core_reserve_heard(struct deleg_core *core,
 void deleg_core_leave(struct deleg_core *core);
 
 /* Call before the cluster changes the inode in a way that the tree cannot
- * follow. For a directory, this ends the delegation. For a file,
- * core->bypassed_raw_ns must report the change from now on. */
+ * follow. For a directory, this ends the delegation. For a file, the tree's
+ * copy is no longer used, and the callback core->bypassed_raw_ns must show from
+ * now on that the file is being changed. */
 void deleg_core_send_away(struct deleg_core *core, struct deleg_core_now now,
 			  uint64_t ino);
 
 /* --- reads --- */
 
-/* Returns true if the inode is delegated and the tree has its content. The
- * caller may then read the inode from core->tree during this step. */
+/* Returns true if the inode is delegated and core->tree has its content. The
+ * caller may then read the inode from that tree until it next calls the core.
+ */
 bool deleg_core_has(struct deleg_core *core, struct deleg_core_now now,
 		    uint64_t ino);
 
@@ -139,9 +152,10 @@ bool deleg_core_getattr(struct deleg_core *core, struct deleg_core_now now,
 
 /* A read of an adopted file (one whose old content only the cluster has) need
  * not wait until the file's changes are committed (H4). Call
- * deleg_core_read_begin(), and read the range from the cluster without the
- * barrier. deleg_core_read_end() then copies the delegated writes over that
- * data. If either function returns false, make an ordinary read. */
+ * deleg_core_read_begin(), and read the range from the cluster without
+ * deleg_core_barrier_begin(). deleg_core_read_end() then copies the delegated
+ * writes over that data. If either function returns false, make an ordinary
+ * read. */
 struct deleg_core_read {
 	uint64_t ino;
 	uint64_t offset;
@@ -171,7 +185,8 @@ enum deleg_core_lookup_step {
 	DELEG_CORE_LOOKUP_AGAIN,
 };
 
-/* Set dir and name, and zero the rest. */
+/* The state of a lookup. The caller sets `dir` and `name`, and zeroes the rest.
+ */
 struct deleg_core_lookup {
 	uint64_t dir;
 	const char *name;
@@ -179,8 +194,8 @@ struct deleg_core_lookup {
 	enum rfs_err err;
 	struct raftfs_attr attr;
 
-	enum deleg_core_lookup_step
-		step; /* the last step; private from here on */
+	/* The last step returned. This field and those below are private. */
+	enum deleg_core_lookup_step step;
 	uint64_t number;
 	uint64_t committed;
 };

@@ -1,12 +1,13 @@
-/* Prices of delegated changes, and what is left of each reservation. */
+/* Computes what delegated changes cost in quotas, and tracks how much of each
+ * reserved amount is left. */
 #include "client/mount/core/deleg_room.h"
 
 #include <sys/param.h>
 
 #include "storaged/core/session/reservations.h"
 
-/* The delegation's number in the keys. Any constant will do, because the table
- * has the records of only one delegation. */
+/* The delegation's number in the keys of the reservation records. Any constant
+ * will do, because the table has the records of only one delegation. */
 #define HOLD 0u
 
 struct reservation_price

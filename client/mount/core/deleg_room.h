@@ -31,8 +31,9 @@ struct reservation_price
 deleg_room_price(const struct deleg_room *room,
 		 const struct deleg_room_change *change);
 
-/* Returns true if the reservations do not cover the price. *lack must then be
- * reserved first, even if its amounts are zero. */
+/* Returns true if the room reserved in some quota does not cover the price, and
+ * sets *lack to what is missing. The caller must then reserve *lack before the
+ * change, even if its amounts are zero. */
 bool deleg_room_lacks(const struct deleg_room *room,
 		      const struct reservation_price *price,
 		      struct reservation *lack);

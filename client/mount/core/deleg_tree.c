@@ -18,10 +18,13 @@
 
 /* These kinds of keys are in the range that storaged/core leaves to its caller
  * (KV_HOST_PREFIX). */
-#define KEY_AWAY    ((enum key_kind)0xf1) /* inode -> its last change */
-#define KEY_DATA    ((enum key_kind)0xf2) /* chunk -> inode, data */
+/* Maps an inode whose content only the cluster has to the number of its last
+ * change. */
+#define KEY_AWAY ((enum key_kind)0xf1)
+/* Maps a chunk to its inode and its data. */
+#define KEY_DATA    ((enum key_kind)0xf2)
 #define KEY_ADOPTED ((enum key_kind)0xf3) /* inode -> struct adopted */
-/* The inode was overwritten or truncated in this copy. */
+/* Marks an inode that was overwritten or truncated in the mount's copy. */
 #define KEY_CUT ((enum key_kind)0xf4)
 
 #define SEAMS_MAX 4u
@@ -36,18 +39,21 @@ struct deleg_tree {
 	uint64_t changes;
 	size_t data_bytes;
 	size_t gone; /* counts the KEY_AWAY records of removed inodes */
-	/* Starts at 1, and rises with each deleg_tree_disown_linked(). */
+	/* Starts at 1, and rises whenever a name is removed outside the
+	 * delegation. The link counts of files that had several names may then
+	 * be wrong. */
 	uint64_t link_era;
 	uint64_t adoption_count;
 };
 
 struct adopted {
 	uint64_t number;
-	/* The file's version at the adoption. The kernel's pages of earlier
-	 * versions are out of date. */
+	/* The file's version at the adoption, which is when its attributes were
+	 * copied from the cluster. The kernel's pages of earlier versions are
+	 * out of date. */
 	uint64_t version;
-	/* The tree's link_era at the adoption; 0 if the file had only one
-	 * name. */
+	/* The tree's link_era at the adoption. The adoption ends when the
+	 * tree's value rises. 0 if the file had only one name. */
 	uint64_t link_era;
 	/* The smallest size that the file has had since the adoption. Below
 	 * this offset, a hole in the copy stands for old content that the
@@ -58,13 +64,15 @@ struct adopted {
 	uint64_t old_allocated_bytes;
 	uint64_t new_allocated_bytes;
 	/* An upper bound for the bytes that the cluster counts for the file,
-	 * including dead extents. */
+	 * including overwritten or truncated extents that it has not freed yet.
+	 */
 	uint64_t peak_bytes;
 	/* How much more may be written under the delegation. Further data goes
 	 * to the write cache. */
 	uint64_t writable_bytes;
 	uint32_t seam_count;
-	/* The copy has the file's extents, but not their data. */
+	/* True for a large file that is being written. The tree has the file's
+	 * extents, but not their data. */
 	bool is_streamed;
 };
 
@@ -110,7 +118,7 @@ bool deleg_tree_is_broken(const struct deleg_tree *tree)
 	return tree->kv.failed != RFS_ERR_OK;
 }
 
-/* --- away --- */
+/* --- inodes whose content only the cluster has (AWAY) --- */
 
 static void erase(struct deleg_tree *tree, enum key_kind kind, uint64_t ino)
 {
@@ -227,8 +235,9 @@ static void drop_data(struct deleg_tree *tree, uint64_t chunk)
 	kv_del(&tree->kv, key_number(&key, KEY_DATA, chunk));
 }
 
-/* Drops the oldest data until the rest fits. The files of that data become
- * AWAY. */
+/* Drops the oldest file data from the tree until the rest fits into
+ * DELEG_TREE_DATA_BYTES_MAX. The files of the dropped data become AWAY: they
+ * are read from the cluster. */
 static void make_room(struct deleg_tree *tree)
 {
 	struct bytes found, value;
@@ -268,7 +277,7 @@ static void keep_data(struct deleg_tree *tree, uint64_t ino,
 	make_room(tree);
 }
 
-/* Removes the file's extents from the copy, because the cluster may have
+/* Removes the file's extents from the tree, because the cluster may have
  * changed the file since they were written. */
 static void drop_extents(struct deleg_tree *tree, struct inode *inode)
 {
@@ -387,8 +396,9 @@ void deleg_tree_disown_linked(struct deleg_tree *tree)
 	tree->link_era++;
 }
 
-/* A link, rename or unlink also adopts its file, because programs look at a
- * file after giving it a name, and at its other names after removing one. */
+/* Adopting a file copies its attributes into the tree. That is also done for a
+ * link, rename or unlink, because programs look at a file after giving it a
+ * name, and at its other names after removing one name. */
 uint64_t deleg_tree_to_adopt(struct deleg_tree *tree,
 			     const struct command *command)
 {
@@ -423,7 +433,8 @@ static bool empties(const struct command *command)
 	return command->op == COMMAND_SETATTR && cut_offset(command) == 0;
 }
 
-/* A change within the old content of a sparse file is not possible here,
+/* Returns true if the file is adopted, and the tree can make this change. The
+ * tree cannot change the part of a sparse file that only the cluster has,
  * because st_blocks would be unknown afterwards. */
 static bool can_change_adopted(struct deleg_tree *tree,
 			       const struct command *command)
@@ -439,8 +450,9 @@ static bool can_change_adopted(struct deleg_tree *tree,
 	       cut_offset(command) >= adopted.old_bytes || empties(command);
 }
 
-/* Returns how many of the file's new_allocated_bytes lie in the range that the
- * command replaces. */
+/* Returns how many bytes of the range that the command replaces were allocated
+ * under the delegation, beyond the file's old content. Returns 0 unless the
+ * file is adopted. */
 static uint64_t new_bytes_under(struct deleg_tree *tree,
 				const struct command *command)
 {
@@ -501,8 +513,8 @@ static struct inode inode_of(const struct raftfs_attr *attr)
 		.atime_ns = attr->atime_ns,
 		.mtime_ns = attr->mtime_ns,
 		.ctime_ns = attr->ctime_ns,
-		/* In the copy, the version is the number of the inode's last
-		 * change. */
+		/* In the mount's tree, the version is the number of the inode's
+		 * last change. */
 		.version = 0,
 		/* A placeholder. deleg_tree_judge() refuses moves that need the
 		 * true parent. */
@@ -522,8 +534,8 @@ void deleg_tree_add_dir(struct deleg_tree *tree, const struct raftfs_attr *dir,
 	inode_save(&tree->kv, &inode);
 }
 
-/* The copy may have the file already, through a name in another delegated
- * directory. */
+/* Adds a file from a listing to the tree. The tree may have the file already,
+ * through a name in another delegated directory. */
 static void add_file(struct deleg_tree *tree, const struct inode *inode)
 {
 	struct key key;
@@ -596,8 +608,9 @@ static bool has_subdirectories(struct deleg_tree *tree, uint64_t dir,
 	       inode.nlink > 2;
 }
 
-/* The copy does not know the ancestors of a delegated directory. So it cannot
- * exclude that moving a directory with subdirectories makes a loop. */
+/* Returns true if the rename may move a directory below itself. The tree does
+ * not know the ancestors of a delegated directory, so it cannot exclude that
+ * for a directory with subdirectories. */
 static bool may_loop(struct deleg_tree *tree, const struct command *command)
 {
 	return command->ino != command->target &&
@@ -614,7 +627,8 @@ static uint64_t quota_of(struct deleg_tree *tree, uint64_t ino)
 								: 0;
 }
 
-/* The cluster decides about a link or rename into another quota. */
+/* Returns true for a link or rename into another directory quota. Only the
+ * cluster can decide about such a change. */
 static bool crosses_border(struct deleg_tree *tree,
 			   const struct command *command)
 {
@@ -649,7 +663,7 @@ static enum deleg_tree_verdict judge_names(struct deleg_tree *tree,
 }
 
 /* Returns true if the file may have no name left, because its link count in the
- * copy may include a name that was removed outside the delegation. */
+ * tree may include a name that was removed outside the delegation. */
 static bool may_be_nameless(struct deleg_tree *tree, uint64_t ino)
 {
 	uint64_t change;
@@ -698,9 +712,9 @@ enum deleg_tree_verdict deleg_tree_judge(struct deleg_tree *tree,
 /* --- quotas --- */
 
 /* Returns an upper bound for the file's bytes that only the cluster counts; a
- * chown charges them to the new owner. The copy lacks the old extents of an
- * adopted file. And a file that was overwritten or truncated may keep dead
- * extents in the cluster for a while (struct inode_remap). */
+ * chown charges them to the new owner. The tree lacks the extents that an
+ * adopted file had before. And the cluster may count overwritten or truncated
+ * extents for a while (struct inode_remap). */
 static uint64_t unseen_bytes(struct deleg_tree *tree, uint64_t ino)
 {
 	struct adopted adopted;
@@ -715,8 +729,8 @@ static uint64_t unseen_bytes(struct deleg_tree *tree, uint64_t ino)
 		       : 0;
 }
 
-/* Call before a change. Records that the change overwrites or truncates the
- * file, for unseen_bytes(). */
+/* Call before a change. If the change overwrites or truncates the file, records
+ * that for unseen_bytes(). */
 static void note_cut(struct deleg_tree *tree, const struct command *command)
 {
 	struct inode inode;
@@ -754,7 +768,7 @@ void deleg_tree_add_room(struct deleg_tree *tree,
 }
 
 /* Gives a new inode the quota of its directory. local_apply() does not do that,
- * because the copy has no records of quotas. */
+ * because the mount's tree has no records of quotas. */
 static void inherit_quota(struct deleg_tree *tree, uint64_t dir,
 			  struct inode *inode)
 {
@@ -808,8 +822,8 @@ static void attr_of(struct deleg_tree *tree, const struct inode *inode,
 {
 	struct adopted data;
 
-	/* A file that is not adopted gets version 0, because the copy's change
-	 * numbers are not log indexes. */
+	/* A file that is not adopted gets version 0, because the tree numbers
+	 * its changes itself, and a version must be a log index. */
 	if (!find_adopted(tree, inode->ino, &data))
 		data = (struct adopted){.new_allocated_bytes =
 						inode->allocated_bytes};
@@ -959,7 +973,8 @@ enum rfs_err deleg_tree_read(struct deleg_tree *tree, uint64_t ino,
 	return err;
 }
 
-/* An empty buffer asks for the size. */
+/* Checks that found_bytes fit into a buffer of `bytes`, and sets *got. As in
+ * getxattr(2), a buffer of 0 bytes asks only for the length. */
 static enum rfs_err fit(size_t found_bytes, size_t bytes, size_t *got)
 {
 	if (bytes > 0 && found_bytes > bytes)

@@ -24,22 +24,23 @@
 #include "storaged/core/command.h"
 #include "storaged/core/record/reservation.h"
 
-/* The copy keeps no content of a file above the first limit. When all content
- * together exceeds the second limit, the files with the oldest data become
- * AWAY. */
+/* The mount's copy keeps no content of a file that is larger than the first
+ * limit. When all content together exceeds the second limit, the copy drops the
+ * files with the oldest data. Such files are read from the cluster. */
 #define DELEG_TREE_FILE_BYTES_MAX (512u * 1024)
 #define DELEG_TREE_DATA_BYTES_MAX (32u * 1024 * 1024)
 
 struct deleg_tree;
 
-/* The first change gets the number changes + 1. Returns NULL if memory runs
- * out. */
+/* Returns an empty tree, whose first change gets the number changes + 1.
+ * Returns NULL if memory runs out. */
 struct deleg_tree *deleg_tree_new(uint64_t changes);
 void deleg_tree_free(struct deleg_tree *tree);
 size_t deleg_tree_bytes(const struct deleg_tree *tree);
 
-/* Add a newly delegated directory, and then each of its names.
- * storaged/core/session/hold_terms.h describes `terms`. */
+/* The first function adds a newly delegated directory; the second then adds
+ * each of its names. `terms` has the directory's quota and extended attributes
+ * (storaged/core/session/hold_terms.h). */
 void deleg_tree_add_dir(struct deleg_tree *tree, const struct raftfs_attr *dir,
 			struct bytes terms);
 void deleg_tree_add_name(struct deleg_tree *tree, uint64_t dir,
@@ -51,8 +52,9 @@ enum deleg_tree_place {
 	DELEG_TREE_AWAY,
 };
 
-/* Returns where the inode's state is. For DELEG_TREE_AWAY, the cluster has the
- * inode's present state once it has all changes up to number *change. */
+/* Returns whether the inode's content is in this copy (HERE), or only in the
+ * cluster (AWAY). For AWAY, the cluster has the inode's present state once it
+ * has all changes up to number *change. */
 enum deleg_tree_place deleg_tree_place(struct deleg_tree *tree, uint64_t ino,
 				       uint64_t *change);
 
@@ -60,12 +62,15 @@ enum deleg_tree_place deleg_tree_place(struct deleg_tree *tree, uint64_t ino,
  * inode; 0 if no change does. */
 uint64_t deleg_tree_last_change(struct deleg_tree *tree, uint64_t ino);
 
-/* Makes the inode AWAY, and ends its adoption. Call it before the cluster
- * changes the inode outside the delegation. */
+/* Makes the inode AWAY, and ends its adoption: the copy no longer answers for
+ * its content or attributes. Call it before the cluster changes the inode
+ * outside the delegation. */
 void deleg_tree_send_away(struct deleg_tree *tree, uint64_t ino);
 
-/* Adopts an inode that is AWAY. `attr` and `terms` must be the cluster's values
- * after all changes of the inode. deleg_tree_send_away() ends the adoption. */
+/* Adopts an inode that is AWAY: copies its attributes into the tree, so that it
+ * can be changed there. `attr` and `terms` (its quota and extended attributes)
+ * must be the cluster's values after all changes of the inode.
+ * deleg_tree_send_away() ends the adoption. */
 void deleg_tree_adopt(struct deleg_tree *tree, const struct raftfs_attr *attr,
 		      struct bytes terms);
 bool deleg_tree_is_adopted(struct deleg_tree *tree, uint64_t ino);
@@ -73,11 +78,12 @@ bool deleg_tree_is_adopted(struct deleg_tree *tree, uint64_t ino);
  * not adopted. */
 uint64_t deleg_tree_adoption(struct deleg_tree *tree, uint64_t ino);
 
-/* Call before deleg_tree_judge() for a write at the end of a file. Lets a file
- * that is HERE grow beyond DELEG_TREE_FILE_BYTES_MAX. Such a "streamed" file
- * counts as adopted, but cannot be read from the copy. is_seam says that the
- * write begins a new chunk in the middle of a window. A file with too many
- * seams is left to the write cache, which joins its writes. */
+/* Lets a file that is HERE grow beyond DELEG_TREE_FILE_BYTES_MAX. Call it
+ * before deleg_tree_judge() for a write at the file's end. Such a "streamed"
+ * file counts as adopted, but cannot be read from the copy. is_seam says that
+ * the write begins a new chunk at an offset that is not a multiple of the chunk
+ * size. After several such writes the file bypasses the delegation, because the
+ * write cache merges writes better. */
 void deleg_tree_stream(struct deleg_tree *tree, const struct command *write,
 		       bool is_seam);
 bool deleg_tree_is_streamed(struct deleg_tree *tree, uint64_t ino);
@@ -86,9 +92,9 @@ bool deleg_tree_is_streamed(struct deleg_tree *tree, uint64_t ino);
  * copy. */
 bool deleg_tree_has_changed(struct deleg_tree *tree, uint64_t ino);
 
-/* Call before a name outside the copy is removed or replaced. That name may
- * belong to any file that had several names when it was adopted, so the
- * adoptions of all such files end. */
+/* Stops trusting the copied attributes of all files that had several names when
+ * they were adopted. Call it before a name outside the delegation is removed or
+ * replaced, because that name may belong to any of those files. */
 void deleg_tree_disown_linked(struct deleg_tree *tree);
 
 /* Returns the file that should be adopted before this command; 0 if there is
@@ -98,11 +104,12 @@ uint64_t deleg_tree_to_adopt(struct deleg_tree *tree,
 
 /* The decision about a command. */
 enum deleg_tree_verdict {
-	DELEG_TREE_LEAVE =
-		/* Leave it to the cluster: its inodes are OUTSIDE or AWAY. */
-	0,
+	/* Leave the command to the cluster. The copy lacks its inodes, or
+	 * cannot change their content. */
+	DELEG_TREE_LEAVE = 0,
 	DELEG_TREE_DO, /* deleg_tree_do() can make the change */
-	/* First acquire *dir, or its directory if *dir is a file. */
+	/* First acquire the directory *dir, which deleg_tree_judge() sets. If
+	 * *dir is a file, acquire the file's directory. */
 	DELEG_TREE_WANTS,
 	DELEG_TREE_CANNOT, /* the delegation must end first */
 };
@@ -119,10 +126,10 @@ bool deleg_tree_lacks_room(struct deleg_tree *tree,
 void deleg_tree_add_room(struct deleg_tree *tree,
 			 const struct reservation *lack, uint64_t value);
 
-/* deleg_tree_do() makes this change in the copy, and sets *change to its
- * number, which is one more than the last. If the change is refused, it returns
- * the error and changes nothing. Unless it is NULL, `attr` receives the
- * attributes of the changed or new inode. */
+/* deleg_tree_do() makes this change in the copy, and sets *change to the
+ * change's number, which is one more than that of the previous change. If the
+ * change is refused, it returns the error and changes nothing. Unless it is
+ * NULL, `attr` receives the attributes of the changed or new inode. */
 struct deleg_tree_change {
 	const struct command *command;
 	uint64_t new_ino; /* the number for an inode that it creates */
@@ -148,28 +155,32 @@ bool deleg_tree_is_broken(const struct deleg_tree *tree);
  * freed. */
 void deleg_tree_settled(struct deleg_tree *tree);
 
-/* --- looking --- */
+/* --- reading --- */
 
-/* `dir` must be delegated. Returns NOENT if it does not have the name. */
+/* Sets *ino to the inode of `name` in `dir`, which must be delegated. Returns
+ * NOENT if there is no such name. */
 RFS_MUST_USE enum rfs_err deleg_tree_lookup(struct deleg_tree *tree,
 					    uint64_t dir, const char *name,
 					    uint64_t *ino);
 
-/* The inode must be HERE or adopted. */
+/* Gets the inode's attributes. The copy must have them: the inode is
+ * DELEG_TREE_HERE, or adopted. */
 void deleg_tree_getattr(struct deleg_tree *tree, uint64_t ino,
 			struct raftfs_attr *attr);
-/* Like raftfs_readlink(). This function and those below need an inode that is
- * HERE, unless they say otherwise. */
+/* Sets *target to a copy of the symbolic link's target, which the caller frees.
+ * This function and those below need an inode whose content the copy has
+ * (DELEG_TREE_HERE), unless they say otherwise. */
 RFS_MUST_USE enum rfs_err deleg_tree_readlink(struct deleg_tree *tree,
 					      uint64_t ino, char **target);
-/* Like raftfs_read(). It also works for an adopted file. `data` must then
- * already hold this range as the cluster had it at some time since the
+/* Reads file data from the copy, and sets *got to its length. This also works
+ * for an adopted file, whose older content only the cluster has. `data` must
+ * then already hold this range as the cluster had it at some time since the
  * adoption. */
 RFS_MUST_USE enum rfs_err deleg_tree_read(struct deleg_tree *tree, uint64_t ino,
 					  uint64_t offset, void *data,
 					  size_t bytes, size_t *got);
-/* Like raftfs_getxattr() and raftfs_listxattr(). They also work for adopted
- * files. */
+/* These work like getxattr(2) and listxattr(2), and set *got to the length. The
+ * inode may also be an adopted file. */
 RFS_MUST_USE enum rfs_err deleg_tree_getxattr(struct deleg_tree *tree,
 					      uint64_t ino, const char *name,
 					      void *value, size_t bytes,

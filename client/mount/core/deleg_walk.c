@@ -7,7 +7,8 @@
 #include "common/crc32c.h"
 #include "storaged/core/op_table.h"
 
-/* A walk ends after this time without a change of a further file. */
+/* A program's walk through a tree counts as ended if no further file is changed
+ * for this time. */
 #define GAP_NS	      (2 * NS_PER_SEC)
 #define SHARED_MIN_NS (2 * NS_PER_SEC)
 #define SHARED_MAX_NS (60 * NS_PER_SEC)
@@ -123,8 +124,8 @@ static uint32_t visit(struct deleg_walk *walk, const struct deleg_path *path,
 
 	if (scope_level(walk, path) > 0)
 		return scope_level(walk, path);
-	/* A new directory begins a new tree, which does not suggest that its
-	 * neighbours will be changed. */
+	/* A mkdir begins a new subtree. It does not suggest that the program
+	 * will change the existing directories nearby. */
 	if (step == DELEG_WALK_MAKES_DIR) {
 		if (!walk->follows_links || walk->process != path->process)
 			walk->seen_count = 0;

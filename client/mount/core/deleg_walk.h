@@ -3,12 +3,13 @@
  * costs another client a recall, and a long wait if this host fails. So a few
  * changes never count as a walk, wherever they are.
  *
- * A walk changes DELEG_WALK_FILES files and three directories without a pause.
- * Its scope is the subtree of their nearest common ancestor. That ancestor
- * moves up only if one process goes from a directory to the next, and the files
- * are then counted anew. rsync gives the top directory its modification time,
- * and changes directories long before their files. Below a directory whose time
- * was set first, a walk therefore needs no changed files.
+ * A walk is recognised when DELEG_WALK_FILES files and three directories were
+ * changed without a pause. Its scope is the subtree of their nearest common
+ * ancestor. That ancestor moves up only if one process goes from a directory to
+ * the next, and the files are then counted anew. rsync gives the top directory
+ * its modification time, and changes directories long before their files. Below
+ * a directory whose time was set first, a walk therefore needs no changed
+ * files.
  *
  * A program such as rm -r is recognised sooner, because it keeps directories
  * open. One change is enough if it has the directory and its parent open, and
@@ -26,7 +27,8 @@
 #define DELEG_PATH_MAX	 64u
 #define DELEG_WALK_FILES 50u
 
-/* A directory, its parent, and so on. It is a hint, and may be out of date. */
+/* A directory, its parent, and so on. The path is a hint, and may be out of
+ * date. */
 struct deleg_path {
 	uint64_t dirs[DELEG_PATH_MAX];
 	uint32_t count;
@@ -38,7 +40,8 @@ struct deleg_walk {
 	/* The path of the subtree that is being walked; empty if there is no
 	 * walk. */
 	struct deleg_path scope;
-	/* The directories visited so far that count towards the next scope. */
+	/* The directories in which changes were seen. When there are enough,
+	 * their common ancestor becomes `scope`. */
 	uint64_t seen[3];
 	uint32_t seen_count;
 	/* The path of the nearest common ancestor of the directories in
@@ -48,17 +51,21 @@ struct deleg_walk {
 	/* The directory whose modification time was set at the start of the
 	 * walk; 0 if there is none. */
 	uint64_t dated_dir;
-	/* `seen` has only directories whose files got hard links elsewhere. */
+	/* True if `seen` has only directories whose files got hard links
+	 * elsewhere, as the source of cp -al does. */
 	bool follows_links;
 
-	/* A ring of the latest changed files. */
+	/* A ring with keys of the latest changed files, so that each file
+	 * counts once. */
 	uint64_t files[DELEG_WALK_FILES];
-	/* Files changed since `common` last changed. */
+	/* The number of different files that were changed since `common` last
+	 * moved. */
 	uint64_t file_count;
 	int64_t changed_raw_ns; /* when file_count last rose */
 
-	/* The path of the last scope in which another client worked too. None
-	 * of these directories becomes a scope before shared_until_raw_ns. */
+	/* The path of the last walked subtree in which another client worked
+	 * too. No directory of this path is taken as a whole subtree before
+	 * shared_until_raw_ns. */
 	struct deleg_path shared;
 	int64_t shared_until_raw_ns;
 	struct recall_pause pause;
@@ -66,7 +73,8 @@ struct deleg_walk {
 
 void deleg_walk_init(struct deleg_walk *walk);
 
-/* Call it for each change, delegated or not. */
+/* Counts the file that the command changes. Call it for each change, delegated
+ * or not. */
 void deleg_walk_note_change(struct deleg_walk *walk,
 			    const struct command *command, int64_t now_ns);
 
@@ -79,9 +87,9 @@ enum deleg_walk_step {
 };
 
 /* Call for a change in path->dirs[0] if that directory is not delegated.
- * Returns how much to take, as command_reach.levels: 1 for the directory's
- * subtree, 2 for its parent's, and so on. Returns 0 if the change is not part
- * of a walk. */
+ * Returns how much the delegation should take: 1 for the directory's subtree, 2
+ * for its parent's, and so on. Returns 0 if the change is not part of a walk.
+ */
 uint32_t deleg_walk_visit(struct deleg_walk *walk,
 			  const struct deleg_path *path,
 			  enum deleg_walk_step step, int64_t now_ns);
@@ -91,8 +99,8 @@ uint32_t deleg_walk_visit(struct deleg_walk *walk,
  * worth acquiring at its first change, but its neighbours are not. */
 bool deleg_walk_may_begin(const struct deleg_walk *walk);
 
-/* Call when the delegation has ended. is_contested says that another client's
- * recall has interrupted the work. */
+/* Forgets the present walk. Call it when the delegation has ended. is_contested
+ * says that another client's recall has interrupted the work. */
 void deleg_walk_end(struct deleg_walk *walk, bool is_contested, int64_t now_ns);
 
 #endif

@@ -16,7 +16,8 @@ static struct file_deleg_file *find(struct file_deleg *deleg, uint64_t ino)
 	return NULL;
 }
 
-/* Returns NULL if the table is full. */
+/* Returns the file's record, which is added if necessary; NULL if the table is
+ * full. */
 static struct file_deleg_file *find_or_add(struct file_deleg *deleg,
 					   uint64_t ino)
 {
@@ -34,8 +35,9 @@ static struct file_deleg_file *find_or_add(struct file_deleg *deleg,
 	return file;
 }
 
-/* A file's record is kept for a while after its pause, so that the next pause
- * can be longer. */
+/* Frees the records of files whose pause has ended over FILE_DELEG_PAUSE_NS
+ * ago. Until then a record stays, so that the file's next pause can be longer.
+ */
 static void forget_paused(struct file_deleg *deleg, int64_t now_ns)
 {
 	for (size_t i = deleg->count; i-- > 0;)
@@ -105,7 +107,7 @@ void file_deleg_taken(struct file_deleg *deleg, uint64_t ino, int64_t began_ns,
 
 /* A recall of any file starts the time after which the cluster breaks all file
  * delegations of the session. So only a reply without a recall extends this
- * one. */
+ * file's delegation. */
 void file_deleg_confirmed(struct file_deleg *deleg, uint64_t ino,
 			  int64_t began_ns, enum rfs_err err,
 			  const DistributedFs__FileReply *reply)
@@ -150,8 +152,9 @@ bool file_deleg_listens(const struct file_deleg *deleg)
 	       has_state(deleg, FILE_DELEG_RETURNING);
 }
 
-/* A return must not overtake the request for the delegation. So for a file in
- * state TAKING, file_deleg_taken() begins the return later. */
+/* Marks the file's delegation to be returned. A return must not overtake the
+ * request for the delegation. So for a file in state TAKING, file_deleg_taken()
+ * begins the return later. */
 static void recall_file(struct file_deleg_file *file)
 {
 	file->is_contended = true;

@@ -27,7 +27,8 @@
 
 #define FILE_DELEG_FILES_MAX 256u
 #define FILE_DELEG_IDLE_NS   (2 * NS_PER_SEC)
-/* A contended file is taken again after at most this time. */
+/* The longest pause before the mount again requests the delegation of a file
+ * that another session has wanted. */
 #define FILE_DELEG_PAUSE_NS NS_PER_SEC
 /* No delegation is requested for this time after the cluster has answered that
  * it does not support file delegations, or after a failed return that may still
@@ -45,8 +46,8 @@ struct file_deleg_file {
 	uint64_t ino;
 	enum file_deleg_state state;
 	bool is_contended;
-	/* The file's version at the grant. Only this mount has made later
-	 * changes. */
+	/* The file's version when the delegation was granted. Only this mount
+	 * has changed the file since. */
 	uint64_t version;
 	int64_t taken_ns;
 	int64_t used_ns;
@@ -56,7 +57,7 @@ struct file_deleg_file {
 	struct recall_pause pause;
 };
 
-/* All zero at first. */
+/* The mount's file delegations. Initialize it to all zero. */
 struct file_deleg {
 	struct file_deleg_file files[FILE_DELEG_FILES_MAX];
 	size_t count;
@@ -88,8 +89,9 @@ void file_deleg_confirmed(struct file_deleg *deleg, uint64_t ino,
 
 /* Returns true if the delegation is still valid, and sets *version to the
  * file's version at the grant. Call it after copying the uncommitted data, and
- * before giving that data to a program. This order ensures that a later return
- * commits the data first. */
+ * before giving that data to a program. If the delegation is returned after
+ * this call, the copied data is committed before another session can read the
+ * file. */
 RFS_MUST_USE bool file_deleg_holds(struct file_deleg *deleg, uint64_t ino,
 				   int64_t now_ns, uint64_t *version);
 

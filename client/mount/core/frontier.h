@@ -6,10 +6,11 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* When this limit is reached, the older half is forgotten. */
+/* The most directories kept. At this limit, the older half is forgotten. */
 #define FRONTIER_DIRS_MAX 2048u
 
-/* Zero at first. */
+/* A stack of directories that a program may list next. Initialize it to all
+ * zero. */
 struct frontier {
 	int64_t listed_ns;
 	uint64_t changes;

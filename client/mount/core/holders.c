@@ -1,5 +1,5 @@
-/* The list of holders. It is short: a process has few entries, however many
- * locks it has. */
+/* The list of processes that have exclusive locks. The list is short: a process
+ * has few entries, however many locks it has. */
 #include "client/mount/core/holders.h"
 
 #include <stddef.h>

@@ -18,7 +18,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Beyond this many holders, a lock guards only its own file. */
+/* The most entries of holders. If the list is full, losing a further process's
+ * lock stops only writes to the locked file, and not all writes of that
+ * process. */
 #define HOLDERS_MAX 65536u
 /* The most entries of one process for flock(2) locks, which other processes can
  * inherit. */
@@ -28,8 +30,9 @@
 struct holder {
 	/* The session of the locks; 0 if this entry is free. */
 	_Atomic uint64_t session;
-	/* The newest handle at the time when the holder lost a lock; 0 if it
-	 * has lost none. */
+	/* The mount's newest handle at the time when the holder lost a lock; 0
+	 * if it has lost none. The holder's writes through handles up to this
+	 * one fail. */
 	uint64_t last_handle;
 	/* For a lock by flock(2): the handle of its description. Otherwise
 	 * 0. */
@@ -47,7 +50,8 @@ struct holders_write {
 	int32_t process;
 	int32_t opener; /* the process that opened the description */
 	uint64_t handle;
-	/* Has the process inherited the description of this holder's lock? */
+	/* Returns true if `process` has inherited the open file description
+	 * that has this holder's flock(2) lock. */
 	bool (*shares)(void *ctx, int32_t process, const struct holder *holder);
 	void *ctx;
 };

@@ -1,4 +1,6 @@
-/* Records lent names by directory, and decides whether a gate is open. */
+/* Records the names that the kernel may cache ("lent" names) by directory.
+ * Decides whether a GETATTR of a directory must wait until those names are
+ * checked. */
 #include "client/mount/core/lent_names.h"
 
 #include <stdlib.h>
@@ -72,9 +74,9 @@ static void expire(struct lent_names *lent, int64_t now_raw_ns)
 		remove_name(lent, name);
 }
 
-/* The record of a directory without names stays while a change keeps its gate
- * shut. Each later change examines two records, and frees those that are no
- * longer needed. */
+/* Examines two directory records, and frees those that are no longer needed.
+ * Each change calls this. It is needed because the record of a directory
+ * without names stays until its shut_until_raw_ns has passed. */
 static void sweep(struct lent_names *lent, int64_t now_raw_ns)
 {
 	for (int i = 0; i < 2 && table_count(&lent->dirs) > 0; i++) {
@@ -173,8 +175,10 @@ static bool is_guarded(const struct lent_names *lent,
 	       lessee_has_kept(lent->lessee, dir->ino, dir->tick, now.lease_ns);
 }
 
-/* After lessee_reset(), an unchanged version proves nothing, because the kernel
- * may have names that the cluster never had. */
+/* Returns true if the kernel may have wrong names of this directory. That is
+ * excluded if the directory has stayed leased, or still has the version at
+ * which its names were right. After lessee_reset(), an unchanged version proves
+ * nothing, because the kernel may have names that the cluster never had. */
 static bool is_in_doubt(const struct lent_names *lent,
 			const struct lent_dir *dir, uint64_t version,
 			struct lent_now now)
@@ -200,7 +204,7 @@ static void cast_doubt(const struct lent_names *lent, struct lent_dir *dir)
 	dir->version = 0;
 }
 
-/* --- lending (K9) --- */
+/* --- letting the kernel cache names (K9) --- */
 
 int64_t lent_names_lend(struct lent_names *lent,
 			const struct lent_lookup *lookup, int64_t *until_raw_ns)
@@ -243,8 +247,8 @@ bool lent_names_note(struct lent_names *lent, const struct lent_lookup *lookup,
 	    name->until_raw_ns >= until_raw_ns)
 		return true;
 	/* A later lookup with another result has overtaken this one, as lookups
-	 * run in parallel (M9). The kernel may end up with either answer, so a
-	 * round must drop the name in any case. */
+	 * run in parallel (M9). The kernel may end up with either answer, so
+	 * the next check of the directory must make it drop the name. */
 	const bool is_overtaken = name != NULL && name->ino != lookup->ino &&
 				  name->dir->tick > lookup->tick;
 	struct lent_dir *dir = record(
@@ -255,10 +259,11 @@ bool lent_names_note(struct lent_names *lent, const struct lent_lookup *lookup,
 	return dir != NULL;
 }
 
-/* --- the gate (K10, K11) --- */
+/* --- the gate, at which a directory's GETATTR waits (K10, K11) --- */
 
-/* If the thread that made the change sends a new request, the kernel has
- * processed the reply to that change, and the gate opens. */
+/* Returns true while the kernel may not have processed the reply to a change of
+ * the directory's names. If the thread that made the change sends a new
+ * request, the kernel has processed that reply. */
 static bool is_shut(struct lent_dir *dir, int32_t caller, struct lent_now now)
 {
 	if (dir->shut_until_raw_ns <= now.raw_ns ||
@@ -317,8 +322,9 @@ bool lent_names_wait_anew(const struct lent_names *lent,
 	return true;
 }
 
-/* If a later change has begun, it has had the directory's lock. The change that
- * the waiter waited for is then over. */
+/* A waiter need not wait for a change once a later change has begun. The later
+ * change has had the kernel's lock of the directory, so the earlier one is
+ * over. */
 int64_t lent_names_pass_raw_ns(const struct lent_names *lent,
 			       const struct lent_dir *dir,
 			       const struct lent_waiter *waiter,
@@ -348,8 +354,9 @@ void lent_names_dropped(struct lent_names *lent, uint64_t dir, const char *name,
 		remove_name(lent, found);
 }
 
-/* A name that was recorded during the round was not compared, so the directory
- * stays in doubt then. */
+/* A name that was recorded during the check was not compared with the cluster.
+ * If there is such a name, the directory's names still do not count as right.
+ */
 void lent_names_checked(struct lent_names *lent, struct lent_dir *dir,
 			const struct lessee_look *look, uint64_t numbers)
 {
@@ -361,7 +368,7 @@ void lent_names_checked(struct lent_names *lent, struct lent_dir *dir,
 	are_right(lent, dir, look);
 }
 
-/* --- own changes (K12) --- */
+/* --- changes through this mount (K12) --- */
 
 static void shut(struct lent_names *lent, struct lent_dir *dir, int32_t changer)
 {

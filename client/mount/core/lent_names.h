@@ -23,7 +23,7 @@
 
 #include "client/mount/core/lessee.h"
 
-/* No further name is lent while this many are recorded. */
+/* While this many names are recorded, the kernel may cache no further name. */
 #define LENT_NAMES_MAX 1048576u
 
 /* The time allowed for a calling thread to process a reply that was written to
@@ -34,10 +34,10 @@ struct lent_name {
 	struct table_link in_table;
 	struct lent_name *prev, *next; /* in the list of its directory */
 	struct lent_dir *dir;
-	uint64_t ino; /* 0 if the name was lent as not existing */
+	uint64_t ino; /* 0 if the kernel caches that the name does not exist. */
 	int64_t until_raw_ns;
-	/* A new value of lent_names.numbers each time that the name is lent or
-	 * moved. */
+	/* The value of the counter lent_names.numbers when the name was last
+	 * given to the kernel or moved. */
 	uint64_t number;
 	size_t key_bytes;
 	uint64_t dir_ino; /* dir_ino and `text` together are the table's key */
@@ -51,9 +51,9 @@ struct lent_dir {
 	size_t count;
 	int64_t until_raw_ns; /* when the last of its names expires */
 
-	/* The lent names were last known to be right at this tick of the
-	 * lessee, and at this version of the directory. The version is 0 if
-	 * unknown. */
+	/* The kernel's names of this directory were last known to be right at
+	 * this value of the event counter lessee.tick, and at this version of
+	 * the directory. The version is 0 if unknown. */
 	uint64_t tick;
 	uint64_t version;
 	bool was_leased; /* the directory was leased at that tick */
@@ -61,21 +61,22 @@ struct lent_dir {
 	 * last recorded. */
 	uint64_t doubt_number;
 
-	/* A change through this mount keeps the gate shut until this time.
-	 * INT64_MAX until its reply is written; 0 if there is no such
-	 * change. */
+	/* Until this time, a GETATTR of the directory waits because this mount
+	 * is changing one of its names. INT64_MAX until the reply to that
+	 * change is written; 0 if there is no such change. */
 	int64_t shut_until_raw_ns;
 	int32_t changer; /* the thread that makes that change */
-	/* The value of lent_names.numbers when that change shut the gate. */
+	/* The value of the counter lent_names.numbers when that change last set
+	 * shut_until_raw_ns. */
 	uint64_t change_number;
-	/* Counts the changes that have begun. change_number cannot do that,
-	 * because a rename shuts the gate twice. */
+	/* Counts the changes of names that have begun. change_number cannot do
+	 * that, because a rename sets it twice. */
 	uint64_t change_count;
 
-	/* References by waiting requests and rounds. The record stays while
-	 * there are any. */
+	/* The number of waiting requests and running checks that refer to this
+	 * record. The record stays while there are any. */
 	unsigned int users;
-	/* Set by the driver while a round checks this directory's names. */
+	/* True while the driver checks this directory's names (a "round"). */
 	bool has_round;
 };
 
@@ -89,9 +90,10 @@ struct lent_names {
 	uint64_t numbers;
 };
 
-/* The moment of a call, by both clocks. */
+/* The present time, by two clocks. */
 struct lent_now {
-	int64_t lease_ns; /* by the clock of lessee.h, which counts suspends */
+	/* By the clock of lessee.h, which keeps running in a suspend. */
+	int64_t lease_ns;
 	int64_t raw_ns;
 };
 
@@ -101,7 +103,8 @@ void lent_names_fini(struct lent_names *lent);
 size_t lent_names_count(struct lent_names *lent, int64_t now_raw_ns);
 
 struct lent_lookup {
-	uint64_t tick; /* the lessee's tick before the lookup began */
+	/* The event counter lessee.tick before the lookup began. */
+	uint64_t tick;
 	uint64_t dir;
 	/* The directory's version from any earlier read; 0 if unknown. */
 	uint64_t dir_version;
@@ -110,34 +113,37 @@ struct lent_lookup {
 	struct lent_now now;
 };
 
-/* Returns the timeout for a reply with this name. If the timeout is not 0, the
- * name is recorded as lent, and *until_raw_ns is set to when it expires. */
+/* Returns for how many ns the kernel may cache the name in this reply. If the
+ * timeout is not 0, the name is recorded as lent, and *until_raw_ns is set to
+ * when it expires. */
 int64_t lent_names_lend(struct lent_names *lent,
 			const struct lent_lookup *lookup,
 			int64_t *until_raw_ns);
 
-/* Records a name that was not lent, but that the kernel may keep until
- * until_raw_ns. That happens with a moved directory: the kernel moves its only
- * dentry, with the old timeout, to the new name. Returns false if memory runs
- * out. */
+/* Records a name that the kernel got without a timeout, but that the kernel may
+ * keep until until_raw_ns. That happens with a moved directory: the kernel
+ * moves its only dentry, with the old timeout, to the new name. Returns false
+ * if memory runs out. */
 RFS_MUST_USE bool lent_names_note(struct lent_names *lent,
 				  const struct lent_lookup *lookup,
 				  int64_t until_raw_ns);
 
 /* Call before a reply with the attributes of a directory. `caller` is the
- * thread that sent the GETATTR, or 0. Returns NULL if the gate is open.
- * Otherwise it returns the directory's record; the reply may then lend nothing,
- * and a GETATTR must wait until a round has checked the names. */
+ * thread that sent the GETATTR, or 0. Returns NULL if the names that the kernel
+ * caches in that directory are right. Otherwise it returns the directory's
+ * record. The reply must then have no timeout, and a GETATTR must wait until
+ * the driver has checked the names. */
 struct lent_dir *lent_names_gate(struct lent_names *lent,
 				 const struct lessee_look *look, int32_t caller,
 				 struct lent_now now);
 
-/* A request that waits at a directory's shut gate. */
+/* A GETATTR of a directory that waits until the names which the kernel caches
+ * there are right again. */
 struct lent_waiter {
 	struct lessee_look look;
-	/* The names are in doubt, so a round must compare them with the
-	 * cluster's. Otherwise the round only waits for the directory's
-	 * lock. */
+	/* True if the names may be wrong, so that the driver must compare them
+	 * with the cluster's. Otherwise the driver only waits for the kernel's
+	 * lock of the directory. */
 	bool doubts;
 	uint64_t change_count;
 	uint64_t doubt_number;
@@ -153,39 +159,43 @@ struct lent_waiter lent_names_wait(const struct lent_names *lent,
 				   struct lent_now now);
 
 /* Call before each decision about a waiter. Returns true if there is a new
- * reason for doubt: a rename has brought in a name that may be wrong, or a
- * change has had an unknown outcome. The waiter then needs a round that begins
- * after this call. */
+ * reason to doubt the directory's cached names: a rename has brought in a name
+ * that may be wrong, or a change has had an unknown outcome. The waiter then
+ * needs a check of the names that begins after this call. */
 RFS_MUST_USE bool lent_names_wait_anew(const struct lent_names *lent,
 				       const struct lent_dir *dir,
 				       struct lent_waiter *waiter);
 
-/* Returns the raw time at which the waiter may pass. It may pass earlier if a
- * round that began after its arrival ends. */
+/* Returns the raw time at which the waiting GETATTR may be answered. It may be
+ * answered earlier, at the end of a check of the names that began after its
+ * arrival. */
 int64_t lent_names_pass_raw_ns(const struct lent_names *lent,
 			       const struct lent_dir *dir,
 			       const struct lent_waiter *waiter,
 			       struct lent_now now);
 
-/* Reports that the directory's lock was free at some time after
- * lent_names.numbers had the value `numbers`. A change that began before then
- * is over. */
+/* Reports that the kernel's lock of the directory was free at some time after
+ * the counter lent_names.numbers had the value `numbers`. A change that began
+ * before then is over. */
 void lent_names_was_free(struct lent_dir *dir, uint64_t numbers);
 
-/* Reports that the kernel has dropped the name. Does nothing if the name's
- * number is no longer `number`. */
+/* Reports that the kernel has dropped the name, and removes its record. Does
+ * nothing if lent_name.number is no longer `number`, because the kernel has got
+ * the name again. */
 void lent_names_dropped(struct lent_names *lent, uint64_t dir, const char *name,
 			uint64_t number);
 
-/* Reports the end of a round. `look` has the directory's attributes from before
- * the comparison, and `numbers` is lent->numbers at that time. */
+/* Reports that the driver has compared the directory's names with the
+ * cluster's, and has dropped the changed ones. `look` has the directory's
+ * attributes from before the comparison, and `numbers` is lent->numbers at that
+ * time. */
 void lent_names_checked(struct lent_names *lent, struct lent_dir *dir,
 			const struct lessee_look *look, uint64_t numbers);
 
 /* Drops a reference to `dir`, which may free it. */
 void lent_names_leave(struct lent_names *lent, struct lent_dir *dir);
 
-/* --- own changes; the kernel has the lock of the directory --- */
+/* --- changes through this mount; the kernel has locked the directory --- */
 
 struct lent_place {
 	uint64_t dir;
@@ -194,17 +204,19 @@ struct lent_place {
 
 void lent_names_change_begin(struct lent_names *lent, struct lent_place place,
 			     int32_t changer);
-/* Call before the reply to a change that creates, removes or replaces the
- * name. */
+/* Removes the name's record. Call it before the reply to a change that creates,
+ * removes or replaces the name. */
 void lent_names_forget(struct lent_names *lent, struct lent_place place);
-/* Call before the reply to a rename, because the kernel carries the timeout
- * over to the new name. Returns false if memory runs out. */
+/* Moves the record of a renamed name. Call it before the reply to the rename,
+ * because the kernel carries the timeout over to the new name. Returns false if
+ * memory runs out. */
 RFS_MUST_USE bool lent_names_move(struct lent_names *lent,
 				  struct lent_place from, struct lent_place to,
 				  bool exchange, int32_t changer,
 				  struct lent_now now);
-/* Call after the reply to a change is written. `numbers` is lent->numbers from
- * before the reply. */
+/* Call after the reply to a change of names is written. GETATTRs of `dir` then
+ * wait at most LENT_NAMES_CALLER_NS longer for that change. `numbers` is
+ * lent->numbers from before the reply. */
 void lent_names_change_end(struct lent_names *lent, uint64_t dir,
 			   uint64_t numbers, int64_t now_raw_ns);
 

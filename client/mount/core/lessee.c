@@ -1,4 +1,5 @@
-/* Decides what is wanted and what may be lent, and follows own changes. */
+/* Decides for which inodes the mount requests a lease, and which attributes the
+ * kernel may cache. Also tracks the changes through this mount. */
 #include "client/mount/core/lessee.h"
 
 #include <stdlib.h>
@@ -10,8 +11,9 @@
 #include "common/treehash.h"
 
 #define SETTLE_NS (10 * NS_PER_MS)
-/* After a recall, the block is not requested for this time, because the other
- * session repeats its command within 100 ms. */
+/* After a recall, the returned inodes are not requested again for this time.
+ * That lets the other session make its change, which it retries within 100 ms.
+ */
 #define TURN_NS (150 * NS_PER_MS)
 
 struct lessee *lessee_new(bool singly)
@@ -39,7 +41,7 @@ void lessee_free(struct lessee *lessee)
 	free(lessee);
 }
 
-/* --- wanting (K2) --- */
+/* --- choosing the inodes to request (K2) --- */
 
 static struct lessee_block *need_block(struct lessee *lessee, uint64_t ino)
 {
@@ -108,9 +110,9 @@ static uint64_t own_index(const struct lessee *lessee, uint64_t hash)
 	return MAX(slot_of(lessee, hash)->index, lessee->floor_index);
 }
 
-/* Returns true if the kernel certainly has this version of the attributes (K8):
- * SETTLE_NS have passed since a GETATTR gave it, or the thread of that GETATTR
- * has asked again. */
+/* Returns true if the kernel certainly has this version of the attributes (K8).
+ * That is so if SETTLE_NS have passed since a GETATTR returned the version, or
+ * if the thread of that GETATTR has asked again. */
 static bool is_settled(const struct lessee_look *look, struct lessee_seen *seen)
 {
 	if (look->version == seen->told_version) {
@@ -212,7 +214,7 @@ void lessee_hurry(struct lessee *lessee, const struct lessee_look *look)
 	lessee->wants = lessee->hurries = true;
 }
 
-/* --- lending (K3) --- */
+/* --- letting the kernel cache attributes (K3) --- */
 
 /* Returns the inode's block if the inode is leased, and the lease was confirmed
  * recently enough. Otherwise returns NULL. */
@@ -301,7 +303,7 @@ size_t lessee_leased_blocks(const struct lessee *lessee)
 	return count;
 }
 
-/* --- taking back (K5) --- */
+/* --- making the kernel drop cached attributes (K5) --- */
 
 uint64_t lessee_first_lent(const struct lessee *lessee, struct hold_run run)
 {
@@ -329,7 +331,8 @@ int64_t lessee_lapse_ns(const struct lessee *lessee)
 	return lessee->confirmed_ns + LEASES_TIMEOUT_NS + LEASES_MARGIN_NS;
 }
 
-/* The search goes on where the last one ended. */
+/* Each examined block moves to the table's end, so the next search goes on
+ * where this one ends. */
 bool lessee_lent_block(struct lessee *lessee, struct hold_run *run)
 {
 	for (size_t left = table_count(&lessee->blocks); left > 0; left--) {
@@ -345,7 +348,7 @@ bool lessee_lent_block(struct lessee *lessee, struct hold_run *run)
 	return false;
 }
 
-/* --- own changes (K12) --- */
+/* --- changes through this mount (K12) --- */
 
 void lessee_change_begin(struct lessee *lessee, uint64_t hash)
 {

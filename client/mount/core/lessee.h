@@ -31,32 +31,35 @@
 
 #define LESSEE_BLOCK LEASES_BLOCK
 #define LESSEE_WORDS (LESSEE_BLOCK / 64)
-/* At this many blocks, the mount ends the lease and takes a new one. */
+/* The most blocks that the mount tracks; a block is LESSEE_BLOCK consecutive
+ * inode numbers. At this limit, the mount ends the lease and takes a new one.
+ */
 #define LESSEE_BLOCKS_MAX 16384u
 #define LESSEE_SLOTS	  16384u
 
 /* A reply must be written within this time after lessee_lend(). A later reply
  * gets timeouts of 0 (K7). */
 #define LESSEE_REPLY_NS (LEASES_MARGIN_NS / 5)
-/* In a block that was recalled, an inode is requested again only if no other
- * session has changed it for this time (K2). */
+/* After a recall in a block of inodes, an inode of that block is requested
+ * again only if no other session has changed the inode for this time (K2). */
 #define LESSEE_QUIET_NS NS_PER_SEC
 
 struct lessee_block {
 	struct table_link in_table;
 	uint64_t number;
 	uint64_t wanted[LESSEE_WORDS];
-	/* Inodes that were requested, so the cluster may count them as
-	 * leased. */
+	/* One bit for each inode that was requested, so that the cluster may
+	 * count it as leased. */
 	uint64_t asked[LESSEE_WORDS];
 	uint64_t leased[LESSEE_WORDS];
 	uint64_t lent[LESSEE_WORDS];
 	uint64_t granted_tick;
 	uint64_t returned_tick;
 
-	/* The block's latest recall: the wanted inode (0 if there was no
-	 * recall), the log index of the return (UINT64_MAX until it is known),
-	 * and the time. */
+	/* These three describe the block's latest recall. recalled_ino is the
+	 * inode that another session wanted; 0 if there was no recall.
+	 * returned_index is the log index of the return; UINT64_MAX until it is
+	 * known. */
 	uint64_t recalled_ino;
 	uint64_t returned_index;
 	int64_t recalled_ns;
@@ -71,15 +74,17 @@ struct lessee_block {
  * maps to this slot. */
 struct lessee_slot {
 	uint32_t changing; /* the number of this mount's changes under way */
-	uint64_t tick;	   /* the tick at which the last such change ended */
-	uint64_t index;	   /* no such change has a later log index */
+	uint64_t tick;	   /* lessee.tick when the last such change ended. */
+	/* An upper bound for the log indexes of those changes. */
+	uint64_t index;
 	/* No other session has changed a leased inode of this slot after this
 	 * log index. */
 	uint64_t since_index;
 };
 
-/* The driver keeps one for each inode that the kernel has, initially all
- * zero. */
+/* What the mount has seen of one inode's attributes, and has told the kernel.
+ * The driver keeps this struct for each inode that the kernel has, initially
+ * all zero. */
 struct lessee_seen {
 	bool is_known;
 	bool is_mapped;
@@ -93,20 +98,24 @@ struct lessee_seen {
 	 * certainly processed the reply. */
 	int32_t told_caller;
 	int64_t lent_ns;
-	/* The thread that got all lending replies that may still be under way;
-	 * 0 if there are several threads. */
+	/* The thread that got all those replies with a cache timeout that the
+	 * kernel may not have processed yet; 0 if several threads got such
+	 * replies. */
 	int32_t lent_caller;
 };
 
 enum lessee_kind {
 	LESSEE_WAIT,
-	LESSEE_ASK,   /* send OP_LEASE for the step's runs */
-	LESSEE_CHECK, /* send OP_LEASES for the step's runs */
-	/* Make the kernel drop what was lent of the step's runs; then send
-	 * OP_LEASE_RETURN. */
+	/* Request a lease: send OP_LEASE for the inodes in step->runs. */
+	LESSEE_ASK,
+	/* Read the lease's state: send OP_LEASES for the inodes in step->runs.
+	 */
+	LESSEE_CHECK,
+	/* Make the kernel drop its cached attributes of the inodes in
+	 * step->runs; then send OP_LEASE_RETURN. */
 	LESSEE_RETURN,
-	/* Make the kernel drop all that was lent; then send OP_LEASE_RETURN
-	 * with HOLD_END. */
+	/* Make the kernel drop all attributes that it caches under the lease;
+	 * then send OP_LEASE_RETURN with HOLD_END. */
 	LESSEE_END,
 };
 
@@ -125,8 +134,9 @@ struct lessee_step {
 };
 
 struct lessee {
-	/* Request single inodes and not whole blocks, because a remote client
-	 * needs a ticket for each inode. */
+	/* True if the mount requests single inodes, and not whole blocks. A
+	 * remote client does so, because it must prove its access to each inode
+	 * by a ticket. */
 	bool singly;
 	struct table blocks;
 	uint64_t tick;
@@ -140,24 +150,26 @@ struct lessee {
 	uint64_t awaited[LEASES_AWAITED_MAX];
 	size_t awaited_count;
 	bool wants, hurries;
-	/* look->now_ns of the last path that lessee_want_passed() accepted. */
+	/* When lessee_want_passed() last requested a directory. */
 	int64_t passed_ns;
-	/* When the last read began that showed no recall. */
+	/* When the mount began its last LESSEE_CHECK that showed no recall. The
+	 * lease is trusted for LEASES_TIMEOUT_NS from then. */
 	int64_t confirmed_ns;
 	int64_t checked_ns, asked_ns, used_ns, resting_until_ns;
 	/* Until this time, programs count as working under a directory
-	 * delegation. */
+	 * delegation, so leases are requested less often. */
 	int64_t held_until_ns;
-	/* The number of reads since the last ASK that a lease would have
-	 * saved. */
+	/* The number of reads of attributes since the last LESSEE_ASK that a
+	 * lease would have made unnecessary. */
 	uint32_t want_count;
 	bool wants_block;
 	bool is_idle; /* all inodes but the open ones have been returned */
 
-	/* The runs of the last ASK. Their CHECK waits until all changes of
-	 * names that began before the ASK's answer have ended. naming[] counts
-	 * the changes of names under way in each phase, and each such answer
-	 * flips `phase`. */
+	/* `granted` has the inode ranges of the last LESSEE_ASK. The mount
+	 * confirms them by a LESSEE_CHECK only when all changes of names that
+	 * began before the ASK's answer have ended. naming[] counts the changes
+	 * of names under way, separately for each value of `phase`. Each answer
+	 * to an ASK flips `phase` between 0 and 1. */
 	size_t granted_count;
 	struct hold_run granted[COMMAND_RUNS_MAX];
 	uint32_t naming[2];
@@ -175,13 +187,14 @@ struct lessee {
 struct lessee *lessee_new(bool singly);
 void lessee_free(struct lessee *lessee); /* may be NULL */
 
-/* --- looks: lessee.c --- */
+/* --- reads of attributes: lessee.c --- */
 
 /* Attributes from a linearizable read. */
 struct lessee_look {
 	uint64_t tick;
 	uint64_t ino;
-	/* 0 if the inode is under this session's delegation */
+	/* The inode's version; 0 if the inode is under this session's directory
+	 * delegation. */
 	uint64_t version;
 	/* The reply is to a GETATTR, so the kernel certainly takes the
 	 * values. */
@@ -196,20 +209,20 @@ struct lessee_look {
 bool lessee_see(struct lessee *lessee, const struct lessee_look *look,
 		struct lessee_seen *seen);
 
-/* Requests the inode at once, because a program waits for its lease. If the
- * inode was recalled, the other session first gets some time for its change.
- * That time doubles whenever it was too short; otherwise a few mounts could
- * take turns and keep a writer out. */
+/* Requests the inode's lease at once, because a program waits for it. If
+ * another session has recalled the inode, that session first gets some time for
+ * its change. That time doubles whenever it was too short; otherwise a few
+ * mounts could lease the inode in turn and keep a writer out. */
 void lessee_hurry(struct lessee *lessee, const struct lessee_look *look);
 
-/* Marks an inode from a listing as wanted. Returns false if it is leased
- * already, or not worth requesting. */
+/* Marks an inode from a listing to be requested. Returns false if the inode is
+ * leased already, or not worth requesting. */
 bool lessee_want_listed(struct lessee *lessee, const struct lessee_look *look,
 			const struct lessee_seen *seen);
-/* Marks a directory as wanted, because the paths of many listed inodes lead
- * through it. The directory is requested even if it has just changed, but only
- * for one path each second. Pass the same look->now_ns for all directories of
- * one path. */
+/* Requests the lease of a directory, because the paths of many listed inodes
+ * lead through it. The directory is requested even if it has just changed, but
+ * only for one path each second. Pass the same look->now_ns for all directories
+ * of one path. */
 void lessee_want_passed(struct lessee *lessee, const struct lessee_look *look);
 /* Requests all wanted inodes at once, because a program waits for them. */
 void lessee_hurry_wanted(struct lessee *lessee);
@@ -218,30 +231,31 @@ void lessee_hurry_wanted(struct lessee *lessee);
  * block is leased early. */
 void lessee_expect(struct lessee *lessee, uint64_t ino, int64_t now_ns);
 
-/* Returns for how long no other session can change the inode. Returns 0 unless
- * the inode has been leased since `tick`. */
+/* Returns for how many ns no other session can change the inode. Returns 0
+ * unless the inode has been leased since `tick`, an earlier value of the event
+ * counter lessee->tick. */
 int64_t lessee_left_ns(const struct lessee *lessee, uint64_t ino, uint64_t tick,
 		       int64_t now_ns);
 /* For an inode that was leased at `tick`: returns true if it has been leased
  * without interruption since. */
 bool lessee_has_kept(const struct lessee *lessee, uint64_t ino, uint64_t tick,
 		     int64_t now_ns);
-/* Returns true if this mount has had no change of the inode or name with this
- * hash under way since `tick`. */
+/* Returns true if this mount has not been changing the inode or name with this
+ * hash at any time since lessee->tick had the value `tick`. */
 bool lessee_is_unchanged(const struct lessee *lessee, uint64_t hash,
 			 uint64_t tick);
 
-/* Returns the timeout for a reply with these attributes. It is 0 unless the
- * inode has been leased since before the read (K3). Otherwise the attributes
- * now count as lent. */
+/* Returns for how many ns the kernel may cache these attributes. That is 0
+ * unless the inode has been leased since before the read (K3). Otherwise the
+ * attributes now count as "lent": a recall must make the kernel drop them. */
 int64_t lessee_lend(struct lessee *lessee, const struct lessee_look *look);
 
-/* Records that the reply to this read lends the attributes to the kernel. */
+/* Records that the reply to this read lets the kernel cache the attributes. */
 void lessee_note_lent(const struct lessee_look *look, struct lessee_seen *seen);
 
 /* Call when thread `caller` changes the inode. Returns true if the kernel has
- * processed every reply that lent the attributes. The kernel then notices the
- * change by itself. */
+ * processed every reply that let it cache the attributes. The kernel then
+ * notices the change by itself. */
 bool lessee_is_taken(const struct lessee_seen *seen, int32_t caller,
 		     int64_t now_ns);
 
@@ -251,29 +265,31 @@ bool lessee_is_taken(const struct lessee_seen *seen, int32_t caller,
 bool lessee_proves(struct lessee *lessee, uint64_t ino, uint64_t hash,
 		   uint64_t index, int64_t now_ns);
 
-/* The number of blocks with a leased inode. */
+/* Returns the number of blocks (of LESSEE_BLOCK inode numbers) that have a
+ * leased inode. */
 size_t lessee_leased_blocks(const struct lessee *lessee);
 
-/* --- taking back (K5) --- */
+/* --- making the kernel drop cached attributes (K5) --- */
 
-/* Returns the first inode of the run that is lent; 0 if there is none. */
+/* Returns the first inode in the range `run` whose attributes the kernel may
+ * have cached; 0 if there is none. */
 uint64_t lessee_first_lent(const struct lessee *lessee, struct hold_run run);
 void lessee_taken_back(struct lessee *lessee, uint64_t ino);
-/* Returns the time at which all lent attributes have expired. After that,
- * dropping attributes could only make the kernel ignore a reply with new
- * values. */
+/* Returns the time at which all attributes that the kernel caches under the
+ * lease have expired. A drop after that time would be useless, and could make
+ * the kernel ignore a reply with new values. */
 int64_t lessee_lapse_ns(const struct lessee *lessee);
-/* Sets *run to the inode numbers of the next block that has lent inodes.
- * Returns false if no block has any. */
+/* Sets *run to the inode numbers of the next block in which the kernel may have
+ * cached attributes. Returns false if there is no such block. */
 bool lessee_lent_block(struct lessee *lessee, struct hold_run *run);
 
-/* --- own changes (K12) --- */
+/* --- changes through this mount (K12) --- */
 
 /* Call for each inode and name that a change through this mount concerns. Make
  * the kernel drop the attributes of those inodes before the change is sent. */
 void lessee_change_begin(struct lessee *lessee, uint64_t hash);
-/* `index` is the log index of the change; 0 if that is unknown, or if the
- * change made no entry. */
+/* Ends a change that lessee_change_begin() has begun. `index` is the log index
+ * of the change; 0 if that is unknown, or if the change made no entry. */
 void lessee_change_end(struct lessee *lessee, uint64_t hash, uint64_t index);
 /* Reports that this mount may have changed any inode in the log entries up to
  * `index`. */
@@ -285,15 +301,15 @@ unsigned int lessee_naming_begin(struct lessee *lessee);
 void lessee_naming_end(struct lessee *lessee, unsigned int phase);
 
 /* Ends the lease, so that a new one is taken. Call it when the mount cannot
- * trust what it has lent: a change with an unknown outcome may take effect
- * later, or a change that programs have seen is lost. */
+ * trust what the kernel has cached: a change with an unknown outcome may take
+ * effect later, or a change that programs have seen is lost. */
 void lessee_reset(struct lessee *lessee);
 
 /* --- steps: lessee_steps.c --- */
 
-/* The inodes that are open. They stay leased unless another session wants
- * exactly them, so that a recall lets the mount drop their pages before they
- * change. */
+/* The inodes that are open. An open inode stays leased when the rest of its
+ * block is returned. So a change by another session causes a recall of that
+ * inode, and the mount can drop its pages first. */
 struct lessee_open {
 	const uint64_t *inos;
 	size_t count;
@@ -306,16 +322,17 @@ void lessee_heard(struct lessee *lessee);
  * due. */
 int64_t lessee_due_ns(const struct lessee *lessee);
 
-/* Begin the next step. One is under way at a time. Commands must be fenced
- * (client/lib/core/inflight.h), so that no earlier one overtakes them. */
+/* Fills in *step with the driver's next step. Only one step may be under way.
+ * The driver must bind a step's command to its session (call.fence), so that no
+ * earlier command can take effect after it. */
 void lessee_next(struct lessee *lessee, int64_t now_ns, struct lessee_open open,
 		 struct lessee_step *step);
 
 struct lessee_answer {
 	enum rfs_err err;
 	uint64_t index;
-	/* The remaining fields are the answer to a CHECK; files.proto describes
-	 * them. */
+	/* The remaining fields are the answer to a LESSEE_CHECK, copied from
+	 * the reply to OP_LEASES (files.proto). */
 	uint64_t number;
 	bool recalled;
 	uint64_t wanted;

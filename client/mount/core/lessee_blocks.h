@@ -1,4 +1,5 @@
-/* The bits of a lease's blocks, for lessee.c and lessee_steps.c. */
+/* Access to the bitmaps of struct lessee_block, which have one bit for each
+ * inode. Only lessee.c and lessee_steps.c use this. */
 #ifndef RAFTFS_CLIENT_MOUNT_CORE_LESSEE_BLOCKS_H
 #define RAFTFS_CLIENT_MOUNT_CORE_LESSEE_BLOCKS_H
 

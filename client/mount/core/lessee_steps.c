@@ -1,4 +1,6 @@
-/* The requests of a lease, the most urgent first: end, return, check, ask. */
+/* Chooses the mount's next request about its lease. The most urgent comes
+ * first: ending the lease, returning inodes, checking the lease, asking for
+ * inodes. */
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -14,18 +16,19 @@
 /* The pause after the cluster has refused to grant leases. */
 #define REFUSED_NS (5 * NS_PER_SEC)
 
-/* Under a directory delegation, an ASK every ASK_NS would cause most of the
- * mount's commits. So the mount waits for HELD_ASK_NS, or until HELD_WANTS
- * reads wanted a lease. */
+/* Under a directory delegation, a request for leases every ASK_NS would cause
+ * most of the mount's commits. So the mount then waits for HELD_ASK_NS, or
+ * until HELD_WANTS reads of attributes have lacked a lease. */
 #define HELD_ASK_NS NS_PER_SEC
 #define HELD_WANTS  1024u
 
-/* Limits the doubling of the time that a writer gets after a recall, to 1.2
- * s. */
+/* How often the time that a writer gets after a recall may double. The longest
+ * time is thus 1.2 s. */
 #define MISSED_TURNS_MAX 3u
 
-/* A step takes no further block beyond these limits, so that the runs of any
- * block still fit into its command. */
+/* A step takes no further block of inodes once it has this many blocks, or more
+ * than this many runs (ranges of inode numbers). So the runs of its last block
+ * always fit into the command. */
 #define STEP_BLOCKS (COMMAND_NUMBERS_MAX / LESSEE_BLOCK)
 #define STEP_RUNS   (COMMAND_RUNS_MAX - LESSEE_BLOCK)
 
@@ -41,7 +44,8 @@ static bool has_grant(const struct lessee *lessee)
 	return lessee->granted_count > 0 && lessee->naming[!lessee->phase] == 0;
 }
 
-/* A lease that nobody uses needs no confirmation. */
+/* Returns when the lease must next be confirmed; INT64_MAX if never. A lease
+ * that nobody uses needs no confirmation. */
 static int64_t check_ns(const struct lessee *lessee)
 {
 	if (lessee->must_check || has_grant(lessee))
@@ -87,8 +91,9 @@ int64_t lessee_due_ns(const struct lessee *lessee)
 
 /* --- beginning a step --- */
 
-/* The root always gets a run of its own, because a remote client's root has
- * another inode number in the cluster. */
+/* Adds the inodes in the bitmap `bits` to the step, as runs of consecutive
+ * numbers. The root always gets a run of its own, because a remote client's
+ * root has another inode number in the cluster. */
 static void add_runs(struct lessee_step *step, const struct lessee_block *block,
 		     const uint64_t *bits, bool singly)
 {
@@ -153,7 +158,8 @@ static void begin_check(struct lessee *lessee, struct lessee_step *step)
 }
 
 /* Adds the block's inodes to a return, except for open files that were not
- * recalled. From now on the returned inodes are not lent. */
+ * recalled. From now on, replies do not let the kernel cache the returned
+ * inodes. */
 static void give_up(struct lessee *lessee, struct lessee_block *block,
 		    struct lessee_open open, struct lessee_step *step)
 {
@@ -196,8 +202,8 @@ static void note_recall(struct lessee_block *block, uint64_t ino,
 	block->returned_index = UINT64_MAX;
 }
 
-/* Also returns the other blocks that the writer waits for, because each would
- * cost it another recall. */
+/* Adds to a return the blocks of further inodes that writers wait for. If they
+ * stayed leased, each block would cost a writer another recall. */
 static void give_up_awaited(struct lessee *lessee, struct lessee_open open,
 			    struct lessee_step *step)
 {
@@ -351,8 +357,9 @@ static void returned(struct lessee *lessee, const struct lessee_step *step,
 	lessee->must_check = true;
 }
 
-/* A reset during this step makes another END necessary, because a change with
- * an unknown outcome may take effect after this step's command. */
+/* Forgets the lease after a LESSEE_END. If lessee_reset() was called during
+ * this step, another END is necessary, because a change with an unknown outcome
+ * may take effect after this step's command. */
 static void ended(struct lessee *lessee, const struct lessee_step *step)
 {
 	struct lessee_block *block;

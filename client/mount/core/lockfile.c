@@ -1,10 +1,11 @@
 /* Taking and releasing the locks of one file, here or in the cluster.
  *
- * A round is cut into stages wherever the driver has to carry out a task.
- * then() puts a stage on the plan, which is a stack. Each stage gets the result
- * of the previous stage, or of the call that the previous stage has asked for.
- * A stage asks for one task at most, and returns right after that. Within each
- * section of this file, the stages are defined in reverse order of execution.
+ * A round, which is one pass over the file's requests, is cut into stages
+ * wherever the driver has to do I/O. then() puts a stage on the plan, which is
+ * a stack. Each stage gets the result of the previous stage, or of the call
+ * that the previous stage has asked for. A stage asks for one task at most, and
+ * returns right after that. Within each section of this file, the stages are
+ * defined in reverse order of execution.
  */
 #include "client/mount/core/lockfile.h"
 
@@ -14,20 +15,24 @@
 #include "client/mount/core/walindex.h"
 #include "common/check.h"
 
-/* How long an idle delegation without locks is kept. */
+/* How long an idle lock delegation is kept if the file has no locks. */
 #define KEEP_NS (100 * NS_PER_MS)
-/* How long an idle delegation with locks is kept after a release. */
+/* How long an idle lock delegation is kept after a release if the file still
+ * has locks. */
 #define KEEP_HELD_NS NS_PER_SEC
-/* After this time without a use, the file's next use counts as its first. */
+/* If no program locks or unlocks the file for this time, the mount forgets that
+ * the file was used before. */
 #define REMEMBER_NS NS_PER_SEC
-/* No delegation is requested for this time after others wanted the file. */
+/* No lock delegation is requested for this time after another mount has wanted
+ * the file's locks. */
 #define CONTENDED_NS NS_PER_SEC
 /* The interval of retries, in case an event was missed. */
 #define LOOK_NS	     NS_PER_SEC
 #define RETRY_MIN_NS (2 * NS_PER_MS)
 #define RETRY_MAX_NS (250 * NS_PER_MS)
 
-/* qemu locks one of these bytes for each right that it has to an image. */
+/* qemu locks one of these bytes for each permission, such as writing, that it
+ * has for a disk image. */
 #define QEMU_FIRST_BYTE 100u
 #define QEMU_WRITE_BYTE 101u
 #define QEMU_LAST_BYTE	104u
@@ -125,8 +130,9 @@ static void before_yielding(struct lockfile *file, const struct lock *range)
 		write_out(file);
 }
 
-/* Updates held_in and the fence. Call it after each change of the file's state,
- * before a program gets its answer. */
+/* Updates held_in, and the fence: the only session in which writes to the file
+ * may take effect. Call it after each change of the file's state, before a
+ * program gets its answer. */
 static void publish(struct lockfile *file)
 {
 	const bool has_locks = file->table.count > 0;
@@ -152,8 +158,9 @@ static void lapse(struct lockfile *file)
 	file->in_doubt = true;
 }
 
-/* Marks the locks as lost. Unsent changes of mappings are written out now, so
- * that the fence refuses and drops them. */
+/* Marks the locks as lost. Unsent changes of mappings are written out now,
+ * while the file's writes are still bound to the ended session. So those
+ * changes are refused and dropped. */
 static void lose_locks(struct lockfile *file)
 {
 	file->in_doubt = false;
@@ -164,7 +171,8 @@ static void lose_locks(struct lockfile *file)
 		write_out(file);
 }
 
-/* Every result of a call passes here. */
+/* The first stage after each call to the cluster. It notices an outage or the
+ * end of the session, and passes `err` on. */
 static enum rfs_err heard(struct lockfile *file, enum rfs_err err)
 {
 	if (err == RFS_ERR_NO_SESSION && file->session != 0)
@@ -174,7 +182,8 @@ static enum rfs_err heard(struct lockfile *file, enum rfs_err err)
 	return err;
 }
 
-/* `lock` is NULL if the operation concerns no particular lock. */
+/* Has the driver make a call to the cluster. The stage `answered` then gets the
+ * result. `lock` is NULL if the operation concerns no particular lock. */
 static enum rfs_err ask(struct lockfile *file, enum lockcall_op op,
 			const struct lock *lock, stage *answered)
 {
@@ -199,11 +208,11 @@ static enum rfs_err ask_about(struct lockfile *file, enum lockcall_op op,
 	return ask(file, op, &queued, answered);
 }
 
-/* --- doubts --- */
+/* --- doubts: the cluster may have locks that the mount's table lacks --- */
 
-/* Puts the file in doubt, because the cluster may have granted this lock. If
- * the lock is shared, that would have downgraded the owner's exclusive locks in
- * its range, so the table downgrades them too. */
+/* Sets in_doubt, because the cluster may have granted this lock without the
+ * mount's knowing. If the lock is shared, that would have downgraded the
+ * owner's exclusive locks in its range, so the table downgrades them too. */
 static void doubt_about(struct lockfile *file, const struct lock *lock)
 {
 	const struct lock *held;
@@ -254,9 +263,9 @@ static enum rfs_err opened(struct lockfile *file, enum rfs_err err)
 }
 
 /* Continues after a new session was opened. If that session got the locks back,
- * the file stays in doubt, because programs may have released some meanwhile.
- * After an error, a later session may still get the locks, unless the mount has
- * stopped. */
+ * the mount must still send its table of locks, because programs may have
+ * released some meanwhile. After an error, a later session may still get the
+ * locks, unless the mount has stopped. */
 static enum rfs_err reopened(struct lockfile *file, enum rfs_err err)
 {
 	if (err != RFS_ERR_OK && err != RFS_ERR_NOT_OWNER)
@@ -279,8 +288,9 @@ static enum rfs_err confirmed(struct lockfile *file, enum rfs_err err)
 				: end_doubt(file, err);
 }
 
-/* Plans the stage `ready`, which gets RFS_ERR_OK if the cluster can be asked
- * and the table can be trusted. */
+/* Opens or confirms the session, and then runs the stage `ready`. That stage
+ * gets RFS_ERR_OK if the cluster can be asked and file->table can be trusted.
+ */
 static enum rfs_err get_ready(struct lockfile *file, stage *ready)
 {
 	then(file, ready);
@@ -305,8 +315,8 @@ static void doubt_delegation(struct lockfile *file, enum rfs_err err)
 	file->mode = LOCKFILE_CLUSTER;
 }
 
-/* A refused delegation is not an error, because the lock is then requested from
- * the cluster. */
+/* Handles the answer to a request for the lock delegation. A refused delegation
+ * is not an error, because the lock is then requested from the cluster. */
 static enum rfs_err borrowed(struct lockfile *file, enum rfs_err err)
 {
 	const bool is_first = file->call.op == LOCKCALL_BORROW;
@@ -395,7 +405,8 @@ static enum rfs_err return_if_wanted(struct lockfile *file, enum rfs_err err)
 
 /* Call after the cluster has changed locks of this owner. The change may have
  * removed a lock that the cluster had just granted to a waiting thread of the
- * same owner, and that the table still lacks. The file is then in doubt. */
+ * same owner, and that the table still lacks. This function then sets in_doubt,
+ * so that the mount sends its table again. */
 static void mind_tickets(struct lockfile *file, const struct lock *changed)
 {
 	const struct lockfile_request *r;
@@ -408,8 +419,9 @@ static void mind_tickets(struct lockfile *file, const struct lock *changed)
 			file->in_doubt = true;
 }
 
-/* A failed release puts the file in doubt. The cluster then learns of the
- * release when the mount sends its table. */
+/* Handles the cluster's answer to a release. A failure sets in_doubt, so that
+ * the mount later sends its whole table of locks. The cluster learns of the
+ * release from that table. */
 static enum rfs_err released_there(struct lockfile *file, enum rfs_err err)
 {
 	if (err == RFS_ERR_OK)
@@ -457,7 +469,8 @@ static enum rfs_err release(struct lockfile *file)
 	return RFS_ERR_OK;
 }
 
-/* The cluster has granted a lock that nobody wants any more. */
+/* Takes back a lock that the cluster has granted, but that the request no
+ * longer wants. */
 static enum rfs_err undo(struct lockfile *file)
 {
 	if (!has_any(file, &file->request->lock))
@@ -485,15 +498,17 @@ static enum rfs_err withdraw(struct lockfile *file)
 	return ask_about(file, LOCKCALL_CANCEL, ticket, withdrawn);
 }
 
-/* --- indexes in shared mappings (walindex.h) --- */
+/* --- index files of SQLite and LMDB in shared mappings (walindex.h) --- */
 
 static enum walindex_kind index_kind(const struct lockfile *file)
 {
 	return walindex_kind_of(&file->request->lock);
 }
 
-/* Judges the result of LOCKCALL_READ_MAGIC: returns NO_LOCKS if the file is an
- * index of this kind. A file that cannot be read does not count as an index. */
+/* Judges the result of LOCKCALL_READ_MAGIC: returns NO_LOCKS if the file's
+ * first bytes show that it is a database's mapped index of this kind, which two
+ * mounts must not share. A file that cannot be read does not count as an index.
+ */
 static enum rfs_err refuse_index(struct lockfile *file, enum walindex_kind kind,
 				 enum rfs_err err)
 {
@@ -521,7 +536,8 @@ static bool may_be_foreign_index(const struct lockfile *file,
 	       walindex_kind_of(other) == kind;
 }
 
-/* The request is for byte 0, and no process of this mount has that byte. */
+/* Returns true if the request takes a lock on only byte 0, as LMDB does, and no
+ * process of this mount has locked that byte. */
 static bool is_first_at_byte_0(const struct lockfile *file)
 {
 	if (file->request->op != LOCKFILE_TAKE ||
@@ -556,8 +572,9 @@ static void keep_refusal(struct lockfile *file, enum rfs_err err)
 	then(file, refuse_again);
 }
 
-/* Returns LOCKED also for a request that a signal has ended. The next round
- * removes that request. */
+/* Adds the request's lock to the mount's own table. Returns LOCKED if another
+ * lock conflicts, and also if a signal has ended the request. The next round
+ * removes such a request. */
 static enum rfs_err take_here(struct lockfile *file)
 {
 	const struct lock *lock = &file->request->lock;
@@ -586,8 +603,9 @@ static enum rfs_err read_after_grant(struct lockfile *file, enum rfs_err err)
 	return take_or_undo(file, refuse_index(file, WALINDEX_LMDB, err));
 }
 
-/* The magic number is read again after the grant, because a new LMDB lock file
- * has none until its creator makes its lock shared. */
+/* Handles a lock that the cluster has granted. If another client may use the
+ * file with LMDB, the file's magic number is read again. A new LMDB lock file
+ * has no magic number until its creator makes its lock shared. */
 static enum rfs_err accept_grant(struct lockfile *file)
 {
 	file->request->ticket = 0;
@@ -650,8 +668,9 @@ static enum rfs_err tested_index(struct lockfile *file, enum rfs_err err)
 	return ask(file, LOCKCALL_READ_MAGIC, NULL, read_index);
 }
 
-/* If is_byte_0_foreign is set, no test is needed, because take() has already
- * read the magic number. */
+/* Returns true if the mount must test whether another client uses the file as a
+ * database's index, before it takes the lock. If is_byte_0_foreign is set, no
+ * test is needed, because take() has already read the magic number. */
 static bool must_test_index(const struct lockfile *file)
 {
 	return index_kind(file) == WALINDEX_SQLITE ||
@@ -659,8 +678,9 @@ static bool must_test_index(const struct lockfile *file)
 		!file->is_byte_0_foreign);
 }
 
-/* As flock(2) says, a conversion that cannot happen at once gives up the old
- * lock. Otherwise two holders that both convert would wait for each other. */
+/* As flock(2) says, a conversion between shared and exclusive that cannot
+ * happen at once gives up the old lock. Otherwise two holders that both convert
+ * would wait for each other. */
 static enum rfs_err yield_if_refused(struct lockfile *file, enum rfs_err err)
 {
 	if (err != RFS_ERR_LOCKED)
@@ -736,9 +756,11 @@ static enum rfs_err take(struct lockfile *file, enum rfs_err err)
 
 /* --- testing --- */
 
-/* SQLite trusts an index on which it sees a shared lock. That holder's session
- * can end before the next call, with its last commit missing from the index. An
- * exclusive lock makes SQLite test again, and then rebuild the index. */
+/* If the file is an SQLite index, reports another client's shared lock as
+ * exclusive. SQLite would trust an index on which it sees a shared lock. But
+ * the other client's session can end before SQLite's next call, with its last
+ * commit missing from the index. An exclusive lock makes SQLite test again, and
+ * then rebuild the index. */
 static enum rfs_err show_index_as_taken(struct lockfile *file, enum rfs_err err)
 {
 	if (refuse_index(file, WALINDEX_SQLITE, err) != RFS_ERR_OK)
@@ -757,8 +779,9 @@ static enum rfs_err tested(struct lockfile *file, enum rfs_err err)
 	return err;
 }
 
-/* Tests the mount's own table first, because it has the process ids of this
- * host. */
+/* Looks for a conflicting lock, as F_GETLK does. The mount's own table comes
+ * before the cluster, because only that table has the process ids of this host.
+ */
 static enum rfs_err test(struct lockfile *file, enum rfs_err err)
 {
 	struct lockfile_request *request = file->request;
@@ -790,8 +813,8 @@ static void assume_locked(struct lockfile_request *request)
 	request->lock = (struct lock){.last = LOCKTABLE_END, .exclusive = true};
 }
 
-/* A request that has begun to wait for a lock keeps waiting through outages and
- * new sessions. */
+/* Returns true if the request's result is final. A request that has begun to
+ * wait for a lock keeps waiting through outages and new sessions. */
 static bool has_ended(struct lockfile_request *request, int64_t now_ns)
 {
 	const enum rfs_err err = request->err;
@@ -854,9 +877,10 @@ static enum rfs_err attempt(struct lockfile *file, enum rfs_err err)
 
 static stage serve_next;
 
-/* Only a request that waits can be interrupted. After a release the older
- * requests come first again, so that a program which locks in a loop does not
- * overtake them. */
+/* Answers the request if it has ended, and chooses the next request to try. A
+ * signal can interrupt only a request that waits. After a release the oldest
+ * request comes next, so that a program which locks in a loop does not overtake
+ * older requests. */
 static enum rfs_err served(struct lockfile *file, enum rfs_err err)
 {
 	struct lockfile_request *request = file->request;
@@ -955,8 +979,9 @@ uint64_t lockfile_session(const struct lockfile *file)
 	return file->session != 0 ? MAX(file->session, file->heir) : 0;
 }
 
-/* qemu takes only shared locks, and then tests for those of others. So the
- * locks of two writers do not conflict, although they exclude each other. */
+/* Returns true for the lock by which qemu claims to write a disk image. qemu
+ * takes only shared locks, and then tests for the locks of other processes. So
+ * two writers exclude each other, although their locks do not conflict. */
 static bool is_image_writer(const struct lock *lock)
 {
 	return !lock->exclusive && lock->first >= QEMU_FIRST_BYTE &&
@@ -1004,9 +1029,9 @@ const struct lockfile *lockfile_successor(const struct lockfile *file,
 	return copy;
 }
 
-/* The file begins in doubt, because the cluster may have queued requests whose
- * tickets the old process has lost. A lock may have been released under the
- * delegation, so the delegation is returned when it is idle (F31). */
+/* in_doubt makes the mount send its table of locks again, because the cluster
+ * may still queue requests of the old process. A lock may have been released
+ * under the delegation, so the delegation is returned when it is idle (F31). */
 void lockfile_resume(struct lockfile *file)
 {
 	file->in_doubt = file->mode == LOCKFILE_CLUSTER && file->session != 0;
@@ -1032,9 +1057,10 @@ static int64_t pause_ns(const struct lockfile *file,
 		   RETRY_MAX_NS);
 }
 
-/* Returns when the file's record may be freed. It is kept for a while after an
- * idle delegation was returned, to recognise the file's next use. It is also
- * kept while LMDB may ask for its second lock. */
+/* Returns when the file's record may be freed. The record stays for a while
+ * after an idle delegation was returned, to recognise the file's next use. It
+ * also stays after an exclusive lock on byte 0 has failed, because LMDB then
+ * asks for a shared lock. */
 static int64_t forget_raw_ns(const struct lockfile *file)
 {
 	const bool is_kept =

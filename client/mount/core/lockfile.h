@@ -47,10 +47,11 @@ struct lockfile_request {
 	/* The lock's owner may have byte-range locks on any file. */
 	bool has_ranges;
 	int64_t begun_raw_ns;
-	/* How long the request survives an outage, unless has_waited is set. */
+	/* How long the request is retried during an outage, counted from
+	 * begun_raw_ns. No limit applies once has_waited is set. */
 	int64_t timeout_ns;
 
-	/* The result. */
+	/* The next three fields are the request's result. */
 	bool ended;
 	enum rfs_err err;
 	bool found;
@@ -75,12 +76,14 @@ enum lockfile_need {
 	/* Commit all data that was written to the file, also through
 	 * mappings. */
 	LOCKFILE_NEEDS_WRITE,
-	/* Set the file's fence to file->fence; 0 removes it. */
+	/* Bind the file's writes to the session file->fence, so that they fail
+	 * if that session has ended. 0 removes the binding. */
 	LOCKFILE_NEEDS_FENCE,
 	/* file->request has ended, and belongs to the driver again. Answer it
 	 * if lockfile_claim() returns true. */
 	LOCKFILE_NEEDS_ANSWER,
-	/* Answer file->request with EINTR. It ends later. */
+	/* Answer file->request with EINTR. The request stays in the file's list
+	 * until a later LOCKFILE_NEEDS_ANSWER. */
 	LOCKFILE_NEEDS_INTERRUPT,
 };
 
@@ -88,18 +91,19 @@ enum lockfile_need {
 enum {
 	/* Returning the delegation has failed with return_err. */
 	LOCKFILE_NOTE_NOT_RETURNED = 2,
-	/* Another client uses the SQLite index, or with the next bit the LMDB
-	 * lock file (walindex.h). */
+	/* These two say that another client uses the file as an SQLite index,
+	 * or as an LMDB lock file (walindex.h). */
 	LOCKFILE_NOTE_FOREIGN_INDEX = 4,
 	LOCKFILE_NOTE_FOREIGN_LMDB = 8,
 };
 
-/* base/mountstate.h stores these numbers. */
+/* Who decides about a file's locks: the cluster, or this mount under a lock
+ * delegation (BORROWED). base/mountstate.h stores these numbers. */
 enum lockfile_mode {
 	LOCKFILE_CLUSTER = 0,
 	LOCKFILE_BORROWED = 1,
-	/* Left by a release up to 0.16.0, which granted the locks without the
-	 * cluster. */
+	/* Occurs only in the saved state of a release up to 0.16.0, which could
+	 * grant locks without the cluster. */
 	LOCKFILE_UNGRANTED = 2,
 };
 
@@ -107,13 +111,15 @@ enum lockfile_mode {
 
 struct lockfile {
 	uint64_t ino;
-	/* Oldest first. The driver appends new requests. */
+	/* The requests that have not ended, oldest first. The driver appends
+	 * new requests. */
 	struct lockfile_request *requests;
-	_Atomic bool recalled; /* any thread may set it */
+	/* The lock delegation is recalled. Any thread may set this. */
+	_Atomic bool recalled;
 	/* The session that has the file's locks; 0 if there are no locks. */
 	_Atomic uint64_t held_in;
-	/* The last new session that got the locks back after a session had
-	 * ended. */
+	/* The latest session that has got the file's locks back after the end
+	 * of the session before it. The driver sets this. */
 	_Atomic uint64_t heir;
 
 	/* Outputs for the driver. */
@@ -134,7 +140,8 @@ struct lockfile {
 	/* A mapping may have unsent changes that were made under a lock that
 	 * has since been released. */
 	bool unwritten;
-	bool warned; /* another client's use of the index was logged */
+	/* True once another client's use of this database index was logged. */
+	bool warned;
 	/* Another client has, or may have, locked byte 0 since this mount last
 	 * locked it. LMDB uses that byte (walindex.h). */
 	bool is_byte_0_foreign;
@@ -149,9 +156,11 @@ struct lockfile {
 	int64_t return_raw_ns;
 	/* A lock was released under the present delegation. */
 	bool has_released;
-	uint64_t use_count; /* how often the last lock was released */
+	/* How often the file's number of locks has dropped to 0. */
+	uint64_t use_count;
 
-	/* The round in progress. */
+	/* The remaining fields are the state of the round in progress. `plan`
+	 * is a stack of the functions that are still to run. */
 	enum rfs_err (*plan[LOCKFILE_PLAN_MAX])(struct lockfile *file,
 						enum rfs_err err);
 	unsigned int plan_count;
@@ -167,11 +176,12 @@ struct lockfile {
 
 void lockfile_init(struct lockfile *file, uint64_t ino);
 
-/* The driver must remove the file's fence itself. */
+/* Frees the file's table of locks. If file->fence is set, the driver must
+ * itself remove that fence from the file's writes. */
 void lockfile_fini(struct lockfile *file);
 
-/* Returns the session that has the locks. That is `heir` if a new session has
- * got them back, even before a round has noticed that. */
+/* Returns the session that has the locks. If a new session has got the locks
+ * back, that is file->heir, even before file->session is updated. */
 uint64_t lockfile_session(const struct lockfile *file);
 
 /* Returns the kind of call that gets these locks back after their session has
@@ -192,17 +202,19 @@ const struct lockfile *lockfile_successor(const struct lockfile *file,
 					  struct lockfile *copy);
 
 /* Continues from a saved state in the next process. Set `table`, `session`,
- * `mode` and `unwritten` first. Afterwards the driver sets the fence, and runs
- * a round soon. */
+ * `mode` and `unwritten` first. Afterwards the driver binds the file's writes
+ * to the session file->fence, and calls lockfile_begin_round() soon. */
 void lockfile_resume(struct lockfile *file);
 
-/* A round notices the end of the session, ends a doubt, returns a delegation
- * that is recalled or idle, and then tries each request once. */
+/* Begins a round, which the driver runs by calling lockfile_step(). A round
+ * notices the end of the session, sends the table of locks if the cluster's may
+ * differ, and returns a delegation that is recalled or idle. It then tries each
+ * request once. */
 void lockfile_begin_round(struct lockfile *file);
 
 /* Returns true if the request can be served without a call to the cluster and
- * without committing data. valid_session is the result of
- * session_lease_valid(). */
+ * without committing data. valid_session is a session that certainly has not
+ * ended, from session_lease_valid(). */
 bool lockfile_is_quick(const struct lockfile *file,
 		       const struct lockfile_request *request,
 		       uint64_t valid_session);
@@ -228,7 +240,8 @@ bool lockfile_claim(struct lockfile_request *request);
  * is. */
 int64_t lockfile_due_raw_ns(const struct lockfile *file, int64_t now_ns);
 
-/* Can the file be forgotten? */
+/* Returns true if the file has no locks, requests or lock delegation, and its
+ * struct may be freed. */
 bool lockfile_is_unused(const struct lockfile *file, int64_t now_ns);
 
 #endif

@@ -1,4 +1,5 @@
-/* The records of losses, their writers, and what they stop. */
+/* Records which files have lost acknowledged writes, and which processes made
+ * those writes. Decides which calls must fail as a result. */
 #include "client/mount/core/losses.h"
 
 #include <stdlib.h>
@@ -159,8 +160,8 @@ static struct loss_record as_reported(struct loss_record record)
 
 /* --- writers --- */
 
-/* Returns the inode's next writer from *index on; NULL if there is none.
- * LOSSES_ANY matches all inodes. */
+/* Returns the next process from *index on that has lost writes to the inode;
+ * NULL if there is none. LOSSES_ANY matches all inodes. */
 static struct loss_writer *next_writer(const struct losses *losses,
 				       uint64_t ino, size_t *index)
 {
@@ -174,7 +175,8 @@ static struct loss_writer *next_writer(const struct losses *losses,
 	return NULL;
 }
 
-/* Returns false if there is no room. */
+/* Records that the process has lost writes to the inode. Returns false if the
+ * list has no room. */
 static bool add_writer(struct losses *losses, uint64_t ino, int32_t process)
 {
 	if (losses->writers == NULL)
@@ -278,8 +280,8 @@ struct loss_cursor losses_open(const struct losses *losses, uint64_t ino,
 	};
 }
 
-/* Records that the process gets the error. Returns true if it was the last
- * writer that did not know of the loss. */
+/* Records that the process gets the error. Returns true if this process was the
+ * last one with lost writes to the inode that had got no error yet. */
 static bool tell_writer(struct losses *losses, uint64_t ino,
 			enum loss_call call, int32_t process)
 {

@@ -27,16 +27,19 @@
 #include "common/err.h"
 
 #define LOSSES_RECORDS_MAX 16384u
-/* Further writers count as LOSSES_ANYBODY. */
+/* The most processes with lost writes that are recorded. Further ones count as
+ * unknown (LOSSES_ANYBODY). */
 #define LOSSES_WRITERS_MAX 4096u
-/* An inode number that stands for the whole mount. A cursor for it reports
- * every loss once, as syncfs(2) does, and is never stopped. */
+/* An inode number that stands for the whole mount. A struct loss_cursor with
+ * this number reports each loss of data once, as syncfs(2) does, and its later
+ * calls succeed. */
 #define LOSSES_ANY 0u
 /* A process id that stands for an unknown process. */
 #define LOSSES_ANYBODY 0
-/* For this time after a loss, a writer that has had no error yet also makes the
- * new descriptions of other processes fail. PostgreSQL syncs its files every
- * 300 s by default. */
+/* A process whose writes were lost may have got no error yet. While that is so,
+ * for at most this time, all calls through descriptions that other processes
+ * newly open for the file fail too. The time is longer than PostgreSQL's
+ * default of 300 s between syncs. */
 #define LOSSES_HOLD_BACK_SEC 900u
 
 struct loss {
@@ -53,8 +56,8 @@ struct loss_record {
 	uint64_t number;
 	uint32_t age_sec;
 	enum rfs_err err; /* DQUOT, NOSPC or HOLD_LOST */
-	/* No fsync has reported the loss. The three flags below imply this
-	 * one. */
+	/* True until an fsync has reported the loss. Each of the three flags
+	 * below is set only while this flag is. */
 	bool is_unreported;
 	bool is_unheard; /* No call has reported the loss, not even close. */
 	/* A writer may not know yet that its data is missing. */
@@ -81,12 +84,14 @@ struct losses {
 	size_t record_count;
 	struct {
 		uint64_t first_ino, last_ino;
-		/* The value of `count` when the range was last extended; 0 if
-		 * there is no range. */
+		/* The value of `count` when this range of inodes was last
+		 * extended; 0 if there is no range. Each inode in the range
+		 * that has no record counts as having lost data. */
 		uint64_t number;
 	} range;
 
-	/* Owned by this struct, unless `copy` is set. */
+	/* The processes whose writes were lost. This struct owns the list,
+	 * unless `copy` is set. */
 	struct loss_writers *writers;
 	/* The copy in the shared state (losses_copy.h); NULL if there is
 	 * none. */
@@ -101,8 +106,8 @@ struct loss_cursor {
 	/* The error with which every call fails; RFS_ERR_OK if the description
 	 * is not stopped. */
 	enum rfs_err stop;
-	/* An earlier loss was unreported at the open, so the next fsync
-	 * fails. */
+	/* True if the file had an unreported loss when it was opened, so that
+	 * the next fsync fails. */
 	bool inherits;
 };
 
@@ -110,7 +115,8 @@ struct loss_cursor {
  * program learns of the error. */
 enum loss_call {
 	LOSS_BACKGROUND, /* no program gets the result */
-	/* exit(2), execve(2) and dup2(2) discard the error of a close. */
+	/* A close. Programs may miss its error, because exit(2), execve(2) and
+	 * dup2(2) discard it. */
 	LOSS_CLOSE,
 	LOSS_USE, /* read, write, seek and similar calls */
 	LOSS_SYNC,
@@ -118,8 +124,8 @@ enum loss_call {
 
 void losses_fini(struct losses *losses);
 
-/* Loads *copy into the empty *losses. From then on *copy and *writers are kept
- * up to date. */
+/* Loads the saved state *copy into the empty *losses. From then on this module
+ * keeps *copy and *writers up to date, so that they survive a crash. */
 void losses_attach(struct losses *losses, struct losses_copy *copy,
 		   struct loss_writers *writers);
 
@@ -138,7 +144,8 @@ enum rfs_err losses_check(struct losses *losses, struct loss_cursor *cursor,
 /* --- names --- */
 
 /* Returns the error for a change of names, such as a rename, that relies on the
- * file's content; RFS_ERR_OK if it may go ahead. */
+ * content of a file with lost writes. Returns RFS_ERR_OK if the change may go
+ * ahead. */
 RFS_MUST_USE enum rfs_err losses_rely_on(const struct losses *losses,
 					 uint64_t ino);
 
@@ -152,14 +159,14 @@ void losses_emptied(struct losses *losses, uint64_t ino);
  * and clears their is_unheard. */
 unsigned int losses_take_files(struct losses *losses);
 
-/* Forgets the inode's writers whose processes have ended. With LOSSES_ANY it
- * does so for all inodes. */
+/* Forgets those processes with lost writes to the inode that have ended. With
+ * LOSSES_ANY it does so for all inodes. */
 void losses_reap(struct losses *losses, uint64_t ino,
 		 bool (*is_alive)(int32_t process));
 
-/* Adds `seconds` to the age of each loss, and forgets the reported losses that
- * stop no description. Each open description must have had a losses_check()
- * since the latest loss. */
+/* Adds `seconds` to the age of each loss, and forgets each reported loss for
+ * which stops_any() finds no open description whose calls must fail. Each open
+ * description must have had a losses_check() since the latest loss. */
 void losses_age(struct losses *losses, uint32_t seconds,
 		bool (*stops_any)(void *ctx, uint64_t ino), void *ctx);
 

@@ -8,7 +8,8 @@
 
 struct losses_image {
 	uint64_t count;
-	uint64_t unused; /* kept because releases before 0.16 read it */
+	/* Unused; it stays because releases before 0.16 read it. */
+	uint64_t unused;
 	uint64_t range_first_ino;
 	uint64_t range_last_ino;
 	uint64_t range_number;
@@ -25,7 +26,8 @@ struct losses_image {
 	} records[LOSSES_RECORDS_MAX];
 };
 
-/* All zero is the empty state. */
+/* Two images of the losses, so that one is valid at any time. All zero is the
+ * empty state. */
 struct losses_copy {
 	/* The index of the valid image. Updates write the other image, and then
 	 * switch. */

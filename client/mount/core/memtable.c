@@ -27,7 +27,8 @@ struct memtable {
 	size_t bytes;
 };
 
-/* Keys are short, so a call of memcmp() would cost more than the comparison. */
+/* Compares the record's key with `key`, like memcmp(). Keys are short, so a
+ * call of memcmp() would cost more than these loops. */
 static int compare(const struct record *record, struct bytes key)
 {
 	const size_t shared =
@@ -108,8 +109,8 @@ static struct record *add(struct memtable *table, struct bytes key,
 	return record;
 }
 
-/* `value` may point into the record's old value, and `key` may point into
- * another record. */
+/* Sets the key's value. `value` may point into the record's old value, and
+ * `key` may point into another record. */
 static enum rfs_err put(void *txn, struct bytes key, struct bytes value)
 {
 	struct memtable *table = txn;

@@ -98,7 +98,8 @@ static bool has_room(const struct outbatch *batch, size_t bytes)
 	       batch->bytes + BATCH_HEAD_BYTES + bytes <= batch->room_bytes;
 }
 
-/* The image is valid until the next call. */
+/* Returns the change's command in encoded form. The result is valid until the
+ * next call. */
 static struct bytes encode(struct outbox *outbox,
 			   const struct outchange *change)
 {
@@ -157,9 +158,9 @@ static enum rfs_err put(struct outbox *outbox, const struct outchange *change)
 
 /* --- deposits --- */
 
-/* Turns the latest write into a deposit, which takes over its buffer. The part
- * is encoded with its final length now; outbox_deposited() fills in the chunk's
- * id and hash later. */
+/* Turns outbox->write into a deposit (data that is sent separately), which
+ * takes over its buffer. The write's command is encoded with its final length
+ * now; outbox_deposited() fills in the chunk's id and hash later. */
 static enum rfs_err put_deposit(struct outbox *outbox, struct outchange change)
 {
 	struct outwrite *write = &outbox->write;
@@ -248,7 +249,7 @@ void outbox_void_deposits(struct outbox *outbox)
 }
 
 /* Returns how many bytes of the first batch may be sent: those before the first
- * part whose deposit is not durable. */
+ * command whose separately sent data (its deposit) is not durable yet. */
 static size_t ready_bytes(const struct outbox *outbox)
 {
 	const struct deposit *deposit = outbox->deposits;
@@ -332,7 +333,8 @@ static enum rfs_err add_write(struct outbox *outbox,
 		write->offset = command->offset;
 		write->since_raw_ns = change->raw_ns;
 	}
-	/* The latest write will become part number next_part. */
+	/* Save the change under the part number next_part, which outbox->write
+	 * will get when it enters a batch. */
 	if (!save(outbox->next_part, change, encode(outbox, change)))
 		return RFS_ERR_NOMEM;
 	memcpy(write->data + write->bytes, command->data.data,
@@ -368,8 +370,8 @@ static bool sets_only(const struct command *command, uint32_t mask)
 }
 
 /* Programs that copy a file set its times, and then its owner or mode. The two
- * changes are independent, so they can be merged. Returns true if *both can
- * replace the last part. */
+ * changes are independent, so they can be merged. Returns true if this change
+ * follows such a change of times, and sets *both to the merged command. */
 static bool follows_times(struct outbox *outbox, const struct outchange *change,
 			  struct command *both)
 {
@@ -424,7 +426,8 @@ static enum rfs_err replace_last(struct outbox *outbox, struct outchange change,
 /* --- adding --- */
 
 /* Returns true if the latest write fits into the last batch now, but would not
- * with more_bytes. Letting it grow would leave the rest of that batch empty. */
+ * with more_bytes. If the write grew, it would need a new batch, and the rest
+ * of the last batch would stay empty. */
 static bool fills_batch(const struct outbox *outbox, size_t more_bytes)
 {
 	const struct outbatch *batch = DL_LAST(outbox->batches);
@@ -439,8 +442,9 @@ static enum rfs_err add_to_window(struct outbox *outbox,
 	const struct outwrite *write = &outbox->write;
 	const enum rfs_err err = add_write(outbox, change);
 
-	/* If memory runs out, the write stays open; the change has been added
-	 * anyway. */
+	/* A write that reaches a multiple of window_bytes enters a batch now.
+	 * If memory runs out, it stays in outbox->write; the change has been
+	 * added anyway. */
 	if (err == RFS_ERR_OK &&
 	    (write->offset + write->bytes) % change->window_bytes == 0)
 		(void)put_write(outbox);
@@ -477,8 +481,9 @@ bool outbox_restore(struct outbox *outbox, const struct outcopy *copy)
 		.command = &command,
 		.new_ino = copy->head.new_ino,
 		.ts_ns = copy->head.ts_ns,
-		/* A part above the inline limit can only have been a deposit,
-		 * so the cluster accepts those. */
+		/* A restored write above the inline limit becomes a deposit. It
+		 * can only have been one before the crash, so the cluster
+		 * accepts deposits. */
 		.window_bytes = COMMAND_CHUNK_MAX_BYTES,
 		.inline_bytes_max = COMMAND_INLINE_MAX_BYTES,
 	};

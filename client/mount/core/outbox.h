@@ -16,11 +16,11 @@
 
 #include "storaged/core/command.h"
 
-/* Writes are merged up to this size. A larger write needs the cluster's feature
- * long_batches. */
+/* Writes are merged up to this size. A larger write is allowed only if the
+ * cluster has announced long_batches. */
 #define OUTBOX_WRITE_BYTES_MAX (128u * 1024)
 
-/* One entry of the log. */
+/* A batch of commands ("parts"), which becomes one entry of the log. */
 struct outbatch {
 	struct outbatch *prev, *next;
 	uint8_t *data;
@@ -32,14 +32,17 @@ struct outbatch {
 	uint32_t parts;
 	/* The batch is being sent, and takes no more parts. */
 	bool closed;
-	bool has_xattrs;      /* the batch needs COMMAND_HOLD_XATTRS */
+	/* The batch changes extended attributes, so it needs
+	 * COMMAND_HOLD_XATTRS. */
+	bool has_xattrs;
 	int64_t since_raw_ns; /* when its first change was made */
-	/* For each part, the number of the last change in it. */
+	/* For each part, the number of the last change that was merged into it.
+	 */
 	uint64_t changes[COMMAND_PARTS_MAX];
 };
 
-/* A deposit: the data of one part, which is sent separately. It is kept until
- * that part is committed. */
+/* A deposit: the data of one write command ("part") of a batch, which is sent
+ * to the nodes before the batch. It is kept until that part is committed. */
 struct deposit {
 	struct deposit *prev, *next;
 	enum { DEPOSIT_UNSENT = 0, DEPOSIT_SENT, DEPOSIT_DURABLE } state;
@@ -48,15 +51,15 @@ struct deposit {
 	size_t at; /* the offset of its part in the batch */
 	uint8_t *data;
 	size_t bytes;
-	/* The data of all deposits in the outbox when this one was added,
-	 * including its own. */
+	/* The total bytes of all deposits in the outbox when this deposit was
+	 * added, including its own. */
 	size_t backlog_bytes;
 	int64_t since_raw_ns;
 	bool ends_group;
 	enum rfs_err err; /* the result of the last attempt */
 };
 
-/* The first parts of a batch. */
+/* The first commands of a batch: their number, and their length in bytes. */
 struct outslice {
 	uint32_t parts;
 	size_t bytes;
@@ -74,8 +77,9 @@ struct outrights {
 struct outcopy {
 	/* Its layout is part of the shared state. */
 	struct outcopy_head {
-		/* The number of the change's part in the delegation, from 0.
-		 * Merged changes have the same number. */
+		/* The position of the change's command among all commands of
+		 * the delegation, from 0. Merged changes have the same
+		 * position. */
 		uint64_t part;
 		uint64_t new_ino;
 		int64_t ts_ns;
@@ -137,9 +141,10 @@ void outbox_fini(struct outbox *outbox);
 RFS_MUST_USE enum rfs_err outbox_add(struct outbox *outbox,
 				     const struct outchange *change);
 
-/* Adds a saved copy after a crash. It gets the same part number as before, and
- * change number 0. Set next_part before the first call. Returns false if the
- * copy does not follow the previous one, or if memory runs out. */
+/* Adds a saved change after a crash. Its command gets the same position (part
+ * number) as before, and change number 0. Set next_part before the first call.
+ * Returns false if the copy does not follow the previous one, or if memory runs
+ * out. */
 RFS_MUST_USE bool outbox_restore(struct outbox *outbox,
 				 const struct outcopy *copy);
 
@@ -149,7 +154,8 @@ bool outbox_continues(const struct outbox *outbox,
 		      const struct command *command);
 
 /* Returns true if an unsent change creates, removes or moves this name, creates
- * `dir`, or changes the permissions of `dir`. This decodes all parts. */
+ * `dir`, or changes the permissions of `dir`. This decodes all unsent commands.
+ */
 bool outbox_affects_name(const struct outbox *outbox, uint64_t dir,
 			 struct bytes name);
 
@@ -158,7 +164,8 @@ bool outbox_is_empty(const struct outbox *outbox);
 /* Returns the number of unsent changes. Merged changes count as one. */
 uint64_t outbox_count(const struct outbox *outbox);
 
-/* Returns true if there is a batch that takes no more parts. */
+/* Returns true if the first batch is full, so that a further batch has been
+ * begun. */
 bool outbox_has_full(const struct outbox *outbox);
 
 /* Returns true if outbox_next() has returned a batch that outbox_sent() has not
@@ -174,14 +181,15 @@ int64_t outbox_since(const struct outbox *outbox);
 RFS_MUST_USE bool outbox_end_write(struct outbox *outbox);
 
 /* Returns the first batch if it is full, or if `all` is set. That batch takes
- * no more parts. Returns NULL if there is nothing to send, or if the first part
- * waits for its deposit. While there are deposits, the latest write stays open,
- * so that it can fill its window. */
+ * no more commands. Returns NULL if there is nothing to send, or if the first
+ * command waits for its separately sent data (its deposit). While there are
+ * deposits, outbox->write does not enter a batch, so that it can grow to a
+ * whole chunk. */
 const struct outbatch *outbox_next(struct outbox *outbox, bool all);
 
-/* Returns as many parts of the first batch as fit into both limits, but at
- * least one. The slice ends before the first part whose deposit is not
- * durable. */
+/* Returns how much of the first batch to send: as many parts (commands) as fit
+ * into limit.parts and limit.bytes, but at least one. The slice ends before the
+ * first part whose deposit is not durable. */
 struct outslice outbox_slice(const struct outbox *outbox,
 			     struct outslice limit);
 
@@ -189,12 +197,14 @@ struct outslice outbox_slice(const struct outbox *outbox,
  * the last change in them. */
 uint64_t outbox_sent(struct outbox *outbox, uint32_t parts);
 
-/* Call when the request of a deposit has ended. If the outbox was freed
- * meanwhile, frees *deposit and returns false. */
+/* Call when the request of a deposit has ended. Marks the deposit as unsent,
+ * and returns true. But if the outbox was freed meanwhile, frees *deposit and
+ * returns false. */
 RFS_MUST_USE bool outbox_take_back(struct deposit *deposit);
 
-/* Copies the chunk's id and hash from the node's receipt into the part of the
- * deposit. Returns CORRUPT if the receipt is malformed. */
+/* Marks the deposit as durable. Copies the chunk's id and hash from `receipt`,
+ * the node's answer, into the deposit's write command. Returns CORRUPT if the
+ * receipt is malformed. */
 RFS_MUST_USE enum rfs_err outbox_deposited(struct outbox *outbox,
 					   struct deposit *deposit,
 					   struct bytes receipt);

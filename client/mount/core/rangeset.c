@@ -77,9 +77,10 @@ static bool make_place(struct rangeset *set)
 	return true;
 }
 
-/* A growing range doubles its buffer. A sequential writer that enters a new
- * window gets a buffer for the whole window at once, so that its data is not
- * copied again. */
+/* Makes the range's buffer hold `bytes`; returns false if memory runs out. A
+ * growing range doubles its buffer. A sequential writer that begins a new
+ * window of RANGESET_WINDOW_BYTES gets a buffer for the whole window at once,
+ * so that its data is not copied again. */
 static bool make_room(const struct rangeset *set, struct range *range,
 		      size_t bytes)
 {
@@ -198,8 +199,8 @@ void rangeset_lay_over(const struct rangeset *set, uint64_t offset,
 
 /* --- batches --- */
 
-/* Copies the data of all ranges into one allocation, followed by their
- * table. */
+/* Copies the data of all ranges into one allocation, followed by a table of
+ * their offsets and lengths. */
 static bool gather(struct rangeset_batch *batch)
 {
 	const size_t table_bytes = batch->set.count * COMMAND_RANGE_BYTES;

@@ -34,15 +34,16 @@ static inline uint64_t range_end(const struct range *range)
 	return range->offset + range->bytes;
 }
 
-/* Leaves an empty set. */
+/* Frees the set's data, and leaves an empty set. */
 void rangeset_fini(struct rangeset *set);
 
 /* Returns how many of the `bytes` from `offset` on lie before the next multiple
  * of RANGESET_WINDOW_BYTES. */
 size_t rangeset_in_window(uint64_t offset, size_t bytes);
 
-/* Adds data, which replaces older data at the same offsets. The data must lie
- * within one window. After NOMEM the set is unchanged. */
+/* Adds data, which replaces older data at the same offsets. The data must not
+ * cross a multiple of RANGESET_WINDOW_BYTES. After NOMEM the set is unchanged.
+ */
 RFS_MUST_USE enum rfs_err rangeset_put(struct rangeset *set, uint64_t offset,
 				       const void *data, size_t bytes);
 
@@ -72,8 +73,10 @@ void rangeset_lay_over(const struct rangeset *set, uint64_t offset,
 /* The ranges that one command writes (Q3). All zero is an empty batch. */
 struct rangeset_batch {
 	struct rangeset set;
-	uint8_t *data;	    /* the data of all ranges, set.bytes in total */
-	struct bytes table; /* for command.ranges; empty for a single range */
+	uint8_t *data; /* the data of all ranges, set.bytes in total */
+	/* The ranges' offsets and lengths, for command.ranges; empty for a
+	 * single range. */
+	struct bytes table;
 };
 
 /* Moves as many ranges as fit into one command from the set to *batch,

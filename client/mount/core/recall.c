@@ -40,8 +40,9 @@ int64_t recall_heard(struct recall *recall, enum rfs_err err,
 		notice->recalled = reply->locks_lent;
 		recall->index = reply->raft_index;
 	}
-	/* A lease needs no pause. It keeps its number through recalls, and its
-	 * listener itself waits for each return. */
+	/* After a lease's recall, the next poll needs no pause. A lease keeps
+	 * its number, so a new recall would look like a repeated one. And the
+	 * lease's module itself waits for each return. */
 	if (recall->kind == RECALL_LEASE)
 		return 0;
 	recall->recalled = notice->recalled ? notice->object : 0;
@@ -68,9 +69,9 @@ void recall_polls_init(struct recall_polls *all)
 		all->kinds[kind].kind = (enum recall_kind)kind;
 }
 
-/* A new poll also asks for the kinds of the polls that it replaces. So there
- * are at most three replacements in a row, however often the wanted kinds
- * change. */
+/* A new poll also asks for the kinds of the polls that it replaces. So the set
+ * of kinds only grows, and there are at most three replacements in a row,
+ * however often the wanted kinds change. */
 int recall_polls_next(struct recall_polls *all, unsigned int wanted,
 		      DistributedFs__FileRequest *request)
 {
@@ -93,8 +94,8 @@ int recall_polls_next(struct recall_polls *all, unsigned int wanted,
 	return (int)(poll - all->polls);
 }
 
-/* The answer to a replaced poll is ignored, because the newer poll gets the
- * same answer. */
+/* The answer to a poll that a newer one has replaced is ignored, because the
+ * newer poll gets the same answer. */
 enum recall_kind recall_polls_ended(struct recall_polls *all, int index,
 				    const struct call *call, int64_t now_ns,
 				    struct recall_notice *notice)

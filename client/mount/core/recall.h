@@ -37,7 +37,8 @@ struct recall_notice {
 	uint64_t wanted;
 };
 
-/* Zero at first, except for the kind. */
+/* The state of polling for one kind of recall. Initialize `kind`, and zero the
+ * rest. */
 struct recall {
 	enum recall_kind kind;
 	uint64_t index; /* Lock events up to this log index are known. */
@@ -45,22 +46,22 @@ struct recall {
 	uint64_t recalled;
 };
 
-/* Turns an initialized request into a poll for this one kind. A poll has no
- * sequence number. */
+/* Turns an initialized request into a poll for this one kind. The caller gives
+ * the request no sequence number. */
 void recall_request(const struct recall *recall,
 		    DistributedFs__FileRequest *request);
 
 /* Reports the result of a poll, and fills in *notice. `reply` is used only if
- * `err` is RFS_ERR_OK. Returns how long to wait before the next poll, after
- * acting on *notice. */
+ * `err` is RFS_ERR_OK. Returns a pause in ns. The caller acts on *notice, and
+ * waits for that pause before the next poll. */
 int64_t recall_heard(struct recall *recall, enum rfs_err err,
 		     const DistributedFs__FileReply *reply,
 		     struct recall_notice *notice);
 
 /* --- all kinds together; a set of kinds has a bit for each --- */
 
-/* A poll that a newer one has replaced stays open until it is answered, so
- * several can be open. */
+/* The most polls that are open at a time. A poll that a newer one has replaced
+ * stays open until it is answered. */
 #define RECALL_POLLS_MAX (2 * RECALL_KINDS)
 
 struct recall_polls {
@@ -76,15 +77,16 @@ struct recall_polls {
 
 void recall_polls_init(struct recall_polls *all);
 
-/* If a wanted kind is not covered by an open poll, turns the initialized
- * request into a new poll, and returns the poll's index. Otherwise returns -1.
- * Call it until it returns -1. */
+/* `wanted` has a bit for each kind of recall to poll for. If no open poll
+ * covers one of these kinds, turns the initialized request into a new poll, and
+ * returns the poll's index. Otherwise returns -1. Call it until it returns -1.
+ */
 int recall_polls_next(struct recall_polls *all, unsigned int wanted,
 		      DistributedFs__FileRequest *request);
 
 /* Reports the result of the poll with this index. Fills in *notice, and returns
- * its kind. The caller must not want a kind again before its
- * paused_until_ns. */
+ * its kind. The caller must not pass a kind to recall_polls_next() before
+ * all->paused_until_ns of that kind. */
 enum recall_kind recall_polls_ended(struct recall_polls *all, int index,
 				    const struct call *call, int64_t now_ns,
 				    struct recall_notice *notice);
@@ -98,7 +100,7 @@ struct recall_pause {
 };
 
 /* Call when a delegation is recalled, held_ns after it was taken. Returns how
- * long to wait before taking a new one. The pause doubles each time, but
+ * long to wait before taking a new delegation. The pause doubles each time, but
  * returns to min_ns if the delegation lasted longer than max_ns. */
 int64_t recall_pause_ns(struct recall_pause *pause, int64_t held_ns);
 

@@ -36,7 +36,7 @@ enum resend_verdict resend_judge(struct resend_attempt attempt)
 }
 
 /* The error IO comes either from a node's disk, or from the mount itself after
- * a lock was lost. Only the first is a refusal. */
+ * a lock was lost. Only the disk's error counts as a refusal by the cluster. */
 bool resend_is_refusal(enum rfs_err err, enum rfs_err node_err)
 {
 	if (err == RFS_ERR_IO)

@@ -24,10 +24,10 @@ enum resend_verdict {
 
 enum resend_verdict resend_judge(struct resend_attempt attempt);
 
-/* Call after RESEND_LOST. Returns true if the cluster has refused the data,
- * which stops only its file. Otherwise an outage has caused the loss, which
- * stops the whole mount with -o commit (F50). node_err is the error in the
- * node's last answer, or RFS_ERR_OK. */
+/* Call after RESEND_LOST. Returns true if the cluster has refused the data, so
+ * that only calls on that file fail. Otherwise an outage has caused the loss,
+ * which stops the whole mount with -o commit (F50). node_err is the error in
+ * the node's last answer, or RFS_ERR_OK. */
 bool resend_is_refusal(enum rfs_err err, enum rfs_err node_err);
 
 /* Returns true if data with this fence may be sent in `session`. A fence is the
@@ -44,8 +44,8 @@ struct resend_file {
 	uint64_t last_index;
 };
 
-/* Returns true if another client has changed the file after both indexes. The
- * cached data must then not be sent in the new session. */
+/* Returns true if another client has changed the file after both known_index
+ * and last_index. The cached data must then not be sent in the new session. */
 bool resend_is_overtaken(struct resend_file file);
 
 #endif

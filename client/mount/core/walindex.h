@@ -13,9 +13,9 @@
  * lock file. A process first tries an exclusive lock on byte 0. With that lock
  * it resets the file, and then makes the lock shared. Without it, the process
  * waits for a shared lock and trusts the file: it *joins*. A process may join
- * only those of its own mount. It must not join a host that has died meanwhile
- * either, because that host's last pages are missing. So the mount refuses the
- * lock, and does not let it wait.
+ * only processes of its own mount. It must not join those of a host that has
+ * died meanwhile either, because that host's last pages are missing. So the
+ * mount refuses the lock, and does not let it wait.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_CORE_WALINDEX_H
 #define RAFTFS_CLIENT_MOUNT_CORE_WALINDEX_H
@@ -28,7 +28,8 @@ enum walindex_kind { WALINDEX_NONE = 0, WALINDEX_SQLITE, WALINDEX_LMDB };
  * WALINDEX_NONE if no database does. */
 enum walindex_kind walindex_kind_of(const struct lock *lock);
 
-/* A lock that conflicts with that of any open connection. */
+/* Returns a lock that conflicts with the lock which each open connection to
+ * such a database holds. */
 struct lock walindex_connection_lock(enum walindex_kind kind);
 
 /* Does an index of this kind begin with these four bytes? */

@@ -10,9 +10,9 @@
  * (deleg_let_pass()), and the cache gives no answer that lacks them (H7). The
  * reads below only save that wait.
  *
- * If the cluster does not hear of the mount for too long, the delegation
- * lapses, and the changes are sent late (H12). If the cluster refuses one, the
- * mount stops (F50).
+ * If the cluster does not hear of the mount for too long, it breaks the
+ * delegation, but the mount may still send its changes (H12). If the cluster
+ * refuses a change, the mount stops (F50).
  */
 #ifndef RAFTFS_CLIENT_MOUNT_DELEGATION_DELEG_H
 #define RAFTFS_CLIENT_MOUNT_DELEGATION_DELEG_H
@@ -20,7 +20,8 @@
 #include "client/mount/core/deleg_core_ops.h"
 #include "client/mount/delegation/deleg_state.h"
 
-/* Call before the first call through cache->fs. */
+/* Initializes *deleg. Call it before the first request is sent through
+ * cache->fs. */
 void deleg_init(struct deleg_state *deleg, struct cache *cache,
 		struct files *files, struct recall_listener *listener,
 		int64_t commit_ns);
@@ -45,9 +46,10 @@ uint64_t deleg_take_lost(struct deleg_state *deleg);
  * being acquired. */
 bool deleg_is_idle(struct deleg_state *deleg);
 
-/* Keeps the outbox in the shared state from now on. After a crash, takes over
- * the outbox that is there (H14). Returns the number of changes that could not
- * be taken over, and are lost. */
+/* From now on, keeps the unsent delegated changes (the outbox) in the shared
+ * state. After a crash, takes over the changes that the dead process has left
+ * there (H14). Returns the number of changes that could not be taken over, and
+ * are lost. */
 uint64_t deleg_attach(struct deleg_state *deleg, bool has_crashed);
 
 /* Starts sending the outbox that deleg_attach() has taken over. Call it once
@@ -55,10 +57,10 @@ uint64_t deleg_attach(struct deleg_state *deleg, bool has_crashed);
 void deleg_resume(struct deleg_state *deleg);
 
 /* Waits until all changes are sent. Call it when no more changes can come.
- * Returns false if some are lost. */
+ * Returns false if some changes are lost. */
 bool deleg_finish(struct deleg_state *deleg);
 
-/* Send everything, and end the delegation. */
+/* Sends all delegated changes, and ends the delegation. */
 void deleg_stop(struct deleg_state *deleg);
 
 /* Tries a change of names or attributes under the delegation. After true, *err
@@ -76,8 +78,9 @@ bool deleg_write(struct deleg_state *deleg, struct raftfs *fs,
 		 const struct command *write, struct deleg_origin origin,
 		 enum rfs_err *err);
 
-/* Call before the inode is changed in a way that only the cluster can carry
- * out. */
+/* Stops answering for the inode from the mount's copy; for a directory, this
+ * ends the delegation. Call it before the inode is changed in a way that only
+ * the cluster can carry out. */
 void deleg_send_away(struct deleg_state *deleg, uint64_t ino);
 
 /* The functions from here to deleg_list() answer from the mount's copy of the
@@ -99,7 +102,9 @@ bool deleg_readlink(struct deleg_state *deleg, uint64_t ino, char **target,
 		    enum rfs_err *err);
 bool deleg_read(struct deleg_state *deleg, uint64_t ino, uint64_t offset,
 		void *data, size_t bytes, size_t *got);
-/* flags and *version: as in window_read(). */
+/* Reads a range from the cluster, and copies the file's delegated writes over
+ * it. `flags` are bits of enum window_flag. *version gets the file's version in
+ * the cluster's answer. After false, make an ordinary read. */
 bool deleg_read_adopted(struct deleg_state *deleg, struct raftfs *fs,
 			struct deleg_core_read *read, unsigned int flags,
 			uint64_t *version);
@@ -127,8 +132,9 @@ RFS_MUST_USE enum rfs_err deleg_sync(struct deleg_state *deleg,
 RFS_MUST_USE enum rfs_err deleg_let_pass(struct deleg_state *deleg,
 					 struct raftfs *fs, struct call *call);
 
-/* Call for each call that has ended. The core needs the duration of a commit to
- * recognise bursts of changes (H19). */
+/* Call for each request to the cluster that has ended. This measures the
+ * duration of commits, which the core needs to recognise bursts of changes
+ * (H19). */
 void deleg_time_commit(struct deleg_state *deleg, const struct call *call);
 
 #endif

@@ -1,6 +1,5 @@
-/* Drives core/deleg_core_acquire.h in the thread of the program that makes a
- * change.
- */
+/* Acquires directory delegations by the steps of core/deleg_core_acquire.h.
+ * This runs in the FUSE worker that serves a program's change. */
 #ifndef RAFTFS_CLIENT_MOUNT_DELEGATION_DELEG_ACQUIRE_H
 #define RAFTFS_CLIENT_MOUNT_DELEGATION_DELEG_ACQUIRE_H
 
@@ -16,18 +15,21 @@ bool deleg_acquire_choose(struct deleg_state *deleg, pid_t thread,
 			  enum deleg_core_step step,
 			  struct deleg_core_goal *goal);
 
-/* Acquires the goal, and returns false if it is not delegated afterwards. Call
- * it without deleg->lock. It waits for changes that are under way outside the
- * delegation, for the cluster, and for leases of other clients. */
+/* Acquires the directory in `goal`, and returns false if that directory is not
+ * delegated afterwards. Call it without deleg->lock. It waits for changes that
+ * are under way outside the delegation, for the cluster, and for leases of
+ * other clients. */
 bool deleg_acquire_take(struct deleg_state *deleg, struct raftfs *fs,
 			struct deleg_core_goal goal);
 
-/* Handles the step DELEG_CORE_ADOPT. Call it without deleg->lock. */
+/* Copies the attributes of a file in a delegated directory from the cluster
+ * into the mount's copy (the step DELEG_CORE_ADOPT). Call it without
+ * deleg->lock. */
 void deleg_acquire_file(struct deleg_state *deleg, struct raftfs *fs,
 			uint64_t ino);
 
-/* Report that a program opens or closes a directory, which helps to recognise a
- * walk (deleg_walk.h). Call them without deleg->lock. */
+/* Report that a program opens or closes a directory, which helps to recognise
+ * that it walks a whole tree (deleg_walk.h). Call them without deleg->lock. */
 void deleg_acquire_opened(struct deleg_state *deleg, struct raftfs *fs,
 			  uint64_t dir, uint64_t handle);
 void deleg_acquire_closed(struct deleg_state *deleg, uint64_t dir,
@@ -46,7 +48,8 @@ void deleg_acquire_named(struct deleg_state *deleg, struct raftfs *fs,
  * without deleg->lock. */
 void deleg_acquire_numbers(struct deleg_state *deleg, struct raftfs *fs);
 
-/* Handles the step DELEG_CORE_RESERVE. Call it without deleg->lock. */
+/* Reserves room in a quota for the change (the step DELEG_CORE_RESERVE). Call
+ * it without deleg->lock. */
 void deleg_acquire_room(struct deleg_state *deleg, struct raftfs *fs,
 			struct deleg_core_change *change);
 

@@ -7,10 +7,12 @@
 
 void deleg_deposit_init(struct deleg_state *deleg);
 
-/* Call without deleg->lock, when the core is idle. */
+/* Stops the threads that send deposits. Call it without deleg->lock, when the
+ * core has nothing left to send. */
 void deleg_deposit_stop(struct deleg_state *deleg);
 
-/* Handles the step DELEG_CORE_ROOM. Call it without deleg->lock. */
+/* Asks the node for its free space and the largest deposit (the step
+ * DELEG_CORE_ROOM). Call it without deleg->lock. */
 void deleg_deposit_ask_room(struct deleg_state *deleg, const struct raftfs *fs);
 
 #endif

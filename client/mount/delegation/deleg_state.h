@@ -1,5 +1,6 @@
-/* The lock around the delegation's core (core/deleg_core.h), and its effects.
- * The other files of this folder drive the core through it.
+/* Locks the delegation's core (core/deleg_core.h), and carries out the effects
+ * that the core asks for. The other files of this folder use the core only
+ * under this lock.
  *
  * Under the lock, only these are taken: an entry of the inode table,
  * files.lock, the channel's lock, and the leaf locks of the flush queue, the
@@ -28,8 +29,9 @@ struct deleg_state {
 	struct atime *atime; /* may be NULL */
 	bool is_enabled;     /* if false, all commits are synchronous */
 	struct flush_item flush;
-	/* The threads that send deposits, and that collect their answers
-	 * (deleg_deposit.h). */
+	/* `depositor` sends the data of large writes before their batches
+	 * (deposits), and `collector` waits for the answers (deleg_deposit.h).
+	 */
 	struct worker_thread depositor, collector;
 	struct recall_listener *listener;
 
@@ -39,8 +41,11 @@ struct deleg_state {
 	struct saved_outbox saved;
 	/* The deposits in flight, oldest first. */
 	struct deleg_deposit *deposits;
-	int64_t slept_ns;   /* clock_slept_ns() after the last suspend */
-	uint64_t vm_marker; /* vmclock_marker() after the last suspend */
+	/* The host's total time in suspend (clock_slept_ns()) when the last
+	 * suspend was noticed. */
+	int64_t slept_ns;
+	/* vmclock_marker() when the last suspend was noticed. */
+	uint64_t vm_marker;
 	uint64_t suspend_count;
 	/* The thread that last made a change while descending into a tree. */
 	pid_t walker;
@@ -60,8 +65,8 @@ static inline void deleg_state_lock(struct deleg_state *deleg)
  * held. */
 struct deleg_core_now deleg_state_now(struct deleg_state *deleg);
 
-/* This function and deleg_state_wait() first carry out the core's pending
- * effects. */
+/* Releases the lock. This function and deleg_state_wait() first carry out the
+ * core's pending effects. */
 void deleg_state_unlock(struct deleg_state *deleg);
 
 /* Waits once for DELEG_CORE_WAKE, and may return early. Returns false if

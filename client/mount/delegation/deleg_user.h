@@ -6,8 +6,8 @@
  * (storaged/core/auth/export.h). Under a delegation the mount makes that check
  * itself, by the same code, so that programs get the same answers (H2).
  *
- * The caller is the asker of the handle `fs` (client/lib/asker.h). All
- * functions need the lock of deleg_state.h.
+ * "The caller" is the program in fs->asker (client/lib/asker.h). All functions
+ * need the lock of deleg_state.h.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_DELEGATION_DELEG_USER_H
 #define RAFTFS_CLIENT_MOUNT_DELEGATION_DELEG_USER_H
@@ -16,8 +16,8 @@
 
 struct deleg_user {
 	struct command command;
-	/* The caller frees this, even if deleg_user_command() returns
-	 * `asked`. */
+	/* The memory of the command's list of groups. The caller frees it, even
+	 * if deleg_user_command() returns `asked`. */
 	uint8_t *groups;
 };
 
@@ -30,7 +30,8 @@ const struct command *deleg_user_command(struct deleg_state *deleg,
 					 struct deleg_user *room);
 
 /* Returns true if the caller has the access `wanted` (permissions.h) to the
- * inode. deleg_core_knows() must be true for the inode. */
+ * inode. The mount's copy must have the inode's attributes
+ * (deleg_core_knows()). */
 bool deleg_user_may(struct deleg_state *deleg, struct raftfs *fs, uint64_t ino,
 		    uint32_t wanted);
 

@@ -1,5 +1,6 @@
-/* The outbox and its delegation in the shared state, so that the next process
- * sends the changes after a crash (rule H14, MOUNT.md).
+/* Keeps the unsent delegated changes (the outbox) and the delegation's number
+ * in the shared state, so that the next process sends the changes after a crash
+ * (rule H14, MOUNT.md).
  *
  * All functions need the lock of deleg_state.h.
  */
@@ -13,12 +14,13 @@ struct saved_outbox {
 };
 
 /* Makes a new core save its changes from now on. After a crash, the core first
- * takes over the dead process's delegation. Its changes are lost if a saved
- * copy is damaged. */
+ * takes over the dead process's delegation. That delegation's changes are lost
+ * if a saved copy is damaged. */
 void saved_outbox_attach(struct saved_outbox *saved, struct deleg_core *core,
 			 bool has_crashed);
 
-/* Carries out the effect DELEG_CORE_SAVE. */
+/* Saves the delegation's number and its count of committed commands, and drops
+ * the copies of those commands. Call it at the effect DELEG_CORE_SAVE. */
 void saved_outbox_update(struct saved_outbox *saved,
 			 const struct deleg_core *core);
 

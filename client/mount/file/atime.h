@@ -17,8 +17,8 @@
 #include "client/mount/cache/inodes.h"
 #include "client/mount/file/files.h"
 
-/* While this many inodes wait to be sent, reads of other inodes set no access
- * time. */
+/* The most inodes whose access times wait to be sent. At this limit, reads of
+ * other inodes set no access time. */
 #define ATIME_WAITING_MAX (1u << 20)
 
 enum atime_rule {
@@ -33,12 +33,14 @@ enum atime_rule {
 struct atime_inode {
 	uint64_t ino;
 	uint64_t version;
-	int64_t read_ns; /* the file time of the read */
+	/* The time of the read, which becomes the access time. */
+	int64_t read_ns;
 };
 
 struct atime {
 	struct raftfs *fs;
-	struct nodepages *node; /* the source of the file time */
+	/* The node's shared pages, which give the time for a read. */
+	struct nodepages *node;
 	struct inodes *inodes;
 	/* Returns true if the file has delegated changes, so that the cluster
 	 * would ignore its access time. May be NULL. */
@@ -48,12 +50,13 @@ struct atime {
 	/* Protects the next three fields. Take it after the lock of an inode's
 	 * entry. */
 	pthread_mutex_t lock;
-	/* The unsent access times. They stay even if the kernel forgets the
-	 * inode. */
+	/* The unsent access times. An entry stays even if the kernel forgets
+	 * the inode. */
 	struct atime_inode *waiting;
 	uint32_t count;
 	uint32_t room;
-	/* When the cluster last refused, or did not answer. */
+	/* When the cluster last refused an update of access times, or did not
+	 * answer one. */
 	_Atomic int64_t refused_raw_ns;
 	struct flush_queue *flushes;
 	struct flush_item flush;
@@ -72,8 +75,8 @@ void atime_show(struct atime *atime, struct raftfs_attr *attr);
 void atime_stop(struct atime *atime);
 
 /* Drops the file's unsent access time, because a delegated change came after
- * the read. has_changed() is not enough, because it forgets that change when
- * the delegation ends. */
+ * the read. The callback atime.has_changed cannot replace this call, because it
+ * no longer reports the change once the delegation has ended. */
 void atime_cancel(struct atime *atime, uint64_t ino);
 
 #endif

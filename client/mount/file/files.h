@@ -19,7 +19,9 @@
  * guarantees. */
 #define FILES_DELAY_NS INT64_C(500000000)
 
-#define FILES_WRITERS_MAX 64u /* Further writers count as LOSSES_ANYBODY. */
+/* The most writing processes recorded for a file. Further ones count as unknown
+ * (LOSSES_ANYBODY). */
+#define FILES_WRITERS_MAX 64u
 
 #define FILES_BYPASS_SLOTS 256u
 
@@ -40,14 +42,16 @@ struct file {
 	/* The number of threads that use the file without an open
 	 * description. */
 	unsigned int users;
-	bool is_bypassed;	      /* files_bypass() was called */
+	/* Changes of the file bypass a directory delegation. */
+	bool is_bypassed;
 	_Atomic unsigned int readers; /* descriptions that can read */
 	/* Counts the reads that found uncommitted data. */
 	_Atomic unsigned int read_backs;
 	/* The latest opener: its uid in the high 32 bits, and its process id in
 	 * the low ones. */
 	_Atomic uint64_t opener;
-	/* When the file was pinned, by caller_now_sec(); 0 if it has no pin. */
+	/* When the cluster was asked to keep the file even without a name (a
+	 * "pin"), by caller_now_sec(); 0 if the file has no pin. */
 	_Atomic uint32_t pinned_sec;
 	struct table_link in_table;
 	struct flush_item flush;
@@ -56,8 +60,8 @@ struct file {
 	struct files *files;
 	struct file_writers writers;
 	pthread_mutex_t lock; /* protects the field below */
-	/* The cluster keeps the file for this session, although it has no name
-	 * any more. */
+	/* True if the cluster keeps the file for this session even when it has
+	 * no name any more. */
 	bool pinned;
 };
 
@@ -69,10 +73,11 @@ struct handle {
 	/* The file's version when this description last read it; used for
 	 * access times. */
 	_Atomic uint64_t read_version;
-	_Atomic bool
-		is_read; /* used by read(2); else READs may be for a mapping */
-	bool direct;	 /* opened with FUSE's direct_io */
-	/* close(2) reports failed writes only if this is set */
+	/* True once read(2) or lseek(2) has used the description. Until then,
+	 * its READs may be for a mapping. */
+	_Atomic bool is_read;
+	bool direct; /* opened with FUSE's direct_io */
+	/* Opened for writing. Only then does close(2) report failed writes. */
 	bool writable;
 	bool readable; /* counted in file.readers */
 };
@@ -83,17 +88,18 @@ struct files {
 	struct table by_ino;
 	_Atomic unsigned int count;
 	uint64_t handles_made; /* `lock` protects this field and the next. */
-	/* When a file with is_bypassed last left the table, indexed by ino %
-	 * FILES_BYPASS_SLOTS. */
+	/* When a file whose changes bypassed the directory delegation last left
+	 * `by_ino`. The index is ino % FILES_BYPASS_SLOTS. */
 	int64_t bypassed_raw_ns[FILES_BYPASS_SLOTS];
 
-	/* With -o commit: data that is lost in an outage stops the whole mount
-	 * (F50). */
+	/* True with -o commit. Data that is lost in an outage then stops the
+	 * whole mount, and not only its file (F50). */
 	bool stops_mount;
 	struct stops stops;
-	/* left_count is how often a program has stopped waiting for its data to
-	 * be committed. left_committed is the value of left_count that a later
-	 * commit has covered (F33). */
+	/* left_count counts the times that a program has gone on although its
+	 * data was not committed, as after a time-out. left_committed is the
+	 * value of left_count before the last successful commit of all files.
+	 * While the two differ, such data may still be uncommitted (F33). */
 	_Atomic uint64_t left_count, left_committed;
 	struct flush_queue flushes; /* the queue of the whole mount */
 
@@ -114,18 +120,19 @@ void files_fini(struct files *files);
 struct handle *files_open(struct files *files, struct raftfs *fs, uint64_t ino,
 			  uint64_t seen_index);
 
-/* Closes a description. After the last one, the unsent data is committed, the
- * pin is released, and the struct file is freed. If that commit times out, the
- * struct stays until its data is committed. */
+/* Closes a description. After the file's last description, its unsent data is
+ * committed, the cluster may free the file if it has no name, and the struct
+ * file is freed. If that commit times out, the struct stays until its data is
+ * committed. */
 void files_close(struct files *files, struct raftfs *fs, struct handle *handle);
 
 /* Like files_close(), for a handle of opens.h, which is removed too. */
 void files_close_handle(struct files *files, struct raftfs *fs,
 			uint64_t number);
 
-/* Takes the inodes and their data over from the shared state. The caller opens
- * their descriptions, and then calls files_end_resume(). Returns the number of
- * files that have lost data. */
+/* In a new process of the mount: restores the open inodes and their unsent data
+ * from the shared state. The caller opens their descriptions, and then calls
+ * files_end_resume(). Returns the number of files that have lost data. */
 unsigned int files_resume(struct files *files, struct raftfs *fs);
 void files_end_resume(struct files *files);
 
@@ -141,22 +148,24 @@ RFS_MUST_USE enum rfs_err files_make_room(struct files *files,
 					  struct handle *handle, uint64_t bytes,
 					  struct write_cache_write *write);
 
-/* Like write_cache_write(). Cached data is sent after FILES_DELAY_NS. */
+/* Accepts a write of `process` into the file's write cache. Cached data is sent
+ * within FILES_DELAY_NS. After an error the write is not accepted. */
 RFS_MUST_USE enum rfs_err files_write(struct files *files, struct raftfs *fs,
 				      struct handle *handle, pid_t process,
 				      const struct write_cache_write *write);
 
-/* Records a loss: pages that this process has changed in a mapping could not be
- * accepted. */
+/* Records that data is lost: the mount could not accept pages that this process
+ * has changed in a mapping. */
 void files_lose_mapped(struct handle *handle, pid_t process, enum rfs_err err);
 
-/* Calls write_cache_drain() if `ino` is open. */
+/* If `ino` is open, waits until all data written to it so far is committed or
+ * lost. Returns TIMEDOUT, or the cause of a loss during the call. */
 RFS_MUST_USE enum rfs_err files_drain(struct files *files, struct raftfs *fs,
 				      uint64_t ino);
 
 /* Like files_drain(), before a read from the cluster; a loss of data is not an
- * error here. After TIMEDOUT the cluster's state lacks data, so no program may
- * see it. */
+ * error here. After TIMEDOUT the cluster still lacks some of the file's data,
+ * so the caller must not answer a program from the cluster. */
 RFS_MUST_USE enum rfs_err files_show(struct files *files, struct raftfs *fs,
 				     uint64_t ino);
 
@@ -167,11 +176,12 @@ bool files_have_left_writes(const struct files *files);
 /* May this process have written some of the file's cached data? */
 bool files_is_writer(struct handle *handle, pid_t process);
 
-/* Does the file's data wait for another host's delegation (M11)? */
+/* Returns true if the file's cached data cannot be committed until another host
+ * returns its delegation (M11). */
 bool files_is_held_up(struct files *files, uint64_t ino);
 
-/* Commits the data for which files_have_left_writes() is true. Returns false if
- * it is still uncommitted. */
+/* If files_have_left_writes() is true, commits the cached data of all files.
+ * Returns false if that data is still uncommitted. */
 RFS_MUST_USE bool files_commit_left(struct files *files, struct raftfs *fs);
 
 /* Call before a new session is used. Keeps cached data from being sent in that
@@ -180,8 +190,8 @@ enum rfs_err files_fence_overtaken(struct files *files, struct raftfs *fs);
 
 /* Call when a new session has got back some locks of the previous one. The
  * file's cached data may then be sent in the new session, unless a lost lock
- * may have guarded that data. is_locked says that the file itself has locks
- * that were kept. */
+ * may have guarded that data. is_locked says that the new session has got back
+ * locks on this file. */
 void files_move_fence(struct files *files, const struct session_change *change,
 		      uint64_t ino, bool is_locked);
 
@@ -207,7 +217,9 @@ int64_t files_bypassed_raw_ns(struct files *files, uint64_t ino);
 /* Is ino open for reading? */
 bool files_has_reader(struct files *files, uint64_t ino);
 
-/* Calls write_cache_announce() if `ino` is open. */
+/* If `ino` is open, records that the kernel has announced a new buffered
+ * write(2) of this thread. That ends the thread's previous append (record.h).
+ */
 void files_announce(struct files *files, uint64_t ino, pid_t thread);
 
 /* Returns true if `ino` has uncommitted data. */
@@ -217,13 +229,14 @@ bool files_has_dirty(struct files *files, uint64_t ino);
 bool files_may_have_dirty(struct files *files);
 
 /* Counts a read of `ino` if it has uncommitted data. Returns true from the
- * second such read on, when a file delegation is worthwhile. Many programs call
- * fstat(2) once before they close a file, and a delegation would only cost them
- * a commit. */
+ * second such read on; a file delegation is then worthwhile. The first read is
+ * not enough, because many programs call fstat(2) once before they close a
+ * file, and a delegation would only cost them a commit. */
 bool files_is_read_back(struct files *files, uint64_t ino);
 
-/* These three call the write_cache.h function of the same name, if `ino` is
- * open. */
+/* These three help file/overlay.h to show uncommitted data to programs. If
+ * `ino` is open, they call write_cache_send_stamps(), write_cache_view() and
+ * write_cache_progress(). */
 void files_send_stamps(struct files *files, struct raftfs *fs, uint64_t ino);
 RFS_MUST_USE bool files_view(struct files *files, struct raftfs *fs,
 			     uint64_t ino, struct write_cache_view *view);
@@ -241,20 +254,22 @@ enum rfs_err files_set(struct files *files, struct raftfs *fs, uint64_t ino,
 RFS_MUST_USE enum rfs_err files_pin(struct files *files, struct raftfs *fs,
 				    uint64_t ino);
 
-/* Set and get whether the open file is known to have no name. The pin cannot
- * tell that, because it comes later than the removal, and stays after a new
- * link. */
+/* Set and get whether the open file is known to have no name.
+ * files_pinned_sec() cannot tell that, because a file is pinned only after its
+ * removal, and stays pinned after a new link. */
 void files_set_nameless(struct files *files, uint64_t ino, bool is_nameless);
 bool files_is_nameless(struct files *files, uint64_t ino);
 
-/* Records that the open file `ino` already has a pin in the cluster. */
+/* Records that the cluster already keeps the open file `ino` even without a
+ * name, as after files_pin(). */
 void files_are_pinned(struct files *files, uint64_t ino);
 
-/* Records that the file's pin is gone, because its session has ended. */
+/* Records that the cluster no longer keeps the file without a name, because the
+ * session that pinned the file has ended. */
 void files_forget_pin(struct files *files, uint64_t ino);
 
-/* Returns when the file was pinned, by caller_now_sec(); 0 if it is not
- * pinned. */
+/* Returns when the file was pinned (kept by the cluster even without a name),
+ * in seconds of caller_now_sec(); 0 if it is not pinned. */
 uint32_t files_pinned_sec(struct files *files, uint64_t ino);
 
 /* Sets *inos to the numbers of all open inodes, and returns their count. The
@@ -270,7 +285,8 @@ struct files_seen {
 };
 size_t files_seen(struct files *files, struct files_seen **seen);
 
-/* Has the kernel seen the changes of an open inode up to this index? */
+/* Returns true if the kernel has seen the changes of the open inode up to this
+ * log index. */
 bool files_has_seen(struct files *files, uint64_t ino, uint64_t index);
 
 /* `index` is the log index of the latest change of an open inode. Returns true
@@ -278,9 +294,10 @@ bool files_has_seen(struct files *files, uint64_t ino, uint64_t index);
 bool files_saw(struct files *files, uint64_t ino, uint64_t index);
 
 /* Commits the cached data of all files; the mount continues. Unless `lost` is
- * NULL, *lost gets the number of files whose loss neither a program nor an
- * earlier call has been told of. Returns false if the cluster does not answer,
- * so that data may still be uncommitted. */
+ * NULL, *lost gets the number of files with lost data that was not reported
+ * yet, neither to a program nor by an earlier call of this function. Returns
+ * false if the cluster does not answer, so that data may still be uncommitted.
+ */
 bool files_commit(struct files *files, struct raftfs *fs, unsigned int *lost);
 
 /* Commits the cached data of all files when the mount ends. If the cluster does

@@ -5,8 +5,8 @@
  * removes it and calls the owner's function. That function sends the data,
  * waits for the answer, and queues the item again if data is left.
  *
- * Each kind is flushed by a thread of its own, because a flush can wait for
- * long: file data waits for this mount's delegated changes (H3), and for
+ * Each kind of item is flushed by a thread of its own, because a flush can wait
+ * for long: file data waits for this mount's delegated changes (H3), and for
  * delegations of other mounts. With one thread, a delegation could be neither
  * renewed nor returned meanwhile, and its changes would be lost.
  *
@@ -24,12 +24,15 @@
 
 enum flush_kind {
 	FLUSH_DATA = 0, /* an open file's write cache */
-	FLUSH_HELD,	/* the outbox and the lease of the delegation */
+	/* The directory delegation's unsent changes, and the renewal of its
+	 * lease. */
+	FLUSH_HELD,
 	FLUSH_ATIME,
 	FLUSH_KINDS,
 };
 
-/* The owner sets kind and key, and zeroes the rest. */
+/* Something that must be flushed. Its owner sets `kind` and `key`, and zeroes
+ * the rest. */
 struct flush_item {
 	enum flush_kind kind;
 	uint64_t key;
@@ -38,8 +41,8 @@ struct flush_item {
 	struct flush_item *prev, *next;
 };
 
-/* Flush the items with these keys. It is called without locks, and the items
- * may have been freed since they were due. */
+/* Flushes the items with these keys. The queue calls this function without
+ * locks. The items may have been freed since they became due. */
 typedef void flush_run(void *ctx, const uint64_t *keys, size_t count);
 
 struct flush_queue {
@@ -59,7 +62,8 @@ struct flush_queue {
 
 void flush_queue_init(struct flush_queue *queue);
 
-/* Call before the first item of the kind. */
+/* Sets the function that flushes items of this kind. Call it before the first
+ * such item is added. */
 void flush_queue_serve(struct flush_queue *queue, enum flush_kind kind,
 		       flush_run *run, void *ctx);
 
@@ -72,7 +76,8 @@ bool flush_queue_start(struct flush_queue *queue, enum flush_kind kind);
 void flush_queue_add(struct flush_queue *queue, struct flush_item *item,
 		     int64_t due_raw_ns);
 
-/* Call before the item is freed. It need not be queued. */
+/* Removes the item from the queue if it is queued. Call it before the item is
+ * freed. */
 void flush_queue_remove(struct flush_queue *queue, struct flush_item *item);
 
 /* Waits until a running flush of this kind has ended. No further flush of this

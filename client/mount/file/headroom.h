@@ -9,19 +9,20 @@
 
 #include "client/mount/file/write_cache.h"
 
-/* This much room is kept for writes that this and other mounts are just
- * accepting. */
+/* This much of a file's free space is not counted for cached data. It is left
+ * for writes that this and other mounts are just accepting. */
 #define HEADROOM_MARGIN_BYTES (UINT64_C(32) << 20)
 
-/* The node is asked again after this time, because others fill the quota too.
- */
+/* The node's answer about free space is used for this time. The node is then
+ * asked again, because other clients use the space too. */
 #define HEADROOM_VALID_NS INT64_C(100000000)
 
-/* The state for one file; all zero until the node was asked. If threads race,
- * the node is only asked twice. */
+/* The state for one file; all zero until the node was asked. No lock is needed:
+ * if threads race, the only effect is that the node is asked twice. */
 struct headroom {
-	/* Writes may be cached while write_cache_totals().taken_bytes stays
-	 * within this value. */
+	/* Writes may be cached while the total bytes that the mount has ever
+	 * accepted (write_cache_totals().taken_bytes) stay within this value.
+	 */
 	_Atomic uint64_t taken_bytes_max;
 	_Atomic int64_t until_raw_ns;
 	_Atomic uint64_t losses_overcome;
@@ -30,19 +31,22 @@ struct headroom {
 enum headroom_verdict {
 	HEADROOM_CACHE,
 	HEADROOM_THROUGH,
-	HEADROOM_COMMIT,    /* commit all files' data, and ask again */
+	/* Commit the data of all files, and call headroom_judge() again. */
+	HEADROOM_COMMIT,
 	HEADROOM_NO_ANSWER, /* the node has not answered in time */
 };
 
-/* Decides about a write of `bytes` to the cache's file. If it asks the node, it
- * also sets *room_bytes to the file's room. */
+/* Returns whether a write of `bytes` to the file of `cache` may be cached. If
+ * this function asks the node, it also sets *room_bytes to the file's free
+ * space, on disk and in quotas. */
 enum headroom_verdict headroom_judge(struct headroom *headroom,
 				     struct raftfs *fs,
 				     const struct write_cache *cache,
 				     uint64_t bytes, uint64_t *room_bytes);
 
-/* Records that an uncached write has succeeded. loss_count is the number of the
- * file's losses before that write. */
+/* Records that an uncached write has succeeded. loss_count is how often the
+ * file had lost cached data before that write. Writes may then be cached again,
+ * unless more data was lost since. */
 void headroom_succeeded(struct headroom *headroom, uint64_t loss_count);
 
 #endif

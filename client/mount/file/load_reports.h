@@ -11,8 +11,8 @@
 
 #include "client/mount/cache/inodes.h"
 
-/* Call it before any thread reads requests. Both arguments must stay valid
- * until load_reports_stop(). */
+/* Starts counting requests and reporting them. Call it before any thread reads
+ * requests. Both arguments must stay valid until load_reports_stop(). */
 void load_reports_start(struct raftfs *fs, struct inodes *inodes);
 void load_reports_stop(void);
 

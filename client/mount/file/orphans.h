@@ -36,8 +36,8 @@ RFS_MUST_USE enum rfs_err orphans_start(struct orphans *orphans,
 					struct inodes *inodes,
 					struct raftfs *fs);
 
-/* Pins the open removed files again in a new session, after a restart that
- * could not continue the old session. */
+/* Makes the cluster keep the open removed files for a new session. Call it
+ * after a restart that could not continue the old session. */
 void orphans_pin_again(struct orphans *orphans);
 
 /* Makes sure that the cluster keeps an inode that is being opened. The inode

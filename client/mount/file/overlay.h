@@ -30,21 +30,24 @@ struct overlay {
 
 void overlay_init(struct overlay *overlay, struct raftfs *fs,
 		  struct files *files, struct recall_listener *listener);
-/* Gives the file delegations back to the cluster that an earlier process had in
- * this session. */
+/* Returns to the cluster those file delegations that an earlier process of the
+ * mount had in this session. */
 void overlay_resume(struct overlay *overlay);
-/* Gives no delegation back, because the end of the session does that. */
+/* Stops the thread `returner`. This returns no file delegation, because the end
+ * of the session does that. */
 void overlay_stop(struct overlay *overlay);
 
-/* Step 1. The caller sets view->offset and view->bytes, and zeroes the rest.
- * This function may wait for the cluster. After true, call
+/* Copies the file's uncommitted data into *view, before the caller reads from
+ * the cluster. The caller sets view->offset and view->bytes, and zeroes the
+ * rest. This function may wait for the cluster. After true, call
  * write_cache_view_fini(). */
 RFS_MUST_USE bool overlay_begin(struct overlay *overlay, struct raftfs *fs,
 				uint64_t ino, struct write_cache_view *view);
 RFS_MUST_USE bool overlay_is_right(struct overlay *overlay, uint64_t ino);
 
-/* overlay_getattr() takes all three steps for attributes, with get() as step 2.
- * If it returns false, *attr is undefined. */
+/* Gets the cluster's attributes of a file for overlay_getattr(), which then
+ * adds the effect of the file's uncommitted data. If overlay_getattr() returns
+ * false, *attr is undefined. */
 typedef enum rfs_err overlay_get(void *ctx, struct raftfs *fs, uint64_t ino,
 				 struct raftfs_attr *attr);
 RFS_MUST_USE bool overlay_getattr(struct overlay *overlay, struct raftfs *fs,

@@ -38,17 +38,20 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-/* How long a record stays open after a partly written first page, and after a
- * full request. The second time is longer because few records end there, and a
- * busy host takes long to fill the next request. */
+/* How long the mount waits for a further WRITE request of the same appending
+ * write(2). The first time applies after a request that ends with a partly
+ * written first page, and the second after a full request. The second time is
+ * longer because few calls end there, and a busy host takes long to fill the
+ * next request. */
 #define RECORD_WAIT_NS	    INT64_C(500000000)
 #define RECORD_WAIT_FULL_NS INT64_C(2000000000)
-/* How long a record stays open while the mount serves one of its requests. This
- * outlasts an election or a dead host's delegation, and limits the wait of
- * other programs in an outage. */
+/* How long an appending write(2) counts as unfinished while the mount serves
+ * one of its requests. This is longer than an election, or than the wait for a
+ * dead host's delegation. It limits the wait of other programs in an outage. */
 #define RECORD_WAIT_SERVED_NS INT64_C(15000000000)
 
-/* These values are stored as bits in the shared state (write_batch.h). */
+/* How a WRITE request relates to its write(2). These values are stored as bits
+ * in the shared state (write_batch.h). */
 enum record_kind {
 	RECORD_BUFFERED = 0,
 	RECORD_DIRECT = 1,	/* direct_io, in a write(2) of unknown length */
@@ -56,8 +59,8 @@ enum record_kind {
 	RECORD_DIRECT_LAST = 8,
 };
 
-/* With direct_io, a request shorter than this is the last one of its
- * write(2). */
+/* Returns the least length of a full WRITE request with direct_io. A shorter
+ * request is the last one of its write(2). */
 size_t record_full_bytes_min(void);
 
 /* One WRITE request of an append. */
@@ -68,8 +71,8 @@ struct record_part {
 	enum record_kind kind;
 };
 
-/* The latest write(2) with direct_io. It is still tracked if its record has to
- * be divided. */
+/* The file's latest write(2) with direct_io. This struct tracks the whole call,
+ * even if the mount has to divide the call's data into several records. */
 struct record_call {
 	pid_t thread;	/* 0 if this process has seen no such call */
 	uint64_t bytes; /* the length of the call; 0 after its end */
@@ -77,7 +80,8 @@ struct record_call {
 	uint64_t next_offset;
 };
 
-/* The latest record of a file; all zero before the first. Not thread-safe. */
+/* The latest record (the data of one appending write(2)) of a file; all zero
+ * before the first. Not thread-safe. */
 struct record {
 	uint64_t number; /* counts the file's records from 1 */
 	pid_t thread;
@@ -87,7 +91,8 @@ struct record {
 	int64_t wait_ns;	   /* how long to wait for the next part */
 	bool is_in_first_half;
 	bool is_served;
-	/* The kernel has announced this record's write(2) (point 3 above). */
+	/* True if the kernel has announced this record's write(2), by a
+	 * GETXATTR of security.capability. */
 	bool announced;
 
 	bool next_announced;
@@ -102,19 +107,20 @@ enum record_kind record_classify(struct record *record,
 				 const struct record_part *part,
 				 uint64_t call_bytes);
 
-/* Returns true if the kernel may send more of the same write(2) after a request
- * of this shape. */
+/* Returns true if the kernel may send more of the same write(2) after this
+ * request, judged by its offset, length and kind. */
 bool record_may_go_on(const struct record_part *part);
 
 bool record_goes_on(const struct record *record,
 		    const struct record_part *part);
 
-/* Adds an accepted part: to the present record if goes_on is set, and otherwise
- * as the start of a new record. */
+/* Adds an accepted WRITE request: to the present record if goes_on is set, and
+ * otherwise as the start of a new record. */
 void record_add(struct record *record, const struct record_part *part,
 		bool goes_on, int64_t now_raw_ns);
 
-/* The mount begins or ends its work on a WRITE of an append. */
+/* Reports that the mount begins or ends its work on a WRITE of an append. The
+ * timeout for the next WRITE starts again. */
 void record_serve(struct record *record, bool begins, int64_t now_raw_ns);
 
 void record_announce(struct record *record, pid_t thread);

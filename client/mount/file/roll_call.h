@@ -1,7 +1,8 @@
 /* Answers a roll call, by which `raftfs locks` asks all mounts about their
  * files. The mount sends a note for each file whose locks have changed since
- * the last roll call, and for each deleted file that is open. This has its own
- * thread, because it may take longer than the session's renewal can wait. */
+ * the last roll call, and for each deleted file that is open. A separate thread
+ * sends the notes, because sending them could otherwise delay the session's
+ * renewal for too long. */
 #ifndef RAFTFS_CLIENT_MOUNT_FILE_ROLL_CALL_H
 #define RAFTFS_CLIENT_MOUNT_FILE_ROLL_CALL_H
 
@@ -22,7 +23,8 @@ struct roll_call {
 void roll_call_init(struct roll_call *call, struct locks *locks,
 		    struct files *files);
 
-/* Implements the hook session_guard.roll_call. */
+/* Makes the thread answer the roll call with this log index. Does not block.
+ * This implements the hook session_guard.roll_call. */
 void roll_call_answer(struct roll_call *call, uint64_t index);
 
 #endif

@@ -24,11 +24,11 @@ struct slow_reads {
 
 void slow_reads_init(struct slow_reads *reads);
 
-/* Runs the reads that are left, and ends the threads. */
+/* Runs the reads that are still queued, and ends the threads. */
 void slow_reads_stop(struct slow_reads *reads);
 
-/* Returns true if this worker may wait for data. It must then call
- * slow_reads_leave() afterwards. */
+/* Returns true if this FUSE worker may wait for data from the object store. The
+ * worker must then call slow_reads_leave() afterwards. */
 bool slow_reads_enter(struct slow_reads *reads);
 void slow_reads_leave(struct slow_reads *reads);
 

@@ -1,8 +1,8 @@
-/* Tells the node that the mount has stopped, or which files a loss has stopped,
- * for `raftfs status`. A thread repeats the report as long as it is true,
- * because the node forgets it when the connection closes. A node before 0.16.0
- * shows a stopped mount as a stopped file, and a still earlier one refuses the
- * report. */
+/* Tells the node, for `raftfs status`, that the whole mount has stopped, or on
+ * which files calls fail because data was lost. A thread repeats the report as
+ * long as it is true, because the node forgets it when the connection closes. A
+ * node before 0.16.0 shows a stopped mount as a stopped file, and a still
+ * earlier one refuses the report. */
 #ifndef RAFTFS_CLIENT_MOUNT_FILE_STOP_REPORTS_H
 #define RAFTFS_CLIENT_MOUNT_FILE_STOP_REPORTS_H
 
@@ -12,8 +12,9 @@
 struct stop_reports {
 	struct raftfs *fs;
 	struct files *files;
-	struct worker_thread
-		thread; /* wake it at a stop; only it uses `named` */
+	/* Wake this thread when the mount or a file stops. Only this thread
+	 * uses `named`, which has the paths of the reported files. */
+	struct worker_thread thread;
 	struct stop_reports_file {
 		uint64_t ino; /* 0 if this entry is unused */
 		char path[REQUEST_STOPS_TEXT_BYTES];
@@ -26,7 +27,8 @@ void stop_reports_init(struct stop_reports *reports, struct raftfs *fs,
 /* Returns what a user must do to get the stopped mount working again. */
 enum request_repair stop_reports_repair(void);
 
-/* Call it once, when the whole mount has stopped by a fault. */
+/* Reports the stop to the node. Call it once, when the whole mount has stopped
+ * by a fault. */
 void stop_reports_tell_stop(struct stop_reports *reports);
 
 #endif

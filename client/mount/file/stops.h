@@ -20,8 +20,8 @@ struct stops_effects {
 	/* Makes the kernel drop the inode's pages. Called on this module's
 	 * thread, without a mutex. */
 	void (*drop_pages)(void *ctx, uint64_t ino);
-	/* Called on this module's thread, without a mutex, when stops_list()
-	 * may have files to report. */
+	/* Called when stops_list() may have files to report. It runs on this
+	 * module's thread, without a mutex. */
 	void (*report)(void *ctx);
 	void *ctx;
 };
@@ -29,7 +29,8 @@ struct stops_effects {
 #define STOPS_LINEAGES	  64u
 #define STOPS_GENERATIONS 16u
 
-/* A cache of the facts that /proc has about a writer. */
+/* What /proc says about a process that writes: its ancestors, and which
+ * flock(2) locks it has inherited. This is cached until until_raw_ns. */
 struct stops_lineage {
 	int64_t until_raw_ns;
 	/* The process, its parent, and so on; ended by 0. */
@@ -38,8 +39,8 @@ struct stops_lineage {
 		uint64_t handle;
 		bool is_shared;
 	} locks[HOLDERS_SHARED_MAX];
-	/* Counts all locks examined so far; `locks` is a ring of the latest
-	 * ones. */
+	/* The number of locks examined for this process so far. `locks` is a
+	 * ring of the latest results. */
 	unsigned int lock_count;
 };
 
@@ -54,21 +55,23 @@ struct stops {
 	_Atomic bool is_started;
 	struct worker_thread sweeper;
 	/* The value of losses.count when pages were last dropped. Only the
-	 * sweeper uses this field and the next. */
+	 * thread `sweeper` uses this field and the next. */
 	uint64_t dropped_count;
 	int64_t aged_raw_ns;
 
-	/* Protects the fields below, and the loss cursors in the records of
-	 * open descriptions. */
+	/* Protects the fields below, and those fields in the records of open
+	 * descriptions that say which losses they have seen. */
 	pthread_mutex_t lock;
 	struct losses losses;
 	struct stops_lineage lineages[STOPS_LINEAGES];
-	/* The inodes that the last sweep has listed. */
+	/* The inodes that stops_list() returns, as of the last run of
+	 * `sweeper`. */
 	struct stops_inos listed;
 };
 
 void stops_init(struct stops *stops);
-/* Takes the losses over from the shared state, also those of release 0.10.0. */
+/* Restores the records of lost data from the shared state, also if a process of
+ * release 0.10.0 has written them. */
 void stops_attach(struct stops *stops);
 /* The functions in *effects are called only between stops_start() and
  * stops_stop(). */
@@ -78,21 +81,23 @@ void stops_fini(struct stops *stops);
 
 void stops_add(struct stops *stops, const struct loss *loss);
 
-/* Returns false if the mount has never lost data. */
+/* Returns true if the mount has ever lost data. */
 static inline bool stops_any(const struct stops *stops)
 {
 	return stops->losses.count != 0;
 }
 
-/* Returns true if a description of the inode may be stopped. The kernel must
- * then cache neither its attributes nor its earlier pages. */
+/* Returns true if calls through some description of the inode may have to fail
+ * because data was lost. The kernel must then cache neither the inode's
+ * attributes nor its earlier pages. */
 bool stops_has_loss(struct stops *stops, uint64_t ino);
 
-/* Call for a new description, after its `opener` is set. */
+/* Decides whether an earlier loss of data makes calls through a new description
+ * fail. Call it after open->opener is set. */
 void stops_open(struct stops *stops, struct mountstate_open *open);
 
-/* Returns true if the description is not stopped, and the mount has had no loss
- * since the description's last check. */
+/* Returns true if calls through the description need not fail, and the mount
+ * has lost no data since the description's last check. */
 static inline bool stops_is_clear(const struct stops *stops,
 				  const struct mountstate_open *open)
 {
@@ -105,32 +110,39 @@ RFS_MUST_USE enum rfs_err stops_check(struct stops *stops,
 				      enum loss_call call, pid_t thread,
 				      uint64_t request);
 
-/* These three call the losses_*() function of the same name (core/losses.h). */
+/* These three call losses_rely_on(), losses_emptied() and losses_take_files()
+ * under the mutex. The first returns the error for a rename or similar change
+ * that relies on lost data. The second forgets the loss of an emptied or
+ * removed file. The third counts the files whose loss no call has reported. */
 RFS_MUST_USE enum rfs_err stops_rely_on(struct stops *stops, uint64_t ino);
 void stops_emptied(struct stops *stops, uint64_t ino);
 unsigned int stops_take_files(struct stops *stops);
 
-/* Sets *inos to the inodes that have a stopped description or a recent
- * unreported loss, and returns their count. The caller frees *inos. */
+/* Sets *inos to the inodes that have a description whose calls fail, or a
+ * recent unreported loss of data, and returns their count. The caller frees
+ * *inos. */
 size_t stops_list(struct stops *stops, uint64_t **inos);
 
 /* --- exclusive locks --- */
 
-/* These four call holders_add(), holders_release(), holders_lose() and
- * holders_move() (core/holders.h). */
+/* These four track the processes that have exclusive locks. They record that a
+ * process has taken, released or lost a lock, or that a new session has got the
+ * locks back (core/holders.h). */
 struct holder *stops_add_holder(struct stops *stops, uint64_t session,
 				pid_t process, uint64_t shared_handle);
 void stops_release_holder(struct stops *stops, struct holder *holder);
 void stops_lose_holder(struct stops *stops, struct holder *holder);
 void stops_move_holders(struct stops *stops, uint64_t session);
 
-/* Has this process lost an exclusive lock? LOSSES_ANYBODY stands for all. */
+/* Returns true if this process has lost an exclusive lock. With LOSSES_ANYBODY,
+ * returns true if any process has. */
 bool stops_is_lost_holder(struct stops *stops, pid_t process);
 
 /* Sets *fence to the session in which a change through this description must
  * take effect, or to 0 if any session will do. Returns STALE if the process has
  * lost a lock; that error makes nfs-ganesha close a descriptor that it has
- * cached. With may_wait, the cluster is asked if the session may have ended. */
+ * cached. If may_wait is set and the session may have ended, this function asks
+ * the cluster. */
 RFS_MUST_USE enum rfs_err stops_fence(struct stops *stops, struct raftfs *fs,
 				      const struct mountstate_open *open,
 				      pid_t process, bool may_wait,

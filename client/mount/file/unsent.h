@@ -14,24 +14,25 @@
 
 #define UNSENT_TEXT_BYTES 1024u
 
-/* Does nothing unless the mount has stopped or given its data up. Blocks for
- * the local disk, and up to 27 s for the cluster. Returns false if some files
- * are still only in memory; a later call then tries again. */
+/* Saves the unsent changes in a local directory. Does nothing unless the mount
+ * has stopped, or has given up sending them. Blocks for the local disk, and up
+ * to 27 s for the cluster. Returns false if some files are still only in
+ * memory; a later call then tries again. */
 bool unsent_save(struct raftfs *fs, struct files *files);
 
 bool unsent_has_failed(void);
 
-/* After a failed attempt: returns true if the local disk's state has changed,
- * so that a new attempt may get further. */
+/* After unsent_save() has failed: returns true if the local disk's state has
+ * changed, so that a new attempt may get further. */
 bool unsent_may_retry(void);
 
 /* Returns true if the stopped mount has unsent changes, and no attempt to save
  * them has ended yet. */
 bool unsent_is_pending(void);
 
-/* Writes a text about the outcome so far, to be appended to the reason of a
- * stop. The text begins with REQUEST_STOPS_UNSENT, or is empty if nothing is
- * unsent. Never blocks. */
+/* Writes a text that says whether and where the unsent changes were saved. The
+ * caller appends it to the reason why the mount has stopped. The text begins
+ * with REQUEST_STOPS_UNSENT, or is empty if nothing is unsent. Never blocks. */
 void unsent_describe(char text[UNSENT_TEXT_BYTES]);
 
 #endif

@@ -12,7 +12,8 @@
 uint64_t unsent_names_find(struct inodes *inodes, uint64_t ino,
 			   char name[NAME_MAX + 1]);
 
-/* Lists a directory, also on a stopped mount, until `visit` returns false. */
+/* Calls visit() for each name in the directory, until it returns false. This
+ * also works on a stopped mount. */
 enum rfs_err unsent_names_list(struct raftfs *fs, uint64_t dir,
 			       bool (*visit)(void *ctx, uint64_t ino,
 					     const char *name),
