@@ -38,7 +38,8 @@ struct daemon {
 	const struct node_key *key; /* borrowed */
 	struct timesync_config settings;
 	struct layers layers;
-	/* The layer that has all sources: UTC, or else the timeline. */
+	/* The instance of the clock core that has all sources: layers.utc, or
+	 * else layers.timeline. */
 	struct timesync *timesync;
 	/* Points to layers.timeline; on a follower, to the timeline of
 	 * core/tierline.h. */
@@ -46,7 +47,8 @@ struct daemon {
 	struct ordering ordering;
 	struct peers *peers;
 	struct tiers *tiers;
-	/* The descriptor of HANDOUT_ROLL, kept until `tiers` exists; or 0. */
+	/* The socket on which storaged sends the members and clients
+	 * (HANDOUT_ROLL), kept here until `tiers` exists; or 0. */
 	int roll_fd;
 	/* A follower's whole configuration (standalone.c); NULL if this host is
 	 * a node. */
@@ -60,7 +62,8 @@ struct daemon {
 	struct watch watch;
 	struct demand demand;
 	struct paths paths; /* TCP's round trips, if the probes run */
-	/* The last cross-reading of the clocks, taken by the timer `second`. */
+	/* The last reading of the raw, wall and boot clocks together. The next
+	 * reading is compared with it, to detect steps and suspends. */
 	struct stamps last;
 	/* The clock that host_clock() returns right after a suspend. */
 	struct timesync_clock after_suspend;
@@ -73,15 +76,20 @@ struct daemon {
 	char rate_path[CONFIG_PATH_MAX + 32];
 	char epoch_path[CONFIG_PATH_MAX + 32];
 	struct datefile datefile;
-	/* Raw time at which all nodes were last asked for their stance. */
+	/* Raw time at which all nodes were last asked whether their wall clocks
+	 * agree with the cluster's date. */
 	int64_t polled_ns;
 	int64_t started_ns; /* raw time of the start */
 	int64_t drift_saved_ns;
 	enum timesync_quality quality; /* as last reported to the supervisor */
 	bool ready;
-	bool paths_told; /* the check for missing TCP round trips was made */
+	/* True once the daemon has checked, and logged, whether the probe for
+	 * `paths` is missing. */
+	bool paths_told;
 
-	bool meshed; /* there is no raftd, so carrier.h chooses the carrier */
+	/* True if there is no raftd, so that the nodes choose their time leader
+	 * themselves (core/carrier.h). */
+	bool meshed;
 	struct carrier carrier;
 	uint64_t epoch_saved; /* the number in the epoch file */
 	struct boundlog boundlog;
@@ -92,7 +100,8 @@ struct daemon {
 	struct supervised supervised;
 	ev_timer tick;	 /* fires at the core's deadline */
 	ev_timer look;	 /* polls the consensus page */
-	ev_io breaks;	 /* watches stamps_open_breaks() */
+	/* Becomes readable after a suspend, or a step of the wall clock. */
+	ev_io breaks;
 	/* Once a second: checks for disruptions, sends the heartbeat, and saves
 	 * the drift file. */
 	ev_timer second;
@@ -124,8 +133,8 @@ const char *standalone_set_date(struct daemon *daemon, uint64_t epoch,
 				int64_t by_ns);
 
 /* Runs until SIGTERM, or until the supervisor's channel ends, and returns the
- * process's exit code. The first batch of handouts must have been taken, so
- * that `config`, `publish` and `watch` are set. */
+ * process's exit code. The first descriptors from the supervisor (handouts)
+ * must have been taken, so that `config`, `publish` and `watch` are set. */
 int daemon_run(struct daemon *daemon, const struct node_key *key);
 
 /* The parts of daemon_run() before and after its loop, which a simulator runs
@@ -134,7 +143,8 @@ int daemon_run(struct daemon *daemon, const struct node_key *key);
 bool daemon_open(struct daemon *daemon, const struct node_key *key);
 void daemon_close(struct daemon *daemon);
 
-/* handouts.c; the context is the daemon. */
+/* The handlers for the supervisor's messages, defined in handouts.c. Their
+ * context is the daemon. */
 extern const struct supervised_events daemon_supervised_events;
 
 /* Answers CONTROL_STATUS and CONTROL_HISTORY; ctx is the daemon. */

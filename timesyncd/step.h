@@ -8,15 +8,17 @@
  * requests and sets the timer as the core demands. */
 void step_core(struct daemon *daemon, struct timesync_event *event);
 
-/* Step at once, so that new settings need not wait for the next tick. ctx is
- * the daemon. */
+/* Gives the core a TICK at once, so that new settings need not wait for the
+ * next timer. ctx is the daemon. */
 void step_tick(void *ctx);
 
-/* Write the clock to the pages, the host's clock, the log and the followers. */
+/* Publishes the clock: writes the clock pages and the bound log, steers the
+ * host's clock, and tells the followers of important changes. */
 void step_publish(struct daemon *daemon);
 
-/* Begin to steer if discipline_system_clock says so, but pause while the file
- * that RAFTFS_TIME_OFF names exists. The end of a pause counts as a start. */
+/* Begins to steer the host's clock if discipline_system_clock is set. Pauses
+ * the steering while the file that RAFTFS_TIME_OFF names exists. After a pause,
+ * the steering begins as at a start of the daemon. */
 void step_switch_steering(struct daemon *daemon);
 
 /* Reads the date file in `dir`. Call it before steering begins. */
@@ -27,19 +29,21 @@ void step_open_date(struct daemon *daemon, const char *dir);
  * failure is only logged. */
 void step_raise_only(struct daemon *daemon);
 
-/* Call once a second: looks for another time daemon, saves the date, and asks
- * the other nodes while the host's clock waits for them. */
+/* Call once a second. Checks whether another time daemon keeps the host's
+ * clock, and saves the date. While a correction of the host's clock waits for
+ * the other nodes' votes on the date, it also asks those nodes. */
 void step_keep_date(struct daemon *daemon);
 
 /* Steer the host's clock between two publications. */
 void step_steer(struct daemon *daemon);
 
-/* This host's ballot in a mesh, as of now; borrowed until the next step. */
+/* Returns this host's present vote on the date, in a mesh of standalone nodes.
+ * It is borrowed until the next step. */
 const struct meshdate_ballot *step_ballot(struct daemon *daemon);
 
 /* Each of these steps the core if it finds a change. The first looks for a
  * suspend in the host's clocks, the second reads the consensus page, and the
- * third checks the time master in a mesh without raftd. */
+ * third chooses the time leader among standalone nodes without raftd. */
 void step_poll_clocks(struct daemon *daemon);
 void step_poll_consensus(struct daemon *daemon);
 void step_poll_mesh(struct daemon *daemon);

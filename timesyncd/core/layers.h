@@ -1,7 +1,7 @@
 /* Runs the two clocks of a node that has an external reference, behind one step
  * function.
  *
- *	timeline  as with reference = cluster; leases and stamps use only this
+ *	timeline  the leader's raw clock; leases and log stamps use only this
  *	UTC       follows the references, and what other nodes say of them
  *
  * Each clock is an instance of the clock core. The two share every exchange
@@ -36,14 +36,14 @@ RFS_MUST_USE enum rfs_err layers_init(struct layers *layers,
 				      bool has_reference, int64_t raw_ns);
 void layers_fini(struct layers *layers);
 
-/* As timesync_configure(). */
+/* Gives all clocks new settings, which apply from the next step on. */
 void layers_configure(struct layers *layers,
 		      const struct timesync_config *config);
 
-/* Like timesync_step(); effects->clock is the timeline. For an exchange with a
- * node, server_utc is the second clock in that node's answer, or NULL if the
- * answer had only one. A node before 0.9.0 sends UTC in place of the
- * timeline. */
+/* Gives one event to all clocks, and merges their effects. effects->clock is
+ * the timeline. For an exchange with a node, server_utc is the UTC clock in
+ * that node's answer, or NULL if the answer had only one clock. A node before
+ * 0.9.0 sends UTC in place of the timeline. */
 void layers_step(struct layers *layers, const struct timesync_event *event,
 		 const struct timesync_clock *server_utc,
 		 struct timesync_effects *effects);
@@ -62,8 +62,8 @@ layers_utc(const struct layers *layers)
 	return layers->utc != NULL ? timesync_clock(layers->utc) : NULL;
 }
 
-/* Returns true while the line of UTC catches up with references that have
- * stepped. */
+/* Returns true while the published UTC still catches up with a step of the
+ * references. */
 bool layers_utc_is_stepping(const struct layers *layers);
 
 #endif

@@ -4,20 +4,23 @@
 #include "common/units.h"
 
 #define DAY_NS (86400 * NS_PER_SEC)
-/* Times relative to midnight. A clock expires at VOID_NS, because a deleted
+/* Times relative to the midnight of a leap second. From LEAD_IN_NS, the
+ * published time moves by half of the leap. From BEGIN_NS to END_NS (the
+ * window), intervals cover the times both with and without the leap. A clock
+ * that was published before the window expires at VOID_NS, because a deleted
  * second begins at -1 s, and a usable interval may be wrong by 1 s more. */
 #define LEAD_IN_NS (-13 * NS_PER_SEC)
 #define BEGIN_NS   (-5 * NS_PER_SEC)
 #define VOID_NS	   (-2 * NS_PER_SEC)
 #define END_NS	   (3 * NS_PER_SEC)
-/* A safe time after midnight. The line needs about 10 s after the window to
- * reach UTC again. */
+/* This long after midnight, a leap second is surely over. The published time
+ * needs about 10 s after END_NS to reach UTC again. */
 #define SETTLED_NS (60 * NS_PER_SEC)
-/* A margin: a line is up to a second from UTC, and is published only once a
- * second. */
+/* The margin with which leap_phase_at() compares times. The published time may
+ * be a second from UTC, and is renewed only once a second. */
 #define SLACK_NS (2 * NS_PER_SEC)
 
-/* Days from 1 January to 1 July, and from then to the next year. */
+/* Returns the number of days in the first or the `second` half of `year`. */
 static int64_t days_of_half(int64_t year, bool second)
 {
 	bool long_year = year % 4 == 0 && (year % 100 != 0 || year % 400 == 0);
@@ -97,8 +100,9 @@ bool leap_close(struct leap *leap, int64_t raw_ns, struct interval *truth)
 		return false;
 	leap->open = false;
 	cut = interval_intersect(*truth, interval_shift(*truth, leap->step_ns));
-	/* An interval that is too narrow for both counts was measured after the
-	 * window, and stays. */
+	/* `cut` is empty if *truth was too narrow to cover the times both with
+	 * and without the leap. Such an interval was measured after the leap,
+	 * and stays as it is. */
 	if (!interval_is_empty(cut))
 		*truth = cut;
 	return true;

@@ -29,8 +29,9 @@ struct leap {
 	enum timesync_leap armed;
 	/* The midnight of that leap second, in UTC. */
 	int64_t midnight_ns;
-	/* The last window: the step of Unix time, and the raw times at which
-	 * the window begins and ends. step_ns is 0 if there was no window. */
+	/* The last window, which is the few seconds around a leap second: the
+	 * step of Unix time, and the raw times at which the window begins and
+	 * ends. step_ns is 0 if there was no window. */
 	int64_t step_ns;
 	int64_t begin_ns, end_ns;
 	bool open;
@@ -41,37 +42,45 @@ struct leap {
  * have announced false ones for other days. */
 int64_t leap_midnight_ns(int64_t utc_ns);
 
-/* How a leap second could affect a clock whose line shows line_ns.
+/* How a possible leap second affects a clock that publishes the time line_ns.
  * leap_phase_at() uses only the calendar, with a margin, so usually no leap
  * second really occurs. */
 enum leap_phase {
 	LEAP_FAR,
-	LEAP_NEAR,   /* the line may be away from UTC */
-	LEAP_WINDOW, /* intervals may also hold both counts */
+	/* The published time may be smeared, and so differ from UTC. */
+	LEAP_NEAR,
+	/* In addition, intervals may cover the times both with and without the
+	 * leap. */
+	LEAP_WINDOW,
 };
 enum leap_phase leap_phase_at(int64_t line_ns);
 
-/* Records an announcement, or its withdrawal, at utc_ns. An announcement counts
- * only on 30 June and 31 December, and not while a window is open. Returns true
- * if leap->armed has changed. */
+/* Records at utc_ns that a leap second was announced or withdrawn. An
+ * announcement counts only on 30 June and 31 December, and not during the
+ * seconds around a leap (leap->open). Returns true if leap->armed has changed.
+ */
 bool leap_announce(struct leap *leap, enum timesync_leap kind, int64_t utc_ns);
 
-/* Opens the window if it is due at raw_ns; UTC is raw_ns + offset_ns. Returns
- * true if it was opened. The caller must then pass its own interval through
- * leap_cover(). */
+/* Opens the window around the announced leap second, if that is due at raw_ns.
+ * In the window, intervals cover the times both with and without the leap. UTC
+ * is raw_ns + offset_ns. Returns true if the window was opened. The caller must
+ * then pass its own interval through leap_cover(). */
 bool leap_open(struct leap *leap, int64_t raw_ns, int64_t offset_ns);
 
-/* Closes the window if it is over. Returns true if it was closed. *truth, which
- * covered both counts, is then narrowed to the new count. */
+/* Closes the window around the leap second if the window is over, and then
+ * returns true. *truth, which covered the times both with and without the leap,
+ * is then narrowed to the time with the leap. */
 bool leap_close(struct leap *leap, int64_t raw_ns, struct interval *truth);
 
-/* Returns `claim`, which was measured at the raw time measured_ns, moved or
- * widened for the last leap second. */
+/* `claim` is an interval for UTC minus raw time, measured at the raw time
+ * measured_ns. Returns that interval, moved or widened for the last leap
+ * second. */
 struct interval leap_cover(const struct leap *leap, struct interval claim,
 			   int64_t measured_ns);
 
-/* Returns the interval in which the published line belongs at raw_ns, given the
- * proven interval `truth`. */
+/* Returns the interval towards which the published time is steered at raw_ns.
+ * That is the proven interval `truth`, except near a leap second: there the
+ * target is half way between the times with and without the leap. */
 struct interval leap_aim(const struct leap *leap, int64_t raw_ns,
 			 struct interval truth);
 

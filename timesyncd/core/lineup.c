@@ -1,5 +1,6 @@
-/* Assigns seats to names, moves seats to other addresses, and finds seats that
- * are the same server. */
+/* Manages the seats, each of which holds one NTP server that is asked. Assigns
+ * seats to the configured names, moves seats to other addresses, and finds
+ * seats that hold the same server. */
 #include "timesyncd/core/lineup.h"
 
 #include <inttypes.h>
@@ -35,7 +36,8 @@ static bool is_at(const struct lineup_endpoint *endpoint, const char *address,
 	       strcmp(endpoint->address, address) == 0;
 }
 
-/* Returns true if the seat needs an address, or a different address. */
+/* Returns true if the seat has no usable NTP server: it has no address,
+ * duplicates another seat, or its server gives no answers. */
 static bool is_dead(const struct lineup_seat *seat)
 {
 	return !seat->ring.fetching &&
@@ -62,8 +64,9 @@ static uint32_t living_of(const struct lineup *lineup, uint32_t entry)
 	return count;
 }
 
-/* Returns an unused id. The lowest numbers are kept for the names of the first
- * configuration, and are not used again. */
+/* Returns an unused peer id for a server. The lowest numbers are only for the
+ * servers of the first configuration; the numbering skips them when it wraps
+ * around. */
 static uint32_t new_id(struct lineup *lineup)
 {
 	for (;;) {
@@ -124,10 +127,11 @@ static bool agree(const struct lineup *lineup, const struct lineup_seat *a,
 		rate_age(b->claim, -apart_ns, lineup->rate)));
 }
 
-/* How one seat compares with all seats: how many are heard, agree with it, and
- * agree with a far smaller error. */
+/* How one server compares with all servers. `heard` counts the servers that
+ * answer, and `agreeing` those whose time agrees with this server's. far_better
+ * counts the agreeing servers that have a far smaller error. */
 struct standing {
-	uint32_t heard, agreeing; /* both include the seat itself */
+	uint32_t heard, agreeing; /* both include this server itself */
 	uint32_t far_better;
 };
 
@@ -151,8 +155,8 @@ static struct standing standing_of(const struct lineup *lineup,
 	return standing;
 }
 
-/* Returns what is wrong with the seat; NULL if it is good. If the servers have
- * no majority, no seat is good. */
+/* Returns what is wrong with a server that has this standing; NULL if the
+ * server is good. If the servers have no majority, no server is good. */
 static const char *fault_of(struct standing standing)
 {
 	if (2 * standing.agreeing <= standing.heard)
@@ -162,9 +166,10 @@ static const char *fault_of(struct standing standing)
 	return NULL;
 }
 
-/* Returns the member of a pool to replace. Among the faulty members that the
- * fewest others agree with, it is the one with the largest error. Returns NULL
- * if none of those has LINEUP_STRIKES strikes yet. */
+/* Returns the server of the pool `entry` that should be replaced. The
+ * candidates are the faulty servers with which the fewest others agree. Of
+ * those that gave LINEUP_STRIKES bad answers in a row, the one with the largest
+ * error is chosen. Returns NULL if there is no such server. */
 static struct lineup_seat *worst_of(struct lineup *lineup, uint32_t entry)
 {
 	struct lineup_seat *worst = NULL;
@@ -233,8 +238,9 @@ static void mark_duplicates(struct lineup *lineup)
 		const struct lineup_seat *original = original_of(lineup, seat);
 
 		if (original != NULL && !seat->duplicate) {
-			/* A new id makes the core forget the seat's last claim,
-			 * which would be a second vote. */
+			/* A new id makes the core forget the last answer from
+			 * this seat. If that answer were kept, the server would
+			 * have two votes. */
 			seat->id = new_id(lineup);
 			story(&lineup->story,
 			      "NTP server %s is the same as %s, %s port %u: "
@@ -260,8 +266,8 @@ static void set_target(struct lineup *lineup, struct lineup_seat *seat,
 
 	if (is_at(&seat->target, target->address, target->port))
 		return;
-	/* The core asks a silent id less and less often, but asks a new id at
-	 * once. */
+	/* Give a new server a new id. The core asks a silent id less and less
+	 * often, but asks a new id at once. */
 	if (seat->target.address[0] != '\0' ||
 	    seat->holds >= LINEUP_DEAD_MISSES)
 		seat->id = new_id(lineup);
@@ -302,8 +308,9 @@ static uint32_t seats_to_fill(const struct lineup *lineup)
 	return MIN(wanted, LINEUP_SEATS);
 }
 
-/* Marks the names beyond max_seats as spares. Names that have a seat are
- * counted first, then the others in their order. */
+/* Marks the configured names beyond the limit max_seats as spares, which are
+ * not asked for now. Names that are already in use are counted first, then the
+ * other names in their order. */
 static void choose_spares(struct lineup *lineup, bool nts)
 {
 	uint32_t count = 0;
@@ -373,7 +380,8 @@ static void match_names(const struct lineup *lineup,
 	}
 }
 
-/* Frees the seats that exceed their entry's `places`, dead seats first. */
+/* Where a configured name has more seats (servers in use) than its `places`
+ * allows, frees the excess. Seats without a usable server go first. */
 static void trim_seats(struct lineup *lineup)
 {
 	struct lineup_seat *seat;
@@ -501,7 +509,7 @@ void lineup_unresolved(struct lineup *lineup, uint32_t index, const char *why)
 	entry->unresolved = why;
 }
 
-/* The addresses of one lookup that a seat may move to. */
+/* The addresses that one DNS lookup has returned. */
 struct offer {
 	const char *addresses[2 * LINEUP_SHUNNED_MAX];
 	uint32_t count;
@@ -544,9 +552,10 @@ static bool offers(const struct offer *offer, const char *address)
 	return false;
 }
 
-/* Returns a free address, or NULL if there is none. If the seat's own address
- * is still offered, returns the next one in alphabetical order. The seat then
- * tries all addresses in turn, however a name server shuffles them. */
+/* Returns an address of `offer` that is neither in use nor banned; NULL if
+ * there is none. If the present address `own` is still offered, returns the
+ * next address in alphabetical order. So repeated calls try all addresses in
+ * turn, however a name server shuffles them. */
 static const char *choose(const struct lineup *lineup,
 			  const struct offer *offer, const char *own)
 {
@@ -569,9 +578,9 @@ static const char *choose(const struct lineup *lineup,
 	return next != NULL ? next : least;
 }
 
-/* A member with an IPv4 and an IPv6 address would have two votes, so a pool
- * uses one family. That is the family of its living members. If all members are
- * dead, the pool tries the other family. */
+/* Removes the addresses of one IP family from `offer`, because a server with an
+ * IPv4 and an IPv6 address would have two votes. The pool keeps the family of
+ * its working servers. If none works, the pool tries the other family. */
 static void keep_one_family(const struct lineup *lineup, uint32_t entry,
 			    struct offer *offer)
 {
@@ -591,8 +600,8 @@ static void keep_one_family(const struct lineup *lineup, uint32_t entry,
 		offer->count = kept;
 }
 
-/* Returns true if the lookup lists all living members. A large pool lists only
- * some members in each answer. */
+/* Returns true if the lookup lists all servers of the pool that are in use and
+ * work. A large pool lists only some of its servers in each answer. */
 static bool offers_all_living(const struct lineup *lineup, uint32_t entry,
 			      const struct offer *offer)
 {
@@ -605,8 +614,9 @@ static bool offers_all_living(const struct lineup *lineup, uint32_t entry,
 	return true;
 }
 
-/* Handles a dead seat for which no free address is left. The seat stays and
- * counts as a vote, unless its pool has become smaller. */
+/* Handles a seat whose server is unusable, when the lookup offers no other
+ * address. The seat stays, and counts as a server that does not answer, unless
+ * its pool has become smaller. */
 static void strand(struct lineup *lineup, struct lineup_seat *seat,
 		   const struct offer *offer)
 {
@@ -622,9 +632,9 @@ static void strand(struct lineup *lineup, struct lineup_seat *seat,
 	}
 }
 
-/* Moves the worst member of a pool to a new address. The new member may change
- * the majority, so each other bad member gets one more answer before it is
- * replaced. */
+/* Replaces the worst server of a pool by another address from `offer`. The new
+ * server may change the majority, so each other bad server gets one more chance
+ * to answer well before it is replaced. */
 static void replace_worst(struct lineup *lineup, uint32_t entry,
 			  const struct offer *offer)
 {
@@ -683,8 +693,9 @@ void lineup_resolved(struct lineup *lineup, uint32_t index,
 
 /* -- spares ---------------------------------------------------------------- */
 
-/* Returns a dead seat that a spare may take; NULL if there is none. A seat with
- * a lookup or a fetch under way must stay. */
+/* Returns a seat whose server is unusable, and may be replaced by a spare name;
+ * NULL if there is none. A seat must stay while its name is looked up or its
+ * NTS keys are fetched. */
 static struct lineup_seat *find_failed(struct lineup *lineup)
 {
 	for (uint32_t i = 0; i < LINEUP_SEATS; i++) {
@@ -699,8 +710,8 @@ static struct lineup_seat *find_failed(struct lineup *lineup)
 	return NULL;
 }
 
-/* Moves spare_turn to the next spare, and returns that entry; NULL if there is
- * no spare. */
+/* Returns the next configured name that is a spare (not in use), in round-robin
+ * order; NULL if there is none. Advances spare_turn. */
 static struct lineup_entry *next_spare(struct lineup *lineup)
 {
 	for (uint32_t i = 1; i <= lineup->entry_count; i++) {
@@ -724,8 +735,8 @@ static bool all_have_answered(const struct lineup *lineup)
 	return true;
 }
 
-/* The core sends a burst to each new server. So during an outage, the pause
- * between replacements doubles. */
+/* During an outage, the pause between two replacements doubles, because the
+ * core sends a burst of requests to each new server. */
 bool lineup_seat_spare(struct lineup *lineup, int64_t raw_ns)
 {
 	struct lineup_seat *seat = find_failed(lineup);
@@ -755,8 +766,8 @@ bool lineup_seat_spare(struct lineup *lineup, int64_t raw_ns)
 
 /* -- keys and answers ------------------------------------------------------ */
 
-/* When a server that has answered becomes dead, its name is looked up again at
- * once. */
+/* Sets the number of unanswered requests in a row. If a server that used to
+ * answer reaches LINEUP_DEAD_MISSES, its name is looked up again at once. */
 static void set_misses(struct lineup *lineup, struct lineup_seat *seat,
 		       uint32_t misses)
 {

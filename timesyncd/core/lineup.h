@@ -39,7 +39,8 @@
 #define LINEUP_HOST_BYTES    256
 #define LINEUP_ADDRESS_BYTES 46
 #define LINEUP_WHY_BYTES     256
-/* A seat is dead after this many exchanges in a row without a usable answer. */
+/* A server counts as dead after this many exchanges in a row without a usable
+ * answer. */
 #define LINEUP_DEAD_MISSES 3
 #define LINEUP_SHUNNED_MAX 8
 #define LINEUP_STRIKES	   3
@@ -47,12 +48,14 @@
 /* A member of a pool is slow if its error exceeds three times the median error
  * by this much. */
 #define LINEUP_SLOW_NS (10 * NS_PER_MS)
-/* A member that was replaced gets no seat for this long. */
+/* A server of a pool that was replaced as wrong or slow is not used again for
+ * this long. */
 #define LINEUP_BAN_NS (3600 * NS_PER_SEC)
 
 /* The first pause between two lookups of a name. It doubles each time. */
 #define LINEUP_PAUSE_LEAST_NS (2 * NS_PER_SEC)
-/* The longest pause while no server of the name is good. */
+/* The longest pause between two lookups of a name while none of its servers is
+ * good. */
 #define LINEUP_PAUSE_URGENT_NS (64 * NS_PER_SEC)
 #define LINEUP_PAUSE_MOST_NS   (1024 * NS_PER_SEC)
 
@@ -61,8 +64,8 @@ struct lineup_name {
 	/* The port of NTP, or with NTS that of key establishment. */
 	uint16_t port;
 	bool numeric, pool, nts;
-	/* The polling interval; 0 for automatic. A change of it keeps the
-	 * seats. */
+	/* The polling interval; 0 for automatic. A reload that changes only
+	 * this field keeps the servers that are in use. */
 	int64_t poll_ns;
 };
 
@@ -75,11 +78,12 @@ struct lineup_endpoint {
 
 struct lineup_entry {
 	struct lineup_name name;
-	uint32_t places; /* the most seats that this name gets */
+	/* The most servers (seats) that this name may supply. */
+	uint32_t places;
 	bool spare;
 	bool looking;
-	/* The time of the last lookup, and the pause before the next one. All
-	 * instants here are raw times. */
+	/* Raw time of the last lookup of the name, and the pause before the
+	 * next lookup. */
 	int64_t looked_ns, pause_ns;
 	const char *unresolved; /* why the last lookup failed, or NULL */
 };
@@ -95,9 +99,10 @@ struct lineup_seat {
 		target;
 	bool duplicate;
 	uint32_t misses;
-	/* The server has answered since the seat was last dead. */
+	/* The server has answered since it last counted as dead. */
 	bool has_answered;
-	/* The number of requests that timed out before they were sent. */
+	/* The number of requests that timed out unsent, for example because the
+	 * address or the NTS keys were missing. */
 	uint32_t holds;
 	/* UTC minus raw time by the last answer, which came at heard_ns.
 	 * heard_ns is 0 before the first answer. */
@@ -109,8 +114,9 @@ struct lineup_seat {
 	char fetch_fault[LINEUP_WHY_BYTES];
 };
 
-/* To begin without servers, set `story` and leave the rest zero. The shell
- * reads the fields. */
+/* The NTP servers that are in use, one in each of `seats`. To begin without
+ * servers, set `story` and leave the rest zero. Other code may read the fields.
+ */
 struct lineup {
 	struct lineup_entry entries[LINEUP_SEATS];
 	uint32_t entry_count;
@@ -123,32 +129,40 @@ struct lineup {
 	struct {
 		struct lineup_endpoint where;
 		int64_t until_ns;
-		/* A ring of the members that were replaced as wrong or slow. */
+		/* A ring of the pools' servers that were replaced as wrong or
+		 * slow. */
 	} banned[LINEUP_SHUNNED_MAX];
 	uint32_t banned_count;
-	/* The rate by which claims age. The shell sets it. */
+	/* The possible rates of UTC against the raw clock. They project the
+	 * servers' last answers to one instant, for comparison. The caller sets
+	 * this. */
 	struct rate_range rate;
-	/* The shell sets both before lineup_configure(). 0 means no limit. */
+	/* The least and the most servers to use; 0 means no limit. The caller
+	 * sets both before lineup_configure(). */
 	uint32_t min_seats, max_seats;
-	uint32_t spare_turn; /* the entry that was last seated as a spare */
+	/* The index of the entry that last replaced a dead server. */
+	uint32_t spare_turn;
 	int64_t spare_ns, spare_pause_ns;
 	struct story story;
 };
 
-/* Sets the names. A name that stays keeps its seats, ids and keys, and may be
- * looked up or fetched again at once. The caller must cancel all lookups under
- * way, and the fetch of each seat whose ring.fetching is now false. */
+/* Sets the configured server names. A name that stays keeps its servers, ids
+ * and NTS keys, and a new lookup or key fetch for it may begin at once. The
+ * caller must cancel all lookups under way, and the key fetch of each seat
+ * whose ring.fetching is now false. */
 void lineup_configure(struct lineup *lineup, const struct lineup_name *names,
 		      uint32_t count);
 
-/* The number of votes if all names are resolved and all pools are full. */
+/* Returns how many servers would vote if all names were resolved and all pools
+ * were full. */
 uint32_t lineup_places(const struct lineup *lineup);
 
-/* Replaces a dead server by a spare name, if that is due. Returns true if it
- * did. */
+/* Replaces a dead server by a spare, which is a configured name beyond the
+ * limit max_seats. Returns true if a replacement was due and was made. */
 bool lineup_seat_spare(struct lineup *lineup, int64_t raw_ns);
 
-/* Returns true if the seat is a peer of the core. */
+/* Returns true if the seat's server must be listed among the peers of the clock
+ * core. That excludes a free seat, and a duplicate without NTS. */
 bool lineup_counts(const struct lineup *lineup, const struct lineup_seat *seat);
 
 /* If this returns true, begin a lookup of that entry now. Report its end with
@@ -173,9 +187,10 @@ void lineup_fetch_failed(struct lineup *lineup, struct lineup_seat *seat,
 /* Returns when the next lookup or fetch is due; INT64_MAX if none is wanted. */
 int64_t lineup_due_ns(const struct lineup *lineup);
 
-/* These four report the end of a request to the seat's target. `claim` is UTC
- * minus raw time at raw_ns, as the answer proves it. lineup_held() means that
- * lineup_obstacle() kept the request from being sent. */
+/* Each of these four reports how a request to the seat's server ended. In
+ * lineup_answered(), `claim` is the interval for UTC minus raw time at raw_ns
+ * that the answer proves. lineup_held() means that the request could not be
+ * sent; lineup_obstacle() says why. */
 void lineup_answered(struct lineup *lineup, struct lineup_seat *seat,
 		     struct interval claim, int64_t raw_ns);
 void lineup_held(struct lineup_seat *seat);
@@ -186,8 +201,8 @@ void lineup_denied(struct lineup *lineup, struct lineup_seat *seat);
 const char *lineup_obstacle(const struct lineup *lineup,
 			    const struct lineup_seat *seat);
 
-/* Writes the obstacle or the last fault of NTS, with details, to `text`. The
- * text is empty if there is no problem. */
+/* Writes to `text` why no request can be sent to the seat's server, or else the
+ * last fault of NTS, with details. The text is empty if there is no problem. */
 void lineup_explain(const struct lineup *lineup, const struct lineup_seat *seat,
 		    char *text, size_t size);
 

@@ -1,5 +1,5 @@
-/* Finds the majority's hull by counting the claims that cover each end
- * point. */
+/* Finds the smallest interval around all points that a majority of the given
+ * intervals contains. */
 #include "timesyncd/core/marzullo.h"
 
 #include "common/check.h"
@@ -22,7 +22,9 @@ static void stretch(struct interval *hull, int64_t t_ns)
 		hull->high_ns = t_ns;
 }
 
-/* Intervals are closed: the hull begins and ends at end points of claims. */
+/* Returns the smallest interval around all points that a majority of `claims`
+ * contains. The claims are closed intervals, so only their end points need to
+ * be tested. */
 static struct interval majority_hull(const struct interval *claims,
 				     uint32_t count)
 {

@@ -25,7 +25,8 @@ struct selection {
 	uint32_t truechimer_mask;
 };
 
-/* An empty claim agrees with nothing. count is from 0 to
+/* Returns the interval on which a majority of `claims` agrees, and which claims
+ * overlap it. An empty claim agrees with nothing. count is from 0 to
  * MARZULLO_CLAIMS_MAX. */
 struct selection marzullo_select(const struct interval *claims, uint32_t count);
 

@@ -1,16 +1,21 @@
-/* Collects the ballots of a mesh, and weighs them by the order of evidence. */
+/* Decides the date of a mesh (standalone nodes without Raft). Collects the
+ * hosts' votes on the date, and weighs them by the rules of common/evidence.h.
+ */
 #include "timesyncd/core/meshdate.h"
 
 #include <stdlib.h>
 #include <sys/param.h>
 
-/* The usual drift between the carrier and a host's clock. A mesh cannot slew,
- * so such drift moves the date only when it has grown to EVIDENCE_FAR_NS. */
+/* The drift that is allowed between the mesh's timeline and a host's clock. A
+ * mesh cannot slew its timeline, so such drift moves the date only when it has
+ * grown to EVIDENCE_FAR_NS. */
 #define DRIFT_PPB 200000
-/* The value of `origin` for a date that was taken over without its history. */
+/* The value of `origin` (the epoch in which the present date began) if that
+ * epoch is not known. */
 #define ORIGIN_UNKNOWN 1
-/* The carrier ignores an older command. That command has waited for a stalled
- * carrier, and a later one may have replaced it. */
+/* A `raftfs clock set` that was sent longer ago than this is ignored. Such a
+ * command has waited for a stalled node, and a later command may have replaced
+ * it. */
 #define COMMAND_AGE_NS (2 * NS_PER_SEC)
 /* Hosts that stop together have saved their dates within this time. */
 #define SAVED_APART_NS (3600 * NS_PER_SEC)
@@ -56,13 +61,15 @@ static void learn_rank(struct meshdate *d, uint64_t epoch, uint32_t carrier)
 		    (d->known_epoch != epoch || b->origin >= d->origin))
 			learn(d, epoch, b->origin, b->rank);
 	}
-	/* A carrier of an earlier release never moves its date. */
+	/* If the node that keeps the timeline (the carrier) runs an earlier
+	 * release, it never moves the date. */
 	d->old_carrier = carrier < d->count && d->reports[carrier].is_old;
 	if (d->known_epoch != epoch && d->old_carrier)
 		learn(d, epoch, MAX(d->origin, ORIGIN_UNKNOWN), EVIDENCE_NONE);
 }
 
-/* After a break of the raw clock, nobody knows the age of a ballot. */
+/* Drops the votes of the other hosts. After a jump of our raw clock, the age of
+ * those votes is unknown. */
 static void forget_ballots(struct meshdate *d)
 {
 	for (uint32_t i = 0; i < d->count; i++)
@@ -153,7 +160,8 @@ void meshdate_heard(struct meshdate *d, uint32_t index,
 	b->past_ns = is_valid(b->past_ns) ? b->past_ns : 0;
 	/* Send requests at once if the sender has a newer epoch, because the
 	 * answers will tell us about that epoch. Do so too if the sender has
-	 * lost its epoch: it may begin a new one, and then needs our ballot. */
+	 * lost its epoch: it may begin a new epoch, and needs our vote on the
+	 * date for that. */
 	d->has_news |= index != d->self && b->epoch != told_epoch &&
 		       (b->epoch > meshdate_ballot(d)->epoch || b->epoch == 0);
 }
@@ -186,7 +194,7 @@ const char *meshdate_command(struct meshdate *d, uint64_t epoch, int64_t by_ns)
 
 /* -- the count ------------------------------------------------------------- */
 
-/* The votes of all ballots, converted to one instant. */
+/* The hosts' votes on the date, all converted to one instant. */
 struct tally {
 	struct evidence_clock clocks[MESHDATE_HOSTS_MAX];
 	struct evidence evidence;
@@ -217,11 +225,14 @@ static bool is_outvoted(const struct meshdate *d, uint32_t heard,
 	return earlier > d->count / 2;
 }
 
-/* Sets the evidence's past, below which the date must not be, to the latest
- * saved date that is not outvoted. That date may still be wrong. So a booted
- * clock that has passed its own saved date counts as kept, and a majority of
- * those can overrule the past. This does not apply if some host has seen a
- * confirmed timeline. */
+/* Sets t->evidence.past_ns, the earliest allowed date. That is the latest date
+ * that a host has saved, unless most hosts have saved a far earlier date.
+ *
+ * The chosen date may still be wrong. So a clock that is unchanged since boot,
+ * and has passed its own saved date, is raised to EVIDENCE_KEPT. A majority of
+ * such clocks can overrule past_ns. No clock is raised if some host has seen a
+ * running timeline whose date was confirmed.
+ */
 static void add_pasts(const struct meshdate *d, uint32_t heard, struct tally *t)
 {
 	bool was_confirmed = false;
@@ -276,8 +287,9 @@ int64_t meshdate_first_ns(const struct meshdate *d, uint32_t heard,
 	for (uint32_t i = 0; i < d->count; i++) {
 		const struct meshdate_report *r = report_of(d, heard, i);
 
-		/* A steered clock counts as kept here, because no timeline is
-		 * left that it could merely repeat. */
+		/* A clock that was steered to the cluster's time normally only
+		 * repeats that time. Here no timeline is left, so such a clock
+		 * counts as evidence of its own. */
 		if (r != NULL)
 			t.clocks[i] = clock_at(
 				r->ballot.worth == EVIDENCE_STEERED
@@ -292,9 +304,10 @@ int64_t meshdate_first_ns(const struct meshdate *d, uint32_t heard,
 	return is_valid(guess_ns) ? guess_ns : wall_ns;
 }
 
-/* Collects the votes for a running timeline. A vote counts by its distance from
- * the timeline, as its sender measured it. So a delayed request changes no
- * vote. A node of an earlier release counts as repeating the timeline. */
+/* Fills *t with the hosts' votes on the date while a timeline runs. Each vote
+ * is taken as a distance from the timeline, as its sender measured it, so a
+ * delay of the packet does not change the vote. A node of an earlier release
+ * sends no vote, and counts as a clock that only repeats the timeline. */
 static void tally_running(const struct meshdate *d, uint32_t heard,
 			  int64_t now_ns, bool with_slack, struct tally *t)
 {
@@ -325,8 +338,8 @@ static enum evidence_rank rank_needed(const struct meshdate *d)
 }
 
 /* Returns the date nearest to now_ns that the verdict allows. Votes for a date
- * far behind the floor (the earliest allowed date) move nothing, because a move
- * would end those votes. */
+ * far before v->floor_ns, the earliest allowed date, are ignored. If they moved
+ * the date, the move would settle the hosts' clocks and so end those votes. */
 static int64_t allowed_ns(const struct meshdate *d,
 			  const struct evidence_verdict *v, int64_t now_ns)
 {
@@ -341,9 +354,10 @@ static int64_t allowed_ns(const struct meshdate *d,
 	return is_valid(to_ns) ? to_ns : now_ns;
 }
 
-/* If the date is open and no clock tells a date, the timeline may have begun at
- * a saved date that late hosts have outvoted since. Returns how far that saved
- * date is ahead of the accepted past; otherwise 0. */
+/* Returns by how much the timeline began too late; usually 0. If no clock tells
+ * a date, the timeline begins at the latest saved date. Hosts that boot later
+ * may outvote that date while it is unconfirmed. The result is the outvoted
+ * date minus the saved date that is accepted now. */
 static int64_t excess_ns(const struct meshdate *d, uint32_t heard,
 			 const struct evidence_verdict *v, int64_t began_ns)
 {
@@ -360,7 +374,8 @@ static int64_t excess_ns(const struct meshdate *d, uint32_t heard,
 	return saved_ns - v->floor_ns;
 }
 
-/* Returns true if the two middle clocks are over EVIDENCE_FAR_NS apart. */
+/* Returns true if the hosts' clocks are split evenly: sorted by date, the two
+ * middle clocks are over EVIDENCE_FAR_NS apart. */
 static bool is_tied(const struct meshdate *d, uint32_t heard, int64_t now_ns)
 {
 	struct tally t;
@@ -433,8 +448,9 @@ enum evidence_rank meshdate_judge(struct meshdate *d, uint32_t heard,
 			learn(d, d->known_epoch, d->origin, EVIDENCE_MAJORITY);
 		return EVIDENCE_NONE;
 	}
-	/* Move to the exact votes, without their slack. Otherwise the next move
-	 * would soon follow. */
+	/* The date must move. Compute the new date from the exact votes,
+	 * without their allowance for drift. Otherwise the date would stop at
+	 * the edge of that allowance, and would soon have to move again. */
 	tally_running(d, heard, now_ns, false, &t);
 	verdict = evidence_weigh(&t.evidence);
 	*to_ns = allowed_ns(d, &verdict, from_ns);

@@ -23,39 +23,43 @@
 #include "timesyncd/core/timesync.h"
 
 #define MESHDATE_HOSTS_MAX 15
-/* The year 2200. Sums of later dates could overflow. */
+/* The latest valid date, the year 2200. Sums of later dates could overflow. */
 #define MESHDATE_MOST_NS (INT64_C(7258118400) * NS_PER_SEC)
-/* A command of `raftfs clock set` is dropped if no carrier has carried it out
- * within this time. */
+/* A command of `raftfs clock set` is dropped if the node that keeps the
+ * timeline has not moved the date within this time. */
 #define MESHDATE_COMMAND_NS (8 * NS_PER_SEC)
 
-/* One host's ballot. Its times are those of the moment at which it was sent. */
+/* One host's vote on the date, sent in each of its requests. All times are as
+ * of the sending. */
 struct meshdate_ballot {
 	enum evidence_worth worth;
 	int64_t date_ns; /* The date by the host's clock. */
-	/* A difference from date_ns up to this is only drift, and no
-	 * evidence. */
+	/* A difference of up to this much between date_ns and the timeline
+	 * counts as drift, and does not move the date. */
 	int64_t slack_ns;
-	int64_t past_ns; /* The host's saved date; 0 if it has none. */
-	/* past_ns is not a saved date: the sender saw a confirmed timeline
-	 * reach it. */
+	/* The date that the host saved before its boot; 0 if it has none. */
+	int64_t past_ns;
+	/* If true, past_ns is instead the latest time that the sender read from
+	 * a timeline whose date was confirmed. */
 	bool saw_past;
 
-	/* The sender's epoch; 0 if the sender has no bound. */
+	/* The epoch of the sender's timeline; 0 if the sender's clock has no
+	 * error bound. */
 	uint64_t epoch;
 	/* The sender's reading of that epoch's timeline. */
 	int64_t timeline_ns;
 	/* The epoch in which the timeline's date began; 0 if it is unknown. */
 	uint64_t origin;
-	enum evidence_rank rank; /* The rank of the timeline's date. */
+	/* How strong the evidence for the timeline's date is. */
+	enum evidence_rank rank;
 
-	/* The ballot carries `raftfs clock set`: move the date of `epoch`, and
-	 * of no other epoch, by command_by_ns. */
+	/* True if the ballot carries a `raftfs clock set`. The command is to
+	 * move the date of `epoch`, and of no other epoch, by command_by_ns. */
 	bool commands;
 	int64_t command_by_ns;
 };
 
-/* The facts of this host. */
+/* What this host knows about the date; the input of meshdate_look(). */
 struct meshdate_host {
 	struct evidence_clock vote;
 	/* The saved date that this boot found; 0 if there was none. */
@@ -67,7 +71,8 @@ struct meshdate_host {
 
 struct meshdate_report {
 	bool told; /* A request of that host has arrived. */
-	/* The request had no ballot, so the node runs an earlier release. */
+	/* The request had no ballot (vote on the date), so the node runs an
+	 * earlier release. */
 	bool is_old;
 	struct meshdate_ballot ballot;
 	int64_t raw_ns; /* Raw time at which the request arrived. */
@@ -78,8 +83,8 @@ struct meshdate {
 	/* The last report of each host, this one included. */
 	struct meshdate_report reports[MESHDATE_HOSTS_MAX];
 	bool has_utc;
-	/* The carrier runs an earlier release and weighs no ballots, so the
-	 * rank says nothing. */
+	/* True if the node that keeps the timeline runs an earlier release.
+	 * That node ignores the votes on the date, so `rank` means nothing. */
 	bool old_carrier;
 
 	uint64_t origin;
@@ -90,25 +95,31 @@ struct meshdate {
 	uint32_t moves;
 	int64_t past_ns;
 
-	int64_t cast_ns; /* Raw time at which this host's present vote began. */
+	/* Raw time at which this host's clock was last set, or else of the
+	 * start. The allowance for drift grows from then on. */
+	int64_t cast_ns;
 	uint32_t disruptions;
 	/* The epoch whose date this host's command moves; 0 if there is no
 	 * command. */
 	uint64_t command_epoch;
 	int64_t command_by_ns, command_until_ns;
-	bool has_news; /* the other nodes should get a ballot at once */
+	/* True if this host's vote should be sent to the other nodes at once.
+	 */
+	bool has_news;
 };
 
 void meshdate_init(struct meshdate *date, uint32_t count, uint32_t self,
 		   int64_t raw_ns);
 
-/* Renews this host's ballot. Call it before each decision and each request.
- * `carrier` is the index of the host that carries the timeline's epoch. */
+/* Renews this host's ballot, its vote on the date. Call it before each decision
+ * and each request. `carrier` is the index of the host whose raw clock defines
+ * the timeline. */
 void meshdate_look(struct meshdate *date, const struct meshdate_host *host,
 		   const struct timesync_clock *timeline, uint32_t carrier,
 		   int64_t raw_ns);
 
-/* A request of another host has arrived. ballot is NULL if it had none. */
+/* Records the vote on the date that came in a request of the host `index`.
+ * ballot is NULL if the request had no vote. */
 void meshdate_heard(struct meshdate *date, uint32_t index,
 		    const struct meshdate_ballot *ballot, int64_t raw_ns);
 
@@ -123,10 +134,10 @@ bool meshdate_awaits(const struct meshdate *date, uint32_t heard);
 int64_t meshdate_first_ns(const struct meshdate *date, uint32_t heard,
 			  int64_t raw_ns, int64_t wall_ns);
 
-/* Weighs the ballots on the carrier, whose epoch began at the date began_ns and
- * now reads now_ns. May raise the date's rank. If the date must move, sets
- * *to_ns and returns the rank of the evidence for the move. Otherwise returns
- * EVIDENCE_NONE. */
+/* Weighs the hosts' votes on the date. Call it on the node that keeps the
+ * timeline. The epoch began at the date began_ns, and now reads now_ns. If the
+ * date must move, sets *to_ns and returns the strength of the evidence for the
+ * move. Otherwise returns EVIDENCE_NONE, and may mark the date as confirmed. */
 enum evidence_rank meshdate_judge(struct meshdate *date, uint32_t heard,
 				  int64_t began_ns, int64_t now_ns,
 				  int64_t *to_ns);
@@ -138,9 +149,9 @@ void meshdate_continued(struct meshdate *date, uint64_t from_epoch,
 void meshdate_moved(struct meshdate *date, uint64_t epoch,
 		    enum evidence_rank by);
 
-/* Asks the carrier to move the date of `epoch` by by_ns. Returns NULL if the
- * next ballots will carry the command, and otherwise static text that says why
- * they will not. */
+/* Asks the node that keeps the timeline to move the date of `epoch` by by_ns.
+ * Returns NULL if our next requests will carry the command, and otherwise
+ * static text that says why they will not. */
 const char *meshdate_command(struct meshdate *date, uint64_t epoch,
 			     int64_t by_ns);
 

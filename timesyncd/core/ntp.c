@@ -14,14 +14,16 @@
 #define ERA_S	     (INT64_C(1) << 32)
 #define KISS(a, b, c, d)                                                       \
 	((uint32_t)(a) << 24 | (uint32_t)(b) << 16 | (uint32_t)(c) << 8 | (d))
-/* The longest interval that a kiss of death can demand, in log2 seconds. So a
- * forged kiss cannot keep us from a server for longer. */
+/* The longest polling interval that a kiss of death can demand, in log2
+ * seconds. The limit keeps a forged kiss from stopping our requests for long.
+ */
 #define POLL_MAX 10
 /* The reference id of a cluster without a reference. chronyd and ntpd use only
  * 127.127.1.0 to 127.127.1.3. */
 #define REFID_CLUSTER KISS(127, 127, 1, 10)
-/* The fraction of our reference stamp is this tag, with a code for excess_ns()
- * in its low byte. */
+/* Our answers put this tag into the fraction of the reference timestamp. The
+ * low byte then encodes how much of our error bound the root dispersion leaves
+ * out (excess_ns()). */
 #define EXCESS_TAG	0x52465300u
 #define EXCESS_CODE_MAX 0xffu
 
@@ -132,9 +134,9 @@ int64_t ntp_unix_ns(uint64_t stamp)
 	       (int64_t)((rest * NS_PER_SEC + (UINT64_C(1) << 31)) >> 32);
 }
 
-/* Decodes the part of the bound that the root dispersion leaves out. The code
- * is an 8-bit floating-point number: from 1 us to 4026 s, in steps of an
- * eighth. */
+/* Returns the nanoseconds that `code` stands for: the part of a raftfs server's
+ * error bound that its root dispersion leaves out. The code is an 8-bit
+ * floating-point number, from 1 us to 4026 s, in steps of an eighth. */
 static int64_t excess_ns(uint32_t code)
 {
 	return (int64_t)(8 + code % 8) * 125 << code / 8;
@@ -162,9 +164,9 @@ static int64_t cluster_ns(const struct timesync_clock *clock, int64_t raw_ns)
 	       units_scale_ppb(raw_ns - clock->asof_ns, clock->drift_ppb);
 }
 
-/* Around a leap second the published line is smeared. Clients that were told of
- * the leap apply it themselves, so they must get unsmeared time. This moves
- * *clock to the middle of the proven interval. Returns false if that interval
+/* Removes the smear of a leap second from *clock, by moving the clock to the
+ * middle of its proven interval. Clients that were told of the leap apply it
+ * themselves, so they must get unsmeared time. Returns false if the interval
  * covers the times both before and after the leap. */
 static bool undo_smear(struct timesync_clock *clock, int64_t raw_ns)
 {
@@ -188,9 +190,10 @@ static bool undo_smear(struct timesync_clock *clock, int64_t raw_ns)
 	return true;
 }
 
-/* Lowers the root dispersion from the proven bound to the error of RFC 5905, and
- * puts the difference into the reference stamp. That stamp becomes earlier, since
- * clients refuse one that is later than the answer. */
+/* Lowers the answer's root dispersion from our proven bound to the smaller
+ * error that RFC 5905 defines. The difference is encoded in the fraction of the
+ * reference timestamp. That timestamp is also moved back by a second, because
+ * clients refuse a reference timestamp that is later than the answer. */
 static void state_as_rfc(const struct timesync_clock *clock, int64_t raw_ns,
 			 int64_t bound_ns, struct ntp_packet *answer)
 {
@@ -277,7 +280,8 @@ int64_t ntp_slower_gap_ns(const struct ntp_packet *kiss, int64_t gap_ns)
 	return NS_PER_SEC << poll;
 }
 
-/* At stratum 1 the id names a kind of clock, not a host. */
+/* At stratum 1 the reference id names a kind of clock and not a host, so it
+ * cannot show a loop. */
 bool ntp_is_loop(const struct ntp_packet *answer, uint32_t own_refid)
 {
 	return own_refid != 0 && answer->stratum > 1 &&
@@ -327,9 +331,9 @@ static enum ntp_verdict kiss(const struct ntp_packet *answer)
 	return NTP_KISSED;
 }
 
-/* Returns true for the answer of a local clock that has measured nothing, and
- * admits an error of a second. Earlier releases serve their fall-back in this
- * form too. */
+/* Returns true for the answer of a server that serves only its local clock: it
+ * has measured nothing, and admits an error of a second or more. Earlier
+ * releases of raftfs also answer in this form when they have lost UTC. */
 static bool is_stand_in(const struct ntp_packet *answer)
 {
 	return answer->refid == NTP_REFID_LOCAL && answer->root_delay_ns == 0 &&
@@ -347,9 +351,10 @@ static int64_t precision_ns(const struct ntp_packet *answer)
 	return (NS_PER_SEC >> -answer->precision) + 1;
 }
 
-/* Each stamp may be off by error_ns, so T2 is made later and T3 earlier. The
- * core refuses a T2 after T3. In that case T1 and T2 both move back by the same
- * amount, which is safe because the proof uses only T2 - T1. */
+/* Allows for an error of error_ns in each of the server's stamps, by making T2
+ * later and T3 earlier. The core refuses a T2 after T3. In that case T1 and T2
+ * both move back by the same amount, which is safe because the bound depends
+ * only on T2 - T1. */
 static void widen_stamps(struct timesync_exchange *exchange, int64_t error_ns)
 {
 	exchange->t2_ns += error_ns;

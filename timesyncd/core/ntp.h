@@ -19,8 +19,9 @@
 #define NTP_BYTES      48u
 #define NTP_STRATUM_MAX 15
 #define NTP_REFID_LOCAL 0x7f7f0101u /* 127.127.1.1 */
-/* The date of this release decides the era, because the host's clock may show
- * anything. Stamps are right until 68 years after it. */
+/* The date of this release. It decides in which NTP era of 136 years a stamp
+ * lies, because the host's clock may show anything. Stamps are read correctly
+ * until 68 years after this date. */
 #define NTP_RELEASE_S RAFTFS_RELEASE_S
 
 enum ntp_leap { NTP_LEAP_NONE = 0, NTP_LEAP_UNKNOWN = 3 };
@@ -47,11 +48,11 @@ void ntp_encode(const struct ntp_packet *packet, uint8_t data[NTP_BYTES]);
 uint64_t ntp_stamp(int64_t unix_ns);
 int64_t ntp_unix_ns(uint64_t stamp);
 
-/* Returns the server's proven error. Normally that is root delay / 2 + root
- * dispersion. A raftfs server states less than its proven bound in those
- * fields, and this function adds the rest. The rest is coded in the fraction of
- * the reference stamp, which other clients do not need. Another server's stamp
- * matches that code once in 2^24 times, and then only widens a bound. */
+/* Returns the bound on the server's error. Normally that is root delay / 2 +
+ * root dispersion. A raftfs server states less than its proven bound in those
+ * fields, and encodes the remainder in the fraction of the reference timestamp.
+ * This function adds that remainder. Another server's timestamp looks like such
+ * a code once in 2^24 times, which only widens the bound. */
 int64_t ntp_proven_ns(const struct ntp_packet *answer);
 
 /* -- as a server ----------------------------------------------------------- */
@@ -65,7 +66,8 @@ struct ntp_identity {
 	int64_t dispersion_ns;
 };
 
-/* Only clients (mode 3) of versions 1 to 4 are answered. */
+/* Returns true for a packet that we answer: a client's request (mode 3) of
+ * version 1 to 4. */
 bool ntp_is_question(const struct ntp_packet *packet);
 
 /* Builds the answer to a question that arrived at receive_raw_ns. The answer is
@@ -73,8 +75,8 @@ bool ntp_is_question(const struct ntp_packet *packet);
  * time's error as root delay and dispersion. The error is clock->stated_ns,
  * growing by 15 ppm, or the bound if stated_ns is 0. If the clock has no bound,
  * the answer has leap indicator 3 and the time wall_ns. A special reference id
- * marks an epoch that is not UTC. Epoch 0 is an unproven substitute for UTC
- * (aim_served()).
+ * marks an epoch that is not UTC. A clock with epoch 0 is a guess at UTC
+ * without a proven bound, and gets the id of a local clock.
  *
  * A leap second is announced, and never smeared. Returns false if nothing may
  * be sent, because UTC is ambiguous within seconds of a leap (core/leap.h).
@@ -100,7 +102,8 @@ enum ntp_verdict {
 	NTP_LATE,      /* the answer to a question that has timed out */
 	/* The server itself sent the following ones. */
 	NTP_UNSYNCHRONISED,
-	/* A raftfs host that has no UTC, and answers because of serve_local. */
+	/* The server has no UTC and serves its local clock, as raftfs does with
+	 * the option serve_local. */
 	NTP_STAND_IN,
 	NTP_BAD_STRATUM,
 	NTP_BAD_STAMPS,
@@ -120,11 +123,14 @@ enum ntp_verdict {
 const char *ntp_verdict_text(enum ntp_verdict verdict);
 
 /* Checks the answer to the question with `nonce`, and turns it into an exchange
- * for the core. The core sees a peer whose raw clock is UTC minus base_ns. That
- * peer publishes its raw clock plus base_ns, with the bound ntp_proven_ns().
- * The caller must set peer, t1_ns and t4_ns of *exchange first. The server's
- * precision counts as a delay in each direction, which may make t1_ns
- * earlier. */
+ * for the clock core. The caller must set peer, t1_ns and t4_ns of *exchange
+ * first.
+ *
+ * The core expects a peer with a raw clock and an offset. So the exchange
+ * presents the server's time minus base_ns as the raw clock, base_ns as the
+ * offset, and ntp_proven_ns() as the bound. The server's precision counts as a
+ * delay in each direction, which may make t1_ns earlier.
+ */
 enum ntp_verdict ntp_take(const struct ntp_packet *answer, uint64_t nonce,
 			  int64_t base_ns,
 			  struct timesync_exchange *exchange);

@@ -21,7 +21,7 @@
 #define NTS_UNIQUE_BYTES 32
 #define NTS_COOKIES_MAX	 8
 #define NTS_COOKIE_BYTES 512 /* the largest cookie */
-/* No IPv6 path fragments a datagram of this size. */
+/* The largest NTS packet. No IPv6 path fragments a datagram of this size. */
 #define NTS_PACKET_BYTES 1232
 
 /* AES-SIV (RFC 5297). A sealed text is NTS_TAG_BYTES longer than the plain one.
@@ -70,8 +70,8 @@ size_t nts_request(struct nts_session *session, const struct nts_cipher *cipher,
 		   uint8_t packet[NTS_PACKET_BYTES]);
 
 enum nts_verdict {
-	/* Given at most once for each request. The answer's cookies are
-	 * kept. */
+	/* The answer is genuine, and its new cookies were stored. At most one
+	 * answer to each request gets this verdict. */
 	NTS_AUTHENTIC,
 	/* No request is under way, or the packet answers another request. */
 	NTS_FOREIGN,

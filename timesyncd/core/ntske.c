@@ -66,8 +66,9 @@ static const char *error_text(int code)
 	}
 }
 
-/* The host is printed in the log, so only the characters of names and addresses
- * pass. */
+/* Copies the NTP host's name from `body`; returns false if it is malformed. The
+ * name is printed in the log, so only the characters of host names and
+ * addresses are accepted. */
 static bool take_host(char host[NTSKE_HOST_BYTES], struct bytes body)
 {
 	if (body.bytes == 0 || body.bytes >= NTSKE_HOST_BYTES)

@@ -29,17 +29,21 @@ struct ntske_response {
 
 void ntske_request(uint8_t request[NTSKE_REQUEST_BYTES]);
 
-/* The exporter's context for the key of one direction. */
+/* Writes the context with which the TLS key exporter derives the key for one
+ * direction. */
 void ntske_context(bool to_client, uint8_t context[NTSKE_CONTEXT_BYTES]);
 
 enum ntske_verdict {
 	NTSKE_DONE,
 	/* Read more, and then pass all received bytes again. */
 	NTSKE_INCOMPLETE,
-	NTSKE_FAILED, /* *why is static text */
+	/* The exchange has failed, and ntske_parse() has set *why to static
+	 * text. */
+	NTSKE_FAILED,
 };
 
-/* *response is valid only after DONE. */
+/* Parses the bytes of the server's response that were received so far.
+ * *response is valid only if the result is NTSKE_DONE. */
 enum ntske_verdict ntske_parse(struct bytes received,
 			       struct ntske_response *response,
 			       const char **why);

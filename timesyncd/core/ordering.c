@@ -1,19 +1,22 @@
-/* Keeps the last samples of recent epochs, and computes their hull. */
+/* Keeps the last clock of each recent epoch, and widens the present clock's
+ * interval to contain those clocks. */
 #include "timesyncd/core/ordering.h"
 
 #include <sys/param.h>
 
 #include "timesyncd/core/state.h"
 
-/* A majority's confirmation lasts this long. A planned change of leader takes
- * less time. */
+/* The clock stays usable for this long after a majority of the nodes last
+ * agreed with it. A planned change of leader takes less time. */
 #define CONFIRMED_NS NS_PER_SEC
-/* Epochs that are further apart count as a disruption. An interval that covered
- * both would make programs wait as long as that distance. */
+/* If the times of two successive epochs are further apart than this, the change
+ * counts as a disruption. If one interval covered both, programs that wait out
+ * the interval would wait for that whole distance. */
 #define JUMP_NS NS_PER_SEC
 
-/* A mesh's carrier leads while a majority hears it, even if that majority
- * follows another epoch. */
+/* Returns true if this node leads, but no majority agrees with its clock. In a
+ * mesh without Raft, a node leads while a majority hears it, even if that
+ * majority follows another epoch. */
 static bool leads_alone(const struct timesync *t)
 {
 	return t->epoch.leads && state_sources(t) < state_majority(t);
@@ -80,8 +83,9 @@ static void drop_ended(struct ordering *o, int64_t raw_ns)
 	o->earlier_count = kept;
 }
 
-/* Moves o->newest, whose epoch has ended, to o->earlier, or counts a jump if
- * `next` is far from it. `next` must have a bound. */
+/* Moves o->newest, the last clock of an epoch that has ended, to o->earlier. If
+ * the new epoch's clock `next` is far from that clock, counts a jump and
+ * forgets all earlier epochs instead. `next` must have a bound. */
 static void retire_newest(struct ordering *o, const struct timesync_clock *next,
 			  int64_t raw_ns)
 {
@@ -105,8 +109,9 @@ static void retire_newest(struct ordering *o, const struct timesync_clock *next,
 		*last = hull(&old, last, raw_ns);
 }
 
-/* Until a new epoch is measured, the old epoch's last clock is shown until it
- * expires. */
+/* Sets o->shown while the timeline has no error bound. If that is because a new
+ * epoch is not measured yet, the old epoch's last clock stays until it expires.
+ */
 static void show_without_bound(struct ordering *o,
 			       const struct timesync_clock *timeline,
 			       int64_t raw_ns)

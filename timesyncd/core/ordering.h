@@ -31,7 +31,7 @@ struct ordering {
 	/* The last clock with a bound of each earlier epoch, oldest first. */
 	struct timesync_clock earlier[ORDERING_EPOCHS];
 	uint32_t earlier_count;
-	/* Counts the epochs that did not continue the previous one. */
+	/* Counts the epochs that began with a jump of the time. */
 	uint32_t jumps;
 };
 
@@ -39,7 +39,9 @@ struct ordering {
  * is UNSYNCED if no majority confirms that clock. */
 struct timesync_clock ordering_confirmed(const struct timesync *timeline);
 
-/* `timeline` is a result of ordering_confirmed(). Returns ordering->shown. */
+/* Updates and returns ordering->shown: the clock `timeline`, widened to contain
+ * the recent earlier epochs too. `timeline` must be a result of
+ * ordering_confirmed(). */
 const struct timesync_clock *
 ordering_show(struct ordering *ordering, const struct timesync_clock *timeline,
 	      int64_t raw_ns);

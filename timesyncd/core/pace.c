@@ -1,12 +1,14 @@
-/* Polling intervals from the bound that is wanted. */
+/* Computes the polling intervals that keep the error bound within its
+ * configured target. */
 #include "timesyncd/core/pace.h"
 
 #include <sys/param.h>
 
 #include "timesyncd/core/refclock.h"
 
-/* Returns the growth of the bound to plan for. For a clock that keeps breaking
- * it is rho, because faster polling would not reveal that clock's rate. */
+/* Returns the rate at which the error bound is assumed to grow between polls.
+ * If our raw clock jumps again and again, the result is rho, the limit for
+ * ordinary clocks. Faster polling would not reveal the rate of such a clock. */
 static int64_t growth_ppb(const struct timesync *t)
 {
 	if (t->clock.growth_ppb == 0 ||
@@ -15,7 +17,8 @@ static int64_t growth_ppb(const struct timesync *t)
 	return t->clock.growth_ppb;
 }
 
-/* The bound that is wanted now. */
+/* Returns the present target for the error bound: target_bound, or a tighter
+ * busy_bound while the node is busy. */
 static int64_t wanted_ns(const struct timesync *t)
 {
 	const struct timesync_config *config = &t->config;
@@ -25,8 +28,9 @@ static int64_t wanted_ns(const struct timesync *t)
 		       : config->target_bound_ns;
 }
 
-/* Returns true if target_bound needs an interval below PACE_WITNESS_NS. Uses
- * the least round trip, so that a passing queue does not decide this. */
+/* Returns true if target_bound needs polls more often than every
+ * PACE_WITNESS_NS. Uses the shortest of the recent round trips, so that a brief
+ * queue does not change the result. */
 static bool is_tight(const struct timesync *t, const struct peer *guide)
 {
 	return schedule_fast_ns(guard_path_floor_ns(&guide->path) / 2,
@@ -34,9 +38,10 @@ static bool is_tight(const struct timesync *t, const struct peer *guide)
 				t->config.target_bound_ns) < PACE_WITNESS_NS;
 }
 
-/* Returns the master's fast interval. It is computed from the bound after the
- * last answer, not from that answer's round trip. So a slow answer, which
- * narrows nothing, is soon followed by another request. */
+/* Returns the interval for fast polling of the time master, the peer from which
+ * our bound comes. The interval is computed from the bound after the last
+ * answer, not from that answer's round trip. So a slow answer, which narrows
+ * nothing, is soon followed by another request. */
 static int64_t fast_interval_ns(const struct timesync *t)
 {
 	return schedule_fast_ns(t->clock.part_delay_ns +
@@ -44,9 +49,10 @@ static int64_t fast_interval_ns(const struct timesync *t)
 				growth_ppb(t), wanted_ns(t));
 }
 
-/* A relay's own bound may be wide, but its line changes after each answer of
- * its references. So the relay is asked as often as the path to it alone
- * requires. */
+/* Shortens the polling interval for a relay, a node from which this node takes
+ * UTC. A relay's own bound may be wide, but its time changes after each answer
+ * of its references. So the interval depends only on the round trip to the
+ * relay, and not on the relay's bound. */
 static void pace_relay(struct timesync *t, struct peer *relay)
 {
 	t->steady_ns =
@@ -86,8 +92,9 @@ void pace_set(struct timesync *t, const struct peer *guide)
 	schedule_move(&t->peers[index].schedule, t->steady_ns);
 }
 
-/* A node that carries the timeline has no master, even if t->pace still names
- * one. */
+/* Returns true if the peer `id` is the time master, from which our bound comes.
+ * A node whose own raw clock defines the timeline has no master, even if
+ * t->pace still names one. */
 static bool is_master(const struct timesync *t, uint32_t id)
 {
 	return id == t->pace.master && !t->epoch.carried;
@@ -101,8 +108,9 @@ int64_t pace_interval_ns(const struct timesync *t, const struct peer *peer)
 		return MIN(PACE_REFCLOCK_NS, t->config.sync_interval_ns);
 	if (t->config.peer_poll_ns[peer - t->peers] > 0)
 		return t->config.peer_poll_ns[peer - t->peers];
-	/* A reference's interval follows its own error, so that a far master
-	 * does not slow down the requests to a near reference. */
+	/* An external reference's interval depends on that reference's own
+	 * error. So a distant main source with a wide bound does not slow down
+	 * the requests to a near reference. */
 	if (t->config.peer_gap_ns[peer - t->peers] > 0 && peer->claim.valid)
 		return schedule_steady_ns(
 			witness->delay_ns / 2 + witness->dispersion_ns,

@@ -23,13 +23,14 @@
 #include "timesyncd/core/state.h"
 
 #define PACE_WITNESS_NS (500 * NS_PER_MS)
-/* The interval for a reference clock. Reading one costs no packet, and it is
- * precise enough to show wander. */
+/* The polling interval for a reference clock. A reading costs no packet, and is
+ * precise enough to show small changes of our clock's rate. */
 #define PACE_REFCLOCK_NS NS_PER_SEC
 
-/* Call after a publication that rests on the peer `guide`. Sets t->steady_ns
- * and t->pace, and reschedules the next request if the master is polled fast.
- * Does nothing if `guide` is NULL. */
+/* Recomputes the polling intervals t->steady_ns and t->pace. Call it after the
+ * clock was published. `guide` is the peer that the clock follows; if it is
+ * NULL, nothing happens. If that peer needs fast polling, its next request is
+ * rescheduled. */
 void pace_set(struct timesync *t, const struct peer *guide);
 
 /* Returns the time between two polls of this peer. */

@@ -8,20 +8,23 @@
 #include "common/units.h"
 #include "timesyncd/core/guard.h"
 
-/* A drift ends only below this fraction of the threshold, so that not every
- * crossing of the threshold is logged. */
+/* The end of an excessive drift is logged only when the drift is below this
+ * fraction of the threshold. So a drift near the threshold does not flood the
+ * log. */
 #define OVER 0.9
-/* Wander per square root of a second; a crystal has about 1 ppb. Wander is
- * reported above RESTLESS_PPB, and ends below QUIET_PPB. */
+/* Thresholds for wander, the random change of a clock's rate, in ppb per square
+ * root of a second. A crystal has about 1. Wander is reported above
+ * RESTLESS_PPB, and its end below QUIET_PPB. */
 #define RESTLESS_PPB 100.0
 #define QUIET_PPB    20.0
-/* A drift is reported after this many spans between exchanges in a row show it.
- * In a single span, a jump of a clock looks like a drift. */
+/* A drift is reported after this many measurements in a row show it, each over
+ * at least STRETCH_NS. In a single measurement, a jump of a clock looks like a
+ * drift. */
 #define STRETCHES      4
 #define STRETCH_NS     NS_PER_SEC
 #define STRETCH_MOST_S 600.0
 /* A delay is steady if FLOOR_COUNT of SAMPLE_COUNT round trips are near the
- * least one. */
+ * shortest one. */
 #define SAMPLE_COUNT 128
 #define FLOOR_COUNT  10
 
@@ -84,7 +87,8 @@ void patterns_watch_proofs(struct patterns *patterns,
 		 span_s > STRETCH_MOST_S)
 		patterns->beyond = 0;
 	else
-		return; /* too short to tell */
+		/* The span is still too short to prove or rule out a drift. */
+		return;
 	patterns->mark = *now;
 	if (patterns->beyond >= STRETCHES && !filter->drift_known)
 		note_drift(patterns, MAX(-1e9, MIN(drift_ppb, 1e9)), id, to);
@@ -115,7 +119,8 @@ static void watch_wander(struct patterns *patterns, const struct filter *filter,
 	}
 }
 
-/* Steps are not reported while the drift is still being learnt. */
+/* Logs a sudden change of the peer's rate or of the path, but not while the
+ * peer's drift is still being learnt. */
 static void watch_steps(struct patterns *patterns, const struct filter *filter,
 			uint32_t id, const struct story *to)
 {
@@ -128,10 +133,10 @@ static void watch_steps(struct patterns *patterns, const struct filter *filter,
 	patterns->drift_known = filter->drift_known;
 }
 
-/* Returns true if the round trips show a steady extra delay. Jitter also puts a
- * path in doubt, because TCP's minimum is the best of far more packets. But
- * with jitter, round trips get rarer towards that minimum. With an added delay,
- * many lie at one value above the minimum. */
+/* Returns true if the round trips show a steady extra delay. `doubtful` means
+ * that time packets are far slower than TCP's best round trip. Jitter alone can
+ * cause that, because TCP's best is taken from far more packets. With jitter,
+ * few round trips lie near the shortest one. With an added delay, many do. */
 static bool has_raised_floor(struct patterns *patterns, bool doubtful,
 			     int64_t delay_ns, int64_t tcp_rtt_ns)
 {

@@ -31,28 +31,33 @@ struct patterns {
 	/* The number of spans in a row, up to `mark`, that proved a drift
 	 * beyond the threshold. */
 	uint32_t beyond;
-	int64_t since_ns; /* Our raw time at which the wander began. */
+	/* Our raw time at which the peer's rate began to wander (`restless`).
+	 */
+	int64_t since_ns;
 	double worst_ppb; /* The largest wander since since_ns. */
 	uint64_t steps_told;
 	/* The filter's drift_known before the latest exchange. */
 	bool drift_known;
 	bool doubting;
 	int64_t doubt_since_ns, slowest_ns;
-	/* When a doubt begins, a series of round trips is examined for a sharp
-	 * minimum, floor_ns. */
+	/* When time packets become far slower than TCP, a series of round trips
+	 * is examined. Many round trips near the shortest one, floor_ns, show a
+	 * steady extra delay. */
 	uint32_t sample_left; /* exchanges until the series ends */
 	uint32_t floor_count; /* round trips of the series near floor_ns */
 	int64_t floor_ns;
 };
 
-/* Call after each exchange with the peer `id`. */
+/* Logs when the peer `id` begins or ceases to drift or wander, or when its rate
+ * changes suddenly. Call it after each exchange with that peer. */
 void patterns_watch(struct patterns *patterns, const struct filter *filter,
 		    double drift_limit_ppb, int64_t raw_ns, uint32_t id,
 		    const struct story *to);
 
-/* Call after each exchange, even one that dropped the filter's history.
- * Measures the drift from the proven intervals. A drift beyond rho drops the
- * history again and again, so the filter never learns such a drift. */
+/* Detects an excessive drift from the exchanges' proven intervals, without the
+ * filter's estimate. A very large drift makes the filter drop its history again
+ * and again, so the filter never learns that drift. Call it after each
+ * exchange, even one that dropped the history. */
 void patterns_watch_proofs(struct patterns *patterns,
 			   const struct filter *filter, double drift_limit_ppb,
 			   uint32_t id, const struct story *to);
@@ -62,8 +67,9 @@ void patterns_watch_proofs(struct patterns *patterns,
 double patterns_drift_ppb(const struct patterns *patterns,
 			  const struct filter *filter);
 
-/* Call after each exchange. `doubtful` says whether the path is in doubt,
- * delay_ns is the exchange's round trip, and tcp_rtt_ns is TCP's least round
+/* Logs when a steady extra delay of time packets begins or ends. Call it after
+ * each exchange. `doubtful` means that time packets are far slower than TCP.
+ * delay_ns is the exchange's round trip, and tcp_rtt_ns is TCP's shortest round
  * trip. */
 void patterns_watch_path(struct patterns *patterns, bool doubtful,
 			 int64_t delay_ns, int64_t tcp_rtt_ns, int64_t raw_ns,

@@ -1,4 +1,5 @@
-/* Exchanges of one peer, and its claim about the timeline. */
+/* Processes the exchanges with one peer, and derives the interval in which that
+ * peer says the time lies (its claim). */
 #include "timesyncd/core/peer.h"
 
 #include <math.h>
@@ -7,9 +8,11 @@
 #include "timesyncd/core/refclock.h"
 #include "timesyncd/core/reference.h"
 
-/* A peer's published clock that is older than this (13 days) makes no claim. */
+/* A peer's published clock is ignored if it is older than this (13 days). */
 #define CLOCK_AGE_MAX_NS (INT64_C(1) << 50)
-/* Contradictions within this time are taken to have the same cause. */
+/* After a peer's answer has contradicted its earlier ones,
+ * peer_just_contradicted() is true for this long. Contradictions within this
+ * time are taken to have the same cause. */
 #define SAME_CAUSE_NS (5 * NS_PER_SEC)
 
 void peer_init(struct peer *peer, uint32_t id, uint32_t history_size,
@@ -42,8 +45,9 @@ static bool is_usable(const struct timesync_clock *clock, int64_t raw_ns)
 	       raw_ns < clock->void_after_ns;
 }
 
-/* Rejects values that no honest clock has, because they could overflow the sums
- * below. A reference's bound is already limited by the code that reads it. */
+/* Returns false if the peer's clock has values that no honest clock has, and
+ * that could overflow our sums. A reference's bound is not checked here,
+ * because the code that reads the reference limits it. */
 static bool is_in_range(const struct peer *peer, int64_t raw_ns)
 {
 	const struct timesync_clock *clock = &peer->clock;
@@ -59,8 +63,8 @@ static bool is_in_range(const struct peer *peer, int64_t raw_ns)
 }
 
 /* Returns the interval for the offset of the peer's published clock at T4. T4
- * is at most elapsed_ns after T3. In that time the line moves by its drift, and
- * the bound grows. */
+ * is at most elapsed_ns after T3. In that time the offset changes by the
+ * clock's drift, and the bound grows. */
 static struct interval clock_at_t4(const struct timesync_clock *clock,
 				   int64_t t3_ns, int64_t elapsed_ns)
 {
@@ -73,9 +77,9 @@ static struct interval clock_at_t4(const struct timesync_clock *clock,
 	int64_t half_ns =
 		clock->bound_ns + units_scale_ppb(age_ns, clock->growth_ppb);
 
-	/* A carrier's clock is exact, and needs no margin. For other clocks,
-	 * twice the elapsed time allows for a peer's raw clock that runs faster
-	 * than ours. */
+	/* The clock that defines the timeline has no drift and no growth, and
+	 * needs no margin. For other clocks, twice the elapsed time allows for
+	 * a peer's raw clock that runs faster than ours. */
 	if (pace_ppb != 0)
 		half_ns += units_scale_ppb(2 * elapsed_ns, pace_ppb) + 3;
 	return (struct interval){ middle_ns - half_ns, middle_ns + half_ns };
@@ -146,11 +150,14 @@ static void note_tcp(struct peer *peer,
 }
 
 /* Returns true if an exchange that is no slower than usual may move the
- * estimate. An exchange that is far slower than TCP ("in doubt") may do so only
- * if nothing better is known. The estimate from before the doubt is better
- * until its sigma exceeds the doubt. The estimate restarts when the doubt
- * begins or ends, because a line through both kinds of exchanges would show the
- * delay as a drift. */
+ * estimate of the peer's clock.
+ *
+ * If the exchange is far slower than TCP, somebody may be delaying time
+ * packets; doubt_ns is the error that this could cause. Such an exchange is not
+ * used while the estimate from earlier exchanges has a smaller sigma than
+ * doubt_ns. The estimate restarts at each change between normal and delayed
+ * exchanges, because a fit through both kinds would show the delay as a drift.
+ */
 static bool trusts_path(struct peer *peer, int64_t delay_ns, int64_t raw_ns)
 {
 	const struct corridor *corridor = &peer->filter.corridor;
@@ -164,14 +171,14 @@ static bool trusts_path(struct peer *peer, int64_t delay_ns, int64_t raw_ns)
 		return false;
 	if ((doubt_ns != 0) != (peer->doubt_ns != 0))
 		filter_estimate_anew(&peer->filter);
-	/* Take the doubt from the fastest recent exchange. Any further delay is
-	 * a queue. */
+	/* Compute the possible error from the fastest recent exchange. Any
+	 * delay beyond that exchange's is ordinary queueing. */
 	peer->doubt_ns = doubt_ns != 0 && usual_ns != 0 ? usual_ns : doubt_ns;
 	return true;
 }
 
-/* Returns the limits for one exchange with this peer. Their rho covers every
- * rate that the peer's clock may have now. */
+/* Returns `limits`, with rho_ppb set to the largest difference that the rates
+ * of the peer's clock and ours may have now. */
 static struct exchange_limits limits_for(const struct peer *peer,
 					 const struct exchange_limits *limits)
 {
@@ -190,16 +197,18 @@ static enum rfs_err measure_within(const struct exchange_limits *limits,
 		exchange_measure(limits, exchange->t1_ns, exchange->t2_ns,
 				 exchange->t3_ns, exchange->t4_ns, sample);
 
-	/* A reference clock was read up to half of the "round trip" earlier. */
+	/* For a reference clock, the "round trip" stands for the error of the
+	 * reading. The reading may be older by half of that time, so allow for
+	 * the drift since. */
 	if (err == RFS_ERR_OK && refclock_is_id(exchange->peer))
 		sample->proven.low_ns -=
 			units_scale_ppb(sample->delay_ns / 2, limits->rho_ppb);
 	return err;
 }
 
-/* Computes the sample with the peer's measured rate. If the result contradicts
- * the earlier samples, that rate no longer applies, and the widest rate is
- * used. */
+/* Computes *sample from the exchange, assuming the peer's measured rate. If the
+ * result contradicts the earlier samples, that rate no longer applies. The
+ * sample is then computed again, allowing any rate that a clock can have. */
 static enum rfs_err measure(const struct peer *peer,
 			    const struct timesync_exchange *exchange,
 			    const struct exchange_limits *limits,
@@ -330,8 +339,8 @@ enum peer_verdict peer_take_served(struct peer *peer,
 
 bool peer_bears_witness(const struct peer *peer, uint64_t epoch, int64_t raw_ns)
 {
-	/* The age matters for a peer that max_peers leaves out: it is not
-	 * asked, so it never becomes unreachable. */
+	/* Check the age of the last answer too. A peer beyond the limit
+	 * max_peers is not asked, so it never counts as unreachable. */
 	return peer->claim.valid && peer->claim.epoch == epoch &&
 	       schedule_is_reachable(&peer->schedule) &&
 	       raw_ns - peer->heard_ns <= peer->schedule.patience_ns;
@@ -340,7 +349,8 @@ bool peer_bears_witness(const struct peer *peer, uint64_t epoch, int64_t raw_ns)
 int64_t peer_target_at(const struct peer *peer, int64_t raw_ns)
 {
 	int64_t since_ns = raw_ns - peer->heard_ns;
-	/* The peer's line runs on its own raw clock. */
+	/* The age of the peer's published clock, converted to the peer's own
+	 * raw time. */
 	int64_t age_ns =
 		peer->heard_raw_ns - peer->clock.asof_ns + since_ns +
 		units_scale_ppb(since_ns,

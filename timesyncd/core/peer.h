@@ -32,14 +32,16 @@
 struct peer_claim {
 	bool valid;
 	uint64_t epoch;
-	/* The peer carries the epoch, so its own clock has no error. */
+	/* True if the peer's raw clock defines the epoch's timeline, so that
+	 * the peer's time has no error. */
 	bool exact;
 	struct bound_witness witness;
 };
 
 struct peer {
 	uint32_t id;
-	/* server_boot of the peer's last answer; 0 before the first answer. */
+	/* Identifies the run of the peer's raw clock, as of its last answer; 0
+	 * before the first answer. */
 	uint64_t boot;
 	struct filter filter;
 	struct guard_path path;
@@ -47,7 +49,7 @@ struct peer {
 	/* For a public server, this decides when to ask, in place of
 	 * `schedule`. */
 	struct polling_server polling;
-	/* The number of requests in a row that brought no claim. */
+	/* The number of requests in a row that brought no usable time. */
 	uint32_t misses;
 	/* Our raw time at which the first of those requests was sent. */
 	int64_t missed_ns;
@@ -62,7 +64,8 @@ struct peer {
 	/* Our raw time at which an exchange last contradicted the earlier ones;
 	 * 0 if none has. */
 	int64_t contradicted_ns;
-	/* How often the peer's clock breaks, as seen from here. */
+	/* How often the peer's clock has jumped or restarted, as seen from
+	 * here. */
 	struct relapse relapse;
 	struct patterns patterns;
 	/* The peer is among those that are asked at present (asking.h). */
@@ -74,13 +77,14 @@ struct peer {
 	/* Our raw time at which this reference was last outvoted; 0 while it
 	 * counts. */
 	int64_t outvoted_ns;
-	/* Static text that says why the peer does not count. */
+	/* Static text that says why the peer's time is not used. */
 	const char *why;
 	/* Why the peer's last answer was rejected; NULL if it was not. */
 	const char *refusal;
 	const char *told_refusal; /* The last refusal that was logged. */
 	uint64_t rejected, contradictions;
-	/* Counts the exchanges for which a better T3 arrived later. */
+	/* Counts the exchanges for which the peer later sent a more exact time
+	 * of its answer's departure (T3). */
 	uint64_t refined;
 	/* Counts the exchanges that the peer began and then reported to us. */
 	uint64_t served;
@@ -88,14 +92,15 @@ struct peer {
 	 * estimate. */
 	uint64_t withheld;
 	int64_t delay_ns;   /* round trip of the last answer */
-	/* server_hears of the last answer, which holds the peer's stance on the
-	 * date (standing.h). */
+	/* The bits server_hears of the last answer. They include whether the
+	 * peer's wall clock agrees with the cluster's date (standing.h). */
 	uint32_t stance;
 	/* The part of delay_ns that is due to the server's precision. */
 	int64_t coarse_ns;
 	/* TCP's least round trip at the last answer; 0 if it is unknown. */
 	int64_t tcp_rtt_ns;
-	/* How far an attacker's delay may have moved the estimate (guard.h). */
+	/* How far the estimate may be off if an attacker delays only the time
+	 * packets; 0 if there is no sign of that (guard.h). */
 	int64_t doubt_ns;
 	/* Whether the path is in doubt, because time packets are far slower
 	 * than TCP. */
@@ -107,17 +112,20 @@ struct peer {
 void peer_init(struct peer *peer, uint32_t id, uint32_t history_size,
 	       int32_t drift_ppb, int64_t raw_ns);
 
-/* Drops all measurements of the peer. Call it when our own raw clock broke. */
+/* Drops all measurements of the peer. Call it when our own raw clock has
+ * jumped. */
 void peer_forget(struct peer *peer);
 
 enum peer_verdict {
-	PEER_REFUSED,	   /* counted and dropped */
+	/* The exchange is invalid or unusable, and was dropped. */
+	PEER_REFUSED,
 	PEER_TAKEN,
 	/* Taken. The peer has restarted or was disrupted, so earlier samples
 	 * were dropped. */
 	PEER_RESTARTED,
 	/* Taken, but it contradicts the earlier samples, which were dropped.
-	 * *held is their interval, and *met is that of the new sample. */
+	 * The output *held is the offset interval of those samples, and *met is
+	 * that of the new sample. */
 	PEER_CONTRADICTED,
 };
 
@@ -128,9 +136,10 @@ enum peer_verdict peer_take(struct peer *peer,
 			    int64_t trust_since_ns, int64_t raw_ns,
 			    struct interval *held, struct interval *met);
 
-/* Takes the last exchange again, with a later and more exact T3. That narrows
- * the claim and improves the estimate. Returns PEER_REFUSED for any other
- * exchange, and otherwise PEER_TAKEN or PEER_CONTRADICTED. */
+/* Takes the last exchange again, with a later and more exact departure time of
+ * the answer (T3). That narrows the peer's interval and improves the estimate.
+ * Returns PEER_REFUSED for any other exchange, and otherwise PEER_TAKEN or
+ * PEER_CONTRADICTED. */
 enum peer_verdict peer_refine(struct peer *peer,
 			      const struct timesync_exchange *exchange,
 			      const struct exchange_limits *limits,
@@ -150,7 +159,8 @@ enum peer_verdict peer_take_served(struct peer *peer,
 /* Returns true if an exchange of the last few seconds was PEER_CONTRADICTED. */
 bool peer_just_contradicted(const struct peer *peer, int64_t raw_ns);
 
-/* Returns true if the peer has a claim about this epoch, and still answers. */
+/* Returns true if the peer's last answer gave a usable time in this epoch, and
+ * the peer still answers. */
 bool peer_bears_witness(const struct peer *peer, uint64_t epoch,
 			int64_t raw_ns);
 
@@ -159,8 +169,9 @@ bool peer_bears_witness(const struct peer *peer, uint64_t epoch,
 int64_t peer_target_at(const struct peer *peer, int64_t raw_ns);
 double peer_target_drift_ppb(const struct peer *peer);
 
-/* Return one sigma of peer_target_at(). The first function counts only noise.
- * The second adds the doubt about the path, doubt_ns. */
+/* Return the standard deviation of peer_target_at(). The first function counts
+ * only noise. The second also counts peer->doubt_ns, the error that a
+ * deliberate delay of time packets may have caused. */
 double peer_target_sigma_ns(const struct peer *peer, int64_t raw_ns);
 double peer_target_doubt_ns(const struct peer *peer, int64_t raw_ns);
 

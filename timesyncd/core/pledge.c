@@ -1,5 +1,7 @@
-/* Makes pledges, converts those of other nodes to our raw clock, and finds the
- * majority's interval. */
+/* A pledge is a node's statement that a clock of its own will stay between a
+ * lower and an upper line for some seconds. This file makes our pledges,
+ * converts those of other nodes to our raw clock, and finds the interval that
+ * covers a majority of them. */
 #include "timesyncd/core/pledge.h"
 
 #include <sys/param.h>
@@ -8,14 +10,16 @@
 #include "timesyncd/core/state.h"
 #include "timesyncd/core/wallbound.h"
 
-/* The two lines diverge from the wall clock's likely rate by this much. A wall
- * clock that stays between them widens no interval. */
+/* The lower and the upper limit that a node announces for its clock (its
+ * pledge) diverge from the wall clock's likely rate by this much. While the
+ * wall clock stays between the limits, it does not widen any interval. */
 #define SPREAD_PPB 250000
-/* How long a client may believe a segment. It counts WALLBOUND_LIFE_NS on a
- * clock that may be 10 % slow. */
+/* How long a ClockBound client may keep using a bound that we wrote. The client
+ * counts WALLBOUND_LIFE_NS on a clock that may be 10 % slow. */
 #define BELIEVED_NS (WALLBOUND_LIFE_NS + WALLBOUND_LIFE_NS / 8)
-/* Valid times end in 2096. A line at plus or minus OPEN_NS sets no limit. These
- * values keep sums from overflowing. */
+/* Valid times end at TIME_MAX_NS, in 2096. An offset of plus or minus OPEN_NS
+ * stands for "no limit". Values from other nodes must be below TOLD_MAX_NS.
+ * These limits keep sums from overflowing. */
 #define TIME_MAX_NS (4000000000 * NS_PER_SEC)
 #define OPEN_NS	    (5000000000 * NS_PER_SEC)
 #define TOLD_MAX_NS (6000000000 * NS_PER_SEC)
@@ -53,7 +57,9 @@ static uint32_t majority(const struct timesync *timeline)
 	return nodes / 2 + 1;
 }
 
-/* Lists the pledges of present members that last beyond raw_ns. */
+/* Fills `list` with the pledges (announced limits of a node's clock) that are
+ * valid beyond raw_ns: `own`, and those of the present peers. Returns their
+ * number. */
 static uint32_t list_lasting(const struct pledges *pledges,
 			     const struct pledge *own,
 			     const struct timesync *timeline, int64_t raw_ns,
@@ -133,8 +139,10 @@ static int64_t floor_at(const struct pledges *pledges, int64_t raw_ns)
 {
 	int64_t floor_ns = pledges->floor_ns;
 
-	/* Use dropped_ns only once those pledges have ended. Before that, it
-	 * would widen the intervals of all nodes by seconds. */
+	/* dropped_ns is the highest time that our pledges from before a
+	 * disruption can reach. Use it only after those pledges have expired.
+	 * If it were used earlier, it would widen the intervals of all nodes by
+	 * seconds. */
 	if (raw_ns - PLEDGE_LIFE_NS >= pledges->started_raw_ns)
 		floor_ns = MAX(floor_ns, pledges->dropped_ns);
 	for (uint32_t i = 0; i < PLEDGE_KEPT; i++) {
@@ -153,7 +161,7 @@ void pledge_restart(struct pledges *pledges, int64_t raw_ns)
 				    .dropped_ns = floor_at(pledges, INT64_MAX)};
 }
 
-/* Widens `next` until it meets `old` at raw_ns. */
+/* Widens `next` until its range of times touches that of `old` at raw_ns. */
 static void meet(struct pledge *next, const struct pledge *old, int64_t raw_ns)
 {
 	if (low_at(next, raw_ns) > high_at(old, raw_ns))
@@ -164,9 +172,10 @@ static void meet(struct pledge *next, const struct pledge *old, int64_t raw_ns)
 			low_at(old, raw_ns) - high_at(next, raw_ns);
 }
 
-/* Returns the time that a majority of the wall clocks has reached. A restart
- * may have forgotten pledges of this node. The result is negative until a
- * majority has been heard after the end of those pledges. */
+/* Returns the latest time that a majority of the nodes' wall clocks has
+ * reached. A restart may have forgotten pledges of this node that are still in
+ * force. So only reports from PLEDGE_LIFE_NS after the restart count. The
+ * result is negative until a majority has sent such reports. */
 static int64_t most_walls_ns(const struct pledges *pledges,
 			     const struct pledge *next,
 			     const struct timesync *timeline)
@@ -203,8 +212,9 @@ void pledge_renew(struct pledges *pledges, const struct timesync *timeline,
 	const int64_t most_ns = most_walls_ns(pledges, &next, timeline);
 
 	pledges->floor_ns = floor_at(pledges, raw_ns);
-	/* The floor never falls, so one wall clock that is ahead must not raise
-	 * it. */
+	/* Cap the lower limit at the time that most wall clocks have reached. A
+	 * lower limit raises floor_ns on all nodes for ever, so one wall clock
+	 * that is ahead must not set it. */
 	if (most_ns >= 0) {
 		next.offset.low_ns = MIN(wall_ns, most_ns) - raw_ns;
 		next.offset.high_ns = MAX(wall_ns, pledges->floor_ns) - raw_ns;
@@ -223,8 +233,8 @@ void pledge_renew(struct pledges *pledges, const struct timesync *timeline,
 
 /* -- exchanges ------------------------------------------------------------- */
 
-/* The image has these values as i64, and then the two rates as i32. All are
- * little-endian. */
+/* A pledge on the wire has these values as i64, and then its two rates as i32.
+ * All are little-endian. */
 enum {
 	TOLD_LOW,
 	TOLD_HIGH,
@@ -279,7 +289,9 @@ static bool decode(struct bytes image, int64_t told[TOLD_COUNT],
 	       rate_reach_ppb(*rate, 0) <= RATE_PAIR_MAX_PPB;
 }
 
-/* A sample that contradicts the last one begins a new measurement. */
+/* Adds the sample, and returns the possible rates of the other node's raw clock
+ * against ours. A sample that contradicts the previous one restarts the
+ * measurement. */
 static struct rate_range measure_rate(struct pledge_gauge *gauge,
 				      const struct exchange_sample *sample,
 				      int64_t rho_ppb)
@@ -336,7 +348,9 @@ void pledge_hear(struct pledges *pledges, const struct timesync *timeline,
 		.rate = rate_join(raw_rate, rate),
 		.wall_offset_ns = told[TOLD_WALL] - t1_ns,
 	};
-	/* The upper line counts from T1, and the lower one from T4. */
+	/* To be safe, the upper limit grows from the sending of our question
+	 * (T1), and the lower limit only from the arrival of the answer (T4).
+	 */
 	heard->offset.low_ns = told[TOLD_LOW] - low_at(heard, t4_ns);
 	heard->offset = interval_widen(heard->offset, 2 * limits.precision_ns);
 	pledges->floor_ns = MAX(pledges->floor_ns, told[TOLD_FLOOR]);

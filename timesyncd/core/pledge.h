@@ -24,21 +24,24 @@
 #define PLEDGE_KEPT	64
 #define PLEDGE_BYTES	72u
 
-/* Instants, offsets and rates refer to this host's raw clock. */
+/* A node's statement that, until until_ns, a rising clock of its own stays
+ * between two lines. The lines begin at the two ends of `offset`, and have the
+ * two rates of `rate`. Instants, offsets and rates refer to this host's raw
+ * clock. */
 struct pledge {
 	/* The id of the node that made the pledge; 0 in our own pledges. */
 	uint32_t node;
 	int64_t asof_ns, until_ns;
 	struct interval offset;
 	struct rate_range rate;
-	/* The offset of that node's wall clock. It is not part of the
-	 * guarantee. */
+	/* That node's wall clock minus our raw clock. It is only a hint: the
+	 * pledge says nothing binding about it. */
 	int64_t wall_offset_ns;
 };
 
-/* Measures the rate of another node's raw clock. The timeline's instance may
- * not know that rate for a minute after the node's start, because a carrier
- * asks rarely. */
+/* Measures the rate of another node's raw clock against ours. The clock core
+ * measures that rate too, but may need a minute after the node's start, because
+ * the leader polls its peers rarely. */
 struct pledge_gauge {
 	/* That node's pledges.started_raw_ns. A change restarts the
 	 * measurement. */
@@ -50,11 +53,11 @@ struct pledge_gauge {
 /* To initialise it, set all to zero and call pledge_restart(). */
 struct pledges {
 	int64_t started_raw_ns;
-	/* The floor: the highest time that any node's lower line is known to
-	 * have reached. */
+	/* The highest time that the lower limit of any node's pledge is known
+	 * to have reached. Our new upper limits begin no lower than this. */
 	int64_t floor_ns;
-	/* The highest time that our lower lines from before a disruption can
-	 * reach. */
+	/* The highest time that the lower limits of our pledges from before a
+	 * disruption can reach. Those pledges themselves were dropped. */
 	int64_t dropped_ns;
 	struct pledge own[PLEDGE_KEPT];
 	uint32_t newest;
@@ -65,26 +68,30 @@ struct pledges {
 /* Call it at the start, and after each disruption of the raw clock. */
 void pledge_restart(struct pledges *pledges, int64_t raw_ns);
 
-/* Call it every PLEDGE_EVERY_NS, and then ask all nodes. rate_ppb is the likely
- * rate of the wall clock. A wrong time or rate only widens intervals. */
+/* Makes this node's next pledge: the limits within which its clock will stay.
+ * Call it every PLEDGE_EVERY_NS, and then ask all nodes for their pledges.
+ * rate_ppb is the likely rate of the wall clock. A wrong time or rate only
+ * widens intervals. */
 void pledge_renew(struct pledges *pledges, const struct timesync *timeline,
 		  int64_t raw_ns, int64_t wall_ns, int64_t rate_ppb);
 
-/* Writes the answer to a question that had arrived by t2_ns. The answer must
- * leave after t3_ns. Returns false if this node has no valid pledge. */
+/* Encodes this node's newest pledge into `image`, as the answer to a question
+ * that had arrived by t2_ns. The answer must leave after t3_ns. Returns false
+ * if this node has no valid pledge. */
 bool pledge_tell(const struct pledges *pledges, int64_t t2_ns, int64_t t3_ns,
 		 uint8_t image[PLEDGE_BYTES]);
 
-/* Takes the answer of `node`. The question left after t1_ns, and the answer had
- * arrived by t4_ns. A malformed image is dropped. Later releases may append to
- * the image. */
+/* Records the pledge of `node`, which pledge_tell() there has encoded into
+ * `image`. Our question left after t1_ns, and the answer had arrived by t4_ns.
+ * A malformed image is dropped. Later releases may append to the image. */
 void pledge_hear(struct pledges *pledges, const struct timesync *timeline,
 		 uint32_t node, int64_t t1_ns, int64_t t4_ns,
 		 struct bytes image);
 
-/* Returns the clock whose interval covers a majority's pledges, from raw_ns on.
- * It holds for as long as ClockBound's client believes a segment. Its quality
- * is UNSYNCED if no majority has pledged for that long. */
+/* Returns a clock whose interval contains the limits that a majority of the
+ * nodes has pledged for their clocks. The clock is valid from raw_ns on, for as
+ * long as a ClockBound client may use one bound (about 5 s). Its quality is
+ * UNSYNCED if no majority has pledged for that long. */
 struct timesync_clock pledge_clock(const struct pledges *pledges,
 				   const struct timesync *timeline,
 				   int64_t raw_ns);

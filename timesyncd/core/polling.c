@@ -9,19 +9,21 @@
 #include "timesyncd/core/reference.h"
 #include "timesyncd/core/state.h"
 
-/* The interval is at most the time since the first round, divided by this. */
+/* The interval between rounds of requests is at most the time since the first
+ * round, divided by this. So the interval grows gradually. */
 #define GROWTH_PARTS 8
-/* Rounds are timed so that this many answers, of all servers together, fall
- * within ensemble_memory_s(). */
+/* Rounds of requests are timed so that this many answers, of all servers
+ * together, arrive before our clock has wandered by as much as the network's
+ * noise (ensemble_memory_s()). */
 #define MEMORY_ANSWERS 4.0
-/* With so little jitter, one round within that time is enough. More would gain
- * only microseconds. */
+/* With less jitter than this, one round of requests within ensemble_memory_s()
+ * is enough. More rounds would gain only microseconds. */
 #define QUIET_JITTER_NS 10000.0
 /* A round is delayed at random by up to the interval divided by this, so that
  * hosts do not stay in step. */
 #define JITTER_PARTS 32
-/* A warning is repeated for this time, which outlasts the timeouts of lost
- * requests. */
+/* After the servers have proved our bound wrong, our requests warn the other
+ * nodes for this long. The time outlasts the timeouts of lost requests. */
 #define WARNING_NS (3 * NS_PER_SEC)
 
 bool polling_is_public_address(const uint8_t *address, size_t bytes)
@@ -61,8 +63,8 @@ static bool another_node_asks(const struct timesync *t)
 	return false;
 }
 
-/* Returns true while a node that has just started still waits to hear whether
- * another node asks. */
+/* Returns true while this node has just started, and still waits to hear
+ * whether another node polls the public servers. */
 static bool awaits_nodes(const struct timesync *t, int64_t raw_ns)
 {
 	if (raw_ns - t->trust_since_ns >= t->config.timeout_ns)
@@ -74,8 +76,9 @@ static bool awaits_nodes(const struct timesync *t, int64_t raw_ns)
 	return false;
 }
 
-/* Stops asking, and drops the servers' last answers. They would age, and keep
- * this node from following the node that asks. */
+/* Stops polling the public servers, and drops their last answers. If those
+ * answers were kept, they would age, and keep this node from following the node
+ * that polls. */
 static void rest(struct timesync *t)
 {
 	t->polling = (struct polling){.resting = true};
@@ -87,8 +90,9 @@ static void rest(struct timesync *t)
 		}
 }
 
-/* A node that takes over also asks the other nodes at once, because several of
- * them may take over at the same time. */
+/* Starts to poll the public servers. A node that takes this over from another
+ * node also asks all nodes at once, because several of them may take over at
+ * the same time. */
 static void begin_asking(struct timesync *t, int64_t raw_ns)
 {
 	bool takes_over = t->polling.resting;
@@ -129,7 +133,9 @@ bool polling_warns(const struct timesync *t, int64_t raw_ns)
 	return raw_ns < t->polling.warns_until_ns;
 }
 
-/* The relay itself may be the broken one, so our own last interval stays. */
+/* The node from which we take UTC (the relay) says that its bound was wrong.
+ * Drop its last answer, and ask it again. Our own last interval stays, because
+ * the fault may be in the relay's clock. */
 bool polling_warned_by(struct timesync *t, uint32_t id, int64_t raw_ns)
 {
 	struct peer *relay = state_peer(t, id);
@@ -142,7 +148,8 @@ bool polling_warned_by(struct timesync *t, uint32_t id, int64_t raw_ns)
 	t->refresh_ns = raw_ns;
 	relay->claim.valid = false;
 	schedule_hurry(&relay->schedule, raw_ns);
-	/* A server that this node has never asked may open a dispute too. */
+	/* Mark the public servers that never answered this node as having
+	 * agreed. Only such a source may challenge our bound (dispute.h). */
 	for (uint32_t i = 0; i < t->peer_count; i++)
 		if (t->config.peer_public[i] && t->peers[i].heard_ns == 0)
 			t->peers[i].party.agreed = true;
@@ -151,9 +158,9 @@ bool polling_warned_by(struct timesync *t, uint32_t id, int64_t raw_ns)
 
 /* -- the interval ---------------------------------------------------------- */
 
-/* The longest interval at which the servers that agree keep up with the wander
- * of our clock; no limit if none agrees. Few servers need more rounds for that.
- */
+/* Returns the longest polling interval at which the agreeing public servers can
+ * still track the changes of our clock's rate; INT64_MAX if no server agrees.
+ * The fewer servers there are, the shorter the interval. */
 static int64_t wander_limit_ns(const struct timesync *t)
 {
 	double log_sum = 0, jitter_ns = 0;
@@ -188,8 +195,10 @@ static uint32_t nodes_heard(const struct timesync *t)
 	return count;
 }
 
-/* While the servers give no majority, every node asks them. The interval is
- * then multiplied by the number of nodes. */
+/* Returns the time until the next round of requests to the public servers.
+ * While the servers give no majority, every node asks them. The interval is
+ * then multiplied by the number of nodes, so that the servers' load stays the
+ * same. */
 static int64_t next_interval_ns(struct timesync *t, int64_t raw_ns)
 {
 	int64_t interval_ns = (raw_ns - t->polling.since_ns) / GROWTH_PARTS;

@@ -39,38 +39,44 @@
 #define POLLING_MOST_NS	       (1024 * NS_PER_SEC)
 #define POLLING_START_REQUESTS 7u
 #define POLLING_RESTART_GAP_NS (3600 * NS_PER_SEC)
-/* An answer counts this long, unless requests go unanswered meanwhile. */
+/* A public server's last answer stays valid for this long, unless requests go
+ * unanswered meanwhile. */
 #define POLLING_PATIENCE_NS (2 * POLLING_MOST_NS + 4 * POLLING_LEAST_NS)
 
 struct peer;
 struct timesync;
 
-/* One public server. All zero before its initial burst (its start). */
+/* The polling state of one public server. All zero before the initial burst of
+ * requests. */
 struct polling_server {
-	/* The number of requests sent in the present start. */
+	/* The number of requests sent in the initial burst, or in its latest
+	 * repetition. */
 	uint32_t start_count;
 	/* The number of requests since the server fell silent. */
 	uint32_t silent_count;
-	/* Raw time at which the server last got a new start; 0 if it never
-	 * did. */
+	/* Raw time at which the initial burst was last repeated; 0 if it never
+	 * was. */
 	int64_t restarted_ns;
 	/* The least interval, after a kiss of death RATE; 0 if there was no
 	 * kiss. */
 	int64_t kissed_ns;
-	/* The next request does not wait for the next round. */
+	/* True if the next request is sent as soon as allowed, without waiting
+	 * for the next round of all servers. */
 	bool urgent;
 };
 
 /* All zero at the start. */
 struct polling {
 	bool asking;
-	/* Another node asks. If neither flag is set, this node still waits to
-	 * hear the other nodes. */
+	/* True while another node asks the public servers. If neither `asking`
+	 * nor this is set, this node still waits to hear the other nodes. */
 	bool resting;
-	int64_t since_ns;    /* Raw time at which this node began to ask. */
+	/* Raw time at which this node began to ask the public servers. */
+	int64_t since_ns;
 	int64_t round_ns;    /* Raw time at which the last round began. */
 	int64_t interval_ns; /* The time from round_ns to the next round. */
-	/* Raw time until which our requests warn the other nodes. */
+	/* Raw time until which our requests warn the other nodes that our bound
+	 * was wrong. */
 	int64_t warns_until_ns;
 };
 
@@ -78,32 +84,33 @@ struct polling {
  * 1918, 4193, 6598). The address has 4 or 16 bytes, in network order. */
 bool polling_is_public_address(const uint8_t *address, size_t bytes);
 
-/* Before any request: decides whether this node asks, and begins rounds. */
+/* Decides whether this node or another one asks the public servers, and begins
+ * a round of requests when that is due. Call it before any request is sent. */
 void polling_update(struct timesync *t, int64_t raw_ns);
 
-/* Call when the references have proved our bound wrong. An asking node then
- * warns the other nodes. */
+/* Call when the references have proved our bound wrong. If this node is the one
+ * that asks the public servers, it then warns the other nodes. */
 void polling_note_step(struct timesync *t, int64_t raw_ns);
 
 /* Returns true if requests to nodes must carry the warning that our bound was
  * wrong. */
 bool polling_warns(const struct timesync *t, int64_t raw_ns);
 
-/* Call when a request of node `id` carried that warning. Returns true if a TICK
- * is due at once. */
+/* Call when a request of node `id` warned us that its bound for UTC was wrong.
+ * Returns true if the core must get a TIMESYNC_EV_TICK at once. */
 bool polling_warned_by(struct timesync *t, uint32_t id, int64_t raw_ns);
 
 /* Returns the raw time of the next request to the public server
  * t->peers[index]; INT64_MAX while this node does not ask. */
 int64_t polling_due_ns(const struct timesync *t, uint32_t index);
 
-/* The interval between the rounds of that server. */
+/* Returns the regular interval between requests to the public server `peer`. */
 int64_t polling_interval_ns(const struct timesync *t, const struct peer *peer);
 
 void polling_sent(struct peer *peer);
 
-/* Call when the server's peer_gap_ns changes. A longer gap means that the
- * server sent a kiss of death RATE. */
+/* Call when the least time between requests to the server (peer_gap_ns)
+ * changes. A longer time means that the server sent a kiss of death RATE. */
 void polling_gap_changed(const struct timesync *t, struct peer *peer,
 			 int64_t old_ns, int64_t new_ns);
 

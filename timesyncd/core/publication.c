@@ -1,5 +1,5 @@
-/* Choosing a guide, bending the line, filling in the bound, naming the quality.
- */
+/* Builds the published clock: chooses the peer to follow, steers towards that
+ * peer's time, and sets the error bound and the quality. */
 #include "timesyncd/core/publication.h"
 
 #include <inttypes.h>
@@ -12,22 +12,24 @@
 #include "timesyncd/core/sigma.h"
 #include "timesyncd/core/vote.h"
 
-/* Two estimates that are more sigmas apart than this do not measure the same
- * thing. */
+/* Two estimates that differ by more than this many standard deviations are not
+ * combined, because noise does not explain the difference. */
 #define AGREE_SIGMAS 3.0
 /* The least sigma of an estimate. Stamps are no more exact, whatever a fit
  * claims. */
 #define SIGMA_LEAST_NS 50.0
-/* A reference is typically off by this fraction of its proven error, because of
- * an asymmetric path and its own sources. No exchange shows that bias. */
+/* A reference is typically off by this fraction of its proven error, because
+ * its path is asymmetric and its own sources err. No exchange can measure that
+ * bias. */
 #define BIAS_OF_DISTANCE 0.1
-/* A round of public servers moves the estimate by up to CALM_SIGMAS sigmas of
- * its prediction. The line follows such a move slowly, within the fraction
- * CALM_OF_MEMORY of ensemble_memory_s(). */
+/* New answers of public servers move the estimate by up to CALM_SIGMAS standard
+ * deviations through noise alone. The published clock follows so small a move
+ * slowly, within the fraction CALM_OF_MEMORY of ensemble_memory_s(). */
 #define CALM_SIGMAS    4.0
 #define CALM_OF_MEMORY 0.125
 
-/* A node that states no stratum is assumed to measure the carrier directly. */
+/* Returns the peer's stratum. A node that states none is assumed to measure the
+ * leader directly, which is stratum 2. */
 static uint32_t stratum_of(const struct peer *peer)
 {
 	if (reference_is_id(peer->id))
@@ -44,8 +46,9 @@ static bool is_better_guide(const struct peer *a, struct interval claim_a,
 	       claim_b.high_ns - claim_b.low_ns;
 }
 
-/* Returns true if the peer can be the guide while our path to the leader is in
- * doubt. The peer must measure the leader directly. */
+/* Returns true if our clock may follow this peer in place of the leader, while
+ * time packets to the leader are suspiciously slow. The peer must measure the
+ * leader directly, and our path to the peer must not be suspicious too. */
 static bool may_stand_in(const struct peer *peer)
 {
 	return !peer->way.on && peer->clock.stratum == 2 &&
@@ -84,11 +87,12 @@ static struct estimate estimate_by(const struct peer *peer, int64_t raw_ns)
 	};
 }
 
-/* Returns the estimate through a peer other than the guide. The peer's line
- * bends every second, so it is used only as of its last answer, and continued
- * with the guide's drift. The peer's own measurement adds an error, which is
- * assumed to be like that of our measurement of the guide. A doubt about our
- * path to the guide does not apply to the peer's path. */
+/* Returns the estimate of the time through `peer`, which is not the peer that
+ * we mainly follow (`guide`). The peer changes its drift every second. So its
+ * time is taken as of its last answer, and continued with the guide's drift.
+ * The peer's own measurement adds an error, which is assumed to be like the
+ * noise of our measurement of the guide. A suspected delay on our path to the
+ * guide is not added, because the peer has its own path. */
 static struct estimate estimate_beside(const struct peer *peer, int64_t raw_ns,
 				       const struct peer *guide)
 {
@@ -149,8 +153,9 @@ static struct estimate estimate_with_bias(const struct peer *peer,
 	return estimate;
 }
 
-/* All references that agree measure UTC directly, so they count alike. The
- * result does not jump when another of them becomes the guide. */
+/* Returns the combined estimate of all external references that agree. They all
+ * measure UTC directly, so `guide`, the best of them, gets no extra weight. The
+ * result therefore does not jump when another reference becomes the best. */
 static struct estimate estimate_of_references(const struct timesync *t,
 					      int64_t raw_ns,
 					      const struct peer *guide)
@@ -166,21 +171,24 @@ static struct estimate estimate_of_references(const struct timesync *t,
 			all[count++] = estimate_with_bias(&t->peers[i], raw_ns);
 	combined = publication_combine(all, count);
 	combined.sigma_ns = peer_target_doubt_ns(guide, raw_ns);
-	/* The smoother's estimate has little noise, so slew to it fast. A slow
-	 * slew would only add lag. */
+	/* A smoothed estimate, as from a reference clock, has little noise. A
+	 * sigma of 0 makes the clock slew to it fast; a slow slew would only
+	 * add lag. */
 	if (filter_is_smoothed(&guide->filter))
 		combined.sigma_ns = 0;
 	return combined;
 }
 
-/* The guide's estimate, combined with those of the others that agree. */
+/* Returns the estimate of `guide`, the peer that we mainly follow, combined
+ * with those of the other peers that agree. */
 static struct estimate estimate_around(const struct timesync *t, int64_t raw_ns,
 				       const struct peer *guide)
 {
 	struct estimate all[TIMESYNC_PEERS_MAX] = {estimate_by(guide, raw_ns)};
-	/* If the guide is the carrier, use the peers that measure the carrier
-	 * directly. Otherwise use no peer of a higher stratum than the guide,
-	 * because that peer might follow us. */
+	/* The highest stratum of the peers to combine. If `guide` is the leader
+	 * (stratum 1), use the peers that measure it directly. Otherwise use no
+	 * peer of a higher stratum than `guide`, because that peer might follow
+	 * us. */
 	uint32_t strata = stratum_of(guide) > 2 ? stratum_of(guide) : 2;
 	uint32_t count = 1;
 
@@ -290,8 +298,10 @@ static void tell_budget(struct timesync *t, uint64_t held_back)
 					"max_correction again");
 }
 
-/* A server that is asked often has more points than the ensemble stores. So its
- * own corridor is more accurate, but only while the route stays. */
+/* Returns true if this server's estimate should come from the joint fit of
+ * several servers (ensemble.h). That holds for a public server, and for a
+ * server whose route has changed. Other servers are asked often, so their own
+ * filter has more points and is more accurate. */
 static bool needs_ensemble(const struct timesync *t, uint32_t index)
 {
 	const struct ensemble_member *member = &t->peers[index].filter.member;
@@ -300,9 +310,9 @@ static bool needs_ensemble(const struct timesync *t, uint32_t index)
 	       (t->config.peer_public[index] || ensemble_has_detour(member));
 }
 
-/* Fits the ensemble of the servers that agree, once in a round. Private servers
- * have no common rounds. For them, a round is as many answers as the ensemble
- * has members. */
+/* Renews the joint estimate (ensemble.h) of the servers that agree, once in
+ * each round of requests. Private servers have no common rounds. For them, a
+ * round is as many answers as there are servers in the fit. */
 static void fit_servers(struct timesync *t)
 {
 	struct ensemble_member *members[ENSEMBLE_MEMBERS];
@@ -336,10 +346,10 @@ static void fit_servers(struct timesync *t)
 			     AGREE_SIGMAS * guess->drift_sigma_ppb);
 }
 
-/* Makes the line follow a public server's small moves slowly. A fast slew after
- * each round would be noise in the rate of every host. The slew pauses when an
- * answer is missing: other nodes take the slew for a part of the rate, and
- * would keep it through a holdover. */
+/* Makes the published clock follow a public server's small moves slowly. A fast
+ * slew after each answer would add noise to the rate of every host. The slew
+ * pauses when an answer is missing. Other nodes cannot tell the slew from the
+ * rate, and would otherwise keep slewing through a holdover. */
 static void calm_line(struct timesync *t, const struct peer *guide)
 {
 	const struct ensemble_member *member = &guide->filter.member;
@@ -356,10 +366,10 @@ static void calm_line(struct timesync *t, const struct peer *guide)
 			guide->misses > 0 ? INFINITY : calm_s);
 }
 
-/* Returns the interval that contains the clocks of the guide and of all
- * agreeing sources that are at least as near to UTC. Unlike the proven
- * interval, it leaves out the sources' own bounds. A line outside this interval
- * certainly differs from all those clocks, even if somebody delays packets. */
+/* Returns the interval that contains the clocks of all agreeing sources whose
+ * stratum is no higher than that of `guide`. Unlike the proven interval, it
+ * leaves out the sources' own bounds. A time outside this interval certainly
+ * differs from all those clocks, even if somebody delays packets. */
 static struct interval span_of_sources(const struct timesync *t, int64_t raw_ns,
 				       const struct peer *guide)
 {
@@ -383,9 +393,9 @@ static struct interval span_of_sources(const struct timesync *t, int64_t raw_ns,
 	return span;
 }
 
-/* Bends the line towards the estimate of `guide` and the peers that agree, but
- * never towards a value that is proven wrong. Without a guide, the line keeps
- * its drift. */
+/* Steers the published clock towards the estimate of `guide` and the peers that
+ * agree, but never towards a value outside the proven interval. If `guide` is
+ * NULL, the clock keeps its drift. */
 static void steer(struct timesync *t, int64_t raw_ns, const struct peer *guide)
 {
 	struct discipline *d = &t->discipline;
@@ -425,10 +435,10 @@ static void steer(struct timesync *t, int64_t raw_ns, const struct peer *guide)
 	bound_fill(&t->clock, &covered, t->rate);
 }
 
-/* Counts the peers that answer, but have no claim because their own clocks
- * broke too. They must not count against us. Otherwise a majority whose clocks
- * break together, such as virtual machines on a paused host, would wait for one
- * another for ever. */
+/* Counts the peers that answer, but give no usable time because their own
+ * clocks are disrupted too. The caller counts them as agreeing. Otherwise a
+ * majority whose clocks jump together, such as virtual machines on a paused
+ * host, would wait for one another for ever. */
 static uint32_t abstaining(const struct timesync *t)
 {
 	uint32_t count = 0;
@@ -456,7 +466,9 @@ void publication_measured(struct timesync *t, int64_t raw_ns,
 			  const struct peer *guide, uint32_t sources,
 			  const char *why_not_synced)
 {
-	/* Nodes without references would steer each other away in a circle. */
+	/* While no reference backs UTC, keep the rate and follow no peer. If
+	 * the nodes followed each other in a circle, they would drift away
+	 * together. */
 	bool coasts =
 		state_keeps_utc(t) && !t->utc.backed && t->discipline.started;
 

@@ -1,4 +1,5 @@
-/* Medians of how far points lie from the line through their neighbours. */
+/* Estimates the mean queueing delay of each direction, from how far each
+ * measured point lies from the line through its two neighbours. */
 #include "timesyncd/core/queues.h"
 
 #include <math.h>
@@ -7,19 +8,23 @@
 
 #include "common/check.h"
 
-/* The median of that distance, as a multiple of the mean of an exponential
- * queue. */
+/* A point's distance from the line through its two neighbours is its "bend".
+ * With exponential queueing delays, the median bend is this multiple of the
+ * mean delay. */
 #define MEDIAN_BEND 0.67
-/* Fewer distances say too little about a queue. */
+/* The two directions' queues are compared only after this many bends were
+ * measured. */
 #define BENDS_LEAST 8u
-/* For two equal queues with n distances each, the logarithm of the ratio of
- * their medians has a sigma of about 2.5 / sqrt(n). This value, divided by
- * sqrt(n), is four sigmas. */
+/* The two directions' queues count as different if the logarithm of their ratio
+ * exceeds this value divided by sqrt(n), where n is the number of bends. That
+ * is four sigmas: for equal queues, the logarithm has a sigma of about 2.5 /
+ * sqrt(n). */
 #define BEYOND_CHANCE 10.0
-/* A smaller median shows only the noise of the stamps. */
+/* The least mean queue that is reported. A smaller value would show only the
+ * noise of the timestamps. */
 #define QUEUE_LEAST_NS 500.0
 
-/* Hoare's selection. */
+/* Uses Hoare's selection algorithm (quickselect). */
 int64_t queues_median(const int64_t *values, uint32_t count)
 {
 	int64_t v[QUEUES_POINTS];
@@ -62,8 +67,9 @@ static int64_t bend_ns(const struct queues_point last[3])
 				    MIN(MAX(share, 0), 1)));
 }
 
-/* `bends` is the number of distances so far, including the one that this point
- * adds. */
+/* Adds a point to one direction, or replaces the last point unless is_new is
+ * set, and updates the mean queue. `bends` is the number of values of bend_ns()
+ * so far, including the one for this point. */
 static void add_to(struct queues_way *way, struct queues_point point,
 		   bool is_new, uint32_t bends)
 {
@@ -104,10 +110,11 @@ void queues_add(struct queues *queues, uint32_t number,
 	queues->lopsided = ratio > times || 1 / ratio > times;
 }
 
-/* The posterior is a truncated normal distribution: the exponential shifts the
- * prior, and the packet cuts it off at z. For z far below 0, both the density
- * and its integral vanish. Laplace's continued fraction gives their ratio
- * there. */
+/* Each packet's delay is a fixed part with a normal prior, plus an exponential
+ * queue. The posterior of the fixed part is a normal distribution that the
+ * exponential shifts, and that is cut off at z. For z far below 0, both its
+ * density and its integral underflow, so Laplace's continued fraction gives
+ * their ratio there. */
 struct queues_posterior queues_posterior(double excess, double queue)
 {
 	const double z = excess - 1 / queue;

@@ -44,13 +44,14 @@ void queues_add(struct queues *queues, uint32_t number,
  * higher of the two middle values. */
 int64_t queues_median(const int64_t *values, uint32_t count);
 
-/* What one packet tells about a wall of the corridor (corridor.h). All values
- * are in sigmas of the wall's prior, which is normal with the mean 0. The
- * packet comes `excess` after that mean, through an exponential queue with the
- * mean `queue`. */
+/* What one packet tells about a "wall": the one-way time that packets would
+ * measure without any queue (corridor.h). The wall's prior is normal with the
+ * mean 0, and all values are in sigmas of that prior. The packet measured
+ * `excess`, and passed an exponential queue with the mean `queue`. */
 struct queues_posterior {
-	double mean, variance; /* of the wall */
-	/* The logarithm of the product of the packet's density and `queue`. */
+	double mean, variance; /* of the wall, after the packet */
+	/* How well the prior predicted the packet: the logarithm of the
+	 * packet's probability density times `queue`. */
 	double score;
 };
 struct queues_posterior queues_posterior(double excess, double queue);

@@ -5,10 +5,11 @@
 
 #include "common/units.h"
 
-/* A mean is exact enough when its range is no wider than growth_ppb divided by
- * this. */
+/* A measured mean rate is exact enough when its range is no wider than
+ * growth_ppb divided by this. */
 #define EXACT_PARTS 128
-/* Temperature changes a rate within hours, so no mark is kept for longer. */
+/* A measurement is replaced as the starting point (mark) for the mean rate at
+ * this age, because temperature changes a rate within hours. */
 #define MARK_LIFE_NS (7200 * NS_PER_SEC)
 
 int64_t rate_nearest_ppb(struct rate_range range, int64_t ppb)
@@ -104,8 +105,8 @@ static int64_t width_ns(const struct rate_mark *mark)
 	return mark->proven.high_ns - mark->proven.low_ns;
 }
 
-/* Takes a new range for the mean. A wider range, as from a slow answer, does
- * not replace a recent narrower one that it overlaps. */
+/* Sets the gauge's range for the mean rate to `mean`. A wider range, as from a
+ * slow answer, does not replace a recent narrower one that it overlaps. */
 static void offer_mean(struct rate_gauge *gauge, int64_t raw_ns,
 		       struct rate_range mean, int64_t exact_ppb)
 {

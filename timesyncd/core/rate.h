@@ -13,9 +13,9 @@
 
 #include "common/interval.h"
 
-/* An oscillator is within 10 % of UTC's rate. So the ratio of UTC to an
- * oscillator is at most 1 / 0.9, and that of two oscillators at most 1.1 /
- * 0.9. */
+/* The largest possible differences of rate. An oscillator is within 10 % of
+ * UTC's rate. So the ratio of UTC to an oscillator is at most 1 / 0.9, and that
+ * of two oscillators at most 1.1 / 0.9. */
 #define RATE_UTC_MAX_PPB  INT64_C(115000000)
 #define RATE_PAIR_MAX_PPB (2 * RATE_UTC_MAX_PPB)
 
@@ -56,10 +56,10 @@ struct rate_range rate_clip(struct rate_range range, int64_t limit_ppb);
  * second. */
 struct rate_range rate_join(struct rate_range second, struct rate_range third);
 
-/* Returns the range for the present rate: the measured `mean`, widened by
- * growth_ppb. Leases allow an ordinary clock any rate within rho. So the result
- * also covers those rates, unless growth_ppb is below rho, or the mean proves
- * that the clock is not ordinary. */
+/* Returns the range for a clock's present rate: the measured `mean`, widened by
+ * growth_ppb. Leases assume that an ordinary clock may have any rate within
+ * plus or minus rho_ppb. So the result also covers those rates, unless
+ * growth_ppb is below rho_ppb, or `mean` lies wholly outside them. */
 struct rate_range rate_allow(struct rate_range mean, int64_t growth_ppb,
 			     int64_t rho_ppb);
 
@@ -73,9 +73,10 @@ struct rate_mark {
 	struct interval proven;
 };
 
-/* Measures a mean rate, between the newest proven interval and one of two
- * earlier ones, the marks. The marks advance when the measurement is exact
- * enough, so the mean is a recent one. All zero at the start. */
+/* Measures another clock's mean rate, from the change of its offset. The newest
+ * proven interval for the offset is compared with one of two earlier intervals,
+ * the marks. The marks advance when the measurement is exact enough, so the
+ * mean is a recent one. All zero at the start. */
 struct rate_gauge {
 	bool marked; /* If false, the next interval starts a new measurement. */
 	struct rate_mark older, newer;

@@ -17,8 +17,9 @@
 #define SOCK_MAGIC	  0x534f434b
 #define SOCK_LEAP_UNKNOWN 3
 
-/* A pulse gets its whole seconds only if UTC's bound plus the pulse's own error
- * is at most this. */
+/* A pulse tells only the fraction of a second, and our UTC supplies the whole
+ * seconds. That is done only if UTC's bound plus the pulse's own error is at
+ * most this. */
 #define PULSE_REACH_NS (400 * NS_PER_MS)
 
 /* The format of chrony's SOCK driver, in the host's byte order. In a datagram,

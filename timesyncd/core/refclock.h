@@ -32,7 +32,7 @@ struct refclock_reading {
 	int64_t error_ns;
 };
 
-/* Returns the mean of count > 0 readings that were taken within a moment.
+/* Returns the mean of count > 0 readings that were taken in quick succession.
  * Readings with a much larger error than the best one were interrupted, and are
  * left out. */
 struct refclock_reading refclock_mean(const struct refclock_reading *readings,

@@ -43,9 +43,11 @@ static int narrowest(const struct select_voice *voices, uint32_t count,
 	return chosen;
 }
 
-/* Returns the majority's interval, allowing that each absent reference may
- * agree with any heard one. Otherwise a liar and one wide claim would decide.
- * `claims` must have room for all references. */
+/* Returns the interval on which a majority of the references may agree. The
+ * first `heard` elements of `claims` are the answers; each of the `absent`
+ * references is assumed to agree with any time. Without that assumption, one
+ * liar and one wide interval could form the majority. `claims` must have room
+ * for all references. */
 static struct interval allow_for_absent(struct interval *claims, uint32_t heard,
 					 uint32_t absent)
 {
@@ -95,8 +97,8 @@ int reference_choose(struct select_voice *voices, const int64_t *gap_ns,
 	return chosen;
 }
 
-/* Selects among the reference and the heard nodes. The reference is claim 0 of
- * the result. */
+/* Finds the interval on which most agree, among voices[reference] and the nodes
+ * that were heard. In the result, the reference has the index 0. */
 static struct selection select_with_nodes(const struct select_voice *voices,
 					  const int64_t *gap_ns, uint32_t count,
 					  int reference)

@@ -23,8 +23,8 @@
 #include "common/units.h"
 #include "timesyncd/core/select.h"
 
-/* The epoch of UTC. It is above every term of Raft, and is no valid epoch of a
- * mesh. */
+/* The epoch number that marks a clock as UTC. It is above every term of Raft,
+ * and standalone nodes never choose it for a timeline of their own. */
 #define REFERENCE_EPOCH (UINT64_C(1) << 62)
 
 /* The peer ids of references are above those of nodes: first the host's clock,
@@ -37,29 +37,32 @@ static inline int reference_is_id(uint32_t id)
 	return id >= REFERENCE_SYSTEM_ID;
 }
 
-/* The limit for a round trip with utc_at_any_rtt. It equals the longest
- * timeout, so no answer exceeds it. */
+/* The limit for a round trip if the setting utc_at_any_rtt lifts max_rtt. It
+ * equals the longest timeout, so no answer exceeds it. */
 #define REFERENCE_RTT_MAX_NS (60 * NS_PER_SEC)
 
 /* After so many requests in a row without a usable answer, a reference has no
  * vote. */
 #define REFERENCE_SILENT_MISSES 3u
 
-/* The state of the references, apart from their claims. All fields but `least`
- * have one bit for each peer index. */
+/* The state of the references, apart from the times that they tell. All fields
+ * but `least` have one bit for each peer index. */
 struct reference_roll {
-	/* References that are not heard, but do not count as silent yet. They
-	 * vote against a majority that has no trusted member, so the fastest
-	 * answer does not decide alone. */
+	/* References that have no usable answer now, but have not yet missed
+	 * enough requests to count as silent. They count as votes against a
+	 * majority without a member in `trusted`. So the first answer to arrive
+	 * does not decide alone. */
 	uint32_t awaited;
-	/* References that always vote against. Either another node asks them,
-	 * or no reference has answered since they fell silent. */
+	/* References without an answer that count as votes against any
+	 * majority. Either another node asks them in our place, or no other
+	 * reference has answered since they fell silent. */
 	uint32_t resting;
 	/* References that have answered before, and are silent now. */
 	uint32_t lost;
-	uint32_t trusted;  /* References that agreed at the last judgement. */
-	/* References that were outvoted. The silence of the others gives them
-	 * no majority. */
+	/* References that agreed with the majority last time. */
+	uint32_t trusted;
+	/* References that a majority has contradicted. They cannot form a
+	 * majority just because the other references fall silent. */
 	uint32_t outvoted;
 	uint32_t least;	   /* The least number of references that must agree. */
 };
@@ -79,12 +82,13 @@ struct interval reference_opposition(const struct select_voice *voices,
 				     const int64_t *gap_ns, uint32_t count,
 				     int chosen);
 
-/* Returns true if this host's clock, the reference voices[host], is not to be
- * believed. That voice must be heard. The other nodes follow their own hosts'
- * clocks, so their claims count as much as this clock. The clock is denied if
- * most of the heard nodes agree on another time. If `disrupted` is set, the
- * clock may be the cause of our disruption. It is then believed only if a
- * majority of all nodes agrees with it. */
+/* Returns true if this host's wall clock, the reference voices[host], is not to
+ * be believed. That voice must have `heard` set. The other nodes follow their
+ * own hosts' clocks, so each node counts as much as this clock. The clock is
+ * not believed if most of the nodes that answer agree on another time.
+ * `disrupted` means that our time has just been disrupted, perhaps by this
+ * clock. The clock is then believed only if a majority of all nodes agrees with
+ * it. */
 bool reference_denies_host(const struct select_voice *voices,
 			   const int64_t *gap_ns, uint32_t count, int host,
 			   bool disrupted);

@@ -1,11 +1,13 @@
-/* Counts a clock's breaks, and computes how long the clock must then run
- * steadily. */
+/* Counts how often a clock jumps or leaves the limits of its rate ("breaks").
+ * Computes how long the clock must then run steadily before it is trusted
+ * again. */
 #include "timesyncd/core/relapse.h"
 
 #include "common/units.h"
 
-/* This many breaks are no habit yet. One pause can count three times: the host
- * sees it, the peers see it, and it may interrupt the new measurement. */
+/* Up to this many breaks (jumps of a clock) do not mark the clock as
+ * unreliable. One pause can count three times: the host sees it, the peers see
+ * it, and it may interrupt the new measurement. */
 #define PARDONED    3
 #define DOUBLINGS   6
 #define QUIET_NS    (1500 * NS_PER_MS)

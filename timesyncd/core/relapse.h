@@ -16,15 +16,16 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* All zero if the clock never broke. */
+/* The recent breaks of one clock. A break is a jump, or a rate beyond the
+ * limits. All zero if the clock never broke. */
 struct relapse {
 	/* The number of breaks since they were last forgotten. */
 	uint32_t breaks;
 	int64_t last_ns; /* raw time of the last break */
 };
 
-/* Records a break. Returns true if this break has made it a habit, which is
- * worth a log line. */
+/* Records a break. Returns true if the clock now first counts as one that keeps
+ * breaking, which is worth a log line. */
 bool relapse_note(struct relapse *relapse, int64_t raw_ns);
 
 /* Returns true if the clock keeps breaking, and has not yet run steadily for

@@ -6,8 +6,9 @@
 
 #include "common/units.h"
 
-/* Time daemons act at least every 2048 s. A rival counts as gone when it has
- * not acted for three of its intervals. */
+/* Time daemons adjust the clock at least every 2048 s, so a longer gap than
+ * GAP_MAX_NS is no polling interval. Another daemon counts as gone when it has
+ * not acted for TURNS of its intervals. */
 #define GAP_MAX_NS	(2400 * NS_PER_SEC)
 #define TURNS		3
 #define MEMORY_LEAST_NS (180 * NS_PER_SEC)
@@ -17,8 +18,8 @@ bool rival_is_active(const struct rival *rival, int64_t raw_ns)
 	return raw_ns < rival->until_ns;
 }
 
-/* Returns the time since the rival acted at last_ns; 0 if it never did, or too
- * long ago. */
+/* Returns the time since another time daemon acted at last_ns; 0 if it never
+ * did, or too long ago. */
 static int64_t turn_ns(int64_t last_ns, int64_t raw_ns)
 {
 	return last_ns != 0 && raw_ns - last_ns <= GAP_MAX_NS ? raw_ns - last_ns

@@ -12,26 +12,30 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* All zero at first. The times are raw; 0 means never. */
+/* The signs of a rival: another program that adjusts the host's clock. All zero
+ * at first. The times are raw; 0 means never. */
 struct rival {
 	int64_t seen_ns;  /* the last sign of a rival */
 	int64_t until_ns; /* when the rival counts as gone */
 	/* Like until_ns, but by the changes of rate alone, without steps. */
 	int64_t steered_until_ns;
-	int64_t stepped_ns; /* the last step away from the aim */
+	/* When the clock was last stepped away from the time that we follow. */
+	int64_t stepped_ns;
 };
 
-/* Call when somebody has changed the kernel's frequency, tick or loop. Returns
- * true if a rival has just appeared. */
+/* Call when somebody has changed the kernel's frequency, tick or PLL. Returns
+ * true if this newly shows that another time daemon (a rival) runs. */
 bool rival_steered(struct rival *rival, int64_t raw_ns);
 
-/* Call when the clock was stepped by by_ns, and is now ahead_ns ahead of its
- * aim. Returns true if a rival has just appeared. */
+/* Call when the clock was stepped by by_ns, and is now ahead_ns ahead of the
+ * time that we follow. Returns true if this newly shows that another time
+ * daemon runs. */
 bool rival_stepped(struct rival *rival, int64_t raw_ns, int64_t by_ns,
 		   int64_t ahead_ns);
 
 /* Call when the cluster's date has jumped and all hosts must follow
- * (standing.h). The steps so far then no longer count as signs. */
+ * (standing.h). The steps so far then no longer count as signs of another time
+ * daemon. */
 void rival_forget_steps(struct rival *rival);
 
 bool rival_is_active(const struct rival *rival, int64_t raw_ns);

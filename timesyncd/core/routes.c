@@ -1,4 +1,5 @@
-/* The cheapest partition of round trips into runs, by dynamic programming. */
+/* Finds changes of route by cutting a series of round trips into runs of
+ * similar values. Dynamic programming finds the cuts with the least cost. */
 #include "timesyncd/core/routes.h"
 
 #include <math.h>
@@ -6,8 +7,9 @@
 
 #include "common/check.h"
 
-/* Costs are negative logarithms of likelihoods. One late exchange costs less
- * than a cut, however late it is. Two late exchanges can cost more. */
+/* The most that one slow round trip costs, and the cost of a cut, which stands
+ * for a change of route. Costs are negative logarithms of likelihoods. One slow
+ * round trip costs less than a cut, however slow it is. Two can cost more. */
 #define LATE_COST 8.0
 #define CUT_COST  12.0
 
@@ -26,8 +28,9 @@ static void insert(int64_t *sorted_ns, uint32_t count, int64_t trip_ns)
 	sorted_ns[count] = trip_ns;
 }
 
-/* The scatter is normal near and below the median, and exponential far above.
- */
+/* Returns the cost of treating these round trips as one route: CUT_COST, plus
+ * the negative log-likelihood of their scatter. The scatter is modelled as
+ * normal near and below the median, and as exponential far above. */
 static double cost_of_run(const int64_t *trips_ns, uint32_t count,
 			  int64_t median_ns, double jitter_ns)
 {
@@ -47,7 +50,8 @@ static double cost_of_run(const int64_t *trips_ns, uint32_t count,
 void routes_find(const int64_t *trips_ns, uint32_t count, double jitter_ns,
 		 int64_t *usual_ns)
 {
-	struct partition best[ROUTES_TRIPS + 1] = {0}; /* indexed by n */
+	/* best[n] is for the first n round trips. */
+	struct partition best[ROUTES_TRIPS + 1] = {0};
 	int64_t sorted_ns[ROUTES_TRIPS] = {0};
 
 	CHECK(count <= ROUTES_TRIPS);

@@ -1,4 +1,5 @@
-/* Adds the shift to a clock, and widens the bound by what is uncertain about
+/* Computes cluster time: the timeline of the log's stamps, plus a replicated
+ * offset called the shift. Widens the error bound by what is uncertain about
  * the shift. */
 #include "timesyncd/core/scale.h"
 
@@ -7,17 +8,20 @@
 
 #include "timesyncd/core/bound.h"
 
-/* Allowances for rounding. ROUNDING_NS covers two shift lines that continue
- * each other, each with three segments that are cut to whole nanoseconds.
- * ROUNDING_PPB covers the product of two rates. */
+/* Allowances for rounding. The shift is a line of three segments, each cut to
+ * whole nanoseconds. ROUNDING_NS covers that error for one such line and its
+ * successor. ROUNDING_PPB covers the product of two rates. */
 #define ROUNDING_NS  8
 #define ROUNDING_PPB 2
-/* How far an old epoch that was shown for too long may be ahead of the next. It
- * is half of the widest usable bound; 200 ppm gain this much in 40 minutes. */
+/* How far an old epoch's time may be ahead of the next epoch's, if this node
+ * learnt late of the change. It is half of the widest usable bound; a drift of
+ * 200 ppm gains this much in 40 minutes. */
 #define GAINED_MAX_NS (500 * NS_PER_MS)
-/* The clock page holds slopes below a half. */
+/* The largest drift plus growth of the bound that a clock may have. The clock
+ * page can store only rates below 50 %. */
 #define SLOPE_MAX_PPB (PPB / 100 * 49)
-/* No clock reads a later time, and sums of later times could overflow. */
+/* The latest valid time. No clock reads a later time, and sums of later times
+ * could overflow. */
 #define TIME_MAX_NS (INT64_MAX / 8 * 7)
 
 static int64_t min_of(int64_t a, int64_t b)
@@ -42,8 +46,8 @@ bool scale_learn(struct scale *scale, const struct timesync_clock *timeline,
 
 	if (guarantee->epoch == 0 || guarantee->epoch != timeline->epoch)
 		return false;
-	/* After a disruption, the same number may be another cluster's epoch.
-	 */
+	/* Compare the disruption counters too: after a disruption, the same
+	 * epoch number may belong to another cluster. */
 	if (held->epoch != guarantee->epoch ||
 	    held->line.serial < guarantee->line.serial ||
 	    scale->held_disruptions != timeline->disruptions) {
@@ -93,7 +97,7 @@ bool scale_agreed(const struct shiftline_guarantee *guarantees, uint32_t count,
 
 /* --- one sample --- */
 
-/* Returns a raw duration in which the timeline advances by at most
+/* Returns a duration on the raw clock in which the timeline advances by at most
  * stamps_ns. */
 static int64_t raw_for(const struct timesync_clock *timeline, int64_t stamps_ns)
 {
@@ -104,18 +108,19 @@ static int64_t raw_for(const struct timesync_clock *timeline, int64_t stamps_ns)
 	       units_scale_ppb(stamps_ns, min_of(fastest_ppb, PPB));
 }
 
-/* Returns how far rate_ppb is from the middle of the band, the range of rates
- * to which later log entries must keep. */
+/* Returns how far rate_ppb is from the middle of the line's band. The band is
+ * the range within which later log entries may change the line's rate. */
 static int64_t off_band_ppb(const struct shiftline *line, int64_t rate_ppb)
 {
 	return llabs(rate_ppb -
 		     shiftline_band_ppb(line->rate_ppb[SHIFTLINE_BENDS]));
 }
 
-/* Returns how far the shift's rate may differ from rate_ppb while the published
- * clock is valid. A bend of the shift, or the end of the shift guarantee, does
- * not count if it is far enough ahead. Instead *life_ns makes the clock expire
- * there, and the page is rewritten before that. */
+/* Returns how far the rate of the shift (cluster time minus the timeline) may
+ * differ from rate_ppb while the published clock is valid. The rate can change
+ * at a bend of held->line, and after held->until_ts_ns. If that point is far
+ * enough ahead, it is not counted. Instead *life_ns is set so that the clock
+ * expires there, and the page is rewritten before that. */
 static int64_t rate_doubt_ppb(const struct timesync_clock *timeline,
 			      const struct shiftline_guarantee *held,
 			      struct interval stamp, int64_t rate_ppb,
@@ -162,8 +167,9 @@ static struct timesync_clock rebase(const struct timesync_clock *timeline,
 	return clock;
 }
 
-/* Adds the shift to *clock. Returns false if the sum is no valid time, or if
- * its rate is too large for the page. */
+/* Turns *clock from the timeline into cluster time, by adding the shift
+ * held->line. Returns false if the sum is no valid time, or if its rate is too
+ * large for the clock page. */
 static bool add_shift(struct timesync_clock *clock,
 		      const struct shiftline_guarantee *held,
 		      struct interval stamp)
@@ -185,8 +191,9 @@ static bool add_shift(struct timesync_clock *clock,
 
 	if (time_ns <= 0 || time_ns > TIME_MAX_NS)
 		return false;
-	/* Since the shift guarantee ended, the true shift may have bent away
-	 * from the line that we know. */
+	/* held->line is certain only up to until_ts_ns. In the unsure_ns since
+	 * then, log entries that we do not know may have changed the line's
+	 * rate. */
 	for (int i = 0; i <= SHIFTLINE_BENDS && unsure_ns > 0; i++)
 		if (i == SHIFTLINE_BENDS ||
 		    held->line.bend_ts_ns[i] > held->until_ts_ns)
@@ -215,10 +222,11 @@ static bool add_shift(struct timesync_clock *clock,
 	return llabs(clock->drift_ppb) + clock->growth_ppb < SLOPE_MAX_PPB;
 }
 
-/* Keeps the middle of the interval from going back when a new clock corrects
- * the previous one, whose interval is `was`. The excess stays in the line,
- * counts in the bound, and is slewed away. An epoch that this node showed for
- * too long may be up to gained_ns ahead of the next. */
+/* Keeps the published time from going back when *clock replaces the previous
+ * clock, whose interval is `was`. If the previous clock was ahead, the
+ * difference is added to the offset and the bound of *clock, and is then slewed
+ * away. Nothing is done if `was` lies more than gained_ns ahead of the new
+ * interval. */
 static void continue_from(struct timesync_clock *clock, struct interval was,
 			  int64_t gained_ns)
 {
@@ -285,8 +293,9 @@ static void show_shifted(struct scale *scale,
 		show_nothing(scale, timeline, raw_ns);
 }
 
-/* Returns true if there is no shift to add: in a mesh, for UTC on a follower,
- * or under a leader of an earlier release. */
+/* Returns true if cluster time equals the timeline, with no shift to add. That
+ * holds in a mesh of standalone nodes, for UTC on a follower, and under a
+ * leader of an earlier release. */
 static bool is_plain(const struct shiftline_guarantee *guarantee)
 {
 	return guarantee->line.serial == 0 &&

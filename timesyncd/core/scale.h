@@ -32,30 +32,34 @@ struct scale {
 	/* The timeline's disruption counter when `held` was learnt. */
 	uint32_t held_disruptions;
 	struct timesync_clock shown;
-	/* The timeline's epoch and disruption counter, and the shift's number
-	 * of steps, from which `shown` was made. */
+	/* `shown` was made from this epoch and disruption counter of the
+	 * timeline. `steps` is how often the shift (cluster time minus the
+	 * timeline) had jumped by then. */
 	uint64_t timeline_epoch;
 	uint32_t timeline_disruptions;
 	uint32_t steps;
-	/* The timeline has a bound, but there is no shift guarantee for its
-	 * epoch. */
+	/* True if the timeline has a bound, but its offset to cluster time (the
+	 * shift) is not known yet for this epoch. */
 	bool waiting;
 };
 
-/* Keeps a shift guarantee if it is about this timeline and better than
- * scale->held. Returns true if cluster time must be published again at once. */
+/* A shift guarantee tells the offset from the timeline to cluster time, and
+ * until when that offset is certain. This stores the guarantee in scale->held
+ * if it is for the timeline's epoch, and is newer or lasts longer. Returns true
+ * if cluster time must be published again at once. */
 bool scale_learn(struct scale *scale, const struct timesync_clock *timeline,
 		 const struct shiftline_guarantee *guarantee);
 
-/* Sets *agreed to the shift guarantee that more than half of `count` sources
- * support. Returns false if there is none. So a minority that lies cannot move
- * a follower's time. */
+/* Sets *agreed to the longest-lasting guarantee that more than half of the
+ * `count` guarantees support, by having the same line for at least as long.
+ * Returns false if there is none. So a minority of sources that lies cannot
+ * move a follower's time. */
 bool scale_agreed(const struct shiftline_guarantee *guarantees, uint32_t count,
 		  struct shiftline_guarantee *agreed);
 
-/* Updates and returns scale->shown, cluster time as of raw_ns. Until the shift
- * of a new epoch is known, the previous epoch's last clock continues in
- * HOLDOVER. */
+/* Updates and returns scale->shown, cluster time as of raw_ns. In a new epoch,
+ * the offset from the timeline to cluster time is unknown at first. Until it is
+ * known, the previous epoch's last clock continues in HOLDOVER. */
 const struct timesync_clock *scale_show(struct scale *scale,
 					const struct timesync_clock *timeline,
 					int64_t raw_ns);

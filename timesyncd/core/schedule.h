@@ -30,20 +30,19 @@
 
 struct schedule {
 	int64_t next_ns;     /* Raw time at which the next request is due. */
-	/* The present interval between rounds. It doubles up to the steady
-	 * one. */
+	/* The present interval between rounds of requests. It doubles with each
+	 * round, up to the interval that target_bound needs. */
 	int64_t interval_ns;
-	/* How long the peer's last answer counts. That is a little over four of
-	 * the intervals at which the peer was asked, even if a burst has begun
-	 * since. */
+	/* How long the peer's last answer stays usable: 3 s plus four polling
+	 * intervals. A burst of requests does not shorten this time. */
 	int64_t patience_ns;
 	int64_t sent_ns;
 	bool outstanding;
-	/* next_ns is the start of a round, and not part of a burst or a
-	 * retry. */
+	/* True if the request at next_ns is a regular poll, and not part of a
+	 * burst or a retry. */
 	bool between_rounds;
 	uint32_t burst_left;
-	/* The number of exchanges in a steady round; 0 means 1. */
+	/* The number of exchanges in each regular poll (a round); 0 means 1. */
 	uint32_t round;
 	uint32_t missed;	 /* timeouts in a row */
 	/* RFC 5905's reach register: a bit for each answered poll, the newest
@@ -62,33 +61,34 @@ bool schedule_is_due(const struct schedule *schedule, int64_t raw_ns);
 void schedule_sent(struct schedule *schedule, int64_t raw_ns);
 
 /* Records an answer. steady_ns is the interval that target_bound needs, from
- * schedule_steady_ns(). `wanting` means that the answer did not bring what is
- * needed, so the next request follows soon. */
+ * schedule_steady_ns(). `wanting` means that the leader's answer gave no usable
+ * time, so the next request follows soon. */
 void schedule_answered(struct schedule *schedule, int64_t raw_ns,
 		       int64_t steady_ns, bool wanting, struct prng *prng);
 
-/* The next round begins interval_ns after the last request. Bursts and retries
- * stay as they are. */
+/* Moves the next regular poll to interval_ns after the last request. Does
+ * nothing during a burst or a retry. */
 void schedule_move(struct schedule *schedule, int64_t interval_ns);
 
-/* Records a timeout. Returns false if no request was under way, so that the
- * event is late or repeated. */
+/* Records a timeout. Returns false if no request was under way, which means
+ * that the timeout came late or twice. */
 bool schedule_timed_out(struct schedule *schedule, int64_t raw_ns,
 			struct prng *prng);
 
 /* Returns true if one of the last three polls was answered. */
 bool schedule_is_reachable(const struct schedule *schedule);
 
-/* Returns the longest interval in which a bound stays within target_bound_ns.
- * The bound begins at fixed_ns (round trip and precision), and grows by
- * growth_ppb. It may always grow by a quarter of fixed_ns, even beyond the
- * target. The result is at least SCHEDULE_FASTEST_NS, but never more than
- * sync_interval_ns. */
+/* Returns the longest polling interval that keeps the error bound within
+ * target_bound_ns. After an answer, the bound begins at fixed_ns (from round
+ * trip and precision), and grows by growth_ppb. It may always grow by a quarter
+ * of fixed_ns, even beyond the target. The result is at least
+ * SCHEDULE_FASTEST_NS, but never more than sync_interval_ns. */
 int64_t schedule_steady_ns(int64_t fixed_ns, int64_t growth_ppb,
 			   int64_t target_bound_ns, int64_t sync_interval_ns);
 
-/* Like schedule_steady_ns(), for the time master. The result is at least
- * SCHEDULE_GAP_NS, and has no upper limit. */
+/* Like schedule_steady_ns(), for fast polling of the one peer from which the
+ * bound comes. The result is at least SCHEDULE_GAP_NS, and has no upper limit.
+ */
 int64_t schedule_fast_ns(int64_t fixed_ns, int64_t growth_ppb,
 			 int64_t target_bound_ns);
 

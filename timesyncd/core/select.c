@@ -1,11 +1,12 @@
-/* Implements the cases of select.h with Marzullo's majority intersection. */
+/* Decides whose time to believe: our own, the leader's, or the majority's. Uses
+ * Marzullo's intersection; select.h lists the cases. */
 #include "timesyncd/core/select.h"
 
 #include "common/check.h"
 #include "timesyncd/core/marzullo.h"
 
-/* The claims that were heard, in one array for marzullo_select(). Our own claim
- * is first. */
+/* The intervals that this node and its peers claim for the time, in one array
+ * for marzullo_select(). Our own interval, if there is one, is first. */
 struct bench {
 	struct interval claims[TIMESYNC_PEERS_MAX + 1];
 	/* Each peer's index in `claims`; -1 if the peer is not heard. */

@@ -24,7 +24,8 @@
 #include "timesyncd/core/timesync.h"
 
 struct select_voice {
-	/* Contains cluster time minus our raw clock, now. */
+	/* The interval in which this node or peer says that cluster time minus
+	 * our raw clock lies now. */
 	struct interval claim;
 	/* If false, there is no claim, and `claim` is unused. */
 	bool heard;
@@ -34,14 +35,16 @@ enum select_verdict {
 	SELECT_NOTHING,	   /* there is no usable claim, not even our own */
 	/* `truth` is an interval on which the claims agree */
 	SELECT_AGREED,
-	SELECT_ALONE,	   /* our own extrapolation is all there is */
-	SELECT_SELF_BROKE, /* we are in the minority */
+	SELECT_ALONE,	   /* Only our own last interval, aged to now, is left. */
+	/* The leader or a majority contradicts our own interval. */
+	SELECT_SELF_BROKE,
 	SELECT_LEADER_BROKE,
 };
 
 struct select_result {
 	enum select_verdict verdict;
-	/* Valid with SELECT_AGREED and SELECT_ALONE. */
+	/* The interval that is believed, for cluster time minus our raw clock.
+	 * Valid with SELECT_AGREED and SELECT_ALONE. */
 	struct interval truth;
 	/* With SELECT_SELF_BROKE: our interval, and the one that contradicts
 	 * it. */
@@ -51,8 +54,9 @@ struct select_result {
 	uint32_t agreeing_count;   /* the number of those peers */
 };
 
-/* leader_index is the leader's index in `peers`; -1 if there is no claim of the
- * leader. */
+/* Decides which interval to believe, from our own last interval `self` and
+ * those of the peers. leader_index is the leader's index in `peers`; -1 if the
+ * leader has given no interval. */
 struct select_result select_judge(const struct select_voice *self,
 				  const struct select_voice *peers,
 				  uint32_t peer_count, int leader_index);

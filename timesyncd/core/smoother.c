@@ -6,7 +6,9 @@
 /* The filters' predictions are compared over about this many points. */
 #define JUDGED_POINTS 128.0
 
-/* The gains are those of a least-squares line through `points` points. */
+/* Updates one alpha-beta filter with a new point, which came age_s after the
+ * previous point and differs from it by moved_ns. The gains are those of a
+ * least-squares line through `points` points. */
 static void correct(struct smoother_line *line, double points, double age_s,
 		    double moved_ns)
 {

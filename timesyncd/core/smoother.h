@@ -28,7 +28,8 @@ struct smoother {
 	} lines[SMOOTHER_LINES];
 };
 
-/* A point that is not later than the last one is ignored. */
+/* Adds an offset that was measured at the raw time at_ns. A point that is not
+ * later than the previous one is ignored. */
 void smoother_add(struct smoother *smoother, int64_t at_ns, int64_t offset_ns);
 
 int64_t smoother_offset_at(const struct smoother *smoother, int64_t raw_ns);

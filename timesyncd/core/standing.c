@@ -1,5 +1,5 @@
-/* Weighs the stances of the peers, and derives how long the host's clock waits
- * before it is corrected. */
+/* Weighs what the peers say about their wall clocks, to grade the cluster's
+ * date. Derives how long this host's clock waits before it is corrected. */
 #include "timesyncd/core/standing.h"
 
 #include <stdlib.h>
@@ -7,11 +7,12 @@
 
 #include "timesyncd/core/state.h"
 
-/* The bits of a node's stance. Earlier releases know only LATER, and state no
- * worth. */
+/* The bits of a node's stance, which describes its wall clock in each answer.
+ * LATER and EARLIER compare that clock with the cluster's time. Earlier
+ * releases know only LATER. */
 #define LATER	    (1u << 15)
 #define EARLIER	    (1u << 16)
-#define WORTH_SHIFT 17 /* three bits: the worth plus 1 */
+#define WORTH_SHIFT 17 /* three bits: enum evidence_worth plus 1 */
 /* The node's last UTC agrees with the cluster's time. */
 #define HOLDS_UTC (1u << 20)
 /* The bits that are sent to followers. */
@@ -19,8 +20,8 @@
 #define MOVED	    (1u << 22)
 #define UNSERVED    (1u << 23)
 
-/* A line drifts from its earlier course by at most this, unless an oscillator
- * is bad. */
+/* Without a jump, the cluster's time departs from its earlier course by at most
+ * this rate, unless an oscillator is bad. */
 #define APART_PPB 1000000
 
 static const struct aim_wait at_once = {0};
@@ -44,7 +45,9 @@ static bool is_own_time(const struct aim *aim)
 
 /* -- a node ---------------------------------------------------------------- */
 
-/* own_ns is the host's clock minus the cluster's time. */
+/* Returns the bits that describe this host's wall clock to the peers: its worth
+ * as evidence, and whether it is ahead or behind. own_ns is that clock minus
+ * the cluster's time. */
 static uint32_t stance_of(enum evidence_worth worth, int64_t own_ns)
 {
 	const uint32_t side = own_ns > EVIDENCE_SAME_NS	   ? LATER
@@ -80,8 +83,10 @@ struct poll {
 	bool complete; /* no node is absent */
 };
 
-/* Weighs the stances of this node and its peers. The peers that are asked count
- * as the whole cluster; more are asked while one is silent. */
+/* Weighs the wall clocks of this node and its peers as evidence for the date.
+ * Each clock is described by its `stance` bits. The peers that are asked count
+ * as the whole cluster, because more peers are asked while one of them is
+ * silent. */
 static struct poll poll_nodes(const struct timesync *t, uint32_t stance,
 			      int64_t time_ns, int64_t past_ns)
 {
@@ -120,8 +125,9 @@ static void grade_node(struct standing *s, const struct poll *poll,
 	const struct interval date = poll->verdict.date;
 	const bool is_narrow = date.low_ns >= time_ns - EVIDENCE_SAME_NS &&
 			       date.high_ns <= time_ns + EVIDENCE_SAME_NS;
-	/* Only a tie keeps the date of a mesh open when all hosts have voted.
-	 */
+	/* A mesh of standalone nodes confirms its date once all hosts have
+	 * voted. If the date is still unconfirmed (open) then, the votes are
+	 * split evenly. */
 	const bool is_tied = facts->open && poll->complete && !is_narrow &&
 			     interval_contains(date, time_ns);
 
@@ -157,8 +163,10 @@ static struct aim_wait weigh_node(struct standing *s, const struct timesync *t,
 		return own.worth == EVIDENCE_SET ? for_peers : at_once;
 	if (own_ns < poll.verdict.floor_ns)
 		return for_peers;
-	/* A near clock waits only for a limited time, because with a reference,
-	 * file time does not follow clocks that are so near. */
+	/* Most clocks disagree with the cluster's time, so wait for that time
+	 * to follow them. A clock within EVIDENCE_FAR_NS waits only for a
+	 * limited time: a cluster with a reference does not follow so small a
+	 * difference. */
 	if (!interval_contains(poll.verdict.date, time_ns))
 		return (struct aim_wait){
 			is_near ? STANDING_PATIENCE_NS : AIM_FOR_EVER,
@@ -169,8 +177,9 @@ static struct aim_wait weigh_node(struct standing *s, const struct timesync *t,
 	return s->grade == STANDING_DATELESS ? for_date : for_absent;
 }
 
-/* A node that has lost its references tells the others whether its last UTC
- * backs the cluster's own time. If it does not, the node casts no vote. */
+/* Returns the stance (vote on the date) of a node that has lost its references.
+ * If the node's last UTC agrees with the cluster's own time, the stance says so
+ * with HOLDS_UTC. Otherwise the node casts no vote. */
 static uint32_t stance_in_holdover(uint32_t stance, struct interval own_time,
 				   int64_t utc_ns)
 {
@@ -184,8 +193,8 @@ static uint32_t stance_in_holdover(uint32_t stance, struct interval own_time,
 
 /* -- a follower ------------------------------------------------------------ */
 
-/* Counts the sources that agree on the time, and whose stance is at least
- * `least` in the bits of `mask`. */
+/* Counts the sources that agree on the time, and whose `stance` bits under
+ * `mask` have a value of at least `least`. */
 static uint32_t count_sources(const struct timesync *t, uint32_t mask,
 			      uint32_t least)
 {
@@ -203,7 +212,8 @@ static bool most_sources(const struct timesync *t, uint32_t mask,
 	return 2 * count_sources(t, mask, least) > count_sources(t, 0, 0);
 }
 
-/* If no source agrees, as in holdover, the last grade stays. */
+/* Sets a follower's grade for the date to the one that most of its agreeing
+ * sources state. If no source agrees, as in holdover, the last grade stays. */
 static void grade_follower(struct standing *s, const struct timesync *t)
 {
 	const uint32_t count = count_sources(t, 0, 0);
@@ -244,10 +254,11 @@ static bool has_jumped(const struct timesync_clock *was,
 		       EVIDENCE_SAME_NS + units_scale_ppb(gap_ns, APART_PPB);
 }
 
-/* Returns true if the time has jumped by an order. A cold start also makes a
- * jump, but without a step of the shift, so that jump is no order. A mesh has
- * no shift, so its nodes send their followers the bit MOVED, perhaps only in
- * the next answer. */
+/* Returns true if the cluster has moved its date on purpose, so that all hosts
+ * must follow the jump (an "order"). Such a move raises facts->steps. A cold
+ * start also makes the time jump, but does not raise that count. The followers
+ * of a mesh do not get the count. Their sources send the bit MOVED instead,
+ * perhaps only in the next answer. */
 static bool is_ordered(const struct standing *s, const struct aim *aim,
 		       const struct timesync *t,
 		       const struct standing_facts *facts)
@@ -263,8 +274,9 @@ static bool is_ordered(const struct standing *s, const struct aim *aim,
 	       facts->word != SHIFTLINE_WORD_NONE;
 }
 
-/* Returns true once, when an order has moved the time and no absent host can
- * undo that. */
+/* Detects a deliberate move of the cluster's date, and counts it in
+ * aim->orders. Returns true once for each move, as soon as no absent host can
+ * undo the move. */
 static bool note_move(struct standing *s, struct aim *aim,
 		      const struct timesync *t,
 		      const struct standing_facts *facts)
@@ -300,8 +312,8 @@ static struct evidence_clock own_clock(const struct hostdate *date,
 	return own;
 }
 
-/* Handles a host that has no time to compare its clock with. Its stance then
- * says only whether the clock has lost its date. */
+/* Handles a host that has no time to compare its clock with. The host then
+ * tells its peers only whether its clock has lost its date. */
 static void lack_aim(struct standing *s, struct hostdate *date,
 		     const struct timesync *t, enum evidence_worth worth)
 {
@@ -326,16 +338,17 @@ void standing_update(struct standing *s, struct aim *aim, struct hostdate *date,
 	const int64_t time_ns = now.raw_ns + offset_ns;
 	struct evidence_clock own;
 
-	/* By now the steering has accepted or refused the time of the last
-	 * update. */
+	/* Record the confirmed date of the previous update. That was put off
+	 * until now, so that the steering of the host's clock could first
+	 * accept or refuse the date. */
 	if (s->backed_ns != 0 && aim->kind != AIM_NONE &&
 	    (date->follows || !facts->steers))
 		hostdate_settle(date, s->backed_ns, false);
 	own = own_clock(date, facts);
 	s->backed_ns = 0;
 	aim->wait = at_once;
-	/* On a follower, a jump of its sources' UTC also counts as a
-	 * disruption, but is no break of its raw clock. */
+	/* Copy the count of our raw clock's jumps, except on a follower of UTC.
+	 * There t->disruptions also counts the jumps of the sources' UTC. */
 	if (!t->config.follows || is_own_time(aim))
 		aim->breaks = t->disruptions;
 	if (aim->kind == AIM_NONE) {
@@ -347,8 +360,9 @@ void standing_update(struct standing *s, struct aim *aim, struct hostdate *date,
 	} else if (note_move(s, aim, t, facts)) {
 		s->confirmed = true;
 		date->follows = facts->steers;
-		/* Only the administrator's word ends the vote of a clock that
-		 * was set, because more clocks may be set soon. */
+		/* A clock that somebody has set keeps voting for its own date,
+		 * because more clocks may be set soon. Only a date from the
+		 * administrator (facts->word) ends that vote. */
 		hostdate_settle(date, offset_ns,
 				facts->word != SHIFTLINE_WORD_NONE);
 		own = own_clock(date, facts);
@@ -373,8 +387,9 @@ void standing_update(struct standing *s, struct aim *aim, struct hostdate *date,
 		s->backed_ns = offset_ns;
 }
 
-/* Returns true if NTP clients get about the same time as followers. NTP clients
- * may get UTC while followers still get a fall-back that is far from it. */
+/* Returns true if NTP clients get about the same time (`served`) as followers
+ * (`shown`). The two can differ: NTP clients may already get UTC while
+ * followers still get the cluster's own time. */
 static bool is_served(const struct timesync_clock *shown,
 		      const struct timesync_clock *served, int64_t raw_ns)
 {

@@ -17,15 +17,18 @@
 #include "timesyncd/core/aim.h"
 #include "timesyncd/core/hostdate.h"
 
-/* Enough time for the nodes to hear each other, or for a script to set all
- * clocks. */
+/* The short wait before a host's clock that differs is corrected. It is enough
+ * for the nodes to hear each other, or for a script to set all clocks. */
 #define STANDING_BRIEF_NS (15 * NS_PER_SEC)
-/* After a power cut, the last host may take this long to boot. */
+/* The long wait before a host's clock that may be right is corrected. After a
+ * power cut, the last host may take this long to boot. */
 #define STANDING_PATIENCE_NS (600 * NS_PER_SEC)
 
-/* From the best to the worst. Packets hold these numbers. */
+/* How well the evidence supports the cluster's date, from the best to the
+ * worst. Packets hold these numbers. */
 enum standing_grade {
-	/* Evidence that no absent host can outvote backs the cluster's time. */
+	/* The cluster's time is supported by evidence that no absent host can
+	 * outvote. */
 	STANDING_BACKED = 0,
 	/* The hosts' clocks differ, or too few are heard. */
 	STANDING_OPEN = 1,
@@ -36,62 +39,73 @@ enum standing_grade {
 	STANDING_UNSERVED = 3,
 };
 
-/* The inputs of standing_update(), apart from the aim and the peers. */
+/* The inputs of standing_update(), apart from the time to follow and the peers.
+ */
 struct standing_facts {
 	/* A date that has certainly passed, as in struct evidence. */
 	int64_t past_ns;
-	/* The number of steps of the shift, or of moves of a mesh's date. */
+	/* How often the cluster has moved its date by a jump. */
 	uint32_t steps;
 	enum shiftline_word word;
-	/* The fall-back clock; NULL if that is not being shown. */
+	/* The cluster's own time while users read it in place of lost UTC;
+	 * otherwise NULL. */
 	const struct timesync_clock *fallback;
-	bool is_old; /* The aim belongs to an epoch that the peers have left. */
+	/* True if the time that this host follows is still that of an epoch
+	 * which the peers have left. */
+	bool is_old;
 	bool meshed;
 	bool open; /* a mesh's date may still move to that of absent hosts */
-	bool abstains; /* follow_wall_clock is off */
-	bool steers;   /* the host's clock is steered, or waits to be */
+	/* True if the option follow_wall_clock is off, so that this host's
+	 * clock has no vote on the date. */
+	bool abstains;
+	bool steers; /* the host's clock is steered, or waits to be */
 };
 
 /* All zero at first. */
 struct standing {
 	enum standing_grade grade;
-	/* The cluster's time was backed, and no majority has contradicted it
-	 * since. */
+	/* True if the cluster's time has had enough evidence, and no majority
+	 * has contradicted it since. */
 	bool confirmed;
 	uint32_t stance;
-	/* The aim minus raw time at the last update, if the grade was
-	 * STANDING_BACKED; otherwise 0. */
+	/* The time that this host follows minus raw time, at the last update.
+	 * It is 0 unless the grade was STANDING_BACKED. */
 	int64_t backed_ns;
-	/* The last line of the cluster's own time. Its epoch is 0 if there is
+	/* The cluster's own time at the last update. Its epoch is 0 if there is
 	 * none. */
 	struct timesync_clock line;
 	uint32_t steps; /* facts->steps as of `line`. */
-	/* Raw time at which `line` jumped, while the jump is not known to be an
-	 * order; otherwise 0. */
+	/* Raw time at which `line` jumped, while it is unknown whether the
+	 * cluster moved its date on purpose; otherwise 0. */
 	int64_t jumped_ns;
-	/* An order has moved the time. This host's vote ends once the date is
-	 * no longer open. */
+	/* True from a deliberate move of the cluster's date until absent hosts
+	 * can no longer undo it. This host's clock then stops voting for its
+	 * old date. */
 	bool moved;
-	/* Raw time of the last order; 0 if there was none. */
+	/* Raw time of the last deliberate move of the date; 0 if there was
+	 * none. */
 	int64_t moved_ns;
 };
 
-/* Call after each aim_update(). Sets aim->wait, aim->orders and aim->breaks.
- * Calls hostdate_settle() on `date` when the time has evidence. */
+/* Grades the evidence for the cluster's date, and decides how long this host's
+ * clock waits before it is corrected. Call it after each aim_update(). Sets
+ * aim->wait, aim->orders and aim->breaks. Calls hostdate_settle() on `date`
+ * when the time has evidence. */
 void standing_update(struct standing *standing, struct aim *aim,
 		     struct hostdate *date, const struct timesync *timeline,
 		     const struct standing_facts *facts);
 
-/* Returns this node's stance, to send to other nodes in server_hears. It uses
- * the bits above those of carrier_hears(). */
+/* Returns the bits that tell other nodes how this host's wall clock compares
+ * with the cluster's time. They are sent in server_hears, above the bits of
+ * carrier_hears(). */
 static inline uint32_t standing_for_nodes(const struct standing *standing)
 {
 	return standing->stance;
 }
 
-/* Returns the bits of server_hears to send to followers; usually 0. `shown` is
- * the clock that followers get, and `served` is the clock that NTP clients
- * get. */
+/* Returns the bits that tell followers how certain the cluster's date is, for
+ * server_hears; usually 0. `shown` is the clock that followers get, and
+ * `served` is the clock that NTP clients get. */
 uint32_t standing_for_followers(const struct standing *standing,
 				const struct timesync_clock *shown,
 				const struct timesync_clock *served,

@@ -1,4 +1,5 @@
-/* Counts nodes and votes, and hurries exchanges. */
+/* Helpers on the core's state: they count nodes and votes, and schedule
+ * requests early. */
 #include "timesyncd/core/state.h"
 
 #include "timesyncd/core/reference.h"

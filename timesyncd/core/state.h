@@ -16,13 +16,16 @@
 
 struct epoch {
 	uint64_t number; /* 0 if there is no timeline yet */
-	uint32_t leader; /* the carrier's id; 0 if it is unknown */
+	/* The id of the node whose raw clock defines the timeline; 0 if it is
+	 * unknown. */
+	uint32_t leader;
 	bool leads;	 /* This node is the leader now. */
-	/* Our raw clock carries the timeline: we lead this epoch, or have led
-	 * it. */
+	/* True if our raw clock defines the timeline: we lead this epoch, or
+	 * have led it. */
 	bool carried;
-	bool meshed;	 /* the leader is the carrier of a mesh */
-	/* The carrier has reported that its own clock is disrupted. */
+	/* True if standalone nodes chose the leader, without Raft. */
+	bool meshed;
+	/* True if the leader has reported that its own clock is disrupted. */
 	bool broken;
 	/* If `carried`: exactly the timeline minus our raw clock. */
 	int64_t offset_ns;
@@ -40,11 +43,12 @@ struct timesync {
 	struct utc utc;
 	struct polling polling;
 
-	/* `truth` holds our last proven interval for this epoch. Aged to now,
-	 * it is the extrapolation. */
+	/* True if `truth` holds our last proven interval for the time in this
+	 * epoch. */
 	bool has_truth;
 	struct bound_witness truth;
-	/* The range of rates by which `truth` and every claim age. */
+	/* The possible rates of the timeline against our raw clock. `truth` and
+	 * the peers' intervals widen by this range as they age. */
 	struct rate_range rate;
 	struct ageing ageing;
 	struct dispute dispute;
@@ -58,28 +62,32 @@ struct timesync {
 	/* Raw time at which a majority last agreed, in this epoch. */
 	int64_t majority_ns;
 	int64_t refresh_ns;
-	/* The peer index of this host's clock, if that is not believed;
-	 * otherwise -1. */
+	/* The host's wall clock can be a reference. This is its index in
+	 * `peers` while the other nodes outvote it; otherwise -1. */
 	int denied;
 	/* Raw time at which the peers to ask are chosen anew. */
 	int64_t choose_ns;
 	uint32_t chosen_leader;
-	/* A bit for each peer index that was silent at the last choice. */
+	/* A bit for each peer index that was silent when the peers to ask were
+	 * last chosen. */
 	uint32_t chosen_silent;
 	/* All peers are asked, whatever max_peers says. */
 	bool asks_all;
 	/* Raw time since which the clock is in HOLDOVER; 0 if it is not. */
 	int64_t lacking_ns;
-	/* The interval between rounds with the time master. */
+	/* The polling interval for the time master, the peer from which our
+	 * bound comes. */
 	int64_t steady_ns;
 	struct {
 		/* the time master's id; 0 if there is none yet */
 		uint32_t master;
 		/* The master is asked far more often than the others. */
 		bool fast;
-		bool busy;	 /* The value of the last TIMESYNC_EV_DEMAND. */
+		/* True while the node is busy, so that busy_bound applies. */
+		bool busy;
 		int64_t others_ns;
-	} pace; /* see pace.h */
+	/* The polling of the time master and of the other peers (pace.h). */
+	} pace;
 
 	struct timesync_clock clock;
 	const char *why;
@@ -97,23 +105,26 @@ uint32_t state_sources(const struct timesync *t);
 /* Returns NULL if no peer has that id. */
 struct peer *state_peer(struct timesync *t, uint32_t id);
 
-/* Returns false while our clock or the peer's keeps breaking. Further breaks
- * then get no log line and no burst of requests. */
+/* Returns true if a jump of a clock deserves a log line and a burst of
+ * requests. Returns false while our clock or the peer's jumps again and again.
+ */
 bool state_is_news(const struct timesync *t, int64_t raw_ns,
 		   const struct peer *peer);
 
-/* Returns true in a mesh if the carrier's raw clock has just jumped against
- * ours, and the clocks of a majority have not. Those nodes count even without a
- * claim, because a node withdraws its claim when it sees that jump. */
+/* Returns true in a mesh of standalone nodes if the leader's raw clock has just
+ * jumped against ours, and the clocks of a majority have not. A node that
+ * answers counts for that majority even if it gives no usable time, because a
+ * node stops giving its time when it sees that jump. */
 bool state_suspects_carrier(const struct timesync *t, int64_t raw_ns);
 
-/* Returns true if the peer is a reference that counts for the references'
- * majority. A silent reference counts until another one has answered after it
- * fell silent. Otherwise, when all fall silent, the last one's old answer would
- * decide alone. */
+/* Returns true if the peer is a reference that counts when the size of the
+ * references' majority is computed. A reference that has fallen silent still
+ * counts, until another reference answers after that. Otherwise, when all fall
+ * silent, the old answer of the last one would decide alone. */
 bool state_has_vote(const struct timesync *t, const struct peer *peer);
 
-/* Returns true for a node in the epoch of UTC. Returns false for a follower. */
+/* Returns true if this instance of the core measures UTC, and runs on a node,
+ * not on a follower. */
 bool state_keeps_utc(const struct timesync *t);
 
 /* Returns the raw time at which the option void_after ends the bound. */

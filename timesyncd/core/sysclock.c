@@ -1,5 +1,5 @@
-/* Turns the difference between the host's clock and its aim into a rate, a step
- * or a leap second. */
+/* Turns the difference between the host's clock and the time that it should
+ * show (the aim) into a rate, a step or a leap second. */
 #include "timesyncd/core/sysclock.h"
 
 #include <inttypes.h>
@@ -11,21 +11,24 @@
 
 #define LOOK_EVERY_NS (900 * NS_PER_MS)
 #define LOOK_FAST_NS  (200 * NS_PER_MS)
-/* The next look comes within this time, even if a publication just misses it. */
+/* The longest time between two checks (looks) of the host's clock. A check runs
+ * at a publication of the time, and may just miss one. */
 #define LOOK_LATEST_NS (2 * NS_PER_SEC)
-#define SLEW_SHARE    0.5 /* the fraction of the difference per second */
+/* The slew removes this fraction of the clock's error per second. */
+#define SLEW_SHARE    0.5
 #define FAST_SHARE    3.0
 /* The last milliseconds of a fast slew take about this many seconds more. */
 #define SLEW_TAIL_S   4.0
 #define LEARN_SHARE   0.125
-/* A larger error of the rate is not the kernel's rounding, but the work of
- * another program. */
+/* The limit for base_ppb, the rate error that comes from the kernel's rounding.
+ * A larger measured error is the work of another program, and is not learnt. */
 #define BASE_MAX_PPB  100000.0
 #define TICK_PPB      100000
 #define TICK_USUAL    10000
 #define TICKS_MAX     1000
 #define DAY_NS	      (86400 * NS_PER_SEC)
-/* Around midnight; cluster time spreads a leap second within this span. */
+/* Cluster time smears a leap second between these two times before and after
+ * midnight. */
 #define LEAP_BEFORE_NS (15 * NS_PER_SEC)
 #define LEAP_AFTER_NS  (30 * NS_PER_SEC)
 
@@ -89,7 +92,9 @@ static bool exceeds_max_change(const struct sysclock *s, int64_t change_ns)
 	       llabs(change_ns) > s->config.max_change_ns;
 }
 
-/* Returns true if the aim has jumped by more than max_change. */
+/* Returns true if the time that we follow (the aim) has itself jumped by more
+ * than max_change. away_ns is the aim minus the host's clock, and s->own_ns is
+ * the host clock's own jump. */
 static bool is_aim_wild(const struct sysclock *s, int64_t away_ns)
 {
 	return exceeds_max_change(s, away_ns) &&
@@ -113,8 +118,8 @@ static int64_t waits_until_ns(const struct sysclock *s, const struct aim *aim)
 	return units_add_sat(s->wrong_ns, aim->wait.ns);
 }
 
-/* Returns static text that says why the host's clock may be right and the aim
- * wrong; NULL if the aim is certain. */
+/* Returns static text that says why the host's clock may be right, and the time
+ * to follow (`aim`) wrong. Returns NULL if that time is certain. */
 static const char *doubt_of(const struct sysclock *s, const struct aim *aim)
 {
 	if (!evidence_is_date(aim->line.asof_ns + aim->line.offset_ns))
@@ -141,9 +146,10 @@ static void note_far(struct sysclock *s, const struct aim *aim, int64_t away_ns)
 		      (double)away_ns / -1e9, sysclock_remedy(s, aim, remedy));
 }
 
-/* A hurry begins at SYSCLOCK_FAR_NS, but ends only at SYSCLOCK_NEAR_NS. So it
- * removes nearly all of the difference, and a reading that was a little late
- * does not begin one. */
+/* Returns true if the clock is so far off that it must be slewed fast. The fast
+ * slew begins at SYSCLOCK_FAR_NS, but ends only at SYSCLOCK_NEAR_NS. So it
+ * removes nearly all of the difference, and a slightly late reading does not
+ * start it. */
 static bool is_hurry(const struct sysclock *s, int64_t away_ns)
 {
 	if (s->too_far || s->leaping)
@@ -174,7 +180,8 @@ static void set_rate(struct sysclock *s, const struct aim *aim, int64_t away_ns)
 			     clip(slew_ppb, (double)s->config.hurry_ppb));
 }
 
-/* Orders that claim nothing about the error. */
+/* Returns orders for the kernel that set the rate and the leap second, and mark
+ * the clock's error as unknown. */
 static struct sysclock_orders plain_orders(struct sysclock *s)
 {
 	s->maxerror_us = SYSCLOCK_UNKNOWN_US;
@@ -193,8 +200,8 @@ void sysclock_init(struct sysclock *s, int64_t rate_ppb, struct story story,
 	*orders = plain_orders(s);
 }
 
-/* Without an aim, the clock continues at the aim's last rate, without a
- * slew. */
+/* Returns the orders for when there is no time to follow: the clock keeps its
+ * last rate, without the slew. */
 static struct sysclock_orders coast(struct sysclock *s)
 {
 	take_rate(s, (double)s->free_ppb);
@@ -217,9 +224,10 @@ static bool pass_leap(struct sysclock *s, int64_t raw_ns)
 	return over;
 }
 
-/* The kernel leaps at its own midnight, so it is told of a leap second only if
- * its clock is right. The announcement may end a moment before that midnight,
- * and is then kept. */
+/* Records an announced leap second for the kernel. The kernel leaps at its own
+ * midnight, so it is told only if its clock is right. The sources may end the
+ * announcement just before that midnight, so nothing is changed once s->leaping
+ * is set. */
 static void note_leap(struct sysclock *s, const struct timesync_clock *clock,
 		      int64_t raw_ns, int64_t utc_ns, int64_t away_ns)
 {
@@ -245,8 +253,9 @@ static bool needs_repair(const struct sysclock *s)
 	       !is_aim_wild(s, s->away_ns);
 }
 
-/* An unnoticed pause of the machine leaves the aim behind. So a clock that was
- * set ahead of the aim may be right, until a new measurement decides. */
+/* Returns true if a step back must wait for a new measurement. After an
+ * unnoticed pause of the machine, the time that we follow (`aim`) is behind. So
+ * if somebody has set the clock ahead of that time, the clock may be right. */
 static bool may_follow_pause(const struct sysclock *s, const struct aim *aim)
 {
 	return s->away_ns < 0 && aim->measured_ns < s->start.set_ns;
@@ -287,8 +296,8 @@ static double slew_s(const struct sysclock *s)
 	       SLEW_TAIL_S;
 }
 
-/* Rounds up, because the user is told that the clock is right within this
- * time. */
+/* Formats a duration into `text`. Rounds up, because the user is told that the
+ * clock is right within this time. */
 static const char *say_span(double span_s, char text[32])
 {
 	if (span_s <= 120)
@@ -343,7 +352,8 @@ const char *sysclock_remedy(const struct sysclock *s, const struct aim *aim,
 	return text;
 }
 
-/* The clock whose bound the kernel states. */
+/* Returns the clock with a proven bound from which the kernel's maxerror is
+ * computed. */
 static struct timesync_clock proof_of(const struct aim *aim, int64_t raw_ns)
 {
 	return aim->proven ? aim->line : aim_utc(aim, raw_ns);
@@ -355,8 +365,9 @@ static int64_t distance_ns(struct interval time, int64_t wall_ns)
 		      llabs(time.high_ns - wall_ns));
 }
 
-/* The kernel adds 500 us to maxerror only after each second. So maxerror covers
- * the clock at its new rate until the next look. */
+/* Fills in the maxerror and esterror for the kernel. The kernel raises maxerror
+ * by 500 us only after each full second. So our value must already cover the
+ * clock at its new rate, until our next check. */
 static void state_errors(struct sysclock *s, const struct aim *aim,
 			 int64_t away_ns, int64_t half_ns,
 			 struct sysclock_orders *orders)
@@ -384,9 +395,10 @@ static void state_errors(struct sysclock *s, const struct aim *aim,
 		(likely_ns < error_ns ? likely_ns : error_ns) / 1000 + 1;
 }
 
-/* Returns true if a look is due. The first aim is used at once, because
- * programs wait for the step. A look is also due at once when the aim ends or
- * jumps, and when the kernel's maxerror has become untrue. */
+/* Returns true if the host's clock must be compared with the time to follow
+ * (`aim`) now. Besides the regular interval, that is so when the aim first
+ * appears, because programs wait for the step. It is also so when the aim ends
+ * or jumps, and when the kernel's maxerror has become untrue. */
 static bool is_due(const struct sysclock *s, const struct aim *aim,
 		   int64_t raw_ns, int64_t wall_ns)
 {

@@ -40,7 +40,8 @@
 #include "common/units.h"
 #include "timesyncd/core/aim.h"
 
-/* The kernel's limit: 10 % by the tick, and the rest by the frequency. */
+/* The largest change of rate that the kernel allows: 10 % by the tick, and the
+ * rest by the frequency. */
 #define SYSCLOCK_RATE_MAX_PPB  100500000
 #define SYSCLOCK_SLEW_FAST_PPB 50000000
 #define SYSCLOCK_FAR_NS	       NS_PER_MS
@@ -48,13 +49,16 @@
 #define SYSCLOCK_WRONG_NS      NS_PER_SEC
 /* The kernel's own maxerror for a clock that no daemon keeps. */
 #define SYSCLOCK_UNKNOWN_US 16000000
-/* Answers come in bursts. Those within this time count as one update. */
+/* Answers of time sources come in bursts. For step_limit, the answers within
+ * this time count as one update. */
 #define SYSCLOCK_UPDATE_NS (8 * NS_PER_SEC)
 
 struct sysclock_config {
 	int64_t max_slew_ppb;
 	int64_t step_threshold_ns;
-	int64_t step_limit; /* negative for no limit */
+	/* Steps are allowed in this many first updates; negative for no limit.
+	 */
+	int64_t step_limit;
 	int64_t hurry_ppb;  /* the fastest slew */
 	int64_t max_change_ns; /* 0 for no limit */
 };
@@ -66,33 +70,38 @@ struct sysclock {
 	/* The learnt rate of the kernel's clock against raw time, at frequency
 	 * 0. */
 	double base_ppb;
-	/* The last rate_ppb without its slew, from a time when the clock
-	 * followed the aim. */
+	/* The last rate_ppb without its slew, from when the clock last followed
+	 * its target time. */
 	int64_t free_ppb;
 	bool looked;
-	/* Raw time, the wall clock, and the aim minus the wall clock, all at
-	 * the last look. */
+	/* Raw time, the wall clock, and the target time minus the wall clock,
+	 * all at the last check. */
 	int64_t raw_ns, wall_ns, away_ns;
-	/* The last orders followed an aim, so their rate may contain a slew. */
+	/* True if the last rate given to the kernel followed a target time, and
+	 * so may contain a slew. */
 	bool steering;
-	bool wrong;    /* The clock is over SYSCLOCK_WRONG_NS from the aim. */
+	/* True while the clock is over SYSCLOCK_WRONG_NS from its target time.
+	 */
+	bool wrong;
 	int64_t wrong_ns; /* Raw time since which the clock is `wrong`. */
-	/* The clock is `wrong`, but keeps its rate: the aim is uncertain, or
-	 * beyond max_change. */
+	/* True if the clock is `wrong`, but is not corrected: the target time
+	 * is uncertain, or has jumped by more than max_change. */
 	bool too_far;
 	/* The log already says how the wrong clock will be corrected. */
 	bool told;
-	/* The difference is large, so five looks a second are wanted. */
+	/* True during a fast slew of a large difference. The clock must then be
+	 * checked five times a second. */
 	bool hurry;
 	int64_t maxerror_us; /* the value last given to the kernel */
 	/* How far the clock is ahead because it has jumped itself, and not
-	 * because the aim has. */
+	 * because its target time has. */
 	int64_t own_ns;
-	/* Until the aim has a measurement from this raw time on, the whole
-	 * difference counts as the clock's own jump. 0 if that does not
-	 * apply. */
+	/* A raw time, or 0. Until the target time has a measurement that is at
+	 * least this new, the whole difference counts as a jump of the host's
+	 * clock (own_ns). */
 	int64_t astray_ns;
-	/* aim->orders and aim->breaks at the last look. */
+	/* The counters aim->orders and aim->breaks at the last check, to detect
+	 * a new jump of the cluster's date or of our raw clock. */
 	uint32_t aim_orders, aim_breaks;
 	struct sysclock_start {
 		int64_t updates;
@@ -106,7 +115,7 @@ struct sysclock {
 	/* The leap second that the kernel must make. */
 	enum timesync_leap leap;
 	int64_t midnight_raw_ns; /* Raw time of that leap second's midnight. */
-	/* Cluster time is spreading that leap second now. */
+	/* True while cluster time smears that leap second. */
 	bool leaping;
 	struct story story;
 };
@@ -125,17 +134,19 @@ struct sysclock_orders {
 void sysclock_init(struct sysclock *sysclock, int64_t rate_ppb,
 		   struct story story, struct sysclock_orders *orders);
 
-/* Computes the next orders. Call it after each publication, and a few times a
- * second while sysclock->hurry is set. wall_ns was read within half_ns of the
- * raw time raw_ns. */
+/* Computes in *orders how the kernel must adjust the host's clock to follow the
+ * time `aim`. Call it after each publication, and a few times a second while
+ * sysclock->hurry is set. wall_ns was read within half_ns of the raw time
+ * raw_ns. */
 void sysclock_follow(struct sysclock *sysclock,
 		     const struct aim *aim, int64_t raw_ns,
 		     int64_t wall_ns, int64_t half_ns,
 		     struct sysclock_orders *orders);
 
-/* Call when somebody has set the host's clock. The next look comes at once, and
- * learns no rate from the time since the last one. The new time may be right,
- * as after a pause of the machine, so a step back needs a new measurement. */
+/* Call when somebody has set the host's clock. The next sysclock_follow() then
+ * checks the clock at once, and learns no rate from the time since the previous
+ * check. The new time may be right, as after a pause of the machine, so a step
+ * back needs a new measurement. */
 void sysclock_was_set(struct sysclock *sysclock);
 
 /* Call when the machine was suspended. Its clock may then be wrong by any
@@ -148,14 +159,15 @@ void sysclock_restart(struct sysclock *sysclock);
 
 #define SYSCLOCK_REMEDY_BYTES 200
 
-/* Returns a text for the user: how a clock that was far from the aim at the
- * last look will be corrected, and how long that takes. The result is `text` or
- * a static string. */
+/* Returns a text for the user: how a host's clock that was far from `aim` at
+ * the last check will be corrected, and how long that takes. The result is
+ * `text` or a static string. */
 const char *sysclock_remedy(const struct sysclock *sysclock,
 			    const struct aim *aim,
 			    char text[SYSCLOCK_REMEDY_BYTES]);
 
-/* Gives the last orders before the steering ends. They remove the slew. */
+/* Fills *orders with the last settings for the kernel before this daemon stops
+ * steering. They remove the slew. */
 void sysclock_leave(struct sysclock *sysclock, struct sysclock_orders *orders);
 
 /* Returns how fast the host's clock may run against raw time, either way, until

@@ -1,4 +1,5 @@
-/* Feeds a follower's second instance, and adopts the epoch of most sources. */
+/* Runs a follower's second instance of the clock core, which measures the
+ * sources' timeline. That instance adopts the epoch that most sources state. */
 #include "timesyncd/core/tierline.h"
 
 #include <string.h>
@@ -6,8 +7,8 @@
 #include "timesyncd/core/layers.h"
 #include "timesyncd/core/state.h"
 
-/* Returns the settings without a log, because the main instance already logs
- * the faults of the sources. */
+/* Returns a copy of the settings with logging off, because the main instance of
+ * the core already logs the faults of the sources. */
 static struct timesync_config silent(const struct timesync_config *config)
 {
 	struct timesync_config own = *config;
@@ -53,10 +54,10 @@ static uint64_t of_most(const uint64_t *values, uint32_t count)
 	return 0;
 }
 
-/* Returns true, with an event, if most sources state another epoch or carrier.
- * Sources state only a timeline that a majority of the nodes confirms. So a
- * lower epoch is that of a new cluster, and is adopted once no source agrees
- * with ours. */
+/* Returns true, and fills *event, if most sources state another epoch or leader
+ * than `line` has. Sources state only a timeline that a majority of the nodes
+ * confirms. So a lower epoch than ours means a new cluster, and is adopted once
+ * no source agrees with our epoch. */
 static bool adopt_epoch(struct timesync *line, const struct follower *f,
 			struct timesync_event *event)
 {

@@ -13,7 +13,8 @@
  * Free it with timesync_free(). */
 struct timesync *tierline_new(const struct timesync *first, int64_t raw_ns);
 
-/* As timesync_configure(), with the settings of the main instance. */
+/* Gives the instance `line` new settings. `config` is that of the main
+ * instance. */
 void tierline_configure(struct timesync *line,
 			const struct timesync_config *config);
 

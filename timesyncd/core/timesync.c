@@ -153,8 +153,9 @@ void timesync_free(struct timesync *timesync)
 
 /* -- events -------------------------------------------------------------- */
 
-/* If an exchange was far from the estimate, a rate or the path has changed.
- * Begin a burst, to learn the new state quickly. */
+/* Begins a burst of requests if the last exchange was far from the estimate. A
+ * clock's rate or the path has then changed, and the burst learns the new state
+ * quickly. */
 static void heed_surprise(const struct timesync *t, struct peer *peer,
 			  int64_t raw_ns)
 {
@@ -187,8 +188,9 @@ static bool contradicted_by_most(const struct timesync *t, int64_t raw_ns)
 	return nodes > 0 && asked > 1 && 2 * count > asked;
 }
 
-/* Records that a peer's clock broke, or the path to that peer. Returns false if
- * such breaks are no longer to be logged. */
+/* Records that a peer's clock has jumped or restarted, or seems to have.
+ * Returns true if this should be logged, and false once it happens repeatedly.
+ */
 static bool note_break(const struct timesync *t, int64_t raw_ns,
 		       struct peer *peer)
 {
@@ -238,9 +240,9 @@ static bool hears_reference(const struct timesync *t, int64_t raw_ns)
 	return false;
 }
 
-/* Called when the first reference answers after an outage. The silent
- * references may be back as well, so they are asked twice more before that one
- * decides alone. */
+/* Asks the silent references again. Called when the first reference answers
+ * after an outage. The other references may be back as well, so each gets two
+ * more requests before the first one decides alone. */
 static void recall_silent(struct timesync *t, int64_t raw_ns)
 {
 	for (uint32_t i = 0; i < t->peer_count; i++) {
@@ -255,9 +257,10 @@ static void recall_silent(struct timesync *t, int64_t raw_ns)
 	}
 }
 
-/* Counts a request that brought no claim. Just before a reference would lose
- * its vote, the other references are asked: they must show that they still
- * answer (state_has_vote()). */
+/* Counts a request that brought no usable time. One miss before a reference
+ * counts as silent, the other references are asked at once. A silent reference
+ * is left out of the vote only if another one has answered since
+ * (state_has_vote()). */
 static void note_miss(struct timesync *t, int64_t raw_ns, struct peer *peer)
 {
 	if (peer->misses++ == 0)
@@ -348,8 +351,9 @@ static void on_reply(struct timesync *t, int64_t raw_ns,
 			  wanting, &t->prng);
 }
 
-/* Returns true if the clock must be judged at once, and not with the reply that
- * follows. */
+/* Takes an earlier exchange again, with a more exact T3. Returns true if it
+ * contradicts the peer's other samples. The clock must then be recomputed at
+ * once, and not only at the reply that follows. */
 static bool on_refined(struct timesync *t, int64_t raw_ns,
 		       const struct timesync_exchange *exchange)
 {
@@ -425,8 +429,8 @@ static void on_epoch(struct timesync *t, const struct timesync_event *event)
 		t->epoch.offset_ns = event->epoch.anchor_ts_ns -
 				     event->epoch.anchor_raw_ns;
 		t->majority_ns = event->raw_ns;
-		/* An anchor that was set before our clock broke is not
-		 * valid. */
+		/* The anchor, which ties the timeline to our raw clock, ends a
+		 * disruption only if it was set after that disruption. */
 		if (event->epoch.anchor_raw_ns >= t->trust_since_ns)
 			t->disrupted = false;
 	}

@@ -34,7 +34,7 @@ struct timesync;
 /* Same values as enum clock_quality of shm/clockpage.h (asserted there). */
 enum timesync_quality {
 	TIMESYNC_UNSYNCED = 0,	/* no usable bound */
-	/* The majority is lost. The bound still holds, and grows. */
+	/* Too few sources agree now. The error bound still holds, and grows. */
 	TIMESYNC_HOLDOVER = 1,
 	TIMESYNC_SYNCED = 2,
 	/* This node's own raw clock has jumped, or left the limits of its
@@ -64,14 +64,15 @@ struct timesync_clock {
 	uint32_t growth_ppb;
 	int64_t void_after_ns; /* Raw time from which the clock is UNSYNCED. */
 	uint32_t disruptions;
-	/* 1 for the carrier of the timeline, and one more for each hop from it;
-	 * 0 if it is not stated. */
+	/* 1 for the node whose raw clock defines the timeline, and one more for
+	 * each hop from that node; 0 if it is not stated. */
 	uint32_t stratum;
 	enum timesync_leap leap;
 	/* Counts the steps back of UTC. Readers see them as disruptions. */
 	uint32_t steps_back;
-	/* The error that far sources state. The largest usable bound rises by
-	 * this much. */
+	/* The error that distant sources state for their own time. A clock is
+	 * normally unusable once its bound exceeds 1 s; this value raises that
+	 * limit. */
 	int64_t far_ns;
 	/* The error to tell NTP clients (core/dispersion.h); if it is 0, they
 	 * are told the bound. */
@@ -81,11 +82,13 @@ struct timesync_clock {
 	/* The server's own bound, plus the precision of the stamps. */
 	int64_t part_dispersion_ns;
 	int64_t part_drift_ns;	    /* the growth since the measurement */
-	/* The distance of the line from the middle of the proven interval. */
+	/* The distance of the published time from the middle of the proven
+	 * interval. */
 	int64_t part_unslewed_ns;
-	/* How far each proven end lies inside the interval that the bound
-	 * gives: by _ns at asof_ns, and growing by _ppb (core/bound.h). 0 means
-	 * that the end is at the bound. */
+	/* The bound is symmetric, but the proven interval need not be. Its low
+	 * and its high end are nearer than the bound by these amounts: by _ns
+	 * at asof_ns, and growing by _ppb (core/bound.h). 0 means that the end
+	 * is at the bound. */
 	uint32_t low_inset_ns, high_inset_ns;
 	uint32_t low_inset_ppb, high_inset_ppb;
 };
@@ -109,12 +112,12 @@ struct timesync_exchange {
 	/* A number that changes when the server's raw clock may have
 	 * restarted. */
 	uint64_t server_boot;
-	/* Whom the server hears (core/carrier.h), and its stance on the date
-	 * (core/standing.h). */
+	/* Bits that say which nodes the server hears (core/carrier.h), and how
+	 * its wall clock compares with the cluster's time (core/standing.h). */
 	uint32_t server_hears;
-	/* The least recent round trip of TCP to the peer, as the kernel saw it,
-	 * and the age of that value (core/guard.h). tcp_rtt_ns is 0 if it is
-	 * unknown. */
+	/* The shortest of TCP's recent round trips to the peer, as the kernel
+	 * saw them, and the age of that value (core/guard.h). tcp_rtt_ns is 0
+	 * if it is unknown. */
 	int64_t tcp_rtt_ns;
 	int64_t tcp_age_ns;
 };
@@ -122,13 +125,16 @@ struct timesync_exchange {
 enum timesync_event_type {
 	TIMESYNC_EV_TICK,	/* the deadline has passed */
 	TIMESYNC_EV_REPLY,	/* an authenticated answer to our request */
-	/* The last REPLY's exchange again, with a later and more exact T3. It
-	 * comes just before the next REPLY. */
+	/* Repeats the last REPLY's exchange, with a later and more exact
+	 * departure time of the answer (T3). It comes just before the next
+	 * REPLY. */
 	TIMESYNC_EV_REFINED,
 	/* Like REFINED, but right after its own REPLY. The result is published
 	 * at once. */
 	TIMESYNC_EV_FOLLOW_UP,
-	TIMESYNC_EV_DEMAND,	/* busy_bound_ns begins or ceases to apply. */
+	/* The node has become busy or idle. While it is busy, the tighter
+	 * target busy_bound_ns applies. */
+	TIMESYNC_EV_DEMAND,
 	/* An exchange that the peer began: T2 and T3 are on our raw clock, T1
 	 * and T4 on the peer's. It comes just before the REPLY that reported
 	 * it. */
@@ -139,8 +145,8 @@ enum timesync_event_type {
 	TIMESYNC_EV_DISRUPTION,
 	/* Ask all peers now, because their last answers are outdated. */
 	TIMESYNC_EV_HURRY,
-	/* A mesh begins or ceases to need answers of all nodes, whatever
-	 * max_peers says. */
+	/* Turns the polling of all nodes on or off, whatever max_peers says.
+	 * Standalone nodes need all answers to choose their leader. */
 	TIMESYNC_EV_ASK_ALL,
 };
 
@@ -156,13 +162,14 @@ struct timesync_event {
 		bool all;      /* with ASK_ALL */
 		bool busy;     /* with DEMAND */
 		struct {
-			uint32_t leader; /* its id; 0 if it is unknown */
+			/* the leader's id; 0 if it is unknown */
+			uint32_t leader;
 			uint64_t epoch;
-			/* This node is the leader. Only then are the anchors
-			 * used. */
+			/* True if this node is the leader. Only then are
+			 * anchor_raw_ns and anchor_ts_ns used. */
 			bool self;
-			/* The leader is the carrier of a mesh
-			 * (core/carrier.h). */
+			/* True if standalone nodes chose the leader, without
+			 * Raft (core/carrier.h). */
 			bool meshed;
 			int64_t anchor_raw_ns;
 			int64_t anchor_ts_ns;
@@ -201,22 +208,26 @@ struct timesync_config {
 	/* A drift beyond this many milliseconds per second is reported; 0.1
 	 * (100 ppm) by default. */
 	double drift_threshold;
-	/* The fraction of the line's error that is corrected each second; 0.1
-	 * by default. */
+	/* The fraction of the published clock's error that is corrected each
+	 * second; 0.1 by default. */
 	double adjustment_rate;
 	/* The samples that are kept for each peer; 10 by default. */
 	uint32_t history_size;
-	uint32_t burst;		   /* The exchanges in each round; 0 means 1. */
+	/* The number of exchanges in each poll of a peer; 0 means 1. */
+	uint32_t burst;
 	/* rho: by how much the rates of two ordinary raw clocks may differ. */
 	uint32_t max_rate_ppb;
-	/* How far a rate may be from its measured mean; 0 means rho. */
+	/* How far a clock's rate may be from its measured mean; 0 means
+	 * max_rate_ppb. */
 	uint32_t growth_ppb;
-	/* Leases rest on the timeline, so its bound grows by at least rho. */
+	/* True if leases use this clock. Its bound then grows by at least
+	 * max_rate_ppb. */
 	bool has_leases;
 	uint32_t max_slew_ppb;
 	/* The limit for the sum of all slews in an hour. */
 	int64_t max_correction_ns;
-	/* Peers are polled as often as this bound needs. */
+	/* The wanted error bound. Peers are polled often enough to keep within
+	 * it. */
 	int64_t target_bound_ns;
 	/* A tighter target while the node is busy; 0 if there is none. */
 	int64_t busy_bound_ns;
@@ -311,12 +322,13 @@ struct timesync_peer_view {
 	uint64_t refined;
 	/* Counts the exchanges that the peer began and then reported to us. */
 	uint64_t served;
-	/* Counts the exchanges that were too slow to move the estimate
-	 * (core/guard.h). */
+	/* Counts the exchanges that were kept out of the estimate because their
+	 * round trip was too long (core/guard.h). */
 	uint64_t withheld;
-	/* The least recent round trip; 0 if there is none yet. */
+	/* The shortest of the recent round trips; 0 if there is none yet. */
 	int64_t floor_ns;
-	/* TCP's least round trip; 0 if it is unknown or too old. */
+	/* TCP's shortest round trip to the peer; 0 if it is unknown or too old.
+	 */
 	int64_t tcp_rtt_ns;
 	/* How wrong the estimate may be if somebody delays only time packets; 0
 	 * if TCP is about as slow. */
@@ -337,7 +349,8 @@ struct timesync_peer_view {
 	 * time. */
 	struct interval claim;
 	bool falseticker;
-	/* Static text that says why the peer does not count; "" if it does. */
+	/* Static text that says why the peer's time is not used; "" if it is
+	 * used. */
 	const char *why;
 };
 uint32_t timesync_peers(const struct timesync *timesync,
@@ -354,14 +367,15 @@ struct timesync_corrections
 timesync_corrections(const struct timesync *timesync, int64_t raw_ns);
 
 /* Returns true if the next request to this peer should ask for a follow-up
- * packet (core/pace.h). */
+ * packet, which tells the exact departure time of the answer (core/pace.h). */
 bool timesync_wants_follow_up(const struct timesync *timesync, uint32_t peer);
 
 /* Returns the range that the bound assumes for the rate of the epoch's time
  * against our raw clock. */
 struct rate_range timesync_rate(const struct timesync *timesync);
 
-/* Returns the present interval between rounds with the time master. */
+/* Returns the present polling interval for the time master, the peer from which
+ * our bound comes. */
 int64_t timesync_poll_ns(const struct timesync *timesync);
 
 /* Returns the reason for the clock's quality, as static text; never NULL. */

@@ -42,7 +42,8 @@ struct rate_range timesync_rate(const struct timesync *timesync)
 	return timesync->rate;
 }
 
-/* Fills in the peer's claim as of the last publication. */
+/* Fills in the peer's offset and proven interval, relative to our clock at its
+ * last publication. */
 static void fill_claim(struct timesync_peer_view *view,
 		       const struct timesync *t, const struct peer *peer)
 {

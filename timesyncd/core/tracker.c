@@ -1,4 +1,5 @@
-/* A bank of Kalman filters for one-sided noise. */
+/* A bank of Kalman filters that estimates a peer's clock from packets that
+ * queues have delayed. Such noise is one-sided: a packet is never early. */
 #include "timesyncd/core/tracker.h"
 
 #include <math.h>
@@ -6,33 +7,38 @@
 
 #include "common/units.h"
 
-/* With a shorter mean queue the tracker stays off, because the symmetric noise
- * of the stamps then matters. */
+/* The tracker stays off if the mean queueing delay is below this. The symmetric
+ * noise of the timestamps then matters, and the tracker does not model it. */
 #define QUEUE_LEAST_NS 5000.0
 #define TRIPS_LEAST    48u
-/* The tracker is better than the corridor if one direction alone has a mean
- * queue of this length. */
+/* If one direction has much longer queues, the tracker is used once both
+ * directions' mean delays add up to this. The tracker is then more accurate
+ * than the straight-line fit of corridor.h. */
 #define ONE_WAY_LEAST_NS 50000.0
-/* Added to each weight, so that a model can return when the wander changes. */
+/* This is added to each model's weight at each point. So a model that has
+ * predicted badly can regain weight when the clock's behaviour changes. */
 #define WEIGHT_FLOOR 0.0002
-/* The least delay may wander by this fraction of a mean queue between two
- * points. */
+/* Between two points, the path's delay without queues may change by this
+ * fraction of the mean queueing delay. */
 #define DELAY_WALK 0.002
 /* A packet that comes this many sigmas earlier than a model allows refutes that
  * model. */
 #define REFUTED_SIGMAS 8.0
-/* A least delay that is this many mean queues from the corridor's belongs to a
- * former route. */
+/* The tracker restarts if its delay without queues differs from that of the
+ * straight-line fit (corridor.h) by this many mean queueing delays. The
+ * tracker's value then belongs to a former route. */
 #define ASTRAY_QUEUES 0.5
 /* The tracker is inaccurate at its start, so one direction must have queued
  * longer for this time before one_way is set. */
 #define ONE_WAY_NS (60 * NS_PER_SEC)
-/* This many slow round trips in a row mean a longer route. */
+/* This many slow round trips in a row mean a longer route, and not a queue. */
 #define DETOUR_TRIPS 10u
-/* A queue that came and went is remembered for this many points. */
+/* After queues have proved to be temporary, one_way stays off for this many
+ * points. */
 #define PASSING_POINTS 1024u
-/* Where one direction queues longer, the corridor itself is at times this many
- * mean queues off. */
+/* With one_way, the tracker restarts only if its offset is this many mean
+ * queueing delays from that of the straight-line fit (corridor.h). That fit is
+ * itself so far off at times. */
 #define LOPSIDED_QUEUES 4.0
 /* A round trip has met no queue (is "clear") if it exceeds the least one by
  * less than CLEAR_NS and less than CLEAR_QUEUES mean queues. */
@@ -40,8 +46,8 @@
 #define CLEAR_QUEUES 0.1
 #define CLEAR_MOST   8u
 
-/* The wander of the rate that each model assumes, per square root of a
- * second. */
+/* For each model, the assumed random change of the clock's rate, in ppb per
+ * square root of a second. */
 static const double wanders_ppb[TRACKER_MODELS] = {1, 3, 10, 30, 100};
 
 static double square(double x)
@@ -55,9 +61,9 @@ static uint32_t trips_known(const struct corridor *corridor)
 						     : CORRIDOR_TRIPS;
 }
 
-/* Returns a model that starts from the corridor's fit, with wide errors. Still
- * wider errors would let the first points move the estimate by a large part of
- * a queue. */
+/* Returns a Kalman filter that starts from the straight-line fit `corridor`,
+ * with wide variances. With still wider variances, the first points would move
+ * the estimate by a large part of a queueing delay. */
 static struct tracker_model model_from(const struct corridor *corridor,
 				       int64_t base_ns)
 {
@@ -105,8 +111,10 @@ static void predict(struct tracker_model *model, double age_s,
 	p[TRACKER_DELAY][TRACKER_DELAY] += square(DELAY_WALK * queue_ns);
 }
 
-/* Takes the newest point of a wall; `turn` is 1 for the upper wall and -1 for
- * the lower one. Returns false if the point refutes the model. */
+/* Updates the Kalman filter `model` with the newest measurement of one
+ * direction (`wall`). `turn` is 1 for the way to the peer, and -1 for the way
+ * back. Returns false if the packet came so early that the model must be wrong.
+ */
 static bool observe(struct tracker_model *model,
 		    const struct corridor_wall *wall, double turn,
 		    int64_t base_ns, double queue_ns)
@@ -115,8 +123,8 @@ static bool observe(struct tracker_model *model,
 		(double)(wall->points[wall->count - 1].y_ns - base_ns);
 	const double excess_ns = turn * (y_ns - model->mean[TRACKER_OFFSET]) -
 				 model->mean[TRACKER_DELAY];
-	double cross[TRACKER_STATES]; /* covariance of each state with the wall
-				       */
+	/* The covariance of each state with the measured value. */
+	double cross[TRACKER_STATES];
 
 	for (int i = 0; i < TRACKER_STATES; i++)
 		cross[i] = turn * model->covariance[i][TRACKER_OFFSET] +
@@ -143,7 +151,8 @@ static bool observe(struct tracker_model *model,
 	return true;
 }
 
-/* Returns false if no model explains the point. */
+/* Updates all Kalman filters and their weights with the newest exchange.
+ * Returns false if no filter explains that exchange. */
 static bool add_point(struct tracker *tracker, const struct corridor *corridor)
 {
 	struct tracker_bank *bank = &tracker->now;
@@ -215,9 +224,9 @@ static uint32_t clear_trips(const struct corridor *corridor, uint32_t newest,
 	return clear;
 }
 
-/* Returns true if nearly every round trip meets a queue. Otherwise the corridor
- * is more accurate. The corridor must first have all the points that
- * history_size asks for. */
+/* Returns true if nearly every round trip meets a queue. Only then is the
+ * tracker more accurate than the straight-line fit `corridor`. Returns false
+ * until that fit has as many points as history_size asks for. */
 static bool is_always_queued(const struct corridor *corridor)
 {
 	return trips_known(corridor) >= TRIPS_LEAST &&
@@ -229,10 +238,10 @@ static bool is_always_queued(const struct corridor *corridor)
 }
 
 /* Returns true if one direction has a lasting queue. Few round trips are then
- * as short as the other direction alone would make them. If most are that
- * short, the queue comes and goes, and the corridor keeps enough clear points
- * through the next long queue. A longer route must be ruled out too, because it
- * would look like a move of the better wall. */
+ * as short as they would be without that queue. If most are that short, the
+ * queue is only temporary, and the straight-line fit `corridor` has enough good
+ * points to outlast it. A longer route must be ruled out too, because the
+ * tracker would take it for a change of the clock's offset. */
 static bool is_queued_one_way(struct tracker *tracker,
 			      const struct corridor *corridor)
 {
@@ -272,7 +281,8 @@ void tracker_follow(struct tracker *tracker, const struct corridor *corridor)
 		tracker->on = false;
 		return;
 	}
-	/* A burst or a refined stamp replaces the newest point. */
+	/* An unchanged at_ns means that a better exchange or timestamp has
+	 * replaced the newest point. Undo the old point first. */
 	if (corridor->at_ns == tracker->now.at_ns)
 		tracker->now = tracker->before;
 	else

@@ -42,7 +42,8 @@ struct tracker_bank {
 
 /* All zero at first, which means that the tracker is off. */
 struct tracker {
-	/* The tracker's estimate replaces the corridor's. */
+	/* True while the tracker's estimate is used in place of the
+	 * straight-line fit of corridor.h. */
 	bool on;
 	/* One direction has far longer queues, so each direction's own mean
 	 * queue is used. */
@@ -50,7 +51,8 @@ struct tracker {
 	/* For this many more points, queues count as temporary, which keeps
 	 * one_way off. */
 	uint32_t passing;
-	/* Our raw time of the last point that did not support one_way. */
+	/* Our raw time of the last exchange at which neither direction had a
+	 * lasting, far longer queue. */
 	int64_t two_way_ns;
 	struct queues queues;
 	int64_t base_ns;
@@ -59,9 +61,9 @@ struct tracker {
 	struct tracker_bank before;
 };
 
-/* Call after each corridor_add(). The tracker is on while the corridor has
- * enough points, and either nearly all packets queue, or one direction queues
- * far longer. */
+/* Updates the tracker with the newest exchange in `corridor`. Call it after
+ * each corridor_add(). The tracker is on while there are enough exchanges, and
+ * either nearly all packets queue, or one direction queues far longer. */
 void tracker_follow(struct tracker *tracker, const struct corridor *corridor);
 
 /* Return the peer's clock minus ours, and its drift. Call them only while

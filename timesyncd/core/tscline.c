@@ -1,4 +1,5 @@
-/* Intersects the ranges of rates that the readings allow. */
+/* Measures the raw clock's rate against the TSC, by intersecting the ranges of
+ * rates that the readings allow. */
 #include "timesyncd/core/tscline.h"
 
 #include "common/units.h"
@@ -6,9 +7,11 @@
 /* No rate is computed from points closer than this, because it would be too
  * inexact. */
 #define BASELINE_MIN_NS NS_PER_SEC
-/* A reading interrupted for longer than this tells too little. */
+/* A reading of the clocks that took more TSC cycles than this was interrupted,
+ * and is ignored. */
 #define WIDTH_MAX_CYCLES 20000u
-/* This shift is enough for counters of 80 MHz or more. */
+/* A slow TSC's cycles are multiplied by at most 2 to this power. That is enough
+ * for counters of 80 MHz or more. */
 #define SHIFT_MAX 4u
 
 void tscline_reset(struct tscline *line)
@@ -30,8 +33,9 @@ static uint64_t rate_of(int64_t ns, uint64_t cycles)
 	return (uint64_t)(((unsigned __int128)(uint64_t)ns << 64) / cycles);
 }
 
-/* Returns the shift that makes a cycle shorter than a nanosecond. It leaves a
- * quarter to spare, for the drift that is added to the rate later. */
+/* Returns by how many bits the counter must be shifted left, so that one unit
+ * of it is shorter than a nanosecond. The result leaves a quarter to spare, for
+ * the drift that is added to the rate later. */
 static uint32_t shift_for(int64_t ns, uint64_t cycles)
 {
 	uint32_t shift = 0;
@@ -65,8 +69,9 @@ bool tscline_add(struct tscline *line, const struct tscline_reading *reading)
 		line->shift = shift_for(elapsed_ns, least);
 	least <<= line->shift;
 	most <<= line->shift;
-	/* The counter is too slow for the shift. That is a change of the line
-	 * only if a line was known. */
+	/* The counter is too slow: even after the shift, one unit is not safely
+	 * below a nanosecond. If a rate was known before, the counter has
+	 * changed, so start anew. */
 	if (shift_for(elapsed_ns - elapsed_ns / 8, least) > 0)
 		return !line->known || breaks(line, reading);
 

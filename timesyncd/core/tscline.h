@@ -26,16 +26,17 @@ struct tscline_reading {
 	int64_t raw_ns;
 };
 
-/* Rates are in units of 2^-64 ns per cycle. They fit only if a cycle is shorter
- * than a nanosecond, so the cycles of a slow counter are multiplied by
- * 2^shift. */
+/* Raw time as a linear function of the TSC. Rates are in units of 2^-64 ns per
+ * cycle. They fit only if a cycle is shorter than a nanosecond, so the cycles
+ * of a slow counter are multiplied by 2^shift. */
 struct tscline {
 	bool has_first;
 	struct tscline_reading first;
 	bool known; /* rate_low and rate_high are valid */
 	uint64_t rate_low, rate_high;
 	uint32_t shift;
-	uint32_t breaks; /* how often the line has changed */
+	/* How often a reading contradicted the earlier ones. */
+	uint32_t breaks;
 };
 
 /* At the counter value `base`, raw time is within error_ns of raw_ns. In each
@@ -52,12 +53,13 @@ struct tscline_point {
 /* Forget everything but the count of breaks. */
 void tscline_reset(struct tscline *line);
 
-/* Adds a reading. Returns false if the line has changed; the earlier readings
- * were then dropped. */
+/* Adds a reading. Returns false if it does not lie on one line with the earlier
+ * readings, which are then dropped. */
 bool tscline_add(struct tscline *line, const struct tscline_reading *reading);
 
-/* Gives the line at a reading that was just added. Returns RFS_ERR_BUSY if the
- * rate is not known yet, or if the reading was interrupted. */
+/* Fills *point with the conversion from the TSC to raw time, at a reading that
+ * was just added. Returns RFS_ERR_BUSY if the rate is not known yet, or if the
+ * reading was interrupted. */
 RFS_MUST_USE enum rfs_err tscline_at(const struct tscline *line,
 				     const struct tscline_reading *reading,
 				     struct tscline_point *point);

@@ -8,7 +8,9 @@
 #include "timesyncd/core/exchange.h"
 #include "timesyncd/core/reference.h"
 
-#define GOOD_NEEDED_LEAST 2u /* the first kiss doubles it */
+/* The good answers after which the gap between requests is halved. Each kiss of
+ * death RATE doubles the number, even the first kiss. */
+#define GOOD_NEEDED_LEAST 2u
 #define GOOD_NEEDED_MOST  256u
 
 void upstream_init(struct upstream *upstream)

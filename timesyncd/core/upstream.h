@@ -14,12 +14,13 @@
 #include "common/units.h"
 #include "timesyncd/core/ntp.h"
 
-/* The timeout for a server whose answer has missed the default one. */
+/* The longer timeout for a server that has once answered after the default
+ * timeout. */
 #define UPSTREAM_PATIENCE_NS (4 * NS_PER_SEC)
 
 struct upstream {
-	/* The configured interval, or 0. A kiss RATE slows down from this
-	 * interval. */
+	/* The configured polling interval, or 0. After a kiss of death RATE,
+	 * the gap between requests is at least twice this, up to 1024 s. */
 	int64_t poll_ns;
 	int64_t gap_ns;	     /* least time between two requests */
 	uint32_t good_count; /* good answers since the gap changed */
@@ -34,7 +35,8 @@ struct upstream {
 	/* Roughly UTC minus our raw clock. It is subtracted from the server's
 	 * stamps, so that the core gets small numbers. */
 	int64_t base_ns;
-	/* How often base_ns was set. The core gets this as server_boot. */
+	/* How often base_ns was set. The core gets this as server_boot, and so
+	 * drops the server's old samples after a change. */
 	uint64_t bases;
 };
 

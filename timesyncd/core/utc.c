@@ -1,5 +1,6 @@
-/* Weighs references against nodes, counts the votes on leap seconds, and
- * resumes the line after a step. */
+/* Follows UTC: weighs references against nodes, counts the votes on leap
+ * seconds, and resumes the published clock after the references have stepped.
+ */
 #include "timesyncd/core/utc.h"
 
 #include <string.h>
@@ -78,10 +79,11 @@ static bool can_ask_references(const struct timesync *t)
 	return false;
 }
 
-/* Returns the index of the best relay, whose claim is replaced by the interval
- * of most relays; -1 if they have no majority. A relay that contradicts our
- * extrapolation may be broken. Such a relay counts only if this node cannot
- * check it by references of its own. */
+/* Chooses a relay to follow: a node that has UTC from references of its own.
+ * Returns the best relay's index, and replaces its interval in `voices` by the
+ * one on which most relays agree. Returns -1 if the relays have no majority. A
+ * relay that contradicts our own last interval (`self`) may be broken. Such a
+ * relay counts only if this node has no references with which to check it. */
 static int choose_relay(const struct timesync *t,
 			const struct select_voice *self,
 			struct select_voice *voices)
@@ -105,10 +107,11 @@ static int choose_relay(const struct timesync *t,
 	return chosen;
 }
 
-/* Finds the nodes that may contradict our references: only those that follow
- * references of their own. The other nodes repeat each other, and would for
- * ever keep a time that every reference has left. They still count as voters,
- * with an empty claim. */
+/* Copies `voices` to `witnesses`, for a vote on whether the nodes contradict
+ * our references. Only nodes that follow references of their own keep their
+ * intervals. The other nodes repeat each other; if they counted, they could for
+ * ever defend a time that every reference has left. They remain voters, with an
+ * empty interval. */
 static void find_witnesses(const struct timesync *t,
 			   const struct select_voice *voices,
 			   struct select_voice *witnesses)
@@ -149,7 +152,8 @@ struct weighed {
 	/* The interval of most nodes if it contradicts our servers; otherwise
 	 * empty. */
 	struct interval against;
-	bool stepped; /* our extrapolation is contradicted */
+	/* True if the sources contradict our own last interval. */
+	bool stepped;
 };
 
 /* Selects among the voices, leaving out those that contradict
@@ -170,8 +174,10 @@ static struct select_result select_under(const struct timesync *t,
 	return vote_judge(t, self, loyal, reference);
 }
 
-/* While the rate is hardly known, claims widen so fast that any two soon meet.
- * So a new majority must also agree at the likely rate. */
+/* Returns false if the references agree only because our clock's rate is hardly
+ * known. Their intervals then widen so fast with age that any two soon overlap.
+ * So a new majority must also agree when the intervals are aged at the likely
+ * rate. */
 static bool likely_agree(const struct timesync *t, int64_t raw_ns,
 			 const struct select_voice *voices,
 			 const struct reference_roll *roll)
@@ -198,7 +204,8 @@ static bool likely_agree(const struct timesync *t, int64_t raw_ns,
 				roll) >= 0;
 }
 
-/* Decides whom to believe. Changes only `voices`. */
+/* Decides which references or nodes to believe about UTC. Changes no state of
+ * the core, only `voices`. */
 static struct weighed weigh(const struct timesync *t, int64_t raw_ns,
 			    struct select_voice *voices)
 {
@@ -246,8 +253,9 @@ static struct weighed weigh(const struct timesync *t, int64_t raw_ns,
 	return got;
 }
 
-/* Intervals widen with age, so a falseticker's interval soon overlaps UTC
- * again. The falseticker stays outvoted until a later answer of it agrees. */
+/* Marks the references that contradict the majority as outvoted. Intervals
+ * widen with age, so such a reference's old interval soon overlaps UTC again.
+ * The reference therefore stays outvoted until a new answer of it agrees. */
 static void note_outvoted(struct timesync *t, int64_t raw_ns,
 			  const struct select_voice *voices,
 			  struct weighed *got)
@@ -322,9 +330,11 @@ static bool has_references(const struct timesync *t)
 	return false;
 }
 
-/* Takes the vote on a leap second: of the references, or else of the relays, or
- * else of all nodes. Nodes of earlier releases never announce one, so nodes
- * cannot withdraw what this node's own references announced. */
+/* Decides whether a leap second is announced. The references vote first. If
+ * they have no majority, the nodes that have references of their own (relays)
+ * vote, and then all nodes. Nodes of earlier releases never announce a leap
+ * second, so nodes cannot withdraw what this node's own references announced.
+ */
 static void take_votes(struct timesync *t, const struct select_voice *voices,
 		       int64_t utc_ns)
 {
@@ -369,16 +379,19 @@ static void heed_leap(struct timesync *t, int64_t raw_ns,
 			return;
 		known.claim = got.truth;
 	}
-	/* Open the window before the vote too. Otherwise a daemon that stalled
-	 * past midnight would take the leap second as withdrawn. */
+	/* Begin the handling of a leap second that is due (its window) before
+	 * the vote too. Otherwise a daemon that stalled past midnight would
+	 * take the leap second as withdrawn. */
 	open_window(t, raw_ns, middle_ns(known.claim));
 	take_votes(t, voices, raw_ns + middle_ns(known.claim));
 	open_window(t, raw_ns, middle_ns(known.claim));
 	if (leap_close(&t->utc.leap, raw_ns, &t->truth.truth)) {
 		story(&t->config.story, "the leap second is over");
 		t->ageing.gauge.marked = false;
-		/* A source that ignores the leap second is no sign of a pause,
-		 * so it must not open a dispute. */
+		/* Forget which sources agreed before the leap. Otherwise a
+		 * source that ignores the leap second would contradict us now,
+		 * and look like a sign that this machine was paused
+		 * (dispute.h). */
 		for (uint32_t i = 0; i < t->peer_count; i++)
 			t->peers[i].party.agreed = false;
 		state_hurry_all(t, raw_ns);
@@ -388,17 +401,17 @@ static void heed_leap(struct timesync *t, int64_t raw_ns,
 /* -- the line -------------------------------------------------------------- */
 
 /* Records in seen_ns the latest time that readers may have got from the
- * published clock. Returns false if that clock has no bound now, so that nobody
- * reads its line. */
+ * published clock. Returns true if readers can use that clock now, because it
+ * has a bound. */
 static bool note_seen(struct timesync *t, int64_t raw_ns)
 {
 	int64_t last_ns = t->clock.void_after_ns - 1;
 	struct interval at = timesync_clock_at(
 		&t->clock, raw_ns < last_ns ? raw_ns : last_ns);
 
-	/* A follower's last clock may be the fall-back of its sources. UTC may
-	 * be earlier than that time, because the change counts as a
-	 * disruption. */
+	/* Ignore a clock of another epoch. A follower may last have shown its
+	 * sources' substitute for UTC. UTC may be earlier than that time,
+	 * because readers see the change as a disruption. */
 	if (interval_is_empty(at) || t->clock.epoch != t->epoch.number)
 		return false;
 	if (middle_ns(at) > t->utc.seen_ns)
@@ -406,8 +419,9 @@ static bool note_seen(struct timesync *t, int64_t raw_ns)
 	return raw_ns <= last_ns;
 }
 
-/* True until a large step has lasted for UTC_CONFIRM_NS, and a later answer has
- * confirmed it. */
+/* Returns true while a large step of UTC is not believed yet; `wild` means that
+ * such a step is seen now. The step must last for UTC_CONFIRM_NS, and a later
+ * answer must confirm it. */
 static bool waits(struct utc *utc, int64_t raw_ns, int64_t heard_ns, bool wild)
 {
 	if (wild && !utc->wild)
@@ -453,8 +467,8 @@ static void resume_line(struct timesync *t, int64_t raw_ns, int reference,
 		floor_ns += DISCIPLINE_LAG_NS;
 	if (floor_ns <= aim.low_ns)
 		discipline_restart(line);
-	/* The middle of a wide aim is a worse estimate than a line within it.
-	 */
+	/* If the published clock already lies in the allowed range, keep it. It
+	 * is a better estimate than the middle of a wide interval. */
 	else if (!is_within(line, raw_ns,
 			    (struct interval){floor_ns, aim.high_ns}))
 		discipline_resume(line, raw_ns,
@@ -491,8 +505,9 @@ static void forget_rates(struct timesync *t)
 	}
 }
 
-/* The claims that showed a step have aged by a rate that may have changed with
- * the step. Age them again by t->rate, which now allows any rate. */
+/* Recomputes selected->truth after a step of UTC. The intervals that showed the
+ * step were aged by the old rate, which may have changed with the step. They
+ * are aged again by t->rate, which now allows any rate. */
 static void widen_for_any_rate(const struct timesync *t, int64_t raw_ns,
 			       struct select_result *selected)
 {
@@ -550,8 +565,9 @@ struct utc_verdict utc_judge(struct timesync *t, int64_t raw_ns,
 
 	struct interval aim = leap_aim(&t->utc.leap, raw_ns, selected->truth);
 
-	/* Without a majority of references or relays, a line within its aim
-	 * continues and keeps its rate. */
+	/* The published clock continues without a jump if readers can use it.
+	 * It also continues if there is no majority of references or relays,
+	 * and the clock still lies within `aim`. */
 	if (is_read ||
 	    (chosen < 0 && is_within(&t->discipline, raw_ns, aim) &&
 	     (state_keeps_utc(t) || selected->verdict == SELECT_ALONE)))
@@ -559,9 +575,10 @@ struct utc_verdict utc_judge(struct timesync *t, int64_t raw_ns,
 	else
 		resume_line(t, raw_ns, got.verdict.reference, aim);
 	discipline_aim(&t->discipline, aim);
-	/* Most nodes contradict our servers. Either the servers have stepped
-	 * and those nodes have not asked since, or the servers mislead this
-	 * node alone. The bound covers both cases. */
+	/* got.against is the interval of most nodes if it contradicts our
+	 * servers; otherwise it is empty. Either the servers have stepped and
+	 * those nodes have not asked since, or the servers mislead this node
+	 * alone. Widen the bound to cover both cases. */
 	if (got.against.low_ns < selected->truth.low_ns)
 		selected->truth.low_ns = got.against.low_ns;
 	if (got.against.high_ns > selected->truth.high_ns)

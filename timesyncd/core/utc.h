@@ -44,15 +44,16 @@ struct utc {
 	/* The latest time that was published with a bound; 0 if there is
 	 * none. */
 	int64_t seen_ns;
-	bool wild; /* a large step waits for confirmation */
+	bool wild; /* True while a large step of UTC waits for confirmation. */
 	int64_t wild_since_ns;
-	/* At the last judgement, a majority of references or of relays backed
-	 * the clock. */
+	/* True if the clock last agreed with a majority of our references, or
+	 * of the nodes that have references of their own. */
 	bool backed;
-	/* The id of the relay that is followed; 0 if there is none. */
+	/* The id of the node from which we take UTC (the relay); 0 if there is
+	 * none. */
 	uint32_t relay;
-	/* Raw time at which a relay's warning was last accepted; 0 if none
-	 * was. */
+	/* Raw time at which we last accepted the relay's warning that its bound
+	 * was wrong; 0 if we never did. */
 	int64_t warned_ns;
 	/* Counts the references' steps, so that only the first few are
 	 * logged. */
@@ -60,18 +61,21 @@ struct utc {
 };
 
 struct utc_verdict {
-	/* Its verdict is never SELECT_SELF_BROKE or SELECT_LEADER_BROKE. */
+	/* The interval for UTC, and the peers that agree. selected.verdict is
+	 * never SELECT_SELF_BROKE or SELECT_LEADER_BROKE. */
 	struct select_result selected;
-	/* The index of the voice that holds the majority's claim, of references
-	 * or of relays; -1 if there is none. */
+	/* The peer index whose element of `voices` now holds the majority's
+	 * interval; -1 if there is no majority. The peer is a reference, or a
+	 * node that has references. */
 	int reference;
-	/* The index of this host's clock, if that is not believed; otherwise
-	 * -1. */
+	/* The host's wall clock can be a reference. This is its peer index
+	 * while the other nodes outvote it; otherwise -1. */
 	int denied;
 };
 
-/* Replaces select_judge() in the epoch of UTC. Changes `voices` to the claims
- * that count, and prepares the discipline for the publication that follows. */
+/* Decides which interval to believe for UTC, as select_judge() does for a
+ * timeline. Changes `voices` to the intervals that count, and sets the target
+ * of t->discipline for the publication that follows. */
 struct utc_verdict utc_judge(struct timesync *t, int64_t raw_ns,
 			     struct select_voice *voices);
 

@@ -1,5 +1,5 @@
-/* Implements the table of vote.h. The sources vote first, and the result is
- * then compared with our own interval. */
+/* Decides which time a follower believes. Its sources vote first, and the
+ * result is then compared with the follower's own last interval. */
 #include "timesyncd/core/vote.h"
 
 static struct select_result undecided(const struct select_voice *self,

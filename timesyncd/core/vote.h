@@ -14,9 +14,10 @@
 #include "timesyncd/core/select.h"
 #include "timesyncd/core/state.h"
 
-/* On a node this is select_judge(). On a follower without a majority,
- * agreeing_mask names the sources that our extrapolation does not contradict.
- */
+/* Decides which interval to believe, from our own last interval `self` and the
+ * peers' `voices`. On a node this calls select_judge(). On a follower whose
+ * sources have no majority, the result's agreeing_mask names the sources that
+ * `self` does not contradict. */
 struct select_result vote_judge(const struct timesync *t,
 				const struct select_voice *self,
 				const struct select_voice *voices,

@@ -1,4 +1,5 @@
-/* The distance of the wall clock from the ends of an interval. */
+/* Computes the wall clock's error bound: its distance from the further end of
+ * an interval that contains the true time. */
 #include "timesyncd/core/wallbound.h"
 
 #include <stdlib.h>
@@ -18,14 +19,15 @@ static bool cover(const struct timesync_clock *clock,
 	int64_t drift_ppb = clock->growth_ppb + llabs(clock->drift_ppb) +
 			    host->pace_ppb + WALLBOUND_MARGIN_PPB;
 
-	/* The reader measures the age on a clock that may be slewed to run 10 %
-	 * slow. */
+	/* Add an eighth, because the reader of the bound measures its age on a
+	 * clock that may be slewed to run 10 % slow. */
 	drift_ppb += drift_ppb / 8;
 	if (interval_is_empty(early) || interval_is_empty(late) ||
 	    drift_ppb >= PPB)
 		return false;
 	bound->drift_ppb = (uint32_t)drift_ppb;
-	/* The reader's coarse clock also lags, by a tick or a little more. */
+	/* Add the drift of two ticks. The reader measures the bound's age on
+	 * the coarse clock, which lags by a tick or a little more. */
 	bound->bound_ns = MAX(host->wall_ns - early.low_ns,
 			      late.high_ns - host->wall_ns) +
 			  units_scale_ppb(2 * host->tick_ns, drift_ppb) + 1;
@@ -37,8 +39,9 @@ bool wallbound_make(const struct timesync_clock *utc,
 {
 	if (utc->epoch != REFERENCE_EPOCH || !cover(utc, host, bound))
 		return false;
-	/* `utc` expires before a leap second that its bound does not cover, but
-	 * the client would still believe this bound. */
+	/* Add a second shortly before a leap second. `utc` itself expires
+	 * before the leap, but a ClockBound client would keep using this bound.
+	 */
 	if (utc->leap != TIMESYNC_LEAP_NONE &&
 	    utc->void_after_ns - host->raw_ns < 2 * WALLBOUND_LIFE_NS)
 		bound->bound_ns += NS_PER_SEC;
@@ -49,7 +52,8 @@ bool wallbound_of_cluster(const struct timesync_clock *pledged,
 			  const struct wallbound_host *host,
 			  struct wallbound *bound)
 {
-	/* The kernel leaps at a tick shortly after its midnight. */
+	/* True if the kernel may make a leap second while this bound is in use.
+	 * The kernel leaps at a tick shortly after its midnight. */
 	const bool may_leap = pledged->leap != TIMESYNC_LEAP_NONE &&
 			      (host->wall_ns - NS_PER_SEC) % DAY_NS >
 				      DAY_NS - 2 * WALLBOUND_LIFE_NS;

@@ -18,8 +18,8 @@
 /* The largest change of rate that adjtime(3) or the kernel's frequency
  * makes. */
 #define WALLBOUND_MARGIN_PPB 500000
-/* ClockBound's client believes a segment's status for this time, whatever else
- * the segment says. */
+/* A ClockBound client keeps using a bound from shared memory for this long,
+ * whatever expiry time was written there. */
 #define WALLBOUND_LIFE_NS INT64_C(5000000000)
 
 /* The wall clock showed wall_ns between raw_ns and raw_after_ns. */
@@ -42,10 +42,11 @@ struct wallbound {
 bool wallbound_make(const struct timesync_clock *utc,
 		    const struct wallbound_host *host, struct wallbound *bound);
 
-/* Like wallbound_make(), for a result of pledge_clock(). The bound also covers
- * host->step_ns, and a leap second that the kernel may make. The pledged clock
- * does not follow a correction of the wall clock at once. So the caller must
- * make a new bound before each correction. */
+/* Computes the wall clock's bound to `pledged`, the clock that orders events
+ * among the nodes (pledge_clock()). Returns false if that clock has no bound.
+ * The bound also covers host->step_ns, and a leap second that the kernel may
+ * make. `pledged` does not follow a correction of the wall clock at once. So
+ * the caller must make a new bound before each correction. */
 bool wallbound_of_cluster(const struct timesync_clock *pledged,
 			  const struct wallbound_host *host,
 			  struct wallbound *bound);

@@ -25,7 +25,8 @@ struct driftfile_row {
 uint32_t driftfile_load(const char *path, int32_t limit_ppb,
 			struct driftfile_row *rows, uint32_t capacity);
 
-/* Replace the file atomically. IO (logged). */
+/* Replaces the file atomically. On failure, logs the reason and returns
+ * RFS_ERR_IO. */
 RFS_MUST_USE enum rfs_err driftfile_save(const char *path,
 					 const struct driftfile_row *rows,
 					 uint32_t count);

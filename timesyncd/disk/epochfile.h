@@ -16,7 +16,8 @@
 /* Returns 0 if there is no file, or if it is not an epoch file (logged). */
 uint64_t epochfile_load(const char *path);
 
-/* Replace the file, atomically and durably. IO (logged). */
+/* Replaces the file, atomically and durably. On failure, logs the reason and
+ * returns RFS_ERR_IO. */
 RFS_MUST_USE enum rfs_err epochfile_save(const char *path, uint64_t epoch);
 
 #endif

@@ -31,9 +31,10 @@ bool leaplist_load(const char *path, struct leaplist *list);
 int32_t leaplist_at_tai(const struct leaplist *list, int64_t tai_s,
 			enum timesync_leap *leap);
 
-/* Returns the offset that a kernel should have at unix_s, if it has kernel_s
- * now. An expired list may lack a leap second that the kernel has counted, so
- * it only replaces an offset of 0. The list may be empty. */
+/* Returns the TAI offset in seconds that the kernel should have at unix_s, if
+ * its offset is kernel_s now. An expired list may lack a leap second that the
+ * kernel has counted, so such a list replaces only an offset of 0. The list may
+ * be empty. */
 int32_t leaplist_for_kernel(const struct leaplist *list, int64_t unix_s,
 			    int32_t kernel_s);
 

@@ -16,7 +16,8 @@
 #include "common/os/keys.h"
 #include "proto/timepacket.h"
 
-/* The keys that two nodes share while the configuration is the same. */
+/* The secret that two nodes share, and the cluster's id. The keys of their MACs
+ * are derived from these. */
 struct auth {
 	uint8_t secret[32];
 	char cluster_id[CONFIG_NAME_MAX];

@@ -13,26 +13,28 @@
 #include "timesyncd/core/meshdate.h"
 #include "timesyncd/core/timesync.h"
 
-/* See TimeRequest. */
+/* The fields of a received TimeRequest that the server acts on. */
 struct packet_flags {
 	bool follow_up, warns, unsynced;
 	bool has_ballot;
 	struct meshdate_ballot ballot;
 };
 
-/* Write header and request into packet; padded, not sealed. ballot may be NULL. */
+/* Writes the header and a TimeRequest into `packet`, with padding but without
+ * the MAC. `ballot`, the vote on the date, may be NULL. */
 void packet_request(uint8_t packet[TIMEPACKET_BYTES],
 		    struct timepacket_head *head, int64_t cluster_ns,
 		    uint64_t last_nonce, int64_t last_elapsed_ns,
 		    bool follow_up, bool warns,
 		    const struct meshdate_ballot *ballot);
 
-/* Like packet_request(), for a follow-up. It carries the kernel's T3 of the
- * reply that had head's nonce. */
+/* Writes a follow-up packet, without the MAC. t3_ns is the kernel's departure
+ * stamp of the reply that had head's nonce. */
 void packet_follow_up(uint8_t packet[TIMEPACKET_BYTES],
 		      struct timepacket_head *head, int64_t t3_ns);
 
-/* Like packet_request(), for a HELLO or WELCOME, which has no body. */
+/* Writes a packet that has no body, such as a HELLO or WELCOME, without the
+ * MAC. */
 void packet_bare(uint8_t packet[TIMEPACKET_BYTES],
 		 struct timepacket_head *head);
 
@@ -45,10 +47,11 @@ struct packet_answer {
 	int64_t rtt_ns;	    /* round trip to the asker; 0 if never measured */
 	struct timesync_clock clock;
 	bool has_utc;
-	struct timesync_clock utc; /* only 16 bits of its disruptions arrive */
+	/* Only the low 16 bits of utc.disruptions are sent. */
+	struct timesync_clock utc;
 	uint32_t hears; /* the nodes that the server hears (core/carrier.h) */
-	/* The kernel's T3 of the reply to previous_nonce; 0 if it is
-	 * unknown. */
+	/* previous_t3_ns is the kernel's departure stamp of the earlier reply
+	 * that had previous_nonce; 0 if it is unknown. */
 	uint64_t previous_nonce;
 	int64_t previous_t3_ns;
 	/* An exchange that the server began with the asker: its nonce (0 if

@@ -14,21 +14,24 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* The three clocks at one instant, as nearly as user space can tell. */
+/* One reading of the raw, wall and boot clocks, taken as nearly at one instant
+ * as user space can (a "cross-reading"). */
 struct stamps {
 	int64_t raw_ns;
 	int64_t raw_after_ns; /* raw again, after the others were read */
 	int64_t wall_ns;
 	int64_t boot_ns;
-	int64_t slept_ns; /* clock_slept_ns() */
-	uint64_t vm_marker; /* vmclock_marker() */
+	int64_t slept_ns; /* the time that the machine has spent suspended */
+	/* Changes when the virtual machine is migrated or restored
+	 * (vmclock_marker()). */
+	uint64_t vm_marker;
 };
 
 void stamps_read(struct stamps *now);
 
 /* Converts the kernel's arrival stamp to *raw_ns. If the stamp cannot be
  * trusted, returns false and sets *raw_ns to the raw time of `now`. `last` is
- * an earlier cross-reading, at most a few seconds old. */
+ * an earlier result of stamps_read(), at most a few seconds old. */
 bool stamps_arrival(const struct stamps *last, const struct stamps *now,
 		    int64_t wall_stamp_ns, int64_t *raw_ns);
 
@@ -39,22 +42,26 @@ bool stamps_departure(const struct stamps *last, const struct stamps *now,
 		      int64_t wall_stamp_ns, int64_t *raw_ns);
 
 /* Reports that this process has set the wall clock's rate against the raw
- * clock, shortly before raw_ns. The allowed slew of 0.1 % is then measured from
- * that rate. Stamps from across a larger change of rate are not used. */
+ * clock, shortly before raw_ns. The conversion of kernel stamps then assumes
+ * that the wall clock runs within 0.1 % of that rate. Stamps from before a
+ * larger change of rate are not used. */
 void stamps_note_rate(int64_t rate_ppb, int64_t raw_ns);
 
-/* The change of the clocks between two cross-readings. */
+/* What happened to the clocks between two calls of stamps_read(). */
 enum stamps_finding {
 	STAMPS_FINE,
 	STAMPS_WALL_STEPPED,  /* somebody set the wall clock; raw is as it was */
-	STAMPS_WALL_SLEWED,   /* too fast for kernel stamps; raw is as it was */
-	STAMPS_RAW_DISRUPTED, /* raw and boot time came apart: suspend or worse */
+	/* The wall clock was slewed too fast to convert kernel stamps; the raw
+	 * clock is unaffected. */
+	STAMPS_WALL_SLEWED,
+	/* The raw clock has missed time, as in a suspend of the machine. */
+	STAMPS_RAW_DISRUPTED,
 };
 enum stamps_finding stamps_compare(const struct stamps *last,
 				   const struct stamps *now);
 
-/* True if the wall clock was set, or the machine was suspended, between two
- * cross-readings. This process's own corrections count too. */
+/* True if the wall clock was set, or the machine was suspended, between the
+ * readings `last` and `now`. This process's own corrections count too. */
 bool stamps_wall_jumped(const struct stamps *last, const struct stamps *now);
 
 /* Returns the raw instant at which the wall clock showed wall_ns, shortly

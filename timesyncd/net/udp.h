@@ -54,8 +54,9 @@ bool udp_send(int fd, const void *data, size_t bytes,
 	      const struct sockaddr_storage *to, socklen_t to_bytes,
 	      bool stamped);
 
-/* Like udp_send(), from the address to which the question went: NTP clients
- * drop an answer from any other. */
+/* Sends an answer from the local address to which `question` was sent, because
+ * NTP clients drop an answer from any other address. Returns false if the
+ * kernel has no room. */
 bool udp_answer(int fd, const void *data, size_t bytes,
 		const struct udp_datagram *question);
 
@@ -64,10 +65,10 @@ bool udp_answer(int fd, const void *data, size_t bytes,
  * its end. Returns BUSY if no such datagram waits. */
 RFS_MUST_USE enum rfs_err udp_departure(int fd, struct udp_datagram *datagram);
 
-/* As address_parse(), but the text may end with a zone: % and the name or index
- * of an interface. A name's index may change, so call it for each use. On
- * failure, returns false with errno EINVAL, or ENODEV if there is no such
- * interface now. */
+/* Parses a numeric IP address into *where. The text may end with a zone: % and
+ * the name or index of an interface. An interface's index may change, so parse
+ * the text again for each use. On failure, returns false with errno EINVAL, or
+ * ENODEV if there is no such interface now. */
 bool udp_parse_zoned(const char *text, uint16_t port,
 		     struct sockaddr_storage *where, socklen_t *bytes);
 
@@ -76,7 +77,8 @@ bool udp_parse_zoned(const char *text, uint16_t port,
 bool udp_same_address(const struct sockaddr_storage *a,
 		      const struct sockaddr_storage *b);
 
-/* A node or a relay, by address or by host name. */
+/* The address of a node or a relay, which may be configured as a number or as a
+ * host name. */
 struct udp_peer {
 	char host[HOST_BYTES];
 	uint16_t port;
@@ -90,8 +92,10 @@ void udp_peer_set(struct udp_peer *peer, const char *host, uint16_t port);
 /* Updates the address of a peer that has a host name. Call it before each
  * question, and with `failed` when a question got no answer. */
 void udp_peer_follow(struct udp_peer *peer, bool failed);
-/* A peer with a name listens on all its addresses, and its kernel chooses the
- * source of a packet. So only a numeric peer must send from its address. */
+/* Returns true if a packet from the address `from` may be the peer's. A peer
+ * with a numeric address must send from that address. A peer with a host name
+ * need not: it listens on all its addresses, and its kernel chooses the source
+ * of a packet. */
 bool udp_peer_may_send_from(const struct udp_peer *peer,
 			    const struct sockaddr_storage *from);
 

@@ -22,7 +22,8 @@ struct clockbound_host {
 	/* The rate at which this daemon slews the wall clock, either way. */
 	int64_t (*pace_ppb)(void *ctx);
 	/* If this is not NULL, the bound refers to the clock that it returns,
-	 * and not to UTC (core/pledge.h). */
+	 * and not to UTC. That clock orders events among the nodes
+	 * (core/pledge.h). */
 	struct timesync_clock (*pledged)(void *ctx, int64_t raw_ns);
 };
 
@@ -36,7 +37,8 @@ struct clockbound {
 	int fd; /* holds the lock on the file */
 	ev_timer refresh;
 	ev_io breaks;
-	/* The cross-reading from which the wall clock's rate is measured. */
+	/* The reading of the clocks since which the wall clock's rate is
+	 * measured. */
 	struct stamps last;
 	/* that measured rate; -1 before the first result */
 	int64_t pace_ppb;
@@ -63,8 +65,8 @@ void clockbound_update(struct clockbound *clockbound);
  * host.pace_ppb() must already return the new rate. */
 void clockbound_foresee(struct clockbound *clockbound, int64_t step_ns);
 
-/* Returns why clients get no bound although the clock is good, or "" if there
- * is no such fault. */
+/* Returns a text that says why ClockBound's clients get no bound, even while
+ * the clock is synchronised; "" if there is no such fault. */
 const char *clockbound_fault(struct clockbound *clockbound);
 
 #endif

@@ -27,8 +27,9 @@ struct demand {
 	int64_t until_ns;
 };
 
-/* A missing page file is not an error, because no program can read the clock
- * without it. */
+/* Opens the clock page's file in run_dir, to see whether programs read the
+ * clock. A missing file is not an error: no program can then be reading the
+ * clock. */
 void demand_open(struct demand *demand, const char *run_dir);
 void demand_close(struct demand *demand);
 

@@ -25,15 +25,18 @@ struct fastline {
 	struct tscline line;
 };
 
-/* Logs in one line when there will be no fast reading, and why. */
+/* Checks whether readers can compute the time directly from the TSC. If they
+ * cannot, logs the reason. */
 void fastline_init(struct fastline *fast);
 void fastline_fini(struct fastline *fast);
 
-/* Pair raw and TSC, and add the line to a sample about to be published. */
+/* Reads the TSC and the raw clock together. Adds to `sample`, which is about to
+ * be published, the formula that converts the TSC to the time. */
 void fastline_add(struct fastline *fast, struct clock_sample *sample);
 
-/* The arithmetic of fastline_add(): expresses the sample's clock along the line
- * through `point`. The sample gets no line if it has no bound at that point. */
+/* The arithmetic of fastline_add(). `point` converts the TSC to raw time, and
+ * the sample converts raw time to the published time. Stores the combination of
+ * both in the sample, unless the sample has no bound at that point. */
 void fastline_project(const struct tscline_point *point,
 		      struct clock_sample *sample);
 

@@ -11,43 +11,50 @@
 #include "timesyncd/core/timesync.h"
 #include "timesyncd/output/fastline.h"
 
-/* Name of the file view in run_dir. */
+/* The name of the file in run_dir from which other programs read the clock. */
 #define PUBLISH_FILE "clock.page"
 
 struct publish {
-	struct clockpage *page; /* NULL until the page is handed out */
+	/* The daemons' clock page; NULL until the supervisor has passed it. */
+	struct clockpage *page;
 	struct clockpage *view; /* the file; NULL if it could not be made */
 	uint32_t disruptions_base;
-	/* the last VMClock marker that the clocks account for */
+	/* The last value of vmclock_marker() that the clocks account for. It
+	 * changes when the virtual machine is migrated or restored. */
 	uint64_t vm_marker;
-	int32_t learnt_ppb; /* the caller sets this and the next three */
+	/* The learnt rate of UTC against the raw clock. The caller sets this
+	 * field and the next three. */
+	int32_t learnt_ppb;
 	enum clock_steering host;
 	struct clock_date date;
 	bool has_rival;
 	struct fastline fast;
 };
 
-/* Map and seal the page behind fd (borrowed), make the view in run_dir. A view
- * that cannot be made is logged and left out. Errors: VERSION, DENIED, IO. */
+/* Maps and seals the daemons' clock page, whose descriptor `fd` is borrowed.
+ * Also creates the clock file in run_dir; if that fails, it is logged and there
+ * is no file. Errors: VERSION, DENIED, IO. */
 RFS_MUST_USE enum rfs_err publish_init(struct publish *publish, int fd,
 				       uint64_t generation,
 				       const char *run_dir);
-/* Makes only the file view. Its generation is above that of any file that an
- * earlier run has left. Fails with IO (logged). */
+/* Creates only the clock file in run_dir, without a page for the daemons. The
+ * file's generation is above that of any file that an earlier run has left.
+ * Fails with IO (logged). */
 RFS_MUST_USE enum rfs_err publish_init_file(struct publish *publish,
 					    const char *run_dir);
 void publish_fini(struct publish *publish);
 
-/* Returns the published value of the disruption counter. Two generations of the
- * page never have the same value, because nobody can tell what happened between
- * them. */
+/* Returns the value of the disruption counter to publish for `clock`. The value
+ * changes with each new generation of the page, because a disruption between
+ * two generations could have gone unnoticed. */
 uint32_t publish_disruptions(const struct publish *publish,
 			     const struct timesync_clock *clock);
 
-/* The daemons' page gets the timeline of the stamps. The file gets cluster
- * time, and the clock of core/ordering.h. Both get utc, if its epoch is that of
- * UTC. slept_ns is the value of clock_slept_ns() up to which the clocks account
- * for suspends. */
+/* Writes the clocks to both places. The daemons' page gets `timeline`, and
+ * `shown` (cluster time) as its second clock. The file gets `shown`, and
+ * `ordering` as its second clock. Both get `utc`, if its epoch is that of UTC.
+ * slept_ns is the value of clock_slept_ns() up to which the clocks account for
+ * suspends. */
 void publish_clocks(struct publish *publish,
 		    const struct timesync_clock *timeline,
 		    const struct timesync_clock *utc,

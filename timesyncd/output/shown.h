@@ -1,6 +1,6 @@
-/* The clock that users read (core/scale.h, core/fallback.h), and where its
- * shift comes from: this node's storaged, the leader's timesyncd, or a
- * follower's sources. */
+/* The clock that users read (core/scale.h, core/fallback.h). Without UTC, that
+ * clock is the timeline plus an offset, the shift. The shift comes from this
+ * node's storaged, the leader's timesyncd, or a follower's sources. */
 #ifndef RAFTFS_TIMESYNCD_OUTPUT_SHOWN_H
 #define RAFTFS_TIMESYNCD_OUTPUT_SHOWN_H
 
@@ -18,13 +18,16 @@ struct shown {
 	struct aim aim;
 	struct hostdate date;
 	struct standing standing;
-	/* The caller sets these; see struct standing_facts. */
+	/* `abstains` means that the host's clock has no vote on the date, and
+	 * `steers` that this daemon steers that clock. The caller sets both. */
 	bool abstains, steers;
 	struct timesync_clock utc;    /* for shown_utc_clock() */
 	const struct shiftpage *page; /* NULL until the page is handed out */
-	/* this is a mesh, so no storaged supplies a shift */
+	/* True in a mesh of standalone nodes. There is no storaged to supply an
+	 * offset, so cluster time equals the timeline. */
 	bool plain;
-	/* the mesh's carrier weighs the hosts' clocks */
+	/* True in a mesh whose leader takes the date from the hosts' clocks. A
+	 * leader of an earlier release does not. */
 	bool weighed;
 	/* the mesh's date may still be outvoted */
 	bool open;
@@ -33,15 +36,19 @@ struct shown {
 	bool by_word;
 	/* How often the mesh's date has moved. Each move is a disruption. */
 	uint32_t moves;
-	/* the leader is not asked before this time */
+	/* The leader is not asked for the offset of cluster time (its shift
+	 * guarantee) before this raw time. */
 	int64_t ask_raw_ns;
 };
 
-/* Switches to another shift page. `fd` is borrowed. Errors: VERSION, IO. */
+/* Switches to another shift page, the shared memory in which storaged publishes
+ * the offset from the timeline to cluster time. `fd` is borrowed. Errors:
+ * VERSION, IO. */
 RFS_MUST_USE enum rfs_err shown_take_page(struct shown *shown, int fd);
 void shown_fini(struct shown *shown);
 
-/* Reads the shift page. Returns true if shown_update() must be called. */
+/* Reads the offset of cluster time from storaged's page. Returns true if it has
+ * changed, so that shown_update() must be called. */
 bool shown_look(struct shown *shown, const struct timesync_clock *timeline);
 
 /* Cluster time as of now; borrowed until the next call. */
@@ -61,9 +68,10 @@ static inline bool shown_lacks_utc(const struct shown *shown)
 	return shown->fallback.lost;
 }
 
-/* As shown_clock(), but aim_utc() while shown_lacks_utc(). This is for outputs
- * that cannot state an epoch, and so claim UTC: ClockBound and the bound
- * log. */
+/* Returns the clock that users read. While that clock has fallen back from UTC,
+ * returns the last known UTC instead, with a growing bound (aim_utc()). This is
+ * for outputs that cannot state an epoch, and so always claim UTC: ClockBound
+ * and the bound log. */
 static inline const struct timesync_clock *
 shown_utc_clock(const struct shown *shown)
 {
@@ -73,13 +81,14 @@ shown_utc_clock(const struct shown *shown)
 /* The reason for the quality of shown_clock(); static text. */
 const char *shown_why(const struct shown *shown, const struct layers *layers);
 
-/* Returns the shift guarantee that belongs to the clock of
- * fallback_served(). */
+/* Returns the shift guarantee to send to followers: the offset that turns the
+ * clock which they get (fallback_served()) into cluster time. For UTC that
+ * offset is 0. */
 const struct shiftline_guarantee *
 shown_served_guarantee(const struct shown *shown, const struct layers *layers);
 
-/* Call it once a second. Returns true if the leader should be asked for its
- * shift guarantee now. */
+/* Call it once a second. Returns true if the leader should be asked now for its
+ * shift guarantee, which gives the offset from the timeline to cluster time. */
 bool shown_wants_guarantee(struct shown *shown,
 			   const struct timesync_clock *timeline,
 			   int64_t raw_ns);

@@ -1,5 +1,6 @@
-/* discipline_system_clock: carries out the orders of core/sysclock.h, and sets
- * the kernel's TAI offset. Every change is a call of clock_adjtime(2).
+/* Steers the host's clock, for the option discipline_system_clock. Applies the
+ * rates and steps that core/sysclock.h computes, and sets the kernel's TAI
+ * offset. Every change is a call of clock_adjtime(2).
  *
  * Another time daemon is noticed when the kernel's frequency, tick or loop is
  * not as this daemon left it, or by its steps. Steering goes on meanwhile.
@@ -16,7 +17,7 @@
 #include "timesyncd/net/stamps.h"
 #include "timesyncd/disk/leaplist.h"
 
-/* A zeroed struct means that the option is off. */
+/* A zeroed struct means that the host's clock is not steered. */
 struct steer {
 	bool on;
 	const char *refusal; /* why steering is off, as static text; or NULL */
@@ -25,9 +26,11 @@ struct steer {
 	struct timex kernel;
 	struct rival rival;
 	struct leaplist tai;
-	int64_t tai_due_raw_ns;	 /* when the list `tai` is read again */
-	const char *tai_trouble; /* static text, as last logged; or NULL */
-	char fault[384];	 /* for steer_status() */
+	int64_t tai_due_raw_ns; /* when the list `tai` is read again */
+	/* The problem with the TAI offset that was last logged, as static text;
+	 * or NULL. */
+	const char *tai_trouble;
+	char fault[384]; /* for steer_status() */
 	/* Works like clock_adjtime(CLOCK_REALTIME, timex). Tests replace it. */
 	int (*adjust)(struct timex *kernel);
 	/* Called before steer_follow() changes the clock. May be NULL. */
@@ -63,7 +66,8 @@ void steer_was_set(struct steer *steer);
 void steer_note_step(struct steer *steer, const struct aim *aim,
 		     const struct stamps *now, int64_t by_ns);
 
-/* Leave the clock at cluster time's rate. */
+/* Ends the steering: removes the slew, so that the host's clock keeps the rate
+ * of the time that it followed. */
 void steer_leave(struct steer *steer);
 
 /* Fills the fields about the host's clock. They point into *steer until the

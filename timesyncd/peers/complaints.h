@@ -18,7 +18,8 @@ struct complaints {
 	enum timesync_quality quality;
 };
 
-/* Call it about once a second. */
+/* Logs why the clock is not synchronised, if a line is due. Call it about once
+ * a second. */
 void complaints_look(struct complaints *complaints, int64_t raw_ns,
 		     const struct timesync *timesync,
 		     const struct peers_counters *counters,

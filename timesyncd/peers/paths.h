@@ -16,7 +16,8 @@ struct paths {
 	int64_t boot_lead_ns;
 };
 
-/* It reads /proc, so call it before the sandbox closes. */
+/* Initialises *paths. It reads /proc, so call it before the sandbox is set up.
+ */
 void paths_init(struct paths *paths);
 
 /* Maps the probe's table in place of any earlier mapping. `fd` is borrowed. If
@@ -24,9 +25,9 @@ void paths_init(struct paths *paths);
 void paths_take(struct paths *paths, int fd);
 void paths_fini(struct paths *paths);
 
-/* Gives the least round trip to `node` among the rows that are recent enough
- * (core/guard.h), and the age of that row. *rtt_ns is 0 if no round trip is
- * known. */
+/* Gives the shortest TCP round trip to `node` among the probe's recent
+ * measurements (core/guard.h), and the age of that measurement. *rtt_ns is 0 if
+ * no round trip is known. */
 void paths_least(const struct paths *paths, uint32_t node, int64_t *rtt_ns,
 		 int64_t *age_ns);
 

@@ -27,41 +27,42 @@ struct peers_host {
 	void *ctx;
 	/* The clock to tell others; borrowed until the next call. */
 	const struct timesync_clock *(*clock)(void *ctx);
-	/* Like clock(), for UTC (core/layers.h). Gives NULL if there is no
-	 * reference. */
+	/* Returns the UTC clock to tell others (core/layers.h); NULL if there
+	 * is no reference. */
 	const struct timesync_clock *(*utc)(void *ctx);
 	/* The nodes that this node hears, for the answer (core/carrier.h). */
 	uint32_t (*hears)(void *ctx);
 	/* Called when a request of `peer` is being answered. May be NULL. */
 	void (*asked_by)(void *ctx, uint32_t peer, bool unsynced);
-	/* warns() says whether the next request carries a warning. warned_by()
-	 * reports that a warning has arrived (core/polling.h). Both may be
-	 * NULL. */
+	/* warns() says whether the next request must warn that our bound for
+	 * UTC was wrong. warned_by() reports that a peer has sent such a
+	 * warning (core/polling.h). Both may be NULL. */
 	bool (*warns)(void *ctx);
 	void (*warned_by)(void *ctx, uint32_t peer);
-	/* In a mesh, ballot() gives the ballot for the next request. voted()
-	 * reports each arriving request, with its ballot or NULL
-	 * (core/meshdate.h). Both may be NULL. */
+	/* Standalone nodes send a vote on the date, a ballot, in each request
+	 * (core/meshdate.h). ballot() gives our vote. voted() reports each
+	 * arriving request, with its vote or NULL. Both may be NULL. */
 	const struct meshdate_ballot *(*ballot)(void *ctx);
 	void (*voted)(void *ctx, uint32_t peer,
 		      const struct meshdate_ballot *ballot, int64_t raw_ns);
 	/* Reports a complete exchange, which is borrowed for the call. */
 	void (*replied)(void *ctx, const struct timesync_exchange *exchange);
-	/* Reports the previous exchange again, with the kernel's T3, which is
-	 * later. That T3 came with the answer that is reported next. May be
-	 * NULL. */
+	/* Reports the previous exchange again, with a more exact T3: the
+	 * kernel's departure stamp of the peer's answer. That stamp came with
+	 * the answer that is reported next. May be NULL. */
 	void (*refined)(void *ctx, const struct timesync_exchange *exchange);
-	/* Whether the next request to this peer asks for a follow-up. If this
-	 * is NULL, no request does. */
+	/* Returns true if the next request to this peer asks for a follow-up
+	 * packet, which has the exact departure time of the answer. If this is
+	 * NULL, no request does. */
 	bool (*wants_follow_up)(void *ctx, uint32_t peer);
-	/* Reports the last exchange again, with the kernel's T3 from a
-	 * follow-up. At most one of this and `refined` comes for an
-	 * exchange. */
+	/* Reports the last exchange again, with the exact T3 from a follow-up
+	 * packet. For one exchange, either this or refined() is called, but not
+	 * both. */
 	void (*followed_up)(void *ctx,
 			    const struct timesync_exchange *exchange);
-	/* guarantee() gives the shift guarantee to send to peers. learn() takes
-	 * the answer to peers_ask_shift(). Both may be NULL where nobody
-	 * asks. */
+	/* A shift guarantee gives the offset from the timeline to cluster time.
+	 * guarantee() returns the one to send to peers. learn() takes a peer's
+	 * answer to peers_ask_shift(). Both may be NULL where nobody asks. */
 	const struct shiftline_guarantee *(*guarantee)(void *ctx);
 	void (*learn)(void *ctx, const struct shiftline_guarantee *guarantee);
 	/* Reports an exchange that the peer began and this node served. T1 and
@@ -90,9 +91,10 @@ struct peers *peers_open(struct ev_loop *loop, const struct config *config,
 void peers_close(struct peers *peers);
 
 /* Switches to another list of nodes. A node that stays keeps its boot id and
- * any request under way. A node that leaves is a stranger from now on, and its
- * request under way gets no callback. This node's own address stays as it was
- * bound. After an error (INVALID or NOMEM, logged), nothing has changed. */
+ * any request under way. Packets of a node that leaves are refused from now on,
+ * and a request to it that is under way gets no callback. This node's own
+ * address stays as it was bound. After an error (INVALID or NOMEM, logged),
+ * nothing has changed. */
 RFS_MUST_USE enum rfs_err peers_configure(struct peers *peers,
 					  const struct config *config,
 					  const struct node_key *key);
@@ -105,11 +107,14 @@ void peers_ask(struct peers *peers, uint32_t peer, int64_t timeout_ns);
  * node. */
 const struct timesync_clock *peers_utc_of(struct peers *peers, uint32_t peer);
 
-/* Asks a peer for its shift guarantee. Nothing is sent to a peer that has not
- * answered yet. There is no timeout. */
+/* Asks a peer for its shift guarantee, the offset from the timeline to cluster
+ * time. Nothing is sent while the peer's boot id is unknown, as before its
+ * first answer. There is no timeout. */
 void peers_ask_shift(struct peers *peers, uint32_t peer);
 
-/* Without a pledger, questions for a pledge get no answer (pledging.h). */
+/* The callbacks that exchange pledges: the limits that each node announces for
+ * its clock (pledging.h). Until they are set, questions for a pledge get no
+ * answer. */
 struct peers_pledger {
 	void *ctx;
 	/* Writes the answer's body and returns its size, or 0 to send no
@@ -121,11 +126,12 @@ struct peers_pledger {
 void peers_set_pledger(struct peers *peers,
 		       const struct peers_pledger *pledger);
 
-/* Asks all nodes for their pledges. Answers to earlier questions no longer
- * count. */
+/* Asks all nodes for the limits that they announce for their clocks
+ * (core/pledge.h). Answers to earlier questions are ignored from now on. */
 void peers_ask_pledges(struct peers *peers);
 
-/* A second protocol on the same socket, with the same stamps (tiers.h). */
+/* The callbacks of a second protocol that shares the socket and its kernel
+ * timestamps. The followers' protocol (tiers.h) uses them. */
 struct peers_guest {
 	void *ctx;
 	/* Returns false if the datagram does not belong to the guest's

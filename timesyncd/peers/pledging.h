@@ -1,5 +1,6 @@
-/* time_sync.clockbound_cluster: renews this node's pledge, and exchanges
- * pledges with the other nodes (core/pledge.h). */
+/* Implements the option time_sync.clockbound_cluster. Each node announces
+ * limits within which its clock will stay, a pledge (core/pledge.h). This file
+ * renews this node's pledge, and exchanges pledges with the other nodes. */
 #ifndef RAFTFS_TIMESYNCD_PEERS_PLEDGING_H
 #define RAFTFS_TIMESYNCD_PEERS_PLEDGING_H
 
@@ -31,8 +32,9 @@ struct pledging {
 void pledging_start(struct pledging *pledging, struct ev_loop *loop,
 		    const struct pledging_host *host);
 
-/* Like pledge_clock(). The result is DISRUPTED while the timeline is disrupted,
- * and UNSYNCED while pledging is off. */
+/* Returns the clock whose interval covers the pledged limits of a majority of
+ * the nodes (pledge_clock()). The result is DISRUPTED while the timeline is
+ * disrupted, and UNSYNCED while pledging is off. */
 struct timesync_clock pledging_clock(struct pledging *pledging, int64_t raw_ns);
 
 #endif

@@ -10,7 +10,9 @@
 
 struct watch {
 	const struct conspage *page; /* NULL until the page is handed out */
-	bool told;		     /* the core knows the next three fields */
+	/* True once the next three fields have been reported to the clock core.
+	 */
+	bool told;
 	uint32_t leader;
 	uint64_t epoch;
 	bool self;
@@ -25,11 +27,11 @@ void watch_fini(struct watch *watch);
 /* Reads the page. If leader, epoch or this node's role has changed, returns
  * true and fills *event for the core, except for its raw_ns.
  *
- * This node carries the timeline only while the page's lease_disruptions equals
- * `disruptions`, the counter that timesyncd publishes. An anchor is valid only
- * on the undisrupted raw clock on which it was set, and equal counters show
- * that raftd has seen the latest disruption. A revoked or superseded page means
- * that no leader is known here.
+ * The page ties the timeline to the leader's raw clock, and a disruption of
+ * that clock breaks the tie. So this node counts as the leader only while the
+ * page's lease_disruptions equals `disruptions`, the counter that timesyncd
+ * publishes. Equal counters show that raftd has seen the latest disruption. A
+ * revoked or superseded page means that no leader is known here.
  */
 bool watch_poll(struct watch *watch, uint32_t disruptions,
 		struct timesync_event *event);

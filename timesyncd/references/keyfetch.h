@@ -41,7 +41,9 @@ struct keyfetch_order {
 	struct lineup_endpoint where;
 	enum keyfetch_clock clock;
 	int64_t unix_ns;
-	uint32_t attempt; /* chooses among the addresses of the NTP host */
+	/* The number of earlier attempts. It selects among the addresses of the
+	 * NTP host. */
+	uint32_t attempt;
 	/* Called once, from the loop, after the fetch was freed. Exactly one of
 	 * `keys` and `why` is NULL. `target` is the NTP server for which the
 	 * keys are valid. */
@@ -50,12 +52,12 @@ struct keyfetch_order {
 	void *ctx;
 };
 
-/* The order is copied. Returns NULL if out of memory. */
+/* Begins to fetch NTS keys; *order is copied. Returns NULL if out of memory. */
 struct keyfetch *keyfetch_begin(struct ev_loop *loop,
 				struct keyfetch_trust *trust,
 				struct resolver *resolver,
 				const struct keyfetch_order *order);
-/* done() will not be called. `fetch` may be NULL. */
+/* Stops and frees the fetch; done() will not be called. `fetch` may be NULL. */
 void keyfetch_cancel(struct keyfetch *fetch);
 
 #endif

@@ -33,11 +33,13 @@ bool refclocks_look(struct refclocks *refclocks);
 void refclocks_settings(const struct refclocks *refclocks,
 			struct timesync_config *settings);
 
-/* As references_ask(). A socket answers with the next sample that arrives. */
+/* Begins one reading of the clock `id`. The host's replied() or failed()
+ * follows. For a socket, the reading is the next sample that arrives. */
 void refclocks_ask(struct refclocks *refclocks, uint32_t id);
 
-/* Like references_rank(). The stratum is 0, and *refid names the kind of
- * clock. */
+/* Sets *stratum to 0, and *refid to the NTP reference id for this kind of
+ * clock. Returns false if `id` is no reference clock, or has never been read.
+ */
 bool refclocks_rank(const struct refclocks *refclocks, uint32_t id,
 		    uint8_t *stratum, uint32_t *refid);
 

@@ -43,13 +43,14 @@ void references_look(struct references *references);
 void references_settings(const struct references *references,
 			 struct timesync_config *settings);
 
-/* Begin one exchange; one of replied and failed follows, unless the id leaves
- * the settings. */
+/* Begins one exchange with the reference `id`. Either replied() or failed() of
+ * the host follows, unless that reference is removed first. */
 void references_ask(struct references *references, uint32_t id,
 		    int64_t timeout_ns);
 
-/* Gives the last stratum and refid that the reference reported. Returns false
- * if it has never answered, or is not a server. */
+/* Gives the last stratum and refid of an NTP server or a reference clock.
+ * Returns false if the reference has never answered, or is the host's own
+ * clock. */
 bool references_rank(const struct references *references, uint32_t id,
 		     uint8_t *stratum, uint32_t *refid);
 

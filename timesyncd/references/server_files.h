@@ -12,9 +12,10 @@
 /* The most text that is collected, with a final NUL. */
 #define SERVER_FILES_BYTES 4096
 
-/* Returns a file in memory with the words of those lines, in the order of the
- * files' names. A missing directory counts as empty. Returns -1 with errno set
- * on failure. */
+/* Collects the server names from the "NTP=" lines of the files *.servers in
+ * `dir`, in the order of the files' names. Returns the descriptor of a file in
+ * memory with those names, or -1 with errno set. A missing directory counts as
+ * empty. */
 int server_files_collect(const char *dir);
 
 /* Appends the servers in a text from server_files_collect() to the list, each

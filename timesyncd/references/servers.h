@@ -1,6 +1,6 @@
-/* The lookups and key establishments that the lineup of NTP servers calls for
- * (core/lineup.h). Numeric addresses without NTS need neither; in that case
- * nothing is opened, and no timer runs.
+/* Runs the DNS lookups and NTS key establishments for the NTP servers that are
+ * in use (core/lineup.h). Numeric addresses without NTS need neither; in that
+ * case nothing is opened, and no timer runs.
  *
  * A certificate's dates are compared with cluster time while that has a bound,
  * and else with the wall clock. With nts_bootstrap the server's own time takes
@@ -21,7 +21,7 @@ struct servers;
 
 struct servers_host {
 	void *ctx;
-	/* Reports that seats of the lineup may have other ids, addresses or
+	/* Reports that the NTP servers in use may have other ids, addresses or
 	 * keys. Called only from the loop. */
 	void (*changed)(void *ctx);
 	const struct timesync_clock *(*clock)(void *ctx);
@@ -36,7 +36,8 @@ void servers_free(struct servers *servers); /* may be NULL */
 /* Call it when the configuration has changed. It does not call changed(). */
 void servers_configure(struct servers *servers);
 
-/* Follows time_sync.servers_dir, and replaces a dead server by a spare. */
+/* Reads time_sync.servers_dir again, and replaces a dead server by a configured
+ * one that is not in use. */
 void servers_look(struct servers *servers);
 
 /* If time_sync.servers_dir is unreadable or empty, writes a row that says so
@@ -44,7 +45,7 @@ void servers_look(struct servers *servers);
 bool servers_dir_row(const struct servers *servers, struct references_row *row);
 
 /* Begins the lookups and key establishments that are due. Call it after each
- * change of the lineup; a timer does the rest. */
+ * change of the struct lineup; a timer begins those that become due later. */
 void servers_tend(struct servers *servers);
 
 struct lineup *servers_lineup(struct servers *servers);

@@ -18,8 +18,8 @@
 /* The most sessions. When the table is full, the key with the most sessions
  * loses a session. */
 #define FOLLOWERS_MAX 4096u
-/* A cookie opens a session for this long. No session ends sooner, so a replayed
- * request cannot open it again. */
+/* How long a cookie is valid for opening a session. No session ends sooner, so
+ * a replayed request cannot open a session again. */
 #define FOLLOWERS_COOKIE_NS (10 * NS_PER_SEC)
 
 struct followers;
@@ -29,16 +29,18 @@ struct followers_host {
 	/* The clock to tell others; borrowed until the next call. */
 	const struct timesync_clock *(*clock)(void *ctx);
 	const struct shiftline_guarantee *(*guarantee)(void *ctx);
-	/* Like clock(), for the timeline (core/tierline.h). May be NULL. */
-	const struct timesync_clock *(*timeline)(void *ctx);
-	/* Returns this host's stance on the date (core/standing.h). May be
+	/* Returns the timeline to tell followers (core/tierline.h). May be
 	 * NULL. */
+	const struct timesync_clock *(*timeline)(void *ctx);
+	/* Returns the bits that tell followers how certain the cluster's date
+	 * is (core/standing.h). May be NULL. */
 	uint32_t (*stance)(void *ctx);
 	/* Points to true while clock() has fallen back from UTC. NULL if that
 	 * never happens. */
 	const bool *lacks_utc;
 	struct follower_offer (*offer)(void *ctx);
-	/* This host's row of the tree; its texts are borrowed. */
+	/* Fills this host's row for `raftfs clock tree`; the row's texts are
+	 * borrowed. */
 	void (*describe)(void *ctx, DistributedFs__TimeHost *host);
 	/* If `stamped` is set, the host must call followers_departed() for this
 	 * packet. */
@@ -62,8 +64,9 @@ void followers_free(struct followers *followers);
 void followers_configure(struct followers *followers,
 			 const struct config *config, int64_t raw_ns);
 
-/* Answers name this membership from now on. A node also serves the membership's
- * image, which is borrowed until the next call. A relay has no image. */
+/* Sets the list of cluster members whose version the answers state from now on.
+ * `image` is the encoded list, which followers may fetch from a node; it is
+ * borrowed until the next call. A relay has no image. */
 void followers_set_members(struct followers *followers,
 			   const struct membership *members,
 			   struct bytes image);
@@ -78,8 +81,9 @@ void followers_take(struct followers *followers,
 void followers_departed(struct followers *followers,
 			const struct timepacket_head *head, int64_t raw_ns);
 
-/* Call it when the offer has changed. Each follower gets at most one NUDGE
- * until it asks again. */
+/* Sends a NUDGE, which tells the followers to ask again. Call it when this
+ * host's tier, quality or epoch has changed. Each follower gets at most one
+ * NUDGE until it asks again. */
 void followers_nudge(struct followers *followers);
 
 /* Ends silent sessions. Call it about once a second. */

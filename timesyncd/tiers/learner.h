@@ -1,11 +1,12 @@
-/* A follower learns the members (proto/membership.h), and keeps them in a file.
+/* A follower learns the cluster's members (proto/membership.h), and keeps them
+ * in a file.
  *
- * Each answer of a source has the numbers of the membership that it knows. If
- * these numbers are new, the follower fetches the image from a node, in parts.
- * A relay is only a client, so its numbers are only a hint, and it never
- * supplies the image. The nodes' load must not grow with the leaves, so such a
- * hint costs one fetch for each change of the members, and failed fetches are
- * repeated with growing pauses.
+ * Each answer of a source states the version of the list of members that the
+ * source knows. If that version is new, the follower fetches the list from a
+ * node, in parts. A relay is only a client, so its version is only a hint, and
+ * it never supplies the list. Many followers must not overload the nodes. So a
+ * relay's hint causes one fetch for each change of the members, and failed
+ * fetches are repeated with growing pauses.
  */
 #ifndef RAFTFS_TIMESYNCD_TIERS_LEARNER_H
 #define RAFTFS_TIMESYNCD_TIERS_LEARNER_H
@@ -22,10 +23,12 @@ struct learner {
 	bool has_news; /* members were learned since learner_configure() */
 
 	int64_t timeout_ns;
-	int64_t failed_raw_ns; /* when the last fetch ended without news */
+	/* Raw time at which a fetch last ended without a newer list of members.
+	 */
+	int64_t failed_raw_ns;
 	/* The pause after failed_raw_ns; 0 if the last fetch did not fail. */
 	int64_t pause_ns;
-	/* selects the next node to ask after a relay's hint */
+	/* Selects the node to fetch from when a relay reports new members. */
 	uint32_t turn;
 	uint32_t asked; /* the id of the node being asked, or 0 */
 	struct membership_image image;
@@ -36,8 +39,9 @@ struct learner {
 void learner_configure(struct learner *learner, struct sources *sources,
 		       struct config *config);
 
-/* Call it after sources_configure(). Each node is asked first at the address of
- * its section, and if it is silent there, at the one that was learned. */
+/* Gives the sources the nodes' learned addresses. Call it after
+ * sources_configure(). Each node is asked first at its configured address, and
+ * if it is silent there, at the learned one. */
 void learner_add_addresses(const struct learner *learner);
 
 /* The handlers for sources_host.hinted and .fetched. */

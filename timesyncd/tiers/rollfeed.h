@@ -15,12 +15,14 @@ struct rollfeed {
 	void *ctx;
 };
 
-/* Takes over the descriptor of HANDOUT_ROLL, and replaces any earlier link. */
+/* Takes over `fd`, the socket on which storaged sends the members and clients
+ * (HANDOUT_ROLL). Replaces any earlier link. */
 void rollfeed_set_link(struct rollfeed *feed, struct ev_loop *loop, int fd);
 void rollfeed_fini(struct rollfeed *feed);
 
-/* Appends the roll's clients to *config, with only name and key. A client is
- * skipped if a section already has its key. */
+/* Appends the clients that storaged last reported to *config, with only name
+ * and key. A client is skipped if a section of the configuration already has
+ * its key. */
 void rollfeed_add_clients(const struct rollfeed *feed, struct config *config);
 
 #endif

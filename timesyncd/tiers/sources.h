@@ -1,6 +1,6 @@
 /* The asker's side of tierpacket.h: links to all nodes and relays of the
- * configuration. Followers ask them for time; every host asks them for the
- * tree.
+ * configuration. Followers ask them for time; every host asks them for the rows
+ * of `raftfs clock tree`.
  *
  * A node's link has the node's id. A relay's link gets an id above those of
  * nodes, which stays the same as long as the relay stays in the configuration.
@@ -30,8 +30,8 @@ struct source {
 	/* Why the source refused, as static text; NULL if it has not refused
 	 * since its last answer. */
 	const char *refusal;
-	/* The shift guarantee of the last answer. Its epoch is 0 if there is
-	 * none. */
+	/* The offset from the source's clock to cluster time, from its last
+	 * answer. The epoch is 0 if there is none. */
 	struct shiftline_guarantee guarantee;
 	/* the last answer's clock had fallen back from UTC */
 	bool lacks_utc;
@@ -42,15 +42,18 @@ struct source {
 
 struct sources_host {
 	void *ctx;
-	/* This host's row of the tree; its texts are borrowed. */
+	/* Fills this host's row for `raftfs clock tree`; the row's texts are
+	 * borrowed. */
 	void (*describe)(void *ctx, DistributedFs__TimeHost *host);
 	void (*send)(void *ctx, const uint8_t *packet, size_t bytes,
 		     const struct sockaddr_storage *to, socklen_t to_bytes,
 		     bool stamped);
-	/* Reports the previous exchange again, with the kernel's T3. heard()
-	 * follows. */
+	/* Reports the previous exchange again, with a more exact T3: the
+	 * kernel's departure stamp of the answer. heard() follows. */
 	void (*refined)(void *ctx, const struct timesync_exchange *exchange);
-	/* exchange is NULL for a probe. */
+	/* Reports an answer of the source `id`. exchange is NULL if the request
+	 * was only a probe, which asks for the source's offer and not for its
+	 * time. */
 	void (*heard)(void *ctx, uint32_t id,
 		      const struct follower_offer *offer, int64_t rtt_ns,
 		      const struct timesync_exchange *exchange);
@@ -59,7 +62,8 @@ struct sources_host {
 	/* Gets the HOSTS packet for sources_list(), or NULL if no answer came.
 	 * The callee frees `body`. */
 	void (*listed)(void *ctx, uint32_t id, DistributedFs__TierBody *body);
-	/* Reports the membership that an answer names. heard() follows. */
+	/* Reports which version of the cluster's members an answer states.
+	 * heard() follows. */
 	void (*hinted)(void *ctx, uint32_t id, uint64_t index,
 		       uint64_t cluster);
 	/* Gets the HOSTS packet for sources_fetch(), or NULL if no answer came.
@@ -73,8 +77,8 @@ struct sources *sources_new(struct ev_loop *loop, const struct node_key *key,
 			    const struct sources_host *host);
 void sources_free(struct sources *sources);
 
-/* Links that stay keep their requests. The requests of removed links get no
- * callback. */
+/* Makes a link to each node and relay of `config`. A link that stays keeps its
+ * requests under way. The requests of removed links get no callback. */
 void sources_configure(struct sources *sources, const struct config *config);
 
 /* Gives a source a second address, until the next sources_configure(). While
@@ -87,9 +91,9 @@ void sources_set_second(struct sources *sources, uint32_t id,
 const struct source *sources_at(const struct sources *sources, uint32_t index);
 const struct source *sources_find(const struct sources *sources, uint32_t id);
 
-/* Begins one exchange, or one probe, which leaves no state at the server.
- * Exactly one of heard and missed follows, unless the next call for this id
- * comes first. */
+/* Begins one exchange. With `probe`, it asks only how good a source the server
+ * is, and leaves no state there. Exactly one of heard() and missed() follows,
+ * unless the next call for this id comes first. */
 void sources_ask(struct sources *sources, uint32_t id, bool probe,
 		 int64_t timeout_ns);
 
@@ -97,7 +101,8 @@ void sources_ask(struct sources *sources, uint32_t id, bool probe,
 void sources_list(struct sources *sources, uint32_t id, uint32_t place,
 		  int64_t timeout_ns);
 
-/* Asks for the members' image from byte `place` on; fetched() follows. */
+/* Asks for the encoded list of the cluster's members, from byte `place` on;
+ * fetched() follows. */
 void sources_fetch(struct sources *sources, uint32_t id, uint32_t place,
 		   int64_t timeout_ns);
 

@@ -1,6 +1,6 @@
-/* The rows of `raftfs clock tree`. Nothing travels up the tiers for it: on each
- * question this host asks every node and relay of its configuration for its own
- * row and for those of its followers.
+/* Collects the rows of `raftfs clock tree`. Hosts do not report these rows
+ * regularly. Instead, for each such command, this host asks every node and
+ * relay of its configuration for its own row and for the rows of its followers.
  */
 #ifndef RAFTFS_TIMESYNCD_TIERS_SURVEY_H
 #define RAFTFS_TIMESYNCD_TIERS_SURVEY_H
@@ -18,16 +18,19 @@ struct survey;
 struct survey *survey_new(struct sources *sources);
 void survey_free(struct survey *survey);
 
-/* Holds the question that `server` is answering. Questions that come during a
- * survey share its result. Errors: BUSY if too many questions wait; NOMEM. */
+/* Begins to collect the rows for the control request that `server` is handling,
+ * and answers that request later. Requests that come during a survey share its
+ * result. Errors: BUSY if too many requests wait; NOMEM. */
 RFS_MUST_USE enum rfs_err survey_begin(struct survey *survey,
 				       struct control_server *server);
 
-/* The callback `listed` of sources.h; frees body. */
+/* Takes one page of rows from the source `id`, or NULL if the source did not
+ * answer. Frees `body`. */
 void survey_take(struct survey *survey, uint32_t id,
 		 DistributedFs__TierBody *body);
 
-/* Answers with what is known by now. Call it before sources_configure(). */
+/* Ends the survey, and answers the waiting requests with the rows collected so
+ * far. Call it before sources_configure(). */
 void survey_end(struct survey *survey);
 
 #endif

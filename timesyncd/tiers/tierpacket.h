@@ -53,8 +53,8 @@ enum tierpacket_refusal {
 	TIERPACKET_FULL = 3,
 };
 
-/* The tag of a node, relay or site of this cluster; 0 only for an empty name.
- */
+/* Returns the hash that identifies a node, relay or site of this cluster in
+ * packets; 0 only for an empty name. */
 uint32_t tierpacket_tag(const char *cluster_id, const char *name);
 uint32_t tierpacket_key_tag(const uint8_t key[KEY_PUBLIC_BYTES]);
 
@@ -63,7 +63,8 @@ uint32_t tierpacket_key_tag(const uint8_t key[KEY_PUBLIC_BYTES]);
 bool tierpacket_head(const uint8_t *packet, size_t bytes,
 		     struct timepacket_head *head);
 
-/* The body must fit; sets head->body_bytes. */
+/* Packs the header, the body and the MAC into `packet`, and sets
+ * head->body_bytes. The body must fit. */
 void tierpacket_seal(uint8_t packet[TIERPACKET_BYTES], const struct auth *auth,
 		     struct timepacket_head *head,
 		     const DistributedFs__TierBody *body);
@@ -77,7 +78,8 @@ DistributedFs__TierBody *tierpacket_open(const uint8_t packet[TIERPACKET_BYTES],
 					 const struct timepacket_head *head);
 void tierpacket_free(DistributedFs__TierBody *body);
 
-/* *message points into *offer afterwards. */
+/* Fills *message from *offer, a server's description of itself. *message points
+ * into *offer afterwards. */
 void tierpacket_put_offer(DistributedFs__TierOffer *message,
 			  struct follower_offer *offer);
 /* Returns false if the body has no offer, or an offer with impossible
@@ -85,7 +87,8 @@ void tierpacket_put_offer(DistributedFs__TierOffer *message,
 bool tierpacket_get_offer(const DistributedFs__TierBody *body,
 			  struct follower_offer *offer);
 
-/* body->reply points into scratch afterwards. */
+/* Encodes `answer` as the reply in *body. body->reply points into scratch
+ * afterwards. */
 void tierpacket_put_reply(DistributedFs__TierBody *body,
 			  const struct packet_answer *answer,
 			  uint8_t scratch[TIMEPACKET_BYTES]);
@@ -100,8 +103,8 @@ void tierpacket_put_timeline(DistributedFs__TierBody *body,
 			     const struct timesync_clock *timeline,
 			     uint32_t carrier,
 			     uint8_t scratch[TIMEPACKET_BYTES]);
-/* The result is UNSYNCED if the answer has only UTC, as from a release before
- * 0.12.0. */
+/* Returns the server's timeline from an ANSWER. The result is UNSYNCED if the
+ * answer has only UTC, as from a release before 0.12.0. */
 struct timesync_clock
 tierpacket_get_timeline(const DistributedFs__TierBody *body,
 			const struct packet_answer *answer);

@@ -1,6 +1,7 @@
-/* This daemon's place in the tiers of CLOCK.md. A node or relay answers
- * followers (followers.h); a follower chooses and asks its sources
- * (core/follower.h, sources.h); each can survey the tree (survey.h).
+/* This daemon's role in the tree that distributes the time: nodes, then relays,
+ * then followers. A node or relay answers followers (followers.h); a follower
+ * chooses and asks its sources (core/follower.h, sources.h); each can survey
+ * the tree (survey.h).
  *
  * All of it uses the socket of peers.h.
  */
@@ -21,10 +22,12 @@ struct tiers_host {
 	const struct node_key *key;
 	struct peers *peers;
 	struct timesync *timesync;
-	/* on a follower, the core of core/tierline.h */
+	/* On a follower, the second instance of the core, which measures the
+	 * sources' timeline (core/tierline.h). */
 	struct timesync *timeline;
 	uint64_t seed;
-	/* Exchanges with sources are reported like those with peers. */
+	/* The callbacks for exchanges with other nodes. A follower's exchanges
+	 * with its sources are reported through them too. */
 	struct peers_host exchanges;
 	/* Returns the clock that users read. It is called with
 	 * exchanges.ctx. */
@@ -49,8 +52,9 @@ void tiers_free(struct tiers *tiers);
 void tiers_configure(struct tiers *tiers, const struct config *config,
 		     struct timesync_config *settings);
 
-/* On a follower, call it after the core has taken `event`. It runs
- * tierline_step(). */
+/* Passes `event` to the instance that measures the timeline, and adds that
+ * instance's effects to *effects. Call it on a follower, after the main
+ * instance has taken the event. */
 void tiers_step_timeline(struct tiers *tiers,
 			 const struct timesync_event *event,
 			 struct timesync_effects *effects);
@@ -59,28 +63,33 @@ void tiers_step_timeline(struct tiers *tiers,
  * tiers_configure(). */
 bool tiers_has_learned(const struct tiers *tiers);
 
-/* Takes the descriptor of HANDOUT_ROLL. */
+/* Takes over `fd`, the socket on which storaged sends the members and clients
+ * (HANDOUT_ROLL). */
 void tiers_set_roll_link(struct tiers *tiers, int fd);
 
-/* Call it after each step of the core. If it returns true, step the core again
- * with *event. */
+/* Lets a follower choose its sources and epoch. Call it after each step of the
+ * core. If it returns true, step the core again with *event. */
 bool tiers_stepped(struct tiers *tiers, struct timesync_event *event);
 
-/* Call it after each publication, so that followers learn of a new epoch or
- * shift at once. */
+/* Tells the followers to ask again if our clock has a new epoch, offset to
+ * cluster time, or quality. Call it after each publication. */
 void tiers_shown(struct tiers *tiers);
 
-/* Like peers_ask(), for a source of this follower. */
+/* Begins one exchange with a source of this follower. Either replied() or
+ * timed_out() of host->exchanges follows. */
 void tiers_ask(struct tiers *tiers, uint32_t id, int64_t timeout_ns);
 
-/* Call it once a second. */
+/* Ends the sessions of silent followers, and does a follower's own periodic
+ * work. Call it once a second. */
 void tiers_second(struct tiers *tiers);
 
-/* Adds role, tier and counters, and on a follower names and all candidates.
- * The added fields are valid until the next call. */
+/* Adds this host's role, tier and counters to *status. On a follower, it also
+ * adds the sources' names and all possible sources. The added fields are valid
+ * until the next call. */
 void tiers_status(struct tiers *tiers, DistributedFs__TimesyncStatus *status);
 
-/* Answers CONTROL_TREE, later. Errors: BUSY, NOMEM. */
+/* Begins to collect the rows of `raftfs clock tree`, and answers the request
+ * CONTROL_TREE when they are complete. Errors: BUSY, NOMEM. */
 RFS_MUST_USE enum rfs_err tiers_survey(struct tiers *tiers,
 				       struct control_server *server);
 
