@@ -20,16 +20,18 @@
 #define SUPERVISED_EARLY_MAX 16
 
 struct supervised_events {
-	/* A configuration that may replace the one in force. Its log.level
-	 * applies already. */
+	/* Called with a reloaded configuration, which may replace the one in
+	 * force. Its log.level applies already. */
 	void (*reloaded)(void *ctx, const struct config *fresh);
-	/* Called for a page or a link. If it returns true, it has taken
-	 * ownership of fd; otherwise fd is closed. May be NULL. */
+	/* Called when the supervisor hands over the descriptor of a
+	 * shared-memory page or of a link. If the callback returns true, it has
+	 * taken ownership of fd; otherwise fd is closed. May be NULL. */
 	bool (*handed)(void *ctx, const struct handout *handout, int fd);
 	/* Called after the last of several handouts that arrived together. May
 	 * be NULL. */
 	void (*handed_all)(void *ctx);
-	/* The supervisor is gone, which was logged. The daemon must stop. */
+	/* Called when the supervisor is gone, which was logged. The daemon must
+	 * stop. */
 	void (*left)(void *ctx);
 };
 
@@ -40,7 +42,7 @@ struct supervised {
 	struct {
 		struct handout handout;
 		int fd;
-		/* The handouts that came before START. */
+		/* What the supervisor handed over before its START message. */
 	} early[SUPERVISED_EARLY_MAX];
 	unsigned int early_count;
 	uint64_t config_generation; /* of the last reload */
@@ -58,9 +60,10 @@ RFS_MUST_USE enum rfs_err supervised_start(struct supervised *supervised,
 					   struct config *config,
 					   struct node_key *key);
 
-/* Block until the supervisor has handed over the first batch. Sets the log's
- * node and level. *config is filled and stays borrowed: the daemon keeps the
- * configuration in force there. Errors are logged. */
+/* Blocks until the supervisor has sent the configuration and START. Sets the
+ * node name and the level for log messages. Fills *config, which stays
+ * borrowed: the daemon keeps the configuration in force there. Errors are
+ * logged. */
 RFS_MUST_USE enum rfs_err supervised_begin(struct supervised *supervised,
 					   struct config *config);
 
@@ -69,9 +72,9 @@ void supervised_attend(struct supervised *supervised,
 void supervised_watch(struct supervised *supervised, struct ev_loop *loop);
 void supervised_unwatch(struct supervised *supervised, struct ev_loop *loop);
 
-/* A service calls this from reloaded(). `fault` says why the new configuration
- * is not in force, or is NULL if it is. Without this call, a waiting --reload
- * asks again. */
+/* Tells the supervisor the result of a reload; call it from the reloaded()
+ * callback. `fault` says why the new configuration is not in force, or is NULL
+ * if it is. Without this call, a waiting --reload asks again. */
 void supervised_tell_applied(const struct supervised *supervised,
 			     const char *fault);
 

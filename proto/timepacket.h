@@ -65,14 +65,16 @@ struct timepacket_head {
 void timepacket_head_encode(const struct timepacket_head *head,
 			    uint8_t packet[TIMEPACKET_BYTES]);
 
-/* The header alone, whatever its kind: the packets of followers have kinds 9 to 15
- * and another size (timesyncd/tiers/tierpacket.h). Errors as below. */
+/* Decodes only the header, and checks neither kind nor size. Packets of time
+ * followers need that: they have kinds 9 to 15 and another size
+ * (timesyncd/tiers/tierpacket.h). Returns INVALID for a wrong magic, and
+ * VERSION for another version. */
 RFS_MUST_USE enum rfs_err
 timepacket_head_read(const uint8_t packet[TIMEPACKET_BODY_AT],
 		     struct timepacket_head *head);
 
-/* Returns INVALID for a wrong magic, kind or size, and VERSION for another
- * version. */
+/* Decodes the header of a whole datagram. Returns INVALID for a wrong magic,
+ * kind or size, and VERSION for another version. */
 RFS_MUST_USE enum rfs_err
 timepacket_head_decode(const uint8_t *packet, size_t bytes,
 		       struct timepacket_head *head);

@@ -1,8 +1,9 @@
 /* TLS 1.3 between nodes: OpenSSL contexts around one node key.
  *
  * The certificate is throw-away, self-signed, made in memory; names and dates
- * in it mean nothing. What counts is the Ed25519 public key, which the
- * handshake proves the peer holds and proto/conn.c compares with the pin.
+ * in it mean nothing. Only the Ed25519 public key counts. The handshake proves
+ * that the peer holds that key, and proto/conn.c compares it with the expected
+ * key.
  */
 #ifndef RAFTFS_PROTO_TLS_H
 #define RAFTFS_PROTO_TLS_H
@@ -17,8 +18,8 @@
 void tls_pool_memory(void);
 
 /* Sets up TLS for this node, with a certificate for its key that is made in
- * memory. Use one for each process. Logs an error and returns NULL if OpenSSL
- * fails. */
+ * memory. A process needs only one struct tls. Logs an error and returns NULL
+ * if OpenSSL fails. */
 struct tls *tls_new(const struct node_key *key);
 /* Like tls_new(), for a library: OpenSSL keeps the program's memory
  * functions. */
@@ -30,11 +31,12 @@ void tls_free(struct tls *tls);
 SSL *tls_client_session(struct tls *tls, int fd);
 SSL *tls_server_session(struct tls *tls, int fd);
 
-/* From now on, records leave several at a time, and the last ones only by
- * tls_flush(). TCP then makes fewer, larger packets. It may be called again.
- * Without memory it does nothing. */
+/* Makes the session buffer its output, so that TCP sends fewer, larger packets.
+ * From now on, TLS records leave several at a time, and the last ones only by
+ * tls_flush(). A second call does no harm. Does nothing if memory is short. */
 void tls_gather_output(SSL *ssl);
-/* Returns BUSY if the socket is full, and CLOSED if it is broken. */
+/* Sends the buffered records. Returns BUSY if the socket is full, and CLOSED if
+ * it is broken. */
 RFS_MUST_USE enum rfs_err tls_flush(SSL *ssl);
 size_t tls_unflushed_bytes(const SSL *ssl);
 
@@ -42,8 +44,8 @@ size_t tls_unflushed_bytes(const SSL *ssl);
  * Ed25519 key. */
 RFS_MUST_USE enum rfs_err tls_peer_key(SSL *ssl, uint8_t key[KEY_PUBLIC_BYTES]);
 
-/* Records protected by one key at most. RFC 8446, section 5.5 allows 2^24.5
- * full records with AES-GCM. */
+/* The most records that one key may protect. RFC 8446, section 5.5 allows
+ * 2^24.5 full records with AES-GCM. */
 #define TLS_RECORDS_PER_KEY (1u << 23)
 
 /* Call it after each written record. *count counts the records with the present

@@ -28,18 +28,20 @@ struct token {
 
 void token_format(const struct token *token, char text[TOKEN_TEXT_BYTES]);
 
-/* White space around the token is ignored. Returns the fault, or NULL on
- * success. */
+/* Parses a token, ignoring white space around it. Returns NULL on success, or
+ * else a text that says what is wrong. */
 const char *token_parse(struct bytes text, struct token *token);
 
-/* Wipe both keys with keys_wipe(). */
+/* Derive a key pair from the token's secret, or from the cluster's secret. The
+ * caller wipes *key with keys_wipe() after use. */
 void token_invitation_key(const struct token *token, struct node_key *key);
 void token_cluster_key(struct bytes cluster_secret, struct node_key *key);
 
 void token_pin(const uint8_t cluster_key[KEY_PUBLIC_BYTES],
 	       uint8_t pin[TOKEN_PIN_BYTES]);
 
-/* The text that the invitation's key and the cluster's key sign. */
+/* The data that both ends of a join sign: the joining host with the key from
+ * its token, and the answering node with the cluster's key. */
 struct token_meeting {
 	uint8_t pin[TOKEN_PIN_BYTES];
 	uint8_t host[KEY_PUBLIC_BYTES]; /* TLS key of the host that joins */

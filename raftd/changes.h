@@ -24,7 +24,8 @@ struct changes {
 	struct peers *peers;
 	struct storage *storage;
 	struct work_pool *worker;
-	enum raft_standing standing; /* this node's standing, as last logged */
+	/* whether this node is a voter, a learner and so on, as last logged */
+	enum raft_standing standing;
 
 	/* The job that writes members.conf on the worker thread. */
 	struct work work;
@@ -42,8 +43,8 @@ struct changes {
 	 * if no peer did. This node's own log may lack that entry. */
 	uint64_t removed_index;
 	bool forgotten; /* a peer reported that this node has lost its log */
-	/* True once this node was shut out (see raft_view) and has told its
-	 * peers by new hellos. */
+	/* True once this node has found that it is a founder which lost its
+	 * disk, and has told its peers so by new hellos. */
 	bool shut_out;
 };
 
@@ -53,12 +54,14 @@ void changes_setup(struct changes *changes, const struct config *config,
 		   const struct raft *raft, struct storage *storage,
 		   struct work_pool *worker);
 
-/* Call it after each step of the core. snapshot_index is the last entry that a
+/* Passes a change of members on to the peers, storaged and members.conf. Call
+ * it after each step of the core. snapshot_index is the last entry that a
  * durable snapshot covers. */
 void changes_follow(struct changes *changes, const struct raft_view *view,
 		    bool membership_changed, uint64_t snapshot_index);
 
-/* Call it when storaged has attached: it does not know the members yet. */
+/* Sends the members to storaged. Call it when storaged has attached, because
+ * storaged does not know them yet. */
 void changes_tell_storaged(struct changes *changes);
 
 /* Handlers for peers_events: a peer has shown its membership, has reported that

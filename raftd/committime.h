@@ -20,7 +20,8 @@ struct committime {
 	uint32_t head, tail; /* the ring holds head .. tail - 1 */
 };
 
-/* Call it after each step of the core, with the views before (`was`) and after
+/* Notes the entries that a step appended, and times those that it committed.
+ * Call it after each step of the core, with the views before (`was`) and after
  * the step, and the step's raw time. */
 void committime_step(struct committime *times, const struct raft_view *was,
 		     const struct raft_view *view, int64_t raw_ns);

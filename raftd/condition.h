@@ -30,8 +30,8 @@ struct condition_facts {
 	bool served;		/* storaged is attached and not restoring */
 	uint64_t commit_index;
 	uint64_t applied_index; /* as storaged last reported it */
-	/* Raw time of the question that storaged has not answered yet; 0 if no
-	 * question is open. */
+	/* Raw time at which storaged was sent the last question, while its
+	 * answer is outstanding; otherwise 0. */
 	int64_t asked_raw_ns;
 };
 
@@ -43,7 +43,8 @@ struct condition {
 	int64_t unserved_ns, silent_ns, stuck_ns;
 };
 
-/* storaged counts as away until the first facts say otherwise. */
+/* Starts the judging. storaged counts as away until condition_note() is told
+ * otherwise. */
 void condition_init(struct condition *condition, int64_t now_raw_ns);
 
 /* Records the present facts. Returns the RAFT_UNFIT_HOST bits that apply

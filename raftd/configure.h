@@ -23,9 +23,10 @@ RFS_MUST_USE enum rfs_err
 configure_change(struct loop *loop, const DistributedFs__MemberChange *change,
 		 DistributedFs__ControlReply *reply);
 
-/* Call it often. An excused witness counts as a holder of data without having a
- * copy. The leader ends such an excuse when roles.h says that the end is
- * due. */
+/* A witness is a node that keeps few or no copies of file data. An
+ * administrator may excuse a witness, which then counts as holding data without
+ * a copy. On the leader, this call ends that excuse once the data nodes are
+ * well again. Call it often. */
 void configure_end_excuse(struct loop *loop);
 
 #endif

@@ -11,8 +11,8 @@
 #include "peer.pb-c.h"
 #include "raftd/core/raft.h"
 
-/* Room for one outgoing message; what it points to is borrowed from the
- * raft_message. */
+/* Room for the protobuf form of one outgoing message. Its pointers borrow from
+ * the raft_message that was converted. */
 struct convert_out {
 	DistributedFs__RaftMessage message;
 	DistributedFs__SnapshotMeta snapshot;
@@ -20,7 +20,8 @@ struct convert_out {
 	DistributedFs__LogEntry *entries[RAFT_ENTRIES_MAX];
 };
 
-/* m->append.count is at most RAFT_ENTRIES_MAX. */
+/* Converts *m to protobuf, in out->message. m->append.count must be at most
+ * RAFT_ENTRIES_MAX. */
 void convert_message(const struct raft_message *m, struct convert_out *out);
 void convert_entry(const struct raft_entry *entry, DistributedFs__LogEntry *out);
 void convert_meta(const struct raft_snapshot_meta *meta,

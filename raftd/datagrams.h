@@ -1,4 +1,5 @@
-/* The UDP socket on raft_port, for death notices and the probes of links. */
+/* The UDP socket on raft_port. It carries the supervisors' notices that a raftd
+ * has died, and the probes that measure links. */
 #ifndef RAFTFS_RAFTD_DATAGRAMS_H
 #define RAFTFS_RAFTD_DATAGRAMS_H
 

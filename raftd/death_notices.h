@@ -1,4 +1,5 @@
-/* Death notices: signed datagrams on raft_port (UDP), see proto/death.h. */
+/* Checks death notices: signed UDP datagrams on raft_port, by which a node's
+ * supervisor reports that its raftd has died (proto/death.h). */
 #ifndef RAFTFS_RAFTD_DEATH_NOTICES_H
 #define RAFTFS_RAFTD_DEATH_NOTICES_H
 

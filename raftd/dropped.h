@@ -16,20 +16,24 @@
 #include "raftd/disk/hardstate.h"
 
 struct dropped {
-	/* The last entry that may be lost; 0 if there is no note. */
+	/* The last committed entry that the cluster may have lost; 0 if no loss
+	 * was noted. */
 	uint64_t index;
 	uint32_t leader; /* the leader whose log lacked that entry */
 	int64_t wall_ns; /* when the loss was found */
 };
 
-/* Read the note. An absent or damaged one gives index 0. */
+/* Reads the note about lost entries from `dir`. An absent or damaged note gives
+ * index 0. */
 void dropped_load(const char *dir, struct dropped *dropped);
 
 /* Replace the note, in memory and on the disk. A failure is logged. */
 void dropped_note(const char *dir, struct dropped *dropped, uint64_t index,
 		  uint32_t leader);
 
-/* Give the log up and exit. `state` has the floor of the core's effects. */
+/* Stores in the hard state that the next start must discard the log, and exits.
+ * state.floor must be the core's contradicted_floor: the entry that the new log
+ * must reach before this node stands for election. */
 void dropped_give_up_log(struct hardstate_file *file, struct hardstate state)
 	__attribute__((noreturn));
 

@@ -14,7 +14,8 @@ struct explain {
 	 * limits. */
 	char timeout[EXPLAIN_BYTES];
 	char heartbeat[EXPLAIN_BYTES];
-	/* what determines the interval, in one word; static */
+	/* What determines the heartbeat interval, in one word; a static string.
+	 */
 	const char *heartbeat_reason;
 	char slots[EXPLAIN_BYTES];
 	char lease[EXPLAIN_BYTES];

@@ -22,8 +22,8 @@ struct greeting {
 	enum rfs_err err; /* OK if the peer is accepted */
 	/* The node that sent the hello; NULL if it is not known here. */
 	const struct config_node *node;
-	/* A log index at which this former member is no longer one; 0 if the
-	 * peer was not removed. */
+	/* If the peer was removed from the cluster: a log index at which it is
+	 * no longer a member. Otherwise 0. */
 	uint64_t removed_index;
 	/* The peer is a voter that has lost its log and its votes. */
 	bool forgotten;

@@ -35,11 +35,13 @@ struct guard;
  * real-time priority is not permitted (logged). */
 struct guard *guard_new(struct ev_loop *ev);
 
-/* Sets the raw time at which the loop must run next, in place of the previous
- * one. Makes no system call. guard may be NULL. */
+/* Sets the raw time at which the loop must run next, replacing any earlier such
+ * time. If the loop is late, the guard lends it real-time priority. Makes no
+ * system call. guard may be NULL. */
 void guard_expect(struct guard *guard, int64_t raw_ns);
 
-/* Returns how often the guard has lent the priority; 0 if guard is NULL. */
+/* Returns how often the guard has lent real-time priority to the late loop; 0
+ * if guard is NULL. */
 uint64_t guard_count(const struct guard *guard);
 
 /* Call it on the loop's thread. guard may be NULL. */

@@ -21,19 +21,23 @@
 /* The inputs that struct raft_view does not have. */
 struct lag_facts {
 	uint64_t applied_index;
-	bool in_doubt; /* storage_is_in_doubt() */
-	/* This counter and the next: answers to requests for a read index,
-	 * since the start. */
+	/* The leader's log is not known to have what storaged has applied, so
+	 * reads are refused. */
+	bool in_doubt;
+	/* How many requests for a read index were granted, and refused, since
+	 * the start. */
 	uint64_t reads_granted;
 	uint64_t reads_refused;
 	uint64_t base_bytes; /* about the size of a snapshot */
 	/* The bytes of a snapshot that each peer of the view has received. */
 	uint64_t base_sent_bytes[RAFT_PEERS_MAX];
-	/* peers_carried_bytes() of each peer of the view. */
+	/* For each peer of the view, a running count of the bytes that its host
+	 * has acknowledged while more entries were queued. */
 	uint64_t carried_bytes[RAFT_PEERS_MAX];
 };
 
-/* The progress of one consumer of the log. */
+/* The progress of one consumer of the log: a follower, or this node's storaged.
+ */
 struct lag_gauge {
 	int64_t lag_ns; /* the time to catch up; 0 if nothing is lacking */
 	/* The time since the consumer last made progress. lag_ns includes
@@ -62,7 +66,8 @@ struct lag_gauge {
 	 * when the goal was set. */
 	uint64_t goal_bytes;
 	int64_t goal_raw_ns;
-	/* Raw time at which the consumer last reached a goal promptly. */
+	/* Raw time at which the consumer last reached a goal within a second,
+	 * or lacked nothing. */
 	int64_t current_raw_ns;
 	/* Calls of lag_note() that found progress since current_raw_ns. */
 	uint64_t step_count;
@@ -72,8 +77,9 @@ struct lag_gauge {
 struct lag {
 	struct lag_facts facts;
 	uint64_t term;
-	/* The size of the log at earlier commits, ascending. Entries that have
-	 * left the memory have no other record of it. */
+	/* The payload bytes of the log up to some earlier commit indexes,
+	 * ascending. They give the size of entries that have left the memory.
+	 */
 	struct lag_mark {
 		uint64_t index, bytes;
 	} marks[LAG_MARKS_MAX];
@@ -81,12 +87,13 @@ struct lag {
 	struct lag_gauge applied;
 	/* in the order of the view's peers */
 	struct lag_gauge peers[RAFT_PEERS_MAX];
-	struct raft_budget budget; /* for RAFT_EV_BUDGET */
-	/* Raw time since which there is no leader, or storaged's state is in
-	 * doubt; 0 if neither is the case. */
+	/* The limit on log traffic, to be passed on by RAFT_EV_BUDGET. */
+	struct raft_budget budget;
+	/* Raw time since which there is no leader, or facts.in_doubt is true; 0
+	 * if neither is the case. */
 	int64_t unable_raw_ns;
-	/* The first and last of the present run of refused reads; 0 if there is
-	 * no such run. */
+	/* Raw times of the first and the last refusal in the present series of
+	 * refused reads; 0 if there is no such series. */
 	int64_t first_refusal_raw_ns, last_refusal_raw_ns;
 	int64_t unread_ns; /* for how long no read has been possible */
 };

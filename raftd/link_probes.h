@@ -23,13 +23,14 @@ struct link_probes {
 	int fd; /* borrowed */
 	uint64_t token;
 	struct link_map map;
-	/* The last ping points to these. */
+	/* This node's readings of its links, as protobuf. The last ping that
+	 * link_probes_tell() filled points to them. */
 	DistributedFs__LinkReading told[RAFT_NODES_MAX];
 	DistributedFs__LinkReading *told_list[RAFT_NODES_MAX];
 };
 
-/* The path to a peer, which starts as all zero. It outlasts the TCP connection,
- * which a bad link may break. */
+/* Where and how to send probes to a peer; all zero at first. This outlasts the
+ * TCP connection, which a bad link may break. */
 struct link_probes_path {
 	uint64_t token;
 	struct sockaddr_storage address;
@@ -50,7 +51,7 @@ void link_probes_tell(struct link_probes *probes, DistributedFs__Ping *ping);
 void link_probes_hear(struct link_probes *probes, struct link_probes_path *path,
 		      uint32_t peer, const DistributedFs__Ping *ping);
 
-/* Send the round that the gauge has begun. */
+/* Sends the probes of the round that the gauge has begun. */
 void link_probes_send(const struct link_probes *probes,
 		      const struct link_probes_path *path,
 		      struct link_gauge *gauge);
@@ -58,7 +59,8 @@ void link_probes_send(const struct link_probes *probes,
 struct link_probes_datagram {
 	bool is_echo;
 	uint32_t sender;
-	/* Its returned_wall_ns is when the datagram arrived here. */
+	/* The datagram's fields, for a probe too. returned_wall_ns is when the
+	 * datagram arrived here. */
 	struct link_echo echo;
 };
 

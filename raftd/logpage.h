@@ -27,7 +27,9 @@ struct logpage;
 struct logpage *logpage_new(void);
 void logpage_free(struct logpage *logpage); /* may be NULL */
 
-/* Returns the list of time points, of which each page includes a few. */
+/* Returns the list of time points. Each point gives the shift from the entries'
+ * stamps to cluster time (timepoints.h), and each page includes a few points.
+ */
 struct timepoints *logpage_points(struct logpage *logpage);
 
 /* Committed entries from request->from_index on that are not stamped before

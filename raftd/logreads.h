@@ -1,6 +1,6 @@
-/* Answers the core's recalls: reads old entries from the disk for lagging
- * peers, on a worker thread. Each peer has a reader of its own, which is freed
- * when it has been idle for a while. */
+/* Reads old entries from the disk on a worker thread, when the core asks for
+ * them (a recall) because a peer lags. Each peer has a reader of its own, which
+ * is freed when it has been idle for a while. */
 #ifndef RAFTFS_RAFTD_LOGREADS_H
 #define RAFTFS_RAFTD_LOGREADS_H
 
@@ -8,8 +8,9 @@
 
 struct logreads;
 
-/* Called on the loop, never from within logreads_begin(). Returns false if it
- * cannot take the entries now; they are then read again. */
+/* Delivers the entries that were read. It is called on the loop, never from
+ * within logreads_begin(). Returns false if the callee cannot take the entries
+ * now; they are then read again. */
 typedef bool logreads_done(void *ctx, const struct raft_recalled *recalled);
 
 /* `dir` is the directory of the segments, and is copied. The other arguments
@@ -17,14 +18,17 @@ typedef bool logreads_done(void *ctx, const struct raft_recalled *recalled);
 struct logreads *logreads_new(struct work_pool *worker,
 			      const struct backlog *backlog, const char *dir,
 			      logreads_done *done, void *ctx);
-/* Free the worker first. logreads may be NULL. */
+/* Frees logreads, which may be NULL. Free the work pool given to logreads_new()
+ * first. */
 void logreads_free(struct logreads *logreads);
 
 void logreads_begin(struct logreads *logreads,
 		    const struct raft_recall *recall);
-/* Returns the lowest previous_index for which a recall may still succeed. */
+/* Returns the lowest index that may still be read from the disk. A recall with
+ * a lower previous_index fails. */
 uint64_t logreads_first_index(const struct logreads *logreads);
-/* Call it every few seconds at least. */
+/* Frees the readers that have not been used for a while. Call it every few
+ * seconds at least. */
 void logreads_free_idle(struct logreads *logreads, int64_t now_raw_ns);
 
 #endif

@@ -21,7 +21,8 @@ RFS_MUST_USE enum rfs_err loop_new(const struct config *config,
  * supervisor's end. */
 void loop_serve(struct loop *loop, struct supervised *supervised);
 
-/* Queued log records are made durable first. loop may be NULL. */
+/* Makes the queued log records durable, and frees the loop, which may be NULL.
+ */
 void loop_free(struct loop *loop);
 
 #endif

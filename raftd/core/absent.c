@@ -30,8 +30,9 @@ void absent_appended(struct raft *raft, const struct raft_entry *entry)
 		raft->absent_index = entry->index;
 }
 
-/* If the newest record is cut off, do not fall back to an earlier one. The
- * earlier record may name a voter that has been granted a lease since. */
+/* Forgets the newest record of absent voters if a truncation has removed it. An
+ * earlier record must not take its place, because that record may name a voter
+ * that has been granted a lease since. */
 void absent_truncated(struct raft *raft)
 {
 	if (raft->absent_index > log_last_index(&raft->log))

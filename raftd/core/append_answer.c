@@ -1,6 +1,7 @@
 /* A follower's answer to its leader: the entries that its disk holds, and what
  * the other parts of the core report. Events other than AppendEntries cause one
- * too: a finished write, a snapshot, the end of a rest or of a reader lease. */
+ * too: a finished write, a snapshot, a client on an idle node, or the end of a
+ * reader lease. */
 #include "raftd/core/internal.h"
 
 #include <sys/param.h>
@@ -21,7 +22,8 @@ struct raft_message *append_answer(struct raft *raft, bool accepted)
 	reply->append_reply.filling = raft->filling;
 	reply->append_reply.budget = raft->own_budget;
 	reply->append_reply.full = raft_is_full(raft);
-	/* A joining node without a membership does not confirm the leader. */
+	/* Echoing the round confirms that the leader still leads. A joining
+	 * node without a membership must not confirm that. */
 	if (raft->membership.count > 0) {
 		reply->append_reply.round = raft->leader_round;
 		reply->append_reply.renewal_ns = raft->renewal.echo_ns;

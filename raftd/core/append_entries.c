@@ -48,9 +48,9 @@ static void append_refuse(struct raft *raft, const struct raft_message *m)
 	uint64_t previous = m->append.previous_index;
 	uint64_t term = m->append.previous_term;
 
-	/* If the terms are equal, only the stamps differ. A forgotten vote then
-	 * gave this term two leaders, and their logs share no entry of the term
-	 * (E7). */
+	/* If the terms are equal, only the entries' timestamps differ. That
+	 * means that a node forgot its vote and this term had two leaders.
+	 * Their logs share no entry of the term (E7). */
 	if (log_term_at(&raft->log, previous) == term)
 		term--;
 
@@ -117,8 +117,9 @@ static bool append_repeats_committed(struct raft *raft,
 	}
 }
 
-/* Counts a stamp that lies in the future by this node's clock, in the same
- * epoch. The entry is kept anyway, because a leader may always append (G1). */
+/* Reports to fitness.c if the entry's timestamp lies in the future by this
+ * node's clock. Only times of the same epoch (leader's term) are compared. The
+ * entry is kept anyway, because a leader may always append (G1). */
 static void append_judge_stamp(struct raft *raft, const struct raft_entry *e)
 {
 	const struct raft_now *now = &raft->now;
@@ -156,8 +157,9 @@ static void append_truncate(struct raft *raft, const struct raft_entry *instead)
 	absent_truncated(raft);
 }
 
-/* Drops conflicting entries and appends new ones (rules 3 and 4 above). Returns
- * the last index known to agree with the leader's log. */
+/* Drops conflicting entries and appends the message's new ones, leaving out its
+ * first `skip` entries. Returns the last index known to agree with the leader's
+ * log. */
 static uint64_t append_take(struct raft *raft, const struct raft_message *m,
 			    uint32_t skip)
 {
@@ -186,7 +188,7 @@ static uint64_t append_take(struct raft *raft, const struct raft_message *m,
 	return last;
 }
 
-/* The sender leads this term, and we follow it. */
+/* Makes this node follow the sender, which leads the present term. */
 static void append_follow(struct raft *raft, const struct raft_message *m)
 {
 	struct peer *leader = peer_meet(raft, m->from);
@@ -262,9 +264,9 @@ static void append_reply_accepted(struct raft *raft, struct progress *p,
 				  const struct raft_message *m)
 {
 	uint64_t match = m->append_reply.match_index;
-	/* The follower has passed the entry that our disk lacked (next_index).
-	 * Our disk may have the later entries, so the snapshot may be
-	 * needless. */
+	/* True if the follower now has the entry at next_index, which our disk
+	 * lacked. Our disk may have the later entries, so the follower may no
+	 * longer need a snapshot. */
 	const bool passed_gap = raft->config.recalls && match >= p->next_index;
 
 	fitness_note_match(raft, peer_meet(raft, m->from), match);
@@ -329,9 +331,10 @@ static void append_reply_refused(struct raft *raft, struct progress *p,
 	p->probe_waits = false;
 }
 
-/* Records the round that the follower has answered: it still followed us after
- * that round began. A follower answers a new round at once, so an answer to the
- * present round also measures a round trip. */
+/* Records the round (numbered check of our leadership) that the follower has
+ * answered. The follower still followed us after that round began. A follower
+ * answers a new round at once, so an answer to the present round also measures
+ * a round trip. */
 static void append_reply_round(struct raft *raft, const struct raft_message *m)
 {
 	struct peer *peer = peer_meet(raft, m->from);

@@ -24,7 +24,7 @@
  * tell it that its removal is committed. */
 #define CONFIGURE_TELL_TIMEOUTS 4
 
-/* ---- making one ---- */
+/* ---- helpers for building a membership ---- */
 
 /* Returns a joint membership whose old and new voters are both the present
  * voters. The caller then changes the new set. */
@@ -62,7 +62,7 @@ static bool can_change(const struct raft *raft)
 	       raft->transfer_to == RAFT_NOBODY;
 }
 
-/* ---- what is asked for ---- */
+/* ---- changes that an operator asks for ---- */
 
 static void set_about(struct raft_member *member,
 		      const struct raft_configure *request)
@@ -229,7 +229,7 @@ void configure_request(struct raft *raft, const struct raft_configure *request)
 		};
 }
 
-/* ---- what follows by itself ---- */
+/* ---- changes that the leader makes by itself ---- */
 
 /* The joint membership is committed. Appends the membership that has only the
  * new voters. */
@@ -266,11 +266,12 @@ static void promote(struct raft *raft, uint32_t id)
 		raft_story(raft, "%u has caught up: it will vote", id);
 }
 
-/* Returns true if a learner may become a voter. Its last round of catching up
+/* Returns true if a learner may become a voter. The learner catches up in
+ * rounds, each to the entry that was last when the round began. Its last round
  * must have taken at most an election timeout, not counting the wait until it
  * is asked to answer. The entries that it still lacks then delay no commit by
- * more than that. Its host must also have the file data that commands name: a
- * voter without that data is of no use when other nodes are lost. */
+ * more than that timeout. Its host must also have the file data that commands
+ * name: a voter without that data is of no use when other nodes are lost. */
 static bool has_caught_up(struct raft *raft, struct peer *peer)
 {
 	struct catchup *c = &peer->catchup;

@@ -98,7 +98,8 @@ bool configure_is_in_rescue(const struct raft *raft)
 	return raft->founding.state.phase == RAFT_ALONE;
 }
 
-/* Reduce a membership of the old cluster to this node. */
+/* For a rescue, in which this node goes on alone: makes this node the only
+ * member and voter of *membership. */
 static void reduce_to_self(const struct raft *raft,
 			   struct raft_membership *membership)
 {
@@ -212,7 +213,7 @@ bool configure_makes_sense(const struct raft *raft,
 	       !configure_was_forgotten(raft, &membership);
 }
 
-/* ---- standing ---- */
+/* ---- whether a node is a voter, a learner or removed ---- */
 
 bool configure_is_committed(const struct raft *raft)
 {
@@ -240,7 +241,7 @@ enum raft_standing configure_standing(const struct raft *raft)
 	return configure_is_removed(raft, self) ? RAFT_REMOVED : RAFT_LEAVING;
 }
 
-/* ---- the leader tells those who leave ---- */
+/* ---- the leader tells removed nodes of their removal ---- */
 
 static void tell_of_leaving(struct raft *raft,
 			    const struct raft_membership *before)

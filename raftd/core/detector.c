@@ -6,9 +6,10 @@
 #include "common/units.h"
 
 #define DETECTOR_BLOCK_NS (100 * NS_PER_MS)
-#define DETECTOR_WINDOW	  300 /* blocks */
-#define DETECTOR_BEFORE	  10  /* blocks needed before there is a limit */
-#define DETECTOR_FACTOR	  2
+#define DETECTOR_WINDOW	  300 /* the most recent blocks of time that count */
+/* blocks of time that must end before a limit is computed */
+#define DETECTOR_BEFORE 10
+#define DETECTOR_FACTOR 2
 
 static void end_block(struct detector *detector, int64_t raw_ns)
 {
@@ -34,7 +35,9 @@ void detector_heard(struct detector *detector, uint64_t term, int64_t raw_ns)
 		detector->most_ns = 0;
 		return;
 	}
-	if (silence_ns < 0) /* a rest has ended early */
+	/* The leader announced a pause of its heartbeats, but was heard before
+	 * the pause ended. */
+	if (silence_ns < 0)
 		return;
 	silence_ns -= MAX(
 		MIN(silence_ns, detector->interval_ns) - detector->usual_ns, 0);

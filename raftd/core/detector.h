@@ -22,12 +22,15 @@
 #include "common/latency.h"
 
 struct detector {
-	struct latency longest; /* the longest silence of each block */
-	uint64_t term;		/* the term whose leader was heard last */
+	/* The longest silence of the leader in each block of 100 ms. */
+	struct latency longest;
+	uint64_t term; /* the term whose leader was heard last */
 	int64_t heard_raw_ns;
 	int64_t block_from_raw_ns;
 	int64_t block_longest_ns;
-	int64_t usual_ns, interval_ns; /* as given to detector_expect() */
+	/* The usual and the announced heartbeat interval, from
+	 * detector_expect(). */
+	int64_t usual_ns, interval_ns;
 	/* The 99th percentile of `longest`; 0 while there are too few
 	 * blocks. */
 	int64_t high_ns;
@@ -35,18 +38,18 @@ struct detector {
 	int64_t most_ns;
 };
 
-/* Records a message from the leader of `term`. The time before a leader's first
- * message is no silence. A silence does count if this node had already given
- * the leader up. */
+/* Records a message from the leader of `term`, and the silence since its
+ * previous message. The time before a leader's first message does not count. A
+ * silence counts even if it was so long that this node began an election. */
 void detector_heard(struct detector *detector, uint64_t term, int64_t raw_ns);
 
-/* The last message announced a rest: the next heartbeat may be rest_ns late.
- * That time does not count as silence. */
+/* Call it when the leader has announced that its next heartbeat may be rest_ns
+ * late. That time does not count as silence. */
 void detector_excuse(struct detector *detector, int64_t rest_ns);
 
-/* The leader announced heartbeats every interval_ns. The excess over usual_ns
- * does not count as silence. Otherwise the limit would stay high for a minute
- * after the interval has become short again. */
+/* Records that the leader announced heartbeats every interval_ns. The excess
+ * over usual_ns does not count as silence. If it did, detector_limit_ns() would
+ * stay high for a minute after the interval has become short again. */
 void detector_expect(struct detector *detector, int64_t usual_ns,
 		     int64_t interval_ns);
 

@@ -12,9 +12,9 @@
 
 #include "common/check.h"
 
-/* A voter may stand for election. So may a former voter until it knows that its
- * removal is committed, because it may have the only copy of that entry (thesis
- * 4.2.2). */
+/* Returns true if this node may stand for election. A voter may. So may a
+ * former voter until it knows that its removal is committed, because it may
+ * have the only copy of that entry (thesis 4.2.2). */
 bool election_may_stand(const struct raft *raft)
 {
 	return founding_is_done(raft) && !repair_is_active(raft) &&
@@ -23,8 +23,9 @@ bool election_may_stand(const struct raft *raft)
 		 raft->commit_index < raft->membership.index));
 }
 
-/* Returns the index of the last inherited command that an earlier leader may or
- * may not have committed, or 0. Reads must not depend on such commands (G4). */
+/* Returns the index of the last command above the commit index, or 0. This new
+ * leader does not know whether an earlier leader committed those commands, so
+ * reads must not depend on them (G4). */
 static uint64_t limbo_find_last_command(const struct raft *raft)
 {
 	for (uint64_t i = log_last_index(&raft->log); i > raft->commit_index;
@@ -34,8 +35,9 @@ static uint64_t limbo_find_last_command(const struct raft *raft)
 	return 0;
 }
 
-/* Appends the first entry of the term: the hand-over record, which says where
- * the new timeline starts (I3). */
+/* Appends the first entry of the term. Cluster time runs on this leader's clock
+ * from now on. The entry's data, the hand-over record, relates that new
+ * timeline to the previous leader's (I3). */
 static enum rfs_err append_first_of_term(struct raft *raft)
 {
 	uint64_t old_epoch = lease_clock_newest(&raft->clock);
@@ -209,8 +211,9 @@ void election_peer_lost(struct raft *raft, uint32_t peer)
 	}
 }
 
-/* Records a death notice. A dead leader's lease is over, so replicate.c may
- * skip the wait for it (G2, I11). If the dead node is our present leader, an
+/* Records a notice from a node's supervisor that its raftd died while it led
+ * term_led. A dead leader's lease is over, so the next leader need not wait for
+ * that lease to end (G2, I11). If the dead node is our present leader, an
  * election begins. */
 void election_death(struct raft *raft, uint32_t node, uint64_t term_led)
 {

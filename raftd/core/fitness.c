@@ -1,5 +1,5 @@
-/* Measures disks and hangs, judges the leader and chooses its successor. See
- * fitness.h. */
+/* Measures the time of disk writes and the hangs of storaged, judges the leader
+ * and chooses its successor. See fitness.h. */
 #include "raftd/core/fitness.h"
 
 #include <sys/param.h>
@@ -11,26 +11,30 @@
 #define FITNESS_LOOK_NS	      (50 * NS_PER_MS)
 /* A node is unfit once its clock has been unusable for this long. */
 #define FITNESS_CLOCK_NS      (2 * NS_PER_SEC)
-/* A follower reports a contradicted stamp for this long. */
+/* After a follower's clock has contradicted an entry's timestamp, the follower
+ * reports that for this long. */
 #define FITNESS_CONTRADICT_NS (1 * NS_PER_SEC)
 #define FITNESS_LASTS_NS      (500 * NS_PER_MS)
 #define FITNESS_AGAIN_NS      (5 * NS_PER_SEC)
 #define FITNESS_PAUSE_MAX_NS  (320 * NS_PER_SEC)
-/* A disk that is quicker than this never counts as slow. */
+/* A disk whose writes take less time than this never counts as slow. */
 #define FITNESS_DISK_MIN_NS   (20 * NS_PER_MS)
 #define FITNESS_DISK_FACTOR   4
-#define FITNESS_DISK_STALE_NS (5 * NS_PER_SEC) /* older writes prove nothing */
+/* Writes older than this do not prove that a disk is slow. */
+#define FITNESS_DISK_STALE_NS (5 * NS_PER_SEC)
 /* A peer counts as silent after this many election timeouts. */
 #define FITNESS_HEARD_FACTOR  3
 
-/* The remembered length of a hang is limited: to ONCE for a single hang, and to
- * MAX for repeated ones. It halves after each HALVES. */
+/* A node remembers how long its storaged has hung. That length is at most ONCE
+ * after a single hang, and at most MAX after repeated ones. It halves each time
+ * HALVES has passed. */
 #define FITNESS_HANG_ONCE_NS   (2500 * NS_PER_MS)
 #define FITNESS_HANG_MAX_NS    (10 * NS_PER_SEC)
 #define FITNESS_HANG_HALVES_NS (300 * NS_PER_SEC)
 
-/* These reasons ignore the pause between hand-overs. With them, all writes wait
- * for the leader, or must pass over a witness's link. */
+/* Reasons for which a leader hands over even during the pause that follows an
+ * earlier hand-over. While such a leader stays, all writes are stuck or must
+ * pass over a witness's link. */
 #define FITNESS_URGENT (RAFT_UNFIT_HOST | RAFT_UNFIT_WITNESS)
 
 void fitness_start_leading(struct raft *raft)
@@ -48,7 +52,7 @@ void fitness_start_leading(struct raft *raft)
 	}
 }
 
-/* ---- what is known ---- */
+/* ---- measurements and reports ---- */
 
 uint32_t fitness_condition(const struct raft *raft)
 {
@@ -71,7 +75,8 @@ void fitness_contradict(struct raft *raft)
 	raft->fitness.contradicted_raw_ns = raft->now.raw_ns;
 }
 
-/* The longest recent hang of this node's storaged that has ended. */
+/* Returns the length of the longest recent hang of this node's storaged that
+ * has ended. The length fades with time. */
 static int64_t past_hang_ns(const struct raft *raft)
 {
 	const struct fitness *fitness = &raft->fitness;
@@ -81,8 +86,8 @@ static int64_t past_hang_ns(const struct raft *raft)
 	return fitness->hung_ns >> MIN(halvings, 62);
 }
 
-/* Returns the length of the present hang. The host reports a hang only after it
- * has lasted RAFT_HUNG_NS. */
+/* Returns how long storaged has been hanging now. The host reports a hang only
+ * after it has lasted RAFT_HUNG_NS, so that time is added. */
 static int64_t present_hang_ns(const struct raft *raft)
 {
 	return raft->now.raw_ns - raft->fitness.hangs_raw_ns + RAFT_HUNG_NS;
@@ -95,7 +100,8 @@ static void end_hang(struct raft *raft)
 				    FITNESS_HANG_MAX_NS);
 	const int64_t hung_ns = MIN(present_hang_ns(raft), most_ns);
 
-	/* Short hangs must not keep a long one from fading. */
+	/* Ignore a hang that is much shorter than the remembered one. Recording
+	 * it would restart the fading of the remembered length. */
 	if (2 * hung_ns <= past_ns)
 		return;
 	raft->fitness.hung_ns = MAX(hung_ns, past_ns);
@@ -171,8 +177,9 @@ void fitness_note_match(struct raft *raft, struct peer *peer, uint64_t match)
 {
 	struct fitness_peer *known = &peer->progress.fitness;
 
-	/* The follower has received the entries that it missed. Later entries
-	 * have waited behind those, so they are not timed either. */
+	/* The follower now has the entries that it missed while it was silent.
+	 * The entries appended meanwhile have waited behind those, so their
+	 * delay says nothing about its disk either. */
 	if (known->missed && match >= known->untimed_index) {
 		known->untimed_index = log_last_index(&raft->log);
 		known->missed = false;
@@ -208,9 +215,9 @@ int64_t fitness_peer_disk_ns(const struct raft *raft, uint32_t position)
 		   waited_ns(raft, peer->progress.match_index));
 }
 
-/* Returns a time that each of the disk's latest writes has needed; 0 if those
- * writes are too old. An average alone would stay high after the disk has
- * recovered. */
+/* Returns a duration that even the quickest of the disk's latest writes has
+ * needed; 0 if those writes are too old. An average alone would stay high after
+ * the disk has recovered. */
 static int64_t proven_ns(const struct raft *raft,
 			 const struct fitness_disk *disk)
 {
@@ -223,9 +230,9 @@ static int64_t proven_ns(const struct raft *raft,
 	return least_ns;
 }
 
-/* Returns proven_ns() of a peer's disk, less the round trip. A single waiting
- * entry counts only once it has waited long enough to make that peer hand over
- * as a leader. */
+/* Returns the time that a peer's disk is proven to need for a write, without
+ * the round trip. An entry that the peer has not stored yet counts once it has
+ * waited FITNESS_LASTS_NS. A leader with such a delay would hand over. */
 static int64_t peer_proven_ns(const struct raft *raft, const struct peer *peer)
 {
 	const struct progress *p = &peer->progress;
@@ -237,10 +244,11 @@ static int64_t peer_proven_ns(const struct raft *raft, const struct peer *peer)
 	       peer->rtt.smoothed_ns;
 }
 
-/* ---- who ---- */
+/* ---- the choice of a successor ---- */
 
-/* A peer must have answered in this term. A new leader counts silence from its
- * election, so a short silence alone proves nothing. */
+/* Returns true if the peer has answered in this term, and lately. A new leader
+ * counts silence only from its election, so a short silence alone does not show
+ * that the peer is alive. */
 static bool is_alive(const struct raft *raft, const struct peer *peer)
 {
 	return peer->progress.fitness.answered && !is_silent(raft, peer);
@@ -253,8 +261,8 @@ static bool may_lead(const struct raft *raft, uint32_t position)
 	       members_votes(&raft->members, position);
 }
 
-/* Returns true if the peer is alive, fit and not far behind. Other peers come
- * last in line, and this leader never chooses them. */
+/* Returns true if the peer is alive, fit and not far behind. Peers that fail
+ * this test rank last as successors. */
 static bool is_eligible(const struct raft *raft, uint32_t position)
 {
 	const struct peer *peer = &raft->peers[position];
@@ -298,8 +306,8 @@ static uint32_t disk_class(int64_t disk_ns)
 	return class;
 }
 
-/* Breaks ties by the distance of the peer's id above ours, wrapping around. So
- * each leader has a different successor. */
+/* Returns how far the peer's id is above ours, wrapping around. This breaks
+ * ties between successors, so that each leader has a different successor. */
 static uint32_t distance(const struct raft *raft, uint32_t position)
 {
 	return raft->peers[position].id - raft->config.self;
@@ -384,7 +392,7 @@ uint32_t fitness_successor(const struct raft *raft)
 	return best == MEMBERS_NONE ? RAFT_NOBODY : raft->peers[best].id;
 }
 
-/* ---- why ---- */
+/* ---- reasons to hand over ---- */
 
 static bool is_much_slower(int64_t ours_ns, int64_t theirs_ns)
 {
@@ -403,10 +411,11 @@ static bool most_contradict(const struct raft *raft)
 	return members_is_quorum(&raft->members, bits);
 }
 
-/* Returns true if our storaged's present hang is twice as long as the
- * successor's recent ones. So when all nodes are slow, each hand-over needs a
- * longer hang than the last. A witness would hand the lead back, so for a
- * witness this node's own past hangs count too. */
+/* Returns true if our storaged's present hang is at least twice as long as the
+ * recent hangs on the successor `best`. So when all nodes are slow, each
+ * hand-over needs a longer hang than the last. If the successor is a witness,
+ * it would hand the lead back. This node's own past hangs then count as the
+ * successor's. */
 static bool hangs_much_longer(const struct raft *raft, uint32_t best)
 {
 	int64_t theirs_ns = raft->peers[best].progress.fitness.hung_ns;
@@ -431,9 +440,9 @@ static uint32_t reasons_to_go(const struct raft *raft, uint32_t best)
 		reasons &= ~RAFT_UNFIT_CLOCK;
 	if (most_contradict(raft))
 		reasons |= RAFT_UNFIT_CONTRADICTED;
-	/* A much slower disk at the successor cancels most reasons. It does not
-	 * cancel bad links, because the successor's time includes the delay on
-	 * our links. */
+	/* A much slower disk at the successor cancels most reasons to hand
+	 * over. Our bad links stay a reason, because the time measured for the
+	 * successor's disk includes the delay on those links. */
 	if (is_much_slower(peer_proven_ns(raft, peer), fitness_disk_ns(raft)))
 		reasons &= RAFT_UNFIT_HOST | RAFT_UNFIT_LINK;
 	if (peer->disk.count > 0 &&
@@ -465,7 +474,8 @@ static bool is_due(const struct raft *raft)
 	       lasted_ns >= FITNESS_LASTS_NS;
 }
 
-/* Returns the length of the last pause, or 0 if that pause ended long ago. */
+/* Returns the length of the last pause between hand-overs, or 0 if that pause
+ * ended long ago. */
 static int64_t last_pause_ns(const struct raft *raft)
 {
 	const struct fitness *fitness = &raft->fitness;

@@ -35,13 +35,16 @@ struct fitness_disk;
 /* The leader's knowledge of a follower, within one term. */
 struct fitness_peer {
 	bool answered;
-	/* The follower still lacks entries that it missed during its last
+	/* True while the follower lacks entries that were sent during its last
 	 * silence. */
 	bool missed;
-	int64_t hung_ns;	/* its storaged's longest recent hang, or 0 */
-	int64_t back_raw_ns;	/* when its last silence ended */
-	/* Entries up to this index are not timed, because the follower's
-	 * silence delayed them, not its disk. */
+	/* The length of the longest recent hang of the follower's storaged, or
+	 * 0. */
+	int64_t hung_ns;
+	/* when the follower last answered after a silence */
+	int64_t back_raw_ns;
+	/* Entries up to this index do not count for the speed of the follower's
+	 * disk, because the follower's silence delayed them. */
 	uint64_t untimed_index;
 };
 
@@ -55,8 +58,8 @@ struct fitness {
 	/* Raw time at which the cluster clock became unusable; 0 while it is
 	 * usable. */
 	int64_t clock_lost_raw_ns;
-	/* Raw time at which this follower last saw a stamp that its clock
-	 * contradicts; 0 if it never did. */
+	/* Raw time at which this follower's clock last contradicted the
+	 * timestamp of an entry; 0 if it never did. */
 	int64_t contradicted_raw_ns;
 	/* This follower's place in line for the next election, from 1; 0 if the
 	 * leader has not told it. */
@@ -67,11 +70,12 @@ struct fitness {
 	int64_t hung_ns;      /* length of the longest recent finished hang */
 	int64_t hung_raw_ns;  /* hung_ns fades from this time on */
 
-	/* The pause after a hand-over that was not urgent. */
+	/* After a hand-over of leadership that was not urgent, no further such
+	 * hand-over begins during a pause. */
 	int64_t pause_ns;	 /* the length of the pause */
 	int64_t paused_raw_ns;	 /* the end of the pause */
-	/* The length of the pause that the present transfer will begin; 0 if it
-	 * begins none. */
+	/* The length of the pause that starts with the hand-over now under way;
+	 * 0 if that hand-over starts no pause. */
 	int64_t passed_pause_ns;
 
 	/* An operator forced a transfer: a slow disk or an unusable clock of
@@ -83,9 +87,10 @@ struct fitness {
 	 * there is none. */
 	uint64_t forced_term;
 
-	/* Leading. */
-	int64_t look_raw_ns;   /* when fitness_look() next judges */
-	uint32_t reasons;      /* RAFT_UNFIT_* bits of the last judgement */
+	/* These fields are used while this node leads. */
+	int64_t look_raw_ns;   /* when fitness_look() next judges this leader */
+	/* Why this node should not lead, as last judged: RAFT_UNFIT_* bits. */
+	uint32_t reasons;
 	/* Raw time since which a reason to hand over has lasted without a
 	 * break. */
 	int64_t since_raw_ns;
@@ -102,12 +107,14 @@ void fitness_hear_host(struct raft *raft, uint32_t unfit);
 uint32_t fitness_condition(const struct raft *raft);
 void fitness_tell(const struct raft *raft, struct raft_message *reply);
 
-/* A follower calls this when its clock proves a stamp of the leader wrong. */
+/* A follower calls this when its clock proves the timestamp of a leader's entry
+ * wrong. */
 void fitness_contradict(struct raft *raft);
 
-/* The leader calls these for each answer of this term. Call
- * fitness_note_contact() before the peer's heard_raw_ns changes, and
- * fitness_note_match() before its match_index changes. */
+/* These three record what a follower's answer shows about its fitness. The
+ * leader calls them for each answer of this term. Call fitness_note_contact()
+ * before the peer's heard_raw_ns changes, and fitness_note_match() before its
+ * match_index changes. */
 void fitness_note_contact(struct raft *raft, struct peer *peer);
 void fitness_hear(struct raft *raft, struct peer *peer,
 		  const struct raft_message *reply);
@@ -118,8 +125,9 @@ void fitness_note_match(struct raft *raft, struct peer *peer, uint64_t match);
 void fitness_note_disk(const struct raft *raft, struct fitness_disk *disk,
 		       uint64_t index);
 
-/* Begins the pause after a hand-over, on the old leader and on its successor.
- * Does nothing if pause_ns is 0. */
+/* Begins the pause during which only urgent reasons cause another hand-over of
+ * leadership. Both the old leader and its successor call it. Does nothing if
+ * pause_ns is 0. */
 void fitness_pause(struct raft *raft, int64_t pause_ns);
 
 /* Estimates how long an entry appended now will take to become durable, here or
@@ -146,8 +154,8 @@ uint32_t fitness_look(struct raft *raft);
  * alive and fit. */
 uint32_t fitness_successor(const struct raft *raft);
 
-/* Returns the first node in line, even if it is unfit; RAFT_NOBODY if no other
- * voter answers. */
+/* Returns the best successor that answers, even if that node is unfit;
+ * RAFT_NOBODY if no other voter answers. */
 uint32_t fitness_heir(const struct raft *raft);
 
 /* Returns a follower's place in line for the next election, from 1; 0 if it is

@@ -1,5 +1,6 @@
-/* Takes a founder with an empty disk through its phases, until it votes or is
- * shut out. */
+/* Takes a founder (a node that the cluster begins with) whose disk is empty
+ * through the phases in founding.h. In the end the node either votes, or is
+ * shut out because it has lost its log. */
 #include "raftd/core/founding.h"
 
 #include "common/check.h"
@@ -15,7 +16,8 @@ static uint64_t draw(struct raft *raft)
 	return number;
 }
 
-/* Forget earlier answers: a founder may have lost its disk after it gave one. */
+/* Begins a new question to the other founders, and forgets their earlier
+ * answers. A founder may have lost its disk after it answered. */
 static void begin_round(struct raft *raft)
 {
 	struct founding *founding = &raft->founding;
@@ -53,7 +55,7 @@ void founding_renew(struct raft *raft, enum raft_founding_phase phase)
 	raft->hard_state_changed = true;
 }
 
-/* Does this founder's answer allow the next phase? */
+/* Returns true if this founder's answer lets our node enter its next phase. */
 static bool is_settled(const struct founding *founding,
 		       const struct founding_answer *answer)
 {
@@ -146,8 +148,8 @@ static void shut_out(struct raft *raft, uint32_t by)
 	raft_story(raft, "shut out: %u is founded, and this disk is empty", by);
 }
 
-/* Returns the greatest lineage that another founder has marked; 0 if no other
- * founder is marked. */
+/* Returns the greatest lineage (the random number that names a cluster) among
+ * the other founders in phase RAFT_MARKED; 0 if none is in that phase. */
 static uint64_t greatest_mark(const struct founding *founding)
 {
 	uint64_t greatest = 0;
@@ -213,8 +215,9 @@ static struct founding_answer *answer_of(struct raft *raft, uint32_t id)
 	return NULL;
 }
 
-/* Handles a message from a founded node. This node is founded too if it is
- * marked with the same lineage. Otherwise it is shut out. */
+/* Handles a message from a node whose cluster has already begun. If this node
+ * is RAFT_MARKED with the same lineage (number of the cluster), it may vote
+ * from now on. Otherwise it has lost its disk, and is shut out for good. */
 static void hear_founded(struct raft *raft, const struct raft_message *m)
 {
 	const struct raft_founding *state = &raft->founding.state;
@@ -236,7 +239,8 @@ static void hear(struct raft *raft, const struct raft_message *m,
 		hear_founded(raft, m);
 		return;
 	}
-	/* A delayed message must not undo a mark that was heard. */
+	/* Ignore an answer to an old question. Also ignore a delayed RAFT_FRESH
+	 * from a founder that has already answered RAFT_MARKED. */
 	if (m->founding.answers != founding->round ||
 	    (answer->heard && answer->phase == RAFT_MARKED &&
 	     m->founding.phase == RAFT_FRESH))
@@ -250,7 +254,8 @@ void founding_receive(struct raft *raft, const struct raft_message *m)
 {
 	struct founding_answer *answer = answer_of(raft, m->from);
 
-	/* A joining node does not know whether its cluster is founded. */
+	/* A joining node does not answer, because it does not know whether its
+	 * cluster has begun. */
 	if (configure_is_nobody(raft) || (!answer && !founding_is_done(raft))) {
 		raft->counters.messages_dropped++;
 		return;
@@ -273,7 +278,8 @@ bool founding_admits(struct raft *raft, const struct raft_message *m)
 {
 	struct raft_founding *state = &raft->founding.state;
 
-	/* Only a founded node sends messages of other types. */
+	/* This message is no RAFT_MSG_FOUNDING, so its sender's cluster has
+	 * already begun. */
 	if (!founding_is_done(raft))
 		hear_founded(raft, m);
 	if (!founding_is_done(raft))

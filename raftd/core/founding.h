@@ -37,11 +37,14 @@
 
 #include "raftd/core/raft.h"
 
-/* One founder's answer to the present question. */
+/* The answer of another founder (a node that the cluster begins with) to this
+ * node's present question about its phase. */
 struct founding_answer {
 	bool heard;
 	enum raft_founding_phase phase;
-	uint64_t lineage; /* from a fresh founder: its random number */
+	/* The random number that names the cluster, as that founder has stored
+	 * or proposes it. */
+	uint64_t lineage;
 	/* The number of the last question that this founder asked us; 0 if it
 	 * asked none. */
 	uint64_t its_round;
@@ -49,7 +52,9 @@ struct founding_answer {
 
 struct founding {
 	struct raft_founding state;
-	uint64_t number; /* this fresh node's proposal for the lineage */
+	/* The random number that this node proposes as the cluster's name
+	 * (lineage). */
+	uint64_t number;
 	/* The number of the present question. It is random, so answers to a
 	 * question from before a restart do not match. */
 	uint64_t round;
@@ -59,10 +64,12 @@ struct founding {
 	struct founding_answer answers[RAFT_NODES_MAX];
 };
 
-/* Call it after raft->founding.state was loaded from the disk. */
+/* Begins to ask the other founders, unless this node may vote already. Call it
+ * after raft->founding.state was loaded from the disk. */
 void founding_start(struct raft *raft);
 
-/* Draws a new random lineage, and enters the given phase. */
+/* Draws a new random number as the cluster's name (lineage), and enters the
+ * given phase. */
 void founding_renew(struct raft *raft, enum raft_founding_phase phase);
 
 /* May this node vote, stand and take entries? */
@@ -72,7 +79,8 @@ bool founding_is_done(const struct raft *raft);
 void founding_receive(struct raft *raft, const struct raft_message *message);
 
 /* Returns true if a message other than RAFT_MSG_FOUNDING comes from this node's
- * cluster. A joining node takes the lineage of its first leader. */
+ * cluster. A joining node adopts the cluster of the first leader that it hears.
+ */
 bool founding_admits(struct raft *raft, const struct raft_message *message);
 
 /* Call it after every event. Enters the next phase if the answers allow that,

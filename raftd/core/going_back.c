@@ -83,9 +83,10 @@ bool going_back_contradicts(struct raft *raft,
 	return true;
 }
 
-/* Only a refusal that echoes a later round proves a loss. That round began
- * after the acknowledgement had arrived, so the refusal is neither a delayed
- * nor a repeated message. */
+/* Finds out whether a follower has lost entries that it had acknowledged, and
+ * if so resets its match index. Only a refusal that echoes a round after
+ * match_round proves that. Such a round began after the acknowledgement had
+ * arrived, so the refusal is neither a delayed nor a repeated message. */
 void going_back_hear_refusal(struct raft *raft, struct peer *peer,
 			     const struct raft_message *reply)
 {

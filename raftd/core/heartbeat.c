@@ -32,9 +32,9 @@ static int64_t usual_ns(const struct raft *raft)
 
 /* ---- the leader ---- */
 
-/* Only peers that were heard lately count: a node that is down must not keep
- * the interval short. heartbeat_hear() shortens the interval when the node is
- * back. */
+/* Returns true if the peer gets the log and was heard lately. Only such peers
+ * affect the heartbeat interval: a node that is down must not keep the interval
+ * short. heartbeat_hear() shortens the interval when the node is back. */
 static bool is_listening(const struct raft *raft, uint32_t at)
 {
 	return peer_is_served(raft, at) &&
@@ -99,8 +99,9 @@ static struct raft_heartbeat by_clocks(const struct raft *raft,
 		if (condition & RAFT_UNFIT_CLOCK)
 			return (struct raft_heartbeat){
 				half_ns, RAFT_HEARTBEAT_UNSYNCED, peer->id};
-		/* Allow a distant node more, because its round trip alone makes
-		 * its bound wide. */
+		/* A wide error bound of a clock halves the interval. The limit
+		 * is higher for a distant node, because its round trip alone
+		 * makes its bound wide. */
 		if (bound_ns > MAX(network.interval_ns,
 				   patience_ns / HEARTBEAT_PER_TIMEOUT))
 			return (struct raft_heartbeat){

@@ -26,15 +26,16 @@ struct peer;
 /* The leader calls this at each heartbeat, to choose the time until the next
  * heartbeat. */
 void heartbeat_choose(struct raft *raft);
-/* The leader calls this for each answer of a follower. It may make the next
- * heartbeat due at once. */
+/* Records the election timeout and the clock's error bound from a follower's
+ * answer. This may make the next heartbeat due at once. */
 void heartbeat_hear(struct raft *raft, struct peer *peer,
 		    const struct raft_message *reply);
 
-/* A follower calls this for each message of its leader, before it resets the
- * election timer. */
+/* Records the heartbeat interval that the leader announced. A follower calls
+ * this for each message of its leader, before it resets the election timer. */
 void heartbeat_follow(struct raft *raft, int64_t interval_ns);
-/* A follower adds its patience and its clock's error bound to an answer. */
+/* A follower adds two values to an answer: the election timeout that its round
+ * trips give, and its clock's error bound. */
 void heartbeat_tell(const struct raft *raft, struct raft_message *reply);
 
 /* Returns the interval in force: the one that this leader chose, or that our
@@ -42,8 +43,9 @@ void heartbeat_tell(const struct raft *raft, struct raft_message *reply);
  * begin with. */
 struct raft_heartbeat heartbeat_now(const struct raft *raft);
 
-/* Returns the number of heartbeats per round; followers answer once in a round.
- * The number is `most`, or less if the interval is long. */
+/* Returns the number of heartbeats after which the leader asks its followers
+ * for an answer. The number is `most`, or less if the heartbeat interval is
+ * long. */
 uint32_t heartbeat_per_round(const struct raft *raft, uint32_t most);
 
 #endif

@@ -1,5 +1,6 @@
-/* Implements rests, by moving the instants from which silence is counted. See
- * idle.h. */
+/* Lets an idle cluster rest: the leader announces that its next heartbeat comes
+ * late. Each node then counts its peers' silence only from the end of that
+ * rest. See idle.h. */
 #include "raftd/core/internal.h"
 
 #include <sys/param.h>
@@ -11,7 +12,8 @@ bool idle_has_clients(const struct raft *raft)
 	       readers_is_attentive(raft);
 }
 
-/* A follower is not idle until it has learnt how regularly its leader is heard
+/* Returns true if this node has no clients, so that heartbeats may be rare. A
+ * follower must first have learnt how regularly its leader is heard
  * (detector.h). */
 bool idle_is(const struct raft *raft)
 {
@@ -47,7 +49,8 @@ void idle_follow(struct raft *raft, int64_t rest_ns)
 
 /* ---- the leader ---- */
 
-/* Promotion of a learner needs a quick round, which a rest would prevent. */
+/* Returns true while a change of members is under way. Heartbeats must not be
+ * rare then: a learner is promoted only after it has answered quickly. */
 static bool members_change(const struct raft *raft)
 {
 	for (uint32_t i = 0; i < raft->membership.count; i++)

@@ -29,10 +29,12 @@ enum idle_phase { IDLE_AWAKE, IDLE_DOZING, IDLE_RESTING };
 struct idle {
 	int64_t needed_raw_ns; /* when a client last needed the log */
 	/* Used by a follower. */
-	bool told; /* the last answer said "idle" */
+	bool told; /* this follower's last answer said that it is idle */
 	/* Used by the leader. */
 	enum idle_phase phase;
-	uint64_t round; /* the round that announced the rest */
+	/* The leader's round (numbered request for answers) that announced the
+	 * late heartbeat. */
+	uint64_t round;
 	int64_t until_raw_ns;
 };
 
@@ -41,24 +43,29 @@ bool idle_has_clients(const struct raft *raft);
 
 bool idle_is(const struct raft *raft);
 
-/* Call it when a client of this node needs the log. */
+/* Ends this node's idle state. Call it when a client of this node needs the
+ * log. */
 void idle_end(struct raft *raft);
 
-/* Call it for each message of a peer, before the message is handled. */
+/* Notes whether the sender is idle. On a follower, a message from any node but
+ * the leader ends the idle state. Call it for each message of a peer, before
+ * the message is handled. */
 void idle_hear(struct raft *raft, const struct raft_message *message);
 
 /* A follower calls this after it has heard its leader and reset its election
- * timer. rest_ns is the rest that the leader announced. */
+ * timer. The leader has announced that its next heartbeat may come rest_ns
+ * late. An idle follower delays its election timer by that time. */
 void idle_follow(struct raft *raft, int64_t rest_ns);
 
-/* The leader calls idle_excuse_peers() before each event, so that a rest does
- * not count as silence of its peers. It calls idle_heartbeat() at each
- * heartbeat. */
+/* A rest is an announced pause of heartbeats. The leader calls
+ * idle_excuse_peers() before each event, so that a rest does not count as
+ * silence of its peers. It calls idle_heartbeat() at each heartbeat, to begin,
+ * continue or end a rest. */
 void idle_excuse_peers(struct raft *raft);
 void idle_heartbeat(struct raft *raft);
 
-/* The leader calls this before it sends messages. Returns true if the rest is
- * over, and a heartbeat must announce that now. */
+/* The leader calls this before it sends messages. Returns true if a pause of
+ * heartbeats (rest) must end, and a heartbeat must announce that now. */
 bool idle_advance(struct raft *raft);
 
 /* How much later than usual the leader's next message may come. */

@@ -1,8 +1,10 @@
-/* Ends the idle state of a node, and a follower's rest (idle.h). */
+/* Ends the idle state of a node. A follower then no longer allows for late
+ * heartbeats (idle.h). */
 #include "raftd/core/internal.h"
 
-/* Ends this follower's rest. Other resting followers would refuse our pre-vote,
- * so an empty reply is sent to wake each of them. */
+/* Ends this follower's rest, in which it expected no heartbeat, and restarts
+ * its election timer. Other followers would refuse our pre-vote while they
+ * rest, so an empty reply is sent to wake each of them. */
 static void end_rest(struct raft *raft)
 {
 	raft->leader_heard_raw_ns = raft->now.raw_ns;

@@ -12,8 +12,9 @@
 
 #include "common/check.h"
 
-/* The header may be lost, so it is repeated after this many election timeouts.
- * That does no harm: the host ignores the header while it streams the body. */
+/* The message with a snapshot's header may be lost, so it is repeated after
+ * this many election timeouts. That does no harm: the host ignores the header
+ * while it streams the body. */
 #define SNAPSHOT_AGAIN_TIMEOUTS 4
 
 void snapshot_send(struct raft *raft, uint32_t to, struct progress *p)
@@ -64,9 +65,9 @@ void snapshot_receive(struct raft *raft, const struct raft_message *m)
 		snapshot_answer(raft, m->snapshot.index);
 }
 
-/* Returns the last index before the margin: the entries that stay in memory
- * although the snapshot covers them. The margin serves followers that are a
- * moment behind, and readers of the log. */
+/* Returns the index up to which entries may leave the memory. Some entries
+ * after it (the margin) stay although the snapshot covers them. They serve
+ * followers that are a moment behind, and readers of the log. */
 static uint64_t snapshot_margin_base(const struct raft *raft)
 {
 	const uint64_t end = raft->snapshot.index;
@@ -86,9 +87,10 @@ static uint64_t snapshot_margin_base(const struct raft *raft)
 	return low;
 }
 
-/* Entries that the snapshot covers may be removed from the disk, but only once
- * they are durable there. Otherwise a truncation that is still queued would
- * find a log without the entries that tell old records from new ones. */
+/* Returns the index up to which entries may now leave the disk, or 0 if there
+ * are no new ones. The snapshot must cover those entries, and they must be
+ * durable. If they left earlier, a truncation that is still queued would find a
+ * log without the entries that tell old records from new ones. */
 uint64_t snapshot_disk_compaction(struct raft *raft)
 {
 	uint64_t index = raft->snapshot.index;
@@ -158,7 +160,9 @@ void snapshot_installed(struct raft *raft,
 		raft_story(raft, "installed snapshot  commit %llu",
 			   (unsigned long long)meta->index);
 	} else if (meta->index > raft->snapshot.index) {
-		snapshot_taken(raft, meta); /* only storaged was behind */
+		/* The core has committed these entries already; only storaged
+		 * was behind. */
+		snapshot_taken(raft, meta);
 	}
 	append_answer_durable(raft);
 }

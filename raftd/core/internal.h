@@ -60,16 +60,20 @@ enum progress_state {
 	PROGRESS_SNAPSHOT,
 };
 
-/* A reader lease that this leader granted (readers.c). */
+/* A lease that this leader granted to a follower, the holder, so that the
+ * holder answers reads by itself (readers.c). */
 struct lent {
-	uint64_t session;	/* the holder's session; 0 if it never asked */
+	/* The number of the follower's session, a time in which it follows one
+	 * leader without a break; 0 if it never asked for a lease. */
+	uint64_t session;
 	/* The holder has asked for a lease in this session, since the last
 	 * grant. */
 	bool asks;
 	/* The last entry that the holder has reported as received in this
 	 * session. */
 	uint64_t received_index;
-	/* Raw time of the holder's last question, on the holder's clock. */
+	/* Raw time of the holder's last request for a lease, on the holder's
+	 * clock. */
 	int64_t asked_raw_ns;
 	/* Raw time after which the lease is certainly over. */
 	int64_t until_raw_ns;
@@ -79,14 +83,15 @@ struct lent {
 	int64_t refused_until_raw_ns;
 };
 
-/* The reader lease of this node. */
+/* The lease by which this follower answers reads without asking the leader. */
 struct held {
 	uint64_t session;
 	/* this node has asked for a lease in this session */
 	bool asked;
 	int64_t asked_raw_ns; /* when it last asked */
 	int64_t until_raw_ns;
-	/* The lease may be used once the log is verified up to this index. */
+	/* The lease may be used once our log is known to match the leader's up
+	 * to this index. */
 	uint64_t from_index;
 	/* The last index that was reported to the leader as received. */
 	uint64_t told_index;
@@ -106,12 +111,15 @@ struct lagging {
 	/* The index just before the entries that were last sent from the
 	 * disk. */
 	uint64_t sent_after;
-	/* After the next refusal, the probe goes back this many further
-	 * entries. */
+	/* After the next refusal, the search for the last agreeing entry skips
+	 * this many further entries backwards. */
 	uint64_t back_step;
-	/* The hint of the follower's last refusal during a snapshot. */
+	/* The hint_index of the follower's last refusal while it was being sent
+	 * a snapshot. */
 	uint64_t hint_index;
-	struct raft_budget budget; /* from the follower's last answer */
+	/* The limit on log traffic that the follower reported in its last
+	 * answer. */
+	struct raft_budget budget;
 };
 
 /* The leader's view of one follower (paper: nextIndex, matchIndex). */
@@ -123,36 +131,43 @@ struct progress {
 	enum progress_state state;
 	uint64_t next_index;
 	uint64_t match_index; /* the last entry durable on the follower */
-	uint64_t match_round; /* the round in which match_index last rose */
-	uint64_t probe_last;  /* the last entry in the present probe */
+	/* The leader's round (numbered request for answers) in which
+	 * match_index last rose. */
+	uint64_t match_round;
+	/* The last entry of the probe, the one message that is under way in
+	 * PROGRESS_PROBE. */
+	uint64_t probe_last;
 	/* A probe was sent; the next one waits for its answer, or for the next
 	 * round. */
 	bool probe_waits;
-	/* A message to the follower is due, for a heartbeat or a round. */
+	/* True if the follower must get a message now, even without new
+	 * entries. */
 	bool round_due;
 	uint64_t sent_commit; /* the commit index last sent to the follower */
 	uint64_t acked_round;
-	/* The latest end of our lease that the follower has confirmed by a
-	 * promise (renewal.h). */
+	/* The latest end of our lease that the follower has echoed. The echo is
+	 * its promise that a new leader will wait for that lease (renewal.h).
+	 */
 	int64_t renewal_raw_ns;
-	/* The follower runs a release before 0.18.0, which gives no
-	 * promises. */
+	/* The follower runs a release before 0.18.0, which cannot help to renew
+	 * our lease by promises. */
 	bool cannot_promise;
 	/* The follower's place in line for the next election, as of the last
 	 * heartbeat. */
 	uint32_t rank;
-	/* Our newest record lists the follower as absent (absent.c). */
+	/* Our newest record of absent voters names the follower, so it gets no
+	 * reader lease (absent.c). */
 	bool absent;
 	/* The follower's last message said that it has no clients (idle.h). */
 	bool idle;
 	/* The follower's election timeout and its clock's error bound, as it
 	 * last reported them (heartbeat.h). */
 	int64_t patience_ns, bound_ns;
-	/* The time by which rests have advanced heard_raw_ns since the
-	 * follower's last answer. */
+	/* How much heard_raw_ns was advanced since the follower's last answer,
+	 * to excuse its silence while the cluster was idle. */
 	int64_t excused_ns;
-	/* Raw time of the follower's last progress (majority.c); 0 if it has
-	 * made none yet. */
+	/* Raw time at which the follower last stored an entry or received more
+	 * bytes (majority.c); 0 if it has done neither in this term. */
 	int64_t moved_raw_ns;
 	/* The most bytes of a snapshot, or of queued entries, that reached the
 	 * follower since match_index last rose. */
@@ -161,7 +176,8 @@ struct progress {
 	int64_t snapshot_again_raw_ns;
 };
 
-/* Any duration that is measured again and again: round trips, disks. */
+/* A smoothed estimate of a duration that is measured repeatedly, such as a
+ * round trip or a disk write. */
 struct rtt {
 	int64_t smoothed_ns; /* RFC 6298: SRTT and RTTVAR; 0: not measured */
 	int64_t variation_ns;
@@ -172,7 +188,7 @@ struct rtt {
 #define FITNESS_DISK_WRITES 3
 struct fitness_disk {
 	struct rtt usual;
-	/* The times of the latest writes, as a ring. */
+	/* How long each of the latest writes took, as a ring. */
 	int64_t latest_ns[FITNESS_DISK_WRITES];
 	uint64_t count;
 	int64_t noted_raw_ns;
@@ -243,9 +259,10 @@ struct raft {
 	struct members members;
 	/* this node's place in `members`, or MEMBERS_NONE */
 	uint32_t self_position;
-	/* This node was a voter in the membership before the newest. */
+	/* True if this node was a voter in the membership before the newest. */
 	bool voted_before;
-	/* The lease setting and hand-over records, as of the log's end. */
+	/* The lease duration, and the records that convert the timestamps of
+	 * earlier leaders, as of the log's end. */
 	struct raft_window window;
 	struct raft_window window_base; /* `window` as of the snapshot */
 	/* Index of the newest record of absent voters (absent.c); 0 if none is
@@ -253,7 +270,8 @@ struct raft {
 	uint64_t absent_index;
 	/* index of the last entry that changed `window` */
 	uint64_t window_index;
-	struct raft_lease lease_before; /* the setting before the newest */
+	/* the lease setting before the newest one */
+	struct raft_lease lease_before;
 	int64_t lease_wanted_ns;
 	struct prng prng;
 	struct prng reader_prng;
@@ -272,15 +290,15 @@ struct raft {
 	 * known. */
 	uint64_t needed_index;
 	struct raft_budget own_budget, leader_budget;
-	/* The leader's last message said that a slow majority is catching up
-	 * (majority.c). */
+	/* The leader's last message said that commits are late, but that a
+	 * majority is catching up (majority.c). */
 	bool leader_catches_up;
 	/* The last entry that was durable before the log was damaged
 	 * (repair.h); index 0 if nothing is lost. */
 	struct raft_floor floor;
 	struct founding founding;
-	/* During a rescue, the index of the membership with this node alone; 0
-	 * until it is appended. */
+	/* While this node goes on alone after a lost majority: the index of the
+	 * membership with only this node; 0 until that entry is appended. */
 	uint64_t alone_index;
 
 	/* The volatile state of the Raft paper's figure 2. */
@@ -299,13 +317,13 @@ struct raft {
 
 	/* Elections. */
 	int64_t election_deadline_raw_ns;
-	/* Raw time at which the leader was last heard, plus the rest that it
-	 * announced (idle.h). */
+	/* Raw time at which the leader was last heard, plus the delay that it
+	 * announced for its next heartbeat (idle.h). */
 	int64_t leader_heard_raw_ns;
 	struct detector detector;
 	struct fitness fitness;
 	struct idle idle;
-	/* The interval that we chose as leader, or that our leader
+	/* The heartbeat interval that we chose as leader, or that our leader
 	 * announced. */
 	struct raft_heartbeat heartbeat;
 	/* our own disk's time from append to durable */
@@ -319,37 +337,40 @@ struct raft {
 	uint64_t support_before; /* supported_term before this term's vote */
 	/* The highest support_before among the nodes that voted for us. */
 	uint64_t votes_support;
-	/* Neither this node nor any of its voters has met a leader since it
-	 * started. */
+	/* True if neither this node nor any node that voted for it has led or
+	 * heard a leader since its own start. */
 	bool votes_cold;
 
-	/* Following. */
+	/* These fields are used while this node follows. */
 	/* Our log is known to agree with the present leader's up to this
 	 * index. */
 	uint64_t verified_index;
-	uint64_t leader_round;	 /* the newest round that the leader began */
+	/* The newest round (numbered request for answers) that the leader
+	 * began. */
+	uint64_t leader_round;
 	uint64_t answered_match;
 	struct held reader;
 
-	/* Leading. */
+	/* These fields are used while this node leads. */
 	struct timeline timeline;
 	uint64_t term_first_index;   /* our first entry, a NOOP */
-	/* Index of the last inherited command whose fate was open at the
-	 * election; 0 if there was none. Reads must not depend on it until it
-	 * is committed (G4). */
+	/* Index of the last command that was not known to be committed when
+	 * this node was elected; 0 if there was none. Reads must not depend on
+	 * that command until it is committed (G4). */
 	uint64_t limbo_last_command;
-	bool c1_settled;	     /* every inherited lease is over */
-	/* Entries up to this index give no lease, because it was given up; 0 if
-	 * it was not. */
+	bool c1_settled;	     /* earlier leaders' leases are over */
+	/* Entries up to this index give no lease, because this leader gave its
+	 * lease up; 0 if it did not. */
 	uint64_t relinquished_index;
-	/* Raw time at which the inherited leases are over; RAFT_NEVER if no
-	 * commit waits for that. */
+	/* Raw time at which the leases of earlier leaders are over; RAFT_NEVER
+	 * if no commit waits for that. */
 	int64_t c1_deadline_raw_ns;
 	/* Index of this term's newest record of absent voters; 0 if there is
 	 * none. */
 	uint64_t absent_own_index;
-	/* Raw time at which a reader lease ends whose holder delays a commit
-	 * (L2); RAFT_NEVER if no holder does. */
+	/* A commit waits for each follower that holds a reader lease (L2). This
+	 * is the raw time at which the first lease of such a late follower
+	 * ends; RAFT_NEVER if none is late. */
 	int64_t readers_deadline_raw_ns;
 	int64_t heartbeat_deadline_raw_ns;
 	uint32_t heartbeats; /* heartbeats sent since the present round began */
@@ -363,7 +384,7 @@ struct raft {
 	struct renewal renewal;
 	struct present present;
 
-	struct read *reads; /* RAFT_READS_MAX, oldest first */
+	struct read *reads; /* room for RAFT_READS_MAX reads; oldest first */
 	uint32_t read_count;
 
 	struct raft_counters counters;
@@ -373,20 +394,23 @@ struct raft {
 	bool reset_log;
 	bool reset_first; /* the first step must reset the log on the disk */
 	bool membership_changed;
-	/* A limit cut this step short, so the next step is due at once. */
+	/* True if a limit cut this step short, so that the next step is due at
+	 * once. */
 	bool more;
 	struct raft_floor contradicted_floor;
 	uint64_t truncate_from;
 	/* describes the truncation at truncate_from */
 	struct raft_conflict conflict;
 	uint64_t append_from; /* the first entry appended in this step, or 0 */
-	struct raft_message *send; /* RAFT_SEND_MAX */
+	struct raft_message *send; /* room for RAFT_SEND_MAX messages */
 	uint32_t send_count;
 	struct raft_recall recalls[RAFT_PEERS_MAX];
 	uint32_t recall_count;
-	struct raft_proposal_done *proposals_done; /* RAFT_PROPOSALS_MAX */
+	/* room for RAFT_PROPOSALS_MAX answers */
+	struct raft_proposal_done *proposals_done;
 	uint32_t proposal_done_count;
-	struct raft_read_done *reads_done; /* RAFT_READS_MAX + 1 */
+	/* room for RAFT_READS_MAX + 1 answers */
+	struct raft_read_done *reads_done;
 	uint32_t read_done_count;
 };
 
@@ -440,8 +464,8 @@ bool peer_is_served(const struct raft *raft, uint32_t at);
 
 /* configure.c */
 void configure_request(struct raft *raft, const struct raft_configure *request);
-/* A leader takes these steps by itself: the second half of a joint change, the
- * promotion of a learner, its own removal. */
+/* Takes the next step that a leader takes unasked: ends a joint membership,
+ * promotes a learner, or hands over after its own removal. */
 void configure_advance(struct raft *raft);
 
 /* configure_log.c */
@@ -458,9 +482,11 @@ void configure_compacted(struct raft *raft, uint64_t index);
 void configure_lead(struct raft *raft);
 bool configure_makes_sense(const struct raft *raft,
 			   const struct raft_entry *entry);
-/* During a rescue (rescue.h), every membership is reduced to this node. */
+/* Returns true during a rescue, in which this node goes on alone after a
+ * majority was lost. Every membership is then reduced to this node. */
 bool configure_is_in_rescue(const struct raft *raft);
-void configure_alone(struct raft *raft); /* Call it when a rescue has begun. */
+/* Reduces the membership to this node. Call it when a rescue has begun. */
+void configure_alone(struct raft *raft);
 /* Returns true if the newest membership is committed. */
 bool configure_is_committed(const struct raft *raft);
 /* Returns true if this node knows no membership because it is joining, and not
@@ -487,24 +513,28 @@ bool setting_makes_sense(const struct raft_entry *entry);
 /* Returns the lease setting in force at `index`, which must not be below the
  * snapshot's index. */
 struct raft_lease setting_at(const struct raft *raft, uint64_t index);
-/* Returns the first raw time, not before now, at which all entries up to `last`
- * and all known promises are surely older than their lease duration D. */
+/* Returns the first raw time, not before now, at which all earlier leases are
+ * surely over. Those leases may rest on the entries up to `last`, or on
+ * followers' promises (renewal.h). */
 int64_t setting_over_from(const struct raft *raft, uint64_t last);
-/* Returns the longest lease duration D among the entries and promises whose
- * lease may still last. */
+/* Returns the longest duration that was in force for any lease which may still
+ * last. */
 int64_t setting_outlasting_ns(const struct raft *raft);
 void setting_want(struct raft *raft, int64_t lease_ns);
 
-/* lease_records.c: the leader, in every step. */
+/* lease_records.c. Appends a new lease setting, or a record of absent voters,
+ * if one is due. The leader calls it in every step. */
 void lease_records_advance(struct raft *raft);
 
 /* role.c */
 void role_set(struct raft *raft, enum raft_role role, const char *why);
 void become_follower(struct raft *raft, uint64_t term, uint32_t leader);
 void election_timer_reset(struct raft *raft);
-/* Resets the timer. The only voter stands at once. */
+/* Resets the election timer. If this node is the only voter, it stands for
+ * election at once. */
 void election_timer_start(struct raft *raft);
-/* Call it when a round trip was measured; the timer may then be shortened. */
+/* Call it when a round trip was measured; the election timer may then be
+ * shortened. */
 void election_measured(struct raft *raft);
 void transfer_end(struct raft *raft);
 
@@ -534,8 +564,8 @@ bool majority_catches_up(const struct raft *raft);
  * the caller must draw a random wait instead. */
 bool slots_wait_ns(const struct raft *raft, int64_t timeout_ns,
 		   int64_t *wait_ns);
-/* Returns why this node has no election slot at present, or "" if it has
- * one. */
+/* Returns why this node must draw a random election wait at present, or "" if
+ * it waits for its turn by cluster time. */
 const char *slots_why_not(const struct raft *raft, int64_t timeout_ns);
 
 /* rtt.c */
@@ -552,10 +582,11 @@ enum raft_rtt_from rtt_from(const struct raft *raft, const struct peer *peer);
 /* Returns a high estimate of the round trip to the slowest member of the
  * fastest quorum; 0 if it is not known. */
 int64_t rtt_over_quorum_ns(const struct raft *raft);
-/* Returns the source of rtt_over_quorum_ns(). */
+/* Returns the kind of measurement on which rtt_over_quorum_ns() rests. */
 enum raft_rtt_from rtt_quorum_from(const struct raft *raft);
 int64_t rtt_election_timeout_ns(const struct raft *raft);
-/* Returns the longest silence that the peer's link may cause. */
+/* Returns for how long the peer may be silent just because of its link: ten
+ * times a high estimate of the round trip. */
 int64_t rtt_silence_ns(const struct peer *peer);
 /* Returns what determines the election timeout at present. */
 enum raft_timeout_from rtt_timeout_from(const struct raft *raft);
@@ -601,7 +632,8 @@ struct raft_message *append_answer(struct raft *raft, bool accepted);
 void append_give_up_lease(struct raft *raft);
 
 /* readers.c, the follower: */
-/* Also ends this node's reader lease. */
+/* Starts a new session with a new random number, which ends this node's reader
+ * lease. */
 void readers_begin_session(struct raft *raft);
 void readers_ask(struct raft *raft, struct raft_message *question);
 void readers_take_grant(struct raft *raft, const struct raft_message *reply);
@@ -609,7 +641,7 @@ bool readers_lease_until(const struct raft *raft, int64_t *until_raw_ns);
 bool readers_is_attentive(const struct raft *raft);
 void readers_tell(struct raft *raft, struct raft_message *reply);
 bool readers_owes_receipt(const struct raft *raft);
-/* The leader: */
+/* readers.c, the leader: */
 void readers_hear_question(struct raft *raft, const struct raft_message *m);
 void readers_grant(struct raft *raft, struct raft_message *reply);
 void readers_hear_answer(struct raft *raft, struct peer *peer,
@@ -625,8 +657,8 @@ void readers_met(struct raft *raft, const struct raft_message *m);
  * was truncated. */
 void absent_appended(struct raft *raft, const struct raft_entry *entry);
 void absent_truncated(struct raft *raft);
-/* Returns true if the newest record says that node `id` has no lease from the
- * leader of `term`. */
+/* Returns true if the newest record of absent voters says that node `id` has no
+ * lease from the leader of `term`. */
 bool absent_names(const struct raft *raft, uint64_t term, uint32_t id);
 bool absent_allows(const struct raft *raft, const struct progress *progress);
 
@@ -638,11 +670,13 @@ void replicate_flush(struct raft *raft);
 void replicate_recalled(struct raft *raft, const struct raft_recalled *recalled);
 
 /* lagging.c */
-/* Call it when a peer has answered. `advanced` says that its match index has
- * risen. */
+/* Notes whether a peer needs entries from before the log in memory. Call it
+ * when the peer has answered. `advanced` says that its match index has risen.
+ */
 void lagging_hear(struct raft *raft, struct progress *progress, bool advanced);
-/* Returns the index to probe next, after a refusal whose hint lies before the
- * log in memory. */
+/* Returns the index at which to look for agreement next, after a follower
+ * refused the entries that follow `refused`. `hint` is the follower's
+ * suggestion, which lies before the log in memory. */
 uint64_t lagging_probe(struct progress *progress, uint64_t refused,
 		       uint64_t hint);
 /* Asks the host to read the entries from next_index on from its disk, unless
@@ -652,8 +686,8 @@ void lagging_find_needed(struct raft *raft);
 void lagging_view(const struct raft *raft, struct raft_view *view);
 
 /* replicate_round.c */
-/* Returns the number of heartbeats after which a new round begins at the
- * latest. */
+/* A round is the leader's numbered request that all followers answer. Returns
+ * the number of heartbeats after which a new round begins at the latest. */
 uint32_t replicate_round_heartbeats(const struct raft *raft);
 /* Returns the time between two rounds while no read begins one. */
 int64_t replicate_round_every_ns(const struct raft *raft);
@@ -669,7 +703,8 @@ void snapshot_installed(struct raft *raft,
 			const struct raft_window *window);
 void snapshot_failed(struct raft *raft, uint32_t peer);
 void snapshot_send(struct raft *raft, uint32_t to, struct progress *progress);
-/* Returns the value of effects.compact_to for this step. */
+/* Returns the index up to which entries may now leave the disk; 0 if there are
+ * no new ones. */
 uint64_t snapshot_disk_compaction(struct raft *raft);
 
 /* timeout_now.c */
@@ -677,8 +712,8 @@ void transfer_start(struct raft *raft, uint32_t peer);
 /* Hands over to the best voter that answers. */
 void transfer_to_best(struct raft *raft);
 void transfer_advance(struct raft *raft);
-/* This leader must step down now. Tells the next node in line to stand at
- * once. */
+/* Tells the best successor to stand for election at once. Call it when this
+ * leader must step down now. */
 void transfer_at_once(struct raft *raft);
 void timeout_now_receive(struct raft *raft, const struct raft_message *message);
 
@@ -690,7 +725,7 @@ void reads_index_reply_receive(struct raft *raft,
 void reads_advance(struct raft *raft);
 
 /* reads_queue.c */
-/* Returns NULL if the queue is full. */
+/* Queues a read until it can be answered. Returns NULL if the queue is full. */
 struct read *reads_push(struct raft *raft, uint32_t from, uint64_t id);
 /* Removes the `count` oldest reads. */
 void reads_pop(struct raft *raft, uint32_t count);
@@ -712,9 +747,9 @@ bool reads_own_term_committed(const struct raft *raft);
 bool reads_lease_until(const struct raft *raft, int64_t *until_raw_ns);
 /* Returns, as text, why this node has no lease. */
 const char *reads_why_no_lease(const struct raft *raft);
-/* Returns the index of the last inherited command that is not known to be
- * committed, or 0. A read by lease must not depend on the undecided commands up
- * to that index (G4). */
+/* Returns the index of the last command of earlier leaders that is not known to
+ * be committed, or 0. A read by lease must not depend on the uncommitted
+ * commands up to that index (G4). */
 uint64_t reads_limbo(const struct raft *raft);
 
 #endif

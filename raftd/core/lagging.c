@@ -27,9 +27,10 @@ void lagging_hear(struct raft *raft, struct progress *progress, bool advanced)
 		lagging->active = false;
 }
 
-/* The terms of our entries before the log in memory are not at hand, so each
- * hint may go back by only one entry. Doubling the step finds the point of
- * agreement with few disk reads. */
+/* Returns the index at which to look for agreement with the follower's log
+ * next. The terms of our entries before the log in memory are not at hand, so
+ * the follower's hint may go back by only one entry each time. Doubling the
+ * step finds the point of agreement with few disk reads. */
 uint64_t lagging_probe(struct progress *progress, uint64_t refused,
 		       uint64_t hint)
 {
@@ -41,8 +42,9 @@ uint64_t lagging_probe(struct progress *progress, uint64_t refused,
 	return hint - step;
 }
 
-/* Nothing is read from the disk until an entry of this term is durable. Before
- * that, the disk may still hold entries that were truncated (D11). */
+/* Asks the host to read entries for this follower from the disk. Nothing is
+ * read until an entry of this term is durable. Before that, the disk may still
+ * hold entries that were truncated (D11). */
 void lagging_recall(struct raft *raft, uint32_t to, struct progress *progress)
 {
 	if (progress->lagging.recalling ||

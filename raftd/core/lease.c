@@ -1,4 +1,6 @@
-/* Ages of entries, by the leader's own clock, by interval, by duration.
+/* Computes bounds for the age of a log entry: from its timestamp and an
+ * interval for the present time, or from the time since this node received the
+ * entry.
  *
  * Every rounding is on the safe side: "surely older" begins later, and "surely
  * younger" ends earlier.
@@ -17,14 +19,16 @@ void lease_clock_init(struct lease_clock *clock, uint32_t max_rate_ppb)
 	*clock = (struct lease_clock){ .max_rate_ppb = max_rate_ppb };
 }
 
-/* Returns rho times ns, rounded up. */
+/* Returns by how much two raw clocks may drift apart within `ns`, rounded up.
+ */
 static int64_t lease_skew_ns(const struct lease_clock *clock, int64_t ns)
 {
 	return units_scale_ppb(ns, clock->max_rate_ppb) + 1;
 }
 
-/* Advances an interval of another clock's timeline by the time that one raw
- * clock has counted, which is between low_ns and high_ns. */
+/* Advances an interval for the time on another node's clock. Meanwhile a
+ * different clock has counted between low_ns and high_ns. The result allows for
+ * any difference in the two clocks' rates. */
 static struct interval advance(struct interval time, int64_t low_ns,
 			       int64_t high_ns)
 {
@@ -32,7 +36,8 @@ static struct interval advance(struct interval time, int64_t low_ns,
 				 time.high_ns + oscillator_most_ns(high_ns)};
 }
 
-/* D(1 + 2 rho), rounded up. */
+/* Returns `ns` plus twice the drift that two raw clocks may have in that time,
+ * rounded up. */
 static int64_t lease_padded_ns(const struct lease_clock *clock, int64_t ns)
 {
 	return units_add_sat(ns, 2 * lease_skew_ns(clock, ns));
@@ -83,8 +88,9 @@ static struct interval read_at(const struct lease_clock *clock, uint64_t epoch,
 	return unknown;
 }
 
-/* Converts the new timeline's time `now` to the old timeline: the old time at
- * the hand-over, plus the time that has passed since. */
+/* Converts `now` from a leader's timeline to that of the leader before. The
+ * result is the old timeline's time at the change of leader, plus the time that
+ * has passed since. */
 static struct interval convert(const struct raft_handover *record,
 			       struct interval now)
 {
@@ -98,7 +104,9 @@ static struct interval convert(const struct raft_handover *record,
 	return advance(record->old, low_ns, high_ns);
 }
 
-/* The recursion ends, because each hand-over record leads to a newer epoch. */
+/* An epoch without a reading is converted from a later epoch, by the record of
+ * that change of leader. The recursion ends, because each such record leads to
+ * a newer epoch. */
 struct interval lease_clock_at(const struct lease_clock *clock, uint64_t epoch,
 			       int64_t raw_ns)
 {
@@ -133,9 +141,9 @@ uint64_t lease_clock_newest(const struct lease_clock *clock)
 	return newest;
 }
 
-/* Returns the raw time at which the entry's age is needed_ns even if its
- * timeline runs as slowly as possible; INT64_MAX if that timeline is
- * unknown. */
+/* Returns the raw time at which the entry is needed_ns old, even if the clock
+ * that stamped it runs as slowly as possible; INT64_MAX if the time of that
+ * clock is unknown. */
 static int64_t lease_by_interval_from(const struct lease_clock *clock,
 				      const struct lease_entry *entry,
 				      int64_t needed_ns, int64_t raw_ns)
@@ -192,8 +200,8 @@ bool lease_inherited_until(const struct lease_clock *clock,
 	if (interval_is_empty(now))
 		return false;
 
-	/* A stamp may lead its timeline, which makes the entry look younger
-	 * than it is. */
+	/* An entry's timestamp may be up to TIMESTAMP_LEAD_MAX_NS ahead of its
+	 * leader's clock. That makes the entry look younger than it is. */
 	int64_t age_ns =
 		now.high_ns - entry->stamp.ts_ns + TIMESTAMP_LEAD_MAX_NS;
 	int64_t left_ns = duration_ns - age_ns;

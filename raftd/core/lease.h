@@ -30,8 +30,10 @@
 
 #define LEASE_EPOCHS_MAX 4
 
-/* What this node knows of timelines: the last trustworthy reading of each, and
- * the log's hand-over records, which convert between timelines (I3, I9). */
+/* What this node knows of the leaders' clocks. Each leader's clock gives one
+ * timeline, named by its term (epoch). This holds the last trustworthy reading
+ * of each timeline, and the log's hand-over records, which convert between
+ * timelines (I3, I9). */
 struct lease_clock {
 	/* rho: the most that two raw clocks' rates differ */
 	uint32_t max_rate_ppb;
@@ -46,8 +48,9 @@ struct lease_clock {
 
 void lease_clock_init(struct lease_clock *clock, uint32_t max_rate_ppb);
 
-/* Records a sure reading of a timeline. raw_ns must not be earlier than that of
- * any previous reading. If all slots are used, the oldest epoch is dropped. */
+/* Records that at raw_ns, the time of the leader of term `epoch` was surely
+ * within `time`. raw_ns must not be earlier than that of any previous reading.
+ * If all slots are used, the oldest epoch is dropped. */
 void lease_clock_note(struct lease_clock *clock, uint64_t epoch, int64_t raw_ns,
 		      struct interval time);
 
@@ -55,9 +58,10 @@ void lease_clock_note(struct lease_clock *clock, uint64_t epoch, int64_t raw_ns,
  * (I7). */
 void lease_clock_forget(struct lease_clock *clock);
 
-/* Returns the time of `epoch` at raw_ns, which must not be before any reading.
- * Without a reading of that epoch, the time is converted from a later epoch by
- * the hand-over record. Returns an empty interval if the time is unknown. */
+/* Returns the time on the clock of the leader of term `epoch` at raw_ns, which
+ * must not be before any reading. Without a reading of that epoch, the time is
+ * converted from a later epoch by the hand-over record. Returns an empty
+ * interval if the time is unknown. */
 struct interval lease_clock_at(const struct lease_clock *clock, uint64_t epoch,
 			       int64_t raw_ns);
 
@@ -71,8 +75,9 @@ struct lease_entry {
 	int64_t received_raw_ns;
 };
 
-/* The first raw instant at which the entry is surely older than duration_ns,
- * by interval or by duration; not before raw_ns. */
+/* Returns the first raw instant, not before raw_ns, at which the entry is
+ * surely older than duration_ns. Either its timestamp or the time since its
+ * receipt may prove that. */
 int64_t lease_older_from(const struct lease_clock *clock,
 			 const struct lease_entry *entry, int64_t duration_ns,
 			 int64_t raw_ns);
@@ -87,9 +92,9 @@ int64_t lease_own_until(int64_t created_raw_ns, int64_t duration_ns);
 int64_t lease_granted_until(const struct lease_clock *clock,
 			    int64_t asked_raw_ns, int64_t remaining_ns);
 
-/* Like lease_own_until(), but for another leader's entry, judged by interval.
- * Returns false if the entry is not surely younger than duration_ns now, or if
- * its timeline is unknown. */
+/* Sets *until_raw_ns to the last raw instant at which another leader's entry is
+ * surely younger than duration_ns, judged by its timestamp. Returns false if
+ * that instant has passed, or if that leader's time is unknown. */
 bool lease_inherited_until(const struct lease_clock *clock,
 			   const struct lease_entry *entry,
 			   int64_t duration_ns, int64_t raw_ns,

@@ -33,7 +33,8 @@ static void record_setting(struct raft *raft)
 static bool is_away(const struct raft *raft, uint32_t at)
 {
 	const struct peer *peer = &raft->peers[at];
-	/* An idle follower answers only once in a round. */
+	/* An idle follower answers only when the leader begins a round, so
+	 * allow for two such periods. */
 	int64_t after_ns =
 		MAX(ABSENT_AFTER_NS, 2 * replicate_round_every_ns(raft));
 
@@ -42,8 +43,9 @@ static bool is_away(const struct raft *raft, uint32_t at)
 	       peer->progress.reader.until_raw_ns < raft->now.raw_ns;
 }
 
-/* `away` has one bit per member position. The record begins with 0, which is no
- * node's id, so that a record without voters differs from an empty entry. */
+/* Appends a record of the absent voters. `away` has one bit per member
+ * position. The record's data begins with 0, which is no node's id, so that a
+ * record without voters differs from an empty entry. */
 static void append_record(struct raft *raft, uint32_t away)
 {
 	uint8_t image[ABSENT_BYTES_MAX];

@@ -16,9 +16,10 @@
 
 #define ROUND_EVERY_NS (4 * NS_PER_SEC)
 #define ECHO_WAIT_NS   (3 * NS_PER_SEC)
-/* Even on an unused link, one in this many rounds has a train. */
+/* Even on an unused link, one in this many rounds has a train: a burst of
+ * probes that measures the rate. */
 #define IDLE_TRAIN_ROUNDS 8u
-/* At most this many rounds follow each other without a pause. */
+/* At most this many rounds of probes follow each other without a pause. */
 #define HURRIED_ROUNDS	  16u
 #define SILENT_ROUNDS	  3u
 #define LARGE_LOST_ROUNDS 5u
@@ -30,15 +31,16 @@
  * traffic. */
 #define QUEUE_NS     (300 * NS_PER_US)
 #define OWN_QUEUE_NS (2 * NS_PER_MS)
-/* A train should queue no longer than this, because heartbeats wait behind
- * it. */
+/* A burst of probes (train) should queue no longer than this, because
+ * heartbeats wait behind it. */
 #define TRAIN_QUEUE_NS (10 * NS_PER_MS)
 /* base_rtt_ns may rise by this much in each round, because routes change. */
 #define BASE_RISE_NS (2 * NS_PER_US)
-/* A shaper lets the front of a train pass, so only its last gaps count. */
+/* The rate is measured by this many gaps between the last probes of a burst. A
+ * traffic shaper lets the first probes pass at full speed. */
 #define GAPS 7u
-/* The gap at 165 Mbit/s. Smaller gaps may be caused by the hosts, not by the
- * link. */
+/* The gap between two probes of a burst at 165 Mbit/s. Smaller gaps may be
+ * caused by the hosts, not by the link. */
 #define NARROW_GAP_NS (60 * NS_PER_US)
 /* 20 Mbit/s. A leader behind a thinner link must be found quickly. */
 #define AMPLE_BYTES_PER_SEC 2500000u
@@ -101,7 +103,8 @@ void link_gauge_echo(struct link_gauge *gauge, const struct link_echo *echo)
 
 /* ---- losses ---- */
 
-/* Returns the round trip up to which a probe of this round met no queue. */
+/* Updates base_rtt_ns. Returns the longest round trip at which a probe of this
+ * round counts as not queued; 0 if even the quickest probe met a queue. */
 static int64_t note_round_trips(struct link_gauge *gauge)
 {
 	int64_t least_ns = INT64_MAX;
@@ -130,7 +133,8 @@ static uint32_t count_holes(const struct link_gauge *gauge, int64_t unqueued_ns)
 	return count;
 }
 
-/* Each judge_...() returns whether this round agrees with the reading. */
+/* Updates the loss rate from this round. Like each judge_...() function,
+ * returns true if this round agrees with gauge->reading. */
 static bool judge_losses(struct link_gauge *gauge, int64_t unqueued_ns)
 {
 	const uint32_t hole_count = count_holes(gauge, unqueued_ns);
@@ -223,7 +227,8 @@ static bool judge_rate(struct link_gauge *gauge, struct link_reading found)
 {
 	struct link_reading *reading = &gauge->reading;
 
-	/* A short train may fit into the burst of a shaper. */
+	/* A short burst of probes may pass a traffic shaper at full speed, so
+	 * it does not prove that the link is fast. */
 	if (!found.narrow && gauge->train_length < TRAIN_MAX)
 		return false;
 	if (link_gauge_differ(reading, &found)) {
@@ -256,9 +261,10 @@ static uint32_t next_train_length(const struct link_gauge *gauge)
 	return MIN(2 * gauge->train_length, TRAIN_MAX);
 }
 
-/* Returns true if neither the old reading nor the new one shows a thin link.
- * Without an old reading, the new one must be the link's real rate: a short
- * train can pass a thin link quickly. */
+/* Returns true if both the old reading and the new one (`found`) show at least
+ * AMPLE_BYTES_PER_SEC. Without an old reading, the new rate must be exact and
+ * not just a lower bound: a short burst of probes can pass a thin link quickly.
+ */
 static bool is_ample(const struct link_reading *reading,
 		     const struct link_reading *found)
 {
@@ -283,8 +289,9 @@ static bool judge_train(struct link_gauge *gauge, int64_t unqueued_ns,
 					     : gauge->other_rate_rounds == 0;
 
 	gauge->doubt_can_wait = ample && rest_agrees && !rate_agrees;
-	/* Behind a queue, a short train is enough: a shaper has no burst left,
-	 * and losses do not count. */
+	/* While other traffic fills the link's queue, a short burst of probes
+	 * (train) is enough. A traffic shaper then lets nothing pass at full
+	 * speed, and losses are not counted. */
 	if (ample && found.narrow && unqueued_ns == 0)
 		gauge->train_length = TRAIN_FIRST;
 	else
@@ -309,7 +316,8 @@ static void end_round(struct link_gauge *gauge)
 	gauge->silent_rounds = 0;
 }
 
-/* The peer is down, or a firewall drops UDP: nothing is known of the link. */
+/* Ends a round in which no probe was echoed. The peer is down or a firewall
+ * drops UDP, so nothing is known of the link. */
 static void end_silent_round(struct link_gauge *gauge)
 {
 	gauge->reading.settled = false;

@@ -28,13 +28,14 @@
 
 #define LINK_GAUGE_PROBES_MAX  60u
 #define LINK_GAUGE_SMALL_BYTES 40u
-/* Losses are counted over this many trains. */
+/* Losses are counted over this many bursts of probes (trains). */
 #define LINK_GAUGE_TRAINS 8u
 
-/* The result for one direction. Losses include those of the echoes. */
+/* The measured quality of the link from this node to one peer. Losses include
+ * those of the echoes on the way back. */
 struct link_reading {
 	uint32_t peer;
-	bool settled; /* the last round agreed with this reading */
+	bool settled; /* the last round of probes agreed with this reading */
 	bool lossy;
 	/* True if bytes_per_sec is the link's rate; false if it is only a lower
 	 * bound. */
@@ -72,15 +73,18 @@ struct link_gauge {
 
 	/* The round trip without any queue; 0 if it is not known. */
 	int64_t base_rtt_ns;
-	/* The last round disagreed only about an ample rate, so it is not
-	 * repeated at once. */
+	/* True if the last round disagreed with the reading only about the
+	 * rate, and both rates are high enough. The round is then not repeated
+	 * at once. */
 	bool doubt_can_wait;
 	uint32_t train_length;
 	uint32_t train_count;
 	struct link_losses {
 		uint32_t echo_count, hole_count;
 	} trains[LINK_GAUGE_TRAINS];
-	/* Numbers of rounds in a row. */
+	/* For how many rounds in a row: no probe was echoed, the round
+	 * disagreed with the reading, the large probe was lost, or another rate
+	 * was measured. */
 	uint32_t silent_rounds, unsettled_rounds;
 	uint32_t large_lost_rounds, other_rate_rounds;
 };
@@ -90,15 +94,16 @@ struct link_gauge {
 int64_t link_gauge_due_raw_ns(const struct link_gauge *gauge);
 
 /* Begins a round of gauge->probe_count probes. in_use says that clients write,
- * so that a train is worth its traffic. */
+ * so that a burst of probes to measure the rate is worth its traffic. */
 void link_gauge_begin(struct link_gauge *gauge, bool in_use, int64_t raw_ns);
 
-/* The host sends this probe now. Returns the size of its payload. full_bytes is
- * the payload that makes a packet as large as TCP's. */
+/* Records that the host sends probe `index` now. Returns the size of its
+ * payload. full_bytes is the payload that makes a packet as large as TCP's. */
 uint32_t link_gauge_send(struct link_gauge *gauge, uint32_t index,
 			 uint32_t full_bytes, int64_t wall_ns);
 
-/* Late, repeated and impossible echoes are ignored. */
+/* Records the echo of a probe. Late, repeated and impossible echoes are
+ * ignored. */
 void link_gauge_echo(struct link_gauge *gauge, const struct link_echo *echo);
 
 /* Call this a few times a second. It ends a round whose echoes have ceased. */

@@ -12,11 +12,11 @@
  * bad. */
 #define GOOD_LOSS_PERMILLE 3
 /* The cluster counts as in use if this many entries were committed between two
- * rounds. */
+ * rounds of probes. */
 #define IN_USE_ENTRIES 4
 #define ROW_LASTS_NS   (30 * NS_PER_SEC)
-/* A node becomes unfit only after this delay. Meanwhile its peers hear of the
- * change, and check their own readings again. */
+/* A node with bad links counts as unfit to lead only after this delay.
+ * Meanwhile its peers hear of the change, and measure their own links again. */
 #define UNFIT_AFTER_NS (3 * NS_PER_SEC)
 
 static const struct link_reading *find_reading(const struct link_row *row,
@@ -51,7 +51,8 @@ static enum link_flaw flaw_of(const struct link_map *map,
 	return LINK_FLAW_NONE;
 }
 
-/* GRADE_DOUBTED is a bad reading that the last round did not confirm. */
+/* The quality of a link, worst first. GRADE_DOUBTED is a bad reading that the
+ * last round of probes did not confirm. */
 enum grade { GRADE_BAD, GRADE_DOUBTED, GRADE_NOT_BAD, GRADE_GOOD };
 
 static enum grade grade_of(const struct link_map *map,
@@ -147,7 +148,7 @@ struct link_verdict link_map_verdict(const struct link_map *map, uint32_t peer)
 	};
 }
 
-/* ---- rows ---- */
+/* ---- rows: all readings of one node ---- */
 
 void link_map_own_row(const struct link_map *map, struct link_row *row)
 {
@@ -158,9 +159,10 @@ void link_map_own_row(const struct link_map *map, struct link_row *row)
 				map->nodes[i].gauge.reading;
 }
 
-/* A change of one link may be a change of the whole network, so it must not be
- * compared with older readings of other links. Any change therefore unsettles
- * all of this node's readings. */
+/* Stores a node's readings of its links (its row). A change of one link may be
+ * a change of the whole network, so it must not be compared with older readings
+ * of other links. After any change, this node therefore measures all its links
+ * again. */
 static void take_row(struct link_map *map, struct link_map_node *node,
 		     const struct link_row *row, int64_t raw_ns)
 {
@@ -188,7 +190,7 @@ void link_map_hear(struct link_map *map, uint32_t peer,
 		 raw_ns);
 }
 
-/* ---- rounds ---- */
+/* ---- rounds of probes ---- */
 
 struct link_gauge *link_map_gauge(struct link_map *map, uint32_t peer)
 {
@@ -197,7 +199,8 @@ struct link_gauge *link_map_gauge(struct link_map *map, uint32_t peer)
 	return at == MEMBERS_NONE ? NULL : &map->nodes[at].gauge;
 }
 
-/* A node whose position changes is measured anew. */
+/* Takes over the present membership. The link to a node whose position among
+ * the members has changed is measured anew. */
 static void follow_members(struct link_map *map,
 			   const struct raft_membership *membership)
 {
@@ -212,8 +215,9 @@ static void follow_members(struct link_map *map,
 	}
 }
 
-/* Begins at most one round per call, so that this node's trains do not disturb
- * each other. */
+/* Begins a round of probes on the link that is most overdue, and returns its
+ * gauge; NULL if no round is due. Only one round begins per call, so that this
+ * node's bursts of probes do not disturb each other. */
 static struct link_gauge *begin_round(struct link_map *map,
 				      uint64_t commit_index, int64_t raw_ns)
 {

@@ -16,7 +16,7 @@
 #include "raftd/core/link_gauge.h"
 #include "raftd/core/members.h"
 
-/* The readings of one node. */
+/* One node's readings of its links to all its peers. */
 struct link_row {
 	uint32_t count;
 	struct link_reading readings[RAFT_NODES_MAX];
@@ -30,12 +30,13 @@ struct link_map {
 	struct link_map_node {
 		bool echoes; /* the node's release answers probes */
 		struct link_gauge gauge;
-		/* The commit index when the last round to this node began. */
+		/* The commit index when the last round of probes to this node
+		 * began. */
 		uint64_t commit_index;
 		struct link_row row;
 		int64_t row_raw_ns;
 	} nodes[RAFT_NODES_MAX]; /* by member position */
-	/* The highest rate at which any node reaches a quorum. */
+	/* The highest data rate that any voter has to all nodes of a quorum. */
 	uint32_t best_bytes_per_sec;
 	/* The last raw time at which this node had a quorum without a bad link,
 	 * or no voter had one. */
@@ -68,11 +69,12 @@ struct link_gauge *link_map_tick(struct link_map *map,
 /* Returns the gauge for a peer's echoes; NULL if the peer is no member. */
 struct link_gauge *link_map_gauge(struct link_map *map, uint32_t peer);
 
-/* The host tells this row to all peers once a second. */
+/* Gets this node's readings of its links. The host sends them to all peers once
+ * a second. */
 void link_map_own_row(const struct link_map *map, struct link_row *row);
 
-/* Records the row that a peer has sent. `row` is NULL if the peer's release has
- * no probes. */
+/* Records the readings that a peer has sent. `row` is NULL if the peer's
+ * release has no probes. */
 void link_map_hear(struct link_map *map, uint32_t peer,
 		   const struct link_row *row, int64_t raw_ns);
 

@@ -22,16 +22,19 @@
  * once would stall the caller for about an election timeout. */
 #define SLIDE_ENTRIES 64
 
-/* Payloads from position `start` on, up to the start of the next newer block. */
+/* A block of memory for the payloads of entries. A position counts the payload
+ * bytes of all earlier entries. The block holds the payloads from position
+ * `start` on, up to the start of the next newer block. */
 struct log_block {
 	struct log_block *next;
 	uint64_t start;
 	uint8_t *data;
 };
 
-/* A new block is begun only for a payload that does not fit into the last one.
- * So any two neighbouring blocks, except the oldest, together hold more than
- * block_bytes. Twice the capacity is therefore enough. */
+/* Allocates all payload blocks; returns false if memory is short. A new block
+ * is begun only for a payload that does not fit into the last one. So any two
+ * neighbouring blocks, except the oldest, together hold more than block_bytes.
+ * Twice the capacity is therefore enough. */
 static bool log_make_blocks(struct log *log)
 {
 	const uint64_t count = 2 * howmany(log->capacity_bytes, log->block_bytes);
@@ -162,7 +165,7 @@ bool log_has_room(const struct log *log, uint32_t bytes)
 	       log->tail - log->head + bytes <= log->bytes_max;
 }
 
-/* Memory for the next payload, which lies in one block. */
+/* Returns memory for the next payload, which always lies within one block. */
 static uint8_t *log_place(struct log *log, uint32_t bytes)
 {
 	struct log_block *block = log->blocks;

@@ -33,8 +33,8 @@ struct log {
 	uint64_t slid;
 	uint64_t capacity;
 	uint64_t capacity_bytes;
-	/* This limit and bytes_max apply to commands. The owner may lower
-	 * both. */
+	/* A client's command is refused beyond this many entries, or beyond
+	 * bytes_max. The owner may lower both limits. */
 	uint64_t entries_max;
 	uint64_t bytes_max;
 
@@ -44,8 +44,8 @@ struct log {
 	/* One allocation for all blocks, followed by their data. */
 	struct log_block *arena;
 	uint64_t block_bytes;
-	/* Position of the first payload held; `tail` is that of the next one to
-	 * append. */
+	/* The payload bytes of all entries before the first one in memory.
+	 * `tail` counts likewise up to the next entry to append. */
 	uint64_t head;
 	uint64_t tail;
 
@@ -56,7 +56,8 @@ struct log {
 	int64_t received_floor_raw_ns;
 };
 
-/* Returns RFS_ERR_NOMEM if memory is short; nothing stays allocated then. */
+/* Allocates an empty log. Returns RFS_ERR_NOMEM if memory is short; nothing
+ * stays allocated then. */
 RFS_MUST_USE enum rfs_err log_setup(struct log *log, uint64_t entries_max,
 				   uint64_t bytes_max);
 void log_fini(struct log *log);
@@ -70,8 +71,8 @@ struct raft_stamp log_last_stamp(const struct log *log);
  * log next changes. */
 const struct raft_entry *log_at(const struct log *log, uint64_t index);
 
-/* Returns the term of the base or of an entry in memory; 0 for any other index,
- * and for index 0. */
+/* Returns the term of an entry in memory, or of log->base, the entry just
+ * before those. Returns 0 for any other index, and for index 0. */
 uint64_t log_term_at(const struct log *log, uint64_t index);
 
 /* Returns the raw time at which this node received or created the entry.
@@ -80,10 +81,12 @@ uint64_t log_term_at(const struct log *log, uint64_t index);
 int64_t log_received_raw_ns(const struct log *log, uint64_t index);
 struct raft_stamp log_stamp_at(const struct log *log, uint64_t index);
 
-/* Payload bytes in [from, to); both within first .. last + 1. */
+/* Returns the payload bytes of the entries in [from, to). Both indexes lie
+ * between the first entry in memory and the last one plus 1. */
 uint64_t log_bytes_between(const struct log *log, uint64_t from, uint64_t to);
 
-/* Returns true if a command of this size fits without using the reserve. */
+/* Returns true if a command of this size fits within entries_max and bytes_max.
+ */
 bool log_has_room(const struct log *log, uint32_t bytes);
 
 /* Appends a copy of the entry, whose index must be last + 1. Returns
@@ -92,11 +95,13 @@ RFS_MUST_USE enum rfs_err log_append(struct log *log,
 				     const struct raft_entry *entry,
 				     int64_t raw_ns);
 
-/* Drop entries >= from; from is above base. */
+/* Drops the entries from index `from` on. `from` must be above log->base.index.
+ */
 void log_truncate(struct log *log, uint64_t from);
 
-/* Drops entries <= index, and makes that entry the base. `index` must not be
- * above the last entry. Does nothing if the entry is already dropped. */
+/* Drops entries <= index, and records the entry at `index` in log->base.
+ * `index` must not be above the last entry. Does nothing if the entry is
+ * already dropped. */
 void log_compact(struct log *log, uint64_t index);
 
 /* Forget everything: the log now begins after this snapshot. */

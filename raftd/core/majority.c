@@ -11,7 +11,8 @@
 #define MAJORITY_SILENCE_TIMEOUTS 3
 #define MAJORITY_BACKLOG_BYTES	  (128 * KIB)
 #define MAJORITY_LATE_NS	  (500 * NS_PER_MS)
-/* TCP may pause for some seconds on a full link. */
+/* A follower counts as catching up for this long after its last progress. TCP
+ * may pause for some seconds on a full link. */
 #define MAJORITY_STALL_NS (10 * NS_PER_SEC)
 
 /* Takes one instant per member position, and returns the latest instant that a
@@ -92,7 +93,8 @@ int64_t majority_deadline_ns(const struct raft *raft)
 
 /* ---- progress ---- */
 
-/* The first answer of a term is no progress: it only says where the follower
+/* Call it when a follower's match index rises, to record that as progress. The
+ * first answer of a term is no progress: it only says where the follower
  * stands. */
 void majority_hear_match(struct raft *raft, struct progress *progress)
 {
@@ -101,9 +103,10 @@ void majority_hear_match(struct raft *raft, struct progress *progress)
 	progress->moved_bytes = 0;
 }
 
-/* `bytes` counts what the peer has received of a snapshot, or of entries that
- * it has not stored yet. Only a new maximum is progress, so a transfer that
- * fails and begins again is not. */
+/* Records a peer's progress within a long transfer. `bytes` counts what the
+ * peer has received of a snapshot, or of entries that it has not stored yet.
+ * Only a new maximum is progress, so a transfer that fails and begins again is
+ * not. */
 void majority_hear_snapshot(struct raft *raft, uint32_t peer, uint64_t bytes)
 {
 	struct peer *to = peer_find(raft, peer);

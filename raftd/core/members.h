@@ -27,7 +27,8 @@ void members_load(struct members *members,
 /* Position of a node among the members, or MEMBERS_NONE. */
 uint32_t members_position(const struct members *members, uint32_t id);
 
-/* Does this member vote, in either set? */
+/* Returns true if this member votes. In a joint membership, both the old and
+ * the new voters do. */
 bool members_votes(const struct members *members, uint32_t position);
 uint32_t members_voter_count(const struct members *members);
 

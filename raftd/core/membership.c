@@ -80,7 +80,8 @@ static bool member_decode(struct reader *r, struct raft_member *member)
 	return true;
 }
 
-/* Only a learner can wait for promotion, and it can replace only a voter. */
+/* Returns true if the member's `promote` and `replaces` are valid. Only a
+ * learner can wait for promotion, and it can replace only a voter. */
 static bool promote_makes_sense(const struct raft_membership *membership,
 				const struct raft_member *member)
 {

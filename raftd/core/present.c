@@ -1,5 +1,5 @@
-/* Keeping the reckoning of cluster time, and choosing a new timeline's start.
- */
+/* Keeps this node's own interval for cluster time (its reckoning), and chooses
+ * the time at which a new leader's timeline starts. */
 #include "raftd/core/present.h"
 
 #include <stdlib.h>
@@ -9,8 +9,9 @@
 #include "common/units.h"
 #include "raftd/core/internal.h"
 
-/* A voter's guess arrives late. So our own guess is preferred if it is ahead of
- * the median by at most this much. */
+/* Voters guess the time from their wall clocks, and their guesses arrive late.
+ * So our own guess is preferred if it is ahead of the median by at most this
+ * much. */
 #define WALL_AGREES_NS NS_PER_SEC
 
 static int64_t steady_ns(const struct raft *raft)
@@ -50,8 +51,9 @@ static int64_t wall_ns(const struct raft *raft)
 	return raft->now.utc_ns != 0 ? raft->now.utc_ns : raft->now.wall_ns;
 }
 
-/* Returns the wall clock, or UTC if that proves the wall clock wrong. The error
- * of such a clock says nothing about its value after the next boot. */
+/* Returns the wall clock's time, or UTC from the time reference if that proves
+ * the wall clock wrong. The error of a wrong wall clock says nothing about its
+ * value after the next boot. */
 static int64_t date_ns(const struct raft *raft)
 {
 	return llabs(wall_ns(raft) - raft->now.wall_ns) > EVIDENCE_SAME_NS
@@ -64,9 +66,10 @@ static bool is_lead(int64_t lead_ns)
 	return lead_ns < INT64_MAX / 2 && lead_ns > INT64_MIN / 2;
 }
 
-/* Returns the lead: the timeline minus the wall clock. The lead may have any
- * size, because the wall clocks follow a step of file time, but the timeline
- * does not. Returns 0 if the wall clock shows no plausible date. */
+/* Returns cluster time minus the wall clock; 0 if the wall clock shows no
+ * plausible date. The difference may have any size. When the time shown in
+ * files is stepped, the wall clocks follow, but the leaders' timeline does not.
+ */
 static int64_t wall_lead_ns(const struct raft *raft)
 {
 	struct raft_reckoning known = known_now(raft);
@@ -78,9 +81,10 @@ static int64_t wall_lead_ns(const struct raft *raft)
 								   : 0;
 }
 
-/* Guesses the timeline's value from the wall clock, for a cold start. By adding
- * the lead, the timeline advances as much as the wall clock did meanwhile. So
- * the shift of file time stays right. */
+/* Guesses the value of the leaders' timeline from the wall clock, for a start
+ * after all nodes were down. Adding the last known difference between the two
+ * makes the timeline advance as much as the wall clock did meanwhile. So the
+ * offset from the timeline to the time shown in files stays right. */
 static int64_t guess_ns(const struct raft *raft)
 {
 	int64_t lead_ns = wall_lead_ns(raft);
@@ -114,7 +118,8 @@ static void load_memo(struct raft *raft, const struct raft_memo *memo,
 		      at_least(memo->known.epoch, memo->known.time.low_ns));
 		return;
 	}
-	/* Each process reads the time slept with an error of its own. */
+	/* Widen the interval that the previous run saved, because each process
+	 * measures the machine's suspended time with an error of its own. */
 	*known = memo->known;
 	known->time.high_ns += RAFT_SLEEP_UNSEEN_NS;
 	reckoning_doubt(known);
@@ -132,9 +137,9 @@ void present_load(struct raft *raft, const struct raft_restart *restart)
 	present_take_stamp(raft, log_last_stamp(&raft->log));
 }
 
-/* Widens the rates if the clock page proves that two oscillators are more than
- * rho apart. The rates never narrow again, because the same node may carry the
- * next timeline too. */
+/* Raises the rates at which a leader's clock may drift from ours, if the clock
+ * page proves a drift above the configured max_rate_ppb. The rates never fall
+ * again, because the same node may lead again. */
 static void widen_rates(struct reckoning_rates *rates,
 			const struct raft_now *now)
 {
@@ -263,9 +268,9 @@ void present_hear_follower(struct raft *raft, const struct raft_message *m)
 		look_at_quorum(raft);
 }
 
-/* Returns the answer in a message as a reckoning for the present instant. If
- * the answer gives no valid upper bound, it still shows what time has been
- * reached. */
+/* Returns the peer's answer to our question for the cluster time, advanced to
+ * the present instant. If the answer gives no valid upper bound, the result is
+ * only a lower bound. */
 static struct raft_reckoning read_answer(const struct raft *raft,
 					 const struct raft_message *m)
 {
@@ -311,8 +316,9 @@ void present_hear_leader(struct raft *raft, const struct raft_message *m)
 
 	if (m->time.answers == present->question)
 		present->answered = true;
-	/* The timeline is the leader's clock. If our reckoning contradicts its
-	 * answer, our own clock has jumped. */
+	/* The leader's clock defines cluster time. If our own interval
+	 * contradicts the leader's answer, our own clock has jumped, so take
+	 * the answer. */
 	if (reckoning_is_bounded(&told) &&
 	    known.time.low_ns > told.time.high_ns)
 		present->known = told;
@@ -322,9 +328,9 @@ void present_hear_leader(struct raft *raft, const struct raft_message *m)
 
 /* ---- a new timeline ---- */
 
-/* Returns the lower median of the quorum's guesses, so the wall clocks of a
- * minority cannot move time ahead. A guess before floor_ns is wrong, and is
- * left out. */
+/* Returns the lower median of the times that this node and its voters guessed
+ * from their wall clocks. So the wall clocks of a minority cannot move time
+ * ahead. A guess before floor_ns is wrong, and is left out. */
 static int64_t agreed_guess_ns(const struct raft *raft, int64_t floor_ns)
 {
 	const struct present *present = &raft->present;
@@ -352,7 +358,7 @@ static int64_t agreed_guess_ns(const struct raft *raft, int64_t floor_ns)
 	return median_ns;
 }
 
-/* Returns the start of a new cluster's first timeline. No earlier time
+/* Returns the time at which a new cluster's clock starts. No earlier time
  * restricts it, so if no voter knows the date, any time will do. */
 static int64_t first_start_ns(const struct raft *raft)
 {

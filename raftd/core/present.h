@@ -23,49 +23,54 @@ struct peer;
 struct present {
 	struct raft_reckoning known;
 	struct reckoning_rates rates;
-	/* The timeline minus the wall clock, as stored by the last run; 0 if it
+	/* Cluster time minus the wall clock, as stored by the last run; 0 if it
 	 * is not known. */
 	int64_t wall_lead_ns;
 
-	/* This node's last question. */
+	/* The number of this node's last question for the cluster time. */
 	uint64_t question;
 	uint64_t asked_term;
 	int64_t asked_steady_ns;
 	bool answered;
 	bool disrupted; /* this node's clock was disrupted since it asked */
 
-	/* The voters' guesses of the time in this campaign, each minus our
-	 * steady clock. */
+	/* The cluster time as each voter of this election guessed it from its
+	 * wall clock. Our steady clock (raw time plus suspended time) is
+	 * subtracted. */
 	int64_t wall_ns[RAFT_NODES_MAX];
 	uint32_t wall_count;
-	/* On the leader: what the wall clocks added to the start of its
-	 * timeline. */
+	/* On the leader: how far the voters' wall clocks moved the start of its
+	 * timeline ahead, after all nodes were down. */
 	int64_t guessed_ns;
-	/* On the leader: a quorum can bound its timeline, so readers may see it
-	 * (I14). */
+	/* On the leader: true once a quorum knows an interval for this leader's
+	 * time. Only then may readers see that time (I14). */
 	bool shown;
 };
 
-/* A peer's last question to this leader or candidate. */
+/* A peer's last question for the cluster time to this leader or candidate. */
 struct present_asker {
 	/* the question's number; 0 if its release asks none */
 	uint64_t question;
 	int64_t heard_raw_ns;
-	/* The last term whose timeline the peer said that it can bound. */
+	/* The last term for which the peer said that it knows an interval for
+	 * the leader's time. */
 	uint64_t knows_term;
 };
 
-/* Call it at the start, after the log was loaded. */
+/* Restores what the previous run and the log say about cluster time. Call it at
+ * the start, after the log was loaded. */
 void present_load(struct raft *raft, const struct raft_restart *restart);
-/* Call it at the start of each step. `slept` says that the disruption was a
- * suspend. */
+/* Updates the interval for cluster time from raft->now; call it at the start of
+ * each step. `disrupted` says that this node's clock may have jumped, and
+ * `slept` that the cause was a suspend. */
 void present_take_now(struct raft *raft, bool disrupted, bool slept);
 /* Records that cluster time has reached this stamp. */
 void present_take_stamp(struct raft *raft, struct raft_stamp stamp);
 
 /* Call it before a candidate or precandidate sends its requests. */
 void present_begin_campaign(struct raft *raft);
-/* Put this node's question into a vote request, a vote or an append reply. */
+/* Puts this node's question for the cluster time into a vote request, a vote or
+ * an append reply. */
 void present_ask(struct raft *raft, struct raft_message *m);
 /* Put the answer to a peer's question into the reply to its vote request, or
  * into an append. */
@@ -73,7 +78,8 @@ void present_answer_candidate(const struct raft *raft,
 			      const struct raft_message *request,
 			      struct raft_message *reply);
 void present_answer_follower(struct raft *raft, struct raft_message *append);
-/* Call present_hear_follower() for a vote or an append reply of this term,
+/* These three take a question for the time, or an answer, from a message. Call
+ * present_hear_follower() for a vote or an append reply of this term,
  * present_hear_voter() for a granted vote or pre-vote, and
  * present_hear_leader() for an append of the leader. */
 void present_hear_follower(struct raft *raft, const struct raft_message *m);
@@ -83,8 +89,8 @@ void present_hear_leader(struct raft *raft, const struct raft_message *m);
 /* Returns the earliest time at which the timeline of this node's new term may
  * begin. */
 int64_t present_start_ns(struct raft *raft);
-/* Call it when raft->timeline has been opened. From then on, this node's own
- * clock is its reckoning. */
+/* Call it when this new leader has opened raft->timeline. From then on, this
+ * node knows cluster time exactly, from its own clock. */
 void present_carry(struct raft *raft);
 
 #endif

@@ -7,9 +7,10 @@
 
 #include "common/check.h"
 
-/* The stored log must fit, even if the configured limits are lower now. Until
- * the next snapshot there is room for some more entries, because those may be
- * needed to free space on the disk. */
+/* Allocates the log in memory; returns false if memory is short. The stored log
+ * must fit, even if the configured limits are lower now. Until the next
+ * snapshot there is room for some more entries, because those may be needed to
+ * free space on the disk. */
 static bool raft_allocate_log(struct raft *raft,
 			      const struct raft_restart *restart)
 {
@@ -46,8 +47,8 @@ static bool raft_allocate(struct raft *raft, const struct raft_restart *restart)
 }
 
 /* Returns true if the log on the disk ends before the snapshot, or differs from
- * it. That happens when a crash undid a log write that the snapshot was ahead
- * of. New entries must not be appended to such a log. */
+ * it. That happens after a crash, if the snapshot was durable before the log's
+ * entries were. New entries must not be appended to such a log. */
 static bool raft_disk_log_is_stale(const struct raft *raft,
 				   const struct raft_restart *restart)
 {
@@ -62,8 +63,9 @@ static bool raft_disk_log_is_stale(const struct raft *raft,
 	return last->index != snapshot->index || last->term != snapshot->term;
 }
 
-/* Returns the base of the log in memory: the last entry before the margin. If
- * the disk's log lacks the snapshot's last entry, that entry is the base. */
+/* Returns the entry after which the log in memory begins. A few entries that
+ * the snapshot covers are loaded too, up to margin_entries and margin_bytes. If
+ * the disk's log lacks the snapshot's last entry, returns that entry. */
 static struct raft_snapshot_meta
 raft_restart_base(const struct raft *raft, const struct raft_restart *restart)
 {
@@ -234,7 +236,8 @@ static void raft_meet_term(struct raft *raft, const struct raft_message *m)
 	become_follower(raft, m->term, leads ? m->from : RAFT_NOBODY);
 }
 
-/* A leader of an older term learns from our term that it is over. */
+/* Returns true if the message is from a leader of an older term. The reply
+ * carries our term, so that the sender steps down. */
 static bool raft_refuse_old_leader(struct raft *raft,
 				   const struct raft_message *m)
 {
@@ -395,9 +398,9 @@ static void raft_dispatch(struct raft *raft, const struct raft_event *event)
 	}
 }
 
-/* Takes the event's time, before anything else. Records what the clock page
- * says about the timeline. If this node's raw clock was disrupted, ends all
- * that relied on that clock (I7). */
+/* Sets raft->now, before anything else in a step, and records the cluster time
+ * that it shows. If this node's raw clock was disrupted, ends the leases and
+ * the leadership that relied on that clock (I7). */
 static void raft_take_now(struct raft *raft, const struct raft_now *now)
 {
 	bool slept = now->slept_ns != raft->now.slept_ns;
@@ -421,8 +424,9 @@ static void raft_take_now(struct raft *raft, const struct raft_now *now)
 		readers_begin_session(raft);
 	}
 	present_take_now(raft, disrupted, slept);
-	/* A reading of an epoch above our term is of no use: no entry here has
-	 * such a stamp. */
+	/* Record the cluster time for judging the age of entries. An epoch
+	 * above our term is of no use: no entry here has a timestamp of that
+	 * epoch. */
 	if (now->usable && now->epoch != 0 && now->epoch <= raft->term &&
 	    now->epoch != raft->timeline.epoch &&
 	    !interval_is_empty(now->cluster))
@@ -447,9 +451,9 @@ static void raft_begin(struct raft *raft)
 }
 
 /* Does whatever is due after the event. Silence of other nodes is judged only
- * at a tick, which the host delivers after all waiting messages. If this
- * process did not run for a while, an event of a disk or a client may come
- * before the messages that waited meanwhile. */
+ * at a tick, which the host delivers after all waiting messages. Other events
+ * cannot prove silence: after this process was stalled, they may come before
+ * messages that arrived meanwhile. */
 static void raft_look_at_deadlines(struct raft *raft, bool tick)
 {
 	if (tick && raft->role != RAFT_LEADER &&
@@ -619,7 +623,8 @@ static void raft_view_peers(const struct raft *raft, struct raft_view *view)
 				raft_view_peer(raft, i);
 }
 
-/* Sets the indexes that a reader by lease needs to know. */
+/* Sets received_index and early_index, which a process needs in order to read
+ * by this node's lease. */
 static void raft_view_readers(const struct raft *raft, struct raft_view *view)
 {
 	view->received_index = raft->role == RAFT_LEADER ?

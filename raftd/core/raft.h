@@ -50,8 +50,8 @@ enum raft_entry_kind {
 	/* The first entry of a term. Its data is a struct raft_handover. */
 	RAFT_ENTRY_NOOP = 0,
 	RAFT_ENTRY_COMMAND = 1, /* a client's command, opaque */
-	/* Renews the leader's lease (G6). Its data, if any, lists the absent
-	 * voters (absent.c). */
+	/* Renews the leader's lease (G6). Its data, if any, lists the voters
+	 * that are away and hold no reader lease (absent.c). */
 	RAFT_ENTRY_EXTEND = 2,
 	/* The leader gives up its lease (I10). It has no data. */
 	RAFT_ENTRY_RELINQUISH = 3,
@@ -78,7 +78,9 @@ struct raft_handover {
 	 * not known. */
 	struct interval old;
 	int64_t new_ts_ns;	 /* the new epoch's time at the same instant */
-	uint32_t max_rate_ppb;	 /* rho, as the new leader has configured it */
+	/* The most by which two raw clocks' rates differ, as the new leader has
+	 * configured it. */
+	uint32_t max_rate_ppb;
 };
 #define RAFT_HANDOVER_BYTES 40
 void raft_handover_encode(const struct raft_handover *handover,
@@ -95,7 +97,7 @@ struct raft_lease {
 	/* Index of the setting's entry; 0 if the log has no setting. */
 	uint64_t index;
 	struct raft_stamp stamp; /* the stamp of that entry */
-	int64_t duration_ns;	 /* D; 0 if leases are off */
+	int64_t duration_ns;	 /* of each lease; 0 if leases are off */
 	/* Once this entry is older than past_ns, the leases of all earlier
 	 * entries are over. */
 	int64_t past_ns;
@@ -116,7 +118,9 @@ struct raft_window {
 	struct raft_lease lease;
 	uint32_t handover_count;
 	struct {
-		uint64_t epoch; /* the epoch that the record began; ascending */
+		/* The epoch (term) whose first entry holds the record;
+		 * ascending. */
+		uint64_t epoch;
 		struct raft_handover record;
 	} handovers[RAFT_HANDOVERS_MAX];
 };
@@ -187,17 +191,18 @@ raft_membership_find(const struct raft_membership *membership, uint32_t id);
 
 /* The present time, which every event carries. Within one struct raft, raw_ns
  * never goes back. If `usable` is true, the clock page guarantees that at
- * raw_ns the time of `epoch` lies within `cluster`. `usable` is false if the
- * page is UNSYNCED, DISRUPTED or unreadable; the page's epoch and interval are
- * then ignored. */
+ * raw_ns the cluster time lies within `cluster`. That time is given by the
+ * clock of the leader of term `epoch`. `usable` is false if the page is
+ * UNSYNCED, DISRUPTED or unreadable; the page's epoch and interval are then
+ * ignored. */
 struct raft_now {
 	int64_t raw_ns;	 /* CLOCK_MONOTONIC_RAW of this node */
-	/* CLOCK_REALTIME. It is used only to start the very first timeline, or
-	 * a timeline after a cold start (I4). It never affects a running
-	 * timeline. */
+	/* CLOCK_REALTIME. It is used only to set cluster time when a cluster
+	 * begins, or starts again after all nodes were down (I4). It never
+	 * affects cluster time that is running. */
 	int64_t wall_ns;
-	/* UTC by the time reference, which is a better start than wall_ns; 0 if
-	 * it is not known. */
+	/* UTC by the external time reference; 0 if it is not known. It is
+	 * preferred to wall_ns for setting cluster time. */
 	int64_t utc_ns;
 	bool usable;
 	uint64_t epoch;
@@ -205,17 +210,18 @@ struct raft_now {
 	/* The rate of cluster time against raw_ns, minus 1. */
 	int32_t drift_ppb;
 	uint32_t growth_ppb; /* the error bound of drift_ppb */
-	/* The round trip of the time exchange on which the interval rests; 0 if
-	 * it is not known. */
+	/* The round trip of timesyncd's exchange of packets from which
+	 * `cluster` was computed; 0 if it is not known. */
 	int64_t exchange_ns;
-	/* The clock page's count of disruptions. A change voids all leases
-	 * (I7). While the page is not usable, this keeps the last value read,
-	 * and is never reset to 0. */
+	/* The clock page's count of disruptions, events in which the raw clock
+	 * may have jumped. A change voids all leases (I7). While the page is
+	 * not usable, this keeps the last value read, and is never reset to 0.
+	 */
 	uint32_t disruptions;
 	/* The total time that the machine was suspended since it booted, read
 	 * after raw_ns. The value stays exactly the same until the next
-	 * suspend. A change voids all leases and ages at once, because raw_ns
-	 * stood still meanwhile (I7). */
+	 * suspend. A change voids all leases and all measured ages of entries,
+	 * because raw_ns stood still meanwhile (I7). */
 	int64_t slept_ns;
 };
 
@@ -235,8 +241,8 @@ enum raft_trust {
 
 struct raft_reckoning {
 	enum raft_trust trust;
-	/* This node's own clock is the timeline, so the interval does not
-	 * widen. */
+	/* True if this node's own clock defines cluster time, so that `time`
+	 * does not widen as it ages. */
 	bool carried;
 	uint64_t epoch;
 	/* The instant for which `time` holds, as raw_ns + slept_ns. */
@@ -245,11 +251,11 @@ struct raft_reckoning {
 	int64_t age_ns; /* time since the interval was measured */
 };
 
-/* The host saves this from time to time, for the next start. The saved copy
- * need be neither durable nor the newest. */
+/* What this node knows of cluster time. The host saves this from time to time,
+ * for the next start. The saved copy need be neither durable nor the newest. */
 struct raft_memo {
 	struct raft_reckoning known;
-	/* The timeline minus the wall clock; 0 if it is not known. */
+	/* Cluster time minus the wall clock; 0 if it is not known. */
 	int64_t wall_lead_ns;
 };
 
@@ -257,13 +263,16 @@ struct raft_memo {
  * in messages of earlier releases. */
 struct raft_time {
 	uint64_t question;
-	bool knows; /* the sender can bound the timeline of this term */
+	/* The sender knows an interval for the time of this term's leader. */
+	bool knows;
 	uint64_t answers;
 	enum raft_trust trust;
 	uint64_t epoch;
-	/* A lower bound of the epoch's time when the answer was made. */
+	/* A lower bound of the time of `epoch`, at the instant when the answer
+	 * was made. */
 	int64_t low_ns;
-	/* An upper bound of the epoch's time when the question arrived. */
+	/* An upper bound of the time of `epoch`, at the instant when the
+	 * question arrived. */
 	int64_t high_ns;
 	int64_t guess_ns; /* the time as guessed from the voter's wall clock */
 };
@@ -281,7 +290,9 @@ enum raft_message_type {
 	RAFT_MSG_READ_INDEX = 6,
 	RAFT_MSG_READ_INDEX_REPLY = 7,
 	RAFT_MSG_TIMEOUT_NOW = 8,  /* leadership transfer */
-	RAFT_MSG_FOUNDING = 9,	   /* founder to founder, see founding.h */
+	/* Between the nodes that a cluster begins with, until they may vote
+	 * (founding.h). */
+	RAFT_MSG_FOUNDING = 9,
 };
 
 /* Whether this node may vote yet (founding.h). */
@@ -289,18 +300,20 @@ enum raft_founding_phase {
 	/* May vote. This is also the phase of a node that joined a cluster, and
 	 * of a log from a release without phases. */
 	RAFT_FOUNDED = 0,
-	/* May not vote: a founder with an empty disk, which may be new or may
-	 * have lost its log. */
+	/* May not vote: one of the cluster's first nodes (founders) with an
+	 * empty disk. It may be new or may have lost its log. */
 	RAFT_FRESH = 1,
-	/* May not vote yet: all founders have answered, and none of them was
-	 * founded. */
+	/* May not vote yet: all founders have answered, and none of them may
+	 * vote. This node has stored that fact on its disk. */
 	RAFT_MARKED = 2,
-	/* May vote, as the only member: a rescue is under way (rescue.h). */
+	/* May vote, as the only member: an operator lets this node go on alone
+	 * after a majority was lost (rescue.h). */
 	RAFT_ALONE = 3,
 };
 #define RAFT_PHASE_LAST RAFT_ALONE
 
-/* Durable, beside term and vote. */
+/* Whether this node may vote, and in which cluster. The host keeps this
+ * durable, beside term and vote. */
 struct raft_founding {
 	enum raft_founding_phase phase;
 	/* The random number that names the cluster. It is 0 if this node knows
@@ -309,12 +322,14 @@ struct raft_founding {
 };
 
 /* The last entry that a snapshot covers; also the header of the snapshot file.
- * A snapshot also carries the membership and the lease window of that index,
- * from raft_membership_at() and raft_window_at(). */
+ * A snapshot also carries the membership and the lease setting (struct
+ * raft_window) of that index, from raft_membership_at() and raft_window_at().
+ */
 struct raft_snapshot_meta {
 	uint64_t index;
 	uint64_t term;
-	struct raft_stamp stamp; /* of the entry at index (I9) */
+	/* the timestamp of the entry at `index` (I9) */
+	struct raft_stamp stamp;
 };
 
 /* The floor: the last entry that a node ever made durable. It is remembered
@@ -338,12 +353,15 @@ struct raft_floor {
 #define RAFT_UNFIT_CONTRADICTED 16u
 /* Set on a leader: its disk is much slower than a follower's. */
 #define RAFT_UNFIT_SLOW_DISK	32u
-/* Set on a follower: its clock contradicts the leader's stamps. */
+/* Set on a follower: its clock contradicts the timestamps of the leader's
+ * entries. */
 #define RAFT_CONTRADICTS	64u
-#define RAFT_UNFIT_LINK		128u /* each of its quorums needs a bad link */
+/* Each quorum that the node could form needs a bad link. */
+#define RAFT_UNFIT_LINK		128u
 /* Not a fault: the node reaches a quorum over good links. */
 #define RAFT_LINKS_GOOD		256u
-/* Not a fault: the node is a witness, and leads only if no other node can. */
+/* Not a fault: the node is a witness, which keeps few or no copies of file
+ * data. It leads only if no other node can. */
 #define RAFT_UNFIT_WITNESS	512u
 #define RAFT_UNFIT_HOST                                                        \
 	(RAFT_UNFIT_DISK_FULL | RAFT_UNFIT_UNSERVED | RAFT_UNFIT_HUNG)
@@ -356,18 +374,19 @@ struct raft_floor {
  * if there is none. */
 const char *raft_unfit_text(uint32_t unfit);
 
-/* A follower's log was shorter than it had acknowledged (E7). */
+/* Records that a follower's log was found shorter than the follower had
+ * acknowledged (E7). */
 struct raft_went_back {
 	/* The index that the follower had acknowledged; 0 if this node never
-	 * saw the follower go back. */
+	 * saw the follower lose entries. */
 	uint64_t acknowledged_index;
 	/* the follower still held at most this entry */
 	uint64_t held_index;
 	int64_t raw_ns;
 };
 
-/* The last hand-over that this leader decided on by itself. `to` is RAFT_NOBODY
- * if there was none. */
+/* The last hand-over of leadership that this leader decided on by itself. `to`
+ * is RAFT_NOBODY if there was none. */
 struct raft_handed_over {
 	uint32_t to;
 	uint32_t why; /* RAFT_UNFIT_* */
@@ -385,12 +404,14 @@ enum raft_transfer {
 	RAFT_TRANSFER_EARLY,
 	RAFT_TRANSFER_BEHIND, /* the peer has to catch up first */
 	RAFT_TRANSFER_UNFIT,  /* view.peers[].condition says why */
-	/* The peer's disk is so slow that it would hand over again. */
+	/* The peer's disk is so slow that, as leader, the peer would hand over
+	 * again. */
 	RAFT_TRANSFER_SLOW,
 };
 
-/* How much each node may put into the log, so that a witness keeps up with it
- * (STORAGE.md N10). The core only carries it; raftd/lag.h computes it. */
+/* How much each node may put into the log, so that a witness (a voter that may
+ * have a thin link) keeps up with the log (STORAGE.md N10). The core only
+ * passes the budget on; raftd/lag.h computes it. */
 struct raft_budget {
 	uint32_t bytes_per_sec; /* 0 if there is no limit */
 	/* If true, writers are slowed down to the limit. If false, only file
@@ -403,8 +424,9 @@ struct raft_message {
 	uint32_t from;
 	uint32_t to;
 	uint64_t term;
-	uint64_t lineage; /* the sender's cluster; messages of another are
-			   * dropped */
+	/* The random number that names the sender's cluster. Messages of
+	 * another cluster are dropped. */
+	uint64_t lineage;
 	/* The host may hold the message back for up to 2 ms, to send it with
 	 * the next one. */
 	bool lazy;
@@ -420,8 +442,9 @@ struct raft_message {
 			/* The leader asked for this election, so there was no
 			 * pre-vote. Voters do not read this flag. */
 			bool transfer;
-			/* The candidate's release waits for the voters'
-			 * promises before it commits (G8). */
+			/* The candidate's release knows promises, by which
+			 * followers renew a leader's lease. It waits for such
+			 * leases to end before it commits (G8). */
 			bool promises;
 			uint64_t last_index;
 			uint64_t last_term;
@@ -429,14 +452,15 @@ struct raft_message {
 		struct {
 			bool pre;
 			bool granted;
-			/* In a granted vote: the voter's supported_term (see
-			 * struct raft_effects) from before this vote. */
+			/* In a granted vote: the last term before this vote in
+			 * which the voter led, or voted for another node. */
 			uint64_t supported_term;
 			/* In a granted vote: the voter has neither heard a
 			 * leader nor led since raft_new(). */
 			bool cold;
-			/* The age of the voter's last promise (renewal.h); 0 if
-			 * it is not told. */
+			/* The time since the voter last helped to renew a
+			 * leader's lease by a promise (renewal.h); 0 if the
+			 * voter does not tell it. */
 			int64_t promise_age_ns;
 		} vote_reply;
 		struct {
@@ -445,8 +469,9 @@ struct raft_message {
 			/* The previous entry's stamp; 0 if it is not told. */
 			int64_t previous_ts_ns;
 			uint64_t commit_index;
-			/* The follower echoes this number, which confirms the
-			 * leader. */
+			/* The number of the leader's present request for
+			 * answers. A follower that echoes it confirms that the
+			 * sender still leads. */
 			uint64_t round;
 			const struct raft_entry *entries;
 			uint32_t count;
@@ -462,9 +487,9 @@ struct raft_message {
 			 * that is not told. */
 			uint64_t needed_index;
 			struct raft_budget budget;
-			/* The new end of the leader's lease, for the follower
-			 * to repeat (renewal.h); 0 if no promise is asked
-			 * for. */
+			/* The new end of the leader's lease, on the leader's
+			 * raw clock; 0 if no renewal is asked for. The follower
+			 * echoes the value as its promise (renewal.h). */
 			int64_t renewal_ns;
 			/* Commits are late, but the majority is catching up
 			 * (U-11). */
@@ -476,7 +501,8 @@ struct raft_message {
 			 * sender. If refused: the previous_index of the refused
 			 * message. */
 			uint64_t match_index;
-			/* if refused: where the leader should probe next */
+			/* If refused: the last entry at which the two logs may
+			 * still agree. */
 			uint64_t hint_index;
 			uint64_t hint_term;
 			uint64_t round;
@@ -486,14 +512,17 @@ struct raft_message {
 			 * holds. The leader lowers its match index to this. */
 			uint64_t lost_after;
 			uint32_t condition; /* RAFT_UNFIT_*, RAFT_CONTRADICTS */
-			/* The longest recent hang of the sender's storaged
-			 * (fitness.h). */
+			/* The length of the longest recent hang of the sender's
+			 * storaged (fitness.h). */
 			int64_t hung_ns;
 			/* The sender takes no more entries before its next
 			 * snapshot. */
 			bool full;
-			bool filling; /* see RAFT_EV_FILLING */
-			struct raft_budget budget; /* see RAFT_EV_BUDGET */
+			/* the sender still fetches committed file data */
+			bool filling;
+			/* The limit on log traffic that the sender has
+			 * computed. */
+			struct raft_budget budget;
 			/* No client of the sender needs the log (idle.h). */
 			bool idle;
 			/* The election timeout that the sender's round trips
@@ -503,14 +532,16 @@ struct raft_message {
 			 * none. */
 			int64_t bound_ns;
 			bool reads; /* the sender's release has reader leases */
-			/* the sender's release gives promises (renewal.h) */
+			/* The sender's release can renew the leader's lease by
+			 * promises (renewal.h). */
 			bool promises;
 			/* The last lease end that the sender heard from the
 			 * leader, repeated as its promise; 0 if it heard
 			 * none. */
 			int64_t renewal_ns;
-			/* The session of the sender's reader lease
-			 * (readers.c). */
+			/* The number of the sender's session: a time in which
+			 * it follows one leader without a break. A reader lease
+			 * ends with its session (readers.c). */
 			uint64_t session;
 			/* The sender's log agrees with the leader's up to here,
 			 * durable or not. UINT64_MAX means that the sender gave
@@ -520,8 +551,8 @@ struct raft_message {
 		struct raft_snapshot_meta snapshot;
 		struct {
 			uint64_t id; /* chosen by the asker */
-			/* The next three fields ask for a reader lease
-			 * (readers.c). */
+			/* The next three fields ask for a lease, by which the
+			 * follower may answer reads itself (readers.c). */
 			uint64_t session; /* 0 if the asker wants no lease */
 			/* the present raw time of the asker */
 			int64_t raw_ns;
@@ -555,24 +586,25 @@ struct raft_message {
 			bool ask; /* the sender wants an answer */
 		} founding;
 		struct {
-			bool force; /* see raft_event.force */
-			/* The length of the pause between hand-overs that the
-			 * successor inherits (fitness.h); 0 for no pause. */
+			bool force; /* an operator insists on this successor */
+			/* For this long, the successor hands leadership on only
+			 * for urgent reasons (fitness.h); 0 for no such pause.
+			 */
 			int64_t pause_ns;
 		} timeout_now;
 	};
 };
 
-/* Only AppendEntries need to arrive in order; other messages may overtake them.
- * If a message with is_heartbeat must wait behind entries, the host also sends
- * the copy that this function returns, ahead of them. The copy names no place
- * in the log, so it is never refused (E16). */
+/* Returns a copy of an AppendEntries without entries and without a place in the
+ * log, so that it is never refused (E16). AppendEntries must otherwise arrive
+ * in order. If a message with is_heartbeat must wait behind entries, the host
+ * also sends this copy ahead of them. */
 struct raft_message raft_overtaking_heartbeat(const struct raft_message *append);
 
 /* A node is idle after this long without a client (idle.h). */
 #define RAFT_IDLE_AFTER_NS INT64_C(300000000)
-/* A peer that is catching up may be silent for this long, and can still go on
- * where it was. */
+/* A peer that is catching up may be silent for this long. Until then, the
+ * leader keeps the old entries that the peer still needs. */
 #define RAFT_CATCHUP_SILENCE_NS INT64_C(300000000000)
 #define RAFT_REST_MAX_NS   INT64_C(1000000000)
 
@@ -597,28 +629,31 @@ enum raft_event_type {
 	/* the host reports this node's RAFT_UNFIT_* bits */
 	RAFT_EV_HOST,
 	RAFT_EV_CONFIGURE,	/* operator: change the membership */
-	/* Sets the lease duration that this node proposes when it leads. */
+	/* Sets the lease duration that this node writes to the log when it
+	 * leads. */
 	RAFT_EV_LEASE,
 	/* An operator says that a majority is lost for good. The host must have
 	 * made sure that no majority is connected, and should check
 	 * raft_may_rescue(). */
 	RAFT_EV_RESCUE,
 	/* Says whether this host still fetches file data that committed
-	 * commands name. A learner is not promoted while it does; voters are
-	 * not affected. Before the first such event, the host counts as having
-	 * all data. */
+	 * commands name. A learner is not promoted while its host fetches;
+	 * voters are not affected. Before the first such event, the host counts
+	 * as having all data. */
 	RAFT_EV_FILLING,
 	/* A client waits for a command that was forwarded to the leader. Repeat
 	 * the event within RAFT_IDLE_AFTER_NS. */
 	RAFT_EV_NEEDED,
 	RAFT_EV_RECALLED,	/* the answer to one of effects.recalls */
-	/* Sets this node's budget. A leader's budget applies to all nodes; a
-	 * follower reports its budget to the leader. */
+	/* Sets this node's budget, a limit on the rate of log traffic. A
+	 * leader's budget applies to all nodes; a follower reports its budget
+	 * to the leader. */
 	RAFT_EV_BUDGET,
 };
 
-/* A peer needs entries that have left the memory. The host reads as many as it
- * likes from its disk. It answers each recall once, unless the term has ended. */
+/* A recall is the core's request for entries that a peer needs and that have
+ * left the memory. The host reads as many as it likes from its disk. The host
+ * answers each recall once, unless the term has ended. */
 struct raft_recall {
 	uint32_t peer;
 	uint64_t term;
@@ -632,7 +667,8 @@ struct raft_recalled {
 	struct raft_recall asked;
 	struct raft_snapshot_meta previous;
 	const struct raft_entry *entries; /* borrowed until effects.send is done */
-	/* 0 if the disk lacks the entries, or lacks `previous`. */
+	/* The number of entries read; 0 if the disk lacks them, or lacks
+	 * `previous`. */
 	uint32_t count;
 };
 
@@ -641,7 +677,8 @@ enum raft_rtt_from {
 	RAFT_RTT_ANSWERS = 0, /* messages that the peer's raftd answered */
 	/* the least round trip that the kernel saw on the link */
 	RAFT_RTT_TCP,
-	RAFT_RTT_EXCHANGE,    /* the time exchange, with whichever peer */
+	/* The round trip that timesyncd last measured, to whichever peer. */
+	RAFT_RTT_EXCHANGE,
 	RAFT_RTT_UNKNOWN,
 };
 
@@ -680,10 +717,13 @@ enum raft_change {
 struct raft_configure {
 	uint64_t id; /* chosen by the host; effects.proposals repeats it */
 	enum raft_change change;
-	/* For ADD, ADD_LEARNER and REPLACE, this must be above last_id. */
+	/* The id of the node to change. For ADD, ADD_LEARNER and REPLACE, it
+	 * must be above the membership's last_id. */
 	uint32_t node;
 	uint32_t replaces; /* REPLACE only */
-	const void *about; /* ADD, ADD_LEARNER, REPLACE, ABOUT */
+	/* The member's description, such as its address, for ADD, ADD_LEARNER,
+	 * REPLACE and ABOUT. */
+	const void *about;
 	uint32_t about_bytes;
 };
 
@@ -746,8 +786,8 @@ struct raft_event {
 			/* INSTALLED: the membership at the snapshot's index;
 			 * NULL means the one in raft_config. */
 			const struct raft_membership *membership;
-			/* INSTALLED: the lease window at that index; NULL if no
-			 * setting was made. */
+			/* INSTALLED: the lease setting at that index; NULL if
+			 * none was made. */
 			const struct raft_window *window;
 		};
 		struct {
@@ -759,7 +799,7 @@ struct raft_event {
 		const struct raft_recalled *recalled; /* RECALLED */
 		bool filling;			 /* FILLING */
 		struct raft_budget budget;	 /* BUDGET */
-		int64_t lease_ns;		 /* LEASE: as in raft_config */
+		int64_t lease_ns;		 /* LEASE: the wanted duration */
 	};
 	/* TRANSFER: an operator insists. The peer becomes leader even if its
 	 * disk or link is slow or its clock is unusable. It does not hand over
@@ -785,9 +825,10 @@ struct raft_read_done {
 	uint64_t id;
 	enum rfs_err err;
 	uint64_t index;
-	/* If not 0, `index` refers to the log of this term's leader, and that
-	 * entry may never be committed. The read need not wait for it if no
-	 * command up to there can change the answer (G5). */
+	/* If not 0, the entry at `index` is not known to be committed, and may
+	 * never be. It is in the log of the leader of limbo_term. The read need
+	 * not wait for that entry if no command up to there can change the
+	 * answer (G5). */
 	uint64_t limbo_term;
 	bool by_lease; /* the read was answered without a message */
 };
@@ -798,18 +839,20 @@ struct raft_read_done {
 struct raft_effects {
 	/* If the index is not 0, the leader's log contradicts entries that are
 	 * committed here (E7). The host then carries out no other effect. It
-	 * makes the hard state durable with this floor, discards log and
-	 * snapshot, and starts again. */
+	 * stores this value as the hard state's floor, the entry that the log
+	 * must reach again. It then discards log and snapshot, and starts
+	 * again. */
 	struct raft_floor contradicted_floor;
 
 	bool hard_state_changed; /* make the next five fields durable first */
 	uint64_t term;
 	uint32_t voted_for;
 	/* The last term in which this node voted for another node, or led. A
-	 * successor uses it to rule out a leader in between (condition P of
-	 * I10). */
+	 * new leader uses its voters' values to prove that no other node has
+	 * led since the last entry of its log (I10). */
 	uint64_t supported_term;
-	/* index 0 if nothing is lost, or all is back */
+	/* The last entry that was durable before the disk lost entries; index 0
+	 * if nothing is lost, or all is back. */
 	struct raft_floor floor;
 	struct raft_founding founding;
 
@@ -873,7 +916,7 @@ struct raft_config {
 	int64_t election_timeout_max_ns; /* the greatest election timeout */
 	int64_t heartbeat_min_ns;
 	/* The heartbeat interval of an idle cluster, at most RAFT_REST_MAX_NS;
-	 * 0 if the cluster never rests. */
+	 * 0 if an idle cluster keeps the usual interval. */
 	int64_t heartbeat_idle_ns;
 	/* If readers_listed is true, only the nodes in `readers` may get reader
 	 * leases. Otherwise all voters may. */
@@ -886,20 +929,21 @@ struct raft_config {
 	int64_t lease_ns;
 	/* rho: the most by which the rates of any two raw clocks differ. */
 	uint32_t max_rate_ppb;
-	/* How long clock pages still show a timeline after its leader is gone;
-	 * 0 means for ever. */
+	/* How long a clock page still shows cluster time after the leader whose
+	 * clock gave that time is gone; 0 means for ever. */
 	int64_t holdover_ns;
 	/* The most entries under way to one follower. */
 	uint32_t inflight_entries_max;
 	uint64_t inflight_bytes_max;
 	uint64_t log_entries_max; /* kept in memory between snapshots */
 	uint64_t log_bytes_max;
-	/* The real capacity of the log in memory, if it is above the two limits
-	 * before. A follower needs it for entries that were under way when its
-	 * log became full, and for entries that no snapshot can free. */
+	/* The real capacity of the log in memory, if it is above
+	 * log_entries_max and log_bytes_max. A follower needs the extra room
+	 * for entries that were under way when its log became full, and for
+	 * entries that no snapshot can free. */
 	uint64_t log_entries_capacity, log_bytes_capacity;
-	/* The margin: this much of what a snapshot covers stays in memory,
-	 * while there is room. */
+	/* This many of the entries that a snapshot covers, and at most this
+	 * many bytes, stay in memory while there is room. */
 	uint64_t margin_entries, margin_bytes;
 	bool recalls; /* the host answers effects.recalls */
 	uint64_t seed;
@@ -908,11 +952,11 @@ struct raft_config {
 
 /* What the disk held at the start: the hard state, the snapshot and the
  * entries. The entries are in order and without a gap, and the first index is
- * at most snapshot.index + 1. They are copied, except those before the margin.
- * If the entry at snapshot.index has another term than the snapshot, all
- * entries are skipped. If the log on the disk does not lead up to what is kept,
- * the first step's effects reset it. All zero describes an empty node that may
- * vote. */
+ * at most snapshot.index + 1. They are copied; of those that the snapshot
+ * covers, only the last margin_entries are. If the entry at snapshot.index has
+ * another term than the snapshot, all entries are skipped. If the log on the
+ * disk does not lead up to what is kept, the first step's effects reset it. All
+ * zero describes an empty node that may vote. */
 struct raft_restart {
 	uint64_t term;
 	uint32_t voted_for;
@@ -921,19 +965,23 @@ struct raft_restart {
 	/* The membership at the snapshot, which is copied. NULL means the one
 	 * in raft_config. */
 	const struct raft_membership *membership;
-	/* The lease window at the snapshot, which is copied. NULL if no setting
-	 * was made by then. */
+	/* The lease setting at the snapshot, which is copied. NULL if no
+	 * setting was made by then. */
 	const struct raft_window *window;
 	const struct raft_entry *entries;
 	uint64_t entry_count;
-	/* The host made this durable before it cut a damaged log. */
+	/* The last entry that was durable before the log was damaged; index 0
+	 * if nothing is lost. The host made this durable before it cut the log.
+	 */
 	struct raft_floor floor;
 	/* The phase is RAFT_FRESH if a founder's disk held nothing, not even a
 	 * term. */
 	struct raft_founding founding;
-	/* from an earlier run; all zero if there is none */
+	/* What an earlier run knew of cluster time; all zero if nothing was
+	 * saved. */
 	struct raft_memo memo;
-	/* The memo is from this boot, so its steady clock is still ours. */
+	/* True if the memo is from this boot, so that its raw times are still
+	 * valid. */
 	bool same_boot;
 };
 
@@ -952,8 +1000,9 @@ void raft_step(struct raft *raft, const struct raft_event *event,
 int64_t raft_deadline_ns(const struct raft *raft);
 
 /* Returns the raw time until which a leader's lease may rest on a promise of
- * this node. A release before 0.18.0 ignores promises, so it must not run in
- * this node's place before then (G11). */
+ * this node, its answer to a renewal of that lease. A release before 0.18.0
+ * ignores promises, so it must not run in this node's place before then (G11).
+ */
 int64_t raft_promised_until_ns(const struct raft *raft);
 
 void raft_memo(const struct raft *raft, struct raft_memo *memo);
@@ -995,7 +1044,8 @@ const struct raft_membership *raft_membership(const struct raft *raft);
 RFS_MUST_USE bool raft_membership_at(const struct raft *raft, uint64_t index,
 				     struct raft_membership *membership);
 
-/* Like raft_membership_at(), for the lease window. */
+/* Like raft_membership_at(), but gets the lease setting and the hand-over
+ * records. */
 RFS_MUST_USE bool raft_window_at(const struct raft *raft, uint64_t index,
 				 struct raft_window *window);
 
@@ -1018,13 +1068,15 @@ enum raft_standing {
 
 /* What determines the election timeout. */
 enum raft_timeout_from {
-	/* The configured minimum: all measurements would give less. */
+	/* The configured minimum: the measurements alone give a shorter
+	 * timeout. */
 	RAFT_TIMEOUT_FLOOR = 0,
 	/* The configured maximum: a quorum's round trips are not known. */
 	RAFT_TIMEOUT_UNMEASURED = 1,
 	RAFT_TIMEOUT_ROUND_TRIP = 2, /* ten times the round trip to a quorum */
 	RAFT_TIMEOUT_SILENCES = 3,   /* twice the leader's usual silence */
-	/* The configured maximum: round trips or silences would give more. */
+	/* The configured maximum: round trips or the leader's silences alone
+	 * give a longer timeout. */
 	RAFT_TIMEOUT_CEILING = 4,
 	/* Three times the minimum, until the leader's usual silence is
 	 * known. */
@@ -1039,7 +1091,8 @@ struct raft_heartbeat {
 		RAFT_HEARTBEAT_UNKNOWN = 0,  /* no leader has announced one */
 		/* `node` is the leader that announced it */
 		RAFT_HEARTBEAT_LEADER = 1,
-		/* The configured minimum: the network would allow less. */
+		/* The configured minimum: the round trips alone give a shorter
+		 * interval. */
 		RAFT_HEARTBEAT_FLOOR = 2,
 		RAFT_HEARTBEAT_NETWORK = 3,  /* the round trips of `node` */
 		/* `node` has not reported its election timeout */
@@ -1075,7 +1128,8 @@ struct raft_view {
 	/* The payload bytes before first_index, and up to commit_index. Both
 	 * count from the start of this process. */
 	uint64_t first_bytes, commit_bytes;
-	struct raft_budget budget; /* the leader's */
+	/* the leader's limit on the rate of log traffic */
+	struct raft_budget budget;
 	/* Some member may need the log from this entry on; 0 if that is not
 	 * known. */
 	uint64_t needed_index;
@@ -1087,9 +1141,9 @@ struct raft_view {
 	/* Commits are late, but a majority answers and is catching up
 	 * (U-11). */
 	bool catching_up;
-	/* On the leader: the last inherited command that is not known to be
-	 * committed; 0 if there is none. It stays the same until an entry of
-	 * this term is committed. */
+	/* On the leader: the last command of earlier leaders that is not known
+	 * to be committed; 0 if there is none. It stays the same until an entry
+	 * of this term is committed. */
 	uint64_t limbo_index;
 	/* On the leader, last_index. On a follower, the last entry that is
 	 * known to match the leader's log. */
@@ -1098,9 +1152,12 @@ struct raft_view {
 	 * committed, because a read by lease must know what they may change.
 	 * Never below commit_index. */
 	uint64_t early_index;
-	struct raft_floor floor; /* index 0 if no damage is being repaired */
+	/* The entry that a damaged log must reach again; index 0 if no damage
+	 * is being repaired. */
+	struct raft_floor floor;
 	struct raft_founding founding;
-	/* This node is a founder that lost its disk, and never votes again. */
+	/* True if this node is one of the cluster's first nodes and has lost
+	 * its disk. It never votes again. */
 	bool shut_out;
 	uint64_t durable_index;
 	/* why there is no valid lease; "" if there is one */
@@ -1117,21 +1174,22 @@ struct raft_view {
 	struct raft_lease lease; /* the setting in force at commit_index */
 	/* the lease duration that this node would set as leader */
 	int64_t lease_wanted_ns;
-	/* The epoch of the log's last entry; 0 if there is none. If it equals
-	 * `term`, the raw clock of `leader` carries its timeline. */
+	/* The epoch of the log's last entry: the term of the leader whose clock
+	 * stamped it; 0 if the log is empty. If it equals `term`, the raw clock
+	 * of `leader` defines cluster time. */
 	uint64_t epoch;
 	/* On the leader: its raw time at the epoch's first instant. */
 	int64_t epoch_raw_ns;
 	/* On the leader: the timeline's value at that instant. */
 	int64_t epoch_ts_ns;
-	/* On the leader: what wall clocks added to the epoch's start, at a cold
-	 * start (I4). */
+	/* On the leader: how far wall clocks moved the epoch's start ahead,
+	 * after all nodes were down (I4). */
 	int64_t epoch_guessed_ns;
-	/* On the leader: readers must not see the epoch yet, because no quorum
-	 * can bound its time (I14). */
+	/* On the leader: readers must not see this epoch's time yet, because no
+	 * quorum knows an interval for that time (I14). */
 	bool epoch_hidden;
-	/* The epoch whose time this node can bound without timesyncd; 0 if
-	 * there is none. */
+	/* The epoch for whose time this node knows an interval even without
+	 * timesyncd; 0 if there is none. */
 	uint64_t reckoned_epoch;
 	int64_t election_timeout_ns;
 	enum raft_timeout_from election_timeout_from;
@@ -1144,8 +1202,8 @@ struct raft_view {
 	/* The longest silence of the present leader; 0 if there was none
 	 * yet. */
 	int64_t leader_silence_max_ns;
-	/* Why this node's election wait is random; "" if it waits for its
-	 * slot. */
+	/* Why this node draws its election wait at random; "" if it waits for
+	 * its turn by cluster time (slots.c). */
 	const char *slots_why;
 	int64_t heartbeat_ns;
 	enum raft_heartbeat_from heartbeat_from;
@@ -1154,13 +1212,13 @@ struct raft_view {
 	int64_t rest_ns;
 	bool idle;	 /* no client of this node needs the log */
 	/* A client needed the log lately. Unlike `idle`, this is also valid if
-	 * rests are off. */
+	 * heartbeat_idle_ns is 0. */
 	bool has_clients;
 	/* The usual time until an entry is durable here; 0 if it is not
 	 * known. */
 	int64_t disk_ns;
 	uint32_t condition; /* RAFT_UNFIT_* of this node */
-	bool filling;	    /* see RAFT_EV_FILLING */
+	bool filling;	    /* this node still fetches committed file data */
 	/* This node's place in line for the next election, from 1; 0 if it was
 	 * not told. */
 	uint32_t rank;
@@ -1194,10 +1252,11 @@ struct raft_view {
 		bool snapshotting;
 		/* The peer last reported that it still fetches file data. */
 		bool filling;
-		/* on the leader: as the peer last reported it */
+		/* On the leader: the limit on log traffic that the peer last
+		 * reported. */
 		struct raft_budget budget;
-		/* This founder may not vote before the peer has answered
-		 * (founding.h). */
+		/* True while the cluster is being founded, and this node may
+		 * not vote before the peer has answered (founding.h). */
 		bool awaited;
 		/* when the peer last lost entries */
 		struct raft_went_back went_back;
@@ -1210,7 +1269,8 @@ struct raft_view {
 		uint64_t messages_dropped;
 		uint64_t reads_by_lease;
 		uint64_t reads_by_quorum;
-		/* Stamps of the leader that this node's clock contradicted. */
+		/* Timestamps of the leader's entries that this node's clock
+		 * contradicted. */
 		uint64_t stamps_disagreed;
 		/* Commits that waited for an old leader's lease (G2). */
 		uint64_t commits_waited_lease;
@@ -1222,14 +1282,16 @@ struct raft_view {
 		uint64_t leases_given_up;
 		/* hand-overs that this node decided on by itself */
 		uint64_t handed_over;
-		/* Times that a damaged log was refilled up to its floor. */
+		/* Times that a damaged log got back all the entries that it had
+		 * lost. */
 		uint64_t repairs;
 	} counters;
 };
 void raft_view(const struct raft *raft, struct raft_view *view);
 
-/* Returns true if a RAFT_EV_RESCUE would be obeyed: this node is a member, and
- * hears no leader. During the rescue, view.founding.phase is RAFT_ALONE. */
+/* Returns true if a RAFT_EV_RESCUE would make this node go on alone: the node
+ * is a member, and hears no leader. During the rescue, view.founding.phase is
+ * RAFT_ALONE. */
 bool raft_may_rescue(const struct raft *raft);
 
 /* Says whether a RAFT_EV_TRANSFER to this peer should be made now. After OK,

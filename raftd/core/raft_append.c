@@ -15,9 +15,9 @@ uint64_t raft_uncovered_bytes(const struct raft *raft)
 				 log_last_index(&raft->log) + 1);
 }
 
-/* The log counts as full only if it has a committed entry that a snapshot can
- * free. Otherwise only further entries can lead to a commit, and refusing them
- * would stop writes for good (D8). */
+/* Returns true if the log is over its limit, and has a committed entry that a
+ * snapshot can free. Without such an entry, only further entries can lead to a
+ * commit. Refusing them would stop writes for good (D8). */
 bool raft_is_full(const struct raft *raft)
 {
 	const struct log *log = &raft->log;

@@ -24,10 +24,10 @@
 #include "common/oscillator.h"
 #include "common/units.h"
 
-/* A holder gets no new lease for READERS_KEEP_UP_NS if it delays a commit for
- * READERS_LATE_NS, or is silent for READERS_SILENCE_FACTOR election timeouts.
- * The factor allows for an idle follower, which answers only every third
- * heartbeat. */
+/* A follower with a reader lease gets no new one for READERS_KEEP_UP_NS if it
+ * delays a commit for READERS_LATE_NS, or is silent for READERS_SILENCE_FACTOR
+ * election timeouts. The factor allows for an idle follower, which answers only
+ * every third heartbeat. */
 #define READERS_LATE_NS	       (10 * NS_PER_MS)
 #define READERS_SILENCE_FACTOR 3
 #define READERS_KEEP_UP_NS     NS_PER_SEC
@@ -73,8 +73,9 @@ void readers_ask(struct raft *raft, struct raft_message *question)
 	question->read_index.received_index = raft->verified_index;
 }
 
-/* The lease counts from the time of our question. It is shortened by a suspend
- * that may have gone unnoticed since. */
+/* Accepts the reader lease in the leader's reply, if there is one. The lease
+ * counts from the time of our request. It is shortened by the length of a
+ * suspend that may have gone unnoticed since. */
 void readers_take_grant(struct raft *raft, const struct raft_message *m)
 {
 	struct held *reader = &raft->reader;
@@ -125,7 +126,8 @@ bool readers_is_attentive(const struct raft *raft)
 
 void readers_tell(struct raft *raft, struct raft_message *reply)
 {
-	reply->append_reply.reads = true; /* releases up to 0.16.0 need it */
+	/* leaders of releases up to 0.16.0 need this flag */
+	reply->append_reply.reads = true;
 	reply->append_reply.session = raft->reader.session;
 	reply->append_reply.received_index = raft->verified_index;
 	raft->reader.told_index = raft->verified_index;
@@ -164,8 +166,8 @@ static void refuse(const struct raft *raft, struct lent *reader, int64_t for_ns)
 		reader->refused_until_raw_ns = raft->now.raw_ns + for_ns;
 }
 
-/* A peer that was silent, for whatever reason, gets no lease until it has kept
- * up for a while. */
+/* Call it when the peer answers. If the peer was silent for long, for whatever
+ * reason, it gets no reader lease for READERS_KEEP_UP_NS. */
 void readers_note_silence(struct raft *raft, struct peer *peer)
 {
 	if (raft->now.raw_ns - peer->heard_raw_ns >
@@ -206,8 +208,9 @@ static bool is_close(const struct raft *raft, const struct lent *reader)
 			READERS_LATE_NS);
 }
 
-/* Returns true if the follower's disk is far behind. Its receipts would wait
- * for that disk; see readers_owes_receipt(). */
+/* Returns true if the follower's disk is far behind. Such a follower gets no
+ * reader lease. It reports new entries only after its disk has written earlier
+ * ones, so commits would wait for that disk. */
 static bool has_stuck_disk(const struct raft *raft, const struct progress *p)
 {
 	const uint64_t next = p->match_index + 1;
@@ -235,7 +238,8 @@ void readers_grant(struct raft *raft, struct raft_message *reply)
 		return;
 	const int64_t remaining_ns = until_ns - raft->now.raw_ns;
 
-	/* The holder's clock may be the slowest, and ours the fastest. */
+	/* Compute when the lease is surely over, even if the follower's clock
+	 * is the slowest possible and ours the fastest. */
 	until_ns = raft->now.raw_ns + oscillator_most_ns(remaining_ns);
 	if (reader->until_raw_ns < until_ns)
 		reader->until_raw_ns = until_ns;
@@ -247,8 +251,8 @@ void readers_grant(struct raft *raft, struct raft_message *reply)
 	raft->counters.reader_leases++;
 }
 
-/* Returns true if the peer is no longer a voter and has received that
- * membership. It has then dropped its lease. */
+/* Returns true if the peer is no longer a voter and has received the membership
+ * that says so. The peer has then dropped its lease. */
 static bool has_left(const struct raft *raft, uint32_t at)
 {
 	return !members_votes(&raft->members, at) &&
@@ -299,8 +303,8 @@ uint64_t readers_received(struct raft *raft, uint64_t reached)
 
 /* ---- a new leader ---- */
 
-/* Pre-votes are ignored, because their sender has not entered the term that
- * they name. */
+/* Records the highest term that the sender has entered. Pre-votes are ignored,
+ * because their sender has not entered the term that they name. */
 void readers_met(struct raft *raft, const struct raft_message *m)
 {
 	struct peer *peer = peer_meet(raft, m->from);

@@ -24,9 +24,9 @@
 #include "common/oscillator.h"
 #include "common/units.h"
 
-/* Returns the read index: no command after it can have been committed (G5). It
- * is never 0, because a state machine must have applied some entry before it
- * answers. */
+/* Returns the index that a state machine must have applied before it answers a
+ * read. No later command can have been committed (G5). The index is never 0,
+ * because a state machine must have applied some entry before it answers. */
 static uint64_t reads_index(const struct raft *raft)
 {
 	const uint64_t index = MAX(raft->commit_index, reads_limbo(raft));
@@ -34,7 +34,8 @@ static uint64_t reads_index(const struct raft *raft)
 	return index > 0 ? index : raft->term_first_index;
 }
 
-/* Renews the lease if it is past its half (G6). */
+/* Renews the leader's lease if more than half of its duration has passed (G6).
+ */
 static void reads_extend(struct raft *raft)
 {
 	uint64_t commit = raft->commit_index;
@@ -86,8 +87,9 @@ static void reads_ask_leader(struct raft *raft, uint32_t from, uint64_t id,
 	}
 	raft_story(raft, "%s -> ask quorum", reads_why_no_lease(raft));
 	read->index = reads_index(raft);
-	/* The present round began before this read arrived, so only the next
-	 * round counts. */
+	/* A quorum must confirm our leadership after the read arrived. The
+	 * present round of confirmations began earlier, so only the next round
+	 * counts. */
 	read->round = raft->round + 1;
 	if (!is_patient)
 		reads_extend(raft);
@@ -138,9 +140,9 @@ void reads_index_reply_receive(struct raft *raft, const struct raft_message *m)
 {
 	enum rfs_err err = m->read_index_reply.err;
 
-	/* The index refers to the leader's log. Until our committed entries
-	 * have been compared with that log, our state may come from a different
-	 * log (E7). */
+	/* Fail the read until our committed entries have been compared with the
+	 * leader's log. The reply's index refers to that log, and our state may
+	 * come from a different one (E7). */
 	if (err == RFS_ERR_OK && raft->verified_index < raft->commit_index)
 		err = RFS_ERR_NOT_LEADER;
 	readers_take_grant(raft, m);
@@ -192,8 +194,8 @@ static void reads_advance_leader(struct raft *raft)
 			     read->index, false);
 	}
 	reads_pop(raft, count);
-	/* Only one round runs at a time. The next one serves all reads that
-	 * arrived meanwhile. */
+	/* Only one round of confirmations runs at a time. The next round serves
+	 * all reads that arrived meanwhile. */
 	if (raft->read_count && confirmed == raft->round) {
 		replicate_round(raft);
 		if (members_is_alone(&raft->members, raft->config.self))

@@ -1,5 +1,5 @@
-/* The leader's lease: may it answer a read without a message, and until when?
- * The rules G3, G4 and I10 are listed in reads.c. */
+/* Decides whether the leader may answer a read by its lease, without a message,
+ * and until when. reads.c lists the rules. */
 #include "raftd/core/internal.h"
 
 #include "common/oscillator.h"

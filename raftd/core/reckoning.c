@@ -1,10 +1,11 @@
-/* Ageing and comparing reckonings of cluster time. */
+/* Advances and compares reckonings: a node's own intervals for cluster time. */
 #include "raftd/core/reckoning.h"
 
 #include "common/check.h"
 #include "common/units.h"
 
-/* The year 2189. Decades can be added to it without an overflow. */
+/* The latest valid cluster time, in the year 2189. Decades can be added to it
+ * without an overflow. */
 #define RECKONING_TIME_MAX_NS (INT64_MAX / 4 * 3)
 
 struct raft_reckoning reckoning_at(struct raft_reckoning reckoning,
@@ -51,9 +52,9 @@ static bool is_better(const struct raft_reckoning *a,
 }
 
 /* Returns true if `other` shows a later time than `best` allows, and is to be
- * believed. A machine that was paused with its clocks reckons too early, and
- * does not know it. So the later time wins, unless `best` is sure and `other`
- * is not. */
+ * believed. A machine whose clocks stood still during a pause has too early a
+ * time, and does not know it. So the later time wins, unless `best` is sure and
+ * `other` is not. */
 static bool overrules(const struct raft_reckoning *other,
 		      const struct raft_reckoning *best)
 {
@@ -75,14 +76,18 @@ struct raft_reckoning reckoning_merge(struct raft_reckoning a,
 		return best;
 	if (overrules(&other, &best) && reckoning_is_bounded(&best) &&
 	    !reckoning_is_bounded(&other)) {
-		/* The time reached is an upper bound for best's epoch too. */
+		/* `other` is only a lower bound, but lies above all of best's
+		 * interval. So its time is an upper bound for best's epoch too.
+		 */
 		best.time = other.time;
 		best.carried = false;
 		reckoning_doubt(&best);
 		return best;
 	}
 	if (overrules(&other, &best)) {
-		/* Each timeline begins above those before it. */
+		/* Each leader's timeline begins above the earlier ones. So
+		 * `other`, which has the later time, may take the later epoch
+		 * too. */
 		if (other.epoch < best.epoch) {
 			other.epoch = best.epoch;
 			other.carried = false;

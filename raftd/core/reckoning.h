@@ -16,29 +16,30 @@ static inline bool reckoning_is_bounded(const struct raft_reckoning *reckoning)
 	return reckoning->trust >= RAFT_TRUST_DOUBTED;
 }
 
-/* The greatest rates at which a timeline may fall behind the steady clock, or
- * run ahead of it. */
+/* The greatest rates at which cluster time may fall behind this node's steady
+ * clock, or run ahead of it. */
 struct reckoning_rates {
 	int64_t loss_ppb, gain_ppb;
 };
 
-/* Returns the reckoning at a later instant of the steady clock. The interval
- * widens by the rates, but only for config->holdover_ns; after that the
- * reckoning is doubted. No clock page shows the timeline any longer, and a
- * cluster that was off for a week should not start two minutes ahead. */
+/* Returns the reckoning (an interval for cluster time) advanced to a later
+ * instant, steady_ns. The interval widens by `rates`, but only for
+ * config->holdover_ns; after that its trust falls to DOUBTED. By then no clock
+ * page shows that leader's time any longer. Without this limit, a cluster that
+ * was off for a week would start two minutes ahead. */
 struct raft_reckoning reckoning_at(struct raft_reckoning reckoning,
 				   int64_t steady_ns,
 				   struct reckoning_rates rates,
 				   const struct raft_config *config);
 
-/* Marks a sure reckoning as doubted, because the steady clock may have missed
- * some time, or jumped. */
+/* Lowers the trust from SURE to DOUBTED. Call it when this node's clock may
+ * have missed some time, or jumped. */
 void reckoning_doubt(struct raft_reckoning *reckoning);
 
-/* Returns the better of two reckonings of the same instant. It prefers, in this
- * order: a bounded one, the later epoch, more trust, the lower upper bound. If
- * the two contradict each other, the later time holds, unless the earlier one
- * is more trustworthy. */
+/* Returns the better of two intervals for cluster time at the same instant. It
+ * prefers, in this order: one with an upper bound, the later epoch, more trust,
+ * the smaller upper bound. If the two contradict each other, the later time
+ * holds, unless the earlier one is more trustworthy. */
 struct raft_reckoning reckoning_merge(struct raft_reckoning a,
 				      struct raft_reckoning b);
 

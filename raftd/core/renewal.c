@@ -1,4 +1,6 @@
-/* Asks for promises, gives them, and passes their age on with votes. */
+/* Renews the leader's lease without a log entry. A follower's answer to a
+ * renewal is a promise that the next leader will wait for that lease. Each vote
+ * therefore carries the age of the voter's last promise. */
 #include "raftd/core/internal.h"
 
 #include <sys/param.h>
@@ -6,9 +8,10 @@
 #include "common/oscillator.h"
 #include "common/units.h"
 
-/* The longest lease that promises renew. A longer lease is renewed by entries,
- * which takes less than one entry a second. This limit also bounds the waits
- * after a start and before a stop (G9, G11). */
+/* The longest lease that followers' answers (promises) renew. A longer lease is
+ * renewed by log entries, which takes less than one entry a second. This limit
+ * also bounds how long a node waits for its own promises to end, after a start
+ * and before a stop (G9, G11). */
 #define RENEWAL_DURATION_MAX_NS (2500 * NS_PER_MS)
 
 static bool is_renewable(int64_t duration_ns)
@@ -26,9 +29,9 @@ void renewal_start_leading(struct raft *raft)
 
 bool renewal_is_possible(const struct raft *raft)
 {
-	/* Ask for no promises if a voter runs an older release. Other nodes
-	 * would delay their votes for it until their promises are over
-	 * (G10). */
+	/* Do not renew by promises if a voter's release does not know them. If
+	 * that voter stood for election, the other nodes would have to refuse
+	 * their votes until their promises are over (G10). */
 	for (uint32_t i = 0; i < raft->members.count; i++)
 		if (members_votes(&raft->members, i) &&
 		    raft->peers[i].progress.cannot_promise)
@@ -84,15 +87,17 @@ void renewal_hear_follower(struct raft *raft, struct progress *progress,
 {
 	const int64_t end_ns = reply->append_reply.renewal_ns;
 
-	/* The answer to a snapshot's header has neither flag. */
+	/* Every ordinary answer has `reads` set. The answer to a snapshot's
+	 * header has neither `reads` nor `promises`, so it says nothing about
+	 * the follower's release. */
 	if (reply->append_reply.reads)
 		progress->cannot_promise = !reply->append_reply.promises;
 	if (end_ns <= progress->renewal_raw_ns ||
 	    end_ns > raft->renewal.asked_raw_ns)
 		return;
-	/* A promise counts only once the follower has stored the setting,
-	 * because it needs the lease duration to judge an older release's
-	 * candidate (G10). */
+	/* A follower's promise counts only once it has stored the entry with
+	 * the lease duration. It must refuse its vote to a candidate of an
+	 * older release for that duration (G10). */
 	if (progress->match_index < raft->window.lease.index)
 		return;
 	progress->renewal_raw_ns = end_ns;
@@ -130,7 +135,8 @@ int64_t raft_promised_until_ns(const struct raft *raft)
 	const struct raft_lease *lease = &raft->window.lease;
 	int64_t past_ns = MIN(lease->past_ns, RENEWAL_DURATION_MAX_NS);
 
-	/* A damaged log may have lost the setting. */
+	/* A damaged log may have lost the entry with the lease duration, so
+	 * assume the longest duration. */
 	if (repair_is_active(raft))
 		past_ns = RENEWAL_DURATION_MAX_NS;
 	return MAX(renewal_over_from(raft, lease->duration_ns),

@@ -28,9 +28,10 @@ struct renewal {
 	int64_t until_raw_ns;
 };
 
-/* The leader. */
+/* These functions are for the leader. */
 void renewal_start_leading(struct raft *raft);
-/* Returns true if promises can renew the lease, so that no entry is needed. */
+/* Returns true if the followers' answers (promises) can renew the lease, so
+ * that no log entry is needed. */
 bool renewal_is_possible(const struct raft *raft);
 void renewal_ask(struct raft *raft);
 void renewal_tell_follower(const struct raft *raft,
@@ -41,15 +42,18 @@ void renewal_hear_follower(struct raft *raft, struct progress *progress,
  * duration. */
 int64_t renewal_over_from(const struct raft *raft, int64_t duration_ns);
 
-/* A follower calls this for each append. Returns true if the leader waits for
- * its promise. */
+/* A follower calls this for each append. Returns true if the append asks to
+ * renew the lease. The follower must then answer at once; that answer is its
+ * promise. */
 bool renewal_hear_leader(struct raft *raft, const struct raft_message *append);
 /* Call it at the start, and when the clock was disrupted. The age of the last
  * promise is then unknown, so this node assumes that it promised just now
  * (G9). */
 void renewal_assume_promise(struct raft *raft);
 
-/* Elections. */
+/* These three carry promises through an election. renewal_allows_vote() returns
+ * false if the candidate's release would not wait for a lease that this node's
+ * promise may still support. */
 bool renewal_allows_vote(const struct raft *raft,
 			 const struct raft_message *vote);
 void renewal_tell_candidate(const struct raft *raft,

@@ -1,11 +1,13 @@
-/* Repair from peers: what a node with holes in its log may do. */
+/* Restricts a node whose disk has lost entries, until its peers have sent those
+ * entries again. */
 #include "raftd/core/repair.h"
 
 #include "common/check.h"
 #include "raftd/core/internal.h"
 
-/* Compares as Raft's section 5.4.1 does: a log reaches the floor if its last
- * term is later, or if the term is the same and the log is not shorter. */
+/* Returns true if a log that ends at (index, term) is at least as up to date as
+ * `floor`, the last entry that was durable before the loss. The comparison is
+ * that of Raft's section 5.4.1: first by term, then by index. */
 static bool repair_reaches(const struct raft_floor *floor, uint64_t index,
 			   uint64_t term)
 {

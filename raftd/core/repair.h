@@ -23,8 +23,8 @@
 
 struct progress;
 
-/* Starts with the floor that the host has stored; its index is 0 if nothing was
- * lost. */
+/* Starts with the floor that the host has stored: the last entry that was
+ * durable before the disk lost entries. Its index is 0 if nothing was lost. */
 void repair_start(struct raft *raft, const struct raft_floor *floor);
 
 bool repair_is_active(const struct raft *raft);
@@ -38,8 +38,8 @@ bool repair_allows_vote(const struct raft *raft, uint64_t last_index,
  * it. */
 void repair_advance(struct raft *raft);
 
-/* While there is a floor, adds to an answer how much of the log this node still
- * holds. */
+/* While lost entries are still missing, adds to an answer how much of the log
+ * this node still holds. */
 void repair_tell(const struct raft *raft, struct raft_message *reply);
 
 /* The leader lowers a follower's match index to what the follower still holds.

@@ -17,7 +17,8 @@
 #include "common/units.h"
 
 #define REPLICATE_MESSAGE_BYTES (512 * KIB)
-#define REPLICATE_MESSAGES_STEP 32 /* the most per follower and step */
+/* the most messages to one follower in one step */
+#define REPLICATE_MESSAGES_STEP 32
 
 void replicate_start(struct raft *raft)
 {
@@ -46,9 +47,9 @@ void replicate_heartbeat(struct raft *raft)
 	}
 }
 
-/* Returns true if the last inherited entry is a RELINQUISH, by which the old
- * leader gave up its lease (I10). A leader appends one only after an entry of
- * its own term was committed. */
+/* Returns true if the entry at `last`, the last one of earlier terms, is a
+ * RELINQUISH, by which the old leader gave up its lease (I10). A leader appends
+ * one only after an entry of its own term was committed. */
 static bool lease_is_relinquished(const struct raft *raft, uint64_t last)
 {
 	const struct raft_entry *entry = log_at(&raft->log, last);
@@ -57,9 +58,9 @@ static bool lease_is_relinquished(const struct raft *raft, uint64_t last)
 }
 
 /* Returns true if the leader of `term` is dead, and an entry of that term is
- * committed (I11, with its condition K). A death notice counts only for the
- * node that we heard lead that term. So a node that lies can give up no lease
- * but its own. */
+ * committed (I11). Its lease is then over. A supervisor's notice of the death
+ * counts only for the node that we heard lead that term. So a node that lies
+ * can give up no lease but its own. */
 static bool lease_died(const struct raft *raft, uint64_t term)
 {
 	if (log_term_at(&raft->log, raft->commit_index) != term)
@@ -108,13 +109,17 @@ static bool readers_are_gone(struct raft *raft, uint64_t granted_term)
 		have_dropped(raft, &before, granted_term));
 }
 
-/* Returns true if no node can read by an inherited lease any more, so the first
- * commit need not wait. The old leader has committed an entry of its own, so
- * its predecessors' leases were over by then (G2). But a leader in between may
- * read by an inherited lease, and have left nothing in our log. There was no
- * such leader if no term lies between, or if none of our voters led or voted
- * for another node after the old term (condition P of I10). Such a leader would
- * have needed a quorum too. */
+/* Returns true if no node can read by an earlier leader's lease any more, so
+ * that our first commit need not wait. The old leader, which made the entry at
+ * `last`, must have died or given up its lease. It had committed an entry of
+ * its own, so its predecessors' leases were over by then (G2).
+ *
+ * But another node may have led between the old leader and us, have left
+ * nothing in our log, and still read by the old lease. There was no such leader
+ * if no term lies between. Nor was there one if none of our voters led or voted
+ * for another node after the old term, because that leader would have needed a
+ * quorum too (I10).
+ */
 static bool commit_lease_given_up(struct raft *raft, uint64_t last)
 {
 	uint64_t term = log_term_at(&raft->log, last);
@@ -135,8 +140,10 @@ static void commit_need_not_wait(struct raft *raft, uint64_t last)
 	raft->c1_settled = true;
 }
 
-/* Returns true once this new leader may commit: every inherited entry, and
- * every promise of its voters, is older than its lease duration (G2, G8). */
+/* Returns true once this new leader may commit, because the leases of earlier
+ * leaders are over. Every entry of an earlier term must be older than its lease
+ * duration (G2). So must every promise by which our voters renewed such a lease
+ * (G8). */
 static bool commit_lease_settled(struct raft *raft)
 {
 	uint64_t last = raft->term_first_index - 1;
@@ -184,8 +191,9 @@ void replicate_advance_commit(struct raft *raft)
 	uint64_t reached = readers_received(
 		raft, members_reached(&raft->members, match));
 
-	/* No commit waits. An earlier wait may have ended too, because a
-	 * follower lost entries (repair.c) or the members changed. */
+	/* Nothing can be committed, so no commit waits for an old lease. An
+	 * earlier wait ends too, if a follower has lost entries (repair.c) or
+	 * the members have changed. */
 	if (reached <= raft->commit_index ||
 	    log_term_at(&raft->log, reached) != raft->term) {
 		raft->c1_deadline_raw_ns = RAFT_NEVER;
@@ -195,7 +203,8 @@ void replicate_advance_commit(struct raft *raft)
 		raft_set_commit(raft, reached);
 }
 
-/* As many entries as fit one message, from p->next_index on. */
+/* Returns how many entries from p->next_index on fit into one message, at most
+ * count_max. */
 static uint32_t batch_count(const struct raft *raft, const struct progress *p,
 			    uint64_t count_max)
 {
@@ -231,8 +240,8 @@ static uint64_t window_left(const struct raft *raft, const struct progress *p)
 	return raft->config.inflight_entries_max - flying;
 }
 
-/* Returns true if the new commit index may be sent lazily, because no client of
- * that follower waits for it. */
+/* Returns true if the new commit index may be sent with a short delay, because
+ * no client of that follower waits for it. */
 static bool commit_may_wait(const struct raft *raft, const struct progress *p)
 {
 	const struct raft_entry *entry = log_at(&raft->log, raft->commit_index);
@@ -314,8 +323,9 @@ static void flush_snapshot(struct raft *raft, uint32_t to, struct progress *p)
 		send_append(raft, to, p, 0, 0);
 }
 
-/* A follower that did not answer the last probe gets the next one without
- * entries. It may be dead, and must not cost a batch per heartbeat. */
+/* Sends a probe: one message that tests where the follower's log agrees with
+ * ours. If the follower did not answer the last probe, this one has no entries.
+ * The follower may be dead, and must not cost a batch per heartbeat. */
 static void flush_probe(struct raft *raft, uint32_t to, struct progress *p)
 {
 	uint32_t count = 0;
@@ -358,9 +368,9 @@ static bool takes_recalled(const struct progress *p)
 	       p->match_index >= MIN(p->lagging.sent_after, p->next_index - 1);
 }
 
-/* Serves a follower whose next entry has left the memory. Probes and heartbeats
- * name the entry before next_index, so that a refusal reveals a lost message.
- * That entry's term must come from the disk too. */
+/* Serves a follower whose next entry has left the memory. Messages without
+ * entries name the entry before next_index, so that a refusal reveals a lost
+ * message. That entry's term must come from the disk too. */
 static void flush_lagging(struct raft *raft, uint32_t to, struct progress *p)
 {
 	const bool known = p->lagging.previous.index == p->next_index - 1;

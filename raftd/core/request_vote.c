@@ -14,8 +14,9 @@
 
 #include "common/check.h"
 
-/* The candidate's log is up to date if its last term is later, or if the term
- * is the same and the log is not shorter (section 5.4.1). */
+/* Returns true if the candidate's log is at least as up to date as ours. That
+ * is so if its last term is later, or if the term is the same and the log is
+ * not shorter (section 5.4.1). */
 static bool vote_is_up_to_date(const struct raft *raft,
 			       const struct raft_message *m)
 {

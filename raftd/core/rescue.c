@@ -6,11 +6,13 @@
 
 bool raft_may_rescue(const struct raft *raft)
 {
-	/* A damaged log during or after a rescue cannot be repaired by peers:
-	 * there are none. Another rescue accepts the loss.
+	/* A rescue lets this node go on alone. It may be repeated if the log
+	 * was damaged during an earlier rescue: no peers could repair the log,
+	 * so the second rescue accepts the loss.
 	 *
 	 * The next start must find this node in the membership, so the entry
-	 * that names it has to be durable. */
+	 * that names this node has to be durable.
+	 */
 	return founding_is_done(raft) &&
 	       (!configure_is_in_rescue(raft) || repair_is_active(raft)) &&
 	       raft->leader == RAFT_NOBODY &&
@@ -25,7 +27,8 @@ void rescue_start(struct raft *raft)
 		return;
 	}
 	raft_story(raft, "goes on alone, in a new lineage");
-	/* No member is left that could send the entries this disk lost. */
+	/* Stop waiting for entries that this disk has lost: no member is left
+	 * that could send them. */
 	raft->floor = (struct raft_floor){ 0 };
 	raft->alone_index = 0; /* forget the entry of an earlier rescue */
 	founding_renew(raft, RAFT_ALONE);

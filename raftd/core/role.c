@@ -27,8 +27,9 @@ void role_set(struct raft *raft, enum raft_role role, const char *why)
 	raft->role = role;
 }
 
-/* A vote must be written to disks, so the timeout also allows for the time of
- * our own disk. Each failed candidacy doubles the timeout. */
+/* Returns how long a candidate waits for votes. Voters must write their votes
+ * to disk, so the timeout allows for twice the write time of our own disk. Each
+ * failed candidacy doubles the timeout. */
 static int64_t candidate_timeout_ns(const struct raft *raft)
 {
 	int64_t base_ns = rtt_election_timeout_ns(raft);
@@ -58,7 +59,8 @@ void election_timer_reset(struct raft *raft)
 	raft->election_deadline_raw_ns = raft->now.raw_ns + base_ns + wait_ns;
 }
 
-/* A cluster of one has nobody to wait for. */
+/* Starts the election timer. The only voter of a cluster has nobody to wait
+ * for, and stands at once. */
 void election_timer_start(struct raft *raft)
 {
 	election_timer_reset(raft);
@@ -88,8 +90,8 @@ void transfer_end(struct raft *raft)
 
 static void leader_lay_down(struct raft *raft)
 {
-	/* We know our own timeline exactly, so keep its present value as a
-	 * reading. */
+	/* While we led, our own clock defined cluster time. Keep its exact
+	 * present value, to judge the age of our entries later. */
 	int64_t ts_ns = timestamp_at(&raft->timeline, raft->now.raw_ns);
 
 	lease_clock_note(&raft->clock, raft->timeline.epoch, raft->now.raw_ns,

@@ -135,8 +135,10 @@ int64_t rtt_patience_ns(const struct raft *raft)
 		   raft->config.election_timeout_max_ns);
 }
 
-/* A follower waits for at least two announced heartbeat intervals. Its own
- * timeout may shrink with its round trips before the leader learns of that. */
+/* Returns twice the heartbeat interval that our leader announced; 0 if this
+ * node follows no leader. A follower always waits at least that long, because
+ * its own timeout may shrink with its round trips before the leader learns of
+ * that. */
 static int64_t two_heartbeats_ns(const struct raft *raft)
 {
 	if (raft->role != RAFT_FOLLOWER || raft->leader == RAFT_NOBODY)
@@ -201,8 +203,9 @@ enum raft_timeout_from rtt_timeout_from(const struct raft *raft)
 	return from;
 }
 
-/* The interval is a fifth of our own timeout. It is limited to half the least
- * timeout, so that a follower with a better network does not give us up. */
+/* Returns a heartbeat interval of a fifth of our own election timeout. It is at
+ * most half of election_timeout_min, so that a follower with a shorter timeout
+ * does not begin an election. */
 int64_t rtt_heartbeat_ns(const struct raft *raft)
 {
 	int64_t every_ns = rtt_election_timeout_ns(raft) / 5;

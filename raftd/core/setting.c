@@ -20,10 +20,10 @@
 #include "common/check.h"
 #include "common/units.h"
 
-/* ---- in the log ---- */
+/* ---- the lease setting in the log ---- */
 
-/* Returns the window as of `index`, which must not be below the snapshot's
- * index. */
+/* Returns the lease setting and the hand-over records as of `index`, which must
+ * not be below the snapshot's index. */
 static struct raft_window look_up(const struct raft *raft, uint64_t index)
 {
 	struct raft_window window = raft->window_base;
@@ -131,10 +131,11 @@ bool setting_makes_sense(const struct raft_entry *entry)
 	       RFS_ERR_OK;
 }
 
-/* ---- how long it holds ---- */
+/* ---- when leases are over ---- */
 
 /* Describes the entry at `index` for judging its age. An entry that has left
- * the memory counts as received together with the log's base. */
+ * the memory counts as received at the same time as the last entry that left.
+ */
 static struct lease_entry entry_at(const struct raft *raft, uint64_t index,
 				   struct raft_stamp stamp)
 {
@@ -198,7 +199,7 @@ int64_t setting_outlasting_ns(const struct raft *raft)
 	return longest_ns;
 }
 
-/* ---- setting it ---- */
+/* ---- the duration that this node wants ---- */
 
 void setting_want(struct raft *raft, int64_t lease_ns)
 {

@@ -21,8 +21,9 @@
 
 #include "common/check.h"
 
-/* Returns the width of a slot. A width above the timeout is of no use, so it is
- * not computed exactly. */
+/* Returns the width of a slot, the span of time in which only one follower
+ * stands for election. A width above the timeout is of no use, so it is not
+ * computed exactly. */
 static uint64_t slots_width_ns(const struct raft *raft, int64_t timeout_ns)
 {
 	const struct interval *time = &raft->now.cluster;
@@ -37,7 +38,8 @@ static uint64_t slots_width_ns(const struct raft *raft, int64_t timeout_ns)
 	return width_ns;
 }
 
-/* One slot for each voter that does not lead. */
+/* Returns the number of election slots: one for each voter that does not lead.
+ */
 static uint32_t slots_count(const struct raft *raft)
 {
 	uint32_t leader = members_position(&raft->members, raft->leader);
@@ -46,7 +48,8 @@ static uint32_t slots_count(const struct raft *raft)
 	       members_votes(&raft->members, leader);
 }
 
-/* Returns this node's slot in a turn, from 0 to slots_count() - 1. */
+/* Returns this node's place in the order in which followers stand for election,
+ * from 0 to slots_count() - 1. */
 static uint32_t slots_rank(const struct raft *raft)
 {
 	uint32_t told = raft->fitness.rank;

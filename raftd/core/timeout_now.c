@@ -12,8 +12,8 @@
 #define TRANSFER_TIMEOUTS 4
 
 /* Gives the lease up, but only once an entry of our term is committed. Before
- * that, an earlier leader's lease may still hold, and we cannot give that
- * up. */
+ * that, an earlier leader's lease may still hold, and we cannot give up another
+ * leader's lease. */
 static void transfer_relinquish(struct raft *raft)
 {
 	if ((raft->window.lease.duration_ns == 0 &&

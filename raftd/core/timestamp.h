@@ -11,13 +11,16 @@
 
 #include "raftd/core/raft.h"
 
-/* Stamps must strictly rise, so many entries in one instant get stamps ahead of
- * the timeline. Beyond this lead, the leader refuses commands for a moment. */
+/* Timestamps must strictly rise, so many entries in one instant get timestamps
+ * ahead of the leader's clock. While they are this far ahead, the leader
+ * refuses commands. */
 #define TIMESTAMP_LEAD_MAX_NS INT64_C(100000)
 
 struct timeline {
-	uint64_t epoch; /* 0 if this node carries no timeline */
-	int64_t raw_ns; /* its first instant, on this node's raw clock */
+	/* The leader's term; 0 if this node's clock does not define cluster
+	 * time. */
+	uint64_t epoch;
+	int64_t raw_ns; /* the timeline's first instant, on our raw clock */
 	int64_t ts_ns;	/* the timeline's value at that instant */
 };
 
@@ -35,7 +38,8 @@ int64_t timestamp_at(const struct timeline *timeline, int64_t raw_ns);
 struct raft_stamp timestamp_next(const struct timeline *timeline,
 				 int64_t raw_ns, struct raft_stamp last);
 
-/* Has stamping run so far ahead that commands must wait? */
+/* Returns true if the stamp `last` is TIMESTAMP_LEAD_MAX_NS or more ahead of
+ * the timeline, so that commands must wait. */
 bool timestamp_is_ahead(const struct timeline *timeline, int64_t raw_ns,
 			struct raft_stamp last);
 

@@ -73,8 +73,9 @@ uint32_t raft_window_encode(const struct raft_window *window,
 	return (uint32_t)writer_bytes(&w);
 }
 
-/* The hand-over records must be in order, and each must lead from an older
- * epoch to a newer one. */
+/* Returns true if a correct node can have made this window. The hand-over
+ * records must be in order, and each must lead from an older epoch to a newer
+ * one. */
 static bool makes_sense(const struct raft_window *window)
 {
 	uint64_t epoch = 0;
@@ -124,8 +125,9 @@ enum rfs_err raft_window_decode(const void *image, size_t bytes,
 	return RFS_ERR_OK;
 }
 
-/* Adds the entry's hand-over record to the window. If the window is full, the
- * oldest record is dropped. */
+/* Adds the hand-over record in a term's first entry to the window. That record
+ * converts the previous leader's timestamps. If the window is full, the oldest
+ * record is dropped. */
 static void take_handover(struct raft_window *window,
 			  const struct raft_entry *entry)
 {

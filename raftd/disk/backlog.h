@@ -22,7 +22,8 @@
 
 struct backlog;
 
-/* Keep the entries from an index on, within two limits. */
+/* A request to keep the old entries from an index on, within two limits of
+ * space. */
 struct backlog_claim {
 	/* the first entry to keep; UINT64_MAX to keep none */
 	uint64_t index;
@@ -30,46 +31,50 @@ struct backlog_claim {
 	uint64_t free_bytes; /* space that must stay free on the file system */
 };
 
-/* A segment stays as long as one of the two claims needs it. */
+/* Which old segments to keep. A segment stays while members that are absent, or
+ * members that are catching up, need it. */
 struct backlog_policy {
 	struct backlog_claim absent;
 	struct backlog_claim catching_up;
-	/* Segments stay for reuse while all files together have at most this
-	 * size, and absent.free_bytes are left. Three files always stay. */
+	/* Segments that no member needs stay for reuse while all segment files
+	 * together have at most this size. The file system must also keep
+	 * absent.free_bytes free. Three files always stay. */
 	uint64_t pool_bytes;
-	/* The default of storage.reserve, which both free_bytes include. On a
-	 * copy-on-write file system, the backlog raises it (common/os/cow.h).
-	 * UINT64_MAX if the option is set. */
+	/* The default of the option storage.reserve; UINT64_MAX if the option
+	 * is set. The free_bytes of both claims include that default. On a
+	 * copy-on-write file system, the backlog keeps a larger reserve instead
+	 * (common/os/cow.h). */
 	uint64_t default_reserve_bytes;
 };
 
-/* The segment that holds the valid copies of the entries from index to
- * last_index. */
+/* A segment, and the range of entries that can be read from it. Other segments
+ * may hold truncated entries with the same indexes. */
 struct backlog_place {
 	struct wal_extent extent;
 	uint64_t index;
 	uint64_t last_index;
 };
 
-/* Delivers a spare like that of wal_create_spare(); the callee owns fd. fd is
- * -1 if no spare can be made now. The backlog then tries again each second, and
- * when a segment leaves the log. */
+/* Delivers a spare, a file that is ready to become the log's next segment. The
+ * callee owns fd. fd is -1 if no spare can be made now. The backlog then tries
+ * again each second, and when a segment leaves the log. */
 typedef void backlog_spare_made(void *ctx, int fd, enum rfs_err err);
 
 /* wal is borrowed for the call. All segments are kept until a policy is set. */
 struct backlog *backlog_new(struct ev_loop *ev, struct work_pool *worker,
 			    const struct wal *wal, backlog_spare_made *made,
 			    void *ctx);
-/* Free the worker first. */
+/* Frees the backlog. Free the work pool given to backlog_new() first. */
 void backlog_free(struct backlog *backlog);
 
-/* `left` lists the segments that have just left the log, and `live` those that
- * are in it now. Both are oldest first. */
+/* Tells the backlog that the log's segments have changed. `left` lists the
+ * segments that have just left the log, and `live` those that are in it now.
+ * Both are oldest first. */
 void backlog_follow(struct backlog *backlog, const struct wal_extent *left,
 		    size_t left_count, const struct wal_extent *live,
 		    size_t live_count);
-/* Asks for a spare. Repeated calls before it is delivered still make only
- * one. */
+/* Asks for a spare, the file for the log's next segment. Repeated calls before
+ * the delivery still make only one spare. */
 void backlog_want_spare(struct backlog *backlog);
 void backlog_set_policy(struct backlog *backlog,
 			const struct backlog_policy *policy);

@@ -33,7 +33,9 @@ struct wal_extent; /* raftd/disk/wal_state.h */
 
 struct disk_status {
 	uint64_t sync_count;
-	int64_t sync_now_ns; /* the present time of a sync (synctime.h) */
+	/* How long a sync takes at present (synctime.h); 0 if that is not
+	 * known. */
+	int64_t sync_now_ns;
 	uint64_t wal_bytes;
 	uint64_t queued_bytes; /* not durable yet */
 	bool full;
@@ -52,8 +54,9 @@ typedef void disk_persisted(void *ctx, uint64_t index, uint64_t term);
 struct disk *disk_new(struct ev_loop *ev, struct work_pool *worker,
 		      struct wal *wal, disk_persisted *persisted, void *ctx);
 
-/* New entries are written at the end of the loop's turn, after the first messages
- * to peers were sent; disk_begin() starts writing at once. */
+/* Starts writing the queued records at once. Without this call, they are
+ * written at the end of the event loop's iteration, after the first messages to
+ * peers were sent. */
 void disk_begin(struct disk *disk);
 
 /* These three queue a record for the log, in the order of the calls. Their
@@ -80,20 +83,21 @@ bool disk_is_full(struct disk *disk);
 uint64_t disk_room_bytes(struct disk *disk);
 void disk_get_status(struct disk *disk, struct disk_status *status);
 
-/* Gets the durable part of the first segment after `seq`. Returns false if
- * there is no such segment. */
+/* Gets the durable part of the first segment whose number is above `seq`.
+ * Returns false if there is no such segment. */
 bool disk_extent_after(struct disk *disk, uint64_t seq,
 		       struct wal_extent *extent);
-/* Has both sync marks of the active segment written again soon, because one of
- * them has gone bad. */
+/* Makes the thread rewrite both marks of the active segment soon. A mark
+ * records up to which offset the segment is synced. Call it when one of the
+ * marks is damaged. */
 void disk_remark(struct disk *disk);
 
 /* Ends the process after a failed sync of the log, wherever it happened. May be
  * called on any thread. */
 void disk_die(void) __attribute__((noreturn));
 
-/* Make durable what was added, then stop. disk may be NULL. Free the worker
- * first. */
+/* Makes the queued records durable, stops the thread and frees `disk`, which
+ * may be NULL. Free the work pool given to disk_new() first. */
 void disk_free(struct disk *disk);
 
 #endif

@@ -1,5 +1,5 @@
-/* Term, vote, floor and founding on disk: one record, two copies, written
- * together.
+/* Raft's hard state on disk: term, vote, the last entry that a damaged log once
+ * held, and whether this node may vote. It is one record in two copies.
  *
  * Both copies are written, then synced, before anything else may happen. So an
  * unreadable copy loses nothing: either the other copy says the same, or nobody
@@ -19,13 +19,16 @@
 #include "raftd/core/raft.h"
 
 struct hardstate {
-	uint64_t log_id; /* wal_log.log_id */
-	uint32_t node;	 /* the id of the node that owns the record */
+	/* the random id of the log that this record belongs to */
+	uint64_t log_id;
+	uint32_t node; /* the id of the node that owns the record */
 	uint32_t voted_for;
 	uint64_t term;
 	/* The last term in which this node voted for another node, or led. */
 	uint64_t supported_term;
-	struct raft_floor floor; /* index 0 if the log has lost nothing */
+	/* The last entry that was durable before the log was damaged; index 0
+	 * if the log has lost nothing. */
+	struct raft_floor floor;
 	struct raft_founding founding;
 };
 
@@ -44,9 +47,9 @@ RFS_MUST_USE enum rfs_err hardstate_open(const char *path,
 RFS_MUST_USE enum rfs_err hardstate_write(struct hardstate_file *file,
 					  const struct hardstate *state);
 
-/* Reads both copies from the disk. If one is bad, repeats the last write, and
- * may fail as hardstate_write() does. It may run at the same time as
- * hardstate_write(). */
+/* Reads both copies from the disk. If one is bad, sets *was_bad, repeats the
+ * last write, and may fail as hardstate_write() does. It may run at the same
+ * time as hardstate_write(). */
 RFS_MUST_USE enum rfs_err hardstate_scrub(struct hardstate_file *file,
 					  bool *was_bad);
 

@@ -31,7 +31,8 @@ void hardstate_writer_begin(struct hardstate_writer *writer,
 /* True while a write waits for room on the disk. */
 bool hardstate_writer_is_full(const struct hardstate_writer *writer);
 
-/* A write that has begun ends first; written() is not called. writer may be NULL. */
+/* Waits for a write that has begun, and frees the writer, which may be NULL.
+ * The `written` callback is not called. */
 void hardstate_writer_free(struct hardstate_writer *writer);
 
 #endif

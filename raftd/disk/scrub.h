@@ -26,9 +26,10 @@
 
 struct scrub;
 
-/* Called on the loop. */
+/* The scrubber's callbacks, which run on the loop's thread. */
 struct scrub_events {
-	/* The entry in memory, or NULL; valid until the call returns. */
+	/* Returns the entry if it is in memory, or else NULL. The scrubber does
+	 * not keep the pointer. */
 	const struct raft_entry *(*entry)(void *ctx, uint64_t index);
 	/* Returns the last index that the newest snapshot covers. */
 	uint64_t (*covered_index)(void *ctx);
@@ -50,13 +51,14 @@ struct scrub *scrub_new(struct ev_loop *ev, struct work_pool *worker,
 			const char *dir, int64_t interval_ns,
 			const struct scrub_events *events, void *ctx);
 
-/* Makes a new pass without pauses, and then calls hurried_pass_ended() with
- * `number`, which must not be 0. */
+/* Reads the whole log back once more, without pauses, and then calls
+ * hurried_pass_ended() with `number`, which must not be 0. */
 void scrub_hurry(struct scrub *scrub, uint64_t number);
 
 const struct scrub_counters *scrub_counters(const struct scrub *scrub);
 
-/* Free the worker first. scrub may be NULL. */
+/* Frees the scrubber, which may be NULL. Free the work pool given to
+ * scrub_new() first. */
 void scrub_free(struct scrub *scrub);
 
 #endif

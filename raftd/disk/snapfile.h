@@ -26,7 +26,7 @@ struct snapfile_meta {
 	 * bytes on a node that had no membership yet. */
 	uint32_t membership_bytes;
 	uint8_t membership[RAFT_MEMBERSHIP_BYTES_MAX];
-	struct raft_window window; /* the lease window at that index */
+	struct raft_window window; /* the lease setting at that index */
 };
 
 /* Decodes meta's membership. The result has no members if meta has no
@@ -39,23 +39,26 @@ RFS_MUST_USE enum rfs_err snapfile_set_membership(struct snapfile_meta *meta,
 						  const void *image,
 						  size_t bytes);
 
-/* Saves the note durably. After a crash, the file has either the old or the new
- * note. It is written in place, so it needs no free space (D13). Until the file
- * can be created, the note is kept in the unused part of the file `hardstate`
- * beside it. Errors are IO and NOSPC (logged). */
+/* Durably saves *meta, the note that describes the newest snapshot. After a
+ * crash, the file has either the old or the new note. The file is written in
+ * place, so it needs no free space (D13). Until the file can be created, the
+ * note is kept in the unused part of the file `hardstate` beside it. Errors are
+ * IO and NOSPC (logged). */
 RFS_MUST_USE enum rfs_err snapfile_save_meta(const char *path,
 					     const struct snapfile_meta *meta);
-/* Returns NOENT if no note was saved. Other errors are CORRUPT, IO and NOSPC
- * (logged). */
+/* Reads the note that describes the newest snapshot. Returns NOENT if no note
+ * was saved. Other errors are CORRUPT, IO and NOSPC (logged). */
 RFS_MUST_USE enum rfs_err snapfile_load_meta(const char *path,
 					     struct snapfile_meta *meta);
-/* Reads both copies from the disk, and repairs a bad one from the other. It may
- * run beside a save. Errors are those of a load. */
+/* Reads both copies of the note from the disk, and repairs a bad copy from the
+ * other. It may run at the same time as snapfile_save_meta(). Errors are those
+ * of snapfile_load_meta(). */
 RFS_MUST_USE enum rfs_err snapfile_scrub_meta(const char *path, bool *was_bad);
 /* Removes the note durably. Returns 0, or -1 with errno. */
 RFS_MUST_USE int snapfile_remove_meta(const char *path);
 
-/* Hash and length of a whole file; its offset is not moved. IO (logged). */
+/* Computes the length and the hash of a whole file, without moving its offset.
+ * Returns IO on failure (logged). */
 RFS_MUST_USE enum rfs_err snapfile_hash(int fd, uint64_t *bytes,
 					uint8_t sha256[SNAPFILE_HASH_BYTES]);
 

@@ -13,7 +13,8 @@
 
 #include "common/units.h"
 
-/* The time of the last sync is forgotten after this long. */
+/* The duration of the last sync is forgotten this long after that sync ended.
+ */
 #define SYNCTIME_KEPT_NS (60 * NS_PER_SEC)
 
 struct synctime {
@@ -24,7 +25,7 @@ struct synctime {
 };
 
 void synctime_begin(struct synctime *time, int64_t now_raw_ns);
-/* Does nothing if no sync is under way. */
+/* Records the end of a sync. Does nothing if no sync is under way. */
 void synctime_end(struct synctime *time, int64_t now_raw_ns);
 
 /* Returns how long a sync takes at present; 0 if that is not known. */

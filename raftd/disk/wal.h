@@ -41,15 +41,20 @@ struct wal;
  * owns it; the entries' data lives in `buffers`. */
 struct wal_log {
 	uint64_t log_id;
-	/* The snapshot of the last reset; index 0 if there was none. */
+	/* The snapshot that last replaced all entries of the log; index 0 if
+	 * there was none. */
 	struct raft_snapshot_meta base;
-	uint64_t first_index;		/* of entries[0], or where it would be */
+	/* The index of entries[0]. If there are no entries, the index that the
+	 * next one gets. */
+	uint64_t first_index;
 	struct raft_entry *entries;
 	uint64_t entry_count;
 	uint8_t **buffers;
 	size_t buffer_count;
-	uint64_t cut_bytes; /* size of the torn tail that was cut, or 0 */
-	/* The records after these entries are lost; call wal_mend(). */
+	/* Bytes of an unfinished last write that were cut off, or 0. */
+	uint64_t cut_bytes;
+	/* True if damage has destroyed records after `entries`. Call
+	 * wal_mend(). */
 	bool damaged;
 	/* If damaged: the latest entry that was ever durable; index 0 if there
 	 * was none. */
@@ -63,7 +68,8 @@ struct wal_known {
 	/* The last entry that a durable snapshot covers. Damage to entries up
 	 * to there loses nothing. */
 	struct raft_snapshot_meta covered;
-	/* the floor of earlier damage, if still in force */
+	/* The last entry that was durable before an earlier damage, while the
+	 * log has not reached that entry again. */
 	struct raft_floor floor;
 };
 
@@ -88,7 +94,8 @@ RFS_MUST_USE enum rfs_err wal_open(const char *dir, uint64_t segment_bytes,
  * may be killed at any point: the next wal_open() finds either the damage or
  * the cut log. Errors are IO (logged), NOSPC and NOMEM. */
 RFS_MUST_USE enum rfs_err wal_mend(struct wal *wal);
-/* Updates the mark, and closes the log. wal may be NULL. */
+/* Records in the segment how far it is synced, and closes the log. wal may be
+ * NULL. */
 void wal_close(struct wal *wal);
 void wal_log_free(struct wal_log *log);
 
@@ -104,8 +111,9 @@ void wal_log_free(struct wal_log *log);
 RFS_MUST_USE enum rfs_err wal_write(struct wal *wal, uint8_t *records,
 				    size_t bytes, size_t *done_bytes);
 
-/* Make a spare segment: written out and synced under the name "spare". Any
- * thread, one at a time. NOSPC; IO (logged). *fd is owned by the caller. */
+/* Creates a spare, the file for the log's next segment: fills it with zeros,
+ * syncs it and names it "spare". The caller owns *fd. Any thread may call this,
+ * but only one at a time. Errors are NOSPC and IO (logged). */
 RFS_MUST_USE enum rfs_err wal_create_spare(const char *dir,
 					   uint64_t segment_bytes, int *fd);
 /* Hands a spare to the log, which then owns fd. The log must not have a spare
@@ -116,22 +124,24 @@ bool wal_has_spare(const struct wal *wal);
 /* Bytes of records that still fit without a new spare. */
 uint64_t wal_room_bytes(const struct wal *wal);
 
-/* Brings the mark up to date; call it when the log is idle. *synced tells
- * whether that took a sync. After IO (logged), the caller must exit. After
- * NOSPC, the next sync writes the mark. */
+/* Updates the mark, which records how far the active segment is synced. Call it
+ * when the log is idle. *synced tells whether that took a sync. After IO
+ * (logged), the caller must exit. After NOSPC, the next sync writes the mark.
+ */
 RFS_MUST_USE enum rfs_err wal_mark(struct wal *wal, bool *synced);
 
 /* Takes the oldest segment out of the log if it holds only entries up to
  * compact_to, and returns false otherwise. The caller then owns the file, and
  * may remove such files with wal_remove_segment(), oldest first. */
 bool wal_drop_segment(struct wal *wal, uint64_t compact_to, uint64_t *seq);
-/* Any thread. IO (logged). */
+/* Removes the file of segment number `seq`. Any thread may call this. Returns
+ * IO on failure (logged). */
 RFS_MUST_USE enum rfs_err wal_remove_segment(const char *dir, uint64_t seq);
 
-/* Reuses the only segment under the next number, for a log that can get no
- * spare. Returns NOENT unless that segment is half full and holds only entries
- * up to compact_to. After NOSPC, the next write finishes the work. After IO
- * (logged), the caller must exit. */
+/* Empties the log's only segment and reuses it under the next number. This is
+ * for a disk that has no room for another segment. Returns NOENT unless that
+ * segment is half full and holds only entries up to compact_to. After NOSPC,
+ * the next write finishes the work. After IO (logged), the caller must exit. */
 RFS_MUST_USE enum rfs_err wal_wrap(struct wal *wal, uint64_t compact_to);
 
 /* Syncs of the log so far. */

@@ -22,7 +22,7 @@
 #define WAL_DATA_OFFSET	      (3 * WAL_PAGE_BYTES)
 #define WAL_RECORD_HEAD_BYTES 48u
 #define WAL_BODY_BYTES_MAX    (4u * 1024 * 1024)
-/* Any record fits into any segment. */
+/* The least size of a segment. Any record fits into a segment of this size. */
 #define WAL_SEGMENT_BYTES_MIN (2ull * WAL_BODY_BYTES_MAX)
 
 #define WAL_HEADER_MAGIC 0x57534652u /* "RFSW" */
@@ -46,7 +46,7 @@ struct wal_header {
 	/* The offset at which the previous segment ended; 0 if there is
 	 * none. */
 	uint64_t prev_end;
-	uint32_t prev_sum;   /* the running sum at that end */
+	uint32_t prev_sum;   /* the running checksum at that offset */
 	uint64_t last_index; /* the log's last index when this segment began */
 	/* The latest entry ever written before this segment began. */
 	struct raft_floor latest;
@@ -59,7 +59,8 @@ struct wal_mark_image {
 	struct raft_floor latest;
 };
 
-/* The place of a record. */
+/* Where a record lies: in which log, in which segment (seq), and at which
+ * offset. */
 struct wal_place {
 	uint64_t log_id;
 	uint64_t seq;
@@ -96,14 +97,14 @@ wal_header_decode(const uint8_t image[WAL_HEADER_BYTES],
 void wal_mark_encode(uint64_t log_id, uint64_t seq,
 		     const struct wal_mark_image *mark,
 		     uint8_t image[WAL_MARK_BYTES]);
-/* Returns CORRUPT unless the image is a mark of this very segment and slot (1
- * or 2). */
+/* Decodes a mark, which records how far a segment is synced. Returns CORRUPT
+ * unless the image is a mark of this very segment and slot (1 or 2). */
 RFS_MUST_USE enum rfs_err wal_mark_decode(const uint8_t image[WAL_MARK_BYTES],
 					  uint64_t log_id, uint64_t seq,
 					  unsigned int slot,
 					  struct wal_mark_image *mark);
-/* Returns the slot of the mark with this count. The slot is also the mark's
- * offset in pages. */
+/* Returns in which of a segment's two slots its mark number `count` is written.
+ * The slot, 1 or 2, is also the mark's offset in pages. */
 unsigned int wal_mark_slot(uint64_t count);
 
 /* Bytes a record with that body takes. */
@@ -116,8 +117,8 @@ void wal_encode_entry(const struct raft_entry *entry, uint8_t *to);
 void wal_encode_truncate(uint64_t from_index, uint8_t *to);
 void wal_encode_reset(const struct raft_snapshot_meta *meta, uint8_t *to);
 
-/* Returns the running sum of a whole record, given the running sum `sum` of the
- * previous record. */
+/* Returns the running checksum of a whole record. It continues `sum`, the
+ * running checksum of the previous record. */
 uint32_t wal_record_sum(uint32_t sum, const uint8_t *record, size_t bytes);
 /* Sets the batch and both checksums of a whole record. Returns the new running
  * sum. */

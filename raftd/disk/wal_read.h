@@ -32,7 +32,8 @@ struct wal_reading {
 
 /* wal_load.c: */
 
-/* Fill wal->segments by the names found. IO (logged), NOMEM. */
+/* Fills wal->segments from the file names in the log's directory. Errors are IO
+ * (logged) and NOMEM. */
 RFS_MUST_USE enum rfs_err wal_list_segments(struct wal *wal);
 /* Reads all segments and checks their headers. Unreadable sectors are filled
  * with bytes that are no valid record. Returns CORRUPT (logged) if no header is
@@ -46,15 +47,16 @@ RFS_MUST_USE enum rfs_err wal_load(struct wal_reading *reading);
 struct wal_place wal_survey_place(const struct wal_reading *reading,
 				  size_t segment, uint64_t offset);
 /* Returns true if the bad record at reading->end, in the last segment, was once
- * durable. Only a record of a later batch proves that. */
+ * durable. Only a record that was written after the bad record's sync proves
+ * that. */
 bool wal_survey_was_durable(const struct wal_reading *reading);
 /* Returns the offset up to which a torn write may have left bytes after
- * reading->end. Returns 0 if only the file's old content from before its reuse
- * follows. */
+ * reading->end. Returns 0 if all that follows is old content, from before the
+ * file was reused as this segment. */
 uint64_t wal_survey_torn_end(const struct wal_reading *reading);
-/* Gets the newest readable mark of the last segment; it is all zero if none was
- * written yet. Returns NOENT if the only mark is bad, and CORRUPT if both
- * are. */
+/* Gets the newest readable mark of the last segment. A mark records how far the
+ * segment was synced. *mark is all zero if none was written yet. Returns NOENT
+ * if the only mark is bad, and CORRUPT if both are. */
 RFS_MUST_USE enum rfs_err wal_survey_mark(const struct wal_reading *reading,
 					  struct wal_mark_image *mark);
 /* Finds the floor: the latest entry that was ever durable, by all that can be
@@ -69,13 +71,13 @@ bool wal_survey_resume(const struct wal_reading *reading, struct wal_end *at,
 
 /* wal_resume.c: */
 
-/* Makes the last segment, which is good up to reading->end, the active one. All
- * that no mark proves to be durable is written again and synced, and a torn
- * tail is cut. After IO (logged), the caller must exit. Other errors are NOSPC
- * (logged) and NOMEM. */
+/* Makes the last segment, which is good up to reading->end, the active one.
+ * Records that are not proved to be durable are written again and synced, and
+ * an unfinished last write is cut off. After IO (logged), the caller must exit.
+ * Other errors are NOSPC (logged) and NOMEM. */
 RFS_MUST_USE enum rfs_err wal_resume(struct wal_reading *reading);
 
-/* A helper for all these files: */
+/* Returns true if all the bytes are zero. */
 
 bool wal_all_zero(const uint8_t *data, uint64_t bytes);
 

@@ -13,7 +13,8 @@
 #include "raftd/disk/backlog.h"
 
 #define WAL_RECALL_ENTRIES 2048u
-/* A read ends with the entry that exceeds this size. */
+/* One call of wal_recall_entries() stops after the entry that takes it beyond
+ * this many bytes. */
 #define WAL_RECALL_BYTES (2u * 1024 * 1024)
 
 /* A reader. It remembers its scan of one segment. */

@@ -24,8 +24,8 @@ struct wal_cursor {
 	uint32_t sum;
 	uint64_t last_index; /* the log's last index at that offset */
 	unsigned int batch;
-	/* The record at `offset` is given up, so the next good head must be
-	 * found. */
+	/* True if the record at `offset` is damaged and is skipped. The scrub
+	 * must then search for the next valid record head. */
 	bool lost;
 };
 
@@ -47,7 +47,8 @@ struct wal_visitor {
 	void *ctx;
 };
 
-/* As wal_scrub() for the records of an open segment, but through the page
+/* Checks the next records of an open segment, calls the visitor for each, and
+ * moves the cursor past them. Unlike wal_scrub(), it reads through the page
  * cache. */
 RFS_MUST_USE enum rfs_err wal_walk(const char *dir, int fd,
 				   const struct wal_extent *extent,

@@ -4,20 +4,21 @@
 
 #include "raftd/disk/wal_format.h"
 
-/* The entries for which a segment has the valid copies: those from first_index
- * on, up to the span of a later segment. Earlier segments may still hold
+/* Says for which entries a segment has the valid copies: from first_index up to
+ * where the next segment's span begins. Earlier segments may still hold
  * truncated entries with these indexes. */
 struct wal_span {
 	uint64_t first_index;
-	/* The segment has a reset, so no entry of an earlier segment counts. */
+	/* True if the segment has a WAL_RESET record, by which a snapshot
+	 * replaced all entries. No entry of an earlier segment counts then. */
 	bool restarts;
 };
 
 struct wal_segment {
 	uint64_t seq;
 	uint64_t bytes;
-	/* The highest index ever written in the segment; 0 if a reset voided
-	 * all of it. */
+	/* The highest index ever written in the segment; 0 if a snapshot has
+	 * since replaced all its entries. */
 	uint64_t last_index;
 	struct wal_header header; /* its log_id is 0 if it is not known */
 	/* The offset at which the records end; 0 while the segment is
@@ -44,7 +45,8 @@ struct wal_end {
 	size_t segment; /* position in wal->segments */
 	uint64_t offset;
 	uint32_t sum;
-	unsigned int batch; /* of the last record */
+	/* the number of the last record's batch (one sync's records) */
+	unsigned int batch;
 	bool batch_ends;
 };
 
@@ -65,19 +67,23 @@ struct wal {
 	uint64_t at;	  /* end of what was written */
 	uint64_t durable; /* end of what was synced */
 	struct raft_floor durable_latest;
-	uint64_t marked; /* the offset in the newest mark */
+	/* The offset that the segment's newest mark records as synced. */
+	uint64_t marked;
 	uint64_t mark_count;
 	uint64_t sync_count;
-	uint32_t sum;	    /* sum of the last record, or of the header */
+	uint32_t sum;	    /* checksum of the last record, or of the header */
 	unsigned int batch; /* the number of the next batch */
 
-	int spare_fd; /* -1 if there is no spare */
+	/* The file for the next segment (the spare); -1 if there is none. */
+	int spare_fd;
 	/* The spare was renamed to its segment number, but has no header
 	 * yet. */
 	bool spare_named;
-	bool wrapping; /* wal_wrap() has begun, and found no room */
-	/* The size of the batch that has its checksums but found no room; 0 if
-	 * there is none. */
+	/* True if wal_wrap() has begun to reuse the only segment, but the disk
+	 * had no room to finish. */
+	bool wrapping;
+	/* The size of the records that already have their checksums, but could
+	 * not be written because the disk was full; 0 if there are none. */
 	size_t sealed_bytes;
 
 	/* wal_mend() must be called. The log is good up to `end`. */
@@ -85,7 +91,8 @@ struct wal {
 	struct wal_end end;
 };
 
-/* A record of that type and index was added to the segment. */
+/* Updates *span after a record of that type and index was added to the segment.
+ */
 void wal_span_follow(struct wal_span *span, enum wal_record_type type,
 		     uint64_t index);
 
@@ -104,19 +111,21 @@ RFS_MUST_USE enum rfs_err wal_renumber(const struct wal *wal, int fd,
 /* Returns the extent of segment i, as of the last sync. */
 struct wal_extent wal_extent_of(const struct wal *wal, size_t i);
 size_t wal_segments(const struct wal *wal);
-/* Writes both marks again. May return NOSPC. After IO (logged), the caller must
- * exit. */
+/* Rewrites both marks of the active segment, which record how far it is synced.
+ * May return NOSPC. After IO (logged), the caller must exit. */
 RFS_MUST_USE enum rfs_err wal_remark(struct wal *wal);
 
-/* Errors are IO and NOSPC, and leave errno set. */
+/* Writes all the bytes at offset `at`. Errors are IO and NOSPC, and leave errno
+ * set. */
 RFS_MUST_USE enum rfs_err wal_pwrite(int fd, const void *data, size_t bytes,
 				     uint64_t at);
-/* All that was written is durable when OK is returned. After NOSPC, all that
- * was written since the previous sync must be written again. After IO (logged),
- * the caller must exit. */
+/* Syncs the active segment. After NOSPC, all that was written since the
+ * previous sync must be written again. After IO (logged), the caller must exit.
+ */
 RFS_MUST_USE enum rfs_err wal_sync(struct wal *wal);
-/* Gives the spare a name and a header, which makes it the active segment. After
- * NOSPC, call it again. After IO (logged), the caller must exit. */
+/* Gives the prepared file (the spare) a segment's name and header, which makes
+ * it the active segment. After NOSPC, call this again. After IO (logged), the
+ * caller must exit. */
 RFS_MUST_USE enum rfs_err wal_activate_spare(struct wal *wal,
 					     const struct wal_header *header);
 
