@@ -35,10 +35,13 @@ enum content_kind {
 	CONTENT_SLICES = 3,
 };
 
-const char *command_name(enum command_op op)
+const char *command_name(const struct command *command)
 {
-	const struct op_row *row = op_row(op);
+	const struct hold_form *form = op_hold_form(command);
+	const struct op_row *row = op_row(command->op);
 
+	if (form)
+		return form->name;
 	return row ? row->name : "unknown";
 }
 
@@ -57,6 +60,7 @@ static bool turns_time(const struct command *command)
 uint8_t command_version(const struct command *command)
 {
 	const uint32_t moves = COMMAND_COLLAPSE | COMMAND_INSERT;
+	const struct hold_form *form = op_hold_form(command);
 
 	if (command->rise != 0)
 		return command->rise;
@@ -112,7 +116,7 @@ uint8_t command_version(const struct command *command)
 		return COMMAND_VERSION_READ_TIMES;
 	if (command->masked && command->op != COMMAND_MAKE_UNNAMED)
 		return COMMAND_VERSION_ACL;
-	return op_since(command->op);
+	return form ? form->version : op_since(command->op);
 }
 
 bool command_has_seq(enum command_op op)
@@ -835,9 +839,11 @@ enum rfs_err command_encode(const struct command *command, void *image,
 			    size_t size, size_t *bytes)
 {
 	const struct op_row *row = op_row(command->op);
+	const struct hold_form *form = op_hold_form(command);
 	struct writer w;
 
 	CHECK(row != NULL);
+	CHECK(form != NULL || command->hold_traits == 0);
 	CHECK(!command->depth_limited || command->op == COMMAND_RENAME);
 	CHECK(!command->masked || op_has(command->op, OP_MASKED));
 	CHECK(command->op != COMMAND_RENAME || command->depth_limited ||
@@ -848,11 +854,11 @@ enum rfs_err command_encode(const struct command *command, void *image,
 	if (command->user.uid != 0)
 		write_user(&w, &command->user);
 	writer_u8(&w, command_version(command));
-	writer_u8(&w, (uint8_t)command->op);
+	writer_u8(&w, (uint8_t)(form ? form->number : command->op));
 	writer_u64le(&w, command->session);
 	writer_u64le(&w, command->seq);
 	writer_u64le(&w, command->acked_below);
-	write_fields(&w, command, row->fields);
+	write_fields(&w, command, row->fields | (form ? form->fields : 0));
 	if (command->note.bytes > 0)
 		write_short(&w, command->note);
 	if (w.bad)
@@ -1015,18 +1021,19 @@ enum rfs_err command_decode(const void *image, size_t bytes,
 	}
 	if (!r.bad && version > COMMAND_VERSION)
 		return RFS_ERR_VERSION;
-	command->op = (enum command_op)reader_u8(&r);
-	row = op_row(command->op);
-	if (!row || !op_has_version(command->op, version)) {
-		command->op = COMMAND_NOOP;
+	const uint8_t number = reader_u8(&r);
+	const struct hold_form *form = op_stored_hold_form(number, version);
+
+	if (!form && !op_has_version((enum command_op)number, version))
 		return RFS_ERR_INVALID;
-	}
+	command->op = form ? COMMAND_HOLD : (enum command_op)number;
+	command->hold_traits = form ? form->traits : 0;
+	row = op_row(command->op);
 	command->depth_limited = command->op == COMMAND_RENAME &&
 				 version >= RENAME_VERSION_LIMITED;
 	command->yields = command->op == COMMAND_LEASE &&
 			  version >= COMMAND_VERSION_YIELDS;
-	command->keeps_times = (command->op == COMMAND_HOLD_WHOLE ||
-				command->op == COMMAND_WRITE_RANGES) &&
+	command->keeps_times = command->op == COMMAND_WRITE_RANGES &&
 			       version >= COMMAND_VERSION_TIMES;
 	command->linux_locks = command->op == COMMAND_LOCK &&
 			       version >= COMMAND_VERSION_LINUX_LOCKS;
@@ -1035,7 +1042,7 @@ enum rfs_err command_decode(const void *image, size_t bytes,
 	command->session = reader_u64le(&r);
 	command->seq = reader_u64le(&r);
 	command->acked_below = reader_u64le(&r);
-	read_fields(&r, command, row->fields);
+	read_fields(&r, command, row->fields | (form ? form->fields : 0));
 	if (version >= COMMAND_VERSION_NOTES && (row->traits & OP_NOTED))
 		command->note = read_view(&r, reader_u16le(&r));
 	if (version >= COMMAND_VERSION_ACL && op_has(command->op, OP_MASKED))

@@ -42,7 +42,7 @@
 #define COMMAND_VERSION 31u
 
 /* Each COMMAND_VERSION_X is the format that introduced a feature. A comment
- * beside it names the ops, flags or fields. The first nine introduced:
+ * beside it names the ops, traits, flags or fields. The first nine introduced:
  *   KEEPERS    OPEN_KEEPER and SETTLE
  *   DEPTH      the depth limit of RENAME
  *   USER       struct command_user
@@ -103,7 +103,7 @@
  * this format. */
 #define COMMAND_VERSION_ROLES	  29u
 #define COMMAND_VERSION_GUARDS	  30u /* HOLD_GUARDING, ADMIT_REMOVALS */
-#define COMMAND_VERSION_TIMES	  30u /* command.keeps_times */
+#define COMMAND_VERSION_TIMES	  30u /* command.keeps_times, HOLD_TIMED */
 #define COMMAND_VERSION_DEFAULT_WINDOW 31u /* also FORGET and THIN_WINDOW */
 
 /* The most moments that one THIN_WINDOW removes, and the bytes of each item,
@@ -310,11 +310,15 @@ enum command_op {
 
 	/* Directory delegations ("holds"): delegations.h. */
 	/* [ino: a directory, target: the delegation to add it to, or 0 for a
-	 * new one, offset: only names after this cookie] -> value = the cookie
-	 * for the next HOLD, or 0 if all names are taken. A new delegation's
-	 * number is the entry's index. LOCKED: another session holds some of
-	 * the inodes. NOTSUP: the directory has extended attributes or too many
-	 * names, or there are quotas. HOLD_LOST */
+	 * new one, offset: only names after this cookie, hold_traits] -> value
+	 * = the cookie for the next HOLD, or 0 if all names are taken. A new
+	 * delegation's number is the entry's index. LOCKED: another session
+	 * holds some of the inodes. NOTSUP: the directory has extended
+	 * attributes or too many names, or there are quotas. HOLD_LOST
+	 *
+	 * In the log, a HOLD with traits has another number: 74, 78, 166, 200,
+	 * 202, 218 or 219 (hold_forms in op_table.c). No other op may use these
+	 * numbers. */
 	COMMAND_HOLD = 70,
 	/* [target: delegation, length] Add `length` new inode numbers to the
 	 * delegation -> value = the first number. HOLD_LOST */
@@ -327,25 +331,6 @@ enum command_op {
 	/* [target: an inode, or 0 for all] Recall the delegation of the inode.
 	 * No session, no seq. */
 	COMMAND_HOLD_RECALL = 73,
-	/* As HOLD, for a holder that counts on a lease. */
-	COMMAND_HOLD_LEASED = 74,
-	/* As HOLD_LEASED, for a holder that knows quotas and extended attributes:
-	 * reservations.h. NOTSUP -> value = enum reservations_obstacle */
-	COMMAND_HOLD_RESERVING = 78,
-	/* As HOLD_RESERVING, for a holder that sends late batches: lapsed.h. */
-	COMMAND_HOLD_LAPSING = 166,
-	/* [as HOLD_LAPSING, command_reach()] It waits until conflicting leases
-	 * end, and also takes the directories that a program will probably
-	 * visit next (hold_dirs.h). The command may name a user. ACCESS */
-	COMMAND_HOLD_TREE = 200,
-	/* As HOLD_TREE. While it waits, it also recalls the leases of the
-	 * directories that it would take next. */
-	COMMAND_HOLD_WALK = 202,
-	/* As HOLD_WALK. After a lapse, any change by others refuses all late
-	 * batches. */
-	COMMAND_HOLD_WHOLE = 218,
-	/* As HOLD_WHOLE. After a lapse, changes by others wait: guards.h. */
-	COMMAND_HOLD_GUARDING = 219,
 	/* [] Proposed when the cluster is full. UNLINK and RMDIR stop waiting
 	 * for each lapsed delegation that guards now (guards.h), until that
 	 * delegation's next part arrives. No session, no seq. */
@@ -538,6 +523,37 @@ enum command_op {
 #define COMMAND_SET_MTIME_NOW (1u << 8)
 #define COMMAND_SET_ALL	      0x1bfu
 
+/* The traits of a HOLD. A command that has one trait also has all traits above
+ * it in this list. The cluster's version and the abilities of the holder decide
+ * which traits a command gets. */
+enum hold_trait {
+	/* The delegation lasts at least delegations_lease_ns(). */
+	HOLD_LEASED = 1 << 0,
+	/* The holder can handle quotas and extended attributes
+	 * (reservations.h). NOTSUP -> value = enum reservations_obstacle */
+	HOLD_RESERVING = 1 << 1,
+	/* A broken delegation lapses, and the holder sends late batches
+	 * (lapsed.h). */
+	HOLD_LAPSING = 1 << 2,
+	/* [command_reach()] The command waits until conflicting leases end, and
+	 * also takes the directories that a program will probably visit next
+	 * (hold_dirs.h). The command may name a user. ACCESS */
+	HOLD_TREE = 1 << 3,
+	/* While the command waits, it also recalls the leases of the
+	 * directories that it would take next. */
+	HOLD_WALK = 1 << 4,
+	/* After a lapse, any change by another session refuses all late
+	 * batches. */
+	HOLD_WHOLE = 1 << 5,
+	/* The delegation records the cluster time at which it began. */
+	HOLD_TIMED = 1 << 6,
+	/* After a lapse, changes by other sessions wait (guards.h). */
+	HOLD_GUARDING = 1 << 7,
+};
+
+/* This trait together with all traits above it in enum hold_trait. */
+#define HOLD_UP_TO(trait) (2u * (trait) - 1u)
+
 /* One chunk of a content, used from its first to its last byte. */
 struct command_piece {
 	uint64_t chunk;
@@ -599,6 +615,7 @@ struct command {
 	uint64_t target;
 	struct bytes target_name;
 	uint32_t flags;
+	uint32_t hold_traits; /* HOLD: bits of enum hold_trait */
 	/* RENAME: the depth limit of rename.h applies. It is true from format 3
 	 * on, and always with WHITEOUT. */
 	bool depth_limited;
@@ -608,10 +625,9 @@ struct command {
 	/* LEASE: writers that already wait for an inode go before this lease
 	 * (leases.h). */
 	bool yields;
-	/* HOLD_WHOLE: the delegation records its start time, as with
-	 * HOLD_GUARDING. WRITE_RANGES: mtime_ns may be used even after the file
-	 * delegation has ended, so that the file keeps the time that a program
-	 * has seen (Q4). */
+	/* WRITE_RANGES: mtime_ns may be used even after the file delegation has
+	 * ended, so that the file keeps the time that a program has seen
+	 * (Q4). */
 	bool keeps_times;
 	/* NOOP: the format to which the entry raises the cluster's version, or
 	 * 0. */
@@ -736,8 +752,8 @@ struct command_span {
 };
 struct command_span command_span(const struct command *command);
 
-/* Returns the op's name for logs, such as "rename", or "unknown". Never
- * NULL. */
-const char *command_name(enum command_op op);
+/* Returns the name of the op that the log stores for this command, such as
+ * "rename" or "hold-walk". Returns "unknown" if there is no such op. */
+const char *command_name(const struct command *command);
 
 #endif

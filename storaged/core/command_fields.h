@@ -92,30 +92,7 @@ static inline bool command_is_removal(enum command_op op)
 	return op == COMMAND_UNLINK || op == COMMAND_RMDIR;
 }
 
-static inline bool command_holds_whole(enum command_op op)
-{
-	return op == COMMAND_HOLD_WHOLE || op == COMMAND_HOLD_GUARDING;
-}
-
-static inline bool command_holds_walk(enum command_op op)
-{
-	return op == COMMAND_HOLD_WALK || command_holds_whole(op);
-}
-
-static inline bool command_holds_tree(enum command_op op)
-{
-	return op == COMMAND_HOLD_TREE || command_holds_walk(op);
-}
-
-/* Returns true if the op takes a directory for a holder that knows quotas and
- * ACLs. */
-static inline bool command_holds_with_terms(enum command_op op)
-{
-	return op == COMMAND_HOLD_RESERVING || op == COMMAND_HOLD_LAPSING ||
-	       command_holds_tree(op);
-}
-
-/* HOLD_TREE: the limits of what the command may add to the delegation. */
+/* The limits of what a HOLD with HOLD_TREE may add to the delegation. */
 struct command_reach {
 	/* How far the command reaches: 0 for only the directory, 1 for its
 	 * subtree, 2 for its parent's subtree, and so on. */
@@ -141,7 +118,7 @@ static inline struct command_reach command_reach(const struct command *command)
 				      command->size_bytes};
 }
 
-/* HOLD and its later forms: only names after this cookie are taken. */
+/* HOLD: only names after this cookie are taken. */
 static inline void command_set_cookie(struct command *command, uint64_t cookie)
 {
 	command->offset = cookie;

@@ -129,18 +129,11 @@ static enum rfs_err (*const runners[])(struct apply *a) = {
 	[COMMAND_HOLD_NUMBERS] = delegations_take_numbers,
 	[COMMAND_BATCH] = batch_run,
 	[COMMAND_HOLD_RECALL] = delegations_recall,
-	[COMMAND_HOLD_LEASED] = hold_dirs_take,
 	[COMMAND_LEASE] = leases_take,
 	[COMMAND_LEASE_RETURN] = leases_return,
 	[COMMAND_HOLD_FILE] = leases_take_file,
 	[COMMAND_LEASE_BREAK] = leases_break,
-	[COMMAND_HOLD_RESERVING] = hold_dirs_take,
-	[COMMAND_HOLD_LAPSING] = hold_dirs_take,
-	[COMMAND_HOLD_WALK] = hold_dirs_take,
-	[COMMAND_HOLD_WHOLE] = hold_dirs_take,
-	[COMMAND_HOLD_GUARDING] = hold_dirs_take,
 	[COMMAND_ADMIT_REMOVALS] = guards_admit_removals,
-	[COMMAND_HOLD_TREE] = hold_dirs_take,
 	[COMMAND_RESERVE] = reservations_make,
 	[COMMAND_SET_ACL] = privileges_set,
 	[COMMAND_MAKE_UNNAMED] = namespace_make_unnamed,
@@ -283,6 +276,7 @@ static void apply_entry(struct apply *a, const struct machine_entry *entry,
 	if (a->meta.applied_index == 0)
 		namespace_make_root(a);
 	a->result->op = a->command->op;
+	a->result->hold_traits = a->command->hold_traits;
 	a->result->session = a->command->session;
 	a->result->seq = a->command->seq;
 	if (entry->members)

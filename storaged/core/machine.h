@@ -73,8 +73,9 @@ enum machine_wait {
  * `duplicate` set. */
 struct machine_result {
 	enum rfs_err err;
-	enum command_op op; /* NOOP when the image was malformed */
-	uint64_t session;   /* the session that the answer is for, or 0 */
+	enum command_op op;   /* NOOP when the image was malformed */
+	uint32_t hold_traits; /* as in the command of the entry */
+	uint64_t session;     /* the session that the answer is for, or 0 */
 	uint64_t seq;
 	/* The index and the stamp of the entry in which the command took
 	 * effect. */

@@ -378,13 +378,6 @@ static const struct op_row rows[] = {
 		.since = COMMAND_VERSION_HOLDS,
 		.fields = F_TARGET,
 	},
-	[COMMAND_HOLD_LEASED] = {
-		.name = "hold-leased",
-		.op_class = OP_CLASS_DELEGATION,
-		.since = COMMAND_VERSION_LEASED,
-		.traits = OP_REPLIES_VALUE,
-		.fields = F_ONCE | F_INO | F_TARGET | F_OFFSET,
-	},
 	[COMMAND_LEASE] = {
 		.name = "lease",
 		.op_class = OP_CLASS_LEASE,
@@ -411,53 +404,6 @@ static const struct op_row rows[] = {
 		.op_class = OP_CLASS_LEASE,
 		.since = COMMAND_VERSION_LEASES,
 		.fields = F_OFFSET,
-	},
-	[COMMAND_HOLD_RESERVING] = {
-		.name = "hold-reserving",
-		.op_class = OP_CLASS_DELEGATION,
-		.since = COMMAND_VERSION_RESERVE,
-		.traits = OP_REPLIES_VALUE,
-		.fields = F_ONCE | F_INO | F_TARGET | F_OFFSET,
-	},
-	[COMMAND_HOLD_LAPSING] = {
-		.name = "hold-lapsing",
-		.op_class = OP_CLASS_DELEGATION,
-		.since = COMMAND_VERSION_LAPSES,
-		.traits = OP_REPLIES_VALUE,
-		.fields = F_ONCE | F_INO | F_TARGET | F_OFFSET,
-	},
-	[COMMAND_HOLD_TREE] = {
-		.name = "hold-tree",
-		.op_class = OP_CLASS_DELEGATION,
-		.since = COMMAND_VERSION_TREES,
-		.traits = OP_REPLIES_VALUE,
-		.fields = F_ONCE | F_INO | F_TARGET | F_SIZE | F_OFFSET |
-			F_LENGTH,
-	},
-	[COMMAND_HOLD_WALK] = {
-		.name = "hold-walk",
-		.op_class = OP_CLASS_DELEGATION,
-		.since = COMMAND_VERSION_WALKS,
-		.traits = OP_REPLIES_VALUE,
-		.fields = F_ONCE | F_INO | F_TARGET | F_SIZE | F_OFFSET |
-			F_LENGTH,
-	},
-	[COMMAND_HOLD_WHOLE] = {
-		.name = "hold-whole",
-		.op_class = OP_CLASS_DELEGATION,
-		.since = COMMAND_VERSION_CLAIMS,
-		.later = {COMMAND_VERSION_TIMES},
-		.traits = OP_REPLIES_VALUE,
-		.fields = F_ONCE | F_INO | F_TARGET | F_SIZE | F_OFFSET |
-			F_LENGTH,
-	},
-	[COMMAND_HOLD_GUARDING] = {
-		.name = "hold-guarding",
-		.op_class = OP_CLASS_DELEGATION,
-		.since = COMMAND_VERSION_GUARDS,
-		.traits = OP_REPLIES_VALUE,
-		.fields = F_ONCE | F_INO | F_TARGET | F_SIZE | F_OFFSET |
-			F_LENGTH,
 	},
 	[COMMAND_ADMIT_REMOVALS] = {
 		.name = "admit-removals",
@@ -668,7 +614,47 @@ static const struct op_row rows[] = {
 		.fields = F_TARGET | F_DATA,
 	},
 };
+
+#define F_REACH (F_SIZE | F_LENGTH) /* struct command_reach */
+
+static const struct hold_form hold_forms[] = {
+	{70, "hold", COMMAND_VERSION_HOLDS, 0, 0},
+	{74, "hold-leased", COMMAND_VERSION_LEASED, HOLD_LEASED, 0},
+	{78, "hold-reserving", COMMAND_VERSION_RESERVE,
+		HOLD_UP_TO(HOLD_RESERVING), 0},
+	{166, "hold-lapsing", COMMAND_VERSION_LAPSES,
+		HOLD_UP_TO(HOLD_LAPSING), 0},
+	{200, "hold-tree", COMMAND_VERSION_TREES,
+		HOLD_UP_TO(HOLD_TREE), F_REACH},
+	{202, "hold-walk", COMMAND_VERSION_WALKS,
+		HOLD_UP_TO(HOLD_WALK), F_REACH},
+	{218, "hold-whole", COMMAND_VERSION_CLAIMS,
+		HOLD_UP_TO(HOLD_WHOLE), F_REACH},
+	{218, "hold-whole", COMMAND_VERSION_TIMES,
+		HOLD_UP_TO(HOLD_TIMED), F_REACH},
+	{219, "hold-guarding", COMMAND_VERSION_GUARDS,
+		HOLD_UP_TO(HOLD_GUARDING), F_REACH},
+	{0},
+};
 /* clang-format on */
+
+const struct hold_form *op_hold_form(const struct command *command)
+{
+	if (command->op != COMMAND_HOLD)
+		return NULL;
+	for (const struct hold_form *form = hold_forms; form->name; form++)
+		if (form->traits == command->hold_traits)
+			return form;
+	return NULL;
+}
+
+const struct hold_form *op_stored_hold_form(uint8_t number, uint8_t version)
+{
+	for (const struct hold_form *form = hold_forms; form->name; form++)
+		if (form->number == number && form->version == version)
+			return form;
+	return NULL;
+}
 
 const struct op_row *op_row(enum command_op op)
 {

@@ -101,4 +101,22 @@ uint8_t op_since(enum command_op op);
 /* True if an image of this op may have this format version. */
 bool op_has_version(enum command_op op, uint8_t version);
 
+/* One of the forms in which the log stores a HOLD. An image has no field for
+ * the traits: its op number and its format version together stand for them. */
+struct hold_form {
+	uint32_t number; /* the op number in the image */
+	const char *name;
+	uint8_t version; /* the format version of the image */
+	uint32_t traits; /* enum hold_trait */
+	uint32_t fields; /* F_..., in addition to those in the row of HOLD */
+};
+
+/* Returns the form in which the command is stored. Returns NULL if the command
+ * is not a HOLD, or if no form has its traits. */
+const struct hold_form *op_hold_form(const struct command *command);
+
+/* Returns the form of an image with this op number and format version, or NULL
+ * if that image is not a HOLD. */
+const struct hold_form *op_stored_hold_form(uint8_t number, uint8_t version);
+
 #endif

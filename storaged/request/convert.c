@@ -42,7 +42,6 @@ SAME(LOCK_RECLAIM);
 SAME(HOLD);
 SAME(HOLD_NUMBERS);
 SAME(BATCH);
-SAME(HOLD_LEASED);
 SAME(LEASE);
 SAME(LEASE_RETURN);
 SAME(HOLD_FILE);
@@ -116,6 +115,8 @@ static enum command_op op_of(const DistributedFs__FileRequest *request)
 		return COMMAND_WRITE_SET;
 	if (changes_xattr(request) && acl_trait(view(request->name)))
 		return COMMAND_SET_ACL;
+	if (request->op == DISTRIBUTED_FS__FILE_OP__OP_HOLD_LEASED)
+		return COMMAND_HOLD;
 	return (enum command_op)request->op;
 }
 
@@ -251,7 +252,8 @@ take_session_fields(const DistributedFs__FileRequest *request,
 		command->data = view(request->data);
 		return RFS_ERR_OK;
 	case COMMAND_HOLD:
-	case COMMAND_HOLD_LEASED:
+		if (request->op == DISTRIBUTED_FS__FILE_OP__OP_HOLD_LEASED)
+			command->hold_traits = HOLD_LEASED;
 		command->target = request->target_ino;
 		command_set_cookie(command, request->cookie);
 		return RFS_ERR_OK;

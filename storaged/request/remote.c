@@ -586,8 +586,7 @@ static enum rfs_err check_growth(const struct request *request, struct kv *kv)
 
 	if (command->op == COMMAND_RESERVE && !may_reserve(request, kv))
 		return RFS_ERR_STALE;
-	if (command->op == COMMAND_HOLD_LEASED ||
-	    command_holds_with_terms(command->op)) {
+	if (command->op == COMMAND_HOLD) {
 		err = query_getattr(kv, command->ino, &dir);
 		if (err == RFS_ERR_OK)
 			err = hold_dirs_permit(kv, &request->who, &dir);
@@ -638,8 +637,8 @@ static enum rfs_err check_batch(const struct request *request, struct kv *kv)
 					   &batch);
 }
 
-/* Of the commands of holds, only HOLD_TREE has a user. These checks take its
- * place. */
+/* Of the commands of holds, only a HOLD with HOLD_TREE has a user. These checks
+ * take the user's place. */
 static enum rfs_err check_hold(struct request *request, struct kv *kv)
 {
 	enum rfs_err err = access_owns_session(kv, request->client->label,

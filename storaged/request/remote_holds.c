@@ -211,7 +211,7 @@ static enum rfs_err pay(struct remote_holds *holds, size_t section,
 
 static bool takes_ahead(const struct command *command)
 {
-	return command_holds_tree(command->op) &&
+	return (command->hold_traits & HOLD_TREE) &&
 	       command_reach(command).levels > 0;
 }
 

@@ -231,8 +231,8 @@ static void reply_result(struct request *request,
 	reply.dirs = dir_list;
 	reply.n_dirs = result->dir_count;
 	reply.keeps_files = result->op == COMMAND_OPEN_KEEPER;
-	reply.holds_trees = command_holds_tree(result->op);
-	reply.long_batches = command_holds_walk(result->op);
+	reply.holds_trees = (result->hold_traits & HOLD_TREE) != 0;
+	reply.long_batches = (result->hold_traits & HOLD_WALK) != 0;
 	if (result->op == COMMAND_BATCH) {
 		reply.value = result->err ? result->value : lacks_room(deps);
 		reply.prefers_stores = log_budget_is_scarce(budget_of(request));
@@ -258,8 +258,8 @@ static void reply_result(struct request *request,
 	/* A name that is too long is refused before it is logged. */
 	if (result->op == COMMAND_RENAME && result->err == RFS_ERR_NAMETOOLONG)
 		reply.reason = "the directory would be too many levels deep";
-	if (command_holds_with_terms(result->op) && result->err == RFS_ERR_OK &&
-	    result->value == 0)
+	if ((result->hold_traits & HOLD_RESERVING) &&
+	    result->err == RFS_ERR_OK && result->value == 0)
 		add_terms(request, result->attr.ino, &reply);
 	end_change(request);
 	request_reply(request, &reply);
@@ -516,9 +516,7 @@ static void submit(struct request *request)
 	command->yields = command->op == COMMAND_LEASE;
 	command->keeps_times =
 		cluster_version(deps->cluster) >= COMMAND_VERSION_TIMES &&
-		(command->op == COMMAND_HOLD_WHOLE ||
-		 (command->op == COMMAND_WRITE_RANGES &&
-		  command->set_mask != 0));
+		command->op == COMMAND_WRITE_RANGES && command->set_mask != 0;
 	if (!dating_before(deps->dating, command, on_dated, request))
 		submit_command_after(deps->submit, command,
 				     spend_budget(request), on_submitted,
@@ -786,18 +784,19 @@ static void name_deposits(struct request *request)
 
 /* --- the start of a change --- */
 
-/* False: the cluster's version has no such command. */
+/* Fits the traits of a HOLD to the cluster's version. Returns false if the
+ * command still needs a newer version. */
 static bool fit_version(const struct request *request)
 {
 	const uint32_t version = cluster_version(deps_of(request)->cluster);
 	struct command *command = request->command;
 
-	if (command->op == COMMAND_HOLD_GUARDING &&
-	    version < COMMAND_VERSION_GUARDS)
-		command->op = COMMAND_HOLD_WHOLE;
-	if (command->op == COMMAND_HOLD_WHOLE &&
-	    version < COMMAND_VERSION_CLAIMS)
-		command->op = COMMAND_HOLD_WALK;
+	if (version < COMMAND_VERSION_CLAIMS)
+		command->hold_traits &= HOLD_UP_TO(HOLD_WALK);
+	else if (version < COMMAND_VERSION_GUARDS)
+		command->hold_traits &= HOLD_UP_TO(HOLD_WHOLE);
+	else if (command->hold_traits & HOLD_WHOLE)
+		command->hold_traits |= HOLD_TIMED;
 	return command_version(command) <= version;
 }
 
@@ -922,7 +921,7 @@ static bool drops_privileges(const struct request *request)
 	       (request->who.uid != 0 || request->message->uid != 0);
 }
 
-/* The newest form of HOLD_LEASED that the client knows. */
+/* Gives a leased HOLD all further traits that the client can handle. */
 static void choose_hold(const struct request *request)
 {
 	const DistributedFs__FileRequest *asked = request->message;
@@ -935,15 +934,16 @@ static void choose_hold(const struct request *request)
 
 	if (!asked->reserves)
 		return;
-	command->op = COMMAND_HOLD_RESERVING;
+	command->hold_traits = HOLD_UP_TO(HOLD_RESERVING);
 	if (!asked->lapses)
 		return;
-	command->op = COMMAND_HOLD_LAPSING;
+	command->hold_traits = HOLD_UP_TO(HOLD_LAPSING);
 	if (reach.names_max == 0)
 		return;
-	command->op = asked->stops ? COMMAND_HOLD_WHOLE : COMMAND_HOLD_WALK;
+	command->hold_traits =
+		HOLD_UP_TO(asked->stops ? HOLD_WHOLE : HOLD_WALK);
 	if (asked->stops && asked->guards)
-		command->op = COMMAND_HOLD_GUARDING;
+		command->hold_traits = HOLD_UP_TO(HOLD_GUARDING);
 	command->user = request->who;
 	command_set_reach(command, reach);
 }
@@ -1004,7 +1004,7 @@ static enum rfs_err make_command(struct request *request)
 		/* A remote client is one owner, whichever user it names. */
 		if (command->op == COMMAND_UNDO_POINT)
 			command->target = request->client->who.uid;
-		if (command->op == COMMAND_HOLD_LEASED)
+		if (command->hold_traits & HOLD_LEASED)
 			choose_hold(request);
 		if (err == RFS_ERR_OK && is_of_hold(command))
 			return may_hold(request);

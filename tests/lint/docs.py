@@ -107,10 +107,12 @@ def check_formats():
     page = "docs/internals/FORMATS.md"
     header = read("storaged/core/*command.h")
     numbers = dict(find(r"^\t(COMMAND_\w+) = (\d+),", header))
-    names = find(r'\[(COMMAND_\w+)\] = \{\s*\.name = "([a-z-]+)"',
-                 read("storaged/core/op_table.c"))
+    rows = read("storaged/core/op_table.c")
+    ops = [(numbers[op], name)
+           for op, name in find(r'\[(COMMAND_\w+)\] = \{\s*\.name = "([a-z-]+)"', rows)]
+    hold_forms = find(r'^\t\{(\d+), "([a-z-]+)"', rows)
     yield from differences(page, find(r"(?:^\||,) (\d+ [a-z-]+)(?=,| \|)", table(page, "| op |")),
-                           [f"{numbers[op]} {name}" for op, name in names])
+                           [f"{number} {name}" for number, name in ops + hold_forms])
     newest = int(find(r"^#define COMMAND_VERSION\s+(\d+)", header)[0])
     yield from differences(page + ": command versions",
                            find(r"^\| (\d+) \|", table(page, "| version | commands")),

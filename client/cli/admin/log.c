@@ -169,7 +169,7 @@ static void print_json(struct log_reader *reader,
 		json_int(json, "error_ns", reader->error_ns);
 	json_text(json, "kind", entry->kind);
 	if (strcmp(entry->kind, "command") == 0)
-		json_text(json, "op", command_name(command->op));
+		json_text(json, "op", command_name(command));
 	if (session != 0)
 		json_uint(json, "session", session);
 	if (who[0] != '\0')

@@ -50,7 +50,7 @@ static void say_name(struct words *words, struct bytes name)
 /* 'create "a" in 1' */
 static void say_place(struct words *words, const struct command *command)
 {
-	say(words, "%s ", command_name(command->op));
+	say(words, "%s ", command_name(command));
 	say_name(words, command->name);
 	say(words, " in %" PRIu64, command->ino);
 }
@@ -123,7 +123,7 @@ static void say_session(struct words *words, const struct command *command)
 {
 	char lease[24];
 
-	say(words, "%s ", command_name(command->op));
+	say(words, "%s ", command_name(command));
 	say_name(words, command->name);
 	say(words, " on node %u, lease %s", command->node,
 	    units_format_duration(command->lease_ns, lease, sizeof(lease)));
@@ -170,7 +170,7 @@ static void say_steering(struct words *words, const struct command *command)
 
 static void say_op(struct words *words, const struct command *command)
 {
-	say(words, "%s", command_name(command->op));
+	say(words, "%s", command_name(command));
 }
 
 static void say_dating(struct words *words, const struct command *command)
@@ -193,7 +193,7 @@ static void say_secret(struct words *words, const struct command *command)
 
 static void say_expiry(struct words *words, const struct command *command)
 {
-	say(words, "%s", command_name(command->op));
+	say(words, "%s", command_name(command));
 	if (command->target != 0)
 		say(words, " %" PRIu64, command->target);
 }
@@ -220,7 +220,7 @@ static void say_xattr(struct words *words, const struct command *command)
 {
 	say(words, "%s ",
 	    command->flags & COMMAND_ACL_REMOVE ? "remove-acl"
-						: command_name(command->op));
+						: command_name(command));
 	say_name(words, command->name);
 	say(words, " of %" PRIu64, command->ino);
 	if (command->op != COMMAND_REMOVEXATTR &&
@@ -230,7 +230,7 @@ static void say_xattr(struct words *words, const struct command *command)
 
 static void say_inode(struct words *words, const struct command *command)
 {
-	say(words, "%s %" PRIu64, command_name(command->op), command->ino);
+	say(words, "%s %" PRIu64, command_name(command), command->ino);
 }
 
 static void say_hold(struct words *words, const struct command *command)
@@ -261,14 +261,14 @@ static void say_batch(struct words *words, const struct command *command)
 
 static void say_recall(struct words *words, const struct command *command)
 {
-	say(words, "%s", command_name(command->op));
+	say(words, "%s", command_name(command));
 	if (command->target != 0)
 		say(words, " of inode %" PRIu64, command->target);
 }
 
 static void say_lease(struct words *words, const struct command *command)
 {
-	say(words, "%s, %zu ranges of %s%s", command_name(command->op),
+	say(words, "%s, %zu ranges of %s%s", command_name(command),
 	    command->data.bytes / COMMAND_RUN_BYTES,
 	    command->flags & COMMAND_HOLD_FILES ? "delegated files" : "inodes",
 	    command->flags & COMMAND_HOLD_END ? "; it ends" : "");
@@ -295,7 +295,7 @@ static void say_break(struct words *words, const struct command *command)
 static void say_unnamed(struct words *words, const struct command *command)
 {
 	say(words, "%s for %" PRIu64 ", mode %04o, owner %u:%u",
-	    command_name(command->op), command->ino, command->mode & 07777u,
+	    command_name(command), command->ino, command->mode & 07777u,
 	    command->uid, command->gid);
 }
 
@@ -304,26 +304,26 @@ static void say_copy(struct words *words, const struct command *command)
 	say(words,
 	    "%s %" PRIu64 " bytes at %" PRIu64 " of %" PRIu64 " to %" PRIu64
 	    " at %" PRIu64,
-	    command_name(command->op), command->length,
+	    command_name(command), command->length,
 	    command_source_offset(command), command->target, command->ino,
 	    command->offset);
 }
 
 static void say_snapshot(struct words *words, const struct command *command)
 {
-	say(words, "%s ", command_name(command->op));
+	say(words, "%s ", command_name(command));
 	say_name(words, command->name);
 }
 
 static void say_undo_point(struct words *words, const struct command *command)
 {
-	say(words, "%s for %.10g s", command_name(command->op),
+	say(words, "%s for %.10g s", command_name(command),
 	    (double)command->lease_ns / 1e9);
 }
 
 static void say_window(struct words *words, const struct command *command)
 {
-	say(words, "%s %.10g s, step %.10g s", command_name(command->op),
+	say(words, "%s %.10g s, step %.10g s", command_name(command),
 	    (double)command_window(command).window_ns / 1e9,
 	    (double)command_window(command).step_ns / 1e9);
 }
@@ -331,13 +331,13 @@ static void say_window(struct words *words, const struct command *command)
 static void say_compact(struct words *words, const struct command *command)
 {
 	say(words, "%s map %" PRIu64 ": %" PRIu64 " bytes from %" PRIu64,
-	    command_name(command->op), command->target,
+	    command_name(command), command->target,
 	    command_content_bytes(command), command->offset);
 }
 
 static void say_accessed(struct words *words, const struct command *command)
 {
-	say(words, "%s: %zu inodes", command_name(command->op),
+	say(words, "%s: %zu inodes", command_name(command),
 	    command->data.bytes / command_accessed_bytes(command->data));
 }
 
@@ -350,12 +350,12 @@ static void say_clone(struct words *words, const struct command *command)
 	reader_init(&r, command->data.data, command->data.bytes);
 	while (clone_list_next(&r, &item))
 		count++;
-	say(words, "%s: %zu names", command_name(command->op), count);
+	say(words, "%s: %zu names", command_name(command), count);
 }
 
 static void say_keep_alive(struct words *words, const struct command *command)
 {
-	say(words, "%s: %zu sessions", command_name(command->op),
+	say(words, "%s: %zu sessions", command_name(command),
 	    command->data.bytes / COMMAND_KEEPALIVE_BYTES);
 }
 
@@ -366,13 +366,13 @@ static void say_fallocate(struct words *words, const struct command *command)
 	    : command->flags & COMMAND_ZERO	? "zero"
 	    : command->flags & COMMAND_COLLAPSE ? "collapse"
 	    : command->flags & COMMAND_INSERT	? "insert"
-						: command_name(command->op),
+						: command_name(command),
 	    command->ino, command->length, command->offset);
 }
 
 static void say_invitation(struct words *words, const struct command *command)
 {
-	say(words, "%s ", command_name(command->op));
+	say(words, "%s ", command_name(command));
 	if (command->name.bytes > 0) {
 		say(words, "client ");
 		say_name(words, command->name);
@@ -490,14 +490,7 @@ static say_fn *const phrases[] = {
 	[COMMAND_LOCK_RESET] = say_inode,
 	[COMMAND_LOCK_RECLAIM] = say_inode,
 	[COMMAND_HOLD] = say_hold,
-	[COMMAND_HOLD_LEASED] = say_hold,
-	[COMMAND_HOLD_RESERVING] = say_hold,
-	[COMMAND_HOLD_LAPSING] = say_hold,
-	[COMMAND_HOLD_WALK] = say_hold,
-	[COMMAND_HOLD_WHOLE] = say_hold,
-	[COMMAND_HOLD_GUARDING] = say_hold,
 	[COMMAND_ADMIT_REMOVALS] = say_recall,
-	[COMMAND_HOLD_TREE] = say_hold,
 	[COMMAND_RESERVE] = say_reserve,
 	[COMMAND_HOLD_NUMBERS] = say_hold_numbers,
 	[COMMAND_BATCH] = say_batch,

@@ -413,13 +413,6 @@ static void touch_all_of(struct conflicts *limbo, struct kv *kv)
 	case COMMAND_COMPACT:
 	case COMMAND_RELOCATE:
 		return; /* the data moves, but does not change */
-	case COMMAND_HOLD_GUARDING:
-	case COMMAND_HOLD_WHOLE:
-	case COMMAND_HOLD_WALK:
-	case COMMAND_HOLD_TREE:
-	case COMMAND_HOLD_LAPSING:
-	case COMMAND_HOLD_RESERVING:
-	case COMMAND_HOLD_LEASED:
 	case COMMAND_HOLD:
 		/* The holder can then change files without an entry. */
 		limbo->everything = true;

@@ -197,14 +197,7 @@ static bool is_indifferent(enum command_op op)
 	case COMMAND_LOCK_RESET:
 	case COMMAND_ACCESSED: /* the read itself was admitted */
 	case COMMAND_HOLD:     /* checked in hold_dirs.c */
-	case COMMAND_HOLD_LEASED:
 	case COMMAND_HOLD_UNUSED:
-	case COMMAND_HOLD_RESERVING:
-	case COMMAND_HOLD_LAPSING:
-	case COMMAND_HOLD_WALK:
-	case COMMAND_HOLD_WHOLE:
-	case COMMAND_HOLD_GUARDING:
-	case COMMAND_HOLD_TREE:
 	case COMMAND_RESERVE:
 	case COMMAND_HOLD_NUMBERS:
 	case COMMAND_BATCH:

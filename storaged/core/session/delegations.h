@@ -11,10 +11,9 @@
  *	any  -> none      BATCH with HOLD_END, the end of the session, or
  *	                  silence for DELEGATIONS_SILENCE_NS after a recall
  *
- * In the last two cases, a hold from HOLD_LAPSING or a later form does not end
- * but lapses, so that its holder can still send its changes (lapsed.h). A
- * lapsed hold from HOLD_GUARDING also makes changes of other sessions wait
- * (guards.h).
+ * In the last two cases, a hold with the trait HOLD_LAPSING does not end but
+ * lapses, so that its holder can still send its changes (lapsed.h). A lapsed
+ * hold with HOLD_GUARDING also makes changes of other sessions wait (guards.h).
  *
  * A leased hold (HOLD_LEASED) has a guaranteed minimum duration,
  * delegations_lease_ns(). So a holder that is cut off can stop using it in
@@ -42,7 +41,7 @@
 #define DELEGATIONS_LEASED 1u
 
 /* A directory with more names is not delegated, because its holder must know
- * all of them. HOLD_TREE can ask for a higher limit. */
+ * all of them. A command with HOLD_TREE can ask for a higher limit. */
 #define DELEGATIONS_DIR_MAX 16384u
 
 /* A hold that has carried this many changes has saved far more time than its

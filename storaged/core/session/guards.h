@@ -1,7 +1,7 @@
 /* Makes changes of other sessions wait for a lapsed delegation (rules H20 to
  * H22, MOUNT.md), and records who waits.
  *
- * A delegation from HOLD_GUARDING lapses like any other, so readers go on. It
+ * A delegation with HOLD_GUARDING lapses like any other, so readers go on. It
  * then guards its inodes as long as its guardian exists. The guardian is the
  * session that took the delegation, or that has sent the last late batch.
  * Another session's command that would make the late batches fail gets HELD.

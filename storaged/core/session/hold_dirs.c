@@ -18,8 +18,13 @@
 #include "storaged/core/tree/namespace.h"
 
 #define RUNS_MAX     (DELEGATIONS_NAMES_MAX + 1)
-#define OLD_RUNS_MAX 128u   /* the limit for the ops before HOLD_TREE */
+#define OLD_RUNS_MAX 128u   /* the limit without HOLD_TREE */
 #define LOOKS_MAX    16384u /* the most names that one walk reads */
+
+static bool has_trait(const struct apply *a, enum hold_trait trait)
+{
+	return a->command->hold_traits & trait;
+}
 
 /* --- one directory --- */
 
@@ -64,7 +69,7 @@ static void gather_names(struct apply *a, uint64_t dir, uint64_t cookie,
 			 struct takings *takings)
 {
 	const size_t runs_max =
-		command_holds_tree(a->command->op) ? RUNS_MAX : OLD_RUNS_MAX;
+		has_trait(a, HOLD_TREE) ? RUNS_MAX : OLD_RUNS_MAX;
 	struct dirent_place place;
 
 	takings->runs[0] = (struct hold_run){dir, dir};
@@ -91,8 +96,8 @@ static int compare_runs(const void *a, const void *b)
 
 /* Like gather_names(), but also sorts and merges the runs. The order of names
  * scatters adjacent inode numbers, and each run costs a search in every hold.
- * Ops before HOLD_WALK keep the order of names, because it decides what they
- * recall. */
+ * A command without HOLD_WALK keeps the order of names, because that order
+ * decides what the command recalls. */
 static void gather(struct apply *a, uint64_t dir, uint64_t cookie,
 		   struct takings *takings)
 {
@@ -100,7 +105,7 @@ static void gather(struct apply *a, uint64_t dir, uint64_t cookie,
 	size_t last = 0;
 
 	gather_names(a, dir, cookie, takings);
-	if (!command_holds_walk(a->command->op))
+	if (!has_trait(a, HOLD_WALK))
 		return;
 	qsort(runs, takings->count, sizeof(*runs), compare_runs);
 	for (size_t i = 1; i < takings->count; i++)
@@ -128,7 +133,7 @@ static bool is_taken(struct apply *a, const struct takings *takings)
 static void add_to_hold(struct apply *a, uint64_t hold, const struct inode *dir,
 			const struct takings *takings)
 {
-	if (command_holds_whole(a->command->op))
+	if (has_trait(a, HOLD_WHOLE))
 		hold_paths_add(a, hold, dir);
 	for (size_t i = 0; i < takings->count; i++)
 		(void)hold_records_add(a, hold, takings->runs[i]);
@@ -241,7 +246,7 @@ static void take_ahead(struct walk *walk, const struct inode *dir)
 			(void)leases_hold_up(a, takings.runs, takings.count);
 		return;
 	}
-	if (command_holds_walk(a->command->op))
+	if (has_trait(a, HOLD_WALK))
 		leases_let_pass(a, takings.runs, takings.count);
 	if (!is_taken(a, &takings) &&
 	    !leases_claim(a, takings.runs, takings.count, NULL))
@@ -300,7 +305,7 @@ static void free_parent(struct walk *walk, const struct inode *top)
 
 	if (walk->only_recalls)
 		(void)leases_hold_up(walk->a, &parent, 1);
-	else if (command_holds_walk(walk->a->command->op))
+	else if (has_trait(walk->a, HOLD_WALK))
 		leases_let_pass(walk->a, &parent, 1);
 }
 
@@ -353,13 +358,13 @@ static enum rfs_err check_taker(struct apply *a, const struct inode *dir)
 	const struct command *command = a->command;
 	uint64_t done;
 
-	/* Only a holder that uses HOLD_RESERVING or a later op can handle
-	 * quotas and default ACLs. */
-	if (!command_holds_with_terms(command->op) &&
+	/* Only a holder with HOLD_RESERVING can handle quotas and default
+	 * ACLs. */
+	if (!has_trait(a, HOLD_RESERVING) &&
 	    (a->meta.quota_count > 0 || dir->xattr_bytes > 0 ||
 	     dir->size_bytes > DELEGATIONS_DIR_MAX))
 		return RFS_ERR_NOTSUP;
-	if (command->user.uid != 0 && !command_holds_tree(command->op))
+	if (command->user.uid != 0 && !has_trait(a, HOLD_TREE))
 		return RFS_ERR_NOTSUP;
 	if (hold_dirs_permit(a->kv, &command->user, dir) != RFS_ERR_OK)
 		return RFS_ERR_ACCESS;
@@ -368,13 +373,14 @@ static enum rfs_err check_taker(struct apply *a, const struct inode *dir)
 			       : RFS_ERR_OK;
 }
 
-/* Checks for other holds and leases. HOLD_TREE waits for leases like a change,
- * so nobody gets a new lease on these inodes meanwhile (K16). */
+/* Checks for other holds and leases. With HOLD_TREE the command waits for
+ * leases like a change, so nobody gets a new lease on these inodes meanwhile
+ * (K16). */
 static enum rfs_err make_way(struct apply *a, const struct takings *takings)
 {
 	const bool is_locked = is_taken(a, takings);
 
-	if (command_holds_tree(a->command->op)) {
+	if (has_trait(a, HOLD_TREE)) {
 		if (!is_locked &&
 		    leases_hold_up(a, takings->runs, takings->count))
 			return apply_wait(a, MACHINE_WAIT_LEASE);
@@ -389,18 +395,14 @@ static enum rfs_err make_way(struct apply *a, const struct takings *takings)
 
 static uint64_t begin_hold(struct apply *a)
 {
-	const enum command_op op = a->command->op;
 	const struct hold hold = {
 		.number = a->index,
 		.session = a->command->session,
-		.leased = op != COMMAND_HOLD,
-		.lapses = op == COMMAND_HOLD_LAPSING || command_holds_tree(op),
-		.is_whole = command_holds_whole(op),
-		.guards = op == COMMAND_HOLD_GUARDING,
-		.began_file_ns =
-			op == COMMAND_HOLD_GUARDING || a->command->keeps_times
-				? a->file_ns
-				: 0,
+		.leased = has_trait(a, HOLD_LEASED),
+		.lapses = has_trait(a, HOLD_LAPSING),
+		.is_whole = has_trait(a, HOLD_WHOLE),
+		.guards = has_trait(a, HOLD_GUARDING),
+		.began_file_ns = has_trait(a, HOLD_TIMED) ? a->file_ns : 0,
 	};
 
 	a->meta.hold_count++;
@@ -413,7 +415,7 @@ enum rfs_err hold_dirs_take(struct apply *a)
 	const struct command *command = a->command;
 	struct takings takings;
 	struct inode dir;
-	enum rfs_err err = command_holds_with_terms(command->op)
+	enum rfs_err err = has_trait(a, HOLD_RESERVING)
 				   ? reservations_admit_hold(a)
 				   : RFS_ERR_OK;
 
@@ -427,15 +429,14 @@ enum rfs_err hold_dirs_take(struct apply *a)
 	err = a->kv->failed;
 	if (!err && a->meta.hold_count)
 		err = make_way(a, &takings);
-	if (a->result->wait && command_holds_walk(command->op) &&
-	    takings.cookie == 0)
+	if (a->result->wait && has_trait(a, HOLD_WALK) && takings.cookie == 0)
 		take_around(a, command->target, &dir, true);
 	if (err)
 		return err;
 	const uint64_t hold = command->target ? command->target : begin_hold(a);
 
 	add_to_hold(a, hold, &dir, &takings);
-	if (command_holds_tree(command->op) && takings.cookie == 0)
+	if (has_trait(a, HOLD_TREE) && takings.cookie == 0)
 		take_around(a, hold, &dir, false);
 	a->effects->changed_all = true;
 	a->result->value = takings.cookie;

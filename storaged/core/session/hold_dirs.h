@@ -1,32 +1,31 @@
 /* How directories become part of a hold (delegations.h).
  *
- * HOLD and its later forms take one directory with its files. HOLD_TREE also
+ * A HOLD takes one directory with its files. With the trait HOLD_TREE it also
  * takes directories "ahead", which a program that walks the tree will probably
  * visit next (H15): first those below the directory, then those below its
  * parent, and so on upwards. It skips each directory that it cannot take at
  * once. The answer does not list the directories that were taken, so the holder
  * asks with a read when it reaches one (hold_dirs_has()).
  *
- * A HOLD_WALK that must wait for a lease also recalls the leases of the
- * directories ahead. One return of the lease then frees them all for the next
- * attempt.
+ * With HOLD_WALK, a command that must wait for a lease also recalls the leases
+ * of the directories ahead. One return of the lease then frees them all for the
+ * next attempt.
  */
 #ifndef RAFTFS_STORAGED_CORE_SESSION_HOLD_DIRS_H
 #define RAFTFS_STORAGED_CORE_SESSION_HOLD_DIRS_H
 
 #include "storaged/core/apply.h"
 
-/* Limits of the directories that one HOLD_TREE takes ahead. */
+/* Limits of the directories that one HOLD takes ahead. */
 #define HOLD_DIRS_AHEAD_NAMES 2048u
 #define HOLD_DIRS_AHEAD_DEPTH 64u
 
-/* COMMAND_HOLD, _LEASED, _RESERVING, _LAPSING, _TREE and _WALK: see command.h.
- */
+/* Applies COMMAND_HOLD; see command.h. */
 enum rfs_err hold_dirs_take(struct apply *a);
 
 /* Returns true if the hold includes this directory and all its files, as after
- * a HOLD_TREE of the directory. Always returns false for a directory with more
- * than DELEGATIONS_NAMES_MAX names. */
+ * a HOLD of the directory. Always returns false for a directory with more than
+ * DELEGATIONS_NAMES_MAX names. */
 RFS_MUST_USE bool hold_dirs_has(struct kv *kv, uint64_t hold,
 				const struct inode *dir);
 

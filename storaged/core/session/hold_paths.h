@@ -3,11 +3,11 @@
  *
  * Moving a directory moves everything below it. So another session's move of
  * any ancestor counts like the move of a held directory. A rename cannot afford
- * to search its subtree, so each delegation from HOLD_WHOLE or later records
- * its ancestors. They are rows at HOLD_PATH_BASE, for up to RENAME_LEVELS_MAX
+ * to search its subtree, so each delegation with HOLD_WHOLE records its
+ * ancestors. They are rows at HOLD_PATH_BASE, for up to RENAME_LEVELS_MAX
  * levels.
  *
- * Such a move waits only for a delegation from HOLD_GUARDING. It never waits
+ * Such a move waits only for a delegation with HOLD_GUARDING. It never waits
  * inside a batch, because two holders could wait for each other. A move that
  * does not wait recalls the delegation, so a holder that still answers sends
  * its changes as usual.

@@ -24,8 +24,8 @@ struct hold {
 	/* A leased hold that lapses when it is broken, instead of ending
 	 * (lapsed.h). */
 	bool lapses;
-	/* From HOLD_WHOLE or later: after a lapse, any change by another
-	 * session refuses all late batches. Implies `lapses`. */
+	/* From HOLD_WHOLE: after a lapse, any change by another session
+	 * refuses all late batches. Implies `lapses`. */
 	bool is_whole;
 	/* From HOLD_GUARDING: after a lapse, changes by other sessions wait.
 	 * Implies is_whole. */

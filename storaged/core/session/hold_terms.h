@@ -1,7 +1,8 @@
 /* The terms of a held inode: its quota and extended attributes. The holder
  * needs them to change the inode exactly as the cluster will. They are sent in
- * the answer to the last HOLD_RESERVING of a directory, or to a GETATTR that
- * names the hold. Only the holder can change them. The encoding:
+ * the answer to the last HOLD of a directory, if that command has
+ * HOLD_RESERVING, or to a GETATTR that names the hold. Only the holder can
+ * change them. The encoding:
  *
  *	u64 number of its quota, or 0; u8 1 if any user has a quota;
  *	u32 traits; u32 xattr bytes; then for each extended attribute

@@ -7,7 +7,7 @@
  * session does, any session with the holder's label may send the remaining
  * parts in late batches (batch.h).
  *
- * A delegation from an op before HOLD_WHOLE records changes for each inode, and
+ * A delegation without the trait HOLD_WHOLE records changes for each inode, and
  * refuses only the parts that change such an inode. Logs of earlier releases
  * need that rule.
  *

@@ -41,8 +41,8 @@
 #define RESERVATIONS_ANY_BYTES	((UINT64_C(1) << RESERVATIONS_BYTES_BITS) - 1)
 #define RESERVATIONS_ANY_FILES	(UINT64_MAX >> RESERVATIONS_BYTES_BITS)
 
-/* The result's value of a HOLD_RESERVING that is refused with NOTSUP. These
- * numbers must not change. */
+/* The result's value when a HOLD with HOLD_RESERVING is refused with NOTSUP.
+ * These numbers must not change. */
 enum reservations_obstacle {
 	RESERVATIONS_OTHER = 0,
 	RESERVATIONS_TOO_MANY_NAMES = 1,
@@ -50,7 +50,7 @@ enum reservations_obstacle {
 	RESERVATIONS_FOREIGN_FILE = 3, /* a file counts for another quota */
 };
 
-/* Returns OK if HOLD_RESERVING, or a later form, may take its directory.
+/* Returns OK if a HOLD with HOLD_RESERVING may take its directory.
  * Otherwise returns NOTSUP, with the obstacle as the result's value. */
 RFS_MUST_USE enum rfs_err reservations_admit_hold(struct apply *a);
 

@@ -46,9 +46,13 @@ static void the_traits_of_a_row_fit_its_class_and_its_command(void **state)
 	for (unsigned int i = 0; i < ops->n_values; i++) {
 		const int op = ops->values[i].value;
 		const unsigned int traits = file_op_traits(op);
+		const int command =
+			op == DISTRIBUTED_FS__FILE_OP__OP_HOLD_LEASED
+				? COMMAND_HOLD
+				: op;
 
 		if (file_op_class(op) == FILE_OP_CHANGE)
-			assert_non_null(op_row(op));
+			assert_non_null(op_row(command));
 		else
 			assert_int_equal(traits & of_changes, 0);
 		if (traits & FILE_OP_READS_INODE)
@@ -59,7 +63,8 @@ static void the_traits_of_a_row_fit_its_class_and_its_command(void **state)
 		    (traits & FILE_OP_CHANGES_INODE))
 			assert_true(traits & FILE_OP_REMOTE_WRITES);
 		if (traits & FILE_OP_ON_DELEGATION)
-			assert_int_equal(op_class(op), OP_CLASS_DELEGATION);
+			assert_int_equal(op_class(command),
+					 OP_CLASS_DELEGATION);
 	}
 }
 

@@ -396,7 +396,7 @@ static void draw_hold(struct mixed *m, struct command *c)
 {
 	c->ino = pick(m, INODE_TYPE_DIR);
 	c->length = 4;
-	if (command_holds_tree(c->op))
+	if (c->hold_traits & HOLD_TREE)
 		command_set_reach(c, (struct command_reach){2, 0, INODE_ROOT});
 	if (c->op == COMMAND_HOLD_RECALL)
 		c->target = one_in(m, 2) ? c->ino : 0;
@@ -618,7 +618,7 @@ static void draw_clone(struct mixed *m, struct command *c)
 static void draw_batch(struct mixed *m, struct command *c);
 
 static const struct choice {
-	enum command_op op;
+	uint8_t op; /* the op number in the log */
 	uint32_t weight;
 	void (*draw)(struct mixed *m, struct command *c); /* NULL: see step */
 } choices[] = {
@@ -687,13 +687,13 @@ static const struct choice {
 	{COMMAND_LOCK_RESET, 4, draw_locks},
 	{COMMAND_LOCK_RECLAIM, 6, draw_reclaim},
 	{COMMAND_HOLD, 3, draw_hold},
-	{COMMAND_HOLD_LEASED, 3, draw_hold},
-	{COMMAND_HOLD_RESERVING, 3, draw_hold},
-	{COMMAND_HOLD_LAPSING, 3, draw_hold},
-	{COMMAND_HOLD_TREE, 3, draw_hold},
-	{COMMAND_HOLD_WALK, 3, draw_hold},
-	{COMMAND_HOLD_WHOLE, 3, draw_hold},
-	{COMMAND_HOLD_GUARDING, 3, draw_hold},
+	{74, 3, draw_hold},  /* hold-leased */
+	{78, 3, draw_hold},  /* hold-reserving */
+	{166, 3, draw_hold}, /* hold-lapsing */
+	{200, 3, draw_hold}, /* hold-tree */
+	{202, 3, draw_hold}, /* hold-walk */
+	{218, 3, draw_hold}, /* hold-whole */
+	{219, 3, draw_hold}, /* hold-guarding */
 	{COMMAND_ADMIT_REMOVALS, 1, draw_hold},
 	{COMMAND_RESERVE, 12, draw_reserve},
 	{COMMAND_HOLD_NUMBERS, 6, draw_hold},
@@ -710,6 +710,19 @@ static const struct choice {
 	{COMMAND_OBJECT, 14, draw_order},
 	{COMMAND_REHASH, 1, draw_rehash},
 };
+
+struct command mixed_command(uint8_t number)
+{
+	for (uint8_t version = 1; version <= COMMAND_VERSION; version++) {
+		const struct hold_form *form =
+			op_stored_hold_form(number, version);
+
+		if (form != NULL)
+			return (struct command){.op = COMMAND_HOLD,
+						.hold_traits = form->traits};
+	}
+	return (struct command){.op = number};
+}
 
 static const struct choice *choose(struct mixed *m)
 {
@@ -737,8 +750,9 @@ static void encode(const struct command *c, struct mixed_image *image)
 static void draw(struct mixed *m, const struct choice *choice,
 		 struct mixed_image *image)
 {
-	struct command c = {.op = choice->op, .name = pick_name(m)};
+	struct command c = mixed_command(choice->op);
 
+	c.name = pick_name(m);
 	c.mode = ONE_OF(m, 0777, 0777, 06777, 0640);
 	c.uid = (uint32_t)below(m, 3);
 	choice->draw(m, &c);
@@ -821,13 +835,12 @@ static bool draw_compact(struct mixed *m, struct mixed_image *image)
 static void learn(struct mixed *m, const struct command *c)
 {
 	const struct machine_result *result = &m->fs->result;
+	const struct hold_form *form = op_hold_form(c);
 	struct mixed_client *client = m->client;
 
 	if (command_opens_session(c->op))
 		*client = (struct mixed_client){.session = result->value};
-	if ((c->op == COMMAND_HOLD || c->op == COMMAND_HOLD_LEASED ||
-	     command_holds_with_terms(c->op)) &&
-	    !c->target)
+	if (c->op == COMMAND_HOLD && !c->target)
 		client->hold = result->raft_index;
 	if (c->op == COMMAND_HOLD_NUMBERS || c->op == COMMAND_HOLD_UNUSED)
 		client->next_ino = result->value;
@@ -839,7 +852,7 @@ static void learn(struct mixed *m, const struct command *c)
 		m->counts->parts += result->value;
 	if (c->op == COMMAND_COMPACT || c->op == COMMAND_RELOCATE)
 		m->counts->compacted_bytes += result->value;
-	m->counts->done[c->op]++;
+	m->counts->done[form ? form->number : c->op]++;
 }
 
 static void propose(struct mixed *m, const struct mixed_image *image)
@@ -872,9 +885,9 @@ static void open_session(struct mixed *m)
 /* Of every directory that can be held, with numbers. */
 static void take_hold(struct mixed *m)
 {
-	const enum command_op op =
-		ONE_OF(m, COMMAND_HOLD, COMMAND_HOLD_LEASED,
-		       COMMAND_HOLD_RESERVING, COMMAND_HOLD_LAPSING);
+	const uint32_t traits =
+		ONE_OF(m, 0, HOLD_LEASED, HOLD_UP_TO(HOLD_RESERVING),
+		       HOLD_UP_TO(HOLD_LAPSING));
 	struct inode dir = {.ino = 0};
 	struct command c;
 
@@ -889,8 +902,10 @@ static void take_hold(struct mixed *m)
 	m->fs->session = m->client->session;
 	m->client->hold = 0;
 	while (mixed_next_inode(m, &dir)) {
-		c = (struct command){
-			.op = op, .ino = dir.ino, .target = m->client->hold};
+		c = (struct command){.op = COMMAND_HOLD,
+				     .hold_traits = traits,
+				     .ino = dir.ino,
+				     .target = m->client->hold};
 		if (inode_is(&dir, INODE_TYPE_DIR) && !testfs_apply(m->fs, &c))
 			learn(m, &c);
 	}

@@ -15,7 +15,7 @@
 
 /* How often things happened, over all seeds. */
 struct mixed_counts {
-	uint64_t done[MIXED_OPS]; /* successful commands, by op */
+	uint64_t done[MIXED_OPS]; /* successes, by op number in the log */
 	uint64_t remap_waits;
 	uint64_t room_waits;
 	uint64_t parts; /* parts of batches */
@@ -70,5 +70,9 @@ bool mixed_next_inode(struct mixed *m, struct inode *inode);
 
 /* Returns the inode's number in some moment. That moment may have ended. */
 uint64_t mixed_past(struct mixed *m, uint64_t ino);
+
+/* Returns a command with only the op and the traits that this op number in the
+ * log stands for. */
+struct command mixed_command(uint8_t number);
 
 #endif

@@ -74,8 +74,6 @@ static const enum command_op all_ops[] = {
 	COMMAND_HOLD_FILE,
 	COMMAND_EXPIRE_CLAIMING,
 	COMMAND_LOCK_RECLAIM,
-	COMMAND_HOLD_WHOLE,
-	COMMAND_HOLD_GUARDING,
 	COMMAND_ADMIT_REMOVALS,
 };
 #define OPS (sizeof(all_ops) / sizeof(all_ops[0]))
@@ -210,8 +208,6 @@ static void make_sound(enum command_op op, struct command *command)
 		command->data = testfs_text("locks");
 		break;
 	case COMMAND_HOLD:
-	case COMMAND_HOLD_WHOLE:
-	case COMMAND_HOLD_GUARDING:
 		command->ino = 5;
 		command->target = 65;
 		command->offset = 4096;
@@ -490,9 +486,7 @@ static uint8_t released_version(enum command_op op)
 		return 26;
 	case COMMAND_EXPIRE_CLAIMING:
 	case COMMAND_LOCK_RECLAIM:
-	case COMMAND_HOLD_WHOLE:
 		return 27;
-	case COMMAND_HOLD_GUARDING:
 	case COMMAND_ADMIT_REMOVALS:
 		return 30;
 	case COMMAND_EXPIRE_KEEPING:
@@ -914,14 +908,19 @@ static void mutated_images_never_harm_and_have_one_meaning(void **state)
 	assert_true(sound > 10000);
 }
 
+static const char *name_of(int op)
+{
+	return command_name(&(struct command){.op = (enum command_op)op});
+}
+
 static void every_op_has_a_name(void **state)
 {
 	(void)state;
 	for (size_t i = 0; i < OPS; i++)
-		assert_string_not_equal(command_name(all_ops[i]), "unknown");
-	assert_string_equal(command_name((enum command_op)7), "unknown");
-	assert_string_equal(command_name((enum command_op)51), "unknown");
-	assert_string_equal(command_name((enum command_op) - 1), "unknown");
+		assert_string_not_equal(name_of((int)all_ops[i]), "unknown");
+	assert_string_equal(name_of(7), "unknown");
+	assert_string_equal(name_of(51), "unknown");
+	assert_string_equal(name_of(-1), "unknown");
 }
 
 static void the_runs_of_a_lease_are_checked(void **state)

@@ -305,7 +305,8 @@ static void no_sequence_stops_a_node_or_leaks(void **state)
 	if (one || count < SEEDS)
 		return;
 	for (uint32_t op = 0; op < MIXED_OPS; op++) {
-		const char *name = command_name((enum command_op)op);
+		const struct command command = mixed_command((uint8_t)op);
+		const char *name = command_name(&command);
 
 		if (strcmp(name, "unknown") != 0 && counts.done[op] == 0)
 			fail_msg("%s never succeeded: see mixed.c", name);

@@ -1009,11 +1009,10 @@ static void others_get_their_turn_after_a_recall(void **state)
 	recall_export();
 	remote_holds_recalled(limits);
 	assert_int_equal(send_batch(COMMAND_HOLD_END), RFS_ERR_OK);
-	assert_int_equal(allows_after(0, COMMAND_HOLD_LEASED), RFS_ERR_HELD);
-	assert_int_equal(
-		allows_after(REMOTE_HOLDS_PAUSE_NS, COMMAND_HOLD_LEASED),
-		RFS_ERR_HELD);
-	assert_int_equal(allows_after(1, COMMAND_HOLD_LEASED), RFS_ERR_OK);
+	assert_int_equal(allows_after(0, COMMAND_HOLD), RFS_ERR_HELD);
+	assert_int_equal(allows_after(REMOTE_HOLDS_PAUSE_NS, COMMAND_HOLD),
+			 RFS_ERR_HELD);
+	assert_int_equal(allows_after(1, COMMAND_HOLD), RFS_ERR_OK);
 	remote_holds_free(limits);
 }
 
@@ -1036,7 +1035,7 @@ static void only_a_few_prompt_returns_need_no_pause(void **state)
 		recall_export();
 		remote_holds_recalled(limits);
 		assert_int_equal(send_batch(COMMAND_HOLD_END), RFS_ERR_OK);
-		assert_int_equal(allows_after(0, COMMAND_HOLD_LEASED),
+		assert_int_equal(allows_after(0, COMMAND_HOLD),
 				 turn < REMOTE_HOLDS_WAIVERS ? RFS_ERR_OK
 							     : RFS_ERR_HELD);
 	}

@@ -167,8 +167,9 @@ static enum rfs_err set_acl(struct trio *trio, uint32_t node)
 	return trio_ask(trio, node, &request);
 }
 
-/* The command that a mount gets for its request of a delegation at node 2. */
-static enum command_op hold_op(struct trio *trio)
+/* Asks node 2 for a delegation, as a mount does, and returns the traits of the
+ * logged command. `guards` is false for a mount that knows no guards. */
+static uint32_t hold_traits(struct trio *trio, bool guards)
 {
 	DistributedFs__FileRequest request = DISTRIBUTED_FS__FILE_REQUEST__INIT;
 	struct command command;
@@ -176,7 +177,7 @@ static enum command_op hold_op(struct trio *trio)
 	request.op = DISTRIBUTED_FS__FILE_OP__OP_HOLD_LEASED;
 	request.ino = INODE_ROOT;
 	request.reserves = request.lapses = request.stops = true;
-	request.guards = true;
+	request.guards = guards;
 	request.hold_names_max = 100;
 	assert_int_equal(trio_ask(trio, 2, &request), RFS_ERR_OK);
 	const uint64_t index = trio->reply->raft_index;
@@ -184,7 +185,8 @@ static enum command_op hold_op(struct trio *trio)
 	assert_int_equal(command_decode(trio->log[index].data,
 					trio->log[index].bytes, &command),
 			 RFS_ERR_OK);
-	return command.op;
+	assert_true(trio->reply->holds_trees && trio->reply->long_batches);
+	return command.hold_traits;
 }
 
 static bool has_risen(struct trio *trio)
@@ -199,7 +201,7 @@ static void a_new_cluster_has_all_features_while_a_node_is_away(void **state)
 
 	assert_int_equal(set_acl(trio, 2), RFS_ERR_OK);
 	assert_int_equal(trio->reply->attr->mode & 0777, 0750);
-	assert_int_equal(hold_op(trio), COMMAND_HOLD_WHOLE);
+	assert_int_equal(hold_traits(trio, true), HOLD_UP_TO(HOLD_WHOLE));
 }
 
 static void an_absent_member_holds_the_version_back(void **state)
@@ -209,7 +211,7 @@ static void an_absent_member_holds_the_version_back(void **state)
 	struct trio *trio = *state;
 
 	assert_int_equal(set_acl(trio, 2), RFS_ERR_OK);
-	assert_int_equal(hold_op(trio), COMMAND_HOLD_WALK);
+	assert_int_equal(hold_traits(trio, true), HOLD_UP_TO(HOLD_WALK));
 	version_report(&trio->nodes[0].s.version, &status);
 	assert_int_equal(status.cluster_version, 26);
 	assert_string_equal(status.version_awaits, "n3 (not connected)");
@@ -225,7 +227,16 @@ static void a_node_that_lags_uses_the_clusters_version(void **state)
 	trio_stop(trio, 3);
 	trio->nodes[1].attached =
 		true; /* entries come with its next question */
-	assert_int_equal(hold_op(trio), COMMAND_HOLD_GUARDING);
+	assert_int_equal(hold_traits(trio, true), HOLD_UP_TO(HOLD_GUARDING));
+}
+
+static void a_hold_without_guards_records_its_start(void **state)
+{
+	struct trio *trio = *state;
+
+	trio_start(trio, 3);
+	trio_until(trio, has_risen);
+	assert_int_equal(hold_traits(trio, false), HOLD_UP_TO(HOLD_TIMED));
 }
 
 /* Writes two ranges or one, and returns the slices of the entry. A node's first
@@ -304,6 +315,9 @@ int main(void)
 		cmocka_unit_test_setup_teardown(
 			a_node_that_lags_uses_the_clusters_version,
 			trio_setup_old, end),
+		cmocka_unit_test_setup_teardown(
+			a_hold_without_guards_records_its_start, trio_setup_old,
+			end),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

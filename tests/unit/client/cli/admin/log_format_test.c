@@ -161,11 +161,11 @@ static void every_command_has_a_description(void **state)
 	for (unsigned int op = 0; op <= UINT8_MAX; op++) {
 		const struct command command = {.op = (enum command_op)op};
 		const bool is_known =
-			strcmp(command_name(command.op), "unknown") != 0;
+			strcmp(command_name(&command), "unknown") != 0;
 
 		if (is_known != (log_format_command(&command, text)[0] != '\0'))
 			fail_msg("op %u, %s: \"%s\"", op,
-				 command_name(command.op), text);
+				 command_name(&command), text);
 		known += is_known;
 	}
 	assert_true(known > 50);

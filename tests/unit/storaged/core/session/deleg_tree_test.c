@@ -98,8 +98,10 @@ static bool load_name(void *ctx, const struct query_name *found)
 
 static void take(struct mounted *m, uint64_t dir)
 {
-	struct command command = {
-		.op = COMMAND_HOLD_RESERVING, .ino = dir, .target = m->hold};
+	struct command command = {.op = COMMAND_HOLD,
+				  .hold_traits = HOLD_UP_TO(HOLD_RESERVING),
+				  .ino = dir,
+				  .target = m->hold};
 
 	enum rfs_err err = testfs_apply(m->fs, &command);
 

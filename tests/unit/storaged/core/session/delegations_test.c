@@ -309,7 +309,8 @@ static struct client join_and_lease(struct testfs *fs, int64_t session_ns)
 {
 	struct command open = {.op = COMMAND_OPEN_SESSION,
 			       .lease_ns = session_ns};
-	const struct command take = {.op = COMMAND_HOLD_LEASED,
+	const struct command take = {.op = COMMAND_HOLD,
+				     .hold_traits = HOLD_UP_TO(HOLD_LEASED),
 				     .ino = INODE_ROOT};
 	struct client client = {.fs = fs};
 
@@ -873,9 +874,10 @@ static void next_session(struct client *client)
 	client->seq = 0;
 }
 
-static void hold_with(struct client *client, enum command_op op, uint64_t dir)
+static void hold_with(struct client *client, uint32_t traits, uint64_t dir)
 {
-	const struct command take = {.op = op, .ino = dir};
+	const struct command take = {
+		.op = COMMAND_HOLD, .hold_traits = traits, .ino = dir};
 
 	assert_int_equal(ask(client, take), RFS_ERR_OK);
 	client->hold = client->fs->result.raft_index;
@@ -885,7 +887,7 @@ static void hold_with(struct client *client, enum command_op op, uint64_t dir)
 
 static void hold_lapsing(struct client *client)
 {
-	hold_with(client, COMMAND_HOLD_LAPSING, INODE_ROOT);
+	hold_with(client, HOLD_UP_TO(HOLD_LAPSING), INODE_ROOT);
 }
 
 static struct command chown_of(uint64_t ino)
@@ -1051,7 +1053,7 @@ struct lapse {
 };
 
 /* The holder has not sent its mkdir of /d/late. */
-static void hold_as(struct testfs *fs, struct lapse *l, enum command_op op)
+static void hold_as(struct testfs *fs, struct lapse *l, uint32_t traits)
 {
 	l->holder = join(fs);
 	l->other = join(fs);
@@ -1059,14 +1061,14 @@ static void hold_as(struct testfs *fs, struct lapse *l, enum command_op op)
 	l->file = make(fs, COMMAND_CREATE, l->dir, "f");
 	l->outside = make(fs, COMMAND_MKDIR, INODE_ROOT, "e");
 	l->outside_file = make(fs, COMMAND_CREATE, l->outside, "g");
-	hold_with(&l->holder, op, l->dir);
+	hold_with(&l->holder, traits, l->dir);
 	add(&l->holder, named(COMMAND_MKDIR, l->dir, "late"),
 	    l->holder.next_ino++);
 }
 
 static void hold_whole(struct testfs *fs, struct lapse *l)
 {
-	hold_as(fs, l, COMMAND_HOLD_WHOLE);
+	hold_as(fs, l, HOLD_UP_TO(HOLD_WHOLE));
 }
 
 static bool has_name(struct testfs *fs, uint64_t dir, const char *name)
@@ -1167,7 +1169,7 @@ static void a_removed_directory_refuses_an_empty_late_batch(void **state)
 {
 	struct client a = join(*state), b = join(*state);
 
-	hold_with(&a, COMMAND_HOLD_WHOLE,
+	hold_with(&a, HOLD_UP_TO(HOLD_WHOLE),
 		  make(a.fs, COMMAND_MKDIR, INODE_ROOT, "d"));
 	next_session(&a);
 	assert_int_equal(send(&a, COMMAND_HOLD_LATE), RFS_ERR_OK);
@@ -1216,7 +1218,7 @@ static enum rfs_err send_beside_next_holder(struct testfs *fs, bool has_changed)
 						.target = l.file}),
 		RFS_ERR_OK);
 	next_session(&l.holder);
-	hold_with(&l.other, COMMAND_HOLD_WHOLE, l.outside);
+	hold_with(&l.other, HOLD_UP_TO(HOLD_WHOLE), l.outside);
 	add(&l.other, chown_of(has_changed ? l.file : l.outside_file), 0);
 	assert_int_equal(send(&l.holder, COMMAND_HOLD_LATE), RFS_ERR_HELD);
 	assert_true(fs->effects.holds_recalled);
@@ -1242,7 +1244,7 @@ static void a_holder_of_other_inodes_delays_no_late_part(void **state)
 
 	hold_whole(*state, &l);
 	next_session(&l.holder);
-	hold_with(&l.other, COMMAND_HOLD_WHOLE, l.outside);
+	hold_with(&l.other, HOLD_UP_TO(HOLD_WHOLE), l.outside);
 	assert_int_equal(send(&l.holder, COMMAND_HOLD_LATE), RFS_ERR_OK);
 }
 
@@ -1303,7 +1305,7 @@ static void a_lapse_without_parts_or_of_an_old_op_stops_no_write(void **state)
 	begin(&l.holder);
 	assert_int_equal(send(&l.holder, COMMAND_HOLD_LATE), RFS_ERR_OK);
 	assert_int_equal(ask(&l.holder, write_of(l.file)), RFS_ERR_OK);
-	hold_with(&l.other, COMMAND_HOLD_WALK, l.outside);
+	hold_with(&l.other, HOLD_UP_TO(HOLD_WALK), l.outside);
 	add(&l.other, chown_of(l.outside), 0);
 	assert_int_equal(send(&l.other, COMMAND_HOLD_LATE), RFS_ERR_OK);
 	assert_int_equal(ask(&l.other, write_of(l.outside_file)), RFS_ERR_OK);
@@ -1312,7 +1314,7 @@ static void a_lapse_without_parts_or_of_an_old_op_stops_no_write(void **state)
 /* The holder has /top/middle/d, and has not sent its removal of f there. The
  * directory `outside` is /top/e. Returns /top. */
 static uint64_t hold_deep_as(struct testfs *fs, struct lapse *l,
-			     enum command_op op)
+			     uint32_t traits)
 {
 	const uint64_t top = make(fs, COMMAND_MKDIR, INODE_ROOT, "top");
 
@@ -1322,14 +1324,14 @@ static uint64_t hold_deep_as(struct testfs *fs, struct lapse *l,
 		      "d");
 	l->file = make(fs, COMMAND_CREATE, l->dir, "f");
 	l->outside = make(fs, COMMAND_MKDIR, top, "e");
-	hold_with(&l->holder, op, l->dir);
+	hold_with(&l->holder, traits, l->dir);
 	add(&l->holder, named(COMMAND_UNLINK, l->dir, "f"), 0);
 	return top;
 }
 
 static uint64_t hold_deep(struct testfs *fs, struct lapse *l)
 {
-	return hold_deep_as(fs, l, COMMAND_HOLD_WHOLE);
+	return hold_deep_as(fs, l, HOLD_UP_TO(HOLD_WHOLE));
 }
 
 static void rename_in(struct client *client, uint64_t dir, const char *name)
@@ -1394,7 +1396,7 @@ static void an_unsent_move_of_an_ancestor_comes_first(void **state)
 {
 	struct lapse l;
 
-	hold_with(&l.other, COMMAND_HOLD_WHOLE, hold_deep(*state, &l));
+	hold_with(&l.other, HOLD_UP_TO(HOLD_WHOLE), hold_deep(*state, &l));
 	assert_int_equal(hold(&l.other, INODE_ROOT), RFS_ERR_OK);
 	next_session(&l.holder);
 	add(&l.other, rename_of(INODE_ROOT, "top", INODE_ROOT, "safe"), 0);
@@ -1413,7 +1415,7 @@ static void other_work_in_ancestors_refuses_no_late_part(void **state)
 	rename_in(&l.other, top, "e");
 	rename_in(&l.other, INODE_ROOT, "safe"); /* onto itself */
 	assert_int_equal(ask(&l.other, chown_of(top)), RFS_ERR_OK);
-	hold_with(&l.other, COMMAND_HOLD_WHOLE, l.outside);
+	hold_with(&l.other, HOLD_UP_TO(HOLD_WHOLE), l.outside);
 	assert_int_equal(send(&l.holder, COMMAND_HOLD_LATE), RFS_ERR_OK);
 	assert_false(has_name(*state, l.dir, "f"));
 }
@@ -1434,7 +1436,7 @@ static void read_past_silence(struct testfs *fs)
 
 static void guard(struct testfs *fs, struct lapse *l)
 {
-	hold_as(fs, l, COMMAND_HOLD_GUARDING);
+	hold_as(fs, l, HOLD_UP_TO(HOLD_GUARDING));
 	read_past_silence(fs);
 }
 
@@ -1488,7 +1490,7 @@ static void the_change_that_breaks_a_delegation_waits_too(void **state)
 {
 	struct lapse l;
 
-	hold_as(*state, &l, COMMAND_HOLD_GUARDING);
+	hold_as(*state, &l, HOLD_UP_TO(HOLD_GUARDING));
 	assert_waits(&l.other, chown_of(l.dir), &l.holder);
 	l.other.fs->ts_ns += DELEGATIONS_SILENCE_NS + 1;
 	assert_waits(&l.other, chown_of(l.dir), &l.holder);
@@ -1578,12 +1580,12 @@ static struct lapsed_times times_at(const struct client *holder, int64_t now_ns)
 }
 
 /* Relative to the start of the hold, if it is now `age_ns` old. */
-static int64_t earliest_part_ns(enum command_op op, int64_t age_ns)
+static int64_t earliest_part_ns(uint32_t traits, int64_t age_ns)
 {
 	struct testfs *fs = testfs_new();
 	struct lapse l;
 
-	hold_as(fs, &l, op);
+	hold_as(fs, &l, traits);
 	const int64_t began_ns = fs->ts_ns;
 	const struct lapsed_times held = times_at(&l.holder, began_ns + age_ns);
 
@@ -1601,13 +1603,13 @@ static void the_start_of_a_hold_bounds_the_times_of_its_parts(void **state)
 	const int64_t margin_ns = LAPSED_TIME_MARGIN_NS;
 
 	(void)state;
-	assert_in_range(-earliest_part_ns(COMMAND_HOLD_GUARDING, HOUR_NS),
+	assert_in_range(-earliest_part_ns(HOLD_UP_TO(HOLD_GUARDING), HOUR_NS),
 			margin_ns, margin_ns + NS_PER_SEC);
 	/* File time was stepped back. */
-	assert_int_equal(earliest_part_ns(COMMAND_HOLD_GUARDING, -HOUR_NS),
+	assert_int_equal(earliest_part_ns(HOLD_UP_TO(HOLD_GUARDING), -HOUR_NS),
 			 -HOUR_NS - margin_ns);
 	/* The record of an older command has no start. */
-	assert_int_equal(earliest_part_ns(COMMAND_HOLD_WHOLE, HOUR_NS),
+	assert_int_equal(earliest_part_ns(HOLD_UP_TO(HOLD_WHOLE), HOUR_NS),
 			 HOUR_NS - 600 * NS_PER_SEC);
 }
 
@@ -1616,9 +1618,9 @@ static void a_hold_that_does_not_guard_can_record_its_start(void **state)
 	struct testfs *fs = *state;
 	struct client client = join(fs);
 	const struct command take = {
-		.op = COMMAND_HOLD_WHOLE,
-		.ino = make(fs, COMMAND_MKDIR, INODE_ROOT, "d"),
-		.keeps_times = true};
+		.op = COMMAND_HOLD,
+		.hold_traits = HOLD_UP_TO(HOLD_TIMED),
+		.ino = make(fs, COMMAND_MKDIR, INODE_ROOT, "d")};
 
 	assert_int_equal(ask(&client, take), RFS_ERR_OK);
 	client.hold = fs->index;
@@ -1643,7 +1645,7 @@ static void of_two_lapsed_holders_the_one_that_guards_comes_first(void **state)
 
 	guard(*state, &l);
 	next_session(&l.holder);
-	hold_with(&l.other, COMMAND_HOLD_GUARDING, l.dir);
+	hold_with(&l.other, HOLD_UP_TO(HOLD_GUARDING), l.dir);
 	add(&l.other, chown_of(l.dir), 0);
 	read_past_silence(*state);
 	assert_int_equal(send(&l.holder, COMMAND_HOLD_LATE), RFS_ERR_HELD);
@@ -1654,7 +1656,8 @@ static void of_two_lapsed_holders_the_one_that_guards_comes_first(void **state)
 static void a_move_above_waits_before_and_after_the_lapse(void **state)
 {
 	struct lapse l;
-	const uint64_t top = hold_deep_as(*state, &l, COMMAND_HOLD_GUARDING);
+	const uint64_t top =
+		hold_deep_as(*state, &l, HOLD_UP_TO(HOLD_GUARDING));
 	struct command exchange = rename_of(top, "e", top, "middle");
 
 	exchange.flags = COMMAND_EXCHANGE;
@@ -1669,8 +1672,8 @@ static void a_move_above_waits_before_and_after_the_lapse(void **state)
 
 static void move_above_in_batch(struct testfs *fs, struct lapse *l)
 {
-	hold_with(&l->other, COMMAND_HOLD_GUARDING,
-		  hold_deep_as(fs, l, COMMAND_HOLD_GUARDING));
+	hold_with(&l->other, HOLD_UP_TO(HOLD_GUARDING),
+		  hold_deep_as(fs, l, HOLD_UP_TO(HOLD_GUARDING)));
 	assert_int_equal(hold(&l->other, INODE_ROOT), RFS_ERR_OK);
 	add(&l->other, rename_of(INODE_ROOT, "top", INODE_ROOT, "safe"), 0);
 	read_past_silence(fs);
@@ -1714,7 +1717,7 @@ static void many_lapses_push_out_no_guard(void **state)
 
 	guard(*state, &l);
 	for (uint32_t i = 0; i <= LAPSED_MAX; i++) {
-		hold_with(&l.other, COMMAND_HOLD_GUARDING, l.outside);
+		hold_with(&l.other, HOLD_UP_TO(HOLD_GUARDING), l.outside);
 		assert_int_equal(send(&l.other, COMMAND_HOLD_LATE), RFS_ERR_OK);
 	}
 	deliver(&l.holder);
@@ -1846,7 +1849,8 @@ static uint64_t make_in(struct testfs *fs, enum command_op op, uint64_t dir,
 static enum rfs_err hold_tree(struct client *client, uint64_t dir,
 			      uint32_t levels, uint64_t root)
 {
-	struct command command = {.op = COMMAND_HOLD_TREE,
+	struct command command = {.op = COMMAND_HOLD,
+				  .hold_traits = HOLD_UP_TO(HOLD_TREE),
 				  .user = {.uid = 1000},
 				  .ino = dir,
 				  .target = client->hold};
@@ -2000,7 +2004,9 @@ static void a_walk_that_waits_recalls_the_leases_ahead(void **state)
 	struct testfs *fs = *state;
 	struct client one = join(fs), other = join(fs);
 	const uint64_t top = make_in(fs, COMMAND_MKDIR, INODE_ROOT, "top");
-	struct command walk = {.op = COMMAND_HOLD_WALK, .ino = top};
+	struct command walk = {.op = COMMAND_HOLD,
+			       .hold_traits = HOLD_UP_TO(HOLD_WALK),
+			       .ino = top};
 	uint8_t run[COMMAND_RUN_BYTES];
 	struct command lease = {.op = COMMAND_LEASE,
 				.yields = true,

@@ -72,11 +72,13 @@ static void count(struct scene *s)
 
 static enum rfs_err take(struct scene *s, uint64_t dir)
 {
-	const enum command_op op = s->batch_flags & COMMAND_HOLD_LATE
-					   ? COMMAND_HOLD_LAPSING
-					   : COMMAND_HOLD_RESERVING;
+	const uint32_t traits = s->batch_flags & COMMAND_HOLD_LATE
+					? HOLD_UP_TO(HOLD_LAPSING)
+					: HOLD_UP_TO(HOLD_RESERVING);
 	const enum rfs_err err =
-		holder(s, (struct command){.op = op, .ino = dir});
+		holder(s, (struct command){.op = COMMAND_HOLD,
+					   .hold_traits = traits,
+					   .ino = dir});
 
 	if (err != RFS_ERR_OK)
 		return err;
@@ -406,7 +408,9 @@ static void lapse(struct scene *s, uint32_t flags, uint64_t dir,
 	assert_int_equal(take(s, dir), RFS_ERR_OK);
 	for (; *more != 0; more++)
 		assert_int_equal(
-			holder(s, (struct command){.op = COMMAND_HOLD_LAPSING,
+			holder(s, (struct command){.op = COMMAND_HOLD,
+						   .hold_traits = HOLD_UP_TO(
+							   HOLD_LAPSING),
 						   .ino = *more,
 						   .target = s->hold}),
 			RFS_ERR_OK);
