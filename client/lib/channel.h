@@ -5,93 +5,18 @@
  * overdue calls. The other threads sleep. When its own answer arrives, the
  * pumping thread passes that role on. So a single caller needs no thread
  * switch, and many callers share one socket.
+ *
+ * channel.c shows the path of a request. channel_state.h has struct channel.
  */
 #ifndef RAFTFS_CLIENT_LIB_CHANNEL_H
 #define RAFTFS_CLIENT_LIB_CHANNEL_H
 
-#include <pthread.h>
-#include <stdbool.h>
-#include <stdint.h>
-
-#include "client/lib/core/belonging.h"
-#include "client/lib/core/failover.h"
-#include "client/lib/core/inflight.h"
-#include "client/lib/dial.h"
-#include "client/lib/endpoints.h"
-#include "client/lib/link.h"
-#include "client/lib/wire.h"
-#include "common/err.h"
-
-#define CHANNEL_REASON_MAX CALL_REASON_MAX
+#include "client/lib/channel_state.h"
 
 /* The time limit, and the deadline, of a call that waits for ever. */
 #define CHANNEL_NO_LIMIT INT64_MAX
 /* How often such a wait asks gives_up() whether it should end. */
 #define CHANNEL_ASK_NS INT64_C(250000000)
-
-struct channel {
-	pthread_mutex_t lock; /* guards all fields below */
-	struct inflight inflight;
-	struct belonging belonging;
-	/* Why a node belongs to another cluster or history. It no longer
-	 * changes once the client has lost its cluster. */
-	char foreign_reason[CHANNEL_REASON_MAX];
-	/* Called under the lock when the cluster is lost. It must call
-	 * channel_stop(). May be NULL. */
-	void (*on_cluster_lost)(void *ctx, const char *reason);
-	void *cluster_lost_ctx;
-	struct endpoints endpoints;
-	struct failover failover; /* only used if endpoints.guest is set */
-	/* id of the other node that a guest is using */
-	uint32_t host_id;
-	struct balance balance;	  /* only used by a remote client or a guest */
-	/* A thread dials nodes for `failover` or `balance`, without the
-	 * lock. */
-	bool is_searching;
-	struct link link;
-	int wake_fd; /* eventfd that wakes the pumping thread */
-	bool pumping;
-	pthread_cond_t room;
-
-	/* The encoding of inflight.sending. */
-	uint8_t head[WIRE_HEAD_BYTES_MAX];
-	struct iovec parts[2];
-	size_t sent_bytes;
-
-	/* Why the last attempt to connect failed. */
-	char connect_reason[CHANNEL_REASON_MAX];
-	/* A remote client's export, as told at the last connection. */
-	struct dial_export export;
-	bool must_save;		   /* newly learned members must be saved */
-
-	/* The log index in the node's last notice of orphans; 0 if none has
-	 * come since the last one was taken. */
-	_Atomic uint64_t orphans_index;
-	/* The same for the last notice of a roll call. */
-	_Atomic uint64_t roll_call;
-	/* Set at each new connection. keep.c clears it, and asks for notices
-	 * again. */
-	_Atomic bool is_new;
-
-	/* reports_load: this mount reports the load of its programs itself.
-	 * load_until_raw_ns: the node wants these reports until this time; 0 if
-	 * it wants none. */
-	_Atomic bool reports_load;
-	_Atomic int64_t load_until_raw_ns;
-
-	/* Set by channel_buffers(); NULL if the program keeps no changes
-	 * back. */
-	void (*on_node_stops)(void *ctx);
-	void *node_stops_ctx;
-	/* The node has announced on this link that it will stop. */
-	_Atomic bool node_stops;
-	bool flushed;		 /* channel_flushed() was called after that */
-
-	/* The thread that waits for a call without a time limit calls this
-	 * periodically, without the lock. If it returns true, the call ends as
-	 * at a deadline. May be NULL. */
-	bool (*_Atomic gives_up)(const struct call *call);
-};
 
 RFS_MUST_USE enum rfs_err channel_init(struct channel *channel,
 				       const struct endpoints *endpoints);
@@ -115,15 +40,15 @@ RFS_MUST_USE enum rfs_err channel_run(struct channel *channel,
 /* The steps of channel_run(), for core/exchange.h. The caller holds
  * channel->lock; the two functions that wait release it meanwhile.
  * channel_await_room() returns TIMEDOUT if there is no room before the
- * deadline. channel_await_end() does not wait for a call with `persists`, but
- * gives it up. */
+ * deadline. A call with `persists` outlasts its deadline, so
+ * channel_await_end() does not wait for such a call, but gives it up. */
 RFS_MUST_USE enum rfs_err channel_await_room(struct channel *channel,
 					     struct call *call);
 void channel_send(struct channel *channel, const struct call *call);
 void channel_await_end(struct channel *channel, struct call *call);
 
-/* Calls inflight_stop(); the caller holds channel->lock. The calls that a
- * stopped client may not make fail with NOT_OWNER. */
+/* Stops the client, as inflight_stop() describes. The calls that a stopped
+ * client may not make fail with NOT_OWNER. The caller holds channel->lock. */
 void channel_stop(struct channel *channel, const char *reason);
 
 /* The cluster and history of this client, for a request on another connection.
@@ -203,7 +128,8 @@ void channel_prefer(struct channel *channel, size_t endpoint_index);
  * Returns after at most timeout_ns, and sooner if another thread pumps. */
 void channel_turn(struct channel *channel, int64_t timeout_ns);
 
-/* As change_await_stream(). The caller must not hold the lock. */
+/* Declares that a program now waits for the writes of this file, so that the
+ * node no longer holds them back. The caller must not hold the lock. */
 void channel_await_stream(struct channel *channel, uint64_t ino);
 
 #endif

@@ -66,6 +66,12 @@ struct dial {
  * answer refuse the client, or NOMEM. */
 RFS_MUST_USE enum rfs_err dial_nodes(struct dial *dial);
 
+/* Returns the member at dial->index; after a dial, that is the chosen node. */
+static inline const struct config_node *dial_chosen(const struct dial *dial)
+{
+	return &known_members(&dial->known)->nodes[dial->index];
+}
+
 /* dial_ask_well() asks the node on a new link whether it is well.
  * dial_take_well() takes the answer and the node's log index. Neither blocks.
  * Errors: BUSY if there is no answer yet, CLOSED if the node is not well, and

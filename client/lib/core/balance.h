@@ -16,7 +16,7 @@
  * witness, also as a guest, searches for a data node that is well, with growing
  * pauses.
  *
- * The host (client/lib/channel.c) searches. Times are of the raw clock.
+ * The host (client/lib/channel_balance.c) searches. Times are of the raw clock.
  */
 #ifndef RAFTFS_CLIENT_LIB_CORE_BALANCE_H
 #define RAFTFS_CLIENT_LIB_CORE_BALANCE_H
