@@ -1,6 +1,8 @@
 /* A histogram of durations: four buckets to each power of two. */
 #include "common/latency.h"
 
+#include "common/check.h"
+
 static unsigned int bucket_of(uint64_t ns)
 {
 	unsigned int power;
@@ -55,6 +57,7 @@ uint64_t latency_count_below(const struct latency *latency, uint64_t limit_ns)
 
 void latency_subtract(struct latency *latency, const struct latency *earlier)
 {
+	CHECK(latency->window == 0);
 	latency->count -= earlier->count;
 	latency->sum_ns -= earlier->sum_ns;
 	for (unsigned int i = 0; i < LATENCY_BUCKETS; i++)

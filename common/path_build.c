@@ -4,6 +4,8 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "common/check.h"
+
 /* Ends the path at the last slash up to this offset. */
 static void cut(char *path, size_t at)
 {
@@ -14,6 +16,7 @@ static void cut(char *path, size_t at)
 
 void path_build_prepend(char *path, size_t size, const char *names)
 {
+	CHECK(size >= 2);
 	if (names[0] == '\0')
 		return;
 	const size_t head = MIN(1 + strlen(names), size);

@@ -989,6 +989,7 @@ struct links *links_new(struct ev_loop *ev, const struct links_kind *kind,
 {
 	struct links *links = calloc(1, sizeof(*links));
 
+	CHECK(incarnation != 0);
 	if (links == NULL)
 		return NULL;
 	links->ev = ev;

@@ -127,6 +127,7 @@ static bool is_loan_next(const struct outqueue *queue)
 
 struct bytes outqueue_front(const struct outqueue *queue)
 {
+	CHECK(outqueue_bytes(queue) > 0);
 	if (is_loan_next(queue))
 		return queue->loans->rest.data;
 	return (struct bytes){

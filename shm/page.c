@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/check.h"
 #include "common/os/log.h"
 
 #define PAGE_SEALS                                                             \
@@ -57,6 +58,7 @@ enum rfs_err page_create_sized(const char *name, uint32_t magic,
 {
 	int memfd = memfd_create(name, MFD_CLOEXEC | MFD_ALLOW_SEALING);
 
+	CHECK(bytes % PAGE_BYTES == 0);
 	if (memfd < 0) {
 		log_errno("page %s: memfd_create", name);
 		return RFS_ERR_IO;

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "client/lib/session_note.h"
+#include "common/check.h"
 
 enum rfs_err owner_check(const struct owner *owner,
 			 char reason[CALL_REASON_MAX])
@@ -66,6 +67,7 @@ static void on_cluster_lost(void *ctx, const char *reason)
 
 void owner_follow_cluster(struct owner *owner)
 {
+	CHECK(owner->state != NULL);
 	pthread_mutex_lock(&owner->channel->lock);
 	owner->channel->on_cluster_lost = on_cluster_lost;
 	owner->channel->cluster_lost_ctx = owner;

@@ -253,6 +253,7 @@ bool config_share_is_name(const char *text)
 
 void config_share_new_client(struct config_client *client, const char *name)
 {
+	CHECK(strlen(name) < sizeof(client->name));
 	memset(client, 0, sizeof(*client));
 	set_defaults(CONFIG_CLIENT_SECTION, client);
 	strcpy(client->name, name);

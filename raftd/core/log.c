@@ -208,6 +208,7 @@ static void log_slide(struct log *log, uint64_t most)
 	const uint64_t to = log->slid;
 	const uint64_t from = log->first_slot + to;
 
+	CHECK(log->first_slot >= log->count);
 	memcpy(log->entries + to, log->entries + from,
 	       count * sizeof(*log->entries));
 	memcpy(log->received_raw_ns + to, log->received_raw_ns + from,

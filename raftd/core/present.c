@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "common/check.h"
 #include "common/evidence.h"
 #include "common/units.h"
 #include "raftd/core/internal.h"
@@ -390,6 +391,7 @@ int64_t present_start_ns(struct raft *raft)
 
 void present_carry(struct raft *raft)
 {
+	CHECK(raft->timeline.epoch == raft->term);
 	raft->present.known = (struct raft_reckoning){
 		.trust = RAFT_TRUST_SURE,
 		.carried = true,

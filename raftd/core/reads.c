@@ -21,6 +21,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "common/check.h"
 #include "common/oscillator.h"
 #include "common/units.h"
 
@@ -31,6 +32,7 @@ static uint64_t reads_index(const struct raft *raft)
 {
 	const uint64_t index = MAX(raft->commit_index, reads_limbo(raft));
 
+	CHECK(raft->term_first_index > 0);
 	return index > 0 ? index : raft->term_first_index;
 }
 

@@ -7,6 +7,7 @@
  * once an entry after the RELINQUISH is committed. Every successor's log has
  * that entry, so no such log ends with the RELINQUISH.
  */
+#include "common/check.h"
 #include "raftd/core/internal.h"
 
 #define TRANSFER_TIMEOUTS 4
@@ -46,6 +47,7 @@ void transfer_at_once(struct raft *raft)
 {
 	uint32_t peer = fitness_successor(raft);
 
+	CHECK(raft->role == RAFT_LEADER);
 	if (peer == RAFT_NOBODY)
 		return;
 	raft_story(raft, "tells %u to stand  term %llu", peer,

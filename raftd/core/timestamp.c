@@ -26,6 +26,7 @@ struct raft_stamp timestamp_next(const struct timeline *timeline,
 {
 	int64_t ts_ns = timestamp_at(timeline, raw_ns);
 
+	CHECK(timeline->epoch != 0);
 	return (struct raft_stamp){
 		.epoch = timeline->epoch,
 		.ts_ns = ts_ns > last.ts_ns ? ts_ns : last.ts_ns + 1,

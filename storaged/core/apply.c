@@ -40,6 +40,7 @@ enum rfs_err apply_wait(struct apply *a, enum machine_wait wait)
 
 bool apply_may_discard(struct apply *a)
 {
+	CHECK(a->meta.bounded);
 	if (a->discard_count == APPLY_DISCARD_MAX)
 		return false;
 	a->discard_count++;

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "common/check.h"
 #include "common/os/clock.h"
 #include "proto/object_name.h"
 #include "storaged/core/objects/backlog_wait.h"
@@ -261,6 +262,7 @@ static void read_more(struct upload_job *job)
 
 bool upload_job_start(struct upload_job *job)
 {
+	CHECK(job->batch.count > 0);
 	if (job->body.room < job->batch.room)
 		bucket_body_free(&job->body);
 	if (job->body.data == NULL &&

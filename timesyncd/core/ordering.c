@@ -4,6 +4,7 @@
 
 #include <sys/param.h>
 
+#include "common/check.h"
 #include "timesyncd/core/state.h"
 
 /* The clock stays usable for this long after a majority of the nodes last
@@ -94,6 +95,7 @@ static void retire_newest(struct ordering *o, const struct timesync_clock *next,
 	const struct interval near =
 		interval_widen(timesync_clock_at(next, raw_ns), JUMP_NS);
 
+	CHECK(has_bound(next, raw_ns));
 	if (interval_is_empty(interval_intersect(
 		    near, timesync_clock_at(&old, raw_ns)))) {
 		o->jumps++;

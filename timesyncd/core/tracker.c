@@ -5,6 +5,7 @@
 #include <math.h>
 #include <sys/param.h>
 
+#include "common/check.h"
 #include "common/units.h"
 
 /* The tracker stays off if the mean queueing delay is below this. The symmetric
@@ -272,6 +273,7 @@ static struct queues_point newest(const struct corridor_wall *wall)
 
 void tracker_follow(struct tracker *tracker, const struct corridor *corridor)
 {
+	CHECK(corridor->upper.count > 0);
 	queues_add(&tracker->queues, corridor->trip_count,
 		   newest(&corridor->upper), newest(&corridor->lower));
 	if (!is_queued_one_way(tracker, corridor))
@@ -294,6 +296,7 @@ void tracker_follow(struct tracker *tracker, const struct corridor *corridor)
 
 double tracker_drift_ppb(const struct tracker *tracker)
 {
+	CHECK(tracker->on);
 	return mean_of(tracker, TRACKER_DRIFT);
 }
 

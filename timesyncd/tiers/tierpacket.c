@@ -163,6 +163,7 @@ void tierpacket_put_timeline(DistributedFs__TierBody *body,
 	DistributedFs__TierBody longer = *body;
 	struct packet_answer both = *answer;
 
+	CHECK(body->reply.data != scratch + TIMEPACKET_BODY_AT);
 	both.has_utc = true;
 	both.utc = *timeline;
 	tierpacket_put_reply(&longer, &both, scratch);

@@ -4,11 +4,14 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/check.h"
+
 #define OP(name) DISTRIBUTED_FS__FILE_OP__OP_##name
 
 void ownership_ask(const struct ownership *ownership, struct call *call,
 		   uint64_t dir, uint64_t session, const char *host)
 {
+	CHECK(host[0] != '\0');
 	call->request.op = OP(OWN);
 	call->request.ino = dir;
 	call->request.session = session;

@@ -200,6 +200,7 @@ static enum rfs_err put_deposit(struct outbox *outbox, struct outchange change)
 
 bool outbox_take_back(struct deposit *deposit)
 {
+	CHECK(deposit->state == DEPOSIT_SENT);
 	if (deposit->batch == NULL) {
 		free_deposit(deposit);
 		return false;

@@ -2,6 +2,7 @@
 #include "client/mount/core/resend.h"
 
 #include "client/lib/core/lockcall.h"
+#include "common/check.h"
 
 /* Returns true for a temporary error, which is not caused by the data
  * itself. */
@@ -39,6 +40,7 @@ enum resend_verdict resend_judge(struct resend_attempt attempt)
  * a lock was lost. Only the disk's error counts as a refusal by the cluster. */
 bool resend_is_refusal(enum rfs_err err, enum rfs_err node_err)
 {
+	CHECK(err != RFS_ERR_OK);
 	if (err == RFS_ERR_IO)
 		return node_err == RFS_ERR_IO;
 	return !is_passing(err) && err != RFS_ERR_HOLD_LOST &&

@@ -102,6 +102,7 @@ struct agenda *agenda_new(uint32_t window_bytes)
 {
 	struct agenda *agenda = calloc(1, sizeof(*agenda));
 
+	CHECK(window_bytes <= COMMAND_CHUNK_MAX_BYTES);
 	if (!agenda)
 		return NULL;
 	agenda->window_bytes = window_bytes;

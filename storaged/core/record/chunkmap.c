@@ -757,6 +757,8 @@ void chunkmap_join(struct apply *a, uint64_t map,
 		   const struct chunkmap_extent *left,
 		   struct chunkmap_extent *right)
 {
+	CHECK(left->end == right->start);
+	CHECK(left->chunk == right->chunk);
 	right->start = left->start;
 	right->chunk_offset = left->chunk_offset;
 	extent_put(a->kv, map, right);

@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "common/check.h"
 #include "common/pastino.h"
 #include "common/undo_point.h"
 #include "common/units.h"
@@ -268,6 +269,7 @@ void history_end(struct apply *a, struct undo_writer *writer, bool idle)
 	const struct meta_history *history = &a->meta.history;
 	uint32_t budget = idle ? HISTORY_REAP_IDLE : HISTORY_REAP_BUSY;
 
+	CHECK(a->kv == &writer->kv);
 	if (a->command->op == COMMAND_THIN_WINDOW)
 		budget = HISTORY_REAP_THIN;
 	a->kv = writer->below;

@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "common/check.h"
+
 #define HEAD_BYTES 32u
 /* Except in era 0, a zero byte and four times follow the name. */
 #define DATE_BYTES 33u
@@ -214,6 +216,7 @@ void moment_erase(struct kv *kv, const struct moment *moment)
 {
 	struct key key;
 
+	CHECK(moment->name[0] == '\0');
 	kv_del(kv, key_of(&key, moment->ts_ns));
 	kv_del(kv, key_number(&key, KEY_TAG, moment->tag));
 }
