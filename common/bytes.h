@@ -19,6 +19,19 @@ struct bytes {
 	size_t bytes;
 };
 
+/* Returns a view of the text, without its NUL. */
+static inline struct bytes bytes_of_text(const char *text)
+{
+	return (struct bytes){(const uint8_t *)text, strlen(text)};
+}
+
+/* Returns true if the view equals the text, without its NUL. */
+static inline bool bytes_is_text(struct bytes view, const char *text)
+{
+	return view.bytes == strlen(text) &&
+	       memcmp(view.data, text, view.bytes) == 0;
+}
+
 struct reader {
 	const uint8_t *at;
 	const uint8_t *end;

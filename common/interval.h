@@ -30,6 +30,18 @@ static inline struct interval interval_intersect(struct interval a,
 	};
 }
 
+/* Returns true if the two intervals have an instant in common. */
+static inline bool interval_meets(struct interval a, struct interval b)
+{
+	return !interval_is_empty(interval_intersect(a, b));
+}
+
+/* Returns the middle, rounded down. */
+static inline int64_t interval_middle_ns(struct interval a)
+{
+	return a.low_ns + (a.high_ns - a.low_ns) / 2;
+}
+
 /* Grow by by_ns on both sides; by_ns >= 0. */
 static inline struct interval interval_widen(struct interval a, int64_t by_ns)
 {

@@ -280,9 +280,6 @@ size_t locktable_settle(struct locktable *table)
 /* --- deadlocks --- */
 
 struct circle {
-	const struct lock *wanted; /* whose owner must not be reached */
-	locktable_find_wait *find;
-	void *ctx;
 	struct lock seen[LOCKTABLE_CIRCLE_MAX];
 	size_t seen_count;
 };
@@ -310,7 +307,7 @@ bool locktable_is_deadlock(const struct locktable *table,
 			   const struct lock *wanted, locktable_find_wait *find,
 			   void *ctx)
 {
-	struct circle circle = {.wanted = wanted, .find = find, .ctx = ctx};
+	struct circle circle = {.seen_count = 0};
 
 	see_blockers(&circle, table, wanted);
 	for (size_t i = 0; i < circle.seen_count; i++) {

@@ -28,7 +28,6 @@
 #include <unistd.h>
 
 #include "common/check.h"
-#include "common/os/log.h"
 #include "proto/address.h"
 #include "proto/arena.h"
 #include "proto/buffer.h"

@@ -3,7 +3,6 @@
 #include "raftd/events.h"
 
 #include "common/os/clock.h"
-#include "common/os/log.h"
 #include "raftd/control.h"
 #include "raftd/loop_state.h"
 #include "raftd/relay.h"

@@ -7,7 +7,6 @@
 #include "common/os/clock.h"
 #include "common/os/log.h"
 #include "common/os/vmclock.h"
-#include "common/units.h"
 #include "shm/clockpage.h"
 #include "shm/conspage.h"
 

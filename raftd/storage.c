@@ -6,7 +6,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/check.h"
 #include "common/os/log.h"
 #include "common/units.h"
 #include "proto/conn.h"

@@ -11,7 +11,6 @@
 #include "common/os/clock.h"
 #include "common/os/log.h"
 #include "common/os/process.h"
-#include "common/units.h"
 #include "proto/control_server.h"
 #include "proto/sockets.h"
 #include "storaged/calls.h"

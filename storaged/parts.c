@@ -357,7 +357,6 @@ static bool make_fetching(struct storaged *s)
 		.chunks = s->chunks,
 		.fetch = s->fetch,
 		.cache = s->cache,
-		.counters = &s->counters,
 	});
 	if (!s->readfile)
 		return false;
@@ -613,7 +612,6 @@ static bool make_notify(struct storaged *s)
 	if (!s->watches)
 		return false;
 	s->mountpages = mountpages_new(&(struct mountpages_deps){
-		.rt = &s->rt,
 		.state = s->state,
 		.unapplied = s->unapplied,
 		.cons_fd = &s->cons_fd,

@@ -1,7 +1,6 @@
 /* One function for each event; it calls the modules that must know. */
 #include "storaged/wiring.h"
 
-#include "common/os/clock.h"
 #include "common/os/log.h"
 #include "common/os/process.h"
 #include "storaged/request/remote_holds.h"

@@ -38,7 +38,8 @@ static const char *const programs[ORDER_CHILDREN] = {
 	"raftfs-storaged",  "raftfs-grpc",  "raftfs-monitor",
 };
 
-int64_t children_running_ns(struct supervisor *supervisor)
+/* Read the clock of the children's time limits (core/running.h). */
+static int64_t children_running_ns(struct supervisor *supervisor)
 {
 	return running_at(&supervisor->running, clock_raw_ns());
 }

@@ -16,9 +16,6 @@ void children_look(struct supervisor *supervisor);
  * is left. */
 void children_stop_next(struct supervisor *supervisor);
 
-/* Read the clock of the children's time limits (core/running.h). */
-int64_t children_running_ns(struct supervisor *supervisor);
-
 /* Take the limits for restarts and stops from the configuration in force. */
 void children_set_policy(struct supervisor *supervisor);
 

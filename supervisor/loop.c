@@ -17,22 +17,17 @@
 
 #include <sodium.h>
 
-#include "common/check.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
-#include "common/os/logfile.h"
 #include "common/config/names.h"
 #include "common/config/ports.h"
 #include "common/os/process.h"
-#include "common/units.h"
 #include "proto/sockets.h"
 #include "supervisor/children.h"
 #include "supervisor/crashes.h"
 #include "supervisor/handouts.h"
 #include "supervisor/hangup.h"
 #include "supervisor/members.h"
-#include "supervisor/pidfile.h"
-#include "supervisor/prepare.h"
 #include "supervisor/probes.h"
 #include "supervisor/reload.h"
 #include "supervisor/streams.h"

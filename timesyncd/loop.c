@@ -16,7 +16,6 @@
 #include "common/os/refusals.h"
 #include "common/os/vmclock.h"
 #include "common/units.h"
-#include "proto/handout.h"
 #include "proto/sockets.h"
 #include "timesyncd/calls.h"
 #include "timesyncd/core/polling.h"

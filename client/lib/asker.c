@@ -10,7 +10,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "client/lib/raftfs.h"
 #include "client/lib/wire.h"
 #include "common/bytes.h"
 

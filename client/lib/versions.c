@@ -43,7 +43,6 @@ static enum rfs_err take(const DistributedFs__DirEntry *entry,
 		.at = from->at[0] != '\0' || from->stamp_ns == 0
 			      ? strdup(from->at)
 			      : format_time(from->at_ns),
-		.at_ns = from->at_ns,
 		.stamp_ns = from->stamp_ns,
 		.ended_after_ns = from->ended_after_ns,
 		.ended_by_ns = from->ended_by_ns,

@@ -21,8 +21,7 @@ struct version {
 	/* The text by which raftfs_snapshot_find() finds the moment. It is
 	 * empty if no moment shows the version yet. */
 	char *at;
-	int64_t at_ns;	  /* the cluster time of that moment */
-	int64_t stamp_ns; /* Its stamp, which orders moments. */
+	int64_t stamp_ns; /* that moment's stamp, which orders moments */
 	/* The version ended between these two cluster times. Both are 0 for a
 	 * current version. */
 	int64_t ended_after_ns, ended_by_ns;

@@ -197,9 +197,6 @@ void lockops_flock(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi,
 void data_init(struct mount *mount);
 /* Implements files.forget_pages. `ctx` is the mount. */
 void data_forget_pages(void *ctx, uint64_t ino);
-/* Makes the kernel drop the pages of all open files, and resets the lease.
- * `ctx` is the mount. */
-void data_forget_open(void *ctx);
 /* These two rebuild the object of an open file or directory from the record
  * that an earlier process has left. */
 void data_resume(struct mount *mount, struct mountstate_open *record);

@@ -6,8 +6,6 @@
 #include <sys/prctl.h>
 #include <unistd.h>
 
-#include "client/lib/core/lockcall.h"
-#include "client/lib/session.h"
 #include "client/mount/base/opens.h"
 #include "client/mount/base/saved_changes.h"
 #include "client/mount/revival.h"

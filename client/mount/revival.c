@@ -5,7 +5,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "client/lib/core/lockcall.h"
 #include "client/mount/base/old_opens.h"
 #include "client/mount/exclusive.h"
 #include "client/mount/file/unsent.h"

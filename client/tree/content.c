@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "client/lib/pipeline.h"
 #include "client/tree/interrupt.h"
@@ -11,11 +12,6 @@
 #define PIECE_BYTES (4u * 1024 * 1024)
 /* Stretches this close are read in one request. */
 #define GAP_BYTES_MAX (UINT64_C(32) * 1024)
-
-static uint64_t lesser(uint64_t a, uint64_t b)
-{
-	return a < b ? a : b;
-}
 
 void content_begin(struct content *content, const struct handle *from,
 		   _Atomic uint64_t *done_bytes)
@@ -74,7 +70,7 @@ static enum rfs_err read_dense(struct content *c)
 	size_t bytes = 0, got = 0;
 
 	if (c->buffer == NULL && !from->is_stream)
-		err = grow_buffer(c, lesser(from->attr.size + 1, PIECE_BYTES));
+		err = grow_buffer(c, MIN(from->attr.size + 1, PIECE_BYTES));
 	while (err == RFS_ERR_OK && !c->has_ended && bytes < PIECE_BYTES) {
 		if (bytes == c->room_bytes)
 			err = grow_buffer(c, PIECE_BYTES);
@@ -103,7 +99,7 @@ static void choose_parts(struct content *c)
 
 		if (next->start >= limit || next->start - end > GAP_BYTES_MAX)
 			break;
-		end = lesser(next->end, limit);
+		end = MIN(next->end, limit);
 		c->parts[c->piece.count++] =
 			(struct raftfs_stretch){next->start, end};
 		next->start = end;
@@ -124,7 +120,7 @@ static enum rfs_err read_sparse(struct content *c)
 		return RFS_ERR_OK;
 	}
 	if (c->buffer == NULL)
-		err = grow_buffer(c, lesser(from->attr.size, PIECE_BYTES));
+		err = grow_buffer(c, MIN(from->attr.size, PIECE_BYTES));
 	if (err != RFS_ERR_OK)
 		return err;
 	choose_parts(c);
@@ -192,8 +188,8 @@ static enum rfs_err write_zeros(const struct handle *to,
 
 	for (uint64_t at = hole.start; at < hole.end && err == RFS_ERR_OK;
 	     at += room) {
-		const struct raftfs_stretch part = {
-			at, lesser(at + room, hole.end)};
+		const struct raftfs_stretch part = {at,
+						    MIN(at + room, hole.end)};
 
 		err = to->ops->write(to,
 				     &(struct handle_data){zeros, &part, 1});
@@ -207,8 +203,7 @@ static enum rfs_err skip_to(struct output *out, uint64_t offset)
 {
 	const struct handle *to = out->to;
 	const struct raftfs_stretch hole = {
-		out->offset,
-		to->is_stream ? offset : lesser(offset, out->size)};
+		out->offset, to->is_stream ? offset : MIN(offset, out->size)};
 	enum rfs_err err = RFS_ERR_NOTSUP;
 
 	out->offset = offset;

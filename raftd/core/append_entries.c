@@ -17,11 +17,6 @@
 
 #include "common/check.h"
 
-static uint64_t min_u64(uint64_t a, uint64_t b)
-{
-	return a < b ? a : b;
-}
-
 static struct raft_snapshot_meta meta_of(const struct raft_entry *entry)
 {
 	return (struct raft_snapshot_meta){entry->index, entry->term,
@@ -150,8 +145,8 @@ static void append_truncate(struct raft *raft, const struct raft_entry *instead)
 		   (unsigned long long)from);
 	log_truncate(&raft->log, from);
 	raft->truncate_from = from;
-	raft->durable_index = min_u64(raft->durable_index, from - 1);
-	raft->verified_index = min_u64(raft->verified_index, from - 1);
+	raft->durable_index = MIN(raft->durable_index, from - 1);
+	raft->verified_index = MIN(raft->verified_index, from - 1);
 	configure_truncated(raft);
 	setting_truncated(raft);
 	absent_truncated(raft);
@@ -240,8 +235,8 @@ void append_receive(struct raft *raft, const struct raft_message *m)
 		raft->leader_round = m->append.round;
 
 	if (previous <= raft->commit_index) {
-		skip = (uint32_t)min_u64(raft->commit_index - previous,
-					 m->append.count);
+		skip = (uint32_t)MIN(raft->commit_index - previous,
+				     m->append.count);
 		if (!append_repeats_committed(raft, m, skip))
 			return;
 	} else if (!append_holds(raft, previous_of(m))) {
@@ -254,7 +249,7 @@ void append_receive(struct raft *raft, const struct raft_message *m)
 
 	if (last > raft->verified_index)
 		raft->verified_index = last;
-	raft_set_commit(raft, min_u64(m->append.commit_index, last));
+	raft_set_commit(raft, MIN(m->append.commit_index, last));
 	if (new_round || append_match(raft) > raft->answered_match ||
 	    promised || nothing_new || readers_owes_receipt(raft))
 		append_accept(raft);

@@ -30,8 +30,10 @@ bool raft_entries_clash(const struct raft_snapshot_meta *a,
 	       (stamped && first->stamp.ts_ns >= second->stamp.ts_ns);
 }
 
-bool going_back_clashes(const struct raft *raft, uint64_t last,
-			const struct raft_snapshot_meta *entry)
+/* Returns true if `entry` cannot be in the same log as our entries up to
+ * `last`. */
+static bool going_back_clashes(const struct raft *raft, uint64_t last,
+			       const struct raft_snapshot_meta *entry)
 {
 	const uint64_t index =
 		MAX(MIN(entry->index, last), raft->log.base.index);

@@ -607,10 +607,6 @@ void append_reply_receive(struct raft *raft,
 			  const struct raft_message *message);
 
 /* going_back.c */
-/* Returns true if `entry` cannot be in the same log as our entries up to
- * `last`. */
-bool going_back_clashes(const struct raft *raft, uint64_t last,
-			const struct raft_snapshot_meta *entry);
 /* Compares an entry of our leader with the entries committed here. Returns true
  * if they clash. The effects then report the clash, and the caller must drop
  * the message. */

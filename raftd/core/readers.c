@@ -20,7 +20,6 @@
  */
 #include "raftd/core/internal.h"
 
-#include "common/check.h"
 #include "common/oscillator.h"
 #include "common/units.h"
 

@@ -10,7 +10,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/check.h"
 #include "common/os/log.h"
 #include "common/units.h"
 #include "raftd/disk/snapfile.h"

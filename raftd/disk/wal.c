@@ -18,15 +18,6 @@
 
 static const uint8_t zeros[4 * WAL_PAGE_BYTES];
 
-/* The length of the record whose head is at `head`. */
-static size_t record_bytes_at(const uint8_t *head)
-{
-	struct reader r;
-
-	reader_init(&r, head + 4, 4);
-	return wal_record_bytes(reader_u32le(&r));
-}
-
 /* How many bytes of whole records fit into `room`. */
 static size_t records_fitting(const uint8_t *records, size_t bytes,
 			      uint64_t room)
@@ -34,7 +25,7 @@ static size_t records_fitting(const uint8_t *records, size_t bytes,
 	size_t fit = 0;
 
 	while (fit < bytes) {
-		size_t next = record_bytes_at(records + fit);
+		size_t next = wal_record_bytes_at(records + fit);
 
 		CHECK(next <= bytes - fit);
 		if (fit + next > room)
@@ -90,7 +81,7 @@ static void follow(struct wal *wal, const uint8_t *head)
 static void seal(struct wal *wal, uint8_t *records, size_t bytes)
 {
 	for (size_t at = 0; at < bytes;) {
-		size_t length = record_bytes_at(records + at);
+		size_t length = wal_record_bytes_at(records + at);
 		const struct wal_place place = {
 			.log_id = wal->log_id,
 			.seq = wal->segments[wal->segment_count - 1].seq,

@@ -133,6 +133,14 @@ size_t wal_record_bytes(uint32_t body_bytes)
 	return WAL_RECORD_HEAD_BYTES + (((size_t)body_bytes + 7) & ~(size_t)7);
 }
 
+size_t wal_record_bytes_at(const uint8_t *head)
+{
+	struct reader r;
+
+	reader_init(&r, head + 4, 4);
+	return wal_record_bytes(reader_u32le(&r));
+}
+
 static void encode(uint8_t *to, enum wal_record_type type, unsigned int kind,
 		   const struct raft_snapshot_meta *at, const void *body,
 		   uint32_t body_bytes)

@@ -110,6 +110,9 @@ unsigned int wal_mark_slot(uint64_t count);
 /* Bytes a record with that body takes. */
 size_t wal_record_bytes(uint32_t body_bytes);
 
+/* Returns the length of the record whose head is at `head`. */
+size_t wal_record_bytes_at(const uint8_t *head);
+
 /* These three write one record of wal_record_bytes() at `to`; a truncation and
  * a reset have no body. wal_write() adds the checksums. They may be called on
  * any thread. */

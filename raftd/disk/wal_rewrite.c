@@ -94,14 +94,6 @@ static bool continues(int fd, const struct wal_extent *extent, uint64_t offset,
 	return fits;
 }
 
-static size_t length_at(const uint8_t *record)
-{
-	struct reader r;
-
-	reader_init(&r, record + 4, 4);
-	return wal_record_bytes(reader_u32le(&r));
-}
-
 /* Seal records in their places until what follows on the disk fits. How many
  * bytes that takes; 0: it never does. */
 static size_t seal_until_it_fits(int fd, const struct wal_extent *extent,
@@ -116,7 +108,7 @@ static size_t seal_until_it_fits(int fd, const struct wal_extent *extent,
 			.seq = extent->seq,
 			.offset = cursor->offset + at,
 		};
-		size_t length = length_at(records + at);
+		size_t length = wal_record_bytes_at(records + at);
 
 		if (place.offset + length > extent->end)
 			return 0;

@@ -75,7 +75,6 @@ static void make_room(struct callers *callers)
 {
 	struct caller *caller = least_missed(callers);
 
-	callers->counters.evicted++;
 	forget(callers, caller);
 	caller_free(caller);
 }
@@ -97,7 +96,6 @@ void callers_accept(void *ctx, int fd)
 	link = caller_link(caller);
 	DL_APPEND(callers->all, link);
 	callers->counters.present++;
-	callers->counters.came++;
 }
 
 struct callers *callers_new(struct ev_loop *loop,

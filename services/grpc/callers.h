@@ -18,9 +18,7 @@ struct callers;
 
 struct callers_counters {
 	uint32_t present;
-	uint64_t came;
 	uint64_t refused; /* connections that failed in the handshake */
-	uint64_t evicted; /* connections that were closed to make room */
 };
 
 /* The result does not listen yet. Returns NULL if out of memory. `service` is

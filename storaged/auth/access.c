@@ -207,12 +207,6 @@ void access_label(const struct command_user *who,
 	snprintf(label, ACCESS_LABEL_BYTES, "uid %" PRIu32, who->uid);
 }
 
-static bool is_label(struct bytes found, const char *label)
-{
-	return found.bytes == strlen(label) &&
-	       memcmp(found.data, label, found.bytes) == 0;
-}
-
 /* A session has one owner for as long as it lives. */
 enum rfs_err access_owns_session(struct kv *kv, const char *label,
 				 uint64_t session)
@@ -224,7 +218,7 @@ enum rfs_err access_owns_session(struct kv *kv, const char *label,
 		return RFS_ERR_NOT_OWNER;
 	if (err != RFS_ERR_OK)
 		return err;
-	return is_label(found.label, label) ? RFS_ERR_OK : RFS_ERR_DENIED;
+	return bytes_is_text(found.label, label) ? RFS_ERR_OK : RFS_ERR_DENIED;
 }
 
 enum rfs_err access_may_name_session(struct kv *kv, const char *label,
@@ -234,7 +228,7 @@ enum rfs_err access_may_name_session(struct kv *kv, const char *label,
 	struct expired expired;
 
 	if (err == RFS_ERR_NO_SESSION && expired_find(kv, session, &expired) &&
-	    is_label(expired.label, label))
+	    bytes_is_text(expired.label, label))
 		return RFS_ERR_OK;
 	return err;
 }

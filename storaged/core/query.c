@@ -52,12 +52,6 @@ enum rfs_err query_getattr(struct kv *kv, uint64_t ino, struct inode *attr)
 	return inode_load(kv, ino, attr);
 }
 
-static bool name_is(struct bytes name, const char *text)
-{
-	return name.bytes == strlen(text) &&
-	       memcmp(name.data, text, name.bytes) == 0;
-}
-
 static enum rfs_err load_dir(struct kv *kv, uint64_t ino, struct inode *dir)
 {
 	enum rfs_err err = inode_load(kv, ino, dir);
@@ -76,11 +70,11 @@ enum rfs_err query_lookup(struct kv *kv, uint64_t parent, struct bytes name,
 
 	if (err)
 		return err;
-	if (name_is(name, ".")) {
+	if (bytes_is_text(name, ".")) {
 		*attr = dir;
 		return RFS_ERR_OK;
 	}
-	if (name_is(name, ".."))
+	if (bytes_is_text(name, ".."))
 		return inode_load(kv, dir.parent, attr);
 	err = command_check_name(name);
 	if (err)

@@ -712,7 +712,6 @@ struct cache *cache_new(const struct cache_deps *deps)
 		return NULL;
 	cache->deps = *deps;
 	cache->state = deps->objects->state;
-	cache->read_back.rt = deps->objects->rt;
 	cache->read_back.members = deps->objects->members;
 	cache->read_back.cluster = deps->cluster;
 	cache->evidence =

@@ -22,7 +22,6 @@
 
 /* The struct must stay valid until the cluster module is stopped. */
 struct read_back {
-	const struct runtime *rt;
 	const struct members *members;
 	struct cluster *cluster;
 

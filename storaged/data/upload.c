@@ -9,7 +9,6 @@
 #include "common/check.h"
 #include "common/list.h"
 #include "common/os/clock.h"
-#include "common/os/log.h"
 #include "proto/block.h"
 #include "storaged/data/chunk_ids.h"
 #include "storaged/data/heads.h"

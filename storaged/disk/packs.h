@@ -44,7 +44,7 @@ struct packs;
 
 struct packs_usage {
 	uint64_t packs;
-	uint64_t records; /* live records */
+	uint64_t records; /* number of records that are not deleted */
 	uint64_t live_bytes;
 	uint64_t file_bytes;
 	uint64_t failed_syncs;

@@ -11,7 +11,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "common/check.h"
 #include "common/os/log.h"
 #include "common/os/sectors.h"
 #include "storaged/core/query.h"

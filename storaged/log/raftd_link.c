@@ -6,10 +6,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/check.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
-#include "common/os/work.h"
 #include "common/units.h"
 #include "proto/conn.h"
 #include "proto/dispatch.h"

@@ -4,9 +4,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-#include "common/check.h"
 #include "common/os/clock.h"
-#include "common/os/log.h"
 #include "common/units.h"
 #include "storaged/log/raftd_link.h"
 

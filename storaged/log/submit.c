@@ -19,7 +19,6 @@
 #include "common/list.h"
 #include "common/os/clock.h"
 #include "common/os/keyhash.h"
-#include "common/os/log.h"
 #include "common/table.h"
 #include "common/units.h"
 #include "storaged/peer/cluster.h"

@@ -1,7 +1,6 @@
 /* Reads the meta record from the state or from a checkpoint. */
 #include "storaged/log/timetell.h"
 
-#include "common/os/work.h"
 #include "storaged/core/record/meta.h"
 #include "storaged/disk/deltas.h"
 #include "storaged/disk/state.h"

@@ -16,7 +16,6 @@ struct mountpages;
 struct request;
 
 struct mountpages_deps {
-	const struct runtime *rt;
 	struct state *state;
 	struct unapplied *unapplied;
 	/* The descriptors of the consensus page and the clock page; 0 while

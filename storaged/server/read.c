@@ -35,7 +35,6 @@
 #include "storaged/server/space.h"
 #include "storaged/server/backup_view.h"
 #include "storaged/server/who.h"
-#include "storaged/disk/state.h"
 
 /* Counting a larger directory would hold up the other requests. */
 #define COUNTED_NAMES_MAX 32768u

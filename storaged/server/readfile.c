@@ -20,7 +20,6 @@
 #include "storaged/core/snapshot/past.h"
 #include "storaged/core/record/shown.h"
 #include "storaged/core/query.h"
-#include "storaged/counters.h"
 #include "storaged/data/fetch.h"
 #include "storaged/data/cache.h"
 #include "storaged/server/backup_view.h"

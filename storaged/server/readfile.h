@@ -25,7 +25,6 @@ struct readfile_deps {
 	struct chunks *chunks;
 	struct fetch *fetch;
 	struct cache *cache;
-	struct counters *counters;
 };
 
 /* Returns NULL if out of memory. */

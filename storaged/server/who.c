@@ -13,7 +13,6 @@
 #include "storaged/core/auth/permissions.h"
 #include "storaged/core/query.h"
 #include "storaged/core/record/dirent.h"
-#include "storaged/core/record/keys.h"
 #include "storaged/core/session/holdings.h"
 #include "storaged/core/session/lapsed.h"
 #include "storaged/core/session/profiles.h"

@@ -194,10 +194,10 @@ MUTANTS = {
                         ')'),
     'truncate-keeps-durable': ('raftd/core/append_entries.c',
                                'raft->durable_index = '
-                               'min_u64(raft->durable_index, from - 1);', ''),
+                               'MIN(raft->durable_index, from - 1);', ''),
     'commit-beyond-agreed': ('raftd/core/append_entries.c',
-                             'min_u64(m->append.commit_index, last)',
-                             'min_u64(m->append.commit_index, '
+                             'MIN(m->append.commit_index, last)',
+                             'MIN(m->append.commit_index, '
                              'log_last_index(&raft->log))'),
     'conflict-kept': ('raftd/core/append_entries.c',
                       'append_holds(raft, meta_of(e)))',

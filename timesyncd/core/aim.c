@@ -26,11 +26,6 @@
 
 static const struct timesync_clock unsynced = {.quality = TIMESYNC_UNSYNCED};
 
-static bool has_bound(const struct timesync_clock *clock, int64_t raw_ns)
-{
-	return !interval_is_empty(timesync_clock_at(clock, raw_ns));
-}
-
 /* Returns true if the core has a proven interval for UTC. After a large step of
  * the references, that is so only once the step is confirmed and the page shows
  * it. */
@@ -38,13 +33,14 @@ static bool has_interval(const struct timesync *t)
 {
 	return t->epoch.number == REFERENCE_EPOCH && t->has_truth &&
 	       t->discipline.started && !t->disrupted &&
-	       (!t->utc.wild || has_bound(&t->clock, t->clock.asof_ns));
+	       (!t->utc.wild ||
+		timesync_has_bound(&t->clock, t->clock.asof_ns));
 }
 
 static bool knows_time(const struct timesync *t, int64_t raw_ns)
 {
 	return has_interval(t) &&
-	       (t->utc.backed || has_bound(&t->clock, raw_ns));
+	       (t->utc.backed || timesync_has_bound(&t->clock, raw_ns));
 }
 
 /* The published line never goes back, so it may lag far behind a step of the
@@ -213,7 +209,8 @@ static bool takes_shown(const struct aim *aim, const struct timesync *timeline,
 {
 	const struct timesync_clock *shown = &fallback->shown;
 
-	if (shown->epoch == REFERENCE_EPOCH || !has_bound(shown, raw_ns))
+	if (shown->epoch == REFERENCE_EPOCH ||
+	    !timesync_has_bound(shown, raw_ns))
 		return false;
 	if (!fallback->lost)
 		return true;
@@ -253,7 +250,7 @@ struct timesync_clock aim_utc(const struct aim *aim, int64_t raw_ns)
 	struct timesync_clock utc = aim->utc;
 
 	utc.void_after_ns = MIN(aim->utc_void_ns, raw_ns + UTC_LIFE_NS);
-	return has_bound(&utc, raw_ns) ? utc : unsynced;
+	return timesync_has_bound(&utc, raw_ns) ? utc : unsynced;
 }
 
 struct interval aim_at(const struct aim *aim, int64_t raw_ns)

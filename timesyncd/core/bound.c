@@ -3,6 +3,7 @@
 #include "timesyncd/core/bound.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "common/check.h"
 #include "common/units.h"
@@ -10,16 +11,6 @@
 /* The limit for drift plus growth. The clock page can hold only rates below 50
  * %, and the shift's rate needs the rest of that range. */
 #define PACE_MAX_PPB 480000000
-
-static int64_t max_ns(int64_t a, int64_t b)
-{
-	return a > b ? a : b;
-}
-
-static int64_t min_ns(int64_t a, int64_t b)
-{
-	return a < b ? a : b;
-}
 
 struct interval bound_truth_at(const struct bound_witness *witness,
 			       int64_t raw_ns, struct rate_range rate)
@@ -30,17 +21,17 @@ struct interval bound_truth_at(const struct bound_witness *witness,
 static void fill_parts(struct timesync_clock *clock, int64_t half_ns,
 		       const struct bound_witness *witness, struct rate_range rate)
 {
-	int64_t age_ns = max_ns(clock->asof_ns - witness->measured_ns, 0);
+	int64_t age_ns = MAX(clock->asof_ns - witness->measured_ns, 0);
 	int64_t left_ns = half_ns;
 
 	/* Older exchanges may have made the interval narrower than the sum of
 	 * its parts. So the part for drift is assigned first, and the round
 	 * trip gets at most what is left. */
 	clock->part_unslewed_ns = clock->bound_ns - half_ns;
-	clock->part_drift_ns = min_ns(
-		units_scale_ppb(age_ns, rate_width_ppb(rate) / 2), left_ns);
+	clock->part_drift_ns =
+		MIN(units_scale_ppb(age_ns, rate_width_ppb(rate) / 2), left_ns);
 	left_ns -= clock->part_drift_ns;
-	clock->part_delay_ns = min_ns(witness->delay_ns / 2, left_ns);
+	clock->part_delay_ns = MIN(witness->delay_ns / 2, left_ns);
 	clock->part_dispersion_ns = left_ns - clock->part_delay_ns;
 }
 
@@ -48,7 +39,7 @@ static void fill_parts(struct timesync_clock *clock, int64_t half_ns,
  * the interval. */
 static uint32_t inset(int64_t spare)
 {
-	return (uint32_t)min_ns(spare, UINT32_MAX);
+	return (uint32_t)MIN(spare, UINT32_MAX);
 }
 
 static void fill_insets(struct timesync_clock *clock, struct interval truth,
@@ -73,8 +64,8 @@ void bound_fill(struct timesync_clock *clock,
 		bound_truth_at(witness, clock->asof_ns, rate);
 
 	CHECK(!interval_is_empty(truth));
-	clock->bound_ns = max_ns(clock->offset_ns - truth.low_ns,
-				 truth.high_ns - clock->offset_ns);
+	clock->bound_ns = MAX(clock->offset_ns - truth.low_ns,
+			      truth.high_ns - clock->offset_ns);
 	clock->growth_ppb = (uint32_t)rate_reach_ppb(rate, clock->drift_ppb);
 	fill_insets(clock, truth, rate);
 	fill_parts(clock, (truth.high_ns - truth.low_ns + 1) / 2, witness,

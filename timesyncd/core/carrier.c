@@ -77,7 +77,9 @@ static uint32_t rank_of_epoch(const struct carrier *c, uint64_t epoch)
 	return low == 0 || epoch / RANKS > ROUND_MAX ? c->count : low - 1;
 }
 
-uint32_t carrier_of(const struct carrier *c, uint64_t epoch)
+/* Returns the id of the node that carries `epoch`; 0 if the number is no valid
+ * epoch. */
+static uint32_t carrier_of(const struct carrier *c, uint64_t epoch)
 {
 	uint32_t rank = rank_of_epoch(c, epoch);
 

@@ -153,8 +153,4 @@ bool carrier_follow_utc(struct carrier *carrier, int64_t raw_ns,
 			int64_t wall_ns, const struct timesync_clock *utc,
 			struct timesync_event *event);
 
-/* Returns the id of the node that carries `epoch`; 0 if the number is no valid
- * epoch. */
-uint32_t carrier_of(const struct carrier *carrier, uint64_t epoch);
-
 #endif

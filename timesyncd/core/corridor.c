@@ -4,7 +4,6 @@
 
 #include <math.h>
 
-#include "common/check.h"
 #include "timesyncd/core/queues.h"
 #include "timesyncd/core/rate.h"
 #include "timesyncd/core/sigma.h"

@@ -22,11 +22,6 @@ static struct interval claim_at(const struct timesync *t,
 			  claim->measured_ns);
 }
 
-static bool meet(struct interval a, struct interval b)
-{
-	return !interval_is_empty(interval_intersect(a, b));
-}
-
 /* Answers that arrived after asked_ns keep their votes, because they are as new
  * as the answer of `source`. */
 static void open_dispute(struct timesync *t, const struct peer *source,
@@ -95,8 +90,9 @@ void dispute_note_answer(struct timesync *t, struct peer *peer,
 	if (!peer->claim.valid || peer->claim.epoch != t->epoch.number ||
 	    t->epoch.carried)
 		return;
-	party->dissents = t->has_truth &&
-			  !meet(claim_at(t, &peer->claim.witness, raw_ns),
+	party->dissents =
+		t->has_truth &&
+		!interval_meets(claim_at(t, &peer->claim.witness, raw_ns),
 				bound_truth_at(&t->truth, raw_ns, t->rate));
 	if (party->dissents && may_open(t, peer, raw_ns))
 		open_dispute(t, peer, asked_ns, raw_ns);
@@ -142,9 +138,9 @@ static bool is_refuted(const struct timesync *t, int64_t raw_ns)
 		if (peer->party.dissents)
 			against++;
 		else if (peer->outvoted_ns == 0)
-			backing +=
-				!meet(claim_at(t, &peer->claim.witness, raw_ns),
-				      claim_at(t, &dispute->claim, raw_ns));
+			backing += !interval_meets(
+				claim_at(t, &peer->claim.witness, raw_ns),
+				claim_at(t, &dispute->claim, raw_ns));
 	}
 	return !dispute->overruled && backing >= MAX(against, 1);
 }

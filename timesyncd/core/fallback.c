@@ -17,17 +17,12 @@
  * epoch. */
 #define HANDOVER_NS (500 * NS_PER_MS)
 
-static bool has_bound(const struct timesync_clock *clock, int64_t raw_ns)
-{
-	return !interval_is_empty(timesync_clock_at(clock, raw_ns));
-}
-
 /* Returns true if UTC keeps a bound for more than for_ns. New answers keep
  * extending a SYNCED clock, so only a bound that grows too wide ends it. */
 static bool lasts(const struct timesync_clock *utc, int64_t raw_ns,
 		  int64_t for_ns)
 {
-	if (!has_bound(utc, raw_ns))
+	if (!timesync_has_bound(utc, raw_ns))
 		return false;
 	const int64_t end_ns = utc->quality == TIMESYNC_SYNCED
 				       ? bound_useless_at_ns(utc)
@@ -44,7 +39,7 @@ static bool falls_back(struct fallback *f, const struct timesync_clock *shifted,
 		f->patient_until_ns = raw_ns + FALLBACK_PATIENCE_NS;
 	f->began = true;
 	f->utc_disruptions = utc->disruptions;
-	if (has_bound(utc, raw_ns))
+	if (timesync_has_bound(utc, raw_ns))
 		f->bounded_ns = raw_ns;
 	if (f->on)
 		return !lasts(utc, raw_ns, RETURN_FOR_NS);
@@ -52,7 +47,7 @@ static bool falls_back(struct fallback *f, const struct timesync_clock *shifted,
 	    (stepping && raw_ns - f->bounded_ns < FALLBACK_STEP_NS))
 		return false;
 	return !lasts(utc, raw_ns, LEAVE_BEFORE_NS) &&
-	       has_bound(shifted, raw_ns);
+	       timesync_has_bound(shifted, raw_ns);
 }
 
 /* Returns by how much to raise the disruption counter that is shown, which
@@ -134,7 +129,7 @@ const struct timesync_clock *fallback_show(struct fallback *f,
 		cap_quality(&f->shown);
 	disruptions +=
 		new_disruptions(f, f->shown.disruptions, f->on == was_on);
-	if (has_bound(&f->shown, raw_ns))
+	if (timesync_has_bound(&f->shown, raw_ns))
 		disruptions += note_change(f);
 	disruptions += note_return(f, was, disruptions != before, raw_ns);
 	f->lost |= f->on;

@@ -60,11 +60,6 @@ static int64_t step_of(enum timesync_leap kind)
 	return kind == TIMESYNC_LEAP_INSERT ? -NS_PER_SEC : NS_PER_SEC;
 }
 
-static int64_t middle_ns(struct interval interval)
-{
-	return interval.low_ns + (interval.high_ns - interval.low_ns) / 2;
-}
-
 bool leap_announce(struct leap *leap, enum timesync_leap kind, int64_t utc_ns)
 {
 	enum timesync_leap was = leap->armed;
@@ -127,10 +122,11 @@ struct interval leap_cover(const struct leap *leap, struct interval claim,
 struct interval leap_aim(const struct leap *leap, int64_t raw_ns,
 			 struct interval truth)
 {
-	int64_t utc_ns = raw_ns + middle_ns(truth);
+	int64_t utc_ns = raw_ns + interval_middle_ns(truth);
 
 	if (leap->open)
-		return (struct interval){middle_ns(truth), middle_ns(truth)};
+		return (struct interval){interval_middle_ns(truth),
+					 interval_middle_ns(truth)};
 	if (leap->armed != TIMESYNC_LEAP_NONE &&
 	    utc_ns >= leap->midnight_ns + LEAD_IN_NS)
 		return interval_shift(truth, step_of(leap->armed) / 2);
@@ -140,7 +136,8 @@ struct interval leap_aim(const struct leap *leap, int64_t raw_ns,
 void leap_mark(const struct leap *leap, struct interval truth,
 	       struct timesync_clock *clock)
 {
-	int64_t void_ns = leap->midnight_ns + VOID_NS - middle_ns(truth);
+	int64_t void_ns =
+		leap->midnight_ns + VOID_NS - interval_middle_ns(truth);
 
 	clock->leap = leap->armed;
 	if (leap->armed != TIMESYNC_LEAP_NONE && clock->void_after_ns > void_ns)

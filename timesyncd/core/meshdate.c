@@ -25,11 +25,6 @@ static bool is_valid(int64_t date_ns)
 	return evidence_is_date(date_ns) && date_ns <= MESHDATE_MOST_NS;
 }
 
-static int64_t middle_ns(struct interval a)
-{
-	return a.low_ns + (a.high_ns - a.low_ns) / 2;
-}
-
 void meshdate_init(struct meshdate *d, uint32_t count, uint32_t self,
 		   int64_t raw_ns)
 {
@@ -85,7 +80,8 @@ static bool was_set(const struct meshdate_report *last,
 
 	return vote->worth == EVIDENCE_SET &&
 	       (last->ballot.worth != EVIDENCE_SET ||
-		llabs(middle_ns(vote->date) - expected_ns) > EVIDENCE_SAME_NS);
+		llabs(interval_middle_ns(vote->date) - expected_ns) >
+			EVIDENCE_SAME_NS);
 }
 
 void meshdate_look(struct meshdate *d, const struct meshdate_host *host,
@@ -116,7 +112,7 @@ void meshdate_look(struct meshdate *d, const struct meshdate_host *host,
 
 	struct meshdate_ballot ballot = {
 		.worth = host->vote.worth,
-		.date_ns = middle_ns(host->vote.date),
+		.date_ns = interval_middle_ns(host->vote.date),
 		.slack_ns = units_scale_ppb(raw_ns - d->cast_ns, DRIFT_PPB),
 		.past_ns = d->past_ns != 0 ? d->past_ns : host->saved_ns,
 		.saw_past = d->past_ns != 0,
@@ -126,7 +122,7 @@ void meshdate_look(struct meshdate *d, const struct meshdate_host *host,
 	if (epoch != 0) {
 		ballot.slack_ns += (now.high_ns - now.low_ns) / 2;
 		ballot.epoch = epoch;
-		ballot.timeline_ns = middle_ns(now);
+		ballot.timeline_ns = interval_middle_ns(now);
 		ballot.origin = d->known_epoch == epoch ? d->origin : 0;
 		ballot.commands = d->command_epoch == epoch &&
 				  raw_ns < d->command_until_ns;

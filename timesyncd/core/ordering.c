@@ -33,11 +33,6 @@ struct timesync_clock ordering_confirmed(const struct timesync *t)
 	return clock;
 }
 
-static bool has_bound(const struct timesync_clock *clock, int64_t raw_ns)
-{
-	return !interval_is_empty(timesync_clock_at(clock, raw_ns));
-}
-
 static int64_t slowest_ppb(const struct timesync_clock *c)
 {
 	return (int64_t)c->drift_ppb - c->growth_ppb + c->low_inset_ppb;
@@ -79,7 +74,7 @@ static void drop_ended(struct ordering *o, int64_t raw_ns)
 	uint32_t kept = 0;
 
 	for (uint32_t i = 0; i < o->earlier_count; i++)
-		if (has_bound(&o->earlier[i], raw_ns))
+		if (timesync_has_bound(&o->earlier[i], raw_ns))
 			o->earlier[kept++] = o->earlier[i];
 	o->earlier_count = kept;
 }
@@ -95,7 +90,7 @@ static void retire_newest(struct ordering *o, const struct timesync_clock *next,
 	const struct interval near =
 		interval_widen(timesync_clock_at(next, raw_ns), JUMP_NS);
 
-	CHECK(has_bound(next, raw_ns));
+	CHECK(timesync_has_bound(next, raw_ns));
 	if (interval_is_empty(interval_intersect(
 		    near, timesync_clock_at(&old, raw_ns)))) {
 		o->jumps++;
@@ -103,7 +98,7 @@ static void retire_newest(struct ordering *o, const struct timesync_clock *next,
 		return;
 	}
 	old.void_after_ns = old.asof_ns + ORDERING_OVERLAP_NS;
-	if (!has_bound(&old, raw_ns))
+	if (!timesync_has_bound(&old, raw_ns))
 		return;
 	if (o->earlier_count < ORDERING_EPOCHS)
 		o->earlier[o->earlier_count++] = old;
@@ -118,7 +113,8 @@ static void show_without_bound(struct ordering *o,
 			       const struct timesync_clock *timeline,
 			       int64_t raw_ns)
 {
-	if (has_bound(&o->newest, raw_ns) && has_bound(&o->shown, raw_ns) &&
+	if (timesync_has_bound(&o->newest, raw_ns) &&
+	    timesync_has_bound(&o->shown, raw_ns) &&
 	    timeline->epoch != o->newest.epoch)
 		o->shown.quality = TIMESYNC_HOLDOVER;
 	else
@@ -130,7 +126,8 @@ static void show_with_bound(struct ordering *o,
 			    int64_t raw_ns)
 {
 	drop_ended(o, raw_ns);
-	if (timeline->epoch != o->newest.epoch && has_bound(&o->newest, raw_ns))
+	if (timeline->epoch != o->newest.epoch &&
+	    timesync_has_bound(&o->newest, raw_ns))
 		retire_newest(o, timeline, raw_ns);
 	o->newest = *timeline;
 	o->newest.void_after_ns = INT64_MAX;
@@ -147,7 +144,7 @@ ordering_show(struct ordering *o, const struct timesync_clock *timeline,
 {
 	if (timeline->disruptions != o->newest.disruptions)
 		*o = (struct ordering){.jumps = o->jumps};
-	if (has_bound(timeline, raw_ns))
+	if (timesync_has_bound(timeline, raw_ns))
 		show_with_bound(o, timeline, raw_ns);
 	else
 		show_without_bound(o, timeline, raw_ns);

@@ -5,6 +5,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "timesyncd/core/bound.h"
 
@@ -24,21 +25,6 @@
  * could overflow. */
 #define TIME_MAX_NS (INT64_MAX / 8 * 7)
 
-static int64_t min_of(int64_t a, int64_t b)
-{
-	return a < b ? a : b;
-}
-
-static int64_t max_of(int64_t a, int64_t b)
-{
-	return a > b ? a : b;
-}
-
-static int64_t middle_ns(struct interval a)
-{
-	return a.low_ns + (a.high_ns - a.low_ns) / 2;
-}
-
 bool scale_learn(struct scale *scale, const struct timesync_clock *timeline,
 		 const struct shiftline_guarantee *guarantee)
 {
@@ -57,7 +43,7 @@ bool scale_learn(struct scale *scale, const struct timesync_clock *timeline,
 	}
 	if (held->line.serial == guarantee->line.serial)
 		held->until_ts_ns =
-			max_of(held->until_ts_ns, guarantee->until_ts_ns);
+			MAX(held->until_ts_ns, guarantee->until_ts_ns);
 	return false;
 }
 
@@ -102,10 +88,10 @@ bool scale_agreed(const struct shiftline_guarantee *guarantees, uint32_t count,
 static int64_t raw_for(const struct timesync_clock *timeline, int64_t stamps_ns)
 {
 	const int64_t fastest_ppb =
-		max_of((int64_t)timeline->drift_ppb + timeline->growth_ppb, 0);
+		MAX((int64_t)timeline->drift_ppb + timeline->growth_ppb, 0);
 
 	return stamps_ns - stamps_ns / 512 -
-	       units_scale_ppb(stamps_ns, min_of(fastest_ppb, PPB));
+	       units_scale_ppb(stamps_ns, MIN(fastest_ppb, PPB));
 }
 
 /* Returns how far rate_ppb is from the middle of the line's band. The band is
@@ -135,17 +121,16 @@ static int64_t rate_doubt_ppb(const struct timesync_clock *timeline,
 		const int64_t bend_ns = line->bend_ts_ns[i];
 
 		if (bend_ns >= near_ns)
-			end_ns = min_of(end_ns, bend_ns);
+			end_ns = MIN(end_ns, bend_ns);
 		else if (bend_ns > stamp.low_ns)
-			doubt_ppb = max_of(
+			doubt_ppb = MAX(
 				doubt_ppb,
-				max_of(llabs(line->rate_ppb[i] - rate_ppb),
-				       llabs(line->rate_ppb[i + 1] -
-					     rate_ppb)));
+				MAX(llabs(line->rate_ppb[i] - rate_ppb),
+				    llabs(line->rate_ppb[i + 1] - rate_ppb)));
 	}
 	if (end_ns < near_ns)
-		return max_of(doubt_ppb, SHIFTLINE_RATE_MAX_PPB +
-						 off_band_ppb(line, rate_ppb));
+		return MAX(doubt_ppb, SHIFTLINE_RATE_MAX_PPB +
+					      off_band_ppb(line, rate_ppb));
 	if (end_ns != INT64_MAX)
 		*life_ns = raw_for(timeline, end_ns - stamp.high_ns);
 	return doubt_ppb;
@@ -161,7 +146,7 @@ static struct timesync_clock rebase(const struct timesync_clock *timeline,
 	if (raw_ns == clock.asof_ns)
 		return clock;
 	clock.asof_ns = raw_ns;
-	clock.offset_ns = middle_ns(stamp) - raw_ns;
+	clock.offset_ns = interval_middle_ns(stamp) - raw_ns;
 	clock.bound_ns = (stamp.high_ns - stamp.low_ns) / 2;
 	clock.part_drift_ns += clock.bound_ns - timeline->bound_ns;
 	return clock;
@@ -174,11 +159,11 @@ static bool add_shift(struct timesync_clock *clock,
 		      const struct shiftline_guarantee *held,
 		      struct interval stamp)
 {
-	const int64_t ts_ns = middle_ns(stamp);
+	const int64_t ts_ns = interval_middle_ns(stamp);
 	const int64_t shift_ns = shiftline_at(&held->line, ts_ns);
 	const int64_t time_ns = units_add_sat(ts_ns, shift_ns);
 	const int64_t rate_ppb = shiftline_rate_at(&held->line, ts_ns);
-	const int64_t unsure_ns = max_of(stamp.high_ns - held->until_ts_ns, 0);
+	const int64_t unsure_ns = MAX(stamp.high_ns - held->until_ts_ns, 0);
 	int64_t life_ns;
 	const int64_t doubt_ppb =
 		rate_doubt_ppb(clock, held, stamp, rate_ppb, &life_ns);
@@ -197,7 +182,7 @@ static bool add_shift(struct timesync_clock *clock,
 	for (int i = 0; i <= SHIFTLINE_BENDS && unsure_ns > 0; i++)
 		if (i == SHIFTLINE_BENDS ||
 		    held->line.bend_ts_ns[i] > held->until_ts_ns)
-			moved_ns = max_of(
+			moved_ns = MAX(
 				moved_ns,
 				units_scale_ppb(
 					unsure_ns,
@@ -217,8 +202,8 @@ static bool add_shift(struct timesync_clock *clock,
 	clock->drift_ppb +=
 		(int32_t)(rate_ppb +
 			  units_scale_ppb(clock->drift_ppb, rate_ppb));
-	clock->void_after_ns = min_of(clock->void_after_ns,
-				      units_add_sat(clock->asof_ns, life_ns));
+	clock->void_after_ns = MIN(clock->void_after_ns,
+				   units_add_sat(clock->asof_ns, life_ns));
 	return llabs(clock->drift_ppb) + clock->growth_ppb < SLOPE_MAX_PPB;
 }
 
@@ -236,10 +221,10 @@ static void continue_from(struct timesync_clock *clock, struct interval was,
 	if (interval_is_empty(was) ||
 	    was.low_ns > time_ns + clock->bound_ns + gained_ns)
 		return;
-	excess_ns = middle_ns(was) - time_ns;
+	excess_ns = interval_middle_ns(was) - time_ns;
 	if (excess_ns <= ROUNDING_NS)
 		return;
-	slew_ppb = min_of(excess_ns, SHIFTLINE_RATE_MAX_PPB);
+	slew_ppb = MIN(excess_ns, SHIFTLINE_RATE_MAX_PPB);
 	clock->offset_ns += excess_ns;
 	clock->bound_ns += excess_ns;
 	clock->part_unslewed_ns += excess_ns;
@@ -287,7 +272,7 @@ static void show_shifted(struct scale *scale,
 	clock.epoch += scale->steps;
 	clock.disruptions += scale->steps;
 	clock.void_after_ns =
-		min_of(clock.void_after_ns, bound_useless_at_ns(&clock));
+		MIN(clock.void_after_ns, bound_useless_at_ns(&clock));
 	scale->shown = clock;
 	if (clock.void_after_ns <= raw_ns)
 		show_nothing(scale, timeline, raw_ns);

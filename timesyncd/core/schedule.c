@@ -1,20 +1,12 @@
 /* Polling intervals, reach and retries of one peer. */
 #include "timesyncd/core/schedule.h"
 
+#include <sys/param.h>
+
 /* This many timeouts in a row may be lost packets. More mean that the peer or
  * the path has failed. */
 #define RETRIES_AT_ONCE 2
 #define PATIENCE_NS	(3 * NS_PER_SEC)
-
-static int64_t min_ns(int64_t a, int64_t b)
-{
-	return a < b ? a : b;
-}
-
-static int64_t max_ns(int64_t a, int64_t b)
-{
-	return a > b ? a : b;
-}
 
 void schedule_init(struct schedule *schedule, int64_t raw_ns)
 {
@@ -71,8 +63,8 @@ void schedule_answered(struct schedule *schedule, int64_t raw_ns,
 		return;
 	}
 	schedule->interval_ns =
-		wanting ? SCHEDULE_FASTEST_NS :
-			  min_ns(2 * schedule->interval_ns, steady_ns);
+		wanting ? SCHEDULE_FASTEST_NS
+			: MIN(2 * schedule->interval_ns, steady_ns);
 	schedule->patience_ns = PATIENCE_NS + 4 * schedule->interval_ns;
 	schedule->next_ns = raw_ns + jittered(schedule->interval_ns, prng);
 	schedule->between_rounds = true;
@@ -97,13 +89,14 @@ bool schedule_timed_out(struct schedule *schedule, int64_t raw_ns,
 	schedule->timeouts++;
 	/* Retry twice at once, in case only a packet was lost. Then back
 	 * off. */
-	int64_t wait_ns = schedule->missed < RETRIES_AT_ONCE ? SCHEDULE_GAP_NS :
-						 SCHEDULE_FASTEST_NS
-							 << min_ns(schedule->missed, 10);
+	int64_t wait_ns = schedule->missed < RETRIES_AT_ONCE
+				  ? SCHEDULE_GAP_NS
+				  : SCHEDULE_FASTEST_NS
+					    << MIN(schedule->missed, 10);
 
 	schedule->missed++;
 	schedule->next_ns =
-		raw_ns + jittered(min_ns(wait_ns, SCHEDULE_RETRY_MAX_NS), prng);
+		raw_ns + jittered(MIN(wait_ns, SCHEDULE_RETRY_MAX_NS), prng);
 	return true;
 }
 
@@ -116,14 +109,14 @@ bool schedule_is_reachable(const struct schedule *schedule)
 int64_t schedule_fast_ns(int64_t fixed_ns, int64_t growth_ppb,
 			 int64_t target_bound_ns)
 {
-	int64_t budget_ns = max_ns(target_bound_ns - fixed_ns, fixed_ns / 4);
+	int64_t budget_ns = MAX(target_bound_ns - fixed_ns, fixed_ns / 4);
 	__int128 interval_ns = growth_ppb > 0
 				       ? (__int128)budget_ns * PPB / growth_ppb
 				       : INT64_MAX;
 
 	if (interval_ns > INT64_MAX)
 		return INT64_MAX;
-	return max_ns((int64_t)interval_ns, SCHEDULE_GAP_NS);
+	return MAX((int64_t)interval_ns, SCHEDULE_GAP_NS);
 }
 
 int64_t schedule_steady_ns(int64_t fixed_ns, int64_t growth_ppb,
@@ -132,5 +125,5 @@ int64_t schedule_steady_ns(int64_t fixed_ns, int64_t growth_ppb,
 	int64_t needed_ns =
 		schedule_fast_ns(fixed_ns, growth_ppb, target_bound_ns);
 
-	return min_ns(max_ns(needed_ns, SCHEDULE_FASTEST_NS), sync_interval_ns);
+	return MIN(MAX(needed_ns, SCHEDULE_FASTEST_NS), sync_interval_ns);
 }

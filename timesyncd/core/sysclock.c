@@ -6,6 +6,7 @@
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "common/evidence.h"
 
@@ -37,11 +38,6 @@ static double clip(double v, double limit)
 	return v > limit ? limit : v < -limit ? -limit : v;
 }
 
-static int64_t larger(int64_t a, int64_t b)
-{
-	return a > b ? a : b;
-}
-
 static void learn_base(struct sysclock *s, int64_t raw_ns, int64_t wall_ns)
 {
 	double elapsed_ns = (double)(raw_ns - s->raw_ns);
@@ -52,11 +48,6 @@ static void learn_base(struct sysclock *s, int64_t raw_ns, int64_t wall_ns)
 	if (elapsed_ns > 10e9 || fabs(base_ppb) > BASE_MAX_PPB)
 		return;
 	s->base_ppb += LEARN_SHARE * (base_ppb - s->base_ppb);
-}
-
-static int64_t middle_ns(struct interval time)
-{
-	return time.low_ns + (time.high_ns - time.low_ns) / 2;
 }
 
 /* Detects that somebody has set the clock: it has moved further than its rate
@@ -361,8 +352,7 @@ static struct timesync_clock proof_of(const struct aim *aim, int64_t raw_ns)
 
 static int64_t distance_ns(struct interval time, int64_t wall_ns)
 {
-	return larger(llabs(wall_ns - time.low_ns),
-		      llabs(time.high_ns - wall_ns));
+	return MAX(llabs(wall_ns - time.low_ns), llabs(time.high_ns - wall_ns));
 }
 
 /* Fills in the maxerror and esterror for the kernel. The kernel raises maxerror
@@ -410,7 +400,8 @@ static bool is_due(const struct sysclock *s, const struct aim *aim,
 	    aim->orders != s->aim_orders)
 		return true;
 	if (s->steering && !s->too_far &&
-	    llabs(middle_ns(now) - wall_ns - s->away_ns) > SYSCLOCK_WRONG_NS)
+	    llabs(interval_middle_ns(now) - wall_ns - s->away_ns) >
+		    SYSCLOCK_WRONG_NS)
 		return true;
 	if (s->maxerror_us != SYSCLOCK_UNKNOWN_US &&
 	    (interval_is_empty(proven) ||
@@ -444,7 +435,7 @@ void sysclock_follow(struct sysclock *s, const struct aim *aim, int64_t raw_ns,
 		return;
 	}
 
-	away_ns = middle_ns(now) - wall_ns;
+	away_ns = interval_middle_ns(now) - wall_ns;
 	note_away(s, aim, away_ns);
 	if (takes_step(s, aim, away_ns)) {
 		step_ns = away_ns;

@@ -19,7 +19,6 @@
 #include <sys/param.h>
 
 #include "common/check.h"
-#include "common/units.h"
 #include "timesyncd/core/asking.h"
 #include "timesyncd/core/forget.h"
 #include "timesyncd/core/judge.h"

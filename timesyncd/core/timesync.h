@@ -295,6 +295,13 @@ const struct timesync_clock *timesync_clock(const struct timesync *timesync);
 struct interval timesync_clock_at(const struct timesync_clock *clock,
 				  int64_t raw_ns);
 
+/* Returns true if the clock is usable at raw_ns. */
+static inline bool timesync_has_bound(const struct timesync_clock *clock,
+				      int64_t raw_ns)
+{
+	return !interval_is_empty(timesync_clock_at(clock, raw_ns));
+}
+
 /* Like timesync_clock_at(), but as narrow as is proven. The middle of this
  * interval is not the estimate. */
 struct interval timesync_clock_ends_at(const struct timesync_clock *clock,

@@ -12,16 +12,6 @@
 
 static const struct interval nothing = {INT64_MAX, INT64_MIN};
 
-static int64_t middle_ns(struct interval interval)
-{
-	return interval.low_ns + (interval.high_ns - interval.low_ns) / 2;
-}
-
-static bool meet(struct interval a, struct interval b)
-{
-	return !interval_is_empty(interval_intersect(a, b));
-}
-
 static bool is_reference(const struct timesync *t, uint32_t index)
 {
 	return t->config.peer_gap_ns[index] > 0;
@@ -99,7 +89,8 @@ static int choose_relay(const struct timesync *t,
 	for (uint32_t i = 0; i < t->peer_count; i++) {
 		relays[i] = voices[i];
 		marks[i] = voices[i].heard && state_is_relay(t, i) &&
-			   (!checks || meet(self->claim, voices[i].claim));
+			   (!checks ||
+			    interval_meets(self->claim, voices[i].claim));
 	}
 	chosen = reference_choose(relays, marks, t->peer_count, &all_heard);
 	if (chosen >= 0)
@@ -168,8 +159,8 @@ static struct select_result select_under(const struct timesync *t,
 	for (uint32_t i = 0; i < count; i++) {
 		loyal[i] = voices[i];
 		if (reference >= 0 && voices[i].heard)
-			loyal[i].heard =
-				meet(voices[i].claim, voices[reference].claim);
+			loyal[i].heard = interval_meets(
+				voices[i].claim, voices[reference].claim);
 	}
 	return vote_judge(t, self, loyal, reference);
 }
@@ -268,7 +259,7 @@ static void note_outvoted(struct timesync *t, int64_t raw_ns,
 		if (!is_reference(t, i) ||
 		    !peer_bears_witness(peer, t->epoch.number, raw_ns))
 			continue;
-		if (!meet(voices[i].claim, selected->truth)) {
+		if (!interval_meets(voices[i].claim, selected->truth)) {
 			if (got->verdict.reference >= 0)
 				peer->outvoted_ns = raw_ns;
 		} else if (peer->heard_ns > peer->outvoted_ns || got->stepped ||
@@ -382,9 +373,9 @@ static void heed_leap(struct timesync *t, int64_t raw_ns,
 	/* Begin the handling of a leap second that is due (its window) before
 	 * the vote too. Otherwise a daemon that stalled past midnight would
 	 * take the leap second as withdrawn. */
-	open_window(t, raw_ns, middle_ns(known.claim));
-	take_votes(t, voices, raw_ns + middle_ns(known.claim));
-	open_window(t, raw_ns, middle_ns(known.claim));
+	open_window(t, raw_ns, interval_middle_ns(known.claim));
+	take_votes(t, voices, raw_ns + interval_middle_ns(known.claim));
+	open_window(t, raw_ns, interval_middle_ns(known.claim));
 	if (leap_close(&t->utc.leap, raw_ns, &t->truth.truth)) {
 		story(&t->config.story, "the leap second is over");
 		t->ageing.gauge.marked = false;
@@ -414,8 +405,8 @@ static bool note_seen(struct timesync *t, int64_t raw_ns)
 	 * because readers see the change as a disruption. */
 	if (interval_is_empty(at) || t->clock.epoch != t->epoch.number)
 		return false;
-	if (middle_ns(at) > t->utc.seen_ns)
-		t->utc.seen_ns = middle_ns(at);
+	if (interval_middle_ns(at) > t->utc.seen_ns)
+		t->utc.seen_ns = interval_middle_ns(at);
 	return raw_ns <= last_ns;
 }
 
@@ -472,14 +463,15 @@ static void resume_line(struct timesync *t, int64_t raw_ns, int reference,
 	else if (!is_within(line, raw_ns,
 			    (struct interval){floor_ns, aim.high_ns}))
 		discipline_resume(line, raw_ns,
-				  floor_ns > middle_ns(aim) ? floor_ns
-							    : middle_ns(aim));
+				  floor_ns > interval_middle_ns(aim)
+					  ? floor_ns
+					  : interval_middle_ns(aim));
 }
 
 static void tell_step(struct timesync *t, int64_t raw_ns, struct interval truth)
 {
-	int64_t by_ns =
-		middle_ns(truth) - middle_ns(own_voice(t, raw_ns).claim);
+	int64_t by_ns = interval_middle_ns(truth) -
+			interval_middle_ns(own_voice(t, raw_ns).claim);
 
 	if (relapse_note(&t->utc.steps, raw_ns))
 		story(&t->config.story, "the reference time steps repeatedly");

@@ -1,6 +1,7 @@
 /* Cross-readings of the three clocks, and what they show. */
 #include "timesyncd/net/stamps.h"
 
+#include <stdlib.h>
 #include <sys/timerfd.h>
 #include <unistd.h>
 
@@ -33,18 +34,13 @@ void stamps_note_slew(const struct stamps *now)
 	slewed_until_raw_ns = now->raw_ns + SLEW_MEMORY_NS;
 }
 
-static int64_t magnitude(int64_t v)
-{
-	return v < 0 ? -v : v;
-}
-
 void stamps_note_rate(int64_t rate_ppb, int64_t raw_ns)
 {
 	/* The inner half returns to 0, so that a usual host has one pace. */
-	const bool is_usual = magnitude(rate_ppb) <= SLEW_OWN_PPB / 2;
+	const bool is_usual = llabs(rate_ppb) <= SLEW_OWN_PPB / 2;
 
-	if (is_usual ? pace_ppb == 0 :
-		       magnitude(rate_ppb - pace_ppb) <= SLEW_OWN_PPB)
+	if (is_usual ? pace_ppb == 0
+		     : llabs(rate_ppb - pace_ppb) <= SLEW_OWN_PPB)
 		return;
 	pace_ppb = is_usual ? 0 : rate_ppb;
 	paced_raw_ns = raw_ns;
@@ -83,7 +79,7 @@ void stamps_read(struct stamps *now)
  * 0 if not at all. */
 static int64_t came_apart_ns(int64_t a_ns, int64_t raw_ns, int64_t slack_ns)
 {
-	int64_t apart_ns = magnitude(a_ns - raw_ns);
+	int64_t apart_ns = llabs(a_ns - raw_ns);
 	int64_t allowed_ns =
 		slack_ns +
 		units_scale_ppb(raw_ns > 0 ? raw_ns : 0, SLEW_MAX_PPB);
@@ -114,8 +110,8 @@ enum stamps_finding stamps_compare(const struct stamps *last,
 	    came_apart_ns(unpaced_ns(wall_ns), raw_ns, slack_ns) == 0)
 		return STAMPS_FINE;
 	/* A slew moves boot time too, a step does not. */
-	return magnitude(wall_ns - boot_ns) > slack_ns ? STAMPS_WALL_STEPPED
-						       : STAMPS_WALL_SLEWED;
+	return llabs(wall_ns - boot_ns) > slack_ns ? STAMPS_WALL_STEPPED
+						   : STAMPS_WALL_SLEWED;
 }
 
 /* How long ago by raw, but for a slew; negative: not to be believed. */
@@ -175,7 +171,7 @@ bool stamps_wall_jumped(const struct stamps *last, const struct stamps *now)
 	/* Without boot time, raw stands in for it and is not slewed. */
 	if (now->slept_ns == 0)
 		slack_ns += units_scale_ppb(boot_ns, SLEW_FAST_PPB);
-	return magnitude(wall_ns - boot_ns) > slack_ns ||
+	return llabs(wall_ns - boot_ns) > slack_ns ||
 	       now->slept_ns - last->slept_ns > CLOCK_SLEEP_UNSEEN_NS;
 }
 
@@ -189,18 +185,18 @@ int64_t stamps_raw_of(const struct stamps *last, const struct stamps *now,
 	int64_t age_ns = unpaced_ns(now->wall_ns - wall_ns);
 	const bool is_steady = now->raw_ns - age_ns >= paced_raw_ns &&
 			       now->raw_ns >= slewed_until_raw_ns;
-	const int64_t fast_ppb = SLEW_FAST_PPB + magnitude(pace_ppb);
+	const int64_t fast_ppb = SLEW_FAST_PPB + llabs(pace_ppb);
 	int64_t slewed_ns = 0;
 
 	/* The mean rate since `last` estimates the slew, and counts as error. */
-	if (span_ns > 0 && span_ns >= magnitude(age_ns))
+	if (span_ns > 0 && span_ns >= llabs(age_ns))
 		slewed_ns = (int64_t)((__int128)age_ns *
 				      (span_ns - (now_raw_ns - last_raw_ns)) /
 				      span_ns);
-	*error_ns = width_ns(now) + magnitude(slewed_ns) + 1 +
-		    units_scale_ppb(magnitude(age_ns),
-				    is_steady ? SLEW_MAX_PPB :
-						fast_ppb + fast_ppb / 8);
+	*error_ns = width_ns(now) + llabs(slewed_ns) + 1 +
+		    units_scale_ppb(llabs(age_ns),
+				    is_steady ? SLEW_MAX_PPB
+					      : fast_ppb + fast_ppb / 8);
 	return now_raw_ns - age_ns + slewed_ns;
 }
 

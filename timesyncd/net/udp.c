@@ -67,7 +67,9 @@ static bool set_flags(int fd)
 	       fcntl(fd, F_SETFL, O_NONBLOCK) == 0;
 }
 
-int udp_socket(int family)
+/* Makes a plain socket that is close-on-exec and non-blocking. On failure, logs
+ * the reason and returns -1. */
+static int udp_socket(int family)
 {
 	int fd = socket(family, SOCK_DGRAM, 0);
 

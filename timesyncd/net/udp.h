@@ -29,10 +29,6 @@ struct udp_datagram {
 	bool departed;
 };
 
-/* Makes a plain socket that is close-on-exec and non-blocking. On failure, logs
- * the reason and returns -1. */
-int udp_socket(int family);
-
 /* Makes a bound, non-blocking socket that never fragments. *kernel_stamps says
  * whether the kernel stamps its packets. If `address` is a host name,
  * names_listen() chooses the address. On failure, logs the reason and returns

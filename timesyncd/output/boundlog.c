@@ -4,7 +4,9 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "common/os/log.h"
@@ -37,16 +39,6 @@ void boundlog_close(struct boundlog *log)
 	*log = (struct boundlog){ 0 };
 }
 
-static int64_t magnitude(int64_t v)
-{
-	return v < 0 ? -v : v;
-}
-
-static int64_t larger(int64_t a, int64_t b)
-{
-	return a > b ? a : b;
-}
-
 void boundlog_line(const struct boundlog *log,
 		   const struct timesync_clock *clock, int64_t raw_ns,
 		   int64_t wall_ns, int64_t half_ns, char *text, size_t size)
@@ -64,11 +56,11 @@ void boundlog_line(const struct boundlog *log,
 	if (log->of_wall) {
 		/* The truth stays where it is; the clock that is judged is
 		 * another, at another rate. */
-		bound_ns = larger(magnitude(wall_ns - now.low_ns),
-				  magnitude(now.high_ns - wall_ns)) +
+		bound_ns = MAX(llabs(wall_ns - now.low_ns),
+			       llabs(now.high_ns - wall_ns)) +
 			   half_ns;
 		growth_ppb += WALL_RATE_SLACK_PPB +
-			      magnitude(log->wall_rate_ppb - clock->drift_ppb);
+			      llabs(log->wall_rate_ppb - clock->drift_ppb);
 		middle_ns = wall_ns;
 	}
 	/* In digits, not by a double: that has none left below 0.2 us. */

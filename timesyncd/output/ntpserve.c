@@ -10,7 +10,6 @@
 #include "common/os/clock.h"
 #include "common/os/log.h"
 #include "common/ratelimit.h"
-#include "timesyncd/net/auth.h"
 #include "timesyncd/net/stamps.h"
 #include "timesyncd/net/udp.h"
 
@@ -37,7 +36,6 @@ struct ntpserve {
 	uint8_t key[crypto_shorthash_KEYBYTES];
 	struct bucket shares[SHARES];
 	struct bucket all;
-	struct ntpserve_counters counters;
 };
 
 /* An IPv6 client owns a /64, but all link-local clients have the same one. */
@@ -86,8 +84,7 @@ static void answer(struct ntpserve *serve, int fd,
 			receive_raw_ns, clock_raw_ns(), clock_wall_ns(), &packet))
 		return;
 	ntp_encode(&packet, data);
-	if (udp_answer(fd, data, sizeof(data), datagram))
-		serve->counters.answered++;
+	(void)udp_answer(fd, data, sizeof(data), datagram);
 }
 
 static void take(struct listener *listener, const struct udp_datagram *datagram)
@@ -101,17 +98,12 @@ static void take(struct listener *listener, const struct udp_datagram *datagram)
 	(void)stamps_arrival(&listener->last, &now, datagram->wall_stamp_ns,
 			     &receive_raw_ns);
 	listener->last = now;
-	serve->counters.asked++;
-	if (!may_ask(serve, &datagram->from)) {
-		serve->counters.refused_rate++;
+	if (!may_ask(serve, &datagram->from))
 		return;
-	}
 	if (ntp_decode(datagram->data, datagram->bytes, &question) !=
 		    RFS_ERR_OK ||
-	    !ntp_is_question(&question)) {
-		serve->counters.refused_other++;
+	    !ntp_is_question(&question))
 		return;
-	}
 	answer(serve, listener->readable.fd, datagram, &question,
 	       receive_raw_ns);
 }
@@ -178,9 +170,4 @@ void ntpserve_free(struct ntpserve *serve)
 		close(serve->listeners[i].readable.fd);
 	}
 	free(serve);
-}
-
-const struct ntpserve_counters *ntpserve_counters(const struct ntpserve *serve)
-{
-	return &serve->counters;
 }

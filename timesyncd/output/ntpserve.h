@@ -24,16 +24,9 @@ struct ntpserve_host {
 	void (*identify)(void *ctx, struct ntp_identity *identity);
 };
 
-struct ntpserve_counters {
-	uint64_t asked, answered;
-	uint64_t refused_rate, refused_other;
-};
-
 /* Binds address and port. On failure, logs the reason and returns NULL. */
 struct ntpserve *ntpserve_new(struct ev_loop *loop, const char *address,
 			      uint16_t port, const struct ntpserve_host *host);
 void ntpserve_free(struct ntpserve *serve); /* may be NULL */
-
-const struct ntpserve_counters *ntpserve_counters(const struct ntpserve *serve);
 
 #endif

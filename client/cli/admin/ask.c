@@ -14,8 +14,10 @@
 
 #define RETRY_NS (100 * NS_PER_MS)
 
-int ask_find_nodes(struct cli *cli, const char *what,
-		   struct collect_nodes *nodes)
+/* Like target_find(), but fails with a message if the configuration is that of
+ * a remote client. */
+static int ask_find_nodes(struct cli *cli, const char *what,
+			  struct collect_nodes *nodes)
 {
 	if (!endpoints_are_remote(cli->where))
 		return target_find(cli, nodes);

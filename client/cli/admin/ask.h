@@ -7,11 +7,6 @@
 #include "client/cli/cli.h"
 #include "health/collect.h"
 
-/* Like target_find(), but fails with a message if the configuration is that of
- * a remote client. */
-RFS_MUST_USE int ask_find_nodes(struct cli *cli, const char *what,
-				struct collect_nodes *nodes);
-
 /* Sends one request to a storaged, and repeats it while the storaged is
  * busy. */
 RFS_MUST_USE int ask_storaged(struct cli *cli, const char *what,

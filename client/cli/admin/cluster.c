@@ -20,7 +20,6 @@
 #include "client/cli/status/status.h"
 #include "client/cli/target.h"
 #include "client/cli/usage.h"
-#include "common/filetime.h"
 #include "common/os/clock.h"
 #include "common/config/ports.h"
 #include "common/units.h"

@@ -11,7 +11,6 @@
 #include "client/cli/backup/backup_write.h"
 #include "client/cli/backup/backup_settings.h"
 #include "client/cli/cli.h"
-#include "client/cli/backup/tar_in.h"
 #include "client/cli/files/schedule.h"
 #include "client/cli/who/inquiry.h"
 #include "client/lib/view.h"

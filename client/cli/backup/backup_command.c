@@ -17,7 +17,6 @@
 #include "client/lib/endpoints.h"
 #include "common/check.h"
 #include "common/os/clock.h"
-#include "common/units.h"
 
 struct options {
 	char *since;

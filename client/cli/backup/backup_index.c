@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "client/cli/backup/backup_damage.h"
+#include "client/cli/backup/backup_label.h"
 #include "common/check.h"
 
 #define END_FORMAT                                                             \
@@ -164,16 +165,9 @@ static const struct naming {
 	const char *suffix;
 } visible = {"index-", ".idx"}, hidden = {".", ".index"};
 
-static const char *name_of(const char *path)
-{
-	const char *slash = strrchr(path, '/');
-
-	return slash != NULL ? slash + 1 : path;
-}
-
 static char *path_by(const struct naming *naming, const char *archive)
 {
-	const char *name = name_of(archive);
+	const char *name = basename(archive);
 	char *path;
 
 	CHECK(asprintf(&path, "%.*s%s%s%s", (int)(name - archive), archive,
@@ -183,7 +177,7 @@ static char *path_by(const struct naming *naming, const char *archive)
 
 static char *archive_by(const struct naming *naming, const char *path)
 {
-	const char *name = name_of(path);
+	const char *name = basename(path);
 	const size_t before = strlen(naming->prefix);
 	const size_t after = strlen(naming->suffix);
 	const size_t bytes = strlen(name);
@@ -280,8 +274,8 @@ static bool is_beside_archives(const char *path)
 	const bool is_index = archive != NULL;
 
 	free(archive);
-	return is_index || strcmp(name_of(path), BACKUP_LABEL_NAME) == 0 ||
-	       strcmp(name_of(path), "lost+found") == 0;
+	return is_index || strcmp(basename(path), BACKUP_LABEL_NAME) == 0 ||
+	       strcmp(basename(path), "lost+found") == 0;
 }
 
 size_t backup_index_filter(char **paths, size_t count)

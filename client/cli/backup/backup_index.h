@@ -13,8 +13,6 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-/* A file in the directory of a schedule. */
-#define BACKUP_LABEL_NAME "raftfs-backups"
 #define BACKUP_END_NAME	  "raftfs-end"
 #define BACKUP_END_BYTES  512u /* the member's content */
 #define BACKUP_TAIL_BYTES 2048u

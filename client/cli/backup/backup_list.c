@@ -22,13 +22,6 @@
 
 /* --- files --- */
 
-static const char *name_of(const char *path)
-{
-	const char *slash = strrchr(path, '/');
-
-	return slash != NULL ? slash + 1 : path;
-}
-
 static void parse_name(struct backup_list_item *item)
 {
 	const size_t digits = strspn(item->name, "0123456789");
@@ -46,7 +39,7 @@ static void parse_name(struct backup_list_item *item)
 
 bool backup_list_is_scheduled(const char *path)
 {
-	struct backup_list_item item = {.name = name_of(path)};
+	struct backup_list_item item = {.name = basename(path)};
 
 	parse_name(&item);
 	return item.number != 0;
@@ -77,7 +70,7 @@ static void read_head(struct backup_list_item *item)
 static void add_file(struct backup_list *list, const char *path,
 		     enum backup_list_scope scope)
 {
-	const char *name = name_of(path);
+	const char *name = basename(path);
 
 	if (strcmp(name, BACKUP_LIST_INCOMPLETE) == 0 &&
 	    list->incomplete == NULL) {
@@ -98,7 +91,7 @@ static void add_file(struct backup_list *list, const char *path,
 
 	*item = (struct backup_list_item){.path = strdup(path)};
 	CHECK(item->path != NULL);
-	item->name = name_of(item->path);
+	item->name = basename(item->path);
 	parse_name(item);
 	read_head(item);
 }
@@ -117,7 +110,7 @@ static int is_trace(const struct dirent *file)
 static bool is_missed(const struct backup_list *list, size_t start,
 		      const char *path, enum backup_list_scope scope)
 {
-	struct backup_list_item absent = {.name = name_of(path)};
+	struct backup_list_item absent = {.name = basename(path)};
 	bool has_older = false;
 
 	parse_name(&absent);
@@ -175,7 +168,7 @@ static void add_absent(struct backup_list *list, size_t start, const char *dir,
 
 		*strrchr(files[i]->d_name, '.') = '\0';
 		CHECK(asprintf(&path, "%s%s%s", dir,
-			       *name_of(dir) != '\0' ? "/" : "",
+			       *basename(dir) != '\0' ? "/" : "",
 			       indexed != NULL ? indexed : files[i]->d_name) >
 		      0);
 		const bool is_packed = backup_packed_state(path) != NULL;
@@ -243,7 +236,7 @@ static bool add_operand(struct backup_list *list, const char *operand,
 		char *path;
 
 		CHECK(asprintf(&path, "%s%s%s", operand,
-			       *name_of(operand) != '\0' ? "/" : "",
+			       *basename(operand) != '\0' ? "/" : "",
 			       files[i]->d_name) > 0);
 		add_file(list, path, scope);
 		free(path);

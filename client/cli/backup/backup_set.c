@@ -14,9 +14,7 @@
 #include "client/cli/backup/backup_damage.h"
 #include "client/cli/backup/backup_index.h"
 #include "client/cli/backup/inventory.h"
-#include "client/cli/cli.h"
 #include "common/check.h"
-#include "common/output/quote.h"
 #include "client/cli/backup/tar_in.h"
 #include "common/units.h"
 

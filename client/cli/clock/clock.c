@@ -8,7 +8,6 @@
 #include <unistd.h>
 
 #include "client/cli/target.h"
-#include "common/units.h"
 #include "common/value.h"
 
 typedef void clock_show(const struct collect_nodes *nodes);
@@ -36,8 +35,9 @@ static clock_show *find_view(const char *name)
 static int verdict(const struct collect_nodes *nodes)
 {
 	for (size_t i = 0; i < nodes->count; i++)
-		if (clock_of(&nodes->node[i]) == NULL ||
-		    strcmp(clock_of(&nodes->node[i])->quality, "SYNCED") != 0)
+		if (collect_clock(&nodes->node[i]) == NULL ||
+		    strcmp(collect_clock(&nodes->node[i])->quality, "SYNCED") !=
+			    0)
 			return CLI_FAILED;
 	return CLI_OK;
 }

@@ -17,10 +17,6 @@ struct clock_options {
 	const char *svg;
 };
 
-/* Returns the status of the node's timesyncd, or NULL if it has not
- * answered. */
-const DistributedFs__TimesyncStatus *clock_of(const struct collect_node *node);
-
 /* Returns the name of the largest part of the error bound, or "-" if there is
  * none. Sets *part_ns to its size. */
 const char *clock_dominant(const DistributedFs__TimesyncStatus *clock,

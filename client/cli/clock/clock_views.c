@@ -59,11 +59,6 @@ const char *clock_signed(int64_t ns, char text[32])
 	return text;
 }
 
-const DistributedFs__TimesyncStatus *clock_of(const struct collect_node *node)
-{
-	return node->timesync == NULL ? NULL : node->timesync->timesync;
-}
-
 char clock_mark(const DistributedFs__TimesyncStatus *clock,
 		const DistributedFs__TimesyncPeer *peer)
 {
@@ -203,8 +198,8 @@ void clock_show_overview(const struct collect_nodes *nodes)
 	for (size_t i = 0; i < nodes->count; i++) {
 		const char *name = collect_name(&nodes->node[i]);
 
-		if (clock_of(&nodes->node[i]) != NULL)
-			print_clock(name, clock_of(&nodes->node[i]),
+		if (collect_clock(&nodes->node[i]) != NULL)
+			print_clock(name, collect_clock(&nodes->node[i]),
 				    nodes->node[i].timesync_wall_ns);
 		else
 			printf("%-8s timesyncd does not answer\n", name);
@@ -213,7 +208,7 @@ void clock_show_overview(const struct collect_nodes *nodes)
 	       "reach", "offset", "delay", "jitter", "age", "why");
 	for (size_t i = 0; i < nodes->count; i++) {
 		const DistributedFs__TimesyncStatus *clock =
-			clock_of(&nodes->node[i]);
+			collect_clock(&nodes->node[i]);
 
 		for (size_t p = 0; clock != NULL && p < clock->n_peers; p++)
 			print_peer(collect_name(&nodes->node[i]),
@@ -269,7 +264,7 @@ static void print_host_clock(const DistributedFs__TimesyncStatus *clock)
 
 static void print_tracking(const struct collect_node *node)
 {
-	const DistributedFs__TimesyncStatus *clock = clock_of(node);
+	const DistributedFs__TimesyncStatus *clock = collect_clock(node);
 	char text[32], most[24];
 
 	printf("%s\n", collect_name(node));
@@ -337,7 +332,7 @@ static void each_source(const struct collect_nodes *nodes, print_row *print)
 {
 	for (size_t i = 0; i < nodes->count; i++) {
 		const DistributedFs__TimesyncStatus *clock =
-			clock_of(&nodes->node[i]);
+			collect_clock(&nodes->node[i]);
 
 		if (clock == NULL)
 			printf("  %-8s timesyncd does not answer\n",
@@ -452,8 +447,9 @@ void clock_print_json(const struct collect_nodes *nodes)
 	for (size_t i = 0; i < nodes->count; i++) {
 		json_open(&json, NULL, '{');
 		json_text(&json, "name", collect_name(&nodes->node[i]));
-		json_message(&json, "clock",
-			     (ProtobufCMessage *)clock_of(&nodes->node[i]));
+		json_message(
+			&json, "clock",
+			(ProtobufCMessage *)collect_clock(&nodes->node[i]));
 		json_close(&json, '}');
 	}
 	json_close(&json, ']');

@@ -78,11 +78,6 @@ void transfer_fail(struct transfer *transfer, const char *path,
 	count_failure(transfer, cli_fail(path, err));
 }
 
-void transfer_fail_errno(struct transfer *transfer, const char *path)
-{
-	count_failure(transfer, cli_fail_errno(path));
-}
-
 /* Each further file would wait for the whole time limit again. A file whose
  * data is out of reach has the same errors, so another request decides. */
 static bool is_outage(const struct transfer *transfer, enum rfs_err err)

@@ -60,11 +60,10 @@ void transfer_add_done(struct transfer *transfer, uint64_t bytes);
 void transfer_summary(struct transfer *transfer);
 void transfer_fini(struct transfer *transfer);
 
-/* Print and count a failure of raftfs.h, of a system call, or of a handle
- * (handle.h). Any thread. */
+/* Print and count a failure of raftfs.h, or of a handle (handle.h). Any
+ * thread. */
 void transfer_fail(struct transfer *transfer, const char *path,
 		   enum rfs_err err);
-void transfer_fail_errno(struct transfer *transfer, const char *path);
 void transfer_fail_handle(struct transfer *transfer, const char *path,
 			  enum rfs_err err);
 

@@ -9,7 +9,6 @@
 #include "client/cli/cli.h"
 #include "common/output/json.h"
 #include "common/output/quote.h"
-#include "client/cli/usage.h"
 #include "client/cli/files/host_paths.h"
 #include "client/lib/session.h"
 #include "client/tree/handle.h"

@@ -11,7 +11,6 @@
 #include "client/cli/admin/cluster_process.h"
 #include "client/cli/setup/recover.h"
 #include "client/lib/endpoints.h"
-#include "common/units.h"
 #include "common/value.h"
 
 #define OBJECTD "raftfs-objectd"

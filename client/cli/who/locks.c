@@ -11,7 +11,6 @@
 #include "client/cli/who/atlas.h"
 #include "client/cli/who/grid.h"
 #include "client/cli/who/inquiry.h"
-#include "client/lib/locks.h"
 #include "common/check.h"
 #include "common/output/show.h"
 #include "common/value.h"

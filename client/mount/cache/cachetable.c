@@ -218,20 +218,6 @@ void *cachetable_copy(struct cachetable *table,
 	return copy;
 }
 
-void cachetable_drop(struct cachetable *table, const struct cachetable_key *key)
-{
-	struct place place;
-
-	if (!locate(table, key, &place))
-		return;
-	pthread_mutex_lock(&place.part->lock);
-	struct item *item = find(&place);
-
-	if (item != NULL)
-		drop(place.part, item);
-	pthread_mutex_unlock(&place.part->lock);
-}
-
 size_t cachetable_bytes(struct cachetable *table)
 {
 	size_t bytes = 0;

@@ -49,9 +49,6 @@ void *cachetable_copy(struct cachetable *table,
 		      const struct cachetable_key *key, uint64_t *index,
 		      size_t *bytes);
 
-void cachetable_drop(struct cachetable *table,
-		     const struct cachetable_key *key);
-
 size_t cachetable_bytes(struct cachetable *table);
 
 #endif

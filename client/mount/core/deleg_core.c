@@ -183,11 +183,12 @@ bool deleg_core_waits_for_room(const struct deleg_core *core)
 	       !deleg_tree_is_broken(core->tree);
 }
 
-/* While the delegation is ENDING, a reader simply waits for all changes,
- * because that state is short. But ENDING can last long if the changes wait for
- * free disk space. A reader then waits only for the changes of its own inode.
- */
-uint64_t deleg_core_change_of(struct deleg_core *core, uint64_t ino)
+/* Returns the number of the last change that the cluster must have before it
+ * can answer correctly about this inode.
+ *
+ * While the delegation is ENDING, a reader simply waits for all changes,
+ * because that state is short. The exception is a wait for free disk space. */
+static uint64_t deleg_core_change_of(struct deleg_core *core, uint64_t ino)
 {
 	uint64_t change;
 

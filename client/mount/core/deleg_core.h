@@ -342,10 +342,6 @@ bool deleg_core_is_settled(const struct deleg_core *core, uint64_t change);
  * changes (deleg_core_full.h). */
 bool deleg_core_waits_for_room(const struct deleg_core *core);
 
-/* Returns the number of the last change that the cluster must have before it
- * can answer correctly about this inode. */
-uint64_t deleg_core_change_of(struct deleg_core *core, uint64_t ino);
-
 /* Does the cluster lack changes of this inode? */
 bool deleg_core_is_behind(struct deleg_core *core, uint64_t ino);
 

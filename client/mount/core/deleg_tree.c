@@ -578,11 +578,6 @@ void deleg_tree_add_name(struct deleg_tree *tree, uint64_t dir,
 
 /* --- judging --- */
 
-static struct bytes text(const char *name)
-{
-	return (struct bytes){(const uint8_t *)name, strlen(name)};
-}
-
 /* Returns the inode of the name if it is a directory that is not delegated;
  * otherwise 0. */
 static uint64_t unheld_dir(struct deleg_tree *tree, uint64_t dir,
@@ -891,7 +886,7 @@ enum rfs_err deleg_tree_do(struct deleg_tree *tree,
 enum rfs_err deleg_tree_lookup(struct deleg_tree *tree, uint64_t dir,
 			       const char *name, uint64_t *ino)
 {
-	const struct bytes view = text(name);
+	const struct bytes view = bytes_of_text(name);
 	struct dirent_place place;
 	enum rfs_err err = view.bytes > INODE_NAME_MAX
 				   ? RFS_ERR_NAMETOOLONG
@@ -988,7 +983,8 @@ enum rfs_err deleg_tree_getxattr(struct deleg_tree *tree, uint64_t ino,
 				 size_t *got)
 {
 	struct bytes found;
-	enum rfs_err err = query_getxattr(&tree->kv, ino, text(name), &found);
+	enum rfs_err err =
+		query_getxattr(&tree->kv, ino, bytes_of_text(name), &found);
 
 	if (err == RFS_ERR_OK)
 		err = fit(found.bytes, bytes, got);

@@ -40,8 +40,11 @@ static const char *const reasons[DELEG_CORE_OBSTACLES] = {
 		"directories; give each host a key of its own",
 };
 
-void deleg_acquire_log_obstacle(struct deleg_state *deleg,
-				enum deleg_core_obstacle obstacle, uint64_t ino)
+/* Call with deleg->lock held. Logs why -o commit has no effect on the inode,
+ * each reason once in the life of the mount. MOUNT.md lists the reasons. */
+static void deleg_acquire_log_obstacle(struct deleg_state *deleg,
+				       enum deleg_core_obstacle obstacle,
+				       uint64_t ino)
 {
 	const unsigned int bit = 1u << obstacle;
 

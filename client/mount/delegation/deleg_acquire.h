@@ -53,10 +53,4 @@ void deleg_acquire_numbers(struct deleg_state *deleg, struct raftfs *fs);
 void deleg_acquire_room(struct deleg_state *deleg, struct raftfs *fs,
 			struct deleg_core_change *change);
 
-/* Call with deleg->lock held. Logs why -o commit has no effect on the inode,
- * each reason once in the life of the mount. MOUNT.md lists the reasons. */
-void deleg_acquire_log_obstacle(struct deleg_state *deleg,
-				enum deleg_core_obstacle obstacle,
-				uint64_t ino);
-
 #endif

@@ -88,7 +88,8 @@ static bool must_poll(const struct invalidate *invalidate)
 	return invalidate->polls || session_is_away(invalidate->cache->fs);
 }
 
-void invalidate_look(struct invalidate *invalidate)
+/* Checks all open files once. */
+static void invalidate_look(struct invalidate *invalidate)
 {
 	struct files_seen *seen;
 	size_t count = files_seen(invalidate->files, &seen);

@@ -47,7 +47,4 @@ void invalidate_start(struct invalidate *invalidate, struct cache *cache,
 		      struct files *files);
 void invalidate_stop(struct invalidate *invalidate);
 
-/* Checks all open files once. The thread calls this, and so do tests. */
-void invalidate_look(struct invalidate *invalidate);
-
 #endif

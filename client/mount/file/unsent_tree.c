@@ -41,17 +41,6 @@ static struct bytes copy_of(struct bytes from)
 		from.bytes};
 }
 
-static struct bytes bytes_of(const char *text)
-{
-	return (struct bytes){(const uint8_t *)text, strlen(text)};
-}
-
-static bool is_text(struct bytes name, const char *text)
-{
-	return name.bytes == strlen(text) &&
-	       memcmp(name.data, text, name.bytes) == 0;
-}
-
 /* --- the cluster --- */
 
 static bool may_ask(struct unsent_tree *tree)
@@ -259,7 +248,7 @@ static void add_name(struct unsent_tree *tree, struct unsent_inode *inode,
 
 bool unsent_tree_root_has(struct unsent_tree *tree, const char *text)
 {
-	return find_name(&tree->names, tree->root, bytes_of(text)) != NULL;
+	return find_name(&tree->names, tree->root, bytes_of_text(text)) != NULL;
 }
 
 static void make_up_name(struct unsent_tree *tree, struct unsent_inode *inode)
@@ -271,11 +260,11 @@ static void make_up_name(struct unsent_tree *tree, struct unsent_inode *inode)
 	snprintf(text, sizeof(text), UNSENT_MADE_UP_NAME, inode->ino);
 	for (unsigned int n = 1;
 	     unsent_tree_root_has(tree, text) ||
-	     find_name(&tree->touched, tree->root, bytes_of(text)) != NULL;
+	     find_name(&tree->touched, tree->root, bytes_of_text(text)) != NULL;
 	     n++)
 		snprintf(text, sizeof(text), UNSENT_MADE_UP_NAME ".%u",
 			 inode->ino, n);
-	add_name(tree, inode, tree->root, bytes_of(text));
+	add_name(tree, inode, tree->root, bytes_of_text(text));
 	CHECK(inode->names != NULL);
 	inode->names->is_made_up = true;
 }
@@ -332,7 +321,7 @@ static struct unsent_inode *place(struct unsent_tree *tree, uint64_t ino)
 
 	if (text[0] == '\0' && S_ISDIR(inode->in_cluster.mode) && may_ask(tree))
 		note_answer(tree, unsent_names_search(&fs, parent, ino, text));
-	const struct bytes name = bytes_of(text);
+	const struct bytes name = bytes_of_text(text);
 
 	if (inode->names == NULL && command_check_name(name) == RFS_ERR_OK &&
 	    find_name(&tree->names, dir, name) == NULL &&
@@ -409,7 +398,7 @@ static struct bytes default_acl_of(const struct unsent_inode *dir)
 	struct bytes acl = dir->default_acl;
 
 	DL_FOREACH (dir->steps, step)
-		if (is_text(step->name, UNSENT_DEFAULT_ACL))
+		if (bytes_is_text(step->name, UNSENT_DEFAULT_ACL))
 			acl = step->kind == UNSENT_SET_XATTR
 				      ? step->data
 				      : (struct bytes){0};
@@ -486,7 +475,8 @@ static void move(struct unsent_tree *tree, const struct command *command,
 		moved = subject;
 	end_record(tree, swaps ? NULL : moved);
 	if (moved != NULL && moved->names != NULL && moved->names->is_made_up)
-		(void)take_name(tree, tree->root, bytes_of(moved->names->text));
+		(void)take_name(tree, tree->root,
+				bytes_of_text(moved->names->text));
 	if (moved != NULL)
 		add_name(tree, moved, to, command->target_name);
 	if (other != NULL && swaps)
@@ -501,7 +491,7 @@ static void link_name(struct unsent_tree *tree, const struct command *command)
 	record(tree, "linked", dir, command->name);
 	if (inode->names != NULL)
 		record(tree, " to", inode->names->dir,
-		       bytes_of(inode->names->text));
+		       bytes_of_text(inode->names->text));
 	else
 		fprintf(tree->record_file, " to inode %" PRIu64, inode->ino);
 	end_record(tree, inode);
@@ -569,7 +559,7 @@ static void change_xattr(struct unsent_inode *inode,
 						      : UNSENT_SET_XATTR,
 				      .name = command->name,
 				      .data = command->data});
-	if (!removes && is_text(command->name, UNSENT_ACCESS_ACL))
+	if (!removes && bytes_is_text(command->name, UNSENT_ACCESS_ACL))
 		follow_acl(&inode->attr, command->data);
 }
 
@@ -755,15 +745,15 @@ static bool take_listed(void *ctx, uint64_t ino, const char *text)
 	struct unsent_inode *inode = table_find(&tree->inodes, ino);
 
 	if (inode == NULL || !inode->is_sought ||
-	    command_check_name(bytes_of(text)) != RFS_ERR_OK)
+	    command_check_name(bytes_of_text(text)) != RFS_ERR_OK)
 		return true;
 	if (inode->old_path == NULL && dir->old_path != NULL)
 		CHECK(asprintf(&inode->old_path, "%s/%s", dir->old_path,
 			       text) >= 0);
-	if (find_name(&tree->touched, dir, bytes_of(text)) != NULL)
+	if (find_name(&tree->touched, dir, bytes_of_text(text)) != NULL)
 		inode->removed_count++;
 	else
-		add_name(tree, inode, dir, bytes_of(text));
+		add_name(tree, inode, dir, bytes_of_text(text));
 	return true;
 }
 
@@ -815,8 +805,9 @@ static void settle_names(struct unsent_tree *tree)
 			make_up_name(tree, inode);
 		else
 			while (inode->names != NULL)
-				(void)take_name(tree, inode->names->dir,
-						bytes_of(inode->names->text));
+				(void)take_name(
+					tree, inode->names->dir,
+					bytes_of_text(inode->names->text));
 	}
 	table_for_each (&tree->inodes, inode) {
 		DL_FOREACH (inode->names, name)

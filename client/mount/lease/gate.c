@@ -6,7 +6,6 @@
 #include <sys/param.h>
 #include <sys/stat.h>
 
-#include "client/lib/asker.h"
 #include "client/lib/session.h"
 #include "client/mount/base/fuse_compat.h"
 #include "client/mount/delegation/deleg.h"

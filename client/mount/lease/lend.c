@@ -4,7 +4,6 @@
 #include <sys/param.h>
 #include <sys/stat.h>
 
-#include "client/lib/session.h"
 #include "common/pastino.h"
 #include "common/treehash.h"
 

@@ -33,7 +33,7 @@ struct command changes_make_command(fuse_req_t req, enum command_op op,
 	return (struct command){
 		.op = op,
 		.ino = parent,
-		.name = name != NULL ? changes_text(name) : (struct bytes){0},
+		.name = name != NULL ? bytes_of_text(name) : (struct bytes){0},
 		.flags = op == COMMAND_CREATE ? COMMAND_EXCL : 0,
 		.mode = (op == COMMAND_MKNOD ? mode : mode & 07777) & ~masked,
 		.masked = masked,

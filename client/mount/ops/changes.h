@@ -52,7 +52,7 @@ struct change_kind {
 struct change {
 	/* Set by the operation. */
 	const struct change_kind *kind;
-	struct command command; /* make its names with changes_text() */
+	struct command command; /* make its names with bytes_of_text() */
 	struct fuse_file_info *fi;
 	struct fuse_file_info *from_fi; /* the source of a copy */
 	void *ctx;			/* for the functions of `kind` */
@@ -111,13 +111,7 @@ RFS_MUST_USE enum rfs_err changes_find_fence(struct change *change);
 RFS_MUST_USE enum rfs_err changes_unless_stopped(const struct change *change,
 						 enum rfs_err err);
 
-/* These two convert a C string to a field of a command, and back. The string is
- * borrowed. */
-static inline struct bytes changes_text(const char *text)
-{
-	return (struct bytes){(const uint8_t *)text, strlen(text)};
-}
-
+/* Returns the C string that bytes_of_text() has put into a command. */
 static inline const char *changes_string(struct bytes text)
 {
 	return (const char *)text.data;

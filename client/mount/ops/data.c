@@ -11,14 +11,12 @@
 #include "client/lib/session.h"
 #include "client/mount/base/caller.h"
 #include "client/mount/base/hard.h"
-#include "client/mount/base/requests.h"
 #include "client/mount/ops/changes.h"
 #include "client/mount/ops/commit.h"
 #include "client/mount/ops/dentries.h"
 #include "client/mount/ops/may_open.h"
 #include "client/mount/mount.h"
 #include "client/mount/remotemount.h"
-#include "client/mount/ops/reply.h"
 #include "client/mount/base/fuse_compat.h"
 #include "client/mount/base/opens.h"
 #include "common/check.h"
@@ -492,19 +490,6 @@ void data_init(struct mount *mount)
 	page_cache_init(
 		&mount->pages, &mount->inodes,
 		&(struct page_cache_kernel){drop_range, raise_size, mount});
-}
-
-/* Workers wait for the thread that calls this, so the dropper drops (M8). */
-void data_forget_open(void *ctx)
-{
-	struct mount *mount = ctx;
-	uint64_t *inos;
-	size_t count = files_list(&mount->files, &inos);
-
-	leases_reset(&mount->leases);
-	for (size_t i = 0; i < count; i++)
-		page_cache_discard(&mount->pages, inos[i]);
-	free(inos);
 }
 
 /* A part of a file on its way to the kernel. */

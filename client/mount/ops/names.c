@@ -120,7 +120,7 @@ void names_symlink(fuse_req_t req, const char *target, fuse_ino_t parent,
 						name, 0),
 	};
 
-	change.command.data = changes_text(target);
+	change.command.data = bytes_of_text(target);
 	changes_serve(req, &change);
 }
 
@@ -195,7 +195,7 @@ void names_link(fuse_req_t req, fuse_ino_t ino, fuse_ino_t parent,
 		.kind = &link_kind,
 		.command = {.op = COMMAND_LINK,
 			    .ino = parent,
-			    .name = changes_text(name),
+			    .name = bytes_of_text(name),
 			    .target = ino},
 	};
 
@@ -290,7 +290,7 @@ void names_unlink(fuse_req_t req, fuse_ino_t parent, const char *name)
 		.kind = &unlink_kind,
 		.command = {.op = COMMAND_UNLINK,
 			    .ino = parent,
-			    .name = changes_text(name)},
+			    .name = bytes_of_text(name)},
 	};
 
 	changes_serve(req, &change);
@@ -302,7 +302,7 @@ void names_rmdir(fuse_req_t req, fuse_ino_t parent, const char *name)
 		.kind = &rmdir_kind,
 		.command = {.op = COMMAND_RMDIR,
 			    .ino = parent,
-			    .name = changes_text(name)},
+			    .name = bytes_of_text(name)},
 	};
 
 	changes_serve(req, &change);
@@ -407,9 +407,9 @@ void names_rename(fuse_req_t req, fuse_ino_t parent, const char *name,
 		.kind = &rename_kind,
 		.command = {.op = COMMAND_RENAME,
 			    .ino = parent,
-			    .name = changes_text(name),
+			    .name = bytes_of_text(name),
 			    .target = new_parent,
-			    .target_name = changes_text(new_name),
+			    .target_name = bytes_of_text(new_name),
 			    .flags = flags},
 	};
 

@@ -121,7 +121,7 @@ void xattr_set(fuse_req_t req, fuse_ino_t ino, const char *name,
 		.command = {.op = is_privilege(name) ? COMMAND_SET_ACL
 						     : COMMAND_SETXATTR,
 			    .ino = ino,
-			    .name = changes_text(name),
+			    .name = bytes_of_text(name),
 			    .data = {(const uint8_t *)value, bytes},
 			    .flags = (uint32_t)flags},
 	};
@@ -302,7 +302,7 @@ void xattr_remove(fuse_req_t req, fuse_ino_t ino, const char *name)
 		.kind = &remove_kind,
 		.command = {.op = COMMAND_REMOVEXATTR,
 			    .ino = ino,
-			    .name = changes_text(name)},
+			    .name = bytes_of_text(name)},
 	};
 
 	if (is_privilege(name)) {

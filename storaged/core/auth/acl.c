@@ -68,24 +68,13 @@ enum rfs_err acl_decode(struct bytes image, struct acl *acl)
 						   : RFS_ERR_INVALID;
 }
 
-static struct bytes name_of(const char *text)
-{
-	return (struct bytes){(const uint8_t *)text, strlen(text)};
-}
-
-static bool is_name(struct bytes name, const char *text)
-{
-	return name.bytes == strlen(text) &&
-	       memcmp(name.data, text, name.bytes) == 0;
-}
-
 uint64_t acl_trait(struct bytes name)
 {
-	if (is_name(name, ACL_ACCESS_NAME))
+	if (bytes_is_text(name, ACL_ACCESS_NAME))
 		return INODE_HAS_ACL;
-	if (is_name(name, ACL_DEFAULT_NAME))
+	if (bytes_is_text(name, ACL_DEFAULT_NAME))
 		return INODE_HAS_DEFAULT_ACL;
-	return is_name(name, ACL_CAPS_NAME) ? INODE_HAS_CAPS : 0;
+	return bytes_is_text(name, ACL_CAPS_NAME) ? INODE_HAS_CAPS : 0;
 }
 
 enum rfs_err acl_load(struct kv *kv, const struct inode *inode, uint64_t trait,
@@ -100,7 +89,7 @@ enum rfs_err acl_load(struct kv *kv, const struct inode *inode, uint64_t trait,
 	const char *name =
 		trait == INODE_HAS_ACL ? ACL_ACCESS_NAME : ACL_DEFAULT_NAME;
 	enum rfs_err err = kv_get(
-		kv, key_named(&key, KEY_XATTR, inode->ino, name_of(name)),
+		kv, key_named(&key, KEY_XATTR, inode->ino, bytes_of_text(name)),
 		&image);
 
 	if (err == RFS_ERR_NOENT ||

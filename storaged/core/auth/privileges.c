@@ -8,11 +8,6 @@
 #include "storaged/core/auth/permissions.h"
 #include "storaged/core/tree/xattr.h"
 
-static struct bytes name_of(const char *text)
-{
-	return (struct bytes){(const uint8_t *)text, strlen(text)};
-}
-
 static void add_trait(struct apply *a, struct inode *inode, uint64_t trait)
 {
 	inode->traits |= trait;
@@ -141,8 +136,8 @@ static void keep_acl(struct apply *a, struct inode *inode, uint64_t trait,
 	uint8_t image[ACL_IMAGE_MAX_BYTES];
 	size_t bytes = acl_encode(acl, image);
 
-	if (xattr_put(a, inode, name_of(name), (struct bytes){image, bytes}) ==
-	    RFS_ERR_OK)
+	if (xattr_put(a, inode, bytes_of_text(name),
+		      (struct bytes){image, bytes}) == RFS_ERR_OK)
 		add_trait(a, inode, trait);
 }
 
@@ -180,5 +175,5 @@ void privileges_drop_caps(struct apply *a, struct inode *inode)
 	if (!(inode->traits & INODE_HAS_CAPS))
 		return;
 	inode->traits &= ~(uint64_t)INODE_HAS_CAPS;
-	(void)xattr_take(a, inode, name_of(ACL_CAPS_NAME));
+	(void)xattr_take(a, inode, bytes_of_text(ACL_CAPS_NAME));
 }

@@ -1,6 +1,8 @@
 /* Compares free space with two thresholds above the reserve. */
 #include "storaged/core/objects/room.h"
 
+#include <sys/param.h>
+
 /* A margin is 1/MARGIN_SHARE of the disk without its reserve. */
 #define MARGIN_SHARE	 8u
 #define MARGIN_MAX_BYTES (1024 * MIB)
@@ -13,11 +15,6 @@
 #define LAST_MARGIN_SEC 8u
 #define STALLED_RATE	(16 * MIB)
 
-static uint64_t least(uint64_t a, uint64_t b)
-{
-	return a < b ? a : b;
-}
-
 static uint64_t beyond(uint64_t bytes, uint64_t limit)
 {
 	return bytes > limit ? bytes - limit : 0;
@@ -25,9 +22,9 @@ static uint64_t beyond(uint64_t bytes, uint64_t limit)
 
 static uint64_t margin_bytes(const struct room *room)
 {
-	return least(beyond(room->total_bytes, room->reserve_bytes) /
-			     MARGIN_SHARE,
-		     MARGIN_MAX_BYTES);
+	return MIN(beyond(room->total_bytes, room->reserve_bytes) /
+			   MARGIN_SHARE,
+		   MARGIN_MAX_BYTES);
 }
 
 uint64_t room_excess_bytes(const struct room *room)
@@ -38,8 +35,8 @@ uint64_t room_excess_bytes(const struct room *room)
 	const uint64_t for_limit =
 		beyond(room->cached_bytes, room->cached_max_bytes);
 
-	return least(for_disk > for_limit ? for_disk : for_limit,
-		     room->cached_bytes);
+	return MIN(for_disk > for_limit ? for_disk : for_limit,
+		   room->cached_bytes);
 }
 
 bool room_is_ample(const struct room *room)
@@ -55,7 +52,7 @@ bool room_is_crowded(const struct room *room)
 		       room->free_bytes + room->leaving_bytes >
 			       room->reserve_bytes;
 	return !room_is_ample(room) &&
-	       room->waiting_bytes >= least(margin_bytes(room), BACKLOG_BYTES);
+	       room->waiting_bytes >= MIN(margin_bytes(room), BACKLOG_BYTES);
 }
 
 void room_note_uploads(struct room *room, uint64_t oldest, uint64_t newest,
@@ -91,10 +88,10 @@ enum room_answer room_admit(struct room *room, uint64_t bytes,
 	if (now_raw_ns < room->next_write_raw_ns)
 		return ROOM_WAIT;
 	const uint64_t rate =
-		least(margin_bytes(room) / LAST_MARGIN_SEC + 1, STALLED_RATE);
+		MIN(margin_bytes(room) / LAST_MARGIN_SEC + 1, STALLED_RATE);
 
 	room->next_write_raw_ns =
 		now_raw_ns +
-		(int64_t)least(bytes * NS_PER_SEC / rate, NS_PER_SEC / 4);
+		(int64_t)MIN(bytes * NS_PER_SEC / rate, NS_PER_SEC / 4);
 	return ROOM_YES;
 }

@@ -2,6 +2,7 @@
 #include "storaged/core/record/quota_usage.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 #include "storaged/core/record/keys.h"
 
@@ -142,11 +143,6 @@ struct weight {
 
 static const struct weight nothing;
 
-static uint64_t least(uint64_t a, uint64_t b)
-{
-	return a < b ? a : b;
-}
-
 static struct weight weigh(const struct inode *inode, bool bounded)
 {
 	const struct inode_remap *remap = &inode->remap;
@@ -161,9 +157,9 @@ static struct weight weigh(const struct inode *inode, bool bounded)
 		weight.leaving_files = 1;
 		weight.leaving_bytes = weight.bytes;
 	} else if (remap->shift > 0) {
-		weight.leaving_bytes = least(
+		weight.leaving_bytes = MIN(
 			inode->allocated_bytes,
-			least(remap->to - remap->from, (uint64_t)remap->shift));
+			MIN(remap->to - remap->from, (uint64_t)remap->shift));
 	}
 	return weight;
 }

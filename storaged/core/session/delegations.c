@@ -4,10 +4,8 @@
 
 #include <sys/param.h>
 
-#include "storaged/core/command_fields.h"
 #include "storaged/core/op_table.h"
 #include "storaged/core/record/dirent.h"
-#include "storaged/core/record/keys.h"
 #include "storaged/core/record/reservation.h"
 #include "storaged/core/session/guards.h"
 #include "storaged/core/session/leases.h"

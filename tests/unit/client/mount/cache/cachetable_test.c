@@ -42,9 +42,6 @@ static void a_value_is_found_with_its_index(void **state)
 		cachetable_get(*state, &key, &index, &value, sizeof(value)));
 	assert_int_equal(value, 70);
 	assert_int_equal(index, 5);
-	cachetable_drop(*state, &key);
-	assert_false(
-		cachetable_get(*state, &key, &index, &value, sizeof(value)));
 }
 
 static void an_older_answer_does_not_replace_a_newer_one(void **state)
