@@ -44,18 +44,15 @@ void findings_name_files(struct verdict_fault *fault, char *const *paths,
 			 size_t path_count, uint64_t file_count)
 {
 	for (size_t i = 0; i < path_count; i++) {
-		const size_t used = strlen(fault->files);
 		char *word = quote_name(paths[i]);
 
-		findings_say(fault->files + used, sizeof(fault->files) - used,
-			     "%s%s", i > 0 ? " " : "", word ? word : "?");
+		SAY_MORE(fault->files, "%s%s", i > 0 ? " " : "",
+			 word ? word : "?");
 		free(word);
 	}
-	const size_t used = strlen(fault->files);
-
 	if (file_count > path_count)
-		findings_say(fault->files + used, sizeof(fault->files) - used,
-			     " and %" PRIu64 " more", file_count - path_count);
+		SAY_MORE(fault->files, " and %" PRIu64 " more",
+			 file_count - path_count);
 }
 
 bool findings_is_member(const struct findings *found, const char *node)

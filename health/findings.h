@@ -3,6 +3,8 @@
 #ifndef RAFTFS_HEALTH_FINDINGS_H
 #define RAFTFS_HEALTH_FINDINGS_H
 
+#include <string.h>
+
 #include "health/verdict.h"
 
 struct findings {
@@ -49,6 +51,10 @@ bool findings_has_no_log(const DistributedFs__RaftStatus *raft);
 
 /* Format into an array; a text that is too long is cut. */
 #define SAY(field, ...) findings_say(field, sizeof(field), __VA_ARGS__)
+/* Like SAY(), but appends to the text that the array has. */
+#define SAY_MORE(field, ...)                                                   \
+	findings_say((field) + strlen(field), sizeof(field) - strlen(field),   \
+		     __VA_ARGS__)
 void findings_say(char *to, size_t bytes, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
 

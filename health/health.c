@@ -2,6 +2,7 @@
 #include "health/health.h"
 
 #include <inttypes.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
@@ -184,7 +185,24 @@ static void look_for_founders(struct findings *found)
 	}
 }
 
-/* --- the line --- */
+/* --- the summary --- */
+
+/* Appends a part to the line, after `before`, and also to a topic. The topic
+ * gets only the separator with which `before` begins, such as ", " or "; ". */
+static void __attribute__((format(printf, 4, 5)))
+tell(struct verdict *verdict, enum verdict_topic topic, const char *before,
+     const char *format, ...)
+{
+	char part[sizeof(verdict->line)];
+	va_list args;
+
+	va_start(args, format);
+	vsnprintf(part, sizeof(part), format, args);
+	va_end(args);
+	SAY_MORE(verdict->line, "%s%s", before, part);
+	SAY_MORE(verdict->topics[topic], "%.2s%s",
+		 verdict->topics[topic][0] != '\0' ? before : "", part);
+}
 
 /* Higher is worse. */
 static int clock_rank(const DistributedFs__TimesyncStatus *clock)
@@ -197,7 +215,7 @@ static int clock_rank(const DistributedFs__TimesyncStatus *clock)
 }
 
 /* The widest bound among the nodes: the honest one. */
-static void clock_summary(const struct findings *found, char text[64])
+static void summarize_clock(const struct findings *found)
 {
 	const DistributedFs__TimesyncStatus *worst = NULL;
 	char bound[24];
@@ -216,16 +234,17 @@ static void clock_summary(const struct findings *found, char text[64])
 			worst = clock;
 	}
 	if (worst == NULL)
-		snprintf(text, 64, "clock unknown");
+		tell(found->verdict, VERDICT_CLOCK, ", clock ", "unknown");
 	else if (strcmp(worst->quality, "SYNCED") == 0)
-		snprintf(text, 64, "clock SYNCED +- %s",
-			 units_format_duration(worst->bound_ns, bound,
-					       sizeof(bound)));
+		tell(found->verdict, VERDICT_CLOCK, ", clock ", "SYNCED +- %s",
+		     units_format_duration(worst->bound_ns, bound,
+					   sizeof(bound)));
 	else
-		snprintf(text, 64, "clock %s%s", worst->quality,
-			 strcmp(worst->utc_quality, "UNSYNCED") == 0
-				 ? ", UTC unknown"
-				 : "");
+		tell(found->verdict, VERDICT_CLOCK, ", clock ", "%s%s",
+		     worst->quality,
+		     strcmp(worst->utc_quality, "UNSYNCED") == 0
+			     ? ", UTC unknown"
+			     : "");
 }
 
 /* Only the leader's storaged reports file time. NULL: it did not answer. */
@@ -244,14 +263,13 @@ with_file_time(const struct findings *found)
 }
 
 /* The distance to the leader's wall clock. */
-static void file_time_summary(const struct findings *found, char text[64])
+static void summarize_file_time(const struct findings *found)
 {
 	const DistributedFs__StorageStatus *storage = with_file_time(found);
 
-	text[0] = '\0';
 	if (storage != NULL)
-		snprintf(text, 64, ", file time %+.3f s",
-			 (double)storage->file_time_ahead_ns / 1e9);
+		tell(found->verdict, VERDICT_CLOCK, ", ", "file time %+.3f s",
+		     (double)storage->file_time_ahead_ns / 1e9);
 }
 
 /* A lease lapses when nobody reads or writes, and the next read renews it: an
@@ -260,7 +278,6 @@ static void summarize(struct findings *found)
 {
 	struct verdict *verdict = found->verdict;
 	const DistributedFs__RaftStatus *leader = found->leader;
-	char clock[64], file_time[64];
 
 	if (is_blind(found)) {
 		SAY(verdict->line,
@@ -278,21 +295,22 @@ static void summarize(struct findings *found)
 	char versions[RELEASES_TEXT_MAX];
 	bool differ = releases_text(found->nodes, versions);
 
+	verdict->has_topics = true;
+	tell(verdict, VERDICT_HEALTH, "", "%s: %u of %u nodes, leader %s",
+	     verdict->exit == CLI_OK ? "healthy" : "degraded", found->alive,
+	     found->size, found->leader_name);
+	SAY_MORE(verdict->line, " of term %" PRIu64 ", %scommit %" PRIu64,
+		 leader->term,
+		 !itself	       ? ""
+		 : leader->lease_valid ? "lease valid, "
+				       : "lease idle, ",
+		 leader->commit_index);
+	summarize_clock(found);
+	summarize_file_time(found);
 	if (differ)
 		SAY(verdict->versions, "%s", versions);
-	clock_summary(found, clock);
-	file_time_summary(found, file_time);
-	SAY(verdict->line,
-	    "%s: %u of %u nodes, leader %s of term %" PRIu64
-	    ", %scommit %" PRIu64 ", %s%s%s%s",
-	    verdict->exit == CLI_OK ? "healthy" : "degraded", found->alive,
-	    found->size, found->leader_name, leader->term,
-	    !itself		  ? ""
-	    : leader->lease_valid ? "lease valid, "
-				  : "lease idle, ",
-	    leader->commit_index, clock, file_time,
-	    differ || versions[0] == '\0' ? "" : ", version ",
-	    differ ? "" : versions);
+	else if (versions[0] != '\0')
+		tell(verdict, VERDICT_VERSION, ", version ", "%s", versions);
 }
 
 static void summarize_version(const struct findings *found)
@@ -300,15 +318,14 @@ static void summarize_version(const struct findings *found)
 	const DistributedFs__StorageStatus *newest =
 		releases_newest(found->nodes);
 	struct verdict *verdict = found->verdict;
-	const size_t used = strlen(verdict->line);
 
 	if (newest == NULL)
 		return;
 	verdict->cluster_version = newest->cluster_version;
 	SAY(verdict->version_awaits, "%s", newest->version_awaits);
 	if (found->leader != NULL)
-		findings_say(verdict->line + used, sizeof(verdict->line) - used,
-			     ", cluster version %u", newest->cluster_version);
+		tell(verdict, VERDICT_VERSION, ", ", "cluster version %u",
+		     newest->cluster_version);
 }
 
 /* Each data node keeps all data, so the one with the least room counts. */
@@ -345,8 +362,7 @@ static void summarize_usage(const struct findings *found)
 {
 	struct verdict *verdict = found->verdict;
 	const struct usage_summary sum = usage_summary_of(found->nodes);
-	const size_t used = strlen(verdict->line);
-	char size[24], room[24], age[SHOW_SPAN_BYTES], backup[64] = "no backup";
+	char size[24], age[SHOW_SPAN_BYTES];
 
 	verdict->knows_usage = verdict->knows_room = sum.is_known;
 	if (verdict->witnesses.count > 0 && verdict->fullest[0] == '\0')
@@ -357,66 +373,70 @@ static void summarize_usage(const struct findings *found)
 	verdict->window_reach_ns = sum.window_reach_ns;
 	if (sum.schedules == NULL || found->leader == NULL)
 		return;
+	tell(verdict, VERDICT_SPACE, "; ", "%s used",
+	     units_format_size(sum.used_bytes, size, sizeof(size)));
+	tell(verdict, VERDICT_HEALTH, ", ", "%" PRIu64 " client%s",
+	     sum.client_count, sum.client_count == 1 ? "" : "s");
 	if (sum.backup_age_ns >= 0)
-		SAY(backup, "last backup %s ago",
-		    show_span(sum.backup_age_ns, age));
-	findings_say(verdict->line + used, sizeof(verdict->line) - used,
-		     "; %s used, %" PRIu64 " client%s, %s, %s free%s",
-		     units_format_size(sum.used_bytes, size, sizeof(size)),
-		     sum.client_count, sum.client_count == 1 ? "" : "s", backup,
-		     verdict->knows_room
-			     ? units_format_size(verdict->available_bytes, room,
-						 sizeof(room))
-			     : "?",
-		     store_mode_is(store_newest(found->nodes), "on")
-			     ? " on disk"
-			     : "");
-	const size_t end = strlen(verdict->line);
-
+		tell(verdict, VERDICT_BACKUP, ", ", "last backup %s ago",
+		     show_span(sum.backup_age_ns, age));
+	else
+		tell(verdict, VERDICT_BACKUP, ", ", "no backup");
+	units_format_size(verdict->available_bytes, size, sizeof(size));
+	tell(verdict, VERDICT_SPACE, ", ", "%s free%s",
+	     verdict->knows_room ? size : "?",
+	     store_mode_is(store_newest(found->nodes), "on") ? " on disk" : "");
 	if (verdict->witnesses.count > 0 && verdict->knows_room)
-		findings_say(verdict->line + end, sizeof(verdict->line) - end,
-			     " on %s", verdict->fullest);
+		tell(verdict, VERDICT_SPACE, "", " on %s", verdict->fullest);
+}
+
+/* Only a terminal shows this count; the line stays as scripts know it. */
+static void summarize_copies(const struct findings *found)
+{
+	const struct collect_nodes *nodes = found->nodes;
+	uint32_t current = 0;
+
+	for (size_t i = 0; i < nodes->count; i++) {
+		const char *name = collect_name(&nodes->node[i]);
+
+		current += findings_is_member(found, name) &&
+			   !findings_is_witness(found, name) &&
+			   roles_has_caught_up(nodes, name);
+	}
+	SAY(found->verdict->topics[VERDICT_COPIES], "%u data node%s up to date",
+	    current, current == 1 ? " is" : "s are");
 }
 
 static void summarize_store(const struct findings *found)
 {
 	const DistributedFs__ObjectsStatus *store = store_newest(found->nodes);
 	struct verdict *verdict = found->verdict;
-	const size_t used = strlen(verdict->line);
 	char text[STORE_TEXT_MAX];
 
 	if (store_mode_is(store, "off"))
 		return;
-	findings_say(verdict->line + used, sizeof(verdict->line) - used,
-		     "; objects %s: %s", store->mode,
-		     store_text(store->stored_bytes,
-				store_cached_bytes(found->nodes),
-				store->waiting_bytes, text));
-	if (!store_mode_is(store, "on") ||
-	    !roles_include(found->nodes, ROLE_KEEP_ALL))
-		return;
-	const size_t end = strlen(verdict->line);
-
-	findings_say(verdict->line + end, sizeof(verdict->line) - end, ", %s",
+	tell(verdict, VERDICT_COPIES, "; ", "objects %s: %s", store->mode,
+	     store_text(store->stored_bytes, store_cached_bytes(found->nodes),
+			store->waiting_bytes, text));
+	if (store_mode_is(store, "on") &&
+	    roles_include(found->nodes, ROLE_KEEP_ALL))
+		tell(verdict, VERDICT_BACKUP, ", ", "%s",
 		     store_lag_text(found->nodes, text));
 }
 
 static void summarize_witnesses(struct verdict *verdict)
 {
-	const size_t used = strlen(verdict->line);
 	char text[ROLES_TEXT_BYTES];
 
 	if (verdict->witnesses.count > 0)
-		findings_say(verdict->line + used, sizeof(verdict->line) - used,
-			     "; %s",
-			     roles_text(&verdict->witnesses, "; ", text));
+		tell(verdict, VERDICT_COPIES, "; ", "%s",
+		     roles_text(&verdict->witnesses, "; ", text));
 }
 
 /* A cluster of one or two voters is healthy, but stops with either of them. */
 static void summarize_tolerance(const struct findings *found)
 {
 	struct verdict *verdict = found->verdict;
-	const size_t used = strlen(verdict->line);
 	const bool is_local = strncmp(found->target, "-d ", 3) == 0;
 
 	if (found->leader == NULL || found->size == 0)
@@ -427,28 +447,25 @@ static void summarize_tolerance(const struct findings *found)
 	verdict->failures_tolerated -=
 		MIN(found->away, verdict->failures_tolerated);
 	if (found->size <= 2)
-		findings_say(
-			verdict->line + used, sizeof(verdict->line) - used,
-			"; no failure is tolerated: add %s with \"%s %s%s\"",
-			found->size == 1 ? "two nodes" : "a node",
-			is_local ? "raftfs" : found->raftfs,
-			is_local ? "cluster add --dir " : "invite",
-			is_local ? found->target + 3 : "");
+		tell(verdict, VERDICT_COPIES, "; ",
+		     "no failure is tolerated: add %s with \"%s %s%s\"",
+		     found->size == 1 ? "two nodes" : "a node",
+		     is_local ? "raftfs" : found->raftfs,
+		     is_local ? "cluster add --dir " : "invite",
+		     is_local ? found->target + 3 : "");
 }
 
-/* The line names each code that is muted at present, once. */
 static void summarize_window(const struct findings *found)
 {
 	struct verdict *verdict = found->verdict;
-	const size_t used = strlen(verdict->line);
 	char reach[SHOW_SPAN_BYTES];
 
 	if (verdict->window_reach_ns >= 0 && found->leader != NULL)
-		findings_say(verdict->line + used, sizeof(verdict->line) - used,
-			     "; window reaches back %s",
-			     show_span(verdict->window_reach_ns, reach));
+		tell(verdict, VERDICT_BACKUP, "; ", "window reaches back %s",
+		     show_span(verdict->window_reach_ns, reach));
 }
 
+/* The line names each code that is muted at present, once. */
 static void summarize_mutes(struct verdict *verdict)
 {
 	bool named[FAULT_CODES] = {false};
@@ -456,13 +473,12 @@ static void summarize_mutes(struct verdict *verdict)
 
 	for (size_t i = 0; i < verdict->fault_count; i++) {
 		const struct verdict_fault *fault = &verdict->faults[i];
-		size_t used = strlen(verdict->line);
 
 		if (!fault->muted || named[fault->code])
 			continue;
 		named[fault->code] = true;
-		findings_say(verdict->line + used, sizeof(verdict->line) - used,
-			     "%s%s", before, faults_kind(fault->code)->name);
+		tell(verdict, VERDICT_HEALTH, "", "%s%s", before,
+		     faults_kind(fault->code)->name);
 		before = " ";
 	}
 }
@@ -644,6 +660,7 @@ void health_check(const struct collect_nodes *nodes, const char *target,
 	summarize_version(&found);
 	find_least_room(&found);
 	summarize_usage(&found);
+	summarize_copies(&found);
 	summarize_store(&found);
 	summarize_witnesses(verdict);
 	summarize_tolerance(&found);

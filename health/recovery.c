@@ -5,18 +5,13 @@
 
 #include "proto/refusals.h"
 
-#define APPEND(fault, ...)                                                     \
-	findings_say((fault)->next + strlen((fault)->next),                    \
-		     sizeof((fault)->next) - strlen((fault)->next),            \
-		     __VA_ARGS__)
-
 static void advise_replacement(struct verdict_fault *fault, const char *name)
 {
-	APPEND(fault,
-	       "; if %s has lost its disk or was reinstalled, on another node: "
-	       "raftfs invite; then on %s: raftfs join --replace --name %s "
-	       "HOST TOKEN",
-	       name, name, name);
+	SAY_MORE(fault->next,
+		 "; if %s has lost its disk or was reinstalled, on another "
+		 "node: raftfs invite; then on %s: raftfs join --replace "
+		 "--name %s HOST TOKEN",
+		 name, name, name);
 }
 
 void recovery_advise_peer(const struct findings *found,
@@ -25,24 +20,25 @@ void recovery_advise_peer(const struct findings *found,
 	if (found->leader == NULL)
 		return;
 	advise_replacement(fault, name);
-	APPEND(fault, " # a new system needs its --chunk-dir again");
+	SAY_MORE(fault->next, " # a new system needs its --chunk-dir again");
 }
 
 void recovery_advise_empty_host(struct verdict_fault *fault, const char *name)
 {
 	if (name != NULL)
 		advise_replacement(fault, name);
-	APPEND(fault, "; if %s, on a remaining node: raftfs status",
-	       name != NULL ? "a majority is lost" : "this host was a node");
-	APPEND(fault,
-	       "; if all nodes are lost, on one data node: raftfs init%s; then "
-	       "there: raftfs restore DIR; if only a bucket is left, on one "
-	       "data node: raftfs objects recover %s",
-	       name != NULL ? " --replace" : "",
-	       name != NULL ? "--replace" : "--endpoint URL --bucket NAME");
+	SAY_MORE(fault->next, "; if %s, on a remaining node: raftfs status",
+		 name != NULL ? "a majority is lost" : "this host was a node");
+	SAY_MORE(fault->next,
+		 "; if all nodes are lost, on one data node: raftfs init%s; "
+		 "then there: raftfs restore DIR; if only a bucket is left, "
+		 "on one data node: raftfs objects recover %s",
+		 name != NULL ? " --replace" : "",
+		 name != NULL ? "--replace" : "--endpoint URL --bucket NAME");
 	if (name == NULL)
-		APPEND(fault, "; add --chunk-dir for a second disk, and "
-			      "--witness on a witness");
+		SAY_MORE(fault->next,
+			 "; add --chunk-dir for a second disk, and "
+			 "--witness on a witness");
 }
 
 bool recovery_advise_if_given_up(const struct findings *found,

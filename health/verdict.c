@@ -48,8 +48,25 @@ void verdict_print_unreachable(const struct verdict *verdict)
 		faults_severity_name(fault->code));
 }
 
+/* Each "; " in the text begins a new row. */
+static void print_topic(const char *label, const char *text)
+{
+	for (const char *end; (end = strstr(text, "; ")) != NULL; label = "") {
+		printf("%-9s%.*s\n", label, (int)(end - text), text);
+		text = end + 2;
+	}
+	if (text[0] != '\0')
+		printf("%-9s%s\n", label, text);
+}
+
 void verdict_print(const struct verdict *verdict)
 {
+	static const char *const labels[VERDICT_TOPICS] = {
+		[VERDICT_SPACE] = "space:",	[VERDICT_COPIES] = "copies:",
+		[VERDICT_BACKUP] = "backup:",	[VERDICT_CLOCK] = "clock:",
+		[VERDICT_VERSION] = "version:",
+	};
+	const bool by_topic = verdict->has_topics && isatty(STDOUT_FILENO);
 	const char *colour = "";
 	const char *plain = "";
 
@@ -59,7 +76,9 @@ void verdict_print(const struct verdict *verdict)
 						       : "\033[31m";
 		plain = "\033[0m";
 	}
-	printf("%s%s%s\n", colour, verdict->line, plain);
+	printf("%s%s%s\n", colour,
+	       by_topic ? verdict->topics[VERDICT_HEALTH] : verdict->line,
+	       plain);
 	for (size_t i = 0; i < verdict->fault_count; i++) {
 		const struct verdict_fault *fault = &verdict->faults[i];
 
@@ -80,6 +99,8 @@ void verdict_print(const struct verdict *verdict)
 		       verdict->version_awaits);
 	if (verdict->faults_dropped > 0)
 		printf("  and %zu more\n", verdict->faults_dropped);
+	for (int i = VERDICT_SPACE; by_topic && i < VERDICT_TOPICS; i++)
+		print_topic(labels[i], verdict->topics[i]);
 }
 
 static void node_json(struct json *json, const struct collect_node *node)

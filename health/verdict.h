@@ -34,9 +34,23 @@ struct verdict_fault {
 	char next[2 * VERDICT_TEXT_MAX + CONFIG_PATH_MAX];
 };
 
+/* A terminal shows the summary by topic, in this order. */
+enum verdict_topic {
+	VERDICT_HEALTH,
+	VERDICT_SPACE,
+	VERDICT_COPIES,
+	VERDICT_BACKUP,
+	VERDICT_CLOCK,
+	VERDICT_VERSION,
+	VERDICT_TOPICS,
+};
+
 struct verdict {
 	enum cli_exit exit; /* CLI_OK healthy, CLI_FAILED degraded, ... */
 	char line[2 * VERDICT_TEXT_MAX]; /* the summary line of the status */
+	/* True if the cluster has a leader; only then is `topics` complete. */
+	bool has_topics;
+	char topics[VERDICT_TOPICS][2 * VERDICT_TEXT_MAX]; /* for a terminal */
 	bool knows_tolerance;
 	uint32_t failures_tolerated; /* how many more voters may fail */
 	int64_t failure_pause_ns;    /* the result of catch_up_pause_ns() */
@@ -67,7 +81,8 @@ struct verdict {
 void verdict_hide_files(struct verdict *verdict);
 void verdict_hide_paths(char *text);
 
-/* Print the line and the faults that are not muted to stdout. */
+/* Prints the summary and the faults that are not muted to stdout. The summary
+ * is the line, or on a terminal the topics. */
 void verdict_print(const struct verdict *verdict);
 
 /* For the case that no daemon has answered: prints the summary line and the

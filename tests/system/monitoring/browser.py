@@ -16,6 +16,9 @@ WAIT_S = 240  # for a busy host
 FLAGS = """--headless --disable-gpu --disable-quic --no-first-run --disable-sync
     --disable-background-networking --disable-component-update --no-proxy-server
     --disable-dev-shm-usage --hide-scrollbars --remote-debugging-pipe""".split()
+# The picture hides each node's address and release, so that it stays true in later releases.
+HIDE_RELEASES = """document.adoptedStyleSheets = [new CSSStyleSheet()];
+    document.adoptedStyleSheets[0].replaceSync("#nodes .row small { display: none }")"""
 
 
 class Tab:
@@ -111,6 +114,7 @@ def save_picture(url, path, width, scheme):
         tab.open(url)
         if not tab.becomes("document.querySelector('svg') !== null"):
             sys.exit(f"{url} shows no charts")
+        tab.value(HIDE_RELEASES)
         with open(path, "wb") as out:
             out.write(tab.picture())
 

@@ -25,6 +25,7 @@ start 1 2 3
 	wait_until 30 serving && mkdir "$W/backups" && rfs 1 backup schedule --root-disk "$W/backups" &&
 		rfs 1 backup schedule run && volume db 128 114 && volume web 256 120 && volume queue 128 22 &&
 		directory /home 200 124 && directory /ci 100 31 && directory /logs 100 12 &&
+		rfs 1 snapshot window default &&
 		rfs 1 snapshot schedule hourly=24 daily=7 && rfs 1 snapshot run && fill /logs 9 && rfs 1 scrub
 } >/dev/null || exit
 before_end() { umount "$W"/mnt?; } # while the cluster can still end their sessions

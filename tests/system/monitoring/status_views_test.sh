@@ -33,6 +33,17 @@ one_line() { status_says "$1" ^healthy && is_one_line "$W/status.$1"; }
 wait_until 60 one_line 1
 ok "a healthy cluster takes one line" $?
 version=$("$B/raftfs" --version)
+terminal_shows() { # pattern for all lines, joined by "~"
+	NO_COLOR=1 timeout 60 script -qec "$BESIDE $B/raftfs -c $W/n1/raftfs.conf status" /dev/null </dev/null >"$W/terminal"
+	tr -d '\r' <"$W/terminal" | tr '\n' '~' | grep -qxE "$1"
+}
+at 1 snapshot window 1h >/dev/null
+wait_until 30 terminal_shows "healthy: 3 of 3 nodes, leader n[123], [0-9]+ clients?~\
+space:   0 B used, [0-9.]+ .iB free~copies:  3 data nodes are up to date~\
+backup:  no backup~         window reaches back [^~]+~clock:   SYNCED [^~]+~\
+version: ${version#raftfs }, cluster version [0-9]+~" && ! grep '.\{81\}' "$W/terminal"
+ok "on a terminal it takes a short line for each topic" $?
+at 1 snapshot window off >/dev/null
 wait_until 20 all_say "^n3  *\(leader\|follower\)  *${version#raftfs }  *SYNCED .*iB .* 0 .*[0-9]$" nodes
 ok "every node shows role, version, clock and disk of n3" $?
 all_links() { [ "$(at 1 status nodes --json | grep -o '"port":710[12],"state":"up"' | wc -l)" = 12 ]; }
@@ -55,6 +66,8 @@ ok "--watch shows a new fault" $?
 finish $watcher
 wait_until 20 json_exits 1 degraded at 1 status --json
 ok "JSON when degraded" $?
+wait_until 20 terminal_shows 'degraded: 2 of 3 [^~]+~  fault: .*~  next: .*NODE_DOWN.*~copies:  2 data nodes are .*'
+ok "a terminal shows the fault with its advice, and counts two copies" $?
 blames_no_clock() { status_says "$1" 'clock HOLDOVER' && ! grep 'code: *CLOCK_' "$W/status.$1"; }
 wait_until 60 for_each blames_no_clock 1 2
 ok "the clocks of the other two nodes hold over without a fault" $?
