@@ -1,5 +1,9 @@
-/* The home of a node: a number for the place where its data lies. A node whose
- * home has changed may belong to a copy of the cluster (generation.h). */
+/*
+ * Computes a node's "home": a hash that identifies the host and the directory
+ * in which the node keeps its data. If the home has changed, the node may
+ * belong to a copy of the cluster, which must not delete the original's objects
+ * (generation.h).
+ */
 #ifndef RAFTFS_STORAGED_BUCKET_HOST_ID_H
 #define RAFTFS_STORAGED_BUCKET_HOST_ID_H
 

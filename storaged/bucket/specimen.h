@@ -1,8 +1,11 @@
-/* A specimen: a part of an object whose content this node can verify.
+/*
+ * Chooses and verifies a "specimen": a part of an object in the object store
+ * whose right content this node knows.
  *
- * It is the manifest of a checkpoint, or a chunk with its SHA-256. A node that
- * reads it has the right bucket, prefix and key, as if it had read the identity
- * of that generation.
+ * A specimen is the manifest of an uploaded checkpoint, or a chunk with a known
+ * SHA-256. A node that can read a specimen has the right bucket, prefix and
+ * encryption key. This proof replaces the usual one, a read of the cluster's
+ * object `identity`.
  */
 #ifndef RAFTFS_STORAGED_BUCKET_SPECIMEN_H
 #define RAFTFS_STORAGED_BUCKET_SPECIMEN_H
@@ -11,9 +14,9 @@
 #include "storaged/core/objects/catalog.h"
 #include "storaged/core/query.h"
 
-/* All zero at first. */
+/* The state of the search for a specimen. The caller zeroes it at first. */
 struct specimen {
-	/* What to read. */
+	/* The object to read, and the range of bytes in it. */
 	char name[OBJECT_NAME_BYTES];
 	uint32_t offset, bytes;
 
@@ -26,8 +29,11 @@ struct specimen {
 	uint64_t failed_data;
 };
 
-/* Chooses the next specimen: each checkpoint in turn, and then one more data
- * object. Returns false if this call found no specimen. */
+/*
+ * Chooses the next object to verify, and sets the fields that say what to read.
+ * Successive calls choose each checkpoint in turn, and then one more data
+ * object. Returns false if this call found nothing to read.
+ */
 bool specimen_choose(struct specimen *specimen, struct kv *kv,
 		     uint64_t generation);
 

@@ -1,10 +1,13 @@
-/* Checks whether this node reaches the cluster's objects.
+/*
+ * Checks whether this node reaches the cluster's objects in the object store.
  *
- * The probe reads the object `identity` of the present generation every few
- * seconds. So a node whose configuration names another bucket, prefix or key
- * neither uploads, deletes nor evicts. If the identity is lost or damaged,
- * another object is the proof (specimen.h), and the node stores the identity
- * again.
+ * Each cluster writes into its own folder of the bucket, called a generation.
+ * Every few seconds, the probe reads the object `identity` in that folder. A
+ * node that is configured with another bucket, prefix or key fails this check.
+ * It then neither uploads, deletes nor evicts.
+ *
+ * If `identity` is lost or damaged, reading another known object serves as
+ * proof (specimen.h). The node then uploads `identity` again.
  */
 #ifndef RAFTFS_STORAGED_BUCKET_STORE_PROBE_H
 #define RAFTFS_STORAGED_BUCKET_STORE_PROBE_H
@@ -15,7 +18,7 @@
 
 struct store_probe;
 
-/* Most modules of this folder use these. */
+/* The other modules that most files of storaged/bucket need. */
 struct objects_deps {
 	const struct runtime *rt;
 	struct work_pool *pool;
@@ -34,7 +37,8 @@ struct objects_deps {
 /* Returns NULL if out of memory. deps->store_probe is not used. */
 struct store_probe *store_probe_new(const struct objects_deps *deps);
 void store_probe_free(
-	struct store_probe *store_probe); /* after bucket_stop(); may be NULL */
+	/* Call store_probe_free() after bucket_stop(). It accepts NULL. */
+	struct store_probe *store_probe);
 
 /* Call it once a second. */
 void store_probe_tick(struct store_probe *store_probe);
@@ -42,7 +46,10 @@ void store_probe_tick(struct store_probe *store_probe);
  * state was opened. */
 void store_probe_set_caught_up(struct store_probe *store_probe,
 			       bool is_caught_up);
-/* The configuration has changed, or a request has failed: probe again. */
+/*
+ * Discards the result of the last probe, so that the object store is probed
+ * again. Call it when the configuration has changed or a request has failed.
+ */
 void store_probe_doubt(struct store_probe *store_probe);
 
 /* These report that the object store has refused a PUT or DELETE, or has
@@ -52,37 +59,57 @@ void store_probe_accepted(struct store_probe *store_probe);
 /* Returns true if the latest of those two reports was a refusal, at most an
  * hour ago. */
 bool store_probe_was_refused(const struct store_probe *store_probe);
-/* Call it while an upload pauses after its failure, so that the refusal is
- * still reported. */
+/*
+ * Keeps the object store's last refusal from expiring. Call it while a failed
+ * upload waits for its next attempt, so that the refusal is still reported.
+ */
 void store_probe_keep_refusal(struct store_probe *store_probe);
 
-/* Returns true if the state has caught up since the start, and has not gone
- * back to an earlier entry. */
+/*
+ * Returns true if this node's replicated state has caught up with the log since
+ * the start, and has not gone back to an earlier entry.
+ */
 bool store_probe_is_current(const struct store_probe *store_probe);
-/* Returns true if objectd still has the settings with which the identity was
- * found. Otherwise an upload that has just ended may lie elsewhere, or have
- * another key. */
+/*
+ * Returns true if objectd, the daemon that talks to the object store, still has
+ * the settings with which the probe succeeded. If false, an upload that has
+ * just ended may be in another bucket, or have another key.
+ */
 bool store_probe_is_same_store(const struct store_probe *store_probe);
-/* Returns true if both functions above do, and the last probe found the
- * identity. */
+/*
+ * Returns true if store_probe_is_current() and store_probe_is_same_store() are
+ * both true, and the last probe found the cluster's object `identity`.
+ */
 bool store_probe_is_good(const struct store_probe *store_probe);
-/* Returns true if the last finished probe found the identity, with objectd's
- * present settings. store_probe_doubt() does not change the result. */
+/*
+ * Returns true if the last finished probe found the cluster's object
+ * `identity`, and objectd's settings have not changed since.
+ * store_probe_doubt() does not change the result.
+ */
 bool store_probe_is_trusted(const struct store_probe *store_probe);
-/* Returns true if the identity was found a moment ago. While this function is
- * called, probes run more often. It does not read the state. */
+/*
+ * Returns true if a probe has succeeded very recently. A call starts a new
+ * probe before that result gets too old, so frequent calls cause more probes.
+ * The function does not read the replicated state.
+ */
 bool store_probe_confirm(struct store_probe *store_probe);
 /* Returns a message that says why this node cannot use the object store.
  * Returns "" if there is no fault, or if the object store is off. */
 const char *store_probe_fault(const struct store_probe *store_probe);
 
-/* Reads the catalog. Returns false if the object store is off, or if the state
- * cannot be read. */
+/*
+ * Reads the catalog, the replicated record of the object store's mode and
+ * totals. Returns false if the object store is off, or if the state cannot be
+ * read.
+ */
 bool store_probe_catalog(const struct store_probe *store_probe,
 			 struct catalog *catalog);
-/* Reads the catalog like store_probe_catalog(). Returns true only if also
- * store_probe_is_good() holds, this node leads, and the generation belongs to
- * this cluster by lineage and home (generation.h). */
+/*
+ * Reads the catalog like store_probe_catalog(), but returns true only under
+ * three further conditions. store_probe_is_good() is true. This node is the
+ * leader. And the bucket's folder belongs to this cluster, not to a cluster
+ * from which this one was copied (generation.h).
+ */
 bool store_probe_leads(const struct store_probe *store_probe,
 		       struct catalog *catalog);
 
@@ -96,14 +123,19 @@ bool store_probe_leads(const struct store_probe *store_probe,
 RFS_MUST_USE enum rfs_err
 store_probe_admit_put(const struct store_probe *store_probe, uint64_t id);
 
-/* store_probe_member_ids() gives the ids of all members, in the encoding of
- * commands.h. */
+/*
+ * store_probe_member_ids() writes the node id of each member into `ids`, as a
+ * u32, and returns the filled bytes. The commands of commands.h take this list.
+ */
 #define MEMBER_IDS_BYTES (CONFIG_NODES_MAX * sizeof(uint32_t))
 struct bytes store_probe_member_ids(const struct objects_deps *deps,
 				    uint8_t ids[MEMBER_IDS_BYTES]);
 
 uint64_t store_probe_new_generation(void);
-/* Put the identity of a new generation, and read it back. */
+/*
+ * Creates a new folder ("generation") in the bucket: uploads its object
+ * `identity`, and reads that object back. done() gets the result.
+ */
 void store_probe_found(struct store_probe *store_probe, uint64_t generation,
 		       void (*done)(void *ctx, enum rfs_err err), void *ctx);
 

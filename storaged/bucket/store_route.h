@@ -1,11 +1,13 @@
-/* Reads a range of an object through this node's objectd, or through a peer's.
+/*
+ * Reads a byte range of an object from the object store. The request goes
+ * through this node's objectd (the S3 client daemon), or through a peer's.
  *
- * The next way is tried when one fails or falls silent, and the first data that
+ * If one route fails or does not answer, the next is tried. The first data that
  * arrives is used. A node that cannot use the object store asks its peers
  * first. A peer never passes a request on.
  *
- * An error says something about the object only if it comes from a node that
- * has found the cluster's identity in the object store (STORAGE.md O8, O9).
+ * An error counts against the object only if the reporting node has proven that
+ * it uses the cluster's bucket (STORAGE.md O8, O9).
  */
 #ifndef RAFTFS_STORAGED_BUCKET_STORE_ROUTE_H
 #define RAFTFS_STORAGED_BUCKET_STORE_ROUTE_H
@@ -21,15 +23,24 @@ struct store_route *store_route_new(const struct objects_deps *deps,
 /* Call it after bucket_stop() and cluster_stop_asking(). It accepts NULL. */
 void store_route_free(struct store_route *route);
 
-/* Like bucket_get(). The error CLOSED means that no node that answers can use
- * the object store. */
+/*
+ * Reads a range of the object `name`, and passes the data or an error to
+ * done(), as bucket_get() does. The error CLOSED means that no node that
+ * answers can use the object store.
+ */
 void store_route_get(struct store_route *route, const char *name,
 		     uint64_t offset, uint32_t bytes, bucket_done *done,
 		     void *ctx);
-/* Call it inside done(). Returns a message with the reason of the error. */
+/*
+ * Returns a message that says why the read has failed. Call it only inside the
+ * `done` callback of store_route_get().
+ */
 const char *store_route_reason(const struct store_route *route);
 
-/* Answers a peer's cluster_get_object(). `done` may be called from inside. */
+/*
+ * Reads a range of an object for a peer that has called cluster_get_object().
+ * `done` may be called before this function returns.
+ */
 void store_route_serve(struct store_route *route, const char *name,
 		       uint64_t offset, uint32_t bytes, cluster_get_done *done,
 		       void *ctx);

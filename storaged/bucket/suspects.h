@@ -19,11 +19,20 @@
 struct suspects;
 
 struct failed_read {
-	enum rfs_err err;   /* as in bucket.h; CORRUPT also for a wrong hash */
-	const char *reason; /* borrowed for the call; NULL for a wrong hash */
+	/*
+	 * the read's error (bucket.h), or CORRUPT if the data had a wrong hash
+	 */
+	enum rfs_err err;
+	/*
+	 * Message of the error, borrowed for the call; NULL for a wrong hash.
+	 */
+	const char *reason;
 	uint64_t offset;
 	uint32_t bytes;
-	bool has_hash; /* the bytes are one chunk, with this hash */
+	/*
+	 * True if the range is exactly one chunk, whose right hash is `sha256`.
+	 */
+	bool has_hash;
 	uint8_t sha256[HASH_BYTES];
 };
 
@@ -34,8 +43,10 @@ struct suspects *suspects_new(const struct objects_deps *deps);
 void suspects_stop(struct suspects *suspects);
 void suspects_free(struct suspects *suspects);
 
-/* None of the calls below reads the state. A chunk is named by its offset in
- * the object. */
+/*
+ * None of the functions below reads the replicated state. They identify a chunk
+ * by its offset in the object.
+ */
 
 /* Reports that the chunk could not be read. The read may have covered the
  * chunk's neighbours too. */
@@ -46,9 +57,12 @@ void suspects_add(struct suspects *suspects,
  * object had counted as damaged until now. */
 bool suspects_clear(struct suspects *suspects, uint64_t id, uint64_t offset);
 
-/* Returns OK if a request for this chunk should be sent. Otherwise returns the
- * error of a recent read of the chunk. An error counts for 2 s if has_reader is
- * set, and else for 30 s. */
+/*
+ * Decides whether to request the chunk at `offset` from the object store.
+ * Returns OK if so. If a read of the chunk has failed recently, returns that
+ * read's error instead. "Recently" means 2 s if a client waits for the data
+ * (has_reader), and otherwise 30 s.
+ */
 enum rfs_err suspects_admit(struct suspects *suspects,
 			    const struct catalog_object *object,
 			    uint64_t offset, bool has_reader);
@@ -63,8 +77,10 @@ bool suspects_is_damaged(const struct suspects *suspects, uint64_t id);
 /* Returns a message with the reason of the object's last failure, or NULL
  * unless suspects_has(). */
 const char *suspects_reason(const struct suspects *suspects, uint64_t id);
-/* Returns that message for the damaged object that failed last, or "" if no
- * object was damaged. */
+/*
+ * Returns a message with the reason of the latest failure of any damaged
+ * object, or "" if no object was damaged.
+ */
 const char *suspects_damage_reason(const struct suspects *suspects);
 
 #endif

@@ -1,17 +1,21 @@
-/* Compares this node's state with those of the other nodes (E6).
+/*
+ * Compares this node's replicated state with those of the other nodes, by
+ * exchanging checksums of the state ("digests"; rule E6).
  *
- * A digest costs no scan (state_digest()). All nodes keep a digest for the last
- * entry of each second of log time, and a digest for their present state. So
- * they have indexes in common under load and at rest, without an entry in the
- * log.
+ * Getting a digest needs no scan (state_digest()). Each node keeps the digest
+ * of its present state, and one for the last entry of each second of log time.
+ * So the nodes have digests of the same entries, both under load and when idle.
+ * The comparison adds nothing to the log.
  *
- * A node asks its peers once a second until a majority has confirmed its
- * present state; an idle cluster sends nothing.
- * storaged/core/copies/agreement.h decides. A node that is outvoted rebuilds.
- * Chunks and objects are deleted, and snapshots are sent, only up to the entry
- * that a majority has confirmed. If no majority can compare for 3 s, and no
- * node differs, snapshots are sent without confirmation, because the receiver
- * may be needed for a majority.
+ * A node asks its peers once a second, until a majority has confirmed its
+ * present state. An idle cluster sends nothing. A node that differs from a
+ * majority rebuilds its state; storaged/core/copies/agreement.h decides that.
+ *
+ * A node deletes chunks and objects, and sends Raft snapshots, only up to the
+ * entry that a majority has confirmed. There is one exception, because the
+ * receiver of a snapshot may be needed for a majority. If no majority can
+ * compare for 3 s, and no node differs, snapshots are sent without
+ * confirmation.
  */
 #ifndef RAFTFS_STORAGED_COPIES_AGREEMENT_H
 #define RAFTFS_STORAGED_COPIES_AGREEMENT_H
@@ -37,8 +41,10 @@ struct agreement_deps {
 struct agreement *agreement_new(const struct agreement_deps *deps);
 void agreement_free(struct agreement *agreement);
 
-/* Call it when a second of log time has ended. It keeps the digest of the
- * committed state. */
+/*
+ * Saves the checksum of the committed state, for comparison with other nodes.
+ * Call it whenever the timestamps of the log entries pass into a new second.
+ */
 void agreement_keep_digest(struct agreement *agreement);
 
 /* Call it when a snapshot has replaced the state. It forgets all that is known
@@ -52,9 +58,12 @@ uint64_t agreement_confirmed_index(const struct agreement *agreement);
 /* Call it once a second. */
 void agreement_tick(struct agreement *agreement);
 
-/* agreement_tell_digests() adds the digests for a peer to *status, and
- * agreement_report() the result for an operator. The status then points into
- * `agreement` until the next call. No read of the state may be open. */
+/*
+ * agreement_tell_digests() adds this node's checksums of the state to *status,
+ * for a peer. agreement_report() adds the result of the comparison, for an
+ * operator. *status then points into `agreement` until the next call. The
+ * caller must have no read transaction open.
+ */
 void agreement_tell_digests(struct agreement *agreement,
 			    DistributedFs__StorageStatus *status);
 void agreement_report(struct agreement *agreement,

@@ -1,8 +1,10 @@
-/* Collects the bad-chunk lists of all members, so that any node can count
- * copies (core/copies/copy_count.h).
+/*
+ * Collects each member's bad-chunk list: the chunks of which that member has no
+ * sound copy. With these lists, any node can count the copies of a chunk
+ * (core/copies/copy_count.h).
  *
- * The members are asked only while a known bad-chunk list names something, or
- * while somebody asks this node. A sound, idle cluster sends nothing.
+ * This node asks the members only while some known list is not empty, or while
+ * somebody asks this node for a report. A sound, idle cluster sends nothing.
  */
 #ifndef RAFTFS_STORAGED_COPIES_BAD_CHUNKS_COLLECT_H
 #define RAFTFS_STORAGED_COPIES_BAD_CHUNKS_COLLECT_H
@@ -35,16 +37,23 @@ void bad_chunks_collect_free(struct bad_chunks_collect *collect);
 /* Call it once a second. */
 void bad_chunks_collect_tick(struct bad_chunks_collect *collect);
 
-/* Ask the members now, unless that was done a moment ago. */
+/*
+ * Asks all members for their bad-chunk lists now, unless they were just asked.
+ */
 void bad_chunks_collect_refresh(struct bad_chunks_collect *collect);
 
-/* From now on, a member is behind until it has applied all entries that this
- * node has applied now. A report is not current until each member has had a
- * second to apply them. */
+/*
+ * Takes this node's applied log index as the goal for all members. A member
+ * that has not applied the log that far counts as behind. A report counts as
+ * current only after each member has had a second to reach the goal.
+ */
 void bad_chunks_collect_set_goal(struct bad_chunks_collect *collect);
 
-/* Runs chunk_scrub_verify() on all members but `except`, which may be 0. Each
- * member counts as working until it has answered. */
+/*
+ * Makes all members check and repair their chunks, by chunk_scrub_verify(). The
+ * node with the id `except` is left out; 0 leaves out no node. Each member
+ * counts as still working until it has answered.
+ */
 void bad_chunks_collect_verify(struct bad_chunks_collect *collect,
 			       DistributedFs__VerifyDepth depth,
 			       uint32_t except);
@@ -62,14 +71,19 @@ bool bad_chunks_collect_is_fresh(const struct bad_chunks_collect *collect,
 bool bad_chunks_collect_is_witness(const struct bad_chunks_collect *collect,
 				   uint32_t node);
 
-/* The bad-chunk lists as they are known now. The result reads kv, and is valid
- * until the loop runs again. */
+/*
+ * Returns the members' bad-chunk lists as this node knows them now, for the
+ * functions of copy_count.h. The result uses kv, and is valid until the event
+ * loop runs again.
+ */
 const struct copy_count *
 bad_chunks_collect_copies(struct bad_chunks_collect *collect, struct kv *kv);
 
-/* Returns the part for this node's status, valid until the next call. with_ids
- * adds the chunk ids, which a peer needs. The caller fills in the fields about
- * files. */
+/*
+ * Returns the section about chunk copies for this node's status reply, valid
+ * until the next call. with_ids adds the ids of the bad chunks, which a peer
+ * needs. The caller fills in the fields about files.
+ */
 DistributedFs__CopiesStatus *
 bad_chunks_collect_status(struct bad_chunks_collect *collect, struct kv *kv,
 			  bool with_ids);

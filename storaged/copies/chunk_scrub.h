@@ -41,21 +41,33 @@ void chunk_scrub_free(struct chunk_scrub *scrub);
 /* Call it once a second. */
 void chunk_scrub_tick(struct chunk_scrub *scrub);
 
-/* Call it when the state has all that was committed when the state was
- * opened. */
+/*
+ * Call it once this node has applied all entries that were committed when it
+ * opened its state.
+ */
 void chunk_scrub_caught_up(struct chunk_scrub *scrub);
-/* Call it when the state was replaced. The pass goes on when the new state has
- * caught up. */
+/*
+ * Call it when the replicated state was replaced. The scrub pauses, and
+ * continues when the new state has caught up with the log.
+ */
 void chunk_scrub_restart(struct chunk_scrub *scrub);
-/* Starts the pass from the beginning, because earlier passes have used a wrong
- * state. */
+/*
+ * Starts the scrub again at the first chunk. Call it when the replicated state
+ * has turned out to be wrong, so that earlier results do not count.
+ */
 void chunk_scrub_begin_again(struct chunk_scrub *scrub);
 
-/* Call it when an applied entry has named this large chunk. */
+/*
+ * Call it when an applied log entry has added this large chunk to a file. One
+ * node then checks the chunk's hash soon.
+ */
 void chunk_scrub_named(struct chunk_scrub *scrub, uint64_t chunk);
 
-/* Catch up with the log, try all repairs again, and read as `depth` says.
- * chunk_scrub_is_working() is true until all of that has ended. */
+/*
+ * Starts a check on demand. The node catches up with the log, retries all
+ * repairs, and reads its chunks back as thoroughly as `depth` says.
+ * chunk_scrub_is_working() is true until all of that has ended.
+ */
 void chunk_scrub_verify(struct chunk_scrub *scrub,
 			DistributedFs__VerifyDepth depth);
 bool chunk_scrub_is_working(const struct chunk_scrub *scrub);

@@ -15,10 +15,15 @@
 struct damaged;
 struct state;
 
-/* Which chunks are looked for. kv is the present state. */
+/*
+ * Callbacks that select the chunks to look for. Their kv is the present state,
+ * also while a snapshot is walked.
+ */
 struct damaged_rule {
-	/* Called before each slice of the walk. Returns false if there is no
-	 * chunk to look for. */
+	/*
+	 * Called before each short step of the walk through the tree. Returns
+	 * false if there is no chunk to look for.
+	 */
 	bool (*has_any)(void *ctx, struct kv *kv);
 	bool (*counts)(void *ctx, struct kv *kv, uint64_t chunk,
 		       bool in_snapshot);
@@ -38,11 +43,16 @@ void damaged_free(struct damaged *damaged); /* may be NULL */
  * the walk's results gets STALE. */
 void damaged_forget(struct damaged *damaged);
 
-/* The next two may begin a walk. Their results are valid until the loop runs
- * again. */
+/*
+ * damaged_report() and damaged_answer() may begin a walk through the tree.
+ * Their results are valid until the event loop runs again.
+ */
 
-/* The number of files and the first paths, for a status. cause_count is the
- * number of damaged chunks or objects; a new walk begins when it changes. */
+/*
+ * damaged_report() returns the number of affected files and the first few
+ * paths, for a status reply. cause_count is the number of damaged chunks or
+ * objects. The tree is walked again when that number changes.
+ */
 struct damaged_summary {
 	uint64_t file_count;
 	char **paths;

@@ -1,9 +1,11 @@
-/* The evidence that `raftfs members remove` needs (STORAGE.md E4).
+/*
+ * Decides for `raftfs members remove` whether the other nodes have enough
+ * copies of all chunks, so that a node may leave (STORAGE.md E4).
  *
- * If the leaving node answers, all other nodes read their copies back and
- * repair them while that node is still there. Otherwise their bad-chunk lists
- * decide. The caller calls removal_begin() once, and then removal_judge() until
- * the verdict is not COPY_COUNT_WAIT.
+ * If the leaving node answers, all other nodes first read their copies back,
+ * and repair them while that node is still there. Otherwise the decision rests
+ * on the bad chunks that they already know. Call removal_begin() once, and then
+ * removal_judge() until the verdict is not COPY_COUNT_WAIT.
  */
 #ifndef RAFTFS_STORAGED_COPIES_REMOVAL_H
 #define RAFTFS_STORAGED_COPIES_REMOVAL_H

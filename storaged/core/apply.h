@@ -19,9 +19,11 @@ struct freed {
 	size_t capacity;
 };
 
-/* The amounts by which a command exceeds the limits of quotas (overdraft.h). A
- * command asks for room at most twice, each time for files and bytes in two
- * quotas. That gives at most 8 amounts. */
+/*
+ * The amounts by which a command exceeds the limits of quotas (overdraft.h). A
+ * command checks its quotas at most twice. Each check covers two limits (files,
+ * bytes) in two quotas (directory, user). That gives at most 8 amounts.
+ */
 #define APPLY_DRAWS_MAX 8u
 struct apply_overdraft {
 	bool is_allowed;
@@ -42,32 +44,50 @@ struct apply {
 	struct meta meta; /* loaded before, saved after the command */
 	const struct command *command;
 	uint64_t index;
-	/* the entry's stamp, for ages and timeouts */
+	/*
+	 * The log entry's timestamp, for ages and timeouts. Users do not see
+	 * it.
+	 */
 	int64_t ts_ns;
-	int64_t file_ns; /* cluster time, for the times of inodes */
-	/* The correction that cluster time still had to slew after the previous
-	 * entry (entrytime.h). */
+	/* The time that users see; it goes into the times of inodes. */
+	int64_t file_ns;
+	/*
+	 * Cluster time is corrected gradually. This is the part of the
+	 * correction that was still outstanding after the previous entry
+	 * (entrytime.h).
+	 */
 	int64_t unslewed_before_ns;
 	struct machine_result *result;
 	struct machine_effects *effects;
 	struct freed *freed;
 	struct journal *journal; /* NULL if no journal is kept */
-	/* With MACHINE_WAIT_REMAP: the file whose remap the command waits
-	 * for. */
+	/*
+	 * If result->wait is MACHINE_WAIT_REMAP: the file that the command
+	 * waits for, because an earlier change of its extents is unfinished.
+	 */
 	uint64_t awaited_ino;
 	/* Records that this entry has removed, as counted by
 	 * apply_may_discard(). */
 	uint32_t discard_count;
-	/* With MACHINE_WAIT_ROOM: the directory quota and the user's quota that
-	 * lack room, or 0. Delegations with a reservation in them must end. */
+	/*
+	 * If result->wait is MACHINE_WAIT_ROOM: the directory quota and the
+	 * user's quota that lack room, or 0. Delegations that have reserved
+	 * room in these quotas must end.
+	 */
 	uint64_t awaited_quota;
 	uint64_t awaited_uid;
 	struct apply_overdraft overdraft;
 
-	/* The next fields describe the part of a BATCH that is being applied
-	 * (batch.h). They are 0 for other commands. */
+	/*
+	 * A BATCH is one log entry with several commands, its "parts"
+	 * (batch.h). The next fields describe the part that is being applied.
+	 * They are 0 outside a batch.
+	 */
 	uint32_t part;	  /* the part's number, from 0 */
-	uint64_t hold;	  /* the delegation that the part was made under */
+	/*
+	 * id of the directory delegation under which the client made the change
+	 */
+	uint64_t hold;
 	uint64_t new_ino; /* the number for the inode that the part makes */
 	/* True if the delegation has reserved quota room for the part
 	 * (reservations.h). */
@@ -79,7 +99,8 @@ struct apply {
 	enum rfs_err (*run)(struct apply *a);
 
 	struct clone_progress *clone; /* state of a CLONE (clone.h) */
-	bool is_clone;		      /* the command is an item of a CLONE */
+	/* true while one item of a CLONE is applied */
+	bool is_clone;
 };
 
 /* Load an inode that another record refers to. Returns CORRUPT if the inode is
@@ -99,9 +120,11 @@ void apply_store(struct apply *a, const struct inode *inode);
  * (bounds.h). Returns HELD. */
 RFS_MUST_USE enum rfs_err apply_wait(struct apply *a, enum machine_wait wait);
 
-/* Returns true if this entry may remove one more extent or extended attribute
- * of deleted content, and counts that removal. Call it only under the rules of
- * bounds.h. */
+/*
+ * Returns true if this entry may remove one more extent or extended attribute
+ * of a deleted file, and counts that removal. The limit keeps the work of one
+ * entry small. Call it only if a->meta.bounded is set (bounds.h).
+ */
 #define APPLY_DISCARD_MAX 512u
 bool apply_may_discard(struct apply *a);
 
@@ -115,7 +138,10 @@ void apply_renamed(struct apply *a, uint64_t dir, struct bytes name);
 /* Put the inode's attributes into the command's result. */
 void apply_answer(struct apply *a, const struct inode *inode);
 
-/* Tell compaction of a change of extents: struct machine_reshape. */
+/*
+ * Tells compaction that extents were cut or added in this range. At most
+ * lost_bytes of chunk data became unused by that.
+ */
 void apply_reshaped(struct apply *a, struct machine_range range,
 		    uint64_t lost_bytes);
 

@@ -1,4 +1,7 @@
-/* Applies a batch one part at a time, each part as an ordinary command. */
+/*
+ * Applies a batch: one log entry with several commands, its "parts". Each part
+ * runs as an ordinary command.
+ */
 #include "storaged/core/batch.h"
 
 #include "storaged/core/auth/acl.h"
@@ -37,8 +40,10 @@ void batch_put(struct writer *w, const struct batch_part *part)
 	writer_put(w, part->image.data, part->image.bytes);
 }
 
-/* A part may not have slices, because they would use the chunk ids of the
- * following parts. */
+/*
+ * A command in a batch must not split its data into slices. Each slice takes a
+ * chunk id, and those ids belong to the following commands of the batch.
+ */
 bool batch_takes(const struct command *command)
 {
 	return op_has(command->op, OP_BATCHED) &&
@@ -66,8 +71,10 @@ static bool is_remote(const struct command *batch)
 	return batch->flags & COMMAND_HOLD_REMOTE;
 }
 
-/* Returns true if the delegation has this inode number, and a new inode may
- * take it. */
+/*
+ * Returns true if a new inode may take the number `ino`. The number must belong
+ * to the delegation `hold`, and must not be in use.
+ */
 static bool is_free(struct apply *a, uint64_t hold, uint64_t ino)
 {
 	struct inode inode;
@@ -91,8 +98,11 @@ static bool has_named(struct apply *a, uint64_t hold, uint64_t dir,
 	       delegations_have(a->kv, hold, place.ino);
 }
 
-/* Check that a part's op fits the attribute's name, and that the file's type
- * allows the attribute. Outside a batch, the proposing node checks both. */
+/*
+ * Checks an extended-attribute command in a batch. SET_ACL must be used exactly
+ * for the names of ACLs and file capabilities, and the file's type must allow
+ * the attribute. Outside a batch, the proposing node checks both.
+ */
 static bool takes_xattr(struct apply *a, const struct command *command)
 {
 	struct inode inode;
@@ -105,8 +115,11 @@ static bool takes_xattr(struct apply *a, const struct command *command)
 	       permissions_type_takes_xattr(inode.mode, command->name);
 }
 
-/* A part may touch only inodes of the delegation. Other sessions would not
- * notice a change of any other inode. */
+/*
+ * Checks that one command of a batch is allowed under the delegation `hold`.
+ * The command may touch only inodes of that delegation, because other sessions
+ * would not notice a change of any other inode.
+ */
 static enum rfs_err check(struct apply *a, uint64_t hold,
 			  const struct command *command,
 			  const struct batch_part *part)
@@ -129,8 +142,11 @@ static enum rfs_err check(struct apply *a, uint64_t hold,
 			       : RFS_ERR_OK;
 }
 
-/* Decide whether a part of a late batch may run; a->command is that part.
- * Returns HELD if the part has to wait. */
+/*
+ * Decides whether a->command may run. It is one command of a "late" batch,
+ * which arrived after the cluster had broken the delegation `late`. Returns
+ * HELD if the command must wait, and HOLD_LOST if it is refused.
+ */
 static enum rfs_err admit_late(struct apply *a, const struct lapsed *late)
 {
 	if (late->is_whole)
@@ -142,9 +158,12 @@ static enum rfs_err admit_late(struct apply *a, const struct lapsed *late)
 						 : delegations_admit(a);
 }
 
-/* Returns true if the part changes a file that the holder had removed and kept
- * open, and that was freed when the holder's session ended. The part is
- * skipped, because nobody could see its effect. */
+/*
+ * Returns true if this command of a batch changes a file that no longer exists.
+ * The client had unlinked the file and kept it open, and the file was freed
+ * when the client's session ended. The command is skipped, because nobody could
+ * see its effect.
+ */
 static bool is_for_freed_file(const struct apply *a, const struct lapsed *late)
 {
 	struct inode inode;
@@ -154,8 +173,12 @@ static bool is_for_freed_file(const struct apply *a, const struct lapsed *late)
 	       inode_load(a->kv, a->command->ino, &inode) == RFS_ERR_NOENT;
 }
 
-/* Here and below, `late` is the lapsed delegation for a late batch, and NULL
- * for any other batch. */
+/*
+ * Decodes, checks and applies one command of a batch. If the cluster has
+ * already broken the batch's delegation, `late` is the record of that
+ * delegation; otherwise it is NULL. The functions below use `late` in the same
+ * way.
+ */
 static enum rfs_err run_part(struct apply *a, const struct lapsed *late,
 			     const struct batch_part *part)
 {
@@ -164,8 +187,10 @@ static enum rfs_err run_part(struct apply *a, const struct lapsed *late,
 	enum rfs_err err = command_decode(part->image.data, part->image.bytes,
 					  a->part_command);
 
-	/* A part in a newer format is malformed, because the batch would then
-	 * have the newer format too. */
+	/*
+	 * VERSION becomes INVALID: a batch has a format at least as new as its
+	 * commands, so a command in an unknown format is malformed.
+	 */
 	if (err == RFS_ERR_OK)
 		err = check(a, batch->target, a->part_command, part);
 	if (err != RFS_ERR_OK)
@@ -191,14 +216,20 @@ static enum rfs_err run_part(struct apply *a, const struct lapsed *late,
 	return err;
 }
 
-/* A part gets BUSY if its chunk ids are void. Report that as NOT_STORED,
- * because BUSY would tell the client that no part was applied. */
+/*
+ * A command in a batch fails with BUSY if it names chunk ids that are no longer
+ * valid. Report that as NOT_STORED, because BUSY would tell the client that
+ * nothing of the batch was applied.
+ */
 static enum rfs_err translated(enum rfs_err err)
 {
 	return err == RFS_ERR_BUSY ? RFS_ERR_NOT_STORED : err;
 }
 
-/* Record in the delegation that `parts` parts of this batch are applied. */
+/*
+ * Records in the delegation that the first `parts` commands of this batch are
+ * applied, so that a repeated batch skips them.
+ */
 static void count_parts(struct apply *a, struct lapsed *late, uint32_t parts)
 {
 	const uint64_t done = command_parts_before(a->command) + parts;
@@ -212,16 +243,21 @@ static void count_parts(struct apply *a, struct lapsed *late, uint32_t parts)
 	lapsed_save(a, late);
 }
 
-/* A part failed, so the delegation accepts no more parts. The client has
- * reported this change as done, and perhaps others that depend on it. Its copy
- * of the directories is therefore wrong. */
+/*
+ * A command of the batch has failed, so the delegation accepts no more
+ * commands. The client has already told a program that this change succeeded,
+ * and perhaps later changes that depend on it. The client's copy of the
+ * directories is therefore wrong.
+ */
 static enum rfs_err give_up(struct apply *a, struct lapsed *late,
 			    enum rfs_err err)
 {
 	a->result->value = a->part;
 	if (late != NULL) {
-		/* The client would take some other errors as a reason to
-		 * try again. */
+		/*
+		 * Most errors become HOLD_LOST, because the client would take
+		 * some of them as a reason to try again.
+		 */
 		late->failure = err == RFS_ERR_DQUOT || err == RFS_ERR_XDEV
 					? err
 					: RFS_ERR_HOLD_LOST;
@@ -234,7 +270,7 @@ static enum rfs_err give_up(struct apply *a, struct lapsed *late,
 	return translated(err);
 }
 
-/* All parts are done. */
+/* Finishes a batch whose commands have all been applied. */
 static enum rfs_err complete_parts(struct apply *a, struct lapsed *late,
 				   uint32_t parts)
 {
@@ -248,9 +284,11 @@ static enum rfs_err complete_parts(struct apply *a, struct lapsed *late,
 	return RFS_ERR_OK;
 }
 
-/* A repeated batch has `done_parts` parts that are applied already; the next
- * part had to wait (bounds.h). Continue at that part. If the batch has no
- * further part, it is complete. */
+/*
+ * Handles a batch that was sent again, and whose first `done_parts` commands
+ * are applied already. The next command had to wait (bounds.h), so the batch
+ * continues there. If no command is left, the batch is complete.
+ */
 static enum rfs_err resume(struct apply *a, uint64_t done_parts)
 {
 	struct batch_part part;
@@ -276,8 +314,10 @@ static enum rfs_err run_next(struct apply *a, struct lapsed *late,
 	struct batch_part part;
 	enum rfs_err err;
 
-	/* The client got no answer and sent the batch again, perhaps under
-	 * another seq. */
+	/*
+	 * The start of this batch is applied already. The client got no answer
+	 * and sent the batch again, perhaps under another sequence number.
+	 */
 	if (before < done && a->part == 0)
 		return a->meta.bounded ? resume(a, done - before) : RFS_ERR_OK;
 	if (before > done)
@@ -322,7 +362,10 @@ static enum rfs_err run_late(struct apply *a)
 	if (!find_lapsed(a, &late))
 		return RFS_ERR_HOLD_LOST;
 	if (late.is_whole && a->part == 0 && late.failure == RFS_ERR_OK) {
-		/* Other holders may have changes that they have not sent. */
+		/*
+		 * Other sessions may have delegations of these inodes, with
+		 * unsent changes. Recall those delegations first.
+		 */
 		if (lapsed_is_spoiled(a, &late))
 			late.failure = RFS_ERR_HOLD_LOST;
 		else if (delegations_recall_within(a, late.number))
@@ -350,8 +393,11 @@ enum rfs_err batch_run(struct apply *a)
 		return RFS_ERR_PERM;
 	if (command->flags & COMMAND_HOLD_LATE)
 		return run_late(a);
-	/* An empty batch ends a lapsed delegation whatever its count of parts.
-	 * After a crash or a loss, the holder may not know that count. */
+	/*
+	 * An empty batch with HOLD_END ends a delegation that the cluster has
+	 * broken, even if its count of earlier commands is wrong. After a crash
+	 * or lost changes, the client may not know that count.
+	 */
 	if (ends && command->data.bytes == 0 && find_lapsed(a, &late)) {
 		delegations_end(a, late.number);
 		lapsed_forget(a, late.number);

@@ -34,17 +34,23 @@
 
 #define BATCH_HEAD_BYTES 20u
 
-/* Values for the seq of a part. Mounts before 0.16 use FENCED for a part that
- * relies on locks of the delegation's session. Such a part fails in a late
- * batch that another session sends. */
+/*
+ * Values for the field `seq` of a command inside a batch. Mounts before 0.16
+ * use FENCED for a change that relies on file locks of the delegation's
+ * session. Such a change fails if another session sends it after the delegation
+ * was broken.
+ */
 #define BATCH_SEQ_PLAIN	 1u
 #define BATCH_SEQ_FENCED 2u
 
 struct batch_part {
 	union {
 		uint64_t new_ino;
-		/* Between a remote client and its node: the signature of the
-		 * receipt for the part's chunk. */
+		/*
+		 * Used only between a remote client and its node. It is the
+		 * signature from the receipt that the client got when it sent
+		 * this command's data in advance.
+		 */
 		uint64_t signature;
 	};
 	int64_t ts_ns;
@@ -61,7 +67,10 @@ void batch_put(struct writer *w, const struct batch_part *part);
 /* Returns true if this command may be a part of a batch. */
 bool batch_takes(const struct command *command);
 
-/* Apply the part at a->part_at. Sets effects.next_part if more parts follow. */
+/*
+ * Applies one command of the batch a->command: the one at the offset a->part_at
+ * in its data. Sets a->effects->next_part if more commands follow.
+ */
 enum rfs_err batch_run(struct apply *a);
 
 #endif

@@ -1,5 +1,7 @@
-/* Commands to bytes and back.  op_table.c says which fields an op has, and
- * both directions walk them in one order. */
+/*
+ * Checks, encodes and decodes log commands. op_table.c says which fields an op
+ * has. The encoder and the decoder handle these fields in the same order.
+ */
 #include "storaged/core/command.h"
 
 #include <string.h>
@@ -11,9 +13,11 @@
 #include "storaged/core/op_table.h"
 #include "storaged/core/record/inode.h"
 
-/* RENAME has two formats, alike but for the version. A rename that was logged
- * in the first one must have the result that it had when it was first applied,
- * so only the newer one has a depth limit. */
+/*
+ * RENAME has two formats, which differ only in their version byte. Only the
+ * newer one limits the depth of directories. A rename in the older format must
+ * give the same result in a replay as when it was first applied.
+ */
 #define RENAME_VERSION_LIMITED COMMAND_VERSION_DEPTH
 
 /* In the format COMMAND_VERSION_ACL, the upper half of the mode of a new inode
@@ -21,11 +25,18 @@
 #define MASKED_SHIFT 16u
 #define MASKED_MAX   0777u
 
-/* A command for a user who is not root is an image of COMMAND_VERSION_USER: the
- * user, then the command in the format that it would have for root. */
+/*
+ * A command of a user who is not root is encoded with a prefix: the byte
+ * COMMAND_VERSION_USER, then the user. The command follows as it would be
+ * encoded for root. USER_WRITES is the bit for command_user.writes in that
+ * prefix.
+ */
 #define USER_WRITES 1u
 
-/* The number of CATALOG orders in format COMMAND_VERSION_OBJECTS. */
+/*
+ * The number of COMMAND_CATALOG operations (enum catalog_op) that exist in the
+ * format COMMAND_VERSION_OBJECTS.
+ */
 #define CATALOG_OPS_FIRST 10u
 
 enum content_kind {
@@ -55,8 +66,11 @@ static bool turns_time(const struct command *command)
 		!filetime_order_in_band(&order, 0));
 }
 
-/* A feature that was added to an existing op needs a newer format, so that a
- * node which does not know it stops. */
+/*
+ * A command that uses a later feature of its op gets that feature's format
+ * version. A node that does not know the feature then stops, instead of
+ * misreading the command.
+ */
 uint8_t command_version(const struct command *command)
 {
 	const uint32_t moves = COMMAND_COLLAPSE | COMMAND_INSERT;
@@ -433,9 +447,12 @@ static enum rfs_err check_compact(const struct command *command)
 	return check_content(command);
 }
 
-/* The range may cover a window of compaction and its neighbours. It may lie
- * beyond INODE_SIZE_MAX, because a moment may show extents that a remap had put
- * aside there. */
+/*
+ * Checks the numeric fields of a RELOCATE. Its range may cover one unit of
+ * compaction (up to a chunk's size) and the neighbouring units. The range may
+ * lie beyond INODE_SIZE_MAX: an unfinished overwrite parks extents there, and a
+ * snapshot may still show them.
+ */
 static bool relocation_is_in_range(const struct command *command)
 {
 	return command->target != 0 &&
@@ -474,8 +491,10 @@ static enum rfs_err check_relocate(const struct command *command)
 	return check_content(command);
 }
 
-/* The content may still be empty, because a proposer checks the command before
- * it adds the content. */
+/*
+ * Checks the list of ranges of a WRITE_RANGES. The data may still be missing,
+ * because a node checks a command before it adds the data.
+ */
 static enum rfs_err check_ranges(const struct command *command)
 {
 	const struct bytes image = command->ranges;
@@ -996,8 +1015,10 @@ static void read_user(struct reader *r, struct command_user *user)
 
 	user->writes = bits & USER_WRITES;
 	user->groups = read_view(r, reader_u16le(r));
-	/* Refuse a second encoding of the same command: each has exactly
-	 * one. */
+	/*
+	 * Refuse a prefix for root, and unknown bits. Each command must have
+	 * exactly one encoding.
+	 */
 	if (user->uid == 0 || (bits & ~USER_WRITES))
 		r->bad = true;
 }
@@ -1047,8 +1068,10 @@ enum rfs_err command_decode(const void *image, size_t bytes,
 		command->note = read_view(&r, reader_u16le(&r));
 	if (version >= COMMAND_VERSION_ACL && op_has(command->op, OP_MASKED))
 		split_mode(command);
-	/* Refuse a second encoding of the same command: each has exactly
-	 * one. */
+	/*
+	 * Refuse trailing bytes, and a format other than the one that the
+	 * encoder would choose. Each command must have exactly one encoding.
+	 */
 	if (r.bad || reader_left(&r) != 0 || command_version(command) != version)
 		return RFS_ERR_INVALID;
 	return command_check(command);

@@ -1,13 +1,16 @@
-/* Commands: every change the file system knows, as one log entry each.
+/*
+ * Commands: the changes of the file system, each of which is one log entry.
  *
- * A proposer fills a struct command, checks it, encodes it and proposes the
- * image; machine_apply() decodes it on every node.  The image is little-endian,
- * versioned, and has exactly one meaning: FORMATS.md.
+ * A node fills a struct command, checks it, encodes it and proposes the encoded
+ * bytes, the "image". machine_apply() decodes the image on every node. The
+ * image is little-endian, has a format version, and has exactly one meaning
+ * (FORMATS.md).
  *
- * A command of a session carries (session, seq). It is applied once, however
- * often it is proposed; a repetition gets the first answer. acked_below says
- * which answers have reached the client and may be forgotten.  Commands marked
- * "no seq" may be repeated harmlessly and carry seq 0.
+ * A command of a client's session carries the session's id and a sequence
+ * number, `seq`. The command is applied once, however often it is proposed. A
+ * repetition gets the first answer. acked_below says which answers have reached
+ * the client and may be forgotten. Commands marked "no seq" may be repeated
+ * harmlessly, and carry seq 0.
  */
 #ifndef RAFTFS_STORAGED_CORE_COMMAND_H
 #define RAFTFS_STORAGED_CORE_COMMAND_H
@@ -26,19 +29,24 @@
 #define COMMAND_LABEL_MAX	 64u
 #define COMMAND_HASH_BYTES	 32u
 #define COMMAND_SECRET_BYTES	 16u
-#define COMMAND_PARTS_MAX	 256u /* parts in a BATCH */
+#define COMMAND_PARTS_MAX	 256u /* the most commands in one BATCH */
 #define COMMAND_NUMBERS_MAX	 65536u
-#define COMMAND_SOURCES_MAX	 512u /* sources in a COMPACT or RELOCATE */
+/* the most source ranges in a COMPACT or RELOCATE */
+#define COMMAND_SOURCES_MAX	 512u
 #define COMMAND_SOURCE_BYTES	 20u
-#define COMMAND_RANGES_MAX	 256u /* ranges in a WRITE_RANGES */
+#define COMMAND_RANGES_MAX	 256u /* the most ranges in a WRITE_RANGES */
 #define COMMAND_RANGE_BYTES	 12u
-#define COMMAND_RUNS_MAX	 4096u /* runs in a LEASE or LEASE_RETURN */
+/* the most ranges of inode numbers in a LEASE or LEASE_RETURN */
+#define COMMAND_RUNS_MAX	 4096u
 #define COMMAND_RUN_BYTES	 16u
-#define COMMAND_KEY_BYTES	 32u /* Ed25519, public */
+#define COMMAND_KEY_BYTES	 32u /* size of an Ed25519 public key */
 #define COMMAND_CLIENT_NAME_MAX	 31u
 #define COMMAND_RIGHTS_MAX	 512u
 
-/* The newest format. A node that is handed a newer one stops. */
+/*
+ * The newest format of commands that this release knows. A node stops when it
+ * must apply a command in a newer format.
+ */
 #define COMMAND_VERSION 31u
 
 /* Each COMMAND_VERSION_X is the format that introduced a feature. A comment
@@ -63,10 +71,16 @@
 #define COMMAND_VERSION_QUOTA	  8u
 #define COMMAND_VERSION_HOLDS	  9u
 #define COMMAND_VERSION_ACL	  10u
-#define COMMAND_VERSION_HISTORY	  11u /* snapshots and the window */
+/*
+ * This format added snapshots, and the period for which past states are kept.
+ */
+#define COMMAND_VERSION_HISTORY	  11u
 #define COMMAND_VERSION_FILETIME  12u /* SHIFT_TIME */
 #define COMMAND_VERSION_STEER	  15u /* STEER_TIME */
-/* command.prunes. This byte precedes the image of the command. */
+/*
+ * This format added command.prunes. If that field is set, this version byte
+ * precedes the command's ordinary encoding.
+ */
 #define COMMAND_VERSION_PRUNES 13u
 #define COMMAND_VERSION_LEASED	    14u /* HOLD_LEASED */
 #define COMMAND_VERSION_REMOTE	    16u /* HOLD_UNUSED, BATCH with HOLD_REMOTE */
@@ -82,32 +96,41 @@
 #define COMMAND_VERSION_RESERVE	    16u /* HOLD_RESERVING, RESERVE */
 #define COMMAND_VERSION_INVITE	    17u /* INVITE, REDEEM, REVOKE */
 #define COMMAND_VERSION_OBJECTS	    18u /* CATALOG, OBJECT */
-/* REHASH, and an OBJECT whose flags are COMMAND_OBJECT_SCRUBBED. */
+/*
+ * This format added REHASH, and OBJECT with the flags COMMAND_OBJECT_SCRUBBED.
+ */
 #define COMMAND_VERSION_COPIES 19u
 #define COMMAND_OBJECT_SCRUBBED	 6u
 #define COMMAND_VERSION_EVICTING 20u /* INVITE_EVICTING */
 #define COMMAND_VERSION_YIELDS	 20u /* command.yields */
-/* SET_QUOTA with a flag of COMMAND_QUOTA_KEEP. */
+/* This format added the COMMAND_QUOTA_KEEP flags of SET_QUOTA. */
 #define COMMAND_VERSION_QUOTA_KEEP 20u
 #define COMMAND_VERSION_EXPIRED 22u /* EXPIRE_KEEPING */
 #define COMMAND_VERSION_RANGES	21u /* WRITE_RANGES, HOLD_FILE, HOLD_FILES */
 #define COMMAND_VERSION_OWNERS	22u /* OWN */
 #define COMMAND_VERSION_TREES	24u /* HOLD_TREE, REAP, BATCH with HOLD_XATTRS */
-#define COMMAND_VERSION_WALKS	25u /* HOLD_WALK, a long BATCH */
+/* This format added HOLD_WALK, and a BATCH above COMMAND_INLINE_MAX_BYTES. */
+#define COMMAND_VERSION_WALKS	25u
 #define COMMAND_VERSION_NOTES	26u /* command.note, NOTES, CALL_SESSIONS, FENCE */
 #define COMMAND_VERSION_UNDO	26u /* UNDO_POINT */
 #define COMMAND_VERSION_CLAIMS	27u /* EXPIRE_CLAIMING, LOCK_RECLAIM, HOLD_WHOLE */
 #define COMMAND_VERSION_OVERDRAFT 27u /* the flags of COMMAND_OVERDRAFT */
 #define COMMAND_VERSION_SLICES	  28u /* command.slice_hashes, command.rise */
-/* Members may have roles. Only the NOOP that raises the cluster's version uses
- * this format. */
+/*
+ * From this format on, members may have roles, such as witness. The only
+ * command in this format is the NOOP that raises the cluster's version to it.
+ */
 #define COMMAND_VERSION_ROLES	  29u
 #define COMMAND_VERSION_GUARDS	  30u /* HOLD_GUARDING, ADMIT_REMOVALS */
 #define COMMAND_VERSION_TIMES	  30u /* command.keeps_times, HOLD_TIMED */
-#define COMMAND_VERSION_DEFAULT_WINDOW 31u /* also FORGET and THIN_WINDOW */
+/* This format added DEFAULT_WINDOW, FORGET and THIN_WINDOW. */
+#define COMMAND_VERSION_DEFAULT_WINDOW 31u
 
-/* The most moments that one THIN_WINDOW removes, and the bytes of each item,
- * which has three stamps. */
+/*
+ * The most items in one THIN_WINDOW, and the bytes of each item. An item
+ * removes one kept past state. It has three timestamps: of that state and of
+ * its two neighbours.
+ */
 #define COMMAND_THINNED_MAX 256u
 #define COMMAND_THINNED_BYTES ((size_t)24)
 
@@ -118,7 +141,10 @@
 #define COMMAND_VERSION_STORED	  28u /* BATCH with HOLD_STORED */
 
 #define COMMAND_NOTE_MAX_BYTES 2048u
-/* The most files in a NOTES, and sessions in a CALL_SESSIONS. */
+/*
+ * The most files in one COMMAND_NOTES, and the most sessions in one
+ * COMMAND_CALL_SESSIONS.
+ */
 #define COMMAND_NOTES_MAX      256u
 
 /* The most inodes in one ACCESSED, and the bytes of each item: inode number and
@@ -148,17 +174,24 @@ static inline size_t command_accessed_bytes(struct bytes inodes)
 #define COMMAND_KEEPALIVE_BYTES	   16u
 #define COMMAND_VERSION_KEEP_ALIVE 23u
 
-/* STEER_TIME with FILETIME_TURN, or with a rate outside band 0. */
+/*
+ * This format added the STEER_TIME commands that change the rate of cluster
+ * time at once (FILETIME_TURN), or that set a rate outside the range around 0
+ * (band 0 of common/filetime.h).
+ */
 #define COMMAND_VERSION_TURN 23u
 
 /* The most supplementary groups of a user that a command carries. */
 #define COMMAND_GROUPS_MAX 1024u
 
-/* The most data in a BATCH. This keeps the entry below 1 MiB, the reserve of
- * raftd's log. A BATCH above COMMAND_INLINE_MAX_BYTES is called long. */
+/*
+ * The most bytes of data in a BATCH. This keeps the log entry below 1 MiB, the
+ * space that raftd's log holds in reserve. A BATCH above
+ * COMMAND_INLINE_MAX_BYTES is called long.
+ */
 #define COMMAND_BATCH_MAX_BYTES (1000u * 1024u)
 
-/* No image is larger than this. */
+/* No encoded command is larger than this. */
 #define COMMAND_IMAGE_MAX_BYTES                                                \
 	(COMMAND_CHUNK_MAX_BYTES + 8192u + 4u * COMMAND_GROUPS_MAX)
 
@@ -168,18 +201,25 @@ static inline size_t command_accessed_bytes(struct bytes inodes)
  * their name concern delegations. */
 enum command_op {
 	COMMAND_NOOP = 0, /* no session, no seq */
-	/* Does the cleanup of several NOOPs, while removed files wait to be
-	 * freed (orphans.h). */
+	/*
+	 * Frees deleted files that wait for their cleanup (orphans.h). One REAP
+	 * does as much of that work as several NOOPs.
+	 */
 	COMMAND_REAP = 201,
 
-	/* Sessions. [lease_ns, node, name: a label for people] -> value = the
-	 * session. No session, no seq. */
+	/*
+	 * [lease_ns, node, name: a label for people] Open a client's session,
+	 * which expires unless it is renewed within lease_ns -> value = the
+	 * session's id. No session, no seq.
+	 */
 	COMMAND_OPEN_SESSION = 1,
 	COMMAND_RENEW_SESSION = 2, /* [] no seq */
 	COMMAND_CLOSE_SESSION = 3, /* [] no seq */
-	/* [target] End session `target`, or every session if target is 0,
-	 * provided that its life is over at the entry's stamp. No session, no
-	 * seq. */
+	/*
+	 * [target] End the session `target`, or every session if target is 0. A
+	 * session ends only if it has timed out by the entry's timestamp. No
+	 * session, no seq.
+	 */
 	COMMAND_EXPIRE_SESSIONS = 4,
 	/* [node, length: number of ids] Give the node a range of consecutive
 	 * chunk ids -> value = the first id. No session, no seq. */
@@ -215,7 +255,10 @@ enum command_op {
 	COMMAND_WRITE = 39,
 	COMMAND_SETXATTR = 40,	  /* [ino name data flags: XCREATE XREPLACE] */
 	COMMAND_REMOVEXATTR = 41, /* [ino name] */
-	/* [ino] Pin an open inode. Pins are counted per session. */
+	/*
+	 * [ino] Pin an open inode, so that it is kept even without a name. Pins
+	 * are counted per session. RELEASE drops one pin.
+	 */
 	COMMAND_OPEN = 42,
 	COMMAND_RELEASE = 43,	  /* [ino] */
 	COMMAND_FALLOCATE = 44,	  /* [ino offset length flags: KEEP_SIZE PUNCH
@@ -226,13 +269,20 @@ enum command_op {
 	 * too. */
 	COMMAND_PUT = 45,
 
-	/* Files that are open without a pin: orphan_acks.h. */
+	/*
+	 * The next two ops serve sessions that open files without a log entry.
+	 * Such a session pins an open file, to keep it, only when the file
+	 * loses its last name (orphan_acks.h).
+	 */
 	/* [target: log index] The session declares that it has pinned each of
 	 * its open files that lost its last name up to this index. No seq.
 	 * INVALID: the index is not applied yet, or the session is not from
 	 * OPEN_KEEPER. */
 	COMMAND_SETTLE = 46,
-	/* As OPEN_SESSION, for a session that keeps files open without pins. */
+	/*
+	 * Open a session, with the fields of OPEN_SESSION. This session does
+	 * not pin the files that it opens, and sends SETTLE instead.
+	 */
 	COMMAND_OPEN_KEEPER = 47,
 
 	/* [target: a directory, or with QUOTA_USER a uid; size_bytes and
@@ -240,34 +290,50 @@ enum command_op {
 	 * QUOTA_USER QUOTA_CLEAR QUOTA_KEEP_BYTES QUOTA_KEEP_FILES] A KEEP flag
 	 * leaves that limit unchanged. See quota.h. No session, no seq. */
 	COMMAND_SET_QUOTA = 48,
-	/* [] END_SESSION is like CLOSE_SESSION, and END_OVERDUE like
-	 * EXPIRE_SESSIONS with target 0, but later entries do the cleanup ->
-	 * value = how many sessions ended. If that is SESSIONS_OVERDUE_MAX,
-	 * more may be overdue. Neither op has a seq, and END_OVERDUE has no
-	 * session. */
+	/*
+	 * [] END_SESSION ends the command's own session. END_OVERDUE ends all
+	 * sessions that have timed out. Unlike CLOSE_SESSION and
+	 * EXPIRE_SESSIONS, both leave the cleanup to later entries -> value =
+	 * how many sessions ended. If that is SESSIONS_OVERDUE_MAX, more may
+	 * have timed out. Neither op has a seq, and END_OVERDUE has no session.
+	 */
 	COMMAND_END_SESSION = 49,
 	COMMAND_END_OVERDUE = 50,
-	/* [target: a session, or 0 for all] As END_OVERDUE, but the state keeps
-	 * the recorded answers of sessions from OPEN_KEEPER (expired.h). No
-	 * session, no seq. */
+	/*
+	 * [target: a session, or 0 for all] End sessions that have timed out,
+	 * like END_OVERDUE. For sessions from OPEN_KEEPER, the state keeps the
+	 * answers to their commands (expired.h). No session, no seq.
+	 */
 	COMMAND_EXPIRE_KEEPING = 160,
-	/* As EXPIRE_KEEPING; those sessions also keep a claim to their locks. */
+	/*
+	 * End sessions that have timed out, like EXPIRE_KEEPING. The client's
+	 * next session may also get back the file locks that nobody else has
+	 * taken (lock_claims.h).
+	 */
 	COMMAND_EXPIRE_CLAIMING = 216,
-	/* [data: sessions, each with a log index] RENEW_SESSION for each whose
-	 * index is 0, and SETTLE for the others -> value = how many were refused.
-	 * No session, no seq. */
+	/*
+	 * [data: sessions, each with a log index] Keep many sessions alive in
+	 * one entry. An item with index 0 acts as RENEW_SESSION, and any other
+	 * as SETTLE -> value = how many items were refused. No session, no seq.
+	 */
 	COMMAND_KEEP_ALIVE = 185,
 	/* [data: random bytes] Set the cluster's secret (secret.h). No session,
 	 * no seq. */
 	COMMAND_SECRET = 52,
-	/* [target: the epoch in which the clocks were measured, offset: the
-	 * wanted shift, signed, flags: STEP_BACK] Shift cluster time
-	 * (common/filetime.h). STALE: the entry is in another epoch. No
-	 * session, no seq. */
+	/*
+	 * [target: an epoch of the clock, offset: the wanted shift in ns,
+	 * signed, flags: STEP_BACK] Change the offset between log timestamps
+	 * and the time that users see (common/filetime.h). The clocks were
+	 * measured in the epoch `target`; the answer is STALE if the entry is
+	 * in another epoch. No session, no seq.
+	 */
 	COMMAND_SHIFT_TIME = 53,
-	/* [target: the epoch, as for SHIFT_TIME; data: filetime_order_encode()]
-	 * Steer cluster time. See filetime_steer() for STALE and BUSY. No
-	 * session, no seq. */
+	/*
+	 * [target: the epoch, as for SHIFT_TIME; data: from
+	 * filetime_order_encode()] Adjust the offset or the rate of the time
+	 * that users see. filetime_steer() says when the answer is STALE or
+	 * BUSY. No session, no seq.
+	 */
 	COMMAND_STEER_TIME = 120,
 
 	/* [ino offset content set_mask mode uid gid atime_ns mtime_ns flags:
@@ -282,33 +348,49 @@ enum command_op {
 	 * extents; write them one by one. */
 	COMMAND_WRITE_RANGES = 86,
 
-	/* Locks between nodes (locks.h). `data` is an encoded table of
-	 * common/locktable.h; the sessions in it are ignored. BUSY: another
-	 * session has the file's lock delegation, which is now recalled. */
-	/* [ino flags: one of RELEASE CANCEL WAIT, data: one lock] -> value =
-	 * the ticket to wait for, or 0 if the lock is granted. With CANCEL,
-	 * value says whether the request was still waiting. LOCKED DEADLOCK
-	 * NO_LOCKS */
+	/*
+	 * Cluster-wide file locks (locks.h). `data` is an encoded table of
+	 * common/locktable.h; the sessions in it are ignored. These ops get
+	 * BUSY if another session has the right to manage the file's locks
+	 * alone (a lock delegation). The cluster then asks that session to
+	 * return the right.
+	 */
+	/*
+	 * [ino flags: one of RELEASE CANCEL WAIT, data: one lock] Take or
+	 * release a lock -> value = 0 if the lock is granted, or else a
+	 * "ticket" that identifies the waiting request. With CANCEL, value says
+	 * whether the request was still waiting. Errors: LOCKED, DEADLOCK,
+	 * NO_LOCKS.
+	 */
 	COMMAND_LOCK = 60,
 	/* [ino] Take a lock delegation: the session decides alone about this
 	 * file's locks until LOCK_RETURN. LOCKED: other sessions have locks. */
 	COMMAND_LOCK_BORROW = 61,
-	/* [ino data: all locks] Return a lock delegation. The ticket of a
-	 * waiting request is (entry's index << LOCKS_TICKET_BITS) plus its
-	 * place in `data`, from 1. */
+	/*
+	 * [ino data: all locks] End a lock delegation, and hand the file's
+	 * locks back to the cluster. Each waiting request gets an id
+	 * ("ticket"): (entry's index << LOCKS_TICKET_BITS) plus its position in
+	 * `data`, from 1.
+	 */
 	COMMAND_LOCK_RETURN = 62,
-	/* [ino data: locks, flags: LOCK_BORROWS] Afterwards the session has
-	 * exactly these locks on the file, no waiting request and no lock
-	 * delegation. With the flag, it takes the lock delegation if no other
-	 * session wants the locks -> value = 1 if it did. NOENT: the session
-	 * had no part in the file's locks. LOCKED */
+	/*
+	 * [ino data: locks, flags: LOCK_BORROWS] Replace the session's locks on
+	 * the file with these. The session loses its waiting requests and its
+	 * lock delegation. With the flag, it takes the lock delegation if no
+	 * other session wants the locks -> value = 1 if it did. Errors: LOCKED;
+	 * NOENT if the file's lock record did not involve the session.
+	 */
 	COMMAND_LOCK_RESET = 63,
 	/* [ino target: an expired session of this client, data: its locks,
 	 * flags: LOCK_UNTOUCHED] Give these locks to the command's session
 	 * (lock_claims.h). No seq. LOCKED: the locks are lost. */
 	COMMAND_LOCK_RECLAIM = 217,
 
-	/* Directory delegations ("holds"): delegations.h. */
+	/*
+	 * The next ops manage directory delegations (delegations.h). A
+	 * delegation, or "hold", is a session's exclusive right to change some
+	 * directories and their files locally.
+	 */
 	/* [ino: a directory, target: the delegation to add it to, or 0 for a
 	 * new one, offset: only names after this cookie, hold_traits] -> value
 	 * = the cookie for the next HOLD, or 0 if all names are taken. A new
@@ -323,17 +405,26 @@ enum command_op {
 	/* [target: delegation, length] Add `length` new inode numbers to the
 	 * delegation -> value = the first number. HOLD_LOST */
 	COMMAND_HOLD_NUMBERS = 71,
-	/* [target: delegation, offset: the number of its earlier parts, data:
-	 * parts (batch.h), flags: HOLD_END] Apply delegated changes in order,
-	 * each once. The first part that fails ends the delegation -> value =
-	 * how many parts were applied. HOLD_LOST */
+	/*
+	 * [target: delegation, offset: how many commands its earlier batches
+	 * had, data: commands (batch.h), flags: HOLD_END] Apply the changes
+	 * that a client made under the delegation, in order and each once. The
+	 * first command that fails ends the delegation -> value = how many
+	 * commands were applied. Error: HOLD_LOST.
+	 */
 	COMMAND_BATCH = 72,
-	/* [target: an inode, or 0 for all] Recall the delegation of the inode.
-	 * No session, no seq. */
+	/*
+	 * [target: an inode, or 0 for all] Ask the session that has a
+	 * delegation of the inode to return it. No session, no seq.
+	 */
 	COMMAND_HOLD_RECALL = 73,
-	/* [] Proposed when the cluster is full. UNLINK and RMDIR stop waiting
-	 * for each lapsed delegation that guards now (guards.h), until that
-	 * delegation's next part arrives. No session, no seq. */
+	/*
+	 * [] Proposed when the cluster is full, so that users can delete files.
+	 * Normally a change waits for the unsent changes of a delegation that
+	 * the cluster has broken (guards.h). After this op, UNLINK and RMDIR do
+	 * not wait for the present such delegations, until the delegation's
+	 * next change arrives. No session, no seq.
+	 */
 	COMMAND_ADMIT_REMOVALS = 220,
 	/* [target: delegation, offset: the number of a quota, or with
 	 * QUOTA_USER a uid; size_bytes and length: the bytes and files that are
@@ -342,13 +433,23 @@ enum command_op {
 	 * reservations. DQUOT HOLD_LOST */
 	COMMAND_RESERVE = 79,
 
-	/* Leases: leases.h. data is runs of inode numbers: command_check_runs(). */
-	/* [data] Add to the session's lease each of these inodes that exists
-	 * and that no other session holds. LIMIT */
+	/*
+	 * The next ops manage leases: a session's right to cache inodes
+	 * (leases.h). `data` lists ranges of inode numbers; see
+	 * command_check_runs().
+	 */
+	/*
+	 * [data] Add these inodes to the session's lease. An inode is skipped
+	 * if it does not exist, or if another session has a delegation of it.
+	 * Error: LIMIT.
+	 */
 	COMMAND_LEASE = 75,
 	COMMAND_LEASE_RETURN = 76, /* [data, flags: HOLD_END HOLD_FILES] */
-	/* [ino] Add a regular file to the session's file delegation. LOCKED:
-	 * the delegation is being recalled. LIMIT */
+	/*
+	 * [ino] Add a regular file to the session's file delegation, its
+	 * exclusive right to single files. Errors: LIMIT; LOCKED if the cluster
+	 * has asked the session to return that delegation.
+	 */
 	COMMAND_HOLD_FILE = 85,
 	/* [offset: a log index] End the leases that were recalled at or before
 	 * this index -> value = how many ended. No session, no seq. */
@@ -368,57 +469,105 @@ enum command_op {
 	 * `size_bytes` on -> value = bytes shared, perhaps fewer than
 	 * `length`. */
 	COMMAND_COPY = 82,
-	/* [data: common/clone_list.h] clone.h -> value = clone_list_pack() */
+	/*
+	 * [data: a list of common/clone_list.h] Copy many inodes from a past
+	 * state into the present tree (clone.h) -> value = the first new inode
+	 * and the number of copies, packed by clone_list_pack().
+	 */
 	COMMAND_CLONE = 190,
 	/* [data: for each inode its number and version, both u64] Update the
 	 * access times of inodes that were read. */
 	COMMAND_ACCESSED = 83,
-	/* As HOLD_NUMBERS, for batches with HOLD_REMOTE (batch.h). */
+	/*
+	 * Add new inode numbers to a delegation, like HOLD_NUMBERS, but for a
+	 * remote client. Its batches may use each number only once (batch.h).
+	 */
 	COMMAND_HOLD_UNUSED = 84,
 
-	/* Snapshots and the window: history.h. PERM: not root. */
-	/* [name, offset: a log index] Delegations that began up to this index
-	 * must end first. EXIST FULL */
+	/*
+	 * The next ops manage kept past states of the tree, called moments
+	 * (history.h). A moment is a named snapshot, or one step of the
+	 * "window": the recent period for which states are kept. A user who is
+	 * not root gets PERM.
+	 */
+	/*
+	 * [name, offset: a log index] Take a named snapshot. Delegations that
+	 * began up to this index must end first. Errors: EXIST, FULL.
+	 */
 	COMMAND_SNAPSHOT = 100,
 	COMMAND_REMOVE_SNAPSHOT = 101, /* [name] NOENT */
-	/* [length: the window in ns, or 0 for no window; offset: its step in
-	 * ns] RANGE */
+	/*
+	 * [length: a period in ns, or 0 for none; offset: a step in ns] Keep
+	 * past states of the tree for this period (the window), one for each
+	 * step. Error: RANGE.
+	 */
 	COMMAND_SET_WINDOW = 102,
-	/* As SET_WINDOW, but the window is the default window from now on. */
+	/*
+	 * Set the period for which past states are kept, like SET_WINDOW. The
+	 * window then counts as the cluster's default, which THIN_WINDOW may
+	 * thin out.
+	 */
 	COMMAND_DEFAULT_WINDOW = 221,
-	/* [] The window, of either kind, loses its past and begins again now. */
+	/*
+	 * [] Drop the past states that the window keeps, whether it is the
+	 * default window or not. The window begins again now.
+	 */
 	COMMAND_FORGET = 222,
-	/* [offset: a stamp; data: items, each the stamps of three moments] The
-	 * default window loses the middle moment of each item whose outer ones
-	 * are still its neighbours; 0 stands before the oldest. It also loses
-	 * all moments before `offset` -> value = how many items were done.
-	 * Another window loses nothing. No session, no seq. */
+	/*
+	 * [offset: a timestamp; data: items, each the timestamps of three kept
+	 * past states] Drop past states from the default window. The middle
+	 * state of an item is dropped if the outer two are still its
+	 * neighbours. 0 stands for the left neighbour of the oldest state. All
+	 * states before `offset` are dropped too -> value = how many items were
+	 * done. A window from SET_WINDOW loses nothing. No session, no seq.
+	 */
 	COMMAND_THIN_WINDOW = 223,
-	/* [target: the owner's uid, 0 for root; lease_ns: the lifetime; offset:
-	 * as for SNAPSHOT] Make an undo point; any user may do so -> value =
-	 * target. FULL RANGE NOENT. With `name`, make that existing undo point
-	 * live at least lease_ns from now; this may give PERM. */
+	/*
+	 * [target: the owner's uid, 0 for root; lease_ns: the lifetime; offset:
+	 * as for SNAPSHOT] Make an undo point: a temporary snapshot by which a
+	 * restore can be undone. Any user may do so -> value = target. Errors:
+	 * FULL, RANGE, NOENT. With `name`, make that existing undo point live
+	 * at least lease_ns from now; this may give PERM.
+	 */
 	COMMAND_UNDO_POINT = 105,
 
-	/* [target: a map, offset, sources, content: one chunk, a copy of the
-	 * sources end to end] Move extents to the copy (compact.h) -> value =
-	 * bytes of the map that use the copy now. No session, no seq. */
+	/*
+	 * [target: a file's extent map, offset, sources, content: one chunk, a
+	 * copy of the sources end to end] Point the file's extents at the copy,
+	 * so that old chunks can be freed (compact.h) -> value = bytes of the
+	 * map that use the copy now. No session, no seq.
+	 */
 	COMMAND_COMPACT = 110,
-	/* [target: a map, offset, length, command_after_ns(), sources in the order
-	 * of chunk and chunk_offset, content: one chunk with all of them]
-	 * relocate.h -> value = bytes of the copy if it is used. No session, no seq. */
+	/*
+	 * [target: a file's extent map, offset, length, command_after_ns(),
+	 * sources in the order of chunk and chunk_offset, content: one chunk
+	 * with all of them] Point extents at the copy, including those that
+	 * only past states show (relocate.h) -> value = bytes of the copy if it
+	 * is used. No session, no seq.
+	 */
 	COMMAND_RELOCATE = 180,
-	/* [] Later entries follow the rules of bounds.h. No session, no seq. */
+	/*
+	 * [] From this entry on, the work of each entry is limited, and quotas
+	 * count more metadata (bounds.h). No session, no seq.
+	 */
 	COMMAND_ADOPT_BOUNDS = 115,
 
-	/* [] Later moments are dated by cluster time instead of their stamps. No
-	 * session, no seq. */
+	/*
+	 * [] From this entry on, snapshots and other kept states are dated by
+	 * the time that users see, not by log timestamps. No session, no seq.
+	 */
 	COMMAND_DATE_MOMENTS = 125,
-	/* [] As DATE_MOMENTS. From now on, all moments also keep the limits of
-	 * directory quotas. No session, no seq. */
+	/*
+	 * [] Has the effect of DATE_MOMENTS. From this entry on, snapshots and
+	 * other kept states also keep the limits of directory quotas. No
+	 * session, no seq.
+	 */
 	COMMAND_KEEP_QUOTAS = 195,
 
-	/* Invitations and clients: invitations.h. No session, no seq. */
+	/*
+	 * The next ops let hosts join as nodes or remote clients, and remove
+	 * clients (invitations.h). No session, no seq.
+	 */
 	/* [name: a client's name, or empty to invite a node; data: the
 	 * invitation's key, then a client's rights; lease_ns: the invitation's
 	 * lifetime] EXIST FULL */
@@ -430,11 +579,18 @@ enum command_op {
 	 * target: a log index] Revoke those that were made up to this index ->
 	 * value = how many. */
 	COMMAND_REVOKE = 132,
-	/* [as INVITE; target: the log index that its proposer had applied] Only
-	 * open invitations count for the limit. EXIST FULL BUSY */
+	/*
+	 * [as INVITE; target: the log index that its proposer had applied] Make
+	 * an invitation. Unlike with INVITE, used and expired invitations do
+	 * not count for the limit; the oldest of them is erased to make room.
+	 * Errors: EXIST, FULL, BUSY.
+	 */
 	COMMAND_INVITE_EVICTING = 133,
 
-	/* The object store: objects/commands.h. No session, no seq. */
+	/*
+	 * These two ops change the records of what is in the object store
+	 * (objects/commands.h). No session, no seq.
+	 */
 	COMMAND_CATALOG = 140,
 	COMMAND_OBJECT = 141,
 
@@ -443,20 +599,29 @@ enum command_op {
 	 * neither hash. */
 	COMMAND_REHASH = 150,
 
-	/* [ino: a directory, name: the host, target: the token to confirm, or 0 to
-	 * take the directory] owners.h -> value = the token. No seq. NOT_OWNER;
-	 * LOCKED -> value = the stamp of the owner's last renewal; STALE: the owner
-	 * has a newer session. */
+	/*
+	 * [ino: a directory, name: the host, target: 0 or a token] With target
+	 * 0, make the session's mount the only owner of the directory
+	 * (owners.h). With a token, confirm that the mount is still the owner
+	 * -> value = the token, which identifies this ownership. No seq.
+	 * Errors: NOT_OWNER; LOCKED, with value = the timestamp of the owner's
+	 * last renewal; STALE if the owner has a newer session.
+	 */
 	COMMAND_OWN = 170,
 
 	/* Descriptions of clients and their processes, only for people to read:
 	 * notes.h, profiles.h. No seq. */
-	/* [data: for each file its inode u64, a length u32 and its note;
-	 * target: the roll call that is answered with this, or 0] It also
-	 * renews the session. */
+	/*
+	 * [data: for each file its inode u64, a length u32 and its note;
+	 * target: the CALL_SESSIONS that this answers, or 0] Store notes, in
+	 * which a client describes who has a file open or locked. The op also
+	 * renews the session.
+	 */
 	COMMAND_NOTES = 210,
-	/* [data: sessions] A roll call: ask these sessions for their notes. No
-	 * session. */
+	/*
+	 * [data: sessions] Ask these sessions to describe their open and locked
+	 * files in a NOTES (a "roll call"). No session.
+	 */
 	COMMAND_CALL_SESSIONS = 211,
 	/* [target: a session, offset: the stamp of its last renewal, or 0 for
 	 * any] End the session, and ban its client for ever -> value = 1 if the
@@ -468,7 +633,7 @@ enum command_op {
 /* Flags. enum command_op says which op takes which. The values are stored in
  * the log and never change. */
 #define COMMAND_EXCL	  (1u << 0) /* CREATE, PUT: fail if the name exists */
-#define COMMAND_PIN	  (1u << 1) /* CREATE: also pin the file */
+#define COMMAND_PIN	  (1u << 1) /* CREATE: also open (pin) the file */
 #define COMMAND_NOREPLACE (1u << 0) /* as RENAME_NOREPLACE */
 #define COMMAND_EXCHANGE  (1u << 1) /* as RENAME_EXCHANGE */
 #define COMMAND_APPEND	  (1u << 0) /* WRITE: write at the file's end */
@@ -487,18 +652,25 @@ enum command_op {
 #define COMMAND_LOCK_RELEASE  (1u << 0)
 #define COMMAND_LOCK_CANCEL   (1u << 1)
 #define COMMAND_LOCK_WAIT     (1u << 2)
-#define COMMAND_LOCK_BORROWS  (1u << 0) /* LOCK_RESET */
-#define COMMAND_LOCK_UNTOUCHED (1u << 0) /* LOCK_RECLAIM: any lock conflicts */
+/* LOCK_RESET: also take the file's lock delegation, if possible. */
+#define COMMAND_LOCK_BORROWS  (1u << 0)
+/* LOCK_RECLAIM: fail if any other lock was taken on the file meanwhile. */
+#define COMMAND_LOCK_UNTOUCHED (1u << 0)
 /* BATCH: end the delegation after the last part. */
 #define COMMAND_HOLD_END      (1u << 0)
 /* LEASE_RETURN: return files of the file delegation. */
 #define COMMAND_HOLD_FILES (1u << 1)
 #define COMMAND_STEP_BACK	 (1u << 0)
-#define COMMAND_HOLD_REMOTE	 (1u << 4) /* BATCH: of a remote client */
-#define COMMAND_HOLD_LATE   (1u << 5) /* BATCH: of a lapsed delegation */
-#define COMMAND_HOLD_XATTRS (1u << 6) /* BATCH: parts may be of OP_CLASS_XATTR */
-/* BATCH: a part with a void chunk id may be sent again, and does not end the
- * delegation. */
+/* BATCH: it comes from a remote client, which is not trusted. */
+#define COMMAND_HOLD_REMOTE	 (1u << 4)
+/* BATCH: its delegation was broken before the batch arrived (lapsed.h). */
+#define COMMAND_HOLD_LATE   (1u << 5)
+/* BATCH: its commands may change extended attributes. */
+#define COMMAND_HOLD_XATTRS (1u << 6)
+/*
+ * BATCH: a command that names an expired chunk id does not end the delegation.
+ * The client may send that command again.
+ */
 #define COMMAND_HOLD_STORED (1u << 7)
 /* For WRITE, WRITE_SET, WRITE_RANGES and BATCH: the command may exceed quotas
  * (overdraft.h). Only a node sets these flags. */
@@ -523,46 +695,64 @@ enum command_op {
 #define COMMAND_SET_MTIME_NOW (1u << 8)
 #define COMMAND_SET_ALL	      0x1bfu
 
-/* The traits of a HOLD. A command that has one trait also has all traits above
- * it in this list. The cluster's version and the abilities of the holder decide
- * which traits a command gets. */
+/*
+ * Optional features of a directory delegation, which a HOLD requests. A command
+ * that has one trait also has all traits above it in this list. The cluster's
+ * version and the abilities of the client decide which traits a command gets.
+ */
 enum hold_trait {
 	/* The delegation lasts at least delegations_lease_ns(). */
 	HOLD_LEASED = 1 << 0,
-	/* The holder can handle quotas and extended attributes
-	 * (reservations.h). NOTSUP -> value = enum reservations_obstacle */
+	/*
+	 * The client can handle quotas and extended attributes under the
+	 * delegation (reservations.h). If the HOLD gets NOTSUP, result.value is
+	 * the reason, an enum reservations_obstacle.
+	 */
 	HOLD_RESERVING = 1 << 1,
-	/* A broken delegation lapses, and the holder sends late batches
-	 * (lapsed.h). */
+	/*
+	 * If the cluster breaks the delegation, the delegation "lapses": the
+	 * client may still send its remaining changes, in "late" batches
+	 * (lapsed.h).
+	 */
 	HOLD_LAPSING = 1 << 2,
-	/* [command_reach()] The command waits until conflicting leases end, and
-	 * also takes the directories that a program will probably visit next
-	 * (hold_dirs.h). The command may name a user. ACCESS */
+	/*
+	 * The HOLD waits until conflicting leases end. It also takes the
+	 * directories that a program will probably visit next, within the
+	 * limits of command_reach() (hold_dirs.h). The HOLD may name a user,
+	 * and gets ACCESS if that user lacks permission.
+	 */
 	HOLD_TREE = 1 << 3,
 	/* While the command waits, it also recalls the leases of the
 	 * directories that it would take next. */
 	HOLD_WALK = 1 << 4,
-	/* After a lapse, any change by another session refuses all late
-	 * batches. */
+	/*
+	 * Once the delegation is broken, another session's change of any of its
+	 * inodes makes all of the client's remaining batches fail.
+	 */
 	HOLD_WHOLE = 1 << 5,
 	/* The delegation records the cluster time at which it began. */
 	HOLD_TIMED = 1 << 6,
-	/* After a lapse, changes by other sessions wait (guards.h). */
+	/*
+	 * Once the delegation is broken, changes by other sessions wait for the
+	 * client's remaining batches (guards.h).
+	 */
 	HOLD_GUARDING = 1 << 7,
 };
 
 /* This trait together with all traits above it in enum hold_trait. */
 #define HOLD_UP_TO(trait) (2u * (trait) - 1u)
 
-/* One chunk of a content, used from its first to its last byte. */
+/* One chunk of the data of a write. The write uses the whole chunk. */
 struct command_piece {
 	uint64_t chunk;
 	uint32_t bytes; /* 1 .. COMMAND_CHUNK_MAX_BYTES */
 	uint8_t sha256[COMMAND_HASH_BYTES];
 };
 
-/* A range of a file's data that compaction has copied, and the place in a chunk
- * from which it was read. */
+/*
+ * A range of a file's data that compaction has copied. chunk and chunk_offset
+ * say from where it was read.
+ */
 struct command_source {
 	/* The range's offset from command.offset. For RELOCATE, its offset in
 	 * the copy. */
@@ -572,7 +762,10 @@ struct command_source {
 	uint64_t chunk;
 };
 
-/* A place in a file that gets the next bytes of the content. */
+/*
+ * One byte range of a file in a WRITE_RANGES. The ranges take the command's
+ * data in order.
+ */
 struct command_range {
 	uint64_t offset;
 	uint32_t bytes;
@@ -601,14 +794,16 @@ struct command_user {
 struct command {
 	enum command_op op;
 	uint64_t session;
-	uint64_t seq; /* 1, 2, ... */
+	uint64_t seq; /* sequence number within the session, from 1 */
 	/* The client has received the answers to all seqs below this one. At
 	 * most `seq`. */
 	uint64_t acked_below;
-	/* True if the recorded answers below acked_below are deleted at once
-	 * (sessions.h). */
+	/*
+	 * The state records each answer, for repeated commands. If this is
+	 * true, the answers below acked_below are deleted at once (sessions.h).
+	 */
 	bool prunes;
-	struct command_user user; /* only if the op has a seq */
+	struct command_user user; /* set only if the op has a sequence number */
 
 	uint64_t ino;
 	struct bytes name;
@@ -625,12 +820,16 @@ struct command {
 	/* LEASE: writers that already wait for an inode go before this lease
 	 * (leases.h). */
 	bool yields;
-	/* WRITE_RANGES: mtime_ns may be used even after the file delegation has
-	 * ended, so that the file keeps the time that a program has seen
-	 * (Q4). */
+	/*
+	 * WRITE_RANGES: the file gets mtime_ns even if the session's file
+	 * delegation has ended. So the file keeps the time that a program has
+	 * already seen (Q4).
+	 */
 	bool keeps_times;
-	/* NOOP: the format to which the entry raises the cluster's version, or
-	 * 0. */
+	/*
+	 * NOOP: the format version that the whole cluster uses from this entry
+	 * on; 0 if the entry does not raise that version.
+	 */
 	uint8_t rise;
 	uint32_t mode;
 	/* CREATE, MKDIR, MKNOD, MAKE_UNNAMED: the permission bits that the
@@ -654,14 +853,22 @@ struct command {
 	uint64_t base_version;
 	struct bytes data;
 	uint8_t sha256[COMMAND_HASH_BYTES];
-	/* WRITE, WRITE_RANGES: in place of sha256, one hash for each slice. */
+	/*
+	 * WRITE, WRITE_RANGES: one SHA-256 for each COMMAND_SLICE_BYTES of
+	 * `data`. If it is not empty, it replaces `sha256`.
+	 */
 	struct bytes slice_hashes;
-	/* Encoded struct command_source items. They ascend, and lie within
+	/*
+	 * COMPACT, RELOCATE: the ranges that were copied, as encoded struct
+	 * command_source items. They ascend, and lie within
 	 * COMMAND_CHUNK_MAX_BYTES. Together with inline data they take at most
-	 * COMMAND_INLINE_MAX_BYTES. */
+	 * COMMAND_INLINE_MAX_BYTES.
+	 */
 	struct bytes sources;
-	/* Encoded struct command_range items. They ascend and do not
-	 * overlap. */
+	/*
+	 * WRITE_RANGES: where the data goes, as encoded struct command_range
+	 * items. They ascend and do not overlap.
+	 */
 	struct bytes ranges;
 	/* Text for people, only in ops with OP_NOTED. It changes no result. */
 	struct bytes note;
@@ -693,9 +900,13 @@ RFS_MUST_USE enum rfs_err command_encode(const struct command *command,
 					 void *image, size_t size,
 					 size_t *bytes);
 
-/* Decode and check; views point into image.
+/*
+ * Decodes and checks a command. Each struct bytes in *command then points into
+ * `image`.
  *
- * OK; VERSION: a newer format; else INVALID or what command_check() says. */
+ * Returns VERSION if the format is too new, INVALID if the image is malformed,
+ * and otherwise the result of command_check().
+ */
 RFS_MUST_USE enum rfs_err command_decode(const void *image, size_t bytes,
 					 struct command *command);
 
@@ -712,7 +923,11 @@ RFS_MUST_USE enum rfs_err command_check_name(struct bytes name);
  * they have more than COMMAND_NUMBERS_MAX numbers. */
 RFS_MUST_USE enum rfs_err command_check_runs(struct bytes runs);
 
-/* Does this op belong to a session; is it applied once by (session, seq)? */
+/*
+ * command_has_session() returns true if the op belongs to a session.
+ * command_has_seq() returns true if the op also has a sequence number, so that
+ * a repetition is not applied again.
+ */
 bool command_has_session(enum command_op op);
 bool command_has_seq(enum command_op op);
 

@@ -1,9 +1,11 @@
-/* Fields of struct command that some ops borrow for another meaning.
+/*
+ * Accessors for values that have no field of their own in struct command.
  *
- * `offset`, `length` and `size_bytes` describe a file's content, and `target`
- * is the number of what an op acts on. Any other value in these fields is set
- * and read only here, or for the object store in objects/commands.h. The fields
- * that these functions choose are part of the log's format.
+ * Normally `offset`, `length` and `size_bytes` describe a file's content, and
+ * `target` is the number of what an op acts on. Some ops keep other values in
+ * these fields. Such values are set and read only here, or in
+ * objects/commands.h. Which field holds which value is part of the log's
+ * format.
  */
 #ifndef RAFTFS_STORAGED_CORE_COMMAND_FIELDS_H
 #define RAFTFS_STORAGED_CORE_COMMAND_FIELDS_H
@@ -38,7 +40,10 @@ static inline uint64_t command_log_index(const struct command *command)
 							: command->target;
 }
 
-/* SHIFT_TIME, STEER_TIME: the epoch in which the clocks were measured. */
+/*
+ * SHIFT_TIME, STEER_TIME: the epoch in which the clocks were measured. An epoch
+ * is a period in which one node's clock defines the log's timestamps.
+ */
 static inline void command_set_time_epoch(struct command *command,
 					  uint64_t epoch)
 {
@@ -50,7 +55,10 @@ static inline uint64_t command_time_epoch(const struct command *command)
 	return command->target;
 }
 
-/* SHIFT_TIME: the wanted shift of cluster time. */
+/*
+ * SHIFT_TIME: the wanted offset from the log's timestamps to the time that
+ * users see.
+ */
 static inline void command_set_time_shift_ns(struct command *command,
 					     int64_t shift_ns)
 {
@@ -74,8 +82,10 @@ static inline uint64_t command_source_offset(const struct command *command)
 	return command->size_bytes;
 }
 
-/* RELOCATE: for the first key of its range, the command skips the undo records
- * up to this stamp. */
+/*
+ * RELOCATE: a timestamp that says where to continue. Of the first extent in its
+ * range, the command skips the old versions (undo records) up to this time.
+ */
 static inline void command_set_after_ns(struct command *command,
 					int64_t after_ns)
 {
@@ -92,7 +102,10 @@ static inline bool command_is_removal(enum command_op op)
 	return op == COMMAND_UNLINK || op == COMMAND_RMDIR;
 }
 
-/* The limits of what a HOLD with HOLD_TREE may add to the delegation. */
+/*
+ * Limits the further directories that a HOLD with the trait HOLD_TREE may add
+ * to a delegation.
+ */
 struct command_reach {
 	/* How far the command reaches: 0 for only the directory, 1 for its
 	 * subtree, 2 for its parent's subtree, and so on. */
@@ -118,7 +131,10 @@ static inline struct command_reach command_reach(const struct command *command)
 				      command->size_bytes};
 }
 
-/* HOLD: only names after this cookie are taken. */
+/*
+ * HOLD: a position in the directory's listing. The command adds only the names
+ * after that position to the delegation.
+ */
 static inline void command_set_cookie(struct command *command, uint64_t cookie)
 {
 	command->offset = cookie;
@@ -129,8 +145,10 @@ static inline uint64_t command_cookie(const struct command *command)
 	return command->offset;
 }
 
-/* BATCH: the number of parts that earlier batches of the delegation have
- * carried. */
+/*
+ * BATCH: the number of commands that earlier batches of the same delegation
+ * have carried.
+ */
 static inline void command_set_parts_before(struct command *command,
 					    uint64_t parts_before)
 {
@@ -164,7 +182,10 @@ command_limits(const struct command *command)
 	};
 }
 
-/* RESERVE: what a delegation needs of one quota. */
+/*
+ * RESERVE: the bytes and files that a delegation wants to set aside in one
+ * quota.
+ */
 struct command_need {
 	/* The quota's number, or with COMMAND_QUOTA_USER a uid. */
 	uint64_t quota;
@@ -189,7 +210,10 @@ static inline struct command_need command_need(const struct command *command)
 	};
 }
 
-/* The length and the step of the window in a SET_WINDOW. */
+/*
+ * SET_WINDOW: for how long past states of the tree are kept (the window), and
+ * the time between two kept states.
+ */
 struct command_window {
 	int64_t window_ns; /* 0 turns the window off */
 	int64_t step_ns;
@@ -211,8 +235,11 @@ command_window(const struct command *command)
 	};
 }
 
-/* FENCE: the stamp of the session's last renewal, as the proposer has seen it.
- * With 0, the session ends whenever it was renewed. */
+/*
+ * FENCE: the timestamp of the session's last renewal, as the proposer has seen
+ * it. The command fails if the session was renewed since. 0 turns that check
+ * off.
+ */
 static inline int64_t command_contact_ts_ns(const struct command *command)
 {
 	return (int64_t)command->offset;

@@ -1,5 +1,7 @@
-/* Applies the commands that a batch may contain to a client's own copy of the
- * state. */
+/*
+ * Lets a client with a directory delegation apply a change to its own copy of
+ * the state, before it sends the change to the cluster.
+ */
 #include "storaged/core/local_apply.h"
 
 #include <string.h>
@@ -63,8 +65,11 @@ enum rfs_err local_apply(struct kv *kv, const struct rehearsal *what,
 
 	if (err != RFS_ERR_OK)
 		return err;
-	/* inode_count begins high too. It does not count inodes that were
-	 * loaded from the cluster, but their removal lowers it. */
+	/*
+	 * Initialize a new copy. inode_count begins high so that it cannot
+	 * underflow: inodes that were loaded from the cluster are not counted,
+	 * but their removal lowers the count.
+	 */
 	if (a.meta.next_ino == 0)
 		a.meta.next_ino = a.meta.inode_count = OWN_NUMBERS;
 	memset(result, 0, sizeof(*result));

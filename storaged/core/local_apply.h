@@ -7,7 +7,8 @@
 #include "storaged/core/apply.h"
 
 struct rehearsal {
-	const struct command *command; /* must pass batch_takes() */
+	/* the change; batch_takes() must accept it */
+	const struct command *command;
 	/* The new version of the changed inodes; it must rise with each
 	 * command. */
 	uint64_t index;

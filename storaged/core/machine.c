@@ -44,7 +44,8 @@
 
 struct machine {
 	struct command command; /* the command being applied */
-	struct command part;	/* its present part, if it is a batch */
+	/* if `command` is a batch: the command in it that is being applied */
+	struct command part;
 	struct clone_progress clone;
 	struct freed freed;
 	struct undo_writer undo;
@@ -179,8 +180,11 @@ static enum rfs_err run_as_is(struct apply *a)
 	return RFS_ERR_OK;
 }
 
-/* Apply the command, unless it must wait for other sessions' delegations. Those
- * are recalled. */
+/*
+ * Applies the command, unless another session has a delegation (an exclusive
+ * right) that conflicts with it. The command then gets HELD, and that session
+ * is asked to return the delegation.
+ */
 static enum rfs_err run(struct apply *a)
 {
 	enum rfs_err err = RFS_ERR_OK;
@@ -202,14 +206,20 @@ static enum rfs_err run(struct apply *a)
 	return err;
 }
 
-/* Apply a command that has a seq, or repeat its recorded answer. */
+/*
+ * Applies a command that has a sequence number. If the command was applied
+ * before, gives its recorded answer instead.
+ */
 static void run_once(struct apply *a)
 {
 	struct session session;
 	bool answered;
 	enum rfs_err err;
 
-	/* A batch was checked for repetition at its first part. */
+	/*
+	 * A batch is applied in one call for each of its commands. Only the
+	 * first call checks whether the batch is a repetition.
+	 */
 	if (a->part > 0) {
 		answered = false;
 		err = sessions_load(a->kv, a->command->session, &session);
@@ -244,8 +254,10 @@ static void run_command(struct apply *a)
 		a->result->err = sessions_refuse(a);
 }
 
-/* An entry must have the next index, and a later stamp than the entry before
- * (F6). */
+/*
+ * Checks that the entry has the next log index, and a later timestamp than the
+ * entry before it (F6).
+ */
 static enum rfs_err check_next(const struct meta *meta,
 			       const struct machine_entry *entry)
 {
@@ -323,8 +335,11 @@ static enum rfs_err entry_decode(const struct machine_entry *entry,
 
 /* ---- foreseeing ------------------------------------------------------ */
 
-/* A read-only view of the state. The command's first write fails, which ends
- * the prediction. */
+/*
+ * These functions give machine_foresee() a read-only view of the state, in
+ * which it tries a command out. The command's first write fails, which ends the
+ * trial.
+ */
 static enum rfs_err look_get(void *txn, struct bytes key, struct bytes *value)
 {
 	return kv_get(txn, key, value);

@@ -33,12 +33,18 @@
 #define MACHINE_CHANGED_MAX  64u
 #define MACHINE_NAMES_MAX    2u
 #define MACHINE_DIRS_MAX     2u
-/* A directory cookie has the log index below this bit, and the number of a
- * batch's part from this bit on. */
+/*
+ * A cookie is a name's position in a directory listing. Its bits below this one
+ * come from the log index that made the name. The bits from this one on number
+ * the command within a batch.
+ */
 #define MACHINE_PART_SHIFT 48
 #define MACHINE_INDEX_MASK ((UINT64_C(1) << MACHINE_PART_SHIFT) - 1)
 
-/* A sequence number may run at most this far ahead of acked_below. */
+/*
+ * A command's sequence number may be at most this far above its acked_below,
+ * the lowest number whose answer the client still lacks.
+ */
 #define MACHINE_SESSION_WINDOW 4096u
 
 /* A committed entry. `command` is empty for Raft's own entries, such as a
@@ -51,21 +57,33 @@ struct machine_entry {
 	/* True if the entry changes the cluster's members; it then has no
 	 * command. */
 	bool members;
-	struct bytes command; /* image by command_encode() */
-	/* A BATCH is applied part by part. Both fields are 0 in the first call.
-	 * In later calls they are effects.next_part and effects.next_at of the
-	 * call before. */
+	struct bytes command; /* the command, as command_encode() wrote it */
+	/*
+	 * A BATCH needs one call of machine_apply() for each command in it.
+	 * `part` is that command's number, and part_at its byte offset. Both
+	 * are 0 in the first call. Later calls pass effects.next_part and
+	 * effects.next_at of the call before.
+	 */
 	uint32_t part;
 	size_t part_at;
 };
 
-/* Why a command was HELD, if no delegation is the reason: bounds.h. */
+/*
+ * Why a command must wait and be proposed again (the error HELD), if the reason
+ * is not another session's delegation. See bounds.h.
+ */
 enum machine_wait {
 	MACHINE_WAIT_NONE = 0,
-	/* The file is being remapped. Each try does a step of that work. */
+	/*
+	 * An earlier, large change of the file's extents is unfinished. Each
+	 * try of the command does a step of that work.
+	 */
 	MACHINE_WAIT_REMAP,
 	MACHINE_WAIT_ROOM, /* a quota lacks room for now */
-	/* Another session's lease must be returned or broken (leases.h). */
+	/*
+	 * Another session may cache the inode. Its lease must first be returned
+	 * or ended by the cluster (leases.h).
+	 */
 	MACHINE_WAIT_LEASE,
 };
 
@@ -73,29 +91,37 @@ enum machine_wait {
  * `duplicate` set. */
 struct machine_result {
 	enum rfs_err err;
-	enum command_op op;   /* NOOP when the image was malformed */
-	uint32_t hold_traits; /* as in the command of the entry */
+	/* the command's op; NOOP if it could not be decoded */
+	enum command_op op;
+	uint32_t hold_traits; /* HOLD: a copy of command.hold_traits */
 	uint64_t session;     /* the session that the answer is for, or 0 */
 	uint64_t seq;
 	/* The index and the stamp of the entry in which the command took
 	 * effect. */
 	uint64_t raft_index;
 	int64_t ts_ns;
-	/* ts_ns in cluster time. For a repeated command it is computed with the
-	 * present shift. */
+	/*
+	 * ts_ns converted to the time that users see. For a repeated command,
+	 * the conversion uses the present offset between the two clocks.
+	 */
 	int64_t time_ns;
 	enum machine_wait wait;
-	/* With HELD: the session whose lapsed delegation blocks the command
-	 * (guards.h). For SNAPSHOT: a session whose changes the snapshot may
-	 * lack. 0 if there is no such session, and for a repeated command. */
+	/*
+	 * A session that may have unsent changes. With the error HELD, the
+	 * command waits for those changes (guards.h). For SNAPSHOT, the
+	 * snapshot may lack them. 0 if there is no such session, and for a
+	 * repeated command.
+	 */
 	uint64_t holder;
 	bool duplicate;
-	bool existed; /* CREATE, PUT: the name was there */
+	bool existed; /* CREATE, PUT: the name existed already */
 	bool has_attr;
 	struct inode attr; /* the affected inode, after the change */
 	uint64_t value;	   /* Depends on the op: see "-> value" in command.h. */
-	/* WRITE: the version that the file had before. It is 0 for a repeated
-	 * command. */
+	/*
+	 * WRITE: the file's inode.version before the write; 0 for a repeated
+	 * command.
+	 */
 	uint64_t previous_version;
 	/* With NO_SESSION: the last log index of the ended session
 	 * (session/expired.h), or 0 if unknown. A nonzero value proves that
@@ -107,36 +133,47 @@ struct machine_result {
 	size_t dir_count;
 };
 
-/* Inline data that the host must keep under this chunk id. The host first
- * verifies the data against sha256. */
+/*
+ * File data from a log entry, which the caller of machine_apply() must save
+ * under this chunk id. The caller first verifies the data against sha256.
+ */
 struct machine_chunk {
 	uint64_t chunk;
 	struct bytes data; /* a view into the entry */
 	uint8_t sha256[COMMAND_HASH_BYTES];
-	/* As command.slice_hashes. The slices get consecutive chunk ids, from
-	 * `chunk` on. */
+	/*
+	 * If not empty: one SHA-256 for each COMMAND_SLICE_BYTES of `data`.
+	 * Each such slice becomes a chunk, with consecutive ids from `chunk`
+	 * on.
+	 */
 	struct bytes slice_hashes;
 };
 
-/* A range of the extents of one content: chunkmap.h. */
+/* The byte range [from, to) of a file's extent map (chunkmap.h). */
 struct machine_range {
 	uint64_t map; /* the id of the extent map; 0 if there is no range */
 	uint64_t from;
 	uint64_t to;
 };
 
-/* Extents of the present or the past were cut or added in this range. */
+/*
+ * A file range in which extents were cut or added, in the present file or in a
+ * kept past state. Compaction examines such ranges.
+ */
 struct machine_reshape {
 	struct machine_range range;
-	uint64_t lost_bytes; /* an upper bound of the bytes that became dead */
+	/* At most this many bytes of chunks became unused. */
+	uint64_t lost_bytes;
 };
 
 #define MACHINE_RESHAPED_MAX 4096u
 
-/* What the host must do after an entry, in this order: store the inline chunk,
- * commit the transaction, and then the rest. A replay may repeat all of it. The
- * arrays belong to the machine, and are valid until its next
- * machine_apply(). */
+/*
+ * What the caller of machine_apply() must do after an entry. It first saves the
+ * chunk in `stored`, then commits the transaction, and then does the rest. A
+ * replay may repeat all of it. The arrays belong to the machine, and are valid
+ * until its next machine_apply().
+ */
 struct machine_effects {
 	/* True if the entry was applied before. Nothing was done, and there is
 	 * no result. */
@@ -148,19 +185,26 @@ struct machine_effects {
 	uint32_t next_part;
 	size_t next_at;
 
-	/* The image of the command that was applied: the entry's, or that of
-	 * one part. */
+	/*
+	 * The encoded command that was applied. For a BATCH, it is the one
+	 * command of the batch that this call applied.
+	 */
 	struct bytes command;
 
 	/* True if anything may have changed, so that caches must drop all
 	 * answers. */
 	bool changed_all;
 
-	/* True if delegations were recalled; the host tells their holders. */
+	/*
+	 * True if sessions must return delegations; the caller tells those
+	 * sessions.
+	 */
 	bool holds_recalled;
 
-	/* True if cluster time was shifted or steered; the host tells the
-	 * mounts. */
+	/*
+	 * True if the offset or rate of the time that users see has changed;
+	 * the caller tells the mounts.
+	 */
 	bool time_shifted;
 
 	/* True if a remote client was added or removed (client_record.h). */
@@ -181,7 +225,10 @@ struct machine_effects {
 	size_t reshaped_count;
 	/* The range that this entry has compacted. */
 	struct machine_range rewritten;
-	/* Bytes that became dead in chunks that may still be in use. */
+	/*
+	 * Bytes of chunks that this entry has stopped using, while other parts
+	 * of those chunks may still be in use.
+	 */
 	uint64_t loosened_bytes;
 
 	/* The first id and the length of a range of chunk ids that has expired.
@@ -190,8 +237,11 @@ struct machine_effects {
 	uint64_t expired_chunk;
 	uint64_t expired_count;
 
-	/* The file whose locks were granted or recalled, or 0. The host tells
-	 * the sessions that wait. */
+	/*
+	 * The file for which a waiting lock was granted, or whose lock
+	 * delegation must be returned; 0 if there is none. The caller tells the
+	 * sessions concerned.
+	 */
 	uint64_t locks_ino;
 
 	/* Inodes whose attributes, content or names changed: for caches. */
@@ -211,7 +261,7 @@ struct machine;
 
 /* The caller owns the machine. May return NOMEM. */
 RFS_MUST_USE enum rfs_err machine_new(struct machine **machine);
-void machine_free(struct machine *machine); /* NULL may be given */
+void machine_free(struct machine *machine); /* accepts NULL */
 
 /* From now on machine_apply() records changes in this journal; it is borrowed.
  */

@@ -615,7 +615,8 @@ static const struct op_row rows[] = {
 	},
 };
 
-#define F_REACH (F_SIZE | F_LENGTH) /* struct command_reach */
+/* the fields that hold a struct command_reach */
+#define F_REACH (F_SIZE | F_LENGTH)
 
 static const struct hold_form hold_forms[] = {
 	{70, "hold", COMMAND_VERSION_HOLDS, 0, 0},

@@ -19,12 +19,13 @@ enum op_class {
 	OP_CLASS_NONE = 0, /* no such op */
 	OP_CLASS_SESSION,
 	OP_CLASS_NAME,	/* a name in the directory `ino` */
-	OP_CLASS_INODE, /* content, attributes or pins of files */
+	/* the content or attributes of files, or who has them open */
+	OP_CLASS_INODE,
 	OP_CLASS_XATTR, /* the extended attribute `name` of `ino` */
 	OP_CLASS_LOCK,
 	OP_CLASS_DELEGATION,
 	OP_CLASS_LEASE,
-	OP_CLASS_HISTORY, /* snapshots and the window */
+	OP_CLASS_HISTORY, /* snapshots and other kept past states */
 	OP_CLASS_STORAGE, /* chunks and objects */
 	OP_CLASS_CLUSTER, /* settings, time and invitations */
 };
@@ -32,25 +33,41 @@ enum op_class {
 enum op_trait {
 	OP_OPENS_SESSION = 1 << 0,
 	OP_FILE_NAME = 1 << 1, /* `name` must pass command_check_name() */
-	/* It makes an inode that has a name and no content. */
+	/* The op makes an inode that has a name and no content. */
 	OP_MAKES_NAMED = 1 << 2,
-	OP_REMOVES_NAME = 1 << 3, /* `name` leaves the directory `ino` */
-	OP_MASKED = 1 << 4,	  /* it may carry command.masked */
-	OP_NAMES_CHUNKS = 1 << 5, /* it or its parts may have pieces */
-	OP_BATCHED = 1 << 6,	  /* it may be a part of a BATCH */
-	/* A remote client may send it as a part of a BATCH. It must name inodes
-	 * by `ino` and `target` alone, because remote_batch.c checks only
-	 * those. */
+	/* The op removes `name` from the directory `ino`. */
+	OP_REMOVES_NAME = 1 << 3,
+	/* The op may carry command.masked, the bits that the umask removed. */
+	OP_MASKED = 1 << 4,
+	/*
+	 * The op, or a command inside it, may name stored chunks
+	 * (command.pieces).
+	 */
+	OP_NAMES_CHUNKS = 1 << 5,
+	/* The op may be one of the commands in a BATCH. */
+	OP_BATCHED = 1 << 6,
+	/*
+	 * A remote client may send the op inside a BATCH. The op must name
+	 * inodes by `ino` and `target` alone, because remote_batch.c checks
+	 * only those.
+	 */
 	OP_REMOTE_BATCHED = 1 << 7,
-	OP_REPLIES_VALUE = 1 << 8, /* its result goes into FileReply.value */
-	OP_WRITES = 1 << 9,	   /* it puts content into the file `ino` */
-	/* It adds metadata, so a full disk may refuse it even if it carries no
-	 * data. */
+	/* The op's result.value goes to the client in FileReply.value. */
+	OP_REPLIES_VALUE = 1 << 8,
+	OP_WRITES = 1 << 9,	   /* The op writes data into the file `ino`. */
+	/*
+	 * The op adds metadata, so a full disk may refuse it even if it carries
+	 * no data.
+	 */
 	OP_ADDS_RECORDS = 1 << 10,
-	OP_NOTED = 1 << 11, /* it may end with command.note */
+	/* The encoded op may end with command.note, a text for people. */
+	OP_NOTED = 1 << 11,
 };
 
-/* Fields, in the order they are written. */
+/*
+ * Bits for op_row.fields: the fields of struct command that an op uses. The
+ * fields are encoded in this order.
+ */
 #define F_INO	      (1u << 0)
 #define F_NAME	      (1u << 1)
 #define F_TARGET      (1u << 2)
@@ -70,7 +87,7 @@ enum op_trait {
 #define F_NODE	      (1u << 16)
 #define F_SOURCES     (1u << 17)
 #define F_RANGES      (1u << 18)
-/* The op belongs to a session; the op has a sequence number. */
+/* F_SESSION: the op belongs to a session. F_SEQ: it has a sequence number. */
 #define F_SESSION (1u << 30)
 #define F_SEQ	  (1u << 31)
 
@@ -80,10 +97,13 @@ struct op_row {
 	const char *name;
 	enum op_class op_class;
 	uint8_t since; /* the format version that brought the op */
-	/* Versions that added a feature to it; command_version() chooses. */
+	/*
+	 * Later format versions that added a feature to the op.
+	 * command_version() chooses the version for a given command.
+	 */
 	uint8_t later[OP_LATER_MAX];
 	uint32_t traits;   /* enum op_trait */
-	uint32_t fields;   /* F_... */
+	uint32_t fields;   /* the F_ bits of the fields that the op uses */
 	uint32_t flags;	   /* the bits that command.flags may have */
 	uint32_t set_mask; /* the bits that command.set_mask may have */
 };
@@ -101,8 +121,11 @@ uint8_t op_since(enum command_op op);
 /* True if an image of this op may have this format version. */
 bool op_has_version(enum command_op op, uint8_t version);
 
-/* One of the forms in which the log stores a HOLD. An image has no field for
- * the traits: its op number and its format version together stand for them. */
+/*
+ * One of the encodings of COMMAND_HOLD, which takes a directory delegation. The
+ * encoded command has no field for its hold_traits. Its op number and its
+ * format version together stand for them.
+ */
 struct hold_form {
 	uint32_t number; /* the op number in the image */
 	const char *name;

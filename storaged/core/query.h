@@ -27,32 +27,47 @@
  * state. */
 struct query_state {
 	uint64_t applied_index;
-	uint64_t term; /* term, epoch and stamp of that entry */
+	/* The Raft term of that entry. Its clock epoch and timestamp follow. */
+	uint64_t term;
 	uint64_t epoch;
 	int64_t ts_ns;
-	struct filetime filetime; /* as of ts_ns */
-	uint64_t inode_count; /* orphans included */
+	/* converts timestamps to the time that users see, as of ts_ns */
+	struct filetime filetime;
+	/* includes inodes that have no name but are still open */
+	uint64_t inode_count;
 	uint64_t chunk_count;
-	uint64_t chunk_bytes; /* whole chunks, as stored on each node */
+	/* total size of the chunks in use, including their unused parts */
+	uint64_t chunk_bytes;
 	uint64_t session_count;
-	/* Deleted files whose records are not all removed yet. All orphans that
-	 * wait for such cleanup count as one. Each entry removes a few records,
-	 * and a NOOP removes many more. So an idle leader may propose
-	 * COMMAND_NOOP while this is not 0. */
+	/*
+	 * Number of items of cleanup that are left, such as deleted files whose
+	 * records are not all removed. All unlinked inodes that wait for
+	 * cleanup count as one. Each entry removes a few records, and a NOOP
+	 * removes many more. So an idle leader may propose COMMAND_NOOP while
+	 * this is not 0.
+	 */
 	uint64_t trash_count;
-	/* The time after which moments end, so that a NOOP has cleanup to do; 0
-	 * if no moment will end. */
+	/*
+	 * The time at which the next kept past state expires, so that a NOOP
+	 * has cleanup to do; 0 if none will expire.
+	 */
 	int64_t history_work_ns;
 };
 RFS_MUST_USE enum rfs_err query_state(struct kv *kv,
 				      struct query_state *state);
 
-/* This also finds an orphan, which is unlinked but still open somewhere. */
+/*
+ * Gets an inode's attributes. It also finds an inode that is unlinked but still
+ * open somewhere.
+ */
 RFS_MUST_USE enum rfs_err query_getattr(struct kv *kv, uint64_t ino,
 					struct inode *attr);
 
-/* "." and ".." are answered too (".." of the root is the root).
- * NOENT, NOTDIR, NAMETOOLONG, INVALID. */
+/*
+ * Looks a name up in the directory `parent`, and gets its inode's attributes.
+ * It accepts "." and ".."; the root is its own parent. Errors: NOENT, NOTDIR,
+ * NAMETOOLONG, INVALID.
+ */
 RFS_MUST_USE enum rfs_err query_lookup(struct kv *kv, uint64_t parent,
 				       struct bytes name, struct inode *attr);
 
@@ -110,29 +125,39 @@ RFS_MUST_USE enum rfs_err
 query_listxattr(struct kv *kv, uint64_t ino,
 		bool (*each)(void *ctx, struct bytes name), void *ctx);
 
-/* What the state says about a chunk id. A node may delete an UNKNOWN chunk, by
- * the rule for machine_effects.freed. */
+/*
+ * What the state says about a chunk id. A node may delete an UNKNOWN chunk once
+ * a checkpoint of this state is durable, as with machine_effects.freed.
+ */
 enum query_chunk_state {
 	/* Nothing names the id, and nothing ever will. */
 	QUERY_CHUNK_UNKNOWN = 0,
-	/* The id is in a live range, and an entry may still name it. Keep data
-	 * that arrives for it. */
+	/*
+	 * The id was handed out to a node, and a log entry may still add the
+	 * chunk to a file. Keep data that arrives for it.
+	 */
 	QUERY_CHUNK_GRANTED = 1,
 	QUERY_CHUNK_USED = 2,
 };
 struct query_chunk {
 	enum query_chunk_state state;
-	/* The extents of present files that name the chunk. This and the next
-	 * fields are set only for a USED chunk. */
+	/*
+	 * Number of extents of present files that use the chunk. This and the
+	 * next fields are set only for a USED chunk.
+	 */
 	uint32_t refs;
-	uint32_t kept; /* extents in undo records (undo.h) that name it */
+	/* number of old extents, kept for past states (undo.h), that use it */
+	uint32_t kept;
 	uint32_t bytes;
 	uint8_t sha256[COMMAND_HASH_BYTES];
 };
 RFS_MUST_USE enum rfs_err query_chunk(struct kv *kv, uint64_t chunk,
 				      struct query_chunk *answer);
 
-/* Every chunk in use with id >= from, ascending: for scrub and backfill. */
+/*
+ * Calls `each` for every chunk in use whose id is at least `from`, in ascending
+ * order. The scrub and the fetching of missing chunks use this.
+ */
 RFS_MUST_USE enum rfs_err
 query_chunks(struct kv *kv, uint64_t from,
 	     bool (*each)(void *ctx, uint64_t chunk,
@@ -156,14 +181,21 @@ query_sessions(struct kv *kv,
 RFS_MUST_USE enum rfs_err query_session(struct kv *kv, uint64_t session,
 					struct query_session *answer);
 
-/* Get the log index up to which a tracking session has acknowledged orphans
- * (orphan_acks.h). Returns NOENT if the session is no tracking session. */
+/*
+ * A tracking session opens files without telling the cluster, and instead
+ * acknowledges each file that loses its last name (orphan_acks.h). Gets the log
+ * index up to which the session has done so. Returns NOENT for any other kind
+ * of session.
+ */
 RFS_MUST_USE enum rfs_err query_settled(struct kv *kv, uint64_t session,
 					uint64_t *index);
 
-/* query_orphans() lists the inodes that lost their last name after log index
- * `after`, and that some tracking session has not acknowledged yet. They come
- * in the order of that index. */
+/*
+ * query_orphans() lists the inodes that lost their last name after log index
+ * `after`, in the order of that index. It lists only those that are kept
+ * because some session has not yet said whether it has them open
+ * (orphan_acks.h).
+ */
 struct query_orphan {
 	uint64_t index; /* the entry that removed its last name */
 	uint64_t ino;
@@ -176,7 +208,8 @@ query_orphans(struct kv *kv, uint64_t after,
 struct query_grant {
 	uint64_t first;
 	uint32_t count;
-	uint32_t used; /* ids of the range that an entry has named */
+	/* how many of the range's chunk ids log entries have used */
+	uint32_t used;
 	uint32_t node;
 	int64_t ts_ns;
 };

@@ -4,8 +4,10 @@
 
 #include "storaged/core/apply.h"
 
-/* `idle` is true if the entry has no other work; it then does a larger
- * share. */
+/*
+ * Does one step of the work that earlier entries have left. `idle` is true if
+ * this entry has no other work; the step is then larger.
+ */
 void reap_some(struct apply *a, bool idle);
 
 #endif

@@ -24,21 +24,28 @@ struct export_users {
 RFS_MUST_USE enum rfs_err export_find_root(struct kv *kv, const char *path,
 					   uint64_t *root);
 
-/* Returns true if the path leads to the directory `root` in the tree of kv. A
- * client may read an earlier tree only if its present root directory had the
- * export's path in that tree (STORAGE.md X10). */
+/*
+ * Returns true if the path leads to the directory `root` in the tree of kv. A
+ * remote client may read an earlier tree, such as a snapshot, only if this is
+ * true there for its export (STORAGE.md X10).
+ */
 bool export_is_at(struct kv *kv, const char *path, uint64_t root);
 
 /* Returns true if dir is the directory `root` or lies below it. */
 bool export_contains(struct kv *kv, uint64_t root, const struct inode *dir);
 
-/* Like export_contains(), but the user must also be able to read and search
- * each directory from `root` down to dir, as find(1) would need. */
+/*
+ * Returns true if `dir` is `root` or lies below it, and the user may read and
+ * search each directory from `root` down to `dir`. find(1) needs the same.
+ */
 bool export_lists(struct kv *kv, uint64_t root, const struct command_user *user,
 		  uint64_t dir);
 
-/* Returns true if the directory of this quota lies in the export, or if the
- * export's root counts for this quota. */
+/*
+ * Returns true if the quota `ledger` concerns the export with the directory
+ * `root`. It does if the quota's directory lies in the export, or if `root`
+ * itself is charged to the quota.
+ */
 struct quota_usage;
 bool export_has_quota(struct kv *kv, uint64_t root,
 		      const struct quota_usage *ledger);
@@ -64,7 +71,11 @@ bool export_admits(const struct export_users *users,
  * same access by naming that user. */
 bool export_could_open(struct kv *kv, const struct export_users *users,
 		       const struct inode *file, uint32_t wanted);
-/* Like export_could_open(), for a caller that has loaded the access ACL. */
+/*
+ * Returns true if some user as whom the client may act could open the file with
+ * the `wanted` bits. Unlike export_could_open(), it takes the file's access ACL
+ * from the caller.
+ */
 bool export_could_open_by(const struct acl *acl,
 			  const struct export_users *users,
 			  const struct inode *file, uint32_t wanted);

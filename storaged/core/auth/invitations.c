@@ -194,7 +194,7 @@ enum rfs_err invitations_make(struct apply *a)
 		invitations_load(a->kv, command->data.data, &invitation);
 
 	if (err != RFS_ERR_NOENT)
-		return err; /* OK if a duplicate was applied earlier */
+		return err; /* OK: this INVITE was applied before */
 	err = find_room(a, &victim);
 	if (!err && command->name.bytes > 0)
 		err = make_client(a);

@@ -32,10 +32,14 @@
 struct invitation {
 	uint8_t key[COMMAND_KEY_BYTES];
 	uint64_t index;	    /* log index of the entry that made it */
-	int64_t expires_ns; /* the stamp (entry time) at which it expires */
+	/* It expires when the timestamps of log entries reach this time. */
+	int64_t expires_ns;
 	bool is_used;
 	uint8_t used_by[COMMAND_KEY_BYTES];
-	/* The highest node id that a REDEEM has named; 0 if none has. */
+	/*
+	 * The highest node id that a joining host has named in a REDEEM of this
+	 * invitation; 0 if no host has named one.
+	 */
 	uint32_t node;
 	char client[COMMAND_CLIENT_NAME_MAX];
 	size_t client_bytes; /* length of the client's name; 0 for a node */

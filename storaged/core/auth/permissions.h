@@ -33,8 +33,10 @@ RFS_MUST_USE enum rfs_err permissions_allow(struct kv *kv,
 					    const struct inode *inode,
 					    uint32_t wanted);
 
-/* Like permissions_allow(), for a caller that has loaded the access ACL. The
- * user must not be root. */
+/*
+ * Returns true if the mode bits or `acl`, the inode's access ACL, give the user
+ * all `wanted` bits. The user must not be root.
+ */
 struct acl;
 bool permissions_allow_by(const struct acl *acl,
 			  const struct command_user *user,

@@ -1,6 +1,9 @@
-/* The secret of the cluster, known only to the storageds. They sign tickets
- * with it, which other nodes verify (storaged/auth/ticketing.h). The first
- * COMMAND_SECRET makes it. */
+/*
+ * A random key that only the storaged daemons of the cluster know. The first
+ * COMMAND_SECRET sets it. A node uses the key to sign tickets, which prove to
+ * other nodes that a remote client has reached an inode by a path
+ * (storaged/auth/ticketing.h).
+ */
 #ifndef RAFTFS_STORAGED_CORE_AUTH_SECRET_H
 #define RAFTFS_STORAGED_CORE_AUTH_SECRET_H
 

@@ -1,8 +1,10 @@
-/* The rules of the conflict set: what each command may change, and what each
- * query depends on.
+/*
+ * Computes the conflict set: what the commands in the log that are not yet
+ * applied may change. Also tests whether a read depends on anything in that
+ * set.
  *
- * Both are exhaustive switches without a default, so that a new command or
- * query that has no rule does not compile.
+ * Commands and reads are each handled by a switch without a default. So a new
+ * command or read that has no rule does not compile.
  */
 #include "storaged/core/coherence/conflicts.h"
 
@@ -34,9 +36,13 @@ struct touch {
 };
 
 struct conflicts {
-	bool everything; /* the set is given up: anything may change */
-	bool makes;	 /* inodes from next_ino on may be created */
-	bool ends;	 /* orphans may be deleted */
+	bool everything; /* true if the commands may change anything at all */
+	/*
+	 * true if the commands may create inodes, with numbers from next_ino on
+	 */
+	bool makes;
+	/* true if the commands may delete inodes that have no name */
+	bool ends;
 	uint64_t next_ino;
 	struct command command; /* the command that is being added */
 	struct command batch;	/* the batch that contains `command`, if any */
@@ -108,9 +114,11 @@ static bool named(struct conflicts *limbo, struct kv *kv, uint64_t dir,
 	return true;
 }
 
-/* The name is created, removed or replaced. The inode that has the name now is
- * touched completely, because it may lose its last name or get another
- * parent. */
+/*
+ * Adds a name that a command creates, removes or replaces to the set. The inode
+ * that has the name now is added with all aspects, because it may lose its last
+ * name or get another parent.
+ */
 static void touch_name(struct conflicts *limbo, struct kv *kv, uint64_t dir,
 		       struct bytes name)
 {
@@ -127,8 +135,10 @@ static void touch_name(struct conflicts *limbo, struct kv *kv, uint64_t dir,
 		touch(limbo, ino, TOUCH_ALL);
 }
 
-/* If the name exists, the command changes at most the file's pins, which no
- * query shows. */
+/*
+ * Adds a command that creates a name. If the name exists already, the command
+ * at most opens (pins) the file. No read shows that, so the name is not added.
+ */
 static void touch_made(struct conflicts *limbo, struct kv *kv)
 {
 	const struct command *command = &limbo->command;
@@ -139,7 +149,10 @@ static void touch_made(struct conflicts *limbo, struct kv *kv)
 		touch_name(limbo, kv, command->ino, command->name);
 }
 
-/* A change of the content removes the capabilities of a program. */
+/*
+ * Adds the file's extended attributes to the set if it has file capabilities,
+ * because a change of its content removes them.
+ */
 static void touch_caps(struct conflicts *limbo, struct kv *kv, uint64_t ino)
 {
 	struct inode inode;
@@ -207,8 +220,11 @@ static void touch_attributes(struct conflicts *limbo, struct kv *kv)
 		touch_content(limbo, kv, command->size_bytes, UINT64_MAX);
 }
 
-/* A release can delete only an inode without a name. If another command of the
- * set removes the last name, that command touches the whole inode. */
+/*
+ * Adds a RELEASE (a close), which can delete only an inode without a name. If
+ * another command of the set removes the last name, that command adds the whole
+ * inode.
+ */
 static void touch_released(struct conflicts *limbo, struct kv *kv)
 {
 	struct inode inode;
@@ -220,8 +236,11 @@ static void touch_released(struct conflicts *limbo, struct kv *kv)
 
 static void touch_all_of(struct conflicts *limbo, struct kv *kv);
 
-/* The new inodes of a batch are touched one by one, because their numbers were
- * reserved earlier and lie below next_ino. */
+/*
+ * Adds each command of a batch to the set. The batch's new inodes are added one
+ * by one. Their numbers were reserved earlier and lie below next_ino, so
+ * `makes` does not cover them.
+ */
 static void touch_parts(struct conflicts *limbo, struct kv *kv)
 {
 	struct batch_part part;
@@ -387,8 +406,11 @@ static void touch_all_of(struct conflicts *limbo, struct kv *kv)
 	case COMMAND_LEASE:
 	case COMMAND_LEASE_RETURN:
 	case COMMAND_LEASE_BREAK:
-		return; /* no query here shows sessions, grants, pins or locks
-			 */
+		/*
+		 * No read here shows sessions, chunk id ranges, open files or
+		 * locks.
+		 */
+		return;
 	case COMMAND_DATE_MOMENTS:
 	case COMMAND_KEEP_QUOTAS:
 	case COMMAND_SNAPSHOT:
@@ -398,13 +420,20 @@ static void touch_all_of(struct conflicts *limbo, struct kv *kv)
 	case COMMAND_FORGET:
 	case COMMAND_THIN_WINDOW:
 	case COMMAND_UNDO_POINT:
-		return; /* reads of the past wait for all commands */
+		/*
+		 * These affect only reads of past states, which wait for all
+		 * commands anyway.
+		 */
+		return;
 	case COMMAND_INVITE:
 	case COMMAND_INVITE_EVICTING:
 	case COMMAND_REDEEM:
 		return;
 	case COMMAND_REVOKE:
-		/* A revoked client must get no answer after the commit. */
+		/*
+		 * A revoked client must get no answer once the REVOKE is
+		 * committed, so every read has to wait.
+		 */
 		limbo->everything = true;
 		return;
 	case COMMAND_CATALOG:
@@ -536,7 +565,10 @@ static bool is_orphan(struct kv *kv, uint64_t ino)
 	return query_getattr(kv, ino, &inode) == RFS_ERR_OK && inode.nlink == 0;
 }
 
-/* The range [from, to) applies only to TOUCH_DATA. */
+/*
+ * Returns true if a command of the set may change one of these aspects of the
+ * inode. The byte range [from, to) applies only to TOUCH_DATA.
+ */
 static bool bytes_touched(const struct conflicts *limbo, struct kv *kv,
 			  uint64_t ino, uint32_t aspects, uint64_t from,
 			  uint64_t to)
@@ -573,8 +605,11 @@ static bool name_touched(const struct conflicts *limbo, uint64_t dir,
 		       hash_order) != NULL;
 }
 
-/* This also covers "..", because a directory that may be moved is touched
- * completely. */
+/*
+ * Returns true if the commands may change the result of a lookup. A lookup of
+ * ".." needs no special case: a directory that may be moved is in the set with
+ * all aspects.
+ */
 static bool lookup_touched(const struct conflicts *limbo, struct kv *kv,
 			   const struct conflicts_query *query)
 {

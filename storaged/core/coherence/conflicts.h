@@ -38,10 +38,13 @@ struct conflicts;
 struct conflicts *conflicts_new(void);
 void conflicts_free(struct conflicts *limbo); /* accepts NULL */
 
-/* To build the set, call conflicts_begin(), conflicts_add() for each encoded
- * command in log order, and conflicts_end(). kv is one transaction for all
- * calls, on the state at c or at a later index up to L. If the state cannot be
- * read, the set says that everything may change. */
+/*
+ * To build the set, call conflicts_begin(), conflicts_add() for each encoded
+ * command in log order, and conflicts_end(). Pass the same transaction kv to
+ * all calls. It shows the state before the first command, or after some of the
+ * commands. If the state cannot be read, the set says that everything may
+ * change.
+ */
 void conflicts_begin(struct conflicts *limbo, struct kv *kv);
 void conflicts_add(struct conflicts *limbo, struct kv *kv, struct bytes image);
 void conflicts_end(struct conflicts *limbo);
@@ -53,9 +56,11 @@ bool conflicts_each(const struct conflicts *limbo,
 		    void (*touched)(void *ctx, uint64_t hash), void *ctx);
 
 enum conflicts_look {
-	/* Each value lists the fields of struct conflicts_query that it uses. A
-	 * lookup uses ino and name, and includes the attributes of the inode
-	 * that it finds. */
+	/*
+	 * The kinds of read. The comment of each kind lists the fields of
+	 * struct conflicts_query that it uses. A lookup uses ino and name, and
+	 * also returns the attributes of the inode that it finds.
+	 */
 	CONFLICTS_LOOKUP,
 	CONFLICTS_GETATTR,   /* ino */
 	CONFLICTS_READLINK,  /* ino */
@@ -65,7 +70,10 @@ enum conflicts_look {
 	CONFLICTS_LISTXATTR, /* ino */
 };
 
-/* A read request. It also depends on whatever its permission check reads. */
+/*
+ * Describes a read request for conflicts_may_change(). That function also
+ * considers what the request's permission check reads.
+ */
 struct conflicts_query {
 	enum conflicts_look look;
 	uint64_t ino;

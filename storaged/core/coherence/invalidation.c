@@ -1,5 +1,8 @@
-/* Sets the marks from two sources: the effects of an applied entry, and the
- * conflict set of entries that are received but not yet applied. */
+/*
+ * Tells caches the last log index that may have changed each inode and name.
+ * The information comes from the effects of applied entries, and from a
+ * prediction (conflicts.h) for entries that are received but not yet applied.
+ */
 #include "storaged/core/coherence/invalidation.h"
 
 #include "common/treehash.h"

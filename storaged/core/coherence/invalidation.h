@@ -39,11 +39,16 @@ void invalidation_applied(struct invalidation *marks,
 			  const struct machine_effects *effects,
 			  uint64_t index);
 
-/* To mark received entries after marks->index, call invalidation_begin(),
- * invalidation_add() for each command, and invalidation_end() with the index of
- * the last entry. The transaction kv must show every entry that was passed to
- * invalidation_applied(). invalidation_end() returns false, and sets no marks,
- * if the entries may change anything at all. */
+/*
+ * These report to mark() what entries may change that are received but not yet
+ * applied. Call invalidation_begin(), then invalidation_add() for each command
+ * after marks->index. Then call invalidation_end() with the index of the last
+ * entry. The transaction kv must show every entry that was passed to
+ * invalidation_applied().
+ *
+ * invalidation_end() returns false, and reports nothing, if the entries may
+ * change anything at all.
+ */
 void invalidation_begin(struct invalidation *marks, struct kv *kv);
 void invalidation_add(struct invalidation *marks, struct kv *kv,
 		      struct bytes command);

@@ -1,5 +1,7 @@
-/* The limit on compaction by free space: a copy takes space before the old
- * chunk frees any. */
+/*
+ * Limits compaction when disks are nearly full. Compaction writes a new chunk
+ * before it frees the old one, so it needs free space at first.
+ */
 #include "storaged/core/compaction/afford.h"
 
 #include <sys/param.h>
@@ -7,7 +9,11 @@
 #include "common/units.h"
 
 #define VIEW_RESERVES 2u
-#define REST_TIMES    3 /* clients get three quarters of the time */
+/*
+ * Pause for this multiple of a rewrite's duration, so that clients get three
+ * quarters of the time.
+ */
+#define REST_TIMES    3
 #define REST_MAX_NS   NS_PER_SEC
 
 enum waste_need afford_least(const struct afford_node *nodes, uint32_t count,
@@ -18,27 +24,38 @@ enum waste_need afford_least(const struct afford_node *nodes, uint32_t count,
 	for (uint32_t i = 0; i < count; i++) {
 		const struct afford_node *node = &nodes[i];
 
-		/* A rewrite that only speeds up reads is not worth a missing
-		 * copy on this node, or a duplicate. */
+		/*
+		 * Allow only rewrites that free space. A silent or full node
+		 * would miss the new chunk, and a node with a running backup
+		 * would keep both chunks.
+		 */
 		if (!node->answers || node->disk_full || node->keeps_freed)
 			least = MAX(least, WASTE_DEAD);
 		if (!node->answers)
 			continue;
-		/* A full disk would free the chunks that a backup view
-		 * needs. */
+		/*
+		 * A running backup reads freed chunks on this node. If the disk
+		 * became full, those chunks would be deleted, so allow no
+		 * rewrite.
+		 */
 		if (node->keeps_freed &&
 		    node->free_bytes < VIEW_RESERVES * reserve_bytes)
 			return WASTE_NEEDS;
-		/* The rest of the reserve is for deleting files. */
+		/*
+		 * Allow no rewrite: the second half of the disk's reserve is
+		 * needed for deleting files.
+		 */
 		if (!has_room && node->free_bytes < reserve_bytes / 2)
 			return WASTE_NEEDS;
 	}
 	return least;
 }
 
-/* A hollow (mostly dead) window is cheap to copy, and clients can make one with
- * little work. Its rewrite does not pause for clients; otherwise they could
- * fill the disk despite a quota. */
+/*
+ * A range whose chunks are mostly unused (WASTE_HOLLOW) is cheap to copy, and
+ * clients can produce such ranges with little work. So its rewrite does not
+ * pause for clients. Otherwise they could fill the disk despite a quota.
+ */
 bool afford_hurries(const struct waste_plan *plan)
 {
 	return plan->need == WASTE_HOLLOW ||

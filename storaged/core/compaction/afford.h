@@ -7,16 +7,25 @@
 
 /* What a member reports about itself. */
 struct afford_node {
-	/* If false, the other fields are from an earlier report, or zero. */
+	/*
+	 * True if the member answers. If false, the other fields are from an
+	 * earlier report, or zero.
+	 */
 	bool answers;
-	/* A backup view keeps freed chunks, so a copy frees no space there. */
+	/*
+	 * A running backup keeps freed chunks on this member's disk, so
+	 * compaction frees no space there.
+	 */
 	bool keeps_freed;
 	bool disk_full;
 	uint64_t free_bytes;
 };
 
-/* Returns the lowest need for which a rewrite is allowed, or WASTE_NEEDS if no
- * rewrite is. has_room is true if enough members would accept a new chunk. */
+/*
+ * Returns the lowest urgency at which compaction may rewrite data now, or
+ * WASTE_NEEDS if it may rewrite nothing. has_room is true if enough members
+ * would accept a new chunk.
+ */
 enum waste_need afford_least(const struct afford_node *nodes, uint32_t count,
 			     bool has_room, uint64_t reserve_bytes);
 

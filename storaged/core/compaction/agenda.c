@@ -1,5 +1,8 @@
-/* The schedule of compaction: a table of changed areas, two queues through it,
- * and the backlogs. */
+/*
+ * Schedules compaction, which examines files in aligned ranges called windows.
+ * A table holds the recently changed areas, each of 64 adjacent windows.
+ * Windows whose rewrite is postponed wait in sets called backlogs.
+ */
 #include "storaged/core/compaction/agenda.h"
 
 #include <stdlib.h>
@@ -17,25 +20,42 @@
 #define IMAGE_VERSION 1u
 #define BUSY_SLOTS    1024u
 
-/* An area waits only AGENDA_HURRY_NS once the bytes that became dead in it
- * equal this many windows. */
+/*
+ * A changed area of a file is examined sooner, after AGENDA_HURRY_NS, once this
+ * many windows' worth of its chunk data has become unused.
+ */
 #define HURRY_WINDOWS 4u
 
-/* For each byte that becomes dead, SHARED_PACE bytes of windows with shared
- * chunks are examined. So undetected waste is at most about 1/SHARED_PACE of
- * those windows. */
+/*
+ * Limits how fast file ranges that share chunks with others are examined again.
+ * For each byte of chunk data that becomes unused, SHARED_PACE bytes of such
+ * ranges are examined. So their undetected waste is at most about 1/SHARED_PACE
+ * of their size.
+ */
 #define SHARED_PACE	  16u
-#define SHARED_LOOK_BYTES (8 * KIB) /* fixed cost of examining a window */
-/* When any bytes become dead, this amount is added to them, at most once in
- * AGENDA_QUIET_NS. */
+/* Examining one range is charged as this many bytes, on top of its data. */
+#define SHARED_LOOK_BYTES (8 * KIB)
+/*
+ * When any chunk data becomes unused, this amount is added to the count of such
+ * bytes, so that small losses also cause a search. That happens at most once in
+ * AGENDA_QUIET_NS.
+ */
 #define SHARED_LOSS_MIN_BYTES (256 * KIB)
 
 struct area {
 	struct table_link in_table;
-	struct area *prev, *next; /* in one of the two queues */
+	/* links in agenda.waiting or agenda.passing */
+	struct area *prev, *next;
 	struct window_id first;
-	uint64_t changed; /* bit mask of the windows for the next pass */
-	uint64_t pass;	  /* bit mask of the windows left in this pass */
+	/*
+	 * One bit for each of the area's 64 windows (file ranges): it has
+	 * changed, and the next pass must examine it.
+	 */
+	uint64_t changed;
+	/*
+	 * One bit for each window that the running pass has not examined yet.
+	 */
+	uint64_t pass;
 	uint64_t lost_bytes;
 	/* Compaction has rewritten a window here, which may need another
 	 * rewrite. */
@@ -47,8 +67,11 @@ struct area {
 	int64_t check_ns;
 };
 
-/* Indexes of the backlogs. A window with some enum waste_need waits in the
- * backlog with that number. */
+/*
+ * Indexes into agenda.backlogs, the sets of file ranges ("windows") whose
+ * compaction is postponed. A window whose urgency is known waits in the set
+ * with the number of its enum waste_need.
+ */
 enum {
 	BACKLOG_SHARED = WASTE_NONE,
 	/* Windows that were not examined; they may have the highest need. */
@@ -60,12 +83,15 @@ enum {
 
 struct backlog {
 	struct window_set set;
-	struct window_id next; /* where the present round continues */
+	/* the next window to examine in the present round through `set` */
+	struct window_id next;
 	int64_t rests_ns;      /* the backlog pauses until this time */
 };
 
-/* A recently changed file. Files that share a slot displace each other, so a
- * busy file may be missed. */
+/*
+ * A recently changed file, in a hash table without collision handling. Files
+ * that share a slot displace each other, so a busy file may be missed.
+ */
 struct busy_file {
 	uint64_t map;
 	int64_t quiet_ns;
@@ -74,27 +100,40 @@ struct busy_file {
 struct agenda {
 	uint32_t window_bytes;
 	enum waste_need least;
-	/* The part of the current window that is not examined yet; may be
-	 * empty. */
+	/*
+	 * The rest of the file range (window) that is being examined; may be
+	 * empty.
+	 */
 	struct waste_query rest;
 	bool rest_is_shared; /* the current window is from BACKLOG_SHARED */
-	/* the backlog to serve next; BACKLOGS stands for the passes */
+	/*
+	 * Index of the backlog that supplies the next window. The value
+	 * BACKLOGS means that the list `passing` supplies it.
+	 */
 	uint32_t turn;
 
 	struct table areas;
-	struct area *waiting; /* in order of check_ns */
-	struct area *passing; /* areas in a pass, served in rotation */
+	/* changed areas that wait to be examined, in order of check_ns */
+	struct area *waiting;
+	/* areas that are being examined, one window of each in turn */
+	struct area *passing;
 	struct busy_file busy[BUSY_SLOTS];
 
 	struct backlog backlogs[BACKLOGS];
-	/* Rounds of BACKLOG_SHARED that must still end before each of its
-	 * windows was examined since bytes last became dead. */
+	/*
+	 * BACKLOG_SHARED is examined in rounds. After this many more rounds,
+	 * each of its windows has been examined since chunk data last became
+	 * unused.
+	 */
 	uint32_t shared_rounds;
 	/* Bytes of BACKLOG_SHARED that may still be examined. */
 	int64_t shared_credit_bytes;
 	/* The earliest time to add SHARED_LOSS_MIN_BYTES again. */
 	int64_t shared_grant_ns;
-	/* The time at which the allowance for WASTE_SEAMS is fully refilled. */
+	/*
+	 * Rewrites that only join extents (WASTE_SEAMS) are limited by a token
+	 * bucket. This is the time at which that bucket is full again.
+	 */
 	int64_t repaid_ns;
 };
 
@@ -138,7 +177,10 @@ static void put_off(struct agenda *agenda, uint32_t kind,
 {
 	struct backlog *backlog = &agenda->backlogs[kind];
 
-	/* The last round may have ended without end_round(). */
+	/*
+	 * An empty backlog starts its next round at the beginning. Its last
+	 * round may have ended without end_round(), which resets `next`.
+	 */
 	if (backlog->set.count == 0 && kind != BACKLOG_SHARED)
 		backlog->next = (struct window_id){0, 0};
 	window_set_add(&backlog->set, span_of(window));
@@ -322,8 +364,10 @@ static bool has_allowance(const struct agenda *agenda, int64_t now_ns)
 	return agenda->repaid_ns - now_ns < AGENDA_SEAMS_NS;
 }
 
-/* Returns true if the backlog has windows that may be examined when their time
- * comes. */
+/*
+ * Returns true if the backlog is not empty, and its postponed windows may be
+ * examined at present. A pause of the backlog is not considered.
+ */
 static bool is_open(const struct agenda *agenda, uint32_t kind)
 {
 	if (agenda->backlogs[kind].set.count == 0 ||
@@ -348,7 +392,10 @@ static void end_round(struct agenda *agenda, uint32_t kind, int64_t now_ns)
 	}
 }
 
-/* Begin the backlog's next window, or skip those without data. */
+/*
+ * Begins to examine the next window (file range) of this backlog. If that
+ * window has no data, skips to the next data instead.
+ */
 static void step_backlog(struct agenda *agenda, uint32_t kind, struct kv *kv,
 			 int64_t now_ns)
 {
@@ -390,7 +437,10 @@ static bool is_due(const struct agenda *agenda, uint32_t kind, int64_t now_ns)
 
 /* --- deciding --- */
 
-/* The passes and the backlogs take turns. Returns false if nothing is due. */
+/*
+ * Chooses the next file range to examine. The recently changed areas and each
+ * backlog of postponed ranges take turns. Returns false if nothing is due.
+ */
 static bool choose_window(struct agenda *agenda, struct kv *kv, int64_t now_ns)
 {
 	begin_passes(agenda, now_ns);
@@ -458,8 +508,11 @@ bool agenda_admit(struct agenda *agenda, const struct waste_plan *plan,
 	const struct window_id window = window_of(agenda, plan->range);
 	const int64_t byte_ns = AGENDA_SEAMS_NS / (int64_t)AGENDA_SEAMS_BYTES;
 
-	/* The disks are full, so only hollow parts may be rewritten. Examine
-	 * the window again with is_full set, which may find such a part. */
+	/*
+	 * The disks are full, so only data in mostly unused chunks may be
+	 * rewritten. Queue the window to be examined again with is_full set,
+	 * which may find such data.
+	 */
 	if (plan->need == WASTE_DEAD && agenda->least >= WASTE_HOLLOW &&
 	    !agenda->rest.is_full) {
 		put_off(agenda, BACKLOG_UNKNOWN, window);

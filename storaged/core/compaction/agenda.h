@@ -26,15 +26,21 @@
 #include "common/units.h"
 #include "storaged/core/compaction/waste.h"
 
-#define AGENDA_AREAS_MAX 16384u /* of 64 windows each */
+/* The most changed areas that are tracked. An area is 64 adjacent windows. */
+#define AGENDA_AREAS_MAX 16384u
 #define AGENDA_QUIET_NS	 (10 * NS_PER_SEC)
 #define AGENDA_BUSY_NS	 (30 * NS_PER_SEC)
-/* The wait of a busy area in which much data has become dead. */
+/*
+ * An area of a file that keeps changing is examined after this time, instead of
+ * AGENDA_BUSY_NS, if much of its chunk data has become unused.
+ */
 #define AGENDA_HURRY_NS (2 * NS_PER_SEC)
 
-/* One small write can give a window the need WASTE_SEAMS, so such rewrites are
- * rate-limited: a burst of AGENDA_SEAMS_BYTES, which is refilled over
- * AGENDA_SEAMS_NS. */
+/*
+ * Rewrites that only join a few extents (WASTE_SEAMS) are rate-limited, because
+ * one small write can cause such a rewrite. A token bucket holds
+ * AGENDA_SEAMS_BYTES, and refills over AGENDA_SEAMS_NS.
+ */
 #define AGENDA_SEAMS_BYTES GIB
 #define AGENDA_SEAMS_NS	   (3600 * NS_PER_SEC)
 
@@ -49,11 +55,15 @@ void agenda_free(struct agenda *agenda); /* accepts NULL */
 void agenda_note(struct agenda *agenda, const struct machine_effects *effects,
 		 int64_t now_ns);
 
-/* Schedules a scan of all windows, because the state has changes that were not
- * passed to agenda_note(). */
+/*
+ * Schedules a scan of all files, because the state has changes that were not
+ * passed to agenda_note().
+ */
 void agenda_miss_all(struct agenda *agenda, int64_t now_ns);
 
-/* Allows rewrites whose need is `least` or higher. WASTE_NEEDS allows none. */
+/*
+ * Allows rewrites whose urgency is `least` or higher. WASTE_NEEDS allows none.
+ */
 void agenda_allow(struct agenda *agenda, enum waste_need least);
 
 /* Does one step of bounded work. If it returns OK and plan->need is not
@@ -62,15 +72,23 @@ void agenda_allow(struct agenda *agenda, enum waste_need least);
 RFS_MUST_USE enum rfs_err agenda_step(struct agenda *agenda, struct kv *kv,
 				      int64_t now_ns, struct waste_plan *plan);
 
-/* Returns true if the caller should rewrite the window now, or false if the
- * window was put into a backlog. */
+/*
+ * Returns true if the caller should carry out the planned rewrite now. Returns
+ * false if the agenda has postponed it.
+ */
 bool agenda_admit(struct agenda *agenda, const struct waste_plan *plan,
 		  int64_t now_ns);
-/* The rewrite has failed: judge the window again after a while. */
+/*
+ * Reports that the planned rewrite has failed. Its range is examined again
+ * after a while.
+ */
 void agenda_failed(struct agenda *agenda, const struct waste_plan *plan,
 		   int64_t now_ns);
 
-/* Returns true if some windows wait until agenda_allow() allows more. */
+/*
+ * Returns true if some rewrites are postponed until agenda_allow() allows a
+ * lower urgency.
+ */
 bool agenda_has_postponed(const struct agenda *agenda);
 
 /* Returns true if agenda_step() has work, now or when more time has passed. */

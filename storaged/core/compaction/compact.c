@@ -1,5 +1,8 @@
-/* Applies COMMAND_COMPACT, in one walk over its sources and the present
- * extents. */
+/*
+ * Applies COMMAND_COMPACT, which points a file's extents at a new chunk with a
+ * copy of their bytes. One walk compares the copied ranges with the present
+ * extents.
+ */
 #include "storaged/core/compaction/compact.h"
 
 #include <sys/param.h>
@@ -14,13 +17,19 @@ struct mover {
 	struct apply *a;
 	uint64_t map;
 	uint32_t looks_left;
-	/* Adjacent bytes of the copy that are not yet written to the map. */
+	/*
+	 * An extent in the new chunk that is still growing, and is not yet
+	 * written to the file's extent map.
+	 */
 	struct chunkmap_extent run;
 };
 
-/* Returns the stamp of the last undo record of the extent that ends at `end`;
- * later moments show the present record. Returns 0 if there is no undo record,
- * and -1 if there are too many to search. */
+/*
+ * Undo records keep the old values of an extent, for snapshots. Returns the
+ * timestamp of the last undo record of the extent that ends at `end`; later
+ * snapshots show the present extent. Returns 0 if there is no undo record, and
+ * -1 if there are too many to search.
+ */
 static int64_t shown_after_ns(struct kv *kv, uint64_t map, uint64_t end)
 {
 	struct key room;
@@ -37,9 +46,11 @@ static int64_t shown_after_ns(struct kv *kv, uint64_t map, uint64_t end)
 	return -1;
 }
 
-/* Returns true if the same moments show the present records of the extents that
- * end at `end` and at other_end. Only then may bytes move from one record to
- * the other. */
+/*
+ * Returns true if the extents that end at `end` and at other_end are visible in
+ * exactly the same kept past states. Only then may bytes move from one extent
+ * to the other without changing a snapshot.
+ */
 static bool compact_may_join(struct kv *kv, uint64_t map, uint64_t end,
 			     uint64_t other_end)
 {
@@ -93,7 +104,10 @@ static bool take_out(struct mover *m, const struct chunkmap_extent *extent,
 	struct kv *kv = m->a->kv;
 	struct query_chunk record;
 
-	/* If an undo record names the chunk, the copy would free nothing. */
+	/*
+	 * Leave the extent alone if a kept past state needs its chunk, because
+	 * moving the extent would free nothing.
+	 */
 	if (chunkmap_chunk(kv, extent->chunk, &record) || record.kept > 0)
 		return false;
 	if ((has_left &&
@@ -106,7 +120,8 @@ static bool take_out(struct mover *m, const struct chunkmap_extent *extent,
 	if (has_left)
 		chunkmap_add(m->a, m->map, &left);
 	if (has_right) {
-		chunkmap_add(m->a, m->map, &right); /* under the same key */
+		/* replaces the record of `extent`, which has the same end */
+		chunkmap_add(m->a, m->map, &right);
 		chunkmap_uncount(m->a, extent->chunk);
 	} else {
 		chunkmap_remove(m->a, m->map, extent);
@@ -114,8 +129,10 @@ static bool take_out(struct mover *m, const struct chunkmap_extent *extent,
 	return true;
 }
 
-/* `source` and `copy` describe the same range of the file, in the old chunk and
- * in the new one. */
+/*
+ * Points the bytes of the file that still refer to `source` at `copy`. Both
+ * describe the same range of the file, in the old chunk and in the new one.
+ */
 static void move_source(struct mover *m, const struct chunkmap_extent *source,
 			const struct chunkmap_extent *copy)
 {

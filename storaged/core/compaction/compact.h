@@ -23,8 +23,11 @@
 /* The most extents that one entry examines. */
 #define COMPACT_EXTENTS_MAX (2 * COMMAND_SOURCES_MAX)
 
-/* Returns the errors of chunkmap_check(). A copy that no extent uses is freed
- * at once. a->kv must not belong to an undo_writer. */
+/*
+ * Applies COMMAND_COMPACT. Returns the errors of chunkmap_check(). If no extent
+ * uses the new chunk, the chunk is freed at once. a->kv must be the plain
+ * transaction, not an undo_writer, which would save old values for snapshots.
+ */
 enum rfs_err compact_apply(struct apply *a);
 
 #endif

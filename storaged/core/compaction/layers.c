@@ -1,5 +1,10 @@
-/* Collects the versions of a window, joins them to runs, and chooses the runs
- * for one copy. Uses of a chunk elsewhere are estimated as in waste.c. */
+/*
+ * Plans the compaction of a file range of which snapshots or other past states
+ * keep old extents. Each old or present extent is a "version". Versions that
+ * overlap or continue each other in a chunk are joined to "runs". Some runs are
+ * then chosen for one new chunk. Uses of a chunk elsewhere are estimated as in
+ * waste.c.
+ */
 #include "storaged/core/compaction/layers.h"
 
 #include <stdlib.h>
@@ -12,19 +17,26 @@
 
 #define NEIGHBOURS_MAX (LAYERS_VERSIONS_MAX / 2)
 #define ITEMS_MAX      (LAYERS_VERSIONS_MAX + 2 * NEIGHBOURS_MAX)
-/* Leaves a margin, because writers may add versions before the entry is
- * applied. */
+/*
+ * The most extents, old or present, that one plan moves. It stays below the
+ * command's limit, because writers may add extents before the command is
+ * applied.
+ */
 #define MOVES_MAX (RELOCATE_MOVES_MAX - RELOCATE_MOVES_MAX / 8)
 
 _Static_assert(ITEMS_MAX < RELOCATE_READS_MAX, "an entry reaches all items");
 
-/* Flags of a version. A run has the flags of all its versions. */
-#define IS_OWN	   1u /* in the range, not beside it */
+/*
+ * Flags for `traits` in struct item (one old or present extent). A struct run
+ * has the flags of all its items.
+ */
+/* the extent belongs to the examined range, not to a neighbour */
+#define IS_OWN	   1u
 #define IS_OLDEST  2u
 #define IS_PRESENT 4u
 #define IS_BESIDE  8u
 
-/* A version with data. */
+/* An extent with data, as the present file or a kept past state has it. */
 struct item {
 	uint64_t chunk;
 	uint64_t start;
@@ -35,24 +47,32 @@ struct item {
 
 struct run {
 	struct query_extent part;
-	/* File offsets: the first start, first end and last end of the run's
-	 * versions. */
+	/*
+	 * File offsets of the extents in this run: the lowest start, the lowest
+	 * end and the highest end.
+	 */
 	uint64_t from, first_end, last_end;
-	/* estimated live bytes of the run's chunk */
+	/* estimate of how many bytes of the run's chunk are in use */
 	uint64_t live_bytes;
-	uint32_t count; /* number of versions in the run */
+	uint32_t count; /* number of old and present extents in the run */
 	uint32_t traits;
-	uint64_t border; /* see border_of() */
+	/*
+	 * identifies the file ranges that the run reaches into; see border_of()
+	 */
+	uint64_t border;
 };
 
 enum layer { LAYER_BASE, LAYER_ABOVE, LAYER_OTHER };
 
-/* The sets of runs that may get a copy, in order of preference. */
+/*
+ * The sets of runs (ranges of chunks) that may be copied into a new chunk, in
+ * order of preference. GROUP_BASE has the runs of the oldest kept state.
+ */
 enum group {
 	GROUP_BASE,
-	GROUP_ABOVE,	/* the other runs that the present shows */
-	GROUP_WASTEFUL, /* runs in chunks with too many dead bytes */
-	GROUP_HOLLOW,	/* runs in chunks that are at least half dead */
+	GROUP_ABOVE,	/* the other runs that the present file uses */
+	GROUP_WASTEFUL, /* runs in chunks with too many unused bytes */
+	GROUP_HOLLOW,	/* runs in chunks that are at least half unused */
 };
 
 struct look {
@@ -60,12 +80,17 @@ struct look {
 	const struct waste_query *query;
 	struct waste_plan *plan;
 	struct versions walk;
-	/* The present extent that reaches into the next window; all zero if
-	 * there is no such extent. */
+	/*
+	 * The present extent that reaches past the end of the examined range;
+	 * all zero if there is no such extent.
+	 */
 	struct chunkmap_extent last;
 	uint32_t joinable_count;
-	/* The number of items that end in the range. They are the first items,
-	 * until the neighbours are sorted in. */
+	/*
+	 * The number of `items` that end in the examined range. They come first
+	 * in the array, until extents from outside the range are added and all
+	 * are sorted.
+	 */
 	uint32_t own_count;
 	uint32_t item_count;
 	uint32_t run_count;
@@ -143,8 +168,11 @@ static void collect_own(struct look *l)
 		plan->next_after_ns = l->walk.last.until_ns;
 }
 
-/* Continues the walk up to `to`, and adds the versions that use one of the
- * range's chunks. Returns false if it stopped early, at NEIGHBOURS_MAX. */
+/*
+ * Collects old and present extents outside the examined range, up to the file
+ * offset `to`, if they share a chunk with the range. Returns false if it
+ * stopped early, after NEIGHBOURS_MAX extents.
+ */
 static bool collect_until(struct look *l, uint64_t to)
 {
 	struct version version;
@@ -180,8 +208,11 @@ static uint32_t load_chunk(struct look *l, uint32_t first,
 	return end - first;
 }
 
-/* Other extents of a chunk are most likely at the file offsets where the chunk
- * was first written, so the search covers those offsets. */
+/*
+ * Collects the extents outside the examined range that use the range's chunks.
+ * They are most likely at the file offsets where a chunk was first written, so
+ * the search covers those offsets.
+ */
 static void collect_neighbours(struct look *l)
 {
 	const struct machine_range range = l->query->range;
@@ -203,8 +234,11 @@ static void collect_neighbours(struct look *l)
 		to = MAX(to, MAX(start + record.bytes, range.to));
 	}
 	collect_until(l, to);
-	/* Use the versions before the range only if all were collected. The
-	 * entry's bounded walk could not cross a longer stretch. */
+	/*
+	 * Use the extents before the range only if all of them were collected.
+	 * COMMAND_RELOCATE reads a limited number of extents, and could not
+	 * cross a longer stretch.
+	 */
 	if (from < range.from && l->query->after_ns == 0) {
 		const uint32_t count = l->item_count;
 
@@ -229,7 +263,10 @@ static bool continues_run(const struct run *run, const struct item *item)
 		 item->start == part->offset + part->length));
 }
 
-/* Builds the run that begins with items[0]. */
+/*
+ * Joins items[0] and the following items that overlap or continue it in the
+ * chunk into one run, which is copied as a whole.
+ */
 static struct run make_run(const struct item *items, uint32_t count,
 			   const struct query_chunk *record)
 {
@@ -256,10 +293,13 @@ static struct run make_run(const struct item *items, uint32_t count,
 	return run;
 }
 
-/* Returns a number that identifies the windows that the run touches, or 0 if no
- * other query sees the run. Runs share a copy only if they have the same
- * number. Otherwise two windows could take a run out of each other's chunk for
- * ever. */
+/*
+ * Compaction examines a file in aligned windows, and a run of extents may reach
+ * into several. Returns a number that identifies the windows that this run
+ * touches, or 0 if no other query sees the run. Only runs with the same number
+ * are copied into one chunk. Otherwise two windows could take a run out of each
+ * other's chunk for ever.
+ */
 static uint64_t border_of(const struct look *l, const struct run *run)
 {
 	const uint64_t first = run->from / l->query->window_bytes;
@@ -272,7 +312,10 @@ static uint64_t border_of(const struct look *l, const struct run *run)
 	return run->first_end <= l->plan->range.from ? 1 : 2;
 }
 
-/* Add the runs of one chunk that may move. */
+/*
+ * Joins the items, which all use one chunk, into runs. Adds those runs to
+ * l->runs that compaction may move.
+ */
 static void add_runs(struct look *l, const struct item *items, uint32_t count,
 		     const struct query_chunk *record)
 {
@@ -363,8 +406,11 @@ static bool is_in(const struct look *l, const struct run *run, enum group group)
 	return 2 * live <= whole;
 }
 
-/* Only seams between present extents count. Other seams disappear when their
- * moments end. */
+/*
+ * Returns true if the two runs are adjacent in the present file, but not in one
+ * chunk. Such a "seam" between old extents does not count, because it
+ * disappears when the past states expire.
+ */
 static bool has_seam(const struct run *left, const struct run *right)
 {
 	const struct query_extent *a = &left->part, *b = &right->part;
@@ -414,15 +460,20 @@ static enum waste_need need_of(const struct look *l, enum group group,
 	const enum waste_need of_seams = plan_seam_need(sum);
 	enum waste_need need = plan_dead_need(sum);
 
-	/* A few wasteful runs are not worth an entry if the whole window has
-	 * little waste. */
+	/*
+	 * If the whole window has few unused bytes, a few runs in mostly unused
+	 * chunks are not worth a log entry.
+	 */
 	if (of_all < WASTE_DEAD)
 		need = MIN(need, of_all);
 	if (group == GROUP_BASE)
 		return MAX(need, of_seams);
 	if (group != GROUP_ABOVE)
 		return need;
-	/* If the window has a base layer, it keeps some seams anyway. */
+	/*
+	 * If the oldest kept state has extents here, the range stays split into
+	 * several extents anyway. So a few splits do not justify a rewrite.
+	 */
 	return of_seams == WASTE_SEAMS && layer_of(&l->runs[0]) == LAYER_BASE
 		       ? WASTE_NONE
 		       : of_seams;
@@ -447,8 +498,11 @@ static void plan_batch(struct look *l, enum group group, uint32_t first,
 	}
 }
 
-/* Plans the group's most urgent batch. The search stops once the plan's need is
- * at least `enough`. */
+/*
+ * Splits the group's runs into batches that each fit one command, and puts the
+ * most urgent batch into l->plan. The search stops once the plan's urgency is
+ * at least `enough`.
+ */
 static void choose_from(struct look *l, enum group group,
 			enum waste_need enough)
 {

@@ -1,4 +1,8 @@
-/* The plan for one rewrite, and the rules that say how urgent it is. */
+/*
+ * Describes one rewrite by compaction, and rates its urgency. A rewrite copies
+ * extents from one aligned range of a file, a "window", into a new chunk. Bytes
+ * of a chunk are "live" if an extent uses them, and otherwise "dead".
+ */
 #ifndef RAFTFS_STORAGED_CORE_COMPACTION_PLAN_H
 #define RAFTFS_STORAGED_CORE_COMPACTION_PLAN_H
 
@@ -8,34 +12,49 @@
  * WASTE_DEAD_MIN_BYTES, or at most 1/WASTE_DEAD_SHARE of its live bytes. */
 #define WASTE_DEAD_MIN_BYTES 512u
 #define WASTE_DEAD_SHARE     8u
-/* While a file is busy, its chunk files may have one dead byte for
- * WASTE_BUSY_SHARE live ones. So a rewrite copies at most that many bytes to
- * free one. Chunks in packs keep the stricter limit, because a pack has dead
- * bytes of its own. */
+/*
+ * While a file keeps changing, its chunk files may have one unused byte per
+ * WASTE_BUSY_SHARE used ones. So a rewrite copies at most that many bytes to
+ * free one. Small chunks that share a file (a pack) keep the stricter
+ * WASTE_DEAD_SHARE, because a pack has unused bytes of its own.
+ */
 #define WASTE_BUSY_SHARE 4u
 
-#define WASTE_CRUMBS_MIN 16u /* the fewest seams for WASTE_CRUMBS */
+/* the fewest boundaries between adjacent extents for WASTE_CRUMBS */
+#define WASTE_CRUMBS_MIN 16u
 
 /* The size of the longest encoded list of sources, and the largest copy that
  * fits into an entry beside that list. */
 #define WASTE_IMAGE_BYTES      (COMMAND_SOURCES_MAX * COMMAND_SOURCE_BYTES)
 #define WASTE_INLINE_MAX_BYTES (COMMAND_INLINE_MAX_BYTES - WASTE_IMAGE_BYTES)
 
-/* Why a window should be rewritten, from the least to the most urgent. */
+/*
+ * Why compaction should rewrite a range of a file, from the least to the most
+ * urgent. Dead bytes are bytes of chunks that no extent uses.
+ */
 enum waste_need {
 	WASTE_NONE,
 	WASTE_SEAMS,  /* a few extents, or a few dead bytes */
 	WASTE_CRUMBS, /* many small extents */
 	WASTE_DEAD,   /* too many dead bytes */
-	WASTE_HOLLOW, /* mostly dead bytes, and the live ones fit an entry */
+	/* mostly dead bytes, and the rest fits into one log entry */
+	WASTE_HOLLOW,
 	WASTE_NEEDS,
 };
 
-/* A place to look for waste. */
+/* A range of a file that compaction should examine. */
 struct waste_query {
 	struct machine_range range;
-	int64_t after_ns;      /* skips undo records; see versions_begin() */
-	uint32_t window_bytes; /* at most COMMAND_CHUNK_MAX_BYTES */
+	/*
+	 * Old versions of the range's first extent are skipped up to this
+	 * timestamp; see versions_begin().
+	 */
+	int64_t after_ns;
+	/*
+	 * Size of the aligned ranges in which a file is examined; at most
+	 * COMMAND_CHUNK_MAX_BYTES.
+	 */
+	uint32_t window_bytes;
 	/* disks are full: only WASTE_HOLLOW is allowed */
 	bool is_full;
 };
@@ -48,14 +67,22 @@ struct waste_plan {
 	enum waste_need need;
 	/* Live bytes in the range, including those that are not copied. */
 	uint64_t seen_bytes;
-	bool is_behind; /* the dead bytes are well above their limit */
-	bool is_shared; /* a change elsewhere can leave waste here */
-	/* no rewrite now: later entries still change the map */
+	/* The chunks' unused bytes are well above their limit. */
+	bool is_behind;
+	/*
+	 * The range shares chunks, so a change elsewhere can leave waste here.
+	 */
+	bool is_shared;
+	/*
+	 * No rewrite now: later log entries still finish a change of the file's
+	 * extents.
+	 */
 	bool is_deferred;
 
 	enum command_op op;	    /* COMPACT or RELOCATE */
 	struct machine_range reach; /* the range of a RELOCATE command */
-	int64_t after_ns;	    /* command_after_ns() of a RELOCATE */
+	/* For RELOCATE: the value for command_set_after_ns(). */
+	int64_t after_ns;
 	uint32_t bytes;		    /* total length of the parts */
 	/* Number of parts; 0 if the command only joins extent records. */
 	uint32_t count;
@@ -66,8 +93,15 @@ struct waste_plan {
 /* Totals of the ranges that could be copied together. */
 struct plan_sum {
 	uint64_t bytes;
-	uint64_t packed_bytes; /* the part of `bytes` that is in packs */
-	/* The ranges' share of the dead bytes of their chunks. */
+	/*
+	 * the part of `bytes` that is in small chunks, which share files
+	 * (packs)
+	 */
+	uint64_t packed_bytes;
+	/*
+	 * Unused bytes of the ranges' chunks. Each range is charged in
+	 * proportion to its length.
+	 */
 	uint64_t dead_bytes;
 	uint32_t seams; /* places where two ranges meet without a hole */
 	/* seams at which the data is not contiguous in one chunk */

@@ -1,12 +1,18 @@
-/* Applies COMMAND_RELOCATE, in one walk over the versions of its range. */
+/*
+ * Applies COMMAND_RELOCATE, which points the old and present extents of a file
+ * range at a new chunk with a copy of their bytes.
+ */
 #include "storaged/core/compaction/relocate.h"
 
 #include "storaged/core/command_fields.h"
 #include "storaged/core/compaction/versions.h"
 #include "storaged/core/snapshot/undo.h"
 
-/* Returns the last source that begins at or before the extent, in the order of
- * chunk and offset. The result is all zero if there is no such source. */
+/*
+ * `sources` lists the copied ranges, sorted by chunk and offset. Returns the
+ * last one that begins at or before the extent's data. The result is all zero
+ * if there is no such range.
+ */
 static struct command_source source_before(struct bytes sources,
 					   const struct chunkmap_extent *extent)
 {
@@ -33,8 +39,10 @@ static struct command_source source_before(struct bytes sources,
 	return found;
 }
 
-/* Points the version at the copy. Returns false if the copy lacks some of its
- * bytes. */
+/*
+ * Points an old or present extent at the new chunk `copy`. Returns false if
+ * that chunk lacks some of the extent's bytes.
+ */
 static bool move_version(struct apply *a, struct version *version,
 			 uint64_t copy)
 {

@@ -1,4 +1,7 @@
-/* Merges the present extents of a map with its undo records. */
+/*
+ * Walks the present extents of a file together with the old extents that undo
+ * records keep for snapshots.
+ */
 #include "storaged/core/compaction/versions.h"
 
 #include <sys/param.h>

@@ -13,12 +13,18 @@
 
 #define VERSION_PRESENT INT64_MAX
 
-/* An extent as the moments with stamps in (after_ns, until_ns] show it. */
+/*
+ * An extent, and the period (after_ns, until_ns] in which it was valid. Kept
+ * past states ("moments") with a timestamp in that period show this extent.
+ */
 struct version {
 	/* extent.chunk is 0 if no extent ended at this offset in those
 	 * moments. */
 	struct chunkmap_extent extent;
-	/* -1 if unknown: the walk skipped the previous version */
+	/*
+	 * -1 if unknown, because the walk skipped the previous version of this
+	 * extent
+	 */
 	int64_t after_ns;
 	int64_t until_ns;
 };
@@ -46,13 +52,17 @@ uint64_t versions_next_end(const struct versions *walk);
  * `to`, which must be below UINT64_MAX. */
 bool versions_next(struct versions *walk, uint64_t to, struct version *version);
 
-/* Returns true if the two versions can be joined into one present record
- * without a change to any moment. */
+/*
+ * Returns true if the two extents can be joined into one present extent,
+ * without changing what any snapshot or other past state shows.
+ */
 bool versions_may_join(const struct version *left, const struct version *right);
 
-/* Advances *map and *offset to the next byte that is in a present extent, or
- * that is the last byte of a past version. Returns false if neither this map
- * nor a later one has such a byte. */
+/*
+ * Advances *map and *offset to the next byte that compaction must examine. That
+ * is a byte of a present extent, or the last byte of an old extent. Returns
+ * false if neither this extent map nor a later one has such a byte.
+ */
 bool versions_find(struct kv *kv, uint64_t *map, uint64_t *offset);
 
 #endif

@@ -1,7 +1,9 @@
-/* Finds the waste in a window of a file.
+/*
+ * Finds unused chunk bytes and needless extents in a "window", an aligned range
+ * of a file.
  *
- * The state has no index from a chunk to its extents. So the uses of a chunk
- * are counted near the window, and uses elsewhere are assumed to have the same
+ * The state has no index from a chunk to its extents. So only the extents near
+ * the window are counted. A chunk's other extents are assumed to have the same
  * mean size. This estimate cannot hide waste from all windows, because some
  * window has extents that are no larger than the true mean. So if no window
  * needs a rewrite, no chunk is much larger than the sum of its extents.
@@ -18,9 +20,10 @@
 #include "storaged/core/record/deferred.h"
 #include "storaged/core/snapshot/undo.h"
 
-#define NEIGHBOURS_MAX 2048u /* extents looked at on each side */
+/* the most extents that are read on each side of the examined range */
+#define NEIGHBOURS_MAX 2048u
 
-/* A chunk that the window names. */
+/* A chunk that extents in the examined file range (the window) use. */
 struct use {
 	uint64_t chunk; /* must be the first field, for chunk_order() */
 	struct query_chunk record;
@@ -36,10 +39,14 @@ struct look {
 	uint64_t window_end;
 	uint32_t count;
 	uint32_t use_count;
-	/* These may reach beyond the window. */
+	/*
+	 * The extents that overlap the examined range. They may reach beyond
+	 * it.
+	 */
 	struct chunkmap_extent extents[COMMAND_SOURCES_MAX];
 	struct use uses[COMMAND_SOURCES_MAX];
-	struct plan_sum sum; /* of the extents that move */
+	/* totals of the extents that the rewrite would copy */
+	struct plan_sum sum;
 };
 
 /* --- counting uses --- */
@@ -108,8 +115,11 @@ static void count_between(struct look *l, uint64_t from, uint64_t to)
 	}
 }
 
-/* Other extents of a chunk are most likely at the file offsets where the chunk
- * was first written, so the search covers those offsets. */
+/*
+ * Counts the extents outside the window that use the window's chunks. They are
+ * most likely at the file offsets where a chunk was first written, so the
+ * search covers those offsets.
+ */
 static void count_neighbours(struct look *l)
 {
 	uint64_t from = UINT64_MAX, to = 0;
@@ -146,8 +156,10 @@ static void judge_use(struct use *use)
 	use->stays = shared && !plan_is_partly_dead(live_bytes(use), whole);
 }
 
-/* Returns true if a change elsewhere could leave waste in this window. Call it
- * before the neighbours are counted. */
+/*
+ * Returns true if the examined range shares a chunk, so that a change elsewhere
+ * could leave unused bytes in that chunk. Call it before count_neighbours().
+ */
 static bool depends_on_others(const struct look *l)
 {
 	for (uint32_t i = 0; i < l->use_count; i++) {
@@ -232,8 +244,10 @@ static void collect(struct look *l)
 	}
 }
 
-/* Returns true if the map has an undo record for an extent that ends in
- * [first_end, last_end]. */
+/*
+ * Returns true if a snapshot or other past state keeps an old extent of this
+ * file that ends in [first_end, last_end].
+ */
 static bool has_undo(const struct look *l, uint64_t first_end,
 		     uint64_t last_end)
 {
@@ -244,12 +258,15 @@ static bool has_undo(const struct look *l, uint64_t first_end,
 	       saved.extent.end <= last_end;
 }
 
-/* Plans a COMMAND_COMPACT. Returns false if moments would keep that command
- * from splitting or freeing some extent, or if kv has failed. */
+/*
+ * Plans a COMMAND_COMPACT, which moves only present extents. Returns false if
+ * kept past states would prevent that command from splitting or freeing some
+ * extent, or if kv has failed.
+ */
 static bool judge_present(struct kv *kv, const struct waste_query *query,
 			  struct waste_plan *plan)
 {
-	/* not zeroed: it is large, and this runs for every file */
+	/* `l` is not zeroed: it is large, and this runs for every file. */
 	struct look l;
 
 	l.kv = kv;

@@ -1,4 +1,7 @@
-/* A sorted array of spans that neither overlap nor touch. */
+/*
+ * Keeps a set of file ranges ("windows") for compaction, as a sorted array of
+ * spans that neither overlap nor touch.
+ */
 #include "storaged/core/compaction/window_set.h"
 
 #include <string.h>
@@ -21,8 +24,10 @@ static uint32_t index_of(const struct window_set *set, struct window_id at)
 	return low;
 }
 
-/* Estimates the number of windows between two spans. Most maps have only one
- * window. */
+/*
+ * Estimates the number of windows (aligned file ranges) between `from` and
+ * `to`. Each file in between counts as one, because most files are that small.
+ */
 static uint64_t gap(struct window_id from, struct window_id to)
 {
 	return from.map == to.map ? to.number - from.number

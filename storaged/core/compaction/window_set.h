@@ -21,7 +21,8 @@ struct window_id {
 #define WINDOW_ID_END ((struct window_id){UINT64_MAX, 0})
 
 struct window_span {
-	struct window_id from, to; /* `to` is excluded; may cross maps */
+	/* The windows in [from, to). A span may cover several files. */
+	struct window_id from, to;
 };
 
 struct window_set {
@@ -34,7 +35,7 @@ static inline bool window_id_is_before(struct window_id a, struct window_id b)
 	return a.map < b.map || (a.map == b.map && a.number < b.number);
 }
 
-/* The span must not be empty. */
+/* These add or remove the windows of a span, which must not be empty. */
 void window_set_add(struct window_set *set, struct window_span span);
 void window_set_remove(struct window_set *set, struct window_span span);
 

@@ -1,4 +1,7 @@
-/* Counts the votes for each of this node's digests, newest first. */
+/*
+ * Compares this node's checksums of the state (digests) with those of the other
+ * nodes, newest first.
+ */
 #include "storaged/core/copies/agreement.h"
 
 #include <string.h>
@@ -51,8 +54,10 @@ static uint32_t nodes_with(const struct agreement_nodes *nodes,
 	return set;
 }
 
-/* Returns a majority of nodes that agree on the digest of own's entry, or 0 if
- * no majority agrees. */
+/*
+ * Looks for a majority of nodes with equal digests at the log entry of `own`.
+ * Returns those nodes as a bit mask, or 0 if there is no such majority.
+ */
 static uint32_t find_majority(const struct agreement_nodes *nodes,
 			      const struct digest *own)
 {

@@ -42,8 +42,10 @@ struct agreement_nodes {
 	const struct digests *digests;
 	uint32_t count;
 	uint32_t self; /* this node's index in `digests` */
-	/* The result of earlier verdicts. Only entries after it are
-	 * compared. */
+	/*
+	 * The last log index at which a majority has confirmed this node's
+	 * state so far. Only later entries are compared.
+	 */
 	uint64_t agreed_index;
 	bool (*is_majority)(const void *ctx, uint32_t set);
 	const void *ctx;
@@ -56,7 +58,11 @@ struct agreement_verdict {
 	 * this one; 0 if there is no such entry. */
 	uint64_t differing_index;
 	uint32_t differing; /* bit mask of the nodes that differ */
-	bool is_outvoted;   /* those nodes are a majority, with equal digests */
+	/*
+	 * True if the nodes in `differing` are a majority, and agree with each
+	 * other.
+	 */
+	bool is_outvoted;
 };
 
 struct agreement_verdict

@@ -1,4 +1,7 @@
-/* The order of a cascade, its pace, and the test for a slow hop. */
+/*
+ * In a cascade, each node passes a new chunk on to the next node. This file
+ * orders the nodes, measures the transfer rate, and detects a slow link.
+ */
 #include "storaged/core/copies/cascade.h"
 
 #include <sys/param.h>
@@ -9,28 +12,41 @@
 #define DIRECT_MAX_BYTES (256 * KIB)
 #define PROBE_NS	 (2 * NS_PER_SEC)
 #define PROBE_MAX_NS	 (128 * NS_PER_SEC)
-/* The fewest chunks between probes. On a slow link they take longer than
- * PROBE_NS. */
+/*
+ * A probe is a chunk that is sent to another peer first, to compare rates. At
+ * least this many chunks lie between two probes. That matters on a slow link,
+ * where these chunks take longer than PROBE_NS.
+ */
 #define PROBE_GAP_CHUNKS 16u
 #define PACE_LIFE_NS	 (2 * PROBE_NS)
 #define RIVALS_NS	 (2 * NS_PER_SEC)
 /* Smaller transfers are not measured: their time shows mostly latency, or the
  * burst of a traffic shaper. */
 #define SAMPLE_MIN_BYTES (512 * KIB)
-/* Each hop delays a chunk by one slice, and each slice costs processor time. */
+/*
+ * A node passes a chunk on in slices that take about this long to send. Longer
+ * slices would delay the chunk at each node; shorter ones would cost more
+ * processor time.
+ */
 #define SLICE_MS	8
 #define SLICE_MIN_BYTES (32 * KIB)
 #define ASIDE_MIN_NS	NS_PER_SEC
 #define ASIDE_MAX_NS	(32 * NS_PER_SEC)
 #define PROVEN_CHUNKS	3u
-/* A hop is slow after MISSES_MAX missed goals. That takes longer than a probe,
- * which may use most of a shared link. A wide miss counts WIDE_FACTOR times; a
- * series of those still takes longer than TCP's shortest retransmission
- * timeout. */
+/*
+ * A link counts as slow when it has missed its expected progress in MISSES_MAX
+ * checks in a row. That takes longer than a probe chunk, which may use most of
+ * a shared link. A check with far too little progress counts WIDE_FACTOR times.
+ * A series of those still takes longer than TCP's shortest retransmission
+ * timeout.
+ */
 #define MISSES_MAX  12u
 #define WIDE_FACTOR 3u
-/* Below half, because a healthy hop has only half of the pace while it shares
- * its link with another hop. */
+/*
+ * A link must reach this percentage of the best measured rate. The value is
+ * below 50, because a healthy link gives only half the rate while two transfers
+ * share it.
+ */
 #define SLOW_PERCENT	    40
 #define FLOOR_BYTES_PER_SEC (384 * KIB)
 
@@ -64,7 +80,10 @@ void cascade_note_rival(struct cascade *cascade, uint64_t bytes, int64_t now_ns)
 		cascade->rivals_until_ns = now_ns + RIVALS_NS;
 }
 
-/* The unsigned difference is the distance along the ring. */
+/*
+ * Sorts by the distance from `self` on the ring of node ids. The unsigned
+ * difference of two ids gives that order, because it wraps around.
+ */
 void cascade_sort(uint32_t self, struct cascade_route *route)
 {
 	for (uint32_t i = 1; i < route->count; i++) {
@@ -124,8 +143,10 @@ uint64_t cascade_slice_bytes(const struct cascade *cascade)
 	return MAX(bytes - bytes % SLICE_MIN_BYTES, SLICE_MIN_BYTES);
 }
 
-/* A peer that fails again within a few chunks is set aside for twice as
- * long. */
+/*
+ * Takes a peer out of the forwarding route for a while; it gets its chunks
+ * directly. If it fails again within a few chunks, that time doubles.
+ */
 void cascade_set_aside(struct cascade_peer *peer, int64_t now_ns)
 {
 	peer->credit_count = 0;
@@ -155,9 +176,11 @@ bool cascade_is_aside(const struct cascade_peer *peer, int64_t now_ns)
 	return now_ns < peer->aside_until_ns;
 }
 
-/* Between two checks, a hop must deliver all outstanding bytes, or SLOW_PERCENT
- * of the pace. Misses are counted in checks, not in time, because this node may
- * have been paused. */
+/*
+ * Between two checks, the link must deliver all outstanding bytes, or reach
+ * SLOW_PERCENT of the best measured rate. Failures are counted in checks, not
+ * in time, because this node may have been paused.
+ */
 bool cascade_hop_is_slow(struct cascade_hop *hop)
 {
 	const uint64_t rate = MAX(hop->pace_bytes_per_sec / 100 * SLOW_PERCENT,

@@ -28,12 +28,22 @@ struct cascade_route {
 	uint32_t count;
 };
 
-/* The uploader's state. This struct and the next two are initially all zero. */
+/*
+ * The state of a node that sends new chunks to its peers. This struct,
+ * cascade_peer and cascade_hop are initially all zero.
+ */
 struct cascade {
-	uint64_t pace_bytes_per_sec; /* 0 if not measured yet */
+	/*
+	 * The "pace": the best recent rate to the first peer; 0 if not measured
+	 * yet.
+	 */
+	uint64_t pace_bytes_per_sec;
 	/* after this time a lower rate replaces the pace */
 	int64_t pace_until_ns;
-	/* the time at which the next probe is due */
+	/*
+	 * When the next probe is due: a chunk that goes to the second peer
+	 * first.
+	 */
 	int64_t probe_ns;
 	int64_t pause_ns; /* the present interval between probes */
 	/* the fewest chunks before the next probe */
@@ -50,7 +60,10 @@ struct cascade_peer {
 	uint64_t credit_count;
 };
 
-/* The sender's state of one hop. All positions are counts of bytes. */
+/*
+ * The sender's view of the transfer to the next node. sent, received, start and
+ * goal are running totals of bytes.
+ */
 struct cascade_hop {
 	uint64_t sent, received; /* the caller advances both */
 	uint64_t pace_bytes_per_sec;
@@ -67,8 +80,11 @@ struct cascade_hop {
 bool cascade_route_remove(struct cascade_route *route,
 			  const struct cascade_route *part);
 
-/* Returns true if an upload of `bytes` should use a cascade. direct_bytes is
- * the size of the other uploads that are being sent directly. */
+/*
+ * Returns true if an upload of `bytes` should be passed on from peer to peer,
+ * instead of being sent to each peer directly. direct_bytes is the size of the
+ * other uploads that are being sent directly.
+ */
 bool cascade_is_worthwhile(uint64_t bytes, uint64_t direct_bytes);
 
 /* Call this when a chunk of another uploader arrives while this node is
@@ -76,7 +92,10 @@ bool cascade_is_worthwhile(uint64_t bytes, uint64_t direct_bytes);
 void cascade_note_rival(struct cascade *cascade, uint64_t bytes,
 			int64_t now_ns);
 
-/* Sorts the peers of `self` along the ring. */
+/*
+ * Sorts the peers in `route` by node id, beginning after `self` and wrapping
+ * around.
+ */
 void cascade_sort(uint32_t self, struct cascade_route *route);
 
 /* Sorts two or more peers of `self` into the order for the next chunk. `leader`
@@ -84,8 +103,10 @@ void cascade_sort(uint32_t self, struct cascade_route *route);
 void cascade_order(struct cascade *cascade, uint32_t self, uint32_t leader,
 		   struct cascade_route *route, int64_t now_ns);
 
-/* Updates the pace: a first hop has carried `bytes` in the took_ns between the
- * start of a chunk and its arrival. */
+/*
+ * Updates the measured rate with one sample: `bytes` of a chunk took took_ns to
+ * reach the first peer of the route.
+ */
 void cascade_measure(struct cascade *cascade, uint64_t bytes, int64_t took_ns,
 		     int64_t now_ns);
 
@@ -95,8 +116,11 @@ uint64_t cascade_slice_bytes(const struct cascade *cascade);
 void cascade_set_aside(struct cascade_peer *peer, int64_t now_ns);
 /* Notes that a chunk has reached the peer through a cascade. */
 void cascade_credit(struct cascade_peer *peer);
-/* Returns true if several chunks have reached the peer through a cascade since
- * it was last set aside. */
+/*
+ * Returns true if several chunks have reached the peer through other peers
+ * since the last cascade_set_aside(), which takes a failing peer out of the
+ * route.
+ */
 bool cascade_is_proven(const struct cascade_peer *peer);
 bool cascade_is_aside(const struct cascade_peer *peer, int64_t now_ns);
 

@@ -1,4 +1,7 @@
-/* Looks each listed chunk up in all bad-chunk lists. */
+/*
+ * Counts the sound copies of chunks. Each node lists the chunks of which it has
+ * no sound copy, and each such chunk is looked up in all lists.
+ */
 #include "storaged/core/copies/copy_count.h"
 
 #include <string.h>
@@ -162,9 +165,11 @@ static uint32_t copies_elsewhere(const struct copy_count *copy_count,
 	return copies;
 }
 
-/* Returns true if the leaving node may help to repair the chunk. A damaged copy
- * counts too, because its sound blocks may be the last ones. The node cannot
- * help only if it answers and the chunk is lost all the same. */
+/*
+ * Returns true if the leaving node may help to repair the chunk. Even a damaged
+ * copy may help, because it may have the last sound blocks. Returns false only
+ * if the node answers, and a repair has failed in spite of that.
+ */
 static bool may_supply(const struct copy_count *copy_count, uint32_t leaving,
 		       uint64_t chunk)
 {
@@ -187,9 +192,11 @@ bool copy_count_is_last_copy(const struct copy_count *copy_count,
 	       copy_count->needs_nodes(copy_count->ctx, chunk);
 }
 
-/* Returns true if the leaving node is a keep-all node, and no other voter is
- * known to have all chunks. Such a node may leave only while the object store
- * is intact (N8). */
+/*
+ * Returns true if the leaving node keeps a copy of every chunk in the object
+ * store, and no other voter is known to do so. Such a node may leave only while
+ * the object store is intact (N8).
+ */
 static bool is_last_keeper(const struct copy_count *copy_count,
 			   uint32_t leaving)
 {
@@ -253,14 +260,19 @@ copy_count_judge_removal(const struct copy_count *copy_count, uint32_t leaving)
 	}
 	j.removal.needed_copies =
 		answers && !is_unlinked ? voter_count / 2 + 1 : 1;
-	/* An empty node without a link may always leave, because its removal
-	 * lowers no count of copies (E4d). */
+	/*
+	 * A node that has no data, and no link to the leader, may always leave.
+	 * Its removal lowers no count of copies (E4d).
+	 */
 	if (answers && is_unlinked && is_empty) {
 		j.removal.verdict = COPY_COUNT_MAY_LEAVE;
 		return j.removal;
 	}
-	/* There may be fewer data nodes than a majority. Removing a witness or
-	 * learner does not lower their number, so they are enough. */
+	/*
+	 * There may be fewer nodes with file data than a majority. Removing a
+	 * witness or learner does not lower their number, so a copy on each of
+	 * them is enough.
+	 */
 	if (!is_a_copy && data_count > 0 &&
 	    data_count < j.removal.needed_copies)
 		j.removal.needed_copies = data_count;
@@ -272,7 +284,10 @@ copy_count_judge_removal(const struct copy_count *copy_count, uint32_t leaving)
 		j.removal.complete_count >= j.removal.needed_copies &&
 		j.removal.short_count == 0;
 
-	/* A node that answers stays until all others have repaired from it. */
+	/*
+	 * Wait while other nodes still check or repair their copies. If the
+	 * leaving node answers, it must stay as a source for those repairs.
+	 */
 	if (others_work && (answers || !is_enough))
 		j.removal.verdict = COPY_COUNT_WAIT;
 	else

@@ -25,16 +25,21 @@ struct copy_count_list {
 struct copy_count_node {
 	uint32_t id;
 	bool is_voter;
-	/* A witness never counts as a copy, whatever it holds (N4). */
+	/*
+	 * A witness is a member that normally keeps no file data. It never
+	 * counts as a copy, even of chunks that it has (N4).
+	 */
 	bool is_witness;
 	bool keeps_all; /* it also keeps chunks that are in the object store */
 	bool answers;
 	bool is_unlinked; /* the leader has no link to it, so it cannot catch up
 			   */
-	bool is_empty;	  /* it has just reported no state and no chunk */
+	/* it has just reported that it has neither a state nor any chunk */
+	bool is_empty;
 	bool is_working;  /* it is still reading or repairing its chunks */
 	bool is_complete; /* it has a sound copy of each chunk not in `bad` */
-	bool is_behind;	  /* it does not know all chunks yet */
+	/* it lags behind the log, so it does not know all chunks yet */
+	bool is_behind;
 	/* Chunks that may still be on their way to the node. */
 	struct id_spans awaited;
 	struct copy_count_list bad;
@@ -60,8 +65,11 @@ uint32_t copy_count_full(const struct copy_count *copy_count);
 /* Returns false only if every data node confirms a copy of every chunk. */
 bool copy_count_has_doubts(const struct copy_count *copy_count);
 
-/* Returns true if the node is known to have a sound copy. A node that is
- * silent, behind or incomplete confirms no copy. */
+/*
+ * Returns true if the node is known to have a sound copy of the chunk. Returns
+ * false if the node does not answer, lags behind the log, or has an incomplete
+ * list of bad chunks.
+ */
 bool copy_count_confirms(const struct copy_count_node *node, uint64_t chunk);
 
 /* Returns the number of confirmed copies. A silent node does not prove a loss,
@@ -93,11 +101,17 @@ struct copy_count_removal {
 	 * as copies. */
 	uint32_t needed_copies;
 	uint32_t answer_count; /* other voting data nodes that answer */
-	/* Those of them that have a complete bad-chunk list. */
+	/*
+	 * How many of the nodes in answer_count know all of their bad chunks.
+	 */
 	uint32_t complete_count;
-	/* chunks with fewer than needed_copies on them */
+	/*
+	 * Number of chunks with fewer than needed_copies on the remaining
+	 * nodes.
+	 */
 	uint64_t short_count;
-	uint64_t last_count; /* chunks with no copy on them */
+	/* Number of chunks with no copy on the remaining nodes. */
+	uint64_t last_count;
 	/* The leaving node may have the last copy of data that should be in the
 	 * object store. */
 	bool needs_store;

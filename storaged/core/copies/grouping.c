@@ -1,5 +1,7 @@
-/* A group closes when it is full, when a program waits for it, or after a time
- * limit. */
+/*
+ * Groups writes so that they share one disk sync. A group is synced when it is
+ * full, when a program waits for one of its writes, or after a time limit.
+ */
 #include "storaged/core/copies/grouping.h"
 
 #include <stddef.h>
@@ -24,8 +26,11 @@ static bool is_ready(const struct grouped_write *writes,
 	return true;
 }
 
-/* Returns true for the last awaited write of its file. Closing the group before
- * that write would not end the program's wait. */
+/*
+ * Returns true if a program waits for this write, and for no later write to the
+ * same file. Syncing the group before this write would not end the program's
+ * wait.
+ */
 static bool ends_wait(const struct grouped_write *write)
 {
 	if (!write->is_awaited)

@@ -1,8 +1,11 @@
-/* Decides when the staged writes of a node are synced and committed.
+/*
+ * Decides when a node syncs and commits its "staged" writes: those whose data
+ * is on the disks of a majority, but not yet synced.
  *
- * A group costs each disk the same few syncs at any size. So writes wait until
- * their group is full, unless a program waits for them or the data
- * pauses. The writes of one file keep their order.
+ * Such writes are synced in groups, because a group of any size costs each disk
+ * the same few syncs. Writes wait until their group is full, unless a program
+ * waits for them or no more data arrives. The writes to one file keep their
+ * order.
  */
 #ifndef RAFTFS_STORAGED_CORE_COPIES_GROUPING_H
 #define RAFTFS_STORAGED_CORE_COPIES_GROUPING_H
@@ -12,15 +15,19 @@
 
 #include "common/units.h"
 
-/* A group closes when no write was staged for GROUPING_WAIT_NS, or when its
- * oldest write has waited for GROUPING_WAIT_MAX_NS. The second limit leaves
- * time for a commit within the 5 s of a mount with -o fast. */
+/*
+ * A group of writes is synced when no write has joined it for GROUPING_WAIT_NS,
+ * or when its oldest write has waited for GROUPING_WAIT_MAX_NS. A mount with -o
+ * fast expects a commit within 5 s, and the second limit leaves time for that.
+ */
 #define GROUPING_WAIT_NS     (500 * NS_PER_MS)
 #define GROUPING_WAIT_MAX_NS (4800 * NS_PER_MS)
 
 #define GROUPING_PIECES_MAX 64u
-/* This many of a client's writes in flight stay out of a full group. They keep
- * the links busy while the group commits. */
+/*
+ * A group counts as full while the client can still send this many more writes.
+ * Those writes keep the network busy while the group is synced and committed.
+ */
 #define GROUPING_AHEAD 8u
 
 struct grouped_write {
@@ -28,15 +35,21 @@ struct grouped_write {
 	const void *client;
 	uint64_t ino;
 	bool is_awaited;
-	int64_t staged_ns;    /* when a majority had staged it; 0 before that */
-	uint32_t piece_count; /* valid once the write is staged */
+	/*
+	 * When a majority had written the data, not yet synced; 0 before that.
+	 */
+	int64_t staged_ns;
+	/* number of the write's chunks; valid once staged_ns is set */
+	uint32_t piece_count;
 	uint32_t width; /* the most writes that its client keeps in flight */
 	bool is_chosen; /* set by grouping_choose() */
 };
 
-/* Chooses the next group from `writes`, a list in order of arrival, and sets
- * is_chosen in each write. Returns false if no group is due. The chosen writes
- * have at most GROUPING_PIECES_MAX pieces. */
+/*
+ * Chooses the writes to sync together next, and sets is_chosen in each write.
+ * `writes` is a list in order of arrival. Returns false if no sync is due. The
+ * chosen writes have at most GROUPING_PIECES_MAX chunks.
+ */
 bool grouping_choose(struct grouped_write *writes, int64_t now_ns);
 
 #endif

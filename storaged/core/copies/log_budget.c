@@ -1,5 +1,8 @@
-/* A token bucket. Its debt is measured as the time that the rate needs to pay
- * it off. */
+/*
+ * Limits the rate at which this node adds bytes to the log, with a token
+ * bucket. The "debt" is the bytes sent beyond that rate. It is measured as the
+ * time that the allowed rate needs to send them.
+ */
 #include "storaged/core/copies/log_budget.h"
 
 #include <sys/param.h>
@@ -13,9 +16,12 @@
 #define SCARCE_FOR_NS	     (3600 * NS_PER_SEC)
 #define SCARCE_BYTES_PER_SEC (8 * MIB)
 
-/* The limit for inline data when the debt reaches AMPLE_NS. It halves with each
- * further INLINE_STEP_NS of debt. At the lowest limit, a chunk costs the data
- * nodes about as much time as the inline data costs a slow link. */
+/*
+ * The most file data that a log entry may carry when the debt reaches AMPLE_NS;
+ * larger writes are stored as chunks. The limit halves with each further
+ * INLINE_STEP_NS of debt. At the lowest limit, storing a chunk takes about as
+ * long as sending its data over a slow link.
+ */
 #define INLINE_FIRST_BYTES (16 * KIB)
 #define INLINE_STEP_NS	   (100 * NS_PER_MS)
 #define INLINE_STEPS	   4
@@ -33,8 +39,10 @@ static int64_t debt_ns(const struct log_budget *budget)
 			 budget->bytes_per_sec);
 }
 
-/* Returns the cap on the debt. While writers are not slowed, the debt stays too
- * small to delay later commands. */
+/*
+ * Returns the cap on the debt (bytes sent beyond the allowed rate, as a time).
+ * Unless slows_writers is set, the cap is too low to delay any command.
+ */
 static int64_t debt_max_ns(const struct log_budget *budget)
 {
 	return BURST_NS + (budget->slows_writers ? LOG_BUDGET_DELAY_MAX_NS : 0);
@@ -49,7 +57,11 @@ void log_budget_update(struct log_budget *budget, uint64_t bytes_per_sec,
 	budget->debt_bytes -=
 		MIN(bytes_in(budget, passed_ns), budget->debt_bytes);
 	budget->paid_raw_ns = now_raw_ns;
-	/* A lower rate must not turn an accepted debt into a delay. */
+	/*
+	 * When the rate falls, the same bytes of debt would take longer to pay,
+	 * and delay commands. So the debt is cut to the time that it meant at
+	 * the old rate.
+	 */
 	const int64_t owed_ns = debt_ns(budget);
 	const bool falls = bytes_per_sec < budget->bytes_per_sec;
 

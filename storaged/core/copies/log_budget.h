@@ -1,10 +1,12 @@
-/* Keeps what this node puts into the log within the rate that a witness can
- * take (STORAGE.md N10). The leader computes that rate.
+/*
+ * Keeps this node from adding to the log faster than a witness can receive it
+ * (STORAGE.md N10). A witness is a member that gets the log, but normally no
+ * chunks. The leader computes the allowed rate.
  *
- * Each command adds to a debt, which the rate pays off. As the debt grows,
- * smaller and smaller writes are stored as chunks, which bypass the witness.
- * Commands wait only if the debt still grows. A light writer causes no debt,
- * and notices nothing.
+ * Each command adds its size to a debt, which shrinks at the allowed rate. As
+ * the debt grows, smaller and smaller writes are stored as chunks, which bypass
+ * the witness. Commands wait only if the debt still grows. A light writer
+ * causes no debt, and notices nothing.
  */
 #ifndef RAFTFS_STORAGED_CORE_COPIES_LOG_BUDGET_H
 #define RAFTFS_STORAGED_CORE_COPIES_LOG_BUDGET_H
@@ -35,14 +37,19 @@ void log_budget_update(struct log_budget *budget, uint64_t bytes_per_sec,
  * now. */
 uint64_t log_budget_inline_bytes(const struct log_budget *budget);
 
-/* Adds a command with data_bytes of data to the debt. Returns how long the
- * command should wait, in nanoseconds. */
+/*
+ * Charges a command with data_bytes of file data against the allowed rate.
+ * Returns how long the command should wait, in nanoseconds.
+ */
 int64_t log_budget_spend(struct log_budget *budget, uint64_t data_bytes);
 
-/* Returns true if the rate is low, and a recent debt lasted longer than the
- * leader needs to raise the rate for a fast witness. Clients that gather data
- * in batches should then store it as chunks, because they gather much data
- * before a delay can slow them down. */
+/*
+ * Returns true if the log's bandwidth is lastingly short. That means: the
+ * allowed rate is low, and this node recently exceeded it for so long that the
+ * leader would have raised it if possible. Clients that collect changes in
+ * batches should then send their data as chunks. A delay would slow them down
+ * only after they have collected much data.
+ */
 bool log_budget_is_scarce(const struct log_budget *budget);
 
 #endif

@@ -1,18 +1,29 @@
-/* The transfer time of a write is estimated as its duration minus that of one
- * commit. */
+/*
+ * Adapts the size up to which a write's data travels in the Raft log, from the
+ * measured durations of writes. The transfer time of a write is estimated as
+ * its duration minus that of a commit without data.
+ */
 #include "storaged/core/copies/log_limit.h"
 
 #include <sys/param.h>
 
 #include "common/units.h"
 
-/* The initial limit; the first batch of a delegation has the same size. */
+/*
+ * The size limit for data in the log before any write was measured. The first
+ * batch of changes under a directory delegation has the same size.
+ */
 #define FIRST_BYTES (256 * KIB)
-/* A transfer may always take this long. Chunks cost a file and two more
- * messages, however fast the disk syncs. */
+/*
+ * A transfer through the log may always take this long, however fast the disk
+ * syncs. The alternative, a chunk, costs a file and two more messages.
+ */
 #define TRANSFER_MIN_NS (2 * NS_PER_MS)
 #define TRANSFER_MAX_NS (100 * NS_PER_MS)
-/* A longer commit was probably an outage, and must not hide a thin link. */
+/*
+ * The cap on the measured time of a commit. A longer commit was probably an
+ * outage. Taken as normal, it would hide a slow link.
+ */
 #define COMMIT_MAX_NS (250 * NS_PER_MS)
 /* Data in the log crosses links three times: once to the leader, and twice out
  * of the leader. */
@@ -62,7 +73,10 @@ void log_limit_begin(struct log_limit *limit, uint64_t bytes)
 	limit->flying_bytes += bytes;
 }
 
-/* A single late entry proves little: a checkpoint may have delayed it. */
+/*
+ * Returns true if several recent entries took too long for their size. A single
+ * late entry proves little, because a checkpoint may have delayed it.
+ */
 static bool is_often_late(const struct log_limit *limit)
 {
 	return limit->lateness > LATE_WEIGHT;
@@ -89,8 +103,11 @@ void log_limit_note_commit(struct log_limit *limit, int64_t took_ns)
 	limit->commit_ns = MIN(took_ns, COMMIT_MAX_NS);
 }
 
-/* A slow upload may be due to the disk and not to the link. So the limit also
- * rises in small steps, unless the time suggests a slow link. */
+/*
+ * A write that was stored as chunks may be slow because of the disk, not the
+ * link. So the size limit for the log also rises in small steps, unless the
+ * duration suggests a slow link.
+ */
 void log_limit_note_upload(struct log_limit *limit, uint64_t bytes,
 			   int64_t took_ns)
 {

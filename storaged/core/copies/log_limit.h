@@ -1,8 +1,11 @@
-/* Decides up to which size the data of a synced write travels in the log.
+/*
+ * Decides up to which size the data of a synced write travels inside the Raft
+ * log, instead of being stored as chunks first.
  *
- * The log saves one sync. But the leader sends the data to each follower, and
- * its heartbeats wait behind the entry. So the limit is the size whose transfer
- * costs about as much as it saves. Each synced write is a measurement.
+ * Using the log saves one disk sync. But the leader must send the data to each
+ * follower, and its heartbeats wait behind the entry. So the limit is the size
+ * whose transfer takes about as long as the saved sync. The duration of each
+ * synced write adjusts the limit.
  */
 #ifndef RAFTFS_STORAGED_CORE_COPIES_LOG_LIMIT_H
 #define RAFTFS_STORAGED_CORE_COPIES_LOG_LIMIT_H
@@ -14,7 +17,10 @@ struct log_limit {
 	uint64_t bytes;	       /* the limit for the data of one write */
 	uint64_t flying_bytes; /* data of the writes that have not ended */
 	int64_t commit_ns; /* duration of the latest commit of a short entry */
-	/* Rises with each late entry, and falls with each entry in time. */
+	/*
+	 * A score that rises with each entry that took too long for its size,
+	 * and falls with each other entry.
+	 */
 	uint32_t lateness;
 };
 

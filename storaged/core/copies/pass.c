@@ -1,4 +1,7 @@
-/* The dates and the pace of a scrub's passes. */
+/*
+ * Decides when a scrub begins its next pass over all data, and how fast it
+ * reads.
+ */
 #include "storaged/core/copies/pass.h"
 
 #include "common/check.h"
@@ -20,7 +23,10 @@ static void begin(struct pass *pass, enum pass_state state, int64_t wall_ns)
 bool pass_tick(struct pass *pass, const struct pass_limits *limits,
 	       int64_t wall_ns)
 {
-	/* A date in the future would postpone every pass until then. */
+	/*
+	 * Reset an end date that is unset or in the future, as after a step of
+	 * the clock. A future date would postpone every pass until then.
+	 */
 	if (pass->ended_wall_ns == 0 || pass->ended_wall_ns > wall_ns)
 		pass->ended_wall_ns = wall_ns;
 	if (pass->state != PASS_IDLE || limits->interval_ns == 0 ||
@@ -51,7 +57,10 @@ int64_t pass_wait_ns(const struct pass *pass, int64_t raw_ns)
 	return pass->next_raw_ns > raw_ns ? pass->next_raw_ns - raw_ns : 0;
 }
 
-/* The rate that ends the pass a tenth of an interval before it is overdue. */
+/*
+ * Returns the bytes per second that the pass must read to end a tenth of an
+ * interval before it is overdue.
+ */
 static double needed_per_sec(const struct pass *pass,
 			     const struct pass_limits *limits, int64_t wall_ns)
 {

@@ -53,12 +53,16 @@ struct pass {
 bool pass_tick(struct pass *pass, const struct pass_limits *limits,
 	       int64_t wall_ns);
 
-/* Begins a hurried pass from the start, unless a hurried pass is running.
- * Returns true if it began one. */
+/*
+ * Begins a pass without a rate limit ("hurried") from the start of the data,
+ * unless such a pass is running. Returns true if it began one.
+ */
 bool pass_hurry(struct pass *pass, int64_t wall_ns);
 
-/* Begin from the start, because earlier findings no longer count. A hurried
- * pass stays hurried. */
+/*
+ * Restarts the pass at the start of the data, because its findings so far are
+ * invalid. A pass without a rate limit (PASS_HURRIED) stays in that state.
+ */
 void pass_begin_again(struct pass *pass, int64_t wall_ns);
 
 /* Returns how long the next read must wait, or 0 if it may begin now. */

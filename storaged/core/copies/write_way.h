@@ -17,8 +17,11 @@ enum write_way {
 	WRITE_WAY_CHUNK,
 	/* Like CHUNK, but a group of writes shares one sync. */
 	WRITE_WAY_STAGED,
-	/* Like STAGED, for small data that would go inline if a witness could
-	 * receive the log fast enough. */
+	/*
+	 * Stored like STAGED, although the data is small enough for a log
+	 * entry. A witness (a member that keeps only the log) could not receive
+	 * it fast enough.
+	 */
 	WRITE_WAY_DIVERTED,
 	/* A majority stores the data, and the client gets a receipt. A later
 	 * request of the client makes the entry that names the data. */
@@ -43,7 +46,10 @@ struct write_facts {
 	/* The disks of a majority have room for data that comes by the log. */
 	bool has_room;
 	bool has_witness; /* a member of the cluster is a witness */
-	/* The cluster's version has a form of this command with slices. */
+	/*
+	 * The cluster's format version allows this command to carry its data
+	 * with a hash for each 64 KiB (WRITE_WAY_SLICES).
+	 */
 	bool knows_slices;
 };
 

@@ -13,7 +13,8 @@ struct journal {
 	size_t ring_bytes;
 	uint64_t *offsets; /* each record's offset, by its number */
 	size_t offset_count;
-	uint64_t first; /* The records have the numbers in [first, end). */
+	/* The journal holds the records with the numbers in [first, end). */
+	uint64_t first;
 	uint64_t end;
 	uint64_t end_offset;
 	uint64_t floor;

@@ -1,5 +1,8 @@
-/* Filters the journal for one watcher, by climbing from each changed name to
- * the watched directory. */
+/*
+ * Selects the records of the change journal that one watching client may see.
+ * It finds each change's path by climbing from the changed name to the watched
+ * directory.
+ */
 #include "storaged/core/journal/journal_filter.h"
 
 #include "storaged/core/auth/acl.h"
@@ -7,7 +10,11 @@
 #include "storaged/core/tree/namespace.h"
 #include "storaged/core/auth/permissions.h"
 
-/* Bounds the search for a file with thousands of names deep in the tree. */
+/*
+ * The most index steps in the search for a changed file's path. Without a
+ * limit, a file with thousands of hard links deep in the tree would take too
+ * long.
+ */
 #define STEPS_MAX (4u * 1024 * 1024)
 
 static int compare_names(struct bytes a, struct bytes b)
@@ -61,9 +68,12 @@ static bool was_allowed(const struct journal_filter *sight, uint64_t dir,
 	       allows(sight, &acl, &inode, wanted);
 }
 
-/* Returns the parent that `dir` had at the position, or 0. The index has every
- * directory that was moved or removed since then; for all others, the present
- * state is right. */
+/*
+ * Returns the parent that `dir` had just before the change at this journal
+ * position, or 0 if it is unknown. sight->index knows every directory that was
+ * moved or removed since then. For any other directory, the present parent is
+ * right.
+ */
 static uint64_t parent_at(const struct journal_filter *sight, uint64_t dir,
 			  uint64_t position)
 {
@@ -118,8 +128,11 @@ static bool was_named(const struct journal_filter *sight, uint64_t dir,
 	       now.ino == dir;
 }
 
-/* Returns true if the export's root directory had the export's path at the
- * position. Compares name by name, from the end. */
+/*
+ * A remote client may see only its export, a directory that is given by a path.
+ * Returns true if sight->root had that path just before the change at this
+ * journal position. Compares name by name, from the end of the path.
+ */
 static bool was_exported(const struct journal_filter *sight, uint64_t position)
 {
 	const uint8_t *path = (const uint8_t *)sight->root_path;
@@ -152,9 +165,11 @@ void journal_filter_confine(const struct journal_filter *sight,
 	    (was_inside(sight, change->dir, change->position) &&
 	     was_inside(sight, change->to_dir, change->position)))
 		return;
-	/* The watcher sees only one end of the rename. The name at that end
-	 * gets an inode or loses one. The watched directory itself can only
-	 * disappear. */
+	/*
+	 * The client sees only the source or only the destination of the
+	 * rename. Report a creation if that name gets an inode, and otherwise a
+	 * removal. The watched directory itself can only be removed.
+	 */
 	const bool arrives =
 		to->seen ? to->count > 0 : exchanges && path->count > 0;
 

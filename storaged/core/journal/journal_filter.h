@@ -22,7 +22,10 @@
 
 struct journal_filter {
 	struct kv *kv;
-	/* It must cover `dir` and `name`: see nameindex_cover(). */
+	/*
+	 * The index of past names. nameindex_cover() must have completed for
+	 * `dir` and `name`.
+	 */
 	struct nameindex *index;
 	const struct command_user *user;
 	uint64_t dir;
@@ -30,12 +33,16 @@ struct journal_filter {
 	 * tree. */
 	struct bytes name;
 
-	/* The root inode and the path of a remote client's export; zero for
-	 * other clients. */
+	/*
+	 * The root inode and the path of the directory that a remote client may
+	 * use (its export); 0 and NULL for other clients.
+	 */
 	uint64_t root;
 	const char *root_path;
-	/* If not NULL, access is allowed if any of these users has it. The
-	 * client may act as each of them. */
+	/*
+	 * The users as which a remote client may act, or NULL. If it is set,
+	 * access is allowed if any of these users has it.
+	 */
 	const struct export_users *users;
 };
 
@@ -57,8 +64,11 @@ bool journal_filter_see(const struct journal_filter *sight,
 			struct journal_filter_path *path,
 			struct journal_filter_path *to);
 
-/* Turn a rename across the border of the export into a creation or a removal.
- * change is a copy, without the names, of a record that was seen. */
+/*
+ * Turns a rename into or out of a remote client's export (the directory that it
+ * may use) into a creation or a removal. `change` is a copy, without the names,
+ * of a record that journal_filter_see() has accepted.
+ */
 void journal_filter_confine(const struct journal_filter *sight,
 			    struct journal_record *change,
 			    struct journal_filter_path *path,

@@ -5,11 +5,16 @@
 
 #include "storaged/core/apply.h"
 
-/* Call this after each command that succeeded. */
+/*
+ * Adds the journal record of a->command, if that command needs one. Call it
+ * after each command that succeeded.
+ */
 void journal_write_command(struct apply *a);
 
-/* Call this after a RENAME. `other` is the inode that had the new name, or
- * NULL. */
+/*
+ * Adds the journal record of a RENAME that has succeeded. `other` is the inode
+ * that had the new name, or NULL.
+ */
 void journal_write_rename(struct apply *a, const struct inode *moved,
 			  const struct inode *other);
 

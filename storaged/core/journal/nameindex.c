@@ -1,4 +1,7 @@
-/* The name index: facts by inode, and a stack of directories to list.
+/*
+ * An index from inodes to their past and present names, for clients that watch
+ * for changes. It is a hash table of facts about inodes, and a stack of
+ * directories that must still be listed.
  *
  * This file has its own hash table instead of common/table.h, for three
  * reasons. An inode has many facts. That table's links would halve the names
@@ -16,7 +19,11 @@
 
 #define BYTES_PER_BUCKET 512u
 #define MALLOC_BYTES	 16u /* overhead of an allocation */
-#define SWEPT_PER_RECORD 4u  /* buckets swept per journal record */
+/*
+ * For each journal record that is read, this many hash buckets are cleared of
+ * outdated facts.
+ */
+#define SWEPT_PER_RECORD 4u
 #define STEPS_PER_CALL	 4096u
 #define FOR_EVER	 UINT64_MAX
 
@@ -29,7 +36,11 @@ struct fact {
 	uint64_t ino;
 	uint64_t from;
 	uint64_t until;
-	uint64_t value; /* NAME: the directory; RIGHTS: a record number */
+	/*
+	 * FACT_NAME: the directory that has the name. FACT_RIGHTS: the number
+	 * of the journal record with the old permissions.
+	 */
+	uint64_t value;
 	uint8_t kind;
 	uint8_t name_bytes;
 	uint8_t name[];
@@ -49,8 +60,11 @@ struct nameindex {
 	size_t bucket_count;
 	size_t next_swept;
 	struct listing *listings;
-	/* The watched directory whose tree is being listed; 0 while the
-	 * listings serve directories that the journal has moved. */
+	/*
+	 * The watched directory whose tree is being listed. It is 0 while
+	 * `listings` has only directories that were renamed, according to the
+	 * journal.
+	 */
 	uint64_t listed_for;
 	size_t bytes;
 	size_t bytes_max;
@@ -58,8 +72,10 @@ struct nameindex {
 	bool overflowed;
 	/* The value of `bytes` when nameindex_cover() last completed. */
 	size_t complete_bytes;
-	/* The root of a tree that did not fit, or 0. Its watcher gets LIMIT at
-	 * its next call. */
+	/*
+	 * The root directory of a watched tree that did not fit into bytes_max,
+	 * or 0. The next nameindex_cover() for that directory returns LIMIT.
+	 */
 	uint64_t refused;
 	uint64_t steps;
 	/* The value of `steps` at which the present nameindex_cover() stops. */
@@ -76,7 +92,10 @@ static struct fact **bucket_of(struct nameindex *index, uint64_t ino)
 	return &index->buckets[treehash_inode(ino) % index->bucket_count];
 }
 
-/* The first fact of that kind about ino, from `fact` on. */
+/*
+ * Returns the first fact of this kind about `ino` in the hash chain that begins
+ * at `fact`, or NULL.
+ */
 static struct fact *search(struct nameindex *index, struct fact *fact,
 			   enum fact_kind kind, uint64_t ino)
 {
@@ -143,8 +162,10 @@ static void sweep(struct nameindex *index, size_t buckets, uint64_t position)
 	}
 }
 
-/* Find or add the fact for a name that the inode has now. A name that the index
- * does not know yet is older than the journal. */
+/*
+ * Finds or adds the fact that the inode has this name now. An unknown name must
+ * be older than the journal, so its fact is valid from the journal's start.
+ */
 static struct fact *learn_name(struct nameindex *index, uint64_t ino,
 			       uint64_t dir, struct bytes name)
 {
@@ -321,7 +342,11 @@ static void start_over(struct nameindex *index)
 	index->overflowed = false;
 }
 
-/* One watched tree is listed at a time, so that an overflow has one cause. */
+/*
+ * Does a limited amount of the work to index the names below `dir`. Returns
+ * true when the index is complete. Only one watched tree is listed at a time,
+ * so that a lack of memory can be blamed on that tree.
+ */
 static bool cover_some(struct nameindex *index, struct kv *kv, uint64_t dir,
 		       struct bytes name)
 {
@@ -356,9 +381,11 @@ enum rfs_err nameindex_cover(struct nameindex *index, struct kv *kv,
 
 	if (covered)
 		index->complete_bytes = index->bytes;
-	/* Refuse a tree only if it had at least half of the memory for itself.
-	 * Otherwise trees that nobody watches any more may have filled the
-	 * index. */
+	/*
+	 * The index is out of memory. Refuse the tree that was being listed
+	 * only if it had at least half of the memory for itself. Otherwise
+	 * trees that nobody watches any more may have filled the index.
+	 */
 	if (index->overflowed && index->complete_bytes < index->bytes_max / 2)
 		index->refused = index->listed_for ? index->listed_for : dir;
 	if (index->overflowed || kv->failed)

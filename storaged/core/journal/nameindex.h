@@ -1,11 +1,12 @@
-/* The names that an inode had at a position of the journal, and the permissions
- * that a directory had.
+/*
+ * An in-memory index of the names that an inode had at a position of the change
+ * journal, and of the permissions that a directory had there.
  *
- * The state leads from names to inodes only. This index leads back. It exists
- * in memory while clients watch, and has two sources: the journal, for all that
- * changed since its floor, and listings of the watched trees, for the rest.
- * Every directory that the journal moves is listed too, because it may have
- * entered or left a watched tree.
+ * The replicated state leads only from names to inodes. This index leads back,
+ * and exists while clients watch for changes. The journal supplies all names
+ * that it has seen change. Listings of the watched trees supply the rest. Every
+ * renamed directory is listed too, because it may have entered or left a
+ * watched tree.
  *
  * "At a position" means just before the change with that position. kv is always
  * the state at journal_index().
@@ -37,7 +38,11 @@ RFS_MUST_USE enum rfs_err nameindex_cover(struct nameindex *index,
 struct nameindex_name {
 	uint64_t dir;
 	struct bytes name;
-	const void *cursor; /* NULL before the first call */
+	/*
+	 * Where nameindex_next() continues; set it to NULL before the first
+	 * call.
+	 */
+	const void *cursor;
 };
 
 /* Get the next name that the inode had at the position, in no order. Returns

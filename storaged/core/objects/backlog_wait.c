@@ -1,8 +1,14 @@
-/* Counts the bytes of a round, and weighs failures against successes. */
+/*
+ * Decides whether a checkpoint waits for the pending uploads to the object
+ * store. It counts the uploaded bytes, and weighs failed uploads against
+ * successful ones.
+ */
 #include "storaged/core/objects/backlog_wait.h"
 
-/* More than 3, because a single broken link fails all three uploads that are
- * under way. */
+/*
+ * Uploads count as failing at this value of failure_score. It is more than 3,
+ * because a single broken link fails all three uploads that are under way.
+ */
 #define SCORE_FAILING 4u
 #define SCORE_MAX     7u
 
@@ -23,7 +29,10 @@ bool backlog_wait_holds(struct backlog_wait *wait, uint64_t backlog_bytes)
 {
 	const bool is_large = backlog_bytes > BACKLOG_WAIT_CARRIED_BYTES;
 	const bool is_failing = wait->failure_score >= SCORE_FAILING;
-	/* Removed files leave the backlog without an upload. */
+	/*
+	 * Deleted files shrink the backlog without an upload. So lower the
+	 * round's goal to what can still be uploaded.
+	 */
 	const uint64_t possible_bytes = wait->uploaded_bytes + backlog_bytes;
 
 	if (wait->round_bytes > possible_bytes)

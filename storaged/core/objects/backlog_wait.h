@@ -1,10 +1,13 @@
-/* Decides how long a checkpoint that is due waits for the uploads.
+/*
+ * Decides how long the upload of a checkpoint waits for the "backlog": the
+ * chunks that are not yet in the object store.
  *
- * A checkpoint carries all chunks that are not uploaded yet, so they cross the
- * link twice. It therefore waits in rounds. A round ends when the bytes that
- * waited at its start have been uploaded. A round fails if the backlog has not
- * shrunk by a quarter. One failed round may be a burst of writes; the second
- * ends the wait. The rule needs no clock, and holds at any rate.
+ * A checkpoint includes all chunks of the backlog, so those chunks cross the
+ * link twice. The checkpoint therefore waits, in rounds. A round ends when as
+ * many bytes were uploaded as the backlog had at its start. A round fails if
+ * the backlog has not shrunk by a quarter. One failed round may be a burst of
+ * writes; the second ends the wait. The rule needs no clock, and works at any
+ * rate.
  *
  * A checkpoint does not wait for uploads that keep failing.
  */
@@ -19,12 +22,17 @@
 /* A checkpoint does not wait for a backlog of up to this size. */
 #define BACKLOG_WAIT_CARRIED_BYTES (4 * MIB)
 
-/* All zero initially, after an outage, and on a follower. */
+/*
+ * The state of the wait. It is all zero initially, after an outage, and on a
+ * follower.
+ */
 struct backlog_wait {
-	/* The backlog when the present round began; 0 if no round is
-	 * running. */
+	/*
+	 * Bytes that waited for upload when the present round of waiting began;
+	 * 0 if no round is running.
+	 */
 	uint64_t round_bytes;
-	uint64_t uploaded_bytes; /* in this round */
+	uint64_t uploaded_bytes; /* bytes uploaded in this round */
 	uint32_t failed_rounds;
 	uint32_t failure_score;
 	bool was_cut_short; /* failing uploads have ended the wait */

@@ -1,4 +1,8 @@
-/* Encodes the records of the catalog, and keeps its sets and counts. */
+/*
+ * Reads and writes the catalog: the records of which chunks are in which
+ * objects of the object store. Also keeps the catalog's indexes and totals up
+ * to date.
+ */
 #include "storaged/core/objects/catalog.h"
 
 #include <string.h>

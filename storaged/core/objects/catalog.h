@@ -7,9 +7,9 @@
  *	BEGIN -> open --STORE--> stored --no chunk left--> dead --FORGET--> gone
  *		   '------------ABANDON----------------------^
  *
- * Only a dead object is deleted, and only once the horizon has passed the entry
- * that made it dead. Nothing is ever deleted merely because a listing of the
- * bucket shows it. STORAGE.md has the reasons.
+ * Only a dead object is deleted, and only once no checkpoint or backup needs a
+ * state from before its death (catalog.horizon). Nothing is ever deleted merely
+ * because a listing of the bucket shows it. STORAGE.md has the reasons.
  */
 #ifndef RAFTFS_STORAGED_CORE_OBJECTS_CATALOG_H
 #define RAFTFS_STORAGED_CORE_OBJECTS_CATALOG_H
@@ -17,7 +17,7 @@
 #include "storaged/core/apply.h"
 #include "storaged/core/copies/pass.h"
 
-#define CATALOG_CHUNKS_MAX  1024u /* in one object */
+#define CATALOG_CHUNKS_MAX  1024u /* the most chunks in one object */
 #define CATALOG_PASS_BYTES  (2u + 10u * 8u)
 #define CATALOG_NODES_MAX   16u
 #define CATALOG_CHECKPOINTS 3u /* number of checkpoints that are kept */
@@ -26,8 +26,12 @@
 enum catalog_mode {
 	CATALOG_OFF = 0,
 	CATALOG_ON = 1,
-	CATALOG_RETURNING = 2, /* all nodes fetch all chunks */
-	CATALOG_EMPTYING = 3,  /* all nodes have them; objects are deleted */
+	/*
+	 * The object store is being turned off: all nodes download all chunks.
+	 */
+	CATALOG_RETURNING = 2,
+	/* The last step of turning it off: the objects are deleted. */
+	CATALOG_EMPTYING = 3,
 };
 
 struct catalog_node {
@@ -35,15 +39,21 @@ struct catalog_node {
 	/* A hash that identifies the node's disk and host; 0 until the node
 	 * reports it. */
 	uint64_t home;
-	/* The log index of the state that a backup on this node reads; 0 if
-	 * there is no backup. The pin lasts until the stamp pin_until_ns. */
+	/*
+	 * The log index of the state that a backup on this node reads; 0 if
+	 * there is no backup. The objects of that state are kept until the
+	 * log's timestamps reach pin_until_ns.
+	 */
 	uint64_t pin_index;
 	int64_t pin_until_ns;
 	/* In CATALOG_RETURNING: the node has every chunk on its disk. */
 	bool has_returned;
 };
 
-/* All zero while the object store is off, except for mode_index. */
+/*
+ * The main record of the catalog: the mode, owner and totals of the object
+ * store. All zero while the object store is off, except for mode_index.
+ */
 struct catalog {
 	enum catalog_mode mode;
 	uint64_t mode_index; /* log index of the entry that set the mode */
@@ -51,21 +61,31 @@ struct catalog {
 	 * names the cluster that may delete objects there. */
 	uint64_t generation;
 	uint64_t lineage;
-	/* Objects with lower ids belong to this cluster too, whatever their
-	 * generation. */
+	/*
+	 * This cluster has taken over the objects with ids below this one. It
+	 * may delete them even if they are in another folder (generation) of
+	 * the bucket.
+	 */
 	uint64_t adopted_below;
-	/* Log index of the last fork; 0 if no objects belong to another
-	 * cluster. */
+	/*
+	 * Log index at which this cluster last moved to a new folder of the
+	 * bucket, and left the older objects to another cluster. 0 if no
+	 * objects belong to another cluster.
+	 */
 	uint64_t forked_index;
 	/* Progress of CATALOG_OP_SCAN: chunks with lower ids were queued for
 	 * upload, and UINT64_MAX means all chunks. In CATALOG_EMPTYING it is an
 	 * object id. */
 	uint64_t scanned_below;
-	/* No checkpoint or backup needs a state before this log index. */
+	/*
+	 * No checkpoint or backup needs a state before this log index. So
+	 * objects that became unused up to this index may be deleted.
+	 */
 	uint64_t horizon;
-	/* size of the chunks in use that are in objects */
+	/* Total size of the chunks that are in use and in the object store. */
 	uint64_t stored_bytes;
-	uint64_t object_bytes; /* size of all objects that are not forgotten */
+	/* Total size of all objects that the catalog records. */
+	uint64_t object_bytes;
 	uint64_t object_count;
 	uint64_t damaged_count;
 	struct catalog_node nodes[CATALOG_NODES_MAX];
@@ -75,7 +95,8 @@ enum catalog_kind { CATALOG_DATA = 0, CATALOG_CHECKPOINT = 1 };
 enum catalog_life { CATALOG_OPEN = 0, CATALOG_STORED = 1, CATALOG_DEAD = 2 };
 
 struct catalog_object {
-	uint64_t id; /* the log index of its BEGIN */
+	/* the log index of the OBJECT_OP_BEGIN that announced it */
+	uint64_t id;
 	uint64_t generation;
 	/* Part of the object's name, so that a copy of the cluster uses other
 	 * names. */
@@ -86,8 +107,9 @@ struct catalog_object {
 	uint64_t bytes;
 	uint64_t live_bytes;
 	uint64_t covers;     /* for a checkpoint: the log index of its state */
-	uint64_t dead_index; /* log index of the entry that made it dead */
-	int64_t ts_ns;	     /* stamp of its BEGIN */
+	/* log index of the entry after which the object was no longer in use */
+	uint64_t dead_index;
+	int64_t ts_ns;	     /* timestamp of its OBJECT_OP_BEGIN */
 };
 
 struct catalog_place {
@@ -98,9 +120,11 @@ struct catalog_place {
 /* Objects that need attention, each set in the order of ids. */
 enum catalog_set {
 	CATALOG_SET_OPEN = 1,
-	CATALOG_SET_SPARSE = 2, /* more than half of the bytes are dead */
+	/* more than half of the object's bytes are unused */
+	CATALOG_SET_SPARSE = 2,
 	CATALOG_SET_DAMAGED = 3,
-	CATALOG_SET_CHECKPOINTS = 4, /* open or stored */
+	/* checkpoints that are being uploaded or are stored */
+	CATALOG_SET_CHECKPOINTS = 4,
 };
 
 /* --- reading; all may move the cursor --- */
@@ -109,8 +133,10 @@ RFS_MUST_USE enum rfs_err catalog_load(struct kv *kv, struct catalog *catalog);
 /* Returns NOENT if no object has this id. */
 RFS_MUST_USE enum rfs_err catalog_object(struct kv *kv, uint64_t id,
 					 struct catalog_object *object);
-/* Finds the place of a chunk, and its object. Returns NOENT if the chunk is in
- * no object. */
+/*
+ * Finds the object that holds a chunk, and the chunk's offset in it. Returns
+ * NOENT if the chunk is in no object.
+ */
 RFS_MUST_USE enum rfs_err catalog_find(struct kv *kv, uint64_t chunk,
 				       struct catalog_place *place,
 				       struct catalog_object *object);
@@ -149,21 +175,30 @@ struct catalog_checkpoints {
 struct catalog_checkpoints catalog_checkpoints(struct kv *kv,
 					       const struct catalog *catalog);
 
-/* True if a checkpoint finds a chunk in this dead object that is still in use.
- * Such an object stays, even if a full bucket has moved the horizon past it. */
+/*
+ * `dead` is an object that the present state no longer uses. Returns true if an
+ * uploaded checkpoint would look in it for a chunk that is still in use. Such
+ * an object must not be deleted, even when a full bucket makes the cluster
+ * delete objects early.
+ */
 bool catalog_is_needed(struct kv *kv, const struct catalog_object *dead);
 
-/* The state of a search for a damaged object that became dead after the newest
- * checkpoint, so that the checkpoint may still name it. The horizon keeps the
- * record of such an object until a later checkpoint is stored. Initially all
- * zero. The struct only avoids reading the same records again. */
+/*
+ * The state of a search for a damaged object that the newest checkpoint may
+ * still need. Such an object went out of use only after that checkpoint, and
+ * its record stays until a later checkpoint is stored. The struct only avoids
+ * reading the same records again. Initially all zero.
+ */
 struct catalog_loss_search {
 	uint64_t checkpoint_id;
-	struct catalog_object last; /* the dead object that was read last */
+	/* the unused object whose record was read last */
+	struct catalog_object last;
 };
 
-/* Returns true once the search has found such an object. One call reads at most
- * `count` records. */
+/*
+ * Returns true once the search has found a damaged object that the newest
+ * checkpoint may still need. One call reads at most `count` records.
+ */
 bool catalog_names_lost_object(struct kv *kv, const struct catalog *catalog,
 			       struct catalog_loss_search *search,
 			       uint32_t count);
@@ -176,7 +211,7 @@ bool catalog_owns(const struct catalog *catalog,
 bool catalog_may_delete(const struct catalog *catalog,
 			const struct catalog_object *object);
 
-/* --- writing, for this folder --- */
+/* --- writing; only for the files of storaged/core/objects --- */
 
 void catalog_save(struct kv *kv, const struct catalog *catalog);
 /* Saves an object's record, and updates the sets and the counts in *catalog.
@@ -187,16 +222,24 @@ void catalog_change(struct kv *kv, struct catalog *catalog,
 		    const struct catalog_object *object);
 void catalog_set_place(struct kv *kv, uint64_t chunk,
 		       const struct catalog_place *place);
-/* Erase the list of contents, and the places that point into the object. */
+/*
+ * Erases an object's list of chunks, and the records that locate chunks in that
+ * object.
+ */
 void catalog_erase_contents(struct kv *kv, uint64_t id);
 void catalog_save_contents(struct kv *kv, uint64_t id, struct bytes contents);
-/* Returns INVALID if the image is malformed, and STALE if the state already
- * records later progress. */
+/*
+ * Saves the progress of the scrub of objects, as catalog_encode_pass() encoded
+ * it. Returns INVALID if the image is malformed, and STALE if the state already
+ * records later progress.
+ */
 RFS_MUST_USE enum rfs_err catalog_save_pass(struct kv *kv, struct bytes image);
 void catalog_erase_pass(struct kv *kv);
 void catalog_set_waiting(struct kv *kv, uint64_t chunk, bool waits);
-/* Subtracts `bytes` from the object's live bytes. The object becomes dead when
- * none are left. */
+/*
+ * Subtracts `bytes` from the object's bytes in use. When none are left, the
+ * object becomes CATALOG_DEAD, and can later be deleted.
+ */
 void catalog_shrink(struct apply *a, struct catalog *catalog,
 		    const struct catalog_object *object, uint64_t bytes);
 

@@ -1,6 +1,9 @@
-/* The two commands that change the catalog. command.flags selects the
- * operation. The commands have no session, so each operation must be harmless
- * if a duplicate is applied late. */
+/*
+ * COMMAND_CATALOG and COMMAND_OBJECT, which change the records of what is in
+ * the object store (the catalog). command.flags selects the operation. The
+ * commands have no session that would detect a repetition. So each operation
+ * must be harmless if a duplicate is applied late.
+ */
 #ifndef RAFTFS_STORAGED_CORE_OBJECTS_COMMANDS_H
 #define RAFTFS_STORAGED_CORE_OBJECTS_COMMANDS_H
 
@@ -12,51 +15,81 @@
 /* One entry of OBJECT_OP_STORE: a chunk id (u64) and its offset (u32). */
 #define CATALOG_ENTRY_BYTES 12u
 
-/* The operations of COMMAND_CATALOG. command.target is the generation that the
- * sender has seen; if the catalog has another generation, the result is STALE.
- * These numbers are stored, so they must not change. */
+/*
+ * The operations of COMMAND_CATALOG. command.target is the generation (the
+ * cluster's folder in the bucket) that the sender has seen. If the catalog has
+ * another generation, the result is STALE. These numbers are stored, so they
+ * must not change.
+ */
 enum catalog_op {
 	/* Turns the object store on; takes a struct catalog_on. It also works
 	 * in CATALOG_RETURNING, with the present generation. */
 	CATALOG_OP_ON = 1,
-	/* The next three operations turn the object store off in steps. Each
-	 * takes a struct catalog_step. */
+	/*
+	 * RETURN, RETURNED and EMPTY turn the object store off in steps. Each
+	 * takes a struct catalog_step. RETURN makes all nodes download all
+	 * chunks.
+	 */
 	CATALOG_OP_RETURN = 2,
 	/* The node reports that it has all chunks on its disk. */
 	CATALOG_OP_RETURNED = 3,
-	/* Gives BUSY until all members have sent RETURNED. */
+	/*
+	 * Begins to delete the objects. Gives BUSY until all members have sent
+	 * RETURNED.
+	 */
 	CATALOG_OP_EMPTY = 4,
-	/* Takes no arguments. In CATALOG_ON, queues some chunks that are older
-	 * than the catalog for upload. In CATALOG_EMPTYING, makes some objects
-	 * dead, and finally resets the catalog. The result's value is 1 if work
-	 * is left. */
+	/*
+	 * Does one step of a long scan; takes no arguments. In CATALOG_ON, it
+	 * queues chunks for upload that were written before the object store
+	 * was turned on. In CATALOG_EMPTYING, it marks objects for deletion,
+	 * and finally resets the catalog. The result's value is 1 if work is
+	 * left.
+	 */
 	CATALOG_OP_SCAN = 5,
-	CATALOG_OP_FORK = 6, /* struct catalog_fork */
-	/* Makes all objects this cluster's own again; takes no arguments. */
+	/* moves to a new folder of the bucket; takes a struct catalog_fork */
+	CATALOG_OP_FORK = 6,
+	/*
+	 * Makes the objects that a FORK left to another cluster this cluster's
+	 * own again; takes no arguments.
+	 */
 	CATALOG_OP_ADOPT = 7,
-	CATALOG_OP_HOME = 8, /* struct catalog_home */
-	CATALOG_OP_PIN = 9,  /* struct catalog_pin */
-	/* The remaining operations take a struct catalog_horizon. HORIZON drops
-	 * old checkpoints, and moves the horizon up to the oldest checkpoint
-	 * that is kept. */
+	/* records where a node keeps its data; takes a struct catalog_home */
+	CATALOG_OP_HOME = 8,
+	/* keeps objects for a backup; takes a struct catalog_pin */
+	CATALOG_OP_PIN = 9,
+	/*
+	 * HORIZON, THIN and RELEASE take a struct catalog_horizon. The horizon
+	 * is the log index up to which unused objects may be deleted. HORIZON
+	 * drops old checkpoints, and moves the horizon up to the oldest
+	 * checkpoint that is kept.
+	 */
 	CATALOG_OP_HORIZON = 10,
-	/* These two free space in a full bucket, and need the format
+	/*
+	 * THIN and RELEASE free space in a full bucket, and need the format
 	 * COMMAND_VERSION_COPIES. THIN keeps only the newest checkpoint.
-	 * RELEASE also lets the horizon pass that checkpoint. */
+	 * RELEASE also allows deleting objects that went out of use after that
+	 * checkpoint.
+	 */
 	CATALOG_OP_THIN = 11,
 	CATALOG_OP_RELEASE = 12,
 };
 
 struct catalog_on {
-	uint64_t generation; /* a new number if the object store is off */
+	/*
+	 * Number of the cluster's folder in the bucket; a new number if the
+	 * object store is off.
+	 */
+	uint64_t generation;
 	uint64_t lineage;
 	/* A log index at which the sender saw that the object store was not
 	 * on. */
 	uint64_t off_index;
 };
 
-/* An operation of an operator or node that is valid only in the mode that the
- * sender has seen. */
+/*
+ * The arguments of a step that turns the object store off, or of ADOPT. They
+ * name the state that the sender has seen, so that a late duplicate is refused.
+ */
 struct catalog_step {
 	enum catalog_op op; /* RETURN, RETURNED, EMPTY or ADOPT */
 	uint64_t generation;
@@ -64,32 +97,45 @@ struct catalog_step {
 	 * the result is STALE, except for ADOPT. */
 	uint64_t mode_index;
 	uint32_t node; /* for RETURNED: the node's id */
-	/* For EMPTY: a u32 for each member. The command points into this
-	 * memory. */
+	/*
+	 * For EMPTY: the node id of each member, as a u32. The command points
+	 * into this memory.
+	 */
 	struct bytes member_ids;
 };
 
-/* Begins a new generation, and leaves all existing objects to another
- * cluster. */
+/*
+ * The arguments of CATALOG_OP_FORK. The cluster begins to write into a new
+ * folder ("generation") of the bucket, and leaves all existing objects to
+ * another cluster.
+ */
 struct catalog_fork {
 	uint64_t generation;
 	uint64_t new_generation;
 	uint64_t lineage;
 };
 
-/* Reports a node's `home` (see struct catalog_node). Only the first report of a
- * node counts. */
+/*
+ * The arguments of CATALOG_OP_HOME. A node reports its `home`, a hash that
+ * identifies its disk and host. Only the first report of a node counts.
+ */
 struct catalog_home {
 	uint64_t generation;
 	uint32_t node;
 	uint64_t home;
-	/* A u32 for each member. The command points into this memory. */
+	/*
+	 * The node id of each member, as a u32. The command points into this
+	 * memory.
+	 */
 	struct bytes member_ids;
 };
 
-/* Keeps the objects of the state at pin_index for CATALOG_PIN_NS. A pin_index
- * of 0 ends the pin, but gives STALE unless the pinned index is below
- * applied_index. */
+/*
+ * The arguments of CATALOG_OP_PIN. For a backup on `node`, the objects of the
+ * state at the log index pin_index are kept for CATALOG_PIN_NS. A pin_index of
+ * 0 ends the pin, but gives STALE unless the pinned index is below
+ * applied_index.
+ */
 struct catalog_pin {
 	uint64_t generation;
 	uint32_t node;
@@ -119,14 +165,20 @@ struct command catalog_horizon_command(const struct catalog_horizon *horizon);
 /* The operations of COMMAND_OBJECT. Except for BEGIN and SCRUBBED,
  * command.target is the object's id, and an unknown id gives NOENT. */
 enum object_op {
-	/* Names a new object; takes a struct object_begin. The result's value
-	 * is the object's id. Gives STALE if the mode is not CATALOG_ON, the
-	 * generation differs, or `covers` is behind the horizon. */
+	/*
+	 * Announces an object before its upload; takes a struct object_begin.
+	 * The result's value is the object's id. Gives STALE if the mode is not
+	 * CATALOG_ON, if the generation differs, or if a checkpoint's `covers`
+	 * is below catalog.horizon.
+	 */
 	OBJECT_OP_BEGIN = 1,
 	/* Records a verified upload; takes a struct object_store. Gives STALE
 	 * if the object was abandoned or belongs to an earlier generation. */
 	OBJECT_OP_STORE = 2,
-	/* Makes an open object dead; does nothing to other objects. */
+	/*
+	 * Gives up an unfinished upload, so that its object can be deleted.
+	 * Does nothing if the object is not CATALOG_OPEN.
+	 */
 	OBJECT_OP_ABANDON = 3,
 	/* Marks an object as damaged for ever. A repair makes a new object. */
 	OBJECT_OP_DAMAGED = 4,
@@ -144,7 +196,11 @@ enum object_op {
 struct object_begin {
 	uint64_t generation;
 	uint64_t salt;
-	uint64_t covers; /* the log index of a checkpoint; 0 for data */
+	/*
+	 * For a checkpoint: the log index of its state. 0 for an object with
+	 * chunks.
+	 */
+	uint64_t covers;
 };
 
 struct object_store {

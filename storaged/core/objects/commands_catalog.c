@@ -1,4 +1,8 @@
-/* COMMAND_CATALOG: the mode of the object store, its owner, and the horizon. */
+/*
+ * Builds and applies COMMAND_CATALOG. It turns the object store on and off,
+ * records which cluster owns the objects, and decides which unused objects may
+ * be deleted.
+ */
 #include "storaged/core/objects/commands.h"
 
 #include <string.h>
@@ -6,7 +10,7 @@
 
 #include "storaged/core/record/keys.h"
 
-/* --- the fields that the orders borrow --- */
+/* --- arguments, packed into the general fields of struct command --- */
 
 struct command catalog_on_command(const struct catalog_on *on)
 {
@@ -238,7 +242,11 @@ static enum rfs_err turn_off(struct apply *a, struct catalog *catalog)
 		return RFS_ERR_BUSY;
 	set_mode(a, catalog, empties ? CATALOG_EMPTYING : CATALOG_RETURNING);
 	if (empties)
-		catalog->scanned_below = 0; /* from now on an object id */
+		/*
+		 * In CATALOG_EMPTYING, this field counts object ids, not chunk
+		 * ids.
+		 */
+		catalog->scanned_below = 0;
 	return RFS_ERR_OK;
 }
 
@@ -318,9 +326,11 @@ static enum rfs_err change_owner(struct apply *a, struct catalog *catalog)
 
 /* --- the horizon --- */
 
-/* Makes surplus checkpoints dead. Returns the log index that the horizon must
- * not pass. A dropped checkpoint can be deleted at once, wherever the horizon
- * is. */
+/*
+ * Marks surplus checkpoints for deletion; they can be deleted at once. Returns
+ * the highest allowed value for catalog->horizon, the log index up to which
+ * other unused objects may be deleted.
+ */
 static uint64_t drop_checkpoints(struct apply *a, struct catalog *catalog,
 				 enum catalog_op op, uint32_t count)
 {
@@ -334,8 +344,11 @@ static uint64_t drop_checkpoints(struct apply *a, struct catalog *catalog,
 	while (catalog_next_in(a->kv, CATALOG_SET_CHECKPOINTS, &each)) {
 		const bool is_own = each.generation == catalog->generation;
 
-		/* After a fork, the only checkpoint may be of an earlier
-		 * generation. It stays until this generation has one. */
+		/*
+		 * After the cluster has moved to a new folder (generation) of
+		 * the bucket, its only checkpoint may be in the old one. That
+		 * checkpoint stays until the new generation has its own.
+		 */
 		if (each.life == CATALOG_STORED &&
 		    (is_own ? count > kept : count > 0)) {
 			count -= is_own;

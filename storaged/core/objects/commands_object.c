@@ -1,10 +1,13 @@
-/* COMMAND_OBJECT: the life of one object. */
+/*
+ * Builds and applies COMMAND_OBJECT, which records each step of one object in
+ * the object store, from before its upload until after its deletion.
+ */
 #include "storaged/core/objects/commands.h"
 
 #include "storaged/core/query.h"
 #include "storaged/core/record/chunkmap.h"
 
-/* --- the fields that the orders borrow --- */
+/* --- arguments, packed into the general fields of struct command --- */
 
 struct command object_begin_command(const struct object_begin *begin)
 {
@@ -38,7 +41,7 @@ struct object_store object_store_of(const struct command *command)
 				     .entries = command->data};
 }
 
-/* --- applying them --- */
+/* --- applying the operations --- */
 
 static enum rfs_err begin(struct apply *a, struct catalog *catalog)
 {

@@ -1,17 +1,29 @@
-/* Compares free space with two thresholds above the reserve. */
+/*
+ * Decides from a disk's free space when a node evicts chunks that the object
+ * store has, and when writers must wait for uploads.
+ */
 #include "storaged/core/objects/room.h"
 
 #include <sys/param.h>
 
-/* A margin is 1/MARGIN_SHARE of the disk without its reserve. */
+/*
+ * Writers wait when free space is below the reserve plus one "margin", and
+ * eviction begins at two margins. A margin is 1/MARGIN_SHARE of the disk
+ * without its reserve.
+ */
 #define MARGIN_SHARE	 8u
 #define MARGIN_MAX_BYTES (1024 * MIB)
-/* A smaller backlog of uploads is not worth a wait: something else fills the
- * disk. */
+/*
+ * Writers do not wait for uploads if fewer bytes than this are waiting to be
+ * uploaded. Something else fills the disk then.
+ */
 #define BACKLOG_BYTES (32 * MIB)
-/* During a stall, writers need at least LAST_MARGIN_SEC to fill the last
- * margin. Their rate in bytes a second is also limited to STALLED_RATE, because
- * a full disk is noticed only once a second. */
+/*
+ * While uploads stall, writers are slowed so that they need at least
+ * LAST_MARGIN_SEC to fill the last free space above the reserve. Their rate in
+ * bytes a second is also limited to STALLED_RATE, because a full disk is
+ * noticed only once a second.
+ */
 #define LAST_MARGIN_SEC 8u
 #define STALLED_RATE	(16 * MIB)
 

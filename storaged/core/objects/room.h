@@ -37,9 +37,15 @@ struct room {
 	/* The last time at which an object was stored, a chunk was evicted, or
 	 * space was not short. */
 	int64_t moved_raw_ns;
-	/* During a stall: the earliest time for the next write. */
+	/*
+	 * While uploads stall, writes are spaced out. This is the earliest time
+	 * for the next write.
+	 */
 	int64_t next_write_raw_ns;
-	/* Id of the newest object whose upload began before the stall. */
+	/*
+	 * Id of the newest object whose upload began before progress stalled.
+	 * Writers may wait for that upload.
+	 */
 	uint64_t awaited_object;
 	/* awaited_object or an older object is being uploaded */
 	bool awaits_upload;
@@ -53,14 +59,19 @@ enum room_answer {
 
 /* Returns how many bytes of cached chunks must be evicted. */
 uint64_t room_excess_bytes(const struct room *room);
-/* Returns true if there is space for data that this node does not need. */
+/*
+ * Returns true if the disk has space to spare for optional data, such as cached
+ * copies of chunks in the object store.
+ */
 bool room_is_ample(const struct room *room);
 /* Returns true if space is short, and uploads or evictions can free some. */
 bool room_is_crowded(const struct room *room);
-/* Updates awaits_upload. `oldest` and `newest` are the ids of the oldest and
+/*
+ * Updates awaits_upload. `oldest` and `newest` are the ids of the oldest and
  * newest object being uploaded, or 0 if there is no upload. An upload that
- * begins during a stall does not count, because refused uploads are repeated
- * without end. */
+ * begins after progress has stalled is ignored. Refused uploads are retried
+ * without end, and writers would otherwise keep waiting for them.
+ */
 void room_note_uploads(struct room *room, uint64_t oldest, uint64_t newest,
 		       int64_t now_raw_ns);
 /* Decides whether `bytes` of new data may be written to this disk now. */

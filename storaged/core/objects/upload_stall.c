@@ -1,4 +1,7 @@
-/* The timers behind the decisions of upload_stall.h. */
+/*
+ * Timers for a leader whose uploads to the object store fail: when to retry,
+ * when the bucket counts as full, and when to hand the leadership over.
+ */
 #include "storaged/core/objects/upload_stall.h"
 
 #include <sys/param.h>
@@ -8,7 +11,10 @@
 void upload_stall_back_off(struct upload_stall_backoff *backoff, int64_t max_ns,
 			   int64_t now_raw_ns)
 {
-	/* Attempts that began together count once. */
+	/*
+	 * A failure during the pause does not lengthen it. So attempts that
+	 * began together count as one.
+	 */
 	if (now_raw_ns < backoff->until_raw_ns)
 		return;
 	backoff->pause_ns = MIN(MAX(2 * backoff->pause_ns, NS_PER_SEC), max_ns);
@@ -69,8 +75,10 @@ bool upload_stall_hear(struct upload_stall *stall, uint32_t node,
 		stall->heir = node;
 		return false;
 	}
-	/* Move to the next node also after a hand-over, because raftd may
-	 * refuse the chosen one. */
+	/*
+	 * Ask another node next time, even if this one is to become leader,
+	 * because raftd may refuse to hand over to it.
+	 */
 	stall->turn++;
 	stall->heir = 0;
 	if (can_upload)

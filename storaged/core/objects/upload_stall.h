@@ -18,7 +18,10 @@ struct upload_stall_backoff {
 	int64_t until_raw_ns;
 };
 
-/* An attempt has failed. The pause doubles, from one second up to max_ns. */
+/*
+ * Reports that an upload has failed. The pause before the next attempt doubles,
+ * from one second up to max_ns.
+ */
 void upload_stall_back_off(struct upload_stall_backoff *backoff, int64_t max_ns,
 			   int64_t now_raw_ns);
 
@@ -56,7 +59,11 @@ bool upload_stall_is_full(const struct upload_stall_refusals *refusals,
 
 struct upload_stall {
 	uint32_t turn; /* counts up; it selects the node to ask */
-	uint32_t heir; /* the node that has said yes once, or 0 */
+	/*
+	 * The node that has said once that it can upload, or 0. It must say so
+	 * again before it is made leader.
+	 */
+	uint32_t heir;
 	/* The earliest time to ask a node; 0 while uploads do not stall. */
 	int64_t ask_raw_ns;
 	int64_t pause_ns;

@@ -16,9 +16,12 @@
 #include "storaged/core/record/deferred.h"
 
 #define CHUNK_IMAGE_BYTES (8u + COMMAND_HASH_BYTES)
-/* The count `kept` follows the image only while undo records name the chunk. */
+/*
+ * A chunk's record ends with the count `kept`, of this size, only while old
+ * extents of past states use the chunk.
+ */
 #define KEPT_BYTES 4u
-/* The value of `to` that cuts a whole map. */
+/* Pass this as `to` to map_cut() to remove all extents of a file. */
 #define WHOLE_MAP (UINT64_MAX - 1)
 
 /* ---- chunk records --------------------------------------------------- */
@@ -84,7 +87,7 @@ enum rfs_err chunkmap_rehash(struct apply *a)
 	return RFS_ERR_OK;
 }
 
-/* A chunk named for the first time. */
+/* Creates the record of a new chunk, with one reference. */
 static void chunk_make(struct apply *a, uint64_t chunk, uint32_t bytes,
 		       const uint8_t sha256[COMMAND_HASH_BYTES])
 {
@@ -98,7 +101,7 @@ static void chunk_make(struct apply *a, uint64_t chunk, uint32_t bytes,
 		catalog_chunk_made(a, chunk);
 }
 
-/* One more extent names a chunk that is in use. */
+/* Adds one reference to a chunk that is already in use. */
 static void chunk_ref(struct apply *a, uint64_t chunk)
 {
 	struct query_chunk record = {.refs = 0};
@@ -386,9 +389,13 @@ static void extent_move(struct apply *a, uint64_t map,
 	extent_note(a, new_map, extent, 0);
 }
 
-/* Do one step of a remap with a shift above 0: remove one dead extent, or else
- * move the first live extent down to its place. The remap's start advances past
- * a moved extent. Returns false if no extent is left. */
+/*
+ * A remap is a change of a file's extents that is done in steps. This does one
+ * step if the extents move to lower offsets (shift > 0). It removes one
+ * obsolete extent, or else moves the first remaining extent to its final
+ * offset. remap->from advances past a moved extent. Returns false if no extent
+ * is left.
+ */
 static bool step_down(struct apply *a, struct inode *inode)
 {
 	struct inode_remap *remap = &inode->remap;
@@ -409,9 +416,12 @@ static bool step_down(struct apply *a, struct inode *inode)
 	return remap->from < remap->to;
 }
 
-/* Advance the remap's start to its first dead or misplaced extent. Other
+/*
+ * Shrinks the range of the file's unfinished change (its remap): advances
+ * remap->from to the first extent that must still be removed or moved. Other
  * commands may then change the offsets before it, so a file can grow again soon
- * after a truncation. */
+ * after a truncation.
+ */
 static void pass_hole(struct kv *kv, struct inode *inode)
 {
 	struct inode_remap *remap = &inode->remap;
@@ -453,9 +463,11 @@ static bool find_last(struct kv *kv, uint64_t map, uint64_t from, uint64_t to,
 	return found;
 }
 
-/* Do one step of a remap with a shift below 0: move the last extent up. Going
- * from the end keeps it from colliding with another extent. Returns false if no
- * extent is left. */
+/*
+ * Does one step of an unfinished move of extents to higher offsets (a remap
+ * with shift < 0): moves the last extent. Going from the end avoids collisions
+ * with other extents. Returns false if no extent is left.
+ */
 static bool step_up(struct apply *a, struct inode *inode)
 {
 	struct inode_remap *remap = &inode->remap;
@@ -471,8 +483,10 @@ static bool step_up(struct apply *a, struct inode *inode)
 
 static void remap_some(struct apply *a, struct inode *inode, uint32_t limit)
 {
-	/* Split in every call, because compaction may have joined the two parts
-	 * again. */
+	/*
+	 * Split the extent that crosses the start of the moved range. Do so in
+	 * every call, because compaction may have joined the two halves again.
+	 */
 	if (inode->remap.shift < 0)
 		split_at(a, inode, inode->remap.from);
 	for (; limit > 0; limit--) {
@@ -485,8 +499,10 @@ static void remap_some(struct apply *a, struct inode *inode, uint32_t limit)
 	pass_hole(a->kv, inode);
 }
 
-/* Call this after the command has made its changes. It leaves an unfinished
- * remap to later entries. */
+/*
+ * If the inode has an unfinished change of extents (a remap), queues it for
+ * later log entries. Call it after the command has made its changes.
+ */
 static void remap_later(struct apply *a, struct inode *inode)
 {
 	uint8_t image[8];
@@ -529,8 +545,12 @@ void chunkmap_reap_remap(struct apply *a, uint64_t map, struct bytes value,
 	deferred_del(a->kv, &a->meta, DEFERRED_REMAP, map);
 }
 
-/* Make [from, to) a hole. Returns where in the map new content for `from` has
- * to be put. The caller must call remap_later() afterwards. */
+/*
+ * Makes [from, to) of the file a hole. Returns the offset in the extent map at
+ * which new data for `from` must be put. That is `from`, unless there were too
+ * many extents to remove at once. The caller must call remap_later()
+ * afterwards.
+ */
 static uint64_t clear(struct apply *a, struct inode *inode, uint64_t from,
 		      uint64_t to)
 {
@@ -542,7 +562,10 @@ static uint64_t clear(struct apply *a, struct inode *inode, uint64_t from,
 		map_cut(a, inode->map, from, to, limit, &done);
 	if (done)
 		return from;
-	/* chunkmap_may_change() rules out a second remap. */
+	/*
+	 * An inode can have only one unfinished change. chunkmap_may_change()
+	 * has made the command wait if there was one.
+	 */
 	if (inode->remap.to)
 		kv_corrupt(a->kv);
 	inode->remap = (struct inode_remap){from, to, INODE_REMAP_ASIDE};
@@ -638,14 +661,16 @@ static void piece_take(struct apply *a, const struct command_piece *piece)
 	chunk_make(a, piece->chunk, piece->bytes, piece->sha256);
 }
 
-/* Returns the chunk id for data inside the entry: index << 8 | part, with the
- * top bit set. */
+/*
+ * Returns the chunk id for data inside the log entry. It has the top bit set,
+ * and consists of the log index and the command's number in its batch.
+ */
 static uint64_t inline_chunk(const struct apply *a)
 {
 	return MACHINE_CHUNK_INLINE | a->index << 8 | a->part;
 }
 
-/* The most bytes in one chunk of inline data, or of a single piece. */
+/* Returns the most bytes that one chunk of the command's data can have. */
 static size_t slice_bytes(const struct command *command)
 {
 	return command->slice_hashes.bytes ? COMMAND_SLICE_BYTES
@@ -883,11 +908,14 @@ static void take_over(struct apply *a, uint64_t map, uint64_t from,
 	}
 }
 
-/* For entries from before the bounded rules. */
+/*
+ * Moves all extents from `from` on to `to` in one log entry. Only entries from
+ * before COMMAND_ADOPT_BOUNDS do this; later ones spread the work.
+ */
 static enum rfs_err move_at_once(struct apply *a, struct inode *inode,
 				 uint64_t from, uint64_t to)
 {
-	/* no inode has this map; it is scratch space */
+	/* No inode has the extent map 0, so it serves as scratch space. */
 	const uint64_t no_map = 0;
 
 	if (has_at_least(a->kv, inode->map, from, UINT64_MAX,
@@ -913,8 +941,11 @@ enum rfs_err chunkmap_move(struct apply *a, struct inode *inode, uint64_t from,
 		return move_at_once(a, inode, from, to);
 	if (inode->remap.to)
 		return wait_for_remap(a, inode);
-	/* The remap of a collapse reaches to INODE_SIZE_MAX, because any write
-	 * after `to` could meet extents that have not moved. */
+	/*
+	 * Record the range in which extents must still move. For a move down (a
+	 * collapse), that range reaches to INODE_SIZE_MAX, because any write
+	 * after `to` could meet extents that have not moved.
+	 */
 	if (to < from)
 		inode->remap = (struct inode_remap){to, INODE_SIZE_MAX, shift};
 	else
@@ -925,7 +956,7 @@ enum rfs_err chunkmap_move(struct apply *a, struct inode *inode, uint64_t from,
 	return RFS_ERR_OK;
 }
 
-/* ---- trash ----------------------------------------------------------- */
+/* ---- deleted content ---------------------------------------------------- */
 
 /* Remove as many extents of the map as this entry may. Returns true if the rest
  * is left to later entries. */

@@ -33,14 +33,22 @@
 #define CHUNKMAP_CHANGE_MAX 512u
 #define CHUNKMAP_COPY_MAX   512u
 
-/* Extents that all ranges of one write may touch together. */
+/*
+ * The most existing extents that all ranges of one WRITE_RANGES may overlap
+ * together.
+ */
 #define CHUNKMAP_SCATTER_MAX (3u * COMMAND_RANGES_MAX)
 
-/* Before the rules of bounds.h, one entry does a whole move, of at most this
- * many extents. */
+/*
+ * The most extents that inserting or collapsing a range may move in a log entry
+ * from before COMMAND_ADOPT_BOUNDS. Such an entry moves all of them at once.
+ */
 #define CHUNKMAP_MOVE_MAX 32768u
 
-/* One extent as stored. */
+/*
+ * One extent: the bytes [start, end) of a file are in `chunk`, from
+ * chunk_offset on.
+ */
 struct chunkmap_extent {
 	uint64_t start;
 	uint64_t end;
@@ -48,22 +56,31 @@ struct chunkmap_extent {
 	uint32_t chunk_offset;
 };
 
-/* Check that [from, to) may be overwritten now; this changes nothing. Returns
- * HELD if the command must wait for the inode's remap: either the ranges
- * overlap, or the command would need a remap of its own. */
+/*
+ * Checks that [from, to) may be overwritten now; this changes nothing. An inode
+ * can have one unfinished large change of its extents, a "remap". Returns HELD
+ * if the command must wait for that remap: either the ranges overlap, or the
+ * command would need a remap of its own.
+ */
 RFS_MUST_USE enum rfs_err chunkmap_may_change(struct apply *a,
 					      const struct inode *inode,
 					      uint64_t from, uint64_t to);
 
-/* As chunkmap_may_change(), before chunkmap_punch(). A hole that touches the
- * hole of a remap is joined to it, and need not wait. */
+/*
+ * Checks that chunkmap_punch() may make [from, to) a hole now. Returns HELD if
+ * the command must wait for an unfinished change of the file's extents. A hole
+ * that touches an unfinished hole is joined to it, and need not wait.
+ */
 RFS_MUST_USE enum rfs_err chunkmap_may_punch(struct apply *a,
 					     const struct inode *inode,
 					     uint64_t from, uint64_t to);
 
-/* Check that the command's chunks may be named; this changes nothing. Returns
- * BUSY if a chunk is neither in use nor from a live range of ids. Returns
- * INVALID if a chunk is in use with another hash or length. */
+/*
+ * Checks that the command may use the chunks that it names; this changes
+ * nothing. Returns BUSY if a chunk is not in use, and its id is not from a
+ * valid range of handed-out ids. Returns INVALID if a chunk is in use with
+ * another hash or length.
+ */
 RFS_MUST_USE enum rfs_err chunkmap_check(struct apply *a);
 
 /* Write the command's content at `offset` in the inode's map, replacing what
@@ -79,7 +96,11 @@ RFS_MUST_USE enum rfs_err chunkmap_may_scatter(struct apply *a,
 					       const struct inode *inode,
 					       uint64_t *covered_bytes);
 
-/* As chunkmap_write(), to the ranges of the command. It needs no remap. */
+/*
+ * Writes the command's data to the ranges that the command lists, replacing
+ * what was there. It leaves no work for later entries. Like chunkmap_write(),
+ * it updates allocated_bytes but not the size, and does not save the inode.
+ */
 void chunkmap_scatter(struct apply *a, struct inode *inode);
 
 /* Replace the file's whole content with the command's. chunkmap_check() must
@@ -112,10 +133,14 @@ struct chunkmap_range {
 void chunkmap_copy(struct apply *a, const struct chunkmap_range *range,
 		   struct inode *inode, uint64_t offset);
 
-/* Move the content that begins at `from` so that it begins at `to`. A move down
- * removes the content in between. Returns HELD if the inode has a remap, or
- * FBIG (see CHUNKMAP_MOVE_MAX); nothing is changed then. Updates
- * allocated_bytes, and does not save the inode. */
+/*
+ * Moves the content that begins at `from` so that it begins at `to`. A move
+ * down removes the content in between. Updates allocated_bytes, and does not
+ * save the inode.
+ *
+ * Returns HELD if an earlier change of the file's extents is unfinished, or
+ * FBIG for too many extents (CHUNKMAP_MOVE_MAX). Nothing is changed then.
+ */
 RFS_MUST_USE enum rfs_err chunkmap_move(struct apply *a, struct inode *inode,
 					uint64_t from, uint64_t to);
 
@@ -126,17 +151,22 @@ void chunkmap_discard(struct apply *a, const struct inode *inode);
 /* Remove at most `limit` extents of a deleted map. Call it once per entry. */
 void chunkmap_reap(struct apply *a, uint32_t limit);
 
-/* Continue a remap for at most `limit` extents. The first function takes a
- * file, and does nothing if the file has no remap. The second takes an item of
- * DEFERRED_REMAP. */
+/*
+ * These continue an unfinished change of a file's extents (a remap), for at
+ * most `limit` extents. chunkmap_remap() takes a file, and does nothing if the
+ * file has no remap. chunkmap_reap_remap() takes a queued item of the kind
+ * DEFERRED_REMAP.
+ */
 void chunkmap_remap(struct apply *a, uint64_t ino, uint32_t limit);
 void chunkmap_reap_remap(struct apply *a, uint64_t map, struct bytes value,
 			 uint32_t limit);
 
-/* Count or uncount an undo record that names this chunk. The chunk stays while
- * such a record exists, even if no file names it. chunkmap_keep() requires that
- * a file still names the chunk. chunkmap_release() returns true if the chunk is
- * still in use. */
+/*
+ * These add or drop a reference to the chunk from an undo record, which keeps
+ * an old extent for snapshots. The chunk stays while such a record exists, even
+ * if no file uses it. chunkmap_keep() requires that a file still uses the
+ * chunk. chunkmap_release() returns true if the chunk is still in use.
+ */
 void chunkmap_keep(struct kv *kv, uint64_t chunk);
 bool chunkmap_release(struct apply *a, uint64_t chunk);
 
@@ -157,8 +187,10 @@ RFS_MUST_USE enum rfs_err chunkmap_seek(struct kv *kv, uint64_t map,
 RFS_MUST_USE enum rfs_err chunkmap_next(struct kv *kv, uint64_t map,
 					struct chunkmap_extent *extent);
 
-/* As chunkmap_seek(), but after the end of *map it finds the first extent of
- * the next map, and sets *map to that. */
+/*
+ * Finds the first extent of *map that ends after `offset`. If there is none,
+ * finds the first extent of the next extent map, and sets *map to that map.
+ */
 RFS_MUST_USE enum rfs_err chunkmap_seek_any(struct kv *kv, uint64_t *map,
 					    uint64_t offset,
 					    struct chunkmap_extent *extent);
@@ -181,7 +213,7 @@ void chunkmap_join(struct apply *a, uint64_t map,
 		   const struct chunkmap_extent *left,
 		   struct chunkmap_extent *right);
 
-/* COMMAND_REHASH. */
+/* Applies COMMAND_REHASH, which corrects the recorded SHA-256 of a chunk. */
 enum rfs_err chunkmap_rehash(struct apply *a);
 
 /* Load a chunk's record. Returns NOENT if the chunk is not in use. */

@@ -1,4 +1,7 @@
-/* The records of deferred work, sorted by kind. */
+/*
+ * Stores the items of work that log entries leave to later entries. The keys
+ * sort the items by kind.
+ */
 #include "storaged/core/record/deferred.h"
 
 #include "storaged/core/record/keys.h"

@@ -20,14 +20,22 @@
 /* The kind is the top byte of the number in the key. The values are stored and
  * never change. */
 enum deferred_kind {
-	/* A map whose extents must be removed. chunkmap.c deletes these items
-	 * itself. */
+	/*
+	 * A deleted file's extent map, whose extents must be removed.
+	 * chunkmap.c deletes these items itself.
+	 */
 	DEFERRED_MAP = 0,
 	DEFERRED_DIR = 1,     /* a directory whose names a quota has to count */
 	DEFERRED_USER = 2,    /* a user whose files a quota has to count */
 	DEFERRED_SESSION = 3, /* an ended session that still holds files open */
-	/* The following kinds exist only under the rules of bounds.h. */
-	DEFERRED_REMAP = 4, /* a map whose inode has a remap, or had one */
+	/*
+	 * The following kinds exist only after COMMAND_ADOPT_BOUNDS (bounds.h).
+	 */
+	/*
+	 * An extent map whose file has, or had, an unfinished change (struct
+	 * inode_remap).
+	 */
+	DEFERRED_REMAP = 4,
 	/* A deleted inode whose extended attributes must still be removed. */
 	DEFERRED_XATTRS = 5,
 	/* Quotas must count all inodes again. The item's number is 0. */
@@ -40,7 +48,7 @@ void deferred_put(struct kv *kv, struct meta *meta, enum deferred_kind kind,
 		  uint64_t number, struct bytes value);
 void deferred_del(struct kv *kv, struct meta *meta, enum deferred_kind kind,
 		  uint64_t number);
-/* NOENT: there is no such item. */
+/* Gets the value of an item. Returns NOENT if there is no such item. */
 RFS_MUST_USE enum rfs_err deferred_get(struct kv *kv, enum deferred_kind kind,
 				       uint64_t number, struct bytes *value);
 

@@ -1,11 +1,18 @@
-/* Inode records: a fixed little-endian image, inode number in the key. */
+/*
+ * Encodes, loads and saves inodes. The value of a record has a fixed
+ * little-endian layout, and its key has the inode number.
+ */
 #include "storaged/core/record/inode.h"
 
 #include "storaged/core/record/keys.h"
 
-/* The quota follows the image if the inode has a quota or a remap. */
+/*
+ * Size of the optional field inode.quota at the end of a record. It is stored
+ * only if inode.quota or inode.remap is set.
+ */
 #define QUOTA_BYTES  8u
-#define REMAP_BYTES  24u /* follow the quota if there is a remap */
+/* Size of inode.remap, which follows the quota if it is set. */
+#define REMAP_BYTES  24u
 #define RECORD_BYTES (INODE_IMAGE_BYTES + QUOTA_BYTES + REMAP_BYTES)
 #define TRAITS_SHIFT 16u
 #define MODE_MASK    ((1u << TRAITS_SHIFT) - 1)

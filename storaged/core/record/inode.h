@@ -12,11 +12,15 @@
 #define INODE_ROOT	      UINT64_C(1)
 #define INODE_NAME_MAX	      255u
 #define INODE_SYMLINK_MAX     4095u
-#define INODE_LINKS_MAX	      65000u /* hard links of a non-directory */
+/* the most hard links of a non-directory */
+#define INODE_LINKS_MAX	      65000u
 #define INODE_SIZE_MAX	      (UINT64_C(1) << 50)
 #define INODE_XATTR_NAME_MAX  255u
 #define INODE_XATTR_VALUE_MAX (64u * 1024u)
-/* The limit for all names and values of one inode together. */
+/*
+ * The limit for the names and values of all extended attributes of one inode
+ * together.
+ */
 #define INODE_XATTRS_MAX_BYTES (128u * 1024u)
 
 /* File types, as in st_mode. The pure core does not include <sys/stat.h>. */
@@ -38,7 +42,8 @@
 #define INODE_HAS_ACL	      (1u << 0)
 #define INODE_HAS_DEFAULT_ACL (1u << 1)
 #define INODE_HAS_CAPS	      (1u << 2) /* file capabilities */
-#define INODE_IS_UNNAMED      (1u << 3) /* never had a name, and may get one */
+/* made with O_TMPFILE: never had a name, and may get one */
+#define INODE_IS_UNNAMED      (1u << 3)
 #define INODE_TRAITS_ALL      0xfu
 
 /* A change of content whose extents are not all in place yet (shown.h). Offsets
@@ -52,7 +57,7 @@
  */
 struct inode_remap {
 	uint64_t from;
-	uint64_t to; /* 0 if the inode has no remap */
+	uint64_t to; /* 0 if no change is unfinished */
 	int64_t shift;
 };
 
@@ -61,8 +66,10 @@ struct inode_remap {
 struct inode {
 	uint64_t ino;
 	uint32_t mode; /* type and permissions */
-	/* Number of names; for a directory 2 + its subdirectories. 0 for an
-	 * orphan. */
+	/*
+	 * Number of names; for a directory 2 + its subdirectories. 0 for an
+	 * inode that is unlinked but may still be open.
+	 */
 	uint32_t nlink;
 	uint32_t uid;
 	uint32_t gid;
@@ -81,7 +88,11 @@ struct inode {
 	/* The number of the map that has a regular file's extents
 	 * (chunkmap.h). */
 	uint64_t map;
-	uint32_t pins; /* number of sessions that have pinned it */
+	/*
+	 * Number of sessions that have it open, and so keep it from being
+	 * deleted.
+	 */
+	uint32_t pins;
 	/* Bytes of the names and values of all extended attributes. */
 	uint32_t xattr_bytes;
 	/* The number of the directory quota that the inode counts for
@@ -90,8 +101,11 @@ struct inode {
 	struct inode_remap remap;
 };
 
-/* This also finds orphans. Returns NOENT if there is no such inode; any other
- * error means that the engine failed. */
+/*
+ * Loads an inode, also one that is unlinked but still open. Returns NOENT if
+ * there is no such inode; any other error means that the key-value engine
+ * failed.
+ */
 RFS_MUST_USE enum rfs_err inode_load(struct kv *kv, uint64_t ino,
 				     struct inode *inode);
 void inode_save(struct kv *kv, const struct inode *inode);

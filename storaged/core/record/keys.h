@@ -9,64 +9,107 @@
 
 #include "common/bytes.h"
 
-/* The letters are stored and never change. Each comment lists what follows the
- * letter in the key. */
+/*
+ * The kinds of record in the replicated state. The letters are stored and never
+ * change. Each comment gives in brackets what follows the letter in the key,
+ * and then says what the record is.
+ */
 enum key_kind {
-	KEY_OBJECT_SET = 'A',  /* set, object: catalog.h */
-	KEY_CATALOG = 'B',     /* nothing; a single record */
-	KEY_CLIENT = 'C',      /* 0, name: client_record.h */
-	KEY_OBJECT_DEAD = 'D', /* log index, object */
-	KEY_ENDED = 'E',       /* time of a moment: moment.h */
-	KEY_OWNER = 'F',       /* directory: owners.h */
-	KEY_EXPIRING = 'G',    /* end of an undo point: moment.h */
-	KEY_CLAIM = 'H',       /* inode, session: lock_claims.h */
-	KEY_INVITATION = 'I',  /* 0, its public key: invitations.h */
-	KEY_DEBT = 'K',	       /* quota and unit, sender: overdraft.h */
-	KEY_PLACE = 'L',       /* chunk id */
-	KEY_MOMENT = 'M',      /* time, inverted */
-	KEY_NAMED = 'N',       /* time */
-	KEY_OBJECT = 'O',      /* object */
-	KEY_CONTENTS = 'P',    /* object */
-	KEY_WAITING = 'Q',     /* chunk id */
-	KEY_OBJECT_PASS = 'R', /* nothing; a single record */
-	KEY_SNAPSHOT = 'S',    /* 0, name */
-	KEY_TAG = 'T',	       /* tag of a moment */
-	KEY_UNDO = 'U',	       /* key, time: undo.c */
-	KEY_UNDO_OF = 'V',     /* time, key */
-	KEY_WINDOW = 'W',      /* time */
-	KEY_EXPIRED = 'X',     /* session: expired.h */
-	KEY_PROFILE = 'Y',     /* session: profiles.h */
-	KEY_LAPSED = 'Z',      /* delegation: lapsed.h */
-	KEY_XATTR = 'a',       /* inode, name */
-	KEY_HELD = 'b',	       /* delegation, last inode of a run */
-	KEY_COOKIE = 'c',      /* directory, cookie */
-	KEY_NAME = 'd',	       /* directory, name */
-	KEY_EXTENT = 'e',      /* map, end of the extent */
-	KEY_LOCKS = 'f',       /* inode */
-	KEY_GRANT = 'g',       /* last chunk id of the range */
-	KEY_KEEPER = 'h',      /* session */
-	KEY_INODE = 'i',       /* inode */
-	KEY_SETTLED = 'j',     /* log index, session */
-	KEY_CHUNK = 'k',       /* chunk id */
-	KEY_SYMLINK = 'l',     /* inode */
-	KEY_META = 'm',	       /* nothing; a single record */
-	KEY_HOLD = 'n',	       /* delegation */
-	KEY_ORPHAN = 'o',      /* inode */
-	KEY_PIN = 'p',	       /* session, inode */
-	KEY_QUOTA = 'q',       /* kind, number: quota_usage.h */
-	KEY_SECRET = 'r',      /* nothing; a single record */
-	KEY_SESSION = 's',     /* session */
-	KEY_TRASH = 't',       /* kind and number: deferred.h */
-	KEY_UNSETTLED = 'u',   /* log index; also part, in a batch */
-	KEY_RECALL = 'v',      /* session, inode */
-	KEY_LOCKER = 'w',      /* session, inode; or 0, ended session */
-	KEY_ANSWER = 'x',      /* session, seq */
-	KEY_RESERVATION = 'y', /* delegation, quota: reservation.h */
-	KEY_CHANGER = 'z',     /* lapsed delegation, inode */
+	/* [set, object] an object in an enum catalog_set (catalog.h) */
+	KEY_OBJECT_SET = 'A',
+	/* [nothing] the object store's mode and totals */
+	KEY_CATALOG = 'B',
+	KEY_CLIENT = 'C',      /* [0, name] a remote client (client_record.h) */
+	/* [log index, object] an object that is unused since that index */
+	KEY_OBJECT_DEAD = 'D',
+	/* [time] an expired past state that awaits cleanup (moment.h) */
+	KEY_ENDED = 'E',
+	/* [directory] the mount that owns it (owners.h) */
+	KEY_OWNER = 'F',
+	/* [time] the undo point (temporary snapshot) that expires then */
+	KEY_EXPIRING = 'G',
+	/* [inode, session] a claim to regain lost locks (lock_claims.h) */
+	KEY_CLAIM = 'H',
+	/* [0, public key] an invitation to join (invitations.h) */
+	KEY_INVITATION = 'I',
+	/* [quota and unit, sender] use beyond a quota's limit (overdraft.h) */
+	KEY_DEBT = 'K',
+	/* [chunk id] the object that has the chunk, and its offset */
+	KEY_PLACE = 'L',
+	/* [time, inverted] a kept past state; the newest sorts first */
+	KEY_MOMENT = 'M',
+	/* [time] marks the past state of that time as a snapshot */
+	KEY_NAMED = 'N',
+	KEY_OBJECT = 'O',      /* [object] an object in the object store */
+	KEY_CONTENTS = 'P',    /* [object] the list of the object's chunks */
+	KEY_WAITING = 'Q',     /* [chunk id] a chunk that awaits its upload */
+	/* [nothing] the progress of the scrub of objects */
+	KEY_OBJECT_PASS = 'R',
+	KEY_SNAPSHOT = 'S',    /* [0, name] finds a snapshot by its name */
+	KEY_TAG = 'T',	       /* [tag] finds a kept past state by its number */
+	/* [key, time] the value that the key had at that time (undo.c) */
+	KEY_UNDO = 'U',
+	/* [time, key] finds the KEY_UNDO records of one past state */
+	KEY_UNDO_OF = 'V',
+	/* [time] marks a past state that is kept for a limited period */
+	KEY_WINDOW = 'W',
+	/* [session] what is kept of an expired session (expired.h) */
+	KEY_EXPIRED = 'X',
+	/* [session] the client's description of itself (profiles.h) */
+	KEY_PROFILE = 'Y',
+	/* [delegation] a delegation that the cluster has broken (lapsed.h) */
+	KEY_LAPSED = 'Z',
+	KEY_XATTR = 'a',       /* [inode, name] an extended attribute */
+	/* [delegation, last inode] a range of inodes that it covers */
+	KEY_HELD = 'b',
+	/* [directory, cookie] a name, in the order of listings */
+	KEY_COOKIE = 'c',
+	KEY_NAME = 'd',	       /* [directory, name] a name, for lookups */
+	/* [extent map, end offset] an extent of a file */
+	KEY_EXTENT = 'e',
+	KEY_LOCKS = 'f',       /* [inode] a file's locks */
+	/* [last chunk id] a range of chunk ids that a node may use */
+	KEY_GRANT = 'g',
+	/* [session] up to which log index it has acknowledged unlinked files */
+	KEY_KEEPER = 'h',
+	KEY_INODE = 'i',       /* [inode] its attributes */
+	/* [log index, session] the KEY_KEEPER records, slowest first */
+	KEY_SETTLED = 'j',
+	/* [chunk id] its size, hash and reference count */
+	KEY_CHUNK = 'k',
+	KEY_SYMLINK = 'l',     /* [inode] the target of a symbolic link */
+	KEY_META = 'm',	       /* [nothing] struct meta */
+	KEY_HOLD = 'n',	       /* [delegation] a delegation or lease */
+	KEY_ORPHAN = 'o',      /* [inode] an inode without a name */
+	/* [session, inode] the session has the inode open */
+	KEY_PIN = 'p',
+	KEY_QUOTA = 'q',       /* [kind, number] a quota (quota_usage.h) */
+	KEY_SECRET = 'r',      /* [nothing] the cluster's secret key */
+	KEY_SESSION = 's',     /* [session] a client's session */
+	/* [kind and number] work left to later entries (deferred.h) */
+	KEY_TRASH = 't',
+	/*
+	 * [log index; in a batch also the command's number] an unlinked inode
+	 * that some session has not yet acknowledged
+	 */
+	KEY_UNSETTLED = 'u',
+	/* [session, inode] the session must return its lock delegation */
+	KEY_RECALL = 'v',
+	/*
+	 * [session, inode] the session has or awaits locks on the file. [0,
+	 * session] the locks of that ended session await their release.
+	 */
+	KEY_LOCKER = 'w',
+	/* [session, seq] the recorded answer to a command */
+	KEY_ANSWER = 'x',
+	/* [delegation, quota] room set aside in the quota (reservation.h) */
+	KEY_RESERVATION = 'y',
+	/* [broken delegation, inode] who has changed the inode since */
+	KEY_CHANGER = 'z',
 };
 
-#define KEYS_HEAD_BYTES 9u  /* letter, number */
-#define KEYS_MAX_BYTES	264 /* letter, number, name of 255 */
+#define KEYS_HEAD_BYTES 9u  /* the kind's letter and one number */
+#define KEYS_MAX_BYTES	264 /* the letter, one number and a name of 255 bytes */
 
 struct key {
 	uint8_t data[KEYS_MAX_BYTES];
@@ -81,7 +124,10 @@ struct bytes key_pair(struct key *key, enum key_kind kind, uint64_t first,
 struct bytes key_named(struct key *key, enum key_kind kind, uint64_t number,
 		       struct bytes name);
 
-/* The key must have at least KEYS_HEAD_BYTES. */
+/*
+ * Returns the number that follows the key's letter. The key must have at least
+ * KEYS_HEAD_BYTES.
+ */
 uint64_t key_first_number(const uint8_t *key);
 
 /* Compares as the key-value engine sorts: by memcmp(), shorter first. */
@@ -92,7 +138,7 @@ bool key_is_before(struct bytes a, struct bytes b);
 bool key_is_number(struct bytes key, enum key_kind kind, uint64_t *number);
 bool key_is_pair(struct bytes key, enum key_kind kind, uint64_t first,
 		 uint64_t *second);
-/* A pair with any first number. */
+/* Returns true if the key has this kind and two numbers, and sets both. */
 bool key_is_any_pair(struct bytes key, enum key_kind kind, uint64_t *first,
 		     uint64_t *second);
 bool key_is_named(struct bytes key, enum key_kind kind, uint64_t number,

@@ -19,25 +19,41 @@
 #define KV_KEY_MAX_BYTES   511
 #define KV_VALUE_MAX_BYTES (1u << 20)
 
-/* Keys whose first byte is at least this belong to the host: the core neither
- * reads nor writes them, and they stay out of the digest. */
+/*
+ * Keys whose first byte is at least this are private to the program that
+ * supplies the transaction. The state machine neither reads nor writes them,
+ * and they stay out of the state's checksum.
+ */
 #define KV_HOST_PREFIX 0xf0
 
-/* What a host implements.  Any error but NOENT means the engine failed: the
- * core stops using the transaction and the host must abort it. */
+/*
+ * The operations of the key-value engine, such as LMDB. Any error but NOENT
+ * means that the engine failed. The state machine then stops using the
+ * transaction, and the transaction's owner must abort it.
+ */
 struct kv_ops {
-	/* OK, NOENT. Does not move the cursor. */
+	/* Gets a key's value, or returns NOENT. Does not move the cursor. */
 	enum rfs_err (*get)(void *txn, struct bytes key, struct bytes *value);
-	/* Insert or replace. NULL in a read transaction. */
+	/*
+	 * Inserts or replaces a key. This pointer is NULL in a read
+	 * transaction.
+	 */
 	enum rfs_err (*put)(void *txn, struct bytes key, struct bytes value);
-	/* OK, NOENT. NULL in a read transaction. */
+	/*
+	 * Deletes a key, or returns NOENT. This pointer is NULL in a read
+	 * transaction.
+	 */
 	enum rfs_err (*del)(void *txn, struct bytes key);
-	/* Place the transaction's one cursor on the first key >= key.
-	 * OK; NOENT: there is none. */
+	/*
+	 * Places the transaction's one cursor on the first key >= `key`, and
+	 * gets that key and its value. Returns NOENT if there is no such key.
+	 */
 	enum rfs_err (*seek)(void *txn, struct bytes key, struct bytes *found,
 			     struct bytes *value);
-	/* The key after the one seek or next gave last. Called only when
-	 * nothing was written since. OK, NOENT. */
+	/*
+	 * Moves the cursor to the next key, or returns NOENT at the end. It is
+	 * called only if nothing was written since the last seek or next.
+	 */
 	enum rfs_err (*next)(void *txn, struct bytes *found,
 			     struct bytes *value);
 };

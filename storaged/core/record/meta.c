@@ -1,4 +1,7 @@
-/* Meta record: format version, then the fields in order. */
+/*
+ * Encodes struct meta, the one record with the state's counters and settings.
+ * The record has a format version, and then the fields in order.
+ */
 #include "storaged/core/record/meta.h"
 
 #include <string.h>
@@ -6,13 +9,18 @@
 #include "storaged/core/record/inode.h"
 #include "storaged/core/record/keys.h"
 
-#define META_VERSION	    6u /* used once there was a moment */
-#define META_VERSION_QUOTAS 3u /* used while there are quotas */
-#define META_VERSION_HOLDS  4u /* used while there are delegations */
-#define META_VERSION_TRAITS 5u /* used once an inode had a trait */
+/* The record's version once a snapshot or other past state was ever kept. */
+#define META_VERSION	    6u
+#define META_VERSION_QUOTAS 3u /* the version while there are quotas */
+#define META_VERSION_HOLDS  4u /* the version while there are delegations */
+/* The version once any inode had a flag in inode.traits, as for an ACL. */
+#define META_VERSION_TRAITS 5u
 #define META_IMAGE_BYTES    (4 + 23 * 8)
 
-/* Each version before the last added one field. */
+/*
+ * Returns the size of a record of this version, without the optional fields.
+ * Each version before the last added one field of 8 bytes.
+ */
 static size_t image_bytes(uint32_t version)
 {
 	return version == META_VERSION ? META_IMAGE_BYTES
@@ -43,17 +51,26 @@ static void write_history(struct writer *w, const struct meta_history *history)
 	writer_u64le(w, (uint64_t)history->due_ns);
 }
 
-/* The following flags share a word with the version, so earlier releases take
- * each for a newer version. With this flag, the shift of cluster time and its
- * target come first. */
+/*
+ * The flags below announce optional fields of the record. They share a word
+ * with the version, so a release that does not know a flag sees a newer
+ * version. With META_SHIFTED, the first optional fields are the offset of the
+ * time that users see, and the target value of that offset.
+ */
 #define META_SHIFTED	   (1u << 16)
 #define META_SHIFTED_BYTES 16u
 
-/* This flag is meta.bounded. With it, recounted_below comes next. */
+/*
+ * This flag stores meta.bounded. If it is set, the field recounted_below comes
+ * next in the record.
+ */
 #define META_BOUNDED	   (1u << 17)
 #define META_BOUNDED_BYTES 8u
 
-/* With this flag, the line of cluster time's shift comes next. */
+/*
+ * If this flag is set, the record next has the linear function by which the
+ * offset of the users' time changes (SHIFTLINE_BYTES).
+ */
 #define META_STEERED (1u << 18)
 
 /* With this flag, history.era_ns and .due_time_ns come next. */
