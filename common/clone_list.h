@@ -1,9 +1,12 @@
-/* The data and the result of a CLONE, as request and as log command.
+/*
+ * The formats of the data and the result of CLONE, which creates many copies of
+ * files, or hard links, in one step. The request and the log command use the
+ * same formats.
  *
- * The data is a row of items: u64 source, u64 directory, u8 length, name. Each
- * item creates that name in that directory. If the source is an inode of an
- * earlier tree (pastino.h), the name gets a new inode that is a copy of it.
- * Otherwise the name is a hard link to the source.
+ * The data is a sequence of items: u64 source, u64 directory, u8 length, name.
+ * Each item creates that name in that directory. If the source is an inode of
+ * an earlier tree, such as a snapshot (pastino.h), the name gets a new inode
+ * that is a copy of it. Otherwise the name is a hard link to the source.
  */
 #ifndef RAFTFS_COMMON_CLONE_LIST_H
 #define RAFTFS_COMMON_CLONE_LIST_H
@@ -13,7 +16,10 @@
 #define CLONE_LIST_ITEMS_MAX	  256u
 #define CLONE_LIST_ITEM_MAX_BYTES (17u + UINT8_MAX)
 
-/* This number plus N stands for the inode that item N of the list has made. */
+/*
+ * In an item, the inode number CLONE_LIST_EARLIER + N stands for the inode that
+ * the earlier item N of the same list has created.
+ */
 #define CLONE_LIST_EARLIER (UINT64_C(1) << 62)
 
 struct clone_list_item {
@@ -26,7 +32,10 @@ struct clone_list_result {
 	/* Items done, at least 1. The caller sends the remaining items
 	 * again. */
 	uint32_t count;
-	/* The last inode lacks its content and its extended attributes. */
+	/*
+	 * The last inode was created without its content and its extended
+	 * attributes.
+	 */
 	bool is_last_bare;
 };
 

@@ -1,13 +1,17 @@
-/* The order of evidence for the date. From strong to weak:
+/* Decides which date to believe when the sources disagree. From strong to weak,
+ * the kinds of evidence are:
  *
  *	UTC, or the administrator's word
  *	the majority of the hosts' clocks
  *	one host's clock
  *
- * Weaker evidence never overrules stronger, and a clock that nobody has set
- * since boot never moves the date behind *the past*, the latest time that the
- * cluster is known to have reached. File time, the mesh and the steering of the
- * host's clock all decide by evidence_weigh(). See "The date" in docs/TIME.md.
+ * Weaker evidence never overrules stronger. A clock that nobody has set since
+ * boot never moves the date before the latest time that the cluster is known to
+ * have reached.
+ *
+ * evidence_weigh() makes this decision for file time, for the time that the
+ * nodes agree on, and for the steering of the host's clock. See "The date" in
+ * docs/TIME.md.
  */
 #ifndef RAFTFS_COMMON_EVIDENCE_H
 #define RAFTFS_COMMON_EVIDENCE_H
@@ -19,45 +23,65 @@
 #include "common/units.h"
 #include "common/version.h"
 
-/* No source is believed if its date is earlier than this: a year before this
- * release. */
+/*
+ * The earliest date that is accepted from any time source, in Unix time: one
+ * year before this release.
+ */
 #define EVIDENCE_LEAST_NS ((RAFTFS_RELEASE_S - 365 * 86400) * NS_PER_SEC)
 /* Clocks within this distance tell the same time. */
 #define EVIDENCE_SAME_NS NS_PER_SEC
 /* Clocks that are further apart disagree about the date; drift does not explain
  * it. */
 #define EVIDENCE_FAR_NS (30 * NS_PER_SEC)
-/* Settings of several clocks within this time count as one action of an
- * administrator. */
+/*
+ * If several hosts' clocks are set within this time, that counts as one action
+ * of an administrator.
+ */
 #define EVIDENCE_SETTING_NS (600 * NS_PER_SEC)
 
-/* The history of a host's clock since its boot. Packets, pages and files hold
- * these numbers. */
+/*
+ * What has happened to a host's clock since boot, which says how far its date
+ * can be trusted. These numbers are stored in packets, shared memory and files.
+ */
 enum evidence_worth {
 	EVIDENCE_ABSENT = 0, /* the host was not heard, or has no vote */
-	/* The clock booted with a date behind the past, and may be raised. */
+	/*
+	 * The clock booted with a date before one that the cluster has already
+	 * reached. It may be set forward.
+	 */
 	EVIDENCE_LOST = 1,
 	EVIDENCE_BOOTED = 2, /* nobody has changed the clock since boot */
-	/* The clock is steered to the cluster's time, so it only repeats that
-	 * time. */
+	/*
+	 * raftfs steers the clock to the cluster's time, so the clock is no
+	 * independent evidence.
+	 */
 	EVIDENCE_STEERED = 3,
-	/* Another daemon has synchronised the clock, or it was set and the
-	 * cluster's time has agreed since. */
+	/*
+	 * Another time daemon has synchronised the clock; or somebody set the
+	 * clock, and cluster time has agreed with it since.
+	 */
 	EVIDENCE_KEPT = 4,
 	EVIDENCE_SET = 5, /* somebody has set the clock to another time */
-	/* The clock was set, and the steering has undone that. The setting
-	 * counts only towards EVIDENCE_WORD. */
+	/*
+	 * Somebody set the clock, and raftfs has steered it back. That setting
+	 * counts only when deciding whether an administrator has set most
+	 * clocks (EVIDENCE_WORD).
+	 */
 	EVIDENCE_UNDONE = 6,
 };
 
 enum evidence_rank {
-	EVIDENCE_NONE, /* too few clocks tell a date */
-	/* A minority of the clocks tells a date; the others have lost
-	 * theirs. */
+	EVIDENCE_NONE, /* too few clocks have a usable date */
+	/*
+	 * Only a minority of the hosts' clocks has a usable date; the others
+	 * have lost theirs.
+	 */
 	EVIDENCE_HOST,
 	EVIDENCE_MAJORITY, /* a majority of all hosts' clocks */
-	/* The administrator's word: `raftfs clock set`, or most clocks were set
-	 * to the same date. */
+	/*
+	 * An administrator has given the date: by `raftfs clock set`, or by
+	 * setting most clocks to the same date.
+	 */
 	EVIDENCE_WORD,
 	EVIDENCE_UTC,
 };
@@ -67,36 +91,56 @@ struct evidence_clock {
 	struct interval date; /* contains the clock's reading, in Unix time */
 };
 
-/* All dates are as of one instant. */
+/*
+ * All that is known about the present date. All its dates refer to the same
+ * instant.
+ */
 struct evidence {
 	const struct interval *utc;  /* NULL if UTC is not known */
-	const struct interval *word; /* from `raftfs clock set`, or NULL */
+	/*
+	 * The date that an administrator gave with `raftfs clock set`; NULL if
+	 * none.
+	 */
+	const struct interval *word;
 	const struct evidence_clock *clocks;
 	uint32_t count;
-	/* Hosts that may vote, whether heard or not; at least `count`. */
+	/*
+	 * The number of hosts whose clocks count, whether they have answered or
+	 * not; at least `count`.
+	 */
 	uint32_t host_count;
-	/* The latest time that the log or a saved date has reached; 0 if there
-	 * is none. */
+	/*
+	 * The latest Unix time that the cluster is known to have reached, from
+	 * the log or a saved date; 0 if unknown.
+	 */
 	int64_t past_ns;
 };
 
 struct evidence_verdict {
 	enum evidence_rank rank;
-	/* The evidence agrees with any time in this interval. A time outside of
-	 * it must move to the nearer end. Unlimited with EVIDENCE_NONE. */
+	/*
+	 * The dates that agree with the evidence. A clock outside of this
+	 * interval must be moved to its nearer end. The interval is unlimited
+	 * if rank is EVIDENCE_NONE.
+	 */
 	struct interval date;
-	/* No step may go to a time before this. It is past_ns, unless the
-	 * evidence is stronger than clocks that have merely booted. */
+	/*
+	 * No clock may be stepped to a time before this. It equals
+	 * evidence.past_ns, unless there is stronger evidence than clocks that
+	 * nobody has set since boot.
+	 */
 	int64_t floor_ns;
-	/* The best date for a time that must start now: the median of the
-	 * clocks that tell a date, or the earlier of the middle two. Never
-	 * before floor_ns. */
+	/*
+	 * The best guess of the date, for a clock that must be started now. It
+	 * is the median of the clocks that have a usable date, or the earlier
+	 * of the middle two. Never before floor_ns.
+	 */
 	int64_t guess_ns;
 };
 
 struct evidence_verdict evidence_weigh(const struct evidence *evidence);
 
-/* Returns true if the clock is heard, but its reading is no usable date. */
+/* Returns true if the host has answered, but its clock shows no usable date. */
 bool evidence_is_lost(const struct evidence_clock *clock, int64_t past_ns);
 
 static inline bool evidence_is_date(int64_t date_ns)
@@ -104,7 +148,10 @@ static inline bool evidence_is_date(int64_t date_ns)
 	return date_ns >= EVIDENCE_LEAST_NS;
 }
 
-/* The worth of a number from a packet, a page or a file. */
+/*
+ * Converts a number from a packet, shared memory or a file to the enum. An
+ * unknown number gives EVIDENCE_ABSENT.
+ */
 static inline enum evidence_worth evidence_worth_of(uint32_t number)
 {
 	return number <= EVIDENCE_UNDONE ? (enum evidence_worth)number

@@ -1,14 +1,16 @@
-/* File time: the clock of atime, mtime and ctime, and of all that users read.
- * The manuals call it cluster time.
+/* Computes file time: the clock of atime, mtime and ctime, and of every time
+ * that users see. The manuals call it cluster time.
  *
  *	file time = stamp of the log entry + shift
  *
- * Stamps follow the leader's oscillator and never go back, because leases rest
- * on them. The shift keeps file time near the reference. The shift is
- * replicated state. From the first filetime_steer() on, it follows a line that
- * clock pages can show ahead of time (common/shiftline.h). Before that it moves
- * towards a target, as in logs of earlier releases. See "Cluster time" in
- * CLOCK.md.
+ * A stamp is the time of a log entry. Stamps follow the leader's oscillator and
+ * never go back, because leases depend on them. The shift is an offset that
+ * keeps file time near the time reference, such as UTC. It is replicated state.
+ *
+ * From the first filetime_steer() on, the shift follows a piecewise linear
+ * function, the "line" (common/shiftline.h). Nodes can publish that function to
+ * programs in advance. Before that, the shift slews towards a target, as in
+ * logs of earlier releases. See "Cluster time" in CLOCK.md.
  */
 #ifndef RAFTFS_COMMON_FILETIME_H
 #define RAFTFS_COMMON_FILETIME_H
@@ -21,21 +23,33 @@
 #include "common/units.h"
 
 #define FILETIME_SLEW_PPB 500000
-/* File time steps forward if it is further behind (STEPT of RFC 5905). */
+/*
+ * If file time is behind its target by more than this, it jumps forward instead
+ * of slewing (STEPT of RFC 5905).
+ */
 #define FILETIME_STEP_NS (125 * NS_PER_MS)
 /* File time counts as wrong if it is further than this from the wall clock. */
 #define FILETIME_WRONG_NS (30 * NS_PER_SEC)
 /* 2100-01-01. A later date for `raftfs clock set` is a typing error. */
 #define FILETIME_SET_MAX_NS (INT64_C(4102444800) * NS_PER_SEC)
-/* 146 years, so that the difference of two shifts cannot overflow. */
+/*
+ * The largest shift (file time minus log stamp): 146 years, so that the
+ * difference of two shifts cannot overflow.
+ */
 #define FILETIME_SHIFT_MAX_NS (INT64_MAX / 2)
 
-/* In a zeroed struct, file time equals the stamp. */
+/*
+ * The state of the shift, the offset that turns the stamp of a log entry into
+ * file time. In a zeroed struct, file time equals the stamp.
+ */
 struct filetime {
 	int64_t shift_ns;
 	int64_t target_ns;
-	/* With a line (its serial is not 0), the target equals the shift. */
-	/* with a line: the stamp at which the shift is shift_ns */
+	/*
+	 * shift_ns slews towards target_ns. Once `line` is in use (line.serial
+	 * is not 0), the two are equal.
+	 */
+	/* If `line` is in use: the log stamp at which the shift is shift_ns. */
 	int64_t ts_ns;
 	struct shiftline line;
 };
@@ -44,14 +58,24 @@ enum filetime_move {
 	/* Beginning SHIFTLINE_LEAD_NS later, the shift changes at slew_ppb for
 	 * the duration amount_ns. */
 	FILETIME_ANNOUNCE = 1,
-	/* Like ANNOUNCE, but beginning at once. For clusters whose clock pages
-	 * show a reference. */
+	/*
+	 * Like FILETIME_ANNOUNCE, but the slew begins at once. For clusters
+	 * whose nodes publish the time of an external reference to programs.
+	 */
 	FILETIME_BEND = 2,
-	/* The shift becomes amount_ns, unless it is larger already. */
+	/*
+	 * The shift (file time minus log stamp) jumps to amount_ns, unless it
+	 * is larger already.
+	 */
 	FILETIME_STEP = 3,
-	FILETIME_STEP_BACK = 4, /* like STEP, even if the shift then falls */
-	/* Like BEND, but to rates of any band. It breaks the shift guarantees
-	 * that nodes have published, so it counts as a step. */
+	/* Like FILETIME_STEP, but also if file time then jumps back. */
+	FILETIME_STEP_BACK = 4,
+	/*
+	 * Like FILETIME_BEND, but the new rates may lie outside the present
+	 * band, the 1000 ppm range that the rate normally keeps. That breaks
+	 * what nodes have published about the future shift, so it counts as a
+	 * step.
+	 */
 	FILETIME_TURN = 5,
 };
 
@@ -59,37 +83,59 @@ enum filetime_move {
 
 struct filetime_order {
 	enum filetime_move move;
-	uint32_t serial; /* serial of the line that the order changes */
+	/* The order is valid only while filetime.line.serial has this value. */
+	uint32_t serial;
 	int64_t amount_ns;
 	int32_t slew_ppb;
 	int32_t cruise_ppb; /* the rate after the slew */
 };
 
-/* Returns `time` after stamps have risen by elapsed_ns. File time rises
- * strictly with the stamps. */
+/*
+ * Returns the state `time` as it is after the log's stamps have advanced by
+ * elapsed_ns. File time rises strictly with the stamps.
+ */
 struct filetime filetime_advance(struct filetime time, int64_t elapsed_ns);
 
-/* As filetime_advance(), to the first stamp of a new epoch. */
+/*
+ * Like filetime_advance(), for the step to the first stamp of a new epoch, when
+ * the stamps begin to follow another clock. Stamps may jump to the wall clock
+ * then. Unless `time.line` is in use, the gap uses up a positive shift, which
+ * would otherwise count twice.
+ */
 struct filetime filetime_enter_epoch(struct filetime time, int64_t elapsed_ns);
 
-/* Set the target, unless there is a line. File time goes back only with
- * step_back. */
+/*
+ * Sets the value towards which the shift slews; does nothing if time->line is
+ * in use. The shift jumps to the target if that is over FILETIME_STEP_NS ahead,
+ * or if step_back is set. Only in that last case can file time go back.
+ */
 void filetime_aim(struct filetime *time, int64_t target_ns, bool step_back);
 
-/* Carries out an order; *time is as of stamp ts_ns. Returns STALE if the order
- * is for another line. Returns BUSY if the line bends within the next
- * SHIFTLINE_LEAD_NS, where it must not change. Returns INVALID if the order
- * leaves the band of rates without a step. */
+/*
+ * Applies an order to change the shift or its rate. *time is the state at the
+ * log stamp ts_ns. Errors:
+ * - STALE: order->serial is not that of the present line.
+ * - BUSY: the line changes its rate within the next SHIFTLINE_LEAD_NS, and that
+ *   part must stay as it is.
+ * - INVALID: the order is not a step, but its rates leave the present band of
+ *   1000 ppm.
+ */
 RFS_MUST_USE enum rfs_err filetime_steer(struct filetime *time, int64_t ts_ns,
 					 const struct filetime_order *order);
 
 void filetime_order_encode(const struct filetime_order *order,
 			   uint8_t image[FILETIME_ORDER_BYTES]);
-/* Returns INVALID if the bytes are no order, or if a value is out of range. */
+/*
+ * Returns INVALID if `image` is not an encoded order, or if a value is out of
+ * range.
+ */
 RFS_MUST_USE enum rfs_err filetime_order_decode(struct bytes image,
 						struct filetime_order *order);
 
-/* File time at stamp ts_ns; `time` is as of stamp asof_ts_ns. */
+/*
+ * Returns the file time for the log stamp ts_ns. `time` is the state of the
+ * shift at the stamp asof_ts_ns.
+ */
 int64_t filetime_at(struct filetime time, int64_t asof_ts_ns, int64_t ts_ns);
 
 static inline bool filetime_order_jumps(const struct filetime_order *order)

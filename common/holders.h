@@ -1,7 +1,10 @@
-/* The rule for storing file data: which members must have it (STORAGE.md F1,
- * N2, N6, N9). It admits each write, and it gives the figures of df. Pure.
+/*
+ * Decides which members must have a copy of file data before a write is
+ * accepted (STORAGE.md F1, N2, N6, N9). The same rule gives the figures of
+ * df(1). It does no I/O.
  *
- * Each set is a bit mask, with a bit for each position in the list of members.
+ * Each set of members is a bit mask, with a bit for each position in the list
+ * of members.
  */
 #ifndef RAFTFS_COMMON_HOLDERS_H
 #define RAFTFS_COMMON_HOLDERS_H
@@ -16,13 +19,23 @@ struct holders {
 	/* The old voters during joint consensus; otherwise 0. */
 	uint32_t voters_before;
 	uint32_t witnesses;
-	uint32_t excused; /* witnesses that count without a copy */
-	uint32_t joining; /* data nodes that vote once they have all data */
+	/*
+	 * Witnesses (members that normally keep no file data) that count
+	 * towards a majority without storing a copy.
+	 */
+	uint32_t excused;
+	/*
+	 * New data nodes that get their vote once they have fetched all data.
+	 */
+	uint32_t joining;
 };
 
-/* Returns true if copies on the members in `set` are enough: they are a
- * majority, in which each joining node may take the place of a witness. The
- * caller adds the excused witnesses to `set`. */
+/*
+ * Returns true if copies of file data on the members in the bit mask `set` are
+ * enough for a write. They must be a majority of the voters, where each node in
+ * holders->joining may stand in for one witness. The caller adds
+ * holders->excused to `set`.
+ */
 bool holders_suffice(const struct holders *holders, uint32_t set);
 
 struct holders_space {
@@ -30,9 +43,12 @@ struct holders_space {
 	uint64_t free_bytes;
 };
 
-/* The data that a writer can store now, from the space of each member. A member
- * that is away has zeros. The used part is that of one data node; total_bytes
- * is 0 if no data node is there. */
+/*
+ * Computes the cluster's size and the space that a writer can still use, from
+ * the space of each member. Pass zeros for a member that is unreachable. The
+ * used space in the result is that of one data node. total_bytes is 0 if no
+ * data node is reachable.
+ */
 struct holders_space holders_space(const struct holders *holders,
 				   const struct holders_space *members,
 				   uint32_t count);

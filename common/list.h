@@ -1,10 +1,11 @@
-/* The linked list: the DL_ macros of utlist, and three that it lacks.
+/*
+ * Doubly linked lists: the DL_ macros of utlist, and three that it lacks.
  *
  * An item has the members `prev` and `next`. A list is a pointer to its first
  * item, and NULL is the empty list. `next` of the last item is NULL, but `prev`
- * of the first item is the last one. An item of two lists names its second pair
- * of members to the macros that end in 2. No macro allocates, and all of them
- * evaluate their arguments more than once.
+ * of the first item is the last one. An item that is in two lists needs a
+ * second pair of members; pass their names to the macros that end in 2. No
+ * macro allocates, and all of them evaluate their arguments more than once.
  *
  * utlist's LL_ macros are for a stack whose items must be small. LL_APPEND and
  * LL_DELETE walk the list.

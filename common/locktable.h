@@ -1,16 +1,19 @@
-/* Advisory locks of one file: flock(2), fcntl(2) ranges, and waiting requests.
+/*
+ * A table of the advisory locks of one file: flock(2) locks, fcntl(2) ranges,
+ * and waiting requests.
  *
- * An owner is whatever holds locks as one: a process, or an open file
- * description. Two locks conflict if they are of one kind, overlap, are of
- * different owners, and not both shared. A new lock replaces what its owner has
- * in that range, as fcntl(2) says; a file lock covers the whole file.
+ * A lock's owner is a process or an open file description. Two locks conflict
+ * if they are of one kind, overlap, have different owners, and are not both
+ * shared. A new lock replaces what its owner has in that range, as fcntl(2)
+ * says. A flock(2) lock covers the whole file.
  *
- * A request waits only for granted locks, as on Linux: a program may take a
- * shared lock that its parent has while a writer waits for both. Of the
- * requests that can be granted, the one with the lowest ticket comes first.
+ * As on Linux, a request waits only for granted locks, and not for other
+ * requests. So a program may take a shared lock that its parent has, while a
+ * writer waits for both. Waiting requests have rising numbers (tickets). Of
+ * those that can be granted, the one with the lowest ticket comes first.
  *
- * The same table serves the state machine, where the cluster decides, and a
- * mount that has the file's lock delegation. Memory grows as needed up to
+ * The cluster's state machine uses this table. So does a mount to which the
+ * cluster has delegated the file's locks. Memory grows as needed up to
  * LOCKTABLE_LOCKS_MAX. Not thread-safe.
  */
 #ifndef RAFTFS_COMMON_LOCKTABLE_H
@@ -24,7 +27,11 @@
 #include "common/err.h"
 
 #define LOCKTABLE_LOCKS_MAX 2048u
-#define LOCKTABLE_END	    UINT64_MAX /* the last byte, wherever that is */
+/*
+ * As lock.last: the lock extends to the end of the file, however large it
+ * grows.
+ */
+#define LOCKTABLE_END	    UINT64_MAX
 
 enum lock_kind {
 	LOCK_RANGE = 0, /* fcntl(2) */
@@ -33,7 +40,11 @@ enum lock_kind {
 
 struct lock {
 	uint64_t session; /* the client's session; 0 in a table of one client */
-	uint64_t owner;	  /* unique within the session */
+	/*
+	 * The process or open file description that has the lock; unique within
+	 * the session.
+	 */
+	uint64_t owner;
 	uint64_t first;	  /* first byte */
 	uint64_t last;	  /* last byte, included */
 	/* Identifies a waiting request; 0 for a granted lock. */
@@ -44,13 +55,19 @@ struct lock {
 };
 
 struct locktable {
-	struct lock *locks; /* unordered, except that tickets ascend */
+	/*
+	 * Granted locks and waiting requests. The only order is that the
+	 * requests appear with ascending tickets.
+	 */
+	struct lock *locks;
 	size_t count;
 	size_t capacity;
-	/* Use the rules for log entries before format 14, whose results must
-	 * not change. A request then also waits behind earlier requests, unless
-	 * its own owner blocks those. And each release needs room in the
-	 * table. */
+	/*
+	 * Use the rules of log formats before 14, so that replaying such
+	 * entries gives the same results. Under these rules a request also
+	 * waits behind earlier requests, unless its own owner blocks those.
+	 * Each release also needs a free slot in the table.
+	 */
 	bool old_rules;
 };
 
@@ -78,8 +95,11 @@ RFS_MUST_USE enum rfs_err locktable_take(struct locktable *table,
 RFS_MUST_USE enum rfs_err
 locktable_wait(struct locktable *table, const struct lock *wanted, bool *waits);
 
-/* Give up what the owner has of that kind from first to last. Splitting a lock
- * may need room: NO_LOCKS, NOMEM. */
+/*
+ * Releases the locks that released->owner has of that kind in the range from
+ * `first` to `last`. Splitting a lock takes another slot, so it can fail with
+ * NO_LOCKS or NOMEM.
+ */
 RFS_MUST_USE enum rfs_err locktable_release(struct locktable *table,
 					    const struct lock *released);
 
@@ -112,7 +132,10 @@ bool locktable_is_deadlock(const struct locktable *table,
 			   const struct lock *wanted, locktable_find_wait *find,
 			   void *ctx);
 
-/* A little-endian image of LOCKTABLE_LOCK_BYTES for each lock. */
+/*
+ * locktable_write() encodes the table, with this many bytes for each lock,
+ * little-endian.
+ */
 #define LOCKTABLE_LOCK_BYTES 46u
 void locktable_write(struct writer *w, const struct locktable *table);
 /* Reads locks until the reader's end. Errors: CORRUPT, NO_LOCKS, NOMEM. The

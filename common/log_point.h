@@ -1,5 +1,8 @@
-/* Names one entry of one history. Two logs that have diverged can have entries
- * with the same index and even the same term, but their stamps differ. */
+/*
+ * Identifies one entry of the Raft log, even among logs that have diverged. Two
+ * such logs can have entries with the same index and even the same term, but
+ * the entries' timestamps differ.
+ */
 #ifndef RAFTFS_COMMON_LOG_POINT_H
 #define RAFTFS_COMMON_LOG_POINT_H
 

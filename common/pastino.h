@@ -1,10 +1,12 @@
-/* Inode numbers in *moments*: snapshots and other earlier trees.
+/* Inode numbers for snapshots and other earlier states of the file tree. Such a
+ * state is called a "moment", and has a number, its tag:
  *
  *	bit 63 set | tag of a moment, 23 bits | the inode's own number, 40 bits
  *
- * Such a number names an inode as it was at that moment (STORAGE.md). So
- * requests, tickets and the kernel's caches need no other way to tell moments
- * apart. Tag 0 is for the directories that lead to the moments.
+ * Such an inode number names an inode as it was at that moment (STORAGE.md). So
+ * requests, access checks and the kernel's caches need no other way to tell
+ * moments apart. Tag 0 is for /.raftfs and the other directories that lead to
+ * the moments.
  */
 #ifndef RAFTFS_COMMON_PASTINO_H
 #define RAFTFS_COMMON_PASTINO_H
@@ -22,8 +24,11 @@
 #define PASTINO_SNAPSHOTS (PASTINO_BIT | 2) /* /.raftfs/snapshots */
 #define PASTINO_AT	  (PASTINO_BIT | 3) /* /.raftfs/at */
 
-/* This value in place of the inode's own number names the symbolic link from a
- * time to its moment. */
+/*
+ * With this value in place of the inode's own number, the result names a
+ * symbolic link in /.raftfs/at. That link leads from a time to the earlier tree
+ * of that time.
+ */
 #define PASTINO_LINK 0u
 
 static inline bool pastino_is(uint64_t ino)
@@ -46,8 +51,10 @@ static inline uint64_t pastino_tag(uint64_t ino)
 	return ino >> PASTINO_TAG_SHIFT & PASTINO_TAG_MAX;
 }
 
-/* Returns the inode's own number. A number of the present tree is returned
- * unchanged. */
+/*
+ * Returns the number that an inode of an earlier tree, such as a snapshot, has
+ * without that tree's tag. A number of the present tree is returned unchanged.
+ */
 static inline uint64_t pastino_own(uint64_t ino)
 {
 	return pastino_is(ino) ? ino & PASTINO_OWN_MAX : ino;

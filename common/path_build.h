@@ -1,4 +1,7 @@
-/* Builds a path from its last name to its first. Begin with "/". */
+/*
+ * Builds a path backwards, from its last name to its first. Initialize the
+ * buffer to "/".
+ */
 #ifndef RAFTFS_COMMON_PATH_BUILD_H
 #define RAFTFS_COMMON_PATH_BUILD_H
 
@@ -8,9 +11,11 @@
  * out of date. */
 #define PATH_BUILD_DEPTH_MAX 2048u
 
-/* Puts a name, or a path without its first slash, before `path`. If the result
- * is too long, it loses names at its end, and so is the path of an ancestor.
- * size is at least 2. */
+/*
+ * Puts `names` before `path`, whose buffer has `size` bytes, at least 2.
+ * `names` is one name, or a path without its leading slash. If the result does
+ * not fit, its last names are dropped, so it is the path of an ancestor.
+ */
 void path_build_prepend(char *path, size_t size, const char *names);
 
 /* Removes the last name. "/" and "" stay. */

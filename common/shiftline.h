@@ -1,12 +1,15 @@
-/* The shift as a function of the stamp: cluster time = stamp + shift.
+/* The shift is the offset between the stamp (timestamp) of a log entry and the
+ * time that users see: cluster time = stamp + shift. This file describes the
+ * shift as a piecewise linear function of the stamp, the "line":
  *
  *	origin --rate[0]--> bend[0] --rate[1]--> bend[1] --rate[2]--> for ever
  *
- * The line is replicated state (common/filetime.h). A log entry changes it only
- * from SHIFTLINE_LEAD_NS after its own stamp on, or by a step, which is
- * counted. So a node that knows all entries up to a stamp knows the shift that
- * far ahead. Beyond that it knows the band of the rate, which only a step
- * changes. See "Cluster time" in CLOCK.md.
+ * The line is replicated state (common/filetime.h). A log entry changes only
+ * the part that lies at least SHIFTLINE_LEAD_NS after its own stamp. The
+ * exception is a step, and steps are counted. So a node that knows all entries
+ * up to a stamp knows the shift that far ahead. Beyond that, it knows a range
+ * of 1000 ppm for the rate (the band), which only a step changes. See "Cluster
+ * time" in CLOCK.md.
  */
 #ifndef RAFTFS_COMMON_SHIFTLINE_H
 #define RAFTFS_COMMON_SHIFTLINE_H
@@ -17,43 +20,67 @@
 #include "common/bytes.h"
 #include "common/units.h"
 
-/* These three are part of the log's format. */
+/*
+ * The next three constants are part of the log's format, and must not change.
+ */
 #define SHIFTLINE_LEAD_NS      (128 * NS_PER_SEC)
-#define SHIFTLINE_RATE_MAX_PPB 500000 /* from the middle of its band */
+/*
+ * How far the shift's rate may be from the middle of its band, the range of
+ * 1000 ppm in which it stays between steps.
+ */
+#define SHIFTLINE_RATE_MAX_PPB 500000
 #define SHIFTLINE_STEEPEST_PPB 250000000
 
 #define SHIFTLINE_BENDS		  2
 #define SHIFTLINE_BYTES		  52u
 #define SHIFTLINE_GUARANTEE_BYTES (16u + SHIFTLINE_BYTES)
 
-/* A zeroed line has no shift. */
+/*
+ * The shift (cluster time minus log stamp) as a piecewise linear function of
+ * the stamp. In a zeroed struct the shift is always 0.
+ */
 struct shiftline {
 	/* Counts the changes of the line; 0 before the first. */
 	uint32_t serial;
-	uint32_t steps; /* changes that did not continue the line */
+	/*
+	 * Counts the "steps": changes that broke what the earlier line
+	 * predicted, such as a jump of the shift.
+	 */
+	uint32_t steps;
 	int64_t origin_ts_ns;
 	int64_t origin_ns;
 	int64_t bend_ts_ns[SHIFTLINE_BENDS];
 	int32_t rate_ppb[SHIFTLINE_BENDS + 1];
 };
 
-/* A shift guarantee: a line, and the stamp up to which no log entry can change
- * it. */
+/*
+ * A shift guarantee: the function that turns log stamps into cluster time, and
+ * the stamp up to which no log entry can change that function.
+ */
 struct shiftline_guarantee {
-	/* epoch of the stamps; 0 if there is no shift guarantee */
+	/*
+	 * The epoch to which the stamps belong: a period in which one node's
+	 * clock defines them. 0 if nothing is guaranteed.
+	 */
 	uint64_t epoch;
-	int64_t until_ts_ns; /* INT64_MAX for the whole epoch */
+	/* The line is fixed up to this stamp; INT64_MAX for the whole epoch. */
+	int64_t until_ts_ns;
 	struct shiftline line;
 };
 
-/* A mark in the line that says that the administrator has set the date. It is a
- * slew of no duration whose rate differs from the last rate by this number. The
- * mark changes no value of the line, so every release applies it and passes it
- * on. */
+/*
+ * A mark in a struct shiftline that says that the administrator has set the
+ * date. It is encoded as a segment of zero length, whose rate differs from the
+ * line's last rate by the value of this enum. Such a segment changes no value
+ * of the line, so releases that do not know the mark still apply it and pass it
+ * on.
+ */
 enum shiftline_word {
 	SHIFTLINE_WORD_NONE = 0,
-	/* The date was set by the command, or on a majority of the hosts. The
-	 * next correction of the line removes this mark. */
+	/*
+	 * The date was set by `raftfs clock set`, or on a majority of the
+	 * hosts. The next correction of the line removes this mark.
+	 */
 	SHIFTLINE_WORD_SET = 1,
 	/* Like SET, but the hosts' clocks do not show that date yet. */
 	SHIFTLINE_WORD_HELD = 2,
@@ -61,10 +88,16 @@ enum shiftline_word {
 
 enum shiftline_word shiftline_word(const struct shiftline *line);
 
-/* The rate of the empty slew that marks a line with this last rate. */
+/*
+ * Returns the rate for the zero-length segment that encodes `word`, in a line
+ * whose last rate is last_ppb.
+ */
 int32_t shiftline_mark_ppb(int32_t last_ppb, enum shiftline_word word);
 
-/* Before the origin the line has the value and the rate of its origin. */
+/*
+ * These two return the shift and its rate at the log stamp ts_ns. Before
+ * origin_ts_ns, they return the values at the origin.
+ */
 int64_t shiftline_at(const struct shiftline *line, int64_t ts_ns);
 int32_t shiftline_rate_at(const struct shiftline *line, int64_t ts_ns);
 
@@ -73,8 +106,11 @@ static inline bool shiftline_is_rate(int64_t ppb)
 	return ppb >= -SHIFTLINE_STEEPEST_PPB && ppb <= SHIFTLINE_STEEPEST_PPB;
 }
 
-/* The middle of a rate's band: the nearest multiple of 1000 ppm, in a tie the
- * one nearer to 0. Releases before 0.12.0 know only band 0. */
+/*
+ * Rates are divided into bands that are 1000 ppm wide. Returns the middle of
+ * the band that contains `ppb`: the nearest multiple of 1000 ppm, in a tie the
+ * one nearer to 0. Releases before 0.12.0 know only band 0.
+ */
 static inline int64_t shiftline_band_ppb(int64_t ppb)
 {
 	const int64_t half = SHIFTLINE_RATE_MAX_PPB;
@@ -89,8 +125,11 @@ bool shiftline_read(struct reader *r, struct shiftline *line);
 
 void shiftline_guarantee_encode(const struct shiftline_guarantee *guarantee,
 				uint8_t image[SHIFTLINE_GUARANTEE_BYTES]);
-/* Returns false if the bytes are no shift guarantee. Later releases may append
- * to the image. */
+/*
+ * Returns false if `image` is not a valid encoding of a struct
+ * shiftline_guarantee. Extra bytes at its end are allowed, so that later
+ * releases can add fields.
+ */
 bool shiftline_guarantee_decode(struct bytes image,
 				struct shiftline_guarantee *guarantee);
 

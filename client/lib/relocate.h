@@ -1,8 +1,11 @@
-/* A cluster directory that was copied or moved. The configuration of a node in
- * it, DIR/nK/raftfs.conf, names data, sockets and key by absolute path, in the
- * directory for which it was written. These paths must be changed to where the
- * configuration lies now; otherwise a copy would work on the data of the
- * original. */
+/*
+ * Corrects the paths of a node's configuration after its cluster directory was
+ * copied or moved.
+ *
+ * The file DIR/nK/raftfs.conf names data, sockets and key by absolute paths.
+ * These still lead into the directory for which the file was written. Without
+ * the correction, a copy would work on the data of the original.
+ */
 #ifndef RAFTFS_CLIENT_LIB_RELOCATE_H
 #define RAFTFS_CLIENT_LIB_RELOCATE_H
 
@@ -13,7 +16,10 @@
 struct relocation {
 	/* The cluster directory that the configuration names. */
 	char old_dir[CONFIG_PATH_MAX];
-	/* The absolute path of the cluster directory in which it lies now. */
+	/*
+	 * The absolute path of the cluster directory that contains the
+	 * configuration file.
+	 */
 	char new_dir[CONFIG_PATH_MAX];
 };
 
@@ -23,8 +29,10 @@ struct relocation {
  * OLD/nK/data, OLD/nK/run and OLD/nK/node.key. */
 bool relocate_find(const struct config *config, struct relocation *relocation);
 
-/* Turn paths below the old directory into those below the new one. Paths that
- * somebody set to another place stay. */
+/*
+ * Changes each path of the configuration that is below relocation.old_dir to
+ * the same path below new_dir. Paths that lead elsewhere stay as they are.
+ */
 void relocate(struct config *config);
 
 #endif

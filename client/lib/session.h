@@ -1,12 +1,16 @@
-/* A client's *conversation* with the cluster: a channel, its session, and the
- * thread that renews the session.
+/*
+ * Opens and renews a client's session with the cluster, and runs requests in
+ * that session. A "conversation" is the client's whole state: its connection
+ * (the channel), its session, and the keeper thread.
  *
- * The first mutation opens the session. From then on a keeper thread renews it
- * after a third of its life, drives background writes that no thread waits for,
- * and follows a new leader. If the session expires anyway, it is replaced.
- * Requests that never got through are sent again in the new session; the others
- * end with UNKNOWN. core/exchange.h and core/session_lease.h make the
- * decisions.
+ * The first request that changes something opens the session. From then on the
+ * keeper thread renews the session after a third of its timeout. That thread
+ * also drives background writes that no thread waits for, and follows a new
+ * leader.
+ *
+ * If the session expires anyway, a new one replaces it. Requests that never got
+ * through are sent again in the new session; the others end with UNKNOWN.
+ * core/exchange.h and core/session_lease.h make the decisions.
  */
 #ifndef RAFTFS_CLIENT_LIB_SESSION_H
 #define RAFTFS_CLIENT_LIB_SESSION_H
@@ -24,8 +28,10 @@
 #include "client/lib/raftfs.h"
 #include "client/lib/tickets.h"
 
-/* For succession.h. It lies in memory that outlives the process, so its layout
- * is fixed. */
+/*
+ * What another process needs to continue this client's session (succession.h).
+ * It lies in memory that outlives the process, so its layout is fixed.
+ */
 struct succession {
 	_Atomic uint64_t session; /* the session that was opened last */
 	uint64_t predecessor;	  /* only release 0.10 uses it */
@@ -37,22 +43,34 @@ struct succession {
 	uint64_t keeps_files;
 };
 
-/* A handle: the shared conversation, plus the context of the calls that are
- * made through this handle. A copy of the struct is a handle too, and need not
- * be closed. So a caller with its own context sets it in a copy, and passes the
- * copy. */
+/*
+ * A handle for calls to the cluster. It points to the state that all handles of
+ * the client share, and adds a context, such as caller and time limit. A copy
+ * of the struct is a handle too, and need not be closed. So a caller with its
+ * own context sets it in a copy, and passes the copy.
+ */
 struct raftfs {
 	struct conversation *shared;
 	struct asker asker;
 	/* Time limit of each call; 0 for the program's limit. */
 	int64_t limit_ns;
-	/* Records the progress of each change of the tree whose call has no
-	 * `saved` of its own. May be NULL. */
+	/*
+	 * Where calls that change the file tree record their progress, for a
+	 * process that takes over after a crash. It is used only for a call
+	 * that has no `saved` of its own. May be NULL.
+	 */
 	struct saved_call *saved;
 	/* receives the answer of each call; may be NULL */
 	struct answer *answer;
-	bool may_wait; /* set FileRequest.may_wait in reads */
-	/* Sent with lock and pin commands; see common/claims.h. */
+	/*
+	 * Sent as FileRequest.may_wait in reads: no program waits for the
+	 * answer yet.
+	 */
+	bool may_wait;
+	/*
+	 * Tells the cluster which processes lock a file or keep it open
+	 * (common/claims.h). Sent with commands that lock or pin a file.
+	 */
 	struct bytes note;
 };
 
@@ -60,14 +78,24 @@ struct raftfs {
 struct session_change {
 	uint64_t session;
 	uint64_t previous; /* the session before it; 0 if none or unknown */
-	bool keeps_all;	   /* set by the guard if no lock was lost */
+	/*
+	 * session_guard.before_session() sets this if the new session has got
+	 * back all locks of the previous one.
+	 */
+	bool keeps_all;
 };
 
-/* Callbacks of a mount, which keeps changes back and lends attributes to its
- * kernel. They apply the mount's rules to all calls, even to those that the
- * library makes by itself. */
+/*
+ * Callbacks by which a mount sees each call of this library, even the calls
+ * that the library makes by itself. A mount needs them because it may have
+ * unsent changes, and because its kernel may cache attributes that a call
+ * changes.
+ */
 struct session_guard {
-	/* Before a call is first sent. An error ends the call. */
+	/*
+	 * Runs before a call is first sent. If it returns an error, the call
+	 * fails with that error.
+	 */
 	enum rfs_err (*before_call)(void *ctx, struct raftfs *fs,
 				    struct call *call);
 	void (*after_call)(void *ctx, const struct call *call);
@@ -76,8 +104,11 @@ struct session_guard {
 	 * fails, the new session is not used. */
 	enum rfs_err (*before_session)(void *ctx, struct raftfs *fs,
 				       struct session_change *change);
-	/* The cluster asks for notes about the files that the mount holds. This
-	 * function must not block. */
+	/*
+	 * Called when the cluster asks its clients to report the files that
+	 * they have locked or open. `index` is the log index of that request.
+	 * This function must not block.
+	 */
 	void (*roll_call)(void *ctx, uint64_t index);
 	void *ctx;
 };
@@ -89,45 +120,76 @@ struct conversation {
 	struct owner owner;
 	struct fences fences; /* under channel.lock */
 	pthread_mutex_t doubting;
-	/* Private to filelock.c; guarded by `doubting`. */
+	/*
+	 * The files on which the session may have a lock that the program does
+	 * not know of. Private to filelock.c; protected by `doubting`.
+	 */
 	struct applock_doubt *doubts;
-	/* Called by the keeper thread while the session is fresh. May be NULL.
+	/*
+	 * Resolves the entries of `doubts`. The keeper thread calls it while
+	 * the session is renewed in time. May be NULL.
 	 */
 	void (*_Atomic end_doubts)(struct raftfs *fs);
 	_Atomic int64_t timeout_ns;
-	/* Allowed age of read data; 0 for linearizable reads. */
+	/*
+	 * How old the data of a read may be, in ms; 0 for linearizable reads.
+	 */
 	_Atomic uint32_t stale_ms;
-	/* The backup view to read from; 0 for the present. */
+	/*
+	 * The id of the backup view (the tree frozen at one log index) that
+	 * reads use; 0 to read the present tree.
+	 */
 	_Atomic uint64_t view;
-	/* Where paths start; 0 for RAFTFS_ROOT_INO. */
+	/* The inode at which paths start; 0 for RAFTFS_ROOT_INO. */
 	_Atomic uint64_t root;
 	pthread_mutex_t opening; /* one OPEN_SESSION at a time */
-	bool keeper_started;	 /* under opening */
+	bool keeper_started;	 /* protected by `opening` */
 	pthread_t keeper;
 	int stop_fd;	/* eventfd that stops the keeper thread */
 	uint32_t flags; /* enum SessionFlag, for every new session */
-	/* The life that new sessions ask for; 0 for the cluster's default. */
+	/*
+	 * The timeout that new sessions ask for: a session ends if it is not
+	 * renewed for this long. 0 for the cluster's default.
+	 */
 	int64_t wanted_life_ns;
-	/* Called by the keeper thread, twice a second. May be NULL. */
+	/*
+	 * A hook for periodic work, which the keeper thread calls twice a
+	 * second. May be NULL.
+	 */
 	void (*_Atomic turn)(struct raftfs *fs);
 	struct keep *keep; /* private to keep.c */
-	/* Set before any call. Each function may be NULL. */
+	/*
+	 * A mount's hooks around calls and new sessions. Set them before any
+	 * call. Each function may be NULL.
+	 */
 	struct session_guard guard;
-	/* File time minus raw time, according to the last answer to a
-	 * change. */
+	/*
+	 * Cluster time (as in file timestamps) minus this host's
+	 * CLOCK_MONOTONIC_RAW, according to the last answer to a change.
+	 */
 	_Atomic int64_t file_offset_ns;
-	struct succession *succession; /* NULL, except in a mount */
+	/*
+	 * Where the session is recorded for the mount's next process; NULL if
+	 * the client is not a mount.
+	 */
+	struct succession *succession;
 	/* The call that opened the new session, during
 	 * guard.before_session(). */
 	struct call *opened;
-	uint64_t abandoned; /* a session that the guard has refused; or 0 */
+	/*
+	 * A session that was opened, but that guard.before_session() has
+	 * refused; 0 if there is none.
+	 */
+	uint64_t abandoned;
 	/* The next three are sent as the fields of FileRequest with these
 	 * names. Set them before any call. */
 	bool mounted;
 	bool kernel_checked;
 	bool is_auxiliary;
-	/* FileRequest.shares_syncs of large writes. It may be set at any
-	 * time. */
+	/*
+	 * The client sends many files, so the node may sync its large writes
+	 * together (FileRequest.shares_syncs). It may be set at any time.
+	 */
 	_Atomic bool shares_syncs;
 	/* Shown by `raftfs sessions`. Borrowed; NULL unless the client is a
 	 * mount. */
@@ -135,7 +197,9 @@ struct conversation {
 	const char *_Atomic mount_options;
 };
 
-/* A handle whose calls have this time limit. */
+/*
+ * Returns a copy of the handle in which each call has the time limit limit_ns.
+ */
 static inline struct raftfs session_within(const struct raftfs *fs,
 					   int64_t limit_ns)
 {
@@ -157,9 +221,11 @@ static inline struct raftfs session_noting(const struct raftfs *fs,
 	return noting;
 }
 
-/* raftfs_open() for mounts and volume drivers. With the configuration of a node
- * these clients continue through another node while their own is not well
- * (guest.h). */
+/*
+ * Like raftfs_open(), for mounts and volume drivers. If `where` is the
+ * configuration of a node, the client continues through another node while that
+ * node is not healthy (guest.h).
+ */
 RFS_MUST_USE enum rfs_err open_with_failover(const char *where,
 					     struct raftfs **fs);
 
@@ -179,7 +245,10 @@ static inline bool session_is_remote(const struct raftfs *fs)
 	return fs->shared->channel.endpoints.tls != NULL;
 }
 
-/* The cluster's path of a remote client's directory; "" on a node. */
+/*
+ * Returns the path in the cluster of the directory that is exported to this
+ * remote client. Returns "" if the client runs on a node.
+ */
 static inline const char *session_export_path(struct raftfs *fs)
 {
 	return session_is_remote(fs) ? fs->shared->channel.export.allow.path
@@ -192,23 +261,31 @@ static inline int64_t session_life_ns(const struct raftfs *fs)
 	return fs->shared->channel.inflight.session.life_ns;
 }
 
-/* Estimates the present file time, for a client that cannot read a node's
- * shared pages. The result may lag by the duration of the last change, but is
- * not earlier than that change. Returns 0 if the time is unknown. */
+/*
+ * Estimates the present cluster time, which file timestamps use. It serves a
+ * client that cannot read the time from a node's shared memory. The result may
+ * lag by the duration of the client's last change, but is not earlier than that
+ * change. Returns 0 if the time is unknown.
+ */
 int64_t session_file_ns(const struct raftfs *fs);
 
-/* Set this thread's raftfs_reason(). */
+/* Sets the error text that raftfs_reason() returns in this thread. */
 void session_set_reason(const char *reason);
 
 /* Returns the session in use. If there is none, it opens one, and returns 0 if
  * that fails before the deadline. The keeper thread is started in any case. */
 uint64_t session_ensure(struct raftfs *fs, int64_t deadline_ns);
 
-/* The session in use, which is opened if there is none. */
+/*
+ * Sets *session to the session in use. Opens a session first if there is none.
+ */
 RFS_MUST_USE enum rfs_err session_open(struct raftfs *fs, uint64_t *session);
 
-/* The rights of a remote client, which a reload of the nodes can change.
- * Returns false if the client has no connection, so that they are unknown. */
+/*
+ * Copies the access rights of this remote client to *export. They can change
+ * when the nodes reload their configuration. Returns false if the client has no
+ * connection, so that the rights are unknown.
+ */
 RFS_MUST_USE bool session_export(struct raftfs *fs, struct dial_export *export);
 
 /* Returns true if the node may map a caller to another user, as with root
@@ -224,7 +301,7 @@ static inline bool session_squashes(struct raftfs *fs)
 /* Returns the session in use, or 0. The session may have expired unnoticed. */
 uint64_t session_in_use(struct raftfs *fs);
 
-/* The highest log index of any answer so far. */
+/* Returns the highest log index that any answer to this client has carried. */
 static inline uint64_t session_known_index(const struct raftfs *fs)
 {
 	return fs->shared->channel.inflight.known_index;
@@ -235,19 +312,27 @@ static inline uint64_t session_known_index(const struct raftfs *fs)
 RFS_MUST_USE enum rfs_err session_version(struct raftfs *fs, uint64_t ino,
 					  uint64_t *version);
 
-/* Gets the log index of the last command of the session that has ended. If the
- * cluster has forgotten it, the result is the index of the last command that
- * was answered. */
+/*
+ * Call while a new session replaces one that has ended. Gets the log index of
+ * the ended session's last command. If the cluster has forgotten that index,
+ * the result is the index of the last command that was answered.
+ */
 RFS_MUST_USE enum rfs_err session_last_index(struct raftfs *fs,
 					     uint64_t *index);
 
-/* Runs LOCKCALL_RECLAIM or LOCKCALL_RECLAIM_UNTOUCHED. An error means that the
- * outcome is unknown. */
+/*
+ * Asks the cluster to give a new session the locks that the expired session had
+ * on a file. `lockcall` is a LOCKCALL_RECLAIM or LOCKCALL_RECLAIM_UNTOUCHED. An
+ * error means that the outcome is unknown.
+ */
 RFS_MUST_USE enum rfs_err session_reclaim(struct raftfs *fs,
 					  struct lockcall *lockcall);
 
-/* Thread-safe forms of the calls of core/fences.h. A session of 0 removes the
- * fence. */
+/*
+ * These three move, get and set a file's fence, and are thread-safe. The fence
+ * is the session that has the file's locks; changes of the file are valid only
+ * in that session (core/fences.h). A `session` of 0 removes the fence.
+ */
 void session_move_fence(struct raftfs *fs, uint64_t ino, uint64_t session);
 uint64_t session_file_fence(struct raftfs *fs, uint64_t ino);
 RFS_MUST_USE enum rfs_err session_fence_file(struct raftfs *fs, uint64_t ino,
@@ -258,47 +343,71 @@ RFS_MUST_USE enum rfs_err session_fence_file(struct raftfs *fs, uint64_t ino,
  * After other errors its state is unknown. */
 RFS_MUST_USE enum rfs_err session_confirm(struct raftfs *fs, uint64_t session);
 
-/* Like session_confirm(), for the locks that a mount had in this session. A new
- * session may get them back, so one is opened if necessary. */
+/*
+ * Checks that the locks that a mount took in `session` are still valid. If that
+ * session has ended, a new one is opened, because it may get the locks back.
+ * Errors are as for session_confirm().
+ */
 RFS_MUST_USE enum rfs_err session_confirm_locks(struct raftfs *fs,
 						uint64_t session);
 
-/* Returns true if a later session is in use that lacks locks of this session.
- * Never blocks. */
+/*
+ * Returns true if a later session has replaced `session`, and has not got back
+ * all of its locks. Never blocks.
+ */
 bool session_is_superseded(struct raftfs *fs, uint64_t session);
 
-/* Renews the session now. Errors are as for session_confirm(). */
+/*
+ * Renews the session now. Returns NO_SESSION if it has ended; after other
+ * errors its state is unknown.
+ */
 RFS_MUST_USE enum rfs_err session_renew(struct raftfs *fs, uint64_t session);
 
 /* Returns the time of clock_boot_ns() before which the cluster does not end the
  * session, or 0 if the session is no longer in use. Never blocks. */
 int64_t session_end_boot_ns(struct raftfs *fs, uint64_t session);
 
-/* Renews more often from now on, so that the lease outlasts a longer outage. */
+/*
+ * Renews the session more often from now on, so that it survives a longer
+ * outage of the cluster.
+ */
 void session_renew_eagerly(struct raftfs *fs);
 
-/* Runs a request that has no seq: a read, or a request that maintains the
- * session. The caller sets the deadline. */
+/*
+ * Runs a request that needs no sequence number: a read, or a request that
+ * maintains the session. The caller sets the deadline.
+ */
 RFS_MUST_USE enum rfs_err session_run_plain(struct raftfs *fs,
 					    struct call *call);
 
-/* Sends OP_NOTES. roll_call is the log index of the roll call whose answer
- * these notes complete, or 0. */
+/*
+ * Tells the cluster which processes lock files or keep them open (OP_NOTES). If
+ * these notes complete the answer to the cluster's request for them, roll_call
+ * is the log index of that request; otherwise it is 0.
+ */
 RFS_MUST_USE enum rfs_err
 session_send_notes(struct raftfs *fs, struct bytes notes, uint64_t roll_call);
 
-/* channel_flushed(), and a request that tells the node at once. */
+/*
+ * Tells the node at once that this client has no more unsent changes. A node
+ * that is about to stop waits for this message.
+ */
 void session_flushed(struct raftfs *fs);
 
-/* With several nodes known, talk to the one that leads. */
+/* Makes the client talk to the leader, if the client knows several nodes. */
 void session_prefer_leader(struct raftfs *fs);
 
-/* Time limit for a call that starts now. */
+/*
+ * Return the time limit for a call that starts now: the first as a duration,
+ * the second as a deadline.
+ */
 int64_t session_limit_ns(const struct raftfs *fs);
 int64_t session_deadline_ns(const struct raftfs *fs);
-/* Gives a call the deadline of session_deadline_ns(). The deadline is extended
- * while a lagging majority catches up, unless the program or session_within()
- * has chosen the limit. */
+/*
+ * Gives a call the deadline of session_deadline_ns(). That deadline is extended
+ * while the cluster waits for lagging nodes that it needs for a majority. It is
+ * not extended if the program or session_within() has chosen the limit.
+ */
 void session_limit_call(const struct raftfs *fs, struct call *call);
 
 /* Returns the total time for which nodes have made data wait for a slow object
@@ -311,7 +420,10 @@ int64_t session_slowed_ns(const struct raftfs *fs);
  * deadline. */
 RFS_MUST_USE enum rfs_err session_run(struct raftfs *fs, struct call *call);
 
-/* session_run() in two halves. */
+/*
+ * session_run() in two halves: session_begin() starts the request, and
+ * session_end() waits for its result.
+ */
 RFS_MUST_USE enum rfs_err session_begin(struct raftfs *fs, struct call *call);
 RFS_MUST_USE enum rfs_err session_end(struct raftfs *fs, struct call *call);
 

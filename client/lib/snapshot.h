@@ -1,4 +1,8 @@
-/* The snapshots, with what the removal of each one alone would free. */
+/*
+ * Lists the snapshots, each with the space that removing only that snapshot
+ * would free. Also controls the window: the recent period for which the cluster
+ * keeps earlier states of the tree.
+ */
 #ifndef RAFTFS_CLIENT_LIB_SNAPSHOT_H
 #define RAFTFS_CLIENT_LIB_SNAPSHOT_H
 
@@ -6,7 +10,11 @@
 
 struct snapshot_size {
 	bool is_known;
-	bool is_exact; /* not an estimate, and counted after the call began */
+	/*
+	 * frees_bytes is not an estimate, and was counted after
+	 * snapshot_list_get() began.
+	 */
+	bool is_exact;
 	uint64_t frees_bytes;
 };
 
@@ -20,40 +28,61 @@ struct snapshot_list {
 	int64_t counted_ns;
 };
 
-/* Waits at most wait_ns for the node to count the sizes; with 0 it asks for no
- * count. Errors are as for raftfs_snapshots(). */
+/*
+ * Lists the snapshots. Waits at most wait_ns for the node to count their sizes;
+ * with 0, the node is not asked to count. Errors are as for raftfs_snapshots().
+ */
 RFS_MUST_USE enum rfs_err snapshot_list_get(struct raftfs *fs, int64_t wait_ns,
 					    struct snapshot_list *list);
 void snapshot_list_free(struct snapshot_list *list);
 
 #define SNAPSHOT_DEFAULT_WINDOW_NS (INT64_C(24) * 3600 * 1000000000)
-/* A fast mount sends a change up to 200 ms late. With this step, a file that
- * has lived for a second still appears in at least one kept tree. */
+/*
+ * The default interval between two earlier states of the tree that the cluster
+ * keeps. A mount with -o fast sends a change up to 200 ms late. With this
+ * interval, a file that has existed for a second still appears in at least one
+ * kept state.
+ */
 #define SNAPSHOT_DEFAULT_STEP_NS INT64_C(500000000)
 
 struct snapshot_window {
 	struct raftfs_history history;
-	/* This is the default window, which shrinks when writers need the
-	 * room. */
+	/*
+	 * The cluster keeps earlier trees for the default period (window). That
+	 * period shrinks when writers need the disk space.
+	 */
 	bool is_default;
-	uint64_t bytes;	      /* data that only the default window keeps */
+	/*
+	 * File data that is kept only for the earlier trees of the default
+	 * window.
+	 */
+	uint64_t bytes;
 	uint64_t limit_bytes; /* the limit of `bytes`; 0 if unknown */
 };
 
-/* Errors: as raftfs_history(). */
+/*
+ * Gets the period for which the cluster keeps earlier trees, and the space that
+ * they take. Errors are as for raftfs_history().
+ */
 RFS_MUST_USE enum rfs_err snapshot_window_get(struct raftfs *fs,
 					      struct snapshot_window *window);
 
-/* As raftfs_set_window(), but the window becomes the default window. Returns
- * NOTSUP if the cluster's version is too old, or has not risen yet in a new
- * cluster. */
+/*
+ * Sets for how long, and at which interval, the cluster keeps earlier trees.
+ * Unlike raftfs_set_window(), it marks the setting as the default, so the
+ * period shrinks when writers need the space. Returns NOTSUP if the cluster's
+ * version is too old, or has not risen yet in a new cluster.
+ */
 RFS_MUST_USE enum rfs_err snapshot_window_set_default(struct raftfs *fs,
 						      int64_t window_ns,
 						      int64_t step_ns);
 
-/* Drops all earlier trees of the window, default or not, which begins again
- * now. Snapshots and undo points stay. Returns PERM if the caller is not root,
- * and NOTSUP if the cluster's version is too old. */
+/*
+ * Drops all earlier trees that the cluster keeps automatically (the window,
+ * default or not), and begins to keep them anew. Snapshots and undo points
+ * stay. Returns PERM if the caller is not root, and NOTSUP if the cluster's
+ * version is too old.
+ */
 RFS_MUST_USE enum rfs_err snapshot_window_forget(struct raftfs *fs);
 
 #endif

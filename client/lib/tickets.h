@@ -20,12 +20,15 @@
 
 #define TICKETS_KEPT 262144u
 
-/* The tickets in memory that outlives the process, so the layout is fixed. The
- * first index is 0 for files, and 1 for directories. */
+/*
+ * A copy of the tickets, in memory that outlives the process, so its layout is
+ * fixed. In both arrays, the first index is 0 for files and 1 for directories.
+ */
 struct tickets_copy {
 	_Atomic uint64_t counts[2];
 	struct tickets_record {
-		_Atomic uint64_t ino; /* 0 while it is being replaced */
+		/* 0 while this record is being replaced */
+		_Atomic uint64_t ino;
 		uint64_t ticket;
 		uint64_t writer;
 	} records[2][TICKETS_KEPT];
@@ -38,7 +41,10 @@ struct tickets {
 	 * files below it. */
 	struct table files;
 	struct table dirs;
-	uint64_t pinned;      /* a directory that is never forgotten, or 0 */
+	/*
+	 * The inode of a directory whose ticket is never forgotten; 0 if none.
+	 */
+	uint64_t pinned;
 	_Atomic size_t known; /* 0 if no ticket was ever seen */
 	struct tickets_copy *copy; /* NULL if no copy is kept */
 };
@@ -49,7 +55,10 @@ void tickets_fini(struct tickets *tickets);
 /* Loads the copy into empty tables, and keeps it current from now on. */
 void tickets_attach(struct tickets *tickets, struct tickets_copy *copy);
 
-/* Take the tickets out of an answer. Without memory they are forgotten. */
+/*
+ * Remembers the tickets (proofs of access to inodes) that a reply contains. If
+ * memory runs out, they are not remembered.
+ */
 void tickets_learn(struct tickets *tickets,
 		   const DistributedFs__FileReply *reply);
 

@@ -18,14 +18,19 @@ SSL *tlslink_open(struct tls *tls, const char *address, uint16_t port);
 RFS_MUST_USE enum rfs_err tlslink_shake_hands(SSL *ssl,
 					      uint8_t key[KEY_PUBLIC_BYTES]);
 
-/* As send(2) and recv(2). After EAGAIN the same bytes must be sent again.
- * tls_flush() must follow the last bytes sent. Receiving needs room for a
- * record. */
+/*
+ * These two work like send(2) and recv(2). After EAGAIN, the caller must send
+ * the same bytes again. Call tls_flush() after the last bytes. `room` must have
+ * space for a TLS record, TLSLINK_RECORD_BYTES.
+ */
 ssize_t tlslink_send(SSL *ssl, const void *data, size_t bytes,
 		     uint32_t *key_records);
 ssize_t tlslink_receive(SSL *ssl, uint8_t *room, size_t bytes);
 
-/* Is there input that poll(2) does not show? */
+/*
+ * Returns true if the TLS library has buffered input, which poll(2) on the
+ * socket does not show.
+ */
 bool tlslink_has_input(const SSL *ssl);
 
 #endif

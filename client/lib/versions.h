@@ -1,9 +1,11 @@
-/* Lists the versions of a file, and the names that a directory has lost, from
- * the window and the snapshots. Not part of the interface of libraftfs.
+/*
+ * Lists the earlier versions of a file, and the names that were removed from a
+ * directory. They are found in "moments": the snapshots, and the recent states
+ * of the tree that the cluster keeps. Not part of the interface of libraftfs.
  *
- * A user gets only what that user could find below /.raftfs, and the tickets
- * for it. Errors: NOTSUP if the node runs an earlier release, which
- * raftfs_reason() says; NOMEM; those of any read.
+ * A user gets only what that user could find below /.raftfs, together with the
+ * tickets that give access to those inodes. Errors: NOTSUP if the node runs an
+ * earlier release, which raftfs_reason() says; NOMEM; those of any read.
  */
 #ifndef RAFTFS_CLIENT_LIB_VERSIONS_H
 #define RAFTFS_CLIENT_LIB_VERSIONS_H
@@ -18,20 +20,32 @@ struct version {
 	 * yet. */
 	struct raftfs_attr attr;
 	enum version_fate fate;
-	/* The text by which raftfs_snapshot_find() finds the moment. It is
-	 * empty if no moment shows the version yet. */
+	/*
+	 * Names the earlier tree that has this version, in the form that
+	 * raftfs_snapshot_find() takes. It is empty if no kept tree has the
+	 * version yet.
+	 */
 	char *at;
-	int64_t stamp_ns; /* that moment's stamp, which orders moments */
+	/*
+	 * That tree's time on the cluster's internal clock, which gives the
+	 * order of the trees.
+	 */
+	int64_t stamp_ns;
 	/* The version ended between these two cluster times. Both are 0 for a
 	 * current version. */
 	int64_t ended_after_ns, ended_by_ns;
 	bool inode_exists; /* The inode has some name now. */
 
-	/* The rest is set for lost names only. */
+	/*
+	 * The remaining fields are set only when removed names are listed, as
+	 * by versions_lost_by().
+	 */
 	bool name_exists; /* The directory has this name again now. */
 	char *name;
-	/* The path of the directory at the moment, such as "/a/b", or "" for
-	 * the root. NULL if the node has not found it within its limits. */
+	/*
+	 * The path that the directory had in the earlier tree, such as "/a/b",
+	 * or "" for the root. NULL if the node gave up its search for the path.
+	 */
 	char *dir_path;
 };
 
@@ -43,23 +57,31 @@ struct version_list {
 	uint64_t skipped_dirs;
 };
 
-/* Lists the versions that the absolute path has had, oldest first. No symbolic
+/*
+ * Lists the versions that the absolute path has had, oldest first. No symbolic
  * link is followed, and "." and ".." are INVALID. A directory is one version
- * for as long as it has the path. Of the moments that show a version, a
- * snapshot is preferred; otherwise, and for a directory, the last one is
- * given. */
+ * for as long as it has the path.
+ *
+ * If several kept trees show a version, `at` names a snapshot if there is one.
+ * Otherwise, and for a directory, it names the last of those trees.
+ */
 RFS_MUST_USE enum rfs_err versions_of_path(struct raftfs *fs, const char *path,
 					   struct version_list *list);
 
-/* Lists each name that the directory has lost or given to another inode, with
- * the last moment that shows it. A name appears once for each loss, in no
- * order. `dir` is the directory's inode number in the present, or in any
- * moment. */
+/*
+ * Lists each name that was removed from the directory or given to another
+ * inode, with the last kept tree that still shows it. A name appears once for
+ * each such event, in no order. `dir` is the directory's inode number, in the
+ * present tree or in any earlier one.
+ */
 RFS_MUST_USE enum rfs_err versions_lost_by(struct raftfs *fs, uint64_t dir,
 					   struct version_list *list);
 
-/* Like versions_lost_by(), but lists only VERSION_DELETED, and also from all
- * directories that are below `dir` now. So a deleted tree appears once. */
+/*
+ * Lists the deleted names (VERSION_DELETED) of `dir`, and of all directories
+ * that are below `dir` now. A deleted tree therefore appears only once, by its
+ * top directory.
+ */
 RFS_MUST_USE enum rfs_err versions_deleted_below(struct raftfs *fs,
 						 uint64_t dir,
 						 struct version_list *list);

@@ -1,4 +1,7 @@
-/* Backup views (raftfs_view_open()), with extras for the programs of raftfs. */
+/*
+ * Reads backup views: the file tree as it was at one log index. These calls
+ * extend raftfs_view_open() for the programs of raftfs.
+ */
 #ifndef RAFTFS_CLIENT_LIB_VIEW_H
 #define RAFTFS_CLIENT_LIB_VIEW_H
 
@@ -6,14 +9,19 @@
 
 enum view_need {
 	VIEW_NEEDS_ALL_DATA,
-	/* A node that lacks data reads it from its peers, which do not keep it
-	 * for the view. A node of an earlier release refuses the view if it
-	 * lacks data. */
+	/*
+	 * The view opens even if the node lacks file data. The node then reads
+	 * that data from its peers, which do not keep it for the view. A node
+	 * of an earlier release refuses the view if it lacks data.
+	 */
 	VIEW_NEEDS_NAMES,
 };
 
-/* Like raftfs_view_open(), and gives the stamp of the view's entry. Stamps rise
- * with the log; cluster time can be set back. */
+/*
+ * Like raftfs_view_open(), and sets *stamp_ns to the time of the view's log
+ * entry on the cluster's internal clock. That time always rises with the log,
+ * whereas the cluster time that users see can be set back.
+ */
 RFS_MUST_USE enum rfs_err view_open_stamped(struct raftfs *fs,
 					    enum view_need need,
 					    struct raftfs_view *view,
@@ -28,7 +36,10 @@ RFS_MUST_USE enum rfs_err view_read_briefly(struct raftfs *fs, uint64_t ino,
 
 #define VIEW_HASH_BYTES 32
 
-/* A range of a file that shows a range of a chunk. */
+/*
+ * Says that `bytes` bytes of a file at `offset` are stored at chunk_offset in a
+ * chunk, an immutable piece of file data.
+ */
 struct view_extent {
 	uint64_t offset;
 	uint32_t bytes;

@@ -1,4 +1,4 @@
-/* Points in time as people write them. */
+/* Parses points in time as people write them, such as 2026-11-22 or -5min. */
 #ifndef RAFTFS_CLIENT_LIB_WHEN_H
 #define RAFTFS_CLIENT_LIB_WHEN_H
 

@@ -1,5 +1,8 @@
-/* Reads a part of one window (RAFTFS_WINDOW_BYTES) of a file, together with the
- * version and size that a cache needs. */
+/*
+ * Reads file data, together with the file's version and size, which a cache
+ * needs. One read covers at most one "window": a piece of the file of
+ * RAFTFS_WINDOW_BYTES.
+ */
 #ifndef RAFTFS_CLIENT_LIB_WINDOW_H
 #define RAFTFS_CLIENT_LIB_WINDOW_H
 
@@ -12,11 +15,17 @@
 #include "client/lib/raftfs.h"
 
 struct window_answer {
-	/* A lent chunk, which the caller frees; NULL if `data` has the
-	 * bytes. */
+	/*
+	 * An open chunk file from the node, from which the caller reads the
+	 * data itself. The caller frees it. NULL if `data` has the bytes.
+	 */
 	struct lent *lent;
 	const void *data;
-	size_t got; /* less than asked only at the end of the file */
+	/*
+	 * The number of bytes read; less than requested only at the end of the
+	 * file.
+	 */
+	size_t got;
 	/* The file's version and size when it had this content; 0 from a node
 	 * of an earlier release. */
 	uint64_t version;
@@ -24,15 +33,21 @@ struct window_answer {
 };
 
 enum window_flag {
-	/* Accept a lent chunk instead of data. Each takes a file descriptor. */
+	/*
+	 * The node may answer with an open chunk file instead of the data. Each
+	 * such answer takes a file descriptor.
+	 */
 	WINDOW_LEND = 1 << 0,
 	/* Fail with BUSY instead of waiting for the object store. */
 	WINDOW_NO_WAIT = 1 << 1,
-	WINDOW_FIRST = 1 << 2,	 /* as `first` in struct call */
+	/* The read does not wait for this client's earlier unsent changes. */
+	WINDOW_FIRST = 1 << 2,
 };
 
-/* Memory for the data. If `spare` is set, the data may end up in that buffer
- * instead; see struct wire_sink. */
+/*
+ * Memory that receives the data of a read. If `spare` is set, large data may be
+ * returned in that buffer instead, which saves a copy (struct wire_sink).
+ */
 struct window_room {
 	void *data;
 	size_t bytes; /* at most RAFTFS_WINDOW_BYTES */

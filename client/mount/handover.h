@@ -1,13 +1,14 @@
-/* Hands the mount over to another program, which keeps the pid (rule P6,
- * MOUNT.md).
+/* Replaces the program of a running mount by execve(2), as for an upgrade. The
+ * process keeps its pid (rule P6, MOUNT.md). The steps are:
  *
  *	try the program -> commit -> pause -> commit again -> freeze -> execve
  *	                     ^         |            |           |
  *	                     +---------+------------+-----------+ too slow
  *
- * Programs wait only from the pause on. A step that fails leaves the mount as
- * it was. If the new program dies before it has taken over, the watcher
- * executes the old one again.
+ * "Commit" sends the mount's unsent changes. Programs that use the mount wait
+ * only from the pause on. A step that fails leaves the mount as it was. If the
+ * new program dies before it has taken over, a child process (the watcher)
+ * executes the old program again.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_HANDOVER_H
 #define RAFTFS_CLIENT_MOUNT_HANDOVER_H
@@ -17,8 +18,11 @@
 #include "client/mount/inotify/inotify_thread.h"
 #include "client/lib/mountctl.h"
 
-/* The only argument of a trial. The program then checks that it could continue
- * from the shared state, prints HANDOVER_READY, and exits. */
+/*
+ * With this as its only argument, the new program makes a trial run before an
+ * upgrade. It checks that it could continue the mount from the state in shared
+ * memory, prints HANDOVER_READY, and exits.
+ */
 #define HANDOVER_TRIAL "--try-take-over"
 #define HANDOVER_READY "ready\n"
 
@@ -44,15 +48,20 @@ void handover_init(struct handover *handover, struct mount *mount,
 void handover_answer(struct handover *handover, const char *arguments,
 		     char reply[MOUNTCTL_TEXT_BYTES]);
 
-/* Hands a stopped mount over to its own program, which ends the stop
- * (revival.h). It returns only after a failure, and describes that failure in
- * `reply`. */
+/*
+ * Makes a mount that has stopped after a failure work again, by executing the
+ * mount's own program anew (revival.h). Returns only if that fails, and then
+ * describes the failure in `reply`.
+ */
 void handover_revive(struct handover *handover,
 		     char reply[MOUNTCTL_TEXT_BYTES]);
 
-/* The main thread calls this after REQUESTS_WAKE_SIGNAL. Only the main thread
- * may call execve(2): from another thread, that call ends the main thread,
- * which would look like a crash to the watcher. */
+/*
+ * Executes the new program if another thread has asked for a hand-over. The
+ * main thread calls this after REQUESTS_WAKE_SIGNAL. Only the main thread may
+ * call execve(2): from another thread, that call ends the main thread. The
+ * child process that restarts a crashed mount would take that for a crash.
+ */
 void handover_execute_if_asked(struct handover *handover);
 
 /* Call when the mount ends. The main thread executes no program afterwards. */

@@ -1,12 +1,16 @@
-/* raftfs-mount: the file tree as a FUSE file system.
+/*
+ * raftfs-mount shows the cluster's file tree as a FUSE file system.
  *
  * Inode numbers are those of the cluster. The kernel asks for names and
- * attributes at every access, and gets them from the cache (cache.h) or from
- * the cluster; with -o lease it keeps them (lease/leases.h). Only the kernel
- * caches the pages of files. Before every read it asks for the attributes, and
- * drops its pages if mtime or size has changed. Where that is not enough, the
- * mount drops them by the file's version (page_cache.h). Written data may stay
- * in the mount's write cache for a short time (write_cache.h).
+ * attributes at every access. The mount answers from its cache (cache.h) or
+ * asks the cluster. With -o lease, the kernel may cache them itself
+ * (lease/leases.h).
+ *
+ * Only the kernel caches the pages of files. Before every read it asks for the
+ * attributes, and drops its pages if mtime or size has changed. Where that is
+ * not enough, the mount compares the file's version and makes the kernel drop
+ * them (page_cache.h). Written data may stay in the mount's write cache for a
+ * short time (write_cache.h).
  */
 #ifndef RAFTFS_CLIENT_MOUNT_MOUNT_H
 #define RAFTFS_CLIENT_MOUNT_MOUNT_H
@@ -42,7 +46,11 @@
 
 struct mount {
 	struct inodes inodes;
-	struct raftfs *fs; /* for the mount's own calls; see mount_fs() */
+	/*
+	 * The handle for calls that the mount makes by itself. Calls on behalf
+	 * of a program use mount_fs().
+	 */
+	struct raftfs *fs;
 	struct cache cache;
 	struct invalidate invalidate;
 	struct event_replay event_replay;
@@ -62,15 +70,26 @@ struct mount {
 	struct stop_reports stop_reports;
 	struct roll_call roll_call;
 	struct atime atime;
-	/* Commits everything when the node is about to stop (commit.h). */
+	/*
+	 * The thread that commits all unsent changes when the node is about to
+	 * stop (commit.h).
+	 */
 	struct worker_thread committer;
-	/* If 0, the kernel asks for attributes every time. */
+	/*
+	 * For how many seconds the kernel may cache attributes; with 0 it asks
+	 * every time.
+	 */
 	double attr_timeout_s;
 	bool sync_dio; /* do not use FUSE_CAP_ASYNC_DIO */
-	/* The mount is a remote client (remotemount.h). */
+	/*
+	 * The mount runs on a host that is not a node of the cluster
+	 * (remotemount.h).
+	 */
 	bool remote;
-	/* The export squashes all users, so the kernel checks no
-	 * permissions. */
+	/*
+	 * The cluster maps all users of this remote mount to one user, so the
+	 * kernel checks no permissions.
+	 */
 	bool anonymous;
 };
 
@@ -81,11 +100,15 @@ extern const struct fuse_lowlevel_ops mount_ops;
 void mount_init(void *userdata, struct fuse_conn_info *conn);
 void mount_destroy(void *userdata);
 
-/* Installs hooks for all calls to the node. Before a new session is used,
- * cached data is checked against the changes of others (Q9). With
- * delegates_or_lends, for -o commit and -o lease, a call also waits for earlier
- * delegated changes (H7), and takes back lent attributes that it changes
- * (K12). */
+/*
+ * Installs hooks that run around all calls to the node. Before a new session is
+ * used, a hook checks whether other clients have changed files that have cached
+ * writes (Q9).
+ *
+ * delegates_or_lends is for -o commit and -o lease. With it, a call first waits
+ * for the changes that the mount has made locally before (H7). It also makes
+ * the kernel drop the cached attributes that the call changes (K12).
+ */
 void mount_guard_calls(struct mount *mount, bool delegates_or_lends);
 
 static inline struct mount *mount_of(fuse_req_t req)
@@ -93,8 +116,10 @@ static inline struct mount *mount_of(fuse_req_t req)
 	return fuse_req_userdata(req);
 }
 
-/* Use this in place of fuse_req_ctx(), whose pid is only a tag
- * (base/requests.h). */
+/*
+ * Returns who has sent the request. Use this in place of fuse_req_ctx(), whose
+ * pid field holds only the mount's key for the request (base/requests.h).
+ */
 static inline const struct request_info *mount_request(fuse_req_t req)
 {
 	return requests_find(fuse_req_ctx(req)->pid);
@@ -116,8 +141,11 @@ static inline struct raftfs_who mount_who(fuse_req_t req)
 	return (struct raftfs_who){caller->uid, caller->gid};
 }
 
-/* Returns true if the request must wait for another host's delegation, and was
- * set aside to be served again later (M11). `req` has been freed then. */
+/*
+ * Sets the request aside if `err` means that it must wait for another host's
+ * exclusive right (delegation) to a directory. The request is served again
+ * later (M11). Returns true in that case, and `req` has then been freed.
+ */
 bool mount_set_aside(fuse_req_t req, enum rfs_err err);
 
 /* Replies with the errno for `err`, or with 0, and logs unusual errors. A
@@ -126,9 +154,12 @@ bool mount_set_aside(fuse_req_t req, enum rfs_err err);
 void mount_reply(fuse_req_t req, const char *what, uint64_t ino,
 		 enum rfs_err err);
 
-/* Returns the error for a request through a description that a loss of data has
- * stopped (F11); otherwise RFS_ERR_OK. `fi` may be NULL. A request that waits
- * must call this afterwards, because the wait can end in a loss. */
+/*
+ * Returns an error if written data was lost, so that calls through the open
+ * file `fi` must fail (F11); otherwise RFS_ERR_OK. `fi` may be NULL. A request
+ * that waits must call this afterwards, because data can be lost during the
+ * wait.
+ */
 RFS_MUST_USE enum rfs_err mount_check(fuse_req_t req,
 				      const struct fuse_file_info *fi,
 				      enum loss_call call);
@@ -140,8 +171,11 @@ RFS_MUST_USE enum rfs_err mount_check_read(fuse_req_t req, struct raftfs *fs,
 					   uint64_t ino,
 					   const struct fuse_file_info *fi);
 
-/* Gets attributes from the delegation, the cache or the cluster. They ignore
- * uncommitted data in the write cache. Returns STALE if the inode is gone. */
+/*
+ * Gets an inode's attributes: from the mount's own copy under a directory
+ * delegation, from the cache, or from the cluster. They do not reflect
+ * uncommitted data in the write cache. Returns STALE if the inode is gone.
+ */
 RFS_MUST_USE enum rfs_err mount_getattr(struct mount *mount, struct raftfs *fs,
 					uint64_t ino, struct raftfs_attr *attr);
 
@@ -195,14 +229,20 @@ void lockops_flock(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi,
 
 /* Sets up mount->pages. */
 void data_init(struct mount *mount);
-/* Implements files.forget_pages. `ctx` is the mount. */
+/*
+ * Makes the kernel drop its pages of an inode, because they show data that was
+ * lost (files.forget_pages). `ctx` is the mount.
+ */
 void data_forget_pages(void *ctx, uint64_t ino);
 /* These two rebuild the object of an open file or directory from the record
  * that an earlier process has left. */
 void data_resume(struct mount *mount, struct mountstate_open *record);
 void dir_resume(struct mountstate_open *record);
-/* After dir_resume(): gives the saved note of a listing to its open directory,
- * as a dir_notes_adopt function does. */
+/*
+ * Gives an open directory the record about its listing that an earlier process
+ * has saved. Call it after dir_resume(). Returns true if the directory exists
+ * and has taken the record.
+ */
 bool dir_adopt(struct mountstate_note *note);
 void data_create(fuse_req_t req, fuse_ino_t parent, const char *name,
 		 mode_t mode, struct fuse_file_info *fi);

@@ -1,11 +1,12 @@
-/* The special rules of a mount on a remote client.
+/*
+ * The special rules of a mount on a remote client, a host that is not a node.
  *
- * Such a mount cannot read a node's shared pages. So it caches answers only
- * with -o lease, where the lease proves that they are still right (rule K14,
- * MOUNT.md).
+ * Such a mount cannot read the shared memory in which a node announces changes.
+ * So it caches answers only with -o lease, where the lease proves that they are
+ * still right (rule K14, MOUNT.md).
  *
- * The node checks permissions too, because it may count the caller as another
- * user than this kernel does.
+ * The node checks permissions too, because it may map the caller to another
+ * user than this kernel sees.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_REMOTEMOUNT_H
 #define RAFTFS_CLIENT_MOUNT_REMOTEMOUNT_H
@@ -16,26 +17,38 @@
  * that the client's directory cannot be used: see raftfs_reason(). */
 RFS_MUST_USE enum rfs_err remotemount_init(struct mount *mount);
 
-/* Like remotemount_init(), but needs no connection, because an earlier process
- * has found out `anonymous`. */
+/*
+ * Like remotemount_init(), for a process that takes over the mount. It needs no
+ * connection, because the earlier process has saved the value of
+ * mount->anonymous.
+ */
 void remotemount_resume(struct mount *mount, bool anonymous);
 
 /* Makes the cache use the lease to decide whether its answers are still
  * right. */
 void remotemount_share(struct mount *mount);
 
-/* Might the node refuse a lookup in this directory that the kernel allows? The
- * kernel lets root pass, and the node may squash root. */
+/*
+ * Returns true if the node might refuse a lookup in this directory that the
+ * kernel allows. That can happen because the kernel lets root pass, while the
+ * node may map root to another user.
+ */
 bool remotemount_hides(struct mount *mount, uint64_t dir);
 
-/* Checks that the caller may open the file with these flags. Sets *version to
- * the file's version, unless the file is under a directory delegation. */
+/*
+ * Checks that the caller may open the file with these flags. Sets *version to
+ * the file's version, unless the mount keeps the file locally under a directory
+ * delegation.
+ */
 RFS_MUST_USE enum rfs_err remotemount_open(struct mount *mount,
 					   struct raftfs *fs, uint64_t ino,
 					   int flags, uint64_t *version);
 
-/* Gets the node's ticket for an inode that was not reached by name. Returns
- * STALE if this client may not reach inodes by number (rule X2). */
+/*
+ * Gets a ticket, the node's signed permission to use an inode number, for an
+ * inode that was not reached by name. Returns STALE if this client may not
+ * reach inodes by number (rule X2).
+ */
 RFS_MUST_USE enum rfs_err remotemount_fetch_ticket(struct raftfs *fs,
 						   uint64_t ino);
 

@@ -1,11 +1,11 @@
-/* Makes a stopped mount work again without unmounting it, when a remount asks
- * for that (rule M12, MOUNT.md).
+/* Makes a mount that has stopped after a failure work again, without unmounting
+ * it. A remount asks for that (rule M12, MOUNT.md).
  *
  *	ask the cluster -> await the stop's steps -> take the root -> execve
  *
  * The mount executes its own program, as in an upgrade. The new process first
- * empties the shared state of all that belonged to the old session. A step that
- * fails leaves the mount stopped.
+ * removes all records of the old session from the mount's shared memory. A step
+ * that fails leaves the mount stopped.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_REVIVAL_H
 #define RAFTFS_CLIENT_MOUNT_REVIVAL_H
@@ -18,9 +18,12 @@
 void revival_answer(struct stopped *stopped, struct handover *handover,
 		    char reply[MOUNTCTL_TEXT_BYTES]);
 
-/* Each process that takes over the mount calls this after mountstate_resume(),
- * and before any other use of the records. Returns true if it has ended a
- * stop. */
+/*
+ * If the previous process has asked to revive the stopped mount, removes the
+ * old session's records from shared memory and returns true. Each process that
+ * takes over the mount calls this after mountstate_resume(), and before any
+ * other use of the records.
+ */
 bool revival_resume(const struct mount *mount);
 
 #endif

@@ -1,4 +1,5 @@
-/* The steps after the stop of a mount, in this order:
+/* Cleans up after a mount has stopped, which means that it fails all calls, for
+ * example because changes were lost. The steps are, in this order:
  *
  *	programs that wait for a lock get EIO
  *	the kernel drops all attributes and pages
@@ -6,8 +7,9 @@
  *	the unsent files are saved (P8)
  *	the log and `raftfs status` say why (F38); at once if nothing is unsent
  *
- * owner_stop() has ended all calls before, and base/fuse_compat.c fails the
- * kernel's requests. A later process of the mount repeats the steps.
+ * Before these steps, owner_stop() has ended all calls to the cluster, and
+ * base/fuse_compat.c fails the kernel's requests. A process that takes over the
+ * mount later repeats the steps.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_STOPPED_H
 #define RAFTFS_CLIENT_MOUNT_STOPPED_H
@@ -23,18 +25,27 @@ struct stopped {
 	_Atomic bool has_ended_sessions;
 };
 
-/* Call only after fork(2). It takes the steps at once if the mount has stopped
- * already. */
+/*
+ * Starts the thread that cleans up when the mount stops after a failure. If the
+ * mount has stopped already, the thread does so at once. Call it only after
+ * fork(2).
+ */
 void stopped_watch(struct stopped *stopped, struct mount *mount);
 
-/* Call after the unmount. */
+/* Ends the thread of stopped_watch(). Call it after the unmount. */
 void stopped_fini(struct stopped *stopped);
 
-/* Answers MOUNTCTL_STATE. */
+/*
+ * Answers the control request MOUNTCTL_STATE, which asks whether the mount
+ * works or has stopped.
+ */
 void stopped_answer(const struct stopped *stopped,
 		    char reply[MOUNTCTL_TEXT_BYTES]);
 
-/* Answers MOUNTCTL_CHECK. Blocks for some seconds. */
+/*
+ * Answers the control request MOUNTCTL_CHECK, which asks whether the mount can
+ * reach its cluster. It may block for some seconds.
+ */
 void stopped_check(const struct stopped *stopped,
 		   char reply[MOUNTCTL_TEXT_BYTES]);
 

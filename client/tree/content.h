@@ -1,5 +1,7 @@
-/* Copies the content of a file between handles. Holes are not read, and are
- * written only to a stream. */
+/*
+ * Copies the content of one open file (struct handle) to another. Holes are not
+ * read. They are written as zeros only if the destination is a stream.
+ */
 #ifndef RAFTFS_CLIENT_TREE_CONTENT_H
 #define RAFTFS_CLIENT_TREE_CONTENT_H
 
@@ -10,7 +12,11 @@
 /* A source file that is read once, in pieces, until the reads reach its end. */
 struct content {
 	const struct handle *from;    /* borrowed */
-	_Atomic uint64_t *done_bytes; /* counts holes too; may be NULL */
+	/*
+	 * A progress counter to which the copied bytes are added, holes
+	 * included. May be NULL.
+	 */
+	_Atomic uint64_t *done_bytes;
 	/* what this file has added to *done_bytes */
 	uint64_t counted_bytes;
 	bool has_failed; /* the error came from the source */
@@ -22,8 +28,8 @@ struct content {
 	uint8_t *buffer;
 	size_t room_bytes;
 	struct raftfs_stretch parts[CONTENT_PARTS_MAX];
-	struct handle_data piece; /* read, and not written yet */
-	uint64_t offset;	  /* the end of all that was read */
+	struct handle_data piece; /* data that was read, but not written yet */
+	uint64_t offset;	  /* the file offset up to which all was read */
 	bool has_ended;
 };
 
@@ -38,13 +44,18 @@ RFS_MUST_USE enum rfs_err content_peek(struct content *content,
 				       bool keeps_holes, const uint8_t **data,
 				       size_t *bytes);
 
-/* Make `to` equal to the source; to->attr.size must be up to date. Within the
- * cluster both files share the data. With `yields`, a signal ends the work
- * (interrupt.h). */
+/*
+ * Makes the content of `to` equal to the source's; to->attr.size must be up to
+ * date. If both files are in the cluster, they share the data. With `yields`, a
+ * termination signal ends the copy early (interrupt.h).
+ */
 RFS_MUST_USE enum rfs_err content_copy_to(struct content *content,
 					  struct handle *to, bool yields);
 
-/* Begin, copy and end. */
+/*
+ * Copies a whole file in one call: content_begin(), content_copy_to() and
+ * content_end().
+ */
 RFS_MUST_USE enum rfs_err content_copy_file(const struct handle *from,
 					    struct handle *to, bool yields);
 

@@ -1,4 +1,6 @@
-/* An open file or directory, of this host or of the cluster.
+/*
+ * A handle is an open file or directory, either on this host or in the cluster.
+ * Commands that copy files use the same operations for both.
  *
  * A handle stays with its inode, whatever happens to the names that led to it.
  * Every operation takes one name in an open directory, and none follows a
@@ -29,34 +31,44 @@ struct handle {
 };
 
 enum handle_use {
-	HANDLE_LOOK, /* attributes, a link's target, a directory's names */
+	/* only to read attributes, a link's target, or a directory's names */
+	HANDLE_LOOK,
 	HANDLE_READ,
 	HANDLE_WRITE,
 };
 
-/* Some stretches of a file, in order, with their data. */
+/* Some byte ranges of a file, in order, with their data. */
 struct handle_data {
 	const uint8_t
-		*bytes; /* the byte at parts[0].start, and those after it */
+		*bytes; /* The file's content from offset parts[0].start on. */
 	const struct raftfs_stretch *parts;
 	size_t count;
 };
 
-/* Each side of a copy implements these. Unless stated, an operation behaves as
- * the function of raftfs.h with that name. */
+/*
+ * The operations on a handle. They are implemented for files of this host and
+ * for files of the cluster. Unless stated, an operation behaves as the function
+ * of raftfs.h with that name.
+ */
 struct handle_ops {
-	/* `seen`, if not NULL, is what a listing said of the name. The handle
-	 * has that type then, or the result is STALE. */
+	/*
+	 * Opens `name` in `dir`. `seen`, if not NULL, has the attributes that a
+	 * directory listing gave for the name. The result is then STALE unless
+	 * the file still has that type.
+	 */
 	enum rfs_err (*open)(const struct handle *dir, const char *name,
 			     const struct raftfs_attr *seen,
 			     enum handle_use use, struct handle *file);
 	void (*close)(struct handle *file);
 	enum rfs_err (*list)(const struct handle *dir, struct listing *listing);
 
-	/* Make and open a file of the type in as->mode. EXIST if the name is
-	 * taken. With no name, it makes a regular file that disappears with its
-	 * handle unless link() names it, or fails with NOTSUP. On this host,
-	 * owner and times are ignored. */
+	/*
+	 * Creates and opens a file of the type in as->mode. Returns EXIST if
+	 * the name is taken. Without a name, it creates a regular file that
+	 * disappears with its handle unless link() names it; NOTSUP if that is
+	 * not possible. For a file of this host, the owner and times in `as`
+	 * are ignored.
+	 */
 	enum rfs_err (*make)(const struct handle *dir, const char *name,
 			     const struct raftfs_new *as,
 			     const char *link_target, struct handle *file);
@@ -77,7 +89,7 @@ struct handle_ops {
 				  size_t bytes, size_t *got);
 	enum rfs_err (*getxattr)(const struct handle *file, const char *name,
 				 void *value, size_t bytes, size_t *got);
-	/* Without a value the attribute is removed. */
+	/* Sets an extended attribute, or removes it if `value` is NULL. */
 	enum rfs_err (*setxattr)(const struct handle *file, const char *name,
 				 const void *value, size_t bytes);
 
@@ -94,13 +106,19 @@ struct handle_ops {
 	 * instead. */
 	enum rfs_err (*punch)(const struct handle *file,
 			      struct raftfs_stretch stretch);
-	/* Report the errors that close(2) would; sync() is fsync(2). */
+	/*
+	 * flush() reports the write errors that close(2) would report. sync()
+	 * is like fsync(2).
+	 */
 	enum rfs_err (*flush)(const struct handle *file);
 	enum rfs_err (*sync)(const struct handle *file);
 };
 
-/* An inode of the cluster. It needs no handle_close(). Only attr->ino is
- * needed for a directory in which names are made. */
+/*
+ * Returns a handle for an inode of the cluster; it needs no handle_close(). If
+ * it only serves as a directory in which names are created, attr->ino is the
+ * only attribute needed.
+ */
 struct handle handle_of_inode(struct raftfs *fs, struct raftfs_who who,
 			      const struct raftfs_attr *attr);
 
@@ -108,17 +126,26 @@ struct handle handle_of_inode(struct raftfs *fs, struct raftfs_who who,
 RFS_MUST_USE enum rfs_err handle_open_start(struct raftfs *fs, bool is_absolute,
 					    struct handle *dir);
 
-/* A stream for a copy of the descriptor, such as standard input. */
+/*
+ * Duplicates a descriptor, such as standard input, and opens the copy as a
+ * handle that is read or written in order.
+ */
 RFS_MUST_USE enum rfs_err handle_open_stream(int fd, struct handle *file);
 
-/* Whether the links in this directory are the kernel's, as in /proc/self/fd.
- * Their text need not be a path; only handle_open_through() follows them. */
+/*
+ * Returns true if the symbolic links in this directory are made by the kernel,
+ * as in /proc/self/fd. Their text need not be a path; only
+ * handle_open_through() follows them.
+ */
 bool handle_is_of_proc(const struct handle *dir);
 RFS_MUST_USE enum rfs_err handle_open_through(const struct handle *dir,
 					      const char *name,
 					      struct handle *file);
 
-/* Opens a stream on a file of this host that was opened with HANDLE_LOOK. */
+/*
+ * Opens a file of this host again, to read or write it in order. `file` was
+ * opened with HANDLE_LOOK, which gives no access to the content.
+ */
 RFS_MUST_USE enum rfs_err handle_reopen(const struct handle *file,
 					enum handle_use use,
 					struct handle *stream);
@@ -135,12 +162,17 @@ static inline bool handle_is_open(const struct handle *file)
 	return file->ops != NULL;
 }
 
-/* Whether both are one inode, also if one is seen through a mount. */
+/*
+ * Returns true if both handles refer to the same inode, also if one reaches it
+ * through a raftfs mount.
+ */
 bool handle_is_same(const struct handle *a, const struct handle *b);
 
-/* Give a file of the cluster this owner, mode and times, where file->attr
- * differs. A new owner removes capabilities, so set extended attributes
- * afterwards. */
+/*
+ * Gives a file of the cluster the owner, mode and times of *want, where
+ * file->attr differs. A change of owner removes capabilities, so set extended
+ * attributes afterwards.
+ */
 RFS_MUST_USE enum rfs_err handle_match_attr(struct handle *file,
 					    const struct raftfs_attr *want);
 
@@ -153,14 +185,20 @@ RFS_MUST_USE enum rfs_err handle_match_xattrs(const struct handle *from,
 
 /* --- errors: each thread remembers the cause of its last one --- */
 
-/* Each returns the error, for the caller to pass on. */
+/*
+ * These three record the cause of an error for handle_take_cause(). Each
+ * returns the error, for the caller to pass on.
+ */
 enum rfs_err handle_error_of_host(void); /* reads errno */
 enum rfs_err handle_error_of_cluster(enum rfs_err err);
 enum rfs_err handle_refuse(enum rfs_err err, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
 
-/* Returns a text to print instead of the error's own. If it returns NULL,
- * raftfs_reason() has any further details. */
+/*
+ * Returns the recorded cause of this thread's last error, to be printed instead
+ * of the generic text for `err`. If it returns NULL, raftfs_reason() has any
+ * further details.
+ */
 const char *handle_take_cause(enum rfs_err err);
 
 #endif

@@ -7,12 +7,15 @@
 #include <stdbool.h>
 
 enum interrupt_delay {
-	INTERRUPT_TO_CLEAN_UP, /* lasts two seconds at most */
-	INTERRUPT_TO_FINISH,   /* has no limit */
+	INTERRUPT_TO_CLEAN_UP, /* delays the signal for two seconds at most */
+	INTERRUPT_TO_FINISH,   /* delays the signal without a time limit */
 };
 
-/* Returns false if a signal has come already. The caller must then neither
- * start its work nor call interrupt_delay_end(). */
+/*
+ * Begins to delay the termination signals. Returns false if a signal has come
+ * already. The caller must then neither start its work nor call
+ * interrupt_delay_end().
+ */
 bool interrupt_delay_begin(enum interrupt_delay delay);
 void interrupt_delay_end(enum interrupt_delay delay);
 

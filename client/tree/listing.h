@@ -9,14 +9,21 @@
 struct listing_entry {
 	char *name; /* owned by the listing */
 	struct raftfs_attr attr;
-	bool lacks_xattrs; /* if false, the file may have extended attributes */
+	/*
+	 * True if the file certainly has no extended attributes; false if it
+	 * may have some.
+	 */
+	bool lacks_xattrs;
 };
 
 struct listing {
 	struct listing_entry *entries;
 	size_t count;
 	size_t room;
-	bool has_more; /* only after listing_read_more() */
+	/*
+	 * The directory has further entries. Set only by listing_read_more().
+	 */
+	bool has_more;
 	uint64_t cookie;
 };
 
@@ -32,7 +39,10 @@ RFS_MUST_USE enum rfs_err listing_read_more(struct raftfs *fs, uint64_t ino,
 					    struct listing *listing);
 void listing_free(struct listing *listing);
 
-/* For listings from elsewhere: add each name, then sort. */
+/*
+ * To build a listing from another source than the cluster, call listing_add()
+ * for each name, and then listing_sort().
+ */
 RFS_MUST_USE enum rfs_err listing_add(struct listing *listing, const char *name,
 				      const struct raftfs_attr *attr);
 void listing_sort(struct listing *listing);

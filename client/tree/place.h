@@ -1,8 +1,11 @@
-/* From a path to handles, on this host or in the cluster (STORAGE.md, C1).
+/*
+ * Resolves a path to open handles of the file and its directory, on this host
+ * or in the cluster (STORAGE.md, C1).
  *
  * A path is resolved one name at a time. A symbolic link is followed only if no
- * other user could have put it there: link and directory belong to the caller
- * or to root, and others cannot write to the directory, or it is sticky.
+ * other user could have put it there. For that, link and directory must belong
+ * to the caller or to root. The directory must also be sticky, or not writable
+ * by others.
  */
 #ifndef RAFTFS_CLIENT_TREE_PLACE_H
 #define RAFTFS_CLIENT_TREE_PLACE_H
@@ -34,7 +37,10 @@ struct place {
 RFS_MUST_USE enum rfs_err place_open(struct raftfs *fs, const char *path,
 				     enum place_link last, struct place *place);
 
-/* A place in the cluster holds nothing, and need not be closed. */
+/*
+ * Closes the two handles. That is not necessary for a path in the cluster,
+ * whose handles hold no resources.
+ */
 void place_close(struct place *place);
 
 /* Whether no user but root and `owner` can change the names in dir. */
@@ -43,8 +49,11 @@ bool place_is_private(const struct handle *dir, uint32_t owner);
 /* Whether dir is `top` or lies below it. */
 bool place_lies_in(const struct handle *dir, const struct handle *top);
 
-/* mkdir, or open the directory that is there; NOTDIR if anything else is there,
- * also a link to a directory. is_new may be NULL. */
+/*
+ * Creates a directory and opens it, or opens the directory that already has the
+ * name. Returns NOTDIR if anything else has the name, even a link to a
+ * directory. *is_new says whether it was created; is_new may be NULL.
+ */
 RFS_MUST_USE enum rfs_err place_make_dir(const struct handle *parent,
 					 const char *name,
 					 const struct raftfs_new *as,
@@ -60,8 +69,11 @@ RFS_MUST_USE enum rfs_err place_find(struct raftfs *fs, const char *from,
 RFS_MUST_USE enum rfs_err place_must_be_dir(struct raftfs *fs,
 					    const char *path);
 
-/* The last name of a path, without slashes at its end; false when it has none
- * ("/", ".", ".."). name is RAFTFS_NAME_MAX + 1 bytes. */
+/*
+ * Copies the last component of a path, without trailing slashes, to `name`,
+ * which has RAFTFS_NAME_MAX + 1 bytes. Returns false if the path ends with no
+ * name ("/", ".", "..").
+ */
 bool place_base_name(const char *path, char *name);
 
 #endif

@@ -17,23 +17,35 @@
 #include "client/tree/place.h"
 #include "common/os/pool.h"
 
-/* One name. Its handles are closed when it is done. */
+/*
+ * One name that the walk visits, in the source tree, the target tree, or both.
+ * The walk closes its handles when it has finished with the name.
+ */
 struct walk_item {
 	struct pool_task task;
 	struct handle from; /* not open if the source lacks the name */
 	struct handle to;   /* not open if the target lacks the name */
-	/* The target's directory. An operand such as "/" has none, and no name.
+	/*
+	 * The directory that contains `to`. A starting path such as "/" has no
+	 * such directory, and no name.
 	 */
 	const struct handle *dir;
 	const char *name;
 	const char *from_path, *to_path; /* valid during a callback */
 	bool is_new;			 /* `to` is a directory just made */
 	bool source_failed;		 /* the error is about from_path */
-	/* As in listing.h. It describes `from`, if there is one. */
+	/*
+	 * The listing showed that `from`, if there is one, has no extended
+	 * attributes.
+	 */
 	bool lacks_xattrs;
-	size_t depth; /* 0 for an operand */
+	/* levels below the path given to walk_add(); 0 for that path */
+	size_t depth;
 	struct walk_item *parent;
-	void *own; /* the verb may set it; it is freed with the item */
+	/*
+	 * Data of the callbacks in struct walk_verb. It is freed with the item.
+	 */
+	void *own;
 
 	/* The remaining fields are private to the walk. */
 	struct walk_item *top;
@@ -50,17 +62,24 @@ struct walk;
 struct walk_verb {
 	unsigned int threads;
 	bool visits_extra; /* also visit names that only the target has */
-	/* If not 0, directories are listed in batches of about this many names.
-	 * Only for a walk with one thread, of one tree of the cluster. */
+	/*
+	 * If not 0, directories are listed in batches of about this many names.
+	 * Allowed only for a walk that has one thread and only a target tree,
+	 * which is in the cluster.
+	 */
 	size_t batch_names;
 	enum rfs_err (*visit)(struct walk *walk, struct walk_item *item);
-	/* The rest may be NULL. choose() gives the sorted names of a source
-	 * directory in place of its listing. It may mix the present with the
-	 * past, so the two trees may then share directories. */
+	/*
+	 * The remaining callbacks may be NULL. choose() supplies the sorted
+	 * names of a source directory, in place of its listing. It may mix
+	 * inodes of the present tree with those of an earlier one, so source
+	 * and target may then share directories.
+	 */
 	enum rfs_err (*choose)(struct walk *walk, const struct walk_item *dir,
 			       struct listing *names);
-	/* In a walk of one tree, listed() may sort the names, and take some
-	 * out.
+	/*
+	 * In a walk of one tree, this gets the listing of each directory before
+	 * its names are visited. It may reorder the names, and remove some.
 	 */
 	void (*listed)(struct walk *walk, const struct walk_item *dir,
 		       struct listing *names);
@@ -73,8 +92,13 @@ struct walk_verb {
 /* A walk reports failures and progress here. The callbacks get this struct. */
 struct walk_report {
 	void (*fail)(void *report, const char *path, enum rfs_err err);
-	void (*tick)(void *report); /* during walk_wait(); may be NULL */
-	bool is_in_order;      /* use one thread, whatever the verb allows */
+	/*
+	 * Called periodically during walk_wait(), to show progress. May be
+	 * NULL.
+	 */
+	void (*tick)(void *report);
+	/* use one thread, whatever walk_verb.threads says */
+	bool is_in_order;
 	_Atomic bool gives_up; /* fail() may set it to stop the walk */
 	_Atomic uint64_t found_files, found_bytes;
 };
@@ -94,8 +118,11 @@ struct walk {
 RFS_MUST_USE bool walk_begin(struct walk *walk, const struct walk_verb *verb,
 			     struct walk_report *report, void *ctx);
 
-/* Start at an operand. Takes and closes `from`, which may be not open, and the
- * handles of `to`. Only from the thread that began the walk. */
+/*
+ * Adds a pair of paths at which the walk starts. The walk takes over and closes
+ * `from`, which need not be open, and the handles of `to`. Call it only from
+ * the thread that began the walk.
+ */
 void walk_add(struct walk *walk, struct handle *from, const char *from_path,
 	      struct place *to, const char *to_path);
 
@@ -103,20 +130,31 @@ void walk_add(struct walk *walk, struct handle *from, const char *from_path,
 void walk_tree(const struct walk_verb *verb, struct walk_report *report,
 	       void *ctx, struct handle top, const char *path);
 
-/* For visit(), when item->to is a directory: visit the names in it and in
- * item->from, if that is a directory. leave() follows unless this fails. */
+/*
+ * Call it from visit() when item->to is a directory. The walk then visits the
+ * names in item->to, and in item->from if that is a directory too. Afterwards
+ * it calls leave(), unless this function fails.
+ */
 RFS_MUST_USE enum rfs_err walk_descend(struct walk *walk,
 				       struct walk_item *item);
 
-/* A node remembers a limited number of the inodes that a user other than root
- * has reached (raftfs.h, "by inode"). Call this after STALE, to look item->to
- * up again. */
+/*
+ * Looks item->to up by name again; call it after STALE. A user other than root
+ * can use an inode number only after a lookup, and only a limited number of
+ * lookups is remembered (raftfs.h, "by inode").
+ */
 RFS_MUST_USE enum rfs_err walk_reach_again(const struct walk_item *item);
 
-/* Removes the target's name; a leave() for removing trees. */
+/*
+ * Removes item->to from its directory. Use it as walk_verb.leave to remove a
+ * tree.
+ */
 enum rfs_err walk_remove(struct walk *walk, struct walk_item *item);
 
-/* Let the owner of a read-only directory change its names. */
+/*
+ * Gives the owner write permission on a read-only directory, so that names in
+ * it can be changed.
+ */
 RFS_MUST_USE enum rfs_err walk_make_writable(struct handle *dir);
 
 /* Wait for all that was added; walk_end() also ends the threads. */

@@ -1,4 +1,5 @@
-/* The label that ties a chunk_dir to a node (STORAGE.md D22).
+/* A node may keep its file data on a separate disk, in chunk_dir. A label file
+ * there says which node the disk belongs to (STORAGE.md D22).
  *
  *	chunk_dir/label			 whose disk this is, and how recent
  *	chunk_dir/chunks/		 storaged/disk/chunks.h
@@ -20,16 +21,30 @@
 #define CHUNK_LABEL_MOVING "recovered"
 
 struct chunk_label {
-	uint64_t owner; /* random; the same on all disks of one data_dir */
-	/* random; renewed whenever the node accepts the disk */
+	/*
+	 * A random number that identifies the node's data_dir. All disks that
+	 * this data_dir has used have the same number.
+	 */
+	uint64_t owner;
+	/*
+	 * A random number that identifies this disk. It is drawn anew whenever
+	 * the node accepts the disk.
+	 */
 	uint64_t disk;
-	uint64_t serial; /* grows while chunks are written */
+	/*
+	 * A counter that grows while chunks are written, so it shows how recent
+	 * the disk's content is.
+	 */
+	uint64_t serial;
 	uint32_t node;
 	char cluster[CONFIG_NAME_MAX];
 	char name[CONFIG_NAME_MAX];
 };
 
-/* Errors: NOENT, CORRUPT, or IO with errno set. They are not logged. */
+/*
+ * Reads the label from dir/file. Errors: NOENT, CORRUPT, or IO with errno set.
+ * They are not logged.
+ */
 RFS_MUST_USE enum rfs_err chunk_label_load(const char *dir, const char *file,
 					   struct chunk_label *label);
 

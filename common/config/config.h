@@ -1,10 +1,12 @@
-/* raftfs.conf: the single schema, read by libconfuse, checked in full.
+/*
+ * Loads and checks raftfs.conf, which libconfuse parses.
  *
- * One file describes the cluster and this node (`self`); it is the same on all
- * nodes but for `self`, the directories and the key file. Every error names
- * file, line, option and reason; nothing is applied unless all of it is right.
+ * One file describes the cluster and this node (`self`). It is the same on all
+ * nodes, except for `self`, the directories and the key file. Every error names
+ * file, line, option and reason. Nothing is applied unless the whole file is
+ * right.
  *
- * The node sections are the members with which a cluster starts, and the nodes
+ * The node sections list the members with which a cluster starts, and the nodes
  * that a joining node may contact. Once the members have changed, raftd writes
  * members.conf in data_dir, which overrides the sections (config_overlay()).
  * The sections' addresses remain as fallbacks; see supervisor/endpoint.h and
@@ -28,8 +30,11 @@
 #define CONFIG_KEY_BYTES 32
 #define CONFIG_SERVERS_MAX 8
 #define CONFIG_CLIENTS_MAX 128
-/* A file in data_dir that lets the node begin its cluster although `founded` is
- * set. */
+/*
+ * The name of a file in data_dir. If it exists, the node may start a new
+ * cluster with no data, although the option `founded` says that the cluster
+ * exists already.
+ */
 #define CONFIG_FIRST_START "first-start"
 
 /* The ports of a node whose section leaves them out. */
@@ -37,36 +42,48 @@
 #define CONFIG_STORAGE_PORT 7102
 #define CONFIG_TIME_PORT    7103
 
-/* node "n1" { id = 1  address = "n1.example"  key = "..." } */
+/* One node section: node "n1" { id = 1 address = "n1.example" key = "..." } */
 struct config_node {
 	char name[CONFIG_NAME_MAX];
 	uint32_t id; /* unique; from 1 */
-	char address[HOST_BYTES]; /* see host_canonical() */
-	uint16_t raft_port;    /* TCP, and UDP for death notices */
+	/* A numeric address or a host name, normalized by host_canonical(). */
+	char address[HOST_BYTES];
+	/* TCP for Raft; also UDP, for notices that a node's raftd has died. */
+	uint16_t raft_port;
 	uint16_t storage_port; /* TCP */
 	uint16_t time_port;    /* UDP */
 	uint8_t key[CONFIG_KEY_BYTES]; /* Ed25519 public key */
 	enum role role;
-	/* Only for a witness: it counts for a write's majority without storing
-	 * a copy (STORAGE.md N6). This flag is only in the log, and in no
-	 * configuration file. */
+	/*
+	 * Only for a witness, a node that normally keeps no file data. If true,
+	 * it counts towards the majority that a write needs, although it stores
+	 * no copy (STORAGE.md N6). This flag is only in the log, and in no
+	 * configuration file.
+	 */
 	bool is_excused;
 };
 
-/* The users of a remote client that count as its anonymous user. */
+/*
+ * Which users of a remote client are mapped to its anonymous user, as in NFS.
+ */
 enum config_squash {
 	CONFIG_SQUASH_ROOT, /* uid 0 and gid 0 */
 	CONFIG_SQUASH_ALL,
 	CONFIG_SQUASH_NONE,
 };
 
-/* allow = "rw:/ci"; "none" leaves the path empty: no files, only time. */
+/*
+ * The directory that a remote client may use, as in allow = "rw:/ci". With
+ * allow = "none" the path is empty: the client gets no files, only the time.
+ */
 struct config_allow {
 	bool writes;
 	char path[CONFIG_PATH_MAX]; /* absolute, without "." and ".." */
 };
 
-/* client "build7" { key = "..."  allow = "rw:/ci" }: a machine that is no node.
+/*
+ * One client section, for a machine that uses the cluster but is not a node:
+ * client "build7" { key = "..." allow = "rw:/ci" }
  */
 struct config_client {
 	char name[CONFIG_NAME_MAX];
@@ -75,34 +92,47 @@ struct config_client {
 	enum config_squash squash;
 	uint32_t anon_uid;
 	uint32_t anon_gid;
-	/* Limits of this client. With 0, the per-user limit of the storage
-	 * section applies. */
+	/*
+	 * This client's limits: connections, bytes of requests in progress,
+	 * sessions and open files. With 0, the per-user limit of the storage
+	 * section applies.
+	 */
 	uint64_t connections;
 	uint64_t flight;
 	uint64_t sessions;
 	uint64_t open_files;
-	/* Where this client serves time as a relay; "" and 0 if it is no
-	 * relay. */
+	/*
+	 * The address and port at which this client passes cluster time on to
+	 * other clients; "" and 0 if it does not.
+	 */
 	char address[HOST_BYTES];
 	uint16_t time_port;
 };
 
 /* The clock that cluster time follows. */
 enum config_reference {
-	CONFIG_REFERENCE_CLUSTER, /* no external source; one node's raw clock */
-	/* This host's clock, which another program keeps. */
+	/* No external source: the time follows the oscillator of one node. */
+	CONFIG_REFERENCE_CLUSTER,
+	/*
+	 * This host's system clock, which another program such as chronyd
+	 * steers.
+	 */
 	CONFIG_REFERENCE_SYSTEM,
 	CONFIG_REFERENCE_NTP,	  /* the NTP servers in `servers` */
 };
 
 struct config_server {
-	char address[HOST_BYTES]; /* see host_canonical() */
+	/* A numeric address or a host name, normalized by host_canonical(). */
+	char address[HOST_BYTES];
 	uint16_t port;		       /* 123, or 4460 for NTS, if not given */
 	bool numeric, pool, nts;
 	int64_t poll_ns; /* time between two requests; 0 for automatic */
 };
 
-/* servers = "192.0.2.1 [2001:db8::1]:123 pool://pool.example nts://a.example" */
+/*
+ * The list of NTP servers, as in
+ * servers = "192.0.2.1 [2001:db8::1]:123 pool://pool.example nts://a.example"
+ */
 struct config_servers {
 	uint32_t count;
 	struct config_server list[CONFIG_SERVERS_MAX];
@@ -115,23 +145,32 @@ struct config_limit {
 };
 
 struct config {
-	char path[CONFIG_PATH_MAX]; /* as given, for messages */
+	/* The path of the configuration file as it was given, for messages. */
+	char path[CONFIG_PATH_MAX];
 
-	/* this node */
+	/* The name of this node, or of this client. */
 	char self[CONFIG_NAME_MAX];
-	uint32_t self_index; /* into nodes[] */
+	uint32_t self_index; /* the index of this node in nodes[] */
 	/* The node waits for an existing cluster to add it. Until then it is no
 	 * member, and nodes[] are the nodes that it may contact. */
 	bool join;
-	/* An empty data_dir means a lost disk, so the node does not start
-	 * without CONFIG_FIRST_START. */
+	/*
+	 * The cluster has already been started once. An empty data_dir then
+	 * means a lost disk, so the node refuses to start unless the file
+	 * CONFIG_FIRST_START exists.
+	 */
 	bool founded;
-	char data_dir[CONFIG_PATH_MAX]; /* /var/lib/raftfs */
-	char chunk_dir[CONFIG_PATH_MAX]; /* if empty, chunks are in data_dir */
-	char run_dir[CONFIG_PATH_MAX];	/* /run/raftfs: sockets, pid file */
+	char data_dir[CONFIG_PATH_MAX]; /* default: /var/lib/raftfs */
+	/* The directory for file data; if empty, that is in data_dir. */
+	char chunk_dir[CONFIG_PATH_MAX];
+	/* For sockets and the pid file; default: /run/raftfs. */
+	char run_dir[CONFIG_PATH_MAX];
 	char key_file[CONFIG_PATH_MAX]; /* this node's secret key */
 
-	/* cluster { id = "..." } and node sections, ascending by id */
+	/*
+	 * The cluster's name, from cluster { id = "..." }, and the node
+	 * sections in ascending order of id.
+	 */
 	char cluster_id[CONFIG_NAME_MAX];
 	struct config_node nodes[CONFIG_NODES_MAX];
 	uint32_t node_count;
@@ -148,18 +187,29 @@ struct config {
 		/* Whether a file sets the three options above. Only then do
 		 * they apply to NTP servers. */
 		bool sync_interval_set, min_peers_set, max_peers_set;
-		/* Whether a file sets these options. Only then do they apply to
-		 * bounds to UTC, and to the host's clock. */
+		/*
+		 * Whether a file sets timeout, void_after, max_rtt and
+		 * max_slew. Only an option that is set also applies to the
+		 * error bound against UTC, or to the steering of the host's
+		 * clock.
+		 */
 		bool timeout_set, void_after_set, max_rtt_set, max_slew_set;
 		int64_t timeout_ns;
 		double drift_threshold;
 		double adjustment_rate;
 		uint32_t history_size;
-		uint32_t burst; /* exchanges in one round */
+		uint32_t burst; /* Time exchanges with a peer in one round. */
 		double max_rate_ppm;
-		double bound_growth_ppm; /* see config_bound_growth_ppm() */
+		/*
+		 * 0 stands for max_rate_ppm; read it with
+		 * config_bound_growth_ppm().
+		 */
+		double bound_growth_ppm;
 		double max_slew_ppm;
-		/* Limit for the sum of all slews in an hour. */
+		/*
+		 * The largest total correction of cluster time by slewing in
+		 * one hour.
+		 */
 		int64_t max_correction_ns;
 		int64_t target_bound_ns;
 		int64_t busy_bound_ns;
@@ -167,20 +217,33 @@ struct config {
 		int64_t max_rtt_ns;
 		enum config_reference reference;
 		struct config_servers servers;
-		char servers_dir[CONFIG_PATH_MAX]; /* empty if not used */
+		/*
+		 * A directory with files that list further NTP servers; empty
+		 * if not used.
+		 */
+		char servers_dir[CONFIG_PATH_MAX];
 		char refclocks[CONFIG_PATH_MAX];
-		/* If empty, the system's certificates are used. */
+		/*
+		 * The CA file for NTS servers. If empty, the system's
+		 * certificates are used.
+		 */
 		char nts_ca[CONFIG_PATH_MAX];
 		bool nts_bootstrap;
-		uint16_t serve_ntp; /* UDP port; 0 for off */
+		/* The UDP port on which to serve NTP; 0 for off. */
+		uint16_t serve_ntp;
 		bool serve_local;
 		bool discipline_system_clock;
 		int64_t step_threshold_ns;
 		int32_t step_limit; /* -1 for no limit */
 		int64_t max_change_ns; /* 0 for no limit */
 		bool follow_wall_clock;
-		char vmclock[CONFIG_PATH_MAX];	  /* empty for off */
-		char clockbound[CONFIG_PATH_MAX]; /* empty for off */
+		/* The path of the VMClock device; empty for off. */
+		char vmclock[CONFIG_PATH_MAX];
+		/*
+		 * The file in which to publish the time in ClockBound's format;
+		 * empty for off.
+		 */
+		char clockbound[CONFIG_PATH_MAX];
 		uint32_t clockbound_version;
 		bool clockbound_cluster;
 		char site[CONFIG_NAME_MAX]; /* the site of this host, or "" */
@@ -194,13 +257,20 @@ struct config {
 		/* The duration of leases that this node sets when it leads; 0
 		 * turns leases off. */
 		int64_t lease_ns;
-		char readers[256]; /* see config_readers() */
+		/*
+		 * The nodes that may answer reads without asking the leader, as
+		 * text; config_readers() parses it.
+		 */
+		char readers[256];
 		uint64_t segment_bytes;
 		/* Take a snapshot after this much log since the last
 		 * snapshot. */
 		uint64_t snapshot_after_bytes;
 		uint64_t snapshot_after_entries;
-		/* Between scrubs of the log; 0 for never. */
+		/*
+		 * The time between two checks of the whole log on disk; 0 for
+		 * never.
+		 */
 		int64_t scrub_interval_ns;
 		/* Limit of the log in memory; 0 for the default of
 		 * config_log_bytes(). */
@@ -208,22 +278,42 @@ struct config {
 	} raft;
 
 	struct {
-		/* Writes up to this size travel in the log; at most 256 KiB. */
+		/*
+		 * The data of writes up to this size is stored in the Raft log
+		 * entry itself. At most 256 KiB.
+		 */
 		uint64_t inline_max_bytes;
-		/* Size of a chunk; 1 MiB by default. */
+		/*
+		 * The size of the pieces in which file data is stored; 1 MiB by
+		 * default.
+		 */
 		uint64_t chunk_bytes;
 		uint64_t map_bytes;	   /* LMDB address space */
-		/* Memory for the latest changes, from which watches
-		 * continue. */
+		/*
+		 * Memory for the record of recent changes, from which clients
+		 * that watch for changes can catch up.
+		 */
 		uint64_t journal_bytes;
-		/* Memory for the names in watched trees. */
+		/*
+		 * Memory for the names in directory trees that clients watch
+		 * for changes.
+		 */
 		uint64_t watch_bytes;
-		/* With less free disk space, writes fail with NOSPC. */
+		/*
+		 * If the disk has less free space than this, writes fail with
+		 * NOSPC.
+		 */
 		uint64_t reserve_bytes;
-		/* A file sets the reserve. If not, its default depends on the
-		 * disk (common/os/cow.h). */
+		/*
+		 * A configuration file sets reserve_bytes. If none does, the
+		 * default depends on the disk's file system (common/os/cow.h).
+		 */
 		bool reserve_set;
-		int64_t scrub_interval_ns; /* 0 for only on request */
+		/*
+		 * The time between two checks of all stored file data; 0 to
+		 * check only on request.
+		 */
+		int64_t scrub_interval_ns;
 		uint64_t scrub_rate_bytes; /* bytes per second */
 		int64_t session_timeout_ns;
 		struct config_limit clients;	/* connections to one node */
@@ -248,7 +338,11 @@ struct config {
 		char encryption_key[CONFIG_PATH_MAX];
 		uint64_t cache_bytes;
 		int64_t checkpoint_interval_ns;
-		int64_t scrub_interval_ns; /* 0 for only on request */
+		/*
+		 * The time between two checks of the stored objects; 0 to check
+		 * only on request.
+		 */
+		int64_t scrub_interval_ns;
 		uint64_t scrub_bytes_per_sec;
 	} objects;
 
@@ -268,8 +362,14 @@ struct config {
 	struct {
 		bool enabled;
 		char address[HOST_BYTES];
-		uint16_t port;	     /* see config_metrics_port() */
-		/* Time between surveys of the daemons while nobody asks. */
+		/*
+		 * TCP; 0 for the number of time_port (config_metrics_port()).
+		 */
+		uint16_t port;
+		/*
+		 * How often raftfs-monitor asks the daemons for their status
+		 * while no request comes.
+		 */
 		int64_t interval_ns;
 	} metrics;
 
@@ -281,32 +381,41 @@ struct config {
 		bool bpf;
 		int64_t watchdog_ns;
 		int64_t stop_timeout_ns;
-		/* After this many restarts within restarts_window_ns, a daemon
-		 * is held. */
+		/*
+		 * After this many restarts of a daemon within
+		 * restarts_window_ns, the supervisor stops restarting it.
+		 */
 		uint32_t restarts_max;
 		int64_t restarts_window_ns;
 	} supervisor;
 
 	enum log_level log_level;
 
-	/* SHA-256 over what all nodes must agree on: cluster id, lease,
-	 * max_rate, chunk sizes. Peers' handshakes compare it. */
+	/*
+	 * SHA-256 of the options on which all nodes must agree: cluster id,
+	 * lease, max_rate and chunk sizes. Peers compare it when they connect.
+	 */
 	uint8_t digest[32];
 	/* SHA-256 over nodes[]. The nodes that found a cluster must agree on
 	 * it. */
 	uint8_t nodes_digest[32];
 };
 
-/* One finding per call, already formatted as "file:line: option: reason". */
+/*
+ * Receives the errors in a configuration. line() is called once for each, with
+ * the text "file:line: option: reason".
+ */
 struct config_errors {
 	void (*line)(void *ctx, const char *text);
 	void *ctx;
 	/* Reports a doubtful value that is still accepted. May be NULL. */
 	void (*warning)(void *ctx, const char *text);
 };
-extern const struct config_errors config_errors_log;   /* into the log */
-extern const struct config_errors config_errors_print; /* to stderr */
-extern const struct config_errors config_errors_check; /* warnings, too */
+extern const struct config_errors config_errors_log;   /* logs the errors */
+/* prints the errors to stderr */
+extern const struct config_errors config_errors_print;
+/* Prints errors and warnings to stderr. */
+extern const struct config_errors config_errors_check;
 
 /* Reads and checks a configuration. On RFS_ERR_OK *config is filled, with
  * defaults. Returns INVALID after passing every fault to `errors`, or IO if the
@@ -320,10 +429,12 @@ RFS_MUST_USE enum rfs_err config_load_fd(int fd, const char *path,
 					 const struct config_errors *errors,
 					 struct config *config);
 
-/* Like config_load_fd(), for what the supervisor hands to a daemon. Its nodes
- * may be those of members.conf, so `join` and raft.readers may refer to nodes
- * that have left. Errors are logged; the supervisor has already printed the
- * warnings. */
+/*
+ * Like config_load_fd(), for the configuration that the supervisor passes to a
+ * daemon. Its nodes may come from members.conf, so it is accepted even if
+ * `join` or raft.readers refer to nodes that have left. Errors are logged.
+ * Warnings are not, because the supervisor has already printed them.
+ */
 RFS_MUST_USE enum rfs_err config_load_handed(int fd, struct config *config);
 
 /* Like config_load(), but `self` may also name a client section. */
@@ -335,31 +446,43 @@ RFS_MUST_USE enum rfs_err config_load_any(const char *path,
  * below 256. */
 bool config_key_is_sample(const uint8_t key[CONFIG_KEY_BYTES]);
 
-/* NULL when there is none. */
+/*
+ * These two find a client section by name or by public key. They return NULL if
+ * there is none.
+ */
 const struct config_client *config_client_named(const struct config *config,
 						const char *name);
 const struct config_client *
 config_client_by_key(const struct config *config,
 		     const uint8_t key[CONFIG_KEY_BYTES]);
 
-/* This node's own section. Never NULL; not for a client. */
+/*
+ * Returns this node's own section, never NULL. Do not call it for the
+ * configuration of a client.
+ */
 const struct config_node *config_self(const struct config *config);
 
-/* metrics.port; if that is 0, the number of this node's time_port, which
- * timesyncd uses only for UDP. Not for a client. */
+/*
+ * Returns the TCP port for metrics: metrics.port, or if that is 0, the number
+ * of this node's time_port. timesyncd uses that number only for UDP. Do not
+ * call it for the configuration of a client.
+ */
 uint16_t config_metrics_port(const struct config *config);
 
-/* raft.log_bytes_max; if that is 0, the default. */
+/*
+ * Returns the limit for the Raft log in memory: raft.log_bytes_max, or the
+ * default if that is 0.
+ */
 uint64_t config_log_bytes(const struct config *config);
 
-/* time_sync.bound_growth_ppm; if that is 0, max_rate_ppm. */
+/* Returns time_sync.bound_growth_ppm, or max_rate_ppm if that is 0. */
 double config_bound_growth_ppm(const struct config *config);
 
 /* Returns true if timesyncd needs TCP and certificates: a server uses NTS, or
  * nts_ca is set. */
 bool config_uses_nts(const struct config *config);
 
-/* By id; NULL when there is none. */
+/* Returns the node with this id; NULL if there is none. */
 const struct config_node *config_node(const struct config *config,
 				      uint32_t id);
 
@@ -369,18 +492,26 @@ const struct config_node *config_node(const struct config *config,
 const char *config_reload_blocker(const struct config *a,
 				  const struct config *b);
 
-/* The effective configuration as text, parsable again; into stream `out`
- * (a FILE *). Secrets are not in it. */
+/*
+ * Prints the effective configuration to out_file, a FILE *, as text that can be
+ * parsed again. The text contains no secrets.
+ */
 void config_print(const struct config *config, void *out_file);
 /* Like config_print(), for scripts: durations in nanoseconds, sizes in
  * bytes. */
 void config_print_plain(const struct config *config, void *out_file);
-/* Like config_print(), for daemons. It leaves out a default that would count as
- * set, so the text reads back to an equal struct. */
+/*
+ * Like config_print(), for the text that is passed to daemons. For some options
+ * it matters whether a file sets them at all; these are printed only if they
+ * were set. So parsing the text gives an equal struct.
+ */
 void config_print_exact(const struct config *config, void *out_file);
 
-/* option() is called for each option that differs, with both values as text.
- * `shared` is true if all nodes must have the same value. */
+/*
+ * The callback of config_compare(). option() is called for each option that
+ * differs between two configurations, with both values as text. `shared` is
+ * true if all nodes must have the same value.
+ */
 struct config_diff {
 	void (*option)(void *ctx, const char *name, const char *a,
 		       const char *b, bool shared);
@@ -389,9 +520,12 @@ struct config_diff {
 void config_compare(const struct config *a, const struct config *b,
 		    const struct config_diff *diff);
 
-/* The nodes that may get a reader lease from the leader. config_readers()
- * returns false if raft.readers names an unknown node or too many nodes, or is
- * empty. */
+/*
+ * The nodes to which the leader may give a reader lease, the right to answer
+ * reads without asking the leader. config_readers() parses raft.readers into
+ * this struct. It returns false if that option is empty, or names an unknown
+ * node or too many nodes.
+ */
 struct config_readers {
 	bool all;
 	uint32_t ids[CONFIG_NODES_MAX];
@@ -409,13 +543,15 @@ struct config_members {
 	uint32_t count;
 };
 
-/* Returns NOENT if there is no such file, and INVALID or IO as config_load()
- * does. Thread-safe. */
+/*
+ * Reads members.conf, the present list of the cluster's nodes. Returns NOENT if
+ * there is no such file, and INVALID or IO as config_load() does. Thread-safe.
+ */
 RFS_MUST_USE enum rfs_err
 config_load_members(const char *path, const struct config_errors *errors,
 		    struct config_members *members);
 
-/* This node's place in members.conf. */
+/* Says whether members.conf lists this node. */
 enum config_standing {
 	CONFIG_STANDING_NONE, /* there is no members.conf */
 	CONFIG_STANDING_MEMBER,
@@ -435,7 +571,7 @@ RFS_MUST_USE enum rfs_err config_overlay(struct config *config,
 					 const struct config_errors *errors,
 					 enum config_standing *standing);
 
-/* Into stream `out` (a FILE *), for config_load_members(). */
+/* Prints the nodes in the format of members.conf to out_file, a FILE *. */
 void config_print_members(const struct config_node *nodes, uint32_t count,
 			  void *out_file);
 
@@ -449,9 +585,11 @@ bool config_same_endpoint(const struct config_node *a,
 void config_copy_endpoint(struct config_node *to,
 			  const struct config_node *from);
 
-/* Returns why two nodes cannot be in one cluster: "id", "name", "key", or the
- * port option of b that a already uses. Returns NULL if they can. Static
- * storage. */
+/*
+ * Checks whether two nodes can be in one cluster, and returns NULL if they can.
+ * Otherwise it returns a static text that names what they share: "id", "name",
+ * "key", or the port option of `b` whose port `a` already uses.
+ */
 const char *config_node_clash(const struct config_node *a,
 			      const struct config_node *b);
 

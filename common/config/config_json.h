@@ -6,8 +6,11 @@
 
 #include "common/config/config.h"
 
-/* One object with the names and sections of raftfs.conf. "node" and "client"
- * have an object for each title. Durations are nanoseconds, sizes are bytes. */
+/*
+ * Prints one JSON object with the option names and sections of raftfs.conf. Its
+ * members "node" and "client" contain one object for each node or client, under
+ * that one's name. Durations are nanoseconds, sizes are bytes.
+ */
 void config_json_print(const struct config *config, FILE *out);
 
 #endif

@@ -13,7 +13,7 @@
 
 #define CONFIG_REFCLOCKS_MAX	      4
 #define CONFIG_REFCLOCKS_REASON_BYTES 160
-/* As sun_path of a unix socket. */
+/* The size of sun_path, the longest path of a unix socket. */
 #define CONFIG_REFCLOCK_PATH_BYTES 108
 
 enum config_refclock_kind {

@@ -27,7 +27,10 @@
  * and commas separate servers. Returns NULL if no server is left. */
 const char *config_servers_next_word(char **rest);
 
-/* As option_parse() and option_format(). */
+/*
+ * These two convert the list of servers from text and to text. If the text is
+ * invalid, config_servers_parse() returns false and fills in `reason`.
+ */
 bool config_servers_parse(const char *text, struct config_servers *place,
 			  char reason[CONFIG_SERVERS_REASON_BYTES]);
 void config_servers_format(const struct config_servers *servers,

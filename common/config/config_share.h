@@ -1,4 +1,7 @@
-/* The parts of a configuration that travel to other hosts. */
+/*
+ * Prints and merges the parts of a configuration that are copied to other
+ * hosts, such as a host that joins the cluster.
+ */
 #ifndef RAFTFS_COMMON_CONFIG_CONFIG_SHARE_H
 #define RAFTFS_COMMON_CONFIG_CONFIG_SHARE_H
 
@@ -11,33 +14,49 @@
  * this host are left out, and so are the options outside of sections. */
 void config_share_print(const struct config *config, FILE *out);
 
-/* The same for one section without a title. */
+/*
+ * Like config_share_print(), but prints only the named section, which must not
+ * be a node or client section.
+ */
 void config_share_print_section(const struct config *config,
 				const char *section, FILE *out);
 
-/* The options that a node's new configuration takes from the present file. */
+/*
+ * Says which options of a node's present configuration file are kept when it
+ * gets a new configuration.
+ */
 enum config_carry {
 	CONFIG_CARRY_NOTHING,
-	/* All but what the cluster decides: options on which nodes must agree,
-	 * raft.readers, clients, and the bucket if the cluster names another.
+	/*
+	 * Keep all options but those that the cluster decides. These are the
+	 * options on which nodes must agree, raft.readers, the clients, and the
+	 * bucket if the cluster names another.
 	 */
 	CONFIG_CARRY_HOST,
-	/* For a new cluster: all but the members, what `text` sets, and
-	 * raft.readers if it names members. */
+	/*
+	 * For a new cluster: keep all options except the node sections, those
+	 * that the new configuration sets, and raft.readers if it names nodes.
+	 */
 	CONFIG_CARRY_ALL,
 };
 
-/* Print `text`, a node's new configuration, merged with the options that the
- * file `path` sets. The top level and cluster.id are always those of `text`.
- * What conf.d beside `path` sets stays in force there, and is left out. Prints
- * the faults and returns false on failure. */
+/*
+ * Prints a node's new configuration `text`, merged with the options of its
+ * present file `path` that `carry` selects. The options outside of sections,
+ * and cluster.id, always come from `text`. Options in the conf.d beside `path`
+ * are not printed, because they stay in force there. On failure it prints the
+ * errors and returns false.
+ */
 RFS_MUST_USE bool config_share_merge(const char *text, const char *path,
 				     enum config_carry carry, FILE *out);
 
 /* May a node, a client or a cluster have this name? */
 bool config_share_is_name(const char *text);
 
-/* A client with defaults for all but its name, which must fit. */
+/*
+ * Fills *client with the default values and `name`, which must fit into
+ * client->name.
+ */
 void config_share_new_client(struct config_client *client, const char *name);
 
 /* Set one option of a client section from its text. Returns NULL, or the fault,
@@ -45,7 +64,10 @@ void config_share_new_client(struct config_client *client, const char *name);
 const char *config_share_set(struct config_client *client, const char *option,
 			     const char *text);
 
-/* The text of one option, without quotes. */
+/*
+ * config_share_get() writes the value of one option of a client section as
+ * text, without quotes.
+ */
 #define CONFIG_SHARE_VALUE_BYTES (CONFIG_PATH_MAX + 8)
 void config_share_get(const struct config_client *client, const char *option,
 		      char text[CONFIG_SHARE_VALUE_BYTES]);

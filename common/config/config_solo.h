@@ -1,8 +1,10 @@
-/* The configuration of a single host that only keeps its clock.
+/*
+ * Recognizes the configuration of a single host that runs raftfs only to
+ * synchronize its clock.
  *
- * Such a file has an external reference, but no `self` and no node or client
- * section. config_load_any() completes it to a cluster of one node, which has
- * no key and no time port.
+ * Such a file names an external time source, but has no `self` and no node or
+ * client section. config_load_any() completes it to a cluster of one node,
+ * which has no key and no time port.
  */
 #ifndef RAFTFS_COMMON_CONFIG_CONFIG_SOLO_H
 #define RAFTFS_COMMON_CONFIG_CONFIG_SOLO_H

@@ -1,4 +1,4 @@
-/* The text of raftfs.conf before libconfuse reads it.
+/* Checks and prepares the text of raftfs.conf before libconfuse parses it.
  *
  * libconfuse accepts some files that are wrong (a section that is never closed,
  * an unknown character), and its errors do not say enough. So the form is
@@ -24,17 +24,24 @@
 
 struct config_place {
 	int file; /* index into config_source.files */
-	int line; /* 0 for the file as a whole, or if not set */
+	/*
+	 * The line number; 0 for the file as a whole, or for an option that is
+	 * not set.
+	 */
+	int line;
 };
 
 struct config_section {
 	/* The section's name, or its title if it has one. */
 	char name[CONFIG_NAME_MAX];
-	/* If the section occurs several times, the last. */
+	/* Where the section is; its last occurrence if there are several. */
 	struct config_place place;
 };
 
-/* The instances of one section with a title. */
+/*
+ * All node sections, or all client sections. These have a title, as in node
+ * "n1" { ... }.
+ */
 struct config_titled {
 	struct config_section list[CONFIG_CLIENTS_MAX];
 	int count;
@@ -44,7 +51,7 @@ struct config_titled {
  * them. */
 struct config_source {
 	const struct config_errors *errors;
-	bool bad; /* a fault was given to errors */
+	bool bad; /* an error was reported through `errors` */
 
 	char files[CONFIG_FILES_MAX][CONFIG_PATH_MAX];
 	int file_count;
@@ -53,7 +60,10 @@ struct config_source {
 	/* The sections without a title. */
 	struct config_section sections[CONFIG_SECTIONS_MAX];
 	int section_count;
-	/* The places of all options: by instance, and by index in the schema.
+	/*
+	 * File and line at which each option was set. The first index selects
+	 * the node or client section, and the second the option in
+	 * config_options[].
 	 */
 	struct config_place set[CONFIG_CLIENTS_MAX][CONFIG_OPTIONS_MAX];
 };
@@ -62,30 +72,43 @@ struct config_source {
  * and returns -1. */
 int config_source_add(struct config_source *source, const char *path);
 
-/* Check one file's text, NUL-terminated, and make it fit for libconfuse. */
+/*
+ * Checks the syntax of one file's NUL-terminated text, and rewrites the text in
+ * place so that libconfuse can parse it.
+ */
 void config_text_check(struct config_source *source, int file, char *text);
 
-/* Returns the instances of a section, or NULL if that section takes no
- * title. */
+/*
+ * Returns the list of node sections or of client sections, as `section` says.
+ * Returns NULL for any other section.
+ */
 struct config_titled *config_source_titled(struct config_source *source,
 					   const char *section);
 
-/* Returns the index of the instance with this title, or -1. */
+/* Returns the index of the section with this title in titled->list, or -1. */
 int config_titled_find(const struct config_titled *titled, const char *title);
 
-/* Returns the place where an option was set; its line is 0 if the option was
- * not set. `instance` is -1 outside of sections with a title. */
+/*
+ * Returns the file and line at which an option was set; the line is 0 if it was
+ * not set. `instance` is the index of the node or client section, or -1 for
+ * other options.
+ */
 struct config_place *config_source_option(struct config_source *source,
 					  const struct option *option,
 					  int instance);
 
-/* Give "file:line: where: reason" to errors and set bad. */
+/*
+ * Reports the error "file:line: where: reason" through source->errors, and sets
+ * source->bad.
+ */
 void config_fault(struct config_source *source, struct config_place place,
 		  const char *where, const char *format, ...)
 	__attribute__((format(printf, 4, 5)));
 
-/* Like config_fault(), for an option. The place is the option's line, or the
- * start of its section if it was not set. */
+/*
+ * Like config_fault(), for an error in one option. The message names the
+ * option's line, or the start of its section if the option was not set.
+ */
 void config_option_fault(struct config_source *source,
 			 const struct option *option, int instance,
 			 const char *format, ...)

@@ -1,8 +1,10 @@
-/* Which entries of data_dir and run_dir are those of raftfs. Either option may
- * name a directory that also has other people's files. raftfs then changes
- * neither these files nor the directory's owner and mode.
+/*
+ * Tells the files of raftfs in data_dir and run_dir from other files. Either
+ * option may name a directory that also has other people's files. raftfs then
+ * changes neither these files nor the directory's owner and mode.
  *
- * debian/raftfs.postrm has the names of data_dir too. All calls block.
+ * debian/raftfs.postrm also lists the names that raftfs uses in data_dir. All
+ * calls block.
  */
 #ifndef RAFTFS_COMMON_CONFIG_NODE_DIR_H
 #define RAFTFS_COMMON_CONFIG_NODE_DIR_H
@@ -14,7 +16,10 @@
 #define NODE_DIR_DATA "/var/lib/raftfs"
 #define NODE_DIR_RUN  "/run/raftfs"
 
-/* For strftime(3): the name, or ending, of what was set aside. */
+/*
+ * A format for strftime(3). It gives the name, or the suffix, under which a
+ * node's old data is kept when it is moved aside.
+ */
 #define NODE_DIR_OLD_FORMAT "old-%Y%m%dT%H%M%SZ"
 
 /* Is this entry of data_dir a part of the node's present data? */
@@ -24,21 +29,32 @@ bool node_dir_is_data(int dir_fd, const char *name);
  * longer has its log. */
 bool node_dir_lacks_log(const struct config *config);
 
-/* Do others use `dir` too? Then `example` is the name of one of their files.
- * lost+found and the files that `config` names do not count. The two default
- * directories, and one that cannot be read, are not shared. */
+/*
+ * Returns true if `dir` has files that do not belong to raftfs, and puts the
+ * name of one into `example`. lost+found and the files that `config` names do
+ * not count. Returns false for the two default directories, and for one that
+ * cannot be read.
+ */
 bool node_dir_is_shared(const struct config *config, const char *dir,
 			char example[NAME_MAX + 1]);
 
-/* The same question for a chunk_dir. */
+/*
+ * Returns true if chunk_dir has files that do not belong to raftfs, and puts
+ * the name of one into `example`.
+ */
 bool node_dir_has_foreign(const char *chunk_dir, char example[NAME_MAX + 1]);
 
-/* As process_make_dir(), but every user may pass through the parents that it
- * makes. The daemons' user needs that. */
+/*
+ * Creates the directory and its parents, like process_make_dir(). But new
+ * parents are searchable by every user, so that the daemons' user can reach the
+ * directory.
+ */
 RFS_MUST_USE enum rfs_err node_dir_make(const char *dir);
 
-/* Returns the lineage of the log in data_dir, or 0 if none is known. It also
- * works while the node runs. */
+/*
+ * Returns the lineage, the random number that identifies the cluster, from the
+ * Raft log in data_dir; 0 if none is known. It also works while the node runs.
+ */
 uint64_t node_dir_lineage(const char *data_dir);
 
 #endif

@@ -9,17 +9,25 @@
 #include "common/config/names.h"
 #include "common/units.h"
 
-/* Daemons that were just stopped give their ports back a moment later. */
+/*
+ * How long to wait for a port that is taken, because daemons that were just
+ * stopped release their ports a little later.
+ */
 #define PORTS_WAIT_NS (2 * NS_PER_SEC)
 
-/* Checks the ports that a stopped node will bind, and waits for them until
- * until_ns of the raw clock. Returns false if some are still taken. tell() then
- * gets a line for each, with node, option, port and, if this user may see it,
- * the process. */
+/*
+ * Checks that the ports that a stopped node will bind are free, and waits for
+ * them until until_ns (CLOCK_MONOTONIC_RAW). Returns false if some are still
+ * taken. tell() then gets one line for each such port. The line names node,
+ * option and port, and the process that has the port if this user may see it.
+ */
 bool ports_are_free(const struct config *config, int64_t until_ns,
 		    void (*tell)(const char *text));
 
-/* The same for any description of this node. tell may be NULL. */
+/*
+ * Like ports_are_free(), but takes the ports from `self` instead of a whole
+ * configuration. tell may be NULL.
+ */
 bool ports_of_node_are_free(const struct config_node *self, int64_t until_ns,
 			    void (*tell)(const char *text));
 
@@ -27,18 +35,25 @@ bool ports_of_node_are_free(const struct config_node *self, int64_t until_ns,
  * a name, it checks the address of names_listen(). */
 bool ports_address_is_local(const char *address);
 
-/* Finds the address on which a service for clients listens: a numeric host
- * itself, or an address of the name that this machine has, with loopback as the
- * last choice. Returns NULL on success. Otherwise it returns the reason, and
- * has the name looked up again. */
+/*
+ * Finds the address on which a service for clients should listen. A numeric
+ * `host` is used as it is. For a name, it picks one of the name's addresses
+ * that this machine has, with loopback as the last choice. Returns NULL on
+ * success. Otherwise it returns the reason, and starts a new lookup of the
+ * name.
+ */
 const char *ports_find_address(const char *host,
 			       char address[NAMES_ADDRESS_BYTES]);
 
-/* Decide names_listen() for this node, if its address is a name. The node
- * listens on every address, because the name may be 127.0.1.1 here, unknown at
- * the start, or move. Two cases need one address: the name "localhost", and a
- * peer that has the same port at another address of this machine. Returns true
- * if the choice has changed. */
+/*
+ * Chooses the address on which this node listens (names_listen()), if its
+ * configured address is a host name. Returns true if the choice has changed.
+ *
+ * Normally the node listens on every address, because the name may resolve to
+ * 127.0.1.1 here, be unknown at the start, or move. It listens on a single
+ * address in two cases: the name is "localhost", or a peer uses the same port
+ * at another address of this machine.
+ */
 bool ports_choose_listen(const struct config *config);
 
 #endif

@@ -4,9 +4,11 @@
 
 #include <stdint.h>
 
-/* Returns a number that identifies this boot and time namespace, or 0 if
- * unknown. Readings of steady clocks are comparable while it stays the same. It
- * reads /proc, so call it before any sandbox. */
+/*
+ * Returns a number that identifies this boot and time namespace, or 0 if
+ * unknown. Readings of the monotonic clocks are comparable while it stays the
+ * same. It reads /proc, so call it before entering any sandbox.
+ */
 uint32_t boot_hash(void);
 
 #endif

@@ -12,13 +12,19 @@ int64_t clock_raw_ns(void);
 /* CLOCK_REALTIME: for humans. */
 int64_t clock_wall_ns(void);
 
-/* The clock of leases and sessions: raw, plus the time slept, plus
- * vmclock_leap_ns(). No time daemon slews it. Its readings mean nothing to the
- * kernel, or to another process unless that is a fork. */
+/*
+ * The clock of leases and sessions: CLOCK_MONOTONIC_RAW, plus the time in
+ * suspend, plus a leap for each migration of the virtual machine
+ * (vmclock_leap_ns()). No time daemon slews it. Its readings are valid only in
+ * this process and its forks, and not for the kernel.
+ */
 int64_t clock_boot_ns(void);
 
-/* CLOCK_BOOTTIME (raw, if absent) plus vmclock_leap_ns(). Time daemons slew it
- * by up to 10 %, like all timers of the kernel: so no lease may rely on it. */
+/*
+ * CLOCK_BOOTTIME (or CLOCK_MONOTONIC_RAW if that is absent), plus a leap for
+ * each migration of the virtual machine. Time daemons slew it by up to 10 %,
+ * like all timers of the kernel, so no lease may rely on it.
+ */
 int64_t clock_slewed_boot_ns(void);
 
 /* CLOCK_MONOTONIC: only for protocols that prescribe it. */
@@ -31,14 +37,15 @@ int64_t clock_process_ns(void);
  * because they read two clocks one after the other. */
 #define CLOCK_SLEEP_UNSEEN_NS 200000
 
-/* For how long the machine has been suspended since it booted: CLOCK_BOOTTIME
- * less CLOCK_MONOTONIC, which are steered alike, so only a suspend changes the
- * difference. Each time namespace adds its own constant. The result is 0 only
- * if this machine cannot tell.
+/*
+ * Returns for how long the machine has been suspended since it booted. That is
+ * CLOCK_BOOTTIME minus CLOCK_MONOTONIC; both are steered alike, so only a
+ * suspend changes the difference. Each time namespace adds its own constant.
+ * The result is 0 only if this machine cannot tell.
  *
- * To judge a raw duration, read the raw clock first and ask clock_slept_since()
- * afterwards: then the answer covers the whole duration, also when the machine
- * is suspended between the two calls.
+ * To check that a duration on clock_raw_ns() contains no suspend, read that
+ * clock first and call clock_slept_since() afterwards. The answer then covers
+ * the whole duration, even if the machine is suspended between the two calls.
  */
 int64_t clock_slept_ns(void);
 
@@ -46,7 +53,10 @@ int64_t clock_slept_ns(void);
  * a slept_ns of 0. */
 bool clock_slept_since(int64_t slept_ns);
 
-/* clock_slept_ns() without the noise of its reading: it never falls. */
+/*
+ * Like clock_slept_ns(), but the result never falls. That of clock_slept_ns()
+ * varies slightly, because it comes from two clock readings.
+ */
 int64_t clock_slept_steady_ns(void);
 
 #endif

@@ -1,10 +1,12 @@
-/* A running daemon gives up files that it never opens and system calls that it
- * never makes. An attacker who controls it can use only the rest.
+/*
+ * Sandboxes a daemon: it gives up the files that it never opens and the system
+ * calls that it never makes. An attacker who controls the daemon can use only
+ * the rest.
  *
  * Neither restriction can be undone. If the kernel lacks Landlock or seccomp,
- * or in a sanitizer's build, one line says so and the daemon continues.
- * RAFTFS_ALLOW adds paths and calls: see raftfs-supervisor(8). confine_files()
- * and confine_calls() first let OpenSSL read its configuration.
+ * or in a build with sanitizers, the daemon logs that and continues. The
+ * variable RAFTFS_ALLOW adds paths and calls: see raftfs-supervisor(8).
+ * confine_files() and confine_calls() first let OpenSSL read its configuration.
  */
 #ifndef RAFTFS_COMMON_OS_CONFINE_H
 #define RAFTFS_COMMON_OS_CONFINE_H
@@ -36,7 +38,10 @@ void confine_files(const struct confine_path *paths);
 #define CONFINE_AUTHORITIES 6
 void confine_authorities(struct confine_path paths[CONFINE_AUTHORITIES]);
 
-/* In a list of calls, instead of "socket": allows no stream sockets. */
+/*
+ * Use this instead of "socket" in the list for confine_calls(). It allows
+ * socket(2), but not for stream sockets.
+ */
 #define CONFINE_DATAGRAMS "socket for datagrams"
 /* Like CONFINE_DATAGRAMS, but allows TCP too. Unix stream sockets stay
  * forbidden. */
@@ -55,15 +60,21 @@ void confine_authorities(struct confine_path paths[CONFINE_AUTHORITIES]);
  */
 void confine_calls(const char *const *calls);
 
-/* For a root process that starts mounts, instead of confine_files() and
- * confine_calls(). Landlock forbids mounting, and a mount inherits each
- * restriction and keeps it even when it runs a later release. So this removes
- * only the capabilities and system calls that no mount can need. Those calls
- * fail with EPERM. Call it before there are threads. */
+/*
+ * A weaker sandbox for a root process that starts mounts; use it instead of
+ * confine_files() and confine_calls(). Those would not work: Landlock forbids
+ * mounting, and a mount's process inherits each restriction, even across
+ * upgrades. So this removes only the capabilities and system calls that no
+ * mount can need. Those calls fail with EPERM. Call it before there are
+ * threads.
+ */
 void confine_mounter(void);
 
-/* The limits in force, for the status: "35 system calls; files by landlock 7".
- * It also names parts that are off. Never NULL. */
+/*
+ * Returns a description of the sandbox for status output, such as "35 system
+ * calls; files by landlock 7". It also names the restrictions that are off.
+ * Never NULL.
+ */
 const char *confine_text(void);
 
 #endif

@@ -6,9 +6,12 @@
 
 #include "common/err.h"
 
-/* Make the entries of the directory that contains `path` durable: call it after
- * a create or rename(2) of path. Blocks as long as fsync(2) does. 0, or -1 with
- * errno: ENAMETOOLONG, or what open(2) or fsync(2) said. Thread-safe. */
+/*
+ * Syncs the directory that contains `path`. Call it after creating or renaming
+ * `path`, to make the name durable. Blocks as long as fsync(2) does. Returns 0,
+ * or -1 with errno: ENAMETOOLONG, or an error of open(2) or fsync(2).
+ * Thread-safe.
+ */
 RFS_MUST_USE int directory_sync_of(const char *path);
 
 /* Replace the file at `path`, or create it with mode 0600: the file then has

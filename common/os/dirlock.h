@@ -1,8 +1,10 @@
-/* One process at a time uses a data directory in one role.
+/*
+ * Lock files that keep two instances of the same program out of one data
+ * directory.
  *
- * The supervisor and each daemon that writes hold a lock of their own, so that
- * a daemon that outlives its supervisor for a moment, or was started by hand,
- * still keeps a second instance away from its files.
+ * The supervisor and each daemon that writes have separate lock files. So a
+ * daemon is protected from a second instance even if it briefly outlives its
+ * supervisor, or was started by hand.
  */
 #ifndef RAFTFS_COMMON_OS_DIRLOCK_H
 #define RAFTFS_COMMON_OS_DIRLOCK_H

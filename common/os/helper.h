@@ -1,10 +1,12 @@
-/* A child process that serves its parent over a socket, and ends with it.
+/*
+ * A helper is a child process that serves its parent over a socket, and ends
+ * with it.
  *
- * Daemons have such a helper for work that their sandbox forbids: a reload may
- * name files and hosts anywhere, and a sandbox cannot be widened later. A
- * daemon starts it before it confines itself or starts threads. Parent and
- * helper are the same program, so they send structures as raw bytes. The helper
- * must not trust a request.
+ * Daemons use a helper for work that their sandbox forbids. For example, a
+ * reloaded configuration may name any files and hosts, and a sandbox cannot be
+ * widened later. A daemon starts its helper before it enters the sandbox or
+ * starts threads. Parent and helper are the same program, so they send
+ * structures as raw bytes. The helper must not trust a request.
  */
 #ifndef RAFTFS_COMMON_OS_HELPER_H
 #define RAFTFS_COMMON_OS_HELPER_H
@@ -30,8 +32,10 @@ RFS_MUST_USE bool helper_start(struct helper *helper, const char *name,
  * code, or -1 if it was killed. */
 int helper_end(struct helper *helper);
 
-/* For SOCK_STREAM, in either process. Both block, and return false if the other
- * process is gone. */
+/*
+ * Send and receive exactly `bytes` over a SOCK_STREAM socket, in the parent or
+ * the helper. Both block, and return false if the other process is gone.
+ */
 RFS_MUST_USE bool helper_send(const struct helper *helper, const void *data,
 			      size_t bytes);
 RFS_MUST_USE bool helper_receive(const struct helper *helper, void *data,

@@ -27,9 +27,11 @@ bool host_may_overlap(const char *a, const char *b);
  * Returns false if the text is neither. */
 bool host_canonical(const char *text, char host[HOST_BYTES]);
 
-/* "HOST", "HOST:PORT", "[IPV6]", "[IPV6]:PORT" or a bare IPv6 address. *port
- * stays as it is if the text has none. Returns the fault, or NULL on
- * success. */
+/*
+ * Splits the text into host and port. It accepts "HOST", "HOST:PORT", "[IPV6]",
+ * "[IPV6]:PORT" and a bare IPv6 address. *port stays as it is if the text has
+ * none. Returns an error text, or NULL on success.
+ */
 const char *host_split(const char *text, char host[HOST_BYTES], uint16_t *port);
 
 #endif

@@ -1,6 +1,8 @@
-/* A table of mounts (proc_pid_mountinfo(5)), as it is when it is opened.
- * Nothing here sends a request to a mount, whose process may not answer. Any
- * thread. */
+/*
+ * Reads the table of mounts (proc_pid_mountinfo(5)), as it is at mounts_open().
+ * Nothing here sends a request to a mounted file system, whose process may not
+ * answer. Any thread may call.
+ */
 #ifndef RAFTFS_COMMON_OS_MOUNTS_H
 #define RAFTFS_COMMON_OS_MOUNTS_H
 
@@ -9,11 +11,16 @@
 
 #define MOUNTS_OWN    "/proc/self/mountinfo"
 #define MOUNTS_RAFTFS "fuse.raftfs"
-/* Each file of such a mount has this attribute, which is not listed: the
- * cluster's path of the directory that was mounted. */
+/*
+ * Each file of a raftfs mount has this extended attribute, which listxattr(2)
+ * does not show. Its value is the path, in the cluster, of the directory that
+ * was mounted.
+ */
 #define MOUNTS_ROOT_XATTR "raftfs.root"
-/* Another such attribute: the configuration, cluster directory or sockets by
- * which the mount has found its cluster. */
+/*
+ * Another hidden attribute of each file. Its value is the configuration file,
+ * cluster directory or sockets by which the mount has found its cluster.
+ */
 #define MOUNTS_SOURCE_XATTR "raftfs.source"
 
 struct mounts {
@@ -32,7 +39,10 @@ struct mounts_entry {
  * not be closed. */
 bool mounts_open(struct mounts *mounts, const char *file);
 
-/* False at the end. The last entry for a path is its topmost mount. */
+/*
+ * Gets the next mount; returns false at the end. The last entry for a path is
+ * its topmost mount.
+ */
 bool mounts_next(struct mounts *mounts, struct mounts_entry *entry);
 
 /* Returns true only the first time for each device, so that a file system with

@@ -19,12 +19,15 @@ typedef void pool_run(void *ctx, struct pool_task *task);
 /* run() is called by `threads` threads at once. Returns NULL if memory or
  * threads are lacking. */
 struct pool *pool_new(unsigned int threads, pool_run *run, void *ctx);
-/* The same, and each thread calls prepare() first. */
+/* Like pool_new(), but each thread calls prepare() when it starts. */
 struct pool *pool_new_prepared(unsigned int threads, void (*prepare)(void),
 			       pool_run *run, void *ctx);
 
-/* Puts the task at the front of the queue. So a tree is walked depth first,
- * which keeps few tasks waiting. Any thread, also from inside run(). */
+/*
+ * Puts the task at the front of the queue. Tasks that walk a tree then go depth
+ * first, which keeps few tasks waiting. Any thread may call it, also from
+ * inside run().
+ */
 void pool_add(struct pool *pool, struct pool_task *task);
 /* Like pool_add(), but puts the task at the end of the queue. */
 void pool_append(struct pool *pool, struct pool_task *task);
@@ -32,8 +35,10 @@ void pool_append(struct pool *pool, struct pool_task *task);
 /* Forget the tasks that have not begun. */
 void pool_cancel(struct pool *pool);
 
-/* Wait until no task is left or running; tick(ctx) about every 200 ms, unless
- * it is NULL. */
+/*
+ * Waits until no task is queued or running. Meanwhile it calls tick(ctx) about
+ * every 200 ms, unless tick is NULL.
+ */
 void pool_drain(struct pool *pool, void (*tick)(void *ctx));
 
 /* Runs what is left, and ends the threads. NULL is allowed. */

@@ -30,7 +30,10 @@ RFS_MUST_USE enum rfs_err process_become(const char *user);
 RFS_MUST_USE enum rfs_err process_become_with(const char *user,
 					      uint64_t capabilities);
 
-/* Of our ambient capabilities, the next program gets only these. */
+/*
+ * Reduces this process's ambient capabilities, so that the program that it
+ * executes next gets only `capabilities` (bits 1 << CAP_...).
+ */
 void process_hand_down(uint64_t capabilities);
 
 /* Returns false if the text is not a possible process id. */

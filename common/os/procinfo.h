@@ -12,8 +12,10 @@
  * exist. */
 int64_t procinfo_cpu_ns(pid_t pid);
 
-/* Whether one of its threads runs or waits for a processor, also in a cgroup
- * that has used up its quota. False if that is not known. This call allocates.
+/*
+ * Returns true if a thread of the process is running or waits for a processor,
+ * also because its cgroup has used up its CPU quota. Returns false if that is
+ * not known. This call allocates memory.
  */
 bool procinfo_is_busy(pid_t pid);
 

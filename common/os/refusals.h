@@ -1,9 +1,11 @@
-/* System calls that the filter of confine.h refuses: each is logged once by
- * name, and reported to the supervisor for `raftfs status`.
+/*
+ * Reports the system calls that a daemon's seccomp filter (confine.h) refuses.
+ * Each is logged once by name, and reported to the supervisor for `raftfs
+ * status`.
  *
  * The filter raises SIGSYS, and the handler lets the call fail with EPERM. The
- * kernel ends a process whose thread blocks SIGSYS at such a call, so threads
- * of a confined process leave that signal unblocked.
+ * kernel kills the process if the calling thread blocks SIGSYS, so threads of a
+ * sandboxed process leave that signal unblocked.
  */
 #ifndef RAFTFS_COMMON_OS_REFUSALS_H
 #define RAFTFS_COMMON_OS_REFUSALS_H
@@ -20,9 +22,12 @@ bool refusals_catch(void);
  * Call it with each heartbeat, because a message may be lost. */
 void refusals_tell(void);
 
-/* For a helper process that the supervisor does not know. The helper collects
- * its refused calls with refusals_get(), and its parent merges them with
- * refusals_add(). */
+/*
+ * A set of refused system calls, by number. It serves a daemon's helper
+ * process, which cannot report to the supervisor. The helper collects its
+ * refused calls with refusals_get(), and its parent merges them with
+ * refusals_add().
+ */
 struct refusals {
 	bool call[REFUSALS_CALLS + 1];
 };

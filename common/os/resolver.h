@@ -1,8 +1,10 @@
-/* Host names to numeric addresses, on the loop, without threads or blocking.
+/*
+ * Resolves host names to numeric addresses in the event loop, without threads
+ * or blocking.
  *
  * c-ares reads /etc/hosts and asks the name servers of /etc/resolv.conf. It
- * loads no NSS module. It asks by UDP, and by TCP if the answer is truncated.
- * A confined daemon may do neither, and uses resolver_start_helper().
+ * loads no NSS module. It asks by UDP, and by TCP if the answer is truncated. A
+ * daemon whose sandbox forbids that uses resolver_start_helper().
  */
 #ifndef RAFTFS_COMMON_OS_RESOLVER_H
 #define RAFTFS_COMMON_OS_RESOLVER_H
@@ -19,7 +21,11 @@ struct resolver;
 struct resolver_lookup;
 
 struct resolver_answer {
-	const char *why; /* static text if count is 0; else NULL */
+	/*
+	 * If count is 0, a static text that says why the lookup failed;
+	 * otherwise NULL.
+	 */
+	const char *why;
 	uint32_t count;
 	/* Canonical and distinct, the most promising first (RFC 6724). */
 	char addresses[RESOLVER_ADDRESSES_MAX][RESOLVER_ADDRESS_BYTES];
@@ -30,14 +36,16 @@ struct resolver *resolver_new(struct ev_loop *loop);
 /* Pending lookups end without a call of `done`. `resolver` may be NULL. */
 void resolver_free(struct resolver *resolver);
 
-/* `done` is called once, from the loop and never from within this call; the
- * lookup is gone by then. A numeric host is its own answer. Returns NULL if
- * memory is lacking. */
+/*
+ * Starts a lookup of `host`. `done` is called once, from the event loop and
+ * never from within this call. The returned lookup is no longer valid by then.
+ * A numeric host resolves to itself. Returns NULL if memory is lacking.
+ */
 struct resolver_lookup *
 resolver_lookup(struct resolver *resolver, const char *host,
 		void (*done)(void *ctx, const struct resolver_answer *answer),
 		void *ctx);
-/* `done` will not be called. May be NULL. */
+/* Cancels a lookup, so that its `done` is not called. `lookup` may be NULL. */
 void resolver_cancel(struct resolver_lookup *lookup);
 
 /* Later lookups of this process are made by a child, raftfs-resolver, which

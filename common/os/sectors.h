@@ -19,8 +19,11 @@
 
 #define SECTORS_BYTES 4096
 
-/* As pread(2). EIO means that the sector at the offset is unreadable. The
- * descriptor has no read-ahead after an error. */
+/*
+ * Like pread(2), but EIO means that the very sector at `offset` is unreadable,
+ * and not one nearby. After an error, read-ahead is turned off for the
+ * descriptor.
+ */
 ssize_t sectors_pread(int fd, void *data, size_t bytes, off_t offset);
 
 /* Reads up to the end of the range or of the file. Unreadable sectors give
@@ -29,8 +32,11 @@ ssize_t sectors_pread(int fd, void *data, size_t bytes, off_t offset);
 ssize_t sectors_read_remains(int fd, void *data, size_t bytes, off_t offset,
 			     uint32_t *bad_count);
 
-/* As pwrite(2) and ftruncate(2). An unreadable sector in their way becomes
- * zeros first (logged). The file's own checksums must show that loss. */
+/*
+ * Like pwrite(2) and ftruncate(2), but an unreadable sector in their way is
+ * first overwritten with zeros, which is logged. The file must have its own
+ * checksums, so that readers notice that loss.
+ */
 ssize_t sectors_pwrite(int fd, const void *data, size_t bytes, off_t offset);
 int sectors_ftruncate(int fd, off_t bytes);
 
@@ -42,7 +48,10 @@ uint64_t sectors_bad_count(void);
 /* Counts an unreadable sector that was found by other means. */
 void sectors_note_bad(int fd, off_t offset);
 
-/* The next reads come from the disk, except for dirty and mapped pages. */
+/*
+ * These two drop the file, or a range of it, from the page cache, so that the
+ * next reads come from the disk. Dirty and mapped pages stay.
+ */
 void sectors_drop_cache(int fd);
 void sectors_drop_range(int fd, off_t offset, off_t bytes);
 

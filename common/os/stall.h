@@ -6,7 +6,10 @@
 #include <ev.h>
 #include <stdint.h>
 
-/* Longer than this is too long: a heartbeat or a lease may depend on it. */
+/*
+ * A stall of the event loop counts as long above this time, because it may
+ * delay a heartbeat or the renewal of a lease.
+ */
 #define STALL_LONG_NS INT64_C(50000000)
 
 struct stall {

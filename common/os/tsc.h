@@ -1,8 +1,10 @@
-/* The time stamp counter, where it may be used as a clock at all.
+/*
+ * Reads the processor's time stamp counter (TSC), and tells whether it may be
+ * used as a clock.
  *
- * Two conditions, both necessary: the processor guarantees that the counter
- * runs at one rate on all cores, whatever they do (invariant TSC). And the
- * kernel, which watches the counter, uses it as its own clock.
+ * That needs two conditions. The processor must guarantee that the counter runs
+ * at one rate on all cores, whatever they do (invariant TSC). And the kernel,
+ * which watches the counter, must use it as its own clock source.
  * CLOCK_MONOTONIC_RAW is then a linear function of the counter, so either can
  * be computed from the other.
  */

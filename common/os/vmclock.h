@@ -1,12 +1,14 @@
-/* Notices that this virtual machine was migrated or restored, which must end
+/*
+ * Notices that this virtual machine was migrated or restored, which must end
  * its leases (rule I7b).
  *
- * The hypervisor changes the disruption marker of the VMClock device
- * (linux/vmclock-abi.h) at such an event. An unknown time has passed then, and
- * no clock of the guest need show it. A process maps one device for its life.
+ * At such an event the hypervisor changes a number in the VMClock device, the
+ * "disruption marker" (linux/vmclock-abi.h). An unknown time has passed then,
+ * and no clock of the guest need show it. A process maps at most one device,
+ * and keeps it mapped.
  *
- * To judge a duration, read the clock first and the marker afterwards. Any
- * thread; nothing here logs.
+ * To check that a measured duration contains no such event, read the clock
+ * first and the marker afterwards. Any thread may call; nothing here logs.
  */
 #ifndef RAFTFS_COMMON_OS_VMCLOCK_H
 #define RAFTFS_COMMON_OS_VMCLOCK_H
@@ -18,25 +20,39 @@
 
 #include "common/units.h"
 
-/* Longer than any lease or session. */
+/*
+ * The time that is assumed to have passed during a migration of the virtual
+ * machine. It is longer than any lease or session.
+ */
 #define VMCLOCK_LEAP_NS (NS_PER_SEC * 2 * 86400)
 
-/* Maps the device, or a regular file of its layout, unless one is mapped. An
- * empty path does nothing. Call it before the sandbox is set up. */
+/*
+ * Maps the VMClock device at `path`, or a regular file with its layout. Does
+ * nothing if one is mapped already, or if the path is empty. Call it before the
+ * sandbox is set up.
+ */
 void vmclock_watch(const char *path);
 
-/* The same for programs without a configuration: they follow the link that
- * timesyncd keeps in the directory of `file`. */
+/*
+ * Like vmclock_watch(), for programs that have no configuration. It finds the
+ * device by the symbolic link that timesyncd keeps in the directory of `file`.
+ */
 void vmclock_watch_beside(const char *file);
 
-/* Makes that link in run_dir, or removes it if no device is mapped. */
+/*
+ * Creates the symbolic link to the mapped VMClock device in run_dir, or removes
+ * that link if no device is mapped.
+ */
 void vmclock_link(const char *run_dir);
 
-/* For a device that appears late. vmclock_retry() repeats the last
- * vmclock_watch(), at most once a second, in a process without a sandbox. A
- * confined process instead calls vmclock_adopt() with a borrowed descriptor
- * from another process's vmclock_open(). vmclock_open() also makes the link,
- * and returns -1 if there is no device. */
+/*
+ * These three handle a VMClock device that appears after the process has
+ * started. A process without a sandbox calls vmclock_retry(), which repeats the
+ * last vmclock_watch() at most once a second. A sandboxed process calls
+ * vmclock_adopt() with a borrowed descriptor from another process's
+ * vmclock_open(). vmclock_open() also creates the link to the device in
+ * run_dir, and returns -1 if there is no device.
+ */
 void vmclock_retry(void);
 int vmclock_open(const char *path, const char *run_dir);
 void vmclock_adopt(int fd);
@@ -46,7 +62,7 @@ void vmclock_adopt(int fd);
  * device. */
 const char *vmclock_fault(void);
 
-/* Only for the function below. */
+/* The mapped device, or NULL. It is exported only for vmclock_is_watched(). */
 extern const struct vmclock_page *_Atomic vmclock_mapped
 	__attribute__((visibility("hidden")));
 
@@ -56,17 +72,26 @@ static inline bool vmclock_is_watched(void)
 	       NULL;
 }
 
-/* Returns the disruption marker plus one, or 0 if no device is mapped. */
+/*
+ * Returns the device's disruption marker plus one, or 0 if no device is mapped.
+ * The marker changes when the virtual machine is migrated or restored.
+ */
 uint64_t vmclock_marker(void);
 
-/* True if the marker differs from one that vmclock_marker() returned, also in
- * another process. False if either process has no device. If the device came
- * late, 0 stands for the marker that it had then. */
+/*
+ * Returns true if the virtual machine was migrated or restored since
+ * vmclock_marker() returned `marker`, in this or another process. Returns false
+ * if either process has no device. But if this process mapped its device late,
+ * a `marker` of 0 stands for the value at that time.
+ */
 bool vmclock_moved_since(uint64_t marker);
 
-/* Returns a sum that grows by VMCLOCK_LEAP_NS or more whenever the marker has
- * changed. clock_boot_ns() adds it, which ends all leases on that clock. A
- * process shares the sum with the children that it forks. */
+/*
+ * Returns a sum that grows by VMCLOCK_LEAP_NS or more at each migration or
+ * restore of the virtual machine. clock_boot_ns() adds it, which ends all
+ * leases on that clock. A process shares the sum with the children that it
+ * forks.
+ */
 int64_t vmclock_leap_ns(void);
 
 #endif

@@ -1,8 +1,10 @@
-/* Worker threads for what would hold up the loop: disk syncs, hashing, reads.
+/*
+ * Worker threads for jobs that would block the event loop: disk syncs, hashing,
+ * reads.
  *
- * The loop submits an item; a worker calls run(); the loop calls done(). The
- * caller owns the item, usually embeds it in its own object, and must not move
- * or free it until done() is called.
+ * The loop submits an item, a worker calls its run(), and then the loop calls
+ * its done(). The caller owns the item, and usually embeds it in its own
+ * object. It must not move or free the item until done() is called.
  */
 #ifndef RAFTFS_COMMON_OS_WORK_H
 #define RAFTFS_COMMON_OS_WORK_H
@@ -15,7 +17,10 @@ struct work_pool;
 
 struct work {
 	void (*run)(struct work *work); /* on a worker; may block */
-	/* On the loop, in the order of completion. */
+	/*
+	 * Called in the event loop's thread after run() has returned, in the
+	 * order of completion.
+	 */
 	void (*done)(struct work *work);
 	/* The remaining fields are private to the pool. */
 	struct pool_task task;
@@ -25,16 +30,20 @@ struct work {
 /* Logs an error and returns NULL if threads or memory are lacking. */
 struct work_pool *work_pool_new(struct ev_loop *loop, unsigned int threads);
 
-/* Finish what is running and queued, done() included, and end the threads. From
- * then on work_submit() does everything at once, on the caller. `pool` may be
- * NULL, here and below. */
+/*
+ * Finishes all running and queued items, including their done(), and ends the
+ * threads. From then on work_submit() runs an item at once, in the calling
+ * thread. `pool` may be NULL, here and below.
+ */
 void work_pool_drain(struct work_pool *pool);
 
-/* Drains first. */
+/* Calls work_pool_drain(), and frees the pool. */
 void work_pool_free(struct work_pool *pool);
 
-/* End the threads and free the pool without done(): what is running ends, what
- * is queued is not begun. */
+/*
+ * Ends the threads and frees the pool, without calling any done(). Running
+ * items finish their run(); queued items are never started.
+ */
 void work_pool_abandon(struct work_pool *pool);
 
 /* Sends new work to `other`, because the threads of `pool` hang. An `other` of
@@ -42,7 +51,7 @@ void work_pool_abandon(struct work_pool *pool);
  * loop's thread. */
 void work_pool_divert(struct work_pool *pool, struct work_pool *other);
 
-/* From the loop's thread only. */
+/* Queues an item for a worker. Call it only from the event loop's thread. */
 void work_submit(struct work_pool *pool, struct work *work);
 
 #endif

@@ -1,4 +1,6 @@
-/* Any protobuf message as a JSON object, by its own description. */
+/*
+ * Prints any protobuf message as a JSON object, using the message's descriptor.
+ */
 #ifndef RAFTFS_COMMON_OUTPUT_JSON_MESSAGE_H
 #define RAFTFS_COMMON_OUTPUT_JSON_MESSAGE_H
 

@@ -14,9 +14,11 @@ char *quote_name(const char *name);
  * quote_print_text(). */
 void quote_print(FILE *out, const char *name);
 
-/* Write text that may contain names, such as the reason of an error: on a
- * terminal, bytes that cannot be printed become \ooo. On stderr, control
- * characters always do. */
+/*
+ * Writes text that may contain file names, such as the reason of an error. On a
+ * terminal, unprintable bytes become octal escapes (\ooo). On stderr, control
+ * characters are escaped even if it is not a terminal.
+ */
 void quote_print_text(FILE *out, const char *text);
 
 #endif

@@ -1,12 +1,17 @@
-/* Writes the two text files that accompany the saved files of a stopped
- * mount. */
+/*
+ * A mount that has stopped after a failure saves its unsent changes as local
+ * files. This module writes the two text files that accompany them.
+ */
 #ifndef RAFTFS_CLIENT_MOUNT_FILE_UNSENT_SCRIPT_H
 #define RAFTFS_CLIENT_MOUNT_FILE_UNSENT_SCRIPT_H
 
 #include "client/mount/file/unsent_tree.h"
 
-/* Writes the script that restores the saved files. The script works whether a
- * file that existed before is saved whole or in part. */
+/*
+ * Writes the shell script that copies the locally saved files back into the
+ * cluster. For a file that the cluster already has, the script works whether
+ * all of it was saved or only the changed ranges.
+ */
 void unsent_script_restore(const struct unsent_tree *tree, FILE *out);
 
 /* Writes removed-and-renamed.txt, the list of unsent changes of names. */

@@ -1,12 +1,16 @@
-/* The tree that results from the saved changes of a stopped mount: the inodes
- * that they concern, and the directories above them.
+/*
+ * Builds a directory tree in memory from the changes that a stopped mount could
+ * not send, so that they can be saved as local files. The tree has the changed
+ * inodes and the directories above them.
  *
- * A new inode has its name in the changes. An "old" inode is one that the
- * cluster already has; its name comes from the changes, the inode table, or the
- * cluster. It may have more names than are known. So it counts as removed only
- * if that is proven; if no name is known, it is saved under the made-up name
- * "inode-NUMBER". If memory runs out, the process ends, which loses no data.
- * One thread at a time.
+ * The name of a new inode is in the changes. An "old" inode is one that the
+ * cluster already has. Its name comes from the changes, the mount's inode
+ * table, or the cluster. An old inode may have more names than are known, so it
+ * counts as removed only if that is proven. If no name is known, it is saved
+ * under the made-up name "inode-NUMBER".
+ *
+ * If memory runs out, the process ends, which loses no data. One thread at a
+ * time.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_FILE_UNSENT_TREE_H
 #define RAFTFS_CLIENT_MOUNT_FILE_UNSENT_TREE_H
@@ -22,7 +26,10 @@
 #define UNSENT_ACCESS_ACL   "system.posix_acl_access"
 #define UNSENT_DEFAULT_ACL  "system.posix_acl_default"
 
-/* One change of an inode. `name` and `data` point into the shared state. */
+/*
+ * One unsent change of an inode. `name` and `data` point into the mount's
+ * shared memory, which keeps the changes across a crash.
+ */
 struct unsent_step {
 	struct unsent_step *prev, *next;
 	enum {
@@ -48,9 +55,12 @@ struct unsent_name {
 struct unsent_inode {
 	struct table_link in_table;
 	uint64_t ino;
-	/* NULL for the root, and for a removed inode. */
+	/*
+	 * The inode's names in directories; NULL for the root, and for a
+	 * removed inode.
+	 */
 	struct unsent_name *names;
-	struct unsent_step *steps; /* oldest first */
+	struct unsent_step *steps; /* its unsent changes, oldest first */
 	struct bytes target;	   /* the target of a symbolic link */
 	/* The attributes that programs saw, as far as they are known. */
 	struct raftfs_attr attr;
@@ -58,8 +68,11 @@ struct unsent_inode {
 	uint32_t set_mask;
 	bool is_new;
 	bool lacks_acl; /* the inode has inherited an ACL that is unknown */
-	/* The ACLs before the steps, either inherited or read from the cluster;
-	 * empty if there is none. This struct owns the data. */
+	/*
+	 * The inode's ACLs before its unsent changes (`steps`), either
+	 * inherited or read from the cluster; empty if there is none. This
+	 * struct owns the data.
+	 */
 	struct bytes access_acl, default_acl;
 	/* This directory has a new inode or unsent data somewhere below it. */
 	bool has_saved;
@@ -68,9 +81,15 @@ struct unsent_inode {
 	 * has. */
 	bool is_placed;
 	bool has_new_name; /* an unsent link or rename gave it a name */
-	/* Its names are searched for in the cluster's directories. */
+	/*
+	 * The inode's names are being searched for in the cluster's
+	 * directories.
+	 */
 	bool is_sought;
-	/* How many of the names found there the unsent changes have removed. */
+	/*
+	 * How many of the names that this search found are removed by unsent
+	 * changes.
+	 */
 	uint32_t removed_count;
 	/* Its path before the unsent renames, owned by this struct; NULL if
 	 * unknown. */
@@ -81,7 +100,10 @@ struct unsent_inode {
 	uint64_t kept_bytes;
 	bool is_found; /* in_cluster is valid */
 	struct raftfs_attr in_cluster;
-	/* A ctime after this file time may come from another client. */
+	/*
+	 * If the inode's ctime in the cluster is later than this cluster time,
+	 * another client may have changed the inode.
+	 */
 	int64_t contact_ns;
 	/* The latest log index that the mount knew at its first unsent change
 	 * of the file, if that is known (core/resend.h). */
@@ -91,9 +113,14 @@ struct unsent_inode {
 struct unsent_tree {
 	struct raftfs *fs;
 	struct files *files;
-	/* No request goes to the cluster after this time. */
+	/*
+	 * No request goes to the cluster after this time (CLOCK_MONOTONIC_RAW).
+	 */
 	int64_t ask_until_raw_ns;
-	/* An answer is missing because that time had passed. */
+	/*
+	 * Some information from the cluster is missing, because
+	 * ask_until_raw_ns had passed.
+	 */
 	bool has_timed_out;
 	struct table inodes, names;
 	struct unsent_inode *root;
@@ -105,7 +132,10 @@ struct unsent_tree {
 	FILE *record_file;
 };
 
-/* All requests to the cluster together may take at most ask_ns. */
+/*
+ * Builds the tree from the mount's unsent changes. All requests to the cluster
+ * together may take at most ask_ns.
+ */
 void unsent_tree_build(struct unsent_tree *tree, struct raftfs *fs,
 		       struct files *files, int64_t ask_ns);
 void unsent_tree_fini(struct unsent_tree *tree);
@@ -126,9 +156,11 @@ void unsent_tree_quote(FILE *out, const char *text);
  * mount's knowledge. */
 bool unsent_tree_is_untouched(const struct unsent_inode *inode);
 
-/* Reads at most one window of a file from the cluster. Returns false if no node
- * answers in time, or if another client may have changed the file since this
- * mount wrote to it. */
+/*
+ * Reads at most RAFTFS_WINDOW_BYTES of a file from the cluster. Returns false
+ * if no node answers in time, or if another client may have changed the file
+ * since this mount wrote to it.
+ */
 bool unsent_tree_read(struct unsent_tree *tree,
 		      const struct unsent_inode *inode, uint64_t offset,
 		      void *data, size_t bytes);

@@ -4,9 +4,12 @@
 
 #include "client/mount/file/unsent_tree.h"
 
-/* `fd` is a private directory, which is empty or has the files of an earlier
- * attempt. After an error, it still writes and syncs all that it can. Returns
- * 0, or the first errno. */
+/*
+ * Writes the tree's files into the directory `fd`. That directory is private,
+ * and is empty or has the files of an earlier attempt. After an error, the
+ * function still writes and syncs all that it can. Returns 0, or the first
+ * errno.
+ */
 int unsent_write(const struct unsent_tree *tree, int fd);
 
 /* Call after unsent_write() has succeeded. Completes partly saved files with

@@ -1,6 +1,11 @@
-/* One command of a write cache, with the saved changes that it carries. It can
- * be sent any number of times, and the next process can rebuild it from those
- * changes. One thread at a time. */
+/*
+ * A batch is one write command that a mount sends to the cluster for a file's
+ * cached writes. Each of those writes is also a "saved change": a copy in
+ * shared memory that survives a crash of the mount.
+ *
+ * A batch can be sent any number of times. After a crash, the mount's next
+ * process rebuilds it from the saved changes. One thread at a time.
+ */
 #ifndef RAFTFS_CLIENT_MOUNT_FILE_WRITE_BATCH_H
 #define RAFTFS_CLIENT_MOUNT_FILE_WRITE_BATCH_H
 
@@ -9,21 +14,35 @@
 #include "client/mount/base/saved_changes.h"
 #include "client/mount/core/rangeset.h"
 
-/* These numbers are stored in the shared state, so they must not change. */
+/*
+ * The kinds of a cached write. These numbers are stored in shared memory that a
+ * later release may take over, so they must not change.
+ */
 enum saved_write_kind {
-	SAVED_WRITE_AT = 0, /* a write at an offset, within one window */
+	/*
+	 * A write at an offset. It lies within one piece of
+	 * RAFTFS_WINDOW_BYTES.
+	 */
+	SAVED_WRITE_AT = 0,
 	SAVED_WRITE_APPEND = 1,
 	SAVED_WRITE_ATTRIBUTES = 2, /* the data is a struct saved_attributes */
 };
 
 /* Bits of saved_write.flags. They are stored too, and must not change. */
 enum saved_write_flag {
-	/* The mask for an enum record_kind. */
+	/* The bits that hold the write's enum record_kind. */
 	SAVED_WRITE_RECORD_KIND = 1 | 4 | 8,
-	SAVED_WRITE_NO_ROOM = 2, /* write_cache_write.lacks_room was set */
+	/*
+	 * A quota may refuse this write of mapped pages
+	 * (write_cache_write.lacks_room).
+	 */
+	SAVED_WRITE_NO_ROOM = 2,
 };
 
-/* The head of a file's saved change. Its layout is part of the shared state. */
+/*
+ * The header of a cached write in the mount's shared memory. A later release
+ * may take that memory over, so the layout is fixed.
+ */
 struct saved_write {
 	uint64_t offset;
 	int64_t stamp_ns;
@@ -35,14 +54,21 @@ struct saved_write {
 	int32_t thread;
 	uint8_t kind;
 	uint8_t flags;
-	/* For an append: the kernel has announced its write(2), and this part
-	 * continues the previous one (record.h). */
+	/*
+	 * Two flags for an append, whose write(2) the kernel may split into
+	 * several requests (record.h). is_announced: the kernel has announced
+	 * that write(2) beforehand. goes_on: this request continues the
+	 * previous one.
+	 */
 	uint8_t is_announced;
 	uint8_t goes_on;
 };
 
-/* Only releases up to 0.15 save these, with -o attr_writeback. If this program
- * takes over from such a release after a crash, it sends them. */
+/*
+ * A cached change of attributes. Only releases up to 0.15 save these, with -o
+ * attr_writeback. If this program takes over from such a release after a crash,
+ * it sends them to the cluster.
+ */
 struct saved_attributes {
 	int64_t atime_ns;
 	int64_t mtime_ns;
@@ -56,13 +82,15 @@ struct saved_write write_batch_head(const struct mountstate_change *change);
 
 enum write_batch_state {
 	WRITE_BATCH_WAITING = 0,
-	WRITE_BATCH_SENDING,  /* a thread is passing it to libraftfs */
+	WRITE_BATCH_SENDING,  /* a thread is passing the batch to libraftfs */
 	WRITE_BATCH_SENT,     /* no thread waits for the answer yet */
 	WRITE_BATCH_FETCHING, /* one thread waits for the answer */
 };
 
-/* The result for a program that sets attributes in the same command as the
- * data. */
+/*
+ * Receives the file's new attributes, for a program whose change of attributes
+ * travels in the same command as the data.
+ */
 struct write_batch_result {
 	bool is_set;
 	struct raftfs_attr attr;
@@ -70,13 +98,17 @@ struct write_batch_result {
 
 struct write_batch {
 	struct mountstate_change *changes; /* oldest first */
-	uint64_t saved_bytes;		   /* the data in `changes` */
+	/* the size of the data in `changes` */
+	uint64_t saved_bytes;
 	/* The merged data of writes at offsets. */
 	struct rangeset_batch ranges;
 	/* The data of several appends, concatenated. */
 	uint8_t *appended;
 	struct change_write write;
-	/* NULL if this process has not sent the batch. */
+	/*
+	 * The libraftfs request that carries the batch; NULL if this process
+	 * has not sent it.
+	 */
 	struct raftfs_pending *pending;
 	struct answer answer; /* the answer to the last attempt */
 
@@ -84,8 +116,10 @@ struct write_batch {
 	struct write_batch *prev, *next;
 	enum write_batch_state state;
 	uint64_t number;
-	/* The node may delay its answer, because the batch is part of a
-	 * stream. */
+	/*
+	 * More writes will probably follow, so the node may hold this one back
+	 * and commit them as a group.
+	 */
 	bool may_be_held;
 	int64_t stamp_ns;
 	int64_t since_raw_ns; /* when its first byte was written */
@@ -94,17 +128,25 @@ struct write_batch {
 	struct write_batch_result *result; /* may be NULL */
 };
 
-/* Makes a batch, which takes over `changes`; they must fit into one command.
- * `ranges` has their merged data, and is taken over too. If `ranges` is NULL,
- * this function merges the data itself. */
+/*
+ * Makes a batch from the list of cached writes `changes`, which must fit into
+ * one command. `ranges` has their merged data; if it is NULL, this function
+ * merges the data itself. The batch takes ownership of both.
+ */
 struct write_batch *write_batch_new(struct mountstate_change *changes,
 				    const struct rangeset_batch *ranges);
 
-/* Drops the changes of a command that has ended. */
+/*
+ * Frees the saved copies of the writes in `changes`, once their command is
+ * committed or lost.
+ */
 void write_batch_drop(struct mountstate_change *changes,
 		      struct saved_changes_list list);
 
-/* Frees the batch, and drops its changes. No attempt may be under way. */
+/*
+ * Frees the batch and the saved copies of its writes. The batch must not be in
+ * flight.
+ */
 void write_batch_free(struct write_batch *batch,
 		      struct saved_changes_list list);
 
@@ -113,8 +155,11 @@ void write_batch_free(struct write_batch *batch,
 struct mountstate_change *write_batch_select(struct mountstate_change **changes,
 					     uint64_t from, uint64_t to);
 
-/* Returns true if the batch must not be sent in this session, because its data
- * is bound to another one. */
+/*
+ * Returns true if the batch must not be sent in `session`. That is so if its
+ * data is valid only in another session, such as the one that had the writer's
+ * locks.
+ */
 bool write_batch_is_fenced(const struct write_batch *batch, struct raftfs *fs,
 			   uint64_t session);
 
@@ -125,10 +170,16 @@ bool write_batch_conflict(const struct write_batch *a,
 
 bool write_batch_is_divisible(const struct write_batch *batch);
 
-/* Frees the batch, and returns a list of simpler ones with its changes. */
+/*
+ * Splits the batch: frees it, and returns a list of simpler batches that
+ * together have its writes.
+ */
 struct write_batch *write_batch_divide(struct write_batch *batch);
 
-/* --- one attempt: begin, await until it is true, end --- */
+/*
+ * One attempt to send a batch: call write_batch_begin(), then
+ * write_batch_await() until it returns true, then write_batch_end().
+ */
 
 /* Sends the batch. This may block until the time limit. After an error, no
  * attempt is under way. */
@@ -145,7 +196,10 @@ RFS_MUST_USE bool write_batch_await(struct write_batch *batch,
  * without an answer is given up. */
 enum rfs_err write_batch_end(struct write_batch *batch, struct raftfs *fs);
 
-/* Forgets a failed attempt, before the changes are sent again. */
+/*
+ * Clears the record of a failed attempt from the saved writes. Call it before
+ * they are sent again.
+ */
 void write_batch_reset(struct mountstate_change *changes);
 
 #endif

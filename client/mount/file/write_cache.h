@@ -1,17 +1,18 @@
-/* The write cache of one inode: small writes become few large commands (rules
- * Q1 to Q9, MOUNT.md).
+/* The write cache of one inode. It merges small writes into a few large
+ * commands to the cluster (rules Q1 to Q9, MOUNT.md).
  *
  *	write ----> dirty ranges --+-- seal --> write_queue.h
  *	append ---> a list --------+
  *
- * Only one of the two holds data at a time. To "seal" data is to make a command
- * of it. A full window is sent at once, and so are the first two full commands
- * of scattered writes. Other data waits for a drain, for the write-back, or for
- * a limit. Each write is also a saved change until its command has ended, so it
- * survives a crash.
+ * At any time, either the dirty ranges or the list of appends has data, but not
+ * both. To "seal" data is to make a command of it. A full piece of
+ * RAFTFS_WINDOW_BYTES is sent at once, and so are the first two full commands
+ * of scattered writes. Other data waits for write_cache_drain(), for the timed
+ * write-back, or for a size limit. Each write is also copied to shared memory
+ * until its command has ended, so it survives a crash of the mount.
  *
- * The data that one write(2) appends (a record) stays together, so that nothing
- * of another node comes between; record.h finds its end.
+ * The data that one write(2) appends is a "record". It is sent as a whole, so
+ * that no data of another host lands inside it; record.h finds its end.
  *
  * TIMEDOUT always means that the data stays, and will be sent. Data that is
  * lost is reported to `lost`.
@@ -36,9 +37,12 @@ struct write_cache {
 	uint64_t ino;
 	struct mountstate_file *saved;
 
-	/* Called when data is lost, under the lock and while the data still
-	 * counts as dirty. It must not block. is_refusal is the result of
-	 * resend_is_refusal(). May be NULL. */
+	/*
+	 * Called when written data is lost. It runs under queue.lock, while the
+	 * data still counts as dirty, and must not block. is_refusal is true if
+	 * the cluster has refused the data, and false if an outage caused the
+	 * loss. May be NULL.
+	 */
 	void (*lost)(void *ctx, uint64_t ino, enum rfs_err err,
 		     bool is_refusal);
 	void *lost_ctx;
@@ -58,10 +62,16 @@ struct write_cache {
 	int64_t stamp_ns;     /* the file time of the latest write */
 
 	struct record record;
-	/* The first change of the latest record; NULL once it is sealed. */
+	/*
+	 * The first cached piece of the latest appending write(2); NULL once
+	 * that piece is in a command.
+	 */
 	struct mountstate_change *record_start;
 
-	/* Rises whenever a command ends or appends are sealed. */
+	/*
+	 * A counter that rises whenever a command is committed or lost, or
+	 * cached appends are made into a command.
+	 */
 	uint64_t progress;
 	_Atomic uint64_t loss_count;
 	enum rfs_err loss_err; /* the cause of the latest loss */
@@ -77,35 +87,47 @@ struct write_cache_write {
 	uint64_t offset; /* for an append: the offset that the kernel expects */
 	bool append;
 	enum record_kind kind;
-	/* The data comes from a mapping, so no program would get an error. */
+	/*
+	 * The data comes from pages of mmap(2), so no program would see an
+	 * error of this write.
+	 */
 	bool is_mapped;
 	/* There may be no room for these mapped pages, so a quota may refuse
 	 * them. */
 	bool lacks_room;
 
-	/* Write through: answer only with the cluster's result. The exception
-	 * is the beginning of an append, which is cached until its rest comes,
-	 * as long as it fits into room_bytes. */
+	/*
+	 * Write through: the write returns only with the cluster's result. The
+	 * exception is an append that the kernel has split. Its first pieces
+	 * are cached until the rest comes, as long as they fit into room_bytes.
+	 */
 	bool through;
 	/* `through` is set because the program asks for durability. */
 	bool is_synced;
 	uint64_t room_bytes;
-	int64_t stamp_ns; /* the present file time */
+	int64_t stamp_ns; /* the present cluster time, for the file's mtime */
 	const void *data;
-	/* With `append` or `through`, at most RAFTFS_WINDOW_BYTES. */
+	/*
+	 * The length of `data`. With `append` or `through`, it is at most
+	 * RAFTFS_WINDOW_BYTES.
+	 */
 	size_t bytes;
 
 	/* The session of the writer's locks, or 0 if it has none. The write
 	 * fails unless it is committed in this session, because another client
 	 * may have the locks afterwards. */
 	uint64_t session;
-	/* The FUSE request that this write completes, as in struct
-	 * saved_changes_new. */
+	/*
+	 * The FUSE request that this write completes, and that must therefore
+	 * not be executed again after a crash; NULL if there is none.
+	 */
 	struct saved_call *request;
 };
 
-/* `saved` is a new record of the shared state, or one that the previous process
- * has left. */
+/*
+ * `saved` is the file's record in the shared memory that survives a crash of
+ * the mount. It is either new, or left by the mount's previous process.
+ */
 void write_cache_init(struct write_cache *cache, struct raftfs *fs,
 		      uint64_t ino, struct mountstate_file *saved);
 
@@ -119,34 +141,55 @@ bool write_cache_resume(struct write_cache *cache);
 
 /* --- writing --- */
 
-/* Accepts a write. saved_changes_have_room() must have returned true before.
- * After an error the write is not accepted. Returns FBIG if it ends beyond the
- * largest file size. */
+/*
+ * Puts a write into the cache. The caller must have checked with
+ * saved_changes_have_room() that there is memory for it. After an error the
+ * write is not accepted. Returns FBIG if the write ends beyond the largest file
+ * size.
+ */
 RFS_MUST_USE enum rfs_err
 write_cache_write(struct write_cache *cache, struct raftfs *fs,
 		  const struct write_cache_write *write);
 
-/* Calls record_classify() for the file's record. */
+/*
+ * The kernel may split one appending write(2) with direct_io into several
+ * requests. Returns how this request relates to its write(2), whose length is
+ * call_bytes. Call it once for each request (record_classify()).
+ */
 enum record_kind write_cache_classify(struct write_cache *cache,
 				      const struct write_cache_write *write,
 				      uint64_t call_bytes);
 
-/* Returns true if the write is an append, and the kernel may have more parts of
- * the same write(2). */
+/*
+ * Returns true if the write is an append, and the kernel may send more requests
+ * for the same write(2).
+ */
 bool write_cache_may_go_on(const struct write_cache_write *write);
 
-/* Calls record_announce() for the file's record. */
+/*
+ * Notes that the kernel has announced an appending write(2) of `thread`, whose
+ * WRITE requests will follow (record.h).
+ */
 void write_cache_announce(struct write_cache *cache, pid_t thread);
 
-/* Call it before and after all work on a WRITE of an append. That work may wait
- * for the node, and the record stays open meanwhile. */
+/*
+ * Call it before (begins = true) and after all work on a WRITE request of an
+ * append. That work may wait for the node, and the write(2) counts as
+ * unfinished meanwhile (record_serve()).
+ */
 void write_cache_serve_append(struct write_cache *cache, bool begins);
 
-/* Ends an open record, and turns the cached data into a command that is marked
- * as a synced write. The kernel must hold the inode's lock. */
+/*
+ * Turns the cached data into a command that is marked as a synced write. It
+ * stops waiting for the rest of a split append. The kernel must hold the
+ * inode's lock.
+ */
 void write_cache_begin_sync(struct write_cache *cache);
 
-/* Returns true if the kernel may have more parts of a cached append. */
+/*
+ * Returns true if the cache has the beginning of an appending write(2), and the
+ * kernel may still send the rest.
+ */
 bool write_cache_has_open_record(struct write_cache *cache);
 
 /* Totals over all files: taken_bytes were accepted so far, and ended_bytes of
@@ -163,18 +206,27 @@ struct write_cache_totals write_cache_totals(void);
  * there is none. */
 int64_t write_cache_since(struct write_cache *cache);
 
-/* Returns when the write-back is due: delay_ns after write_cache_since(). If an
- * open record is the only cached data, it is not due before that record ends.
- * Returns 0 if nothing is cached. */
+/*
+ * Returns the raw time at which the cached data must be sent: delay_ns after
+ * its oldest byte was written. If the only cached data is an append whose rest
+ * the kernel may still send, it is not due before that append ends. Returns 0
+ * if nothing is cached.
+ */
 int64_t write_cache_due_raw_ns(struct write_cache *cache, int64_t delay_ns);
 
-/* Turns the cached data into commands, and returns the result of
- * write_queue_send(). It leaves out an open record, and ranges younger than
- * age_ns that a stream is still filling. */
+/*
+ * Turns the cached data into commands and sends them. Returns false if the
+ * cluster cannot be reached. Two things stay in the cache: an append whose rest
+ * may still come, and ranges younger than age_ns that a sequential writer is
+ * still filling.
+ */
 bool write_cache_push(struct write_cache *cache, struct raftfs *fs,
 		      int64_t age_ns);
 
-/* Waits for all commands made so far, like write_queue_await(). */
+/*
+ * Waits until all commands made so far have reached `goal`. The limit and the
+ * errors are those of write_queue_await().
+ */
 enum rfs_err write_cache_settle(struct write_cache *cache, struct raftfs *fs,
 				enum write_queue_goal goal, int64_t limit_ns);
 
@@ -190,9 +242,12 @@ void write_cache_abandon(struct write_cache *cache);
  * new `session`. */
 void write_cache_move_fence(struct write_cache *cache, uint64_t session);
 
-/* Call before a new session is used. If another client has changed the file
- * meanwhile, its cached data is kept from being sent in that session (Q9). The
- * arguments are as in struct resend_file. */
+/*
+ * Call before a new session is used. If another client has changed the file
+ * meanwhile, the cached data is not sent in the new session (Q9). `version` is
+ * the file's version in the cluster. last_index is the log index of the ended
+ * session's last command.
+ */
 void write_cache_fence_overtaken(struct write_cache *cache, uint64_t version,
 				 uint64_t last_index);
 
@@ -206,11 +261,14 @@ RFS_MUST_USE enum rfs_err write_cache_set(struct write_cache *cache,
 					  const struct change_set *set,
 					  struct raftfs_attr *attr, bool *done);
 
-/* --- showing (overlay.h) --- */
+/* --- showing uncommitted data to programs (overlay.h) --- */
 
-/* From now on, each command carries the file time of its latest write, so that
- * the commit does not change times that programs have seen (Q4). Waits for the
- * commands in flight. write_cache_view() fails before this call. */
+/*
+ * From now on, each command carries the time of its latest write as the file's
+ * new time. So the commit does not change times that programs have already seen
+ * (Q4). Waits for the commands in flight. write_cache_view() fails before this
+ * call.
+ */
 void write_cache_send_stamps(struct write_cache *cache, struct raftfs *fs);
 
 /* A snapshot of the file's data that the cluster may lack (overlay.h). */
@@ -229,9 +287,11 @@ struct write_cache_view {
 	uint64_t progress;
 };
 
-/* Fills in *view. Returns false if the data must be committed first. Of appends
- * only the length can be shown, so with appends it fails unless view->bytes is
- * 0. */
+/*
+ * Fills in *view with the file's uncommitted data. Returns false if that data
+ * cannot be shown, and must be committed first. For cached appends only the
+ * length can be shown, so the call then fails unless view->bytes is 0.
+ */
 RFS_MUST_USE bool write_cache_view(struct write_cache *cache, struct raftfs *fs,
 				   struct write_cache_view *view);
 void write_cache_view_fini(struct write_cache_view *view);

@@ -1,5 +1,5 @@
-/* The commands of one write cache, until each is committed or lost (rules Q3,
- * Q8 and Q9, MOUNT.md).
+/* Sends the write commands of one file to the cluster, and keeps each until it
+ * is committed or lost (rules Q3, Q8 and Q9, MOUNT.md).
  *
  *	WAITING ---> SENDING ---> SENT <---> FETCHING ---> committed
  *	   ^            |                       |
@@ -9,9 +9,10 @@
  * Commands leave in their order, several at a time. A command that conflicts
  * with an earlier one waits until that one has ended.
  *
- * The queue has no thread: whoever waits for it does its work. A command in
- * flight has no time limit. The waiting thread has one, and when that passes,
- * or its program is killed, everything stays in the queue.
+ * The queue has no thread: a thread that waits for the queue does its work. A
+ * command in flight has no time limit, but the waiting thread has one. If that
+ * limit passes, or the waiting program is killed, all commands stay in the
+ * queue.
  *
  * The caller holds queue->lock. A function that waits releases it meanwhile.
  */
@@ -37,25 +38,32 @@ typedef void write_queue_ended(void *ctx, struct write_batch *batch,
 struct write_queue {
 	write_queue_ended *ended;
 	void *ctx;
-	/* Commands carry the file time of their writes, because programs may
-	 * have seen that time. */
+	/*
+	 * If true, each command carries the time of its writes as the file's
+	 * new time, because programs may have seen that time already.
+	 */
 	_Atomic bool sends_stamps;
 
 	pthread_mutex_t lock;
 	pthread_cond_t changed;
 	struct write_batch *batches; /* oldest first */
-	/* The number of the latest batch, counted from 1. */
+	/* Batches are numbered from 1; this is the number of the latest one. */
 	uint64_t number;
 	/* The number of the latest batch for whose end a program has waited. */
 	uint64_t awaited;
 	uint64_t ended_count;
-	/* Until this time, the commands count as waiting for another host's
-	 * delegation (M11). */
+	/*
+	 * Until this raw time, the commands are assumed to wait for another
+	 * host, which has the exclusive right (delegation) to the file (M11).
+	 */
 	_Atomic int64_t held_up_until_raw_ns;
 	uint64_t held_up_tries;
 };
 
-/* Do the commands wait for another host's delegation? Needs no lock. */
+/*
+ * Returns true if the commands wait for another host to give up its delegation
+ * of the file. Needs no lock.
+ */
 bool write_queue_is_held_up(const struct write_queue *queue);
 
 /* Returns when a queue that waits for another host's delegation should try
@@ -78,13 +86,21 @@ bool write_queue_send(struct write_queue *queue, struct raftfs *fs);
 enum write_queue_goal {
 	WRITE_QUEUE_SENT,
 	WRITE_QUEUE_ENDED,
-	WRITE_QUEUE_SETTLED, /* like WRITE_QUEUE_ENDED, but no program waits */
+	/*
+	 * Like WRITE_QUEUE_ENDED (committed or lost), but the mount waits for
+	 * its own purposes, and not for a program.
+	 */
+	WRITE_QUEUE_SETTLED,
 };
 
-/* Drives the queue until all present commands have reached the goal. Returns
- * TIMEDOUT if no command has ended for limit_ns, if the caller has given up
- * (hard.h), or if it stops waiting for another host's delegation (struct
- * holder_wait). */
+/*
+ * Sends commands and collects answers until all commands that are in the queue
+ * now have reached `goal`. Returns TIMEDOUT in three cases:
+ * - no command has ended for limit_ns;
+ * - the caller has given up (hard.h);
+ * - the caller stops waiting for another host's delegation (struct
+ *   holder_wait).
+ */
 RFS_MUST_USE enum rfs_err write_queue_await(struct write_queue *queue,
 					    struct raftfs *fs,
 					    enum write_queue_goal goal,

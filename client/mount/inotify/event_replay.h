@@ -1,12 +1,14 @@
-/* Raises the inotify(7) events of a change that was made elsewhere.
+/*
+ * Raises the inotify(7) events of a change that another client has made.
  *
  * FUSE has no message for that; the kernel raises events only for system calls.
- * So a thread repeats the change as a system call on the mount: an echo. The
- * mount knows the requests of that thread by the thread's id. It shows the
- * thread the names as they were before the change, and answers its change with
- * success, without doing anything (STORAGE.md W3). Programs do not see those
- * names, because the kernel asks again at each lookup. For that, attr_timeout
- * must be 0.
+ * So a thread repeats the change as a system call on the mount (an "echo"). The
+ * mount recognizes the requests of that thread by the thread's id. It shows the
+ * thread the names as they were before the change. It answers the thread's
+ * change with success, but does nothing (STORAGE.md W3).
+ *
+ * Other programs do not see those old names, because the kernel asks the mount
+ * again at each lookup. For that, attr_timeout must be 0.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_INOTIFY_EVENT_REPLAY_H
 #define RAFTFS_CLIENT_MOUNT_INOTIFY_EVENT_REPLAY_H
@@ -25,8 +27,10 @@ struct event_replay {
 	/* The change to replay. NULL tells the thread to end. */
 	const struct raftfs_change *change;
 	bool is_own;
-	/* The thread shares the remaining fields with the workers that answer
-	 * its requests. */
+	/*
+	 * The replaying thread shares the remaining fields with the FUSE
+	 * workers that answer its requests.
+	 */
 	const struct raftfs_change *_Atomic shown;
 	_Atomic bool recognized;
 };
@@ -37,9 +41,11 @@ RFS_MUST_USE bool event_replay_start(struct event_replay *event_replay,
 				     const char *mountpoint);
 void event_replay_stop(struct event_replay *event_replay);
 
-/* Returns once the events are raised, or have failed. The paths in *change
- * begin at the root. is_own says that the change was made through this mount,
- * so the kernel has already raised its events. */
+/*
+ * Raises the inotify events of a change, and returns once that has succeeded or
+ * failed. The paths in *change begin at the root. is_own says that the change
+ * was made through this mount, so the kernel has already raised its events.
+ */
 void event_replay_change(struct event_replay *event_replay,
 			 const struct raftfs_change *change, bool is_own);
 

@@ -1,19 +1,26 @@
-/* Option inotify: a thread watches the tree, and has the changes of other
- * clients replayed (event_replay.h). It has its own connection, so that its
- * waiting request shares no connection with the requests of programs. */
+/*
+ * Implements -o inotify. A thread gets the changes of other clients from the
+ * cluster, and raises their inotify events on this host (event_replay.h). The
+ * thread has its own connection, so that its long-waiting request does not
+ * share one with the requests of programs.
+ */
 #ifndef RAFTFS_CLIENT_MOUNT_INOTIFY_INOTIFY_THREAD_H
 #define RAFTFS_CLIENT_MOUNT_INOTIFY_INOTIFY_THREAD_H
 
 #include "client/mount/mount.h"
 
-/* `fs` is NULL if the option is off. */
+/* The state of the thread. `fs`, its connection, is NULL without -o inotify. */
 struct inotify_thread {
 	struct raftfs *fs;
 	struct raftfs_watch *watch;
 	struct mount *mount;
 	pthread_t thread;
-	/* Held while a change is replayed. A hand-over holds it too, because
-	 * execve(2) would wait for a replay that waits for the paused mount. */
+	/*
+	 * Held while a change is repeated as a system call on the mount, to
+	 * raise its events. An upgrade of the mount holds it too. Otherwise the
+	 * upgrade's execve(2) would wait for that system call, which waits for
+	 * the paused mount.
+	 */
 	pthread_mutex_t echoing;
 	bool started;
 	_Atomic bool stopping;
@@ -31,7 +38,10 @@ void inotify_thread_close(struct inotify_thread *notify);
 void inotify_thread_start(struct inotify_thread *notify, struct mount *mount,
 			  const char *mountpoint);
 
-/* Call after the unmount, which ends a replay that waits for an answer. */
+/*
+ * Stops the thread. Call it after the unmount, because the thread may wait in a
+ * system call on the mount, and the unmount ends that call.
+ */
 void inotify_thread_stop(struct inotify_thread *notify);
 
 #endif

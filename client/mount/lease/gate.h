@@ -1,10 +1,13 @@
-/* The gate of directories (rules K10 and K11, MOUNT.md): a GETATTR waits
- * until the kernel has dropped the names that have changed.
+/*
+ * With -o lease, delays the GETATTR of a directory until the kernel has dropped
+ * its outdated names in that directory. This wait is the "gate" (rules K10 and
+ * K11, MOUNT.md).
  *
- * A waiting request occupies no worker. A *round* compares and drops the names
- * of one directory on a thread of a pool, because a drop waits for the
- * directory's lock. The waiting program may have that lock itself; then the
- * request passes when the names have expired.
+ * A waiting request occupies no FUSE worker. A "round" compares the cached
+ * names of one directory with the cluster's, and drops the changed ones. It
+ * runs on a thread of a pool, because a drop waits for the kernel's lock of the
+ * directory. The waiting program may have that lock itself; its request then
+ * passes when the names have expired.
  *
  * Unchanged names are never dropped: that would detach the mounts on them, and
  * let getcwd(3) fail.
@@ -14,8 +17,10 @@
 
 #include "client/mount/lease/lend.h"
 
-/* Answers a request that has waited. If `attr` is NULL, the mount is ending,
- * and the request must fail. */
+/*
+ * Answers a GETATTR that has waited for the kernel to drop outdated names. If
+ * `attr` is NULL, the mount is ending, and the request must fail.
+ */
 typedef void gate_answer(void *request, const struct raftfs_attr *attr);
 
 void gate_init(struct leases *leases);
@@ -25,15 +30,20 @@ void gate_stop(struct leases *leases);
  * kernel. */
 void gate_fini(struct leases *leases);
 
-/* Returns true if a directory's GETATTR from thread `caller` may be answered
- * now. Otherwise the request waits, and answer() gets it later; that reply must
- * have no timeout. */
+/*
+ * Returns true if a directory's GETATTR from thread `caller` may be answered
+ * now. Otherwise the request waits until the kernel has dropped the directory's
+ * outdated names, and is then passed to answer(). That later reply must not let
+ * the kernel cache the attributes.
+ */
 RFS_MUST_USE bool gate_pass(const struct lend *lend,
 			    const struct raftfs_attr *attr, pid_t caller,
 			    gate_answer *answer, void *request);
 
-/* Call with leases->lock held when a change through this mount has ended, so
- * that waiting requests may pass. */
+/*
+ * Wakes the GETATTR requests that wait for a change through this mount. Call it
+ * with leases->lock held when such a change has ended.
+ */
 void gate_wake(struct leases *leases);
 
 #endif

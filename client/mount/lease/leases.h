@@ -1,8 +1,9 @@
-/* -o lease: the kernel keeps names and attributes, and the cluster takes them
- * back before they change (MOUNT.md).
+/* Implements -o lease, with which the kernel may cache names and attributes.
+ * The mount gets a lease on the inodes, and the cluster takes that lease back
+ * before another client changes them (MOUNT.md).
  *
- * The decisions are those of core/lessee.h and core/lent_names.h. This folder
- * drives them:
+ * core/lessee.h and core/lent_names.h make the decisions. The files of this
+ * folder carry them out:
  *
  *	leases.c      the thread that asks, confirms and returns
  *	lend.c        timeouts of replies, and proofs for a remote mount's cache
@@ -36,9 +37,12 @@ struct leases_deps {
 	struct cache *cache;
 	struct deleg_state *deleg;
 	struct fuse_session *session;
-	/* The kernel checks permissions (default_permissions), and so asks for
-	 * each directory's attributes on a path. Names can be lent only
-	 * then. */
+	/*
+	 * The kernel checks permissions (default_permissions), and so asks for
+	 * the attributes of each directory on a path. Only then may the kernel
+	 * cache names, because the mount uses that request to drop outdated
+	 * ones.
+	 */
 	bool has_gate;
 };
 
@@ -56,12 +60,23 @@ struct leases {
 	struct lent_names names;
 	int64_t due_ns; /* `thread` wakes by itself at this time */
 	bool is_stepping;
-	/* A recall has come, and the listener has not been woken since. */
+	/*
+	 * The cluster has asked for the lease back (a recall), and
+	 * deps.listener has not been woken since.
+	 */
 	bool has_heard;
 	unsigned int pauses;
-	/* clock_slept_ns() from before all that is lent now */
+	/*
+	 * The host's total time in suspend (clock_slept_ns()), read before the
+	 * kernel got any of the attributes that it now caches. A higher value
+	 * shows a suspend since then.
+	 */
 	int64_t slept_ns;
-	uint64_t vm_marker; /* vmclock_marker() at the same moment */
+	/*
+	 * vmclock_marker(), read together with slept_ns. Another value shows
+	 * that the virtual machine has migrated.
+	 */
+	uint64_t vm_marker;
 	bool is_stopping;
 	bool has_warned;
 	uint64_t dropping_ino; /* The inode whose pages `thread` is dropping. */
@@ -76,39 +91,58 @@ RFS_MUST_USE bool leases_init(struct leases *leases,
 			      const struct leases_deps *deps);
 /* Call after the FUSE workers have ended, but before the unmount. */
 void leases_stop(struct leases *leases);
-/* After the unmount: give the lease back, and free everything. */
+/*
+ * Gives the lease back to the cluster, and frees everything. Call it after the
+ * unmount.
+ */
 void leases_fini(struct leases *leases);
 
-/* Lend nothing until leases_resume(), and drop all attributes that are lent.
- * For a suspend, during which the kernel's timeouts stand still (K13). Calls
- * nest. */
+/*
+ * Makes the kernel drop all cached attributes, and lets it cache nothing until
+ * leases_resume(). This is for a suspend, during which the kernel's cache
+ * timeouts stand still (K13). Calls nest.
+ */
 void leases_pause(struct leases *leases);
 void leases_resume(struct leases *leases);
 
-/* Drops all lent attributes if the host was suspended since the last call.
- * Returns true if any were lent. */
+/*
+ * Makes the kernel drop all cached attributes if the host was suspended since
+ * the last call. Returns true if the kernel may have had any.
+ */
 bool leases_drop_if_slept(struct leases *leases);
 
 /* Ends the lease and takes a new one. Call it when changes that programs have
  * seen are lost. */
 void leases_reset(struct leases *leases);
 
-/* Before a READ for a mapping: wait a moment until the file is leased, so that
- * the pages are dropped before it changes. */
+/*
+ * Waits briefly until the mount has the file's lease. Call it before a READ for
+ * mmap(2): with the lease, the mapped pages are dropped before another client
+ * changes the file.
+ */
 void leases_await(struct leases *leases, struct raftfs *fs, uint64_t ino);
 
-/* The next three functions need leases->lock. This one calls
- * lessee_want_listed() for the inode. */
+/*
+ * The next three functions need leases->lock. This one marks an inode from a
+ * directory listing, so that its lease will be requested. Returns false if the
+ * inode is leased already, or not worth requesting.
+ */
 bool leases_want(struct leases *leases, uint64_t ino);
-/* Calls lessee_want_passed() for this directory and its ancestors. */
+/*
+ * Marks this directory and its ancestors, so that their leases will be
+ * requested (lessee_want_passed()).
+ */
 void leases_want_path(struct leases *leases, uint64_t dir);
-/* Requests all wanted inodes at once, and waits up to limit_ns. Releases the
- * lock while it waits. */
+/*
+ * Requests the leases of all marked inodes at once, and waits up to limit_ns
+ * for them. Releases leases->lock while it waits.
+ */
 void leases_await_wanted(struct leases *leases, int64_t limit_ns);
 
 struct leases_counts {
-	size_t blocks; /* blocks that have a leased inode */
-	size_t names;  /* lent names that the kernel may still have */
+	/* Blocks of 1,024 inode numbers that have a leased inode. */
+	size_t blocks;
+	size_t names;  /* names that the kernel may still cache */
 };
 
 struct leases_counts leases_count(struct leases *leases);
@@ -125,12 +159,18 @@ static inline void leases_lock(struct leases *leases)
 	pthread_mutex_lock(&leases->lock);
 }
 
-/* Also wakes the thread if a step has become due. */
+/*
+ * Releases leases->lock, and wakes leases->thread if work has become due for
+ * it.
+ */
 void leases_unlock(struct leases *leases);
 
-/* Makes the kernel drop the lent attributes of the inodes in the run (K5). Call
- * it with the lock held; it releases the lock meanwhile. The caller must keep
- * these inodes from being lent again. */
+/*
+ * Makes the kernel drop its cached attributes of the inodes in `run`, a range
+ * of inode numbers (K5). Call it with leases->lock held; it releases that lock
+ * meanwhile. The caller must ensure that no new reply lets the kernel cache
+ * these inodes.
+ */
 void leases_take_back(struct leases *leases, struct hold_run run);
 
 #endif

@@ -1,10 +1,12 @@
-/* Keeps a suspend from extending the time for which the kernel caches
- * attributes (rule K13, MOUNT.md). The kernel's timeouts stand still meanwhile,
- * but the cluster breaks the lease.
+/*
+ * Keeps a suspend of the host from extending the time for which the kernel
+ * caches attributes (rule K13, MOUNT.md). The kernel's timeouts stand still
+ * during a suspend, but the cluster ends the mount's lease meanwhile.
  *
- * The sleep hook pauses lending before a suspend. A thread ends a pause that
- * the hook has failed to end, and drops all attributes after each suspend, and
- * after a migration that VMClock reports.
+ * Before a suspend, a script that systemd runs (the sleep hook) tells the mount
+ * to pause the kernel's caching. A thread ends that pause if the hook fails to
+ * end it. The thread also makes the kernel drop all attributes after each
+ * suspend, and after a migration that VMClock reports.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_LEASE_SUSPEND_H
 #define RAFTFS_CLIENT_MOUNT_LEASE_SUSPEND_H
@@ -20,19 +22,31 @@ struct suspend {
 
 	/* Protects the fields below. Take it before leases->lock. */
 	pthread_mutex_t lock;
-	int64_t stamp_ns;     /* the stamp of the latest suspend_order() */
-	int64_t until_raw_ns; /* the end of the pause; 0 if there is no pause */
+	int64_t stamp_ns;     /* the stamp_ns of the latest suspend_order() */
+	/*
+	 * Raw time at which the kernel may cache attributes again; 0 if caching
+	 * is not paused.
+	 */
+	int64_t until_raw_ns;
 };
 
-/* Call after the fork into the background, and before the first request. If it
- * fails, it logs that, and the mount lends nothing. */
+/*
+ * Starts the thread that watches for suspends. Call it after the fork into the
+ * background, and before the first request. A failure is logged, and the kernel
+ * may then cache nothing.
+ */
 void suspend_start(struct suspend *suspend, struct leases *leases);
 void suspend_stop(struct suspend *suspend);
 
-/* Pauses lending for pause_ns, not counting suspends; 0 ends the pause. Returns
- * when all attributes are dropped. A mount that was frozen gets the hook's
- * orders together and in any order, so an order with an earlier stamp_ns than
- * the last is ignored. */
+/*
+ * Forbids the kernel to cache attributes for pause_ns, not counting time in
+ * suspend; 0 ends that pause. Returns when the kernel has dropped all
+ * attributes.
+ *
+ * stamp_ns is the time at which systemd's sleep hook gave the order. An order
+ * that is older than the last one is ignored, because a mount that was frozen
+ * gets the orders together and in any sequence.
+ */
 void suspend_order(struct suspend *suspend, int64_t stamp_ns, int64_t pause_ns);
 
 #endif

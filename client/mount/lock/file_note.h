@@ -7,12 +7,19 @@
 #include "client/mount/cache/inodes.h"
 #include "common/claims.h"
 
-/* The most claims in a note that travels with a command. */
+/*
+ * The most claims (a process with its lock or open file) in a note that is
+ * attached to a lock or pin command.
+ */
 #define FILE_NOTE_BRIEF_CLAIMS 16u
 
 struct file_claim {
 	struct claim claim; /* the program's name is not filled in yet */
-	uint64_t handle;    /* the claim's open description; 0 if unknown */
+	/*
+	 * The open file description through which the process locks or uses the
+	 * file; 0 if unknown.
+	 */
+	uint64_t handle;
 };
 
 struct file_note {
@@ -21,17 +28,25 @@ struct file_note {
 	struct file_claim *claims;
 	size_t count;
 	size_t count_max;
-	/* A description can outlive the process that opened it. This many more
-	 * searches through all processes may be made to find one that has
-	 * inherited it. */
+	/*
+	 * An open file description can outlive the process that opened it.
+	 * Finding a process that has inherited it takes a search through all
+	 * processes. This is the number of such searches that may still be
+	 * made.
+	 */
 	unsigned int searches_left;
 };
 
-/* Replaces the claims by one for each process that has the file open, up to
- * count_max. It looks at all descriptions of the mount. */
+/*
+ * Replaces note->claims by one entry for each process that has the file open,
+ * up to count_max. It looks at all open file descriptions of the mount.
+ */
 void file_note_find_openers(struct file_note *note);
 
-/* Claims that do not fit into `image` are left out. */
+/*
+ * Encodes the note into `image`, and returns the bytes used. Claims that do not
+ * fit into `size` bytes are left out.
+ */
 struct bytes file_note_write(struct file_note *note, struct inodes *inodes,
 			     uint8_t *image, size_t size);
 

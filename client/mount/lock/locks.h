@@ -1,10 +1,12 @@
-/* flock(2) and fcntl(2) locks of the mount, valid in the whole cluster.
+/*
+ * Serves flock(2) and fcntl(2) locks on the mount. The locks are valid in the
+ * whole cluster.
  *
- * The requests of a file are served in order, by one thread at a time;
- * core/lockfile.h says how. A FUSE worker serves a request itself only if that
- * needs no waiting. Otherwise the file gets a thread until its last request has
- * ended. So programs that wait occupy no worker, and a worker is left for the
- * WRITE requests of a mapping when a lock is given up.
+ * The lock requests of a file are served in order, by one thread at a time
+ * (core/lockfile.h). A FUSE worker serves a request itself only if that needs
+ * no waiting. Otherwise the file gets its own thread until its last request has
+ * ended. So programs that wait for a lock occupy no worker. That leaves workers
+ * free for the WRITE requests that flush mapped pages when a lock is released.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_LOCK_LOCKS_H
 #define RAFTFS_CLIENT_MOUNT_LOCK_LOCKS_H
@@ -27,15 +29,20 @@
  * It waits for WRITE requests, so no FUSE worker may call it. */
 struct locks_writer {
 	void (*write)(void *ctx, uint64_t ino);
-	/* Returns true if write() must be called before any lock is released,
-	 * because the mount has unsent changes (F51). Called without the
-	 * mutex. */
+	/*
+	 * Returns true if write() must be called before any lock is released,
+	 * because the mount has unsent changes (F51). Called without
+	 * locks.lock.
+	 */
 	bool (*has_unsent)(void *ctx);
 	void *ctx;
 };
 
-/* Callbacks that track the processes with exclusive locks, as in
- * core/holders.h. They are called under the mutex. */
+/*
+ * Callbacks that track the processes that have exclusive locks, so that their
+ * writes can be refused once a lock is lost (core/holders.h). They are called
+ * under locks.lock.
+ */
 struct locks_holders {
 	struct holder *(*add)(void *ctx, const struct lock *lock,
 			      uint64_t handle, uint64_t session);
@@ -57,17 +64,24 @@ struct locks {
 	/* Protects the fields below. It is not held during calls to the
 	 * node. */
 	pthread_mutex_t lock;
-	struct table entries; /* by inode number */
+	struct table entries; /* the lock state of each file, by inode number */
 	_Atomic size_t count; /* the number of files in `entries` */
-	/* Signalled at the first entry, at a new session, and at the stop. */
+	/*
+	 * Signalled when `entries` gets its first file, when a new session
+	 * begins, and by locks_stop().
+	 */
 	pthread_cond_t changed;
-	/* Signalled after a close, a recall, or the end of a file's thread. */
+	/*
+	 * Signalled when a file is closed, when the cluster asks for a file's
+	 * lock delegation back, or when a file's thread ends.
+	 */
 	pthread_cond_t served;
 	unsigned int threads; /* the number of threads that serve a file */
 	bool started;
 	bool stopping;
 	pthread_t sweeper;
-	int64_t sweep_raw_ns; /* when the sweeper next examines the entries */
+	/* Raw time at which the thread `sweeper` next examines `entries`. */
+	int64_t sweep_raw_ns;
 	struct recall_listener *listener;
 };
 
@@ -77,15 +91,20 @@ void locks_init(struct locks *locks, struct raftfs *fs,
 /* Ends the threads; requests that still wait are interrupted. */
 void locks_stop(struct locks *locks);
 
-/* Freezes the locks for a hand-over. After true, no lock changes until
- * locks_thaw(), the only unanswered requests are those that wait for a lock,
- * and the shared state is complete. */
+/*
+ * Freezes the locks before the mount is handed over to a new program. If it
+ * returns true, no lock changes until locks_thaw(). The copy of the locks in
+ * shared memory is then complete, and the only unanswered requests are those
+ * that wait for a lock.
+ */
 RFS_MUST_USE bool locks_freeze(struct locks *locks);
 void locks_thaw(struct locks *locks);
 
-/* Takes the locks over from the shared state, before the first request. Those
- * of another session than the one in use are lost. Returns the number of files
- * on which programs have locks. */
+/*
+ * Loads the locks that the mount's previous process has left in shared memory.
+ * Call it before the first request. Locks of another session than the one in
+ * use are lost. Returns the number of files on which programs have locks.
+ */
 unsigned int locks_resume(struct locks *locks, bool has_crashed);
 
 /* locks_reclaim_file() asks the cluster to give a file's locks to a new
@@ -109,8 +128,10 @@ locks_reclaim_file(struct locks *locks, struct raftfs *fs,
 void locks_settle(struct locks *locks, uint64_t session, uint64_t ino,
 		  enum locks_outcome outcome);
 
-/* Call when the mount has stopped. Programs that wait for a lock then get EIO
- * soon. */
+/*
+ * Call when the mount has stopped after a loss of changes. Programs that wait
+ * for a lock then get EIO soon.
+ */
 void locks_fail_waits(struct locks *locks);
 
 /* Returns the session of the locks that this mount's programs have on the file;
@@ -123,7 +144,10 @@ uint64_t locks_session(struct locks *locks, uint64_t ino);
 RFS_MUST_USE enum rfs_err locks_confirm(struct locks *locks, struct raftfs *fs,
 					uint64_t ino);
 
-/* Is a lock of this file lost, as far as the mount knows? It never waits. */
+/*
+ * Returns true if the mount knows that a lock of this file is lost. It never
+ * waits.
+ */
 bool locks_have_ended(struct locks *locks, uint64_t ino);
 
 /* Call when a program closes a descriptor. That releases the process's
@@ -136,12 +160,17 @@ void locks_close(struct locks *locks, uint64_t ino,
  * The caller frees *inos. */
 size_t locks_list(struct locks *locks, uint64_t **inos);
 
-/* Fills in the claims of the file note->ino. Returns false if its locks are
- * changing just now. */
+/*
+ * Fills note->claims with the locks of the file note->ino and their processes.
+ * Returns false if the file's locks are changing just now.
+ */
 RFS_MUST_USE bool locks_claims(struct locks *locks, struct file_note *note);
 
-/* Call before a note with the checksum `sum` is sent. Returns false if the
- * file's previous note had the same checksum. */
+/*
+ * Call before a description of the file's lock holders (a note) is sent to the
+ * cluster; `sum` is its checksum. Returns false if the file's previous note had
+ * the same checksum.
+ */
 bool locks_note_is_new(struct locks *locks, uint64_t ino, uint32_t sum);
 
 /* Serves a FUSE lock request, which is answered now or later. Only the fields

@@ -1,7 +1,10 @@
-/* The copy of one file's locks in the shared state (rule P4, MOUNT.md).
+/*
+ * Keeps a copy of one file's locks in shared memory that survives a crash of
+ * the mount (rule P4, MOUNT.md).
  *
- * A change writes all locks anew under a new generation, and then names that
- * generation in the file's record. So a crash leaves the old table or the new.
+ * Each change writes all locks anew, marked with a new generation number. Then
+ * it stores that number in the file's record. So a crash leaves either the old
+ * set of locks or the new one.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_LOCK_SAVED_LOCKS_H
 #define RAFTFS_CLIENT_MOUNT_LOCK_SAVED_LOCKS_H
@@ -9,7 +12,7 @@
 #include "client/mount/base/mountstate.h"
 #include "client/mount/core/lockfile.h"
 
-/* All zero if nothing is saved. */
+/* Points to a file's saved records. All zero if nothing is saved. */
 struct saved_locks {
 	struct mountstate_lockfile *file;
 	struct mountstate_lock *locks;
@@ -17,7 +20,11 @@ struct saved_locks {
 
 struct saved_owner {
 	uint64_t handle; /* the open file whose close ends the owner's locks */
-	uint32_t uid;	 /* `uid` and since_sec are as in struct claim */
+	/*
+	 * `uid` is the user who took the lock. since_sec says when, on this
+	 * host's clock; 0 if unknown.
+	 */
+	uint32_t uid;
 	uint32_t since_sec;
 };
 

@@ -1,8 +1,11 @@
-/* The path of a change, from its FUSE request to its reply (MOUNT.md).
+/*
+ * Takes each change of the file system from its FUSE request to its reply
+ * (MOUNT.md).
  *
- * An operation describes its change once, as a command, and calls
- * changes_serve(). The lease, the delegation and the request to the node all
- * read that command.
+ * A FUSE operation describes its change once, as a struct command, and calls
+ * changes_serve(). All further steps read that command: updating the kernel's
+ * cache, making the change locally under a delegation, or sending it to the
+ * node.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_OPS_CHANGES_H
 #define RAFTFS_CLIENT_MOUNT_OPS_CHANGES_H
@@ -12,12 +15,22 @@
 #include "client/lib/change.h"
 #include "client/mount/mount.h"
 
-/* How a directory delegation treats a kind of change. */
+/*
+ * Says whether the mount may make a kind of change locally, while it has the
+ * exclusive right (delegation) to the directory.
+ */
 enum change_route {
 	CHANGE_NAMES,	   /* made under the delegation if possible */
-	CHANGE_ATTRIBUTES, /* the same, for plain or extended attributes */
+	/*
+	 * a change of plain or extended attributes; made under the delegation
+	 * if possible
+	 */
+	CHANGE_ATTRIBUTES,
 	CHANGE_WRITE,	   /* made under the delegation if it is small */
-	/* The node makes it, and the mount's copy gives the inode up. */
+	/*
+	 * Always made by the node. The mount removes the inode from its local
+	 * copy of the delegated directories.
+	 */
 	CHANGE_NODE_ONLY,
 };
 
@@ -34,15 +47,21 @@ enum change_reply {
 
 struct change;
 
-/* The steps in which operations differ. None of them replies. */
+/*
+ * The steps that differ between the kinds of change, such as mkdir or write.
+ * None of them replies to the FUSE request.
+ */
 struct change_kind {
 	const char *name; /* for the log */
 	enum change_route route;
 	enum change_reply reply;
 	/* Optional. Runs first; an error ends the change. */
 	enum rfs_err (*prepare)(struct change *change);
-	/* Has the node make the change, if it was not made under a delegation.
-	 * `fs` records the call's progress and its answer. */
+	/*
+	 * Sends the change to the node, if the mount has not made it locally
+	 * under a delegation. The handle `fs` records the call's progress and
+	 * its answer.
+	 */
 	enum rfs_err (*at_node)(struct change *change, struct raftfs *fs);
 	/* Optional. Runs after every outcome, and returns the result that the
 	 * program gets. */
@@ -50,11 +69,11 @@ struct change_kind {
 };
 
 struct change {
-	/* Set by the operation. */
+	/* The FUSE operation sets this group of fields. */
 	const struct change_kind *kind;
 	struct command command; /* make its names with bytes_of_text() */
 	struct fuse_file_info *fi;
-	struct fuse_file_info *from_fi; /* the source of a copy */
+	struct fuse_file_info *from_fi; /* the open source file of a copy */
 	void *ctx;			/* for the functions of `kind` */
 
 	/* Set by changes_serve() before the first step. */
@@ -76,7 +95,10 @@ struct change {
 	/* A directory that the change removes or replaces; 0 if there is
 	 * none. */
 	uint64_t removed_dir;
-	/* The change's progress, saved for a crash. May be NULL. */
+	/*
+	 * Where the change's progress is recorded, so that the mount's next
+	 * process can continue after a crash. May be NULL.
+	 */
 	struct saved_call *saved;
 
 	/* Results of the steps. */
@@ -90,24 +112,35 @@ struct change {
 	struct raftfs_attr attr;
 	double attr_timeout_s;
 	uint64_t bytes;
-	bool ends_direct_write; /* see reply_direct_write() */
+	/*
+	 * The change is the last part of a write with direct_io, so the reply
+	 * waits until the kernel has dropped outdated pages.
+	 */
+	bool ends_direct_write;
 };
 
 /* Make the change and reply to the request. Blocks while the node works. */
 void changes_serve(fuse_req_t req, struct change *change);
 
-/* For a finish step: try the command once more, or make a further change that
- * makes no inode. Neither replies. */
+/*
+ * Two helpers for a change_kind.finish function. The first tries the command
+ * once more. The second makes a further change, which must not create an inode.
+ * Neither replies.
+ */
 RFS_MUST_USE enum rfs_err changes_repeat(struct change *change);
 RFS_MUST_USE enum rfs_err changes_run_within(const struct change *outer,
 					     struct change *change);
 
-/* Sets change->fence. Returns IO or STALE if a lock that the change relies on
- * is lost. */
+/*
+ * Sets change->fence to the session of the file locks that the change relies
+ * on. Returns IO or STALE if one of those locks is lost.
+ */
 RFS_MUST_USE enum rfs_err changes_find_fence(struct change *change);
 
-/* Returns the error of the change's description if a loss of data has stopped
- * it (F11); otherwise returns `err`. */
+/*
+ * If written data was lost, so that calls through the change's open file must
+ * fail, returns the error for that (F11). Otherwise returns `err`.
+ */
 RFS_MUST_USE enum rfs_err changes_unless_stopped(const struct change *change,
 						 enum rfs_err err);
 

@@ -1,20 +1,23 @@
-/* With -o lease, gets the lease of listed inodes before a program looks at them
- * (rule K2). Without it, each stat(2) after a listing is several requests of
- * the kernel, and on a remote mount each of those goes to the node.
+/*
+ * With -o lease, gets the lease of listed inodes before a program looks at them
+ * (rule K2). The lease lets the kernel cache their attributes. Without it, each
+ * stat(2) after a listing causes several FUSE requests, and on a remote mount
+ * each of those goes to the node.
  *
- * A program that lists a subdirectory soon after its parent *walks* the tree.
- * The mount then also reads the directories that the walk has passed but not
- * entered, so that one log entry leases the inodes of many.
+ * If a program lists a subdirectory soon after its parent, the mount assumes
+ * that it walks the tree. The mount then also reads the directories that the
+ * program has seen but not listed yet. So one log entry leases the inodes of
+ * many directories.
  *
- * All this is only a guess. The kernel and the cache still keep only answers
- * that the lease covers (K3, K14). Thread-safe.
+ * A wrong guess does no harm: the kernel and the mount's cache still keep only
+ * answers that the lease covers (K3, K14). Thread-safe.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_OPS_DIR_AHEAD_H
 #define RAFTFS_CLIENT_MOUNT_OPS_DIR_AHEAD_H
 
 #include "client/mount/mount.h"
 
-/* The next part of a directory that the kernel will get. */
+/* The entries of a directory that the kernel will get in the next reply. */
 struct dir_ahead_part {
 	uint64_t dir;
 	const struct raftfs_entry *entries; /* only `ino` and `mode` are used */

@@ -1,12 +1,14 @@
-/* File handles, for NFS servers and open_by_handle_at(2).
+/*
+ * Supports file handles, for NFS servers and open_by_handle_at(2).
  *
  * The kernel's handle is the inode number, which is the same on all nodes and
- * is never given to another file. For an inode that it does not have, the
- * kernel looks up "." in that inode, whatever its type. It connects a directory
- * to the root by looking up "..", and then the name that the parent lists.
+ * is never given to another file. To load an inode by number, the kernel looks
+ * up "." in that inode, whatever its type. To connect a directory to the root,
+ * it looks up "..", and then the name that the parent lists.
  *
- * Neither reply makes a name in the kernel, and neither lends anything under a
- * lease. The GETATTR that follows does, by the usual rules.
+ * The replies for "." and ".." create no name in the kernel, and let it cache
+ * nothing, even with -o lease. The GETATTR that follows may allow caching, by
+ * the usual rules.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_OPS_EXPORTS_H
 #define RAFTFS_CLIENT_MOUNT_OPS_EXPORTS_H

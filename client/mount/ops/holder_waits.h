@@ -1,12 +1,16 @@
-/* Requests that wait for another host's directory delegation (M11, MOUNT.md).
+/*
+ * Handles requests that must wait because another host has the exclusive right
+ * (delegation) to a directory (M11, MOUNT.md).
  *
- * Such a request fails inside the mount as after a time limit, and is set aside
- * (base/requests.h). So it keeps no worker, mutex, gate or sequence number.
+ * Inside the mount, such a request fails as if it had timed out. It is then set
+ * aside, to be served again later (base/requests.h). So it holds no worker,
+ * lock or sequence number, and blocks no other request.
  *
- * The kernel has locked a directory whose names or attributes change, so
- * readers of this host would wait too. That change gets ESTALE instead. The
- * kernel then unlocks the directory, and begins the system call once more. The
- * call waits in the first GETATTR of its path, where the kernel has no lock.
+ * A change of a directory's names or attributes cannot wait like that. The
+ * kernel has locked the directory, so readers on this host would wait too. Such
+ * a change gets ESTALE instead. The kernel then unlocks the directory, and
+ * begins the system call once more. The call now waits in the first GETATTR of
+ * its path, where the kernel has no lock.
  *
  * Thread-safe.
  */
@@ -15,13 +19,19 @@
 
 #include "client/mount/mount.h"
 
-/* Call it for each change of names or attributes, before the reply. Returns
- * true if it has answered the request with ESTALE. */
+/*
+ * Call it for each change of names or attributes, before the reply. Returns
+ * true if the change must wait for another host, and was answered with ESTALE
+ * so that the kernel restarts the system call.
+ */
 bool holder_waits_restart(fuse_req_t req, const struct command *command,
 			  bool changes_names, enum rfs_err err);
 
-/* Call it at the start of a GETATTR without a description. Returns true if it
- * has set the request aside, or has answered it. */
+/*
+ * Makes a restarted system call wait for the other host, at a point where the
+ * kernel has no lock. Call it at the start of a GETATTR that names no open
+ * file. Returns true if it has set the request aside, or has answered it.
+ */
 bool holder_waits_stop_walk(fuse_req_t req);
 
 #endif

@@ -1,9 +1,11 @@
-/* raftfs-mount --guard, for raftfs-retry@.service: makes a bare mount point
- * immutable, so that not even root creates files in it.
+/*
+ * Implements raftfs-mount --guard, which raftfs-retry@.service uses. It makes
+ * the directory under a mount immutable, so that not even root creates files
+ * there while nothing is mounted.
  *
- * It acts on the working directory, because no path leads to a directory that a
- * mount covers. "off" does not remove an immutable flag that an administrator
- * has set.
+ * The command acts on its working directory, because no path leads to a
+ * directory that a mount covers. "--guard off" does not remove an immutable
+ * flag that an administrator has set.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_SETUP_GUARD_H
 #define RAFTFS_CLIENT_MOUNT_SETUP_GUARD_H

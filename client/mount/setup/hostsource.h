@@ -1,8 +1,11 @@
-/* The source of a mount in the form of NFS: "HOST[:PORT],...:/DIR".
+/*
+ * Parses the source of a mount in the form that NFS uses:
+ * "HOST[:PORT],...:/DIR".
  *
- * A configuration says who this host is and which keys the nodes have. A remote
- * client dials the hosts and all members. A node prefers its own socket, so one
- * line of fstab serves every host. Failures are printed.
+ * A configuration file says who this host is and which keys the nodes have. A
+ * remote client tries the named hosts and all members of the cluster. A node
+ * prefers its own local socket, so one line of fstab serves every host. The
+ * functions print their failures.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_SETUP_HOSTSOURCE_H
 #define RAFTFS_CLIENT_MOUNT_SETUP_HOSTSOURCE_H

@@ -15,15 +15,20 @@
 struct options {
 	/* The argument for raftfs_open(); valid after read_source(). */
 	char *where;
-	/* The source as typed, if it names hosts; otherwise NULL. */
+	/*
+	 * The mount's source as the user typed it, if it has the form
+	 * HOSTS:/DIR; otherwise NULL.
+	 */
 	char *typed;
-	char *config;	  /* the configuration for a source that names hosts */
+	/* The configuration file for a source of the form HOSTS:/DIR. */
+	char *config;
 	char *mountpoint; /* canonical after mountpoint_find() */
 	char *timeout;
 	char *session;
 	char *cache;
 	char *commit;
-	char *subdir; /* NULL to mount the connection's root */
+	/* The subdirectory to mount; NULL to mount the client's whole tree. */
+	char *subdir;
 	char *attr_timeout;
 	char *fsname, *subtype, *max_read; /* these are passed to libfuse too */
 	int foreground;
@@ -39,14 +44,15 @@ struct options {
 	int exclusive;
 	int wait;	     /* wait for a node that is still starting */
 	unsigned long flags; /* the flags for mount(2) */
-	bool names_flags;    /* an option has named one of those flags */
+	/* At least one option has set or cleared a bit of `flags`. */
+	bool names_flags;
 	char *others;	     /* options for libfuse, with commas between */
 
 	struct fuse_args args; /* for libfuse */
 
 	/* The values parsed from the strings above. */
 	int64_t timeout_ns;
-	/* timeout=0 was given; timeout_ns has the default then. */
+	/* The user gave timeout=0. timeout_ns then has the default value. */
 	bool is_timeout_zero;
 	int64_t session_ns; /* 0 to use the cluster's session_timeout */
 	uint64_t cache_bytes;
@@ -65,7 +71,10 @@ void options_free(struct options *options);
  * later. A running mount is not checked, so that it can still be upgraded. */
 RFS_MUST_USE bool options_suit_new_mount(const struct options *options);
 
-/* The source for /proc/mounts. `mount -a` compares it with that of fstab. */
+/*
+ * Writes the text that /proc/mounts shows as the mount's source. `mount -a`
+ * compares it with the source in fstab.
+ */
 void options_name_source(const struct options *options, char text[PATH_MAX]);
 
 /* Completes options->args, once the source is known. Returns false if memory

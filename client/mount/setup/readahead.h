@@ -1,8 +1,9 @@
-/* The size of the kernel's read-ahead in the mounted tree.
+/*
+ * Raises the size of the kernel's read-ahead for the mount.
  *
- * A FUSE file system starts with 128 KiB, which is one request at a time. Root
- * can raise that through sysfs, but only after FUSE's INIT exchange, which
- * would reset it. If raising it fails, reading is only slower.
+ * A FUSE file system starts with 128 KiB, which allows only one READ request at
+ * a time. Root can raise the size through sysfs, but only after FUSE's INIT
+ * exchange, which would reset it. If raising it fails, reading is only slower.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_SETUP_READAHEAD_H
 #define RAFTFS_CLIENT_MOUNT_SETUP_READAHEAD_H

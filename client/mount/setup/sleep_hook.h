@@ -1,5 +1,9 @@
-/* raftfs-mount --sleep pre|post, which systemd runs around a suspend (rule K13,
- * MOUNT.md). It tells all mounts of its network namespace. */
+/*
+ * Implements the "sleep hook", raftfs-mount --sleep pre|post, which systemd
+ * runs before and after a suspend. It announces the suspend to all mounts of
+ * its network namespace, so that the kernel keeps no outdated attributes (rule
+ * K13, MOUNT.md).
+ */
 #ifndef RAFTFS_CLIENT_MOUNT_SETUP_SLEEP_HOOK_H
 #define RAFTFS_CLIENT_MOUNT_SETUP_SLEEP_HOOK_H
 
@@ -8,10 +12,12 @@
 /* argv[0] is "--sleep". Returns the exit status. */
 int sleep_hook_main(int argc, char **argv);
 
-/* Returns the reason why this process could be suspended without a call of the
- * hook. Returns NULL if the host cannot suspend, or if the hook would be
- * called. has_socket says that the mount has its control socket
- * (mountctl.h). */
+/*
+ * Returns a text that says why the host could suspend without `raftfs-mount
+ * --sleep` telling this mount. Returns NULL if the host cannot suspend, or if
+ * the mount would be told. has_socket says that the mount has its control
+ * socket (mountctl.h).
+ */
 const char *sleep_hook_why_missed(bool has_socket);
 
 #endif

@@ -14,16 +14,20 @@
  * arguments does not find the watcher. */
 #define WATCHER_NAME "raftfs-watcher"
 
-/* Opens the file of fusectl that aborts this FUSE connection, and returns its
- * descriptor, or -1. A notification can wait for a request that nobody serves
- * any more, and only an abort ends that wait. The file is opened right after
- * the mount, because a later mount may get the same device. */
+/*
+ * Opens the file of fusectl that aborts this FUSE connection, and returns its
+ * descriptor, or -1. A notification to the kernel can wait for a request that
+ * nobody serves any more, and only an abort ends that wait. Call this right
+ * after mounting, because a later mount may get the same device number.
+ */
 int watcher_open_abort_file(dev_t device);
 void watcher_abort_connection(void);
 
-/* Starts a watcher, which replaces an earlier one. The main thread calls this
- * after the fork into the background. A failure is logged; the mount works
- * without a watcher. */
+/*
+ * Starts the watcher, the child process that restarts this mount after a crash.
+ * It replaces an earlier watcher. The main thread calls this after the fork
+ * into the background. A failure is logged; the mount works without a watcher.
+ */
 void watcher_start(void);
 
 /* Like watcher_start(), after an upgrade. If the new program then crashes twice
@@ -34,7 +38,7 @@ void watcher_start_with_fallback(void);
 /* After SIGCHLD: replaces a watcher that was killed. */
 void watcher_check(void);
 
-/* Call before the unmount. */
+/* Ends the watcher process. Call it before the unmount. */
 void watcher_stop(void);
 
 /* The child's main(). */
