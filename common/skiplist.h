@@ -1,11 +1,14 @@
-/* The skip list (Pugh, 1990): items in the order of their keys.
+/*
+ * A skip list (Pugh, 1990), which keeps items in the order of their keys.
  *
- * The list allocates the items, because their links lie in front of them and
- * differ in number. An item is aligned for pointers and 64-bit numbers. A list
- * is its head: an item without a key that comes before all others.
+ * The list allocates the items, because each item has a varying number of links
+ * in front of it. An item is aligned for pointers and 64-bit numbers. A list is
+ * represented by its head: an item without a key that comes before all others.
  *
- * A change needs a path: the last item before the place, on each level. Any
- * other change makes a path invalid. Not thread-safe.
+ * To insert or remove an item, the caller needs a path (struct skiplist_path).
+ * A path marks a position: on each level, it holds the last item before that
+ * position. A change of the list invalidates all paths except the one used for
+ * the change. Not thread-safe.
  */
 #ifndef RAFTFS_COMMON_SKIPLIST_H
 #define RAFTFS_COMMON_SKIPLIST_H
@@ -21,7 +24,10 @@ struct skiplist_path {
 	void *before[SKIPLIST_LEVELS];
 };
 
-/* Returns the zeroed head, or NULL if memory is lacking. */
+/*
+ * Creates an empty list. Returns its head, an item of head_bytes zeroed bytes,
+ * or NULL if memory is lacking.
+ */
 void *skiplist_new(size_t head_bytes);
 
 /* Free all items but the head; release() gets each of them first. */
@@ -30,8 +36,11 @@ void skiplist_clear(void *head, void (*release)(void *item));
  * called. `head` may be NULL. */
 void skiplist_free(void *head, void (*release)(void *item));
 
-/* An item's link to the next one on a level. Its number of levels lies between
- * the links and the item. */
+/*
+ * Returns the address of the item's link to the next item on `level`. In
+ * memory, the links come first, then a 64-bit word with the item's number of
+ * levels, then the item.
+ */
 static inline void **skiplist_link(const void *item, size_t level)
 {
 	return (void **)((const uint64_t *)item - 1) - 1 - level;
@@ -43,8 +52,11 @@ static inline void *skiplist_next(const void *item)
 	return *skiplist_link(item, 0);
 }
 
-/* Sets the path to the first item that is not below the key. Returns that item,
- * or NULL. Inline, so that is_below() is inlined too. */
+/*
+ * Finds the first item whose key is not below `key`, and sets *path to the
+ * position just before that item. Returns the item, or NULL if there is none.
+ * The function is inline so that is_below() is inlined too.
+ */
 static inline __attribute__((always_inline)) void *
 skiplist_search(void *head, const void *key,
 		bool (*is_below)(const void *item, const void *key),
@@ -62,20 +74,31 @@ skiplist_search(void *head, const void *key,
 	return next;
 }
 
-/* skiplist_rewind() sets the path to the first item. skiplist_pass() moves it
- * past the item that it leads to. */
+/*
+ * skiplist_rewind() sets the path to the position before the first item.
+ * skiplist_pass() advances the path by one item.
+ */
 void skiplist_rewind(void *head, struct skiplist_path *path);
 void skiplist_pass(struct skiplist_path *path);
 
-/* Inserts an uninitialized item at the place of the path. The low 18 bits of
- * `random` choose its levels. Returns NULL if memory is lacking. */
+/*
+ * Inserts an uninitialized item at the position that `path` marks, and returns
+ * the item. The low 18 bits of `random` choose the item's number of levels.
+ * Returns NULL if memory is lacking.
+ */
 void *skiplist_insert(const struct skiplist_path *path, size_t item_bytes,
 		      uint64_t random);
 
-/* Free the item that the path leads to. The path leads to the next one then. */
+/*
+ * Unlinks and frees the item at the position that `path` marks. Afterwards the
+ * path marks the following item.
+ */
 void skiplist_remove(const struct skiplist_path *path);
 
-/* The memory that the list has added to an item. */
+/*
+ * Returns the bytes that the list has allocated for an item in addition to
+ * item_bytes.
+ */
 size_t skiplist_overhead_bytes(const void *item);
 
 #endif

@@ -1,8 +1,10 @@
-/* A core's trace of its decisions, for story tests and logs.
+/*
+ * A text trace of the decisions of a core, the part of a daemon that does no
+ * I/O.
  *
- * A core calls story() with a finished sentence. The host decides where it
- * goes: to the daemon's log at debug level, to a story test's buffer, or
- * nowhere.
+ * The core calls story() with a finished sentence. The program that runs the
+ * core decides where the sentence goes: to the daemon's log at debug level, to
+ * the buffer of a test that compares traces, or nowhere.
  */
 #ifndef RAFTFS_COMMON_STORY_H
 #define RAFTFS_COMMON_STORY_H

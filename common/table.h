@@ -1,13 +1,15 @@
-/* The hash table: uthash behind functions.
+/*
+ * A hash table: functions that wrap the macros of uthash.
  *
- * An item embeds a `struct table_link`, always at the same offset, and its key.
- * The table borrows both: they must not move or change while the item is in it.
- * A key occurs once; look before you add. A zeroed table is empty.
+ * An item embeds its key and a `struct table_link`, always at the same offset.
+ * The table borrows both, so they must not move or change while the item is in
+ * the table. Keys must be unique, and the caller must check that before adding.
+ * A zeroed table is empty.
  *
  * The table keeps its items in the order in which they were added, so no result
  * depends on a hash or an address. It has at least one bucket for each item,
- * and gives buckets back when most items have left. Only the first add can
- * fail: without memory for more buckets, the buckets' lists get longer.
+ * and frees buckets when most items have left. Only the first add can fail.
+ * Later, without memory for more buckets, the buckets' lists just get longer.
  *
  * Not thread-safe; functions that take a const table only read.
  */
@@ -52,7 +54,7 @@ void *table_find_key(const struct table *table, const void *key,
 
 void table_remove(struct table *table, void *item);
 
-/* Make the item the newest one. */
+/* Moves the item to the end of the table's order, as if it was added last. */
 void table_move_last(struct table *table, void *item);
 
 size_t table_count(const struct table *table);
@@ -65,7 +67,10 @@ void *table_next(const struct table *table, const void *item);
 /* Removes the oldest item and returns it, or NULL if the table is empty. */
 void *table_shift(struct table *table);
 
-/* Oldest first. The body may remove and free `item`, but no other one. */
+/*
+ * Loops over all items, the oldest first. The loop body may remove and free
+ * `item`, but no other item.
+ */
 #define table_for_each(table, item)                                            \
 	for (void *after_##item = table_first(table);                          \
 	     ((item) = after_##item) != NULL &&                                \

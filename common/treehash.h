@@ -1,7 +1,11 @@
-/* Hashes of inodes, and of names in directories. storaged and its core mark
- * changes by these hashes, and the node's mounts look the marks up
- * (shm/coherence.h), so all must use the same functions. The hashes are never
- * stored on disk. */
+/*
+ * Hash functions for inode numbers, and for names in directories.
+ *
+ * storaged records in shared memory, under these hashes, which inodes and names
+ * have changed. The mounts on the same node look there to validate their caches
+ * (shm/coherence.h). So storaged and the mounts must use the same functions.
+ * The hashes are never stored on disk.
+ */
 #ifndef RAFTFS_COMMON_TREEHASH_H
 #define RAFTFS_COMMON_TREEHASH_H
 

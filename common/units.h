@@ -1,7 +1,9 @@
-/* Units: constants, checked text conversions, saturating arithmetic.
+/*
+ * Constants for units of time and size, conversions from and to text, and
+ * saturating arithmetic.
  *
- * Inside, time is int64_t nanoseconds and size is uint64_t bytes; text and
- * configuration are converted here, at the edge.
+ * Within the programs, a time is int64_t nanoseconds and a size is uint64_t
+ * bytes. The functions here convert values from user input and for output.
  */
 #ifndef RAFTFS_COMMON_UNITS_H
 #define RAFTFS_COMMON_UNITS_H
@@ -33,7 +35,10 @@ static inline int64_t units_scale_ppb(int64_t a_ns, int64_t ppb)
 	return (int64_t)((__int128)a_ns * ppb / PPB);
 }
 
-/* Saturating sum: an age or bound that overflows is "for ever". */
+/*
+ * Returns a_ns + b_ns, clamped to the range of int64_t. So an age or a limit
+ * that overflows means "for ever".
+ */
 static inline int64_t units_add_sat(int64_t a_ns, int64_t b_ns)
 {
 	int64_t sum;
@@ -70,17 +75,30 @@ static inline struct timespec units_to_timespec(int64_t ns)
 				 ns % NS_PER_SEC + (borrows ? NS_PER_SEC : 0)};
 }
 
-/* "250ms", "1.5s", "60" (seconds), "2min", "1h" -> ns. Returns INVALID for a
- * missing or negative number or an unknown unit, and RANGE above 100 years. */
+/*
+ * Parses a duration such as "250ms", "1.5s", "2min", "1h" or "60" (seconds)
+ * into nanoseconds. Returns INVALID for a missing or negative number or an
+ * unknown unit, and RANGE above 100 years.
+ */
 RFS_MUST_USE enum rfs_err units_parse_duration(const char *text, int64_t *ns);
 
-/* "4MiB", "64KiB", "10GB", "512" (bytes) -> bytes. Same errors. */
+/*
+ * Parses a size such as "4MiB", "64KiB", "10GB" or "512" (bytes) into bytes.
+ * Returns INVALID for a missing or negative number or an unknown unit, and
+ * RANGE if the size is too large.
+ */
 RFS_MUST_USE enum rfs_err units_parse_size(const char *text, uint64_t *bytes);
 
-/* "+12.3 us", "1.50 ms", "3.2 s": into buf (at least 24 bytes), returned. */
+/*
+ * Writes a duration such as "+12.3 us", "1.50 ms" or "3.2 s" into buf, and
+ * returns buf. `size` must be at least 24.
+ */
 const char *units_format_duration(int64_t ns, char *buf, size_t size);
 
-/* "1.5 MiB": into buf (at least 24 bytes), returned. */
+/*
+ * Writes a size such as "1.5 MiB" into buf, and returns buf. `size` must be at
+ * least 24.
+ */
 const char *units_format_size(uint64_t bytes, char *buf, size_t size);
 
 #endif

@@ -1,8 +1,11 @@
-/* Values of options: the parsers that all programs share, with limits and with
- * the text for a refusal. raftfs(7), VALUES, has the forms.
+/*
+ * Parsers for the values of options, shared by all programs. They check limits,
+ * and provide the text for an error message. The section VALUES of raftfs(7)
+ * describes the syntax.
  *
- * Each parser takes the whole text or nothing, and writes its result only if
- * it returns true. Times are in client/lib/when.h. Any thread.
+ * A parser accepts a text only if all of it is valid, and writes its result
+ * only on success. Points in time are parsed by client/lib/when.h. Any thread
+ * may call these functions.
  */
 #ifndef RAFTFS_COMMON_VALUE_H
 #define RAFTFS_COMMON_VALUE_H
@@ -30,8 +33,11 @@
 RFS_MUST_USE enum rfs_err value_parse_digits(const char *text, int base,
 					     uint64_t *number);
 
-/* These four set value_expected() if they fail. The limits are inclusive.
- * Blanks and a plus sign may precede a number or mode. */
+/*
+ * These four parsers return false for a malformed text or a value outside the
+ * limits, which are inclusive. value_expected() then describes the valid
+ * values. Blanks and a plus sign may precede a number or a file mode.
+ */
 bool value_duration(const char *text, int64_t min_ns, int64_t max_ns,
 		    int64_t *ns);
 bool value_size(const char *text, uint64_t min_bytes, uint64_t max_bytes,
@@ -40,15 +46,24 @@ bool value_number(const char *text, uint64_t min, uint64_t max,
 		  uint64_t *number);
 bool value_mode(const char *text, uint32_t *mode);
 
-/* Returns the form that this thread's last refused value lacked, such as "a
- * whole number from 1 to 9". It is empty before the first refusal. */
+/*
+ * Returns what the parser expected when it last refused a value in this thread,
+ * such as "a whole number from 1 to 9". The text is empty before the first
+ * refusal.
+ */
 const char *value_expected(void);
 
-/* Sets value_expected(), for a parser of another kind. Returns false. */
+/*
+ * Sets the text that value_expected() returns, for parsers outside this file.
+ * Always returns false.
+ */
 bool value_refuse(const char *format, ...)
 	__attribute__((format(printf, 1, 2)));
 
-/* Print without rounding, such as "90s" and "64MiB". Return `text`. */
+/*
+ * These two write a value into `text` without rounding, such as "90s" or
+ * "64MiB". They return `text`.
+ */
 const char *value_format_duration(int64_t ns, char text[VALUE_TEXT_BYTES]);
 const char *value_format_size(uint64_t bytes, char text[VALUE_TEXT_BYTES]);
 

@@ -1,23 +1,28 @@
-/* The names in a pool, which is a directory of volumes (SERVICES.md). The
- * drivers make them, and storaged and a restore recognise volumes by them. */
+/*
+ * The file names in a pool: the directory in which the CSI or Docker driver
+ * keeps its volumes (SERVICES.md). The drivers create these names. storaged and
+ * the restore code recognise volumes by them.
+ */
 #ifndef RAFTFS_COMMON_VOLUME_LAYOUT_H
 #define RAFTFS_COMMON_VOLUME_LAYOUT_H
 
-/* The default roots. */
+/* The default directories of the CSI driver's volumes and of Docker's. */
 #define VOLUME_ROOT	   "/volumes"
 #define VOLUME_DOCKER_ROOT "/docker-volumes"
 
-/* In a root. */
+/* Subdirectories of the directory that holds all volumes of a driver. */
 #define POOL_SNAPSHOTS ".snapshots"
 #define POOL_WORK      ".work"
 #define POOL_TRASH     ".trash"
 
-/* In a volume. */
+/* Entries in the directory of one volume. */
 #define POOL_RECORD "record"
 #define POOL_CLAIMS "claims"
 #define POOL_DATA   "data"
 
-/* Extended attributes of a volume, one for each mount. */
+/*
+ * A volume has one extended attribute with this prefix for each of its mounts.
+ */
 #define POOL_MOUNT_PREFIX "trusted.volume.mount."
 
 #endif

@@ -1,4 +1,7 @@
-/* How full a node's disk is, and how long it will last. Pure. */
+/*
+ * Computes from a node's status how full its disk is, and when the disk will be
+ * full. The functions do no I/O.
+ */
 #ifndef RAFTFS_HEALTH_CAPACITY_H
 #define RAFTFS_HEALTH_CAPACITY_H
 
@@ -14,8 +17,11 @@ double capacity_percent(const DistributedFs__DiskSupply *supply);
  * share. */
 uint64_t capacity_fullest_bytes(const DistributedFs__StorageStatus *storage);
 
-/* Returns the bytes of file data that the node can still take. If the node has
- * a chunk_dir, this is the room on the disk of chunk_dir. */
+/*
+ * Returns the bytes of file data that the node can still store. If the node has
+ * a separate directory for file data (chunk_dir), this is the room on that
+ * directory's disk.
+ */
 uint64_t capacity_available_bytes(const DistributedFs__StorageStatus *storage);
 
 /* Returns true if the node uses a chunk_dir that is on another file system than
@@ -30,9 +36,11 @@ struct capacity_need {
 	uint64_t room_bytes, needed_bytes;
 };
 
-/* Can the node take the file data that it lacks? `whole` is the status of a
- * node that has all data. If the result is false, *need describes the disk that
- * is too small. */
+/*
+ * Returns true if the node with the status `storage` has room for the file data
+ * that it lacks. `whole` is the status of a node that has all data. If the
+ * result is false, *need describes the disk that is too small.
+ */
 bool capacity_takes_all(const DistributedFs__StorageStatus *storage,
 			const DistributedFs__StorageStatus *whole,
 			struct capacity_need *need);

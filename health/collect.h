@@ -35,17 +35,25 @@ struct collect_node {
 	/* CLOSED if no supervisor listens; TIMEDOUT if it did not answer. */
 	enum rfs_err supervisor_err;
 	bool is_silent; /* a daemon that listens has not answered in time */
-	/* the supervisor would refuse to start: the log is missing */
+	/*
+	 * True if the Raft log is missing, so the supervisor would refuse to
+	 * start.
+	 */
 	bool lacks_log;
 	int64_t timesync_wall_ns; /* wall clock when timesyncd answered */
 
-	/* True if this node was not asked directly: collect_cluster() got its
+	/*
+	 * True if this node was not asked directly: collect_cluster() got its
 	 * status from the only node that was asked. In that case `timesync` has
-	 * only quality and bound, and `raft` may have only the few fields of
-	 * the consensus page (from_page). */
+	 * only the clock's quality and error bound. `raft` may have only the
+	 * few fields that raftd publishes in shared memory (its from_page is
+	 * then set).
+	 */
 	bool reported;
-	/* These two errors are set only if `reported`. They mean the same as in
-	 * the message NodeReport. */
+	/*
+	 * The errors of the questions to this node's raftd and storaged, as the
+	 * message NodeReport gives them. They are set only if `reported`.
+	 */
 	enum rfs_err raft_err;
 	enum rfs_err storage_err;
 };
@@ -57,19 +65,27 @@ struct collect_nodes {
 	struct config_node members[CONFIG_NODES_MAX];
 	int64_t wall_ns; /* this host's wall clock when the nodes were asked */
 	bool detailed;	 /* ask for clients and processes too */
-	/* Sent with the requests if `detailed` is set. May be NULL. */
+	/*
+	 * The question about the load of clients. It is sent with the status
+	 * requests if `detailed` is set. May be NULL.
+	 */
 	DistributedFs__LoadQuestion *load;
 };
 
-/* Add a node by its run directory, or the one that a configuration is for.
- * `nodes` must have room. `name` is "" if it is not known. */
+/*
+ * These two add a node to the list of nodes to ask. The first takes the node's
+ * run directory, the second the node's configuration. `nodes` must have room.
+ * `name` is "" if it is not known.
+ */
 void collect_add_node(struct collect_nodes *nodes, const char *name,
 		      const char *run_dir);
 void collect_add_config(struct collect_nodes *nodes,
 			const struct config *config);
 
-/* Ask all four daemons of every node, all at once. False when nothing answered
- * at all. */
+/*
+ * Asks all four daemons of every listed node for their status, in parallel.
+ * Returns false if no daemon answered.
+ */
 bool collect_all(struct collect_nodes *nodes);
 /* Like collect_all(). If there is only one node to ask, its reports about the
  * other nodes are added as further nodes. Nodes whose version reports nothing
@@ -82,11 +98,14 @@ enum collect_need {
 	COLLECT_STORAGED = 4,
 };
 
-/* collect_all() and collect_cluster() wait less than two seconds, because a
- * status must name a daemon that hangs. The next two functions are for a
- * command that acts on the answers. They ask again, for at most limit_ns, until
- * all daemons in `needs` have answered on one node. They do not wait for a
- * daemon that nothing is going to start. */
+/*
+ * collect_all() and collect_cluster() wait less than two seconds, because
+ * `raftfs status` must be able to report a daemon that hangs. The next two
+ * variants are for a command that cannot act without the answers. They ask
+ * again, for at most limit_ns, until all daemons in `needs` (bits of enum
+ * collect_need) have answered on one node. They do not wait for a daemon that
+ * nothing is going to start.
+ */
 bool collect_all_within(struct collect_nodes *nodes, unsigned int needs,
 			int64_t limit_ns);
 bool collect_cluster_within(struct collect_nodes *nodes, unsigned int needs,
@@ -97,17 +116,22 @@ bool collect_cluster_within(struct collect_nodes *nodes, unsigned int needs,
 bool collect_is_coming(const char *run_dir, const char *daemon,
 		       int64_t limit_ns);
 
-/* A step of collect_cluster(). A question or its answer may be late on a
- * congested link, or on the link of a witness. This step counts a late raftd as
- * working if another raftd still hears from it. */
+/*
+ * Counts a raftd whose status came too late as working, if another raftd still
+ * hears from it. A status question or its answer may be late on a congested or
+ * slow network link, such as that of a witness node. collect_cluster() calls
+ * this.
+ */
 void collect_allow_for_thin_links(struct collect_nodes *nodes);
 /* Returns true if only the first node was asked directly. */
 bool collect_is_alone(const struct collect_nodes *nodes);
 /* Returns NULL if no node has this name. */
 const struct collect_node *collect_named(const struct collect_nodes *nodes,
 					 const char *name);
-/* For a reported node: returns true if the daemon is ready, and no question to
- * it has timed out. */
+/*
+ * Returns true if the daemon is ready, and no question to it has timed out. It
+ * is for a node whose status came by way of another node (node->reported).
+ */
 bool collect_works(const struct collect_node *node, const char *daemon);
 void collect_nodes_free(struct collect_nodes *nodes);
 

@@ -87,13 +87,16 @@ enum fault_code {
 struct fault_kind {
 	const char *name; /* for example "DISK_FULL" */
 	enum fault_severity severity;
-	/* the default text; a fault may give a more exact one */
+	/*
+	 * The default text that tells the user what the fault causes. A check
+	 * may replace it by a more exact text.
+	 */
 	const char *effect;
 };
 
 const struct fault_kind *faults_kind(enum fault_code code);
 
-/* "notice", "warning" or "critical". */
+/* Returns the severity of a fault as "notice", "warning" or "critical". */
 const char *faults_severity_name(enum fault_code code);
 
 /* Finds a code by its name, in upper or lower case. Returns false if there is

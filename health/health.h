@@ -9,16 +9,26 @@
 #include "health/collect.h"
 #include "health/verdict.h"
 
-/* `target` holds the options with which the user named the cluster, such as "-d
- * run", or "" for the default. It is inserted into the advised commands. If no
- * daemon has answered, the verdict says why, with CLI_UNREACHABLE. */
+/*
+ * Finds the faults in the daemons' answers, and fills *verdict. `target` holds
+ * the options with which the user named the cluster, such as "-d run", or ""
+ * for the default. It is inserted into the commands that the verdict advises.
+ * If no daemon has answered, the verdict says why, and has the exit code
+ * CLI_UNREACHABLE.
+ */
 void health_check(const struct collect_nodes *nodes, const char *target,
 		  struct verdict *verdict);
 
-/* The verdict of a host that lacks this configuration file. */
+/*
+ * Fills *verdict for a host on which the configuration file `path` does not
+ * exist.
+ */
 void health_check_bare_host(const char *path, struct verdict *verdict);
 
-/* On a remote client: adds the fault of a stopped mount of this host. */
+/*
+ * Adds a fault for a mount of this host whose calls fail because changes were
+ * lost. It is used on a remote client, a host that is not a node.
+ */
 void health_add_own_mount(struct verdict *verdict,
 			  const DistributedFs__StoppedFiles *mount);
 

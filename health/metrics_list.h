@@ -5,7 +5,9 @@
 
 #include <stddef.h>
 
-/* The daemon whose status a row reads; each adds its own labels to node="NAME".
+/*
+ * The part of a daemon's status from which a metric is read. Every series has
+ * the label node="NAME". Some sources add more labels, as noted below.
  */
 enum metrics_source {
 	METRICS_SUPERVISOR,
@@ -30,9 +32,12 @@ enum metrics_source {
 	METRICS_STORAGE_LINK, /* adds peer= */
 };
 
-/* A field in nanoseconds (_ns) is shown in seconds, one in parts per billion
- * (_ppb) as a ratio; the rest as it is. The name gives the type: see
- * metrics_text_head(). */
+/*
+ * Describes one series. A field in nanoseconds (_ns) is shown in seconds, a
+ * field in parts per billion (_ppb) as a ratio, and any other unchanged. The
+ * ending of `name` decides between counter, histogram and gauge
+ * (metrics_text_head()).
+ */
 struct metrics_row {
 	enum metrics_source source;
 	/* a field of the source's message in control.proto */

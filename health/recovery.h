@@ -1,11 +1,15 @@
-/* Advice for nodes that are lost for good. Pure.
+/*
+ * Writes the advice of `raftfs status` for nodes that are lost for good. The
+ * functions do no I/O.
  *
- * Only the owner knows whether a disk is dead or just not mounted. So each
- * choice of an advice has its condition, and these functions append choices:
+ * Only the administrator knows whether a disk is dead or just not mounted. So
+ * an advice lists choices, each with its condition. These functions append such
+ * choices to a fault's advice, in this form:
  *
  *	FIRST CHOICE; if CONDITION, on HOST: COMMAND; then on HOST: COMMAND
  *
- * tests/system/members/owner.py follows such advice word for word. */
+ * tests/system/members/owner.py follows such advice word for word.
+ */
 #ifndef RAFTFS_HEALTH_RECOVERY_H
 #define RAFTFS_HEALTH_RECOVERY_H
 

@@ -8,10 +8,16 @@ struct usage_summary {
 	bool is_known;	       /* a storaged has answered */
 	uint64_t used_bytes;   /* file data, counted once */
 	uint64_t client_count; /* connections to the nodes that answered */
-	int64_t now_ns;	       /* file time; without a leader, wall time */
+	/*
+	 * The present time by the cluster's clock, which gives files their
+	 * times. Without a leader, it is this host's wall time.
+	 */
+	int64_t now_ns;
 	int64_t backup_age_ns; /* age of the last backup; -1 if none is known */
-	/* How far into the past the retention window reaches; -1 if there is no
-	 * window. */
+	/*
+	 * How far back in time the cluster keeps past states of the file tree;
+	 * -1 if it keeps no such history.
+	 */
 	int64_t window_reach_ns;
 	/* The schedules in the newest state, borrowed from the nodes' answers;
 	 * NULL if they are unknown. */

@@ -1,7 +1,9 @@
-/* Memory for one unpacked message, taken and given back as a whole.
+/*
+ * Unpacks a protobuf message into memory that is allocated and freed as a
+ * whole.
  *
- * protobuf-c allocates a message piece by piece. Here the pieces lie one after
- * another in a block of proto/block.h.
+ * protobuf-c normally allocates each piece of a message separately. Here the
+ * pieces lie one after another in a reusable memory block (proto/block.h).
  */
 #ifndef RAFTFS_PROTO_ARENA_H
 #define RAFTFS_PROTO_ARENA_H
@@ -16,18 +18,27 @@
 void *arena_unpack(const ProtobufCMessageDescriptor *descriptor,
 		   const uint8_t *body, size_t bytes);
 
-/* arena_unpack_in() is like arena_unpack(), for a body that lies in a block;
- * block may be NULL. The data of a `bytes` field that is most of a large
- * message is not copied: the message holds the block, and nobody else may write
- * to it from now on. */
+/*
+ * arena_unpack_in() is like arena_unpack(), but avoids a copy if the body lies
+ * in `block`, a reference-counted block (proto/block.h). `block` may be NULL.
+ * If one `bytes` field makes up most of a large message, its data stays in the
+ * block. The message then holds a reference to the block, and nobody else may
+ * write to the block any more.
+ */
 #define ARENA_IN_PLACE_BYTES (256u * 1024)
 void *arena_unpack_in(void *block, const ProtobufCMessageDescriptor *descriptor,
 		      const uint8_t *body, size_t bytes);
 
-/* The block that the message holds for such a field, or NULL. */
+/*
+ * Returns the block in which arena_unpack_in() has left a large field of this
+ * message, or NULL if all data was copied.
+ */
 void *arena_held_block(const void *message);
 
-/* Only for what these functions returned; may be NULL. Threads: any. */
+/*
+ * Frees a message from arena_unpack() or arena_unpack_in(), and no other.
+ * `message` may be NULL. Thread-safe.
+ */
 void arena_free(void *message);
 
 #endif

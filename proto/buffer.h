@@ -14,16 +14,21 @@ struct buffer {
 	size_t capacity;
 };
 
-/* Room for `bytes` more at the end; NULL when memory is out. The pointer is
- * valid until the next call; buffer_commit() says how much was filled. */
+/*
+ * Returns room for `bytes` more bytes at the end, or NULL if memory is lacking.
+ * The pointer is valid until the next call. Tell buffer_commit() how many bytes
+ * were filled.
+ */
 uint8_t *buffer_reserve(struct buffer *b, size_t bytes);
 void buffer_commit(struct buffer *b, size_t bytes);
 void buffer_consume(struct buffer *b, size_t bytes);
 void buffer_fini(struct buffer *b);
 
-/* Returns the buffer's block (proto/block.h) if consuming `bytes` bytes will
- * release it, and otherwise NULL. A caller can keep these bytes by holding the
- * block. */
+/*
+ * Returns the buffer's memory block if buffer_consume() of `bytes` bytes would
+ * release that block, and otherwise NULL. With block_hold() (proto/block.h),
+ * the caller can then keep these bytes without copying them.
+ */
 void *buffer_spent_block(const struct buffer *b, size_t bytes);
 /* Like buffer_spent_block(), for the time when more_bytes further bytes have
  * arrived. Also returns NULL if those would not fit without moving the data. */

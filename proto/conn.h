@@ -1,10 +1,12 @@
-/* A connection: framed messages over a unix socket or over TLS 1.3, on libev.
- * The process must ignore SIGPIPE (process_harden() does).
+/*
+ * A connection that carries framed messages over a unix socket or over TLS 1.3.
+ * It runs on libev. The process must ignore SIGPIPE (process_harden() does
+ * that).
  *
- * Non-blocking throughout; every call and callback is on the thread that runs
- * the loop. Over TLS both ends prove their node key (there is no CA: the
- * pinned Ed25519 key of the expected node is the whole verification). Over a
- * unix socket a frame may carry one descriptor.
+ * No call blocks. All calls and callbacks are on the thread that runs the loop.
+ * Over TLS, both ends prove that they own their Ed25519 key. There is no CA:
+ * the only check is that the key equals that of the expected node. Over a unix
+ * socket, a frame may carry one file descriptor.
  */
 #ifndef RAFTFS_PROTO_CONN_H
 #define RAFTFS_PROTO_CONN_H
@@ -26,15 +28,22 @@ struct frame {
 	uint16_t type;
 	const uint8_t *body;
 	uint32_t body_bytes;
-	void *block; /* for arena_unpack_in(); may be NULL */
+	/*
+	 * The memory block that contains `body`. With it, arena_unpack_in() can
+	 * avoid a copy. May be NULL.
+	 */
+	void *block;
 };
 
 #define CONN_BEGUN_BYTES 16u
 
 struct conn_events {
-	/* Ready to carry frames (TLS handshake done, key verified). Called
-	 * from the loop, never from inside conn_dial() or conn_adopt(). May be
-	 * NULL. */
+	/*
+	 * Called when the connection is ready to carry frames: the TLS
+	 * handshake is done and the peer's key is verified. It is called from
+	 * the loop, never from inside conn_dial_tls() or conn_adopt(). May be
+	 * NULL.
+	 */
 	void (*opened)(struct conn *conn, void *ctx);
 	void (*frame)(struct conn *conn, void *ctx, const struct frame *frame);
 	/* Called when the queue has fallen below half of its limit, after
@@ -46,24 +55,32 @@ struct conn_events {
 	 * frame, TIMEDOUT if connecting or the handshake took too long, or
 	 * IO. */
 	void (*closed)(struct conn *conn, void *ctx, enum rfs_err why);
-	/* Called once for a frame of which only the first bytes have arrived,
-	 * to ask whether it may be kept in memory. `frame` has the length of
-	 * the whole body. arrived_bytes of the body can be read: at least
-	 * CONN_BEGUN_BYTES, unless the body is shorter. If it returns false,
-	 * the body is dropped as it arrives, and frame() is not called. If it
-	 * is NULL, all frames are kept. Use it only together with
-	 * conn_refuse_fds(). */
+	/*
+	 * Asks whether a partly received frame may be kept in memory; called
+	 * once for each such frame. frame->body_bytes is the length of the
+	 * whole body, but only arrived_bytes can be read. These are at least
+	 * CONN_BEGUN_BYTES, unless the body is shorter. If the callback returns
+	 * false, the body is dropped as it arrives, and frame() is not called.
+	 * If the callback is NULL, all frames are kept. Use it only together
+	 * with conn_refuse_fds().
+	 */
 	bool (*begun)(struct conn *conn, void *ctx, const struct frame *frame,
 		      uint32_t arrived_bytes);
-	/* Called when more of a large frame has arrived, but not all. The body
-	 * stays at this place in frame->block, which the callback may hold. It
-	 * must call no conn_...() of this connection. May be NULL. */
+	/*
+	 * Called when more of a large frame has arrived, but not all. The body
+	 * will not move within frame->block, so the callback may keep it with
+	 * block_hold(). The callback must call no conn_...() function for this
+	 * connection. May be NULL.
+	 */
 	void (*grown)(void *ctx, const struct frame *frame,
 		      uint32_t arrived_bytes);
-	/* Reports a change of the memory that the connection uses: frames that
-	 * have begun to arrive, counted whole, and data that waits to be sent.
-	 * Any conn_...() may call it, and it must call none of them. The
-	 * changes add up to 0 when the connection ends. May be NULL. */
+	/*
+	 * Reports that the connection's memory use has changed by change_bytes.
+	 * That use is the data that waits to be sent, plus the full size of
+	 * frames that have begun to arrive. Any conn_...() function may call
+	 * this callback, so the callback must call none of them. The changes
+	 * add up to 0 when the connection ends. May be NULL.
+	 */
 	void (*held)(struct conn *conn, void *ctx, int64_t change_bytes);
 };
 
@@ -75,9 +92,11 @@ struct tls; /* proto/tls.h */
 struct conn *conn_adopt(struct ev_loop *loop, int fd, size_t queue_max_bytes,
 			const struct conn_events *events, void *ctx);
 
-/* Connect to numeric address:port and expect exactly peer_key there. Returns at
- * once; opened or closed follows. Returns NULL for a bad address, or if memory
- * is lacking. */
+/*
+ * Connects to the numeric address and port, and accepts only a peer with
+ * peer_key. Returns at once; the callback opened() or closed() follows. Returns
+ * NULL for a bad address, or if memory is lacking.
+ */
 struct conn *conn_dial_tls(struct ev_loop *loop, struct tls *tls,
 			   const char *address, uint16_t port,
 			   const uint8_t peer_key[KEY_PUBLIC_BYTES],
@@ -99,20 +118,29 @@ struct conn *conn_accept_tls(struct ev_loop *loop, struct tls *tls, int fd,
 void conn_hand_over(struct conn *conn, size_t queue_max_bytes,
 		    const struct conn_events *events, void *ctx);
 
-/* Valid once opened, TLS only. */
+/*
+ * Returns the peer's public key. Call it only for a TLS connection that has
+ * been opened.
+ */
 const uint8_t *conn_peer_key(const struct conn *conn);
 
-/* Queues one message, which is then sent unless the connection breaks. Returns
- * FULL if nothing was queued, so wait for drained(), and CLOSED if the
- * connection is broken already. fd is duplicated and sent along; it is -1 for
- * none, and only works on a unix socket. message may be NULL for an empty body.
- * Never calls back. Frames are written in batches at the end of the loop
- * iteration. */
+/*
+ * Queues one message, which is then sent unless the connection breaks. Returns
+ * FULL if the queue has no room; try again after the callback drained().
+ * Returns CLOSED if the connection is broken already.
+ *
+ * `fd` is duplicated and sent along, which works only on a unix socket; pass -1
+ * for none. `message` may be NULL for an empty body. This function calls no
+ * callback. Frames are written in batches at the end of the loop iteration.
+ */
 RFS_MUST_USE enum rfs_err conn_send(struct conn *conn, enum frame_type type,
 				    const ProtobufCMessage *message, int fd);
 
-/* Like conn_send(), but the data of `loan` (proto/outqueue.h) is not copied.
- * loan may be NULL. */
+/*
+ * Like conn_send(), but one large `bytes` field of the message is not copied.
+ * `loan` names that field's data and its memory block, which the queue
+ * references until the data is sent (proto/outqueue.h). `loan` may be NULL.
+ */
 struct loan;
 RFS_MUST_USE enum rfs_err conn_send_lent(struct conn *conn,
 					 enum frame_type type,
@@ -130,25 +158,37 @@ RFS_MUST_USE enum rfs_err conn_send_lazily(struct conn *conn,
 /* From now on, the kernel holds at most about 256 KiB that it has not sent. */
 void conn_limit_unsent(struct conn *conn);
 
-/* From now on, frames with a loan that have not begun to leave are overtaken by
- * other frames. Loans must not be empty. It has no effect on a unix socket. */
+/*
+ * From now on, bulk frames from conn_send_lent() have a low priority: other
+ * frames overtake them until their sending has begun. Their `loan` must not be
+ * empty. This has no effect on a unix socket.
+ */
 void conn_defer_loans(struct conn *conn);
 
-/* Tells the connection whether it now relays data as that arrives. BBR at times
- * mistakes the pauses for a slow link, and then sends nothing for up to 200 ms.
- * So on a LAN, Reno replaces BBR while data is relayed; choosing Reno needs no
- * privilege. */
+/*
+ * Tells the connection whether it now forwards data while that data is still
+ * arriving from elsewhere. Such a stream has pauses. TCP's congestion control
+ * BBR may mistake them for a slow link, and then sends nothing for up to 200
+ * ms. So on a LAN, Reno replaces BBR while `relays` is true. Choosing Reno
+ * needs no privilege.
+ */
 void conn_set_relaying(struct conn *conn, bool relays);
 
-/* Connections of higher priority send first at the end of a turn: EV_MINPRI
- * (the default) to EV_MAXPRI. Only for a new connection. */
+/*
+ * Sets the order in which connections send at the end of a loop iteration, the
+ * highest priority first. The range is EV_MINPRI (the default) to EV_MAXPRI.
+ * Call it only for a new connection.
+ */
 void conn_set_priority(struct conn *conn, int priority);
 
 /* From now on, an incoming frame with a larger body is INVALID. The default and
  * the maximum is FRAME_BODY_BYTES_MAX. */
 void conn_limit_frames(struct conn *conn, uint32_t body_bytes_max);
 
-/* Close every descriptor that comes; a frame that claims one is INVALID. */
+/*
+ * From now on, closes every file descriptor that the peer sends. A frame whose
+ * header announces a descriptor is INVALID.
+ */
 void conn_refuse_fds(struct conn *conn);
 
 /* For TLS: renew the sending key after records_max records. The default is
@@ -173,10 +213,13 @@ uint64_t conn_moved_bytes(const struct conn *conn);
 void conn_add_traffic(const struct conn *conn, uint64_t *sent_bytes,
 		      uint64_t *received_bytes);
 
-/* Detect bulk data on a TCP connection, each in one direction. They return
- * true, and set *mark again, if 8 KiB or more have crossed since *mark was set.
- * *mark begins at 0. Sent bytes count when the peer's kernel has acknowledged
- * them, and only while at least 8 KiB still wait. */
+/*
+ * These two detect a bulk transfer on a TCP connection: the first outgoing, the
+ * second incoming. *mark is a byte count that the caller keeps between calls,
+ * initially 0. If 8 KiB or more were transferred since *mark was set, they
+ * update *mark and return true. Outgoing bytes count when the peer's kernel has
+ * acknowledged them, and only while at least 8 KiB more are waiting.
+ */
 bool conn_has_delivered(const struct conn *conn, uint64_t *mark);
 bool conn_has_received(const struct conn *conn, uint64_t *mark);
 

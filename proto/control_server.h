@@ -1,8 +1,10 @@
-/* The control socket every daemon has: one request, one reply.
+/*
+ * The server for the control socket that every daemon has. Each request gets
+ * one reply.
  *
- * A daemon gives one function that fills a ControlReply; the server does the
- * socket, the framing and the errors. If the daemon must first ask elsewhere,
- * it can answer later (control_server_hold()).
+ * The daemon provides one function that fills a ControlReply. The server
+ * handles the socket, the framing and the errors. If the daemon must first ask
+ * elsewhere, it can answer later (control_server_hold()).
  */
 #ifndef RAFTFS_PROTO_CONTROL_SERVER_H
 #define RAFTFS_PROTO_CONTROL_SERVER_H
@@ -16,8 +18,11 @@
 struct control_server;
 struct control_question;
 
-/* Answer `request` by filling *reply (already initialised); what it points to
- * must stay valid until the next call. An error becomes reply.err. */
+/*
+ * The daemon's handler: answers `request` by filling *reply, which is already
+ * initialised. Data that *reply points to must stay valid until the handler's
+ * next call. A returned error is sent as reply->err.
+ */
 typedef enum rfs_err control_answer(void *ctx,
 				    const DistributedFs__ControlRequest *request,
 				    DistributedFs__ControlReply *reply);
@@ -39,8 +44,10 @@ uid_t control_server_asker(const struct control_server *server);
 struct control_question *
 control_server_hold(struct control_server *server);
 
-/* Answers a held question; call it once. It does nothing if the asker has
- * gone. */
+/*
+ * Answers a question that control_server_hold() has deferred; call it once. No
+ * reply is sent if the asker has gone.
+ */
 void control_question_answer(struct control_question *question,
 			     const DistributedFs__ControlReply *reply);
 

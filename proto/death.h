@@ -1,14 +1,17 @@
-/* The death notice: a supervisor tells the peers' raftd that its own raftd is
- * dead.
+/*
+ * The death notice: a datagram by which a supervisor tells the raftd of each
+ * peer that its own raftd has died.
  *
- * Sent by UDP to each peer's raft_port, once raftd has been reaped and its
- * consensus page revoked: from then on no thread of that incarnation can act as
- * leader, nor its storaged answer by its lease. It is a hint that may be lost,
- * repeated or come late. A receiver compares node and incarnation with those of
- * the peer it knows; a notice of another incarnation says nothing about the one
- * that lives now, so a replay is harmless.
+ * It is sent by UDP to each peer's raft_port, after raftd has been reaped and
+ * its lease in shared memory has been revoked. From then on, that raftd cannot
+ * act as leader, and the node's storaged cannot answer reads by its lease.
  *
- * Wire, little-endian, DEATH_BYTES in all:
+ * The notice is only a hint: it may be lost, repeated or late. It names the
+ * node and the incarnation, a number that identifies one run of raftd. The
+ * receiver ignores a notice for another incarnation than the one that it knows,
+ * so a replay is harmless.
+ *
+ * The format is little-endian, DEATH_BYTES in all:
  *
  *	 0  u32 magic "RFSX"		16  u64 incarnation
  *	 4  u32 node			24  u64 term_led
@@ -31,10 +34,15 @@
 struct death {
 	uint32_t node;			    /* id of the sender's node */
 	uint8_t digest[DEATH_DIGEST_BYTES]; /* first bytes of config.digest */
-	/* Of the dead raftd; 0 if it never published an incarnation. */
+	/*
+	 * The number that identifies the dead raftd's run; 0 if that raftd
+	 * never published one.
+	 */
 	uint64_t incarnation;
-	uint64_t term_led; /* the term that it led when it died, or 0 */
-	int64_t wall_ns;   /* when it was reaped, for humans */
+	/* the Raft term in which raftd was leader when it died, or 0 */
+	uint64_t term_led;
+	/* wall time at which raftd was reaped; for display only */
+	int64_t wall_ns;
 };
 
 void death_encode(const struct death *death, const struct node_key *key,
@@ -46,9 +54,13 @@ void death_encode(const struct death *death, const struct node_key *key,
 RFS_MUST_USE enum rfs_err death_peek(const void *image, size_t bytes,
 				     uint32_t *node);
 
-/* Returns INVALID if this is no death notice, and DENIED if it is not signed by
- * that key. *death is written only on RFS_ERR_OK. The caller must still compare
- * digest and incarnation. */
+/*
+ * Verifies and parses a notice that a peer's raftd has died. Returns INVALID if
+ * `image` is no such notice, and DENIED if it is not signed by public_key.
+ * *death is written only on RFS_ERR_OK. The caller must still check that
+ * death->digest names this cluster, and death->incarnation the peer's current
+ * run.
+ */
 RFS_MUST_USE enum rfs_err
 death_decode(const void *image, size_t bytes,
 	     const uint8_t public_key[KEY_PUBLIC_BYTES], struct death *death);

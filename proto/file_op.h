@@ -1,10 +1,14 @@
-/* The table of FileOps (files.proto): one row each, with its class and traits.
+/*
+ * The properties of each file operation that a client can request (FileOp in
+ * files.proto): its class and its traits.
  *
- * The number of an op means nothing else. Ask this table, and never compare ops
- * with < or >. Every function accepts any number, also one that is no op.
+ * The numbers of the ops have no meaningful order. Use these functions, and
+ * never compare ops with < or >. Every function accepts any number, also one
+ * that is no op.
  *
- * An op of FILE_OP_CHANGE has the number of its log command, whose row in
- * storaged/core/op_table.c gives the format version that it needs.
+ * An op of the class FILE_OP_CHANGE has the same number as its log command.
+ * That command's row in storaged/core/op_table.c gives the format version that
+ * it needs.
  */
 #ifndef RAFTFS_PROTO_FILE_OP_H
 #define RAFTFS_PROTO_FILE_OP_H
@@ -15,35 +19,54 @@
 
 enum file_op_class {
 	FILE_OP_UNKNOWN = 0, /* no such op */
-	FILE_OP_READ,	     /* The node answers it from its state. */
-	FILE_OP_CHANGE,	     /* It becomes a command in the log. */
-	FILE_OP_SPECIAL,     /* It has a module of its own:
-				storaged/server/router.c. */
+	FILE_OP_READ,	     /* The node answers the op from its own state. */
+	FILE_OP_CHANGE,	     /* The op becomes a command in the Raft log. */
+	/* storaged/server/router.c passes the op to a dedicated module. */
+	FILE_OP_SPECIAL,
 };
 
 enum file_op_trait {
-	/* It does not count as a read or write of its client. Sessions are no
-	 * work of the user, and a request for events waits on purpose. */
+	/*
+	 * The op is not counted as a read or write of its client. Session
+	 * upkeep is not work of the user, and a request for events is meant to
+	 * wait.
+	 */
 	FILE_OP_UNMETERED = 1 << 0,
-	/* Its answer shows the attributes, names or content of `ino`. */
+	/*
+	 * The op's answer shows the attributes, names or content of the inode
+	 * `ino`.
+	 */
 	FILE_OP_READS_INODE = 1 << 1,
-	/* It changes `ino` or `target_ino`, so their cached attributes are old
-	 * afterwards. */
+	/*
+	 * The op changes the inode `ino` or `target_ino`, so their cached
+	 * attributes are stale afterwards.
+	 */
 	FILE_OP_CHANGES_INODE = 1 << 2,
-	/* It takes its turn in the node's fair queue, which shares changes
-	 * among users. Such an op must not wait for another request, as a lock
-	 * does when it waits for the return of a delegation. */
+	/*
+	 * The op passes through the node's fair queue, in which users take
+	 * turns to make changes. Such an op must not wait for another request.
+	 * This excludes a file lock, which may wait until another client
+	 * returns its rights to the file.
+	 */
 	FILE_OP_QUEUED = 1 << 3,
 
-	/* A remote client may send it (rule X1). It must name inodes by `ino`
-	 * and `target_ino` alone, and remote_show() must translate all inodes
-	 * of its answer. remote_batch.h checks the parts of a BATCH. */
+	/*
+	 * A remote client, on a host that is not a node, may send the op (rule
+	 * X1). The op must name inodes only by `ino` and `target_ino`, and
+	 * remote_show() must translate all inodes of its answer. remote_batch.h
+	 * checks the single changes within a BATCH.
+	 */
 	FILE_OP_REMOTE = 1 << 4,
-	FILE_OP_REMOTE_WRITES = 1 << 5, /* A read-only export refuses it. */
+	/* The op is refused if the remote client has read-only access. */
+	FILE_OP_REMOTE_WRITES = 1 << 5,
 	FILE_OP_ON_OPEN_FILE =
-		1 << 6, /* A mount sends it only for an open file. */
+		1 << 6, /* A mount sends the op only for an open file. */
 	FILE_OP_ON_DELEGATION =
-		1 << 7, /* `target_ino` is a delegation's number. */
+		/*
+		 * `target_ino` is no inode, but the number of a delegation (a
+		 * client's exclusive right).
+		 */
+		1 << 7,
 };
 
 enum file_op_class file_op_class(DistributedFs__FileOp op);

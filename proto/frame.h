@@ -16,10 +16,13 @@
 #define FRAME_HEAD_BYTES     8u
 #define FRAME_BODY_BYTES_MAX (4u * 1024 * 1024)
 #define FRAME_VERSION	     1u
-#define FRAME_WITH_FD	     0x8000u /* or-ed into version: a descriptor came */
+/* a bit in `version`: the frame carries a file descriptor */
+#define FRAME_WITH_FD	     0x8000u
 
-/* Every type of every protocol, so that a message on the wrong socket is
- * recognized. Blocks of 100 per .proto file. */
+/*
+ * The frame types of all protocols. No number is used twice, so a message on
+ * the wrong socket is recognized. Each .proto file has a block of 100 numbers.
+ */
 enum frame_type {
 	/* peer.proto: raftd to raftd */
 	FRAME_PEER_HELLO = 100,
@@ -41,8 +44,10 @@ enum frame_type {
 	FRAME_LOCAL_COMMITTED,
 	FRAME_LOCAL_APPLIED,
 	FRAME_LOCAL_SNAPSHOT_WANTED,
-	FRAME_LOCAL_SNAPSHOT_TAKEN, /* + descriptor of the file */
-	FRAME_LOCAL_RESTORE,	    /* + descriptor of the file */
+	/* carries the descriptor of the snapshot file */
+	FRAME_LOCAL_SNAPSHOT_TAKEN,
+	/* carries the descriptor of the snapshot file */
+	FRAME_LOCAL_RESTORE,
 	FRAME_LOCAL_RESTORE_DONE,
 	FRAME_LOCAL_MEMBERS = 212,
 	FRAME_LOCAL_PING, /* peer.proto: Ping. Does storaged answer? */
@@ -62,30 +67,41 @@ enum frame_type {
 	FRAME_STORAGE_CHUNK_GET_DONE,
 	FRAME_STORAGE_CHUNK_SYNC = 320,
 	FRAME_STORAGE_CHUNK_SYNC_DONE,
-	FRAME_STORAGE_CONTROL = 340, /* forward.proto: what is your status */
+	/* forward.proto: asks a peer for its status */
+	FRAME_STORAGE_CONTROL = 340,
 	FRAME_STORAGE_CONTROL_DONE,
 	/* files.proto: clients to storaged */
 	FRAME_FILES_REQUEST = 400,
 	FRAME_FILES_REPLY,
 	FRAME_FILES_HELLO = 420, /* from a remote client; names its program */
 	FRAME_FILES_WELCOME,
-	FRAME_FILES_GUEST_HELLO, /* the same from a client on another node */
+	/* the hello of a client that runs on another node */
+	FRAME_FILES_GUEST_HELLO,
 	/* membership.proto: storaged to timesyncd */
 	FRAME_ROLL = 422,
-	/* enroll.proto: a host that joins to storaged */
+	/*
+	 * enroll.proto: from a host that wants to join the cluster, to storaged
+	 */
 	FRAME_JOIN_REQUEST = 440,
 	FRAME_JOIN_REPLY,
 	/* control.proto: raftfs(1) to any daemon */
 	FRAME_CONTROL_REQUEST = 500,
 	FRAME_CONTROL_REPLY,
 	/* objects.proto: storaged to objectd */
-	FRAME_OBJECT_REQUEST = 700, /* PUT: + descriptor of the data */
+	/* a PUT also carries a descriptor of the data */
+	FRAME_OBJECT_REQUEST = 700,
 	FRAME_OBJECT_REPLY,
 	/* relay.proto: storaged to storaged by way of their raftds */
 	FRAME_RELAY = 600,
-	/* links.h: in place of a hello, on a lane; no body */
+	/*
+	 * links.h: the first frame on an extra connection for bulk data (a
+	 * lane), in place of a hello. It has no body.
+	 */
 	FRAME_LANE = 800,
-	FRAME_LINK_CHECK, /* links.h: does the process still run? No body */
+	/*
+	 * links.h: asks whether the peer's process still runs. It has no body.
+	 */
+	FRAME_LINK_CHECK,
 	FRAME_LINK_ALIVE,
 };
 

@@ -1,13 +1,16 @@
-/* Handouts: descriptors that the supervisor sends to its children, by name, at
- * any time.
+/*
+ * Handouts: file descriptors that the supervisor sends to its child daemons, at
+ * their start or later.
  *
- * Each child is exec'ed with one SOCK_SEQPACKET socketpair on descriptor
- * HANDOUT_FD. The supervisor sends one datagram per descriptor (SCM_RIGHTS):
- * the configuration and the pages at start, again whenever a sibling was
- * restarted or the configuration reloaded. End of file on the channel means
- * the supervisor is gone: the child stops cleanly. In the other direction a
- * child sends the text of each error that it logs. It speaks the readiness
- * protocol of sd_notify(3) to NOTIFY_SOCKET.
+ * Each child starts with one end of a SOCK_SEQPACKET socketpair as descriptor
+ * HANDOUT_FD. The supervisor sends one datagram for each descriptor
+ * (SCM_RIGHTS). At the start, it sends the configuration and the shared memory
+ * pages. It sends descriptors again when another child was restarted, or the
+ * configuration was reloaded. End of file means that the supervisor is gone,
+ * and the child then stops cleanly.
+ *
+ * In the other direction, a child sends the text of each error that it logs.
+ * The child reports readiness to NOTIFY_SOCKET, as in sd_notify(3).
  */
 #ifndef RAFTFS_PROTO_HANDOUT_H
 #define RAFTFS_PROTO_HANDOUT_H
@@ -18,33 +21,81 @@
 
 #define HANDOUT_FD 3
 
-/* The brackets say who receives the handout, and when. A handout that depends
- * on a sibling which starts later (raftd's first LINK, timesyncd's first
- * CONS_READER) comes after START. */
+/*
+ * The kinds of descriptor that the supervisor sends. The brackets say which
+ * daemons receive one, and when. A descriptor that depends on a daemon which
+ * starts later comes after HANDOUT_START. This applies to raftd's first LINK
+ * and timesyncd's first CONS_READER.
+ */
 enum handout_kind {
 	HANDOUT_CONFIG = 1,	/* [all, first] raftfs.conf, validated, read-only */
-	HANDOUT_CLOCK_WRITER,	/* [timesyncd, start] unsealed: map, then seal */
-	HANDOUT_CLOCK_READER,	/* [raftd, storaged; start and each restart] */
-	HANDOUT_CONS_WRITER,	/* [raftd, start] */
-	HANDOUT_CONS_READER,	/* [timesyncd, storaged; start and restarts] */
-	HANDOUT_LINK,		/* [raftd, storaged] stream socket to each other;
-				 * a new one replaces the old (one side restarted) */
-	HANDOUT_START,		/* [all, last of the first batch] no descriptor */
-	HANDOUT_PATHS,		/* [timesyncd, when the probes count, and each
-				 * start then] TCP's round trips, read-only:
-				 * bpf/path_rtt.h */
-	HANDOUT_WRITTEN,	/* [raftd, start] like CONFIG, but with the node
-				 * sections of raftfs.conf, not of members.conf */
-	HANDOUT_SHIFT_WRITER,	/* [storaged, start] shm/shiftpage.h */
-	HANDOUT_SHIFT_READER,	/* [timesyncd; start and restarts] */
+	/*
+	 * [timesyncd, start] The shared memory in which timesyncd publishes the
+	 * clock. timesyncd maps it, and then seals it.
+	 */
+	HANDOUT_CLOCK_WRITER,
+	/*
+	 * [raftd, storaged; start and each restart] The shared memory with
+	 * timesyncd's clock, for reading.
+	 */
+	HANDOUT_CLOCK_READER,
+	/*
+	 * [raftd, start] The shared memory in which raftd publishes its Raft
+	 * state.
+	 */
+	HANDOUT_CONS_WRITER,
+	/*
+	 * [timesyncd, storaged; start and restarts] The shared memory with
+	 * raftd's Raft state, for reading.
+	 */
+	HANDOUT_CONS_READER,
+	/*
+	 * [raftd, storaged] A stream socket between these two daemons. When one
+	 * of them has restarted, a new socket replaces the old one.
+	 */
+	HANDOUT_LINK,
+	/* [all] Ends the first batch of handouts. It has no descriptor. */
+	HANDOUT_START,
+	/*
+	 * [timesyncd; once the BPF probes measure, and at each later start]
+	 * TCP's round-trip times, read-only (bpf/path_rtt.h).
+	 */
+	HANDOUT_PATHS,
+	/*
+	 * [raftd, start] The configuration as in HANDOUT_CONFIG, but with the
+	 * nodes that raftfs.conf lists, not those of members.conf.
+	 */
+	HANDOUT_WRITTEN,
+	/*
+	 * [storaged, start] The shared memory in which storaged publishes the
+	 * offset from the internal time scale to cluster time
+	 * (shm/shiftpage.h).
+	 */
+	HANDOUT_SHIFT_WRITER,
+	/*
+	 * [timesyncd; start and restarts] The shared memory of
+	 * HANDOUT_SHIFT_WRITER, for reading.
+	 */
+	HANDOUT_SHIFT_READER,
 	HANDOUT_STATUS = 20,	/* [raftd, storaged; when a daemon's state changes]
 				 * the supervisor's status for other nodes:
 				 * SupervisorStatus of control.proto, read-only */
-	HANDOUT_NAMES = 30,	/* [all; at the start and each change, if there are
-				 * any] addresses of names: common/config/names.h */
-	HANDOUT_ROLL = 40,	/* [storaged, timesyncd] like LINK, for the members
-				 * and clients: timesyncd/tiers/rollfeed.h */
-	HANDOUT_VMCLOCK = 50,	/* [all, when it appears] time_sync.vmclock */
+	/*
+	 * [all; at the start and at each change] The addresses that the
+	 * configured host names resolve to, if there are such names
+	 * (common/config/names.h).
+	 */
+	HANDOUT_NAMES = 30,
+	/*
+	 * [storaged, timesyncd] A stream socket on which storaged tells
+	 * timesyncd the members and clients (timesyncd/tiers/rollfeed.h).
+	 */
+	HANDOUT_ROLL = 40,
+	/*
+	 * [all; when the device appears] The hypervisor's clock device that the
+	 * option time_sync.vmclock names.
+	 */
+	HANDOUT_VMCLOCK = 50,
 	HANDOUT_LOG = 210,	/* [all, after a rotation] the new log file */
 };
 
@@ -52,7 +103,11 @@ enum handout_kind {
 struct handout {
 	uint32_t kind; /* enum handout_kind */
 	uint32_t reserved;
-	uint64_t generation; /* page generation, or reload count */
+	/*
+	 * The generation number of a shared memory page, or the number of
+	 * reloads of the configuration.
+	 */
+	uint64_t generation;
 };
 
 /* Sends one handout. fd is borrowed, or -1 for none. Returns BUSY if the queue

@@ -1,9 +1,12 @@
-/* The renewals of a node's key, each signed by the key that it replaced.
+/*
+ * The history of a node's key: a list of renewals, each signed by the key that
+ * it replaced.
  *
- * A node that was off during the renewals knows only an earlier key. The
- * history in a hello lets that node follow the renewals from there to the
- * present key (CONSENSUS.md R-16). The history holds no secret, and lies beside
- * key_file.
+ * A peer that was off during the renewals knows only an earlier key. So the
+ * node sends the history in its hello, the first message on a connection. The
+ * peer can then follow the signatures from the earlier key to the present one
+ * (CONSENSUS.md R-16). The history holds no secret, and is kept in a file
+ * beside key_file.
  */
 #ifndef RAFTFS_PROTO_KEY_HISTORY_H
 #define RAFTFS_PROTO_KEY_HISTORY_H
@@ -14,9 +17,13 @@
 #include "common/os/keys.h"
 
 #define KEY_HISTORY_ENDING "history"
-#define KEY_HISTORY_MAX	   16u /* a hello has at most 4 KiB */
+/* limited so that the history fits into a hello message of 4 KiB */
+#define KEY_HISTORY_MAX	   16u
 
-/* The file and the hello have these records end to end, the oldest first. */
+/*
+ * One renewal of a key. The history file and the hello message hold these
+ * records end to end, the oldest first.
+ */
 struct key_renewal {
 	uint8_t from[KEY_PUBLIC_BYTES];
 	uint8_t to[KEY_PUBLIC_BYTES];
@@ -40,11 +47,15 @@ RFS_MUST_USE int key_history_save(const char *key_file,
 void key_history_add(struct key_history *history, const struct node_key *from,
 		     const uint8_t to[KEY_PUBLIC_BYTES]);
 
-/* The image borrows from the history. */
+/*
+ * Returns the history in its serialized form. The result points into *history.
+ */
 struct bytes key_history_image(const struct key_history *history);
 
-/* Returns true if the keys are equal, or if signed renewals lead from `known`
- * to `present`. The image may come from anybody. */
+/*
+ * Returns true if the keys are equal, or if signed renewals lead from `known`
+ * to `present`. `image` is a serialized history, and need not be trusted.
+ */
 bool key_history_leads(struct bytes image,
 		       const uint8_t known[KEY_PUBLIC_BYTES],
 		       const uint8_t present[KEY_PUBLIC_BYTES]);

@@ -1,27 +1,30 @@
-/* Links between the daemons of one kind on all nodes: one connection dialled to
- * each peer, one accepted from each.
+/*
+ * Connects the daemons of one kind, such as all raftds, across the nodes. A
+ * link is the pair of connections with one peer: one that this node dials, and
+ * one that it accepts. The dialled connection has these states:
  *
- *	waiting -> dialling -> greeting -> ready		(dialled)
+ *	waiting -> dialling -> greeting -> ready
  *	   ^------ closed or refused: again after 50 ms, 100 ms .. 1 s
  *
- * If the peer has a host name, each failure has it looked up again, and the
- * next attempt goes to its next address (common/config/names.h).
+ * If the peer has a host name, the name is looked up again after each failure.
+ * The next attempt goes to the name's next address (common/config/names.h).
  *
- * A node speaks over the connection that it dialled. Over the accepted one it
- * only answers. A hello is the first frame on each connection; it decides who
- * the peer is and whether it may stay. Before its hello, an accepted connection
- * may send 4 KiB and last 3 s. TLS accepts any key, so that a refused node can
- * be told the reason. Both connections must lead to the same process
- * (proto/seat.h).
+ * A node sends its own messages over the connection that it dialled. Over the
+ * accepted one it only answers. The first frame on each connection is a hello,
+ * which decides who the peer is and whether it may stay. Before its hello, an
+ * accepted connection may send 4 KiB and last 3 s. TLS accepts any key, so that
+ * a refused node can be told the reason. Both connections must lead to the same
+ * process (proto/seat.h).
  *
- * A ready link may dial lanes: more connections, to keep bulk data apart. Other
- * frames then do not wait behind bulk data in any queue or socket (CONSENSUS.md
- * E16). A lane is accepted by its key while that peer has an accepted
- * connection with a hello. Its frames reach the same callbacks. A link and its
- * lanes end together.
+ * A ready link may dial lanes: extra connections for bulk data. Other frames
+ * then do not wait behind bulk data in any queue or socket (CONSENSUS.md E16).
+ * A lane has no hello. It is accepted by its key, if that peer has an accepted
+ * connection that has sent a hello. A lane's frames reach the same callbacks. A
+ * link and its lanes end together.
  *
- * The owner says which nodes are peers (links_set()), writes and judges the
- * hellos, and takes all later frames. All calls and callbacks are on the loop.
+ * The daemon that uses this module (the owner) says which nodes are peers, with
+ * links_set(). It writes and checks the hellos, and takes all later frames. All
+ * calls and callbacks are on the loop's thread.
  */
 #ifndef RAFTFS_PROTO_LINKS_H
 #define RAFTFS_PROTO_LINKS_H
@@ -65,14 +68,20 @@ struct link {
 	bool on_fallback;     /* `out` goes to the fallback address */
 	/* The link has been ready at node.address at least once. */
 	bool proven;
-	/* Where the peer says that it listens (link_learn_place()); id is 0 if
-	 * it has not said. */
+	/*
+	 * The address at which the peer says that it listens
+	 * (link_learn_place()). told.id is 0 if the peer has not said it.
+	 */
 	struct config_node told;
-	/* The address in use for node.address, and for the fallback. */
+	/*
+	 * The numeric addresses that are being dialled: [0] for node.address,
+	 * which may be a host name, and [1] for the peer's fallback address.
+	 */
 	char picked[2][NAMES_ADDRESS_BYTES];
 	/* Why the link to a host name is down, for the status; or "". */
 	char why_down[128];
-	struct conn *lanes[LINK_LANES_MAX]; /* dialled; NULL if not in use */
+	/* Extra dialled connections for bulk data; NULL if not in use. */
+	struct conn *lanes[LINK_LANES_MAX];
 	struct seat seat;
 	double redial_sec;
 	bool was_full; /* the last result of link_is_full() */
@@ -87,8 +96,14 @@ struct inbound {
 	void *ctx;
 	struct link *link; /* NULL before the hello, and after the close */
 	struct conn *conn; /* NULL after the close */
-	struct seat_claim claim; /* after link_judge_hello() */
-	size_t held_bytes;	 /* the sum of the bytes of inbound_hold() */
+	/*
+	 * Which process of the peer has connected; set by link_judge_hello().
+	 */
+	struct seat_claim claim;
+	/*
+	 * bytes of the requests that are still being answered (inbound_hold())
+	 */
+	size_t held_bytes;
 	unsigned int holds;
 	ev_timer patience;
 	struct inbound *prev, *next;
@@ -98,24 +113,33 @@ struct links_kind {
 	const char *name; /* for log lines: "peer" gives "peer n2: connected" */
 	/* Size of the owner's struct, which begins with struct link. */
 	size_t link_bytes;
-	size_t port_at;	    /* offset of the port in struct config_node */
+	/* offsetof() the port to use, within struct config_node */
+	size_t port_at;
 	size_t queue_bytes; /* limit of the send queue of one connection */
 
 	/* Called for a new link. The owner's part after struct link is zeroed.
 	 * May be NULL. */
 	void (*added)(struct link *link);
-	/* Called when the link has left links_at(), just before it is freed.
-	 * May be NULL. */
+	/*
+	 * Called when the link has been taken out of the list of peers, just
+	 * before it is freed. May be NULL.
+	 */
 	void (*removed)(struct link *link);
 
-	/* link->out is open: send the hello. */
+	/*
+	 * Called when the dialled connection link->out has opened. The callback
+	 * must send the hello, the first frame.
+	 */
 	void (*greet)(struct link *link);
 	/* Called for a frame on link->out. While the link is not ready, the
 	 * frame is the answer to the hello: call link_accepted() or
 	 * link_refused(). */
 	void (*answer)(struct link *link, const struct frame *frame);
-	/* The peer closed a connection: the dialled one, which was ready, or
-	 * the accepted one. */
+	/*
+	 * Called when the peer has closed a connection. If `dialled`, it was
+	 * the one that this node dialled, and the link was ready. Otherwise it
+	 * was the accepted one.
+	 */
 	void (*lost)(struct link *link, bool dialled);
 
 	/* Called for the first frame on an accepted connection. Answer it, and
@@ -140,28 +164,39 @@ struct links *links_new(struct ev_loop *ev, const struct links_kind *kind,
 			void *ctx);
 void links_free(struct links *links); /* may be NULL */
 
-/* These nodes (copied; `self` among them is ignored) are the peers from the
- * next turn of the loop on. A link whose node is missing, or has another name,
- * address, port or key, is closed. Links that wait to dial do so at once. */
+/*
+ * Sets the list of peers, with effect from the next loop iteration. `nodes` is
+ * copied, and this node itself is ignored in it. A link is closed if its node
+ * is missing, or has another name, address, port or key. Links that wait to
+ * dial again do so at once.
+ */
 void links_set(struct links *links, const struct config_node *nodes,
 	       uint32_t count);
 
-/* Second addresses of nodes (copied), for when the ones of links_set() are out
- * of date. A link dials both in turn, until the peer has answered at the first.
- * This node also listens at its own second address, if it can bind it and no
- * peer has it. Keys still identify the nodes. Call it once at most, while the
- * process may still bind. */
+/*
+ * Gives nodes a second address, for the case that the address from links_set()
+ * is out of date. `nodes` is copied. A link dials both addresses in turn, until
+ * the peer has answered at the first. This node also listens at its own second
+ * address, if it can bind that address and no peer has it. Keys still identify
+ * the nodes. Call this at most once, while the process is still allowed to call
+ * bind(2).
+ */
 void links_set_fallbacks(struct links *links,
 			 const struct config_members *nodes);
 
-/* This node as its hellos describe it: at its second address, if it listens
- * there. */
+/*
+ * Returns this node's description for its hello messages. It has the fallback
+ * address (links_set_fallbacks()) if the node listens there.
+ */
 const struct config_node *links_own_place(const struct links *links);
 
-/* Call when the peer's hello says where it listens. If the peer has reached
- * this node at a second address, both nodes have moved, and `place` becomes the
- * peer's second address. Otherwise the peer could be a clone, so `place` only
- * appears in the status. */
+/*
+ * Records `place`, the address at which the peer's hello says that the peer
+ * listens. both_moved means that the peer has reached this node at this node's
+ * fallback address. In that case `place` becomes the peer's fallback address.
+ * Otherwise the peer could be a cloned machine, so `place` only appears in the
+ * status.
+ */
 void link_learn_place(struct link *link, const struct config_node *place,
 		      bool both_moved);
 
@@ -169,10 +204,16 @@ void link_learn_place(struct link *link, const struct config_node *place,
  * link counts as lost. */
 void links_greet_again(struct links *links);
 
-/* While paused, the frames of greeted peers' connections stay unread. */
+/*
+ * Stops or resumes reading frames from the peers that have completed their
+ * hello.
+ */
 void links_pause(struct links *links, bool is_paused);
 
-/* For the hellos of this process, and for its answers to them. */
+/*
+ * Returns the random number that identifies this run of the process. Send it in
+ * each hello, and in each answer to a hello.
+ */
 uint64_t links_incarnation(const struct links *links);
 
 /* links_at() returns the i-th link, or NULL after the last. links_find()
@@ -180,19 +221,26 @@ uint64_t links_incarnation(const struct links *links);
 struct link *links_at(const struct links *links, uint32_t i);
 struct link *links_find(const struct links *links, uint32_t node);
 
-/* A link is *full* if the peer's host answers, but packets queue on their way.
- * One connection may then lose its packets for many seconds while others use
- * the whole rate. So a connection of a full link may be silent for
- * LINK_FULL_SILENCE_MS. */
+/*
+ * A link is *full* (congested) if the peer's host answers, but packets queue in
+ * the network. One TCP connection may then lose its packets for many seconds,
+ * while others use all the bandwidth. So a connection of a full link may be
+ * silent for LINK_FULL_SILENCE_MS before it counts as broken.
+ */
 #define LINK_FULL_SILENCE_MS 60000
 bool link_is_full(const struct link *link);
 
-/* Returns true if the link is ready and not full, but its packets do not
- * arrive. Its status then has a `why`. */
+/*
+ * Returns true if the link is ready and not congested, but its packets do not
+ * arrive. link_status() then gives a reason in the field `why`.
+ */
 bool link_loses_packets(const struct link *link);
 
-/* The peer is sending bulk data on a connection that it has dialled: a large
- * frame has begun, or bytes are held. */
+/*
+ * Returns true if the peer is sending bulk data on a connection that it has
+ * dialled. That is so if a large frame has partly arrived, or if received bytes
+ * are still counted by inbound_hold().
+ */
 bool link_is_pushing(const struct link *link);
 
 struct link_report {
@@ -200,12 +248,19 @@ struct link_report {
 	const char *clones[SEAT_RIVALS_MAX];
 };
 
-/* For the status; what *report points to is valid until the next event. */
+/*
+ * Fills *report with the link's state, for `raftfs status`. The pointers in
+ * *report are valid until the loop handles its next event.
+ */
 void link_status(const struct link *link, struct link_report *report);
 
-/* Judges a hello on `in` that has the peer's key. Unless the verdict is
- * GRANTED, refuse the hello with `why`. Do not call link_note_refusal() then,
- * because the link to the real peer works. */
+/*
+ * Decides whether the process that sent a hello on `in` may speak for the peer;
+ * only one process at a time may. The connection must have proved the peer's
+ * key. Unless the result is GRANTED, refuse the hello with the text `why`. Do
+ * not call link_note_refusal() in that case, because the link to the real peer
+ * works.
+ */
 enum seat_verdict link_judge_hello(struct link *link, struct inbound *in,
 				   uint64_t incarnation,
 				   char why[LINK_REFUSED_MAX]);
@@ -213,29 +268,47 @@ enum seat_verdict link_judge_hello(struct link *link, struct inbound *in,
 /* Call when the peer has accepted the hello. Returns false, and closes
  * link->out, if another process of that node is connected. */
 RFS_MUST_USE bool link_accepted(struct link *link, uint64_t incarnation);
-/* Call when the peer has refused the hello. The first new attempt follows after
- * again_sec; with 0, as after any failure. */
+/*
+ * Call when the peer has refused the hello. The link dials again after
+ * again_sec seconds. If again_sec is 0, it waits as long as after any other
+ * failure.
+ */
 void link_refused(struct link *link, const char *code, const char *why,
 		  double again_sec);
 
-/* After link_accepted(). */
+/*
+ * Dials `count` extra connections to the peer (lanes), so that bulk data does
+ * not delay other frames. Call it after link_accepted().
+ */
 void link_open_lanes(struct link *link, uint32_t count);
-/* Returns a lane of a ready link, or link->out if there is no such lane. The
- * connection takes frames at once. */
+/*
+ * Returns the extra connection for bulk data with the index `lane`, or
+ * link->out if there is none. The link must be ready. Frames may be sent on the
+ * result at once.
+ */
 struct conn *link_lane(const struct link *link, uint32_t lane);
 
-/* Keep the reason for the status, "" for none; it is logged when it is new. */
+/*
+ * Records why a hello between the two nodes was refused, for the status; ""
+ * clears the reason. A new reason is also logged.
+ */
 void link_note_refusal(struct link *link, const char *code, const char *why);
 
 /* Treats the link as lost. Call it when the peer is silent on link->out. */
 void link_break(struct link *link);
 
-/* For an answer that takes longer than the callback: `in` stays valid until
- * inbound_release(). Meanwhile `bytes` count in in->held_bytes. */
+/*
+ * inbound_hold() keeps `in` valid until inbound_release(), so that a request
+ * can be answered after the callback has returned. Meanwhile `bytes`, the size
+ * of the request, is counted in in->held_bytes.
+ */
 void inbound_hold(struct inbound *in, size_t bytes);
 void inbound_release(struct inbound *in, size_t bytes);
 
-/* Like conn_send(). Returns CLOSED if the connection is gone. */
+/*
+ * Sends a message on an accepted connection, with the results of conn_send().
+ * Returns CLOSED if the connection is gone.
+ */
 RFS_MUST_USE enum rfs_err inbound_send(struct inbound *in, enum frame_type type,
 				       const ProtobufCMessage *message);
 /* Like inbound_send(), but with conn_send_lazily(). */

@@ -1,8 +1,11 @@
-/* The members as remote clients and followers of the clock learn them.
+/*
+ * The list of the cluster's members, for hosts that are not members: remote
+ * clients, and hosts that only follow the cluster's clock.
  *
- * A node reports only a committed membership that contains this node. It
- * travels and is stored as an image: a Membership of membership.proto, then a
- * checksum over it and the cluster's id. Any thread.
+ * A node reports a list only if the list is committed and contains that node.
+ * The list is sent and stored as an image: the message Membership of
+ * membership.proto, followed by a checksum over that message and the cluster's
+ * id. Any thread may call these functions.
  */
 #ifndef RAFTFS_PROTO_MEMBERSHIP_H
 #define RAFTFS_PROTO_MEMBERSHIP_H
@@ -14,10 +17,16 @@
 #define MEMBERSHIP_PATH_MAX  (CONFIG_PATH_MAX + 48)
 
 struct membership {
-	uint64_t index; /* log index of the membership; 0 for the founders */
-	/* Tells clusters with the same id and keys apart, because a cluster
-	 * that was founded again counts its indexes from 0. It is 0 if
-	 * unknown. */
+	/*
+	 * The log index of this list of members; 0 for the nodes that founded
+	 * the cluster.
+	 */
+	uint64_t index;
+	/*
+	 * A number that tells clusters with the same id and keys apart; 0 if
+	 * unknown. It is needed because a cluster that is founded again counts
+	 * its log indexes from 0.
+	 */
 	uint64_t cluster;
 	uint32_t count; /* 0 if no members are known */
 	struct config_node nodes[CONFIG_NODES_MAX];
@@ -36,7 +45,10 @@ void membership_encode(const struct membership *membership,
 bool membership_decode(struct bytes image, const char *cluster_id,
 		       struct membership *membership);
 
-/* Does a membership with these two numbers replace `known`? */
+/*
+ * Returns true if a list of members with this `index` and `cluster` should
+ * replace the list `known`.
+ */
 bool membership_replaces(uint64_t index, uint64_t cluster,
 			 const struct membership *known);
 
@@ -44,20 +56,29 @@ bool membership_replaces(uint64_t index, uint64_t cluster,
 const struct config_node *membership_find(const struct membership *membership,
 					  const uint8_t key[CONFIG_KEY_BYTES]);
 
-/* --- the file that keeps them over a restart --- */
+/* --- the file that keeps the list of members across a restart --- */
 
-/* DIR/members-HASH, with a hash of the cluster's id and the keys of the node
- * sections. So configurations can share DIR, and after an edit of those keys
- * the client starts again from the sections. */
+/*
+ * Writes the file's path, DIR/members-HASH. The hash covers the cluster's id
+ * and the keys of the nodes in the configuration. So several configurations can
+ * share DIR. After an edit of those keys, the client finds no file and starts
+ * again from the configured nodes.
+ */
 void membership_path(const struct config *config, const char *dir,
 		     char path[MEMBERSHIP_PATH_MAX]);
 
-/* count is 0 if the file is missing, unreadable or damaged. */
+/*
+ * Reads the list of members from the file. membership->count is 0 if the file
+ * is missing, unreadable or damaged.
+ */
 void membership_load(const char *path, const char *cluster_id,
 		     struct membership *membership);
 
-/* Returns false if no file exists and none is needed, because the learned
- * members are the founders that the node sections describe. */
+/*
+ * Returns false if no file exists and none is needed. None is needed if
+ * `learned`, the list from the cluster, is the initial list and equals
+ * `sections`, the nodes in the configuration.
+ */
 bool membership_needs_file(const char *path, const struct membership *learned,
 			   const struct membership *sections);
 

@@ -1,6 +1,9 @@
-/* The bytes that a connection has yet to send. Small messages are copied. Large
- * data may stay in its block (proto/block.h) as a *loan*; the block is held
- * until the data is sent. */
+/*
+ * The queue of bytes that a connection has yet to send. Small messages are
+ * copied. Large data may instead stay in its reference-counted memory block
+ * (proto/block.h). Such data is called a *loan*. The queue keeps a reference to
+ * the block until the data is sent.
+ */
 #ifndef RAFTFS_PROTO_OUTQUEUE_H
 #define RAFTFS_PROTO_OUTQUEUE_H
 
@@ -19,12 +22,16 @@ struct outqueue {
 	uint64_t copied_sent; /* bytes of `copied` that were sent so far */
 	struct outqueue_loan *loans;
 	size_t lent_bytes;
-	struct outqueue_deferred *deferred; /* only while there are loans */
+	/* Frames from outqueue_defer() that wait until `loans` is empty. */
+	struct outqueue_deferred *deferred;
 	size_t deferred_bytes;
 };
 
-/* The value of one `bytes` field of a message, and the block that it lies in.
- * It must not change while anybody holds the block. */
+/*
+ * Data that is sent without a copy: the value of one `bytes` field of a
+ * message, and the memory block that contains it. The data must not change
+ * while anybody has a reference to the block.
+ */
 struct loan {
 	void *block;
 	struct bytes data;
@@ -35,8 +42,11 @@ struct loan {
 bool outqueue_add(struct outqueue *queue, const struct frame_head *head,
 		  const ProtobufCMessage *message, const struct loan *loan);
 
-/* Like outqueue_add(), for a frame that others may overtake: it is appended
- * when no loan is queued any more. Its own loan must not be empty. */
+/*
+ * Like outqueue_add(), for a frame that later frames may overtake. The frame
+ * joins the queue only when the queue has no other uncopied data (struct loan).
+ * `loan` must not be empty.
+ */
 bool outqueue_defer(struct outqueue *queue, const struct frame_head *head,
 		    const ProtobufCMessage *message, const struct loan *loan);
 

@@ -10,9 +10,13 @@
 #define REFUSALS_CODE_VERSION  "version"
 #define REFUSALS_CODE_LOST_LOG "lost_log"
 #define REFUSALS_CODE_CLONE    "clone" /* this node is a copy of a member */
-/* The peer has given this node up, as in a rescue. */
+/*
+ * The peer has dropped this node from its cluster and goes on without it, as
+ * after `raftfs members rescue`.
+ */
 #define REFUSALS_CODE_GIVEN_UP "given_up"
-#define REFUSALS_CODE_OWN_KEY  "own_key"  /* the peer expects another key */
+/* the peer expects this node to have another key */
+#define REFUSALS_CODE_OWN_KEY  "own_key"
 #define REFUSALS_CODE_PEER_KEY "peer_key" /* the peer has an unknown key */
 
 /* raftfs(1) of earlier releases knows no codes and looks for these words in the
@@ -20,7 +24,10 @@
 #define REFUSALS_OTHER_VERSION "it speaks another version of the protocol"
 #define REFUSALS_LOST_LOG      "has lost its log"
 
-/* To a client that belongs to another cluster or history (M10). */
+/*
+ * The reasons given to a client that has seen another cluster, or log entries
+ * that this cluster does not have (M10).
+ */
 #define REFUSALS_OTHER_CLUSTER                                                 \
 	"another cluster answers now, as after a restore, a rescue or a "      \
 	"recovery; mount or connect again"
@@ -29,8 +36,11 @@
 	"from "                                                                \
 	"disk images; mount or connect again"
 
-/* The value of the roll call that a node sends before the first such refusal on
- * a connection. */
+/*
+ * A special number in a roll call, the message by which a node asks its clients
+ * about their files. The node sends it before it first refuses a client's
+ * connection for one of the two reasons above.
+ */
 #define REFUSALS_ROLL_CALL UINT64_MAX
 
 #endif

@@ -12,12 +12,18 @@
 
 #include "proto/files.pb-c.h"
 
-/* The shortest life that a client can ask for. A renewal is due after a third,
- * and a leader may stand still for 3 s without noticing it (GRACE_GAP_NS). */
+/*
+ * The shortest session timeout that a client can ask for. The client renews its
+ * session after a third of the timeout. The rest must cover a leader that
+ * stalls for 3 s without noticing it (GRACE_GAP_NS).
+ */
 #define REQUEST_SESSION_MIN_MS 6000u
 
-/* OP_OPEN_SESSION: the wanted life, or 0 for the node's session_timeout. Nodes
- * up to 0.9 ignore it. The reply has the life that the session got. */
+/*
+ * OP_OPEN_SESSION: the session timeout that the client wants, in ms; 0 for the
+ * node's session_timeout. Nodes up to release 0.9 ignore it. The reply has the
+ * timeout that was granted.
+ */
 static inline void request_set_session_ms(DistributedFs__FileRequest *request,
 					  uint64_t life_ms)
 {
@@ -30,7 +36,11 @@ request_session_ms(const DistributedFs__FileRequest *request)
 	return request->length;
 }
 
-/* OP_SETTLE: the log index up to which open orphans are pinned. */
+/*
+ * OP_SETTLE: the log index up to which the client has handled the removals of
+ * files. The client has asked the cluster to keep (pinned) each such file that
+ * it still has open.
+ */
 static inline void
 request_set_settled_index(DistributedFs__FileRequest *request,
 			  uint64_t settled_index)
@@ -44,7 +54,10 @@ request_settled_index(const DistributedFs__FileRequest *request)
 	return request->cookie;
 }
 
-/* OP_SNAPSHOT, OP_UNDO_POINT: the log index from an OP_SYNC_POINT. */
+/*
+ * OP_SNAPSHOT, OP_UNDO_POINT: the log index that an earlier OP_SYNC_POINT has
+ * returned.
+ */
 static inline void request_set_sync_index(DistributedFs__FileRequest *request,
 					  uint64_t sync_index)
 {
@@ -57,7 +70,10 @@ request_sync_index(const DistributedFs__FileRequest *request)
 	return request->offset;
 }
 
-/* OP_LOCKS: the ticket of a lock that may still wait. */
+/*
+ * OP_LOCKS: the number (ticket) that identifies a lock request which may still
+ * be waiting.
+ */
 static inline void request_set_lock_ticket(DistributedFs__FileRequest *request,
 					   uint64_t ticket)
 {
@@ -70,7 +86,10 @@ request_lock_ticket(const DistributedFs__FileRequest *request)
 	return request->cookie;
 }
 
-/* OP_PAGE: a PageKind. A faulty client may send any number. */
+/*
+ * OP_PAGE: which shared memory page the client wants, as a PageKind. The value
+ * is not checked here; a faulty client may send any number.
+ */
 static inline void request_set_page_kind(DistributedFs__FileRequest *request,
 					 uint64_t kind)
 {
@@ -83,8 +102,11 @@ request_page_kind(const DistributedFs__FileRequest *request)
 	return request->cookie;
 }
 
-/* OP_BATCH: the number of commands that the delegation has sent before this
- * batch. */
+/*
+ * OP_BATCH: a batch carries changes that a mount has made locally, under its
+ * exclusive right to some directories (a delegation). The value is the number
+ * of changes sent under that delegation before this batch.
+ */
 static inline void request_set_parts_before(DistributedFs__FileRequest *request,
 					    uint64_t parts_before)
 {
@@ -97,7 +119,10 @@ request_parts_before(const DistributedFs__FileRequest *request)
 	return request->offset;
 }
 
-/* OP_RESERVE: what a delegation needs of one quota. */
+/*
+ * OP_RESERVE: the room that a mount wants set aside in one quota, for changes
+ * that it makes locally and sends later.
+ */
 struct request_need {
 	/* The quota's number; if the request has flag 1, a uid. */
 	uint64_t quota;
@@ -123,9 +148,12 @@ request_need(const DistributedFs__FileRequest *request)
 	};
 }
 
-/* OP_SET_WINDOW. */
+/*
+ * OP_SET_WINDOW: for how long the cluster keeps past states of the file tree
+ * (window_ns), and the time between those states (step_ns).
+ */
 struct request_window {
-	int64_t window_ns; /* 0 for no window */
+	int64_t window_ns; /* 0 to keep no past states */
 	int64_t step_ns;
 };
 
@@ -145,7 +173,11 @@ request_window(const DistributedFs__FileRequest *request)
 	};
 }
 
-/* OP_WATCH: the change to go on after, and how long to wait for the next. */
+/*
+ * OP_WATCH: asks for the changes that follow a position. The position is a log
+ * index and the number of a change within that entry (`part`). wait_ms is how
+ * long the node may wait for a new change.
+ */
 struct request_watch {
 	uint64_t index;
 	uint64_t part;
@@ -170,17 +202,26 @@ request_watch(const DistributedFs__FileRequest *request)
 	};
 }
 
-/* The data of REPORT_STOPS: a host name and paths, each ended by NUL. */
+/*
+ * In REPORT_STOPS, a mount reports files whose calls fail because changes were
+ * lost. Its data is a host name and up to this many paths, each ended by NUL.
+ */
 #define REQUEST_STOPS_PATHS_MAX	 8u
 #define REQUEST_STOPS_TEXT_BYTES 384u /* the most bytes of each text */
 
-/* In the reason of a stop, these words begin a sentence about saved files. */
+/*
+ * A mount that fails after losing changes reports a reason as text. In that
+ * text, these words begin the sentence about the unsent files that the mount
+ * has saved.
+ */
 #define REQUEST_STOPS_UNSENT "; its unsent files "
 
-/* The flags of REPORT_STOPS: how to repair a mount that has stopped as a
- * whole. */
+/*
+ * The flags of REPORT_STOPS, a mount's report that it has lost changes. If the
+ * whole mount fails with EIO, the value says how to repair the mount.
+ */
 enum request_repair {
-	REQUEST_REPAIR_NONE = 0, /* the mount serves */
+	REQUEST_REPAIR_NONE = 0, /* the mount as a whole still works */
 	REQUEST_REPAIR_BY_HAND = 1,
 	REQUEST_REPAIR_UNIT = 2,    /* systemd has mounted it */
 	REQUEST_REPAIR_VOLUME = 3,  /* a volume driver has mounted it */

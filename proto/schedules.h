@@ -1,10 +1,12 @@
-/* How schedules and their results are stored: as extended attributes of the
- * root directory, like mutes.
+/*
+ * How the schedules of backups and snapshots, and their results, are stored: as
+ * extended attributes of the root directory.
  *
- * Each attribute is a packed Schedules message (control.proto) with the fields
- * of one part, so writers of different parts do not overwrite each other.
- * storaged reports all parts as one message. It does not list these attributes,
- * so copies and restores of the root directory leave them alone.
+ * Each attribute is a packed Schedules message (control.proto) with only some
+ * of the fields. So the writers of different attributes do not overwrite each
+ * other. storaged merges the attributes and reports them as one message. It
+ * hides them from listxattr(2), so copies and restores of the root directory
+ * leave them alone.
  */
 #ifndef RAFTFS_PROTO_SCHEDULES_H
 #define RAFTFS_PROTO_SCHEDULES_H
@@ -19,19 +21,34 @@
 #define SCHEDULES_LAST_BACKUP	SCHEDULES_PREFIX "last-backup"
 #define SCHEDULES_SNAPSHOT_PLAN SCHEDULES_PREFIX "snapshot-plan"
 #define SCHEDULES_SNAPSHOT_RUN	SCHEDULES_PREFIX "snapshot-run"
-/* How the cluster succeeded another one. storaged does not report it. */
+/*
+ * The attribute that records from which earlier cluster this one was made, and
+ * how. storaged does not report it in its status.
+ */
 #define SCHEDULES_ORIGIN SCHEDULES_PREFIX "origin"
 
-/* Values of backup_failure that decide the advice. They are stored, so their
- * texts stay. */
+/*
+ * Texts for Schedules.backup_failure, the reason why a scheduled backup failed.
+ * The status chooses its advice by comparing them. They are stored, so they
+ * must not change.
+ */
 
-/* This cluster may continue the directory, if a user says so. */
+/*
+ * The backup directory belongs to another cluster. This cluster may take it
+ * over if a user says so.
+ */
 #define SCHEDULES_OTHER_CLUSTER "it has the backups of another cluster"
-/* This cluster may not continue the directory. */
+/*
+ * The backup directory belongs to another cluster, and this cluster may not
+ * take it over.
+ */
 #define SCHEDULES_IN_USE "another cluster still makes its backups there"
 #define SCHEDULES_UNRELATED                                                    \
 	SCHEDULES_OTHER_CLUSTER ", which is no predecessor of this one"
-/* The directory must be scheduled again, unless its disk comes back. */
+/*
+ * The backup directory is unusable. Unless its disk comes back, the user must
+ * schedule the backups again.
+ */
 #define SCHEDULES_NO_LABEL                                                     \
 	"the directory or its file raftfs-backups is missing; is the disk "    \
 	"mounted?"
@@ -43,7 +60,7 @@
 #define SCHEDULES_DAMAGED "a file of the newest chain is damaged or missing"
 #define SCHEDULES_INCOMPLETE                                                   \
 	"some files cannot be read; the others are in incomplete.tar"
-/* Several values begin with this text. */
+/* Several of the failure texts begin with these words. */
 #define SCHEDULES_DISK_FULL "the disk is full"
 #define SCHEDULES_ROOT_FULL                                                    \
 	"a full backup would leave less than a tenth of the root disk free"

@@ -37,10 +37,14 @@ struct loop {
 	char dir[CONFIG_PATH_MAX + 16]; /* raftd's directory in data_dir */
 
 	struct raft *raft;
-	struct raft_view view; /* after the last step */
+	/* the raft core's state (role, term, indexes) after its last step */
+	struct raft_view view;
 	struct pages *pages;
 	struct work_pool *worker;
-	/* Works for peers that lag; a job may take minutes. */
+	/*
+	 * The thread that reads and writes bulk data for peers that lag. One of
+	 * its jobs may take minutes.
+	 */
 	struct work_pool *bulk_worker;
 	struct disk *disk;
 	struct logreads *logreads;
@@ -60,50 +64,77 @@ struct loop {
 	struct questions questions;
 	struct reports *reports;
 
-	/* `configuring` is true during the step of a RAFT_EV_CONFIGURE, whose
-	 * answer goes to `configured`. */
+	/*
+	 * `configuring` is true while the raft core handles a change of the
+	 * members (RAFT_EV_CONFIGURE). The core's answer is then saved in
+	 * `configured`.
+	 */
 	bool configuring;
 	struct raft_proposal_done configured;
 	struct logpage *logpage;
 
-	/* Steps never nest: an event that arises inside a step waits in
-	 * `posted`. Events also wait there while term and vote are being
-	 * written. Meanwhile, `held` keeps the effects of the step that changed
-	 * term or vote. */
+	/*
+	 * `stepping` is true while the raft core handles an event (a step).
+	 * Steps never nest, so an event that arises meanwhile waits in
+	 * `posted`. `holding` is true while a new term or vote is being written
+	 * to disk. Events then wait in `posted` too, and `held` keeps the
+	 * effects of the step that changed term or vote.
+	 */
 	bool stepping;
 	bool holding;
 	struct raft_effects held;
-	/* A posted SNAPSHOT_INSTALLED points to these. */
+	/*
+	 * The members and the lease durations of a snapshot that was just
+	 * installed. The event SNAPSHOT_INSTALLED in `posted` points to them.
+	 */
 	struct raft_membership installed;
 	struct raft_window installed_window;
-	struct raft_view view_before; /* the view before the present step */
+	/* the value of `view` before the present step */
+	struct raft_view view_before;
 	struct raft_event posted[LOOP_POSTED_MAX];
 	uint32_t posted_count;
 
 	struct committime committime;
 	struct compaction compaction;
-	/* Raw time at which a majority was last connected (rescue.h). */
+	/*
+	 * Raw clock time at which a majority of the nodes was last connected.
+	 * It decides whether this node may be told to go on alone (rescue.h).
+	 */
 	int64_t majority_linked_raw_ns;
 	struct condition condition;
-	uint32_t unfit; /* the bits of the last RAFT_EV_HOST */
+	/*
+	 * Why this node is unfit to lead, as the bits last sent to the raft
+	 * core in RAFT_EV_HOST.
+	 */
+	uint32_t unfit;
 	uint32_t condition_checks;
 	struct lag lag;
 	struct dropped dropped;
-	/* The previous run gave its log up (dropped.h), so refilling the log
-	 * does not count as a repair. */
+	/*
+	 * True if the previous run of raftd has dropped its log on purpose
+	 * (dropped.h). Fetching the entries again then does not count as a
+	 * repair.
+	 */
 	bool log_given_up;
 
-	/* Watchers. */
-	ev_io deadline; /* a timerfd */
+	/* libev watchers. */
+	ev_io deadline; /* a timerfd for the raft core's next timeout */
 	int64_t armed_raw_ns;
-	/* Sets `deadline` once per loop turn. It is never started; each step
-	 * feeds it an event. */
+	/*
+	 * Sets the timerfd `deadline` once per loop iteration. This watcher is
+	 * never started; each step of the raft core triggers it with
+	 * ev_feed_event().
+	 */
 	ev_prepare rearm;
 	struct guard *guard; /* NULL if real-time priority is not permitted */
 	ev_signal term, interrupt;
-	ev_timer heartbeat; /* to the supervisor */
+	ev_timer heartbeat; /* sends signs of life to the supervisor */
 	ev_timer condition_timer;
-	ev_timer stop_timeout; /* limits the hand-over before a stop */
+	/*
+	 * Limits the time for passing leadership to another node before raftd
+	 * stops.
+	 */
+	ev_timer stop_timeout;
 	bool stopping;
 	struct stall stall;
 };

@@ -1,9 +1,10 @@
-/* members.conf: the members, for the next start; written completely or not at
- * all.
+/*
+ * Writes members.conf, the file that keeps the list of members for the next
+ * start. The file is replaced atomically.
  *
- * The supervisor lays the file over the node sections of raftfs.conf, and hands
- * the result to the daemons (config_overlay()). A person may read the file, or
- * copy it into raftfs.conf.
+ * The supervisor uses this file in preference to the node sections of
+ * raftfs.conf, and hands the result to the daemons (config_overlay()). A person
+ * may read the file, or copy it into raftfs.conf.
  */
 #ifndef RAFTFS_RAFTD_MEMBERSFILE_H
 #define RAFTFS_RAFTD_MEMBERSFILE_H

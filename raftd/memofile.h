@@ -1,9 +1,10 @@
-/* The file data_dir/raftd/time: what raftd knows of cluster time, for its next
- * start (struct raft_memo).
+/*
+ * The file data_dir/raftd/time, in which raftd saves what it knows of the
+ * cluster's time for its next start (struct raft_memo).
  *
- * It is written in place, and synced only after a step of the wall clock.
- * Otherwise a newer memo only makes the next timeline more exact. A missing or
- * damaged file is ignored.
+ * The file is written in place. It is synced only after the wall clock was
+ * stepped. Losing any other update only makes the time after a restart less
+ * exact. A missing or damaged file is ignored. The format is:
  *
  *	u32 magic, u32 version, u32 hash of the boot, u32 trust, u32 carried,
  *	u64 epoch, i64 steady, i64 low, i64 high, i64 age, i64 wall lead,
@@ -23,14 +24,19 @@ struct memofile;
 struct memofile *memofile_open(const char *dir, struct work_pool *worker,
 			       struct raft_restart *restart);
 
-/* Call after each step. The worker writes the file when the epoch has changed
- * or the wall clock was stepped, after a second, and then at intervals that
- * double up to a minute. */
+/*
+ * Keeps the file up to date; call it after each step of the raft core. The
+ * worker thread writes the file when the clock's epoch has changed or the wall
+ * clock was stepped. It writes again a second later, and then at intervals that
+ * double up to a minute.
+ */
 void memofile_follow(struct memofile *file, const struct raft *raft,
 		     const struct raft_view *view, int64_t raw_ns);
 
-/* Writes the file once more, and closes it. Call it after the worker has ended.
- * Both arguments may be NULL. */
+/*
+ * Writes the file once more, and closes it. Call it after the worker thread has
+ * ended. Both arguments may be NULL.
+ */
 void memofile_close(struct memofile *file, const struct raft *raft);
 
 #endif

@@ -1,5 +1,8 @@
-/* The two shared pages as raftd uses them: it reads the clock page and writes
- * the consensus page. */
+/*
+ * raftd's access to two pieces of shared memory. It reads the clock page, in
+ * which timesyncd publishes the time. It writes the consensus page, which tells
+ * other daemons the leader and its lease.
+ */
 #ifndef RAFTFS_RAFTD_PAGES_H
 #define RAFTFS_RAFTD_PAGES_H
 
@@ -11,17 +14,25 @@ struct pages;
 /* Returns NULL if memory is short. */
 struct pages *pages_new(uint32_t node, uint64_t incarnation);
 
-/* Map a new page in place of the old one; fd is borrowed. Errors are logged;
- * without a clock page there is no cluster time. */
+/*
+ * These two map the shared memory in `fd` in place of the old mapping; `fd` is
+ * borrowed. Errors are logged. Until the clock page is mapped, raftd does not
+ * know the cluster's time.
+ */
 void pages_set_clock(struct pages *pages, int fd);
 RFS_MUST_USE enum rfs_err pages_set_consensus(struct pages *pages, int fd);
 
 /* The current time on all clocks, for the raft core. */
 void pages_now(struct pages *pages, struct raft_now *now);
 
-/* Withdraw the lease from the page at once if this view has none. */
+/*
+ * If `view` has no lease for answering reads, removes the lease from the shared
+ * consensus page at once.
+ */
 void pages_withdraw(struct pages *pages, const struct raft_view *view);
-/* Write the page if it differs from this view. */
+/*
+ * Writes `view` to the shared consensus page, unless the page already shows it.
+ */
 void pages_publish(struct pages *pages, const struct raft_view *view);
 /* Call it when this raftd stops. The page then shows no lease and no leader. */
 void pages_retire(struct pages *pages);

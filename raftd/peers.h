@@ -1,17 +1,18 @@
-/* Talks to the raftd of the other nodes. Raft's messages, snapshots, pings and
- * questions to the leader use the links of proto/links.h. Death notices and
- * probes use UDP.
+/*
+ * Communication with the raftd of the other nodes. Raft's messages, snapshots,
+ * pings and questions to the leader use the TLS connections of proto/links.h.
+ * Probes, and the notice that a peer's raftd has died, use UDP.
  *
- * A message that cannot be sent now is dropped: Raft treats it as lost. The
- * roster says who the peers are; greeting.h judges their hellos. A removed node
- * is told so and dials again after 30 s.
+ * A message that cannot be sent now is dropped, and Raft treats it as lost.
+ * roster.h lists the peers, and greeting.h checks the hello with which each
+ * connection begins. A removed node is told so, and dials again after 30 s.
  *
- * A broken connection is reported as `lost`: a hint that the peer may be dead,
- * long before its silence would tell.
+ * A broken connection is reported by the callback lost(). That hints that the
+ * peer may be dead, long before a timeout would.
  *
- * Pings measure the round trip to the process that would have to vote, which is
- * what election timeouts depend on. The kernel's figure (linkrtt.h) is known as
- * soon as the link is, and is reported with every tenth ping.
+ * Pings measure the round trip to the peer's raftd process, on which the
+ * election timeouts depend. The kernel's TCP round-trip time (linkrtt.h) is
+ * known as soon as the connection is up, and is reported with every tenth ping.
  */
 #ifndef RAFTFS_RAFTD_PEERS_H
 #define RAFTFS_RAFTD_PEERS_H
@@ -39,7 +40,10 @@ struct peers_question;
 struct peers_events {
 	void (*message)(void *ctx, const struct raft_message *message);
 	void (*lost)(void *ctx, uint32_t node);
-	/* The raftd of that node died leading that term (RAFT_EV_DEATH). */
+	/*
+	 * The raftd of `node` has died while it was the leader of term_led
+	 * (RAFT_EV_DEATH).
+	 */
 	void (*death)(void *ctx, uint32_t node, uint64_t term_led);
 	void (*rtt)(void *ctx, uint32_t node, enum raft_rtt_from from,
 		    int64_t rtt_ns);
@@ -49,7 +53,10 @@ struct peers_events {
 	/* A peer tells how much of our snapshot it holds. */
 	void (*ack)(void *ctx, uint32_t node,
 		    const DistributedFs__SnapshotAck *ack);
-	/* A peer has sent its membership, for roster_show(). */
+	/*
+	 * A peer has sent its encoded list of members. Pass it to
+	 * roster_show().
+	 */
 	void (*members)(void *ctx, uint32_t node, const void *image,
 			size_t bytes);
 	/* A peer says that we are no member as of this log entry. */
@@ -63,7 +70,10 @@ struct peers_events {
 			const DistributedFs__PeerControl *control);
 	void (*control_done)(void *ctx, uint32_t node,
 			     const DistributedFs__PeerControlDone *done);
-	/* A message from that node's storaged to ours, for relay_in(). */
+	/*
+	 * The storaged of `node` has sent a message to this node's storaged, by
+	 * way of the two raftds. Pass it to relay_in().
+	 */
 	void (*relay)(void *ctx, uint32_t node, DistributedFs__Relay *relay);
 };
 
@@ -75,14 +85,19 @@ struct peers *peers_new(struct ev_loop *ev, const struct config *config,
 			uint64_t incarnation, const struct peers_events *events,
 			void *ctx);
 
-/* Call it when the roster has changed; the links are updated before the loop
- * sleeps. `alone` says that this node was removed and needs no links. */
+/*
+ * Call it when the list of peers (the roster) has changed. The connections are
+ * updated before the loop sleeps. `alone` says that this node was removed from
+ * the cluster and needs no connections.
+ */
 void peers_refresh(struct peers *peers, bool alone);
 
-/* Takes the addresses in the node sections of raftfs.conf as fallbacks for the
- * links (links_set_fallbacks()). With them, nodes find each other when no
- * majority is left at the addresses in the log. fd is the supervisor's
- * HANDOUT_WRITTEN, and is borrowed. */
+/*
+ * Gives the links to the peers a second address to try: the one in raftfs.conf
+ * (links_set_fallbacks()). So nodes still find each other when a majority has
+ * left the addresses that the Raft log records. `fd` has that configuration,
+ * from the supervisor (HANDOUT_WRITTEN), and is borrowed.
+ */
 void peers_take_fallbacks(struct peers *peers, int fd);
 
 /* Close all links and dial again, because the hello of this node has changed. */
@@ -100,35 +115,49 @@ RFS_MUST_USE enum rfs_err peers_send_frame(struct peers *peers, uint32_t node,
 					   enum frame_type type,
 					   const ProtobufCMessage *message);
 
-/* Answer the peer that asked through `control`. */
+/*
+ * Answers a question that a peer has forwarded. Call it inside the callback
+ * peers_events.control.
+ */
 void peers_answer(struct peers_question *question,
 		  const DistributedFs__PeerControlDone *done);
 
-/* Measure the links; call it four times a second. Returns their condition:
- * RAFT_UNFIT_LINK, RAFT_LINKS_GOOD or 0. */
+/*
+ * Measures the quality of the links to the peers; call it four times a second.
+ * Returns RAFT_UNFIT_LINK if they are too bad for this node to lead,
+ * RAFT_LINKS_GOOD if they are good, and otherwise 0.
+ */
 uint32_t peers_probe(struct peers *peers,
 		     const struct raft_membership *membership,
 		     uint64_t commit_index);
 struct link_verdict peers_link_verdict(const struct peers *peers, uint32_t node);
 
-/* For reports and the status. */
+/* Returns the links to the peers, for collecting and showing their status. */
 const struct links *peers_links(const struct peers *peers);
 
-/* Call it when this node stops leading. Long queues of its entries are dropped,
- * because they would hold up the entries of the next term. */
+/*
+ * Call it when this node stops leading. It drops long queues of log entries
+ * that still wait to be sent, because they would delay the entries of the next
+ * term.
+ */
 void peers_drop_entries(struct peers *peers);
 
 /* A running count of the bytes that the node's host has acknowledged while more
  * entries were queued for it. Only its growth between two calls has a meaning. */
 uint64_t peers_carried_bytes(struct peers *peers, uint32_t node);
 
-/* peers_prompt_conn() returns the connection of a ready link on which a frame
- * does not wait behind entries. */
+/*
+ * peers_prompt_conn() returns the connection to use for urgent frames, on which
+ * they do not wait behind log entries. The link must be ready.
+ */
 struct link;
 struct conn *peers_prompt_conn(struct link *link);
 
-/* Sets *refused to the reason why the hello was refused, or to "". The text is
- * valid until the next event. */
+/*
+ * Tells whether `node` is connected. Sets *refused to the reason why the
+ * connection's hello was refused, or to "". The text is valid until the loop
+ * handles its next event.
+ */
 void peers_get_status(const struct peers *peers, uint32_t node,
 		      bool *connected, const char **refused);
 /* Returns the REFUSALS_CODE_* of the refused hello. */
@@ -141,14 +170,20 @@ const char *peers_refused_code(const struct peers *peers, uint32_t node);
 const char *peers_release(const struct peers *peers, uint32_t node);
 
 uint64_t peers_bad_messages(const struct peers *peers);
-/* Raft messages given to peers_send(), whether or not a link was there. */
+/*
+ * Returns the number of Raft messages given to peers_send(), including those
+ * dropped for lack of a connection.
+ */
 uint64_t peers_messages_sent(const struct peers *peers);
 
 /* From peers_pause() to peers_resume(), frames of peers stay unread. */
 void peers_pause(struct peers *peers);
 void peers_resume(struct peers *peers);
 
-/* Queued frames are tried once more. peers may be NULL. */
+/*
+ * Tries once more to send the queued frames, and frees everything. `peers` may
+ * be NULL.
+ */
 void peers_free(struct peers *peers);
 
 #endif

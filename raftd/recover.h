@@ -1,10 +1,11 @@
-/* `raftfs-raftd --recover`: begins a log that follows a checkpoint from the
- * object store.
+/*
+ * `raftfs-raftd --recover`: creates a new Raft log that continues from a
+ * checkpoint in the object store.
  *
- * The result looks like the disk of a founder that has just taken a snapshot
- * and dropped its log. Index, term and stamps go on from the checkpoint. The
- * only member is this node, and the lineage is new, so no node of the old
- * cluster is accepted.
+ * The result looks like the disk of a node that has just taken a snapshot and
+ * dropped its log. Index, term and time stamps go on from the checkpoint. The
+ * only member is this node. The cluster gets a new random identity (its
+ * lineage), so no node of the old cluster is accepted.
  */
 #ifndef RAFTFS_RAFTD_RECOVER_H
 #define RAFTFS_RAFTD_RECOVER_H

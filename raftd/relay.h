@@ -14,11 +14,17 @@
 #include "raftd/peers.h"
 #include "relay.pb-c.h"
 
-/* From our storaged, to the node that the message names. */
+/*
+ * Forwards a message from this node's storaged to the raftd of the node that
+ * the message names.
+ */
 void relay_out(struct peers *peers, struct storage *storage, uint32_t self,
 	       DistributedFs__Relay *relay);
 
-/* From the raftd of node `from`, to our storaged. */
+/*
+ * Delivers a message that came from the raftd of node `from` to this node's
+ * storaged.
+ */
 void relay_in(struct peers *peers, struct storage *storage, uint32_t from,
 	      DistributedFs__Relay *relay);
 

@@ -1,5 +1,7 @@
-/* Texts for operators: log lines about changes in this raft, and the state that
- * the supervisor shows. */
+/*
+ * Texts for operators: log lines about changes of this node's Raft state, and
+ * the status line that the supervisor shows.
+ */
 #ifndef RAFTFS_RAFTD_REPORT_H
 #define RAFTFS_RAFTD_REPORT_H
 
@@ -20,7 +22,10 @@ void report_conflict(const struct raft_effects *effects);
  * loop->view. */
 void report_changes(const struct loop *loop, const struct raft_view *was);
 
-/* One line for the supervisor: the role, or what an operator has to do. */
+/*
+ * Writes raftd's status line for the supervisor: the Raft role, or what an
+ * operator has to do.
+ */
 void report_status(const struct loop *loop, char *text, size_t bytes);
 
 #endif

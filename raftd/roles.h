@@ -1,7 +1,14 @@
-/* The rules for roles that concern the members as a whole. Every majority must
- * have a data node (STORAGE.md N1). An excused witness counts without having a
- * copy, until the data nodes are well again (N6). Roles are part of the
- * members' descriptions, which the core does not read. No function does I/O. */
+/*
+ * Checks the rules for the members' roles. A data node keeps file data; a
+ * witness votes, but normally keeps no file data.
+ *
+ * Every majority must contain a data node (STORAGE.md N1). An administrator may
+ * excuse a witness, which then counts as a holder of data without having a
+ * copy. The excuse ends when the data nodes work again (N6).
+ *
+ * The checks are here because roles are part of the members' descriptions,
+ * which the raft core does not read. No function does I/O.
+ */
 #ifndef RAFTFS_RAFTD_ROLES_H
 #define RAFTFS_RAFTD_ROLES_H
 
@@ -12,8 +19,11 @@
 const char *roles_refusal(const struct raft_membership *membership,
 			  const struct raft_configure *change);
 
-/* The leader calls this. Returns a witness whose excuse should end, because the
- * data nodes are well again; RAFT_NOBODY if there is none. */
+/*
+ * Returns a witness that is excused from keeping copies of data, but need not
+ * be any more, because the data nodes work again. Returns RAFT_NOBODY if there
+ * is none. Only the leader calls this.
+ */
 uint32_t roles_needless_excuse(const struct raft_membership *membership,
 			       const struct raft_view *view, uint32_t self,
 			       int64_t now_raw_ns);

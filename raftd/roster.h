@@ -1,12 +1,14 @@
-/* The nodes that may talk to this raft, and how to reach them.
+/*
+ * The roster: the nodes that may talk to this raftd, and how to reach them. It
+ * combines four sources, the newest first:
  *
- * The list combines, newest first:
- *	the membership that a peer has shown, while it is newer than our own log's:
- *		a node that lags meets a leader that its log does not name yet
- *	our own membership, committed or not
- *	raftfs.conf, while this node is no member: a joiner may ask these nodes
- *	nodes that are being removed: until that is committed, or as long as the
- *		raft still has messages for them
+ * 1. A membership that a peer has sent, while it is newer than that of our own
+ *    log. A lagging node may meet a leader that its log does not name yet.
+ * 2. Our own membership, committed or not.
+ * 3. raftfs.conf, while this node is no member. A joining node may ask the
+ *    nodes listed there.
+ * 4. Nodes that are being removed, until the removal is committed, or as long
+ *    as the raft core has messages for them.
  */
 #ifndef RAFTFS_RAFTD_ROSTER_H
 #define RAFTFS_RAFTD_ROSTER_H
@@ -32,8 +34,13 @@ struct roster {
 	uint32_t voters[RAFT_NODES_MAX];
 	uint32_t voter_count;
 	bool fresh;	/* our disk has no log */
-	bool unfounded; /* this founder may not vote yet (core/founding.h) */
-	uint64_t lineage; /* our cluster's random number; 0 if not known */
+	/*
+	 * True if this node helps to found a new cluster, and may not vote yet
+	 * (core/founding.h).
+	 */
+	bool unfounded;
+	/* the random number that identifies our cluster; 0 if not known */
+	uint64_t lineage;
 	/* A newer membership that the peer shown_by has sent; its count is 0 if
 	 * there is none. */
 	struct raft_membership shown;
@@ -44,7 +51,10 @@ struct roster {
  * has the nodes of config. */
 void roster_init(struct roster *roster, const struct config *config);
 
-/* Whether anything has changed on which the roster depends. */
+/*
+ * Returns true if the roster is out of date, so that roster_update() must be
+ * called.
+ */
 bool roster_is_due(const struct roster *roster, const struct raft_view *view,
 		   bool membership_changed);
 void roster_update(struct roster *roster,
@@ -61,10 +71,16 @@ const struct config_node *roster_find(const struct roster *roster, uint32_t id);
 /* Returns the node's name for messages, never NULL. */
 const char *roster_name(const struct roster *roster, uint32_t id);
 
-/* Returns true if this node is a witness. */
+/*
+ * Returns true if this node is a witness: a voter that normally keeps no file
+ * data.
+ */
 bool roster_is_witness(const struct roster *roster);
 
-/* In a joint membership, the voters of both sets count. */
+/*
+ * Returns true if node `id` is a voter. During a joint membership change, the
+ * voters of both the old and the new set count.
+ */
 bool roster_is_voter(const struct roster *roster, uint32_t id);
 
 /* Encodes a node's description into member->about, as a packed Member

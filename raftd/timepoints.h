@@ -1,9 +1,11 @@
-/* Points from which a reader of the log can compute cluster time.
+/*
+ * Keeps the data that converts the time stamps of log entries into cluster
+ * time, the time that users see.
  *
- * Cluster time is an entry's stamp plus a shift, which only storaged knows.
- * storaged reports the shift as a point every few entries. raftd keeps the
- * points, without decoding them, as long as it has those entries, so that
- * `raftfs log` needs no storaged.
+ * Cluster time is an entry's stamp plus an offset (the shift), which only
+ * storaged knows. Every few entries, storaged reports the offset in a record
+ * called a point. raftd keeps the points, without decoding them, as long as it
+ * has those entries. So `raftfs log` can show times without storaged.
  */
 #ifndef RAFTFS_RAFTD_TIMEPOINTS_H
 #define RAFTFS_RAFTD_TIMEPOINTS_H
@@ -13,7 +15,7 @@
 
 #include "common/bytes.h"
 
-#define TIMEPOINTS_BYTES_MAX 1024u /* of a point */
+#define TIMEPOINTS_BYTES_MAX 1024u /* the largest size of one encoded point */
 #define TIMEPOINTS_CHOSEN    3
 
 /* A list of points, ordered by index. All zero is an empty list. */

@@ -1,5 +1,7 @@
-/* The state of snapshots on their way, and what transfer.c, transfer_send.c and
- * transfer_receive.c share. */
+/*
+ * The state of the snapshots that are being sent or received. transfer.c,
+ * transfer_send.c and transfer_receive.c share it.
+ */
 #ifndef RAFTFS_RAFTD_TRANSFER_STATE_H
 #define RAFTFS_RAFTD_TRANSFER_STATE_H
 
@@ -14,16 +16,21 @@
 #include "raftd/disk/snapfile.h"
 
 #define TRANSFER_PATH_BYTES 400
-#define TRANSFER_IN_FLIGHT  16 /* chunks, at most */
+/* the most unacknowledged chunks of one snapshot */
+#define TRANSFER_IN_FLIGHT  16
 
-/* The rate at which a slow node makes or sends a base: 10 MB/s. This node waits
- * for a peer's work on a base as long as another peer would need to repeat that
- * work. */
+/*
+ * The assumed speed at which a slow node makes or sends a snapshot file: 10
+ * MB/s. It sets a timeout: this node waits for a peer's snapshot as long as
+ * another peer would need to repeat that work.
+ */
 #define TRANSFER_NS_PER_BYTE 100
 
-/* The stream to one peer. A running read may outlive the stream. The worker
- * owns fd and chunk until that read ends, and the next stream waits for
- * them. */
+/*
+ * A snapshot that is being sent to one peer (a stream). A file read on the
+ * worker thread may outlast the stream. The worker owns `fd` and `chunk` until
+ * that read ends, and the next stream waits for them.
+ */
 struct outgoing {
 	struct work read; /* first, because it is cast to struct outgoing */
 	struct transfer *transfer;
@@ -33,7 +40,7 @@ struct outgoing {
 	 * it. */
 	bool for_raft;
 	struct snapfile_meta meta;
-	int fd; /* a dup() of the base's descriptor */
+	int fd; /* a dup() of the snapshot file's descriptor */
 	uint8_t *chunk;
 	bool reading;
 	uint64_t read_offset;
@@ -41,10 +48,19 @@ struct outgoing {
 	uint64_t sent;
 	uint64_t acked;
 	struct flow_window window; /* counts the bytes from acked to sent */
-	int64_t sent_raw_ns[TRANSFER_IN_FLIGHT]; /* by the chunk's number */
-	/* The peer's first acknowledgement has said where to begin. */
+	/*
+	 * When each unacknowledged chunk was sent, indexed by the chunk's
+	 * number.
+	 */
+	int64_t sent_raw_ns[TRANSFER_IN_FLIGHT];
+	/*
+	 * True once the peer's first acknowledgement has said at which offset
+	 * to begin.
+	 */
 	bool asked_where;
-	/* The peer has answered that it lacks part of the base. */
+	/*
+	 * True once the peer has answered that it lacks part of the snapshot.
+	 */
 	bool begun;
 	bool complained;  /* A stall was logged since the last progress. */
 	/* After this long without progress, the sent chunks count as lost. */
@@ -72,8 +88,10 @@ struct incoming {
 	uint64_t next; /* bytes received */
 	struct buffer gathered; /* received bytes that wait to be written */
 	bool writing;
-	/* The stream's number. It rises, so that a finished write of an older
-	 * stream is ignored. */
+	/*
+	 * Counts the incoming transfers. A disk write that finishes after its
+	 * transfer was replaced has an older number, and is ignored.
+	 */
 	uint64_t stream;
 	int64_t progress_raw_ns;
 };
@@ -107,24 +125,35 @@ struct transfer {
 	 * yet. */
 	uint32_t asked_node;
 	int64_t asked_raw_ns; /* when that peer was first asked */
-	int64_t wanted_raw_ns; /* when a peer last needed our base */
+	int64_t wanted_raw_ns; /* when a peer last needed our snapshot file */
 	int64_t sent_raw_ns;
 
 	struct snapfile_meta noted; /* the newest checkpoint, in snapshot.meta */
-	/* the index of the last note that was begun */
+	/*
+	 * The log index of the checkpoint whose write to snapshot.meta began
+	 * last.
+	 */
 	uint64_t noting_index;
-	/* A checkpoint whose note failed and is tried again; index 0 if there
-	 * is none. */
+	/*
+	 * A checkpoint whose write to snapshot.meta has failed and will be
+	 * retried; its index is 0 if there is none.
+	 */
 	struct snapfile_meta unnoted;
 	/* storaged's checkpoint, if it lies beyond the end of the log. */
 	struct snapfile_meta beyond;
-	/* The checkpoint for which storaged is making a base. */
+	/* The checkpoint for which storaged is writing a snapshot file. */
 	struct snapfile_meta announced;
 
-	/* Our newest base. newest_fd is -1 if its file is not open. */
+	/*
+	 * This node's newest snapshot file. newest_fd is -1 if the file is not
+	 * open.
+	 */
 	struct snapfile_meta newest;
 	int newest_fd;
-	/* The base at this index is damaged, or its members are not known. */
+	/*
+	 * The log index of a snapshot file that must not be sent, because it is
+	 * damaged or its list of members is not known.
+	 */
 	uint64_t useless_index;
 
 	struct outgoing out[ROSTER_NODES_MAX];
@@ -133,23 +162,33 @@ struct transfer {
 	struct check_job check;
 };
 
-/* Converts a snapshot's description for the wire. `window` is a buffer for the
- * encoded lease window. *wire borrows from meta and from that buffer. */
+/*
+ * Converts a snapshot's description into its protobuf message. `window` is a
+ * buffer for the encoded lease durations. *wire points into *meta and into that
+ * buffer.
+ */
 void transfer_meta_to_wire(const struct snapfile_meta *meta,
 			   uint8_t window[RAFT_WINDOW_BYTES_MAX],
 			   DistributedFs__SnapshotMeta *wire);
-/* Returns false if a field that every snapshot has is missing. Members and the
- * lease window may be missing, because storaged's own descriptions have
- * neither. */
+/*
+ * Converts the protobuf message into a snapshot's description. Returns false if
+ * a required field is missing. The members and the lease durations may be
+ * missing, because descriptions that come from storaged have neither.
+ */
 bool transfer_meta_from_wire(const DistributedFs__SnapshotMeta *wire,
 			     struct snapfile_meta *meta);
 const char *transfer_node_name(const struct transfer *transfer, uint32_t node);
 bool transfer_is_connected(const struct transfer *transfer, uint32_t node);
-/* Close a base beside the loop: the last close of a deleted file frees all its
- * blocks. */
+/*
+ * Closes a snapshot file on a worker thread. The last close of a deleted file
+ * frees all its blocks, which would stall the loop.
+ */
 void transfer_close(struct transfer *transfer, int fd);
 
-/* Write meta to snapshot.meta beside the loop, then call noted(). */
+/*
+ * transfer_note() writes `meta` to the file snapshot.meta on a worker thread,
+ * and then calls noted() with the result.
+ */
 typedef void transfer_noted(struct transfer *transfer,
 			    const struct snapfile_meta *meta, enum rfs_err err);
 void transfer_note(struct transfer *transfer, const struct snapfile_meta *meta,
@@ -158,16 +197,20 @@ void transfer_note(struct transfer *transfer, const struct snapfile_meta *meta,
 void transfer_take_newest(struct transfer *transfer,
 			  const struct snapfile_meta *meta, int fd);
 
-/* transfer_send.c. The tick gives up streams without progress, and
- * transfer_send_fini() closes all streams. */
+/*
+ * Defined in transfer_send.c. transfer_send_tick() aborts outgoing snapshots
+ * that make no progress, and transfer_send_fini() closes all of them.
+ */
 void transfer_send_tick(struct transfer *transfer, int64_t now_raw_ns);
-/* Cancels streams that have not begun, to peers that can catch up from the log
- * again. */
+/*
+ * Cancels each outgoing snapshot that has not begun yet, if its peer can catch
+ * up from the log again.
+ */
 void transfer_send_follow(struct transfer *transfer,
 			  const struct raft_view *view);
 void transfer_send_fini(struct transfer *transfer);
 
-/* transfer_receive.c */
+/* Defined in transfer_receive.c, for the snapshot that is being received. */
 void transfer_receive_forget(struct transfer *transfer);
 /* Returns true if no snapshot is coming in, or its sender has been silent for
  * too long. */

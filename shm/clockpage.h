@@ -1,20 +1,26 @@
-/* The clock page: cluster time, shared with every process of the node.
+/*
+ * The clock page: shared memory from which every process of the node can
+ * compute cluster time, with a bound on its error. raftfs-clockpage(5)
+ * describes the layout.
  *
- * timesyncd is the only writer; any number of processes read, without locks and
- * without ever delaying the writer (seqlock: odd seq = update under way).
+ * timesyncd is the only writer. Any number of processes read, without locks and
+ * without ever delaying the writer (a seqlock: `seq` is odd during an update).
  *
- * Model (RFC 5905 terms).  For a local CLOCK_MONOTONIC_RAW reading t >= asof:
+ * The model uses the terms of RFC 5905. For a reading t >= asof_ns of the local
+ * CLOCK_MONOTONIC_RAW (the raw clock):
  *
  *	cluster(t) = t + offset_ns + drift_ppb * (t - asof_ns) / 1e9
  *	|cluster(t) - true(t)| <= bound_ns + growth_ppb * (t - asof_ns) / 1e9
  *
- * where true(t) is the timeline of `epoch`, carried by the raw clock of the
- * Raft leader of that term. Sign: offset_ns > 0 means the cluster is ahead of
- * this node's raw clock. From void_after_ns on, and while quality is UNSYNCED
- * or DISRUPTED, there is no bound. There is also no bound if the machine was
- * suspended since slept_ns: raw stood still meanwhile. The same holds after a
- * migration, when VMClock's marker is no longer vm_marker. Layout:
- * raftfs-clockpage(5).
+ * true(t) is the time scale of `epoch`, which the raw clock of that term's Raft
+ * leader defines. offset_ns > 0 means that the cluster is ahead of this node's
+ * raw clock.
+ *
+ * The error bound does not hold from void_after_ns on, or while the quality is
+ * UNSYNCED or DISRUPTED. It does not hold if the machine was suspended since
+ * slept_ns, because the raw clock stood still meanwhile. Nor does it hold after
+ * the virtual machine has migrated, when VMClock's marker differs from
+ * vm_marker.
  */
 #ifndef RAFTFS_SHM_CLOCKPAGE_H
 #define RAFTFS_SHM_CLOCKPAGE_H
@@ -35,23 +41,34 @@
 #define CLOCKPAGE_RETRY_MAX 64
 
 enum clock_quality {
-	CLOCK_UNSYNCED = 0,  /* no majority of truechimers yet: no bound */
-	CLOCK_HOLDOVER = 1,  /* majority lost: bound still holds, and grows */
+	/* no majority of time sources agrees yet: there is no error bound */
+	CLOCK_UNSYNCED = 0,
+	/*
+	 * The majority of time sources was lost. The error bound still holds,
+	 * and grows.
+	 */
+	CLOCK_HOLDOVER = 1,
 	CLOCK_SYNCED = 2,
-	/* this node's raw clock broke its assumed limits */
+	/*
+	 * This node's raw clock has jumped or drifted beyond its assumed
+	 * limits, so there is no error bound.
+	 */
 	CLOCK_DISRUPTED = 3,
 };
 
-/* The same line and bound as functions of the time stamp counter, for x86 whose
- * kernel clock is the invariant TSC. For a reading c >= base, age = c - base
- * (cycles), and while age < life:
+/*
+ * Cluster time and its error bound as linear functions of the time stamp
+ * counter (TSC). This is for x86 machines whose kernel clock is the invariant
+ * TSC. For a counter reading c >= base, let age = c - base, in cycles. While
+ * age < life:
  *
  *	cluster = cluster_ns + age * mult / 2^64
- *	bound   = half_ns + age * growth / 2^64, which holds all errors of the
- *	          pairing, of its rate and of rounding
+ *	bound   = half_ns + age * growth / 2^64
  *	raw     = raw_ns + age * raw_mult / 2^64 +- error_ns
  *
- * If life is 0, this struct is not valid; read the raw clock instead.
+ * `raw` is CLOCK_MONOTONIC_RAW. The bound includes all errors of matching the
+ * counter to that clock, of their relative rate, and of rounding. If `life` is
+ * 0, this struct is not valid; read the raw clock instead.
  */
 struct clock_tsc {
 	uint64_t base;
@@ -62,11 +79,15 @@ struct clock_tsc {
 	uint64_t growth;
 	int64_t raw_ns;
 	uint64_t raw_mult;
-	/* The error of `raw` at the end of life. half_ns and growth already
-	 * include it. */
+	/*
+	 * The largest error of the computed raw time, reached when age equals
+	 * `life`. half_ns and growth already include it.
+	 */
 	int64_t error_ns;
-	/* The reading c is the counter << shift. The shift is 0 for counters of
-	 * 1.25 GHz and more. */
+	/*
+	 * The reading c in the formulas is the time stamp counter shifted left
+	 * by this many bits. It is 0 for counters of 1.25 GHz and more.
+	 */
 	uint64_t shift;
 };
 
@@ -89,10 +110,13 @@ struct clock_utc {
 
 #define CLOCKPAGE_UTC_EPOCH (UINT64_C(1) << 62)
 
-/* A second clock of the same model. In the page's file it is the clock of
- * rfsclock_timeline(). On the daemons' page it is a copy of the cluster time
- * that the file shows. Writers before 0.12.0 leave it zero, which means
- * UNSYNCED. */
+/*
+ * A second clock that the page publishes, with the same formulas as the first.
+ * In the file clock.page it is the cluster's internal time scale, which
+ * rfsclock_timeline() reads. On the daemons' page it is a copy of the cluster
+ * time that the file shows. Writers before 0.12.0 leave it zero, which means
+ * UNSYNCED.
+ */
 struct clock_second {
 	enum clock_quality quality;
 	uint32_t disruptions;
@@ -108,16 +132,26 @@ struct clock_second {
 /* The time to which timesyncd steers the host's clock. */
 enum clock_steering {
 	CLOCK_HOST_FREE = 0,
-	CLOCK_HOST_BY_REFERENCE = 1, /* also in holdover */
+	/* to the external time reference, also while that is unreachable */
+	CLOCK_HOST_BY_REFERENCE = 1,
 	CLOCK_HOST_BY_CLUSTER = 2,
 };
 
-/* The vote of the host's clock on the date (common/evidence.h). */
+/*
+ * This host's opinion of the date. The cluster weighs the wall clocks of its
+ * hosts to choose the date (common/evidence.h).
+ */
 struct clock_date {
-	uint32_t worth; /* enum evidence_worth; 0 if unknown */
-	/* The date for which the host votes, minus raw time. It is set only if
-	 * steering has moved the wall clock away from that date; 0 means that
-	 * the vote is the wall clock. */
+	/*
+	 * How far this host's wall clock is trusted, as an enum evidence_worth;
+	 * 0 if unknown.
+	 */
+	uint32_t worth;
+	/*
+	 * The host's own date minus raw time. It is set only if timesyncd has
+	 * steered the wall clock away from that date. 0 means that the wall
+	 * clock itself gives the host's date.
+	 */
 	int64_t offset_ns;
 	/* Raw time at which somebody last set the wall clock; 0 if nobody has
 	 * in this boot. */
@@ -127,8 +161,10 @@ struct clock_date {
 /* A copy of the published clock, for readers. */
 struct clock_sample {
 	enum clock_quality quality;
-	/* A counter. When it changes, everything that relied on earlier
-	 * readings is void. */
+	/*
+	 * Counts the breaks in the clock's guarantee. When it changes,
+	 * everything that relied on earlier readings is void.
+	 */
 	uint32_t disruptions;
 	uint64_t epoch;
 	int64_t asof_ns;
@@ -137,7 +173,8 @@ struct clock_sample {
 	int32_t drift_ppb;
 	uint32_t growth_ppb;
 	int64_t void_after_ns;
-	int64_t wall_offset_ns; /* wall - raw at asof, for humans */
+	/* wall clock minus raw clock at asof_ns; for display only */
+	int64_t wall_offset_ns;
 	/* The value of clock_slept_ns() up to which the sample accounts for
 	 * suspends; 0 if unknown. */
 	int64_t slept_ns;
@@ -148,10 +185,13 @@ struct clock_sample {
 	int64_t part_dispersion_ns;
 	int64_t part_drift_ns;
 	int64_t part_unslewed_ns;
-	/* The proven interval may be narrower than cluster(t) -+ bound. These
-	 * say by how much each end lies further inside: _ns at asof_ns, and
-	 * _ppb for the growth since then. Writers before 0.4.0 leave 0, which
-	 * is also correct. */
+	/*
+	 * The true time is proven to lie in an interval that may be narrower
+	 * than cluster(t) -+ bound. These fields say how far the lower and the
+	 * upper end lie inside those limits. The _ns fields hold at asof_ns,
+	 * and the _ppb fields give the growth of that distance since then.
+	 * Writers before 0.4.0 leave 0, which is also correct.
+	 */
 	uint32_t low_inset_ns, high_inset_ns;
 	uint32_t low_inset_ppb, high_inset_ppb;
 	struct clock_tsc tsc;
@@ -170,7 +210,10 @@ struct clock_sample {
  * it. */
 struct clockpage {
 	struct page_head head;
-	/* offset 64: all that a reading of the interval needs */
+	/*
+	 * offset 64: the cache line with all that a reader needs to compute the
+	 * time and its error bound
+	 */
 	_Atomic uint32_t seq;
 	_Atomic uint32_t quality; /* enum clock_quality */
 	_Atomic uint64_t epoch;
@@ -182,9 +225,12 @@ struct clockpage {
 	_Atomic int64_t void_after_ns;
 	_Atomic uint32_t disruptions;
 	_Atomic uint32_t tsc_shift;
-	/* offset 128: the ends of the interval, for readers that do not divide:
-	 * offset_ns -+ (bound_ns + 2), and in 2^-64 drift_ppb -+ growth_ppb,
-	 * rounded outwards */
+	/*
+	 * offset 128: precomputed ends of the time interval, so that readers
+	 * need no division. low_ns and high_ns are offset_ns -+ (bound_ns + 2).
+	 * low_mult and high_mult are the rates drift_ppb -+ growth_ppb in units
+	 * of 2^-64, rounded outwards.
+	 */
 	_Atomic int64_t low_ns;
 	_Atomic int64_t high_ns;
 	_Atomic int64_t low_mult;
@@ -193,7 +239,10 @@ struct clockpage {
 	_Atomic int64_t part_dispersion_ns;
 	_Atomic int64_t part_drift_ns;
 	_Atomic int64_t part_unslewed_ns;
-	/* offset 192: struct clock_tsc, one line for the fast reader */
+	/*
+	 * offset 192: the fields of struct clock_tsc, in one cache line for
+	 * readers that use the time stamp counter
+	 */
 	_Atomic uint64_t tsc_base;
 	_Atomic uint64_t tsc_life;
 	_Atomic int64_t tsc_cluster_ns;
@@ -202,7 +251,10 @@ struct clockpage {
 	_Atomic uint64_t tsc_growth;
 	_Atomic int64_t tsc_raw_ns;
 	_Atomic uint64_t tsc_raw_mult;
-	/* offset 256: the rest */
+	/*
+	 * offset 256: the remaining fields of struct clock_tsc and struct
+	 * clock_sample
+	 */
 	_Atomic int64_t tsc_error_ns;
 	_Atomic int64_t wall_offset_ns;
 	_Atomic int64_t slept_ns;
@@ -270,20 +322,32 @@ RFS_MUST_USE enum rfs_err clockpage_read(const struct clockpage *page,
 /* Publish a sample. Writer process only; one thread; never fails. */
 void clockpage_write(struct clockpage *page, const struct clock_sample *sample);
 
-/* Cluster time at raw instant raw_ns as a sure interval; empty (low > high)
- * when the sample has no bound then, or raw_ns lies before asof. */
+/*
+ * Returns an interval that certainly contains cluster time at the raw clock
+ * reading raw_ns. The interval is empty (low > high) if the sample has no error
+ * bound at that time, or if raw_ns is before sample->asof_ns.
+ */
 struct interval clock_sample_at(const struct clock_sample *sample,
 				int64_t raw_ns);
 
-/* Like clock_sample_at(), but as narrow as is proven. The middle of this
- * interval is not an estimate of the time, and may go back. */
+/*
+ * Like clock_sample_at(), but returns the narrowest interval that is proven.
+ * The middle of this interval is not an estimate of the time, and may go back
+ * between calls.
+ */
 struct interval clock_sample_ends_at(const struct clock_sample *sample,
 				     int64_t raw_ns);
 
-/* The second clock as a sample of its own. */
+/*
+ * Returns the page's second clock (sample->second) as a sample of its own, for
+ * use with the functions above.
+ */
 struct clock_sample clock_sample_second(const struct clock_sample *sample);
 
-/* Sets sample->utc from a sample whose line is UTC. */
+/*
+ * Sets sample->utc, the relation of cluster time to UTC. `utc` is a sample that
+ * describes UTC in the way that `sample` describes cluster time.
+ */
 void clock_sample_set_utc(struct clock_sample *sample,
 			  const struct clock_sample *utc);
 

@@ -1,29 +1,33 @@
-/* The coherence page: which parts of the file tree have changed since an answer
- * was given. With this page a mount can repeat a cached answer without asking
- * storaged.
+/*
+ * The coherence page: shared memory that tells the mounts of a node which parts
+ * of the file tree have changed. With it, a mount can reuse a cached answer
+ * without asking storaged.
  *
- * storaged is the only writer. The page is a table of marks. Every inode, and
- * every name in a directory, has one mark, found by its hash
- * (common/treehash.h). The mark holds the log index of the latest entry that
- * may change the inode or the name. An inode changes when its attributes, data
- * or extended attributes change; a directory also when its names change.
+ * storaged is the only writer. The page is a hash table of marks. Every inode,
+ * and every name in a directory, has one mark, found by its hash
+ * (common/treehash.h). A mark is the log index of the latest entry that may
+ * change the inode or the name. An inode changes when its attributes, data or
+ * extended attributes change; a directory also when its names change.
  *
  * Several inodes and names share one mark. So an unchanged inode may look
- * changed, which costs a request but never gives a wrong answer. Unlike a log
- * of changes, the table cannot overtake a reader, and a check costs the same
- * however much was written.
+ * changed, which costs a request but never gives a wrong answer. Unlike a ring
+ * of changes, the table cannot overflow for a slow reader. A check costs the
+ * same however much was written.
  *
- * Rule M1 (MOUNT.md): an answer that a state at log index `a` gave is still
- * right if these hold, checked in this order:
- *	this node may answer by a lease, for which a reader must cover all
- *	entries up to `r` in the log of term `t` (shm/lease.h)
- *	the marks are of that term, and complete up to `r`
- *	every mark that the answer rests on is <= a
+ * Rule M1 (MOUNT.md): an answer that was computed at log index `a` is still
+ * right if these conditions hold, checked in this order:
+ *
+ *	1. This node has a lease to answer reads. The lease check says that the
+ *	   reader must cover all entries up to some index `r` in the log of
+ *	   term `t` (shm/lease.h).
+ *	2. The marks are of term `t`, and complete up to `r`.
+ *	3. Every mark that the answer depends on is <= a.
+ *
  * Rule M2: these checks begin after the request came, and end before the answer
  * is chosen. The answer linearizes at the checks.
  *
- * A new storaged makes a new page. The old one stays as it was: it does not
- * follow the log any more, so it proves nothing once an entry was received.
+ * A restarted storaged makes a new page. The old page no longer follows the
+ * log, so it fails condition 2 as soon as the node has received another entry.
  */
 #ifndef RAFTFS_SHM_COHERENCE_H
 #define RAFTFS_SHM_COHERENCE_H
@@ -45,15 +49,23 @@
 struct coherence_page {
 	struct page_head head;
 	/* offset 64 */
-	/* The marks cover the log entries after `begin`, up to this index. */
+	/*
+	 * The array `marks` reflects all log entries after `begin`, up to this
+	 * index.
+	 */
 	_Atomic uint64_t complete;
-	_Atomic uint64_t begin; /* Entries up to this index have no marks. */
-	/* the term of the log that the marks describe */
+	/* Log entries up to this index are not reflected in `marks`. */
+	_Atomic uint64_t begin;
+	/* the Raft term of the log that `marks` describes */
 	_Atomic uint64_t term;
 	/* a futex; incremented after `complete` is set */
 	_Atomic uint32_t turns;
-	/* The shift of file time as of the stamp time_asof_ts_ns, under a
-	 * seqlock. If all fields are 0, file time equals cluster time. */
+	/*
+	 * The offset (shift) from the time stamps of log entries to file time,
+	 * the time that users see. It holds as of the stamp time_asof_ts_ns.
+	 * time_seq is the seqlock of the following time fields. If all of them
+	 * are 0, there is no offset.
+	 */
 	_Atomic uint32_t time_seq;
 	_Atomic int64_t time_asof_ts_ns;
 	_Atomic int64_t time_shift_ns;
@@ -79,29 +91,41 @@ RFS_MUST_USE enum rfs_err coherence_create(int *fd,
  * hash. */
 void coherence_mark(struct coherence_page *page, uint64_t hash, uint64_t index);
 
-/* Declares that all entries up to `index` in the log of `term` are marked. If
- * `index` is smaller than before, the later entries are void. Wakes
- * coherence_wait(). */
+/*
+ * Declares that coherence_mark() was called for all changes of the entries up
+ * to `index`, in the log of `term`. If `index` is smaller than before, the
+ * later entries were dropped from the log. Wakes coherence_wait().
+ */
 void coherence_complete(struct coherence_page *page, uint64_t term,
 			uint64_t index);
 
-/* Declares that entries up to `index` have no marks. Answers from states before
- * `index` can then not be repeated. */
+/*
+ * Declares that the page does not reflect the changes of entries up to `index`.
+ * Readers then cannot reuse answers that they cached before `index`.
+ */
 void coherence_begin(struct coherence_page *page, uint64_t index);
 
-/* File time is `time` as of this stamp. */
+/*
+ * Publishes `time`, the offset from the time stamps of log entries to the time
+ * that users see. It holds as of the stamp asof_ts_ns.
+ */
 void coherence_set_time(struct coherence_page *page, struct filetime time,
 			int64_t asof_ts_ns);
 
 /* --- readers; any thread --- */
 
-/* Map read-only; fd is borrowed. VERSION: not such a page; IO. */
+/*
+ * Maps the page read-only; `fd` is borrowed. Returns VERSION if it is not a
+ * coherence page of this version, or IO.
+ */
 RFS_MUST_USE enum rfs_err coherence_map(int fd,
 					const struct coherence_page **page);
 void coherence_unmap(const struct coherence_page *page); /* may be NULL */
 
-/* Returns true if all entries up to `index`, in the log of `term`, are
- * marked. */
+/*
+ * Returns true if the page reflects the changes of all entries up to `index`,
+ * in the log of `term`.
+ */
 bool coherence_covers(const struct coherence_page *page, uint64_t term,
 		      uint64_t index);
 
@@ -110,8 +134,11 @@ bool coherence_covers(const struct coherence_page *page, uint64_t term,
 bool coherence_same(const struct coherence_page *page, uint64_t hash,
 		    uint64_t since);
 
-/* Returns the file time at this cluster time, or 0 while the writer is changing
- * the time fields. */
+/*
+ * Converts cluster_ns, a time on the scale of the log's stamps, into the time
+ * that a file would get. Returns 0 while the writer is changing the page's time
+ * fields.
+ */
 int64_t coherence_file_ns(const struct coherence_page *page,
 			  int64_t cluster_ns);
 

@@ -1,11 +1,14 @@
-/* The consensus page: who leads, how far the log is committed, and until when
- * this node may answer reads by itself.
+/*
+ * The consensus page: shared memory in which raftd publishes its Raft state. It
+ * says who leads, how far the log is committed, and until when this node has a
+ * lease to answer reads by itself.
  *
- * raftd is the only writer of the body (seqlock as in shm/clockpage.h). The
+ * raftd is the only writer of the body, under a seqlock (shm/seqlock.h). The
  * supervisor writes one field of the head, `revoked`, once it has reaped raftd.
  *
- * Lease check (CONSENSUS.md G3, L4): read this page, then the clock page, both
- * BEFORE reading any state:
+ * To check the lease (CONSENSUS.md G3, L4), read this page and then timesyncd's
+ * clock page, both BEFORE reading any file state. The lease holds if:
+ *
  *	lease_valid && !revoked && !superseded
  *	&& raw now < lease_until_raw_ns
  *	&& clock page's disruptions == lease_disruptions
@@ -13,16 +16,19 @@
  *	&& (applied >= conspage_read_index()
  *	    || no command in (applied, conspage_read_index()] can change the
  *	       answer)
- * The leader and, by a reader lease, the other nodes follow the same check;
- * only the read index differs. Commands up to the read index may be committed
- * elsewhere before this node knows. These commands do not change for as long as
- * the page shows this term. raftd sends them to storaged as soon as it has them
- * (LocalCommitted in proto/local.proto). A reader that does not have all of
- * them, of exactly this term, waits until they are applied. A pause between
- * check and answer is harmless: the read linearizes at the check. A pause
- * before the check makes the check fail. A suspend stops the raw clock, so by
- * that clock an expired lease still looks valid. lease_slept_ns shows the
- * suspend to readers at once, before any daemon has noticed it.
+ *
+ * The leader and followers with a lease use the same check; only the read index
+ * differs. Commands up to the read index may be committed elsewhere before this
+ * node knows. These commands do not change for as long as the page shows this
+ * term. raftd sends them to storaged as soon as it has them (LocalCommitted in
+ * proto/local.proto). A reader that does not have all of them, of exactly this
+ * term, waits until they are applied.
+ *
+ * A pause between the check and the answer is harmless, because the read
+ * linearizes at the check. A pause before the check makes the check fail. A
+ * suspend of the machine stops the raw clock, so by that clock an expired lease
+ * still looks valid. lease_slept_ns shows the suspend to readers at once,
+ * before any daemon has noticed it.
  */
 #ifndef RAFTFS_SHM_CONSPAGE_H
 #define RAFTFS_SHM_CONSPAGE_H
@@ -39,8 +45,10 @@
 #define CONSPAGE_VERSION   3u
 #define CONSPAGE_RETRY_MAX 64
 
-/* Older readers treat any nonzero hint as CONSPAGE_HINT_CLIENTS. That is
- * harmless: they only poll faster. */
+/*
+ * Bits of conspage.hints. Older readers treat any nonzero value as
+ * CONSPAGE_HINT_CLIENTS. That is harmless: they only poll the time more often.
+ */
 #define CONSPAGE_HINT_CLIENTS	  1u
 #define CONSPAGE_HINT_CATCHING_UP 2u
 
@@ -65,27 +73,45 @@ struct cons_sample {
 	/* On a leader, the end of its log. On other nodes, the last entry that
 	 * is known to agree with the leader's log. */
 	uint64_t last_index;
-	/* The last inherited entry that a new leader cannot yet call committed
-	 * or lost. It is above commit_index, or 0 if there is no such entry. */
+	/*
+	 * On a new leader: the last entry from earlier leaders, while it is not
+	 * known whether that entry is committed or lost. It is above
+	 * commit_index; 0 if there is no such entry.
+	 */
 	uint64_t limbo_index;
 	int64_t lease_ns; /* the duration of leases in force at commit_index */
-	uint64_t epoch; /* the timeline in force; 0 before the first one */
-	/* Leader only: the first instant of the epoch, on the leader's raw
-	 * clock and on the timeline. The leader's timesyncd publishes the
-	 * timeline from this pair. */
+	/*
+	 * The epoch of the cluster's internal time scale: a period in which one
+	 * node's raw clock defines that scale. 0 before the first epoch.
+	 */
+	uint64_t epoch;
+	/*
+	 * Leader only: the instant at which the epoch began, on the leader's
+	 * raw clock and on the cluster's internal time scale. From this pair,
+	 * the leader's timesyncd computes the time that it publishes.
+	 */
 	int64_t epoch_raw_ns;
 	int64_t epoch_ts_ns;
-	/* Leader only: the time by which wall clocks moved the epoch's start
-	 * ahead at a cold start. */
+	/*
+	 * Leader only: how far the epoch's start was moved ahead after the
+	 * whole cluster had been down. The amount is a guess from the wall
+	 * clocks.
+	 */
 	int64_t epoch_guessed_ns;
 	uint64_t incarnation; /* identifies this run of raftd */
 	/* Clients were active recently, so timesyncd polls faster. */
 	bool has_clients;
-	/* The log bytes that this node may add each second so that a witness
-	 * keeps up (struct raft_budget). Below 2^31; 0 means no limit. */
+	/*
+	 * The bytes per second that this node may add to the log, so that a
+	 * witness on a slow link keeps up (struct raft_budget). Below 2^31; 0
+	 * means no limit.
+	 */
 	uint32_t budget_bytes_per_sec;
 	bool budget_slows_writers;
-	/* Commits wait for a majority that is behind, but makes progress. */
+	/*
+	 * True if commits are delayed because the nodes needed for a majority
+	 * are behind, but are making progress.
+	 */
 	bool catching_up;
 };
 
@@ -125,16 +151,25 @@ _Static_assert(offsetof(struct conspage, limbo_index) == 152, "layout v3");
 _Static_assert(offsetof(struct conspage, lease_ns) == 160, "layout v3");
 _Static_assert(offsetof(struct conspage, lease_slept_ns) == 168, "layout v3");
 
-/* Like clockpage_read(). Also returns RFS_ERR_STALE if the page is revoked or
- * superseded: its writer is gone, and nothing in the page may be relied on. */
+/*
+ * Copies one consistent sample out of the page, with the errors of
+ * clockpage_read(). Also returns RFS_ERR_STALE if the page is revoked or
+ * superseded: its writer is gone, and nothing in the page may be relied on.
+ */
 RFS_MUST_USE enum rfs_err conspage_read(const struct conspage *page,
 					struct cons_sample *sample);
 
-/* The last log entry that may matter to a read by the lease shown here.
- *   leader      the last committed one; while it reads by an earlier leader's
- *		 lease, the last one that it inherited (G4)
- *   other node  the last one received: the leader lets nobody see an entry
- *		 before every node with a reader lease has it (L2, L4) */
+/*
+ * Returns the last log entry that a read must take into account if it relies on
+ * the lease in `sample`.
+ *
+ * On the leader, this is the last committed entry. While a new leader still
+ * reads by its predecessor's lease, it is the last inherited entry (G4).
+ *
+ * On another node, it is the last entry received. That suffices, because the
+ * leader lets nobody see an entry before every follower with a lease has
+ * received it (L2, L4).
+ */
 static inline uint64_t conspage_read_index(const struct cons_sample *sample)
 {
 	if (sample->role != CONSPAGE_LEADER)
@@ -144,11 +179,17 @@ static inline uint64_t conspage_read_index(const struct cons_sample *sample)
 		       sample->commit_index;
 }
 
-/* Writer process only; one thread; never fails. */
+/*
+ * Publishes a sample. Only one thread of the writer process may call it. It
+ * never fails.
+ */
 void conspage_write(struct conspage *page, const struct cons_sample *sample);
 
-/* Supervisor only. Call it after waitpid() has returned raftd's pid, when no
- * thread of raftd can run any more. */
+/*
+ * Marks the page as invalid, because raftd has died. Only the supervisor calls
+ * it, after waitpid() has returned raftd's pid, when no thread of raftd can run
+ * any more.
+ */
 void conspage_revoke(struct conspage *page);
 
 #endif

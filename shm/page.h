@@ -1,15 +1,18 @@
-/* A shared page: a sealed memfd with one writer and any number of readers.
+/*
+ * A shared page: a sealed memfd with one writing process and any number of
+ * readers.
  *
- * The supervisor creates a page for every start of its writer, with the next
- * generation, and keeps the mapping page_create() gave it. The writer maps the
- * page and seals it: from then on nobody, a restarted writer included, can map
- * it writable again (F_SEAL_FUTURE_WRITE), so a page never changes hands. The
- * old generation is marked superseded and its readers are handed the new one.
+ * The supervisor creates a new page each time that it starts the writer, with
+ * the next generation number. It keeps the writable mapping from page_create().
+ * The writer maps the page and seals it (F_SEAL_FUTURE_WRITE). From then on
+ * nobody can map the page writable, not even a restarted writer, so a page
+ * never gets another writer. The supervisor marks the old page as superseded,
+ * and sends the new page to the readers.
  *
- *	supervisor  page_create()      -> fd, early mapping (marks the head only)
- *	writer      page_map_writer()  -> the body is its to write
- *	            page_seal()        before it says READY
- *	readers     page_map_reader()  read-only, whatever they try
+ *	supervisor  page_create()      gets the fd; only sets flags in the head
+ *	writer      page_map_writer()  may write the body
+ *	            page_seal()        before it reports READY
+ *	readers     page_map_reader()  cannot write, whatever they try
  */
 #ifndef RAFTFS_SHM_PAGE_H
 #define RAFTFS_SHM_PAGE_H
@@ -27,7 +30,11 @@
 struct page_head {
 	uint32_t magic;
 	uint32_t version;
-	uint64_t generation;		  /* 1, 2, ... per page kind */
+	/*
+	 * 1, 2, ...: counts the pages of this kind, one for each start of the
+	 * writer
+	 */
+	uint64_t generation;
 	_Atomic uint32_t superseded;	  /* 1: a newer generation exists */
 	_Atomic uint32_t revoked;	  /* 1: the supervisor has reaped the writer */
 	uint8_t reserved[40];		  /* zero */
@@ -57,8 +64,10 @@ RFS_MUST_USE enum rfs_err page_map_writer(int fd, uint32_t magic,
 RFS_MUST_USE enum rfs_err page_seal(int fd);
 bool page_is_sealed(int fd);
 
-/* Maps a page, or the file view of a page, read-only. `fd` is borrowed. Returns
- * VERSION for another kind of page, layout or size. */
+/*
+ * Maps a page read-only. `fd` is a memfd, or a file from page_create_file(); it
+ * is borrowed. Returns VERSION for another kind of page, layout or size.
+ */
 RFS_MUST_USE enum rfs_err page_map_reader(int fd, uint32_t magic,
 					  uint32_t version, const void **map);
 

@@ -22,8 +22,13 @@ extern "C" {
 struct rfsclock;
 
 enum rfsclock_quality {
-	RFSCLOCK_UNSYNCED = 0, /* no bound: use local time, and say so */
-	RFSCLOCK_HOLDOVER = 1, /* majority lost: the bound holds, and grows */
+	/* no error bound: use local time instead, and tell the user */
+	RFSCLOCK_UNSYNCED = 0,
+	/*
+	 * The majority of time sources was lost. The error bound still holds,
+	 * and grows.
+	 */
+	RFSCLOCK_HOLDOVER = 1,
 	RFSCLOCK_SYNCED = 2,
 	RFSCLOCK_DISRUPTED = 3, /* this node's raw clock jumped */
 };
@@ -32,16 +37,23 @@ enum rfsclock_quality {
 struct rfsclock_interval {
 	int64_t earliest_ns;
 	int64_t latest_ns;
-	/* The epoch of the timeline. Times of two different epochs do not
-	 * compare exactly. */
+	/*
+	 * The period in which one node's clock defines cluster time. Times of
+	 * two different epochs do not compare exactly.
+	 */
 	uint64_t epoch;
 	uint32_t quality; /* enum rfsclock_quality */
-	/* A counter. When it changes, everything that relied on older readings
-	 * is void. */
+	/*
+	 * Counts the breaks in the clock's guarantee. When it changes,
+	 * everything that relied on older readings is void.
+	 */
 	uint32_t disruptions;
 };
 
-/* The published clock, and the parts of its bound; nanoseconds. */
+/*
+ * The clock as timesyncd has published it. The part_ fields are the components
+ * of its error bound. Times are in nanoseconds.
+ */
 struct rfsclock_status {
 	struct rfsclock_interval now;
 	int64_t raw_ns; /* CLOCK_MONOTONIC_RAW of `now` */
@@ -56,21 +68,27 @@ struct rfsclock_status {
 	int64_t part_unslewed_ns;
 	/* The page's generation, which changes with each start of timesyncd. */
 	uint64_t generation;
-	/* The part of the interval that comes from reading the TSC; -1 if
-	 * readings use CLOCK_MONOTONIC_RAW. */
+	/*
+	 * How much of the interval's error comes from reading the processor's
+	 * time stamp counter; -1 if readings use CLOCK_MONOTONIC_RAW.
+	 */
 	int64_t tsc_error_ns;
 };
 
-/* `path` is <run_dir>/clock.page of the node. Errors: ENOENT if no timesyncd
- * has run yet; EPROTO if the file is not a clock page of this version; EACCES;
- * ENOMEM. */
+/*
+ * Opens the clock. `path` is <run_dir>/clock.page of the node. Errors: ENOENT
+ * if no timesyncd has run yet; EPROTO if the file is not a clock page of this
+ * version; EACCES; ENOMEM.
+ */
 int rfsclock_open(const char *path, struct rfsclock **clock);
 void rfsclock_close(struct rfsclock *clock); /* may be NULL */
 
-/* Reads the present cluster time. Returns EAGAIN if the writer stopped during
- * an update and no earlier sample is known; *now is then as for UNSYNCED. The
- * path is opened again, at most ten times a second, while the page is replaced
- * or has not been written for 3 s. */
+/*
+ * Reads the present cluster time. Returns EAGAIN if timesyncd stopped in the
+ * middle of an update and no earlier sample is known; *now is then unbounded,
+ * as for UNSYNCED. If the clock's file was replaced, or was not written for 3
+ * s, this call opens its path again, at most ten times a second.
+ */
 int rfsclock_now(struct rfsclock *clock, struct rfsclock_interval *now);
 
 /* Sets whether rfsclock_now() may read the processor's time stamp counter. By
@@ -84,16 +102,25 @@ int rfsclock_use_tsc(struct rfsclock *clock, bool use);
 bool rfsclock_after(struct rfsclock *clock, int64_t ts_ns);  /* ts < now */
 bool rfsclock_before(struct rfsclock *clock, int64_t ts_ns); /* now < ts */
 
-/* Sleep until ts is certainly past. ETIMEDOUT after timeout_ns (of the raw
- * clock; negative: never), also when the clock never becomes usable. */
+/*
+ * Sleeps until ts_ns is certainly past. Returns ETIMEDOUT after timeout_ns,
+ * also if the clock never becomes usable. The timeout runs on
+ * CLOCK_MONOTONIC_RAW; a negative value means none.
+ */
 int rfsclock_wait_until_past(struct rfsclock *clock, int64_t ts_ns,
 			     int64_t timeout_ns);
 
-/* Returns EAGAIN in the same case as rfsclock_now(). */
+/*
+ * Fills *status. Returns EAGAIN if timesyncd stopped in the middle of an update
+ * and no earlier sample is known.
+ */
 int rfsclock_status(struct rfsclock *clock, struct rfsclock_status *status);
 
-/* As rfsclock_now(), but slower, and with both ends as narrow as is proven. The
- * middle of this interval is no estimate of the time, and may go back. */
+/*
+ * Like rfsclock_now(), but slower, and gives the narrowest interval that is
+ * proven. The middle of this interval is no estimate of the time, and may go
+ * back between calls.
+ */
 int rfsclock_ends(struct rfsclock *clock, struct rfsclock_interval *now);
 
 /* As rfsclock_now(), but slower, and the interval contains UTC. The quality is
@@ -101,10 +128,13 @@ int rfsclock_ends(struct rfsclock *clock, struct rfsclock_interval *now);
  * follow the reference. */
 int rfsclock_utc(struct rfsclock *clock, struct rfsclock_interval *now);
 
-/* As rfsclock_now(), but slower, and the interval contains the cluster's
- * timeline. It orders events among the cluster's hosts, and no external
- * reference widens it. Its values are no dates: compare them only with each
- * other. It is UNSYNCED while this host hears no majority. */
+/*
+ * Like rfsclock_now(), but slower, and reads the timeline: the cluster's
+ * internal time scale. The timeline orders events among the cluster's hosts,
+ * and the error of an external time reference does not widen its interval. Its
+ * values are not dates, so compare them only with each other. The quality is
+ * UNSYNCED while this host hears no majority of the nodes.
+ */
 int rfsclock_timeline(struct rfsclock *clock, struct rfsclock_interval *now);
 
 /* As rfsclock_wait_until_past(), for a value of rfsclock_timeline(). */

@@ -1,9 +1,10 @@
-/* The one read and the one write protocol of the shared pages.
+/*
+ * The seqlock by which all shared memory pages are written and read.
  *
- * A sequence number is odd while the writer is at work. Every field is its own
- * atomic: stored with release, loaded with acquire, which costs nothing on
- * x86, needs no fences (ThreadSanitizer follows it), and orders each field
- * behind the odd number and before the even one.
+ * The sequence number is odd while the writer changes the fields. Every field
+ * is its own atomic, stored with release and loaded with acquire. This orders
+ * each field after the odd number and before the even one. It costs nothing on
+ * x86, and needs no fences, so ThreadSanitizer understands it.
  *
  *	writer: odd -> fields (release) -> even (release)
  *	reader: even? (acquire) -> fields (acquire) -> the same number still?

@@ -1,8 +1,12 @@
-/* The shift page: what this node's storaged knows of the shift between stamps
- * and cluster time. storaged writes it and timesyncd reads it (seqlock as in
- * shm/clockpage.h). The page holds a shift guarantee: the shift's line, and the
- * stamp up to which no entry can change that line. A shift guarantee stays true
- * when its writer dies. */
+/*
+ * The shift page: shared memory in which storaged tells timesyncd the shift.
+ * The shift is the offset from the time stamps of log entries to cluster time,
+ * the time that users see. A seqlock protects the fields (shm/seqlock.h).
+ *
+ * The page holds a shift guarantee. That is the shift as a linear function (its
+ * line), and the time stamp up to which no log entry can change that function.
+ * A guarantee stays true when its writer dies.
+ */
 #ifndef RAFTFS_SHM_SHIFTPAGE_H
 #define RAFTFS_SHM_SHIFTPAGE_H
 
@@ -29,16 +33,23 @@ struct shiftpage {
 _Static_assert(sizeof(struct shiftline) == 56, "layout v1");
 _Static_assert(offsetof(struct shiftpage, line) == 88, "layout v1");
 
-/* Writer process only; one thread. */
+/*
+ * Publishes the guarantee. Only one thread of the writer process may call it.
+ */
 void shiftpage_write(struct shiftpage *page,
 		     const struct shiftline_guarantee *guarantee);
 
-/* Returns false if the page is being written, or holds no shift guarantee
- * yet. */
+/*
+ * Reads the published guarantee. Returns false if the page is being written, or
+ * if nothing was published yet.
+ */
 bool shiftpage_read(const struct shiftpage *page,
 		    struct shiftline_guarantee *guarantee);
 
-/* The date that the log has reached: past_ns of common/evidence.h. */
+/*
+ * These two write and read the latest date that the log has reached (past_ns of
+ * common/evidence.h).
+ */
 static inline void shiftpage_write_past(struct shiftpage *page, int64_t past_ns)
 {
 	atomic_store_explicit(&page->past_ns, past_ns, memory_order_relaxed);
@@ -49,8 +60,10 @@ static inline int64_t shiftpage_read_past(const struct shiftpage *page)
 	return atomic_load_explicit(&page->past_ns, memory_order_relaxed);
 }
 
-/* Copy a shift line to and from shared memory. The caller handles the
- * seqlock. */
+/*
+ * These two copy a struct shiftline to and from shared memory, word by word.
+ * The caller handles the seqlock.
+ */
 void shiftpage_put_line(_Atomic uint64_t words[SHIFTLINE_WORDS],
 			const struct shiftline *line);
 void shiftpage_get_line(const _Atomic uint64_t words[SHIFTLINE_WORDS],

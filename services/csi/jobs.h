@@ -1,9 +1,12 @@
-/* Runs the calls of the CSI driver on worker threads. Only the loop's thread
- * calls these functions.
+/*
+ * Runs the calls of the CSI driver as jobs on worker threads. Only the loop's
+ * thread calls these functions.
  *
  * A job that has begun runs to its end, also if its caller has given up. A
- * later change of the same subject waits for it. So a slow NodeStageVolume
- * cannot mount after the NodeUnstageVolume that was meant to undo it. */
+ * later call that changes the same object, such as a volume, waits for that
+ * job. So a slow NodeStageVolume cannot mount after the NodeUnstageVolume that
+ * was meant to undo it.
+ */
 #ifndef RAFTFS_SERVICES_CSI_JOBS_H
 #define RAFTFS_SERVICES_CSI_JOBS_H
 

@@ -1,8 +1,11 @@
-/* Keeps a socket of the driver in the registry of each kubelet of this host.
+/*
+ * Keeps a socket of the CSI driver in the plugin registry of each kubelet of
+ * this host. A registry is a directory that the kubelet watches.
  *
  * A registry may appear, and be wiped, at any time. A socket that another
- * driver serves is left alone, and is taken when that driver ends. Only the
- * loop's thread calls these functions. */
+ * driver process serves is left alone, and is taken over when that process
+ * ends. Only the loop's thread calls these functions.
+ */
 #ifndef RAFTFS_SERVICES_CSI_KUBELETS_H
 #define RAFTFS_SERVICES_CSI_KUBELETS_H
 
@@ -20,8 +23,10 @@ struct kubelet {
 	struct listener *listener;
 	struct stat socket; /* stat(2) of the listener's socket file */
 	bool has_other_driver;
-	/* Checks of the registry that are still to be skipped after a
-	 * failure. */
+	/*
+	 * How many periodic checks of `dir` are still to be skipped after a
+	 * failure.
+	 */
 	unsigned int pause_looks;
 };
 
@@ -42,7 +47,10 @@ struct kubelets {
 RFS_MUST_USE bool kubelets_name_sockets(struct kubelets *kubelets,
 					const char *driver);
 
-/* Connections go to `callers`. Failures are logged, and repeated later. */
+/*
+ * Begins to keep the sockets in the kubelets' directories. Their connections go
+ * to `callers`. A failure is logged, and the attempt is repeated later.
+ */
 void kubelets_start(struct kubelets *kubelets, struct ev_loop *loop,
 		    struct callers *callers);
 

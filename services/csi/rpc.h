@@ -15,8 +15,10 @@
 /* The driver's settings. They do not change while the driver runs. */
 struct csi_driver {
 	const char *node_id;
-	/* The driver reports a topology label, which marks this host as a place
-	 * where the controller's helpers can run. */
+	/*
+	 * True if the driver reports a topology label. The label tells
+	 * Kubernetes that the controller's helpers can run on this host.
+	 */
 	bool labels_node;
 	struct volume_host host;
 	struct volume_pool *pool;
@@ -38,8 +40,11 @@ static inline struct volume_pool *rpc_pool(const struct rpc *rpc)
 	return volume_pool_current(rpc->driver->pool);
 }
 
-/* The slowest thing that a method waits for. Each lane has its own threads, so
- * a pod can be removed while other calls wait for the cluster. */
+/*
+ * Classifies a method by the slowest thing that it waits for. Each class (lane)
+ * has its own threads, so a pod can be removed while other calls wait for the
+ * cluster.
+ */
 enum rpc_lane {
 	RPC_LANE_NONE,
 	RPC_LANE_MOUNT,
@@ -56,9 +61,11 @@ struct rpc_method {
 	void (*run)(struct rpc *rpc);
 	const ProtobufCMessageDescriptor *type;
 	enum rpc_lane lane;
-	/* True if the method changes something. Such a call is logged. Its
-	 * first required field names its subject, and the changes of one
-	 * subject run in the order of their arrival. */
+	/*
+	 * True if the method changes something. Such a call is logged. The
+	 * first field in `required` names the object that is changed. Changes
+	 * of the same object run in the order of their arrival.
+	 */
 	bool is_change;
 	/* run() is not called if one of these fields is missing or empty. */
 	const char *required[RPC_REQUIRED_MAX];
@@ -68,7 +75,7 @@ extern const struct rpc_method identity_methods[];
 extern const struct rpc_method controller_methods[];
 extern const struct rpc_method node_methods[];
 
-/* The reply is copied. */
+/* Ends the call successfully with a copy of `reply`. */
 void rpc_reply(struct rpc *rpc, const ProtobufCMessage *reply);
 
 /* Replies with a service's capabilities. `numbers` lists them, and ends with
@@ -87,7 +94,10 @@ RFS_MUST_USE bool rpc_check(struct rpc *rpc, enum rfs_err err);
 /* Like rpc_check(), but sends an empty reply if `err` is OK. */
 void rpc_finish(struct rpc *rpc, enum rfs_err err);
 
-/* Sets the condition of a volume that has given these figures. */
+/*
+ * Fills *condition, the volume's health as CSI reports it, from the volume's
+ * usage.
+ */
 void rpc_judge_usage(const struct volume_usage *usage,
 		     Csi__Condition *condition);
 

@@ -1,17 +1,22 @@
-/* Reads the parts that several requests have. Each function returns false if
- * it has refused the call. */
+/*
+ * Parses and checks the fields that several CSI requests have in common. A
+ * function that returns false has already answered the call with an error.
+ */
 #ifndef RAFTFS_SERVICES_CSI_TAKE_H
 #define RAFTFS_SERVICES_CSI_TAKE_H
 
 #include "services/csi/rpc.h"
 
-/* The keys of a volume's context. */
+/*
+ * Keys in a volume's context, the map of strings that CSI passes along with a
+ * volume.
+ */
 #define CONTEXT_PATH  "path"
 #define CONTEXT_MODES "accessModes"
 
 #define CONTEXT_MODES_BYTES 48
 
-/* A capability in the terms of a mount. */
+/* What a CSI volume capability means for the mount of the volume. */
 struct volume_use {
 	bool is_read_only;
 	bool is_exclusive;	/* only one workload of this host may use it */
@@ -20,16 +25,21 @@ struct volume_use {
 	char options[VOLUME_OPTIONS_BYTES];
 };
 
-/* A capability that is well-formed but not offered is refused with the code
- * `unsupported`, which depends on the method. */
+/*
+ * Checks that the driver supports all volume capabilities in `list`. A
+ * well-formed capability that is not supported is refused with the gRPC code
+ * `unsupported`, which depends on the method.
+ */
 RFS_MUST_USE bool take_capabilities(struct rpc *rpc,
 				    Csi__Capability *const *list, size_t count,
 				    enum code unsupported);
 
-/* A kubelet passes only the first access mode of a claim, so the volume's
- * context carries the others. This writes the value of CONTEXT_MODES for
- * capabilities that take_capabilities() has accepted, or "" if the context
- * needs no such value. */
+/*
+ * Writes the list of a volume's access modes, as the value for the context key
+ * CONTEXT_MODES; or "" if none is needed. The context must carry the modes
+ * because a kubelet passes only the first mode of a PersistentVolumeClaim.
+ * take_capabilities() must have accepted `list`.
+ */
 void take_claim_modes(Csi__Capability *const *list, size_t count,
 		      char text[CONTEXT_MODES_BYTES]);
 
@@ -47,7 +57,10 @@ Csi__Pair *take_context_pair(Csi__Pair *const *context, size_t count,
 RFS_MUST_USE bool take_range(struct rpc *rpc, const Csi__Range *range,
 			     struct volume_spec *spec);
 
-/* Sets the fields that a storage class chooses. spec->kind must be set. */
+/*
+ * Sets the fields of *spec that the parameters of a Kubernetes StorageClass
+ * choose. spec->kind must be set already.
+ */
 RFS_MUST_USE bool take_parameters(struct rpc *rpc, Csi__Pair *const *pairs,
 				  size_t count, struct volume_spec *spec);
 

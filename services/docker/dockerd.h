@@ -22,13 +22,19 @@
  * request. */
 int64_t dockerd_instance(void);
 
-/* These two block, and dockerd calls the plugin meanwhile. They return false if
- * the call must be repeated. */
+/*
+ * The first function makes dockerd load the plugin. The second starts the
+ * containers for which dockerd_is_stranded() is true. Both block, and dockerd
+ * calls the plugin meanwhile. They return false if the call must be repeated.
+ */
 bool dockerd_load_plugin(void);
 bool dockerd_start_stranded(void);
 
-/* Whether an inspected container has a restart policy, and is down because the
- * cluster or the plugin was away. */
+/*
+ * Returns true if a container has a restart policy, and is down because the
+ * cluster or the plugin was unavailable. `container` is the JSON of `docker
+ * inspect`.
+ */
 bool dockerd_is_stranded(json_t *container);
 
 #endif

@@ -22,7 +22,10 @@ enum namefile_change {
 	NAMEFILE_REMOVE_ONE, /* OK also if the name is missing */
 };
 
-/* The change is durable at the return. An empty list has no file. */
+/*
+ * Adds `name` to the list in the file, or removes it. The change is durable
+ * when the function returns. If the list becomes empty, the file is deleted.
+ */
 RFS_MUST_USE enum rfs_err namefile_change(const char *path,
 					  enum namefile_change change,
 					  const char *name);

@@ -1,5 +1,9 @@
-/* The files and system calls of the two processes of raftfs-grpc. Each function
- * forbids all other files and calls: see common/os/confine.h. */
+/*
+ * The sandboxes of the two processes of raftfs-grpc: the server, and the
+ * keeper, which reads files for the server. Each function allows the files and
+ * system calls that its process needs, and forbids all others
+ * (common/os/confine.h).
+ */
 #ifndef RAFTFS_SERVICES_GRPC_CALLS_H
 #define RAFTFS_SERVICES_GRPC_CALLS_H
 

@@ -1,5 +1,6 @@
-/* The certificate of the gRPC server and the clients it admits: TLS 1.3 and
- * ALPN h2, nothing else.
+/*
+ * The TLS settings of the gRPC server: its certificate, and which clients it
+ * admits. Only TLS 1.3 with ALPN h2 is accepted.
  */
 #ifndef RAFTFS_SERVICES_GRPC_CREDENTIALS_H
 #define RAFTFS_SERVICES_GRPC_CREDENTIALS_H
@@ -19,8 +20,11 @@
 RFS_MUST_USE enum rfs_err credentials_load(const struct config *config,
 					   SSL_CTX **context);
 
-/* Whether the configured files can be loaded and are valid now (expiry.h).
- * Faults are logged. It makes no certificate of the node's own. */
+/*
+ * Returns true if the configured certificates and key can be loaded, and the
+ * certificates are valid today (expiry.h). Faults are logged. Unlike
+ * credentials_load(), it never creates a self-signed certificate.
+ */
 bool credentials_check(const struct config *config);
 
 /* Prints the certificates in use to stdout, as PEM. Errors are those of

@@ -1,9 +1,11 @@
-/* A second process that reads and writes files for the server.
+/*
+ * The keeper: a second process that reads and writes files for the gRPC server.
  *
- * A reload may name certificates anywhere, also beside the node's key, and a
- * sandbox cannot be widened later. So the server, which reads from the network,
- * opens none of these files. The keeper does, and returns only a configuration
- * or credentials that passed all checks. It ends with the server.
+ * A reloaded configuration may name certificates anywhere, also beside the
+ * node's secret key, and a sandbox cannot be widened later. So the server,
+ * which reads from the network, opens none of these files. The keeper opens
+ * them, and returns only a configuration or credentials that passed all checks.
+ * The keeper ends with the server.
  */
 #ifndef RAFTFS_SERVICES_GRPC_KEEPER_H
 #define RAFTFS_SERVICES_GRPC_KEEPER_H
@@ -16,13 +18,22 @@
  * (logged). */
 RFS_MUST_USE enum rfs_err keeper_start(const struct config *config);
 
-/* The next two block until the keeper answers. Errors are logged. Without a
- * keeper no reload can work, so the process exits if it is gone. */
+/*
+ * The next two functions block until the keeper process answers. Errors are
+ * logged. If the keeper is gone, the server exits, because no reload could work
+ * any more.
+ */
 
-/* config_load() of the file that the first configuration came from. */
+/*
+ * Has the keeper process read the server's configuration file again, with
+ * config_load().
+ */
 RFS_MUST_USE enum rfs_err keeper_load_config(struct config *config);
 
-/* As credentials_load(). */
+/*
+ * Has the keeper process read the certificates and key, and makes a TLS context
+ * from them. Ownership and errors are those of credentials_load().
+ */
 RFS_MUST_USE enum rfs_err keeper_load_credentials(const struct config *config,
 						  SSL_CTX **context);
 

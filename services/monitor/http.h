@@ -1,7 +1,10 @@
-/* A read-only HTTP server of a few documents: libmicrohttpd in a libev loop.
+/*
+ * A read-only HTTP server for a few documents. It runs libmicrohttpd in a libev
+ * loop.
  *
- * A document is fixed, or written from the owner's state. A written document is
- * cached until that state changes, so more requests cause no more work.
+ * A document is a fixed text, or a callback generates it from the program's
+ * state. A generated document is cached until that state changes, so more
+ * requests cause no more work.
  */
 #ifndef RAFTFS_SERVICES_MONITOR_HTTP_H
 #define RAFTFS_SERVICES_MONITOR_HTTP_H
@@ -33,9 +36,11 @@ struct http_document {
 struct http_content {
 	const struct http_document *documents;
 	size_t count;
-	/* Called for each request for a document that write() makes. Returns
-	 * false if the state is too old; the request then waits for
-	 * http_refreshed(). */
+	/*
+	 * Called for each request for a generated document. Returns false if
+	 * the data behind the documents is too old; the request then waits for
+	 * http_refreshed().
+	 */
 	bool (*prepare)(void);
 };
 
@@ -48,7 +53,10 @@ struct http *http_new(struct ev_loop *loop, const struct site *site,
 /* Closes all connections. `http` may be NULL. */
 void http_free(struct http *http);
 
-/* The state has changed: answer the waiting requests from it. */
+/*
+ * Call it when the data behind the documents has changed. The waiting requests
+ * are answered from the new data.
+ */
 void http_refreshed(struct http *http);
 
 #endif

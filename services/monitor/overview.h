@@ -8,7 +8,10 @@
 #include "services/monitor/survey.h"
 #include "services/monitor/trend.h"
 
-/* If `history` is NULL, the web page keeps the history that it already has. */
+/*
+ * Prints the JSON for the status page to `out`. If `history` is NULL, the
+ * history of faults is left out, and the web page keeps the one that it has.
+ */
 void overview_print(const struct config *config, const struct survey *survey,
 		    const struct trend *trend,
 		    const struct fault_history *history, FILE *out);

@@ -1,5 +1,8 @@
-/* One look at the cluster from this node: the daemons' answers, and the verdict
- * of `raftfs status` on them. */
+/*
+ * A survey: one round in which the monitor asks all daemons for their status.
+ * It holds their answers, and the result of the same health check as `raftfs
+ * status`.
+ */
 #ifndef RAFTFS_SERVICES_MONITOR_SURVEY_H
 #define RAFTFS_SERVICES_MONITOR_SURVEY_H
 
@@ -19,7 +22,10 @@ void survey_aim(struct survey *survey, const struct config *config);
  * daemon hangs. */
 void survey_refresh(struct survey *survey);
 
-/* The series of `raftfs metrics`, and those of the verdict. */
+/*
+ * Prints the Prometheus series of `raftfs metrics`, followed by series for the
+ * result of the health check.
+ */
 void survey_print_metrics(const struct survey *survey, FILE *out);
 
 #endif

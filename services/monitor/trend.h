@@ -13,7 +13,7 @@
 
 enum trend_kind {
 	TREND_OFFSET, /* the node's cluster time minus that of this node */
-	/* the bound of the node's clock, as the node reports it */
+	/* the bound on the error of the node's clock, as the node reports it */
 	TREND_BOUND,
 	TREND_RTT,   /* round trip of time packets from this node */
 	TREND_READS, /* this and the rest: counters of the node's storaged */
@@ -35,14 +35,22 @@ enum trend_latency {
 
 struct trend_node {
 	char name[CONFIG_NAME_MAX]; /* "" if this slot is free */
-	uint64_t seen;		    /* trend.count at the node's last point */
+	/* The value of trend.count when this node last had a data point. */
+	uint64_t seen;
 	int64_t values[TREND_POINTS][TREND_KINDS];
-	/* The rest describes the node's storaged at the last point. */
-	uint64_t instance; /* 0 if storaged did not answer */
+	/*
+	 * The remaining fields are the values that the node's storaged reported
+	 * at the last data point.
+	 */
+	/* identifies storaged's run; 0 if storaged did not answer */
+	uint64_t instance;
 	struct latency reads, writes;
 };
 
-/* Empty when zeroed. Point i is at i % TREND_POINTS. */
+/*
+ * A ring of the last TREND_POINTS data points; point i is at index i %
+ * TREND_POINTS. A zeroed struct is empty.
+ */
 struct trend {
 	uint64_t count;
 	int64_t raw_ns[TREND_POINTS];

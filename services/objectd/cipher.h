@@ -25,7 +25,10 @@
 
 size_t cipher_stored_bytes(size_t plain_bytes);
 
-/* `stored` has room for cipher_stored_bytes(). */
+/*
+ * Encrypts `plain`, the content of the object `name`, into `stored`. `stored`
+ * must have room for cipher_stored_bytes(plain.bytes).
+ */
 void cipher_seal(const uint8_t key[CIPHER_KEY_BYTES], const char *name,
 		 struct bytes plain, uint8_t *stored);
 

@@ -1,7 +1,10 @@
-/* Transfers of libcurl on the loop, over connections that are kept alive.
+/*
+ * Runs HTTP transfers with libcurl on the libev loop, over connections that are
+ * kept alive.
  *
- * Host names are looked up by common/os/resolver.h: libcurl's own resolver
- * loads modules, which the sandbox forbids. */
+ * Host names are looked up by common/os/resolver.h. libcurl's own resolver
+ * would load shared libraries, which the sandbox forbids.
+ */
 #ifndef RAFTFS_SERVICES_OBJECTD_HTTP_H
 #define RAFTFS_SERVICES_OBJECTD_HTTP_H
 
@@ -29,7 +32,10 @@ struct http *http_client_new(struct ev_loop *loop);
  * over `pem`. If `pem` is NULL, transfers use their own options again. */
 void http_trust(struct http *http, char *pem);
 
-/* The URL begins with "http://" or "https://" and has no user. */
+/*
+ * Starts a transfer. The URL must begin with "http://" or "https://", and must
+ * not contain a user name.
+ */
 void http_start(struct http *http, struct http_transfer *transfer,
 		const char *url);
 

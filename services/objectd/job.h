@@ -1,5 +1,7 @@
-/* One call of objects.proto: its request to S3, with the hashing and the
- * encryption around it on worker threads. */
+/*
+ * A job carries out one request of objects.proto. It makes the request to S3,
+ * and does the hashing and the encryption on worker threads.
+ */
 #ifndef RAFTFS_SERVICES_OBJECTD_JOB_H
 #define RAFTFS_SERVICES_OBJECTD_JOB_H
 
@@ -17,9 +19,16 @@ struct job {
 	DistributedFs__ObjectReply reply;
 	void *block;
 
-	/* Private, but op, name and is_trial may be read. */
+	/*
+	 * The remaining fields are private, but the owner may read request.op,
+	 * request.name and is_trial.
+	 */
 	struct s3_request request;
-	bool is_trial; /* the job runs a trial (trial.h) instead of `request` */
+	/*
+	 * True if the job tests access to the object store (trial.h), instead
+	 * of running `request`.
+	 */
+	bool is_trial;
 	struct trial *trial;
 	uint64_t offset;
 	size_t bytes;
@@ -32,11 +41,14 @@ struct job {
 	void (*done)(struct job *job);
 };
 
-/* Takes over the descriptor, which may be -1. A call that is not valid has its
- * error in the reply at once, and must not be started. */
+/*
+ * Creates a job for the request `asked`, and takes ownership of `fd`, which may
+ * be -1. If the request is not valid, job->reply has the error at once, and the
+ * job must not be started.
+ */
 struct job *job_new(const DistributedFs__ObjectRequest *asked, int fd);
 
-/* done is called once, from the loop. */
+/* Starts the job. When it has ended, done() is called once, from the loop. */
 void job_perform(struct job *job, struct s3 *s3, struct work_pool *workers,
 		 void (*done)(struct job *job));
 

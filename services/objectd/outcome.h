@@ -1,4 +1,4 @@
-/* The meaning of one answer of S3, or of its absence. */
+/* Interprets the answer of S3 to one HTTP request, or the lack of an answer. */
 #ifndef RAFTFS_SERVICES_OBJECTD_OUTCOME_H
 #define RAFTFS_SERVICES_OBJECTD_OUTCOME_H
 
@@ -9,8 +9,9 @@
 
 enum outcome {
 	OUTCOME_FINAL,
-	OUTCOME_RETRY,	   /* after a pause */
-	OUTCOME_NEXT_PAGE, /* an empty page: go on with document.token */
+	OUTCOME_RETRY,	   /* repeat the request after a pause */
+	/* the page of a listing was empty: go on with document.token */
+	OUTCOME_NEXT_PAGE,
 };
 
 /* Returns true if the arriving body is the object's content. */
@@ -20,9 +21,12 @@ bool outcome_is_content(const struct s3_request *request);
  * object. */
 bool outcome_is_range(const struct s3_request *request);
 
-/* Sets request->err and request->reason. Also sets s3->skew_ns if the object
- * store has refused this host's time. The request's status and document must be
- * set, and its transfer's handle must still hold the headers. */
+/*
+ * Decides what to do after an HTTP transfer has ended with `result`, and sets
+ * request->err and request->reason. It also sets s3->skew_ns if the object
+ * store has refused this host's time. request->status and request->document
+ * must be set, and the curl handle must still hold the answer's headers.
+ */
 enum outcome outcome_judge(struct s3_request *request, CURLcode result);
 
 #endif

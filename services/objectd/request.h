@@ -7,13 +7,16 @@
 #include "services/objectd/secrets.h"
 
 #define S3_REASON_BYTES SECRETS_FAULT_BYTES
-/* For x-amz-content-sha256. The signed Content-MD5 protects the body. */
+/*
+ * The value of the header x-amz-content-sha256. The body needs no SHA-256,
+ * because the signed header Content-MD5 protects it.
+ */
 #define S3_CONTENT_HASH "UNSIGNED-PAYLOAD"
 
 struct s3 {
 	struct ev_loop *loop;
 	struct http *http;
-	/* Both may change between turns of the loop. */
+	/* The next two fields may change between iterations of the loop. */
 	struct config_objects config;
 	struct secrets secrets;
 	/* The object store's clock minus this host's. It is 0 until the object
@@ -25,8 +28,10 @@ struct s3 {
 
 enum s3_op { S3_GET, S3_PUT, S3_DELETE, S3_LIST };
 
-/* The caller sets the fields before the results, and zeroes the rest. All
- * pointers are borrowed until done() is called. */
+/*
+ * One request to the object store. The caller sets the fields up to `done`, and
+ * zeroes the rest. All pointers are borrowed until done() is called.
+ */
 struct s3_request {
 	enum s3_op op;
 	/* The object's name below the prefix. For LIST, the start of the wanted
@@ -37,8 +42,10 @@ struct s3_request {
 	size_t bytes;	   /* GET: the most bytes to read; PUT: the size */
 	uint8_t *data;	   /* GET: the buffer to fill; PUT: the content */
 	uint8_t md5[16];   /* PUT: set by s3_digest() */
-	/* PUT: marks the object as encrypted. GET: a result; the object has
-	 * that mark. */
+	/*
+	 * For PUT, an input: mark the object as encrypted. For GET, a result:
+	 * the object has that mark.
+	 */
 	bool is_encrypted;
 	void (*done)(struct s3_request *request);
 
@@ -49,7 +56,8 @@ struct s3_request {
 	size_t got_bytes;  /* GET: fewer than `bytes` if the object ends */
 	bool is_range;	   /* GET: the answer is not the whole object */
 	bool is_versioned; /* PUT: the bucket keeps deleted objects */
-	struct document document; /* LIST: the names are below the prefix */
+	/* LIST: the names found, relative to the configured prefix */
+	struct document document;
 
 	/* private */
 	struct s3 *s3;

@@ -1,7 +1,9 @@
-/* The helper process (common/os/helper.h) that reads the files of the section
- * objects. The process that talks to the object store opens none of them. It
- * gets only parsed credentials, a parsed key and certificates, whatever path it
- * names. */
+/*
+ * A helper process (common/os/helper.h) that reads the credentials, the key and
+ * the CA file of the object store. The process that talks to the object store
+ * opens none of these files. Whatever path that process names, it gets back
+ * only parsed credentials, a parsed key and certificates.
+ */
 #ifndef RAFTFS_SERVICES_OBJECTD_SECRETS_READER_H
 #define RAFTFS_SERVICES_OBJECTD_SECRETS_READER_H
 
@@ -10,9 +12,12 @@
 /* On failure, logs the reason and returns false. */
 RFS_MUST_USE bool secrets_reader_start(void);
 
-/* As secrets_load(). *authorities becomes the PEM text of objects.ca, which the
- * caller frees; NULL if that is not set. It blocks. Without the helper no
- * reload can work, so the process exits if it is gone. */
+/*
+ * Has the helper process read the credentials and the key, as secrets_load()
+ * does. *authorities becomes the PEM text of the file objects.ca, which the
+ * caller frees; NULL if that option is not set. It blocks. If the helper is
+ * gone, this process exits, because no reload could work any more.
+ */
 RFS_MUST_USE bool secrets_reader_load(const struct config_objects *config,
 				      struct secrets *secrets,
 				      char **authorities,

@@ -1,4 +1,6 @@
-/* AWS Signature Version 4 for another time than this host's.
+/*
+ * Computes AWS Signature Version 4 for a request whose time is not that of this
+ * host's clock. That is needed when the object store's clock differs too much.
  *
  * libcurl signs all other requests. libcurl can take the time from a header,
  * but version 7.88 then sends that header twice, which spoils the signature.

@@ -1,5 +1,8 @@
-/* Tries each request that raftfs needs on a probe object: for --check, and for
- * storaged before it turns the object store on. */
+/*
+ * A trial tests the object store: it makes each kind of request that raftfs
+ * needs, on a test object. It runs for `raftfs-objectd --check`, and for
+ * storaged before that turns the object store on.
+ */
 #ifndef RAFTFS_SERVICES_OBJECTD_TRIAL_H
 #define RAFTFS_SERVICES_OBJECTD_TRIAL_H
 
@@ -15,7 +18,10 @@ struct trial;
 typedef void trial_done(void *ctx, DistributedFs__TrialReport *report,
 			const char *fault);
 
-/* done is called once, from the loop. Afterwards, free() the trial. */
+/*
+ * Starts the test. When it has ended, done() is called once, from the loop.
+ * Afterwards, free() the result.
+ */
 struct trial *trial_start(struct s3 *s3, trial_done *done, void *ctx);
 
 /* A hash of the options and secrets that requests use. */

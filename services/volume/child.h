@@ -13,8 +13,13 @@ struct child {
 	int (*run)(void *ctx); /* returns the exit status */
 	void *ctx;
 	int64_t limit_ns;
-	bool goes_on;	  /* the child is not killed at limit_ns */
-	bool leaves;	  /* the child leaves the driver's cgroups (host.h) */
+	/* if true, the child is not killed when limit_ns has passed */
+	bool goes_on;
+	/*
+	 * If true, the child moves out of the driver's cgroups, so that it can
+	 * outlive the driver (host.h).
+	 */
+	bool leaves;
 	char output[512]; /* a result: the start of its stdout and stderr */
 };
 
@@ -22,7 +27,10 @@ struct child {
  * limit_ns. Returns an errno value if no child could be started. */
 int child_run(struct child *child);
 
-/* A `run` that executes the argument vector `ctx`. */
+/*
+ * A function for child.run that executes a program. `ctx` is the program's
+ * argument vector.
+ */
 int child_exec(void *ctx);
 
 #endif

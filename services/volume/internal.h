@@ -17,7 +17,10 @@
 #include "services/volume/reason.h"
 #include "services/volume/tree.h"
 
-/* MOMENT and ATTEMPT are random tokens. */
+/*
+ * The length of the random tokens in the names of unfinished work,
+ * .work/KIND-ID.MOMENT.ATTEMPT.
+ */
 #define POOL_TOKEN_CHARS (VOLUME_TOKEN_BYTES - 1)
 #define POOL_NAME_BYTES	 (RAFTFS_NAME_MAX + 1)
 
@@ -43,8 +46,11 @@ struct pool_work {
 	char *source; /* owned; may be NULL */
 	pthread_mutex_t successor_lock;
 	struct volume_pool
-		/* Serves the cluster that has replaced this one. Owned; NULL
-		 * while the cluster is the same. */
+		/*
+		 * The volume_pool for the cluster that has replaced this one,
+		 * as after a restore. Owned; NULL while the cluster is the
+		 * same.
+		 */
 		*successor;
 
 	pthread_mutex_t lock; /* protects the fields below */
@@ -66,9 +72,12 @@ RFS_MUST_USE enum rfs_err layout_open(struct volume_pool *pool,
 const char *layout_parent(enum volume_kind kind);
 const char *layout_noun(enum volume_kind kind);
 
-/* A record is a file, with a copy in an extended attribute. Unlike file data,
- * the attribute is never evicted to the object store. Records of 0.10 have no
- * copy. */
+/*
+ * These two write and read the record of the volume in `dir`. The record is a
+ * file, with a copy in an extended attribute. Unlike file data, the attribute
+ * is never evicted to the object store. Records written by release 0.10 have no
+ * such copy.
+ */
 RFS_MUST_USE enum rfs_err
 layout_write_record(struct volume_pool *pool, uint64_t dir,
 		    const struct volume_record *record);
@@ -80,25 +89,36 @@ RFS_MUST_USE enum rfs_err layout_read_record(struct volume_pool *pool,
  * in the extended attribute. */
 bool layout_has_plain_record(struct volume_pool *pool, uint64_t dir);
 
-/* Moves a name to the trash, and wakes the reaper. OK also if it is gone. */
+/*
+ * Moves `name` from `dir` into the trash directory, and wakes the thread that
+ * empties the trash. Returns OK also if the name is gone.
+ */
 RFS_MUST_USE enum rfs_err layout_discard(struct volume_pool *pool, uint64_t dir,
 					 const char *name);
 
-/* Returns the MOMENT part of a name in .work. Returns NULL if the name is
- * malformed, or if `id` is not NULL and the name belongs to another kind or
- * id. */
+/*
+ * Parses the name of an unfinished volume, KIND-ID.MOMENT.ATTEMPT, and returns
+ * its MOMENT token. Returns NULL if the name is malformed, or if `id` is not
+ * NULL and the name has another kind or id.
+ */
 const char *layout_work_moment(const char *name, enum volume_kind kind,
 			       const char *id);
 
-/* Writes the name of the cluster's snapshot that holds a MOMENT. `work` is the
- * inode of the directory .work. */
+/*
+ * Writes the name of the file system snapshot from which an unfinished volume
+ * is copied. `moment` is the MOMENT token in that volume's name, and `work` is
+ * the inode of the directory .work.
+ */
 void layout_moment_name(uint64_t work, const char *moment,
 			char name[POOL_NAME_BYTES]);
 
-/* Like layout_moment_name(), for the cut of a snapshot (volume_record.cut).
- * `snapshots` is the inode of .snapshots. The name ends with TOKEN-ID. If
- * `token` and `id` are both "", the result is the common prefix of all such
- * names. */
+/*
+ * Writes the name of the file system snapshot that holds the data of a volume
+ * snapshot until that data is copied. `token` is volume_record.cut, and
+ * `snapshots` is the inode of the directory .snapshots. The name ends with
+ * TOKEN-ID. If `token` and `id` are both "", the result is the common prefix of
+ * all such names.
+ */
 void layout_cut_name(uint64_t snapshots, const char *token, const char *id,
 		     char name[POOL_NAME_BYTES]);
 
@@ -117,24 +137,36 @@ struct attempt {
 	char name[POOL_NAME_BYTES];
 	uint64_t work, dir, data;
 	uint64_t from; /* the directory to copy; 0 if nothing is copied */
-	/* The name of the cluster's snapshot, if this attempt copies the data
-	 * of a published cut (volume_record.cut). */
+	/*
+	 * The name of the file system snapshot to copy from. It is set if this
+	 * attempt fills in the data of a volume snapshot that is already
+	 * visible (volume_record.cut).
+	 */
 	char cut_name[POOL_NAME_BYTES];
 };
 
-/* Makes all but the content of `data`. A snapshot gets only its cut. */
+/*
+ * Creates the new volume or snapshot in .work, without the content of its
+ * directory `data`. For a snapshot, it only fixes the point in time
+ * (volume_record.cut); the data is copied later.
+ */
 RFS_MUST_USE enum rfs_err attempt_prepare(struct volume_pool *pool,
 					  const struct volume_spec *spec,
 					  struct attempt *attempt);
 
-/* Like attempt_prepare(), for copying the data of the published cut
- * attempt->volume. Returns EXIST if no copy is needed any more, or if `yields`
- * is set and another attempt exists. Returns CORRUPT if the cut's moment is
- * lost. */
+/*
+ * Like attempt_prepare(), for attempt->volume: a snapshot that is already
+ * visible, but whose data is not copied yet. Returns EXIST if no copy is needed
+ * any more, or if `yields` is set and another attempt exists. Returns CORRUPT
+ * if the file system snapshot with the data is lost.
+ */
 RFS_MUST_USE enum rfs_err attempt_resume(struct volume_pool *pool, bool yields,
 					 struct attempt *attempt);
 
-/* EXIST: the name is taken; BUSY: the attempt was discarded. */
+/*
+ * Moves the finished work from .work to its final name. Returns EXIST if the
+ * name is taken, and BUSY if the attempt was discarded meanwhile.
+ */
 RFS_MUST_USE enum rfs_err attempt_publish(struct volume_pool *pool,
 					  const struct attempt *attempt);
 
@@ -150,22 +182,32 @@ void attempt_clean_up(struct volume_pool *pool, const struct attempt *attempt,
 void *copier_run(void *pool);
 void *copier_keep_alive(void *pool);
 
-/* Queues the copy of a prepared volume. BUSY: it is queued already. */
+/*
+ * Queues the copying of data into a volume from attempt_prepare(). Returns BUSY
+ * if that copy is queued already.
+ */
 RFS_MUST_USE enum rfs_err copier_add_volume(struct volume_pool *pool,
 					    const struct attempt *attempt);
 
-/* Queues the copy of a published cut, unless it is queued. The copy is repeated
- * until it succeeds. `yields`: as in attempt_resume(). */
+/*
+ * Queues the copying of data into a snapshot that is visible but has no data
+ * yet, unless that copy is queued already. The copy is repeated until it
+ * succeeds. If `yields` is set, the copy gives way to another attempt that
+ * exists.
+ */
 void copier_add_cut(struct volume_pool *pool, const struct volume *snapshot,
 		    bool yields);
 
-/* Waits for the copy of *volume, if there is one, and returns its error. If the
- * copy outlasts wait_ns, this sets *is_running and *volume. */
+/*
+ * Waits for the copying of data into *volume, if that is under way, and returns
+ * the copy's error. If the copy outlasts wait_ns, this sets *is_running and
+ * updates *volume.
+ */
 RFS_MUST_USE enum rfs_err copier_await(struct volume_pool *pool,
 				       struct volume *volume, int64_t wait_ns,
 				       bool *is_running);
 
-/* Call it after the threads have ended. */
+/* Frees the queued copies. Call it after the copier threads have ended. */
 void copier_free(struct volume_pool *pool);
 
 /* --- users.c --- */
@@ -176,25 +218,35 @@ RFS_MUST_USE enum rfs_err users_need_none(struct volume_pool *pool,
 
 /* --- reaper.c --- */
 
-/* Two threads, so that a large tree in the trash delays no other work. */
+/*
+ * Thread functions: the first looks after unfinished work in .work, and the
+ * second empties .trash. They are two threads, so that a large tree in the
+ * trash delays no other work.
+ */
 void *reaper_tend_work(void *pool);
 void *reaper_empty_trash(void *pool);
 
 /* --- source_snapshot.c --- */
 
-/* Visits the snapshots with this prefix that no attempt uses. `token` is the
- * rest of the name. */
+/*
+ * Calls visit() for each file system snapshot whose name has this prefix, and
+ * that no unfinished volume in `work` uses. `token` is the rest of the
+ * snapshot's name.
+ */
 void source_snapshot_visit_unused(struct volume_pool *pool, uint64_t work,
 				  const char *prefix,
 				  void (*visit)(struct volume_pool *pool,
 						const char *name,
 						const char *token));
 
-/* A visitor that removes the snapshot. */
+/* A callback for source_snapshot_visit_unused() that removes the snapshot. */
 void source_snapshot_drop(struct volume_pool *pool, const char *name,
 			  const char *token);
 
-/* Removes the snapshots of the tree that no unfinished work needs. */
+/*
+ * Removes the file system snapshots that were taken for copying volumes, and
+ * that no unfinished volume needs any more.
+ */
 void source_snapshot_drop_unused(struct volume_pool *pool, uint64_t work);
 
 /* --- pool.c --- */
@@ -203,12 +255,17 @@ void source_snapshot_drop_unused(struct volume_pool *pool, uint64_t work);
  * volume_reason(). Returns `err`. */
 enum rfs_err pool_explain(const struct volume_pool *pool, enum rfs_err err);
 
-/* Discards all attempts for this id. */
+/*
+ * Discards all unfinished work in .work for the volume or snapshot with this
+ * id.
+ */
 RFS_MUST_USE enum rfs_err pool_cancel_work(struct volume_pool *pool,
 					   enum volume_kind kind,
 					   const char *id);
 
-/* Finds the snapshot that waits for a copy of this cut. NOENT: there is none.
+/*
+ * Finds the volume snapshot `id` whose data is not copied yet, and whose
+ * volume_record.cut is `token`. Returns NOENT if there is none.
  */
 RFS_MUST_USE enum rfs_err pool_find_cut(struct volume_pool *pool,
 					const char *id, const char *token,

@@ -30,13 +30,18 @@ struct volume_pool_config {
 	/* The directory of all volumes; NULL means VOLUME_ROOT. It is made with
 	 * the first volume. */
 	const char *root;
-	/* The unfinished work of a driver is removed when that driver has been
-	 * silent for this time. 0 means one minute. */
+	/*
+	 * A driver's half-made volumes are removed when that driver has shown
+	 * no sign of life for this time. 0 means one minute.
+	 */
 	int64_t abandoned_ns;
 };
 
-/* Needs no answer of the cluster. Starts threads for copies and for the trash,
- * so block signals first. The strings are copied. */
+/*
+ * Opens the pool; this works even if the cluster does not answer. It starts
+ * threads that copy volumes and empty the trash, so block signals first. The
+ * strings of *config are copied.
+ */
 RFS_MUST_USE enum rfs_err
 volume_pool_open(const struct volume_pool_config *config,
 		 struct volume_pool **pool);
@@ -55,7 +60,10 @@ struct volume_pool *volume_pool_current(struct volume_pool *first);
 #define VOLUME_BRIEF_NS (3 * NS_PER_SEC)
 struct volume_pool *volume_pool_brief(struct volume_pool *pool);
 
-/* Returns false if this host is a remote client. */
+/*
+ * Returns true if this host is a node of the cluster, and false if it is a
+ * remote client.
+ */
 bool volume_pool_is_on_node(const struct volume_pool *pool);
 
 /* Returns OK if the cluster answers within limit_ns. */
@@ -67,48 +75,62 @@ RFS_MUST_USE enum rfs_err volume_pool_space(struct volume_pool *pool,
 					    uint64_t *total_bytes,
 					    uint64_t *free_bytes);
 
-/* Makes a volume or snapshot, or returns the existing one that has this name.
+/*
+ * Makes a volume or snapshot, or returns the existing one that has this name.
  *
- * A copy shows its source at one moment, record.created_ns, which has passed
- * when the call returns. If copying takes longer than wait_ns, it goes on in
- * the background and is_ready is false: repeat the call.
- *
- * A snapshot exists as soon as the call returns, and its moment is final. A
- * volume that is not ready is visible only to volume_delete(). After an error,
- * or with another driver, the volume's copy begins again with a later moment.
- * If the source is not ready, the call first waits up to wait_ns for the
+ * A copy has the content that its source had at record.created_ns. That time
+ * has passed when the call returns. If copying takes longer than wait_ns, it
+ * goes on in the background and is_ready is false; repeat the call then. If the
+ * source itself is not ready, the call first waits up to wait_ns for the
  * source.
  *
- * EXIST: the name has a volume that does not satisfy `spec`; NOENT: the source
- * or the existing directory is missing; RANGE: the source is larger than the
- * volume; FULL: the cluster has too many snapshots; CORRUPT: the snapshot has
- * lost its moment.
+ * A snapshot exists as soon as the call returns, and its point in time is
+ * final. A volume that is not ready is visible only to volume_delete(). After
+ * an error, or if another driver takes over, the volume's copy begins again
+ * from a later state of the source.
+ *
+ * Errors: EXIST if a volume of this name does not satisfy `spec`; NOENT if the
+ * source or the existing directory is missing; RANGE if the source is larger
+ * than the volume; FULL if the cluster has too many snapshots; CORRUPT if a
+ * snapshot's data was lost before it was copied.
  */
 RFS_MUST_USE enum rfs_err volume_create(struct volume_pool *pool,
 					const struct volume_spec *spec,
 					int64_t wait_ns, struct volume *volume);
 
-/* If the existing directory of a volume is missing, its ino is 0. */
+/*
+ * Looks up a volume or snapshot by its id. If the volume uses an existing
+ * directory (record.existing) and that directory is missing, volume->ino is 0.
+ */
 RFS_MUST_USE enum rfs_err volume_find(struct volume_pool *pool,
 				      enum volume_kind kind, const char *id,
 				      struct volume *volume);
 
-/* Like volume_find() for a volume, but volume->record may stay empty. This
- * finds a volume of 0.10 without reading its record from the object store. */
+/*
+ * Like volume_find() for a volume, but volume->record may stay empty. So a
+ * volume made by release 0.10 is found without reading its record file, which
+ * may have been evicted to the object store.
+ */
 RFS_MUST_USE enum rfs_err volume_locate(struct volume_pool *pool,
 					const char *id, struct volume *volume);
 
-/* Describes any directory as a static volume without a record; its id is "".
- * The path must not come from a volume id. INVALID: it is relative, has "..",
- * leads through a symbolic link or into the past, or would show the records of
- * volumes. */
+/*
+ * Describes any directory as a static volume, which has no record and the id
+ * "". The path must not be derived from a volume id. Returns INVALID if the
+ * path is relative, has "..", or leads through a symbolic link or into a
+ * snapshot of the file system. It also does so if the directory would expose
+ * the records of volumes.
+ */
 RFS_MUST_USE enum rfs_err volume_find_directory(struct volume_pool *pool,
 						const char *path,
 						struct volume *volume);
 
-/* Gives up to `most` volumes (0: all) whose ids follow `after` (NULL: from the
- * start), in the order of strcmp(). `after` need not exist. source_id, if not
- * NULL, selects the copies of that volume. The caller frees *list. */
+/*
+ * volume_list() gives up to `most` volumes (0 for all), sorted by id with
+ * strcmp(). It begins after the id `after`, which need not exist; NULL begins
+ * at the first id. If source_id is not NULL, only the copies of that volume are
+ * listed. The caller frees *list.
+ */
 struct volume_query {
 	enum volume_kind kind;
 	const char *after;
@@ -121,19 +143,28 @@ RFS_MUST_USE enum rfs_err volume_list(struct volume_pool *pool,
 				      struct volume **list, size_t *count,
 				      bool *has_more);
 
-/* Takes a few commits; the data is removed in the background. An unfinished
- * copy is cancelled, and an existing directory stays. OK also if there is no
- * such volume. NOTEMPTY: a host has claimed it, or mounted it (users.h). */
+/*
+ * Deletes a volume or snapshot. The call takes only a few log commits; the data
+ * is removed in the background. An unfinished copy is cancelled. A directory
+ * that existed before the volume stays. Returns OK also if there is no such
+ * volume, and NOTEMPTY if a host has claimed it (volume_claim()) or mounted it
+ * (users.h).
+ */
 RFS_MUST_USE enum rfs_err volume_delete(struct volume_pool *pool,
 					enum volume_kind kind, const char *id);
 
-/* Raises the quota to at least `bytes`. A volume without a limit stays
- * unlimited. Returns INVALID if the volume is an existing directory. */
+/*
+ * Raises the volume's quota to at least `bytes`. A volume without a limit stays
+ * unlimited. Returns INVALID if the volume was made from an existing directory.
+ */
 RFS_MUST_USE enum rfs_err volume_expand(struct volume_pool *pool,
 					const char *id, uint64_t bytes,
 					struct volume *volume);
 
-/* The figures of df(1): without a quota, those of the cluster. */
+/*
+ * A volume's usage as df(1) shows it. For a volume without a quota, these are
+ * the figures of the whole cluster.
+ */
 struct volume_usage {
 	uint64_t total_bytes, used_bytes, free_bytes;
 	uint64_t total_files, used_files, free_files;
@@ -143,15 +174,21 @@ RFS_MUST_USE enum rfs_err volume_measure(struct volume_pool *pool,
 					 const struct volume *volume,
 					 struct volume_usage *usage);
 
-/* While a volume has a claim, volume_delete() refuses it. Claims are for
- * callers that do not know the users on other hosts, such as Docker. `host`
- * must be a valid id. Releasing a volume that is not claimed is OK. */
+/*
+ * These two add and remove a claim: a record that `host` uses the volume.
+ * volume_delete() refuses a volume that has a claim. Claims are for callers
+ * such as Docker, which do not know the users on other hosts. `host` must pass
+ * volume_id_is_valid(). Releasing a volume that is not claimed is OK.
+ */
 RFS_MUST_USE enum rfs_err volume_claim(struct volume_pool *pool, const char *id,
 				       const char *host);
 RFS_MUST_USE enum rfs_err volume_release(struct volume_pool *pool,
 					 const char *id, const char *host);
 
-/* The hosts with claims, with ", " between them; cut to fit. */
+/*
+ * Writes the hosts that have claimed the volume into `hosts`, separated by ",
+ * ". A text that does not fit is cut.
+ */
 RFS_MUST_USE enum rfs_err volume_claims(struct volume_pool *pool,
 					const char *id, char *hosts,
 					size_t bytes);

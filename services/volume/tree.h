@@ -1,7 +1,10 @@
-/* Lists, copies and removes directories of the cluster, as root.
+/*
+ * Lists, copies and removes directories of the cluster, as root.
  *
- * Names are used only in their open directory, and no symbolic link is
- * followed. Depth costs no stack. Any thread; errors set volume_reason(). */
+ * Each name is resolved relative to an open directory, and no symbolic link is
+ * followed. The functions do not recurse, so a deep tree cannot overflow the
+ * stack. Any thread may call them. Errors set volume_reason().
+ */
 #ifndef RAFTFS_SERVICES_VOLUME_TREE_H
 #define RAFTFS_SERVICES_VOLUME_TREE_H
 
@@ -11,11 +14,18 @@
 
 #define TREE_ROOT_USER ((struct raftfs_who){.uid = 0, .gid = 0})
 
-/* If `dir` is 0, the list is empty. After an error there is nothing to free. */
+/*
+ * Lists the directory with the inode `dir`. If `dir` is 0, the list is empty.
+ * After an error there is nothing to free.
+ */
 RFS_MUST_USE enum rfs_err tree_list(struct raftfs *fs, uint64_t dir,
 				    struct listing *list);
 
-/* Returns NOTDIR also for a symbolic link to a directory. */
+/*
+ * Looks up the directory `name` in `parent`, and sets *ino. If `makes` is set,
+ * a missing directory is created with `mode`. Returns NOTDIR for anything else
+ * than a directory, also for a symbolic link to a directory.
+ */
 RFS_MUST_USE enum rfs_err tree_open_dir(struct raftfs *fs, uint64_t parent,
 					const char *name, bool makes,
 					uint32_t mode, uint64_t *ino);
@@ -25,13 +35,19 @@ RFS_MUST_USE enum rfs_err tree_open_path(struct raftfs *fs, uint64_t top,
 					 const char *path, bool makes,
 					 uint64_t *ino);
 
-/* Makes the empty directory `to` equal to `from`, which must not change. Files
- * share their data. A directory of the past is copied in batches.
- * CLOSED: *is_stopped was set. */
+/*
+ * Copies the content of the directory `from` into the empty directory `to`.
+ * `from` must not change meanwhile. The copied files share their data with the
+ * originals. A directory in a snapshot is copied in batches. Returns CLOSED if
+ * *is_stopped was set.
+ */
 RFS_MUST_USE enum rfs_err tree_copy(struct raftfs *fs, uint64_t from,
 				    uint64_t to, const atomic_bool *is_stopped);
 
-/* Removes a name with all below it. Others may do the same meanwhile. */
+/*
+ * Removes `name` and everything below it. Other threads or hosts may remove the
+ * same tree at the same time.
+ */
 RFS_MUST_USE enum rfs_err tree_remove(struct raftfs *fs, uint64_t parent,
 				      const char *name,
 				      const atomic_bool *is_stopped);

@@ -1,8 +1,10 @@
-/* Prevents volume_delete() from deleting a mounted volume.
+/*
+ * Prevents volume_delete() from deleting a mounted volume.
  *
- * A driver records the session of each of its mounts in the volume. The record
- * counts while that session lives. The record therefore outlasts the driver,
- * and ends by itself at an unmount or when the host dies. Any thread.
+ * Each mount has a session with the cluster. The driver records that session in
+ * the mounted volume, and the record counts as long as the session lives. So
+ * the record outlasts the driver, and ends by itself at an unmount or when the
+ * host dies. Any thread may call these functions.
  */
 #ifndef RAFTFS_SERVICES_VOLUME_USERS_H
 #define RAFTFS_SERVICES_VOLUME_USERS_H
@@ -11,18 +13,24 @@
 
 struct users_host {
 	struct volume_pool *pool;
-	const char *driver; /* as in volume_host */
+	/* the driver's name, with which its mounts are marked */
+	const char *driver;
 	const char *name;   /* the host's name in messages */
 };
 
-/* Records this host's mounts of the volume. NOENT: its deletion has begun.
- * Other failures, as in a full cluster, are left to users_follow(). */
+/*
+ * Records in the volume that this host has mounted it. Returns NOENT if the
+ * volume is being deleted. After other failures, as in a full cluster,
+ * users_follow() makes the record later.
+ */
 RFS_MUST_USE enum rfs_err users_add(const struct users_host *host,
 				    const struct volume *volume);
 
-/* Records all mounts of the driver, and their later sessions. Pass
- * volume_pool_current() as current_of; calling it directly would make a cycle
- * between the files. Never returns. */
+/*
+ * Keeps the records of all mounts of the driver up to date, also when a mount
+ * gets a new session. Never returns. Pass volume_pool_current as current_of; a
+ * direct call would make the source files depend on each other.
+ */
 void users_follow(const struct users_host *first,
 		  struct volume_pool *(*current_of)(struct volume_pool *first));
 

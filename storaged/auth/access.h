@@ -29,21 +29,30 @@ void access_forget(struct command_user *who);
  * clients. */
 bool access_is_operator(const struct command_user *who);
 
-/* Returns the user on whose behalf `who` asks. A mount that runs as root names
- * its caller in requests for the past. The result's groups are borrowed. */
+/*
+ * Returns the user on whose behalf `who` asks. That is normally `who` itself.
+ * But when a mount that runs as root reads snapshots or other past states, its
+ * request names the calling user. The result's groups are borrowed.
+ */
 struct command_user access_reader(const struct command_user *who,
 				  const DistributedFs__FileRequest *request);
 
-/* Checks a read of a private moment (past_access.h). Returns OK, ACCESS, or
+/*
+ * Checks whether the user may make this read in a past state of the tree, such
+ * as a snapshot, that is marked private (past_access.h). Returns OK, ACCESS, or
  * NODATA for an attribute that is hidden from the user. request->ino must be
- * the inode's own number. */
+ * the inode's own number, as in the present tree.
+ */
 struct past;
 RFS_MUST_USE enum rfs_err
 access_read_past(struct past *past, const struct command_user *who,
 		 const DistributedFs__FileRequest *request);
 
-/* Returns true if `name` is the extended attribute of a POSIX ACL. Any user may
- * read those in the past, because kernels need them for permission checks. */
+/*
+ * Returns true if `name` is the extended attribute of a POSIX ACL. Any user may
+ * read ACLs in snapshots and other past states, because kernels need them for
+ * permission checks.
+ */
 bool access_is_acl(struct bytes name);
 
 /* Checks by the state `kv` whether the user may make this read. Returns OK,
@@ -53,21 +62,30 @@ RFS_MUST_USE enum rfs_err
 access_read(struct kv *kv, const struct command_user *who,
 	    const DistributedFs__FileRequest *request);
 
-/* Returns OK if a change may succeed. Errors: DENIED if it names the uid or
- * session of another user; NO_SESSION; ACCESS and PERM as from
- * machine_foresee(). */
+/*
+ * Checks a change before it goes to the log, and returns OK if it may succeed.
+ * Returns DENIED if the command names the uid or session of another user, and
+ * NO_SESSION if its session does not exist. ACCESS and PERM come from
+ * machine_foresee(), which predicts the permission check.
+ */
 RFS_MUST_USE enum rfs_err access_change(struct kv *kv,
 					const struct command_user *who,
 					const char *label,
 					const struct command *command);
 
-/* Returns OK if the session has this label. Errors: NO_SESSION; NOT_OWNER if
- * the session is fenced; DENIED if it has another label. */
+/*
+ * Returns OK if the session belongs to the user that `label` identifies
+ * (access_label()). Errors: NO_SESSION; NOT_OWNER if an administrator has
+ * banned (fenced) the session; DENIED if it has another label.
+ */
 RFS_MUST_USE enum rfs_err access_owns_session(struct kv *kv, const char *label,
 					      uint64_t session);
 
-/* Like access_owns_session(), but also accepts an expired session with this
- * label, because a command may ask for an answer of an expired session. */
+/*
+ * Like access_owns_session(), but also accepts an expired session of the same
+ * user. A command may ask for the result of a request that the expired session
+ * had made.
+ */
 RFS_MUST_USE enum rfs_err
 access_may_name_session(struct kv *kv, const char *label, uint64_t session);
 
@@ -75,8 +93,11 @@ access_may_name_session(struct kv *kv, const char *label, uint64_t session);
  * if this state does not know the inode. The check also applies to root. */
 bool access_type_fits(struct kv *kv, const struct command *command);
 
-/* The label of a session that `who` opens. access_change() compares it
- * later. */
+/*
+ * access_label() writes the label that is stored with each session of `who`,
+ * and that identifies this user. access_change() later compares it to recognize
+ * the session's owner.
+ */
 #define ACCESS_LABEL_BYTES COMMAND_LABEL_MAX
 void access_label(const struct command_user *who,
 		  char label[ACCESS_LABEL_BYTES]);

@@ -21,20 +21,27 @@ struct turn {
 	bool started;
 };
 
-/* Returns NULL if out of memory. start() may end the turn before it returns. */
+/*
+ * Creates a queue that calls start() when a change may begin. start() may call
+ * fair_queue_end() before it returns. Returns NULL if out of memory.
+ */
 struct fair_queue *fair_queue_new(void (*start)(struct turn *turn));
 void fair_queue_free(struct fair_queue *queue); /* may be NULL */
 
-/* Starts the turn now, or when other turns of this user have ended. Root never
- * waits. */
+/*
+ * Queues a change of the user `uid`. start() is called for it now, or when
+ * earlier changes of this user have ended. Root never waits.
+ */
 void fair_queue_take(struct fair_queue *queue, struct turn *turn, uint32_t uid,
 		     int64_t now_ns);
 /* Call this when the turn's change has ended, or will never begin. */
 void fair_queue_end(struct fair_queue *queue, struct turn *turn,
 		    int64_t now_ns);
 
-/* Removes one waiting turn without starting it. Returns that turn, or NULL if
- * no turn waits. */
+/*
+ * Removes one waiting change from the queue, without calling start(). Returns
+ * that change, or NULL if none waits.
+ */
 struct turn *fair_queue_drop(struct fair_queue *queue);
 
 #endif

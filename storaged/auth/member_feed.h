@@ -1,11 +1,12 @@
-/* Keeps the list of members that this node gives to hosts that are not nodes
- * (proto/membership.h), and tells timesyncd of these members and of the clients
- * that have joined (timesyncd/tiers/rollfeed.h).
+/*
+ * Keeps the list of members that this node gives to hosts that are not nodes
+ * (proto/membership.h). It also tells timesyncd of these members, and of the
+ * clients that have joined (timesyncd/tiers/rollfeed.h).
  *
- * raftd reports a membership before it is committed, and takes it back before
- * it sends other entries in its place. So a reported membership is committed
- * once its entry is applied. A node that catches up passes through old
- * memberships; it gives out none that lacks this node.
+ * Only a committed list is given out. raftd reports a list before it is
+ * committed, but withdraws it before sending other entries in its place. So a
+ * reported list is committed once its log entry is applied. A node that catches
+ * up passes through old lists, and gives out none that lacks this node.
  */
 #ifndef RAFTFS_STORAGED_AUTH_MEMBER_FEED_H
 #define RAFTFS_STORAGED_AUTH_MEMBER_FEED_H
@@ -37,20 +38,30 @@ struct member_feed {
 void member_feed_report(struct member_feed *feed,
 			const struct members *members);
 
-/* Call it after member_feed_report(), and when entries were applied. Returns
- * true if feed->image has changed. */
+/*
+ * Updates feed->image if the reported list of members has become committed.
+ * Call it after member_feed_report(), and when log entries were applied.
+ * Returns true if feed->image has changed.
+ */
 bool member_feed_look(struct member_feed *feed);
 
-/* Like member_feed_look(); it also looks for the cluster's number in the
- * state. */
+/*
+ * Like member_feed_look(), but also reads the number that identifies the
+ * cluster from the state.
+ */
 bool member_feed_tick(struct member_feed *feed);
 
-/* Takes over the descriptor of HANDOUT_ROLL as the link to timesyncd, and
- * replaces any earlier link. */
+/*
+ * Takes ownership of `fd`, a socket to timesyncd that the supervisor has sent
+ * (HANDOUT_ROLL). It replaces any earlier socket.
+ */
 void member_feed_set_link(struct member_feed *feed, int fd);
 void member_feed_fini(struct member_feed *feed);
 
-/* Call it when the image or the roll has changed. */
+/*
+ * Sends timesyncd the members and the remote clients. Call it when either list
+ * has changed.
+ */
 void member_feed_tell_timesyncd(struct member_feed *feed);
 
 #endif

@@ -1,7 +1,13 @@
-/* Receipts for deposits. A deposit is data that a client has sent as a chunk
- * (WRITE_STORE in files.proto), and will name in a later WRITE. A mount also
- * puts receipts into a batch. A receipt has the same fields as a piece of a
- * command, and the state checks them as it does for any other command. */
+/*
+ * Encodes and decodes receipts for deposits. A deposit is file data that a
+ * client sends to the nodes before the write that uses it (WRITE_STORE in
+ * files.proto). The nodes keep the data as a chunk, and return a receipt that
+ * identifies the chunk. The client names the data by that receipt in a later
+ * WRITE, or in a batch of changes.
+ *
+ * A receipt has the same fields as struct command_piece. They are checked when
+ * the command is applied, as for any other command.
+ */
 #ifndef RAFTFS_STORAGED_AUTH_RECEIPTS_H
 #define RAFTFS_STORAGED_AUTH_RECEIPTS_H
 

@@ -1,9 +1,11 @@
-/* The roll of remote clients: those of raftfs.conf, then those of the state.
+/*
+ * The roll: the list of the remote clients that may connect. It has the clients
+ * of raftfs.conf, followed by those that have joined with a token and are
+ * recorded in the replicated state (core/auth/client_record.h).
  *
- * This module appends the clients that have joined (core/auth/client_record.h)
- * to config->clients of this process, so all other modules know one kind of
- * client. A section of raftfs.conf takes precedence over a joined client with
- * the same name or key.
+ * This module appends the joined clients to config->clients of this process, so
+ * all other modules know only one kind of client. A section of raftfs.conf
+ * takes precedence over a joined client with the same name or key.
  */
 #ifndef RAFTFS_STORAGED_AUTH_ROLL_H
 #define RAFTFS_STORAGED_AUTH_ROLL_H
@@ -13,10 +15,14 @@
 #include "proto/enroll.pb-c.h"
 #include "storaged/core/auth/client_record.h"
 
-/* An enrolled client's read of delegated inodes may skip the read barrier only
- * within ROLL_TRUST_NS of the last barrier (H16). Therefore the removal of a
- * client is answered only after ROLL_REMOVAL_NS, which adds a margin for clock
- * rates (J6). */
+/*
+ * A client that has joined may read inodes to which it has exclusive rights
+ * without a read barrier, the wait for the latest committed entries. But a node
+ * without a barrier could miss that the client was removed. So it skips the
+ * barrier only within ROLL_TRUST_NS of the last one (H16). The removal of a
+ * client is confirmed only after ROLL_REMOVAL_NS, which adds a margin for
+ * differing clock rates (J6).
+ */
 #define ROLL_TRUST_NS	(250 * NS_PER_MS)
 #define ROLL_REMOVAL_NS (ROLL_TRUST_NS * 5 / 4)
 

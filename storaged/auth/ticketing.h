@@ -1,21 +1,23 @@
-/* Tickets: a user other than root may address an inode by its number after
- * reaching it by name, through searchable directories.
+/*
+ * Tickets make sure that a user other than root addresses an inode by its
+ * number only after reaching it by name, through searchable directories.
  *
- * With the attributes of an inode a user gets a *ticket*: the inode and the
- * uid, signed with the secret of the cluster. libraftfs keeps it and sends it
- * with every request that names the inode, to any node, so tickets outlive
- * connections and nodes. Like an open file descriptor, a ticket stays valid
- * while the inode exists, even if the user loses the search permission.
+ * A *ticket* is the inode's number and the uid, signed with the secret of the
+ * cluster. The user gets it with the inode's attributes. libraftfs keeps the
+ * ticket, and sends it with every request that names the inode, to any node. So
+ * tickets outlive connections and nodes. Like an open file descriptor, a ticket
+ * stays valid while the inode exists, even if the user loses the search
+ * permission.
  *
  * A client that does not know tickets may address the inodes that it looked up
  * through this connection. The node remembers up to TICKETING_KEPT of those
  * inodes.
  *
  * The creator of a file also gets a ticket to write to it in the same session,
- * whatever its mode, as through the descriptor of creat(2).
+ * whatever the file's mode. This matches the descriptor from creat(2).
  *
- * Root, and inode 1, need no ticket. While any node of the cluster runs a
- * version without tickets, nobody needs a ticket.
+ * Root needs no ticket, and nobody needs one for inode 1. While any node of the
+ * cluster runs a version without tickets, nobody needs a ticket.
  */
 #ifndef RAFTFS_STORAGED_AUTH_TICKETING_H
 #define RAFTFS_STORAGED_AUTH_TICKETING_H
@@ -40,13 +42,20 @@ struct ticketing_deps {
 struct ticketing *ticketing_new(const struct ticketing_deps *deps);
 void ticketing_free(struct ticketing *ticketing);
 
-/* Returns true if this node knows the cluster's secret. If the cluster has no
- * secret yet, this call requests one. */
+/*
+ * Returns true if this node knows the cluster's secret, with which tickets are
+ * signed. If the cluster has no secret yet, this call asks the cluster to make
+ * one.
+ */
 bool ticketing_can_sign(struct ticketing *ticketing);
 /* Like ticketing_can_sign(), but never requests a secret. */
 bool ticketing_has_secret(struct ticketing *ticketing);
-/* Derives the cluster's key, which join tokens pin. The caller must wipe *key
- * after use. Returns false if ticketing_can_sign() does. */
+/*
+ * Derives the cluster's key pair from the cluster's secret. A token for joining
+ * names this key, so that the joining host can verify the cluster. The caller
+ * must wipe *key after use. Returns false if this node does not know the secret
+ * yet.
+ */
 struct node_key;
 bool ticketing_cluster_key(struct ticketing *ticketing, struct node_key *key);
 /* Returns the signature of `text`, which is never 0. Call it only when the
@@ -68,18 +77,26 @@ ticketing_check(struct ticketing *ticketing, const struct command_user *who,
 		const struct reached *reached,
 		const DistributedFs__FileRequest *asked);
 
-/* Puts the ticket for `who` into attributes that are about to be sent to that
- * user. */
+/*
+ * Adds a ticket to attributes that are about to be sent to `who`. The ticket is
+ * the signed proof that this user may address the inode by its number.
+ */
 void ticketing_show(struct ticketing *ticketing, const struct command_user *who,
 		    struct reached **reached, DistributedFs__FileAttr *attr);
 
-/* The ticket for an inode that is listed without attributes. */
+/*
+ * Returns the ticket that lets `who` address `ino` by its number, for a
+ * directory entry that is listed without attributes.
+ */
 uint64_t ticketing_list(struct ticketing *ticketing,
 			const struct command_user *who,
 			struct reached **reached, uint64_t ino);
 
-/* ticketing_writer() returns the ticket to write to an inode in `session`.
- * ticketing_is_writer() returns true if the request carries such a ticket. */
+/*
+ * ticketing_writer() returns a signed proof (ticket) that `who` has created
+ * `ino`, and so may write to it in `session` whatever its mode.
+ * ticketing_is_writer() returns true if the request carries such a ticket.
+ */
 uint64_t ticketing_writer(const struct ticketing *ticketing,
 			  const struct command_user *who, uint64_t ino,
 			  uint64_t session);

@@ -1,10 +1,12 @@
-/* Counts how much of this node each user takes, and all users together.
+/*
+ * Counts the resources that each user takes, and that all users take together:
+ * connections, memory, sessions and open files. A user is a uid. This module
+ * only counts; admission.h decides what is refused.
  *
- * This module only counts; admission.h decides what is refused. A user is a
- * uid. Root, which is also the user that storaged runs as, has no limit of its
- * own, and the last eighth of each total is reserved for root. So the mounts of
- * a node and its operators go on while other users are at their limits. No
- * other user has more than half of a total.
+ * Root has no limit of its own, and the user that storaged runs as counts as
+ * root. The last eighth of each total is reserved for root. So the mounts of a
+ * node and its operators go on while other users are at their limits. No other
+ * user may have more than half of a total.
  */
 #ifndef RAFTFS_STORAGED_AUTH_USER_LIMITS_H
 #define RAFTFS_STORAGED_AUTH_USER_LIMITS_H
@@ -33,8 +35,11 @@ struct user_limits *user_limits_new(const struct config *config,
 				    uint64_t clients_max);
 void user_limits_free(struct user_limits *limits); /* NULL is fine */
 
-/* Returns the user's share, which is valid until user_limits_free(). A user who
- * leaves and comes back gets the same share, with its old counts. */
+/*
+ * Returns the user's counters (a share), which are valid until
+ * user_limits_free(). A user who disconnects and comes back gets the same
+ * counters, with their old values.
+ */
 struct share *share_of(struct user_limits *limits, uint32_t uid);
 
 /* Like share_of(), for a remote client, which counts as one user who is not
@@ -45,7 +50,10 @@ struct share *share_of_client(struct user_limits *limits, const char *name);
  * limit does not apply to root. */
 uint64_t share_limit(const struct share *share, enum share_kind kind);
 
-/* The usage of all users together. Only for reading, and for share_set(). */
+/*
+ * Returns the counters for all users together. Use them only for reading, and
+ * for share_set().
+ */
 struct share *share_of_all(struct user_limits *limits);
 
 /* Returns true if the user's count of this kind may grow by `more`. */
@@ -58,14 +66,15 @@ void share_add(struct share *share, enum share_kind kind, int64_t change);
 
 uint64_t share_count(const struct share *share, enum share_kind kind);
 
-/* The counts of sessions and open files come from the state, so they include
- * those that a user had earlier or has through other nodes. share_set() records
- * such a count, and share_add() then follows the changes that this node hears
- * of. The node does not hear of everything that ends, so a count can become too
- * high.
+/*
+ * A user's sessions and open files are counted in the replicated state, so the
+ * count includes those opened earlier or through other nodes. share_set()
+ * records such a count. share_add() then follows the changes that this node
+ * hears of. The node does not hear of everything that ends, so the count can
+ * become too high and must be repeated.
  *
  * share_is_counted() returns true after the first share_set(). share_is_due()
- * returns true if the last count is old enough to be repeated.
+ * returns true if the last share_set() is old enough to count again.
  */
 bool share_is_counted(const struct share *share, enum share_kind kind);
 bool share_is_due(const struct share *share, enum share_kind kind,

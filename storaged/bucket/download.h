@@ -1,9 +1,12 @@
-/* Reads chunks from the object store. Chunks that lie close together and are
- * asked for at the same time come with one request. A chunk that has just
- * failed fails again without a request (suspects.h).
+/*
+ * Reads chunks of file data from the object store. Chunks that lie close
+ * together and are wanted at the same time are fetched with one request. A
+ * chunk whose read has just failed fails again at once, without a request
+ * (suspects.h).
  *
- * A window (common/flow_window.h) paces the requests that no program waits for.
- * So a reader shares a slow link with only a few seconds of other data.
+ * Background requests, for which no program waits, are limited by a flow
+ * control window (common/flow_window.h). So on a slow link, a program's read
+ * competes with only a few seconds of background data.
  */
 #ifndef RAFTFS_STORAGED_BUCKET_DOWNLOAD_H
 #define RAFTFS_STORAGED_BUCKET_DOWNLOAD_H
@@ -17,19 +20,28 @@ struct download {
 	uint32_t bytes;
 	const uint8_t *sha256;
 	bool has_reader; /* a program waits for the chunk */
-	/* the data is only compared with its hash */
+	/* the chunk is read only to compare it with its hash */
 	bool is_check;
-	/* Where the chunk lies in the object store; place.object is 0 if it has
-	 * no place there. */
+	/*
+	 * Where the chunk lies in the object store; place.object is 0 if the
+	 * object store does not have the chunk.
+	 */
 	struct catalog_place place;
 	struct catalog_object object;
-	/* Called like bucket_done. The data is not verified yet. */
+	/*
+	 * Called once, from the loop, with the result. `got` is the data, and
+	 * is valid only during the call unless the callback holds got.block.
+	 * The data is not checked against `sha256` yet.
+	 */
 	void (*done)(struct download *download, enum rfs_err err,
 		     struct loan got);
 
 	/* The rest is private to download.c. */
 	struct download *prev, *next;
-	/* NULL if the download does not wait for the window. */
+	/*
+	 * The queue in which this download waits for flow control; NULL if it
+	 * does not wait.
+	 */
 	struct download_lane *lane;
 	/* The error of a recent read of this chunk, if no request was sent
 	 * because of that error; otherwise OK. */
@@ -54,8 +66,10 @@ bool download_locate(struct downloads *downloads, struct download *download);
  * this function. */
 void download_start(struct downloads *downloads, struct download *download);
 
-/* Notes that a program now waits for this download, which need not have been
- * started yet. */
+/*
+ * Gives this download priority, because a program now waits for it. The
+ * download need not have been started yet.
+ */
 void download_hurry(struct downloads *downloads, struct download *download);
 
 /* Reports that a download ended with `err`. Call it inside done(), or later
@@ -75,8 +89,11 @@ bool download_confirm(struct downloads *downloads,
 bool download_explain(struct downloads *downloads, uint64_t chunk, char *text,
 		      size_t size);
 
-/* Returns true if the object store seems to be away: its probe and the last
- * request have both failed. */
+/*
+ * Returns true if the object store seems to be unreachable: a recent download
+ * has failed, no test read (probe) confirms access, and no peer reads for this
+ * node.
+ */
 bool downloads_are_failing(const struct downloads *downloads);
 
 #endif

@@ -1,11 +1,13 @@
-/* The evidence for an eviction: some node has just read the chunk back from its
- * object, with the right hash (STORAGE.md E4b).
+/*
+ * Gets the evidence that a node needs before it deletes its local copy of a
+ * chunk. The evidence is that some node has just read the chunk back from the
+ * object store, with the right hash (STORAGE.md E4b).
  *
- * Object stores charge for downloads, so the nodes share these reads. An
- * object's salt selects the member that reads for all, which also spreads the
- * load. A node reads by itself if that member is late, or answers with an
- * error, as releases before 0.17.0 do. A node never passes a peer's question on
- * to a third node.
+ * Object stores charge for downloads, so the nodes share these reads. The
+ * random salt in an object's name selects the member that reads for all, which
+ * also spreads the load. A node reads by itself if that member is late, or
+ * answers with an error, as releases before 0.17.0 do. A node never passes a
+ * peer's question on to a third node.
  */
 #ifndef RAFTFS_STORAGED_BUCKET_EVIDENCE_H
 #define RAFTFS_STORAGED_BUCKET_EVIDENCE_H
@@ -26,11 +28,16 @@ void evidence_free(struct evidence *evidence);
 /* Call it at least once a second. It does not read the state. */
 void evidence_tick(struct evidence *evidence);
 
-/* True if the chunk was read from its present place in the last 30 s. Otherwise
- * this begins to get evidence, unless much is under way; ask again soon. */
+/*
+ * Returns true if, in the last 30 s, some node has verified the chunk at its
+ * present place in the object store. Otherwise it starts such a check, unless
+ * too many are running, and returns false. Call it again soon.
+ */
 bool evidence_seek(struct evidence *evidence, struct kv *kv, uint64_t chunk);
 
-/* True while this node waits for evidence. */
+/*
+ * Returns true while a check that evidence_seek() has started is still running.
+ */
 bool evidence_is_awaited(const struct evidence *evidence);
 
 /* Answers a peer's cluster_get_evidence(). `done` may be called from inside.

@@ -16,13 +16,13 @@
 #define VOLUME_RECORD_BYTES  4096
 #define VOLUME_TOKEN_BYTES   17
 
-/* Volumes and snapshots have separate ids. */
+/* Volumes and snapshots have separate name spaces for their ids. */
 enum volume_kind {
 	VOLUME_KIND_VOLUME,
 	VOLUME_KIND_SNAPSHOT,
 };
 
-/* The part of a volume or snapshot that never changes. */
+/* The properties of a volume or snapshot that never change. */
 struct volume_record {
 	/* The volume or snapshot from which it was copied; "" if it began
 	 * empty. */
@@ -35,9 +35,11 @@ struct volume_record {
 	int64_t created_ns;		    /* since the epoch */
 	/* Only for a snapshot: the quota of a volume that is made from it. */
 	uint64_t bytes, files;
-	/* If not "", this snapshot is a "cut": its moment is fixed, but its
-	 * data is not copied yet. The token names the cluster's snapshot that
-	 * holds that moment. */
+	/*
+	 * If not "", this snapshot is a "cut": its point in time is fixed, but
+	 * its data is not copied yet. The value is a random token. It names the
+	 * snapshot of the whole file system from which the data will be copied.
+	 */
 	char cut[VOLUME_TOKEN_BYTES];
 };
 
@@ -46,8 +48,10 @@ struct volume {
 	struct volume_record record;
 	/* False while the data is still being copied, and cannot be used. */
 	bool is_ready;
-	/* The present quota of a volume, or the quota of a snapshot's source. 0
-	 * means no limit. */
+	/*
+	 * The present quota of a volume; for a snapshot, the quota of the
+	 * volume from which it was taken. 0 means no limit.
+	 */
 	uint64_t bytes, files;
 	/* The directory to mount. */
 	char path[VOLUME_PATH_BYTES];
@@ -59,10 +63,16 @@ struct volume {
 struct volume_spec {
 	enum volume_kind kind;
 	const char *name; /* any text of 1 to 128 bytes */
-	/* The quota. If it is 0, a copy gets the quota of its source, and any
-	 * other volume gets bytes_most. */
+	/*
+	 * The wanted quota. If it is 0, a copy gets the quota of its source,
+	 * and any other volume gets bytes_most.
+	 */
 	uint64_t bytes, files;
-	uint64_t bytes_most; /* a larger volume does not satisfy the request */
+	/*
+	 * the largest acceptable size; a larger volume does not satisfy the
+	 * request
+	 */
+	uint64_t bytes_most;
 	/* Owner and mode of the top directory. The default is that of the
 	 * source, or else root and 0755. */
 	bool has_uid, has_gid, has_mode;
@@ -76,21 +86,32 @@ struct volume_spec {
 	const char *options;
 };
 
-/* An id is one name of a directory: a letter or digit, then letters, digits and
- * "_.-+". */
+/*
+ * Returns true if `id` is a valid id of a volume. An id is used as a
+ * directory's name. It has a letter or digit, and then letters, digits and
+ * "_.-+".
+ */
 bool volume_id_is_valid(const char *id);
 
-/* A name that is a valid id without '+' is its own id. Any other name gets its
- * harmless characters, '+' and a hash. Returns false if the name is empty or
- * too long. */
+/*
+ * Derives a volume's id from its name. A name that is a valid id without '+' is
+ * used unchanged. For any other name, the id is the name's harmless characters,
+ * a '+', and a hash of the name. Returns false if the name is empty or too
+ * long.
+ */
 bool volume_id_of_name(const char *name, char id[VOLUME_ID_BYTES]);
 
-/* Returns true if a mount of the directory `path` would expose none of the
- * records of the volumes below `root`. Both paths must be in the form that
- * value_path() gives. */
+/*
+ * Returns true if mounting the directory `path` would not expose the driver's
+ * own files about the volumes below `root`. Both paths must be normalized by
+ * value_path().
+ */
 bool volume_path_is_safe(const char *root, const char *path);
 
-/* Returns NULL, or why the request is invalid whatever the cluster has. */
+/*
+ * Checks the request by itself, without looking at the cluster. Returns NULL if
+ * it is valid, or else a text that says why not.
+ */
 const char *volume_spec_fault(const struct volume_spec *spec);
 
 /* Returns NULL if `volume` satisfies the request, or else a text that says what
@@ -98,9 +119,12 @@ const char *volume_spec_fault(const struct volume_spec *spec);
 const char *volume_spec_conflict(const struct volume_spec *spec,
 				 const struct volume *volume);
 
-/* Writes the record as lines of key=value, and returns the length. A record
- * with a cut has format 2, because drivers of 0.10 would take its snapshot for
- * a deleted one. */
+/*
+ * Writes the record as lines of key=value, and returns the length. If
+ * record->cut is set, the text is marked as format 2. Drivers of release 0.10
+ * then refuse it; otherwise they would take the snapshot, which has no data
+ * yet, for a deleted one.
+ */
 size_t volume_record_format(const struct volume_record *record,
 			    char text[VOLUME_RECORD_BYTES]);
 
