@@ -1,5 +1,6 @@
-/* Keeps the probe raft_phases attached to the USDT points of raftd and
- * storaged.
+/*
+ * Keeps the BPF probe raft_phases attached to the static tracepoints (USDT) of
+ * the daemons raftd and storaged.
  *
  * The probe is attached to processes, not to program files. Therefore it does
  * not slow other nodes that run the same program, and an upgrade may replace
@@ -13,7 +14,7 @@
 #include <sys/types.h>
 
 #define POINTS_DAEMONS 2
-#define POINTS_MAX     5 /* USDT points in one daemon */
+#define POINTS_MAX     5 /* most USDT tracepoints in one daemon */
 
 struct points_process {
 	pid_t pid; /* 0 while the probe is not attached */
@@ -21,8 +22,10 @@ struct points_process {
 };
 
 struct points {
-	const struct bpf_object *programs;		 /* borrowed */
-	struct points_process processes[POINTS_DAEMONS]; /* zero at first */
+	/* The loaded BPF programs of the probe; the caller keeps ownership. */
+	const struct bpf_object *programs;
+	/* One slot for each traced daemon. The caller zeroes them at first. */
+	struct points_process processes[POINTS_DAEMONS];
 };
 
 /* Attach to the processes that are now in the node's cgroup. Returns the number

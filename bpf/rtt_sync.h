@@ -1,5 +1,8 @@
-/* Types that the probe rtt_sync shares with its readers. The probe measures the
- * round trips of time exchanges from kernel to kernel. */
+/*
+ * Types that the BPF probe rtt_sync shares with its readers. Nodes exchange
+ * datagrams to synchronize their clocks. The probe measures the round trips of
+ * these exchanges, from kernel to kernel.
+ */
 #ifndef RAFTFS_BPF_RTT_SYNC_H
 #define RAFTFS_BPF_RTT_SYNC_H
 
@@ -7,8 +10,11 @@
 
 #define SYNC_BUCKETS 32
 
-/* The head of a datagram as proto/timepacket.h lays it out, on a little-endian
- * machine; tests/unit/bpf/rtt_sync_test.c compares the two. */
+/*
+ * Constants and header of a clock synchronization datagram, on a little-endian
+ * machine. They repeat the layout of proto/timepacket.h;
+ * tests/unit/bpf/rtt_sync_test.c compares the two.
+ */
 #define SYNC_PACKET_BYTES   256
 #define SYNC_PACKET_BODY_AT 72
 #define SYNC_PACKET_MAGIC   0x52465354u
@@ -28,12 +34,19 @@ struct sync_packet {
 	__u64 nonce;
 };
 
-/* One row for each peer. The rtt_ fields describe the requests that this node
- * sent. The residence_ fields describe the requests that it served: how long
- * each stayed on this host (interrupt, scheduling and daemon). */
+/*
+ * Statistics of the clock exchanges with one peer. The rtt_ fields describe the
+ * requests that this node sent. The residence_ fields describe the requests
+ * that this node served: how long each stayed on this host (interrupt,
+ * scheduling and daemon).
+ */
 struct sync_stats {
 	__u64 requests;
-	__u64 replies; /* a reply is counted when the next reply arrives */
+	/*
+	 * Replies from the peer. Each is counted only when the next one
+	 * arrives.
+	 */
+	__u64 replies;
 	__u64 rtt_sum_ns;
 	__u64 rtt_min_ns;
 	__u64 rtt_max_ns;

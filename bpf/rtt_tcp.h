@@ -6,14 +6,16 @@
 
 #include "bpf/probe.h"
 
-#define RTT_TCP_ADDRESSES_MAX 8 /* addresses of one peer */
+#define RTT_TCP_ADDRESSES_MAX 8 /* most addresses of one peer */
 
-/* The addresses on which peers listen, filled by the loader. Only connections
- * that this node dials are counted, so that each is counted once in the
- * cluster. */
+/*
+ * A map key: an address and port on which a peer listens. The loader fills that
+ * map. Only connections that this node opens are counted, so each connection is
+ * counted once in the cluster.
+ */
 struct endpoint_key {
 	__u8 address[16]; /* IPv6, or IPv4 mapped into it */
-	__u16 port;	  /* host order */
+	__u16 port;	  /* in host byte order */
 	__u16 reserved;	  /* zero */
 };
 

@@ -11,23 +11,36 @@
 #define SYNC_FIELDS	 18
 #define SYNC_FIELD_BYTES 12 /* a tag of two bytes and the longest varint */
 
-/* A field is 0 if the message does not contain it. */
+/*
+ * The timestamps found in one message of the clock synchronization. A field is
+ * 0 if the message does not contain it.
+ */
 struct sync_stamps {
-	/* The next four come from a reply. Times are on the peer's raw
-	 * clock. */
+	/*
+	 * The next four fields come from a reply. Their times are of the peer's
+	 * CLOCK_MONOTONIC_RAW.
+	 */
 	/* When the peer received the request, by its kernel's timestamp if the
 	 * kernel makes timestamps. */
 	__u64 received_ns;
-	/* When the peer's daemon finished the reply, before the MAC and
-	 * sendmsg(2). */
+	/*
+	 * When the peer's daemon finished building the reply, just before it
+	 * computed the MAC and called sendmsg(2).
+	 */
 	__u64 sealed_ns;
 	__u64 previous_nonce;
 	/* When the peer's kernel sent the reply to previous_nonce. */
 	__u64 previous_sent_ns;
-	/* The next two come from a request. */
+	/*
+	 * The next two fields come from a request, and describe an earlier
+	 * exchange.
+	 */
 	__u64 last_nonce;
-	/* T4 - T1 of the exchange last_nonce, by this host's kernel
-	 * timestamps. */
+	/*
+	 * For the exchange with the nonce last_nonce: the time from sending the
+	 * request to receiving the reply (T4 - T1), by this host's kernel
+	 * timestamps.
+	 */
 	__u64 last_elapsed_ns;
 };
 

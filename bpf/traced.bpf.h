@@ -1,4 +1,7 @@
-/* Rows of the maps of bpf/traced.h, from inside the kernel. */
+/*
+ * Helpers with which BPF programs declare the maps of bpf/traced.h, and find or
+ * create their rows.
+ */
 #ifndef RAFTFS_BPF_TRACED_BPF_H
 #define RAFTFS_BPF_TRACED_BPF_H
 

@@ -1,16 +1,25 @@
-/* The maps of the probes that are off until `raftfs probes on`. Their rows
- * appear with the first event, and bpftool shows every number with a name. */
+/*
+ * The BPF maps of the probes that run only after `raftfs probes on`. A row is
+ * created by its first event. Every number has a named field, so that bpftool's
+ * output is readable.
+ */
 #ifndef RAFTFS_BPF_TRACED_H
 #define RAFTFS_BPF_TRACED_H
 
 #include "bpf/probe.h"
 
 #define TRACED_ROWS_MAX 16
-/* The name of an entry in the node's directory of pins. The tracer exits when
- * this entry is removed. */
+/*
+ * The name of an entry in the node's directory in the BPF file system. The
+ * tracer, the process behind `raftfs probes on`, exits when this entry is
+ * removed.
+ */
 #define TRACED_SWITCH "tracing"
 
-/* The key of all three maps: a daemon, a phase or a probe. */
+/*
+ * The key of the maps sync_cost, raft_phases and probe_cost: the name of a
+ * daemon, of a phase of a request, or of a probe.
+ */
 struct traced_key {
 	char name[16];
 };
@@ -27,7 +36,10 @@ struct daemon_cost {
 	__u64 received_bytes;
 };
 
-/* Each bucket begins where the one before it ends. */
+/*
+ * A histogram of durations. Each field counts the samples below its limit that
+ * the previous field does not count.
+ */
 struct phase_buckets {
 	__u64 under_2us, under_5us, under_10us;
 	__u64 under_20us, under_50us, under_100us;
@@ -49,7 +61,10 @@ static inline __u64 phase_bucket_end_ns(__u32 bucket)
 	return end_ns;
 }
 
-/* A row of the map raft_phases. */
+/*
+ * A row of the map raft_phases: the measured durations of one phase, such as
+ * "commit".
+ */
 struct phase_stats {
 	__u64 count;
 	__u64 sum_ns;
@@ -58,7 +73,10 @@ struct phase_stats {
 	struct phase_buckets histogram;
 };
 
-/* A row of the map probe_cost, which the tracer writes. */
+/*
+ * A row of the map probe_cost: the overhead of one probe. User space
+ * (bpf/tracer.h) writes it.
+ */
 struct probe_cost {
 	__u64 elapsed_ns; /* time since the probes were switched on */
 	__u64 events;

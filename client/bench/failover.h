@@ -1,5 +1,8 @@
-/* Measures how long a cluster is unavailable: the first successful operations
- * after a moment that the caller of the program chooses. */
+/*
+ * Measures how long a cluster is unavailable after a failure. The program that
+ * runs the benchmark causes the failure, and announces it on standard input.
+ * The benchmark then times the first successful write and read.
+ */
 #ifndef RAFTFS_CLIENT_BENCH_FAILOVER_H
 #define RAFTFS_CLIENT_BENCH_FAILOVER_H
 

@@ -1,5 +1,8 @@
-/* A load generator. Each client is a thread that runs one operation after
- * another for a given time. The result has their number and their latencies. */
+/*
+ * A load generator. Each client is a thread that runs one operation after
+ * another for a given time. The result has the number of operations and their
+ * latencies.
+ */
 #ifndef RAFTFS_CLIENT_BENCH_LOAD_H
 #define RAFTFS_CLIENT_BENCH_LOAD_H
 
@@ -16,7 +19,8 @@ enum load_op {
 };
 
 struct load {
-	const char *endpoints; /* as raftfs_open() takes it */
+	/* the nodes to use, in the syntax of raftfs_open() */
+	const char *endpoints;
 	enum load_op op;
 	uint32_t clients; /* 1 .. LOAD_CLIENTS_MAX */
 	/* 1 .. clients; the clients share the connections evenly */

@@ -14,21 +14,34 @@
 #include "common/err.h"
 
 struct cli {
-	const char *where; /* the value of -s, -d or -c; NULL for the default */
-	/* --at, or NULL; for commands with '@' in their option letters. */
+	/*
+	 * Which cluster to use: the value of -s, -d or -c; NULL for the
+	 * default.
+	 */
+	const char *where;
+	/*
+	 * The value of --at (a snapshot or a time), or NULL. A command accepts
+	 * --at if its option letters contain '@'.
+	 */
 	const char *at;
 	bool json;
-	/* --dry-run; for commands with '%' in their option letters. */
+	/*
+	 * True if --dry-run was given. A command accepts --dry-run if its
+	 * option letters contain '%'.
+	 */
 	bool is_dry;
-	bool watch;	  /* the output is repeated */
+	bool watch;	  /* the command repeats its output periodically */
 	bool assumes_yes; /* --yes */
 	int64_t timeout_ns;
 	bool has_timeout;  /* -t was given */
-	struct raftfs *fs; /* after cli_open() */
+	struct raftfs *fs; /* the connection; set by cli_open() */
 	struct raftfs_who who;
 };
 
-/* One command: its own arguments from argv[0] (its name) on. */
+/*
+ * The function of one command. argv[0] is the command's name, and its own
+ * arguments follow. Returns the exit code.
+ */
 typedef int cli_command(struct cli *cli, int argc, char **argv);
 
 cli_command command_history;
@@ -46,7 +59,7 @@ cli_command command_put, command_get, command_cat, command_ls, command_stat,
 	command_top, command_keygen, command_cluster, command_config,
 	command_backup, command_restore, command_quota, command_snapshot;
 
-/* For --json. */
+/* Switches the command's output to JSON, as the option --json asks. */
 void cli_use_json(struct cli *cli);
 
 /* Connects, unless already connected. Returns CLI_OK, or the exit code after
@@ -58,18 +71,28 @@ RFS_MUST_USE int cli_open(struct cli *cli);
  * "change" and "remove". */
 bool cli_skips(const struct cli *cli, const char *action, const char *name);
 
-/* Returns true if a request has reached its time limit. status_if_no_quorum()
- * can then tell the user more. */
+/*
+ * Returns true if a request of this process has failed at its time limit. The
+ * caller can then use status_if_no_quorum() to tell the user why.
+ */
 bool cli_has_timed_out(void);
 
-/* "raftfs: PATH: text (reason)" on stderr; returns the exit code for err. The
- * reason is this thread's last raftfs_reason(). Any thread. */
+/*
+ * Prints "raftfs: PATH: text (reason)" on stderr, and returns the exit code for
+ * err. The reason is this thread's last raftfs_reason(). Any thread may call
+ * it.
+ */
 int cli_fail(const char *path, enum rfs_err err);
 
-/* Size of the list of hosts that inquiry_warn_of_unsent() writes. */
+/*
+ * Buffer size for the list of hosts whose mounts have unsent changes; see
+ * inquiry_warn_of_unsent().
+ */
 #define CLI_UNSENT_BYTES 160u
 
-/* As cli_fail(), for a failed system call; errno is read. Returns CLI_FAILED.
+/*
+ * Prints the path and the text of errno on stderr, after a failed system call.
+ * Returns CLI_FAILED.
  */
 int cli_fail_errno(const char *path);
 
@@ -94,23 +117,33 @@ typedef bool cli_take(void *ctx, int letter, const char *value);
 RFS_MUST_USE int cli_options(struct cli *cli, int *argc, char ***argv,
 			     const char *letters, cli_take *take, void *ctx);
 
-/* The value of "help" in the table of a command whose -h means something else.
+/*
+ * The getopt_long(3) value for --help, in the option table of a command whose
+ * -h means something else.
  */
 #define CLI_HELP 256
 
-/* Like cli_options(), with a table of long options for getopt_long(3), to which
- * --json is added as 'j'. '@' stands for --at. The option named "help" prints
- * the help and makes the result -1, which main() turns into CLI_OK. */
+/*
+ * Parses a command's own options like cli_options(), and also the long options
+ * in `own`, a table for getopt_long(3). --json is added to that table as 'j'. A
+ * '@' in `letters` allows --at. The option named "help" prints the help and
+ * makes the result -1, which main() turns into CLI_OK.
+ */
 RFS_MUST_USE int cli_long_options(struct cli *cli, const char *command,
 				  int *argc, char ***argv, const char *letters,
 				  const struct option *own, cli_take *take,
 				  void *ctx);
 
-/* A cli_take for a command with a single option that has no value. ctx points
- * to a bool, which is set if the option is given. */
+/*
+ * An option callback (cli_take) for a command with a single option that has no
+ * value. ctx points to a bool, which is set if the option is given.
+ */
 bool cli_flag(void *ctx, int letter, const char *value);
 
-/* Like cli_fail(), after an error of handle.h. */
+/*
+ * Prints the error of an operation on a struct handle (client/tree/handle.h),
+ * in the form of cli_fail(). Returns the exit code for err.
+ */
 int cli_fail_handle(const char *path, enum rfs_err err);
 
 /* Writes one JSON object: the name under `key`, then every attribute. */

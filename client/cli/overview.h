@@ -5,10 +5,13 @@
 
 #include <stdio.h>
 
-/* The text of raftfs --help. */
+/* Prints the text of `raftfs --help`. */
 void overview_list(FILE *out);
 
-/* The command line that the word may stand for, after "raftfs"; or NULL. */
+/*
+ * For a word that is not a command, returns the command that the user may have
+ * meant, without the leading "raftfs". Returns NULL if there is no suggestion.
+ */
 const char *overview_suggest(const char *word);
 
 /* Prints the subcommand that a mistyped word is nearest to, if there is one. */

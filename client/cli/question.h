@@ -1,6 +1,8 @@
-/* Asks the user before a change that can have two meanings.
+/*
+ * Asks the user to confirm a change that may not be what was meant.
  *
- * Only a person at a terminal is asked, so that scripts run as they always did.
+ * Only a person at a terminal is asked, so that scripts never stop at a
+ * question.
  */
 #ifndef RAFTFS_CLIENT_CLI_QUESTION_H
 #define RAFTFS_CLIENT_CLI_QUESTION_H

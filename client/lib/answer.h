@@ -1,5 +1,8 @@
-/* More about an answer than the public calls return: for the
- * mount, which keeps answers. Not part of the interface of libraftfs. */
+/*
+ * Details of a node's answer that the public functions do not return. The mount
+ * needs them, because it caches answers. Not part of the interface of
+ * libraftfs.
+ */
 #ifndef RAFTFS_CLIENT_LIB_ANSWER_H
 #define RAFTFS_CLIENT_LIB_ANSWER_H
 
@@ -13,16 +16,24 @@
 #define ANSWER_DIRS_MAX 2u
 
 struct answer {
-	/* The log index of a change, or of the state from which a read was
-	 * answered, even with an error. 0 if the node did not say, or if there
-	 * was no answer. */
+	/*
+	 * For a change, the index of its log entry. For a read, the log index
+	 * of the state that was read, even if the read failed. 0 if the node
+	 * did not say, or if there was no answer.
+	 */
 	uint64_t index;
 	enum rfs_err err; /* the error that the node sent; else OK */
-	/* The version of a written file before the write; 0 if unknown. */
+	/*
+	 * After a write: the file's version (the log index of its last change)
+	 * before that write; 0 if unknown.
+	 */
 	uint64_t previous_version;
-	/* All attributes are as of that index. */
+	/*
+	 * True if `attr` is set. All attributes in this struct are those at the
+	 * log index `index`.
+	 */
 	bool has_attr;
-	/* of the file that the request is about */
+	/* The attributes of the file that the request is about. */
 	DistributedFs__FileAttr attr;
 	/* After a change of names: the attributes of the changed
 	 * directories. */
@@ -30,7 +41,9 @@ struct answer {
 	size_t dir_count;
 };
 
-/* reply is NULL if there was no answer. */
+/*
+ * Fills *answer from the node's reply. `reply` is NULL if there was no answer.
+ */
 void answer_take(struct answer *answer, const DistributedFs__FileReply *reply);
 
 #endif

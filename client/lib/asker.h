@@ -1,6 +1,9 @@
-/* The user for whom a remote client asks. A node learns a local user from its
- * kernel; a remote client names the user in each request. That is the user of
- * the process, or in a mount the program that has made the request. */
+/*
+ * The *asker*: the user on whose behalf a request is made. A node learns a
+ * local client's user from the kernel; a remote client names the user in each
+ * request. The asker is the user of this process or, in a mount, of the program
+ * that has made the system call.
+ */
 #ifndef RAFTFS_CLIENT_LIB_ASKER_H
 #define RAFTFS_CLIENT_LIB_ASKER_H
 
@@ -9,32 +12,50 @@
 
 #include "proto/files.pb-c.h"
 
-/* A change that waits for another host's delegation can *give way*: it fails
- * with TIMEDOUT, certainly without effect, and its asker repeats it later. So
- * the wait occupies no worker, mutex or sequence number (M11). */
+/*
+ * The state of a change that waits for another host to return a delegation (an
+ * exclusive right to files). Such a change can *give way*: it fails with
+ * TIMEDOUT, certainly without effect, and the caller repeats it later. So the
+ * wait occupies no worker thread, mutex or sequence number (M11).
+ */
 struct holder_wait {
-	/* An earlier attempt has met the holder, so the change gives way at
-	 * once. */
+	/*
+	 * An earlier attempt has already met the other host's delegation, so
+	 * this attempt gives way at once.
+	 */
 	bool is_known;
 	bool is_last;	     /* a signal ends the wait; no attempt follows */
-	_Atomic bool is_met; /* result: a change has given way */
+	/* Result: the change has given way, that is, failed without effect. */
+	_Atomic bool is_met;
 };
 
-/* A zeroed struct stands for this process. */
+/*
+ * The user and thread on whose behalf a request is made. A zeroed struct stands
+ * for this process.
+ */
 struct asker {
 	bool is_other;
 	uid_t uid;
 	gid_t gid;
-	/* The asking thread; 0 if none, or if it is not visible. */
+	/*
+	 * The id of the thread that made the system call; 0 if there is none,
+	 * or if it is not visible to this process.
+	 */
 	pid_t thread;
 	bool has_groups; /* the supplementary groups of `thread` apply */
 	/* No other program depends on the outcome of this asker's calls. */
 	bool owns_calls;
-	/* If NULL, changes never give way, and wait up to their time limit. */
+	/*
+	 * Lets a change that waits for another host fail early, to be repeated
+	 * later. If NULL, changes wait up to their time limit.
+	 */
 	struct holder_wait *wait;
 };
 
-/* Returns true if a change has given way and another attempt will follow. */
+/*
+ * Returns true if a change has failed without effect in order to wait for
+ * another host, and will be attempted again.
+ */
 static inline bool asker_will_repeat(const struct asker *asker)
 {
 	return asker->wait != NULL && asker->wait->is_met &&
@@ -57,11 +78,14 @@ void asker_name(const struct asker *asker, DistributedFs__FileRequest *request);
  * false if the process is not visible. */
 bool asker_is_umount(const struct asker *asker);
 
-/* Returns true if the request is a stat or statfs of the mount point by a
- * program that must not wait: ASKER_UMOUNT, the mount's own program (the
- * helper), or systemd's fstab generator. These programs go on if the request
- * fails. A generator that waits stalls systemd, which then forgets all of
- * fstab. A process that is not visible waits like any other. */
+/*
+ * Returns true if the request is a stat or statfs of the mount point by a
+ * program that must not wait for the cluster. These programs are ASKER_UMOUNT,
+ * the mount's own program (the mount helper), and systemd's fstab generator.
+ * They go on if the request fails. A generator that waits stalls systemd, which
+ * then forgets all of fstab. For a process that is not visible, the result is
+ * false.
+ */
 bool asker_cannot_wait(const struct asker *asker,
 		       const DistributedFs__FileRequest *request,
 		       uint64_t root);

@@ -1,4 +1,7 @@
-/* Changes that only the mount and raftfs(1) make. */
+/*
+ * Functions that change files, beyond the public ones of raftfs.h. Only the
+ * mount and raftfs(1) use them.
+ */
 #ifndef RAFTFS_CLIENT_LIB_CHANGE_H
 #define RAFTFS_CLIENT_LIB_CHANGE_H
 
@@ -9,13 +12,20 @@
 #include "common/bytes.h"
 #include "proto/files.pb-c.h"
 
-/* Attributes that are set after a write. */
+/* Attributes to set, by change_setattr() or together with a write. */
 struct change_set {
 	struct raftfs_who who;
 	struct raftfs_attr want;
-	uint32_t set; /* as for raftfs_setattr(), without RAFTFS_SET_SIZE */
+	/*
+	 * Which fields of `want` to set: bits of enum raftfs_set. With a write,
+	 * RAFTFS_SET_SIZE is not allowed.
+	 */
+	uint32_t set;
 	bool by_descriptor; /* the caller has the file open for writing */
-	/* as call.fence in core/call.h; only for change_setattr() */
+	/*
+	 * The only session in which the change may take effect; 0 for any. Only
+	 * change_setattr() uses this field.
+	 */
 	uint64_t fence;
 };
 
@@ -26,7 +36,10 @@ struct change_range {
 	uint32_t flags;
 };
 
-/* raftfs_fallocate() and raftfs_copy_range() with the fence of call.h. */
+/*
+ * Like raftfs_fallocate() and raftfs_copy_range(). If `fence` is not 0, the
+ * change takes effect only while that session lasts.
+ */
 RFS_MUST_USE enum rfs_err change_fallocate(struct raftfs *fs,
 					   struct raftfs_who who,
 					   const struct change_range *range,
@@ -35,64 +48,96 @@ RFS_MUST_USE enum rfs_err change_copy(struct raftfs *fs, struct raftfs_who who,
 				      const struct raftfs_copy *copy,
 				      uint64_t fence, uint64_t *copied);
 
-/* As raftfs_setattr(), and also with RAFTFS_SET_SIZE. */
+/*
+ * Sets the attributes in *set, like raftfs_setattr(). set->set may include
+ * RAFTFS_SET_SIZE.
+ */
 RFS_MUST_USE enum rfs_err change_setattr(struct raftfs *fs, uint64_t ino,
 					 const struct change_set *set,
 					 struct raftfs_attr *attr);
 
-/* change_accessed() records that up to CHANGE_ACCESSED_MAX inodes were read.
- * Each item is ino and version, as u64 little-endian. If the number of items is
- * odd, all of them may also have the time of the read. Only root may call
- * it. */
+/*
+ * change_accessed() records that up to CHANGE_ACCESSED_MAX inodes were read,
+ * for their atime. Each item in `inodes` is an inode number and a version, as
+ * little-endian u64. Each item may also have the time of the read, but only if
+ * all items have it and their number is odd. Only root may call the function.
+ */
 #define CHANGE_ACCESSED_MAX 60u
 RFS_MUST_USE enum rfs_err change_accessed(struct raftfs *fs, const void *inodes,
 					  size_t bytes);
 
-/* OP_CREATE, OP_MKDIR, OP_MKNOD or OP_MAKE_UNNAMED (name: NULL) for a program
- * whose umask has removed the permissions `masked` from as->mode. If the
- * directory has a default ACL, the ACL applies instead of the umask. */
+/*
+ * Creates a file with OP_CREATE, OP_MKDIR, OP_MKNOD or OP_MAKE_UNNAMED; for the
+ * last, `name` is NULL. `masked` has the permission bits that the program's
+ * umask has removed from as->mode. If the directory has a default ACL, the ACL
+ * applies instead of the umask.
+ */
 RFS_MUST_USE enum rfs_err change_make(struct raftfs *fs,
 				      DistributedFs__FileOp op, uint64_t parent,
 				      const char *name, uint32_t masked,
 				      const struct raftfs_new *as,
 				      struct raftfs_attr *attr);
 
-/* raftfs_mkdir() for the directory of a new client: proto/client_dir.h. */
+/*
+ * Creates the directory that is exported to a new remote client. Unlike
+ * raftfs_mkdir(), it gives a member of the daemons' Unix group the rights of
+ * root (proto/client_dir.h).
+ */
 RFS_MUST_USE enum rfs_err
 change_mkdir_as_root(struct raftfs *fs, uint64_t parent, const char *name,
 		     const struct raftfs_new *as, struct raftfs_attr *attr);
 
-/* A write of at most RAFTFS_WINDOW_BYTES, as COMMAND_WRITE_RANGES describes it.
- * An append may have RAFTFS_APPEND_BYTES_MAX: append.h. */
+/*
+ * One write of at most RAFTFS_WINDOW_BYTES; COMMAND_WRITE_RANGES describes its
+ * format in the log. An append may have up to RAFTFS_APPEND_BYTES_MAX
+ * (append.h).
+ */
 struct change_write {
 	struct raftfs_who who;
 	uint64_t ino;
 	uint64_t offset;
 	bool append;
 	struct bytes data;
-	struct bytes ranges; /* if empty, all data goes to one offset */
+	/*
+	 * The file ranges over which `data` is spread. If empty, all data goes
+	 * to `offset`.
+	 */
+	struct bytes ranges;
 	/* The mtime that the write gives the file; 0 if it names none. */
 	int64_t stamp_ns;
-	/* Attributes to set after a plain write, in the same log entry. The
-	 * write may have no data. It fails with INVALID if the user is not
-	 * root. */
+	/*
+	 * Attributes to set after the write, in the same log entry. They need a
+	 * write without `ranges` and stamp_ns, which may have no data. The
+	 * request fails with INVALID if the user is not root.
+	 */
 	struct change_set set;
 
-	/* The next three fields become fence, saved and persists of struct
-	 * call. */
+	/*
+	 * `session` is the only session in which the write may take effect; 0
+	 * for any. `saved`, if not NULL, records the write's progress for
+	 * recovery after a crash. With `persists`, a write in flight outlasts
+	 * its time limit.
+	 */
 	uint64_t session;
 	struct saved_call *saved;
 	bool persists;
 	bool is_retry;
-	/* write(2) has accepted the data within the room that a node had named,
-	 * so no quota may refuse it (Q10). */
+	/*
+	 * True if write(2) has already returned success for this data, within
+	 * the free quota that a node had reported. No quota may then refuse the
+	 * write (Q10).
+	 */
 	bool is_accepted;
-	/* No program waits for this write yet. If it fills a window, the node
-	 * may hold it back to commit it with others, until
-	 * change_await_stream(). */
+	/*
+	 * True if no program waits for this write yet. If the write has
+	 * RAFTFS_WINDOW_BYTES, the node may then delay it to commit it with
+	 * others, until change_await_stream().
+	 */
 	bool streams;
-	/* The next write follows at once, so the node may hold back a write of
-	 * any size. */
+	/*
+	 * The next write follows at once. So the node may delay this write,
+	 * whatever its size, to commit both together.
+	 */
 	bool is_followed;
 	bool is_synced; /* a program waits until the write is durable */
 	/* The most writes that the sender keeps in flight; 0 if it does not
@@ -105,38 +150,54 @@ static inline bool change_write_is_plain(const struct change_write *write)
 	return write->ranges.bytes == 0 && write->stamp_ns == 0;
 }
 
-/* As raftfs_write_begin(). Data and ranges must stay until raftfs_write_end().
+/*
+ * Starts a write without waiting, like raftfs_write_begin(). write->data and
+ * write->ranges must stay valid until raftfs_write_end().
  */
 struct raftfs_pending *change_write_begin(struct raftfs *fs,
 					  const struct change_write *write);
 
-/* As raftfs_write_end(), in the context of fs. */
+/*
+ * Waits for a write, frees `pending` and returns the result, like
+ * raftfs_write_end(). The wait uses `fs`, and not the handle that began the
+ * write.
+ */
 enum rfs_err change_write_end(struct raftfs *fs,
 			      struct raftfs_pending *pending);
 
-/* A stream needs this many writes in flight: a group of 64 that the node
- * commits together, and further writes that keep the links busy meanwhile. */
+/*
+ * How many writes a fast sequential writer keeps in flight. The node commits 64
+ * of them together; the others keep the network busy meanwhile.
+ */
 #define CHANGE_STREAM_WIDTH 72u
 
-/* Tells the node that a program waits for the writes of this file that are in
- * flight. Never waits. */
+/*
+ * Tells the node that a program waits for this file's writes in flight, so that
+ * the node no longer delays their commit. Never blocks.
+ */
 void change_await_stream(struct raftfs *fs, uint64_t ino);
 
-/* Is the outcome here? Never waits. */
+/* Returns true if the write's outcome is known. Never blocks. */
 bool change_write_has_ended(const struct raftfs_pending *pending);
 
-/* Lengthens the time limit. */
+/* Extends the write's time limit by by_ns. */
 void change_write_extend(struct raftfs_pending *pending, int64_t by_ns);
 
-/* Begins the write and waits for its end. The deposits of a large append are
- * sent again if the cluster asks for that. */
+/*
+ * Begins the write and waits for its end. A large append sends its data in
+ * advance (append.h), and sends it again if the cluster has dropped it.
+ */
 RFS_MUST_USE enum rfs_err change_write_run(struct raftfs *fs,
 					   const struct change_write *write);
 
 /* Returns false if the write failed before it was sent. */
 bool change_write_has_left(const struct raftfs_pending *pending);
 
-/* As channel_try_end(). raftfs_write_end() must follow in any case. */
+/*
+ * Waits a short time (about CHANNEL_ASK_NS) for a write with `persists`.
+ * Returns false if the write is still in flight. raftfs_write_end() must follow
+ * in any case.
+ */
 bool change_write_try_end(struct raftfs_pending *pending);
 
 #endif

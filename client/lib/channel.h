@@ -1,4 +1,6 @@
-/* The link to a node, and the threads that move the calls of core/inflight.h.
+/*
+ * A client's connection to a node, shared by all its threads. The channel does
+ * the I/O for the calls (requests) that core/inflight.h keeps track of.
  *
  * The channel has no thread of its own. One of the threads that wait for an
  * answer *pumps*: it connects, sends, receives, hands out answers and ends
@@ -15,12 +17,18 @@
 
 /* The time limit, and the deadline, of a call that waits for ever. */
 #define CHANNEL_NO_LIMIT INT64_MAX
-/* How often such a wait asks gives_up() whether it should end. */
+/*
+ * How often a wait without a time limit calls channel->gives_up(), to learn
+ * whether it should end.
+ */
 #define CHANNEL_ASK_NS INT64_C(250000000)
 
 RFS_MUST_USE enum rfs_err channel_init(struct channel *channel,
 				       const struct endpoints *endpoints);
-/* No call may be in flight. */
+/*
+ * Closes the connection, and frees the channel's resources. No caller may still
+ * have a call in flight.
+ */
 void channel_fini(struct channel *channel);
 
 void call_init(struct call *call, DistributedFs__FileOp op);
@@ -33,30 +41,44 @@ RFS_MUST_USE enum rfs_err channel_connect(struct channel *channel,
 					  int64_t until_ns,
 					  char reason[CHANNEL_REASON_MAX]);
 
-/* Run a request that has no seq. Returns call->err. */
+/*
+ * Sends a request that needs no sequence number of a session, such as a read,
+ * and waits for its answer. Returns call->err.
+ */
 RFS_MUST_USE enum rfs_err channel_run(struct channel *channel,
 				      struct call *call);
 
-/* The steps of channel_run(), for core/exchange.h. The caller holds
- * channel->lock; the two functions that wait release it meanwhile.
- * channel_await_room() returns TIMEDOUT if there is no room before the
- * deadline. A call with `persists` outlasts its deadline, so
- * channel_await_end() does not wait for such a call, but gives it up. */
+/*
+ * The steps of channel_run(), for the state machine of core/exchange.h. The
+ * caller holds channel->lock; the two functions that wait release it meanwhile.
+ *
+ * channel_await_room() waits until another call may be in flight, and returns
+ * TIMEDOUT at the deadline. A call with `persists` outlasts its deadline, so
+ * channel_await_end() does not wait for such a call, but gives it up.
+ */
 RFS_MUST_USE enum rfs_err channel_await_room(struct channel *channel,
 					     struct call *call);
 void channel_send(struct channel *channel, const struct call *call);
 void channel_await_end(struct channel *channel, struct call *call);
 
-/* Stops the client, as inflight_stop() describes. The calls that a stopped
- * client may not make fail with NOT_OWNER. The caller holds channel->lock. */
+/*
+ * Stops the client: from now on its calls fail with NOT_OWNER, except those for
+ * the status and those that end a session (inflight_stop()). The caller holds
+ * channel->lock.
+ */
 void channel_stop(struct channel *channel, const char *reason);
 
-/* The cluster and history of this client, for a request on another connection.
+/*
+ * Returns the id of this client's cluster and the latest log entry that it has
+ * seen. A request on another connection names them, so that no other cluster
+ * serves it.
  */
 struct belonging_mark channel_mark(struct channel *channel);
 
-/* Call before the first request: binds the client to the cluster and history of
- * this mark. */
+/*
+ * Binds the client to the cluster, and to the log history, that `mark`
+ * identifies. Call it before the first request.
+ */
 void channel_set_mark(struct channel *channel, struct belonging_mark mark);
 
 /* Returns true if a node of another cluster has answered, and no node of the
@@ -67,20 +89,29 @@ bool channel_doubts_cluster(struct channel *channel);
  * client uses only one history of one cluster (M10). */
 bool channel_has_lost_cluster(struct channel *channel);
 
-/* Releases channel->lock, and lets another thread pump if that is needed
- * now. */
+/*
+ * Releases channel->lock. If calls need a thread to do the channel's I/O, it
+ * wakes one.
+ */
 void channel_unlock(struct channel *channel);
 
-/* Wait until the whole request is in the socket, or the call is done. For
- * callers that do something else before they wait for the answer. For a call
- * that persists, it waits about CHANNEL_ASK_NS at most. */
+/*
+ * Waits until the whole request is in the socket, or the call is done. It is
+ * for callers that do something else before they wait for the answer. If
+ * call->persists is set, it waits about CHANNEL_ASK_NS at most.
+ */
 void channel_flush(struct channel *channel, struct call *call);
 
-/* Wait about CHANNEL_ASK_NS for a call that persists. Returns false if the call
- * is still in flight. */
+/*
+ * Waits about CHANNEL_ASK_NS for the end of a call that outlasts its deadline
+ * (call->persists). Returns false if the call is still in flight.
+ */
 bool channel_try_end(struct channel *channel, struct call *call);
 
-/* Several requests without a seq, for which one thread waits. */
+/*
+ * A group is several concurrent requests for which one thread waits. They must
+ * not need sequence numbers, as changes do.
+ */
 #define CHANNEL_GROUP_MAX 8u
 struct channel_group {
 	struct call calls[CHANNEL_GROUP_MAX];
@@ -90,7 +121,10 @@ struct channel_group {
 	bool is_woken;
 };
 
-/* Begin the call with this index. It waits only for room. */
+/*
+ * Starts group->calls[index]. It waits only if too many calls are in flight,
+ * and not for the answer.
+ */
 void channel_group_begin(struct channel *channel, struct channel_group *group,
 			 unsigned int index);
 
@@ -103,14 +137,19 @@ void channel_group_wake(struct channel *channel, struct channel_group *group);
 /* End all calls now, and free their replies. */
 void channel_group_cancel(struct channel *channel, struct channel_group *group);
 
-/* Declares that the program keeps changes back. A node that is about to stop
- * then waits for channel_flushed(), for a limited time. on_node_stops() is
- * called under the channel's lock, by the thread that pumps. */
+/*
+ * Declares that the program buffers changes that it has not sent yet. A node
+ * that is about to stop then waits for channel_flushed(), for a limited time.
+ * on_node_stops() announces such a stop. The thread that does the channel's I/O
+ * calls it, under the channel's lock.
+ */
 void channel_buffers(struct channel *channel, void (*on_node_stops)(void *ctx),
 		     void *ctx);
 
-/* Declares that no changes are kept back any more; the next request tells the
- * node. Returns false if this node does not wait for that. */
+/*
+ * Declares that the program has sent all its buffered changes; the next request
+ * tells the node. Returns false if the node in use does not wait for that.
+ */
 bool channel_flushed(struct channel *channel);
 
 /* Gives a remote client further hosts to dial. */
@@ -121,15 +160,21 @@ void channel_set_hosts(struct channel *channel,
  * this makes the next call connect again, to the same node. */
 void channel_after_fork(struct channel *channel);
 
-/* Use another endpoint from now on, unless something is in flight. */
+/* Switches to the endpoint with this index, unless a call is in flight. */
 void channel_prefer(struct channel *channel, size_t endpoint_index);
 
-/* Pumps for calls in flight that no thread waits for, such as write-behind.
- * Returns after at most timeout_ns, and sooner if another thread pumps. */
+/*
+ * Does the channel's I/O for calls in flight that no thread waits for, such as
+ * write-behind. Returns after at most timeout_ns, and sooner if another thread
+ * does that I/O.
+ */
 void channel_turn(struct channel *channel, int64_t timeout_ns);
 
-/* Declares that a program now waits for the writes of this file, so that the
- * node no longer holds them back. The caller must not hold the lock. */
+/*
+ * Tells the node that a program now waits for the writes of this file, so that
+ * the node no longer delays their commit. The caller must not hold
+ * channel->lock.
+ */
 void channel_await_stream(struct channel *channel, uint64_t ino);
 
 #endif

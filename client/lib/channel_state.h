@@ -18,46 +18,83 @@ struct channel {
 	pthread_mutex_t lock; /* guards all fields below */
 	struct inflight inflight;
 	struct belonging belonging;
-	/* Why a node belongs to another cluster or history. It no longer
-	 * changes once the client has lost its cluster. */
+	/*
+	 * For messages: why a node was found to belong to another cluster or
+	 * log history. The text is final once the client has lost its cluster.
+	 */
 	char foreign_reason[CHANNEL_REASON_MAX];
-	/* Called under the lock when the cluster is lost. It must call
-	 * channel_stop(). May be NULL. */
+	/*
+	 * Called under the lock when the client finds that its cluster was
+	 * replaced by another. It must call channel_stop(). May be NULL.
+	 */
 	void (*on_cluster_lost)(void *ctx, const char *reason);
 	void *cluster_lost_ctx;
 	struct endpoints endpoints;
-	struct failover failover; /* only used if endpoints.guest is set */
-	/* The id of the other node that a guest is using. */
+	/*
+	 * Decides when a client on a node switches to another node. Only used
+	 * if endpoints.guest is set.
+	 */
+	struct failover failover;
+	/*
+	 * While a client on a node has failed over, the id of the other node
+	 * that it uses.
+	 */
 	uint32_t host_id;
-	struct balance balance; /* only used by a remote client or a guest */
-	/* A thread dials nodes for `failover` or `balance`, without the
-	 * lock. */
+	/*
+	 * Decides when to move to a better node. Only used by a client that can
+	 * connect over the network.
+	 */
+	struct balance balance;
+	/*
+	 * True while a thread looks for another node, for `failover` or
+	 * `balance`. That thread does not hold the lock meanwhile.
+	 */
 	bool is_searching;
 	struct link link;
-	int wake_fd;  /* eventfd that wakes the pumping thread */
-	bool pumping; /* a thread has the role of pumping (channel.h) */
-	/* Signalled when a call ends, so that another call may find room. */
+	int wake_fd;  /* eventfd that wakes the thread that does the I/O */
+	/*
+	 * True while one of the waiting threads does the I/O for all calls
+	 * ("pumps", see channel.h).
+	 */
+	bool pumping;
+	/*
+	 * Signalled when a call ends, for threads that wait because too many
+	 * calls are in flight.
+	 */
 	pthread_cond_t room;
 
-	/* The encoding of inflight.sending, and how much of it is sent. */
+	/*
+	 * The encoded request that is being sent (inflight.sending), and how
+	 * many of its bytes are in the socket.
+	 */
 	uint8_t head[WIRE_HEAD_BYTES_MAX];
 	struct iovec parts[2];
 	size_t sent_bytes;
 
 	/* Why the last attempt to connect failed. */
 	char connect_reason[CHANNEL_REASON_MAX];
-	/* A remote client's export, as told at the last connection. */
+	/*
+	 * A remote client's rights, as the node told them at the last
+	 * connection.
+	 */
 	struct dial_export export;
-	bool must_save; /* newly learned members must be saved */
+	bool must_save; /* a new list of members must be written to disk */
 
-	/* The log index in the node's last notice of orphans; 0 if none has
-	 * come since the last one was taken. */
+	/*
+	 * The log index in the node's last notice that files have lost their
+	 * last name. The reader of this field resets it to 0.
+	 */
 	_Atomic uint64_t orphans_index;
-	/* The log index in the node's last notice of a roll call; 0 if none has
-	 * come since the last one was taken. */
+	/*
+	 * The log index in the node's last notice that asks this client to
+	 * report its files (a roll call). The reader of this field resets it to
+	 * 0.
+	 */
 	_Atomic uint64_t roll_call;
-	/* Set at each new connection. keep.c clears it, and asks for notices
-	 * again. */
+	/*
+	 * Set at each new connection. keep.c clears it, and asks the node again
+	 * to send notices.
+	 */
 	_Atomic bool is_new;
 
 	/* reports_load: this mount reports the load of its programs itself.
@@ -66,17 +103,21 @@ struct channel {
 	_Atomic bool reports_load;
 	_Atomic int64_t load_until_raw_ns;
 
-	/* Set by channel_buffers(); NULL if the program keeps no changes
-	 * back. */
+	/*
+	 * Tells the program that its node will stop. Set by channel_buffers();
+	 * NULL if the program buffers no changes.
+	 */
 	void (*on_node_stops)(void *ctx);
 	void *node_stops_ctx;
 	/* The node has announced on this link that it will stop. */
 	_Atomic bool node_stops;
 	bool flushed; /* channel_flushed() was called after node_stops */
 
-	/* The thread that waits for a call without a time limit calls this
-	 * periodically, without the lock. If it returns true, the call ends as
-	 * at a deadline. May be NULL. */
+	/*
+	 * Decides whether a call without a time limit should end. The waiting
+	 * thread calls it periodically, without the lock. If it returns true,
+	 * the call ends as at a deadline. May be NULL.
+	 */
 	bool (*_Atomic gives_up)(const struct call *call);
 };
 
@@ -93,7 +134,10 @@ static inline void channel_wake_waiter(const struct call *call)
 		pthread_cond_signal(call->waiter);
 }
 
-/* If no thread pumps, wakes a sleeping thread, which then takes that role. */
+/*
+ * If no thread does the channel's I/O, wakes a sleeping thread, which then
+ * takes over that job.
+ */
 static inline void channel_pass_pump_on(struct channel *channel)
 {
 	const struct call *call;
@@ -110,12 +154,14 @@ static inline void channel_pass_pump_on(struct channel *channel)
 
 /* --- channel_nodes.c --- */
 
-/* Takes the list of members that the node in use has sent. */
+/* Updates the known members from a list that the connected node has sent. */
 void channel_learn_members(struct channel *channel, const uint8_t *data,
 			   size_t bytes);
 
-/* Releases the lock, and then saves newly learned members. So no other thread
- * waits for this host's disk. */
+/*
+ * Releases channel->lock, and then writes a newly learned list of members to
+ * disk. In this order, no other thread waits for the disk.
+ */
 void channel_unlock_and_save(struct channel *channel);
 
 /* Closes the link. The unanswered calls will be sent again on the next link,
@@ -126,8 +172,10 @@ void channel_drop_link(struct channel *channel, int64_t now_ns);
 RFS_MUST_USE enum rfs_err channel_connect_local(struct channel *channel,
 						int64_t now_ns);
 
-/* Checks a guest's own node, and returns to that node if core/failover.h says
- * so. It never blocks. */
+/*
+ * For a client that has failed over to another node: checks the node on its own
+ * host, and reconnects to it if core/failover.h says so. Never blocks.
+ */
 void channel_return_home(struct channel *channel, int64_t now_ns);
 
 /* Dials all nodes for a remote client that has no link, and releases the lock
@@ -138,37 +186,53 @@ RFS_MUST_USE enum rfs_err channel_dial(struct channel *channel,
 				       struct dial *dial, int64_t now_ns,
 				       int64_t until_ns);
 
-/* Fills in the inputs that all dials share. The dial may take limit_ns. */
+/*
+ * Fills in the input fields of *dial that are the same for every attempt to
+ * connect to the nodes. The attempt may take limit_ns.
+ */
 void channel_plan_dial(const struct channel *channel, struct dial *dial,
 		       int64_t now_ns, int64_t limit_ns);
 
-/* Runs a planned dial to find another node, and releases the lock meanwhile.
- * The channel keeps its present link. A guest never finds its own node, and
- * with is_at_host also not the other node that it is using. Afterwards the
- * caller calls channel_move(), or frees dial->link. */
+/*
+ * Looks for another node, with a *dial from channel_plan_dial(), and releases
+ * the lock meanwhile. The channel keeps its present link. A client that runs on
+ * a node never finds that node. With is_at_host, it also skips the node to
+ * which it has failed over. Afterwards the caller calls channel_move(), or
+ * frees dial->link.
+ */
 RFS_MUST_USE enum rfs_err channel_search(struct channel *channel,
 					 struct dial *dial, bool is_at_host);
 
-/* Changes to the link that channel_search() has found. Returns false, and takes
- * no link, if a remote client has meanwhile learned that the node is no member.
- * For a guest it always succeeds. */
+/*
+ * Switches to the link that channel_search() has found. Returns false, and does
+ * not switch, if a remote client has meanwhile learned that the new node is no
+ * member. For a client that runs on a node it always succeeds.
+ */
 bool channel_move(struct channel *channel, const struct dial *dial,
 		  int64_t now_ns);
 
 /* --- channel_balance.c --- */
 
-/* Takes what a notice says about load. Returns true if the client accepts an
- * invitation to another node. The caller must then ask the present node to
- * answer the writes that were sent. */
+/*
+ * Handles what a node's notice says about load. Returns true if the notice
+ * invites the client to another node, and the client accepts. The caller must
+ * then ask the present node to answer the writes that were sent.
+ */
 bool channel_take_balance_notice(struct channel *channel,
 				 const DistributedFs__FileReply *notice);
 
-/* Wakes the sleeping threads for which channel_balance() would search now. */
+/*
+ * Wakes the sleeping threads that should now search for a node with less load,
+ * so that they call channel_balance().
+ */
 void channel_wake_searcher(struct channel *channel, int64_t now_ns);
 
-/* The thread that waits for `call` calls these two functions. If a search is
- * due, they search for a node with less load, or for a data node, and move
- * there. They return true if they have searched, which releases the lock. */
+/*
+ * Move to another node if a search is due. channel_balance() looks for a node
+ * with less load, and channel_leave_witness() for a node that keeps file data.
+ * The thread that waits for `call` calls both. They return true if they have
+ * searched, which releases the lock for a while.
+ */
 bool channel_balance(struct channel *channel, const struct call *call);
 bool channel_leave_witness(struct channel *channel, const struct call *call);
 

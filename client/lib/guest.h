@@ -1,10 +1,13 @@
-/* The links with which a client on a node fails over (core/failover.h).
+/*
+ * The network connections with which a client that runs on a node fails over to
+ * other nodes (core/failover.h).
  *
- * At another node the client is a guest. It proves the key of its own node, and
- * has root's rights as on its own socket. So only a process that can read that
- * key fails over.
+ * At another node the client is a *guest*. It authenticates with the key of its
+ * own node, and has root's rights, as on its own node's socket. So only a
+ * process that can read that key can fail over.
  *
- * One thread at a time may search, and one may check.
+ * Only one thread at a time may call guest_search(), and only one
+ * guest_check_home().
  */
 #ifndef RAFTFS_CLIENT_LIB_GUEST_H
 #define RAFTFS_CLIENT_LIB_GUEST_H
@@ -17,21 +20,28 @@
 
 struct guest;
 
-/* `config` is a node's configuration; its members are updated from data_dir.
- * *known is set to those members. Returns NULL if this process cannot read the
- * key, or if memory is lacking. */
+/*
+ * Prepares failover for a client on the node that `config` describes. The
+ * members in `config` are updated from data_dir, and copied to *known. Returns
+ * NULL if this process cannot read the node's key, or if memory is lacking.
+ */
 struct guest *guest_new(struct config *config, struct known *known);
-void guest_free(struct guest *guest); /* may be NULL */
+void guest_free(struct guest *guest); /* `guest` may be NULL */
 
-/* Like dial_nodes(), blocks until a node other than the client's own is well.
- * The caller sets dial->known and dial->until_raw_ns. With is_at_host, the node
- * that the last search has found is left out too. */
+/*
+ * Connects to a healthy node other than the client's own, and blocks like
+ * dial_nodes(). The caller sets dial->known and dial->until_raw_ns. With
+ * is_at_host, the node that the last search has found is left out too.
+ */
 RFS_MUST_USE enum rfs_err guest_search(struct guest *guest, bool is_at_host,
 				       struct dial *dial);
 
-/* Asks the client's own node whether it is well, has the mark's history, and
- * has reached known_index. Never blocks: it returns true if the node has
- * answered the previous question with yes. */
+/*
+ * Asks the client's own node whether the client can return to it. The node must
+ * be healthy, have the cluster and history of `mark`, and have reached the log
+ * index known_index. Never blocks: it returns true if the node has answered the
+ * previous question with yes.
+ */
 bool guest_check_home(struct guest *guest, const char *socket,
 		      const struct belonging_mark *mark, uint64_t known_index);
 /* Cancels the last question of guest_check_home(). */

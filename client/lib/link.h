@@ -1,7 +1,8 @@
-/* One stream to one node: connect, send, receive, without ever waiting.
+/*
+ * One stream socket to one node, with non-blocking connect, send and receive.
  *
  * Only link_wait() is thread-safe, because it touches only the descriptor. The
- * channel holds its lock around everything else.
+ * channel (channel.h) holds its lock around all other functions.
  */
 #ifndef RAFTFS_CLIENT_LIB_LINK_H
 #define RAFTFS_CLIENT_LIB_LINK_H
@@ -25,14 +26,27 @@ struct link {
 	int fd;		      /* -1 while not connected */
 	struct ssl_st *ssl;   /* NULL for a unix socket */
 	uint32_t key_records; /* records sent with the present TLS key */
-	/* Delivered packets at the last link_delivers(). */
+	/*
+	 * The kernel's count of acknowledged TCP packets at the last call of
+	 * link_delivers().
+	 */
 	uint32_t delivered;
-	bool is_uploading; /* as link_set_uploading() has set it */
-	/* Descriptors that came with frames not yet taken. */
+	bool is_uploading; /* set by link_set_uploading() */
+	/*
+	 * Descriptors that the node has passed with frames that link_frame()
+	 * has not returned yet.
+	 */
 	int fds[LINK_FDS_MAX];
 	size_t fd_count;
-	int frame_fd;	 /* descriptor of the frame taken last, or -1 */
-	uint8_t *buffer; /* received bytes that were not yet taken */
+	/*
+	 * The descriptor that came with the last frame of link_frame(), or -1.
+	 */
+	int frame_fd;
+	/*
+	 * Received data; link_frame() has not yet returned the bytes from
+	 * `start` to `end`.
+	 */
+	uint8_t *buffer;
 	size_t capacity;
 	size_t start;
 	size_t end;
@@ -41,7 +55,10 @@ struct link {
 void link_init(struct link *link);
 void link_fini(struct link *link);
 
-/* CLOSED with errno set when nobody listens there. */
+/*
+ * Connects to the unix socket at `path`. Returns CLOSED, with errno set, if
+ * nobody listens there.
+ */
 RFS_MUST_USE enum rfs_err link_connect(struct link *link, const char *path);
 void link_close(struct link *link);
 
@@ -55,7 +72,10 @@ RFS_MUST_USE enum rfs_err link_send(struct link *link,
  * after an error, or NOMEM. */
 RFS_MUST_USE enum rfs_err link_receive(struct link *link);
 
-/* Has link_receive() left input for which link_wait() would not wake? */
+/*
+ * Returns true if input is still buffered after link_receive(). link_wait()
+ * would not wake for that input.
+ */
 bool link_has_input(const struct link *link);
 
 /* Takes the next whole frame. Its body is valid until the next link_receive().
@@ -64,9 +84,11 @@ bool link_has_input(const struct link *link);
 RFS_MUST_USE enum rfs_err link_frame(struct link *link, uint16_t *type,
 				     uint8_t **body, size_t *bytes);
 
-/* Exchanges the link's buffer with *spare, so that the caller keeps the frame
- * taken last without a copy. Returns false if memory is lacking; nothing has
- * changed then. */
+/*
+ * Exchanges the link's receive buffer with *spare, so that the caller can keep
+ * the last frame of link_frame() without a copy. Returns false if memory is
+ * lacking; nothing has changed then.
+ */
 RFS_MUST_USE bool link_trade(struct link *link, struct link_buffer *spare);
 
 /* Returns the descriptor that came with the frame taken last, or -1. The caller
@@ -82,17 +104,25 @@ size_t link_queued_bytes(const struct link *link);
  * not for the network. */
 bool link_delivers(struct link *link, bool *is_window_shut);
 
-/* During an upload the caller decides when a TCP link is dead, and a close
- * discards the data in the socket. That data would delay the next connection,
- * which sends it again. */
+/*
+ * Switches a TCP link into or out of the mode for sending much data. In that
+ * mode the caller, and not the kernel, decides when the link is dead. A close
+ * then discards the unsent data, which would only delay the next connection
+ * that sends it again.
+ */
 void link_set_uploading(struct link *link, bool is_uploading);
 
-/* The least and the smoothed round-trip time of a TCP link. The kernel measures
- * them, so busy processes do not count. */
+/*
+ * Gets the minimum and the smoothed round-trip time of a TCP link. The kernel
+ * measures them, so they exclude delays by busy processes.
+ */
 void link_rtt(const struct link *link, int64_t *min_ns, int64_t *smoothed_ns);
 
-/* Sleep until the descriptor is readable (or writable), wake_fd is, or
- * timeout_ns passed (rounded up to a millisecond). fd may be -1. */
+/*
+ * Sleeps until fd is readable (or writable, if `writable` is set), until
+ * wake_fd is readable, or for timeout_ns, rounded up to a millisecond. fd may
+ * be -1.
+ */
 void link_wait(int fd, bool writable, int wake_fd, int64_t timeout_ns);
 
 #endif

@@ -1,5 +1,7 @@
-/* Listings that the mount reads before a program asks for them. Not part of the
- * interface of libraftfs. */
+/*
+ * Read-ahead of directories: the mount lists them before a program asks. Not
+ * part of the interface of libraftfs.
+ */
 #ifndef RAFTFS_CLIENT_LIB_LOOK_H
 #define RAFTFS_CLIENT_LIB_LOOK_H
 
@@ -10,8 +12,11 @@
 RFS_MUST_USE bool look_ahead_begin(struct raftfs *fs, uint64_t dir,
 				   struct call *call);
 
-/* Returns false if there is no page, for example because another client holds
- * the directory's delegation. */
+/*
+ * Waits for the listing that look_ahead_begin() has requested. Returns false if
+ * there is none, for example because another client has the exclusive right to
+ * the directory (a delegation).
+ */
 RFS_MUST_USE bool look_ahead_end(struct raftfs *fs, struct call *call,
 				 struct raftfs_page *page);
 

@@ -66,8 +66,10 @@
 #define MOUNTCTL_CHECK	    "check"
 #define MOUNTCTL_SERVES	    "serves "
 #define MOUNTCTL_UNANSWERED "unanswered "
-/* How long the mount waits for its cluster in "check", unless a node of another
- * cluster answers. */
+/*
+ * How long the mount waits for its cluster before it answers the request
+ * "check". The limit does not apply if a node of another cluster answers.
+ */
 #define MOUNTCTL_CHECK_NS INT64_C(3000000000)
 
 #define MOUNTCTL_VOLUME	     "volume "
@@ -78,15 +80,20 @@
 #define MOUNTCTL_QUIET	     "quiet"
 #define MOUNTCTL_REFUSED     "refused "
 
-/* In the answer to an unknown request. */
+/* The text with which a mount answers a request that it does not know. */
 #define MOUNTCTL_TOO_OLD "the mount's process is too old for this"
 
-/* Part of the answer to a failed commit if the mount keeps trying. */
+/*
+ * A mount includes this text in its answer to a failed "commit" if it keeps
+ * trying to send the changes.
+ */
 #define MOUNTCTL_WAITING "changes still wait for a node"
 
-/* This word among the settings means that the process of a foreground mount has
- * died, and that its successor is not a child of the program that started the
- * mount. */
+/*
+ * A word in the settings that a mount sends to each caller. It means that the
+ * process of a foreground mount has died, and that its successor is not a child
+ * of the program that started the mount.
+ */
 #define MOUNTCTL_DETACHED "detached"
 
 /* --- the mount's process --- */
@@ -99,8 +106,10 @@ struct mountctl_caller {
 };
 
 struct mountctl {
-	/* Set before mountctl_start(). Several threads may call answer() at a
-	 * time; it may block. */
+	/*
+	 * The mount sets the next three fields before mountctl_start(). Several
+	 * threads may call answer() at a time, and it may block.
+	 */
 	char settings[MOUNTCTL_TEXT_BYTES];
 	void (*answer)(void *ctx, const char *request,
 		       char reply[MOUNTCTL_TEXT_BYTES]);
@@ -118,7 +127,10 @@ struct mountctl {
  * returns -1; the mount works without the socket. */
 int mountctl_listen(dev_t device);
 
-/* Starts a thread, so call it after fork(2). */
+/*
+ * Starts the thread that serves the control socket. Call it after fork(2),
+ * which would lose that thread.
+ */
 void mountctl_start(struct mountctl *ctl, int listen_fd, int fuse_fd);
 
 /* Take no more requests, and wait for those under way. */
@@ -137,28 +149,38 @@ struct mountctl_link {
 };
 
 enum mountctl_found {
-	MOUNTCTL_ANSWERS, /* close link->fd afterwards */
-	MOUNTCTL_SILENT,  /* the process is stopped or hangs */
-	/* The process is dead, is of a release without the socket, is in
-	 * another network namespace, or does not trust this user. */
+	MOUNTCTL_ANSWERS, /* connected; the caller must close link->fd */
+	MOUNTCTL_SILENT,  /* the mount's process is suspended or hangs */
+	/*
+	 * No connection is possible. The mount's process is dead, is of a
+	 * release without the socket, is in another network namespace, or does
+	 * not trust this user.
+	 */
 	MOUNTCTL_ABSENT,
 };
 
 enum mountctl_found mountctl_connect(const struct mountinfo *info,
 				     struct mountctl_link *link);
 
-/* Returns false if the process has died, or gave no answer within
- * link->limit_ns. */
+/*
+ * Sends a request to the mount, and receives its reply. Returns false if the
+ * mount's process has died, or gave no answer within link->limit_ns.
+ */
 bool mountctl_ask(const struct mountctl_link *link, const char *request,
 		  char reply[MOUNTCTL_TEXT_BYTES]);
 
-/* Returns true if the mount has stopped; `reason` then says why. A process of
- * an earlier release does not report a stop. */
+/*
+ * Returns true if the mount has stopped, so that it fails all calls; `reason`
+ * then says why. A process of an earlier release does not report a stop.
+ */
 bool mountctl_has_stopped(const struct mountinfo *info,
 			  char reason[MOUNTCTL_TEXT_BYTES]);
 
-/* For a stopped mount that has unsent files: waits until it has saved them, or
- * has tried once more, and brings `reason` up to date. */
+/*
+ * For a stopped mount with files whose changes were not sent: waits until the
+ * mount has saved those files, or has tried once more. Then updates `reason`,
+ * the explanation of the stop.
+ */
 void mountctl_await_saving(const struct mountctl_link *link,
 			   char reason[MOUNTCTL_TEXT_BYTES]);
 
@@ -170,7 +192,7 @@ void mountctl_await_saving(const struct mountctl_link *link,
 #define MOUNTCTL_ANSWER_NS INT64_C(30000000000)
 bool mountctl_ask_all(const char *request, int64_t limit_ns);
 
-/* Waits at most limit_ns until the process has exited. */
+/* Waits at most limit_ns until the mount's process has exited. */
 void mountctl_await_exit(const struct mountctl_link *link, int64_t limit_ns);
 
 #endif

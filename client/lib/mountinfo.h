@@ -8,12 +8,17 @@
 #include <sys/types.h>
 
 struct mountinfo {
-	char path[PATH_MAX]; /* canonical */
+	char path[PATH_MAX]; /* the mount point, as a canonical path */
 	char source[PATH_MAX];
 	bool is_whole;	    /* false for a bind mount of a subdirectory */
-	dev_t device;	    /* the same for bind mounts, in all namespaces */
+	/*
+	 * The file system's device number. It is the same for all its bind
+	 * mounts, in all namespaces.
+	 */
+	dev_t device;
 	uid_t owner;	    /* the user who mounted */
-	char options[1024]; /* of this mount, then of its file system */
+	/* The options of this mount, followed by those of its file system. */
+	char options[1024];
 };
 
 /* Returns false if nothing is mounted at this path, or if the topmost mount

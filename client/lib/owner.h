@@ -1,8 +1,10 @@
-/* The requests of a mount that owns its root or serves a volume. The decisions
- * are those of core/ownership.h.
+/*
+ * Sends the requests of a mount that owns its root directory exclusively (-o
+ * exclusive), or that serves a CSI or Docker volume. core/ownership.h makes the
+ * decisions.
  *
- * All functions accept a connection without fs->shared->owner.state, except
- * where they say otherwise. A `reason` gets the text of an error.
+ * All functions accept a struct owner whose `state` is NULL, except where they
+ * say otherwise. A `reason` gets the text of an error.
  */
 #ifndef RAFTFS_CLIENT_LIB_OWNER_H
 #define RAFTFS_CLIENT_LIB_OWNER_H
@@ -13,16 +15,20 @@
 
 #define OWNER_RELEASED "the volume's driver has released this mount"
 
-/* The exit statuses of raftfs-mount --volume, for drivers. */
+/* The exit statuses of `raftfs-mount --volume`, which volume drivers read. */
 enum owner_status {
 	OWNER_SERVES = 0,
 	OWNER_FAILED = 1,  /* the output says why */
-	OWNER_QUIET = 200, /* stopped, and no change is under way */
-	/* Stopped, but a change can still arrive until the mount's session
-	 * ends. */
+	OWNER_QUIET = 200, /* the mount has stopped; no change is in flight */
+	/*
+	 * The mount has stopped, but one of its changes can still reach the
+	 * cluster until its session ends.
+	 */
 	OWNER_STOPPED = 201,
-	/* The mount runs release 0.10. If asked to stop, it has only
-	 * committed. */
+	/*
+	 * The mount runs release 0.10, which cannot be stopped. If asked to
+	 * stop, it has only committed its changes.
+	 */
 	OWNER_TOO_OLD = 202,
 	OWNER_ABSENT = 203, /* no process has the mount's control socket */
 };
@@ -31,11 +37,14 @@ struct owner {
 	struct ownership *state; /* NULL, except in a mount */
 	struct channel *channel;
 	struct tickets *tickets;
-	uint64_t dir; /* the root of the mount */
-	/* The open file of session_note.h, or 0. Guarded by
-	 * fs->shared->opening. */
+	uint64_t dir; /* inode of the mount's root directory */
+	/*
+	 * Descriptor of the local file in which the mount records its session
+	 * for the volume driver (session_note.h), or 0. Guarded by
+	 * fs->shared->opening.
+	 */
 	int note_fd;
-	const char *mountpoint; /* written into that note */
+	const char *mountpoint; /* Written into the file of note_fd. */
 	/* The last session that this process has opened. */
 	_Atomic uint64_t admitted;
 	/* channel->lock guards on_stop and stop_ctx. */
@@ -69,33 +78,49 @@ void owner_follow_cluster(struct owner *owner);
 RFS_MUST_USE enum rfs_err owner_check(const struct owner *owner,
 				      char reason[CALL_REASON_MAX]);
 
-/* Takes the root in this session, or confirms the token. owner->state must be
- * set, and the caller holds fs->shared->opening. `call` is a new call with a
- * deadline, and gets the answer. */
+/*
+ * Asks the cluster for the exclusive right to the mount's root directory in
+ * this session, or confirms that right. owner->state must be set, and the
+ * caller holds fs->shared->opening. `call` is a new call with a deadline, and
+ * gets the answer.
+ */
 RFS_MUST_USE enum rfs_err owner_ask(struct owner *owner, uint64_t session,
 				    struct call *call);
 
-/* Call under fs->shared->opening, before a session is used. Returns NOT_OWNER
- * if the mount is stopped. After other errors a later session can succeed. */
+/*
+ * Checks that the mount may use a new session. Call it under
+ * fs->shared->opening, before the session's first use. Returns NOT_OWNER if the
+ * mount is stopped. After other errors a later session can succeed.
+ */
 RFS_MUST_USE enum rfs_err owner_admit(struct owner *owner,
 				      const struct asker *asker,
 				      uint64_t session, int64_t deadline_ns,
 				      char reason[CALL_REASON_MAX]);
 
-/* Ends the calls in flight. From now on, each call fails with NOT_OWNER, except
- * those for the status. owner->state must be set. It does not wait for a
- * node. */
+/*
+ * Stops the mount, and ends its calls in flight. From now on, each call fails
+ * with NOT_OWNER, except those for the status. owner->state must be set. The
+ * function does not wait for a node.
+ */
 void owner_stop(struct owner *owner, const char *reason);
 
-/* Calls on_stop() at each stop, and now if the mount has stopped already. That
- * function runs under the channel's lock, and must not block. */
+/*
+ * Registers on_stop(), which is called each time the mount stops, and at once
+ * if it has stopped already. on_stop() runs under the channel's lock, and must
+ * not block.
+ */
 void owner_watch(struct owner *owner, void (*on_stop)(void *ctx), void *ctx);
 
-/* Returns why the mount has stopped, or NULL if it serves or if its driver has
- * released it. */
+/*
+ * Returns why the mount has stopped. Returns NULL if it still serves, or if its
+ * volume driver has stopped it on purpose.
+ */
 const char *owner_fault(const struct owner *owner);
 
-/* After a stop: ends the sessions that may still have locks or delegations. */
+/*
+ * Call after the mount has stopped. Ends its sessions that may still have locks
+ * or delegations.
+ */
 RFS_MUST_USE enum rfs_err owner_end_last_sessions(struct owner *owner,
 						  int64_t deadline_ns);
 

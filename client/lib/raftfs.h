@@ -63,20 +63,27 @@ struct raftfs;
  * logged); NOMEM. raftfs_reason() has details. */
 RFS_MUST_USE enum rfs_err raftfs_open(const char *where, struct raftfs **fs);
 
-/* Close the session and free. No other call may be running. NULL is allowed. */
+/*
+ * Closes the session, and frees `fs`, which may be NULL. No other call may be
+ * running.
+ */
 void raftfs_close(struct raftfs *fs);
 
-/* Sets the time limit of every later call; at least 1 ms. The default limit
- * pauses while a slow node that the majority needs catches up. A limit that is
- * set here does not pause. */
+/*
+ * Sets the time limit of every later call; at least 1 ms. The default limit is
+ * extended while the cluster waits for a slow node that it needs for a
+ * majority. A limit that is set here is not extended.
+ */
 void raftfs_set_timeout(struct raftfs *fs, int64_t timeout_ns);
 
-/* The largest age of data that later reads may return, up to 60 s; 0, the
- * default, means linearizable reads. With an age above 0, the node answers
- * without asking others while it knows that its state is at most that old. A
- * later read may return older data than an earlier one. Nodes ignore the age
- * for a client of "raftfs client add", because its removal must take effect at
- * once. */
+/*
+ * Sets how old the data of later reads may be, up to 60 s. The default, 0,
+ * means linearizable reads. With an age above 0, the node answers without
+ * asking others while it knows that its state is at most that old. A later read
+ * may then return older data than an earlier one. Nodes ignore the age for a
+ * client that "raftfs client add" has registered, because the removal of such a
+ * client must take effect at once.
+ */
 void raftfs_set_staleness(struct raftfs *fs, int64_t stale_ns);
 
 /* Connect now, trying each node once; CLOSED if none answers; DENIED or LIMIT
@@ -84,10 +91,16 @@ void raftfs_set_staleness(struct raftfs *fs, int64_t stale_ns);
  * necessary, and tries until its time limit. */
 RFS_MUST_USE enum rfs_err raftfs_connect(struct raftfs *fs);
 
-/* The socket in use or tried last. Valid until the next call of any thread. */
+/*
+ * Returns the socket that is in use, or was tried last. The string is valid
+ * until any thread makes its next call on fs.
+ */
 const char *raftfs_endpoint(const struct raftfs *fs);
 
-/* How many sockets are known, and each of them; owned by fs. */
+/*
+ * Return the number of known node sockets, and the socket with a given index.
+ * fs owns the strings.
+ */
 size_t raftfs_endpoint_count(const struct raftfs *fs);
 const char *raftfs_endpoint_at(const struct raftfs *fs, size_t index);
 
@@ -105,10 +118,13 @@ struct raftfs_attr {
 	uint32_t gid;
 	uint64_t rdev;
 	uint64_t size;	  /* bytes */
-	uint64_t blocks;  /* of 512 bytes */
+	uint64_t blocks;  /* space used, in blocks of 512 bytes */
 	int64_t atime_ns; /* since the epoch */
 	int64_t mtime_ns;
-	int64_t ctime_ns; /* rises in the order of commits; see raftfs(7) */
+	/*
+	 * A change that is committed later gets a later ctime; see raftfs(7).
+	 */
+	int64_t ctime_ns;
 	uint64_t version; /* Raft index of the last change */
 };
 
@@ -116,7 +132,8 @@ void raftfs_attr_stat(const struct raftfs_attr *attr, struct stat *st);
 
 struct raftfs_entry {
 	uint64_t ino;
-	uint32_t mode;	 /* type bits at least */
+	/* as st_mode; only the type bits are certain to be set */
+	uint32_t mode;
 	/* Pass it to raftfs_readdir() to continue after this entry. */
 	uint64_t cookie;
 	const char *name;
@@ -129,7 +146,7 @@ struct raftfs_page {
 	struct raftfs_entry *entries;
 	size_t count;
 	bool end;    /* this is the last page */
-	void *reply; /* what the names point into */
+	void *reply; /* private: the memory that the names point into */
 };
 
 struct raftfs_space {
@@ -148,7 +165,7 @@ struct raftfs_who {
 struct raftfs_new {
 	struct raftfs_who who;
 	uint32_t mode;	/* permissions; the type too for mknod */
-	uint64_t rdev;	/* mknod of a device */
+	uint64_t rdev;	/* the device number, for mknod of a device */
 	/* For create and put: fail with EXIST if the name exists. */
 	bool exclusive;
 	bool dated;	/* use the times below, not the time of the commit */
@@ -189,7 +206,10 @@ RFS_MUST_USE enum rfs_err raftfs_setattr(struct raftfs *fs,
 					 uint32_t set,
 					 struct raftfs_attr *attr);
 
-/* *target is owned by the caller (free()), NUL-terminated. */
+/*
+ * Reads a symbolic link. *target gets a NUL-terminated string, which the caller
+ * frees with free().
+ */
 RFS_MUST_USE enum rfs_err raftfs_readlink(struct raftfs *fs, uint64_t ino,
 					  char **target);
 
@@ -287,18 +307,24 @@ RFS_MUST_USE enum rfs_err raftfs_removexattr(struct raftfs *fs,
 					     struct raftfs_who who,
 					     uint64_t ino, const char *name);
 
-/* Keep an inode in this session even after its last name is removed. Each pin
- * is ended by one unpin, or by the end of the session. */
+/*
+ * A pin keeps an inode alive for this session, even after its last name is
+ * removed. Each pin is ended by one raftfs_unpin(), or by the end of the
+ * session.
+ */
 RFS_MUST_USE enum rfs_err raftfs_pin(struct raftfs *fs, uint64_t ino);
 RFS_MUST_USE enum rfs_err raftfs_unpin(struct raftfs *fs, uint64_t ino);
 
-/* Lock a whole file or directory, against all programs in the cluster that lock
- * it with this function or with flock(2) on a mount. The lock ends with the
- * session; raftfs_session() shows that. Changes of the inode then fail with IO
- * until it is unlocked or locked again. Returns LOCKED if another program still
- * has the lock after wait_ns. If wait_ns is 0, the answer can take 3 s when a
- * mount does not respond. A conversion that has to wait gives up the shared
- * lock first. */
+/*
+ * Locks a whole file or directory, against all programs in the cluster that
+ * lock it with this function or with flock(2) on a mount. Returns LOCKED if
+ * another program still has the lock after wait_ns. If wait_ns is 0, the answer
+ * can take 3 s when a mount does not respond. A conversion from shared to
+ * exclusive that has to wait gives up the shared lock first.
+ *
+ * The lock is lost when the session ends, which raftfs_session() shows. Changes
+ * of the inode then fail with IO until it is unlocked or locked again.
+ */
 RFS_MUST_USE enum rfs_err raftfs_lock(struct raftfs *fs, uint64_t ino,
 				      bool exclusive, int64_t wait_ns);
 RFS_MUST_USE enum rfs_err raftfs_unlock(struct raftfs *fs, uint64_t ino);
@@ -307,29 +333,40 @@ RFS_MUST_USE enum rfs_err raftfs_unlock(struct raftfs *fs, uint64_t ino);
  * there is no session, or if it was not renewed in time and may have ended. */
 uint64_t raftfs_session(struct raftfs *fs);
 
-/* For programs that keep files open without pinning each one, such as a mount.
- * An inode that loses its last name, on any node, stays until this program was
- * asked about it. A thread of the library calls these functions, one at a time.
- * They may call everything except raftfs_close(). */
+/*
+ * Callbacks for a program, such as a mount, that keeps files open without a
+ * raftfs_pin() for each. An inode that loses its last name, on any node, stays
+ * until removed() was called for it. A thread of the library makes the calls,
+ * one at a time. The callbacks may call every function except raftfs_close().
+ */
 struct raftfs_keeper {
-	/* ino lost its last name at least a second ago. If it is open, pin it
-	 * before returning. After an error the question is repeated soon. */
+	/*
+	 * Called when `ino` has lost its last name, at least a second ago. If
+	 * the file is open, call raftfs_pin() before returning. After an error
+	 * the call is repeated soon.
+	 */
 	enum rfs_err (*removed)(void *ctx, uint64_t ino);
-	/* There is a new session: the old one has ended, or none could be
-	 * opened at first. All pins are lost, and removed files may be gone.
-	 * Check every open file, and pin those without a name. */
+	/*
+	 * Called when there is a new session: the old one has ended, or none
+	 * could be opened at first. All pins are lost, and removed files may be
+	 * gone. Check every open file, and pin those without a name.
+	 */
 	void (*reopened)(void *ctx);
 	void *ctx;
 };
 
-/* Call this before any file is open, and after fork(2), because it starts a
- * thread. A session is opened within two seconds, or later in the background.
- * The only error is NOMEM. */
+/*
+ * Registers the callbacks of `keeper`. Call this before any file is open, and
+ * after fork(2), because it starts a thread. A session is opened within two
+ * seconds, or later in the background. The only error is NOMEM.
+ */
 RFS_MUST_USE enum rfs_err raftfs_keep_files(struct raftfs *fs,
 					    const struct raftfs_keeper *keeper);
 
-/* Returns true if the cluster now asks the keeper about removed inodes. Without
- * a session it does not ask, and only a pin keeps an inode. */
+/*
+ * Returns true if the callbacks of raftfs_keep_files() are in effect now.
+ * Without a session they are not, and only raftfs_pin() keeps a removed inode.
+ */
 bool raftfs_keeps_files(const struct raftfs *fs);
 
 /* Creates a regular file without a name for the directory `parent`, like
@@ -358,10 +395,12 @@ RFS_MUST_USE enum rfs_err raftfs_copy_range(struct raftfs *fs,
 					    const struct raftfs_copy *copy,
 					    uint64_t *copied);
 
-/* flags: FALLOC_FL_KEEP_SIZE, _PUNCH_HOLE, _ZERO_RANGE, _COLLAPSE_RANGE and
- * _INSERT_RANGE of fallocate(2); the last two work at any offset, not only at
- * whole blocks. They fail with FBIG if they would move more than 32768 extents,
- * and a node runs a release with that limit. */
+/*
+ * Like fallocate(2). `flags` may have FALLOC_FL_KEEP_SIZE, _PUNCH_HOLE,
+ * _ZERO_RANGE, _COLLAPSE_RANGE and _INSERT_RANGE. The last two work at any
+ * offset, not only at whole blocks. While a node runs a release that limits
+ * them to moving 32768 extents, they fail with FBIG above that limit.
+ */
 RFS_MUST_USE enum rfs_err raftfs_fallocate(struct raftfs *fs,
 					   struct raftfs_who who, uint64_t ino,
 					   uint64_t offset, uint64_t bytes,
@@ -370,14 +409,19 @@ RFS_MUST_USE enum rfs_err raftfs_fallocate(struct raftfs *fs,
 RFS_MUST_USE enum rfs_err raftfs_statfs(struct raftfs *fs,
 					struct raftfs_space *space);
 
-/* Like raftfs_statfs(), for an inode. If the inode counts for a quota, the
- * result is the space of that quota. *free_files is UINT64_MAX if there is no
- * limit. */
+/*
+ * Like raftfs_statfs(), for the place of one inode. If the inode is charged to
+ * a quota, the result is the space of that quota. *free_files is UINT64_MAX if
+ * there is no limit.
+ */
 RFS_MUST_USE enum rfs_err raftfs_statfs_at(struct raftfs *fs, uint64_t ino,
 					   struct raftfs_space *space,
 					   uint64_t *free_files);
 
-/* File data of the whole cluster, by its place. */
+/*
+ * How much of the cluster's file data is in the S3 object store, and how much
+ * still waits for its upload.
+ */
 struct raftfs_objects {
 	uint64_t stored_bytes;	/* in the object store */
 	/* The part of stored_bytes that is also on the node that answered. */
@@ -395,7 +439,11 @@ RFS_MUST_USE enum rfs_err raftfs_objects(struct raftfs *fs,
  * together with raftfs_watch_cluster(). */
 struct raftfs_position {
 	uint64_t index; /* log index */
-	uint32_t part;	/* 1, 2, ... within that entry; 0 for the whole entry */
+	/*
+	 * Which change of that log entry: 1, 2, ...; 0 stands for the whole
+	 * entry.
+	 */
+	uint32_t part;
 };
 
 enum raftfs_change_kind {
@@ -408,7 +456,7 @@ enum raftfs_change_kind {
 	RAFTFS_CHANGE_ATTRIB = 6, /* also extended attributes and ACLs */
 };
 
-/* The place of a file at the time of a change. */
+/* Where a file was in the watched tree at the time of a change. */
 struct raftfs_place {
 	/* Relative to the watched directory; "" for that directory itself. NULL
 	 * if the file is outside of it, or hidden from this user. */
@@ -421,21 +469,29 @@ struct raftfs_place {
 
 struct raftfs_change {
 	struct raftfs_position position;
-	int64_t ts_ns;	  /* cluster time */
-	/* raftfs_session() of the change's author. A remote client gets 0 for
-	 * authors with another key. */
+	int64_t ts_ns;	  /* when the change was made, in cluster time */
+	/*
+	 * The raftfs_session() of the client that made the change. A remote
+	 * client gets 0 for changes by clients with another key.
+	 */
 	uint64_t session;
 	enum raftfs_change_kind kind;
 	uint32_t mode;
 	uint64_t ino;
 	struct raftfs_place at;
-	/* MOVE, EXCHANGE: the new place, and the inode that was there, or 0. */
+	/*
+	 * For MOVE and EXCHANGE: the new place. other_ino is the inode that was
+	 * there before, or 0.
+	 */
 	struct raftfs_place to;
 	uint64_t other_ino;
 	uint32_t other_mode;
 };
 
-/* For one thread at a time. Close it before its struct raftfs. */
+/*
+ * A subscription to changes. Only one thread at a time may use it. Close it
+ * before its struct raftfs.
+ */
 struct raftfs_watch;
 
 /* Watch the tree below dir; with a name, only that name in dir, which need not
@@ -452,12 +508,11 @@ RFS_MUST_USE enum rfs_err raftfs_watch_open(struct raftfs *fs, uint64_t dir,
 					    const struct raftfs_position *since,
 					    struct raftfs_watch **watch);
 
-/* Like raftfs_watch_open(), for a stored position. `cluster` is
- * raftfs_watch_cluster() of the watch that gave the position. If it is 0, any
- * cluster accepts the position, as with raftfs_watch_open().
- *
- * It also fails with FORGOTTEN if this is another cluster, for example after a
- * restore.
+/*
+ * Like raftfs_watch_open(), to continue from a position that the program has
+ * stored. `cluster` is raftfs_watch_cluster() of the watch that gave the
+ * position. The call also fails with FORGOTTEN if this is another cluster, for
+ * example after a restore. If `cluster` is 0, that check is skipped.
  */
 RFS_MUST_USE enum rfs_err
 raftfs_watch_resume(struct raftfs *fs, uint64_t dir, const char *name,
@@ -477,11 +532,17 @@ RFS_MUST_USE enum rfs_err raftfs_watch_next(struct raftfs_watch *watch,
 					    int64_t wait_ns,
 					    struct raftfs_change *change);
 
-/* The `since` with which another watch would continue this one. */
+/*
+ * Returns the position that this watch has reached. Pass it as `since` to
+ * continue with another watch.
+ */
 struct raftfs_position raftfs_watch_position(const struct raftfs_watch *watch);
 
-/* A number for the cluster to which the positions of this watch belong. A
- * cluster that is founded anew gets another one, also under the same name. */
+/*
+ * Returns a number that identifies the cluster to which this watch's positions
+ * belong. A newly founded cluster gets another number, even under the same
+ * name.
+ */
 uint64_t raftfs_watch_cluster(const struct raftfs_watch *watch);
 
 /* --- quotas --- */
@@ -512,37 +573,47 @@ RFS_MUST_USE enum rfs_err raftfs_change_quota(struct raftfs *fs,
 					      const struct raftfs_quota *quota,
 					      unsigned keep);
 
-/* Gets the quota that an inode counts for, if any. With ino 0, root gets all
- * quotas, and other users get their own. The caller frees *quotas. */
+/*
+ * Gets the quota to which an inode is charged, if any. With ino 0, root gets
+ * all quotas, and other users get their own. The caller frees *quotas.
+ */
 RFS_MUST_USE enum rfs_err raftfs_quotas(struct raftfs *fs, uint64_t ino,
 					struct raftfs_quota **quotas,
 					size_t *count);
 
-/* Wait until the node in use shows everything acknowledged before the call. */
+/*
+ * Waits until the connected node has applied every change that the cluster
+ * acknowledged before this call.
+ */
 RFS_MUST_USE enum rfs_err raftfs_sync_point(struct raftfs *fs);
 
 /* --- the tree at one moment --- */
 
 #define RAFTFS_CLUSTER_MAX 64
 
-/* The log index that a view shows. */
+/* Describes a view: the tree frozen at one log index by raftfs_view_open(). */
 struct raftfs_view {
 	/* The view has every entry up to this log index, and no other. */
 	uint64_t index;
 	int64_t ts_ns;	/* cluster time of that entry */
 	uint64_t inodes;
-	char cluster[RAFTFS_CLUSTER_MAX]; /* cluster { id } of raftfs.conf */
+	/* the `id` in the cluster section of raftfs.conf */
+	char cluster[RAFTFS_CLUSTER_MAX];
 };
 
-/* From now on every read by fs shows the tree as it is at this moment. For long
- * reads, such as a backup: the node keeps deleted data while the view is open.
+/*
+ * Opens a view: from now on every read by fs shows the tree as it is at this
+ * moment. This is for long reads, such as a backup. The node keeps deleted data
+ * while the view is open.
  *
- * fs must know only one socket. The view ends with the connection, after which
- * reads fail with STALE, and with raftfs_close(). The node makes a checkpoint
- * first, so set a time limit of minutes. Errors: PERM if the caller is neither
- * root nor the user that the node runs as; NOT_WHOLE if the node lacks data, so
- * ask another node or try later. After OK, raftfs_reason() is as after
- * raftfs_snapshot_create().
+ * fs must know only one socket. The view ends with raftfs_close(), or with the
+ * connection; reads then fail with STALE. The node makes a checkpoint first, so
+ * set a time limit of minutes.
+ *
+ * Errors: PERM if the caller is neither root nor the user that the node runs
+ * as; NOT_WHOLE if the node lacks data, so ask another node or try later. After
+ * OK, raftfs_reason() names the hosts whose mounts may have unsent changes, and
+ * is empty if there are none.
  */
 RFS_MUST_USE enum rfs_err raftfs_view_open(struct raftfs *fs,
 					   struct raftfs_view *view);
@@ -553,95 +624,137 @@ struct raftfs_stretch {
 	uint64_t end;
 };
 
-/* All stretches of a regular file, in order; *list is the caller's (free()). */
+/*
+ * Lists all ranges of a regular file that are not holes, in order. The caller
+ * frees *list with free().
+ */
 RFS_MUST_USE enum rfs_err raftfs_map(struct raftfs *fs, uint64_t ino,
 				     struct raftfs_stretch **list,
 				     size_t *count);
 
-/* Gets the first stretch that ends after offset. Its start and end are 0 if
- * there is none. */
+/*
+ * Gets the first range of data (not a hole) that ends after `offset`. Its start
+ * and end are 0 if there is none.
+ */
 RFS_MUST_USE enum rfs_err raftfs_next_data(struct raftfs *fs, uint64_t ino,
 					   uint64_t offset,
 					   struct raftfs_stretch *next);
 
-/* Returns the size of the extended attributes of a page's entry, or 0 if it has
- * none. The page must have been read with attributes. */
+/*
+ * Returns the size of the extended attributes of page->entries[index], or 0 if
+ * it has none. raftfs_readdir() must have read the page with `plus`.
+ */
 uint32_t raftfs_page_xattr_bytes(const struct raftfs_page *page, size_t index);
 
-/* --- snapshots and earlier times ---
+/*
+ * --- snapshots and earlier times ---
  *
  * An earlier tree has inode numbers of its own. All functions that read accept
  * these numbers, and raftfs_copy_range() accepts one as its source. The
- * permissions of that time apply. Changes fail with ROFS, and reads with STALE
- * once the snapshot is removed or the time has left the window.
+ * permissions of that time apply. Changes fail with ROFS. Reads fail with STALE
+ * once the snapshot is removed, or the time is older than the retention window
+ * (raftfs_set_window()).
  */
 
 struct raftfs_snapshot {
-	uint64_t root;	/* inode of its top directory */
-	uint64_t index; /* log index of the last entry in it */
-	int64_t ts_ns;	/* it has the changes up to this cluster time */
+	uint64_t root;	/* inode of the snapshot's root directory */
+	uint64_t index; /* index of the last log entry that it includes */
+	/* The snapshot has the changes up to this cluster time. */
+	int64_t ts_ns;
 	/* The next three fields are set if the tree was found by a time.
 	 * Otherwise they are 0, 0 and -1. */
 	int64_t at_ns;	   /* the time that was asked for */
-	/* The tree lacks the changes of this span before at_ns. */
+	/*
+	 * The tree is older than asked for: it lacks the changes of this many
+	 * nanoseconds before at_ns.
+	 */
 	int64_t behind_ns;
-	/* How far cluster time may be from the node's system clock now, plus
-	 * any known offset of it at at_ns; -1 if unknown. */
+	/*
+	 * How far cluster time may be from the node's system clock now, plus
+	 * any offset that is known for the time at_ns; -1 if unknown.
+	 */
 	int64_t clock_error_ns;
-	/* "" for a tree that only the retention window keeps. */
+	/*
+	 * The snapshot's name; "" for an unnamed tree from the retention
+	 * window.
+	 */
 	char name[RAFTFS_NAME_MAX + 1];
 };
 
-/* Why a tree may differ from the tree at that time on a correct clock. */
+/*
+ * Why the tree found for a time may differ from the tree at that time by a
+ * correct clock.
+ */
 enum raftfs_doubt {
 	RAFTFS_DOUBT_NONE = 0,
 	RAFTFS_DOUBT_SLEWING = 1,  /* cluster time is or was being corrected */
-	RAFTFS_DOUBT_SKIPPED = 2,  /* cluster time jumped over that time */
-	/* Cluster time passed that time, and was then set back. */
+	/* cluster time jumped over the time asked for */
+	RAFTFS_DOUBT_SKIPPED = 2,
+	/* Cluster time passed the time asked for, and was then set back. */
 	RAFTFS_DOUBT_SET_BACK = 3,
-	RAFTFS_DOUBT_STAMPS = 4,   /* an earlier release dated the tree */
+	/* The tree's time was recorded by an earlier release. */
+	RAFTFS_DOUBT_STAMPS = 4,
 };
 
-/* A tree is exact if it has no doubt, and its behind_ns is 0. */
+/*
+ * How well a tree matches the time that was asked for. It is exact if `doubt`
+ * is RAFTFS_DOUBT_NONE and raftfs_snapshot.behind_ns is 0.
+ */
 struct raftfs_accuracy {
 	enum raftfs_doubt doubt; /* later releases may add values */
-	/* Size of the clock's correction; with RAFTFS_DOUBT_STAMPS only a
-	 * guess. */
+	/*
+	 * The size of the clock correction that causes the doubt; with
+	 * RAFTFS_DOUBT_STAMPS only a guess.
+	 */
 	int64_t doubt_ns;
-	/* Like clock_error_ns, but the distance from the time reference.
-	 * Without a reference, the distance from the median of the voters' wall
-	 * clocks. */
+	/*
+	 * Like raftfs_snapshot.clock_error_ns, but how far cluster time may be
+	 * from its time reference, such as NTP. Without a reference, it is the
+	 * distance from the median of the voting nodes' wall clocks.
+	 */
 	int64_t reference_error_ns;
 };
 
 struct raftfs_history {
-	int64_t window_ns; /* the retention period; 0 if there is none */
+	/*
+	 * How long the cluster keeps past states of the tree (the window); 0 if
+	 * it keeps none.
+	 */
+	int64_t window_ns;
 	int64_t step_ns;
 	int64_t oldest_ns; /* the earliest time in the window */
 	uint64_t snapshots;
 	uint64_t kept_bytes; /* data that only snapshots and the window need */
 };
 
-/* Keep the whole tree, with all that was acknowledged before the call. Errors:
- * PERM if the caller is not root; EXIST; FULL if there are 65536 snapshots;
- * INVALID if the name is a time, or begins with '.' or '-'.
+/*
+ * Creates a snapshot of the whole tree, with all changes that were acknowledged
+ * before the call. Errors: PERM if the caller is not root; EXIST; FULL if there
+ * are 65536 snapshots; INVALID if the name is a time, or begins with '.' or
+ * '-'.
  *
- * A fast mount that is cut off or slow may not have sent all its changes. After
- * OK, raftfs_reason() names such hosts, and is empty if there are none.
+ * A mount with `-o fast` that is cut off or slow may not have sent all its
+ * changes. After OK, raftfs_reason() names the hosts of such mounts, and is
+ * empty if there are none.
  */
 RFS_MUST_USE enum rfs_err raftfs_snapshot_create(struct raftfs *fs,
 						 const char *name);
 RFS_MUST_USE enum rfs_err raftfs_snapshot_remove(struct raftfs *fs,
 						 const char *name);
 
-/* All snapshots, oldest first. The caller frees *list. Users other than root
- * need raftfs_snapshot_find() before they can read one. */
+/*
+ * Lists all snapshots, oldest first. The caller frees *list. A user other than
+ * root must call raftfs_snapshot_find() before reading a snapshot.
+ */
 RFS_MUST_USE enum rfs_err raftfs_snapshots(struct raftfs *fs,
 					   struct raftfs_snapshot **list,
 					   size_t *count);
 
-/* A snapshot by its name, or the tree at a time in the window: RFC 3339, local
- * time without a zone, or "-5min". After NOENT, raftfs_reason() says why. */
+/*
+ * Finds a snapshot by its name, or the tree at a time within the retention
+ * window. A time is in RFC 3339 form, a local time without a zone, or relative
+ * such as "-5min". After NOENT, raftfs_reason() says why.
+ */
 RFS_MUST_USE enum rfs_err
 raftfs_snapshot_find(struct raftfs *fs, const char *name_or_time,
 		     struct raftfs_snapshot *snapshot);
@@ -650,9 +763,12 @@ raftfs_snapshot_find_accuracy(struct raftfs *fs, const char *name_or_time,
 			      struct raftfs_snapshot *snapshot,
 			      struct raftfs_accuracy *accuracy);
 
-/* From now on the cluster keeps the tree of every step_ns for window_ns; a
- * window of 0 keeps none. Errors: PERM if the caller is not root; RANGE if the
- * step is under 100 ms, or if the window does not have 1 to 3000000 steps. */
+/*
+ * Sets the retention window: the cluster saves the tree's state every step_ns,
+ * and keeps each state for window_ns. A window of 0 keeps none. Errors: PERM if
+ * the caller is not root; RANGE if the step is under 100 ms, or if the window
+ * does not have 1 to 3000000 steps.
+ */
 RFS_MUST_USE enum rfs_err raftfs_set_window(struct raftfs *fs,
 					    int64_t window_ns, int64_t step_ns);
 RFS_MUST_USE enum rfs_err raftfs_history(struct raftfs *fs,
@@ -660,7 +776,10 @@ RFS_MUST_USE enum rfs_err raftfs_history(struct raftfs *fs,
 
 /* --- by path --- */
 
-/* The directory that later walks take as the root, such as a snapshot's. */
+/*
+ * Sets the directory from which later calls resolve paths, such as the root of
+ * a snapshot.
+ */
 void raftfs_set_root(struct raftfs *fs, uint64_t ino);
 
 /* Resolves a path from the root. Symbolic links inside the tree are followed,
@@ -669,8 +788,11 @@ void raftfs_set_root(struct raftfs *fs, uint64_t ino);
 RFS_MUST_USE enum rfs_err raftfs_walk(struct raftfs *fs, const char *path,
 				      bool follow, struct raftfs_attr *attr);
 
-/* The directory that holds (or would hold) the last name of path. INVALID for
- * the root itself and for names "." and "..". */
+/*
+ * Splits a path: *parent gets the directory that holds (or would hold) its last
+ * name, and `name` gets that name. Returns INVALID for the root itself, and for
+ * the names "." and "..".
+ */
 RFS_MUST_USE enum rfs_err raftfs_walk_parent(struct raftfs *fs,
 					     const char *path,
 					     struct raftfs_attr *parent,

@@ -1,8 +1,9 @@
-/* The processes of a node on this machine: start, find, signal.
+/*
+ * Starts, finds and signals the processes of a node on this machine.
  *
- * A signal takes effect later than kill(2) returns, and daemons stop later than
- * their supervisor dies. These functions wait for both, so that the caller may
- * then move the node's files.
+ * A signal takes effect some time after kill(2) returns, and daemons end some
+ * time after their supervisor. These functions wait for both, so that the
+ * caller may then move the node's files.
  */
 #ifndef RAFTFS_CLIENT_CLI_ADMIN_CLUSTER_PROCESS_H
 #define RAFTFS_CLIENT_CLI_ADMIN_CLUSTER_PROCESS_H
@@ -29,7 +30,9 @@ pid_t cluster_process_daemon(const struct config *config, const char *name);
  * pid, or -1 after printing the reason. */
 pid_t cluster_process_start(const struct config *config);
 
-/* Whether the supervisor runs, or a daemon that has outlived it uses data_dir.
+/*
+ * Returns true if the node's supervisor runs, or if a daemon that has outlived
+ * the supervisor still uses data_dir.
  */
 bool cluster_process_any(const struct config *config);
 
@@ -39,9 +42,11 @@ bool cluster_process_any(const struct config *config);
 bool cluster_process_stop(const struct config *config, int64_t limit_ns);
 void cluster_process_begin_stop(const struct config *config);
 
-/* Sends SIGKILL to one process. Its children get limit_ns to end, and then
- * SIGKILL too. Returns 0 or an errno; ETIMEDOUT means that a process hangs in
- * the kernel. */
+/*
+ * Sends SIGKILL to one process. Its children get limit_ns to end by themselves,
+ * and are then killed too. Returns 0 or an errno; ETIMEDOUT means that a
+ * process hangs in the kernel.
+ */
 int cluster_process_kill(pid_t pid, int64_t limit_ns);
 
 /* Sends SIGSTOP to the supervisor and then to its children, and sets *count to
@@ -49,11 +54,17 @@ int cluster_process_kill(pid_t pid, int64_t limit_ns);
  * kernel for limit_ns. */
 bool cluster_process_pause(pid_t supervisor, int64_t limit_ns, int *count);
 
-/* SIGCONT to the children and then the supervisor. Returns how many got it. */
+/*
+ * Sends SIGCONT to the supervisor's children, and then to the supervisor.
+ * Returns how many processes got the signal.
+ */
 int cluster_process_resume(pid_t supervisor);
 
-/* The path of a daemon's program in this build directory or installation. If it
- * is in neither, the name alone, for a search in PATH. */
+/*
+ * Stores in `path` where the program `name` is, in this build directory or
+ * installation. If it is in neither, stores the name alone, for a search in
+ * PATH.
+ */
 void cluster_process_program(const char *name, char *path, size_t size);
 
 /* Returns the path DIR/nX/log in a static buffer. Not thread-safe. */

@@ -1,5 +1,8 @@
-/* Questions about the copies of file data, for `scrub`, `members` and
- * `objects`. Each function that returns an exit code has printed the reason. */
+/*
+ * Asks the cluster which copies of file data exist, for the commands `scrub`,
+ * `members` and `objects`. Each function that returns an exit code prints the
+ * reason of a failure.
+ */
 #ifndef RAFTFS_CLIENT_CLI_ADMIN_COPIES_H
 #define RAFTFS_CLIENT_CLI_ADMIN_COPIES_H
 
@@ -29,13 +32,16 @@ struct copies_removal {
 	uint32_t id;
 	const char *name;
 	bool is_replaced;
-	bool is_unlinked; /* the leader has no link to this node */
+	bool is_unlinked; /* the leader is not connected to this node */
 	bool is_forced;
 	int64_t timeout_ns;
 };
 
-/* Returns CLI_OK if the node may leave. Sets *loses_data if the removal loses
- * data and is allowed only because it is forced. */
+/*
+ * Checks that the removal of a node loses no file data. Returns CLI_OK if the
+ * node may leave. Sets *loses_data if the removal does lose data, and is
+ * allowed only because it is forced.
+ */
 RFS_MUST_USE int copies_check_removal(struct cli *cli,
 				      const struct copies_removal *removal,
 				      bool *loses_data);

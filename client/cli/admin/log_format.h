@@ -4,7 +4,8 @@
 
 #include "storaged/core/command.h"
 
-#define LOG_FORMAT_BYTES 2400 /* two names, each byte escaped */
+/* Size of a description: room for two file names with every byte escaped. */
+#define LOG_FORMAT_BYTES 2400
 
 /* Describes a command in `text`, and returns `text`: 'create "a" in 1, mode
  * 0644, owner 0:0'. The log does not say whether the command succeeded, because

@@ -1,5 +1,7 @@
-/* Small sets of this machine's processes: collect, signal, wait. They need not
- * be children of the caller. */
+/*
+ * Collects processes of this machine into small sets, signals them and waits
+ * for them. The processes need not be children of the caller.
+ */
 #ifndef RAFTFS_CLIENT_CLI_ADMIN_PROCESSES_H
 #define RAFTFS_CLIENT_CLI_ADMIN_PROCESSES_H
 
@@ -20,7 +22,10 @@ struct processes {
 };
 
 struct process {
-	/* as in proc_pid_stat(5); 'X' if there is no such process */
+	/*
+	 * The state letter of proc_pid_stat(5); 'X' if there is no such
+	 * process.
+	 */
 	char state;
 	pid_t parent;
 	pid_t session;

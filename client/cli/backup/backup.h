@@ -1,4 +1,6 @@
-/* Commands on backups that more than one file of client/cli needs. */
+/*
+ * Opens, makes and verifies backups, for the commands `backup` and `restore`.
+ */
 #ifndef RAFTFS_CLIENT_CLI_BACKUP_BACKUP_H
 #define RAFTFS_CLIENT_CLI_BACKUP_BACKUP_H
 
@@ -6,12 +8,19 @@
 #include "client/cli/backup/manifest.h"
 #include "client/cli/cli.h"
 
-/* Some backups that belong together: a full one and its incremental ones. */
+/*
+ * Opened backups that belong together: a full backup and its incremental ones,
+ * oldest first.
+ */
 struct backup_set {
 	struct backup_in **files;
 	struct manifest *manifests;
 	size_t count;
-	struct scratch *map; /* the inventory, once it is loaded */
+	/*
+	 * The saved tree's records of names, inodes and data (inventory.h),
+	 * once backup_set_load_inventory() has loaded them.
+	 */
+	struct scratch *map;
 };
 
 static inline const struct manifest_head *
@@ -25,18 +34,26 @@ backup_set_head(const struct backup_set *set)
 bool backup_set_open(struct backup_set *set, char **paths, size_t count);
 void backup_set_free(struct backup_set *set);
 
-/* Like backup_set_open(), for one backup and the earlier backups that it
- * continues. Those are found in its directory by their checksums, whatever
- * their names. */
+/*
+ * Opens the backup `path` and all earlier backups on which it builds, as
+ * backup_set_open() does. The earlier ones are found in the same directory by
+ * their checksums, whatever their names.
+ */
 bool backup_set_open_chain(struct backup_set *set, const char *path);
 
-/* Like backup_set_open(), for a damaged chain from which to recover as much as
- * possible. Index files stand in for missing archives. */
+/*
+ * Like backup_set_open(), for damaged backups from which to recover as much as
+ * possible. If an archive is missing, its index file (a separate copy of its
+ * metadata) is opened instead.
+ */
 bool backup_set_open_damaged(struct backup_set *set, char **paths,
 			     size_t count);
 
-/* Open the other scheduled backups in the directory of a chain, and load only
- * their spans. others->map stays NULL if there are none. */
+/*
+ * Opens the scheduled backups that are in the directory of `chain` but not part
+ * of it. Loads only their spans: the records of which byte ranges of chunks
+ * each backup contains. others->map stays NULL if there are no such backups.
+ */
 void backup_set_open_others(struct backup_set *others,
 			    const struct backup_set *chain);
 
@@ -50,14 +67,19 @@ bool backup_set_say_damage(const struct backup_set *set);
 char *backup_find_base(const char *path, const struct manifest_head *head);
 char *backup_find_lost_base(const char *path, const struct manifest_head *head);
 
-/* Loads the inventory of the last backup; a compact backup needs its whole
- * chain for that. No file data is read. Prints the error and returns false on
- * failure. */
+/*
+ * Loads the inventory (the records of names, inodes and data) of the set's last
+ * backup. For a backup in the compact format, the set must have all backups on
+ * which it builds. No file data is read. Prints the error and returns false on
+ * failure.
+ */
 bool backup_set_load_inventory(struct backup_set *set);
 
-/* Calls take for each name of the last backup. Call it once, after
+/*
+ * Calls take for each file name in the set's last backup. Call it once, after
  * backup_set_load_inventory(). Returns false after printing an error, or if
- * take returned false. */
+ * take returned false.
+ */
 bool backup_set_walk(const struct backup_set *set, manifest_take *take,
 		     void *ctx);
 
@@ -72,40 +94,56 @@ const char *backup_when(const struct manifest_head *head,
 			char text[BACKUP_WHEN_BYTES]);
 
 enum backup_form {
-	/* The form of the backup before; plain for a full backup. */
+	/*
+	 * Use the format of the previous backup, or the plain format for a full
+	 * backup.
+	 */
 	BACKUP_AS_BEFORE,
 	BACKUP_COMPACT,
-	/* compact; a full backup if `before` cannot be continued */
+	/*
+	 * Use the compact format. Make a full backup if the earlier backups
+	 * (`before`) cannot be continued.
+	 */
 	BACKUP_COMPACT_OR_FULL,
 };
 
 struct backup_outcome {
 	uint64_t bytes;	 /* size of the archive, as far as it was written */
 	bool lacks_room; /* the destination disk is full */
-	uint64_t data_bytes, name_count; /* totals of the saved tree */
+	/* The saved tree's total file size and number of names. */
+	uint64_t data_bytes, name_count;
 };
 
-/* Writes a backup, which is a full one if `before` is empty. Returns the exit
- * code. If some files could not be read, the code is a failure but the backup
- * is kept. */
+/*
+ * Writes a backup to `path`. It is incremental to the backups in `before`, or a
+ * full backup if `before` is empty. Returns the exit code. If some files could
+ * not be read, the code is a failure but the backup is kept.
+ */
 int backup_make(struct cli *cli, const char *path,
 		const struct backup_set *before, enum backup_form form,
 		struct backup_outcome *outcome);
 
-/* Finds the cluster name that a backup of this cluster would record. That costs
- * a checkpoint. Prints the error and returns false on failure. */
+/*
+ * Finds the cluster name that a backup of this cluster would record. This is
+ * slow, because a node must write a checkpoint. Prints the error and returns
+ * false on failure.
+ */
 bool backup_find_cluster(const struct cli *cli, char name[RAFTFS_CLUSTER_MAX]);
 
-/* Tells the cluster that a complete backup began at began_ns. A failure is only
- * printed, because the backup is still good. */
+/*
+ * Records in the cluster that a backup which began at began_ns has completed.
+ * If that fails, the error is only printed, because the backup is still good.
+ */
 void backup_note(struct cli *cli, int64_t began_ns);
 
 /* Reads every byte of a backup. Prints the fault and returns false if the
  * backup is damaged or lacks files. */
 bool backup_file_is_whole(char *path);
 
-/* Like backup_file_is_whole(), but ignores damage that loses no file in a
- * restore. */
+/*
+ * Reads a backup, and returns true if a restore would get all its files. Unlike
+ * backup_file_is_whole(), it ignores damage that loses no file.
+ */
 bool backup_file_has_contents(char *path);
 
 /* Returns true if the backup's index (its names and the places of their data)
@@ -116,8 +154,11 @@ bool backup_file_has_index(char *path);
  * prints the error, leaves *head unchanged and returns false. */
 bool backup_head_of(char *path, struct manifest_head *head);
 
-/* Where backup_verify() requires the earlier backups that the first named file
- * continues: anywhere, in the same directory, or among the named files. */
+/*
+ * Where backup_verify() expects the earlier backups on which the first named
+ * file builds. They may be anywhere, must be in the same directory, or must be
+ * among the named files.
+ */
 enum backup_bases {
 	BACKUP_BASES_ANYWHERE,
 	BACKUP_BASES_BESIDE,

@@ -27,13 +27,18 @@ struct backup_aside_file {
 	enum backup_aside_kind kind;
 	int64_t until_sec;
 	uint64_t bytes;
-	/* CRC of the backup that this one continues; 0 if it needs no base or
-	 * cannot be read. */
+	/*
+	 * CRC of the earlier backup on which this incremental one builds. It is
+	 * 0 if this backup needs no other, or cannot be read.
+	 */
 	uint64_t follows_crc64;
 };
 
 struct backup_aside {
-	struct backup_aside_file *files; /* of each kind, the earliest first */
+	/*
+	 * Within each kind, the files are sorted by time, the earliest first.
+	 */
+	struct backup_aside_file *files;
 	size_t count;
 };
 

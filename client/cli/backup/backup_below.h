@@ -1,5 +1,7 @@
-/* Looks for scheduled backups in subdirectories. Before 0.18.0, a restored
- * cluster had to continue its backups in a subdirectory. */
+/*
+ * Looks for scheduled backups in the subdirectories of a backup directory.
+ * Releases before 0.18.0 write the backups of a restored cluster there.
+ */
 #ifndef RAFTFS_CLIENT_CLI_BACKUP_BACKUP_BELOW_H
 #define RAFTFS_CLIENT_CLI_BACKUP_BACKUP_BELOW_H
 

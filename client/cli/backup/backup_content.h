@@ -1,6 +1,11 @@
-/* Reads the contents of files from a chain of plain or compact backups, whose
- * inventory must be loaded. Not thread-safe. The map and read functions return
- * NULL on success, or else the text of the fault for a message. */
+/*
+ * Reads the contents of files from a full backup and its incremental ones, in
+ * the plain or the compact format. Call backup_set_load_inventory() first. Not
+ * thread-safe.
+ *
+ * backup_content_map() and backup_content_read() return NULL on success, or
+ * else a text that describes the fault.
+ */
 #ifndef RAFTFS_CLIENT_CLI_BACKUP_BACKUP_CONTENT_H
 #define RAFTFS_CLIENT_CLI_BACKUP_BACKUP_CONTENT_H
 
@@ -13,8 +18,11 @@ struct backup_content;
 struct backup_content *backup_content_new(const struct backup_set *set);
 void backup_content_free(struct backup_content *content);
 
-/* Returns the path of the archive that holds the current content. For a compact
- * backup, that is the archive that was read last. */
+/*
+ * Returns the path of the archive that holds the file being read. In the
+ * compact format a file may span archives; the result is then the archive that
+ * was read last.
+ */
 const char *backup_content_path(const struct backup_content *content);
 
 /* Calls take, in order, for each range of the file that is not a hole. Reads no

@@ -1,9 +1,11 @@
-/* The copies of a backup's index, which is its inventory and its manifest.
+/*
+ * Keeps redundant copies of a backup's index. The index is the backup's
+ * metadata: the inventory (inventory.h) and the manifest (manifest.h).
  *
- * One copy is the member "raftfs-spare", and another the file index-NAME.idx
- * beside the archive; earlier releases named it .NAME.index. Each copy has the
- * bytes of the inventory and the manifest, and then a *seal*: one block with
- * their size and checksums. docs/internals/FORMATS.md gives the reasons.
+ * One copy is the tar member "raftfs-spare". Another is the file index-NAME.idx
+ * beside the archive, which earlier releases named .NAME.index. Each copy has
+ * the bytes of the inventory and the manifest, and then a *seal*: one block
+ * with their size and checksums. docs/internals/FORMATS.md gives the reasons.
  */
 #ifndef RAFTFS_CLIENT_CLI_BACKUP_BACKUP_INDEX_H
 #define RAFTFS_CLIENT_CLI_BACKUP_BACKUP_INDEX_H
@@ -14,11 +16,14 @@
 #include <sys/types.h>
 
 #define BACKUP_END_NAME	  "raftfs-end"
-#define BACKUP_END_BYTES  512u /* the member's content */
+#define BACKUP_END_BYTES  512u /* size of that tar member's content */
 #define BACKUP_TAIL_BYTES 2048u
 #define BACKUP_SEAL_BYTES 512u
 
-/* The content of the last member. */
+/*
+ * The end record: the content of the archive's last tar member, which locates
+ * the manifest and has the checksums.
+ */
 struct backup_end {
 	uint64_t manifest_at; /* offset of the manifest's tar header */
 	/* Size of the archive before the last member. */
@@ -36,8 +41,10 @@ bool backup_end_parse(const char text[BACKUP_END_BYTES],
  * another line in the text. */
 uint32_t backup_end_checksum(const char text[BACKUP_END_BYTES]);
 
-/* renameat(2) and unlink(2) for a backup together with its index file. They
- * print no error. */
+/*
+ * Rename or remove a backup together with its index file. Results are those of
+ * renameat(2) and unlink(2); no error is printed.
+ */
 int backup_file_rename(int dir_fd, const char *name, const char *new_name);
 int backup_file_remove(const char *path);
 
@@ -45,32 +52,46 @@ int backup_file_remove(const char *path);
 uint64_t backup_crc64(uint64_t crc64, const void *data, size_t bytes);
 
 struct backup_seal {
-	uint64_t at; /* offset of the seal itself in its file */
+	/*
+	 * Offset of this record in its file. The record directly follows a copy
+	 * of the backup's index.
+	 */
+	uint64_t at;
 	uint64_t index_bytes;
 	uint64_t index_crc64;
 	uint64_t first_crc64; /* CRC of the archive's second block */
-	/* The archive cannot contain its own CRC. So in the spare, end.crc64
-	 * covers only the bytes before the seal. */
+	/*
+	 * A copy of the archive's end record. If this seal is inside the
+	 * archive, end.crc64 covers only the bytes before the seal, because an
+	 * archive cannot contain its own CRC.
+	 */
 	struct backup_end end;
 };
 
 void backup_seal_format(const struct backup_seal *seal,
 			char text[BACKUP_SEAL_BYTES]);
 
-/* Returns false if there is no valid seal at this offset. */
+/*
+ * Reads a seal, the block of sizes and checksums after a copy of the index.
+ * Returns false if there is no valid seal at offset `at`.
+ */
 bool backup_seal_read(int fd, uint64_t at, struct backup_seal *seal);
 
 /* Returns true if the copy of the index before the seal matches the seal's
  * CRC. */
 bool backup_index_is_sound(int fd, const struct backup_seal *seal);
 
-/* Search an archive of this size for its spare. On success seal->end is that of
- * the whole archive. */
+/*
+ * Searches an archive of `size` bytes for its spare copy of the index. Returns
+ * true if it finds one; seal->end then describes the whole archive.
+ */
 bool backup_index_find_spare(int fd, uint64_t size, struct backup_seal *seal);
 
-/* Overwrites the index file of an undamaged archive with the archive's spare.
- * Returns false if the index file cannot be written, has another owner, or has
- * other hard links. */
+/*
+ * Repairs the index file beside an undamaged archive, from the spare copy of
+ * the index inside that archive. Returns false if the index file cannot be
+ * written, has another owner, or has other hard links.
+ */
 bool backup_index_mend(const char *archive);
 
 /* The first returns the path of an existing archive's index file, the second
@@ -82,13 +103,17 @@ char *backup_index_new_path(const char *archive);
  * frees. Otherwise returns NULL. */
 char *backup_index_archive(const char *path);
 
-/* Removes from `paths` what a shell glob matches besides archives, such as
- * index files. If no archive is named, each index file's entry is replaced by
- * the path of its archive. Returns the new count. */
+/*
+ * Removes from `paths` the files that a shell glob may match besides archives,
+ * such as index files. If `paths` names no archive, each index file is instead
+ * replaced by the path of its archive. Returns the new count.
+ */
 size_t backup_index_filter(char **paths, size_t count);
 
-/* Like unlinkat(2), for an archive's index file under both its present and its
- * former name. The file may be absent. */
+/*
+ * Removes an archive's index file, under either of its names (index-NAME.idx,
+ * .NAME.index). The file may be absent. The result is that of unlinkat(2).
+ */
 int backup_index_remove(int dir_fd, const char *archive);
 
 /* Renames this user's index files in a directory from .NAME.index to

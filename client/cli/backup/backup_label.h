@@ -1,4 +1,5 @@
-/* The label of a directory of scheduled backups: a small text file.
+/* The label of a directory of scheduled backups. This small text file says
+ * which cluster owns the directory, and how many backups to keep.
  *
  *	lineage=HEX keep=N root-disk=0
  *	newest=N hourly=N daily=N weekly=N monthly=N yearly=N
@@ -22,28 +23,50 @@
 #define BACKUP_LABEL_NAME    "raftfs-backups"
 #define BACKUP_LABEL_FORMERS 3
 
-/* A field that an earlier release did not write is 0. All times are wall
- * times. */
+/*
+ * The content of the label file, which says who owns a directory of scheduled
+ * backups and how many backups to keep. A field that an earlier release did not
+ * write is 0. All times are wall-clock times.
+ */
 struct backup_label {
-	uint64_t lineage; /* lineage of the cluster that owns the directory */
+	/*
+	 * The owner: the lineage (random id) of the cluster that writes its
+	 * backups here.
+	 */
+	uint64_t lineage;
 	bool allows_root_disk;
 	uint32_t keep;
 	uint32_t periods[SCHEDULE_KINDS];
-	/* The third line begins at the offset where this release would write
-	 * it. */
+	/*
+	 * True if the label file's third line begins at the offset where this
+	 * release would write it. That line can then be rewritten without the
+	 * first two.
+	 */
 	bool is_aligned;
-	unsigned long first_own; /* the number of the owner's first backup */
+	/*
+	 * The serial number of the first backup that the owning cluster has
+	 * made here.
+	 */
+	unsigned long first_own;
 	/* When the owner took the directory from another cluster. */
 	int64_t taken_ns;
-	/* The lineages that have recently lost the directory and may still take
-	 * it back, the earliest first. */
+	/*
+	 * The lineages (ids) of the clusters that have recently lost the
+	 * directory and may still take it back, the earliest first.
+	 */
 	uint64_t formers[BACKUP_LABEL_FORMERS];
-	/* The number of the last backup of each former owner. */
+	/*
+	 * For each cluster in `formers`, the serial number of its last backup.
+	 */
 	unsigned long former_ends[BACKUP_LABEL_FORMERS];
 	size_t former_count;
-	/* The latest time at which the owner is known to have had a quorum. */
+	/*
+	 * The latest time at which the owning cluster is known to have had a
+	 * quorum.
+	 */
 	int64_t seen_ns;
-	char host[HOST_NAME_MAX + 1];  /* host of the owner's node */
+	/* The host of the node that makes the owning cluster's backups. */
+	char host[HOST_NAME_MAX + 1];
 	char run_dir[CONFIG_PATH_MAX]; /* directory of that node's sockets */
 	/* The last backup that was removed early because the disk was full:
 	 * when it was removed, and its name. */
@@ -54,14 +77,20 @@ struct backup_label {
 /* Opens the label of dir. Flags and result are as for open(2). */
 int backup_label_open(const char *dir, int flags);
 
-/* Both return false if the label is missing or damaged. */
+/*
+ * Read the label from a descriptor, or from the directory `dir`. Both return
+ * false if the label is missing or damaged.
+ */
 bool backup_label_read(int fd, struct backup_label *label);
 bool backup_label_find(const char *dir, struct backup_label *label);
 
-/* Returns false and sets errno on failure. */
+/* Writes the whole label. Returns false and sets errno on failure. */
 bool backup_label_write(int fd, const struct backup_label *label);
-/* Like backup_label_write(), but leaves the settings in the first two lines
- * alone if it can, because other processes change them without a lock. */
+/*
+ * Like backup_label_write(), but does not rewrite the file's first two lines if
+ * it can avoid that. They have the retention settings, which other processes
+ * change without a lock.
+ */
 bool backup_label_write_owner(int fd, const struct backup_label *label);
 
 struct backup_retention

@@ -12,16 +12,22 @@
 #include "client/cli/backup/manifest.h"
 #include "client/cli/cli.h"
 
-/* A schedule's new backup, until it has passed its check. Lists leave it
- * out. */
+/*
+ * The temporary name of a new scheduled backup, until it has been verified.
+ * Lists leave this file out.
+ */
 #define BACKUP_LIST_NEXT "next.tar"
-/* Backups of a schedule that lack unreadable files: the newest one, and an
- * earlier one that lacks fewer. */
+/*
+ * The names of scheduled backups that lack some files because those could not
+ * be read. The first is the newest such backup; the second is an earlier one
+ * that lacks fewer files.
+ */
 #define BACKUP_LIST_INCOMPLETE "incomplete.tar"
 #define BACKUP_LIST_EARLIER    "incomplete-earlier.tar"
 
 enum backup_list_state {
-	BACKUP_LIST_UNREAD, /* only its head was read */
+	/* only the backup's header was read; it is not verified */
+	BACKUP_LIST_UNREAD,
 	BACKUP_LIST_WHOLE,
 	BACKUP_LIST_DAMAGED,
 };
@@ -29,19 +35,25 @@ enum backup_list_state {
 struct backup_list_item {
 	char *path;
 	const char *name; /* points to the last component of path */
-	/* The number in the name that a schedule gave the file; 0 for other
-	 * names. */
+	/*
+	 * The serial number in the file name of a scheduled backup; 0 for other
+	 * names.
+	 */
 	unsigned long number;
-	int64_t named_sec; /* the time in that name */
+	int64_t named_sec; /* the time in that file name */
 	bool is_touched;   /* the file's mtime differs from named_sec */
 	bool is_full;
 	uint64_t bytes;
 	enum backup_list_state state;
-	/* If head.index is 0, the head could not be read and only its times are
-	 * set. */
+	/*
+	 * The header of the backup's manifest. If head.index is 0, the header
+	 * could not be read, and only the times in `head` are set.
+	 */
 	struct manifest_head head;
-	/* The backup that this one continues; NULL if it needs none or that
-	 * backup is missing. */
+	/*
+	 * The earlier backup on which this incremental one builds. It is NULL
+	 * if this backup needs none, or if that backup is missing.
+	 */
 	struct backup_list_item *base;
 };
 
@@ -58,7 +70,10 @@ struct backup_list {
 };
 
 enum backup_list_scope {
-	/* All, except those for which backup_list_is_apart() is true. */
+	/*
+	 * All backups, except the incomplete and drill backups that a schedule
+	 * keeps outside its numbered series (backup_list_is_apart()).
+	 */
 	BACKUP_LIST_ALL,
 	BACKUP_LIST_SCHEDULED,
 	BACKUP_LIST_WITH_INCOMPLETE,
@@ -71,13 +86,18 @@ bool backup_list_read(struct backup_list *list, char *const *paths,
 		      size_t count, enum backup_list_scope scope);
 void backup_list_free(struct backup_list *list);
 
-/* Sets the state of each file with a damage mark (backup_damage.h) to damaged.
- * With `rereads`, a file that changed after its mark is verified instead. A
- * restore ignores marks, because they may be out of date. */
+/*
+ * Sets the state to BACKUP_LIST_DAMAGED for each backup that an earlier reader
+ * has marked as damaged (backup_damage.h). With `rereads`, a file that has
+ * changed since it was marked is verified instead. A restore ignores the marks,
+ * because they may be out of date.
+ */
 void backup_list_apply_marks(struct backup_list *list, bool rereads);
 
-/* Returns true if both clusters are the same, or if one has continued the
- * other's directory. */
+/*
+ * Returns true if the two cluster names are the same, or if one cluster has
+ * taken over the other's backup directory.
+ */
 bool backup_list_relates(const struct backup_list *list, const char *cluster,
 			 const char *other);
 
@@ -87,7 +107,9 @@ bool backup_list_has_packed(const struct backup_list *list,
 			    const struct backup_list_item *chosen,
 			    int64_t until_ns);
 
-/* Has a schedule given the file its name? */
+/*
+ * Returns true if the file's name has the form that the backup schedule uses.
+ */
 bool backup_list_is_scheduled(const char *path);
 
 /* Returns true if a schedule keeps this backup outside its numbered series,
@@ -102,8 +124,10 @@ static inline bool backup_list_is_apart(const char *path)
 	       backup_aside_kind_of(name) != BACKUP_ASIDE_NONE;
 }
 
-/* An archive with neither a manifest head nor a schedule's number may belong to
- * another program. */
+/*
+ * Returns true if the archive may belong to another program: it has no readable
+ * raftfs manifest, and no name of a scheduled backup.
+ */
 static inline bool backup_list_is_foreign(const struct backup_list_item *item)
 {
 	return item->head.index == 0 && item->number == 0;
@@ -113,21 +137,28 @@ static inline bool backup_list_is_foreign(const struct backup_list_item *item)
  * itself. The caller frees the array. */
 char **backup_list_chain(const struct backup_list_item *item, size_t *count);
 
-/* Returns true if the manifest heads of the item's whole chain were read, from
- * the archives or from the copies of their indexes. */
+/*
+ * Returns true if the manifest headers of this backup, and of all backups on
+ * which it builds, could be read. Each may come from the archive or from a copy
+ * of its index.
+ */
 bool backup_list_has_heads(const struct backup_list_item *item);
 
 /* Returns the number of files that a restore of this backup needs, or 0 if one
  * of them is missing or known to be damaged. */
 size_t backup_list_chain_length(const struct backup_list_item *item);
 
-/* Read every byte of this file, or of its whole chain. No file is read twice.
- * Both print any damage and then return false. */
+/*
+ * Verify every byte of this backup, or of this backup and all on which it
+ * builds. No file is read twice. Both print any damage and then return false.
+ */
 bool backup_list_verify_file(struct backup_list_item *item);
 bool backup_list_verify_chain(struct backup_list_item *item);
 
-/* Like backup_list_verify_chain(), but ignores damage outside the contents of
- * files. For a restore. */
+/*
+ * Verifies this backup and all on which it builds, before a restore. Unlike
+ * backup_list_verify_chain(), it ignores damage outside the contents of files.
+ */
 bool backup_list_verify_contents(struct backup_list_item *item);
 
 /* raftfs backup list; returns the exit code. */

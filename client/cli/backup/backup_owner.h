@@ -1,11 +1,12 @@
-/* Decides whether a cluster may continue a directory of scheduled backups whose
- * label names another owner (STORAGE.md, B10).
+/*
+ * Decides whether a cluster may take over a directory of scheduled backups
+ * whose label file names another cluster as the owner (STORAGE.md, B10).
  *
- * A restore, a rescue and a recovery from the bucket each create a new lineage,
- * and each may be only a drill, with the old cluster still running. So only a
- * user's command changes the owner, and not while the old owner is known to
- * run. An owner on another host may run unnoticed. Its hourly timer then takes
- * the directory back.
+ * A restore, a rescue and a recovery from the bucket each create a cluster with
+ * a new lineage (id). Each may be only a test, with the old cluster still
+ * running. So only a user's command changes the owner, and not while the old
+ * owner is known to run. An old owner on another host may run unnoticed. Its
+ * hourly timer then takes the directory back.
  */
 #ifndef RAFTFS_CLIENT_CLI_BACKUP_BACKUP_OWNER_H
 #define RAFTFS_CLIENT_CLI_BACKUP_BACKUP_OWNER_H
@@ -13,11 +14,17 @@
 #include "client/cli/backup/backup_label.h"
 #include "client/cli/cli.h"
 
-/* --- the rules; pure --- */
+/* --- decisions, without I/O --- */
 
-/* What the owner's node answers, if the label names a node on this host. */
+/*
+ * The answer of the cluster that owns the backup directory. It can be asked
+ * only if the directory's label names a node on this host.
+ */
 enum backup_owner_answer {
-	/* The node is elsewhere or gone, or has no quorum. */
+	/*
+	 * No answer: the owner's node is on another host, is gone, or has no
+	 * quorum.
+	 */
 	BACKUP_OWNER_SILENT,
 	BACKUP_OWNER_USES,
 	/* The owner's schedule no longer uses this directory. */
@@ -25,18 +32,24 @@ enum backup_owner_answer {
 };
 
 struct backup_owner_facts {
-	/* NULL if the label is missing or damaged */
+	/*
+	 * The directory's label file, which names the owner; NULL if it is
+	 * missing or damaged.
+	 */
 	const struct backup_label *label;
 	enum backup_owner_answer answer;
-	uint64_t lineage; /* lineage of the cluster that wants the directory */
+	/* The lineage (random id) of the cluster that wants the directory. */
+	uint64_t lineage;
 	int64_t now_ns;
 	/* When a restore, rescue or recovery created that cluster; 0 if
 	 * unknown. */
 	int64_t born_ns;
 	bool has_backups;
 	int64_t last_backup_ns;
-	/* The backups in the directory are from that cluster's own past, or
-	 * from its predecessor. */
+	/*
+	 * True if the backups in the directory were made by the cluster that
+	 * wants it, or by that cluster's predecessor.
+	 */
 	bool is_heir;
 };
 
@@ -55,18 +68,22 @@ enum backup_owner_verdict {
 enum backup_owner_verdict
 backup_owner_decide(const struct backup_owner_facts *facts);
 
-/* Returns true if this lineage lost the directory so recently that it may take
- * it back. */
+/*
+ * Returns true if the cluster with this lineage (id) has lost the backup
+ * directory so recently that it may take the directory back.
+ */
 bool backup_owner_returns(const struct backup_label *label, uint64_t lineage,
 			  int64_t now_ns);
 
-/* Makes this lineage the owner in *label. last_number is the number of the
- * newest backup. */
+/*
+ * Changes *label so that the cluster with this lineage (id) owns the backup
+ * directory. last_number is the serial number of the newest backup there.
+ */
 void backup_owner_pass(struct backup_label *label, bool has_owner,
 		       uint64_t lineage, unsigned long last_number,
 		       int64_t now_ns);
 
-/* --- a directory --- */
+/* --- claiming a directory, with I/O --- */
 
 /* Returns true if the cluster has a quorum. Waits a few seconds for an
  * election, and prints nothing. */
@@ -78,13 +95,20 @@ struct backup_owner_claim {
 	/* The cluster's schedules, with the results of their last runs. */
 	const DistributedFs__Schedules *plan;
 	struct backup_label *label;
-	bool has_label;	 /* if false, *label has only the settings */
-	bool is_command; /* a user has named the directory */
+	/*
+	 * True if the directory has a label file. If false, *label has only the
+	 * retention settings.
+	 */
+	bool has_label;
+	bool is_command; /* a user's command asks for this, not the timer */
 };
 
-/* Claims the directory for this cluster. Call cli_open() first. Returns NULL if
- * the caller may write the changed label. Otherwise it prints the cause and the
- * remedy, and returns a static reason. */
+/*
+ * Claims the backup directory for this cluster, by changing *claim->label in
+ * memory. Call cli_open() first. Returns NULL if the caller may write the
+ * changed label. Otherwise it prints the cause and the remedy, and returns a
+ * static reason.
+ */
 const char *backup_owner_claim(struct cli *cli,
 			       const struct backup_owner_claim *claim);
 

@@ -1,5 +1,8 @@
-/* Recognizes a backup that was compressed or encrypted. A backup is not read in
- * order, so the user has to unpack it, on a disk that has the room. */
+/*
+ * Recognizes a backup that the user has compressed or encrypted. raftfs needs
+ * random access to a backup, so the user has to unpack it first, on a disk that
+ * has the room.
+ */
 #ifndef RAFTFS_CLIENT_CLI_BACKUP_BACKUP_PACKED_H
 #define RAFTFS_CLIENT_CLI_BACKUP_BACKUP_PACKED_H
 

@@ -1,5 +1,6 @@
-/* Reads a view of the cluster for a backup: every name with its
- * attributes and content, in an order that can be written as it comes.
+/* Reads a frozen view of the cluster's tree for a backup. It delivers every
+ * name with its attributes and content, as *pieces*, in the order in which they
+ * go into the archive.
  *
  *	walk	one thread lists directories and plans pieces
  *	read	several threads fill them, from one node
@@ -16,8 +17,10 @@
 #include "client/cli/copy/transfer.h"
 
 struct backup_piece {
-	/* True for the first piece of a name. Only that piece has the next four
-	 * fields. */
+	/*
+	 * True for the first piece of a file or directory; a large file has
+	 * several pieces. The next four fields are set only in the first piece.
+	 */
 	bool first;
 	struct manifest_entry entry;
 	uint64_t parent_ino;
@@ -25,8 +28,11 @@ struct backup_piece {
 	struct raftfs_stretch *stretches;
 	size_t stretch_count;
 
-	/* Content, unless entry.from says that an earlier backup has it. For a
-	 * compact backup, only the ranges that no stored span has are read. */
+	/*
+	 * The file's content at `offset`, unless entry.from says that an
+	 * earlier backup has it. For the compact format, only the ranges that
+	 * no backup has stored yet are read.
+	 */
 	uint8_t *data;
 	uint64_t offset;
 	size_t bytes;
@@ -37,12 +43,14 @@ struct backup_piece {
 
 	/* No undamaged copy of this data is available now. */
 	bool is_unreadable;
-	/* Why the data is unreadable; NULL if the failure was in another
-	 * piece. */
+	/*
+	 * Why the data is unreadable; NULL if the read failed in another piece
+	 * of the file.
+	 */
 	char *reason;
 	bool is_retried; /* the previous backup could not read the file */
 
-	bool last; /* this is the last piece of its name */
+	bool last; /* this is the last piece of its file */
 
 	/* The remaining fields are private to the reader. */
 	uint64_t ino;
@@ -53,9 +61,12 @@ struct backup_piece {
 
 struct backup_read;
 
-/* Starts the reader. It counts its progress in `transfer`; after a failure it
- * sets the status there and prints one message. head belongs to the new backup,
- * and map has the inventory of the previous one. All arguments are borrowed. */
+/*
+ * Starts the threads that read the tree. They count their progress in
+ * `transfer`; after a failure they set the status there and print one message.
+ * `head` describes the new backup, and `map` has the inventory (file records)
+ * of the previous backup. All arguments are borrowed.
+ */
 struct backup_read *backup_read_new(struct transfer *transfer,
 				    struct raftfs *fs,
 				    const struct manifest_head *head,
@@ -66,7 +77,7 @@ struct backup_read *backup_read_new(struct transfer *transfer,
 struct backup_piece *backup_read_take(struct backup_read *read);
 void backup_piece_free(struct backup_piece *piece);
 
-/* May be called before the last piece was taken. */
+/* Frees the reader. It may be called before all pieces were taken. */
 void backup_read_free(struct backup_read *read);
 
 #endif

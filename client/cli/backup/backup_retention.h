@@ -1,13 +1,15 @@
-/* Decides which scheduled backups are full ones, and which of them stay
- * (STORAGE.md, B7 and B11). Pure.
+/*
+ * Decides which scheduled backups are full ones, and which backups are kept
+ * (STORAGE.md, B7 and B11). No I/O.
  *
- * The newest backups stay with their whole chains. The first backup of each
- * hour, day, week, month and year of UTC stays too, with the files that it
- * needs. So it is known in advance that a backup will be a monthly one. That
- * backup is made full, so that keeping it costs a single file.
+ * The newest backups are kept, with all backups on which they build. The first
+ * backup of each hour, day, week, month and year of UTC is kept too, with the
+ * backups that it needs. So it is known in advance that a backup will be a
+ * monthly one. That backup is made full, so that keeping it costs a single
+ * file.
  *
- * All arrays are sorted by the backups' numbers. An incremental backup
- * continues the one before it.
+ * All arrays are sorted by the backups' serial numbers. An incremental backup
+ * builds on the one before it.
  */
 #ifndef RAFTFS_CLIENT_CLI_BACKUP_BACKUP_RETENTION_H
 #define RAFTFS_CLIENT_CLI_BACKUP_BACKUP_RETENTION_H
@@ -20,17 +22,25 @@
 
 #define BACKUP_RETENTION_NAME_BYTES 80
 #define BACKUP_RETENTION_CHAIN_MAX  7u
-/* How long a backup is kept if it may have data that later backups lack: it is
- * another cluster's, or an incomplete one needs it (B12, B13). */
+/*
+ * How long a backup is kept if it may have data that later backups lack. That
+ * applies to another cluster's backup, and to one on which an incomplete backup
+ * builds (STORAGE.md, B12 and B13).
+ */
 #define BACKUP_RETENTION_HELD_SEC (7 * 24 * 3600)
 
 struct backup_retention {
 	uint32_t newest; /* how many of the newest backups stay; at least 1 */
-	/* How many periods of each kind keep a backup. A period without a sound
-	 * backup does not count. */
+	/*
+	 * For how many hours, days, weeks, months and years one backup each is
+	 * kept. A period without an undamaged backup does not count.
+	 */
 	uint32_t periods[SCHEDULE_KINDS];
-	/* Backups below this number are those of another cluster. They are not
-	 * continued, and all stay until held_until_sec. */
+	/*
+	 * Backups with a serial number below this one were made by another
+	 * cluster. No new backup builds on them, and all are kept until
+	 * held_until_sec.
+	 */
 	unsigned long first_own;
 	int64_t held_until_sec;
 };
@@ -39,15 +49,27 @@ struct backup_retention_item {
 	unsigned long number;
 	int64_t made_sec;
 	uint64_t data_bytes; /* size of the saved tree */
-	/* Names in the saved tree; 0 if both totals are unknown. */
+	/*
+	 * The number of names in the saved tree; 0 if this count and data_bytes
+	 * are unknown.
+	 */
 	uint64_t name_count;
 	bool is_full;
-	bool is_sound;	/* no file of its chain is known to be bad or missing */
+	/*
+	 * True if neither this backup nor one on which it builds is known to be
+	 * damaged or missing.
+	 */
+	bool is_sound;
 	bool is_absent; /* the archive itself is missing or empty */
-	/* An incomplete backup that was set aside needs this backup until this
-	 * time. */
+	/*
+	 * Keep this backup until this time, because an incomplete backup that
+	 * was set aside builds on it.
+	 */
 	int64_t held_until_sec;
-	/* Set by backup_retention_choose(): */
+	/*
+	 * Results of backup_retention_choose(). `stays` is true if the backup
+	 * is kept.
+	 */
 	bool stays;
 	/* This backup must be verified before any other is removed. */
 	bool is_relied_on;
@@ -55,13 +77,18 @@ struct backup_retention_item {
 
 bool backup_retention_has_periods(const struct backup_retention *rules);
 
-/* Returns true if there are too few undamaged chains. Two are wanted, unless
- * the rules keep only the newest backup. */
+/*
+ * Returns true if there are too few undamaged chains (a full backup with its
+ * incremental ones). Two are wanted, unless the rules keep only the newest
+ * backup.
+ */
 bool backup_retention_lacks_chain(const struct backup_retention *rules,
 				  const struct backup_retention_item *items,
 				  size_t count);
-/* Returns true if the series began so recently that it needs no second chain
- * yet. */
+/*
+ * Returns true if the backups began so recently that no second full backup is
+ * needed yet.
+ */
 bool backup_retention_is_young(const struct backup_retention *rules,
 			       const struct backup_retention_item *items,
 			       size_t count);
@@ -91,9 +118,11 @@ size_t backup_retention_find_large(const struct backup_retention *rules,
 				   const struct backup_retention_item *items,
 				   size_t count, int64_t now_sec);
 
-/* Returns true if `next` lacks more than half of `incomplete`, or more than
- * half of what `incomplete` had added to `complete`. Only the sizes are
- * compared. */
+/*
+ * Returns true if replacing the backup `incomplete` by `next` would lose much.
+ * That is so if `next` lacks more than half of `incomplete`, or more than half
+ * of what `incomplete` had added to `complete`. Only the sizes are compared.
+ */
 bool backup_retention_loses_much(struct backup_retention_item complete,
 				 struct backup_retention_item incomplete,
 				 struct backup_retention_item next);
@@ -103,7 +132,7 @@ enum backup_retention_rank {
 	BACKUP_RETENTION_ORDINARY,
 	BACKUP_RETENTION_INHERITED,
 	BACKUP_RETENTION_LARGE,
-	/* An incomplete backup that was set aside needs this one. */
+	/* An incomplete backup that was set aside builds on this backup. */
 	BACKUP_RETENTION_BASE,
 };
 
@@ -112,9 +141,11 @@ backup_retention_rank_of(const struct backup_retention *rules,
 			 const struct backup_retention_item *item,
 			 bool is_last_large, int64_t now_sec);
 
-/* Returns the time, in seconds, of the run that will remove items[index], if
- * one run succeeds every every_sec. Returns 0 if that is too far ahead to
- * tell. */
+/*
+ * Predicts when items[index] will be removed, if a scheduled backup succeeds
+ * every every_sec seconds. Returns that time in seconds, or 0 if it is too far
+ * ahead to tell.
+ */
 int64_t backup_retention_expiry(const struct backup_retention *rules,
 				const struct backup_retention_item *items,
 				size_t count, size_t index, int64_t now_sec,

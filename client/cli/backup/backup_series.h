@@ -19,42 +19,62 @@
 struct backup_series_order {
 	char *dir;
 	struct backup_retention rules;
-	/* Room that must be free before a backup begins, to protect the root
-	 * disk. */
+	/*
+	 * Space that must be free before a backup begins, so that backups do
+	 * not fill the host's root disk.
+	 */
 	uint64_t spare_bytes;
 	int64_t now_ns;
 	int64_t taken_ns; /* when this cluster got the directory */
-	bool rereads;	  /* verify the chain before continuing it */
+	/*
+	 * Verify the earlier backups before an incremental one is built on
+	 * them.
+	 */
+	bool rereads;
 };
 
-/* Adds a backup and, if it is complete, removes the expired ones. On a full
- * disk it removes further chains, but never the last undamaged one. The caller
- * has locked the directory and called cli_open(). Returns NULL on success, or a
- * short static reason; the details are on stderr. If a backup was removed early
- * for lack of room, `dropped` gets its name. */
+/*
+ * Adds a backup to the directory and, if it is complete, removes the expired
+ * ones. On a full disk it removes further chains (a full backup with its
+ * incremental ones), but never the last undamaged chain. The caller has locked
+ * the directory and called cli_open().
+ *
+ * Returns NULL on success, or a short static reason; the details are on stderr.
+ * If a backup was removed early for lack of room, `dropped` gets its name.
+ */
 const char *backup_series_add(struct cli *cli,
 			      const struct backup_series_order *order,
 			      char dropped[BACKUP_RETENTION_NAME_BYTES]);
 
 struct backup_series_health {
-	bool is_broken; /* the newest chain lacks a file, or has a damaged one
-			 */
+	/*
+	 * The newest chain (a full backup with its incremental ones) lacks a
+	 * file, or has a damaged one.
+	 */
+	bool is_broken;
 	/* This process has verified or repaired the newest chain. */
 	bool is_proved;
 	bool has_damage;     /* at least one backup is damaged */
 	const char *warning; /* a static text; "" if there is no warning */
 	bool is_known;	     /* the directory could be read */
-	/* The name of a backup that has much data which the later ones lack, or
-	 * "". It is the last large backup before the tree shrank by more than
-	 * half, or an incomplete backup that was set aside, whichever expires
-	 * first. */
+	/*
+	 * The name of a backup that has much data which the later ones lack, or
+	 * "". It is either the last backup before the tree shrank by more than
+	 * half, or an incomplete backup that was set aside. If both exist, it
+	 * is the one that expires first.
+	 */
 	char large[BACKUP_RETENTION_NAME_BYTES];
-	/* When that backup expires; 0 if that is too far ahead to tell. */
+	/*
+	 * When the backup named in `large` expires; 0 if that is too far ahead
+	 * to tell.
+	 */
 	int64_t large_expiry_ns;
 };
 
-/* Judges the series by the manifest heads and the damage marks, without reading
- * file data. */
+/*
+ * Reports the health of the scheduled backups in `dir`. It reads only their
+ * headers and the files that mark backups as damaged, but no file data.
+ */
 struct backup_series_health
 backup_series_judge(char *dir, const struct backup_retention *rules,
 		    int64_t now_ns, int64_t every_ns);

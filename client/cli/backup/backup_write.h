@@ -1,5 +1,7 @@
-/* Writes the pieces of a tree into a backup file, in the plain or the compact
- * form. A function that fails has reported why. */
+/*
+ * Writes the files that backup_read.h delivers into a backup file, in the plain
+ * or the compact format. A function that fails has printed the reason.
+ */
 #ifndef RAFTFS_CLIENT_CLI_BACKUP_BACKUP_WRITE_H
 #define RAFTFS_CLIENT_CLI_BACKUP_BACKUP_WRITE_H
 
@@ -8,15 +10,20 @@
 
 struct backup_write;
 
-/* All arguments are borrowed. The counts and checksums of head are filled in.
- * map has the inventory of the backups before this one. */
+/*
+ * Makes a writer, which fills in the counts and checksums of *head. `map` has
+ * the inventory (file records) of the earlier backups. All arguments are
+ * borrowed.
+ */
 struct backup_write *backup_write_new(struct backup_out *out,
 				      struct manifest_head *head,
 				      struct scratch *map,
 				      struct transfer *transfer);
 
-/* Writes one piece. From the first piece of a name it takes over piece->entry,
- * and zeroes that field. */
+/*
+ * Writes one piece of a file. If it is the file's first piece, the writer takes
+ * ownership of piece->entry, and zeroes that field.
+ */
 bool backup_write_piece(struct backup_write *write, struct backup_piece *piece);
 
 /* Write the inventory and the manifest, and finish the file. */

@@ -22,7 +22,7 @@ void content_hash_add(struct content_hash *hash, uint64_t offset,
 void content_hash_end(struct content_hash *hash,
 		      uint8_t sha256[MANIFEST_HASH_BYTES]);
 
-/* All three steps, for data without holes. */
+/* Hashes data without holes in one call: begin, add and end. */
 void content_hash_of(const void *data, size_t bytes,
 		     uint8_t sha256[MANIFEST_HASH_BYTES]);
 

@@ -39,9 +39,13 @@
 #define MANIFEST_HASH_BYTES 32
 #define MANIFEST_NOT_SAVED  UINT64_MAX
 
-#define MANIFEST_NO_KEY "-" /* the client has not joined */
+/* Stands in place of the key of a client that has not joined yet. */
+#define MANIFEST_NO_KEY "-"
 
-/* The texts are those of a client section of raftfs.conf. */
+/*
+ * A registered remote client, as a backup saves it. The strings have the syntax
+ * of a client section in raftfs.conf.
+ */
 struct manifest_client {
 	char name[64];
 	char key[64];
@@ -57,19 +61,18 @@ struct manifest_settings {
 	uint64_t snapshot_count;
 	int64_t window_ns;
 	int64_t step_ns;
-	struct raftfs_quota *quotas; /* without their usage */
+	struct raftfs_quota *quotas; /* limits only; the usage is not saved */
 	size_t quota_count;
 	struct manifest_client *clients;
 	size_t client_count;
 	/* False in backups of earlier releases, which saved no schedules. */
 	bool knows_plans;
-	/* The field `plans`: the backup and snapshot schedules, as one packed
-	 * message. */
+	/* The backup and snapshot schedules, as one packed protobuf message. */
 	uint8_t plans[2 * SCHEDULES_PART_BYTES];
 	size_t plans_bytes;
 };
 
-/* The data of a member of the archive. */
+/* Offset, size and checksum of the data of one tar member in the archive. */
 struct manifest_place {
 	uint64_t at;
 	uint64_t bytes;
@@ -80,7 +83,10 @@ struct manifest_head {
 	char cluster[RAFTFS_CLUSTER_MAX];
 	uint64_t index; /* the log index at which the tree was saved */
 	int64_t ts_ns;	/* cluster time of that entry */
-	/* That entry's stamp, which rises even if cluster time goes back. */
+	/*
+	 * That entry's time on the cluster's internal scale, which rises even
+	 * if cluster time goes back.
+	 */
 	int64_t stamp_ns;
 	/* Log index of the backup that this one continues; 0 for a full
 	 * backup. */
@@ -90,25 +96,34 @@ struct manifest_head {
 	/* The archive's CRC, from its end record. It is not in the manifest's
 	 * text. */
 	uint64_t file_crc64;
-	bool is_damaged; /* reading the head has found damage in the archive */
-	/* The rest is 0 in backups of earlier releases. */
-	uint64_t follows_crc64; /* file_crc64 of the backup that it continues */
+	bool is_damaged; /* damage was found while reading this header */
+	/* The remaining fields are 0 in backups of earlier releases. */
+	/* The file_crc64 of the earlier backup on which this one builds. */
+	uint64_t follows_crc64;
 	struct manifest_place inventory;
-	uint64_t tree_crc64; /* inventory_checksum() */
+	uint64_t tree_crc64; /* inventory_checksum() of the saved tree */
 	uint64_t name_count;
-	/* Size of all files; shared data counts for each file. */
+	/*
+	 * Total size of all files. Data that several files share counts once
+	 * for each of them.
+	 */
 	uint64_t data_bytes;
 	uint64_t unsaved_count;
 };
 
-/* Returns true if `head` continues `base`. After nodes were reset to disk
- * images, two backups may have the same log index, and only the checksum tells
- * them apart. */
+/*
+ * Returns true if the backup `head` is incremental to the backup `base`. It
+ * compares checksums too, because two backups may have the same log index after
+ * nodes were reset to disk images.
+ */
 bool manifest_follows(const struct manifest_head *head,
 		      const struct manifest_head *base);
 
-/* Returns true if nothing was committed since the previous backup. Contents
- * whose `from` is this index are then in the previous backup. */
+/*
+ * Returns true if the cluster committed nothing between the previous backup and
+ * this one. Both then have the same log index. File contents whose `from` is
+ * that index are in the previous backup.
+ */
 static inline bool manifest_is_unchanged(const struct manifest_head *head)
 {
 	return head->index == head->since;
@@ -120,7 +135,10 @@ struct manifest_xattr {
 	size_t bytes;
 };
 
-/* One name. Strings and arrays are owned by the entry. */
+/*
+ * One name in the saved tree, with its file's attributes. The entry owns its
+ * strings and arrays.
+ */
 struct manifest_entry {
 	char *path; /* relative; the root is "." */
 	/* A further hard link to an earlier entry's inode; of attr, only ino is
@@ -130,16 +148,23 @@ struct manifest_entry {
 	char *target; /* the target, if this is a symbolic link */
 	struct manifest_xattr *xattrs;
 	size_t xattr_count;
-	/* Regular files that are not empty: */
+	/*
+	 * Only for regular files that are not empty: the log index of the
+	 * backup that has the content, the content's offset there, and its
+	 * hash.
+	 */
 	uint64_t from;
 	uint64_t at;
 	uint8_t sha256[MANIFEST_HASH_BYTES];
 };
 
-/* Errors show in ferror(out). */
+/*
+ * Write the manifest's header, or the line of one entry. Errors show in
+ * ferror(out).
+ */
 void manifest_write_head(FILE *out, const struct manifest_head *head);
 void manifest_write(FILE *out, const struct manifest_entry *entry);
-/* The head as a string, which the caller frees. */
+/* Returns the manifest's header as a string, which the caller frees. */
 char *manifest_head_text(const struct manifest_head *head);
 
 struct manifest {
@@ -152,7 +177,9 @@ struct manifest {
 /* Called for each name; returns false to stop. It may take over the entry's
  * content, and must then zero *entry. */
 typedef bool manifest_take(void *ctx, struct manifest_entry *entry);
-/* A manifest_take that appends the entry to a struct manifest. */
+/*
+ * A callback for manifest_read() that appends the entry to a struct manifest.
+ */
 bool manifest_add(void *manifest, struct manifest_entry *entry);
 
 /* Reads manifest->head, and then the names unless take is NULL. Call

@@ -1,10 +1,16 @@
-/* Restores a chain of backups. The caller has opened and loaded the set. */
+/*
+ * Restores files from a full backup and its incremental ones. The caller has
+ * opened these backups, and loaded the names to restore.
+ */
 #ifndef RAFTFS_CLIENT_CLI_BACKUP_RESTORE_H
 #define RAFTFS_CLIENT_CLI_BACKUP_RESTORE_H
 
 #include "client/cli/backup/restore_part.h"
 
-/* Returns the exit code. */
+/*
+ * Restores the names that `part` selects from the backups in `set`. Returns the
+ * exit code.
+ */
 int restore_run(struct cli *cli, const struct backup_set *set,
 		const struct restore_part *part);
 

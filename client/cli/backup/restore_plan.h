@@ -27,34 +27,54 @@ struct restore_plan {
 	struct manifest *manifest;
 	struct restore_tree *tree;
 
-	/* Exit code that results from the refused names. */
+	/* The exit code so far; a failure if some names cannot be restored. */
 	int status;
 	bool continues; /* this run continues an interrupted restore */
-	/* If false, only the attributes of the tops are missing. */
+	/*
+	 * False if an earlier run has created all files, so that only the
+	 * attributes of the topmost restored directories are missing.
+	 */
 	bool needs_filling;
-	bool has_shared_names; /* files go into shared directories */
-	/* A top could not be marked, so an interrupted restore cannot
-	 * continue. */
+	/*
+	 * Some files go into directories that exist already and may be in use.
+	 */
+	bool has_shared_names;
+	/*
+	 * The restore's progress could not be recorded on a target directory,
+	 * so the restore cannot continue after an interruption.
+	 */
 	bool lacks_mark;
 	uint64_t existing_count; /* wanted files whose names already exist */
 
-	/* The node that is restored to the root, or to --into. */
+	/*
+	 * The tree node that is restored to the cluster's root, or to the
+	 * directory of --into.
+	 */
 	struct restore_node *base;
 	struct restore_top *tops;
 	size_t top_count;
-	/* restore_node.seen of each loose file, one bit each */
+	/*
+	 * One bit for each file that is read in batches (restore_part.h). It is
+	 * set if the file exists already, or is not to be restored.
+	 */
 	uint8_t *seen_bits;
 	uint64_t planned_count;
 };
 
-/* Gives each directory its role, and sets `seen` in the nodes that are not to
- * be created. Prints an error and returns false if nothing can be restored. */
+/*
+ * Decides how each directory is restored (enum restore_role), and sets `seen`
+ * in the nodes that are not to be created. Prints an error and returns false if
+ * nothing can be restored.
+ */
 RFS_MUST_USE bool restore_plan_begin(struct restore_plan *plan);
 void restore_plan_free(struct restore_plan *plan);
 
-/* Plans a batch of loose files (restore_part.h) in the same way. Call it for
- * the batches in order; `number` is the position of the batch's first file. A
- * later pass gets the same answers. */
+/*
+ * Sets `seen` in those files of a batch (restore_part.h) that are not to be
+ * created. Call it for the batches in order; `number` is the position of the
+ * batch's first file among all batched files. A later pass over the batches
+ * gets the same answers.
+ */
 void restore_plan_batch(struct restore_plan *plan,
 			const struct restore_tree *batch, uint64_t number);
 
@@ -62,16 +82,20 @@ void restore_plan_batch(struct restore_plan *plan,
  * quota has no room for them. */
 RFS_MUST_USE bool restore_plan_fits_quotas(struct restore_plan *plan);
 
-/* Creates the tops, or makes existing tops private. Returns false if nothing is
- * left to do. */
+/*
+ * Creates the topmost directories that the restore fills alone, or closes
+ * existing ones to other users. Returns false if nothing is left to do.
+ */
 RFS_MUST_USE bool restore_plan_enter(struct restore_plan *plan);
 
 /* Call after all names exist. Clears `ino` of each directory that must not get
  * its saved quota. */
 void restore_plan_keep_quotas(struct restore_plan *plan);
 
-/* Gives the tops their attributes. Prints the error and returns false on
- * failure. */
+/*
+ * Ends the restore: gives the topmost restored directories their saved
+ * attributes. Prints the error and returns false on failure.
+ */
 RFS_MUST_USE bool restore_plan_end(struct restore_plan *plan);
 
 /* Returns true if the directory gets its saved owner. Returns false if a user

@@ -1,5 +1,8 @@
-/* Checks which users can reach the files of restore --into. The directories of
- * their old place may have kept other users out (STORAGE.md, B14). */
+/*
+ * Keeps `restore --into` from exposing files. The directories above a file's
+ * old path may have kept users out whom the new path would admit (STORAGE.md,
+ * B14).
+ */
 #ifndef RAFTFS_CLIENT_CLI_BACKUP_RESTORE_REACH_H
 #define RAFTFS_CLIENT_CLI_BACKUP_RESTORE_REACH_H
 
@@ -14,11 +17,13 @@ struct restore_move {
 	uint32_t caller_uid;
 };
 
-/* Checks that the move gives no further users access. `into` is the new place
- * of the base directory. A top (restore_plan.h) that would admit more users
- * gets a narrower mode in its entry; a shared directory that would do so is
- * refused. Each change is printed. After an error, handle_take_cause() gives
- * the reason. */
+/*
+ * Checks that restoring move->base to the new place `into` gives no further
+ * users access. If a directory that the restore fills alone (is_top) would
+ * admit more users, its entry gets a narrower mode. An existing directory in
+ * use that would admit more users is refused. Each change is printed. After an
+ * error, handle_take_cause() gives the reason.
+ */
 RFS_MUST_USE enum rfs_err restore_reach_check(const struct restore_move *move,
 					      const struct place *into,
 					      bool is_top);

@@ -1,4 +1,5 @@
-/* A directory that a restore fills, and how far an earlier run has come.
+/* Prepares a directory that a restore fills, and records the progress, so that
+ * an interrupted restore can continue.
  *
  *	EMPTY --enter--> FILLING --filled--> WHOLE or PARTIAL --end--> no mark
  *
@@ -19,7 +20,8 @@ enum restore_stage {
 	RESTORE_EMPTY,
 	RESTORE_FILLING,
 	RESTORE_WHOLE,	 /* all entries of the directory were restored */
-	RESTORE_PARTIAL, /* all but some entries that cannot be restored */
+	/* all entries were restored, except some that cannot be */
+	RESTORE_PARTIAL,
 };
 
 struct restore_target {
@@ -31,16 +33,26 @@ struct restore_target {
 	/* The directory's inode number in the backup; 0 in a restore of the
 	 * whole tree. */
 	uint64_t only_ino;
-	/* A checksum of the named paths below the directory; 0 if all its names
-	 * are restored. */
+	/*
+	 * A checksum of the --only paths below the directory; 0 if all its
+	 * names are restored.
+	 */
 	uint64_t paths_key;
-	enum restore_stage found; /* the stage that an earlier run has left */
-	/* False if this user may not set the mark. An interrupted restore then
-	 * cannot continue. */
+	/*
+	 * How far an earlier, interrupted restore has come with this directory.
+	 */
+	enum restore_stage found;
+	/*
+	 * False if this user may not set the extended attribute that records
+	 * the restore's progress. An interrupted restore then cannot continue.
+	 */
 	bool is_marked;
 };
 
-/* Does the directory look like the work of any restore that has not ended? */
+/*
+ * Returns true if the directory looks as if a restore, of any backup, has begun
+ * to fill it and has not finished.
+ */
 bool restore_target_is_unfinished(const struct restore_target *target);
 
 /* Returns true, and prints a message, if the backup has saved this directory
@@ -53,21 +65,32 @@ bool restore_target_say_saved_unfinished(const struct manifest_entry *dir,
 RFS_MUST_USE int restore_target_make(struct restore_target *target,
 				     const struct handle *parent,
 				     const char *name);
-/* The directory must be empty, or hold an unfinished restore of the same names.
- * The check changes nothing. restore_target_enter() does the check too. */
+/*
+ * Checks that the directory is empty, or holds an unfinished restore of the
+ * same names. The check changes nothing. restore_target_enter() does this check
+ * too.
+ */
 RFS_MUST_USE int restore_target_check(struct restore_target *target);
 RFS_MUST_USE int restore_target_enter(struct restore_target *target);
 RFS_MUST_USE int restore_target_filled(const struct restore_target *target,
 				       bool is_whole);
-/* Removes the mark, unless the directory had a mark when it was saved. */
+/*
+ * Removes the extended attribute that marks the directory as being restored.
+ * The attribute stays if the directory had one in the backup (`saved`).
+ */
 RFS_MUST_USE int restore_target_end(const struct restore_target *target,
 				    const struct manifest_entry *saved);
 
-/* Connects, and refuses a directory into which no backup could be restored.
- * Changes nothing. */
+/*
+ * Connects to the cluster, and fails if no backup at all could be restored into
+ * the directory `path`. Changes nothing.
+ */
 RFS_MUST_USE int restore_target_probe(struct cli *cli, const char *path);
 
-/* Let only the caller enter a directory, and let nothing inherit from it. */
+/*
+ * Lets only the caller enter a directory, and keeps new files from inheriting
+ * attributes from it.
+ */
 RFS_MUST_USE enum rfs_err restore_target_make_private(struct handle *dir);
 /* Remove the ACL that a new file has inherited from its directory. */
 RFS_MUST_USE enum rfs_err restore_target_disinherit(const struct handle *file);

@@ -1,19 +1,32 @@
-/* The tree that a restore makes: the names of a manifest, each with its place,
- * its parent, and the inode it became. */
+/*
+ * The tree that a restore makes, in memory. Each name of a backup's manifest
+ * has a node, with its parent and the inode that was created for it.
+ */
 #ifndef RAFTFS_CLIENT_CLI_BACKUP_RESTORE_TREE_H
 #define RAFTFS_CLIENT_CLI_BACKUP_RESTORE_TREE_H
 
 #include "client/cli/backup/manifest.h"
 
-/* The fate of a directory; restore_plan.h decides it. */
+/* How a restore treats a directory; restore_plan.h decides it. */
 enum restore_role {
 	RESTORE_LEFT_OUT, /* not restored, nor is anything below it */
-	RESTORE_SHARED,	  /* it exists, may be in use, and only gets names */
-	RESTORE_TOP,	  /* private during the restore; its parent is not */
-	RESTORE_INNER,	  /* below a top */
+	/*
+	 * The directory exists and may be in use. It only gets the names that
+	 * it lacks.
+	 */
+	RESTORE_SHARED,
+	/*
+	 * The restore fills this directory alone, and closes it to other users
+	 * meanwhile. Its parent stays open.
+	 */
+	RESTORE_TOP,
+	RESTORE_INNER,	  /* below a RESTORE_TOP directory */
 };
 
-/* A value of exposed_ns: other users may have changed the file already. */
+/*
+ * A value of restore_node.exposed_ns: other users could reach the file at an
+ * unknown time, so they may have changed it.
+ */
 #define RESTORE_EXPOSED_BEFORE (-1)
 
 struct restore_node {
@@ -35,14 +48,21 @@ struct restore_node {
 	uint32_t present_uid;
 	/* Only for directories: */
 	enum restore_role role;
-	/* If false, only the named paths below it are restored. */
+	/*
+	 * True if all below this directory is restored; false if only the paths
+	 * of --only are.
+	 */
 	bool wants_all;
-	bool is_continued;  /* an earlier run has made some names in it */
+	/*
+	 * An interrupted restore has already made some names in this directory.
+	 */
+	bool is_continued;
 	uint64_t new_bytes; /* size of the files that will be created in it */
 };
 
 struct restore_tree {
-	struct restore_node *nodes; /* as in the manifest; the root first */
+	/* in the manifest's order; the root is first */
+	struct restore_node *nodes;
 	size_t count;
 	struct restore_node **dirs; /* sorted by depth */
 	struct restore_node **dirs_by_path;
@@ -53,12 +73,16 @@ struct restore_tree {
 	size_t content_count;
 };
 
-/* Borrows manifest. Returns NOMEM, or CORRUPT if the manifest has a name
- * without its directory. */
+/*
+ * Builds the tree of a manifest, which it borrows. Returns NOMEM, or CORRUPT if
+ * the manifest has a name without its directory.
+ */
 RFS_MUST_USE enum rfs_err restore_tree_new(const struct manifest *manifest,
 					   struct restore_tree *tree);
-/* Like restore_tree_new(), for further files whose directories are in `frame`.
- * The new tree has no root. */
+/*
+ * Like restore_tree_new(), for a batch of further files whose directories are
+ * in the existing tree `frame`. The new tree has no root.
+ */
 RFS_MUST_USE enum rfs_err
 restore_tree_new_batch(const struct manifest *manifest,
 		       const struct restore_tree *frame,
@@ -70,10 +94,12 @@ restore_tree_new_batch(const struct manifest *manifest,
 void restore_tree_promote(struct manifest *manifest, struct restore_tree *tree,
 			  struct restore_node *later);
 
-/* Returns true if another user may have put this directory in the place of a
- * lost one, to receive its files (STORAGE.md, B14). That is not suspected of
- * its saved owner, of root or of the caller. The parent must have passed this
- * check. */
+/*
+ * Returns true if another user may have created this directory under the name
+ * of a lost one, in order to receive the restored files (STORAGE.md, B14). A
+ * directory that belongs to its saved owner, to root or to the caller is
+ * trusted. The parent must have passed this check.
+ */
 bool restore_tree_may_be_planted(const struct restore_node *dir,
 				 uint32_t caller_uid);
 

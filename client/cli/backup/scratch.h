@@ -19,10 +19,13 @@ struct scratch_key {
 	uint8_t data[SCRATCH_KEY_MAX];
 };
 
-/* Begin with value NULL, and free() it after the last use of the record. */
+/*
+ * One key of the map with its value. Set `value` to NULL before the record's
+ * first use, and free() it after the last use.
+ */
 struct scratch_record {
 	struct scratch_key key;
-	char *value; /* a NUL follows it */
+	char *value; /* `bytes` bytes, followed by a NUL */
 	size_t bytes;
 };
 
@@ -33,24 +36,33 @@ struct scratch *scratch_new(void);
 void scratch_free(struct scratch *scratch);
 bool scratch_has_failed(const struct scratch *scratch);
 
-/* Makes a key from a table's letter and a number. The keys of one table sort by
- * their numbers. */
+/*
+ * Makes a key from a letter, which names a table within the map, and a number.
+ * The keys of one table sort by their numbers.
+ */
 struct scratch_key scratch_key_of(char table, uint64_t number);
 void scratch_key_add(struct scratch_key *key, const void *data, size_t bytes);
 void scratch_key_add_number(struct scratch_key *key, uint64_t number);
 
-/* An empty value removes the key. */
+/* Stores a value under the key. An empty value removes the key. */
 void scratch_put(struct scratch *scratch, const struct scratch_key *key,
 		 const void *value, size_t bytes);
-/* Fill in the value of record->key. */
+/*
+ * Looks up record->key, and fills in the value. Returns false if the key is
+ * absent.
+ */
 bool scratch_get(struct scratch *scratch, struct scratch_record *record);
-/* Advances *record to the next larger key. Returns false if there is none that
- * begins with the same prefix_bytes bytes. */
+/*
+ * Advances *record to the next larger key. Returns false if no larger key has
+ * the same first prefix_bytes bytes.
+ */
 bool scratch_next(struct scratch *scratch, struct scratch_record *record,
 		  size_t prefix_bytes);
 
-/* Opens a temporary file in the same directory. Prints the error and returns
- * NULL on failure. */
+/*
+ * Opens a further temporary file, in $TMPDIR or /var/tmp. Prints the error and
+ * returns NULL on failure.
+ */
 FILE *scratch_open_file(void);
 /* Prints an errno that came from such a temporary file. */
 void scratch_say(int error);

@@ -1,9 +1,12 @@
-/* The headers of one tar member, in the pax format of POSIX with the records
- * that GNU tar and bsdtar both read: SCHILY.xattr, SCHILY.acl, GNU.sparse 1.0.
+/*
+ * Formats the headers of one tar member, in the pax format of POSIX. Only
+ * records that both GNU tar and bsdtar read are used: SCHILY.xattr, SCHILY.acl
+ * and GNU.sparse 1.0.
  *
- * libarchive reads backups, but its writer cannot keep names as bytes. It
- * declares them UTF-8, so that bsdtar merges two that differ in normalisation,
- * and it changes the names of extended attributes ("a b" to "a%20b").
+ * libarchive reads backups, but cannot write them, because its writer does not
+ * keep names as bytes. It declares names UTF-8, so that bsdtar merges two that
+ * differ only in normalisation. It also changes the names of extended
+ * attributes ("a b" to "a%20b").
  */
 #ifndef RAFTFS_CLIENT_CLI_BACKUP_TAR_HEAD_H
 #define RAFTFS_CLIENT_CLI_BACKUP_TAR_HEAD_H
@@ -13,7 +16,7 @@
 #define TAR_BLOCK_BYTES 512u
 
 struct tar_member {
-	const char *name; /* in the archive */
+	const char *name; /* the member's path in the archive */
 	const struct manifest_entry *entry;
 	/* For a hard link, the name of the linked member; else NULL. */
 	const char *link;
@@ -26,7 +29,10 @@ struct tar_member {
  * NULL if memory is lacking. The caller frees them. */
 char *tar_head_format(const struct tar_member *member, size_t *bytes);
 
-/* Is the checksum of this header right, and written as we write it? */
+/*
+ * Returns true if this header's checksum is right, and has the notation that
+ * tar_head_format() uses.
+ */
 bool tar_head_is_sound(const char block[TAR_BLOCK_BYTES]);
 
 /* The mtime field of a header, in seconds. */

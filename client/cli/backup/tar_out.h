@@ -30,16 +30,18 @@ struct tar_out;
 struct tar_out *tar_out_new(struct backup_out *out);
 void tar_out_free(struct tar_out *tar);
 
-/* A member with some text. */
+/* Writes a member `name` that contains this text. */
 bool tar_out_text(struct tar_out *tar, const char *name, const void *text,
 		  size_t bytes);
 
 /* The offset of the next member. */
 uint64_t tar_out_at(struct tar_out *tar);
 
-/* Widen the stretches of a file to whole blocks, in place; returns how many
- * remain. GNU tar reads each stretch from the start of a block of the archive,
- * and bsdtar from the end of the one before: they agree only on whole blocks.
+/*
+ * Widens the data ranges of a sparse file to whole tar blocks, in place, and
+ * returns how many ranges remain. This is needed because GNU tar reads each
+ * range from the start of a block, and bsdtar from the end of the previous
+ * range. They agree only on whole blocks.
  */
 size_t tar_out_align(struct raftfs_stretch *stretches, size_t count,
 		     uint64_t size);
@@ -52,19 +54,25 @@ bool tar_out_entry(struct tar_out *tar, const struct manifest_entry *entry,
 		   const struct raftfs_stretch *stretches, size_t count,
 		   const char *link);
 
-/* The next bytes of the file, or of its stretches. All of them must follow the
- * head, in order. */
+/*
+ * Writes the next bytes of the file whose header was written last. All its data
+ * must follow that header, in order; for a sparse file, only its data ranges.
+ */
 bool tar_out_data(struct tar_out *tar, uint64_t offset, const void *data,
 		  size_t bytes);
 
-/* Withdraw the member of this file, whose data is incomplete. In a stream that
- * is impossible, so the member is filled with zeros, and followed by a dangling
- * symbolic link of the same name, which replaces it on extraction. */
+/*
+ * Takes back the member of this file, whose data is incomplete. A pipe or tape
+ * cannot be rewound. There the member is filled with zeros, and followed by a
+ * dangling symbolic link of the same name, which replaces it on extraction.
+ */
 bool tar_out_withdraw(struct tar_out *tar, const struct manifest_entry *entry);
 
-/* Writes all copies of the index, and the end record. `records` has the
- * inventory, and `names` the manifest's lines. Sets head->inventory. The caller
- * must still call backup_out_finish(). */
+/*
+ * Ends the archive: writes all copies of its metadata, and the last member.
+ * `records` has the inventory, and `names` the manifest's lines. Sets
+ * head->inventory. The caller must still call backup_out_finish().
+ */
 bool tar_out_end(struct tar_out *tar, struct manifest_head *head, FILE *records,
 		 FILE *names);
 

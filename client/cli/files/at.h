@@ -1,4 +1,7 @@
-/* --at: commands that read an earlier tree. */
+/*
+ * The option --at, with which a command reads the file tree as it was in a
+ * snapshot or at an earlier time.
+ */
 #ifndef RAFTFS_CLIENT_CLI_FILES_AT_H
 #define RAFTFS_CLIENT_CLI_FILES_AT_H
 
@@ -9,7 +12,10 @@
  * exit code. */
 RFS_MUST_USE int at_enter(struct cli *cli, const char *name_or_time);
 
-/* cli_open(), then at_enter() if --at was given. */
+/*
+ * Connects to the cluster. If --at was given, it then switches to that earlier
+ * tree with at_enter(). Returns the exit code.
+ */
 RFS_MUST_USE int at_open(struct cli *cli);
 
 #endif

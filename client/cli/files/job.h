@@ -16,7 +16,10 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-/* When the guard sends SIGTERM and SIGKILL, as times of clock_boot_ns(). */
+/*
+ * When the guard, the process that supervises the job, sends it SIGTERM and
+ * SIGKILL. Both are times of clock_boot_ns().
+ */
 struct job_limits {
 	int64_t term_boot_ns;
 	int64_t kill_boot_ns;
@@ -24,20 +27,29 @@ struct job_limits {
 
 struct job {
 	pid_t guard;
-	int fd; /* the socket to the guard */
+	int fd; /* socket to `guard`, the process that supervises the job */
 };
 
 enum job_state {
 	JOB_RUNS,
 	JOB_ENDED,
-	JOB_EXPIRED, /* the guard has ended the job at its time limits */
+	/*
+	 * The job was killed at its time limits, because its lock could have
+	 * expired.
+	 */
+	JOB_EXPIRED,
 };
 
-/* Returns false and sets errno on failure. */
+/*
+ * Starts the command under a supervising process, the guard. Returns false and
+ * sets errno on failure.
+ */
 bool job_start(struct job *job, char **command, struct job_limits limits);
 
-/* Sends new limits to the guard. A signal_number other than 0 is passed on to
- * the command. */
+/*
+ * Sends new time limits to the process that supervises the job. A signal_number
+ * other than 0 is passed on to the command.
+ */
 void job_tell(struct job *job, struct job_limits limits, int signal_number);
 
 /* Waits at most wait_ms for the job to end. *status gets the command's status,

@@ -1,4 +1,7 @@
-/* The MODE of chmod(1): "640", "u+x,go-w", "a=rX", "g=u". Pure. */
+/*
+ * Applies a MODE argument of chmod(1), such as "640", "u+x,go-w", "a=rX" or
+ * "g=u". No I/O.
+ */
 #ifndef RAFTFS_CLIENT_CLI_FILES_MODE_CHANGE_H
 #define RAFTFS_CLIENT_CLI_FILES_MODE_CHANGE_H
 

@@ -1,13 +1,14 @@
-/* Restores a file or a tree to its state at a moment (a snapshot or another
- * earlier tree), with ordinary changes.
+/*
+ * Restores a file or a tree from a snapshot or another earlier state, with
+ * ordinary file operations.
  *
- * Files that have not changed are left alone. Each other file is made as a
- * draft, shares its data with the moment, and replaces the present one in one
- * step. The tree as a whole does not change in one step; a rollback that was
- * interrupted can be run again.
+ * Files that have not changed are left alone. Each other file is first made as
+ * a draft, which shares its data with the earlier file. The draft then replaces
+ * the present file atomically. The tree as a whole does not change atomically;
+ * an interrupted rollback can be run again.
  *
  * If a quota has no room for a draft, further passes follow. They overwrite or
- * remove the present file first, if the earlier one fits in its place.
+ * remove the present file first, if the earlier file fits in its place.
  */
 #ifndef RAFTFS_CLIENT_CLI_FILES_ROLLBACK_H
 #define RAFTFS_CLIENT_CLI_FILES_ROLLBACK_H
@@ -16,9 +17,12 @@
 #include "client/cli/files/rollback_undo.h"
 #include "client/tree/handle.h"
 
-/* A source that is put together from several moments, for an undelete. Its
- * names are only added: nothing is replaced or removed, and a directory that
- * exists keeps its attributes. Any thread may call the functions. */
+/*
+ * Callbacks with which `raftfs undelete` supplies the files to restore, which
+ * come from several earlier states of the tree. These names are only added:
+ * nothing is replaced or removed, and an existing directory keeps its
+ * attributes. Any thread may call the callbacks.
+ */
 struct rollback_choice {
 	/* Lists, sorted, the names to add to a directory of the source. With
 	 * is_late it lists the files that must appear only after all else below
@@ -37,16 +41,24 @@ struct rollback_order {
 	bool keeps_new;	      /* keep names that the earlier tree lacks */
 	bool must_be_new;     /* path must not exist */
 	struct rollback_undo undo;
-	/* NULL restores the whole source */
+	/*
+	 * Selects the names to restore, for an undelete. NULL restores the
+	 * whole source.
+	 */
 	const struct rollback_choice *choice;
 };
 
-/* On a terminal: counts what a restore of the whole tree would change, and
- * asks. Returns the exit code. */
+/*
+ * On a terminal, counts what a restore of the whole tree would change, and asks
+ * the user to confirm. Returns the exit code.
+ */
 RFS_MUST_USE int rollback_ask(struct cli *cli,
 			      const struct rollback_order *order);
 
-/* Prints each failure, and a summary. Returns the exit code. */
+/*
+ * Restores order->source to order->path. Prints each failure, and a summary.
+ * Returns the exit code.
+ */
 RFS_MUST_USE int rollback_run(struct cli *cli,
 			      const struct rollback_order *order);
 

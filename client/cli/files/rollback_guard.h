@@ -1,8 +1,10 @@
-/* Decides whether the undo of a restore could bring a present file back. The
- * undo runs with the caller's rights, and has only what the undo point shows.
+/*
+ * Keeps a snapshot restore from replacing or removing a file that an undo could
+ * not bring back. The undo runs with the caller's rights. It has only the files
+ * of the undo point, the state of the tree saved just before the restore.
  *
- * The checks return ROLLBACK_SKIPPED with a cause (handle.h), or an error of
- * the cluster. Any thread may call them.
+ * The checks return ROLLBACK_SKIPPED, with the cause recorded as in handle.h,
+ * or an error of the cluster. Any thread may call them.
  */
 #ifndef RAFTFS_CLIENT_CLI_FILES_ROLLBACK_GUARD_H
 #define RAFTFS_CLIENT_CLI_FILES_ROLLBACK_GUARD_H
@@ -10,46 +12,67 @@
 #include "client/lib/dial.h"
 #include "client/tree/walk.h"
 
-/* The result for a file that must be skipped. No request of a restore gets this
- * error from the cluster. */
+/*
+ * The result of a check for a file that the restore must leave alone. The code
+ * is unambiguous, because the cluster never returns it to a restore.
+ */
 #define ROLLBACK_SKIPPED RFS_ERR_NOT_WHOLE
 
-/* A guard of zeros allows everything. */
+/*
+ * The caller's rights, and what an undo could bring back. With a zeroed struct,
+ * every check passes.
+ */
 struct rollback_guard {
 	bool is_user;	   /* the node does not treat the caller as root */
 	bool obeys_quotas; /* the caller may not change quotas */
 	bool is_overdrawn; /* the caller's own quota is exceeded */
 	uint32_t uid;
 	struct dial_export export;
-	/* The restored path in the undo point; ino is 0 if there is none. */
+	/*
+	 * The attributes of the restored path in the undo point, the state
+	 * saved just before the restore. ino is 0 if the path is not there.
+	 */
 	struct raftfs_attr top;
 };
 
-/* `point` names the undo point. If it is "", only the caller's rights are
- * checked. */
+/*
+ * Fills *guard for a restore of `path`. `point` names the undo point, the state
+ * saved just before the restore. If it is "", only the caller's rights are
+ * checked.
+ */
 RFS_MUST_USE enum rfs_err rollback_guard_begin(struct rollback_guard *guard,
 					       struct raftfs *fs,
 					       const char *point,
 					       const char *path);
 
-/* Call before the walk changes or enters a directory. It stores its own state
- * in item->own. */
+/*
+ * Checks a directory before the restore changes or enters it. Keeps state for
+ * rollback_guard_leave() in item->own.
+ */
 RFS_MUST_USE enum rfs_err
 rollback_guard_enter(const struct rollback_guard *guard,
 		     struct walk_item *item);
 
-/* Call before an entered directory is removed, or gets its attributes. */
+/*
+ * Checks a directory that the restore has entered, just before the restore
+ * removes it or sets its attributes.
+ */
 RFS_MUST_USE enum rfs_err
 rollback_guard_leave(const struct rollback_guard *guard,
 		     struct walk_item *item);
 
-/* Checks that the caller would have the rights to create item->to again. */
+/*
+ * Checks that an undo, with the caller's rights, could create the present file
+ * item->to again.
+ */
 RFS_MUST_USE enum rfs_err
 rollback_guard_rights(const struct rollback_guard *guard,
 		      const struct walk_item *item);
 
-/* Checks that the undo point has the file that now has this name. Call it just
- * before the change. */
+/*
+ * Checks that the state saved for an undo contains the file that has this name
+ * now. Call it just before that file is changed.
+ */
 RFS_MUST_USE enum rfs_err
 rollback_guard_kept(const struct rollback_guard *guard,
 		    const struct walk_item *item);

@@ -9,20 +9,27 @@
 
 #include "client/tree/handle.h"
 
-/* Reads the quota that the file counts for. quota->ino is 0 if there is
- * none. */
+/*
+ * Reads the quota to which the file is charged. quota->ino is 0 if there is
+ * none.
+ */
 RFS_MUST_USE enum rfs_err rollback_quota_read(const struct handle *file,
 					      struct raftfs_quota *quota);
 
-/* Call before the directory's files are restored. *due gets the quota to set
- * later; due->ino is 0 if there is none. */
+/*
+ * Call before a directory's files are restored. `then` is the directory in the
+ * snapshot, and `now` the present one. *due gets the quota to set afterwards;
+ * due->ino is 0 if there is none.
+ */
 RFS_MUST_USE enum rfs_err rollback_quota_begin(const struct handle *then,
 					       const struct handle *now,
 					       struct raftfs_quota *due);
 
-/* For an undo: remove a quota that the directory did not have at the undo
- * point. The restore may have set it, and the earlier files need not fit into
- * it. */
+/*
+ * When a restore is undone, removes a quota that the directory did not have
+ * before that restore. The restore may have set the quota, and the earlier
+ * files need not fit into it.
+ */
 RFS_MUST_USE enum rfs_err rollback_quota_undo(const struct handle *then,
 					      const struct handle *now);
 

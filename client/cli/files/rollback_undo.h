@@ -1,4 +1,8 @@
-/* The way back from a restore: an undo point, and the command that uses it. */
+/*
+ * Makes `raftfs snapshot restore` reversible. It saves an *undo point*, the
+ * state of the tree just before the restore, and prints the command that
+ * restores this state.
+ */
 #ifndef RAFTFS_CLIENT_CLI_FILES_ROLLBACK_UNDO_H
 #define RAFTFS_CLIENT_CLI_FILES_ROLLBACK_UNDO_H
 
@@ -6,9 +10,16 @@
 #include "common/undo_point.h"
 
 struct rollback_undo {
-	const char *source; /* the undo point that is restored, or NULL */
+	/*
+	 * If this restore itself undoes an earlier one, the name of the saved
+	 * state (undo point) that it restores; otherwise NULL.
+	 */
+	const char *source;
 	_Atomic int64_t prolonged_raw_ns;
-	/* How long the new undo point is kept; 0 makes none. */
+	/*
+	 * How long to keep the new undo point, the state saved before this
+	 * restore; 0 saves none.
+	 */
 	int64_t life_ns;
 	/* If false, a restore that cannot be undone only warns. */
 	bool is_required;
@@ -19,14 +30,19 @@ struct rollback_undo {
 	char *command;
 };
 
-/* Call before the first change, so that an interrupted restore has printed the
- * command. A path that does not exist yet needs no undo point. Returns the exit
- * code. */
+/*
+ * Saves the present state as an undo point, and prints the command that
+ * restores it. Call it before the first change, so that even an interrupted
+ * restore has printed that command. A path that does not exist yet needs no
+ * undo point. Returns the exit code.
+ */
 RFS_MUST_USE int rollback_undo_begin(struct cli *cli, const char *path,
 				     bool exists, struct rollback_undo *undo);
 
-/* Prolongs the source and the new undo point, so that neither expires during
- * the restore. Call it for each file, from any thread. */
+/*
+ * Extends the lives of undo->source and of the new undo point, so that neither
+ * expires during the restore. Call it for each file, from any thread.
+ */
 void rollback_undo_keep(struct cli *cli, struct rollback_undo *undo);
 
 /* Call after the last change. Reports the undo points that have ended during
@@ -34,7 +50,7 @@ void rollback_undo_keep(struct cli *cli, struct rollback_undo *undo);
 void rollback_undo_end(struct cli *cli, struct rollback_undo *undo,
 		       bool is_complete);
 
-/* snapshot list --undo */
+/* Runs `raftfs snapshot list --undo`, and returns the exit code. */
 int rollback_undo_list(struct cli *cli);
 
 #endif

@@ -1,4 +1,8 @@
-/* Reads and writes the schedules of the cluster: see proto/schedules.h. */
+/*
+ * Reads and writes the cluster's schedules of backups and snapshots, and the
+ * results of their runs. They are stored in several parts, each an extended
+ * attribute of the root directory (proto/schedules.h).
+ */
 #ifndef RAFTFS_CLIENT_CLI_FILES_SCHEDULE_H
 #define RAFTFS_CLIENT_CLI_FILES_SCHEDULE_H
 
@@ -6,44 +10,59 @@
 #include "health/usage_summary.h"
 #include "proto/schedules.h"
 
-/* The reports of the nodes. They need no quorum, and may be out of date. */
+/*
+ * The schedules as the nodes report them in their status. These reports need no
+ * quorum, and may be out of date.
+ */
 struct schedule_survey {
 	struct collect_nodes nodes;
 	struct usage_summary sum; /* sum.schedules is never NULL */
 };
 
-/* Returns an exit code; `what` begins a message. With `acts`, for a command
- * that changes something, it waits for a slow node as long as -t says. After
- * CLI_OK the caller frees survey->nodes. */
+/*
+ * Asks the nodes for the schedules. Set `acts` for a command that changes
+ * something; a slow node is then awaited as long as -t says. Returns an exit
+ * code; error messages begin with `what`. After CLI_OK the caller frees
+ * survey->nodes.
+ */
 RFS_MUST_USE int schedule_survey(struct cli *cli, const char *what, bool acts,
 				 struct schedule_survey *survey);
 
-/* Read the current value of one part; it is empty if it was never written. Free
- * it with schedule_free(). Prints the error and returns NULL on failure. */
+/*
+ * Reads one stored part of the schedules, such as SCHEDULES_BACKUP_PLAN. The
+ * result is empty if the part was never written. Free it with schedule_free().
+ * Prints the error and returns NULL on failure.
+ */
 DistributedFs__Schedules *schedule_read(struct cli *cli, const char *name);
 void schedule_free(DistributedFs__Schedules *part);
 
-/* Replace one part, except in a dry run. */
+/*
+ * Replaces the stored part `name` of the schedules. A dry run changes nothing.
+ */
 RFS_MUST_USE enum rfs_err schedule_store(struct cli *cli, const char *name,
 					 const DistributedFs__Schedules *part);
 /* Like schedule_store(), but prints the error and returns an exit code. */
 int schedule_write(struct cli *cli, const char *name,
 		   const DistributedFs__Schedules *part);
 
-/* Call when a restore, a rescue or a recovery has just made this cluster from
- * another one. It records that, stops the inherited backup schedule, and tells
- * the user how to continue it. Failures are only printed, because the next
- * scheduled backup notices the change too.
+/*
+ * Records that a restore, a rescue or a recovery has just made this cluster
+ * from another one. Stops the inherited backup schedule, and tells the user how
+ * to continue it. Failures are only printed, because the next scheduled backup
+ * notices the change too.
  *
- * `restored` has the fields that describe the origin, from the backup's head,
- * and the plan that the restore has set, if any. It is NULL if the cluster has
- * kept its state, and so its plan.
+ * `restored` describes the original cluster, from the backup's header, and has
+ * the schedule that the restore has set, if any. It is NULL if the cluster has
+ * kept its state, and so its schedule.
  */
 void schedule_note_succession(struct cli *cli, const char *what,
 			      const DistributedFs__Schedules *restored);
 
-/* Takes the cluster's lineage from a raftd that has answered itself, not
- * through its shared page. Returns false if no raftd has answered. */
+/*
+ * Gets the cluster's lineage (its random id) from the status of a raftd. Only a
+ * direct answer counts, not a status read from shared memory. Returns false if
+ * no raftd has answered.
+ */
 bool schedule_find_lineage(const struct collect_nodes *nodes,
 			   uint64_t *lineage);
 
@@ -57,7 +76,7 @@ enum schedule_kind {
 	SCHEDULE_KINDS
 };
 
-/* The last second that fits a time in nanoseconds. */
+/* The largest time in seconds that fits into an int64_t as nanoseconds. */
 #define SCHEDULE_SEC_MAX (INT64_MAX / 1000000000)
 
 const char *schedule_kind_name(enum schedule_kind kind);
@@ -65,7 +84,10 @@ const char *schedule_kind_name(enum schedule_kind kind);
  * names none. */
 enum schedule_kind schedule_kind_of(const char *operand);
 int64_t schedule_period_start(enum schedule_kind kind, int64_t time_sec);
-/* The count of backups of this kind in a plan. */
+/*
+ * Returns a pointer to the field of `plan` that says how many backups of this
+ * kind are kept.
+ */
 uint32_t *schedule_backup_count(DistributedFs__Schedules *plan,
 				enum schedule_kind kind);
 
@@ -73,7 +95,10 @@ uint32_t *schedule_backup_count(DistributedFs__Schedules *plan,
 #define SCHEDULE_KEEP_MAX 10000
 bool schedule_parse_count(const char *text, uint32_t *count);
 
-/* Whole hours, as a duration or as a word such as "daily". */
+/*
+ * Parses an interval of whole hours into *ns. The text is a duration, or a word
+ * such as "daily".
+ */
 bool schedule_parse_period(const char *text, int64_t *ns);
 
 #endif

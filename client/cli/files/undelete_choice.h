@@ -20,39 +20,63 @@
 #include "client/cli/files/undelete_tree.h"
 #include "common/units.h"
 
-/* A longer pause separates two deletions. By default, a mount fails a call that
- * has waited this long for the cluster. */
+/*
+ * Removals that are further apart than this belong to separate deletions. The
+ * value is the default time after which a mount fails a call that waits for the
+ * cluster.
+ */
 #define UNDELETE_PAUSE_NS (30 * NS_PER_SEC)
 
 struct undelete_choice {
-	/* Chooses all that was deleted since this cluster time; 0 chooses the
-	 * last deletion. The caller sets this field, and zeroes the rest. */
+	/*
+	 * Input: restore all that was deleted since this cluster time. With 0,
+	 * only the last deletion is restored. The caller sets this field, and
+	 * zeroes the rest.
+	 */
 	int64_t since_ns;
 
-	/* Chosen names, even if they are back already. */
+	/*
+	 * The number of names chosen for restoring, including those that are
+	 * back already.
+	 */
 	uint64_t chosen_count;
-	uint64_t taken_count; /* names that another file has now */
-	/* Names that were removed before the chosen deletion. */
+	uint64_t taken_count; /* deleted names that another file has now */
+	/*
+	 * The number of names that stay deleted because they were removed
+	 * before the chosen deletion.
+	 */
 	uint64_t earlier_count;
 	/* The last of those earlier names was removed after this time. */
 	int64_t earlier_ns;
-	/* Names that a working program seems to have removed. */
+	/*
+	 * The number of names that a program seems to have removed in its
+	 * normal work, and not a user.
+	 */
 	uint64_t tidied_count;
-	/* The first of those tidied names was removed after this time. */
+	/*
+	 * The first of the names in tidied_count was removed after this time.
+	 */
 	int64_t tidied_ns;
 	uint64_t others_count; /* names that belong to other users */
-	bool overlaps_work;    /* Files were made during the deletion. */
-	struct table sources;  /* chosen names, by their source inode */
+	/* True if some program was creating files during the deletion. */
+	bool overlaps_work;
+	/* The chosen names, by their inode number in the earlier tree. */
+	struct table sources;
 };
 
-/* Marks the chosen names in the tree, whose `target` must be set. Errors come
- * only from the cluster. Call undelete_choice_free() in any case, before the
- * tree is freed. */
+/*
+ * Sets is_chosen in the names of the tree that are to be restored. tree->target
+ * must be set. Errors come only from the cluster. Call undelete_choice_free()
+ * in any case, before the tree is freed.
+ */
 RFS_MUST_USE enum rfs_err undelete_choice_make(struct undelete_choice *choice,
 					       struct undelete_tree *tree);
 void undelete_choice_free(struct undelete_choice *choice);
 
-/* The result borrows the choice. */
+/*
+ * Returns the callbacks through which rollback_run() restores the chosen names.
+ * They point into *choice, which must stay valid.
+ */
 struct rollback_choice
 undelete_choice_for_rollback(const struct undelete_choice *choice);
 

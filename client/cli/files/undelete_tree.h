@@ -1,9 +1,11 @@
-/* The names on the way to a path and below it, each with the file that has the
- * name now and the last file of that name that was deleted.
+/*
+ * The tree of names that `raftfs undelete PATH` considers: those on the way to
+ * PATH, and those below it. Each name has the file that bears it now, and the
+ * last deleted file that bore it.
  *
  * Names are merged by path. So a directory that was deleted and made again has
- * the names of both. A rename is no deletion, except that a volume driver
- * deletes a volume's data by a rename into its trash.
+ * the names of both versions. A rename is no deletion, except that a volume
+ * driver deletes a volume's data by a rename into its trash.
  */
 #ifndef RAFTFS_CLIENT_CLI_FILES_UNDELETE_TREE_H
 #define RAFTFS_CLIENT_CLI_FILES_UNDELETE_TREE_H
@@ -18,40 +20,61 @@ struct undelete_name {
 	char *name;
 	/* The present file; ino is 0 if there is none. */
 	struct raftfs_attr now;
-	/* The last deleted version; attr.ino is 0 if there is none. Of its text
-	 * fields, only `at` is set. */
+	/*
+	 * The last deleted file of this name; attr.ino is 0 if there is none.
+	 * Of the strings in this struct, only `at` is set.
+	 */
 	struct version then;
 	struct undelete_name **children; /* sorted by name */
 	size_t child_count;
-	/* The name is the path that the user asked for, that file's database
-	 * journal, or below that path. */
+	/*
+	 * True if the name is the path that the user asked for, is below that
+	 * path, or is the database journal of that file.
+	 */
 	bool is_inside;
-	bool was_moved;	 /* A file has left this name by a rename. */
-	bool is_pool;	 /* The directory holds volumes. */
-	bool is_volume;	 /* The directory has the record of a volume. */
-	bool is_foreign; /* Another user has made the directory again. */
+	bool was_moved;	 /* A file that had this name was renamed. */
+	/* The directory holds the volumes of a CSI or Docker volume driver. */
+	bool is_pool;
+	/* The directory is such a volume: it has the driver's record of one. */
+	bool is_volume;
+	/*
+	 * The directory was deleted, and another user has made a new one of
+	 * this name.
+	 */
+	bool is_foreign;
 
-	/* undelete_choice.h sets the rest. */
+	/*
+	 * undelete_choice_make() sets the remaining fields. is_chosen means
+	 * that the name is to be restored.
+	 */
 	bool is_chosen;
-	bool is_tidied; /* A program removed it while it worked there. */
+	/* A program removed this name as part of its normal work. */
+	bool is_tidied;
 	bool is_late;
 	uint64_t twin;
 	struct table_link link;
 };
 
-/* The last change of a file that has or had a name with is_inside. */
+/*
+ * The last change of one file that has, or had, a name at or below the path
+ * that the user asked for.
+ */
 struct undelete_change {
 	const struct undelete_name *name;
 	uint64_t ino; /* the file's own inode number */
 	int64_t ctime_ns, mtime_ns;
-	/* Stamp of the last moment that shows the file; INT64_MAX if it still
-	 * exists. */
+	/*
+	 * The stamp (internal cluster time) of the last kept state of the tree
+	 * that has the file; INT64_MAX if the file still exists.
+	 */
 	int64_t stamp_ns;
 	/* The file was deleted at this cluster time or earlier; 0 if it was not
 	 * deleted. */
 	int64_t deleted_by_ns;
-	/* First and last ctime of the run of changes that this one belongs to.
-	 * undelete_work.h sets them. */
+	/*
+	 * The first and last ctime of the series of closely following changes
+	 * to which this change belongs. undelete_work_sort() sets them.
+	 */
 	int64_t run_start_ns, run_end_ns;
 };
 
@@ -69,8 +92,11 @@ struct undelete_tree {
 	enum rfs_err err; /* the first error of undelete_tree_find_beside() */
 };
 
-/* `path` is as host_paths_resolve() gives it. Prints a failure, and returns the
- * exit code. Call undelete_tree_free() in any case. */
+/*
+ * Reads the present and the deleted names on the way to `path` and below it.
+ * `path` is a path of the cluster, from host_paths_resolve(). Prints a failure,
+ * and returns the exit code. Call undelete_tree_free() in any case.
+ */
 RFS_MUST_USE int undelete_tree_read(struct undelete_tree *tree, struct cli *cli,
 				    const char *path);
 void undelete_tree_free(struct undelete_tree *tree);
@@ -79,14 +105,17 @@ void undelete_tree_free(struct undelete_tree *tree);
 struct undelete_name *undelete_tree_find(const struct undelete_name *dir,
 					 const char *name);
 
-/* Looks for `name` in the last moment that shows `other`. Returns false if that
- * moment lacks it; *attr then describes the nearest directory above it. */
+/*
+ * Looks up `name` in the last kept state of the tree in which the deleted file
+ * `other` still existed. Returns false if that state lacks `name`; *attr then
+ * describes the nearest directory above it.
+ */
 bool undelete_tree_find_beside(struct undelete_tree *tree,
 			       const struct undelete_name *other,
 			       const struct undelete_name *name,
 			       struct raftfs_attr *attr);
 
-/* The caller frees the path. */
+/* Returns the name's full path, which the caller frees. */
 char *undelete_tree_path(const struct undelete_name *name);
 
 /* Returns true if the present file is a copy of the deleted one, as an undelete

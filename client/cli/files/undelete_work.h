@@ -1,46 +1,64 @@
-/* Distinguishes the removals that a program makes in its normal work from a
+/*
+ * Distinguishes the removals that a program makes in its normal work from a
  * user's deletion.
  *
  * `rm -r` only removes names. A working program also makes files, or renames
- * them into place; that is called work here. Writes to an existing file, such
- * as a log, are no work. Work is also ignored if a program keeps making files
- * while old names are removed, because a deletion may run at the same time as
- * that program.
+ * them into place; only that is called *work* here. Writes to an existing file,
+ * such as a log, are no work. A deletion may also run beside an unrelated
+ * program. So work is ignored if a program keeps making files while old names
+ * are removed.
  */
 #ifndef RAFTFS_CLIENT_CLI_FILES_UNDELETE_WORK_H
 #define RAFTFS_CLIENT_CLI_FILES_UNDELETE_WORK_H
 
 #include "client/cli/files/undelete_tree.h"
 
-/* The names that were removed between one moment and the next. */
+/*
+ * The names that were removed between two consecutive kept states of the tree.
+ */
 struct undelete_step {
 	struct undelete_name *const *names;
 	size_t count;
-	int64_t end_ns; /* the cluster time of its last removal, or later */
+	/* The cluster time of the last of these removals, or a later time. */
+	int64_t end_ns;
 };
 
-/* Returns the step of the leading names that have the same stamp. `names` must
- * be sorted by stamp. */
+/*
+ * Returns the first step of `names`: the leading names that have the same
+ * stamp, and so were removed together. `names` must be sorted by that stamp.
+ */
 struct undelete_step undelete_work_step(struct undelete_name *const *names,
 					size_t count);
 
-/* Call once, before the functions below. */
+/*
+ * Sorts tree->changes, and groups them into series. Call it once, before the
+ * functions below.
+ */
 void undelete_work_sort(struct undelete_tree *tree);
 
 enum undelete_work {
 	UNDELETE_WORK_NONE,
 	UNDELETE_WORK_GOES_ON,
-	/* There was work, and then a pause before the later name was
-	 * removed. */
+	/*
+	 * A program created files, but had paused before the later name was
+	 * removed.
+	 */
 	UNDELETE_WORK_ENDED,
 };
 
-/* Was there work from the end of the step until the last moment of `later`? */
+/*
+ * Tells whether a program was creating or renaming files between the removals
+ * of `step` and the removal of `later`.
+ */
 enum undelete_work undelete_work_between(struct undelete_tree *tree,
 					 const struct undelete_step *step,
 					 const struct undelete_name *later);
 
-/* Was there a short piece of work below `dir` just when the step ended? */
+/*
+ * Returns true if a program briefly created or renamed files below `dir` just
+ * when the names of `step` were removed. That program has then probably removed
+ * them.
+ */
 bool undelete_work_explains(struct undelete_tree *tree,
 			    const struct undelete_step *step,
 			    const struct undelete_name *dir);

@@ -5,13 +5,18 @@
 
 #include "client/cli/setup/newhost.h"
 
-/* Returns true if the real node is on another host: either the members say so
- * to this host's raftd, or another host answers at the node's address. A copy
- * of a node that is down may be missed. Blocks for a few seconds at most. */
+/*
+ * Returns true if this host is certainly a copy, and the real node is on
+ * another host. Either the members tell this host's raftd so, or another host
+ * answers at the node's address. A copy of a node that is down may be missed.
+ * Blocks for a few seconds at most.
+ */
 bool clone_is_proved(const struct newhost *host);
 
-/* Returns true unless a raftd runs here that is linked to a member in both
- * directions. */
+/*
+ * Returns true if this host may be a copy of the real node. That is ruled out
+ * only if a raftd runs here that is connected to a member in both directions.
+ */
 bool clone_is_possible(const struct newhost *host);
 
 #endif

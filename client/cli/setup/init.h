@@ -1,4 +1,7 @@
-/* The steps of init that a recovery shares. All return an exit code. */
+/*
+ * The steps of `raftfs init` that `raftfs objects recover` uses too. All that
+ * return an int return an exit code.
+ */
 #ifndef RAFTFS_CLIENT_CLI_SETUP_INIT_H
 #define RAFTFS_CLIENT_CLI_SETUP_INIT_H
 
@@ -6,16 +9,20 @@
 
 #define INIT_TEXT_BYTES 1024
 
-/* newhost_open() for --replace. If the host is a node, it is not changed yet,
- * and host->is_configured is true; init_describe() and newhost_write() then
- * carry its description and settings over. Any other host leaves its cluster
- * now. */
+/*
+ * Reads the host's files like newhost_open(), for the option --replace. If the
+ * host is a node, it is not changed yet, and host->is_configured is true.
+ * init_describe() and newhost_write() then carry its description and settings
+ * over to the new node. Any other host leaves its cluster now.
+ */
 RFS_MUST_USE int init_open_used(struct cli *cli, struct newhost *host,
 				bool is_forced);
 
-/* Take the node that --replace replaces out of its cluster, and set its data
- * and key aside. Call it after init_describe() and all other checks, before
- * anything is written. */
+/*
+ * For --replace: takes the host's present node out of its cluster, and sets its
+ * data and key aside. Call it after init_describe() and all other checks,
+ * before anything is written.
+ */
 RFS_MUST_USE int init_end_predecessor(struct cli *cli, struct newhost *host,
 				      bool is_forced);
 
@@ -23,15 +30,24 @@ RFS_MUST_USE int init_end_predecessor(struct cli *cli, struct newhost *host,
  * chunk_dir. Call it after init_end_predecessor(), or instead of it. */
 RFS_MUST_USE int init_clear_chunk_dir(const struct newhost *host);
 
-/* newhost_describe(), with this host's best address as the default. Also
- * refuses directories and disks that cannot take a node. */
+/*
+ * Completes the new node's description in host->node with newhost_describe().
+ * The default address is this host's best one. Also refuses directories and
+ * disks that cannot take a node.
+ */
 RFS_MUST_USE int init_describe(struct newhost *host);
 
-/* The configuration of a cluster that has only this node. Cannot fail. */
+/*
+ * Writes into `text` the configuration of a cluster that has only this node.
+ * Cannot fail.
+ */
 void init_config_text(const struct config_node *node, const char *cluster,
 		      char text[INIT_TEXT_BYTES]);
 
-/* Start the node, wait until it serves, and print the next command. */
+/*
+ * Starts the node, waits until it serves, and prints the command that the user
+ * should run next.
+ */
 RFS_MUST_USE int init_start(struct cli *cli, const struct newhost *host);
 
 #endif

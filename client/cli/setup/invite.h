@@ -1,4 +1,7 @@
-/* Tokens and clients: the requests to storaged, and the commands to paste. */
+/*
+ * Invites hosts to join the cluster, as nodes or as clients. It asks storaged
+ * for join tokens, and prints the commands to paste on the new host.
+ */
 #ifndef RAFTFS_CLIENT_CLI_SETUP_INVITE_H
 #define RAFTFS_CLIENT_CLI_SETUP_INVITE_H
 
@@ -38,7 +41,10 @@ RFS_MUST_USE int invite_make(struct cli *cli, const char *what,
 			     DistributedFs__EnrollRequest *asked,
 			     struct invite *invite);
 
-/* As cli_take, for --expires. */
+/*
+ * Parses the value of --expires into invite->lifetime_ns. Returns false if the
+ * value is invalid.
+ */
 bool invite_take_lifetime(struct invite *invite, const char *value);
 
 /* Prints the join command below the text `lead`. With --json it prints an
@@ -46,19 +52,26 @@ bool invite_take_lifetime(struct invite *invite, const char *value);
 void invite_print(const struct cli *cli, const struct invite *invite,
 		  bool is_quiet, const char *lead);
 
-/* Keep the number of seconds equal to that in docs/MOUNTING.md. */
+/*
+ * A hint for users about `-o fast`. Its number of seconds must equal that in
+ * docs/MOUNTING.md.
+ */
 #define INVITE_EXPLAIN_FAST                                                    \
 	"With -o fast, a power cut of the mounting host can lose its last 6 "  \
 	"s of\n"                                                               \
 	"changes that were not synced. Leave it out for NFS exports and "      \
 	"guests.\n"
 
-/* Prints how many failures the cluster survives, and the next command, at the
- * end of init and join. Returns an exit code. */
+/*
+ * Ends `init` and `join`: prints how many failures the cluster survives, and
+ * the command that the user should run next. Returns an exit code.
+ */
 RFS_MUST_USE int invite_print_next(struct cli *cli, const char *what);
 
-/* Waits until this host's node serves, with a majority. Returns an exit
- * code. */
+/*
+ * Waits until this host's node serves requests and reaches a majority of the
+ * nodes. Returns an exit code.
+ */
 RFS_MUST_USE int invite_await_cluster(struct cli *cli, const char *what);
 
 #endif

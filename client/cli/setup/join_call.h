@@ -1,4 +1,7 @@
-/* One request of a joining host to a node: storaged/enroll/joins.h. */
+/*
+ * Sends one request from a host that wants to join to a node of the cluster.
+ * storaged/enroll/joins.h has the node's side.
+ */
 #ifndef RAFTFS_CLIENT_CLI_SETUP_JOIN_CALL_H
 #define RAFTFS_CLIENT_CLI_SETUP_JOIN_CALL_H
 
@@ -8,19 +11,20 @@
 #include "proto/token.h"
 
 struct join_call {
-	/* The caller sets these. */
+	/* The caller sets the fields from here to timeout_ns. */
 	char host[HOST_BYTES];
 	uint16_t port;
 	struct token token;
 	const struct node_key *key;
 	/* Time limit of each step; a few seconds at least. */
 	int64_t timeout_ns;
-	/* After join_call_connect(). */
+	/* join_call_connect() sets the next four fields. */
 	struct tls *tls;
 	struct link link;
 	struct token_meeting meeting;
-	char own_address[HOST_BYTES]; /* this end of the connection */
-	/* After join_call_ask(). */
+	/* IP address of this end of the connection */
+	char own_address[HOST_BYTES];
+	/* The node's reply, set by join_call_ask(). */
 	DistributedFs__JoinReply *reply;
 	/* The reason for an error; valid until join_call_close(). */
 	const char *why;
@@ -35,7 +39,10 @@ RFS_MUST_USE enum rfs_err join_call_connect(struct join_call *call);
 RFS_MUST_USE enum rfs_err join_call_ask(struct join_call *call,
 					DistributedFs__JoinRequest request);
 
-/* After each join_call_connect(), whatever it returned. */
+/*
+ * Frees the connection. Call it after each join_call_connect(), whatever that
+ * returned.
+ */
 void join_call_close(struct join_call *call);
 
 #endif

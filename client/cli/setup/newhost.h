@@ -1,9 +1,11 @@
-/* The files of a host that founds or joins a cluster: its key and raftfs.conf.
+/*
+ * Creates the files of a host that founds or joins a cluster: its key and
+ * raftfs.conf.
  *
  * The key is made first, and the configuration last; each appears whole or not
  * at all. So a host without a configuration has not started a node yet, and a
- * host with one only has to start it. Functions that return an exit code have
- * printed the reason.
+ * host with a configuration only has to start its node. Functions that return
+ * an exit code print the reason of a failure.
  */
 #ifndef RAFTFS_CLIENT_CLI_SETUP_NEWHOST_H
 #define RAFTFS_CLIENT_CLI_SETUP_NEWHOST_H
@@ -19,7 +21,7 @@
 		{"data-dir", required_argument, NULL, 'D'},                    \
 		{"help", no_argument, NULL, 'h'}
 
-/* Options that choose the node's file data, and the disk for it. */
+/* Options that choose which file data the node keeps, and on which disk. */
 #define NEWHOST_DATA_OPTIONS                                                   \
 	{"keep-all", no_argument, NULL, 'K'},                                  \
 		{"chunk-dir", required_argument, NULL, 'B'}
@@ -33,30 +35,51 @@ struct newhost {
 	bool has_two_roles;
 	bool has_role; /* an option or the cluster has set node.role */
 	bool founds;   /* the node is the first of a new cluster */
-	/* The host gives up its identity: its key may be lost, and the options
-	 * may differ from the configuration. */
+	/*
+	 * The command gives the host a new identity. So it is no error if the
+	 * present key is lost, or if the options differ from the configuration.
+	 */
 	bool gives_up_key;
-	/* A node of another cluster replaces this one, on the same disks. */
+	/*
+	 * The host's present node is being replaced by a node of another
+	 * cluster, on the same disks.
+	 */
 	bool is_replaced;
-	/* The cluster will say whether a labelled chunk_dir is its own. */
+	/*
+	 * Chunks that an earlier node has left in chunk_dir may stay, if the
+	 * cluster confirms that they are its own.
+	 */
 	bool may_keep_chunks;
-	/* By --force: the chunks of any node in chunk_dir may be set aside. */
+	/*
+	 * Set by --force: the chunks that any node has left in chunk_dir may be
+	 * set aside.
+	 */
 	bool clears_chunk_dir;
 
-	/* After newhost_open(). Unless is_configured, `config` has only the
-	 * path, the locations of files, and the user. */
+	/*
+	 * The host's configuration, set by newhost_open(). If is_configured is
+	 * false, it has only the path, the locations of files, and the user.
+	 */
 	struct config config;
 	bool is_configured;
-	/* The configured node's description, with the later changes from its
-	 * members.conf. */
+	/*
+	 * The description of the node that the host has been so far: from
+	 * raftfs.conf, with the later changes from members.conf.
+	 */
 	struct config_node former;
-	/* config.data_dir differs from that node's */
+	/*
+	 * True if config.data_dir is not the data_dir of the host's former
+	 * node.
+	 */
 	bool has_changed_data_dir;
 	struct node_key key;
 	bool is_key_saved;
 	bool is_key_new;
-	/* After newhost_next_key(): the file in which the new `key` waits, and
-	 * the public key that it replaces. The path is "" otherwise. */
+	/*
+	 * Set by newhost_next_key(): the file that holds the new `key` until it
+	 * is installed, and the public key that it replaces. Otherwise
+	 * next_key_file is "".
+	 */
 	char next_key_file[CONFIG_PATH_MAX + 16];
 	uint8_t previous_key[KEY_PUBLIC_BYTES];
 	int lock_fd;
@@ -68,15 +91,23 @@ struct newhost {
 struct newhost *newhost_new(const char *command);
 void newhost_free(struct newhost *host);
 
-/* As cli_take, for the options above, and 'W' for --witness. */
+/*
+ * Handles one option of NEWHOST_OPTIONS or NEWHOST_DATA_OPTIONS, or 'W' for
+ * --witness. Returns false if its value is invalid.
+ */
 bool newhost_option(struct newhost *host, int letter, const char *value);
 
-/* Read what the host has, and load or generate its key. Writes nothing. Refuses
- * a faulty configuration, and one that contradicts the options. */
+/*
+ * Reads the host's configuration, if any, and loads or generates its key.
+ * Writes nothing. Refuses a faulty configuration, and one that contradicts the
+ * options.
+ */
 RFS_MUST_USE int newhost_open(struct newhost *host, const struct cli *cli);
 
-/* Go on with the directories that the options name. The earlier disks may be
- * dead, so they are not touched. */
+/*
+ * Switches the host to the data directories that the options name. The earlier
+ * disks may be dead, so they are not touched.
+ */
 void newhost_change_dirs(struct newhost *host);
 
 /* Has a node run in this directory? */
@@ -90,10 +121,13 @@ bool newhost_is_empty(const struct newhost *host);
  * gone. */
 bool newhost_has_lost_log(const struct newhost *host);
 
-/* Completes host->node for a new node. `address` is the default address, or "".
- * Refuses ports that others use, and the data of an earlier node unless that
- * node is being replaced. A replaced node supplies all that the options have
- * left out, but its address only if the host still has that address. */
+/*
+ * Completes host->node for a new node. `address` is the default address, or "".
+ * Refuses ports that others use. Also refuses the data of an earlier node,
+ * unless that node is being replaced. A replaced node supplies the values that
+ * the options leave out, but its address only if the host still has that
+ * address.
+ */
 RFS_MUST_USE int newhost_describe(struct newhost *host, const char *address);
 
 RFS_MUST_USE int newhost_save_key(struct newhost *host);
@@ -107,20 +141,27 @@ RFS_MUST_USE int newhost_next_key(struct newhost *host, const char *ending);
 bool newhost_has_next_key(const struct newhost *host, const char *ending);
 /* Undoes newhost_next_key(), and loads the key of key_file again. */
 RFS_MUST_USE int newhost_present_key(struct newhost *host);
-/* Let the next key, if any, replace key_file, with that file's owner and mode.
+/*
+ * Moves the key from newhost_next_key(), if any, to key_file. The file keeps
+ * its owner and mode.
  */
 RFS_MUST_USE int newhost_install_key(struct newhost *host);
 
-/* Write the next key into the node's own section of raftfs.conf, and change
- * nothing else. The first function writes a draft of the file, so that the
- * second needs no free space. */
+/*
+ * Write the key from newhost_next_key() into the node's own section of
+ * raftfs.conf, and change nothing else. The first function writes a draft of
+ * the file, so that the second needs no free space.
+ */
 RFS_MUST_USE int newhost_draft_key_line(const struct newhost *host);
 RFS_MUST_USE int newhost_write_key_line(const struct newhost *host);
 
-/* Writes raftfs.conf from this host's file locations and `text`, and loads it.
- * A node keeps the settings of its predecessor (config_share_merge()). An
- * existing file is kept with the ending ".old". But a client's file stays in
- * force if it has the same name, key, directory and nodes. */
+/*
+ * Writes raftfs.conf from this host's file locations and `text`, and loads it.
+ * A node keeps the settings of the node that it replaces
+ * (config_share_merge()). An existing file is kept with the ending ".old". But
+ * a client's existing file stays in force if it has the same name, key,
+ * directory and nodes.
+ */
 RFS_MUST_USE int newhost_write(struct newhost *host, const char *text,
 			       bool is_node);
 
@@ -128,7 +169,7 @@ RFS_MUST_USE int newhost_write(struct newhost *host, const char *text,
  * nothing. */
 RFS_MUST_USE int newhost_check_text(struct newhost *host, const char *text);
 
-/* "raftfs: COMMAND: text" on stderr. Returns CLI_FAILED. */
+/* Prints "raftfs: COMMAND: text" on stderr. Returns CLI_FAILED. */
 int newhost_fail(const struct newhost *host, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
 

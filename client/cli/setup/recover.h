@@ -5,7 +5,7 @@
 
 #include "client/cli/cli.h"
 
-/* argv[0] is the verb. Returns an exit code. */
+/* Runs the command; argv[0] is "recover". Returns an exit code. */
 int objects_recover(struct cli *cli, int argc, char **argv);
 
 #endif

@@ -1,5 +1,8 @@
-/* The checkpoints in a bucket, read through a raftfs-objectd that this command
- * starts. All calls block. */
+/*
+ * Reads the checkpoints (copies of the cluster's state) in an S3 bucket,
+ * without a running cluster. It starts its own raftfs-objectd for that. All
+ * calls block.
+ */
 #ifndef RAFTFS_CLIENT_CLI_SETUP_SHELF_H
 #define RAFTFS_CLIENT_CLI_SETUP_SHELF_H
 
@@ -10,8 +13,10 @@
 #define SHELF_ITEMS_MAX 4096u
 
 struct shelf_item {
-	/* OK, CORRUPT or VERSION. After an error, only the archive's name is
-	 * set. */
+	/*
+	 * The result of reading this checkpoint's manifest: OK, CORRUPT or
+	 * VERSION. After an error, only the name is set in `archive`.
+	 */
 	enum rfs_err err;
 	struct archive archive;
 };
@@ -19,20 +24,29 @@ struct shelf_item {
 struct shelf {
 	struct helper objectd;
 	struct link link;
-	struct shelf_item *items; /* by generation, and newest first */
+	/*
+	 * The checkpoints, grouped by generation (the folder of one cluster in
+	 * the bucket), newest first.
+	 */
+	struct shelf_item *items;
 	size_t count;
 	char fault[256]; /* the reason why the last failed call failed */
 };
 
-/* Start objectd with this text as its configuration, and read all manifests.
- * *shelf must be zeroed before. Call shelf_close() after an error too. */
+/*
+ * Starts raftfs-objectd with the configuration text `config`, and reads the
+ * manifests of all checkpoints in the bucket. *shelf must be zeroed before.
+ * Call shelf_close() after an error too.
+ */
 RFS_MUST_USE enum rfs_err shelf_open(struct shelf *shelf, const char *config);
 void shelf_close(struct shelf *shelf);
 
-/* Write the manifest and, if wanted, the content to fd. Returns CORRUPT if a
- * part is missing, short or cannot be decrypted. Other errors say nothing about
- * the archive. It is no error if the process that reads fd ends early; its exit
- * code says why. */
+/*
+ * Writes a checkpoint's manifest to fd, and with with_content also its content.
+ * Returns CORRUPT if one of its objects is missing, short or cannot be
+ * decrypted. Other errors do not mean that the checkpoint is bad. It is no
+ * error if the process that reads fd ends early; its exit code says why.
+ */
 RFS_MUST_USE enum rfs_err shelf_copy(struct shelf *shelf,
 				     const struct archive *archive,
 				     bool with_content, int fd);

@@ -14,7 +14,7 @@
 
 struct probes_histogram {
 	const char *probe;
-	char name[64]; /* "commit", "raftd to n2" */
+	char name[64]; /* such as "commit" or "raftd to n2" */
 	uint64_t count;
 	uint64_t sum_ns;
 	uint64_t min_ns;
@@ -25,7 +25,10 @@ struct probes_histogram {
 	uint64_t end_ns[PROBES_BUCKETS_MAX];
 };
 
-/* Rows are sorted; histograms without a sample are left out. */
+/*
+ * All counts of one node's probes. The arrays are sorted, and histograms
+ * without a sample are left out.
+ */
 struct probes_reading {
 	struct pins pins;
 	bool on;

@@ -4,7 +4,10 @@
 
 #include "client/cli/cli.h"
 
-/* Ask every daemon of cli->where, print the verdict, return its exit code. */
+/*
+ * Asks every daemon of the cluster that cli->where names, prints the cluster's
+ * health, and returns the matching exit code.
+ */
 int status_show(struct cli *cli);
 
 /* Call after a request has reached its time limit. If the cluster has no

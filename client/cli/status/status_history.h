@@ -4,8 +4,11 @@
 
 #include "health/collect.h"
 
-/* `nodes` comes from target_find(); no daemon needs to run. Returns CLI_FAILED
- * if the history of a node cannot be read, after the reason was printed. */
+/*
+ * Prints the recorded faults of `nodes`, which come from target_find(). No
+ * daemon needs to run. If a node's history cannot be read, it prints the reason
+ * and returns CLI_FAILED.
+ */
 int status_history_show(const struct collect_nodes *nodes, bool as_json);
 
 #endif

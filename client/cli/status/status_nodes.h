@@ -5,7 +5,10 @@
 #include "health/collect.h"
 #include "common/output/json.h"
 
-/* Two tables on stdout; "-" stands for what is not known. */
+/*
+ * Prints the table of nodes and the table of links on stdout. Unknown values
+ * appear as "-".
+ */
 void status_nodes_print(const struct collect_nodes *nodes);
 
 /* Writes both tables as the arrays "nodes" and "links" of an open JSON object.

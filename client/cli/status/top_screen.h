@@ -8,9 +8,11 @@
 
 struct top_screen;
 
-/* Take over the terminal. Tables and title are borrowed until it is closed. The
- * key q and signals that end a program break the loop. Returns NULL if stdin or
- * stdout is not a suitable terminal. */
+/*
+ * Takes over the terminal. `tables` and `title` must stay valid until
+ * top_screen_close(). The key q, and signals that end a program, break `loop`.
+ * Returns NULL if stdin or stdout is not a suitable terminal.
+ */
 struct top_screen *top_screen_open(struct ev_loop *loop,
 				   struct top_table tables[TOP_KINDS],
 				   const char *title);

@@ -12,7 +12,7 @@
 
 enum top_kind { TOP_NODES, TOP_LOAD, TOP_CLIENTS, TOP_DAEMONS, TOP_KINDS };
 
-/* Each table shows some of these. */
+/* The columns of all tables; each table shows some of them. */
 enum top_field {
 	TOP_NODE,
 	TOP_NAME,
@@ -22,7 +22,7 @@ enum top_field {
 	TOP_PROGRAM,
 	TOP_HOST,
 	TOP_PATH,
-	TOP_TEXTS, /* the rest are numbers */
+	TOP_TEXTS, /* number of text columns; the following ones are numeric */
 	TOP_PID = TOP_TEXTS,
 	TOP_OPS,
 	TOP_P50,
@@ -57,14 +57,21 @@ struct top_row {
 
 struct top_table {
 	enum top_kind kind;
-	enum top_field sort; /* texts ascend, numbers descend */
+	/*
+	 * The column to sort by. Texts sort in ascending order, and numbers in
+	 * descending order.
+	 */
+	enum top_field sort;
 	bool reverse;
 	struct top_row *rows;
 	size_t count;
 	size_t capacity;
 
-	/* Only for TOP_LOAD. `details` has the single rows. Details that differ
-	 * only in hidden texts are summed into one of `rows`. */
+	/*
+	 * The next three fields are only for the table TOP_LOAD, whose rows can
+	 * be grouped. `details` has the ungrouped rows. Those that differ only
+	 * in hidden text columns are summed into one of `rows`.
+	 */
 	unsigned int hidden; /* a bit for each hidden enum top_field */
 	struct top_row *details;
 	size_t detail_count;
@@ -85,11 +92,14 @@ const char *top_table_name(const struct top_table *table);
 /* Adds a row in which only the node is set. The pointer is valid until the next
  * row is added. */
 struct top_row *top_table_add(struct top_table *table, const char *node);
-/* Bytes other than printable ASCII become '?', because clients choose their own
- * names. A path stays as it is, and is quoted for printing. */
+/*
+ * Sets a text column of the row. Bytes other than printable ASCII become '?',
+ * because clients choose their own names. A path is stored unchanged, and is
+ * quoted when it is printed.
+ */
 void top_row_set(struct top_row *row, enum top_field field, const char *text);
 
-/* Call it after the last row is added. It sums and sorts them. */
+/* Sums and sorts the rows. Call it after the last row is added. */
 void top_table_finish(struct top_table *table);
 
 /* top_table_group_by() shows only the named text columns, such as "user,path",
@@ -107,7 +117,7 @@ void top_table_choose_next(struct top_table *table, int step);
 const char *top_table_chosen(const struct top_table *table);
 void top_table_sort(struct top_table *table);
 
-/* A line of titles, then the rows. */
+/* Prints a line of column titles, and then the rows that `window` selects. */
 void top_table_print(const struct top_table *table,
 		     const struct top_window *window, FILE *out);
 void top_table_json(const struct top_table *table, struct json *json);

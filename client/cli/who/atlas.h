@@ -1,8 +1,10 @@
-/* Finds the paths of inodes.
+/*
+ * Finds the paths of inodes, for `raftfs locks`.
  *
- * The state maps only names to inodes. So the node searches the inode's
- * directory if that is known. Otherwise it searches all names, once for all
- * inodes. The node reads its own records, so a frozen mount cannot delay it.
+ * The cluster maps only names to inodes, and not the reverse. So a node
+ * searches the inode's directory, if that is known. Otherwise it searches all
+ * names, in one pass for all wanted inodes. The node reads its own records, so
+ * a frozen mount cannot delay the search.
  */
 #ifndef RAFTFS_CLIENT_CLI_WHO_ATLAS_H
 #define RAFTFS_CLIENT_CLI_WHO_ATLAS_H
@@ -10,14 +12,20 @@
 #include "client/lib/raftfs.h"
 #include "common/table.h"
 
-/* The caller sets fs, and zeroes the rest. */
+/*
+ * A table of inodes and the paths found for them. The caller sets fs, and
+ * zeroes the rest.
+ */
 struct atlas {
 	struct raftfs *fs;
 	struct table spots;
 };
 
-/* Adds an inode whose path is wanted. If name is empty, dir may be 0 or wrong.
- * No search is made for a deleted file. */
+/*
+ * Adds an inode whose path atlas_complete() is to find. `dir` and `name` are
+ * its directory and name, if known. If `name` is empty, `dir` is only a hint,
+ * and may be 0 or wrong. No search is made for a deleted file.
+ */
 void atlas_add(struct atlas *atlas, uint64_t ino, uint64_t dir,
 	       const char *name, bool is_deleted);
 

@@ -1,4 +1,6 @@
-/* Finds out who holds or waits for files. */
+/*
+ * Finds out which clients have files locked or open, and which wait for them.
+ */
 #ifndef RAFTFS_CLIENT_CLI_WHO_INQUIRY_H
 #define RAFTFS_CLIENT_CLI_WHO_INQUIRY_H
 
@@ -10,19 +12,29 @@ struct inquiry {
 	uint64_t ino; /* the only file to ask about; 0 for all files */
 	DistributedFs__HoldingsFlag flags;
 	DistributedFs__HoldingList *list;
-	uint64_t *called; /* the sessions that got the roll call */
+	/*
+	 * The sessions that were asked to report their files (the roll call).
+	 */
+	uint64_t *called;
 	size_t called_count;
-	/* Stamp of the last log entry before the roll call. */
+	/*
+	 * The timestamp of the last log entry before the sessions were asked to
+	 * report.
+	 */
 	int64_t before_ts_ns;
 };
 
-/* Sends a roll call to the mounts, waits a while for their answers, and reads
- * the lists of sessions and of holdings. */
+/*
+ * Asks the mounts to report their locked and open files, and waits a while for
+ * their answers. Then reads the list of sessions and the list of these files.
+ */
 RFS_MUST_USE enum rfs_err inquiry_run(struct inquiry *inquiry);
 void inquiry_fini(struct inquiry *inquiry);
 
-/* After inquiry_run(): returns true if this session has failed to report what
- * it holds now. */
+/*
+ * Call after inquiry_run(). Returns true if this session has not reported which
+ * files it has locked or open now.
+ */
 bool inquiry_misses(const struct inquiry *inquiry,
 		    const DistributedFs__SessionInfo *info);
 
@@ -31,14 +43,19 @@ bool inquiry_misses(const struct inquiry *inquiry,
 void inquiry_warn_of_miss(const struct inquiry *inquiry,
 			  const DistributedFs__SessionInfo *info);
 
-/* Warns that `what` may lack the unsent changes of `hosts`, which is a copy of
- * raftfs_reason() after a snapshot or a view was made. It sends a roll call to
- * the mounts of those hosts, which takes some seconds. If `hosts` is empty, it
- * does nothing. */
+/*
+ * Warns that the snapshot or backup `what` may lack changes that the mounts on
+ * `hosts` have not sent. `hosts` is a copy of raftfs_reason(), taken after the
+ * snapshot or backup view was made. The function asks those mounts to report,
+ * which takes some seconds. If `hosts` is empty, it does nothing.
+ */
 void inquiry_warn_of_unsent(struct raftfs *fs, const char *what,
 			    const char *hosts);
 
-/* After a refused raftfs_lock(): names a holder in raftfs_reason(). */
+/*
+ * Call after raftfs_lock() was refused. Finds out who has the lock on `ino`,
+ * and puts that into raftfs_reason().
+ */
 void inquiry_name_holder(struct raftfs *fs, uint64_t ino);
 
 #endif

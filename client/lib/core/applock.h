@@ -1,4 +1,5 @@
-/* The decisions of raftfs_lock() and raftfs_unlock(): a lock of a whole file.
+/* The state machine behind raftfs_lock() and raftfs_unlock(), which lock a
+ * whole file. It does no I/O.
  *
  *	SETTLING -> OPENING -+-> TAKING ---------------+-> PAUSING -> SETTLING
  *	                     +-> CONVERTING, YIELDING -+      |
@@ -18,26 +19,41 @@
 #include "client/lib/core/fences.h"
 #include "client/lib/core/lockcall.h"
 
-/* The host's next task. */
+/* What the caller of applock_step(), which does the I/O, must do next. */
 enum applock_need {
-	APPLOCK_NEEDS_NOTHING, /* `err` is the result */
-	APPLOCK_NEEDS_SETTLE,  /* end all doubts; the result goes to call.err */
+	/* the operation has ended; `err` is its result */
+	APPLOCK_NEEDS_NOTHING,
+	/*
+	 * Clear the locks that unanswered requests may have left (struct
+	 * applock_doubt). Put the result into call.err.
+	 */
+	APPLOCK_NEEDS_SETTLE,
 	APPLOCK_NEEDS_CALL,    /* run `call` */
 	APPLOCK_NEEDS_PAUSE,   /* wait for pause_ns */
 };
 
 struct applock {
-	/* Set by the caller; the rest is zero. */
+	/*
+	 * The caller sets the fields from here to timeout_ns, and zeroes the
+	 * rest.
+	 */
 	uint64_t ino;
 	uint32_t pid;
 	bool unlocks;
 	bool exclusive;
 	int64_t wait_ns;
-	/* Time limit of an outage before the wait for the lock begins. */
+	/*
+	 * How long the cluster may fail to answer before the request begins to
+	 * wait for the lock.
+	 */
 	int64_t timeout_ns;
 
-	/* Effects. */
-	bool in_doubt; /* call applock_add_doubt() before the task */
+	/* Outputs of applock_step(), from here to `err`. */
+	/*
+	 * An unanswered request may have left a lock on the file. The caller
+	 * must record that with applock_add_doubt() before the next task.
+	 */
+	bool in_doubt;
 	struct lockcall call;
 	int64_t pause_ns;
 	enum rfs_err err;
@@ -61,12 +77,19 @@ struct applock {
 	int64_t begun_ns;
 };
 
-/* Runs the first step, or the step after a task, and returns the next task.
- * Sets and removes the file's fence (fences.h). now_ns is raw time. */
+/*
+ * Advances the lock operation, and returns what the caller must do next. Call
+ * it at the start, and after each such task. It also records in `fences`
+ * whether the file is locked, and in which session. now_ns is a time of
+ * CLOCK_MONOTONIC_RAW.
+ */
 enum applock_need applock_step(struct applock *applock, struct fences *fences,
 			       int64_t now_ns);
 
-/* A file where the session may have a lock that the program does not know. */
+/*
+ * A file on which the session may have a lock without the program knowing it,
+ * because a request got no answer.
+ */
 struct applock_doubt {
 	struct applock_doubt *prev, *next;
 	uint64_t ino;
@@ -77,13 +100,17 @@ struct applock_doubt {
 void applock_add_doubt(struct applock_doubt **doubts,
 		       const struct applock *applock);
 
-/* Fills *call with the operation that settles the first doubt. Returns false if
- * there is no doubt. */
+/*
+ * Fills *call with the operation that clears the session's locks on the first
+ * file in `doubts`. Returns false if the list is empty.
+ */
 bool applock_next_doubt(const struct applock_doubt *doubts,
 			struct lockcall *call);
 
-/* Call after that operation has run. If it returns an error, the doubt
- * stays. */
+/*
+ * Call after the operation of applock_next_doubt() has run. Removes the file
+ * from `doubts`, unless it returns an error.
+ */
 enum rfs_err applock_doubt_answered(struct applock_doubt **doubts,
 				    const struct lockcall *call);
 

@@ -1,6 +1,7 @@
-/* Binds a client to one history of one cluster, because its inode numbers,
- * sessions and log indexes would mean something else in another (M10 in
- * MOUNT.md). A node of another cluster or history is *foreign*.
+/* Binds a client to one cluster, and to one history of that cluster's log. The
+ * client's inode numbers, sessions and log indexes would mean something else in
+ * another (M10 in MOUNT.md). A cluster is identified by its *lineage*, a random
+ * number. A node of another cluster or history is *foreign*.
  *
  *	NEW    An answer names a lineage or an entry: BOUND.
  *	BOUND  A foreign node answers: DOUBT, or LOST without other nodes.
@@ -23,14 +24,21 @@
 
 #define BELONGING_DOUBT_NS (10 * NS_PER_SEC)
 
-/* The cluster and the log entry that each request names; 0 while unknown. */
+/*
+ * Identifies a client's cluster and its history: the cluster's random id
+ * (lineage), and the latest log entry that the client has seen. Each request
+ * names both. They are 0 while unknown.
+ */
 struct belonging_mark {
 	uint64_t lineage;
 	struct log_point seen;
 };
 
-/* A copy of the mark in memory that outlives the process, so its layout is
- * fixed. A crash while one mark is written leaves the other mark in use. */
+/*
+ * A copy of struct belonging_mark in memory that outlives the process, so its
+ * layout is fixed. `in_use` selects one of two slots, so a crash while one slot
+ * is written leaves the other valid.
+ */
 struct belonging_saved {
 	_Atomic uint64_t in_use;
 	struct belonging_mark marks[2];
@@ -38,17 +46,28 @@ struct belonging_saved {
 
 _Static_assert(sizeof(struct belonging_saved) == 72, "the layout is fixed");
 
-/* Zero at first. */
+/*
+ * The cluster to which a client is bound, and whether it was replaced. The
+ * struct starts zeroed.
+ */
 struct belonging {
 	struct belonging_mark mark;
-	struct belonging_saved *saved; /* may be NULL */
-	/* When the doubt began; 0 without doubt. */
+	/* copy that survives a crash; may be NULL */
+	struct belonging_saved *saved;
+	/*
+	 * Since when only nodes of another cluster or history have answered; 0
+	 * if that is not so.
+	 */
 	int64_t doubt_ns;
-	int64_t refused_ns; /* when a foreign node last answered */
+	/* When a node of another cluster or history last answered. */
+	int64_t refused_ns;
 	bool is_lost;
 };
 
-/* Continues with what an earlier process has saved, and saves from now on. */
+/*
+ * Takes over the mark that an earlier process has left in *saved, and keeps
+ * *saved up to date from now on.
+ */
 void belonging_attach(struct belonging *belonging,
 		      struct belonging_saved *saved);
 
@@ -59,16 +78,22 @@ void belonging_name(const struct belonging_mark *mark,
  * false if either lineage is 0, which means unknown. */
 bool belonging_excludes(const struct belonging_mark *mark, uint64_t lineage);
 
-/* Updates the mark from an answer. Returns false if the answer is from another
- * cluster or history; the host then calls belonging_met_foreign(). */
+/*
+ * Updates the known cluster and log entry from an answer. Returns false if the
+ * answer is from another cluster or history; the caller then calls
+ * belonging_met_foreign().
+ */
 bool belonging_take(struct belonging *belonging,
 		    const DistributedFs__FileReply *reply);
 
-/* A node of the client's own cluster has answered. */
+/* Call when a node of the client's own cluster has answered. */
 void belonging_met_own(struct belonging *belonging);
 
-/* A foreign node has answered. has_others says that the client knows further
- * nodes. Returns true if the state becomes LOST. */
+/*
+ * Call when a node of another cluster or history has answered. has_others says
+ * that the client knows further nodes to try. Returns true if the client now
+ * gives its own cluster up as lost.
+ */
 bool belonging_met_foreign(struct belonging *belonging, bool has_others,
 			   int64_t now_ns);
 

@@ -28,7 +28,10 @@ enum call_state {
 	CALL_DONE,
 };
 
-/* The host's next task for a call; see exchange.h. */
+/*
+ * The next task that exchange_step() (exchange.h) asks the I/O code to do for a
+ * call.
+ */
 enum call_need {
 	CALL_NEEDS_START = 0,
 	CALL_NEEDS_SESSION,
@@ -40,38 +43,69 @@ enum call_need {
 };
 
 struct call {
-	/* Set by the caller. The memory of the request stays until DONE. */
+	/*
+	 * The caller sets the fields from here to `saved`. Memory that the
+	 * request points to must stay valid until the call is CALL_DONE.
+	 */
 	DistributedFs__FileRequest request;
-	struct wire_sink *sink; /* if NULL, read data stays in `reply` */
+	/* Where the data of a read goes. If NULL, the data stays in `reply`. */
+	struct wire_sink *sink;
 	bool mutation;
-	/* The call waits for no earlier change; see lib/session.h. */
+	/*
+	 * The call does not wait for this client's earlier changes to be sent
+	 * (client/lib/session.h).
+	 */
 	bool first;
-	/* No program sees the answer, so even a stopped client may make the
-	 * call (F39). */
+	/*
+	 * The call only serves status reports; no program sees its answer. So
+	 * even a client that has stopped may make it (F39).
+	 */
 	bool is_for_status;
-	/* BUSY ends the call; the caller decides about a retry */
+	/*
+	 * If true, the answer BUSY ends the call, and the caller decides about
+	 * a retry.
+	 */
 	bool takes_busy;
 	/* The only session in which this mutation may take effect; 0 for
 	 * any. */
 	uint64_t fence;
-	int64_t deadline_ns; /* on the raw clock */
-	bool is_patient;     /* the deadline moves with inflight.paused_ns */
-	/* Once in flight, the call outlasts its deadline and stays in its
-	 * session. */
+	int64_t deadline_ns; /* a time of CLOCK_MONOTONIC_RAW */
+	/*
+	 * If true, the deadline is extended by the time for which the cluster
+	 * waits for slow nodes that catch up (inflight.paused_ns).
+	 */
+	bool is_patient;
+	/*
+	 * If true, the call does not end at its deadline once it is in flight,
+	 * and is never repeated in another session.
+	 */
 	bool persists;
-	/* From this raw time on, an answer with awaits_holder ends the call, so
-	 * that it gives way (asker.h); 0 for never. */
+	/*
+	 * From this time (CLOCK_MONOTONIC_RAW) on, the call stops waiting for
+	 * another client's delegation. An answer with awaits_holder then ends
+	 * it without effect, to be repeated later (asker.h). 0 means never.
+	 */
 	int64_t gives_way_ns;
 	struct saved_call
-		*saved; /* gets the progress of a mutation; may be NULL */
+		/*
+		 * Records the progress of a change, so that another process can
+		 * finish it after a crash. May be NULL.
+		 */
+		*saved;
 
-	/* The outcome. */
-	/* The result once DONE; before that, the last answer. */
+	/* The fields from here to `reason` are the call's outcome. */
+	/*
+	 * The result, once the call is CALL_DONE. Before that, the error of the
+	 * last answer.
+	 */
 	enum rfs_err err;
 	bool maybe_done; /* an unanswered attempt may have taken effect */
-	/* err is TIMEDOUT, and the call will never take effect. */
+	/*
+	 * The call has stopped waiting for another client's delegation. `err`
+	 * is TIMEDOUT, and the call will never take effect.
+	 */
 	bool has_given_way;
-	/* Set if err is OK; call_fini() frees it. */
+	/* The node's reply, if err is OK; call_fini() frees it. */
 	DistributedFs__FileReply *reply;
 	/* Descriptor sent with the reply, or -1; call_fini() closes it. */
 	int fd;
@@ -79,8 +113,10 @@ struct call {
 
 	/* Private to exchange.c. */
 	enum call_need need;
-	/* The session for which the call's names were checked against the
-	 * fences. */
+	/*
+	 * The session in which it was checked that the call's file names refer
+	 * to no file whose lock was lost (fences.h).
+	 */
 	uint64_t checked_in;
 	unsigned int names_checked;
 
@@ -90,21 +126,35 @@ struct call {
 	/* Private to inflight.c. */
 	enum call_state state;
 	bool is_probe;
-	bool is_withdrawn; /* a probe is sent in place of the request */
-	/* It began as a write that the node may hold back. */
+	/*
+	 * The request is being cancelled. A probe, which has the same sequence
+	 * number and always fails, is sent in its place.
+	 */
+	bool is_withdrawn;
+	/*
+	 * The call began as a write that the node may delay, to commit it
+	 * together with others.
+	 */
 	bool is_of_stream;
 	bool expired;	  /* its time limit has ended it */
 	int64_t begun_ns; /* when it was put in flight */
-	/* The call is not sent until it can acknowledge this seq; 0 if it need
-	 * not wait. */
+	/*
+	 * The call is not sent until it can acknowledge this sequence number,
+	 * so that the change with that number cannot take effect later. 0 if
+	 * the call need not wait.
+	 */
 	uint64_t after_seq;
 	int64_t retry_ns;
 	int64_t backoff_ns;
 	struct call *prev, *next;
 
-	/* Private to the host. */
-	void *waiter;		   /* NULL if no thread waits for the call */
-	const struct asker *asker; /* for whom the call is made; may be NULL */
+	/*
+	 * Private to the code that does the I/O, such as client/lib/channel.c.
+	 */
+	/* Wakes the thread that waits for the call; NULL if no thread waits. */
+	void *waiter;
+	/* The user on whose behalf the call is made; may be NULL. */
+	const struct asker *asker;
 };
 
 #endif

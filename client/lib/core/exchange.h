@@ -1,5 +1,7 @@
-/* A request in the session of its client: opening a session for it, checking
- * its fences, starting over in a new session, and naming its outcome.
+/* Takes one request through its client's session, without I/O. It opens a
+ * session if needed, and checks that the file's locks were not lost (fences.h).
+ * If the session has ended, it starts over in a new one. Finally it determines
+ * the request's outcome.
  *
  *	START -+-> SESSION --+
  *	       |<------------+
@@ -9,7 +11,8 @@
  *	       |     | the session had ended, and no attempt got through
  *	       +-- DISCARD
  *
- * Each step returns the host's next task, and the next step gets its result:
+ * Each step returns a task for the caller, which does the I/O. The next step
+ * gets the task's result:
  *
  *	SESSION  open a session, unless there is one by now
  *	LOOKUP   look up the name of exchange_name(); the result is the inode
@@ -33,22 +36,34 @@ struct exchange_event {
 	int64_t now_ns;	  /* on the raw clock */
 };
 
-/* Returns true if the call is one change of names, attributes or content. */
+/*
+ * Returns true if the call changes the file tree: a name, a file's attributes
+ * or its content.
+ */
 bool exchange_changes_tree(const struct call *call);
 
-/* Bind a mutation to the session of the locks on its file, unless it has a
- * fence. Call this when the program makes the change, before any wait. */
+/*
+ * If the program has locks on the file that the call changes, sets call->fence
+ * to the session of those locks. The change then fails if the locks are lost. A
+ * fence that is already set stays. Call this when the program makes the change,
+ * before any wait.
+ */
 void exchange_bind(const struct fences *fences, struct call *call);
 
-/* Lets a read be up to stale_ms old, or come from a backup view, if its
- * operation allows that. */
+/*
+ * If the call is a suitable read, lets it return data that is up to stale_ms
+ * old, or read from `view`, the frozen tree of a backup.
+ */
 void exchange_allow_old(struct call *call, uint32_t stale_ms, uint64_t view);
 
 enum call_need exchange_step(struct inflight *inflight,
 			     const struct fences *fences, struct call *call,
 			     const struct exchange_event *event);
 
-/* Turns the new call `lookup` into the lookup that `call` needs. */
+/*
+ * Turns the new call `lookup` into the look-up of a file name that `call` needs
+ * next (CALL_NEEDS_LOOKUP).
+ */
 void exchange_name(const struct call *call, struct call *lookup);
 
 #endif

@@ -1,8 +1,9 @@
-/* One operation on the locks of a file, as requests and the meaning of their
- * answers. storaged/core/session/locks.h has the cluster's rules.
+/* Turns one operation on a file's locks into requests, and interprets their
+ * answers. It does no I/O. storaged/core/session/locks.h has the cluster's
+ * rules.
  *
  * Most operations are one request; some need a second one. Until
- * lockcall_step() returns true, the host carries out `next`:
+ * lockcall_step() returns true, the caller carries out `next`:
  *
  *	OPEN     provide a session, and store it in `session`
  *	CONFIRM  is `session` still in use? Renew it if its lease has run out
@@ -21,52 +22,84 @@
 #include "common/locktable.h"
 #include "common/units.h"
 
-/* A request that must not wait for a lock waits this long for the return of a
- * delegation. After that the file counts as locked, because the holder may have
- * any lock. */
+/*
+ * How long a non-blocking lock request waits for another client to return its
+ * lock delegation (its right to grant the file's locks by itself). After that
+ * the file counts as locked, because that client may have any lock.
+ */
 #define LOCKCALL_RECALL_NS (3 * NS_PER_SEC)
 
 enum lockcall_op {
 	LOCKCALL_OPEN,
 	LOCKCALL_CONFIRM,
-	/* The next four operations use `lock`. */
+	/* The next four operations act on the lock in lockcall.lock. */
 	LOCKCALL_TAKE,
-	LOCKCALL_WAIT, /* `value` gets the ticket, or 0 if granted at once */
+	/*
+	 * Takes the lock, or queues the request. `value` gets the ticket (id)
+	 * of the queued request, or 0 if the lock was granted at once.
+	 */
+	LOCKCALL_WAIT,
 	LOCKCALL_RELEASE,
-	/* `value` is 1 if a lock conflicts. in_way then has that lock, if
-	 * possible one of another session. */
+	/*
+	 * Tests for a conflicting lock; `value` is 1 if there is one. in_way
+	 * then has that lock, if possible one of another session.
+	 */
 	LOCKCALL_TEST,
-	/* The next two operations use the ticket of `lock`. `value` is 1 if the
-	 * request was still waiting, and 0 if the lock was granted. */
+	/*
+	 * The next two operations check or cancel the queued request with the
+	 * ticket of `lock`. `value` is 1 if the request was still waiting, and
+	 * 0 if the lock was granted.
+	 */
 	LOCKCALL_POLL,
 	LOCKCALL_CANCEL,
-	/* Take the lock delegation. Fails with LOCKED if others have locks. */
+	/*
+	 * Takes the lock delegation: the right to grant the file's locks
+	 * without asking the cluster. Fails with LOCKED if others have locks.
+	 */
 	LOCKCALL_BORROW,
-	/* Return the lock delegation; `table` has the granted locks. */
+	/*
+	 * Returns the lock delegation to the cluster; `table` has the locks
+	 * granted under it.
+	 */
 	LOCKCALL_RETURN,
-	/* From now on the session has exactly the locks of `table`, and waits
-	 * for none. It must have had each of them. Earlier commands without an
-	 * answer can no longer take effect. Fails with NOENT if the file is
-	 * gone. */
+	/*
+	 * Makes the session have exactly the locks of `table` on the file, and
+	 * wait for none. The session must have had each of these locks. Earlier
+	 * commands without an answer can no longer take effect. Fails with
+	 * NOENT if the file is gone.
+	 */
 	LOCKCALL_RESET,
-	/* RESET, and also BORROW if nobody else has or wants a lock; `value` is
-	 * then 1. */
+	/*
+	 * Does LOCKCALL_RESET. If nobody else has or wants a lock, it also
+	 * takes the lock delegation, and `value` is 1.
+	 */
 	LOCKCALL_RESET_BORROW,
-	/* RESET with no locks. */
+	/*
+	 * Drops all of the session's locks and waiting requests on the file:
+	 * LOCKCALL_RESET with an empty table.
+	 */
 	LOCKCALL_CLEAR,
-	/* Gives `session`, before it is in use, the locks in `table`, which the
-	 * session `expired` had. Fails with LOCKED if another client has taken
-	 * one of them (F49). */
+	/*
+	 * Gives the new `session`, before it is in use, the locks in `table`,
+	 * which the session `expired` had. Fails with LOCKED if another client
+	 * has taken one of them (F49).
+	 */
 	LOCKCALL_RECLAIM,
-	/* Like RECLAIM, but fails if another client has taken any lock on the
-	 * file. The session gets the lock delegation until its RESET. */
+	/*
+	 * Like LOCKCALL_RECLAIM, but fails if another client has taken any lock
+	 * on the file since the expiry. The session gets the lock delegation
+	 * until its LOCKCALL_RESET.
+	 */
 	LOCKCALL_RECLAIM_UNTOUCHED,
 	/* `value` gets the first four bytes of the file, in host byte order. */
 	LOCKCALL_READ_MAGIC,
 };
 
 struct lockcall {
-	/* Set by the caller, with next = op. */
+	/*
+	 * The caller sets the fields from here to `table`, with `next` equal to
+	 * `op`.
+	 */
 	enum lockcall_op op;
 	enum lockcall_op next;
 	uint64_t ino;
@@ -75,7 +108,7 @@ struct lockcall {
 	struct lock lock;
 	const struct locktable *table;
 
-	/* The result. */
+	/* The results, valid once lockcall_step() has returned true. */
 	enum rfs_err err;
 	uint64_t value;
 	struct lock in_way;
@@ -89,9 +122,11 @@ struct lockcall {
 RFS_MUST_USE enum rfs_err lockcall_fill(struct lockcall *lockcall,
 					struct call *call);
 
-/* Reports that the host has carried out `next` with the result err. `call` is
- * NULL for OPEN and CONFIRM. in_use is the session in use now. Returns true if
- * the operation has ended. */
+/*
+ * Reports that the caller has carried out lockcall->next, with the result err.
+ * `call` is the finished request, or NULL for OPEN and CONFIRM. in_use is the
+ * session in use now. Returns true if the whole operation has ended.
+ */
 bool lockcall_step(struct lockcall *lockcall, enum rfs_err err,
 		   const struct call *call, uint64_t in_use);
 

@@ -1,6 +1,6 @@
-/* A mount's view of its exclusive right to a directory. After another mount has
- * taken the directory (F39), or after a driver has unmounted the volume (F40),
- * no change of this mount takes effect.
+/* Tracks a mount's exclusive right to a directory, for which the cluster gives
+ * it a *token*. After another mount has taken the directory (F39), or after a
+ * driver has unmounted the volume (F40), no change of this mount takes effect.
  *
  *	           take                 a confirmation is refused,
  *	no token --------> a token ---- or a driver stops the mount ---> stopped
@@ -14,19 +14,34 @@
 
 #include "client/lib/core/inflight.h"
 
-/* This struct lies in memory that outlives the process, so its layout is
- * fixed. */
+/*
+ * Whether a mount owns its directory exclusively, and whether it has stopped.
+ * The struct lies in memory that outlives the process, so its layout is fixed.
+ */
 struct ownership {
-	_Atomic uint64_t token; /* 0 if the mount owns no directory */
-	/* see session_note.h; 0 if there is no note */
+	/*
+	 * The cluster's token for this mount's exclusive right to its
+	 * directory; 0 if the mount owns none.
+	 */
+	_Atomic uint64_t token;
+	/*
+	 * Identifies the local file in which a volume's mount records its
+	 * session for the volume driver (session_note.h); 0 if there is no such
+	 * file.
+	 */
 	_Atomic uint64_t note_id;
-	/* The last session that may have carried changes. */
+	/* The last session in which this mount may have sent changes. */
 	_Atomic uint64_t session;
 	_Atomic uint8_t is_stopped;
-	/* Since the stop, no change of this mount can take effect. */
+	/*
+	 * The mount has stopped, and none of its changes can still take effect.
+	 */
 	_Atomic uint8_t is_quiet;
 	uint8_t unused; /* releases up to 0.16.0 set it */
-	/* The cluster was replaced, so no remount ends the stop (M10). */
+	/*
+	 * The mount has stopped because its cluster was replaced, so not even a
+	 * remount revives it (M10).
+	 */
 	uint8_t is_cluster_lost;
 	uint8_t spare[4];
 	char reason[CALL_REASON_MAX]; /* why the mount was stopped */
@@ -34,8 +49,12 @@ struct ownership {
 
 _Static_assert(sizeof(struct ownership) == 192, "the layout is fixed");
 
-/* Makes a call without a seq take the directory, or confirm the token. `host`
- * is not empty, and must stay until the call has ended. */
+/*
+ * Fills a new call with the request to own `dir` exclusively, or to confirm the
+ * mount's token for it. The call needs no sequence number. `host` is this
+ * host's name; it must not be empty, and must stay valid until the call has
+ * ended.
+ */
 void ownership_ask(const struct ownership *ownership, struct call *call,
 		   uint64_t dir, uint64_t session, const char *host);
 
@@ -44,9 +63,11 @@ void ownership_ask(const struct ownership *ownership, struct call *call,
 bool ownership_answered(struct ownership *ownership, struct inflight *inflight,
 			const struct call *call);
 
-/* Stops the mount and drops the session in use, so that no further change is
- * put in flight. knows_all says that no earlier process of the mount can have a
- * change under way. */
+/*
+ * Stops the mount and drops the session in use, so that no further change is
+ * sent. knows_all says that no earlier process of this mount can still have a
+ * change in flight.
+ */
 void ownership_stop(struct ownership *ownership, struct inflight *inflight,
 		    bool knows_all, const char *reason);
 

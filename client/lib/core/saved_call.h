@@ -1,5 +1,6 @@
-/* The progress of one change, in memory that outlives the process. With it, the
- * next process makes that change exactly once (rule P7, MOUNT.md).
+/* Records the progress of one change, in memory that outlives the process.
+ * After a crash, the next process uses the record to make that change exactly
+ * once (rule P7, MOUNT.md).
  *
  *	        sent              carried out
  *	UNDONE ------> IN_FLIGHT -------------> DONE
@@ -15,12 +16,16 @@
 
 #include "client/lib/core/checked_word.h"
 
-/* These numbers are stored. */
+/*
+ * These values are stored in memory that a later process reads, so they must
+ * not change.
+ */
 enum saved_call_state {
 	SAVED_CALL_UNDONE = 0,
 	SAVED_CALL_IN_FLIGHT = 1,
 	SAVED_CALL_DONE = 2,
-	SAVED_CALL_UNKNOWN = 3, /* also if the record is damaged */
+	/* The outcome is unknown. A damaged record also reads as this state. */
+	SAVED_CALL_UNKNOWN = 3,
 };
 
 struct saved_call {
@@ -28,7 +33,10 @@ struct saved_call {
 	/* session and seq are valid while the state is IN_FLIGHT. */
 	struct checked_word session;
 	struct checked_word seq;
-	/* In the state DONE: the inode of the change; 0 if it has none. */
+	/*
+	 * In the state SAVED_CALL_DONE: the inode number in the change's
+	 * result; 0 if it has none.
+	 */
 	struct checked_word ino;
 };
 

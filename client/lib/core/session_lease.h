@@ -16,10 +16,16 @@
 #include "client/lib/core/checked_word.h"
 #include "common/units.h"
 
-/* The time limit of a periodic renewal; raftfs_close() may wait for it. */
+/*
+ * The time limit of one periodic renewal of the session. raftfs_close() may
+ * have to wait this long for a renewal to end.
+ */
 #define SESSION_LEASE_RENEW_LIMIT_NS (2 * NS_PER_SEC)
 
-/* The latest session, in memory that outlives the process. Its layout is fixed.
+/*
+ * A copy of the latest session's state, from which a new process continues
+ * after a crash. It lies in memory that outlives the process, so its layout is
+ * fixed.
  */
 struct saved_session {
 	struct checked_word id;
@@ -31,49 +37,76 @@ struct saved_session {
 struct session_lease {
 	uint64_t id;	    /* the session in use; 0 if there is none */
 	uint64_t latest_id; /* the last session, even after it has ended */
-	/* The session latest_id has got back all locks of the sessions from
-	 * this id on (F49). */
+	/*
+	 * The session latest_id has got back all locks of the expired sessions
+	 * from this id on (F49); 0 if it has inherited none.
+	 */
 	uint64_t inherits_from;
 	uint64_t next_seq;
-	/* The highest seq that was given up and may still take effect. */
+	/*
+	 * The highest sequence number of a change that the client has given up,
+	 * and that may still take effect.
+	 */
 	uint64_t given_up_seq;
-	_Atomic int64_t life_ns; /* may be read without the host's lock */
+	/*
+	 * How long the session lasts without a renewal. May be read without the
+	 * lock that guards this struct.
+	 */
+	_Atomic int64_t life_ns;
 	int64_t renewed_boot_ns;
-	/* Time of the next aligned renewal; 0 if renewals are not aligned. */
+	/*
+	 * When the next renewal is due, if renewals are timed to coincide with
+	 * those of other clients (session_lease_align()); otherwise 0.
+	 */
 	int64_t beat_boot_ns;
-	_Atomic bool keeps_files; /* may be read without the lock too */
+	/*
+	 * The cluster keeps removed files until this session has acknowledged
+	 * their removal. May be read without the lock too.
+	 */
+	_Atomic bool keeps_files;
 	bool is_eager;		  /* renew after an eighth of life_ns */
-	/* An administrator has fenced the client, so no other session follows
-	 * (F47). */
+	/*
+	 * An administrator has banned the client, so it opens no further
+	 * session (F47).
+	 */
 	bool is_fenced;
-	struct saved_session *saved; /* NULL if no copy is kept */
+	/* A copy of the session that survives a crash; NULL if none is kept. */
+	struct saved_session *saved;
 };
 
 void session_lease_init(struct session_lease *lease);
 
-/* Returns the seq for a new mutation. The saved copy is updated before this
- * returns. */
+/*
+ * Returns the sequence number for a new mutation. lease->saved is updated
+ * before the function returns.
+ */
 uint64_t session_lease_take_seq(struct session_lease *lease);
 
-/* Writes all fields of the saved copy. */
+/* Copies the session's state to lease->saved, which survives a crash. */
 void session_lease_save(const struct session_lease *lease);
 
-/* Continues from the saved copy of a process that died. The lease counts as
- * over until the next renewal. Returns false if the copy is damaged; there is
- * no session then. */
+/*
+ * Continues the session that a crashed process has left in lease->saved. The
+ * lease counts as expired until the next renewal. Returns false if the saved
+ * copy is damaged; there is no session then.
+ */
 bool session_lease_recover(struct session_lease *lease);
 
 /* Make a new call renew this session, or open one if `session` is 0. */
 void session_lease_ask(struct call *call, uint64_t session, int64_t boot_ns);
 
-/* A call of session_lease_ask() has succeeded. If it has opened a session, that
- * session replaces the one in use. */
+/*
+ * Call when the request from session_lease_ask() has succeeded. If it has
+ * opened a session, that session replaces the one in use.
+ */
 void session_lease_granted(struct session_lease *lease,
 			   const struct call *call);
 
-/* Call this after session_lease_granted(), with the time of the answer. Further
- * renewals are due at multiples of a period in cluster time. So all clients ask
- * together, and their node needs one log entry. The lease's end is unchanged.
+/*
+ * Schedules further renewals at multiples of a period in cluster time. So all
+ * clients renew together, and their node needs only one log entry for them. The
+ * end of the lease does not change. Call it after session_lease_granted(), with
+ * the time of the answer.
  */
 void session_lease_align(struct session_lease *lease, const struct call *call,
 			 int64_t boot_ns);
@@ -87,7 +120,10 @@ int64_t session_lease_end_ns(const struct session_lease *lease,
 uint64_t session_lease_valid(const struct session_lease *lease,
 			     int64_t boot_ns);
 
-/* Returns true if the latest session still has the locks of `session`. */
+/*
+ * Returns true if `session` is the latest session, or if the latest session has
+ * got back all its locks.
+ */
 bool session_lease_continues(const struct session_lease *lease,
 			     uint64_t session);
 
@@ -96,8 +132,10 @@ bool session_lease_continues(const struct session_lease *lease,
 void session_lease_inherit(struct session_lease *lease,
 			   const struct session_lease *previous);
 
-/* Returns the session to renew now, or 0. Call it after each pause of
- * session_lease_tick_ns(). */
+/*
+ * Returns the session that must be renewed now, or 0. The caller sleeps for
+ * session_lease_tick_ns() between calls.
+ */
 uint64_t session_lease_due(const struct session_lease *lease, int64_t boot_ns);
 int64_t session_lease_tick_ns(const struct session_lease *lease,
 			      int64_t boot_ns);
