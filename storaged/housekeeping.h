@@ -1,6 +1,11 @@
-/* Tasks of every second: watch disk space and the first catching up, end
- * sessions and grants that have run out, compact packs, make checkpoints that
- * free disk space, and feed the supervisor's watchdog. */
+/*
+ * Runs storaged's periodic tasks, once a second.
+ *
+ * It watches the free disk space, and detects when the node has caught up with
+ * the log after its start. It ends client sessions and grants of chunk ids that
+ * have expired. It compacts pack files, makes checkpoints that free disk space,
+ * and feeds the supervisor's watchdog.
+ */
 #ifndef RAFTFS_STORAGED_HOUSEKEEPING_H
 #define RAFTFS_STORAGED_HOUSEKEEPING_H
 
@@ -27,8 +32,11 @@ struct housekeeping_deps {
 };
 
 struct housekeeping_events {
-	/* Called when the state has all that was acknowledged before this
-	 * start, or before the last housekeeping_restart(). */
+	/*
+	 * Called when this node has applied every change that the cluster
+	 * acknowledged before storaged started, or before the last
+	 * housekeeping_restart().
+	 */
 	void (*caught_up)(void *ctx);
 	/* Called once a second, for the tasks of other modules. */
 	void (*tick)(void *ctx, bool leads);
@@ -39,8 +47,11 @@ struct housekeeping *housekeeping_new(const struct housekeeping_deps *deps,
 				      void *ctx);
 void housekeeping_free(struct housekeeping *housekeeping);
 
-/* Call it when the state was replaced. The node then catches up, sweeps and
- * backfills once more. */
+/*
+ * Call it when a snapshot has replaced the state. As after a start, the node
+ * then catches up with the log, deletes unused chunks and fetches missing
+ * chunks.
+ */
 void housekeeping_restart(struct housekeeping *housekeeping);
 
 #endif

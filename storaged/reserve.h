@@ -1,5 +1,7 @@
-/* The free space that file data must leave on each disk of a node. Nothing here
- * blocks for longer than statfs(2). */
+/*
+ * Computes the reserve: the free space that file data must leave on each disk
+ * of a node. No call blocks for longer than statfs(2).
+ */
 #ifndef RAFTFS_STORAGED_RESERVE_H
 #define RAFTFS_STORAGED_RESERVE_H
 
@@ -12,10 +14,13 @@ struct state;
 
 struct reserve {
 	const struct disks_entry *disk;
-	uint64_t free_bytes;   /* as disk_free_bytes() */
+	/* free space that file data can use (disk_free_bytes()) */
+	uint64_t free_bytes;
 	uint64_t option_bytes; /* storage.reserve, as it applies to this disk */
-	/* The reserve in force: option_bytes, or more if a base needs more room
-	 * (D9). */
+	/*
+	 * The reserve in force: option_bytes, or more if the next full snapshot
+	 * of the state needs more room (rule D9).
+	 */
 	uint64_t bytes;
 	/* The part of the reserve that is added because the disk copies on
 	 * write (D25). */

@@ -1,12 +1,14 @@
-/* The surroundings that nearly every module of storaged needs: the loop, the
- * configuration, the pages, and a way to fail.
+/*
+ * What nearly every module of storaged needs: the event loop, the
+ * configuration, the shared-memory pages of raftd and timesyncd, and a way to
+ * report a fatal error.
  *
- * Everything else comes to a module in its own `struct X_deps`. X_new() copies
+ * A module X gets everything else in its own `struct X_deps`. X_new() copies
  * that struct; a module without state borrows it until its work is done. The
- * modules that it names must live longer. A module reports to those above it
- * through callbacks.
+ * modules that the struct names must outlive X. A module reports to higher
+ * layers through callbacks.
  *
- * Everything runs on the loop's thread unless a header says otherwise.
+ * Everything runs on the event loop's thread unless a header says otherwise.
  */
 #ifndef RAFTFS_STORAGED_RUNTIME_H
 #define RAFTFS_STORAGED_RUNTIME_H
@@ -27,12 +29,15 @@
 struct runtime {
 	struct ev_loop *loop;
 	const struct config *config; /* a reload changes it in place */
-	/* The supervisor replaces a page at any time, so these point to the
-	 * variables that hold the current pages. Those variables may be
-	 * NULL. */
+	/*
+	 * The shared-memory pages that raftd (`cons`) and timesyncd (`clock`)
+	 * write. The supervisor may replace a page at any time, so these point
+	 * to the variables that hold the current pages. Those variables may be
+	 * NULL.
+	 */
 	const struct conspage *const *cons;
 	const struct clockpage *const *clock;
-	/* the cluster's lineage, as clients are told it */
+	/* points to the random number that identifies the cluster to clients */
 	const uint64_t *lineage;
 	const bool *failed; /* runtime_fail() was called */
 	void (*on_fail)(void *ctx, enum rfs_err why);
@@ -51,8 +56,10 @@ static inline uint32_t runtime_self(const struct runtime *rt)
 	return config_self(rt->config)->id;
 }
 
-/* These return false if the page does not exist, or cannot be read because its
- * writer is gone. */
+/*
+ * These read the shared-memory page of raftd (cons) or of timesyncd (clock).
+ * They return false if the page does not exist, or if its writer is gone.
+ */
 static inline bool runtime_read_cons(const struct runtime *rt,
 				     struct cons_sample *sample)
 {
@@ -78,7 +85,10 @@ static inline uint32_t runtime_leader(const struct runtime *rt, uint64_t *term)
 	return cons.leader;
 }
 
-/* Returns true if commits are late, but the majority makes progress (U-11). */
+/*
+ * Returns true if raftd reports that commits are slow only because a majority
+ * of the nodes is catching up with the log (rule U-11).
+ */
 static inline bool runtime_is_catching_up(const struct runtime *rt)
 {
 	struct cons_sample cons;
@@ -86,8 +96,10 @@ static inline bool runtime_is_catching_up(const struct runtime *rt)
 	return runtime_read_cons(rt, &cons) && cons.catching_up;
 }
 
-/* On the leader, returns the stamp that an entry would get now. On other nodes,
- * returns last_ts_ns, the stamp of the last entry. */
+/*
+ * On the leader, returns the timestamp that a log entry would get now. On other
+ * nodes, returns last_ts_ns, which must be the timestamp of the last entry.
+ */
 static inline int64_t runtime_log_now_ns(const struct runtime *rt,
 					 int64_t last_ts_ns)
 {

@@ -1,5 +1,7 @@
-/* Answers questions that other nodes' storaged sent by way of both raftds
- * (relay.h). */
+/*
+ * Answers the requests that another node's storaged has sent through the raftd
+ * of both nodes, because the direct connection is blocked (log/relay.h).
+ */
 #ifndef RAFTFS_STORAGED_SERVE_RELAY_H
 #define RAFTFS_STORAGED_SERVE_RELAY_H
 

@@ -58,12 +58,22 @@ struct storaged {
 	struct config config;
 	struct node_key key;
 
-	/* Handed out by the supervisor, replaced at any time; may be NULL. */
+	/*
+	 * Shared-memory pages that raftd (`cons`) and timesyncd (`clock`)
+	 * write. The supervisor sends them, and may replace them at any time.
+	 * They may be NULL.
+	 */
 	const struct conspage *cons;
 	const struct clockpage *clock;
-	struct shiftpage *shift; /* this process is the page's writer */
-	/* The descriptors of `cons` and `clock`, for mounts; 0 without the
-	 * page. */
+	/*
+	 * The shared page by which storaged tells timesyncd the offset from the
+	 * cluster's internal time to the time that users see.
+	 */
+	struct shiftpage *shift;
+	/*
+	 * The descriptors of `cons` and `clock`, which storaged passes on to
+	 * mounts; 0 while the page is absent.
+	 */
 	int cons_fd;
 	int clock_fd;
 
@@ -72,14 +82,25 @@ struct storaged {
 	struct members members; /* changed by cluster_set_members() alone */
 	struct counters counters;
 	struct stall stall;
-	bool disk_full; /* free space below the reserve: see housekeeping.h */
+	/*
+	 * Free space is below the amount that must be kept free. housekeeping.h
+	 * sets this flag.
+	 */
+	bool disk_full;
 	bool restoring; /* the state is being replaced: no copy, scan or
 			 * proposal may begin */
-	bool failed;	/* the state is unusable; exit without a clean mark */
+	/*
+	 * The state is unusable, so storaged exits without recording a clean
+	 * stop.
+	 */
+	bool failed;
 
 	struct work_pool *pool;
-	/* Workers for log and state. With chunk_dir this is a separate pool, so
-	 * that log and state never wait for the disk of chunk_dir. */
+	/*
+	 * Worker threads for work on the log and the state. It equals `pool`
+	 * unless a chunk_dir is configured. Then it is separate, so that this
+	 * work never waits for the disk of chunk_dir.
+	 */
 	struct work_pool *state_pool;
 	struct chunk_disk *chunk_disk;
 	struct packs *packs;
@@ -133,8 +154,11 @@ struct storaged {
 	struct inviting inviting;
 	struct joins *joins;
 
-	/* The object store. */
-	/* identifies where this node's data lies (bucket/host_id.h) */
+	/* The modules for the S3 object store. */
+	/*
+	 * An id of the place where this node's data lies (bucket/host_id.h). It
+	 * differs in a copy of the cluster.
+	 */
 	uint64_t home;
 	struct objects_deps objects;
 	struct backlog_wait backlog_wait;

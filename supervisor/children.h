@@ -7,9 +7,11 @@
 /* Give one event to the child's state machine, and carry out its effects. */
 void children_step(struct child *child, enum supervise_event event);
 
-/* Checks the children whose heartbeat is late, and reports when an unstable
- * child has become stable. Call it at each pulse, and before a
- * SUPERVISE_EV_TICK. */
+/*
+ * Checks whether the children with a late heartbeat are busy or stuck. Also
+ * reports when a child that failed repeatedly has become stable. Call it every
+ * RUNNING_PULSE_NS, and before a SUPERVISE_EV_TICK.
+ */
 void children_look(struct supervisor *supervisor);
 
 /* While the node stops: stop the next child in order. Ends the loop when none
@@ -19,8 +21,11 @@ void children_stop_next(struct supervisor *supervisor);
 /* Take the limits for restarts and stops from the configuration in force. */
 void children_set_policy(struct supervisor *supervisor);
 
-/* Send READY=1 to the init system, once. The host's boot waits for this
- * message, so a node sends it even if it is slow or cannot start. */
+/*
+ * Sends READY=1 to the init system, once. The host's boot waits for this
+ * message, so the supervisor sends it even if the daemons are slow or cannot
+ * start.
+ */
 void children_end_start(struct supervisor *supervisor);
 
 /* Send the children's states to the init system; log a change of health. */
@@ -32,8 +37,11 @@ void children_tell_health(struct supervisor *supervisor);
 RFS_MUST_USE enum rfs_err children_configure(struct supervisor *supervisor,
 					     const struct config *fresh);
 
-/* Hand the children the addresses of host names. They are restarted if this
- * node must listen elsewhere now. */
+/*
+ * Sends the children the addresses to which the configured host names resolve.
+ * The children are restarted if this node must listen at another address as a
+ * result.
+ */
 void children_follow_names(struct supervisor *supervisor);
 
 #endif

@@ -6,7 +6,7 @@
  *	2. the one in use, if the node runs
  *	3. the one in raftfs.conf: the host has moved, and the log is behind
  *
- * No choice is unsafe: peers know a node by its id and key.
+ * Every choice is safe, because peers identify a node by its id and key.
  */
 #ifndef RAFTFS_SUPERVISOR_ENDPOINT_H
 #define RAFTFS_SUPERVISOR_ENDPOINT_H
@@ -17,21 +17,29 @@
 
 struct endpoint_choices {
 	const struct config_node *logged;
-	/* NULL while the daemons do not run */
+	/*
+	 * The address and ports at which the daemons listen now; NULL while
+	 * they do not run.
+	 */
 	const struct config_node *in_use;
 	const struct config_node *written;
 };
 
-/* Returns one of the choices. If none can be bound, returns `in_use`, or else
- * `logged`. Without in_use it may block for 2 s, until killed daemons have
- * closed their ports. */
+/*
+ * Returns the first of `logged`, `in_use` and `written` whose address and ports
+ * this host can bind. If it can bind none, returns `in_use`, or `logged` if
+ * that is NULL. Without `in_use` it may block for 2 s, until killed daemons
+ * have closed their ports.
+ */
 const struct config_node *
 endpoint_choose(const struct endpoint_choices *choices);
 
-/* Gives this node `endpoint` in *config. If a peer has the same endpoint in
- * *config, the peers have moved too, and get their endpoints from `written`,
- * which is raftfs.conf. Returns false, and leaves *config unchanged, if two
- * nodes would still share a port. */
+/*
+ * Sets this node's address and ports in *config to those of `endpoint`. If a
+ * peer has the same ones in *config, the peers must have moved too. They then
+ * get theirs from `written`, the content of raftfs.conf. Returns false, and
+ * leaves *config unchanged, if two nodes would still share a port.
+ */
 bool endpoint_apply(struct config *config, const struct config_node *endpoint,
 		    const struct config *written);
 
@@ -50,7 +58,10 @@ const char *endpoint_text(const struct config_node *node,
 
 #define ENDPOINT_ADVICE_BYTES (2 * ENDPOINT_TEXT_BYTES + 320)
 
-/* Tell the operator how the choices differ and what to do; "" if they agree. */
+/*
+ * Writes a message for the operator that says how the endpoints in `choices`
+ * differ, and what to do. The text is "" if they agree.
+ */
 void endpoint_advise(const struct endpoint_choices *choices,
 		     const struct config_node *chosen,
 		     char text[ENDPOINT_ADVICE_BYTES]);

@@ -1,18 +1,27 @@
-/* Sends pages, the link and the configuration to the daemons. */
+/*
+ * Sends the daemons the file descriptors that they need ("handouts"):
+ * shared-memory pages, the socket between raftd and storaged, and the
+ * configuration.
+ */
 #ifndef RAFTFS_SUPERVISOR_HANDOUTS_H
 #define RAFTFS_SUPERVISOR_HANDOUTS_H
 
 #include "supervisor/supervisor.h"
 
-/* Call it for a child that has just started. It makes the pages and links that
- * the child's start renews. It sends the child its first batch of handouts,
- * which ends with HANDOUT_START. Then it sends the new pages and links to the
- * other children that use them. Returns IO (logged) if a page could not be
- * made; the child should then not go on. */
+/*
+ * Sends a child that has just started its first descriptors, followed by
+ * HANDOUT_START. Shared pages and sockets that must be new at each start of
+ * this child are made first. They are afterwards also sent to the other
+ * children that use them. Returns IO (logged) if a page could not be made; the
+ * child should then not go on.
+ */
 RFS_MUST_USE enum rfs_err handouts_start(struct supervisor *supervisor,
 					 enum order_child which);
 
-/* Sends timesyncd the map of TCP round trips, if the probes run. */
+/*
+ * Sends timesyncd the eBPF map with the TCP round-trip times, if the eBPF
+ * probes run.
+ */
 void handouts_paths(struct supervisor *supervisor);
 
 /* Sends this node's state to the daemons that report it to other nodes. Errors

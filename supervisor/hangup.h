@@ -1,8 +1,10 @@
-/* SIGHUP with an answer: whether the configuration is in force.
+/*
+ * Lets the sender of a SIGHUP learn whether the supervisor has put the reloaded
+ * configuration in force.
  *
  * A process that sends SIGHUP by sigqueue(3) gets the answer as a signal. It
- * needs only the supervisor's pid. The control socket would not do: its path is
- * in the configuration file, which may be the one that has errors.
+ * needs only the supervisor's pid. The control socket cannot be used for this,
+ * because its path is in the configuration file, which may have errors.
  */
 #ifndef RAFTFS_SUPERVISOR_HANGUP_H
 #define RAFTFS_SUPERVISOR_HANGUP_H
@@ -25,8 +27,10 @@ enum hangup_outcome {
  * reason and returns -1. */
 int hangup_open(void);
 
-/* Returns false if no signal is pending. *asker is 0 if the sender wants no
- * answer. */
+/*
+ * Reads one SIGHUP from `fd`, and returns false if none is pending. Sets *asker
+ * to the sender's pid, or to 0 if the sender wants no answer.
+ */
 bool hangup_receive(int fd, pid_t *asker);
 void hangup_answer(pid_t asker, enum hangup_outcome outcome);
 

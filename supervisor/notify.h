@@ -13,7 +13,7 @@
 #include "common/err.h"
 #include "common/os/host.h"
 
-#define NOTIFY_FILE	  "notify.sock" /* in run_dir */
+#define NOTIFY_FILE	  "notify.sock" /* the socket's file name in run_dir */
 #define NOTIFY_STATUS_MAX 160
 
 struct notify {
@@ -26,14 +26,17 @@ struct notify {
 	uint64_t members_index;
 	/* From "X_LOOKUP=": a host name to look up. "" if absent. */
 	char lookup[HOST_BYTES];
-	/* From "X_CONFIG=3": the child has handled this generation of the
-	 * configuration. 0 if absent. */
+	/*
+	 * From "X_CONFIG=3": the serial number of the configuration that the
+	 * child has last handled. 0 if absent.
+	 */
 	uint64_t config_generation;
 	/* From "X_FAULT=": why the child cannot apply that configuration. "" if
 	 * it has applied it. */
 	char config_fault[NOTIFY_STATUS_MAX];
 	bool has_status;
-	char status[NOTIFY_STATUS_MAX]; /* printable, one line */
+	/* the text of "STATUS=", reduced to one printable line */
+	char status[NOTIFY_STATUS_MAX];
 	/* From "X_REFUSED=": the system calls that the child's sandbox refused.
 	 * "" if absent. */
 	char refused[NOTIFY_STATUS_MAX];
@@ -43,8 +46,11 @@ struct notify {
  * ""). On failure, logs the reason and returns -1. */
 int notify_listen(const char *path, const char *user);
 
-/* Returns BUSY if no datagram waits. Returns INVALID if a datagram was dropped,
- * because it had no credentials or was too long. */
+/*
+ * Receives and parses one datagram from the socket. Returns BUSY if no datagram
+ * waits. Returns INVALID if a datagram was dropped, because it had no
+ * credentials or was too long.
+ */
 RFS_MUST_USE enum rfs_err notify_receive(int fd, struct notify *notify);
 
 /* Parses the text of one datagram, for notify_receive() and tests. */

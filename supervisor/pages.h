@@ -1,9 +1,10 @@
-/* The pages that children share. Each start of a page's writer makes a new
- * page.
+/*
+ * The shared-memory pages that one child writes and others read. Each start of
+ * a page's writer makes a new page, the next "generation".
  *
- * A page's generations follow one another: pages_renew() makes the next, the
- * shell hands it out, pages_supersede() then marks the one before as
- * superseded, so that whoever sees the mark already has the new one on its way.
+ * pages_renew() makes the new page. The caller sends it to the children. Only
+ * then does pages_supersede() mark the old page as superseded. So the new page
+ * is already on its way to any reader that sees the mark.
  */
 #ifndef RAFTFS_SUPERVISOR_PAGES_H
 #define RAFTFS_SUPERVISOR_PAGES_H
@@ -16,12 +17,15 @@ struct page_slot {
 	const char *name;
 	uint32_t magic;
 	uint32_t version;
-	uint64_t generation; /* 0 before the first page */
+	/* serial number of the present page; 0 before the first page */
+	uint64_t generation;
 	int fd;		     /* for the page's writer, or -1 */
 	int reader_fd;	     /* read-only, for the readers, or -1 */
 	void *map;	     /* the supervisor's mapping, or NULL */
-	/* The mapping of the previous generation until it is superseded, or
-	 * NULL. */
+	/*
+	 * The supervisor's mapping of the previous page, until
+	 * pages_supersede(); otherwise NULL.
+	 */
 	void *previous;
 };
 
@@ -30,10 +34,16 @@ void pages_init_cons(struct page_slot *slot);
 void pages_init_shift(struct page_slot *slot);
 void pages_fini(struct page_slot *slot);
 
-/* Makes the next generation. After IO (logged), the old generation stays. */
+/*
+ * Makes a new page, which replaces the present one in *slot. After IO (logged),
+ * the old page stays.
+ */
 RFS_MUST_USE enum rfs_err pages_renew(struct page_slot *slot);
 
-/* Mark the generation before as superseded and forget it. */
+/*
+ * Marks the page that pages_renew() has replaced as superseded, so that its
+ * readers switch to the new page, and unmaps it.
+ */
 void pages_supersede(struct page_slot *slot);
 
 /* Call it when the writer reports that it is ready. If the writer has not
@@ -44,9 +54,12 @@ void pages_check_sealed(const struct page_slot *slot);
  * consensus page may be relied on. */
 void pages_revoke_lease(struct page_slot *cons);
 
-/* Reads from a revoked page the incarnation of its raftd, and the term that
- * this raftd led when it died. *term_led is 0 if raftd did not lead, or died
- * while writing the page. */
+/*
+ * Reads two values from the page of a dead raftd, after pages_revoke_lease().
+ * *incarnation identifies that run of raftd. *term_led is the term that it led
+ * when it died. *term_led is 0 if raftd did not lead, or died while writing the
+ * page.
+ */
 void pages_last_words(const struct page_slot *cons, uint64_t *incarnation,
 		      uint64_t *term_led);
 

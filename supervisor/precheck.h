@@ -6,11 +6,15 @@
 
 #include "common/config/config.h"
 
-/* Whether a start by this configuration can succeed: real keys, a readable key
- * file that belongs to this node, an existing user, and an endpoint that can be
- * bound (endpoint.h). Ports are not looked at while the node runs. Every fault
- * is printed on stderr. With address_may_come, an address that this host lacks
- * is printed, but is not a failure, because the host may still be booting. */
+/*
+ * Returns true if a node with this configuration can start. It needs real keys,
+ * a readable key file that belongs to this node, an existing user, and an
+ * address and ports that can be bound (endpoint.h). Ports are not checked while
+ * the node runs. Every fault is printed on stderr.
+ *
+ * With address_may_come, an address that this host lacks is printed but is not
+ * a failure, because the host may still be booting.
+ */
 bool precheck(const struct config *config, bool address_may_come);
 
 /* A part of precheck(): returns true if data_dir and run_dir can be written. */

@@ -11,13 +11,18 @@
  * reason and returns false. */
 bool prepare_files(const struct config *config);
 
-/* Run as root. Checks the node, and does all that a supervisor running as
- * `user` cannot do. Sets supervisor.user. On failure, logs the reason and
- * returns false. */
+/*
+ * Prepares the node for a supervisor that will run as `user`; call it as root.
+ * It checks the node, does all the setup that needs root, and sets the option
+ * supervisor.user. On failure, logs the reason and returns false.
+ */
 bool prepare_for(struct config *config, const char *user);
 
-/* Give root's files of the section `objects` to supervisor.user. Part of
- * prepare_files(). raftfs-objectd reports a file that it cannot read. */
+/*
+ * Changes the owner of the files that the configuration's section `objects`
+ * names from root to supervisor.user. prepare_files() calls it. It returns no
+ * error, because raftfs-objectd reports a file that it cannot read.
+ */
 void prepare_secrets(const struct config *config);
 
 #endif

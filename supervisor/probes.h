@@ -1,5 +1,7 @@
-/* Starting the loader of the eBPF probes. They only watch: without them
- * the node works the same. */
+/*
+ * Runs the program that loads the eBPF probes. The probes only observe; the
+ * node works the same without them.
+ */
 #ifndef RAFTFS_SUPERVISOR_PROBES_H
 #define RAFTFS_SUPERVISOR_PROBES_H
 

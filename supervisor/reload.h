@@ -13,7 +13,10 @@
 /* After this call, SIGHUP starts a reload. */
 void reload_watch(struct supervisor *supervisor);
 
-/* Call it for each message that a child process sends. */
+/*
+ * Call it for each sd_notify message of a child. It notes whether the child has
+ * applied the reloaded configuration.
+ */
 void reload_hear(struct child *child, const struct notify *notify);
 
 #endif

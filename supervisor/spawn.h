@@ -22,7 +22,11 @@ struct spawn {
 	uint64_t capabilities;
 	const char *notify_path; /* the child's NOTIFY_SOCKET, or NULL */
 	int64_t watchdog_ns;	 /* sets the child's WATCHDOG_USEC, unless 0 */
-	int channel_fd; /* becomes descriptor 3 (HANDOUT_FD), unless -1 */
+	/*
+	 * The child's end of its socket to the supervisor. It becomes
+	 * descriptor 3 (HANDOUT_FD); -1 for none.
+	 */
+	int channel_fd;
 	/* The cgroup directory in which the child starts; -1 keeps the
 	 * supervisor's cgroup. */
 	int cgroup_fd;

@@ -26,7 +26,10 @@ struct child {
 	struct supervise life;
 	pid_t pid;			/* 0 while there is no process */
 	int pidfd;			/* -1 while there is no process */
-	/* The supervisor's end of the handout channel, or -1. */
+	/*
+	 * The supervisor's end of the socket over which it sends the child file
+	 * descriptors, or -1.
+	 */
 	int channel_fd;
 	ev_io exited;			/* watches pidfd */
 	char status[NOTIFY_STATUS_MAX]; /* the child's own STATUS= line */
@@ -38,35 +41,53 @@ struct child {
 	struct exits_errors errors;	/* logged by the present process */
 	/* Why the supervisor aborted or killed the process, or NULL. */
 	const char *signalled_for;
-	/* The log already says that the watchdog waits for this silent but busy
-	 * child. */
+	/*
+	 * The child sends no heartbeat but is busy, and the supervisor has
+	 * already logged that it waits for it.
+	 */
 	bool is_spared;
-	bool is_unstable;		/* as last reported */
+	/* The supervisor last reported this child as failing repeatedly. */
+	bool is_unstable;
 	/* These two describe the last exit that the supervisor had not asked
 	 * for; "" if there was none. */
 	char last_exit[EXITS_TEXT_BYTES];
 	char last_error[EXITS_ERROR_BYTES];
 	int64_t started_raw_ns;		/* when the present process started */
-	/* The generation of host names' addresses that the child has
-	 * received. */
+	/*
+	 * The serial number of the resolved host addresses that the child has
+	 * last received.
+	 */
 	uint64_t names_generation;
 };
 
 struct supervisor {
 	struct ev_loop *loop;
 	struct config config;  /* the configuration in force */
-	struct config written; /* raftfs.conf alone, without members.conf */
-	struct node_key key; /* signs death notices */
+	/*
+	 * the configuration as raftfs.conf has it, without the members from
+	 * members.conf
+	 */
+	struct config written;
+	/* this node's key; it signs the notices to peers that raftd has died */
+	struct node_key key;
 	int config_fd;	     /* sealed memfd of the effective configuration */
 	uint64_t config_generation;
-	/* what members.conf says about this node */
+	/* whether this node is a member, according to members.conf */
 	enum config_standing standing;
 	/* The log index of the members.conf in force; 0 if unknown. */
 	uint64_t members_index;
 	char members_warning[160];
-	struct config_node logged; /* this node as members.conf has it */
-	char endpoint_advice[ENDPOINT_ADVICE_BYTES]; /* as last logged */
-	/* The warning that this host lacks the address in use, or "". */
+	/* this node's entry in members.conf, with its address and ports */
+	struct config_node logged;
+	/*
+	 * The last logged warning that raftfs.conf, members.conf and the
+	 * running daemons differ in this node's address or ports.
+	 */
+	char endpoint_advice[ENDPOINT_ADVICE_BYTES];
+	/*
+	 * A warning that the daemons listen at an address that this host does
+	 * not have, or "".
+	 */
 	char address_warning[112];
 	ev_timer endpoint_check;
 	char reload_warning[512]; /* why the last reload was refused, or "" */
@@ -82,13 +103,21 @@ struct supervisor {
 	char notify_path[CONFIG_PATH_MAX + 16];
 	bool stopping;
 	bool said_ready;	  /* READY=1 went to the init system */
-	enum order_health health; /* as last reported */
+	enum order_health health; /* the node's health as it was last logged */
 	int64_t started_ns;
 
-	struct running running; /* the clock for the children's time limits */
+	/*
+	 * The clock for the children's time limits. It does not count time in
+	 * which the whole node was paused.
+	 */
+	struct running running;
 	ev_timer pulse;		/* reads `running` every RUNNING_PULSE_NS */
 	ev_timer deadline; /* fires at the earliest deadline of a child */
-	ev_timer start_limit; /* runs until said_ready */
+	/*
+	 * sends READY=1 to the init system if the children take too long to
+	 * start
+	 */
+	ev_timer start_limit;
 	ev_io notified;
 	bool handed_vmclock;
 	ev_timer alive; /* sends WATCHDOG=1 to the init system */
@@ -99,14 +128,21 @@ struct supervisor {
 	/* Only if the supervisor is process 1: reaps orphaned processes. */
 	ev_signal child_died;
 
-	/* The short-lived probe loader. */
+	/*
+	 * The fields below describe raftfs-bpf, a short-lived process that
+	 * loads the eBPF probes.
+	 */
 	ev_io probes_exited;
-	bool probes_asked; /* the loader was started, so pins may exist */
+	/* raftfs-bpf was started, so pinned eBPF objects may exist */
+	bool probes_asked;
 	bool probes_stale; /* the peers changed while the loader ran */
 	pid_t probes_pid;  /* 0 while the loader does not run */
 	int probes_pidfd;
 	char probes_warning[160];
-	/* The map of TCP round trips for timesyncd; -1 without the probe. */
+	/*
+	 * Descriptor of the eBPF map with TCP round-trip times, for timesyncd;
+	 * -1 if that probe is not loaded.
+	 */
 	int paths_fd;
 };
 
@@ -128,7 +164,9 @@ int supervisor_run(const struct config *config, const struct node_key *key,
 bool supervisor_wants(const struct supervisor *supervisor,
 		      enum order_child which);
 
-/* The answer to raftfs(1) on the control socket. */
+/*
+ * Answers a request of the raftfs command on the supervisor's control socket.
+ */
 enum rfs_err supervisor_answer(void *ctx,
 			       const DistributedFs__ControlRequest *request,
 			       DistributedFs__ControlReply *reply);

@@ -1,10 +1,12 @@
-/* The newest format of log commands that was ever applied here.
+/*
+ * Remembers the newest format number among the log commands that this node has
+ * applied.
  *
- * It gives the cluster's version (log/version.h). A node that cannot apply a
- * command stops there.
+ * That number is the cluster's version (log/version.h). A node stops at a
+ * command that it cannot apply.
  *
- * The format is kept in a record of the host (KV_HOST_PREFIX), which is written
- * in the same transaction as the entry.
+ * The number is kept in a record that is local to this node (KV_HOST_PREFIX).
+ * The record is written in the same transaction that applies the command.
  */
 #ifndef RAFTFS_STORAGED_DISK_FORMAT_H
 #define RAFTFS_STORAGED_DISK_FORMAT_H
@@ -15,12 +17,21 @@
 
 #define FORMAT_KEY 0xfe
 
-/* All nodes apply this format: it is that of RAFTFS_OLDEST_PEER. */
+/*
+ * Every node can apply log commands of this format. It is the format of the
+ * oldest release that may be a peer (RAFTFS_OLDEST_PEER).
+ */
 #define FORMAT_OLDEST 26u
-/* A new cluster has at least this version. Later formats only add speed. */
+/*
+ * A new cluster begins with at least this command format. Later formats only
+ * add speed.
+ */
 #define FORMAT_FOUNDING 27u
 
-/* Returns 0 if no format is recorded. */
+/*
+ * Returns the newest applied command format that `kv` records, or 0 if it
+ * records none.
+ */
 uint32_t format_load(struct kv *kv);
 
 /* Records the format of a command that is being applied, if it is newer than

@@ -1,5 +1,6 @@
-/* The index of one sealed pack, in the file NNNNNNNN.index. All numbers are
- * little-endian, and all sums are CRC32C.
+/* The on-disk index of one pack (a file of many small chunks) that is no longer
+ * appended to. It is in the file NNNNNNNN.index, and finds a record by its id.
+ * All numbers are little-endian, and all sums are CRC32C.
  *
  *	counts	u32 each: live records, their data bytes, their bytes in the
  *		pack, sum of the bitmap, sum of these four
@@ -23,11 +24,11 @@
 #include "storaged/core/copies/id_spans.h"
 #include "storaged/disk/packindex.h"
 
-/* The live records of a pack. */
+/* Totals over the records of one pack file that are not deleted. */
 struct pack_counts {
 	uint32_t records;
 	uint32_t data_bytes;
-	uint32_t bytes; /* including heads and padding */
+	uint32_t bytes; /* space in the pack, with record heads and padding */
 };
 
 void pack_counts_add(struct pack_counts *counts, uint32_t data_bytes);
@@ -35,17 +36,26 @@ void pack_counts_remove(struct pack_counts *counts, uint32_t data_bytes);
 
 /* --- any thread --- */
 
-/* Sorts the places by id, and writes the file. Errors: IO, NOSPC, NOMEM. */
+/*
+ * Writes the index file of the pack with this number. `places` has the location
+ * of each record, and is sorted by id as a side effect. Errors: IO, NOSPC,
+ * NOMEM.
+ */
 RFS_MUST_USE enum rfs_err indexfile_write(int dir_fd, uint32_t number,
 					  uint64_t pack_bytes,
 					  struct pack_place *places,
 					  uint32_t count);
 
-/* Returns false if the file is still there. */
+/*
+ * Removes the index file of the pack with this number. Returns false if the
+ * file is still there.
+ */
 bool indexfile_remove(int dir_fd, uint32_t number);
 
-/* indexfile_write_deletions() does not sync, because a lost write only brings
- * deleted records back. */
+/*
+ * Writes into an index file which of its records are deleted. It does not sync,
+ * because a lost write only brings deleted records back.
+ */
 struct indexfile_deletions;
 void indexfile_write_deletions(int dir_fd,
 			       const struct indexfile_deletions *deletions);
@@ -58,7 +68,10 @@ struct indexfile_cache *indexfile_cache_new(int dir_fd);
 
 struct indexfile;
 
-/* Returns CORRUPT if the index was made for a pack of another length. */
+/*
+ * Opens the index file of the pack with this number, and fills *counts. Returns
+ * CORRUPT if the index was made for a pack whose length was not pack_bytes.
+ */
 RFS_MUST_USE enum rfs_err indexfile_open(struct indexfile_cache *cache,
 					 uint32_t number, uint64_t pack_bytes,
 					 struct pack_counts *counts,
@@ -76,7 +89,10 @@ RFS_MUST_USE enum rfs_err indexfile_find(struct indexfile *index, uint64_t id,
 					 struct pack_place *place,
 					 uint32_t *entry);
 
-/* Lists the live records. `count` must be their number. */
+/*
+ * Fills `places` with the locations of all records that are not deleted.
+ * `count` must be the number of those records.
+ */
 RFS_MUST_USE enum rfs_err indexfile_list(struct indexfile *index,
 					 struct pack_place *places,
 					 uint32_t count);
@@ -85,8 +101,12 @@ RFS_MUST_USE enum rfs_err indexfile_list(struct indexfile *index,
 RFS_MUST_USE enum rfs_err indexfile_delete(struct indexfile *index,
 					   uint32_t entry);
 
-/* Returns a copy of the deletions if many of them are new, or with `even_few`
- * if any is new. Otherwise returns NULL. Release the copy with free(). */
+/*
+ * Returns a copy of the bitmap of deleted records, for
+ * indexfile_write_deletions(), if many records were deleted since the last
+ * copy. With `even_few`, one new deletion is enough. Otherwise returns NULL.
+ * Release the copy with free().
+ */
 struct indexfile_deletions *
 indexfile_take_deletions(struct indexfile *index,
 			 const struct pack_counts *counts, bool even_few);

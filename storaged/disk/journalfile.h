@@ -1,4 +1,5 @@
-/* Keeps the journal (core/journal/journal.h) across restarts.
+/* Saves the journal of recent file changes (core/journal/journal.h) to disk, so
+ * that clients which watch for changes can continue after a restart.
  *
  *	DIR/journal	 blocks of records, each for a range of log entries
  *	DIR/journal.old	 the file before it
@@ -13,15 +14,20 @@
 
 struct journalfile;
 
-/* Fills an empty journal up to the applied index of the state. dir_fd and
- * journal are borrowed. A new file begins after file_bytes. Returns NULL if out
- * of memory. */
+/*
+ * Loads the saved records into `journal`, which must be empty, up to the log
+ * index `applied`. dir_fd and journal are borrowed. When the file has reached
+ * file_bytes, a new file is begun. Returns NULL if out of memory.
+ */
 struct journalfile *journalfile_open(int dir_fd, uint64_t file_bytes,
 				     struct journal *journal, uint64_t applied);
 void journalfile_close(struct journalfile *file);
 
-/* Append up to this index. Call it before the state commits these entries: a
- * restart does not apply them again. */
+/*
+ * Appends the journal's new records, up to the log index `applied`, to the
+ * file. Call it before the state database commits these log entries, because a
+ * restart does not apply them again.
+ */
 void journalfile_save(struct journalfile *file, uint64_t applied);
 
 /* Removes the files of a closed journal, to free their blocks and inodes. */

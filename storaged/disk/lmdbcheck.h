@@ -24,9 +24,11 @@
 
 struct lmdbcheck;
 
-/* Opens the newest version in the file. If the file is being written, take a
- * pin (lmdbkv.h) without a commit in between, and keep the pin for the whole
- * check.
+/*
+ * Opens the last committed version of the LMDB file for a check. If the file is
+ * being written, also call lmdbkv_pin(), with no commit between the two calls.
+ * Keep that pin for the whole check, so that LMDB does not reuse the version's
+ * pages.
  *
  * Returns NOENT if there is no file. Other errors are logged: NOTSUP if LMDB
  * does not recognize the file; CORRUPT, IO, NOMEM.
@@ -34,9 +36,11 @@ struct lmdbcheck;
 RFS_MUST_USE enum rfs_err lmdbcheck_open(const char *path,
 					 struct lmdbcheck **check);
 
-/* go_on() is called now and then. If it returns false, the check ends with
- * BUSY. Other errors: VERSION for records without checksums (migrate.h);
- * CORRUPT (logged). */
+/*
+ * Checks all records, and calls go_on() now and then. If go_on() returns false,
+ * the check ends with BUSY. Other errors: VERSION for records without checksums
+ * (migrate.h); CORRUPT (logged).
+ */
 RFS_MUST_USE enum rfs_err lmdbcheck_run(struct lmdbcheck *check,
 					bool (*go_on)(void *ctx), void *ctx);
 
@@ -48,8 +52,9 @@ void lmdbcheck_close(struct lmdbcheck *check);
 RFS_MUST_USE enum rfs_err lmdbcheck_file(const char *path,
 					 const atomic_bool *stop);
 
-/* A go_on that says true until the atomic_bool at stop is set. stop may be
- * NULL.
+/*
+ * A go_on() callback for lmdbcheck_run(). `stop` points to an atomic_bool, or
+ * is NULL. Returns true until that flag is set.
  */
 bool lmdbcheck_unless_stopped(void *stop);
 

@@ -1,10 +1,13 @@
-/* Copies an LMDB environment into a file whose pages are full.
+/*
+ * Copies an LMDB environment into a file whose pages are full.
  *
  * LMDB splits a full page in the middle, unless the new key is the last key of
- * that page. Inode numbers and cookies rise, but records of other kinds sort
- * after them, so a new key is rarely the last. The pages of a working state
- * therefore stay half empty, and mdb_env_copy2() would copy them as they are.
- * This copy appends one record after the other, and is about half as large. */
+ * that page. New inode numbers and directory cookies rise, but records of other
+ * kinds sort after them, so a new key is rarely the last. The pages of the
+ * database in use therefore stay half empty, and mdb_env_copy2() would copy
+ * them as they are. This module appends one record after the other instead, so
+ * its copy is about half as large.
+ */
 #ifndef RAFTFS_STORAGED_DISK_LMDBCOPY_H
 #define RAFTFS_STORAGED_DISK_LMDBCOPY_H
 

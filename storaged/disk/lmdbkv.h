@@ -1,21 +1,28 @@
-/* The ordered key-value transaction of storaged/core, on LMDB.
+/*
+ * Implements the ordered key-value interface of storaged's core (struct kv) on
+ * LMDB.
  *
- * LMDB has no checksums. Here every record has one, and all together have
- * totals (totals.h); the core sees neither. Each read is verified. A value is
- * verified by its checksum. That a key is absent, or is the next key, is
- * verified by the keys around it. These checks cannot show a missing or
- * outdated page; a scan finds those (lmdbcheck.h). CORRUPT from any call of the
- * transaction means damage, and lmdbkv_is_damaged() stays true.
+ * LMDB has no checksums, so this module adds one to every record. It also keeps
+ * totals: the number of records and a sum of their checksums (totals.h). The
+ * core sees neither.
  *
- * A write transaction works in memory (writeback.h) and reaches LMDB when it
- * ends, so that is where most of its errors appear.
+ * Each read is verified. A value is verified by its checksum. The answers "key
+ * absent" and "next key" are verified by the neighbouring keys. These checks
+ * cannot show a missing or outdated page; only a full scan finds those
+ * (lmdbcheck.h). CORRUPT from any call of a transaction means damage, and
+ * lmdbkv_is_damaged() then stays true.
  *
- * One environment is one file. It is opened without syncs (MDB_NOSYNC): the
- * Raft log is its durability, and after a power cut the file is thrown away. A
- * killed process loses nothing that was committed: the page cache stays.
+ * A write transaction works in memory (writeback.h). Its changes reach LMDB
+ * when it ends, so most errors appear at that point.
  *
- * One write transaction and any number of read ones may be open at a time, all
- * on the loop's thread. lmdbkv_copy() alone may run on another thread.
+ * One LMDB environment is one file. It is opened without syncs (MDB_NOSYNC),
+ * because the Raft log makes the changes durable. After a power cut the file is
+ * thrown away. A killed process loses nothing that was committed, because the
+ * page cache stays.
+ *
+ * One write transaction and any number of read transactions may be open at a
+ * time, all on the event loop's thread. Only lmdbkv_copy() may run on another
+ * thread.
  */
 #ifndef RAFTFS_STORAGED_DISK_LMDBKV_H
 #define RAFTFS_STORAGED_DISK_LMDBKV_H
@@ -32,10 +39,12 @@ struct lmdbkv;
 struct MDB_txn;
 struct changeset;
 
-/* Open or create the file. map_bytes is address space, not disk; more is taken
- * when the file is larger already. LMDB trusts what it maps: see lmdbtrial.h
- * for a file of unknown health. Errors are logged with the path: IO, NOSPC,
- * CORRUPT; VERSION if the file has no checksums (migrate.h). */
+/*
+ * Opens or creates the LMDB file. map_bytes is the address space to map, not
+ * disk space; a larger file gets a larger map. A damaged file can crash LMDB,
+ * so test a doubtful file first (lmdbtrial.h). Errors are logged with the path:
+ * IO, NOSPC, CORRUPT; VERSION if the file has no checksums (migrate.h).
+ */
 RFS_MUST_USE enum rfs_err lmdbkv_open(const char *path, uint64_t map_bytes,
 				      struct lmdbkv **env);
 
@@ -50,7 +59,10 @@ RFS_MUST_USE enum rfs_err lmdbkv_open_readonly(const char *path,
 RFS_MUST_USE enum rfs_err lmdbkv_open_scratch(const char *path,
 					      struct lmdbkv **env);
 
-/* No transaction and no copy may be under way. Accepts NULL. */
+/*
+ * Closes the file. No transaction and no lmdbkv_copy() may be under way.
+ * Accepts NULL.
+ */
 void lmdbkv_close(struct lmdbkv *env);
 
 /* After lmdbkv_on_busy(), a write transaction calls busy(ctx) after every
@@ -65,19 +77,26 @@ RFS_MUST_USE enum rfs_err lmdbkv_begin_read(struct lmdbkv *env, struct kv *kv);
 void lmdbkv_end_read(struct lmdbkv *env, struct kv *kv);
 RFS_MUST_USE enum rfs_err lmdbkv_begin_write(struct lmdbkv *env,
 					     struct kv *kv);
-/* Read in the open write transaction what it has written so far. Ends with
- * lmdbkv_end_read(), before the next write. */
+/*
+ * Sets up *kv to read inside the open write transaction, so that it sees the
+ * uncommitted changes. Call lmdbkv_end_read() before the next write.
+ */
 void lmdbkv_read_written(struct lmdbkv *env, struct kv *kv);
-/* After an error (IO or NOSPC, logged), nothing was changed. */
+/*
+ * Commits the write transaction. After an error (IO or NOSPC, logged), the
+ * database is unchanged.
+ */
 RFS_MUST_USE enum rfs_err lmdbkv_commit(struct lmdbkv *env, struct kv *kv);
 void lmdbkv_abort(struct lmdbkv *env, struct kv *kv);
 
 /* Returns true if at least spare_bytes of the map are certainly free. */
 bool lmdbkv_has_room(const struct lmdbkv *env, uint64_t spare_bytes);
 
-/* Grows the map unless lmdbkv_has_room(). LMDB moves the map for that, so there
- * must be no transaction and no pin in that case. Errors: IO (logged),
- * CORRUPT. */
+/*
+ * Grows the memory map if less than spare_bytes of it are certainly free. LMDB
+ * moves the map for that, so no transaction and no lmdbkv_pin() may be open in
+ * that case. Errors: IO (logged), CORRUPT.
+ */
 RFS_MUST_USE enum rfs_err lmdbkv_make_room(struct lmdbkv *env,
 					   uint64_t spare_bytes);
 
@@ -91,27 +110,42 @@ struct lmdbkv_pages lmdbkv_pages(const struct lmdbkv *env);
  * emptied when a transaction ends. */
 void lmdbkv_record(struct lmdbkv *env, struct changeset *set);
 
-/* Brings the set of lmdbkv_record() and the totals up to date with the write
- * transaction. After an error, the transaction can only be aborted. */
+/*
+ * Passes the changes that the write transaction holds in memory on to LMDB,
+ * without a commit. This also updates the change set of lmdbkv_record() and
+ * lmdbkv_totals(). After an error, the transaction can only be aborted.
+ */
 RFS_MUST_USE enum rfs_err lmdbkv_flush(struct lmdbkv *env, struct kv *kv);
 
-/* As disk_prefetch(), before all records are read. */
+/*
+ * Asks the kernel to read the file into the page cache (disk_prefetch()). Call
+ * it before reading all records.
+ */
 void lmdbkv_prefetch(struct lmdbkv *env);
 
-/* As disk_keep_room(), for the end of the file. */
+/*
+ * Allocates `bytes` of disk space after the end of the file, so that the file
+ * can grow on a full disk (disk_keep_room()).
+ */
 void lmdbkv_keep_room(struct lmdbkv *env, uint64_t bytes);
 
-/* The totals as of the last flush or commit. */
+/*
+ * Returns the number of records and the sum of their checksums, as of the last
+ * flush or commit.
+ */
 struct totals lmdbkv_totals(const struct lmdbkv *env);
 
 /* Returns true if a record, or the order of keys, was found damaged since the
  * file was opened. */
 bool lmdbkv_is_damaged(const struct lmdbkv *env);
 
-/* Hold the last committed version for a copy or a check on another thread: until
- * unpin its pages are not reused, so the file grows with each commit. Pin and
- * unpin on the loop's thread. In between, the map must not grow, and the
- * environment must not be closed. CORRUPT, IO (logged). */
+/*
+ * A pin preserves the last committed version of the database, so that another
+ * thread can copy or check it. Until lmdbkv_unpin(), LMDB does not reuse that
+ * version's pages, so the file grows with each commit. Pin and unpin on the
+ * event loop's thread. In between, the map must not grow, and the environment
+ * must not be closed. Errors of lmdbkv_pin(): CORRUPT, IO (logged).
+ */
 struct lmdbkv_pin {
 	struct lmdbkv *env;
 	struct MDB_txn *txn;

@@ -1,12 +1,14 @@
-/* Tries an LMDB file of unknown health before a start relies on it.
+/*
+ * Tests an LMDB file that may be damaged, before storaged starts to use it.
  *
  * A child process works on a copy, so a crash, an assertion of LMDB or an
  * endless loop only gives the answer "damaged". The child checks all records
- * (lmdbcheck.h). Then it writes each of them again, fills all free pages, and
- * checks once more. That finds damage which only writes would meet: a page that
- * is listed as free, but in use, is overwritten by then.
+ * (lmdbcheck.h). Then it writes each record again, fills all free pages, and
+ * checks once more. The second check finds damage that only writes would meet:
+ * a page that is in use but listed as free has been overwritten by then.
  *
- * Blocks and forks: call it before the sandbox forbids that.
+ * The test blocks and forks, so run it before storaged's sandbox forbids
+ * fork().
  */
 #ifndef RAFTFS_STORAGED_DISK_LMDBTRIAL_H
 #define RAFTFS_STORAGED_DISK_LMDBTRIAL_H

@@ -1,8 +1,11 @@
-/* The index of one pack in memory: the place of each record, by its id.
+/*
+ * An in-memory hash table that finds a record in one pack (a file of many small
+ * chunks) by the record's id.
  *
- * A full disk has no room for index files, and then all small files of the
- * cluster have an entry. So the places lie in one array and not in
- * common/table.h, which needs more than twice the memory and time. */
+ * A full disk has no room for index files, and then every small file of the
+ * cluster has an entry in such a table. So the entries lie in one flat array.
+ * common/table.h would need more than twice the memory and time.
+ */
 #ifndef RAFTFS_STORAGED_DISK_PACKINDEX_H
 #define RAFTFS_STORAGED_DISK_PACKINDEX_H
 
@@ -32,7 +35,10 @@ void packindex_fini(struct packindex *index);
 RFS_MUST_USE enum rfs_err packindex_set(struct packindex *index,
 					const struct pack_place *place);
 
-/* NULL when absent; valid until the next change. */
+/*
+ * Returns the location of the record with this id, or NULL. The pointer is
+ * valid until the index changes.
+ */
 const struct pack_place *packindex_find(const struct packindex *index,
 					uint64_t id);
 

@@ -1,12 +1,19 @@
-/* A node's evidence about its chunks, so that a start need not look at all of
- * them. Each sync of the packs stores the note as it was when the sync began,
- * after the records are durable (STORAGE.md D15). */
+/*
+ * A small summary of which chunks this node is known to have, called the note.
+ * With it, storaged need not look at every chunk when it starts.
+ *
+ * Each sync of the pack files first makes their records durable. It then saves
+ * the note as it was when that sync began (STORAGE.md D15).
+ */
 #ifndef RAFTFS_STORAGED_DISK_PACKNOTE_H
 #define RAFTFS_STORAGED_DISK_PACKNOTE_H
 
 #include "storaged/core/copies/id_spans.h"
 
-/* Without a stored note, all ids are unproven and the rest is zero. */
+/*
+ * If no note is saved on disk, `unproven` covers all chunk ids, and the other
+ * fields are zero.
+ */
 struct packnote {
 	/* The node has every chunk that it needs, except perhaps those with an
 	 * id in `unproven`. That holds while the object store's mode and the
@@ -14,8 +21,13 @@ struct packnote {
 	 * which that mode was set, and the role in its upper two bits. */
 	struct id_spans unproven;
 	uint64_t store_mode_index;
-	uint64_t chunk_file_bytes; /* as chunks_bytes() */
-	int64_t swept_wall_ns;	   /* when the last sweep ended */
+	/* total size of the chunk files (chunks_bytes()) */
+	uint64_t chunk_file_bytes;
+	/*
+	 * Wall-clock time at which the last sweep (search for unused chunks)
+	 * ended.
+	 */
+	int64_t swept_wall_ns;
 };
 
 #endif

@@ -1,4 +1,5 @@
-/* The packs: small chunks, appended to files of up to 64 MiB.
+/* Keeps small chunks of file data as records in "packs": append-only files of
+ * up to 64 MiB.
  *
  * The bytes of a small write travel in the Raft log, which makes them durable.
  * Here they are appended without a sync. A checkpoint syncs the packs before
@@ -10,11 +11,11 @@
  *	DIR/synced		how far they are durable (packsync.h)
  *	DIR/spare		room for a compaction (packspare.h)
  *
- * Nothing counts as durable before a sync of this process succeeded or the mark
- * of an earlier sync says so. Linux reports a failed sync once, and then treats
- * the bytes as written. Therefore the records of a pack whose sync failed are
- * copied to a new pack. For the same reason, records that are found after the
- * mark at opening are written again before they are synced.
+ * A record counts as durable only if a sync of this process has succeeded, or
+ * if DIR/synced says so. Linux reports a failed sync once, and then treats the
+ * bytes as written. Therefore the records of a pack whose sync failed are
+ * copied to a new pack. For the same reason, records that lie after the
+ * position in DIR/synced at startup are written again before they are synced.
  *
  * A deleted record stays until its pack is compacted. After a crash or the loss
  * of an index it may be there again (packs_walk() finds such records). An id
@@ -37,7 +38,7 @@
 #include "storaged/disk/packrecord.h"
 
 #define PACKS_RECORD_MAX PACKRECORD_DATA_MAX
-/* The value that storaged passes to packs_open() as pack_bytes. */
+/* The size at which a pack file is full; storaged passes it to packs_open(). */
 #define PACKS_FULL_BYTES (64u << 20)
 
 struct packs;
@@ -52,9 +53,12 @@ struct packs_usage {
 	uint64_t records_in_memory; /* records of packs without an index file */
 };
 
-/* dir is made if absent. A pack is full at pack_bytes, or at a 32nd of the disk.
- * A torn end is left behind and never appended to. IO, NOSPC, NOMEM (logged).
- * Blocks. */
+/*
+ * Opens the pack files in `dir`, which is made if absent. A pack counts as full
+ * at pack_bytes, or at a 32nd of the disk's size. If a pack ends in a partly
+ * written record, nothing more is appended to that pack. Blocks. Errors are
+ * logged: IO, NOSPC, NOMEM.
+ */
 RFS_MUST_USE enum rfs_err packs_open(const char *dir, uint64_t pack_bytes,
 				     struct packs **packs);
 void packs_close(struct packs *packs);
@@ -63,12 +67,18 @@ void packs_close(struct packs *packs);
  * the next opening scans nothing. Blocks. A failure costs only that scan. */
 void packs_finish(struct packs *packs);
 
-/* Returns the note (packnote.h). Other modules read and change it. */
+/*
+ * Returns the summary of which chunks this node is known to have (packnote.h).
+ * Other modules read and change it, and each sync of the packs saves it.
+ */
 struct packnote *packs_note(struct packs *packs);
 
-/* Adds to *ids the "doubts": ids whose records may have been lost, damaged or
- * given up since the last call. Until they are taken, they count as unproven in
- * each stored note. Returns false if there are no doubts. */
+/*
+ * Adds to *ids the "doubts": ids whose records may have been lost, damaged or
+ * given up since the last call. Returns false if there are none. Until this
+ * call takes them, each sync saves these ids as possibly missing
+ * (packnote.unproven).
+ */
 bool packs_take_doubts(struct packs *packs, struct id_spans *ids);
 bool packs_have_doubts(const struct packs *packs);
 
@@ -83,33 +93,47 @@ RFS_MUST_USE enum rfs_err packs_put(struct packs *packs, uint64_t id,
 RFS_MUST_USE enum rfs_err packs_replace(struct packs *packs, uint64_t id,
 					const void *data, uint32_t bytes);
 
-/* As packs_put(), for the data of a log entry. A small record is written by the
- * next packs_flush(), or by any other call that needs it in its file;
- * packs_close() does not write it.
+/*
+ * Like packs_put(), for data that came in a Raft log entry. A small record is
+ * only buffered. packs_flush() writes it, and so does any other call that needs
+ * it in its file; packs_close() does not.
  *
- * If the write fails, or less than half of the reserve is free, the record is
- * unwritten: it waits in memory (D4). packs_has(), packs_get() and packs_walk()
- * see such a record, but it has no place, and no sync covers it. */
+ * If the write fails, or less than half of the disk's reserved space is free,
+ * the record waits in memory and is called "unwritten" (rule D4). packs_has(),
+ * packs_get() and packs_walk() see such a record, but it is in no pack file,
+ * and no sync covers it.
+ */
 void packs_put_later(struct packs *packs, uint64_t id, const void *data,
 		     uint32_t bytes);
 void packs_flush(struct packs *packs);
 
-/* Call it once a second. It keeps the spare file (packspare.h), and writes
- * unwritten records if the disk has room. Records that have waited for some
- * seconds may use the whole reserve. Returns CORRUPT if a record that was not
- * synced is damaged; the log must then be applied again. */
+/*
+ * Call it once a second. It keeps disk space allocated for a compaction
+ * (packspare.h). If the disk has room, it writes the records that wait in
+ * memory. Records that have waited for some seconds may use all of
+ * reserve_bytes, the space that is otherwise kept free. Returns CORRUPT if a
+ * record that was not synced is damaged; the log must then be applied again.
+ */
 RFS_MUST_USE enum rfs_err packs_tick(struct packs *packs,
 				     uint64_t reserve_bytes, bool is_full);
 
-/* Writes all unwritten records now. Returns false if the disk refuses. */
+/*
+ * Writes all records that wait in memory for disk space. Returns false if a
+ * write fails.
+ */
 bool packs_write_all(struct packs *packs);
 
-/* Forgets an unwritten record, and adds its id to those of packs_take_doubts().
- * Returns false if there is no such unwritten record. */
+/*
+ * Drops a record that waits in memory for disk space. packs_take_doubts() will
+ * report its id as possibly lost. Returns false if no such record waits.
+ */
 bool packs_give_up(struct packs *packs, uint64_t id);
 
-/* packs_least_unwritten() returns UINT64_MAX if no record is unwritten.
- * packs_list_unwritten() lists the oldest unwritten records. */
+/*
+ * An "unwritten" record waits in memory for disk space. packs_least_unwritten()
+ * returns the lowest id of such a record, or UINT64_MAX if there is none.
+ * packs_list_unwritten() lists the ids of the oldest such records.
+ */
 bool packs_is_unwritten(const struct packs *packs, uint64_t id);
 uint64_t packs_least_unwritten(const struct packs *packs);
 size_t packs_list_unwritten(const struct packs *packs, uint64_t *ids,
@@ -146,12 +170,16 @@ RFS_MUST_USE enum rfs_err packs_find(struct packs *packs, uint64_t id,
 				     struct packs_record *record);
 RFS_MUST_USE enum rfs_err packs_read(struct packs_record *record, void *data);
 
-/* For rawcopy.h: the place of a record, all zero if it is not here; and a
- * descriptor of its pack, as disk_open_uncached() returns it. */
+/*
+ * These two let rawcopy.h read a record past the page cache. packs_locate()
+ * returns the record's pack and offset, or all zeros if the record is not here.
+ * packs_open_raw() returns a descriptor of that pack, from
+ * disk_open_uncached().
+ */
 struct pack_place packs_locate(struct packs *packs, uint64_t id);
 int packs_open_raw(const struct packs *packs, uint32_t number);
 
-/* Does nothing if the record is not here. */
+/* Deletes the record with this id, if there is one. */
 void packs_delete(struct packs *packs, uint64_t id);
 
 /* Runs call() for the records of one pack. Begin with `from` 0, and repeat with
@@ -182,11 +210,15 @@ void packs_sync_end(struct packs *packs, struct packs_sync *sync,
  * has refused a record for some seconds. */
 bool packs_block_checkpoints(const struct packs *packs);
 
-/* Copy about bytes_max of live records out of a pack whose sync failed, or out
- * of a pack of which more than a fifth is dead, and have the kernel read what
- * the next call will want. Returns false if there is no such pack, or no room
- * for the copies. The pack itself goes after the next sync. On a disk that is
- * nearly full, less dead data is enough. */
+/*
+ * Does one step of compaction: copies about bytes_max of live records out of
+ * one pack. It also has the kernel read ahead for the next step. The emptied
+ * pack is removed after the next sync.
+ *
+ * A pack is compacted if its sync failed, or if more than a fifth of it is
+ * deleted data. On a nearly full disk, less deleted data is enough. Returns
+ * false if there is no such pack, or no room for the copies.
+ */
 bool packs_compact(struct packs *packs, uint64_t bytes_max);
 
 /* Returns how many more bytes compaction must copy to keep up with the puts

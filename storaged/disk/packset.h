@@ -1,4 +1,5 @@
-/* The list of all packs, and which record is where. Only for packs.c.
+/* The list of all packs (files of many small chunks), and the lookup of a
+ * record in them by its id. Only for packs.c.
  *
  * A pack has its index either in memory or in a file:
  *
@@ -18,7 +19,8 @@
 struct pack {
 	/* all ids of the pack's records lie in this span */
 	struct id_span ids;
-	struct indexfile *index; /* NULL while `table` is the index */
+	/* the index file; NULL while the index is in memory, in `table` */
+	struct indexfile *index;
 	struct packindex table;
 	struct pack_counts live;
 	bool is_unreadable; /* the index is damaged, and the scan has failed */
@@ -27,23 +29,35 @@ struct pack {
 	int fd; /* -1 while the file is closed */
 	uint64_t used_ticks;
 	uint64_t file_bytes;
-	/* Holes within file_bytes, which earlier releases made. */
+	/*
+	 * Bytes within file_bytes that are holes. Only earlier releases punched
+	 * holes into packs.
+	 */
 	uint64_t hole_bytes;
 	uint64_t durable_bytes; /* the length that a sync has made durable */
-	/* Found at open, with records behind durable_bytes: a sync of an
-	 * earlier process may have failed on them. */
+	/*
+	 * The pack existed at startup, and had records after durable_bytes. An
+	 * earlier process may have failed to sync those records.
+	 */
 	bool found;
 	uint64_t found_records;
-	/* A sync failed: what the disk holds is unknown. Its records are copied
-	 * to another pack, as by compaction. */
+	/*
+	 * A sync of this pack has failed, so its content on disk is unknown.
+	 * Its records are copied to another pack, as in a compaction.
+	 */
 	bool failed;
-	/* The number of the sync that makes the records durable which have
-	 * replaced records of this pack. */
+	/*
+	 * Newer records in other packs have replaced records of this pack. This
+	 * is the sequence number of the sync that makes the newer records
+	 * durable.
+	 */
 	uint64_t needed_sync;
 	/* damaged records that the last compaction left here */
 	uint32_t damaged_records;
-	/* The pack was the spare file, and has allocated blocks after its
-	 * end. */
+	/*
+	 * The pack was made from the preallocated spare file (packspare.h), so
+	 * it has allocated blocks after its end.
+	 */
 	bool is_padded;
 	/* A pack that compaction has emptied is removed once the copies are
 	 * durable. It is first EMPTIED, becomes DOOMED when the next sync
@@ -59,7 +73,11 @@ struct packset {
 	uint64_t ticks;
 	uint64_t syncs_begun;
 	uint64_t rescans;	/* scans of packs whose index was damaged */
-	struct id_spans doubts; /* as packs_take_doubts() */
+	/*
+	 * ids whose records may have been lost or damaged; packs_take_doubts()
+	 * takes them
+	 */
+	struct id_spans doubts;
 	struct indexfile_cache *cache;
 	/* `candidates` lists, newest first, the only packs that may have an id
 	 * in `window`. Most lookups are near the previous one, and so skip all
@@ -77,13 +95,20 @@ void packset_free(struct packset *set); /* may be NULL */
 struct pack *packset_append(struct packset *set, uint32_t number);
 void packset_remove(struct packset *set, struct pack *pack);
 
-/* The first pack with at least this number, and the last of all; or NULL. */
+/*
+ * packset_from() returns the first pack whose number is at least `number`.
+ * packset_last() returns the newest pack. Both return NULL if there is no such
+ * pack.
+ */
 struct pack *packset_from(const struct packset *set, uint32_t number);
 struct pack *packset_last(const struct packset *set);
 
 bool pack_is_durable(const struct pack *pack);
 
-/* Sets pack->fd, and may close the file of another pack. Errors are logged. */
+/*
+ * Opens the pack's file and sets pack->fd. It may close the file of another
+ * pack, to limit the number of open files. Errors are logged.
+ */
 RFS_MUST_USE enum rfs_err packset_open(struct packset *set, struct pack *pack,
 				       bool create);
 
@@ -91,10 +116,16 @@ RFS_MUST_USE enum rfs_err packset_open(struct packset *set, struct pack *pack,
 RFS_MUST_USE enum rfs_err packset_measure(const struct packset *set,
 					  struct pack *pack);
 
-/* Opens the index of the last pack, or else scans the pack. IO, NOMEM. */
+/*
+ * Loads the index of `pack`, which must be the last in the list. If it has no
+ * usable index file, the pack itself is scanned. Errors: IO, NOMEM.
+ */
 RFS_MUST_USE enum rfs_err packset_load(struct packset *set, struct pack *pack);
 
-/* The place of the live record; all zero if there is none. */
+/*
+ * Returns the pack, offset and length of the live record with this id, or all
+ * zeros if there is none.
+ */
 struct pack_place packset_find(struct packset *set, uint64_t id);
 
 /* Adds a new record of the last pack, which replaces all other records of its
@@ -107,13 +138,18 @@ RFS_MUST_USE enum rfs_err packset_add(struct packset *set,
 void packset_delete(struct packset *set, uint64_t id);
 void packset_delete_older(struct packset *set, uint64_t id, uint32_t number);
 
-/* The places of pack->live.records records, in no order. The caller frees them.
- * Returns NULL if out of memory, or if the pack is unreadable. */
+/*
+ * Returns an unsorted array with the location of each live record of the pack;
+ * its length is pack->live.records. The caller frees it. Returns NULL if out of
+ * memory, or if the pack is unreadable.
+ */
 struct pack_place *packset_places(struct packset *set, struct pack *pack);
 
-/* Switches the pack to the index file that indexfile_write() has written from
- * these places. Some of them may be deleted by now. Returns false if the pack
- * keeps its present index. */
+/*
+ * Replaces the pack's in-memory index by the index file that indexfile_write()
+ * has written from `places`. Some of those records may have been deleted since.
+ * Returns false if the pack keeps its present index.
+ */
 bool packset_use_file(struct packset *set, struct pack *pack,
 		      const struct pack_place *places, uint32_t count);
 

@@ -1,4 +1,5 @@
-/* The room that the packs keep for one compaction (STORAGE.md D16).
+/* Keeps disk space allocated so that a pack (a file of many small chunks) can
+ * be compacted even on a full disk (STORAGE.md D16).
  *
  *	DIR/spare	an empty file with allocated blocks
  *

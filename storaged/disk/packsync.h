@@ -1,10 +1,11 @@
-/* One sync of the packs: its tasks, and the mark that it leaves.
+/* Carries out one sync of the packs (files of many small chunks). A successful
+ * sync records how far they are durable in a file, called the "mark":
  *
  *	DIR/synced	the last pack that was synced and its length then:
  *			it and all packs before it are durable up to there
  *
- * The mark tells the next start which records may exist in the page cache
- * alone: those behind it are written once more before the next sync.
+ * The mark tells the next start which records may exist only in the page cache.
+ * Records after the marked position are written once more before the next sync.
  *
  * The file has one sector, and is written in place. It begins with a line of
  * text and a zero byte. The rest is little-endian:
@@ -13,8 +14,10 @@
  *	store_mode_index, chunk_file_bytes, swept_wall_ns; then `unproven`),
  *	zeros, u32 CRC32C of all before
  *
- * Releases that keep no indexes read and write only the line. So a mark without
- * the binary part shows that indexes and note may be out of date.
+ * The "note" says which chunks this node is known to have (packnote.h).
+ *
+ * Releases that keep no indexes read and write only the line of text. So a mark
+ * without the binary part shows that indexes and note may be out of date.
  */
 #ifndef RAFTFS_STORAGED_DISK_PACKSYNC_H
 #define RAFTFS_STORAGED_DISK_PACKSYNC_H
@@ -31,17 +34,27 @@ struct packsync_mark {
 	uint32_t number;
 	uint64_t bytes;
 	bool has_rest;
-	bool is_damaged; /* the mark proves nothing about packs or ids */
+	/*
+	 * The file "synced" is damaged, so it proves nothing about which packs
+	 * are durable or which chunks are here.
+	 */
+	bool is_damaged;
 	uint64_t total_bytes;
 	struct packnote note;
 };
 
-/* Returns false, with *mark all zero, if there is no mark, or only a damaged
- * mark of an earlier release. */
+/*
+ * Reads the mark: the file "synced", which says how far the packs are durable.
+ * Returns false, with *mark all zero, if the file is absent, or is damaged and
+ * from an earlier release.
+ */
 RFS_MUST_USE bool packsync_load(int dir_fd, struct packsync_mark *mark);
 
-/* Writes the mark durably. Only the first mark needs free space. Errors are not
- * logged: IO, NOSPC. */
+/*
+ * Writes *mark durably to the file "synced", which says how far the packs are
+ * durable. Only the first write needs free space. Errors are not logged: IO,
+ * NOSPC.
+ */
 RFS_MUST_USE enum rfs_err packsync_store(int dir_fd,
 					 const struct packsync_mark *mark);
 
@@ -53,23 +66,32 @@ struct packsync_file {
 	uint32_t number;
 	uint64_t from; /* the pack is already durable up to this offset */
 	uint64_t to;   /* the pack's length when the sync began */
-	/* write the records from `from` to `to` again first */
+	/*
+	 * Before the sync, write the records between `from` and `to` again. An
+	 * earlier sync of them may have failed.
+	 */
 	bool again;
-	uint64_t records; /* the expected number of those records */
+	/* the number of records expected between `from` and `to` */
+	uint64_t records;
 	/* The result: OK if the pack is durable up to `to`; BUSY if the sync
 	 * was not tried. */
 	enum rfs_err err;
 };
 
-/* Writes the index of one pack, or its deletions. Both hide dead records, so
- * they are written only when the records that replace the dead ones are durable
- * (D14). */
+/*
+ * A job within a sync: write the index file of one pack, or only its bitmap of
+ * deleted records. Both hide dead records. So the job runs only when the
+ * records that replace the dead ones are durable (rule D14).
+ */
 struct packsync_task {
 	uint32_t number;
-	/* NULL to write the whole index */
+	/*
+	 * The bitmap of deleted records to write; NULL to write the whole
+	 * index.
+	 */
 	struct indexfile_deletions *deletions;
 	uint64_t pack_bytes;
-	struct pack_place *places; /* the places of the live records */
+	struct pack_place *places; /* the location of each live record */
 	uint32_t count;
 	enum rfs_err err; /* BUSY if the task was not tried */
 };
@@ -81,18 +103,28 @@ struct packs_sync {
 	struct packsync_task *tasks;
 	size_t task_count;
 	bool frees_blocks; /* call syncfs(2) to free removed packs' blocks */
-	bool partial;	   /* the records of a failed sync are not covered */
-	struct packsync_mark mark; /* written if the whole sync succeeds */
+	/* This sync leaves out packs whose earlier sync has failed. */
+	bool partial;
+	/*
+	 * How far the packs are durable after this sync; saved only if the
+	 * whole sync succeeds.
+	 */
+	struct packsync_mark mark;
 	/* The result of syncing the directory; BUSY if that was not tried. */
 	enum rfs_err dir_err;
 };
 
-/* `files` and `tasks` get room for `count` elements. dir_fd is duplicated.
- * Returns NULL if out of memory. */
+/*
+ * Allocates a sync whose arrays `files` and `tasks` have room for `count`
+ * elements each. dir_fd is duplicated. Returns NULL if out of memory.
+ */
 struct packs_sync *packsync_new(int dir_fd, size_t count);
 void packsync_free(struct packs_sync *sync);
 
-/* As packs_sync_run(). */
+/*
+ * Syncs the pack files, writes their indexes and saves sync->mark. It
+ * implements packs_sync_run(). Blocks; any thread.
+ */
 RFS_MUST_USE enum rfs_err packsync_run(struct packs_sync *sync);
 
 #endif

@@ -1,8 +1,11 @@
-/* Reads the copy of a chunk as it is on the disk, past the page cache: for the
- * scrub, and to salvage the sound blocks of a damaged copy.
+/*
+ * Reads this node's copy of a chunk from the disk itself, past the page cache.
+ * The scrub uses it to check copies, and repair uses it to salvage the sound
+ * blocks of a damaged copy.
  *
- * An image is a whole chunk file (chunkfile.h), or a record of a pack with its
- * head (packrecord.h). Calls block, and any thread may use a reader.
+ * An "image" is the chunk in its on-disk form. That is a whole chunk file
+ * (chunkfile.h), or a record of a pack file with its head (packrecord.h). Calls
+ * block, and any thread may use a reader.
  */
 #ifndef RAFTFS_STORAGED_DISK_RAWCOPY_H
 #define RAFTFS_STORAGED_DISK_RAWCOPY_H
@@ -28,16 +31,24 @@ struct rawcopy_reader {
 /* Frees the buffer. The reader may be used again. */
 void rawcopy_reader_fini(struct rawcopy_reader *reader);
 
-/* place is that of packs_locate(), and is ignored for a large chunk. *image is
- * valid until the next call, and may be short. Errors: CORRUPT if the disk
- * refused some blocks, which are zeros in *image; NOENT; NOMEM if memory or
- * descriptors are lacking, which says nothing about the copy. */
+/*
+ * Reads a chunk in its on-disk form, with head and checksums, into *image.
+ * *image is valid until the next call, and may be short. For a small chunk,
+ * `place` is the result of packs_locate(); for a large chunk it is ignored.
+ *
+ * Errors: NOENT; CORRUPT if some blocks were unreadable, which are zeros in
+ * *image; NOMEM if memory or descriptors are lacking, which says nothing about
+ * the chunk.
+ */
 RFS_MUST_USE enum rfs_err rawcopy_read(struct rawcopy_reader *reader,
 				       uint64_t chunk,
 				       const struct pack_place *place,
 				       struct bytes *image);
 
-/* The data in an image, without the head. */
+/*
+ * Returns the chunk's data within an image from rawcopy_read(), without the
+ * head.
+ */
 struct bytes rawcopy_data(uint64_t chunk, struct bytes image);
 
 /* Returns true if the image is whole by its own checksums, and was written for
@@ -53,8 +64,10 @@ RFS_MUST_USE enum rfs_err rawcopy_verify(struct rawcopy_reader *reader,
 					 uint32_t bytes,
 					 const uint8_t sha256[HASH_BYTES]);
 
-/* Returns true if the chunk belongs on a disk that is out, so nothing is known
- * of its copy. */
+/*
+ * Returns true if the chunk belongs on a disk that is out of service, so
+ * nothing is known about this node's copy.
+ */
 bool rawcopy_is_out(const struct chunks *chunks, uint64_t chunk);
 
 #endif

@@ -1,20 +1,29 @@
-/* Reads a checkpoint back: its base, and the changes up to its note.
+/*
+ * Restores or verifies the state of a checkpoint.
  *
- * Calls block; any thread.
+ * A checkpoint consists of a full snapshot (the base) and of files with the
+ * later changes. A note on disk says up to which log index those changes are
+ * durable (deltas.h). Calls block; any thread.
  */
 #ifndef RAFTFS_STORAGED_DISK_REPLAY_H
 #define RAFTFS_STORAGED_DISK_REPLAY_H
 
 #include "storaged/disk/snapshot.h"
 
-/* Returns the index of the newest checkpoint, by file names and notes alone, or
- * 0 if there is no checkpoint. */
+/*
+ * Returns the log index of the newest checkpoint, or 0 if there is none. It
+ * looks only at file names and at the notes that say how far the changes are
+ * durable; it verifies no content.
+ */
 uint64_t replay_newest_index(struct snapshots *snapshots);
 
-/* Writes the state of the newest checkpoint to `path`, without a sync. If the
- * checkpoint's changes are damaged, it writes the state of the base. Returns
- * NOENT, and leaves no file, if there is no sound base. Other errors: IO,
- * NOSPC, NOMEM. Errors are logged. */
+/*
+ * Writes the state of the newest checkpoint to `path`, without a sync, and sets
+ * *index to its log index. A checkpoint is a snapshot plus later changes; if
+ * the changes are damaged, only the snapshot's state is written. Returns NOENT,
+ * and leaves no file, if there is no sound snapshot. Other errors: IO, NOSPC,
+ * NOMEM. Errors are logged.
+ */
 RFS_MUST_USE enum rfs_err replay_checkpoint(struct snapshots *snapshots,
 					    const char *path, uint64_t *index);
 

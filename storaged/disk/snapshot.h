@@ -1,12 +1,13 @@
-/* Snapshots: whole states as files whose names contain their hash.
+/* Manages snapshots: files that each hold a whole copy of storaged's state,
+ * with their hash in their name.
  *
  *	DIR/<index>.<term>.<epoch>.<ts>.<SHA-256>.snap		all in hex
  *
- * A snapshot is a compacted copy of the environment. It appears under its name
- * only when it is durable and a scan found every record of it sound, and no
- * byte of it is believed before its hash was checked. Only the newest is kept:
- * it is the base of the change files beside it (deltas.h). A snapshot of an
- * older version gets its checksums when it is restored.
+ * A snapshot is a compacted copy of the LMDB database. It gets its name only
+ * when it is durable and a scan has found all its records sound. Its hash is
+ * checked before its content is trusted. Only the newest snapshot is kept. The
+ * change files beside it (deltas.h) hold the changes made since. A snapshot
+ * from an older release gets its record checksums when it is restored.
  *
  * Calls block; the loop leaves them to a worker, one at a time.
  */
@@ -21,7 +22,8 @@
 #include "storaged/disk/lmdbkv.h"
 
 struct snapshot_meta {
-	uint64_t index; /* 0 if there is no snapshot */
+	/* last log index in the snapshot; 0 if there is no snapshot */
+	uint64_t index;
 	uint64_t term;
 	uint64_t epoch;
 	int64_t ts_ns;
@@ -38,7 +40,10 @@ void snapshots_close(struct snapshots *snapshots);
 
 int snapshots_dir_fd(const struct snapshots *snapshots);
 
-/* Index, term, epoch and stamp of the committed state. */
+/*
+ * Fills *meta with the index, term, clock epoch and timestamp of the last log
+ * entry whose changes are committed in `env`.
+ */
 RFS_MUST_USE enum rfs_err snapshots_describe(struct lmdbkv *env,
 					     struct snapshot_meta *meta);
 
@@ -50,12 +55,15 @@ RFS_MUST_USE enum rfs_err snapshots_copy(struct snapshots *snapshots,
 					 const atomic_bool *stop,
 					 struct snapshot_meta *meta);
 
-/* Give the last copy its name, durably, and remove the other snapshots and the
- * changes before it. */
+/*
+ * Durably renames the file that snapshots_copy() has made to its final name.
+ * Then removes all other snapshots, and the change files from before this
+ * snapshot.
+ */
 RFS_MUST_USE enum rfs_err snapshots_publish(struct snapshots *snapshots,
 					    const struct snapshot_meta *meta);
 
-/* Remove all snapshots and changes. */
+/* Removes all snapshots and all change files (deltas.h). */
 void snapshots_remove_all(struct snapshots *snapshots);
 
 /* Copies a snapshot that came from elsewhere, verifies it against `meta`, and
@@ -76,14 +84,19 @@ RFS_MUST_USE enum rfs_err
 snapshots_open_file(struct snapshots *snapshots,
 		    const struct snapshot_meta *meta, int *fd);
 
-/* Open that snapshot for reading; the caller closes it. It stays readable when
- * newer ones replace it. NOENT, IO, CORRUPT. */
+/*
+ * Opens the snapshot that `meta` names as a read-only database; the caller
+ * closes *env. It stays readable when newer snapshots replace it. Errors:
+ * NOENT, IO, CORRUPT.
+ */
 RFS_MUST_USE enum rfs_err
 snapshots_open_env(struct snapshots *snapshots,
 		   const struct snapshot_meta *meta, struct lmdbkv **env);
 
-/* Read that snapshot from the disk and compare its hash. NOENT, IO, CORRUPT;
- * BUSY: *stop was set; stop may be NULL. */
+/*
+ * Reads the snapshot that `meta` names from the disk, and checks its hash.
+ * Errors: NOENT, IO, CORRUPT; BUSY once *stop is set. `stop` may be NULL.
+ */
 RFS_MUST_USE enum rfs_err snapshots_verify(struct snapshots *snapshots,
 					   const struct snapshot_meta *meta,
 					   const atomic_bool *stop);

@@ -1,17 +1,19 @@
-/* The state on this disk: the core's records in LMDB, the rule for restarts,
- * and the batches in which the committed log is applied.
+/* This node's copy of the replicated state, in an LMDB database (the
+ * "environment"). This module applies committed log entries to it in batches,
+ * and recovers it after a restart.
  *
  *	DIR/state.mdb  the environment
  *	DIR/mark       whether the last stop was clean
  *
- * Every read is verified (lmdbkv.h). A start tries the whole environment before
- * it is used (lmdbtrial.h), unless it is large and was stopped cleanly. A
- * damaged environment is rebuilt in the same way as after a power cut.
+ * Every read is verified (lmdbkv.h). At a start, the whole environment is
+ * tested before it is used (lmdbtrial.h), unless it is large and was closed
+ * cleanly. A damaged environment is rebuilt in the same way as after a power
+ * cut.
  *
- * The environment is not synced while running. After each stop that was not
- * clean, it is discarded and the newest checkpoint takes its place (deltas.h);
- * the log then brings it up to date. If that checkpoint is damaged, a sound
- * environment stays in use, and any other is kept as DIR/state.mdb.old.
+ * The environment is not synced while storaged runs. After each stop that was
+ * not clean, it is replaced by the newest checkpoint (deltas.h), and the log
+ * then brings it up to date. If that checkpoint is damaged, the environment
+ * stays in use if it is sound. Otherwise it is kept as DIR/state.mdb.old.
  *
  * The loop's thread only; lmdbkv_copy() of state_env() excepted.
  */
@@ -32,28 +34,42 @@
 
 struct state;
 
-/* The results of a batch. Called by state_publish() and state_commit(), in log
- * order, when the batch can be read. */
+/*
+ * Callbacks that report what applied log entries did. Entries are applied in
+ * batches. Unless noted otherwise, state_publish() and state_commit() make the
+ * calls, in log order, once reads can see the batch.
+ */
 struct state_events {
-	/* From inside state_apply(): what this entry changes. The batch may yet
-	 * be dropped, and the entry come again. Must not use the state. May be
-	 * NULL. */
+	/*
+	 * Called from inside state_apply() with what the entry at `index`
+	 * changes. The batch may still be aborted, and the entry is then
+	 * reported again. Must not use the state. May be NULL.
+	 */
 	void (*changes)(void *ctx, const struct machine_effects *effects,
 			uint64_t index);
-	/* The answer of the command at (index, term). */
+	/*
+	 * Reports the result of the command in the log entry at (index, term).
+	 */
 	void (*result)(void *ctx, const struct machine_result *result,
 		       uint64_t index, uint64_t term);
-	/* The entry has added this chunk, which was stored beforehand, to a
-	 * file. */
+	/*
+	 * A log entry has added this chunk to a file. The chunk's data was
+	 * written to the nodes before the entry.
+	 */
 	void (*named)(void *ctx, const struct command_piece *piece);
-	/* From inside state_apply(): the data in the entry was kept, but does
-	 * not have the hash that the entry names. Must not use the state. May
-	 * be NULL. */
+	/*
+	 * Called from inside state_apply() if the chunk data inside a log entry
+	 * does not have the hash that the entry names. The data was kept
+	 * anyway. Must not use the state. May be NULL.
+	 */
 	void (*suspect)(void *ctx, uint64_t chunk);
 	/* No file uses the chunk any more. It may be deleted after a checkpoint
 	 * at `index` or later. */
 	void (*freed)(void *ctx, uint64_t chunk, uint64_t index);
-	/* The grant of the chunk ids [first, first + count) has ended. */
+	/*
+	 * The chunk ids [first, first + count), which were granted to a node
+	 * for new chunks, may no longer be used for that.
+	 */
 	void (*expired)(void *ctx, uint64_t first, uint64_t count,
 			uint64_t index);
 	/* Locks of this file were granted or are recalled. If `ino` is 0,
@@ -61,8 +77,11 @@ struct state_events {
 	void (*locks)(void *ctx, uint64_t ino, uint64_t index);
 	/* Called last: all entries up to `index` are applied. */
 	void (*applied)(void *ctx, uint64_t index);
-	/* The state is older again, and entries that were reported have to be
-	 * applied again: see state_went_back(). May be NULL. */
+	/*
+	 * The state has fallen back to an earlier log index, so entries that
+	 * were already reported will be applied again (state_went_back()). May
+	 * be NULL.
+	 */
 	void (*undone)(void *ctx);
 	/* Called at the end of a read that found the state damaged,
 	 * independently of batches. The read's result must not leave this node.
@@ -71,27 +90,37 @@ struct state_events {
 	/* Called repeatedly from inside state_apply() while the entries of a
 	 * batch take long. Must not use the state. May be NULL. */
 	void (*busy)(void *ctx);
-	/* From inside state_apply(): the map grows next, so a scan must give up
-	 * its pin now. May be NULL. */
+	/*
+	 * Called from inside state_apply() just before LMDB's memory map grows.
+	 * A background scan must release its lmdbkv_pin() at once. May be NULL.
+	 */
 	void (*grows)(void *ctx);
 };
 
-/* Blocks. `packs` and `snapshots` are borrowed. Errors are logged: NOSPC, IO,
- * NOMEM; CORRUPT if an environment or a snapshot existed, but neither can be
- * used. */
+/*
+ * Opens the state database in `dir`, and rebuilds it from a checkpoint if
+ * necessary. Blocks. `packs` and `snapshots` are borrowed. Errors are logged:
+ * NOSPC, IO, NOMEM; CORRUPT if a database or a snapshot existed, but neither
+ * can be used.
+ */
 RFS_MUST_USE enum rfs_err state_open(const char *dir, uint64_t map_bytes,
 				     struct packs *packs,
 				     struct snapshots *snapshots,
 				     const struct state_events *events,
 				     void *ctx, struct state **state);
 
-/* Begins to keep a journal of this size (journalfile.h). Call it before any
- * entry is applied. Fails with NOMEM. */
+/*
+ * Begins to keep a journal of recent file changes, for watchers, with a size of
+ * `bytes` (journalfile.h). Call it before any entry is applied. Fails with
+ * NOMEM.
+ */
 RFS_MUST_USE enum rfs_err state_keep_journal(struct state *state,
 					     uint64_t bytes);
 
-/* Returns the journal. It ends at the entry whose state state_begin_read()
- * shows. */
+/*
+ * Returns the journal of recent file changes. It ends at the last log entry
+ * that state_begin_read() shows.
+ */
 const struct journal *state_journal(struct state *state);
 
 /* With `clean`, the state is checkpointed and synced, so that the next start
@@ -106,11 +135,13 @@ void state_close(struct state *state, bool clean);
 RFS_MUST_USE enum rfs_err state_apply(struct state *state,
 				      const struct machine_entry *entry);
 
-/* Entries in the open batch. */
+/* Returns the number of log entries in the open batch. */
 uint32_t state_batch_count(const struct state *state);
 
-/* Drop the open transaction, if there is one; its entries may be applied again,
- * those of published batches as well. */
+/*
+ * Drops the open transaction, if there is one. Its log entries may be applied
+ * again, even those that state_publish() has already reported.
+ */
 void state_abort(struct state *state);
 
 /* Reports the open batch through state_events. Many batches share one
@@ -123,16 +154,24 @@ void state_publish(struct state *state);
  * again. */
 RFS_MUST_USE enum rfs_err state_commit(struct state *state);
 
-/* Entries in the open transaction. */
+/*
+ * Returns the number of log entries that are applied in the open LMDB
+ * transaction, and so are not yet committed to the database.
+ */
 uint32_t state_uncommitted(const struct state *state);
 
-/* Returns the index of the last published entry. Reads see the state at this
- * index. */
+/*
+ * Returns the log index of the last entry that state_publish() or
+ * state_commit() has reported. Reads see the state at this index.
+ */
 uint64_t state_applied(const struct state *state);
 
-/* Returns true if the state is older than it has been: a transaction with
- * published batches failed, or an older snapshot was restored. Work that passed
- * the read barrier earlier must not use it until this is false again. */
+/*
+ * Returns true while the state is at a lower log index than it has been before.
+ * That happens if a transaction with published batches failed, or an older
+ * snapshot was restored. A request that earlier found the state fresh enough
+ * (read barrier) must not use the state until this is false again.
+ */
 bool state_went_back(const struct state *state);
 
 /* Begin to read the applied state. One reader at a time, on this thread; apply
@@ -141,9 +180,12 @@ RFS_MUST_USE enum rfs_err state_begin_read(struct state *state,
 					   struct kv *kv);
 void state_end_read(struct state *state, struct kv *kv);
 
-/* The digest of the applied state: the sum of totals.h without the
- * records of the host. Each write updates that sum and each scan verifies it,
- * so this call reads only a few records. No other read may be open. */
+/*
+ * Computes a digest of the applied state, by which nodes compare their states.
+ * It is the sum of all record checksums (totals.h), without the records that
+ * are local to this node. Each write updates that sum and each scan verifies
+ * it, so this call reads only a few records. No other read may be open.
+ */
 RFS_MUST_USE enum rfs_err state_digest(struct state *state,
 				       struct digest *digest);
 
@@ -154,13 +196,19 @@ RFS_MUST_USE enum rfs_err state_digest(struct state *state,
 RFS_MUST_USE enum rfs_err state_stage(const struct state *state,
 				      uint64_t least_index);
 
-/* As chunk_diff_find(), from the state to the staged one. For the same worker;
- * nothing may be applied meanwhile. */
+/*
+ * Collects in *ids the chunks that are new or different in the state that
+ * state_stage() has built, compared with the present state (chunk_diff_find()).
+ * Call it on the worker that ran state_stage(). No entry may be applied
+ * meanwhile.
+ */
 void state_compare_staged(const struct state *state, struct id_spans *ids);
 
-/* Replaces the state by the staged state, with a rename. No batch, read or copy
- * may be under way. A crash leaves either the old or the new state,
- * complete. */
+/*
+ * Replaces the state by the one that state_stage() has built, with a rename. No
+ * batch, read or copy may be under way. A crash leaves either the old or the
+ * new state, complete.
+ */
 RFS_MUST_USE enum rfs_err state_restore(struct state *state);
 
 /* Returns the newest applied command format (format.h), or 0 if none is
@@ -176,26 +224,42 @@ const char *state_path(const struct state *state);
 
 struct deltas *state_deltas(struct state *state);
 
-/* Returns false if state_open() has not scanned the state, and left that to the
- * caller. */
+/*
+ * Returns true if state_open() has checked all records of the state. If false,
+ * the caller must have them checked later.
+ */
 bool state_was_scanned(const struct state *state);
 
-/* Returns true if state_open() has kept the environment because the checkpoint
- * is damaged. */
+/*
+ * Returns true if state_open() found the checkpoint damaged, and therefore kept
+ * the existing database instead of rebuilding it.
+ */
 bool state_has_bad_checkpoint(const struct state *state);
 
-/* Call it when state and checkpoint are verified: deletes state.mdb.old. */
+/*
+ * Deletes state.mdb.old, the database that state_open() set aside because the
+ * checkpoint was damaged. Call it once the state and the checkpoint are
+ * verified.
+ */
 void state_discard_old(struct state *state);
 
-/* The free space that file data must leave, for this storage.reserve: there is
- * always room for a new base. */
+/*
+ * Returns how many bytes of the disk file data must leave free. reserve_bytes
+ * is the setting storage.reserve. The result always leaves room for a new full
+ * snapshot of the state.
+ */
 uint64_t state_reserve_bytes(const struct state *state, uint64_t reserve_bytes);
-/* Returns the part of the reserve that data may use if a mount has already
- * accepted that data (D21). */
+/*
+ * Returns how many of the reserve_bytes, which are otherwise kept free, may be
+ * used for data that a mount has already accepted from a program (rule D21).
+ */
 uint64_t state_accepted_bytes(uint64_t reserve_bytes);
 
-/* Allocate state_spare_bytes() behind the environment and behind its changes.
- * Entries can then be applied and checkpointed without free space (D9). */
+/*
+ * Preallocates state_spare_bytes() after the end of the database file, and
+ * after the end of the checkpoint's change file. Entries can then be applied
+ * and checkpointed on a full disk (rule D9).
+ */
 void state_keep_room(struct state *state, uint64_t reserve_bytes);
 uint64_t state_spare_bytes(uint64_t reserve_bytes);
 
@@ -203,15 +267,24 @@ uint64_t state_spare_bytes(uint64_t reserve_bytes);
  * snapshot or from nothing. */
 uint32_t state_rebuilds(const struct state *state);
 
-/* Set while lmdbkv_copy() runs elsewhere: the map must not grow meanwhile. */
+/*
+ * Set `copying` while lmdbkv_copy() runs on another thread. LMDB's memory map
+ * must not grow during that time.
+ */
 void state_set_copying(struct state *state, bool copying);
 
-/* storaged's directory; borrowed. */
+/*
+ * Returns a descriptor of storaged's directory. The caller must not close it.
+ */
 int state_dir_fd(const struct state *state);
 
-/* All file systems of the node; borrowed. */
+/*
+ * Returns the file systems on which this node keeps its data. The pointer is
+ * borrowed.
+ */
 const struct disks *state_disks(const struct state *state);
 void state_measure_disks(struct state *state);
-void state_set_chunk_dir(struct state *state, int fd); /* as in disks.h */
+/* `fd` is the configured chunk_dir, or -1; it stays borrowed. */
+void state_set_chunk_dir(struct state *state, int fd);
 
 #endif

@@ -1,8 +1,10 @@
-/* Records of log entries that wait in memory for room in a pack. Only for
- * packs.c.
+/*
+ * A table of small chunks that came in Raft log entries, and wait in memory
+ * because the disk has no room for them. Only for packs.c.
  *
- * No checkpoint passes such a record (STORAGE.md D4), so the limit of the log
- * is also the limit of this table. No call does I/O.
+ * No checkpoint may cover the log entry of such a chunk (STORAGE.md D4), so the
+ * entry stays in the log. The size limit of the log therefore also limits this
+ * table. No call does I/O.
  */
 #ifndef RAFTFS_STORAGED_DISK_UNWRITTEN_H
 #define RAFTFS_STORAGED_DISK_UNWRITTEN_H
@@ -19,11 +21,14 @@ struct unwritten {
 	uint8_t image[]; /* the record in the format of packrecord.h */
 };
 
-/* Copies the data. The table must not have the id. */
+/*
+ * Adds a record with a copy of `data`. The table must not yet have a record
+ * with this id.
+ */
 void unwritten_add(struct table *table, uint64_t id, struct bytes data,
 		   uint64_t tick);
 
-/* Returns false if the table does not have the id. */
+/* Removes and frees the record with this id. Returns false if there is none. */
 bool unwritten_remove(struct table *table, uint64_t id);
 void unwritten_fini(struct table *table);
 

@@ -41,8 +41,10 @@ extern const struct kv_ops writeback_read_ops;
  * writeback_forget(). */
 RFS_MUST_USE enum rfs_err writeback_flush(struct writeback *w);
 
-/* Drops everything, including changes. Call it when the table below was reset
- * or has failed. */
+/*
+ * Empties the cache, and drops the changes that are not flushed. Call it when
+ * the underlying key-value table was reset or has failed.
+ */
 void writeback_forget(struct writeback *w);
 
 #endif

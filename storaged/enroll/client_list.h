@@ -5,8 +5,11 @@
 #include "storaged/auth/roll.h"
 #include "storaged/runtime.h"
 
-/* Lists the clients of raftfs.conf, and then the clients of the state by name.
- * *reply points into static memory, which is valid until the next call. */
+/*
+ * Fills *reply with the remote clients: first those of raftfs.conf, then those
+ * in the replicated state, sorted by name. *reply points into static memory,
+ * which is valid until the next call.
+ */
 RFS_MUST_USE enum rfs_err client_list_fill(const struct runtime *rt,
 					   const struct roll *roll,
 					   struct kv *kv,

@@ -1,8 +1,10 @@
-/* The requests of "raftfs invite" and "raftfs client" on the control socket.
+/*
+ * Handles the requests of "raftfs invite" and "raftfs client" on the control
+ * socket.
  *
- * Each request passes the read barrier, so it sees all earlier changes, and is
- * answered once this node has applied its command. The answer BUSY means: ask
- * again in a moment.
+ * Each request first waits until this node has applied all earlier changes
+ * (read barrier). It is answered once this node has applied the request's own
+ * log command. The answer BUSY tells the caller to ask again shortly.
  */
 #ifndef RAFTFS_STORAGED_ENROLL_INVITING_H
 #define RAFTFS_STORAGED_ENROLL_INVITING_H
@@ -18,12 +20,19 @@ struct inviting {
 	struct read_barrier *read_barrier;
 	struct ticketing *ticketing;
 	const struct roll *roll;
-	bool has_stopped; /* the control server is gone, with its questions */
+	/*
+	 * The control server is closed, so its held requests must not be
+	 * answered.
+	 */
+	bool has_stopped;
 };
 
 bool inviting_takes(DistributedFs__ControlKind kind);
 
-/* Call it from control_answer. It holds the request, and answers it later. */
+/*
+ * Takes a request from the control server's answer callback (control_answer).
+ * It keeps the request open, and answers it later.
+ */
 void inviting_answer(struct inviting *inviting, struct control_server *server,
 		     const DistributedFs__ControlRequest *request);
 

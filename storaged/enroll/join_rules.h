@@ -11,54 +11,87 @@
 #define JOIN_REASON_BYTES 512
 
 struct join_case {
-	/* What the joining host says. For a client, only the key in `node` is
-	 * set. */
+	/*
+	 * The first group of fields is what the joining host says about itself.
+	 * If it joins as a client and not as a node, only the key in `node` is
+	 * set.
+	 */
 	bool is_node;
 	struct config_node node; /* join_rules_place() sets its id */
-	/* the host has a configuration of this cluster */
+	/* The host already has a raftfs.conf of this cluster. */
 	bool is_configured;
-	/* The earlier key that the host gives up, together with its data; or
-	 * NULL. */
+	/*
+	 * The key of the host's earlier node, which the host gives up together
+	 * with that node's data; NULL if there is none.
+	 */
 	const uint8_t *previous_key;
 	bool replaces;
 	bool is_forced;
-	bool has_role;	  /* If false, node.role is taken from `leaving`. */
-	bool is_detached; /* no node on the host is linked to a member */
-	/* Of the data of the host's earlier node, only old_chunks are left. */
+	/*
+	 * The host names a role. If false, node.role is copied from the member
+	 * that it replaces (`leaving`).
+	 */
+	bool has_role;
+	/* No node that runs on the host has a connection to a member. */
+	bool is_detached;
+	/*
+	 * The host's earlier node has lost its data, except for the chunks in
+	 * old_chunks.
+	 */
 	bool has_lost_data;
-	bool has_other_history; /* the host's log is of another lineage */
-	/* NULL if the host has no chunks from an earlier node. */
+	/* The host has a Raft log with another cluster identity (lineage). */
+	bool has_other_history;
+	/*
+	 * Describes the chunks that an earlier node left on the host; NULL if
+	 * there are none.
+	 */
 	const DistributedFs__OldChunks *old_chunks;
-	/* What the cluster knows. */
+	/* The fields from here on are what the cluster knows about the host. */
 	struct invitation invitation;
 	uint32_t version;
 	struct config_members members;
 	bool is_member; /* the host is a member, by a committed entry */
 	bool was_removed;
-	/* The element of `members` that must leave first, or NULL. */
+	/*
+	 * The element of `members` that must be removed before the host can
+	 * join, or NULL.
+	 */
 	const struct config_node *leaving;
 	bool is_leaving_linked; /* `leaving` has a link to the leader */
-	bool keeps_chunks;	/* old_chunks are of this cluster */
+	/* The host's old_chunks belong to this cluster, so it keeps them. */
+	bool keeps_chunks;
 	char reason[JOIN_REASON_BYTES];
 };
 
-/* Writes the text for a refusal by invitations_judge() or REDEEM into
- * join->reason. Returns `err`. */
+/*
+ * Writes into join->reason why the host's token was refused. `err` is the error
+ * of invitations_judge(), or of the log command REDEEM, which uses up the
+ * token. Returns `err`.
+ */
 enum rfs_err join_rules_explain(struct join_case *join, enum rfs_err err);
 
 struct join_sizes {
-	/* Free space on the host's disks; 0 skips the check. */
+	/*
+	 * Free space on the joining host's disks; 0 skips the check for enough
+	 * space.
+	 */
 	uint64_t room_bytes;
 	/* The part of room_bytes that is in chunk_dir; 0 without a
 	 * chunk_dir. */
 	uint64_t chunk_room_bytes;
 	uint64_t chunk_bytes;
-	/* The part of chunk_bytes that stays in data_dir. */
+	/*
+	 * The part of chunk_bytes that is in pack files, which stay in data_dir
+	 * even with a chunk_dir.
+	 */
 	uint64_t packed_bytes;
 	uint64_t metadata_bytes; /* including the log */
 	uint64_t reserve_bytes;
-	/* The reserves of the host's own disks. They count if they exceed
-	 * reserve_bytes, as on a disk that copies on write (D25). */
+	/*
+	 * The space that the joining host would keep free in data_dir and in
+	 * chunk_dir. Each value replaces reserve_bytes if it is larger, as on a
+	 * copy-on-write file system (rule D25).
+	 */
 	uint64_t data_reserve_bytes, chunk_reserve_bytes;
 	bool has_store; /* chunks go to an object store */
 };
@@ -68,26 +101,37 @@ struct join_sizes {
 RFS_MUST_USE enum rfs_err join_rules_room(struct join_case *join,
 					  const struct join_sizes *sizes);
 
-/* Returns OK if the host can have a place among the members, according to the
- * leader's list. BUSY means that the host is being added; other errors are
- * final. Each error sets join->reason. */
+/*
+ * Decides whether the host can become a member, by the leader's member list in
+ * `status`, and sets join->node.id. Returns OK if it can. BUSY means that the
+ * host is being added; other errors are final. Each error sets join->reason.
+ */
 RFS_MUST_USE enum rfs_err
 join_rules_place(struct join_case *join, const struct config *config,
 		 const DistributedFs__MembersStatus *status);
 
-/* Returns true if the host is join->leaving itself, and gives up no data. In
- * that case no copies need to be counted. */
+/*
+ * Returns true if the member to be removed (join->leaving) is the joining host
+ * itself, and the host keeps its data. Nobody then needs to check that other
+ * nodes have copies of that data.
+ */
 bool join_rules_loses_nothing(const struct join_case *join);
 
-/* Returns OK if copy_count allows the removal of join->leaving, and BUSY if
- * that is not known yet. */
+/*
+ * Returns OK if the member join->leaving may be removed, because `copy_count`
+ * shows that enough copies of its chunks remain. Returns BUSY if that is not
+ * known yet.
+ */
 RFS_MUST_USE enum rfs_err
 join_rules_removal(struct join_case *join,
 		   const struct copy_count_removal *copy_count);
 
-/* Returns the configuration for a host that has joined; the caller must free()
- * it. A node gets the first section_count clients of `config`. A client gets
- * itself and the relays. Returns NULL if `config` does not have that client. */
+/*
+ * Returns the text of raftfs.conf for a host that has joined; the caller must
+ * free() it. The text for a node includes the first section_count clients of
+ * `config`. The text for a client includes that client and the relays. Returns
+ * NULL if `config` does not have that client.
+ */
 char *join_rules_config(const struct join_case *join,
 			const struct config *config, uint32_t section_count);
 

@@ -31,12 +31,18 @@ struct joins_deps {
 
 /* Returns NULL if out of memory. */
 struct joins *joins_new(const struct joins_deps *deps);
-/* Ends the joins that are answered or wait for raftd. The others end when the
- * read barrier and submit stop. It and joins_free() accept NULL. */
+/*
+ * Ends the join requests that are already answered or wait for raftd. The other
+ * requests end when the modules read_barrier and submit are stopped.
+ * joins_stop() and joins_free() accept NULL.
+ */
 void joins_stop(struct joins *joins);
 void joins_free(struct joins *joins);
 
-/* The handler for links_kind.take_client, for FRAME_JOIN_REQUEST. */
+/*
+ * Handles a new connection whose first frame is FRAME_JOIN_REQUEST. It is
+ * called through links_kind.take_client.
+ */
 bool joins_take(struct joins *joins, struct conn *conn,
 		const struct frame *frame);
 

@@ -22,8 +22,11 @@ struct applier_deps {
 	struct state *state;
 	struct unapplied *unapplied;
 	const bool *restoring;
-	/* Called when the applied state ends with the last entry of a second of
-	 * log time. All nodes that keep up report the same entries. */
+	/*
+	 * Called when the last applied entry is the last one whose timestamp
+	 * lies in a given second. All nodes that keep up with the log make this
+	 * call at the same entries.
+	 */
 	void (*second_ended)(void *ctx);
 	void *ctx;
 };
@@ -42,14 +45,16 @@ bool applier_take(struct applier *applier,
  * entries. */
 void applier_commit(struct applier *applier);
 
-/* Like applier_commit(), and drops the entries that are not applied. raftd
- * sends them again over the next link. */
+/*
+ * Like applier_commit(), and also drops the received entries that are not yet
+ * applied. raftd sends them again when it has a new connection to storaged.
+ */
 void applier_forget(struct applier *applier);
 
 /* Returns the commit index that raftd has last reported. */
 uint64_t applier_commit_index(const struct applier *applier);
 
-/* How long it took to apply each entry. */
+/* Returns statistics of the time that applying one log entry takes. */
 const struct latency *applier_latency(const struct applier *applier);
 
 /* Returns the total size of the committed commands that have arrived since the

@@ -1,4 +1,8 @@
-/* Makes checkpoints and bases (storaged/disk/deltas.h).
+/* Makes the state durable, so that raftd may delete old log entries.
+ *
+ * A "base" is a full snapshot of the state. A "checkpoint" makes the changes
+ * since the base durable, and notes up to which log index they reach
+ * (storaged/disk/deltas.h). The steps, and the threads that run them:
  *
  *	checkpoint   loop    commit the state
  *	             worker  sync the packs, then the changes; write the note
@@ -7,9 +11,9 @@
  *	base         a checkpoint that also pins the state; then
  *	             worker  copy, scan, sync and publish that state
  *
- * Checkpoints go on while a base is made. A base is due when the dead records
- * have reached the size of the live ones, so its cost for each change does not
- * depend on the size of the tree.
+ * Checkpoints go on while a base is made. A new base is due when the outdated
+ * records in the checkpoint have reached the size of the current ones. So the
+ * cost of bases per change does not depend on the size of the tree.
  */
 #ifndef RAFTFS_STORAGED_LOG_CHECKPOINT_H
 #define RAFTFS_STORAGED_LOG_CHECKPOINT_H
@@ -37,12 +41,18 @@ struct checkpoint_events {
 	 * applied entries. */
 	void (*commit)(void *ctx);
 
-	/* Called when this checkpoint is on disk. The log before it may be
-	 * deleted. */
+	/*
+	 * Called when the checkpoint that `meta` describes is durable, so the
+	 * log before it may be deleted. base_follows says that a full snapshot
+	 * of the same state is made next.
+	 */
 	void (*durable)(void *ctx, const struct snapshot_meta *meta,
 			bool base_follows);
 
-	/* Called when this base is on disk. A base is also a checkpoint. */
+	/*
+	 * Called when a base, a full snapshot of the state, is durable. A base
+	 * is also a checkpoint.
+	 */
 	void (*based)(void *ctx, const struct snapshot_meta *base);
 
 	/* Called when the chunks that were freed up to this entry may be
@@ -55,16 +65,24 @@ struct checkpoint *checkpoint_new(const struct checkpoint_deps *deps,
 				  void *ctx);
 void checkpoint_free(struct checkpoint *checkpoint);
 
-/* Gives up a base that is being made, and begins nothing more. Accepts NULL. */
+/*
+ * Aborts a full snapshot (base) that is being made, and begins no further work.
+ * Accepts NULL.
+ */
 void checkpoint_stop(struct checkpoint *checkpoint);
 
-/* Gives up a base that is being made, and runs call() when no worker uses the
- * state, perhaps at once. Set `restoring` first. */
+/*
+ * Aborts a full snapshot (base) that is being made, and runs call() as soon as
+ * no worker uses the state, perhaps at once. Set the flag
+ * checkpoint_deps.restoring first, so that no new work begins.
+ */
 void checkpoint_when_idle(struct checkpoint *checkpoint,
 			  void (*call)(void *ctx), void *ctx);
 
-/* Call it once a second. It begins a base that is due, and retries work that
- * could not begin. */
+/*
+ * Call it once a second. It begins a full snapshot (base) if one is due, and
+ * retries work that could not begin.
+ */
 void checkpoint_tick(struct checkpoint *checkpoint, bool disk_full);
 
 /* Requests a checkpoint soon. If a checkpoint is running, another follows
@@ -72,40 +90,61 @@ void checkpoint_tick(struct checkpoint *checkpoint, bool disk_full);
 void checkpoint_want(struct checkpoint *checkpoint);
 bool checkpoint_is_running(const struct checkpoint *checkpoint);
 
-/* Returns the base if it is at `index` or later. Otherwise returns NULL, and
- * has a new base made. After a failure, the next attempt needs another call. */
+/*
+ * Returns the newest full snapshot (base) if its log index is at least `index`.
+ * Otherwise returns NULL, and has a new base made. If that fails, only another
+ * call starts another attempt.
+ */
 const struct snapshot_meta *checkpoint_want_base(struct checkpoint *checkpoint,
 						 uint64_t index);
 
-/* Like checkpoint_want_base(), for a reader of file data: no chunk that the
- * base names has been released for deletion. Call it at least once a second,
- * and hold the chunks at once after OK. Errors: BUSY while the base is being
- * made; NOT_WHOLE if it cannot begin now; IO or NOSPC if the last attempt has
- * failed. */
+/*
+ * Like checkpoint_want_base(), for a caller that will also read file data. None
+ * of the chunks that the returned snapshot uses has been released for deletion.
+ * Call it at least once a second while waiting. After OK, protect the chunks
+ * from garbage collection at once.
+ *
+ * Errors: BUSY while the snapshot is being made; NOT_WHOLE if it cannot begin
+ * now; IO or NOSPC if the last attempt has failed.
+ */
 RFS_MUST_USE enum rfs_err
 checkpoint_base_with_chunks(struct checkpoint *checkpoint, uint64_t index,
 			    struct snapshot_meta *base);
 
-/* For a reader that cannot get a base: copy the present state into memory. It
- * needs no room on a disk. `done` gets the environment to close, or NULL, and
- * must hold its chunks at once. Errors: BUSY if another copy runs; NOT_WHOLE if
- * the state is older than `index`, or cannot be committed; NOMEM; IO. */
+/*
+ * Copies the present state into memory, for a reader that cannot get a snapshot
+ * file. It needs no disk space. done() gets the copy, which it must close, or
+ * NULL after a failure. done() must at once protect the copy's chunks from
+ * garbage collection.
+ *
+ * Errors: BUSY if another copy runs; NOT_WHOLE if the state is older than
+ * `index`, or cannot be committed; NOMEM; IO.
+ */
 typedef void checkpoint_copied(void *ctx, struct lmdbkv *env, uint64_t index);
 RFS_MUST_USE enum rfs_err
 checkpoint_copy_to_memory(struct checkpoint *checkpoint, uint64_t index,
 			  checkpoint_copied *done, void *ctx);
 
-/* Replaces the base and its changes. Call it when one of them is damaged. */
+/*
+ * Has a new full snapshot made, which replaces the present snapshot and its
+ * change files. Call it when one of those files is damaged.
+ */
 void checkpoint_replace(struct checkpoint *checkpoint);
 
-/* The error of the last checkpoint or base, until one succeeds. */
+/*
+ * Returns the error of the last failed checkpoint or snapshot, or OK if one has
+ * succeeded since.
+ */
 enum rfs_err checkpoint_fault(const struct checkpoint *checkpoint);
 
 /* Returns true if a damaged checkpoint is about to be replaced. */
 bool checkpoint_is_repairing(const struct checkpoint *checkpoint);
 
-/* Only syncs the packs, so that emptied packs can be deleted. Meanwhile
- * checkpoint_is_running() is true. Does nothing if a checkpoint is running. */
+/*
+ * Syncs the pack files without making a checkpoint, so that packs which
+ * compaction has emptied can be deleted. Meanwhile checkpoint_is_running() is
+ * true. Does nothing if a checkpoint is running.
+ */
 void checkpoint_sync_packs(struct checkpoint *checkpoint);
 
 /* Returns how many syncs of checkpoint_sync_packs() have succeeded. */

@@ -1,9 +1,12 @@
-/* The link to this node's raftd: proposals and reads go out, the committed log
- * comes in and goes to applier.h.
+/*
+ * storaged's connection to the raftd on the same node. Proposals and requests
+ * for a read index go out. Committed log entries come in, and are passed to
+ * applier.h.
  *
- * The supervisor hands both ends of a fresh socket out whenever one side was
- * restarted; each new link begins with LOCAL_ATTACH. While a state is being
- * restored or the link is gone, proposals and reads fail with CLOSED.
+ * Whenever one of the two daemons was restarted, the supervisor gives each an
+ * end of a new socket pair. Each new connection begins with LOCAL_ATTACH.
+ * Proposals and reads fail with CLOSED while there is no connection, or while a
+ * snapshot is being restored.
  */
 #ifndef RAFTFS_STORAGED_LOG_RAFTD_LINK_H
 #define RAFTFS_STORAGED_LOG_RAFTD_LINK_H
@@ -29,7 +32,10 @@ struct raftd_link_deps {
 	const bool *restoring;
 };
 
-/* Messages of raftd that are not answers. Arguments are borrowed. */
+/*
+ * Callbacks for the messages that raftd sends on its own, not as answers.
+ * Arguments are borrowed.
+ */
 struct raftd_link_events {
 	/* New entries came, or more entries are committed. new_term says that
 	 * they belong to another term than before. */
@@ -40,8 +46,10 @@ struct raftd_link_events {
 	void (*contradicted)(void *ctx);
 	/* These nodes are the cluster's members from now on. */
 	void (*members)(void *ctx, const struct members *members);
-	/* Make a checkpoint. Unless file_index is 0, a peer needs a base at
-	 * that entry or later. */
+	/*
+	 * raftd asks for a checkpoint. If file_index is not 0, a peer needs a
+	 * full snapshot file at that log index or later.
+	 */
 	void (*snapshot_wanted)(void *ctx, uint64_t file_index);
 
 	/* Replace the state by the snapshot in the file fd, which the callee
@@ -58,8 +66,11 @@ struct raftd_link_events {
 struct raftd_link *raftd_link_new(const struct raftd_link_deps *deps,
 				  const struct raftd_link_events *events,
 				  void *ctx);
-/* Commit what is applied and close the link. Open and later requests end with
- * CLOSED. This function and raftd_link_free() accept NULL. */
+/*
+ * Commits the applied entries to the state database, and closes the link to
+ * raftd. Open and later requests end with CLOSED. This function and
+ * raftd_link_free() accept NULL.
+ */
 void raftd_link_stop(struct raftd_link *raftd);
 /* Call it after raftd_link_stop(). */
 void raftd_link_free(struct raftd_link *raftd);
@@ -88,10 +99,15 @@ RFS_MUST_USE enum rfs_err
 raftd_link_propose_for_peer(struct raftd_link *raftd, struct bytes command,
 			    raftd_link_proposed *proposed, void *ctx);
 
-/* Ask for a read index: a state that has applied that index may answer all
- * requests that came before this call. Return values are those of
- * raftd_link_propose(). Unless limbo_term is 0, the index is of the log in that
- * term, and may never be committed (G5). */
+/*
+ * Asks raftd for a read index. A state that has applied that index may answer
+ * all requests that came before this call. Returns OK if done() will be called,
+ * else CLOSED or FULL.
+ *
+ * If limbo_term is not 0, a new leader does not yet know the fate of its
+ * predecessors' last entries. The index then refers to the log of that term,
+ * and may never be committed (rule G5).
+ */
 typedef void raftd_link_read_point(void *ctx, enum rfs_err err, uint64_t index,
 				   uint64_t limbo_term);
 RFS_MUST_USE enum rfs_err raftd_link_read(struct raftd_link *raftd,
@@ -105,29 +121,38 @@ void raftd_link_tell_checkpoint(struct raftd_link *raftd,
 				const struct snapshot_meta *meta,
 				bool base_follows);
 
-/* Like raftd_link_tell_checkpoint(), for a base, which raftd can also send to
- * peers. */
+/*
+ * Like raftd_link_tell_checkpoint(), for a full snapshot file, which raftd can
+ * also send to peers.
+ */
 void raftd_link_tell_snapshot(struct raftd_link *raftd,
 			      const struct snapshot_meta *meta);
 
-/* Allows raftd to send peers snapshots up to this entry. This is repeated on
- * each new link. */
+/*
+ * Allows raftd to send peers any snapshot whose log index is at most `index`.
+ * The permission is sent again on each new link to raftd.
+ */
 void raftd_link_vouch(struct raftd_link *raftd, uint64_t index);
 
 /* Tells raftd that more entries are applied, so that it may send more. */
 void raftd_link_tell_applied(struct raftd_link *raftd);
 
-/* Tells raftd that a client waits here for a command that went to the leader by
- * another way. */
+/*
+ * Tells raftd that a client of this node waits for a command to be committed.
+ * raftd cannot know that, because storaged sent the command to the leader
+ * without it.
+ */
 void raftd_link_tell_needed(struct raftd_link *raftd, int64_t now_raw_ns);
 
 /* Reports the result of the restore that events.restore began. */
 void raftd_link_restored(struct raftd_link *raftd, uint64_t index,
 			 enum rfs_err err);
 
-/* Tells raftd whether this node still fetches file data; a learner is not
- * promoted meanwhile (LocalFilling). The value is true at first, and is
- * repeated on each new link. */
+/*
+ * Tells raftd whether this node is still fetching the file data that it lacks
+ * (LocalFilling). While it is, the node is not promoted from Raft learner to
+ * voter. The value is true at first, and is sent again on each new link.
+ */
 void raftd_link_set_filling(struct raftd_link *raftd, bool filling);
 
 /* Asks raftd to verify and repair its log now. raftd also does this at each

@@ -5,12 +5,12 @@
  *	DIR/wrong.reason     its reason
  *	DIR/wrong.snapshots  its checkpoints, until the new state has caught up
  *
- * The daemon writes the first file and exits. Its next start sets the state
- * and the checkpoints aside and begins with an empty state. raftd then replays
- * its log if that begins at entry 1. Otherwise it asks the peers for a
- * snapshot. A node without peers waits, and its operator can put the
- * checkpoints back. A leader hands over meanwhile, because its storaged is away
- * (raftd/condition.h).
+ * storaged writes DIR/rebuild and exits. Its next start moves the state and the
+ * checkpoints away, and begins with an empty state. raftd then replays its log
+ * if that begins at entry 1. Otherwise it asks the peers for a snapshot. A node
+ * without peers waits, and its operator can put the checkpoints back. If this
+ * node leads, raftd transfers the leadership meanwhile, because its storaged is
+ * absent (raftd/condition.h).
  */
 #ifndef RAFTFS_STORAGED_LOG_REBUILD_H
 #define RAFTFS_STORAGED_LOG_REBUILD_H
@@ -19,14 +19,17 @@
 
 struct rebuild {
 	const struct runtime *rt;
-	const char *data_dir; /* DIR is its folder "storaged" */
+	/* The files of a rebuild are in data_dir/storaged. */
+	const char *data_dir;
 	bool is_under_way;
 	char reason[160]; /* why the last rebuild began; "" if there was none */
 	int64_t began_wall_ns;
 };
 
-/* Reads what the files say about the last rebuild. Call it after
- * rebuild_resume(). */
+/*
+ * Initializes *rebuild, and reads the reason and time of the last rebuild from
+ * the disk. Call it after rebuild_resume().
+ */
 void rebuild_init(struct rebuild *rebuild, const struct runtime *rt,
 		  const char *data_dir);
 
@@ -39,8 +42,10 @@ void rebuild_begin(struct rebuild *rebuild, const char *reason);
  * NOSPC. */
 RFS_MUST_USE enum rfs_err rebuild_resume(const char *dir);
 
-/* Call it when the state has caught up. It deletes the checkpoints that were
- * set aside. */
+/*
+ * Call it when the rebuilt state has caught up with the log. It deletes the
+ * wrong state's checkpoints, which rebuild_resume() moved away.
+ */
 void rebuild_end(struct rebuild *rebuild);
 
 #endif

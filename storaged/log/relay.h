@@ -1,10 +1,11 @@
-/* Questions to other nodes' storageds by way of both raftds, for when
- * storaged's own port is blocked there or here (relay.proto). serve_relay.h
- * answers them.
+/*
+ * Sends requests to another node's storaged through the raftd of both nodes
+ * (relay.proto). This route is used if storaged's own port is blocked on either
+ * node. serve_relay.h answers the requests.
  *
- * This way is slower than storaged's own connections, and shares raftd's links.
- * Therefore it carries few chunks at a time, and only chunks that a reader
- * waits for.
+ * The route is slower than storaged's own connections, and shares raftd's
+ * links. Therefore it carries few chunks at a time, and only chunks that a
+ * reader waits for.
  */
 #ifndef RAFTFS_STORAGED_LOG_RELAY_H
 #define RAFTFS_STORAGED_LOG_RELAY_H
@@ -28,22 +29,32 @@ struct relay_deps {
 
 /* Returns NULL if out of memory. */
 struct relay *relay_new(const struct relay_deps *deps);
-/* Open and later questions end with CLOSED. This function and relay_free()
- * accept NULL. */
+/*
+ * Ends the open requests with CLOSED; later requests also fail with CLOSED.
+ * This function and relay_free() accept NULL.
+ */
 void relay_stop(struct relay *relay);
 void relay_free(struct relay *relay); /* after relay_stop() */
 
-/* Like cluster_get(). Returns FULL if too many questions are under way; ask
- * again later. */
+/*
+ * Fetches a chunk from `node` like cluster_get(), but through raftd. Returns
+ * FULL if too many requests are under way; ask again later.
+ */
 RFS_MUST_USE enum rfs_err relay_get(struct relay *relay, uint32_t node,
 				    uint64_t chunk, uint32_t bytes,
 				    cluster_get_done *done, void *ctx);
 
-/* Returns the flow window that all relay_get() calls share. The window sees
- * progress only in whole chunks. */
+/*
+ * Returns the flow-control window, which limits the data in flight for all
+ * relay_get() calls together. The window sees progress only when a whole chunk
+ * has arrived.
+ */
 const struct flow_window *relay_window(const struct relay *relay);
 
-/* As cluster_forward(). */
+/*
+ * Sends a log command to the leader `node`, which proposes it. Like
+ * cluster_forward(), but through raftd.
+ */
 RFS_MUST_USE enum rfs_err relay_forward(struct relay *relay, uint32_t node,
 					struct bytes command,
 					raftd_link_proposed *proposed,

@@ -24,15 +24,21 @@ struct restore_deps {
 	struct checkpoint *checkpoint;
 	struct state_scrub *state_scrub;
 	bool *restoring; /* only this module writes the flag */
-	/* Called when the state has skipped entries. Requests that waited for
-	 * them must ask again. `changed` has the chunks that are new or
-	 * differ. */
+	/*
+	 * Called when the snapshot has replaced the state. The entries in
+	 * between were never applied here, so requests that waited for them
+	 * must ask again. `changed` has the ids of the chunks that are new or
+	 * different.
+	 */
 	void (*restored)(void *ctx, const struct id_spans *changed);
 	void *ctx;
 };
 
-/* The handler for raftd_link_events.restore. It ends by calling
- * raftd_link_restored(), with BUSY if another restore is under way. */
+/*
+ * Begins to replace the state by the snapshot in the file `fd`; it handles
+ * raftd_link_events.restore. The result goes to raftd_link_restored(), and is
+ * BUSY if another restore is under way.
+ */
 void restore_start(const struct restore_deps *deps,
 		   const struct snapshot_meta *meta, int fd);
 

@@ -5,8 +5,11 @@
 
 #include "storaged/log/rebuild.h"
 
-/* Moves the packs to storaged/wrong.packs.<time>, and begins to rebuild the
- * state. */
+/*
+ * Moves the pack files, which hold the small chunks, to
+ * storaged/wrong.packs.<time>. Then begins to rebuild the state
+ * (rebuild_begin()).
+ */
 void set_aside_history(struct rebuild *rebuild);
 
 #endif

@@ -1,14 +1,17 @@
-/* Scans the state from time to time while it is in use.
+/*
+ * Checks all records of the state database from time to time, while it is in
+ * use.
  *
- * Reads are verified as they happen (lmdbkv.h). A scan finds the rest: pages
- * that a lost write left old, and damage that nobody has read yet. It runs on a
- * worker, takes at most a quarter of a processor, and about one percent of the
- * time. When it finds damage, or LMDB crashes on it, the daemon restarts and
+ * Reads are verified as they happen (lmdbkv.h). A scan finds the remaining
+ * faults: pages that are outdated because a write was lost, and damage that
+ * nobody has read yet. The scan runs on a worker thread, and uses at most a
+ * quarter of a processor. Scans run for about one percent of the time. If a
+ * scan finds damage, or LMDB crashes during it, the daemon restarts and
  * rebuilds the state.
  *
- * A rebuild needs a sound checkpoint, whose base may be months old. So a scan
- * also reads the checkpoint once a day, and a damaged checkpoint is replaced
- * (D10).
+ * A rebuild needs a sound checkpoint, whose full snapshot may be months old. So
+ * once a day a scan also reads the checkpoint, and a damaged checkpoint is
+ * replaced (rule D10).
  */
 #ifndef RAFTFS_STORAGED_LOG_STATE_SCRUB_H
 #define RAFTFS_STORAGED_LOG_STATE_SCRUB_H

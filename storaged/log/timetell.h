@@ -1,5 +1,10 @@
-/* Tells raftd the points from which `raftfs log` computes cluster time. A point
- * is the meta record as of one entry (storaged/core/record/meta.h). */
+/*
+ * Sends raftd the data with which `raftfs log` converts the timestamps of log
+ * entries to the time that users see.
+ *
+ * The data is sent as "points". A point is the state's meta record
+ * (storaged/core/record/meta.h) as it was after one log entry.
+ */
 #ifndef RAFTFS_STORAGED_LOG_TIMETELL_H
 #define RAFTFS_STORAGED_LOG_TIMETELL_H
 
@@ -8,10 +13,13 @@
 
 #include "common/bytes.h"
 
-/* Sends the point as of entry `index`. `point` is borrowed. */
+/*
+ * Sends raftd `point`, the state's encoded meta record as of the log entry
+ * `index`. `point` is borrowed.
+ */
 typedef void timetell_send(void *ctx, uint64_t index, struct bytes point);
 
-/* The owner fills in the first two groups and zeroes the rest. */
+/* The owner sets all fields except told_index, which starts as 0. */
 struct timetell {
 	struct state *state;
 	const bool *restoring;
@@ -22,15 +30,19 @@ struct timetell {
 	uint64_t told_index;
 };
 
-/* Call it when entries were applied. It sends a point if enough entries were
- * applied since the last point. */
+/*
+ * Call it when log entries were applied. It sends raftd the state's meta record
+ * if enough entries were applied since it was last sent.
+ */
 void timetell_applied(struct timetell *tell);
 
-/* Sends the point of the present state. */
+/* Sends raftd the meta record of the present state. */
 void timetell_present(struct timetell *tell);
 
-/* Sends the point of the last checkpoint. A raftd that has just started needs
- * it, because its log begins after the checkpoint. */
+/*
+ * Sends raftd the meta record of the last checkpoint. A raftd that has just
+ * started needs it, because its log begins after the checkpoint.
+ */
 void timetell_checkpoint(struct timetell *tell);
 
 #endif

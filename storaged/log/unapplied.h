@@ -1,9 +1,10 @@
-/* Entries that this node's raftd received and the state has not applied yet,
- * committed or not.
+/*
+ * Tracks the log entries that this node's raftd has received and the state has
+ * not applied yet, whether committed or not.
  *
- * Every entry passes here once, in log order, as soon as it comes from raftd. A
- * reader that may answer by a lease learns here whether one of them can change
- * its answer (G4, L4; shm/conspage.h).
+ * Every entry is added here once, in log order, as soon as it comes from raftd.
+ * A read that relies on a Raft lease asks here whether one of these entries can
+ * change its answer (rules G4, L4; shm/conspage.h).
  */
 #ifndef RAFTFS_STORAGED_LOG_UNAPPLIED_H
 #define RAFTFS_STORAGED_LOG_UNAPPLIED_H
@@ -45,13 +46,17 @@ uint64_t unapplied_last(const struct unapplied *unapplied, uint64_t *term);
 void unapplied_each(const struct unapplied *unapplied, uint64_t after,
 		    void (*each)(void *ctx, struct bytes command), void *ctx);
 
-/* Returns true if all unapplied entries up to `index` are here, as they are in
- * the log of `term`. */
+/*
+ * Returns true if `unapplied` holds every entry from the state's applied index
+ * up to `index`, in the version that the log of `term` has.
+ */
 bool unapplied_reaches(const struct unapplied *unapplied, uint64_t term,
 		       uint64_t index);
 
-/* Returns true if an unapplied entry up to `index` may change the answer to
- * `query`, or if some of those entries are not here. */
+/*
+ * Returns true if an unapplied entry up to `index` may change the answer to
+ * `query`. Also returns true if some of those entries have not been received.
+ */
 bool unapplied_may_change(struct unapplied *unapplied, uint64_t term,
 			  uint64_t index, const struct conflicts_query *query);
 

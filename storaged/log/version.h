@@ -28,7 +28,10 @@ struct version {
  * come. */
 void version_look(struct version *version);
 
-/* The texts in *status are valid until the next call. */
+/*
+ * Fills in the fields of *status that describe the cluster's version. The
+ * strings are valid until the next call.
+ */
 void version_report(const struct version *version,
 		    DistributedFs__StorageStatus *status);
 

@@ -1,4 +1,7 @@
-/* The answer to one OP_WATCH: changes as messages. */
+/*
+ * Builds the answer to one OP_WATCH request: a list of file changes, as
+ * protobuf messages.
+ */
 #ifndef RAFTFS_STORAGED_NOTIFY_CHANGELIST_H
 #define RAFTFS_STORAGED_NOTIFY_CHANGELIST_H
 
@@ -14,22 +17,29 @@ struct changelist {
 	DistributedFs__FileChange *changes[CHANGELIST_MAX];
 	size_t count;
 	size_t bytes;
-	bool complete;	  /* no later change is known */
-	uint64_t cluster; /* FileReply.cluster */
+	/* The list includes the newest change that this node knows. */
+	bool complete;
+	/*
+	 * Identifies the cluster that the journal positions refer to; sent as
+	 * FileReply.cluster.
+	 */
+	uint64_t cluster;
 };
 
 void changelist_fini(struct changelist *list);
 
 bool changelist_is_full(const struct changelist *list);
 
-/* The list must not be full. Everything is copied. */
+/* Appends a copy of one change to the list, which must not be full. */
 void changelist_add(struct changelist *list,
 		    const struct journal_record *record,
 		    const struct journal_filter_path *path,
 		    const struct journal_filter_path *to);
 
-/* Sends the list as the answer, and ends the request. The client continues at
- * `position`. */
+/*
+ * Sends the list as the answer, and ends the request. `position` is the place
+ * in the journal of changes from which the client's next request continues.
+ */
 void changelist_reply(struct changelist *list, struct request *request,
 		      uint64_t position);
 

@@ -1,11 +1,12 @@
-/* Tells clients that a lock which they wait for may have been granted, or that
- * a delegation or a lease is recalled.
+/*
+ * Tells a client that a file lock which it waits for may have been granted.
+ * Also tells it that it must return a delegation or a lease (a recall).
  *
- * A client keeps one question open (OP_RECALLS); clients before 0.13 keep one
- * question for each kind of event (OP_LOCK_EVENTS). The question is answered
- * with a recall, with the first file whose locks changed after the log index
- * that the client names, or with nothing after a second. The latest events are
- * remembered, so nothing is missed between two questions.
+ * Each client keeps one long-poll request open (OP_RECALLS). Clients before
+ * 0.13 keep one for each kind of event (OP_LOCK_EVENTS). The request names a
+ * log index. The answer is a recall, or the first file whose locks changed
+ * after that index, or is empty after a second. The latest events are
+ * remembered, so the client misses nothing between two requests.
  */
 #ifndef RAFTFS_STORAGED_NOTIFY_LOCKWATCH_H
 #define RAFTFS_STORAGED_NOTIFY_LOCKWATCH_H
@@ -25,8 +26,10 @@ struct lockwatch_deps {
 /* Returns NULL if out of memory. */
 struct lockwatch *lockwatch_new(const struct lockwatch_deps *deps);
 
-/* Fails the open questions; start no question afterwards. It and
- * lockwatch_free() accept NULL. */
+/*
+ * Fails the clients' waiting requests. Do not call lockwatch_start()
+ * afterwards. This function and lockwatch_free() accept NULL.
+ */
 void lockwatch_stop(struct lockwatch *watch);
 /* Call it after lockwatch_stop(). */
 void lockwatch_free(struct lockwatch *watch);

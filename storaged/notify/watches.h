@@ -1,11 +1,16 @@
-/* Answers OP_WATCH from the journal.
+/*
+ * Answers OP_WATCH, by which a client asks for recent file changes, from this
+ * node's journal of changes.
  *
- * A request names a position, and is answered with the changes after it, or
- * with none after a second at most. The node keeps nothing for a watcher
- * between requests, so a slow watcher costs no memory and any node can
- * continue. A position of another cluster is refused (W4), and so is a position
- * that a remote client got while its export had another root (X11). The index
- * of names (core/journal/nameindex.h) is freed a minute after the last request.
+ * A request names a position in the journal. The answer has the changes after
+ * that position; if there are none, an empty answer comes within a second. The
+ * node keeps nothing for a client between requests, so a slow client costs no
+ * memory and can continue at any node.
+ *
+ * A position from another cluster is refused (rule W4). So is a position that a
+ * remote client got while another directory was exported to it (rule X11). The
+ * index of names (core/journal/nameindex.h) is freed a minute after the last
+ * request.
  */
 #ifndef RAFTFS_STORAGED_NOTIFY_WATCHES_H
 #define RAFTFS_STORAGED_NOTIFY_WATCHES_H
@@ -34,7 +39,10 @@ void watches_free(struct watches *watches);
 
 void watches_start(struct watches *watches, struct request *request);
 
-/* Call it when entries were applied. */
+/*
+ * Call it when log entries were applied. The waiting requests then look for new
+ * changes.
+ */
 void watches_wake(struct watches *watches);
 
 #endif

@@ -1,5 +1,7 @@
-/* Stores a checkpoint in the bucket each objects.checkpoint_interval, while
- * this node leads. proto/archive.h has the format.
+/* While this node leads, uploads a copy of the state (a checkpoint) to the
+ * object store every objects.checkpoint_interval. proto/archive.h has the
+ * format. In the steps below, BEGIN and STORE are log commands, and the parts
+ * and the manifest are uploaded objects.
  *
  *	idle -> local checkpoint -> BEGIN -> parts -> manifest -> STORE -> idle
  *
@@ -36,19 +38,27 @@ void archiver_tick(struct archiver *archiver);
 /* Store the present state before the interval ends, if this node leads. */
 void archiver_want(struct archiver *archiver);
 
-/* Returns the age of the newest stored checkpoint of the present generation, or
- * -1 if there is none. A follower that has applied no entry since its start
- * gives too low an age. */
+/*
+ * Returns the age of the newest checkpoint in the bucket folder that this
+ * cluster writes to (its generation), or -1 if there is none. A follower that
+ * has applied no entry since its start gives too low an age.
+ */
 int64_t archiver_age_ns(const struct archiver *archiver);
 
-/* Returns true if the horizon has passed the newest stored checkpoint. The
- * bucket may then lack the data of files that were changed or removed since
- * that checkpoint. */
+/*
+ * Returns true if the horizon, the log index up to which unused objects may be
+ * deleted, is later than the newest checkpoint in the bucket. The bucket may
+ * then lack the data of files that were changed or removed since that
+ * checkpoint.
+ */
 bool archiver_is_passed(const struct archiver *archiver,
 			const struct catalog *catalog);
 
-/* Returns when the object store last refused a checkpoint. Returns 0 unless the
- * object store counts as full by upload_stall_is_full(). */
+/*
+ * Returns the raw-clock time at which the object store last refused a
+ * checkpoint. Returns 0 unless the object store counts as full
+ * (upload_stall_is_full()).
+ */
 int64_t archiver_full_raw_ns(const struct archiver *archiver);
 
 #endif

@@ -1,6 +1,11 @@
-/* Tells the log when this node no longer needs the object store: backfill has
- * found every chunk on this disk, a scrub since `objects off` has left no bad
- * copy, and the packs were synced after that. */
+/*
+ * After `raftfs objects off`, reports in the log that this node no longer needs
+ * the object store.
+ *
+ * Three conditions must hold. Backfill, which fetches missing chunks, has found
+ * every chunk on this disk. A scrub since `objects off` has left no bad copy.
+ * The pack files were synced after that.
+ */
 #ifndef RAFTFS_STORAGED_OBJECTS_DRAIN_H
 #define RAFTFS_STORAGED_OBJECTS_DRAIN_H
 
@@ -14,10 +19,15 @@ struct drain {
 	struct checkpoint *checkpoint;
 	struct chunk_scrub *scrub;
 
-	/* The catalog's mode_index for which a scrub was requested. */
+	/*
+	 * Identifies the `objects off` for which a scrub of the chunks was
+	 * already requested, by its log index (catalog.mode_index).
+	 */
 	uint64_t verified_mode_index;
-	/* The number of the backfill walk after which a sync of the packs has
-	 * begun; 0 if no sync has begun. */
+	/*
+	 * The number of the backfill pass over all chunks after which this
+	 * module began a sync of the pack files; 0 if it has begun none.
+	 */
 	uint64_t walk;
 	uint64_t syncs_before;
 	bool is_telling;

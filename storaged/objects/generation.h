@@ -1,9 +1,15 @@
-/* Decides whether this cluster may delete objects in its generation, and up to
- * which log index (the horizon).
+/*
+ * Decides whether this cluster may delete objects from the bucket, and up to
+ * which log index.
  *
- * Every node records its home (bucket/host_id.h) and its pin in the catalog.
- * The leader forks a new generation if the lineage or the leader's home differs
- * from the recorded one.
+ * A cluster writes into one folder of the bucket, its "generation". To "fork"
+ * is to begin a new generation. The "horizon" is the log index up to which
+ * unused objects may be deleted.
+ *
+ * Every node records two values in the catalog of objects: the id of the place
+ * where its data lies (home, bucket/host_id.h), and its pin, which holds the
+ * horizon back. The leader forks if the cluster's identity (lineage) or the
+ * leader's home differs from the recorded one.
  *
  * After each checkpoint, the leader lists the checkpoints in the object store.
  * A checkpoint that the log does not know was written by a copy of this
@@ -19,11 +25,18 @@
 #include "storaged/bucket/store_probe.h"
 #include "storaged/core/objects/commands.h"
 
-/* FORKING <-> IDLE <-> LISTING */
+/*
+ * The leader's present step. LISTING and FORKING each begin from IDLE, and
+ * return to it.
+ */
 enum generation_state {
 	GENERATION_IDLE,
 	GENERATION_LISTING, /* the checkpoints in the bucket are being listed */
-	GENERATION_FORKING, /* the new identity is being stored */
+	/*
+	 * The identity of a new generation (this cluster's folder in the
+	 * bucket) is being written to the object store.
+	 */
+	GENERATION_FORKING,
 };
 
 struct generation {
@@ -35,24 +48,44 @@ struct generation {
 	const struct archiver *archiver;
 	bool has_stopped;
 
-	struct submit_once node_command;   /* the command about this node */
-	struct submit_once leader_command; /* the leader's FORK or HORIZON */
+	/*
+	 * Tracks the pending log command that updates this node's record in the
+	 * catalog of objects.
+	 */
+	struct submit_once node_command;
+	/*
+	 * Tracks the leader's pending log command: FORK (begin a new bucket
+	 * folder) or HORIZON (allow more deletions).
+	 */
+	struct submit_once leader_command;
 	int64_t pinned_raw_ns;
 	enum generation_state state;
-	uint64_t generation; /* the generation that the present step concerns */
+	/* the generation (folder of the bucket) that `state` is about */
+	uint64_t generation;
 	uint64_t next_generation;
 
-	/* The state of one listing of the checkpoints. */
-	/* The command to propose if the listing finds no other cluster. */
+	/*
+	 * The fields below describe the running listing of the checkpoints in
+	 * the bucket.
+	 */
+	/*
+	 * The HORIZON command, which allows more objects to be deleted. It is
+	 * proposed if the listing finds no checkpoint of another cluster.
+	 */
 	struct catalog_horizon order;
 	struct catalog_checkpoints stored;
 	uint64_t horizon;
 	/* id of the newest checkpoint at the last listing */
 	uint64_t looked_after;
-	/* A name in this listing that the log does not know. */
+	/*
+	 * The name of an object in this listing that belongs to no checkpoint
+	 * in this cluster's log.
+	 */
 	char unknown[OBJECT_NAME_BYTES];
-	/* The unknown name of the previous listing. A name counts only if it is
-	 * unknown in two listings. */
+	/*
+	 * The value of `unknown` in the previous listing. A name proves that
+	 * another cluster writes here only if it is unknown in two listings.
+	 */
 	char suspect[OBJECT_NAME_BYTES];
 
 	/* When a full bucket last refused a checkpoint, and

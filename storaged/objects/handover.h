@@ -1,6 +1,8 @@
-/* Only the leader uploads. So a leader that cannot use the object store hands
- * its leadership to a voter that can. core/objects/upload_stall.h decides
- * when. */
+/*
+ * Transfers the leadership to another voter if this leader cannot use the
+ * object store and that voter can. The reason is that only the leader uploads.
+ * core/objects/upload_stall.h decides when.
+ */
 #ifndef RAFTFS_STORAGED_OBJECTS_HANDOVER_H
 #define RAFTFS_STORAGED_OBJECTS_HANDOVER_H
 
@@ -14,7 +16,11 @@ struct handover {
 	struct raftd_link *raftd_link;
 
 	struct upload_stall stall;
-	uint32_t asked; /* the node whose answer is awaited, or 0 */
+	/*
+	 * id of the node that was asked whether it can use the object store and
+	 * has not answered, or 0
+	 */
+	uint32_t asked;
 };
 
 /* Call it once a second. */

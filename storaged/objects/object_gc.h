@@ -1,6 +1,12 @@
-/* The leader's slow work on the catalog: it deletes dead objects behind the
- * horizon, queues the chunks that are older than `raftfs objects on`, and ends
- * the catalog after `raftfs objects off`. */
+/*
+ * The leader's background work on the catalog, the replicated list of the
+ * objects in the object store.
+ *
+ * It deletes objects that are no longer used, up to the log index that
+ * generation.h allows (the horizon). It queues for upload the chunks that were
+ * written before `raftfs objects on`. After `raftfs objects off` it empties the
+ * catalog.
+ */
 #ifndef RAFTFS_STORAGED_OBJECTS_OBJECT_GC_H
 #define RAFTFS_STORAGED_OBJECTS_OBJECT_GC_H
 
@@ -16,22 +22,33 @@ struct object_gc {
 	uint64_t confirmed_index;
 	bool is_scanning;
 	uint64_t scanned_generation;
-	/* The scan is part of emptying this cluster's own generation. */
+	/*
+	 * The running scan serves to empty the bucket folder (generation) that
+	 * this cluster itself writes to.
+	 */
 	bool ends_own;
 	struct submit_once emptying;
 
-	/* position in the walk over dead objects */
+	/*
+	 * the last object visited in the walk over objects that are no longer
+	 * used
+	 */
 	struct catalog_object cursor;
 	struct object_gc_deletion {
 		struct object_gc *gc;
-		/* Its id is 0 if the slot is free. */
+		/*
+		 * The object being deleted; its id is 0 if this slot is free.
+		 */
 		struct catalog_object object;
 	} deletions[OBJECT_GC_DELETIONS];
 };
 
-/* Call it once a second. Objects that died after confirmed_index are kept,
- * because a state that no majority has confirmed may wrongly count a used
- * object as dead (E6). */
+/*
+ * Call it once a second. confirmed_index is the log index up to which a
+ * majority of the nodes has confirmed this node's state. Objects that became
+ * unused after that index are kept, because an unconfirmed state may wrongly
+ * count a used object as unused (rule E6).
+ */
 void object_gc_tick(struct object_gc *gc, uint64_t confirmed_index);
 
 #endif

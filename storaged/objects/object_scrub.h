@@ -19,14 +19,23 @@ struct object_scrub {
 
 	bool has_stopped;
 	uint64_t
-		/* The catalog's mode_index that `pass` belongs to, or 0. */
+		/*
+		 * The log index at which the object store's mode was set
+		 * (catalog.mode_index) when `pass` began, or 0.
+		 */
 		mode_index;
-	struct pass pass;     /* its cursor is the last finished object */
+	/*
+	 * Progress of the present pass; its cursor is the id of the last
+	 * checked object.
+	 */
+	struct pass pass;
 	uint64_t last_object; /* objects after this id wait for the next pass */
 	struct verifier verifier;
 	struct ev_timer turn;
-	/* The object after the cursor, which is being read; 0 if no object is
-	 * being read. */
+	/*
+	 * The id of the object that is being read, which follows pass.cursor; 0
+	 * if no object is being read.
+	 */
 	uint64_t reading;
 	uint64_t reading_bytes;
 	bool has_failed; /* a chunk of the object `reading` has failed */
@@ -52,8 +61,11 @@ void object_scrub_tick(struct object_scrub *scrub);
 /* Begin a pass without a rate limit, if this node leads. */
 void object_scrub_hurry(struct object_scrub *scrub);
 
-/* Reports the leader's pass. A follower reports the progress that the log last
- * recorded. */
+/*
+ * Fills *status with the progress of the check of all objects. The leader
+ * reports its running pass. A follower reports the progress that the log last
+ * recorded.
+ */
 void object_scrub_status(const struct object_scrub *scrub,
 			 const struct catalog *catalog,
 			 DistributedFs__ScrubPass *status);

@@ -1,4 +1,7 @@
-/* The chunks for one object, chosen from the catalog. No I/O. */
+/*
+ * Chooses the chunks that are uploaded together as one object of the object
+ * store. It only reads the catalog of objects in the state, and does no I/O.
+ */
 #ifndef RAFTFS_STORAGED_OBJECTS_UPLOAD_BATCH_H
 #define RAFTFS_STORAGED_OBJECTS_UPLOAD_BATCH_H
 
@@ -9,7 +12,8 @@ struct upload_batch {
 	uint32_t bytes;
 	uint32_t count;
 	bool is_full;
-	bool is_rewrite; /* its chunks come from other objects */
+	/* The batch copies chunks that are already in other objects. */
+	bool is_rewrite;
 	struct upload_batch_piece {
 		struct command_piece chunk;
 		uint32_t offset;
@@ -18,18 +22,27 @@ struct upload_batch {
 	} pieces[CATALOG_CHUNKS_MAX];
 };
 
-/* Add the waiting chunks after *cursor and below `end`, and move the cursor. */
+/*
+ * Adds chunks that wait for their upload, with ids above *cursor and below
+ * `end`. Advances *cursor past the chunks that it has handled.
+ */
 void upload_batch_add_waiting(struct upload_batch *batch, struct kv *kv,
 			      uint64_t *cursor, uint64_t end);
 
-/* Add the chunks in use of the next objects of a set, after the id *cursor. The
- * cursor becomes 0 at the end of the set. Sparse objects of another cluster are
- * passed over, because they could not be deleted. */
+/*
+ * Adds the chunks that are still used from the objects in `set` with ids above
+ * *cursor, so that they are uploaded again. *cursor advances, and becomes 0 at
+ * the end of the set. Mostly unused (sparse) objects that another cluster wrote
+ * are skipped, because they could not be deleted afterwards.
+ */
 void upload_batch_add_objects(struct upload_batch *batch, struct kv *kv,
 			      enum catalog_set set, uint64_t *cursor);
 
-/* Writes the entries of OBJECT_OP_STORE for the loaded pieces. Returns the
- * number of bytes written. */
+/*
+ * Encodes the batch's loaded chunks into `entries`, for the log command
+ * OBJECT_OP_STORE, which records the uploaded object. Returns the number of
+ * bytes written.
+ */
 size_t upload_batch_entries(const struct upload_batch *batch, uint8_t *entries);
 
 #endif

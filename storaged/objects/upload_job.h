@@ -1,5 +1,8 @@
-/* The upload of one object to the object store: the steps of uploader.h after
- * the chunks are chosen. */
+/*
+ * Uploads one object to the object store, after uploader.h has chosen its
+ * chunks. A job reads and verifies the chunks, sends the PUT, and records the
+ * object in the log.
+ */
 #ifndef RAFTFS_STORAGED_OBJECTS_UPLOAD_JOB_H
 #define RAFTFS_STORAGED_OBJECTS_UPLOAD_JOB_H
 
@@ -13,14 +16,18 @@
 
 struct upload_job {
 	struct work work; /* must be first: callbacks cast it to the job */
-	/* Set by the owner. */
+	/*
+	 * The caller sets the fields of this group before upload_job_start().
+	 */
 	const struct objects_deps *deps;
 	const struct readchunk_deps *readchunk;
 	const bool *has_stopped;
-	/* several jobs may share one backoff */
+	/* the pauses between failed PUTs; several jobs may share this struct */
 	struct upload_stall_backoff *backoff;
-	/* is_whole says that all chunks of the batch are stored. Never called
-	 * from inside upload_job_start(). */
+	/*
+	 * Called when the job ends, never from inside upload_job_start().
+	 * is_whole says that all chunks of the batch are in the object store.
+	 */
 	void (*done)(struct upload_job *job, bool is_whole);
 	void *ctx;
 	struct upload_batch batch;
@@ -33,7 +40,11 @@ struct upload_job {
 	uint64_t id;	/* the object's id; 0 until it has one */
 	uint64_t salt;
 	struct bucket_body
-		body; /* Reused for the next object; the owner frees it. */
+		/*
+		 * The object's content. The buffer is reused for the next
+		 * object; the job's owner frees it.
+		 */
+		body;
 	/* bytes read back and compared after the upload */
 	uint32_t compared_bytes;
 	uint32_t next_piece;
@@ -45,7 +56,10 @@ struct upload_job {
 	} reads[UPLOAD_JOB_READS];
 };
 
-/* The batch must not be empty. Returns false if out of memory. */
+/*
+ * Begins to upload job->batch, which must not be empty. Returns false if out of
+ * memory.
+ */
 RFS_MUST_USE bool upload_job_start(struct upload_job *job);
 
 /* Call it regularly: it continues or ends a paused job. */

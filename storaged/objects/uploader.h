@@ -1,4 +1,6 @@
-/* The leader packs chunks into objects, a few objects at a time.
+/* On the leader, combines chunks into objects and uploads them to the object
+ * store, a few objects at a time. Below, BEGIN and STORE are the log commands
+ * that record the start and the end of an upload.
  *
  *	choose -> read -> check the hashes -> BEGIN -> PUT -> STORE
  *
@@ -8,8 +10,9 @@
  * not uploading, is abandoned. A PUT that is not confirmed is repeated under
  * its name, with growing pauses.
  *
- * Three new objects share a window (common/flow_window.h). On a slow link they
- * are smaller, so that they free the disks sooner and a failure loses less.
+ * Up to three new objects share one flow-control window (common/flow_window.h).
+ * On a slow link the objects are smaller, so that the local copies can be
+ * evicted sooner and a failure loses less.
  */
 #ifndef RAFTFS_STORAGED_OBJECTS_UPLOADER_H
 #define RAFTFS_STORAGED_OBJECTS_UPLOADER_H

@@ -1,11 +1,13 @@
-/* Questions to the other nodes' storaged, over the links of proto/links.h.
- * serve_peers.h answers their questions to this node.
+/*
+ * Sends requests ("questions") to the storaged of the other nodes, over the
+ * links of proto/links.h. serve_peers.h answers their requests to this node.
  *
- * The members (members.h) are the peers; they change at run time.
+ * The peers are the cluster's members (members.h), which change at run time.
  *
- * Puts (put_lane.h) and gets of chunks each have a lane to each peer. Gets have
- * a window (common/flow_window.h). Both end with CLOSED after a minute without
- * progress.
+ * Each peer has one extra connection for chunks that are sent to it (puts,
+ * put_lane.h), and one for chunks that are fetched from it (gets). A
+ * flow-control window limits the gets in flight (common/flow_window.h). Puts
+ * and gets end with CLOSED after a minute without progress.
  */
 #ifndef RAFTFS_STORAGED_PEER_CLUSTER_H
 #define RAFTFS_STORAGED_PEER_CLUSTER_H
@@ -35,7 +37,12 @@ struct cluster_deps {
 struct cluster_events {
 	/* Called when a further peer has connected, and can be asked. */
 	void (*connected)(void *ctx);
-	/* Frames from peers, as in struct links_kind. */
+	/*
+	 * Handlers for incoming frames, as in struct links_kind. take_client()
+	 * sees the first frame of a connection, and takes the connection if the
+	 * sender is not a node. Otherwise hello() gets that frame, and
+	 * identifies the peer. asked() gets each later request of the peer.
+	 */
 	bool (*take_client)(void *ctx, struct conn *conn,
 			    const struct frame *frame);
 	struct link *(*hello)(void *ctx, struct inbound *in,
@@ -48,38 +55,52 @@ struct cluster_events {
  * (logged). */
 struct cluster *cluster_new(const struct cluster_deps *deps,
 			    const struct cluster_events *events, void *ctx);
-/* Open and later questions end with CLOSED. This function and cluster_free()
- * accept NULL. */
+/*
+ * Ends the open requests to peers with CLOSED; later requests also fail with
+ * CLOSED. This function and cluster_free() accept NULL.
+ */
 void cluster_stop_asking(struct cluster *cluster);
 void cluster_free(struct cluster *cluster);
 
-/* Replace *deps.members. Before the loop sleeps, new members are dialled, and
- * links to nodes that left or changed are closed; questions to them end with
- * CLOSED. */
+/*
+ * Replaces the member list in *deps.members. Before the event loop sleeps
+ * again, new members are dialled, and links to nodes that left or changed are
+ * closed. Requests on those links end with CLOSED.
+ */
 void cluster_set_members(struct cluster *cluster,
 			 const struct members *members);
 
-/* The cluster's version (log/version.h), as far as this node has applied the
- * log. The result may be out of date, so pass a read barrier before you decide
- * anything because the version is too low. */
+/*
+ * Returns the cluster's version, the newest format of log commands that nodes
+ * may propose (log/version.h). The result reflects only the entries that this
+ * node has applied, so it may be too low. Pass the read barrier before you
+ * refuse anything because of a low version.
+ */
 uint32_t cluster_version(const struct cluster *cluster);
 
 /* Returns the newest command format that this peer can apply, or 0 if the peer
  * is not connected. */
 uint32_t cluster_peer_format(const struct cluster *cluster, uint32_t node);
 
-/* May questions be sent to that node now? */
+/* Returns true if `node` is connected, so that requests can be sent to it. */
 bool cluster_is_connected(const struct cluster *cluster, uint32_t node);
 
-/* The results of these two are valid until the next event. Both return NULL if
- * the node is not connected. */
+/*
+ * cluster_puts() returns the connection on which chunks are sent to `node`.
+ * cluster_gets() returns the flow-control window for chunks that are fetched
+ * from it. Both return NULL if the node is not connected. The results are valid
+ * until the event loop handles its next event.
+ */
 struct put_lane *cluster_puts(const struct cluster *cluster, uint32_t node);
 const struct flow_window *cluster_gets(const struct cluster *cluster,
 				       uint32_t node);
 
-/* For reports and the status. */
+/* Returns the links to all peers, for status reports. */
 const struct links *cluster_links(const struct cluster *cluster);
-/* As reports_ask. */
+/*
+ * Sends a status request over link->out, which must be ready. It is the
+ * callback of type reports_ask.
+ */
 enum rfs_err cluster_ask_status(struct link *link,
 				const DistributedFs__PeerControl *question);
 
@@ -96,27 +117,33 @@ uint32_t cluster_connected(const struct cluster *cluster);
  * called once, from the loop, with CLOSED if no answer came. If a function
  * returns CLOSED or FULL, nothing was sent and the callback is not called. */
 
-/* Has the raftd of `node` append a command, like raftd_link_propose().
- * `numbered` says that the command has a seq; an OK may then come some
- * milliseconds late. */
+/*
+ * cluster_forward() has the raftd of `node` append a command to the log, like
+ * raftd_link_propose() does locally. `numbered` says that the command has a
+ * client's sequence number; the answer OK may then come some milliseconds late.
+ */
 typedef void cluster_forwarded(void *ctx, enum rfs_err err, uint64_t index,
 			       uint64_t term);
 RFS_MUST_USE enum rfs_err
 cluster_forward(struct cluster *cluster, uint32_t node, struct bytes command,
 		bool numbered, cluster_forwarded *proposed, void *ctx);
 
-/* cluster_get() asks `node` for a chunk. `data` is not verified here, and is
- * borrowed for the callback. NOENT means that the node has no copy, and CORRUPT
- * that its copy is damaged. A get is sent at once; its expected bytes count in
- * the flow window. */
+/*
+ * cluster_get() asks `node` for a chunk of `bytes` bytes. done() gets the data,
+ * which is not verified here and is borrowed for the call. NOENT means that the
+ * node has no copy, and CORRUPT that its copy is damaged. The request is always
+ * sent at once; `bytes` counts as in flight in the window of cluster_gets().
+ */
 typedef void cluster_get_done(void *ctx, enum rfs_err err, const void *data,
 			      size_t bytes);
 RFS_MUST_USE enum rfs_err cluster_get(struct cluster *cluster, uint32_t node,
 				      uint64_t chunk, uint32_t bytes,
 				      cluster_get_done *done, void *ctx);
 
-/* Like cluster_get(), for the raw image of the node's copy (disk/rawcopy.h),
- * even if the copy is damaged. */
+/*
+ * Like cluster_get(), but fetches the chunk in its on-disk form, with head and
+ * checksums (disk/rawcopy.h), even if the node's copy is damaged.
+ */
 RFS_MUST_USE enum rfs_err cluster_get_image(struct cluster *cluster,
 					    uint32_t node, uint64_t chunk,
 					    uint32_t bytes,
@@ -130,13 +157,20 @@ RFS_MUST_USE enum rfs_err cluster_get_object(struct cluster *cluster,
 					     uint64_t offset, uint32_t bytes,
 					     cluster_get_done *done, void *ctx);
 
-/* Like cluster_get(), for a question of bucket/evidence.h. It takes no room in
- * the window, and has no time limit. */
+/*
+ * Like cluster_get(), but asks `node` to confirm that it has just read chunks
+ * back from the object store with the right hash. `asked` is the encoded
+ * request (bucket/evidence.h). The call does not count in the flow-control
+ * window, and has no time limit.
+ */
 RFS_MUST_USE enum rfs_err
 cluster_get_evidence(struct cluster *cluster, uint32_t node, struct bytes asked,
 		     cluster_get_done *done, void *ctx);
 
-/* Like cluster_get_evidence(), for a question of data/read_back.h. */
+/*
+ * Like cluster_get_evidence(), but `node` confirms that it has just read the
+ * chunks from its own disk (data/read_back.h).
+ */
 RFS_MUST_USE enum rfs_err
 cluster_get_read_back(struct cluster *cluster, uint32_t node,
 		      struct bytes asked, cluster_get_done *done, void *ctx);
@@ -161,8 +195,11 @@ RFS_MUST_USE enum rfs_err cluster_ask_digests(struct cluster *cluster,
 					      cluster_report_done *done,
 					      void *ctx);
 
-/* cluster_sync() runs staging_sync() on a peer. If the connection is lost,
- * `durable` is 0. */
+/*
+ * cluster_sync() asks `node` to make up to CLUSTER_SYNC_MAX chunks durable that
+ * it has written without a sync (staging_sync()). Bit i of `durable` is set if
+ * pieces[i] is durable there. If the connection is lost, `durable` is 0.
+ */
 #define CLUSTER_SYNC_MAX 64u
 struct command_piece;
 typedef void cluster_synced(void *ctx, uint64_t durable);

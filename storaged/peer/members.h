@@ -1,11 +1,14 @@
-/* The members of the cluster as storaged sees them: one value, replaced as a
- * whole by cluster_set_members().
+/*
+ * The members of the cluster as storaged sees them. cluster_set_members()
+ * replaces the list as a whole.
  *
- * At first the members are the configuration's nodes, all as voters. From the
- * first LocalMembers on, they are what raftd reports. A chunk counts as stored
- * when a majority of the voters has it. During a joint configuration, it needs
- * a majority of the old and of the new voters (STORAGE.md F1). A learner counts
- * only in the place of a witness (N9).
+ * At first the members are the nodes of raftfs.conf, all as voters. After
+ * raftd's first LocalMembers message, they are what raftd reports.
+ *
+ * A chunk counts as stored when a majority of the voters has it. During a Raft
+ * joint configuration, it needs a majority of the old voters and of the new
+ * voters (STORAGE.md F1). A learner's copy counts only in place of a witness, a
+ * voter that normally keeps no file data (rule N9).
  */
 #ifndef RAFTFS_STORAGED_PEER_MEMBERS_H
 #define RAFTFS_STORAGED_PEER_MEMBERS_H
@@ -30,7 +33,11 @@ struct members {
 	/* The log index of this membership; 0 if it comes from the
 	 * configuration. */
 	uint64_t index;
-	uint64_t lineage; /* the cluster's lineage; a rescue changes it */
+	/*
+	 * The random number that identifies the cluster. It changes when an
+	 * operator rescues the cluster after the loss of its majority.
+	 */
+	uint64_t lineage;
 	bool joint;
 	uint32_t count;
 	struct member list[CONFIG_NODES_MAX];
@@ -52,20 +59,33 @@ const struct member *members_find(const struct members *members, uint32_t id);
  * place in the list. */
 bool members_decide(const struct members *members, uint32_t set);
 
-/* Are copies of new data on `set` enough? See common/holders.h. */
+/*
+ * Returns true if new file data counts as safely stored when the members in
+ * `set` have a copy. `set` has a bit for each position in the list.
+ * common/holders.h has the rule.
+ */
 bool members_hold(const struct members *members, uint32_t set);
 struct holders members_holders(const struct members *members);
 
-/* Returns the set with only this node, or the empty set if it is not a
- * member. */
+/*
+ * Returns a mask with only the bit for the position of node `id` in the list,
+ * or 0 if that node is not a member.
+ */
 uint32_t members_bit(const struct members *members, uint32_t id);
 
-/* Returns ROLE_DATA for a node that is not a member. */
+/*
+ * Returns the role of node `id`, which says what file data the node keeps.
+ * Returns ROLE_DATA for a node that is not a member.
+ */
 enum role members_role(const struct members *members, uint32_t id);
 bool members_is_witness(const struct members *members, uint32_t id);
 
-/* These return sets of members. During a joint configuration, both old and new
- * voters count as voters. */
+/*
+ * These return masks with a bit for each position in the list. A witness keeps
+ * only the file data that a data node lacks. An excused witness counts towards
+ * a chunk's majority without keeping a copy. During a joint configuration, both
+ * old and new voters count as voters.
+ */
 uint32_t members_witnesses(const struct members *members);
 uint32_t members_excused(const struct members *members);
 uint32_t members_data_voters(const struct members *members);

@@ -18,11 +18,15 @@ struct pending_link {
 	uint64_t id;
 };
 
-/* The item is borrowed until it is taken. Returns its id, from 1. */
+/*
+ * Adds `item`, which embeds `link`, and returns its new id, which is at least
+ * 1. The item is borrowed until pending_take() or pending_take_any() returns
+ * it.
+ */
 uint64_t pending_add(struct pending *pending, void *item,
 		     struct pending_link *link);
 
-/* NULL when that id is not (or no longer) here. */
+/* Returns the item with this id, or NULL if there is none. */
 void *pending_find(const struct pending *pending, uint64_t id);
 /* Like pending_find(), and removes the item. */
 void *pending_take(struct pending *pending, uint64_t id);
@@ -30,7 +34,7 @@ void *pending_take(struct pending *pending, uint64_t id);
 /* Removes and returns the oldest item, or returns NULL if no item is left. */
 void *pending_take_any(struct pending *pending);
 
-/* Call it only when no item is left. */
+/* Frees the table. Call it only when no item is left. */
 void pending_fini(struct pending *pending);
 
 #endif

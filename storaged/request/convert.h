@@ -1,4 +1,7 @@
-/* Client messages to commands, and answers back. Pure: no state, no I/O. */
+/*
+ * Converts clients' requests to log commands, and the commands' results to
+ * replies. Pure: no state, no I/O.
+ */
 #ifndef RAFTFS_STORAGED_REQUEST_CONVERT_H
 #define RAFTFS_STORAGED_REQUEST_CONVERT_H
 
@@ -27,20 +30,33 @@ convert_command(const DistributedFs__FileRequest *request,
  * command then does both. */
 bool convert_is_write_set(const DistributedFs__FileRequest *request);
 
-/* Does the request bring content, to go inline or into chunks? */
+/*
+ * Returns true if the request carries file data. The caller must then put that
+ * data into the command, or into chunks.
+ */
 bool convert_has_content(const DistributedFs__FileRequest *request);
 
-/* The flags that let cached writes and late batches overdraw a quota
- * (core/record/overdraft.h). is_trusted must be set only for root on a node. */
+/*
+ * Returns the command flags that let this change exceed a quota
+ * (core/record/overdraft.h). They are for changes that a mount has already
+ * confirmed to a program: cached writes, and batches sent after their
+ * delegation was broken. Set is_trusted only for root on a node.
+ */
 uint32_t convert_overdraft_flags(const DistributedFs__FileRequest *request,
 				 const struct command *command,
 				 bool is_trusted);
 
-/* *attr must already be initialised. */
+/*
+ * Copies the inode's attributes into the protobuf message *attr, which must
+ * already be initialised.
+ */
 void convert_attr(const struct inode *inode, DistributedFs__FileAttr *attr);
 
-/* Fill *reply (initialised; id is left alone) with an answer; attr is where the
- * attributes go, and must live as long as the reply. */
+/*
+ * Fills *reply with a command's result. *reply must already be initialised, and
+ * its id is left unchanged. The reply points to *attr for the attributes, so
+ * *attr must live as long as the reply.
+ */
 void convert_result(const struct machine_result *result,
 		    DistributedFs__FileReply *reply,
 		    DistributedFs__FileAttr *attr);

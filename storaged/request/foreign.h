@@ -1,6 +1,8 @@
-/* Refuses the requests of a client that belongs to another cluster or history
- * (M10), before anything else looks at them. The decisions are those of
- * core/session/landmarks.h.
+/*
+ * Refuses the requests of a client that has talked to another cluster, or has
+ * seen log entries that this cluster's log lacks (rule M10). The check comes
+ * before all other handling of a request. core/session/landmarks.h makes the
+ * decisions.
  */
 #ifndef RAFTFS_STORAGED_REQUEST_FOREIGN_H
 #define RAFTFS_STORAGED_REQUEST_FOREIGN_H
@@ -18,7 +20,11 @@ struct foreign {
 	struct landmarks landmarks;
 };
 
-/* Call it at the start, and after the state has skipped entries. */
+/*
+ * Loads from the state the landmarks: selected log entries by which a client of
+ * another history is detected. Call it at the start, and after a snapshot has
+ * replaced the state.
+ */
 void foreign_follow_state(struct foreign *foreign);
 
 /* Call it for each applied entry, before any answer that depends on the entry
@@ -27,13 +33,20 @@ void foreign_follow_result(struct foreign *foreign,
 			   const struct machine_result *result, uint64_t index,
 			   uint64_t term);
 
-/* Returns true if `lineage` replaces another lineage, as after a rescue. */
+/*
+ * Sets the random number that identifies this cluster. Returns true if it
+ * replaces a different number, as after an operator has rescued the cluster
+ * from the loss of its majority.
+ */
 bool foreign_set_lineage(struct foreign *foreign, uint64_t lineage);
 
 /* Refuses all further requests of this connection. */
 void foreign_disown(struct client *client, enum landmarks_verdict verdict);
 
-/* Answers the request, or passes it to admitted(), now or later. */
+/*
+ * Refuses the request if its client belongs to another cluster or history.
+ * Otherwise passes it to foreign->admitted(). Either may happen now or later.
+ */
 void foreign_check(struct foreign *foreign, struct request *request);
 
 #endif

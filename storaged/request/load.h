@@ -1,9 +1,10 @@
-/* Counts requests by user, program and path while raftfs top watches.
+/*
+ * Counts requests by user, program and path, for `raftfs top`.
  *
- * Only a mount knows the programs behind its requests, so it counts them
+ * Only a mount knows the programs behind its requests, so a mount counts them
  * itself, and reports the sums. The node counts for all other clients. Each
- * watcher has its own table, which its next question empties. Without a
- * watcher, nothing is counted.
+ * running `raftfs top` (a watcher) has its own table, which is emptied whenever
+ * the watcher fetches it. Without a watcher, nothing is counted.
  *
  * Root sees every row. Other users see only their own programs on nodes, and no
  * paths.
@@ -24,25 +25,37 @@ struct load *load_new(struct ev_loop *loop, struct state *state,
 		      struct paths *paths);
 void load_free(struct load *load); /* may be NULL */
 
-/* Call it for the reply to each read or change, before its inodes are
- * translated. */
+/*
+ * Counts one read or change. Call it with the reply, before the reply's inode
+ * numbers are rewritten for a remote client.
+ */
 void load_count(struct load *load, const struct request *request,
 		const DistributedFs__FileReply *reply);
 
-/* The next two read the state, so no read may be open. */
+/*
+ * load_take_report() and load_answer() call state_begin_read(), so the caller
+ * must have no read of the state open.
+ */
 
-/* Takes OP_REPORT_LOAD; the caller sends the answer. Errors: BUSY if the path
- * of the mount's root is not known yet; INVALID. */
+/*
+ * Adds the counts that a mount reports with OP_REPORT_LOAD. The caller sends
+ * the answer. Errors: BUSY if the path of the mount's root is not known yet;
+ * INVALID.
+ */
 RFS_MUST_USE enum rfs_err load_take_report(struct load *load,
 					   const struct request *request);
 
-/* Returns the load since this watcher's last question. The result is valid
- * until the loop runs again. */
+/*
+ * Returns the requests counted since the same `raftfs top` last asked. The
+ * result is valid until the event loop runs again.
+ */
 DistributedFs__Load *load_answer(struct load *load,
 				 const DistributedFs__LoadQuestion *question);
 
-/* Returns for how long mounts should report their load, or 0 if nobody
- * watches. */
+/*
+ * Returns for how many milliseconds mounts should go on reporting their request
+ * counts, or 0 if no `raftfs top` is running.
+ */
 uint32_t load_wanted_ms(const struct load *load);
 
 #endif

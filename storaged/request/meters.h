@@ -1,9 +1,12 @@
-/* Counts the reads and writes of clients, for the node and for each client.
+/*
+ * Counts the reads and writes of clients, for the node as a whole and for each
+ * client.
  *
- * All connections of one process, or of one remote client, share a meter. The
- * meter stays after the last of them has closed, until its place is needed, so
- * raftfs top also sees programs that ran between two of its questions. While
- * METERS_MAX clients are connected, further ones count only for the node.
+ * All connections of one process, or of one remote client, share one set of
+ * counters, a meter. A meter stays after its last connection has closed, until
+ * its slot is needed. So `raftfs top` also sees programs that ran between two
+ * of its queries. While METERS_MAX clients are connected, further clients count
+ * only in the node's totals.
  *
  * Only meters_new() allocates memory.
  */
@@ -23,7 +26,7 @@ struct meter;
 
 enum meter_kind { METER_READ, METER_WRITE, METER_NONE };
 
-/* One request, from meter_begin() to meter_end(). */
+/* The measurement of one request, from meter_begin() to meter_end(). */
 struct metered {
 	struct meter *meter;
 	enum meter_kind kind;
@@ -45,7 +48,10 @@ struct meter *meter_withdraw(struct meter *meter);
 
 void meter_begin(struct metered *metered, struct meter *meter,
 		 const DistributedFs__FileRequest *request, int64_t raw_ns);
-/* Of several replies to a request, the last one counts. */
+/*
+ * Notes the reply to a request in its measurement. If a request gets several
+ * replies, the last one counts.
+ */
 void meter_reply(struct metered *metered,
 		 const DistributedFs__FileReply *reply);
 void meter_end(const struct metered *metered, int64_t raw_ns);

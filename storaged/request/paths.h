@@ -1,10 +1,11 @@
-/* Finds the path of an inode, for people to read. It checks no permission.
+/*
+ * Finds the path of an inode, for display. It checks no permission.
  *
- * The state leads only from names to inodes. So this module keeps the names
- * that it was told or has found, and checks them against the state at each use.
- * A missing name is searched in short slices: a directory's name in its parent,
- * and the names of files in one pass over all names. Nothing runs unless
- * somebody asks.
+ * The state maps only names to inodes, not the reverse. So this module caches
+ * the names that it was told or has found, and checks them against the state at
+ * each use. A missing name is searched in short steps between other work. A
+ * directory's name is searched in its parent, and the names of files in one
+ * pass over all names. No search runs unless a caller asks for a path.
  */
 #ifndef RAFTFS_STORAGED_REQUEST_PATHS_H
 #define RAFTFS_STORAGED_REQUEST_PATHS_H
@@ -30,10 +31,12 @@ void paths_free(struct paths *paths); /* may be NULL */
 void paths_learn(struct paths *paths, uint64_t dir, struct bytes name,
 		 uint64_t ino);
 
-/* Writes one of the inode's paths, as common/path_build.h does. For a removed
- * inode, it writes the last known path. All inodes of the past have the path
- * /.raftfs. Returns BUSY while a search runs (ask again), and NOENT if the
- * inode has no name. */
+/*
+ * Writes one of the inode's paths into `path`, in the format of
+ * common/path_build.h. For a removed inode, it writes the last known path. An
+ * inode of a snapshot or another past state gets the path /.raftfs. Returns
+ * BUSY while a search runs (ask again), and NOENT if the inode has no name.
+ */
 RFS_MUST_USE enum rfs_err paths_find(struct paths *paths, struct kv *kv,
 				     uint64_t ino, char *path, size_t size);
 

@@ -1,11 +1,16 @@
-/* Recalls of delegations: of directories ("holds", core/session/delegations.h),
- * and of lock tables (core/session/locks.h).
+/*
+ * Asks a session to return its delegation, when a read of another session needs
+ * the delegated objects. Such a request is a "recall".
  *
- * A command of another session marks the delegation as recalled when it is
- * applied. A read has no entry, so this module proposes a recall for it (rule
- * H1, MOUNT.md). In both cases the request gets BUSY, and the client's library
- * sends it again. The holder's poll (notify/lockwatch.h) names the delegation
- * until it is returned.
+ * A delegation is a session's exclusive right to some directories (a "hold",
+ * core/session/delegations.h), or to a file's locks (core/session/locks.h). A
+ * command of another session marks the delegation as recalled when the command
+ * is applied. A read has no log entry, so this module proposes a recall for it
+ * (rule H1, MOUNT.md).
+ *
+ * In both cases the request gets BUSY, and the client's library sends it again.
+ * The holder learns of the recall by its long poll (notify/lockwatch.h), which
+ * names the delegation until it is returned.
  */
 #ifndef RAFTFS_STORAGED_REQUEST_RECALLS_H
 #define RAFTFS_STORAGED_REQUEST_RECALLS_H
@@ -27,14 +32,20 @@ struct recalls *recalls_new(const struct recalls_deps *deps);
 /* Call it after submit_stop(). Accepts NULL. */
 void recalls_free(struct recalls *recalls);
 
-/* Returns true if another session has a delegation of anything that `ask`
- * names, and makes sure that this delegation is recalled. `kv` must be the
- * present state; the call moves its cursor. */
+/*
+ * Returns true if another session has a delegation (an exclusive right) for
+ * anything that `ask` names. In that case it makes sure that the session is
+ * asked to return the delegation. `kv` must be the present state; the call
+ * moves its cursor.
+ */
 RFS_MUST_USE bool recalls_in_way(struct recalls *recalls, struct kv *kv,
 				 const struct delegations_ask *ask);
 
-/* Returns true if a delegation exists that began at or before `index`. In that
- * case all delegations are recalled. */
+/*
+ * Returns true if a delegation exists that began at or before the log index
+ * `index`. In that case the holders of all delegations are asked to return
+ * them.
+ */
 RFS_MUST_USE bool recalls_older(struct recalls *recalls, struct kv *kv,
 				uint64_t index);
 

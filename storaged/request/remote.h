@@ -1,4 +1,5 @@
-/* Keeps a remote client inside its export (core/auth/export.h).
+/* Confines a remote client to its export: the directory that it may use, and
+ * the users as which it may act (core/auth/export.h).
  *
  * Its requests take the same way as local ones, with three more steps:
  *
@@ -7,11 +8,14 @@
  *	remote_show	rewrite the answer
  *
  * Operations and fields of requests are refused unless remote.c lists them. The
- * client calls the root of its export inode 1, also in an earlier tree
- * (common/pastino.h). It needs a ticket for every other inode, also as root; a
- * ticket is good for one client, one root and one moment. remote_batch.h and
- * remote_holds.h have the rules for its holds, core/journal/journal_filter.h
- * for its watches, server/quotas.h for quotas.
+ * client sees the root of its export as inode 1, also in a past state of the
+ * tree (common/pastino.h). For every other inode it needs a ticket, a node's
+ * signature, even as root. A ticket is valid for one client, one export root
+ * and one state of the tree (the present, or one past state).
+ *
+ * remote_batch.h and remote_holds.h have the rules for its directory
+ * delegations, core/journal/journal_filter.h for its watches, and
+ * server/quotas.h for quotas.
  */
 #ifndef RAFTFS_STORAGED_REQUEST_REMOTE_H
 #define RAFTFS_STORAGED_REQUEST_REMOTE_H
@@ -39,7 +43,8 @@ struct remote {
 	struct remote_deps deps;
 	struct config_client config;
 	struct export_users users;
-	uint64_t identity; /* a hash of key and path */
+	/* a hash of the client's key and of its exported path */
+	uint64_t identity;
 	/* The client's index in config->clients when it connected. */
 	size_t section;
 };
@@ -53,34 +58,49 @@ void remote_identify(const struct remote_deps *deps, struct client *client,
 bool remote_is_current(const struct remote *remote,
 		       const struct config *config);
 
-/* Answers the hello. `remote` is NULL if the client is a guest, or is
- * refused. */
+/*
+ * Answers a remote client's first frame, with `err` and `reason` if the client
+ * is refused. `remote` is NULL for a refused client, and for a guest (root on
+ * another node, authenticated by that node's key).
+ */
 void remote_welcome(const struct runtime *rt, struct conn *conn,
 		    const struct remote *remote, enum rfs_err err,
 		    const char *reason);
 
-/* Sets request->who. Returns false if the request is refused; it is then
- * answered, now or later. */
+/*
+ * Checks a remote client's request before it waits for a fresh state, and sets
+ * request->who to the user that it acts as. Returns false if the request is
+ * refused; it is then answered, now or later.
+ */
 bool remote_admit(struct request *request);
 
-/* Returns OTHER_CLUSTER if a rescue has happened since the request came. Apart
- * from that, a local client always gets OK.
+/*
+ * Makes the checks of a request that need the present state. Returns
+ * OTHER_CLUSTER if the cluster was rescued, and so got a new identity, since
+ * the request came. Apart from that, a local client always gets OK.
  *
- * Errors for a remote client: BUSY if the export's path now leads to another
- * directory; CLOSED if the client was removed or changed; STALE if a directory
- * has left the export, or the client does not see that moment; NO_SESSION.
- * Commands of delegations can also get the errors of remote_batch.h and
- * remote_holds.h.
+ * Errors for a remote client: BUSY if the exported path now leads to another
+ * directory; CLOSED if the client was removed or changed; NO_SESSION; STALE if
+ * a directory has left the export, or the client may not see the requested past
+ * state. Commands about directory delegations can also get the errors of
+ * remote_batch.h and remote_holds.h.
  */
 RFS_MUST_USE enum rfs_err remote_check(struct request *request, struct kv *kv);
 
-/* Returns true if the client's directory had the path of its export at the
- * moment with this tag. Always true for a local client. Moves the cursor of
- * `present`. */
+/*
+ * Returns true if the client may see the past state of the tree (a "moment",
+ * such as a snapshot) that `tag` identifies. A remote client may see it if its
+ * exported directory had the same path then. Always true for a local client.
+ * Moves the cursor of `present`.
+ */
 bool remote_sees_moment(const struct request *request, struct kv *present,
 			uint64_t tag);
 
-/* Returns the client's ticket for an inode that a listing shows. */
+/*
+ * Returns the ticket for an inode that a listing shows to a remote client. A
+ * ticket is the node's signature, which the client must present to use that
+ * inode number.
+ */
 uint64_t remote_ticket(const struct request *request, uint64_t ino);
 
 #endif

@@ -1,5 +1,7 @@
-/* Limits how much the directory delegations (holds) of a remote client can
- * delay others (rule X9, STORAGE.md).
+/* Limits how long a remote client can delay others by its directory delegations
+ * (rule X9, STORAGE.md). Such a delegation, or "hold", is an exclusive right to
+ * some directories. The holder changes them locally, and sends the changes in
+ * batches. A "recall" asks it to return the hold.
  *
  * The state machine lets a recalled hold live as long as its holder sends
  * batches, and grants the next one at once. That suits a mount on a node, which
@@ -13,10 +15,11 @@
  *	ended      for PAUSE_NS the client still gets no directory: the requests
  *	           that waited are repeated in that time
  *
- * Hosts may take turns with whole jobs. So a hold that has done much, and ends
- * within PAUSE_NS of its recall, is forgotten at once. A client has at most
- * WAIVERS such exemptions in stock, and gains one in each WAIVER_NS. A request
- * that keeps waiting soon uses them up.
+ * Hosts may take turns with whole jobs. So a hold that has made many changes,
+ * and ends within PAUSE_NS of its recall, is forgotten at once, without the
+ * pause. A client has at most WAIVERS such exemptions in stock, and gains one
+ * in each WAIVER_NS. If another request keeps waiting, the client soon uses
+ * them up.
  *
  * Every node counts from its own apply of the recall, so a client gains no time
  * by changing nodes. A client is known by the label of its sessions.
@@ -31,13 +34,20 @@
 #include "storaged/request/remote_batch.h"
 #include "storaged/runtime.h"
 
-/* holds that one client may have at a time */
+/*
+ * The most directory delegations (holds) that one remote client may have at a
+ * time.
+ */
 #define REMOTE_HOLDS_MAX	 32u
 #define REMOTE_HOLDS_NUMBERS_MAX 4096u
 #define REMOTE_HOLDS_RETURN_NS	 (30 * NS_PER_SEC)
-/* The return time for a hold that guards (others' changes wait after its
- * lapse). It is shorter because the lookup before a change is a read with a
- * limit of 30 s, and DELEGATIONS_SILENCE_NS can still pass after this time. */
+/*
+ * Replaces REMOTE_HOLDS_RETURN_NS, the time allowed for returning a recalled
+ * delegation, if the delegation "guards": other sessions' changes wait for its
+ * holder even after it is broken. This limit is shorter because the lookup
+ * before such a change is a read, which waits for at most 30 s.
+ * DELEGATIONS_SILENCE_NS can still pass after this limit.
+ */
 #define REMOTE_HOLDS_GUARD_RETURN_NS (15 * NS_PER_SEC)
 #define REMOTE_HOLDS_RETURN_BYTES    (UINT64_C(8) << 20)
 #define REMOTE_HOLDS_PAUSE_NS	     (250 * NS_PER_MS)
@@ -58,22 +68,35 @@ struct remote_holds_deps {
 struct remote_holds *remote_holds_new(const struct remote_holds_deps *deps);
 void remote_holds_free(struct remote_holds *holds); /* may be NULL */
 
-/* Call it after applying an entry that may have recalled a hold. */
+/*
+ * Call it after applying a log entry that may have asked a client to return a
+ * directory delegation (hold).
+ */
 void remote_holds_recalled(struct remote_holds *holds);
 
-/* Returns OK if the client of this section and label may add a directory, inode
- * numbers or a reservation to a hold. Errors: HELD if one of its holds is
- * recalled, or just was; LIMIT if it has too many holds, or wants too many
- * numbers; BUSY if it asks too often. */
+/*
+ * Returns OK if the remote client may enlarge a directory delegation (hold) by
+ * a directory, by inode numbers or by reserved quota. `section` is the client's
+ * index in config->clients, and `label` is the label of its sessions.
+ *
+ * Errors: HELD if one of its delegations is recalled, or just was; LIMIT if it
+ * has too many delegations, or wants too many inode numbers; BUSY if it asks
+ * too often.
+ */
 RFS_MUST_USE enum rfs_err remote_holds_may_grow(struct remote_holds *holds,
 						struct kv *kv, size_t section,
 						const char *label,
 						const struct command *command);
 
-/* Returns OK if this batch may go into the log, and HOLD_LOST if its hold is
- * overdue. If the disk is full, or a directory has left the export, the hold is
- * recalled. A late batch is refused in these two cases, with NOSPC and
- * HOLD_LOST respectively. */
+/*
+ * Returns OK if this batch of delegated changes may go into the log. Returns
+ * HOLD_LOST if the client has not returned its recalled delegation in time.
+ *
+ * If the disk is full, or a directory has left the client's export, the
+ * delegation is recalled. A batch that comes after its delegation was broken (a
+ * late batch) is refused in these two cases, with NOSPC and HOLD_LOST
+ * respectively.
+ */
 RFS_MUST_USE enum rfs_err
 remote_holds_may_send(struct remote_holds *holds, struct kv *kv,
 		      const struct command *batch,

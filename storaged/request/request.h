@@ -22,10 +22,20 @@ struct client {
 	struct client *prev, *next;
 	struct conn *conn; /* NULL after the connection has closed */
 	struct command_user who;
-	char label[ACCESS_LABEL_BYTES]; /* the label of the client's sessions */
-	/* NULL for a client on the unix socket, and for a guest. */
+	/*
+	 * The text that is recorded with each session of this client, to say
+	 * whose session it is.
+	 */
+	char label[ACCESS_LABEL_BYTES];
+	/*
+	 * The export and rights of a remote client. NULL for a client on the
+	 * unix socket, and for a guest (see is_guest).
+	 */
 	struct remote *remote;
-	/* A guest is root on another node, and has proved that node's key. */
+	/*
+	 * The client is root on another node, and has authenticated with that
+	 * node's key.
+	 */
 	bool is_guest;
 	/* For display: the client's node or section in raftfs.conf, its
 	 * program, and its pid if it is local. */
@@ -33,36 +43,62 @@ struct client {
 	char program[CONFIG_NAME_MAX];
 	uint32_t pid;
 	uint32_t peer_uid;
-	/* The client has another connection, and is counted by that one. */
+	/*
+	 * This is an additional connection of a client that is counted by its
+	 * main connection.
+	 */
 	bool is_auxiliary;
-	/* The client has passed the read barrier with FileRequest.if_well,
-	 * which a guest must do first. */
+	/*
+	 * The client has successfully asked whether this node is up to date and
+	 * healthy (FileRequest.if_well). A guest must do that before any other
+	 * request.
+	 */
 	bool has_passed_barrier;
 	/* Rewrites each reply to a remote client. NULL for other clients. */
 	void (*translate)(const struct request *request,
 			  DistributedFs__FileReply *reply);
-	/* Each answer to the client names the latest of these landmarks. */
+	/*
+	 * Selected log entries that identify this cluster's history. Each
+	 * answer to the client names the latest of them.
+	 */
 	const struct landmarks *landmarks;
-	/* Whether the client belongs to this cluster. A foreign client stays
-	 * foreign. */
+	/*
+	 * Whether the client belongs to this cluster and its history. Once the
+	 * answer is no, it never changes.
+	 */
 	enum landmarks_verdict verdict;
-	uint32_t unsure_count; /* requests that wait in foreign.c */
+	/* number of requests that wait in foreign.c for `verdict` */
+	uint32_t unsure_count;
 	struct fair_queue *fair_queue;
 	struct ticketing *ticketing;
 	struct streams *streams;
 	struct stream stream;
-	const bool *daemon_failed; /* as in runtime.h */
-	struct reached *reached;   /* the inodes that it looked up, or NULL */
+	/*
+	 * points to a flag that runtime_fail() sets when the state is unusable
+	 */
+	const bool *daemon_failed;
+	/* the inodes that the client has looked up, or NULL */
+	struct reached *reached;
 	/* The session that the client last named or was given, or 0. */
 	uint64_t session;
-	/* By its last request, the client is a mount that may have answered
-	 * changes that it has not sent yet. */
+	/*
+	 * The client's last request said that it is a mount that buffers
+	 * changes: it may have confirmed changes to programs that it has not
+	 * sent yet.
+	 */
 	bool buffers;
-	/* The id of the client's last request with awaits_streams. A program
-	 * waits for all writes with a lower id. */
+	/*
+	 * The id of the client's last request with FileRequest.awaits_streams.
+	 * That request says that a program waits for all of the client's writes
+	 * with a lower id.
+	 */
 	uint64_t awaited_id;
 	bool knows_of_stop;
-	bool hears_sickness; /* this and the next: copied from FileRequest */
+	/*
+	 * The client wants a notice when this node keeps requests waiting ("is
+	 * sick"). This field and fails_over are copied from FileRequest.
+	 */
+	bool hears_sickness;
 	bool fails_over;
 	bool reports_load;
 	bool knows_of_sickness;
@@ -72,37 +108,81 @@ struct client {
 	struct load *load;
 	void (*count_load)(struct load *load, const struct request *request,
 			   const DistributedFs__FileReply *reply);
-	struct share *share; /* the usage counts of the client's user */
-	/* buffered bytes, as conn_events.held counts them */
+	/*
+	 * What the client's user consumes on this node, counted against the
+	 * per-user limits.
+	 */
+	struct share *share;
+	/*
+	 * Memory that the connection uses for partly received frames and unsent
+	 * data (conn_events.held).
+	 */
 	uint64_t held_bytes;
-	/* conn_moved_bytes() at moved_raw_ns, when the client was last seen to
-	 * send or to read. */
+	/*
+	 * The connection's byte count (conn_moved_bytes()) when the client was
+	 * last seen to send or to read, and the raw time of that.
+	 */
 	uint64_t moved_bytes;
 	int64_t moved_raw_ns;
-	/* conn_moved_bytes() at the last serve_ask_for_load(). */
+	/*
+	 * The connection's byte count (conn_moved_bytes()) when
+	 * serve_ask_for_load() last asked this mount to report its load.
+	 */
 	uint64_t asked_at_bytes;
-	bool is_uploading; /* a request has arrived in part */
+	/* A request has partly arrived, and the rest is awaited. */
+	bool is_uploading;
 	/* The session that the latest partly arrived request names. It is not
 	 * checked yet. */
 	uint64_t upload_session;
-	uint64_t upload_bytes; /* bytes received until upload_raw_ns */
-	/* When an upload last made progress; 0 if that was long ago. */
+	/* bytes received from the client as of upload_raw_ns */
+	uint64_t upload_bytes;
+	/*
+	 * Raw time at which more of a partly arrived request last came; 0 if
+	 * that was long ago.
+	 */
 	int64_t upload_raw_ns;
-	int64_t renewed_raw_ns; /* when the node last renewed upload_session */
-	/* The last roll call of upload_session: its log index, and two values
-	 * from the time when the node saw the call. These are the session's
-	 * last contact, and the count of received TCP segments. */
+	/*
+	 * raw time at which the node last renewed upload_session for the client
+	 */
+	int64_t renewed_raw_ns;
+	/*
+	 * These describe the last roll call of upload_session, a log entry that
+	 * asks a client to report its locks and open files. called_index is
+	 * that entry's index. The other two were noted when this node saw the
+	 * entry: the timestamp of the session's last renewal, and the number of
+	 * TCP segments received from the client.
+	 */
 	uint64_t called_index;
 	int64_t called_contact_ts_ns;
 	uint32_t called_segments;
-	int64_t slowed_raw_ns;	  /* when FileReply.slowed_ms was last sent */
-	int64_t settled_raw_ns;	  /* when the client last sent OP_SETTLE */
-	struct backup_view *view; /* the client's open backup view, or NULL */
-	struct stopped_files *stopped_files; /* owned; or NULL */
+	/*
+	 * raw time at which the client was last told that its data waits for a
+	 * slow link (FileReply.slowed_ms)
+	 */
+	int64_t slowed_raw_ns;
+	/*
+	 * raw time at which the client last reported which removed files it has
+	 * open (OP_SETTLE)
+	 */
+	int64_t settled_raw_ns;
+	/*
+	 * the frozen state of the tree that the client reads for a backup, or
+	 * NULL
+	 */
+	struct backup_view *view;
+	/*
+	 * The mount's last report of files that fail with EIO because changes
+	 * were lost. Owned; NULL without a report.
+	 */
+	struct stopped_files *stopped_files;
 };
 
 struct request {
-	struct turn turn; /* must be first: a turn is cast to its request */
+	/*
+	 * The request's entry in the fair queue. It must be first, because it
+	 * is cast to its request.
+	 */
+	struct turn turn;
 	/* the module that carries out the request, for its callbacks */
 	void *owner;
 	struct client *client;
@@ -110,30 +190,59 @@ struct request {
 	/* The client's user; for a remote client, the user whom the request is
 	 * for. */
 	struct command_user who;
-	/* Equal to `who`, or the user for whom a mount with root's rights asks.
-	 * Only private moments check this user
-	 * (core/snapshot/past_access.h). */
+	/*
+	 * Equal to `who`, or the user for whom a mount with root's rights asks.
+	 * It is checked only for access to past states of the tree that are
+	 * private to one user (core/snapshot/past_access.h).
+	 */
 	struct command_user reader;
 	uint64_t root; /* for a remote client, the root inode of its export */
 	/* For a remote client: the file is open, so its mode is not checked. */
 	bool is_open;
 	size_t bytes;
-	uint64_t held_bytes;	 /* counted in the user's share: admission.h */
+	/*
+	 * memory that is charged to the user's limit for this request
+	 * (admission.h)
+	 */
+	uint64_t held_bytes;
 	struct command *command; /* owned; set only for a change */
 	uint32_t tries;
-	/* The data was staged before, but its sync failed. */
+	/*
+	 * The write's data was already written once without a sync, and the
+	 * later sync failed.
+	 */
 	bool sync_failed;
-	enum write_way way; /* how the data of a write travels */
-	struct streamed *streamed; /* server/write_groups.h; or NULL */
-	/* When the command first had to wait; 0 if it never had to. */
+	/*
+	 * How a write's data reaches the nodes, for example inside the log
+	 * entry or as chunks.
+	 */
+	enum write_way way;
+	/*
+	 * The write's entry among the writes that are synced as a group
+	 * (server/write_groups.h), or NULL.
+	 */
+	struct streamed *streamed;
+	/*
+	 * Raw time at which the command first had to wait; 0 if it never had
+	 * to.
+	 */
 	int64_t waits_since_raw_ns;
-	/* When the upload and the commit began, as measurements for
-	 * core/copies/log_limit.h; 0 if not measured. */
+	/*
+	 * Raw times at which the upload of the write's chunks and the commit of
+	 * its command began; 0 if not measured. core/copies/log_limit.h uses
+	 * the durations to decide how much data may travel in the log.
+	 */
 	int64_t upload_since_raw_ns, commit_since_raw_ns;
-	uint8_t (*slice_hashes)[COMMAND_HASH_BYTES]; /* owned, like `command` */
+	/*
+	 * The hash of each slice of a write whose data travels in the log.
+	 * Owned.
+	 */
+	uint8_t (*slice_hashes)[COMMAND_HASH_BYTES];
 	struct metered metered;
-	/* A read of the past: the bits that name its moment (common/pastino.h).
-	 * They are taken from message->ino, and added to inodes in the answer.
+	/*
+	 * For a read of a past state, such as a snapshot: the bits of the inode
+	 * number that say which state it is (common/pastino.h). They are taken
+	 * from message->ino, and added to the inode numbers in the answer.
 	 */
 	uint64_t moment_bits;
 };
@@ -155,14 +264,20 @@ bool request_try_reply_fd(struct request *request,
 void request_fail(struct request *request, enum rfs_err err,
 		  const char *reason);
 
-/* The most names that a listing gives at once. */
+/*
+ * Returns the largest number of directory entries that the answer to `asked`
+ * may have.
+ */
 uint32_t request_entries_max(const DistributedFs__FileRequest *asked);
 
 /* Give up one of client->refs. The last one frees the client. */
 void request_release_client(struct client *client);
 
-/* Tell the client that its data makes slow progress: FileReply.slowed_ms. Call
- * it at least once a second meanwhile. */
+/*
+ * Tells the client that this request's data waits for a slow link, so that the
+ * wait does not count against its time limit (FileReply.slowed_ms). Call it at
+ * least once a second while the wait lasts.
+ */
 void request_tell_slowed(const struct request *request);
 
 #endif

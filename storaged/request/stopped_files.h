@@ -1,7 +1,11 @@
-/* A stopped mount, or the files that a loss has stopped on one (rule F38). The
- * mount reports them, and the node shows them in its status while the
- * connection lasts. The node looks no path up, so a report reveals nothing
- * about the tree to its sender. */
+/*
+ * Keeps a mount's report that it is "stopped": its calls fail with EIO, for all
+ * files or for some, because changes were lost (rule F38).
+ *
+ * The node shows the report in its status while the mount's connection lasts.
+ * The node does not look up the reported paths, so a report reveals nothing
+ * about the tree to its sender.
+ */
 #ifndef RAFTFS_STORAGED_REQUEST_STOPPED_FILES_H
 #define RAFTFS_STORAGED_REQUEST_STOPPED_FILES_H
 
@@ -9,7 +13,8 @@
 #include "proto/request_fields.h"
 #include "storaged/request/request.h"
 
-#define STOPPED_FILES_MOUNTS_MAX 8u /* the most in one node's status */
+/* The most mounts whose reports one node's status lists. */
+#define STOPPED_FILES_MOUNTS_MAX 8u
 
 struct stopped_files {
 	DistributedFs__StoppedFiles status; /* points into the fields below */

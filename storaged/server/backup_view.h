@@ -1,16 +1,18 @@
-/* Views: the whole tree as it was at one log index, for a client that reads it
- * at length (a backup) while others write.
+/*
+ * A view is the whole file tree as it was at one log index. A backup reads from
+ * a view for a long time, while other clients write.
  *
- * A view is the newest base, opened as an environment of its own: a long read
- * holds up neither commits nor the growth of the live state. The snapshot file
- * may lose its name meanwhile; the open environment keeps its blocks. A node
- * that cannot write a base copies its state into memory instead.
+ * A view is the newest snapshot file, opened as a separate LMDB environment. So
+ * a long read delays neither commits nor the growth of the live state. The
+ * snapshot file may be unlinked meanwhile; the open environment keeps its
+ * blocks. A node that cannot write a snapshot copies its state into memory
+ * instead.
  *
- * While a view is open, the chunks that it names stay on this node's disk
+ * While a view is open, the chunks that it uses stay on this node's disk
  * (chunk_gc_hold()), unless writers need their room (STORAGE.md F13a). A view
  * ends with the connection that opened it, and with this process.
  *
- * The loop's thread only.
+ * Only the event loop's thread may call these functions.
  */
 #ifndef RAFTFS_STORAGED_SERVER_BACKUP_VIEW_H
 #define RAFTFS_STORAGED_SERVER_BACKUP_VIEW_H
@@ -46,8 +48,10 @@ struct views_deps {
 
 /* Returns NULL if out of memory. */
 struct views *views_new(const struct views_deps *deps);
-/* Call it after read_barrier_stop(). Requests for a view end with CLOSED.
- * Accepts NULL. */
+/*
+ * Ends the waiting requests to open a view with CLOSED. Call it after
+ * read_barrier_stop(). Accepts NULL.
+ */
 void views_stop(struct views *views);
 /* No request may be under way. Accepts NULL. */
 void views_free(struct views *views);
@@ -56,9 +60,12 @@ void views_free(struct views *views);
 void views_report(const struct views *views,
 		  DistributedFs__StorageStatus *status);
 
-/* Answers OP_OPEN_VIEW, and replaces the client's earlier view. Refusals: PERM
- * for all but root and the user that storaged runs as; NOTSUP on a witness;
- * NOT_WHOLE while this node lacks data, unless VIEW_PARTIAL is set. */
+/*
+ * Answers OP_OPEN_VIEW: gives the client a frozen state of the tree for a
+ * backup, in place of its earlier one. Refusals: PERM for all but root and the
+ * user that storaged runs as; NOTSUP on a witness, which keeps no full copy of
+ * the data; NOT_WHOLE while this node lacks data, unless VIEW_PARTIAL is set.
+ */
 void backup_view_open(struct views *views, struct request *request);
 
 /* Sets *view to the view that the request names, or to NULL if it names none.
@@ -68,17 +75,25 @@ RFS_MUST_USE enum rfs_err backup_view_find(const struct request *request,
 					   struct backup_view **view,
 					   const char **reason);
 
-/* Returns true if the request's view no longer keeps deleted data. */
+/*
+ * Returns true if the request's view no longer protects its chunks from
+ * deletion, because writers needed the room.
+ */
 bool backup_view_has_let_go(const struct request *request);
 
 /* Call it when the client's connection is closed. It ends the client's view. */
 void backup_view_drop(struct client *client);
 
-/* Keep the view until backup_view_release(). Accepts NULL. */
+/*
+ * backup_view_hold() takes a reference that keeps the view open, and
+ * backup_view_release() drops it. `view` may be NULL.
+ */
 struct backup_view *backup_view_hold(struct backup_view *view);
 void backup_view_release(struct backup_view *view);
 
-/* Read from a view, or with NULL from the state as it is now. */
+/*
+ * Begins a read in *kv: of `view`, or of the present state if `view` is NULL.
+ */
 RFS_MUST_USE enum rfs_err backup_view_begin_read(struct state *state,
 						 struct backup_view *view,
 						 struct kv *kv);

@@ -1,6 +1,10 @@
-/* Compaction: the leader rewrites windows of files that waste space or are slow
- * to read. core/compaction/agenda.h says which; this part reads them, stores
- * the copy as any write does, and proposes the command. Followers only keep
+/*
+ * Compaction: the leader rewrites ranges of files that waste space or are slow
+ * to read.
+ *
+ * core/compaction/agenda.h keeps the list of such ranges, the agenda. This
+ * module reads a range, writes the copy as new chunks like any write, and
+ * proposes the command that switches the file to the copy. Followers only keep
  * their agendas up to date.
  */
 #ifndef RAFTFS_STORAGED_SERVER_COMPACTOR_H
@@ -29,21 +33,32 @@ struct compactor_deps {
 };
 
 struct compactor *compactor_new(const struct compactor_deps *deps);
-/* After compactor_stop(), no new work begins. It and compactor_free() accept
- * NULL. */
+/*
+ * After compactor_stop(), no new work begins. This function and
+ * compactor_free() accept NULL.
+ */
 void compactor_stop(struct compactor *compactor);
-/* Call it when no answer of a worker, a peer or the log can come any more. It
- * saves the agenda, and blocks for that. */
+/*
+ * Saves the list of file ranges that await compaction, which blocks, and frees
+ * the compactor. Call it when no answer of a worker, a peer or the log can come
+ * any more.
+ */
 void compactor_free(struct compactor *compactor);
 
-/* The handler for state_events.changes. */
+/*
+ * Notes which file ranges the log entry at `index` has changed, as candidates
+ * for compaction. Call it from state_events.changes.
+ */
 void compactor_changes(struct compactor *compactor,
 		       const struct machine_effects *effects, uint64_t index);
 
 /* Call it once a second. */
 void compactor_tick(struct compactor *compactor);
 
-/* Returns true if this node leads, and its agenda has places to check. */
+/*
+ * Returns true if this node leads, and has file ranges left to check for
+ * compaction.
+ */
 bool compactor_has_work(const struct compactor *compactor);
 
 #endif

@@ -1,5 +1,8 @@
-/* The messages with which remote clients spread over the nodes (rules F45,
- * F46). storaged/core/streams.h counts them. */
+/*
+ * Tells remote clients how crowded this node's network link is, so that they
+ * spread over the nodes (rules F45, F46). storaged/core/streams.h counts the
+ * clients that compete for the link.
+ */
 #ifndef RAFTFS_STORAGED_SERVER_CROWDING_H
 #define RAFTFS_STORAGED_SERVER_CROWDING_H
 
@@ -15,15 +18,24 @@ struct crowding_deps {
 
 void crowding_init(struct streams *streams);
 
-/* Call it before the reply to a read, so that a notice does not wait behind the
- * data. */
+/*
+ * Counts a read of `bytes`, and may send the client a notice that this node is
+ * crowded. Call it before the reply to the read, so that the notice does not
+ * wait behind the data.
+ */
 void crowding_note_read(struct client *client, uint32_t bytes);
 
-/* Call it when a request with `bytes` of data has arrived. */
+/*
+ * Counts a write, and may send the client a notice to use another node. Call it
+ * when a request with `bytes` of data has arrived.
+ */
 void crowding_note_write(const struct crowding_deps *deps,
 			 struct client *client, uint32_t bytes);
 
-/* Answers a request with FileRequest.streams_below. */
+/*
+ * Answers a client that wants to read from this node if fewer than
+ * FileRequest.streams_below heavy readers use the node.
+ */
 void crowding_answer_claim(struct request *request);
 
 #endif

@@ -1,9 +1,11 @@
-/* Puts the keep-alives of this node's clients into shared log entries.
+/*
+ * Combines the keep-alives of several clients of this node into one log entry.
  *
- * A keep-alive is a command that even an idle mount sends: the renewal of its
- * session, or its acknowledgement of orphans. It waits briefly for others
- * (time/pacer.h). The node renews only sessions whose clients have asked, and
- * answers only after the entry is applied (F41).
+ * A keep-alive is a command that even an idle mount sends. It renews the
+ * mount's session, or reports which removed files the mount has open. A
+ * keep-alive waits briefly for those of other clients (time/pacer.h). The node
+ * renews only sessions whose clients have asked, and answers only after the
+ * entry is applied (rule F41).
  */
 #ifndef RAFTFS_STORAGED_SERVER_KEEPALIVES_H
 #define RAFTFS_STORAGED_SERVER_KEEPALIVES_H
@@ -19,7 +21,11 @@ struct keepalives_deps {
 	const struct runtime *rt;
 	struct state *state;
 	struct submit *submit;
-	submit_done *done; /* gets each request as its ctx */
+	/*
+	 * called with the outcome of each keep-alive; `ctx` is its struct
+	 * request
+	 */
+	submit_done *done;
 };
 
 /* Returns NULL if out of memory. */

@@ -34,10 +34,17 @@ struct mutations *mutations_new(const struct mutation_deps *deps);
 void mutations_stop(struct mutations *mutations);
 void mutations_free(struct mutations *mutations); /* may be NULL */
 
-/* Carry the request through to its answer. */
+/*
+ * Carries out a request that changes something, and answers it when its log
+ * command is applied or has failed.
+ */
 void mutation_start(struct mutations *mutations, struct request *request);
 
-/* Answers a request with FileRequest.awaits_streams. */
+/*
+ * Answers a request with FileRequest.awaits_streams. It says that a program now
+ * waits for the client's earlier writes, so they must no longer be held back
+ * for a group sync.
+ */
 void mutations_await_streams(struct mutations *mutations,
 			     struct request *request);
 

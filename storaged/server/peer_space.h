@@ -1,15 +1,25 @@
-/* How much data a majority of the disks can still take, as far as this node
- * knows. All nodes store the same data. So for a write, it is enough to know
- * how much less room a peer has than this node, which changes slowly. That also
- * holds for a witness whenever it is needed. An excused witness counts as
- * having room. Requests that need an exact figure wait for new reports. */
+/*
+ * Estimates how much data a majority of the nodes can still take, from the
+ * peers' reports of their disk space.
+ *
+ * All nodes keep the same data, so the difference between a peer's free space
+ * and this node's changes slowly. To admit a write, it is enough to know that
+ * difference. Requests that need an exact figure wait for new reports.
+ *
+ * A witness keeps only data that a data node lacks, but the same reasoning
+ * holds whenever it is needed. An excused witness, which need keep no copy,
+ * counts as having room.
+ */
 #ifndef RAFTFS_STORAGED_SERVER_PEER_SPACE_H
 #define RAFTFS_STORAGED_SERVER_PEER_SPACE_H
 
 #include "common/holders.h"
 #include "storaged/peer/cluster.h"
 
-/* is_stopped says that storaged is ending, and that the request must fail. */
+/*
+ * Continues a request that has waited in peer_space_await(). is_stopped says
+ * that storaged is ending, so the request must fail.
+ */
 typedef void peer_space_resume(void *ctx, void *request, bool is_stopped);
 
 struct peer_space {
@@ -37,25 +47,35 @@ struct peer_space {
 		/* How much less room the peer has than this node; UINT64_MAX if
 		 * the peer's disk is full. */
 		uint64_t lack_bytes;
-		uint64_t unused_bytes; /* free space that metadata may use */
+		/* the peer's free space that metadata may use */
+		uint64_t unused_bytes;
 		struct holders_space room;
-		/* Free space beyond a reserve of the same size as this
-		 * node's. */
+		/*
+		 * The peer's free space, less a reserve of the same size as
+		 * this node keeps free.
+		 */
 		uint64_t room_bytes;
-		/* size of the disk for chunks; 0 if unknown */
+		/* size of the peer's disk for chunks; 0 if unknown */
 		uint64_t disk_bytes;
 		bool has_chunk_dir;
-		/* indexed by the place in the list of members */
+		/*
+		 * `reports` is indexed by the peer's position in the list of
+		 * members.
+		 */
 	} reports[CONFIG_NODES_MAX];
 };
 
-/* Asks the peers for reports. *space must stay valid until the cluster module
- * is stopped. */
+/*
+ * Asks the peers how much disk space they have. *space must stay valid until
+ * the cluster module is stopped.
+ */
 void peer_space_ask(struct peer_space *space);
 
-/* Returns by how much the room of the best connected majority is below this
- * node's room. It does not wait, but asks the peers again if their reports are
- * old. */
+/*
+ * Returns how many bytes less than this node the best connected majority of
+ * nodes can still take. It does not wait, but asks the peers again if their
+ * reports are old.
+ */
 uint64_t peer_space_lack_bytes(struct peer_space *space);
 
 /* Returns true if a majority is connected, but every such majority includes a
@@ -69,21 +89,31 @@ bool peer_space_is_short(struct peer_space *space, uint64_t bytes,
  * chunk_dir has failed. */
 bool peer_space_lacks_disks(struct peer_space *space, bool own_is_out);
 
-/* The free space that metadata may use. It leaves half of the extra reserve of
- * a disk that copies on write (D25). */
+/*
+ * Returns how much of a disk's free space (unused_bytes) metadata may use.
+ * extra_bytes is the additional reserve of a copy-on-write file system; half of
+ * it is left free (rule D25).
+ */
 uint64_t peer_space_for_metadata(uint64_t unused_bytes, uint64_t extra_bytes);
 
-/* Returns true if a majority is connected. Without a majority, data waits and
- * is not refused. */
+/*
+ * Returns true if a majority of the nodes is connected. Without a majority, a
+ * write waits; it is not refused for lack of space.
+ */
 bool peer_space_has_majority(const struct peer_space *space);
 
-/* As holders_space(), from the last reports and this node's own space. */
+/*
+ * Returns the cluster's total and free space, as df shows them
+ * (holders_space()). It uses the peers' last reports, and `own` for this node.
+ */
 struct holders_space peer_space_of_cluster(const struct peer_space *space,
 					   struct holders_space own);
 
-/* Returns the least room among this node and the connected data nodes that are
- * not full. own_bytes is UINT64_MAX on a witness, whose disk does not fill
- * along with those of the data nodes. */
+/*
+ * Returns the least free space among this node (own_bytes) and the connected
+ * data nodes that are not full. On a witness, pass UINT64_MAX as own_bytes,
+ * because its disk does not fill along with those of the data nodes.
+ */
 uint64_t peer_space_least_room_bytes(struct peer_space *space,
 				     uint64_t own_bytes);
 
@@ -93,17 +123,23 @@ uint64_t peer_space_least_disk_bytes(const struct peer_space *space);
 
 bool peer_space_has_chunk_dir(const struct peer_space *space);
 
-/* Returns false if the reports are fresh, or cannot be obtained soon. Otherwise
- * returns true, and calls resume() from the loop when the reports have come,
- * after at most half a second. */
+/*
+ * Lets `request` wait for fresh reports of the peers' disk space. Returns false
+ * if the reports are fresh already, or cannot be obtained soon. Otherwise
+ * returns true, and calls resume() from the event loop when the reports have
+ * come, after at most half a second.
+ */
 bool peer_space_await(struct peer_space *space, peer_space_resume *resume,
 		      void *ctx, void *request);
 /* Ends all waiting requests. */
 void peer_space_stop(struct peer_space *space);
 
-/* Call it once a second, so that a report of a full disk ends soon after that
- * disk has room. If this node leads and is full, and a majority without it has
- * room, the node hands over before its log stops. */
+/*
+ * Call it once a second, so that this node soon learns when a full peer has
+ * room again. is_full says whether this node's disk is full. If this node leads
+ * and is full, and a majority without it has room, it transfers the leadership
+ * before its log cannot grow any more.
+ */
 void peer_space_tick(struct peer_space *space, bool is_full, bool leads);
 
 #endif

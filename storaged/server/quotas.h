@@ -27,7 +27,10 @@ void quotas_set(const struct quotas_deps *deps, struct request *request);
  */
 RFS_MUST_USE enum rfs_err quotas_list(struct request *request, struct kv *kv);
 
-/* Reduce what STATFS shows of an inode to what its quota leaves. */
+/*
+ * Lowers the space figures in a STATFS reply to what the quota of the request's
+ * inode allows.
+ */
 void quotas_narrow(const struct request *request, struct kv *kv,
 		   DistributedFs__FileReply *reply);
 

@@ -1,7 +1,10 @@
-/* Answers requests that change nothing: lookups, attributes, listings, data.
+/*
+ * Answers requests that change nothing: lookups, attributes, listings, data.
  *
- * A read passes the read barrier first, unless it reads a backup view or polls
- * for orphans or lock events. Its answer comes from one version of the state.
+ * A read first waits until this node's state is up to date (read barrier).
+ * Reads of a backup's frozen state skip that wait, and so do polls for removed
+ * open files or for lock events. Each answer comes from one version of the
+ * state.
  */
 #ifndef RAFTFS_STORAGED_SERVER_READ_H
 #define RAFTFS_STORAGED_SERVER_READ_H

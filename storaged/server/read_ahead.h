@@ -1,5 +1,8 @@
-/* Fetches the next chunks of files that are read in order and are not on this
- * disk. The distance grows with what was read. fetch.h bounds the memory. */
+/*
+ * Read-ahead for files that are read sequentially and whose chunks are not on
+ * this node's disk. It fetches the next chunks early. The more of a file was
+ * read, the further ahead it fetches. fetch.h limits the memory.
+ */
 #ifndef RAFTFS_STORAGED_SERVER_READ_AHEAD_H
 #define RAFTFS_STORAGED_SERVER_READ_AHEAD_H
 
@@ -15,7 +18,11 @@ struct read_stream {
 	uint64_t read_end;
 	uint64_t asked_end; /* chunks were requested up to this file offset */
 	uint64_t goal;	    /* chunks should be requested up to this offset */
-	uint64_t used;	    /* read_ahead.uses at the stream's last read */
+	/*
+	 * the counter read_ahead.uses at this stream's last read, to find the
+	 * least recently used slot
+	 */
+	uint64_t used;
 };
 
 /* Set the first two members; the others begin as zeros. */
@@ -31,8 +38,11 @@ struct read_ahead {
 void read_ahead_missed(struct read_ahead *ahead, uint64_t ino, uint64_t offset,
 		       uint64_t end);
 
-/* Call it for each read. Returns the stream for read_ahead_fetch(), or NULL if
- * there is nothing to fetch ahead of this read. */
+/*
+ * Call it for each read of the bytes from `offset` to `end`. If the read
+ * continues a sequential stream that needs more chunks, returns that stream for
+ * read_ahead_fetch(). Otherwise returns NULL.
+ */
 struct read_stream *read_ahead_follow(struct read_ahead *ahead, uint64_t ino,
 				      uint64_t offset, uint64_t end);
 

@@ -29,8 +29,10 @@ struct readfile_deps {
 
 /* Returns NULL if out of memory. */
 struct readfile *readfile_new(const struct readfile_deps *deps);
-/* Call it after the workers and fetch have ended. Remaining reads end with
- * CLOSED. Accepts NULL. */
+/*
+ * Frees the module; remaining reads end with CLOSED. Call it after the worker
+ * threads and the fetch module have ended. Accepts NULL.
+ */
 void readfile_free(struct readfile *readfile);
 
 /* An open chunk file of this node that contains the whole requested range. The
@@ -55,10 +57,14 @@ struct readfile_answer {
 	/* NULL if the answer is in `data` instead. */
 	const struct readfile_loan *loan;
 	const uint8_t *data;
-	/* The block in which `data` lies, which the callee may hold; or
-	 * NULL. */
+	/*
+	 * The reference-counted buffer in which `data` lies (proto/block.h), or
+	 * NULL. The callback may take a reference to keep the data.
+	 */
 	void *block;
-	/* less than requested only at the end of the file */
+	/*
+	 * number of bytes read; less than requested only at the end of the file
+	 */
 	uint32_t bytes;
 	struct inode inode;    /* the inode of the version that was read */
 	uint64_t failed_chunk; /* the chunk that could not be fetched, or 0 */
@@ -74,12 +80,20 @@ typedef void readfile_done(void *ctx, enum rfs_err err,
 struct backup_view;
 
 struct readfile_question {
-	struct backup_view *view; /* NULL reads the present state */
+	/*
+	 * the frozen state of a backup to read from; NULL reads the present
+	 * state
+	 */
+	struct backup_view *view;
 	uint64_t ino;
 	uint64_t offset;
 	uint64_t length; /* cut to READFILE_MAX_BYTES */
-	bool lend;	 /* the answer may be a struct readfile_loan */
-	bool lend_holes; /* that loan may also have holes */
+	/*
+	 * The answer may be an open chunk file (struct readfile_loan) instead
+	 * of the data.
+	 */
+	bool lend;
+	bool lend_holes; /* The range in that chunk file may have holes. */
 	/* Fail with BUSY instead of waiting for the object store. */
 	bool no_wait;
 	/* Do not wait for a peer or an object store that is away. */
@@ -89,8 +103,11 @@ struct readfile_question {
 	void (*slowed)(void *ctx);
 };
 
-/* The caller must have passed the read barrier. done() may be called from
- * inside this call. */
+/*
+ * Reads a range of a file, and passes the result to done(), perhaps from inside
+ * this call. The caller must already have waited for an up-to-date state
+ * (read_barrier_pass()).
+ */
 void readfile_start(struct readfile *readfile,
 		    const struct readfile_question *question,
 		    readfile_done *done, void *ctx);

@@ -1,5 +1,8 @@
-/* Serves OP_CALL_SESSIONS and OP_FENCE. These requests concern the sessions of
- * other clients, so their sender needs no session of its own. */
+/*
+ * Serves two requests about the sessions of other clients. OP_CALL_SESSIONS
+ * asks those clients to report their locks and open files. OP_FENCE bans a
+ * client. The sender of these requests needs no session of its own.
+ */
 #ifndef RAFTFS_STORAGED_SERVER_SESSION_ORDERS_H
 #define RAFTFS_STORAGED_SERVER_SESSION_ORDERS_H
 

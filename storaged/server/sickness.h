@@ -8,8 +8,8 @@
  *	commands wait, and none of them is applied
  *	a worker thread does not return from a small read of the disk
  *
- * While a majority catches up, its commands and its leader's reads do not
- * count.
+ * While a majority of the nodes catches up with the log, waiting commands do
+ * not count, and neither do the leader's waiting reads.
  */
 #ifndef RAFTFS_STORAGED_SERVER_SICKNESS_H
 #define RAFTFS_STORAGED_SERVER_SICKNESS_H
@@ -30,11 +30,17 @@ struct sickness_deps {
 /* Zero at first, except for deps. It must outlive the pool's threads. */
 struct sickness {
 	struct sickness_deps deps;
-	int64_t probe_raw_ns; /* when the running probe began, or 0 */
+	/*
+	 * raw time at which the running test read of the disk began; 0 if none
+	 * runs
+	 */
+	int64_t probe_raw_ns;
 };
 
-/* Begins a read of the disk, unless one is under way. Call it while clients
- * wait, so that the disk of an idle node can sleep. */
+/*
+ * Begins a small test read of the disk, unless one is under way. Call it only
+ * while clients wait, so that the disk of an idle node can sleep.
+ */
 void sickness_probe_disk(struct sickness *sickness);
 
 /* Reads the disk once more, and then calls done() on the loop. */
@@ -42,8 +48,10 @@ void sickness_await_disk(struct sickness *sickness, void (*done)(void *ctx),
 			 void *ctx);
 
 bool sickness_is_present(const struct sickness *sickness);
-/* Returns true if the node is sick because a read of its disk does not
- * return. */
+/*
+ * Returns true if the node keeps its clients waiting because the test read of
+ * its disk does not return.
+ */
 bool sickness_is_of_disk(const struct sickness *sickness);
 
 #endif

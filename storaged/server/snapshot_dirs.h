@@ -1,5 +1,6 @@
-/* The directories that lead to snapshots and recovery points. They are not
- * stored.
+/* The virtual directories through which users reach past states of the tree.
+ * Such a state, a "moment", is a snapshot or a point in the "window" of recent
+ * history. The directories have no records in the state.
  *
  *	/.raftfs			not listed; a stored name comes first
  *	/.raftfs/snapshots/NAME		the root of a snapshot
@@ -10,8 +11,9 @@
  * cluster time was set back, a moment's own time may select another moment. The
  * first moment's path is then /.raftfs/at/moment-TAG.
  *
- * A remote client has them in the root of its export. They lead to that
- * directory, and only at the moments of remote_sees_moment().
+ * A remote client sees .raftfs in the root of its export. Its paths lead to
+ * past states of the exported directory, and only to those that
+ * remote_sees_moment() allows.
  */
 #ifndef RAFTFS_STORAGED_SERVER_SNAPSHOT_DIRS_H
 #define RAFTFS_STORAGED_SERVER_SNAPSHOT_DIRS_H
@@ -23,8 +25,11 @@
 #include "storaged/runtime.h"
 #include "storaged/request/request.h"
 
-/* This prefix and a tag name a moment whose own time now selects another
- * moment. */
+/*
+ * A past state of the tree (a moment) is normally named by its time in
+ * /.raftfs/at. If that time selects another moment, because the clock was set
+ * back, the name is this prefix plus the moment's tag.
+ */
 #define SNAPSHOT_DIRS_BY_TAG "moment-"
 
 struct snapshot_dirs_deps {
@@ -37,18 +42,26 @@ struct snapshot_dirs_deps {
 	const struct space_deps *space;
 };
 
-/* Is it a look-up of /.raftfs? */
+/* Returns true if the request looks up the name /.raftfs. */
 bool snapshot_dirs_is_entrance(const struct request *request);
 
-/* Gives the inode of /.raftfs, for the case that no such name is stored.
- * Returns NOENT if the cluster has no snapshot and no window. */
+/*
+ * Fills *top with the inode of the virtual directory /.raftfs. Use it if the
+ * root has no real entry of that name. Returns NOENT if the cluster keeps no
+ * past states: no snapshot, and no window of recent history.
+ */
 RFS_MUST_USE enum rfs_err snapshot_dirs_enter(struct kv *kv, struct inode *top);
 
-/* Returns true if `ino` is one of the directories or links described above. */
+/*
+ * Returns true if `ino` is /.raftfs, or one of the virtual directories or
+ * symbolic links in it that lead to past states.
+ */
 bool snapshot_dirs_have(uint64_t ino);
 
-/* Answers a read of such an inode, OP_SNAPSHOTS or OP_FIND_MOMENT. Call it
- * after the read barrier. */
+/*
+ * Answers a read of an inode for which snapshot_dirs_have() is true, or
+ * OP_SNAPSHOTS or OP_FIND_MOMENT. Call it after read_barrier_pass().
+ */
 void snapshot_dirs_answer(struct snapshot_dirs_deps *deps,
 			  struct request *request);
 

@@ -26,31 +26,44 @@ struct space_deps {
 	struct snapshot_sizes *sizes;
 };
 
-/* The file data that this node can take until it counts as full, and the size
- * of its disk for chunks. With the object store on, all file data counts as
- * used, and a PiB counts as free while the object store takes data. That does
- * not apply to a node of ROLE_KEEP_ALL. The data of the default window counts
- * as free. */
+/*
+ * Returns how much file data this node can take until it counts as full, and
+ * the size of its disk for chunks. Data that is kept only for past states
+ * counts as free, unless the administrator has set how long they are kept.
+ *
+ * With the object store on, all file data counts as used, and a PiB counts as
+ * free while the object store takes data. That does not apply to a node of
+ * ROLE_KEEP_ALL.
+ */
 struct holders_space space_of_node(const struct space_deps *deps,
 				   struct kv *kv);
 
 bool space_is_witness(const struct space_deps *deps);
 
-/* Returns the size of this node's disk for chunks, or 0 if that disk is out. */
+/*
+ * Returns the size of this node's disk for chunks, or 0 if that disk is out of
+ * service.
+ */
 uint64_t space_chunk_disk_bytes(const struct space_deps *deps);
 
 /* Returns true if the object store has the data, and this node keeps only a
  * cache of it. */
 bool space_is_cache(const struct space_deps *deps, struct kv *kv);
 
-/* The bytes on this disk that only the default window keeps. Inline chunks
- * count for the first disk of data_dir. */
+/*
+ * Returns the bytes on `disk` that only the default window needs. That is the
+ * history of past states which a cluster keeps until the administrator sets
+ * another. Small chunks that came in the log count for the first disk of
+ * data_dir.
+ */
 uint64_t space_window_bytes(const struct space_deps *deps, struct kv *kv,
 			    const struct disks_entry *disk);
 
-/* Returns how much can be written before the next data node is full. The figure
- * ignores the object store, and the space that shortening the default window
- * would free. */
+/*
+ * Returns how many bytes can be written before the first data node that is not
+ * yet full becomes full. The figure ignores the object store, and the space
+ * that dropping past states (the default window) would free.
+ */
 uint64_t space_least_room_bytes(const struct space_deps *deps);
 
 /* The figures of df: the data that a writer can store now, through any node. */
@@ -63,20 +76,29 @@ struct holders_space space_now(const struct space_deps *deps, struct kv *kv);
 RFS_MUST_USE enum rfs_err space_for(const struct space_deps *deps,
 				    const struct command *command);
 
-/* Returns true if file data may travel in the log. No node can refuse such
- * data, so this disk and a majority must have room. */
+/*
+ * Returns true if file data may be sent inside a log entry. No node can refuse
+ * such data, so this disk and a majority of the nodes must have room.
+ */
 bool space_admits_logged(const struct space_deps *deps);
 
-/* Returns true if so little room is left that a mount's unsent changes may have
- * to wait for room (H18). */
+/*
+ * Returns true if so little room is left that changes which a mount has
+ * accepted but not sent may have to wait for room (rule H18).
+ */
 bool space_is_scarce(const struct space_deps *deps);
 
-/* Returns true if the command adds metadata that would take the room for the
- * next base (D9). */
+/*
+ * Returns true if the command must be refused, because its new metadata would
+ * take the room that the next full snapshot of the state needs (rule D9).
+ */
 bool space_refuses_metadata(const struct space_deps *deps,
 			    const struct command *command);
 
-/* Answer OP_ROOM at once, from the state that this node has. */
+/*
+ * Answers OP_ROOM, which asks how much a file may still grow. It answers at
+ * once from this node's state, which may be out of date.
+ */
 void space_answer(const struct space_deps *deps, struct request *request);
 
 #endif

@@ -1,10 +1,15 @@
-/* Ends undo points early: when disks are full, or when their owner has too many
- * (STORAGE.md, V10 and V11). On full disks, the default window goes first, from
- * its oldest part on (V13).
+/*
+ * Removes undo points early, when disks are full or when their owner has too
+ * many (STORAGE.md, V10 and V11). An undo point keeps the tree as it was before
+ * a `raftfs snapshot restore`.
  *
- * Free space is no part of the replicated state. So the node that lacks room
- * removes a point as root would, in a short session of its own. Writers get
- * BUSY meanwhile, and their library repeats the request.
+ * On full disks, the default window is shortened first, beginning with its
+ * oldest states (V13). That window is the history of past states which a
+ * cluster keeps until the administrator sets another.
+ *
+ * Free space is not part of the replicated state. So the node that lacks room
+ * removes an undo point as root would, in a short session of its own. Writers
+ * get BUSY meanwhile, and their library repeats the request.
  */
 #ifndef RAFTFS_STORAGED_SERVER_UNDO_ROOM_H
 #define RAFTFS_STORAGED_SERVER_UNDO_ROOM_H
@@ -22,36 +27,47 @@ struct undo_room {
 	bool is_submitting;
 	uint64_t session;
 	struct moment oldest;
-	const char *cause; /* why `oldest` is being removed */
+	/* a text that says why the undo point `oldest` is being removed */
+	const char *cause;
 	/* the bytes that the last refused fallocate lacked */
 	uint64_t lack_bytes;
 	/* The applied log index when this disk last had room. */
 	uint64_t roomy_index;
 	/* Each field below is the raw time until which its condition holds. */
 	int64_t refusing_raw_ns; /* a writer has recently found no room */
-	int64_t pausing_raw_ns;	 /* writers try no upload */
+	/* writers must not send their chunks to the nodes */
+	int64_t pausing_raw_ns;
 	int64_t freeing_raw_ns;	 /* enough space is being freed */
-	/* While space is being freed, the next undo point is spared. */
+	/* Space is already being freed, so no further undo point is removed. */
 	int64_t sparing_raw_ns;
 	int64_t hoping_raw_ns; /* writers wait for room instead of failing */
-	/* Space that is being freed extends hoping_raw_ns. */
+	/* hoping_raw_ns is moved later whenever space is being freed. */
 	int64_t extending_raw_ns;
 	/* Removing an undo point may still free space. */
 	int64_t points_raw_ns;
-	int64_t emptied_raw_ns; /* the default window was just emptied */
+	/* All past states of the default history window were just dropped. */
+	int64_t emptied_raw_ns;
 };
 
-/* Call it when a change has found no room. Returns true if removing undo points
- * or shortening the default window may free room; the writer must then try
- * again. `command` may be NULL. */
+/*
+ * Call it when a change has failed for lack of disk space. Returns true if room
+ * may be freed by dropping old states of the tree: undo points, or the default
+ * history window. The writer must then try again. `command` may be NULL.
+ */
 bool undo_room_make(struct undo_room *room, const struct command *command);
 
-/* Returns true if the writer must try again later, and must not upload now.
- * Each failed upload would leave garbage on the disks that have room. */
+/*
+ * Returns true while room is being freed, and a writer must not send its chunks
+ * to the nodes but try again later. Each failed attempt would leave unused
+ * chunks on the disks that have room.
+ */
 bool undo_room_delays_data(struct undo_room *room);
 
-/* Returns true if the command asks for an undo point beyond its owner's limit.
- * An earlier undo point is then removed, and the client must try again. */
+/*
+ * Returns true if the command would give a user more undo points (states saved
+ * before a snapshot restore) than allowed. An earlier undo point is then
+ * removed, and the client must try again.
+ */
 bool undo_room_delays_point(struct undo_room *room,
 			    const struct command *command);
 

@@ -1,10 +1,12 @@
-/* Answers the reads of raftfs sessions and raftfs locks (rule F48).
+/*
+ * Answers the requests of `raftfs sessions` and `raftfs locks` (rule F48).
  *
- * Root on a node sees everything. Another user sees its own sessions and
- * processes, and root of a remote client those of that client. Of other holders
- * they see the host, and only for a file that they can find and read.
+ * Root on a node sees everything. Another user sees only its own sessions and
+ * processes. Root of a remote client sees those of that client. If someone else
+ * holds a file, these users see only the holder's host, and only if they can
+ * find and read the file.
  *
- * After OK the request is answered.
+ * If a function that takes a request returns OK, it has answered the request.
  */
 #ifndef RAFTFS_STORAGED_SERVER_WHO_H
 #define RAFTFS_STORAGED_SERVER_WHO_H
@@ -21,16 +23,19 @@ RFS_MUST_USE enum rfs_err who_list_holdings(struct request *request,
 RFS_MUST_USE enum rfs_err who_find_names(struct request *request,
 					 struct kv *kv);
 
-#define WHO_TEXT_BYTES 160u /* the longest reason that a client keeps */
+/* the size of the longest error text that a client keeps */
+#define WHO_TEXT_BYTES 160u
 
-/* Writes "HOST (session N)". */
+/* Writes a name for `session` into `text`, in the form "HOST (session N)". */
 void who_name_session(struct kv *kv, const struct members *members,
 		      uint64_t session, char text[WHO_TEXT_BYTES]);
 
-/* Writes the names of the mounts whose unsent changes this state may lack,
- * because their delegations have lapsed (H23). Also logs those names with the
- * subject `what`. `known` is the session of one such mount, or 0. The text is
- * empty if there is no such mount. */
+/*
+ * Writes into `text` the names of the mounts that may have changes which this
+ * state lacks, because the cluster broke their directory delegations (rule
+ * H23). The text is empty if there is no such mount. The names are also logged,
+ * with the subject `what`. `known` is the session of one such mount, or 0.
+ */
 void who_name_unsent(struct kv *kv, const struct members *members,
 		     uint64_t known, const char *what,
 		     char text[WHO_TEXT_BYTES]);

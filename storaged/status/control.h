@@ -1,4 +1,7 @@
-/* The status socket <run_dir>/storaged.ctl. */
+/*
+ * Answers requests for storaged's status, and administrative commands, on the
+ * control socket <run_dir>/storaged.ctl.
+ */
 #ifndef RAFTFS_STORAGED_STATUS_CONTROL_H
 #define RAFTFS_STORAGED_STATUS_CONTROL_H
 
@@ -7,8 +10,10 @@
 #include "proto/control_server.h"
 #include "storaged/runtime.h"
 
-/* The status reads from many modules; they are grouped by subject. It changes
- * nothing, except that it may begin a checkpoint or a count of missing files.
+/*
+ * The structs below list the modules from which the status is read, grouped by
+ * subject. A status request changes nothing, except that it may begin a
+ * checkpoint or a count of missing files.
  */
 struct control_log {
 	const struct applier *applier;
@@ -73,15 +78,21 @@ enum rfs_err control_reply(void *ctx,
 			   const DistributedFs__ControlRequest *request,
 			   DistributedFs__ControlReply *reply);
 
-/* For another node: this storaged's status, and what the supervisor and the
- * pages say of the other daemons here. The reply is valid until the next call
- * of this function or of control_reply(). */
+/*
+ * Fills *reply with the status that another node has asked for. It has this
+ * storaged's status, and what the supervisor and the shared-memory pages say
+ * about this node's other daemons. The reply is valid until the next call of
+ * this function or of control_reply().
+ */
 void control_report(
 	struct control_deps *deps,
 	const DistributedFs__ControlRequest *asked /* may be NULL */,
 	DistributedFs__ControlReply *reply);
 
-/* Like control_report(), with nothing but the digests of the state. */
+/*
+ * Like control_report(), but the reply has only the checksums by which nodes
+ * compare their states.
+ */
 void control_report_digests(struct control_deps *deps,
 			    DistributedFs__ControlReply *reply);
 

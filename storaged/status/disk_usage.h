@@ -1,9 +1,11 @@
-/* How full this node's disk is, and how fast it fills.
+/*
+ * Reports how full this node's disk is, and how fast it fills.
  *
- * All that is on the disk counts, also the files of other programs. Cached data
- * of the object store gives way to new data, so it counts as free unless the
- * object store is away. The samples of core/usage/growth.h never include cached
- * data. The samples are kept in the file "growth".
+ * Everything on the disk counts, also the files of other programs. Local copies
+ * of data that is in the object store are evicted for new data. So they count
+ * as free space, unless the object store is unreachable. The samples from which
+ * the growth is computed (core/usage/growth.h) never include such copies. The
+ * samples are kept in the file "growth".
  */
 #ifndef RAFTFS_STORAGED_STATUS_DISK_USAGE_H
 #define RAFTFS_STORAGED_STATUS_DISK_USAGE_H
@@ -30,13 +32,16 @@ struct disk_usage_deps {
 /* Returns NULL if out of memory. */
 struct disk_usage *disk_usage_new(const struct disk_usage_deps *deps);
 void disk_usage_free(
-	struct disk_usage *usage); /* after the workers; may be NULL */
+	/* Call it after the worker threads have ended. Accepts NULL. */
+	struct disk_usage *usage);
 
 /* Call it once a second. */
 void disk_usage_tick(struct disk_usage *usage);
 
-/* Sets disk_space and disk_inodes, if they are known. They are valid until the
- * next call. */
+/*
+ * Sets status->disk_space and status->disk_inodes, if they are known. They are
+ * valid until the next call.
+ */
 void disk_usage_report(struct disk_usage *usage, struct kv *kv,
 		       DistributedFs__StorageStatus *status);
 

@@ -1,13 +1,18 @@
-/* Reads the mutes of faults (proto/mute.h) from this node's state, and adds
- * them to the status. */
+/*
+ * Adds the mutes in this node's state to its status. A mute is an
+ * administrator's order not to report a fault (proto/mute.h).
+ */
 #ifndef RAFTFS_STORAGED_STATUS_MUTESTATUS_H
 #define RAFTFS_STORAGED_STATUS_MUTESTATUS_H
 
 #include "proto/control.pb-c.h"
 #include "storaged/core/record/kv.h"
 
-/* The mutes in *status are valid until the next call. An attribute that does
- * not have the format of a mute is ignored. */
+/*
+ * Reads the mutes from the extended attributes of the root directory into
+ * *status. They are valid until the next call. An attribute that does not have
+ * the format of a mute is ignored.
+ */
 void mutestatus_fill(struct kv *kv, DistributedFs__StorageStatus *status);
 
 #endif

@@ -1,9 +1,10 @@
-/* The state of this node's raftd and timesyncd as their pages show it, for
- * other nodes: storaged can report this state even when raftd's own links are
- * blocked.
+/*
+ * Builds a status of this node's raftd and timesyncd from their shared-memory
+ * pages. storaged sends it to other nodes, which thus get it even when raftd's
+ * own links are blocked.
  *
- * Both return memory that is valid until the next call. They return NULL if
- * there is no such page, or if its writer is gone.
+ * Both functions return memory that is valid until the next call. They return
+ * NULL if the page does not exist, or if its writer is gone.
  */
 #ifndef RAFTFS_STORAGED_STATUS_PAGESTATUS_H
 #define RAFTFS_STORAGED_STATUS_PAGESTATUS_H
@@ -12,12 +13,17 @@
 #include "storaged/peer/members.h"
 #include "storaged/runtime.h"
 
-/* The result has from_page set. control.proto says which fields are filled in
- * that case. */
+/*
+ * Returns raftd's status, as far as its shared-memory page shows it. The result
+ * has from_page set; control.proto says which fields are filled in that case.
+ */
 DistributedFs__RaftStatus *pagestatus_raft(const struct runtime *rt,
 					   const struct members *members);
-/* The result has only the node, and the qualities and bounds that the node's
- * programs read. */
+/*
+ * Returns timesyncd's status, as far as the clock page shows it. The result has
+ * only the node, and the clock qualities and error bounds that programs on this
+ * node read.
+ */
 DistributedFs__TimesyncStatus *pagestatus_clock(const struct runtime *rt);
 
 #endif

@@ -5,8 +5,11 @@
 #include "proto/control.pb-c.h"
 #include "storaged/core/record/kv.h"
 
-/* The schedules in *status are in static memory, and valid until the next call.
- * A part that cannot be decoded is left out. */
+/*
+ * Reads the schedules from the extended attributes of the root directory into
+ * *status. They are in static memory, and valid until the next call. An
+ * attribute that cannot be decoded is left out.
+ */
 void schedulestatus_fill(struct kv *kv, DistributedFs__StorageStatus *status);
 
 #endif

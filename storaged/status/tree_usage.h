@@ -1,4 +1,6 @@
-/* Quotas, volumes and snapshots for the status. */
+/*
+ * Collects the usage of quotas, volumes and snapshots, for the node's status.
+ */
 #ifndef RAFTFS_STORAGED_STATUS_TREE_USAGE_H
 #define RAFTFS_STORAGED_STATUS_TREE_USAGE_H
 
@@ -11,10 +13,13 @@ struct tree_usage;
 struct tree_usage *tree_usage_new(struct state *state);
 void tree_usage_free(struct tree_usage *usage); /* may be NULL */
 
-/* Begins a scan of the quotas. If that needs more than one step, the report has
- * the last complete scan. The report is valid until the next call, and is NULL
- * if the state cannot be read. now_ns is cluster time, or 0 if the node does
- * not know it. */
+/*
+ * Begins a scan of the quotas, and returns a report. If the scan does not
+ * finish within this call, the report has the results of the last complete
+ * scan. The report is valid until the next call, and is NULL if the state
+ * cannot be read. now_ns is the cluster's time, or 0 if the node does not know
+ * it.
+ */
 DistributedFs__TreeUsage *tree_usage_report(struct tree_usage *usage,
 					    int64_t now_ns);
 

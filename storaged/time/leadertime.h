@@ -1,5 +1,8 @@
-/* How far cluster time is from true clocks. Only the leader knows, so other
- * nodes ask it when a user wants to be told. */
+/*
+ * Finds out how far the cluster's time is from the true time. Only the leader
+ * knows that, so another node asks the leader when a user's request needs the
+ * answer.
+ */
 #ifndef RAFTFS_STORAGED_TIME_LEADERTIME_H
 #define RAFTFS_STORAGED_TIME_LEADERTIME_H
 
@@ -11,12 +14,18 @@
 /* Bounds on the present error of cluster time. A bound is -1 if it is
  * unknown. */
 struct leadertime_errors {
-	/* The distance from the reference clock, or else from the voters' wall
-	 * clocks. */
+	/*
+	 * The most that cluster time differs from the reference clock or,
+	 * without one, from the voters' wall clocks.
+	 */
 	int64_t reference_ns;
-	int64_t system_ns; /* the distance from this node's system clock */
-	/* Equal to reference_ns if a clock confirms that the time is wrong.
-	 * Otherwise 0, because a wide bound may only mean a slow answer. */
+	/* the most that cluster time differs from this node's system clock */
+	int64_t system_ns;
+	/*
+	 * Equal to reference_ns if a clock confirms that cluster time is wrong.
+	 * Otherwise 0, because a large reference_ns may only mean that a node
+	 * answered slowly.
+	 */
 	int64_t wrong_ns;
 };
 
@@ -30,8 +39,10 @@ struct leadertime_deps {
 	struct wallclocks *wallclocks;
 };
 
-/* Returns NULL if out of memory. Free the result after the cluster module,
- * which calls back. */
+/*
+ * Returns NULL if out of memory. Call leadertime_free() only after
+ * cluster_free(), because the cluster module calls back into this one.
+ */
 struct leadertime *leadertime_new(const struct leadertime_deps *deps);
 void leadertime_free(struct leadertime *time); /* may be NULL */
 

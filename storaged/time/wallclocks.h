@@ -1,6 +1,12 @@
-/* Keeps file time near the wall clocks: the leader asks all voters for their
- * time, and proposes what storaged/core/time/wallsteer.h decides. Every node
- * tells its timesyncd what it knows of the shift (shm/shiftpage.h). */
+/*
+ * Keeps file time, the cluster's time as users see it, near the hosts' wall
+ * clocks.
+ *
+ * File time is the cluster's internal time plus an offset, the "shift". The
+ * leader asks all voters for their time, and proposes the change of the shift
+ * that storaged/core/time/wallsteer.h decides. Every node tells its timesyncd
+ * what it knows of the shift (shm/shiftpage.h).
+ */
 #ifndef RAFTFS_STORAGED_TIME_WALLCLOCKS_H
 #define RAFTFS_STORAGED_TIME_WALLCLOCKS_H
 
@@ -21,36 +27,55 @@ struct wallclocks_deps {
 	struct raftd_link *raftd_link;
 	struct cluster *cluster;
 	struct submit *submit;
-	struct shiftpage *const *shift; /* *shift may be NULL */
+	/*
+	 * points to the shared page that tells timesyncd the offset of file
+	 * time; *shift may be NULL
+	 */
+	struct shiftpage *const *shift;
 	const bool *restoring;
 };
 
-/* Returns NULL if out of memory. Free the result after the modules cluster and
- * submit, which call back. */
+/*
+ * Returns NULL if out of memory. Call wallclocks_free() only after the modules
+ * cluster and submit are freed, because they call back into this one.
+ */
 struct wallclocks *wallclocks_new(const struct wallclocks_deps *deps);
 void wallclocks_free(struct wallclocks *clocks); /* may be NULL */
 
 /* Call at least once a second. */
 void wallclocks_tick(struct wallclocks *clocks);
 
-/* Call it when the entry at `index` has changed the shift, or begun an epoch.
- * clocks may be NULL. */
+/*
+ * Call it when the log entry at `index` has changed the offset (shift) from the
+ * internal time to file time. Also call it when the entry has begun a clock
+ * epoch, in which another node's clock defines the internal time. `clocks` may
+ * be NULL.
+ */
 void wallclocks_shifted(struct wallclocks *clocks, uint64_t index);
 
-/* Returns UTC by this node's clock page. The interval is empty if there is no
- * reference, or no bound. */
+/*
+ * Returns an interval that contains the present UTC, from timesyncd's shared
+ * page. The interval is empty if this node has no reference clock, or no bound
+ * on its error.
+ */
 struct interval wallclocks_reference(const struct runtime *rt);
 
-/* `raftfs clock set`, on any node: step file time by by_ns from the time that
- * clock pages show in this epoch. After OK, done is called. Errors: STALE if
- * this node does not show that epoch; EXIST if the node has UTC from a
- * reference; RANGE if wallsteer_set() refuses the step. */
+/*
+ * Carries out `raftfs clock set`, on any node: steps the time that users see by
+ * by_ns. The step is relative to the time that the nodes' clocks show in the
+ * clock epoch `epoch`. After OK, done() is called. Errors: STALE if this node's
+ * clock is in another epoch; EXIST if the node has UTC from a reference clock;
+ * RANGE if wallsteer_set() refuses the step.
+ */
 RFS_MUST_USE enum rfs_err wallclocks_set_date(struct wallclocks *clocks,
 					      uint64_t epoch, int64_t by_ns,
 					      submit_done *done, void *ctx);
 
-/* Fill in this node's vote and, on the leader, file time. The vote is valid
- * until the next call. */
+/*
+ * Fills into *status this node's wall-clock reading, which is its vote on the
+ * date. The leader also fills in the state of file time, the time that users
+ * see. The vote is valid until the next call.
+ */
 void wallclocks_report(struct wallclocks *clocks,
 		       const struct query_state *state,
 		       DistributedFs__StorageStatus *status);

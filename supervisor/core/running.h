@@ -1,11 +1,14 @@
-/* A clock that counts only the time in which this process ran. Pure.
+/*
+ * A clock that counts only the time in which the supervisor was not paused.
+ * Pure.
  *
- * When the whole node is stopped (SIGSTOP, a frozen cgroup, a paused or
- * migrated virtual machine), children and supervisor stand still while the raw
- * clock may go on. By that clock every heartbeat would be overdue afterwards.
- * The supervisor reads the clock of this module at least every
- * RUNNING_PULSE_NS; a gap of more than RUNNING_GAP_MAX_NS between two readings
- * therefore was a stop, and counts as one pulse.
+ * A whole node can be paused: by SIGSTOP, a frozen cgroup, or a paused or
+ * migrated virtual machine. CLOCK_MONOTONIC_RAW may go on meanwhile, and by
+ * that clock every child's heartbeat would be overdue afterwards.
+ *
+ * The supervisor reads this module's clock at least every RUNNING_PULSE_NS. So
+ * a gap of more than RUNNING_GAP_MAX_NS between two readings was a pause, and
+ * counts only as RUNNING_PULSE_NS.
  */
 #ifndef RAFTFS_SUPERVISOR_CORE_RUNNING_H
 #define RAFTFS_SUPERVISOR_CORE_RUNNING_H
@@ -24,8 +27,10 @@ struct running {
 
 void running_init(struct running *running, int64_t raw_ns);
 
-/* Returns this clock's time. It starts at the raw_ns of running_init(), and
- * never goes back. */
+/*
+ * Returns the time at raw_ns, less all pauses of this process. The result
+ * starts at the raw_ns of running_init(), and never goes back.
+ */
 int64_t running_at(struct running *running, int64_t raw_ns);
 
 #endif

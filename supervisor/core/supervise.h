@@ -1,8 +1,11 @@
-/* The state machine of one child: start, ready, crash, back off, hold, stop.
- * Pure.
+/*
+ * The state machine that supervises one child process. It starts the child,
+ * restarts it after a crash with growing delays, gives up after too many
+ * crashes, and stops it. Pure.
  *
- * Facts go in as events with the time they were seen (local, monotonic); what
- * the shell must do comes back as a set of effects.
+ * The caller passes in events, each with the local monotonic time at which it
+ * was seen. The result is a set of actions (effects) that the caller must carry
+ * out.
  */
 #ifndef RAFTFS_SUPERVISOR_CORE_SUPERVISE_H
 #define RAFTFS_SUPERVISOR_CORE_SUPERVISE_H
@@ -21,7 +24,10 @@
 #define SUPERVISE_BUSY_CPU_FACTOR     3
 #define SUPERVISE_BUSY_SILENCE_FACTOR 12
 
-/* This many failures within this window make a child unstable. */
+/*
+ * A child that fails this many times within SUPERVISE_UNSTABLE_WINDOW_NS is
+ * reported as unstable.
+ */
 #define SUPERVISE_UNSTABLE_FAILURES  3
 #define SUPERVISE_UNSTABLE_WINDOW_NS (900 * NS_PER_SEC)
 
@@ -29,10 +35,15 @@ enum supervise_state {
 	SUPERVISE_DOWN,	    /* not started, or stopped for good */
 	SUPERVISE_STARTING, /* runs, has not said READY=1 */
 	SUPERVISE_READY,
-	SUPERVISE_ABORTING, /* its heartbeat stopped: dumped, then killed */
+	/*
+	 * Its heartbeat has stopped; it got SIGABRT for a core dump, and
+	 * SIGKILL follows.
+	 */
+	SUPERVISE_ABORTING,
 	SUPERVISE_BACKOFF,  /* died early: waits to be started again */
 	SUPERVISE_HELD,	    /* died too often: waits for an operator */
-	SUPERVISE_STOPPING, /* was asked to stop, will be killed */
+	/* was sent SIGTERM; SIGKILL follows after a timeout */
+	SUPERVISE_STOPPING,
 	SUPERVISE_STATES
 };
 
@@ -43,12 +54,15 @@ enum supervise_event {
 	SUPERVISE_EV_EXIT, /* reaped, or could not be started at all */
 	SUPERVISE_EV_TICK, /* supervise_deadline_ns() may have passed */
 	SUPERVISE_EV_STOP,
-	SUPERVISE_EV_RESUME, /* an operator asks to start a held child again */
+	/* an operator asks to restart a child in SUPERVISE_HELD */
+	SUPERVISE_EV_RESUME,
 	SUPERVISE_EVENTS
 };
 
-/* Effects, as bits. If a SUPERVISE_DO_SPAWN fails, the shell must report
- * SUPERVISE_EV_EXIT. */
+/*
+ * The actions that supervise_step() asks of its caller, as bits. If
+ * SUPERVISE_DO_SPAWN fails, the caller must report SUPERVISE_EV_EXIT.
+ */
 enum supervise_effect {
 	SUPERVISE_DO_SPAWN = 1,
 	SUPERVISE_DO_TERM = 2,
@@ -60,12 +74,17 @@ struct supervise_policy {
 	/* A child that dies after being ready for longer than this is restarted
 	 * at once. */
 	int64_t settled_ns;
-	/* The delay before a restart after the first early death. It doubles
-	 * with each further early death. */
+	/*
+	 * The delay before a restart after the first early death, that is, a
+	 * death before settled_ns. The delay doubles with each further early
+	 * death.
+	 */
 	int64_t backoff_first_ns;
 	int64_t backoff_max_ns;	  /* the upper limit of that delay */
-	/* After this many restarts within restarts_window_ns, the child is
-	 * held. */
+	/*
+	 * After this many restarts within restarts_window_ns, the child is not
+	 * restarted until an operator asks (SUPERVISE_HELD).
+	 */
 	uint32_t restarts_max;
 	int64_t restarts_window_ns;
 	/* The longest allowed time between heartbeats; 0 if no heartbeats are
@@ -86,26 +105,37 @@ struct supervise {
 	const struct supervise_policy *policy; /* borrowed; may change */
 	enum supervise_state state;
 	struct prng prng;
-	int64_t deadline_ns; /* INT64_MAX if there is no deadline */
-	/* When this run became ready; INT64_MIN before that. */
+	/* when the next SUPERVISE_EV_TICK is due; INT64_MAX if none is */
+	int64_t deadline_ns;
+	/*
+	 * When the present process reported that it is ready; INT64_MIN before
+	 * that.
+	 */
 	int64_t ready_ns;
-	uint32_t early_deaths;	/* consecutive early deaths */
-	uint32_t restart_count; /* since supervise_init() */
+	/* consecutive deaths before the child had been ready for settled_ns */
+	uint32_t early_deaths;
+	uint32_t restart_count; /* number of restarts since supervise_init() */
 	/* A ring with the times of the latest restarts. */
 	int64_t restarts_ns[SUPERVISE_RESTARTS_MAX];
 
 	int64_t beat_ns;       /* time of the latest heartbeat */
 	/* time of the latest heartbeat or supervise_look() */
 	int64_t looked_ns;
-	/* The child's processor time at the first supervise_look() of this
-	 * silence; -1 before that. */
+	/*
+	 * The child's processor time when supervise_look() first found its
+	 * present heartbeat late; -1 before that.
+	 */
 	int64_t silent_cpu_ns;
 	enum supervise_silence silence;
 
-	uint32_t failure_count; /* since the last RESUME */
+	/* number of failures since the last SUPERVISE_EV_RESUME */
+	uint32_t failure_count;
 	/* A ring with the times of the latest failures. */
 	int64_t failures_ns[SUPERVISE_RESTARTS_MAX];
-	/* The failures in the window that ends with the latest failure. */
+	/*
+	 * The number of failures in the SUPERVISE_UNSTABLE_WINDOW_NS up to the
+	 * latest failure.
+	 */
 	uint32_t series_count;
 	int64_t unstable_until_ns;
 };
@@ -114,12 +144,18 @@ struct supervise {
 void supervise_init(struct supervise *child,
 		    const struct supervise_policy *policy, uint64_t seed);
 
-/* Never fails; an event that means nothing in a state changes nothing. */
+/*
+ * Handles one event, and returns the actions to carry out, as bits of enum
+ * supervise_effect. It never fails; an event that does not apply in the present
+ * state changes nothing.
+ */
 unsigned int supervise_step(struct supervise *child, enum supervise_event event,
 			    int64_t mono_ns);
 
-/* Whether the heartbeat is late. The shell then calls supervise_look() at each
- * pulse (running.h), and before each SUPERVISE_EV_TICK. */
+/*
+ * Returns true if the child's heartbeat is late. The caller must then call
+ * supervise_look() every RUNNING_PULSE_NS, and before each SUPERVISE_EV_TICK.
+ */
 bool supervise_is_late(const struct supervise *child, int64_t mono_ns);
 
 /* Reports the activity of a child whose heartbeat is late. The watchdog does
@@ -133,9 +169,12 @@ void supervise_look(struct supervise *child, bool is_busy, int64_t cpu_ns,
  * SUPERVISE_EV_EXIT. */
 void supervise_note_failure(struct supervise *child, int64_t mono_ns);
 
-/* The number of recent failures of an unstable child; 0 for any other. A child
- * is stable again after a RESUME, or when it has not failed for as long as its
- * failures went on, and at least for restarts_window_ns. */
+/*
+ * Returns the number of recent failures if the child is unstable (fails
+ * repeatedly), and 0 otherwise. A child is stable again after
+ * SUPERVISE_EV_RESUME, or after a time without failures. That time is as long
+ * as its series of failures lasted, and at least restarts_window_ns.
+ */
 uint32_t supervise_unstable(const struct supervise *child, int64_t mono_ns);
 
 /* Returns when the next SUPERVISE_EV_TICK is due, or INT64_MAX if none is. */
@@ -144,7 +183,7 @@ int64_t supervise_deadline_ns(const struct supervise *child);
 /* Returns a static text such as "down" or "starting". */
 const char *supervise_state_name(enum supervise_state state);
 
-/* Whether a process exists in this state. */
+/* Returns true if a child in this state has a process. */
 bool supervise_runs(enum supervise_state state);
 
 #endif

@@ -18,7 +18,8 @@
 
 /* Descriptors of the same directory or file, through both mounts. */
 struct both {
-	int here; /* the mount under test */
+	/* through the mount under test; `there` is through the other mount */
+	int here;
 	int there;
 };
 
@@ -60,8 +61,11 @@ static inline void stay_on(int processor)
 	     "choose a processor");
 }
 
-/* Skips inode numbers, so that the next file is in a block of numbers that no
- * recall has touched. */
+/*
+ * Uses up inode numbers, so that the next file begins a new block of them. A
+ * mount leases inodes in such blocks, and no lease of the new block has been
+ * recalled yet.
+ */
 static inline void begin_block(const char *node, int dir)
 {
 	static struct raftfs *fs;
@@ -79,9 +83,11 @@ static inline void begin_block(const char *node, int dir)
 	}
 }
 
-/* Calls stat on `path` below each of `fds` until the kernel answers all of them
- * from its cache. With 100 or more descriptors, about nine in ten are
- * enough. */
+/*
+ * Waits until the kernel has cached the attributes of `path` below each of
+ * `fds`, by calling stat repeatedly. With 100 or more descriptors, about nine
+ * in ten are enough. Exits after WARM_MAX_NS.
+ */
 static inline void await_lent(const int *fds, int count, const char *path)
 {
 	const int64_t until_ns = clock_raw_ns() + WARM_MAX_NS;

@@ -17,7 +17,10 @@
 
 #include "tests/sim/world.h"
 
-/* Runs the world through one such fault, which the seed chooses. */
+/*
+ * Runs the simulated cluster through one network fault and the recovery from
+ * it. The seed chooses the fault.
+ */
 void bad_links_run(struct world *world);
 
 #endif

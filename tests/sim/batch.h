@@ -1,8 +1,11 @@
-/* Runs a set of seeds, each in its own process, and sums up the results.
+/*
+ * Runs the simulator for a set of seeds, each in its own process, and sums up
+ * the results.
  *
- * A seed that fails is run once more with its story kept, which prints the
- * report and shows that the seed replays: the digests must be equal. The first
- * seed of a set is always run twice for the same reason.
+ * A seed that fails is run once more, this time with a record of its events,
+ * and its report is printed. The digests of both runs must be equal, which
+ * shows that the run is deterministic. The first seed of a set is always run
+ * twice, for the same check.
  */
 #ifndef RAFTFS_TESTS_SIM_BATCH_H
 #define RAFTFS_TESTS_SIM_BATCH_H
@@ -24,7 +27,11 @@ struct batch {
 	bool stop; /* stop at the first seed that fails */
 	/* No seed starts after this wall time; 0 for no limit. */
 	time_t until;
-	struct sim_result *results; /* shared with the workers */
+	/*
+	 * the result of each seed, in memory that is shared with the worker
+	 * processes
+	 */
+	struct sim_result *results;
 	uint64_t started;
 	/* The process of each seed, in the order of their starts; 0 if it is
 	 * not running. */
@@ -32,12 +39,14 @@ struct batch {
 	uint64_t passed, failed;
 };
 
-/* By enum sim_scenario. */
+/* The name of each scenario, indexed by enum sim_scenario. */
 extern const char *const batch_scenario_names[SCENARIO_COUNT];
 
-/* Run all seeds and print the summary. Returns true if every seed passed and
- * replayed. A large set must also have exercised every essential rule
- * (coverage.h). */
+/*
+ * Runs all seeds and prints the summary. Returns true if every seed passed, and
+ * every repeated run gave the same digest. A large set of seeds must also have
+ * reached every event that coverage.h marks as essential.
+ */
 bool batch_run_seeds(struct batch *batch);
 
 #endif

@@ -1,13 +1,14 @@
-/* Changes the cluster's members while the other faults go on.
+/*
+ * Changes the simulated cluster's members while the other faults go on.
  *
- * An operator adds, removes, replaces and promotes nodes, now and then on a
- * node that does not lead. A machine may be lost for good first; then the
- * operator insists until another machine has replaced it. Removed machines stay
- * up and must disturb nobody. As operators should, this one takes no healthy
- * machine away while another is lost or damaged.
+ * A simulated operator adds, removes, replaces and promotes nodes. Now and then
+ * it sends its request to a node that does not lead. A machine may first be
+ * lost for good; the operator then retries until another machine has replaced
+ * it. Removed machines keep running, and must not disturb the cluster. The
+ * operator removes no healthy machine while another is lost or damaged.
  *
- * This file computes memberships and quorums from the recorded entries
- * (facts.h), independently of the core's code.
+ * This file computes memberships and quorums from the recorded log entries
+ * (facts.h), independently of raftd's code.
  */
 #ifndef RAFTFS_TESTS_SIM_CHANGES_H
 #define RAFTFS_TESTS_SIM_CHANGES_H
@@ -21,16 +22,25 @@ void changes_end(struct world *world);
  * reaches a raftd. */
 void changes_next(struct world *world, struct event *event);
 void changes_request(struct world *world, struct event *event);
-/* Returns true if this answer belongs to a request of the operator. */
+/*
+ * Takes raftd's answer to a proposal. Returns true if the proposal was a
+ * membership change of the simulated operator.
+ */
 bool changes_answered(struct world *world, struct node *node,
 		      const struct raft_proposal_done *done);
 
-/* For the operator of the real storaged (files/fsmembers.h). */
+/*
+ * The next four functions serve the simulated operator in runs with the real
+ * storaged (files/fsmembers.h).
+ */
 
-/* Send a request, mostly to the leader. It may be refused or lost. */
+/*
+ * Sends a request for a membership change, usually to the leader. The request
+ * may be refused or lost.
+ */
 void changes_ask(struct world *world, enum raft_change change, uint32_t id,
 		 uint32_t replaces);
-/* Whether the last request may still be answered. */
+/* Returns true if the last request of changes_ask() may still be answered. */
 bool changes_is_asking(struct world *world);
 /* Returns the id of a running machine for a new node, or 0 if the world has no
  * room for another machine. */
@@ -38,9 +48,11 @@ uint32_t changes_machine(struct world *world);
 /* Returns true if no member is lost or has a damaged log. */
 bool changes_is_healthy(const struct world *world);
 
-/* Returns the membership that holds for a log whose last entry is `last`; NULL
- * means an empty log. The count is 0 for a machine that was added later and has
- * not learnt a membership yet. */
+/*
+ * Returns the membership that is in force for a log of `node` whose last entry
+ * is `last`; NULL means an empty log. The result has no members for a machine
+ * that was added later and has not learnt a membership yet.
+ */
 struct raft_membership changes_by(const struct world *world,
 				  const struct node *node,
 				  const struct fact *last);
@@ -53,7 +65,10 @@ bool changes_is_member(const struct world *world, const struct node *node);
 /* Returns true for a member whose machine is not lost. */
 bool changes_takes_part(const struct world *world, const struct node *node);
 
-/* Do these nodes (1 << index) form a quorum? */
+/*
+ * Returns true if `nodes`, a mask with the bit (1 << index) for each node, is a
+ * quorum of `membership`.
+ */
 bool changes_is_quorum(const struct raft_membership *membership,
 		       uint32_t nodes);
 
@@ -64,12 +79,16 @@ bool changes_can_spare(const struct world *world, uint32_t nodes);
  * damaged. */
 uint32_t changes_ailing(const struct world *world);
 
-/* Check the rules for membership changes. Call it after a step's effects have
- * reached the log. */
+/*
+ * Checks the rules for membership changes on this node. Call it after a step of
+ * the node's Raft core, when the step's changes are in the node's log.
+ */
 void changes_check(struct world *world, struct node *node);
 
-/* Call it when a node grants a vote or becomes a candidate. The node must be in
- * a membership. */
+/*
+ * Checks that the node already knows a membership, without which it must not
+ * vote. Call it when the node grants a vote or becomes a candidate.
+ */
 void changes_check_vote(struct world *world, const struct node *node);
 
 /* Check the membership that the core reports for a snapshot at this log
@@ -80,8 +99,10 @@ void changes_check_at(struct world *world, struct node *node, uint64_t index,
 /* Returns true if the node's core knows a membership at this log index. */
 bool changes_known_at(const struct node *node, uint64_t index);
 
-/* For the last phase: returns true if no change is under way or still to
- * come. */
+/*
+ * Returns true if no membership change is under way or still to come. The last
+ * phase of a run waits for that.
+ */
 bool changes_settled(const struct world *world);
 
 #endif

@@ -1,9 +1,10 @@
-/* Real raftfs-raftd processes on loopback. Their supervisor and timesyncd are
- * simulated, and a "player" (player.h) stands in for storaged.
+/*
+ * Runs real raftfs-raftd processes on loopback. Their supervisor and timesyncd
+ * are simulated, and a "player" (player.h) stands in for storaged.
  *
- * The simulated clock is true: all nodes share one CLOCK_MONOTONIC_RAW, so
- * every node knows the leader's timeline exactly. A thread publishes it on each
- * node's clock page.
+ * The simulated time synchronization is perfect, because all nodes share one
+ * CLOCK_MONOTONIC_RAW. So every node knows the leader's time exactly. A thread
+ * writes that time into each node's shared clock page.
  */
 #ifndef RAFTFS_TESTS_BENCH_RAFT_CLUSTER_H
 #define RAFTFS_TESTS_BENCH_RAFT_CLUSTER_H
@@ -23,12 +24,18 @@ struct cluster_node {
 	char name[16];
 	char dir[256];
 	char config_path[300];
-	uint16_t client_port; /* the TCP port of the node's player */
-	pid_t raftd;	      /* 0 if not running */
+	/* the TCP port of the node's stand-in for storaged (player.h) */
+	uint16_t client_port;
+	/* the pid of the node's raftd; 0 if it is not running */
+	pid_t raftd;
 	pid_t player;
 	int raftd_channel;
 	int player_channel;
-	void *cons; /* our mapping of the consensus page; NULL before a start */
+	/*
+	 * This process's mapping of raftd's shared status page; NULL before
+	 * raftd's first start.
+	 */
+	void *cons;
 	int clock_fd;
 	void *clock;
 	uint64_t generation;
@@ -64,13 +71,18 @@ cluster_control(const struct cluster *cluster, uint32_t i,
 		DistributedFs__ControlKind kind, uint32_t node);
 DistributedFs__ControlReply *cluster_status(const struct cluster *cluster,
 					    uint32_t i);
-/* Lose a node's state machine: its player is killed and starts empty. */
+/*
+ * Discards the state machine of node i: kills its stand-in for storaged (the
+ * player), and starts an empty one.
+ */
 void cluster_wipe_player(struct cluster *cluster, uint32_t i);
 /* The two steps of cluster_wipe_player(). */
 void cluster_kill_player(struct cluster *cluster, uint32_t i);
 void cluster_start_player(struct cluster *cluster, uint32_t i);
-/* Makes a new socket pair, and hands its ends to the node's raftd and
- * player. */
+/*
+ * Makes a new socket pair, and hands its ends to the raftd of node i and to its
+ * stand-in for storaged.
+ */
 void cluster_link(struct cluster *cluster, uint32_t i);
 
 bool cluster_sample(const struct cluster *cluster, uint32_t i,

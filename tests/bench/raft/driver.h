@@ -1,5 +1,7 @@
-/* Load from many sequential clients, each on a connection of its own, over one
- * of two protocols: the player's frames, or etcd's HTTP/JSON gateway.
+/*
+ * Generates load from many clients, each with its own connection and one
+ * request at a time. It speaks one of two protocols: that of our stand-in for
+ * storaged (player.h), or etcd's HTTP/JSON gateway.
  *
  * One thread drives all clients, so that generating the load costs little, and
  * costs the same for both protocols.
@@ -71,8 +73,10 @@ struct driver_hits driver_fire(struct driver_volley *volley, uint64_t seed,
 /* Frees a volley that was not fired. */
 void driver_unload(struct driver_volley *volley);
 
-/* Gets a player's applied index and the checksum of its map. Returns false if
- * there is no answer. */
+/*
+ * Asks the stand-in for storaged (player.h) at `port` for its applied log index
+ * and the checksum of its key-value map. Returns false if there is no answer.
+ */
 bool driver_digest(uint16_t port, uint64_t *applied, uint64_t *sum);
 
 #endif

@@ -11,13 +11,18 @@ struct floors {
 	int64_t sync_ns;
 };
 
-/* Measures both floors, for about `seconds` each, which must be at most 1. It
- * uses the disk of `dir`, and `port`, which must be free. */
+/*
+ * Measures the time of a TCP echo and of a durable write, for about `seconds`
+ * each, which must be at most 1. It uses the disk of `dir`, and `port`, which
+ * must be free.
+ */
 void floors_measure(const char *dir, uint16_t port, double seconds,
 		    struct floors *floors);
 
-/* Keeps the lower of each floor. A disk's speed varies, so a run measures
- * several times. */
+/*
+ * Lowers each time in *floors to that in *other, if that is less. A disk's
+ * speed varies, so a benchmark measures several times and keeps the best.
+ */
 void floors_lower(struct floors *floors, const struct floors *other);
 
 /* Prints floor.echo_us and floor.sync_us. */

@@ -1,5 +1,6 @@
-/* The writes that the mounts of cache_queue.h have accepted, compared with the
- * log.
+/* Records the writes that the simulated mounts of cache_queue.h have accepted
+ * into their caches, and compares them with the cluster's log. It checks these
+ * invariants:
  *
  *	exactly-once	no write is committed twice. Only a write at an offset
  *			may be repeated after an unknown outcome (Q8, P7)
@@ -27,7 +28,10 @@ struct cache_write {
 	uint32_t mount, file;
 	bool is_append;
 	uint32_t cell;
-	/* The session of the writer's lock; 0 if the writer has no lock. */
+	/*
+	 * The session in which the writing program holds a file lock; 0 if it
+	 * holds none.
+	 */
 	uint64_t lock_session;
 	/* The latest log index that the mount knew when it accepted the write
 	 * (client/mount/core/resend.h). */
@@ -35,17 +39,25 @@ struct cache_write {
 
 	struct cache_write *prev, *next;
 	uint32_t number;
-	/* The end of the log when the mount accepted the write. */
+	/*
+	 * The last index of the cluster's log when the mount accepted the
+	 * write.
+	 */
 	uint64_t accepted_index;
-	uint64_t committed_index; /* 0 until the write is committed */
-	/* The write must not be committed in this session or a later one,
-	 * because another client has changed the file. 0 if there is no such
-	 * limit. */
+	/* log index of the write's command; 0 until it is committed */
+	uint64_t committed_index;
+	/*
+	 * A session of the mount in which the write must not be committed, nor
+	 * in any later one, because another client has changed the file. 0 if
+	 * there is no such limit.
+	 */
 	uint64_t barred_session;
-	/* True if an attempt has ended with an unknown outcome, for a valid
-	 * reason. */
+	/*
+	 * True if an attempt to send the write has ended with an unknown
+	 * outcome, for a reason that the rules allow.
+	 */
 	bool is_unknown;
-	bool is_refused; /* a node's disk has refused it */
+	bool is_refused; /* a node's disk has refused the write's data */
 	bool may_be_overtaken;
 	bool has_ended;
 };
@@ -54,28 +66,36 @@ struct cache_write {
 struct cache_history {
 	struct cache_truth *truth;
 	uint64_t inos[CACHE_HISTORY_FILES];
-	bool is_closed; /* programs write no more */
+	bool is_closed; /* the simulated programs have stopped writing */
 
 	struct cache_write *writes; /* oldest first */
 	uint32_t write_count;
 	struct cache_session *sessions; /* newest first */
 };
 
-/* Call it after each entry of the log. */
+/* Call it after each log entry is applied, with the entry's result. */
 void cache_history_applied(struct cache_history *history,
 			   const struct machine_result *result);
 
-/* *write must stay valid until the end of the run. */
+/*
+ * Records that a mount has accepted *write from a program into its cache.
+ * *write must stay valid until the end of the run.
+ */
 void cache_history_accepted(struct cache_history *history,
 			    struct cache_write *write);
 
-/* Call it when a command or a probe for this write is sent, and when the call
- * is DONE. */
+/*
+ * Shows the history the library call that carries this write. Call it whenever
+ * the write's command is sent, or a probe that asks whether it took effect.
+ * Call it again when the call is DONE.
+ */
 void cache_history_watch(struct cache_history *history,
 			 struct cache_write *write, const struct call *call);
 
-/* Call it when the mount has read a file's version after the end of its session
- * `ended`. */
+/*
+ * Call it when the mount's session `ended` is over, and the mount has read the
+ * file's version to see whether another client has changed it.
+ */
 void cache_history_compared(struct cache_history *history, uint32_t mount,
 			    uint32_t file, uint64_t ended);
 
@@ -84,8 +104,11 @@ void cache_history_compared(struct cache_history *history, uint32_t mount,
 void cache_history_opened(struct cache_history *history, uint32_t mount,
 			  uint64_t ended, uint64_t session);
 
-/* The write leaves the cache. An error is reported as a loss, which may stop a
- * mount with -o commit. */
+/*
+ * Records that the write has left the mount's cache. If `err` is not OK, the
+ * mount reports the write as lost. stops_mount says whether that loss would
+ * make a mount with -o commit fail all further calls.
+ */
 void cache_history_ended(struct cache_history *history,
 			 struct cache_write *write, enum rfs_err err,
 			 bool stops_mount);

@@ -1,10 +1,12 @@
-/* A simulated mount that keeps its cached writes through outages and crashes.
+/*
+ * A simulated mount that keeps its cached writes through outages and crashes.
  * It drives client/mount/core/resend.h and the saved calls of libraftfs, as
  * client/mount/file/write_queue.c and files_fence_overtaken() do. Each write is
- * one command.
+ * one log command.
  *
- * Its program appends and overwrites, sometimes under a lock. Around its
- * commands the mount crashes, or is cut off for longer than its session.
+ * The mount's program appends and overwrites, sometimes under a file lock. Just
+ * before or after a command, the mount may crash, or be cut off from the
+ * cluster until its session has expired.
  */
 #ifndef RAFTFS_TESTS_SIM_CLIENT_CACHE_QUEUE_H
 #define RAFTFS_TESTS_SIM_CLIENT_CACHE_QUEUE_H
@@ -18,8 +20,10 @@ struct cache_queue;
 struct cache_queue *cache_queue_new(struct cache_history *history,
 				    uint32_t number);
 
-/* Call it after history->is_closed is set. Returns false if writes still wait;
- * call it again then. */
+/*
+ * Unmounts; call it after history->is_closed is set. Returns false while writes
+ * are still waiting, and must then be called again later.
+ */
 bool cache_queue_unmount(struct cache_queue *queue);
 
 #endif

@@ -1,4 +1,7 @@
-/* The rows of tests/sim/coverage.h for mounts with directory delegations. */
+/*
+ * The events that the simulator counts for mounts with directory delegations
+ * ("holds"), as rows for tests/sim/coverage.h.
+ */
 #ifndef RAFTFS_TESTS_SIM_CLIENT_DELEG_COUNTERS_H
 #define RAFTFS_TESTS_SIM_CLIENT_DELEG_COUNTERS_H
 

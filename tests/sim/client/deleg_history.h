@@ -1,4 +1,7 @@
-/* The record of what programs did and saw under delegations, and its checks.
+/* Records what simulated programs did and saw, and checks the invariants below.
+ * The mounts use directory delegations: they make changes locally, and send
+ * them later in batches. A batch is "late" if the cluster has already broken
+ * its delegation.
  *
  * Each change leaves a mark that stays: a name, an owner, a group, four bytes
  * of content. A last reading of all objects then tells which changes took
@@ -40,9 +43,10 @@
 #define DELEG_APPENDS_MAX 24u /* the most appends to one object */
 
 enum deleg_kind {
-	DELEG_MAKE = 0, /* the change's number becomes the owner */
-	DELEG_CHOWN,	/* the change's number becomes the group */
-	DELEG_APPEND,	/* appends the change's number */
+	/* creates the object, with the change's number as its uid */
+	DELEG_MAKE = 0,
+	DELEG_CHOWN,	/* sets the object's gid to the change's number */
+	DELEG_APPEND,	/* appends the change's number to the file */
 	DELEG_MOVE,
 	DELEG_REMOVE,
 	DELEG_KINDS,
@@ -59,12 +63,17 @@ struct deleg_object {
 	 * change happens once, except for appends. MAKE means that several
 	 * clients compete to create the name. */
 	enum deleg_kind destiny;
-	uint32_t later_count; /* number of those later changes */
+	/* number of changes of the kind `destiny` after the creation */
+	uint32_t later_count;
 	struct deleg_change *changes;
 };
 
-/* A delegated change's delegation, and the number of its part there. Writes
- * that were merged share one part. */
+/*
+ * Identifies a change that a mount made locally under a directory delegation.
+ * `hold` is the delegation's id, and `index` is the change's position among
+ * those that the mount sends for it. Writes that were merged share one
+ * position.
+ */
 struct deleg_part {
 	uint64_t hold;
 	uint64_t index;
@@ -72,28 +81,52 @@ struct deleg_part {
 
 struct deleg_change {
 	struct deleg_change *prev, *next; /* list of the object's changes */
-	uint32_t number;		  /* from 1 */
+	/* identifies the change; the first is 1 */
+	uint32_t number;
 	enum deleg_kind kind;
 	const char *client;
-	/* These and the next two are times of the history's clock; UINT64_MAX
-	 * until the event happens. */
+	/*
+	 * When the program's call began and ended. These two, `known` and
+	 * `committed` are values of deleg_history_now(), or UINT64_MAX until
+	 * the event happens.
+	 */
 	uint64_t begun, ended;
-	uint64_t known; /* when it was first acknowledged or seen */
-	/* When it was first acknowledged by the cluster, or seen by another
-	 * client. From then on it must not be lost. */
+	/*
+	 * when the change was first acknowledged to its program, or seen by a
+	 * read
+	 */
+	uint64_t known;
+	/*
+	 * When the change was first acknowledged by the cluster, or seen by
+	 * another client. From then on it must not be lost.
+	 */
 	uint64_t committed;
-	/* The start of the last read that missed the change. */
+	/*
+	 * When the last read began that did not show this change; missed_by is
+	 * that read's client.
+	 */
 	uint64_t missed;
 	const char *missed_by;
-	enum rfs_err err; /* UNKNOWN until it has ended */
+	/* the result of the program's call; UNKNOWN until it has ended */
+	enum rfs_err err;
 	bool was_held;
 	const struct deleg_object *object;
-	struct deleg_part part; /* valid if was_held */
+	/*
+	 * The change's delegation and its position there. Valid only if
+	 * was_held, that is, if the mount made the change locally.
+	 */
+	struct deleg_part part;
 	bool is_late;
-	/* True if the data waits in an open file's cache. Only part.hold is set
-	 * then. */
+	/*
+	 * True if the change's data waits in the write cache of an open file.
+	 * In `part`, only the delegation's id (`hold`) is then set.
+	 */
 	bool is_cached;
-	uint64_t offset; /* Where the final read found this append. */
+	/*
+	 * For an append: the file offset at which the final read found its
+	 * data.
+	 */
+	uint64_t offset;
 	/* Another client's change that was acknowledged while this one was
 	 * unsent. Cached data counts as unsent if it lies at or beyond
 	 * known_bytes, the file's size in the cluster at that time. */
@@ -102,7 +135,10 @@ struct deleg_change {
 	enum { DELEG_UNSURE = 0, DELEG_PRESENT, DELEG_ABSENT } fate;
 };
 
-/* A directory that a mount has acquired. */
+/*
+ * Records that a mount added the directory `dir` to its delegation `hold`, at
+ * the history's time `when`.
+ */
 struct deleg_taking {
 	struct deleg_taking *prev, *next;
 	uint64_t hold;
@@ -117,11 +153,18 @@ struct deleg_sync {
 	uint64_t begun;
 };
 
-/* A late batch that has stopped its mount. */
+/*
+ * Records that a mount has begun to fail all calls, because the cluster refused
+ * changes that it sent after its delegation was broken.
+ */
 struct deleg_stop {
 	struct deleg_stop *prev, *next;
 	const char *client;
-	uint64_t since; /* A time at which the delegation had not lapsed yet. */
+	/*
+	 * A time of the history's clock at which the cluster had not yet broken
+	 * the delegation.
+	 */
+	uint64_t since;
 	uint64_t when;
 	/* The delegation's directories; unused elements are 0. */
 	uint64_t dirs[DELEG_DIRS];
@@ -144,8 +187,11 @@ static inline uint64_t deleg_history_now(struct deleg_history *history)
 	return ++history->clock;
 }
 
-/* `client` is the client's name. It is compared by address, so always pass the
- * same pointer. The history must have room for another change. */
+/*
+ * Records that a program begins a change of `object`, and returns the record.
+ * `client` is the client's name. It is compared by address, so always pass the
+ * same pointer. The history must have room for another change.
+ */
 struct deleg_change *deleg_history_begin(struct deleg_history *history,
 					 struct deleg_object *object,
 					 enum deleg_kind kind,
@@ -154,40 +200,63 @@ void deleg_history_end(struct deleg_history *history,
 		       struct deleg_object *object, struct deleg_change *change,
 		       enum rfs_err err, bool was_held);
 
-/* This part and the following ones go in late batches. */
+/*
+ * Records that the change `first`, and all later changes of the same
+ * delegation, are sent after the cluster has broken that delegation.
+ */
 void deleg_history_late(struct deleg_history *history, struct deleg_part first);
 
-/* The cluster has confirmed all parts before this one. */
+/*
+ * Records that the cluster has confirmed all changes of a delegation that come
+ * before the change `next`.
+ */
 void deleg_history_arrived(struct deleg_history *history,
 			   struct deleg_part next);
 
 void deleg_history_took(struct deleg_history *history, uint64_t hold,
 			uint64_t dir);
 
-/* Returns true if the delegation had taken a directory of the change before the
- * change began. */
+/*
+ * Returns true if the delegation `hold` included a directory that `change`
+ * touches, from before the change began.
+ */
 bool deleg_history_meets(const struct deleg_history *history, uint64_t hold,
 			 const struct deleg_change *change);
 
-/* Record that `rival` was acknowledged while the cluster lacked the part
- * `first` and all later ones. */
+/*
+ * Records that `rival`, a change of another client, was acknowledged while a
+ * delegation's changes from `first` on had not reached the cluster.
+ */
 void deleg_history_overtaken(struct deleg_history *history,
 			     struct deleg_part first,
 			     const struct deleg_change *rival);
 
-/* This function sets stop.when. */
+/*
+ * Records that a mount has begun to fail all calls because its changes were
+ * refused. This function sets stop.when.
+ */
 void deleg_history_stopped(struct deleg_history *history,
 			   struct deleg_stop stop);
 
-/* A read that has ended now. */
+/*
+ * Describes a read that has just ended, for the deleg_history_saw_*()
+ * functions.
+ */
 struct deleg_read {
 	struct deleg_object *object;
 	const char *client;
 	uint64_t begun;
-	bool is_final; /* no change can take effect any more */
+	/*
+	 * This is the read at the end of the run, when no change can take
+	 * effect any more.
+	 */
+	bool is_final;
 };
 
-/* attr is NULL if the read found no such name. */
+/*
+ * Records and checks the result of a lookup of the object's name. `attr` is
+ * NULL if the name was not found.
+ */
 void deleg_history_saw_name(struct deleg_history *history,
 			    const struct deleg_read *read,
 			    const struct raftfs_attr *attr);
@@ -200,7 +269,10 @@ void deleg_history_saw_data(struct deleg_history *history,
 void deleg_history_synced(struct deleg_history *history, const char *client,
 			  uint64_t begun);
 
-/* Call it after the final read of every object. */
+/*
+ * Checks the invariants over the whole history. Call it after the final read of
+ * every object.
+ */
 void deleg_history_check(struct deleg_history *history);
 
 #endif

@@ -54,7 +54,11 @@ struct deleg_op {
 	void (*done)(struct deleg_op *op);
 
 	enum rfs_err err;
-	bool was_held; /* answered from the delegated tree */
+	/*
+	 * The mount answered locally, from its copy of the delegated
+	 * directories.
+	 */
+	bool was_held;
 	struct deleg_part part;
 	struct raftfs_attr attr;
 	uint8_t data[DELEG_OP_DATA_MAX];
@@ -62,16 +66,26 @@ struct deleg_op {
 
 	struct deleg_op *prev, *next, *prev_writer, *next_writer;
 	void (*resume)(void *op);
-	bool bypasses; /* the write bypasses the delegation */
+	/*
+	 * The write goes directly to the cluster, and not through the
+	 * delegation's queue.
+	 */
+	bool bypasses;
 	uint64_t timer;
 	int64_t deadline_ns;
 	struct deleg_core_change change;
 	struct deleg_core_lookup lookup;
 	struct deleg_core_read read;
 	struct deleg_core_acquire acquire;
-	/* The delegated change that must be settled before the call is sent. */
+	/*
+	 * The position of a queued delegated change. `call` is sent only after
+	 * that change is committed or has failed.
+	 */
 	uint64_t barrier;
-	/* The call that waits for the barrier; NULL for an fsync. */
+	/*
+	 * The library call that waits for the change `barrier`; NULL for an
+	 * fsync.
+	 */
 	struct call *call;
 	void (*answered)(void *op, struct call *call);
 	DistributedFs__FileAttr wanted;
@@ -79,15 +93,26 @@ struct deleg_op {
 
 struct deleg_group {
 	struct deleg_history *history;
-	const uint64_t *dirs; /* DELEG_DIRS inodes */
-	bool caches;	      /* mounts may keep appends in open files */
-	/* Some changes only serve to fill batches, and the history does not
-	 * record them. */
-	uint32_t filled_count; /* delegations that have such changes now */
-	/* The history's time at which the last such delegation ended. */
+	/* the inode numbers of the DELEG_DIRS test directories */
+	const uint64_t *dirs;
+	/* mounts may keep an append in the write cache of an open file */
+	bool caches;
+	/*
+	 * Mounts make some filler changes, only so that their batches become
+	 * full. The history does not record those changes.
+	 */
+	/* number of present delegations that have filler changes */
+	uint32_t filled_count;
+	/*
+	 * The history's time at which the last delegation with filler changes
+	 * ended.
+	 */
 	uint64_t filled_until;
 	struct deleg_mount *mounts; /* all living mounts */
-	/* True if mounts freeze, suspend or are cut off at critical moments. */
+	/*
+	 * True if the simulator freezes, suspends or disconnects mounts at
+	 * critical points.
+	 */
 	bool stalls;
 };
 
@@ -99,43 +124,70 @@ struct deleg_guard {
 struct deleg_mount {
 	struct deleg_mount *prev, *next;
 	struct deleg_group *group;
-	int64_t stalled_until_ns; /* true time */
+	/* the simulator's true time until which this mount is stalled */
+	int64_t stalled_until_ns;
 	struct library *library;
 	struct deleg_core core;
-	/* Saved copies of the outbox's changes, oldest first. They survive a
-	 * crash. */
+	/*
+	 * Saved copies of the delegated changes that wait to be sent, oldest
+	 * first. They survive a crash of the mount.
+	 */
 	struct deleg_copy *copies;
-	/* The mount's latest delegation that a node's state has shown as able
-	 * to lapse. */
+	/*
+	 * The id of the mount's latest delegation that can "lapse", according
+	 * to a node's state: the mount may still send its changes after the
+	 * cluster has broken it.
+	 */
 	uint64_t lapsing_hold;
-	/* The latest delegation that a node's state has shown as guarding, that
-	 * is, as making other sessions' changes wait after a lapse. */
+	/*
+	 * The mount's latest delegation that "guards", according to a node's
+	 * state. If the cluster breaks such a delegation, other sessions'
+	 * changes wait for this mount's unsent changes.
+	 */
 	struct deleg_guard guarding;
-	/* False imitates mounts that ask for no guarding delegation: owners of
-	 * a directory, and earlier releases. */
+	/*
+	 * The mount asks for delegations that guard (see `guarding`). False
+	 * imitates mounts that do not: those with -o exclusive, and earlier
+	 * releases.
+	 */
 	bool asks_for_guards;
-	/* The latest delegation that records its start, and the cluster time of
-	 * the entry that began it. */
+	/*
+	 * The id of the mount's latest delegation whose start time the state
+	 * records, and the cluster time of the log entry that began it.
+	 */
 	uint64_t newest_hold;
 	int64_t began_file_ns;
 	struct recall recall;
 	struct table heats;
 	struct deleg_op *waiters; /* operations that wait for DELEG_CORE_WAKE */
 	struct deleg_op *writers; /* operations that have a file open */
-	/* When the last write that bypassed the delegation ended. */
+	/*
+	 * Raw time at which the last write ended that went directly to the
+	 * cluster, bypassing the delegation.
+	 */
 	int64_t bypassed_raw_ns;
 	int64_t slept_ns;
 	struct {
-		/* The cache is empty if op.record is NULL. */
+		/*
+		 * The one append that waits in the write cache; there is none
+		 * if op.record is NULL.
+		 */
 		struct deleg_op op;
 		int64_t since_raw_ns;
 		bool is_sent;
 	} cached;
-	/* The last delegation for which the rule against overtaking (H13) does
-	 * not cover cached data: it ended within its lease, a late batch
-	 * arrived, or the mount crashed. */
+	/*
+	 * The id of the last delegation whose cached file data is exempt from
+	 * rule H13. That rule says that unsent changes never take effect after
+	 * another client's change in the same directory. The exemption applies
+	 * if the delegation ended within its lease, a batch arrived after it
+	 * was broken, or the mount crashed.
+	 */
 	uint64_t released_hold;
-	/* The history's time of the last answer from the delegated tree. */
+	/*
+	 * The history's time at which the mount last answered a call locally,
+	 * from its copy of the delegated directories.
+	 */
 	uint64_t answered;
 	bool has_filled;
 	bool is_stopped;
@@ -145,7 +197,10 @@ struct deleg_mount {
 	bool is_polling;
 };
 
-/* With commit_ns 0, the mount takes no delegation. */
+/*
+ * Creates a simulated mount. commit_ns is the value of its option -o commit;
+ * with 0, the mount takes no delegation.
+ */
 struct deleg_mount *deleg_mount_new(struct deleg_group *group,
 				    struct library *library, int64_t commit_ns);
 void deleg_mount_kill(struct deleg_mount *mount);
@@ -159,11 +214,18 @@ bool deleg_begin_read(struct world *world, uint32_t *node, struct kv *kv);
 bool deleg_mount_withholds(const struct deleg_group *group, struct kv *kv,
 			   uint64_t dir, const char *name);
 
-/* Check `hold-left`. kv is from deleg_begin_read(). */
+/*
+ * Checks the invariant `hold-left`: if the cluster wants a delegation of this
+ * mount back, the mount is listening for that request or is returning the
+ * delegation. `kv` is from deleg_begin_read().
+ */
 void deleg_mount_check_recalls(const struct deleg_mount *mount, struct kv *kv);
 
-/* Call it when the change is acknowledged. It tells the history which unsent
- * changes of other mounts this change has overtaken. */
+/*
+ * Call it when `change`, made through `mount`, is acknowledged. It records in
+ * the history which changes other mounts had not yet sent for the same
+ * directories.
+ */
 void deleg_mount_overtake(const struct deleg_mount *mount,
 			  const struct deleg_change *change);
 
@@ -172,15 +234,22 @@ void deleg_mount_overtake(const struct deleg_mount *mount,
 bool deleg_mount_caches(const struct deleg_mount *mount,
 			const struct deleg_object *object);
 
-/* op->done() may be called before these return. */
+/*
+ * The next five functions simulate system calls. Each calls op->done() at the
+ * end, perhaps before it returns.
+ */
 void deleg_mount_change(struct deleg_op *op);
-void deleg_mount_append(struct deleg_op *op); /* open, write, close */
+/* simulates open, write and close */
+void deleg_mount_append(struct deleg_op *op);
 void deleg_mount_lookup(struct deleg_op *op);
 void deleg_mount_read(struct deleg_op *op);
 void deleg_mount_fsync(struct deleg_op *op);
 
-/* No other operation may be under way. op->err is IO if the mount has stopped.
- * The process ends after op->done(). */
+/*
+ * Simulates an unmount. No other operation may be under way. op->err is IO if
+ * the mount has lost changes. The mount's simulated process ends after
+ * op->done().
+ */
 void deleg_mount_unmount(struct deleg_op *op);
 
 #endif

@@ -1,5 +1,8 @@
-/* A program on a simulated mount: it makes objects, looks at those of others,
- * changes them, and syncs. It records all that in the history. */
+/*
+ * A simulated program on a simulated mount. It creates files and directories,
+ * reads and changes those of other programs, and calls fsync. It records all
+ * that in the history (deleg_history.h).
+ */
 #ifndef RAFTFS_TESTS_SIM_CLIENT_DELEG_PROGRAM_H
 #define RAFTFS_TESTS_SIM_CLIENT_DELEG_PROGRAM_H
 
@@ -14,12 +17,17 @@ struct deleg_program {
 	struct deleg_history *history;
 	const struct deleg_quotas *quotas;
 	struct deleg_mount *mount;
-	const uint64_t *dirs; /* DELEG_DIRS inodes */
-	uint64_t home;	      /* the directory that it uses most */
+	/* the inode numbers of the DELEG_DIRS test directories */
+	const uint64_t *dirs;
+	/* inode number of the directory that the program uses most */
+	uint64_t home;
 	double stray_chance;  /* chance of using another directory */
 	double sync_chance;
 	int64_t think_ns;
-	/* Called at a good moment to kill the mount. */
+	/*
+	 * Called when a crash of the mount would be a good test; the callee may
+	 * kill the mount soon.
+	 */
 	void (*crash_soon)(void *ctx);
 	void *crash_ctx;
 	/* Set it to end the program after a last fsync that succeeds. */
@@ -35,12 +43,17 @@ struct deleg_program {
 
 void deleg_program_start(struct deleg_program *program);
 
-/* An alternative to deleg_program_start(): read each object for the last time,
- * and stop. */
+/*
+ * An alternative to deleg_program_start(), for the end of a run. The program
+ * reads every file and directory of the history once, to learn which changes
+ * took effect, and then stops.
+ */
 void deleg_program_audit(struct deleg_program *program);
 
-/* Call it after the program has stopped. The program unmounts its mount, and
- * stops again. */
+/*
+ * Makes a program that has stopped unmount its mount. program->stopped is set
+ * again when the unmount has ended.
+ */
 void deleg_program_unmount(struct deleg_program *program);
 
 #endif

@@ -1,10 +1,11 @@
-/* The workload of the scenario `delegations`: mounts with -o commit and plain
+/*
+ * The workload of the scenario `delegations`: mounts with -o commit and plain
  * clients change and read the same few directories. Mounts are also killed and
  * unmounted, and new ones take their place.
  *
- * deleg_mount.h and deleg_history.h list the invariants. hold-left is also
- * checked here: once all is quiet, a recall of all delegations must end them
- * all without a break.
+ * deleg_mount.h and deleg_history.h list the invariants. This workload also
+ * checks `hold-left` at the end of a run. It asks the mounts to return all
+ * delegations, and the cluster must not have to end any by force.
  */
 #ifndef RAFTFS_TESTS_SIM_CLIENT_DELEG_WORKLOAD_H
 #define RAFTFS_TESTS_SIM_CLIENT_DELEG_WORKLOAD_H
